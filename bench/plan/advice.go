@@ -101,12 +101,13 @@ type Generated struct {
 	PeakSeconds    float64            // length of the busiest period; 0 if the shares of the keys never change
 }
 
-// A Baseline is the load with unchanged producers at one partition count.
+// A Baseline is the load of a topic as it is.
 type Baseline struct {
 	Partitions  int     `json:"partitions"`
-	Consumers   int     `json:"consumers"`   // Demand.Consumers, but at most one per partition
-	Threads     int     `json:"threads"`     // in each consumer
-	Utilisation float64 `json:"utilisation"` // of the busiest consumer, in its worst window
+	Consumers   int     `json:"consumers"`        // Demand.Consumers, but at most one per partition
+	Threads     int     `json:"threads"`          // in each consumer
+	Remedy      Choice  `json:"remedy,omitempty"` // that of Demand.Base
+	Utilisation float64 `json:"utilisation"`      // of the busiest consumer, in its worst window
 }
 
 // A Need is the lower bound: the capacity required if load were perfectly even.
@@ -147,12 +148,16 @@ type Binding struct {
 // lower bound.
 type Proposal struct {
 	Choice   Choice   `json:"choice"`
+	Keeps    Choice   `json:"keeps,omitempty"`    // the remedy of Demand.Base, if it stays in force
 	Feasible bool     `json:"feasible"`           // the plan fits, and nothing rules it out
 	Obstacle Obstacle `json:"obstacle,omitempty"` // empty if the plan is feasible
 
 	Partitions int `json:"partitions"`
 	Consumers  int `json:"consumers"`
 	Threads    int `json:"threads"` // per consumer
+	// ConsumersToday is the group that is enough until the traffic grows. It is set only for the first plan, and only
+	// if it is smaller than Consumers, which is for the horizon.
+	ConsumersToday int `json:"consumersToday,omitempty"`
 	// Reserved is the number of partitions at the end of the topic that each hold one isolated key.
 	Reserved int `json:"reserved,omitempty"`
 	// Poll holds settings that the consumers need. It is nil if Kafka's defaults cause no evictions.
@@ -185,7 +190,7 @@ type Proposal struct {
 	DivertedShare     *float64      `json:"divertedShare,omitempty"` // of the records; only for Overflow
 	Simulation        *bench.Result `json:"-"`
 
-	// KeysMovedShare is the share of keys that move from Demand.Partitions hashed partitions. It is nil for a new topic.
+	// KeysMovedShare is the share of keys that move from today's partitions. It is nil for a new topic.
 	KeysMovedShare    *float64 `json:"keysMovedShare,omitempty"`
 	RecordsMovedShare *float64 `json:"recordsMovedShare,omitempty"` // share of the records that those keys have
 

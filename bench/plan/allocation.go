@@ -49,6 +49,9 @@ func (a *allocation) members() int {
 	return a.consumers
 }
 
+// threadsEach returns the number of threads in each member of the group.
+func (a *allocation) threadsEach() int { return a.threads * a.consumers / a.members() }
+
 // partitionsPerConsumer returns the most partitions that a consumer gets.
 func (a *allocation) partitionsPerConsumer() int {
 	return (a.partitions + a.consumers - 1) / a.consumers

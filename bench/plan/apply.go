@@ -124,7 +124,8 @@ func (a *Advice) Experiment(t *traffic.Traffic, topic partition.Topic) (*bench.E
 // savedDemand returns the demand under which other traffic is read.
 func (a *Advice) savedDemand() Demand {
 	d := a.Demand
-	if a.Plans[0].Choice == NoKey { // Later records may then all be without a key.
+	d.Base = nil
+	if a.Plans[0].Remedy() == NoKey { // Later records may then all be without a key.
 		d.Choice = NoKey
 	}
 	return d
@@ -162,8 +163,8 @@ func (a *Advice) allocation(keys *partition.KeyTable) (allocation, error) {
 	best := a.Plans[0]
 	alloc.consumers = min(alloc.partitions, best.Consumers)
 	alloc.threads = max(1, best.Threads)
-	alloc.keyless = best.Choice == NoKey
-	if best.Choice == ShareGroup {
+	alloc.keyless = best.Remedy() == NoKey
+	if best.Remedy() == ShareGroup {
 		alloc.shared = true
 		alloc.threads = max(1, best.Consumers/alloc.partitions)
 	}
@@ -175,20 +176,31 @@ func (a *Advice) measured() bool { return a.Window != nil && !a.Window.Scaled }
 
 // plannerForLater selects the rate at which later traffic is judged.
 func (a *Advice) plannerForLater(t *traffic.Traffic, topic partition.Topic) (*Planner, error) {
-	stated, recorded := a.savedDemand(), a.savedDemand()
-	recorded.Rate, recorded.GrowthPerYear = 0, 0
-	p, err := New(t, topic, recorded)
-	switch {
-	case err != nil: // The traffic has no rate of its own. Any other error recurs.
-		return New(t, topic, stated)
-	case a.measured():
-		return p, nil
+	recorded, rate := a.laterRate(t, topic)
+	if recorded != nil {
+		return recorded, nil
 	}
-	expected := max(stated.Rate, cmp.Or(a.Window, new(Window)).Rate)
-	if risen := stated.Rate * p.demand.Rate / expected; risen > stated.designRate() {
-		stated.Rate, stated.GrowthPerYear = risen, 0
+	stated := a.savedDemand()
+	if rate > stated.designRate() { // Up to there, the growth that was planned for covers the rise.
+		stated.Rate, stated.GrowthPerYear = rate, 0
 	}
 	return New(t, topic, stated)
+}
+
+// laterRate returns a planner for the traffic's own rate if the plan also took its rate from times. Otherwise it
+// returns the stated rate, raised in proportion if the traffic is busier than both that rate and the planned trace.
+func (a *Advice) laterRate(t *traffic.Traffic, topic partition.Topic) (recorded *Planner, rate float64) {
+	stated, own := a.Demand.Rate, a.savedDemand()
+	own.Rate, own.GrowthPerYear = 0, 0
+	p, err := New(t, topic, own)
+	switch {
+	case err != nil: // The traffic has no rate of its own. Any other error recurs with the stated rate.
+		return nil, stated
+	case a.measured():
+		return p, 0
+	}
+	expected := max(stated, cmp.Or(a.Window, new(Window)).Rate)
+	return nil, stated * max(1, p.demand.Rate/expected)
 }
 
 // deployed returns the allocation that a routing gives the keys on n partitions. A nil routing hashes all keys.

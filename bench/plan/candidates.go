@@ -29,7 +29,7 @@ func (r ranker) counts(choice Choice) (list []int) {
 			continue
 		}
 		if d.Partitions > 0 { // In a multiple, each new partition takes its keys from only one old partition.
-			list = append(list, factor*d.Partitions)
+			list = append(list, d.Partitions, factor*d.hashedToday())
 		} else {
 			list = append(list, factor, factor*d.Consumers)
 		}
@@ -101,6 +101,9 @@ const (
 func (r ranker) threadRange(choice Choice, a allocation) (fewest, most int) {
 	d := r.demand
 	switch {
+	case choice == Today && a.shared:
+		each := max(1, d.Consumers/a.partitions)
+		return each, each
 	case choice == ShareGroup:
 		fewest = max(2, ceil(float64(d.fewestConsumers())/float64(a.partitions)))
 		most = min(cmp.Or(d.MaxConsumers, maxShareGroup), maxShareGroup) / a.partitions
@@ -121,6 +124,10 @@ func (r ranker) threadRange(choice Choice, a allocation) (fewest, most int) {
 // layouts lists the ways in which a remedy places keys on about n partitions, as far as they do not depend on the group.
 func (r ranker) layouts(choice Choice, n int) []allocation {
 	a := keyHash(n)
+	if r.demand.keeps(choice) != "" && n == r.demand.Partitions && !r.evenKeys {
+		a = r.layoutToday
+		a.threads = r.demand.threadsToday()
+	}
 	switch choice {
 	case Isolated:
 		return r.isolations(n)
@@ -129,7 +136,7 @@ func (r ranker) layouts(choice Choice, n int) []allocation {
 	case ShareGroup:
 		a.shared = true
 	}
-	a.keyless = choice == NoKey || r.evenKeys
+	a.keyless = r.demand.remedyOf(choice) == NoKey || r.evenKeys
 	return []allocation{a}
 }
 
@@ -174,11 +181,13 @@ func (r ranker) listedKeys(share float64, n int) int {
 func (r ranker) isolations(n int) (list []allocation) {
 	d := r.demand
 	keys := min(r.listedKeys(weights.isolatedShare, n), ceil(weights.reservedShare*float64(n)))
+	order := r.inPlace(r.top[:keys])
 	isolate := func(partitions int) allocation {
 		a := keyHash(partitions)
 		a.hashed -= keys
-		for i, k := range r.top[:keys] {
-			a.table = append(a.table, route{k.key, []int{a.hashed + i}})
+		for _, k := range r.top[:keys] {
+			position := slices.IndexFunc(order, func(other topKey) bool { return other.key == k.key })
+			a.table = append(a.table, route{k.key, []int{a.hashed + position}})
 		}
 		return a
 	}
@@ -187,8 +196,12 @@ func (r ranker) isolations(n int) (list []allocation) {
 		list = append(list, isolate(n))
 	}
 	// Adding them moves no other key.
-	if d.Partitions > 0 && d.To == 0 && n+keys <= d.MaxPartitions {
-		list = append(list, isolate(n+keys))
+	grown := n + keys
+	if n == d.Partitions {
+		grown = d.hashedToday() + keys
+	}
+	if d.Partitions > 0 && d.To == 0 && grown > n && grown <= d.MaxPartitions {
+		list = append(list, isolate(grown))
 	}
 	return list
 }

@@ -16,10 +16,19 @@ import (
 	"github.com/keyspread/keyspread/partition"
 )
 
+// unchanged returns plain hashing on n partitions, with today's group.
 func (p *Planner) unchanged(n int) allocation {
 	a := withGroup(n, min(n, cmp.Or(p.demand.Consumers, p.demand.groupToday(), n)))
 	a.threads = p.demand.threadsToday()
 	return a
+}
+
+// baseline returns today's topic or, if there is none, plain hashing on the count for even load.
+func (p *Planner) baseline() allocation {
+	if p.demand.Partitions > 0 {
+		return p.today()
+	}
+	return p.unchanged(p.evenCount())
 }
 
 // A Comparison is an experiment with key hashing, salting and, if there are several partitions, isolation.

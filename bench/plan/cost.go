@@ -199,19 +199,24 @@ func (r ranker) even() float64 {
 func (r ranker) effort(c *candidate) (sum float64) {
 	d := r.demand
 	exists := d.Partitions > 0
-	if exists && c.members() != d.groupToday() {
+	members, shares := d.groupToday(), d.deployedRemedy() == ShareGroup
+	if shares {
+		members = d.Consumers
+	}
+	if exists && c.members() != members {
 		sum += weights.resize
 	}
 	if exists && c.partitions > d.Partitions {
 		sum += weights.grow
 	}
-	if c.threads > d.threadsToday() || c.shared {
+	if !shares && (c.threads > d.threadsToday() || c.shared) {
 		sum += weights.consumerCode
 	}
 	if c.choice == NoKey {
 		sum += weights.dropKey
 	}
-	if c.choice.Routes() {
+	// To replace or remove a deployed routing also takes every producer, and usually a pause.
+	if c.choice.Routes() || d.deployedRemedy() != d.keeps(c.choice) {
 		sum += weights.router
 	}
 	return sum

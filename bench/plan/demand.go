@@ -60,6 +60,8 @@ type Demand struct {
 	Partitions int `json:"partitions,omitempty"` // partition count today; default: that of the topic
 	Consumers  int `json:"consumers,omitempty"`  // size of the group today; default: one per partition, up to MaxConsumers
 	Threads    int `json:"threads,omitempty"`    // in each consumer today; default 1; applies only with PerThread
+	// Base is what an earlier plan has put in place; see [Advice.Deployed]. Without it, producers hash their keys.
+	Base *Deployment `json:"-"`
 	// Assignor is that of the group. The default is that of the client library.
 	Assignor assignor.Assignor `json:"assignor"`
 
@@ -314,9 +316,11 @@ func (d *Demand) mostThreads() int {
 	return 1
 }
 
-// selects reports whether a remedy may be the recommendation, given Choice. To resize the group includes keeping it.
+// selects reports whether a remedy may be the recommendation, given Choice. To resize the group includes keeping it,
+// and to protect the tenants includes keeping their deployed quotas.
 func (d *Demand) selects(c Choice) bool {
-	return d.Choice == "" || d.Choice == c || d.Choice == Consumers && c == Today
+	includesToday := d.Choice == Consumers || d.Choice == PerTenant && d.deployedRemedy() == PerTenant
+	return d.Choice == "" || d.Choice == c || includesToday && c == Today
 }
 
 // fullness returns the higher of the utilisations of a consumer and of a partition, as a share of its limit.

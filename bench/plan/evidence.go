@@ -57,10 +57,12 @@ const shownKeys = 6
 func (p *Planner) evidence(ctx context.Context, a *Advice, best *remedy, remedies []*remedy) (e *Evidence, err error) {
 	e = new(Evidence)
 	baseline := p.unchanged(cmp.Or(p.demand.Partitions, min(p.demand.throughputBound(), p.demand.MaxPartitions)))
+	surged := baseline // See Surge.Partitions.
 	hashed := slices.IndexFunc(remedies, func(r *remedy) bool { return r.choice == Partitions && r.candidate != nil })
 	switch {
 	case a.Today != nil:
 		e.Hashing = a.Find(Today)
+		baseline = p.today()
 	case hashed >= 0:
 		e.Hashing = a.Find(Partitions)
 		e.Formula, err = p.proposal(p.formula(baseline))
@@ -95,8 +97,7 @@ func (p *Planner) evidence(ctx context.Context, a *Advice, best *remedy, remedie
 		p.addResizes(e, baseline.partitions)
 	}
 
-	surged := baseline // See Surge.Partitions.
-	if best.obstacle == "" && !best.choice.Routes() && !best.choice.IgnoresOrder() {
+	if best.obstacle == "" && p.demand.remedyOf(best.choice) == "" {
 		surged = best.allocation
 	} else if hashed >= 0 {
 		surged = remedies[hashed].allocation

@@ -9,14 +9,23 @@ import (
 // Cheapest returns the candidate that the ranking recommends, without simulating it, or nil. That is quick enough to
 // test the properties of the ranking on many demands.
 func (p *Planner) Cheapest(ctx context.Context) *Proposal {
+	if a := p.CheapestAdvice(ctx); a != nil {
+		return a.Plans[0]
+	}
+	return nil
+}
+
+// CheapestAdvice is like Cheapest, and adds the demand and the routing.
+func (p *Planner) CheapestAdvice(ctx context.Context) *Advice {
 	c := p.cheapestOf(ctx, p.allowed())
 	if c == nil {
 		return nil
 	}
-	return &Proposal{
-		Choice: c.choice, Partitions: c.partitions, Consumers: c.members(), Threads: c.threads, Utilisation: c.utilisation,
-		Risk: c.risk, Cost: c.cost,
+	best := &Proposal{
+		Choice: c.choice, Partitions: c.partitions, Consumers: c.members(), Threads: c.threadsEach(),
+		Utilisation: c.utilisation, Risk: c.risk, Cost: c.cost,
 	}
+	return &Advice{Demand: *p.demand, Plans: []*Proposal{best}, Routing: p.deployable(c.allocation)}
 }
 
 // CheapestOfAll is like Cheapest, but judges every candidate in full, without the bounds that shorten the search.

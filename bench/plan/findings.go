@@ -73,7 +73,7 @@ func (p *Planner) keyRisks(r *remedy) (list []finding.Finding) {
 	if r.backtest != nil && !r.backtest.Passed {
 		list = append(list, finding.Finding{Code: finding.BacktestFailed, Value: r.backtest.Utilisation})
 	}
-	if k := p.surgingKey(); k != nil && r.choice != Overflow && r.choice != NoKey {
+	if k := p.surgingKey(); k != nil && r.overflow == nil && !r.keyless {
 		name := p.source.Keys.Name(k.key, p.source.Encoding)
 		f := finding.Finding{Code: finding.HotKeysChange, Name: name, Value: k.peak / d.ConsumerRate}
 		if obstacle := p.forbids(Overflow); obstacle == "" || obstacle == BreaksOrder {
@@ -102,7 +102,7 @@ func (p *Planner) surgingKey() *topKey {
 // keyMistakes returns a finding if the largest key is empty or nearly all the traffic, and is hot.
 // Such a key is usually a default value that was never meant to keep anything in order.
 func (p *Planner) keyMistakes() []finding.Finding {
-	if p.hotKeys() == 0 {
+	if p.hotKeys() == 0 || p.layoutToday.keyless {
 		return nil
 	}
 	k := p.top[0]

@@ -15,6 +15,8 @@
 //     repeats the ranking on the first half of a trace to test the result on the second (backtest.go).
 //  5. It recommends the cheapest feasible plan (remedy.go).
 //
+// To plan again from a plan that is deployed, start from [Advice.Deployed] (base.go).
+//
 // Every weight and threshold is in the variable weights, in cost.go, with its reason.
 //
 // README.md shows how well the advice holds on real and on generated traffic.
@@ -42,6 +44,7 @@ import (
 type source struct {
 	traffic.Traffic
 	partition.Topic
+	layoutToday allocation
 }
 
 // newSource draws the keys of synthetic traffic, and drops the times if they would give false peaks. It returns the
@@ -50,7 +53,7 @@ func newSource(t *traffic.Traffic, topic partition.Topic) (s source, unusable st
 	if err := checkTraffic(t); err != nil {
 		return s, "", err
 	}
-	s = source{*t, topic}
+	s = source{Traffic: *t, Topic: topic}
 	if s.Client == nil {
 		s.Client, _ = partition.Lookup("java")
 	}
@@ -229,10 +232,13 @@ func New(t *traffic.Traffic, topic partition.Topic, d Demand) (*Planner, error) 
 		return nil, finding.Invalid("perTenant", "name the field that is the tenant", "the keys have no tenants")
 	case records == 0:
 		return nil, errors.New("the input has no records")
-	case source.Keys.Len() == 1 && source.Keys.HasNull() && d.Choice != NoKey:
+	case source.Keys.Len() == 1 && source.Keys.HasNull() && d.Choice != NoKey && d.deployedRemedy() != NoKey:
 		return nil, errors.New("no record has a key; to plan for even load, give only the rates")
 	case size > 0:
 		d.RecordBytes = float64(size) / float64(records)
+	}
+	if source.layoutToday, err = layoutToday(&d, source); err != nil {
+		return nil, err
 	}
 	s := newSample(source, &d)
 	window := d.window()
@@ -291,8 +297,10 @@ func plannerFor(source source, s sample, digests *partition.Digests, d Demand) *
 		s.measured = false
 		t.inBytes = newEstimate(s, digests, t.scale/d.RecordBytes, d.writeLimit())
 	}
+	r := newRanker(t, &d)
+	r.layoutToday = source.layoutToday
 	return &Planner{
-		ranker: newRanker(t, &d), source: source,
+		ranker: r, source: source,
 		simulated: map[string]*bench.Result{}, constant: map[*window]*traffic.Traffic{},
 	}
 }

@@ -56,9 +56,10 @@ func (p *Planner) advice(ctx context.Context, best *remedy, remedies []*remedy) 
 func (p *Planner) describeTraffic(a *Advice) {
 	d, busiest := p.demand, p.windows[0]
 	if d.Partitions > 0 {
-		today := p.unchanged(d.Partitions)
+		today := p.today()
 		a.Today = &Baseline{
-			Partitions: d.Partitions, Consumers: today.consumers, Threads: today.threads, Utilisation: p.utilisation(today),
+			Partitions: d.Partitions, Consumers: today.members(), Threads: today.threadsEach(),
+			Remedy: d.deployedRemedy(), Utilisation: p.utilisation(today),
 		}
 	}
 	if p.recordedInTime() {
@@ -94,7 +95,8 @@ func (p *Planner) recordedRate() float64 { return p.peak() * p.unit() / float64(
 func (p *Planner) proposal(r *remedy) (_ *Proposal, err error) {
 	d := p.demand
 	out := &Proposal{
-		Choice: r.choice, Feasible: r.obstacle == "", Obstacle: r.obstacle, Partitions: p.evenCount(),
+		Choice: r.choice, Keeps: d.keeps(r.choice),
+		Feasible: r.obstacle == "", Obstacle: r.obstacle, Partitions: p.evenCount(),
 		KeepsOrder: p.keepsOrder(r.choice), Backtest: r.backtest, Simulation: r.simulated, HotKeys: []HotKey{},
 	}
 	if r.candidate == nil {
@@ -115,7 +117,7 @@ func (p *Planner) proposal(r *remedy) (_ *Proposal, err error) {
 	out.Cost = out.Costs.Total()
 	out.Partitions = a.partitions
 	out.Consumers = a.members()
-	out.Threads = a.threads * a.consumers / a.members()
+	out.Threads = a.threadsEach()
 	out.Poll = p.safePoll(a)
 	out.DecidedBy = p.decidedBy(r)
 	if !math.IsInf(d.writeRate(), 1) {
@@ -239,7 +241,7 @@ func (p *Planner) oversized() *Oversized {
 		HotKey: p.hotKey(key, peak, nil), Limit: limit, Utilisation: utilisation,
 		PeakSeconds: float64(d.window()) / 1e9,
 	}
-	a := p.unchanged(cmp.Or(d.Partitions, p.evenCount()))
+	a := p.baseline()
 	window := floats.MaxIdx(p.rates(key))
 	consumers := p.owners(a)
 	together := consumers.sum(p.loads(a)[window])[consumers[a.home(p.digests, key)[0]]].rate
@@ -260,20 +262,23 @@ func (p *Planner) hotKey(key int, peak float64, partitions []int) HotKey {
 // churn returns the shares of the hashed keys, and of their records, that an allocation moves from today's partitions.
 func (p *Planner) churn(to allocation) (ofKeys, ofRecords *float64) {
 	var keys, records, keysMoved, recordsMoved float64
+	from := p.layoutToday
+	if from.keyless || to.deployed != nil {
+		return new(0.0), new(0.0)
+	}
 	if to.keyless {
 		return new(1.0), new(1.0)
 	}
 	// Hashing all keys at once is much quicker than routing each, and only tenants and listed keys need the latter.
-	before := slices.Clone(p.place(p.demand.Partitions))
+	before := slices.Clone(p.place(from.hashed))
 	after := p.place(to.hashed)
-	routed := slices.Repeat([]bool{to.tenants != nil}, p.keys)
+	routed := slices.Repeat([]bool{to.tenants != nil || from.fixed != nil}, p.keys)
 	for _, r := range to.table {
 		routed[r.key] = true
 	}
 	partitionsOf := to.router(p.digests)
 	for key, placement := range before {
-		home, hashed := placement.Partition()
-		if !hashed {
+		if !placement.Decided() {
 			continue
 		}
 		n := float64(p.source.Keys.Records(key))
@@ -281,7 +286,7 @@ func (p *Planner) churn(to allocation) (ofKeys, ofRecords *float64) {
 		records += n
 		moved := after[key] != placement
 		if routed[key] {
-			moved = !slices.Equal(partitionsOf(key), []int{home})
+			moved = !slices.Equal(partitionsOf(key), from.home(p.digests, key))
 		}
 		if moved {
 			keysMoved++
@@ -293,6 +298,9 @@ func (p *Planner) churn(to allocation) (ofKeys, ofRecords *float64) {
 
 // deployable returns the configuration for producers.
 func (p *Planner) deployable(o allocation) *deploy.Plan {
+	if o.deployed != nil {
+		return new(*o.deployed)
+	}
 	s := p.source
 	plan := &deploy.Plan{
 		Schema: deploy.Schema, Client: s.Client.Name, KeyEncoding: s.Encoding.String(), Partitions: o.partitions,
@@ -316,7 +324,8 @@ func (p *Planner) deployable(o allocation) *deploy.Plan {
 		plan.AddSaltedKeys()
 	case o.table != nil:
 		plan.Isolated = &deploy.IsolatedKeys{Partitions: len(o.table)}
-		for _, r := range o.table {
+		byPartition := func(a, b route) int { return a.partitions[0] - b.partitions[0] }
+		for _, r := range slices.SortedFunc(slices.Values(o.table), byPartition) {
 			plan.Isolated.Keys = append(plan.Isolated.Keys, deploy.KeyOf(s.Keys.Key(r.key), encoding))
 		}
 	case o.tenants != nil:

@@ -7,6 +7,8 @@ import (
 	"slices"
 	"sort"
 	"sync"
+
+	"gonum.org/v1/gonum/floats"
 )
 
 // A ranker finds the cheapest candidate of a remedy that meets the constraints of a demand. It only calculates, and
@@ -15,6 +17,8 @@ type ranker struct {
 	*estimate
 	demand *Demand
 	trials func() *trials
+	// layoutToday is where today's producers send the keys. It has no partitions for a new topic.
+	layoutToday allocation
 	// assignments caches the owners of the partitions, by the numbers of partitions and of consumers.
 	assignments map[[2]int]owners
 
@@ -179,7 +183,7 @@ func (r ranker) figures(choice Choice, a allocation) *figures {
 		consumer:        sync.OnceValue(func() float64 { return r.busiestConsumer(a) }),
 		partition:       sync.OnceValue(func() float64 { return slices.Max(r.estimatedRates(a, a.eachPartition())) }),
 		written:         sync.OnceValue(func() float64 { return r.writeUtilisation(a) }),
-		reordered:       sync.OnceValue(func() float64 { return r.reorderedShare(choice, a) }),
+		reordered:       sync.OnceValue(func() float64 { return r.reorderedShare(a) }),
 		trialPeaks:      sync.OnceValue(func() []float64 { return r.trials().peaks(a, r.owners(a), r.capacity(mostThreads)) }),
 	}
 	if a.overflow == nil { // With overflow, any key may fill its partition, which complete accounts for.
@@ -247,20 +251,21 @@ func (r ranker) leavesRoom(a allocation, f *figures) bool {
 
 // reorderedShare estimates the share of the records that a remedy processes out of order at the peak. It is rough, but
 // it grows smoothly with the rate, and a simulation of every candidate would take minutes.
-func (r ranker) reorderedShare(choice Choice, a allocation) (share float64) {
-	switch choice {
-	case Overflow:
+func (r ranker) reorderedShare(a allocation) float64 {
+	if a.overflow != nil {
 		return r.divertedRate(a) / r.peakRate()
-	case Salted:
-		for i := range r.windows {
-			salted := 0.0
-			for id, route := range a.table {
-				if len(route.partitions) > 1 {
-					salted += r.top[id].rates[i]
-				}
-			}
-			share = max(share, weights.saltedReordering*salted/r.peakRate())
+	}
+	routed := r.top[:len(a.table)]
+	if a.fixed != nil { // A deployed table can list any key.
+		routed = r.top
+	}
+	partitionsOf := a.router(r.digests)
+	salted := make([]float64, len(r.windows))
+	for _, k := range routed {
+		if len(partitionsOf(k.key)) > 1 {
+			floats.Add(salted, k.rates)
 		}
 	}
-	return share // NoKey and ShareGroup are feasible only if no order is needed.
+	// NoKey and ShareGroup get 0, because they are feasible only if no order is needed.
+	return weights.saltedReordering * slices.Max(salted) / r.peakRate()
 }

@@ -106,22 +106,21 @@ func TestAllowingMoreNeverCostsMore(t *testing.T) {
 	})
 }
 
-// A demand cannot describe today's router or threads. So a plan with either must come back with the same size, and any
-// other as today.
 func TestPlanningAgainChangesNothing(t *testing.T) {
 	forRandomRequests(t, 24, 150, func(r request) {
 		r.demand.Choice = ""
-		first := r.planner(unchanged).Cheapest(r.Context())
-		if first == nil || first.Choice.Routes() {
+		first := r.planner(unchanged).CheapestAdvice(r.Context())
+		if first == nil {
 			return
 		}
-		again := r.planner(func(d *plan.Demand) {
-			d.Partitions = first.Partitions
-			d.Consumers = first.Consumers
-		}).Cheapest(r.Context())
-		assert.Assert(r, again != nil)
-		same := again.Partitions == first.Partitions && again.Consumers == first.Consumers && again.Threads <= first.Threads
-		assert.Check(r, same && (again.Choice == plan.Today || first.Threads > 1), "%+v, and then %+v", first, again)
+		deployed, err := first.Deployed()
+		assert.NilError(r, err)
+		before := first.Plans[0]
+		again := r.planner(func(d *plan.Demand) { *d = deployed }).Cheapest(r.Context())
+		assert.Assert(r, again != nil, "%+v", before)
+		same := again.Partitions == before.Partitions && again.Consumers == before.Consumers &&
+			again.Threads == before.Threads && near(again.Utilisation, before.Utilisation, 1e-6)
+		assert.Check(r, same && again.Choice == plan.Today, "%+v, and then %+v", before, again)
 	})
 }
 

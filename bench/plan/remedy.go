@@ -81,6 +81,11 @@ type remedy struct {
 func (p *Planner) choices() []Choice {
 	d := p.demand
 	return slices.DeleteFunc(Choices(), func(c Choice) bool {
+		// Nobody goes back from these two for capacity, so only the sizes can change.
+		if deployed := d.deployedRemedy(); deployed == ShareGroup && c != Today && c != ShareGroup ||
+			deployed == NoKey && (c.Routes() || c.IgnoresOrder()) {
+			return true
+		}
 		switch c {
 		case Today:
 			return d.Partitions == 0
@@ -110,11 +115,13 @@ func (p *Planner) forbids(c Choice) Obstacle {
 		return OtherCount
 	case d.keysMustStay() && (c.Routes() || c == NoKey || grows && d.Partitions > 0):
 		return KeysMustStay
+	case d.keysMustStay() && d.deployedRemedy() != d.keeps(c):
+		return KeysMustStay
 	case d.Joined && c == ShareGroup: // Any member may get a key, and only one has its state.
 		return KeysMustStay
 	case !p.clientCanRun(c):
 		return OtherClient
-	case c.Reorders() && !allowsReordering:
+	case d.remedyOf(c).Reorders() && !allowsReordering:
 		return BreaksOrder
 	}
 	return ""
@@ -198,7 +205,7 @@ func (p *Planner) size(ctx context.Context, choice Choice) *remedy {
 	r.obstacle = p.whyNoSize(choice)
 	switch { // The user has asked about these sizes, so the advice shows how far they are from fitting.
 	case choice == Today:
-		r.candidate = p.judge(Today, p.unchanged(d.Partitions))
+		r.candidate = p.judge(Today, p.today())
 	case choice == Partitions && d.To > 0:
 		r.candidate = p.judge(Partitions, withGroup(d.To, min(d.To, cmp.Or(d.MaxConsumers, d.To))))
 	}
@@ -210,7 +217,8 @@ func (p *Planner) whyNoSize(choice Choice) Obstacle {
 		return TooManyProducers
 	}
 	key, utilisation, _ := p.largestKeyLoad()
-	canSplit := choice.IgnoresOrder() || choice.Reorders() && key != p.null
+	remedy := p.demand.remedyOf(choice)
+	canSplit := remedy.IgnoresOrder() || remedy.Reorders() && key != p.null
 	if utilisation > 1 && !canSplit {
 		return KeyTooLarge
 	}
@@ -293,7 +301,7 @@ func (p *Planner) meetLatency(ctx context.Context, r *remedy, bound float64) (bo
 // keepsOrder reports whether the records of every key stay in order.
 func (p *Planner) keepsOrder(c Choice) bool {
 	sharedKeys := c == PerTenant && finding.Has(p.tenantFindings(), finding.SharedKeys)
-	return !c.Reorders() && !sharedKeys && !p.source.Client.IgnoresKey()
+	return !p.demand.remedyOf(c).Reorders() && !sharedKeys && !p.source.Client.IgnoresKey()
 }
 
 // recommend returns the cheapest feasible remedy that the demand selects. If none is feasible, it returns the one that

@@ -53,7 +53,7 @@ func (p *Planner) findIdleLatency(ctx context.Context) error {
 	if p.demand.LatencyP99Seconds == 0 {
 		return nil
 	}
-	e, err := p.experimentFor(p.unchanged(cmp.Or(p.demand.Partitions, p.evenCount())), searchSeed)
+	e, err := p.experimentFor(p.baseline(), searchSeed)
 	if err != nil {
 		return err
 	}
@@ -115,7 +115,8 @@ func (p *Planner) replays() bool {
 
 // id identifies the simulation of an allocation without tenants.
 func (a allocation) id(seed uint64) string {
-	return fmt.Sprint(a.partitions, a.consumers, a.threads, a.shared, a.keyless, a.hashed, a.table, a.overflow, seed)
+	return fmt.Sprint(a.partitions, a.consumers, a.threads, a.shared, a.keyless, a.hashed, a.table, a.overflow,
+		a.deployed != nil, seed)
 }
 
 // simulate runs the experiment of an allocation.
@@ -303,10 +304,7 @@ func run(ctx context.Context, e *bench.Experiment) (*bench.Result, error) {
 // strategy, and change its parameters.
 func (p *Planner) setStrategy(e *bench.Experiment, a allocation) {
 	var s strategy.Strategy = &strategy.KeyHash{}
-	routing := a.deployed
-	if routing == nil {
-		routing = p.deployable(a)
-	}
+	routing := p.deployable(a)
 	switch o := a.overflow; {
 	case a.shared:
 		s = &strategy.ShareGroup{Consumers: a.members()}

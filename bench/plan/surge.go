@@ -253,6 +253,7 @@ func (p *Planner) keyedByTenant(w *window) (_ *traffic.Traffic, err error) {
 // planFor returns the cheapest plan for the same demand with other keys.
 func (p *Planner) planFor(ctx context.Context, t *traffic.Traffic) (*Keying, error) {
 	d := *p.demand
+	d.Base = nil // A deployed routing is for the other key.
 	d.Choice = ""
 	if p.measured && t.Trace != nil {
 		d.Rate = 0

@@ -15,14 +15,17 @@ func (p *Planner) faster() *Faster {
 	if d.Partitions == 0 {
 		return nil
 	}
-	today := p.unchanged(d.Partitions)
+	today := p.today()
 	f := &Faster{Factor: d.fullness(p.utilisation(today), 0)}
 	if f.Factor <= 1+roundingSlack || p.writeUtilisation(today) > 1 {
 		return nil
 	}
 	_, key := p.largestKey()
+	if d.deployedRemedy().Reorders() { // Only a part of the key reaches one thread.
+		key = p.busiestKey(today)
+	}
 	f.KeyUtilisation = key / d.ConsumerRate
-	if d.PerThread && f.KeyUtilisation <= p.ceiling {
+	if d.PerThread && !today.shared && f.KeyUtilisation <= p.ceiling {
 		f.Threads = ceil(f.Factor * float64(today.threads))
 	}
 	return f
@@ -140,7 +143,7 @@ func (p *Planner) actRate(ctx context.Context, today *candidate) float64 {
 
 // fewestConsumers returns the cheapest group for today's topic if it could shrink, or 0 if that is not smaller.
 func (p *Planner) fewestConsumers(ctx context.Context, today *candidate) int {
-	if p.demand.LatencyP99Seconds > 0 { // Only a simulation could tell.
+	if p.demand.LatencyP99Seconds > 0 || today.shared { // Only a simulation could tell.
 		return 0
 	}
 	fromOne := p.with(func(d *Demand) { d.Consumers = 1 })

@@ -105,8 +105,8 @@ func decodeStrictly(text []byte, p *Plan) error {
 
 // A proposal is one of the remedies in a file from "keyspread plan".
 type proposal struct {
-	Choice   string
-	Feasible bool
+	Choice, Keeps string
+	Feasible      bool
 }
 
 // decodeAdvice reads the routing in a file from "keyspread plan". The other fields change between releases, and must
@@ -126,6 +126,7 @@ func (p *Plan) decodeAdvice(text []byte, best proposal) error {
 	if err := decodeStrictly(text, p); err != nil {
 		return err
 	}
+	best.Choice = cmp.Or(best.Keeps, best.Choice) // A plan that changes only the group keeps the deployed routing.
 	needsRouting := slices.Contains([]string{"pinned", "isolated", "salted", "overflow", "per-tenant"}, best.Choice)
 	switch {
 	case !best.Feasible:
@@ -157,6 +158,13 @@ func (p *Plan) Check() error {
 
 // Routes reports whether the plan sends any record elsewhere than its client does.
 func (p *Plan) Routes() bool { return p.sections() > 0 }
+
+// MovesOrderedKeys reports whether the plan gives some key one partition that may not be its hashed one. The order of
+// such a key is at risk both when the plan is deployed and when it is replaced.
+func (p *Plan) MovesOrderedKeys() bool {
+	pins := slices.ContainsFunc(p.Table, func(r Route) bool { return len(r.Partitions) == 1 })
+	return pins || p.Isolated != nil || p.dedicatedTenants() != nil
+}
 
 // sections returns the number of the plan's sections that route records.
 func (p *Plan) sections() (n int) {

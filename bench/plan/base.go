@@ -1,0 +1,133 @@
+package plan
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/bench/traffic"
+	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/deploy"
+)
+
+// A Deployment is what an earlier plan has put in place, apart from the sizes of the topic and the group.
+type Deployment struct {
+	// Remedy is a routing, [NoKey] or [ShareGroup]. It is empty for plain hashing and an ordinary group.
+	Remedy  Choice
+	Routing *deploy.Plan // what the producers have loaded; required
+}
+
+// Deployed returns the demand from which to plan again, once the first plan of a has been carried out. The topic, the
+// group and the routing of that plan are then today's, and the limits stay the same. Set the rate with
+// [Advice.LaterRate]. Deployed uses the same fields as [Advice.Apply], and has the same errors.
+func (a *Advice) Deployed() (Demand, error) {
+	if err := a.checkDeployable(); err != nil {
+		return Demand{}, err
+	}
+	d, best := a.Demand, a.Plans[0]
+	remedy := best.Remedy()
+	d.Base = &Deployment{Remedy: remedy, Routing: a.Routing}
+	d.Partitions = a.Routing.Partitions
+	d.Consumers = cmp.Or(best.ConsumersToday, best.Consumers)
+	d.Threads = best.Threads
+	d.To = 0
+	d.Choice = ""
+	if remedy == PerTenant { // Quotas are a requirement, and no other remedy would bring them.
+		d.Choice = PerTenant
+	}
+	// To select a remedy was to accept what it does to the order of records.
+	d.AllowReorder = d.AllowReorder || remedy.Reorders()
+	d.Unordered = d.Unordered || remedy.IgnoresOrder()
+	return d, nil
+}
+
+// LaterRate returns the Demand.Rate at which to plan again for later traffic. It agrees with [Advice.Apply], so a plan
+// that fails there is not called healthy here. The result is 0 if the rate is to come from the times of the traffic.
+func (a *Advice) LaterRate(t *traffic.Traffic, topic partition.Topic) float64 {
+	recorded, rate := a.laterRate(t, topic.Resized(0))
+	if recorded != nil {
+		return 0
+	}
+	return rate
+}
+
+// Remedy returns the routing, [NoKey] or [ShareGroup] that is in force under the plan, whether the plan brings it or
+// keeps it. The result is empty for plain hashing and an ordinary group.
+func (p *Proposal) Remedy() Choice {
+	if p.Choice.Routes() || p.Choice.IgnoresOrder() {
+		return p.Choice
+	}
+	return p.Keeps
+}
+
+// deployedRemedy returns the remedy of Demand.Base, or "".
+func (d *Demand) deployedRemedy() Choice { return cmp.Or(d.Base, new(Deployment)).Remedy }
+
+// keeps returns the deployed remedy if it stays in force under a choice, and otherwise "". A routing is for one
+// partition count, so only a change to the group keeps it. A null key and a share group suit any count.
+func (d *Demand) keeps(c Choice) Choice {
+	remedy := d.deployedRemedy()
+	if remedy.IgnoresOrder() || c == Today || c == Consumers || c == Threads {
+		return remedy
+	}
+	return ""
+}
+
+// remedyOf is like [Proposal.Remedy] for a choice.
+func (d *Demand) remedyOf(c Choice) Choice { return (&Proposal{Choice: c, Keeps: d.keeps(c)}).Remedy() }
+
+// hashedToday returns the number of partitions over which today's producers hash the keys that they do not route.
+func (d *Demand) hashedToday() int {
+	if d.Base != nil && d.Base.Routing.Isolated != nil {
+		return d.Partitions - d.Base.Routing.Isolated.Partitions
+	}
+	return d.Partitions
+}
+
+// layoutToday returns where today's producers send the keys. It has one consumer for each partition.
+func layoutToday(d *Demand, s source) (allocation, error) {
+	if d.Base == nil {
+		return keyHash(d.Partitions), nil
+	}
+	switch routing := d.Base.Routing; {
+	case routing.Partitions != d.Partitions:
+		return allocation{}, finding.Conflict("partitions", "base", "remove one of them",
+			"the deployed plan is for %d partitions", routing.Partitions)
+	case routing.Client != s.Client.Name:
+		return allocation{}, finding.Conflict("client", "base", "remove one of them",
+			"the deployed plan is for %s", routing.Client)
+	case len(routing.Tenants) > 0 && !s.Keys.HasTenants():
+		return allocation{}, finding.Invalid("perTenant", "name the field that is the tenant", "the keys have no tenants")
+	}
+	a, err := deployed(d.Base.Routing, d.Partitions, s.Keys)
+	a.keyless = d.Base.Remedy == NoKey
+	a.shared = d.Base.Remedy == ShareGroup
+	return a, err
+}
+
+// today returns the allocation of an existing topic as it is.
+func (p *Planner) today() allocation {
+	d, a := p.demand, p.layoutToday
+	a.consumers = d.groupToday()
+	a.threads = d.threadsToday()
+	if a.shared {
+		a.consumers = a.partitions
+		a.threads = max(1, d.Consumers/a.partitions)
+	}
+	return a
+}
+
+// inPlace returns the largest keys in the order in which they get the reserved partitions. A key that is isolated today
+// comes first, so that it can keep its partition.
+func (r ranker) inPlace(keys []topKey) []topKey {
+	position := func(k topKey) int {
+		if home := r.layoutToday.home(r.digests, k.key)[0]; home >= r.layoutToday.hashed {
+			return home
+		}
+		return r.layoutToday.partitions
+	}
+	if r.layoutToday.hashed == r.layoutToday.partitions {
+		return keys
+	}
+	return slices.SortedStableFunc(slices.Values(keys), func(a, b topKey) int { return position(a) - position(b) })
+}

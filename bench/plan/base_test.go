@@ -1,0 +1,82 @@
+package plan_test
+
+import (
+	"testing"
+
+	"gotest.tools/v3/assert"
+
+	"github.com/keyspread/keyspread/bench/plan"
+	"github.com/keyspread/keyspread/bench/traffic"
+	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/deploy"
+)
+
+// Whatever a plan has put in place, it is today afterwards: with the same figures, the same routing and no churn.
+func TestDeployedPlanIsToday(t *testing.T) {
+	keys := &traffic.Traffic{Keys: withWhale(t, 2000, 0.18)}
+	for _, choice := range []plan.Choice{
+		plan.Partitions, plan.Pinned, plan.Isolated, plan.Salted, plan.Overflow, plan.NoKey, plan.ShareGroup,
+	} {
+		t.Run(string(choice), func(t *testing.T) {
+			t.Parallel()
+			first := advise(t, keys.Keys, plan.Demand{Rate: 4000, ConsumerRate: 1000, Partitions: 4, Choice: choice})
+			before := first.Plans[0]
+			d, err := first.Deployed()
+			assert.NilError(t, err)
+			d.Choice = plan.Today
+			again, err := plan.Review(t.Context(), keys, java(t), d)
+			assert.NilError(t, err)
+			today := again.Plans[0]
+			assert.Assert(t, today.Feasible, summary(again))
+			assert.Equal(t, today.Remedy(), before.Remedy())
+			assert.Equal(t, today.Consumers, before.Consumers)
+			assert.Equal(t, today.KeepsOrder, before.KeepsOrder)
+			assert.Check(t, near(today.Utilisation, before.Utilisation, 1e-6), summary(again))
+			assert.Check(t, near(today.Cost, before.Cost-before.Costs.Effort, 1e-6), "%+v %+v", today.Costs, before.Costs)
+			assert.Equal(t, *today.KeysMovedShare, 0.0)
+			assert.DeepEqual(t, today.Simulation.Summary, before.Simulation.Summary)
+			assert.DeepEqual(t, again.Routing, first.Routing)
+
+			load, err := again.Apply(keys, java(t))
+			assert.NilError(t, err)
+			assert.Check(t, load.Fits && near(load.Utilisation, before.Utilisation, 1e-6), "%+v", load)
+		})
+	}
+}
+
+// The first plan has added a 13th partition for one key. A second, larger key gets a 14th, and no other key moves.
+func TestSecondHotKeyMovesAlone(t *testing.T) {
+	records := users(8000) // They send 10,800/s, which is too much for fewer than 12 consumers.
+	records["first"] = 6000
+	records["second"] = 6500
+	isolated := &deploy.IsolatedKeys{Keys: []partition.KeyText{partition.TextOf("first")}, Partitions: 1}
+	routing := &deploy.Plan{Schema: deploy.Schema, Client: "java", Partitions: 13, Isolated: isolated}
+	a := advise(t, weighted(t, records), plan.Demand{
+		Rate: 12_500, ConsumerRate: 1000, Partitions: 13, MaxPartitions: 14, Choice: plan.Isolated,
+		Base: &plan.Deployment{Remedy: plan.Isolated, Routing: routing},
+	})
+	p := a.Plans[0]
+	assert.Assert(t, p.Feasible && a.Today.Utilisation > 1, summary(a))
+	assert.Equal(t, p.Partitions, 14)
+	assert.DeepEqual(t, a.Routing.Isolated.Keys, append(isolated.Keys, partition.TextOf("second")))
+	assert.Check(t, near(*p.KeysMovedShare, 1.0/8002, 1e-9), *p.KeysMovedShare)
+	assert.Check(t, near(*p.RecordsMovedShare, 6500.0/92_500, 1e-9), *p.RecordsMovedShare)
+}
+
+// More consumers need no change to the producers, but more partitions make the routing invalid.
+func TestGroupGrowsUnderADeployedRouting(t *testing.T) {
+	keys := withWhale(t, 2000, 0.5)
+	first := advise(t, keys, plan.Demand{Rate: 2000, ConsumerRate: 1000, Partitions: 12, Consumers: 4, Choice: plan.Salted})
+	d, err := first.Deployed()
+	assert.NilError(t, err)
+	d.Rate *= 2
+	again := advise(t, keys, d)
+	p := again.Plans[0]
+	assert.Assert(t, p.Choice == plan.Consumers && p.Keeps == plan.Salted && !p.KeepsOrder, summary(again))
+	assert.Equal(t, p.Costs.Effort, 1.0)
+	assert.DeepEqual(t, again.Routing, first.Routing)
+	assert.Equal(t, again.Find(plan.Partitions).Keeps, plan.Choice(""))
+
+	d.AllowReorder = false
+	assert.Equal(t, advise(t, keys, d).Find(plan.Consumers).Obstacle, plan.BreaksOrder)
+}
