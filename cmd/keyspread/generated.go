@@ -137,7 +137,7 @@ func (r *runner) peak() time.Duration {
 
 // useScenario takes the consumer group from a scenario, as far as no flag describes it.
 func (o *planOptions) useScenario(r *runner) error {
-	if len(r.args) == 0 || !isScenario(r.args[0]) {
+	if len(r.args) == 0 || !isScenario(r.args[0]) || o.base != nil {
 		return nil
 	}
 	_, defaults, err := r.scenarioDefaults(r.args[0], new(scenario.Options))

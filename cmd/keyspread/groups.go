@@ -153,11 +153,16 @@ func (o *planOptions) plannedGroups(r *runner, a *plan.Advice) (views.Groups, er
 
 // measuredGroups returns the groups for a view.
 func (o *planOptions) measuredGroups(r *runner) views.Groups {
-	result := views.Groups{Inactive: o.inactive, Measured: !r.isSet("consumer-rate", "processing-time")}
+	result := views.Groups{Inactive: o.inactive, Measured: r.measuresThroughput()}
 	for _, g := range o.groups {
 		result.Active = append(result.Active, &views.Group{Group: g})
 	}
 	return result
+}
+
+// measuresThroughput reports whether nothing states how fast a consumer is.
+func (r *runner) measuresThroughput() bool {
+	return !r.isSet("consumer-rate", "processing-time", "base")
 }
 
 // decodeHotKeys gives the hot keys of the groups the same text as the keys of the input.

@@ -46,8 +46,10 @@ type planOptions struct {
 	brokers, export  string
 	name             string // of the topic
 	orderedBy        string
+	basePath         string
 	groupOptions
 
+	base    *basePlan        // nil without --base
 	input   *input.Input     // nil without an INPUT
 	traffic *traffic.Traffic // likewise
 	topic   partition.Topic  // today
@@ -66,6 +68,7 @@ func (o *planOptions) flags(r *runner) {
 	trafficFlags(r, d)
 	bind(r, &d.Partitions, intRange(0, placement.MaxPartitions), "partitions,p N",
 		"partition count today, or 0 for a new topic (default: detected, or 0)")
+	bind(r, &o.basePath, nonEmpty, "base FILE", "saved plan that is deployed today; it supplies all that no flag states")
 	bind(r, &d.To, intRange(1, plan.MaxPartitions), "to N", "plan for exactly this partition count")
 	bind(r, &d.Consumers, consumerCount, "consumers N", "group size today (default: detected, or one per partition)")
 	bind(r, &d.Assignor, assignor.Parse, "assignor NAME", "assignor of the group (default: detected, or the client's)")
@@ -134,6 +137,9 @@ func (o *planOptions) run(r *runner) (*reports.Document, error) {
 	}
 	if o.perTenant {
 		o.demand.Choice = plan.PerTenant
+	}
+	if err := o.readBase(r); err != nil {
+		return nil, err
 	}
 	if err := o.useScenario(r); err != nil {
 		return nil, err
@@ -246,7 +252,7 @@ func (o *planOptions) publish(r *runner, a *plan.Advice) (*views.PlanFile, error
 	if !best.Feasible {
 		return file, nil
 	}
-	if r.redact && (len(best.HotKeys) > 0 || best.Pools != nil) {
+	if remedy := best.Remedy(); r.redact && remedy.Routes() && remedy != plan.Overflow {
 		a.Routing = nil // Pseudonyms route no records, and the limits need the routing.
 	} else {
 		file.Plan = a.Routing
@@ -299,6 +305,7 @@ var demandFlags = map[string]struct{ flag, example string }{
 	"maxConsumers":      {"max-consumers", ""},
 	"assignor":          {"assignor", ""},
 	"perThread":         {"processing-time", "--processing-time 20ms"},
+	"base":              {"base", ""},
 	"client":            {"client", "--client java"},
 	"times":             {"columns", "--columns time=-"},
 }
@@ -490,6 +497,9 @@ func (o *planOptions) readKeys(r *runner) error {
 		d.Partitions = cmp.Or(d.Partitions, in.Topic.Partitions)
 	}
 	o.name = cmp.Or(o.name, topicName(path, in))
+	if o.base != nil {
+		o.applyBase(r, in)
+	}
 	if in.Scan != nil {
 		return o.useScan(r, in)
 	}

@@ -11,7 +11,6 @@ import (
 	"strings"
 
 	"github.com/keyspread/keyspread/bench/traffic"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/contract"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/views"
@@ -50,21 +49,12 @@ func (o *simulateOptions) loadPlan(r *runner) ([]*scenario.Scenario, error) {
 		return nil, usagef("%s is a plan, which has its own rates and group; change them with --set, "+
 			"as in --set workload.rate=8000/s --set consumers.count=6", path)
 	}
-	contracts, err := readFile(r, path, contract.Parse)
+	saved, err := r.readSavedPlan(path)
 	if err != nil {
-		return nil, r.configError(err)
+		return nil, err
 	}
-	saved := contracts[0]
 	advice := saved.Advice()
-	if advice == nil {
-		return nil, usagef("%s has only a routing; make a whole plan with keyspread plan -o plan.json", path)
-	}
 	topic := partition.Topic{Client: saved.Client, Encoding: saved.KeyEncoding}
-	if r.input.Resolve != nil { // The encoding may need a schema.
-		if topic.Encoding, err = r.input.Resolve(topic.Encoding); err != nil {
-			return nil, usagef("%s: %w", path, err)
-		}
-	}
 	source, t, err := r.readPlannedInput(path, topic)
 	if err != nil {
 		return nil, err

@@ -2,6 +2,7 @@ package main
 
 import (
 	"fmt"
+	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
@@ -64,12 +65,14 @@ func (o *planOptions) site(r *runner, hasRealKeys bool) views.Site {
 		if in.Scan != nil {
 			s.KeyField = in.Scan.KeyField
 		}
-		s.Switches = s.KeyField != "" || r.input.Columns.Partition == "-" && !hashed
+		s.Switches = s.KeyField != "" || r.input.Columns.Partition == "-" && !hashed && o.base == nil
 	}
 	if r.format != reports.JSON || !r.writesFile() || !hasRealKeys {
 		s.PlanFile = "plan.json"
 		if s.Switches { // The deployed plan may have that name, and is needed to go back.
 			s.PlanFile = "new-plan.json"
+		} else if o.base != nil {
+			s.PlanFile = "new-" + filepath.Base(o.basePath)
 		}
 		s.Save = o.repeatCommand(r) + " -o " + s.PlanFile
 	}
@@ -138,7 +141,7 @@ func (o *planOptions) repeatCommand(r *runner) string {
 	if until := o.input.Scan.Until; !until.IsZero() {
 		command += " --until " + until.Format(time.RFC3339)
 	}
-	if !r.isSet("consumer-rate", "processing-time") {
+	if r.measuresThroughput() {
 		command += fmt.Sprintf(" --consumer-rate %s/s", strconv.FormatFloat(o.demand.ConsumerRate, 'f', -1, 64))
 	}
 	if len(o.groups) > 0 && o.groups[0].Assignor != "" && !r.isSet("assignor") {

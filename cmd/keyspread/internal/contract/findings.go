@@ -12,6 +12,8 @@ const (
 	RulesSkipped finding.Code = "rules-skipped"
 	// PlacementSkipped means that the input has partitions, but cannot show whether they follow a plan's routing.
 	PlacementSkipped finding.Code = "placement-skipped"
+	// NotDeployed means that the records of the input contradict the plan in the file Subject.
+	NotDeployed finding.Code = "not-deployed"
 	// UnknownCount means that the rule Subject lacks a partition count from the file or resource Other.
 	UnknownCount finding.Code = "unknown-count"
 	// UnreadableFile means that the file Subject is a template, has an unknown format, or is invalid in the base.

@@ -259,9 +259,9 @@ func (c *Contract) readPlan(text []byte) error {
 		Parameters plan.Demand
 		Window     *plan.Window
 		Plans      []struct {
-			Choice             plan.Choice
-			Consumers, Threads int
-			UtilisationLimit   float64
+			Choice, Keeps                      plan.Choice
+			Consumers, ConsumersToday, Threads int
+			UtilisationLimit                   float64
 		}
 	}
 	if err := json.Unmarshal(text, &file); err != nil {
@@ -283,7 +283,8 @@ func (c *Contract) readPlan(text []byte) error {
 	}
 	saved := file.Plans[0]
 	best := &plan.Proposal{
-		Choice: saved.Choice, Consumers: saved.Consumers, Threads: saved.Threads, UtilisationLimit: saved.UtilisationLimit,
+		Choice: saved.Choice, Keeps: saved.Keeps, UtilisationLimit: saved.UtilisationLimit,
+		Consumers: saved.Consumers, ConsumersToday: saved.ConsumersToday, Threads: saved.Threads,
 	}
 	c.advice = &plan.Advice{Demand: file.Parameters, Window: file.Window, Plans: []*plan.Proposal{best}, Routing: &file.Plan}
 	return nil

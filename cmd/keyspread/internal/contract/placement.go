@@ -69,6 +69,26 @@ func (k *checker) placement() *RuleResult {
 	return r
 }
 
+// FollowedBy reports whether nothing in an input contradicts that producers follow the plan file of c.
+func (c *Contract) FollowedBy(in *input.Input) bool {
+	existing := *c
+	existing.newTopic = false // The caller says that the input is from the planned topic.
+	k := newChecker(&existing, in.Traffic.Keys, Options{Input: in})
+	k.verdict = new(Verdict)
+	placed := k.placement()
+	return placed == nil || placed.Passed
+}
+
+// hashingCodes are the findings that compare the partitions of an input with plain hashing.
+var hashingCodes = []finding.Code{finding.Unexplained, input.SplitKeys, input.StrayRecords, input.TopicGrew}
+
+// WithoutHashingFindings returns a list without the findings that [Contract.FollowedBy] replaces.
+func WithoutHashingFindings(list []finding.Finding) []finding.Finding {
+	return slices.DeleteFunc(slices.Clone(list), func(f finding.Finding) bool {
+		return slices.Contains(hashingCodes, f.Code) || f.Code == input.OtherCount
+	})
+}
+
 // inForce reports whether the input has partitions that should follow a plan. They need not if the check is about a
 // change, or if the plan is for a new topic and the input is from another one.
 func (k *checker) inForce() bool {
@@ -93,7 +113,7 @@ func (k *checker) placementFindings(placed *RuleResult) {
 	if placed == nil && k.Routing == nil || k.traffic.Observed == nil {
 		return
 	}
-	replaced := []finding.Code{finding.Unexplained, input.SplitKeys, input.StrayRecords, input.TopicGrew}
+	replaced := slices.Clone(hashingCodes)
 	if placed != nil {
 		replaced = append(replaced, input.OtherCount)
 	} else if k.inForce() {

@@ -10,6 +10,7 @@ import (
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
 	"github.com/keyspread/keyspread/partition"
 )
 
@@ -38,7 +39,7 @@ func ForPlan(name string, today partition.Topic, t *traffic.Traffic, a *plan.Adv
 	} else if today.Client.IgnoresKey() {
 		c.MinDistinctKeys = 0
 	}
-	if best.Choice == plan.NoKey {
+	if best.Remedy() == plan.NoKey {
 		c.MinDistinctKeys = 0
 	}
 	change := partition.Change{From: today, To: today.Resized(n)}
@@ -94,7 +95,7 @@ func (k *checker) utilisation() *RuleResult {
 		r.Message += fmt.Sprintf(" The sample is scaled to a peak of %s.", rate(load.Rate))
 	}
 	if !r.Passed {
-		r.Message += " Plan again with this traffic."
+		r.Message += fmt.Sprintf(" Plan again with this traffic and --base %s.", input.ShellQuote(k.Name))
 	}
 	return r
 }

@@ -33,7 +33,7 @@ func (v planView) decisionLines() []string {
 	if v.Site.Switches && v.Today != nil {
 		action += " Today's utilisation and the churn are for plain hashing, which the producers may not use."
 		if v.Site.KeyField == "" {
-			action += " If they have a plan that keyspread check passes, keep that one."
+			action += " If they follow a saved plan, give that with --base."
 		}
 	}
 	if v.needsRepair() {
@@ -112,8 +112,12 @@ func (v planView) action() string {
 		size = fmt.Sprintf("create %s, and run %s", partitions, group)
 	case v.grows(p):
 		size = fmt.Sprintf("grow the topic from %d to %s, and run %s", today.Partitions, partitions, group)
+	case p.Choice == plan.Today && p.Keeps.Routes():
+		size = fmt.Sprintf("keep the deployed plan (%s), with %s and %s", p.Keeps, partitions, group)
 	case p.Consumers == today.Consumers && !v.addsThreads(p) && p.Choice != plan.ShareGroup:
 		size = fmt.Sprintf("keep %s and %s", partitions, group)
+	case p.Keeps.Routes():
+		size = fmt.Sprintf("run %s. The topic can keep its %s and its routing", group, partitions)
 	default:
 		size = fmt.Sprintf("run %s. The topic can keep its %s", group, partitions)
 	}
@@ -213,7 +217,7 @@ func (v planView) liftingFlag() string {
 func groupOf(p *plan.Proposal) string {
 	group := units.Plural(p.Consumers, "consumer")
 	switch {
-	case p.Choice == plan.ShareGroup:
+	case p.Remedy() == plan.ShareGroup:
 		return "a share group of " + group
 	case p.Threads > 1:
 		return fmt.Sprintf("%s with %d threads each", group, p.Threads)
@@ -353,13 +357,15 @@ func (v planView) order() string {
 	switch p := v.best; {
 	case v.IgnoresKeys:
 		return "The client ignores keys, so their records are not kept in order."
-	case p.Choice.IgnoresOrder():
+	case p.Remedy().IgnoresOrder():
 		return "No key keeps its order."
 	case v.Demand.Unordered:
 		return ""
 	case v.Generated != nil && v.Generated.LostOrder != "":
 		return fmt.Sprintf("A %s has several keys, so no plan keeps its records in order.", v.Generated.LostOrder)
-	case p.Choice == plan.Overflow:
+	case p.Keeps == plan.Salted:
+		return "The salted keys still lose their order."
+	case p.Remedy() == plan.Overflow:
 		return fmt.Sprintf("Hot keys lose their order: the router diverts %s of the records %s.",
 			units.FormatPercent(value(p.DivertedShare)), v.simulatedPeriod())
 	case p.Choice == plan.Salted:

@@ -96,7 +96,11 @@ func (v planView) basis() string {
 	}
 	facts := join(", ", window, v.rate(v.Demand.ConsumerRate)+" per "+v.worker(), "exponential processing times",
 		"client "+v.Hashing.Client.Name, encoding, assignor)
-	return join(" ", "Simulated: "+facts+".", v.measurement())
+	var today string
+	if v.Today != nil && v.Today.Remedy != "" {
+		today = fmt.Sprintf("Today is the deployed plan (%s).", v.Today.Remedy)
+	}
+	return join(" ", "Simulated: "+facts+".", today, v.measurement())
 }
 
 func (v planView) checks() []reports.Check {
@@ -174,7 +178,7 @@ func (v planView) costlierBy(p *plan.Proposal) string {
 	switch {
 	case v.grows(p) && !v.grows(v.best):
 		effort = "cannot be undone"
-	case p.Choice.Routes():
+	case p.Choice.Routes() || v.changeTo(p).removesRouting():
 		effort = "changes every producer"
 	case p.Choice == plan.NoKey:
 		effort = "drops the key"

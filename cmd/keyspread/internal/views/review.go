@@ -166,7 +166,7 @@ func (v planView) verdictCell(p *plan.Proposal) reports.Cell {
 // rescale says how a figure of a plan follows the rates. The overflow router reacts to them, so its loads are not
 // proportional.
 func rescale(p *plan.Proposal, figure reports.Figure) *reports.Rescale {
-	if p.Consumers == 0 || p.Choice == plan.Overflow || figure == reports.NeedsRun {
+	if p.Consumers == 0 || p.Remedy() == plan.Overflow || figure == reports.NeedsRun {
 		return &reports.Rescale{Shows: reports.NeedsRun}
 	}
 	return &reports.Rescale{Shows: figure, Consumer: p.Utilisation, Write: written(p)}

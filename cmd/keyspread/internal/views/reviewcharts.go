@@ -82,7 +82,7 @@ func (v planView) balanceChart() *reports.Chart {
 		if !v.writesAreCharted() && p.Partitions != v.Demand.Partitions {
 			l.Name += " on " + units.Plural(p.Partitions, "partition")
 		}
-		if p.Choice == plan.Overflow {
+		if p.Remedy() == plan.Overflow {
 			l.Follows = ""
 		}
 		l.Name = capitalise(name) + ": " + l.Name
@@ -396,7 +396,7 @@ func (v planView) proposes(t plan.Trade) bool {
 	if p == nil || t.Salts > 0 || p.Partitions != o.Partitions || p.Consumers != o.Consumers || p.Threads != o.Threads {
 		return false
 	}
-	return t.Choice == p.Choice || t == o.Hashing && !p.Choice.Routes() && !p.Choice.Reorders()
+	return t.Choice == p.Choice || t == o.Hashing && p.Remedy() == ""
 }
 
 // orderingTitle is about the proposal if that gives up order. Otherwise it is about the least reordering that is

@@ -1,6 +1,7 @@
 package views
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"strings"
@@ -75,14 +76,25 @@ func (v planView) changeTo(p *plan.Proposal) change {
 func (c change) isNew() bool  { return c.today.Partitions == 0 }
 func (c change) grows() bool  { return !c.isNew() && c.to.Partitions > c.today.Partitions }
 func (c change) routes() bool { return c.to.Choice.Routes() }
-func (c change) shares() bool { return c.to.Choice == plan.ShareGroup }
 
-func (c change) switches() bool { return c.Switches && !c.isNew() && !c.dropsKey() }
+// shares reports whether a share group is to take the place of an ordinary one.
+func (c change) shares() bool { return c.to.Choice == plan.ShareGroup && c.to.Keeps != plan.ShareGroup }
+
+// deployed returns the remedy of an earlier plan that is in force today, or "".
+func (c change) deployed() plan.Choice { return cmp.Or(c.today.Base, new(plan.Deployment)).Remedy }
+
+// removesRouting reports whether producers that have a routing go back to their stock partitioner.
+func (c change) removesRouting() bool { return c.deployed().Routes() && !c.to.Remedy().Routes() }
+
+func (c change) switches() bool {
+	return c.Switches && !c.isNew() && !c.dropsKey() || c.removesRouting()
+}
 func (c change) dropsKey() bool { return c.to.Choice == plan.NoKey }
 
 // reroutes reports whether the routing moves a key that is to keep its order.
 func (c change) reroutes() bool {
-	return c.switches() || len(saltedKeys(c.to)) < len(c.to.HotKeys) || len(c.to.Pools) > 1
+	replacesPlaces := c.routes() && c.today.Base != nil && c.today.Base.Routing.MovesOrderedKeys()
+	return c.switches() || replacesPlaces || len(saltedKeys(c.to)) < len(c.to.HotKeys) || len(c.to.Pools) > 1
 }
 
 // pauses reports whether the topic must be drained. A moved key could otherwise overtake its own older records, and a
@@ -161,7 +173,7 @@ func (c change) procedure() reports.Procedure {
 }
 
 func (c change) sharesPartitions() bool {
-	return c.to.Consumers > 1 && c.to.Consumers < c.to.Partitions && !c.shares()
+	return c.to.Consumers > 1 && c.to.Consumers < c.to.Partitions && c.to.Remedy() != plan.ShareGroup
 }
 
 func (s Site) configFlag() string {
@@ -287,6 +299,9 @@ func pollProperties(p *plan.Poll) []string {
 }
 
 func (c change) runConsumers() reports.Step {
+	if c.to.Keeps == plan.ShareGroup {
+		return reports.Step{Text: fmt.Sprintf("Run %s.", groupOf(c.to))}
+	}
 	if c.shares() {
 		return c.runShareGroup()
 	}
@@ -378,7 +393,7 @@ func (c change) resumeProducers() reports.Step {
 func (c change) checkLag() reports.Step {
 	text := "Check that the lag falls and stays low."
 	switch {
-	case c.shares():
+	case c.to.Remedy() == plan.ShareGroup:
 		arguments := "--describe --group " + input.ShellQuote(c.shareGroup())
 		return reports.Step{Text: text, Command: c.tool("kafka-share-groups.sh", arguments)}
 	case c.isNew():

@@ -133,7 +133,7 @@ func surgedGroup(s *plan.Surge) string {
 
 // surgesOnPlan reports whether the surge was simulated on the recommendation itself.
 func (v planView) surgesOnPlan() bool {
-	return v.best.Feasible && !v.best.Choice.Routes() && !v.best.Choice.IgnoresOrder()
+	return v.best.Feasible && v.best.Remedy() == ""
 }
 
 func victims(r *bench.Result) int { return *cmp.Or(r.Victims, new(0)) }

@@ -75,7 +75,7 @@ var wordings = map[finding.Code]wording{
 		"The input matches neither {{.Subject}} nor another identifiable partitioner, so simulated loads do not describe " +
 			"this topic. At least {{share .Count .Total}} of the records or bytes are on other partitions, as with a " +
 			"custom partitioner, several clients or an outdated partition count. The measured imbalance is {{ratio .Value}}.",
-		"If a deployed plan routes these keys, run keyspread check plan.json on this input. If nothing moves them on " +
+		"If a deployed plan routes these keys, check it, or plan with --base plan.json. If nothing moves them on " +
 			"purpose, make all producers use one partitioner. To plan or simulate afresh from the keys, " + ignorePartitions,
 	},
 	finding.WrongClient: {
@@ -699,6 +699,11 @@ var wordings = map[finding.Code]wording{
 		"The check cannot tell whether the producers follow the plan. That needs the partition and time of each record, " +
 			"and its tenant if the plan has tenants. A saved scan has only totals.",
 		"Check the topic itself, as in keyspread check plan.json kafka://HOST:PORT/TOPIC.",
+	},
+	contract.NotDeployed: {
+		"The records of the input are not where {{.Subject}} puts them, so that plan may not be what runs today.",
+		"To see what differs, run keyspread check {{.Subject}} on this input. If the producers hash their keys, " +
+			"remove --base.",
 	},
 	contract.UnknownCount: {
 		"Rule {{.Subject}} was not checked, because the partition count is unset or unknown in one version of {{.Other}}.",
