@@ -58,6 +58,9 @@ offsets.topic.replication.factor=%[3]d
 transaction.state.log.num.partitions=1
 transaction.state.log.replication.factor=%[3]d
 transaction.state.log.min.isr=1
+share.coordinator.state.topic.num.partitions=1
+share.coordinator.state.topic.replication.factor=%[3]d
+share.coordinator.state.topic.min.isr=1
 `
 
 const startScript = `printf %s "$1" > server.properties
