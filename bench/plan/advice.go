@@ -28,6 +28,7 @@ type Advice struct {
 	Today     *Baseline       `json:"today,omitempty"`        // nil for a new topic
 	Faster    *Faster         `json:"faster,omitempty"`       // nil unless faster consumers would bring today's topic to the limit
 	Binding   *Binding        `json:"binding,omitempty"`      // nil unless one limit forces a refusal, or added partitions
+	Drain     *Drain          `json:"drain,omitempty"`        // nil for a new topic
 	Oversized *Oversized      `json:"oversizedKey,omitempty"` // nil if every key can be kept in order
 	Brokers   *cluster.Report `json:"brokers,omitempty"`      // nil without a cluster or a feasible plan
 	Window    *Window         `json:"window,omitempty"`       // nil without times
@@ -70,6 +71,7 @@ func (a *Advice) AddFindings(findings ...finding.Finding) {
 	a.Brokers = nil
 	a.Faster = nil
 	a.Binding = nil
+	a.Drain = nil
 	a.Oversized = nil
 	a.KeyMargin = nil
 }
@@ -228,12 +230,15 @@ const (
 	MaxThreadsLimit    Limit = "max-threads"
 	MaxConsumersLimit  Limit = "max-consumers"
 	MaxPartitionsLimit Limit = "max-partitions"
+	KeysLimit          Limit = "keys-must-stay" // the plan is for a new topic that replaces today's
 )
 
 // Headroom says what a plan survives. Its rates are those of the whole topic, if all keys grow alike.
 type Headroom struct {
 	// Rate is where a consumer or a partition reaches its limit. For a plan above the limit, that is below today's rate.
 	Rate float64 `json:"rate"`
+	// TodayRate is like Rate for the group Proposal.ConsumersToday, and is 0 without that.
+	TodayRate float64 `json:"todayRate,omitempty"`
 	// ActRate is where another plan becomes cheaper, or else where a consumer is full. It is set only if the
 	// recommendation is to change nothing, although today is above the limit.
 	ActRate    float64 `json:"actRate,omitempty"`

@@ -42,6 +42,7 @@ func (p *Planner) advice(ctx context.Context, best *remedy, remedies []*remedy) 
 		a.Plans[0].Headroom.ActRate = p.actRate(ctx, best.candidate)
 		a.Plans[0].Headroom.FewestConsumers = p.fewestConsumers(ctx, best.candidate)
 	}
+	p.addRollout(ctx, a, best)
 	a.Faster = p.faster()
 	var err error
 	if a.Binding, err = p.binding(ctx, best); err != nil {
@@ -169,19 +170,24 @@ func (p *Planner) decidedBy(r *remedy) Limit {
 
 func (p *Planner) headroom(c *candidate) *Headroom {
 	const outage = time.Hour
-	d := p.demand
-	growth := 1 / d.fullness(c.utilisation, c.written)
-	if c.overflow != nil { // It cannot do better than even load.
-		even := d.fullness(p.evenRate(c.allocation)/float64(c.threads)/d.ConsumerRate, 0)
-		growth = highestWith(min(1, growth), 1/even, func(growth float64) bool {
-			return p.overflowFullness(c.allocation, growth) <= 1
-		})
-	}
-	h := &Headroom{Rate: growth * d.designRate(), NewKeyRate: p.roomForNewKey(c.allocation)}
+	h := &Headroom{Rate: p.limitRate(c), NewKeyRate: p.roomForNewKey(c.allocation)}
 	if u := c.utilisation; u < 1 {
 		h.CatchUpSeconds = new(outage.Seconds() * u / (1 - u))
 	}
 	return h
+}
+
+// limitRate returns the rate of the topic at which a consumer or a partition of a candidate reaches its limit.
+func (r ranker) limitRate(c *candidate) float64 {
+	d := r.demand
+	growth := 1 / d.fullness(c.utilisation, c.written)
+	if c.overflow != nil { // It cannot do better than even load.
+		even := d.fullness(r.evenRate(c.allocation)/float64(c.threads)/d.ConsumerRate, 0)
+		growth = highestWith(min(1, growth), 1/even, func(growth float64) bool {
+			return r.overflowFullness(c.allocation, growth) <= 1
+		})
+	}
+	return growth * d.designRate()
 }
 
 // highestWith returns about the highest number from low to high that has a property, which low is taken to have.

@@ -72,6 +72,14 @@ var relaxations = []relaxation{
 		applies: func(d *Demand) bool { return d.writeLimit() < d.designRate() },
 		lift:    func(d *Demand) { d.PartitionRate.PerSecond = UnlimitedRate },
 	},
+	{
+		limit:   KeysLimit,
+		applies: func(d *Demand) bool { return d.keysMustStay() && d.Partitions > 0 },
+		lift: func(d *Demand) {
+			d.Partitions = 0
+			d.Base = nil
+		},
+	},
 }
 
 // binding returns the first limit without which there would be a plan. If the recommendation adds partitions that the

@@ -1,0 +1,94 @@
+package plan
+
+import (
+	"context"
+	"math"
+	"time"
+)
+
+// This file has the figures for carrying out a plan. A plan is sized for the horizon, but carried out at today's rate.
+
+// A Drain estimates how long today's topic takes to finish its records once the producers have stopped, which is the
+// part of a pause that no script can shorten. It is calculated, for today's peak rate.
+type Drain struct {
+	// Seconds is the time without a backlog.
+	Seconds float64 `json:"seconds"`
+	// SecondsPerHour is what each hour at the peak adds, because consumers fall behind. It is 0 if they keep up.
+	SecondsPerHour float64 `json:"secondsPerHour"`
+}
+
+// commitInterval is the default of auto.commit.interval.ms in Java and librdkafka, and the longest default among the
+// clients. The lag shows a finished record up to this much later.
+const commitInterval = 5 * time.Second
+
+// beforeGrowth returns a ranker for today's rate.
+func (p *Planner) beforeGrowth() ranker {
+	if p.demand.growth() == 1 {
+		return p.ranker
+	}
+	d := *p.demand
+	d.GrowthPerYear = 0
+	return plannerFor(p.source, p.sample, p.digests, d).ranker
+}
+
+// addRollout sets the group to start with, and the time to drain today's topic.
+func (p *Planner) addRollout(ctx context.Context, a *Advice, best *remedy) {
+	now, draining := p.beforeGrowth(), p.today()
+	if best.obstacle == "" {
+		first := p.startingGroup(ctx, now, best)
+		if first.members() < best.members() {
+			a.Plans[0].ConsumersToday = first.members()
+			a.Plans[0].Headroom.TodayRate = now.limitRate(first)
+		}
+		if !first.shared { // A larger group can start before the pause, and then shortens it.
+			draining.consumers = min(first.consumers, draining.partitions)
+			draining.threads = first.threads
+		}
+	}
+	if p.demand.Partitions > 0 {
+		a.Drain = now.drain(draining)
+	}
+}
+
+// startingGroup returns the plan with the cheapest group for today's rate. Partitions are hard to add later, but
+// consumers are not. The group is within the limit, or else no busier than the plan's own group will be.
+func (p *Planner) startingGroup(ctx context.Context, now ranker, plan *remedy) *candidate {
+	d, best := p.demand, plan.candidate
+	if d.growth() <= 1 || plan.tenants != nil { // A tenant's partitions protect it only with their own consumers.
+		return best
+	}
+	ceiling := plan.utilisation
+	if d.LatencyP99Seconds == 0 { // Otherwise only the plan's utilisation is known to meet the target.
+		ceiling = max(ceiling, d.consumerLimit()/d.ConsumerRate)
+	}
+	a, lowest := plan.allocation, math.Inf(1)
+	size := &a.consumers
+	if a.shared {
+		size = &a.threads
+	}
+	for most := *size; *size > 0 && ctx.Err() == nil; *size -= max(1, most/startingSizes) {
+		if a.members() < min(d.fewestConsumers(), plan.members()) {
+			break
+		}
+		if now.utilisation(a) > ceiling*(1+roundingSlack) {
+			continue
+		}
+		if c := now.judge(plan.choice, a); c.cost < lowest {
+			best, lowest = c, c.cost
+		}
+	}
+	return best
+}
+
+// startingSizes limits the groups that startingGroup tries. The result is then within 1% of the plan's size of the best.
+const startingSizes = 100
+
+// drain returns the estimate for an allocation of today's topic.
+func (r ranker) drain(a allocation) *Drain {
+	// A queue that is nearly full has no steady length. It is counted as at 95%, and as a backlog only above 100%.
+	const busiestQueue = 0.95
+	u := r.utilisation(a)
+	// In an M/M/1 queue, the time until a record is done is exponential too, and 1/(1-u) times the processing time.
+	queue := r.demand.processingP99() / (1 - min(u, busiestQueue))
+	return &Drain{Seconds: commitInterval.Seconds() + queue, SecondsPerHour: max(0, u-1) * time.Hour.Seconds()}
+}

@@ -1,0 +1,55 @@
+package plan_test
+
+import (
+	"testing"
+
+	"gotest.tools/v3/assert"
+
+	"github.com/keyspread/keyspread/bench"
+	"github.com/keyspread/keyspread/bench/plan"
+)
+
+// Traffic that doubles twice needs the partitions for 20,000/s, but only the consumers for 5,000/s.
+func TestGroupForToday(t *testing.T) {
+	keys := weighted(t, users(20_000))
+	d := plan.Demand{Rate: 5000, ConsumerRate: 1000, GrowthPerYear: 1, HorizonYears: 2}
+	p := advise(t, keys, d).Plans[0]
+	assert.Assert(t, p.Consumers >= 25 && 7 <= p.ConsumersToday && p.ConsumersToday <= 8, "%+v", p)
+
+	// The same topic and group, planned without growth, are within the limit, and reach it at the stated rate.
+	now := advise(t, keys, plan.Demand{Rate: 5000, ConsumerRate: 1000, Partitions: p.Partitions, Consumers: p.ConsumersToday})
+	assert.Check(t, now.Plans[0].Choice == plan.Today && now.Today.Utilisation <= 0.8, summary(now))
+	assert.Check(t, near(now.Plans[0].Headroom.Rate, p.Headroom.TodayRate, 1), p.Headroom)
+
+	d.Partitions, d.Consumers = p.Partitions, 12
+	assert.Equal(t, advise(t, keys, d).Plans[0].ConsumersToday, 12, "today's group does not shrink")
+	d.GrowthPerYear = 0
+	assert.Equal(t, advise(t, keys, d).Plans[0].ConsumersToday, 0)
+}
+
+// The estimate is compared with a simulation, which ends when the consumers have finished their backlog.
+func TestDrain(t *testing.T) {
+	keys := weighted(t, users(5000))
+	a := advise(t, keys, plan.Demand{Rate: 8000, ConsumerRate: 1000, Partitions: 6})
+	e := *a.Find(plan.Today).Experiment()
+	e.Warmup = 0
+	results, err := new(bench.Runner).Run(t.Context(), &e)
+	assert.NilError(t, err)
+	want := a.Drain.SecondsPerHour * e.Traffic.Duration.Hours()
+	assert.Check(t, near(*results[0].LatencyMaxSeconds, want, 0.15*want), "%v s, want %v", *results[0].LatencyMaxSeconds, want)
+
+	// Two consumers fall behind, but the six that can start before the pause do not.
+	a = advise(t, keys, plan.Demand{Rate: 5000, ConsumerRate: 1000, Partitions: 6, Consumers: 2, To: 12})
+	assert.Check(t, a.Today.Utilisation > 2 && a.Drain.SecondsPerHour == 0 && near(a.Drain.Seconds, 5, 0.1), a.Drain)
+}
+
+// The way out of a topic that cannot grow is the plan that a new topic would get.
+func TestNewTopicReplacesOneThatCannotGrow(t *testing.T) {
+	keys := weighted(t, users(5000))
+	d := plan.Demand{Rate: 8000, ConsumerRate: 1000, Partitions: 6, Consumers: 6, Compacted: true}
+	a := advise(t, keys, d)
+	assert.Assert(t, !a.Plans[0].Feasible && a.Binding.Limit == plan.KeysLimit && a.Faster != nil, summary(a))
+	d.Partitions = 0
+	fresh := advise(t, keys, d).Plans[0]
+	assert.Check(t, a.Binding.Plan.Partitions == fresh.Partitions && a.Binding.Plan.Consumers == fresh.Consumers)
+}
