@@ -250,6 +250,7 @@ func (o *planOptions) publish(r *runner, a *plan.Advice) (*views.PlanFile, error
 		Hashing: o.topic, Groups: groups, Source: o.source(r),
 	}
 	if !best.Feasible {
+		file.Site = o.site(r, false) // A refusal can have the steps to a new topic.
 		return file, nil
 	}
 	if remedy := best.Remedy(); r.redact && remedy.Routes() && remedy != plan.Overflow {
@@ -328,7 +329,7 @@ func demandError(r *runner, err error) error {
 	if other, conflicts := demandFlags[invalid.Other]; conflicts {
 		f.flag += " with --" + other.flag
 	}
-	if f.example != "" {
+	if f.example != "" && invalid.Other != "base" { // The deployed plan already has the value.
 		return usagef("--%s: %s; %s, as in %s", f.flag, invalid.Problem, invalid.Fix, f.example)
 	}
 	return usagef("--%s: %s; %s", f.flag, invalid.Problem, invalid.Fix)

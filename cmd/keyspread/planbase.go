@@ -69,6 +69,7 @@ func (o *planOptions) readBase(r *runner) error {
 	if name := cmp.Or(o.name, saved.Topic); name != saved.Topic {
 		return usagef("--topic with --base: producers apply the deployed plan only to %s; remove one of them", saved.Topic)
 	}
+	r.input.Newest = true // The topic still has the records from before the plan, so only the latest must follow it.
 	o.name = saved.Topic
 	o.stated.Encoding = &saved.KeyEncoding
 	inherit(r, &o.stated.Clients, []*partition.Client{saved.Client}, "client")

@@ -104,8 +104,11 @@ func (v planView) coarseKey() string {
 
 // action says what to change for a feasible plan.
 func (v planView) action() string {
-	p := v.best
+	p := startingPlan(v.best)
 	partitions, group := units.Plural(p.Partitions, "partition"), groupOf(p)
+	if p.ConsumersToday > 0 {
+		group += " today"
+	}
 	var size string
 	switch today := v.Today; {
 	case today == nil:
@@ -114,7 +117,7 @@ func (v planView) action() string {
 		size = fmt.Sprintf("grow the topic from %d to %s, and run %s", today.Partitions, partitions, group)
 	case p.Choice == plan.Today && p.Keeps.Routes():
 		size = fmt.Sprintf("keep the deployed plan (%s), with %s and %s", p.Keeps, partitions, group)
-	case p.Consumers == today.Consumers && !v.addsThreads(p) && p.Choice != plan.ShareGroup:
+	case p.Consumers == today.Consumers && !v.addsThreads(p) && !v.changeTo(p).shares():
 		size = fmt.Sprintf("keep %s and %s", partitions, group)
 	case p.Keeps.Routes():
 		size = fmt.Sprintf("run %s. The topic can keep its %s and its routing", group, partitions)
@@ -129,7 +132,7 @@ func (v planView) action() string {
 	if v.changeTo(p).switches() && !p.Choice.Routes() {
 		hashing = fmt.Sprintf("make every producer hash %s with the stock partitioner", cmp.Or(v.Site.KeyField, "the key"))
 	}
-	return join(" ", poll, orElse(v.insteadOfGrowth(true), hashing, routingOf(p), size))
+	return join(" ", poll, orElse(v.insteadOfGrowth(true), hashing, routingOf(p), size), v.laterGroup(v.best))
 }
 
 func (v planView) addsThreads(p *plan.Proposal) bool {
@@ -158,7 +161,7 @@ func (v planView) insteadOfGrowth(withFlags bool) string {
 		return fmt.Sprintf("check whether your brokers sustain more than %s per partition, and plan with %s",
 			v.partitionRate(), v.liftingFlag())
 	}
-	return "check whether the brokers sustain more than " + v.partitionRate() + " per partition"
+	return "confirm that the brokers sustain " + v.neededPartitionRate().Format() + " per partition"
 }
 
 // faster is a clause that says how fast today's consumers must become to need no other change. It may be empty.
@@ -207,10 +210,15 @@ func (v planView) liftingFlag() string {
 		drain := roundUp(outage * p.Utilisation / max(0.001, 1-p.Utilisation) / 60) // The flag allows a factor of 1000.
 		return fmt.Sprintf("--recover %v/%v", units.Duration(outage*1e9), units.Duration(drain*60e9))
 	}
+	return "--partition-rate " + v.neededPartitionRate().String()
+}
+
+// neededPartitionRate returns the write limit under which the plan of v.Binding is within its limit.
+func (v planView) neededPartitionRate() units.Rate {
 	// The write utilisation of the plan refers to the lifted limit, in the unit of the user's.
 	needed := cmp.Or(v.Demand.PartitionRate, plan.DefaultPartitionRate())
-	needed.PerSecond = roundUp(written(p) * plan.UnlimitedRate / v.Demand.Utilisation)
-	return "--partition-rate " + needed.String()
+	needed.PerSecond = roundUp(written(v.Binding.Plan) * plan.UnlimitedRate / v.Demand.Utilisation)
+	return needed
 }
 
 // groupOf describes the consumers of a plan.
@@ -290,9 +298,17 @@ func (v planView) effect() string {
 	if v.insteadOfGrowth(true) != "" { // The decision names two plans.
 		at += " on " + units.Plural(p.Partitions, "partition")
 	}
-	text := fmt.Sprintf("At %s, the busiest consumer runs at %s", at, units.FormatPercent(p.Utilisation))
+	busiest := "the busiest consumer"
+	if p.ConsumersToday > 0 {
+		busiest = "the busiest of " + units.Plural(p.Consumers, "consumer")
+	}
+	text := fmt.Sprintf("At %s, %s runs at %s", at, busiest, units.FormatPercent(p.Utilisation))
 	if today := v.Today; today != nil && units.FormatPercent(today.Utilisation) != units.FormatPercent(p.Utilisation) {
-		text += " instead of today's " + units.FormatPercent(today.Utilisation)
+		if v.Need.Rate != d.Rate { // That load is still to come.
+			text += fmt.Sprintf(" instead of %s without a change", units.FormatPercent(today.Utilisation))
+		} else {
+			text += " instead of today's " + units.FormatPercent(today.Utilisation)
+		}
 	}
 	switch p.DecidedBy {
 	case plan.PartitionLimit:
@@ -300,7 +316,11 @@ func (v planView) effect() string {
 	case plan.LatencyLimit:
 		return fmt.Sprintf("%s. The p99 latency limit of %s decides.", text, units.FormatSeconds(d.LatencyP99Seconds))
 	}
-	return text + ". " + v.lasts()
+	var accept string
+	if d.Base != nil && p.Choice == plan.Today && p.Costs.Excess > 0 { // Otherwise check would ask for a plan for ever.
+		accept = "If you accept that, save this plan, and check it instead of the old one."
+	}
+	return join(" ", text+".", v.lasts(), accept)
 }
 
 // lasts says up to which rate the plan is within its limit, or that it is not.
@@ -338,12 +358,15 @@ func (v planView) overloadRisk() string {
 // migrationRisk says what can go wrong on the way to the plan. It is empty if nothing can.
 func (v planView) migrationRisk() string {
 	switch c := v.changeTo(v.best); {
+	case c.grows() && c.pauses():
+		return "Adding partitions cannot be undone, and can lose or reorder records unless you follow the steps. " +
+			c.pauseLength()
 	case c.grows():
-		return "Adding partitions cannot be undone, and can lose or reorder records unless you follow the steps."
-	case c.pauses() && c.shares():
+		return "Adding partitions cannot be undone, and can lose records unless you follow the steps."
+	case c.shares() && !c.isNew():
 		return "The switch can lose records unless you follow the steps."
 	case c.pauses():
-		return "The switch moves keys, and can reorder their records unless you follow the steps."
+		return "The switch moves keys, and can reorder their records unless you follow the steps. " + c.pauseLength()
 	}
 	return ""
 }
@@ -418,7 +441,9 @@ func (v planView) refusal() []string {
 	if first != nil {
 		preferred = first.either()
 	}
-	if b := v.Binding; b != nil {
+	if v.moves() {
+		lift = "move to a new topic with " + sizeOf(v.Binding.Plan)
+	} else if b := v.Binding; b != nil {
 		lift = fmt.Sprintf("use %s for %s", v.liftingFlag(), sizeOf(b.Plan))
 		if v.grows(b.Plan) {
 			lasting = "added partitions cannot be removed"
@@ -449,12 +474,12 @@ func (v planView) whyNoPlan() string {
 		return fmt.Sprintf("%d producers are too many for overflow: each sees too few records to detect an overload.", d.Producers)
 	case v.Binding != nil && v.Binding.Limit == plan.PartitionLimit && p.Obstacle == plan.KeyTooLarge:
 		return v.oversizedKey()
-	case v.Binding != nil && !(v.Binding.Limit == plan.CountLimit && v.keysMustStay()):
+	case v.Binding != nil && !v.moves() && !(v.Binding.Limit == plan.CountLimit && v.keysMustStay()):
 		return fmt.Sprintf("%s within %s.", noPlanFits, v.bindingLimit())
 	case p.Obstacle == plan.KeyTooLarge:
 		return v.oversizedKey()
-	case v.keysMustStay():
-		return fmt.Sprintf("%s without moving keys. %s To plan a new topic, use -p 0.", noPlanFits, whyKeysMustStay(d.Compacted))
+	case v.keysMustStay() || v.moves():
+		return fmt.Sprintf("%s without moving keys. %s", noPlanFits, whyKeysMustStay(d.Compacted))
 	case d.Choice != "":
 		return noPlanFits + "."
 	}

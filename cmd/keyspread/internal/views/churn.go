@@ -63,12 +63,15 @@ func (s *ChurnResults) addSteps(d *reports.Document) {
 	switch {
 	case !finding.Has(m.Findings, finding.AddsPartitions), finding.Blocked(m.Findings):
 	case sideName(m.From.Resized(m.To.Partitions)) != sideName(m.To):
-	case s.Compacted || s.Joined:
-		d.Summarize("Do not add partitions. %s", whyKeysMustStay(s.Compacted))
 	default:
 		c := change{Site: *s.Site, client: m.From.Client, to: &plan.Proposal{Partitions: m.To.Partitions}}
 		c.today.Partitions = m.From.Partitions
 		s.Procedure = c.procedure()
+		if s.Compacted || s.Joined {
+			d.Summarize("Do not add partitions, but move to a new topic. %s", whyKeysMustStay(s.Compacted))
+			c.today.Compacted, c.today.Joined, c.today.Replication = s.Compacted, s.Joined, plan.DefaultReplication
+			s.Procedure = c.newTopicProcedure()
+		}
 		d.Procedure = s.Procedure
 	}
 }

@@ -21,7 +21,7 @@ func (v planView) decision() *reports.Decision {
 	other := v.alternative()
 	switch {
 	case v.best.Feasible:
-		d.Action = orElse(v.insteadOfGrowth(false), v.instruction(v.best))
+		d.Action = join(" ", orElse(v.insteadOfGrowth(false), v.instruction(startingPlan(v.best))), v.laterGroup(v.best))
 		d.Cost = v.cost("It", v.best)
 	case other != nil:
 		d.Action = v.noPlan(other)
@@ -210,9 +210,9 @@ func (v planView) risk() string {
 		return text + " More warnings follow below."
 	}
 	switch {
-	case v.alternative() != nil:
+	case v.alternative() != nil && !v.moves():
 		return join(" ", text, "The alternative needs a review of its own.")
-	case v.best.Feasible && v.changeTo(v.best).pauses():
+	case v.moves() || v.best.Feasible && v.changeTo(v.best).pauses():
 		return join(" ", text, "Unless the steps are followed in order, the switch can lose or reorder records.")
 	case v.best.Feasible && v.addsThreads(v.best):
 		return join(" ", text, "Threads help only if a consumer mostly waits, as for a database.")
@@ -231,12 +231,14 @@ func (v planView) instruction(p *plan.Proposal) string {
 		cmp.Or(v.Site.KeyField, "the key"))
 	if v.Today == nil {
 		do.add(true, "create %s", units.Plural(p.Partitions, "partition"))
+	} else if v.moves() {
+		do.add(true, "move to a new topic with %s", units.Plural(p.Partitions, "partition"))
 	} else {
 		do.add(p.Partitions > v.Today.Partitions, "grow the topic from %d to %d partitions", v.Today.Partitions, p.Partitions)
 	}
 	do.add(p.Choice.Routes(), "%s", routingClause(p))
 	do.add(p.Choice == plan.NoKey, "let the producers send records without a key (no-key)")
-	do.add(v.Today == nil || p.Consumers != v.Today.Consumers || v.addsThreads(p) || p.Choice == plan.ShareGroup,
+	do.add(v.Today == nil || p.Consumers != v.Today.Consumers || v.addsThreads(p) || v.changeTo(p).shares(),
 		"run %s", groupClause(p))
 	for _, g := range v.growing() {
 		do.add(true, "run %d in group %s", g.Consumers, g.Name)
@@ -277,16 +279,17 @@ func routingClause(p *plan.Proposal) string {
 // cost names the capacity, the work, the interruption and the order that a plan takes.
 func (v planView) cost(subject string, p *plan.Proposal) string {
 	c := v.changeTo(p)
-	consumers := p.Consumers - max(c.today.Consumers, v.Demand.Consumers)
+	consumers := c.to.Consumers - max(c.today.Consumers, v.Demand.Consumers)
 	for _, g := range v.growing() {
 		consumers += g.Consumers - len(g.Members)
 	}
 	var takes clauses
-	takes.add(c.isNew(), "%s on %s", units.Plural(p.Consumers, "consumer"), units.Plural(p.Partitions, "partition"))
+	takes.add(c.isNew(), "%s on %s", units.Plural(c.to.Consumers, "consumer"), units.Plural(p.Partitions, "partition"))
 	takes.add(!c.isNew() && consumers > 0, "%s", units.Plural(consumers, "more consumer"))
-	takes.add(c.grows(), "%s that cannot be removed", units.Plural(p.Partitions-c.today.Partitions, "more partition"))
+	takes.add(v.moves(), "a copy of the topic")
+	takes.add(c.grows() && !v.moves(), "%s that cannot be removed", units.Plural(p.Partitions-c.today.Partitions, "more partition"))
 	takes.add(v.addsThreads(p) || c.shares(), "a change to the consumer's code")
-	takes.add(c.routes() || c.switches() || c.dropsKey(), "a change to every producer")
+	takes.add(c.routes() || c.switches() || c.dropsKey() || v.moves(), "a change to every producer")
 	takes.add(!c.isNew() && (p.Poll != nil || v.needsRepair()), "a restart of consumers")
 	if takes == nil {
 		return "Nothing."
@@ -296,8 +299,8 @@ func (v planView) cost(subject string, p *plan.Proposal) string {
 		text += ", but no more consumers"
 	}
 	text += "."
-	if c.pauses() {
-		text += " The producers must stop once, until the backlog is cleared."
+	if c.pauses() || v.moves() {
+		text += " " + c.pauseLength()
 	}
 	if v.IgnoresKeys {
 		return text + " " + v.order()
@@ -346,6 +349,7 @@ func (v planView) noPlan(other *plan.Proposal) string {
 			plan.CountLimit:         "the proposed " + units.Plural(d.To, "partition"),
 			plan.PartitionLimit:     v.partitionRate() + " per partition",
 			plan.RecoveryLimit:      "the time to recover",
+			plan.KeysLimit:          "today's topic, whose keys must not move",
 		}[v.Binding.Limit]
 	case v.best.Obstacle == plan.KeyTooLarge:
 		why, way = "No plan keeps every key in order", join(", or ", way, "use a finer key")

@@ -213,12 +213,10 @@ func (v planView) evidenceSection() *reports.Document {
 }
 
 func (v planView) stepSection() *reports.Document {
-	c := v.changeTo(v.best)
-	c.forReview = true
-	if !v.best.Feasible || c.isEmpty() {
+	if !v.hasSteps() {
 		return nil
 	}
-	s := &reports.Document{Title: "Steps", Procedure: c.procedure()}
+	s := &reports.Document{Title: "Steps", Procedure: v.stepsFor(true)}
 	// A page shows only the findings that it has not shown yet.
 	s.Findings = findingsWithoutFlags(without(v.Findings, []finding.Code{finding.SharedKeys}))
 	v.addRouting(s, len(v.best.HotKeys) <= 5)

@@ -167,7 +167,7 @@ func (s *PlanScreen) document(parts screenParts) *reports.Document {
 func (s *PlanScreen) next(hiddenWarnings int) string {
 	v := s.view()
 	var flags clauses
-	flags.add(v.best.Feasible && !s.WithSteps && !v.changeTo(v.best).isEmpty(), "--steps for the steps")
+	flags.add(!s.WithSteps && v.hasSteps(), "--steps for the steps")
 	flags.add(s.SavedIn == "" && !finding.Blocked(v.Findings), "-o review.html for a review")
 	flags.add(!s.Verbose && hiddenWarnings <= 0, "--verbose for details")
 	flags.add(!s.Verbose && hiddenWarnings > 0, "--verbose for %s", units.Plural(hiddenWarnings, "more warning"))

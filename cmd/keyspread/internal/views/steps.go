@@ -49,20 +49,41 @@ type change struct {
 	groups           Groups // of a live topic; to has the consumers of the first
 	findings         []finding.Finding
 	// instead says how to do without the added partitions. It may be empty.
-	instead   string
+	instead string
+	// drainEstimate is nil if the rates are unknown.
+	drainEstimate *plan.Drain
+	// later says when the group must grow further. It may be empty.
+	later     string
 	forReview bool // the reader does not run this command
 }
 
-// procedure returns the steps of the best plan. It has none if that plan is not feasible.
-func (v planView) procedure() reports.Procedure {
-	if !v.best.Feasible {
+// procedure returns the steps of the best plan, or those to a new topic. It has none for any other refusal.
+func (v planView) procedure() reports.Procedure { return v.stepsFor(false) }
+
+func (v planView) stepsFor(review bool) reports.Procedure {
+	switch {
+	case v.moves():
+		c := v.changeTo(v.Binding.Plan)
+		c.instead = v.faster(false)
+		c.forReview = review
+		return c.newTopicProcedure()
+	case !v.best.Feasible:
 		return reports.Procedure{}
 	}
-	return v.changeTo(v.best).procedure()
+	c := v.changeTo(v.best)
+	c.forReview = review
+	return c.procedure()
+}
+
+// hasSteps reports whether there is anything to carry out.
+func (v planView) hasSteps() bool {
+	return v.moves() || v.best.Feasible && !v.changeTo(v.best).isEmpty()
 }
 
 func (v planView) changeTo(p *plan.Proposal) change {
-	c := change{Site: v.Site, client: v.Hashing.Client, today: v.Demand, to: p, groups: v.Groups}
+	c := change{Site: v.Site, client: v.Hashing.Client, today: v.Demand, to: startingPlan(p), groups: v.Groups}
+	c.drainEstimate = v.Drain
+	c.later = v.laterGroup(p)
 	c.consumer = c.client.Library()
 	c.findings = v.Findings
 	c.instead = v.insteadOfGrowth(false)
@@ -97,11 +118,13 @@ func (c change) reroutes() bool {
 	return c.switches() || replacesPlaces || len(saltedKeys(c.to)) < len(c.to.HotKeys) || len(c.to.Pools) > 1
 }
 
-// pauses reports whether the topic must be drained. A moved key could otherwise overtake its own older records, and a
-// share group, which starts at the end of the topic, would skip the backlog.
+// pauses reports whether the topic must be drained. A moved key could otherwise overtake its own older records.
 func (c change) pauses() bool {
-	needsOrder := !c.today.Unordered && !c.dropsKey() && !c.client.IgnoresKey()
-	return !c.isNew() && (c.shares() || needsOrder && (c.reroutes() || c.grows()))
+	return !c.isNew() && c.needsOrder() && (c.reroutes() || c.grows())
+}
+
+func (c change) needsOrder() bool {
+	return !c.today.Unordered && !c.to.Remedy().IgnoresOrder() && !c.client.IgnoresKey()
 }
 
 func (c change) changesGroup() bool {
@@ -126,7 +149,7 @@ func (c change) hint(text string) string {
 // runsEarly reports whether the new group shortens the drain, with threads or with more consumers that have work.
 func (c change) runsEarly() bool {
 	fillsGroup := c.today.Consumers < min(c.to.Consumers, c.today.Partitions)
-	return c.pauses() && !c.shares() && (c.to.Threads > 1 || fillsGroup)
+	return c.pauses() && (c.to.Threads > 1 || fillsGroup)
 }
 
 // procedure puts the steps in a safe order. Partitions cannot be removed, so every precondition comes before they are
@@ -134,7 +157,7 @@ func (c change) runsEarly() bool {
 func (c change) procedure() reports.Procedure {
 	if c.isEmpty() {
 		text := "The topic, its producers and the size of the group need no change."
-		return reports.Procedure{Steps: []reports.Step{{Action: "verify", Text: text}}}
+		return reports.Procedure{Steps: []reports.Step{{Action: "verify", Text: join(" ", text, c.later)}}}
 	}
 	// The assignor matters wherever the load of partitions changes and consumers share them.
 	runs := c.changesGroup() || (c.grows() || c.routes()) && c.sharesPartitions()
@@ -160,12 +183,15 @@ func (c change) procedure() reports.Procedure {
 	add(c.switches(), "switch-producers", c.switchProducers)
 	add(c.routes(), "deploy-partitioner", c.deployPartitioner)
 	add(c.dropsKey(), "drop-key", c.dropKey)
+	add(c.shares() && !c.isNew(), "export-offsets", c.exportOffsets)
+	add(c.shares() && !c.isNew(), "import-offsets", c.importOffsets)
 	add(runs && !c.runsEarly(), "run-consumers", c.runConsumers)
 	add(c.pauses(), "resume-producers", c.resumeProducers)
 	// Only a live input says where a record has its tenant.
 	hasFile := c.PlanFile != "" && (c.Save == "" || c.routes())
 	add(hasFile && !c.shares() && (c.Live || c.to.Pools == nil), "check-plan", c.checkPlan)
 	add(true, "verify", c.checkLag)
+	steps[len(steps)-1].Text = join(" ", steps[len(steps)-1].Text, c.later)
 	if c.HasProperties {
 		steps[0].Text += " (The commands leave out your -X properties. Put them in a file for --command-config.)"
 	}
@@ -230,7 +256,7 @@ func (c change) assumptions() (list []string) {
 func (c change) confirmConsumers() reports.Step {
 	var instead, confirm string
 	if c.instead != "" {
-		instead = fmt.Sprintf("If you can %s, do that and stop here.", c.instead)
+		instead = fmt.Sprintf("First try to %s. If that works, stop here.", c.instead)
 	}
 	if list := c.assumptions(); list != nil {
 		confirm = fmt.Sprintf("Confirm that %s. If not, stop here%s.",
@@ -331,10 +357,11 @@ func (c change) runConsumers() reports.Step {
 func (c change) runShareGroup() reports.Step {
 	const defaultMaxSize = 200
 	text := fmt.Sprintf("Run %s (KafkaShareConsumer, Kafka 4.2 or later)", groupOf(c.to))
-	if !c.isNew() {
-		text += " in place of today's group"
+	if c.isNew() {
+		text += ". It starts at the end of the topic, so let it fetch before any producer starts."
+	} else {
+		text += " in place of today's group."
 	}
-	text += ". It starts at the end of the topic, so let it fetch before any producer starts."
 	if c.to.Consumers > defaultMaxSize {
 		text += fmt.Sprintf(" The brokers need group.share.max.size=%d.", c.to.Consumers)
 	}
@@ -342,24 +369,12 @@ func (c change) runShareGroup() reports.Step {
 	return reports.Step{Text: text, Properties: properties}
 }
 
-func (c change) pauseProducers() reports.Step {
-	if c.routes() {
-		return reports.Step{Text: "When the routing is ready to deploy, as described below, stop every producer."}
-	}
-	return reports.Step{Text: "Stop every producer."}
-}
-
 // drain waits for more than a lag of 0, because automatic commits can run ahead of the handler. On a real broker, a
 // Java consumer with group.protocol=consumer showed a lag of 0 with 229 records of its last poll still to process.
 func (c change) drain() reports.Step {
 	text := "Wait until LAG is 0 in every group (with transactions, it can stay at 1), and then until the consumers " +
-		"are idle, because they can commit records before they have processed them."
-	if !c.shares() {
-		text += " A moved key could otherwise overtake its older records."
-	}
-	if seconds := c.groups.drainSeconds(); seconds >= 1 {
-		text += fmt.Sprintf(" Today's consumers would need %s for today's lag.", units.FormatSeconds(seconds))
-	}
+		"are idle, because they can commit records before they have processed them. A moved key could otherwise " +
+		"overtake its older records."
 	return reports.Step{Text: text, Command: c.describeGroups()}
 }
 
@@ -421,8 +436,8 @@ func (c change) undo() string {
 	add(c.grows(), "Partitions cannot be removed. Return to auto.offset.reset=latest only when every new partition has "+
 		"a committed offset.")
 	add(c.dropsKey(), "You can send the key again at any time. Its order holds once the backlog is gone.")
-	add(c.reroutes(), "Going back to the old routing moves keys, so stop the producers and drain every group first.")
-	add(c.routes() && !c.reroutes(), "Remove the routing from one producer at a time.")
+	add(c.reroutes() && c.needsOrder(), "Going back to the old routing moves keys, so stop the producers and drain every group first.")
+	add(c.routes() && !(c.reroutes() && c.needsOrder()), "You can go back one producer at a time.")
 	if !c.isNew() {
 		add(c.shares(), "To return to the old group, stop the producers, drain the share group, and reset the old "+
 			"group's offsets to the latest.")

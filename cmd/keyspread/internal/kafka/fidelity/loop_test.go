@@ -125,6 +125,7 @@ func newLab(t *testing.T, broker *servertest.Cluster) *lab {
 	for name, class := range map[string]string{
 		"kafka-topics.sh":          "org.apache.kafka.tools.TopicCommand",
 		"kafka-consumer-groups.sh": "org.apache.kafka.tools.consumer.group.ConsumerGroupCommand",
+		"kafka-share-groups.sh":    "org.apache.kafka.tools.consumer.group.ShareGroupCommand",
 	} {
 		script := fmt.Sprintf("#!/bin/sh\nexec '%s' \"$@\"\n", strings.Join(servertest.Java(t, class).Args, "' '"))
 		assert.NilError(t, os.WriteFile(filepath.Join(bin, name), []byte(script), 0o755))

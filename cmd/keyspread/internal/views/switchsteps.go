@@ -1,0 +1,155 @@
+package views
+
+import (
+	"cmp"
+	"fmt"
+	"math"
+
+	"github.com/keyspread/keyspread/bench/plan"
+	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
+	"github.com/keyspread/keyspread/reports"
+)
+
+// This file has the steps that hand records over: across a pause, to a share group, and to a new topic.
+
+// drainTime is an adverbial for how long the consumers take to finish once the producers have stopped. It is empty if
+// the rates are unknown.
+func (c change) drainTime() string {
+	about := func(seconds float64) string {
+		return "about " + units.FormatSeconds(units.Round(math.Ceil(seconds), 2))
+	}
+	switch measured := c.groups.drainSeconds(); {
+	case c.drainEstimate == nil:
+		return ""
+	case c.drainEstimate.SecondsPerHour == 0: // The pause can wait until any backlog is gone.
+		return about(c.drainEstimate.Seconds)
+	case measured > 0:
+		return about(c.drainEstimate.Seconds+measured) + " at today's lag"
+	}
+	return about(c.drainEstimate.SecondsPerHour) + " per hour that the peak has lasted"
+}
+
+// pauseLength is a sentence. The caller has checked that the producers must stop.
+func (c change) pauseLength() string {
+	if c.drainTime() == "" {
+		return "The producers must stop once, until the backlog is cleared."
+	}
+	return fmt.Sprintf("The producers must stop for %s, plus their restart.", c.drainTime())
+}
+
+func (c change) pauseProducers() reports.Step {
+	const rest = "The pause also includes the time that you take until the producers run again."
+	switch d := c.drainEstimate; {
+	case d == nil:
+		return reports.Step{Text: "When the lag is low, stop every producer. The drain takes the LAG of the busiest " +
+			"consumer, divided by its throughput. " + rest}
+	case d.SecondsPerHour == 0:
+		return reports.Step{Text: fmt.Sprintf("Wait until the lag is low, and stop every producer. The drain then takes "+
+			"%s (calculated). %s", c.drainTime(), rest)}
+	}
+	return reports.Step{Text: fmt.Sprintf("Stop every producer, at a quiet time if you can. The consumers fall behind "+
+		"at the peak, so the drain takes %s (calculated). %s", c.drainTime(), rest)}
+}
+
+// groupArgument names a group of the topic, or is a placeholder if the input has not shown any.
+func (c change) groupArgument() string {
+	if len(c.groups.Active) > 0 {
+		return "--group " + input.ShellQuote(c.groups.Active[0].Name)
+	}
+	return "--group GROUP"
+}
+
+// exportOffsets and importOffsets start a share group where today's group has stopped, so that the producers can go
+// on. By itself, a share group would start at the end of the topic, and skip the backlog.
+func (c change) exportOffsets() reports.Step {
+	arguments := fmt.Sprintf("--reset-offsets --to-current --dry-run --export %s --topic %s > offsets.csv",
+		c.groupArgument(), input.ShellQuote(c.Topic))
+	return reports.Step{
+		Text: "Shut down today's consumers, so that they commit, and save the offsets of their group. Every partition " +
+			"with records must have a committed offset, or the file gets the end of that partition.",
+		Command: c.tool("kafka-consumer-groups.sh", arguments),
+	}
+}
+
+func (c change) importOffsets() reports.Step {
+	arguments := "--reset-offsets --from-file offsets.csv --execute --group " + input.ShellQuote(c.shareGroup())
+	return reports.Step{
+		Text: "Give those offsets to the share group, which would otherwise skip the backlog. This needs the tools of " +
+			"Kafka 4.4. With older ones, stop the producers instead, and let today's group finish first.",
+		Command: c.tool("kafka-share-groups.sh", arguments),
+	}
+}
+
+// moves reports whether the only plan is a new topic, because today's cannot grow.
+func (v planView) moves() bool {
+	return !v.best.Feasible && v.Binding != nil && v.Binding.Limit == plan.KeysLimit
+}
+
+// newTopicProcedure replaces a topic whose keys must stay on their partitions by a larger one.
+//
+// The records are copied while the producers run, so the pause is no longer than for added partitions. Every group
+// finishes the old topic, and then starts at the end of the new one, so that it handles each record once.
+func (c change) newTopicProcedure() reports.Procedure {
+	next := c
+	next.Topic = c.Topic + "-v2"
+	next.Live = false
+	next.today.Partitions = 0
+
+	var steps []reports.Step
+	add := func(needed bool, action string, s reports.Step) {
+		if needed {
+			s.Action = action
+			steps = append(steps, s)
+		}
+	}
+	create := next.createTopic()
+	create.Text = "Create a new topic, with the same configuration as the old one."
+	add(c.instead != "", "confirm-consumers", c.confirmConsumers())
+	add(true, "create-topic", create)
+	add(true, "copy-records", reports.Step{Text: fmt.Sprintf("Start a job that copies %s to %s, from the beginning and "+
+		"in order, with tombstones, headers and timestamps. Its producer must hash the keys as the %s client does. "+
+		"MirrorMaker does not, because it keeps the partition numbers.", c.Topic, next.Topic, c.client.Name)})
+	add(c.today.Joined, "rebuild-state", reports.Step{Text: "Move every topic that is joined with this one in the same " +
+		"way, to the same count. State that is kept by partition must be rebuilt: let a second instance with a new " +
+		"group read the new topics from the beginning, and discard its output until the switch. It then takes " +
+		"the place of the old instance, and keeps its own offsets."})
+	add(true, "pause-producers", c.pauseProducers())
+	add(true, "drain", reports.Step{
+		Text: "Wait until LAG is 0 for the copy and in every group, and until the consumers are idle. Then shut down " +
+			"the copy and the consumers.",
+		Command: c.tool("kafka-consumer-groups.sh", "--describe --all-groups"),
+	})
+	add(true, "set-offsets", reports.Step{
+		Text: "Start each group at the end of the new topic, because it has already processed the copied records.",
+		Command: c.tool("kafka-consumer-groups.sh", fmt.Sprintf("--reset-offsets --to-latest --execute %s --topic %s",
+			c.groupArgument(), input.ShellQuote(next.Topic))),
+	})
+	run := reports.Step{Text: "Run the consumers."}
+	if c.to.Consumers > 0 {
+		run = next.runConsumers()
+	}
+	run.Text = join(" ", fmt.Sprintf("Subscribe the consumers to %s.", next.Topic), run.Text)
+	add(true, "run-consumers", run)
+	add(true, "resume-producers", reports.Step{Text: fmt.Sprintf("Start the producers, writing to %s.", next.Topic)})
+	add(true, "verify", c.checkLag())
+	undo := fmt.Sprintf("Until the producers write to %s, you can return to %s, which is unchanged. After that, going "+
+		"back is another move.", next.Topic, c.Topic)
+	return reports.Procedure{Steps: steps, Undo: undo}
+}
+
+// startingPlan returns a plan with the group for today's rate.
+func startingPlan(p *plan.Proposal) *plan.Proposal {
+	first := *p
+	first.Consumers = cmp.Or(p.ConsumersToday, p.Consumers)
+	return &first
+}
+
+// laterGroup says when the group of startingPlan must grow. It is empty if the plan has only one size.
+func (v planView) laterGroup(p *plan.Proposal) string {
+	if p.ConsumersToday == 0 {
+		return ""
+	}
+	return fmt.Sprintf("When the rate reaches %s, add consumers, up to %d at the horizon.",
+		v.rate(units.Round(p.Headroom.TodayRate, 3)), p.Consumers)
+}
