@@ -25,6 +25,7 @@ type Client struct {
 	Default   bool         // whether this is the library's default partitioner
 	Option    string       // library setting that selects this partitioner, if any
 	Custom    bool         // whether producers must implement it themselves; see [Jump]
+	Explicit  bool         // whether a framework names each partition, which bypasses any partitioner of ours
 	Text      bool         // whether keys must be valid UTF-8
 	MaxCount  int          // maximum partition count; 0 means [MaxPartitions]
 	MaxRunes  int          // maximum key length in characters; 0 means unlimited

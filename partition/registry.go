@@ -174,7 +174,7 @@ var registry = []Client{
 	},
 	{
 		Name: "spring-hashcode", Hash: newHash32("javahash", 32, javaStringHash), Reduction: zeroMinAbs, Null: Refused,
-		Text:   true,
+		Text: true, Explicit: true,
 		Option: "Spring Cloud Stream with a partition key expression", Checked: VerifiedByRunning, Version: "5.0.4",
 		Source: "https://github.com/spring-cloud/spring-cloud-stream/blob/main/core/spring-cloud-stream/src/main/java/org/springframework/cloud/stream/binder/PartitionHandler.java",
 		Notes:  []string{"The default when a partition key expression is set. A null partition key is an error."},
