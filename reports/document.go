@@ -69,7 +69,7 @@ type Step struct {
 	Action     string   `json:"action"` // identifies the step for programs; only JSON has it
 	Text       string   `json:"text"`
 	Command    string   `json:"command,omitempty"`    // one line for a POSIX shell
-	Properties []string `json:"properties,omitempty"` // settings, each as name=value
+	Properties []string `json:"properties,omitempty"` // settings, each as name=value or as a line of code
 }
 
 // A Check is the outcome of one comparison with a limit.

@@ -17,6 +17,7 @@ const (
 	SampledBytes Code = "sampled-bytes"
 
 	// AddsPartitions: a Kafka topic grows, so a consumer group can skip the first records of the new partitions.
+	// Subject is the library of the consumers.
 	AddsPartitions Code = "adds-partitions"
 	// NeedsNewTopic: the system Subject cannot make a change in place. Other is the new system, if it differs.
 	NeedsNewTopic Code = "needs-new-topic"

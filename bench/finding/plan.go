@@ -2,9 +2,9 @@ package finding
 
 // Findings of a capacity plan.
 const (
-	// PollTooSlow means that a full poll with Kafka's default settings can exceed max.poll.interval.ms. Count is the
-	// max.poll.records that prevents evictions, and Duration the max.poll.interval.ms, or 0 if the default is enough.
-	// Value is the mean time of a default poll, in seconds.
+	// PollTooSlow means that a full poll can take too long with the defaults of the library Subject. Count is the poll
+	// size that prevents evictions, and Duration the time between polls. Each is 0 if its default can stay. Value is the
+	// mean time of a default poll, and Limit its deadline, in seconds. Other is "share-group" for a share consumer.
 	PollTooSlow Code = "poll-too-slow"
 	// PlanContradicted means that the plan fails in a simulation of Kafka clients. Count is the number of evictions.
 	// Value is the simulated utilisation of the busiest consumer, and Limit the calculated one. Subject, if set, is

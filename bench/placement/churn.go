@@ -95,6 +95,9 @@ type SweepPoint struct {
 type ChurnOptions struct {
 	Effects  EffectParameters // the inputs for Movement.Effects
 	Progress func()           // if set, called after each partition count
+
+	// Consumer is the library of the consumers. The default is that of today's client.
+	Consumer *partition.Library
 }
 
 // Churn reports which keys of t move in a change. The keys must be serialised in the encoding of change.From.
@@ -348,7 +351,7 @@ func (c *churner) findingsOf(change partition.Change, placed int64) []finding.Fi
 	case to.System == "Flink" && partition.FlinkKeyGroups(n) != partition.FlinkKeyGroups(m):
 		found = append(found, finding.Finding{Code: finding.KeyGroupsChange})
 	default:
-		found = GrowthFindings(to, n, m)
+		found = GrowthFindings(from, c.Consumer, n, m)
 	}
 	if total, _ := c.keys.Total(); total > placed && !from.IgnoresKey() && !to.IgnoresKey() {
 		found = append(found, finding.Finding{Code: finding.UnhashedRecords, Count: total - placed, Total: total})
@@ -364,12 +367,12 @@ func (c *churner) findingsOf(change partition.Change, placed int64) []finding.Fi
 }
 
 // GrowthFindings returns the risks of changing a topic from one partition count to another. It returns nil unless
-// the count grows and the client is a Kafka client.
-func GrowthFindings(client *partition.Client, from, to int) []finding.Finding {
+// the count grows and the client is a Kafka client. A nil consumer means that consumers use the client's library.
+func GrowthFindings(client *partition.Client, consumer *partition.Library, from, to int) []finding.Finding {
 	if client.System != "Kafka" || to <= from {
 		return nil
 	}
-	return []finding.Finding{{Code: finding.AddsPartitions}}
+	return []finding.Finding{{Code: finding.AddsPartitions, Subject: cmp.Or(consumer, client.Library()).Name}}
 }
 
 // hasTopics reports whether the client's system leaves existing records in place after a resize.

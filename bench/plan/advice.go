@@ -132,7 +132,7 @@ type Need struct {
 // Faster says how fast today's consumers must become to be within the limit, on today's topic. Only their owners know
 // whether that is possible, so it has no cost. But unlike added partitions, it can be undone.
 type Faster struct {
-	Factor float64 `json:"factor"` // by which each consumer must become faster, with threads or batches
+	Factor float64 `json:"factor"` // by which each consumer must become faster
 	// Threads is the number of threads per consumer that gives that factor. It is 0 without Demand.PerThread, and if
 	// the largest key overloads its one thread.
 	Threads int `json:"threads,omitempty"`
@@ -163,7 +163,7 @@ type Proposal struct {
 	// Reserved is the number of partitions at the end of the topic that each hold one isolated key.
 	Reserved int `json:"reserved,omitempty"`
 	// Poll holds settings that the consumers need. It is nil if Kafka's defaults cause no evictions.
-	Poll *Poll `json:"consumerConfig,omitempty"`
+	Poll *Poll `json:"poll,omitempty"`
 
 	// Utilisation is that of the busiest consumer in its worst window. With threads, it is that of the largest key on
 	// its one thread if that is higher.

@@ -1,6 +1,7 @@
 package plan_test
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"math/rand/v2"
@@ -86,7 +87,7 @@ func simulate(t *testing.T, a *plan.Advice, p *plan.Proposal, sent *traffic.Traf
 	}
 	if p.Poll != nil {
 		e.Kafka.MaxPollRecords = p.Poll.Records
-		e.Kafka.MaxPollInterval = p.Poll.IntervalMS * 1e6
+		e.Kafka.MaxPollInterval = cmp.Or(p.Poll.IntervalMS*1e6, e.Kafka.MaxPollInterval)
 	}
 	if p.Choice == plan.ShareGroup {
 		e.Group.Consumers = 0

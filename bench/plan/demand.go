@@ -13,6 +13,7 @@ import (
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/partition/assignor"
 )
 
@@ -62,7 +63,10 @@ type Demand struct {
 	Threads    int `json:"threads,omitempty"`    // in each consumer today; default 1; applies only with PerThread
 	// Base is what an earlier plan has put in place; see [Advice.Deployed]. Without it, producers hash their keys.
 	Base *Deployment `json:"-"`
-	// Assignor is that of the group. The default is that of the client library.
+	// ConsumerClient names the library of the consumers, as for [partition.LookupLibrary]. The default is the library of
+	// the producers. With Kafka Streams, a consumer is a stream thread, and PerThread does not apply.
+	ConsumerClient string `json:"consumerClient"`
+	// Assignor is that of the group. The default is that of ConsumerClient.
 	Assignor assignor.Assignor `json:"assignor"`
 
 	// To is a proposed partition count. If it is set, a feasible plan has exactly that count.
@@ -99,6 +103,35 @@ func (d *Demand) setDefaults() {
 	d.MaxPartitions = max(cmp.Or(d.MaxPartitions, MaxPartitions), d.To)
 	d.MaxThreads = cmp.Or(d.MaxThreads, DefaultMaxThreads)
 	d.Producers = cmp.Or(d.Producers, 1)
+}
+
+// useLibrary applies what follows from the library of the consumers. A nil producer is the Java client.
+func (d *Demand) useLibrary(producer *partition.Client) (err error) {
+	consumer := partition.Java
+	if d.ConsumerClient != "" {
+		if consumer, err = partition.LookupLibrary(d.ConsumerClient); err != nil {
+			return finding.Invalid("consumerClient", "name a Kafka library", "%v", err)
+		}
+	} else if producer != nil {
+		consumer = producer.Library()
+	}
+	d.ConsumerClient = consumer.Name
+	d.Assignor = cmp.Or(d.Assignor, assignor.Assignor(consumer.Assignor))
+	if consumer.Threads != partition.StreamThreads {
+		return nil
+	}
+	if d.Choice == Threads {
+		return finding.Invalid("choice", "use consumers, each of which is a stream thread",
+			"%s processes each partition in order, so it has no threads that share keys", consumer.Title)
+	}
+	d.PerThread = false // The time for a record gives the rate of a stream thread, and more of those are more consumers.
+	return nil
+}
+
+// Consumer returns the library that ConsumerClient names, or nil. It is never nil for the demand of an [Advice].
+func (d *Demand) Consumer() *partition.Library {
+	library, _ := partition.LookupLibrary(d.ConsumerClient)
+	return library
 }
 
 // A bound is the valid range of a field.

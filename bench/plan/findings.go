@@ -25,7 +25,7 @@ func (p *Planner) risks(ctx context.Context, r *remedy, plan *Proposal) (list []
 	add := func(f finding.Finding) { list = append(list, f) }
 	d, a := p.demand, r.allocation
 	if plan.Poll != nil {
-		add(p.pollFinding(plan.Poll))
+		add(p.pollFinding(a, plan.Poll))
 	}
 	if plan.Costs.Excess > 0 {
 		add(finding.Finding{Code: finding.AboveLimit, Value: max(r.utilisation, r.written), Limit: d.Utilisation})
@@ -59,7 +59,7 @@ func (p *Planner) risks(ctx context.Context, r *remedy, plan *Proposal) (list []
 		add(finding.Finding{Code: finding.FewPartitions})
 	}
 	if d.Partitions > 0 {
-		list = append(list, placement.GrowthFindings(p.source.Client, d.Partitions, a.partitions)...)
+		list = append(list, placement.GrowthFindings(p.source.Client, d.Consumer(), d.Partitions, a.partitions)...)
 		if moved := *plan.KeysMovedShare; moved > 0 && !d.Unordered && !a.keyless {
 			add(finding.Finding{Code: finding.PlanMovesKeys, Value: moved})
 		}

@@ -37,7 +37,6 @@ import (
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/partition"
-	"github.com/keyspread/keyspread/partition/assignor"
 )
 
 // A source is the traffic and topic to plan for.
@@ -209,7 +208,9 @@ func New(t *traffic.Traffic, topic partition.Topic, d Demand) (*Planner, error) 
 		}
 	}
 	d.setDefaults()
-	d.Assignor = cmp.Or(d.Assignor, assignor.Default(cmp.Or(topic.Client, new(partition.Client)).Name))
+	if err := d.useLibrary(topic.Client); err != nil {
+		return nil, err
+	}
 	if err := d.check(); err != nil {
 		return nil, err
 	}

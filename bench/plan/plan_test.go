@@ -2,6 +2,7 @@ package plan_test
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -441,8 +442,8 @@ func TestPollSettings(t *testing.T) {
 	keys := weighted(t, users(5000))
 	for seconds, want := range map[float64]*plan.Poll{
 		0.4: nil,
-		0.6: {Records: 200, IntervalMS: 300_000}, // A mean poll takes exactly the interval.
-		5:   {Records: 20, IntervalMS: 300_000},
+		0.6: {Records: 200}, // A mean poll takes exactly the interval.
+		5:   {Records: 20},
 		30:  {Records: 1, IntervalMS: 900_000}, // One record in 22,000 takes over 5 minutes.
 	} {
 		a := advise(t, keys, plan.Demand{Rate: 1 / seconds, ConsumerRate: 1 / seconds})
@@ -464,7 +465,7 @@ func TestPollSettings(t *testing.T) {
 		assert.Equal(t, evictions() > 0, want != nil, "%g s with the defaults", seconds)
 		if want != nil {
 			backlog.Kafka.MaxPollRecords = want.Records
-			backlog.Kafka.MaxPollInterval = want.IntervalMS * 1e6
+			backlog.Kafka.MaxPollInterval = cmp.Or(want.IntervalMS*1e6, backlog.Kafka.MaxPollInterval)
 			assert.Equal(t, evictions(), 0, "%g s with %+v", seconds, want)
 		}
 	}

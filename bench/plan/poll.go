@@ -1,6 +1,7 @@
 package plan
 
 import (
+	"cmp"
 	"math"
 	"time"
 
@@ -9,51 +10,77 @@ import (
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/sim"
-	"github.com/keyspread/keyspread/partition/assignor"
+	"github.com/keyspread/keyspread/partition"
 )
 
-// Poll holds the consumer settings that keep a full poll within max.poll.interval.ms. A consumer that exceeds the
-// interval is evicted before it can commit, so its successor gets the same records, and the group may never recover.
+// Poll holds the changes to a consumer that keep a full poll within the deadline of its library. A consumer that misses
+// the deadline is evicted before it can commit, so its successor gets the same records, and the group may never
+// recover. A field is 0 if the library's default can stay. [partition.Polling] has the names of the settings.
 type Poll struct {
-	Records    int64 `json:"max.poll.records"`
-	IntervalMS int64 `json:"max.poll.interval.ms"`
+	Records    int64 `json:"records,omitempty"`    // the most records in one poll
+	IntervalMS int64 `json:"intervalMs,omitempty"` // the longest time between polls
 }
 
 // defaults holds the settings of the Java clients. It is read-only.
 var defaults = sim.DefaultKafka(sim.Eager)
 
-// kafka returns the settings of the clients. A nil Poll gives the defaults.
-func (p *Poll) kafka(a assignor.Assignor) *sim.Kafka {
+// polling returns how the consumers of an allocation poll, and the seconds that a poll may take, or 0 without a limit.
+func (p *Planner) polling(a allocation) (polling partition.Polling, deadline float64) {
+	consumer := p.demand.Consumer()
+	switch {
+	case a.shared: // The records of a poll go to another consumer when their locks expire.
+		share := cmp.Or(consumer.Share, partition.Java.Share) // A remedy that is ruled out still gets its figures.
+		return share.Poll, time.Duration(defaults.LockDuration).Seconds()
+	case !consumer.Known(): // Many libraries copy Java, kafka-python for one, and a smaller poll harms none.
+		consumer = partition.Java
+	}
+	return consumer.Poll, consumer.Poll.Deadline.Seconds()
+}
+
+// kafka returns the settings with which an allocation is simulated.
+func (p *Planner) kafka(a allocation) *sim.Kafka {
 	k := sim.DefaultKafka(sim.Eager)
-	if a.ServerSide() {
+	if p.demand.Assignor.ServerSide() {
 		k = sim.DefaultKafka(sim.ServerSide)
 	}
-	if p != nil {
-		k.MaxPollRecords = p.Records
-		k.MaxPollInterval = p.IntervalMS * int64(time.Millisecond)
+	polling, _ := p.polling(a)
+	poll := p.safePoll(a)
+	if poll != nil {
+		polling.Records = cmp.Or(poll.Records, polling.Records)
+		polling.Deadline = cmp.Or(time.Duration(poll.IntervalMS)*time.Millisecond, polling.Deadline)
+	} else if polling.Records == 1 {
+		// The model sends the next fetch only with the last poll of the previous one, so polls of one record would wait
+		// for the network, which these libraries hide by fetching ahead. No record comes near the deadline here.
+		polling = partition.Polling{}
 	}
+	k.MaxPollRecords = cmp.Or(polling.Records, k.MaxPollRecords)
+	k.MaxPollInterval = int64(cmp.Or(polling.Deadline, partition.Java.Poll.MaxDeadline)) // The model needs some deadline.
 	return k
 }
 
-// safePoll returns the settings that prevent evictions, or nil if the defaults do. It assumes full polls, because
+// safePoll returns the changes that prevent evictions, or nil if the defaults do. It assumes full polls, because
 // any outage builds the backlog for them. A consumer with threads polls while they work, and needs none.
 func (p *Planner) safePoll(a allocation) *Poll {
-	interval := time.Duration(defaults.MaxPollInterval)
-	deadline := interval.Seconds()
-	if a.shared { // The records of a poll go to another consumer when their locks expire.
-		deadline = time.Duration(defaults.LockDuration).Seconds()
-	}
-	if a.hasThreads() || p.longestPoll(defaults.MaxPollRecords) <= deadline {
+	polling, deadline := p.polling(a)
+	if a.hasThreads() || deadline == 0 || p.longestPoll(polling.Records) <= deadline {
 		return nil
 	}
-	for _, records := range []int64{200, 100, 50, 20, 10, 5, 2} {
+	poll := new(Poll)
+	for _, records := range []int64{500, 200, 100, 50, 20, 10, 5, 2, 1} {
+		if records >= polling.Records {
+			continue
+		}
+		poll.Records = records
 		if p.longestPoll(records) <= deadline {
-			return &Poll{Records: records, IntervalMS: interval.Milliseconds()}
+			return poll
 		}
 	}
 	// A longer interval is the last resort, because it also delays the detection of a consumer that hangs.
-	intervals := math.Ceil(p.longestPoll(1) / interval.Seconds())
-	return &Poll{Records: 1, IntervalMS: min(int64(intervals)*interval.Milliseconds(), math.MaxInt32)}
+	if interval := polling.Deadline; interval > 0 && p.longestPoll(1) > interval.Seconds() {
+		intervals := math.Ceil(p.longestPoll(1) / interval.Seconds())
+		poll.IntervalMS = min(int64(intervals)*interval.Milliseconds(), polling.MaxDeadline.Milliseconds())
+	}
+	return poll
 }
 
 // longestPoll returns the seconds that a poll of so many records exceeds with the probability weights.evictionRisk.
@@ -77,11 +104,15 @@ func (p *Planner) fullPoll(limit int64) (records, seconds float64) {
 }
 
 // pollFinding reports that a plan depends on its settings.
-func (p *Planner) pollFinding(poll *Poll) finding.Finding {
-	records, seconds := p.fullPoll(defaults.MaxPollRecords)
-	f := finding.Finding{Code: finding.PollTooSlow, Count: poll.Records, Value: records * seconds}
-	if interval := time.Duration(poll.IntervalMS) * time.Millisecond; int64(interval) != defaults.MaxPollInterval {
-		f.Duration = interval
+func (p *Planner) pollFinding(a allocation, poll *Poll) finding.Finding {
+	polling, deadline := p.polling(a)
+	records, seconds := p.fullPoll(polling.Records)
+	f := finding.Finding{
+		Code: finding.PollTooSlow, Subject: p.demand.ConsumerClient, Value: records * seconds, Limit: deadline,
+		Count: poll.Records, Duration: time.Duration(poll.IntervalMS) * time.Millisecond,
+	}
+	if a.shared {
+		f.Other = string(ShareGroup)
 	}
 	return f
 }

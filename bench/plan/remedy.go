@@ -5,7 +5,6 @@ import (
 	"context"
 	"math"
 	"slices"
-	"strings"
 
 	"github.com/keyspread/keyspread/bench"
 	"github.com/keyspread/keyspread/bench/finding"
@@ -59,7 +58,7 @@ const (
 
 	OtherCount   Obstacle = "other-count"    // it keeps today's partition count, and Demand.To is another
 	KeysMustStay Obstacle = "keys-must-stay" // it moves keys of a compacted or joined topic
-	OtherClient  Obstacle = "other-client"   // the client of the producers cannot run it
+	OtherClient  Obstacle = "other-client"   // the library of the producers or consumers cannot run it
 	BreaksOrder  Obstacle = "breaks-order"   // it needs Demand.AllowReorder, or Demand.Unordered
 	TooSlow      Obstacle = "too-slow"       // it misses the latency target
 	Contradicted Obstacle = "contradicted"   // the simulation fails, although the arithmetic fits
@@ -119,7 +118,7 @@ func (p *Planner) forbids(c Choice) Obstacle {
 		return KeysMustStay
 	case d.Joined && c == ShareGroup: // Any member may get a key, and only one has its state.
 		return KeysMustStay
-	case !p.clientCanRun(c):
+	case !c.RunsOn(p.source.Client, d.Consumer()), c == Isolated && d.TableOnly:
 		return OtherClient
 	case d.remedyOf(c).Reorders() && !allowsReordering:
 		return BreaksOrder
@@ -127,17 +126,20 @@ func (p *Planner) forbids(c Choice) Obstacle {
 	return ""
 }
 
-// clientCanRun reports whether the producers can carry out a remedy. Any client can send a listed key to a chosen
-// partition, but overflow needs our partitioner.
-func (p *Planner) clientCanRun(c Choice) bool {
-	client := p.source.Client
+// RunsOn reports whether producers with this partitioner, and consumers with this library, can carry out c. Any client
+// can send a listed key to a chosen partition, but overflow and tenants need our partitioner.
+func (c Choice) RunsOn(producer *partition.Client, consumer *partition.Library) bool {
 	switch c {
 	case Overflow:
-		return client.Name == "java" || strings.HasPrefix(client.Name, "franz-go")
-	case Isolated:
-		return !p.demand.TableOnly
+		return producer.Library().Overflow && !producer.Explicit
+	case PerTenant:
+		return producer.Library().Tenants
 	case NoKey:
-		return !client.Null.Decides() && client.Null != partition.Refused
+		return !producer.Null.Decides() && producer.Null != partition.Refused
+	case ShareGroup:
+		return consumer.Share != nil
+	case Threads:
+		return consumer.Threads != partition.StreamThreads
 	}
 	return true
 }

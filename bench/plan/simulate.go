@@ -267,7 +267,7 @@ func (p *Planner) experiment(a allocation, t *traffic.Traffic, seed uint64) *ben
 			Assignor:  d.Assignor,
 			Service:   sim.Service{Rate: d.ConsumerRate, PerByte: d.By == placement.Bytes, Distribution: sim.Exponential},
 		},
-		Kafka: p.safePoll(a).kafka(d.Assignor),
+		Kafka: p.kafka(a),
 		Seed:  seed,
 	}
 	p.setStrategy(e, a)

@@ -106,9 +106,10 @@ func TestTimelineAgreesWithTrace(t *testing.T) {
 			rows = append(rows, traffic.Row{Time: int64(i) * 1e6, Key: int32(key), Records: 1})
 		}
 		d := plan.Demand{ConsumerRate: 300, MaxPartitions: 50, Choice: plan.PerTenant}
-		want, err := plan.Advise(t.Context(), &traffic.Traffic{Keys: counter.Table(), Trace: rows}, java(t), d)
+		franz := topicOf(t, "franz-go")
+		want, err := plan.Advise(t.Context(), &traffic.Traffic{Keys: counter.Table(), Trace: rows}, franz, d)
 		assert.NilError(t, err)
-		got, err := plan.Advise(t.Context(), &traffic.Traffic{Keys: counter.Table(), Timeline: timeline}, java(t), d)
+		got, err := plan.Advise(t.Context(), &traffic.Traffic{Keys: counter.Table(), Timeline: timeline}, franz, d)
 		assert.NilError(t, err)
 		assert.Assert(t, math.Abs(got.Need.Rate-1000) < 1 && got.Plans[0].Feasible)
 		assert.Equal(t, got.Plans[0].Partitions, want.Plans[0].Partitions, "%d seconds", seconds)

@@ -48,6 +48,7 @@ func defineChurn(r *runner) action {
 	r.group = "Today"
 	bind(r, &o.from, partitionCount, "partitions,p N", "partition count (default: detected)")
 	bind(r, &o.current.Clients, parseClients, "client,c NAME,...", clientUsage)
+	r.consumerClientFlag()
 	r.encodingFlag(&o.current)
 	r.seedFlag()
 	r.group = "Change"
@@ -123,6 +124,7 @@ func (o *churnOptions) run(r *runner, path string) (*views.ChurnResults, error) 
 	results := &views.ChurnResults{
 		Compacted: in.Scan != nil && in.Scan.Assignment != nil && in.Scan.Assignment.Compacted,
 		Joined:    finding.Has(in.Traffic.Findings, input.WindowedKeys),
+		Consumer:  r.consumerLibrary(),
 	}
 	if !finding.Blocked(r.findings) {
 		results.Site = new(r.site(topicName(path, in), in))
@@ -162,7 +164,7 @@ func (o *churnOptions) compare(
 		return usageError(err)
 	}
 	change := partition.Change{From: from.Resized(o.from), To: to.Resized(o.sweep)}
-	options := placement.ChurnOptions{Effects: o.effects, Progress: bar.step}
+	options := placement.ChurnOptions{Effects: o.effects, Consumer: results.Consumer, Progress: bar.step}
 	changes, err := placement.Churns(ctx, in.Traffic, change, counts, options)
 	results.Changes = append(results.Changes, changes...)
 	if err == nil && o.sweep > 0 {

@@ -111,6 +111,21 @@ func (r *runner) clientFlag(s *input.Settings) {
 	})
 }
 
+func (r *runner) consumerClientFlag() {
+	r.flag("consumer-client NAME", "library of the consumers, such as kafka-streams (default: --client)",
+		func(name string) error {
+			_, err := partition.LookupLibrary(name)
+			return err
+		})
+}
+
+// consumerLibrary returns the library that the flags give to the consumers, or nil. It reads the text of --client,
+// because an alias such as kafka-streams says more about the consumers than its partitioner does.
+func (r *runner) consumerLibrary() *partition.Library {
+	library, _ := partition.LookupLibrary(cmp.Or(r.cli.String("consumer-client"), r.cli.String("client")))
+	return library
+}
+
 // supportedClients checks every client. With --client all, it skips unsupported clients instead of failing.
 func (r *runner) supportedClients(
 	clients []*partition.Client, check func(*partition.Client) error,

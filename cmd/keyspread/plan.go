@@ -78,6 +78,7 @@ func (o *planOptions) flags(r *runner) {
 	r.boolFlag(&d.Joined, "joined", "the topic is joined or has state by partition, so keys must not move")
 	bind(r, &o.name, nonEmpty, "topic NAME", "topic name (default: the file name)")
 	r.clientFlag(&o.stated)
+	r.consumerClientFlag()
 	r.encodingFlag(&o.stated)
 	limitFlags(r, d, &o.perTenant)
 	o.orderedByFlag(r)
@@ -137,6 +138,9 @@ func (o *planOptions) run(r *runner) (*reports.Document, error) {
 	}
 	if o.perTenant {
 		o.demand.Choice = plan.PerTenant
+	}
+	if consumer := r.consumerLibrary(); consumer != nil {
+		o.demand.ConsumerClient = consumer.Name
 	}
 	if err := o.readBase(r); err != nil {
 		return nil, err

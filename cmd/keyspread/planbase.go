@@ -77,6 +77,7 @@ func (o *planOptions) readBase(r *runner) error {
 	d.Base = base.Base
 	d.Threads = base.Threads
 	inherit(r, &d.Partitions, base.Partitions, "partitions")
+	inherit(r, &d.ConsumerClient, base.ConsumerClient, "consumer-client")
 	inherit(r, &d.By, base.By, "consumer-rate", "processing-time")
 	inherit(r, &d.ConsumerRate, base.ConsumerRate, "consumer-rate", "processing-time")
 	inherit(r, &d.PerThread, base.PerThread, "consumer-rate", "processing-time")

@@ -62,22 +62,6 @@ func OfProtocol(name string, serverSide bool) Assignor {
 	}[name]
 }
 
-// Default returns the assignor that the consumers of a client library use unless they are configured otherwise.
-// The client is the name of a partitioner preset, such as "franz-go" or "kafkajs-legacy".
-//
-// The sources are the defaults of kgo.Balancers in franz-go, partitionAssigners in KafkaJS,
-// partition_assignment_strategy in aiokafka, and assignment_strategy in ruby-kafka. Java, librdkafka, sarama, kafka-go
-// and kafka-python all prefer [Range].
-func Default(client string) Assignor {
-	switch {
-	case strings.HasPrefix(client, "franz-go"):
-		return CooperativeSticky
-	case strings.HasPrefix(client, "kafkajs"), client == "aiokafka", client == "ruby-kafka":
-		return RoundRobin
-	}
-	return Range
-}
-
 // A Topic describes a topic that the group consumes.
 type Topic struct {
 	Partitions int

@@ -149,7 +149,8 @@ func (k *checker) check(sampled bool) *Verdict {
 		present = k.verdict.Change.From.Partitions
 	}
 	if present > 0 { // A new topic has no partitions yet.
-		k.warn(placement.GrowthFindings(k.checked.Client, present, k.checked.Partitions)...)
+		consumer := cmp.Or(k.advice, new(plan.Advice)).Demand.Consumer() // Only a plan file names one.
+		k.warn(placement.GrowthFindings(k.checked.Client, consumer, present, k.checked.Partitions)...)
 	}
 	placed := k.placement()
 	if sampled {

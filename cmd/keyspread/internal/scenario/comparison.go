@@ -1,6 +1,7 @@
 package scenario
 
 import (
+	"cmp"
 	"fmt"
 	"time"
 
@@ -36,8 +37,10 @@ func Describe(name, source string, e *bench.Experiment) *Scenario {
 	if e.Group.Assignor != assignor.Range {
 		s.Consumers.Assignor = Assignor(e.Group.Assignor)
 	}
-	if k, standard := e.Kafka, sim.DefaultKafka(sim.Eager); k != nil && k.MaxPollRecords != standard.MaxPollRecords {
-		s.Kafka.Consumer = Properties{ // The planner changes no others, and the interval only with the records.
+	standard := sim.DefaultKafka(sim.Eager)
+	k := cmp.Or(e.Kafka, standard)
+	if k.MaxPollRecords != standard.MaxPollRecords || k.MaxPollInterval != standard.MaxPollInterval {
+		s.Kafka.Consumer = Properties{ // The planner changes no others.
 			"max.poll.records":     fmt.Sprint(k.MaxPollRecords),
 			"max.poll.interval.ms": fmt.Sprint(time.Duration(k.MaxPollInterval).Milliseconds()),
 		}

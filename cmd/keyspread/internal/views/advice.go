@@ -126,7 +126,10 @@ func (v planView) action() string {
 	}
 	var poll string
 	if f, slow := finding.Find(v.Findings, finding.PollTooSlow); slow {
-		poll = fmt.Sprintf("Set %s, or consumers will be evicted.", pollSettings(f))
+		poll = fmt.Sprintf("Set %s, or consumers can be evicted.", pollRemedy(f))
+		if l := describedLibrary(f.Subject); !l.Known() {
+			poll += fmt.Sprintf(" That assumes that %s polls as Java does.", l.Title)
+		}
 	}
 	var hashing string
 	if v.changeTo(p).switches() && !p.Choice.Routes() {
@@ -178,6 +181,8 @@ func (v planView) faster(withFlags bool) string {
 		return fmt.Sprintf("give each consumer %d threads", f.Threads)
 	case v.Demand.PerThread: // Threads can do the rest, so only the largest key sets the factor.
 		return fmt.Sprintf("process each record %s faster and use threads", times(f.KeyUtilisation/v.limit()))
+	case !plan.Threads.RunsOn(v.Hashing.Client, v.Demand.Consumer()): // A stream thread takes one record at a time.
+		return fmt.Sprintf("process each record %s faster", times(f.Factor))
 	case f.KeyUtilisation > v.limit(): // One key cannot use several threads.
 		return fmt.Sprintf("make each consumer %s faster, with batches or a quicker handler", times(f.Factor))
 	}
@@ -272,15 +277,6 @@ func hotKeyNames(keys []plan.HotKey) string {
 		return first + " and " + inSentence(keys[1].Key)
 	}
 	return first + " and " + units.Plural(len(keys)-1, "other key")
-}
-
-// pollSettings lists the consumer properties of a [finding.PollTooSlow].
-func pollSettings(f finding.Finding) string {
-	text := fmt.Sprint("max.poll.records=", f.Count)
-	if f.Duration > 0 {
-		text += fmt.Sprint(" and max.poll.interval.ms=", f.Duration.Milliseconds())
-	}
-	return text
 }
 
 // designRate names the rate that the plans are for.
@@ -430,6 +426,9 @@ func (v planView) otherSpeeds(withFlags bool) string {
 
 // refusal explains why the first plan is not feasible, and names the ways out.
 func (v planView) refusal() []string {
+	if v.best.Obstacle == plan.OtherClient { // No faster consumer or higher limit would change that.
+		return []string{v.whyNoPlan(), v.permissions()}
+	}
 	var first clauses
 	if k := v.Oversized; v.best.Obstacle == plan.KeyTooLarge && v.suspectKey() == "" {
 		first.add(k.Key.IsZero(), "give these records distinct keys")
@@ -469,7 +468,7 @@ func (v planView) whyNoPlan() string {
 	case p.Obstacle == plan.TooSlow:
 		return v.tooSlow(noPlan)
 	case p.Obstacle == plan.OtherClient:
-		return fmt.Sprintf("The %s client cannot run the remedy %s.", v.Hashing.Client.Name, p.Choice)
+		return v.cannotRun(p.Choice)
 	case p.Obstacle == plan.TooManyProducers:
 		return fmt.Sprintf("%d producers are too many for overflow: each sees too few records to detect an overload.", d.Producers)
 	case v.Binding != nil && v.Binding.Limit == plan.PartitionLimit && p.Obstacle == plan.KeyTooLarge:

@@ -23,6 +23,8 @@ type ChurnResults struct {
 
 	Site              *Site `json:"-"` // nil if no steps are wanted
 	Compacted, Joined bool  `json:"-"`
+
+	Consumer *partition.Library `json:"-"` // nil if the consumers use the library of the producers
 }
 
 // Churn shows which keys move when the partition count, client or key encoding changes.
@@ -65,6 +67,7 @@ func (s *ChurnResults) addSteps(d *reports.Document) {
 	case sideName(m.From.Resized(m.To.Partitions)) != sideName(m.To):
 	default:
 		c := change{Site: *s.Site, client: m.From.Client, to: &plan.Proposal{Partitions: m.To.Partitions}}
+		c.consumer = cmp.Or(s.Consumer, c.client.Library())
 		c.today.Partitions = m.From.Partitions
 		s.Procedure = c.procedure()
 		if s.Compacted || s.Joined {

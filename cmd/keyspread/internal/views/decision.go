@@ -178,9 +178,6 @@ func (v planView) caution() string {
 	if f, failed := finding.Find(v.Findings, finding.BacktestFailed); failed {
 		doubts = append(doubts, fmt.Sprintf("In its back-test, this remedy reached %s.", units.FormatPercent(f.Value)))
 	}
-	if client := v.Hashing.Client.Name; v.best.Feasible && len(v.best.Pools) > 1 && !strings.HasPrefix(client, "franz-go") {
-		doubts = append(doubts, fmt.Sprintf("Only franz-go can route by tenant, but the producers use %s.", client))
-	}
 	if v.AssumedKeys {
 		doubts = append(doubts, "This assumes a million equally busy keys. Real keys can need much more.")
 	}
@@ -225,7 +222,7 @@ func (v planView) instruction(p *plan.Proposal) string {
 	var do clauses
 	do.add(v.needsRepair(), "repair the stuck or slow consumers")
 	if f, slow := finding.Find(v.Findings, finding.PollTooSlow); slow {
-		do.add(true, "let consumers take less at a time (%s)", pollSettings(f))
+		do.add(true, "keep consumers from being evicted (%s)", pollRemedy(f))
 	}
 	do.add(v.changeTo(p).switches() && !p.Choice.Routes(), "make every producer hash %s",
 		cmp.Or(v.Site.KeyField, "the key"))
@@ -341,6 +338,8 @@ func (v planView) noPlan(other *plan.Proposal) string {
 	switch {
 	case v.best.Obstacle == plan.TooSlow:
 		why, way = "No plan keeps the p99 latency safely below "+units.FormatSeconds(d.LatencyP99Seconds), "relax that target"
+	case v.best.Obstacle == plan.OtherClient:
+		why, way = "The client library cannot run the proposed remedy", "switch to a library that can"
 	case v.Binding != nil:
 		why = "No plan fits " + map[plan.Limit]string{
 			plan.MaxThreadsLimit:    units.Plural(d.MaxThreads, "thread") + " per consumer",

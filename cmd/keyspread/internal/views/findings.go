@@ -35,7 +35,9 @@ var wordingFuncs = template.FuncMap{
 	"time":     func(t time.Time) string { return t.UTC().Format(time.RFC3339) },
 	"caveats":  clientCaveats,
 	"name":     inSentence,
-	"poll":     pollSettings,
+	"poll":     pollRemedy,
+	"library":  describedLibrary,
+	"inWords":  inWords,
 	"timespan": units.FormatSeconds,
 	"totals":   totalsValue,
 }

@@ -83,7 +83,10 @@ func (v planView) worker() string {
 }
 
 func (v planView) basis() string {
-	var encoding, assignor string
+	var consumer, encoding, assignor string
+	if name := v.Demand.ConsumerClient; name != v.Hashing.Client.Library().Name {
+		consumer = "consumer client " + name
+	}
 	if v.Hashing.Encoding != partition.Raw {
 		encoding = fmt.Sprint("key encoding ", v.Hashing.Encoding)
 	}
@@ -95,7 +98,7 @@ func (v planView) basis() string {
 		window = "busiest " + units.FormatSeconds(seconds) + " (see --peak)"
 	}
 	facts := join(", ", window, v.rate(v.Demand.ConsumerRate)+" per "+v.worker(), "exponential processing times",
-		"client "+v.Hashing.Client.Name, encoding, assignor)
+		"client "+v.Hashing.Client.Name, consumer, encoding, assignor)
 	var today string
 	if v.Today != nil && v.Today.Remedy != "" {
 		today = fmt.Sprintf("Today is the deployed plan (%s).", v.Today.Remedy)
@@ -218,8 +221,8 @@ func (v planView) csv() *reports.Table {
 			boolean("keepsOrder", p.KeepsOrder), share("reorderedShare", p.ReorderedShare),
 			share("keysMovedShare", p.KeysMovedShare),
 			share("backtestUtilisation", cmp.Or(p.Backtest, new(plan.Backtest)).Utilisation).If(p.Backtest != nil),
-			count("max.poll.records", poll.Records).If(p.Poll != nil),
-			count("max.poll.interval.ms", poll.IntervalMS).If(p.Poll != nil),
+			count("pollRecords", poll.Records).If(poll.Records > 0),
+			count("pollIntervalMs", poll.IntervalMS).If(poll.IntervalMS > 0),
 		)
 	}
 	return t

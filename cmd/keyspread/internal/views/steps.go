@@ -37,7 +37,7 @@ type Site struct {
 type change struct {
 	Site
 	client *partition.Client // of the producers
-	// consumer is the library of the consumers. It is nil if we know nothing about that library.
+	// consumer is the library of the consumers. It is never nil, but may be outside the table.
 	consumer *partition.Library
 	// today has the partitions and consumers before the change, which are 0 for a new topic. It also has the settings
 	// of such a topic, and the number of producers.
@@ -84,7 +84,7 @@ func (v planView) changeTo(p *plan.Proposal) change {
 	c := change{Site: v.Site, client: v.Hashing.Client, today: v.Demand, to: startingPlan(p), groups: v.Groups}
 	c.drainEstimate = v.Drain
 	c.later = v.laterGroup(p)
-	c.consumer = c.client.Library()
+	c.consumer = cmp.Or(v.Demand.Consumer(), c.client.Library())
 	c.findings = v.Findings
 	c.instead = v.insteadOfGrowth(false)
 	c.partitionThreads = int(math.Ceil(p.HottestRate / v.Need.ConsumerRate))
@@ -299,29 +299,20 @@ func (c change) checkOffsets() reports.Step {
 
 func (c change) configureConsumers() reports.Step {
 	s := reports.Step{Text: "Restart the consumers with these settings."}
+	library := c.settings()
+	var settings []string
 	if c.grows() {
 		s.Text = "Restart the consumers of every group, so that they find new partitions soon and skip nothing."
-		s.Properties = []string{"auto.offset.reset=earliest", "metadata.max.age.ms=5000"}
-		if strings.HasPrefix(c.client.Name, "librdkafka") {
-			s.Properties[1] = "topic.metadata.refresh.interval.ms=5000"
-		}
+		settings = []string{library.Earliest, library.FastDiscovery}
+	}
+	if c.grows() && library.Threads == partition.StreamThreads {
+		s.Text += " If the application has state, stop here: it would not start again, because its changelog topics " +
+			"keep today's partition count." + c.hint(" Plan with --joined in that case.")
 	}
 	if !c.shares() {
-		s.Properties = append(s.Properties, pollProperties(c.to.Poll)...)
+		settings = append(settings, pollSettings(library, false, c.to.Poll)...)
 	}
-	return s
-}
-
-func pollProperties(p *plan.Poll) []string {
-	const defaultIntervalMS = 300_000
-	if p == nil {
-		return nil
-	}
-	properties := []string{fmt.Sprint("max.poll.records=", p.Records)}
-	if p.IntervalMS != defaultIntervalMS {
-		properties = append(properties, fmt.Sprint("max.poll.interval.ms=", p.IntervalMS))
-	}
-	return properties
+	return c.withSettings(s, settings...)
 }
 
 func (c change) runConsumers() reports.Step {
@@ -339,6 +330,10 @@ func (c change) runConsumers() reports.Step {
 		sizes = append(sizes, fmt.Sprintf("%d in %s", g.Consumers, g.Name))
 	}
 	s := reports.Step{Text: fmt.Sprintf("Run %s.", strings.Join(sizes, ", and "))}
+	if c.consumer.Threads == partition.StreamThreads {
+		s.Text += fmt.Sprintf(" Each is a stream thread, so num.stream.threads times the number of instances must be %d. "+
+			"Threads beyond one per partition stay idle.", c.to.Consumers)
+	}
 	if c.runsEarly() && c.to.Consumers > c.today.Partitions {
 		s.Text += fmt.Sprintf(" Until the topic grows, only %d have work.", c.today.Partitions)
 	}
@@ -346,7 +341,8 @@ func (c change) runConsumers() reports.Step {
 		s.Text += fmt.Sprintf(" The plan assumes the %s assignor.", c.today.Assignor)
 	}
 	if c.isNew() {
-		s.Properties = append([]string{"auto.offset.reset=earliest"}, pollProperties(c.to.Poll)...)
+		library := c.settings()
+		s = c.withSettings(s, append([]string{library.Earliest}, pollSettings(library, false, c.to.Poll)...)...)
 	}
 	if c.to.Threads > 1 {
 		s = c.withThreads(s)
@@ -356,7 +352,7 @@ func (c change) runConsumers() reports.Step {
 
 func (c change) runShareGroup() reports.Step {
 	const defaultMaxSize = 200
-	text := fmt.Sprintf("Run %s (KafkaShareConsumer, Kafka 4.2 or later)", groupOf(c.to))
+	text := fmt.Sprintf("Run %s (%s, Kafka 4.2 or later)", groupOf(c.to), c.consumer.Share.API)
 	if c.isNew() {
 		text += ". It starts at the end of the topic, so let it fetch before any producer starts."
 	} else {
@@ -365,7 +361,8 @@ func (c change) runShareGroup() reports.Step {
 	if c.to.Consumers > defaultMaxSize {
 		text += fmt.Sprintf(" The brokers need group.share.max.size=%d.", c.to.Consumers)
 	}
-	properties := append([]string{"group.id=" + c.shareGroup()}, pollProperties(c.to.Poll)...)
+	group := fmt.Sprintf(c.consumer.Share.SetGroup, c.shareGroup())
+	properties := append([]string{group}, pollSettings(c.consumer, true, c.to.Poll)...)
 	return reports.Step{Text: text, Properties: properties}
 }
 
@@ -399,8 +396,8 @@ func (c change) switchProducers() reports.Step {
 func (c change) resumeProducers() reports.Step {
 	text := "Start the producers."
 	if c.grows() {
-		text += fmt.Sprintf(" Restart any that were only paused, or they hash to %s for up to 5 more minutes "+
-			"and reorder records.", units.Plural(c.today.Partitions, "partition"))
+		text += fmt.Sprintf(" Restart any that were only paused, or they reorder records by hashing to %s %s.",
+			units.Plural(c.today.Partitions, "partition"), c.untilRefresh())
 	}
 	return reports.Step{Text: text}
 }
@@ -433,10 +430,11 @@ func (c change) undo() string {
 		}
 	}
 	add(c.isNew(), "Partitions can be added later, but never removed.")
-	add(c.grows(), "Partitions cannot be removed. Return to auto.offset.reset=latest only when every new partition has "+
+	add(c.grows(), "Partitions cannot be removed. Use "+c.settings().Latest+" only when every new partition has "+
 		"a committed offset.")
 	add(c.dropsKey(), "You can send the key again at any time. Its order holds once the backlog is gone.")
-	add(c.reroutes() && c.needsOrder(), "Going back to the old routing moves keys, so stop the producers and drain every group first.")
+	add(c.reroutes() && c.needsOrder(), "Going back to the old routing moves keys, so "+
+		"stop the producers and drain every group first.")
 	add(c.routes() && !(c.reroutes() && c.needsOrder()), "You can go back one producer at a time.")
 	if !c.isNew() {
 		add(c.shares(), "To return to the old group, stop the producers, drain the share group, and reset the old "+

@@ -38,7 +38,8 @@ func testChange(t *testing.T, client string, from int, to plan.Proposal) change 
 	c, err := partition.Lookup(client)
 	assert.NilError(t, err)
 	site := Site{Topic: "t", Bootstrap: "b:1", CommandConfig: "c.properties", PlanFile: "plan.json", Save: "save"}
-	return change{Site: site, client: c, today: plan.Demand{Partitions: from, Consumers: min(from, 3)}, to: &to}
+	today := plan.Demand{Partitions: from, Consumers: min(from, 3)}
+	return change{Site: site, client: c, consumer: c.Library(), today: today, to: &to}
 }
 
 func TestStepsAreInASafeOrder(t *testing.T) {
@@ -49,8 +50,9 @@ func TestStepsAreInASafeOrder(t *testing.T) {
 				to.Partitions = 12
 				to.Consumers = []int{3, 12}[variant&1]
 				to.Threads = []int{1, 8}[variant>>1&1]
-				to.Poll = []*plan.Poll{nil, {Records: 20, IntervalMS: 300_000}}[variant>>2&1]
+				to.Poll = []*plan.Poll{nil, {Records: 20}}[variant>>2&1]
 				c := testChange(t, []string{"java", "librdkafka"}[variant>>3&1], from, to)
+				c.consumer = partition.Java
 				c.Switches = variant>>4 == 1
 				t.Run(fmt.Sprint(to.Choice, "/", from, "/", variant), func(t *testing.T) {
 					checkOrder(t, c, remedy.movesOrderedKey || c.Switches && from > 0)

@@ -53,7 +53,9 @@ func Times(c *TimeComparison) *reports.Document {
 	if slices.ContainsFunc(c.Times, TimedAdvice.grows) {
 		d.Note("Adding partitions cannot be undone. Measure the time first: the whole plan says how to avoid them.")
 	}
-	d.Note("%s", threadsMeaning)
+	if first.Demand.PerThread {
+		d.Note("%s", threadsMeaning)
+	}
 	d.Basis = "Simulated, with exponential processing times."
 	d.Next = "Next: add the time, as in --processing-time 20ms, for the whole plan."
 	return d
@@ -70,7 +72,7 @@ func timeRow(a TimedAdvice) reports.Row {
 		count("partitions", best.Partitions).If(best.Feasible), groupCell(best).If(best.Feasible),
 		share("utilisation", best.Utilisation).If(best.Feasible),
 	}
-	if a.Today != nil { // Every remedy for an existing topic may use threads.
+	if a.Today != nil || !a.Demand.PerThread { // Every remedy for an existing topic may use threads, if there are any.
 		return row
 	}
 	plain := "none fits"

@@ -394,8 +394,13 @@ var wordings = map[finding.Code]wording{
 		"Scan without --sample, and shorten the period with --since.",
 	},
 	finding.AddsPartitions: {
-		"Adding partitions can lose records. With auto.offset.reset=latest (Java's default), a group skips " +
-			"what reaches a new partition before the group discovers it, which can take 5 minutes.",
+		"{{with library .Subject}}Adding partitions can " +
+			"{{if .StartsAtLatest}}lose records. With {{.Latest}} ({{.Title}}'s default), a group skips" +
+			"{{else if .Known}}delay or lose records. With {{.Latest}} (not the default of {{.Title}}), a group skips" +
+			"{{else}}lose records. A group that starts at the latest offset skips{{end}}" +
+			" what reaches a new partition before the group discovers it, which " +
+			"{{if .Discovery}}can take {{inWords .Discovery}}{{else if .Known}}takes until the next rebalance" +
+			"{{else}}can take minutes{{end}}.{{end}}",
 		`The steps for adding partitions prevent this; see "keyspread guide add-partitions".`,
 	},
 	finding.NeedsNewTopic: {
@@ -595,8 +600,10 @@ var wordings = map[finding.Code]wording{
 
 	// Plans.
 	finding.PollTooSlow: {
-		"Consumers will be evicted unless you set {{poll .}}. With Kafka's defaults, a full poll takes about " +
-			"{{timespan .Value}} and must end within 5 min. After any backlog, the group may then never recover.",
+		"Consumers can be evicted unless you set {{poll .}}. " +
+			"{{with library .Subject}}With the {{if not .Known}}assumed {{end}}defaults of {{.Title}}{{end}}, a full poll " +
+			"takes about {{timespan .Value}} and must end within {{timespan .Limit}}. After any backlog, the group may then " +
+			"never recover.",
 		"The steps set it, and the plan's figures assume it.",
 	},
 	finding.PlanContradicted: {
