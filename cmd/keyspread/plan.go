@@ -141,6 +141,8 @@ func (o *planOptions) run(r *runner) (*reports.Document, error) {
 	}
 	if consumer := r.consumerLibrary(); consumer != nil {
 		o.demand.ConsumerClient = consumer.Name
+		// Most Streams applications have state, and those do not start again after partitions have been added.
+		inherit(r, &o.demand.Joined, consumer == partition.KafkaStreams, "joined")
 	}
 	if err := o.readBase(r); err != nil {
 		return nil, err

@@ -86,7 +86,7 @@ func (o *planOptions) readBase(r *runner) error {
 	inherit(r, &d.HorizonYears, base.HorizonYears, "growth")
 	inherit(r, &d.RecordBytes, base.RecordBytes, "record-size")
 	inherit(r, &d.Compacted, base.Compacted, "compacted")
-	inherit(r, &d.Joined, base.Joined, "joined")
+	inherit(r, &d.Joined, base.Joined || d.Joined, "joined")
 	inherit(r, &d.Utilisation, base.Utilisation, "utilisation")
 	inherit(r, &d.PartitionRate, base.PartitionRate, "partition-rate")
 	inherit(r, &d.OutageSeconds, base.OutageSeconds, "recover")

@@ -13,6 +13,7 @@ import (
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/lag"
+	"github.com/keyspread/keyspread/partition"
 )
 
 // decisionLines say why a live group lags, and what to do. Without a feasible plan, they say why there is none.
@@ -478,7 +479,7 @@ func (v planView) whyNoPlan() string {
 	case p.Obstacle == plan.KeyTooLarge:
 		return v.oversizedKey()
 	case v.keysMustStay() || v.moves():
-		return fmt.Sprintf("%s without moving keys. %s", noPlanFits, whyKeysMustStay(d.Compacted))
+		return fmt.Sprintf("%s without moving keys. %s", noPlanFits, v.whyKeysMustStay())
 	case d.Choice != "":
 		return noPlanFits + "."
 	}
@@ -570,7 +571,7 @@ func (v planView) oversizedKey() string {
 	text := fmt.Sprintf("Key %s alone needs %s of a %s, so no plan keeps its order.",
 		inSentence(k.Key), units.FormatPercent(k.Utilisation), unit)
 	if v.keysMustStay() {
-		text += " " + whyKeysMustStay(v.Demand.Compacted)
+		text += " " + v.whyKeysMustStay()
 	}
 	return text
 }
@@ -588,6 +589,13 @@ func (v planView) oversizedWait() string {
 			"and delay no other", units.FormatPercent(k.NeighbourShare), units.FormatSeconds(k.AloneSeconds))
 	}
 	return wait + "."
+}
+
+func (v planView) whyKeysMustStay() string {
+	if d := v.Demand; !d.Compacted && d.Consumer() == partition.KafkaStreams {
+		return "Kafka Streams keeps its state by partition. If the application has no state or join, add --joined=false."
+	}
+	return whyKeysMustStay(v.Demand.Compacted)
 }
 
 func whyKeysMustStay(compacted bool) string {
