@@ -3,7 +3,6 @@ package views
 import (
 	"cmp"
 	"fmt"
-	"math"
 	"strings"
 
 	"github.com/keyspread/keyspread/bench/finding"
@@ -43,11 +42,9 @@ type change struct {
 	// of such a topic, and the number of producers.
 	today plan.Demand
 	// to is the state after the change. If it has no consumers, the group stays as it is.
-	to *plan.Proposal
-	// partitionThreads is the number of threads that the busiest partition needs.
-	partitionThreads int
-	groups           Groups // of a live topic; to has the consumers of the first
-	findings         []finding.Finding
+	to       *plan.Proposal
+	groups   Groups // of a live topic; to has the consumers of the first
+	findings []finding.Finding
 	// instead says how to do without the added partitions. It may be empty.
 	instead string
 	// drainEstimate is nil if the rates are unknown.
@@ -87,7 +84,6 @@ func (v planView) changeTo(p *plan.Proposal) change {
 	c.consumer = cmp.Or(v.Demand.Consumer(), c.client.Library())
 	c.findings = v.Findings
 	c.instead = v.insteadOfGrowth(false)
-	c.partitionThreads = int(math.Ceil(p.HottestRate / v.Need.ConsumerRate))
 	if v.Today != nil {
 		c.today.Consumers = v.Today.Consumers
 	}

@@ -138,14 +138,6 @@ func TestNoPauseWithoutOrder(t *testing.T) {
 	}
 }
 
-func TestDecatonCountsThreadsPerPartition(t *testing.T) {
-	// Each of 3 consumers has 4 partitions, so 10 threads are 2.5 for each.
-	c := testChange(t, "java", 12, plan.Proposal{Choice: plan.Threads, Partitions: 12, Consumers: 3, Threads: 10})
-	assert.DeepEqual(t, c.runConsumers().Properties, []string{"decaton.partition.concurrency=3"})
-	c.partitionThreads = 5
-	assert.DeepEqual(t, c.runConsumers().Properties, []string{"decaton.partition.concurrency=5"})
-}
-
 func TestStepsNameEveryGroup(t *testing.T) {
 	s := Site{Bootstrap: "b:1", Groups: []string{"billing", "a b"}}
 	assert.Equal(t, s.describeGroups(),

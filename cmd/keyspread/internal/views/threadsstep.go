@@ -3,20 +3,53 @@ package views
 import (
 	"fmt"
 
+	"github.com/keyspread/keyspread/bench/strategy"
+	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/reports"
 )
 
-// withThreads adds to the step that runs the consumers how they get their threads.
+// withThreads adds to the step that runs the consumers how they get their threads. The simulator gives each consumer
+// one pool for all its partitions and keys, so a library that binds keys to threads does not deliver the plan.
 func (c change) withThreads(s reports.Step) reports.Step {
-	threads := c.to.Threads
-	if !c.today.Unordered {
-		s.Text += " The threads must keep each key in order."
+	ordered := !c.today.Unordered && !c.dropsKey()
+	var how string
+	switch {
+	case c.consumer == partition.FranzGo:
+		how = fmt.Sprintf("Set Config.Concurrency = %d in bench/consumer.", c.to.Threads)
+	case c.consumer == partition.Java:
+		how = `Use SmallRye Reactive Messaging 4.36 or later, which is part of Quarkus, with these properties. ` +
+			`Give the handler @Incoming("records") and @Blocking(value = "handlers", ordered = false).`
+		if ordered {
+			how += " Do not read keys as byte[], or they lose their order."
+		}
+		how += " Spring's concurrency adds consumers, not threads."
+		s.Properties = append(s.Properties, c.smallRyeProperties(ordered)...)
+	case ordered:
+		how = "Each consumer needs one pool, in which any free thread takes the next key that no other thread has. " +
+			"Binding keys to threads by a hash would not give the planned utilisation. Commit only finished offsets."
+	default:
+		how = "Each consumer needs one pool, in which any free thread takes the next record. Commit only finished offsets."
 	}
-	s.Text += fmt.Sprintf(" Commit only finished offsets. "+
-		"In Go, set Config.Concurrency = %d in bench/consumer. In Java, use LINE's Decaton, which counts threads "+
-		"per partition. Spring's concurrency adds consumers instead.", threads)
-	// Decaton's partitions cannot lend each other threads, so the mean may be too few for the busiest.
-	mean := (threads*c.to.Consumers + c.to.Partitions - 1) / c.to.Partitions
-	s.Properties = append(s.Properties, fmt.Sprint("decaton.partition.concurrency=", max(mean, c.partitionThreads)))
+	s.Text = join(" ", s.Text, how, `See "keyspread guide deploy".`)
 	return s
+}
+
+// smallRyeProperties returns the settings for the simulated pool. Package fidelity runs the library with them.
+func (c change) smallRyeProperties(ordered bool) []string {
+	const channel = "mp.messaging.incoming.records."
+	properties := []string{
+		fmt.Sprint("smallrye.messaging.worker.handlers.max-concurrency=", c.to.Threads),
+		// By default the channel fails if a fetched record waits for a minute, as it can in a backlog.
+		channel + "throttled.unprocessed-record-max-age.ms=0",
+	}
+	if !ordered {
+		return properties
+	}
+	const pollRecords = 500 // A plan with threads keeps this default of max.poll.records.
+	return append(properties,
+		channel+"ordered=key",
+		fmt.Sprint(channel, "ordered.max-concurrency=", c.to.Threads),
+		// This gives the simulated buffer, counted in polls. Other keys wait once a hot key's backlog has filled it.
+		fmt.Sprint(channel, "max-queue-size-factor=", strategy.DefaultBuffer/pollRecords),
+	)
 }

@@ -224,7 +224,7 @@ func (s *system) startGoConsumer(member int) {
 	for _, property := range s.consumerProperties {
 		switch name, value, _ := strings.Cut(property, "="); {
 		case name == "bootstrap.servers", name == "group.id":
-		case name == "decaton.partition.concurrency": // It is the Java counterpart of Config.Concurrency.
+		case strings.Contains(name, ".messaging."): // SmallRye's are the Java counterpart of Config.Concurrency.
 		case property == "auto.offset.reset=earliest": // That is the default of franz-go.
 		case name == "metadata.max.age.ms":
 			age, err := time.ParseDuration(value + "ms")

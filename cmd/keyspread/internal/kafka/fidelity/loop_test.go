@@ -49,6 +49,7 @@ func TestKafkaLoop(t *testing.T) {
 			})
 		})
 	}
+	running.Go(func() { t.Run("java-threads", l.testJavaThreads) })
 	running.Wait()
 }
 
