@@ -48,7 +48,6 @@ type Demand struct {
 	AllowReorder      bool    `json:"allowReorder,omitempty"`      // hot keys may lose their order
 	Unordered         bool    `json:"unordered,omitempty"`         // no key needs its order
 	Choice            Choice  `json:"choice,omitempty"`            // recommended whatever its cost, even if it reorders
-	TableOnly         bool    `json:"tableOnly,omitempty"`         // rules out Isolated, which a table cannot express
 
 	// Keys must stay on their partitions if the topic is compacted, or is joined with another by partition.
 	Compacted bool `json:"compacted,omitempty"`

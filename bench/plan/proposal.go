@@ -327,7 +327,6 @@ func (p *Planner) deployable(o allocation) *deploy.Plan {
 			key := deploy.KeyOf(s.Keys.Key(r.key), encoding)
 			plan.Table = append(plan.Table, deploy.Route{KeyText: key, Partitions: r.partitions})
 		}
-		plan.AddSaltedKeys()
 	case o.table != nil:
 		plan.Isolated = &deploy.IsolatedKeys{Partitions: len(o.table)}
 		byPartition := func(a, b route) int { return a.partitions[0] - b.partitions[0] }

@@ -118,7 +118,7 @@ func (p *Planner) forbids(c Choice) Obstacle {
 		return KeysMustStay
 	case d.Joined && c == ShareGroup: // Any member may get a key, and only one has its state.
 		return KeysMustStay
-	case !c.RunsOn(p.source.Client, d.Consumer()), c == Isolated && d.TableOnly:
+	case !c.RunsOn(p.source.Client, d.Consumer()):
 		return OtherClient
 	case d.remedyOf(c).Reorders() && !allowsReordering:
 		return BreaksOrder

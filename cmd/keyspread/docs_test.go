@@ -115,7 +115,7 @@ func generate(t *testing.T, section string) (text string) {
 		code, _, _ = strings.Cut(code, "\t// Output:")
 		return "```go" + strings.ReplaceAll(code, "\n\t", "\n") + "```\n"
 	case "python":
-		return "```python\n" + readText(t, "../../partition/deploy/testdata/producers/routing_table.py") + "```\n"
+		return "```python\n" + readText(t, "../../partition/deploy/python/keyspread.py") + "```\n"
 	case "storebenchmark":
 		_, code, _ := strings.Cut(readText(t, "../../bench/consumer/dedup/bolt/store_large_test.go"), "\nfunc ")
 		return "```go\nfunc " + code + "```\n"

@@ -189,7 +189,7 @@ func (r *runner) protectInput(path string) error {
 	if err != nil || !in.Mode().IsRegular() {
 		return nil
 	}
-	for _, flag := range []string{"output", "scenario", "export"} {
+	for _, flag := range []string{"output", "scenario"} {
 		if out, err := os.Stat(r.cli.String(flag)); err == nil && os.SameFile(in, out) {
 			return usagef("--%s %s would overwrite the input; choose another file", flag, r.cli.String(flag))
 		}

@@ -53,12 +53,9 @@ func (o *planOptions) orderedByFlag(r *runner) {
 
 // chooseKey compares the keys in --key, and checks them against --ordered-by. One key that passes gets a full plan.
 func (o *planOptions) chooseKey(r *runner) (*reports.Document, error) {
-	switch {
-	case len(r.args) == 0 || traffic.IsKeySpace(r.args[0]) || isScenario(r.args[0]):
+	if len(r.args) == 0 || traffic.IsKeySpace(r.args[0]) || isScenario(r.args[0]) {
 		return nil, usagef("choosing a key needs records with fields; give a file or a topic as INPUT, " +
 			"or compare the user with the tenant in a review, with -o review.html")
-	case o.export != "" && len(r.keys) > 1:
-		return nil, usagef("a comparison of keys has no routing table; remove --export, or give one --key")
 	}
 	if r.keys == nil {
 		r.keys = []string{""} // the input's own key

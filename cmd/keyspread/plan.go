@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"math"
-	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
@@ -43,7 +42,7 @@ type planOptions struct {
 	demand           plan.Demand
 	stated           input.Settings
 	perTenant, steps bool
-	brokers, export  string
+	brokers          string
 	name             string // of the topic
 	orderedBy        string
 	basePath         string
@@ -88,7 +87,6 @@ func (o *planOptions) flags(r *runner) {
 	o.brokerFlags(r)
 	r.outputFlags()
 	r.boolFlag(&o.steps, "steps", "print the steps that carry out the plan")
-	bind(r, &o.export, nonEmpty, "export FILE", "write the routing table for hot keys as CSV")
 	r.chartFlags()
 	r.redactFlags()
 }
@@ -123,9 +121,6 @@ func (o *planOptions) read(r *runner) error {
 }
 
 func (o *planOptions) run(r *runner) (*reports.Document, error) {
-	if o.export == "-" || o.export != "" && filepath.Clean(o.export) == filepath.Clean(r.output) {
-		return nil, usagef("the table needs its own file; use --export table.csv")
-	}
 	if err := o.checkConflicts(r); err != nil {
 		return nil, err
 	}
@@ -182,9 +177,6 @@ func (o *planOptions) advise(r *runner) (*reports.Document, error) {
 	}
 	spinner := r.progress("planning", 0)
 	advice, err := advise(r.ctx, o.traffic, o.topic, o.demand)
-	if err == nil && o.requireTable(r, advice) {
-		advice, err = advise(r.ctx, o.traffic, o.topic, o.demand)
-	}
 	spinner.close()
 	if err != nil {
 		return nil, demandError(r, err)
@@ -242,7 +234,7 @@ func (o *planOptions) checkBytes(r *runner, advice *plan.Advice) error {
 	return nil
 }
 
-// publish adds what deploys and checks a feasible plan, and writes the --export file.
+// publish adds what deploys and checks a feasible plan.
 func (o *planOptions) publish(r *runner, a *plan.Advice) (*views.PlanFile, error) {
 	a.AddFindings(r.findings...) // A doubt from reading the input can block the plan too.
 	r.findings = nil             // The advice has them, in the order of their importance for the plan.
@@ -271,18 +263,7 @@ func (o *planOptions) publish(r *runner, a *plan.Advice) (*views.PlanFile, error
 		}
 	}
 	file.Site = o.site(r, file.Plan != nil)
-	return file, o.exportTable(r, a.Routing)
-}
-
-// requireTable rules out isolation if --export cannot express the advice. It reports whether it changed the demand.
-func (o *planOptions) requireTable(r *runner, a *plan.Advice) bool {
-	if o.export == "" || a.Routing == nil || a.Routing.Isolated == nil {
-		return false
-	}
-	r.note("the best plan reserves partitions, which a table cannot express; exporting the best plan that does not")
-	o.demand.TableOnly = true
-	o.demand.Choice = cmp.Or(o.demand.Choice, plan.Pinned) // The replacement must not give up ordering unnoticed.
-	return true
+	return file, nil
 }
 
 // demandFlags maps the fields that the planner can reject to their flags. An example completes the planner's fix.
@@ -532,19 +513,4 @@ func (o *planOptions) useScan(r *runner, in *input.Input) (err error) {
 	}
 	d.Cluster.Brokers = scan.Assignment.Brokers
 	return nil
-}
-
-// exportTable writes the routing table of a feasible plan to the --export file.
-func (o *planOptions) exportTable(r *runner, routing *deploy.Plan) error {
-	switch {
-	case o.export == "":
-		return nil
-	case routing == nil:
-		return usagef("redacted keys cannot be exported; plan with the real keys, or remove --export")
-	case routing.Tenants != nil || routing.Overflow != nil:
-		return usagef("a table cannot express tenants or overflow; replace --export with --format json -o plan.json")
-	case routing.Table == nil:
-		r.notef("the plan routes no keys, so %s has no rows; see --choice", o.export)
-	}
-	return reports.WriteFile(o.export, routing.WriteTable)
 }

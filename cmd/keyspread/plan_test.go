@@ -2,7 +2,6 @@ package main
 
 import (
 	"fmt"
-	"path/filepath"
 	"strings"
 	"testing"
 
@@ -89,7 +88,7 @@ func TestBlockerWithdrawsEveryVerdict(t *testing.T) {
 	t.Setenv("GITHUB_STEP_SUMMARY", "")
 	writeFile(t, "mixed.csv", writtenBy(0, hashedBy(t, 6, "java", "librdkafka")))
 	writeFile(t, "orders.yaml", "{topic: orders, client: java, partitions: 6, maxImbalance: 5}")
-	const plan = "plan mixed.csv -p 6 --rate 1000/s --consumer-rate 100/s --export table.csv"
+	const plan = "plan mixed.csv -p 6 --rate 1000/s --consumer-rate 100/s"
 	const check = "check orders.yaml mixed.csv"
 	for line, verdicts := range map[string][]string{
 		plan:                        {"kafka-topics", "recommended", "fits"},
@@ -110,8 +109,6 @@ func TestBlockerWithdrawsEveryVerdict(t *testing.T) {
 	}
 	junit := runHere(t, exitCheckFailed, check+" --format junit")
 	assert.Check(t, strings.Contains(junit, `name="orders" tests="2" failures="0" errors="0" skipped="2"`), junit)
-	exported, err := filepath.Glob("table.csv")
-	assert.Check(t, err == nil && exported == nil)
 }
 
 func TestSampleNeedsARate(t *testing.T) {

@@ -23,7 +23,7 @@ func (o *planOptions) lacksOnlyTime(r *runner) bool {
 
 // compareTimes plans for each typical processing time. People often know their rate before they have a consumer.
 func (o *planOptions) compareTimes(r *runner) (*reports.Document, error) {
-	if r.isSet("steps", "export", "chart", "figures") || r.writesImage() {
+	if r.isSet("steps", "chart", "figures") || r.writesImage() {
 		return nil, usagef("steps and charts are for one plan; " + giveRate)
 	}
 	o.demand.PerThread = true

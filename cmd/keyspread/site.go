@@ -57,7 +57,6 @@ func (r *runner) site(topic string, in *input.Input) views.Site {
 // site adds the files of a plan. The output of this run can be deployed only if it has the real keys.
 func (o *planOptions) site(r *runner, hasRealKeys bool) views.Site {
 	s := r.site(o.name, o.input)
-	s.Table = o.export
 	s.PlanFile = r.output
 	if in := o.input; in != nil {
 		p := in.Profile.Producer

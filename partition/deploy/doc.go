@@ -8,4 +8,5 @@
 // partition and not its key, so consumers need no decoding step. Producers do not share state.
 //
 // The directory java has a partitioner for Java producers, which reads the same files and makes the same decisions.
+// The directory python has a module for confluent-kafka, which runs every plan but overflow.
 package deploy

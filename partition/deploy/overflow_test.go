@@ -1,7 +1,6 @@
 package deploy_test
 
 import (
-	"io"
 	"runtime"
 	"slices"
 	"strconv"
@@ -58,7 +57,6 @@ func TestOverflowHasNoTable(t *testing.T) {
 	assert.Assert(t, plan.Routes())
 	_, err = plan.PartitionsOf(table(t, "a"))
 	assert.ErrorContains(t, err, "no fixed partitions")
-	assert.ErrorContains(t, plan.WriteTable(io.Discard), "no routing table")
 }
 
 func TestProducersOverrideThePlan(t *testing.T) {

@@ -93,7 +93,6 @@ var invalidPlans = map[string]string{
 	planWith(`"table":[{"key":null,"partitions":[1]}]`):                      `table\[0\]: the null key`,
 	planWith(`"table":[{"keyHex":"f","partitions":[1]}]`):                    `table\[0\]: keyHex "f"`,
 	planWith(`"table":[{"keyHex":"-1","partitions":[1]}]`):                   `table\[0\]: keyHex "-1"`,
-	planWith(`"table":[{"key":"a","partitions":[1,2],"saltedKeys":["a"]}]`):  `one per partition`,
 	planWith(`"keyEncoding":"int64","table":[{"key":"5","partitions":[1]}]`): `key "5" needs keyHex`,
 
 	planWith(`"isolated":{"keys":[],"partitions":2}`):                            `isolated: the key list is empty`,

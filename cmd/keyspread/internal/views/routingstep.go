@@ -2,52 +2,70 @@ package views
 
 import (
 	"fmt"
-	"strings"
 
 	"github.com/keyspread/keyspread/bench/plan"
+	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/reports"
 )
 
+// prepareProducers says what the team must build. It comes before every step that cannot be undone.
+func (c change) prepareProducers() reports.Step {
+	var how, quotas string
+	switch library := c.client.Library(); {
+	case len(c.to.Pools) == 1: // The plan has only quotas.
+	case library == partition.FranzGo && c.to.Pools != nil:
+		how = "Use deploy.Load, and plan.Partitioner with Options.Tenant."
+	case library == partition.FranzGo:
+		how = "Use deploy.Load and plan.Partitioner."
+	case c.usesJar():
+		how = "Add the keyspread-partitioner jar."
+	case library == partition.Librdkafka:
+		how = "In Python, use the module keyspread.py from the guide. In another language, name each record's " +
+			"partition by this rule. " + c.routingRule()
+	default:
+		how = "Name each record's partition by this rule. " + c.routingRule()
+	}
+	if c.to.Pools != nil {
+		quotas = fmt.Sprintf("Enforce the quotas in %s with a token bucket for each tenant.", c.PlanFile)
+	}
+	const build = "Build and test producers that follow the plan, but do not deploy them yet."
+	return reports.Step{Text: join(" ", build, how, quotas, `See "keyspread guide deploy".`)}
+}
+
+// usesJar reports whether our Java partitioner runs the plan. It cannot see a record's tenant.
+func (c change) usesJar() bool {
+	library := c.client.Library()
+	return (library == partition.Java || library == partition.KafkaStreams) && c.to.Pools == nil
+}
+
+// routingRule says what a producer without our code must do. The guide has the details.
+func (c change) routingRule() string {
+	switch {
+	case c.to.Pools != nil:
+		return "Hash each key over the partitions of its tenant."
+	case c.to.Choice == plan.Isolated:
+		return fmt.Sprintf(`Give each key under "isolated" in %s its own partition, from %d upwards. Place all other `+
+			"records as the client would if the topic had %[2]d partitions.", c.PlanFile, c.to.Partitions-c.to.Reserved)
+	}
+	return fmt.Sprintf(`Send each key under "table" in %s to its partitions in turn, and let the client place all `+
+		"other records.", c.PlanFile)
+}
+
 func (c change) deployPartitioner() reports.Step {
-	const (
-		guide  = `See "keyspread guide deploy".`
-		quotas = "A partitioner cannot delay records, so enforce the quotas with plan.Quota and tenancy.NewBucket."
-	)
 	where := "every producer"
 	if !c.isNew() && !c.pauses() {
 		where += ", one at a time"
 	}
-	deploy := fmt.Sprintf("Deploy %s to %s.", c.PlanFile, where)
+	s := reports.Step{Text: fmt.Sprintf("Deploy %s and the new code to %s.", c.PlanFile, where)}
 	if !c.Live {
-		deploy += fmt.Sprintf(" It applies only to the topic %s%s.", c.Topic, c.hint("; for another, plan with --topic"))
+		s.Text += fmt.Sprintf(" The plan applies only to the topic %s%s.", c.Topic,
+			c.hint("; for another, plan with --topic"))
 	}
-	name := c.client.Name
-	var s reports.Step
-	switch {
-	case len(c.to.Pools) == 1:
-		s.Text = join(" ", deploy, quotas)
-	case len(c.to.Pools) > 1:
-		s.Text = join(" ", deploy, "Only franz-go can route tenants: use deploy.Load, and plan.Partitioner with "+
-			"Options.Tenant.", quotas)
-	case strings.HasPrefix(name, "franz-go-"): // The Java partitioner has only murmur2.
-		s.Text = deploy + " Use deploy.Load and plan.Partitioner."
-	case name == "java" || name == "franz-go":
-		s.Text = deploy + " With franz-go, use deploy.Load and plan.Partitioner. " +
-			"In Java, add the keyspread-partitioner jar and these properties."
+	if c.usesJar() {
 		s.Properties = []string{"partitioner.class=io.github.keyspread.PlanPartitioner", "keyspread.plan=" + c.PlanFile}
 		if c.to.Choice == plan.Overflow {
 			s.Properties = append(s.Properties, fmt.Sprint("keyspread.producers=", c.today.Producers))
 		}
-	case c.Table != "":
-		s.Text = fmt.Sprintf("Deploy %s to %s. Send each key that it lists to its partitions in turn.", c.Table, where)
-	case c.to.Choice == plan.Isolated:
-		s.Text = fmt.Sprintf("Deploy the routing to %s. There is no partitioner for %s, so send each key under \"isolated\" "+
-			"in %s to its own partition, from %d upwards. Hash all other keys as if the topic had %[4]d partitions.",
-			where, name, c.PlanFile, c.to.Partitions-c.to.Reserved)
-	default:
-		s.Text = fmt.Sprintf("Deploy the routing to %s. There is no partitioner for %s, so plan with "+
-			"--export table.csv, and send each key in that table to its partitions in turn.", where, name)
 	}
-	s.Text = join(" ", s.Text, guide)
 	return s
 }

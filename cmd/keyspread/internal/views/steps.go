@@ -27,7 +27,6 @@ type Site struct {
 
 	PlanFile   string // where the plan is, or will be, saved as JSON
 	Save       string // the command that writes PlanFile; empty if this run does
-	Table      string // the exported routing table; may be empty
 	Live       bool   // the input is the topic itself
 	FieldFlags string // the flags that select its keys and tenants, each after a space
 }
@@ -168,6 +167,7 @@ func (c change) procedure() reports.Procedure {
 	}
 	add(c.assumptions() != nil || c.instead != "", "confirm-consumers", c.confirmConsumers)
 	add(c.routes() && c.Save != "", "save-plan", c.savePlan)
+	add(c.routes(), "prepare-producers", c.prepareProducers)
 	add(c.groups.needsRepair(), "repair-consumers", c.repairConsumers)
 	add(c.isNew(), "create-topic", c.createTopic)
 	add(c.grows(), "check-offsets", c.checkOffsets)

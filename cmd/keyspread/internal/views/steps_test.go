@@ -97,16 +97,16 @@ func checkOrder(t *testing.T, c change, movesOrderedKey bool) {
 		assert.Check(t, strings.Contains(procedure.Undo, "cannot be removed"))
 	}
 	if c.to.Choice.Routes() {
-		inOrder("save-plan", "deploy-partitioner")
+		inOrder("save-plan", "prepare-producers", "deploy-partitioner")
 	}
 	if c.to.Choice.Routes() && drains {
-		inOrder("pause-producers", "drain", "deploy-partitioner", "resume-producers")
+		inOrder("prepare-producers", "pause-producers", "drain", "deploy-partitioner", "resume-producers")
 	}
 	if c.Switches && exists {
 		inOrder("drain", "switch-producers", "resume-producers")
 	}
 	if c.to.Choice.Routes() && grows {
-		inOrder("add-partitions", "deploy-partitioner")
+		inOrder("prepare-producers", "add-partitions", "deploy-partitioner")
 	}
 	assert.Equal(t, strings.Contains(procedure.Undo, "drain every group"), movesOrderedKey)
 	if c.to.Poll != nil {
@@ -142,4 +142,31 @@ func TestStepsNameEveryGroup(t *testing.T) {
 	s := Site{Bootstrap: "b:1", Groups: []string{"billing", "a b"}}
 	assert.Equal(t, s.describeGroups(),
 		"kafka-consumer-groups.sh --bootstrap-server b:1 --describe --group billing --group 'a b'")
+}
+
+func TestThreadsFollowTheLibrary(t *testing.T) {
+	const orderedByKey = "mp.messaging.incoming.records.ordered=key"
+	c := testChange(t, "java", 12, plan.Proposal{Choice: plan.Threads, Partitions: 12, Consumers: 3, Threads: 10})
+	for _, c.consumer = range []*partition.Library{partition.Java, partition.FranzGo, partition.Librdkafka, nil} {
+		for _, c.today.Unordered = range []bool{false, true} {
+			s, java := c.runConsumers(), c.consumer == partition.Java
+			assert.Equal(t, slices.Contains(s.Properties, "smallrye.messaging.worker.handlers.max-concurrency=10"), java)
+			assert.Equal(t, slices.Contains(s.Properties, orderedByKey), java && !c.today.Unordered)
+			assert.Equal(t, strings.Contains(s.Text, "Config.Concurrency = 10"), c.consumer == partition.FranzGo)
+		}
+	}
+}
+
+func TestRoutingFollowsTheLibrary(t *testing.T) {
+	isolated := plan.Proposal{Choice: plan.Isolated, Partitions: 7, Reserved: 1}
+	for client, want := range map[string]string{
+		"java": "keyspread-partitioner", "franz-go": "deploy.Load", "confluent-python": "keyspread.py", "sarama": "",
+	} {
+		c := testChange(t, client, 6, isolated)
+		text := c.prepareProducers().Text
+		for _, code := range []string{"keyspread-partitioner", "deploy.Load", "keyspread.py"} {
+			assert.Equal(t, strings.Contains(text, code), code == want, text)
+		}
+		assert.Equal(t, c.deployPartitioner().Properties != nil, client == "java")
+	}
 }

@@ -50,6 +50,7 @@ func TestKafkaLoop(t *testing.T) {
 		})
 	}
 	running.Go(func() { t.Run("java-threads", l.testJavaThreads) })
+	running.Go(func() { t.Run("python-isolation", l.testPythonIsolation) })
 	running.Wait()
 }
 
@@ -243,6 +244,7 @@ func (s *system) follow(p planFile) {
 			s.startProducers()
 		case "check-plan":
 			s.awaitRecovery()
+		case "prepare-producers": // The jar is on their class path.
 		case "confirm-consumers", "verify": // The handlers are as the plan assumes, and the lag has drained.
 		default:
 			t.Fatalf("unknown action %q", step.Action)

@@ -121,7 +121,7 @@ final class Plan {
   }
 
   private void addRoute(Field route) {
-    route.allowOnly("key", "keyHex", "partitions", "saltedKeys");
+    route.allowOnly("key", "keyHex", "partitions", "saltedKeys"); // Older files have saltedKeys.
     List<Field> listed = route.get("partitions").items();
     route.require(!listed.isEmpty(), "the partition list is empty");
     int[] turns = new int[listed.size()];
@@ -131,10 +131,6 @@ final class Plan {
           "partition " + partition + " is out of range: want 0 to " + (partitions - 1));
       turns[i] = (int) partition;
     }
-    List<Field> saltedKeys = route.get("saltedKeys").items(); // for other producers, so they are only checked
-    saltedKeys.forEach(Field::string);
-    route.require(saltedKeys.isEmpty() || saltedKeys.size() == turns.length,
-        "saltedKeys has length " + saltedKeys.size() + ": want " + turns.length + ", one per partition");
     add(route, turns);
   }
 
