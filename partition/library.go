@@ -12,15 +12,14 @@ import (
 //
 // A setting is one line as the library's users write it: a property, a field of an object, or Go code.
 //
-// Any library can pin, isolate and salt keys, because any can name the partition of a record. Whether a null key
-// spreads records depends on the partitioner; see Client.Null.
+// Any library can pin, isolate and salt keys, and give tenants their own partitions, because any can name the partition
+// of a record. Whether a null key spreads records depends on the partitioner; see Client.Null.
 type Library struct {
 	Name    string // for [LookupLibrary]
 	Title   string // as its authors write it; empty if a partitioner does not reveal its library
 	Version string // from which the facts were taken; empty unless the library is [Library.Known]
 
 	Overflow bool // whether the overflow router exists for its producer; but see Client.Explicit
-	Tenants  bool // whether the router for tenants exists for its producer
 	// MetadataAge is how long a producer can go on using the old partition count.
 	MetadataAge time.Duration
 
@@ -139,7 +138,7 @@ var (
 	// BlockRebalanceOnPoll does a rebalance wait. Without the strict option, a share fetch can exceed its limit.
 	FranzGo = &Library{
 		Name: "franz-go", Title: "franz-go", Version: "1.22.3", names: []string{"franz-go-sarama-hasher"},
-		Overflow: true, Tenants: true, MetadataAge: 5 * time.Minute,
+		Overflow: true, MetadataAge: 5 * time.Minute,
 		Assignor: "cooperative-sticky",
 		Share: &ShareConsumer{
 			API: "franz-go", SetGroup: `kgo.ShareGroup("%s")`,

@@ -68,8 +68,7 @@ func TestRemediesFollowTheLibraries(t *testing.T) {
 		{"confluent-python", "", plan.ShareGroup, false},
 		{"confluent-python", "franz-go", plan.ShareGroup, true},
 		{"java", "ksqldb", plan.ShareGroup, false},
-		{"java", "franz-go", plan.PerTenant, false},
-		{"franz-go", "java", plan.PerTenant, true},
+		{"sarama", "sarama", plan.PerTenant, true},
 	} {
 		d := plan.Demand{Rate: 1000, ConsumerRate: 1000, MaxPartitions: 12, ConsumerClient: c.consumer, Choice: c.choice}
 		a, err := plan.Advise(t.Context(), keys, topicOf(t, c.producer), d)

@@ -127,13 +127,11 @@ func (p *Planner) forbids(c Choice) Obstacle {
 }
 
 // RunsOn reports whether producers with this partitioner, and consumers with this library, can carry out c. Any client
-// can send a listed key to a chosen partition, but overflow and tenants need our partitioner.
+// can name the partition for a listed key or a tenant, but overflow needs our partitioner.
 func (c Choice) RunsOn(producer *partition.Client, consumer *partition.Library) bool {
 	switch c {
 	case Overflow:
 		return producer.Library().Overflow && !producer.Explicit
-	case PerTenant:
-		return producer.Library().Tenants
 	case NoKey:
 		return !producer.Null.Decides() && producer.Null != partition.Refused
 	case ShareGroup:

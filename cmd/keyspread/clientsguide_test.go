@@ -23,7 +23,7 @@ func TestGuideHasTheLibraries(t *testing.T) {
 		for _, row := range [][]string{
 			{"`" + l.Name + "` " + l.Version, poll, span(l.RebalanceWait, "no"), either(l.StartsAtLatest, "latest", "earliest"),
 				span(l.Discovery, "at a rebalance"), span(l.MetadataAge, ""), l.Assignor},
-			{"`" + l.Name + "`", either(l.Overflow, "yes", "no"), either(l.Tenants, "yes", "no"),
+			{"`" + l.Name + "`", either(l.Overflow, "yes", "no"),
 				either(l.Share != nil, "yes", "no"), either(l.Threads != partition.StreamThreads, "yes", "no")},
 		} {
 			line := "| " + strings.Join(row, " | ") + " |\n"

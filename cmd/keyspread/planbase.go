@@ -3,6 +3,7 @@ package main
 import (
 	"cmp"
 	"fmt"
+	"slices"
 
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/plan"
@@ -104,7 +105,7 @@ func (o *planOptions) readBase(r *runner) error {
 
 // inherit sets a field, unless the user has given one of its flags.
 func inherit[T any](r *runner, field *T, value T, flags ...string) {
-	if !r.isSet(flags...) {
+	if !slices.ContainsFunc(flags, r.cli.IsSet) { // Unlike isSet, this counts --joined=false.
 		*field = value
 	}
 }

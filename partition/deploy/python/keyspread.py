@@ -84,7 +84,8 @@ class Router:
 
 def _problem(plan, topic, partitioner):
     best = (plan.get("plans") or [{"choice": "", "feasible": True}])[0]
-    section = {"pinned": "table", "salted": "table", "isolated": "isolated"}.get(best["choice"])
+    choice = best.get("keeps") or best["choice"]  # A plan that changes only the group keeps the deployed routing.
+    section = {"pinned": "table", "salted": "table", "isolated": "isolated"}.get(choice)
     client = "librdkafka" if partitioner == "consistent_random" else "librdkafka-" + partitioner.replace("_", "-")
     like_java = partitioner == "murmur2_random" and plan.get("client") in ("java", "franz-go")
     if plan.get("schema") != "keyspread/plan/v1":
@@ -94,8 +95,8 @@ def _problem(plan, topic, partitioner):
     if not plan.get("partitions"):
         return "the file has no partitions: if its keys are redacted, plan again with the real keys"
     if section and not plan.get(section):
-        return f"the choice is {best['choice']}, but the file has no {section}: check its spelling"
-    if best["choice"] == "overflow" or plan.get("overflow") is not None:
+        return f"the choice is {choice}, but the file has no {section}: check its spelling"
+    if choice == "overflow" or plan.get("overflow") is not None:
         return "only Java and franz-go can run overflow: plan again with --choice salted"
     if (plan.get("topic") or topic) != topic:
         return f"the plan is for the topic {plan['topic']}: plan again with --topic {topic}"

@@ -32,10 +32,10 @@ func (c change) prepareProducers() reports.Step {
 	return reports.Step{Text: join(" ", build, how, quotas, `See "keyspread guide deploy".`)}
 }
 
-// usesJar reports whether our Java partitioner runs the plan. It cannot see a record's tenant.
+// usesJar reports whether our Java partitioner runs the plan. It cannot see a record's tenant, and Kafka
+// does not call it for a record that already has a partition.
 func (c change) usesJar() bool {
-	library := c.client.Library()
-	return (library == partition.Java || library == partition.KafkaStreams) && c.to.Pools == nil
+	return c.client.Library() == partition.Java && !c.client.Explicit && c.to.Pools == nil
 }
 
 // routingRule says what a producer without our code must do. The guide has the details.
