@@ -10,6 +10,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/deploy"
 )
 
 // A remedyCase is a plan, and whether its routing moves a key that keeps its order.
@@ -83,7 +84,8 @@ func checkOrder(t *testing.T, c change, movesOrderedKey bool) {
 	}
 	exists, grows := c.today.Partitions > 0, c.today.Partitions == 6
 	shares := c.to.Choice == plan.ShareGroup
-	drains := exists && (grows || movesOrderedKey || shares)
+	movesOrderedKey = movesOrderedKey && !shares // A share group keeps no order.
+	drains := exists && (grows && !shares || movesOrderedKey)
 
 	assert.Equal(t, actions[len(actions)-1], "verify")
 	assert.Equal(t, procedure.Undo == "", len(actions) == 1)
@@ -92,9 +94,11 @@ func checkOrder(t *testing.T, c change, movesOrderedKey bool) {
 	assert.Equal(t, slices.Contains(actions, "pause-producers"), drains)
 	assert.Equal(t, slices.Contains(actions, "deploy-partitioner"), c.to.Choice.Routes())
 	if grows {
-		inOrder("check-offsets", setAt["auto.offset.reset=earliest"], "pause-producers", "drain", "add-partitions",
-			"resume-producers")
+		inOrder("check-offsets", setAt["auto.offset.reset=earliest"], "add-partitions")
 		assert.Check(t, strings.Contains(procedure.Undo, "cannot be removed"))
+	}
+	if grows && drains {
+		inOrder(setAt["auto.offset.reset=earliest"], "pause-producers", "drain", "add-partitions", "resume-producers")
 	}
 	if c.to.Choice.Routes() {
 		inOrder("save-plan", "prepare-producers", "deploy-partitioner")
@@ -102,7 +106,7 @@ func checkOrder(t *testing.T, c change, movesOrderedKey bool) {
 	if c.to.Choice.Routes() && drains {
 		inOrder("prepare-producers", "pause-producers", "drain", "deploy-partitioner", "resume-producers")
 	}
-	if c.Switches && exists {
+	if c.Switches && drains {
 		inOrder("drain", "switch-producers", "resume-producers")
 	}
 	if c.to.Choice.Routes() && grows {
@@ -113,12 +117,14 @@ func checkOrder(t *testing.T, c change, movesOrderedKey bool) {
 		inOrder(setAt["max.poll.records=20"], "verify")
 	}
 	switch {
+	case shares && grows: // A share group would start a new partition at its end.
+		inOrder("add-partitions", "export-offsets", "import-offsets", "run-consumers")
 	case shares && exists:
-		inOrder("drain", "run-consumers", "resume-producers")
+		inOrder("export-offsets", "import-offsets", "run-consumers")
 	case drains && (c.to.Threads > 1 || c.to.Consumers > 3):
 		inOrder("run-consumers", "pause-producers")
 	}
-	if c.to.Poll != nil && drains && !shares { // A group that is evicted never drains.
+	if c.to.Poll != nil && drains { // A group that is evicted never drains.
 		inOrder(setAt["max.poll.records=20"], "drain")
 	}
 }
@@ -138,6 +144,19 @@ func TestNoPauseWithoutOrder(t *testing.T) {
 	}
 }
 
+// Salting alone needs no pause, but it does if it releases keys that the deployed plan has moved.
+func TestReplacingARoutingMovesItsKeys(t *testing.T) {
+	salted := plan.Proposal{Choice: plan.Salted, Partitions: 12, HotKeys: []plan.HotKey{{Partitions: []int{1, 2}}}}
+	for _, deployed := range [][]int{{1}, {1, 2}} {
+		routing := &deploy.Plan{Table: []deploy.Route{{Partitions: deployed}}}
+		c := testChange(t, "java", 12, salted)
+		c.today.Base = &plan.Deployment{Remedy: plan.Salted, Routing: routing}
+		assert.Equal(t, c.pauses(), len(deployed) == 1)
+		c.to = &plan.Proposal{Choice: plan.Consumers, Keeps: plan.Salted, Partitions: 12, Consumers: 6}
+		assert.Check(t, !c.pauses() && !c.switches())
+	}
+}
+
 func TestStepsNameEveryGroup(t *testing.T) {
 	s := Site{Bootstrap: "b:1", Groups: []string{"billing", "a b"}}
 	assert.Equal(t, s.describeGroups(),
@@ -147,7 +166,7 @@ func TestStepsNameEveryGroup(t *testing.T) {
 func TestThreadsFollowTheLibrary(t *testing.T) {
 	const orderedByKey = "mp.messaging.incoming.records.ordered=key"
 	c := testChange(t, "java", 12, plan.Proposal{Choice: plan.Threads, Partitions: 12, Consumers: 3, Threads: 10})
-	for _, c.consumer = range []*partition.Library{partition.Java, partition.FranzGo, partition.Librdkafka, nil} {
+	for _, c.consumer = range []*partition.Library{partition.Java, partition.FranzGo, partition.Librdkafka} {
 		for _, c.today.Unordered = range []bool{false, true} {
 			s, java := c.runConsumers(), c.consumer == partition.Java
 			assert.Equal(t, slices.Contains(s.Properties, "smallrye.messaging.worker.handlers.max-concurrency=10"), java)

@@ -66,8 +66,8 @@ func (c change) exportOffsets() reports.Step {
 	arguments := fmt.Sprintf("--reset-offsets --to-current --dry-run --export %s --topic %s > offsets.csv",
 		c.groupArgument(), input.ShellQuote(c.Topic))
 	return reports.Step{
-		Text: "Shut down today's consumers, so that they commit, and save the offsets of their group. Every partition " +
-			"with records must have a committed offset, or the file gets the end of that partition.",
+		Text: "Wait until today's group has a CURRENT-OFFSET for every partition with records, or the share group would " +
+			"skip that partition. Then shut down the consumers, so that they commit, and save their offsets.",
 		Command: c.tool("kafka-consumer-groups.sh", arguments),
 	}
 }
