@@ -72,15 +72,14 @@ func TestOverflowCountsDivertedRecords(t *testing.T) {
 	}{
 		"defaults":                    {stay: 720},
 		"two partitions per consumer": {consumers: 3, stay: 360},
-		"half of the true producers":  {strategy: strategy.Overflow{PartitionRate: new(300.0), Producers: 2}, stay: 600},
-		"limiter": {
-			strategy: strategy.Overflow{KeyRate: 600, PartitionRate: new(0.0), Topic: "overflow", Consumers: 2}, stay: 600,
+		"own budget":                  {strategy: strategy.Overflow{PartitionRate: new(300.0)}, stay: 300},
+		"separate topic": {
+			strategy: strategy.Overflow{PartitionRate: new(600.0), Topic: "overflow", Consumers: 2}, stay: 600,
 		},
 	} {
 		e := smallExperiment()
 		e.Traffic = &traffic.Traffic{Keys: keys, Duration: 30 * time.Second, Rate: 1500, Producers: 4}
 		e.Group.Consumers = row.consumers
-		row.strategy.Decay = 500 * time.Millisecond
 		e.Strategies = []strategy.Strategy{&strategy.KeyHash{}, &row.strategy}
 		results, err := bench.Run(t.Context(), e)
 		assert.NilError(t, err)

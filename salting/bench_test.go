@@ -60,7 +60,7 @@ func BenchmarkRoute(b *testing.B) {
 		{"salted/round-robin", salting.Salted{Hot: hot, Salts: 8, Choose: salting.ByRoundRobin}.Builder(java)},
 		{"salted/placed", salting.Salted{Hot: hot, Salts: 8, Place: salting.Placed}.Builder(java)},
 		{"isolated", salting.Isolated{Hot: hot, Partitions: 8}.Builder(java)},
-		{"overflow", salting.Overflow{KeyRate: 700, PartitionRate: 17_000, Decay: time.Second, Producers: 5}.Builder(java)},
+		{"overflow", salting.Overflow{KeyRate: 700, PartitionRate: 17_000, Decay: time.Second}.Builder(java)},
 		{"salted/detected", salting.Salted{Detect: detect, Salts: 8}.Builder(java)},
 		{"isolated/detected", salting.Isolated{Detect: detect, Partitions: 8}.Builder(java)},
 		{"two-choices", salting.TwoChoices{Client: client(b, "java"), Unkeyed: partition.StickyPerBytes()}.Builder()},

@@ -1,7 +1,6 @@
 package salting
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"math/bits"
@@ -13,114 +12,156 @@ import (
 // Overflow moves the excess of a hot key away from an overloaded partition. It needs no list of keys, so it also
 // works when the hot keys change.
 //
-// Each producer keeps a token bucket for its most frequent keys, and a decaying count of what it sent to each
-// partition. A record goes to its usual partition, unless its key's bucket is empty and that partition is above its
-// budget. Then it goes to the least loaded partition, where it may overtake earlier records of its key. Records
-// without a key never move. Producers share no state, so each applies an equal part of both rates.
+// Producers share no state, and do not know how many they are. If a producer's records get the offsets 100 and 700 a
+// second apart, the partition receives 600 records per second from all producers together. If a key has a third of
+// that producer's records for the partition, the key is taken to have 200 records per second.
 //
-// A producer needs 8 bytes per partition, and 16 KiB to 4 MiB for buckets, whatever the number of keys. Keys with the
-// same [partition.Murmur2] hash share a bucket. A router for a new partition count starts with empty counts.
+// A record goes to its usual partition, unless that is above its budget and the key is above the key rate. Then the
+// record goes to the less loaded of two random partitions, if that is less loaded than its own. There it may overtake
+// earlier records of its key. Records without a key never move. Nor do those for a partition that has acknowledged
+// nothing for the decay time, so each producer sends at least one record in that time to a hot key's own partition.
+// The budget therefore holds for fewer producers than PartitionRate times Decay, counted in records.
+//
+// A producer needs 64 bytes per partition, and 16 KiB to 4 MiB for keys, whatever their number. Keys with the same
+// [partition.Murmur2] hash count as one. A router for a new partition count starts with empty counts.
+//
+// Source of the two choices: Azar, Broder, Karlin and Upfal, "Balanced Allocations", 1994.
 type Overflow struct {
-	// KeyRate is the rate at which a key's bucket fills, per second and for all producers together. A key that stays
-	// below it does not move. A producer's bucket holds its part of this rate for Decay, and 2 to 16 more records.
+	// KeyRate is the rate above which a key may move, per second and for all producers together. A key also needs more
+	// than two recent records at one producer.
 	KeyRate float64
-	// PartitionRate is the budget of a partition, per second and for all producers together. If it is 0, every record
-	// that finds its bucket empty moves.
+	// PartitionRate is the budget of a partition, per second and for all producers together. If it is 0, every key
+	// above KeyRate moves.
 	PartitionRate float64
-	// Decay is the time that the partition counts cover. An idle partition accepts a burst of up to PartitionRate
-	// times Decay. A shorter time reacts sooner, but judges from fewer records.
+	// Decay is the time over which a partition's rate is measured. An idle partition accepts a burst of up to
+	// PartitionRate times Decay. A shorter time reacts sooner, but judges from fewer records.
 	Decay time.Duration
-	// Producers is the number by which the rates are divided. 0 means 1.
-	Producers int
-	// ByBytes means that the rates are in bytes. The batches must then have sizes.
+	// ByBytes means that the rates are in bytes. Records must then have sizes. Offsets count only records, so a producer
+	// assumes that the others' records for a partition are as large as its own.
 	ByBytes bool
 
 	// Topic, if it has partitions, is a separate topic that receives the diverted records.
 	Topic partition.Destination
-	// Seed breaks ties between partitions. Producer i acts as producer 0 does with the seed Seed+i.
+	// Seed selects the random partitions. Simulated producer i has the seed Seed+i.
 	Seed uint64
 }
 
-// Chance bunches the records of a small key, so a bucket has a margin. It is the largest that a partition can absorb,
-// within these numbers of records. Only a producer that sees very few records gets the smallest.
 const (
-	minMargin = 2
-	maxMargin = 16
+	// keyDecays is the number of decay times over which keys are counted. A producer has only its own records to judge
+	// a key from, while offsets show it all records of a partition.
+	keyDecays = 4
+	// minKeyRecords keeps small keys at home in a large fleet. There, any key is a large share of the few records that
+	// one producer has for a partition.
+	minKeyRecords = 2
+	// assumedIdle is the part of the decay time for which a new producer assumes that a partition was idle. With less,
+	// the first batch would look like an overload. With more, producers that join during an overload would act late.
+	assumedIdle = 0.25
+	// maxBudgets limits the measured rate to so many budgets. An offset can jump by billions if a client is switched to
+	// another cluster, and this limit lets the producer forget the jump within three decay times.
+	maxBudgets = 16
+
+	keysPerSet = 4
 )
 
-const (
-	bucketsPerSet = 4
-	countUnit     = 1 << 8  // a record or byte in a count, so that halving keeps fractions
-	maxCost       = 1 << 56 // in ns; keeps the sums in a bucket from overflowing
-)
-
-// Builder returns the Builder for the "overflow" strategy, which fails if a parameter is out of range. wrapped gives
-// the usual partition of a record.
-func (o Overflow) Builder(wrapped partition.Builder) partition.Builder {
-	return func(keys *partition.KeyTable, partitions int) (partition.Router, error) {
-		if err := o.check(); err != nil {
-			return nil, fmt.Errorf("overflow: %w", err)
-		}
-		usual, err := wrapped(keys, partitions)
-		if err != nil {
-			return nil, err
-		}
-		producers := float64(cmp.Or(o.Producers, 1))
-		r := &overflowRouter{
-			Overflow: o,
-			usual:    usual,
-			layout:   partition.LayoutOf(usual, partitions),
-			hashes:   make([]int64, 1+keys.Len()),
-			halfLife: int64(o.Decay / 2),
-			unitCost: 1e9 * producers / o.KeyRate,
-			budget:   o.PartitionRate * countUnit / (1e9 * producers),
-			margin:   o.margin(),
-			// Keys that matter have a noticeable part of a partition's load, so their number grows with the partitions.
-			setBits: min(max(bits.Len(uint(4*partitions-1)), 8), 16),
-		}
-		if o.Topic.Partitions > 0 {
-			r.firstTarget = r.layout.Slots()
-			r.layout = append(r.layout[:len(r.layout):len(r.layout)], o.Topic)
-		}
-		if n := r.layout.Slots(); n > partition.MaxPartitions {
-			return nil, fmt.Errorf("overflow: %d partitions in total exceed the limit of %d", n, partition.MaxPartitions)
-		}
-		r.hashes[0] = overflowHash(nil)
-		for i := range keys.Len() {
-			r.hashes[1+i] = overflowHash(keys.Key(i))
-		}
-		return r, nil
-	}
-}
-
-func (o Overflow) check() error {
+// Check returns an error if a parameter is out of range for a topic with the given number of partitions.
+func (o Overflow) Check(partitions int) error {
 	const maxRate = 1e15
-	switch {
+	switch slots := partitions + o.Topic.Partitions; {
 	case !(o.KeyRate > 0 && o.KeyRate <= maxRate):
-		return fmt.Errorf("key rate %v: must be above 0 and at most %v", o.KeyRate, maxRate)
+		return fmt.Errorf("overflow: key rate %v: must be above 0 and at most %v", o.KeyRate, maxRate)
 	case !(o.PartitionRate >= 0 && o.PartitionRate <= maxRate):
-		return fmt.Errorf("partition rate %v: must be from 0 to %v", o.PartitionRate, maxRate)
+		return fmt.Errorf("overflow: partition rate %v: must be from 0 to %v", o.PartitionRate, maxRate)
 	case o.Decay < time.Millisecond || o.Decay > 365*24*time.Hour:
-		return fmt.Errorf("decay %v: must be from a millisecond to a year", o.Decay)
-	case o.Producers < 0:
-		return fmt.Errorf("%d producers: must be 1 or more", o.Producers)
+		return fmt.Errorf("overflow: decay %v: must be from a millisecond to a year", o.Decay)
 	case o.Topic.Partitions < 0 || o.Topic.Consumers < 0:
-		return errors.New("the partitions and consumers of the topic must not be negative")
+		return errors.New("overflow: the partitions and consumers of the topic must not be negative")
 	case o.Topic.Partitions == 0 && o.Topic != partition.Destination{}:
-		return errors.New("a separate topic needs at least one partition")
+		return errors.New("overflow: a separate topic needs at least one partition")
+	case partitions < 1 || slots > partition.MaxPartitions:
+		return fmt.Errorf("overflow: %d partitions in total: must be from 1 to %d", slots, partition.MaxPartitions)
 	}
 	return nil
 }
 
-// margin returns the time in ns in which a key at KeyRate sends a quarter of the burst that a partition accepts.
-func (o Overflow) margin() int64 {
-	if o.PartitionRate == 0 {
-		return maxCost
-	}
-	return int64(min(o.PartitionRate/o.KeyRate*float64(o.Decay)/4, maxCost))
+// An OverflowProducer applies [Overflow] in one producer. Its times are nanoseconds from 0. It is not safe for
+// concurrent use.
+//
+// Overflow.java in partition/deploy/java is a port: change them together. Both use only the four basic operations on
+// floating-point numbers, so every platform makes the same decisions. A product that is then added is converted to
+// float64, which forbids the compiler to fuse the two.
+type OverflowProducer struct {
+	byBytes bool
+	decay   float64 // in ns
+	keyRate float64 // per ns
+	budget  float64 // per ns
+
+	slots       []slotLoad
+	firstTarget int // the first slot of the separate topic, or 0
+
+	sets     [][keysPerSet]keyCount
+	setShift int   // a key's set is its hash without so many low bits
+	agedAt   int64 // when the key counts last decayed
+
+	seed  uint64
+	draws int
 }
 
-// overflowHash returns the unsigned hash that identifies a key's bucket, or -1 for the null key.
+// A slotLoad is what a producer knows about a partition. Its counts are in records, and decay.
+type slotLoad struct {
+	own      float64 // what this producer has sent, as of sentAt
+	ownBytes float64
+	sentAt   int64
+
+	offset   int64   // the highest acknowledged one, or -1
+	growth   float64 // of the offset, as of ackedAt
+	span     float64 // the ns that growth covers; it approaches the decay time
+	ownAtAck float64 // own, as of ackedAt
+	ackedAt  int64
+}
+
+// A keyCount is the decaying sum of a key's records or bytes, wherever they went.
+type keyCount struct {
+	hash   uint32
+	amount float64
+}
+
+// NewProducer returns the state of a producer whose records usually go to the given number of partitions. Those of a
+// separate topic follow them. Its errors are those of [Overflow.Check].
+func (o Overflow) NewProducer(partitions int) (*OverflowProducer, error) {
+	if err := o.Check(partitions); err != nil {
+		return nil, err
+	}
+	return o.newProducer(partitions), nil
+}
+
+func (o Overflow) newProducer(partitions int) *OverflowProducer {
+	// Keys that matter have a noticeable part of a partition's load, so their number grows with the partitions.
+	setBits := min(max(bits.Len(uint(4*partitions-1)), 8), 16)
+	p := &OverflowProducer{
+		byBytes:  o.ByBytes,
+		decay:    float64(o.Decay),
+		keyRate:  o.KeyRate / 1e9,
+		budget:   o.PartitionRate / 1e9,
+		slots:    make([]slotLoad, partitions+o.Topic.Partitions),
+		sets:     make([][keysPerSet]keyCount, 1<<setBits),
+		setShift: 32 - setBits,
+		seed:     o.Seed,
+	}
+	if o.Topic.Partitions > 0 {
+		p.firstTarget = partitions
+	}
+	for i := range p.slots {
+		p.slots[i] = slotLoad{offset: -1, span: assumedIdle * p.decay}
+	}
+	return p
+}
+
+// Place returns the partition of a record, given its usual partition and its size in bytes. A nil key is the null key.
+func (p *OverflowProducer) Place(key []byte, usual, size int32, now int64) int32 {
+	return p.place(overflowHash(key), usual, size, now)
+}
+
+// overflowHash returns the unsigned hash that identifies a key, or -1 for the null key.
 func overflowHash(key []byte) int64 {
 	if key == nil {
 		return -1
@@ -128,171 +169,167 @@ func overflowHash(key []byte) int64 {
 	return int64(partition.Murmur2(key))
 }
 
-// An overflowRouter implements [Overflow]. Its state is all integers, and it never adds floating-point numbers, so
-// every platform makes the same decisions. Overflow.java in partition/deploy/java is a port: change them together.
-type overflowRouter struct {
-	Overflow
-	usual       partition.Router
-	layout      partition.Layout
-	firstTarget int     // diverted records go to this slot or a later one
-	hashes      []int64 // by key + 1; entry 0 is the null key
-	halfLife    int64   // ns between two halvings of the counts
-	unitCost    float64 // ns in which a producer's bucket gains one record or byte
-	budget      float64 // growth per ns of a producer's count for a partition at its budget
-	margin      int64   // ns in which a bucket gains the margin that a partition can absorb
-	setBits     int     // a producer has 1<<setBits sets of buckets
-	producers   []*overflowProducer
-}
-
-type overflowProducer struct {
-	sets     [][bucketsPerSet]keyBucket
-	counts   []int64 // by slot, in countUnit
-	halvedAt int64   // a multiple of halfLife
-	first    int     // the search for the least loaded slot starts this far after firstTarget
-	target   int     // the slot that was least loaded at the last search
-	level    int64   // the count up to which target stays in use; -1 forces a search
-}
-
-// A keyBucket is a token bucket, stored as the time at which it is full again. A key without one has a full bucket.
-//
-// Source: the generic cell rate algorithm of ITU-T I.371.
-type keyBucket struct {
-	fullAt  int64
-	hash    uint32
-	largest int32 // size of the largest record since the bucket was full
-}
-
-func (r *overflowRouter) Route(b *partition.Batch, slots []int32) {
-	r.usual.Route(b, slots)
-	for i, key := range b.Key {
-		slots[i] = r.place(b, i, r.hashes[key+1], slots[i])
+func (p *OverflowProducer) place(hash int64, usual, size int32, now int64) int32 {
+	amount := 1.0
+	if p.byBytes {
+		amount = float64(size)
 	}
-}
-
-// RouteKey implements [partition.KeyRouter].
-func (r *overflowRouter) RouteKey(key []byte, b *partition.Batch) int32 {
-	slot := r.usual.(partition.KeyRouter).RouteKey(key, b)
-	if slot < 0 {
-		return slot
-	}
-	return r.place(b, 0, overflowHash(key), slot)
-}
-
-// place returns the slot of record i, given its usual slot.
-func (r *overflowRouter) place(b *partition.Batch, i int, hash int64, slot int32) int32 {
-	p, now := r.producer(sourceOf(b, i)), b.Time[i]
-	size := int32(1)
-	if r.ByBytes {
-		size = b.Bytes[i]
-	}
-	if now-p.halvedAt >= r.halfLife {
-		p.halve((now-p.halvedAt)/r.halfLife, r.halfLife)
-	}
-	if hash >= 0 && !r.takeTokens(p, uint32(hash), size, now) {
-		// A steady rate leaves the count at one half-life of traffic after each halving, and at two before the next.
-		limit := r.budget * float64(r.halfLife+now-p.halvedAt)
-		if float64(p.counts[slot]) >= limit {
-			slot = p.leastLoaded(r.firstTarget)
+	slot := usual
+	if hash >= 0 {
+		if ofKey := p.countKey(uint32(hash), amount, now); ofKey > minKeyRecords*amount {
+			slot = p.choose(usual, ofKey, now)
 		}
 	}
-	p.counts[slot] += int64(size) * countUnit
+	s := &p.slots[slot]
+	kept := p.kept(s.sentAt, now)
+	s.own = float64(s.own*kept) + 1
+	s.ownBytes = float64(s.ownBytes*kept) + amount
+	s.sentAt = now
 	return slot
 }
 
-func (r *overflowRouter) producer(source int) *overflowProducer {
-	if source >= len(r.producers) || r.producers[source] == nil {
-		r.addProducer(source)
+// Acknowledge notes that the broker gave one of the producer's records an offset in a partition. It may be called for
+// only some records, and in any order. It ignores a negative offset, which a broker can return for a duplicate, and an
+// unknown partition.
+func (p *OverflowProducer) Acknowledge(slot int32, offset, now int64) {
+	if offset < 0 || slot < 0 || int(slot) >= len(p.slots) {
+		return
 	}
-	return r.producers[source]
+	s := &p.slots[slot]
+	switch {
+	case s.offset >= 0 && offset > s.offset:
+		kept := p.kept(s.ackedAt, now)
+		s.span = (s.span + elapsed(s.ackedAt, now)) * kept
+		s.growth = (s.growth + float64(offset-s.offset)) * kept
+	case p.isFresh(s, now):
+		// This acknowledgement was overtaken, or the log was truncated. Then the offsets soon pass the old one again.
+		return
+	default: // This is the first offset, or the log has started again. Growth is measured from here.
+		s.growth = 0
+		s.span = assumedIdle * p.decay
+	}
+	if p.budget > 0 && s.growth*s.meanAmount() > maxBudgets*p.budget*s.span {
+		s.growth = maxBudgets * p.budget * s.span / s.meanAmount()
+	}
+	s.offset = offset
+	s.ownAtAck = s.own * p.kept(s.sentAt, now)
+	s.ackedAt = now
 }
 
-func (r *overflowRouter) addProducer(source int) {
-	for len(r.producers) <= source {
-		r.producers = append(r.producers, nil)
+// choose returns the slot for a record whose key has the given count.
+func (p *OverflowProducer) choose(usual int32, ofKey float64, now int64) int32 {
+	home := &p.slots[usual]
+	if !p.isFresh(home, now) {
+		return usual
 	}
-	// Fibonacci hashing spaces consecutive producers evenly, so they prefer different slots among equals.
-	position := (r.Seed + uint64(source)) * 0x9E3779B97F4A7C15 >> 32
-	r.producers[source] = &overflowProducer{
-		sets:   make([][bucketsPerSet]keyBucket, 1<<r.setBits),
-		counts: make([]int64, r.layout.Slots()),
-		first:  int(position * uint64(r.layout.Slots()-r.firstTarget) >> 32),
-		level:  -1,
+	all, own := p.records(home, now)
+	rate := home.rate(all)
+	if rate < p.budget {
+		return usual
 	}
+	// Each of this producer's records stands for so many of the fleet. Both counts include the present record.
+	fleet := max(1, (all+1)/(own+1))
+	// A steady rate leaves keyDecays of traffic in a key's count each time that it decays.
+	if ofKey*fleet <= p.keyRate*(float64(keyDecays*p.decay)+elapsed(p.agedAt, now)) {
+		return usual
+	}
+	target, targetRate := p.lessLoadedOfTwo(usual, now)
+	if p.firstTarget == 0 && targetRate >= rate {
+		return usual
+	}
+	return target
 }
 
-// takeTokens takes a record's tokens from its key's bucket, or reports false if that is empty.
-func (r *overflowRouter) takeTokens(p *overflowProducer, hash uint32, size int32, now int64) bool {
-	bucket := p.bucket(hash, hash>>(32-r.setBits))
-	cost := r.cost(size)
-	if bucket.hash != hash {
-		// Keys compete for the bucket by majority vote (Boyer and Moore). If any key could take it at once, small keys
-		// would keep evicting a new hot key. A lost vote can delay a diversion, but never causes one.
-		bucket.fullAt -= cost
-		if bucket.fullAt > now {
-			return true
+// lessLoadedOfTwo draws two different slots other than the usual one. The least loaded of all would be the same for
+// every producer, and they would overload it before their offsets showed that.
+func (p *OverflowProducer) lessLoadedOfTwo(usual int32, now int64) (slot int32, rate float64) {
+	n := uint64(len(p.slots) - p.firstTarget)
+	if p.firstTarget == 0 {
+		n--
+	}
+	if n == 0 {
+		return usual, 0
+	}
+	random := partition.DrawAt(p.seed, p.draws)
+	p.draws++
+	first := (random >> 32) * n >> 32
+	second := (first + 1 + (random&(1<<32-1))*(n-1)>>32) % n
+	for i, drawn := range [2]uint64{first, second} {
+		other := int32(p.firstTarget) + int32(drawn)
+		if p.firstTarget == 0 && other >= usual {
+			other++
+		}
+		all, _ := p.records(&p.slots[other], now)
+		if otherRate := p.slots[other].rate(all); i == 0 || otherRate < rate {
+			slot, rate = other, otherRate
 		}
 	}
-	if bucket.fullAt <= now {
-		*bucket = keyBucket{fullAt: now, hash: hash}
-	}
-	bucket.largest = max(bucket.largest, size)
-	fullAt := bucket.fullAt + cost
-	record := r.cost(bucket.largest)
-	if fullAt-now > int64(r.Decay)+min(max(r.margin, minMargin*record), maxMargin*record) {
-		return false
-	}
-	bucket.fullAt = fullAt
-	return true
+	return slot, rate
 }
 
-// cost returns the time in ns in which a bucket gains the tokens for a record.
-func (r *overflowRouter) cost(size int32) int64 {
-	if cost := float64(size) * r.unitCost; cost < maxCost {
-		return int64(cost)
-	}
-	return maxCost
+// records returns the decaying counts of what all producers, and what this one, have sent to a partition. The others
+// are assumed to have carried on since the last acknowledgement, but this producer knows how its own part has changed.
+// Without that, a lone producer would divert everything for a whole decay time once it had reached the budget.
+func (p *OverflowProducer) records(s *slotLoad, now int64) (all, own float64) {
+	own = float64(s.own * p.kept(s.sentAt, now))
+	return max(0, s.growth+own-s.ownAtAck), own
 }
 
-// bucket returns the bucket of a key, or else the fullest one of its set.
-func (p *overflowProducer) bucket(hash, set uint32) *keyBucket {
-	buckets := &p.sets[set]
-	fullest := &buckets[0]
-	for i := range buckets {
-		if buckets[i].hash == hash {
-			return &buckets[i]
+// rate converts a count of records to records or bytes per ns.
+func (s *slotLoad) rate(records float64) float64 { return records * s.meanAmount() / s.span }
+
+// meanAmount returns the mean size of the producer's own records, or 1 if the rates are in records.
+func (s *slotLoad) meanAmount() float64 {
+	if s.own >= 1 && s.ownBytes == s.own { // This saves a division for each record.
+		return 1
+	}
+	return s.ownBytes / max(1, s.own)
+}
+
+func (p *OverflowProducer) isFresh(s *slotLoad, now int64) bool {
+	return s.offset >= 0 && elapsed(s.ackedAt, now) <= p.decay
+}
+
+// kept returns the part of a count that remains after a time. Over many short steps it is exponential decay, and with
+// steps of any length a steady rate gives the same count.
+func (p *OverflowProducer) kept(from, to int64) float64 {
+	return p.decay / (p.decay + elapsed(from, to))
+}
+
+func elapsed(from, to int64) float64 { return float64(max(0, to-from)) }
+
+// countKey adds a record to its key's count, and returns that. It returns 0 for a key that is too rare to be counted.
+func (p *OverflowProducer) countKey(hash uint32, amount float64, now int64) float64 {
+	if age := elapsed(p.agedAt, now); age >= p.decay {
+		p.ageKeys(age)
+		p.agedAt = now
+	}
+	set := &p.sets[hash>>p.setShift]
+	smallest := &set[0]
+	for i := range set {
+		if set[i].hash == hash {
+			set[i].amount += amount
+			return set[i].amount
 		}
-		if buckets[i].fullAt < fullest.fullAt {
-			fullest = &buckets[i]
-		}
-	}
-	return fullest
-}
-
-func (p *overflowProducer) halve(times, halfLife int64) {
-	for slot := range p.counts {
-		p.counts[slot] >>= min(times, 63)
-	}
-	p.halvedAt += times * halfLife
-	p.level = -1
-}
-
-// leastLoaded returns the slot with the lowest count, from firstTarget on. It keeps its answer until that count has
-// grown by 1/256, so a busy producer seldom searches.
-func (p *overflowProducer) leastLoaded(firstTarget int) int32 {
-	if p.counts[p.target] <= p.level {
-		return int32(p.target)
-	}
-	start := firstTarget + p.first
-	p.target = start
-	for _, span := range [][2]int{{start, len(p.counts)}, {firstTarget, start}} {
-		for slot := span[0]; slot < span[1]; slot++ {
-			if p.counts[slot] < p.counts[p.target] {
-				p.target = slot
-			}
+		if set[i].amount < smallest.amount {
+			smallest = &set[i]
 		}
 	}
-	p.level = p.counts[p.target] + p.counts[p.target]>>8
-	return int32(p.target)
+	// Keys compete for the place by majority vote (Boyer and Moore). If any key could take it at once, small keys would
+	// keep evicting a new hot key. A lost vote can delay a diversion, but never causes one.
+	smallest.amount -= amount
+	if smallest.amount <= 0 {
+		*smallest = keyCount{hash: hash, amount: amount}
+	}
+	return 0
 }
 
-func (r *overflowRouter) Layout() partition.Layout { return r.layout }
+func (p *OverflowProducer) ageKeys(age float64) {
+	keyDecay := float64(keyDecays * p.decay)
+	kept := keyDecay / (keyDecay + age)
+	for i := range p.sets {
+		for j := range p.sets[i] {
+			p.sets[i][j].amount *= kept
+		}
+	}
+}

@@ -18,9 +18,6 @@ const (
 	// UnknownSize means that a partition receives Value records/s of unknown size. Above Limit bytes each, they
 	// exceed the default throughput of a partition.
 	UnknownSize Code = "unknown-size"
-	// ProducerCount means that the overflow router assumes Count producers. With twice as many, the utilisation is
-	// Value. With half as many, the share Limit of the records is diverted.
-	ProducerCount Code = "producer-count"
 	// ShortBursts means that bursts shorter than the window of Duration raise the utilisation to Value.
 	ShortBursts Code = "short-bursts"
 	// SuspectKey means that the hot key Name, with the share Value of the traffic, is empty or is nearly all of the

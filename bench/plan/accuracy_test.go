@@ -123,8 +123,12 @@ func (g *generator) utilisation(t *testing.T, routing *deploy.Plan, consumers in
 // checkPromises tests a recommendation on the sample that it was made for.
 func (g *generator) checkPromises(t *testing.T, a *plan.Advice, s *traffic.Traffic) {
 	p := a.Plans[0]
+	limit := p.UtilisationLimit
+	if p.Choice == plan.Overflow { // This is a lone producer with other random choices than the planner's fleet.
+		limit += 0.005
+	}
 	// The planner divides the bytes of a salted key exactly, but a partitioner divides its records.
-	if u := g.utilisation(t, a.Routing, p.Consumers, s); u > p.UtilisationLimit || math.Abs(u-p.Utilisation) > 0.03 {
+	if u := g.utilisation(t, a.Routing, p.Consumers, s); u > limit || math.Abs(u-p.Utilisation) > 0.03 {
 		t.Errorf("%s: the deployed plan has a utilisation of %.3f, promised %.3f", p.Choice, u, p.Utilisation)
 	}
 	sent := s

@@ -80,7 +80,7 @@ func (a *Advice) AddFindings(findings ...finding.Finding) {
 var planCodes = []finding.Code{
 	finding.PollTooSlow, finding.AddsPartitions, finding.PlanMovesKeys, finding.GroupTooLarge, finding.AboveLimit,
 	finding.ShortBursts, finding.SyntheticRouting, finding.FewPartitions, finding.BacktestFailed,
-	finding.HotKeysChange, finding.ProducerCount, finding.UnknownSize,
+	finding.HotKeysChange, finding.UnknownSize,
 }
 
 // withoutMoot leaves out the warnings about a withdrawn plan, and those that a blocker repeats.

@@ -216,7 +216,7 @@ func deployed(routing *deploy.Plan, n int, keys *partition.KeyTable) (a allocati
 	if o := routing.Overflow; o != nil {
 		a.overflow = &salting.Overflow{
 			KeyRate: o.KeyRate, PartitionRate: o.PartitionRate, Decay: time.Duration(o.DecaySeconds * 1e9),
-			Producers: o.Producers, ByBytes: o.ByBytes,
+			ByBytes: o.ByBytes,
 		}
 		return a, routing.Check()
 	}

@@ -168,7 +168,7 @@ func (r ranker) overflows(a allocation) (list []allocation) {
 		a.threads = each
 		list = append(list, r.withOverflow(a))
 	}
-	return slices.DeleteFunc(list, func(a allocation) bool { return d.Producers > r.maxProducers(a.overflow) })
+	return list
 }
 
 // listedKeys counts the keys whose rate exceeds a share of the mean of n partitions. It includes the largest key in any

@@ -50,7 +50,7 @@ func deployed(routing *deploy.Plan) strategy.Strategy {
 	if o := routing.Overflow; o != nil {
 		return &strategy.Overflow{
 			KeyRate: o.KeyRate, PartitionRate: &o.PartitionRate, Decay: time.Duration(o.DecaySeconds * 1e9),
-			Producers: o.Producers, ByBytes: o.ByBytes,
+			ByBytes: o.ByBytes,
 		}
 	}
 	return strategy.Func(func(stream strategy.StreamInfo) (partition.Builder, error) {
@@ -81,7 +81,7 @@ func simulate(t *testing.T, a *plan.Advice, p *plan.Proposal, sent *traffic.Traf
 		Kafka:      sim.DefaultKafka(sim.Eager),
 		Seed:       77,
 	}
-	e.Traffic.Producers = d.Producers
+	e.Traffic.Producers = plan.TypicalFleet
 	if sent.Trace == nil {
 		e.Warmup = sent.Duration / 5
 	}
@@ -136,18 +136,27 @@ func busiestConsumer(
 ) float64 {
 	t.Helper()
 	var now int64
-	partitioner, err := routing.Partitioner(deploy.Options{Seed: 1, Now: func() int64 { return now }})
+	client, err := deploy.NewClient([]*deploy.Plan{routing}, deploy.Options{Seed: 1, Now: func() int64 { return now }})
 	assert.NilError(t, err)
-	topic := partitioner.ForTopic("topic")
+	defer client.Close()
+	topic := client.OptValue(kgo.RecordPartitioner).(kgo.Partitioner).ForTopic("topic")
+	hooks := client.OptValue(kgo.WithHooks).([]kgo.Hook)
+	ends := make([]int64, routing.Partitions)
 	routed := slices.Clone(s.Trace) // with partitions in the place of keys
 	routed.Sort()
-	var record kgo.Record
+	record := kgo.Record{Topic: "topic"}
 	for i, r := range routed {
 		now = r.Time
 		record.Key = s.Keys.Key(int(r.Key))
 		size := max(0, int(r.Bytes)-len(record.Key))
 		record.Value = slices.Grow(record.Value[:0], size)[:size]
-		routed[i].Key = int32(topic.Partition(&record, routing.Partitions))
+		record.Partition = int32(topic.Partition(&record, routing.Partitions))
+		record.Offset = ends[record.Partition]
+		ends[record.Partition]++
+		for _, hook := range hooks {
+			hook.(kgo.HookProduceRecordUnbuffered).OnProduceRecordUnbuffered(&record, nil)
+		}
+		routed[i].Key = record.Partition
 	}
 	owners := rangeOwners(routing.Partitions, consumers)
 	return busiest(routed, by, window, func(r traffic.Row) int { return owners[r.Key] })
@@ -160,7 +169,7 @@ func randomDemand(t *testing.T, random *rand.Rand) (*partition.KeyTable, plan.De
 	keys := synthetic(t, fmt.Sprintf("zipf:%.2f,keys=%.0f", between(0.2, 1.4), between(3, 5000)))
 	d := plan.Demand{
 		ConsumerRate: between(2, 5000), Utilisation: between(0.5, 0.9), MaxPartitions: 100,
-		PerThread: oneIn(2), AllowReorder: !oneIn(3), Compacted: oneIn(8), Producers: int(between(1, 10)),
+		PerThread: oneIn(2), AllowReorder: !oneIn(3), Compacted: oneIn(8),
 	}
 	d.Rate = d.ConsumerRate * between(0.8, 20)
 	if oneIn(2) {

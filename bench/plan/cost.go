@@ -78,7 +78,8 @@ var weights = struct {
 	// But no count helps a key that fills its consumer. So the room ends where the largest key needs this much of one,
 	// which leaves the rest for the other keys of its partition.
 	roomForKey: 0.7,
-	// Producers see only their own records, and react late. So a router that aims at 80% leaves a window at up to 100%.
+	// Producers learn of an overload from their offsets, and react late.
+	// So a router that aims at 80% leaves a window at up to 100%.
 	overflowImbalance: 1.25,
 	// More partitions per consumer do not even out its load. They would only be more chances to win by a lucky hash.
 	partitionsEach: 4,

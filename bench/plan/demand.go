@@ -37,7 +37,6 @@ type Demand struct {
 	// PartitionRate is the write throughput of one partition, in either unit. The default is 10 MB/s, which applies
 	// only if record sizes are known.
 	PartitionRate units.Rate `json:"partitionRate,omitzero"`
-	Producers     int        `json:"producers"` // number of producer instances, which only overflow depends on; default 1
 
 	OutageSeconds float64 `json:"outageSeconds,omitempty"` // length of a consumer outage to recover from
 	DrainSeconds  float64 `json:"drainSeconds,omitempty"`  // time allowed to clear the resulting backlog
@@ -101,7 +100,6 @@ func (d *Demand) setDefaults() {
 	d.Replication = cmp.Or(d.Replication, DefaultReplication)
 	d.MaxPartitions = max(cmp.Or(d.MaxPartitions, MaxPartitions), d.To)
 	d.MaxThreads = cmp.Or(d.MaxThreads, DefaultMaxThreads)
-	d.Producers = cmp.Or(d.Producers, 1)
 }
 
 // useLibrary applies what follows from the library of the consumers. A nil producer is the Java client.
@@ -199,7 +197,6 @@ func (d *Demand) check() error {
 		{"maxConsumers", float64(d.MaxConsumers), 0, math.MaxInt32, ""},
 		{"threads", float64(d.Threads), 1, maxThreads, ""},
 		{"maxThreads", float64(d.MaxThreads), 1, maxThreads, ""},
-		{"producers", float64(d.Producers), 1, 10_000, ""},
 	} {
 		if err := b.check(); err != nil && b.value != 0 {
 			return err

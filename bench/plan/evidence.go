@@ -230,9 +230,6 @@ func (p *Planner) runOn(ctx context.Context, a allocation, t *traffic.Traffic) (
 	if t.Replays() {
 		return p.simulate(ctx, a, p.demand.Seed)
 	}
-	if a.overflow != nil {
-		a = hastened(a, t.Duration/6)
-	}
 	e := p.experiment(a, t, p.demand.Seed)
 	e.Warmup = min(a.settling(), t.Duration/2)
 	return run(ctx, e)

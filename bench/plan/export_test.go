@@ -56,3 +56,5 @@ func (p *Planner) CheapestOfAll() (cost float64, found bool) {
 func (p *Planner) FoldSmallKeys(n int) (*partition.KeyTable, error) {
 	return p.foldSmallKeys(p.source.Keys, n)
 }
+
+const TypicalFleet = typicalFleet

@@ -2,7 +2,6 @@ package plan
 
 import (
 	"cmp"
-	"context"
 	"math"
 	"slices"
 	"time"
@@ -15,12 +14,12 @@ import (
 )
 
 // risks lists the weaknesses of the first plan, the most important first.
-func (p *Planner) risks(ctx context.Context, r *remedy, plan *Proposal) (list []finding.Finding, err error) {
+func (p *Planner) risks(r *remedy, plan *Proposal) (list []finding.Finding) {
 	if r.obstacle == Contradicted {
-		return []finding.Finding{contradiction(r.simulated, plan.Utilisation)}, nil
+		return []finding.Finding{contradiction(r.simulated, plan.Utilisation)}
 	}
 	if r.obstacle != "" {
-		return nil, nil
+		return nil
 	}
 	add := func(f finding.Finding) { list = append(list, f) }
 	d, a := p.demand, r.allocation
@@ -31,13 +30,6 @@ func (p *Planner) risks(ctx context.Context, r *remedy, plan *Proposal) (list []
 		add(finding.Finding{Code: finding.AboveLimit, Value: max(r.utilisation, r.written), Limit: d.Utilisation})
 	}
 	list = append(list, p.keyRisks(r)...)
-	if a.overflow != nil {
-		more, err := p.producerRisks(ctx, a)
-		if err != nil {
-			return nil, err
-		}
-		list = append(list, more...)
-	}
 	largest := DefaultPartitionRate().PerSecond / plan.HottestRate // record size, in bytes
 	if math.IsInf(d.writeRate(), 1) && largest < assumedRecordBytes {
 		add(finding.Finding{Code: finding.UnknownSize, Value: plan.HottestRate, Limit: largest})
@@ -64,7 +56,7 @@ func (p *Planner) risks(ctx context.Context, r *remedy, plan *Proposal) (list []
 			add(finding.Finding{Code: finding.PlanMovesKeys, Value: moved})
 		}
 	}
-	return list, nil
+	return list
 }
 
 // keyRisks says what the trials cannot show about the hot keys of a remedy.
@@ -115,18 +107,6 @@ func (p *Planner) keyMistakes() []finding.Finding {
 		f.Subject = string(NoKey)
 	}
 	return []finding.Finding{f}
-}
-
-// producerRisks says how overflow depends on the number of producers.
-func (p *Planner) producerRisks(ctx context.Context, a allocation) (list []finding.Finding, err error) {
-	producers := int64(a.overflow.Producers)
-	fewer, err := p.simulate(ctx, misjudged(a, 0.5), p.demand.Seed)
-	if err != nil {
-		return nil, err
-	}
-	return append(list, finding.Finding{
-		Code: finding.ProducerCount, Count: producers, Value: p.utilisation(misjudged(a, 2)), Limit: *fewer.DivertedShare,
-	}), nil
 }
 
 // contradiction returns the blocker for a plan that fails in its simulation, despite its calculated utilisation.

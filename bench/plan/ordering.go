@@ -90,7 +90,7 @@ func (p *Planner) ordering(ctx context.Context, proposal *remedy, remedies []*re
 	if treatable {
 		routings[Isolated] = p.isolated(setup)
 		// The router's budget gives each partition one thread, so it says nothing about a group with more.
-		if a := p.withOverflow(setup); !a.hasThreads() && p.demand.Producers <= p.maxProducers(a.overflow) {
+		if a := p.withOverflow(setup); !a.hasThreads() {
 			routings[Overflow] = a
 		}
 	}

@@ -22,7 +22,7 @@ func (r ranker) withOverflow(a allocation) allocation {
 	if d.By == placement.Bytes {
 		recordBytes = d.recordBytes()
 	}
-	o := strategy.DefaultOverflow(capacity, recordBytes, d.Producers)
+	o := strategy.DefaultOverflow(capacity, recordBytes)
 	o.Decay = min(o.Decay, max(time.Duration(d.window()/decaysToSettle), time.Millisecond))
 	a.overflow = &o
 	return a
@@ -31,34 +31,10 @@ func (r ranker) withOverflow(a allocation) allocation {
 // decaysToSettle is the number of decay times after which the router has followed 95% of a change.
 const decaysToSettle = 3
 
-// maxProducers returns the number of producers up to which each sends two records to a full partition during the decay
-// time. With fewer, it cannot tell that partition from an idle one.
-func (r ranker) maxProducers(o *salting.Overflow) int {
-	recordsPerSecond := o.PartitionRate * r.demand.recordRate() / r.demand.designRate()
-	return max(1, int(recordsPerSecond*o.Decay.Seconds()/2))
-}
-
-// misjudged returns an allocation whose topic has factor times as many producers as its router assumes.
-func misjudged(a allocation, factor float64) allocation {
-	o := *a.overflow
-	o.KeyRate *= factor
-	o.PartitionRate *= factor
-	o.Producers = ceil(float64(o.Producers) * factor)
-	a.overflow = &o
-	return a
-}
-
-// hastened returns an allocation whose router has at most the given decay time. It has fewer producers in proportion,
-// so that each judges from as many records, and the steady state is the same.
-func hastened(a allocation, decay time.Duration) allocation {
-	o := *a.overflow
-	if decay < o.Decay {
-		o.Producers = ceil(float64(o.Producers) * float64(decay) / float64(o.Decay))
-		o.Decay = max(decay, time.Millisecond)
-	}
-	a.overflow = &o
-	return a
-}
+// typicalFleet is the number of producers that a plan is simulated with, each sending a random part of every key. The
+// router does not know the number, and the number changes little: see the traces with 1 to 200 in README.md. A lone
+// producer would flatter the router, because it sees every record without waiting for offsets.
+const typicalFleet = 5
 
 // overflowFullness returns the load of an allocation as a share of its limits, if the traffic grows by a factor. The
 // router keeps a hot partition near its budget, so the load is not proportional to the rate.
@@ -73,7 +49,7 @@ func (r ranker) overflowFullness(a allocation, growth float64) float64 {
 // splitLoads are the rates of partitions, with the part of each that the overflow router may move.
 type splitLoads struct {
 	rates   []float64
-	movable []float64 // what large keys send above the key rate
+	movable []float64 // what the keys above the key rate send
 	sudden  []bool    // some of that is a burst, which the router must first notice
 }
 
@@ -81,10 +57,10 @@ func newSplitLoads(n int) splitLoads {
 	return splitLoads{rates: make([]float64, n), movable: make([]float64, n), sudden: make([]bool, n)}
 }
 
-// markMovable notes that a key on a partition exceeds the key rate by so much. The excess may be negative.
-func (l splitLoads) markMovable(partition int, excess float64, sudden bool) {
-	if excess > 0 {
-		l.movable[partition] += excess
+// markMovable notes that the router may move so much of a partition's rate, which may be nothing.
+func (l splitLoads) markMovable(partition int, rate float64, sudden bool) {
+	if rate > 0 {
+		l.movable[partition] += rate
 		l.sudden[partition] = l.sudden[partition] || sudden
 	}
 }
@@ -94,8 +70,8 @@ func (t *estimate) splitLoads(loads []load, a allocation, window int) splitLoads
 	l := newSplitLoads(len(loads))
 	copy(l.rates, ratesOf(loads))
 	for _, k := range t.top {
-		if excess := k.rates[window] - a.overflow.KeyRate; excess > 0 {
-			l.markMovable(a.home(t.digests, k.key)[0], excess, t.isBursty(k.key))
+		if rate := k.rates[window]; rate > a.overflow.KeyRate {
+			l.markMovable(a.home(t.digests, k.key)[0], rate, t.isBursty(k.key))
 		}
 	}
 	return l
@@ -183,7 +159,7 @@ func (r *overflowReplay) route(speed float64) {
 			b.Time = append(b.Time, int64(float64(row.Time-start)/speed))
 			b.Key = append(b.Key, row.Key)
 			b.Bytes = append(b.Bytes, int32(min(row.Bytes, traffic.MaxSize)))
-			b.Source = append(b.Source, producers.Int32N(int32(max(1, r.router.Producers))))
+			b.Source = append(b.Source, producers.Int32N(typicalFleet))
 		}
 		router.Route(&b, slots[:len(rows)])
 		for i := range rows {

@@ -26,24 +26,12 @@ func TestChangingKeysAreAWarning(t *testing.T) {
 // The same traffic must get the same promise from a short trace as from a long one.
 func TestOverflowLatencyOfAShortTrace(t *testing.T) {
 	p99 := func(seconds float64) float64 {
-		d := plan.Demand{ConsumerRate: 100, Partitions: 4, Producers: 2, Choice: plan.Overflow}
+		d := plan.Demand{ConsumerRate: 100, Partitions: 4, Choice: plan.Overflow}
 		a := adviseTrace(t, d, 0, stream{"u", 500, 0, seconds, 0.016, 1}, stream{"bot", 1, 0, seconds, 0.008, 1})
 		return *a.Plans[0].LatencyP99Seconds
 	}
 	short, long := p99(90), p99(1200)
 	assert.Assert(t, near(short, long, 0.15), "%g s and %g s", short, long)
-}
-
-// A burst has 2,400 records. With 2,000 producers, hardly any sees enough of them to notice it.
-func TestTooManyProducers(t *testing.T) {
-	for producers, want := range map[int]plan.Obstacle{5: "", 2000: plan.TooManyProducers} {
-		d := plan.Demand{ConsumerRate: 20, Producers: producers, Choice: plan.Overflow}
-		a := adviseTrace(t, d, 0, stream{"u", 500, 0, 600, 0.05, 1}, stream{"bot", 1, 300, 360, 0.025, 1})
-		assert.Equal(t, a.Plans[0].Obstacle, want, summary(a))
-		if want == "" {
-			assert.Check(t, a.Routing.Overflow.Producers == producers && finding.Has(a.Findings, finding.ProducerCount))
-		}
-	}
 }
 
 // Rows with several records cannot go through the router, so their load is estimated. It must agree with the router.
@@ -96,9 +84,9 @@ func TestOrderIsMeasuredWhereKeysAreHot(t *testing.T) {
 	assert.Assert(t, *best.ReorderedShare > 0.1, *best.ReorderedShare)
 }
 
-// The run is too short for the decay time of so many producers, but must still show their steady state.
+// The run is too short for the decay time, but must still show the steady state.
 func TestOverflowOfHeavyTraffic(t *testing.T) {
-	d := plan.Demand{Rate: 2e6, ConsumerRate: 1e5, Producers: 10_000, Choice: plan.Overflow}
+	d := plan.Demand{Rate: 2e6, ConsumerRate: 1e5, Choice: plan.Overflow}
 	best := advise(t, withWhale(t, 10_000, 0.3), d).Plans[0]
 	assert.Assert(t, best.Feasible, best.Obstacle)
 	// The whale exceeds a consumer by a quarter of all records.

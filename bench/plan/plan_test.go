@@ -428,7 +428,6 @@ func TestInvalidDemand(t *testing.T) {
 		"partitions":    {Rate: 1, ConsumerRate: 1, Choice: plan.Today},
 		"choice":        {Rate: 1, ConsumerRate: 1, Choice: "magic"},
 		"maxThreads":    {Rate: 1, ConsumerRate: 1, MaxThreads: -1},
-		"producers":     {Rate: 1, ConsumerRate: 1, Producers: -1},
 		"drainSeconds":  {Rate: 1, ConsumerRate: 1, OutageSeconds: 60},
 	} {
 		_, err := plan.Advise(t.Context(), &traffic.Traffic{Keys: weighted(t, users(10))}, java(t), d)

@@ -48,9 +48,9 @@ func (p *Planner) advice(ctx context.Context, best *remedy, remedies []*remedy) 
 	if a.Binding, err = p.binding(ctx, best); err != nil {
 		return nil, err
 	}
-	risks, err := p.risks(ctx, best, a.Plans[0])
+	risks := p.risks(best, a.Plans[0])
 	a.AddFindings(slices.Concat(p.inputFindings(a.Plans[0]), p.keyMistakes(), risks, p.doubts())...)
-	return a, cmp.Or(err, ctx.Err())
+	return a, ctx.Err()
 }
 
 // describeTraffic sets the fields that do not depend on a plan.
@@ -320,7 +320,7 @@ func (p *Planner) deployable(o allocation) *deploy.Plan {
 	case o.overflow != nil:
 		plan.Overflow = &deploy.Overflow{
 			KeyRate: o.overflow.KeyRate, PartitionRate: o.overflow.PartitionRate,
-			DecaySeconds: o.overflow.Decay.Seconds(), Producers: o.overflow.Producers, ByBytes: o.overflow.ByBytes,
+			DecaySeconds: o.overflow.Decay.Seconds(), ByBytes: o.overflow.ByBytes,
 		}
 	case o.table != nil && !o.isolates():
 		for _, r := range o.table {

@@ -52,9 +52,8 @@ type Obstacle string
 
 // The obstacles. With the first three, only [Today] and the count Demand.To have a size.
 const (
-	KeyTooLarge      Obstacle = "key-too-large"      // see Advice.Oversized
-	Overloaded       Obstacle = "overloaded"         // no candidate is within the capacity and the limits; see Advice.Binding
-	TooManyProducers Obstacle = "too-many-producers" // each sees too few records to detect an overload
+	KeyTooLarge Obstacle = "key-too-large" // see Advice.Oversized
+	Overloaded  Obstacle = "overloaded"    // no candidate is within the capacity and the limits; see Advice.Binding
 
 	OtherCount   Obstacle = "other-count"    // it keeps today's partition count, and Demand.To is another
 	KeysMustStay Obstacle = "keys-must-stay" // it moves keys of a compacted or joined topic
@@ -213,9 +212,6 @@ func (p *Planner) size(ctx context.Context, choice Choice) *remedy {
 }
 
 func (p *Planner) whyNoSize(choice Choice) Obstacle {
-	if choice == Overflow && p.demand.Producers > p.maxProducers(p.withOverflow(keyHash(1)).overflow) {
-		return TooManyProducers
-	}
 	key, utilisation, _ := p.largestKeyLoad()
 	remedy := p.demand.remedyOf(choice)
 	canSplit := remedy.IgnoresOrder() || remedy.Reorders() && key != p.null

@@ -150,10 +150,8 @@ func (p *Planner) experimentFor(a allocation, seed uint64) (*bench.Experiment, e
 		return nil, err
 	}
 	records := min(max(simulatedPerConsumer*float64(a.members()), minSimulatedRecords), maxSimulatedRecords)
-	if a.overflow != nil { // The router must settle within half of a run, which may be twice as long for that.
-		a = hastened(a, time.Duration(maxSimulatedRecords/t.Rate/decaysToSettle*1e9))
-		records = max(records, 2*a.settling().Seconds()*t.Rate)
-	}
+	// The router must settle within half of a run, which may be twice as long for that.
+	records = max(records, 2*min(a.settling().Seconds()*t.Rate, maxSimulatedRecords))
 	t.Duration = time.Duration(math.Ceil(min(records/t.Rate*1e9, float64(traffic.MaxDuration/2))))
 	e := p.experiment(a, t, seed)
 	e.Warmup = min(max(t.Duration/10, a.settling()), t.Duration/2) // The queues start empty.
@@ -257,7 +255,7 @@ func (p *Planner) experiment(a allocation, t *traffic.Traffic, seed uint64) *ben
 		t.Sizes = traffic.FixedSize(math.Round(d.recordBytes()))
 	}
 	if a.overflow != nil {
-		t.Producers = a.overflow.Producers
+		t.Producers = typicalFleet
 	}
 	e := &bench.Experiment{
 		Traffic: t,
@@ -313,9 +311,11 @@ func (p *Planner) setStrategy(e *bench.Experiment, a allocation) {
 	case a.keyless:
 		s = &strategy.RoundRobin{}
 	case o != nil:
-		s = &strategy.Overflow{
-			KeyRate: o.KeyRate, PartitionRate: &o.PartitionRate, Decay: o.Decay, Producers: o.Producers, ByBytes: o.ByBytes,
+		decay := o.Decay
+		if !e.Traffic.Replays() { // A run of heavy traffic is too short to settle in. The steady state is the same.
+			decay = min(decay, max(e.Traffic.Duration/2/decaysToSettle, time.Millisecond))
 		}
+		s = &strategy.Overflow{KeyRate: o.KeyRate, PartitionRate: &o.PartitionRate, Decay: decay, ByBytes: o.ByBytes}
 	case routing.Isolated != nil:
 		hot := strategy.HotSelection{Keys: namesIn(&e.Topic, routing.Isolated.Keys)}
 		s = &strategy.Isolated{HotSelection: hot, Partitions: routing.Isolated.Partitions, Place: "round-robin"}

@@ -210,7 +210,7 @@ type trialPlacement struct {
 type placedKey struct {
 	trialKey
 	partitions []int   // under its present name
-	movable    float64 // what the overflow router may divert, if that is above 0
+	movable    float64 // what the overflow router may divert
 	sudden     bool    // the key has a burst
 }
 
@@ -222,8 +222,8 @@ func (tr *trials) newPlacement(a allocation, w trialWindow, bins owners, shares 
 	partitionsOf := a.router(tr.digests)
 	for _, k := range w.keys {
 		placed := placedKey{trialKey: k, partitions: partitionsOf(k.key)}
-		if a.overflow != nil && k.key != tr.null {
-			placed.movable = k.rate - a.overflow.KeyRate
+		if a.overflow != nil && k.key != tr.null && k.rate > a.overflow.KeyRate {
+			placed.movable = k.rate
 			placed.sudden = tr.isBursty(k.key)
 		}
 		p.keys = append(p.keys, placed)

@@ -17,9 +17,8 @@ import (
 // Overflow diverts the excess of hot keys while their partition is overloaded. See [salting.Overflow].
 type Overflow struct {
 	KeyRate       float64       `json:"keyRate,omitempty" unit:"rate" positive:"true" jsonschema:"example=30" help:"A key below this rate, such as 30/s, never moves. Default: 3.2% of a consumer's throughput, divided by its partitions."`
-	PartitionRate *float64      `json:"partitionRate,omitempty" unit:"rate" jsonschema:"minimum=0,example=720" help:"Rate above which a partition sheds hot keys; 0 means always. Default: 72% of the same, or 66% if producers see few records."`
-	Decay         time.Duration `json:"decay,omitempty" positive:"true" jsonschema:"example=20s" help:"Time over which a partition's load is counted. Default: the time in which a producer sends 100 records to a full partition, from 2s to 20s, and at most a tenth of the run."`
-	Producers     int           `json:"producers,omitempty" jsonschema:"minimum=1,example=5" help:"Number of producers that each one assumes. Default: the true number."`
+	PartitionRate *float64      `json:"partitionRate,omitempty" unit:"rate" jsonschema:"minimum=0,example=720" help:"Rate above which a partition sheds hot keys; 0 means always. Default: 72% of the same, or 66% if that is under 5 records/s."`
+	Decay         time.Duration `json:"decay,omitempty" positive:"true" jsonschema:"example=20s" help:"Time over which a partition's load is counted. Default: 5s, or from 2s to 20s so that a full partition gets 100 to 500 records; at most a tenth of the run."`
 	ByBytes       bool          `json:"byBytes,omitempty" help:"The rates count bytes, so 2M/s means 2 MB/s. Without rates, the unit is that of the consumers' throughput."`
 
 	Topic      string `json:"topic,omitempty" help:"Separate topic for diverted records. Default: the least loaded partition of the main topic."`
@@ -33,11 +32,16 @@ const (
 	overflowKeyShare = 0.032
 	// overflowBudgetShare is a tenth below the usual limit of 80%, because the router acts only above its budget.
 	overflowBudgetShare = 0.72
-	// cautiousBudgetShare leaves twice that room, for the errors of producers that see too few records.
+	// cautiousBudgetShare leaves twice that room, for the errors of rates that are measured from too few records.
 	cautiousBudgetShare = 0.656
 
-	// overflowEvidence is the number of records from which a producer judges a partition, to within 10%.
-	overflowEvidence = 100
+	// usualOverflowDecay lets a key of 250% of a consumer build a backlog of under two seconds.
+	usualOverflowDecay = 5 * time.Second
+	// minOverflowRecords is the number of records from which a partition's rate is known to within 10%.
+	minOverflowRecords = 100
+	// ampleOverflowRecords in a decay time leave room for 200 producers, which each send one to see the offset. A
+	// busier partition can have a shorter time, and so a smaller backlog.
+	ampleOverflowRecords = 500
 	// minOverflowDecay spans many batches, so that one batch does not look like an overload.
 	minOverflowDecay = 2 * time.Second
 	// maxOverflowDecay is a third of a minute. A slower router would leave a whole minute overloaded.
@@ -49,15 +53,14 @@ const (
 //
 // If recordBytes is above 0, it is the mean size of a record, and capacity and the router's rates are in bytes.
 // Otherwise they are in records.
-func DefaultOverflow(capacity, recordBytes float64, producers int) salting.Overflow {
+func DefaultOverflow(capacity, recordBytes float64) salting.Overflow {
 	o := salting.Overflow{
 		KeyRate:       units.Round(overflowKeyShare*capacity, 3),
 		PartitionRate: units.Round(overflowBudgetShare*capacity, 3),
-		Producers:     max(1, producers),
 		ByBytes:       recordBytes > 0,
 	}
-	recordsPerProducer := o.PartitionRate / cmp.Or(recordBytes, 1) / float64(o.Producers)
-	seconds := overflowEvidence / recordsPerProducer
+	records := o.PartitionRate / cmp.Or(recordBytes, 1) // per second
+	seconds := min(max(usualOverflowDecay.Seconds(), minOverflowRecords/records), ampleOverflowRecords/records)
 	if seconds > maxOverflowDecay.Seconds() {
 		o.PartitionRate = units.Round(cautiousBudgetShare*capacity, 3)
 	}
@@ -66,7 +69,7 @@ func DefaultOverflow(capacity, recordBytes float64, producers int) salting.Overf
 	return o
 }
 
-// maxOverflowPairs limits producers × partitions. A pair takes up to 520 bytes, and at least 64 partitions count.
+// maxOverflowPairs limits producers × partitions. A pair takes up to 580 bytes, and at least 64 partitions count.
 const maxOverflowPairs = 1 << 22
 
 // MarshalJSON writes Decay with its unit, as other strategies do.
@@ -115,7 +118,7 @@ func (s *Overflow) Builder(info StreamInfo) (partition.Builder, error) {
 	longestDecay := max(time.Duration(info.Rates.Duration)/10, time.Millisecond)
 	return func(keys *partition.KeyTable, partitions int) (partition.Router, error) {
 		capacity := consumer.PerSecond / float64(info.partitionsPerThread(partitions))
-		o := DefaultOverflow(capacity, recordBytes, cmp.Or(s.Producers, info.Producers))
+		o := DefaultOverflow(capacity, recordBytes)
 		o.KeyRate = cmp.Or(s.KeyRate, o.KeyRate)
 		o.Decay = cmp.Or(s.Decay, min(o.Decay, longestDecay))
 		o.ByBytes = byBytes

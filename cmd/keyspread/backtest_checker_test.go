@@ -28,7 +28,6 @@ type planFile struct {
 	}
 	Overflow *struct {
 		KeyRate, PartitionRate, DecaySeconds float64
-		Producers                            int
 		ByBytes                              bool
 	}
 	Tenants json.RawMessage // The checker does not know these.
@@ -101,51 +100,69 @@ func (p *planFile) place(records []record) []int {
 	return partitions
 }
 
-// divert applies overflow to the partitions of the records, and returns how many it changed. Each record comes from a
-// random producer, and counts as weight records.
-func (p *planFile) divert(records []record, partitions []int, producers int, weight float64) (diverted int) {
+// divert applies overflow to the partitions of the records, and returns how many it changed. A record comes from the
+// producer that senderOf returns, and counts as weight records. Its offset is acknowledged at once.
+func (p *planFile) divert(records []record, partitions []int, senderOf func(record) int, weight float64) (diverted int) {
 	o := p.Overflow
-	assumed := float64(max(1, o.Producers))
-	keyRate := o.KeyRate / assumed / weight
-	budget := o.PartitionRate / assumed / weight
-	depth := keyRate*o.DecaySeconds + min(max(budget*o.DecaySeconds/4, 2), 16)
-	halfLife := o.DecaySeconds / 2
-
-	type bucket struct{ used, time float64 }
+	decay := o.DecaySeconds
+	type count struct{ value, time float64 }
+	at := func(c count, now, decay float64) float64 { return c.value * math.Exp((c.time-now)/decay) }
+	type view struct {
+		own, seconds count
+		others       float64 // per second
+		offset       int     // from 1
+	}
 	type producer struct {
-		buckets  map[string]bucket
-		counts   []float64
-		halvings int
+		keys  map[string]count
+		views []view
 	}
-	all := make([]producer, producers)
-	for i := range all {
-		all[i] = producer{buckets: map[string]bucket{}, counts: make([]float64, p.Partitions)}
-	}
-	random := rand.New(rand.NewPCG(1, 1))
+	all := map[int]*producer{}
+	ends := make([]int, p.Partitions)
+	random := rand.New(rand.NewPCG(1, 2))
 	for i, r := range records {
-		id := random.IntN(producers)
-		sender := &all[id]
-		halvings, phase := math.Modf(r.time / halfLife)
-		for ; sender.halvings < int(halvings); sender.halvings++ {
-			for at := range sender.counts {
-				sender.counts[at] /= 2
+		id := senderOf(r)
+		if all[id] == nil {
+			all[id] = &producer{keys: map[string]count{}, views: make([]view, p.Partitions)}
+		}
+		sender := all[id]
+		rate := func(partition int) float64 {
+			v := sender.views[partition]
+			return v.others + at(v.own, r.time, decay)/max(v.seconds.value, decay/4)
+		}
+		ofKey := at(sender.keys[r.key], r.time, 4*decay) + 1
+		sender.keys[r.key] = count{ofKey, r.time}
+
+		home := partitions[i]
+		v := &sender.views[home]
+		keyRate := ofKey / (4 * decay) * max(1, (rate(home)*decay+1)/(at(v.own, r.time, decay)+1))
+		fresh := v.offset > 0 && r.time-v.own.time <= decay
+		if fresh && ofKey > 2 && weight*rate(home) >= o.PartitionRate && weight*keyRate > o.KeyRate {
+			others := p.Partitions - 1
+			first := random.IntN(others)
+			second := (first + 1 + random.IntN(max(1, others-1))) % others
+			for _, step := range []int{first, second} {
+				if target := (home + 1 + step) % p.Partitions; rate(target) < rate(partitions[i]) {
+					partitions[i] = target
+				}
 			}
 		}
-		b := sender.buckets[r.key]
-		used := max(0, b.used-keyRate*(r.time-b.time)) + 1
-		if used <= depth {
-			sender.buckets[r.key] = bucket{used: used, time: r.time}
-		} else if sender.counts[partitions[i]] >= budget*halfLife*(1+phase) {
-			least := id * p.Partitions / producers
-			for sender.counts[least] > slices.Min(sender.counts) {
-				least = (least + 1) % p.Partitions
-			}
-			if least != partitions[i] {
-				diverted++
-			}
-			partitions[i] = least
+		if partitions[i] != home {
+			diverted++
 		}
-		sender.counts[partitions[i]]++
+
+		ends[partitions[i]]++
+		v = &sender.views[partitions[i]]
+		seconds := decay / 4
+		if v.offset > 0 { // The others' records since the last offset count as evenly spread over that time.
+			gap := max(r.time-v.own.time, 1e-9)
+			added := -decay * math.Expm1(-gap/decay)
+			before := at(v.seconds, r.time, decay)
+			seconds = before + added
+			v.others = (v.others*before + float64(ends[partitions[i]]-v.offset-1)/gap*added) / seconds
+		}
+		v.seconds = count{seconds, r.time}
+		v.own = count{at(v.own, r.time, decay) + 1, r.time}
+		v.offset = ends[partitions[i]]
 	}
 	return diverted
 }
@@ -180,7 +197,9 @@ func peakRate(records []record, ownerOf func(record int) int) float64 {
 func (p *planFile) measure(records []record, producers int, weight float64) (busiest, divertedShare float64) {
 	partitions := p.place(records)
 	if p.Overflow != nil {
-		divertedShare = float64(p.divert(records, partitions, producers, weight)) / float64(len(records))
+		random := rand.New(rand.NewPCG(1, 1))
+		anyProducer := func(record) int { return random.IntN(producers) }
+		divertedShare = float64(p.divert(records, partitions, anyProducer, weight)) / float64(len(records))
 	}
 	owners := rangeOwners(p.Partitions, p.Plans[0].Consumers)
 	busiest = weight * peakRate(records, func(i int) int { return owners[partitions[i]] })

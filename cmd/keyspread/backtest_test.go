@@ -32,6 +32,29 @@ func TestBacktest(t *testing.T) {
 	if testing.Short() {
 		t.Skip("runs in make test-long")
 	}
+	traces := allTraces(t)
+	scores := &scoreboard{diverted: map[int][]float64{}}
+	for _, name := range slices.Sorted(maps.Keys(traces)) {
+		t.Run(name, func(t *testing.T) {
+			halves := split(t, name, traces[name])
+			for _, even := range []int{4, 10, 24} {
+				t.Run(strconv.Itoa(even), func(t *testing.T) {
+					c := backtestCase{T: t, halves: halves, even: even, scores: scores}
+					c.checkReordered()
+					c.checkOverflow(1, 5)
+					c.checkOrdered()
+				})
+			}
+		})
+	}
+	t.Run("large", func(t *testing.T) {
+		c := backtestCase{T: t, halves: split(t, "50,000/s", largeTraffic()), even: 24, scores: scores}
+		c.checkOverflow(manyProducers)
+	})
+	scores.report(t)
+}
+
+func allTraces(t *testing.T) map[string][]record {
 	traces := map[string][]record{
 		"wikipedia": readTrace(t, "internal/scenario/examples/wikipedia-edits.csv.zst", "key", time.Hour),
 		// The first 100,000 US domestic flights of 2001, keyed by origin airport. Source: US Bureau of Transportation
@@ -54,27 +77,7 @@ func TestBacktest(t *testing.T) {
 			traces[fields[0]+":"+fields[1]] = readTrace(t, filepath.Join(dir, fields[0]), fields[1], period)
 		}
 	}
-
-	scores := &scoreboard{diverted: map[int][]float64{}}
-	for _, name := range slices.Sorted(maps.Keys(traces)) {
-		t.Run(name, func(t *testing.T) {
-			halves := split(t, name, traces[name])
-			for _, even := range []int{4, 10, 24} {
-				t.Run(strconv.Itoa(even), func(t *testing.T) {
-					c := backtestCase{T: t, halves: halves, even: even, scores: scores}
-					c.checkReordered()
-					c.checkOverflow(1)
-					c.checkOverflow(5)
-					c.checkOrdered()
-				})
-			}
-		})
-	}
-	t.Run("large", func(t *testing.T) {
-		c := backtestCase{T: t, halves: split(t, "50,000/s", largeTraffic()), even: 24, scores: scores}
-		c.checkOverflow(manyProducers)
-	})
-	scores.report(t)
+	return traces
 }
 
 // manyProducers send the large traffic. Its generated keys decide how much must be diverted, so that has no bound.
@@ -95,7 +98,7 @@ func (s *scoreboard) report(t *testing.T) {
 		for _, share := range s.diverted[producers] {
 			mean += share / float64(len(s.diverted[producers]))
 		}
-		t.Logf("With --producers %d, overflow diverts %.1f%% of the records on average.", producers, 100*mean)
+		t.Logf("With %d producers, overflow diverts %.1f%% of the records on average.", producers, 100*mean)
 		assert.Check(t, mean <= 0.12 || producers == manyProducers, "that is more than 12%")
 	}
 	if len(s.factors) > 0 {
@@ -121,29 +124,29 @@ func (c backtestCase) consumerRate() float64 {
 }
 
 func (c backtestCase) checkReordered() {
-	s := c.score(1, "--allow-reorder")
+	s := c.score(c.plan([]string{"--allow-reorder"}), 1, "--allow-reorder")
 	assert.Check(c, s.plan != nil, "--allow-reorder: no recommendation")
 	c.checkMonotonic(s.plan, "--allow-reorder")
 }
 
-func (c backtestCase) checkOverflow(producers int) {
-	s := c.score(producers, "--allow-reorder", "--choice", "overflow", "--producers", strconv.Itoa(producers))
-	if s.plan == nil || s.plan.Overflow == nil {
-		c.Errorf("%d producers: no overflow plan", producers)
+// checkOverflow measures one plan with fleets of several sizes.
+func (c backtestCase) checkOverflow(fleets ...int) {
+	p := c.plan([]string{"--allow-reorder", "--choice", "overflow"})
+	if p == nil || p.Overflow == nil {
+		c.Error("no overflow plan")
 		return
 	}
 	// A new topic must leave room for 1.5 times the rate, and the next count on the list can be a third higher. On these
-	// sparse traces, each of several producers sees few records, so their router needs more room to hold the limit.
-	most := 2 * c.even
-	if producers > 1 {
-		most += c.even / 2
+	// sparse traces, each of several producers sees few offsets, so their router needs more room to hold the limit.
+	assert.Check(c, p.Plans[0].Consumers <= 2*c.even+c.even/2, "too many consumers")
+	for _, producers := range fleets {
+		s := c.score(p, producers, fmt.Sprint("overflow, fleet of ", producers))
+		c.scores.diverted[producers] = append(c.scores.diverted[producers], s.diverted)
 	}
-	assert.Check(c, s.plan.Plans[0].Consumers <= most, "%d producers: too many consumers", producers)
-	c.scores.diverted[producers] = append(c.scores.diverted[producers], s.diverted)
 }
 
 func (c backtestCase) checkOrdered() {
-	s := c.score(1)
+	s := c.score(c.plan(nil), 1, "")
 	if c.name == "flights" && c.even < 24 {
 		assert.Check(c, s.plan != nil && s.plan.Plans[0].Risk <= statedRisk, "stable keys must get a plan with a low risk")
 	}
@@ -205,13 +208,13 @@ type score struct {
 // statedRisk is the risk above which a plan has said that it may well overload.
 const statedRisk = 0.25
 
-// score makes a plan, measures it on the second half, and adds a row to the table.
+// score measures a plan, which may be nil, on the second half, and adds a row to the table.
 //
 // A plan may overload only if it has stated a high risk, or if a key becomes over twice as large as any in the first
 // half, which no trial can foresee. Those cases are reported as misses. An overflow plan has no such excuse.
-func (c backtestCase) score(producers int, options ...string) score {
-	s := score{plan: c.plan(options)}
-	row := fmt.Sprintf("| %s, %d | %s |", c.name, c.even, strings.Join(options, " "))
+func (c backtestCase) score(p *planFile, producers int, options string) score {
+	s := score{plan: p}
+	row := fmt.Sprintf("| %s, %d | %s |", c.name, c.even, options)
 	if s.plan == nil {
 		c.scores.rows = append(c.scores.rows, row+" none | | | | | | |")
 		return s

@@ -178,9 +178,6 @@ func (o *planOptions) useScenario(r *runner) error {
 	}
 	d.Assignor = cmp.Or(d.Assignor, group.Assignor)
 	d.WindowSeconds = cmp.Or(d.WindowSeconds, defaults.Peak.Seconds())
-	if !r.isSet("producers") {
-		d.Producers = cmp.Or(defaults.Producers, d.Producers)
-	}
 	return nil
 }
 

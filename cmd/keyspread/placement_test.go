@@ -24,7 +24,7 @@ func TestPlacement(t *testing.T) {
 		pinned   = `"table": [{"key": "whale", "partitions": [5]}],`
 		salted   = `"table": [{"key": "whale", "partitions": [0, 1, 2, 3, 4, 5]}],`
 		isolated = `"isolated": {"keys": [{"key": "whale"}], "partitions": 1},`
-		overflow = `"overflow": {"keyRate": 6, "partitionRate": 130, "decaySeconds": 3, "producers": 4},`
+		overflow = `"overflow": {"keyRate": 6, "partitionRate": 130, "decaySeconds": 3},`
 	)
 	const unconfirmed = "above its budget"
 	for _, c := range []struct {
@@ -53,8 +53,9 @@ func TestPlacement(t *testing.T) {
 		{overflow, 6, "pppp", 20, ""},
 		{overflow, 12, "pppp", 3, ""},
 		{overflow, 6, "jjjj", 3, "router is missing"},
-		{overflow, 6, "ppjj", 20, "lacks the router"},
-		{overflow, 6, "pppj", 20, unconfirmed},
+		{overflow, 6, "pjjj", 20, "lacks the router"},
+		{overflow, 6, "ppjj", 20, unconfirmed},
+		{overflow, 6, "pppj", 20, ""}, // The others see that producer's records in their offsets, and divert more.
 		{overflow, 6, "pppc", 20, "another hash"},
 	} {
 		file := fmt.Sprintf(`{"schema": "keyspread/plan/v1", "client": "java", "partitions": %d, %s
@@ -86,11 +87,16 @@ func switchedTo(t *testing.T, routing *deploy.Plan, producers string, length tim
 	const before = 20 * time.Second
 	var now time.Duration
 	var routers []kgo.TopicPartitioner
+	var hooks [][]kgo.Hook
 	for i := range producers {
-		p, err := routing.Partitioner(deploy.Options{Seed: uint64(i), Now: func() int64 { return int64(now - before) }})
+		o := deploy.Options{Seed: uint64(1 + i), Now: func() int64 { return int64(now - before) }}
+		client, err := deploy.NewClient([]*deploy.Plan{routing}, o)
 		assert.NilError(t, err)
-		routers = append(routers, p.ForTopic("orders"))
+		defer client.Close()
+		routers = append(routers, client.OptValue(kgo.RecordPartitioner).(kgo.Partitioner).ForTopic("orders"))
+		hooks = append(hooks, client.OptValue(kgo.WithHooks).([]kgo.Hook))
 	}
+	ends := make([]int64, routing.Partitions)
 	java, err := partition.Lookup("java")
 	assert.NilError(t, err)
 	crc32, err := partition.Lookup("librdkafka")
@@ -112,7 +118,12 @@ func switchedTo(t *testing.T, routing *deploy.Plan, producers string, length tim
 			at = int(crc32.Place(key, routing.Partitions))
 		default:
 			at = routers[i].Partition(&kgo.Record{Key: key}, routing.Partitions)
+			for _, hook := range hooks[i] {
+				acked := &kgo.Record{Topic: "orders", Partition: int32(at), Offset: ends[at]}
+				hook.(kgo.HookProduceRecordUnbuffered).OnProduceRecordUnbuffered(acked, nil)
+			}
 		}
+		ends[at]++
 		text = fmt.Appendf(text, "%d,%s,%d\n", 1_700_000_000_000+now.Milliseconds(), key, at)
 	}
 	return string(text)

@@ -72,7 +72,6 @@ func (o *planOptions) flags(r *runner) {
 	bind(r, &d.Consumers, consumerCount, "consumers N", "group size today (default: detected, or one per partition)")
 	bind(r, &d.Assignor, assignor.Parse, "assignor NAME", "assignor of the group (default: detected, or the client's)")
 	o.groupFlags(r)
-	bind(r, &d.Producers, intRange(1, 10_000), "producers N", "number of producer instances, for overflow").def(1)
 	r.boolFlag(&d.Compacted, "compacted", "the topic is compacted, so keys must not move (default: detected)")
 	r.boolFlag(&d.Joined, "joined", "the topic is joined or has state by partition, so keys must not move")
 	bind(r, &o.name, nonEmpty, "topic NAME", "topic name (default: the file name)")
@@ -284,7 +283,6 @@ var demandFlags = map[string]struct{ flag, example string }{
 	"partitions":        {"partitions", "-p 12"},
 	"to":                {"to", ""},
 	"maxThreads":        {"max-threads", ""},
-	"producers":         {"producers", ""},
 	"maxPartitions":     {"max-partitions", ""},
 	"perTenant":         {"per-tenant", "--tenant merchant_id"},
 	"compacted":         {"compacted", ""},

@@ -22,7 +22,7 @@ func TestSimulateGivesThePlansFigures(t *testing.T) {
 		"no key":       airports + "--choice no-key",
 		"share group":  airports + "--choice share-group",
 		"uniform":      airports + "--assignor uniform",
-		"producers":    airports + "--choice overflow --producers 5",
+		"overflow":     airports + "--choice overflow",
 		"threads":      "zipf:0.8,keys=5000 -p 6 --rate 1000/s --processing-time 10ms",
 		"slow polls":   "uniform,keys=5000 -p 24 --rate 0.5/s --processing-time 30s",
 		"no input":     "--rate 20MB/s --consumer-rate 5MB/s --growth 30%/y --horizon 2y",

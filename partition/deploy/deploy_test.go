@@ -148,11 +148,17 @@ var discard = slog.New(slog.DiscardHandler)
 
 func partitionerOf(t testing.TB, text string, o deploy.Options) kgo.Partitioner {
 	t.Helper()
+	return clientOf(t, text, o).OptValue(kgo.RecordPartitioner).(kgo.Partitioner)
+}
+
+func clientOf(t testing.TB, text string, o deploy.Options, opts ...kgo.Opt) *kgo.Client {
+	t.Helper()
 	plan, err := deploy.Load(strings.NewReader(text))
 	assert.NilError(t, err)
-	p, err := plan.Partitioner(o)
+	client, err := deploy.NewClient([]*deploy.Plan{plan}, o, opts...)
 	assert.NilError(t, err)
-	return p
+	t.Cleanup(client.Close)
+	return client
 }
 
 // ordersOf returns a plan's partitioner for the topic orders.

@@ -1,8 +1,9 @@
 // Package deploy runs a file from "keyspread plan" in a franz-go producer:
 //
 //	plan, err := deploy.Load(file)
-//	partitioner, err := plan.Partitioner(deploy.Options{})
-//	client, err := kgo.NewClient(kgo.RecordPartitioner(partitioner), …)
+//	client, err := deploy.NewClient([]*deploy.Plan{plan}, deploy.Options{}, kgo.SeedBrokers(…))
+//
+// If other code creates the client, [Plan.Partitioner] runs every plan except overflow.
 //
 // Keys that the plan does not list are hashed as the plan's client hashes them. A plan changes only a record's
 // partition and not its key, so consumers need no decoding step. Producers do not share state.

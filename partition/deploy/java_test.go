@@ -30,7 +30,8 @@ type jvm struct{ dir, jar string }
 func newJVM(t *testing.T) jvm {
 	j := jvm{dir: t.TempDir(), jar: servertest.PartitionerJar(t)}
 	assert.NilError(t, os.CopyFS(j.dir, os.DirFS("testdata/java")))
-	servertest.Run(t, j.command(t, "com.sun.tools.javac.Main", "-proc:none", "-d", ".", "Driver.java", "Send.java"))
+	servertest.Run(t, j.command(t, "com.sun.tools.javac.Main", "-proc:none", "-d", ".", "Driver.java", "Send.java",
+		"Fleet.java"))
 	return j
 }
 
@@ -68,28 +69,40 @@ type sent struct {
 	partitions int
 	key        []byte
 	valueBytes int
+
+	// Before this record, the one ackLag records earlier is acknowledged with its partition's next offset plus skew.
+	acked bool
+	skew  int64
 }
+
+// ackLag is also in Driver.java.
+const ackLag = 50
 
 // A replay passes the same records to the partitioners of both languages.
 type replay struct {
-	plan      string
-	records   []sent
-	producers int // overrides the plan's number
-	threads   int // in Java; 0 means 1
+	plan    string
+	records []sent
+	threads int // in Java; 0 means 1
 }
 
 const replaySeed = 0xfedc_ba98_7654_3211 // negative in Java
 
 func (r replay) inGo(t *testing.T) []int {
 	var now int64
-	topic := ordersOf(t, r.plan, deploy.Options{
-		Seed: replaySeed, Now: func() int64 { return now }, Producers: r.producers, Logger: discard,
+	topic := ackedOrdersOf(t, r.plan, deploy.Options{
+		Seed: replaySeed, Now: func() int64 { return now }, Logger: discard,
 		OtherTopics: kgo.StickyKeyPartitioner(nil), // The default needs the queue lengths of a real client.
 	})
 	value := make([]byte, 1000)
 	partitions := make([]int, len(r.records))
+	ends := map[int]int64{}
 	for i, s := range r.records {
 		now = s.time
+		if s.acked {
+			at := partitions[i-ackLag]
+			ends[at]++
+			topic.acknowledge(&kgo.Record{Topic: "orders", Partition: int32(at), Offset: ends[at] + s.skew})
+		}
 		partitions[i] = topic.Partition(&kgo.Record{Key: s.key, Value: value[:s.valueBytes]}, s.partitions)
 	}
 	return partitions
@@ -108,15 +121,15 @@ func (r replay) inJava(t *testing.T, j jvm) (partitions []int, allocated int, lo
 		in = binary.BigEndian.AppendUint32(in, uint32(s.valueBytes))
 		in = binary.BigEndian.AppendUint32(in, uint32(length))
 		in = append(in, s.key...)
+		in, _ = binary.Append(in, binary.BigEndian, s.acked)
+		in = binary.BigEndian.AppendUint64(in, uint64(s.skew))
 	}
 	j.write(t, "records.bin", string(in))
 	j.write(t, "plan.json", r.plan)
 	args := []string{
 		"-Dlog4j2.level=WARN", "io.github.keyspread.Driver", "replay", strconv.FormatUint(replaySeed, 10),
 		strconv.Itoa(max(r.threads, 1)), "keyspread.plan=plan.json", "batch.size=1000",
-	}
-	if r.producers > 0 {
-		args = append(args, fmt.Sprint("keyspread.producers=", r.producers))
+		"interceptor.classes=io.github.keyspread.PlanInterceptor",
 	}
 	log = servertest.Run(t, j.command(t, args...))
 	out, err := os.ReadFile(filepath.Join(j.dir, "partitions.bin"))
@@ -128,7 +141,8 @@ func (r replay) inJava(t *testing.T, j jvm) (partitions []int, allocated int, lo
 }
 
 // changingHotKeys returns about 5,000 records per second. A tenth have keys that the test plans list, and a third have
-// two hot keys that change every ten seconds. Sometimes the producer is idle for long.
+// two hot keys that change every ten seconds. Sometimes the producer is idle for long. Other producers write
+// 100 records per second to each partition. Acknowledgements sometimes stop, go back, jump or have no offset.
 func changingHotKeys(n, partitions int) []sent {
 	listed := []string{"", "bot", "vip", "Zürich", "\xff\x00", "\x00\x00\x00\x00\x00\x00\x22\x7f"}
 	records := make([]sent, n)
@@ -147,6 +161,11 @@ func changingHotKeys(n, partitions int) []sent {
 			key = fmt.Sprint("hot-", now/10e9, "-", draw(5, 2))
 		}
 		records[i] = sent{time: now, partitions: partitions, key: []byte(key), valueBytes: draw(6, 1000)}
+		records[i].acked = i >= ackLag && i%100_000 < 85_000
+		records[i].skew = now/10e6 + []int64{0, 1e9, 0, 0}[i/250_000%4]
+		if draw(7, 100) == 0 {
+			records[i].skew = []int64{-1e12, 0}[draw(8, 2)]
+		}
 	}
 	return records
 }
@@ -163,6 +182,12 @@ func histogram(partitions []int) map[int]int {
 
 func TestKafkaJava(t *testing.T) {
 	j := newJVM(t)
+	fleets := make(chan struct{}) // They mostly wait, so they run beside the other tests.
+	go func() {
+		defer close(fleets)
+		t.Run("OverflowFleets", j.testFleets)
+	}()
+	defer func() { <-fleets }()
 	t.Run("SameDecisions", j.testSameDecisions)
 	t.Run("SamePlans", j.testSamePlans)
 	t.Run("Clients", j.testClients)
@@ -177,7 +202,7 @@ func (j jvm) testSameDecisions(t *testing.T) {
 	const million = 1_000_000
 	java := client(t, "java")
 	records := changingHotKeys(million, 12)
-	const inRecords = `"overflow":{"keyRate":21.7,"partitionRate":520.3,"decaySeconds":1.7,"producers":1}`
+	const inRecords = `"overflow":{"keyRate":21.7,"partitionRate":520.3,"decaySeconds":1.7}`
 	for name, c := range map[string]struct {
 		replay
 		leastMoved int
@@ -188,8 +213,8 @@ func (j jvm) testSameDecisions(t *testing.T) {
 		"int64":    {replay{plan: planWith(int64Fields), records: records}, 5000},
 		"overflow": {replay{plan: planWith(inRecords), records: records}, 150_000},
 		"bytes": {replay{
-			plan:    planWith(`"overflow":{"keyRate":3e4,"partitionRate":9e5,"decaySeconds":2,"producers":9,"byBytes":true}`),
-			records: records, producers: 3,
+			plan:    planWith(`"overflow":{"keyRate":1e4,"partitionRate":3e5,"decaySeconds":2,"byBytes":true}`),
+			records: records,
 		}, 100_000},
 		"no budget": {replay{
 			plan:    planWith(`"partitions":300,"overflow":{"keyRate":5,"decaySeconds":0.3}`),
@@ -307,11 +332,19 @@ func (j jvm) testNullKeys(t *testing.T) {
 // With equal records at one time, the order of the threads cannot change the totals. A lost update would.
 func (j jvm) testThreads(t *testing.T) {
 	records := repeated(1_000_000, sent{partitions: 12, key: []byte("bot")})
-	for _, field := range []string{tableField, overflowField} {
-		r := replay{plan: planWith(field), records: records, threads: 8}
-		got, _, _ := r.inJava(t, j)
-		assert.DeepEqual(t, histogram(got), histogram(r.inGo(t)))
+	r := replay{plan: planWith(tableField), records: records, threads: 8}
+	got, _, _ := r.inJava(t, j)
+	assert.DeepEqual(t, histogram(got), histogram(r.inGo(t)))
+
+	// The first 50 records get an offset each, so that the key is diverted. Then every decision uses the next draw.
+	for i := range ackLag {
+		records[ackLag+i].acked = true
+		records[ackLag+i].skew = 1e6 * int64(i)
 	}
+	r.plan = planWith(overflowField)
+	got, _, _ = r.inJava(t, j)
+	assert.DeepEqual(t, histogram(got), histogram(r.inGo(t)))
+	assert.Equal(t, len(histogram(got)), 12)
 }
 
 // A real producer gets the partitioner from its properties alone.
@@ -323,6 +356,7 @@ func (j jvm) testProducer(t *testing.T) {
 	j.write(t, "orders.json", planWith(`"topic":"orders",`+tableField))
 	j.write(t, "grown.json", planWith(`"topic":"grown",`+tableField))
 	j.write(t, "clicks.json", planWith(`"topic":"clicks","overflow":{"keyRate":0.001,"decaySeconds":600}`))
+	const interceptor = "\ninterceptor.classes=io.github.keyspread.PlanInterceptor"
 	send := func(plans string, lines []string) *exec.Cmd {
 		j.write(t, "producer.properties", fmt.Sprintf(`bootstrap.servers=%s
 			key.serializer=org.apache.kafka.common.serialization.StringSerializer
@@ -338,7 +372,7 @@ func (j jvm) testProducer(t *testing.T) {
 	const each = 126
 	kinds := []string{"orders:vip", "orders:Zürich", "orders:user-1", "grown:bot", "other:bot", "clicks:bot"}
 	lines := slices.Repeat(kinds, each)
-	out := servertest.Run(t, send("orders.json,grown.json,classpath:clicks.json", lines))
+	out := servertest.Run(t, send("orders.json,grown.json,classpath:clicks.json"+interceptor, lines))
 	var partitions []int
 	assert.NilError(t, json.Unmarshal([]byte("["+strings.Join(strings.Fields(out), ",")+"]"), &partitions), out)
 	assert.Equal(t, len(partitions), len(lines))
@@ -354,15 +388,23 @@ func (j jvm) testProducer(t *testing.T) {
 	assert.DeepEqual(t, histogram(got["orders:user-1"]), hashed("user-1", 12))
 	assert.DeepEqual(t, histogram(got["grown:bot"]), hashed("bot", 13))
 	assert.DeepEqual(t, histogram(got["other:bot"]), hashed("bot", 12))
-	// The key's bucket holds 16 records, and the others level the remaining partitions.
+	// The key's first two records stay, and the others level all partitions.
 	levels := slices.Sorted(maps.Values(histogram(got["clicks:bot"])))
-	assert.DeepEqual(t, levels, append(slices.Repeat([]int{10}, 11), 16))
+	assert.Assert(t, len(levels) == 12 && levels[11] < each/4, "%v", levels)
 
 	out = servertest.Run(t, send("orders.json\npartitioner.ignore.keys=true\nbatch.size=1", slices.Repeat([]string{"other:bot"}, each)))
 	assert.Assert(t, len(slices.Compact(strings.Fields(out))) > each/2, "a topic without a plan must still ignore keys")
 
-	failure, err := send("missing.json", lines).CombinedOutput()
-	assert.Assert(t, err != nil)
-	assert.Assert(t, cmp.Contains(string(failure), "Failed to construct kafka producer"))
-	assert.Assert(t, cmp.Contains(string(failure), "ConfigException: Invalid value missing.json"))
+	for properties, want := range map[string]string{
+		"missing.json":                      "Invalid value missing.json",
+		"clicks.json":                       "add io.github.keyspread.PlanInterceptor to this list",
+		"clicks.json\nacks=0" + interceptor: "set acks=1 or acks=all",
+		"clicks.json\npartitioner.class=org.apache.kafka.clients.producer.RoundRobinPartitioner" + interceptor: "" +
+			"set partitioner.class=io.github.keyspread.PlanPartitioner",
+	} {
+		failure, err := send(properties, lines).CombinedOutput()
+		assert.Assert(t, err != nil)
+		assert.Assert(t, cmp.Contains(string(failure), "Failed to construct kafka producer"))
+		assert.Assert(t, cmp.Regexp("ConfigException: .*"+want, string(failure)))
+	}
 }

@@ -2,7 +2,6 @@ package deploy_test
 
 import (
 	"runtime"
-	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -16,7 +15,37 @@ import (
 	"github.com/keyspread/keyspread/salting"
 )
 
-// The simulation has every key in its table, and the partitioner has none.
+// An ackedTopic is the partitioner of a client for the topic orders, with the hooks that the client would call.
+type ackedTopic struct {
+	kgo.TopicPartitioner
+	hooks []kgo.HookProduceRecordUnbuffered
+}
+
+func ackedOrdersOf(t testing.TB, text string, o deploy.Options) ackedTopic {
+	client := clientOf(t, text, o)
+	client.Close() // Its goroutines would count as allocations.
+	topic := ackedTopic{TopicPartitioner: client.OptValue(kgo.RecordPartitioner).(kgo.Partitioner).ForTopic("orders")}
+	for _, hook := range client.OptValue(kgo.WithHooks).([]kgo.Hook) {
+		topic.hooks = append(topic.hooks, hook.(kgo.HookProduceRecordUnbuffered))
+	}
+	return topic
+}
+
+func (a ackedTopic) acknowledge(r *kgo.Record) {
+	for _, hook := range a.hooks {
+		hook.OnProduceRecordUnbuffered(r, nil)
+	}
+}
+
+// send places a record, and gives it the next of the offsets in ends.
+func (a ackedTopic) send(r *kgo.Record, ends []int64) {
+	r.Partition = int32(a.Partition(r, len(ends)))
+	r.Offset = ends[r.Partition]
+	ends[r.Partition]++
+}
+
+// The simulation has every key in its table, and the partitioner has none. A record is sent every millisecond, so its
+// acknowledgement arrives ten records later.
 func TestOverflowMatchesSimulation(t *testing.T) {
 	java := client(t, "java")
 	unkeyed := partition.DefaultUnkeyed(java)
@@ -25,7 +54,7 @@ func TestOverflowMatchesSimulation(t *testing.T) {
 	keys, b := traffic(t, 10_000)
 	all := records(keys, b, "orders")
 	for field, o := range map[string]salting.Overflow{
-		overflowField: {KeyRate: 10, PartitionRate: 200, Decay: 1500 * time.Millisecond, Producers: 2, Seed: 5},
+		overflowField: {KeyRate: 10, PartitionRate: 200, Decay: 1500 * time.Millisecond, Seed: 5},
 		`"overflow":{"keyRate":100,"partitionRate":1000,"decaySeconds":2,"byBytes":true}`: {
 			KeyRate: 100, PartitionRate: 1000, Decay: 2 * time.Second, ByBytes: true, Seed: 5,
 		},
@@ -35,20 +64,47 @@ func TestOverflowMatchesSimulation(t *testing.T) {
 		want := make([]int32, b.Len())
 		r.Route(b, want)
 
-		plan, err := deploy.Load(strings.NewReader(planWith(field)))
-		assert.NilError(t, err)
-		p, err := plan.Partitioner(deploy.Options{Seed: 5, Now: ticks()})
-		assert.NilError(t, err)
-		topic := p.ForTopic("orders")
+		var now int64
+		topic := ackedOrdersOf(t, planWith(field), deploy.Options{Seed: 5, Now: func() int64 { return now }})
+		ends := make([]int64, 12)
 		diverted := 0
 		for i, record := range all {
-			assert.Equal(t, topic.Partition(record, 12), int(want[i]), "record %d", i)
+			now = b.Time[i]
+			if i >= 10 {
+				topic.acknowledge(all[i-10])
+			}
+			topic.send(record, ends)
+			assert.Equal(t, record.Partition, want[i], "record %d", i)
 			if record.Key != nil && want[i] != int32(java.Place(record.Key, 12)) {
 				diverted++
 			}
 		}
 		assert.Assert(t, diverted > 100, "%d records were diverted", diverted)
 	}
+}
+
+func TestOverflowFailsAtStartUpWithoutOffsets(t *testing.T) {
+	load := func(fields string) *deploy.Plan {
+		plan, err := deploy.Load(strings.NewReader(planWith(fields)))
+		assert.NilError(t, err)
+		return plan
+	}
+	overflow, table := load(`"topic":"a",`+overflowField), load(`"topic":"b",`+tableField)
+	_, err := overflow.Partitioner(deploy.Options{})
+	assert.ErrorContains(t, err, "deploy.NewClient")
+
+	start := func(acks kgo.Acks, plans ...*deploy.Plan) error {
+		client, err := deploy.NewClient(plans, deploy.Options{}, kgo.DisableIdempotentWrite(), kgo.RequiredAcks(acks))
+		if err == nil {
+			client.Close()
+		}
+		return err
+	}
+	assert.ErrorContains(t, start(kgo.NoAck(), table, overflow), "kgo.LeaderAck()")
+	assert.NilError(t, start(kgo.LeaderAck(), table, overflow))
+	assert.NilError(t, start(kgo.NoAck(), table))
+	assert.ErrorContains(t, start(kgo.LeaderAck(), overflow, overflow), "two plans")
+	assert.ErrorContains(t, start(kgo.LeaderAck()), "deploy.Load")
 }
 
 func TestOverflowHasNoTable(t *testing.T) {
@@ -59,36 +115,24 @@ func TestOverflowHasNoTable(t *testing.T) {
 	assert.ErrorContains(t, err, "no fixed partitions")
 }
 
-func TestProducersOverrideThePlan(t *testing.T) {
-	place := func(text string, producers int) (partitions []int) {
-		topic := ordersOf(t, text, deploy.Options{Seed: 1, Now: ticks(), Producers: producers})
-		for range 1000 {
-			partitions = append(partitions, topic.Partition(&kgo.Record{Key: []byte("bot")}, 12))
-		}
-		return partitions
-	}
-	two := planWith(overflowField)
-	five := strings.Replace(two, `"producers":2`, `"producers":5`, 1)
-	assert.DeepEqual(t, place(two, 5), place(five, 0))
-	assert.Assert(t, !slices.Equal(place(two, 5), place(two, 0)))
-}
-
 func TestOverflowMemoryIsBounded(t *testing.T) {
 	allocated := overflowMemory(t)
-	assert.Assert(t, allocated < 5<<20, "2 million keys allocated %d bytes", allocated)
+	assert.Assert(t, allocated < 6<<20, "2 million keys allocated %d bytes", allocated)
 }
 
-// overflowMemory returns the bytes that routing 2 million keys allocates. The buckets have a fixed size, which is
+// overflowMemory returns the bytes that routing 2 million keys allocates. The key counts have a fixed size, which is
 // largest from 8,193 partitions.
 func overflowMemory(t testing.TB) uint64 {
 	const partitions = 10_000
 	var before, after runtime.MemStats
 	runtime.ReadMemStats(&before)
-	topic := ordersOf(t, planWith(`"partitions":10000,`+overflowField), deploy.Options{Seed: 1, Now: ticks()})
-	r := new(kgo.Record)
+	ends := make([]int64, partitions)
+	topic := ackedOrdersOf(t, planWith(`"partitions":10000,`+overflowField), deploy.Options{Seed: 1})
+	r := &kgo.Record{Topic: "orders"}
 	for i := range int64(2_000_000) {
 		r.Key = strconv.AppendInt(r.Key[:0], i, 10)
-		topic.Partition(r, partitions)
+		topic.send(r, ends)
+		topic.acknowledge(r)
 	}
 	runtime.ReadMemStats(&after)
 	return after.TotalAlloc - before.TotalAlloc
@@ -98,6 +142,7 @@ func overflowMemory(t testing.TB) uint64 {
 func hotKeyRecords() []kgo.Record {
 	all := make([]kgo.Record, 1<<17)
 	for i := range all {
+		all[i].Topic = "orders"
 		all[i].Key = []byte("user-" + strconv.Itoa(i%100_000))
 		if i%3 == 0 {
 			all[i].Key = []byte("user-8831")
@@ -115,27 +160,32 @@ func BenchmarkHotKeyPlans(b *testing.B) {
 	all := hotKeyRecords()
 	for _, plan := range hotKeyPlans {
 		b.Run(plan.name, func(b *testing.B) {
-			topic := ordersOf(b, planWith(plan.fields), deploy.Options{})
+			topic := ackedOrdersOf(b, planWith(plan.fields), deploy.Options{})
+			ends := make([]int64, 64)
 			b.ReportAllocs()
 			for i := 0; b.Loop(); i++ {
-				topic.Partition(&all[i%len(all)], 64)
+				topic.send(&all[i%len(all)], ends)
+				topic.acknowledge(&all[i%len(all)])
 			}
 		})
 	}
 }
 
-// BenchmarkOverflow alternates between the two plans, and reports the ratio of their times.
+// BenchmarkOverflow alternates between the two plans, and reports the ratio of their times. Only overflow has a
+// hook for acknowledgements.
 func BenchmarkOverflow(b *testing.B) {
 	all := hotKeyRecords()
-	route := func(topic kgo.TopicPartitioner) time.Duration {
+	ends := make([]int64, 64)
+	route := func(topic ackedTopic) time.Duration {
 		start := time.Now()
 		for i := range all {
-			topic.Partition(&all[i], 64)
+			topic.send(&all[i], ends)
+			topic.acknowledge(&all[i])
 		}
 		return time.Since(start)
 	}
-	table := ordersOf(b, planWith(hotKeyPlans[0].fields), deploy.Options{})
-	overflow := ordersOf(b, planWith(hotKeyPlans[1].fields), deploy.Options{})
+	table := ackedOrdersOf(b, planWith(hotKeyPlans[0].fields), deploy.Options{})
+	overflow := ackedOrdersOf(b, planWith(hotKeyPlans[1].fields), deploy.Options{})
 	var tableTime, overflowTime time.Duration
 	b.ReportAllocs()
 	for b.Loop() {

@@ -3,7 +3,6 @@ package deploy
 import (
 	"cmp"
 	"errors"
-	"fmt"
 	"log/slog"
 	"math/rand/v2"
 	"sync"
@@ -13,12 +12,11 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/salting"
 )
 
 // Options configures a partitioner. The zero value suits every plan that does not route by tenant.
 type Options struct {
-	// Producers is the number of producers that share the rates of an overflow plan. 0 means the plan's number.
-	Producers int
 	// Tenant returns a record's tenant, for example from a header. It is required if the plan dedicates partitions to
 	// tenants.
 	Tenant func(r *kgo.Record) string
@@ -35,21 +33,26 @@ type Options struct {
 	Now func() int64
 }
 
-// Partitioner returns a partitioner for one client. It fails if the plan or the options are invalid.
+// Partitioner returns a partitioner for one client. It fails if the plan or the options are invalid, and for an
+// overflow plan, which needs [NewClient].
 //
 // The plan applies to its topic while that has the planned number of partitions. With any other number, all keys are
 // hashed as the plan's client hashes them, and a warning is logged once for that number. A record fails if that client
 // would reject its key.
 func (p *Plan) Partitioner(o Options) (kgo.Partitioner, error) {
-	if o.Producers < 0 {
-		return nil, fmt.Errorf("plan: Options.Producers is %d: want 1 or more, or 0 for the plan's number", o.Producers)
-	}
-	plan := *p
 	if p.Overflow != nil {
-		plan.Overflow = new(*p.Overflow)
-		plan.Overflow.Producers = cmp.Or(o.Producers, p.Overflow.Producers)
+		return nil, errors.New("plan: overflow needs the offsets of acknowledged records, which a partitioner cannot " +
+			"see: create the client with deploy.NewClient([]*deploy.Plan{plan}, deploy.Options{}, opts...)")
 	}
-	compiled, err := plan.compile(cmp.Or(o.Seed, rand.Uint64()))
+	result, err := p.partitioner(o)
+	if err != nil {
+		return nil, err
+	}
+	return result, nil
+}
+
+func (p *Plan) partitioner(o Options) (*partitioner, error) {
+	compiled, err := p.compile(cmp.Or(o.Seed, rand.Uint64()))
 	if err != nil {
 		return nil, err
 	}
@@ -63,12 +66,16 @@ func (p *Plan) Partitioner(o Options) (kgo.Partitioner, error) {
 		start := time.Now()
 		o.Now = func() int64 { return int64(time.Since(start)) }
 	}
-	return &partitioner{
+	result := &partitioner{
 		options:       o,
 		routing:       compiled,
 		topic:         p.Topic,
 		placesUnkeyed: p.Isolated != nil || p.Overflow != nil || compiled.tenants != nil,
-	}, nil
+	}
+	if p.Overflow != nil {
+		result.offsets = &offsetHook{now: o.Now, topics: map[string]*salting.OverflowProducer{}}
+	}
+	return result, nil
 }
 
 // A partitioner is shared by all topics of a client.
@@ -76,7 +83,8 @@ type partitioner struct {
 	options       Options
 	routing       *routing
 	topic         string
-	placesUnkeyed bool // The plan reserves partitions or counts their load, so no record may go just anywhere.
+	placesUnkeyed bool        // The plan reserves partitions or counts their load, so no record may go just anywhere.
+	offsets       *offsetHook // nil without overflow
 	used          atomic.Bool
 	unusedWarning sync.Once
 }
@@ -85,13 +93,17 @@ type partitioner struct {
 func (p *partitioner) ForTopic(topic string) kgo.TopicPartitioner {
 	if p.topic == "" || p.topic == topic {
 		p.used.Store(true)
-		return &topicPartitioner{
+		t := &topicPartitioner{
 			partitioner: p,
 			name:        topic,
 			planned:     p.routing.newPlacer(p.routing.planned, p.routing.partitions),
 			stock:       map[int]*placer{},
 			warned:      map[int]bool{},
 		}
+		if p.offsets != nil {
+			t.overflow = p.offsets.add(topic, p.routing)
+		}
+		return t
 	}
 	if !p.used.Load() { // A plan is named after its input file by default, so its topic may be one that does not exist.
 		p.unusedWarning.Do(func() {
@@ -106,13 +118,14 @@ func (p *partitioner) warn(message string, args ...any) {
 	cmp.Or(p.options.Logger, slog.Default()).Warn(message, args...)
 }
 
-// A topicPartitioner holds one topic's routers. It needs no lock because kgo serializes calls.
+// A topicPartitioner holds one topic's routers. kgo serializes calls, so only overflow needs a lock.
 type topicPartitioner struct {
 	*partitioner
-	name    string
-	planned *placer
-	stock   map[int]*placer // by partition count
-	warned  map[int]bool    // by partition count
+	name     string
+	planned  *placer
+	overflow *salting.OverflowProducer // nil unless the plan has that section
+	stock    map[int]*placer           // by partition count
+	warned   map[int]bool              // by partition count
 }
 
 // RequiresConsistency implements [kgo.TopicPartitioner]. If it reports false, kgo counts only the available partitions.
@@ -130,7 +143,14 @@ func (t *topicPartitioner) Partition(r *kgo.Record, n int) int {
 	if t.routing.tenants != nil {
 		tenant = t.options.Tenant(r)
 	}
-	return t.planned.place(r.Key, tenant, recordSize(r), t.options.Now())
+	size, now := recordSize(r), t.options.Now()
+	at := t.planned.place(r.Key, tenant, size, now)
+	if t.overflow != nil && at >= 0 {
+		t.offsets.mu.Lock()
+		at = int(t.overflow.Place(r.Key, int32(at), size, now))
+		t.offsets.mu.Unlock()
+	}
+	return at
 }
 
 // fallBack places a record as the plan's client does. It is not final, because metadata can be out of date for minutes

@@ -73,14 +73,19 @@ func Load(r io.Reader) (*Plan, error) {
 	}
 	text = bytes.TrimPrefix(text, []byte("\ufeff")) // Windows editors add a byte order mark.
 	var file struct {
-		Schema string
-		Plans  []proposal
+		Schema   string
+		Plans    []proposal
+		Overflow struct{ Producers json.RawMessage }
 	}
 	if err := json.Unmarshal(text, &file); err != nil {
 		return nil, fmt.Errorf("plan: %w", err)
 	}
 	if file.Schema != Schema {
 		return nil, wrongSchema(file.Schema)
+	}
+	if file.Overflow.Producers != nil { // The file's decay time and its promises are those of another router.
+		return nil, errors.New("plan: overflow.producers belongs to an earlier router, which needed a producer count: " +
+			"plan again, without --producers")
 	}
 	p := new(Plan)
 	if len(file.Plans) == 0 {
@@ -186,6 +191,7 @@ type routing struct {
 	tenants    map[string]int32    // index of each tenant with dedicated partitions
 	stock      partition.Builder   // places records as the client does
 	planned    partition.Builder
+	overflow   *salting.Overflow // applies after planned; may be nil
 }
 
 // compile validates the plan. The seed selects the producer's random choices.
@@ -208,7 +214,8 @@ func (p *Plan) compile(seed uint64) (*routing, error) {
 	case p.Isolated != nil:
 		err = r.isolate(p.Isolated)
 	case p.Overflow != nil:
-		r.planned = p.Overflow.router(seed).Builder(r.stock)
+		r.overflow = p.Overflow.router(seed)
+		err = r.overflow.Check(p.Partitions)
 	case p.dedicatedTenants() != nil:
 		r.dedicate(p)
 	}

@@ -20,7 +20,7 @@ const (
 		`{"key":"Zürich","partitions":[9],"saltedKeys":["Zürich#1"]},{"key":"","partitions":[4]},` +
 		`{"key":"?","keyHex":"FF00","partitions":[3]}]`
 	isolatedField = `"isolated":{"keys":[{"key":"vip"},{"key":"bot"},{"key":"Zürich"}],"partitions":2}`
-	overflowField = `"overflow":{"keyRate":10,"partitionRate":200,"decaySeconds":1.5,"producers":2}`
+	overflowField = `"overflow":{"keyRate":10,"partitionRate":200,"decaySeconds":1.5}`
 	int64Fields   = `"keyEncoding":"int64","table":[{"key":"8831","keyHex":"000000000000227f","partitions":[10,11]}]`
 )
 
@@ -107,7 +107,7 @@ var invalidPlans = map[string]string{
 	planWith(`"overflow":{"keyRate":1}`):                                     `overflow: decay 0`,
 	planWith(`"overflow":{"keyRate":1,"decaySeconds":1e300}`):                `from a millisecond to a year`,
 	planWith(`"overflow":{"keyRate":1,"decaySeconds":1,"partitionRate":-1}`): `overflow: partition rate -1`,
-	planWith(`"overflow":{"keyRate":1,"decaySeconds":1,"producers":-1}`):     `overflow: -1 producers`,
+	planWith(`"overflow":{"keyRate":1,"decaySeconds":1,"producers":1}`):      `overflow.producers.*plan again`,
 	planWith(`"overflow":{"keyRate":1,"decaySeconds":1,"byBytes":"true"}`):   `overflow.byBytes`,
 }
 
@@ -172,14 +172,12 @@ func FuzzLoad(f *testing.F) {
 	f.Add(tenantPlan)
 	f.Fuzz(func(t *testing.T, text string) {
 		p, err := deploy.Load(strings.NewReader(text))
-		if err != nil || p.Partitions > 1e6 { // Overflow allocates a counter per partition.
+		if err != nil || p.Partitions > 1e5 { // Overflow allocates counters per partition.
 			return
 		}
-		partitioner, err := p.Partitioner(deploy.Options{
+		topic := partitionerOf(t, text, deploy.Options{
 			Seed: 1, Logger: discard, Tenant: func(*kgo.Record) string { return "acme" },
-		})
-		assert.NilError(t, err)
-		topic := partitioner.ForTopic(p.Topic)
+		}).ForTopic(p.Topic)
 		for _, n := range []int{p.Partitions, 1} {
 			for _, key := range [][]byte{nil, {}, []byte("bot")} {
 				got := topic.Partition(&kgo.Record{Key: key}, n)

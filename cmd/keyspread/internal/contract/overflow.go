@@ -22,22 +22,24 @@ func (p placer) size(key int) float64 {
 	return float64(p.keys.Bytes(key)) / float64(p.keys.Records(key))
 }
 
-// emptyBuckets returns a function that takes records in time order, and reports whether the overflow router may have
-// diverted them. It assumes the worst: all buckets start empty, and one producer sends all records of a key.
-func (p placer) emptyBuckets() func(input.Placed) bool {
+// keyDecays is the most decay times of traffic that the router's count of a key holds.
+const keyDecays = 5
+
+// movable returns a function that takes records in time order, and reports whether the overflow router may have
+// diverted them. It assumes the worst: a key comes from one producer, which has no other key for that partition and so
+// takes the key to be large. Then only the router's demand for more than two recent records keeps a key at home.
+func (p placer) movable() func(input.Placed) bool {
 	o := p.overflow()
 	if o == nil {
 		return func(input.Placed) bool { return false }
 	}
-	fullAt := map[int]float64{} // in seconds
+	counts := make([]float64, p.keys.Len())
+	last := make([]float64, p.keys.Len()) // in decay times of a key
 	return func(rec input.Placed) bool {
-		now := rec.Time.Sub(p.newest[0].Time).Seconds()
-		at, known := fullAt[rec.Key]
-		if !known {
-			at = o.DecaySeconds
-		}
-		fullAt[rec.Key] = max(at, now) + p.size(rec.Key)*float64(max(1, o.Producers))/o.KeyRate
-		return fullAt[rec.Key]-now > o.DecaySeconds
+		now := rec.Time.Sub(p.newest[0].Time).Seconds() / (keyDecays * o.DecaySeconds)
+		counts[rec.Key] = 1 + counts[rec.Key]/(1+now-last[rec.Key])
+		last[rec.Key] = now
+		return counts[rec.Key] > 2
 	}
 }
 
@@ -55,7 +57,6 @@ func (p placer) recent() []input.Placed {
 // excess can also come from bursts or unequal producers, so it is a finding.
 func (p placer) undiverted(r *RuleResult) string {
 	const suspicious, tolerance = 1.05, 1.25
-	const margin = 16 // records that a producer's bucket may hold beyond its rate
 	o := p.overflow()
 	if o == nil {
 		return ""
@@ -75,9 +76,8 @@ func (p placer) undiverted(r *RuleResult) string {
 	for key, amount := range atHome {
 		if p.hashed[key] != busiest {
 			atHome[key] = 0
-		} else if amount > 0 {
-			bucket := o.KeyRate*(seconds+o.DecaySeconds) + margin*float64(max(1, o.Producers))*p.size(key)
-			unmovable -= max(0, amount-bucket)
+		} else if amount > o.KeyRate*(seconds+keyDecays*o.DecaySeconds) { // It is above the key rate from any start.
+			unmovable -= amount
 		}
 	}
 	budget := o.PartitionRate * (seconds + o.DecaySeconds/2) // An idle partition accepts a burst.
@@ -99,6 +99,6 @@ func (p placer) undiverted(r *RuleResult) string {
 	if !p.diverted(list[0]) {
 		return text + " Key " + key + " is not diverted, so the router is missing." + deployFix + waitFix
 	}
-	return text + fmt.Sprintf(" Too little of key %s is diverted: a producer lacks the router, or there are more than %s.",
-		key, units.Plural(max(1, o.Producers), "producer")) + deployFix + waitFix
+	return text + " Too little of key " + key + " is diverted: a producer lacks the router, or its acknowledgements " +
+		"are too rare." + deployFix + waitFix
 }

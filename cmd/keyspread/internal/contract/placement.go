@@ -165,7 +165,7 @@ func (p placer) diverted(rec input.Placed) bool {
 
 // unhashed looks for keys that the plan leaves to the client, but that are not where the client puts them.
 func (p placer) unhashed(r *RuleResult) string {
-	mayMove := p.emptyBuckets()
+	mayMove := p.movable()
 	t := p.tally(func(rec input.Placed) bool { return !mayMove(rec) && !p.routed(rec.Key) })
 	if t.settled() {
 		return ""

@@ -22,7 +22,6 @@ func HasWorkload(text []byte, name string) bool {
 type Defaults struct {
 	Partitions []int // nil unless the file states them
 	Group      bench.Group
-	Producers  int           // 0 unless the file states them
 	Peak       time.Duration // likewise
 	Synthetic  bool          // the scenario reads no file of keys
 }
@@ -36,7 +35,7 @@ func (f *File) Defaults() (*Defaults, error) {
 	s.Consumers.Changes = nil // They need the Kafka properties, and are not a part of the group's size or speed.
 	w := s.Workload
 	defaults := &Defaults{
-		Group: s.group(), Producers: w.Producers, Peak: time.Duration(w.Peak), Synthetic: w.Profile == "" && w.Replay == nil,
+		Group: s.group(), Peak: time.Duration(w.Peak), Synthetic: w.Profile == "" && w.Replay == nil,
 	}
 	if d.At("topic.partitions") != nil {
 		defaults.Partitions = s.Topic.Partitions

@@ -29,7 +29,7 @@ func TestOverflowParameters(t *testing.T) {
 		{nil, 360},
 		{[]string{inBytes}, 360},
 		{[]string{"strategies=[overflow: {partitionRate: 200/s, decay: 500ms}]"}, 200},
-		{[]string{"strategies=[overflow: {keyRate: 100, partitionRate: 0, topic: excess, consumers: 3}]"}, 100},
+		{[]string{"strategies=[overflow: {keyRate: 10, partitionRate: 100, topic: excess, consumers: 3}]"}, 100},
 		{[]string{"strategies=[overflow: {keyRate: 1k/s, partitionRate: 30k/s, byBytes: true}]"}, 300},
 	} {
 		r := run(t, read(t, oneBusyKey, row.set...), bench.Runner{})[0]

@@ -470,8 +470,6 @@ func (v planView) whyNoPlan() string {
 		return v.tooSlow(noPlan)
 	case p.Obstacle == plan.OtherClient:
 		return v.cannotRun(p.Choice)
-	case p.Obstacle == plan.TooManyProducers:
-		return fmt.Sprintf("%d producers are too many for overflow: each sees too few records to detect an overload.", d.Producers)
 	case v.Binding != nil && v.Binding.Limit == plan.PartitionLimit && p.Obstacle == plan.KeyTooLarge:
 		return v.oversizedKey()
 	case v.Binding != nil && !v.moves() && !(v.Binding.Limit == plan.CountLimit && v.keysMustStay()):

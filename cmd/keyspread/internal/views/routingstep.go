@@ -10,13 +10,13 @@ import (
 
 // prepareProducers says what the team must build. It comes before every step that cannot be undone.
 func (c change) prepareProducers() reports.Step {
-	var how, quotas string
+	var how, quotas, limits string
 	switch library := c.client.Library(); {
 	case len(c.to.Pools) == 1: // The plan has only quotas.
 	case library == partition.FranzGo && c.to.Pools != nil:
-		how = "Use deploy.Load, and plan.Partitioner with Options.Tenant."
+		how = "Use deploy.Load, and deploy.NewClient with Options.Tenant."
 	case library == partition.FranzGo:
-		how = "Use deploy.Load and plan.Partitioner."
+		how = "Use deploy.Load and deploy.NewClient."
 	case c.usesJar():
 		how = "Add the keyspread-partitioner jar."
 	case library == partition.Librdkafka:
@@ -28,8 +28,11 @@ func (c change) prepareProducers() reports.Step {
 	if c.to.Pools != nil {
 		quotas = fmt.Sprintf("Enforce the quotas in %s with a token bucket for each tenant.", c.PlanFile)
 	}
+	if c.to.Choice == plan.Overflow {
+		limits = "Overflow does not work with acks=0" + c.fleetLimit()
+	}
 	const build = "Build and test producers that follow the plan, but do not deploy them yet."
-	return reports.Step{Text: join(" ", build, how, quotas, `See "keyspread guide deploy".`)}
+	return reports.Step{Text: join(" ", build, how, quotas, limits, `See "keyspread guide deploy".`)}
 }
 
 // usesJar reports whether our Java partitioner runs the plan. It cannot see a record's tenant, and Kafka
@@ -64,7 +67,8 @@ func (c change) deployPartitioner() reports.Step {
 	if c.usesJar() {
 		s.Properties = []string{"partitioner.class=io.github.keyspread.PlanPartitioner", "keyspread.plan=" + c.PlanFile}
 		if c.to.Choice == plan.Overflow {
-			s.Properties = append(s.Properties, fmt.Sprint("keyspread.producers=", c.today.Producers))
+			s.Properties = append(s.Properties, "interceptor.classes=io.github.keyspread.PlanInterceptor")
+			s.Text += " Keep any other interceptors in the list."
 		}
 	}
 	return s

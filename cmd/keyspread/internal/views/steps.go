@@ -38,7 +38,7 @@ type change struct {
 	// consumer is the library of the consumers. It is never nil, but may be outside the table.
 	consumer *partition.Library
 	// today has the partitions and consumers before the change, which are 0 for a new topic. It also has the settings
-	// of such a topic, and the number of producers.
+	// of such a topic.
 	today plan.Demand
 	// to is the state after the change. If it has no consumers, the group stays as it is.
 	to       *plan.Proposal
@@ -51,6 +51,8 @@ type change struct {
 	// later says when the group must grow further. It may be empty.
 	later     string
 	forReview bool // the reader does not run this command
+
+	maxProducers int64 // for which an overflow plan holds; 0 if unknown
 }
 
 // procedure returns the steps of the best plan, or those to a new topic. It has none for any other refusal.
@@ -82,6 +84,7 @@ func (v planView) changeTo(p *plan.Proposal) change {
 	c.later = v.laterGroup(p)
 	c.consumer = cmp.Or(v.Demand.Consumer(), c.client.Library())
 	c.findings = v.Findings
+	c.maxProducers = v.maxProducers()
 	c.instead = v.insteadOfGrowth(false)
 	if v.Today != nil {
 		c.today.Consumers = v.Today.Consumers

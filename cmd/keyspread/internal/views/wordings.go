@@ -626,12 +626,6 @@ var wordings = map[finding.Code]wording{
 			"{{bytes .Limit}}, that is over the 10 MB/s that a partition typically sustains.",
 		"Give their size, as in --record-size 1kB.",
 	},
-	finding.ProducerCount: {
-		`Overflow is set up for {{plural .Count "producer"}}. With twice as many, it acts late, and this traffic ` +
-			"reaches {{percent .Value}} utilisation.{{if gt .Count 1}} With half as many, it diverts " +
-			"{{percent .Limit}} of the records. It also diverts far more if each key comes from only one producer.{{end}}",
-		"Keep --producers at the real number.",
-	},
 	finding.ShortBursts: {
 		"Bursts shorter than {{seconds .Duration}} load a consumer to {{percent .Value}}.",
 		"To plan for them, use --peak 1s.",

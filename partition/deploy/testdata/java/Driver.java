@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.IntConsumer;
 import org.apache.kafka.common.Cluster;
 import org.apache.kafka.common.Node;
 import org.apache.kafka.common.PartitionInfo;
@@ -19,8 +20,9 @@ import org.apache.kafka.common.config.ConfigException;
 /** Calls the partitioner without a broker, for the tests in java_test.go. */
 class Driver {
   private static final String TOPIC = "orders";
+  private static final int ACK_LAG = 50;
 
-  private record Sent(long time, Cluster cluster, byte[] key, byte[] value) {}
+  private record Sent(long time, Cluster cluster, byte[] key, byte[] value, boolean acked, long skew) {}
 
   private static long now;
 
@@ -41,7 +43,8 @@ class Driver {
 
   private static void load(String plan) {
     try {
-      new PlanPartitioner().configure(Map.of("keyspread.plan", plan));
+      new PlanPartitioner().configure(
+          Map.of("keyspread.plan", plan, "interceptor.classes", List.of(PlanInterceptor.class)));
       System.out.println("accepted");
     } catch (ConfigException e) {
       System.out.println(e.getMessage().replace('\n', ' '));
@@ -52,14 +55,28 @@ class Driver {
   private static void replay(PlanPartitioner partitioner, List<Sent> records, int threads) throws Exception {
     var memory = (ThreadMXBean) ManagementFactory.getThreadMXBean();
     var out = ByteBuffer.allocate(4 * (records.size() + 1));
+    var ends = new long[1000];
+    IntConsumer step = i -> {
+      Sent r = records.get(i);
+      now = r.time;
+      if (r.acked) {
+        int partition = out.getInt(4 * (i - ACK_LAG));
+        ends[partition]++;
+        partitioner.acknowledge(TOPIC, partition, ends[partition] + r.skew);
+      }
+      out.putInt(4 * i, partition(partitioner, r, i));
+    };
     var next = new AtomicInteger();
+    while (next.get() < 2 * ACK_LAG) { // One thread sends these, so that their acknowledgements come in order.
+      step.accept(next.getAndIncrement());
+    }
     Runnable send = () -> {
       long allocated = 0;
       for (int i = next.getAndIncrement(); i < records.size(); i = next.getAndIncrement()) {
         if (i == records.size() / 2) {
           allocated = memory.getCurrentThreadAllocatedBytes();
         }
-        out.putInt(4 * i, partition(partitioner, records.get(i), i));
+        step.accept(i);
       }
       out.putInt(4 * records.size(), (int) (memory.getCurrentThreadAllocatedBytes() - allocated));
     };
@@ -76,7 +93,6 @@ class Driver {
 
   /** Makes the calls of a client before 4.0, which are a superset of those of later clients. */
   private static int partition(PlanPartitioner partitioner, Sent r, int i) {
-    now = r.time;
     int partition = partitioner.partition(TOPIC, null, r.key, null, r.value, r.cluster);
     if (i % 7 == 0) { // The record starts a batch.
       partitioner.onNewBatch(TOPIC, r.cluster, partition);
@@ -102,7 +118,7 @@ class Driver {
       if (key != null) {
         in.get(key);
       }
-      records.add(new Sent(time, cluster, key, value));
+      records.add(new Sent(time, cluster, key, value, in.get() != 0, in.getLong()));
     }
     return records;
   }

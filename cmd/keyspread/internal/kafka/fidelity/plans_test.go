@@ -39,7 +39,7 @@ var planCases = []lagCase{
 	},
 	{
 		name: "plan-overflow", partitions: 4, rate: 60, hot: []float64{110}, producers: 2,
-		cause: "hot-key", choice: "overflow", flags: []string{"--allow-reorder", "--choice", "overflow", "--producers", "2"},
+		cause: "hot-key", choice: "overflow", flags: []string{"--allow-reorder", "--choice", "overflow"},
 	},
 }
 

@@ -1,12 +1,14 @@
 package io.github.keyspread;
 
+import java.util.Arrays;
 import java.util.function.LongSupplier;
 
 /**
- * Diverts the excess of a hot key while its partition is overloaded. This is one producer of salting/overflow.go, which
- * explains the method. Both must make the same decisions, so change them together. All times are in nanoseconds.
+ * Diverts the excess of a hot key while its partition is overloaded. This is OverflowProducer in salting/overflow.go,
+ * which explains the method and its constants. Both must make the same decisions, so change them together, and keep
+ * the order of the arithmetic. All times are in nanoseconds.
  */
-final class Overflow {
+final strictfp class Overflow {
   /** The overflow section of a plan. The rates are per second, for all producers together. */
   static final class Settings {
     private static final double MAX_RATE = 1e15;
@@ -16,11 +18,12 @@ final class Overflow {
     final double keyRate;
     final double partitionRate;
     final long decay;
-    final long producers;
     final boolean byBytes;
 
     Settings(Field section) {
-      section.allowOnly("keyRate", "partitionRate", "decaySeconds", "producers", "byBytes");
+      section.get("producers").require(!section.get("producers").isSet(),
+          "it belongs to an earlier router, which needed a producer count: plan again, without --producers");
+      section.allowOnly("keyRate", "partitionRate", "decaySeconds", "byBytes");
       keyRate = section.get("keyRate").number();
       section.require(keyRate > 0 && keyRate <= MAX_RATE, "key rate " + keyRate + ": must be above 0 and at most 1e15");
       partitionRate = section.get("partitionRate").number();
@@ -30,149 +33,194 @@ final class Overflow {
       decay = (long) (seconds * 1e9);
       section.require(decay >= MILLISECOND && decay <= YEAR,
           "decay " + seconds + "s: must be from a millisecond to a year");
-      long stated = section.get("producers").integer();
-      section.require(stated >= 0, stated + " producers: must be 1 or more");
-      producers = Math.max(stated, 1);
       byBytes = section.get("byBytes").bool();
     }
   }
 
-  private static final int MIN_MARGIN = 2;
-  private static final int MAX_MARGIN = 16;
-  private static final int BUCKETS_PER_SET = 4;
-  private static final int COUNT_UNIT = 1 << 8;
-  private static final long MAX_COST = 1L << 56;
+  private static final int KEY_DECAYS = 4;
+  private static final int MIN_KEY_RECORDS = 2;
+  private static final double ASSUMED_IDLE = 0.25;
+  private static final int MAX_BUDGETS = 16;
+  private static final int KEYS_PER_SET = 4;
 
-  private final Settings settings;
-  private final LongSupplier clock;
-  private final long halfLife; // between two halvings of the counts
-  private final double unitCost; // time in which a bucket gains one record or byte
-  private final double budget; // growth per nanosecond of the count of a partition at its budget
-  private final long margin; // time in which a bucket gains the margin that a partition can absorb
+  /** What the producer knows about a partition. Its counts are in records, and decay. */
+  private final class Load {
+    double own; // what this producer has sent, as of sentAt
+    double ownBytes;
+    long sentAt;
+
+    long offset = -1; // the highest acknowledged one
+    double growth; // of the offset, as of ackedAt
+    double span = ASSUMED_IDLE * decay; // the time that growth covers
+    double ownAtAck;
+    long ackedAt;
+
+    double own(long now) {
+      return own * kept(sentAt, now);
+    }
+
+    /** Returns the count of all producers. */
+    double all(long now) {
+      return Math.max(0, growth + own(now) - ownAtAck);
+    }
+
+    double rate(long now) {
+      return all(now) * meanAmount() / span;
+    }
+
+    double meanAmount() {
+      return ownBytes / Math.max(1, own);
+    }
+
+    boolean isFresh(long now) {
+      return offset >= 0 && elapsed(ackedAt, now) <= decay;
+    }
+  }
+
+  private final LongSupplier clock; // It is read under the lock, so that time never goes back.
+  private final boolean byBytes;
+  private final double decay;
+  private final double keyRate; // per nanosecond
+  private final double budget; // per nanosecond
+  private final Load[] loads; // by partition
+
+  // The counts of the most frequent keys, in 2^setBits sets.
   private final int setBits;
-
-  // The token buckets of the most frequent keys, in 2^setBits sets.
-  private final long[] fullAt;
   private final int[] hashes;
-  private final int[] largest; // size of the largest record since the bucket was full
+  private final double[] amounts;
+  private long agedAt;
 
-  private final long[] counts; // by partition, in COUNT_UNIT
-  private final int first; // The search for the least loaded partition starts here.
-  private long halvedAt;
-  private int target; // the partition that was least loaded at the last search
-  private long level = -1; // the count up to which target stays in use; -1 forces a search
+  private long random; // the state of SplitMix64, as in Go's partition.DrawAt
 
-  Overflow(Settings settings, long producers, int partitions, long seed, LongSupplier clock) {
-    this.settings = settings;
+  Overflow(Settings settings, int partitions, long seed, LongSupplier clock) {
     this.clock = clock;
-    halfLife = settings.decay / 2;
-    unitCost = 1e9 * producers / settings.keyRate;
-    budget = settings.partitionRate * COUNT_UNIT / (1e9 * producers);
-    margin = settings.partitionRate == 0
-        ? MAX_COST
-        : (long) Math.min(settings.partitionRate / settings.keyRate * settings.decay / 4, MAX_COST);
+    byBytes = settings.byBytes;
+    decay = settings.decay;
+    keyRate = settings.keyRate / 1e9;
+    budget = settings.partitionRate / 1e9;
+    loads = new Load[partitions];
+    Arrays.setAll(loads, partition -> new Load());
     setBits = Math.min(Math.max(Long.SIZE - Long.numberOfLeadingZeros(4L * partitions - 1), 8), 16);
-    fullAt = new long[BUCKETS_PER_SET << setBits];
-    hashes = new int[fullAt.length];
-    largest = new int[fullAt.length];
-    counts = new long[partitions];
-    long position = (seed * 0x9E3779B97F4A7C15L) >>> 32;
-    first = (int) ((position * partitions) >>> 32);
+    hashes = new int[KEYS_PER_SET << setBits];
+    amounts = new double[hashes.length];
+    random = seed;
   }
 
   /** Returns the partition of a record, given the murmur2 hash of its key and its usual partition. */
   synchronized int place(int hash, int usual, int bytes) {
-    long now = advance();
-    int size = settings.byBytes ? bytes : 1;
-    int partition = usual;
-    if (!takeTokens(hash, size, now)) {
-      double limit = budget * (halfLife + now - halvedAt);
-      if (counts[usual] >= limit) {
-        partition = leastLoaded();
-      }
-    }
-    counts[partition] += (long) size * COUNT_UNIT;
+    long now = clock.getAsLong();
+    double amount = byBytes ? bytes : 1;
+    double ofKey = countKey(hash, amount, now);
+    int partition = ofKey > MIN_KEY_RECORDS * amount ? choose(usual, ofKey, now) : usual;
+    count(loads[partition], amount, now);
     return partition;
   }
 
   /** A record without a key never moves, but adds to the load of its partition. */
   synchronized void countUnkeyed(int partition, int bytes) {
-    advance();
-    counts[partition] += (settings.byBytes ? bytes : 1L) * COUNT_UNIT;
+    count(loads[partition], byBytes ? bytes : 1, clock.getAsLong());
   }
 
-  /** Decays the counts, and returns the time. The clock is read under the lock, so that time never goes back. */
-  private long advance() {
+  private void count(Load load, double amount, long now) {
+    double kept = kept(load.sentAt, now);
+    load.own = load.own * kept + 1;
+    load.ownBytes = load.ownBytes * kept + amount;
+    load.sentAt = now;
+  }
+
+  /** Notes the offset of one of the producer's records. It ignores a negative offset, and an unknown partition. */
+  synchronized void acknowledge(int partition, long offset) {
+    if (offset < 0 || partition < 0 || partition >= loads.length) {
+      return;
+    }
     long now = clock.getAsLong();
-    if (now - halvedAt >= halfLife) {
-      long times = (now - halvedAt) / halfLife;
-      for (int partition = 0; partition < counts.length; partition++) {
-        counts[partition] >>= Math.min(times, 63);
-      }
-      halvedAt += times * halfLife;
-      level = -1;
+    Load load = loads[partition];
+    if (load.offset >= 0 && offset > load.offset) {
+      double kept = kept(load.ackedAt, now);
+      load.span = (load.span + elapsed(load.ackedAt, now)) * kept;
+      load.growth = (load.growth + (offset - load.offset)) * kept;
+    } else if (load.isFresh(now)) { // This acknowledgement was overtaken, or the log was truncated.
+      return;
+    } else { // This is the first offset, or the log has started again.
+      load.growth = 0;
+      load.span = ASSUMED_IDLE * decay;
     }
-    return now;
+    if (budget > 0 && load.growth * load.meanAmount() > MAX_BUDGETS * budget * load.span) {
+      load.growth = MAX_BUDGETS * budget * load.span / load.meanAmount();
+    }
+    load.offset = offset;
+    load.ownAtAck = load.own(now);
+    load.ackedAt = now;
   }
 
-  /** Takes a record's tokens from its key's bucket, or returns false if that is empty. */
-  private boolean takeTokens(int hash, int size, long now) {
-    int bucket = bucket(hash);
-    long cost = cost(size);
-    if (hashes[bucket] != hash) { // Keys compete for the bucket by majority vote.
-      fullAt[bucket] -= cost;
-      if (fullAt[bucket] > now) {
-        return true;
-      }
+  private int choose(int usual, double ofKey, long now) {
+    Load home = loads[usual];
+    double rate = home.rate(now);
+    if (!home.isFresh(now) || rate < budget || loads.length == 1) {
+      return usual;
     }
-    if (fullAt[bucket] <= now) {
-      fullAt[bucket] = now;
-      hashes[bucket] = hash;
-      largest[bucket] = 0;
+    double fleet = Math.max(1, (home.all(now) + 1) / (home.own(now) + 1));
+    if (ofKey * fleet <= keyRate * (KEY_DECAYS * decay + elapsed(agedAt, now))) {
+      return usual;
     }
-    largest[bucket] = Math.max(largest[bucket], size);
-    long record = cost(largest[bucket]);
-    long capacity = settings.decay + Math.min(Math.max(margin, MIN_MARGIN * record), MAX_MARGIN * record);
-    if (fullAt[bucket] + cost - now > capacity) {
-      return false;
-    }
-    fullAt[bucket] += cost;
-    return true;
+    int target = lessLoadedOfTwo(usual, now);
+    return loads[target].rate(now) >= rate ? usual : target;
   }
 
-  private long cost(int size) {
-    double cost = size * unitCost;
-    return cost < MAX_COST ? (long) cost : MAX_COST;
+  /** Draws two different partitions other than the usual one. */
+  private int lessLoadedOfTwo(int usual, long now) {
+    long n = loads.length - 1;
+    long bits = draw();
+    int first = (int) ((bits >>> 32) * n >>> 32);
+    int second = (int) ((first + 1 + ((bits & 0xFFFFFFFFL) * (n - 1) >>> 32)) % n);
+    first += first >= usual ? 1 : 0;
+    second += second >= usual ? 1 : 0;
+    return loads[second].rate(now) < loads[first].rate(now) ? second : first;
   }
 
-  /** Returns the bucket of a key, or else the fullest one of its set. */
-  private int bucket(int hash) {
-    int start = (hash >>> (32 - setBits)) * BUCKETS_PER_SET;
-    int fullest = start;
-    for (int bucket = start; bucket < start + BUCKETS_PER_SET; bucket++) {
-      if (hashes[bucket] == hash) {
-        return bucket;
-      }
-      if (fullAt[bucket] < fullAt[fullest]) {
-        fullest = bucket;
-      }
-    }
-    return fullest;
+  private long draw() {
+    long x = random;
+    random += 0x9E3779B97F4A7C15L;
+    x = (x ^ x >>> 30) * 0xBF58476D1CE4E5B9L;
+    x = (x ^ x >>> 27) * 0x94D049BB133111EBL;
+    return x ^ x >>> 31;
   }
 
-  /** Keeps its answer until that partition's count has grown by 1/256, so a busy producer seldom searches. */
-  private int leastLoaded() {
-    if (counts[target] <= level) {
-      return target;
+  /** Returns the part of a count that remains after a time. */
+  private double kept(long from, long to) {
+    return decay / (decay + elapsed(from, to));
+  }
+
+  private static double elapsed(long from, long to) {
+    return Math.max(0, to - from);
+  }
+
+  /** Adds a record to its key's count, and returns that. It returns 0 for a key that is too rare to be counted. */
+  private double countKey(int hash, double amount, long now) {
+    double age = elapsed(agedAt, now);
+    if (age >= decay) {
+      double kept = KEY_DECAYS * decay / (KEY_DECAYS * decay + age);
+      for (int i = 0; i < amounts.length; i++) {
+        amounts[i] *= kept;
+      }
+      agedAt = now;
     }
-    target = first;
-    for (int i = 1; i < counts.length; i++) {
-      int partition = (first + i) % counts.length;
-      if (counts[partition] < counts[target]) {
-        target = partition;
+    int start = (hash >>> (32 - setBits)) * KEYS_PER_SET;
+    int smallest = start;
+    for (int i = start; i < start + KEYS_PER_SET; i++) {
+      if (hashes[i] == hash) {
+        amounts[i] += amount;
+        return amounts[i];
+      }
+      if (amounts[i] < amounts[smallest]) {
+        smallest = i;
       }
     }
-    level = counts[target] + (counts[target] >> 8);
-    return target;
+    amounts[smallest] -= amount; // Keys compete for the place by majority vote.
+    if (amounts[smallest] <= 0) {
+      hashes[smallest] = hash;
+      amounts[smallest] = amount;
+    }
+    return 0;
   }
 }

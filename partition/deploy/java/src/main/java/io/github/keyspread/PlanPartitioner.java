@@ -3,6 +3,7 @@ package io.github.keyspread;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ThreadLocalRandom;
@@ -26,6 +27,8 @@ import org.slf4j.LoggerFactory;
  * keyspread.plan=/etc/orders/plan.json
  * </pre>
  *
+ * <p>An overflow plan also needs {@link PlanInterceptor}, and acks of 1 or all.
+ *
  * <p>A plan applies to the topic that it names, while that topic has the planned number of partitions. All other
  * records are placed as the built-in partitioner places them. This class is thread-safe.
  */
@@ -33,25 +36,30 @@ public final class PlanPartitioner implements Partitioner {
   /** The plan files, one per topic and separated by commas. A name that starts with "classpath:" is a resource. */
   public static final String PLAN_CONFIG = "keyspread.plan";
 
-  /** The number of producers that share the rates of an overflow plan. The default is the number in the plan. */
-  public static final String PRODUCERS_CONFIG = "keyspread.producers";
-
   private static final String IGNORE_KEYS_CONFIG = "partitioner.ignore.keys"; // since Kafka 3.3
 
   private static final ConfigDef CONFIG = new ConfigDef()
       .define(PLAN_CONFIG, Type.LIST, Importance.HIGH, "The plan files.")
-      .define(PRODUCERS_CONFIG, Type.INT, null, Importance.LOW, "The number of producers.")
+      .define(ProducerConfig.ACKS_CONFIG, Type.STRING, "all", Importance.LOW, "The producer's acks.")
+      .define(ProducerConfig.INTERCEPTOR_CLASSES_CONFIG, Type.LIST, "", Importance.LOW, "The producer's interceptors.")
       .define(IGNORE_KEYS_CONFIG, Type.BOOLEAN, false, Importance.LOW, "Whether topics without a plan ignore keys.")
       .define(ProducerConfig.BATCH_SIZE_CONFIG, Type.INT, 16384, Importance.LOW, "The producer's batch size.");
 
   private static final Logger LOG = LoggerFactory.getLogger(PlanPartitioner.class);
+
+  /**
+   * The partitioner whose interceptor comes next. Kafka gives the two no way to find each other, but a producer's
+   * constructor configures first one and then the other, on one thread. A map by client.id would confuse producers
+   * that share an ID. The entry is gone when the constructor ends: the interceptor claims it, or close removes it.
+   */
+  private static final ThreadLocal<PlanPartitioner> UNCLAIMED = new ThreadLocal<>();
 
   private final long seed;
   private final LongSupplier clock;
   private final Map<String, Plan> plans = new HashMap<>(); // by topic; "" is the plan for all topics
   private final Map<String, TopicRouter> routers = new ConcurrentHashMap<>();
   private final AtomicBoolean warnedOfUnusedPlan = new AtomicBoolean();
-  private Integer producers;
+  private Object clientId;
   private int batchSize;
   private boolean ignoreKeys;
 
@@ -73,17 +81,13 @@ public final class PlanPartitioner implements Partitioner {
   /**
    * Reads the plans.
    *
-   * @throws ConfigException if a plan is missing or invalid, or if it cannot run in Java. The producer then fails.
+   * @throws ConfigException if a plan is missing or invalid, or if it cannot run in this producer, which then fails.
    */
   @Override
   public void configure(Map<String, ?> configs) {
     Map<String, Object> values = CONFIG.parse(configs);
     batchSize = (Integer) values.get(ProducerConfig.BATCH_SIZE_CONFIG);
     ignoreKeys = (Boolean) values.get(IGNORE_KEYS_CONFIG);
-    producers = (Integer) values.get(PRODUCERS_CONFIG);
-    if (producers != null && producers < 1) {
-      throw new ConfigException(PRODUCERS_CONFIG, producers, "want 1 or more");
-    }
     List<?> files = (List<?>) values.get(PLAN_CONFIG);
     if (files == null || files.isEmpty()) {
       throw new ConfigException(PLAN_CONFIG, files, "want the file that keyspread plan -o plan.json writes");
@@ -94,6 +98,42 @@ public final class PlanPartitioner implements Partitioner {
         throw new ConfigException(PLAN_CONFIG, files, "two plans are for the topic \"" + plan.topic + "\": remove one");
       }
       LOG.info("Loaded the plan {} for topic \"{}\" with {} partitions.", file, plan.topic, plan.partitions);
+    }
+    List<?> interceptors = (List<?>) values.get(ProducerConfig.INTERCEPTOR_CLASSES_CONFIG);
+    boolean intercepted = interceptors != null
+        && (interceptors.contains(PlanInterceptor.class.getName()) || interceptors.contains(PlanInterceptor.class));
+    if (plans.values().stream().anyMatch(plan -> plan.overflow != null)) {
+      String reason = "an overflow plan needs the offsets of acknowledged records: ";
+      if (!intercepted) {
+        throw new ConfigException(ProducerConfig.INTERCEPTOR_CLASSES_CONFIG, interceptors,
+            reason + "add " + PlanInterceptor.class.getName() + " to this list");
+      }
+      if ("0".equals(values.get(ProducerConfig.ACKS_CONFIG))) {
+        throw new ConfigException(ProducerConfig.ACKS_CONFIG, 0, reason + "set acks=1 or acks=all");
+      }
+    }
+    if (intercepted) {
+      clientId = configs.get(ProducerConfig.CLIENT_ID_CONFIG);
+      UNCLAIMED.set(this);
+    }
+  }
+
+  /** Returns the partitioner of the producer that this thread is constructing. */
+  static PlanPartitioner claim(Map<String, ?> configs) {
+    PlanPartitioner partitioner = UNCLAIMED.get();
+    // The IDs differ if a serializer or another interceptor constructs a producer of its own in between.
+    if (partitioner == null || !Objects.equals(partitioner.clientId, configs.get(ProducerConfig.CLIENT_ID_CONFIG))) {
+      throw new ConfigException(PlanInterceptor.class.getName() + " has no partitioner to report to: set "
+          + "partitioner.class=" + PlanPartitioner.class.getName() + ", or remove it from interceptor.classes");
+    }
+    UNCLAIMED.remove();
+    return partitioner;
+  }
+
+  void acknowledge(String topic, int partition, long offset) {
+    TopicRouter router = routers.get(topic);
+    if (router != null) {
+      router.acknowledge(partition, offset);
     }
   }
 
@@ -113,8 +153,7 @@ public final class PlanPartitioner implements Partitioner {
     }
     Overflow overflow = null;
     if (plan != null && plan.overflow != null) {
-      long sharing = producers != null ? producers : plan.overflow.producers;
-      overflow = new Overflow(plan.overflow, sharing, plan.partitions, seed, clock);
+      overflow = new Overflow(plan.overflow, plan.partitions, seed, clock);
     }
     return new TopicRouter(topic, plan, overflow, seed, batchSize, ignoreKeys && plan == null);
   }
@@ -140,5 +179,9 @@ public final class PlanPartitioner implements Partitioner {
   }
 
   @Override
-  public void close() {}
+  public void close() {
+    if (UNCLAIMED.get() == this) {
+      UNCLAIMED.remove();
+    }
+  }
 }

@@ -85,6 +85,12 @@ final class TopicRouter {
     return overflow == null ? usual : overflow.place(hash, usual, size);
   }
 
+  void acknowledge(int partition, long offset) {
+    if (overflow != null) {
+      overflow.acknowledge(partition, offset);
+    }
+  }
+
   /**
    * Notes that this thread's last record may be placed again. The producer also reports records that have an explicit
    * partition, and never asks about those. So a decision is repeated only for the same partition and key.
