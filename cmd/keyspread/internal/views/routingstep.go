@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"github.com/keyspread/keyspread/bench/plan"
+	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/reports"
 )
@@ -29,7 +30,10 @@ func (c change) prepareProducers() reports.Step {
 		quotas = fmt.Sprintf("Enforce the quotas in %s with a token bucket for each tenant.", c.PlanFile)
 	}
 	if c.to.Choice == plan.Overflow {
-		limits = "Overflow does not work with acks=0" + c.fleetLimit()
+		limits = "Overflow does not work with acks=0."
+	}
+	if c.maxProducers > 0 {
+		limits += fmt.Sprintf(" At this rate, it holds for up to about %s.", units.Plural(c.maxProducers, "producer"))
 	}
 	const build = "Build and test producers that follow the plan, but do not deploy them yet."
 	return reports.Step{Text: join(" ", build, how, quotas, limits, `See "keyspread guide deploy".`)}
@@ -72,4 +76,17 @@ func (c change) deployPartitioner() reports.Step {
 		}
 	}
 	return s
+}
+
+// maxProducers returns the size of the fleet that fills a partition's budget with the one record per decay time that
+// each producer sends to see the offset. It returns 0 without overflow, or if the size of records is unknown.
+func (v planView) maxProducers() int64 {
+	if v.Plan == nil || v.Overflow == nil || v.Overflow.ByBytes && v.Demand.RecordBytes == 0 {
+		return 0
+	}
+	records := v.Overflow.PartitionRate * v.Overflow.DecaySeconds
+	if v.Overflow.ByBytes {
+		records /= v.Demand.RecordBytes
+	}
+	return int64(max(1, units.Round(records, 2)))
 }
