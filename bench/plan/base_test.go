@@ -80,3 +80,18 @@ func TestGroupGrowsUnderADeployedRouting(t *testing.T) {
 	d.AllowReorder = false
 	assert.Equal(t, advise(t, keys, d).Find(plan.Consumers).Obstacle, plan.BreaksOrder)
 }
+
+// The usual reason to plan again is that another key has taken the place of the routed one.
+func TestRoutedKeyHasGone(t *testing.T) {
+	later := &traffic.Traffic{Keys: weighted(t, users(2000))}
+	for _, choice := range []plan.Choice{plan.Isolated, plan.Salted} {
+		first := advise(t, withWhale(t, 2000, 0.18), plan.Demand{Rate: 4000, ConsumerRate: 1000, Partitions: 8, Choice: choice})
+		d, err := first.Deployed()
+		assert.NilError(t, err)
+		again, err := plan.Review(t.Context(), later, java(t), d)
+		assert.NilError(t, err)
+		today := again.Find(plan.Today)
+		assert.Check(t, near(today.Simulation.MeanUtilisation, today.Utilisation, 0.03), summary(again))
+		assert.Equal(t, today.Utilisation > 0.57, choice == plan.Isolated, "the reserved partition takes no other key")
+	}
+}

@@ -317,23 +317,46 @@ func (p *Planner) setStrategy(e *bench.Experiment, a allocation) {
 		}
 		s = &strategy.Overflow{KeyRate: o.KeyRate, PartitionRate: &o.PartitionRate, Decay: decay, ByBytes: o.ByBytes}
 	case routing.Isolated != nil:
-		hot := strategy.HotSelection{Keys: namesIn(&e.Topic, routing.Isolated.Keys)}
+		hot := strategy.HotSelection{Keys: namesIn(&e.Topic, present(e.Traffic.Keys, routing.Isolated.Keys))}
+		if hot.Keys == nil { // No key is that hot, so the partitions stay reserved and idle.
+			hot.Above = &strategy.Threshold{Rate: traffic.MaxRate}
+		}
 		s = &strategy.Isolated{HotSelection: hot, Partitions: routing.Isolated.Partitions, Place: "round-robin"}
 	case routing.Table != nil:
-		s = tableStrategy(&e.Topic, routing.Table)
+		s = tableStrategy(e, routing.Table)
 	case len(routing.Tenants) > 0:
 		s = tenantStrategy(routing.Tenants)
 	}
 	e.Strategies = []strategy.Strategy{s}
 }
 
-func tableStrategy(topic *partition.Topic, routes []deploy.Route) *strategy.LoadAware {
+// present returns the listed keys that are in a table. A key of a deployed plan may have gone quiet since, while a
+// strategy takes an unknown key for a typing error.
+func present(keys *partition.KeyTable, listed []partition.KeyText) []partition.KeyText {
+	serialised := func(k partition.KeyText) string {
+		key, _ := k.Bytes() // The planner has written the key, or deploy.Plan.Check has read it.
+		return string(key)
+	}
+	missing := map[string]bool{}
+	for _, k := range listed {
+		missing[serialised(k)] = true
+	}
+	for key := 0; key < keys.Len() && len(missing) > 0; key++ {
+		delete(missing, string(keys.Key(key)))
+	}
+	return slices.DeleteFunc(slices.Clone(listed), func(k partition.KeyText) bool { return missing[serialised(k)] })
+}
+
+func tableStrategy(e *bench.Experiment, routes []deploy.Route) strategy.Strategy {
 	var keys []partition.KeyText
 	for _, r := range routes {
 		keys = append(keys, r.KeyText)
 	}
+	if len(present(e.Traffic.Keys, keys)) == 0 {
+		return &strategy.KeyHash{}
+	}
 	s := new(strategy.LoadAware)
-	for i, name := range namesIn(topic, keys) {
+	for i, name := range namesIn(&e.Topic, keys) {
 		s.Table = append(s.Table, strategy.Route{Key: name, Partitions: routes[i].Partitions})
 	}
 	return s
