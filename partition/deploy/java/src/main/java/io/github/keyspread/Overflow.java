@@ -22,7 +22,7 @@ final strictfp class Overflow {
 
     Settings(Field section) {
       section.get("producers").require(!section.get("producers").isSet(),
-          "it belongs to an earlier router, which needed a producer count: plan again, without --producers");
+          "it belongs to an earlier router, which needed a producer count: plan again");
       section.allowOnly("keyRate", "partitionRate", "decaySeconds", "byBytes");
       keyRate = section.get("keyRate").number();
       section.require(keyRate > 0 && keyRate <= MAX_RATE, "key rate " + keyRate + ": must be above 0 and at most 1e15");
