@@ -25,6 +25,9 @@ func TestStepsForAddingPartitionsAgree(t *testing.T) {
 	plan := procedureOf(t, shell(t, "", "keyspread plan --rate 1000/s --consumer-rate 1000/s"+change))
 	assert.Equal(t, len(churn.Steps), 7)
 	plan.Steps = slices.DeleteFunc(plan.Steps, func(s reports.Step) bool { return s.Action == "run-consumers" })
+	pause := slices.IndexFunc(plan.Steps, func(s reports.Step) bool { return s.Action == "pause-producers" })
+	assert.Check(t, strings.Contains(plan.Steps[pause].Text, " 6 s "), "only plan has the rates for an estimate")
+	plan.Steps[pause].Text = churn.Steps[pause].Text
 	assert.DeepEqual(t, plan, churn)
 
 	var text strings.Builder
