@@ -115,7 +115,8 @@ final class Plan {
     file.require(plans.get(0).get("feasible").bool(), "no plan is feasible: see plans[0].obstacle");
     file.require(file.get("partitions").isSet(),
         "the file has no partitions: if its keys are redacted, plan again without --redact");
-    String choice = plans.get(0).get("choice").string();
+    Field kept = plans.get(0).get("keeps"); // A plan that changes only the group keeps the deployed routing.
+    String choice = (kept.isSet() ? kept : plans.get(0).get("choice")).string();
     file.require(routes || !choice.matches("pinned|isolated|salted|overflow|per-tenant"),
         "the choice is " + choice + ", but the file has no table, isolated, overflow or tenants: check their spelling");
   }
