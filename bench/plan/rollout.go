@@ -46,7 +46,7 @@ func (p *Planner) addRollout(ctx context.Context, a *Advice, best *remedy) {
 		}
 	}
 	if p.demand.Partitions > 0 {
-		a.Drain = now.drain(draining)
+		a.Drain = now.drain(p.today(), draining)
 	}
 }
 
@@ -83,12 +83,18 @@ func (p *Planner) startingGroup(ctx context.Context, now ranker, plan *remedy) *
 // startingSizes limits the groups that startingGroup tries. The result is then within 1% of the plan's size of the best.
 const startingSizes = 100
 
-// drain returns the estimate for an allocation of today's topic.
-func (r ranker) drain(a allocation) *Drain {
+// drain returns the estimate for today's topic, whose backlog one group has left and another, no smaller one clears.
+func (r ranker) drain(today, draining allocation) *Drain {
 	// A queue that is nearly full has no steady length. It is counted as at 95%, and as a backlog only above 100%.
 	const busiestQueue = 0.95
-	u := r.utilisation(a)
+	u := r.utilisation(draining)
 	// In an M/M/1 queue, the time until a record is done is exponential too, and 1/(1-u) times the processing time.
 	queue := r.demand.processingP99() / (1 - min(u, busiestQueue))
-	return &Drain{Seconds: commitInterval.Seconds() + queue, SecondsPerHour: max(0, u-1) * time.Hour.Seconds()}
+	d := &Drain{Seconds: commitInterval.Seconds() + queue}
+	if u > 1 { // Otherwise the backlog is gone before the pause.
+		// Today's busiest consumer leaves this share of its records, and the draining one gets u hours of them per hour.
+		left := 1 - 1/r.utilisation(today)
+		d.SecondsPerHour = max(0, left) * u * time.Hour.Seconds()
+	}
+	return d
 }

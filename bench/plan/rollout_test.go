@@ -38,6 +38,10 @@ func TestDrain(t *testing.T) {
 	want := a.Drain.SecondsPerHour * e.Traffic.Duration.Hours()
 	assert.Check(t, near(*results[0].LatencyMaxSeconds, want, 0.15*want), "%v s, want %v", *results[0].LatencyMaxSeconds, want)
 
+	// Three consumers leave more than half of the records, which six then take longer to clear than their own backlog.
+	fewer := advise(t, keys, plan.Demand{Rate: 8000, ConsumerRate: 1000, Partitions: 6, Consumers: 3, To: 12})
+	assert.Check(t, near(fewer.Drain.SecondsPerHour, (8000-3000)/6000.0*3600, 200), fewer.Drain)
+
 	// Two consumers fall behind, but the six that can start before the pause do not.
 	a = advise(t, keys, plan.Demand{Rate: 5000, ConsumerRate: 1000, Partitions: 6, Consumers: 2, To: 12})
 	assert.Check(t, a.Today.Utilisation > 2 && a.Drain.SecondsPerHour == 0 && near(a.Drain.Seconds, 5, 0.1), a.Drain)
