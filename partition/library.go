@@ -20,6 +20,8 @@ type Library struct {
 	Version string // from which the facts were taken; empty unless the library is [Library.Known]
 
 	Overflow bool // whether the overflow router exists for its producer; but see Client.Explicit
+	// NamesPartition is where a producer's own code gives a record its partition.
+	NamesPartition string
 	// MetadataAge is how long a producer can go on using the old partition count.
 	MetadataAge time.Duration
 
@@ -84,7 +86,7 @@ var (
 	// Java is from ConsumerConfig and ProducerConfig in kafka-clients.
 	Java = &Library{
 		Name: "java", Title: "Java", Version: "4.4.0", names: []string{"spring-hashcode"},
-		Overflow: true, MetadataAge: 5 * time.Minute,
+		Overflow: true, NamesPartition: "ProducerRecord", MetadataAge: 5 * time.Minute,
 		Assignor: "range", Poll: javaPoll, RebalanceWait: 5 * time.Minute,
 		Share:          &ShareConsumer{API: "KafkaShareConsumer", SetGroup: "group.id=%s", Poll: javaPoll},
 		StartsAtLatest: true, Earliest: "auto.offset.reset=earliest", Latest: "auto.offset.reset=latest",
@@ -96,7 +98,7 @@ var (
 	// an assignor of its own, which evens out the number of tasks and ignores their load, as round-robin does.
 	KafkaStreams = &Library{
 		Name: "kafka-streams", Title: "Kafka Streams", Version: "4.4.0", names: []string{"ksqldb"},
-		Overflow: true, MetadataAge: 5 * time.Minute,
+		Overflow: true, NamesPartition: "a StreamPartitioner", MetadataAge: 5 * time.Minute,
 		Assignor: "round-robin", Threads: StreamThreads, RebalanceWait: 5 * time.Minute,
 		Poll: Polling{
 			Records: 1000, SetRecords: "consumer.max.poll.records=%d",
@@ -112,8 +114,9 @@ var (
 		Name: "librdkafka", Title: "librdkafka", Version: "2.16.0",
 		names: []string{"librdkafka-consistent", "librdkafka-murmur2", "librdkafka-murmur2-random", "librdkafka-fnv1a",
 			"librdkafka-fnv1a-random"},
-		MetadataAge: 5 * time.Minute,
-		Assignor:    "range", RebalanceWait: 5 * time.Minute,
+		NamesPartition: "the call to produce",
+		MetadataAge:    5 * time.Minute,
+		Assignor:       "range", RebalanceWait: 5 * time.Minute,
 		Poll: Polling{
 			Records: 1, Deadline: 5 * time.Minute, MaxDeadline: 24 * time.Hour, SetDeadline: "max.poll.interval.ms=%d",
 		},
@@ -125,9 +128,10 @@ var (
 	// no deadline. The group reads the cached metadata on a timer of its own, so a discovery can take two intervals.
 	Sarama = &Library{
 		Name: "sarama", Title: "sarama", Version: "1.61.1",
-		names:       []string{"sarama-reference", "sarama-crc32", "sarama-murmur2"},
-		MetadataAge: 10 * time.Minute,
-		Assignor:    "range", Threads: PartitionThreads, RebalanceWait: time.Minute,
+		names:          []string{"sarama-reference", "sarama-crc32", "sarama-murmur2"},
+		NamesPartition: "a config.Producer.Partitioner, because the default overwrites ProducerMessage.Partition",
+		MetadataAge:    10 * time.Minute,
+		Assignor:       "range", Threads: PartitionThreads, RebalanceWait: time.Minute,
 		StartsAtLatest: true,
 		Earliest:       "config.Consumer.Offsets.Initial = sarama.OffsetOldest",
 		Latest:         "config.Consumer.Offsets.Initial = sarama.OffsetNewest",
@@ -138,7 +142,7 @@ var (
 	// BlockRebalanceOnPoll does a rebalance wait. Without the strict option, a share fetch can exceed its limit.
 	FranzGo = &Library{
 		Name: "franz-go", Title: "franz-go", Version: "1.22.3", names: []string{"franz-go-sarama-hasher"},
-		Overflow: true, MetadataAge: 5 * time.Minute,
+		Overflow: true, NamesPartition: "a kgo.RecordPartitioner", MetadataAge: 5 * time.Minute,
 		Assignor: "cooperative-sticky",
 		Share: &ShareConsumer{
 			API: "franz-go", SetGroup: `kgo.ShareGroup("%s")`,
@@ -155,9 +159,10 @@ var (
 		Name: "kafka-go", Title: "kafka-go", Version: "0.4.51",
 		names: []string{"kafka-go-hash", "kafka-go-reference", "kafka-go-crc32", "kafka-go-crc32-consistent",
 			"kafka-go-murmur2", "kafka-go-murmur2-consistent"},
-		MetadataAge: 15 * time.Second,
-		Assignor:    "range",
-		Earliest:    "config.StartOffset = kafka.FirstOffset", Latest: "config.StartOffset = kafka.LastOffset",
+		NamesPartition: "a Writer.Balancer, because the writer ignores Message.Partition",
+		MetadataAge:    15 * time.Second,
+		Assignor:       "range",
+		Earliest:       "config.StartOffset = kafka.FirstOffset", Latest: "config.StartOffset = kafka.LastOffset",
 		FastDiscovery: "config.WatchPartitionChanges = true",
 	}
 
@@ -165,8 +170,9 @@ var (
 	// session timeout is the deadline for one record. Brokers allow 30 minutes (group.max.session.timeout.ms).
 	KafkaJS = &Library{
 		Name: "kafkajs", Title: "KafkaJS", Version: "2.2.4", names: []string{"kafkajs-legacy"},
-		MetadataAge: 5 * time.Minute,
-		Assignor:    "round-robin", Threads: PartitionThreads, RebalanceWait: time.Minute,
+		NamesPartition: "the partition field of the message",
+		MetadataAge:    5 * time.Minute,
+		Assignor:       "round-robin", Threads: PartitionThreads, RebalanceWait: time.Minute,
 		Poll: Polling{
 			Records: 1, Deadline: 30 * time.Second, MaxDeadline: 30 * time.Minute, SetDeadline: "sessionTimeout: %d",
 		},

@@ -105,6 +105,9 @@ func (r *runner) encodingFlag(s *input.Settings) {
 
 func (r *runner) clientFlag(s *input.Settings) {
 	r.flag("client,c NAME", clientUsage, func(name string) error {
+		if strings.Contains(name, ",") {
+			return fmt.Errorf("give one client; all producers of a topic must hash alike, as keyspread map --client %s shows", name)
+		}
 		client, err := parseClient(name)
 		s.Clients = []*partition.Client{client}
 		return err

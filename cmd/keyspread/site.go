@@ -58,6 +58,7 @@ func (r *runner) site(topic string, in *input.Input) views.Site {
 func (o *planOptions) site(r *runner, hasRealKeys bool) views.Site {
 	s := r.site(o.name, o.input)
 	s.PlanFile = r.output
+	s.SavedRate = o.base != nil && !r.isSet("rate") && o.traffic.Trace == nil && o.traffic.Timeline == nil
 	if in := o.input; in != nil {
 		p := in.Profile.Producer
 		hashed := p != nil && p.Exact && p.Client == o.topic.Client.Name

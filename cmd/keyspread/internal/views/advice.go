@@ -48,9 +48,22 @@ func (v planView) decisionLines() []string {
 		assumed = assumesEvenKeys
 	}
 	return append(v.diagnosis(),
-		join(" ", v.suspectKey(), v.coarseKey(), fragile, action),
+		join(" ", v.suspectKey(), v.coarseKey(), v.assumedInput(), fragile, action),
 		join(" ", v.effect(), v.overloadRisk(), v.order()),
 		v.migrationRisk(), join(" ", assumed, v.keyMargin()))
+}
+
+// assumedInput states what the request has left to a default, if that could change the answer. It is usually empty.
+func (v planView) assumedInput() string {
+	var hashing, rate string
+	if v.IgnoresKeys {
+		hashing = fmt.Sprintf("This assumes the default of %s, which ignores keys. If the producers hash them, name that "+
+			"partitioner; see keyspread map --clients.", v.Hashing.Client.Name)
+	}
+	if v.Site.SavedRate {
+		rate = fmt.Sprintf("This assumes the saved peak of %s. If a new key has raised it, give --rate.", v.rate(v.Demand.Rate))
+	}
+	return join(" ", hashing, rate)
 }
 
 const assumesEvenKeys = "This assumes a million equally busy keys. For skew, give an INPUT such as keys=1M,top-key=1%."
@@ -136,7 +149,7 @@ func (v planView) action() string {
 	if v.changeTo(p).switches() && !p.Choice.Routes() {
 		hashing = fmt.Sprintf("make every producer hash %s with the stock partitioner", cmp.Or(v.Site.KeyField, "the key"))
 	}
-	return join(" ", poll, orElse(v.insteadOfGrowth(true), hashing, routingOf(p), size), v.laterGroup(v.best))
+	return join(" ", poll, orElse(v.insteadOfGrowth(true), hashing, routingOf(p), size), v.laterGroup(v.best), v.canWait())
 }
 
 func (v planView) addsThreads(p *plan.Proposal) bool {
@@ -363,7 +376,11 @@ func (v planView) migrationRisk() string {
 	case c.shares() && !c.isNew():
 		return "The switch can lose records unless you follow the steps."
 	case c.pauses():
-		return "The switch moves keys, and can reorder their records unless you follow the steps. " + c.pauseLength()
+		moved := "keys"
+		if share := value(v.best.KeysMovedShare); share > 0 && !v.Site.Switches { // Otherwise today's partitions are unknown.
+			moved = units.FormatPercent(share) + " of the keys"
+		}
+		return "The switch moves " + moved + ", and can reorder their records unless you follow the steps. " + c.pauseLength()
 	}
 	return ""
 }
@@ -442,7 +459,8 @@ func (v planView) refusal() []string {
 		preferred = first.either()
 	}
 	if v.moves() {
-		lift = "move to a new topic with " + sizeOf(v.Binding.Plan)
+		lift = fmt.Sprintf("move to a new topic with %s, of which the busiest would run at %s", sizeOf(v.Binding.Plan),
+			units.FormatPercent(v.Binding.Plan.Utilisation))
 	} else if b := v.Binding; b != nil {
 		lift = fmt.Sprintf("use %s for %s", v.liftingFlag(), sizeOf(b.Plan))
 		if v.grows(b.Plan) {

@@ -21,7 +21,8 @@ func (v planView) decision() *reports.Decision {
 	other := v.alternative()
 	switch {
 	case v.best.Feasible:
-		d.Action = join(" ", orElse(v.insteadOfGrowth(false), v.instruction(startingPlan(v.best))), v.laterGroup(v.best))
+		now := orElse(v.insteadOfGrowth(false), v.instruction(startingPlan(v.best)))
+		d.Action = join(" ", now, v.laterGroup(v.best), v.canWait())
 		d.Cost = v.cost("It", v.best)
 	case other != nil:
 		d.Action = v.noPlan(other)
@@ -181,6 +182,12 @@ func (v planView) caution() string {
 	if v.AssumedKeys {
 		doubts = append(doubts, "This assumes a million equally busy keys. Real keys can need much more.")
 	}
+	if v.IgnoresKeys {
+		doubts = append(doubts, "This assumes producers that ignore the key, so that no key keeps its order.")
+	}
+	if v.Site.SavedRate {
+		doubts = append(doubts, "This assumes that the peak rate has not risen since the last plan.")
+	}
 	doubts = append(doubts, v.keyMargin())
 	if v.Site.Switches && v.Today != nil {
 		doubts = append(doubts, "Today's load is that of plain hashing, which the producers may not use.")
@@ -288,14 +295,18 @@ func (v planView) cost(subject string, p *plan.Proposal) string {
 	takes.add(v.addsThreads(p) || c.shares(), "a change to the consumer's code")
 	takes.add(c.routes() || c.switches() || c.dropsKey() || v.moves(), "a change to every producer")
 	takes.add(!c.isNew() && (p.Poll != nil || v.needsRepair()), "a restart of consumers")
+	var growth string
+	if p.ConsumersToday > 0 {
+		growth = fmt.Sprintf("Growth takes another %s.", units.Plural(p.Consumers-p.ConsumersToday, "consumer"))
+	}
 	if takes == nil {
-		return "Nothing."
+		return cmp.Or(growth, "Nothing.")
 	}
 	text := subject + " takes " + takes.String()
-	if !c.isNew() && consumers <= 0 {
+	if !c.isNew() && consumers <= 0 && p.ConsumersToday == 0 {
 		text += ", but no more consumers"
 	}
-	text += "."
+	text = join(" ", text+".", growth)
 	if c.pauses() || v.moves() {
 		text += " " + c.pauseLength()
 	}

@@ -21,10 +21,9 @@ func (c change) prepareProducers() reports.Step {
 	case c.usesJar():
 		how = "Add the keyspread-partitioner jar."
 	case library == partition.Librdkafka:
-		how = "In Python, use the module keyspread.py from the guide. In another language, name each record's " +
-			"partition by this rule. " + c.routingRule()
+		how = join(" ", c.routingRule(), "For Python, the guide has this rule as a module, keyspread.py.")
 	default:
-		how = "Name each record's partition by this rule. " + c.routingRule()
+		how = c.routingRule()
 	}
 	if c.to.Pools != nil {
 		quotas = fmt.Sprintf("Enforce the quotas in %s with a token bucket for each tenant.", c.PlanFile)
@@ -32,11 +31,9 @@ func (c change) prepareProducers() reports.Step {
 	if c.to.Choice == plan.Overflow {
 		limits = "Overflow does not work with acks=0."
 	}
-	if c.maxProducers > 0 {
-		limits += fmt.Sprintf(" At this rate, it holds for up to about %s.", units.Plural(c.maxProducers, "producer"))
-	}
-	const build = "Build and test producers that follow the plan, but do not deploy them yet."
-	return reports.Step{Text: join(" ", build, how, quotas, limits, `See "keyspread guide deploy".`)}
+	const build = "Build and test producers that follow the plan, but do not deploy them yet. Stop here if the " +
+		"topic is compacted or joined."
+	return reports.Step{Text: join(" ", build, how, quotas, limits, c.fleetLimit, `See "keyspread guide deploy".`)}
 }
 
 // usesJar reports whether our Java partitioner runs the plan. It cannot see a record's tenant, and Kafka
@@ -47,15 +44,20 @@ func (c change) usesJar() bool {
 
 // routingRule says what a producer without our code must do. The guide has the details.
 func (c change) routingRule() string {
+	where := "Name each record's partition."
+	if library := c.client.Library(); library.Known() {
+		where = fmt.Sprintf("Name each record's partition in %s.", library.NamesPartition)
+	}
+	hash := fmt.Sprintf("as the client does (%s)", c.client.Hash.Name)
 	switch {
 	case c.to.Pools != nil:
-		return "Hash each key over the partitions of its tenant."
+		return fmt.Sprintf("%s Hash each key %s, but over the partitions of its tenant.", where, hash)
 	case c.to.Choice == plan.Isolated:
-		return fmt.Sprintf(`Give each key under "isolated" in %s its own partition, from %d upwards. Place all other `+
-			"records as the client would if the topic had %[2]d partitions.", c.PlanFile, c.to.Partitions-c.to.Reserved)
+		return fmt.Sprintf(`%s Give each key under "isolated" in %s its own partition, from %d upwards. Hash all other `+
+			"keys %s, but over %[3]d partitions.", where, c.PlanFile, c.to.Partitions-c.to.Reserved, hash)
 	}
-	return fmt.Sprintf(`Send each key under "table" in %s to its partitions in turn, and let the client place all `+
-		"other records.", c.PlanFile)
+	return fmt.Sprintf(`%s Send each key under "table" in %s to its partitions in turn, and leave all other records to `+
+		"the client's own partitioner.", where, c.PlanFile)
 }
 
 func (c change) deployPartitioner() reports.Step {
@@ -78,15 +80,16 @@ func (c change) deployPartitioner() reports.Step {
 	return s
 }
 
-// maxProducers returns the size of the fleet that fills a partition's budget with the one record per decay time that
-// each producer sends to see the offset. It returns 0 without overflow, or if the size of records is unknown.
-func (v planView) maxProducers() int64 {
+// fleetLimit says how many producers an overflow plan allows. Each sends one record per decay time to a hot key's own
+// partition, to see its offset. The result is empty for other plans, and if the size of records is unknown.
+func (v planView) fleetLimit() string {
 	if v.Plan == nil || v.Overflow == nil || v.Overflow.ByBytes && v.Demand.RecordBytes == 0 {
-		return 0
+		return ""
 	}
 	records := v.Overflow.PartitionRate * v.Overflow.DecaySeconds
 	if v.Overflow.ByBytes {
 		records /= v.Demand.RecordBytes
 	}
-	return int64(max(1, units.Round(records, 2)))
+	return fmt.Sprintf("With more than about %s, overflow would divert too little.",
+		units.Plural(int64(max(1, units.Round(records, 2))), "producer"))
 }

@@ -116,7 +116,7 @@ func (v planView) remarks() []string {
 	}
 	var live reports.Document
 	v.addEvidence(&live, true)
-	return nonEmpty(slices.Concat([]string{v.otherSpeeds(true), v.largestKey()}, live.Notes,
+	return nonEmpty(slices.Concat([]string{v.fleetLimit(), v.otherSpeeds(true), v.largestKey()}, live.Notes,
 		[]string{v.oversizedWait(), threads}, v.tenantVerdicts()))
 }
 

@@ -27,6 +27,7 @@ type Site struct {
 
 	PlanFile   string // where the plan is, or will be, saved as JSON
 	Save       string // the command that writes PlanFile; empty if this run does
+	SavedRate  bool   // the rate is that of an earlier plan, because the input has none
 	Live       bool   // the input is the topic itself
 	FieldFlags string // the flags that select its keys and tenants, each after a space
 }
@@ -52,7 +53,7 @@ type change struct {
 	later     string
 	forReview bool // the reader does not run this command
 
-	maxProducers int64 // for which an overflow plan holds; 0 if unknown
+	fleetLimit string // see planView.fleetLimit
 }
 
 // procedure returns the steps of the best plan, or those to a new topic. It has none for any other refusal.
@@ -84,7 +85,7 @@ func (v planView) changeTo(p *plan.Proposal) change {
 	c.later = v.laterGroup(p)
 	c.consumer = cmp.Or(v.Demand.Consumer(), c.client.Library())
 	c.findings = v.Findings
-	c.maxProducers = v.maxProducers()
+	c.fleetLimit = v.fleetLimit()
 	c.instead = v.insteadOfGrowth(false)
 	if v.Today != nil {
 		c.today.Consumers = v.Today.Consumers
@@ -168,7 +169,7 @@ func (c change) procedure() reports.Procedure {
 			steps = append(steps, s)
 		}
 	}
-	add(c.assumptions() != nil || c.instead != "", "confirm-consumers", c.confirmConsumers)
+	add(c.assumptions() != nil || c.instead != "" || c.growsUnderStreams(), "confirm-consumers", c.confirmConsumers)
 	add(c.routes() && c.Save != "", "save-plan", c.savePlan)
 	add(c.routes(), "prepare-producers", c.prepareProducers)
 	add(c.groups.needsRepair(), "repair-consumers", c.repairConsumers)
@@ -252,8 +253,14 @@ func (c change) assumptions() (list []string) {
 	return list
 }
 
+func (c change) growsUnderStreams() bool { return c.grows() && c.consumer == partition.KafkaStreams }
+
 func (c change) confirmConsumers() reports.Step {
-	var instead, confirm string
+	var instead, confirm, state string
+	if c.growsUnderStreams() && !c.today.Joined && !c.today.Compacted {
+		state = "If the application has state, stop here: after the topic has grown, it would not start again, because " +
+			"its changelog topics keep today's partition count."
+	}
 	if c.instead != "" {
 		instead = fmt.Sprintf("First try to %s. If that works, stop here.", c.instead)
 	}
@@ -261,7 +268,7 @@ func (c change) confirmConsumers() reports.Step {
 		confirm = fmt.Sprintf("Confirm that %s. If not, stop here%s.",
 			strings.Join(list, ", and that "), c.hint(", and plan with --processing-time"))
 	}
-	return reports.Step{Text: join(" ", instead, confirm)}
+	return reports.Step{Text: join(" ", instead, confirm, state)}
 }
 
 func (c change) dropKey() reports.Step {
@@ -303,10 +310,6 @@ func (c change) configureConsumers() reports.Step {
 	if c.grows() {
 		s.Text = "Restart the consumers of every group, so that they find new partitions soon and skip nothing."
 		settings = []string{library.Earliest, library.FastDiscovery}
-	}
-	if c.grows() && library.Threads == partition.StreamThreads {
-		s.Text += " If the application has state, stop here: it would not start again, because its changelog topics " +
-			"keep today's partition count." + c.hint(" Plan with --joined in that case.")
 	}
 	if !c.shares() {
 		settings = append(settings, pollSettings(library, false, c.to.Poll)...)

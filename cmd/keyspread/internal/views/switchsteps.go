@@ -52,13 +52,15 @@ func (c change) pauseProducers() reports.Step {
 		"at the peak, so the drain takes %s (calculated). %s", c.drainTime(), rest)}
 }
 
-// groupArgument names a group of the topic, or is a placeholder if the input has not shown any.
-func (c change) groupArgument() string {
+// groupID names the group that the plan is for, or is a placeholder if the input has not shown any.
+func (c change) groupID() string {
 	if len(c.groups.Active) > 0 {
-		return "--group " + input.ShellQuote(c.groups.Active[0].Name)
+		return c.groups.Active[0].Name
 	}
-	return "--group GROUP"
+	return "GROUP"
 }
+
+func (c change) groupArgument() string { return "--group " + input.ShellQuote(c.groupID()) }
 
 // exportOffsets and importOffsets start a share group where today's group has stopped, so that the producers can go
 // on. By itself, a share group would start at the end of the topic, and skip the backlog.
@@ -104,32 +106,42 @@ func (c change) newTopicProcedure() reports.Procedure {
 		}
 	}
 	create := next.createTopic()
-	create.Text = "Create a new topic, with the same configuration as the old one."
+	create.Text = "Create a new topic. Add any other settings of the old one to this command, and copy its ACLs."
 	add(c.instead != "", "confirm-consumers", c.confirmConsumers())
 	add(true, "create-topic", create)
 	add(true, "copy-records", reports.Step{Text: fmt.Sprintf("Start a job that copies %s to %s, from the beginning and "+
 		"in order, with tombstones, headers and timestamps. Its producer must hash the keys as the %s client does. "+
 		"MirrorMaker does not, because it keeps the partition numbers.", c.Topic, next.Topic, c.client.Name)})
+	groups, takeOver := "each group", fmt.Sprintf("Subscribe the consumers to %s.", next.Topic)
+	if c.today.Joined {
+		groups = "each group that has no such state"
+		takeOver = fmt.Sprintf("Give the new application the real outputs, and subscribe any other consumers to %s.", next.Topic)
+	}
 	add(c.today.Joined, "rebuild-state", reports.Step{Text: "Move every topic that is joined with this one in the same " +
-		"way, to the same count. State that is kept by partition must be rebuilt: let a second instance with a new " +
-		"group read the new topics from the beginning, and discard its output until the switch. It then takes " +
-		"the place of the old instance, and keeps its own offsets."})
+		"way, to the same count. State that is kept by partition must be rebuilt. So start a new application beside the " +
+		"old one, with another group ID (application.id in Kafka Streams). It reads the new topics from the beginning, " +
+		"and writes to scratch topics, with its other effects turned off. Wait until it has caught up."})
 	add(true, "pause-producers", c.pauseProducers())
 	add(true, "drain", reports.Step{
 		Text: "Wait until LAG is 0 for the copy and in every group, and until the consumers are idle. Then shut down " +
-			"the copy and the consumers.",
+			"the copy and all consumers.",
 		Command: c.tool("kafka-consumer-groups.sh", "--describe --all-groups"),
 	})
 	add(true, "set-offsets", reports.Step{
-		Text: "Start each group at the end of the new topic, because it has already processed the copied records.",
+		Text: "Start " + groups + " at the end of the new topic, because it has already processed the copied records.",
 		Command: c.tool("kafka-consumer-groups.sh", fmt.Sprintf("--reset-offsets --to-latest --execute %s --topic %s",
 			c.groupArgument(), input.ShellQuote(next.Topic))),
 	})
 	run := reports.Step{Text: "Run the consumers."}
 	if c.to.Consumers > 0 {
+		// Unlike the group of any other new topic, this one must not start at the beginning if it has no offsets.
+		next.today.Partitions = c.to.Partitions
 		run = next.runConsumers()
+		if poll := pollSettings(c.settings(), false, c.to.Poll); poll != nil {
+			run = c.withSettings(run, poll...)
+		}
 	}
-	run.Text = join(" ", fmt.Sprintf("Subscribe the consumers to %s.", next.Topic), run.Text)
+	run.Text = join(" ", takeOver, run.Text)
 	add(true, "run-consumers", run)
 	add(true, "resume-producers", reports.Step{Text: fmt.Sprintf("Start the producers, writing to %s.", next.Topic)})
 	add(true, "verify", c.checkLag())
@@ -152,4 +164,16 @@ func (v planView) laterGroup(p *plan.Proposal) string {
 	}
 	return fmt.Sprintf("When the rate reaches %s, add consumers, up to %d at the horizon.",
 		v.rate(units.Round(p.Headroom.TodayRate, 3)), p.Consumers)
+}
+
+// canWait says that only growth makes a change necessary. It is usually empty.
+func (v planView) canWait() string {
+	today := v.Find(plan.Today)
+	if today.Headroom == nil || v.changeTo(v.best).isEmpty() || today.Poll != nil || v.Demand.LatencyP99Seconds > 0 {
+		return ""
+	}
+	if rate := today.Headroom.Rate; v.Demand.Rate < rate && rate < v.Need.Rate {
+		return fmt.Sprintf("Without any change, the topic stays within the limit up to %s.", v.rate(units.Round(rate, 3)))
+	}
+	return ""
 }

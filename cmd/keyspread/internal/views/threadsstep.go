@@ -8,6 +8,9 @@ import (
 	"github.com/keyspread/keyspread/reports"
 )
 
+// commitRule is for a pool of the team's own. Automatic commits would pass records that are still in the pool.
+const commitRule = "Turn off automatic commits, and commit an offset only when all earlier records of its partition are done."
+
 // withThreads adds to the step that runs the consumers how they get their threads. The simulator gives each consumer
 // one pool for all its partitions and keys, so a library that binds keys to threads does not deliver the plan.
 func (c change) withThreads(s reports.Step) reports.Step {
@@ -19,29 +22,40 @@ func (c change) withThreads(s reports.Step) reports.Step {
 	case c.consumer == partition.Java:
 		how = `Use SmallRye Reactive Messaging 4.36 or later, which is part of Quarkus, with these properties. ` +
 			`Give the handler @Incoming("records") and @Blocking(value = "handlers", ordered = false).`
+		if !c.isNew() {
+			how += " Keep the ID of today's group, or the consumers would not resume from its offsets."
+		}
 		if ordered {
 			how += " Do not read keys as byte[], or they lose their order."
 		}
 		how += " Spring's concurrency adds consumers, not threads."
-		s.Properties = append(s.Properties, c.smallRyeProperties(ordered)...)
+		s.Properties = c.smallRyeProperties(s.Properties, ordered)
 	case ordered:
 		how = "Each consumer needs one pool, in which any free thread takes the next key that no other thread has. " +
-			"Binding keys to threads by a hash would not give the planned utilisation. Commit only finished offsets."
+			"Binding keys to threads by a hash would not give the planned utilisation. " + commitRule
 	default:
-		how = "Each consumer needs one pool, in which any free thread takes the next record. Commit only finished offsets."
+		how = "Each consumer needs one pool, in which any free thread takes the next record. " + commitRule
 	}
 	s.Text = join(" ", s.Text, how, `See "keyspread guide deploy".`)
 	return s
 }
 
-// smallRyeProperties returns the settings for the simulated pool. Package fidelity runs the library with them.
-func (c change) smallRyeProperties(ordered bool) []string {
+// smallRyeProperties returns the settings for the simulated pool, after those of the Kafka consumer that it takes over.
+// Package fidelity runs the library with them.
+func (c change) smallRyeProperties(consumer []string, ordered bool) (properties []string) {
 	const channel = "mp.messaging.incoming.records."
-	properties := []string{
+	if c.grows() { // An earlier step has given these to the consumers that SmallRye replaces.
+		consumer = append(consumer, partition.Java.Earliest, partition.Java.FastDiscovery)
+	}
+	source := []string{"connector=smallrye-kafka", "topic=" + c.Topic, "group.id=" + c.groupID()}
+	for _, setting := range append(source, consumer...) {
+		properties = append(properties, channel+setting)
+	}
+	properties = append(properties,
 		fmt.Sprint("smallrye.messaging.worker.handlers.max-concurrency=", c.to.Threads),
 		// By default the channel fails if a fetched record waits for a minute, as it can in a backlog.
-		channel + "throttled.unprocessed-record-max-age.ms=0",
-	}
+		channel+"throttled.unprocessed-record-max-age.ms=0",
+	)
 	if !ordered {
 		return properties
 	}

@@ -46,7 +46,7 @@ type handled struct{ id, consumer, running, start, end int }
 func (l *lab) testJavaThreads(t *testing.T) {
 	cluster := l.Cluster
 	cluster.CreateTopic(t, threadsTopic, threadsPartitions, 1)
-	cmd := exec.Command(filepath.Join(l.bin, "keyspread"), "plan", "example:airports", "--format=json",
+	cmd := exec.Command(filepath.Join(l.bin, "keyspread"), "plan", "example:airports", "--format=json", "--topic="+threadsTopic,
 		fmt.Sprint("--partitions=", threadsPartitions), fmt.Sprint("--consumers=", threadsConsumers),
 		fmt.Sprint("--rate=", threadsRate, "/s"), fmt.Sprint("--processing-time=", threadsWork))
 	var p planFile
@@ -77,10 +77,7 @@ func startSmallRye(t *testing.T, cluster *servertest.Cluster, text string, prope
 	annotations := regexp.MustCompile(`@\w+\(.*?\)`).FindAllString(text, -1)
 	assert.Equal(t, len(annotations), 2, text)
 	properties = slices.Concat(properties, []string{ // These are the settings of any channel.
-		"mp.messaging.incoming.records.connector=smallrye-kafka",
 		"mp.messaging.incoming.records.bootstrap.servers=" + cluster.Addr,
-		"mp.messaging.incoming.records.topic=" + threadsTopic,
-		"mp.messaging.incoming.records.group.id=" + threadsTopic,
 		"mp.messaging.incoming.records.auto.offset.reset=earliest",
 		"mp.messaging.incoming.records.value.deserializer=org.apache.kafka.common.serialization.StringDeserializer",
 	})
@@ -92,6 +89,7 @@ func startSmallRye(t *testing.T, cluster *servertest.Cluster, text string, prope
 			assert.Assert(t, strings.Contains(string(code), names.ReplaceAllString(annotation, numbered)), annotation)
 		}
 		for _, property := range properties {
+			property = strings.Replace(property, "=GROUP", "="+threadsTopic, 1)
 			args = append(args, "-D"+names.ReplaceAllString(property, numbered))
 		}
 	}
