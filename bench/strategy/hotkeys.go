@@ -357,6 +357,18 @@ func (s *Isolated) Builder(info StreamInfo) (partition.Builder, error) {
 		Hot: hot, Detect: online, Partitions: cmp.Or(s.Partitions, 1), OwnTopic: s.Topic != "",
 		Name: s.Topic, Consumers: s.Consumers, RoundRobin: s.Place == "round-robin",
 	}
+	if isolated.RoundRobin && s.Keys != nil { // Listed keys take their turns in the order of the list, as in a plan file.
+		keys, err := findKeys(info, s.Keys)
+		if err != nil {
+			return nil, err
+		}
+		turns := salting.Table{}
+		for i, key := range keys {
+			turns[key] = []int{i % isolated.Partitions}
+		}
+		isolated.RoundRobin = false
+		isolated.Within = turns.Builder(info.ClientBuilder())
+	}
 	if s.Salts > 1 {
 		within := salting.Salted{Hot: hot, Salts: s.Salts, Encoding: info.Topic.Encoding, Seed: info.Seed}
 		if online != nil {
