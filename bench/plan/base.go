@@ -2,6 +2,7 @@ package plan
 
 import (
 	"cmp"
+	"math"
 	"slices"
 
 	"github.com/keyspread/keyspread/bench/finding"
@@ -15,6 +16,9 @@ type Deployment struct {
 	// Remedy is a routing, [NoKey] or [ShareGroup]. It is empty for plain hashing and an ordinary group.
 	Remedy  Choice
 	Routing *deploy.Plan // what the producers have loaded; required
+	// HorizonRate is the rate that the plan has expected after growth, or 0. Traffic that has since grown towards that
+	// rate has used up a part of Demand.HorizonYears.
+	HorizonRate float64
 }
 
 // Deployed returns the demand from which to plan again, once the first plan of a has been carried out. The topic, the
@@ -27,6 +31,9 @@ func (a *Advice) Deployed() (Demand, error) {
 	d, best := a.Demand, a.Plans[0]
 	remedy := best.Remedy()
 	d.Base = &Deployment{Remedy: remedy, Routing: a.Routing}
+	if d.growth() > 1 {
+		d.Base.HorizonRate = d.designRate()
+	}
 	d.Partitions = a.Routing.Partitions
 	d.Consumers = cmp.Or(best.ConsumersToday, best.Consumers)
 	d.Threads = best.Threads
@@ -73,8 +80,30 @@ func (d *Demand) keeps(c Choice) Choice {
 	return ""
 }
 
+// canFollow reports whether a choice applies after the deployed remedy. Nobody goes back from a null key or a share
+// group for capacity, so after those only the sizes can change.
+func (d *Demand) canFollow(c Choice) bool {
+	switch d.deployedRemedy() {
+	case ShareGroup:
+		return c == Today || c == ShareGroup
+	case NoKey:
+		return !c.Routes() && !c.IgnoresOrder()
+	}
+	return true
+}
+
 // remedyOf is like [Proposal.Remedy] for a choice.
 func (d *Demand) remedyOf(c Choice) Choice { return (&Proposal{Choice: c, Keeps: d.keeps(c)}).Remedy() }
+
+// shortenHorizon leaves the years until Rate reaches that of the deployed plan's horizon. If the horizon began again
+// with each plan, a topic that grows as expected would always need more partitions.
+func (d *Demand) shortenHorizon() {
+	if d.Base == nil || d.Base.HorizonRate == 0 || d.GrowthPerYear <= 0 {
+		return
+	}
+	left := math.Log(d.Base.HorizonRate/d.Rate) / math.Log1p(d.GrowthPerYear)
+	d.HorizonYears = min(max(0, left), d.HorizonYears)
+}
 
 // hashedToday returns the number of partitions over which today's producers hash the keys that they do not route.
 func (d *Demand) hashedToday() int {
@@ -96,6 +125,12 @@ func layoutToday(d *Demand, s source) (allocation, error) {
 	case routing.Client != s.Client.Name:
 		return allocation{}, finding.Conflict("client", "base", "remove one of them",
 			"the deployed plan is for %s", routing.Client)
+	case d.Base.Remedy.IgnoresOrder() && !d.Unordered:
+		return allocation{}, finding.Conflict("unordered", "base", "remove one of them",
+			"the deployed plan (%s) keeps no order", d.Base.Remedy)
+	case d.Choice != "" && !d.canFollow(d.Choice):
+		return allocation{}, finding.Conflict("choice", "base", "remove one of them",
+			"after %s, a plan changes only the sizes", d.Base.Remedy)
 	case len(routing.Tenants) > 0 && !s.Keys.HasTenants():
 		return allocation{}, finding.Invalid("perTenant", "name the field that is the tenant", "the keys have no tenants")
 	}

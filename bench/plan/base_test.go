@@ -5,6 +5,7 @@ import (
 
 	"gotest.tools/v3/assert"
 
+	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
@@ -93,5 +94,56 @@ func TestRoutedKeyHasGone(t *testing.T) {
 		today := again.Find(plan.Today)
 		assert.Check(t, near(today.Simulation.MeanUtilisation, today.Utilisation, 0.03), summary(again))
 		assert.Equal(t, today.Utilisation > 0.57, choice == plan.Isolated, "the reserved partition takes no other key")
+	}
+}
+
+// The keys of the table come in the order a, b, c, but the plan places the largest first. With several partitions for
+// each consumer, that order decides the load.
+func TestIsolatedKeysAreSimulatedInPlace(t *testing.T) {
+	records := users(2000)
+	records["a"], records["b"], records["c"] = 1500, 2500, 6000
+	d := plan.Demand{Rate: 3000, ConsumerRate: 1000, Partitions: 12, Consumers: 6, MaxConsumers: 6, Choice: plan.Isolated}
+	p := advise(t, weighted(t, records), d).Plans[0]
+	assert.Equal(t, p.Reserved, 3)
+	assert.Check(t, near(p.Simulation.MeanUtilisation, p.Utilisation, 0.02), p.Simulation.MeanUtilisation)
+}
+
+func TestDedicatedTenantHasGone(t *testing.T) {
+	first := advise(t, tenantKeys(t, 3000, 100, 100), plan.Demand{Rate: 3000, ConsumerRate: 1000, Choice: plan.PerTenant})
+	first.Routing.Partitions++
+	first.Routing.Tenants["gone"] = deploy.TenantPlan{Partitions: 1}
+	d, err := first.Deployed()
+	assert.NilError(t, err)
+	assert.Check(t, advise(t, tenantKeys(t, 3000, 100, 100), d).Find(plan.Today).Simulation != nil)
+}
+
+// A year into a plan for two, the topic is on course. The horizon must not start again, and ask for more partitions.
+func TestHorizonStays(t *testing.T) {
+	keys := weighted(t, users(5000))
+	first := advise(t, keys, plan.Demand{Rate: 2000, ConsumerRate: 1000, GrowthPerYear: 1, HorizonYears: 2})
+	d, err := first.Deployed()
+	assert.NilError(t, err)
+	for rate, want := range map[float64]float64{1000: 4000, 4000: 8000, 9000: 9000} {
+		d.Rate = rate
+		again := advise(t, keys, d)
+		assert.Check(t, near(again.Need.Rate, want, 1e-6), "at %v: %v", rate, again.Need.Rate)
+		assert.Equal(t, again.Plans[0].Partitions, first.Plans[0].Partitions)
+	}
+}
+
+// No plan leads back from a null key or a share group, so the request is refused instead of being ignored.
+func TestNoWayBackToOrder(t *testing.T) {
+	keys := &traffic.Traffic{Keys: withWhale(t, 2000, 0.18)}
+	for _, choice := range []plan.Choice{plan.NoKey, plan.ShareGroup} {
+		first := advise(t, keys.Keys, plan.Demand{Rate: 4000, ConsumerRate: 1000, Partitions: 6, Choice: choice})
+		d, err := first.Deployed()
+		assert.NilError(t, err)
+		isolated, ordered := d, d
+		isolated.Choice = plan.Isolated
+		ordered.Unordered = false
+		for _, d := range []plan.Demand{isolated, ordered} {
+			_, err = plan.Advise(t.Context(), keys, java(t), d)
+			assert.ErrorType(t, err, new(finding.FieldError))
+		}
 	}
 }

@@ -145,7 +145,9 @@ func scaled(source *partition.KeyTable, factor func(key int, tenant string) floa
 			if err := table.Count(key, records, bytes); err != nil {
 				return nil, err
 			}
-			table.Attribute(key, index[load.Tenant], records, bytes)
+			if len(index) > 0 {
+				table.Attribute(key, index[load.Tenant], records, bytes)
+			}
 		}
 	}
 	return table, nil

@@ -263,6 +263,7 @@ func New(t *traffic.Traffic, topic partition.Topic, d Demand) (*Planner, error) 
 	case s.measured:
 		d.Rate = s.peak() / float64(s.width) * 1e9
 	}
+	d.shortenHorizon()
 	if err := d.checkRates(); err != nil {
 		return nil, err
 	}

@@ -79,9 +79,7 @@ type remedy struct {
 func (p *Planner) choices() []Choice {
 	d := p.demand
 	return slices.DeleteFunc(Choices(), func(c Choice) bool {
-		// Nobody goes back from these two for capacity, so only the sizes can change.
-		if deployed := d.deployedRemedy(); deployed == ShareGroup && c != Today && c != ShareGroup ||
-			deployed == NoKey && (c.Routes() || c.IgnoresOrder()) {
+		if !d.canFollow(c) {
 			return true
 		}
 		switch c {

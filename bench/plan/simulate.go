@@ -257,6 +257,9 @@ func (p *Planner) experiment(a allocation, t *traffic.Traffic, seed uint64) *ben
 	if a.overflow != nil {
 		t.Producers = typicalFleet
 	}
+	if a.deployed != nil {
+		t = withRouted(t, a.deployed)
+	}
 	e := &bench.Experiment{
 		Traffic: t,
 		Topic:   partition.Topic{Client: p.source.Client, Encoding: p.source.Encoding, Partitions: a.partitions},
@@ -317,46 +320,57 @@ func (p *Planner) setStrategy(e *bench.Experiment, a allocation) {
 		}
 		s = &strategy.Overflow{KeyRate: o.KeyRate, PartitionRate: &o.PartitionRate, Decay: decay, ByBytes: o.ByBytes}
 	case routing.Isolated != nil:
-		hot := strategy.HotSelection{Keys: namesIn(&e.Topic, present(e.Traffic.Keys, routing.Isolated.Keys))}
-		if hot.Keys == nil { // No key is that hot, so the partitions stay reserved and idle.
-			hot.Above = &strategy.Threshold{Rate: traffic.MaxRate}
-		}
+		hot := strategy.HotSelection{Keys: namesIn(&e.Topic, routing.Isolated.Keys)}
 		s = &strategy.Isolated{HotSelection: hot, Partitions: routing.Isolated.Partitions, Place: "round-robin"}
 	case routing.Table != nil:
-		s = tableStrategy(e, routing.Table)
+		s = tableStrategy(&e.Topic, routing.Table)
 	case len(routing.Tenants) > 0:
 		s = tenantStrategy(routing.Tenants)
 	}
 	e.Strategies = []strategy.Strategy{s}
 }
 
-// present returns the listed keys that are in a table. A key of a deployed plan may have gone quiet since, while a
-// strategy takes an unknown key for a typing error.
-func present(keys *partition.KeyTable, listed []partition.KeyText) []partition.KeyText {
-	serialised := func(k partition.KeyText) string {
-		key, _ := k.Bytes() // The planner has written the key, or deploy.Plan.Check has read it.
-		return string(key)
+// withRouted returns traffic whose table has every key and tenant that a deployed routing names. Some may have gone quiet
+// since, and a strategy would take them for typing errors. They get no records.
+func withRouted(t *traffic.Traffic, routing *deploy.Plan) *traffic.Traffic {
+	listed := slices.Clone(cmp.Or(routing.Isolated, new(deploy.IsolatedKeys)).Keys)
+	for _, r := range routing.Table {
+		listed = append(listed, r.KeyText)
 	}
 	missing := map[string]bool{}
 	for _, k := range listed {
-		missing[serialised(k)] = true
+		key, _ := k.Bytes() // deploy.Plan.Check has read it.
+		missing[string(key)] = true
 	}
-	for key := 0; key < keys.Len() && len(missing) > 0; key++ {
-		delete(missing, string(keys.Key(key)))
+	for key := 0; key < t.Keys.Len() && len(missing) > 0; key++ {
+		delete(missing, string(t.Keys.Key(key)))
 	}
-	return slices.DeleteFunc(slices.Clone(listed), func(k partition.KeyText) bool { return missing[serialised(k)] })
+	tenants := slices.DeleteFunc(slices.Sorted(maps.Keys(routing.Tenants)), func(name string) bool {
+		return slices.Contains(t.Keys.TenantNames(), name)
+	})
+	if len(missing)+len(tenants) == 0 {
+		return t
+	}
+	// The table is shared, so the additions go to a copy. None of this can fail, because no count grows.
+	whole := *t
+	whole.Keys, _ = scaled(t.Keys, func(int, string) float64 { return 1 })
+	whole.Keys.SetTenants(slices.Concat(t.Keys.TenantNames(), tenants))
+	for _, key := range slices.Sorted(maps.Keys(missing)) {
+		_, _ = whole.Keys.Add([]byte(key), 0, 0, 0)
+	}
+	for i, name := range tenants { // A simulation knows a tenant only by its keys.
+		_, _ = whole.Keys.Add([]byte("no records of "+name), 0, 0, len(t.Keys.TenantNames())+i)
+	}
+	return &whole
 }
 
-func tableStrategy(e *bench.Experiment, routes []deploy.Route) strategy.Strategy {
+func tableStrategy(topic *partition.Topic, routes []deploy.Route) *strategy.LoadAware {
 	var keys []partition.KeyText
 	for _, r := range routes {
 		keys = append(keys, r.KeyText)
 	}
-	if len(present(e.Traffic.Keys, keys)) == 0 {
-		return &strategy.KeyHash{}
-	}
 	s := new(strategy.LoadAware)
-	for i, name := range namesIn(&e.Topic, keys) {
+	for i, name := range namesIn(topic, keys) {
 		s.Table = append(s.Table, strategy.Route{Key: name, Partitions: routes[i].Partitions})
 	}
 	return s
