@@ -84,7 +84,8 @@ func Load(r io.Reader) (*Plan, error) {
 		return nil, wrongSchema(file.Schema)
 	}
 	if file.Overflow.Producers != nil { // The file's decay time and its promises are those of another router.
-		return nil, errors.New("plan: overflow.producers belongs to an earlier router, which needed a producer count: plan again")
+		return nil, errors.New("plan: overflow.producers belongs to an earlier router, which needed a producer count: " +
+			"plan again")
 	}
 	p := new(Plan)
 	if len(file.Plans) == 0 {

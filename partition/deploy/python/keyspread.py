@@ -48,6 +48,7 @@ class Router:
         """Returns the partition argument of Producer.produce for a serialised key: bytes, str or None."""
         if self._tenants and tenant is None:
             raise ValueError("the plan dedicates partitions to tenants, so pass the record's tenant")
+        tenant = tenant.decode() if isinstance(tenant, bytes) else str(tenant)  # A header is bytes, and an ID a number.
         if time.monotonic() > self._next_count:
             try:
                 self._count_partitions(timeout=1)

@@ -35,7 +35,10 @@ def run(case):
                     key = key.decode()
                 except UnicodeDecodeError:
                     pass
-            partitions.append(router.partition(key, record["Tenant"]))
+            tenant = record["Tenant"]
+            if i % 3 == 0 and tenant is not None:  # A tenant from a header is bytes.
+                tenant = tenant.encode()
+            partitions.append(router.partition(key, tenant))
     except ValueError as error:
         return {"Error": str(error)}
     return {"Partitions": partitions, "Warnings": len(warnings)}
