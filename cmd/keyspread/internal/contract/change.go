@@ -15,6 +15,7 @@ import (
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/config"
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/deploy"
 )
 
 // A Baseline is an earlier version of a contract.
@@ -73,7 +74,37 @@ func (k *checker) change() *Change {
 		c.KeysMoved, c.KeysMovedShare = churn.KeysMoved, churn.KeysMovedShare
 		c.RecordsMoved, c.RecordsMovedShare = churn.RecordsMoved, churn.RecordsMovedShare
 	}
+	k.countRoutedMoves(c)
 	return c
+}
+
+// countRoutedMoves replaces the counts of plain hashing if either version is a plan that gives keys fixed partitions.
+func (k *checker) countRoutedMoves(c *Change) {
+	old := k.baseline.Contract
+	if old.Routing == nil && k.Routing == nil || c.KeysMovedShare == nil || !c.From.Encoding.Equal(c.To.Encoding) {
+		return
+	}
+	plain := &deploy.Plan{Schema: deploy.Schema, Client: c.From.Client.Name, Partitions: c.From.Partitions}
+	before, errBefore := cmp.Or(old.Routing, plain).PartitionsOf(k.keys)
+	after, errAfter := k.routing(c.To.Partitions).PartitionsOf(k.keys)
+	if errBefore != nil || errAfter != nil { // Under overflow, hashing still gives each key its usual partition.
+		return
+	}
+	var keys, records int64
+	c.KeysMoved, c.RecordsMoved = 0, 0
+	for key, partitions := range before {
+		if partitions == nil {
+			continue
+		}
+		keys++
+		records += k.keys.Records(key)
+		if !slices.Equal(partitions, after[key]) {
+			c.KeysMoved++
+			c.RecordsMoved += k.keys.Records(key)
+		}
+	}
+	c.KeysMovedShare = new(float64(c.KeysMoved) / float64(max(1, keys)))
+	c.RecordsMovedShare = new(float64(c.RecordsMoved) / float64(max(1, records)))
 }
 
 // expected returns the share of keys that move under a uniform hash, or nil if unknown.

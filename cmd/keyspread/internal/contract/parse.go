@@ -261,6 +261,7 @@ func (c *Contract) readPlan(text []byte) error {
 		Plans      []struct {
 			Choice, Keeps                      plan.Choice
 			Consumers, ConsumersToday, Threads int
+			Headroom                           *plan.Headroom
 			UtilisationLimit                   float64
 		}
 	}
@@ -283,7 +284,7 @@ func (c *Contract) readPlan(text []byte) error {
 	}
 	saved := file.Plans[0]
 	best := &plan.Proposal{
-		Choice: saved.Choice, Keeps: saved.Keeps, UtilisationLimit: saved.UtilisationLimit,
+		Choice: saved.Choice, Keeps: saved.Keeps, UtilisationLimit: saved.UtilisationLimit, Headroom: saved.Headroom,
 		Consumers: saved.Consumers, ConsumersToday: saved.ConsumersToday, Threads: saved.Threads,
 	}
 	c.advice = &plan.Advice{Demand: file.Parameters, Window: file.Window, Plans: []*plan.Proposal{best}, Routing: &file.Plan}

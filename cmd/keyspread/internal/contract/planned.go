@@ -85,8 +85,13 @@ func (k *checker) utilisation() *RuleResult {
 			rate(load.HottestRate), rate(load.PartitionLimit))
 	}
 	r.Passed = load.Fits
-	if k.scan != nil { // The group that runs may be another.
-		r.Message += fmt.Sprintf(" This assumes the plan's %s.", units.Plural(a.Plans[0].Consumers, "consumer"))
+	best := a.Plans[0]
+	if k.scan != nil || best.ConsumersToday > 0 { // The group that runs may be another.
+		r.Message += fmt.Sprintf(" This assumes the plan's %s.", units.Plural(best.Consumers, "consumer"))
+	}
+	if best.ConsumersToday > 0 && best.Headroom != nil {
+		r.Message += fmt.Sprintf(" The %d to start with are enough only up to %s.", best.ConsumersToday,
+			rate(units.Round(best.Headroom.TodayRate, 3)))
 	}
 	if load.Window > 0 {
 		r.Message += fmt.Sprintf(" That is %s.", describeWindow(load.Start, load.Window))
