@@ -29,7 +29,7 @@ func (c change) prepareProducers() reports.Step {
 		quotas = fmt.Sprintf("Enforce the quotas in %s with a token bucket for each tenant.", c.PlanFile)
 	}
 	if c.to.Choice == plan.Overflow {
-		limits = "Overflow does not work with acks=0."
+		limits = "Overflow does not work with acks=0, and small transactions make it divert more."
 	}
 	const build = "Build and test producers that follow the plan, but do not deploy them yet. Stop here if the " +
 		"topic is compacted or joined."

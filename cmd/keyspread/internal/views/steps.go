@@ -175,7 +175,7 @@ func (c change) procedure() reports.Procedure {
 	add(c.groups.needsRepair(), "repair-consumers", c.repairConsumers)
 	add(c.isNew(), "create-topic", c.createTopic)
 	add(c.grows(), "check-offsets", c.checkOffsets)
-	add(c.grows() || c.to.Poll != nil && !c.isNew() && !c.shares(), "configure-consumers", c.configureConsumers)
+	add(c.grows() || c.to.Poll != nil && !c.isNew() && c.to.Remedy() != plan.ShareGroup, "configure-consumers", c.configureConsumers)
 	add(c.runsEarly(), "run-consumers", c.runConsumers)
 	add(c.pauses(), "pause-producers", c.pauseProducers)
 	add(c.pauses(), "drain", c.drain)
@@ -311,17 +311,20 @@ func (c change) configureConsumers() reports.Step {
 		s.Text = "Restart the consumers of every group, so that they find new partitions soon and skip nothing."
 		settings = []string{library.Earliest, library.FastDiscovery}
 	}
-	if !c.shares() {
+	if c.to.Remedy() != plan.ShareGroup {
 		settings = append(settings, pollSettings(library, false, c.to.Poll)...)
+	}
+	if c.to.Keeps == plan.ShareGroup {
+		s.Text = "Let the share group start new partitions at their beginning, with this command. Its members reject " +
+			"the following settings, so restart only the consumers of any other group with them."
+		s.Command = c.tool("kafka-configs.sh", "--alter --entity-type groups --entity-name "+
+			input.ShellQuote(c.shareGroup())+" --add-config share.auto.offset.reset=earliest")
 	}
 	return c.withSettings(s, settings...)
 }
 
 func (c change) runConsumers() reports.Step {
-	if c.to.Keeps == plan.ShareGroup {
-		return reports.Step{Text: fmt.Sprintf("Run %s.", groupOf(c.to))}
-	}
-	if c.shares() {
+	if c.to.Remedy() == plan.ShareGroup {
 		return c.runShareGroup()
 	}
 	sizes := []string{groupOf(c.to)}
@@ -355,10 +358,13 @@ func (c change) runConsumers() reports.Step {
 func (c change) runShareGroup() reports.Step {
 	const defaultMaxSize = 200
 	text := fmt.Sprintf("Run %s (%s, Kafka 4.2 or later)", groupOf(c.to), c.consumer.Share.API)
-	if c.isNew() {
+	switch {
+	case c.isNew():
 		text += ". It starts at the end of the topic, so let it fetch before any producer starts."
-	} else {
+	case c.shares():
 		text += " in place of today's group."
+	default:
+		text += "."
 	}
 	if c.to.Consumers > defaultMaxSize {
 		text += fmt.Sprintf(" The brokers need group.share.max.size=%d.", c.to.Consumers)
@@ -384,8 +390,14 @@ func (c change) addPartitions() reports.Step {
 	}
 }
 
+// removeInterceptor belongs wherever Java producers give up overflow.
+const removeInterceptor = "Remove PlanInterceptor together with the partitioner, or the producers do not start."
+
 func (c change) switchProducers() reports.Step {
 	text := "Remove any routing or custom partitioner from the producers."
+	if c.deployed() == plan.Overflow && c.client.Library() == partition.Java {
+		text += " " + removeInterceptor
+	}
 	if c.KeyField != "" {
 		text += fmt.Sprintf(" Make %s the key of their records.", c.KeyField)
 	}
@@ -438,6 +450,7 @@ func (c change) undo() string {
 	add(c.reroutes() && c.needsOrder(), "Going back to the old routing moves keys, so "+
 		"stop the producers and drain every group first.")
 	add(c.routes() && !(c.reroutes() && c.needsOrder()), "You can go back one producer at a time.")
+	add(c.to.Choice == plan.Overflow && c.usesJar(), removeInterceptor)
 	if !c.isNew() {
 		add(c.shares(), "To return to the old group, stop the producers, drain the share group, and reset the old "+
 			"group's offsets to the latest.")
