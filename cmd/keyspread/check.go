@@ -82,6 +82,11 @@ func (o *checkOptions) run(r *runner) (*reports.Document, error) {
 		if slices.ContainsFunc(sampled, func(c *contract.Contract) bool { return c.Advice() != nil }) {
 			r.detail = traffic.HeavyKeys // The plan was made for these keys.
 		}
+		if len(sampled) == 1 && sampled[0].Advice() != nil {
+			if err := r.readAsPlanned(sampled[0].Name, sample); err != nil {
+				return nil, err
+			}
+		}
 		in, err := r.readKeys(sample, contract.Settings(sampled), input.Rows)
 		if _, ok := errors.AsType[*input.ReadError](err); ok && sampled[0].KeyEncoding != partition.Raw {
 			err = fmt.Errorf("%w (the contract's keyEncoding applies)", err)

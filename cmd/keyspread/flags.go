@@ -95,8 +95,10 @@ func (r *runner) commandLine(without ...string) string {
 	}
 	for _, o := range r.options {
 		switch name, value := o.names[0], r.cli.String(o.names[0]); {
-		case !r.isSet(name), name == "X", name == "schema-registry" && strings.Contains(value, "@"):
+		case !r.cli.IsSet(name), name == "X", name == "schema-registry" && strings.Contains(value, "@"):
 		case slices.Contains(without, name):
+		case !r.isSet(name): // It overrides a default that is true.
+			words = append(words, "--"+name+"=false")
 		case o.placeholder == "":
 			words = append(words, "--"+name)
 		case name == "output" && !filepath.IsLocal(value):

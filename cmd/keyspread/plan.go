@@ -291,6 +291,7 @@ var demandFlags = map[string]struct{ flag, example string }{
 	"maxConsumers":      {"max-consumers", ""},
 	"assignor":          {"assignor", ""},
 	"perThread":         {"processing-time", "--processing-time 20ms"},
+	"unordered":         {"ordered-by", ""},
 	"base":              {"base", ""},
 	"client":            {"client", "--client java"},
 	"times":             {"columns", "--columns time=-"},

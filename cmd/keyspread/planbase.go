@@ -3,10 +3,13 @@ package main
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"slices"
+	"strings"
 
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/plan"
+	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/contract"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
 	"github.com/keyspread/keyspread/partition"
@@ -70,12 +73,18 @@ func (o *planOptions) readBase(r *runner) error {
 	if name := cmp.Or(o.name, saved.Topic); name != saved.Topic {
 		return usagef("--topic with --base: producers apply the deployed plan only to %s; remove one of them", saved.Topic)
 	}
+	if err := r.readAsPlanned(o.basePath, r.args[0]); err != nil {
+		return err
+	}
 	r.input.Newest = true // The topic still has the records from before the plan, so only the latest must follow it.
 	o.name = saved.Topic
 	o.stated.Encoding = &saved.KeyEncoding
 	inherit(r, &o.stated.Clients, []*partition.Client{saved.Client}, "client")
 
 	d.Base = base.Base
+	if r.isSet("growth") { // The user has set a new horizon.
+		d.Base.HorizonRate = 0
+	}
 	d.Threads = base.Threads
 	inherit(r, &d.Partitions, base.Partitions, "partitions")
 	inherit(r, &d.ConsumerClient, base.ConsumerClient, "consumer-client")
@@ -101,6 +110,34 @@ func (o *planOptions) readBase(r *runner) error {
 	inherit(r, &d.Choice, base.Choice, "choice", "per-tenant")
 	inherit(r, &d.Replication, base.Replication, "replication")
 	return nil
+}
+
+// readAsPlanned selects the fields of a later input that a plan has selected in its own, unless flags say otherwise.
+// A plan for the column customer must not be judged by the column key. An input of another kind has other fields.
+func (r *runner) readAsPlanned(planPath, later string) error {
+	source := readPlanHeader(planPath).Source
+	generated := func(path string) bool { return traffic.IsKeySpace(path) || isScenario(path) }
+	if source == nil || isTopic(source.Path) != isTopic(later) || generated(source.Path) != generated(later) {
+		return nil
+	}
+	flags := map[string]string{}
+	for _, name := range []string{"key", "tenant", "columns", "null-marker"} {
+		flags[name] = source.Flags[name]
+	}
+	if isTopic(later) { // The steps have made the planned field the key of the records.
+		delete(flags, "key")
+	}
+	// The partitions from before the plan may have been ignored, but the later ones show whether it is deployed.
+	columns := slices.DeleteFunc(strings.Split(flags["columns"], ","), func(c string) bool { return c == "partition=-" })
+	flags["columns"] = strings.Join(columns, ",")
+	for _, name := range slices.Sorted(maps.Keys(flags)) {
+		if flags[name] == "" || r.isSet(name) {
+			delete(flags, name)
+			continue
+		}
+		r.notef("reading with --%s %s, as for %s", name, input.ShellQuote(flags[name]), planPath)
+	}
+	return r.setFlags(flags)
 }
 
 // inherit sets a field, unless the user has given one of its flags.
