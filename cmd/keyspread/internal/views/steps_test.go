@@ -1,6 +1,7 @@
 package views
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -66,12 +67,13 @@ func TestStepsAreInASafeOrder(t *testing.T) {
 func checkOrder(t *testing.T, c change, movesOrderedKey bool) {
 	procedure := c.procedure()
 	var actions []string
-	setAt := map[string]string{} // the action that sets each property
+	setAt := map[string]string{} // the first action that sets each property
 	for _, s := range procedure.Steps {
 		assert.Assert(t, !slices.Contains(actions, s.Action), "%s is repeated", s.Action)
 		actions = append(actions, s.Action)
 		for _, property := range s.Properties {
-			setAt[property] = s.Action
+			property = strings.TrimPrefix(property, "mp.messaging.incoming.records.") // SmallRye passes these on.
+			setAt[property] = cmp.Or(setAt[property], s.Action)
 		}
 		if s.Command != "" && s.Action != "save-plan" {
 			assert.Check(t, strings.Contains(s.Command, " --command-config c.properties"), s.Command)
