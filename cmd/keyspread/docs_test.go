@@ -194,8 +194,8 @@ func TestBashCompletion(t *testing.T) {
 		t.Skip("needs bash; runs in make test-long")
 	}
 	for line, want := range map[string]string{
-		"spr": "spread", "dedup si": "size simulate", "plan keys.csv --cons": "--consumer-rate --consumers", "plan k": "",
-		"review --max-c": "--max-consumers",
+		"spr": "spread", "dedup si": "size simulate", "plan k": "", "review --max-c": "--max-consumers",
+		"plan keys.csv --cons": "--consumer-rate --consumers --consumer-client",
 	} {
 		script := `source <(keyspread completion bash); COMP_WORDS=(keyspread ` + line + `)
 			COMP_CWORD=$((${#COMP_WORDS[@]} - 1)); _keyspread; echo -n "${COMPREPLY[*]}"`

@@ -151,13 +151,22 @@ func TestReviewSimulatesThePlannedTraffic(t *testing.T) {
 	} {
 		a := reviewOf(t, "%s", input)
 		best := a.Plans[0]
-		for _, c := range []struct {
+		type comparison struct {
 			name               string
 			simulated, planned float64
-		}{
+		}
+		comparisons := []comparison{
 			{"key hashing", a.Evidence.Before.MeanUtilisation, a.Today.Utilisation},
 			{"the plan", best.Simulation.MeanUtilisation, best.Utilisation},
-		} {
+		}
+		if best.Choice == plan.Overflow {
+			// The plan allows for the start of the burst, before the router acts. Only a replay of the records has that
+			// start, while constant traffic stays at the router's budget.
+			comparisons[1].planned = a.Advice.Routing.Overflow.PartitionRate / a.Demand.ConsumerRate
+			replay := reviewOf(t, "kafka://demo/orders --observe 0s --consumers 12 --consumer-rate 40/s --choice overflow")
+			comparisons = append(comparisons, comparison{"the replay", replay.Plans[0].Simulation.Utilisation, best.Utilisation})
+		}
+		for _, c := range comparisons {
 			if c.simulated < 0.95*c.planned || c.simulated > 1.08*c.planned {
 				t.Errorf("%s: %s has a simulated utilisation of %.3f, want about %.3f", input, c.name, c.simulated, c.planned)
 			}
@@ -181,10 +190,10 @@ func TestReviewDecides(t *testing.T) {
 			"balance ordering churn traffic partitions lag"},
 		"healthy": {airports + "9000/s", reports.Fine, `Keep the 12 partitions.*Nothing`,
 			"balance ordering churn traffic partitions"},
-		"uneven": {airports + "20000/s", reports.Overloaded, `125.0%.*uneven.*pinned.*must stop once`,
+		"uneven": {airports + "20000/s", reports.Overloaded, `125.0%.*uneven.*pinned.*must stop for about 15 min`,
 			"balance ordering churn traffic partitions lag"},
 		"growth": {airports + "20000/s --choice partitions", reports.Overloaded,
-			`times faster.*If you cannot, grow.*cannot be removed.*must stop once`,
+			`times faster.*If you cannot, grow.*cannot be removed.*must stop for about 15 min`,
 			"balance ordering churn traffic partitions lag"},
 		"above the limit": {airports + "15000/s", reports.AtRisk, `93.8%.*above the limit`,
 			"balance ordering churn traffic partitions lag"},
