@@ -31,7 +31,9 @@ type Library struct {
 	// RebalanceWait is how long a rebalance waits for a busy handler before it removes the consumer. If it is 0, the
 	// partitions move at once, and the new owner repeats the records that were in progress.
 	RebalanceWait time.Duration
-	Share         *ShareConsumer // nil if the library has none that is ready for production
+	// CommitInterval is the default time between commits, if that is longer than the usual 5 seconds.
+	CommitInterval time.Duration
+	Share          *ShareConsumer // nil if the library has none that is ready for production
 
 	// StartsAtLatest says that by default a group skips the records of a partition that has no committed offset.
 	StartsAtLatest   bool
@@ -99,7 +101,7 @@ var (
 	KafkaStreams = &Library{
 		Name: "kafka-streams", Title: "Kafka Streams", Version: "4.4.0", names: []string{"ksqldb"},
 		Overflow: true, NamesPartition: "a StreamPartitioner", MetadataAge: 5 * time.Minute,
-		Assignor: "round-robin", Threads: StreamThreads, RebalanceWait: 5 * time.Minute,
+		Assignor: "round-robin", Threads: StreamThreads, RebalanceWait: 5 * time.Minute, CommitInterval: 30 * time.Second,
 		Poll: Polling{
 			Records: 1000, SetRecords: "consumer.max.poll.records=%d",
 			Deadline: 5 * time.Minute, MaxDeadline: javaPoll.MaxDeadline, SetDeadline: "consumer.max.poll.interval.ms=%d",

@@ -17,9 +17,9 @@ type Drain struct {
 	SecondsPerHour float64 `json:"secondsPerHour"`
 }
 
-// commitInterval is the default of auto.commit.interval.ms in Java and librdkafka, and the longest default among the
-// clients. The lag shows a finished record up to this much later.
-const commitInterval = 5 * time.Second
+// usualCommitInterval is the default of auto.commit.interval.ms in Java and librdkafka. The lag shows a finished record
+// only after the next commit.
+const usualCommitInterval = 5 * time.Second
 
 // beforeGrowth returns a ranker for today's rate.
 func (p *Planner) beforeGrowth() ranker {
@@ -80,7 +80,7 @@ func (p *Planner) startingGroup(ctx context.Context, now ranker, plan *remedy) *
 	return best
 }
 
-// startingSizes limits the groups that startingGroup tries. The result is then within 1% of the plan's size of the best.
+// startingSizes limits the groups that startingGroup tries. Two neighbours then differ by at most 1% of the plan's group.
 const startingSizes = 100
 
 // drain returns the estimate for today's topic, whose backlog one group has left and another, no smaller one clears.
@@ -90,7 +90,8 @@ func (r ranker) drain(today, draining allocation) *Drain {
 	u := r.utilisation(draining)
 	// In an M/M/1 queue, the time until a record is done is exponential too, and 1/(1-u) times the processing time.
 	queue := r.demand.processingP99() / (1 - min(u, busiestQueue))
-	d := &Drain{Seconds: commitInterval.Seconds() + queue}
+	commit := max(usualCommitInterval, r.demand.Consumer().CommitInterval)
+	d := &Drain{Seconds: commit.Seconds() + queue}
 	if u > 1 { // Otherwise the backlog is gone before the pause.
 		// Today's busiest consumer leaves this share of its records, and the draining one gets u hours of them per hour.
 		left := 1 - 1/r.utilisation(today)

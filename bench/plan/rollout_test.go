@@ -45,6 +45,9 @@ func TestDrain(t *testing.T) {
 	// Two consumers fall behind, but the six that can start before the pause do not.
 	a = advise(t, keys, plan.Demand{Rate: 5000, ConsumerRate: 1000, Partitions: 6, Consumers: 2, To: 12})
 	assert.Check(t, a.Today.Utilisation > 2 && a.Drain.SecondsPerHour == 0 && near(a.Drain.Seconds, 5, 0.1), a.Drain)
+
+	a = advise(t, keys, plan.Demand{Rate: 3000, ConsumerRate: 1000, Partitions: 6, To: 12, ConsumerClient: "kafka-streams"})
+	assert.Check(t, near(a.Drain.Seconds, 30, 0.1), "Kafka Streams commits every 30 s, but the drain is %v", a.Drain)
 }
 
 // The way out of a topic that cannot grow is the plan that a new topic would get.
