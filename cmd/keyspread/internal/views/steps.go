@@ -109,12 +109,14 @@ func (c change) removesRouting() bool { return c.deployed().Routes() && !c.to.Re
 func (c change) switches() bool {
 	return c.Switches && !c.isNew() && !c.dropsKey() || c.removesRouting()
 }
+
 func (c change) dropsKey() bool { return c.to.Choice == plan.NoKey }
 
 // reroutes reports whether the routing moves a key that is to keep its order.
 func (c change) reroutes() bool {
-	replacesPlaces := c.routes() && c.today.Base != nil && c.today.Base.Routing.MovesOrderedKeys()
-	return c.switches() || replacesPlaces || len(saltedKeys(c.to)) < len(c.to.HotKeys) || len(c.to.Pools) > 1
+	// Keys that the deployed plan has placed move back, even if the new plan only salts.
+	releasesKeys := c.routes() && c.today.Base != nil && c.today.Base.Routing.MovesOrderedKeys()
+	return c.switches() || releasesKeys || len(saltedKeys(c.to)) < len(c.to.HotKeys) || len(c.to.Pools) > 1
 }
 
 // pauses reports whether the topic must be drained. A moved key could otherwise overtake its own older records.
@@ -160,6 +162,8 @@ func (c change) procedure() reports.Procedure {
 	}
 	// The assignor matters wherever the load of partitions changes and consumers share them.
 	runs := c.changesGroup() || (c.grows() || c.routes()) && c.sharesPartitions()
+	// The group of a new topic, and a share group, get their poll settings in the step that starts them.
+	limitsPolls := c.to.Poll != nil && !c.isNew() && c.to.Remedy() != plan.ShareGroup
 
 	var steps []reports.Step
 	add := func(needed bool, action string, step func() reports.Step) {
@@ -175,7 +179,7 @@ func (c change) procedure() reports.Procedure {
 	add(c.groups.needsRepair(), "repair-consumers", c.repairConsumers)
 	add(c.isNew(), "create-topic", c.createTopic)
 	add(c.grows(), "check-offsets", c.checkOffsets)
-	add(c.grows() || c.to.Poll != nil && !c.isNew() && c.to.Remedy() != plan.ShareGroup, "configure-consumers", c.configureConsumers)
+	add(c.grows() || limitsPolls, "configure-consumers", c.configureConsumers)
 	add(c.runsEarly(), "run-consumers", c.runConsumers)
 	add(c.pauses(), "pause-producers", c.pauseProducers)
 	add(c.pauses(), "drain", c.drain)
