@@ -203,7 +203,8 @@ func (m *member) committed(_ *kgo.Client, request *kmsg.OffsetCommitRequest, res
 	}
 }
 
-// poll consumes until ctx ends. Unless the member crashes, it finishes the records of the last poll.
+// poll consumes until ctx ends or the member crashes. Unless the member crashes, it finishes the records of the last
+// poll.
 func (m *member) poll(ctx context.Context) error {
 	interval := time.Duration(m.kafka.CommitInterval)
 	for commitAt := time.Now().Add(interval); ctx.Err() == nil; m.client.AllowRebalance() {
@@ -217,6 +218,10 @@ func (m *member) poll(ctx context.Context) error {
 		waiting, cancel := context.WithTimeout(ctx, max(time.Until(commitAt), checkInterval))
 		fetches := m.client.PollRecords(waiting, int(m.kafka.MaxPollRecords))
 		cancel()
+		// A crash ends ctx too, but perhaps a moment later, because a context cancels its children in no fixed order.
+		if crashed := m.client.Context().Err() != nil; crashed {
+			return nil
+		}
 		for _, e := range fetches.Errors() {
 			is := func(target error) bool { return errors.Is(e.Err, target) }
 			switch {
