@@ -6,33 +6,10 @@
 package lag
 
 import (
-	"time"
-
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/partition/assignor"
 )
-
-// A Sample is the state of one group on one topic at one moment.
-type Sample struct {
-	Time      time.Time
-	Members   []Assignment // those that subscribe to the topic, sorted by ID
-	Committed []int64      // by partition; -1 without a committed offset
-	End       []int64      // by partition; the last stable offset
-
-	interrupted bool // some partitions had no member, and Members are those from before
-}
-
-// An Assignment is what one member reads.
-type Assignment struct {
-	ID, Host    string
-	Partitions  []int // ascending
-	OtherTopics bool  // it also has partitions of other topics
-
-	// CommitsAhead means that a commit can include the poll that the member is still processing. Java consumers do
-	// that with group.protocol=consumer and automatic commits.
-	CommitsAhead bool
-}
 
 // A Backlog describes the offsets of one partition from Start up to End, by a sample of their records.
 type Backlog struct {
