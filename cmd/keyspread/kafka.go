@@ -183,6 +183,9 @@ func (r *runner) openTopic(url string) (io.ReadCloser, string, error) {
 		defer bar.close()
 		o.Progress = bar.reach
 		err = r.withCluster(address, func(c *kafka.Client) error {
+			if o.clock != nil {
+				o.Now = o.clock.Now()
+			}
 			result, err = scan.Read(r.ctx, c, topic, o.Options, add)
 			return err
 		})

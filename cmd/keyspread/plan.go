@@ -123,6 +123,9 @@ func (o *planOptions) run(r *runner) (*reports.Document, error) {
 	if err := o.checkConflicts(r); err != nil {
 		return nil, err
 	}
+	if !r.isSet("since", "until", "sample") {
+		r.kafka.Recent = scan.RecentRecords
+	}
 	if o.orderedBy == noOrder {
 		o.demand.Unordered = true
 		o.orderedBy = ""

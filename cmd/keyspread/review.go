@@ -14,6 +14,9 @@ func (r *runner) writesReview() bool { return r.format == reports.HTML || r.form
 // writeReview writes the review, with the figures that Markdown links to.
 func (o *planOptions) writeReview(r *runner, file *views.PlanFile) error {
 	page := &views.ReviewPage{PlanFile: file, Command: r.commandLine(), Version: version()}
+	if file.Site.Live {
+		page.Command = r.commandLine("since", "until") + o.periodFlags()
+	}
 	if o.input != nil {
 		page.Records, _ = o.traffic.Keys.Total()
 		page.Keys = o.traffic.Keys.Distinct()

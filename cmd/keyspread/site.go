@@ -95,6 +95,9 @@ func (o *planOptions) site(r *runner, hasRealKeys bool) views.Site {
 			s.FieldFlags += fmt.Sprintf(" --%s %s", flag, input.ShellQuote(value))
 		}
 	}
+	if periods := o.input.Scan.Periods; periods != nil { // check would read all, and judge the plan by an old peak.
+		s.FieldFlags += " --since " + periods[len(periods)-1].Since.Format(time.RFC3339)
+	}
 	return s
 }
 
@@ -115,9 +118,12 @@ func (o *planOptions) source(r *runner) *views.Source {
 	if scan := o.input.Scan; scan != nil && isTopic(s.Path) { // A relative time would mean other records tomorrow.
 		for flag, at := range map[string]time.Time{"since": scan.Since, "until": scan.Until} {
 			if !at.IsZero() {
-				s.Flags[flag] = at.Format(time.RFC3339)
+				s.Flags[flag] = at.Format(time.RFC3339Nano)
 			}
 		}
+		s.Periods = scan.Periods
+		s.IdleSeconds = scan.Idle.Truncate(time.Minute).Seconds() // Less is normal between two records.
+		s.Compacted = scan.Assignment.Compacted
 	}
 	return s
 }
@@ -128,19 +134,29 @@ var sourceFlags = []string{
 	"since", "until", "sample",
 }
 
+// periodFlags returns the flags that select the same records of a live topic again, each after a space. No flags
+// select two periods without all the records between them, so a later run must find those periods again.
+func (o *planOptions) periodFlags() (flags string) {
+	scan := o.input.Scan
+	if len(scan.Periods) > 1 {
+		return ""
+	}
+	if !scan.Since.IsZero() {
+		flags += " --since " + scan.Since.Format(time.RFC3339Nano)
+	}
+	if !scan.Until.IsZero() {
+		flags += " --until " + scan.Until.Format(time.RFC3339Nano)
+	}
+	return flags
+}
+
 // repeatCommand returns a command that makes the same plan again. For a live topic, it states all that was measured.
 func (o *planOptions) repeatCommand(r *runner) string {
 	without := []string{"output", "format", "figures", "chart", "verbose", "redact", "steps"}
 	if !isTopic(r.cli.Args().First()) {
 		return r.commandLine(without...)
 	}
-	command := r.commandLine(append(without, "observe", "since", "until")...)
-	if since := o.input.Scan.Since; !since.IsZero() {
-		command += " --since " + since.Format(time.RFC3339)
-	}
-	if until := o.input.Scan.Until; !until.IsZero() {
-		command += " --until " + until.Format(time.RFC3339)
-	}
+	command := r.commandLine(append(without, "observe", "since", "until")...) + o.periodFlags()
 	if r.measuresThroughput() {
 		command += fmt.Sprintf(" --consumer-rate %s/s", strconv.FormatFloat(o.demand.ConsumerRate, 'f', -1, 64))
 	}

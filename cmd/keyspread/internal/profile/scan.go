@@ -26,6 +26,12 @@ type Scan struct {
 	Since time.Time `json:"since,omitzero"`
 	Until time.Time `json:"until,omitzero"`
 
+	// Periods is set if the scan chose recent traffic by itself. The last period has the newest records. If there is
+	// one before it, that has the busiest minute of the last day, and the times of the newest records are moved back
+	// to follow it. Idle is the age of the newest record. No saved profile has either.
+	Periods []Period      `json:"-"`
+	Idle    time.Duration `json:"-"`
+
 	NullKeys  int64 `json:"nullKeys,omitempty"`  // records; 0 if not counted
 	EmptyKeys int64 `json:"emptyKeys,omitempty"` // records; 0 if not counted
 
@@ -52,6 +58,12 @@ type Scan struct {
 
 	// Findings are what the scanner noticed, beyond what the other fields say.
 	Findings []finding.Finding `json:"findings,omitempty"`
+}
+
+// A Period is the time from Since up to, but not including, Until.
+type Period struct {
+	Since time.Time `json:"since"`
+	Until time.Time `json:"until"`
 }
 
 // A Range is the offsets of one partition from Start up to, but not including, End.

@@ -12,6 +12,7 @@ import (
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/contract"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/profile"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/partition/deploy"
 	"github.com/keyspread/keyspread/reports"
@@ -41,6 +42,32 @@ type PlanFile struct {
 type Source struct {
 	Path  string            `json:"path"`            // relative to the plan file; "-" for standard input
 	Flags map[string]string `json:"flags,omitempty"` // those that select the records and their fields
+
+	// Periods are the recent traffic that was read of a live topic, unless flags selected the records.
+	Periods     []profile.Period `json:"periods,omitempty"`
+	IdleSeconds float64          `json:"idleSeconds,omitempty"` // the age of the newest record
+	Compacted   bool             `json:"-"`
+}
+
+// periodsRead says which records of a live topic the command has chosen. It may be empty.
+func (s *Source) periodsRead() string {
+	if s == nil || s.Periods == nil {
+		return ""
+	}
+	period := func(p profile.Period) string {
+		return units.FormatSeconds(p.Until.Sub(p.Since).Seconds()) + " from " + p.Since.Format(time.RFC3339)
+	}
+	text := fmt.Sprintf("Read the newest %s.", period(s.Periods[len(s.Periods)-1]))
+	if len(s.Periods) > 1 {
+		text = fmt.Sprintf("Read the day's busiest %s, joined to the newest %s.", period(s.Periods[0]), period(s.Periods[1]))
+	}
+	if s.IdleSeconds > 0 {
+		text += fmt.Sprintf(" The topic has had no record for %s.", units.FormatSeconds(s.IdleSeconds))
+	}
+	if s.Compacted {
+		text += " Compaction hides any earlier peak."
+	}
+	return text
 }
 
 // PlanRule names the check that fails if there is no plan.
@@ -103,7 +130,7 @@ func (v planView) basis() string {
 	if v.Today != nil && v.Today.Remedy != "" {
 		today = fmt.Sprintf("Today is the deployed plan (%s).", v.Today.Remedy)
 	}
-	return join(" ", "Simulated: "+facts+".", today, v.measurement())
+	return join(" ", "Simulated: "+facts+".", today, v.measurement(), v.Source.periodsRead())
 }
 
 func (v planView) checks() []reports.Check {

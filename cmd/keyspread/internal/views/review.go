@@ -233,6 +233,7 @@ func (v planView) assumptionSection(page *ReviewPage) *reports.Document {
 		s.Note("Future traffic is like %s, which has %s and %s.",
 			cmp.Or(v.Input, "standard input"), recordsRead(page.Records, v.Findings), units.Plural(page.Keys, "key"))
 	}
+	s.Notes = nonEmpty(append(s.Notes, v.Source.periodsRead()))
 	s.Note("Producers use the partitioner of the %s client, with the key encoding %s.",
 		v.Hashing.Client.Name, v.Hashing.Encoding)
 	s.Note("%s", join(" ", fmt.Sprintf("The peak rate is %s. One %s processes %s, with exponential processing times.",

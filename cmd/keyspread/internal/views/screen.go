@@ -9,6 +9,7 @@ import (
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka/scan"
 	"github.com/keyspread/keyspread/reports"
 )
 
@@ -152,10 +153,12 @@ func (s *PlanScreen) document(parts screenParts) *reports.Document {
 	}
 	warnings := 0
 	for _, f := range findings {
-		if f.Severity == finding.Warning {
+		// A peak that was not read can change the whole plan, so it is never left out.
+		optional := f.Severity == finding.Warning && f.Code != scan.UnreadPeak
+		if optional {
 			warnings++
 		}
-		if f.Severity != finding.Warning || warnings <= parts.warnings || s.Verbose {
+		if !optional || warnings <= parts.warnings || s.Verbose {
 			d.Findings = append(d.Findings, f)
 		}
 	}

@@ -29,7 +29,7 @@ type Site struct {
 	Save       string // the command that writes PlanFile; empty if this run does
 	SavedRate  bool   // the rate is that of an earlier plan, because the input has none
 	Live       bool   // the input is the topic itself
-	FieldFlags string // the flags that select its keys and tenants, each after a space
+	FieldFlags string // the flags that select its records, keys and tenants, each after a space
 }
 
 // A change describes what is to be done to a topic, its producers and its consumers.

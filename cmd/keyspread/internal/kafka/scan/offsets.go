@@ -66,12 +66,13 @@ func (g *gaps) intactSince() time.Time {
 func (s *scanner) offsetFindings() (found []finding.Finding) {
 	var counted, sent, visible, hidden, all []int64
 	for _, c := range s.cursors {
-		offsets := min(c.next, c.End) - c.Start + c.removedBefore
+		size := c.End - c.Start - c.skipped + c.removedBefore
+		offsets := size - max(0, c.End-c.next)
 		counted = append(counted, c.records)
 		sent = append(sent, offsets-c.markers)
-		visible = append(visible, c.End-c.Start+c.removedBefore)
+		visible = append(visible, size)
 		hidden = append(hidden, c.hidden)
-		all = append(all, c.End-c.Start+c.removedBefore+c.hidden)
+		all = append(all, size+c.hidden)
 	}
 	add := func(f finding.Finding, loads []int64, blocks bool) {
 		if blocks {

@@ -33,6 +33,11 @@ type Options struct {
 	Partitions   []int // ascending; nil means all
 	Uncommitted  bool  // include aborted and open transactions
 
+	// Recent, if above 0, selects about that many records at most from the last day of traffic, instead of a time
+	// range or a sample; see [profile.Scan.Periods]. Now is the present, and defaults to that of the real clock.
+	Recent int64
+	Now    time.Time
+
 	// SampleShare, from 0 to 1, or else SampleRecords, sets the approximate size of a sample. The sample has
 	// at least 100 offsets of each partition. Its records have weights, but no times.
 	SampleShare   float64
@@ -67,6 +72,8 @@ type scanner struct {
 	unstable int64 // offsets after the start of an open transaction
 	latest   int64 // the present or Until, whichever is later, in Unix seconds
 
+	gap time.Duration // between the two periods of a scan of recent traffic
+
 	// These fields belong to the fetching goroutine.
 	detail    kadm.TopicDetail
 	stale     bool // the leaders in detail may have changed
@@ -97,17 +104,12 @@ func Read(
 	if err := s.prepare(ctx); err != nil {
 		return nil, err
 	}
-	compacted, policyKnown := isCompacted(ctx, c, topic)
-	s.result.Assignment.Compacted = compacted
 	fetchErr, countErr := s.each(ctx, func(b batch) error { return s.count(b, add) })
 	if countErr != nil {
 		return nil, countErr
 	}
 	if err := s.finish(); err != nil {
 		return nil, cmp.Or(fetchErr, err)
-	}
-	if !policyKnown {
-		s.result.Findings = append(s.result.Findings, finding.Finding{Code: UnknownPolicy, Severity: finding.Note})
 	}
 	s.result.Partial = fetchErr != nil
 	return &s.result, fetchErr
@@ -157,7 +159,18 @@ func (s *scanner) prepare(ctx context.Context) error {
 	} else if last := slices.Max(s.Partitions); last >= n {
 		return fmt.Errorf("topic %s has no partition %d; select partitions from 0..%d", s.topic, last, n-1)
 	}
-	if err := retry(ctx, s.client, s.snapshot); err != nil || s.Group == "" {
+	compacted, policyKnown := isCompacted(ctx, s.client, s.topic)
+	s.result.Assignment.Compacted = compacted
+	if !policyKnown {
+		s.result.Findings = append(s.result.Findings, finding.Finding{Code: UnknownPolicy, Severity: finding.Note})
+	}
+	if s.Recent > 0 {
+		s.Now = cmp.Or(s.Now, time.Now())
+		err = s.selectRecent(ctx)
+	} else {
+		err = retry(ctx, s.client, s.snapshot)
+	}
+	if err != nil || s.Group == "" {
 		return s.client.Explain(err, s.topic)
 	}
 	s.result.Group, err = describeGroup(ctx, s.client, s.Group, s.topic, n)
@@ -241,14 +254,14 @@ func (s *scanner) plausible(c *cursor, second int64) bool {
 // convert sets s.record.
 func (s *scanner) convert(c *cursor, r *kgo.Record, weight int64) (err error) {
 	out := &s.record
-	*out = input.Record{Key: r.Key, Partition: int(r.Partition), Weight: weight, Size: int64(len(r.Key) + len(r.Value))}
-	for _, h := range r.Headers {
-		out.Size += int64(len(h.Key) + len(h.Value))
-	}
+	*out = input.Record{Key: r.Key, Partition: int(r.Partition), Weight: weight, Size: sizeOf(r)}
 	switch {
 	case s.result.SampleWeight > 0: // The weighted blocks of a sample would look like bursts.
 	case s.plausible(c, r.Timestamp.Unix()):
 		out.Time = r.Timestamp
+		if r.Offset >= c.afterGap { // The unread time must not look like silence, which would lower the mean rate.
+			out.Time = out.Time.Add(-s.gap)
+		}
 	default:
 		s.noTime += weight
 	}
@@ -273,6 +286,14 @@ func (s *scanner) convert(c *cursor, r *kgo.Record, weight int64) (err error) {
 		}
 	}
 	return err
+}
+
+func sizeOf(r *kgo.Record) int64 {
+	size := len(r.Key) + len(r.Value)
+	for _, h := range r.Headers {
+		size += len(h.Key) + len(h.Value)
+	}
+	return int64(size)
 }
 
 // passed returns the number of offsets before the cursors.
@@ -316,7 +337,7 @@ func (s *scanner) finish() error {
 	if s.Key != nil {
 		noKey = r.NullKeys
 	}
-	r.Findings = s.offsetFindings()
+	r.Findings = append(s.offsetFindings(), r.Findings...)
 	for _, f := range []finding.Finding{
 		{Code: EarlyRecords, Count: s.tooEarly},
 		{Code: LateRecords, Count: s.tooLate},
@@ -334,7 +355,7 @@ func (s *scanner) finish() error {
 		if s.unstable > 0 || s.gaps.aborted && !s.Uncommitted {
 			parts = append(parts, "include open and aborted transactions with -X isolation.level=read_uncommitted")
 		}
-		if !s.Since.IsZero() || !s.Until.IsZero() {
+		if s.Recent == 0 && (!s.Since.IsZero() || !s.Until.IsZero()) {
 			parts = append(parts, "widen the time range, or remove --since and --until")
 		}
 		return errors.New(strings.Join(parts, "; "))

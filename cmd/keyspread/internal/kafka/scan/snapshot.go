@@ -24,6 +24,8 @@ type cursor struct {
 
 	hidden        int64 // offsets after End that an open transaction hides
 	removedBefore int64 // offsets before Start that compaction may have removed from the selected period
+	skipped       int64 // offsets between the two periods of a scan of recent traffic
+	afterGap      int64 // the first offset of the second period
 
 	// These fields belong to the counting goroutine.
 	records  int64 // data records, weighted

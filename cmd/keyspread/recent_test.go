@@ -1,0 +1,98 @@
+package main
+
+import (
+	"encoding/json"
+	"fmt"
+	"io"
+	"math"
+	"regexp"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kfake"
+	"github.com/twmb/franz-go/pkg/kgo"
+	"gotest.tools/v3/assert"
+	"gotest.tools/v3/assert/cmp"
+
+	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka/scan"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/views"
+)
+
+// A liveTopic has 6 partitions, and 3 consumers that process 50/s each.
+type liveTopic struct {
+	*testing.T
+	address  string
+	producer *kgo.Client
+}
+
+func startLiveTopic(t *testing.T, opts ...kgo.Opt) liveTopic {
+	cluster := kfake.MustCluster(kfake.SeedTopics(6, "orders"))
+	t.Cleanup(cluster.Close)
+	address := cluster.ListenAddrs()[0]
+	producer, err := kgo.NewClient(append(opts, kgo.SeedBrokers(address), kgo.DefaultProduceTopic("orders"))...)
+	assert.NilError(t, err)
+	t.Cleanup(producer.Close)
+	return liveTopic{t, address, producer}
+}
+
+// stream writes evenly spaced records, each with a key of its own.
+func (t liveTopic) stream(start time.Time, seconds, perSecond int) {
+	var records []*kgo.Record
+	for i := range seconds * perSecond {
+		at := start.Add(time.Duration(i) * time.Second / time.Duration(perSecond))
+		records = append(records, &kgo.Record{Key: fmt.Append(nil, "key-", at.UnixMicro()), Timestamp: at})
+	}
+	assert.NilError(t, t.producer.ProduceSync(t.Context(), records...).FirstErr())
+}
+
+func (t liveTopic) screen(flags ...string) string {
+	var out strings.Builder
+	args := strings.Fields("plan kafka://" + t.address + "/orders --consumer-rate 50/s --consumers 3 --observe 0s")
+	assert.Equal(t, run(t.Context(), append(args, flags...), nil, &out, io.Discard), exitOK, out.String())
+	return out.String()
+}
+
+type livePlan struct {
+	Need     struct{ Rate float64 }
+	Plans    []struct{ Partitions, Consumers int }
+	Findings []struct{ Code, Severity string }
+	Source   views.Source
+}
+
+// severity is empty if the plan has no such finding.
+func (p livePlan) severity(code finding.Code) string {
+	for _, f := range p.Findings {
+		if f.Code == string(code) {
+			return f.Severity
+		}
+	}
+	return ""
+}
+
+func (t liveTopic) plan(flags ...string) (p livePlan) {
+	assert.NilError(t, json.Unmarshal([]byte(t.screen(append(flags, "--format", "json")...)), &p))
+	return p
+}
+
+func TestPlanForRecentTraffic(t *testing.T) {
+	t.Parallel()
+	topic, start := startLiveTopic(t), time.Date(2025, 3, 10, 12, 0, 0, 0, time.UTC)
+	topic.stream(start.AddDate(0, 0, -3), 60, 1000)
+	topic.stream(start, 90, 210)
+
+	p := topic.plan()
+	assert.Check(t, math.Abs(p.Need.Rate-210) < 1, "%+v", p)
+	assert.Equal(t, fmt.Sprint(p.Plans[0]), "{6 6}")
+	assert.Equal(t, p.Source.Periods[0].Since, start)
+	assert.Equal(t, p.severity(scan.UnreadPeak), "warning")
+	screen := topic.screen()
+	t.Log(screen, topic.screen("--steps"))
+	assert.Check(t, cmp.Contains(screen, start.Format(time.RFC3339)))
+
+	// The screen has the flags that plan for the backfill.
+	flags := regexp.MustCompile(`--since\s+2025-03-07\S+Z\s+--until\s+\S+Z`).FindString(screen)
+	p = topic.plan(strings.Fields(flags)...)
+	assert.Check(t, math.Abs(p.Need.Rate-1000) < 1 && p.severity(scan.UnreadPeak) == "", "%+v", p)
+}
