@@ -263,6 +263,9 @@ func (o *planOptions) publish(r *runner, a *plan.Advice) (*views.PlanFile, error
 		if f.Code == scan.UnknownPolicy && best.KeysMovedShare != nil && (*best.KeysMovedShare > 0 || best.Choice.Routes()) {
 			a.Findings[i].Severity = finding.Warning
 		}
+		if f.Code == scan.Aborted && r.measuresThroughput() { // Both rates count committed records, so they agree.
+			a.Findings[i].Severity = finding.Note
+		}
 	}
 	file.Site = o.site(r, file.Plan != nil)
 	return file, nil

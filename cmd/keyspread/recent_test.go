@@ -12,6 +12,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kfake"
 	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
 	"gotest.tools/v3/assert"
 	"gotest.tools/v3/assert/cmp"
 
@@ -30,6 +31,11 @@ type liveTopic struct {
 func startLiveTopic(t *testing.T, opts ...kgo.Opt) liveTopic {
 	cluster := kfake.MustCluster(kfake.SeedTopics(6, "orders"))
 	t.Cleanup(cluster.Close)
+	// kfake forgets to list the aborted transactions of a response that reaches its size limit.
+	cluster.ControlKey(int16(kmsg.Fetch), func(r kmsg.Request) (kmsg.Response, error, bool) {
+		r.(*kmsg.FetchRequest).MaxBytes = math.MaxInt32
+		return nil, nil, false
+	})
 	address := cluster.ListenAddrs()[0]
 	producer, err := kgo.NewClient(append(opts, kgo.SeedBrokers(address), kgo.DefaultProduceTopic("orders"))...)
 	assert.NilError(t, err)
@@ -88,11 +94,25 @@ func TestPlanForRecentTraffic(t *testing.T) {
 	assert.Equal(t, p.Source.Periods[0].Since, start)
 	assert.Equal(t, p.severity(scan.UnreadPeak), "warning")
 	screen := topic.screen()
-	t.Log(screen, topic.screen("--steps"))
 	assert.Check(t, cmp.Contains(screen, start.Format(time.RFC3339)))
 
 	// The screen has the flags that plan for the backfill.
 	flags := regexp.MustCompile(`--since\s+2025-03-07\S+Z\s+--until\s+\S+Z`).FindString(screen)
 	p = topic.plan(strings.Fields(flags)...)
 	assert.Check(t, math.Abs(p.Need.Rate-1000) < 1 && p.severity(scan.UnreadPeak) == "", "%+v", p)
+}
+
+// A read_committed group gets nine of every ten transactions, and a read_uncommitted one gets all.
+func TestPlanWithAbortedTransactions(t *testing.T) {
+	t.Parallel()
+	topic, start := startLiveTopic(t, kgo.TransactionalID("a")), time.Now().Add(-2*time.Minute)
+	for second := range 120 {
+		assert.NilError(t, topic.producer.BeginTransaction())
+		topic.stream(start.Add(time.Duration(second)*time.Second), 1, 100)
+		assert.NilError(t, topic.producer.EndTransaction(t.Context(), second%10 != 5))
+	}
+	p := topic.plan()
+	assert.Check(t, math.Abs(p.Need.Rate-90) < 1 && p.severity(scan.Aborted) == "warning", "%+v", p)
+	p = topic.plan("-X", "isolation.level=read_uncommitted")
+	assert.Check(t, math.Abs(p.Need.Rate-100) < 1 && p.severity(scan.Aborted) == "", "%+v", p)
 }

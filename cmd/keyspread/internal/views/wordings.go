@@ -344,13 +344,14 @@ var wordings = map[finding.Code]wording{
 			"min.compaction.lag.ms.{{else}}To read only the intact part, scan with --since {{time .Time}}.{{end}}",
 	},
 	scan.Aborted: {
-		byOffsets + "The counts leave out {{share .Count .Total}} of the records, whose transactions were aborted.",
-		"To include them, " + readUncommitted +
-			"{{if not .Time.IsZero}} To read only later records, use --since {{time .Time}}.{{end}}",
+		byOffsets + "The counts leave out {{share .Count .Total}} of the records, whose transactions were aborted" +
+			"{{if eq .Severity 1}} or which compaction has removed{{end}}. A read_committed group never sees aborted " +
+			"records, but Java's default is read_uncommitted.",
+		"For such a group, add -X isolation.level=read_uncommitted.",
 	},
 	scan.OpenTransaction: {
 		byOffsets + `An open transaction hides the last {{plural .Count "offset"}}, mostly on partition {{.Partition}}.`,
-		"To include them, " + readUncommitted,
+		"To include them, scan with -X isolation.level=read_uncommitted.",
 	},
 
 	// Placement.
@@ -908,5 +909,4 @@ var wordings = map[finding.Code]wording{
 const (
 	byOffsets = "{{if and .Value (ne (ratio .Value) (ratio .Limit))}}" +
 		"The imbalance is {{ratio .Value}} by offsets, but {{ratio .Limit}} as counted. {{end}}"
-	readUncommitted = "scan with -X isolation.level=read_uncommitted."
 )

@@ -16,7 +16,7 @@ import (
 const (
 	// Compacted: compaction or retention has removed Count of Total records. Time, if set, starts an intact period.
 	Compacted finding.Code = "compacted-records"
-	// Aborted is like Compacted for the records of aborted transactions.
+	// Aborted is like Compacted for the records of aborted transactions. It blocks only if compaction may have a part.
 	Aborted finding.Code = "aborted-records"
 	// OpenTransaction: open transactions hide Count of Total offsets, most of them on Partition.
 	OpenTransaction finding.Code = "open-transaction"
@@ -89,10 +89,14 @@ func (s *scanner) offsetFindings() (found []finding.Finding) {
 
 	// Missing records lower the rate and the shares of the hot keys, even if they leave the balance as it is.
 	missing := finding.Finding{Code: Compacted, Count: sum(sent) - sum(counted), Total: sum(sent), Time: s.gaps.intactSince()}
+	blocks := differs(sum(counted), sum(sent)) || differs(slices.Max(counted), slices.Max(sent))
 	if s.gaps.aborted && 2*s.gaps.compacted < missing.Count {
+		// The counts are just what a read_committed group gets. But a gap near an aborted transaction does not show
+		// its cause, so in a compacted topic it can also be a hot key.
 		missing.Code = Aborted
+		blocks = blocks && s.result.Assignment.Compacted || differs(sum(counted), sum(counted)+s.gaps.compacted)
 	}
-	add(missing, sent, differs(sum(counted), sum(sent)) || differs(slices.Max(counted), slices.Max(sent)))
+	add(missing, sent, blocks)
 
 	// Open transactions only end the period early, which is harmless if they do so on all partitions.
 	open := finding.Finding{

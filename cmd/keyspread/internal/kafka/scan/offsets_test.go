@@ -2,11 +2,13 @@ package scan
 
 import (
 	"fmt"
+	"math"
 	"slices"
 	"testing"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
 	"gotest.tools/v3/assert"
 
 	"github.com/keyspread/keyspread/bench/finding"
@@ -19,6 +21,28 @@ func wantBlocker(t *testing.T, s *profile.Scan, code finding.Code) finding.Findi
 	f, _ := finding.Find(s.Findings, code)
 	assert.Equal(t, f.Severity, finding.Blocker, "findings: %+v", s.Findings)
 	return f
+}
+
+// Aborted records are no blocker, unless their gaps could as well be those of compaction.
+func TestAbortedRecords(t *testing.T) {
+	c, fake := startFake(t)
+	// kfake forgets to list the aborted transactions of a response that reaches its size limit.
+	fake.ControlKey(int16(kmsg.Fetch), func(r kmsg.Request) (kmsg.Response, error, bool) {
+		r.(*kmsg.FetchRequest).MaxBytes = math.MaxInt32
+		return nil, nil, false
+	})
+	for policy, want := range map[string]finding.Severity{"delete": finding.Warning, "compact": finding.Blocker} {
+		topic := c.topic(t, 1, "cleanup.policy="+policy)
+		producer := c.open(t, topic.name, kgo.TransactionalID(topic.name))
+		for i := range 10 {
+			assert.NilError(t, producer.client.BeginTransaction())
+			producer.write(10, record(0, "a", 1))
+			assert.NilError(t, producer.client.EndTransaction(t.Context(), i%3 != 0))
+		}
+		_, s := topic.read(Options{})
+		f := wantFinding(t, s, Aborted)
+		assert.Equal(t, fmt.Sprint(f.Count, f.Total, f.Severity), fmt.Sprint(40, 100, want))
+	}
 }
 
 // rankedImbalance returns the imbalance of the topic in the ranking of its cluster.
