@@ -308,8 +308,8 @@ var wordings = map[finding.Code]wording{
 
 	// Scans of a topic.
 	scan.UnreadPeak: {
-		`The plan leaves out a peak on {{.Time.Format "2006-01-02"}}, when the offsets rose by {{rate .Value}} for a ` +
-			"minute, against {{rate .Limit}} recently.",
+		`The plan leaves out a peak on {{.Time.Format "2006-01-02"}}, when the topic received {{rate .Value}} ` +
+			"for a minute (measured by offsets), against {{rate .Limit}} recently.",
 		"To plan for it, add --since {{time .Time}} --until {{time (.Time.Add .Duration)}}.",
 	},
 	scan.EarlyRecords: {
