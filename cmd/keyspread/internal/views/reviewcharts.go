@@ -294,8 +294,13 @@ func (v planView) lagChart() *reports.Chart {
 		return nil // It would show only the noise of short queues.
 	}
 	c := newLagChart("", v.runBasis())
+	run := v.runLength()
+	if v.Site.Live { // The page also has the measured lag, which can be of any size.
+		run += " (simulated, without the measured backlog)"
+		c.Subtitle += " It shows the worst partition, whereas the measured lag is the sum of all."
+	}
 	c.Title = fmt.Sprintf("%s, the lag reaches %s %s",
-		v.runLength(), units.Plural(e.Before.LagMax, "record"), v.baselineName())
+		run, units.Plural(e.Before.LagMax, "record"), v.baselineName())
 	var tone reports.Tone
 	if v.toneOf(e.Hashing) == reports.Overloaded {
 		tone = reports.Overloaded
