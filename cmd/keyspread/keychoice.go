@@ -256,6 +256,7 @@ func (o planOptions) evaluate(r *runner, f *field, c *views.KeyCandidate, result
 	advice.AddFindings(slices.Concat(r.findings, f.blockers, c.OrderFindings(o.orderedBy))...)
 	r.findings = nil // They belong to this candidate alone.
 
+	result.Source = o.source(r)
 	result.Demand = advice.Demand
 	result.Compacted = o.demand.Compacted
 	result.Partitions = cmp.Or(advice.Demand.Partitions, defaultPartitions)

@@ -18,6 +18,7 @@ type KeyChoice struct {
 	Schema      string          `json:"schema"` // set by Keys
 	Input       string          `json:"input"`
 	Demand      plan.Demand     `json:"parameters"`
+	Source      *Source         `json:"-"`
 	OrderedBy   string          `json:"orderedBy,omitempty"`
 	Compacted   bool            `json:"-"`
 	Partitions  int             `json:"partitions"`            // for the imbalance of all candidates
@@ -97,6 +98,7 @@ func Keys(k *KeyChoice) *reports.Document {
 	d := &reports.Document{Title: "Choice of key: " + cmp.Or(k.Input, "standard input"), Result: k, Rows: csv.Each}
 	d.Basis = fmt.Sprintf("Simulated: imbalance with key hashing on %s; consumers at their peak utilisation.",
 		units.Plural(k.Partitions, "partition"))
+	d.Basis = join(" ", d.Basis, k.Source.periodsRead())
 	t := d.Table("")
 	var best *KeyCandidate
 	for _, c := range k.Candidates {

@@ -128,7 +128,8 @@ func TestRecentCoversDailyPeak(t *testing.T) {
 	topic.stream("hot", time.Minute, time.Minute, 2)
 	got := tally{}
 	var times []time.Time
-	s, err := Read(t.Context(), topic.client, topic.name, Options{Recent: 2000, Now: present}, func(r *input.Record) error {
+	o := Options{Recent: 2000, Now: present}
+	s, err := Read(t.Context(), topic.client, topic.name, o, func(r *input.Record) error {
 		got[string(r.Key)]++
 		times = append(times, r.Time)
 		return nil
