@@ -16,19 +16,22 @@ import (
 
 // A Demo is an in-process cluster of three brokers on loopback.
 //
-// Its topic "orders" has ten minutes of synthetic traffic, in which one customer has a burst. The records have
-// a "tenant" header and JSON values with an "order" field. The topic "payments" is evenly loaded.
-// The group "billing" has two members, which are behind on "orders".
+// Its topic "orders" has ten minutes of synthetic traffic. One customer has been hot for the last two, and a second
+// one warm. The records have a "tenant" header and JSON values with an "order" field. The topic "payments" is evenly
+// loaded. The group "billing" has two members, which have read "orders" from the start. Both customers reach the
+// first member, which has fallen behind since they began.
 //
-// A Demo is also a [Clock]. Time passes only in Sleep, in which the burst returns and the group works on its backlog.
+// A Demo is also a [Clock]. Time passes only in Sleep, in which the traffic and the group go on as before.
 type Demo struct {
 	*kfake.Cluster
 	client    *kgo.Client
 	customers *rand.Zipf
 	results   kgo.FirstErrPromise
+	started   map[string]bool // by topic
 
 	now       time.Time
 	orders    int // produced so far
+	ends      [demoPartitions]int64
 	committed [demoPartitions]int64
 	members   [demoMembers]struct {
 		fetches   int
@@ -66,13 +69,18 @@ func (d *Demo) Close() {
 }
 
 const (
-	demoPartitions   = 12
-	demoOrders       = 30_000
-	demoInterval     = 20 * time.Millisecond // between orders
+	demoPartitions = 12
+	demoOrders     = 30_000
+	demoInterval   = 20 * time.Millisecond // between ordinary orders, which gives each member about 25/s
+	demoMembers    = 2
+	demoCommitTime = 5 * time.Second
+
+	// The hot customer adds 48/s, which a consumer of two partitions can just take within the limit of a plan. The warm
+	// one adds 20/s on another partition, so that their member is clearly overloaded, at over 1.3 times its throughput.
+	demoCalmOrders   = 24_000
 	demoHotCustomer  = 8831
-	demoMembers      = 2
+	demoWarmCustomer = 7205
 	demoConsumerRate = 70 // records per second
-	demoCommitTime   = 5 * time.Second
 )
 
 func demoTime(order int) time.Time {
@@ -81,37 +89,53 @@ func demoTime(order int) time.Time {
 
 func (d *Demo) fill(ctx context.Context) error {
 	for p := range int32(demoPartitions) {
-		d.committed[p] = 2000
 		for _, topic := range []string{"orders", "payments"} {
 			if err := d.MoveTopicPartition(topic, p, p%3); err != nil { // kfake chooses leaders at random.
 				return err
 			}
 		}
 	}
-	started := map[string]bool{}
-	send := func(topic string, customer, order int) {
-		d.send(ctx, topic, customer, order)
-		if !started[topic] { // Wait for the metadata, which could otherwise arrive during the last flush.
-			started[topic] = d.client.Flush(ctx) == nil
+	d.started = map[string]bool{}
+	d.now = demoTime(demoOrders)
+	return d.advance(ctx, d.now)
+}
+
+// advance runs the producers and the group up to a time at which the group commits.
+func (d *Demo) advance(ctx context.Context, until time.Time) error {
+	for demoTime(d.orders).Before(until) {
+		d.send(ctx, "orders", int(d.customers.Uint64()), d.orders)
+		if d.orders >= demoCalmOrders && d.orders%25 < 24 {
+			d.send(ctx, "orders", demoHotCustomer, demoOrders+d.orders)
+		}
+		if d.orders >= demoCalmOrders && d.orders%5 < 2 {
+			d.send(ctx, "orders", demoWarmCustomer, 2*demoOrders+d.orders)
+		}
+		if d.orders < demoOrders && demoTime(d.orders).Minute()/2 == 2 {
+			d.send(ctx, "payments", d.orders, d.orders)
+		}
+		d.orders++
+		if d.orders%int(demoCommitTime/demoInterval) == 0 {
+			for i := range demoMembers * int(demoConsumerRate*demoCommitTime.Seconds()) {
+				d.consume(i % demoMembers)
+			}
 		}
 	}
-	for ; d.orders < demoOrders; d.orders++ {
-		send("orders", int(d.customers.Uint64()), d.orders)
-		if demoTime(d.orders).Minute()/2 == 2 {
-			send("orders", demoHotCustomer, demoOrders+d.orders)
-			send("payments", d.orders, d.orders)
-		}
-	}
-	d.now = demoTime(d.orders)
 	return cmp.Or(d.client.Flush(ctx), d.results.Err(), d.commit(ctx))
 }
 
 func (d *Demo) send(ctx context.Context, topic string, customer, order int) {
-	d.client.Produce(ctx, &kgo.Record{
+	r := &kgo.Record{
 		Topic: topic, Key: fmt.Appendf(nil, "customer-%d", customer), Timestamp: demoTime(d.orders),
 		Value:   fmt.Appendf(nil, `{"order":"o-%d"}`, order),
 		Headers: []kgo.RecordHeader{{Key: "tenant", Value: fmt.Appendf(nil, "shop-%d", customer%5)}},
-	}, d.results.Promise())
+	}
+	if topic == "orders" {
+		d.ends[kgo.StickyKeyPartitioner(nil).ForTopic(topic).Partition(r, demoPartitions)]++
+	}
+	d.client.Produce(ctx, r, d.results.Promise())
+	if !d.started[topic] { // Wait for the metadata, which could otherwise arrive during the last flush.
+		d.started[topic] = d.client.Flush(ctx) == nil
+	}
 }
 
 func (d *Demo) commit(ctx context.Context) error {
@@ -164,28 +188,12 @@ func (d *Demo) Sleep(ctx context.Context, duration time.Duration) error {
 	if d.now.Truncate(demoCommitTime).Equal(before.Truncate(demoCommitTime)) {
 		return ctx.Err()
 	}
-	for ; demoTime(d.orders).Before(d.now); d.orders++ {
-		d.send(ctx, "orders", int(d.customers.Uint64()), d.orders)
-		d.send(ctx, "orders", demoHotCustomer, demoOrders+d.orders)
-	}
-	if err := cmp.Or(d.client.Flush(ctx), d.results.Err()); err != nil {
-		return err
-	}
-	ends, err := kadm.NewClient(d.client).ListEndOffsets(ctx, "orders")
-	if err != nil {
-		return err
-	}
-	for member := range demoMembers {
-		for range int(demoConsumerRate * demoCommitTime.Seconds()) {
-			d.consume(member, ends["orders"])
-		}
-	}
-	return d.commit(ctx)
+	return d.advance(ctx, d.now.Truncate(demoCommitTime))
 }
 
 // consume lets a member process a record. As a Java consumer does, it finishes all that it has fetched from one
 // partition before it turns to the next.
-func (d *Demo) consume(member int, ends map[int32]kadm.ListedOffset) {
+func (d *Demo) consume(member int) {
 	partitions := demoAssignment(member)
 	m := &d.members[member]
 	for range partitions {
@@ -194,7 +202,7 @@ func (d *Demo) consume(member int, ends map[int32]kadm.ListedOffset) {
 		}
 		m.partition = partitions[m.fetches%len(partitions)]
 		m.fetches++
-		m.fetched = ends[m.partition].Offset - d.committed[m.partition]
+		m.fetched = d.ends[m.partition] - d.committed[m.partition]
 	}
 	if m.fetched > 0 {
 		m.fetched--
