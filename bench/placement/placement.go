@@ -22,19 +22,18 @@ type Weight string
 const (
 	Records Weight = "records"
 	Bytes   Weight = "bytes"
-	Lag     Weight = "lag" // measured consumer lag, stored in the Records fields
 
 	Partitions Weight = "partitions" // each partition counts as 1; only for [Assign]
 )
 
-// ParseWeight parses "records", "bytes" or "lag".
+// ParseWeight parses "records" or "bytes".
 func ParseWeight(name string) (Weight, error) {
-	for _, w := range []Weight{Records, Bytes, Lag} {
+	for _, w := range []Weight{Records, Bytes} {
 		if name == string(w) {
 			return w, nil
 		}
 	}
-	return "", fmt.Errorf("unknown unit %q; use %s, %s or %s", name, Records, Bytes, Lag)
+	return "", fmt.Errorf("unknown unit %q; use %s or %s", name, Records, Bytes)
 }
 
 // Of returns bytes if w is Bytes, and otherwise records.

@@ -135,7 +135,7 @@ func brokerShares(
 	}
 	s := results[0]
 	switch n := len(assignment.Partitions); {
-	case s.By == placement.Lag || s.Imbalance == nil:
+	case s.Imbalance == nil:
 		return nil, usagef("--brokers needs the records or bytes of each partition; remove --brokers")
 	case len(results) > 1:
 		return nil, usagef("--brokers needs one client and one partition count; give one of each")

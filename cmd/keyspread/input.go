@@ -275,9 +275,6 @@ func (r *runner) addFindings(in *input.Input, stated input.Settings) {
 	if in.Traffic != nil {
 		r.findings = finding.Merge(r.findings, in.Traffic.Findings)
 	}
-	if r.cli.String("by") == "lag" {
-		r.findings = slices.DeleteFunc(r.findings, func(f finding.Finding) bool { return f.Code == input.EndOffsets })
-	}
 	if undecoded(in, stated) {
 		r.notef("%s: showing the binary keys in hex; %s", in.Name, decodeHint(in))
 	}

@@ -14,41 +14,35 @@ import (
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/views"
-	"github.com/keyspread/keyspread/partition"
 )
 
-// measureLoads returns one balance per topic in the output of a Kafka tool, or one per consumer group for lag.
-// If wanted is empty, it uses the first available of records, bytes and lag.
-func measureLoads(loads []input.PartitionLoads, wanted placement.Weight) (*views.SpreadResults, error) {
-	first := loads[0]
-	if !slices.ContainsFunc(loads, func(l input.PartitionLoads) bool { return weightOf(l, "") != "" }) {
+// measureLoads returns one balance per topic in the output of a Kafka tool.
+// If wanted is empty, it uses records, or else bytes.
+func measureLoads(in *input.Input, wanted placement.Weight) (*views.SpreadResults, error) {
+	// Exporters report offsets, sizes and lag together.
+	topics := slices.DeleteFunc(perTopic(in), func(t topicLoads) bool { return weightOf(t.PartitionLoads, wanted) == "" })
+	hasLoads := slices.ContainsFunc(in.Loads, func(l input.PartitionLoads) bool { return weightOf(l, "") != "" })
+	switch first := in.Loads[0]; {
+	case !hasLoads && in.HasLag():
+		return nil, usagef("%s has only lag, which is not a load; analyse it with %s", in.Name, in.LagCommand())
+	case !hasLoads:
 		return nil, fmt.Errorf("the input has no loads for topic %q; use the output of kafka-get-offsets or "+
 			"kafka-log-dirs, or run keyspread spread KEYS -p %d",
 			first.Topic, first.Partitions[len(first.Partitions)-1].Partition+1)
+	case len(topics) == 0:
+		return nil, fmt.Errorf("--by %s: the input has no %[1]s for topic %q", wanted, first.Topic)
 	}
-	if wanted != "" { // Exporters report offsets, sizes and lag together.
-		loads = slices.DeleteFunc(slices.Clone(loads), func(l input.PartitionLoads) bool { return weightOf(l, wanted) == "" })
-		if len(loads) == 0 {
-			return nil, fmt.Errorf("--by %s: the input has no %[1]s for topic %q", wanted, first.Topic)
-		}
-	}
-	topics := perTopic(loads, wanted)
 	names := observedNames(topics)
 	results := new(views.SpreadResults)
 	for i, topic := range topics {
-		by := cmp.Or(weightOf(topic.PartitionLoads, wanted), placement.Records)
-		indexed, err := topic.indexed(by)
+		indexed, err := topic.indexed()
 		if err != nil {
 			return nil, err
 		}
-		b := placement.Measure(indexed, by)
+		b := placement.Measure(indexed, weightOf(topic.PartitionLoads, wanted))
 		b.Client = names[i]
 		b.Input = topic.label()
-		if by != placement.Lag {
-			b.Findings = append(b.Findings, topic.lags...)
-		} else if members := consumerLags(topic.Partitions); members != nil {
-			results.Consumers = append(results.Consumers, views.ConsumerLags{Input: b.Input, Members: members})
-		}
+		b.Findings = append(b.Findings, topic.lags...)
 		results.Results = append(results.Results, b)
 	}
 	return results, nil
@@ -56,8 +50,8 @@ func measureLoads(loads []input.PartitionLoads, wanted placement.Weight) (*views
 
 // weightOf returns the wanted unit if l has it, or without a wish the first that l has. Otherwise it returns "".
 func weightOf(l input.PartitionLoads, wanted placement.Weight) placement.Weight {
-	has := []bool{l.HasRecords, l.HasBytes, l.HasLag}
-	for i, w := range []placement.Weight{placement.Records, placement.Bytes, placement.Lag} {
+	has := []bool{l.HasRecords, l.HasBytes}
+	for i, w := range []placement.Weight{placement.Records, placement.Bytes} {
 		if has[i] && (wanted == "" || wanted == w) {
 			return w
 		}
@@ -65,38 +59,31 @@ func weightOf(l input.PartitionLoads, wanted placement.Weight) placement.Weight 
 	return ""
 }
 
-// topicLoads is the input for one balance: a topic's load or one group's lag.
+// topicLoads is the input for one balance: a topic's load.
 type topicLoads struct {
 	input.PartitionLoads
 	groups []string          // consumer groups that reported the topic
 	lags   []finding.Finding // one for each group with lag
 }
 
-// perTopic merges the end offsets that several consumer groups report for one topic. Lag belongs
-// to a single group and is not merged.
-func perTopic(loads []input.PartitionLoads, wanted placement.Weight) (list []topicLoads) {
-	joined := map[string]int{} // index in list of each topic
-	for _, l := range loads {
-		t := topicLoads{PartitionLoads: l, lags: lagFindings(l)}
+// perTopic merges what several consumer groups report for one topic.
+func perTopic(in *input.Input) (list []topicLoads) {
+	for _, l := range in.Loads {
+		t := topicLoads{PartitionLoads: l, lags: lagFindings(l, in.LagCommand())}
 		if l.Group != "" {
 			t.groups = []string{l.Group}
 		}
-		at, again := joined[l.Topic]
-		switch {
-		case !l.HasRecords || wanted == placement.Lag:
-			list = append(list, t)
-		case again:
-			list[at].join(t)
-		default:
-			joined[l.Topic] = len(list)
+		if n := len(list); n > 0 && list[n-1].Topic == l.Topic {
+			list[n-1].join(t)
+		} else {
 			list = append(list, t)
 		}
 	}
 	return list
 }
 
-func lagFindings(l input.PartitionLoads) []finding.Finding {
-	f := finding.Finding{Code: views.UnusedLag, Subject: l.Group}
+func lagFindings(l input.PartitionLoads, command string) []finding.Finding {
+	f := finding.Finding{Code: views.UnusedLag, Subject: l.Group, Other: command}
 	for _, p := range l.Partitions {
 		f.Total += min(p.Lag, math.MaxInt64-f.Total)
 		if p.Lag > f.Count {
@@ -122,13 +109,13 @@ func (t *topicLoads) join(other topicLoads) {
 	t.Partitions = slices.SortedFunc(maps.Values(byNumber),
 		func(a, b input.PartitionLoad) int { return cmp.Compare(a.Partition, b.Partition) })
 	t.HasBytes = t.HasBytes || other.HasBytes
-	t.Group = ""
+	t.HasRecords = t.HasRecords || other.HasRecords
 	t.groups = append(t.groups, other.groups...)
 	t.lags = append(t.lags, other.lags...)
 }
 
 // indexed returns the argument for [placement.Measure].
-func (t topicLoads) indexed(by placement.Weight) ([]traffic.Load, error) {
+func (t topicLoads) indexed() ([]traffic.Load, error) {
 	last := t.Partitions[len(t.Partitions)-1].Partition
 	if last >= placement.MaxPartitions {
 		return nil, fmt.Errorf("topic %q has partition %d; the limit is %d partitions", t.Topic, last, placement.MaxPartitions)
@@ -136,9 +123,6 @@ func (t topicLoads) indexed(by placement.Weight) ([]traffic.Load, error) {
 	loads := make([]traffic.Load, last+1)
 	var records, bytes int64
 	for _, l := range t.Partitions {
-		if by == placement.Lag {
-			l.Records = l.Lag
-		}
 		if l.Records > math.MaxInt64-records || l.Bytes > math.MaxInt64-bytes {
 			return nil, fmt.Errorf("topic %q: the total load exceeds %d", t.Topic, int64(math.MaxInt64))
 		}
@@ -165,20 +149,14 @@ func (t topicLoads) label() string {
 var unsafeName = regexp.MustCompile(`[^a-zA-Z0-9._-]`)
 
 // observedNames returns a unique Client value for each entry, because reports use it as a label.
-// It is "observed", extended with the topic and group if necessary.
+// It is "observed", extended with the topic if necessary.
 func observedNames(list []topicLoads) []string {
-	topics, taken := map[string]int{}, map[string]bool{}
-	for _, o := range list {
-		topics[o.Topic]++
-	}
+	taken := map[string]bool{}
 	var names []string
 	for _, o := range list {
 		name := "observed"
 		if len(list) > 1 {
 			name += "-" + unsafeName.ReplaceAllString(o.Topic, "_")
-		}
-		if topics[o.Topic] > 1 && o.Group != "" {
-			name += "-" + unsafeName.ReplaceAllString(o.Group, "_")
 		}
 		free := name
 		for n := 2; taken[free]; n++ {
@@ -188,26 +166,4 @@ func observedNames(list []topicLoads) []string {
 		names = append(names, free)
 	}
 	return names
-}
-
-// consumerLags sums the lag of each consumer, largest first. It returns nil if no
-// partition has a consumer.
-func consumerLags(loads []input.PartitionLoad) []views.ConsumerLag {
-	var lags []views.ConsumerLag
-	index := map[string]int{}
-	for _, l := range loads {
-		i, ok := index[l.Consumer]
-		if !ok {
-			i = len(lags)
-			index[l.Consumer] = i
-			lags = append(lags, views.ConsumerLag{Consumer: partition.MemberName(l.Consumer)})
-		}
-		lags[i].Partitions = append(lags[i].Partitions, l.Partition)
-		lags[i].Lag += l.Lag
-	}
-	if len(lags) == 1 && lags[0].Consumer.IsZero() {
-		return nil
-	}
-	slices.SortStableFunc(lags, func(a, b views.ConsumerLag) int { return cmp.Compare(b.Lag, a.Lag) })
-	return lags
 }

@@ -2,6 +2,7 @@ package main
 
 import (
 	"cmp"
+	"errors"
 	"slices"
 
 	"github.com/keyspread/keyspread/bench/placement"
@@ -28,8 +29,13 @@ Examples:
 const maxResults = 200_000
 
 func (r *runner) byFlag(by *placement.Weight) {
-	bind(r, by, placement.ParseWeight, "by UNIT",
-		"unit of load: records, bytes or lag (default: the first that the input has)")
+	parse := func(name string) (placement.Weight, error) {
+		if name == "lag" {
+			return "", errors.New("lag is not a load; analyse it with keyspread lag FILE")
+		}
+		return placement.ParseWeight(name)
+	}
+	bind(r, by, parse, "by UNIT", "unit of load: records or bytes (default: the first that the input has)")
 }
 
 func defineSpread(r *runner) action {
@@ -82,7 +88,7 @@ func defineSpread(r *runner) action {
 func spreadInput(r *runner, in *input.Input, stated input.Settings, by placement.Weight) (*views.SpreadResults, error) {
 	partitions := stated.Partitions
 	if in.Traffic == nil {
-		results, err := measureLoads(in.Loads, by)
+		results, err := measureLoads(in, by)
 		differs := func(s *placement.Balance) bool {
 			return partitions != nil && !slices.Equal(partitions, []int{s.Partitions})
 		}
@@ -94,8 +100,6 @@ func spreadInput(r *runner, in *input.Input, stated input.Settings, by placement
 	}
 	if _, bytes := in.Traffic.Keys.Total(); by == placement.Bytes && bytes == 0 {
 		return nil, usagef("--by bytes: %s has no sizes; add a column, as in key,count,bytes", in.Name)
-	} else if by == placement.Lag {
-		return nil, usagef("--by lag: %s has no lag; use the output of kafka-consumer-groups --describe", in.Name)
 	}
 	partitions = r.partitionsOrDefault(partitions, in.Topic)
 	clients, err := r.supportedClients(clientsOrDefault(stated.Clients, in.Topic), func(c *partition.Client) error {

@@ -67,7 +67,7 @@ type collector struct {
 func newCollector(name string, o Options) *collector {
 	in := &collector{
 		Options: o, name: name, encoding: o.Stated.Topic().Encoding, counter: traffic.NewCounter(),
-		totals: profile.Totals{}, loads: loadTable{topics: map[loadKey]map[int]*load{}},
+		totals: profile.Totals{}, loads: loadTable{topics: map[loadKey]map[int]*load{}, groups: map[string]*savedGroup{}},
 	}
 	in.finder.Store(in.counter.Finder())
 	if o.Times >= Buckets {

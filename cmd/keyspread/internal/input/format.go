@@ -37,6 +37,7 @@ const (
 const (
 	GetOffsets     Format = "get-offsets"     // kafka-get-offsets: topic:partition:offset
 	ConsumerGroups Format = "consumer-groups" // kafka-consumer-groups --describe
+	RpkGroup       Format = "rpk-group"       // rpk group describe
 	TopicsDescribe Format = "topics-describe" // kafka-topics --describe
 	LogDirs        Format = "log-dirs"        // kafka-log-dirs --describe
 	Prometheus     Format = "prometheus"      // exporter metrics in the text format
@@ -67,7 +68,7 @@ type format struct {
 var formats = []format{
 	parquetFormat, dumpLogFormat, consoleFormat, sparkFormat, profileFormat,
 	kcatJSONFormat, rpkJSONFormat, ndjsonFormat,
-	logDirsFormat, consumerGroupsFormat, topicsDescribeFormat, prometheusFormat,
+	logDirsFormat, rpkGroupFormat, consumerGroupsFormat, topicsDescribeFormat, prometheusFormat,
 	uniqFormat, kcatPOKSFormat, getOffsetsFormat, kcatPKFormat,
 	loadTableFormat, tsvFormat, csvFormat, keysFormat,
 }

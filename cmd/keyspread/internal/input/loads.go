@@ -37,21 +37,24 @@ type PartitionLoads struct {
 // which is an upper bound for compacted and transactional topics. Its bytes are the size of the largest replica.
 type PartitionLoad struct {
 	traffic.Load
-	Lag      int64  // records that the group has not consumed; negative lag counts as 0
-	Consumer string // ID of the assigned group member, or empty
+	Lag int64 // records that the group has not consumed; negative lag counts as 0
 }
 
 type loadTable struct {
 	topics      map[loadKey]map[int]*load
 	assignments map[string]*cluster.Assignment // by topic
+
+	groups  map[string]*savedGroup
+	counted bool       // the ends are counts, and not offsets
+	damage  *ReadError // see [collector.damaged]
 }
 
 type loadKey struct{ topic, group string }
 
 // A load holds the quantities of one partition. Missing ones are unknownLoad.
 type load struct {
-	start, end, bytes, lag int64
-	consumer               string
+	start, committed, end, bytes, lag int64
+	member                            string // the ID of the assigned group member, or empty
 }
 
 const unknownLoad = -1
@@ -83,7 +86,7 @@ func (t *loadTable) finish(in *collector) ([]PartitionLoads, error) {
 		for number, l := range byNumber {
 			end := max(l.end, 0)
 			load := traffic.Load{Partition: number, Records: end - min(max(l.start, 0), end), Bytes: max(l.bytes, 0)}
-			p.Partitions = append(p.Partitions, PartitionLoad{Load: load, Lag: max(l.lag, 0), Consumer: l.consumer})
+			p.Partitions = append(p.Partitions, PartitionLoad{Load: load, Lag: max(l.lag, 0)})
 		}
 		slices.SortFunc(p.Partitions, func(a, b PartitionLoad) int { return cmp.Compare(a.Partition, b.Partition) })
 		all = append(all, p)
@@ -183,7 +186,7 @@ func isTopic(text []byte) bool {
 }
 
 // noLoad has no known quantities.
-var noLoad = load{start: unknownLoad, end: unknownLoad, bytes: unknownLoad, lag: unknownLoad}
+var noLoad = load{start: unknownLoad, committed: unknownLoad, end: unknownLoad, bytes: unknownLoad, lag: unknownLoad}
 
 // addLoad records the load of a partition. It returns an error if the partition was already listed.
 func (in *collector) addLoad(key loadKey, partition int, l load) *ReadError {
@@ -193,6 +196,8 @@ func (in *collector) addLoad(key loadKey, partition int, l load) *ReadError {
 		fix := "pass the output of a single run"
 		if in.format == LoadTable {
 			fix = "use one row per partition, or name the key column with --key"
+		} else if l.lag >= 0 {
+			fix += ", or give two runs to keyspread lag as two files"
 		}
 		return &ReadError{Problem: fmt.Sprintf("partition %d is listed twice", partition), Fix: fix}
 	case in.rows == profile.MaxPartitions:
@@ -295,7 +300,10 @@ func readPrometheus(src *source, in *collector) error {
 			for _, l := range m.GetLabel() {
 				labels[l.GetName()] = l.GetValue()
 			}
-			return in.addMetric(q, labels, m.GetUntyped().GetValue())
+			if src.cut { // The format requires a final line feed.
+				in.damaged(src, "the last line has no line feed")
+			}
+			return in.addMetric(src, q, labels, m.GetUntyped().GetValue())
 		}
 		return nil
 	})
@@ -305,7 +313,7 @@ func readPrometheus(src *source, in *collector) error {
 // expfmt rejects.
 var metricTimestamp = regexp.MustCompile(`((?:^\w+\s|\})\s*[^\s{}]+)\s+[0-9][0-9.eE+]*\s*$`)
 
-func (in *collector) addMetric(q quantity, l map[string]string, value float64) *ReadError {
+func (in *collector) addMetric(src *source, q quantity, l map[string]string, value float64) *ReadError {
 	partition := cmp.Or(l["partition"], l["partition_id"], l["redpanda_partition"])
 	if partition == "" {
 		return nil // The metric is a sum over partitions.
@@ -321,9 +329,24 @@ func (in *collector) addMetric(q quantity, l map[string]string, value float64) *
 	case value < 0 || math.IsNaN(value): // The partition exists, but the exporter has no value.
 		value = unknownLoad
 	}
-	topic, group := cmp.Or(l["topic"], l["topic_name"], l["redpanda_topic"]), ""
-	if q == consumerLag {
-		group = cmp.Or(l["group"], l["group_id"], l["consumergroup"], l["consumer_group"], l["redpanda_group"])
+	key := loadKey{topic: cmp.Or(l["topic"], l["topic_name"], l["redpanda_topic"])}
+	if q != consumerLag {
+		return in.maxLoad(key, n, q, int64(value))
 	}
-	return in.maxLoad(loadKey{topic, group}, n, q, int64(value))
+	key.group = cmp.Or(l["group"], l["group_id"], l["consumergroup"], l["consumer_group"], l["redpanda_group"])
+	if known := in.loads.topics[key][n]; known != nil && known.lag >= 0 && known.lag != int64(value) {
+		in.loads.damage = cmp.Or(in.loads.damage, &ReadError{
+			Name: in.name, Line: src.line - 1, Problem: fmt.Sprintf("partition %d has a second lag", n),
+			Fix: "save each scrape of each cluster in a file of its own",
+		})
+	}
+	readErr = in.maxLoad(key, n, q, int64(value))
+	if id, named := l["consumer_id"]; named && readErr == nil {
+		if id == "unknown" { // kafka-lag-exporter has no member for the partition.
+			id = ""
+		}
+		in.loads.topics[key][n].member = id
+		in.loads.group(key.group).addMember(id, l["member_host"], l["client_id"])
+	}
+	return readErr
 }

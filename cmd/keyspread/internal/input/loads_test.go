@@ -159,7 +159,7 @@ func TestReadLoadsErrors(t *testing.T) {
 		{"get-offsets, offset", Options{Format: GetOffsets}, "a:0:-1\n", `x:1:5: offset "-1": negative number of records`},
 		{"consumer-groups, no header", Options{Format: ConsumerGroups}, "billing orders 3 1000 1250 250 c-1 /10.0.0.1 app\n", `x:1: header "billing orders 3 1000 1250 250 c-1 /10.0.0.1 app": want a header with TOPIC, PARTITION and LAG first; pass the whole output of kafka-consumer-groups --describe --group …`},
 		{"consumer-groups, spaces", Options{}, "GROUP TOPIC PARTITION LAG\na b c 1 2\n", `x:2: partition "c": not a partition; check for a group name that contains spaces`},
-		{"consumer-groups, columns", Options{}, "GROUP TOPIC PARTITION LAG\na b 1\n", `x:2: "a b 1": 3 columns, too few for the header above`},
+		{"consumer-groups, columns", Options{}, "GROUP TOPIC PARTITION LAG\na b 1\n", `x:2: "a b 1": 3 columns, too few for the header above; the table may be truncated, so save the whole output again`},
 		{"consumer-groups, lag", Options{}, "GROUP TOPIC PARTITION LAG\na b 1 x\n", `x:2: lag "x": not a whole number of records; write digits only`},
 		{"topics-describe", Options{Format: TopicsDescribe}, "Topic: a Leader: 1\n", `x:1: "Topic: a Leader: 1": does not name a partition; pass the output of kafka-topics --describe`},
 		{"log-dirs, cut off", Options{Format: LogDirs}, logDirsOutput[:300], `x:3: the JSON ends in the middle of a value; check whether the input was truncated`},

@@ -25,9 +25,10 @@ var loadTableFormat = format{
 
 // loadColumns holds the index of each column, or -1.
 type loadColumns struct {
-	topic, group, partition, consumer int
-	count, bytes, lag                 int
-	start, committed, end             int // offsets
+	topic, group, partition int
+	consumer, host          int
+	count, bytes, lag       int
+	start, committed, end   int // offsets
 
 	hasHeader bool
 }
@@ -51,6 +52,7 @@ func findLoadColumns(t table, names Columns) (c loadColumns, ok bool) {
 		group:     called("group", "groupid", "consumergroup", "consumergroupid"),
 		partition: withRole(partitionRole, called("partitionid", "partitionnumber")),
 		consumer:  called("consumer", "consumerid", "member", "memberid"),
+		host:      called("host", "consumerhost", "clienthost"),
 		count:     withRole(countRole, slices.IndexFunc(header, looksLikeCount)),
 		bytes:     withRole(bytesRole, called("size", "sizebytes")),
 		lag: called("lag", "consumerlag", "offsetlag", "currentlag", "partitionlag", "messagelag", "recordslag",
@@ -88,11 +90,11 @@ func readLoadTable(src *source, in *collector) error {
 		if err != nil {
 			return &ReadError{Problem: fmt.Sprintf("want %d fields, as in the first row", len(t.first()))}
 		}
-		return c.add(in, cells)
+		return c.add(src, in, cells)
 	})
 }
 
-func (c loadColumns) add(in *collector, cells []string) *ReadError {
+func (c loadColumns) add(src *source, in *collector, cells []string) *ReadError {
 	// cell returns the empty string for a missing column, and for the markers of an unknown value.
 	cell := func(i int) string {
 		if i < 0 {
@@ -117,7 +119,7 @@ func (c loadColumns) add(in *collector, cells []string) *ReadError {
 		readErr = cmp.Or(readErr, err)
 		return value
 	}
-	row := load{consumer: cell(c.consumer), lag: unknownLoad}
+	row := load{member: cell(c.consumer), committed: unknownLoad, lag: unknownLoad}
 	row.bytes = number(c.bytes, bytesColumn, "bytes")
 	row.start = number(c.start, "offset", "records")
 	row.end = number(c.end, "offset", "records")
@@ -125,10 +127,20 @@ func (c loadColumns) add(in *collector, cells []string) *ReadError {
 		var err *ReadError
 		row.lag, err = in.loads.parseLag([]byte(text))
 		readErr = cmp.Or(readErr, err)
-	} else if committed := number(c.committed, "offset", "records"); committed >= 0 && row.end >= 0 {
-		row.lag = max(0, row.end-committed)
+		if committed, err := parseCount([]byte(cell(c.committed)), "offset", "records"); err == nil {
+			row.committed = committed
+		}
+	} else if row.committed = number(c.committed, "offset", "records"); row.committed >= 0 && row.end >= 0 {
+		row.lag = max(0, row.end-row.committed)
+	}
+	if src.cut { // A UI can read the values of other rows too far apart for this check.
+		in.checkLag(src, row)
+	}
+	if c.consumer >= 0 && max(c.lag, c.committed) >= 0 {
+		in.loads.group(cell(c.group)).addMember(row.member, cell(c.host), "")
 	}
 	if c.count >= 0 {
+		in.loads.counted = true
 		row.start = 0
 		row.end = number(c.count, countColumn, "records")
 	}

@@ -98,6 +98,7 @@ type Input struct {
 	Newest []Placed
 
 	Loads []PartitionLoads // sorted by topic and group; nil if the input has keys
+	table *loadTable       // the source of Loads, for [Histories]
 
 	// Profile holds the counts for saving. Its keys have no encoding, unless one is stated for a file.
 	Profile *profile.Profile
@@ -135,6 +136,7 @@ func (in *collector) load(src *source, f format) (_ *Input, err error) {
 	}
 	input := &Input{Name: in.name, Format: f.name, Scan: in.scan, Topic: in.Stated.Topic()}
 	if f.loadsOnly {
+		input.table = &in.loads
 		input.Loads, err = in.loads.finish(in)
 	} else {
 		input.Traffic, err = in.finish()
@@ -155,10 +157,19 @@ func (in *Input) RequireKeys() error {
 		return nil
 	}
 	f, _ := formatNamed(in.Format)
-	return &ReadError{
-		Name: in.Name, Problem: "no keys",
-		Fix: "it has " + f.layout + "; export the keys with kcat -C -e -J, or use --input-format keys for bare keys",
+	fix := "export the keys with kcat -C -e -J, or use --input-format keys for bare keys"
+	if in.HasLag() {
+		fix = "analyse the lag with " + in.LagCommand() + ", or export the keys with kcat -C -e -J"
 	}
+	return &ReadError{Name: in.Name, Problem: "no keys", Fix: "it has " + f.layout + "; " + fix}
+}
+
+// LagCommand returns the command that analyses the lag in the input.
+func (in *Input) LagCommand() string {
+	if in.Name == displayName("-") {
+		return "keyspread lag -"
+	}
+	return "keyspread lag " + ShellQuote(in.Name)
 }
 
 // begin selects the format and returns a collector for it. If use is not nil, the collector passes

@@ -23,6 +23,8 @@ var byteOrderMark = []byte("\xEF\xBB\xBF")
 // A source is a buffered input. Unlike bufio.Reader, it can grow its buffer to look ahead, and it
 // tracks the line number and memory limit.
 type source struct {
+	cut bool // the latest line has no line feed, so it may be incomplete
+
 	r        io.Reader
 	name     string // for messages
 	memory   *MemoryLimit
@@ -274,6 +276,7 @@ func (l *Lines) take(line []byte, end int) ([]byte, bool) {
 	}
 	l.src.pos += len(line) + end
 	l.src.line++
+	l.src.cut = end == 0
 	return text, true
 }
 

@@ -43,10 +43,6 @@ func loadsReason(r *placement.Balance) string {
 		return shareOfLoad(r, r.TopKeys[0].Share) + " have no key, so the producer chose their partitions."
 	case len(r.TopKeys) > 0:
 		return "The largest key has " + shareOfLoad(r, r.TopKeys[0].Share) + "."
-	case r.By == placement.Lag:
-		worst := busiestFirst(r)[0]
-		return fmt.Sprintf("The worst %s, %d, has %s.", r.Unit, worst.Partition,
-			shareOfLoad(r, fraction(worst.Records, r.Records)))
 	case r.By == placement.Bytes:
 		return "Byte totals alone cannot show the cause."
 	}

@@ -23,24 +23,11 @@ type SpreadResults struct {
 	Schema       string               `json:"schema"`
 	LoadsOmitted bool                 `json:"loadsOmitted,omitempty"`
 	Results      []*placement.Balance `json:"results"`
-	Consumers    []ConsumerLags       `json:"consumers,omitempty"`
 	Brokers      *cluster.Report      `json:"brokers,omitempty"`
 }
 
-// ConsumerLags holds the lag of each member of a consumer group on one topic, largest first.
-type ConsumerLags struct {
-	Input   string        `json:"input"` // as in the balance of the same topic and group
-	Members []ConsumerLag `json:"members"`
-}
-
-// A ConsumerLag is the total lag of one member.
-type ConsumerLag struct {
-	Consumer   partition.Name `json:"consumer"` // zero for unassigned partitions
-	Partitions []int          `json:"partitions"`
-	Lag        int64          `json:"lag"` // in records
-}
-
 // UnusedLag: the input also has a lag of Total records, with Count on Partition. Subject is the group, if known.
+// Other is the command that analyses the lag.
 const UnusedLag finding.Code = "unused-lag"
 
 // chartedCounts is the most partition counts that get a chart each.
@@ -67,7 +54,6 @@ func Spread(s *SpreadResults) *reports.Document {
 		balanceTable(d, results)
 		topKeyTables(d, first(results, 12))
 	}
-	lagTables(d, s.Consumers)
 	if s.Brokers != nil {
 		b := s.Brokers.Brokers
 		d.Summarize("Broker %d leads partitions with %s of the load: %s the mean of %s.", b[0].ID,
@@ -151,9 +137,6 @@ func summarizeSpreads(d *reports.Document, results []*placement.Balance) {
 	placed := slices.DeleteFunc(slices.Clone(results), func(r *placement.Balance) bool { return r.Imbalance == nil })
 	if len(placed) == 0 {
 		d.Summarize("The balance is unknown, because the input has no load that is placed by key.")
-		if results[0].By == placement.Lag {
-			d.Summary = []string{"No partition has any lag."}
-		}
 		return
 	}
 	best, worst := slices.MinFunc(placed, byImbalance), slices.MaxFunc(placed, byImbalance)
@@ -201,10 +184,7 @@ func summarizeBytes(d *reports.Document, results []*placement.Balance) {
 }
 
 func loadName(by placement.Weight) string {
-	switch by {
-	case placement.Lag:
-		return "lag"
-	case placement.Bytes:
+	if by == placement.Bytes {
 		return "load in bytes"
 	}
 	return "load"
@@ -222,8 +202,6 @@ func spreadBasis(results []*placement.Balance) string {
 	input := recordsRead(r.Records, r.Findings)
 	if r.By == placement.Bytes {
 		input = units.FormatBytes(float64(r.Bytes))
-	} else if r.By == placement.Lag {
-		input = "a lag of " + input
 	}
 	if r.Keys > 0 {
 		input += ", " + units.Plural(r.Keys, "key")
@@ -293,7 +271,7 @@ func balanceTable(d *reports.Document, results []*placement.Balance) {
 			count("partitions", r.Partitions), ratio("imbalance", r.Imbalance),
 			ratio("byte imbalance", r.BytesImbalance).If(r.By != placement.Bytes),
 			count("busiest partition", busiest).If(known), share("top key", top),
-			count("empty", r.Idle).If(known && r.By != placement.Lag), verdict(r),
+			count("empty", r.Idle).If(known), verdict(r),
 			ratio("lower bound", r.Floor).Verbose(), number("CV", r.CV).Verbose(),
 			number("expected CV", r.CVExpected).Verbose(), number("p-value", r.ImbalancePValue).Verbose(),
 		)
@@ -360,24 +338,9 @@ func loadTables(d *reports.Document, r *placement.Balance) {
 	for _, l := range loads {
 		t.Add(
 			count(r.Unit, l.Partition), share("share", placedShare(r, l.Records, l.Bytes)),
-			count("records", l.Records).If(r.Records > 0 && r.By != placement.Lag),
-			count("lag", l.Records).If(r.By == placement.Lag),
+			count("records", l.Records).If(r.Records > 0),
 			size("bytes", l.Bytes).If(r.Bytes > 0), count("keys", l.Keys).If(r.Keys > 0),
 		)
-	}
-}
-
-func lagTables(d *reports.Document, groups []ConsumerLags) {
-	for _, group := range groups {
-		var total int64
-		for _, m := range group.Members {
-			total += m.Lag
-		}
-		t := d.Table(join(": ", "Lag per consumer", group.Input))
-		for _, m := range group.Members {
-			t.Add(memberCell("consumer", m.Consumer), count("partitions", len(m.Partitions)), count("lag", m.Lag),
-				share("share", fraction(m.Lag, total)))
-		}
 	}
 }
 

@@ -366,7 +366,7 @@ var wordings = map[finding.Code]wording{
 	UnusedLag: {
 		`{{with .Subject}}Group {{.}} has{{else}}The consumers have{{end}} a lag of {{plural .Total "record"}}, with ` +
 			"{{number .Count}} on partition {{.Partition}}. This result does not show it.",
-		"To analyse it, use --by lag.",
+		"To analyse it, run {{.Other}}",
 	},
 	UnplacedKeys: {
 		`{{.Subject}} has no fixed partition for {{plural .Count "key"}} ({{.Other}}).`,
