@@ -60,7 +60,8 @@ GATE_PATTERN = $$(awk '/^Benchmark/ {gsub("/", "$$/^", $$1); print "^" $$1 "$$"}
 
 .PHONY: help demo build dist jar image test test-random test-long test-nightly test-kafka kafka-timed kafka-others \
 	kafka-payments race race-build fuzz bench speed measure-dedup bench-dedup test-platforms test-release test-image \
-	test-spark test-browser fidelity bench-scan bench-consumer bench-redrive bench-ci bench-check vectors golden lint
+	test-spark test-browser fidelity record-lag bench-scan bench-consumer bench-redrive bench-ci bench-check vectors \
+	golden lint
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / {printf "  make %-16s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
@@ -149,6 +150,10 @@ fidelity: ## measure the CASES with Java clients, RUNS times and AT_ONCE at a ti
 		-cases '$(value CASES)' -runs $(RUNS) -concurrent $(AT_ONCE)
 	$(GO) test ./cmd/keyspread/internal/kafka/fidelity -update
 
+record-lag: ## record the lag situations in CASES for make test, in five minutes, and update the accuracy table
+	$(KAFKA_TEST) -run '^TestRecordLag$$/$(value CASES)' ./cmd/keyspread/internal/kafka/fidelity
+	$(GO) test ./cmd/keyspread/internal/kafka/fidelity -update
+
 race: ## run the concurrent tests with the race detector; needs Redis and Postgres
 	$(GO_TEST) -race -short -skip '$(SEQUENTIAL)$(RACE_SCALE)' -timeout 40m $(CONCURRENT)
 	$(GO_TEST) -race -run '^TestStore$$' ./bench/consumer/dedup/redis ./bench/consumer/dedup/postgres
@@ -178,8 +183,8 @@ speed: ## measure the speed targets, and update bench/speed; needs git, a C comp
 	mv bench/speed/new.txt bench/speed/bench.txt
 	$(GO) run ./cmd/keyspread compare bench/speed/bench.txt -o bench/speed/README.md
 
-bench-scan: ## compare scan with a franz-go loop on Apache Kafka, and count 50 M keys in 512 MB
-	$(GO) test -tags kafka -run '^$$' -bench KafkaScan -benchtime 5x -timeout 30m ./cmd/keyspread/internal/kafka/scan
+bench-scan: ## compare scan and lag with other tools on Apache Kafka, and count 50 M keys in 512 MB
+	$(GO) test -tags kafka -run '^$$' -bench 'KafkaScan|KafkaWatch' -benchtime 5x -timeout 30m ./cmd/keyspread/internal/kafka/scan
 	$(GO) test -tags large -run '^$$' -bench '^BenchmarkMemory$$' -benchtime 1x -timeout 30m ./cmd/keyspread -keys 50000000
 
 bench-consumer: ## compare the consumer loop with hand-written code; needs what test-kafka needs

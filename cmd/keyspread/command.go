@@ -278,6 +278,8 @@ func (r *runner) emit(d *reports.Document) error {
 	message := units.Plural(len(failures), "check") + " failed"
 	if len(d.Checks) == 1 && d.Checks[0].Rule == views.PlanRule {
 		message = "no plan"
+	} else if len(d.Checks) > 0 && d.Checks[0].Rule == views.LagRule {
+		message = "cannot confirm that every group keeps up"
 	}
 	if !r.showsFindings && (r.format != reports.Text || r.output != "") { // Otherwise the failures are on the screen already.
 		message += ":\n  " + strings.Join(failures, "\n  ")

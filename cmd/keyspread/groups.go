@@ -3,7 +3,6 @@ package main
 import (
 	"cmp"
 	"slices"
-	"time"
 
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/placement"
@@ -14,23 +13,17 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/lag"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/views"
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/reports"
 )
 
-// groupOptions holds the flags that select the consumer groups of a live topic, and what was measured.
-type groupOptions struct {
-	group   string
-	observe time.Duration
-
-	groups   []*lag.Group // the active ones; the plan is for the first
-	inactive []*lag.Group
+// liveGroups are the consumer groups of the topic that a plan reads.
+type liveGroups struct {
+	liveTopic string
+	groups    []*lag.Group // the worst first
+	planned   *lag.Group   // the one that the plan is for; nil without groups
 }
 
-func (o *groupOptions) groupFlags(r *runner) {
-	bind(r, &o.group, nonEmpty, "group NAME", "consumer group of a live topic (default: all that read it)")
-	bind(r, &o.observe, units.ParseDuration, "observe TIME", "time to watch the groups for; 0s skips it").def("30s")
-}
-
-// watchGroups measures the groups of a live topic, and completes the demand with the slowest. It leaves the throughput
+// watchGroups diagnoses the groups of a live topic, and completes the demand with the slowest. It leaves the throughput
 // at 0 if that is neither stated nor measured, but there is a group to report on.
 func (o *planOptions) watchGroups(r *runner) error {
 	d := &o.demand
@@ -45,81 +38,60 @@ func (o *planOptions) watchGroups(r *runner) error {
 	case !live:
 		return nil
 	}
-	groups, err := o.watch(r, stated)
-	if err != nil {
+	streams, err := o.diagnoseGroups(r, stated)
+	switch {
+	case err != nil:
 		return err
-	}
-	slices.SortStableFunc(groups, slowestFirst)
-	for _, g := range groups {
-		if g.Active() || o.groups == nil { // If none runs, that is the answer.
-			o.groups = append(o.groups, g)
-		} else {
-			o.inactive = append(o.inactive, g)
-		}
-	}
-	if o.groups == nil && !stated {
+	case o.groups == nil && !stated:
 		return usagef("found no consumer group on %s that you may describe; %s", r.args[0], giveRate)
-	}
-	if o.groups == nil {
+	case o.groups == nil:
 		return nil
 	}
-	slowest := o.groups[0]
+	o.planned = slices.MinFunc(o.groups, o.slowestFirst)
 	if newTopic := r.isSet("partitions") && d.Partitions == 0; !newTopic {
-		d.Consumers = cmp.Or(d.Consumers, len(slowest.Members))
+		d.Consumers = cmp.Or(d.Consumers, o.planned.Readers(o.liveTopic))
 	}
-	d.Assignor = cmp.Or(d.Assignor, slowest.Assignor)
+	d.Assignor = cmp.Or(d.Assignor, o.planned.Assignor)
 	if !stated {
-		d.ConsumerRate = units.Round(slowest.ConsumerRate, 3)
+		d.ConsumerRate = units.Round(o.planned.Capacity(o.liveTopic), 3)
+	}
+	// An application with state does not start again after partitions have been added, whichever group the plan is for.
+	inherit(r, &d.Joined, d.Joined || streams, "joined")
+	if o.planned.Streams && !r.isSet("consumer-client") {
+		d.ConsumerClient = partition.KafkaStreams.Name
 	}
 	return nil
 }
 
-func (o *planOptions) watch(r *runner, lagOnly bool) (groups []*lag.Group, _ error) {
+// diagnoseGroups fills in the groups. It also reports whether any Kafka Streams application reads the topic.
+func (o *planOptions) diagnoseGroups(r *runner, lagOnly bool) (streams bool, err error) {
 	address, topic, err := parseTopicURL(r.args[0])
 	if err != nil {
-		return nil, err
+		return false, err
 	}
-	bar := r.progress("watching consumers", shareSteps)
-	bar.note = nil // The time is known, and announced below.
-	defer func() { bar.close() }()
-	extended := false
-	progress := func(elapsed, limit time.Duration) {
-		if elapsed > o.observe+time.Second && !extended {
-			extended = true
-			bar.close()
-			r.notef("some offsets move rarely or not at all; watching for up to %v in all", units.Duration(limit))
-			bar = r.progress("watching consumers", shareSteps)
-			bar.note = nil
+	o.liveTopic = topic
+	err = r.withCluster(address, func(c *kafka.Client) error {
+		histories, err := o.watch(r, c, scan.WatchOptions{Topic: topic, LagOnly: lagOnly})
+		o.groups = diagnose(histories)
+		if o.group != "" && err == nil {
+			// A user with rights for only one group can still plan for it, so a failure here is no error.
+			others, _ := scan.Watch(r.ctx, c, scan.WatchOptions{Topic: topic, Clock: r.kafka.clock})
+			histories = append(histories, others...)
 		}
-		if extended {
-			bar.reach(elapsed.Seconds() / limit.Seconds())
-			return
-		}
-		if elapsed > progressDelay && bar.terminal == nil && address != demoAddress {
-			r.notef("watching the consumer groups for %v", units.Duration(o.observe))
-		}
-		bar.reach(min(1, elapsed.Seconds()/o.observe.Seconds()))
-	}
-	err = r.withCluster(address, func(c *kafka.Client) (err error) {
-		groups, err = scan.Watch(r.ctx, c, topic, scan.WatchOptions{
-			Group: o.group, Period: o.observe, LagOnly: lagOnly, Clock: r.kafka.clock, Progress: progress,
-		})
+		streams = slices.ContainsFunc(histories, func(h *lag.History) bool { return h.Streams })
 		return err
 	})
-	return groups, err
+	return streams, err
 }
 
-// slowestFirst orders groups by their throughput. Those without one follow, the one that needs help most first.
-func slowestFirst(a, b *lag.Group) int {
-	backlog := func(g *lag.Group) int64 { return g.Lag * int64(oneIf(g.Behind())) }
+// slowestFirst orders the running groups by their capacity. Those without one follow, and then the stopped ones.
+func (l *liveGroups) slowestFirst(a, b *lag.Group) int {
 	return cmp.Or(
-		oneIf(b.Active())-oneIf(a.Active()),
-		oneIf(a.ConsumerRate == 0)-oneIf(b.ConsumerRate == 0),
-		cmp.Compare(a.ConsumerRate, b.ConsumerRate),
-		oneIf(a.NoOffsets)-oneIf(b.NoOffsets),
-		cmp.Compare(backlog(b), backlog(a)),
-		len(b.Members)-len(a.Members),
-		cmp.Compare(a.Lag, b.Lag)*oneIf(!a.Active()), // The group that stopped last is least likely to be abandoned.
+		oneIf(a.Readers(l.liveTopic) == 0)-oneIf(b.Readers(l.liveTopic) == 0),
+		oneIf(a.Capacity(l.liveTopic) == 0)-oneIf(b.Capacity(l.liveTopic) == 0),
+		cmp.Compare(a.Capacity(l.liveTopic), b.Capacity(l.liveTopic)),
+		oneIf(b.HasOffsets())-oneIf(a.HasOffsets()), // A console consumer has none.
+		lag.WorstFirst(a, b),
 	)
 }
 
@@ -127,37 +99,45 @@ func slowestFirst(a, b *lag.Group) int {
 // their measurements raise to the advice.
 func (o *planOptions) plannedGroups(r *runner, a *plan.Advice) (views.Groups, error) {
 	result := o.measuredGroups(r)
-	for i, g := range result.Active {
-		g.Consumers = len(g.Members)
-		switch {
+	for _, g := range result.All {
+		g.Consumers = g.Readers
+		switch capacity := g.Capacity(o.liveTopic); {
 		case !a.Plans[0].Feasible:
 			g.Consumers = 0
-		case i == 0:
+		case g.Planned:
 			g.Consumers = a.Plans[0].Consumers
-		case g.ConsumerRate > 0 && a.Demand.By == placement.Records:
-			n, err := a.ConsumersFor(o.traffic, o.topic, g.ConsumerRate, g.Consumers)
+		case capacity > 0 && a.Demand.By == placement.Records:
+			n, err := a.ConsumersFor(o.traffic, o.topic, capacity, g.Readers)
 			if err != nil {
 				return result, err
 			}
 			g.Consumers = n
 			if n == 0 {
-				a.AddFindings(finding.Finding{Code: lag.Unserved, Subject: g.Name, Value: g.ConsumerRate})
+				a.AddFindings(finding.Finding{Code: lag.Unserved, Subject: g.Name, Value: capacity})
 			}
 		}
 	}
-	if result.Active != nil {
-		a.AddFindings(o.groups[0].Doubts(a, result.Measured)...)
+	if o.planned != nil {
+		a.AddFindings(o.planned.Doubts(a, o.liveTopic, result.Measured)...)
 	}
 	return result, nil
 }
 
 // measuredGroups returns the groups for a view.
 func (o *planOptions) measuredGroups(r *runner) views.Groups {
-	result := views.Groups{Inactive: o.inactive, Measured: r.measuresThroughput()}
-	for _, g := range o.groups {
-		result.Active = append(result.Active, &views.Group{Group: g})
+	result := groupViews(o.groups)
+	result.Measured = r.measuresThroughput()
+	for _, g := range result.All {
+		g.Planned = g.Group == o.planned
+		g.Readers = g.Group.Readers(o.liveTopic)
 	}
 	return result
+}
+
+// noPlan shows the diagnosis instead of a plan. The demand is set if only the keys are missing.
+func (o *planOptions) noPlan(r *runner, unkeyed *plan.Demand) *reports.Document {
+	report := views.LagReport{Groups: o.measuredGroups(r), Verbose: r.verbose}
+	return show(r, views.NoPlan, &views.Unplanned{Topic: o.liveTopic, LagReport: report, Unkeyed: unkeyed})
 }
 
 // measuresThroughput reports whether nothing states how fast a consumer is.
@@ -165,11 +145,11 @@ func (r *runner) measuresThroughput() bool {
 	return !r.isSet("consumer-rate", "processing-time", "base")
 }
 
-// decodeHotKeys gives the hot keys of the groups the same text as the keys of the input.
+// decodeHotKeys gives the keys in the causes the same text as the keys of the input.
 func (o *planOptions) decodeHotKeys() {
 	for _, g := range o.groups {
 		for i, c := range g.Causes {
-			if c.Kind == lag.HotKey && o.input.Scan.KeyField == "" {
+			if !c.Key.IsZero() && o.input.Scan.KeyField == "" {
 				g.Causes[i].Key = partition.KeyName(o.topic.Encoding.Text([]byte(c.Key.Reveal())))
 			}
 		}

@@ -34,7 +34,7 @@ func startMember(t *testing.T, brokers []string, group string, batch int, each t
 	})
 }
 
-// The topic has had 600/s. Its groups process at most 100/s and 400/s, keep up, and do not run.
+// The topic receives 600/s. Its groups process at most 100/s and 400/s, keep up, and do not run.
 func TestSeveralGroups(t *testing.T) {
 	if testing.Short() {
 		t.Skip("watches groups in real time; make test-long runs it")
@@ -45,10 +45,11 @@ func TestSeveralGroups(t *testing.T) {
 	brokers := cluster.ListenAddrs()
 	producer, err := kgo.NewClient(kgo.SeedBrokers(brokers...), kgo.DefaultProduceTopic("orders"))
 	assert.NilError(t, err)
-	defer producer.Close()
+	t.Cleanup(producer.Close)
 	var records []*kgo.Record
+	start := time.Now()
 	for i := range 120_000 {
-		at := time.Unix(1e9, 0).Add(time.Duration(i) * time.Second / 600)
+		at := start.Add(time.Duration(i-120_000) * time.Second / 600)
 		records = append(records, &kgo.Record{Key: fmt.Append(nil, i), Timestamp: at})
 	}
 	assert.NilError(t, producer.ProduceSync(t.Context(), records...).FirstErr())
@@ -61,9 +62,19 @@ func TestSeveralGroups(t *testing.T) {
 	startMember(t, brokers, "slow", 50, 500*time.Millisecond)
 	startMember(t, brokers, "fast", 200, 500*time.Millisecond)
 	startMember(t, brokers, "idle", 0, 0)
+	var sending sync.WaitGroup
+	t.Cleanup(sending.Wait)
+	sending.Go(func() {
+		for i := 0; t.Context().Err() == nil; i++ {
+			at := start.Add(time.Duration(i) * time.Second / 600)
+			time.Sleep(time.Until(at))
+			producer.Produce(t.Context(), &kgo.Record{Key: fmt.Append(nil, i), Timestamp: at}, nil)
+		}
+	})
 
 	type group struct {
-		Name         string
+		Name, Status string
+		Planned      bool
 		ConsumerRate float64
 		Consumers    int
 	}
@@ -81,10 +92,12 @@ func TestSeveralGroups(t *testing.T) {
 	output, code := plan("--format", "json")
 	assert.Equal(t, code, exitOK)
 	assert.NilError(t, json.Unmarshal([]byte(output), &got))
-	assert.Assert(t, cmp.Len(got.Groups, 3))
-	slow, fast := got.Groups[0], got.Groups[1]
+	assert.Assert(t, cmp.Len(got.Groups, 4))
+	stopped, slow, fast := got.Groups[0], got.Groups[1], got.Groups[2]
+	assert.Equal(t, stopped, group{Name: "stopped", Status: "behind"})
 	assert.Equal(t, slow.Name+" "+fast.Name, "slow fast")
-	assert.Equal(t, got.Groups[2], group{Name: "idle", Consumers: 1})
+	assert.Equal(t, got.Groups[3], group{Name: "idle", Status: "keeps-up", Consumers: 1})
+	assert.Check(t, slow.Planned && !fast.Planned)
 	assert.Equal(t, slow.Consumers, got.Plans[0].Consumers)
 	assert.Check(t, got.Plans[0].Partitions >= slow.Consumers && fast.Consumers < slow.Consumers)
 	for _, g := range []group{slow, fast} {
@@ -98,7 +111,7 @@ func TestSeveralGroups(t *testing.T) {
 	assert.Check(t, cmp.Contains(steps["run-consumers"], fmt.Sprint(fast.Consumers, " in fast")))
 
 	output, _ = plan("--group", "stopped")
-	assert.Check(t, strings.HasPrefix(output, "Group stopped has no members, and lags by 120,000 records."), output)
+	assert.Check(t, strings.HasPrefix(output, "Group stopped lags by 1") && strings.Contains(output, "Start its consumers"), output)
 
 	output, code = plan("--group", "idle")
 	assert.Equal(t, code, exitCheckFailed)

@@ -34,7 +34,7 @@ var rootCommand = command{
 
 Exit codes: 0 success, 1 input or output error, 2 invalid usage, 3 failed check or no answer.`,
 	subcommands: slices.Concat(
-		under("Start here", planCommand, scanCommand, simulateCommand, checkCommand),
+		under("Start here", planCommand, scanCommand, lagCommand, simulateCommand, checkCommand),
 		under("Details", spreadCommand, mapCommand, churnCommand, assignCommand, generateCommand, verifyCommand,
 			mergeCommand),
 		under("Consumers", dedupCommand, redriveCommand, rebuildCommand),

@@ -47,6 +47,7 @@ type planOptions struct {
 	orderedBy        string
 	basePath         string
 	groupOptions
+	liveGroups
 
 	base    *basePlan        // nil without --base
 	input   *input.Input     // nil without an INPUT
@@ -71,7 +72,7 @@ func (o *planOptions) flags(r *runner) {
 	bind(r, &d.To, intRange(1, plan.MaxPartitions), "to N", "plan for exactly this partition count")
 	bind(r, &d.Consumers, consumerCount, "consumers N", "group size today (default: detected, or one per partition)")
 	bind(r, &d.Assignor, assignor.Parse, "assignor NAME", "assignor of the group (default: detected, or the client's)")
-	o.groupFlags(r)
+	o.groupFlags(r, "consumer group of a live topic (default: all that read it)")
 	r.boolFlag(&d.Compacted, "compacted", "the topic is compacted, so keys must not move (default: detected)")
 	r.boolFlag(&d.Joined, "joined", "the topic is joined or has state by partition, so keys must not move")
 	bind(r, &o.name, nonEmpty, "topic NAME", "topic name (default: the file name)")
@@ -154,8 +155,7 @@ func (o *planOptions) run(r *runner) (*reports.Document, error) {
 		return nil, err
 	}
 	if o.demand.ConsumerRate == 0 {
-		_, topic := splitTopicURL(r.args[0])
-		return show(r, views.Lag, &views.Unplanned{Topic: topic, Groups: o.measuredGroups(r)}), nil
+		return o.noPlan(r, nil), nil
 	}
 	if len(r.keys) > 1 || o.orderedBy != "" {
 		return o.chooseKey(r)
@@ -170,8 +170,7 @@ func (o *planOptions) advise(r *runner) (*reports.Document, error) {
 		return nil, err
 	}
 	if o.groups != nil && o.traffic.Keys.Len() == 1 && o.traffic.Keys.HasNull() {
-		unkeyed := &views.Unplanned{Topic: o.name, Groups: o.measuredGroups(r), Unkeyed: &o.demand}
-		return show(r, views.Lag, unkeyed), nil
+		return o.noPlan(r, &o.demand), nil
 	}
 	advise := plan.Advise
 	if r.writesReview() || r.writesImage() || r.figures != "" {

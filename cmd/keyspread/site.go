@@ -77,8 +77,8 @@ func (o *planOptions) site(r *runner, hasRealKeys bool) views.Site {
 		s.Save = o.repeatCommand(r) + " -o " + s.PlanFile
 	}
 	if o.group == "" { // The steps concern every group, and not only a selected one.
-		for _, g := range slices.Concat(o.groups, o.inactive) {
-			if !g.NoOffsets { // It has no lag to show.
+		for _, g := range o.groups {
+			if g.HasOffsets() { // Otherwise it has no lag to show.
 				s.Groups = append(s.Groups, g.Name)
 			}
 		}
@@ -160,11 +160,11 @@ func (o *planOptions) repeatCommand(r *runner) string {
 	if r.measuresThroughput() {
 		command += fmt.Sprintf(" --consumer-rate %s/s", strconv.FormatFloat(o.demand.ConsumerRate, 'f', -1, 64))
 	}
-	if len(o.groups) > 0 && o.groups[0].Assignor != "" && !r.isSet("assignor") {
-		command += " --assignor " + string(o.groups[0].Assignor)
+	if o.planned != nil && o.planned.Assignor != "" && !r.isSet("assignor") {
+		command += " --assignor " + string(o.planned.Assignor)
 	}
 	if len(o.groups) > 1 {
-		command += " --group " + input.ShellQuote(o.groups[0].Name)
+		command += " --group " + input.ShellQuote(o.planned.Name)
 	}
 	return command + " --observe 0s"
 }

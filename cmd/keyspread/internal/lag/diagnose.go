@@ -2,332 +2,359 @@ package lag
 
 import (
 	"cmp"
-	"math"
 	"slices"
-
-	"gonum.org/v1/gonum/stat"
-
-	"github.com/keyspread/keyspread/bench/finding"
-	"github.com/keyspread/keyspread/partition"
+	"time"
 )
-
-const (
-	// steady is the share by which two rates can differ and still count as equal.
-	steady = 0.03
-	// distinct is the factor by which a rate or a load must exceed another to count as higher.
-	distinct = 1.2
-	// maxBacklogs bounds the reading for a large group.
-	maxBacklogs = 8
-	// minSample is the fewest records that show whether a key is hot.
-	minSample = 100
-)
-
-// Backlogs returns the offsets that [History.Diagnose] needs a sample of: those of the busiest partition of each of the
-// members with the most lag. It sets Partition, Start and End.
-func (h *History) Backlogs() (list []*Backlog) {
-	first, last := h.Samples[0], h.last()
-	tracks := h.tracks()
-	slices.SortStableFunc(tracks, func(a, b *track) int {
-		return cmp.Compare(h.lag(last, b.working()...), h.lag(last, a.working()...))
-	})
-	for _, t := range tracks {
-		working := t.working()
-		if len(working) == 0 || len(list) == maxBacklogs {
-			continue
-		}
-		load := h.loadOf(t)
-		p := slices.MaxFunc(working, func(a, b int) int { return cmp.Compare(load(a), load(b)) })
-		start := h.position(first, p)
-		if h.fallsBehind(t) && last.End[p]-first.End[p] >= minSample { // Older records can have other hot keys.
-			start = first.End[p]
-		}
-		if start < last.End[p] {
-			list = append(list, &Backlog{Partition: p, Start: start, End: last.End[p]})
-		}
-	}
-	return list
-}
-
-// rate returns the offsets per second that a member can process. Without a backlog, it is a lower bound.
-func (h *History) rate(t *track) float64 {
-	if t.measured() {
-		rate, _ := rateOf(t.busy)
-		return rate
-	}
-	if rate, span := rateOf(t.intervals); span >= minSpan {
-		return min(rate, h.arrivalRate(t.working()...))
-	}
-	var offsets int64 // These have both arrived and been committed in the history.
-	for _, p := range t.Partitions {
-		offsets += max(0, h.position(h.last(), p)-h.Samples[0].End[p])
-	}
-	return float64(offsets) / max(h.elapsed().Seconds(), 1e-9)
-}
-
-func (h *History) fallsBehind(t *track) bool {
-	return t.behind && h.arrivalRate(t.working()...) > (1-steady)*h.rate(t)
-}
-
-// loadOf returns the measure that explains a member's lag: what arrives, or else what has arrived in the past.
-func (h *History) loadOf(t *track) func(partitions ...int) float64 {
-	if h.fallsBehind(t) {
-		return h.arrivalRate
-	}
-	return func(partitions ...int) float64 { return float64(h.lag(h.last(), partitions...)) }
-}
 
 // A diagnosis builds a Group.
 type diagnosis struct {
 	*History
-	group    *Group
-	all      []*track
-	members  map[*track]*Member
-	backlogs []*Backlog
-	density  float64 // turns offsets into records
+	membership
+	density float64  // turns offsets into records
+	tracks  []*track // every partition is in exactly one
+
+	group      *Group
+	members    map[*track]*Member
+	partitions []*Partition // by index in the history
+
+	witnesses []*track // whose rate is a capacity
+	open      bool     // watching for longer could change the answer
 }
 
-// Diagnose returns the measurement of the group and the causes of its lag. The backlogs are those of
-// [History.Backlogs], with all their fields.
-func (h *History) Diagnose(backlogs []*Backlog) *Group {
-	d := &diagnosis{History: h, all: h.tracks(), members: map[*track]*Member{}, backlogs: backlogs, density: 1}
-	var densities []float64
-	for _, b := range backlogs {
-		densities = append(densities, b.Density)
+// Diagnose returns the facts about the group, and the causes of its lag.
+func (h *History) Diagnose() *Group { return h.diagnose().group }
+
+// Settled reports whether a live group has been watched for long enough: for its period, and until more time would not
+// change the answer, but for no longer than [History.Limit].
+func (h *History) Settled() bool {
+	elapsed := h.since(h.first())
+	return elapsed >= h.Limit() || elapsed >= h.Period && !h.diagnose().open
+}
+
+// CaughtUp reports whether the group has no backlog now. Unlike [History.Settled], it does not wait for the period.
+func (h *History) CaughtUp() bool { return h.Diagnose().Status == KeepsUp }
+
+// WorthReading returns the partitions whose newest records could explain the lag: the busiest of each member with a
+// backlog. There are at most 8.
+func (h *History) WorthReading() (partitions []int) {
+	d := h.diagnose()
+	for _, t := range d.tracks {
+		if t.busy {
+			partitions = append(partitions, d.busiest(t))
+		}
 	}
-	if densities != nil {
-		d.density = cmp.Or(median(densities), 1)
-	}
+	slices.SortStableFunc(partitions, func(a, b int) int { return cmp.Compare(d.arrivalRate(b), d.arrivalRate(a)) })
+	return partitions[:min(len(partitions), maxReads)]
+}
+
+func (h *History) diagnose() *diagnosis {
+	d := &diagnosis{History: h, membership: h.membership(), density: h.recordsPerOffset(), members: map[*track]*Member{}}
+	d.track()
 	d.describe()
-	var healthy []*track
-	for _, t := range d.all {
-		if slow := d.explain(t); !slow && t.measured() {
-			healthy = append(healthy, t)
-		}
+	// A fault of the whole group would make every member look faulty, so its answer ends the questions.
+	if !d.askRebalancing() && !d.askSnapshot() && !d.askStopped() {
+		d.askStalls()
+		d.askOverload()
+		d.askUnclear()
 	}
-	d.rankCauses()
-	d.setRate(healthy)
-	return d.group
+	d.conclude()
+	return d
 }
 
-func median(values []float64) float64 {
-	slices.Sort(values)
-	n := len(values)
-	return stat.Mean(values[(n-1)/2:n/2+1], nil)
+// track establishes what each member did.
+func (d *diagnosis) track() {
+	owned := map[int]bool{}
+	for _, a := range d.membership.members {
+		// For a moment, the broker can show a partition with both its old and its new member.
+		a.Partitions = slices.DeleteFunc(slices.Clone(a.Partitions), func(p int) bool { return owned[p] })
+		for _, p := range a.Partitions {
+			owned[p] = true
+		}
+		d.tracks = append(d.tracks, d.follow(a))
+	}
+	if rest := slices.DeleteFunc(d.everyPartition(), func(p int) bool { return owned[p] }); len(rest) > 0 {
+		t := d.follow(Assignment{Partitions: rest})
+		t.unowned = true
+		d.tracks = append(d.tracks, t)
+	}
+	var gap time.Duration
+	for _, t := range d.tracks {
+		if !d.Saved {
+			gap = max(gap, d.longestGap(t))
+		}
+	}
+	for _, t := range d.tracks {
+		d.findStalls(t, gap)
+		d.measure(t)
+	}
 }
 
-// describe fills in all that needs no judgement.
-func (d *diagnosis) describe() {
-	last := d.last()
-	g := &Group{Name: d.Name, WatchedSeconds: d.elapsed().Seconds(), Members: []*Member{}, Causes: []Cause{}}
-	g.NoOffsets = !d.HasOffsets()
-	g.Commits = !slices.Equal(d.Samples[0].Committed, last.Committed)
-	for p := range last.End {
-		g.Lag += d.lag(last, p)
-		g.LagIsPartial = g.LagIsPartial || last.Committed[p] < 0 && d.Samples[0].End[p] > 0
-		g.ArrivalRate += d.density * d.arrivalRate(p)
+func (d *diagnosis) add(c Cause) { d.group.Causes = append(d.group.Causes, c) }
+
+// cannotTell adds an open question about a member, which may be nil.
+func (d *diagnosis) cannotTell(t *track, check Check, candidates ...Kind) *Cause {
+	d.add(Cause{Kind: CannotTell, Member: d.members[t], Check: check, Candidates: candidates})
+	return &d.group.Causes[len(d.group.Causes)-1]
+}
+
+// askRebalancing answers for a group whose members have not had the time to show anything.
+func (d *diagnosis) askRebalancing() (answered bool) {
+	elapsed := d.since(d.first())
+	loops := d.departures >= loopDepartures || d.rebalancing >= d.patience()
+	if d.Saved && len(d.membership.members) > 0 && d.rebalances > 0 && worse(d.group.Trend, Shrinks) != Shrinks {
+		// The work between the tables was not done by these members.
+		d.cannotTell(nil, SampleAgain, RebalanceLoop, TooFewConsumers, StuckPartition).Ratio = d.group.Ratio
+		return true
 	}
-	for _, t := range d.all {
-		m := &Member{
-			ID: partition.MemberName(t.ID), Host: partition.MemberName(t.Host), Partitions: t.Partitions,
-			Lag: d.lag(last, t.Partitions...), ArrivalRate: d.density * d.arrivalRate(t.Partitions...),
-			Rate: d.density * d.rate(t), Busy: t.measured(), Behind: t.behind || t.stuck != nil || t.suspects != nil,
+	if !loops && !d.unsettled && !d.last().Rebalancing {
+		return false
+	}
+	// The members keep changing, so only the partitions can show whether the records get processed all the same.
+	earlier := d.first()
+	for i := range d.Samples {
+		if d.Saved || d.since(&d.Samples[i]) >= suspectGaps*CommitInterval {
+			earlier = &d.Samples[i]
 		}
-		d.members[t] = m
-		g.Members = append(g.Members, m)
-		for _, p := range t.waiting {
-			if last.Committed[p] == d.Samples[0].Committed[p] {
-				g.Waiting = append(g.Waiting, p)
+	}
+	switch {
+	case !d.pending(d.everyPartition(), earlier, d.last()):
+		d.open = elapsed < d.patience() // The next rebalance could come just after a good moment.
+	case loops:
+		// If a partition moves from member to member and never advances, each is probably failing on the same poll.
+		c := Cause{Kind: RebalanceLoop, Members: d.departures, Seconds: d.rebalancing.Seconds()}
+		for p := range d.Partitions {
+			if d.stallStart(d.Samples, p) == d.first() {
+				c.Partitions = append(c.Partitions, d.partitions[p])
+			}
+		}
+		d.add(c)
+	default:
+		d.open = true
+		d.cannotTell(nil, d.moreTime(), RebalanceLoop)
+	}
+	return true
+}
+
+// moreTime returns the check that lets more happen.
+func (d *diagnosis) moreTime() Check {
+	switch {
+	case len(d.Samples) == 1:
+		return SampleAgain
+	case d.NoOffsets:
+		return ListMembers
+	case d.since(d.first()) == 0:
+		return StateInterval
+	}
+	return WatchLonger
+}
+
+// askSnapshot answers for a history without any movement. That can show only that partitions have no member.
+func (d *diagnosis) askSnapshot() (answered bool) {
+	if !d.isSnapshot() {
+		return false
+	}
+	d.open = true
+	var abandoned, untouched []*Partition
+	unexplained := false
+	for _, t := range d.tracks {
+		for _, p := range t.Partitions {
+			offset := d.last().Committed[p]
+			switch lag := d.last().End[p] - max(0, offset); {
+			case t.unowned && !d.NoMembers && offset >= 0 && lag > markerOffsets:
+				abandoned = append(abandoned, d.partitions[p])
+			case lag > minBacklog && offset <= 0 && !d.NoOffsets:
+				untouched = append(untouched, d.partitions[p])
+			case lag > minBacklog:
+				unexplained = true
 			}
 		}
 	}
-	slices.Sort(g.Waiting)
-	d.group = g
+	switch {
+	case abandoned != nil:
+		d.add(Cause{Kind: NoMembers, Partitions: abandoned})
+	case untouched != nil:
+		d.cannotTell(nil, d.moreTime(), StuckPartition, RareCommits).Partitions = untouched
+	case unexplained:
+		d.cannotTell(nil, d.moreTime(), RareCommits, StuckPartition, SlowMember, HotKey, TooFewConsumers)
+	}
+	return true
 }
 
-// explain adds the causes of one member's lag, and reports whether the member is slow.
-func (d *diagnosis) explain(t *track) (slow bool) {
-	add := func(c Cause) {
-		c.Member = d.members[t]
-		d.group.Causes = append(d.group.Causes, c)
+// askStopped answers for a group in which records wait, and no member commits.
+func (d *diagnosis) askStopped() (answered bool) {
+	var stopped []*track
+	var longest stall
+	for _, t := range d.tracks {
+		i := slices.IndexFunc(t.stalls, func(s stall) bool { return !s.held })
+		if i < 0 || d.isAbandoned(t) {
+			continue
+		}
+		stopped = append(stopped, t)
+		// The members stop within one commit of each other, so the silence of the group starts with the last of them.
+		if s := t.stalls[i]; !d.committedSince(s.start) && (longest.start == nil || s.start.Time.Before(longest.start.Time)) {
+			longest = s
+		}
 	}
-	if t.stuck != nil {
-		p := t.stuck[0]
-		start := d.stallStart(p)
-		add(Cause{
-			Kind: StuckPartition, Partitions: t.stuck, Offset: d.last().Committed[p],
-			Seconds: d.last().Time.Sub(start.Time).Seconds(), Handovers: d.handovers(p, start),
-		})
-	}
-	if !t.behind || !t.measured() {
+	if longest.start == nil {
 		return false
 	}
-	rate, demand := d.rate(t), d.demand(t)
-	if hot, found := d.hotKey(t); found {
-		// A consumer with threads is slow if it has a hot key, so the key explains that too.
-		add(hot)
-		demand = (1 - hot.KeyShare) * d.arrivalRate(t.working()...)
-	} else if peers := d.peerRate(t); peers > 2*rate || peers > distinct*rate && peers > (1-2*steady)*demand {
-		add(Cause{Kind: SlowMember, PeerRate: d.density * peers})
-		slow = true
-		rate = distinct * peers // Peers that keep up may well be faster.
-	}
-	if demand > (1-steady)*rate {
-		add(Cause{Kind: TooFewConsumers})
-	}
-	return slow
-}
-
-// backlogOf returns the sample of a member's busiest partition, or nil.
-func (d *diagnosis) backlogOf(t *track) *Backlog {
-	for _, b := range d.backlogs {
-		if slices.Contains(t.Partitions, b.Partition) {
-			return b
+	var c *Cause
+	switch t := stopped[0]; {
+	case !longest.proved:
+		d.open = true
+		c = d.cannotTell(nil, d.moreTime(), GroupStopped, LongPoll, RareCommits)
+	case !d.HasOffsets(): // A console consumer never commits, and neither does one that keeps its offsets elsewhere.
+		c = d.cannotTell(t, ReadLog, RareCommits, GroupStopped)
+	case t.unowned:
+		c = d.cannotTell(nil, ListMembers, NoMembers, GroupStopped)
+	case len(stopped) == 1: // No other member has records to show that it still works.
+		c = d.cannotTell(t, ReadLog, StuckPartition, GroupStopped)
+	default:
+		d.add(Cause{Kind: GroupStopped, Members: len(stopped)})
+		c = &d.group.Causes[0]
+		if longest.longPoll {
+			c.Candidates = []Kind{LongPoll}
 		}
 	}
-	return nil
+	c.Seconds = d.since(longest.start).Seconds()
+	for _, t := range stopped {
+		c.Partitions = append(c.Partitions, d.stalled(t.stalls)...)
+	}
+	return true
 }
 
-// demand returns the offsets per second that a member receives. If it is catching up, they are those of the period in
-// which its backlog was written.
-func (d *diagnosis) demand(t *track) float64 {
-	b := d.backlogOf(t)
-	if d.fallsBehind(t) || b == nil {
-		return d.arrivalRate(t.working()...)
-	}
-	var offsets int64
-	for _, p := range t.working() {
-		offsets += d.last().End[p] - d.position(d.Samples[0], p)
-	}
-	return float64(offsets) / max(1, b.Seconds)
-}
-
-// hotKey finds a key that nearly fills the member alone, or that is the main reason why it has more load than others.
-func (d *diagnosis) hotKey(t *track) (_ Cause, found bool) {
-	b := d.backlogOf(t)
-	if b == nil || b.KeyShare == 0 {
-		return Cause{}, false
-	}
-	load := d.loadOf(t)
-	own := load(t.working()...)
-	ofKey := b.KeyShare * load(b.Partition)
-	var others []float64
-	for _, other := range d.all {
-		if other != t && len(other.Partitions) > 0 {
-			others = append(others, load(other.working()...))
-		}
-	}
-	usual := 0.0
-	if others != nil {
-		usual = median(others)
-	}
-	fills := d.fallsBehind(t) && ofKey > 0.8*d.rate(t) && ofKey > own/2
-	standsOut := own > distinct*usual && ofKey > (own-usual)/2 && ofKey > own/5
-	return Cause{Kind: HotKey, Partitions: []int{b.Partition}, Key: b.Key, KeyShare: ofKey / own}, fills || standsOut
-}
-
-// peerRate returns the offsets per second that the other members have shown to be possible.
-func (d *diagnosis) peerRate(t *track) (rate float64) {
-	var capacities []float64
-	for _, peer := range d.all {
-		peerRate := d.rate(peer)
-		if n := len(peer.parallel()); n > len(t.Partitions) { // It may have a thread for each partition.
-			peerRate *= float64(len(t.Partitions)) / float64(n)
-		}
-		switch {
-		case peer == t:
-		case peer.measured() && !peer.reliable():
-			rate = max(rate, min(peerRate, d.arrivalRate(peer.working()...)))
-		case peer.measured():
-			capacities = append(capacities, peerRate)
-		default:
-			rate = max(rate, peerRate)
-		}
-	}
-	if capacities == nil {
-		return rate
-	}
-	return max(rate, median(capacities))
-}
-
-// rankCauses orders the causes by urgency and lag. It keeps TooFewConsumers once.
-func (d *diagnosis) rankCauses() {
-	order := []Kind{StuckPartition, SlowMember, HotKey, TooFewConsumers}
-	g := d.group
-	slices.SortStableFunc(g.Causes, func(a, b Cause) int {
-		return cmp.Or(slices.Index(order, a.Kind)-slices.Index(order, b.Kind), cmp.Compare(b.Member.Lag, a.Member.Lag))
+// isAbandoned reports whether a track has the partitions that nothing reads.
+func (d *diagnosis) isAbandoned(t *track) bool {
+	moved := func(p int) bool { return t.from.Committed[p] != d.last().Committed[p] }
+	// Between two tables, a member can have committed before it left.
+	left := d.Saved && slices.ContainsFunc(d.first().Members, func(a Assignment) bool {
+		return slices.ContainsFunc(a.Partitions, func(p int) bool { return slices.Contains(t.Partitions, p) })
 	})
-	g.Causes = slices.CompactFunc(g.Causes, func(a, b Cause) bool {
-		return a.Kind == TooFewConsumers && b.Kind == TooFewConsumers
-	})
+	return t.unowned && !d.NoMembers && (left || !slices.ContainsFunc(t.Partitions, moved))
 }
 
-// setRate derives the throughput of a consumer from the healthy members that have shown their capacity.
-func (d *diagnosis) setRate(healthy []*track) {
-	g := d.group
-	if healthy == nil {
-		for _, m := range g.Members {
-			g.ConsumerRateAtLeast = max(g.ConsumerRateAtLeast, m.Rate)
-		}
-		return
+func (d *diagnosis) stalled(stalls []stall) (partitions []*Partition) {
+	for _, s := range stalls {
+		partitions = append(partitions, d.partitions[s.partition])
 	}
-	if slices.ContainsFunc(healthy, (*track).reliable) {
-		healthy = slices.DeleteFunc(healthy, func(t *track) bool { return !t.reliable() })
-	}
-	var rates []float64
-	for _, t := range healthy {
-		rates = append(rates, d.members[t].Rate)
-	}
-	g.ConsumerRate = median(rates)
-	if slowest := slices.Min(rates); g.ConsumerRate > distinct*slowest { // Any member may get the busiest partition.
-		g.ConsumerRate = slowest
-	}
+	return partitions
+}
 
-	warn := func(f finding.Finding, applies func(*track) bool) {
-		f.Subject = g.Name
-		if !slices.ContainsFunc(healthy, func(t *track) bool { return !applies(t) }) {
-			g.Findings = append(g.Findings, f)
+// askStalls explains the partitions that stand still while the rest of the group works.
+func (d *diagnosis) askStalls() {
+	for _, t := range d.tracks {
+		if d.isAbandoned(t) {
+			d.askAbandoned(t)
+			continue
 		}
-	}
-	warn(finding.Finding{Code: RoughRate, Duration: d.Limit()}, func(t *track) bool { return !t.reliable() })
-	warn(finding.Finding{Code: OtherTopics}, func(t *track) bool { return t.OtherTopics })
-	warn(finding.Finding{Code: SteadyLag}, func(t *track) bool {
-		return math.Abs(d.arrivalRate(t.working()...)-d.rate(t)) < steady*d.rate(t)
-	})
-	if slices.ContainsFunc(healthy, d.hasThreads) {
-		for _, t := range healthy {
-			g.PartitionRate = max(g.PartitionRate, d.fastestPartition(t))
+		var stuck []stall
+		for _, s := range t.stalls {
+			if !s.held {
+				stuck = append(stuck, s)
+				continue
+			}
+			d.open = d.open || !s.proved
+			c := Cause{Kind: OpenTransaction, Partitions: d.stalled([]stall{s}), Seconds: d.since(s.start).Seconds()}
+			if transaction, known := d.Transactions[s.partition]; known {
+				c.Transaction = &transaction
+			}
+			d.add(c)
 		}
+		if stuck == nil {
+			continue
+		}
+		c := Cause{Kind: StuckPartition, Member: d.members[t], Partitions: d.stalled(stuck)}
+		c.Seconds = d.since(stuck[0].start).Seconds()
+		if d.Saved { // A table does not show the last stable offset.
+			c.Candidates = append(c.Candidates, OpenTransaction)
+		}
+		if stuck[0].longPoll {
+			c.Candidates = append(c.Candidates, LongPoll)
+		}
+		if !stuck[0].proved {
+			d.open = true
+			c.Kind, c.Check, c.Candidates = CannotTell, d.moreTime(), []Kind{StuckPartition, LongPoll, RareCommits}
+		}
+		d.add(c)
 	}
 }
 
-// hasThreads reports whether a member seems to process several partitions at once. With one thread, it would finish a
-// whole fetch of a long backlog while the other partitions stand still.
-func (d *diagnosis) hasThreads(t *track) bool {
-	const fetchBytes = 1 << 20 // the default of max.partition.fetch.bytes
-	b := d.backlogOf(t)
-	parallel := t.parallel()
-	if b == nil || len(parallel) < 2 || !slices.Contains(parallel, b.Partition) {
-		return false
-	}
-	var committed, fetchable float64
-	for _, i := range t.busy {
-		committed += float64(i.to.Committed[b.Partition] - i.from.Committed[b.Partition])
-		fetchable += min(float64(d.lag(i.from, b.Partition)), fetchBytes/max(1, b.Bytes))
-	}
-	// A client that commits a whole poll late can lag by several polls, but not by this many.
-	return fetchable > 5*committed
-}
-
-// fastestPartition returns the highest rate in records at which one partition of a member advanced while it was busy.
-func (d *diagnosis) fastestPartition(t *track) float64 {
-	_, span := rateOf(t.busy)
-	var most int64
+// askAbandoned reports the partitions that have lag and no member.
+func (d *diagnosis) askAbandoned(t *track) {
+	c := Cause{Kind: NoMembers, Seconds: d.since(t.from).Seconds()}
 	for _, p := range t.Partitions {
-		var offsets int64
-		for _, i := range t.busy {
-			offsets += i.to.Committed[p] - i.from.Committed[p]
+		if d.partitions[p].Lag > markerOffsets {
+			c.Partitions = append(c.Partitions, d.partitions[p])
 		}
-		most = max(most, offsets)
 	}
-	return d.density * float64(most) / span.Seconds()
+	if c.Partitions != nil {
+		d.add(c)
+	}
+}
+
+// askUnclear reports the members with a backlog that neither grows nor shrinks for certain. Those do not matter once
+// an overload is explained, because some member of a large group is always near its capacity.
+func (d *diagnosis) askUnclear() {
+	for _, t := range d.tracks {
+		switch {
+		case d.isAbandoned(t):
+		case t.stalls == nil && d.neverCommitted(t): // Its lag is unknown, and it may hang in its first poll.
+			d.open = d.open || d.since(d.first()) < d.patience()
+			d.cannotTell(t, ReadLog, StuckPartition, LongPoll, RareCommits)
+		case t.trend == Unclear && d.witnesses == nil:
+			d.open = true
+			d.cannotTell(t, d.moreTime(), TooFewConsumers, SlowMember, Delay, RareCommits)
+		case t.trend == Steady && d.witnesses == nil:
+			d.cannotTell(t, TimeHandler, Delay, TooFewConsumers)
+		}
+	}
+}
+
+// neverCommitted reports whether a member has partitions with records, and no committed offset in any.
+func (d *diagnosis) neverCommitted(t *track) bool {
+	return slices.ContainsFunc(t.Partitions, func(p int) bool { return d.last().End[p] > minBacklog }) &&
+		!slices.ContainsFunc(t.Partitions, func(p int) bool { return d.last().Committed[p] >= 0 })
+}
+
+// conclude merges the causes of each kind, the worst first, and gives the verdict.
+func (d *diagnosis) conclude() {
+	g := d.group
+	weight := func(c Cause) (lag int64) {
+		for _, p := range c.Partitions {
+			lag += p.Lag
+		}
+		if c.Member != nil {
+			return c.Member.Lag
+		}
+		return lag
+	}
+	slices.SortStableFunc(g.Causes, func(a, b Cause) int {
+		return cmp.Or(slices.Index(kinds, a.Kind)-slices.Index(kinds, b.Kind), cmp.Compare(weight(b), weight(a)))
+	})
+	merged := []Cause{}
+	for _, c := range g.Causes {
+		slices.SortStableFunc(c.Partitions, func(a, b *Partition) int { return cmp.Compare(b.Lag, a.Lag) })
+		if c.Member != nil {
+			c.Members = max(1, c.Members)
+		}
+		if n := len(merged) - 1; n >= 0 && merged[n].Kind == c.Kind {
+			merged[n].Members += c.Members
+			merged[n].Partitions = slices.Concat(merged[n].Partitions, c.Partitions)
+		} else {
+			merged = append(merged, c)
+		}
+	}
+	g.Causes = merged
+
+	switch {
+	case len(g.Causes) == 0 && g.Trend == Shrinks:
+		g.Status = CatchingUp
+	case len(g.Causes) == 0:
+		g.Status = KeepsUp
+	case g.Causes[0].Kind != CannotTell || g.Trend == Grows || g.Trend == Stalled && !d.open:
+		g.Status = Behind
+	default:
+		g.Status = Unknown
+	}
+	d.setCapacity()
 }

@@ -8,17 +8,16 @@ import (
 	"github.com/keyspread/keyspread/bench/plan"
 )
 
-// Findings about a group. All set Subject to its name, and have rates in records per second.
+// Findings about a plan for a group. All set Subject to its name, and have rates in records per second.
 const (
-	// SteadyLag means that the members with a backlog process records exactly as fast as they arrive.
-	SteadyLag finding.Code = "steady-lag"
-	// OtherTopics means that the measured members also read other topics.
+	// OtherTopics means that the members also work on the topic Other, which the plan leaves out. It is a blocker if
+	// they are overloaded, because that topic may be the reason.
 	OtherTopics finding.Code = "other-topics"
 	// ParallelPartitions means that the members seem to have threads, so that one partition may not be able to use
 	// all their throughput. None exceeded the rate Value, but the plan has one with Limit.
 	ParallelPartitions finding.Code = "parallel-partitions"
 	// OnlyHotMember means that only the member with the hot key Name has shown its capacity, and that the plan moves
-	// keys. It is a blocker if another member has reached the much higher rate Limit, where that one has Value.
+	// keys. It is a blocker if the plan adds partitions, and the key has too few records to be the plain reason.
 	OnlyHotMember finding.Code = "only-hot-member"
 	// RoughRate means that commits were so rare or irregular that the throughput can be wrong by over 10%.
 	// Duration is a time to watch that would do better.
@@ -31,55 +30,86 @@ const (
 	Unserved finding.Code = "unserved-group"
 )
 
-// Doubts returns the findings about advice for this group. The advice has either the measured throughput or a stated one.
-func (g *Group) Doubts(a *plan.Advice, measured bool) (list []finding.Finding) {
-	d := a.Demand
+// Capacity returns the records per second that one member can process on a topic, or 0 if the group has not shown that.
+func (g *Group) Capacity(topic string) float64 {
+	if g.ConsumerTopic != topic {
+		return 0
+	}
+	return g.ConsumerRate
+}
+
+// TopicRate returns the records per second that a topic received while the group was watched.
+func (g *Group) TopicRate(topic string) (rate float64) {
+	for _, p := range g.Partitions {
+		if p.Topic == topic {
+			rate += p.ArrivalRate
+		}
+	}
+	return rate
+}
+
+// Doubts returns the findings about advice for this group on a topic. The advice has either the measured throughput or
+// a stated one.
+func (g *Group) Doubts(a *plan.Advice, topic string, measured bool) (list []finding.Finding) {
+	d, best := a.Demand, a.Plans[0]
+	if f, found := g.otherTopic(topic); found {
+		list = append(list, f)
+	}
 	if d.By != placement.Records {
-		return nil
+		return list
 	}
-	if g.ArrivalRate > distinct*d.Rate && g.ArrivalRate*g.WatchedSeconds > 100 { // Fewer records could be chance.
-		list = append(list, finding.Finding{Code: BusierThanPlanned, Subject: g.Name, Value: g.ArrivalRate, Limit: d.Rate})
+	// Chance gives 100 records a deviation of 10%, so fewer could exceed the plan by accident.
+	if rate := g.TopicRate(topic); rate > distinct*d.Rate && rate*g.WatchedSeconds > 100 {
+		list = append(list, finding.Finding{Code: BusierThanPlanned, Subject: g.Name, Value: rate, Limit: d.Rate})
 	}
-	if best := a.Plans[0]; measured && best.Feasible && g.PartitionRate > 0 && best.HottestRate > g.PartitionRate {
+	if !measured {
+		if capacity := g.Capacity(topic); capacity > 0 && d.ConsumerRate > distinct*capacity {
+			list = append(list, finding.Finding{Code: SlowerThanStated, Subject: g.Name, Value: capacity, Limit: d.ConsumerRate})
+		}
+		return list
+	}
+	if best.Feasible && g.PartitionRate > 0 && best.HottestRate > g.PartitionRate {
 		list = append(list, finding.Finding{
 			Code: ParallelPartitions, Subject: g.Name, Value: g.PartitionRate, Limit: best.HottestRate,
 		})
 	}
-	if f, found := g.onlyHotMember(); measured && found && (f.Severity == finding.Blocker || movesKeys(a.Plans[0])) {
+	if hot, alone := g.onlyHotMember(); alone && best.Feasible && best.KeysMovedShare != nil && *best.KeysMovedShare > 0 {
+		f := finding.Finding{Code: OnlyHotMember, Subject: g.Name, Name: hot.Key}
+		// If most of the member's records have that key, the measured rate is at least right for the key.
+		if best.Partitions > d.Partitions && hot.KeyShare < 0.5 {
+			f.Severity = finding.Blocker
+		}
 		list = append(list, f)
 	}
-	if measured {
-		return append(list, g.Findings...)
-	}
-	if g.ConsumerRate > 0 && d.ConsumerRate > distinct*g.ConsumerRate {
-		list = append(list, finding.Finding{
-			Code: SlowerThanStated, Subject: g.Name, Value: g.ConsumerRate, Limit: d.ConsumerRate,
-		})
-	}
-	return list
+	return append(list, g.Findings...)
 }
 
-func movesKeys(p *plan.Proposal) bool {
-	return p.Feasible && p.KeysMovedShare != nil && *p.KeysMovedShare > 0
-}
-
-// onlyHotMember finds a throughput that may describe a costly key, or one thread, and not a consumer.
-func (g *Group) onlyHotMember() (f finding.Finding, found bool) {
-	i := slices.IndexFunc(g.Causes, func(c Cause) bool { return c.Kind == HotKey })
-	if i < 0 {
-		return f, false
-	}
-	hot := g.Causes[i]
-	f = finding.Finding{Code: OnlyHotMember, Subject: g.Name, Name: hot.Key, Value: hot.Member.Rate}
-	alone := true
+// otherTopic finds a second topic with traffic among the members that read the given one.
+func (g *Group) otherTopic(topic string) (f finding.Finding, found bool) {
 	for _, m := range g.Members {
-		if m != hot.Member {
-			alone = alone && !m.Busy
-			f.Limit = max(f.Limit, m.Rate)
+		if !slices.ContainsFunc(m.Partitions, func(p TopicPartition) bool { return p.Topic == topic }) {
+			continue
+		}
+		for _, p := range g.Partitions {
+			if p.Member == m.ID && p.Topic != topic && p.ArrivalRate+p.Rate > 0 {
+				f = finding.Finding{Code: OtherTopics, Subject: g.Name, Other: p.Topic}
+				found = true
+			}
+			if found && m.Trend == Grows && g.Capacity(topic) == 0 {
+				f.Severity = finding.Blocker
+				return f, true
+			}
 		}
 	}
-	if f.Limit > 1.5*f.Value {
-		f.Severity = finding.Blocker
+	return f, found
+}
+
+// onlyHotMember finds a throughput that may describe the records of a costly key, and not a consumer.
+func (g *Group) onlyHotMember() (hot Cause, found bool) {
+	i := slices.IndexFunc(g.Causes, func(c Cause) bool { return c.Kind == HotKey || c.Kind == HotPartition })
+	if i < 0 || g.Causes[i].Key.IsZero() {
+		return hot, false
 	}
-	return f, alone || f.Severity == finding.Blocker
+	hot = g.Causes[i]
+	return hot, !slices.ContainsFunc(g.Members, func(m *Member) bool { return m.Busy && m != hot.Member })
 }

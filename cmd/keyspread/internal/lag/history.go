@@ -1,6 +1,8 @@
 package lag
 
 import (
+	"math"
+	"slices"
 	"time"
 
 	"github.com/keyspread/keyspread/partition/assignor"
@@ -35,6 +37,8 @@ type History struct {
 	Ages []time.Duration
 	// Recent has the newest records of the partitions in [History.WorthReading]. It needs the Read ACL.
 	Recent map[int]Records
+	// Processed has, for those of them with gaps between their records, the records that the group committed meanwhile.
+	Processed map[int]Records
 	// Transactions has the oldest open transaction of the partitions in [History.Held]. It needs the Read ACL.
 	Transactions map[int]Transaction
 }
@@ -53,8 +57,6 @@ type Sample struct {
 	Committed   []int64      // -1 without a committed offset
 	End         []int64      // the high watermark
 	Stable      []int64      // the last stable offset, at which a read_committed consumer waits; nil if unknown
-
-	interrupted bool
 }
 
 // An Assignment is what one member reads.
@@ -66,10 +68,9 @@ type Assignment struct {
 	// CommitsAhead means that a commit can include the poll that the member is still processing. Java consumers do
 	// that with group.protocol=consumer and automatic commits.
 	CommitsAhead bool
-	OtherTopics  bool
 }
 
-// Records describes the newest records of a partition, as a read_committed consumer sees them.
+// Records describes consecutive records of a partition, as a read_committed consumer sees them.
 type Records struct {
 	Offsets  int64   // that were read
 	Count    int64   // of records in those offsets; markers, aborted transactions and compaction lower it
@@ -85,12 +86,12 @@ type Transaction struct {
 	Offset     int64  `json:"offset"` // of its first record in the partition
 }
 
-// WorthReading returns the partitions whose newest records could explain the lag. There are at most 8.
-func (h *History) WorthReading() (partitions []int) {
-	for _, b := range h.Backlogs() {
-		partitions = append(partitions, b.Partition)
-	}
-	return partitions
+// Add appends a sample.
+func (h *History) Add(s Sample) { h.Samples = append(h.Samples, s) }
+
+// HasOffsets reports whether the group has committed any offset.
+func (h *History) HasOffsets() bool {
+	return slices.ContainsFunc(h.last().Committed, func(offset int64) bool { return offset >= 0 })
 }
 
 // Held returns the partitions that had an open transaction at the same offset in the last two samples.
@@ -102,4 +103,99 @@ func (h *History) Held() (partitions []int) {
 		}
 	}
 	return partitions
+}
+
+// patience returns the time for which something must stand still to be called a fault.
+func (h *History) patience() time.Duration { return max(patiencePeriods*h.Period, minPatience) }
+
+// Limit returns the longest time that [History.Settled] asks for. It fits two polls that each take the whole patience,
+// and so one interval between commits.
+func (h *History) Limit() time.Duration { return 2 * h.patience() }
+
+func (h *History) first() *Sample { return &h.Samples[0] }
+
+func (h *History) last() *Sample { return &h.Samples[len(h.Samples)-1] }
+
+// since returns the time from a sample to the last one. It is 0 if the samples have no times.
+func (h *History) since(s *Sample) time.Duration { return h.last().Time.Sub(s.Time) }
+
+// isSnapshot reports whether the history cannot show any processing.
+func (h *History) isSnapshot() bool { return len(h.Samples) == 1 || h.NoOffsets }
+
+// position returns the committed offset of a partition. Without one, it returns the end at the start of the history,
+// because the consumer may have begun there.
+func (h *History) position(s *Sample, p int) int64 {
+	if s.Committed[p] < 0 {
+		return h.first().End[p]
+	}
+	return s.Committed[p]
+}
+
+// lag returns the offsets between the group and the end of the partitions.
+func (h *History) lag(s *Sample, partitions ...int) (total int64) {
+	for _, p := range partitions {
+		total += max(0, s.End[p]-h.position(s, p))
+	}
+	return total
+}
+
+// readable returns the offset up to which a member can fetch. The broker does not show the isolation level, so this
+// assumes read_committed, unless the group has gone past the start of an open transaction.
+func (s *Sample) readable(p int) int64 {
+	if s.Stable == nil || s.Committed[p] > s.Stable[p] {
+		return s.End[p]
+	}
+	return s.Stable[p]
+}
+
+// backlog is the part of the lag that the members could be working on.
+func (h *History) backlog(s *Sample, partitions ...int) (total int64) {
+	for _, p := range partitions {
+		total += max(0, s.readable(p)-h.position(s, p))
+	}
+	return total
+}
+
+// pending reports whether records that could be read at one sample were still waiting at a later one.
+func (h *History) pending(partitions []int, from, to *Sample) bool {
+	return slices.ContainsFunc(partitions, func(p int) bool { return from.readable(p)-h.position(to, p) > minBacklog })
+}
+
+// A flow is what happened on some partitions between two samples, in offsets.
+type flow struct {
+	arrived, processed float64
+	// span is in seconds. For tables without times it is 1, so that rates are per interval and can still be compared.
+	span float64
+}
+
+func (h *History) flow(from, to *Sample, partitions ...int) flow {
+	f := flow{span: to.Time.Sub(from.Time).Seconds()}
+	if f.span == 0 {
+		f.span = 1
+	}
+	for _, p := range partitions {
+		f.arrived += float64(to.End[p] - from.End[p])
+		f.processed += float64(max(0, h.position(to, p)-h.position(from, p)))
+	}
+	return f
+}
+
+func (f flow) growth() float64 { return f.arrived - f.processed }
+
+func (f flow) arrivalRate() float64 { return f.arrived / f.span }
+
+func (f flow) rate() float64 { return f.processed / f.span }
+
+// deviation returns the standard deviation that chance gives the growth of a queue that is just full. The counts of
+// Poisson arrivals and of exponential processing times each have their mean as their variance.
+func (f flow) deviation() float64 { return math.Sqrt(max(0, f.arrived) + f.processed) }
+
+// byTopic groups partitions by their topic.
+func (h *History) byTopic(partitions []int) map[string][]int {
+	topics := map[string][]int{}
+	for _, p := range partitions {
+		topic := h.Partitions[p].Topic
+		topics[topic] = append(topics[topic], p)
+	}
+	return topics
 }

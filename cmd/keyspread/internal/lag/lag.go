@@ -1,110 +1,220 @@
-// Package lag measures how fast a consumer group is, and says why it lags. It uses only what a broker shows to anybody:
-// the assignment, the committed offsets and the end offsets.
+// Package lag says how far a consumer group is behind, and why. It uses only what a broker shows to anybody: the
+// members, the committed offsets and the end offsets.
 //
-// Add a [Sample] to a [History] several times per second until [History.Settled] reports true. Then read the
-// [History.Backlogs] from the topic, and call [History.Diagnose].
+// Every source becomes a [History]. For a live group, add a [Sample] several times per second until
+// [History.Settled] reports true. Then call [History.Diagnose].
+//
+// A diagnosis first establishes the facts of each member (track.go and stall.go). It then asks about the group, about
+// the members and about the keys, in that order (diagnose.go and overload.go), because each answer would also produce
+// the symptoms of the later ones. If the database is down, for example, every partition looks stuck. A question that
+// the evidence leaves open is answered with [CannotTell].
 package lag
 
 import (
+	"cmp"
+	"slices"
+
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/partition/assignor"
 )
 
-// A Backlog describes the offsets of one partition from Start up to End, by a sample of their records.
-type Backlog struct {
-	Partition  int
-	Start, End int64
-
-	Bytes    float64        // mean size of a record
-	Density  float64        // records per offset; transaction markers and compaction lower it
-	Key      partition.Name // the most frequent key
-	KeyShare float64
-	Seconds  float64 // from the earliest to the latest timestamp
-}
-
-// A Group is the measurement of one consumer group. Rates are in records per second.
+// A Group is the diagnosis of one consumer group.
 type Group struct {
-	Name           string  `json:"name"`
-	WatchedSeconds float64 `json:"watchedSeconds"`
-	Lag            int64   `json:"lag"`         // in offsets, at the end
-	ArrivalRate    float64 `json:"arrivalRate"` // of the topic
-	// Assignor is the one that the broker reports. It is empty if that is unknown, or is not one of Kafka's.
-	Assignor assignor.Assignor `json:"assignor,omitempty"`
+	Name   string `json:"name"`
+	Status Status `json:"status"`
+	Facts
 	// LagIsPartial means that a partition with records has no committed offset. Its lag counts only new records.
 	LagIsPartial bool `json:"lagIsPartial,omitempty"`
-	// NoOffsets means that no partition has one, as with a console consumer. Such a group has no causes.
-	NoOffsets bool `json:"noOffsets,omitempty"`
-	// Commits is true if any committed offset moved. A group can commit without members, as Flink does.
-	Commits bool `json:"commits"`
+	// Causes has the most urgent first. It is empty if the group keeps up or is catching up.
+	Causes []Cause `json:"causes"`
 
-	// ConsumerRate is the throughput of one healthy member. It is 0 unless such a member had a backlog.
-	ConsumerRate float64 `json:"consumerRate,omitempty"`
+	// ConsumerRate is the capacity of one member, in records per second. It is 0 unless the lag of healthy members
+	// grew while they worked on one topic, which is then ConsumerTopic.
+	ConsumerRate  float64 `json:"consumerRate,omitempty"`
+	ConsumerTopic string  `json:"consumerTopic,omitempty"`
 	// ConsumerRateAtLeast is the highest rate that any member reached. It is set only without ConsumerRate.
 	ConsumerRateAtLeast float64 `json:"consumerRateAtLeast,omitempty"`
+	// PartitionRate is the most that any partition reached. It is set only if the members seem to have threads.
+	PartitionRate float64 `json:"partitionRate,omitempty"`
 
-	Members []*Member `json:"members"`
-	Causes  []Cause   `json:"causes"` // the most urgent first; empty if the group keeps up or is catching up
-	// Waiting lists the partitions that did not move while their members were busy with others.
-	Waiting []int `json:"waiting,omitempty"`
+	Samples        int     `json:"samples"`
+	Saved          bool    `json:"saved,omitempty"`          // the samples are saved tables
+	NoOffsets      bool    `json:"-"`                        // the source has only the lag
+	WatchedSeconds float64 `json:"watchedSeconds,omitempty"` // 0 if the samples have no times
+	Rebalances     int     `json:"rebalances,omitempty"`     // between the samples
+	// Assignor is the one that the broker reports. It is empty if that is unknown, or is not one of Kafka's.
+	Assignor assignor.Assignor `json:"assignor,omitempty"`
+	Streams  bool              `json:"streams,omitempty"` // the group is a Kafka Streams application
+
+	Members    []*Member    `json:"members"`    // the most lag first; empty also if the source names none
+	Partitions []*Partition `json:"partitions"` // likewise
 
 	// Findings are the doubts about ConsumerRate.
 	Findings []finding.Finding `json:"-"`
-	// PartitionRate is the most that any partition reached. It is set only if the members seem to have threads.
-	PartitionRate float64 `json:"partitionRate,omitempty"`
 }
 
-// A Member is the measurement of one consumer.
+// A Status is the verdict on a group.
+type Status string
+
+// The verdicts, from the worst to the best.
+const (
+	Behind     Status = "behind"  // some of its lag grows, or is not being worked on
+	Unknown    Status = "unknown" // it has lag, but the evidence does not show where that is heading
+	CatchingUp Status = "catching-up"
+	KeepsUp    Status = "keeps-up"
+)
+
+// WorstFirst orders groups by their status, and then by their lag.
+func WorstFirst(a, b *Group) int {
+	order := []Status{Behind, Unknown, CatchingUp, KeepsUp}
+	return cmp.Or(slices.Index(order, a.Status)-slices.Index(order, b.Status), cmp.Compare(b.Lag, a.Lag))
+}
+
+// Facts are what the offsets show about a group, a member or a partition, without any judgement of the cause.
+// Rates are in records per second, and are 0 if the samples have no times.
+type Facts struct {
+	Lag int64 `json:"lag"` // in offsets, at the last sample, as Kafka's tools count it
+	// LagSeconds is the age of the oldest waiting record. Without timestamps, it is the time in which that much arrives.
+	LagSeconds  float64 `json:"lagSeconds,omitempty"`
+	Trend       Trend   `json:"trend"`
+	Growth      int64   `json:"growth"` // of the lag, from the first sample to the last
+	ArrivalRate float64 `json:"arrivalRate,omitempty"`
+	Rate        float64 `json:"rate,omitempty"` // at which records were processed
+	// Ratio is the records that arrived for each one that was processed. It needs no times.
+	Ratio float64 `json:"ratio,omitempty"`
+	// GoneSeconds is the time until a shrinking lag is gone, at these rates.
+	GoneSeconds float64 `json:"goneSeconds,omitempty"`
+}
+
+// A Trend is where a lag is heading.
+type Trend string
+
+// The trends, from the worst to the best.
+const (
+	Stalled Trend = "stalled" // records wait, and the committed offset does not move
+	Grows   Trend = "grows"
+	Unclear Trend = "unclear"
+	Steady  Trend = "steady" // a backlog that neither grows nor shrinks
+	Shrinks Trend = "shrinks"
+	Current Trend = "current" // the lag is only what arrives between commits
+)
+
+func worse(a, b Trend) Trend {
+	order := []Trend{Stalled, Grows, Unclear, Steady, Shrinks, Current}
+	return order[min(slices.Index(order, a), slices.Index(order, b))]
+}
+
+// A Member is one consumer of a group.
 type Member struct {
-	ID          partition.Name `json:"id"`
-	Host        partition.Name `json:"host"`
-	Partitions  []int          `json:"partitions"`
-	Lag         int64          `json:"lag"`
-	ArrivalRate float64        `json:"arrivalRate"`
-	Rate        float64        `json:"rate"`   // at which it processed records
-	Busy        bool           `json:"busy"`   // it was never idle, so Rate is its capacity
-	Behind      bool           `json:"behind"` // it still had a backlog at the end
+	ID         partition.Name   `json:"id"`
+	Host       partition.Name   `json:"host"`
+	Partitions []TopicPartition `json:"partitions"`
+	Facts
+	Busy bool `json:"busy"` // it always had a backlog, so Rate is not limited by what arrived
+}
+
+// A Partition is one partition that a group reads.
+type Partition struct {
+	TopicPartition
+	Member partition.Name `json:"member,omitzero"`
+	Offset int64          `json:"offset"` // committed; -1 for none
+	Facts
+	// Waiting means that the partition stood still while its member worked on the backlog of another.
+	Waiting bool `json:"waiting,omitempty"`
 }
 
 // A Kind is one of the reasons for lag.
 type Kind string
 
-// The kinds of causes. More partitions or consumers cure neither of the first two.
+// The kinds of causes, in the order in which they are reported.
 const (
+	NoMembers       Kind = "no-members" // the group has none, or some partitions have none
+	RebalanceLoop   Kind = "rebalance-loop"
+	GroupStopped    Kind = "group-stopped"
+	OpenTransaction Kind = "open-transaction"
 	StuckPartition  Kind = "stuck-partition"
-	SlowMember      Kind = "slow-member"
+	SlowMember      Kind = "slow-member"  // or a member whose records are costly, which offsets cannot tell apart
+	IdleMembers     Kind = "idle-members" // the assignor gives them nothing, while others have too much
 	HotKey          Kind = "hot-key"
+	HotPartition    Kind = "hot-partition" // no single key explains its load, or the keys were not read
 	TooFewConsumers Kind = "too-few-consumers"
+	CannotTell      Kind = "cannot-tell"
+
+	// These are only ever candidates.
+	Delay       Kind = "deliberate-delay"
+	LongPoll    Kind = "long-poll"
+	RareCommits Kind = "rare-commits"
 )
 
-// A Cause is a reason for lag, with its evidence.
-type Cause struct {
-	Kind   Kind    `json:"cause"`
-	Member *Member `json:"member"` // the one that is affected most
-
-	Partitions []int   `json:"partitions,omitempty"` // that are stuck, or that has the hot key
-	Offset     int64   `json:"offset,omitempty"`     // committed on the first stuck partition; -1 for none
-	Seconds    float64 `json:"seconds,omitempty"`    // for which that partition has not moved
-	Handovers  int     `json:"handovers,omitempty"`  // from one member to another in that time
-
-	PeerRate float64 `json:"peerRate,omitempty"` // what other members than a slow one reach
-
-	Key      partition.Name `json:"key,omitzero"`
-	KeyShare float64        `json:"keyShare,omitempty"` // of the member's arriving records, or else of its backlog
+var kinds = []Kind{
+	NoMembers, RebalanceLoop, GroupStopped, OpenTransaction, StuckPartition, SlowMember, IdleMembers, HotKey,
+	HotPartition, TooFewConsumers, CannotTell,
 }
 
-// Active reports whether the group has members, or commits offsets without them.
-func (g *Group) Active() bool { return len(g.Members) > 0 || g.Commits }
+// IsFault reports whether the cause needs a repair, because no capacity cures it.
+func (k Kind) IsFault() bool {
+	return slices.Contains(kinds[:slices.Index(kinds, HotKey)], k)
+}
 
-// Behind reports whether any member has a backlog.
-func (g *Group) Behind() bool {
+// A Check is an observation that would separate the candidates of [CannotTell].
+type Check string
+
+// The checks.
+const (
+	SampleAgain   Check = "second-sample"  // one sample shows no movement
+	WatchLonger   Check = "watch-longer"   // or save the tables further apart
+	StateInterval Check = "state-interval" // a short interval would explain what the tables show
+	ListMembers   Check = "list-members"   // the source names none
+	ReadLog       Check = "read-log"       // of the member
+	TimeHandler   Check = "time-handler"   // compare the member's processing time with that of others, or with its rate
+)
+
+// A Cause is a reason for lag, with its evidence. Each kind sets only the fields that concern it.
+type Cause struct {
+	Kind       Kind         `json:"cause"`
+	Member     *Member      `json:"member,omitempty"`     // the one that is affected most
+	Members    int          `json:"members,omitempty"`    // that are affected in all; for IdleMembers, the idle ones
+	Partitions []*Partition `json:"partitions,omitempty"` // that stand still or are hot; the worst first
+	Seconds    float64      `json:"seconds,omitempty"`    // for which those have been seen to stand still
+
+	Transaction *Transaction `json:"transaction,omitempty"`
+
+	// Ratio is the records that reached the affected members for each one that they processed.
+	Ratio float64 `json:"ratio,omitempty"`
+	// Times compares the member with its peers. For SlowMember, they process so many times as much. For other kinds,
+	// the member or its hot partition receives so many times the usual load.
+	Times float64 `json:"times,omitempty"`
+
+	Key      partition.Name `json:"key,omitzero"`       // the member's most frequent
+	KeyShare float64        `json:"keyShare,omitempty"` // of the records that reach the member
+
+	// Candidates are the possible causes for CannotTell. For a standstill, they are the unlikely ones that remain.
+	Candidates []Kind `json:"candidates,omitempty"`
+	Check      Check  `json:"check,omitempty"`
+}
+
+// Topics returns the topics of the group, sorted.
+func (g *Group) Topics() (topics []string) {
+	for _, p := range g.Partitions {
+		topics = append(topics, p.Topic)
+	}
+	slices.Sort(topics)
+	return slices.Compact(topics)
+}
+
+// Readers returns the number of members that read a topic, or that have no work and so could.
+func (g *Group) Readers(topic string) (n int) {
 	for _, m := range g.Members {
-		if m.Behind {
-			return true
+		reads := slices.ContainsFunc(m.Partitions, func(p TopicPartition) bool { return p.Topic == topic })
+		if reads || len(m.Partitions) == 0 {
+			n++
 		}
 	}
-	return false
+	return n
 }
 
-// FallsBehind reports whether a member has a backlog that it does not reduce.
-func (m *Member) FallsBehind() bool { return m.Behind && m.ArrivalRate > (1-steady)*m.Rate }
+// HasOffsets reports whether the group has committed any offset.
+func (g *Group) HasOffsets() bool {
+	return slices.ContainsFunc(g.Partitions, func(p *Partition) bool { return p.Offset >= 0 })
+}

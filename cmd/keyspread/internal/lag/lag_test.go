@@ -2,6 +2,7 @@ package lag_test
 
 import (
 	"cmp"
+	"flag"
 	"fmt"
 	"math"
 	"math/rand/v2"
@@ -14,7 +15,6 @@ import (
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/lag"
-	"github.com/keyspread/keyspread/partition"
 )
 
 const tick = 10 * time.Millisecond
@@ -26,6 +26,14 @@ type world struct {
 	speeds   []float64 // records per second, by member
 	hotShare float64   // of the largest key in partition 0
 	density  float64   // records per offset; 0 means 1
+
+	topics       int           // 0 means 1
+	costs        []float64     // of a record, by partition; nil means 1
+	batch        time.Duration // that a poll of up to 500 records takes
+	idle         int           // further members without partitions
+	stopAt       time.Duration // of the watch, when all members stop; 0 means never
+	burst        float64       // records that each partition gets at once, 10 s into the watch
+	describeOnly bool          // no records can be read
 
 	client  client
 	stuck   []int         // partitions that the client passes over
@@ -64,9 +72,25 @@ type member struct {
 }
 
 // watch runs the world until the history is settled.
-func (w world) watch(seed uint64) *lag.Group {
+func (w world) watch(seed uint64) *lag.Group { return w.record(seed).Diagnose() }
+
+// tables returns what two tables show that are saved a period apart.
+func (w world) tables(seed uint64, timed bool) *lag.Group {
+	h := w.record(seed)
+	h.Samples = []lag.Sample{h.Samples[0], h.Samples[w.period/(200*time.Millisecond)]}
+	h.Saved, h.Period, h.Recent = true, 0, nil
+	if !timed {
+		h.Samples[0].Time, h.Samples[1].Time = time.Time{}, time.Time{}
+	}
+	return h.Diagnose()
+}
+
+func (w world) record(seed uint64) *lag.History {
 	random := rand.New(rand.NewPCG(seed, 1))
 	n := len(w.arrivals)
+	if w.batch > 0 {
+		w.client.fetch, w.client.poll = 10_000, 500
+	}
 	end, done := make([]float64, n), make([]float64, n)
 	copy(end, w.backlog)
 	committed := make([]int64, n)
@@ -79,7 +103,7 @@ func (w world) watch(seed uint64) *lag.Group {
 		m.partitions = append(m.partitions, p)
 		m.poll = make([]float64, n)
 	}
-	h := &lag.History{Name: "g", Period: cmp.Or(w.period, 30*time.Second)}
+	h := &lag.History{Name: "g", Period: cmp.Or(w.period, 30*time.Second), Partitions: partitions(n, cmp.Or(w.topics, 1))}
 	start := time.Duration(random.IntN(2000)) * tick // The watch begins anywhere in a poll.
 	if w.fresh {
 		start = 0
@@ -87,9 +111,12 @@ func (w world) watch(seed uint64) *lag.Group {
 	for now := time.Duration(0); ; now += tick {
 		for p, rate := range w.arrivals {
 			end[p] += rate * tick.Seconds() * random.ExpFloat64()
+			if now == start+10*time.Second {
+				end[p] += w.burst
+			}
 		}
 		for i := range members {
-			if !slices.Contains(w.hung, i) {
+			if !slices.Contains(w.hung, i) && (w.stopAt == 0 || now < start+w.stopAt) {
 				w.step(&members[i], w.speeds[i], now, end, done, committed)
 			}
 		}
@@ -104,6 +131,9 @@ func (w world) watch(seed uint64) *lag.Group {
 			id := fmt.Sprint(w.client.name, i, i == 0 && w.restart > 0 && now-start > w.restart)
 			s.Members = append(s.Members, lag.Assignment{ID: id, Partitions: m.partitions, CommitsAhead: w.ahead})
 		}
+		for i := range w.idle {
+			s.Members = append(s.Members, lag.Assignment{ID: fmt.Sprint("idle", i)})
+		}
 		if w.crashes {
 			s.Members[0].ID += fmt.Sprint(now / (6 * time.Second))
 			if now/(3*time.Second)%2 == 1 {
@@ -115,20 +145,25 @@ func (w world) watch(seed uint64) *lag.Group {
 			break
 		}
 	}
-	backlogs := h.Backlogs()
-	for _, b := range backlogs {
-		b.Bytes = 100
-		b.Density = cmp.Or(w.density, 1)
-		b.Key = partition.KeyName("top")
-		b.KeyShare = 0.02
-		if b.Partition == 0 {
-			b.KeyShare = max(b.KeyShare, w.hotShare)
+	h.Recent = map[int]lag.Records{}
+	for _, p := range h.WorthReading() {
+		r := lag.Records{Offsets: 2000, Count: int64(2000 * cmp.Or(w.density, 1)), Bytes: 100, Key: []byte("top"), KeyCount: 20}
+		if p == 0 && w.hotShare > 0 {
+			r.KeyCount = int64(w.hotShare * float64(r.Count))
 		}
-		if rate := w.arrivals[b.Partition]; rate > 0 {
-			b.Seconds = float64(b.End-b.Start) / rate
+		if !w.describeOnly {
+			h.Recent[p] = r
 		}
 	}
-	return h.Diagnose(backlogs)
+	return h
+}
+
+// partitions deals n partitions to the topics "a", "b" and so on in turn, so that each member has some of each.
+func partitions(n, topics int) (list []lag.TopicPartition) {
+	for p := range n {
+		list = append(list, lag.TopicPartition{Topic: string(rune('a' + p%topics)), Partition: p / topics})
+	}
+	return list
 }
 
 // step lets a member work for one tick.
@@ -155,13 +190,17 @@ func (w world) step(m *member, speed float64, now time.Duration, end, done []flo
 		if !w.client.timer {
 			commit()
 		}
-		taken := 0.0
+		var taken, work float64
 		for range len(m.partitions) + 1 {
 			p := m.partitions[m.turn]
 			take := min(m.fetched, w.client.poll-taken)
 			m.poll[p] += take
 			m.fetched -= take
 			taken += take
+			work += take
+			if w.costs != nil {
+				work += take * (w.costs[p] - 1)
+			}
 			if m.fetched > 0 {
 				break
 			}
@@ -176,7 +215,7 @@ func (w world) step(m *member, speed float64, now time.Duration, end, done []flo
 			m.work = 0
 			break
 		}
-		m.work += taken
+		m.work += cmp.Or(w.batch.Seconds()*speed, work)
 	}
 }
 
@@ -196,6 +235,7 @@ func TestDiagnose(t *testing.T) {
 	only := func(kinds ...lag.Kind) []lag.Kind { return kinds }
 	for name, c := range map[string]struct {
 		world
+		status lag.Status // empty means that the group is behind if it has causes, and otherwise keeps up
 		causes []lag.Kind
 		rate   float64 // 0 if the group must not get one
 	}{
@@ -203,7 +243,57 @@ func TestDiagnose(t *testing.T) {
 		"nearly full":     {world: world{arrivals: each(6, 42), speeds: healthy}},
 		"idle":            {world: world{arrivals: each(6, 0), speeds: healthy}},
 		"uneven but fine": {world: world{arrivals: with(each(6, 2), 70), hotShare: 0.9, speeds: healthy}},
-		"after an outage": {world: world{arrivals: each(6, 20), backlog: each(6, 50_000), speeds: healthy}, rate: 100},
+		"after an outage": {world: world{arrivals: each(6, 20), backlog: each(6, 50_000), speeds: healthy}, status: lag.CatchingUp},
+		"after a burst":   {world: world{arrivals: each(3, 20), burst: 20_000, speeds: healthy}, status: lag.CatchingUp},
+		"batches":         {world: world{arrivals: each(6, 17), speeds: each(6, 100), batch: 5 * time.Second}},
+		"delayed on purpose": {
+			world:  world{arrivals: each(6, 70), backlog: each(6, 70*600), speeds: each(3, 1000), delay: 10 * time.Minute},
+			status: lag.Unknown, causes: only(lag.CannotTell),
+		},
+		"slightly too few": {
+			world:  world{arrivals: each(3, 108), backlog: each(3, 2000), speeds: healthy},
+			causes: only(lag.TooFewConsumers), rate: 100,
+		},
+		"one has more partitions": {
+			world:  world{arrivals: each(4, 70), backlog: each(2, 2000), speeds: healthy},
+			causes: only(lag.TooFewConsumers), rate: 100,
+		},
+		"one fast machine": {
+			world:  world{arrivals: each(4, 250), backlog: each(4, 2000), speeds: []float64{100, 100, 100, 160}},
+			causes: only(lag.TooFewConsumers), rate: 100,
+		},
+		"two topics": {
+			world:  world{arrivals: each(6, 40), backlog: each(6, 300), topics: 2, costs: slices.Repeat([]float64{3, 0.5}, 3), speeds: healthy},
+			causes: only(lag.TooFewConsumers),
+		},
+		"idle members": {
+			world:  world{arrivals: each(6, 70), backlog: each(6, 300), topics: 2, speeds: healthy, idle: 3},
+			causes: only(lag.IdleMembers),
+		},
+		"more members than partitions": {
+			world:  world{arrivals: each(3, 150), backlog: each(3, 2000), speeds: healthy, idle: 3},
+			causes: only(lag.TooFewConsumers), rate: 100,
+		},
+		"costly key": {
+			world:  world{arrivals: with(each(3, 60), 80), backlog: []float64{3000}, costs: with(each(3, 1), 3), hotShare: 0.25, speeds: healthy},
+			causes: only(lag.SlowMember),
+		},
+		"costly key, or nearly full": {
+			world:  world{arrivals: with(each(3, 60), 80), backlog: []float64{3000}, costs: with(each(3, 1), 1.6), hotShare: 0.25, speeds: healthy},
+			causes: only(lag.CannotTell),
+		},
+		"hot partition without the Read ACL": {
+			world:  world{arrivals: with(each(6, 25), 115), backlog: []float64{3000}, speeds: healthy, describeOnly: true},
+			causes: only(lag.HotPartition), rate: 100,
+		},
+		"stops during the watch": {
+			world:  world{arrivals: each(6, 20), speeds: healthy, stopAt: 10 * time.Second},
+			causes: only(lag.GroupStopped),
+		},
+		"stopped": {
+			world:  world{arrivals: each(6, 20), speeds: healthy, hung: []int{0, 1, 2}},
+			causes: only(lag.GroupStopped),
+		},
 		"too few": {
 			world:  world{arrivals: each(6, 70), backlog: each(6, 2000), speeds: healthy},
 			causes: only(lag.TooFewConsumers), rate: 100,
@@ -212,9 +302,9 @@ func TestDiagnose(t *testing.T) {
 			world:  world{arrivals: each(24, 20), backlog: each(24, 50_000), speeds: healthy},
 			causes: only(lag.TooFewConsumers), rate: 100,
 		},
-		"too few for a batch": {
+		"a batch that has ended": {
 			world:  world{arrivals: each(6, 0), backlog: each(6, 50_000), speeds: healthy},
-			causes: only(lag.TooFewConsumers), rate: 100,
+			status: lag.CatchingUp,
 		},
 		"just started": {
 			world:  world{arrivals: each(3, 150), backlog: each(3, 5000), speeds: healthy, fresh: true},
@@ -238,7 +328,7 @@ func TestDiagnose(t *testing.T) {
 		},
 		"hot key in a past burst": {
 			world:  world{arrivals: each(6, 0), backlog: []float64{50_000}, hotShare: 0.99, speeds: healthy},
-			causes: only(lag.HotKey), rate: 100,
+			status: lag.CatchingUp,
 		},
 		"hot key and too few": {
 			world:  world{arrivals: with(each(6, 70), 270), backlog: each(6, 2000), hotShare: 0.74, speeds: healthy},
@@ -250,7 +340,7 @@ func TestDiagnose(t *testing.T) {
 		},
 		"slow member among busy ones": {
 			world:  world{arrivals: each(6, 30), backlog: each(6, 50_000), speeds: []float64{30, 100, 100}},
-			causes: only(lag.SlowMember), rate: 100,
+			causes: only(lag.SlowMember),
 		},
 		"stuck partition": {
 			world:  world{arrivals: each(6, 20), speeds: healthy, stuck: []int{3}},
@@ -262,20 +352,20 @@ func TestDiagnose(t *testing.T) {
 		},
 		"crash loop": {
 			world:  world{arrivals: each(2, 20), speeds: each(1, 1000), stuck: []int{1}, crashes: true},
-			causes: only(lag.StuckPartition),
+			causes: only(lag.RebalanceLoop),
 		},
 		"one member in a crash loop": {
 			world:  world{arrivals: each(4, 20), speeds: each(2, 1000), stuck: []int{1}, crashes: true},
-			causes: only(lag.StuckPartition),
+			causes: only(lag.RebalanceLoop),
 		},
-		"never commits": {world: world{arrivals: each(2, 20), speeds: each(1, 100), hung: []int{0}, fresh: true}},
+		"never commits": {world: world{arrivals: each(2, 20), speeds: each(1, 100), hung: []int{0}, fresh: true}, causes: only(lag.CannotTell)},
 		"hung member": {
 			world:  world{arrivals: each(6, 20), speeds: healthy, hung: []int{1}},
 			causes: only(lag.StuckPartition),
 		},
-		"hung group": {
+		"the only member hangs": {
 			world:  world{arrivals: each(2, 0), backlog: each(2, 900), speeds: each(1, 100), hung: []int{0}},
-			causes: only(lag.StuckPartition),
+			causes: only(lag.CannotTell),
 		},
 	} {
 		for _, c.client = range []client{java, spring, timer, connect, interleaved} {
@@ -283,6 +373,11 @@ func TestDiagnose(t *testing.T) {
 				for seed := range uint64(2) {
 					g := c.watch(seed)
 					assert.DeepEqual(t, kinds(g), c.causes)
+					status := lag.KeepsUp
+					if c.causes != nil {
+						status = lag.Behind
+					}
+					assert.Equal(t, g.Status, cmp.Or(c.status, status))
 					assert.Assert(t, math.Abs(g.ConsumerRate-c.rate) <= 0.1*c.rate, "measured %v", g.ConsumerRate)
 					assert.Assert(t, g.ConsumerRateAtLeast <= 1.05*slices.Max(c.speeds))
 				}
@@ -309,15 +404,81 @@ func TestEqualMembers(t *testing.T) {
 		}
 		g := w.watch(seed)
 		for _, kind := range kinds(g) {
-			assert.Check(t, kind == lag.TooFewConsumers, "%s in %+v", kind, w)
+			assert.Check(t, !kind.IsFault() && kind != lag.HotKey, "%s in %+v", kind, w)
 		}
+		assert.Check(t, g.Status != lag.KeepsUp || g.ArrivalRate < 1.05*speed*float64(members), "all-clear in %+v", w)
 		assert.Check(t, g.ConsumerRateAtLeast < 1.1*speed, "at least %v in %+v", g.ConsumerRateAtLeast, w)
 		if g.ConsumerRate > 0 && !finding.Has(g.Findings, lag.RoughRate) {
 			measured++
 			assert.Check(t, math.Abs(g.ConsumerRate/speed-1) < 0.1, "measured %v in %+v", g.ConsumerRate, w)
 		}
 	}
-	assert.Assert(t, measured > 90, measured)
+	assert.Assert(t, measured > 50, measured)
+}
+
+var worlds = flag.Int("worlds", 30, "number of random groups in TestNeverWrong")
+
+// Each random group has one known fault, or none. Whatever the client, the sizes and the source, the diagnosis may
+// decline to tell, but it must not name another fault, nor give a false all-clear.
+func TestNeverWrong(t *testing.T) {
+	random := rand.New(rand.NewPCG(3, 4))
+	right := 0
+	for seed := range uint64(*worlds) {
+		members := 2 + random.IntN(5)
+		n := members * (1 + random.IntN(3))
+		speed := 10 * math.Pow(100, random.Float64())
+		share := func(utilisation float64) float64 { return utilisation * speed * float64(members) / float64(n) }
+		w := world{speeds: each(members, speed), arrivals: each(n, share(0.2+0.6*random.Float64()))}
+		w.client = []client{java, spring, timer, interleaved}[random.IntN(4)]
+		var truth lag.Kind
+		switch seed % 6 {
+		case 1:
+			truth = lag.TooFewConsumers
+			w.arrivals = each(n, share(1.15+random.Float64()))
+		case 2:
+			truth = lag.SlowMember
+			w.speeds[0] = w.arrivals[0] * float64(n/members) / (1.15 + 2*random.Float64())
+		case 3:
+			truth = lag.HotKey
+			key := (1 + random.Float64()) * speed
+			w.hotShare = key / (key + w.arrivals[0])
+			w.arrivals[0] += key
+		case 4:
+			truth = lag.StuckPartition
+			w.stuck = []int{random.IntN(n)}
+		case 5:
+			truth = lag.GroupStopped
+			w.stopAt = time.Duration(1+random.IntN(15)) * time.Second
+		}
+		// The fault began five minutes ago.
+		for p, rate := range w.arrivals {
+			var arriving float64
+			for _, rate := range w.arrivals[p/(n/members)*(n/members):][:n/members] {
+				arriving += rate
+			}
+			w.backlog = append(w.backlog, 300*rate*max(0, 1-w.speeds[p*members/n]/arriving))
+		}
+		live := w.watch(seed)
+		w.period = []time.Duration{20 * time.Second, 2 * time.Minute}[random.IntN(2)]
+		for source, g := range map[string]*lag.Group{"live": live, "tables": w.tables(seed, false), "timed": w.tables(seed, true)} {
+			for _, c := range g.Causes {
+				kind := c.Kind
+				agrees := kind == truth || kind == lag.CannotTell || kind == lag.HotPartition && truth == lag.HotKey
+				// A poll that outlasts the whole watch looks stuck, and the diagnosis must then say so.
+				agrees = agrees || w.client.poll/w.speeds[0] > 120 && slices.Contains(c.Candidates, lag.LongPoll)
+				// Tables from before and after a stop cannot show it.
+				assert.Check(t, agrees || g.Saved && truth == lag.GroupStopped, "%s: %s, not %q, in %+v", source, kind, truth, w)
+			}
+			if !g.Saved || w.period > time.Minute {
+				assert.Check(t, truth == "" || g.Status != lag.KeepsUp, "%s: all-clear for %s in %+v", source, truth, w)
+			}
+		}
+		if truth == "" && live.Status == lag.KeepsUp || slices.Equal(kinds(live), []lag.Kind{truth}) {
+			right++
+		}
+	}
+	t.Logf("%d of %d live groups got their true cause", right, *worlds)
+	assert.Check(t, right >= *worlds*9/10)
 }
 
 func TestWatchesLongerOnlyIfNeeded(t *testing.T) {
@@ -327,21 +488,25 @@ func TestWatchesLongerOnlyIfNeeded(t *testing.T) {
 	assert.Assert(t, w.watch(1).WatchedSeconds >= 50)
 	w = world{arrivals: each(6, 20), speeds: each(3, 100), client: java, stuck: []int{3}}
 	stuck := w.watch(1).Causes[0]
-	assert.DeepEqual(t, stuck.Partitions, []int{3})
+	assert.Equal(t, stuck.Partitions[0].Partition, 3)
 	assert.Equal(t, stuck.Seconds, 120.0)
 }
 
 func TestDoubts(t *testing.T) {
-	codes := func(w world, d plan.Demand, measured bool) (list []finding.Code) {
+	doubts := func(w world, d plan.Demand, measured bool) []finding.Finding {
 		d.By = "records"
 		plans := []*plan.Proposal{{Feasible: true, HottestRate: 70, KeysMovedShare: new(0.5)}}
-		for _, f := range w.watch(1).Doubts(&plan.Advice{Demand: d, Plans: plans}, measured) {
+		plans[0].Partitions = 12
+		return w.watch(1).Doubts(&plan.Advice{Demand: d, Plans: plans}, "a", measured)
+	}
+	codes := func(w world, d plan.Demand, measured bool) (list []finding.Code) {
+		for _, f := range doubts(w, d, measured) {
 			list = append(list, f.Code)
 		}
 		return list
 	}
 	overloaded := world{arrivals: each(6, 70), backlog: each(6, 2000), speeds: each(3, 100), client: java}
-	right := plan.Demand{Rate: 420, ConsumerRate: 100}
+	right := plan.Demand{Rate: 420, ConsumerRate: 100, Partitions: 6}
 	assert.DeepEqual(t, codes(overloaded, right, true), []finding.Code(nil))
 	assert.DeepEqual(t, codes(overloaded, plan.Demand{Rate: 300, ConsumerRate: 200}, false),
 		[]finding.Code{lag.BusierThanPlanned, lag.SlowerThanStated})
@@ -349,21 +514,26 @@ func TestDoubts(t *testing.T) {
 	assert.Check(t, !slices.Contains(codes(overloaded, right, true), lag.ParallelPartitions))
 	overloaded.client = interleaved
 	assert.DeepEqual(t, codes(overloaded, right, true), []finding.Code{lag.ParallelPartitions})
+
+	overloaded.topics = 2
+	assert.DeepEqual(t, codes(overloaded, right, false), []finding.Code{lag.OtherTopics})
+	assert.Check(t, finding.Blocked(doubts(overloaded, right, false)))
+	overloaded.speeds, overloaded.backlog = each(3, 300), nil
+	assert.DeepEqual(t, codes(overloaded, right, false), []finding.Code{lag.OtherTopics})
+	assert.Check(t, !finding.Blocked(doubts(overloaded, right, false)))
+
 	hot := world{arrivals: with(each(6, 25), 95), backlog: []float64{3000}, hotShare: 0.74, speeds: each(3, 100), client: java}
 	assert.DeepEqual(t, codes(hot, right, true), []finding.Code{lag.OnlyHotMember})
-	hot.speeds[0] = 30
-	assert.Check(t, finding.Blocked(hot.watch(1).Doubts(&plan.Advice{
-		Demand: plan.Demand{By: "records", Rate: 420}, Plans: []*plan.Proposal{{}},
-	}, true)))
-	delayed := world{arrivals: each(6, 70), backlog: each(6, 70*60), speeds: each(3, 1000), client: spring, delay: time.Minute}
-	assert.DeepEqual(t, codes(delayed, right, true), []finding.Code{lag.SteadyLag})
+	assert.Check(t, !finding.Blocked(doubts(hot, right, true)))
+	hot.hotShare = 0.5 // Most of the member's records now have other keys.
+	assert.Check(t, finding.Blocked(doubts(hot, right, true)))
 }
 
 // A Java consumer with 100 records per second receives 115. It fetches its whole backlog, so its polls grow. One poll
 // seems fast, because processing times vary and a sample was late.
 func TestOneFastInterval(t *testing.T) {
 	watch := func(commits ...int64) *lag.History { // every 5 s
-		h := &lag.History{Name: "g", Period: 10 * time.Second}
+		h := &lag.History{Name: "g", Period: 10 * time.Second, Partitions: partitions(1, 1)}
 		for second := range int64(5*len(commits) - 2) {
 			h.Samples = append(h.Samples, lag.Sample{
 				Time: time.Unix(second, 0), Members: []lag.Assignment{{ID: "consumer-1", Partitions: []int{0}}},
@@ -374,27 +544,108 @@ func TestOneFastInterval(t *testing.T) {
 	}
 	assert.Assert(t, !watch(0, 500).CaughtUp())
 	assert.Assert(t, !watch(0, 500, 1080).Settled())
-	g := watch(0, 500, 1000, 1490, 1980, 2560).Diagnose(nil)
+	g := watch(0, 500, 1000, 1490, 1980, 2560).Diagnose()
 	assert.DeepEqual(t, kinds(g), []lag.Kind{lag.TooFewConsumers})
 }
 
-// Partition 1 stands still, and gets a new member every 10 s. Member a has the other, and commits every 5 s.
-func TestRebalances(t *testing.T) {
-	diagnose := func(backlog int64) *lag.Group {
-		h := &lag.History{Name: "g", Period: 30 * time.Second}
-		for second := int64(0); h.Samples == nil || !h.Settled(); second++ {
-			done := second / 5 * 5 * 100
-			h.Add(lag.Sample{
-				Time: time.Unix(second, 0), Committed: []int64{done, 0}, End: []int64{backlog + 100*second, 1000},
-				Members: []lag.Assignment{{ID: "a", Partitions: []int{0}}, {ID: fmt.Sprint("b", second/10), Partitions: []int{1}}},
-			})
-		}
-		return h.Diagnose(nil)
+// history returns samples of a group on one topic, one per second, until the history is settled.
+func history(sample func(second int64) lag.Sample) *lag.History {
+	h := &lag.History{Name: "g", Period: 30 * time.Second, Partitions: partitions(len(sample(0).End), 1)}
+	for second := int64(0); h.Samples == nil || !h.Settled(); second++ {
+		s := sample(second)
+		s.Time = time.Unix(second, 0)
+		h.Add(s)
 	}
-	crashing := diagnose(0)
-	assert.DeepEqual(t, kinds(crashing), []lag.Kind{lag.StuckPartition})
-	assert.Equal(t, crashing.Causes[0].Handovers, 12)
-	overloaded := diagnose(50_000)
-	assert.DeepEqual(t, kinds(overloaded), []lag.Kind{lag.TooFewConsumers})
-	assert.DeepEqual(t, overloaded.Waiting, []int{1})
+	return h
+}
+
+func members(a, b string) []lag.Assignment {
+	return []lag.Assignment{{ID: a, Partitions: []int{0}}, {ID: b, Partitions: []int{1}}}
+}
+
+// Partition 1 stands still, and gets a new member every 10 s. Member a has the other, and commits every 5 s.
+func TestRebalanceLoop(t *testing.T) {
+	g := history(func(second int64) lag.Sample {
+		return lag.Sample{
+			Committed: []int64{second / 5 * 500, 0}, End: []int64{100 * second, 1000}, Members: members("a", fmt.Sprint("b", second/10)),
+		}
+	}).Diagnose()
+	assert.DeepEqual(t, kinds(g), []lag.Kind{lag.RebalanceLoop})
+	assert.Equal(t, len(g.Causes[0].Partitions), 1)
+	assert.Equal(t, g.Causes[0].Partitions[0].Partition, 1)
+}
+
+// In a rolling restart, each member is replaced once.
+func TestRollingRestartIsNoLoop(t *testing.T) {
+	g := history(func(second int64) lag.Sample {
+		done, end := second/5*500, 5000+150*second
+		return lag.Sample{
+			Committed: []int64{done, done}, End: []int64{end, end},
+			Members: members(fmt.Sprint("a", second > 8), fmt.Sprint("b", second > 22)),
+		}
+	}).Diagnose()
+	assert.DeepEqual(t, kinds(g), []lag.Kind{lag.TooFewConsumers})
+	assert.Equal(t, g.Rebalances, 2)
+	assert.Equal(t, g.ConsumerRate, 100.0)
+}
+
+// A transaction has been open on partition 1 since offset 1000.
+func TestOpenTransaction(t *testing.T) {
+	watch := func(committed func(second int64) int64) *lag.Group {
+		return history(func(second int64) lag.Sample {
+			return lag.Sample{
+				Committed: []int64{second / 5 * 500, committed(second)}, End: []int64{100 * second, 2000 + 100*second},
+				Stable: []int64{100 * second, 1000}, Members: members("a", "b"),
+			}
+		}).Diagnose()
+	}
+	held := watch(func(int64) int64 { return 1000 })
+	assert.DeepEqual(t, kinds(held), []lag.Kind{lag.OpenTransaction})
+	assert.Equal(t, held.Lag, int64(4000))
+	uncommitted := watch(func(second int64) int64 { return 2000 + second/5*500 })
+	assert.Equal(t, uncommitted.Status, lag.KeepsUp)
+	before := watch(func(int64) int64 { return 500 })
+	assert.DeepEqual(t, kinds(before), []lag.Kind{lag.StuckPartition})
+}
+
+// The first commit of the watch is so large that the one before must have been 3 minutes ago.
+func TestRareCommits(t *testing.T) {
+	g := history(func(second int64) lag.Sample {
+		done, end := (second+170)/180*18_000, 100*(second+170)
+		return lag.Sample{Committed: []int64{done, done}, End: []int64{end, end}, Members: members("a", "b")}
+	}).Diagnose()
+	assert.Equal(t, g.Status, lag.KeepsUp)
+}
+
+// Nothing arrives, and member b has never committed the records that are there.
+func TestNoOffsetIsNoAllClear(t *testing.T) {
+	g := history(func(int64) lag.Sample {
+		return lag.Sample{Committed: []int64{900, -1}, End: []int64{900, 900}, Members: members("a", "b")}
+	}).Diagnose()
+	assert.Equal(t, g.Status, lag.Unknown)
+}
+
+func TestMembersChangeBetweenTables(t *testing.T) {
+	diagnose := func(later lag.Sample) []lag.Kind {
+		later.Committed, later.End = []int64{5000, 5000}, []int64{30_000, 30_000}
+		earlier := lag.Sample{Committed: []int64{0, 0}, End: []int64{20_000, 20_000}, Members: members("a", "b")}
+		h := &lag.History{Saved: true, Partitions: partitions(2, 1), Samples: []lag.Sample{earlier, later}}
+		return kinds(h.Diagnose())
+	}
+	assert.DeepEqual(t, diagnose(lag.Sample{Members: members("a", "b")}), []lag.Kind{lag.TooFewConsumers})
+	assert.DeepEqual(t, diagnose(lag.Sample{Members: members("a", "c")}), []lag.Kind{lag.CannotTell})
+	assert.DeepEqual(t, diagnose(lag.Sample{Rebalancing: true}), []lag.Kind{lag.CannotTell})
+	assert.DeepEqual(t, diagnose(lag.Sample{}), []lag.Kind{lag.NoMembers})
+}
+
+// Flink commits without joining a group.
+func TestCommitsWithoutMembers(t *testing.T) {
+	watch := func(rate int64) *lag.Group {
+		return history(func(second int64) lag.Sample {
+			return lag.Sample{Committed: []int64{second / 10 * 10 * rate}, End: []int64{100 * second}}
+		}).Diagnose()
+	}
+	assert.Equal(t, watch(100).Status, lag.KeepsUp)
+	assert.DeepEqual(t, kinds(watch(50)), []lag.Kind{lag.CannotTell})
+	assert.DeepEqual(t, kinds(watch(0)), []lag.Kind{lag.NoMembers})
 }

@@ -608,7 +608,8 @@ func (v planView) oversizedWait() string {
 }
 
 func (v planView) whyKeysMustStay() string {
-	if d := v.Demand; !d.Compacted && d.Consumer() == partition.KafkaStreams {
+	streams := slices.ContainsFunc(v.All, func(g *Group) bool { return g.Streams })
+	if d := v.Demand; !d.Compacted && (streams || d.Consumer() == partition.KafkaStreams) {
 		return "Kafka Streams keeps its state by partition. If the application has no state or join, add --joined=false."
 	}
 	return whyKeysMustStay(v.Demand.Compacted)

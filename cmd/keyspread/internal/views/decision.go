@@ -148,22 +148,6 @@ func (v planView) whyBusy(p *plan.Proposal) string {
 		fmt.Sprintf("The work is uneven: the average consumer gets only %s.", units.FormatPercent(mean)))
 }
 
-// backlogs names the first live group that lags for a known cause.
-func (groups Groups) backlogs() string {
-	for _, g := range groups.Active {
-		if len(g.Causes) == 0 {
-			continue
-		}
-		fault := map[lag.Kind]string{
-			lag.HotKey:         ", because of the hot key " + inSentence(g.Causes[0].Key),
-			lag.StuckPartition: ", because a partition is stuck",
-			lag.SlowMember:     ", because one of its consumers is slow",
-		}[g.Causes[0].Kind]
-		return fmt.Sprintf("Group %s is %s behind%s (measured).", g.Name, g.backlog(), fault)
-	}
-	return ""
-}
-
 // caution states the doubts that could change the answer.
 func (v planView) caution() string {
 	doubts := []string{v.coarseKey()}
@@ -227,7 +211,7 @@ func (v planView) risk() string {
 // instruction is a clause that says what to do.
 func (v planView) instruction(p *plan.Proposal) string {
 	var do clauses
-	do.add(v.needsRepair(), "repair the stuck or slow consumers")
+	do.add(v.needsRepair(), "repair the consumer group")
 	if f, slow := finding.Find(v.Findings, finding.PollTooSlow); slow {
 		do.add(true, "keep consumers from being evicted (%s)", pollRemedy(f))
 	}

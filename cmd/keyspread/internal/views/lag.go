@@ -1,302 +1,266 @@
 package views
 
 import (
-	"cmp"
-	"strconv"
-
-	"github.com/keyspread/keyspread/bench/plan"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
-
 	"fmt"
 	"regexp"
 	"slices"
 
-	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/lag"
+	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/reports"
 )
 
-// Groups holds the consumer groups of a live topic.
-type Groups struct {
-	Active   []*Group     `json:"groups,omitempty"` // a plan is for the first
-	Inactive []*lag.Group `json:"-"`                // have offsets, but do not run
-	Measured bool         `json:"-"`                // the user has not stated the throughput
-}
-
-// A Group is a measured group with its part of a plan.
-type Group struct {
-	*lag.Group
-	Consumers int `json:"consumers,omitempty"` // under the first plan; 0 if that is infeasible or does not serve it
-}
-
-// Unplanned is the JSON output of the plan command if no group has shown its throughput, or no record has a key.
-type Unplanned struct {
+// A LagReport is the result of the lag command.
+type LagReport struct {
 	Schema string `json:"schema"`
-	Topic  string `json:"topic"`
 	Groups
-	Unkeyed *plan.Demand `json:"-"` // set if the throughput is known, but the keys are missing
+	Verbose bool `json:"-"`
+	// Cluster is the URL of the brokers, and Flags those that connect to them, each after a space. Saved tables have
+	// neither.
+	Cluster, Flags string `json:"-"`
 }
 
-// request says what a plan needs.
-func (u *Unplanned) request() string {
-	g := u.Active[0]
-	if d := u.Unkeyed; d != nil {
-		throughput := fmt.Sprintf("--consumer-rate %s/s", strconv.FormatFloat(d.ConsumerRate, 'f', -1, 64))
-		if d.PerThread {
-			throughput = fmt.Sprintf("--processing-time %.4gms", 1000/d.ConsumerRate)
+// LagRule names the check that fails unless a group keeps up.
+const LagRule = "keeps-up"
+
+// Lag gives the facts and the causes for each group, the worst first. It has a check for each group.
+func Lag(r *LagReport) *reports.Document {
+	r.Schema = schema("lag")
+	var checks []reports.Check
+	for _, g := range r.All {
+		check := reports.Check{Subject: g.Name, Rule: LagRule, Status: reports.Passed, Message: g.verdict()}
+		if g.Status != lag.KeepsUp {
+			check.Status = reports.Failed
 		}
-		return fmt.Sprintf("No record has a key. To plan for even load, put the peak rate into: keyspread plan --topic %s "+
-			"-p %d --consumers %d --rate %.0f/s %s", input.ShellQuote(u.Topic), d.Partitions,
-			max(1, d.Consumers), cmp.Or(d.Rate, max(1, g.ArrivalRate)), throughput)
+		checks = append(checks, check)
 	}
-	const request = "For a plan, give the throughput of one consumer with --consumer-rate, or the time for one record " +
-		"with --processing-time."
-	if g.ConsumerRateAtLeast == 0 {
-		return request
-	}
-	return fmt.Sprintf("A healthy consumer processes at least %s, but only a backlog shows its capacity. %s",
-		roughRate(g.ConsumerRateAtLeast), request)
-}
-
-// Lag says how the groups are doing, and asks for what a plan needs. It has a failed check.
-func Lag(u *Unplanned) *reports.Document {
-	u.Schema = schema("lag")
-	g := u.Active[0]
-	request := u.request()
-	d := &reports.Document{
-		Title: "Consumer lag: " + u.Topic, Summary: append(u.diagnosis(), request), Result: u,
-		Basis:  fmt.Sprintf("Measured for %s from the committed offsets.", units.FormatSeconds(g.WatchedSeconds)),
-		Checks: []reports.Check{{Subject: u.Topic, Rule: PlanRule, Status: reports.Failed, Message: request}},
-	}
-	u.addEvidence(d, false)
-	d.Rows = u.members().Each
+	d := r.fit(func(d *reports.Document) {
+		worst := r.All[0]
+		d.Summary = []string{worst.facts()}
+		for _, c := range worst.Causes {
+			d.Summary = append(d.Summary, join(" ", worst.evidence(c), worst.remedy(c)))
+		}
+		d.Next = r.next()
+	})
+	d.Title, d.Result, d.Rows, d.Checks = "Consumer lag", r, r.csv().Each, checks
 	return d
 }
 
-// diagnosis says why each group lags. If none does, it describes the first.
-func (groups Groups) diagnosis() (lines []string) {
-	for _, f := range groups.causes() {
-		lines = append(lines, f.Text)
+// FirstFigures shows what one sample of each group says, while the watch goes on.
+func FirstFigures(groups Groups) *reports.Document {
+	const rows = 3 // The answer follows on the same screen.
+	worst := groups.All[0]
+	d := &reports.Document{Summary: []string{fmt.Sprintf("Right now, group %s lags by %s.", worst.Name, worst.backlog())}}
+	d.Tables = []*reports.Table{worst.memberTable(rows)}
+	if len(groups.All) > 1 {
+		d.Tables = []*reports.Table{groups.groupTable(rows)}
 	}
-	if lines == nil && groups.Active != nil {
-		lines = append(lines, groups.Active[0].state())
-	}
-	return lines
+	return d
 }
 
-// causes returns the causes as warnings, which remain when a blocker replaces the summary.
-func (groups Groups) causes() (list []reports.Finding) {
-	for _, g := range groups.Active {
-		for i, causes := range groupBy(g.Causes, func(c lag.Cause) lag.Kind { return c.Kind }) {
-			list = append(list, reports.Finding{Code: finding.Code(causes[0].Kind), Text: g.cause(causes, i > 0)})
+// fit returns the document with as many rows as fit on one screen. The summary comes from the given function.
+func (r *LagReport) fit(summarise func(*reports.Document)) (d *reports.Document) {
+	const fewest = 2 // One row has nothing to be compared with.
+	worst := r.All[0]
+	for rows := screenLines; rows >= fewest; rows-- {
+		d = &reports.Document{Basis: worst.basis()}
+		summarise(d)
+		if r.Verbose {
+			r.addAllFacts(d)
+			return d
+		}
+		d.Tables = []*reports.Table{worst.memberTable(rows)}
+		// The other groups matter more than this group's partitions, which the causes name anyway.
+		if len(r.All) > 1 {
+			d.Tables = append(d.Tables, r.groupTable(rows))
+		} else if worst.Status != lag.KeepsUp || len(worst.Members) == 0 {
+			d.Tables = append(d.Tables, worst.partitionTable(max(fewest, min(rows/2, 5))))
+		}
+		// While a member's lag is explained anyway, the order in which it takes its partitions is a detail.
+		if len(worst.Causes) == 0 {
+			d.Notes = nonEmpty([]string{worst.waitingNote()})
+		}
+		if lineCount(d) <= screenLines {
+			break
 		}
 	}
-	return list
+	return d
 }
 
-// backlog gives the lag.
-func (g *Group) backlog() string {
-	if g.LagIsPartial {
-		return "at least " + units.Plural(g.Lag, "record")
+// addAllFacts adds every member and partition of every group.
+func (r *LagReport) addAllFacts(d *reports.Document) {
+	if len(r.All) > 1 {
+		d.Tables = append(d.Tables, r.groupTable(len(r.All)))
 	}
-	return units.Plural(g.Lag, "record")
+	for i, g := range r.All {
+		members, partitions := g.memberTable(len(g.Members)), g.partitionTable(len(g.Partitions))
+		members.Title, partitions.Title = "Members of "+g.Name, "Partitions of "+g.Name
+		d.Tables = append(d.Tables, members, partitions)
+		if i > 0 && g.Status != lag.KeepsUp {
+			d.Notes = append(d.Notes, g.verdict())
+		}
+		d.Notes = nonEmpty(append(d.Notes, g.waitingNote()))
+	}
 }
 
-// cause words the causes of one kind, of which the first is the worst.
-func (g *Group) cause(causes []lag.Cause, also bool) string {
-	c := causes[0]
-	m := c.Member
-	lags := fmt.Sprintf("Group %s lags by %s", g.Name, g.backlog())
-	if also {
-		lags = "It also lags"
-	}
-	switch c.Kind {
-	case lag.StuckPartition:
-		var partitions []int
-		for _, c := range causes {
-			partitions = append(partitions, c.Partitions...)
-		}
-		place := fmt.Sprint("at offset ", c.Offset)
-		if c.Offset < 0 {
-			place = "without a committed offset"
-		}
-		text := fmt.Sprintf("%s because partition %d is stuck: it has stayed %s for %s, on member %s.",
-			lags, partitions[0], place, units.FormatSeconds(c.Seconds), memberName(m))
-		if c.Handovers > 1 {
-			text += fmt.Sprintf(" It has changed members %d times, so they may crash on it.", c.Handovers)
-		}
-		if len(partitions) > 1 {
-			text += fmt.Sprintf(" Also stuck: %s.", list(partitions[1:], 8))
-		}
-		return text + " More partitions or consumers will not help. Look in that member's log for a record at " +
-			"or after that offset that it retries or hangs on, and repair or dead-letter it. " +
-			"If commits can be this rare, watch the group for longer."
-	case lag.SlowMember:
-		text := fmt.Sprintf("%s because member %s is slow: it processes %s, and others reach %s.",
-			lags, memberName(m), roughRate(m.Rate), roughRate(c.PeerRate))
-		if len(causes) > 1 {
-			text += fmt.Sprintf(" In all, %d members are slow.", len(causes))
-		}
-		return text + " More partitions will not help. Restart or replace that member. If the lag follows its " +
-			"partitions, their records take longer to process."
-	case lag.HotKey:
-		load := fmt.Sprintf("the backlog of member %s", memberName(m))
-		if m.FallsBehind() {
-			load = fmt.Sprintf("the %s that reach member %s, which processes %s",
-				roughRate(m.ArrivalRate), memberName(m), roughRate(m.Rate))
-		}
-		return fmt.Sprintf("%s because of a hot key: %s, on partition %d, is %s of %s.",
-			lags, inSentence(c.Key), c.Partitions[0], units.FormatPercent(c.KeyShare), load)
-	}
-	if !m.FallsBehind() {
-		return fmt.Sprintf("%s because it had too few consumers for a burst. It will catch up by itself in about %s, so "+
-			"a plan is needed only if such bursts recur.", lags, units.FormatSeconds(g.catchUpSeconds()))
-	}
-	return fmt.Sprintf("%s because it has too few consumers: the busiest of %d receives %s and processes %s.",
-		lags, len(g.Members), roughRate(m.ArrivalRate), roughRate(m.Rate))
-}
-
-// catchUpSeconds returns the longest time that any member needs, among those that are catching up.
-func (g *Group) catchUpSeconds() (longest float64) {
-	for _, m := range g.Members {
-		if m.Behind && !m.FallsBehind() {
-			longest = max(longest, float64(m.Lag)/(m.Rate-m.ArrivalRate))
-		}
-	}
-	return longest
-}
-
-// state describes a group whose lag has no cause.
-func (g *Group) state() string {
-	members, backlog := units.Plural(len(g.Members), "member"), g.backlog()
+// next says what to run next. Only a lack of capacity calls for a plan.
+func (r *LagReport) next() string {
+	worst := r.All[0]
+	var flags clauses
+	flags.add(len(r.All) > 1, "--group NAME for another group")
+	flags.add(!r.Verbose, "--verbose for every member and partition")
 	switch {
-	case !g.Active():
-		return fmt.Sprintf("Group %s has no members, and lags by %s. If it is meant to run, start it.", g.Name, backlog)
-	case len(g.Members) == 0:
-		return fmt.Sprintf("Group %s commits offsets without members, as Flink does, so its consumers cannot be "+
-			"measured. It lags by %s.", g.Name, backlog)
-	case g.NoOffsets:
-		return fmt.Sprintf("Group %s has no committed offset, so it cannot be measured. If it is meant to commit, "+
-			"it has not finished its first poll: look in its log for a record that it hangs on.", g.Name)
+	case worst.ConsumerRate > 0 && r.Cluster != "" && !worst.Causes[0].Kind.IsFault():
+		return fmt.Sprintf("Next: keyspread plan %s/%s%s", r.Cluster, worst.ConsumerTopic, r.Flags)
+	case flags == nil:
+		return ""
+	}
+	return "Next: add " + flags.either() + "."
+}
+
+// basis says what the figures come from.
+func (g *Group) basis() string {
+	period := units.FormatSeconds(g.WatchedSeconds)
+	switch {
+	case g.Samples == 1:
+		return "Measured once, from the committed offsets."
+	case !g.Saved:
+		return fmt.Sprintf("Measured for %s, from the committed offsets. Age is that of the oldest waiting record.", period)
 	case g.WatchedSeconds == 0:
-		return fmt.Sprintf("Group %s has %s, and lags by %s.", g.Name, members, backlog)
-	case !g.Behind():
-		return fmt.Sprintf("Group %s keeps up, with %s.", g.Name, members)
-	case slices.ContainsFunc(g.Members, func(m *lag.Member) bool { return m.Behind && !m.Busy }):
-		return fmt.Sprintf("Group %s lags by %s, but commits too rarely to show why. Try --observe %v.",
-			g.Name, backlog, units.Duration(int64(g.WatchedSeconds/60+1)*60e9))
+		return "Measured from two tables. For rates and times, add --interval with the time between them."
 	}
-	return fmt.Sprintf("Group %s lags by %s, but its %s will catch up in about %s.",
-		g.Name, backlog, members, units.FormatSeconds(g.catchUpSeconds()))
+	return fmt.Sprintf("Measured from two tables, %s apart. Age is the lag divided by the arrival rate.", period)
 }
 
-func roughRate(perSecond float64) string { return units.FormatRate(units.Round(perSecond, 3)) }
-
-// uuidTail matches what a member ID does not need in order to be told from the others.
-var uuidTail = regexp.MustCompile(`(-[0-9a-f]{4}){3}-[0-9a-f]{12}$`)
-
-func shortID(m *lag.Member) string { return uuidTail.ReplaceAllString(m.ID.Reveal(), "") }
-
-func memberName(m *lag.Member) string { return fmt.Sprintf("%s (%s)", shortID(m), m.Host.Reveal()) }
-
-// needsRepair reports whether a group has a fault that no plan cures.
-func (groups Groups) needsRepair() bool {
-	return slices.ContainsFunc(groups.Active, func(g *Group) bool {
-		return len(g.Causes) > 0 && (g.Causes[0].Kind == lag.StuckPartition || g.Causes[0].Kind == lag.SlowMember)
-	})
-}
-
-// drainSeconds returns the time in which today's members would clear their lag without new records, or 0 if that is
-// unknown.
-func (groups Groups) drainSeconds() (longest float64) {
-	for _, g := range groups.Active {
-		if g.LagIsPartial || groups.needsRepair() {
-			return 0
-		}
-		for _, m := range g.Members {
-			if m.Busy {
-				longest = max(longest, float64(m.Lag)/m.Rate)
-			}
-		}
-	}
-	return longest
-}
-
-// growing returns the groups after the first that need more consumers.
-func (groups Groups) growing() (list []*Group) {
-	for i, g := range groups.Active {
-		if i > 0 && g.Consumers > len(g.Members) {
-			list = append(list, g)
-		}
-	}
-	return list
-}
-
-// sizes gives each group but the first its consumer count.
-func (groups Groups) sizes() string {
-	if len(groups.Active) < 2 {
+func (g *Group) waitingNote() string {
+	waiting := slices.DeleteFunc(slices.Clone(g.Partitions), func(p *lag.Partition) bool { return !p.Waiting })
+	if len(waiting) == 0 {
 		return ""
 	}
-	var others []string
-	for _, g := range groups.Active[1:] {
-		switch {
-		case g.Consumers == 0:
-		case g.ConsumerRate > 0:
-			others = append(others, fmt.Sprintf("%s needs %d", g.Name, g.Consumers))
-		default:
-			others = append(others, fmt.Sprintf("%s keeps its %d (capacity unknown)", g.Name, g.Consumers))
-		}
-	}
-	text := fmt.Sprintf("These consumers are for group %s.", groups.Active[0].Name)
-	if others != nil {
-		text += fmt.Sprintf(" Of the other groups, %s.", list(others, 8))
-	}
-	return text
+	return fmt.Sprintf("Waiting while their members work on others: %s. If one never moves, it is stuck.",
+		partitionNames(waiting))
 }
 
-// measurement says where the throughput of a plan comes from. It is empty if the user has stated it.
-func (groups Groups) measurement() string {
-	if !groups.Measured || groups.Active == nil {
-		return ""
+// factCells returns the columns that the source of a group can fill.
+func (g *Group) factCells(f lag.Facts) []reports.Cell {
+	cells := []reports.Cell{count("lag", f.Lag)}
+	if g.LagSeconds > 0 {
+		cells = append(cells, seconds("age", units.Round(f.LagSeconds, 2)).If(f.LagSeconds > 0))
 	}
-	g := groups.Active[0]
-	busy := slices.DeleteFunc(slices.Clone(g.Members), func(m *lag.Member) bool { return !m.Busy })
-	return fmt.Sprintf("That throughput was measured for %s on group %s, in which %d of %s had a backlog.",
-		units.FormatSeconds(g.WatchedSeconds), g.Name, len(busy), units.Plural(len(g.Members), "member"))
+	switch {
+	case g.Samples == 1:
+		return cells
+	case g.WatchedSeconds == 0:
+		cells = append(cells, count("change", f.Growth), ratio("arrived/processed", f.Ratio).If(f.Ratio > 0))
+	default:
+		cells = append(cells, rate("receives", units.Round(f.ArrivalRate, 3)), rate("processes", units.Round(f.Rate, 3)))
+	}
+	trend := string(f.Trend)
+	if f.GoneSeconds > 0 {
+		trend = "gone in " + roughTime(f.GoneSeconds)
+	}
+	return append(cells, text("trend", trend))
 }
 
-// addEvidence adds the members, and what the diagnosis leaves open.
-func (groups Groups) addEvidence(d *reports.Document, verbose bool) {
-	members := groups.members()
-	members.Verbose = verbose
-	d.Tables = append(d.Tables, members)
-	for _, g := range groups.Active {
-		if g.Waiting != nil {
-			d.Note("In group %s, these partitions waited while their members worked on others: %s. If one never "+
-				"moves, it is stuck.", g.Name, list(g.Waiting, 8))
-		}
+// withRest says how many rows a table leaves out.
+func withRest(t *reports.Table, noun string, shown, all int) *reports.Table {
+	if shown < all {
+		t.Title = fmt.Sprintf("The worst %d of %s", shown, units.Plural(all, noun))
 	}
-	var inactive []string
-	for _, g := range groups.Inactive {
-		inactive = append(inactive, fmt.Sprintf("%s (lag %s)", g.Name, units.FormatCount(g.Lag)))
-	}
-	if inactive != nil {
-		d.Note("These groups have no members, and were not sized: %s. Unless they are abandoned, "+
-			"any steps apply to them too.", list(inactive, 8))
-	}
+	return t
 }
 
-func (groups Groups) members() *reports.Table {
+func (g *Group) memberTable(rows int) *reports.Table {
 	t := new(reports.Table)
-	for _, g := range groups.Active {
-		for _, m := range g.Members {
-			t.Add(
-				text("group", g.Name), text("member", shortID(m)), count("partitions", len(m.Partitions)),
-				count("lag", m.Lag), rate("receives", m.ArrivalRate), rate("processes", m.Rate).If(m.Busy || !m.Behind),
-				boolean("at capacity", m.Busy),
-			)
+	for _, m := range first(g.Members, rows) {
+		t.Add(slices.Concat(
+			[]reports.Cell{text("member", shortID(m.ID)), count("partitions", len(m.Partitions))}, g.factCells(m.Facts))...)
+	}
+	return withRest(t, "member", rows, len(g.Members))
+}
+
+func (g *Group) partitionTable(rows int) *reports.Table {
+	t := new(reports.Table)
+	for _, p := range first(g.Partitions, rows) {
+		facts := p.Facts
+		behind := func(m *lag.Member) bool { return m.ID == p.Member && m.Trend == lag.Grows }
+		if p.Waiting {
+			facts.Trend = "waits its turn"
+		} else if p.Trend == lag.Shrinks && slices.ContainsFunc(g.Members, behind) { // The relief will not last.
+			facts.Trend = "has its turn"
+		}
+		t.Add(slices.Concat([]reports.Cell{
+			text("partition", partitionName(p)), count("offset", p.Offset).If(p.Offset >= 0 && !g.NoOffsets),
+		}, g.factCells(facts))...)
+	}
+	return withRest(t, "partition", rows, len(g.Partitions))
+}
+
+func (groups Groups) groupTable(rows int) *reports.Table {
+	t := new(reports.Table)
+	for _, g := range first(groups.All, rows) {
+		var kinds []lag.Kind
+		for _, c := range g.Causes {
+			kinds = append(kinds, c.Kind)
+		}
+		t.Add(text("group", g.Name), count("members", len(g.Members)), count("lag", g.Lag),
+			seconds("age", units.Round(g.LagSeconds, 2)).If(g.LagSeconds > 0), text("status", g.Status),
+			text("cause", list(kinds, 1)))
+	}
+	return withRest(t, "group", rows, len(groups.All))
+}
+
+// csv has one row for each partition of each group.
+func (groups Groups) csv() *reports.Table {
+	t := new(reports.Table)
+	for _, g := range groups.All {
+		timed := g.WatchedSeconds > 0
+		for _, p := range g.Partitions {
+			t.Add(text("group", g.Name), text("status", g.Status), text("topic", p.Topic), count("partition", p.Partition),
+				text("member", p.Member.Reveal()), count("offset", p.Offset).If(p.Offset >= 0 && !g.NoOffsets),
+				count("lag", p.Lag), seconds("lagSeconds", p.LagSeconds).If(p.LagSeconds > 0),
+				count("growth", p.Growth).If(g.Samples > 1), rate("arrivalRate", p.ArrivalRate).If(timed),
+				rate("rate", p.Rate).If(timed), text("trend", p.Trend))
 		}
 	}
 	return t
 }
+
+// uuidTail matches what a member ID does not need in order to be told from the others.
+var uuidTail = regexp.MustCompile(`(-[0-9a-f]{4}){3}-[0-9a-f]{12}$`)
+
+// shortID keeps the end of a long ID, because the members of a group share the start. The rest of a row needs 64 columns.
+func shortID(id partition.Name) string {
+	const width = 34
+	text := []rune(uuidTail.ReplaceAllString(id.Reveal(), ""))
+	if len(text) > width {
+		return "…" + string(text[len(text)-width+1:])
+	}
+	return string(text)
+}
+
+func memberName(m *lag.Member) string {
+	name := uuidTail.ReplaceAllString(m.ID.Reveal(), "")
+	if host := m.Host.Reveal(); host != "" {
+		return fmt.Sprintf("%s (%s)", name, host)
+	}
+	return name
+}
+
+// partitionName spells a partition as Kafka's logs do.
+func partitionName(p *lag.Partition) string {
+	return join("-", p.Topic, fmt.Sprint(p.Partition))
+}
+
+func partitionNames(partitions []*lag.Partition) string {
+	var names []string
+	for _, p := range partitions {
+		names = append(names, partitionName(p))
+	}
+	return list(names, 3)
+}
+
+func roughRate(perSecond float64) string { return units.FormatRate(units.Round(perSecond, 3)) }
+
+func roughTime(seconds float64) string { return units.FormatSeconds(units.Round(seconds, 2)) }

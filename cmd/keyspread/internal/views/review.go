@@ -204,7 +204,7 @@ func (v planView) evidenceSection() *reports.Document {
 	}
 	s.Findings = findingsWithoutFlags(without(v.Findings, migrationCodes))
 	s.Notes = v.diagnosis()
-	v.addEvidence(s, true)
+	v.addEvidence(s)
 	addBrokers(s, v.Brokers)
 	if s.Charts == nil && s.Notes == nil {
 		return nil

@@ -116,7 +116,7 @@ func (v planView) remarks() []string {
 		threads = threadsMeaning
 	}
 	var live reports.Document
-	v.addEvidence(&live, true)
+	v.addEvidence(&live)
 	return nonEmpty(slices.Concat([]string{v.fleetLimit(), v.otherSpeeds(true), v.largestKey()}, live.Notes,
 		[]string{v.oversizedWait(), threads}, v.tenantVerdicts()))
 }
@@ -210,7 +210,9 @@ func (v planView) addDetails(d *reports.Document) {
 			share("back-test", cmp.Or(p.Backtest, new(plan.Backtest)).Utilisation).If(p.Backtest != nil),
 		)
 	}
-	d.Tables = append(d.Tables, v.members())
+	if g := v.planned(); g != nil {
+		d.Tables = append(d.Tables, g.memberTable(len(g.Members)))
+	}
 	d.Explain("%s", riskMeaning)
 	if v.best.Backtest != nil {
 		d.Explain("%s", backtestMeaning)

@@ -43,7 +43,7 @@ type change struct {
 	today plan.Demand
 	// to is the state after the change. If it has no consumers, the group stays as it is.
 	to       *plan.Proposal
-	groups   Groups // of a live topic; to has the consumers of the first
+	groups   Groups // of a live topic; to has the consumers of the planned one
 	findings []finding.Finding
 	// instead says how to do without the added partitions. It may be empty.
 	instead string
@@ -281,7 +281,7 @@ func (c change) dropKey() reports.Step {
 }
 
 func (c change) repairConsumers() reports.Step {
-	return reports.Step{Text: "Repair the stuck or slow members, and check that their lag falls.", Command: c.describeGroups()}
+	return reports.Step{Text: "Repair the group as its diagnosis says, and check that the lag falls.", Command: c.describeGroups()}
 }
 
 func (c change) createTopic() reports.Step {
@@ -332,8 +332,8 @@ func (c change) runConsumers() reports.Step {
 		return c.runShareGroup()
 	}
 	sizes := []string{groupOf(c.to)}
-	if len(c.groups.Active) > 1 {
-		sizes[0] += " in group " + c.groups.Active[0].Name
+	if len(c.groups.others()) > 0 {
+		sizes[0] += " in group " + c.groups.planned().Name
 	}
 	for _, g := range c.groups.growing() {
 		sizes = append(sizes, fmt.Sprintf("%d in %s", g.Consumers, g.Name))

@@ -54,8 +54,8 @@ func (c change) pauseProducers() reports.Step {
 
 // groupID names the group that the plan is for, or is a placeholder if the input has not shown any.
 func (c change) groupID() string {
-	if len(c.groups.Active) > 0 {
-		return c.groups.Active[0].Name
+	if g := c.groups.planned(); g != nil {
+		return g.Name
 	}
 	return "GROUP"
 }

@@ -26,15 +26,11 @@ var wordings = map[finding.Code]wording{
 		"The topic's cleanup.policy could not be read. If it is compacted, no key may move.",
 		"Ask for the DescribeConfigs ACL, or add --compacted if it is.",
 	},
-	lag.SteadyLag: {
-		"Group {{.Subject}} processes records exactly as fast as they arrive. If it delays them on purpose, " +
-			"its consumers are faster than measured, and the plan is too large.",
-		"In that case, give --consumer-rate or --processing-time.",
-	},
 	lag.OtherTopics: {
-		"The members of group {{.Subject}} also read other topics, so the measured throughput is only what " +
-			"these leave over.",
-		"If that will change, give --consumer-rate.",
+		"The members of group {{.Subject}} also work on topic {{.Other}}, which this plan leaves out." +
+			"{{if eq .Severity 1}} They are overloaded, and that topic may be the reason.{{end}}",
+		"Plan for each topic with its own rates, and add up the consumers{{if eq .Severity 1}}. To do so, add " +
+			"--observe 0s{{end}}.",
 	},
 	lag.ParallelPartitions: {
 		"The partitions of a member of group {{.Subject}} advance side by side, as with sarama, Decaton or " +
@@ -43,12 +39,9 @@ var wordings = map[finding.Code]wording{
 		"If there are threads, give the time for one record with --processing-time.",
 	},
 	lag.OnlyHotMember: {
-		"{{if eq .Severity 1}}The member of group {{.Subject}} with key {{name .Name}} processes {{rate " +
-			".Value}}, but others reach {{rate .Limit}}. Either the key's records take longer, or it is limited " +
-			"to one thread.{{else}}Only the member with key {{name .Name}} has shown its capacity. If that key's " +
-			"records take longer than others, the plan can be too small.{{end}}",
-		"{{if eq .Severity 1}}Give{{else}}In that case, give{{end}} the time for one of its records with " +
-			"--processing-time.",
+		"Only the member with key {{name .Name}} has shown its capacity. If that key's records take longer than " +
+			"others, the plan is too small for the key, and too large for the rest.",
+		"{{if eq .Severity 1}}Give{{else}}In that case, give{{end}} the time for one record with --processing-time.",
 	},
 	lag.RoughRate: {
 		"Group {{.Subject}} commits so rarely or irregularly that its measured throughput can be wrong by " +

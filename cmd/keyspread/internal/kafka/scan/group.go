@@ -5,11 +5,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/lag"
@@ -17,31 +19,45 @@ import (
 	"github.com/keyspread/keyspread/partition/assignor"
 )
 
-// groups reads the state of consumer groups on one topic, without joining them.
-type groups struct {
-	client     *kafka.Client
-	topic      string
-	partitions int
-	clock      Clock
-	stable     bool // end the partitions at their open transactions, as a consumer with read_committed does
-
-	names     []string
-	states    map[string]string
-	assignors map[string]assignor.Assignor // empty for a group whose assignor is unknown
-	members   map[string][]lag.Assignment
+// A group is what the coordinator last said about a consumer group.
+type group struct {
+	lag.History
+	state    string // empty if no request could describe the group
+	protocol string // the name of the assignor, which a classic group has only while it is stable
+	hidden   bool   // the broker withholds the members, because the user may not describe one of their topics
+	members  []member
+	commits  kadm.OffsetResponses
+	topics   map[string]bool // all that were ever seen, because a rebalance hides the subscriptions; true if assigned
 }
 
-func (g *groups) admin() *kadm.Client { return kadm.NewClient(g.client.Client) }
+type member struct {
+	lag.Assignment // without Partitions
+	assigned       kadm.TopicsSet
+}
+
+// groupsOnTopic takes one sample of the named group, or of all, as if they read no other topic.
+func groupsOnTopic(ctx context.Context, c *kafka.Client, topic, name string) ([]*group, error) {
+	w := &watcher{client: c, WatchOptions: WatchOptions{Topic: topic, Group: name, Clock: realClock{}}, oneTopic: true}
+	if err := w.start(ctx); err != nil {
+		return nil, err
+	}
+	for _, g := range w.groups {
+		g.Samples[0].Members = slices.DeleteFunc(g.Samples[0].Members, func(m lag.Assignment) bool {
+			return len(m.Partitions) == 0 && !slices.Contains(m.Topics, topic)
+		})
+	}
+	return w.groups, nil
+}
 
 // describeGroup returns the assignment and lag of a group on a topic with n partitions.
 func describeGroup(ctx context.Context, c *kafka.Client, name, topic string, n int) (*profile.Group, error) {
-	g := &groups{client: c, topic: topic, partitions: n, clock: realClock{}}
-	samples, err := g.find(ctx, name)
+	groups, err := groupsOnTopic(ctx, c, topic, name)
 	if err != nil {
 		return nil, err
 	}
-	s := samples[0]
-	described := &profile.Group{Name: name, State: g.states[name], Partitions: make([]profile.GroupPartition, n)}
+	s := groups[0].Samples[0]
+	described := &profile.Group{Name: name, State: groups[0].state}
+	described.Partitions = make([]profile.GroupPartition, max(n, len(s.End)))
 	for _, m := range s.Members {
 		described.Members = append(described.Members, m.ID)
 		for _, p := range m.Partitions {
@@ -53,162 +69,252 @@ func describeGroup(ctx context.Context, c *kafka.Client, name, topic string, n i
 			described.Partitions[p].Lag = new(max(0, s.End[p]-offset))
 		}
 	}
+	described.Partitions = described.Partitions[:n] // The topic may have just grown.
 	return described, nil
 }
 
-// find selects the named group, or all that the user may describe if the name is empty. It keeps those that have
-// members or offsets for the topic, and returns a sample of each.
-func (g *groups) find(ctx context.Context, name string) (found []lag.Sample, err error) {
-	g.names = []string{name}
-	if name == "" {
-		if err := retry(ctx, g.client, g.list); err != nil {
-			return nil, g.client.Explain(err, g.topic)
+// selectGroups describes the groups that the options select.
+func (w *watcher) selectGroups(ctx context.Context) error {
+	names := []string{w.Group}
+	if w.Group == "" {
+		listed, err := w.admin().ListGroups(ctx)
+		if err != nil {
+			return err
 		}
-	}
-	samples, err := g.sample(ctx, true)
-	switch {
-	case errors.Is(err, kerr.GroupAuthorizationFailed):
-		return nil, fmt.Errorf("missing ACL: Describe on group %q; ask for it, or remove --group", name)
-	case err != nil:
-		return nil, g.client.Explain(err, g.topic)
-	}
-	var names []string
-	for i, s := range samples {
-		if s.Members != nil || slices.Max(s.Committed) >= 0 {
-			names = append(names, g.names[i])
-			found = append(found, s)
-		}
-	}
-	g.names = names
-	switch {
-	case name == "" || found != nil:
-		return found, nil
-	case g.states[name] == "" || g.states[name] == "Dead":
-		return nil, fmt.Errorf("group %q does not exist; list the groups with kafka-consumer-groups.sh --list", name)
-	}
-	return nil, fmt.Errorf("group %q does not consume topic %s; choose another group, or remove --group", name, g.topic)
-}
-
-func (g *groups) list(ctx context.Context) error {
-	listed, err := g.admin().ListGroups(ctx)
-	g.names = nil
-	for _, group := range listed.Sorted() {
 		// A consumer that assigns itself partitions has no protocol. Share groups and Connect workers have no offsets.
-		if slices.Contains([]string{"", "consumer", "streams"}, group.ProtocolType) {
-			g.names = append(g.names, group.Group)
-		}
+		names = slices.DeleteFunc(listed.Groups(), func(name string) bool {
+			return !slices.Contains([]string{"", "consumer", "streams"}, listed[name].ProtocolType)
+		})
+		// A user who may describe the cluster sees the names of all groups.
+		commits := w.admin().FetchManyOffsets(ctx, names...)
+		names = slices.DeleteFunc(names, func(name string) bool {
+			return errors.Is(commits[name].Err, kerr.GroupAuthorizationFailed)
+		})
 	}
-	return err
-}
-
-// sample returns the offsets of each group. Unless describe is set, it assumes that the members have not changed.
-func (g *groups) sample(ctx context.Context, describe bool) (samples []lag.Sample, err error) {
-	if g.names == nil {
-		return nil, nil
+	w.groups = nil
+	for _, name := range names {
+		w.groups = append(w.groups, &group{History: lag.History{Name: name, Period: w.Period}, topics: map[string]bool{}})
 	}
-	err = retry(ctx, g.client, func(ctx context.Context) error {
-		if describe {
-			if err := g.describe(ctx); err != nil {
-				return err
-			}
-		}
-		samples, err = g.offsets(ctx)
+	if err := w.describe(ctx); err != nil {
 		return err
-	})
-	return samples, err
+	}
+	if w.Group != "" {
+		return w.groups[0].check(w.Topic)
+	}
+	w.groups = slices.DeleteFunc(w.groups, func(g *group) bool { return g.check(w.Topic) != nil })
+	return nil
 }
 
-func (g *groups) offsets(ctx context.Context) (samples []lag.Sample, _ error) {
-	commits := g.admin().FetchManyOffsets(ctx, g.names...)
-	now := g.clock.Now()
-	listEnds := g.admin().ListEndOffsets
-	if g.stable {
-		listEnds = g.admin().ListCommittedOffsets
+// check fails unless the group reads the topic, or any topic if the name is empty.
+func (g *group) check(topic string) error {
+	_, reads := g.topics[topic]
+	switch {
+	case reads, topic == "" && (len(g.topics) > 0 || g.hidden):
+		return nil
+	case g.hidden:
+		return g.denied("every topic")
+	case g.state == "" && len(g.topics) == 0:
+		return permanent{fmt.Errorf("group %q does not exist; list the groups with kafka-consumer-groups.sh --list", g.Name)}
+	case g.rebalancing(): // The caller retries until the broker shows the subscriptions.
+		return fmt.Errorf("group %q is rebalancing, and has no offsets that show what it reads; try again", g.Name)
+	case topic != "":
+		return permanent{fmt.Errorf("group %q does not consume topic %s; choose another group, or remove --group",
+			g.Name, topic)}
 	}
-	listed, err := listEnds(ctx, g.topic)
-	if err = cmp.Or(err, listed.Error()); err != nil {
-		return nil, err
+	return g.empty()
+}
+
+// empty is the error for a group without partitions. Kafka leaves out the offsets that the user may not see.
+func (g *group) empty() error {
+	return permanent{fmt.Errorf("group %q has no partitions or offsets that you may see; "+
+		"start a consumer, or ask for the Describe ACL on its topics", g.Name)}
+}
+
+func (g *group) denied(topics string) error {
+	return permanent{fmt.Errorf("missing ACL: Describe on %s that group %q reads; "+
+		"ask for it, or choose another group with --group", topics, g.Name)}
+}
+
+func (g *group) rebalancing() bool {
+	return slices.Contains([]string{"PreparingRebalance", "CompletingRebalance", "Reconciling", "Assigning"}, g.state)
+}
+
+// describe reads the state, the members and the committed offsets of each group. Each of Kafka's three group
+// protocols has its own request, which fails for the groups of the others, and on brokers without that protocol.
+func (w *watcher) describe(ctx context.Context) error {
+	if len(w.groups) == 0 {
+		return nil // Without names, kadm would describe all groups.
 	}
-	ends := make([]int64, g.partitions)
-	for p := range ends {
-		end, ok := listed.Lookup(g.topic, int32(p))
-		if !ok {
-			return nil, fmt.Errorf("partition %d: %w", p, kerr.LeaderNotAvailable)
+	left := map[string]*group{}
+	for _, g := range w.groups {
+		g.state, g.members = "", nil
+		left[g.Name] = g
+	}
+	all := slices.Sorted(maps.Keys(left))
+	for _, describe := range []func(context.Context, map[string]*group) error{
+		w.describeClassic, w.describeModern, w.describeStreams,
+	} {
+		if len(left) == 0 {
+			break
 		}
-		ends[p] = end.Offset
-	}
-	for _, name := range g.names {
-		if err := commits[name].Err; err != nil && !errors.Is(err, kerr.GroupIDNotFound) {
-			return nil, err
+		if err := describe(ctx, left); err != nil {
+			return err
 		}
-		committed := slices.Repeat([]int64{-1}, g.partitions)
-		for p := range committed {
-			if commit, ok := commits[name].Fetched.Lookup(g.topic, int32(p)); ok && commit.Err != nil {
-				return nil, commit.Err
-			} else if ok {
-				committed[p] = commit.At
+		maps.DeleteFunc(left, func(_ string, g *group) bool { return g.state != "" || g.hidden })
+	}
+	commits := w.admin().FetchManyOffsets(ctx, all...)
+	for _, g := range w.groups {
+		g.commits = commits[g.Name].Fetched
+		if err := cmp.Or(commits[g.Name].Err, g.commits.Error()); err != nil && !errors.Is(err, kerr.GroupIDNotFound) {
+			return err
+		}
+		// A request that worked before has failed. The sample must not say that the members have left.
+		if g.state == "" && !g.hidden && g.Samples != nil && !g.NoMembers && len(g.commits) > 0 {
+			return fmt.Errorf("group %q: %w", g.Name, kerr.CoordinatorNotAvailable)
+		}
+		g.commits.Each(func(o kadm.OffsetResponse) {
+			if o.At >= 0 {
+				g.reads(o.Topic, false)
 			}
-		}
-		samples = append(samples, lag.Sample{Time: now, Members: g.members[name], Committed: committed, End: ends})
+		})
 	}
-	return samples, nil
+	return nil
 }
 
-// describe reads the state and the members of each group.
-func (g *groups) describe(ctx context.Context) error {
-	g.states = map[string]string{}
-	g.assignors = map[string]assignor.Assignor{}
-	g.members = map[string][]lag.Assignment{}
-	var classic []string
-	// This request fails for classic groups, and on brokers without KIP-848.
-	modern, _ := g.admin().DescribeConsumerGroups(ctx, g.names...)
-	for _, name := range g.names {
-		group, found := modern[name]
-		if !found || group.Err != nil {
-			classic = append(classic, name)
+func (w *watcher) describeClassic(ctx context.Context, groups map[string]*group) error {
+	described, err := w.admin().DescribeGroups(ctx, slices.Sorted(maps.Keys(groups))...)
+	for name, d := range described {
+		if errors.Is(d.Err, kerr.GroupIDNotFound) || d.Err == nil && d.State == "Dead" {
 			continue
 		}
-		g.states[name] = group.State
-		g.assignors[name] = assignor.OfProtocol(group.AssignorName, true)
-		for _, m := range group.Members {
-			id := m.ClientID + "-" + m.MemberID // as in a classic group
-			g.add(name, lag.Assignment{ID: id, Host: m.ClientHost, CommitsAhead: true}, m.SubscribedTopics, m.Assignment)
-		}
-	}
-	if classic == nil {
-		return nil
-	}
-	described, err := g.admin().DescribeGroups(ctx, classic...)
-	for name, group := range described {
-		if !errors.Is(group.Err, kerr.GroupIDNotFound) {
-			err = cmp.Or(err, group.Err)
-			g.states[name] = group.State
-			g.assignors[name] = assignor.OfProtocol(group.Protocol, false)
-		}
-		for _, m := range group.Members {
+		err = cmp.Or(err, d.Err)
+		g := groups[name]
+		g.state = d.State
+		g.protocol = cmp.Or(d.Protocol, g.protocol)
+		g.Assignor = assignor.OfProtocol(g.protocol, false)
+		g.Streams = g.Streams || d.Protocol == "stream"
+		for _, m := range d.Members {
 			if join, ok := m.Join.AsConsumer(); ok {
 				only := kadm.DescribedGroup{Members: []kadm.DescribedGroupMember{m}}
-				g.add(name, lag.Assignment{ID: m.MemberID, Host: m.ClientHost}, join.Topics, only.AssignedPartitions())
+				g.add(lag.Assignment{ID: m.MemberID, Host: m.ClientHost, Topics: join.Topics}, only.AssignedPartitions())
 			}
 		}
 	}
 	return err
 }
 
-// add adds a member to a group, if it reads the topic.
-func (g *groups) add(group string, a lag.Assignment, subscribed []string, assigned kadm.TopicsSet) {
-	a.Host = strings.TrimPrefix(a.Host, "/")
-	a.Partitions = []int{}
-	for p := range g.partitions {
-		if assigned.Lookup(g.topic, int32(p)) {
-			a.Partitions = append(a.Partitions, p)
+// describeModern describes the groups with group.protocol=consumer (KIP-848).
+func (w *watcher) describeModern(ctx context.Context, groups map[string]*group) error {
+	request := &kmsg.ConsumerGroupDescribeRequest{Groups: slices.Sorted(maps.Keys(groups))}
+	for _, shard := range w.client.RequestSharded(ctx, request) { // kadm would not say which group has a hidden topic.
+		if shard.Err != nil {
+			continue
+		}
+		for _, d := range shard.Resp.(*kmsg.ConsumerGroupDescribeResponse).Groups {
+			g := groups[d.Group]
+			if g == nil || !g.accept(d.ErrorCode, d.State) {
+				continue
+			}
+			g.protocol = d.AssignorName
+			g.Assignor = assignor.OfProtocol(g.protocol, true)
+			for _, m := range d.Members {
+				var assigned kadm.TopicsSet
+				for _, t := range m.Assignment.TopicPartitions {
+					assigned.Add(t.Topic, t.Partitions...)
+				}
+				id := m.ClientID + "-" + m.MemberID // as in a classic group
+				g.add(lag.Assignment{ID: id, Host: m.ClientHost, Topics: m.SubscribedTopics, CommitsAhead: true}, assigned)
+			}
 		}
 	}
-	for topic, partitions := range assigned {
-		a.OtherTopics = a.OtherTopics || topic != g.topic && len(partitions) > 0
+	return nil
+}
+
+// describeStreams describes the groups with group.protocol=streams (KIP-1071), whose members are assigned tasks.
+// A task reads the same partition of each source topic of its subtopology.
+func (w *watcher) describeStreams(ctx context.Context, groups map[string]*group) error {
+	for name, coordinator := range w.admin().FindGroupCoordinators(ctx, slices.Sorted(maps.Keys(groups))...) {
+		request := &kmsg.StreamsGroupDescribeRequest{Groups: []string{name}}
+		response, err := request.RequestWith(ctx, w.client.Broker(int(coordinator.NodeID)))
+		if err != nil || len(response.Groups) == 0 {
+			continue
+		}
+		g, d := groups[name], response.Groups[0]
+		if !g.accept(d.ErrorCode, d.State) {
+			continue
+		}
+		g.Streams = true
+		sources := map[string][]string{}
+		for _, s := range cmp.Or(d.Topology, new(kmsg.StreamsGroupDescribeResponseGroupTopology)).Subtopologies {
+			sources[s.SubtopologyID] = s.SourceTopics
+			for _, t := range s.RepartitionSourceTopics {
+				sources[s.SubtopologyID] = append(sources[s.SubtopologyID], t.Topic)
+			}
+		}
+		topics := slices.Concat(slices.Collect(maps.Values(sources))...)
+		for _, m := range d.Members {
+			var assigned kadm.TopicsSet
+			for _, tasks := range m.Assignment.ActiveTasks {
+				for _, topic := range sources[tasks.SubtopologyID] {
+					assigned.Add(topic, tasks.Partitions...)
+				}
+			}
+			g.add(lag.Assignment{ID: m.ClientID + "-" + m.MemberID, Host: m.ClientHost, Topics: topics}, assigned)
+		}
 	}
-	if len(a.Partitions) > 0 || slices.Contains(subscribed, g.topic) {
-		g.members[group] = append(g.members[group], a)
-		slices.SortFunc(g.members[group], func(a, b lag.Assignment) int { return cmp.Compare(a.ID, b.ID) })
+	return nil
+}
+
+// accept records the result of a request for one of the newer protocols, and reports whether that describes the group.
+func (g *group) accept(errorCode int16, state string) bool {
+	g.hidden = errorCode == kerr.TopicAuthorizationFailed.Code
+	if errorCode == 0 && state != "Dead" {
+		g.state = state
+	}
+	return g.state != ""
+}
+
+func (g *group) add(a lag.Assignment, assigned kadm.TopicsSet) {
+	a.Host = strings.TrimPrefix(a.Host, "/")
+	a.Topics = slices.Sorted(slices.Values(a.Topics)) // nil during a rebalance, and for a regular expression
+	for _, topic := range a.Topics {
+		g.reads(topic, false)
+	}
+	for topic := range assigned {
+		g.reads(topic, true)
+	}
+	g.members = append(g.members, member{a, assigned})
+}
+
+func (g *group) reads(topic string, assigned bool) { g.topics[topic] = g.topics[topic] || assigned }
+
+// findStreams recognises the Kafka Streams applications that are not running by their internal topics.
+// The user may be unable to see those, so a failure is not an error.
+func (w *watcher) findStreams(ctx context.Context) {
+	unknown := func(g *group) bool { return !g.Streams && (g.protocol == "" || g.members == nil) }
+	if !slices.ContainsFunc(w.groups, unknown) {
+		return
+	}
+	ctx, cancel := context.WithTimeout(ctx, w.client.Timeout)
+	defer cancel()
+	topics, _ := w.admin().ListTopics(ctx)
+	listed, _ := w.admin().ListGroups(ctx)
+	owners := map[string]bool{}
+	for topic := range topics {
+		if !strings.HasSuffix(topic, "-changelog") && !strings.HasSuffix(topic, "-repartition") {
+			continue
+		}
+		// The name is GROUP-STORE-changelog. The longest group wins: app-v2-counts-changelog is not a topic of app.
+		words := strings.Split(topic, "-")
+		for n := len(words) - 2; n > 0; n-- {
+			name := strings.Join(words[:n], "-")
+			if _, exists := listed[name]; exists {
+				owners[name] = true
+				break
+			}
+		}
+	}
+	for _, g := range w.groups {
+		g.Streams = g.Streams || unknown(g) && (owners[g.Name] || listed[g.Name].ProtocolType == "streams")
 	}
 }

@@ -98,11 +98,10 @@ func (l Log) Compacted(ctx context.Context) (compacted, known bool) {
 // Groups returns the consumer groups that have members or offsets for the topic, by name.
 // The brokers leave out the groups that the user may not describe.
 func (l Log) Groups(ctx context.Context) (map[string]lag.Sample, error) {
-	g := &groups{client: l.client, topic: l.topic, partitions: l.Partitions(), clock: realClock{}}
-	samples, err := g.find(ctx, "")
+	groups, err := groupsOnTopic(ctx, l.client, l.topic, "")
 	byName := map[string]lag.Sample{}
-	for i, s := range samples {
-		byName[g.names[i]] = s
+	for _, g := range groups {
+		byName[g.Name] = g.Samples[0]
 	}
 	return byName, err
 }

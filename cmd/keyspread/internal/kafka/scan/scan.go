@@ -66,8 +66,6 @@ type scanner struct {
 	topic  string
 	result profile.Scan
 
-	notBefore int64 // the lowest offset to read
-
 	offsets  int64 // in the snapshot
 	unstable int64 // offsets after the start of an open transaction
 	latest   int64 // the present or Until, whichever is later, in Unix seconds

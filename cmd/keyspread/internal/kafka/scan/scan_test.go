@@ -68,6 +68,10 @@ func (c testCluster) runCases(t *testing.T) {
 	t.Run("sample", c.sample)
 	t.Run("cancel", c.cancel)
 	t.Run("group", func(t *testing.T) { c.group(t, "classic") })
+	t.Run("wholeGroups", c.wholeGroups)
+	t.Run("ages", c.ages)
+	t.Run("heldPartition", c.heldPartition)
+	t.Run("stoppedStreams", c.stoppedStreams)
 }
 
 func (c testCluster) connect(tb testing.TB, opts ...kgo.Opt) *kafka.Client {

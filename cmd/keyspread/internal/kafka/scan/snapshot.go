@@ -107,7 +107,6 @@ func (s *scanner) snapshot(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		r.Start = min(max(r.Start, s.notBefore), r.End)
 		hidden := max(0, all.End-max(all.Start, r.End))
 		s.cursors = append(s.cursors, &cursor{Range: r, hidden: hidden})
 		s.offsets += r.End - r.Start

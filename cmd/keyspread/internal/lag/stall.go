@@ -1,0 +1,77 @@
+package lag
+
+import (
+	"slices"
+	"time"
+)
+
+// A stall is a partition that has records waiting, and has stood still for longer than the group's commits explain.
+type stall struct {
+	partition int
+	start     *Sample // since which that is so
+	held      bool    // the member has read up to a transaction that has been open all that time
+	proved    bool    // it has lasted long enough to be a fault
+	// longPoll means that the member could still be in one poll: it has not committed since, may have taken a full poll,
+	// and has not exceeded the default time for one.
+	longPoll bool
+}
+
+// stallStart returns the sample since which a partition has had lag and has not moved, or nil if it has no lag.
+func (d *diagnosis) stallStart(samples []Sample, p int) (start *Sample) {
+	for i := range slices.Backward(samples) {
+		s := &samples[i]
+		if s.Committed[p] != d.last().Committed[p] || d.lag(s, p) <= markerOffsets {
+			break
+		}
+		start = s
+	}
+	return start
+}
+
+// findStalls divides the partitions of a member into those that stand still and those that it works on. The gap is
+// the longest time that any member has needed for a commit.
+func (d *diagnosis) findStalls(t *track, gap time.Duration) {
+	for _, p := range t.Partitions {
+		start := d.stallStart(d.calm, p)
+		if start == nil || start == d.last() || d.isSnapshot() {
+			t.working = append(t.working, p)
+			continue
+		}
+		length := d.since(start)
+		held := start.Stable != nil && start.Stable[p] == d.last().Stable[p] && d.last().readable(p) < d.last().End[p] &&
+			d.backlog(d.last(), p) <= minBacklog
+		// A commit on another partition shows that the member is alive, and has left this one out. The first commit
+		// does not, because its poll can have begun earlier.
+		passedOver := len(t.commits) > 1 && t.commits[len(t.commits)-2].Time.After(start.Time) && length > CommitInterval
+		ordinary := suspectGaps * max(gap, CommitInterval)
+		switch {
+		case held && (length > ordinary || start == &d.calm[0]):
+			// An ordinary transaction lasts for a fraction of a second, so two commit intervals settle this.
+			t.stalls = append(t.stalls, stall{partition: p, start: start, held: true, proved: length > suspectGaps*CommitInterval})
+		case !d.Saved && length <= ordinary && !passedOver: // The next commit may move it.
+			t.working = append(t.working, p)
+		case d.hasOlderWork(t, start) && len(t.parallel()) < 2:
+			// A consumer finishes a whole fetch of one partition before it turns to the next. That can take minutes.
+			t.working = append(t.working, p)
+			t.waiting = append(t.waiting, p)
+		default:
+			t.stalls = append(t.stalls, stall{
+				partition: p, start: start, proved: length >= max(d.patience(), stuckGaps*gap),
+				longPoll: !passedOver && length < pollInterval && float64(d.lag(start, p)) > d.allowance(t.Partitions),
+			})
+		}
+	}
+	slices.SortStableFunc(t.stalls, func(a, b stall) int { return a.start.Time.Compare(b.start.Time) })
+}
+
+// hasOlderWork reports whether the member is working on records that it could have fetched before the given sample.
+func (d *diagnosis) hasOlderWork(t *track, since *Sample) bool {
+	return slices.ContainsFunc(t.Partitions, func(p int) bool {
+		return d.last().Committed[p] != since.Committed[p] && d.pending([]int{p}, since, d.last())
+	})
+}
+
+// committedSince reports whether any offset of the group has moved after a sample.
+func (d *diagnosis) committedSince(s *Sample) bool {
+	return !slices.Equal(s.Committed, d.last().Committed)
+}

@@ -1,0 +1,72 @@
+package lag
+
+import "time"
+
+// What Kafka's clients do by default.
+const (
+	// CommitInterval is the time between automatic commits in most clients (auto.commit.interval.ms).
+	CommitInterval = 5 * time.Second
+	// pollRecords is the most records that a Java consumer processes between two chances to commit (max.poll.records).
+	pollRecords = 500
+	// pollInterval is the longest that one poll can take before its member is evicted (max.poll.interval.ms).
+	pollInterval = 5 * time.Minute
+	// fetchBytes is the most that a consumer takes from one partition at a time (max.partition.fetch.bytes).
+	fetchBytes = 1 << 20
+)
+
+// What counts as a backlog.
+const (
+	// markerOffsets is the lag that a finished partition can keep for ever. A client that commits the offset after its
+	// last record stays before the transaction marker, and before a second one if two producers commit at once.
+	markerOffsets = 2
+	// minBacklog is the lag, in offsets, that chance gives a member that is 80% busy: its queue is longer in 9% of
+	// moments (M/M/1).
+	minBacklog = 10
+	// minBacklogSeconds is the traffic that can wait at a commit of an idle member, because producers and fetches batch.
+	minBacklogSeconds = 2
+	// backlogSteps is the number of commits by which a batch consumer trails: the batch that it is processing, and the
+	// one before, if a timer commits.
+	backlogSteps = 2
+)
+
+// How long to look.
+const (
+	// minStep is the shortest time between two commits that count separately. Samples are 10 times as frequent.
+	minStep = 2 * time.Second
+	// minSpan is the shortest time over which a rate is measured.
+	minSpan = 2 * minStep
+	// minPatience is the shortest standstill that is called a fault. Kafka Connect commits only once a minute.
+	minPatience = 75 * time.Second
+	// patiencePeriods makes the default patience 2 minutes, in which a Java consumer finishes a full poll at 240 ms
+	// per record.
+	patiencePeriods = 4
+	// A partition is suspected after suspectGaps of the longest time that any member has needed for a commit, and is
+	// stuck only after stuckGaps. Polls vary, but not by that much.
+	suspectGaps, stuckGaps = 2, 3
+	// loopDepartures is the number of members that must both join and leave during a watch to show a loop. In a
+	// rolling restart, no newcomer leaves, and one that does can be a failed start.
+	loopDepartures = 2
+)
+
+// What counts as a difference.
+const (
+	// A lag has changed if the change exceeds sureDeviations of what chance gives, which chance does on one side in 2%
+	// of watches. It has not if the change is within flatDeviations. In between, the watch goes on.
+	sureDeviations, flatDeviations = 2, 0.5
+	// tableTiming is the share of the records between two tables that commit timing can hide if the interval is not
+	// stated. It is one commit interval in 100 s.
+	tableTiming = 0.05
+	// maxError is the accepted uncertainty of a capacity, and half of the planner's default reserve.
+	maxError = 0.1
+	// minRecords makes the mean of exponential processing times exact to 5%.
+	minRecords = 400
+	// distinct is the factor by which one rate must exceed another to count as higher. Each can be off by maxError.
+	distinct = 1.2
+	// hotFactor is the multiple of the usual load at which a partition is hot. A few dozen equal keys per partition
+	// stay below it by chance.
+	hotFactor = 1.5
+	// maxOwnShare is the most of a member's load that one partition can have, if moving the others away is to help.
+	maxOwnShare = 0.9
+	// maxReads bounds the partitions whose records are read, however large the group is.
+	maxReads = 8
+)

@@ -1,0 +1,338 @@
+package views
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/lag"
+)
+
+// backlog gives the lag in records, and in time if that is known.
+func (g *Group) backlog() string {
+	text := units.Plural(g.Lag, "record")
+	if g.LagIsPartial {
+		text = "at least " + text
+	}
+	if g.LagSeconds >= 1 {
+		text += fmt.Sprintf(" (up to %s)", roughTime(g.LagSeconds))
+	}
+	return text
+}
+
+// verdict gives the facts about a group, and the evidence for its first cause.
+func (g *Group) verdict() string {
+	if len(g.Causes) == 0 {
+		return g.facts()
+	}
+	return join(" ", g.facts(), g.evidence(g.Causes[0]))
+}
+
+// facts says how large the lag is, and where it is heading.
+func (g *Group) facts() string {
+	lags := fmt.Sprintf("Group %s lags by %s", g.Name, g.backlog())
+	growth := g.ArrivalRate - g.Rate
+	switch {
+	case g.Status == lag.KeepsUp && g.Rebalances > 1:
+		return fmt.Sprintf("Group %s keeps up, although it rebalanced %d times. Its lag is %s.", g.Name, g.Rebalances, g.backlog())
+	case g.Status == lag.KeepsUp && len(g.Members) == 0 && !g.Saved && g.Rate == 0:
+		return fmt.Sprintf("Group %s has no members, but no records are waiting for it.", g.Name)
+	case g.Status == lag.KeepsUp && (g.Samples == 1 || g.NoOffsets):
+		return fmt.Sprintf("Group %s keeps up at the moment, with a lag of %s.", g.Name, g.backlog())
+	case g.Status == lag.KeepsUp:
+		return fmt.Sprintf("Group %s keeps up. Its lag of %s does not grow.", g.Name, g.backlog())
+	case g.Status == lag.CatchingUp && g.GoneSeconds > 0:
+		return fmt.Sprintf("%s, but is catching up. The lag will be gone in about %s.", lags, roughTime(g.GoneSeconds))
+	case g.Status == lag.CatchingUp && g.Growth < 0:
+		return fmt.Sprintf("%s, but is catching up. The lag will be gone in about %s times the time between the tables.",
+			lags, units.FormatNumber(units.Round(g.slowestRecovery(), 2)))
+	case g.Samples == 1:
+		return lags + "."
+	case g.Status == lag.Behind && g.Growth > 0 && growth > 0:
+		return fmt.Sprintf("%s, and the lag grows by %s.", lags, roughRate(growth))
+	case g.Trend == lag.Grows && g.Growth <= 0:
+		return lags + ", and part of that lag grows."
+	case g.Growth > 0:
+		return fmt.Sprintf("%s, which is %s more than at first.", lags, units.FormatCount(g.Growth))
+	case g.Growth < 0:
+		return fmt.Sprintf("%s, which is %s less than at first.", lags, units.FormatCount(-g.Growth))
+	}
+	return lags + ", as it did at first."
+}
+
+// slowestRecovery returns the time until every member has caught up, as a multiple of the time between two tables.
+func (g *Group) slowestRecovery() float64 {
+	longest := fraction(g.Lag, -g.Growth)
+	for _, m := range g.Members {
+		if m.Trend == lag.Shrinks && m.Growth < 0 {
+			longest = max(longest, fraction(m.Lag, -m.Growth))
+		}
+	}
+	return longest
+}
+
+// causeNames complete "The cause is …" and "It could be …".
+var causeNames = map[lag.Kind]string{
+	lag.NoMembers:       "a lack of members",
+	lag.RebalanceLoop:   "a rebalance loop",
+	lag.GroupStopped:    "a stop of the whole group",
+	lag.OpenTransaction: "an open transaction",
+	lag.StuckPartition:  "a stuck partition",
+	lag.SlowMember:      "a slow member",
+	lag.IdleMembers:     "idle members",
+	lag.HotKey:          "a hot key",
+	lag.HotPartition:    "a hot partition",
+	lag.TooFewConsumers: "too few consumers",
+	lag.Delay:           "a deliberate delay",
+	lag.LongPoll:        "a very long poll",
+	lag.RareCommits:     "the wait for the next commit",
+}
+
+// evidence names a cause, and says what shows it.
+func (g *Group) evidence(c lag.Cause) string {
+	switch c.Kind {
+	case lag.NoMembers:
+		if len(g.Members) == 0 {
+			return "The group has no members."
+		}
+		return fmt.Sprintf("No member reads %s, which has a lag of %s.", partitionNames(c.Partitions), lagOf(c.Partitions))
+	case lag.RebalanceLoop:
+		text := fmt.Sprintf("The group keeps rebalancing: members joined and left again %d times.", c.Members)
+		if c.Members < 2 {
+			text = fmt.Sprintf("The group keeps rebalancing: it has spent %s on that.", roughTime(c.Seconds))
+		}
+		if len(c.Partitions) > 0 && len(c.Partitions) < len(g.Partitions) {
+			text += fmt.Sprintf(" No member got past %s.", place(c.Partitions[0]))
+		}
+		return text
+	case lag.GroupStopped:
+		return fmt.Sprintf("The whole group has stopped: %s have records waiting, and none has committed for %s.%s",
+			units.Plural(c.Members, "member"), roughTime(c.Seconds), g.remainingDoubt(c))
+	case lag.OpenTransaction:
+		return fmt.Sprintf("%s holds %s, so a read_committed consumer cannot read the %s after it.%s",
+			transactionName(c.Transaction), place(c.Partitions[0]), units.Plural(c.Partitions[0].Lag, "record"),
+			also("Also held", c.Partitions))
+	case lag.StuckPartition:
+		return fmt.Sprintf("A partition is stuck: %s while the group worked on others.%s%s",
+			standstill(c), also("Also stuck", c.Partitions), g.remainingDoubt(c))
+	case lag.SlowMember:
+		text := fmt.Sprintf("Member %s is slow, or its records are costly: others process %s as many or more.",
+			memberName(c.Member), multiple(c.Times))
+		if c.Members > 1 {
+			text += fmt.Sprintf(" In all, %d members are like that.", c.Members)
+		}
+		return join(" ", text, topKey(c))
+	case lag.IdleMembers:
+		return fmt.Sprintf("The assignor leaves %s idle, while %s.", units.Plural(c.Members, "member"), g.overload(c))
+	case lag.HotKey:
+		return fmt.Sprintf("Key %s on %s is hot: %s, and the key has %s of those records.",
+			inSentence(c.Key), partitionName(c.Partitions[0]), g.overload(c), units.FormatPercent(c.KeyShare))
+	case lag.HotPartition:
+		load := "most other partitions receive nothing"
+		if c.Times > 0 {
+			load = fmt.Sprintf("it receives %s the usual load", multiple(c.Times))
+		}
+		return join(" ", fmt.Sprintf("Partition %s is hot: %s, and %s.", partitionName(c.Partitions[0]), load, g.overload(c)),
+			topKey(c))
+	case lag.TooFewConsumers:
+		spread := "Load is even, and"
+		if c.Times > 0 {
+			spread = fmt.Sprintf("The busiest has %s the usual load, and", multiple(c.Times))
+		}
+		return fmt.Sprintf("The group has too few consumers. %s on %s, records arrive %s as fast as they are processed.",
+			spread, units.Plural(c.Members, "member"), multiple(c.Ratio))
+	}
+	return g.doubt(c)
+}
+
+// remainingDoubt names what could still explain a standstill, after a space. It is usually empty.
+func (g *Group) remainingDoubt(c lag.Cause) (text string) {
+	if slices.Contains(c.Candidates, lag.LongPoll) {
+		text = " If polls or commits can be that far apart, " + g.measureLonger() + " to be sure."
+	}
+	if slices.Contains(c.Candidates, lag.OpenTransaction) {
+		text += " In a table, an open transaction looks the same."
+	}
+	return text
+}
+
+// doubt gives what is known about an open question, and the candidates.
+func (g *Group) doubt(c lag.Cause) string {
+	var seen string
+	switch {
+	case len(c.Partitions) > 0 && g.Samples == 1:
+		return fmt.Sprintf("Partition %s is still %s, so it may be stuck, but one sample cannot tell.%s",
+			partitionName(c.Partitions[0]), offsetOf(c.Partitions[0]), also("Likewise", c.Partitions))
+	case g.Samples == 1 && c.Candidates[0] == lag.RebalanceLoop:
+		return "The group is rebalancing, and one sample cannot tell whether it keeps doing so."
+	case c.Candidates[0] == lag.RebalanceLoop:
+		seen = fmt.Sprintf("The group has rebalanced %s meanwhile.", units.Plural(max(1, g.Rebalances), "time"))
+	case g.Samples == 1:
+		return "One sample cannot tell whether that lag grows, or why."
+	case len(c.Partitions) > 0:
+		seen = fmt.Sprintf("Partition %s.%s", standstill(c), also("Likewise", c.Partitions))
+	case c.Ratio > 0 && c.Member != nil:
+		seen = join(" ", fmt.Sprintf("The lag grows because %s.", g.overload(c)), topKey(c))
+	case c.Ratio > 0:
+		seen = fmt.Sprintf("Records arrive %s as fast as they are processed.", multiple(c.Ratio))
+	case c.Member != nil && c.Check == lag.ReadLog:
+		seen = fmt.Sprintf("Member %s has no committed offset.", memberName(c.Member))
+	case c.Member != nil && c.Member.Trend == lag.Steady:
+		seen = fmt.Sprintf("The backlog of member %s neither grows nor shrinks.", memberName(c.Member))
+	case c.Member != nil:
+		seen = fmt.Sprintf("The backlog of member %s shows no clear trend.", memberName(c.Member))
+	}
+	var candidates clauses
+	for _, kind := range c.Candidates {
+		candidates.add(true, "%s", causeNames[kind])
+	}
+	return join(" ", seen, fmt.Sprintf("Cannot tell the cause: it could be %s.", candidates.either()))
+}
+
+// remedy says what to do now about a cause.
+func (g *Group) remedy(c lag.Cause) string {
+	const plan = "keyspread plan compares the remedies."
+	switch c.Kind {
+	case lag.NoMembers:
+		if len(g.Members) > 0 {
+			return "Start the consumers of that topic. If the group no longer needs it, delete its offsets with " +
+				"kafka-consumer-groups.sh --delete-offsets."
+		}
+		return "Start its consumers, or delete the group if it is abandoned. Consumers that do not join a group, such " +
+			"as Flink's, show only when they commit."
+	case lag.RebalanceLoop:
+		return "Read the log of a member that left. If a poll exceeded max.poll.interval.ms, raise that, or take fewer " +
+			"records per poll. If the member crashed, fix the crash. More consumers will not help."
+	case lag.GroupStopped:
+		return "Check what the members share, such as a database or the last deployment. Do not skip records."
+	case lag.OpenTransaction:
+		return "Let that producer commit, or restart it. If it is gone, the broker aborts the transaction after " +
+			"transaction.timeout.ms, and kafka-transactions.sh find-hanging shows one that outlives that."
+	case lag.StuckPartition:
+		return "Read the member's log for a record at or after that offset that it retries or hangs on, and repair " +
+			"or dead-letter that record."
+	case lag.SlowMember:
+		return "Restart that member. If the lag follows its partitions, make those records cheaper. More partitions " +
+			"will not help."
+	case lag.IdleMembers:
+		return "Unless the group joins its topics by partition, use an assignor that balances across topics, such as " +
+			"cooperative-sticky or round-robin."
+	case lag.HotKey:
+		return "If the key's traffic is a mistake, stop it at its producer. Otherwise " + plan
+	case lag.HotPartition:
+		if c.Key.IsZero() {
+			return "Find its keys with keyspread scan, which needs the Read ACL."
+		}
+		return "No single key explains that, so " + plan
+	case lag.TooFewConsumers:
+		switch {
+		case len(c.Member.Partitions) > 1:
+			return "Add consumers, up to one per partition, or make them faster."
+		case g.Streams:
+			return "Make the processing faster. A Kafka Streams application with state does not start after partitions " +
+				"have been added."
+		}
+		return "More members would be idle, so make the consumers faster, as with threads or batches. Adding " +
+			"partitions cannot be undone."
+	}
+	return g.check(c)
+}
+
+// check says how to separate the candidates of an open question.
+func (g *Group) check(c lag.Cause) string {
+	switch c.Check {
+	case lag.SampleAgain:
+		if !g.Saved {
+			return "Remove --observe 0s to watch the group."
+		}
+		return "Save another table 2 minutes after the last, and give those two with --interval 2m."
+	case lag.StateInterval:
+		return "Add --interval with the time between the tables, which should be at least 2 minutes."
+	case lag.ListMembers:
+		return "The source does not show the members, so read the consumers' logs, or use kafka-consumer-groups.sh --describe."
+	case lag.ReadLog:
+		return "The member's log shows whether it retries one record, waits for another service, or never commits."
+	case lag.TimeHandler:
+		if slices.Contains(c.Candidates, lag.Delay) {
+			return "If the handler is busy all the time, the member is at its capacity, and will not catch up."
+		}
+		return "Compare the time for one record on that member with the time on the others."
+	}
+	return "To find out, " + g.measureLonger() + "."
+}
+
+// measureLonger is a clause that asks for twice the time, and for more than the default max.poll.interval.ms.
+func (g *Group) measureLonger() string {
+	longer := units.Duration(max(2*time.Duration(g.WatchedSeconds/60+1)*time.Minute, 6*time.Minute))
+	if g.Saved {
+		return fmt.Sprintf("save two tables that are %v apart", longer)
+	}
+	return fmt.Sprintf("watch with --observe %v", longer)
+}
+
+// overload is a clause that compares what a member receives with what it processes.
+func (g *Group) overload(c lag.Cause) string {
+	if g.WatchedSeconds == 0 {
+		return fmt.Sprintf("member %s receives %s what it processes", memberName(c.Member), multiple(c.Ratio))
+	}
+	return fmt.Sprintf("member %s receives %s and processes %s",
+		memberName(c.Member), roughRate(c.Member.ArrivalRate), roughRate(c.Member.Rate))
+}
+
+// standstill is a clause about the first partition of a cause.
+func standstill(c lag.Cause) string {
+	p := c.Partitions[0]
+	text := fmt.Sprintf("%s has stayed %s", partitionName(p), offsetOf(p))
+	if c.Seconds > 0 {
+		text += " for " + roughTime(c.Seconds)
+	}
+	if c.Member != nil {
+		text += " on member " + memberName(c.Member)
+	}
+	return text
+}
+
+func topKey(c lag.Cause) string {
+	if c.KeyShare < 0.02 { // Among a few hundred records, some key has that much by chance.
+		return ""
+	}
+	return fmt.Sprintf("Its top key, %s, has %s of its records.", inSentence(c.Key), units.FormatPercent(c.KeyShare))
+}
+
+func transactionName(t *lag.Transaction) string {
+	switch {
+	case t == nil:
+		return "An open transaction, which the Read ACL would name,"
+	case t.ID == "":
+		return fmt.Sprintf("An open transaction of producer %d", t.ProducerID)
+	}
+	return fmt.Sprintf("An open transaction of %s (producer %d)", t.ID, t.ProducerID)
+}
+
+func offsetOf(p *lag.Partition) string {
+	if p.Offset < 0 {
+		return "without a committed offset"
+	}
+	return fmt.Sprint("at offset ", p.Offset)
+}
+
+func place(p *lag.Partition) string { return partitionName(p) + " " + offsetOf(p) }
+
+// also names the partitions after the first.
+func also(label string, partitions []*lag.Partition) string {
+	if len(partitions) < 2 {
+		return ""
+	}
+	return fmt.Sprintf(" %s: %s.", label, partitionNames(partitions[1:]))
+}
+
+func lagOf(partitions []*lag.Partition) string {
+	var total int64
+	for _, p := range partitions {
+		total += p.Lag
+	}
+	return units.FormatCount(total)
+}
+
+func multiple(factor float64) string { return units.FormatNumber(units.Round(factor, 3)) + " times" }

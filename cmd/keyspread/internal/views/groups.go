@@ -1,0 +1,211 @@
+package views
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strconv"
+
+	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/bench/plan"
+	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/lag"
+	"github.com/keyspread/keyspread/reports"
+)
+
+// Groups holds the diagnoses of consumer groups.
+type Groups struct {
+	All      []*Group `json:"groups,omitempty"` // the worst first
+	Measured bool     `json:"-"`                // a plan's throughput was not stated by the user
+}
+
+// A Group is a diagnosed group, with its part of a plan if there is one.
+type Group struct {
+	*lag.Group
+	Planned bool `json:"planned,omitempty"` // the plan is for this group
+	// Readers is the number of members that read the plan's topic today, and Consumers the number under the first
+	// plan. Consumers is 0 if that plan is infeasible, or does not serve the group.
+	Readers   int `json:"-"`
+	Consumers int `json:"consumers,omitempty"`
+}
+
+// Unplanned is the output of the plan command if no group has shown its capacity, or no record has a key.
+type Unplanned struct {
+	Topic string `json:"topic"`
+	LagReport
+	Unkeyed *plan.Demand `json:"-"` // set if the throughput is known, but the keys are missing
+}
+
+// NoPlan gives the diagnosis, and asks for what a plan needs. It has a failed check.
+func NoPlan(u *Unplanned) *reports.Document {
+	u.Schema = schema("lag")
+	request := u.request()
+	d := u.fit(func(d *reports.Document) {
+		worst := u.All[0]
+		d.Summary = []string{worst.verdict(), request}
+		if len(worst.Causes) > 0 {
+			d.Summary = []string{join(" ", worst.verdict(), worst.remedy(worst.Causes[0])), request}
+		}
+	})
+	d.Title, d.Result, d.Rows = "Consumer lag: "+u.Topic, u, u.csv().Each
+	d.Checks = []reports.Check{{Subject: u.Topic, Rule: PlanRule, Status: reports.Failed, Message: request}}
+	return d
+}
+
+// request says what a plan needs.
+func (u *Unplanned) request() string {
+	g := u.planned()
+	if d := u.Unkeyed; d != nil {
+		throughput := fmt.Sprintf("--consumer-rate %s/s", strconv.FormatFloat(d.ConsumerRate, 'f', -1, 64))
+		if d.PerThread {
+			throughput = fmt.Sprintf("--processing-time %.4gms", 1000/d.ConsumerRate)
+		}
+		return fmt.Sprintf("No record has a key. To plan for even load, put the peak rate into: keyspread plan --topic %s "+
+			"-p %d --consumers %d --rate %.0f/s %s", input.ShellQuote(u.Topic), d.Partitions,
+			max(1, d.Consumers), cmp.Or(d.Rate, max(1, g.TopicRate(u.Topic))), throughput)
+	}
+	var reason string
+	switch {
+	case len(g.Topics()) > 1 && g.Status != lag.KeepsUp:
+		reason = fmt.Sprintf("Group %s reads %s, and offsets do not show how its time is divided.", g.Name, list(g.Topics(), 3))
+	case g.ConsumerRateAtLeast > 0:
+		reason = fmt.Sprintf("A member of group %s has processed %s, but that is only a lower bound.",
+			g.Name, roughRate(g.ConsumerRateAtLeast))
+	}
+	return join(" ", reason, "For a plan, give the throughput of one consumer with --consumer-rate, or the time for one "+
+		"record with --processing-time.")
+}
+
+// planned returns the group that the plan is for, or nil without live groups.
+func (groups Groups) planned() *Group {
+	if i := slices.IndexFunc(groups.All, func(g *Group) bool { return g.Planned }); i >= 0 {
+		return groups.All[i]
+	}
+	return nil
+}
+
+// others returns the running groups that the plan is not for.
+func (groups Groups) others() []*Group {
+	return slices.DeleteFunc(slices.Clone(groups.All), func(g *Group) bool { return g.Planned || g.Readers == 0 })
+}
+
+// diagnosis gives the verdict on the worst group, and on the one that the plan is for.
+func (groups Groups) diagnosis() (lines []string) {
+	for i, g := range groups.All {
+		switch {
+		case i > 0 && !g.Planned || i == 0 && g.Status == lag.KeepsUp && !g.Planned:
+		case g.Samples == 1 && len(g.Members) > 0: // The user has skipped the watch.
+			lines = append(lines, g.facts())
+		case g.needsRepair():
+			lines = append(lines, join(" ", g.verdict(), g.remedy(g.Causes[0])))
+		default:
+			lines = append(lines, g.verdict())
+		}
+	}
+	return lines
+}
+
+// causes returns the first cause of each group as a warning, which remains when a blocker replaces the summary.
+func (groups Groups) causes() (list []reports.Finding) {
+	for _, g := range groups.All {
+		if len(g.Causes) > 0 && g.Samples > 1 {
+			list = append(list, reports.Finding{Code: finding.Code(g.Causes[0].Kind), Text: g.verdict()})
+		}
+	}
+	return list
+}
+
+// backlogs says in one sentence how the planned group is behind, or is empty if that has no known cause.
+func (groups Groups) backlogs() string {
+	g := groups.planned()
+	if g == nil || len(g.Causes) == 0 || g.Causes[0].Kind == lag.CannotTell {
+		return ""
+	}
+	cause := causeNames[g.Causes[0].Kind]
+	if g.Causes[0].Kind == lag.HotKey {
+		cause = "the hot key " + inSentence(g.Causes[0].Key)
+	}
+	return fmt.Sprintf("Group %s is %s behind, because of %s (measured).", g.Name, units.Plural(g.Lag, "record"), cause)
+}
+
+// needsRepair reports whether a running group has a fault that no plan cures.
+func (g *Group) needsRepair() bool {
+	return g.Readers > 0 && slices.ContainsFunc(g.Causes, func(c lag.Cause) bool {
+		return c.Kind.IsFault() && c.Kind != lag.NoMembers // Those partitions belong to another topic.
+	})
+}
+
+func (groups Groups) needsRepair() bool { return slices.ContainsFunc(groups.All, (*Group).needsRepair) }
+
+// drainSeconds returns the time in which today's members would clear their lag without new records, or 0 if that is
+// unknown.
+func (groups Groups) drainSeconds() (longest float64) {
+	for _, g := range groups.All {
+		if g.Readers > 0 && g.LagIsPartial || g.needsRepair() {
+			return 0
+		}
+		for _, m := range g.Members {
+			if m.Busy && m.Rate > 0 {
+				longest = max(longest, float64(m.Lag)/m.Rate)
+			}
+		}
+	}
+	return longest
+}
+
+// growing returns the other groups that need more consumers.
+func (groups Groups) growing() []*Group {
+	return slices.DeleteFunc(groups.others(), func(g *Group) bool { return g.Consumers <= g.Readers })
+}
+
+// sizes gives each of the other groups its consumer count.
+func (groups Groups) sizes() string {
+	if len(groups.others()) == 0 {
+		return ""
+	}
+	var others []string
+	for _, g := range groups.others() {
+		switch {
+		case g.Consumers == 0:
+		case g.ConsumerRate > 0:
+			others = append(others, fmt.Sprintf("%s needs %d", g.Name, g.Consumers))
+		default:
+			others = append(others, fmt.Sprintf("%s keeps its %d (capacity unknown)", g.Name, g.Consumers))
+		}
+	}
+	text := fmt.Sprintf("These consumers are for group %s.", groups.planned().Name)
+	if others != nil {
+		text += fmt.Sprintf(" Of the other groups, %s.", list(others, 8))
+	}
+	return text
+}
+
+// measurement says where the throughput of a plan comes from. It is empty if the user has stated it.
+func (groups Groups) measurement() string {
+	g := groups.planned()
+	if !groups.Measured || g == nil {
+		return ""
+	}
+	return fmt.Sprintf("That throughput was measured for %s on group %s, while its lag grew.",
+		units.FormatSeconds(g.WatchedSeconds), g.Name)
+}
+
+// addEvidence adds the members of the planned group, and names the groups that were not sized.
+func (groups Groups) addEvidence(d *reports.Document) {
+	var stopped []string
+	for _, g := range groups.All {
+		if g.Planned {
+			members := g.memberTable(len(g.Members))
+			members.Verbose = true
+			d.Tables = append(d.Tables, members)
+			d.Notes = nonEmpty(append(d.Notes, g.waitingNote()))
+		} else if g.Readers == 0 {
+			stopped = append(stopped, g.Name)
+		}
+	}
+	if stopped != nil {
+		d.Note("These groups have no members on the topic, and were not sized: %s. Unless they are abandoned, "+
+			"any steps apply to them too.", list(stopped, 8))
+	}
+}
