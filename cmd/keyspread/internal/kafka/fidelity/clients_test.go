@@ -166,9 +166,6 @@ func (s *system) send(random *rand.Rand) {
 			draw -= rate
 		}
 		id := len(s.deliveries)
-		if s.stuck && id == 50 {
-			work = time.Hour
-		}
 		if s.sending {
 			s.deliveries = append(s.deliveries, delivery{key: key, sent: time.Now()})
 			fmt.Fprintf(s.java, "send\t%d\t%s\t%d %d\n", producer, key, id, work)
@@ -199,14 +196,10 @@ func (s *system) setSending(sending bool) {
 // startConsumers adds members until the group has n.
 func (s *system) startConsumers(n int) {
 	for ; s.consumers < n; s.consumers++ {
-		slowdown := 1
-		if s.consumers == 0 {
-			slowdown = cmp.Or(s.slowdown, 1)
-		}
 		if s.inGo {
 			s.startGoConsumer(s.consumers)
 		} else {
-			s.tell(slices.Concat([]string{"consumer", fmt.Sprint(slowdown)}, s.consumerProperties)...)
+			s.tell(append([]string{"consumer"}, s.consumerProperties...)...)
 		}
 	}
 }

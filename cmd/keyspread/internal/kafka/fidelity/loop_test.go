@@ -22,16 +22,11 @@ import (
 	"github.com/keyspread/keyspread/bench/servertest"
 )
 
-// TestKafkaLoop overloads real groups, and asks the plan command why they lag. Where a plan is the cure, it follows the
-// plan's steps.
+// TestKafkaLoop overloads real groups, asks the plan command why they lag, and follows the plan's steps.
 func TestKafkaLoop(t *testing.T) {
 	l := newLab(t, servertest.SharedKafka(t))
-	cases := append([]lagCase{
-		{name: "slow-member", partitions: 2, rate: 100, slowdown: 3, cause: "slow-member"},
-		{name: "stuck-partition", partitions: 2, rate: 20, stuck: true, cause: "stuck-partition"},
-	}, planCases...)
 	var running sync.WaitGroup // The cases mostly sleep, so t.Parallel would run too few at a time.
-	for _, c := range cases {
+	for _, c := range planCases {
 		running.Go(func() {
 			t.Run(c.name, func(t *testing.T) {
 				s := newSystem(t, l, c, c.name, 1)
@@ -39,13 +34,11 @@ func TestKafkaLoop(t *testing.T) {
 				// With group.protocol=consumer, a commit can include the current poll, and so hide 500 records.
 				s.await("a backlog", func() bool {
 					_, backlog := s.counts()
-					return backlog > 1000 || c.choice == ""
+					return backlog > 1000
 				})
 				p := s.diagnose()
-				if c.choice != "" {
-					s.follow(p)
-					s.finish(p)
-				}
+				s.follow(p)
+				s.finish(p)
 			})
 		})
 	}
@@ -117,13 +110,14 @@ func (s *system) measure() figures {
 type lab struct {
 	*servertest.Cluster
 	bin       string   // has keyspread and Kafka's scripts
-	classPath []string // has Clients and the partitioner
+	classPath []string // has Clients, Groups and the partitioner
 }
 
 func newLab(t *testing.T, broker *servertest.Cluster) *lab {
 	bin := t.TempDir()
 	servertest.Run(t, exec.Command("go", "build", "-o", bin, "github.com/keyspread/keyspread/cmd/keyspread"))
-	servertest.Run(t, servertest.Java(t, "com.sun.tools.javac.Main", "-proc:none", "-d", bin, "testdata/Clients.java"))
+	servertest.Run(t, servertest.Java(t, "com.sun.tools.javac.Main", "-proc:none", "-d", bin,
+		"testdata/Clients.java", "testdata/Groups.java"))
 	for name, class := range map[string]string{
 		"kafka-topics.sh":          "org.apache.kafka.tools.TopicCommand",
 		"kafka-consumer-groups.sh": "org.apache.kafka.tools.consumer.group.ConsumerGroupCommand",
@@ -175,7 +169,7 @@ func (s *system) diagnose() (p planFile) {
 	start := time.Now()
 	line := fmt.Sprintf("keyspread plan kafka://%s/%s -o plan.json ", s.Addr, s.topic)
 	_, err := s.shell(line + strings.Join(flags, " "))
-	assert.Assert(t, err == nil || s.choice == "", err) // No plan cures the other causes.
+	assert.NilError(t, err)
 	_, after := s.counts()
 	assert.Assert(t, after > before+100, "the group must fall behind, but its backlog went from %d to %d", before, after)
 
@@ -186,12 +180,10 @@ func (s *system) diagnose() (p planFile) {
 	assert.Assert(t, len(p.Groups) == 1, "%s", text)
 	g := p.Groups[0]
 	assert.Check(t, len(g.Causes) == 1 && g.Causes[0].Cause == s.cause, "the causes are %v, want %s", g.Causes, s.cause)
-	if s.choice != "" {
-		handled := 1 / s.processingTime(start).Seconds()
-		t.Logf("the handler's rate is %.1f/s", handled)
-		assert.Check(t, math.Abs(g.ConsumerRate/handled-1) <= 0.1, "measured %.1f/s", g.ConsumerRate)
-		assert.Equal(t, p.Plans[0].Choice, s.choice)
-	}
+	handled := 1 / s.processingTime(start).Seconds()
+	t.Logf("the handler's rate is %.1f/s", handled)
+	assert.Check(t, math.Abs(g.ConsumerRate/handled-1) <= 0.1, "measured %.1f/s", g.ConsumerRate)
+	assert.Equal(t, p.Plans[0].Choice, s.choice)
 	return p
 }
 

@@ -22,8 +22,6 @@ type lagCase struct {
 	producers  int       // 0 means 1
 	consumer   []string  // properties that differ from the defaults
 	inGo       bool      // the consumers use bench/consumer, and start with one thread
-	slowdown   int       // the first consumer is so many times slower
-	stuck      bool      // one record never finishes
 
 	cause  string   // that plan must name
 	choice string   // that plan must recommend

@@ -6,7 +6,7 @@
 //
 //     send PRODUCER KEY VALUE           The value is an ID and a processing time in nanoseconds.
 //     producer PRODUCER PROPERTY...     Starts a producer, in place of any with that name.
-//     consumer SLOWDOWN PROPERTY...     Starts a consumer that multiplies each processing time by SLOWDOWN.
+//     consumer PROPERTY...              Starts a consumer.
 //     stop-producers
 //     stop-consumers
 //
@@ -37,8 +37,8 @@ public class Clients {
             switch (fields[0]) {
                 case "send" -> producers.get(fields[1]).send(new ProducerRecord<>(topic, fields[2], fields[3]),
                     (metadata, e) -> { if (e != null) fail(e); });
-                case "producer" -> startProducer(fields[1], properties(fields));
-                case "consumer" -> startConsumer(Integer.parseInt(fields[1]), properties(fields));
+                case "producer" -> startProducer(fields[1], properties(fields, 2));
+                case "consumer" -> startConsumer(properties(fields, 1));
                 case "stop-producers" -> stopProducers();
                 case "stop-consumers" -> stopConsumers();
                 default -> throw new IllegalArgumentException(line);
@@ -61,7 +61,7 @@ public class Clients {
         System.out.println("ok");
     }
 
-    static void startConsumer(int slowdown, Properties properties) {
+    static void startConsumer(Properties properties) {
         int index = members.size();
         var stopped = new AtomicBoolean();
         var thread = new Thread(() -> {
@@ -70,7 +70,7 @@ public class Clients {
                 long overslept = 0;
                 while (!stopped.get()) {
                     for (var record : consumer.poll(Duration.ofMillis(200))) {
-                        overslept = process(record.value(), index, slowdown, overslept);
+                        overslept = process(record.value(), index, overslept);
                     }
                 }
             }
@@ -92,19 +92,19 @@ public class Clients {
     }
 
     // A record makes up for the time that earlier ones overslept, so that a busy machine keeps the rate.
-    static long process(String value, int consumer, int slowdown, long overslept) {
+    static long process(String value, int consumer, long overslept) {
         String[] fields = value.split(" ");
         long start = now();
-        long end = start + slowdown * Long.parseLong(fields[1]) - overslept;
+        long end = start + Long.parseLong(fields[1]) - overslept;
         while (now() < end) LockSupport.parkNanos(end - now());
         long done = now();
         System.out.println(fields[0] + " " + consumer + " " + start + " " + done);
         return done - end;
     }
 
-    static Properties properties(String[] fields) {
+    static Properties properties(String[] fields, int first) {
         var properties = new Properties();
-        for (String property : List.of(fields).subList(2, fields.length)) {
+        for (String property : List.of(fields).subList(first, fields.length)) {
             String[] parts = property.split("=", 2);
             properties.put(parts[0], parts[1]);
         }

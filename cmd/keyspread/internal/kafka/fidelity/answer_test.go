@@ -1,0 +1,126 @@
+package fidelity
+
+import (
+	"fmt"
+	"math"
+	"slices"
+	"strings"
+)
+
+const (
+	cannotTell = "cannot-tell"
+	// minRight is the number of situations that must get their true cause. The others must get cannotTell.
+	minRight = 12
+	// rateTolerance is the relative error that a measured rate may have, as in TestKafkaLoop.
+	rateTolerance = 0.1
+)
+
+// An answer has the fields of a group in the JSON of the commands lag and plan that a user acts on.
+type answer struct {
+	Name, Status   string
+	Lag            int64
+	Causes         []answerCause
+	ConsumerRate   float64
+	WatchedSeconds float64
+}
+
+type answerCause struct {
+	Cause, Key  string
+	Member      struct{ ID string }
+	Partitions  []struct{ Partition int }
+	Transaction struct{ TransactionalID string }
+	Candidates  []string
+}
+
+func (a answer) String() string {
+	var causes []string
+	for _, c := range a.Causes {
+		details := slices.Concat(strings.Fields(c.Key), strings.Fields(c.Transaction.TransactionalID))
+		for _, candidate := range c.Candidates {
+			details = append(details, "perhaps "+candidate)
+		}
+		if details == nil {
+			causes = append(causes, c.Cause)
+		} else {
+			causes = append(causes, fmt.Sprintf("%s (%s)", c.Cause, strings.Join(details, ", ")))
+		}
+	}
+	text := a.Status
+	if causes != nil {
+		text += ": " + strings.Join(causes, ", ")
+	}
+	if a.ConsumerRate > 0 {
+		text += fmt.Sprintf(", at %.1f/s per member", a.ConsumerRate)
+	}
+	return text
+}
+
+// judge reports whether an answer is right. An answer that cannot tell is neither right nor an error.
+func (e expectation) judge(a answer) (right bool, err error) {
+	capacity := 1 / handlerTime.Seconds()
+	switch {
+	case a.ConsumerRate > 0 && !e.capacity:
+		return false, fmt.Errorf("%v: that rate is not a capacity", a)
+	case a.ConsumerRate > 0 && !near(a.ConsumerRate, capacity):
+		return false, fmt.Errorf("%v: the capacity is %.0f/s", a, capacity)
+	case e.cause == "" && a.Status != "keeps-up" && a.Status != "unknown":
+		return false, fmt.Errorf("%v: the group keeps up", a)
+	case e.cause != "" && a.Status != "behind" && a.Status != "unknown":
+		return false, fmt.Errorf("%v: that is a false all-clear", a)
+	case len(a.Causes) == 0 && a.Status != "keeps-up":
+		return false, fmt.Errorf("%v: there is no cause, not even %s", a, cannotTell)
+	}
+	named, candidate := false, false
+	for _, c := range a.Causes {
+		if c.Cause == cannotTell {
+			candidate = candidate || slices.Contains(c.Candidates, e.cause)
+			continue
+		}
+		if err := e.judgeCause(a.Name, c); err != nil {
+			return false, fmt.Errorf("%v: %w", a, err)
+		}
+		named = true
+	}
+	switch {
+	case e.cause == "":
+		return a.Status == "keeps-up", nil
+	case !named && !candidate:
+		return false, fmt.Errorf("%v: the candidates leave out %s", a, e.cause)
+	}
+	return named && e.capacity == (a.ConsumerRate > 0), nil
+}
+
+func (e expectation) judgeCause(group string, c answerCause) error {
+	switch {
+	case c.Cause != e.cause:
+		return fmt.Errorf("%s is a wrong cause", c.Cause)
+	case e.key != "" && c.Key != e.key: // Any slow member has a top key, which is named however small it is.
+		return fmt.Errorf("the key is %q, want %q", c.Key, e.key)
+	case c.Transaction.TransactionalID != e.transaction:
+		return fmt.Errorf("the transaction is %q, want %q", c.Transaction.TransactionalID, e.transaction)
+	case e.partition && (len(c.Partitions) != 1 || c.Partitions[0].Partition != faulty):
+		return fmt.Errorf("the partitions are %v, want only %d", c.Partitions, faulty)
+	case e.member && !strings.HasPrefix(c.Member.ID, clientID(group, faulty)):
+		return fmt.Errorf("the member is %s, want %s", c.Member.ID, clientID(group, faulty))
+	}
+	return nil
+}
+
+// judgeGroups judges the groups on the topic of a situation, in the order in which they are reported.
+func (s situation) judgeGroups(answers []answer) (right bool, err error) {
+	var names []string
+	for _, a := range answers {
+		names = append(names, a.Name)
+	}
+	if !slices.Equal(names, s.groups()) {
+		return false, fmt.Errorf("the groups are %v, want %v", names, s.groups())
+	}
+	right, err = s.want.judge(answers[0])
+	if err != nil || len(answers) == 1 {
+		return right, err
+	}
+	healthy, err := expectation{}.judge(answers[1])
+	return right && healthy, err
+}
+
+func near(measured, want float64) bool { return math.Abs(measured/want-1) <= rateTolerance }
