@@ -172,7 +172,7 @@ func TestAccuracy(t *testing.T) {
 		causes.WriteString("There are none.\n")
 	}
 	page := fmt.Sprintf(readme, total, len(cases), verdicts[withinTolerance], verdicts[withinRange], verdicts[missed],
-		&table, &causes, promises, &descriptions)
+		&table, &causes, promises, lagTable(t), &descriptions)
 	golden.Assert(t, page, "../README.md")
 }
 
@@ -210,6 +210,18 @@ It also assumes spare CPU. With six cases at once, which saturated two cores, al
 
 | case | metric | promised | measured | difference | result |
 |---|---|--:|--:|--:|---|
+%s
+## Lag
+
+In these [situations](situations_test.go) we know why a real group lags, because we caused it. Topics have 6 partitions,
+a record takes 20 ms, and the members are Java consumers with default settings, unless the row says otherwise. The
+answers come from [recordings](testdata/recorded) of a broker, replayed until the diagnosis ends the watch.
+` + "`make test-kafka`" + ` runs the same situations with the commands ` + "`lag` and `plan`" + `.
+At least 12 answers must be right, and the rest must be cannot-tell. The diagnosis was developed with these recordings
+at hand, so expect it to do less well on other situations.
+
+| situation | truth | answer | watched | result |
+|---|---|---|--:|---|
 %s
 ## Cases
 

@@ -13,5 +13,11 @@
 //
 //	make fidelity CASES='^plan-'
 //
+// TestKafkaLag causes fourteen kinds of lag, and checks what the commands lag and plan say about them. TestLag needs
+// only Go, because it replays their histories from testdata/recorded. After changing a situation, or what a history
+// holds, run
+//
+//	make record-lag CASES='^name$'
+//
 // The event log and the client log of each scenario stay in out/fidelity.
 package fidelity
