@@ -102,6 +102,16 @@ func TestPlanForRecentTraffic(t *testing.T) {
 	assert.Check(t, math.Abs(p.Need.Rate-1000) < 1 && p.severity(scan.UnreadPeak) == "", "%+v", p)
 }
 
+// A change for a peak that is over says so first, because one day does not show whether the peak will return.
+func TestPlanAfterABurst(t *testing.T) {
+	t.Parallel()
+	topic, start := startLiveTopic(t), time.Date(2025, 3, 10, 12, 0, 0, 0, time.UTC)
+	topic.stream(start, 60, 210)
+	assert.Check(t, !strings.Contains(topic.screen(), "past peak"))
+	topic.stream(start.Add(time.Minute), 180, 10)
+	assert.Check(t, cmp.Regexp(`--rate\s+1[01]/s`, topic.screen()))
+}
+
 // A read_committed group gets nine of every ten transactions, and a read_uncommitted one gets all.
 func TestPlanWithAbortedTransactions(t *testing.T) {
 	t.Parallel()

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka"
@@ -87,6 +88,14 @@ func (o *planOptions) site(r *runner, hasRealKeys bool) views.Site {
 	s.Live = isTopic(r.cli.Args().First())
 	if !s.Live {
 		return s
+	}
+	if t := o.traffic.Timeline; t != nil && !r.isSet("rate") && o.demand.By != placement.Bytes {
+		// The last bucket is usually incomplete, so the minute ends before it.
+		whole := t.Records[:len(t.Records)-1]
+		minute := whole[max(0, len(whole)-int(max(1, 60/t.Width))):]
+		for _, records := range minute {
+			s.LatestRate += float64(records) / float64(int64(len(minute))*t.Width)
+		}
 	}
 	for _, flag := range []string{"key", "tenant", "key-schema", "value-schema", "schema-registry"} {
 		value := r.cli.String(flag)

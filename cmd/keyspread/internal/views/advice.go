@@ -63,7 +63,20 @@ func (v planView) assumedInput() string {
 	if v.Site.SavedRate {
 		rate = fmt.Sprintf("This assumes the saved peak of %s. If a new key has raised it, give --rate.", v.rate(v.Demand.Rate))
 	}
+	if past := v.pastPeak(); past != "" {
+		rate = fmt.Sprintf("%s If that peak will not return, add --rate %.0f/s.", past, math.Ceil(v.Site.LatestRate))
+	}
 	return join(" ", hashing, rate)
+}
+
+// pastPeak says that a change is for a peak that is over. One day cannot show whether that was a burst or a daily cycle.
+func (v planView) pastPeak() string {
+	const quiet = 0.5 // of the peak; the minutes of steady traffic differ by far less
+	latest := v.Site.LatestRate
+	if latest == 0 || latest > quiet*v.Demand.Rate || v.best.Choice == plan.Today {
+		return ""
+	}
+	return fmt.Sprintf("This is for a past peak of %s, and the topic now receives %s.", v.rate(v.Demand.Rate), roughRate(latest))
 }
 
 const assumesEvenKeys = "This assumes a million equally busy keys. For skew, give an INPUT such as keys=1M,top-key=1%."
@@ -432,6 +445,8 @@ func (v planView) otherSpeeds(withFlags bool) string {
 	switch {
 	case !p.Feasible || v.grows(p):
 		return ""
+	case p.Headroom.FewestConsumers > 0 && v.planned() != nil && v.planned().Status != lag.KeepsUp:
+		return "" // An incident is no time to scale down.
 	case p.Headroom.FewestConsumers > 0:
 		return fmt.Sprintf("A smaller group of %d would also be enough.", p.Headroom.FewestConsumers)
 	case v.Faster != nil && (v.Faster.Threads == 0 || v.Faster.Threads > v.Demand.MaxThreads):

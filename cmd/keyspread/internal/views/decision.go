@@ -150,7 +150,7 @@ func (v planView) whyBusy(p *plan.Proposal) string {
 
 // caution states the doubts that could change the answer.
 func (v planView) caution() string {
-	doubts := []string{v.coarseKey()}
+	doubts := []string{v.coarseKey(), v.pastPeak()}
 	if f, suspect := finding.Find(v.Findings, finding.SuspectKey); suspect {
 		doubts = append(doubts, wording{risk: wordings[f.Code].risk}.of(f))
 	}

@@ -70,7 +70,7 @@ func (u *Unplanned) request() string {
 	case len(g.Topics()) > 1 && g.Status != lag.KeepsUp:
 		reason = fmt.Sprintf("Group %s reads %s, and offsets do not show how its time is divided.", g.Name, list(g.Topics(), 3))
 	case g.ConsumerRateAtLeast > 0:
-		reason = fmt.Sprintf("A member of group %s has processed %s, but that is only a lower bound.",
+		reason = fmt.Sprintf("A member of group %s can process at least %s, but that is only a lower bound.",
 			g.Name, roughRate(g.ConsumerRateAtLeast))
 	}
 	return join(" ", reason, "For a plan, give the throughput of one consumer with --consumer-rate, or the time for one "+
@@ -119,6 +119,9 @@ func (groups Groups) causes() (list []reports.Finding) {
 // backlogs says in one sentence how the planned group is behind, or is empty if that has no known cause.
 func (groups Groups) backlogs() string {
 	g := groups.planned()
+	if g != nil && g.Status == lag.CatchingUp {
+		return fmt.Sprintf("Group %s is %s behind, but is catching up (measured).", g.Name, units.Plural(g.Lag, "record"))
+	}
 	if g == nil || len(g.Causes) == 0 || g.Causes[0].Kind == lag.CannotTell {
 		return ""
 	}

@@ -25,11 +25,12 @@ type Site struct {
 	Switches bool
 	KeyField string // the planned key, if it is not the record's own
 
-	PlanFile   string // where the plan is, or will be, saved as JSON
-	Save       string // the command that writes PlanFile; empty if this run does
-	SavedRate  bool   // the rate is that of an earlier plan, because the input has none
-	Live       bool   // the input is the topic itself
-	FieldFlags string // the flags that select its records, keys and tenants, each after a space
+	PlanFile   string  // where the plan is, or will be, saved as JSON
+	Save       string  // the command that writes PlanFile; empty if this run does
+	LatestRate float64 // records per second in the last minute of a live topic; 0 if unknown, or with a stated rate
+	SavedRate  bool    // the rate is that of an earlier plan, because the input has none
+	Live       bool    // the input is the topic itself
+	FieldFlags string  // the flags that select its records, keys and tenants, each after a space
 }
 
 // A change describes what is to be done to a topic, its producers and its consumers.
