@@ -35,8 +35,10 @@ var rpkGroupFormat = format{
 
 var (
 	// rpkStart matches a summary, or the header with which --print-commits starts.
-	rpkStart    = regexp.MustCompile(`^\s*(GROUP .*\n\s*COORDINATOR|TOPIC +PARTITION .* LAG +MEMBER-ID)`)
-	rpkSummary  = regexp.MustCompile(`^\s*(GROUP|COORDINATOR[A-Z-]*|STATE|BALANCER|MEMBERS|TOTAL-LAG|ERROR)\b\s*(.*?)\s*$`)
+	rpkStart   = regexp.MustCompile(`^\s*(GROUP .*\n\s*COORDINATOR|TOPIC +PARTITION .* LAG +MEMBER-ID)`)
+	rpkSummary = regexp.MustCompile(`^\s*(GROUP|COORDINATOR[A-Z-]*|STATE|BALANCER|MEMBERS|TOTAL-LAG|ERROR)\b\s*(.*?)\s*$`)
+	// modernID matches the ID of a member with group.protocol=consumer, which is a UUID in base64.
+	modernID    = regexp.MustCompile(`^[\w-]{22}$`)
 	rebalancing = regexp.MustCompile(`^Warning: Consumer group '(.*)' is rebalancing`)
 )
 
@@ -148,11 +150,15 @@ func (r *groupReader) row(line string, fields []string) (readErr *ReadError) {
 	cells := r.cells(line, fields)
 	key, l := loadKey{topic: cells["TOPIC"], group: cmp.Or(cells["GROUP"], r.group)}, noLoad
 	l.member = strings.TrimPrefix(cmp.Or(cells["CONSUMER-ID"], cells["MEMBER-ID"]), "-")
+	cut := r.isCut(fields, cells, l.member)
+	if client := cells["CLIENT-ID"]; client != "" && modernID.MatchString(l.member) && !strings.HasPrefix(l.member, client) {
+		l.member = client + "-" + l.member // as in a classic group
+	}
 	g := r.loads.group(key.group)
 	if r.column("CONSUMER-ID") >= 0 || r.column("MEMBER-ID") >= 0 {
 		g.addMember(l.member, cells["HOST"], cells["CLIENT-ID"])
 	}
-	if r.isCut(fields, cells, l.member) {
+	if cut {
 		r.damaged(r.src, fmt.Sprintf("the row %s is incomplete", quote([]byte(strings.Join(fields, " ")))))
 	}
 	if cells["PARTITION"] == "" {

@@ -90,12 +90,17 @@ func Histories(tables []*Input, group string, interval time.Duration) (histories
 		if reflect.DeepEqual(a.table.topics, b.table.topics) {
 			return nil, fmt.Errorf("%s and %s are the same table; give only one, or save the second later", a.Name, b.Name)
 		}
-		if !slices.Equal(groupNames(histories), groupNames(found)) {
-			return nil, fmt.Errorf("%s has the groups %q, but %s has %q; give tables of one group, or add --group",
-				a.Name, groupNames(histories), b.Name, groupNames(found))
-		}
-		for j, h := range found {
-			if err := prepend(h, histories[j], a, b); err != nil {
+		// On a shared cluster, new groups appear between two tables, and console consumers come and go.
+		for _, old := range histories {
+			j := slices.IndexFunc(found, func(h *lag.History) bool { return h.Name == old.Name })
+			if j < 0 && old.HasOffsets() {
+				return nil, fmt.Errorf("%s has the group %q, but %s has only %q; give tables of the same groups, or add --group",
+					a.Name, old.Name, b.Name, groupNames(found[:min(len(found), 5)]))
+			} else if j < 0 {
+				continue
+			}
+			h := found[j]
+			if err := prepend(h, old, a, b); err != nil {
 				return nil, err
 			}
 			if interval > 0 {

@@ -109,6 +109,10 @@ func TestHistories(t *testing.T) {
 			"TOPIC PARTITION CURRENT-OFFSET LOG-END-OFFSET LAG MEMBER-ID CLIENT-ID HOST\nt 0 1 3 2 m my app h",
 		}},
 		"by group": {tables: []string{groupsOutput}, group: "audit", want: []string{"audit: [{orders 0}] | [1] [1250]"}},
+		"a new group": {
+			tables: []string{groupHeader + "a t 0 1 2 1 - - -", groupHeader + "a t 0 2 3 1 - - -\nb t 0 1 3 2 - - -"},
+			want:   []string{"a: [{t 0}] | [1] [2] | [2] [3]", "b: [{t 0}] | [1] [3]"},
+		},
 		"by name": {
 			tables: []string{groupHeader + "a t 0 1 2 1 - - -\na u 0 1 2 1 - - -\nb v 0 1 2 1 - - -"}, group: "a",
 			want: []string{"a: [{t 0} {u 0}] | [1 1] [2 2]"},
@@ -179,7 +183,7 @@ func TestHistoriesErrors(t *testing.T) {
 		"a:11: the row":                                   {upTo(rpkGroupOutput, "pod-0")},
 		"as two files":                                    {first + second},
 		"a and b are the same table":                      {first, first},
-		`["store"], but b has ["orders-app"]`:             {first, savedTable(t, "stuck")},
+		`"store", but b has only ["orders-app"]`:          {first, savedTable(t, "stuck")},
 		`b lacks group "store", topic "results"`:          {first, upTo(second, "192.0.2.1 rdkafka\n")},
 		"give the older table first: b a":                 {second, first},
 		"from 818000 back to 0 in b; the group was reset": {first, strings.Replace(second, "819600         819604         4", "0 9 9", 1)},
