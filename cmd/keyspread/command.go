@@ -279,7 +279,7 @@ func (r *runner) emit(d *reports.Document) error {
 	if len(d.Checks) == 1 && d.Checks[0].Rule == views.PlanRule {
 		message = "no plan"
 	} else if len(d.Checks) > 0 && d.Checks[0].Rule == views.LagRule {
-		message = "cannot confirm that every group keeps up"
+		message = units.Plural(len(failures), "group") + " with lag"
 	}
 	if !r.showsFindings && (r.format != reports.Text || r.output != "") { // Otherwise the failures are on the screen already.
 		message += ":\n  " + strings.Join(failures, "\n  ")

@@ -3,6 +3,7 @@ package main
 import (
 	"cmp"
 	"fmt"
+	"regexp"
 	"slices"
 	"time"
 
@@ -20,7 +21,7 @@ var lagCommand = command{
 	args:    "SOURCE [LATER]",
 	summary: "Show how far a consumer group is behind, and why",
 	help: `SOURCE is kafka://HOST:PORT for all groups, or kafka://HOST:PORT/TOPIC for those that read a topic.
-lag only reads, joins no group, and needs only the Describe ACL. See "keyspread guide lag".
+lag joins no group. It needs the Describe ACL, and Read to name a key. See "keyspread guide lag".
 
 SOURCE can also be the saved output of kafka-consumer-groups.sh --describe or rpk group describe, or
 Prometheus metrics. LATER is a second such file. Exit code 0 means that every group keeps up.
@@ -29,6 +30,8 @@ Examples:
   keyspread lag kafka://demo --group billing || echo "billing needs attention"`,
 	define: defineLag,
 }
+
+var hostAndPort = regexp.MustCompile(`^[\w.-]+:\d+$`)
 
 // groupOptions holds the flags that select consumer groups, and say how long to watch them.
 type groupOptions struct {
@@ -54,7 +57,9 @@ func defineLag(r *runner) action {
 		var histories []*lag.History
 		switch live := slices.ContainsFunc(r.args, isTopic); {
 		case live && len(r.args) > 1:
-			err = usagef("lag takes one cluster, or one or two files; remove %s", r.args[1])
+			err = usagef("a cluster takes no second argument; to select a group, write --group %s", input.ShellQuote(r.args[1]))
+		case !live && hostAndPort.MatchString(r.args[0]) && !isFile(r.args[0]):
+			err = usagef("%s is not a file; for a cluster, write %s%[1]s", r.args[0], topicScheme)
 		case r.isSet("interval") && len(r.args) == 1:
 			err = usagef("--interval is the time between two saved tables; give a second file, or remove it")
 		case live:

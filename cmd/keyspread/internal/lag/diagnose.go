@@ -47,6 +47,19 @@ func (h *History) WorthReading() (partitions []int) {
 	return partitions[:min(len(partitions), maxReads)]
 }
 
+// StartOffsets returns, by partition, the committed offset from which a growing lag is measured, or else -1.
+func (h *History) StartOffsets() []int64 {
+	offsets := slices.Repeat([]int64{-1}, len(h.Partitions))
+	for _, t := range h.diagnose().tracks {
+		for _, p := range t.working {
+			if t.trend == Grows {
+				offsets[p] = t.from.Committed[p]
+			}
+		}
+	}
+	return offsets
+}
+
 func (h *History) diagnose() *diagnosis {
 	d := &diagnosis{History: h, membership: h.membership(), density: h.recordsPerOffset(), members: map[*track]*Member{}}
 	d.track()
@@ -100,7 +113,7 @@ func (d *diagnosis) cannotTell(t *track, check Check, candidates ...Kind) *Cause
 // askRebalancing answers for a group whose members have not had the time to show anything.
 func (d *diagnosis) askRebalancing() (answered bool) {
 	elapsed := d.since(d.first())
-	loops := d.departures >= loopDepartures || d.rebalancing >= d.patience()
+	loops := d.departures >= loopDepartures && d.group.Trend != Shrinks || d.rebalancing >= d.patience()
 	if d.Saved && len(d.membership.members) > 0 && d.rebalances > 0 && worse(d.group.Trend, Shrinks) != Shrinks {
 		// The work between the tables was not done by these members.
 		d.cannotTell(nil, SampleAgain, RebalanceLoop, TooFewConsumers, StuckPartition).Ratio = d.group.Ratio
@@ -144,6 +157,8 @@ func (d *diagnosis) moreTime() Check {
 		return ListMembers
 	case d.since(d.first()) == 0:
 		return StateInterval
+	case d.Saved && d.since(d.first()) >= pollInterval: // That was long enough, so the trouble began in between.
+		return SampleAgain
 	}
 	return WatchLonger
 }
@@ -271,12 +286,21 @@ func (d *diagnosis) askStalls() {
 		if stuck[0].longPoll {
 			c.Candidates = append(c.Candidates, LongPoll)
 		}
+		if stuck[0].proved && !d.topicMoved(stuck[0].partition) { // A consumer can pause a retry topic for hours.
+			c.Kind, c.Check, c.Candidates = CannotTell, ReadLog, []Kind{Delay, StuckPartition}
+		}
 		if !stuck[0].proved {
 			d.open = true
 			c.Kind, c.Check, c.Candidates = CannotTell, d.moreTime(), []Kind{StuckPartition, LongPoll, RareCommits}
 		}
 		d.add(c)
 	}
+}
+
+// topicMoved reports whether the group has committed on the topic of a partition.
+func (d *diagnosis) topicMoved(p int) bool {
+	partitions := d.byTopic(d.everyPartition())[d.Partitions[p].Topic]
+	return slices.ContainsFunc(partitions, func(q int) bool { return d.first().Committed[q] != d.last().Committed[q] })
 }
 
 // askAbandoned reports the partitions that have lag and no member.
@@ -288,6 +312,8 @@ func (d *diagnosis) askAbandoned(t *track) {
 		}
 	}
 	if c.Partitions != nil {
+		// Flink commits at its checkpoints, which are often a minute apart.
+		d.open = d.open || d.Standalone && d.since(d.first()) < d.Period*5/2
 		d.add(c)
 	}
 }

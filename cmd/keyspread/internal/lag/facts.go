@@ -53,7 +53,9 @@ func (d *diagnosis) describe() {
 func (d *diagnosis) describePartition(t *track, p int) *Partition {
 	out := &Partition{TopicPartition: d.Partitions[p], Offset: d.last().Committed[p], Waiting: slices.Contains(t.waiting, p)}
 	out.Lag = d.lag(d.last(), p)
-	out.Growth = out.Lag - d.lag(d.first(), p)
+	if !d.startIsUnknown(p) {
+		out.Growth = out.Lag - d.lag(d.first(), p)
+	}
 	f := d.flow(t.from, t.to, p)
 	switch i := slices.IndexFunc(t.stalls, func(s stall) bool { return s.partition == p }); {
 	case i >= 0:

@@ -1,8 +1,10 @@
 package lag
 
 import (
+	"cmp"
 	"math"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/keyspread/keyspread/partition/assignor"
@@ -31,10 +33,14 @@ type History struct {
 	Assignor assignor.Assignor
 	// Streams means that the group is a Kafka Streams application.
 	Streams bool
+	// Standalone means that no consumer has ever joined the group. Flink, for one, commits without joining.
+	Standalone bool
 
 	// Ages has, by partition, the age of the oldest record that was waiting at the last sample. It is nil if the
 	// source has no timestamps, and 0 for a partition without lag or with an unknown age.
 	Ages []time.Duration
+	// StartAges is like Ages, for the records at [History.StartOffsets].
+	StartAges []time.Duration
 	// Recent has the newest records of the partitions in [History.WorthReading]. It needs the Read ACL.
 	Recent map[int]Records
 	// Processed has, for those of them with gaps between their records, the records that the group committed meanwhile.
@@ -119,6 +125,9 @@ func (h *History) last() *Sample { return &h.Samples[len(h.Samples)-1] }
 // since returns the time from a sample to the last one. It is 0 if the samples have no times.
 func (h *History) since(s *Sample) time.Duration { return h.last().Time.Sub(s.Time) }
 
+// length returns the time from the first sample to the last, or an assumption if they have no times.
+func (h *History) length() time.Duration { return cmp.Or(h.since(h.first()), assumedInterval) }
+
 // isSnapshot reports whether the history cannot show any processing.
 func (h *History) isSnapshot() bool { return len(h.Samples) == 1 || h.NoOffsets }
 
@@ -129,6 +138,22 @@ func (h *History) position(s *Sample, p int) int64 {
 		return h.first().End[p]
 	}
 	return s.Committed[p]
+}
+
+// startIsUnknown reports whether a partition got its first commit during the history, for records that are older.
+func (h *History) startIsUnknown(p int) bool {
+	return h.first().Committed[p] < 0 && h.last().Committed[p] >= 0 && h.first().End[p] > minBacklog
+}
+
+// commitInterval returns the default time between two commits of the group's kind of client.
+func (h *History) commitInterval() time.Duration {
+	switch {
+	case h.Streams:
+		return 30 * time.Second // commit.interval.ms
+	case strings.HasPrefix(h.Name, "connect-"): // Kafka Connect names the group of a sink so.
+		return time.Minute // offset.flush.interval.ms
+	}
+	return CommitInterval
 }
 
 // lag returns the offsets between the group and the end of the partitions.

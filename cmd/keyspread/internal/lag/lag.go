@@ -188,6 +188,7 @@ type Cause struct {
 
 	Key      partition.Name `json:"key,omitzero"`       // the member's most frequent
 	KeyShare float64        `json:"keyShare,omitempty"` // of the records that reach the member
+	Unkeyed  bool           `json:"unkeyed,omitempty"`  // the records of a hot partition have no key
 
 	// Candidates are the possible causes for CannotTell. For a standstill, they are the unlikely ones that remain.
 	Candidates []Kind `json:"candidates,omitempty"`

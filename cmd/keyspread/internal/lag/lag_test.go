@@ -282,6 +282,14 @@ func TestDiagnose(t *testing.T) {
 			world:  world{arrivals: with(each(3, 60), 80), backlog: []float64{3000}, costs: with(each(3, 1), 1.6), hotShare: 0.25, speeds: healthy},
 			causes: only(lag.CannotTell),
 		},
+		"two slow members": {
+			world:  world{arrivals: each(3, 50), backlog: each(2, 3000), speeds: []float64{16, 38, 250}},
+			causes: only(lag.SlowMember),
+		},
+		"a paused topic": {
+			world:  world{arrivals: each(6, 20), topics: 2, stuck: []int{1, 3, 5}, speeds: healthy},
+			causes: only(lag.CannotTell),
+		},
 		"hot partition without the Read ACL": {
 			world:  world{arrivals: with(each(6, 25), 115), backlog: []float64{3000}, speeds: healthy, describeOnly: true},
 			causes: only(lag.HotPartition), rate: 100,
@@ -636,6 +644,77 @@ func TestMembersChangeBetweenTables(t *testing.T) {
 	assert.DeepEqual(t, diagnose(lag.Sample{Members: members("a", "c")}), []lag.Kind{lag.CannotTell})
 	assert.DeepEqual(t, diagnose(lag.Sample{Rebalancing: true}), []lag.Kind{lag.CannotTell})
 	assert.DeepEqual(t, diagnose(lag.Sample{}), []lag.Kind{lag.NoMembers})
+}
+
+// Two members have one partition each, and the same offsets.
+func TestTables(t *testing.T) {
+	for name, c := range map[string]struct {
+		committed, end [2]int64 // in each table
+		interval       time.Duration
+		status         lag.Status
+		cause          lag.Kind
+	}{
+		"keeps up":              {[2]int64{900, 12_700}, [2]int64{1000, 13_000}, 2 * time.Minute, lag.KeepsUp, ""},
+		"overloaded":            {[2]int64{0, 8000}, [2]int64{5000, 17_000}, 2 * time.Minute, lag.Behind, lag.TooFewConsumers},
+		"stopped before":        {[2]int64{900, 900}, [2]int64{1000, 5000}, 10 * time.Minute, lag.Behind, lag.GroupStopped},
+		"stopped since":         {[2]int64{1000, 1000}, [2]int64{1000, 5000}, 10 * time.Minute, lag.Unknown, lag.CannotTell},
+		"stopped in between":    {[2]int64{990, 1500}, [2]int64{1000, 61_000}, 10 * time.Minute, lag.Behind, lag.CannotTell},
+		"first commit":          {[2]int64{-1, 500}, [2]int64{3000, 3480}, 2 * time.Minute, lag.Unknown, lag.CannotTell},
+		"grows by a few %":      {[2]int64{0, 1e6}, [2]int64{100, 1_048_000}, 0, lag.Unknown, lag.CannotTell},
+		"half an hour behind":   {[2]int64{0, 1e6}, [2]int64{500_000, 1_500_000}, time.Hour, lag.Unknown, lag.CannotTell},
+		"few records, no times": {[2]int64{10, 17}, [2]int64{14, 29}, 0, lag.Unknown, lag.CannotTell},
+		"few and slow records":  {[2]int64{10, 17}, [2]int64{14, 29}, 150 * time.Second, lag.Unknown, lag.CannotTell},
+	} {
+		h := &lag.History{Saved: true, Partitions: partitions(2, 1)}
+		for i := range 2 {
+			h.Add(lag.Sample{
+				Time: time.Time{}.Add(time.Duration(i) * c.interval), Members: members("a", "b"),
+				Committed: []int64{c.committed[i], c.committed[i]}, End: []int64{c.end[i], c.end[i]},
+			})
+		}
+		g := h.Diagnose()
+		assert.Check(t, g.Status == c.status && cmp.Or(kinds(g)...) == c.cause, "%s: %s %v", name, g.Status, kinds(g))
+	}
+}
+
+// A record takes 20 s, and one arrives every 10 s.
+func TestFewRecords(t *testing.T) {
+	g := history(func(second int64) lag.Sample {
+		done, end := second/20, 8+second/10
+		return lag.Sample{Committed: []int64{done, done}, End: []int64{end, end}, Members: members("a", "b")}
+	}).Diagnose()
+	assert.Assert(t, g.Status != lag.KeepsUp)
+}
+
+// The members process 100/s and receive 200/s. Only the timestamps show whether they are busy.
+func TestDelayAfterTrafficHasRisen(t *testing.T) {
+	h := history(func(second int64) lag.Sample {
+		done, end := second/5*500, 40_000+200*second
+		return lag.Sample{Committed: []int64{done, done}, End: []int64{end, end}, Members: members("a", "b")}
+	})
+	processed := h.Samples[len(h.Samples)-1].Committed[0] - h.StartOffsets()[0]
+	diagnose := func(writtenPerSecond int64) *lag.Group {
+		h.Ages = slices.Repeat([]time.Duration{5 * time.Minute}, 2)
+		h.StartAges = slices.Repeat([]time.Duration{5*time.Minute + time.Duration(processed*1e9/writtenPerSecond)}, 2)
+		return h.Diagnose()
+	}
+	assert.Equal(t, diagnose(200).ConsumerRate, 100.0)
+	delayed := diagnose(100)
+	assert.Equal(t, delayed.ConsumerRate, 0.0)
+	assert.Equal(t, delayed.Causes[0].Candidates[0], lag.Delay)
+}
+
+// An autoscaler adds two members, and removes them together.
+func TestScalingIsNoLoop(t *testing.T) {
+	g := history(func(second int64) lag.Sample {
+		done, end := second/5*500, 5000+150*second
+		s := lag.Sample{Committed: []int64{done, done}, End: []int64{end, end}, Members: members("a", "b")}
+		if 5 < second && second < 20 {
+			s.Members = append(s.Members, lag.Assignment{ID: "c"}, lag.Assignment{ID: "d"})
+		}
+		return s
+	}).Diagnose()
+	assert.DeepEqual(t, kinds(g), []lag.Kind{lag.TooFewConsumers})
 }
 
 // Flink commits without joining a group.

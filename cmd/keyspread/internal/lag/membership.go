@@ -19,20 +19,21 @@ type membership struct {
 
 	rebalances  int
 	rebalancing time.Duration // in all
-	departures  int           // of members that had also joined during the history
+	departures  int           // of members that had joined during the history; those that leave together count once
 }
 
 func (h *History) membership() membership {
 	m := membership{calm: h.Samples, members: h.first().Members}
 	newcomers := map[string]bool{}
-	var disturbed time.Time
+	var disturbed, departed time.Time
 	for i := 1; i < len(h.Samples); i++ {
 		before, s := &h.Samples[i-1], &h.Samples[i]
 		changed := !slices.EqualFunc(before.Members, s.Members, func(a, b Assignment) bool {
 			return a.ID == b.ID && slices.Equal(a.Partitions, b.Partitions)
 		})
-		if changed {
-			m.departures += countDepartures(before, s, newcomers)
+		if changed && newcomerLeft(before, s, newcomers) && (departed.IsZero() || s.Time.Sub(departed) > CommitInterval) {
+			m.departures++
+			departed = s.Time
 		}
 		if s.Rebalancing {
 			m.rebalancing += s.Time.Sub(before.Time)
@@ -58,11 +59,11 @@ func (h *History) membership() membership {
 	return m
 }
 
-// countDepartures returns the number of newcomers that left between two samples, and adds those that joined.
-func countDepartures(before, after *Sample, newcomers map[string]bool) (n int) {
+// newcomerLeft reports whether a newcomer left between two samples, and adds those that joined.
+func newcomerLeft(before, after *Sample, newcomers map[string]bool) (left bool) {
 	for _, a := range before.Members {
 		if newcomers[a.ID] && !after.has(a.ID) {
-			n++
+			left = true
 		}
 	}
 	for _, a := range after.Members {
@@ -70,7 +71,7 @@ func countDepartures(before, after *Sample, newcomers map[string]bool) (n int) {
 			newcomers[a.ID] = true
 		}
 	}
-	return n
+	return left
 }
 
 func (s *Sample) has(id string) bool {

@@ -3,7 +3,9 @@ package lag
 import (
 	"cmp"
 	"maps"
+	"math"
 	"slices"
+	"time"
 
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/partition"
@@ -17,13 +19,19 @@ func (d *diagnosis) askOverload() {
 		if t.trend != Grows || d.isAbandoned(t) {
 			continue
 		}
-		if t.unowned {
+		switch times := d.peersAreFaster(t); {
+		case t.unowned:
 			d.cannotTell(nil, ListMembers, TooFewConsumers, SlowMember, HotKey).Ratio = d.ratio(t.flow)
-		} else if times := d.peersAreFaster(t); times > 0 {
+		case t.sudden:
+			d.cannotTell(t, SampleAgain, TooFewConsumers, SlowMember, StuckPartition, GroupStopped).Ratio = d.ratio(t.flow)
+		case d.keepsItsDistance(t):
+			d.cannotTell(t, TimeHandler, Delay, TooFewConsumers).Ratio = d.ratio(t.flow)
+		case times > 0:
+			t.slow = true
 			c := d.overloadOf(t, SlowMember)
 			c.Times = times
 			d.add(c)
-		} else {
+		default:
 			overloaded = append(overloaded, t)
 			d.open = d.open || !t.reliable // A plan may rest on its rate.
 		}
@@ -51,6 +59,23 @@ func (d *diagnosis) askOverload() {
 		d.witnesses = append(d.witnesses, t)
 	}
 	d.addTooFew(crowded)
+}
+
+// keepsItsDistance reports whether a member's lag grows in records, but not in time. A consumer that waits until each
+// record is 5 minutes old processes the traffic of 5 minutes ago, which is no capacity.
+func (d *diagnosis) keepsItsDistance(t *track) bool {
+	if d.StartAges == nil {
+		return false
+	}
+	// The ages reach to the last sample, which can have a later commit than the measured period.
+	span := d.flow(t.from, d.last(), t.working...).processed / t.flow.rate()
+	var pace float64 // seconds of timestamps that the member gets through in a second
+	for _, p := range t.working {
+		weight := d.arrivalRate(p) / d.arrivalRate(t.working...)
+		pace += weight * (d.StartAges[p] - d.Ages[p]).Seconds() / span
+	}
+	overloaded := t.flow.processed / t.flow.arrived // the pace if the traffic has not changed
+	return math.Abs(pace-1) < min(maxError/2, math.Abs(pace-overloaded))
 }
 
 // overloadOf returns a cause with the evidence that all overloads share.
@@ -93,9 +118,9 @@ func (d *diagnosis) peersAreFaster(t *track) (times float64) {
 	var faster []float64
 	equal := 0
 	for _, peer := range d.peers(t) {
-		if measured, least := d.compare(peer, t); least > distinct {
+		if measured, least := d.compare(peer, t); measured > distinct && least > 1+maxError {
 			faster = append(faster, measured)
-		} else if peer.busy {
+		} else if peer.busy && (measured == 0 || measured*distinct > 1) {
 			equal++
 		}
 	}
@@ -130,22 +155,28 @@ func (d *diagnosis) compare(peer, t *track) (measured, least float64) {
 	return measured, least
 }
 
-// peersAgree reports whether the peers exclude that a member is slow: half of them have a backlog too, or the
-// assignor has given the member more than it has given them.
+// peersAgree reports whether the peers confirm a lack of consumers. Either half of them have a backlog too, and the
+// group has no capacity to spare, or the assignor has given the member more than it has given them.
 func (d *diagnosis) peersAgree(t *track) bool {
-	peers := d.peers(t)
 	var loads, counts []float64 // of those that keep up
+	busy := 0
+	own := d.arrivalRate(t.working...)
+	all := own
+	peers := d.peers(t)
 	for _, peer := range peers {
+		all += d.arrivalRate(peer.working...)
 		if !peer.busy {
 			loads = append(loads, d.arrivalRate(peer.working...))
 			counts = append(counts, float64(len(peer.working)))
+		} else if !peer.slow {
+			busy++
 		}
 	}
-	busy := len(peers) - len(loads)
-	if len(peers) == 0 || busy > 0 && busy+1 >= len(loads) {
+	full := distinct*all > t.flow.rate()*float64(len(peers)+1)
+	if len(peers) == 0 || full && busy > 0 && busy+1 >= len(loads) {
 		return true
 	}
-	return float64(len(t.working)) > median(counts) && d.arrivalRate(t.working...) > distinct*median(loads)
+	return loads != nil && float64(len(t.working)) > median(counts) && own > distinct*median(loads)
 }
 
 // askIdle reports whether members without partitions could relieve an overloaded one. The range assignor leaves the
@@ -180,6 +211,7 @@ func (d *diagnosis) askHot(t *track) (excess float64, hot bool) {
 	own, usual := d.arrivalRate(t.working...), median(others)
 	c := d.overloadOf(t, HotPartition)
 	c.Partitions = []*Partition{d.partitions[p]}
+	c.Unkeyed = d.Recent[p].Count > 0 && d.Recent[p].Key == nil
 	if usual > 0 {
 		c.Times = d.arrivalRate(p) / usual
 	}
@@ -255,7 +287,8 @@ func (d *diagnosis) setCapacity() {
 		g.ConsumerRate = slowest
 	}
 	if !witnesses[0].reliable {
-		g.Findings = append(g.Findings, finding.Finding{Code: RoughRate, Subject: g.Name, Duration: d.Limit()})
+		longer := 2 * d.since(d.first()).Round(time.Minute)
+		g.Findings = append(g.Findings, finding.Finding{Code: RoughRate, Subject: g.Name, Duration: longer})
 	}
 	if slices.ContainsFunc(witnesses, d.hasThreads) {
 		for _, t := range witnesses {

@@ -33,6 +33,11 @@ func (d *diagnosis) stallStart(samples []Sample, p int) (start *Sample) {
 func (d *diagnosis) findStalls(t *track, gap time.Duration) {
 	for _, p := range t.Partitions {
 		start := d.stallStart(d.calm, p)
+		// A table does not show when the records arrived, so a standstill since the first one is only a suspicion.
+		fresh := d.Saved && start == d.last() && d.first().Committed[p] == start.Committed[p] && d.lag(start, p) > minBacklog
+		if fresh {
+			start = d.first()
+		}
 		if start == nil || start == d.last() || d.isSnapshot() {
 			t.working = append(t.working, p)
 			continue
@@ -56,7 +61,7 @@ func (d *diagnosis) findStalls(t *track, gap time.Duration) {
 			t.waiting = append(t.waiting, p)
 		default:
 			t.stalls = append(t.stalls, stall{
-				partition: p, start: start, proved: length >= max(d.patience(), stuckGaps*gap),
+				partition: p, start: start, proved: !fresh && length >= max(d.patience(), stuckGaps*gap),
 				longPoll: !passedOver && length < pollInterval && float64(d.lag(start, p)) > d.allowance(t.Partitions),
 			})
 		}

@@ -22,6 +22,8 @@ const (
 	// minBacklog is the lag, in offsets, that chance gives a member that is 80% busy: its queue is longer in 9% of
 	// moments (M/M/1).
 	minBacklog = 10
+	// maxWaitSeconds limits that on a quiet topic, where ten records can be minutes of work.
+	maxWaitSeconds = 30
 	// minBacklogSeconds is the traffic that can wait at a commit of an idle member, because producers and fetches batch.
 	minBacklogSeconds = 2
 	// backlogSteps is the number of commits by which a batch consumer trails: the batch that it is processing, and the
@@ -35,6 +37,9 @@ const (
 	minStep = 2 * time.Second
 	// minSpan is the shortest time over which a rate is measured.
 	minSpan = 2 * minStep
+	// assumedInterval lies between two tables without times. It only decides what is too small to judge, and never
+	// appears in a figure. People save a second table after a minute or two.
+	assumedInterval = 100 * time.Second
 	// minPatience is the shortest standstill that is called a fault. Kafka Connect commits only once a minute.
 	minPatience = 75 * time.Second
 	// patiencePeriods makes the default patience 2 minutes, in which a Java consumer finishes a full poll at 240 ms
@@ -43,8 +48,8 @@ const (
 	// A partition is suspected after suspectGaps of the longest time that any member has needed for a commit, and is
 	// stuck only after stuckGaps. Polls vary, but not by that much.
 	suspectGaps, stuckGaps = 2, 3
-	// loopDepartures is the number of members that must both join and leave during a watch to show a loop. In a
-	// rolling restart, no newcomer leaves, and one that does can be a failed start.
+	// loopDepartures is how often members must leave that have joined during the watch, to show a loop. In a
+	// rolling restart, no newcomer leaves, and once can be a failed start or an autoscaler.
 	loopDepartures = 2
 )
 
@@ -53,9 +58,6 @@ const (
 	// A lag has changed if the change exceeds sureDeviations of what chance gives, which chance does on one side in 2%
 	// of watches. It has not if the change is within flatDeviations. In between, the watch goes on.
 	sureDeviations, flatDeviations = 2, 0.5
-	// tableTiming is the share of the records between two tables that commit timing can hide if the interval is not
-	// stated. It is one commit interval in 100 s.
-	tableTiming = 0.05
 	// maxError is the accepted uncertainty of a capacity, and half of the planner's default reserve.
 	maxError = 0.1
 	// minRecords makes the mean of exponential processing times exact to 5%.

@@ -25,6 +25,8 @@ type track struct {
 	flow     flow    // in that period
 	busy     bool    // there was a backlog at every commit of that period
 	error    float64 // offsets by which flow.processed can be wrong
+	sudden   bool    // the first of two tables shows no backlog, so the member can have stopped at any time since
+	slow     bool    // its peers process more
 	reliable bool    // the rate is within maxError
 }
 
@@ -54,11 +56,13 @@ func (t *track) latest() *Sample { return t.commits[len(t.commits)-1] }
 
 // allowance returns the backlog, in offsets, that partitions can have at a commit although their member keeps up.
 func (d *diagnosis) allowance(partitions []int) float64 {
-	least := float64(minBacklog + markerOffsets*len(partitions))
-	if d.since(d.first()) == 0 {
-		return least
+	markers := float64(markerOffsets * len(partitions))
+	if d.isSnapshot() {
+		return markers + minBacklog
 	}
-	return max(least, minBacklogSeconds*d.arrivalRate(partitions...))
+	rate := d.flow(d.first(), d.last(), partitions...).arrived / d.length().Seconds()
+	chance := min(minBacklog, maxWaitSeconds*rate)
+	return markers + max(chance, minBacklogSeconds*rate)
 }
 
 // measure finds the rates and the trend of the working partitions.
@@ -71,7 +75,8 @@ func (d *diagnosis) measure(t *track) {
 	switch {
 	case d.isSnapshot() || len(t.commits) == 0:
 		t.trend = Unclear
-		if !slices.ContainsFunc(t.working, func(p int) bool { return d.backlog(d.last(), p) > minBacklog }) {
+		waits := func(p int) bool { return float64(d.backlog(d.last(), p)) > d.allowance([]int{p}) }
+		if !slices.ContainsFunc(t.working, waits) {
 			t.trend = Current
 		}
 	case d.Saved:
@@ -84,26 +89,47 @@ func (d *diagnosis) measure(t *track) {
 // compareTables measures a member from two tables. Each was saved at some point between two commits, so its lag
 // includes an unknown amount of finished work.
 func (d *diagnosis) compareTables(t *track) {
-	timing := tableTiming * t.flow.processed
 	timed := d.since(d.first()) > 0
-	if timed {
-		timing = CommitInterval.Seconds() * t.flow.rate()
+	share := func(interval time.Duration) float64 { return float64(interval) / float64(d.length()) }
+	before, after := float64(d.lag(t.from, t.working...)), float64(d.lag(t.to, t.working...))
+	timing, chance := share(d.commitInterval())*t.flow.processed, sureDeviations*t.flow.deviation()
+	// ordinary returns the lag of a member that keeps up, and trails by so many of the usual commits.
+	ordinary := func(steps time.Duration) float64 {
+		return d.allowance(t.working) + share(max(steps*CommitInterval, d.commitInterval()))*t.flow.arrived
 	}
-	chance := sureDeviations * t.flow.deviation()
+	// A member may also have finished most of a poll, which is no larger than its lag or its progress.
+	t.error = max(timing, min(pollRecords, max(before, after), t.flow.processed))
 	t.busy = d.pending(t.working, t.from, t.to)
-	t.error = max(timing, min(pollRecords, t.flow.processed))
-	switch growth := t.flow.growth(); {
-	case !t.busy && growth <= chance+timing:
+	t.sudden = before <= ordinary(backlogSteps)
+	growth := t.flow.growth()
+	holds := growth <= chance+timing
+	if !timed { // The tables could be hours apart, so only the first one shows how large a step between commits is.
+		holds = holds && after <= chance+d.allowance(t.working)+backlogSteps*d.largestLag(t.from)
+	}
+	switch {
+	case !t.busy && holds && after <= ordinary(backlogSteps+1): // The table can be just before a commit.
 		t.trend = Current
 		t.error = timing
+	case t.flow.processed == 0, slices.ContainsFunc(t.working, d.startIsUnknown):
+		t.trend = Unclear
 	case !t.busy && !timed: // The tables could be seconds apart, so that this is only the work of one commit.
 		t.trend = Unclear
-	case math.Abs(growth) > chance+t.error:
+	case math.Abs(growth) > math.Hypot(chance, t.error):
 		t.trend = d.direction(t)
 		t.busy = true
+	case timed && math.Abs(growth) <= chance:
+		t.trend = Steady
 	default:
 		t.trend = Unclear
 	}
+}
+
+// largestLag returns the lag of the member that has most.
+func (d *diagnosis) largestLag(s *Sample) (most float64) {
+	for _, t := range d.tracks {
+		most = max(most, float64(d.lag(s, t.Partitions...)))
+	}
+	return most
 }
 
 // compareCommits measures a live member.

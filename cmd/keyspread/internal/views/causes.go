@@ -15,7 +15,11 @@ func (g *Group) backlog() string {
 	if g.LagIsPartial {
 		text = "at least " + text
 	}
-	if g.LagSeconds >= 1 {
+	switch {
+	case g.LagSeconds < 1:
+	case g.Saved: // A table has no timestamps, and the rate may have been different.
+		text += fmt.Sprintf(" (up to %s of traffic)", roughTime(g.LagSeconds))
+	default:
 		text += fmt.Sprintf(" (up to %s)", roughTime(g.LagSeconds))
 	}
 	return text
@@ -27,6 +31,15 @@ func (g *Group) verdict() string {
 		return g.facts()
 	}
 	return join(" ", g.facts(), g.evidence(g.Causes[0]))
+}
+
+// brief gives the status and the first cause in a few words.
+func (g *Group) brief() string {
+	text := fmt.Sprintf("%s, with a lag of %s", g.Status, units.FormatCount(g.Lag))
+	if len(g.Causes) > 0 {
+		text += fmt.Sprintf(" (%s)", g.Causes[0].Kind)
+	}
+	return text
 }
 
 // facts says how large the lag is, and where it is heading.
@@ -58,7 +71,7 @@ func (g *Group) facts() string {
 	case g.Growth < 0:
 		return fmt.Sprintf("%s, which is %s less than at first.", lags, units.FormatCount(-g.Growth))
 	}
-	return lags + ", as it did at first."
+	return lags + "."
 }
 
 // slowestRecovery returns the time until every member has caught up, as a multiple of the time between two tables.
@@ -181,7 +194,8 @@ func (g *Group) doubt(c lag.Cause) string {
 	case c.Member != nil && c.Member.Trend == lag.Steady:
 		seen = fmt.Sprintf("The backlog of member %s neither grows nor shrinks.", memberName(c.Member))
 	case c.Member != nil:
-		seen = fmt.Sprintf("The backlog of member %s shows no clear trend.", memberName(c.Member))
+		seen = fmt.Sprintf("The lag of member %s changed by %s, which the timing of commits could explain.",
+			memberName(c.Member), units.FormatCount(c.Member.Growth))
 	}
 	var candidates clauses
 	for _, kind := range c.Candidates {
@@ -207,7 +221,7 @@ func (g *Group) remedy(c lag.Cause) string {
 	case lag.GroupStopped:
 		return "Check what the members share, such as a database or the last deployment. Do not skip records."
 	case lag.OpenTransaction:
-		return "Let that producer commit, or restart it. If it is gone, the broker aborts the transaction after " +
+		return "Unless its transactions are meant to last this long, restart that producer. If it is gone, the broker aborts the transaction after " +
 			"transaction.timeout.ms, and kafka-transactions.sh find-hanging shows one that outlives that."
 	case lag.StuckPartition:
 		return "Read the member's log for a record at or after that offset that it retries or hangs on, and repair " +
@@ -221,6 +235,10 @@ func (g *Group) remedy(c lag.Cause) string {
 	case lag.HotKey:
 		return "If the key's traffic is a mistake, stop it at its producer. Otherwise " + plan
 	case lag.HotPartition:
+		if c.Unkeyed {
+			return "Its records have no key, so the producers choose the partition. A sticky partitioner moves on after " +
+				"batch.size bytes, and a smaller value spreads a slow topic more evenly."
+		}
 		if c.Key.IsZero() {
 			return "Find its keys with keyspread scan, which needs the Read ACL."
 		}
@@ -250,12 +268,13 @@ func (g *Group) check(c lag.Cause) string {
 	case lag.StateInterval:
 		return "Add --interval with the time between the tables, which should be at least 2 minutes."
 	case lag.ListMembers:
-		return "The source does not show the members, so read the consumers' logs, or use kafka-consumer-groups.sh --describe."
+		return "The source lacks the members or the offsets, so read the consumers' logs, or use the output of " +
+			"kafka-consumer-groups.sh --describe."
 	case lag.ReadLog:
-		return "The member's log shows whether it retries one record, waits for another service, or never commits."
+		return "The member's log shows whether it retries one record, waits, or never commits."
 	case lag.TimeHandler:
 		if slices.Contains(c.Candidates, lag.Delay) {
-			return "If the handler is busy all the time, the member is at its capacity, and will not catch up."
+			return "Check whether the handler waits on purpose, as on a retry topic. If not, the member is at its capacity."
 		}
 		return "Compare the time for one record on that member with the time on the others."
 	}

@@ -22,14 +22,14 @@ type LagReport struct {
 }
 
 // LagRule names the check that fails unless a group keeps up.
-const LagRule = "keeps-up"
+const LagRule = "lag"
 
 // Lag gives the facts and the causes for each group, the worst first. It has a check for each group.
 func Lag(r *LagReport) *reports.Document {
 	r.Schema = schema("lag")
 	var checks []reports.Check
 	for _, g := range r.All {
-		check := reports.Check{Subject: g.Name, Rule: LagRule, Status: reports.Passed, Message: g.verdict()}
+		check := reports.Check{Subject: g.Name, Rule: LagRule, Status: reports.Passed, Message: g.brief()}
 		if g.Status != lag.KeepsUp {
 			check.Status = reports.Failed
 		}
@@ -43,7 +43,7 @@ func Lag(r *LagReport) *reports.Document {
 		}
 		d.Next = r.next()
 	})
-	d.Title, d.Result, d.Rows, d.Checks = "Consumer lag", r, r.csv().Each, checks
+	d.Title, d.Result, d.Rows, d.Checks = join(" on ", "Consumer lag", r.Cluster), r, r.csv().Each, checks
 	return d
 }
 
@@ -125,6 +125,8 @@ func (g *Group) basis() string {
 	switch {
 	case g.Samples == 1:
 		return "Measured once, from the committed offsets."
+	case g.NoOffsets:
+		return "Measured from two tables, which have the lag but no offsets."
 	case !g.Saved:
 		return fmt.Sprintf("Measured for %s, from the committed offsets. Age is that of the oldest waiting record.", period)
 	case g.WatchedSeconds == 0:
@@ -151,10 +153,13 @@ func (g *Group) factCells(f lag.Facts) []reports.Cell {
 	switch {
 	case g.Samples == 1:
 		return cells
+	case g.NoOffsets:
+		return append(cells, count("change", f.Growth))
 	case g.WatchedSeconds == 0:
 		cells = append(cells, count("change", f.Growth), ratio("arrived/processed", f.Ratio).If(f.Ratio > 0))
 	default:
-		cells = append(cells, rate("receives", units.Round(f.ArrivalRate, 3)), rate("processes", units.Round(f.Rate, 3)))
+		cells = append(cells, rate("receives", units.Round(f.ArrivalRate, 3)),
+			rate("processes", units.Round(f.Rate, 3)).If(f.Rate > 0 || f.Trend != lag.Unclear))
 	}
 	trend := string(f.Trend)
 	if f.GoneSeconds > 0 {
@@ -215,7 +220,7 @@ func (groups Groups) groupTable(rows int) *reports.Table {
 func (groups Groups) csv() *reports.Table {
 	t := new(reports.Table)
 	for _, g := range groups.All {
-		timed := g.WatchedSeconds > 0
+		timed := g.WatchedSeconds > 0 && !g.NoOffsets
 		for _, p := range g.Partitions {
 			t.Add(text("group", g.Name), text("status", g.Status), text("topic", p.Topic), count("partition", p.Partition),
 				text("member", p.Member.Reveal()), count("offset", p.Offset).If(p.Offset >= 0 && !g.NoOffsets),

@@ -33,48 +33,56 @@ func (w *watcher) each(ctx context.Context, read func(context.Context, *lag.Hist
 }
 
 const (
-	// agePrecision is the factor within which an age is known. Bisection reaches it in 11 rounds, even for ten years.
-	agePrecision = 1.02
+	// agePrecision is the milliseconds within which an age is known. Two ages that are 30 s apart then give a pace to 1%.
+	agePrecision = 100
+	ageRounds    = 40 // Bisection reaches that precision in 37 rounds, even for ten years.
 	minAge       = 10 // milliseconds; clocks differ by more
 )
 
-// readAges finds the age of the record at each committed offset without reading it. Kafka's time index gives the
-// first record at or after a time, so bisection on the logarithm of the age leads to that record.
+// readAges finds the age of the oldest waiting records, and of those at which the measurement of a growing lag began.
 func (w *watcher) readAges(ctx context.Context, h *lag.History) {
+	h.Ages = w.ages(ctx, h, h.Samples[len(h.Samples)-1].Committed)
+	h.StartAges = w.ages(ctx, h, h.StartOffsets())
+}
+
+// ages returns the age of the record at an offset of each partition, without reading it. Kafka's time index gives the
+// first record at or after a time, so bisection on the logarithm of the age leads to that record.
+func (w *watcher) ages(ctx context.Context, h *lag.History, offsets []int64) []time.Duration {
 	last := h.Samples[len(h.Samples)-1]
 	now := last.Time.UnixMilli()
-	h.Ages = make([]time.Duration, len(h.Partitions))
-	lower, upper := make([]float64, len(h.Ages)), make([]float64, len(h.Ages)) // of the age, in milliseconds
+	ages := make([]time.Duration, len(h.Partitions))
+	lower, upper := make([]float64, len(ages)), make([]float64, len(ages)) // of the age, in milliseconds
 	probes := map[lag.TopicPartition]int64{}
 	for i, p := range h.Partitions {
-		if last.Committed[i] >= 0 && last.Committed[i] < last.End[i] {
+		if offsets[i] >= 0 && offsets[i] < last.End[i] {
 			probes[p] = minTimestamp * 1000 // This finds the oldest record with a plausible timestamp.
 			lower[i] = minAge
 		}
 	}
-	for round := 0; round < 16 && len(probes) > 0; round++ {
+	for round := 0; round < ageRounds && len(probes) > 0; round++ {
 		listed, _ := w.listOffsets(ctx, readUncommitted, probes)
 		for i, p := range h.Partitions {
 			found, ok := listed[p]
 			probe := probes[p]
 			delete(probes, p)
 			// Retention can have deleted the committed offset. The oldest record is then the one that is waiting.
-			exact := found.Offset == last.Committed[i] || round == 0 && found.Offset > last.Committed[i]
+			exact := found.Offset == offsets[i] || round == 0 && found.Offset > offsets[i]
 			switch {
 			case !ok, round == 0 && found.Offset < 0:
 				continue
-			case exact, found.Offset >= 0 && found.Offset < last.Committed[i]:
+			case exact, found.Offset >= 0 && found.Offset < offsets[i]:
 				upper[i] = float64(now - found.Timestamp)
 			default:
 				lower[i] = float64(now - probe)
 			}
-			if exact || upper[i] <= agePrecision*lower[i]+1 {
-				h.Ages[i] = time.Duration(max(0, upper[i])) * time.Millisecond
+			if exact || upper[i] <= lower[i]+agePrecision {
+				ages[i] = time.Duration(max(0, upper[i])) * time.Millisecond
 			} else {
 				probes[p] = now - int64(math.Sqrt(lower[i]*upper[i]))
 			}
 		}
 	}
+	return ages
 }
 
 const (

@@ -193,6 +193,7 @@ func (w *watcher) describeClassic(ctx context.Context, groups map[string]*group)
 		g.protocol = cmp.Or(d.Protocol, g.protocol)
 		g.Assignor = assignor.OfProtocol(g.protocol, false)
 		g.Streams = g.Streams || d.Protocol == "stream"
+		g.Standalone = d.ProtocolType == ""
 		for _, m := range d.Members {
 			if join, ok := m.Join.AsConsumer(); ok {
 				only := kadm.DescribedGroup{Members: []kadm.DescribedGroupMember{m}}
