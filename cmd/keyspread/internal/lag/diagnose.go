@@ -134,7 +134,7 @@ func (d *diagnosis) askRebalancing() (answered bool) {
 		d.open = elapsed < d.patience() // The next rebalance could come just after a good moment.
 	case loops:
 		// If a partition moves from member to member and never advances, each is probably failing on the same poll.
-		c := Cause{Kind: RebalanceLoop, Members: d.departures, Seconds: d.rebalancing.Seconds()}
+		c := Cause{Kind: RebalanceLoop, Departures: d.departures, Seconds: d.rebalancing.Seconds()}
 		for p := range d.Partitions {
 			if d.stallStart(d.Samples, p) == d.first() {
 				c.Partitions = append(c.Partitions, d.partitions[p])

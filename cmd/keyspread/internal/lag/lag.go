@@ -178,6 +178,8 @@ type Cause struct {
 	Partitions []*Partition `json:"partitions,omitempty"` // that stand still or are hot; the worst first
 	Seconds    float64      `json:"seconds,omitempty"`    // for which those have been seen to stand still
 
+	// Departures is how often members left that had joined during the watch. Seconds is then the time spent rebalancing.
+	Departures  int          `json:"departures,omitempty"`
 	Transaction *Transaction `json:"transaction,omitempty"`
 
 	// Ratio is the records that reached the affected members for each one that they processed.

@@ -111,8 +111,8 @@ func (g *Group) evidence(c lag.Cause) string {
 		}
 		return fmt.Sprintf("No member reads %s, which has a lag of %s.", partitionNames(c.Partitions), lagOf(c.Partitions))
 	case lag.RebalanceLoop:
-		text := fmt.Sprintf("The group keeps rebalancing: members joined and left again %d times.", c.Members)
-		if c.Members < 2 {
+		text := fmt.Sprintf("The group keeps rebalancing: members joined and left again %d times.", c.Departures)
+		if c.Departures < 2 {
 			text = fmt.Sprintf("The group keeps rebalancing: it has spent %s on that.", roughTime(c.Seconds))
 		}
 		if len(c.Partitions) > 0 && len(c.Partitions) < len(g.Partitions) {
