@@ -85,7 +85,7 @@ func (g *Group) slowestRecovery() float64 {
 	return longest
 }
 
-// causeNames complete "The cause is …" and "It could be …".
+// causeNames complete "because of …" and "it could be …".
 var causeNames = map[lag.Kind]string{
 	lag.NoMembers:       "a lack of members",
 	lag.RebalanceLoop:   "a rebalance loop",
@@ -211,10 +211,10 @@ func (g *Group) remedy(c lag.Cause) string {
 	case lag.NoMembers:
 		if len(g.Members) > 0 {
 			return "Start the consumers of that topic. If the group no longer needs it, delete its offsets with " +
-				"kafka-consumer-groups.sh --delete-offsets."
+				"kafka-consumer-groups.sh --delete-offsets, which cannot be undone."
 		}
-		return "Start its consumers, or delete the group if it is abandoned. Consumers that do not join a group, such " +
-			"as Flink's, show only when they commit."
+		return "Start its consumers. If the group is abandoned, you can delete it, but that cannot be undone. Consumers " +
+			"that do not join a group, such as Flink's, show only when they commit."
 	case lag.RebalanceLoop:
 		return "Read the log of a member that left. If a poll exceeded max.poll.interval.ms, raise that, or take fewer " +
 			"records per poll. If the member crashed, fix the crash. More consumers will not help."
