@@ -4,17 +4,23 @@ import (
 	"cmp"
 	"flag"
 	"fmt"
+	"io"
 	"math"
 	"math/rand/v2"
+	"regexp"
 	"slices"
+	"strings"
 	"testing"
 	"time"
+	"unicode/utf8"
 
 	"gotest.tools/v3/assert"
 
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/lag"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/views"
+	"github.com/keyspread/keyspread/reports"
 )
 
 const tick = 10 * time.Millisecond
@@ -230,6 +236,24 @@ func kinds(g *lag.Group) (list []lag.Kind) {
 	return slices.Compact(list)
 }
 
+// brokenValue matches what a missing argument, a division by zero or an unrevealed name leaves in a sentence.
+var brokenValue = regexp.MustCompile(`%!|\b(NaN|Inf|n/a)\b|<(key|member)>`)
+
+// checkScreen checks that a diagnosis has all the evidence that its sentences need, and that those fit on one screen.
+func checkScreen(t *testing.T, g *lag.Group) {
+	t.Helper()
+	d := views.Lag(&views.LagReport{Groups: views.Groups{All: []*views.Group{{Group: g}}}})
+	assert.NilError(t, reports.Encode(io.Discard, reports.JSON, d))
+	var text strings.Builder
+	assert.NilError(t, reports.Encode(&text, reports.Text, d))
+	screen := text.String()
+	assert.Check(t, !brokenValue.MatchString(screen), screen)
+	assert.Check(t, strings.Count(screen, "\n") <= 24, screen)
+	for line := range strings.SplitSeq(screen, "\n") {
+		assert.Check(t, utf8.RuneCountInString(line) <= 100, screen)
+	}
+}
+
 func TestDiagnose(t *testing.T) {
 	healthy := each(3, 100)
 	only := func(kinds ...lag.Kind) []lag.Kind { return kinds }
@@ -381,6 +405,7 @@ func TestDiagnose(t *testing.T) {
 				for seed := range uint64(2) {
 					g := c.watch(seed)
 					assert.DeepEqual(t, kinds(g), c.causes)
+					checkScreen(t, g)
 					status := lag.KeepsUp
 					if c.causes != nil {
 						status = lag.Behind
@@ -421,7 +446,8 @@ func TestEqualMembers(t *testing.T) {
 			assert.Check(t, math.Abs(g.ConsumerRate/speed-1) < 0.1, "measured %v in %+v", g.ConsumerRate, w)
 		}
 	}
-	assert.Assert(t, measured > 50, measured)
+	// Only a member whose lag grows shows a capacity, which is so in a little over half of the worlds.
+	assert.Assert(t, measured > 80, measured)
 }
 
 var worlds = flag.Int("worlds", 30, "number of random groups in TestNeverWrong")
@@ -610,6 +636,7 @@ func TestOpenTransaction(t *testing.T) {
 	held := watch(func(int64) int64 { return 1000 })
 	assert.DeepEqual(t, kinds(held), []lag.Kind{lag.OpenTransaction})
 	assert.Equal(t, held.Lag, int64(4000))
+	checkScreen(t, held)
 	uncommitted := watch(func(second int64) int64 { return 2000 + second/5*500 })
 	assert.Equal(t, uncommitted.Status, lag.KeepsUp)
 	before := watch(func(int64) int64 { return 500 })
@@ -673,6 +700,7 @@ func TestTables(t *testing.T) {
 			})
 		}
 		g := h.Diagnose()
+		checkScreen(t, g)
 		assert.Check(t, g.Status == c.status && cmp.Or(kinds(g)...) == c.cause, "%s: %s %v", name, g.Status, kinds(g))
 	}
 }
@@ -727,4 +755,6 @@ func TestCommitsWithoutMembers(t *testing.T) {
 	assert.Equal(t, watch(100).Status, lag.KeepsUp)
 	assert.DeepEqual(t, kinds(watch(50)), []lag.Kind{lag.CannotTell})
 	assert.DeepEqual(t, kinds(watch(0)), []lag.Kind{lag.NoMembers})
+	checkScreen(t, watch(50))
+	checkScreen(t, watch(0))
 }
