@@ -180,6 +180,7 @@ func (s *liveSituation) send(producer *kgo.Client, records ...*kgo.Record) {
 func (s *liveSituation) sendTraffic(producer *kgo.Client, random *rand.Rand) error {
 	ctx := s.t.Context()
 	rates := []float64{s.rate, s.secondRate}
+	var sent, aborted float64
 	for to := time.Now(); ctx.Err() == nil; {
 		from := to
 		time.Sleep(time.Until(from.Add(sendInterval)))
@@ -197,7 +198,13 @@ func (s *liveSituation) sendTraffic(producer *kgo.Client, random *rand.Rand) err
 			return err
 		}
 		if s.abortShare > 0 {
-			commit := random.Float64() >= s.abortShare
+			// The test knows the true rate only if the share holds in any few seconds. A minute has just 240
+			// transactions, so with a random choice for each, anything from 5% to 15% of the records would abort.
+			sent += float64(len(records))
+			commit := aborted >= s.abortShare*sent
+			if !commit {
+				aborted += float64(len(records))
+			}
 			if err := producer.EndTransaction(ctx, kgo.TransactionEndTry(commit)); err != nil {
 				return err
 			}
