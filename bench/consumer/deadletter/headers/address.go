@@ -12,6 +12,7 @@ const (
 	addressRecord     = addressPrefix + "record"
 	addressGroup      = addressPrefix + "group"
 	addressScope      = addressPrefix + "scope"
+	addressRound      = addressPrefix + "round"
 	addressShared     = addressPrefix + "all"
 	addressNotApplied = addressPrefix + "not-applied"
 )
@@ -21,6 +22,7 @@ const (
 //	record       the topic, a colon, and the checksum that [Reference] defines
 //	group        the consumer group; empty if the dead letter has none
 //	scope        the scope of its dedup keys; empty if it has none
+//	round        Round; absent if that is 0
 //	all          present if Shared
 //	not-applied  NotApplied in Unix milliseconds; absent if that is zero
 //
@@ -28,6 +30,8 @@ const (
 // and value that its first header names.
 type Address struct {
 	Group, Scope string
+	// Round is that of the dead letter. The replay, and the decision in NotApplied, are about that round only.
+	Round int
 	// Shared means that other groups must not skip the replay, as in a compacted topic, where it replaces the original.
 	Shared bool
 	// NotApplied is when an operator confirmed that the group has not applied the effect, or zero.
@@ -48,6 +52,9 @@ func SetAddress(r *kgo.Record, a Address) {
 	add(addressRecord, r.Topic+":"+checksum(r))
 	add(addressGroup, a.Group)
 	add(addressScope, a.Scope)
+	if a.Round > 0 {
+		add(addressRound, strconv.Itoa(a.Round))
+	}
 	if a.Shared {
 		add(addressShared, "true")
 	}
@@ -67,6 +74,7 @@ func AddressOf(r *kgo.Record) (Address, bool) {
 		Scope:  string(last(r.Headers, addressScope)),
 		Shared: last(r.Headers, addressShared) != nil,
 	}
+	a.Round, _ = parseRound(r.Headers, addressRound) // An invalid round becomes 0, which passes no later dead letter.
 	if ms, err := strconv.ParseInt(string(last(r.Headers, addressNotApplied)), 10, 64); err == nil {
 		a.NotApplied = time.UnixMilli(ms)
 	}

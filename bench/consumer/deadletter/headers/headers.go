@@ -23,6 +23,7 @@
 //	keyspread.dlt.dedup-scope  scope of the consumer's dedup keys; absent if they have none
 //	keyspread.dlt.dedup-store  identity of the dedup store; absent if it has none
 //	keyspread.dlt.dedup-ttl    TTL of the dedup store, e.g. 24h0m0s, or "forever"; absent if unknown
+//	keyspread.dlt.round        round of the event that has failed; absent if it is 0
 //	keyspread.dlt.reference    checksum of the original's key and value; present only in a [Reference]
 //
 // A replayed record has no failure or retry headers of any format. It has these instead, and can have an [Address].
@@ -75,6 +76,8 @@ type Letter struct {
 	Scope    string        // of the dedup key; empty if the consumer uses none
 	Store    string        // identity of the dedup store; empty if unknown
 	DedupTTL time.Duration // [dedup.Forever] without a TTL; 0 if unknown
+	// Round is how many replays of the event have failed, including this one. See package outcome.
+	Round int
 
 	ReplayOf string // ID of the dead letter whose replay failed, if any
 
@@ -95,7 +98,7 @@ func Produced(r *kgo.Record) time.Time {
 }
 
 // DeadLetter returns a record for topic with the key, value and headers of r, and the headers of l.
-// It uses only Group, Class, Error, DedupKey, Scope, Store and DedupTTL of l, and takes the other fields from r.
+// It uses only Group, Class, Error, DedupKey, Scope, Store, DedupTTL and Round of l, and takes the other fields from r.
 func DeadLetter(topic string, r *kgo.Record, l Letter) *kgo.Record {
 	out := &kgo.Record{Topic: topic, Key: r.Key, Value: r.Value, Headers: without(r.Headers, ownPrefix)}
 	add := func(name, value string) {
@@ -123,6 +126,9 @@ func DeadLetter(topic string, r *kgo.Record, l Letter) *kgo.Record {
 		add("dedup-ttl", "forever")
 	} else if l.DedupTTL > 0 {
 		add("dedup-ttl", l.DedupTTL.String())
+	}
+	if l.Round > 0 {
+		add("round", strconv.Itoa(l.Round))
 	}
 	return out
 }

@@ -37,7 +37,7 @@ var (
 
 var ownLetter = headers.Letter{
 	Group: "mail", Class: deadletter.Defect, Error: "no template", DedupKey: dedup.Key("\xff7"), DedupTTL: time.Hour,
-	Scope: "mail-v1", Store: "postgres:1f",
+	Scope: "mail-v1", Store: "postgres:1f", Round: 2,
 }
 
 func header(key, value string) kgo.RecordHeader {

@@ -62,7 +62,7 @@ func Parse(r *kgo.Record) (Letter, error) {
 	if stampedOnFailure {
 		l.Failed = known(r.Timestamp)
 	}
-	var err3, err4, err5 error
+	var err3, err4, err5, err6 error
 	if f.clock == recordTime && !stampedOnFailure {
 		// Without the headers of this failure, this is the record that failed, with its timestamp.
 		l.Produced, err3 = firstProduced(r.Headers[:at], r.Timestamp)
@@ -75,8 +75,9 @@ func Parse(r *kgo.Record) (Letter, error) {
 		l.Store = text(ownPrefix + "dedup-store")
 		l.DedupTTL, err4 = parseTTL(last(r.Headers, ownPrefix+"dedup-ttl"))
 		l.Reference, err5 = parseReference(r.Headers)
+		l.Round, err6 = parseRound(r.Headers, ownPrefix+"round")
 	}
-	if err := cmp.Or(err1, err2, err3, err4, err5); err != nil {
+	if err := cmp.Or(err1, err2, err3, err4, err5, err6); err != nil {
 		return Letter{}, err
 	}
 	return l, nil
@@ -241,6 +242,23 @@ func parseTTL(value []byte) (time.Duration, error) {
 		return 0, invalid(ownPrefix+"dedup-ttl", value, `a positive duration or "forever"`)
 	}
 	return ttl, nil
+}
+
+// maxRound is far more than operators would replay. A consumer reads the store once for each earlier round, so a
+// forged header must not name a huge number.
+const maxRound = 10_000
+
+// parseRound returns 0 if the header is missing.
+func parseRound(headers []kgo.RecordHeader, key string) (int, error) {
+	value := last(headers, key)
+	if value == nil {
+		return 0, nil
+	}
+	round, err := strconv.Atoi(string(value))
+	if err != nil || round < 0 || round > maxRound {
+		return 0, invalid(key, value, fmt.Sprintf("a number from 0 to %d", maxRound))
+	}
+	return round, nil
 }
 
 func invalid(key string, value []byte, want string) error {

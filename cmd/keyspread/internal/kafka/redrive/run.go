@@ -307,7 +307,9 @@ func (r *run) send(ctx context.Context, p *payload, value []byte) error {
 	replay := headers.Replay(p.id, p.record, p.headers)
 	replay.Value = value
 	// A dead letter of an unknown format can be from any group.
-	address := headers.Address{Group: p.group, Scope: p.scope, Shared: r.target.compacted || !p.from.known()}
+	address := headers.Address{
+		Group: p.group, Scope: p.scope, Round: p.headers.Round, Shared: r.target.compacted || !p.from.known(),
+	}
 	if r.NotApplied != nil {
 		address.NotApplied = r.started
 	}
