@@ -2,6 +2,7 @@ package consumer
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -27,7 +28,7 @@ type Config struct {
 	//
 	// It is called concurrently. After an error other than [ErrSkip], the record is dead-lettered with the class
 	// [deadletter.Undecodable].
-	DedupKey func(*kgo.Record) (dedup.Key, error)
+	DedupKey func(context.Context, *kgo.Record) (dedup.Key, error)
 	Handler  Handler
 
 	// Scope separates the dedup keys of this consumer from those of others in the same store. The default is

@@ -3,7 +3,7 @@
 //
 //	err := consumer.Run(ctx, consumer.Config{
 //		Group: "mailer", Topics: []string{"emails"}, DeadLetterTopic: "emails.dlt",
-//		DedupKey: func(r *kgo.Record) (dedup.Key, error) {
+//		DedupKey: func(_ context.Context, r *kgo.Record) (dedup.Key, error) {
 //			var email struct{ ID string }
 //			err := json.Unmarshal(r.Value, &email)
 //			return dedup.Key(email.ID), err

@@ -55,7 +55,7 @@ func Example() {
 		Group:           "mailer",
 		Topics:          []string{"emails"},
 		DeadLetterTopic: "emails.dlt",
-		DedupKey:        func(r *kgo.Record) (dedup.Key, error) { return r.Value, nil },
+		DedupKey:        func(_ context.Context, r *kgo.Record) (dedup.Key, error) { return r.Value, nil },
 		Handler:         consumer.AtLeastOnce(store, dedup.FailClosed, send),
 	}, brokers)
 	if err != nil {

@@ -202,11 +202,11 @@ func TestSkip(t *testing.T) {
 		}
 		return nil
 	}))
-	config.DedupKey = func(r *kgo.Record) (dedup.Key, error) {
+	config.DedupKey = func(_ context.Context, r *kgo.Record) (dedup.Key, error) {
 		if idOf(r) == "filtered" {
 			return nil, consumer.ErrSkip
 		}
-		return dedupKey(r)
+		return dedupKey(t.Context(), r)
 	}
 	stop := c.start(config)
 	c.awaitCommit(0, 5)
@@ -224,7 +224,7 @@ func TestUndecodableRecords(t *testing.T) {
 	c := newCluster(t, 1)
 	c.produce(0, "error", "empty", "long", "panic", "valid")
 	config := c.config(atLeastOnce(newTable(t), c.send))
-	config.DedupKey = func(r *kgo.Record) (dedup.Key, error) {
+	config.DedupKey = func(_ context.Context, r *kgo.Record) (dedup.Key, error) {
 		switch idOf(r) {
 		case "error":
 			return r.Key, errOther

@@ -102,7 +102,7 @@ func key(id string) dedup.Key { return dedup.Key(private + id) }
 
 func storedKey(id string) dedup.Key { return dedup.Scoped(group, key(id)) }
 
-func dedupKey(r *kgo.Record) (dedup.Key, error) { return r.Headers[0].Value, nil }
+func dedupKey(_ context.Context, r *kgo.Record) (dedup.Key, error) { return r.Headers[0].Value, nil }
 
 func idOf(r *kgo.Record) string { return strings.TrimPrefix(string(r.Headers[0].Value), private) }
 

@@ -1,6 +1,7 @@
 package consumer_test
 
 import (
+	"context"
 	"strings"
 	"testing"
 	"time"
@@ -23,7 +24,7 @@ func TestWarnsOfADedupKeyThatNamesTheUser(t *testing.T) {
 		}
 		config := c.config(atLeastOnce(newTable(t), c.send))
 		if coarse {
-			config.DedupKey = func(r *kgo.Record) (dedup.Key, error) { return r.Key, nil }
+			config.DedupKey = func(_ context.Context, r *kgo.Record) (dedup.Key, error) { return r.Key, nil }
 		}
 		stop := c.start(config)
 		c.awaitCommit(0, 3)

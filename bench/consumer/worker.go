@@ -60,7 +60,7 @@ func (w *worker) readKey(t *task) error {
 	}
 	w.step.enter(t.public(), "Config.DedupKey")
 	return protect(func() error {
-		key, err := w.DedupKey(&t.record)
+		key, err := w.DedupKey(w.work, &t.record)
 		scoped := slices.Concat(w.scopePrefix, key)
 		if err := cmp.Or(err, dedup.CheckKey(key), dedup.CheckKey(scoped)); err != nil {
 			return err

@@ -25,7 +25,7 @@ func BenchmarkRecord(b *testing.B) {
 			var handled atomic.Int64
 			c, err := newConsumer(b.Context(), Config{
 				Group: "billing", Topics: []string{"orders"}, DeadLetterTopic: "orders.dlq", Concurrency: threads,
-				DedupKey: func(r *kgo.Record) (dedup.Key, error) { return r.Value[:8], nil },
+				DedupKey: func(_ context.Context, r *kgo.Record) (dedup.Key, error) { return r.Value[:8], nil },
 				Handler: AtLeastOnce(store, dedup.FailClosed, func(context.Context, Record) error {
 					handled.Add(1)
 					return nil

@@ -31,7 +31,7 @@ type email struct {
 
 var errAddress = errors.New("invalid address")
 
-func emailID(r *kgo.Record) (dedup.Key, error) {
+func emailID(_ context.Context, r *kgo.Record) (dedup.Key, error) {
 	var e email
 	err := json.Unmarshal(r.Value, &e)
 	return dedup.Key(e.ID), err

@@ -65,7 +65,7 @@ func decode(r *kgo.Record) (payment, error) {
 }
 
 // paymentID is the dedup key. The record key would not do, because an account has many payments.
-func paymentID(r *kgo.Record) (dedup.Key, error) {
+func paymentID(_ context.Context, r *kgo.Record) (dedup.Key, error) {
 	p, err := decode(r)
 	return dedup.Key(p.ID), err
 }

@@ -247,7 +247,7 @@ func (s *system) startGoConsumer(member int) {
 	config := consumer.Config{
 		Group: s.topic, Topics: []string{s.topic}, DeadLetterTopic: s.topic + ".dlt", Concurrency: s.threads,
 		Logger:   slog.New(slog.NewTextHandler(s.t.Output(), nil)),
-		DedupKey: func(r *kgo.Record) (dedup.Key, error) { return r.Value, nil },
+		DedupKey: func(_ context.Context, r *kgo.Record) (dedup.Key, error) { return r.Value, nil },
 		Handler:  consumer.AtLeastOnce(store, dedup.FailClosed, process),
 	}
 	ctx, cancel := context.WithCancel(s.t.Context())

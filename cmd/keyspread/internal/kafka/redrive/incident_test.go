@@ -35,7 +35,7 @@ func newStore(t *testing.T) *dedup.Reference {
 	return store
 }
 
-func paymentID(r *kgo.Record) (dedup.Key, error) {
+func paymentID(_ context.Context, r *kgo.Record) (dedup.Key, error) {
 	var payment struct{ ID string }
 	err := json.Unmarshal(r.Value, &payment)
 	return dedup.Key(payment.ID), err
@@ -51,7 +51,7 @@ func (f *fixture) consume(store dedup.Store, handle func(payment string, value [
 		Handler: consumer.AtLeastOnce(store, dedup.FailClosed, func(_ context.Context, r consumer.Record) error {
 			mu.Lock()
 			defer mu.Unlock()
-			id, _ := paymentID(r.Record)
+			id, _ := paymentID(context.Background(), r.Record)
 			return handle(string(id), r.Value)
 		}),
 	}

@@ -275,7 +275,7 @@ func startBank(t *testing.T, cluster *servertest.Cluster, name string, store ded
 	b := &bank{T: t, cluster: cluster, name: name, charges: map[string]int{}}
 	b.down.Store(true)
 	errDown := errors.New("the bank is down")
-	paymentID := func(r *kgo.Record) (dedup.Key, error) {
+	paymentID := func(_ context.Context, r *kgo.Record) (dedup.Key, error) {
 		var payment struct{ ID string }
 		err := json.Unmarshal(r.Value, &payment)
 		return dedup.Key(payment.ID), err
@@ -288,7 +288,7 @@ func startBank(t *testing.T, cluster *servertest.Cluster, name string, store ded
 			if b.down.Load() {
 				return errDown
 			}
-			id, err := paymentID(r.Record)
+			id, err := paymentID(context.Background(), r.Record)
 			b.mu.Lock()
 			defer b.mu.Unlock()
 			b.charges[string(id)]++
