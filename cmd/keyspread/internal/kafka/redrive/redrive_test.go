@@ -22,6 +22,7 @@ import (
 	"github.com/keyspread/keyspread/bench/consumer/deadletter"
 	"github.com/keyspread/keyspread/bench/consumer/deadletter/headers"
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
+	"github.com/keyspread/keyspread/bench/consumer/outcome"
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka/redrive"
@@ -40,7 +41,7 @@ type fixture struct {
 	*testing.T
 	fake    *kfake.Cluster
 	client  *kafka.Client
-	store   *dedup.Reference
+	store   dedup.Store
 	journal string
 	options redrive.RunOptions
 	offset  int64 // of the next original record
@@ -105,14 +106,20 @@ func (f *fixture) deadLetter(r *kgo.Record, payment string, changes ...change) {
 // stored returns the key that the store has for a payment of the group "ledger".
 func stored(payment string) dedup.Key { return dedup.Key("ledger:" + payment) }
 
-func (f *fixture) claim(payment string, at time.Time) dedup.Token {
-	claim, err := f.store.Claim(f.Context(), stored(payment), dedup.Time(at.UnixNano()))
+func (f *fixture) claim(payment string, round int, at time.Time) dedup.Token {
+	claim, err := f.store.Claim(f.Context(), outcome.Key(stored(payment), round), dedup.Time(at.UnixNano()))
 	assert.NilError(f, err)
 	return claim.Token
 }
 
-func (f *fixture) complete(payment string) {
-	assert.NilError(f, f.store.Complete(f.Context(), stored(payment), f.claim(payment, time.Now()), nil, dedup.Now()))
+func (f *fixture) complete(payment string) { f.end(payment, outcome.Outcome{Kind: outcome.Applied}) }
+
+// end stores the outcomes of the first rounds of a payment.
+func (f *fixture) end(payment string, rounds ...outcome.Outcome) {
+	for round, o := range rounds {
+		key, token := outcome.Key(stored(payment), round), f.claim(payment, round, time.Now())
+		assert.NilError(f, f.store.Complete(f.Context(), key, token, o.Result(), dedup.Now()))
+	}
 }
 
 // command does what one command does: it opens the journal, loads the topic, and closes the journal.
@@ -224,9 +231,14 @@ func TestChecks(t *testing.T) {
 		"key from a field": {
 			func(f *fixture) { f.fail(payment, noKey); f.complete(payment); f.selectKey("value:id") }, "already-done", "",
 		},
-		"claim in progress": {func(f *fixture) { f.fail(payment); f.claim(payment, time.Now()) }, "not-checked", "claim"},
+		"claim in progress": {func(f *fixture) { f.fail(payment); f.claim(payment, 0, time.Now()) }, "not-checked", "claim"},
 		"expired claim": {
-			func(f *fixture) { f.fail(payment); f.claim(payment, time.Now().Add(-2*time.Hour)) }, "unsafe", "expired unfinished",
+			func(f *fixture) { f.fail(payment); f.claim(payment, 0, time.Now().Add(-2*time.Hour)) },
+			"unsafe", "expired unfinished",
+		},
+		"expired claim of a replay": {
+			func(f *fixture) { f.fail(payment); f.claim(payment, 1, time.Now().Add(-2*time.Hour)) },
+			"unsafe", "expired unfinished",
 		},
 		"older than the TTL": {func(f *fixture) { f.fail(payment, twoDaysOld) }, "unsafe", "kept for 24h"},
 		"the header's TTL wins": {

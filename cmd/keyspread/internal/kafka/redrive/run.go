@@ -189,6 +189,13 @@ func (r *run) replay(ctx context.Context, p *payload) error {
 			return err
 		}
 	}
+	if r.store.fate, err = r.Store.fateOf(ctx, message.Key, p.headers.Round); err != nil {
+		return err
+	}
+	// The dead letter of an undecodable duplicate, for example, does not show what happened to the event.
+	if r.store.fate.Class == deadletter.UnknownOutcome && r.store.fate.round >= p.headers.Round {
+		message.MaybeApplied = "the dedup store has an attempt that ended without a result"
+	}
 	message.Veto = func() error { return r.veto(ctx, p) }
 	replayer, err := deadletter.NewReplayer(r.queue, r.store, deadletter.ReplayerOptions{
 		Actor: actor, Clock: r.Now, Retention: r.TTL,

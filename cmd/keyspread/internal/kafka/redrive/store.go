@@ -14,13 +14,14 @@ import (
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
 	"github.com/keyspread/keyspread/bench/consumer/dedup/postgres"
 	"github.com/keyspread/keyspread/bench/consumer/dedup/redis"
+	"github.com/keyspread/keyspread/bench/consumer/outcome"
 	"github.com/keyspread/keyspread/bench/finding"
 )
 
 // A Store is what a consumer has processed. The idempotency check only reads it.
 type Store struct {
 	StoreOptions
-	peek     func(context.Context, dedup.Key, dedup.Time) (dedup.Record, bool, error)
+	peek     outcome.Peeker
 	history  historyFunc
 	identity string // see [dedup.Identity]
 	expires  bool   // A key of the lookup has a TTL.
@@ -162,26 +163,64 @@ func (s *Store) checkOwner(w *writer) error {
 		w.group, w.store, cmp.Or(s.identity, "unnamed"))
 }
 
+// A fate is what a store knows about an event. Package outcome explains the rounds.
+type fate struct {
+	outcome.Outcome     // of the newest round that has ended, or of the round that applied the event
+	round           int // of the Outcome
+
+	claimed bool       // A round has begun and has not ended.
+	expires dedup.Time // the end of the last lease, if claimed
+}
+
+// fateOf reads the rounds of an event whose dead letter has the given round. Its error wraps [dedup.ErrStoreDown].
+func (s *Store) fateOf(ctx context.Context, key dedup.Key, round int) (f fate, err error) {
+	ctx, cancel := context.WithTimeout(ctx, s.Timeout)
+	defer cancel()
+	// The claims come from the same reads as the outcomes. A second read could miss a round that has just ended.
+	peek := func(ctx context.Context, key dedup.Key, now dedup.Time) (dedup.Record, bool, error) {
+		record, found, err := s.peek(ctx, key, now)
+		if found && record.Outcome != dedup.Done {
+			f.claimed = true
+			f.expires = max(f.expires, record.Expires)
+		}
+		return record, found, err
+	}
+	// At time 0 no record has expired. An expired record that is still stored is evidence too.
+	if s.Lookup == "" {
+		f.Outcome, f.round, err = outcome.Last(ctx, peek, key, round+1, 0)
+	} else { // An application's own table has no rounds.
+		var record dedup.Record
+		record, _, err = peek(ctx, key, 0)
+		f.Outcome = outcome.Of(record)
+	}
+	if err != nil {
+		return f, fmt.Errorf("%w: %w", dedup.ErrStoreDown, err)
+	}
+	return f, nil
+}
+
 // A readOnly store answers a claim without making it, so that a dry run and a crash leave nothing in the consumer's
 // store. A claim would not protect the replay anyway: the consumer claims the key when the record arrives.
 type readOnly struct {
 	dedup.Store // nil, because the check only claims and releases
 	from        *Store
+	fate        fate          // of the event that is being checked
 	ttl         time.Duration // limits the history
 	retention   time.Duration // the history at the last claim
 }
 
-func (s *readOnly) Claim(ctx context.Context, key dedup.Key, now dedup.Time) (dedup.Claim, error) {
+func (s *readOnly) Claim(ctx context.Context, _ dedup.Key, now dedup.Time) (dedup.Claim, error) {
+	switch {
+	case s.fate.Kind == outcome.Applied:
+		return dedup.Claim{Outcome: dedup.Done}, nil
+	case s.fate.claimed && !dedup.Expired(s.fate.expires, now):
+		return dedup.Claim{Outcome: dedup.InProgress}, nil
+	}
 	ctx, cancel := context.WithTimeout(ctx, s.from.Timeout)
 	defer cancel()
-	// At time 0 no record has expired. An expired record that is still stored is evidence too.
-	r, found, err := s.from.peek(ctx, key, 0)
-	if err != nil || r.Outcome == dedup.Done || found && !dedup.Expired(r.Expires, now) {
-		return dedup.Claim{Outcome: r.Outcome}, err
-	}
 	history, err := s.from.history(ctx) // Redis may have restarted or evicted keys since the last claim.
 	s.retention = min(history, s.ttl)
-	return dedup.Claim{Outcome: dedup.Claimed, Token: 1, Lease: dedup.Forever, TookOver: found}, err
+	return dedup.Claim{Outcome: dedup.Claimed, Token: 1, Lease: dedup.Forever, TookOver: s.fate.claimed}, err
 }
 
 func (*readOnly) Release(context.Context, dedup.Key, dedup.Token, dedup.Time) error { return nil }

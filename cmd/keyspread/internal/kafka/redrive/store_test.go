@@ -9,10 +9,12 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"gotest.tools/v3/assert"
 
+	"github.com/keyspread/keyspread/bench/consumer/deadletter"
 	"github.com/keyspread/keyspread/bench/consumer/deadletter/headers"
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
 	"github.com/keyspread/keyspread/bench/consumer/dedup/postgres"
 	"github.com/keyspread/keyspread/bench/consumer/dedup/redis"
+	"github.com/keyspread/keyspread/bench/consumer/outcome"
 	"github.com/keyspread/keyspread/bench/servertest"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka/redrive"
 )
@@ -123,6 +125,45 @@ func TestRedisHistory(t *testing.T) {
 			assert.NilError(t, err)
 			defer f.options.Store.Close()
 			assert.Equal(t, f.states(f.run()), row.want)
+		})
+	}
+}
+
+func TestRounds(t *testing.T) {
+	applied, skipped := outcome.Outcome{Kind: outcome.Applied}, outcome.Outcome{Kind: outcome.Skipped}
+	declined := outcome.Outcome{Kind: outcome.DeadLetter, Class: deadletter.Rejected}
+	unknown := outcome.Outcome{Kind: outcome.DeadLetter, Class: deadletter.UnknownOutcome}
+	rows := []struct {
+		payment string
+		round   int // of the dead letter, whose own class is harmless
+		stored  []outcome.Outcome
+		want    string
+	}{
+		{"declined", 0, []outcome.Outcome{declined}, "replayed"},
+		{"skipped", 0, []outcome.Outcome{skipped}, "replayed"},
+		{"unknown", 0, []outcome.Outcome{unknown}, "unsafe"},
+		{"declined after a decision", 1, []outcome.Outcome{unknown, declined}, "replayed"},
+		{"applied later", 0, []outcome.Outcome{declined, declined, applied}, "already-done"},
+		{"applied earlier", 1, []outcome.Outcome{applied}, "already-done"},
+		{"claimed", 0, []outcome.Outcome{declined}, "not-checked"},
+	}
+	for name, open := range map[string]func(testing.TB) (dedup.Store, string){
+		"postgres": postgresStore, "redis": redisStore,
+	} {
+		t.Run(name, func(t *testing.T) {
+			f := newFixture(t)
+			var url string
+			f.store, url = open(t)
+			var want []string
+			for _, row := range rows {
+				f.fail(row.payment, func(_ *kgo.Record, l *headers.Letter) { l.Round = row.round })
+				f.end(row.payment, row.stored...)
+				want = append(want, row.want)
+			}
+			f.claim("claimed", 1, time.Now())
+			assert.NilError(t, f.open(storeAt(url)))
+			f.approveAll()
+			assert.Equal(t, f.states(f.run()), strings.Join(want, " "))
 		})
 	}
 }
