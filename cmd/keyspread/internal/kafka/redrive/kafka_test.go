@@ -71,7 +71,8 @@ func TestKafkaIncident(t *testing.T) {
 			}
 			b.awaitEnd(name+".dlt", 200)
 			b.down.Store(false)
-			b.pay(0, 12)
+			// Only a replay passes a dead letter, so the delayed retry has the address of the group.
+			b.pay(0, 12, headers.Address{Group: name})
 			b.awaitConsumer()
 
 			assert.Check(t, is.Contains(output("status", url), "has 200 unresolved records"))
@@ -304,16 +305,20 @@ func startBank(t *testing.T, cluster *servertest.Cluster, name string, store ded
 	return b
 }
 
-func (b *bank) pay(from, to int) {
+func (b *bank) pay(from, to int, addresses ...headers.Address) {
 	var records []*kgo.Record
 	for i := from; i < to; i++ {
 		amount := `"cents":100`
 		if 12 <= i && i < 15 {
 			amount = `"euros":"1.00"`
 		}
-		records = append(records, &kgo.Record{
+		r := &kgo.Record{
 			Topic: b.name, Key: fmt.Append(nil, "account-", i%40), Value: fmt.Appendf(nil, `{"id":"p-%d",%s}`, i, amount),
-		})
+		}
+		for _, address := range addresses {
+			headers.SetAddress(r, address)
+		}
+		records = append(records, r)
 	}
 	assert.NilError(b, b.cluster.Client.ProduceSync(b.Context(), records...).FirstErr())
 }
