@@ -10,7 +10,8 @@
 //
 // [Queue.Move] validates each transition and journals it before it takes effect. A record passes
 // through the values of [State], with the two checks in the queue's [Order]. A [Replayer] runs both. It checks
-// idempotency with the consumer's own lookup, in the consumer's own dedup store.
+// idempotency with the consumer's own lookup, in the consumer's own dedup store. The dead letters of package consumer
+// have rounds (see package outcome), so replay those with the command keyspread redrive.
 //
 // # Replay safety
 //

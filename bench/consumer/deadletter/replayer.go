@@ -1,6 +1,7 @@
 package deadletter
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"errors"
@@ -203,6 +204,10 @@ func (a *attempt) send(ctx context.Context, send Sender) (Disposition, error) {
 	return a.finish(last)
 }
 
+// OutcomePrefix begins the results with which package outcome completes the key of an event that was not applied.
+// A [Replayer] returns an error for such a key, because only a replay that names its round passes it.
+const OutcomePrefix = "keyspread:"
+
 // errFree makes the guard release its claim, so that the consumer can take it.
 var errFree = fmt.Errorf("the key is free: %w", dedup.ErrNotApplied)
 
@@ -210,6 +215,7 @@ var errFree = fmt.Errorf("the key is free: %w", dedup.ErrNotApplied)
 // done. The error wraps [dedup.ErrUnknownOutcome] if the store cannot prove either answer.
 func (a *attempt) lookUp(ctx context.Context) (done bool, err error) {
 	var verdict dedup.Verdict
+	var result []byte
 	var doubt error
 	origin := cmp.Or(min(a.record.Failure.Origin, a.record.Quarantined), a.message.Origin)
 	free := func(context.Context, dedup.Token) ([]byte, error) {
@@ -219,12 +225,15 @@ func (a *attempt) lookUp(ctx context.Context) (done bool, err error) {
 		return nil, errFree
 	}
 	if a.decision != nil {
-		verdict, _, err = a.guard.Do(ctx, a.message.Key, free)
+		verdict, result, err = a.guard.Do(ctx, a.message.Key, free)
 	} else {
-		verdict, _, err = a.guard.DoAtMostOnce(ctx, a.message.Key, origin, free)
+		verdict, result, err = a.guard.DoAtMostOnce(ctx, a.message.Key, origin, free)
 	}
 	if errors.Is(err, errFree) {
 		return false, doubt
+	}
+	if bytes.HasPrefix(result, []byte(OutcomePrefix)) {
+		return false, errors.New("package consumer has ended the event without applying it: use keyspread redrive")
 	}
 	return verdict == dedup.Skipped, err
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench/consumer/deadletter"
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
+	"github.com/keyspread/keyspread/bench/consumer/outcome"
 )
 
 // A fixture is a queue, a replayer, the consumer's dedup store and the original topic.
@@ -169,4 +170,15 @@ func TestResume(t *testing.T) {
 		f.wantReplay("a", row.payload, row.want)
 		assert.Equal(t, len(f.topic), row.sends, "%+v", row)
 	}
+}
+
+// The consumer loop has completed the key when it gave up. That must not archive the record as done.
+func TestDeadLetterOutcomeIsNotASuccess(t *testing.T) {
+	f := newFixture(t, deadletter.IdempotencyFirst)
+	f.arrive("a")
+	result := outcome.Outcome{Kind: outcome.DeadLetter}.Result()
+	assert.NilError(t, f.claims.Complete(t.Context(), dedup.Key("a"), f.claim("a"), result, f.now))
+	_, err := f.replay("a", "{}")
+	assert.ErrorContains(t, err, "keyspread redrive")
+	assert.Equal(t, f.record("a").Disposition, deadletter.Disposition(0))
 }

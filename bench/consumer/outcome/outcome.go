@@ -54,8 +54,8 @@ func Key(key dedup.Key, round int) dedup.Key {
 
 // A result begins with one of these, so that it differs from the results of other users of a [dedup.Guard].
 const (
-	skippedResult    = "keyspread:skipped"
-	deadLetterResult = "keyspread:dead-letter\x00" // The class, a zero byte and the error follow.
+	skippedResult    = deadletter.OutcomePrefix + "skipped"
+	deadLetterResult = deadletter.OutcomePrefix + "dead-letter\x00" // The class, a zero byte and the error follow.
 )
 
 // maxErrorBytes limits the size of an entry. A dead letter has no more of the error either.
