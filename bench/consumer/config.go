@@ -26,8 +26,10 @@ type Config struct {
 	// ID are processed once. The record key is rarely that ID, because it usually names a user or an account.
 	// The offset and the timestamp are not either, because a duplicate or a replay has new ones.
 	//
-	// It is called concurrently. After an error other than [ErrSkip], the record is dead-lettered with the class
-	// [deadletter.Undecodable].
+	// It is called concurrently, and its context ends after Timeout. The record waits and is tried again after a
+	// timeout, a network error, an error of the schema registry client [sr.Client] other than an unknown schema,
+	// and an error that is marked with [Temporary]. After any other error but [ErrSkip], the record is dead-lettered
+	// with the class [deadletter.Undecodable].
 	DedupKey func(context.Context, *kgo.Record) (dedup.Key, error)
 	Handler  Handler
 
@@ -44,7 +46,7 @@ type Config struct {
 	// and its record key waits until it returns.
 	Timeout time.Duration
 	// Attempts is how often the handler may fail for a record before it is dead-lettered. The default
-	// is 5. The count restarts after a restart or when the partition is reassigned.
+	// is 5. The count restarts after a restart or when the partition is reassigned. See also [Temporary].
 	Attempts int
 	// MinBackoff and MaxBackoff limit the delay between retries, which doubles each time and has a
 	// jitter of 50%. The defaults are 100 ms and 5 s.

@@ -9,7 +9,6 @@ import (
 	"slices"
 	"strings"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -79,10 +78,9 @@ type consumer struct {
 	scopePrefix dedup.Key
 	slow        time.Duration // how long a call may take before it is reported
 
-	unknownInARow atomic.Int64 // at-most-once calls with an unknown outcome since the last success
-	recent        recentValues
-	coarseKeyLog  rate.Sometimes
-	fetchLog      rate.Sometimes
+	recent       recentValues
+	coarseKeyLog rate.Sometimes
+	fetchLog     rate.Sometimes
 }
 
 func newConsumer(ctx context.Context, config Config, options []kgo.Opt) (*consumer, error) {

@@ -11,32 +11,32 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/keyspread/keyspread/bench/consumer/deadletter"
 	"github.com/keyspread/keyspread/bench/consumer/deadletter/headers"
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
 )
 
-// deadLetter publishes the dead letter of a task, and finishes the task once the broker has acknowledged it.
-func (w *worker) deadLetter(t *task, class deadletter.Class, cause error) bool {
-	letter := headers.Letter{
-		Group: w.Group, Class: class, Error: cause.Error(),
-		Scope: w.Scope, DedupKey: t.dedupKey, DedupTTL: w.Handler.dedupTTL,
-	}
-	w.backoff.Reset()
-	for {
-		err := w.publish(t, letter)
-		if err == nil {
-			break
+// deadLetter publishes the dead letter of a task, and finishes the task once the store knows that.
+func (w *worker) deadLetter(t *task) error {
+	class := t.outcome.Class
+	if !t.published {
+		letter := headers.Letter{
+			Group: w.Group, Class: class, Error: t.cause.Error(),
+			Scope: w.Scope, DedupKey: t.dedupKey, DedupTTL: w.Handler.dedupTTL, Round: t.round,
 		}
-		if !w.wait(t, fmt.Errorf("publishing the dead letter to %s failed: %w", w.DeadLetterTopic, err)) {
-			w.log(slog.LevelWarn, "record failed, and is left to the next owner", &t.record, "error", cause)
-			return false
+		if err := w.publish(t, letter); err != nil {
+			return fmt.Errorf("publishing the dead letter to %s failed: %w", w.DeadLetterTopic, err)
 		}
+		t.published = true
+		w.log(slog.LevelError, "record dead-lettered", &t.record, "class", class, "error", t.cause)
+		w.emit(t, Event{Kind: DeadLetter, Class: class, Err: t.cause})
 	}
-	w.scheduler.finish(w.job, []*task{t})
-	w.log(slog.LevelError, "record dead-lettered", &t.record, "class", class, "error", cause)
-	w.emit(t, Event{Kind: DeadLetter, Class: class, Err: cause})
-	return true
+	// Without this mark, a redelivery would add a dead letter that an operator has to resolve again.
+	w.step.enter(t.public(), "the dedup store")
+	if err := w.unlessFailOpen(w.mark(w.positionKey("published", t))); err != nil {
+		return err
+	}
+	w.scheduler.finish(w.job, []*task{t}, false)
+	return nil
 }
 
 // publish makes one attempt to publish a dead letter. If that is too large, it publishes a reference instead.
@@ -45,8 +45,8 @@ func (w *worker) publish(t *task, letter headers.Letter) (err error) {
 	ctx, cancel := context.WithTimeout(w.work, storeTimeout)
 	defer cancel()
 	letter.Store, err = dedup.Identity(ctx, w.Handler.store)
-	if err != nil && !w.Handler.failOpen {
-		return fmt.Errorf("%w: %w", dedup.ErrStoreDown, err)
+	if err := w.unlessFailOpen(storeError(err)); err != nil {
+		return err
 	}
 
 	// One letter at a time, because the client fails all that are buffered if the broker rejects one.
@@ -55,9 +55,10 @@ func (w *worker) publish(t *task, letter headers.Letter) (err error) {
 		return err
 	}
 	defer w.publishing.Release(1)
-	err = w.client.ProduceSync(w.work, headers.DeadLetter(w.DeadLetterTopic, &t.record, letter)).FirstErr()
+	traced := w.contextOf(t) // The client's hooks then link the dead letter to its record.
+	err = w.client.ProduceSync(traced, headers.DeadLetter(w.DeadLetterTopic, &t.record, letter)).FirstErr()
 	if errors.Is(err, kerr.MessageTooLarge) || errors.Is(err, kerr.RecordListTooLarge) {
-		err = w.client.ProduceSync(w.work, headers.Reference(w.DeadLetterTopic, &t.record, letter)).FirstErr()
+		err = w.client.ProduceSync(traced, headers.Reference(w.DeadLetterTopic, &t.record, letter)).FirstErr()
 		if err == nil {
 			w.log(slog.LevelWarn, "the dead letter only refers to its record, which is too large for it; "+
 				"replay it before the record expires", &t.record, "bytes", t.bytes)

@@ -38,10 +38,11 @@
 // By default each partition has one thread, which processes its records in order. With Config.Concurrency, a free
 // thread takes the oldest record whose record key is not in progress, as strategy.Threads simulates.
 // So a hot partition can use all threads, but a hot key only one. A record holds up the later records of its
-// key through all its retries and waits. It lends its thread to other keys while it waits for a claim.
+// key through all its retries and waits, and nothing else: it has no thread while it waits, and the retries of all
+// keys together get at most half of the threads.
 //
 // After a crash or a rebalance, all records after the first unfinished one are delivered again. The store
-// recognises those that were processed, so members with threads must share it.
+// recognises those that were processed, skipped or dead-lettered, so members with threads must share it.
 //
 // Memory is bounded whatever the lag is. A partition is paused when it has 10,000 unfinished records, when it
 // is 100,000 records ahead of its first unfinished one, or when it has used its share of 64 MiB, but at least
@@ -53,21 +54,33 @@
 //	the handler returns an error          retry up to Config.Attempts, then dead-letter; but see AtMostOnce
 //	the handler exceeds Config.Timeout    the same, once it has returned
 //	the error is Permanent, or a panic    dead-letter at once
-//	Config.DedupKey fails                 dead-letter at once, as undecodable
+//	the error is Temporary                wait
+//	Config.DedupKey meets an outage       wait
+//	Config.DedupKey fails otherwise       dead-letter at once, as undecodable
 //	another member has claimed the key    wait until its claim ends or its lease expires
 //	the store is down                     wait, unless the policy is fail-open
 //	the dead letter cannot be published   wait
 //
 // Waiting does not count towards Config.Attempts, and is never silent. Each partition that waits logs the reason
-// about every 10 s. By default the retries of a record last about 1.5 s. Raise Config.Attempts to outlast an
-// outage of the handler's own dependencies.
+// about every 10 s. By default the retries of a record last about 1.5 s, so mark an outage of the handler's own
+// dependencies with [Temporary]. If 32 records of a partition fail in a row, the partition tries only one new record
+// per Config.MinBackoff, until a record succeeds.
 //
 // A dead letter has the class unknown-outcome if an attempt outside a transaction may have had an effect. With
 // [AtLeastOnce], that means a timeout, a cancellation, a panic or a claim that expired unfinished. A panic in
-// a transaction has the class defect. Package headers describes the format. Dead letters are published at least
-// once: a record that is delivered again may be dead-lettered again, or succeed after later records of its key.
+// a transaction has the class defect. Package headers describes the format.
 //
-// A replay by keyspread redrive names the group that failed. Other groups skip it, unless the topic is compacted.
+// # Dead letters and skips are final
+//
+// Suppose that a payment is declined and dead-lettered, the cause goes away, and the consumer restarts from an earlier
+// offset. The payment does not reach the handler again, because the store has its outcome. Neither does a duplicate
+// from the producer, which gets a dead letter of its own. Only a replay by keyspread redrive passes a dead letter, and
+// only the first replay of it. Package outcome explains how.
+//
+// A skip takes one entry in the store, and a dead letter two. They expire like the entries of processed events. If
+// Config.DedupKey found no key, the outcome is kept for at least half the TTL. A crash can repeat a dead letter.
+//
+// A replay names the group that failed. Other groups skip it, unless the topic is compacted.
 //
 // Logs identify a record by topic, partition and offset. They include the errors of the handler and of
 // Config.DedupKey, so keep personal data out of those.

@@ -4,14 +4,19 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net"
+	"net/http"
+	"net/url"
 	"runtime/debug"
 	"time"
+
+	"github.com/twmb/franz-go/pkg/sr"
 
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
 )
 
-// ErrSkip is returned by a handler or by Config.DedupKey for a record that needs no processing. Its offset is
-// committed, without a dead letter or an entry in the store. A transaction is rolled back.
+// ErrSkip is returned by a handler or by Config.DedupKey for a record that needs no processing. A transaction is rolled
+// back, and there is no dead letter. A skip is final, so it takes an entry in the store, as a success does.
 var ErrSkip = NotApplied(errors.New("skip this record"))
 
 // Permanent marks an error of a handler, so that the record is dead-lettered without further attempts.
@@ -27,6 +32,39 @@ func Permanent(err error) error {
 type permanentError struct{ error }
 
 func (e permanentError) Unwrap() error { return e.error }
+
+// Temporary marks an error of a handler or of Config.DedupKey that will go away, such as an outage of a service. The
+// record waits for as long as that takes, and the error does not count towards Config.Attempts. With [AtMostOnce], an
+// error of the handler must also be marked with [NotApplied]. It returns nil if err is nil.
+func Temporary(err error) error {
+	if err == nil {
+		return nil
+	}
+	return temporaryError{err}
+}
+
+type temporaryError struct{ error }
+
+func (e temporaryError) Unwrap() error { return e.error }
+
+// isTemporary lets [Permanent] and [ErrSkip] win, because they can only have been added on purpose.
+func isTemporary(err error) bool {
+	_, temporary := errors.AsType[temporaryError](err)
+	_, permanent := errors.AsType[permanentError](err)
+	return temporary && !permanent && !errors.Is(err, ErrSkip)
+}
+
+// isOutage reports whether err says that a service has not answered, and nothing about the record.
+func isOutage(err error) bool {
+	if response, ok := errors.AsType[*sr.ResponseError](err); ok {
+		return response.StatusCode != http.StatusNotFound // Only an unknown schema ID can be the record's fault.
+	}
+	if request, ok := errors.AsType[*url.Error](err); ok {
+		return request.Op != "parse" // url.Parse has the same type of error as an HTTP request.
+	}
+	_, network := errors.AsType[net.Error](err) // includes context.DeadlineExceeded
+	return network
+}
 
 // NotApplied marks an error of a handler after which it is certain that nothing happened, such as a refused
 // connection. [AtMostOnce] retries no other error. For one that a retry cannot cure, such as a declined card,

@@ -3,7 +3,6 @@ package consumer
 import (
 	"cmp"
 	"context"
-	"crypto/sha256"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -25,9 +24,12 @@ type Record struct {
 // A Handler is a function that processes records, together with its dedup store and its guarantee. Create one
 // with [AtLeastOnce], [AtMostOnce], [ExactlyOnce] or [ExactlyOnceBatch]. [Run] reports invalid arguments.
 //
-// The function is called concurrently, and should return when its context ends.
+// The function is called concurrently, and should return when its context ends. That context has the values of the
+// context of Run and of [kgo.Record.Context], where hooks such as kotel's put the span of the record. A batch has
+// several spans, so its function must take them from its records.
 type Handler struct {
-	// attempt either finishes all the tasks, or finishes none and returns an error.
+	// attempt finishes the tasks, except those of which the store has another outcome than a success. An error of
+	// the handler finishes none.
 	attempt   func(*worker, []*task) error
 	guarantee guarantee
 	invalid   error
@@ -36,8 +38,9 @@ type Handler struct {
 	lifetimes    dedup.Lifetimes // zero if unknown
 	dedupTTL     time.Duration   // for dead letters
 	failOpen     bool
-	batchSize    int // 0 without transactions
-	transactions int // how many may be open at a time
+	inMemory     bool // The store never blocks, and may not keep results.
+	batchSize    int  // 0 without transactions
+	transactions int  // how many may be open at a time
 }
 
 type guarantee uint8
@@ -80,9 +83,9 @@ func AtLeastOnce(store dedup.Store, policy dedup.FailurePolicy, handle func(cont
 // AtMostOnce calls handle again only after an error that is marked with [NotApplied]. Any other error has an
 // unknown outcome, and the record is dead-lettered. So is a record whose earlier call was interrupted, or that is
 // older than the TTL of the store; see [dedup.Guard.DoAtMostOnce]. The age counts from [headers.Produced].
-// A replay gets one more call if an operator has confirmed that it was not applied; see [headers.Address].
+// A replay gets one more call if an operator has confirmed that the last one was not applied; see [headers.Address].
 //
-// Unknown outcomes in a row slow the consumer down, to one call per thread and Config.MaxBackoff.
+// Unknown outcomes in a row slow their partition down, to at most one call per Config.MaxBackoff, until one succeeds.
 // Records wait while the store is down. The store must have a positive [dedup.Guard.Retention].
 func AtMostOnce(store dedup.Store, handle func(context.Context, Record) error) Handler {
 	return guarded(store, dedup.FailClosed, atMostOnce, handle)
@@ -108,13 +111,19 @@ func guarded(
 	}
 	h := Handler{guarantee: guarantee, store: store, dedupTTL: guard.CompletionTTL(), failOpen: policy == dedup.FailOpen}
 	h.lifetimes, _ = dedup.LifetimesOf(store)
+	h.inMemory = inMemory(store)
 	h.attempt = func(w *worker, tasks []*task) error { return w.attemptGuarded(guard, tasks[0], handle) }
 	return h
 }
 
+func inMemory(store dedup.Store) bool {
+	_, neverBlocks := store.(interface{ NeverBlocks() })
+	return neverBlocks
+}
+
 // bounded adds a timeout to a store that can block.
 func bounded(store dedup.Store, guarantee guarantee) (dedup.Store, error) {
-	if _, inMemory := store.(interface{ NeverBlocks() }); inMemory {
+	if inMemory(store) {
 		return store, nil
 	}
 	timeout := storeTimeout
@@ -129,69 +138,48 @@ func bounded(store dedup.Store, guarantee guarantee) (dedup.Store, error) {
 func (w *worker) attemptGuarded(guard *dedup.Guard, t *task, handle func(context.Context, Record) error) (err error) {
 	effect := func(_ context.Context, token dedup.Token) ([]byte, error) {
 		t.token = token
+		if t.filtered {
+			return nil, nil
+		}
 		return nil, w.call(t, func(ctx context.Context) error { return handle(ctx, t.public()) })
 	}
 	var verdict dedup.Verdict
-	if w.Handler.guarantee == atMostOnce {
-		verdict, err = w.doAtMostOnce(guard, t, effect)
+	if w.Handler.guarantee == atMostOnce && !t.filtered {
+		verdict, _, err = guard.DoAtMostOnce(w.work, t.storeKey, origin(t), effect)
 	} else {
-		verdict, _, err = guard.Do(w.work, t.scopedKey, effect)
+		verdict, _, err = guard.Do(w.work, t.storeKey, effect)
 	}
 	switch verdict {
 	case dedup.Wait:
 		return err
 	case dedup.Skipped:
-		w.finish(Duplicate, t)
-		return nil
+		return w.recallDone(t)
 	}
-	w.unknownInARow.Store(0)
 	w.finish(Processed, t)
 	if verdict == dedup.Unprotected && !w.Handler.failOpen {
 		err = w.retryCompletion(t, err)
 	}
-	if err != nil {
+	if err != nil && !t.filtered {
 		w.log(slog.LevelWarn, "record processed, but a duplicate is possible", &t.record, "error", err)
 	}
 	return nil
 }
 
-// doAtMostOnce applies an effect that has never been applied, according to the store or to an operator.
-func (w *worker) doAtMostOnce(guard *dedup.Guard, t *task, effect dedup.Effect) (verdict dedup.Verdict, err error) {
-	a, _ := headers.AddressOf(&t.record)
-	// An equal scope is not enough here, because unrelated groups can have one in different stores.
-	if a.NotApplied.IsZero() || a.Group != w.Group && a.Group != w.Scope {
-		verdict, _, err = guard.DoAtMostOnce(w.work, t.scopedKey, origin(t), effect)
-		return verdict, err
-	}
-	// The operator's word covers only earlier calls. It has a dedup key of its own, so that a redelivery of the replay
-	// cannot use it again. No scope has a slash.
-	decided := dedup.Time(a.NotApplied.UnixNano())
-	decision := fmt.Appendf(nil, "not-applied/%d/%x", decided, sha256.Sum256(t.scopedKey))
-	verdict, _, err = guard.Do(w.work, t.scopedKey, func(ctx context.Context, token dedup.Token) ([]byte, error) {
-		t.token = token
-		once := func(ctx context.Context, _ dedup.Token) ([]byte, error) { return effect(ctx, token) }
-		if verdict, _, err := guard.DoAtMostOnce(ctx, decision, decided, once); !verdict.Acknowledge() {
-			return nil, err
-		}
-		return nil, nil
-	})
-	return verdict, err
-}
-
-// origin returns when a record was first produced, or 0 if that is unknown.
+// origin returns since when the store must remember a task's event, or 0 if that is unknown. That is when the record
+// was first produced, or when an operator confirmed that it was not applied.
 func origin(t *task) dedup.Time {
-	produced := headers.Produced(&t.record)
-	if produced.IsZero() {
+	since := cmp.Or(t.decided, headers.Produced(&t.record))
+	if since.IsZero() {
 		return 0
 	}
-	return dedup.Time(produced.UnixNano())
+	return dedup.Time(since.UnixNano())
 }
 
 // retryCompletion records an effect once the store is back, so that an outage causes no duplicate.
 func (w *worker) retryCompletion(t *task, err error) error {
 	for err != nil && !errors.Is(err, dedup.ErrLost) && w.wait(t, err) {
 		w.step.enter(t.public(), "the dedup store")
-		err = w.Handler.store.Complete(w.work, t.scopedKey, t.token, nil, dedup.Now())
+		err = w.Handler.store.Complete(w.work, t.storeKey, t.token, nil, dedup.Now())
 	}
 	return err
 }
@@ -225,7 +213,8 @@ func ExactlyOnce[Tx any](store TxStore[Tx], handle func(context.Context, Tx, Rec
 // A batch does not wait for more records to arrive.
 //
 // After an error, the batch is rolled back and tried again in halves. So the error need not say which record
-// caused it. Only a record that fails alone is retried, dead-lettered or, after [ErrSkip], skipped.
+// caused it. Only a record that fails alone is retried, dead-lettered or, after [ErrSkip], skipped. With
+// Config.Concurrency, the other keys of the batch do not wait for its retries.
 //
 // Batches run in parallel, and a deadlock between two costs a second. If they can update the same rows, lock those
 // in a fixed order first, with SELECT … ORDER BY id FOR UPDATE.
@@ -238,7 +227,8 @@ func ExactlyOnceBatch[Tx any](store TxStore[Tx], size int, handle func(context.C
 	case size < 1:
 		return Handler{invalid: fmt.Errorf("the batch size is %d: must be positive, such as 500", size)}
 	}
-	h := Handler{guarantee: exactlyOnce, store: store, dedupTTL: store.Retention(), batchSize: size}
+	h := Handler{guarantee: exactlyOnce, dedupTTL: store.Retention(), batchSize: size}
+	h.store, h.invalid = bounded(store, exactlyOnce) // for the calls outside a transaction
 	h.lifetimes, _ = dedup.LifetimesOf(store)
 	h.transactions = store.MaxTransactions()
 	h.attempt = func(w *worker, tasks []*task) error { return attemptInTransaction(w, store, tasks, handle) }
@@ -248,26 +238,30 @@ func ExactlyOnceBatch[Tx any](store TxStore[Tx], size int, handle func(context.C
 func attemptInTransaction[Tx any](
 	w *worker, store TxStore[Tx], tasks []*task, handle func(context.Context, Tx, []Record) error,
 ) error {
-	keys := make([]dedup.Key, len(tasks))
-	for i, t := range tasks {
-		keys[i] = t.scopedKey
-	}
 	var processed []*task
 	isFresh := make([]bool, len(tasks))
 	effect := func(tx Tx, fresh []int) error {
 		var records []Record
+		var first *task // of the records
 		for _, i := range fresh {
+			t := tasks[i]
 			isFresh[i] = true
-			processed = append(processed, tasks[i])
-			records = append(records, tasks[i].public())
+			processed = append(processed, t)
+			if !t.filtered {
+				first = cmp.Or(first, t)
+				records = append(records, t.public())
+			}
 		}
-		return w.call(processed[0], func(ctx context.Context) error {
+		if first == nil {
+			return nil
+		}
+		return w.call(first, func(ctx context.Context) error {
 			err := handle(ctx, tx, records)
 			// A late call fails even if it succeeds, because the server may have ended its transaction.
 			return cmp.Or(err, ctx.Err())
 		})
 	}
-	err := store.Transact(w.owned, keys, dedup.Now(), effect)
+	err := store.Transact(w.owned, storeKeys(tasks), dedup.Now(), effect)
 	if errors.Is(err, dedup.ErrAborted) {
 		return handlerError{err}
 	}
@@ -275,10 +269,11 @@ func attemptInTransaction[Tx any](
 		return err
 	}
 	w.finish(Processed, processed...)
+	var done []*task
 	for i, t := range tasks {
 		if !isFresh[i] {
-			w.finish(Duplicate, t)
+			done = append(done, t)
 		}
 	}
-	return nil
+	return w.recallDone(done...)
 }

@@ -15,7 +15,7 @@ type Hook interface {
 // An Event is a step in the processing of one record.
 type Event struct {
 	Kind Kind
-	// Record has no DedupKey if Config.DedupKey returned an error.
+	// Record has no DedupKey if Config.DedupKey returned an error, or was not called.
 	Record Record
 	// Elapsed is the time since a thread took the record or its batch.
 	Elapsed time.Duration
@@ -31,12 +31,12 @@ type Kind string
 // Each delivery of a record ends with one of the first four kinds, unless a rebalance or a shutdown interrupts it.
 const (
 	Processed  Kind = "processed"   // The handler succeeded.
-	Duplicate  Kind = "duplicate"   // The dedup key was processed before.
+	Duplicate  Kind = "duplicate"   // The event was processed before, or the record has its dead letter.
 	Skipped    Kind = "skipped"     // See [ErrSkip]. A replay for another group is skipped too.
 	DeadLetter Kind = "dead-letter" // The broker acknowledged the dead letter.
 	Retry      Kind = "retry"       // The handler failed and will be called again.
 	Split      Kind = "split"       // A batch failed and is tried again in halves. The event names its first record.
-	// Waiting repeats while a claim, the store, the dead-letter topic or a slow handler holds up a record.
-	// For a batch, it names the first record.
+	// Waiting repeats while a claim, the store, the dead-letter topic, a [Temporary] error or a slow handler holds up
+	// a record. For a batch, it names the first record.
 	Waiting Kind = "waiting"
 )

@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"container/list"
 	"context"
+	"errors"
 	"slices"
 	"strings"
 	"time"
@@ -12,7 +13,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"golang.org/x/time/rate"
 
+	"github.com/keyspread/keyspread/bench/consumer/deadletter"
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
+	"github.com/keyspread/keyspread/bench/consumer/outcome"
 	"github.com/keyspread/keyspread/bench/internal/minheap"
 )
 
@@ -22,10 +25,18 @@ type task struct {
 	bytes  int
 
 	// The job sets these.
-	dedupKey, scopedKey dedup.Key   // The first is the end of the second.
+	dedupKey, scopedKey dedup.Key   // The first is the end of the second. Both are nil for a keyless record.
+	round               int         // of the event; see package outcome
+	storeKey            dedup.Key   // of that round, or of the position of a keyless record
+	decided             time.Time   // when an operator confirmed that the previous round was not applied
 	token               dedup.Token // of the last claim outside a transaction
-	failures            int         // of the handler
+	failures, attempts  int         // of the handler; temporary errors count only as failures
 	unknown             bool        // An attempt has an unknown outcome.
+	waited, finished    bool
+	// Config.DedupKey has skipped the record. Its position is completed like the key of any other record, only without
+	// a call of the handler, so that it can be part of a batch.
+	filtered bool
+	ending
 
 	// Ordered tasks with the same key run one after the other.
 	ordered bool
@@ -35,6 +46,39 @@ type task struct {
 	index   int64           // position among the records of the assignment
 	before  kgo.EpochOffset // what may be committed while this is the first unfinished task
 	element *list.Element   // in the unfinished tasks
+	block   *block
+}
+
+// An ending is the progress of a task that will not reach the handler again.
+type ending struct {
+	outcome outcome.Outcome
+	cause   error // of a dead letter
+
+	stored    bool
+	recalled  bool // Another delivery has stored the outcome.
+	published bool
+}
+
+func (t *task) hasEnded() bool  { return t.outcome.Kind != outcome.None }
+func (t *task) isPending() bool { return !t.finished }
+
+// fail ends a task with a dead letter.
+func (t *task) fail(class deadletter.Class, cause error) {
+	t.outcome = outcome.Outcome{Kind: outcome.DeadLetter, Class: class, Error: cause.Error()}
+	t.cause = cause
+}
+
+// recall ends a task with the outcome of another delivery.
+func (t *task) recall(o outcome.Outcome) {
+	t.ending = ending{outcome: o, stored: true, recalled: true}
+	if o.Kind == outcome.DeadLetter {
+		t.cause = errors.New("an earlier delivery of this event failed, and only a replay passes that: " + o.Error)
+	}
+}
+
+// sharesKey reports whether two tasks of a partition must run one after the other.
+func (t *task) sharesKey(other *task) bool {
+	return t == other || t.ordered && other.ordered && t.key == other.key
 }
 
 // newTask copies r, because even a small record keeps its whole fetch response in memory.
@@ -43,14 +87,23 @@ func newTask(r *kgo.Record, byKey bool) *task {
 	if byKey {
 		t.key = string(r.Key)
 	}
-	t.record.Key = bytes.Clone(r.Key)
-	t.record.Value = bytes.Clone(r.Value)
+	data := slices.Concat(r.Key, r.Value) // one allocation for both
+	t.record.Key = copyOf(r.Key, data[:len(r.Key)])
+	t.record.Value = copyOf(r.Value, data[len(r.Key):])
 	t.record.Headers = slices.Clone(r.Headers)
 	for i, h := range r.Headers {
 		t.record.Headers[i] = kgo.RecordHeader{Key: strings.Clone(h.Key), Value: bytes.Clone(h.Value)}
 		t.bytes += len(h.Key) + len(h.Value)
 	}
 	return t
+}
+
+// copyOf returns copied, which has the bytes of original, and keeps the difference between null and empty.
+func copyOf(original, copied []byte) []byte {
+	if len(original) == 0 {
+		return bytes.Clone(original)
+	}
+	return slices.Clip(copied)
 }
 
 func (t *task) public() Record { return Record{Record: &t.record, DedupKey: t.dedupKey} }
@@ -100,9 +153,8 @@ func (q *queue) add(t *task) {
 	q.ready.Push(t)
 }
 
-// take returns up to n tasks in the order of their offsets. Their keys are in progress until release.
-func (q *queue) take(n int) []*task {
-	var tasks []*task
+// take fills an empty slice with up to n tasks, in the order of their offsets. Their keys are in progress until release.
+func (q *queue) take(tasks []*task, n int) []*task {
 	for len(tasks) < n && q.ready.Len() > 0 {
 		t := q.ready.Pop()
 		tasks = append(tasks, t)
@@ -110,9 +162,20 @@ func (q *queue) take(n int) []*task {
 			tasks = append(tasks, q.takeWaiting(t.key, n-len(tasks))...)
 		}
 	}
-	slices.SortFunc(tasks, func(a, b *task) int { return cmp.Compare(a.arrival, b.arrival) })
+	slices.SortFunc(tasks, byArrival)
 	return tasks
 }
+
+// takeNewest returns the ready task that has arrived last. Its key is in progress until release.
+func (q *queue) takeNewest() *task {
+	slices.SortFunc(q.ready.Items, byArrival) // A sorted slice is a heap too.
+	last := q.ready.Len() - 1
+	t := q.ready.Items[last]
+	q.ready.Items = slices.Delete(q.ready.Items, last, last+1)
+	return t
+}
+
+func byArrival(a, b *task) int { return cmp.Compare(a.arrival, b.arrival) }
 
 // takeWaiting removes up to n of the tasks that wait for a key.
 func (q *queue) takeWaiting(key string, n int) []*task {
@@ -132,12 +195,33 @@ func (q *queue) release(tasks []*task) {
 			continue
 		}
 		released[t.key] = true
-		if next := q.takeWaiting(t.key, 1); len(next) > 0 {
-			q.ready.Push(next[0])
-		} else {
+		later := q.waiting[t.key]
+		if len(later) == 0 {
 			delete(q.waiting, t.key)
+			continue
+		}
+		q.ready.Push(later[0])
+		later[0] = nil // frees the record once it is finished
+		q.waiting[t.key] = later[1:]
+	}
+}
+
+// handBack releases the keys of some tasks of a job. Those that are unfinished come first again.
+func (q *queue) handBack(tasks []*task) {
+	unfinished := map[string][]*task{}
+	for _, t := range tasks {
+		switch {
+		case t.finished:
+		case t.ordered:
+			unfinished[t.key] = append(unfinished[t.key], t)
+		default:
+			q.ready.Push(t)
 		}
 	}
+	for key, earlier := range unfinished {
+		q.waiting[key] = append(earlier, q.waiting[key]...)
+	}
+	q.release(tasks)
 }
 
 // dropQueued drops the tasks that no job has taken. They stay unfinished, so no commit passes them.
@@ -169,6 +253,12 @@ type assignment struct {
 	bytes       int       // of the unfinished tasks
 	added       int64
 	end, marked kgo.EpochOffset // after the last task, and what was last marked for a commit
+	block       *block          // of the last task
+
+	// See scheduler.throttle.
+	failedInARow int
+	throttled    bool
+	holds        int // A throttled partition starts a job only if no delay or other probe holds it back.
 }
 
 func newAssignment(shutdown context.Context, grace time.Duration) *assignment {
@@ -193,6 +283,10 @@ func (a *assignment) add(t *task) {
 		// The start is committed too. Otherwise a new group that starts at the end would do so again after a restart.
 		a.end = kgo.EpochOffset{Epoch: t.record.LeaderEpoch, Offset: t.record.Offset}
 	}
+	if index := t.record.Offset / blockOffsets; a.block == nil || a.block.index != index {
+		a.block = &block{index: index}
+	}
+	t.block = a.block
 	t.index = a.added
 	t.before = a.end
 	t.element = a.unfinished.PushBack(t)

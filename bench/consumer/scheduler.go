@@ -33,7 +33,8 @@ type scheduler struct {
 	grace     time.Duration
 
 	threads *semaphore.Weighted
-	// A try for a locked key or row takes time. Jobs that try again get half the threads, so that others can run.
+	// A try that fails can take long, for example until a timeout. Jobs that try again get half the threads, so that
+	// others can run.
 	contenders *semaphore.Weighted
 	running    sync.WaitGroup // includes jobs that outlasted the grace period
 
@@ -118,7 +119,14 @@ func (s *scheduler) next() *job {
 	if q == nil || s.shutdown.Err() != nil || !s.threads.TryAcquire(1) {
 		return nil
 	}
-	j := &job{assignment: q.assignment, queue: q, tasks: q.take(s.batchSize), began: time.Now(), hasThread: true}
+	j := &job{assignment: q.assignment, queue: q, began: time.Now(), hasThread: true}
+	if j.throttled {
+		j.tasks = []*task{q.takeNewest()}
+		j.isProbe = true
+		j.holds++
+	} else {
+		j.tasks = q.take(j.single[:0], s.batchSize)
+	}
 	j.assignment.jobs++
 	s.jobs[j] = struct{}{}
 	return j
@@ -128,17 +136,28 @@ func (s *scheduler) next() *job {
 func (s *scheduler) oldestReady() *queue {
 	var oldest *queue
 	for _, q := range s.assigned {
-		if q.ready.Len() > 0 && (oldest == nil || q.ready.Items[0].arrival < oldest.ready.Items[0].arrival) {
+		if q.ready.Len() == 0 || q.assignment.throttled && q.assignment.holds > 0 {
+			continue
+		}
+		if oldest == nil || q.ready.Items[0].arrival < oldest.ready.Items[0].arrival {
 			oldest = q
 		}
 	}
 	return oldest
 }
 
-// finish allows the offsets of some tasks of a job to be committed.
-func (s *scheduler) finish(j *job, tasks []*task) {
+// finish allows the offsets of some tasks of a job to be committed. Recovered means that the tasks show that their
+// partition has no outage.
+func (s *scheduler) finish(j *job, tasks []*task, recovered bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	for _, t := range tasks {
+		t.finished = true
+	}
+	if recovered {
+		j.failedInARow = 0
+		j.throttled = false
+	}
 	if j.assignment != j.queue.assignment {
 		return // The grace period is over, so the records belong to the next owner.
 	}
@@ -154,29 +173,68 @@ func (s *scheduler) end(j *job) {
 	j.queue.release(j.tasks)
 	j.assignment.jobs--
 	j.assignment.abortIfIdle()
-	s.endContention(j)
+	s.vacate(j)
+}
+
+// vacate frees what a job shares with other keys.
+func (s *scheduler) vacate(j *job) {
+	if j.isProbe {
+		j.isProbe = false
+		j.holds--
+	}
 	if j.hasThread {
+		j.hasThread = false
 		s.threads.Release(1)
+	}
+	if j.contends {
+		s.dispatch() // New records go first, or the next retry could take the only thread again.
+		j.contends = false
+		s.contenders.Release(1)
 	}
 }
 
-// yield lends the thread of a job to other keys while wait runs. The job keeps its keys. It has a thread again
-// afterwards, unless it was stopped, and counts as a contender until endContention.
-func (s *scheduler) yield(j *job, wait func()) {
+// yield runs wait, while the job keeps only the key of one task. Other jobs take its thread and its other tasks.
+// The job has a thread again afterwards, unless it was stopped, and then counts as a contender.
+func (s *scheduler) yield(j *job, waiting *task, wait func()) {
 	s.mu.Lock()
-	s.threads.Release(1)
+	if j.stopped() { // The queue has dropped its tasks, and must not get any back.
+		s.mu.Unlock()
+		return
+	}
+	others := slices.DeleteFunc(slices.Clone(j.tasks), waiting.sharesKey)
+	j.tasks = slices.DeleteFunc(slices.Clone(j.tasks), func(t *task) bool { return !waiting.sharesKey(t) })
+	j.queue.handBack(others)
+	s.vacate(j)
 	s.dispatch()
 	s.mu.Unlock()
+
 	wait()
 	j.contends = s.contenders.Acquire(j.owned, 1) == nil
 	j.hasThread = j.contends && s.threads.Acquire(j.owned, 1) == nil
 }
 
-func (s *scheduler) endContention(j *job) {
-	if j.contends {
-		j.contends = false
-		s.contenders.Release(1)
+// throttle counts a failed record of a job's partition. It returns the delay for the number of such records in a row.
+//
+// A delay other than 0 throttles the partition until a record recovers it. The partition then starts one probe at a
+// time, and none during a delay. A probe is the newest record, because the oldest ones may all have the same fault.
+func (s *scheduler) throttle(j *job, delayAfter func(inARow int) time.Duration) time.Duration {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	a := j.assignment
+	a.failedInARow++
+	delay := delayAfter(a.failedInARow)
+	if delay == 0 {
+		return 0
 	}
+	a.throttled = true
+	a.holds++
+	time.AfterFunc(delay, func() {
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		a.holds--
+		s.dispatch()
+	})
+	return delay
 }
 
 // The limits of a partition's buffer.
@@ -266,5 +324,18 @@ type job struct {
 	began     time.Time
 	hasThread bool
 	contends  bool
+	isProbe   bool
 	step      step
+
+	// Most jobs have one record. These fields save two allocations for each.
+	single [1]*task
+	worker worker
+}
+
+// pending returns the tasks from the first unfinished one on. A few of the later ones may be finished.
+func (j *job) pending() []*task {
+	if first := slices.IndexFunc(j.tasks, (*task).isPending); first >= 0 {
+		return j.tasks[first:]
+	}
+	return nil
 }

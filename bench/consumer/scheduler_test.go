@@ -38,7 +38,7 @@ func startScheduler(ctx context.Context, threads int, source source, handle func
 	var s *scheduler
 	s = newScheduler(ctx, Config{Concurrency: threads}, source, func(j *job) {
 		handle(&j.tasks[0].record)
-		s.finish(j, j.tasks)
+		s.finish(j, j.tasks, true)
 	})
 	return s
 }

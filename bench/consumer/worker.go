@@ -13,107 +13,98 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/keyspread/keyspread/bench/consumer/deadletter"
-	"github.com/keyspread/keyspread/bench/consumer/deadletter/headers"
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
+	"github.com/keyspread/keyspread/bench/consumer/outcome"
 )
 
 // A worker takes the records of one job through their attempts.
-//
-// Its methods that return a bool return false if the job was stopped before their records were finished.
-// No later record of the job may run then, because it could overtake one with the same key.
 type worker struct {
 	*consumer
 	*job
 	backoff backoff.ExponentialBackOff
 }
 
+// process returns when the records of a job are finished or handed back, or when the job is stopped. No later record
+// may run after a stop, because it could overtake one with the same key.
 func (c *consumer) process(j *job) {
-	w := &worker{consumer: c, job: j}
+	j.worker = worker{consumer: c, job: j}
+	w := &j.worker
 	w.backoff = backoff.ExponentialBackOff{
 		InitialInterval: c.MinBackoff, MaxInterval: c.MaxBackoff, Multiplier: 2, RandomizationFactor: 0.5,
 	}
-	var valid []*task
-	for _, t := range j.tasks {
-		switch err := w.readKey(t); {
-		case err == nil:
-			valid = append(valid, t)
-		case errors.Is(err, ErrSkip):
-			w.finish(Skipped, t)
-		case w.stopped():
-			return
-		default:
-			if !w.deadLetter(t, deadletter.Undecodable, err) {
-				return
-			}
-		}
-	}
-	if len(valid) > 0 {
-		w.deliver(valid)
+	for tasks := j.pending(); len(tasks) > 0 && !w.stopped(); tasks = j.pending() {
+		w.advance(tasks)
 	}
 }
 
-// readKey sets the dedup key of a task. It returns [ErrSkip] for a replay that is meant for another group.
-func (w *worker) readKey(t *task) error {
-	if a, ok := headers.AddressOf(&t.record); ok && !a.Shared && !a.Names(w.Group, w.Scope) {
-		w.log(slog.LevelDebug, "replay for another group skipped", &t.record, "for", a.Group)
-		return ErrSkip
-	}
-	w.step.enter(t.public(), "Config.DedupKey")
-	return protect(func() error {
-		key, err := w.DedupKey(w.work, &t.record)
-		scoped := slices.Concat(w.scopePrefix, key)
-		if err := cmp.Or(err, dedup.CheckKey(key), dedup.CheckKey(scoped)); err != nil {
-			return err
-		}
-		t.scopedKey = scoped
-		t.dedupKey = scoped[len(w.scopePrefix):]
-		return nil
-	})
-}
-
-// deliver makes attempts until the tasks are finished. It halves a batch that fails, so that only the record
-// at fault uses up attempts or waits for a claim.
-func (w *worker) deliver(tasks []*task) bool {
+// advance takes the next step for the first of a job's unfinished tasks, and for those that can go with it.
+func (w *worker) advance(tasks []*task) {
 	first := tasks[0]
-	w.backoff.Reset()
-	for !w.stopped() {
-		w.step.enter(first.public(), "the dedup store")
-		err := w.Handler.attempt(w, tasks)
-		w.scheduler.endContention(w.job)
-		failure, failed := errors.AsType[handlerError](err)
-		claimed := !failed && errors.Is(err, dedup.ErrInProgress)
-		switch {
-		case err == nil:
-			return true
-		case len(tasks) > 1 && (failed || claimed):
-			w.reportSplit(tasks, err)
-			half := len(tasks) / 2
-			return w.deliver(tasks[:half]) && w.deliver(tasks[half:])
-		case failed && errors.Is(failure, ErrSkip):
-			w.finish(Skipped, first)
-			return true
-		case failed:
-			if class, final := w.countFailure(first, failure); final {
-				published := w.deadLetter(first, class, failure)
-				w.slowDown(first)
-				return published
-			}
-			w.prepareRetry(first, failure)
-		case w.stopped(): // The stop may have caused the error.
-			return false
-		case errors.Is(err, dedup.ErrUnknownOutcome):
-			return w.deadLetter(first, deadletter.UnknownOutcome, err)
-		case claimed:
-			// A member that crashed leaves one claim per thread. Waiting for those must not occupy all of ours.
-			w.scheduler.yield(w.job, func() {
-				w.wait(first, err)
-				w.step.enter(first.public(), "a free thread")
-			})
-		default:
-			w.wait(first, err)
-		}
+	if err := w.identify(first, true); err != nil {
+		w.wait(first, err)
+		return
+	}
+	if first.hasEnded() {
+		w.concludeOrWait(first)
+		return
+	}
+	// A task that has failed is tried alone. Any other problem is dealt with when its task is the first.
+	joins := func(t *task) bool { return !t.finished && w.identify(t, false) == nil && !t.hasEnded() }
+	n := 1
+	for first.failures == 0 && n < len(tasks) && joins(tasks[n]) {
+		n++
+	}
+	w.deliver(tasks[:n])
+}
+
+// deliver makes one attempt for the tasks. It halves a batch that fails, so that only the record at fault uses up
+// attempts or waits for a claim. It reports whether the later tasks of the job can follow at once.
+func (w *worker) deliver(tasks []*task) bool {
+	if w.stopped() {
+		return false
+	}
+	first := tasks[0]
+	w.step.enter(first.public(), "the dedup store")
+	err := w.Handler.attempt(w, tasks)
+	failure, failed := errors.AsType[handlerError](err)
+	switch {
+	case err == nil:
+		return !slices.ContainsFunc(tasks, (*task).isPending)
+	case len(tasks) > 1 && (failed || errors.Is(err, dedup.ErrInProgress)):
+		w.reportSplit(tasks, err)
+		half := len(tasks) / 2
+		return w.deliver(tasks[:half]) && w.deliver(tasks[half:])
+	case failed && errors.Is(failure, ErrSkip):
+		first.outcome.Kind = outcome.Skipped
+		return w.concludeOrWait(first)
+	case failed:
+		return w.handleFailure(first, failure)
+	case w.stopped(): // The stop may have caused the error.
+	case errors.Is(err, dedup.ErrUnknownOutcome):
+		w.adoptClaim(first)
+		first.fail(deadletter.UnknownOutcome, err)
+		return w.concludeOrWait(first)
+	default:
+		w.wait(w.pending()[0], err)
 	}
 	return false
+}
+
+// concludeOrWait reports whether the task was finished without a wait. It also runs after a stop, because the error of
+// a handler may have the only reference to a charge.
+func (w *worker) concludeOrWait(t *task) bool {
+	err := w.conclude(t)
+	if err != nil && !w.wait(t, err) && t.cause != nil && !t.published {
+		w.log(slog.LevelWarn, "record failed, and is left to the next owner", &t.record, "error", t.cause)
+	}
+	return err == nil
+}
+
+// adoptClaim lets a task complete the claim that the guard has renewed when it refused the task. No handler can run
+// under that claim. If this fails, the dead letter waits for the lease.
+func (w *worker) adoptClaim(t *task) {
+	stored, _, _ := w.Handler.store.Peek(w.work, t.storeKey, dedup.Now())
+	t.token = stored.Token
 }
 
 // reportSplit reports a batch that failed. Its halves may all succeed, and then the only other sign is a low rate.
@@ -128,21 +119,53 @@ func (w *worker) reportSplit(tasks []*task, err error) {
 	w.emit(tasks[0], Event{Kind: Split, Err: err})
 }
 
-// countFailure logs an error of the handler. It reports whether that ends the attempts, and with which class.
-func (w *worker) countFailure(t *task, failure error) (class deadletter.Class, final bool) {
+// handleFailure retries or dead-letters a task after an error of the handler. It returns what deliver does.
+func (w *worker) handleFailure(t *task, failure error) bool {
 	t.failures++
 	if t.failures == 1 {
 		w.backoff.Reset() // The record may have waited long for its first call.
 	}
+	if !isTemporary(failure) {
+		t.attempts++
+	}
 	t.unknown = t.unknown || w.Handler.maybeApplied(failure) || w.tookOver(t)
 	_, permanent := errors.AsType[permanentError](failure)
 	// A stop may have caused the error, so the next owner gets to try again.
-	exhausted := t.failures >= w.Attempts && !w.stopped()
-	if permanent || exhausted || t.unknown && w.Handler.guarantee == atMostOnce {
-		return w.classify(failure, t.unknown), true
+	exhausted := t.attempts >= w.Attempts && !w.stopped()
+	unrepeatable := t.unknown && w.Handler.guarantee == atMostOnce
+	if !permanent && !exhausted && !unrepeatable {
+		w.prepareRetry(t, failure)
+		return false
 	}
-	w.log(slog.LevelWarn, "handler failed", &t.record, "attempt", t.failures, "error", failure)
-	return "", false
+	t.fail(w.classify(failure, t.unknown), failure)
+	if !unrepeatable {
+		return w.concludeOrWait(t)
+	}
+	// Such a call is not retried, so an outage of the receiver would otherwise turn the whole backlog into dead
+	// letters. The key rests for longer than its partition, so that other keys get the next calls.
+	delay := w.scheduler.throttle(w.job, w.delayAfterUnknown)
+	if w.concludeOrWait(t) {
+		w.rest(t, 2*delay)
+	}
+	return false
+}
+
+// delayAfterUnknown doubles with each unknown outcome of an at-most-once call in a row.
+func (w *worker) delayAfterUnknown(inARow int) time.Duration {
+	return time.Duration(min(math.Ldexp(float64(w.MinBackoff), inARow-1), float64(w.MaxBackoff)))
+}
+
+// outageRecords is how many records of a partition must wait in a row before that counts as an outage. If even half of
+// all keys fail, such a run has a chance of 1 in 4 billion.
+const outageRecords = 32
+
+// delayAfterWait slows a partition down in an outage. A waiting record has no thread, so the whole buffer would
+// otherwise call the broken service, and use up its attempts, at once.
+func (w *worker) delayAfterWait(inARow int) time.Duration {
+	if inARow < outageRecords {
+		return 0
+	}
+	return w.MinBackoff
 }
 
 // tookOver reports whether the guard has kept the claim of an at-least-once call that had no effect. It does so after
@@ -151,41 +174,40 @@ func (w *worker) tookOver(t *task) bool {
 	if w.Handler.guarantee != atLeastOnce || t.token == 0 {
 		return false
 	}
-	stored, found, _ := w.Handler.store.Peek(w.work, t.scopedKey, dedup.Now())
+	stored, found, _ := w.Handler.store.Peek(w.work, t.storeKey, dedup.Now())
 	return found && stored.Token == t.token
 }
 
 // prepareRetry waits until the handler may be called again, unless the job is stopped.
 func (w *worker) prepareRetry(t *task, failure error) {
-	if w.stopped() {
-		return
-	}
-	w.emit(t, Event{Kind: Retry, Err: failure})
-	if !w.sleep() {
-		return
+	if isTemporary(failure) {
+		if !w.wait(t, failure) {
+			return
+		}
+	} else {
+		w.log(slog.LevelWarn, "handler failed", &t.record, "attempt", t.attempts, "error", failure)
+		if w.stopped() {
+			return
+		}
+		w.emit(t, Event{Kind: Retry, Err: failure})
+		if !w.backOff(t) {
+			return
+		}
 	}
 	if t.unknown && t.token != 0 {
 		// The guard has kept our claim, but its call has returned. If this fails, the retry waits for the lease.
 		w.step.enter(t.public(), "the dedup store")
-		_ = w.Handler.store.Release(w.work, t.scopedKey, t.token, dedup.Now())
+		_ = w.Handler.store.Release(w.work, t.storeKey, t.token, dedup.Now())
 	}
-}
-
-// slowDown backs off after an unknown outcome of an at-most-once call, for longer with each one in a row. Such a call
-// is not retried, so an outage of the receiver would otherwise turn the whole backlog into dead letters.
-func (w *worker) slowDown(t *task) {
-	if !t.unknown || w.Handler.guarantee != atMostOnce {
-		return
-	}
-	doublings := w.unknownInARow.Add(1) - 1
-	delay := min(math.Ldexp(float64(w.MinBackoff), int(doublings)), float64(w.MaxBackoff))
-	w.step.leave()
-	sleep(w.owned, time.Duration(delay))
 }
 
 // call runs the user's handler for the tasks that begin with first.
 func (w *worker) call(first *task, handle func(context.Context) error) error {
-	ctx, cancel := context.WithTimeout(w.work, w.Timeout)
+	parent := w.work
+	if w.Handler.batchSize <= 1 { // A batch belongs to no single trace.
+		parent = w.contextOf(first)
+	}
+	ctx, cancel := context.WithTimeout(parent, w.Timeout)
 	defer cancel()
 	w.step.enter(first.public(), "the handler")
 	defer w.step.enter(first.public(), "the dedup store")
@@ -196,6 +218,27 @@ func (w *worker) call(first *task, handle func(context.Context) error) error {
 		}
 		return err
 	})
+}
+
+// contextOf returns the context of an attempt, with the values that the client's hooks have given the record.
+func (w *worker) contextOf(t *task) context.Context {
+	if t.record.Context == nil {
+		return w.work
+	}
+	return recordContext{Context: w.work, record: context.WithoutCancel(t.record.Context)}
+}
+
+// A recordContext looks for a value in the context of a record first. Only the embedded context can end it.
+type recordContext struct {
+	context.Context
+	record context.Context
+}
+
+func (c recordContext) Value(key any) any {
+	if value := c.record.Value(key); value != nil {
+		return value
+	}
+	return c.Context.Value(key)
 }
 
 func (w *worker) classify(err error, unknown bool) deadletter.Class {
@@ -210,33 +253,58 @@ func (w *worker) classify(err error, unknown bool) deadletter.Class {
 
 // finish ends tasks that need no dead letter.
 func (w *worker) finish(kind Kind, tasks ...*task) {
-	w.scheduler.finish(w.job, tasks)
+	// A duplicate or a record that Config.DedupKey skips can finish in an outage too, unless it has waited for its end.
+	recovered := slices.ContainsFunc(tasks, func(t *task) bool { return t.waited || !t.filtered && kind != Duplicate })
+	w.scheduler.finish(w.job, tasks, recovered)
+	w.backoff.Reset()
 	for _, t := range tasks {
-		switch kind {
-		case Processed:
-			w.recent.remember(t)
-		case Duplicate:
-			w.log(slog.LevelDebug, "duplicate skipped", &t.record)
+		switch {
+		case t.filtered:
+			w.emit(t, Event{Kind: Skipped})
+			continue
+		case t.dedupKey == nil:
+		case kind == Duplicate || t.recalled:
 			w.checkDuplicate(t)
+		default:
+			w.recent.remember(t)
+		}
+		if kind == Duplicate {
+			w.log(slog.LevelDebug, "duplicate skipped", &t.record)
 		}
 		w.emit(t, Event{Kind: kind})
 	}
 }
 
-// wait reports why a record is held up, and sleeps until its next try.
+// wait reports why a record is held up, and waits until its next try. It returns false if the job was stopped.
 func (w *worker) wait(t *task, cause error) bool {
+	if w.stopped() {
+		return false
+	}
 	w.queue.waitLog.Do(func() {
 		elapsed := time.Since(w.began).Round(time.Second)
 		w.log(slog.LevelWarn, "record is waiting", &t.record, "elapsed", elapsed, "error", cause)
 	})
 	w.emit(t, Event{Kind: Waiting, Err: cause})
-	return w.sleep()
+	return w.backOff(t)
 }
 
-func (w *worker) sleep() bool {
-	w.step.leave()
-	sleep(w.owned, w.backoff.NextBackOff())
+// backOff waits for longer each time. It returns false if the job was stopped.
+func (w *worker) backOff(t *task) bool {
+	if !t.waited { // Only new records count, because a few keys that keep failing are no outage.
+		t.waited = true
+		w.scheduler.throttle(w.job, w.delayAfterWait)
+	}
+	w.rest(t, w.backoff.NextBackOff())
 	return !w.stopped()
+}
+
+// rest lets time pass, during which the job holds nothing but the key of t.
+func (w *worker) rest(t *task, d time.Duration) {
+	w.step.leave()
+	w.scheduler.yield(w.job, t, func() {
+		sleep(w.owned, d)
+		w.step.enter(t.public(), "a free thread")
+	})
 }
 
 func sleep(ctx context.Context, d time.Duration) {
@@ -257,7 +325,7 @@ func (w *worker) emit(t *task, e Event) {
 
 // log identifies the record by its position, because its keys and its value are other people's data.
 func (c *consumer) log(level slog.Level, message string, r *kgo.Record, args ...any) {
-	if ctx := context.Background(); c.Logger.Enabled(ctx, level) {
+	if ctx := cmp.Or(r.Context, context.Background()); c.Logger.Enabled(ctx, level) {
 		position := []any{"topic", r.Topic, "partition", r.Partition, "offset", r.Offset}
 		c.Logger.Log(ctx, level, message, append(position, args...)...)
 	}

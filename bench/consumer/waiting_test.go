@@ -1,0 +1,223 @@
+package consumer_test
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"net/url"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/sr"
+	"gotest.tools/v3/assert"
+
+	"github.com/keyspread/keyspread/bench/consumer"
+	"github.com/keyspread/keyspread/bench/consumer/deadletter"
+	"github.com/keyspread/keyspread/bench/consumer/dedup"
+)
+
+func TestFailingKeysDelayOnlyThemselves(t *testing.T) {
+	for _, failing := range []int{8, 500} {
+		t.Run(fmt.Sprint(failing, " keys"), func(t *testing.T) {
+			t.Parallel()
+			testFailingKeys(t, newCluster(t, 3), localHandlers["table"], failing)
+		})
+	}
+}
+
+// The failing keys come first, and have a backlog. The healthy keys share their partition and their batches, or have
+// other partitions.
+func testFailingKeys(t *testing.T, c *cluster, newHandler newHandler, failing int) {
+	var ids, want []string
+	for i := range 2 * failing {
+		ids = append(ids, fmt.Sprintf("failing%d:%d", i%failing, i))
+	}
+	for p := range int32(3) {
+		healthy := byUser(p, 30, 0, 100)
+		c.produce(p, append(ids, healthy...)...)
+		ids = nil
+		want = append(want, healthy...)
+	}
+	config := c.config(newHandler(t, func(_ context.Context, r consumer.Record) error {
+		if strings.HasPrefix(idOf(r.Record), "failing") {
+			return consumer.NotApplied(errBusy)
+		}
+		return nil
+	}))
+	config.Concurrency, config.Attempts = 8, 1_000_000
+	config.MinBackoff, config.MaxBackoff = 20*time.Millisecond, time.Hour
+	c.start(config)
+	c.awaitEvents(consumer.Processed, len(want))
+	assertKeyOrder(t, c.processed(), want)
+	for _, e := range c.eventsOf(consumer.Retry) {
+		assert.Assert(t, e.Record.Offset < int64(failing), "a record has overtaken one that is being retried")
+	}
+}
+
+// Eight keys have a backlog of charges, each of which gets no answer.
+func TestUnknownOutcomesDoNotStarveOtherKeys(t *testing.T) {
+	t.Parallel()
+	c := newCluster(t, 1)
+	var ids []string
+	for i := range 4000 {
+		ids = append(ids, fmt.Sprintf("failing%d:%d", i%8, i))
+	}
+	c.produce(0, append(ids, byUser(0, 30, 0, 100)...)...)
+	config := c.config(consumer.AtMostOnce(newStore(t), func(_ context.Context, r consumer.Record) error {
+		if strings.HasPrefix(idOf(r.Record), "failing") {
+			return timeout
+		}
+		return nil
+	}))
+	config.Concurrency, config.MinBackoff, config.MaxBackoff = 8, 100*time.Millisecond, time.Second
+	c.start(config)
+	c.awaitEvents(consumer.Processed, 100)
+	assert.Assert(t, len(c.eventsOf(consumer.DeadLetter)) < len(ids)/2)
+}
+
+// No backoff ends, so each record is tried at most once.
+func TestOutageDoesNotUseUpTheBacklog(t *testing.T) {
+	t.Parallel()
+	const threads, outageRecords = 4, 32
+	c := newCluster(t, 2)
+	c.produce(0, byUser(0, 1000, 0, 1000)...)
+	config := c.threaded(threads, newTable(t), func(_ context.Context, r consumer.Record) error {
+		if r.Partition == 0 {
+			return errBusy
+		}
+		return nil
+	})
+	config.Attempts, config.MinBackoff, config.MaxBackoff = 2, time.Hour, time.Hour
+	c.start(config)
+	c.awaitEvents(consumer.Retry, outageRecords)
+	c.produce(1, "other") // Without the throttle, it would run after all records of partition 0.
+	c.awaitCommit(1, 1)
+	assert.Assert(t, len(c.eventsOf(consumer.Retry)) < outageRecords+threads)
+}
+
+func TestTemporaryErrorsUseNoAttempts(t *testing.T) {
+	t.Parallel()
+	c := newCluster(t, 1)
+	c.produce(0, "a", "b")
+	var up atomic.Bool
+	c.start(c.config(atLeastOnce(newStore(t), func(ctx context.Context, r consumer.Record) error {
+		if !up.Load() {
+			return consumer.Temporary(timeout)
+		}
+		return c.send(ctx, r)
+	})))
+	c.awaitWaits(timeout, 5)
+	up.Store(true)
+	c.awaitCommit(0, 2)
+	assert.DeepEqual(t, c.sent(), []string{"a", "b"})
+}
+
+// outages are the ways in which a schema registry can be down.
+var outages = map[string]http.HandlerFunc{
+	"unavailable":  func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusServiceUnavailable) },
+	"disconnected": func(http.ResponseWriter, *http.Request) { panic(http.ErrAbortHandler) },
+	"hung":         func(_ http.ResponseWriter, r *http.Request) { <-r.Context().Done() },
+}
+
+func TestDedupKeyWaitsForTheRegistry(t *testing.T) {
+	for name, outage := range outages {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			testRegistryOutage(t, newCluster(t, 1), localHandlers["table"], outage, 200)
+		})
+	}
+}
+
+func testRegistryOutage(t *testing.T, c *cluster, newHandler newHandler, outage http.HandlerFunc, records int) {
+	var up atomic.Bool
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if !up.Load() {
+			outage(w, r)
+			return
+		}
+		fmt.Fprint(w, `{"schema": "{}"}`)
+	}))
+	t.Cleanup(server.Close)
+	registry, err := sr.NewClient(sr.URLs(server.URL))
+	assert.NilError(t, err)
+
+	ids := byUser(0, 100, 0, records)
+	c.produce(0, ids...)
+	config := c.config(newHandler(t, func(context.Context, consumer.Record) error { return nil }))
+	config.DedupKey = func(ctx context.Context, r *kgo.Record) (dedup.Key, error) {
+		_, err := registry.SchemaByID(ctx, 1)
+		return r.Headers[0].Value, err
+	}
+	// The timeout is short for a hung registry, so a busy machine can make the handler exceed it too.
+	config.Concurrency, config.Timeout, config.Attempts = 3, time.Second, 100
+	c.start(config)
+	c.awaitLog(`error="Config.DedupKey failed`, 1)
+	c.awaitEvents(consumer.Waiting, 6)
+	up.Store(true)
+	c.awaitCommit(0, int64(records))
+	c.awaitEvents(consumer.Processed, records)
+	assertKeyOrder(t, c.processed(), ids)
+}
+
+// These errors are about the record, so waiting would stop its key for ever.
+func TestDedupKeyDoesNotWaitForABadRecord(t *testing.T) {
+	t.Parallel()
+	_, badURL := url.Parse("::")
+	errs := []error{
+		badURL, json.Unmarshal(nil, new(any)), &sr.ResponseError{StatusCode: http.StatusNotFound},
+		consumer.Permanent(errors.Join(errOther, timeout)),
+	}
+	c := newCluster(t, 1)
+	c.produce(0, numbered(0, 0, len(errs))...)
+	config := c.config(atLeastOnce(newTable(t), c.send))
+	config.DedupKey = func(_ context.Context, r *kgo.Record) (dedup.Key, error) { return nil, errs[r.Offset] }
+	c.start(config)
+	c.awaitCommit(0, int64(len(errs)))
+	for _, letter := range c.deadLetters() {
+		assert.Equal(t, letter.Class, deadletter.Undecodable)
+	}
+}
+
+type (
+	spanKey    struct{}
+	serviceKey struct{}
+)
+
+// A tracer does what the hooks of package kotel do. Its context has ended, which must not affect the handler.
+type tracer struct{ linked chan any }
+
+func (tracer) OnFetchRecordBuffered(r *kgo.Record) {
+	ctx, cancel := context.WithCancel(context.WithValue(context.Background(), spanKey{}, r.Offset))
+	cancel()
+	r.Context = ctx
+}
+
+func (t tracer) OnProduceRecordBuffered(r *kgo.Record) { t.linked <- r.Context.Value(spanKey{}) }
+
+func TestHandlerGetsTheContextOfItsRecord(t *testing.T) {
+	t.Parallel()
+	c, hooks := newCluster(t, 1), tracer{make(chan any, 1)}
+	c.produce(0, "a", "b")
+	check := func(ctx context.Context, r *kgo.Record) {
+		assert.Check(t, ctx.Value(spanKey{}) == r.Offset && ctx.Value(serviceKey{}) == "mailer" && ctx.Err() == nil)
+	}
+	config := c.config(atLeastOnce(newTable(t), func(ctx context.Context, r consumer.Record) error {
+		if check(ctx, r.Record); r.Offset == 1 {
+			return errBusy
+		}
+		return nil
+	}))
+	config.DedupKey = func(ctx context.Context, r *kgo.Record) (dedup.Key, error) {
+		check(ctx, r)
+		return dedupKey(ctx, r)
+	}
+	run, cancel := context.WithCancel(context.WithValue(t.Context(), serviceKey{}, "mailer"))
+	c.startContext(run, cancel, config, kgo.WithHooks(hooks))
+	assert.Equal(t, receive(t, hooks.linked), int64(1))
+}
