@@ -153,7 +153,7 @@ func (q *queue) add(t *task) {
 	q.ready.Push(t)
 }
 
-// take fills an empty slice with up to n tasks, in the order of their offsets. Their keys are in progress until release.
+// take fills an empty slice with up to n tasks, in the order of offsets. Their keys are in progress until release.
 func (q *queue) take(tasks []*task, n int) []*task {
 	for len(tasks) < n && q.ready.Len() > 0 {
 		t := q.ready.Pop()
