@@ -63,8 +63,8 @@
 //
 // Waiting does not count towards Config.Attempts, and is never silent. Each partition that waits logs the reason
 // about every 10 s. By default the retries of a record last about 1.5 s, so mark an outage of the handler's own
-// dependencies with [Temporary]. If 32 records of a partition fail in a row, the partition tries only one new record
-// per Config.MinBackoff, until a record succeeds.
+// dependencies with [Temporary]. While 32 keys of a partition are failing and none succeeds, the partition tries only
+// one new record per Config.MinBackoff.
 //
 // A dead letter has the class unknown-outcome if an attempt outside a transaction may have had an effect. With
 // [AtLeastOnce], that means a timeout, a cancellation, a panic or a claim that expired unfinished. A panic in

@@ -213,16 +213,17 @@ func (s *scheduler) yield(j *job, waiting *task, wait func()) {
 	j.hasThread = j.contends && s.threads.Acquire(j.owned, 1) == nil
 }
 
-// throttle counts a failed record of a job's partition. It returns the delay for the number of such records in a row.
+// throttle counts a failed record of a job's partition. It returns the delay for the number of such records in a row,
+// and for the number of the partition's jobs, which includes those that wait.
 //
 // A delay other than 0 throttles the partition until a record recovers it. The partition then starts one probe at a
 // time, and none during a delay. A probe is the newest record, because the oldest ones may all have the same fault.
-func (s *scheduler) throttle(j *job, delayAfter func(inARow int) time.Duration) time.Duration {
+func (s *scheduler) throttle(j *job, delayAfter func(inARow, jobs int) time.Duration) time.Duration {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	a := j.assignment
 	a.failedInARow++
-	delay := delayAfter(a.failedInARow)
+	delay := delayAfter(a.failedInARow, a.jobs)
 	if delay == 0 {
 		return 0
 	}

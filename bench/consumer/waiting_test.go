@@ -84,7 +84,7 @@ func TestUnknownOutcomesDoNotStarveOtherKeys(t *testing.T) {
 // No backoff ends, so each record is tried at most once.
 func TestOutageDoesNotUseUpTheBacklog(t *testing.T) {
 	t.Parallel()
-	const threads, outageRecords = 4, 32
+	const threads, outageKeys = 4, 32
 	c := newCluster(t, 2)
 	c.produce(0, byUser(0, 1000, 0, 1000)...)
 	config := c.threaded(threads, newTable(t), func(_ context.Context, r consumer.Record) error {
@@ -95,10 +95,10 @@ func TestOutageDoesNotUseUpTheBacklog(t *testing.T) {
 	})
 	config.Attempts, config.MinBackoff, config.MaxBackoff = 2, time.Hour, time.Hour
 	c.start(config)
-	c.awaitEvents(consumer.Retry, outageRecords)
+	c.awaitEvents(consumer.Retry, outageKeys)
 	c.produce(1, "other") // Without the throttle, it would run after all records of partition 0.
 	c.awaitCommit(1, 1)
-	assert.Assert(t, len(c.eventsOf(consumer.Retry)) < outageRecords+threads)
+	assert.Assert(t, len(c.eventsOf(consumer.Retry)) < outageKeys+threads)
 }
 
 func TestTemporaryErrorsUseNoAttempts(t *testing.T) {

@@ -151,18 +151,18 @@ func (w *worker) handleFailure(t *task, failure error) bool {
 }
 
 // delayAfterUnknown doubles with each unknown outcome of an at-most-once call in a row.
-func (w *worker) delayAfterUnknown(inARow int) time.Duration {
+func (w *worker) delayAfterUnknown(inARow, _ int) time.Duration {
 	return time.Duration(min(math.Ldexp(float64(w.MinBackoff), inARow-1), float64(w.MaxBackoff)))
 }
 
-// outageRecords is how many records of a partition must wait in a row before that counts as an outage. If even half of
-// all keys fail, such a run has a chance of 1 in 4 billion.
-const outageRecords = 32
+// outageKeys is how many keys of a partition must fail in a row before that counts as an outage. If even half of all
+// keys fail, such a run has a chance of 1 in 4 billion.
+const outageKeys = 32
 
 // delayAfterWait slows a partition down in an outage. A waiting record has no thread, so the whole buffer would
 // otherwise call the broken service, and use up its attempts, at once.
-func (w *worker) delayAfterWait(inARow int) time.Duration {
-	if inARow < outageRecords {
+func (w *worker) delayAfterWait(inARow, jobs int) time.Duration {
+	if min(inARow, jobs) < outageKeys { // A few keys with a backlog also fail many times in a row.
 		return 0
 	}
 	return w.MinBackoff
@@ -290,7 +290,7 @@ func (w *worker) wait(t *task, cause error) bool {
 
 // backOff waits for longer each time. It returns false if the job was stopped.
 func (w *worker) backOff(t *task) bool {
-	if !t.waited { // Only new records count, because a few keys that keep failing are no outage.
+	if !t.waited { // Each record counts once, however often it fails.
 		t.waited = true
 		w.scheduler.throttle(w.job, w.delayAfterWait)
 	}
