@@ -318,7 +318,7 @@ type ledger struct {
 
 // newLedger returns an empty ledger with a pool of four connections, the default on a small machine.
 func newLedger(tb testing.TB, lifetimes dedup.Lifetimes) *ledger {
-	l := openLedger(tb, servertest.Postgres(tb)+" pool_max_conns=4 synchronous_commit=off", lifetimes)
+	l := openLedger(tb, servertest.Postgres(tb)+" pool_max_conns=4", lifetimes)
 	assert.NilError(tb, l.Migrate(tb.Context()))
 	_, err := l.pool.Exec(tb.Context(), "CREATE TABLE ledger (serial bigserial, id text)")
 	assert.NilError(tb, err)

@@ -18,33 +18,35 @@ import (
 	"github.com/jackc/pgx/v5"
 )
 
-var sharedPostgres struct {
-	once   sync.Once
-	server *Server
-	err    error
-	next   atomic.Int64
-}
+var (
+	postgresForTests      = sync.OnceValues(func() (*Server, error) { return startPostgres("fsync=off") })
+	postgresForBenchmarks = sync.OnceValues(func() (*Server, error) { return startPostgres() })
+	postgresSchemas       atomic.Int64
+)
 
-// Postgres returns the DSN of an empty schema on the shared server, which has fsync enabled. The
-// schema is dropped when the test ends.
+// Postgres returns the DSN of an empty schema on a shared server. The schema is dropped when the test ends.
+// The server has fsync enabled for a benchmark. Tests do not wait for the disk.
 func Postgres(tb testing.TB) (dsn string) {
 	tb.Helper()
 	SkipIfShort(tb)
-	s := &sharedPostgres
-	s.once.Do(func() { s.server, s.err = startPostgres() })
-	if s.err != nil {
-		tb.Fatal(s.err)
+	shared := postgresForTests
+	if _, isBenchmark := tb.(*testing.B); isBenchmark {
+		shared = postgresForBenchmarks
 	}
-	schema := fmt.Sprintf("test_%d", s.next.Add(1))
-	if err := postgresCommand(s.server.address, "create schema "+schema); err != nil {
+	server, err := shared()
+	if err != nil {
+		tb.Fatal(err)
+	}
+	schema := fmt.Sprintf("test_%d", postgresSchemas.Add(1))
+	if err := postgresCommand(server.address, "create schema "+schema); err != nil {
 		tb.Fatal(err)
 	}
 	tb.Cleanup(func() {
-		if err := postgresCommand(s.server.address, "drop schema "+schema+" cascade"); err != nil {
+		if err := postgresCommand(server.address, "drop schema "+schema+" cascade"); err != nil {
 			tb.Error(err)
 		}
 	})
-	return s.server.address + " search_path=" + schema
+	return server.address + " search_path=" + schema
 }
 
 // NewPostgres starts a server for one test, with settings such as "fsync=off".

@@ -40,10 +40,10 @@ func newStore(t testing.TB, pool *pgxpool.Pool, options postgres.Options) *postg
 	return store
 }
 
-// open returns an empty store with synchronous_commit off.
+// open returns an empty store.
 func open(t testing.TB, lifetimes dedup.Lifetimes) (*postgres.Store, *pgxpool.Pool) {
 	t.Helper()
-	pool := openPool(t, servertest.Postgres(t)+" synchronous_commit=off")
+	pool := openPool(t, servertest.Postgres(t))
 	return newStore(t, pool, postgres.Options{Lifetimes: lifetimes}), pool
 }
 

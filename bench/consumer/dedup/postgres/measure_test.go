@@ -26,7 +26,7 @@ func TestBytesPerEntry(t *testing.T) {
 		n = 1_000_000
 	}
 	ctx := context.Background()
-	pool := openPool(t, servertest.Postgres(t)+" synchronous_commit=off")
+	pool := openPool(t, servertest.Postgres(t))
 	vacuumed := func(store *postgres.Store, table string) postgres.Sizes {
 		t.Helper()
 		if _, err := pool.Exec(ctx, "vacuum analyze "+table); err != nil {

@@ -23,7 +23,7 @@ import (
 func TestRebalanceRace(t *testing.T) {
 	const messages = 200
 	ctx := context.Background()
-	dsn := servertest.Postgres(t) + " synchronous_commit=off"
+	dsn := servertest.Postgres(t)
 	consumers := make([]*postgres.Store, 2)
 	pools := make([]*pgxpool.Pool, 2)
 	for i := range consumers {

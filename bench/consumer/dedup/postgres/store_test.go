@@ -19,9 +19,7 @@ import (
 	"github.com/keyspread/keyspread/bench/testseed"
 )
 
-// This runs without synchronous commits. TestSystemOfRecord covers durability.
 func TestStore(t *testing.T) {
-	const withoutWaiting = " synchronous_commit=off"
 	servertest.SkipIfShort(t)
 	const rounds = 300
 	var servers sync.Map // maps each store to its DSN
@@ -33,7 +31,7 @@ func TestStore(t *testing.T) {
 	t.Run("caller's clock", func(t *testing.T) {
 		storetest.Run(t, storetest.Subject{
 			Open: func(t testing.TB, l dedup.Lifetimes) dedup.Store {
-				return open(t, servertest.Postgres(t)+withoutWaiting, postgres.Options{Lifetimes: l})
+				return open(t, servertest.Postgres(t), postgres.Options{Lifetimes: l})
 			},
 			Reopen: func(t testing.TB, store dedup.Store, l dedup.Lifetimes) dedup.Store {
 				dsn, _ := servers.Load(store)
@@ -45,7 +43,7 @@ func TestStore(t *testing.T) {
 	t.Run("server's clock", func(t *testing.T) {
 		storetest.Run(t, storetest.Subject{
 			Open: func(t testing.TB, l dedup.Lifetimes) dedup.Store {
-				return open(t, servertest.Postgres(t)+withoutWaiting, postgres.Options{Lifetimes: l, ServerClock: true})
+				return open(t, servertest.Postgres(t), postgres.Options{Lifetimes: l, ServerClock: true})
 			},
 			OwnClock: true, Tick: time.Microsecond, Rounds: rounds,
 		})

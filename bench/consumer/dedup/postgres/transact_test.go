@@ -209,7 +209,7 @@ func TestTransactLifetimes(t *testing.T) {
 // Each effect first books a payment. Unless Transact returns nil, neither the payment nor its key may remain.
 func TestTransactOutcomes(t *testing.T) {
 	ctx := t.Context()
-	pool := openPool(t, servertest.Postgres(t)+" synchronous_commit=off pool_max_conns=1")
+	pool := openPool(t, servertest.Postgres(t)+" pool_max_conns=1")
 	store := newStore(t, pool, postgres.Options{Lifetimes: long})
 	ledger := newLedger(t, pool)
 	exec(t, pool, `
