@@ -19,8 +19,9 @@
 //
 // The table grows without bound unless [Store.Sweep] runs periodically. Package consumer does that.
 //
-// Writes are durable if synchronous_commit is on, which is the default. After a broken connection,
-// repeat the call. A claim that had succeeded then blocks the key until its lease expires.
+// Writes are durable. If synchronous_commit is off, the store turns it on for its own transactions, and it keeps
+// any other value. After a broken connection, repeat the call. A claim that had succeeded then blocks the key until
+// its lease expires.
 //
 // Tokens come from a sequence. A blocked claim draws its token after the wait, so tokens always
 // increase for a key.

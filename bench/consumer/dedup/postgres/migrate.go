@@ -56,6 +56,6 @@ func (s *Store) migration(ctx context.Context) (script string, err error) {
 		return "", nil
 	}
 	table := int32(crc32.ChecksumIEEE([]byte(schema + "." + names[0])))
-	const lock = "SELECT pg_advisory_xact_lock(%d, %d); SET LOCAL lock_timeout = %s;"
-	return fmt.Sprintf(lock, migrateLock, table, shortLockTimeout) + script, nil
+	const lock = "SELECT pg_advisory_xact_lock(%d, %d), %s; SET LOCAL lock_timeout = %s;"
+	return fmt.Sprintf(lock, migrateLock, table, durableSQL, shortLockTimeout) + script, nil
 }

@@ -24,10 +24,21 @@ const (
 	endAgain        // the row changed concurrently; retry
 )
 
-// clockCTE evaluates the current time once per statement.
+// durableSQL is an expression that makes the current transaction wait until its commit is on disk. With
+// synchronous_commit off, a crash of the server would lose a payment whose offset is already committed. Every other
+// value flushes the commit, and some also wait for a standby, so those are kept. The setting ends with the transaction,
+// so it does not reach another client of a connection pooler.
+//
+// The server shows a row to others only after that flush, so a duplicate can rely on the row that it reads.
+const durableSQL = `CASE current_setting('synchronous_commit')
+	WHEN 'off' THEN set_config('synchronous_commit', 'on', true) END`
+
+// clockCTE evaluates the current time once per statement. Every write of a key needs the time, so this is also
+// where a statement becomes durable without another round trip.
 const clockCTE = `clock AS MATERIALIZED (
 	SELECT CASE WHEN $2::bigint >= 0 THEN $2::bigint
-		ELSE (extract(epoch FROM clock_timestamp()) * 1000000000)::bigint END AS now
+		ELSE (extract(epoch FROM clock_timestamp()) * 1000000000)::bigint END AS now,
+		` + durableSQL + `
 )`
 
 // maxTime is the value at which expiry times saturate. Such a record never expires.
@@ -188,7 +199,8 @@ const readIdentitySQL = `SELECT result FROM {table} WHERE key = ''`
 // createIdentitySQL stores the identity $1. The update changes nothing, but returns the identity of
 // a concurrent caller that came first.
 const createIdentitySQL = `
-INSERT INTO {table} AS t (key, token, expires, done, result) VALUES ('', 0, {max}, true, $1::bytea)
+WITH durable AS MATERIALIZED (SELECT ` + durableSQL + `)
+INSERT INTO {table} AS t (key, token, expires, done, result) SELECT '', 0, {max}, true, $1::bytea FROM durable
 ON CONFLICT (key) DO UPDATE SET result = t.result
 RETURNING t.result`
 
@@ -228,8 +240,9 @@ const guardSetting = "keyspread.the_handler_must_not_commit"
 // cursor WITH HOLD, and the error of this one rolls the transaction back.
 const declareGuardSQL = `DECLARE keyspread_guard CURSOR WITH HOLD FOR SELECT current_setting('` + guardSetting + `')`
 
-// commitSQL fails unless this is still the transaction that declared the cursor.
-const commitSQL = `CLOSE keyspread_guard; COMMIT`
+// commitSQL fails unless this is still the transaction that declared the cursor. It repeats durableSQL, because
+// the effect may have turned synchronous_commit off since the claim.
+const commitSQL = `CLOSE keyspread_guard; SELECT ` + durableSQL + `; COMMIT`
 
 // claimAsDoneSQL stores completions with TTL $3 for sorted, distinct keys. It returns the keys that
 // were not done before. A key under a live lease is returned with done = false, and the caller must

@@ -81,7 +81,8 @@ func New(pool *pgxpool.Pool, options Options) (*Store, error) {
 
 // InTx returns a store whose writes commit and roll back with tx. It is not safe for concurrent
 // use and cannot be a tier of a [dedup.TwoTier]. A guard's verdict holds only after the commit.
-// Roll back after a failed effect or a database error.
+// Roll back after a failed effect or a database error. If synchronous_commit is off, a call of the store
+// turns it on for the rest of tx, because other consumers rely on the keys that tx commits.
 //
 // Above READ COMMITTED, a concurrent claim causes a serialization failure. Retry the transaction.
 func (s *Store) InTx(tx pgx.Tx) *Store {
