@@ -122,7 +122,7 @@ func (r Risk) String() string {
 }
 
 // Risks returns the unsafe settings of a store, or of the durable tier of a [TwoTier]. Of the stores in this module,
-// only Redis reports any. Only ctx limits the call.
+// Redis and Postgres report some. Only ctx limits the call.
 func Risks(ctx context.Context, store Store) ([]Risk, error) {
 	if s, ok := capability[hasRisks](durableTier(store)); ok {
 		return s.Risks(ctx)

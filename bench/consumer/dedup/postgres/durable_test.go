@@ -34,6 +34,9 @@ func TestWritesSurviveACrashWithoutSynchronousCommit(t *testing.T) {
 	}
 	crashAndExpect(key(1), 0) // The table exists.
 
+	risks, err := dedup.Risks(ctx, store)
+	assert.Check(t, err == nil && len(risks) == 1 && risks[0].Setting == "fsync", "%v, %v", risks, err)
+
 	created, err := store.Identity(ctx)
 	assert.NilError(t, err)
 	crash()

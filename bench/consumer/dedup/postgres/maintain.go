@@ -36,6 +36,21 @@ func (s *Store) sweepBatch(ctx context.Context, now dedup.Time, limit int) (dele
 	return int(tag.RowsAffected()), nil
 }
 
+// Risks reports a server that runs without fsync, which a transaction cannot make up for; see [dedup.Risks].
+func (s *Store) Risks(ctx context.Context) ([]dedup.Risk, error) {
+	risk := dedup.Risk{
+		Server: s.pool.Config().ConnConfig.Host, Setting: "fsync",
+		Advice: "a machine crash can lose commits and corrupt the database: set on",
+	}
+	if err := s.db.QueryRow(ctx, "SHOW fsync").Scan(&risk.Value); err != nil {
+		return nil, s.explain("read the setting fsync", err)
+	}
+	if risk.Value == "on" {
+		return nil, nil
+	}
+	return []dedup.Risk{risk}, nil
+}
+
 // Identity returns the ID of the table; see [dedup.Identity]. It is kept in the row with the empty key.
 func (s *Store) Identity(ctx context.Context) (string, error) {
 	if id, err := s.PeekIdentity(ctx); id != "" || err != nil {

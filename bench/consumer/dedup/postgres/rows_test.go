@@ -263,6 +263,9 @@ func TestSystemOfRecord(t *testing.T) {
 	server := servertest.NewPostgres(t)
 	pool := openPool(t, server.Address())
 	store := newStore(t, pool, postgres.Options{Lifetimes: lifetimes})
+	if risks, err := store.Risks(ctx); err != nil || len(risks) > 0 {
+		t.Errorf("risks of a server with the default settings: %v, %v", risks, err)
+	}
 	const n = 60
 	var claims, duplicates, completions []time.Duration
 	timed := func(into *[]time.Duration, work func()) {
