@@ -35,6 +35,10 @@ const fetchBackoff = time.Second / 2
 // The options configure the client, e.g. with [kgo.SeedBrokers], TLS and SASL. Run changes the defaults
 // to read committed and a [kgo.FetchMaxWait] of 100 ms. It overrides the group, the topics, the rebalance
 // callbacks, acks, idempotence and the client's context. Options that change what is committed or published are errors.
+//
+// [kgo.ConsumeStartOffset] or [kgo.ConsumeResetOffset] says where to start a topic for which the group has no offsets.
+// Neither skips records after that. A partition that is added later is read from its start, and so is a partition
+// whose committed offset is out of range. With [kgo.NoResetOffset], the latter stops with an error instead.
 func Run(ctx context.Context, config Config, options ...kgo.Opt) error {
 	c, err := newConsumer(ctx, config, options)
 	if err != nil {
@@ -77,6 +81,7 @@ type consumer struct {
 	publishing  *semaphore.Weighted // held while a dead letter is produced
 	scopePrefix dedup.Key
 	slow        time.Duration // how long a call may take before it is reported
+	start       kgo.Offset    // where the user's options start a topic that is new to the group
 
 	recent       recentValues
 	coarseKeyLog rate.Sometimes
@@ -98,7 +103,12 @@ func newConsumer(ctx context.Context, config Config, options []kgo.Opt) (*consum
 		coarseKeyLog: rate.Sometimes{Interval: time.Minute},
 		fetchLog:     rate.Sometimes{Interval: time.Second},
 	}
-	client, err := kgo.NewClient(c.clientOptions(options)...)
+	options = c.clientOptions(options)
+	safeStart, err := c.takeOverStart(options)
+	if err != nil {
+		return nil, fmt.Errorf("client options: %w", err)
+	}
+	client, err := kgo.NewClient(append(options, safeStart...)...)
 	if err != nil {
 		return nil, fmt.Errorf("client options: %w", err)
 	}

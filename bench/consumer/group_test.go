@@ -1,0 +1,123 @@
+//go:build kafka
+
+package consumer_test
+
+import (
+	"crypto/rand"
+	"fmt"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kgo"
+	"gotest.tools/v3/assert"
+
+	"github.com/keyspread/keyspread/bench/servertest"
+)
+
+var resetToEnd = kgo.ConsumeResetOffset(kgo.NewOffset().AtEnd())
+
+// TestKafkaGroup checks where a group starts, and what its members report.
+func TestKafkaGroup(t *testing.T) {
+	t.Parallel()
+	kafka := servertest.SharedKafka(t)
+	run := func(name string, partitions int, test func(*cluster)) {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			test(newTopics(t, kafka, "group-"+rand.Text(), partitions))
+		})
+	}
+	run("start offsets", 2, testStartOffsets)
+	run("new topic", 1, func(c *cluster) { testNewTopic(c, kafka) })
+	for name, balancer := range balancers {
+		run("added partitions/"+name, 3, func(c *cluster) { testAddedPartitions(c, balancer) })
+	}
+}
+
+// addPartition adds the partition with the number, and produces a record to it.
+func (c *cluster) addPartition(number int32, id string) {
+	added, err := c.admin.UpdatePartitions(c.Context(), int(number)+1, c.topic)
+	assert.NilError(c, err)
+	assert.NilError(c, added.Error())
+	servertest.Eventually(c, func() error { // A new client has no old metadata.
+		client := c.newClient(kgo.RecordPartitioner(kgo.ManualPartitioner()))
+		return client.ProduceSync(c.Context(), c.record(number, id)).FirstErr()
+	})
+}
+
+func testAddedPartitions(c *cluster, balancer kgo.Opt) {
+	options := []kgo.Opt{
+		balancer, resetToEnd, kgo.MetadataMinAge(100 * time.Millisecond), kgo.MetadataMaxAge(time.Second),
+	}
+	config := c.config(atLeastOnce(newTable(c), c.send))
+	for p := range int32(3) {
+		c.produce(p, fmt.Sprint("old ", p))
+	}
+	stopFirst, stopSecond := c.start(config, options...), c.start(config, options...)
+	c.awaitCommit(2, 1)
+	c.addPartition(3, "added while running")
+	c.awaitSent(1)
+	stopFirst()
+	stopSecond()
+
+	// Partitions 0 to 2 have not returned a record yet. Retention passes the commit of partition 2.
+	c.produce(1, "idle until now")
+	c.produce(2, "deleted", "retained")
+	_, err := c.admin.DeleteRecords(c.Context(), kadm.Offsets{c.topic: {2: {Topic: c.topic, Partition: 2, At: 2}}})
+	assert.NilError(c, err)
+	c.addPartition(4, "added while down")
+	stop := c.start(config, options...)
+	c.awaitSent(4)
+	stop()
+
+	c.addPartition(5, "added before a rename")
+	config.Scope, config.Group = c.group, c.group+"-renamed"
+	c.start(config, options...)
+	c.awaitSent(5)
+	assert.DeepEqual(c, slices.Sorted(slices.Values(c.sent())),
+		[]string{"added before a rename", "added while down", "added while running", "idle until now", "retained"})
+	c.awaitLog(`so it is read from its start" topic=`+c.topic+" partition=4", 1)
+}
+
+// A rolling restart subscribes a running group to a second topic. The broker refuses commits from outside the group.
+func testNewTopic(c *cluster, kafka *servertest.Cluster) {
+	config := c.config(atLeastOnce(newTable(c), c.send))
+	c.produce(0, "old")
+	c.start(config, resetToEnd)
+	c.awaitCommit(0, 1)
+
+	c.topic += "-second"
+	kafka.CreateTopic(c, c.topic, 2, 1)
+	c.produce(1, "old in the second topic")
+	config.Topics = []string{config.Topics[0], c.topic}
+	c.start(config, resetToEnd)
+	c.awaitCommit(1, 1)
+	c.produce(1, "new")
+	c.awaitCommit(1, 2)
+	assert.DeepEqual(c, c.sent(), []string{"new"})
+}
+
+// Partition 1 has ten records, a minute apart, and partition 0 is empty. The reference is a client without a group.
+func testStartOffsets(c *cluster) {
+	began := time.Now().Add(-time.Hour)
+	for i := range 10 {
+		r := c.record(1, fmt.Sprint(i))
+		r.Timestamp = began.Add(time.Duration(i) * time.Minute)
+		c.produceRecords(r)
+	}
+	offset := kgo.NewOffset()
+	for i, start := range []kgo.Offset{
+		offset.At(2), offset.AtStart().Relative(3), offset.AtEnd().Relative(-4), offset.AtEnd().Relative(-99),
+		offset.AfterMilli(began.Add(5 * time.Minute).UnixMilli()), kgo.LookbackOffset(2 * time.Minute),
+	} {
+		reference := c.newClient(kgo.ConsumeTopics(c.topic), kgo.ConsumeStartOffset(start))
+		want := reference.PollRecords(c.Context(), 1).Records()[0].Offset
+		c.group = fmt.Sprint(c.topic, i)
+		before := len(c.sent())
+		stop := c.start(c.config(atLeastOnce(newTable(c), c.send)), kgo.ConsumeStartOffset(start))
+		c.awaitSent(before + 1)
+		stop()
+		assert.Equal(c, c.sent()[before], fmt.Sprint(want), "start at %s", start)
+	}
+}
