@@ -56,6 +56,14 @@ type Config struct {
 	GracePeriod time.Duration
 	// Classifier assigns a failure class to the last error of the handler.
 	Classifier deadletter.Classifier
+	// OnAssignment is optional. It gets all partitions of this member, by topic and in ascending order, whenever they
+	// or ready change. The first call has ready set: the member has joined the group, perhaps without partitions, and
+	// the group will consume each record that is produced from then on, even if it starts at the end. When the member
+	// loses its place in the group, or a shutdown begins, ready is false and the map is empty.
+	//
+	// Calls do not overlap, and they hold up a rebalance, so return quickly. Handlers can run before the first call
+	// and after the last. The function may keep the map.
+	OnAssignment func(partitions map[string][]int32, ready bool)
 	// Hook is optional.
 	Hook Hook
 	// Logger defaults to [slog.Default].

@@ -33,8 +33,9 @@ const fetchBackoff = time.Second / 2
 // Later failures are logged and retried.
 //
 // The options configure the client, e.g. with [kgo.SeedBrokers], TLS and SASL. Run changes the defaults
-// to read committed and a [kgo.FetchMaxWait] of 100 ms. It overrides the group, the topics, the rebalance
-// callbacks, acks, idempotence and the client's context. Options that change what is committed or published are errors.
+// to read committed and a [kgo.FetchMaxWait] of 100 ms. It overrides the group, the topics, acks, idempotence and the
+// client's context. It never calls the functions of [kgo.OnPartitionsAssigned], [kgo.OnPartitionsRevoked] and
+// [kgo.OnPartitionsLost]: use Config.OnAssignment. Options that change what is committed or published are errors.
 //
 // [kgo.ConsumeStartOffset] or [kgo.ConsumeResetOffset] says where to start a topic for which the group has no offsets.
 // Neither skips records after that. A partition that is added later is read from its start, and so is a partition
@@ -62,6 +63,7 @@ func Run(ctx context.Context, config Config, options ...kgo.Opt) error {
 	c.checkThreads()
 	background.Go(func() { c.watch(watching) })
 	background.Go(func() { c.maintain(ctx) })
+	background.Go(func() { c.trackReadiness(ctx) })
 	c.client.AddConsumeTopics(c.Topics...)
 	for ctx.Err() == nil {
 		fetches := c.client.PollFetches(ctx)
@@ -78,6 +80,7 @@ type consumer struct {
 	Config
 	client      *kgo.Client
 	scheduler   *scheduler
+	member      *member
 	publishing  *semaphore.Weighted // held while a dead letter is produced
 	scopePrefix dedup.Key
 	slow        time.Duration // how long a call may take before it is reported
@@ -97,6 +100,7 @@ func newConsumer(ctx context.Context, config Config, options []kgo.Opt) (*consum
 	}
 	c := &consumer{
 		Config:       config,
+		member:       &member{shutdown: ctx, report: config.OnAssignment, owned: map[topicPartition]bool{}},
 		publishing:   semaphore.NewWeighted(1),
 		scopePrefix:  dedup.Scoped(config.Scope, nil),
 		slow:         min(slow, config.Timeout),
@@ -136,11 +140,16 @@ func (c *consumer) clientOptions(user []kgo.Opt) []kgo.Opt {
 		kgo.RequiredAcks(kgo.AllISRAcks()),
 		// After a purge, sequence numbers start again, and the broker could discard a letter as a duplicate.
 		kgo.DisableIdempotentWrite(),
+		kgo.OnPartitionsAssigned(func(_ context.Context, _ *kgo.Client, added map[string][]int32) {
+			c.member.assign(added)
+		}),
 		kgo.OnPartitionsRevoked(func(ctx context.Context, _ *kgo.Client, revoked map[string][]int32) {
 			c.scheduler.revoke(revoked)
 			c.commit(ctx)
+			c.member.revoke(revoked)
 		}),
 		kgo.OnPartitionsLost(func(_ context.Context, _ *kgo.Client, lost map[string][]int32) {
+			c.member.leave()
 			c.scheduler.revoke(lost)
 		}),
 	}

@@ -17,7 +17,8 @@ import (
 	"github.com/keyspread/keyspread/bench/consumer/dedup/hot"
 )
 
-// The event "welcome" is in the topic twice, but is handled once.
+// The event "welcome" is in the topic twice, but is handled once. The consumer starts at the end of the topic, so the
+// events are produced once it is ready.
 func Example() {
 	cluster, err := kfake.NewCluster(kfake.SeedTopics(1, "emails", "emails.dlt"))
 	if err != nil {
@@ -33,9 +34,13 @@ func Example() {
 		panic(err)
 	}
 	defer producer.Close()
-	for _, event := range []string{"welcome", "welcome", "goodbye"} {
-		if err := producer.ProduceSync(ctx, kgo.StringRecord(event)).FirstErr(); err != nil {
-			panic(err)
+	onAssignment := func(partitions map[string][]int32, ready bool) {
+		if !ready {
+			return // A service would now fail its readiness probe.
+		}
+		fmt.Println("ready with", partitions)
+		for _, event := range []string{"welcome", "welcome", "goodbye"} {
+			producer.Produce(ctx, kgo.StringRecord(event), nil)
 		}
 	}
 
@@ -57,11 +62,13 @@ func Example() {
 		DeadLetterTopic: "emails.dlt",
 		DedupKey:        func(_ context.Context, r *kgo.Record) (dedup.Key, error) { return r.Value, nil },
 		Handler:         consumer.AtLeastOnce(store, dedup.FailClosed, send),
-	}, brokers)
+		OnAssignment:    onAssignment,
+	}, brokers, kgo.ConsumeStartOffset(kgo.NewOffset().AtEnd()))
 	if err != nil {
 		panic(err)
 	}
 	// Output:
+	// ready with map[emails:[0]]
 	// sent welcome
 	// sent goodbye
 }

@@ -16,8 +16,6 @@ import (
 	"github.com/keyspread/keyspread/bench/servertest"
 )
 
-var resetToEnd = kgo.ConsumeResetOffset(kgo.NewOffset().AtEnd())
-
 // TestKafkaGroup checks where a group starts, and what its members report.
 func TestKafkaGroup(t *testing.T) {
 	t.Parallel()
@@ -32,6 +30,7 @@ func TestKafkaGroup(t *testing.T) {
 	run("new topic", 1, func(c *cluster) { testNewTopic(c, kafka) })
 	for name, balancer := range balancers {
 		run("added partitions/"+name, 3, func(c *cluster) { testAddedPartitions(c, balancer) })
+		run("assignment/"+name, 1, func(c *cluster) { testAssignment(c, balancer) })
 	}
 }
 
@@ -120,4 +119,23 @@ func testStartOffsets(c *cluster) {
 		stop()
 		assert.Equal(c, c.sent()[before], fmt.Sprint(want), "start at %s", start)
 	}
+}
+
+// Two members share one partition, so one of them is ready without any.
+func testAssignment(c *cluster, balancer kgo.Opt) {
+	owner := fmt.Sprintf("true map[%s:[0]]", c.topic)
+	c.produce(0, "old")
+	first, stopFirst := c.startMember(balancer, resetToEnd)
+	c.await("the first member", func() bool { return first() != "" })
+	c.produce(0, "new")
+	c.awaitCommit(0, 2)
+	assert.DeepEqual(c, c.sent(), []string{"new"})
+
+	second, _ := c.startMember(balancer, resetToEnd)
+	c.await("one owner", func() bool {
+		return first() == owner && second() == "true map[]" || first() == "true map[]" && second() == owner
+	})
+	stopFirst()
+	assert.Equal(c, first(), "false map[]")
+	c.await("the second member to own the partition", func() bool { return second() == owner })
 }
