@@ -64,6 +64,7 @@ func Run(ctx context.Context, config Config, options ...kgo.Opt) error {
 	background.Go(func() { c.watch(watching) })
 	background.Go(func() { c.maintain(ctx) })
 	background.Go(func() { c.trackReadiness(ctx) })
+	background.Go(func() { c.watchTransactions(ctx) })
 	c.client.AddConsumeTopics(c.Topics...)
 	for ctx.Err() == nil {
 		fetches := c.client.PollFetches(ctx)

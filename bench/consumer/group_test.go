@@ -6,6 +6,7 @@ import (
 	"crypto/rand"
 	"fmt"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -26,6 +27,7 @@ func TestKafkaGroup(t *testing.T) {
 			test(newTopics(t, kafka, "group-"+rand.Text(), partitions))
 		})
 	}
+	run("open transaction", 2, testOpenTransaction)
 	run("start offsets", 2, testStartOffsets)
 	run("new topic", 1, func(c *cluster) { testNewTopic(c, kafka) })
 	for name, balancer := range balancers {
@@ -138,4 +140,40 @@ func testAssignment(c *cluster, balancer kgo.Opt) {
 	stopFirst()
 	assert.Equal(c, first(), "false map[]")
 	c.await("the second member to own the partition", func() bool { return second() == owner })
+}
+
+// A transaction holds partition 1 from its first offset on. Partition 0 has one short transaction after another.
+func testOpenTransaction(c *cluster) {
+	producer := func(name string) *kgo.Client {
+		return c.newClient(kgo.TransactionalID(c.topic+name), kgo.TransactionTimeout(5*patience),
+			kgo.RecordPartitioner(kgo.ManualPartitioner()))
+	}
+	begin := func(client *kgo.Client, partition int32) {
+		assert.NilError(c, client.BeginTransaction())
+		assert.NilError(c, client.ProduceSync(c.Context(), c.record(partition, "in a transaction")).FirstErr())
+	}
+	open, busy := producer("open"), producer("busy")
+	begin(open, 1)
+	c.produce(1, "a", "b")
+
+	// This consumer starts first, so it would also warn first.
+	other := c.config(atLeastOnce(newTable(c), c.send))
+	other.Group += "-uncommitted"
+	other.Logger = other.Logger.With("isolation", "uncommitted")
+	c.start(other, kgo.FetchIsolationLevel(kgo.ReadUncommitted()))
+	c.awaitSent(3)
+	stop := c.start(c.config(atLeastOnce(newTable(c), c.send)))
+
+	const warning = `find-hanging shows one that outlives that" `
+	c.await("a warning", func() bool {
+		begin(busy, 0)
+		time.Sleep(200 * time.Millisecond)
+		assert.NilError(c, busy.EndTransaction(c.Context(), kgo.TryCommit))
+		return strings.Contains(c.logged(), warning+"topic="+c.topic+" partition=1 last_stable_offset=0 records=3")
+	})
+	assert.NilError(c, open.EndTransaction(c.Context(), kgo.TryAbort))
+	c.awaitCommit(1, 4)
+	stop()
+	assert.Assert(c, !strings.Contains(c.logged(), warning+"topic="+c.topic+" partition=0"))
+	assert.Assert(c, !strings.Contains(c.logged(), warning+"isolation"))
 }
