@@ -4,7 +4,7 @@
 // The record key is the account, so the payments of an account are booked in order.
 //
 //	go run -C bench/consumer/examples/payments . -postgres postgres://localhost/shop -concurrency 8 -batch 100
-//	curl localhost:9464/metrics
+//	curl localhost:9464/metrics localhost:9464/ready
 package main
 
 import (
@@ -164,6 +164,7 @@ func run(lease time.Duration, options ...kgo.Opt) error {
 		Handler:         handler,
 		Concurrency:     *concurrency,
 		Hook:            hook,
+		OnAssignment:    func(_ map[string][]int32, isReady bool) { ready.Store(isReady) },
 		Classifier:      deadletter.Classifier{{Err: errInvalid, Class: deadletter.Rejected}},
 	}, options...)
 }

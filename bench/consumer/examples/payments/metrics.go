@@ -6,6 +6,7 @@ import (
 	"net"
 	"net/http"
 	"strconv"
+	"sync/atomic"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -37,7 +38,16 @@ func (metricsHook) OnEvent(e consumer.Event) {
 	elapsed.WithLabelValues(e.Record.Topic, string(e.Kind)).Observe(e.Elapsed.Seconds())
 }
 
-// serveMetrics serves /metrics until the process ends, and returns the hook that updates the metrics.
+// ready is the answer to a readiness probe.
+var ready atomic.Bool
+
+func serveReady(w http.ResponseWriter, _ *http.Request) {
+	if !ready.Load() {
+		http.Error(w, "the consumer is not ready", http.StatusServiceUnavailable)
+	}
+}
+
+// serveMetrics serves /metrics and /ready until the process ends, and returns the hook that updates the metrics.
 func serveMetrics(address string) (consumer.Hook, error) {
 	listener, err := net.Listen("tcp", address)
 	if err != nil {
@@ -46,6 +56,7 @@ func serveMetrics(address string) (consumer.Hook, error) {
 	slog.Info("serving metrics", "address", listener.Addr())
 	mux := http.NewServeMux()
 	mux.Handle("GET /metrics", promhttp.Handler())
+	mux.HandleFunc("GET /ready", serveReady)
 	server := &http.Server{Handler: mux, ReadHeaderTimeout: 10 * time.Second}
 	go func() {
 		err := server.Serve(listener)

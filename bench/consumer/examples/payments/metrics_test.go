@@ -71,6 +71,10 @@ func (s *system) scrape() metrics {
 		match := regexp.MustCompile(m.name + ` INFO serving metrics address=(\S+)`).FindStringSubmatch(s.logged())
 		assert.Assert(s, match != nil, "%s has not logged its address", m.name)
 		client := http.Client{Timeout: patience}
+		s.await(m.name+" to be ready", func() bool {
+			response, err := client.Get("http://" + match[1] + "/ready")
+			return err == nil && response.Body.Close() == nil && response.StatusCode == http.StatusOK
+		})
 		response, err := client.Get("http://" + match[1] + "/metrics")
 		assert.NilError(s, err)
 		parser := expfmt.NewTextParser(model.UTF8Validation)
