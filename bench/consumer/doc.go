@@ -29,6 +29,10 @@
 // Run commits an offset only if all earlier records of the partition were processed, skipped or dead-lettered.
 // Commits happen every [kgo.AutoCommitInterval], before a partition is revoked, and at shutdown.
 //
+// A topic that is new to the group starts where [kgo.ConsumeStartOffset] says, and a partition that is added later is
+// read from its start. If retention deletes unprocessed records, Run logs an error and continues with the oldest one.
+// Config.OnAssignment reports when the consumer is ready, and which partitions it has.
+//
 // A rebalance or a shutdown ends all waiting at once and leaves the record to the next owner of the
 // partition. It lets a running handler finish, because a cancelled call has an unknown outcome. The
 // handler's context is cancelled only after Config.GracePeriod.
@@ -60,6 +64,7 @@
 //	another member has claimed the key    wait until its claim ends or its lease expires
 //	the store is down                     wait, unless the policy is fail-open
 //	the dead letter cannot be published   wait
+//	a producer's transaction stays open   wait
 //
 // Waiting does not count towards Config.Attempts, and is never silent. Each partition that waits logs the reason
 // about every 10 s. By default the retries of a record last about 1.5 s, so mark an outage of the handler's own
@@ -101,7 +106,7 @@
 //  4. The store has a TTL, and the event arrives again after it. AtMostOnce dead-letters such a record, unless
 //     the producer wrote it again with a new timestamp.
 //  5. The two deliveries do not see the same store contents. Stores in memory or in a file are not shared between
-//     processes, and a restored backup lacks recent keys. Run warns if Redis can lose keys.
+//     processes, and a restored backup lacks recent keys. Run warns if a server can lose keys.
 //
 // If the mail provider accepts an idempotency key, pass it Record.DedupKey. That covers all five cases for as long
 // as the provider keeps the key.

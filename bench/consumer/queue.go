@@ -280,7 +280,7 @@ func (a *assignment) abortIfIdle() {
 
 func (a *assignment) add(t *task) {
 	if a.added == 0 {
-		// The start is committed too. Otherwise a new group that starts at the end would do so again after a restart.
+		// The start is committed too, so that monitoring shows the lag of a new group whose first record waits.
 		a.end = kgo.EpochOffset{Epoch: t.record.LeaderEpoch, Offset: t.record.Offset}
 	}
 	if index := t.record.Offset / blockOffsets; a.block == nil || a.block.index != index {
