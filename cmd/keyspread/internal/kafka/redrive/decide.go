@@ -112,7 +112,7 @@ type Outcome struct {
 const (
 	Replayed   = "replayed"    // sent to its original topic, and not dead-lettered again
 	NotChecked = "not-checked" // a check could not be made, so the record is unchanged
-	Blocked    = "blocked"     // both checks passed, but a replay would do harm, so the record is unchanged
+	Blocked    = "blocked"     // a replay would do harm, so the record is unchanged
 )
 
 func (t *Topic) result(action Action, letters []*letter) *Result {

@@ -11,6 +11,7 @@ import (
 	"gotest.tools/v3/assert"
 
 	"github.com/keyspread/keyspread/bench/consumer"
+	"github.com/keyspread/keyspread/bench/consumer/deadletter"
 	"github.com/keyspread/keyspread/bench/consumer/deadletter/headers"
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
 	"github.com/keyspread/keyspread/bench/consumer/dedup/redis"
@@ -193,6 +194,34 @@ func TestSecondJournalSendsNothingAgain(t *testing.T) {
 	f.journal += "2"
 	f.approveAll()
 	assert.Equal(t, f.states(f.run()), "blocked")
+}
+
+// An application has two dead letters of one charge with an unknown outcome. The first operator's replay fails again.
+func TestDecisionOfSecondJournalWithLookup(t *testing.T) {
+	f := newFixture(t)
+	unknown := func(_ *kgo.Record, l *headers.Letter) { l.Class = deadletter.UnknownOutcome }
+	f.fail("a", foreign, unknown)
+	f.fail("a", foreign, unknown)
+	f.useLookup()
+	for range 2 {
+		f.journal += "+"
+		f.approveAll()
+		assert.Equal(t, f.states(f.run()), "unsafe unsafe")
+	}
+	f.options.NotApplied = &deadletter.Decision{By: "operator", Reason: "the bank has no charge"}
+	assert.Equal(t, f.states(f.run()), "replayed blocked")
+
+	f.journal = strings.TrimSuffix(f.journal, "+")
+	assert.Equal(t, f.states(f.run()), "blocked blocked")
+	assert.Equal(t, f.states(f.command(func(loaded *redrive.Topic) (*redrive.Result, error) {
+		f.deadLetter(f.replayed()[0], "a", foreign, unknown)
+		f.consume(newStore(t), func(string, []byte) error { return nil })
+		return loaded.Run(t.Context(), f.options)
+	})), "blocked blocked")
+	result, err := f.run()
+	assert.Equal(t, f.states(result, err), "blocked blocked")
+	assert.Assert(t, strings.HasSuffix(result.Records[1].Reason, "the newer dead letter "+id(2)))
+	assert.Equal(t, len(f.replayed()), 1)
 }
 
 func TestJavaTimeout(t *testing.T) {

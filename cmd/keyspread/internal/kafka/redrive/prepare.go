@@ -179,27 +179,55 @@ func (r *run) maybeOurs(replay *kgo.Record, id string) bool {
 // findDuplicates remembers the dead letters whose fate matters to others of the same effect.
 func (r *run) findDuplicates(ctx context.Context, consumer *writer) (err error) {
 	r.maybeApplied = map[digest]*letter{}
+	r.waiting = map[digest]*letter{}
+	r.bounces = map[digest][]*letter{}
 	if r.Store.Lookup != "" || r.NotApplied != nil {
 		r.replayed = map[digest]*letter{}
 		if r.unconsumed, err = r.target.findUnconsumed(ctx, consumer); err != nil {
 			return err
 		}
+		if err := r.findLateBounces(ctx); err != nil {
+			return err
+		}
+	}
+	note := func(l *letter) {
+		r.remember(l)
+		if l.bounced() {
+			r.bounces[l.effect] = append(r.bounces[l.effect], l)
+		}
+		if r.unconsumed[l.id] && r.state(l.id).State != deadletter.Replayed {
+			r.waiting[l.effect] = l
+		}
 	}
 	var unread []*letter
 	for _, l := range r.letters {
+		matters := r.indexFor(l) != nil || l.bounced() || r.unconsumed[l.id]
 		if r.usesHeaderKey(l) {
-			r.remember(l)
-		} else if r.indexFor(l) != nil && r.topicOf(l) == r.target.name {
+			note(l)
+		} else if matters && r.topicOf(l) == r.target.name {
 			unread = append(unread, l)
 		}
 	}
 	return r.eachPayload(ctx, unread, func(p *payload) error {
 		if key, err := r.dedupKey(p); err == nil {
 			p.effect = p.effectOf(key)
-			r.remember(p.letter)
+			note(p.letter)
 		}
 		return nil
 	})
+}
+
+// findLateBounces counts a replay as unconsumed if it has failed since [Load] read the dead-letter topic. Its consumer
+// may have committed it before the run read the group's offsets, and then neither snapshot shows the attempt.
+func (r *run) findLateBounces(ctx context.Context) error {
+	tails, _, err := r.log.Ranges(ctx, time.Time{})
+	if err != nil {
+		return err
+	}
+	for p, loaded := range r.ranges {
+		tails[p].Start = max(tails[p].Start, loaded.End)
+	}
+	return r.log.Read(ctx, tails, func(record *kgo.Record) { r.unconsumed[headers.ReplayOf(record)] = true })
 }
 
 // indexFor returns the map in which a dead letter belongs, or nil.

@@ -16,6 +16,7 @@ import (
 	"github.com/keyspread/keyspread/bench/consumer/deadletter"
 	"github.com/keyspread/keyspread/bench/consumer/deadletter/headers"
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
+	"github.com/keyspread/keyspread/bench/consumer/outcome"
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka/serde"
 	"github.com/keyspread/keyspread/partition"
@@ -63,6 +64,8 @@ type run struct {
 	// These hold other dead letters by their effect.
 	maybeApplied map[digest]*letter // archived by an operator, or with an unknown outcome
 	replayed     map[digest]*letter // nil if the consumer is certain to skip a duplicate
+	waiting      map[digest]*letter // Another journal has replayed it, and the replay is unconsumed.
+	bounces      map[digest][]*letter
 
 	unconsumed map[string]bool // IDs of dead letters whose replays wait in the topic
 	firstKey   dedup.Key       // of the first replay
@@ -148,24 +151,24 @@ type (
 
 // report adds the outcome of a replay to the result. It returns an error that concerns more than this record.
 func (r *run) report(p *payload, err error) error {
-	outcome := r.outcome(p.letter)
+	o := r.outcome(p.letter)
 	switch record := r.state(p.id); {
 	case record.InDoubt():
 		key, _ := r.dedupKey(p)
-		outcome.Key = partition.Raw.Text(key)
+		o.Key = partition.Raw.Text(key)
 	case record.State == deadletter.Replayed && r.firstKey == nil:
 		r.firstKey, _ = r.dedupKey(p)
 	}
 	if cause, ok := errors.AsType[notChecked](err); ok {
-		outcome.State = NotChecked
-		outcome.Reason = unique.Make(cause.Error()).Value()
+		o.State = NotChecked
+		o.Reason = unique.Make(cause.Error()).Value()
 	} else if cause, ok := errors.AsType[blocked](err); ok {
-		outcome.State = Blocked
-		outcome.Reason = cause.Error()
+		o.State = Blocked
+		o.Reason = cause.Error()
 	} else if err != nil {
 		return err
 	}
-	r.result.Records = append(r.result.Records, outcome)
+	r.result.Records = append(r.result.Records, o)
 	return nil
 }
 
@@ -189,11 +192,14 @@ func (r *run) replay(ctx context.Context, p *payload) error {
 			return err
 		}
 	}
-	if r.store.fate, err = r.Store.fateOf(ctx, message.Key, p.headers.Round); err != nil {
+	if r.store.fate, err = r.Store.fateOf(ctx, message.Key, p.round); err != nil {
 		return err
 	}
+	if err := r.checkNewest(p.letter, r.store.fate); err != nil {
+		return blocked{err}
+	}
 	// The dead letter of an undecodable duplicate, for example, does not show what happened to the event.
-	if r.store.fate.Class == deadletter.UnknownOutcome && r.store.fate.round >= p.headers.Round {
+	if r.store.fate.Class == deadletter.UnknownOutcome && r.store.fate.round == p.round {
 		message.MaybeApplied = "the dedup store has an attempt that ended without a result"
 	}
 	message.Veto = func() error { return r.veto(ctx, p) }
@@ -215,6 +221,28 @@ func (r *run) replay(ctx context.Context, p *payload) error {
 	}
 	r.remember(p.letter)
 	return err
+}
+
+// checkNewest returns an error if an event that is not applied has had another attempt since its dead letter.
+// An approval, or evidence that the effect was not applied, says nothing about that attempt.
+func (r *run) checkNewest(l *letter, f fate) error {
+	newest := l
+	for _, other := range r.bounces[l.effect] {
+		if other.supersedes(newest) {
+			newest = other
+		}
+	}
+	switch {
+	case f.Kind == outcome.Applied:
+		return nil
+	case f.round > l.round && f.Kind == outcome.Skipped:
+		return errors.New("the handler has skipped a replay of it since; archive the record")
+	case f.round > newest.round:
+		return errors.New("a replay of it has failed since; repeat the command to find the newer dead letter")
+	case newest != l:
+		return fmt.Errorf("a replay of it has failed since; decide on the newer dead letter %s", newest.id)
+	}
+	return nil
 }
 
 // message completes a payload with its effect and its partition, and returns what the checks need.
@@ -279,6 +307,10 @@ func (r *run) veto(ctx context.Context, p *payload) error {
 	}
 	if r.unconsumed[p.id] {
 		return blocked{errors.New("a run with another journal has replayed it; use that journal")}
+	}
+	// A consumer writes the dead letter of a replay before it commits the replay.
+	if other := r.waiting[p.effect]; other != nil && p.replayOf != other.id && p.round <= other.round {
+		return blocked{fmt.Errorf("a run with another journal has replayed its duplicate %s; use that journal", other.id)}
 	}
 	if !r.target.compacted {
 		return nil

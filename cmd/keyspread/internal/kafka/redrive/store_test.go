@@ -145,6 +145,8 @@ func TestRounds(t *testing.T) {
 		{"declined after a decision", 1, []outcome.Outcome{unknown, declined}, "replayed"},
 		{"applied later", 0, []outcome.Outcome{declined, declined, applied}, "already-done"},
 		{"applied earlier", 1, []outcome.Outcome{applied}, "already-done"},
+		{"failed again", 0, []outcome.Outcome{declined, declined}, "blocked"},
+		{"skipped later", 0, []outcome.Outcome{declined, skipped}, "blocked"},
 		{"claimed", 0, []outcome.Outcome{declined}, "not-checked"},
 	}
 	for name, open := range map[string]func(testing.TB) (dedup.Store, string){

@@ -45,6 +45,7 @@ type Topic struct {
 	cluster string // its ID
 	name    string
 	log     scan.Log
+	ranges  []profile.Range // the offsets that letters covers
 	queue   *deadletter.Queue
 	letters []*letter // by partition and offset
 
@@ -71,6 +72,7 @@ type writer struct {
 	topic, group, scope, store string // the original topic is empty if the headers cannot be read
 	class                      deadletter.Class
 	ttl                        time.Duration
+	round                      int  // see package outcome
 	keyed                      bool // The headers have the dedup key.
 	partial                    bool // The dead letter may not be a full copy of the record.
 	inDoubt                    bool // An attempt has an unknown outcome.
@@ -121,6 +123,7 @@ func Load(ctx context.Context, c *kafka.Client, name string, queue *deadletter.Q
 	if err != nil {
 		return nil, err
 	}
+	t.ranges = ranges
 	if err := t.read(ctx, ranges, o); err != nil {
 		return nil, err
 	}
@@ -169,6 +172,22 @@ func (l *letter) compare(p position) int {
 	return cmp.Or(cmp.Compare(l.at.partition, p.partition), cmp.Compare(l.at.offset, p.offset))
 }
 
+// bounced reports whether a replay of the event had failed when the dead letter was written.
+func (l *letter) bounced() bool { return l.replayOf != "" || l.round > 0 }
+
+// supersedes reports whether l is about a later attempt than another dead letter of the same effect.
+func (l *letter) supersedes(other *letter) bool {
+	switch {
+	case l.replayOf == other.id || other.replayOf == l.id:
+		return l.replayOf == other.id
+	case l.round > 0 || other.round > 0: // Keyspread's consumer calls its handler in one round only once.
+		return l.round > other.round
+	case l.at.partition == other.at.partition:
+		return l.bounced() && l.at.offset > other.at.offset
+	}
+	return l.bounced() && l.timestamp > other.timestamp
+}
+
 func newLetter(r *kgo.Record) *letter {
 	h, err := headers.Parse(r)
 	if err != nil {
@@ -185,7 +204,7 @@ func newLetter(r *kgo.Record) *letter {
 		error: h.Error, replayOf: headers.ReplayOf(r),
 	}
 	l.writer = &writer{
-		topic: h.Topic, group: h.Group, scope: h.Scope, store: h.Store, class: h.Class, ttl: h.DedupTTL,
+		topic: h.Topic, group: h.Group, scope: h.Scope, store: h.Store, class: h.Class, ttl: h.DedupTTL, round: h.Round,
 		keyed: len(h.DedupKey) > 0, partial: h.Lossy || h.Reference != "", untimed: h.Failed.IsZero(),
 		inDoubt: h.TimedOut || h.Class == deadletter.UnknownOutcome,
 	}
