@@ -51,7 +51,7 @@ var redriveApprove = command{
 	args:    "TOPIC [ID...]",
 	summary: "Approve dead letters for a replay",
 	help: `Approves the selected records that are quarantined now. It sends nothing, and creates the
-journal if it is missing. By ID, it also reopens records that are incompatible or already done.
+journal if it is missing. By ID, it also reopens records that are already done.
 
 Examples:
   keyspread redrive approve kafka://demo/payments.dlt --journal demo.journal \
@@ -64,12 +64,13 @@ var redriveRun = command{
 	args:    "TOPIC [ID...]",
 	summary: "Check approved dead letters and replay them",
 	help: `This is a dry run unless you give --execute. A record is sent to its original partition only if
-the consumer has not processed it and the current schema can read it. If it fails a check, it is
+the consumer has not processed it and the current schema can read it. A processed record is
 archived. If any record stays unresolved, the exit code is 3. After a crash, repeat the command.
 
 Examples:
   keyspread redrive approve kafka://demo/payments.dlt --journal demo.journal --all --reason fixed
-  keyspread redrive run kafka://demo/payments.dlt --journal demo.journal`,
+  keyspread redrive run kafka://demo/payments.dlt --journal demo.journal \
+    --transform '{id, cents: (.euros | tonumber * 100 | round)}'`,
 	define: defineRedriveRun,
 }
 

@@ -160,17 +160,12 @@ func RedriveResult(r *redrive.Result) *reports.Document {
 	return d
 }
 
-// sumTerms has the states that count under another name in the sum of a run.
-var sumTerms = map[string]string{
-	deadletter.Incompatible.String(): deadletter.Archived.String(),
-	deadletter.Transformed.String():  redrive.Replayed,
-}
-
 // unresolvedAdvice has the states that leave a record unresolved.
 var unresolvedAdvice = map[string]string{
 	redrive.NotChecked: "Records that were not checked stay unresolved. Fix the cause and repeat the command, " +
 		"or archive them.",
-	redrive.Blocked: "Blocked records stay unresolved.",
+	redrive.Incompatible: "Incompatible records stay unresolved. Correct the schema, add --transform, or archive them.",
+	redrive.Blocked:      "Blocked records stay unresolved.",
 	deadletter.Unsafe.String(): "Ask the receiver whether an unsafe record was applied; --verbose lists the keys. " +
 		"If it was, archive it. If not, run it with its ID and --not-applied.",
 }
@@ -181,7 +176,10 @@ func describeRedrive(d *reports.Document, r *redrive.Result) {
 	reasons, counts := d.Table(""), map[string]int64{}
 	for _, same := range states {
 		state := same[0].State
-		term := cmp.Or(sumTerms[state], strings.ReplaceAll(state, "-", " "))
+		term := strings.ReplaceAll(state, "-", " ")
+		if state == deadletter.Transformed.String() {
+			term = redrive.Replayed
+		}
 		counts[term] += int64(len(same))
 		addReasons(reasons, same)
 		if advice, unresolved := unresolvedAdvice[state]; unresolved {

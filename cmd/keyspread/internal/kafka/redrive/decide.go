@@ -101,18 +101,19 @@ type Outcome struct {
 	Topic string           `json:"topic,omitempty"` // the original topic
 	Group string           `json:"group,omitempty"`
 	Class deadletter.Class `json:"class"`
-	// State is [NotChecked], [Blocked] or the [deadletter.Record.Status].
+	// State is [Incompatible], [NotChecked], [Blocked] or the [deadletter.Record.Status].
 	State  string `json:"state"`
 	Reason string `json:"reason"`
 	// Key is the dedup key of an unsafe record, so that the operator can ask the receiver about it.
 	Key string `json:"key,omitempty"`
 }
 
-// States of an [Outcome] that are not the name of a disposition.
+// States of an [Outcome] that a run does not journal as a disposition.
 const (
-	Replayed   = "replayed"    // sent to its original topic, and not dead-lettered again
-	NotChecked = "not-checked" // a check could not be made, so the record is unchanged
-	Blocked    = "blocked"     // a replay would do harm, so the record is unchanged
+	Replayed     = "replayed"     // sent to its original topic, and not dead-lettered again
+	Incompatible = "incompatible" // the value fails the schema check, so the record is unchanged
+	NotChecked   = "not-checked"  // a check could not be made, so the record is unchanged
+	Blocked      = "blocked"      // a replay would do harm, so the record is unchanged
 )
 
 func (t *Topic) result(action Action, letters []*letter) *Result {
@@ -128,11 +129,7 @@ func (t *Topic) result(action Action, letters []*letter) *Result {
 
 func (t *Topic) outcome(l *letter) *Outcome {
 	r := t.state(l.id)
-	o := &Outcome{ID: l.id, Topic: l.topic, Group: l.group, Class: l.class, State: r.Status(), Reason: r.Reason}
-	if r.Disposition == deadletter.Incompatible {
-		o.Reason = r.Note
-	}
-	return o
+	return &Outcome{ID: l.id, Topic: l.topic, Group: l.group, Class: l.class, State: r.Status(), Reason: r.Reason}
 }
 
 func idsOf(letters []*letter) (ids []string) {

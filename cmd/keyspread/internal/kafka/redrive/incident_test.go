@@ -216,8 +216,10 @@ func TestDemo(t *testing.T) {
 	assert.Equal(t, len(f.replayed()), 185)
 
 	status := start().inMemory(queue).Status(redrive.DemoNow(), time.Hour)
-	assert.DeepEqual(t, status.States, map[string]int64{"already-done": 12, "incompatible": 3, "replayed": 185})
+	assert.DeepEqual(t, status.States, map[string]int64{"already-done": 12, "approved": 3, "replayed": 185})
 	assert.Equal(t, status.Basis, "simulated")
+	assert.Equal(t, f.states(f.inMemory(queue).Archive(redrive.Filter{}, "operator", "paid by hand")),
+		"refused refused refused")
 	states := map[deadletter.State]int{}
 	for r := range queue.All() {
 		states[r.State]++
@@ -245,13 +247,13 @@ func TestJournalOfTheDemo(t *testing.T) {
 	}
 }
 
-// W-D4: a record that fails both checks is archived by whichever runs first.
+// W-D4: a record that fails both checks gets its state from whichever runs first.
 func TestOverlap(t *testing.T) {
 	f := newFixture(t)
 	f.incident(0, 12, 13)
 	for order, want := range map[deadletter.Order]map[string]int64{
-		deadletter.SchemaFirst:      {"incompatible": 3, "already-done": 11, "replayed": 186},
-		deadletter.IdempotencyFirst: {"incompatible": 2, "already-done": 12, "replayed": 186},
+		deadletter.SchemaFirst:      {"approved": 3, "already-done": 11, "replayed": 186},
+		deadletter.IdempotencyFirst: {"approved": 2, "already-done": 12, "replayed": 186},
 	} {
 		topic := f.inMemory(newQueue(t, order))
 		f.replay(topic, redrive.Filter{})

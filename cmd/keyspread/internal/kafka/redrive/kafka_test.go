@@ -40,6 +40,15 @@ func build(t testing.TB) string {
 	return binary
 }
 
+// exits runs a command that must have the exit code, and returns its output.
+func exits(t *testing.T, code int, cmd *exec.Cmd) string {
+	t.Helper()
+	out, err := cmd.CombinedOutput()
+	t.Logf("keyspread %s\n%s", strings.Join(cmd.Args[1:], " "), out)
+	assert.Equal(t, cmd.ProcessState.ExitCode(), code, "%v", err)
+	return string(out)
+}
+
 // In the incident, 200 payments fail while the bank is down. Three have an old schema, and 12 others succeed on a
 // delayed retry. The operator uses the command line while the consumer runs.
 func TestKafkaIncident(t *testing.T) {
@@ -65,9 +74,10 @@ func TestKafkaIncident(t *testing.T) {
 				return exec.CommandContext(t.Context(), binary, append([]string{"redrive"}, args...)...)
 			}
 			output := func(args ...string) string {
-				out := servertest.Run(t, command(args...))
-				t.Logf("keyspread redrive %s\n%s", strings.Join(args, " "), out)
-				return out
+				if args[0] == "run" && row.transformed == 0 { // The old payments stay unresolved.
+					return exits(t, 3, command(args...))
+				}
+				return exits(t, 0, command(args...))
 			}
 			b.awaitEnd(name+".dlt", 200)
 			b.down.Store(false)
@@ -79,9 +89,9 @@ func TestKafkaIncident(t *testing.T) {
 			assert.Check(t, is.Contains(
 				output("approve", url, "--journal", journal, "--class", "dependency-down", "--reason", "the bank is up"),
 				"Approved 200 records."))
-			sum := "200 records = 12 already done + 3 archived + 185 replayed."
+			sum := "200 records = 12 already done + 3 incompatible + 185 replayed."
 			run := []string{"run", url, "--journal", journal, "--store", storeURL, "--json-schema", schemaFile}
-			oldState := "incompatible"
+			oldState := "refused"
 			if row.transformed > 0 {
 				run = append(run, "--transform", toCents)
 				sum = "200 records = 12 already done + 188 replayed."
@@ -108,6 +118,10 @@ func TestKafkaIncident(t *testing.T) {
 				assert.Check(t, is.Contains(out, sum))
 			}
 			b.awaitConsumer()
+			if row.transformed == 0 {
+				assert.Check(t, is.Contains(output("archive", url, "--journal", journal, "--all", "--reason", "paid by hand"),
+					"Archived 3 records."))
+			}
 
 			metrics := output("status", url, "--journal", journal, "--format", "prometheus")
 			for _, line := range []string{
@@ -118,7 +132,7 @@ func TestKafkaIncident(t *testing.T) {
 				assert.Check(t, is.Contains(metrics, "\nkeyspread_dlt_"+fmt.Sprintf(line, name)+"\n"))
 			}
 			assert.Check(t, is.Contains(output("status", url, "--journal", journal), "The journal is intact."))
-			assert.Check(t, is.Contains(output(run...), "No record is ready"))
+			assert.Check(t, is.Contains(exits(t, 0, command(run...)), "No record is ready"))
 			assert.Equal(t, b.end(name), int64(212+185+row.transformed))
 			b.mu.Lock()
 			defer b.mu.Unlock()
@@ -252,10 +266,7 @@ func testLargeRecord(t *testing.T, cluster *servertest.Cluster, binary string) {
 	_, storeURL := postgresStore(t)
 	run := exec.CommandContext(t.Context(), binary, "redrive", "run", "kafka://"+cluster.Addr+"/"+dlt, "--execute",
 		"--journal", f.journal, "--store", storeURL, "--json-schema", schemaFile)
-	out, err := run.CombinedOutput()
-	t.Logf("%s", out)
-	assert.Error(t, err, "exit status 3")
-	assert.Check(t, is.Contains(string(out), "expired"))
+	assert.Check(t, is.Contains(exits(t, 3, run), "expired"))
 	assert.Equal(t, len(f.replayed()), 0)
 	assert.DeepEqual(t, f.status(time.Now()).States, map[string]int64{"replayed": 1, "approved": 1})
 }

@@ -280,7 +280,7 @@ func TestChecks(t *testing.T) {
 			assert.Equal(t, f.states(result, err), row.state)
 			assert.Assert(t, strings.Contains(result.Records[0].Reason, row.reason), result.Records[0].Reason)
 			again := ""
-			if row.state == redrive.NotChecked {
+			if row.state == redrive.NotChecked || row.state == redrive.Incompatible {
 				again = row.state
 			}
 			assert.Equal(t, f.states(f.run()), again)

@@ -76,7 +76,8 @@ const maxExamples = 3
 
 // Run checks the approved records that match the filter, in the order of their offsets in each original partition.
 // It sends those that pass to their original partitions with their key, value and headers, and archives those that
-// fail. A record that is [NotChecked] or [Blocked] keeps its state. Run keeps only a few payloads in memory.
+// are done. A record that is [Incompatible], [NotChecked] or [Blocked] keeps its state. Run keeps only a few payloads
+// in memory.
 //
 // Run changes nothing if the store is another consumer's. It stops at an error of the store, the journal or the
 // connection. It can be repeated after an error or a crash, and then looks for the interrupted record in its topic.
@@ -145,8 +146,9 @@ func (r *run) note(findings ...finding.Finding) {
 
 // These errors concern only one record, which keeps its state.
 type (
-	notChecked struct{ error }
-	blocked    struct{ error }
+	notChecked   struct{ error }
+	blocked      struct{ error }
+	incompatible struct{ error }
 )
 
 // report adds the outcome of a replay to the result. It returns an error that concerns more than this record.
@@ -161,6 +163,9 @@ func (r *run) report(p *payload, err error) error {
 	}
 	if cause, ok := errors.AsType[notChecked](err); ok {
 		o.State = NotChecked
+		o.Reason = unique.Make(cause.Error()).Value()
+	} else if cause, ok := errors.AsType[incompatible](err); ok {
+		o.State = Incompatible
 		o.Reason = unique.Make(cause.Error()).Value()
 	} else if cause, ok := errors.AsType[blocked](err); ok {
 		o.State = Blocked

@@ -81,8 +81,8 @@ func jsonOf(value []byte) []byte {
 	return value
 }
 
-// checkSchema is the schema check. A transform that does not help is an error, so that its record can wait for a
-// better one.
+// checkSchema is the schema check. A value that fails is an error, so that its record stays unresolved: the
+// fault may be in the schema or in the transform, and then every record of the topic has it.
 func (r *run) checkSchema(ctx context.Context, p *payload) (result deadletter.SchemaResult, err error) {
 	value := p.record.Value
 	finding, err := r.Schema(value)
@@ -99,7 +99,7 @@ func (r *run) checkSchema(ctx context.Context, p *payload) (result deadletter.Sc
 	case !p.from.known():
 		return result, notChecked{fmt.Errorf("the format of the dead letter is unknown, and it has an %w", err)}
 	}
-	return deadletter.SchemaResult{Finding: err.Error()}, nil
+	return result, incompatible{err}
 }
 
 // schemaIDHeader returns the header in which a Confluent or Apicurio serialiser has put a schema ID, if any. The

@@ -91,16 +91,28 @@ func TestTransform(t *testing.T) {
 	}
 }
 
-func TestIncompatibleRecordIsReopenedByID(t *testing.T) {
+func TestIncompatibleRecordStaysUnresolved(t *testing.T) {
 	f := newFixture(t)
 	f.fail("a", value(`{"id":"a","euros":"1"}`))
 	f.approveAll()
+	journal := f.readJournal()
 	assert.Equal(t, f.states(f.run()), "incompatible")
+	assert.DeepEqual(t, f.readJournal(), journal)
 	f.transform(toCents)
+	assert.Equal(t, f.states(f.run()), "transformed")
+}
+
+func TestDoneRecordIsReopenedByID(t *testing.T) {
+	f := newFixture(t)
+	f.fail("a")
+	f.complete("a")
+	f.approveAll()
+	assert.Equal(t, f.states(f.run()), "already-done")
+	f.options.Store = redrive.NewStore(newStore(t))
 	f.approveAll()
 	f.options.IDs = []string{id(0)}
 	_, err := f.run()
 	assert.ErrorContains(t, err, "approve it by its ID")
 	assert.Equal(t, f.states(f.approve(redrive.Filter{IDs: []string{id(0)}})), "approved")
-	assert.Equal(t, f.states(f.run()), "transformed")
+	assert.Equal(t, f.states(f.run()), "replayed")
 }
