@@ -221,6 +221,31 @@ func isMissing(path string) bool {
 	return path != "" && errors.Is(err, fs.ErrNotExist)
 }
 
+// valueOptions holds the flags that say how to read the records in a dead-letter topic.
+type valueOptions struct {
+	key         *serde.Selector
+	schema      *serde.ValueSchema
+	registryURL string
+}
+
+func (r *runner) dedupKeyFlag(o *valueOptions) {
+	bind(r, &o.key, optional(serde.ParseSelector), "key FIELD", "dedup key if no header has it, such as value:id")
+}
+
+func (r *runner) valueSchemaFlags(o *valueOptions) {
+	bind(r, &o.schema, serde.OpenValueSchema, "value-schema FILE",
+		"the consumer's .proto[:MESSAGE], .avsc or JSON Schema")
+	bind(r, &o.registryURL, nonEmpty, "schema-registry URL", "Schema Registry; see keyspread guide key-formats")
+}
+
+// dedupKey returns nil without --key.
+func (o *valueOptions) dedupKey(registry *serde.Schemas) serde.Field {
+	if o.key == nil {
+		return nil
+	}
+	return o.schema.Decoding(o.key.Bind(registry, registry))
+}
+
 func defineRedriveStatus(r *runner) action {
 	o := deadLetterOptions{load: redrive.LoadOptions{Errors: true}}
 	r.journalFlag(&o)
@@ -324,8 +349,8 @@ func defineRedriveRun(r *runner) action {
 	var o deadLetterOptions
 	var run redrive.RunOptions
 	var store redrive.StoreOptions
-	var subject, registryURL string
-	var key *serde.Selector
+	var subject string
+	var values valueOptions
 	r.journalFlag(&o).required("dlt.journal")
 	r.boolFlag(&run.Execute, "execute", "send the records and write the journal")
 	bind(r, &run.Rate, positive(units.ParseRecordRate), "max-rate RATE", "send at most this fast").def("100/s")
@@ -335,23 +360,22 @@ func defineRedriveRun(r *runner) action {
 	bind(r, &store.Name, nonEmpty, "store-name NAME", "its table (default dedup_claims) or key prefix (default dedup)")
 	bind(r, &store.Lost, nonEmpty, "lost-store ID", "it replaces this store, whose dead letters are then unsafe")
 	bind(r, &store.Lookup, nonEmpty, "lookup QUERY", "your own check: SQL with $1, or a Redis key with {key}")
-	bind(r, &key, optional(serde.ParseSelector), "key FIELD", "dedup key if no header has it, such as value:id")
+	r.dedupKeyFlag(&values)
 	bind(r, &run.TTL, parseTTL, "ttl TIME", "how long processed keys are kept, such as 7d or forever")
 	bind(r, &o.reason, nonEmpty, "not-applied TEXT", "replay the selected unsafe records instead; TEXT is the evidence")
 	r.group = "Schema check"
-	bind(r, &run.Schema, serde.JSONSchemaValidator, "json-schema FILE", "the consumer's current JSON Schema")
+	r.valueSchemaFlags(&values)
 	bind(r, &subject, nonEmpty, "subject NAME", "use the latest version of this Schema Registry subject")
-	bind(r, &registryURL, nonEmpty, "schema-registry URL", "Schema Registry; see keyspread guide key-formats")
 	bind(r, &run.Transform, parseTransform, "transform JQ", "convert JSON that fails the check: a program or a .jq file")
 	r.filterFlags(&o.filter)
 	r.connectionFlags()
 	r.outputFlags()
 	return func() (*reports.Document, error) {
-		registry, err := r.registry(registryURL)
+		registry, err := r.registry(values.registryURL)
 		if !r.onDemo() { // The variable names a real store.
 			store.URL = cmp.Or(store.URL, os.Getenv(storeVariable))
 		}
-		err = cmp.Or(err, r.conflict("json-schema", "subject"), r.conflict("lookup", "store-name", "lost-store"))
+		err = cmp.Or(err, r.conflict("value-schema", "subject"), r.conflict("lookup", "store-name", "lost-store"))
 		switch {
 		case err != nil:
 		case isMissing(o.journal):
@@ -363,12 +387,13 @@ func defineRedriveRun(r *runner) action {
 				"add --store postgres://USER@HOST/DATABASE or --store redis://HOST:6379/0")
 		case store.Lookup != "" && run.TTL == 0:
 			err = usagef("--lookup needs to know how long processed keys are kept; add --ttl 7d or --ttl forever")
-		case run.Schema != nil:
+		case values.schema != nil:
+			run.Schema = values.schema.Validate
 		case subject == "" && r.onDemo():
 			run.Schema, err = redrive.DemoSchema()
 		case subject == "" || registry == nil:
 			err = usagef("the schema check needs the consumer's schema; " +
-				"add --json-schema FILE, or --subject NAME with --schema-registry URL")
+				"add --value-schema FILE, or --subject NAME with --schema-registry URL")
 		default:
 			run.Schema, run.SchemaID, err = registry.Validator(r.ctx, subject)
 		}
@@ -378,9 +403,7 @@ func defineRedriveRun(r *runner) action {
 		if o.reason != "" {
 			run.NotApplied = &deadletter.Decision{By: operator(), Reason: o.reason}
 		}
-		if key != nil {
-			run.Key = key.Bind(registry, registry)
-		}
+		run.Key = values.dedupKey(registry)
 		if store.URL == "" {
 			run.Store, err = redrive.DemoStore(r.ctx)
 		} else {

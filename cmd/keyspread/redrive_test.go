@@ -34,7 +34,7 @@ func TestRedriveCommands(t *testing.T) {
 	writeFile(t, filepath.Join(dir, "policy.yaml"), `{name: p, approvedBy: on-call, service: billing, class: defect,
   from: 2026-03-01T10:00:00Z, to: 2026-03-01T11:00:00Z, max: 5}`)
 	expand := strings.NewReplacer("@", "kafka://"+cluster.ListenAddrs()[0]+"/", "$J", "--journal DIR/journal").Replace
-	const schema = " --json-schema ../../bench/consumer/examples/payments/payment.schema.json"
+	const schema = " --value-schema ../../bench/consumer/examples/payments/payment.schema.json"
 	for _, c := range []struct {
 		command, output string
 		code            int
@@ -50,7 +50,7 @@ func TestRedriveCommands(t *testing.T) {
 		{"approve @dlt $J --all --reason x", "Approved 37 records", 0},
 		{"status @empty $J", `not of topic "empty"`, 1},
 		{"run @dlt $J" + schema, "add --store", 2},
-		{"run @dlt $J --store redis://127.0.0.1:1", "add --json-schema", 2},
+		{"run @dlt $J --store redis://127.0.0.1:1", "add --value-schema", 2},
 		{"run @dlt $J --store redis://127.0.0.1:1 --execute" + schema, "dedup store: redis: connect", 1},
 		{"status @dlt $J -o DIR/dlt.prom", "", 0},
 		{"status @dlt $J", "The journal is intact.", 0},

@@ -90,7 +90,7 @@ func TestKafkaIncident(t *testing.T) {
 				output("approve", url, "--journal", journal, "--class", "dependency-down", "--reason", "the bank is up"),
 				"Approved 200 records."))
 			sum := "200 records = 12 already done + 3 incompatible + 185 replayed."
-			run := []string{"run", url, "--journal", journal, "--store", storeURL, "--json-schema", schemaFile}
+			run := []string{"run", url, "--journal", journal, "--store", storeURL, "--value-schema", schemaFile}
 			oldState := "refused"
 			if row.transformed > 0 {
 				run = append(run, "--transform", toCents)
@@ -207,7 +207,7 @@ func testApplication(t *testing.T, cluster *servertest.Cluster, binary, topic st
 	}
 	run := func(args ...string) *exec.Cmd {
 		return command("run", append(args, "--store", database, "--lookup", "SELECT 1 FROM processed WHERE id = $1",
-			"--key", "value:id", "--ttl", "1d", "--json-schema", schemaFile, "--transform", toCents)...)
+			"--key", "value:id", "--ttl", "1d", "--value-schema", schemaFile, "--transform", toCents)...)
 	}
 
 	b := &bank{T: t, cluster: cluster, name: topic}
@@ -265,7 +265,7 @@ func testLargeRecord(t *testing.T, cluster *servertest.Cluster, binary string) {
 	assert.NilError(t, errors.Join(err, deleted.Error()))
 	_, storeURL := postgresStore(t)
 	run := exec.CommandContext(t.Context(), binary, "redrive", "run", "kafka://"+cluster.Addr+"/"+dlt, "--execute",
-		"--journal", f.journal, "--store", storeURL, "--json-schema", schemaFile)
+		"--journal", f.journal, "--store", storeURL, "--value-schema", schemaFile)
 	assert.Check(t, is.Contains(exits(t, 3, run), "expired"))
 	assert.Equal(t, len(f.replayed()), 0)
 	assert.DeepEqual(t, f.status(time.Now()).States, map[string]int64{"replayed": 1, "approved": 1})

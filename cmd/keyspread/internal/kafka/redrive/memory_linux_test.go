@@ -57,7 +57,7 @@ func BenchmarkKafkaMemory(b *testing.B) {
 		}
 		measure("approve", " records", "--all", "--reason", "fixed")
 		status := measure("status", " unresolved")
-		run := measure("run", " records replayed", "--store", storeURL, "--json-schema", schemaFile)
+		run := measure("run", " records replayed", "--store", storeURL, "--value-schema", schemaFile)
 		assert.Assert(b, max(status, run) < limitMB, "status takes %.0f MB, and a dry run %.0f MB", status, run)
 	}
 }

@@ -56,9 +56,9 @@ func newFixture(t *testing.T) *fixture {
 	var err error
 	f.store, err = dedup.NewReference(dedup.Lifetimes{Lease: time.Hour, TTL: 24 * time.Hour})
 	assert.NilError(t, err)
-	schema, err := serde.JSONSchemaValidator(schemaFile)
+	schema, err := serde.OpenValueSchema(schemaFile)
 	assert.NilError(t, err)
-	f.options = redrive.RunOptions{Execute: true, Rate: 1e6, Store: redrive.NewStore(f.store), Schema: schema}
+	f.options = redrive.RunOptions{Execute: true, Rate: 1e6, Store: redrive.NewStore(f.store), Schema: schema.Validate}
 	return f
 }
 

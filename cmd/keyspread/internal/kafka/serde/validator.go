@@ -36,20 +36,20 @@ var ErrIncompatible = errors.New("incompatible payload")
 
 const tombstone = "a tombstone has no schema"
 
-// JSONSchemaValidator returns a validator for the JSON Schema in a file. Payloads are JSON, plain or in the
+// jsonSchemaValidator returns a validator for the JSON Schema in a file. Payloads are JSON, plain or in the
 // wire format. Other payloads in the wire format cannot be checked.
-func JSONSchemaValidator(path string) (Validator, error) {
+func jsonSchemaValidator(path string) (Validator, error) {
 	if _, err := os.Stat(path); err != nil { // The compiler's message repeats the path as a URL.
-		return nil, fmt.Errorf("%w; give a JSON Schema file", err)
+		return nil, fmt.Errorf("%w; give a .proto, .avsc or JSON Schema file", err)
 	}
 	reader, err := jsonschema.NewCompiler().Compile(path)
 	if err != nil {
-		return nil, fmt.Errorf("%s: %w; give a JSON Schema file", path, err)
+		return nil, fmt.Errorf("%s: %w; give a .proto, .avsc or JSON Schema file", path, err)
 	}
 	return jsonValidator(reader, filepath.Base(path)), nil
 }
 
-// ParseJSONSchema is like [JSONSchemaValidator] for the text of a schema. Findings call it by the given name.
+// ParseJSONSchema returns a validator for the text of a JSON Schema. Findings call it by the given name.
 func ParseJSONSchema(name, text string) (Validator, error) {
 	document, err := jsonschema.UnmarshalJSON(strings.NewReader(text))
 	if err != nil {

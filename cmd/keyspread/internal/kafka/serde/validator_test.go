@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/twmb/franz-go/pkg/kgo"
 	"gotest.tools/v3/assert"
 	"gotest.tools/v3/assert/cmp"
 
@@ -75,13 +76,13 @@ func TestValidatorWithoutWriterSchema(t *testing.T) {
 func TestJSONSchemaValidator(t *testing.T) {
 	_, captured := registry(t)
 	path := filepath.Join(t.TempDir(), "payment.json")
-	_, err := serde.JSONSchemaValidator(path)
-	assert.ErrorContains(t, err, "give a JSON Schema file")
+	_, err := serde.OpenValueSchema(path)
+	assert.ErrorContains(t, err, "or JSON Schema file")
 	assert.NilError(t, os.WriteFile(path, []byte(`{
 		"required": ["amount"], "additionalProperties": false,
 		"properties": {"amount": {"maximum": 9007199254740992}, "card": {"pattern": "^[0-9]+$"}}
 	}`), 0o644))
-	validate := must(serde.JSONSchemaValidator(path))
+	validate := must(serde.OpenValueSchema(path)).Validate
 	checkVerdict(t, validate, nil, compatible, "tombstone")
 	for _, c := range []struct{ payload, want, text string }{
 		{`{"amount": 9007199254740992}`, compatible, `valid against "payment.json"`},
@@ -96,4 +97,37 @@ func TestJSONSchemaValidator(t *testing.T) {
 	checkVerdict(t, validate, unhex(captured.Values["json valid"]), compatible, "valid")
 	checkVerdict(t, validate, unhex(captured.Values["json no amount"]), incompatible, `#/required ["amount"]`)
 	checkVerdict(t, validate, unhex(captured.Values["avro latest"]), unchecked, "schema 15")
+}
+
+// The values follow https://protobuf.dev/programming-guides/encoding/ and the Avro specification.
+func TestBinaryValueSchemas(t *testing.T) {
+	const order, avro = "testdata/order.proto:shop.Order", "testdata/key.avsc"
+	old := filepath.Join(t.TempDir(), "old.proto")
+	assert.NilError(t, os.WriteFile(old, []byte(`syntax = "proto2"; enum Kind { CARD = 1; }
+		message Old { required int64 order_id = 1; repeated Kind kinds = 2; }`), 0o644))
+	for _, c := range []struct{ schema, value, want, text string }{
+		{order, "\x08\x07\x12\x08\x0a\x06secret", compatible, "order.proto:shop.Order"},
+		{order, "\x00\x00\x00\x00\x09\x02\x02\x08\x07", compatible, ""},
+		{order, "\x00\x00\x00\x00\x09\x00\x08\x07", unchecked, "another message"},
+		{order, "\x0a\x06secret", incompatible, "another number or type"},
+		{order, "\x08\x07\x12\x02\x20\x01", incompatible, "another number or type"},
+		{order, `{"id": "secret"}`, incompatible, "malformed"},
+		{order, "", incompatible, "empty"},
+		{old, "\x08\x07\x10\x01", compatible, ""},
+		{old, "\x10\x01", incompatible, "required"},
+		{old, "\x08\x07\x10\x02", incompatible, "Old.kinds"},
+		{avro, "\x0e", compatible, "key.avsc"},
+		{avro, "\x0csecret", incompatible, "not Avro"},
+		{avro, "\x00\x00\x00\x00\x09\x0e", unchecked, "--subject"},
+	} {
+		schema := must(serde.OpenValueSchema(c.schema))
+		checkVerdict(t, schema.Validate, []byte(c.value), c.want, c.text)
+		checkVerdict(t, schema.Validate, nil, compatible, "tombstone")
+
+		selector := must(serde.ParseSelector(map[bool]string{true: "id", false: "order_id"}[c.schema == avro]))
+		id, _ := schema.Decoding(selector.Bind(nil, nil))(&kgo.Record{Value: []byte(c.value)})
+		assert.Equal(t, string(id) == "7", c.want == compatible, "%q gives %q", c.value, id)
+	}
+	_, err := serde.OpenValueSchema("testdata/order.proto")
+	assert.ErrorContains(t, err, "as in testdata/order.proto:shop.OrderKey")
 }
