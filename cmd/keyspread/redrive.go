@@ -37,8 +37,8 @@ var redriveStatus = command{
 	summary: "Show the depth, age and failure classes of a dead-letter topic",
 	help: `Reads the headers of keyspread's consumer, Spring Kafka, Spring Cloud Stream, Kafka Streams,
 Kafka Connect and SmallRye. It changes nothing. TOPIC has the form kafka://HOST:PORT/NAME.
---format csv lists the IDs of the records. With --journal, it also verifies the journal and counts
-the records by state.
+--format csv lists the IDs of the records. With --journal, it also verifies the journal, counts
+the records by state, and lists the dedup keys of the unsafe records.
 
 Examples:
   keyspread redrive status kafka://demo/payments.dlt
@@ -248,7 +248,10 @@ func (o *valueOptions) dedupKey(registry *serde.Schemas) serde.Field {
 
 func defineRedriveStatus(r *runner) action {
 	o := deadLetterOptions{load: redrive.LoadOptions{Errors: true}}
+	var values valueOptions
 	r.journalFlag(&o)
+	r.dedupKeyFlag(&values)
+	r.valueSchemaFlags(&values)
 	r.connectionFlags()
 	r.outputFlags(reports.Prometheus)
 	return func() (d *reports.Document, err error) {
@@ -256,8 +259,15 @@ func defineRedriveStatus(r *runner) action {
 			r.notef("the journal %q does not exist yet, so all records count as unresolved", o.journal)
 			o.journal = ""
 		}
+		registry, err := r.registry(values.registryURL)
+		if err != nil {
+			return nil, err
+		}
 		err = r.withDeadLetters(&o, false, func(t *redrive.Topic) error {
 			status := t.Status(t.Now(), time.Hour)
+			if err := t.FindKeys(r.ctx, status, values.dedupKey(registry)); err != nil {
+				return err
+			}
 			status.Journal = o.journal
 			status.Chain = o.tail.Chain
 			status.TornBytes = o.tail.Torn

@@ -62,14 +62,15 @@ func RedriveStatus(s *redrive.Status) *reports.Document {
 	}
 	streamTable(d, "Unresolved records", s.Records, func(p *redrive.Pending) reports.Row {
 		return reports.Row{
-			text("id", p.ID), text("state", p.State), text("class", p.Class), text("error", firstLine(p.Error)),
+			text("id", p.ID), text("state", p.State), text("class", p.Class), text("key", p.Key.Reveal()),
+			text("error", firstLine(p.Error)),
 		}
 	})
 	d.Rows = streamRows(s.Records, func(p *redrive.Pending) reports.Row {
 		return reports.Row{
 			text("id", p.ID), text("state", p.State), text("topic", p.Topic), text("group", p.Group),
 			text("class", p.Class), text("error", p.Error), text("failed", p.Failed.String()).If(p.Failed != 0),
-			text("produced", p.Produced.String()).If(p.Produced != 0), count("replays", p.Replays),
+			text("produced", p.Produced.String()).If(p.Produced != 0), count("replays", p.Replays), text("key", p.Key.Reveal()),
 		}
 	})
 
@@ -81,6 +82,7 @@ func RedriveStatus(s *redrive.Status) *reports.Document {
 			states.Add(text("state", state), count("records", s.States[state]))
 			gauge("records", "Records by state.", float64(s.States[state]), "state", state)
 		}
+		describeUnsafe(d, s.Records)
 		describeJournal(d, s)
 	}
 	bounced := s.States[deadletter.Bounced.String()]
@@ -100,6 +102,31 @@ func redriveBasis(basis, topic, journal string) string {
 		return fmt.Sprintf("Simulated: the demo topic %s has synthetic records.", topic)
 	}
 	return fmt.Sprintf("Measured in %s.", join(" and ", "topic "+topic, journal))
+}
+
+// describeUnsafe lists the oldest unsafe records with their dedup keys.
+func describeUnsafe(d *reports.Document, records []*redrive.Pending) {
+	const maxRows = 3 // The rest of the status needs about 20 of the screen's 24 lines.
+	table := d.Table("")
+	var unsafe, keyless int
+	for _, p := range records {
+		if p.State != deadletter.Unsafe.String() {
+			continue
+		}
+		unsafe++
+		if p.Key.IsZero() {
+			keyless++
+		}
+		if unsafe <= maxRows {
+			table.Add(text("unsafe record", p.ID), text("dedup key", p.Key.Reveal()))
+		}
+	}
+	switch {
+	case keyless > 0:
+		d.Note("Found no dedup key for %s; name its field, as in --key value:id.", units.Plural(keyless, "unsafe record"))
+	case unsafe > maxRows:
+		d.Note("--format csv lists the keys of all %s.", units.Plural(unsafe, "unsafe record"))
+	}
 }
 
 // describeJournal adds what an audit needs.
@@ -166,7 +193,7 @@ var unresolvedAdvice = map[string]string{
 		"or archive them.",
 	redrive.Incompatible: "Incompatible records stay unresolved. Correct the schema, add --transform, or archive them.",
 	redrive.Blocked:      "Blocked records stay unresolved.",
-	deadletter.Unsafe.String(): "Ask the receiver whether an unsafe record was applied; --verbose lists the keys. " +
+	deadletter.Unsafe.String(): "Ask the receiver whether an unsafe record was applied; redrive status lists the keys. " +
 		"If it was, archive it. If not, run it with its ID and --not-applied.",
 }
 

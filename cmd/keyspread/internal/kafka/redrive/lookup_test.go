@@ -208,6 +208,7 @@ func TestDecisionOfSecondJournalWithLookup(t *testing.T) {
 		f.approveAll()
 		assert.Equal(t, f.states(f.run()), "unsafe unsafe")
 	}
+	assert.Equal(t, f.status(time.Now()).Records[1].Key.Reveal(), "a")
 	f.options.NotApplied = &deadletter.Decision{By: "operator", Reason: "the bank has no charge"}
 	assert.Equal(t, f.states(f.run()), "replayed blocked")
 

@@ -153,7 +153,7 @@ func (f *fixture) dryRun() (*redrive.Result, error) {
 func (f *fixture) status(now time.Time) (s *redrive.Status) {
 	_, err := f.command(func(t *redrive.Topic) (*redrive.Result, error) {
 		s = t.Status(dedup.Time(now.UnixNano()), time.Hour)
-		return nil, nil
+		return nil, t.FindKeys(f.Context(), s, f.options.Key)
 	})
 	assert.NilError(f, err)
 	return s

@@ -2,12 +2,18 @@ package redrive
 
 import (
 	"cmp"
+	"context"
 	"slices"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kgo"
+
 	"github.com/keyspread/keyspread/bench/consumer/deadletter"
+	"github.com/keyspread/keyspread/bench/consumer/deadletter/headers"
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
 	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/profile"
+	"github.com/keyspread/keyspread/partition"
 )
 
 // StatusSchema identifies the JSON format of a [Status].
@@ -56,6 +62,8 @@ type Pending struct {
 	Failed   deadletter.Timestamp `json:"failed,omitzero"`
 	Produced deadletter.Timestamp `json:"produced,omitzero"`
 	Replays  int                  `json:"replays"`
+	// Key is the dedup key of an unsafe record, if [Topic.FindKeys] has found it.
+	Key partition.Name `json:"key,omitzero"`
 }
 
 // An Archived record says who decided against its replay, and why.
@@ -109,6 +117,33 @@ func (t *Topic) Status(now dedup.Time, window time.Duration) *Status {
 		s.Findings = append(s.Findings, finding.Finding{Code: UnknownFailureTime, Count: n})
 	}
 	return s
+}
+
+// FindKeys reads the dedup keys of the unsafe records of s from the topic, because the journal has no keys. It calls
+// keyOf, which may be nil, for a dead letter without a key in its headers. If that fails, the Key stays zero.
+func (t *Topic) FindKeys(ctx context.Context, s *Status, keyOf func(*kgo.Record) ([]byte, error)) error {
+	unsafe := map[string]*Pending{}
+	for _, p := range s.Records {
+		if p.State == deadletter.Unsafe.String() {
+			unsafe[p.ID] = p
+		}
+	}
+	var ranges []profile.Range
+	for _, l := range t.letters {
+		if unsafe[l.id] != nil {
+			ranges = append(ranges, profile.Range{Partition: int(l.at.partition), Start: l.at.offset, End: l.at.offset + 1})
+		}
+	}
+	return t.log.Read(ctx, ranges, func(r *kgo.Record) {
+		h, _ := headers.Parse(r) // An unknown format has no key in its headers.
+		key := h.DedupKey
+		if len(key) == 0 && keyOf != nil {
+			key, _ = keyOf(r)
+		}
+		if len(key) > 0 {
+			unsafe[idOf(r)].Key = partition.KeyName(string(key))
+		}
+	})
 }
 
 // Oldest returns the seconds since the first of the records failed, and since the first was produced. Either is nil

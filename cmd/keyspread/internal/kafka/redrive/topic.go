@@ -188,6 +188,8 @@ func (l *letter) supersedes(other *letter) bool {
 	return l.bounced() && l.timestamp > other.timestamp
 }
 
+func idOf(r *kgo.Record) string { return fmt.Sprintf("%s/%d/%d", r.Topic, r.Partition, r.Offset) }
+
 func newLetter(r *kgo.Record) *letter {
 	h, err := headers.Parse(r)
 	if err != nil {
@@ -197,7 +199,7 @@ func newLetter(r *kgo.Record) *letter {
 		h.Class = unknownFormat
 	}
 	l := &letter{
-		id: fmt.Sprintf("%s/%d/%d", r.Topic, r.Partition, r.Offset),
+		id: idOf(r),
 		at: position{r.Partition, r.Offset}, from: position{h.Partition, h.Offset},
 		timestamp: toTime(r.Timestamp), produced: toTime(h.Produced),
 		size:  recordOverhead + len(r.Key) + len(r.Value),
