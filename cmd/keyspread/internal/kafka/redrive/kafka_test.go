@@ -143,6 +143,7 @@ func TestKafkaIncident(t *testing.T) {
 		})
 	}
 	t.Run("reference", func(t *testing.T) { testLargeRecord(t, cluster, binary) })
+	t.Run("two-operators", func(t *testing.T) { testTwoOperators(t, cluster, binary) })
 	t.Run("compacted", func(t *testing.T) { testTransactions(t, cluster) })
 	for _, program := range []string{"StreamsLedger", "SpringLedger"} {
 		t.Run(program, func(t *testing.T) { testApplication(t, cluster, binary, program) })
@@ -364,4 +365,74 @@ func (b *bank) awaitConsumer() {
 		}
 		return err
 	})
+}
+
+// Four charges in plain Protobuf have an unknown outcome. Two operators, each with a journal, find that the bank does
+// not have the first. The reply to the first operator's replay is lost too.
+func testTwoOperators(t *testing.T, cluster *servertest.Cluster, binary string) {
+	dir := t.TempDir()
+	store, storeURL := postgresStore(t)
+	name := fmt.Sprint("charges-", time.Now().UnixNano())
+	cluster.CreateTopic(t, name, 1, 1)
+	cluster.CreateTopic(t, name+".dlt", 1, 1)
+	b := &bank{T: t, cluster: cluster, name: name}
+	var charges atomic.Int64
+	config := consumer.Config{
+		Group: name, Topics: []string{name}, DeadLetterTopic: name + ".dlt", Logger: slog.New(slog.DiscardHandler),
+		DedupKey: func(_ context.Context, r *kgo.Record) (dedup.Key, error) { return r.Key, nil },
+		Handler: consumer.AtMostOnce(store, func(context.Context, consumer.Record) error {
+			charges.Add(1)
+			return errors.New("the reply was lost")
+		}),
+	}
+	consume := func() {
+		ctx, stop := context.WithCancel(t.Context())
+		stopped := make(chan error, 1)
+		go func() {
+			stopped <- consumer.Run(ctx, config, kgo.SeedBrokers(cluster.Addr), kgo.AutoCommitInterval(100*time.Millisecond))
+		}()
+		b.awaitConsumer()
+		stop()
+		assert.NilError(t, <-stopped)
+	}
+	command := func(code int, operator, action string, args ...string) string {
+		url := "kafka://" + cluster.Addr + "/" + name + ".dlt"
+		common := []string{"redrive", action, url, "--journal", filepath.Join(dir, operator)}
+		return exits(t, code, exec.CommandContext(t.Context(), binary, append(common, args...)...))
+	}
+	run := func(code int, operator, message string, args ...string) string {
+		schema := "../serde/testdata/order.proto:" + message
+		return command(code, operator, "run", append(args, "--execute", "--store", storeURL, "--value-schema", schema)...)
+	}
+	notApplied := []string{name + ".dlt/0/0", "--not-applied", "the bank lists no charge"}
+
+	for i := range 4 {
+		charge := &kgo.Record{Topic: name, Key: fmt.Append(nil, "=order\x1b-", i), Value: []byte("\x08\x07")}
+		assert.NilError(t, cluster.Client.ProduceSync(t.Context(), charge).FirstErr())
+	}
+	consume()
+	for _, operator := range []string{"alice", "bob"} {
+		command(0, operator, "approve", "--all", "--reason", "the bank is up")
+		assert.Check(t, is.Contains(run(3, operator, "Order"), "4 records unsafe."))
+	}
+	assert.Check(t, is.Contains(run(3, "alice", "Order.Line", notApplied...), "1 record incompatible."))
+	status := command(0, "alice", "status")
+	assert.Check(t, strings.Contains(status, `=order\x1b-0`) && strings.Count(status, "\n") <= 24)
+	assert.Check(t, is.Contains(command(0, "alice", "status", "--format", "csv"), `'=order\x1b-3`))
+	assert.Check(t, is.Contains(command(0, "alice", "status", "--format", "json"), `"=order\u001b-3"`))
+
+	run(0, "alice", "Order", notApplied...)
+	assert.Check(t, is.Contains(run(3, "bob", "Order", notApplied...), "another journal"))
+	consume()
+	assert.Check(t, is.Contains(run(3, "bob", "Order", notApplied...), name+".dlt/0/4"))
+	assert.Equal(t, b.end(name), int64(4+1))
+	assert.Equal(t, charges.Load(), int64(4+1))
+
+	// A decision on the newer dead letter does reach the handler.
+	notApplied[0] = name + ".dlt/0/4"
+	command(0, "bob", "approve", "--all", "--reason", "the bank is up")
+	run(3, "bob", "Order")
+	run(0, "bob", "Order", notApplied...)
+	consume()
+	assert.Equal(t, charges.Load(), int64(4+2))
 }
