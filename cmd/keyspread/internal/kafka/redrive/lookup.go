@@ -77,6 +77,20 @@ func sqlLookup(ctx context.Context, pool *pgxpool.Pool, query string) (lookupFun
 	return lookup, nil
 }
 
+// readsDedupStore reports whether a valid query reads a table of package postgres, which has a comment that says so.
+// Preparing a query locks its tables, also through views, so the server's list of locks saves parsing it.
+func readsDedupStore(ctx context.Context, pool *pgxpool.Pool, query string) (reads bool, err error) {
+	const locked = `SELECT EXISTS (SELECT FROM pg_locks
+		WHERE pid = pg_backend_pid() AND obj_description(relation, 'pg_class') LIKE 'dedup claims:%')`
+	err = pgx.BeginFunc(ctx, pool, func(tx pgx.Tx) error {
+		if _, err := tx.Conn().PgConn().Prepare(ctx, "", query, nil); err != nil {
+			return err
+		}
+		return tx.QueryRow(ctx, locked).Scan(&reads)
+	})
+	return reads, err
+}
+
 // queryReadOnly reports whether any row of a query is true or not 0.
 func queryReadOnly(ctx context.Context, pool *pgxpool.Pool, query string, key any) (done bool, _ error) {
 	var batch pgx.Batch // It is one transaction.

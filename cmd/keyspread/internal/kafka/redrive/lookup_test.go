@@ -15,6 +15,7 @@ import (
 	"github.com/keyspread/keyspread/bench/consumer/deadletter/headers"
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
 	"github.com/keyspread/keyspread/bench/consumer/dedup/redis"
+	"github.com/keyspread/keyspread/bench/consumer/outcome"
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/servertest"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka/redrive"
@@ -245,4 +246,26 @@ func TestJavaTimeout(t *testing.T) {
 			assert.Equal(t, f.states(result, err)+" "+result.Records[0].Key, want)
 		})
 	}
+}
+
+// The store has the key of each dead letter, so such a query would archive all of them as done.
+func TestLookupInTheConsumersStore(t *testing.T) {
+	f := newFixture(t)
+	var url string
+	f.store, url = postgresStore(t)
+	identity, err := dedup.Identity(t.Context(), f.store)
+	assert.NilError(t, err)
+	f.fail("a", func(_ *kgo.Record, l *headers.Letter) { l.Store = identity })
+	f.end("a", outcome.Outcome{Kind: outcome.DeadLetter})
+	f.approveAll()
+	f.options.TTL = dedup.Forever
+	options := storeAt(url)
+	options.Lookup = "SELECT done FROM dedup_claims WHERE key = 'ledger:' || $1::bytea"
+	assert.NilError(t, f.open(options))
+	_, err = f.run()
+	assert.ErrorContains(t, err, "remove --lookup")
+
+	options.Lookup = "SELECT 1 FROM pg_class WHERE relname = $1::text" // any other table
+	assert.NilError(t, f.open(options))
+	assert.Equal(t, f.states(f.dryRun()), "replayed")
 }

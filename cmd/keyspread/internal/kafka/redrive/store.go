@@ -27,6 +27,8 @@ type Store struct {
 	expires  bool   // A key of the lookup has a TTL.
 	findings []finding.Finding
 	close    func()
+
+	looksUpStore bool // The lookup reads a dedup store. In Redis it cannot, because those keys have a hash tag.
 }
 
 // StoreOptions configures [OpenStore]. URL and Timeout are required.
@@ -94,7 +96,11 @@ func (s *Store) openPostgres(ctx context.Context) error {
 	s.close = pool.Close
 	if s.Lookup != "" {
 		lookup, err := sqlLookup(ctx, pool, s.Lookup)
+		if err != nil {
+			return err
+		}
 		s.peek = lookup.peek
+		s.looksUpStore, err = readsDedupStore(ctx, pool, s.Lookup)
 		return err
 	}
 	options := postgres.Options{Lifetimes: anyLifetimes, Table: s.Name}
@@ -150,6 +156,9 @@ func (s *Store) openRedis(ctx context.Context) error {
 // checkOwner returns an error if the store cannot be the one that the writer of a dead letter uses.
 func (s *Store) checkOwner(w *writer) error {
 	switch {
+	case s.looksUpStore && w.store != "":
+		return fmt.Errorf("the query reads a dedup store, in which the dead letters of group %q look done; "+
+			"remove --lookup, and give the table with --store-name", w.group)
 	case s.Lookup != "":
 		return nil
 	case w.scope == "" && w.store == "":
