@@ -3,12 +3,14 @@
 package main
 
 import (
+	"errors"
 	"flag"
 	"slices"
 	"strings"
 	"syscall"
 	"testing"
 
+	"github.com/twmb/franz-go/pkg/kgo"
 	"gotest.tools/v3/assert"
 
 	"github.com/keyspread/keyspread/bench/servertest"
@@ -17,32 +19,39 @@ import (
 // Every fault strikes inside a transaction, however many payments there are. make test-nightly books 100,000.
 var payments = flag.Int("payments", 30_000, "number of payments in each crash test")
 
-// Static members book one payment at a time, through 100 SIGKILLs, a broker restart and a database outage.
+// Static members book one payment at a time, through 10 graceful restarts, 100 SIGKILLs, a broker restart and a
+// database outage. A partition has one thread here, so no account can get ahead of a slow one.
 func TestKafkaCrashes(t *testing.T) {
+	t.Parallel() // The crash tests spend much of their time waiting for retries, sessions and leases.
 	s := newSystem(t, servertest.Kafka(t, servertest.KafkaOptions{}), static)
 	s.checkMetrics()
 	faults := slices.Repeat([]fault{(*system).kill}, 100)
 	faults = slices.Insert(faults, 33, (*system).restartBroker)
 	faults = slices.Insert(faults, 66, (*system).crashDatabase)
-	s.run(*payments, faults)
+	restarts := slices.Repeat([]fault{(*system).restart}, 10)
+	s.run(*payments, slices.Concat(restarts, []fault{(*system).checkGraceful}, faults))
 	assert.NilError(t, s.check())
 	assert.Equal(t, s.transactions(), len(s.ledger))
 	assert.Equal(t, s.overtaken(), 0)
 }
 
-// dynamicFaults each cause a rebalance. The group has between two and four members.
+// dynamicFaults cause rebalances, first the graceful ones. The group has between two and four members.
 var dynamicFaults = []fault{
 	(*system).add,
 	(*system).stop,
+	holdBack(syscall.SIGTERM),
+	(*system).checkGraceful,
 	(*system).freeze,
 	(*system).kill,
 	(*system).stop,
 	(*system).add,
 	(*system).pause,
 	(*system).kill,
+	holdBack(syscall.SIGKILL),
 }
 
 func TestKafkaCrashesWithThreads(t *testing.T) {
+	t.Parallel()
 	s := newSystem(t, servertest.SharedKafka(t), dynamic, "-concurrency=8")
 	s.run(*payments, dynamicFaults)
 	assert.NilError(t, s.check())
@@ -51,18 +60,23 @@ func TestKafkaCrashesWithThreads(t *testing.T) {
 }
 
 func TestKafkaCrashesWithBatches(t *testing.T) {
+	t.Parallel()
 	s := newSystem(t, servertest.SharedKafka(t), dynamic, "-concurrency=8", "-batch=50")
 	s.run(*payments, dynamicFaults)
 	assert.NilError(t, s.check())
 	assert.Assert(t, s.transactions() < len(s.ledger)/2, "%d transactions are too many for batches", s.transactions())
 }
 
-// The trigger deletes each dedup row in the statement that inserts it. The program is the same.
+// The trigger deletes each dedup row in the statement that inserts it. The program is the same. Claims and the outcomes
+// of dead letters stay, because the test is about booked payments.
 func TestKafkaCrashesFailWithoutDedup(t *testing.T) {
+	t.Parallel()
 	s := newSystem(t, servertest.SharedKafka(t), static)
 	s.exec(`CREATE FUNCTION forget() RETURNS trigger LANGUAGE plpgsql AS
 			'BEGIN DELETE FROM dedup_claims WHERE key = NEW.key; RETURN NULL; END';
-		CREATE TRIGGER forget AFTER INSERT ON dedup_claims FOR EACH ROW EXECUTE FUNCTION forget()`)
+		CREATE TRIGGER forget AFTER INSERT ON dedup_claims FOR EACH ROW WHEN (NEW.done AND NEW.result IS NULL)
+			EXECUTE FUNCTION forget()`)
+	s.onlyPoison = true // While one partition waits for retries, the others commit, and a kill would repeat nothing.
 	s.run(10_000, slices.Repeat([]fault{(*system).kill}, 10))
 	assert.ErrorIs(t, s.check(), errBookedTwice)
 
@@ -86,19 +100,100 @@ func (s *system) run(total int, faults []fault) {
 	share := (total - len(s.sent)) / len(faults)
 	for _, fault := range faults {
 		n := len(s.sent) + share
+		s.removeCauses()
 		s.produce(n - share/2)
 		s.awaitBacklog()
 		fault(s, n)
 	}
 	s.produce(total)
-	s.awaitNoLag()
-	for _, m := range slices.Clone(s.members) {
-		s.signal(m, syscall.SIGTERM)
-		s.awaitExit(m, "exit status 0")
-	}
+	s.settle()
+	s.endAll(syscall.SIGTERM)
 	s.readResult()
-	s.Logf("%d payments in the ledger and %d dead-lettered, after %d process starts",
-		len(s.ledger), len(s.deadLetters), s.starts)
+	s.Logf("%d payments in the ledger and %d dead-lettered, with %d repeated dead letters, after %d process starts",
+		len(s.ledger), len(s.deadLetters), s.repeatedLetters(), s.starts)
+
+	// Two payments in 1,000 have failed twice and then succeeded; see generate. The bound leaves room for holdBack.
+	recovered := s.count(`SELECT count(*) FROM causes JOIN pg_sequences ON sequencename = id
+		WHERE last_value > failures`)
+	assert.Assert(s, s.onlyPoison || recovered >= total/1000, "only %d payments recovered", recovered)
+	assert.Equal(s, s.count("SELECT count(*) FROM causes"), recovered, "some causes have not gone away")
+}
+
+// endAll sends a signal to all members, and waits until they have exited.
+func (s *system) endAll(signal syscall.Signal) {
+	members := s.members
+	s.members = nil
+	for _, m := range members {
+		s.signal(m, signal)
+	}
+	for _, m := range members {
+		s.awaitExit(m, exitStates[signal])
+	}
+}
+
+var exitStates = map[syscall.Signal]string{syscall.SIGTERM: "exit status 0", syscall.SIGKILL: "signal: killed"}
+
+// holdBack returns a fault in which the hottest account waits for a lock, and so holds back the commit of partition 0.
+// Meanwhile 200 later payments of that partition finish, 20 of them as dead letters whose cause then goes away.
+// The signal then ends all members, so their successors receive all of those records again.
+func holdBack(signal syscall.Signal) fault {
+	return func(s *system, n int) {
+		s.settle() // No earlier payment is left to wait behind the lock.
+		lock, err := s.pool.Begin(s.Context())
+		assert.NilError(s, err)
+		defer lock.Rollback(s.Context())
+		_, err = lock.Exec(s.Context(), "SELECT pg_advisory_xact_lock(0)")
+		assert.NilError(s, err)
+
+		var records []*kgo.Record
+		for range 50 { // They fill a batch, so that no other account shares their transaction.
+			records = append(records, s.record(s.newPayment(0)))
+		}
+		for j := range uint64(200) {
+			i := s.newPayment(partitions * (1 + j%40)) // These 40 accounts are in partition 0 too.
+			if j%21 < 2 {                              // Each has an account of its own, so their retries overlap.
+				s.decline(i)
+			}
+			records = append(records, s.record(i))
+		}
+		assert.NilError(s, s.producer.ProduceSync(s.Context(), records...).FirstErr())
+		s.await("the dead letters behind the hot account", func() bool {
+			s.removeCauses()
+			return len(s.declined) == 0
+		})
+		s.produce(n) // The signal finds the members busy.
+
+		size := len(s.members)
+		s.endAll(signal)
+		committed, err := s.kafka.Admin.FetchOffsets(s.Context(), s.group)
+		assert.NilError(s, errors.Join(err, committed.Error()))
+		assert.Equal(s, committed[s.topic][0].At, records[0].Offset, "the hot account must hold back the commit")
+		for range size {
+			s.start("")
+		}
+		s.awaitGroup(s.members)
+	}
+}
+
+// checkGraceful is no disturbance, but ends a series of graceful ones. Those must not repeat a dead letter.
+func (s *system) checkGraceful(n int) {
+	s.produce(n)
+	s.settle()
+	s.readResult()
+	assert.NilError(s, s.check())
+	if strings.Contains(s.logged(), "group manage loop errored") {
+		// An overloaded machine can freeze a member for longer than its session.
+		s.Logf("a member lost its session, which excuses %d repeated dead letters", s.repeatedLetters())
+		return
+	}
+	assert.Equal(s, s.repeatedLetters(), 0, "repeated dead letters")
+}
+
+// restart sends SIGTERM to a static member inside a transaction, and replaces it.
+func (s *system) restart(n int) {
+	m := s.inTransaction(n, func(m *member) { s.signal(m, syscall.SIGTERM) })
+	s.awaitExit(m, "exit status 0")
+	s.start(m.instance)
 }
 
 // kill sends SIGKILL to a member inside a transaction, and replaces it.
@@ -178,6 +273,14 @@ func (s *system) crashDatabase(n int) {
 	s.await("the members to keep waiting", func() bool { return s.scrape().sum(`_total{kind="waiting"`) > 20 })
 	s.database.Restart()
 	s.pool.Reset()
+}
+
+// repeatedLetters returns the number of dead letters whose record already had one.
+func (s *system) repeatedLetters() (n int) {
+	for _, letters := range s.deadLetters {
+		n += len(letters) - distinct(letters)
+	}
+	return n
 }
 
 // transactions returns the number of transactions that wrote the ledger.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"testing"
 	"time"
 
@@ -23,33 +24,51 @@ type sent struct {
 	copies    int              // records in the topic
 }
 
+// A letter is a dead letter.
+type letter struct {
+	class  deadletter.Class
+	offset int64 // of the record that failed
+}
+
 // A result holds what was produced and where it ended.
 type result struct {
-	sent        []sent                      // in the order of their first records
-	ledger      []payment                   // in the order of the serial
-	deadLetters map[string]deadletter.Class // by payment ID
+	sent        []sent              // in the order of their first records
+	ledger      []payment           // in the order of the serial
+	deadLetters map[string][]letter // by payment ID
 }
 
 var (
 	errBookedTwice = errors.New("booked more than once")
+	errBoth        = errors.New("both booked and dead-lettered")
 	errOutOfOrder  = errors.New("booked out of order")
 )
 
-// check verifies that each payment is booked once or dead-lettered, and that each account is booked in order.
+// check verifies that each payment is either booked once or has a dead letter for each of its records, and that each
+// account is booked in order.
 func (r result) check() error {
 	position := map[string]int{} // in the ledger, by payment ID
+	var both []string
 	for i, row := range r.ledger {
 		if _, found := position[row.ID]; found {
 			return fmt.Errorf("payment %s is %w", row.ID, errBookedTwice)
 		}
 		position[row.ID] = i
+		if len(r.deadLetters[row.ID]) > 0 {
+			both = append(both, row.ID)
+		}
+	}
+	if len(both) > 0 {
+		return fmt.Errorf("%d payments are %w: %v", len(both), errBoth, both)
 	}
 	latest := map[string]int{} // position of the latest payment, by account
 	for _, p := range r.sent {
 		i, booked := position[p.ID]
+		letters := r.deadLetters[p.ID]
 		switch {
-		case r.deadLetters[p.ID] != p.class:
-			return fmt.Errorf("payment %s is dead-lettered as %q, want %q", p.ID, r.deadLetters[p.ID], p.class)
+		case slices.ContainsFunc(letters, func(l letter) bool { return l.class != p.class }):
+			return fmt.Errorf("payment %s is dead-lettered as %v, want %q", p.ID, letters, p.class)
+		case p.class != "" && distinct(letters) != p.copies:
+			return fmt.Errorf("payment %s has %d records, but the dead letters %v", p.ID, p.copies, letters)
 		case p.class != "":
 			continue
 		case !booked:
@@ -68,14 +87,25 @@ func (r result) check() error {
 	return nil
 }
 
+// distinct returns the number of records that the letters of one payment are about.
+func distinct(letters []letter) int {
+	offsets := map[int64]bool{}
+	for _, l := range letters {
+		offsets[l.offset] = true
+	}
+	return len(offsets)
+}
+
 func TestCheck(t *testing.T) {
 	a1 := payment{ID: "a1", Account: "a", Cents: 1}
 	b1 := payment{ID: "b1", Account: "b", Cents: 2}
 	a2 := payment{ID: "a2", Account: "a", Cents: 3}
 	poison := payment{ID: "b2", Account: "b", Cents: -1}
 	r := result{
-		sent:        []sent{{payment: a1}, {payment: b1}, {payment: a2}, {payment: poison, class: deadletter.Rejected}},
-		deadLetters: map[string]deadletter.Class{"b2": deadletter.Rejected},
+		sent: []sent{
+			{payment: a1}, {payment: b1}, {payment: a2}, {payment: poison, class: deadletter.Rejected, copies: 2},
+		},
+		deadLetters: map[string][]letter{"b2": {{deadletter.Rejected, 3}, {deadletter.Rejected, 4}}},
 	}
 	check := func(ledger ...payment) error {
 		r.ledger = ledger
@@ -86,10 +116,13 @@ func TestCheck(t *testing.T) {
 	assert.ErrorIs(t, check(a2, b1, a1), errOutOfOrder)
 	assert.ErrorIs(t, check(a1, b1, a2, b1), errBookedTwice)
 	assert.Error(t, check(a1, a2), "payment b1 is lost")
-	assert.Error(t, check(a1, b1, a2, poison), "payment b2 must not be booked")
+	assert.ErrorIs(t, check(a1, b1, a2, poison), errBoth)
+	assert.Error(t, check(a1, b1, a2, payment{ID: "c1"}), "payment c1 must not be booked")
 	assert.ErrorContains(t, check(a1, b1, payment{ID: "a2", Account: "a", Cents: 4}), "is booked as")
 
-	r.deadLetters["b2"] = deadletter.Defect
+	r.deadLetters["b2"][1].offset = 3
+	assert.ErrorContains(t, check(a1, b1, a2), "payment b2 has 2 records")
+	r.deadLetters["b2"][1].class = deadletter.Defect
 	assert.ErrorContains(t, check(a1, b1, a2), "payment b2 is dead-lettered as")
 }
 

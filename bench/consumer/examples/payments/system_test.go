@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"io"
 	"log"
+	"math"
 	"math/rand/v2"
 	"os"
 	"os/exec"
@@ -39,6 +40,7 @@ const (
 	patience = 3 * time.Minute
 
 	// The lease of a dynamic member outlasts its session, so the next owner of a partition meets its row locks.
+	// The lease is short for static members too, because a SIGKILL can leave a claim that lasts for one lease.
 	sessionTimeout = 3 * time.Second
 	shortLease     = 8 * time.Second
 )
@@ -63,13 +65,11 @@ func TestMain(m *testing.M) {
 	log.SetFlags(log.Lmicroseconds | log.Lmsgprefix)
 	log.SetPrefix(name + " ")
 	flag.Parse()
-	lease := time.Minute
 	options := []kgo.Opt{kgo.ClientID(name), kgo.AutoCommitInterval(time.Second / 4)}
 	if membership(os.Getenv("PAYMENTS_MEMBERSHIP")) == dynamic {
-		lease = shortLease
 		options = append(options, kgo.SessionTimeout(sessionTimeout), kgo.HeartbeatInterval(100*time.Millisecond))
 	}
-	if err := run(lease, options...); err != nil {
+	if err := run(shortLease, options...); err != nil {
 		log.Fatal(err)
 	}
 }
@@ -79,12 +79,15 @@ type system struct {
 	*testing.T
 	result
 	kafka        *servertest.Cluster
-	topic, group string // named after the test, because other tests can share the broker
+	topic, group string // unique, because other tests and other runs can share the broker
 	database     *servertest.Server
 	pool         *pgxpool.Pool
 	producer     *kgo.Client
 	random       *rand.Rand
 	account      *rand.Zipf
+	onlyPoison   bool  // No payment fails for a while.
+	declined     []int // the payments that the database still declines
+	nextLetter   int64 // offset of the first dead letter that the test has not read
 
 	membership membership
 	flags      []string
@@ -103,8 +106,9 @@ type member struct {
 // newSystem starts three members at once on an empty database, and waits until they have partitions.
 func newSystem(t *testing.T, kafka *servertest.Cluster, membership membership, flags ...string) *system {
 	s := &system{T: t, kafka: kafka, membership: membership, flags: flags, random: rand.New(rand.NewPCG(1, 2))}
-	s.topic = t.Name()
-	s.group = t.Name()
+	s.topic = fmt.Sprint(t.Name(), "-", time.Now().UnixNano())
+	s.group = s.topic
+	s.deadLetters = map[string][]letter{}
 	s.account = rand.NewZipf(s.random, 1.1, 1, accounts-1) // The largest account has a fifth of the payments.
 	s.kafka.CreateTopic(t, s.topic, partitions, 1)
 	s.kafka.CreateTopic(t, s.topic+".dlt", 1, 1)
@@ -114,7 +118,7 @@ func newSystem(t *testing.T, kafka *servertest.Cluster, membership membership, f
 	assert.NilError(t, err)
 	t.Cleanup(s.pool.Close)
 	s.producer, err = kgo.NewClient(kgo.SeedBrokers(s.kafka.Addr), kgo.RecordPartitioner(kgo.ManualPartitioner()),
-		kgo.UnknownTopicRetries(-1), kgo.RecordDeliveryTimeout(patience))
+		kgo.UnknownTopicRetries(-1), kgo.RecordDeliveryTimeout(patience), kgo.ConsumeTopics(s.topic+".dlt"))
 	assert.NilError(t, err)
 	t.Cleanup(s.producer.Close)
 	s.log, err = os.Create(filepath.Join(t.TempDir(), "log"))
@@ -134,6 +138,7 @@ func newSystem(t *testing.T, kafka *servertest.Cluster, membership membership, f
 		s.start(instance)
 	}
 	s.awaitGroup(s.members)
+	s.exec(createCauses)
 	return s
 }
 
@@ -236,6 +241,7 @@ func (s *system) awaitNoLag() {
 // A lock on the ledger keeps it there until f returns: it has written its dedup rows, and waits in its INSERT.
 func (s *system) inTransaction(n int, f func(*member)) *member {
 	s.Helper()
+	records := s.generate(n)
 	ctx, cancel := context.WithTimeout(s.Context(), patience)
 	defer cancel()
 	lock, err := s.pool.Begin(ctx)
@@ -245,7 +251,6 @@ func (s *system) inTransaction(n int, f func(*member)) *member {
 	assert.NilError(s, err)
 
 	// Waiting for the producer would give the members time to commit their offsets.
-	records := s.generate(n)
 	produced := make(chan error, 1)
 	go func() { produced <- s.producer.ProduceSync(ctx, records...).FirstErr() }()
 
@@ -270,22 +275,22 @@ func (s *system) produce(n int) {
 }
 
 // generate returns the records of the payments up to number n, with one duplicate per ten.
-// The amount of payment i is i+1 cents. One payment in 500 is poison, in one of two ways.
+// Of 1,000 payments, two are poison, one is declined for a while, and two succeed at their third attempt.
 func (s *system) generate(n int) (records []*kgo.Record) {
 	for i := len(s.sent); i < n; i++ {
-		account := s.account.Uint64()
-		p := sent{
-			payment:   payment{ID: fmt.Sprint("p", i), Account: fmt.Sprint("account", account), Cents: int64(i + 1)},
-			partition: int32(account % partitions),
-		}
-		switch i % 1000 {
-		case 250:
+		s.newPayment(s.account.Uint64())
+		switch p := &s.sent[i]; {
+		case i%1000 == 250:
 			p.class = deadletter.Rejected
 			p.Cents = -1
-		case 750:
+		case i%1000 == 750:
 			p.class = deadletter.Undecodable
+		case s.onlyPoison:
+		case i%1000 == 500:
+			s.decline(i)
+		case i%1000 == 100, i%1000 == 601: // The first gets a duplicate at once.
+			s.fail(i, 2)
 		}
-		s.sent = append(s.sent, p)
 		records = append(records, s.record(i))
 		switch i % 20 {
 		case 0:
@@ -295,6 +300,59 @@ func (s *system) generate(n int) (records []*kgo.Record) {
 		}
 	}
 	return records
+}
+
+// newPayment returns the number i of a payment that has no record yet. Its amount is i+1 cents.
+func (s *system) newPayment(account uint64) int {
+	i := len(s.sent)
+	s.sent = append(s.sent, sent{
+		payment:   payment{ID: fmt.Sprint("p", i), Account: fmt.Sprint("account", account), Cents: int64(i + 1)},
+		partition: int32(account % partitions),
+	})
+	return i
+}
+
+// createCauses makes the database fail the payments in the table causes. A sequence counts the attempts of each,
+// because a rollback does not undo nextval. A batch fails without counting, as it uses up no attempt of the consumer.
+// The trigger also makes account0 wait while the test holds advisory lock 0.
+const createCauses = `
+	CREATE TABLE causes (id text PRIMARY KEY, failures bigint NOT NULL);
+	CREATE FUNCTION disturb() RETURNS trigger LANGUAGE plpgsql AS $$ DECLARE cause causes; BEGIN
+		PERFORM pg_advisory_xact_lock_shared(0) FROM added WHERE account = 'account0';
+		SELECT causes.* INTO cause FROM added JOIN causes USING (id);
+		IF NOT FOUND THEN RETURN NULL; END IF;
+		IF (SELECT count(*) FROM added) > 1 THEN RAISE 'the batch is declined'; END IF;
+		IF nextval(cause.id) <= cause.failures THEN RAISE 'the payment is declined'; END IF;
+		RETURN NULL;
+	END $$;
+	CREATE TRIGGER disturb AFTER INSERT ON ledger REFERENCING NEW TABLE AS added EXECUTE FUNCTION disturb()`
+
+// fail makes the first attempts of payment i fail.
+func (s *system) fail(i, attempts int) {
+	s.exec(fmt.Sprintf("CREATE SEQUENCE %[1]s; INSERT INTO causes VALUES ('%[1]s', %d)", s.sent[i].ID, attempts))
+}
+
+// decline makes payment i fail until it has a dead letter and the test calls removeCauses.
+func (s *system) decline(i int) {
+	s.fail(i, math.MaxInt32)
+	s.sent[i].class = deadletter.Unclassified
+	s.declined = append(s.declined, i)
+}
+
+// removeCauses lets the declined payments that have a dead letter succeed, should they reach the handler again.
+// The producer then repeats those with an even number. For the others, a redelivery may be the only second chance.
+func (s *system) removeCauses() {
+	s.readDeadLetters()
+	s.declined = slices.DeleteFunc(s.declined, func(i int) bool {
+		if len(s.deadLetters[s.sent[i].ID]) == 0 {
+			return false
+		}
+		s.exec(fmt.Sprintf("DELETE FROM causes WHERE id = '%s'", s.sent[i].ID))
+		if i%2 == 0 {
+			assert.NilError(s, s.producer.ProduceSync(s.Context(), s.record(i)).FirstErr())
+		}
+		return true
+	})
 }
 
 // record returns one more copy of payment i.
@@ -324,32 +382,42 @@ func (s *system) logged() string {
 	return string(text)
 }
 
+// settle waits until every record is finished and the cause of every declined payment has gone.
+func (s *system) settle() {
+	s.awaitNoLag()
+	s.removeCauses()
+	s.awaitNoLag()
+}
+
 func (s *system) readResult() {
+	s.readDeadLetters()
 	rows, _ := s.pool.Query(s.Context(), "SELECT id, account, cents FROM ledger ORDER BY serial")
 	var err error
 	s.ledger, err = pgx.CollectRows(rows, pgx.RowToStructByPos[payment])
 	assert.NilError(s, err)
+}
 
+// readDeadLetters reads on to the end of the dead-letter topic.
+func (s *system) readDeadLetters() {
+	var end int64
+	s.await("the end of the dead-letter topic", func() bool { // It has no leader just after a restart of the broker.
+		ends, err := s.kafka.Admin.ListEndOffsets(s.Context(), s.topic+".dlt")
+		end = ends[s.topic+".dlt"][0].Offset
+		return err == nil && ends.Error() == nil
+	})
 	ctx, cancel := context.WithTimeout(s.Context(), patience)
 	defer cancel()
-	ends, err := s.kafka.Admin.ListEndOffsets(ctx, s.topic+".dlt")
-	assert.NilError(s, errors.Join(err, ends.Error()))
-	s.producer.AddConsumeTopics(s.topic + ".dlt")
-	s.deadLetters = map[string]deadletter.Class{}
-	for next := int64(0); next < ends[s.topic+".dlt"][0].Offset; {
+	for s.nextLetter < end {
 		fetches := s.producer.PollFetches(ctx)
 		assert.NilError(s, fetches.Err())
 		for r := range fetches.RecordsAll() {
-			letter, err := headers.Parse(r)
+			parsed, err := headers.Parse(r)
 			assert.NilError(s, err)
 			var id string
 			_, err = fmt.Sscanf(string(r.Value), `{"id":%q`, &id)
 			assert.NilError(s, err)
-			if earlier, found := s.deadLetters[id]; found {
-				assert.Equal(s, letter.Class, earlier, id)
-			}
-			s.deadLetters[id] = letter.Class
-			next = r.Offset + 1
+			s.deadLetters[id] = append(s.deadLetters[id], letter{parsed.Class, parsed.Offset})
+			s.nextLetter = r.Offset + 1
 		}
 	}
 }
