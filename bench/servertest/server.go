@@ -15,8 +15,8 @@ import (
 )
 
 const (
-	// startTimeout allows for crash recovery on a busy machine.
-	startTimeout = 90 * time.Second
+	// startTimeout allows for crash recovery on a busy machine. Beside the other crash tests, Kafka has needed over 90 s.
+	startTimeout = 3 * time.Minute
 	// stopTimeout is the wait for a graceful shutdown before SIGKILL.
 	stopTimeout = 15 * time.Second
 	// logShown is the number of log bytes shown when a test fails.
