@@ -88,8 +88,12 @@ func (w *worker) beginReplay(t *task, a headers.Address) error {
 	w.step.enter(t.public(), "the dedup store")
 	replaced := outcome.Outcome{Kind: outcome.DeadLetter, Class: deadletter.Unclassified, Error: "it was replayed"}
 	for round := range a.Round + 1 {
+		key := outcome.Key(t.scopedKey, round)
+		if err := w.unlessFailOpen(w.renew(key)); err != nil {
+			return err
+		}
 		var token dedup.Token
-		o, _, err := w.endRound(outcome.Key(t.scopedKey, round), &token, replaced)
+		o, _, err := w.endRound(key, &token, replaced)
 		if err := w.unlessFailOpen(err); err != nil {
 			return err
 		}
@@ -103,6 +107,14 @@ func (w *worker) beginReplay(t *task, a headers.Address) error {
 	t.round = a.Round + 1
 	t.storeKey = outcome.Key(t.scopedKey, t.round)
 	return nil
+}
+
+// renew makes an earlier round last as long as the round of a replay. A duplicate of the original record begins at
+// round 0, and would be applied if that had expired, however recently the replay has succeeded.
+func (w *worker) renew(key dedup.Key) error {
+	ctx, cancel := context.WithTimeout(w.work, storeTimeout)
+	defer cancel()
+	return storeError(dedup.Renew(ctx, w.Handler.store, key, dedup.Now()))
 }
 
 // A record that Config.DedupKey skips or cannot decode is keyless. Its outcome is stored under its position. The next

@@ -15,6 +15,9 @@ type (
 	sweeper interface {
 		Sweep(context.Context, Time) (int, error)
 	}
+	renewer interface {
+		Renew(context.Context, Key, Time) error
+	}
 	hasIdentity interface {
 		Identity(context.Context) (string, error)
 	}
@@ -66,6 +69,15 @@ func Sweep(ctx context.Context, store Store, now Time) (deleted int, err error) 
 		return s.Sweep(ctx, now)
 	}
 	return 0, nil
+}
+
+// Renew starts the TTL of a completed key again, in a store or in the durable tier of a [TwoTier]. It does nothing for
+// any other key. Of the stores in this module, only Postgres and Redis can renew a key. Only ctx limits the call.
+func Renew(ctx context.Context, store Store, key Key, now Time) error {
+	if s, ok := capability[renewer](durableTier(store)); ok {
+		return s.Renew(ctx, key, now)
+	}
+	return nil
 }
 
 // LifetimesOf returns the lifetimes of a store, or false if it does not report them. A [TwoTier] has the lease of

@@ -157,6 +157,7 @@ func Expired(expires, now Time) bool { return now > expires }
 //
 //	Lifetimes() Lifetimes     see LifetimesOf; also lets NewTwoTier check that its tiers are compatible
 //	Sweep, Identity, Risks    see the functions with these names, which also take the store
+//	Renew                     the same
 //	Transactional() bool      true if the store runs in the caller's transaction
 //	Retention() time.Duration see Guard.Retention
 //	Local()                   see IsLocal

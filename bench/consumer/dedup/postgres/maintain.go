@@ -36,6 +36,14 @@ func (s *Store) sweepBatch(ctx context.Context, now dedup.Time, limit int) (dele
 	return int(tag.RowsAffected()), nil
 }
 
+// Renew starts the TTL of a completed key again; see [dedup.Renew].
+func (s *Store) Renew(ctx context.Context, key dedup.Key, now dedup.Time) error {
+	if _, err := s.db.Exec(ctx, s.sql.renew, []byte(key), s.clock(now), int64(s.Retention())); err != nil {
+		return s.explain("renew", err)
+	}
+	return nil
+}
+
 // Risks reports a server that runs without fsync, which a transaction cannot make up for; see [dedup.Risks].
 func (s *Store) Risks(ctx context.Context) ([]dedup.Risk, error) {
 	risk := dedup.Risk{

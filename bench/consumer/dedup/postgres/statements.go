@@ -13,8 +13,8 @@ type statements struct {
 	schema    string     // "" for the first schema of the search path
 	relations []relation // the table comes first
 
-	claim, complete, release, peek, sweep     string
-	readIdentity, createIdentity, claimAsDone string
+	claim, complete, release, peek, sweep, renew string
+	readIdentity, createIdentity, claimAsDone    string
 }
 
 // Status codes returned by completeSQL and releaseSQL.
@@ -79,7 +79,7 @@ func newStatements(options Options) (s statements, name string, err error) {
 		claim:  fill.Replace(claimSQL), complete: fill.Replace(completeSQL),
 		release: fill.Replace(releaseSQL), peek: fill.Replace(peekSQL), sweep: fill.Replace(sweepSQL),
 		readIdentity: fill.Replace(readIdentitySQL), createIdentity: fill.Replace(createIdentitySQL),
-		claimAsDone: fill.Replace(claimAsDoneSQL),
+		claimAsDone: fill.Replace(claimAsDoneSQL), renew: fill.Replace(renewSQL),
 	}
 	s.relations = []relation{
 		{table, fill.Replace(createTableSQL)},
@@ -176,6 +176,12 @@ SELECT CASE
 	WHEN EXISTS (SELECT FROM {table} AS t WHERE t.key = $1::bytea AND t.expires >= clock.now) THEN 1
 	ELSE 0 END
 FROM clock`
+
+// renewSQL gives a live completion the TTL $3 from now, unless it lasts longer already.
+const renewSQL = `
+WITH {clock}
+UPDATE {table} AS t SET expires = greatest(t.expires, clock.now + least($3::bigint, {max} - clock.now)) FROM clock
+WHERE t.key = $1::bytea AND t.done AND t.expires >= clock.now`
 
 const peekSQL = `
 WITH {clock}

@@ -130,6 +130,13 @@ redis.call('DEL', KEYS[1])
 return 0
 `)
 
+// renewScript gives a completion the TTL of ARGV[1] milliseconds, unless it lasts longer already.
+var renewScript = newScript(`#!lua flags=allow-oom
+local value = redis.call('GET', KEYS[1])
+if value and string.sub(value, 1, 1) ~= 'p' then redis.call('PEXPIRE', KEYS[1], ARGV[1], 'GT') end
+return 0
+`)
+
 // rememberScript implements Remember. ARGV are the token, the value and the optional expiry in
 // Unix milliseconds.
 var rememberScript = newScript(`#!lua

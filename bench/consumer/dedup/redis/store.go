@@ -205,6 +205,14 @@ func (s *Store) Release(ctx context.Context, key dedup.Key, token dedup.Token, _
 	return s.replyError("release", releaseScript.run(ctx, s.client, s.names(key)[:1], decimal(token)))
 }
 
+// Renew starts the TTL of a completed key again; see [dedup.Renew].
+func (s *Store) Renew(ctx context.Context, key dedup.Key, _ dedup.Time) error {
+	if s.lifetimes.Forever() {
+		return nil
+	}
+	return s.replyError("renew", renewScript.run(ctx, s.client, s.names(key)[:1], s.ttl))
+}
+
 // replyError converts the reply of completeScript or releaseScript to an error. A non-zero reply
 // means ErrLost.
 func (s *Store) replyError(verb string, reply rueidis.RedisResult) error {
