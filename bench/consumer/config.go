@@ -26,10 +26,13 @@ type Config struct {
 	// ID are processed once. The record key is rarely that ID, because it usually names a user or an account.
 	// The offset and the timestamp are not either, because a duplicate or a replay has new ones.
 	//
-	// It is called concurrently, and its context ends after Timeout. The record waits and is tried again after a
-	// timeout, a network error, an error of the schema registry client [sr.Client] other than an unknown schema,
-	// and an error that is marked with [Temporary]. After any other error but [ErrSkip], the record is dead-lettered
-	// with the class [deadletter.Undecodable].
+	// It is called concurrently, and its context ends after Timeout. After an error that is marked with [Temporary],
+	// the record waits and is tried again. After any other error but [ErrSkip], the record is dead-lettered with the
+	// class [deadletter.Undecodable].
+	//
+	// Mark every error of a call to another service, because a garbled reply looks like a garbled record. These count
+	// as temporary even without the mark: a timeout, a failed connection or HTTP request, and an [sr.ResponseError]
+	// other than an unknown schema.
 	DedupKey func(context.Context, *kgo.Record) (dedup.Key, error)
 	Handler  Handler
 

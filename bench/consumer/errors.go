@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"net"
-	"net/http"
 	"net/url"
 	"runtime/debug"
 	"time"
@@ -57,13 +56,16 @@ func isTemporary(err error) bool {
 // isOutage reports whether err says that a service has not answered, and nothing about the record.
 func isOutage(err error) bool {
 	if response, ok := errors.AsType[*sr.ResponseError](err); ok {
-		return response.StatusCode != http.StatusNotFound // Only an unknown schema ID can be the record's fault.
+		// Only an unknown schema ID can be the record's fault. A proxy also answers with 404, but without that code.
+		return response.ErrorCode != sr.ErrSchemaNotFound.Code
 	}
 	if request, ok := errors.AsType[*url.Error](err); ok {
 		return request.Op != "parse" // url.Parse has the same type of error as an HTTP request.
 	}
-	_, network := errors.AsType[net.Error](err) // includes context.DeadlineExceeded
-	return network
+	// Not every net.Error will do, because an invalid IP address in a record is one too.
+	_, connection := errors.AsType[*net.OpError](err)
+	_, lookup := errors.AsType[*net.DNSError](err)
+	return connection || lookup || errors.Is(err, context.DeadlineExceeded)
 }
 
 // NotApplied marks an error of a handler after which it is certain that nothing happened, such as a refused

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"net"
 	"net/http"
 	"net/http/httptest"
 	"net/url"
@@ -121,6 +122,7 @@ func TestTemporaryErrorsUseNoAttempts(t *testing.T) {
 // outages are the ways in which a schema registry can be down.
 var outages = map[string]http.HandlerFunc{
 	"unavailable":  func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusServiceUnavailable) },
+	"no route":     http.NotFound,
 	"disconnected": func(http.ResponseWriter, *http.Request) { panic(http.ErrAbortHandler) },
 	"hung":         func(_ http.ResponseWriter, r *http.Request) { <-r.Context().Done() },
 }
@@ -170,7 +172,8 @@ func TestDedupKeyDoesNotWaitForABadRecord(t *testing.T) {
 	t.Parallel()
 	_, badURL := url.Parse("::")
 	errs := []error{
-		badURL, json.Unmarshal(nil, new(any)), &sr.ResponseError{StatusCode: http.StatusNotFound},
+		badURL, json.Unmarshal(nil, new(any)), new(net.IP).UnmarshalText([]byte("unknown")),
+		&sr.ResponseError{StatusCode: http.StatusNotFound, ErrorCode: sr.ErrSchemaNotFound.Code},
 		consumer.Permanent(errors.Join(errOther, timeout)),
 	}
 	c := newCluster(t, 1)
