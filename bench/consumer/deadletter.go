@@ -23,7 +23,10 @@ func (w *worker) deadLetter(t *task) error {
 			Group: w.Group, Class: class, Error: t.cause.Error(),
 			Scope: w.Scope, DedupKey: t.dedupKey, DedupTTL: w.Handler.dedupTTL, Round: t.round,
 		}
-		if err := w.publish(t, letter); err != nil {
+		var err error
+		// If the topic is unavailable, each letter takes brokerTimeout to fail, and they wait for each other.
+		w.scheduler.yield(w.job, t, func() { err = w.publish(t, letter) })
+		if err != nil {
 			return fmt.Errorf("publishing the dead letter to %s failed: %w", w.DeadLetterTopic, err)
 		}
 		t.published = true

@@ -197,13 +197,11 @@ func (s *scheduler) vacate(j *job) {
 // The job has a thread again afterwards, unless it was stopped, and then counts as a contender.
 func (s *scheduler) yield(j *job, waiting *task, wait func()) {
 	s.mu.Lock()
-	if j.stopped() { // The queue has dropped its tasks, and must not get any back.
-		s.mu.Unlock()
-		return
+	if !j.stopped() { // Otherwise the queue has dropped its tasks, and must not get any back.
+		others := slices.DeleteFunc(slices.Clone(j.tasks), waiting.sharesKey)
+		j.tasks = slices.DeleteFunc(slices.Clone(j.tasks), func(t *task) bool { return !waiting.sharesKey(t) })
+		j.queue.handBack(others)
 	}
-	others := slices.DeleteFunc(slices.Clone(j.tasks), waiting.sharesKey)
-	j.tasks = slices.DeleteFunc(slices.Clone(j.tasks), func(t *task) bool { return !waiting.sharesKey(t) })
-	j.queue.handBack(others)
 	s.vacate(j)
 	s.dispatch()
 	s.mu.Unlock()

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
 	"github.com/twmb/franz-go/pkg/sr"
 	"gotest.tools/v3/assert"
 
@@ -223,4 +224,24 @@ func TestHandlerGetsTheContextOfItsRecord(t *testing.T) {
 	run, cancel := context.WithCancel(context.WithValue(t.Context(), serviceKey{}, "mailer"))
 	c.startContext(run, cancel, config, kgo.WithHooks(hooks))
 	assert.Equal(t, receive(t, hooks.linked), int64(1))
+}
+
+// The broker never answers a dead letter.
+func TestDeadLettersWaitWithoutAThread(t *testing.T) {
+	t.Parallel()
+	c := newCluster(t, 1)
+	c.produce(0, "a:declined", "b:declined", "c:declined", "d:fine")
+	c.fake.ControlKey(int16(kmsg.Produce), func(kmsg.Request) (kmsg.Response, error, bool) {
+		c.fake.KeepControl()
+		return nil, nil, true
+	})
+	config := c.threaded(2, newTable(t), func(ctx context.Context, r consumer.Record) error {
+		if strings.HasSuffix(idOf(r.Record), "declined") {
+			return errDeclined
+		}
+		return c.send(ctx, r)
+	})
+	config.GracePeriod = time.Millisecond
+	c.start(config, kgo.RecordDeliveryTimeout(time.Hour))
+	c.awaitSent(1)
 }

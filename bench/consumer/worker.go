@@ -76,21 +76,22 @@ func (w *worker) deliver(tasks []*task) bool {
 		return w.deliver(tasks[:half]) && w.deliver(tasks[half:])
 	case failed && errors.Is(failure, ErrSkip):
 		first.outcome.Kind = outcome.Skipped
-		return w.concludeOrWait(first)
+		// After a skip, the halving goes on where it was. A dead letter hands the other keys back instead.
+		return w.concludeOrWait(first) && first.outcome.Kind == outcome.Skipped
 	case failed:
-		return w.handleFailure(first, failure)
+		w.handleFailure(first, failure)
 	case w.stopped(): // The stop may have caused the error.
 	case errors.Is(err, dedup.ErrUnknownOutcome):
 		w.adoptClaim(first)
 		first.fail(deadletter.UnknownOutcome, err)
-		return w.concludeOrWait(first)
+		w.concludeOrWait(first)
 	default:
 		w.wait(w.pending()[0], err)
 	}
 	return false
 }
 
-// concludeOrWait reports whether the task was finished without a wait. It also runs after a stop, because the error of
+// concludeOrWait reports whether the task was finished at this try. It also runs after a stop, because the error of
 // a handler may have the only reference to a charge.
 func (w *worker) concludeOrWait(t *task) bool {
 	err := w.conclude(t)
@@ -119,8 +120,8 @@ func (w *worker) reportSplit(tasks []*task, err error) {
 	w.emit(tasks[0], Event{Kind: Split, Err: err})
 }
 
-// handleFailure retries or dead-letters a task after an error of the handler. It returns what deliver does.
-func (w *worker) handleFailure(t *task, failure error) bool {
+// handleFailure retries or dead-letters a task after an error of the handler.
+func (w *worker) handleFailure(t *task, failure error) {
 	t.failures++
 	if t.failures == 1 {
 		w.backoff.Reset() // The record may have waited long for its first call.
@@ -135,11 +136,12 @@ func (w *worker) handleFailure(t *task, failure error) bool {
 	unrepeatable := t.unknown && w.Handler.guarantee == atMostOnce
 	if !permanent && !exhausted && !unrepeatable {
 		w.prepareRetry(t, failure)
-		return false
+		return
 	}
 	t.fail(w.classify(failure, t.unknown), failure)
 	if !unrepeatable {
-		return w.concludeOrWait(t)
+		w.concludeOrWait(t)
+		return
 	}
 	// Such a call is not retried, so an outage of the receiver would otherwise turn the whole backlog into dead
 	// letters. The key rests for longer than its partition, so that other keys get the next calls.
@@ -147,7 +149,6 @@ func (w *worker) handleFailure(t *task, failure error) bool {
 	if w.concludeOrWait(t) {
 		w.rest(t, 2*delay)
 	}
-	return false
 }
 
 // delayAfterUnknown doubles with each unknown outcome of an at-most-once call in a row.
