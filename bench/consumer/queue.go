@@ -166,10 +166,14 @@ func (q *queue) take(tasks []*task, n int) []*task {
 	return tasks
 }
 
-// takeNewest returns the ready task that has arrived last. Its key is in progress until release.
-func (q *queue) takeNewest() *task {
+// takeProbe returns the ready task that is most likely to succeed while others fail. That is the newest one whose key
+// has not failed, because the oldest ones may all have the same fault. Its key is in progress until release.
+func (q *queue) takeProbe() *task {
 	slices.SortFunc(q.ready.Items, byArrival) // A sorted slice is a heap too.
 	last := q.ready.Len() - 1
+	for last > 0 && q.assignment.failedKeys[q.ready.Items[last].key] {
+		last--
+	}
 	t := q.ready.Items[last]
 	q.ready.Items = slices.Delete(q.ready.Items, last, last+1)
 	return t
@@ -257,12 +261,13 @@ type assignment struct {
 
 	// See scheduler.throttle.
 	failedInARow int
+	failedKeys   map[string]bool // those that have not succeeded since
 	throttled    bool
 	holds        int // A throttled partition starts a job only if no delay or other probe holds it back.
 }
 
 func newAssignment(shutdown context.Context, grace time.Duration) *assignment {
-	a := &assignment{shutdown: shutdown, marked: kgo.EpochOffset{Offset: -1}}
+	a := &assignment{shutdown: shutdown, marked: kgo.EpochOffset{Offset: -1}, failedKeys: map[string]bool{}}
 	a.owned, a.stop = context.WithCancel(shutdown)
 	a.work, a.abort = context.WithCancel(context.WithoutCancel(shutdown))
 	context.AfterFunc(a.owned, func() { time.AfterFunc(grace, a.abort) })

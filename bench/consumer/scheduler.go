@@ -121,7 +121,7 @@ func (s *scheduler) next() *job {
 	}
 	j := &job{assignment: q.assignment, queue: q, began: time.Now(), hasThread: true}
 	if j.throttled {
-		j.tasks = []*task{q.takeNewest()}
+		j.tasks = []*task{q.takeProbe()}
 		j.isProbe = true
 		j.holds++
 	} else {
@@ -153,6 +153,9 @@ func (s *scheduler) finish(j *job, tasks []*task, recovered bool) {
 	defer s.mu.Unlock()
 	for _, t := range tasks {
 		t.finished = true
+		if recovered {
+			delete(j.failedKeys, t.key)
+		}
 	}
 	if recovered {
 		j.failedInARow = 0
@@ -215,11 +218,15 @@ func (s *scheduler) yield(j *job, waiting *task, wait func()) {
 // and for the number of the partition's jobs, which includes those that wait.
 //
 // A delay other than 0 throttles the partition until a record recovers it. The partition then starts one probe at a
-// time, and none during a delay. A probe is the newest record, because the oldest ones may all have the same fault.
-func (s *scheduler) throttle(j *job, delayAfter func(inARow, jobs int) time.Duration) time.Duration {
+// time, and none during a delay.
+func (s *scheduler) throttle(j *job, failed *task, delayAfter func(inARow, jobs int) time.Duration) time.Duration {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	a := j.assignment
+	if len(a.failedKeys) >= maxUnfinished { // No more keys fit in the buffer, so most of these are gone.
+		clear(a.failedKeys)
+	}
+	a.failedKeys[failed.key] = true
 	a.failedInARow++
 	delay := delayAfter(a.failedInARow, a.jobs)
 	if delay == 0 {

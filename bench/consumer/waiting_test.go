@@ -9,6 +9,7 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"net/url"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -64,13 +65,19 @@ func testFailingKeys(t *testing.T, c *cluster, newHandler newHandler, failing in
 
 // Eight keys have a backlog of charges, each of which gets no answer.
 func TestUnknownOutcomesDoNotStarveOtherKeys(t *testing.T) {
+	for _, healthyAt := range []int{8, 4000} {
+		t.Run(fmt.Sprint("healthy keys at ", healthyAt), func(t *testing.T) { testUnknownOutcomes(t, healthyAt) })
+	}
+}
+
+func testUnknownOutcomes(t *testing.T, healthyAt int) {
 	t.Parallel()
 	c := newCluster(t, 1)
 	var ids []string
 	for i := range 4000 {
 		ids = append(ids, fmt.Sprintf("failing%d:%d", i%8, i))
 	}
-	c.produce(0, append(ids, byUser(0, 30, 0, 100)...)...)
+	c.produce(0, slices.Insert(ids, healthyAt, byUser(0, 30, 0, 100)...)...)
 	config := c.config(consumer.AtMostOnce(newStore(t), func(_ context.Context, r consumer.Record) error {
 		if strings.HasPrefix(idOf(r.Record), "failing") {
 			return timeout

@@ -145,7 +145,7 @@ func (w *worker) handleFailure(t *task, failure error) {
 	}
 	// Such a call is not retried, so an outage of the receiver would otherwise turn the whole backlog into dead
 	// letters. The key rests for longer than its partition, so that other keys get the next calls.
-	delay := w.scheduler.throttle(w.job, w.delayAfterUnknown)
+	delay := w.scheduler.throttle(w.job, t, w.delayAfterUnknown)
 	if w.concludeOrWait(t) {
 		w.rest(t, 2*delay)
 	}
@@ -293,7 +293,7 @@ func (w *worker) wait(t *task, cause error) bool {
 func (w *worker) backOff(t *task) bool {
 	if !t.waited { // Each record counts once, however often it fails.
 		t.waited = true
-		w.scheduler.throttle(w.job, w.delayAfterWait)
+		w.scheduler.throttle(w.job, t, w.delayAfterWait)
 	}
 	w.rest(t, w.backoff.NextBackOff())
 	return !w.stopped()
