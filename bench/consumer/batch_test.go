@@ -7,6 +7,7 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"gotest.tools/v3/assert"
 
@@ -105,4 +106,30 @@ func TestWarnsIfThePoolLimitsTheThreads(t *testing.T) {
 	config.Concurrency = 16
 	c.start(config)
 	c.awaitLog("only 3 of 16 threads can run", 1)
+}
+
+// Halving would wait for the timeout once for each half that has the record.
+func TestRecordThatHangsFailsOnlyOneBatch(t *testing.T) {
+	t.Parallel()
+	l, c := newLedger(t, longLease), newCluster(t, 1)
+	ids := byUser(0, 20, 0, 64)
+	c.produce(0, slices.Insert(slices.Clone(ids), 40, "hangs")...)
+	released, release := context.WithCancel(t.Context())
+	defer release()
+	config := c.config(consumer.ExactlyOnceBatch(l.Store, 500,
+		func(ctx context.Context, tx postgres.Tx, records []consumer.Record) error {
+			if !slices.ContainsFunc(records, func(r consumer.Record) bool { return idOf(r.Record) == "hangs" }) {
+				return bookAll(ctx, tx, records)
+			}
+			if len(records) == 1 {
+				<-released.Done()
+			}
+			<-ctx.Done()
+			return ctx.Err()
+		}))
+	config.Concurrency, config.Timeout, config.Attempts = 3, time.Second, 100
+	c.start(config)
+	c.awaitEvents(consumer.Processed, len(ids))
+	assertKeyOrder(t, l.booked(), ids)
+	assert.Equal(t, len(c.eventsOf(consumer.Split)), 1)
 }

@@ -214,7 +214,8 @@ func ExactlyOnce[Tx any](store TxStore[Tx], handle func(context.Context, Tx, Rec
 //
 // After an error, the batch is rolled back and tried again in halves. So the error need not say which record
 // caused it. Only a record that fails alone is retried, dead-lettered or, after [ErrSkip], skipped. With
-// Config.Concurrency, the other keys of the batch do not wait for its retries.
+// Config.Concurrency, the other keys of the batch do not wait for its retries. If a batch takes a second or more to
+// fail, its records are tried one by one instead.
 //
 // Batches run in parallel, and a deadlock between two costs a second. If they can update the same rows, lock those
 // in a fixed order first, with SELECT … ORDER BY id FOR UPDATE.

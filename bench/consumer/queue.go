@@ -32,6 +32,7 @@ type task struct {
 	token               dedup.Token // of the last claim outside a transaction
 	failures, attempts  int         // of the handler; temporary errors count only as failures
 	unknown             bool        // An attempt has an unknown outcome.
+	alone               bool        // It may fail again, so it joins no batch.
 	waited, finished    bool
 	// Config.DedupKey has skipped the record. Its position is completed like the key of any other record, only without
 	// a call of the handler, so that it can be part of a batch.
@@ -156,6 +157,12 @@ func (q *queue) add(t *task) {
 // take fills an empty slice with up to n tasks, in the order of offsets. Their keys are in progress until release.
 func (q *queue) take(tasks []*task, n int) []*task {
 	for len(tasks) < n && q.ready.Len() > 0 {
+		if q.ready.Items[0].alone {
+			if len(tasks) == 0 {
+				tasks = append(tasks, q.ready.Pop())
+			}
+			break
+		}
 		t := q.ready.Pop()
 		tasks = append(tasks, t)
 		if t.ordered {

@@ -48,10 +48,10 @@ func (w *worker) advance(tasks []*task) {
 		w.concludeOrWait(first)
 		return
 	}
-	// A task that has failed is tried alone. Any other problem is dealt with when its task is the first.
-	joins := func(t *task) bool { return !t.finished && w.identify(t, false) == nil && !t.hasEnded() }
+	// A task with any problem ends the batch. It is dealt with when it is the first.
+	joins := func(t *task) bool { return !t.finished && !t.alone && w.identify(t, false) == nil && !t.hasEnded() }
 	n := 1
-	for first.failures == 0 && n < len(tasks) && joins(tasks[n]) {
+	for !first.alone && n < len(tasks) && joins(tasks[n]) {
 		n++
 	}
 	w.deliver(tasks[:n])
@@ -65,6 +65,7 @@ func (w *worker) deliver(tasks []*task) bool {
 	}
 	first := tasks[0]
 	w.step.enter(first.public(), "the dedup store")
+	began := time.Now()
 	err := w.Handler.attempt(w, tasks)
 	failure, failed := errors.AsType[handlerError](err)
 	switch {
@@ -72,6 +73,10 @@ func (w *worker) deliver(tasks []*task) bool {
 		return !slices.ContainsFunc(tasks, (*task).isPending)
 	case len(tasks) > 1 && (failed || errors.Is(err, dedup.ErrInProgress)):
 		w.reportSplit(tasks, err)
+		if time.Since(began) >= min(slowBatch, w.Timeout) {
+			w.dissolve(tasks)
+			return false
+		}
 		half := len(tasks) / 2
 		return w.deliver(tasks[:half]) && w.deliver(tasks[half:])
 	case failed && errors.Is(failure, ErrSkip):
@@ -89,6 +94,18 @@ func (w *worker) deliver(tasks []*task) bool {
 		w.wait(w.pending()[0], err)
 	}
 	return false
+}
+
+// slowBatch is about the time in which the records of a large batch succeed one by one. Halving 500 records repeats the
+// failure nine times, so it is quicker only if the failure takes less.
+const slowBatch = time.Second
+
+// dissolve lets each task of a batch run alone, so that a record that hangs holds up only its own key.
+func (w *worker) dissolve(tasks []*task) {
+	for _, t := range tasks {
+		t.alone = true
+	}
+	w.rest(w.pending()[0], 0)
 }
 
 // concludeOrWait reports whether the task was finished at this try. It also runs after a stop, because the error of
@@ -122,6 +139,7 @@ func (w *worker) reportSplit(tasks []*task, err error) {
 
 // handleFailure retries or dead-letters a task after an error of the handler.
 func (w *worker) handleFailure(t *task, failure error) {
+	t.alone = true
 	t.failures++
 	if t.failures == 1 {
 		w.backoff.Reset() // The record may have waited long for its first call.
