@@ -30,7 +30,8 @@
 // Commits happen every [kgo.AutoCommitInterval], before a partition is revoked, and at shutdown.
 //
 // A topic that is new to the group starts where [kgo.ConsumeStartOffset] says, and a partition that is added later is
-// read from its start. If retention deletes unprocessed records, Run logs an error and continues with the oldest one.
+// read from its start. Before Run takes over the group of another client, commit that group's idle partitions too, or
+// they count as added. If retention deletes unprocessed records, Run logs an error and continues with the oldest one.
 // Config.OnAssignment reports when the consumer is ready, and which partitions it has.
 //
 // A rebalance or a shutdown ends all waiting at once and leaves the record to the next owner of the

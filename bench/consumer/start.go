@@ -89,8 +89,8 @@ func (c *consumer) placePartitions(ctx context.Context, offsets map[string]map[i
 				partitions[partition] = kgo.NewOffset().At(commit.At)
 				continue
 			}
-			c.Logger.Info("the partition was added after the group's first commit, so it is read from its start",
-				"topic", topic, "partition", partition)
+			c.Logger.Warn("the group has offsets for the topic but not for this partition, which counts as added, "+
+				"so it is read from its start", "topic", topic, "partition", partition)
 		}
 	}
 	return nil
