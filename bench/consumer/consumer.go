@@ -33,9 +33,10 @@ const fetchBackoff = time.Second / 2
 // Later failures are logged and retried.
 //
 // The options configure the client, e.g. with [kgo.SeedBrokers], TLS and SASL. Run changes the defaults
-// to read committed and a [kgo.FetchMaxWait] of 100 ms. It overrides the group, the topics, acks, idempotence and the
-// client's context. It never calls the functions of [kgo.OnPartitionsAssigned], [kgo.OnPartitionsRevoked] and
-// [kgo.OnPartitionsLost]: use Config.OnAssignment. Options that change what is committed or published are errors.
+// to read committed, a [kgo.FetchMaxWait] of 100 ms and a [kgo.MetadataMaxAge] of 30 s. It overrides the group, the
+// topics, acks, idempotence and the client's context. It never calls the functions of [kgo.OnPartitionsAssigned],
+// [kgo.OnPartitionsRevoked] and [kgo.OnPartitionsLost]: use Config.OnAssignment.
+// Options that change what is committed or published are errors.
 //
 // [kgo.ConsumeStartOffset] or [kgo.ConsumeResetOffset] says where to start a topic for which the group has no offsets.
 // Neither skips records after that. A partition that is added later is read from its start, and so is a partition
@@ -126,6 +127,7 @@ func (c *consumer) clientOptions(user []kgo.Opt) []kgo.Opt {
 	defaults := []kgo.Opt{
 		kgo.FetchIsolationLevel(kgo.ReadCommitted()),
 		kgo.FetchMaxWait(100 * time.Millisecond), // A resumed partition waits for the fetch in flight.
+		kgo.MetadataMaxAge(30 * time.Second),     // An added partition would otherwise wait for up to 5 minutes.
 		kgo.RecordDeliveryTimeout(brokerTimeout),
 		kgo.ProducerLinger(0),
 		kgo.ProducerBatchMaxBytes(64 << 20), // The broker decides what is too large, after compression.
