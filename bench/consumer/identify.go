@@ -86,7 +86,7 @@ func (w *worker) beginReplay(t *task, a headers.Address) error {
 		t.decided = a.NotApplied
 	}
 	w.step.enter(t.public(), "the dedup store")
-	replaced := outcome.Outcome{Kind: outcome.DeadLetter, Class: deadletter.Unclassified, Error: "it was replayed"}
+	replaced := outcome.Outcome{Kind: outcome.DeadLetter, Class: deadletter.Unclassified, Error: "replaced by a replay"}
 	for round := range a.Round + 1 {
 		key := outcome.Key(t.scopedKey, round)
 		if err := w.unlessFailOpen(w.renew(key)); err != nil {

@@ -73,7 +73,7 @@ func (t *task) fail(class deadletter.Class, cause error) {
 func (t *task) recall(o outcome.Outcome) {
 	t.ending = ending{outcome: o, stored: true, recalled: true}
 	if o.Kind == outcome.DeadLetter {
-		t.cause = errors.New("an earlier delivery of this event failed, and only a replay passes that: " + o.Error)
+		t.cause = errors.New(o.Error + " (in an earlier delivery of this event)")
 	}
 }
 
