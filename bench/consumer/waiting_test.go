@@ -178,7 +178,7 @@ func testRegistryOutage(t *testing.T, c *cluster, newHandler newHandler, outage 
 // These errors are about the record, so waiting would stop its key for ever.
 func TestDedupKeyDoesNotWaitForABadRecord(t *testing.T) {
 	t.Parallel()
-	_, badURL := url.Parse("::")
+	badURL := new(url.URL).UnmarshalBinary([]byte("::"))
 	errs := []error{
 		badURL, json.Unmarshal(nil, new(any)), new(net.IP).UnmarshalText([]byte("unknown")),
 		&sr.ResponseError{StatusCode: http.StatusNotFound, ErrorCode: sr.ErrSchemaNotFound.Code},
