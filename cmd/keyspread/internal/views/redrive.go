@@ -193,8 +193,8 @@ var unresolvedAdvice = map[string]string{
 		"or archive them.",
 	redrive.Incompatible: "Incompatible records stay unresolved. Correct the schema, add --transform, or archive them.",
 	redrive.Blocked:      "Blocked records stay unresolved.",
-	deadletter.Unsafe.String(): "Ask the receiver whether an unsafe record was applied; redrive status lists the keys. " +
-		"If it was, archive it. If not, run it with its ID and --not-applied.",
+	deadletter.Unsafe.String(): "Ask the receiver whether an unsafe record was applied. After --execute, " +
+		"redrive status lists the keys. If it was applied, archive it. If not, run it with its ID and --not-applied.",
 }
 
 func describeRedrive(d *reports.Document, r *redrive.Result) {

@@ -1,6 +1,7 @@
 package redrive
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"errors"
@@ -29,6 +30,12 @@ func (r *run) selectLetters() ([]*letter, error) {
 	letters = slices.DeleteFunc(letters, func(l *letter) bool { return !ready(r.state(l.id)) })
 	if len(letters) == 0 {
 		_, err = r.find(r.Filter, ready)
+	}
+	if len(letters) == 0 && err == nil && r.NotApplied != nil {
+		if approved, _ := r.find(r.Filter, deadletter.Record.Approved); len(approved) > 0 {
+			return nil, errors.New("the selected records have not been checked; " +
+				"run them with --execute and without --not-applied first, which marks the unsafe ones")
+		}
 	}
 	sortForReplay(letters)
 	return letters, err
@@ -66,7 +73,35 @@ func (r *run) prepare(ctx context.Context, letters []*letter) error {
 	if err := r.confirmSent(ctx); err != nil {
 		return err
 	}
+	if err := r.compareKeys(ctx, consumer); err != nil {
+		return err
+	}
 	return r.findDuplicates(ctx, consumer)
+}
+
+// compareKeys tries [RunOptions.Key] on dead letters whose headers have the consumer's dedup key. If the keys differ,
+// the idempotency check of an undecodable record would look up a key that the consumer has never used.
+func (r *run) compareKeys(ctx context.Context, consumer *writer) error {
+	if r.Key == nil || r.Store.Lookup != "" {
+		return nil
+	}
+	const samples = 100 // A wrong field differs in nearly every record, and this many fit in a few fetches.
+	var keyed []*letter
+	for _, l := range slices.Backward(r.letters) {
+		if l.keyed && l.topic == consumer.topic && l.scope == consumer.scope && len(keyed) < samples {
+			keyed = append(keyed, l)
+		}
+	}
+	sortForReplay(keyed)
+	return r.eachPayload(ctx, keyed, func(p *payload) error {
+		if p.err != nil {
+			return nil
+		}
+		if key, err := r.keyOf(p.record); err == nil && !bytes.Equal(key, p.headers.DedupKey) {
+			r.otherKey = p.letter
+		}
+		return nil
+	})
 }
 
 // topicOf returns the original topic, or "" if it is unknown.

@@ -68,6 +68,7 @@ type run struct {
 	bounces      map[digest][]*letter
 
 	unconsumed map[string]bool // IDs of dead letters whose replays wait in the topic
+	otherKey   *letter         // Its dedup key is not what RunOptions.Key gives.
 	firstKey   dedup.Key       // of the first replay
 }
 
@@ -273,6 +274,8 @@ func (r *run) message(p *payload) (m deadletter.Message, err error) {
 		m.MaybeApplied = "the consumer has lost its dedup store since"
 	case p.inDoubt:
 		m.MaybeApplied = "a request of the consumer timed out"
+	case !p.keyed && r.otherKey != nil:
+		m.MaybeApplied = fmt.Sprintf("--key does not give the consumer's dedup key, as %s shows", r.otherKey.id)
 	case other != nil && other.inDoubt:
 		m.MaybeApplied = fmt.Sprintf("its duplicate %s has an unknown outcome", other.id)
 	case other != nil:

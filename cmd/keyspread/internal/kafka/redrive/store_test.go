@@ -169,3 +169,29 @@ func TestRounds(t *testing.T) {
 		})
 	}
 }
+
+// An operator has archived a payment. The consumer could not find the dedup key of its duplicate.
+func TestKeyThatTheConsumerDoesNotUse(t *testing.T) {
+	for _, field := range []string{"value:id", "value:cents"} {
+		t.Run(field, func(t *testing.T) {
+			f := newFixture(t)
+			f.fail("a", func(*kgo.Record, *headers.Letter) {})
+			f.fail("a", func(_ *kgo.Record, l *headers.Letter) { l.Class, l.DedupKey = deadletter.Undecodable, nil })
+			f.states(f.command(func(t *redrive.Topic) (*redrive.Result, error) {
+				return t.Archive(redrive.Filter{IDs: []string{id(0)}}, "operator", "paid by hand")
+			}))
+			f.approveAll()
+			f.selectKey(field)
+			assert.Equal(t, f.states(f.run()), "unsafe")
+		})
+	}
+}
+
+func TestDecisionBeforeTheCheckIsAnError(t *testing.T) {
+	f := newFixture(t)
+	f.fail("a", func(_ *kgo.Record, l *headers.Letter) { l.Class = deadletter.UnknownOutcome })
+	f.approveAll()
+	f.options.NotApplied = &deadletter.Decision{By: "operator", Reason: "the bank lists no charge"}
+	_, err := f.run()
+	assert.ErrorContains(t, err, "without --not-applied")
+}
