@@ -20,10 +20,12 @@ func (w *worker) conclude(t *task) error {
 		if err := w.unlessFailOpen(err); err != nil {
 			return err
 		}
-		if err == nil && !own {
-			t.recall(standing) // Another member was first.
-		} else if err == nil {
+		switch {
+		case err != nil: // The policy is fail-open, so the outcome counts without the store.
+		case own:
 			t.outcome = standing
+		default:
+			t.recall(standing) // Another member was first.
 		}
 		t.stored = true
 	}

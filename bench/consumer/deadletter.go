@@ -16,29 +16,41 @@ import (
 )
 
 // deadLetter publishes the dead letter of a task, and finishes the task once the store knows that.
-func (w *worker) deadLetter(t *task) error {
+//
+// It does so without a thread. If the topic is unavailable, each letter takes brokerTimeout to fail, and the letters
+// wait for each other.
+func (w *worker) deadLetter(t *task) (err error) {
+	w.scheduler.yield(w.job, t, func() {
+		if err = w.publishOnce(t); err != nil {
+			return
+		}
+		// Without this mark, a redelivery would add a dead letter that an operator has to resolve again.
+		w.step.enter(t.public(), "the dedup store")
+		if err = w.unlessFailOpen(w.mark(w.positionKey("published", t))); err != nil {
+			return
+		}
+		w.scheduler.finish(w.job, []*task{t}, false)
+		w.step.leave()
+	})
+	return err
+}
+
+// publishOnce publishes the dead letter of a task, unless an earlier try has done so.
+func (w *worker) publishOnce(t *task) error {
+	if t.published {
+		return nil
+	}
 	class := t.outcome.Class
-	if !t.published {
-		letter := headers.Letter{
-			Group: w.Group, Class: class, Error: t.cause.Error(),
-			Scope: w.Scope, DedupKey: t.dedupKey, DedupTTL: w.Handler.dedupTTL, Round: t.round,
-		}
-		var err error
-		// If the topic is unavailable, each letter takes brokerTimeout to fail, and they wait for each other.
-		w.scheduler.yield(w.job, t, func() { err = w.publish(t, letter) })
-		if err != nil {
-			return fmt.Errorf("publishing the dead letter to %s failed: %w", w.DeadLetterTopic, err)
-		}
-		t.published = true
-		w.log(slog.LevelError, "record dead-lettered", &t.record, "class", class, "error", t.cause)
-		w.emit(t, Event{Kind: DeadLetter, Class: class, Err: t.cause})
+	letter := headers.Letter{
+		Group: w.Group, Class: class, Error: t.cause.Error(),
+		Scope: w.Scope, DedupKey: t.dedupKey, DedupTTL: w.Handler.dedupTTL, Round: t.round,
 	}
-	// Without this mark, a redelivery would add a dead letter that an operator has to resolve again.
-	w.step.enter(t.public(), "the dedup store")
-	if err := w.unlessFailOpen(w.mark(w.positionKey("published", t))); err != nil {
-		return err
+	if err := w.publish(t, letter); err != nil {
+		return fmt.Errorf("publishing the dead letter to %s failed: %w", w.DeadLetterTopic, err)
 	}
-	w.scheduler.finish(w.job, []*task{t}, false)
+	t.published = true
+	w.log(slog.LevelError, "record dead-lettered", &t.record, "class", class, "error", t.cause)
+	w.emit(t, Event{Kind: DeadLetter, Class: class, Err: t.cause})
 	return nil
 }
 
