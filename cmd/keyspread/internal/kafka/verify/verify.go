@@ -163,6 +163,12 @@ func (c *Comparison) Measure(ctx context.Context, cluster *Cluster, progress fun
 	err = explain(admin, r.measure(ctx, admin, progress),
 		fmt.Sprintf("All on topics and groups with the prefix %q", Prefix))
 	left := r.cleanUp(context.WithoutCancel(ctx), admin)
+	if err != nil && left == "" {
+		// An interrupted member does not wait for its last request, which can create the group again after its deletion.
+		const inFlight = 200 * time.Millisecond // This leaves time to stop within a second of Ctrl-C.
+		time.Sleep(inFlight)
+		left = r.cleanUp(context.WithoutCancel(ctx), admin)
+	}
 	reason, skipped := errors.AsType[skipError](err)
 	switch {
 	case err != nil && left != "": // Callers replace the text of a cancellation, so it must not be wrapped.
