@@ -138,7 +138,9 @@ func checkOneScreen(ts *testscript.TestScript, command []string) {
 func (s *session) record(ts *testscript.TestScript, withStdout bool) {
 	fmt.Fprintf(&s.transcript, "$ %s\n", strings.Join(s.command, " "))
 	for line := range strings.Lines(ts.ReadFile("stderr")) {
-		s.transcript.WriteString("! " + line)
+		if !strings.Contains(line, "estimated time left") { // Only a busy machine prints this progress line.
+			s.transcript.WriteString("! " + line)
+		}
 	}
 	if withStdout {
 		s.transcript.WriteString(ts.ReadFile("stdout"))
