@@ -204,7 +204,8 @@ func (c *cluster) sent() []string {
 	return slices.Clone(c.calls)
 }
 
-const patience = time.Minute
+// patience only limits a test that fails. Beside the crash tests, a consumer can be slower than 30 records/s.
+const patience = 3 * time.Minute
 
 func (c *cluster) await(what string, done func() bool) {
 	c.Helper()

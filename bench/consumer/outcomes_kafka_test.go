@@ -25,7 +25,7 @@ func TestKafkaOutcomes(t *testing.T) {
 		"final":   testOutcomesAreFinal,
 		"failing": func(t *testing.T, c *cluster, h newHandler) { testFailingKeys(t, c, h, 8) },
 		"registry": func(t *testing.T, c *cluster, h newHandler) {
-			testRegistryOutage(t, c, h, outages["unavailable"], 2000)
+			testRegistryOutage(t, c, h, outages["unavailable"])
 		},
 	} {
 		for guarantee, handler := range serverHandlers {

@@ -139,12 +139,13 @@ func TestDedupKeyWaitsForTheRegistry(t *testing.T) {
 	for name, outage := range outages {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			testRegistryOutage(t, newCluster(t, 1), localHandlers["table"], outage, 200)
+			testRegistryOutage(t, newCluster(t, 1), localHandlers["table"], outage)
 		})
 	}
 }
 
-func testRegistryOutage(t *testing.T, c *cluster, newHandler newHandler, outage http.HandlerFunc, records int) {
+func testRegistryOutage(t *testing.T, c *cluster, newHandler newHandler, outage http.HandlerFunc) {
+	const records = 200 // They have enough keys to throttle the partition.
 	var up atomic.Bool
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if !up.Load() {
@@ -170,7 +171,7 @@ func testRegistryOutage(t *testing.T, c *cluster, newHandler newHandler, outage 
 	c.awaitLog(`error="Config.DedupKey failed`, 1)
 	c.awaitEvents(consumer.Waiting, 6)
 	up.Store(true)
-	c.awaitCommit(0, int64(records))
+	c.awaitCommit(0, records)
 	c.awaitEvents(consumer.Processed, records)
 	assertKeyOrder(t, c.processed(), ids)
 }
