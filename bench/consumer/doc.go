@@ -43,8 +43,8 @@
 // By default each partition has one thread, which processes its records in order. With Config.Concurrency, a free
 // thread takes the oldest record whose record key is not in progress, as strategy.Threads simulates.
 // So a hot partition can use all threads, but a hot key only one. A record holds up the later records of its
-// key through all its retries and waits, and nothing else: it has no thread while it waits, and the retries of all
-// keys together get at most half of the threads.
+// key through all its retries and waits. It has no thread while it waits, and the retries of all keys together get at
+// most half of the threads. Other keys wait only if the partition's buffer is full, or in an outage; see below.
 //
 // After a crash or a rebalance, all records after the first unfinished one are delivered again. The store
 // recognises those that were processed, skipped or dead-lettered, so members with threads must share it.

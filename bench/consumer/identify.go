@@ -130,8 +130,8 @@ type block struct {
 	flaggedIn        int64 // the period in which this assignment last set the flag, or 0
 }
 
-// blockOffsets weighs two costs. Reading the flags of a block takes four calls, which is about 1% of the time of the
-// fastest handler. Reading all positions of a flagged block takes a few seconds with a remote store.
+// blockOffsets weighs two costs. Reading the flags of a block takes at most four calls, or one per 1,000 records.
+// Reading all positions of a flagged block would take 4 s with a store that is 1 ms away.
 const blockOffsets = 4096
 
 // recallKeyless ends a task that an earlier assignment has ended without a key.
@@ -204,8 +204,8 @@ func (w *worker) flag(t *task) error {
 	return nil
 }
 
-// flagPeriod numbers the periods of half a TTL, from 1. An entry cannot be renewed, and a quiet partition can stay in
-// one block for longer than the TTL. So each period has a flag of its own.
+// flagPeriod numbers the periods of half a TTL, from 1. Not every store can renew an entry, and a quiet partition can
+// stay in one block for longer than the TTL. So each period has a flag of its own.
 func (w *worker) flagPeriod() int64 {
 	half := w.Handler.lifetimes.TTL / 2
 	if half == 0 {
