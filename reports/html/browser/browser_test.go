@@ -351,21 +351,29 @@ func (b tab) checkWithoutScript(page testPage) {
 	assert.Check(b, is.Equal(b.count("figure svg"), value[int](b, `all("figure").length`)))
 }
 
+// showWholePage makes the window as tall as the page, so that a check can point at anything without scrolling.
+//
+// Scrolling hides the tooltip, so a check that scrolls has to wait for the next frame. That frame may never come: on a
+// busy machine, Chromium 156 stops drawing about one page in a hundred if it is scrolled while its charts are drawn.
+func (b tab) showWholePage(width int64, options ...chromedp.EmulateViewportOption) {
+	// The height of the page depends on the width.
+	b.do(chromedp.EmulateViewport(width, 900, options...))
+	height := value[int64](b, `document.documentElement.scrollHeight`)
+	b.do(chromedp.EmulateViewport(width, height, options...))
+}
+
 // checkValues reads a value of every chart with the mouse, the keyboard and a finger.
 func (b tab) checkValues() {
 	type mark struct {
 		X, Y  float64
 		Title string
 	}
-	// Scrolling hides the tooltip, so the position is taken after the scroll event.
 	find := func(chart int) mark {
 		return value[mark](b, `const mark = [...visible("figure svg")[%d].querySelectorAll(".value")].at(-1);
-			mark.scrollIntoView({block: "center"});
-			new Promise(requestAnimationFrame).then(() => new Promise(requestAnimationFrame)).then(() => {
-				const box = mark.getBoundingClientRect();
-				return {X: box.x + box.width / 2, Y: box.y + box.height / 2, Title: mark.textContent.trim()};
-			})`, chart)
+			const box = mark.getBoundingClientRect();
+			({X: box.x + box.width / 2, Y: box.y + box.height / 2, Title: mark.textContent.trim()})`, chart)
 	}
+	b.showWholePage(1280)
 	assert.Assert(b, b.count("figure") > 0)
 	for i := range b.count("figure") {
 		m := find(i)
@@ -379,7 +387,7 @@ func (b tab) checkValues() {
 		assert.Check(b, is.Equal(b.tooltip(), m.Title), "keyboard, chart %d", i)
 		b.do(chromedp.KeyEvent(kb.Escape))
 	}
-	b.do(chromedp.EmulateViewport(400, 900, chromedp.EmulateTouch, chromedp.EmulateMobile))
+	b.showWholePage(400, chromedp.EmulateTouch, chromedp.EmulateMobile)
 	m := find(0)
 	b.do(chromedp.TapXY(m.X, m.Y))
 	assert.Check(b, is.Equal(b.tooltip(), m.Title), "touch")
