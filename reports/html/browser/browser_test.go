@@ -402,17 +402,25 @@ func (b tab) checkDownload() {
 	assert.NilError(b, err)
 	b.eval(`visible("figure button").at(-1).focus()`)
 	b.do(chromedp.KeyEvent(kb.Enter))
-	var files []string
+	// Chromium reserves the name with an empty file, and then renames the complete download over that file.
+	var downloaded string
 	poll.WaitOn(b, func(poll.LogT) poll.Result {
-		files, _ = filepath.Glob(filepath.Join(dir, "*.svg"))
-		return poll.Compare(is.Len(files, 1))
+		files, _ := filepath.Glob(filepath.Join(dir, "*.svg"))
+		if len(files) != 1 {
+			return poll.Continue("there are %d SVG files, want 1", len(files))
+		}
+		downloaded = readText(b.T, files[0])
+		if downloaded == "" {
+			return poll.Continue("%s is empty", files[0])
+		}
+		return poll.Success()
 	}, poll.WithTimeout(time.Minute))
 	var svg struct {
 		XMLName xml.Name `xml:"http://www.w3.org/2000/svg svg"`
 		ViewBox string   `xml:"viewBox,attr"`
 		Content string   `xml:",innerxml"`
 	}
-	assert.NilError(b, xml.Unmarshal([]byte(readText(b.T, files[0])), &svg))
+	assert.NilError(b, xml.Unmarshal([]byte(downloaded), &svg))
 	assert.Check(b, svg.ViewBox != "")
 	assert.Check(b, is.Equal(strings.Count(svg.Content, "<text"),
 		value[int](b, `visible("figure svg").at(-1).querySelectorAll("text").length`)))
