@@ -354,7 +354,7 @@ func (b tab) checkWithoutScript(page testPage) {
 // showWholePage makes the window as tall as the page, so that a check can point at anything without scrolling.
 //
 // Scrolling hides the tooltip, so a check that scrolls has to wait for the next frame. That frame may never come: on a
-// busy machine, Chromium 156 stops drawing about one page in a hundred if it is scrolled while its charts are drawn.
+// busy machine, headless Chromium 156 stopped drawing a large review at its first scroll in 6 of 503 tabs.
 func (b tab) showWholePage(width int64, options ...chromedp.EmulateViewportOption) {
 	// The height of the page depends on the width.
 	b.do(chromedp.EmulateViewport(width, 900, options...))
