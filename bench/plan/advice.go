@@ -12,6 +12,9 @@ import (
 	"github.com/keyspread/keyspread/partition/deploy"
 )
 
+// This file has the types of the answer. Their JSON is the plan file, so the names of the fields are a public
+// interface.
+
 // Advice holds the plans for a topic. Rates are per second at the planning horizon, in the unit Demand.By.
 type Advice struct {
 	Demand Demand      `json:"parameters"` // with its defaults, and with the rate and record size of the traffic
@@ -47,6 +50,7 @@ type Advice struct {
 
 // Find returns the plan for a choice. It is empty if the choice does not apply to the topic.
 func (a *Advice) Find(c Choice) *Proposal {
+	// An empty plan is not feasible, so callers can ask for a.Find(c).Feasible without testing for nil.
 	for _, p := range a.Plans {
 		if p.Choice == c {
 			return p
@@ -61,6 +65,8 @@ func (a *Advice) AddFindings(findings ...finding.Finding) {
 	if !finding.Blocked(a.Findings) {
 		return
 	}
+	// A blocker means that an assumption behind the figures is false. Everything that someone could act on is removed,
+	// so that no producer can load a routing which was calculated from that assumption.
 	a.Findings = withoutMoot(a.Findings)
 	for _, p := range a.Plans {
 		p.Feasible = false
@@ -85,6 +91,7 @@ var planCodes = []finding.Code{
 
 // withoutMoot leaves out the warnings about a withdrawn plan, and those that a blocker repeats.
 func withoutMoot(findings []finding.Finding) []finding.Finding {
+	// Advice on how to carry out a withdrawn plan would distract from the blocker, which is the only thing to fix.
 	moot := slices.Clone(planCodes)
 	for _, f := range findings {
 		if f.Severity == finding.Blocker {

@@ -17,6 +17,9 @@ import (
 	"github.com/keyspread/keyspread/partition/assignor"
 )
 
+// This file has the question that the planner answers, and the limits that follow from it. A name that ends in "Rate"
+// is a throughput at 100% or a load. A name that ends in "Limit" already includes Demand.Utilisation.
+
 // A Demand holds the rates, capacity and goals to plan for. Rates are per second in the unit By.
 //
 // ConsumerRate is required. So is Rate, unless the traffic has all records of a busy period with their times.
@@ -81,14 +84,16 @@ type Demand struct {
 // The defaults and limits of a [Demand].
 const (
 	defaultUtilisation = 0.8 // Above it, queues grow quickly, and an outage takes over four times as long to make up.
-	DefaultReplication = 3
-	DefaultMaxThreads  = 32 // More would exceed the usual pools of database connections.
-	defaultWindow      = time.Minute
+	DefaultReplication = 3   // With min.insync.replicas=2, the topic still accepts writes while one broker is down.
+	DefaultMaxThreads  = 32  // More would exceed the usual pools of database connections.
+	// A shorter overload only builds a brief backlog, and a longer window would hide one that users notice. A minute is
+	// a judgement between the two. A shorter window gives higher peaks, and so larger plans.
+	defaultWindow = time.Minute
 
 	// MaxPartitions is the default and the upper limit of Demand.MaxPartitions. It is the usual limit for a whole broker.
 	// Below it, the cost of partitions keeps a plan small.
 	MaxPartitions = 4000
-	maxThreads    = 10_000 // upper limit of Demand.MaxThreads
+	maxThreads    = 10_000 // upper limit of Demand.MaxThreads; the search tries each number in turn
 )
 
 // DefaultPartitionRate returns 10 MB/s. Managed services state about 5 to 15 MB/s.
@@ -98,6 +103,7 @@ func (d *Demand) setDefaults() {
 	d.By = cmp.Or(d.By, placement.Records)
 	d.Utilisation = cmp.Or(d.Utilisation, defaultUtilisation)
 	d.Replication = cmp.Or(d.Replication, DefaultReplication)
+	// A proposed count is meant, so a lower maximum must not rule it out.
 	d.MaxPartitions = max(cmp.Or(d.MaxPartitions, MaxPartitions), d.To)
 	d.MaxThreads = cmp.Or(d.MaxThreads, DefaultMaxThreads)
 }
@@ -113,6 +119,7 @@ func (d *Demand) useLibrary(producer *partition.Client) (err error) {
 		consumer = producer.Library()
 	}
 	d.ConsumerClient = consumer.Name
+	// Libraries differ in their default assignor, which decides which partitions add up on one consumer.
 	d.Assignor = cmp.Or(d.Assignor, assignor.Assignor(consumer.Assignor))
 	if consumer.Threads != partition.StreamThreads {
 		return nil
@@ -177,6 +184,9 @@ func (d *Demand) check() error {
 	if err := (bound{"consumerRate", d.ConsumerRate, slowest, fastest, perSecond}).check(); err != nil {
 		return err
 	}
+	// These ranges are far wider than any real topic. They catch a wrong unit, and keep the arithmetic finite. Growth
+	// may be huge, because 10% per day is a huge yearly figure; checkRates limits the rate that results. Kafka stores
+	// retention as 64 bits of milliseconds, and the replication factor in 16 bits. A zero means "not set".
 	for _, b := range []bound{
 		{"rate", d.Rate, traffic.MinRate, UnlimitedRate, perSecond},
 		{"partitionRate", d.PartitionRate.PerSecond, 1e-4, UnlimitedRate, "/s"},
@@ -205,7 +215,8 @@ func (d *Demand) check() error {
 	return nil
 }
 
-// consumerRates returns the range of ConsumerRate that the simulator supports.
+// consumerRates returns the range of ConsumerRate that the simulator supports. Every plan is simulated, so a rate
+// outside it would fail later, with an error about a field that the caller never set.
 func (d *Demand) consumerRates() (slowest, fastest float64) {
 	if d.By == placement.Bytes {
 		return 1000, 1e9
@@ -215,6 +226,7 @@ func (d *Demand) consumerRates() (slowest, fastest float64) {
 
 // checkChoice rejects a selected remedy that contradicts the rest of the demand.
 func (d *Demand) checkChoice() error {
+	// To ignore either of two conflicting fields would answer another question than the user has asked.
 	keepsCount := d.Choice == Today || d.Choice == Consumers
 	switch {
 	case d.Choice != "" && !slices.Contains(Choices(), d.Choice):
@@ -241,6 +253,7 @@ const UnlimitedRate = 1e15
 
 // checkRates is like check, for the rates in records. These can depend on the traffic.
 func (d *Demand) checkRates() error {
+	// Today's rate is checked first, so that the error blames the growth only if that is the cause.
 	today := bound{"rate", d.recordRate() / d.growth(), traffic.MinRate, traffic.MaxRate, " records/s"}
 	if err := today.check(); err != nil {
 		return err
@@ -263,6 +276,7 @@ func (d *Demand) checkRates() error {
 // maxProcessingSeconds is the longest mean processing time that the simulator supports.
 const maxProcessingSeconds = 10_000
 
+// need returns the sizes for perfectly even load. They are the answer of the usual formula, and a lower bound.
 func (d *Demand) need() Need {
 	return Need{
 		Rate: d.designRate(), ConsumerRate: d.consumerLimit(), PartitionRate: d.partitionLimit(),
@@ -281,7 +295,8 @@ func (d *Demand) growth() float64 { return math.Pow(1+d.GrowthPerYear, d.Horizon
 func (d *Demand) designRate() float64 { return d.Rate * d.growth() }
 
 // recovery returns the ratio of capacity to traffic needed to recover from an outage. Records keep
-// arriving, so consumers must process rate × (outage + drain) within the drain time.
+// arriving, so consumers must process rate × (outage + drain) within the drain time. For example, to clear an
+// outage of 30 minutes in two hours takes 1.25 times the rate, which limits the utilisation to 80%.
 func (d *Demand) recovery() float64 {
 	if d.OutageSeconds == 0 {
 		return 1
@@ -289,7 +304,8 @@ func (d *Demand) recovery() float64 {
 	return 1 + d.OutageSeconds/d.DrainSeconds
 }
 
-// consumerLimit returns the highest rate that a plan may give a consumer with one thread.
+// consumerLimit returns the highest rate that a plan may give a consumer with one thread. The margin below
+// Utilisation also serves to recover from an outage, so the stricter of the two applies, and not their product.
 func (d *Demand) consumerLimit() float64 { return d.ConsumerRate * min(d.Utilisation, 1/d.recovery()) }
 
 // writeRate returns the throughput of one partition. It is infinite if that is unknown.
@@ -303,6 +319,8 @@ func (d *Demand) writeRate() float64 {
 	case d.RecordBytes > 0:
 		return rate.PerSecond / d.RecordBytes
 	}
+	// The limit is in bytes, and the size of a record is unknown. A guessed size could add partitions that nobody
+	// needs, so the limit does not apply. The plan gets a warning if ordinary records would exceed it.
 	return math.Inf(1)
 }
 
@@ -320,8 +338,9 @@ func (d *Demand) isGiven(partitions int) bool {
 	return partitions == d.Partitions || partitions == d.To
 }
 
-// fewestConsumers returns the size of today's group, which a plan does not shrink. Without a stated size, a limit below
-// the partition count shows that the group does not have a consumer for each.
+// fewestConsumers returns the size of today's group, which a plan does not shrink: the group may have its size for
+// reasons that the traffic does not show. Without a stated size, the group is taken to have a consumer for each
+// partition, but no more than MaxConsumers.
 func (d *Demand) fewestConsumers() int {
 	return cmp.Or(d.Consumers, min(d.Partitions, cmp.Or(d.MaxConsumers, d.Partitions)), 1)
 }
@@ -352,23 +371,28 @@ func (d *Demand) selects(c Choice) bool {
 	return d.Choice == "" || d.Choice == c || includesToday && c == Today
 }
 
-// fullness returns the higher of the utilisations of a consumer and of a partition, as a share of its limit.
+// fullness returns the higher of the utilisations of a consumer and of a partition, as a share of its limit. The two
+// limits can differ, so the utilisations cannot be compared directly. At 1, the first of them is reached.
 func (d *Demand) fullness(consumer, written float64) float64 {
 	return max(consumer*d.ConsumerRate/d.consumerLimit(), written/d.Utilisation)
 }
 
 func (d *Demand) keysMustStay() bool { return d.Compacted || d.Joined }
 
-// roundingSlack is the relative tolerance for floating-point error.
+// roundingSlack is the relative tolerance for floating-point error. Without it, 800/s on a consumer of 1,000/s could be
+// just above a limit of 80%, after the rates of many keys are added up. It is far above such errors, and far below any
+// difference that matters.
 const roundingSlack = 1e-9
 
 // throughputBound returns the partition count needed for perfectly even load.
 func (d *Demand) throughputBound() int { return ceil(d.designRate() / d.partitionLimit()) }
 
-// ceil rounds up, ignoring floating-point error.
+// ceil rounds up, ignoring floating-point error: 12.000000000001 consumers are 12. The result is at most 2⁵³, because
+// the conversion of an infinite or huge number to int is not defined.
 func ceil(x float64) int { return int(math.Ceil(min(x*(1-roundingSlack), 1<<53))) }
 
-// assumedRecordBytes is the default record size for byte rates. It affects latency but not load.
+// assumedRecordBytes is the default record size for byte rates. It affects latency but not load. It is a round guess,
+// so Advice.AssumedRecordBytes reports it.
 const assumedRecordBytes = 1000
 
 func (d *Demand) recordBytes() float64 {
@@ -389,5 +413,6 @@ func (d *Demand) recordRate() float64 {
 // serviceRate returns one consumer's throughput in records per second.
 func (d *Demand) serviceRate() float64 { return d.ConsumerRate * d.recordRate() / d.designRate() }
 
-// processingP99 returns the 99th percentile of exponential processing times, in seconds.
+// processingP99 returns the 99th percentile of exponential processing times, in seconds. The share of the records
+// that take longer than t is exp(−rate × t), which is 1/100 at t = ln(100)/rate.
 func (d *Demand) processingP99() float64 { return math.Log(100) / d.serviceRate() }

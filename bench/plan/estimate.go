@@ -13,7 +13,10 @@ import (
 	"github.com/keyspread/keyspread/partition"
 )
 
-// A load is an estimated rate with its variance.
+// This file reduces a sample to the rate of every key in a few windows. The mean shares alone would hide a key that is
+// hot for one minute, and a pass over all records for each of thousands of candidates would take too long.
+
+// A load is an estimated rate with its variance. Before it is scaled, the "rate" is an amount of records or bytes.
 type load struct {
 	rate, variance float64
 	unseen         float64 // part of rate that probably belongs to keys that the sample missed
@@ -21,6 +24,8 @@ type load struct {
 
 // add adds a fraction of the records of m.
 func (l *load) add(m load, fraction float64) {
+	// The variance is multiplied by the fraction and not by its square, because fewer records are counted: half of a
+	// Poisson count has half its variance. To scale the same records, use times.
 	l.rate += m.rate * fraction
 	l.variance += m.variance * fraction
 	l.unseen += m.unseen * fraction
@@ -85,6 +90,7 @@ func newEstimate(s sample, digests *partition.Digests, scale, limit float64) *es
 	for key := range bursts {
 		t.steady[key] = load{}
 	}
+	// The limit is converted from a rate to an amount in one window, and then to an amount in the whole sample.
 	steadySum := t.discountRareKeys(limit / scale / s.peak() * t.sum.rate)
 	busiest, steadyPeak := s.busiestWindows(bursts)
 	addWindow := func(at span, repeats int) {
@@ -94,6 +100,8 @@ func newEstimate(s sample, digests *partition.Digests, scale, limit float64) *es
 			t.windows = append(t.windows, w)
 		}
 	}
+	// A consumer can have its worst time in three kinds of window: when the topic is busiest, when the steady keys are,
+	// or when one of its own keys has a burst.
 	addWindow(busiest[0], s.asBusy(busiest, busiest[0]))
 	addWindow(steadyPeak, s.asBusy(busiest, steadyPeak))
 	t.top = t.topKeys(bursts, t.windows[len(t.windows)-1].steady.rate)
@@ -104,9 +112,12 @@ func newEstimate(s sample, digests *partition.Digests, scale, limit float64) *es
 	}
 	// These come last, so that a higher rate only adds windows to the trials, and never replaces one.
 	for _, k := range t.top {
+		// A window that has nearly all of the burst is enough, because each further window slows every candidate down.
+		// A rate can then be 1% too low.
+		const nearlyAll = 0.99
 		at, bursty := bursts[k.key]
 		if bursty && k.peak > weights.hotKey*limit && len(t.windows) < weights.windows &&
-			slices.Max(t.rates(k.key)) < 0.99*k.peak { // A window that has nearly all of the burst is enough.
+			slices.Max(t.rates(k.key)) < nearlyAll*k.peak {
 			addWindow(at, 1)
 		}
 	}
@@ -116,9 +127,12 @@ func newEstimate(s sample, digests *partition.Digests, scale, limit float64) *es
 	return t
 }
 
-// asBusy counts the periods that could be the busiest in another sample, if w is that in this one. They are those that
-// the error of the estimate cannot tell from w. A sample that is scaled to a stated peak has only that one peak.
+// asBusy counts the periods that are so nearly as busy as w that the estimate cannot tell them apart. The list must be
+// sorted, busiest first.
 func (s sample) asBusy(busiest []span, w span) int {
+	// A day of even traffic has 1,440 minutes in which noise can overload a consumer, and a day with one sharp peak has
+	// one. The trials therefore take the worst of this many draws. A sample that is scaled to a stated peak has only
+	// that one peak.
 	if !s.measured {
 		return 1
 	}
@@ -127,11 +141,23 @@ func (s sample) asBusy(busiest []span, w span) int {
 
 // discountRareKeys sets the unseen part of keys with few records, and returns the sum of the steady keys. The limit
 // is the amount that fills a partition.
-//
-// A small sample exaggerates skew: the keys in it were lucky, and others are missing. Subtracting the variance from
-// the sum of squares corrects for this. The discount is at most half, in case the counts are exact.
 func (t *estimate) discountRareKeys(limit float64) (sum load) {
-	rare := func(l load) bool { return l.rate*l.rate < (weights.keyRecords-0.5)*l.variance && l.rate < 0.75*limit }
+	// A small sample exaggerates skew. If 1,000 records come from a million equally busy keys, each key in the sample
+	// seems to have 0.1% of the load, and the others none. A Poisson count n with the mean m has E[n²] = m² + m, so the
+	// true sum of squares is that of the sample minus its variance. All rare keys are shrunk by the one factor that
+	// gives this sum, and the trials treat what they lose as even load.
+	const (
+		// A key near the limit is never rare, because a table must be able to list it. The value is a judgement.
+		nearLimit = 0.75
+		// The counts may be exact and not a sample, so a key keeps at least half its rate, which is a quarter of its
+		// square. This errs towards more skew.
+		keptSquare = 0.25
+	)
+	// rate²/variance is the key's number of records. Half a record less keeps rounding from deciding at exactly
+	// keyRecords.
+	rare := func(l load) bool {
+		return l.rate*l.rate < (weights.keyRecords-0.5)*l.variance && l.rate < nearLimit*limit
+	}
 	var squares, variance float64
 	for _, l := range t.steady {
 		if rare(l) {
@@ -141,13 +167,14 @@ func (t *estimate) discountRareKeys(limit float64) (sum load) {
 	}
 	for key, l := range t.steady {
 		if rare(l) {
-			t.steady[key].unseen = l.rate * (1 - math.Sqrt(max(0.25, 1-variance/squares)))
+			t.steady[key].unseen = l.rate * (1 - math.Sqrt(max(keptSquare, 1-variance/squares)))
 		}
 		sum.add(t.steady[key], 1)
 	}
 	return sum
 }
 
+// newWindow returns the rates during a span. Bursty keys get what they sent in it, and the steady keys share the rest.
 func (t *estimate) newWindow(at span, bursts map[int]span, steadySum load) *window {
 	w, amounts, fraction := &window{span: at}, map[int]load{}, 0.0
 	for _, r := range t.rows[at.from:at.to] {
@@ -159,6 +186,7 @@ func (t *estimate) newWindow(at span, bursts map[int]span, steadySum load) *wind
 			fraction += t.amount(r)
 		}
 	}
+	// This is now the part of all steady traffic that falls into the window.
 	fraction /= max(1, steadySum.rate)
 	// Each variance has two terms: the error of this sample, and the error of the next one. A measured trace must
 	// fit window by window, so its second term is the larger noise of one window.
@@ -169,6 +197,7 @@ func (t *estimate) newWindow(at span, bursts map[int]span, steadySum load) *wind
 	w.steady = load{rate: t.scale * fraction, variance: t.scale * t.scale * (fraction*fraction + next)}
 	w.total = steadySum.times(w.steady)
 	for _, key := range slices.Sorted(maps.Keys(amounts)) {
+		// A burst is known only from this window, so both terms are the noise of one window: twice its variance.
 		l := amounts[key].times(load{rate: t.scale, variance: 2 * t.scale * t.scale})
 		w.bursty = append(w.bursty, keyLoad{key, l})
 		w.total.add(l, 1)
@@ -179,9 +208,11 @@ func (t *estimate) newWindow(at span, bursts map[int]span, steadySum load) *wind
 // topKeys returns the largest keys that a routing table can list, without their rates by window.
 func (t *estimate) topKeys(bursts map[int]span, steadyScale float64) (top []topKey) {
 	peak := func(key int) float64 {
+		// A rare key may be among the largest by chance, and a table that listed it would be fitted to this sample.
 		if t.steady[key].unseen != 0 || !t.routable(key) {
 			return 0
 		}
+		// A key is either steady or bursty, so one of the two terms is 0.
 		return t.steady[key].rate*steadyScale + bursts[key].amount*t.scale
 	}
 	for _, key := range traffic.Largest(weights.topKeys, len(t.steady), peak) {
@@ -192,7 +223,8 @@ func (t *estimate) topKeys(bursts map[int]span, steadyScale float64) (top []topK
 	return top
 }
 
-// routable reports whether a routing table can list a key.
+// routable reports whether a routing table can list a key. The null key has no name, and a key that the client does not
+// hash has no single partition to be moved from.
 func (t *estimate) routable(key int) bool { return key != t.null && t.digests.Rule(key).Decides() }
 
 // peakRate returns the total rate in the busiest window.
@@ -206,6 +238,7 @@ func (t *estimate) keysAbove(rate float64) int {
 // isBursty reports whether a key that has records is hot in only some windows.
 func (t *estimate) isBursty(key int) bool { return t.steady[key].rate == 0 }
 
+// loadOf returns the load of a key in a window. It is zero for a bursty key that sent nothing then.
 func (t *estimate) loadOf(key int, w *window) load {
 	if i, ok := slices.BinarySearchFunc(w.bursty, key, func(a keyLoad, key int) int { return a.key - key }); ok {
 		return w.bursty[i].load
@@ -232,6 +265,8 @@ func (t *estimate) loads(a allocation) [][]load {
 		}
 		return loads
 	}
+	// All keys are hashed first, and the few listed ones are then moved: subtracted at home, and added where the table
+	// sends them. So all tables for one count share one pass over the keys.
 	steady := t.hashSteadyKeys(a)
 	for i, w := range t.windows {
 		loads[i] = make([]load, a.partitions)
@@ -258,6 +293,7 @@ func (t *estimate) loads(a allocation) [][]load {
 
 // hashSteadyKeys sums the steady keys by partition, as if there were no table. It dominates the time of a search.
 func (t *estimate) hashSteadyKeys(a allocation) []load {
+	// The cache is by partition count, and these two place keys by more than that.
 	if a.tenants != nil || a.fixed != nil {
 		return t.byPartition(a, t.steady)
 	} else if sums := t.steadyByCount[a.hashed]; sums != nil {
@@ -269,6 +305,7 @@ func (t *estimate) hashSteadyKeys(a allocation) []load {
 		if p, ok := placements[key].Partition(); ok {
 			sums[p].add(amount, 1)
 		} else {
+			// The client spreads these records itself, which over a window is taken to be even.
 			unkeyed.add(amount, 1)
 		}
 	}
@@ -304,6 +341,7 @@ func divide(loads []load, partitions []int, l load, sign float64) {
 	}
 }
 
+// ratesOf returns the rates of loads. Moving a key away can leave a rounding error below 0, which becomes 0.
 func ratesOf(loads []load) []float64 {
 	rates := make([]float64, len(loads))
 	for i, l := range loads {
@@ -338,13 +376,15 @@ func (t *estimate) estimatedRates(a allocation, o owners) []float64 {
 
 // hasExactRates reports whether the records themselves give the rates of an allocation, in every window.
 func (t *estimate) hasExactRates(a allocation) bool {
+	// A scaled sample or a timeline does not have the real records. Without keys, the records do not determine their
+	// partitions. And the overflow router decides for each record, so it cannot be given a row that stands for many.
 	return t.measured && t.bucket == 0 && !a.keyless && (a.overflow == nil || !t.aggregated())
 }
 
 // rateAtLeast returns a lower bound for highestRate, without a pass over all records.
 func (t *estimate) rateAtLeast(a allocation, o owners) float64 {
 	rate := slices.Max(t.estimatedRates(a, o))
-	if t.hasExactRates(a) {
+	if t.hasExactRates(a) { // The exact rate can be below the estimate, and a bound must not exceed it.
 		return rate / weights.estimateError
 	}
 	return rate
@@ -359,6 +399,8 @@ func (t *estimate) highestRates(a allocation, o owners) []float64 {
 	if a.overflow != nil {
 		return floats.ScaleTo(highest, t.scale, t.diverted(a).peaks(len(highest), func(p int) int { return o[p] }))
 	}
+	// Many small keys can be busy together on one consumer, in a window that the estimate has not selected. Only a pass
+	// over all records shows that. The callback does all the work, so the loop has no body.
 	now, partitionsOf := make([]float64, len(o)), a.router(t.digests)
 	known := make([][]int, t.keys)
 	for range t.slide(func(key int, amount float64) {
@@ -382,8 +424,12 @@ func (t *estimate) written(a allocation) float64 { return slices.Max(t.writeRate
 // writeRates is like written for each partition.
 func (t *estimate) writeRates(a allocation) []float64 {
 	w := cmp.Or(t.inBytes, t)
-	if w != t && len(w.top) > 0 && w.top[0].peak > 2*slices.Max(t.rates(w.top[0].key)) {
-		a.overflow = nil // The router counts records, so it would overlook a key with few but large ones.
+	// The router counts records, so it would overlook a key with few but large ones. If the largest key in bytes has
+	// records far above the mean size, the write limit must therefore hold without the router. The factor is a
+	// judgement: a lower one would deny the router its effect for ordinary differences in size.
+	const largeRecords = 2
+	if w != t && len(w.top) > 0 && w.top[0].peak > largeRecords*slices.Max(t.rates(w.top[0].key)) {
+		a.overflow = nil
 	}
 	return w.highestRates(a, a.eachPartition())
 }

@@ -1,25 +1,33 @@
 // Package plan compares the remedies for a topic whose consumers must keep up, and recommends one.
 //
-// Start with [Advise]. The first of its plans is the recommendation, and can be used if it is feasible. It is not if
-// no plan meets the [Demand], or if the traffic has a blocker. Advice.Routing configures producers, and
-// [Advice.Apply] tests the plan against later traffic. [Review] adds the evidence for a design review.
+// The usual formula divides the topic's rate by the throughput of one consumer. That assumes even load. But all records
+// of a key go to one partition, and a partition is read by one consumer, so the busiest consumer decides whether a
+// group keeps up. The planner therefore works with the rate of every key, in the worst time windows.
 //
-// The planner works in five steps:
+// Start with [Advise]. The first of its plans is the recommendation, and can be used if it is feasible. It is not if no
+// plan meets the [Demand], or if the traffic has a blocker. Advice.Routing configures producers, and [Advice.Apply]
+// tests the plan against later traffic. [Review] adds the evidence for a design review. To plan again from a plan that
+// is deployed, start from [Advice.Deployed].
 //
-//  1. It estimates the rate of every key in the worst time windows (sample.go, estimate.go).
-//  2. It lists the candidates of each [Choice]: a partition count, a group and a routing (candidates.go).
-//  3. It removes those that break a constraint, and finds the cheapest of the others (rank.go). The cost adds up what
-//     a candidate takes to run, the effort to get there, and what may go wrong (cost.go). Its risk comes from trials,
-//     in which the hot keys have other names (trials.go).
-//  4. It simulates the cheapest candidate of each choice with the Kafka model of package bench (simulate.go), and
-//     repeats the ranking on the first half of a trace to test the result on the second (backtest.go).
-//  5. It recommends the cheapest feasible plan (remedy.go).
+// # How it works
 //
-// To plan again from a plan that is deployed, start from [Advice.Deployed] (base.go).
+//  1. The planner estimates the rate of every key in the worst time windows (sample.go, estimate.go).
+//  2. It lists the candidates of each [Choice]: a partition count, a group and a routing (candidates.go, overflow.go,
+//     tenants.go). Each has an allocation, from which the load of every consumer follows (allocation.go, load.go).
+//  3. It removes the candidates that break a constraint, and finds the cheapest of the others (rank.go). The cost adds
+//     up what a candidate takes to run, the effort to get there, and what may go wrong (cost.go). Its risk comes from
+//     trials, in which the hot keys have other names (trials.go).
+//  4. It simulates the cheapest candidate of each choice with the Kafka model of package bench (simulate.go, poll.go),
+//     and recommends the cheapest feasible plan (remedy.go).
+//  5. It describes the result (proposal.go, findings.go, whatif.go, margin.go, rollout.go), and tests on the second
+//     half of a trace what the first half would have given (backtest.go). None of this changes the ranking.
 //
-// Every weight and threshold is in the variable weights, in cost.go, with its reason.
+// The other files ask further questions of the same estimate: what a review shows (evidence.go, ordering.go,
+// timeline.go, surge.go), what happens to a saved plan (apply.go, base.go), and how to compare three strategies on a
+// given topic (compare.go).
 //
-// README.md shows how well the advice holds on real and on generated traffic.
+// The weights and thresholds of the ranking are in the variable weights, in cost.go, with their reasons. README.md
+// shows how well the advice holds on real and on generated traffic.
 package plan
 
 import (
@@ -39,11 +47,11 @@ import (
 	"github.com/keyspread/keyspread/partition"
 )
 
-// A source is the traffic and topic to plan for.
+// A source is the traffic and topic to plan for. It is a copy, so that the planner can replace the caller's fields.
 type source struct {
 	traffic.Traffic
 	partition.Topic
-	layoutToday allocation
+	layoutToday allocation // where today's producers send the keys
 }
 
 // newSource draws the keys of synthetic traffic, and drops the times if they would give false peaks. It returns the
@@ -56,6 +64,8 @@ func newSource(t *traffic.Traffic, topic partition.Topic) (s source, unusable st
 	if s.Client == nil {
 		s.Client, _ = partition.Lookup("java")
 	}
+	// A description such as "200,000 users, of whom the largest has 0.3%" has no keys yet. The planner needs real bytes
+	// to hash, and the fixed seed gives the same description the same plan.
 	if s.Keys == nil {
 		space := traffic.KeySpace{
 			Distribution: t.Users.Shape(), KeyCount: t.Users.Count, Records: traffic.DefaultRecords,
@@ -67,6 +77,8 @@ func newSource(t *traffic.Traffic, topic partition.Topic) (s source, unusable st
 		s.Keys, s.Origin = drawn.Keys, drawn.Origin
 		return s, "", nil
 	}
+	// A peak from only some of the records is too low, and would give too small a plan. So the times are used only if
+	// nearly all records have one. Otherwise they are dropped, and the user must state the rate.
 	total, _ := s.Keys.Total()
 	untimed := total
 	for _, row := range s.Trace {
@@ -82,7 +94,7 @@ func newSource(t *traffic.Traffic, topic partition.Topic) (s source, unusable st
 		unusable = "a partial scan has no peak rate"
 	case finding.Has(s.Findings, finding.SampledRecords):
 		unusable = "a sampled scan has no peak rate"
-	case untimed > total/100 && untimed < total:
+	case untimed > total/negligibleOneIn && untimed < total:
 		unusable = fmt.Sprintf("%d of %d records have no time", untimed, total)
 		f := finding.Finding{Code: finding.UntimedRecords, Count: untimed, Total: total}
 		s.Findings = append(slices.Clone(s.Findings), f)
@@ -94,8 +106,15 @@ func newSource(t *traffic.Traffic, topic partition.Topic) (s source, unusable st
 	return s, unusable, nil
 }
 
+// negligibleOneIn is the number of records of which one may be an exception, such as a record without a time or with a
+// stray one. Real exports often have a few, and 1% of the load is small beside the margin below the limit. The value is
+// a judgement: a higher one would reject more inputs for faults that hardly change the plan.
+const negligibleOneIn = 100
+
 // checkTraffic rejects the fields that would change the load in a simulation, but not in a plan.
 func checkTraffic(t *traffic.Traffic) error {
+	// To ignore such a field would be worse than an error: the plan would be for less load than the caller has
+	// described.
 	switch {
 	case t.Speed != 0 && t.Speed != 1:
 		return finding.Invalid("speed", "remove it, and set Demand.Rate to the peak rate", "only a replay applies this field")
@@ -141,6 +160,7 @@ func advise(ctx context.Context, t *traffic.Traffic, topic partition.Topic, d De
 		}
 		t = assumedTraffic()
 	}
+
 	p, err := New(t, topic, d)
 	if err != nil {
 		return nil, err
@@ -159,6 +179,7 @@ func assumedTraffic() *traffic.Traffic {
 }
 
 func (p *Planner) advise(ctx context.Context, review bool) (*Advice, error) {
+	// A router for hot keys needs at least one key to list. Without any, the selected remedy would have no row.
 	if c := p.demand.Choice; c.treatsHotKeys() && len(p.top) == 0 {
 		return nil, finding.Invalid("choice", "remove it", "%s has no effect, because the client hashes no frequent key", c)
 	}
@@ -198,9 +219,12 @@ type Planner struct {
 // New returns a planner for traffic that is not nil. It takes the rate and the record size from the traffic where
 // possible. Invalid parameters yield a [*finding.FieldError].
 func New(t *traffic.Traffic, topic partition.Topic, d Demand) (*Planner, error) {
+	// The demand is completed in two stages. What does not depend on the traffic is checked first, so that a typing
+	// error is reported before the passes over a large input.
 	d.Partitions = cmp.Or(d.Partitions, topic.Partitions)
 	if d.Rate == 0 && t.Rate != 0 {
-		if d.Rate = t.Rate; d.By == placement.Bytes {
+		d.Rate = t.Rate
+		if d.By == placement.Bytes {
 			d.Rate *= t.MeanSize()
 		}
 		if d.Rate == 0 {
@@ -243,6 +267,8 @@ func New(t *traffic.Traffic, topic partition.Topic, d Demand) (*Planner, error) 
 	}
 	s := newSample(source, &d)
 	window := d.window()
+	// Without a stated rate, the size of the plan rests on the peak of the times. Each of these cases would give a
+	// false peak, and with it a plan that looks as sound as any other. So the planner asks for the rate instead.
 	switch {
 	case s.measured && finding.Has(source.Findings, finding.RelativeWeights):
 		return nil, needsRate("the input has only the proportions of its keys")
@@ -267,12 +293,16 @@ func New(t *traffic.Traffic, topic partition.Topic, d Demand) (*Planner, error) 
 	if err := d.checkRates(); err != nil {
 		return nil, err
 	}
+	// The search places the keys on many partition counts, so each key is hashed only once, here.
 	digests := partition.NewDigests(source.Keys, source.Client.ForEncoding(source.Encoding))
 	return plannerFor(source, s, digests, d), nil
 }
 
 // withRecordCounts derives the counts of a list that has only the total bytes of each key.
 func withRecordCounts(s source, recordBytes float64) (*partition.KeyTable, error) {
+	// A list such as "key,bytes" is read as one record for each key. A key of 5 GB would then be one huge record, and
+	// the estimate would take its load for pure chance. Without a mean size, a row is still accepted if Kafka could
+	// hold it as one record.
 	const maxRecordBytes = 1 << 20 // about the default of message.max.bytes
 	if records, size := s.Keys.Total(); s.Trace != nil || s.Timeline != nil || size == 0 ||
 		records != int64(s.Keys.Len()) {
@@ -290,11 +320,18 @@ func withRecordCounts(s source, recordBytes float64) (*partition.KeyTable, error
 	return s.Keys.WithRecords(counts)
 }
 
+// plannerFor returns a planner for a sample, which it scales so that its busiest window has the rate to plan for. The
+// demand must be complete and valid.
 func plannerFor(source source, s sample, digests *partition.Digests, d Demand) *Planner {
 	t := newEstimate(s, digests, d.designRate()/s.peak(), d.partitionLimit())
 	t.overflow = overflowReplay{keys: source.Keys, client: source.Client.ForEncoding(source.Encoding)}
+	// Consumers may be limited in records while partitions are limited in bytes. A key with few but large records then
+	// matters only for the write limit, which takes a second estimate to see. That estimate is left out if the whole
+	// topic would fit into one partition even with records of largerRecords times the mean size. The factor is a
+	// judgement: a higher one only costs time, and a lower one could miss a peak of large records.
+	const largerRecords = 2
 	if _, size := source.Keys.Total(); size > 0 && s.by == placement.Records && d.limitsBytes() &&
-		2*d.designRate() > d.writeLimit() {
+		largerRecords*d.designRate() > d.writeLimit() {
 		s.by = placement.Bytes
 		s.measured = false
 		t.inBytes = newEstimate(s, digests, t.scale/d.RecordBytes, d.writeLimit())

@@ -16,15 +16,19 @@ import (
 	"github.com/keyspread/keyspread/partition"
 )
 
+// This file gives three kinds of input one form: a trace, a timeline of buckets, and counts without times. It also
+// slides a window over them. Fixed minutes would cut a burst in two, and could halve its rate. An "amount" is a number
+// of records or bytes, which estimate.go later converts to a rate.
+
 // A sample is recorded traffic in time order. Input without timestamps has one row per key, all at time 0.
 type sample struct {
 	rows    traffic.Trace
 	table   *partition.KeyTable
-	keys    int // upper bound of the key indexes
-	null    int // index of the null key, or -1
-	by      placement.Weight
-	width   int64 // length of a window, in ns
-	widened bool  // the requested window had too few records
+	keys    int              // upper bound of the key indexes
+	null    int              // index of the null key, or -1
+	by      placement.Weight // the unit of the amounts; records if the input has no sizes
+	width   int64            // length of a window, in ns
+	widened bool             // the requested window had too few records
 	// measured is true if the rows are all of the topic's records. Otherwise they are scaled to a stated rate.
 	measured bool
 	sampled  *partition.Sampling // set if each row is a key of a sampled table
@@ -48,6 +52,8 @@ func newSample(source source, d *Demand) sample {
 	}
 	s.rows.Sort()
 	if !s.timed() {
+		// Without times, the whole input is one window. Its width does not matter, because it is scaled to the stated
+		// rate.
 		s.rows = make([]traffic.Row, s.keys)
 		s.width = 1
 		for k := range s.rows {
@@ -67,26 +73,34 @@ func newSample(source source, d *Demand) sample {
 		s.rows = slices.Clone(s.rows) // They belong to the caller.
 		s.removeJitter()
 	}
+	// A window that is longer than the trace would count the missing time as idle, and understate the rate.
 	s.width = min(s.wholeSteps(d.window()), s.covered())
 	// Scaled up to a stated rate, a handful of records would look like a hot key. Near their own rate, they are one.
 	stated := d.Rate
 	if s.by != d.By {
 		stated /= d.recordBytes()
 	}
-	if !s.measured && stated > 2*s.peak()/float64(s.width)*1e9 {
+	if !s.measured && stated > sampleFactor*s.peak()/float64(s.width)*1e9 {
 		s.widen(weights.windowRecords)
 	}
 	return s
 }
 
+// sampleFactor is the factor by which a trace can be scaled up before it counts as a sample, whose windows are widened.
+// It is a judgement. A lower one would average away real bursts, and a higher one would scale up chance.
+const sampleFactor = 2
+
 // useTimeline replaces one row per key with rows per bucket.
 func (s *sample) useTimeline(t *traffic.Timeline, keys *partition.KeyTable) {
+	// A timeline has the total of each bucket and its few hot keys, while the key table has the total of each key. What
+	// the hot rows leave of a bucket is assumed to be divided as what they leave of the key totals.
 	byKey, hot := s.rows, t.HotKeys(keys)
 	s.rows = nil
 	s.bucket = t.Width * 1e9
 	s.part = 1
 	for i, records := range t.Records {
 		rest := traffic.Row{Time: t.Start(i).UnixNano(), Key: otherKeys, Records: records, Bytes: t.Bytes[i]}
+		// A full list may have left out further hot keys, whose bursts the plan then cannot see.
 		s.capped = s.capped || len(hot) >= traffic.MaxHotKeys && hot[traffic.MaxHotKeys-1].Bucket == i
 		for ; len(hot) > 0 && hot[0].Bucket == i; hot = hot[1:] {
 			k := hot[0]
@@ -111,6 +125,7 @@ func (s *sample) useTimeline(t *traffic.Timeline, keys *partition.KeyTable) {
 
 // widen doubles the window until the busiest one has enough records, or covers the sample.
 func (s *sample) widen(enough float64) {
+	// The noise of a window depends on its number of records, so they are counted even if the plan is in bytes.
 	records := *s
 	records.by = placement.Records
 	for covered := s.covered(); records.width < covered && records.peak() < enough; {
@@ -122,21 +137,34 @@ func (s *sample) widen(enough float64) {
 
 // hasOutliers reports whether outlying timestamps have made the buckets so wide that one holds much of the load.
 func (s sample) hasOutliers() bool {
-	if s.bucket <= int64(defaultWindow) || s.length()/100 < s.bucket {
+	// A timeline has a limited number of buckets. One record from last year widens them until the real traffic is in
+	// one or two, whose mean hides the peak. The sign is a long timeline with much of its load in one window. Both
+	// numbers are judgements. They are far apart, so that an ordinary daily peak does not look like that.
+	const (
+		manyBuckets = 100 // Even traffic would have at most 1% in each.
+		muchOneIn   = 3   // Traffic that falls into two buckets has at least half in one of them.
+	)
+	if s.bucket <= int64(defaultWindow) || s.length()/manyBuckets < s.bucket {
 		return false
 	}
 	_, sum := s.totals()
-	return 3*s.peak() > sum.rate
+	return muchOneIn*s.peak() > sum.rate
 }
 
 // coarseness returns the step of the times in ns if they are far too coarse for a window, as dates are. That is the
 // case if most records share their time with others, and no record follows for ten windows. Otherwise it returns 0.
 func (s sample) coarseness(window int64) int64 {
+	// With dates as times, a whole day's records seem to arrive in one instant. Their real peak could be anything from
+	// the day's mean upwards. A "pile" is the records that share one time. A single record before a long gap is no
+	// pile, because a quiet topic has those too.
+	//
+	// The factor is a judgement. It lets counts per five minutes pass for a window of a minute, and stops hourly ones.
+	const coarseWindows = 10
 	var total, piled, records, gap int64
 	step := int64(math.MaxInt64)
 	previous := s.rows[0].Time
 	endPile := func() {
-		if records > 1 && gap/10 >= window {
+		if records > 1 && gap/coarseWindows >= window {
 			piled += records
 			step = min(step, gap)
 		}
@@ -151,6 +179,7 @@ func (s sample) coarseness(window int64) int64 {
 		}
 		records += r.Records
 	}
+	// The last pile has no gap after it, so it takes the gap before it.
 	gap = max(gap, s.bucket)
 	endPile()
 	if 2*piled <= total {
@@ -170,6 +199,7 @@ func (s sample) hiddenPeak(window int64) (_ finding.Finding, hidden bool) {
 	return finding.Finding{Code: finding.WideBuckets, Duration: time.Duration(step)}, step > 0
 }
 
+// aggregated reports whether some row is not exactly one record. Such rows have no arrival times to replay.
 func (s sample) aggregated() bool {
 	return s.bucket > 0 || slices.ContainsFunc(s.rows, func(r traffic.Row) bool { return r.Records != 1 })
 }
@@ -177,6 +207,16 @@ func (s sample) aggregated() bool {
 // removeJitter aligns counts that were collected at regular intervals, such as metrics scrapes. Otherwise a window of
 // one interval could hold two counts of the same key.
 func (s sample) removeJitter() {
+	// For example, scrapes at 0 s, 60.2 s and 119.9 s put two counts into one minute, which doubles the peak. But to
+	// align times that are really irregular would invent a pattern. So these judgements err towards leaving times
+	// alone.
+	const (
+		jitterOneIn   = 10  // A gap is regular if it is within a tenth of the median.
+		regularFifths = 4   // So many fifths of the gaps must be regular. The rest can be missed scrapes.
+		driftOneIn    = 100 // The interval must be within 1% of whole seconds, as a configured interval is.
+	)
+
+	// The key with the most rows is the most likely to be in every scrape.
 	rows, key := make([]int, s.keys), s.rows[0].Key
 	for _, r := range s.rows {
 		rows[r.Key]++
@@ -199,10 +239,10 @@ func (s sample) removeJitter() {
 		return
 	}
 	all, median := len(gaps), slices.Sorted(slices.Values(gaps))[len(gaps)/2]
-	gaps = slices.DeleteFunc(gaps, func(gap float64) bool { return math.Abs(gap-median) > median/10 })
+	gaps = slices.DeleteFunc(gaps, func(gap float64) bool { return math.Abs(gap-median) > median/jitterOneIn })
 	interval, start := stat.Mean(gaps, nil), s.rows[0].Time
 	seconds := math.Round(interval)
-	if len(gaps) < all*4/5 || math.Abs(seconds-interval) > interval/100 {
+	if len(gaps) < all*regularFifths/5 || math.Abs(seconds-interval) > interval/driftOneIn {
 		return // The intervals are not regular.
 	}
 	for i, r := range s.rows {
@@ -218,17 +258,22 @@ func (s sample) wholeSteps(ns int64) int64 {
 
 // covered is like length, but is not affected by a few stray timestamps.
 func (s sample) covered() int64 {
-	stray := len(s.rows) / 100
+	// The earliest and the latest 1% of the rows are left out. The 98% between them are stretched by 100/98, which is 1
+	// + 1/49, so that even traffic gets its whole length back.
+	stray := len(s.rows) / negligibleOneIn
 	central := s.rows[len(s.rows)-1-stray].Time - s.rows[stray].Time
-	return min(s.length(), s.wholeSteps(central+central/49+1))
+	return min(s.length(), s.wholeSteps(central+central/(negligibleOneIn/2-1)+1))
 }
 
+// timed reports whether the sample has times that can show a rate. One time for all rows shows none.
 func (s sample) timed() bool {
 	return len(s.rows) > 0 && (s.bucket > 0 || s.rows[0].Time < s.rows[len(s.rows)-1].Time)
 }
 
 // resolution returns the greatest common divisor of the times between rows, in ns.
 func (s sample) resolution() (step int64) {
+	// No input states its precision, but times in whole seconds differ only by multiples of a second. The inner loop is
+	// Euclid's algorithm.
 	step = s.bucket
 	for _, r := range s.rows {
 		for rest := r.Time - s.rows[0].Time; rest != 0; {
@@ -238,7 +283,8 @@ func (s sample) resolution() (step int64) {
 	return max(1, step)
 }
 
-// length returns the time that the sample covers, in ns.
+// length returns the time that the sample covers, in ns. The last row lasts one step too: counts for 60 minutes are
+// only 59 minutes apart.
 func (s sample) length() int64 { return s.rows[len(s.rows)-1].Time - s.rows[0].Time + s.resolution() }
 
 // amount returns the records or bytes of a row.
@@ -252,8 +298,12 @@ func (s sample) amount(r traffic.Row) float64 {
 // load returns the amount of a row, and its variance if records arrive independently.
 func (s sample) load(r traffic.Row) load {
 	x := s.amount(r)
+	// A count of n independent records has the variance n (Poisson). If each has the size x/n, their sum has the
+	// variance n × (x/n)² = x²/n.
 	l := load{rate: x, variance: x * x / float64(max(1, r.Records))}
-	if s.sampled != nil { // This also makes the key rare, which keeps it out of routing tables.
+	if s.sampled != nil {
+		// A sampled key carries the load of omitted keys, which really goes to other partitions. The added variance
+		// also makes the key rare, which keeps it out of routing tables.
 		l.variance += x * float64(s.by.Of(s.sampled.Extra[r.Key].Records, s.sampled.Extra[r.Key].Bytes))
 	}
 	return l
@@ -265,6 +315,7 @@ func (s sample) totals() (byKey []load, sum load) {
 	others := 0.0
 	for _, r := range s.rows {
 		if r.Key == otherKeys {
+			// s.others holds shares of the whole row, so the part that amount has applied is taken out again.
 			others += s.amount(r) / s.part
 			continue
 		}
@@ -281,12 +332,15 @@ func (s sample) totals() (byKey []load, sum load) {
 // A span is a window of a sample: rows[from:to].
 type span struct {
 	from, to int
-	amount   float64
+	amount   float64 // records or bytes
 }
 
 // slide moves a window over the sample, and stops at each distinct time. It calls change with the amount of each
 // row that enters, and with the negative amount of each row that leaves. It yields the window and its new rows.
 func (s sample) slide(change func(key int, amount float64)) iter.Seq2[span, []traffic.Row] {
+	// An amount rises only when a row enters, so every peak is in a window that ends at some row. Each row enters and
+	// leaves once, so the time does not depend on the width. Rows with the same time enter together, because their
+	// order means nothing.
 	return func(yield func(span, []traffic.Row) bool) {
 		var w span
 		apply := func(r traffic.Row, sign float64) {
@@ -323,6 +377,7 @@ func (s sample) peaks(n int, groupOf func(key int) int) []float64 {
 		}
 	}) {
 		for _, r := range rows {
+			// Only a group that has just got a row can have a new peak. A row of otherKeys belongs to every group.
 			from, to := 0, n
 			if r.Key != otherKeys {
 				from, to = groupOf(int(r.Key)), groupOf(int(r.Key))+1
@@ -343,7 +398,9 @@ func (s sample) peak() (highest float64) {
 	return highest
 }
 
-// deviance returns the log-likelihood ratio of a Poisson count x against its expected value.
+// deviance returns the log-likelihood ratio of a Poisson count x against its expected value: ln P(x | mean x) − ln P(x
+// | mean expected). It is about z²/2 for a count that is z standard deviations too high. Unlike z, it also works for
+// small counts, where 3 records instead of 0.1 would be nine standard deviations.
 func deviance(x, expected float64) float64 { return x*math.Log(x/expected) - (x - expected) }
 
 // bursts finds the keys whose share of some window is significantly above their overall share. It returns each
@@ -366,12 +423,15 @@ func (s sample) bursts(totals []load, sum load) map[int]span {
 			if x > busiest[r.Key].amount {
 				busiest[r.Key] = span{w.from, w.to, x}
 			}
+			// The key is expected to keep its overall share, so a rise of all traffic is no burst. The test is for
+			// counts, and a deviance in bytes is too high by the size of a record, which is variance/amount.
 			expected, recordSize := w.amount*total.rate/sum.rate, total.variance/total.rate
 			if x > expected && deviance(x, expected) > weights.burstDeviance*recordSize {
 				bursts[int(r.Key)] = span{}
 			}
 		}
 	}
+	// The window that proves a burst need not be the key's busiest, which is known only now.
 	for key := range bursts {
 		bursts[key] = busiest[key]
 	}
@@ -381,6 +441,8 @@ func (s sample) bursts(totals []load, sum load) map[int]span {
 // busiestWindows divides the sample into periods of one window length. It returns the busiest window that ends in
 // each period, busiest first, and the window in which the keys without bursts are busiest.
 func (s sample) busiestWindows(bursts map[int]span) (busiest []span, steady span) {
+	// The busiest windows overall would be nearly the same one, each shifted by a record. One for each period gives
+	// different moments. The steady keys need a window of their own, because a burst can make another time the busiest.
 	period, now, highest := int64(-1), 0.0, -1.0
 	for w, rows := range s.slide(func(key int, amount float64) {
 		if _, bursty := bursts[key]; !bursty {
@@ -413,7 +475,8 @@ func (s sample) split(n int) []sample {
 	for i := range parts {
 		end := len(rest)
 		if i < n-1 {
-			// A few very old or very new timestamps must not leave a period almost empty.
+			// The periods have equal times, but a few very old or very new timestamps must not leave one almost empty.
+			// So a boundary stays within half a period's rows of an equal split: for halves, from 25% to 75% of them.
 			earliest := s.rows[len(s.rows)*(2*i+1)/(2*n)].Time
 			latest := s.rows[len(s.rows)*(2*i+3)/(2*n)].Time
 			boundary := min(max(s.rows[0].Time+s.length()/int64(n)*int64(i+1), earliest), latest)
@@ -426,6 +489,7 @@ func (s sample) split(n int) []sample {
 		width = min(width, parts[i].covered())
 	}
 	for i := range parts {
+		// Peaks can be compared only if their windows are equally long.
 		parts[i].width = width
 	}
 	return parts
