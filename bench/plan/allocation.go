@@ -8,7 +8,9 @@ import (
 	"github.com/keyspread/keyspread/salting"
 )
 
-// An allocation assigns keys to partitions, and partitions to consumers.
+// An allocation assigns keys to partitions, and partitions to consumers. It is the one form of every remedy, so that a
+// single calculation gives the loads of all of them. Copies share their slices and pointers, so clone the table before
+// changing it.
 type allocation struct {
 	partitions int
 	consumers  int               // at most partitions
@@ -25,7 +27,7 @@ type allocation struct {
 
 // A route divides the records of a key equally among partitions.
 type route struct {
-	key        int
+	key        int // index in the key table
 	partitions []int
 }
 
@@ -43,6 +45,8 @@ func withGroup(partitions, consumers int) allocation {
 
 // members returns the size of the consumer group.
 func (a *allocation) members() int {
+	// A share group is calculated as one consumer for each partition, whose threads stand for the members that share
+	// that partition. Both can process so many of the partition's records at once.
 	if a.shared {
 		return a.consumers * a.threads
 	}
@@ -78,6 +82,8 @@ var partitionNumbers = func() []int {
 
 // home returns the partition that a key is hashed to. Records that the client does not hash use a whole range.
 func (a *allocation) home(digests *partition.Digests, key int) []int {
+	// The result is a slice of partitionNumbers, because this runs for every key of every candidate and must not
+	// allocate memory. The caller must not change the result.
 	if a.fixed != nil && a.fixed[key] != nil {
 		return a.fixed[key]
 	}
@@ -85,6 +91,7 @@ func (a *allocation) home(digests *partition.Digests, key int) []int {
 	if a.keyless {
 		return candidates
 	}
+	// The key is hashed within its tenant's pool, as if that were the whole topic.
 	if a.tenants != nil {
 		candidates = a.tenants.poolOf[key].partitions
 	}
@@ -108,9 +115,11 @@ func (a *allocation) router(digests *partition.Digests) func(key int) []int {
 	}
 }
 
-// owners groups the partitions that share a limit. It holds the group, usually a consumer, of each partition.
+// owners holds, for each partition, the index of whatever limits its load. That is usually its consumer. For the write
+// limit, each partition is its own owner, so the same code finds the busiest consumer and the busiest partition.
 type owners []int
 
+// sum adds up the loads of the partitions by owner.
 func (o owners) sum(loads []load) []load {
 	sums := make([]load, slices.Max(o)+1)
 	for p, l := range loads {

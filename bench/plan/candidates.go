@@ -9,7 +9,10 @@ import (
 )
 
 // This file lists the candidates of each remedy. The lists depend on the shares of the keys, but not on the rate or on
-// the speed of a consumer. That is why the cost of the recommendation never falls as the rate rises.
+// the speed of a consumer, apart from bounds that leave out useless sizes. That is why the cost of the recommendation
+// never falls as the rate rises.
+//
+// A candidate is built in the order of these functions: counts, layouts, groups, routed and threadRange.
 
 // counts lists the partition counts of a remedy, in ascending order.
 func (r ranker) counts(choice Choice) (list []int) {
@@ -24,6 +27,8 @@ func (r ranker) counts(choice Choice) (list []int) {
 	case d.Partitions > 0 && (choice == Threads || choice == ShareGroup && d.keysMustStay()):
 		return []int{d.Partitions} // With more partitions, threads are a candidate of Partitions.
 	}
+	// Trying every count would take long, and would find one that fits only by a lucky hash. So the list has only
+	// regular numbers, and their multiples of today's count or of the stated group.
 	for factor := 1; factor <= d.MaxPartitions; factor++ {
 		if !isRegular(factor) {
 			continue
@@ -65,6 +70,8 @@ func within(list []int, lowest, highest int) []int {
 // groups lists the numbers of consumers for a partition count, in ascending order. Apart from today's, a size is
 // useful only if it gives the busiest consumer fewer partitions than the next smaller size does.
 func (r ranker) groups(choice Choice, partitions int) []int {
+	// For example, 12 partitions give groups of 12, 6, 4, 3, 2 and 1. With 7 to 11 consumers, some consumer still has
+	// two partitions, as with 6.
 	d := r.demand
 	fewest := min(d.fewestConsumers(), partitions)
 	most := cmp.Or(d.MaxConsumers, partitions)
@@ -75,7 +82,7 @@ func (r ranker) groups(choice Choice, partitions int) []int {
 	case ShareGroup: // Its members are the threads of the allocation.
 		return []int{partitions}
 	case Consumers:
-		fewest++
+		fewest++ // Today's size is the candidate of Today.
 	}
 	mostEach := partitions
 	if !d.isGiven(partitions) { // Under a write limit, a fast consumer needs several partitions to be kept busy.
@@ -91,20 +98,24 @@ func (r ranker) groups(choice Choice, partitions int) []int {
 // The limits of a share group.
 const (
 	maxShareGroup = 1000 // the highest value of group.share.max.size
-	// locksPerPartition is the number of full polls for which a partition has record locks by default. Further members
-	// of that partition would wait for locks whenever it has a backlog.
+	// locksPerPartition is the number of full polls for which a partition has record locks by default: 2,000 locks for
+	// polls of 500 records. Further members of that partition would wait for locks whenever it has a backlog.
 	locksPerPartition = 4
 )
 
 // threadRange returns the fewest and the most threads that each consumer of an allocation can have. For a share group,
 // they are the consumers of each partition.
 func (r ranker) threadRange(choice Choice, a allocation) (fewest, most int) {
+	// The ranges keep the remedies apart, so that each row of the table shows what its name says. For example,
+	// Consumers may not add threads, or it would be the same plan as Threads.
 	d := r.demand
 	switch {
 	case choice == Today && a.shared:
 		each := max(1, d.Consumers/a.partitions)
 		return each, each
 	case choice == ShareGroup:
+		// With one member for each partition, a share group would give up order and gain nothing over an ordinary
+		// group.
 		fewest = max(2, ceil(float64(d.fewestConsumers())/float64(a.partitions)))
 		most = min(cmp.Or(d.MaxConsumers, maxShareGroup), maxShareGroup) / a.partitions
 		if !d.isGiven(a.partitions) {
@@ -124,6 +135,7 @@ func (r ranker) threadRange(choice Choice, a allocation) (fewest, most int) {
 // layouts lists the ways in which a remedy places keys on about n partitions, as far as they do not depend on the group.
 func (r ranker) layouts(choice Choice, n int) []allocation {
 	a := keyHash(n)
+	// A change to the group alone leaves the producers as they are, so it is judged under their deployed routing.
 	if r.demand.keeps(choice) != "" && n == r.demand.Partitions && !r.evenKeys {
 		a = r.layoutToday
 		a.threads = r.demand.threadsToday()
@@ -142,6 +154,8 @@ func (r ranker) layouts(choice Choice, n int) []allocation {
 
 // routed completes a layout that has its group, for the routers that depend on the group.
 func (r ranker) routed(choice Choice, a allocation) []allocation {
+	// Pinning balances consumers, and the budget of overflow is a consumer's capacity divided among its partitions. So
+	// neither can be built before the group is known.
 	switch choice {
 	case Pinned:
 		return []allocation{r.pinned(a)}
@@ -155,10 +169,12 @@ func (r ranker) routed(choice Choice, a allocation) []allocation {
 	return []allocation{a}
 }
 
-// overflows adds the overflow router. A key can use one thread on each partition, so each partition should have one.
-// Partitions that share a thread also share its budget, and divert records while the consumer still has room. That is
-// accepted only for a count that the user has given, or that the write limit demands.
+// overflows returns an allocation with the overflow router: with its present threads, with a thread for each
+// partition, or both.
 func (r ranker) overflows(a allocation) (list []allocation) {
+	// A key can use one thread on each partition, so each partition should have a thread. Partitions that share a
+	// thread also share its budget, and divert records while the consumer still has room. That is accepted only for a
+	// count that the user has given, or that the write limit demands.
 	d := r.demand
 	each := a.partitionsPerConsumer()
 	if each == 1 || d.isGiven(a.partitions) || d.writeRate() < d.ConsumerRate {
@@ -180,6 +196,7 @@ func (r ranker) listedKeys(share float64, n int) int {
 // isolations give each of the largest keys one of the last partitions.
 func (r ranker) isolations(n int) (list []allocation) {
 	d := r.demand
+	// The reserved partitions come last, so that the other keys are hashed to the first ones as on a smaller topic.
 	keys := min(r.listedKeys(weights.isolatedShare, n), ceil(weights.reservedShare*float64(n)))
 	order := r.inPlace(r.top[:keys])
 	isolate := func(partitions int) allocation {
@@ -191,11 +208,12 @@ func (r ranker) isolations(n int) (list []allocation) {
 		}
 		return a
 	}
-	// Taking the partitions from the others moves nearly every key, but can be undone.
+	// There are two ways to get the reserved partitions. To take them from the n partitions changes the divisor of the
+	// hash, and so moves nearly every key. But it can be undone.
 	if keys < n && (d.Partitions == 0 || d.isGiven(n)) {
 		list = append(list, isolate(n))
 	}
-	// Adding them moves no other key.
+	// To add them to today's count moves no other key, but cannot be undone.
 	grown := n + keys
 	if n == d.Partitions {
 		grown = d.hashedToday() + keys
@@ -223,6 +241,9 @@ func (r ranker) saltings(n int) (list []allocation) {
 	for _, keys := range slices.Compact(lengths) {
 		a := keyHash(n)
 		for _, k := range r.top[:keys] {
+			// A larger key gets more salts. With one number for all, either the parts of the largest key would be too
+			// large, or small keys would be scattered for nothing. Without threads, a key of 25% on 48 partitions gets
+			// 4 × 48 × 0.25 = 48 salts, and a key of 5% gets 10.
 			salts := min(n, max(strategy.DefaultSalts, ceil(parts*k.peak/r.peakRate())))
 			a.table = append(a.table, route{k.key, spaced(a.home(r.digests, k.key)[0], salts, n)})
 		}
@@ -231,7 +252,8 @@ func (r ranker) saltings(n int) (list []allocation) {
 	return list
 }
 
-// spaced returns count of n partitions at equal distances from the first. Neighbours would tend to have one consumer.
+// spaced returns count of n partitions at equal distances from the first. The range assignor gives a consumer
+// neighbouring partitions, so consecutive salts would often leave the whole key with one consumer.
 func spaced(first, count, n int) []int {
 	partitions := make([]int, count)
 	for i := range partitions {
@@ -243,6 +265,8 @@ func spaced(first, count, n int) []int {
 
 // pinned gives each of the largest keys that has no route yet the partition that keeps the load most even.
 func (r ranker) pinned(a allocation) allocation {
+	// The packing sees each key's rate in every window, and not only its peak. Two keys that are hot at different times
+	// can then share a consumer.
 	var packing salting.Packing
 	routed := len(a.table)
 	a.table = slices.Clone(a.table)

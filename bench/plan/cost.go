@@ -1,9 +1,11 @@
 package plan
 
-// weights holds every number by which the planner judges, apart from the defaults of a [Demand]. If a recommendation
-// is wrong, change one of these, a constraint or the trials, and run the back-test again. Do not add a rule.
+// weights holds the numbers by which the planner ranks and estimates. If a recommendation is wrong, change one of
+// these, a constraint or the trials, and run the back-test again. Do not add a rule: an earlier planner chose by
+// thresholds and exceptions, and its advice jumped between remedies as the rate changed.
 //
-// The unit of cost is one consumer.
+// The unit of cost is one consumer. The costs are judgements of what a team would trade, and not measurements. Only
+// turnover, reservedShare and overflowImbalance were chosen with the traces of README.md in view.
 var weights = struct {
 	partition, thread                           float64
 	resize, consumerCode, dropKey, grow, router float64
@@ -44,12 +46,14 @@ var weights = struct {
 }{
 	// What a plan takes to run.
 
-	// A partition has no process of its own, but each replica takes files and memory, and lengthens a failover.
+	// A partition has no process of its own, but each replica takes files and memory, and lengthens a failover. With a
+	// lower cost, plans would add many partitions to save one consumer. With a higher one, they would leave less room.
 	partition: 1.0 / 10,
 	// A waiting thread holds little more than a connection. The default number of them costs one more consumer.
 	thread: 1.0 / DefaultMaxThreads,
 
-	// What it takes to get there. A team would rather run this many more consumers than make the change.
+	// What it takes to get there. A team would rather run this many more consumers than make the change. A higher
+	// effort makes plans stay longer with today's setup, even above the limit.
 
 	resize:       1,  // It is one number in a deployment.
 	consumerCode: 3,  // Threads or a share group change one service, and its tests.
@@ -59,8 +63,8 @@ var weights = struct {
 
 	// What may go wrong.
 
-	// A certain overload costs four times the consumers for even load. So a plan accepts a risk of 25% only if it
-	// would take as many consumers again to avoid that risk.
+	// A certain overload costs four times the consumers for even load. If even load needs 10 consumers, a risk of 25%
+	// costs 10, so a plan adds up to 10 consumers to remove that risk. A higher value gives larger and safer plans.
 	failure: 4,
 	// Even load is counted in consumers with the default number of threads, also if more are allowed. Otherwise a high
 	// limit on threads would make every overload look cheap.
@@ -73,17 +77,22 @@ var weights = struct {
 
 	// Six partitions divide evenly among 1, 2, 3 or 6 consumers, and among the usual 3 brokers.
 	fewestPartitions: 6,
-	// With a consumer for each partition, the topic must take half as much traffic again.
+	// With a consumer for each partition, the topic must take half as much traffic again. Partitions are cheap beside
+	// the pause that adding them takes, so this errs towards too many.
 	room: 1.5,
-	// But no count helps a key that fills its consumer. So the room ends where the largest key needs this much of one,
-	// which leaves the rest for the other keys of its partition.
+	// But no count helps a key that fills its consumer. So the room ends where the largest key needs this much of a
+	// consumer, which leaves the rest for the other keys of its partition. Nearer to 1, the key would need a partition
+	// almost to itself, which hashing gives it only among very many.
 	roomForKey: 0.7,
-	// Producers learn of an overload from their offsets, and react late.
-	// So a router that aims at 80% leaves a window at up to 100%.
+	// The room for a topic with the overflow router assumes that its busiest partition has this many times the mean
+	// load. Producers learn of an overload from their offsets, and react late, so the partitions are never quite even.
+	// A higher value gives such a topic more partitions.
 	overflowImbalance: 1.25,
-	// More partitions per consumer do not even out its load. They would only be more chances to win by a lucky hash.
+	// On a new count, a consumer has at most this many partitions. More would not even out its load, and would only be
+	// more chances to win by a lucky hash.
 	partitionsEach: 4,
-	// A router that needs more than this many times the partitions of even load has missed its purpose.
+	// A router that needs more than this many times the partitions of even load has missed its purpose. The limit saves
+	// the time of searching thousands of counts for a remedy that does not work.
 	routedCounts: 8,
 
 	// The keys that a router lists, by their rate relative to the mean partition. That does not depend on the topic's
@@ -92,8 +101,8 @@ var weights = struct {
 	pinnedShare:   0.1,  // Smaller keys even out by themselves, and would make the table go stale sooner.
 	isolatedShare: 0.5,  // A smaller key would leave more than half of its partition unused.
 	reservedShare: 0.25, // Every key that is not listed, now or later, must fit into the other partitions.
-	// Salting costs order, so several lists compete. The short ones suit plain consumers. With threads, a far smaller
-	// key can be too large for its one thread.
+	// Salting costs order, so several lists compete, each with the keys above one of these shares. The short lists suit
+	// plain consumers. With threads, a far smaller key can be too large for its one thread.
 	saltedShares:  []float64{1, 1.0 / 4, 1.0 / 16, 1.0 / 64},
 	saltsPerShare: 4,  // Each part is then at most a quarter of a mean partition, and fits beside the hashed keys.
 	listedKeys:    64, // People must review the list, and a longer one goes stale sooner.
@@ -102,34 +111,38 @@ var weights = struct {
 
 	trials:       200, // A risk of 10% then has a standard error of 2 points.
 	trialKeys:    200, // Any other key has under 0.5% of the load, so their sum is nearly normal.
-	trialWindows: 16,  // These are the busiest windows, and the bursts of the largest keys.
-	// A key is hot throughout if its peaks in the thirds of a trace differ by less than this factor. With two halves,
-	// a burst in the middle would be in both.
+	trialWindows: 16,  // These are the busiest windows, and the bursts of the largest keys. Each more adds time.
+	// A key is hot throughout if its peaks in the thirds of a trace differ by at most this factor. A higher factor
+	// would trust tables for keys that come and go. A lower one would take ordinary variation for a new key.
 	stableFactor: 2,
 	// No trace proves that a key stays hot for ever, so in each trial this share of such keys is replaced. Otherwise a
 	// table could fill every consumer at no risk, and leave no room for a newcomer.
 	turnover: 0.1,
-	// This caps the sampling error of a load. A very small sample would otherwise rule out every plan, and it gets a
-	// warning instead.
+	// This caps the standard deviation of a load, as a share of that load or of its limit. A very small sample would
+	// otherwise rule out every plan, and it gets a warning instead. The value is a judgement: three such deviations
+	// take a load from the usual limit of 80% to just under 100%.
 	maxSamplingError: 0.08,
 
 	// The estimator.
 
 	windowRecords: 1000, // In a window with fewer, a handful of records would be scaled up to a hot key.
 	keyRecords:    10,   // A key with fewer can be among the largest by chance.
-	burstDeviance: 20,   // This log-likelihood ratio is six standard deviations, so that a million keys have no false burst.
-	topKeys:       1000, // Only these get a rate in every window. With 4,000 partitions, no other key fills one.
+	burstDeviance: 20,   // This is √(2×20), or six, standard deviations, so a million keys rarely have a false burst.
+	topKeys:       1000, // Only these get a rate in every window. Any other steady key has under 0.1% of the load.
 	busyWindows:   8,    // More windows with a high total rarely have other keys.
 	windows:       256,  // This limits the time for each candidate, if very many keys have bursts.
-	// The estimate gives steady keys their mean share, so a window can look this much busier than it was.
+	// The estimate gives steady keys their mean share, so a window can look this much busier than it was. The value is
+	// an allowance, and not a proven bound. A lower one could discard a candidate that fits, and a higher one sends
+	// more candidates through a pass over all records, and counts more windows as possible peaks.
 	estimateError: 1.1,
 
 	// The latency target, and the consumer's settings.
 
 	latencyMargin: 1.1, // The Kafka model is accurate to about 10%.
 	latencyRuns:   3,   // The p99 of one short simulation is noisy.
-	latencyHalves: 5,   // A bisection then finds the highest utilisation to 3 points.
-	// A group that polls once per second then exceeds max.poll.interval.ms once in 30 years.
+	latencyHalves: 5,   // This many halvings find the highest utilisation to 1/32, or 3 points. Each simulates again.
+	// This is the accepted probability that one full poll is too slow. A consumer that polls once per second then
+	// exceeds max.poll.interval.ms once in 30 years. It is so low because a group may never recover from an eviction.
 	evictionRisk: 1e-9,
 
 	// Tenants.
@@ -143,7 +156,7 @@ var weights = struct {
 	suspectShare: 0.9,  // So much traffic on one key is usually a constant or a default value.
 	coarseFactor: 3,    // Ordinary skew takes up to twice the consumers of even load.
 	noisyError:   0.05, // With this standard error, another sample often gives another plan.
-	wantedError:  0.02, // With this one, it rarely does.
+	wantedError:  0.02, // With this standard error, another sample rarely does.
 	// In a sampled scan with fewer independent records per partition, noise of over 3% looks like skew.
 	partitionRecords: 1000,
 }
@@ -176,9 +189,13 @@ func (r ranker) costs(c *candidate) Costs {
 		Effort: r.effort(c),
 		Risk:   failure * c.risk,
 	}
+	// The limit is a cost and not a constraint. As a constraint, it would have a topic at 80.7% add partitions, which
+	// cannot be undone. The cost rises evenly from nothing at the limit to that of a certain overload at 100%: with a
+	// limit of 80%, a consumer at 84% costs a fifth of failure.
 	if above := max(c.utilisation, c.written) - d.Utilisation; above > roundingSlack && d.Utilisation < 1 {
 		costs.Excess = failure * above / (1 - d.Utilisation)
 	}
+	// Permission to reorder does not make it free. Otherwise a plan would give up order to save a single consumer.
 	if !d.Unordered {
 		costs.Reordering = failure * c.reordered
 	}
@@ -192,12 +209,16 @@ func (r ranker) even() float64 {
 	if c := r.demand.Choice; c == Consumers || c == ShareGroup { // The user has selected consumers without threads.
 		threads = 1
 	}
+	// The number is the same for all candidates, or a small group would pay less for the same overload. It is not
+	// rounded, so that the cost does not jump with the rate. It is at least 1, because a small topic can fail too.
 	return max(1, r.peakRate()/(r.demand.consumerLimit()*float64(threads)))
 }
 
 // effort returns what it takes to get from today to a candidate. A new topic has none for its partitions and its group,
 // because it needs them anyway.
 func (r ranker) effort(c *candidate) (sum float64) {
+	// The efforts add up, because each is a separate piece of work. Nothing is charged for what is already in place,
+	// which is why planning again from a plan that was carried out keeps that plan.
 	d := r.demand
 	exists := d.Partitions > 0
 	members, shares := d.groupToday(), d.deployedRemedy() == ShareGroup

@@ -8,6 +8,9 @@ import (
 	"github.com/keyspread/keyspread/partition/assignor"
 )
 
+// This file turns the rates of partitions into the utilisations of consumers. A consumer has two limits: its threads
+// together must keep up with its partitions, and each key must fit into one thread, because its records stay in order.
+
 // owners returns the consumer of each partition under the group's assignor, when that group is formed. The sticky
 // assignors and uniform can later deviate, because they depend on the order of joins. The trials cover that, because
 // they give the partitions other loads.
@@ -19,6 +22,8 @@ func (r ranker) owners(a allocation) owners {
 	if o := r.assignments[size]; o != nil {
 		return o
 	}
+	// Kafka's assignors balance the number of partitions, and not their load. So the real assignor runs here: an ideal
+	// assignment would promise a balance that no group gets.
 	members := make([]int32, a.consumers)
 	for i := range members {
 		members[i] = int32(i)
@@ -35,7 +40,8 @@ func (r ranker) owners(a allocation) owners {
 // utilisation returns the highest utilisation of any consumer, or of the one thread that a key can use.
 func (r ranker) utilisation(a allocation) float64 { return slices.Max(r.consumerLoads(a)) }
 
-// utilisationOf is like utilisation for known rates of the busiest consumer and of the largest key.
+// utilisationOf is like utilisation for known rates of the busiest consumer and of the largest key. For example, 8
+// threads of 50/s are at 50% with 200/s. But if one key has 45/s of that, its thread is at 90%, which is the result.
 func (r ranker) utilisationOf(a allocation, consumer, key float64) float64 {
 	return max(consumer/float64(a.threads), key) / r.demand.ConsumerRate
 }
@@ -77,6 +83,8 @@ func (p *Planner) describeLoads(a allocation) []ConsumerLoad {
 	if !a.keyless && !a.shared && a.overflow == nil { // Otherwise no key has a fixed part of a consumer.
 		owners, partitionsOf := p.owners(a), a.router(p.digests)
 		for _, k := range p.top[:p.hotKeys()] {
+			// parts holds what the key needs of one thread, by consumer. A consumer without threads that reads several
+			// partitions of a salted key gets the sum of their parts.
 			partitions, parts := partitionsOf(k.key), map[int]float64{}
 			for _, at := range partitions {
 				if a.hasThreads() { // Each partition of a salted key has its own thread.
@@ -92,6 +100,7 @@ func (p *Planner) describeLoads(a allocation) []ConsumerLoad {
 			}
 		}
 	}
+	// In a share group, the members of a partition divide its load equally, so each has the same utilisation.
 	loads = slices.Repeat(loads, a.members()/a.consumers)
 	slices.SortStableFunc(loads, func(a, b ConsumerLoad) int { return cmp.Compare(b.Utilisation, a.Utilisation) })
 	return loads
@@ -124,6 +133,7 @@ func (t *estimate) largestKey() (key int, rate float64) {
 	if len(t.top) > 0 {
 		key, rate = t.top[0].key, t.top[0].peak
 	}
+	// The null key is never a top key, because no table can list it. But it can still be the largest.
 	if t.hashesNull() && slices.Max(t.rates(t.null)) > rate {
 		return t.null, slices.Max(t.rates(t.null))
 	}

@@ -12,9 +12,16 @@ import (
 	"github.com/keyspread/keyspread/salting"
 )
 
-// withOverflow adds the router, with the defaults of the simulator for what each partition can have at the same time.
+// This file calculates what [salting.Overflow] does to the loads. The real router decides record by record, which is
+// too slow for 200 trials of every candidate. So the search treats traffic as a fluid (divert), and only a measured
+// trace goes through the real router (overflowReplay).
+
+// withOverflow adds the router to an allocation, with the simulator's defaults for the capacity of its partitions.
 func (r ranker) withOverflow(a allocation) allocation {
 	d := r.demand
+	// The router sees partitions and not consumers, so a budget must hold even if all partitions of a consumer use
+	// theirs at once. A partition gets the least of: one thread, because all its load may be one key; its part of the
+	// consumer; and its write limit.
 	capacity := min(d.ConsumerRate, d.ConsumerRate*float64(a.threads)/float64(a.partitionsPerConsumer()), d.writeRate())
 	// The defaults aim below the default limit, so a stricter one lowers them in proportion.
 	capacity *= min(1, d.consumerLimit()/d.ConsumerRate/defaultUtilisation)
@@ -23,12 +30,14 @@ func (r ranker) withOverflow(a allocation) allocation {
 		recordBytes = d.recordBytes()
 	}
 	o := strategy.DefaultOverflow(capacity, recordBytes)
+	// Utilisation is judged per window, so the router must settle within one. A millisecond is the least that it
+	// accepts.
 	o.Decay = min(o.Decay, max(time.Duration(d.window()/decaysToSettle), time.Millisecond))
 	a.overflow = &o
 	return a
 }
 
-// decaysToSettle is the number of decay times after which the router has followed 95% of a change.
+// decaysToSettle is the number of decay times after which the router has followed 95% of a change: 1 − e⁻³.
 const decaysToSettle = 3
 
 // typicalFleet is the number of producers that a plan is simulated with, each sending a random part of every key. The
@@ -83,8 +92,11 @@ func (t *estimate) splitLoads(loads []load, a allocation, window int) splitLoads
 func (l splitLoads) divert(o *salting.Overflow, width int64) (shed float64) {
 	for p, rate := range l.rates {
 		rest := rate - l.movable[p]
+		// Small keys never move, so a partition keeps them even if they exceed its budget.
 		kept := max(rest, o.PartitionRate)
-		if l.sudden[p] { // The decaying count takes this much before it reaches the budget.
+		if l.sudden[p] {
+			// The measured rate starts at rest, and reaches the budget only after about (budget − rest) × Decay further
+			// records. Those stay on the partition, and are averaged over the window here.
 			kept += (kept - rest) * min(1, float64(o.Decay)/float64(width))
 		}
 		shed += max(0, rate-kept)
@@ -93,6 +105,8 @@ func (l splitLoads) divert(o *salting.Overflow, width int64) (shed float64) {
 	if shed == 0 {
 		return 0
 	}
+	// The router prefers the less loaded of two partitions, which in the long run fills them like water. For example,
+	// 30 shed onto rates of 10, 20 and 70 raises the first two to 30, and leaves the third.
 	ascending := slices.Clone(l.rates)
 	slices.Sort(ascending)
 	filled, level := shed, 0.0
@@ -111,6 +125,7 @@ func (l splitLoads) divert(o *salting.Overflow, width int64) (shed float64) {
 
 // divertedRate returns the highest rate that the router sheds in any window.
 func (t *estimate) divertedRate(a allocation) (highest float64) {
+	// The loads are those of plain hashing, because that is what the router starts from.
 	for i, loads := range t.loads(keyHash(a.partitions)) {
 		highest = max(highest, t.splitLoads(loads, a, i).divert(a.overflow, t.width))
 	}
@@ -130,10 +145,13 @@ type overflowReplay struct {
 // diverted returns the sample with each record's partition in the place of its key. Every row must be one record.
 func (t *estimate) diverted(a allocation) sample {
 	r := &t.overflow
+	// The search asks for the same routing several times in a row, by consumer and by partition. One result is enough
+	// to keep, and each is as large as the trace.
 	if r.router != *a.overflow || r.partitions != a.partitions {
 		r.router = *a.overflow
 		r.partitions = a.partitions
 		r.rows = append(r.rows[:0], t.rows...)
+		// The budgets are for the planned rate, so the trace is sped up to that rate.
 		r.route(t.scale * float64(t.width) / 1e9)
 	}
 	return sample{rows: r.rows, keys: a.partitions, null: -1, by: t.by, width: t.width}
@@ -159,6 +177,7 @@ func (r *overflowReplay) route(speed float64) {
 			b.Time = append(b.Time, int64(float64(row.Time-start)/speed))
 			b.Key = append(b.Key, row.Key)
 			b.Bytes = append(b.Bytes, int32(min(row.Bytes, traffic.MaxSize)))
+			// Each record comes from a random producer, so that no producer sees all of a key.
 			b.Source = append(b.Source, producers.Int32N(typicalFleet))
 		}
 		router.Route(&b, slots[:len(rows)])

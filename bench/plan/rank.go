@@ -16,13 +16,13 @@ import (
 type ranker struct {
 	*estimate
 	demand *Demand
-	trials func() *trials
+	trials func() *trials // draws them on the first call; copies of the ranker share them
 	// layoutToday is where today's producers send the keys. It has no partitions for a new topic.
 	layoutToday allocation
 	// assignments caches the owners of the partitions, by the numbers of partitions and of consumers.
 	assignments map[[2]int]owners
 
-	ceiling  float64 // the highest utilisation of a consumer; a latency target lowers it
+	ceiling  float64 // the highest utilisation of a consumer: 1, or less for a recovery or latency target
 	evenKeys bool    // pretend that the keys are spread evenly
 }
 
@@ -35,6 +35,8 @@ func newRanker(t *estimate, d *Demand) ranker {
 
 // with returns a ranker for a changed copy of the demand.
 func (r ranker) with(change func(*Demand)) ranker {
+	// The copy shares the estimate and the trials, which makes a second ranking quick. So the change must not affect
+	// the rates. To ask about more traffic, lower the capacities instead, as actRate does.
 	r.demand = new(*r.demand)
 	change(r.demand)
 	r.ceiling = 1 / r.demand.recovery()
@@ -50,11 +52,12 @@ type candidate struct {
 	written     float64 // utilisation of the busiest partition's write limit
 	risk        float64 // share of the trials in which a consumer exceeds 100%
 	reordered   float64 // calculated share of the records
-	cost        float64
+	cost        float64 // in consumers; see Costs
 }
 
 // cheapestOf returns the cheapest candidate of several remedies, or nil. Of equal ones, it returns the first.
 func (r ranker) cheapestOf(ctx context.Context, choices []Choice) (best *candidate) {
+	// The best cost so far is the bound for the next remedy, whose search can then end early.
 	bound := math.Inf(1)
 	for _, choice := range choices {
 		if c := r.cheapest(ctx, choice, bound); c != nil {
@@ -68,6 +71,7 @@ func (r ranker) cheapestOf(ctx context.Context, choices []Choice) (best *candida
 // cheapest returns the cheapest candidate of a remedy, or nil if none meets the constraints at a cost below the bound.
 func (r ranker) cheapest(ctx context.Context, choice Choice, bound float64) *candidate {
 	s := search{ranker: r, choice: choice, bound: bound}
+	// Tenants have no list of candidates, because each pool is sized by itself.
 	if choice == PerTenant {
 		if c := r.perTenant(ctx); c != nil && s.admits(c) {
 			return c
@@ -75,6 +79,8 @@ func (r ranker) cheapest(ctx context.Context, choice Choice, bound float64) *can
 		return nil
 	}
 	for _, n := range r.counts(choice) {
+		// This is branch and bound. The counts ascend, and so does the cost of running them with the smallest group.
+		// Once that alone reaches the best cost, no later count can win.
 		smallest := candidate{choice: choice, allocation: withGroup(n, min(n, r.demand.fewestConsumers()))}
 		if r.costs(&smallest).Running >= s.bound || ctx.Err() != nil {
 			break
@@ -103,6 +109,7 @@ func (s *search) admits(c *candidate) bool {
 
 // fits reports whether a candidate is within the capacity of its consumers and its partitions.
 func (r ranker) fits(c *candidate) bool {
+	// This compares with the capacity, and not with Demand.Utilisation. To exceed that limit only adds to the cost.
 	return c.utilisation <= r.ceiling*(1+roundingSlack) && c.written <= 1+roundingSlack
 }
 
@@ -136,8 +143,11 @@ func (r ranker) evenRate(a allocation) float64 { return r.peakRate() / float64(a
 func (s *search) tryThreads(a allocation) {
 	f := s.figures(s.choice, a)
 	fewest, most := s.threadRange(s.choice, a)
+	// Fewer threads would be overloaded even with perfectly even load.
 	fewest = max(fewest, ceil(s.evenRate(a)/s.demand.ConsumerRate))
 	for a.threads = fewest; a.threads <= most; a.threads++ {
+		// A figure that is not known yet is 0 or a lower bound, so each test can only reject what the last would. The
+		// order is: the largest key, the estimated windows, the trials, and a pass over all records of a trace.
 		c := candidate{choice: s.choice, allocation: a}
 		c.utilisation = s.utilisationOf(a, 0, f.largestKey)
 		if !s.admits(&c) {
@@ -160,8 +170,9 @@ func (s *search) tryThreads(a allocation) {
 	}
 }
 
-// figures holds what the traffic does to an allocation with any number of threads. Each function calculates its result
-// on the first call. Rates are in the unit of the demand.
+// figures holds what the traffic does to an allocation with any number of threads. Threads change the capacity of a
+// consumer but not its load, so all numbers of threads share one calculation. Each function calculates its result on
+// the first call, because most candidates are rejected before they need it. Rates are in the unit of the demand.
 type figures struct {
 	ranker
 	largestKey float64 // the highest rate that one key sends to one partition; 0 if the key can use several threads
@@ -175,6 +186,7 @@ type figures struct {
 }
 
 func (r ranker) figures(choice Choice, a allocation) *figures {
+	// A trial ends early above some capacity. That must be the highest one that risk will be asked about.
 	_, mostThreads := r.threadRange(choice, a)
 	mostThreads = max(mostThreads, a.threads)
 	f := &figures{
@@ -194,6 +206,7 @@ func (r ranker) figures(choice Choice, a allocation) *figures {
 
 // risk returns the share of the trials in which a consumer with so many threads exceeds 100%.
 func (f *figures) risk(threads int) float64 {
+	// The peaks are sorted, so the overloaded trials are those after the place where the capacity would be inserted.
 	peaks := f.trialPeaks()
 	within := sort.SearchFloat64s(peaks, f.capacity(threads))
 	return float64(len(peaks)-within) / float64(len(peaks))
@@ -207,6 +220,7 @@ func (r ranker) capacity(threads int) float64 {
 // complete sets all figures of a candidate to their true values.
 func (f *figures) complete(c *candidate) {
 	key := f.largestKey
+	// A key that the router leaves on a partition still has only one thread there, however many the consumer has.
 	if c.overflow != nil && c.hasThreads() {
 		key = f.busiestKey(c.allocation)
 	}
@@ -245,6 +259,7 @@ func (r ranker) leavesRoom(a allocation, f *figures) bool {
 		busiest = f.partition()
 		threads = a.threads
 	}
+	// The room is measured up to 100%, and not up to the limit: it only has to last until the topic can be grown.
 	capacity := min(d.ConsumerRate*float64(threads), d.writeRate())
 	return growth*busiest <= capacity*(1+roundingSlack)
 }
@@ -253,6 +268,7 @@ func (r ranker) leavesRoom(a allocation, f *figures) bool {
 // it grows smoothly with the rate, and a simulation of every candidate would take minutes.
 func (r ranker) reorderedShare(a allocation) float64 {
 	if a.overflow != nil {
+		// Every diverted record counts, because it leaves the queue in which the earlier records of its key wait.
 		return r.divertedRate(a) / r.peakRate()
 	}
 	routed := r.top[:len(a.table)]

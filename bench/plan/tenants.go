@@ -13,6 +13,10 @@ import (
 	"github.com/keyspread/keyspread/partition/deploy"
 )
 
+// This file sizes the remedy [PerTenant]. Its aim is that no tenant can delay another, which takes two things. A large
+// tenant gets partitions and consumers of its own. The small tenants share the rest, and each has a quota that fits
+// into the spare capacity there.
+
 // A poolSet divides the partitions into pools. The first is shared, and each other belongs to one tenant.
 type poolSet struct {
 	pools  []*pool
@@ -21,16 +25,16 @@ type poolSet struct {
 
 // A pool is a range of partitions with the tenants that use it.
 type pool struct {
-	tenant     string // empty for the shared pool
-	tenants    int
-	peak       float64 // highest rate of any one tenant
-	rows       []traffic.Row
-	part       float64 // see sample.part
+	tenant     string        // empty for the shared pool
+	tenants    int           // number of tenants in the pool
+	peak       float64       // highest rate of any one tenant
+	rows       []traffic.Row // the pool's part of the sample; nil once the pool has its size
+	part       float64       // see sample.part
 	partitions []int
 	quota      float64 // per tenant
 }
 
-// tenantPools gives each large tenant a pool, in order of name.
+// tenantPools gives each large tenant a pool, in order of name. The limit is the rate that one partition may receive.
 func (r ranker) tenantPools(limit float64) *poolSet {
 	keys, indexes := r.table, map[string]int{}
 	tenantOf := make([]int, keys.Len())
@@ -40,11 +44,12 @@ func (r ranker) tenantPools(limit float64) *poolSet {
 		}
 		tenantOf[key] = indexes[keys.Tenant(key)]
 	}
+	// Each tenant is judged at its own peak, which need not be that of the topic.
 	peaks := r.peaks(len(indexes), func(key int) int { return tenantOf[key] })
 	t := &poolSet{pools: []*pool{{}}}
 	byTenant := slices.Repeat(t.pools, len(indexes))
 	for _, name := range slices.Sorted(maps.Keys(indexes)) {
-		if name == "" {
+		if name == "" { // Records without a tenant stay in the shared pool, and do not count as a tenant.
 			continue
 		}
 		i := indexes[name]
@@ -58,6 +63,8 @@ func (r ranker) tenantPools(limit float64) *poolSet {
 	for _, tenant := range tenantOf {
 		t.poolOf = append(t.poolOf, byTenant[tenant])
 	}
+	// A timeline has one row for all small keys of a bucket. Every pool gets that row, with the part that its keys
+	// have.
 	for key, l := range r.others {
 		t.poolOf[key].part += l.rate
 	}
@@ -86,7 +93,10 @@ func (r ranker) perTenant(ctx context.Context) *candidate {
 	// The shared pool is sized last, because it rounds the total up to a multiple of the current count.
 	for i, pool := range slices.Backward(t.pools) {
 		var candidates []int
-		for n := range sizes(1, d.MaxPartitions-total, 16) {
+		// Every count up to 32 is tried, and then steps of about 6%. Finer steps would save few consumers, and each
+		// count takes a full set of trials.
+		const stepDivisor = 16
+		for n := range sizes(1, d.MaxPartitions-total, stepDivisor) {
 			if i == 0 && d.Partitions > 0 {
 				n += (d.Partitions - (total+n)%d.Partitions) % d.Partitions
 			}
@@ -105,6 +115,7 @@ func (r ranker) perTenant(ctx context.Context) *candidate {
 		if sized == nil {
 			return nil
 		}
+		// The pools have different keys, so their risks are taken to be independent.
 		safe *= 1 - sized.risk
 		counts[i] = sized.partitions
 		total += counts[i]
@@ -135,6 +146,7 @@ func (o *pool) size(ctx context.Context, whole ranker, limit float64, counts []i
 		o.quota = limit
 		return &candidate{allocation: keyHash(counts[0])}
 	}
+	// The pool gets an estimate of its own, because its worst windows can be others than those of the topic.
 	s := whole.sample
 	s.rows = o.rows
 	s.part = o.part
@@ -148,6 +160,8 @@ func (o *pool) size(ctx context.Context, whole ranker, limit float64, counts []i
 	alone.Partitions = 0
 	alone.PerThread = false
 	r := newRanker(newEstimate(s, whole.digests, whole.scale, limit), &alone)
+	// The usable rate leaves room for the quota. A large tenant must be able to grow by tenantRoom. In the shared pool,
+	// the largest tenant must be able to send its whole quota to the busiest partition, on top of the usual load.
 	usable := limit / weights.tenantRoom
 	if o.tenant == "" {
 		usable = limit - weights.tenantRoom*o.peak
@@ -158,6 +172,7 @@ func (o *pool) size(ctx context.Context, whole ranker, limit float64, counts []i
 		if best != nil && r.costs(&candidate{allocation: a}).Running >= best.cost || ctx.Err() != nil {
 			break
 		}
+		// The first two tests follow from the third, but are much quicker.
 		if r.evenRate(a) > usable || r.busiestKey(a) > usable || r.busiestConsumer(a) > usable {
 			continue
 		}
@@ -172,6 +187,7 @@ func (o *pool) size(ctx context.Context, whole ranker, limit float64, counts []i
 	if o.tenant == "" {
 		o.quota = limit - busiest
 	} else {
+		// At this rate, the tenant's busiest partition reaches the limit, if its keys keep their shares.
 		o.quota = o.peak * limit / busiest
 	}
 	return best
@@ -189,11 +205,13 @@ func (t *poolSet) describe() (pools []Pool) {
 
 // wholeQuota returns the quota as an integer, with one second of burst.
 func (o *pool) wholeQuota() deploy.TenantPlan {
+	// Rounding down keeps the quota within the capacity, but must not throttle traffic that the tenant already sends.
 	rate := int64(max(1, math.Floor(o.quota), math.Ceil(o.peak)))
 	return deploy.TenantPlan{Rate: rate, Burst: rate}
 }
 
-// sizes yields numbers from lower to upper, inclusive. Each step is 1/divisor of the number, and at least 1.
+// sizes yields numbers from lower to upper, inclusive. Each step is 1/divisor of the number, and at least 1. So a
+// search tries every small size, where one more matters, and still reaches large sizes in few steps.
 func sizes(lower, upper, divisor int) iter.Seq[int] {
 	return func(yield func(int) bool) {
 		for n := lower; n <= upper && yield(n) && n < upper; {

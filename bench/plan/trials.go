@@ -22,6 +22,8 @@ const searchSeed = 1
 //
 // Only the largest keys are placed one by one. The others are even load, with the normal deviation that hashing gives
 // them. Finally each consumer gets the noise with which records arrive.
+//
+// No key is larger in a trial than in the input. A key that outgrows all earlier ones is a known miss; see README.md.
 type trials struct {
 	*estimate
 	windows   []trialWindow
@@ -49,9 +51,11 @@ type trialKey struct {
 }
 
 // draws is the number of distinct values in a list of random draws. The list holds them twice, so that any start leaves
-// one for every partition.
+// a different value for every partition. Any number from MaxPartitions up would do, and this one is 4,096.
 const draws = MaxPartitions + 96
 
+// newTrials draws everything that is random, once. If each candidate had its own draws, the cheapest of thousands would
+// be the luckiest. In simulation this is known as common random numbers.
 func (t *estimate) newTrials() *trials {
 	random := rand.New(rand.NewPCG(searchSeed, 0))
 	tr := &trials{estimate: t, normal: highestOfNormals(random, 1)}
@@ -66,6 +70,8 @@ func (t *estimate) newTrials() *trials {
 			case id >= len(t.top): // The null key has no name to change.
 				keepsName[id] = true
 			case tr.stable == nil:
+				// Nothing shows whether the hot keys last, so both readings count equally. A table that works only for
+				// today's names then has a risk of 50%.
 				keepsName[id] = trial%2 == 0
 			default:
 				keepsName[id] = tr.stable[id] && !replaced
@@ -75,6 +81,8 @@ func (t *estimate) newTrials() *trials {
 		tr.keepsName = append(tr.keepsName, keepsName)
 	}
 
+	// How unevenly hashing spreads small keys follows from the sum of their squared rates; see newPlacement. Records
+	// that the client does not hash are spread evenly, and add nothing.
 	steadySquares := 0.0
 	for key, l := range t.steady {
 		if t.digests.Rule(key).Decides() {
@@ -95,6 +103,9 @@ func square(x float64) float64 { return x * x }
 func highestOfNormals(random *rand.Rand, n int) []float64 {
 	list := make([]float64, draws)
 	for i := range list {
+		// The values are the middles of equally likely intervals, and only their order is random. Random values could
+		// have too few or too many in the tail, which is the part that decides a risk. Φⁿ(x) = q gives x =
+		// Φ⁻¹(q^(1/n)).
 		quantile := (float64(i) + 0.5) / draws
 		list[i] = distuv.UnitNormal.Quantile(math.Pow(quantile, 1/float64(n)))
 	}
@@ -102,6 +113,8 @@ func highestOfNormals(random *rand.Rand, n int) []float64 {
 	return slices.Repeat(list, 2)
 }
 
+// newTrialWindow divides a window into its largest keys and the rest. steadySquares is the sum of the squared amounts
+// of all hashed steady keys in the whole sample.
 func (t *estimate) newTrialWindow(w *window, steadySquares float64) trialWindow {
 	tw := trialWindow{total: w.total.rate, rest: w.total.rate, squares: steadySquares * square(w.steady.rate)}
 	if w.total.rate > 0 {
@@ -118,9 +131,11 @@ func (t *estimate) newTrialWindow(w *window, steadySquares float64) trialWindow 
 	if t.hashesNull() {
 		tw.keys = append(tw.keys, trialKey{id: len(t.top), key: t.null, rate: t.loadOf(t.null, w).rate})
 	}
+	// Each window selects its own largest keys, because a key that is large in a burst may be absent from the others.
 	tw.keys = slices.DeleteFunc(tw.keys, func(k trialKey) bool { return k.rate == 0 })
 	slices.SortStableFunc(tw.keys, func(a, b trialKey) int { return cmp.Compare(b.rate, a.rate) })
 	tw.keys = tw.keys[:min(len(tw.keys), weights.trialKeys)]
+	// The selected keys are placed one by one, so they must not count in the rest too.
 	for _, k := range tw.keys {
 		tw.rest -= k.rate
 		tw.squares -= square(k.rate)
@@ -133,7 +148,9 @@ func (t *estimate) newTrialWindow(w *window, steadySquares float64) trialWindow 
 //
 // It compares the key's peaks in the thirds of the trace. A peak may be lower where all traffic is lower, as at night.
 func (t *estimate) stableKeys() []bool {
-	periods := t.split(3)
+	// Three is the fewest periods that work. With two halves, a burst in the middle would be in both.
+	const thirds = 3
+	periods := t.split(thirds)
 	if periods == nil {
 		return nil
 	}
@@ -151,6 +168,8 @@ func (t *estimate) stableKeys() []bool {
 	for id := range stable {
 		for hot := range periods {
 			for calm := range periods {
+				// If all traffic triples by day, a key may triple too and still be the same steady customer. Every pair
+				// of periods is compared in both directions, so a key that appears or vanishes fails.
 				expected := peaks[calm][id] * max(1, totals[hot]/totals[calm])
 				stable[id] = stable[id] && peaks[hot][id] <= weights.stableFactor*expected
 			}
@@ -178,6 +197,7 @@ func (tr *trials) peaks(a allocation, consumers owners, capacity float64) []floa
 	for _, w := range tr.windows {
 		p := tr.newPlacement(a, w, bins, shares)
 		for trial := range peaks {
+			// A trial fails if any of its windows does, so the other windows cannot change its outcome.
 			if peaks[trial] > capacity {
 				continue
 			}
@@ -214,9 +234,12 @@ type placedKey struct {
 	sudden     bool    // the key has a burst
 }
 
+// newPlacement calculates what all trials of a window have in common. shares holds each bin's share of the hashed
+// partitions.
 func (tr *trials) newPlacement(a allocation, w trialWindow, bins owners, shares []float64) trialPlacement {
 	p := trialPlacement{trials: tr, bins: bins, hashedBins: bins[:a.hashed]}
 	if a.keyless {
+		// Without keys, there is nothing to place and no luck of the hash: all load is even.
 		w = trialWindow{rest: w.total}
 	}
 	partitionsOf := a.router(tr.digests)
@@ -230,7 +253,8 @@ func (tr *trials) newPlacement(a allocation, w trialWindow, bins owners, shares 
 	}
 	for _, share := range shares {
 		p.even = append(p.even, w.rest*share)
-		// Each small key is in the bin with the probability of its share, which gives a binomial variance.
+		// A small key of rate r is in the bin with the probability s, the bin's share. That adds r² × s × (1 − s) to
+		// the variance of the bin's load, and the keys are hashed independently, so their variances add up.
 		p.deviations = append(p.deviations, math.Sqrt(max(0, w.squares*share*(1-share))))
 	}
 	return p
@@ -239,6 +263,8 @@ func (tr *trials) newPlacement(a allocation, w trialWindow, bins owners, shares 
 // place sets the loads of the bins in one trial.
 func (p *trialPlacement) place(loads splitLoads, trial int) {
 	hashes, keepsName := p.hashes[trial], p.keepsName[trial]
+	// A random start in the shuffled list gives each bin a normal value without drawing one, in the innermost loop of
+	// the search. The trial's first hash serves as that start, and busiest uses the second.
 	normal := p.normal[hashes[0]%draws:]
 	for bin, even := range p.even {
 		loads.rates[bin] = even + p.deviations[bin]*normal[bin]
@@ -248,8 +274,9 @@ func (p *trialPlacement) place(loads splitLoads, trial int) {
 	for i := range p.keys {
 		k := &p.keys[i]
 		if !keepsName[k.id] {
-			// Unlike a remainder, this keeps a key at the same place in every count. Candidates then differ by their
-			// sizes more than by their luck.
+			// The hash is read as a fraction of 2³², and multiplied by the count. Unlike a remainder, this keeps a key
+			// at the same relative place in every count, so that candidates differ by their sizes more than by their
+			// luck.
 			bin := p.hashedBins[uint64(hashes[k.id])*uint64(len(p.hashedBins))>>32]
 			loads.rates[bin] += k.rate
 			loads.markMovable(bin, k.movable, k.sudden)
@@ -266,11 +293,14 @@ func (p *trialPlacement) place(loads splitLoads, trial int) {
 func (tr *trials) busiest(rates []float64, w trialWindow, trial int) (highest float64) {
 	noise := w.noise[tr.hashes[trial][1]%draws:]
 	for consumer, rate := range rates {
+		// This consumer cannot become the busiest, which saves a square root.
 		if rate <= 0 || rate <= highest && noise[consumer] <= 0 {
 			continue
 		}
-		// The total rate is given, so only the consumer's share of it varies.
+		// Independent arrivals give a rate the variance dispersion × rate. But the total rate is given, so only the
+		// consumer's share of it varies, which gives the binomial factor 1 − share.
 		deviation := math.Sqrt(w.dispersion * rate * max(0, 1-rate/w.total))
+		// In a measured trace, the noise is real. In a sample that was scaled up, most of it comes from the sampling.
 		if !tr.measured {
 			deviation = min(deviation, weights.maxSamplingError*rate)
 		}
