@@ -24,12 +24,15 @@ func (p *Planner) prepareBacktest() {
 		return
 	}
 	first, second := halves[0], halves[1]
-	if 2*first.peak()/float64(first.width) < p.peak()/float64(p.width) {
+	// The first half is scaled to the peak of the whole trace.
+	if sampleFactor*first.peak()/float64(first.width) < p.peak()/float64(p.width) {
 		first.measured = false // It is scaled up so much that it is a sample.
 		first.widen(weights.windowRecords)
 	}
 	p.before = plannerFor(p.source, first, p.digests, *p.demand)
 
+	// The second half keeps its rate relative to the whole. If it was calmer, scaling it up would test the plan against
+	// traffic that never occurred.
 	later := *p.demand
 	later.Rate *= min(1, second.peak()/float64(second.width)/(p.peak()/float64(p.width)))
 	p.after = plannerFor(p.source, second, p.digests, later)
@@ -41,8 +44,11 @@ func (p *Planner) backtest(ctx context.Context, whole *remedy) *Backtest {
 	case p.before == nil, whole.candidate == nil, whole.choice.treatsHotKeys() && len(p.before.top) == 0:
 		return nil
 	case whole.choice == Today:
+		// Today's setup was not fitted to the trace, so there is nothing to size again.
 		return p.testLater(whole.allocation)
 	}
+	// The plan for the whole trace has seen the second half, and would always pass. So the same remedy is sized again
+	// from the first half alone, under the ceiling that any latency target has given it.
 	before := p.before.ranker
 	before.ceiling = whole.ceiling
 	c := before.cheapest(ctx, whole.choice, math.Inf(1))
@@ -55,6 +61,7 @@ func (p *Planner) backtest(ctx context.Context, whole *remedy) *Backtest {
 // testLater applies an allocation to the second half.
 func (p *Planner) testLater(a allocation) *Backtest {
 	b := &Backtest{Partitions: a.partitions, Consumers: a.members(), Utilisation: p.after.utilisation(a)}
+	// The margin below the limit exists for traffic that changes. To use it up is no failure, and only an overload is.
 	full := p.after.with(func(d *Demand) {
 		d.Utilisation = 1
 		d.OutageSeconds = 0

@@ -13,6 +13,9 @@ import (
 	"github.com/keyspread/keyspread/partition"
 )
 
+// This file lists what the reader must know in order to trust a plan. Risks are about the plan, and doubts are about
+// the rates from which it was calculated.
+
 // risks lists the weaknesses of the first plan, the most important first.
 func (p *Planner) risks(r *remedy, plan *Proposal) (list []finding.Finding) {
 	if r.obstacle == Contradicted {
@@ -30,6 +33,7 @@ func (p *Planner) risks(r *remedy, plan *Proposal) (list []finding.Finding) {
 		add(finding.Finding{Code: finding.AboveLimit, Value: max(r.utilisation, r.written), Limit: d.Utilisation})
 	}
 	list = append(list, p.keyRisks(r)...)
+	// Without sizes, the write limit was not applied. That matters only if records of an ordinary size would exceed it.
 	largest := DefaultPartitionRate().PerSecond / plan.HottestRate // record size, in bytes
 	if math.IsInf(d.writeRate(), 1) && largest < assumedRecordBytes {
 		add(finding.Finding{Code: finding.UnknownSize, Value: plan.HottestRate, Limit: largest})
@@ -38,15 +42,21 @@ func (p *Planner) risks(r *remedy, plan *Proposal) (list []finding.Finding) {
 		idle := int64(d.Consumers - plan.Consumers)
 		add(finding.Finding{Code: finding.GroupTooLarge, Count: idle, Total: int64(d.Consumers)})
 	}
+	// The plan is for the mean of a window, but a replay also shows shorter overloads. They are real only if the times
+	// are precise to a second: coarser times pile records up by themselves.
 	burst, bursts := finding.Find(r.simulated.Findings, finding.TemporaryOverload)
 	if p.replays() && bursts &&
 		p.resolution() <= int64(time.Second) && p.width > int64(time.Second) {
 		add(finding.Finding{Code: finding.ShortBursts, Duration: time.Duration(p.width), Value: burst.Value})
 	}
+	// Records with the same rounded time arrive at once in a replay, and queue behind each other. That takes more than
+	// one row for each step. Half a second is a judgement of when the added wait is worth a warning.
+	const noticeableStep = time.Second / 2
 	step := p.resolution()
-	if p.replays() && float64(step)/p.speed() >= float64(time.Second/2) && len(p.rows) > int(p.length()/step) {
+	if p.replays() && float64(step)/p.speed() >= float64(noticeableStep) && len(p.rows) > int(p.length()/step) {
 		add(finding.Finding{Code: finding.RoundedTimes, Duration: time.Duration(step)})
 	}
+	// Each partition has one leader, so some brokers would lead none.
 	if d.Cluster != nil && a.partitions < len(d.Cluster.Brokers) {
 		add(finding.Finding{Code: finding.FewPartitions})
 	}
@@ -65,6 +75,8 @@ func (p *Planner) keyRisks(r *remedy) (list []finding.Finding) {
 	if r.backtest != nil && !r.backtest.Passed {
 		list = append(list, finding.Finding{Code: finding.BacktestFailed, Value: r.backtest.Utilisation})
 	}
+	// Overflow and null keys do not depend on which key is hot. For any other plan, overflow is the way out, and is
+	// named if only a permission is missing.
 	if k := p.surgingKey(); k != nil && r.overflow == nil && !r.keyless {
 		name := p.source.Keys.Name(k.key, p.source.Encoding)
 		f := finding.Finding{Code: finding.HotKeysChange, Name: name, Value: k.peak / d.ConsumerRate}
@@ -73,6 +85,7 @@ func (p *Planner) keyRisks(r *remedy) (list []finding.Finding) {
 		}
 		list = append(list, f)
 	}
+	// The table lists invented keys, which no real producer sends.
 	if r.table != nil && p.source.Origin != nil {
 		list = append(list, finding.Finding{Code: finding.SyntheticRouting})
 	}
@@ -111,6 +124,8 @@ func (p *Planner) keyMistakes() []finding.Finding {
 
 // contradiction returns the blocker for a plan that fails in its simulation, despite its calculated utilisation.
 func contradiction(simulated *bench.Result, calculated float64) finding.Finding {
+	// The two calculations disagree, and the planner cannot tell the user to trust the better one. It names the cause
+	// if the simulation has found one, because a setting may then be all that is wrong.
 	if f, found := finding.Find(simulated.Findings, finding.LocksExpire); found {
 		f.Severity = finding.Blocker
 		return f
@@ -135,21 +150,27 @@ func (p *Planner) doubts() (list []finding.Finding) {
 			add(f)
 		}
 	}
-	// This is the standard error of the load of a full partition, relative to that load.
+	// This is the standard error of the load of a full partition, relative to that load. Such a partition has 1/n of
+	// the N records, which gives √((n − 1)/N) for a binomial count. N is rate²/variance, which also allows for records
+	// of different sizes.
 	noise := math.Sqrt(float64(d.throughputBound()-1)*p.sum.variance) / p.sum.rate
 	if noise > weights.noisyError && p.source.Keys.Sampling() == nil {
 		records, _ := p.source.Keys.Total()
+		// The error falls with the square root of the records. The result is rounded up to one digit, since it is
+		// rough.
 		needed := float64(records) * square(noise/weights.wantedError)
 		magnitude := math.Pow10(int(math.Log10(needed)))
 		needed = math.Ceil(needed/magnitude) * magnitude
 		add(finding.Finding{Code: finding.NoisyPlan, Count: records, Total: int64(needed), Value: noise})
 	}
+	// The whole trace is one window, so its "peak" is only its mean.
 	if p.measured && p.width == p.covered() {
 		add(finding.Finding{Code: finding.ShortTrace, Duration: time.Duration(p.width)})
 	}
 	if bucket := time.Duration(p.bucket); bucket.Seconds() > cmp.Or(d.WindowSeconds, defaultWindow.Seconds()) {
 		add(finding.Finding{Code: finding.WideBuckets, Duration: bucket})
 	}
+	// A timeline shows a burst only for the keys that it lists. It lists no tenants, so it can hide their bursts too.
 	listsKeys := slices.ContainsFunc(p.rows, func(r traffic.Row) bool { return r.Key != otherKeys })
 	if p.capped {
 		add(finding.Finding{Code: finding.HiddenBursts, Count: traffic.MaxHotKeys})
@@ -164,6 +185,7 @@ func (p *Planner) inputFindings(plan *Proposal) []finding.Finding {
 	n := plan.Partitions
 	list := slices.Clone(p.source.Findings)
 	total, _ := p.source.Keys.Total()
+	// Keys with several tenants are harmless to other plans. Here the traffic's finding is replaced by a blocker.
 	if plan.Choice == PerTenant {
 		list = slices.DeleteFunc(list, func(f finding.Finding) bool { return f.Code == finding.SharedKeys })
 		list = append(list, p.tenantFindings()...)
@@ -171,15 +193,20 @@ func (p *Planner) inputFindings(plan *Proposal) []finding.Finding {
 
 	// Sampling noise looks like skew, and could be the only reason to change the partition count.
 	sampled, isSample := finding.Find(list, finding.SampledRecords)
+	// One in weight records was read, and the counts are as precise as those of one in effectiveWeight independent
+	// records.
 	weight, effectiveWeight := sampled.Count, sampled.Total
 	needed := weights.partitionRecords * int64(n) * effectiveWeight
 	if effectiveWeight > 1 && n != p.demand.Partitions && total < needed {
 		small := finding.Finding{Code: finding.SampleTooSmall, Severity: finding.Blocker, Count: total / weight}
+		// The suggested sample is twice the least, so that the next scan does not just miss it. If that is half of the
+		// topic or more, sampling saves little, and no size is suggested.
 		if size := 2 * needed / weight; size < total/2 {
 			small.Total = size
 		}
 		list = append(list, small)
 	}
+	// A sample can miss a few large records that hold most of the bytes, and nothing in the sample would show that.
 	if isSample && p.by == placement.Bytes {
 		list = append(list, finding.Finding{Code: finding.SampledBytes, Severity: finding.Blocker})
 	}
@@ -191,7 +218,8 @@ func (p *Planner) tenantFindings() []finding.Finding {
 	keys := p.source.Keys
 	total, _ := keys.Total()
 	shared, found := finding.Find(traffic.KeyFindings(keys), finding.SharedKeys)
-	if !found && (p.null < 0 || ofOtherTenants(keys, p.null) <= total/100) {
+	// The null key is one key in the table, so its records are all counted for one tenant.
+	if !found && (p.null < 0 || ofOtherTenants(keys, p.null) <= total/negligibleOneIn) {
 		return nil
 	}
 	shared.Code = finding.SharedKeys

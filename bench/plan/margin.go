@@ -7,6 +7,9 @@ import (
 	"github.com/keyspread/keyspread/bench/traffic"
 )
 
+// For a topic that does not exist yet, the size of the largest key is a guess, and the main risk of the plan. The
+// trials never make a key larger, so this file says how wrong the guess may be.
+
 // A KeyMargin says how wrong the guess of the largest key may be, for traffic that was generated and not recorded. Its
 // shares are of the peak rate. As the largest key grows, the next ones grow with it, as in [traffic.FitZipf].
 type KeyMargin struct {
@@ -30,7 +33,8 @@ func (p *Planner) keyMargin(c *candidate) *KeyMargin {
 	// The share can be anything from one in a million to all, so the search halves its logarithm.
 	highest := func(fits func(consumer, written float64) bool) float64 {
 		low, high := assumed, 1.0
-		for high > low*1.002 { // The result is shown with two digits.
+		const precision = 1.002 // The result is shown with two digits, which an error of 0.2% rarely changes.
+		for high > low*precision {
 			if middle := math.Sqrt(low * high); fits(withLargest(middle)) {
 				low = middle
 			} else {
@@ -63,6 +67,7 @@ func (p *Planner) growingKeys(a allocation) (assumed float64, withLargest func(s
 	}
 	keys := traffic.Largest(weights.topKeys, p.keys, rateOf)
 	partitionsOf := a.router(p.digests)
+	// rest is what the partitions hold without the largest keys. It keeps its shape, and fills what those keys leave.
 	rest := p.loads(a)[at]
 	restRate := w.total.rate
 	for _, key := range keys {
@@ -71,6 +76,8 @@ func (p *Planner) growingKeys(a allocation) (assumed float64, withLargest func(s
 	}
 
 	return rateOf(keys[0]) / p.peakRate(), func(share float64) (consumer, written float64) {
+		// If the largest key was underestimated, the next ones probably were too. Under Zipf's law, the key of rank k
+		// (from 1) has share × k^−exponent. To grow only one key would overstate the margin.
 		exponent := 0.0
 		if zipf, ok := traffic.FitZipf(p.source.Keys.Distinct(), share).(traffic.Zipf); ok {
 			exponent = zipf.S

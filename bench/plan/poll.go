@@ -13,6 +13,9 @@ import (
 	"github.com/keyspread/keyspread/partition"
 )
 
+// This file finds the consumer settings that a plan depends on. A group can have ample capacity and still fail: at one
+// second per record, Java's poll of 500 records takes longer than its max.poll.interval.ms of five minutes.
+
 // Poll holds the changes to a consumer that keep a full poll within the deadline of its library. A consumer that misses
 // the deadline is evicted before it can commit, so its successor gets the same records, and the group may never
 // recover. A field is 0 if the library's default can stay. [partition.Polling] has the names of the settings.
@@ -43,6 +46,8 @@ func (p *Planner) kafka(a allocation) *sim.Kafka {
 	if p.demand.Assignor.ServerSide() {
 		k = sim.DefaultKafka(sim.ServerSide)
 	}
+	// The simulation has the settings that the plan prescribes. With the defaults, it would show the evictions that
+	// those settings prevent, and contradict the plan.
 	polling, _ := p.polling(a)
 	poll := p.safePoll(a)
 	if poll != nil {
@@ -66,6 +71,8 @@ func (p *Planner) safePoll(a allocation) *Poll {
 		return nil
 	}
 	poll := new(Poll)
+	// The largest safe size is best, because each poll has its overhead. The sizes are round numbers, since the
+	// processing time is itself only an estimate.
 	for _, records := range []int64{500, 200, 100, 50, 20, 10, 5, 2, 1} {
 		if records >= polling.Records {
 			continue
@@ -77,6 +84,7 @@ func (p *Planner) safePoll(a allocation) *Poll {
 	}
 	// A longer interval is the last resort, because it also delays the detection of a consumer that hangs.
 	if interval := polling.Deadline; interval > 0 && p.longestPoll(1) > interval.Seconds() {
+		// A whole multiple of the default is a round number too, such as 10 or 15 minutes.
 		intervals := math.Ceil(p.longestPoll(1) / interval.Seconds())
 		poll.IntervalMS = min(int64(intervals)*interval.Milliseconds(), polling.MaxDeadline.Milliseconds())
 	}
@@ -86,6 +94,7 @@ func (p *Planner) safePoll(a allocation) *Poll {
 // longestPoll returns the seconds that a poll of so many records exceeds with the probability weights.evictionRisk.
 // A sum of exponential processing times has a gamma distribution.
 func (p *Planner) longestPoll(records int64) float64 {
+	// The mean would not do: a poll whose mean time just meets the deadline misses it about half the time.
 	n, each := p.fullPoll(records)
 	return each * distuv.Gamma{Alpha: n, Beta: 1}.Quantile(1-weights.evictionRisk)
 }
@@ -100,6 +109,7 @@ func (p *Planner) fullPoll(limit int64) (records, seconds float64) {
 	for _, hot := range p.top[:p.hotKeys()] { // A hot key can fill a poll by itself.
 		size = max(size, float64(keys.Bytes(hot.key))/float64(max(1, keys.Records(hot.key))))
 	}
+	// Large records fill a fetch before they fill a poll, so fetch.max.bytes limits their number too.
 	return min(float64(limit), math.Ceil(float64(defaults.FetchBytes)/size)), size / d.ConsumerRate
 }
 

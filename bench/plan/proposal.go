@@ -15,6 +15,9 @@ import (
 	"github.com/keyspread/keyspread/partition/deploy"
 )
 
+// This file turns the planner's remedies into the public [Advice]. The recommendation is already made, so nothing here
+// affects the ranking.
+
 // advice describes the remedies, with the best one first.
 func (p *Planner) advice(ctx context.Context, best *remedy, remedies []*remedy) (*Advice, error) {
 	d := p.demand
@@ -39,6 +42,7 @@ func (p *Planner) advice(ctx context.Context, best *remedy, remedies []*remedy) 
 		a.Need.EvenConsumers = p.evenConsumers(ctx, best.candidate)
 	}
 	if best.obstacle == "" && best.choice == Today {
+		// "Change nothing" raises two more questions: for how long, and whether a smaller group would do.
 		a.Plans[0].Headroom.ActRate = p.actRate(ctx, best.candidate)
 		a.Plans[0].Headroom.FewestConsumers = p.fewestConsumers(ctx, best.candidate)
 	}
@@ -48,6 +52,7 @@ func (p *Planner) advice(ctx context.Context, best *remedy, remedies []*remedy) 
 	if a.Binding, err = p.binding(ctx, best); err != nil {
 		return nil, err
 	}
+	// The findings come last, because a blocker withdraws much of what is set above.
 	risks := p.risks(best, a.Plans[0])
 	a.AddFindings(slices.Concat(p.inputFindings(a.Plans[0]), p.keyMistakes(), risks, p.doubts())...)
 	return a, ctx.Err()
@@ -72,6 +77,8 @@ func (p *Planner) describeTraffic(a *Advice) {
 	if origin := p.source.Origin; origin != nil {
 		a.Generated = &Generated{Users: origin.Traffic.Users, Tenants: origin.Traffic.Tenants, LostOrder: origin.LostOrder()}
 		if p.timed() {
+			// newSample may have stretched each bucket to a whole window. This is the length in the scenario's own
+			// time.
 			a.Generated.PeakSeconds = float64(p.width / p.bucket * p.source.Timeline.Width)
 		}
 	}
@@ -129,6 +136,7 @@ func (p *Planner) proposal(r *remedy) (_ *Proposal, err error) {
 	}
 	out.Loads = p.describeLoads(a)
 	out.Utilisation = out.Loads[0].Utilisation
+	// The limit is rounded up, so that a plan above Demand.Utilisation passes a check on its own traffic.
 	const shown = 1000 // Utilisations are shown to 0.1%, so a finer limit could not be told from the plan's own figure.
 	out.UtilisationLimit = max(d.Utilisation, float64(ceil(shown*max(out.Utilisation, r.written)))/shown)
 	out.HottestRate = p.highestRate(a, a.eachPartition())
@@ -158,7 +166,7 @@ func (p *Planner) evenCount() int {
 func (p *Planner) decidedBy(r *remedy) Limit {
 	d := p.demand
 	switch {
-	case r.ceiling < p.ceiling:
+	case r.ceiling < p.ceiling: // Only meetLatency lowers the ceiling of a single remedy.
 		return LatencyLimit
 	case d.fullness(0, r.written) > d.fullness(r.utilisation, 0):
 		return PartitionLimit
@@ -168,10 +176,13 @@ func (p *Planner) decidedBy(r *remedy) Limit {
 	return ConsumerLimit
 }
 
+// headroom returns what a candidate survives: more traffic, a new key and an outage.
 func (p *Planner) headroom(c *candidate) *Headroom {
-	const outage = time.Hour
+	const outage = time.Hour // The time to catch up is proportional to the outage, so an hour is easy to scale.
 	h := &Headroom{Rate: p.limitRate(c), NewKeyRate: p.roomForNewKey(c.allocation)}
 	if u := c.utilisation; u < 1 {
+		// The outage leaves u hours of work, and only the spare capacity 1 − u is free to clear it. At 80%, that takes
+		// four hours.
 		h.CatchUpSeconds = new(outage.Seconds() * u / (1 - u))
 	}
 	return h
@@ -180,8 +191,11 @@ func (p *Planner) headroom(c *candidate) *Headroom {
 // limitRate returns the rate of the topic at which a consumer or a partition of a candidate reaches its limit.
 func (r ranker) limitRate(c *candidate) float64 {
 	d := r.demand
+	// With a fixed routing, every load is proportional to the rate. Headroom is stated up to the limit and not up to
+	// 100%, because the limit is where a check begins to fail.
 	growth := 1 / d.fullness(c.utilisation, c.written)
-	if c.overflow != nil { // It cannot do better than even load.
+	if c.overflow != nil {
+		// The router diverts more as traffic grows, so the answer takes a search. It cannot do better than even load.
 		even := d.fullness(r.evenRate(c.allocation)/float64(c.threads)/d.ConsumerRate, 0)
 		growth = highestWith(min(1, growth), 1/even, func(growth float64) bool {
 			return r.overflowFullness(c.allocation, growth) <= 1
@@ -215,8 +229,9 @@ func (p *Planner) roomForNewKey(a allocation) float64 {
 			a.table[i].partitions = nil
 		}
 	}
+	// The name of the key is unknown, so it is assumed to land on the busiest consumer and the busiest partition.
 	room := min(d.ConsumerRate*float64(a.threads)-p.busiestConsumer(a), d.writeRate()-p.written(a))
-	if a.hasThreads() {
+	if a.hasThreads() { // A key can use only one thread, however much room the others have.
 		room = min(room, d.ConsumerRate)
 	}
 	return max(0, room)
@@ -247,6 +262,9 @@ func (p *Planner) oversized() *Oversized {
 		HotKey: p.hotKey(key, peak, nil), Limit: limit, Utilisation: utilisation,
 		PeakSeconds: float64(d.window()) / 1e9,
 	}
+	// A refusal should also say what happens without a change. A consumer at 300% gets three minutes of work in each
+	// minute, and so falls two minutes behind: the wait is the time × (utilisation − 1). The other keys of that
+	// consumer wait as long, which is what isolating the key would still prevent.
 	a := p.baseline()
 	window := floats.MaxIdx(p.rates(key))
 	consumers := p.owners(a)
@@ -269,6 +287,7 @@ func (p *Planner) hotKey(key int, peak float64, partitions []int) HotKey {
 func (p *Planner) churn(to allocation) (ofKeys, ofRecords *float64) {
 	var keys, records, keysMoved, recordsMoved float64
 	from := p.layoutToday
+	// Without keys today, no key has a partition to leave. A deployed routing that stays moves nothing either.
 	if from.keyless || to.deployed != nil {
 		return new(0.0), new(0.0)
 	}
@@ -328,6 +347,7 @@ func (p *Planner) deployable(o allocation) *deploy.Plan {
 			plan.Table = append(plan.Table, deploy.Route{KeyText: key, Partitions: r.partitions})
 		}
 	case o.table != nil:
+		// The file gives an isolated key its partition by its position in the list, so the list is in partition order.
 		plan.Isolated = &deploy.IsolatedKeys{Partitions: len(o.table)}
 		byPartition := func(a, b route) int { return a.partitions[0] - b.partitions[0] }
 		for _, r := range slices.SortedFunc(slices.Values(o.table), byPartition) {
@@ -358,6 +378,8 @@ func (p *Planner) brokers(a allocation) *cluster.Report {
 	} else if d.By == placement.Records {
 		scale *= cmp.Or(d.RecordBytes, 1)
 	}
+	// Brokers are limited by bytes, whatever limits the consumers, so they get an estimate of their own. The network
+	// must carry the peak, but the disks fill at the mean rate, so the report needs both.
 	t := newEstimate(s, p.digests, scale, 0)
 	totals, _ := s.totals()
 	mean := ratesOf(t.byPartition(a, totals))

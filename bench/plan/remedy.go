@@ -11,6 +11,9 @@ import (
 	"github.com/keyspread/keyspread/partition"
 )
 
+// This file takes each remedy from a ranked candidate to a verdict. Arithmetic ranks thousands of candidates, but knows
+// nothing of queues, polls or locks. So the cheapest candidate of each remedy is then confirmed in a simulation.
+
 // A Choice is a kind of remedy. Any remedy after [Threads] may also have more consumers, threads or partitions.
 type Choice string
 
@@ -77,6 +80,9 @@ type remedy struct {
 
 // choices lists the remedies that have any candidate for this topic and traffic.
 func (p *Planner) choices() []Choice {
+	// A remedy is left out if it could change nothing, such as more consumers when every partition already has its own.
+	// A remedy that could help but is forbidden stays, so that the advice can say why. PerTenant is about protection
+	// and not about capacity, so it competes only if the user asks for it.
 	d := p.demand
 	return slices.DeleteFunc(Choices(), func(c Choice) bool {
 		if !d.canFollow(c) {
@@ -105,13 +111,15 @@ func (p *Planner) choices() []Choice {
 func (p *Planner) forbids(c Choice) Obstacle {
 	d := p.demand
 	allowsReordering := d.Unordered || c == d.Choice || d.AllowReorder && !c.IgnoresOrder()
+	// Compaction keeps the latest record of a key within one partition, and a join pairs partitions of the same number.
+	// A key that moves leaves its old value or its state behind, and any change to the count or the routing moves keys.
 	grows := c == Partitions || d.To > d.Partitions
 	switch {
 	case (c == Today || c == Consumers) && d.To > d.Partitions:
 		return OtherCount
 	case d.keysMustStay() && (c.Routes() || c == NoKey || grows && d.Partitions > 0):
 		return KeysMustStay
-	case d.keysMustStay() && d.deployedRemedy() != d.keeps(c):
+	case d.keysMustStay() && d.deployedRemedy() != d.keeps(c): // To remove a routing moves keys too.
 		return KeysMustStay
 	case d.Joined && c == ShareGroup: // Any member may get a key, and only one has its state.
 		return KeysMustStay
@@ -130,10 +138,12 @@ func (c Choice) RunsOn(producer *partition.Client, consumer *partition.Library) 
 	case Overflow:
 		return producer.Library().Overflow && !producer.Explicit
 	case NoKey:
+		// Some clients send all null keys to one partition, which would be the hottest key of all.
 		return !producer.Null.Decides() && producer.Null != partition.Refused
 	case ShareGroup:
 		return consumer.Share != nil
 	case Threads:
+		// A stream thread processes each of its partitions in order, so it is a consumer of its own.
 		return consumer.Threads != partition.StreamThreads
 	}
 	return true
@@ -158,6 +168,7 @@ func (p *Planner) remedies(ctx context.Context, review bool) (list []*remedy, er
 	bound := math.Inf(1)
 	for _, r := range slices.SortedStableFunc(slices.Values(list), cheaperFirst) {
 		charted := review && r.choice.treatsHotKeys()
+		// Simulations take most of the time. Today is always simulated, because every plan is compared with it.
 		if r.obstacle != "" && r.choice != Today && !charted && r.candidate != nil && r.cost >= bound {
 			continue
 		}
@@ -209,9 +220,12 @@ func (p *Planner) size(ctx context.Context, choice Choice) *remedy {
 	return r
 }
 
+// whyNoSize returns the obstacle of a remedy that has no candidate. The two obstacles lead to different actions: more
+// capacity helps an overload, but no number of consumers helps a key that is too large for one.
 func (p *Planner) whyNoSize(choice Choice) Obstacle {
 	key, utilisation, _ := p.largestKeyLoad()
 	remedy := p.demand.remedyOf(choice)
+	// Salting and overflow never move records without a key, even if the client sends them all to one partition.
 	canSplit := remedy.IgnoresOrder() || remedy.Reorders() && key != p.null
 	if utilisation > 1 && !canSplit {
 		return KeyTooLarge
@@ -239,6 +253,7 @@ func (p *Planner) confirm(ctx context.Context, r *remedy, bound float64) (err er
 		return nil
 	}
 	fast := true
+	// An overloaded candidate is here only to be shown. Its queues grow without end, so it meets no latency target.
 	if p.fits(r.candidate) {
 		if fast, err = p.meetLatency(ctx, r, bound); err != nil {
 			return err
@@ -264,15 +279,18 @@ func (p *Planner) meetLatency(ctx context.Context, r *remedy, bound float64) (bo
 	if err != nil || met || r.cost >= bound {
 		return met, err
 	}
+	// No size helps if the clients and the network, or the processing time alone, already miss the target.
 	if lowest := max(p.idleP99, p.demand.processingP99()); lowest*weights.latencyMargin > p.demand.LatencyP99Seconds {
 		return false, nil
 	}
+	// The bisection is over the utilisation, because the candidates differ in three sizes and have no order of their
+	// own. Each step ranks them again under a lower ceiling, so the result is still the cheapest of its kind.
 	calmer := p.ranker
 	low, high := 0.0, p.ceiling
 	for range weights.latencyHalves {
 		calmer.ceiling = (low + high) / 2
 		c := calmer.cheapest(ctx, r.choice, math.Inf(1))
-		if c == nil {
+		if c == nil { // No candidate is this calm, so only a higher ceiling can give one.
 			low = calmer.ceiling
 			continue
 		}
@@ -294,6 +312,8 @@ func (p *Planner) meetLatency(ctx context.Context, r *remedy, bound float64) (bo
 
 // keepsOrder reports whether the records of every key stay in order.
 func (p *Planner) keepsOrder(c Choice) bool {
+	// Pools are selected by tenant, so a key that two tenants use is on two partitions. A client that ignores keys has
+	// never kept their order.
 	sharedKeys := c == PerTenant && finding.Has(p.tenantFindings(), finding.SharedKeys)
 	return !p.demand.remedyOf(c).Reorders() && !sharedKeys && !p.source.Client.IgnoresKey()
 }

@@ -23,6 +23,7 @@ const usualCommitInterval = 5 * time.Second
 
 // beforeGrowth returns a ranker for today's rate.
 func (p *Planner) beforeGrowth() ranker {
+	// The rates are part of the estimate, so this takes a new estimate, and not only a changed demand.
 	if p.demand.growth() == 1 {
 		return p.ranker
 	}
@@ -62,6 +63,8 @@ func (p *Planner) startingGroup(ctx context.Context, now ranker, plan *remedy) *
 		ceiling = max(ceiling, d.consumerLimit()/d.ConsumerRate)
 	}
 	a, lowest := plan.allocation, math.Inf(1)
+	// The topic and the routing stay those of the plan, so that only the group has to grow later. In a share group, the
+	// size to vary is the number of members for each partition.
 	size := &a.consumers
 	if a.shared {
 		size = &a.threads
@@ -70,6 +73,7 @@ func (p *Planner) startingGroup(ctx context.Context, now ranker, plan *remedy) *
 		if a.members() < min(d.fewestConsumers(), plan.members()) {
 			break
 		}
+		// A still smaller group may fit, because the assignment changes with the size. So the search goes on.
 		if now.utilisation(a) > ceiling*(1+roundingSlack) {
 			continue
 		}
@@ -83,9 +87,12 @@ func (p *Planner) startingGroup(ctx context.Context, now ranker, plan *remedy) *
 // startingSizes limits the groups that startingGroup tries. Two neighbours then differ by at most 1% of the plan's group.
 const startingSizes = 100
 
-// drain returns the estimate for today's topic, whose backlog one group has left and another, no smaller one clears.
+// drain estimates how long today's topic takes to empty. The group today has built the backlog. The group draining
+// clears it, and may already be the plan's larger one.
 func (r ranker) drain(today, draining allocation) *Drain {
-	// A queue that is nearly full has no steady length. It is counted as at 95%, and as a backlog only above 100%.
+	// The formula below grows without limit towards 100%, which a real queue would take very long to follow. So a
+	// fuller queue is counted as at 95%, or 20 times the processing time, and as a backlog only above 100%. The value
+	// is a judgement, and can understate the wait after a long time just below 100%.
 	const busiestQueue = 0.95
 	u := r.utilisation(draining)
 	// In an M/M/1 queue, the time until a record is done is exponential too, and 1/(1-u) times the processing time.

@@ -24,24 +24,39 @@ import (
 	"github.com/keyspread/keyspread/partition/deploy"
 )
 
-// These constants set the number of records in a simulation of constant traffic.
+// This file turns an allocation into an experiment of package bench. The planner has no model of latency or reordering
+// of its own, so a saved plan gives the same figures when it is simulated again.
+
+// These constants set the number of records in a simulation of constant traffic. They are judgements between noise and
+// the time that the user waits, since every row of the table is simulated.
 const (
-	simulatedPerConsumer = 5000
-	minSimulatedRecords  = 200_000
-	maxSimulatedRecords  = 1_000_000
+	simulatedPerConsumer = 5000      // The utilisation of a consumer then has an error of √(2/5000), or 2%.
+	minSimulatedRecords  = 200_000   // About 2,000 records are then above the p99.
+	maxSimulatedRecords  = 1_000_000 // This limits the time for groups of over 200 consumers.
 )
+
+// warmupOneIn makes the first tenth of a run its warm-up, which does not count. Queues start empty, so the first
+// records have too low a latency. The value is a judgement: a longer warm-up leaves fewer records to measure.
+const warmupOneIn = 10
+
+// longestRun keeps a run of very slow traffic well within the longest duration that the simulator accepts.
+const longestRun = traffic.MaxDuration / 2
 
 // meetsLatency reports whether an allocation meets the latency target with a margin for the noise of a simulation.
 func (p *Planner) meetsLatency(ctx context.Context, a allocation) (bool, error) {
 	if p.demand.LatencyP99Seconds == 0 {
 		return true, nil
 	}
+	// The search keeps the first size that passes, and so favours a lucky run. Every run must therefore pass. The seeds
+	// are fixed, so that the caller's seed cannot change the size.
 	for seed := range uint64(weights.latencyRuns) {
 		r, err := p.simulate(ctx, a, searchSeed+seed)
 		if err != nil || p99(r)*weights.latencyMargin > p.demand.LatencyP99Seconds {
 			return false, err
 		}
-		if r.Records >= maxSimulatedRecords*3/4 {
+		// A run of the greatest length need not count exactly that many records, so three quarters are enough.
+		const longRun = maxSimulatedRecords * 3 / 4
+		if r.Records >= longRun {
 			break // One long run is as precise as several short ones.
 		}
 	}
@@ -57,6 +72,7 @@ func (p *Planner) findIdleLatency(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	// With the fastest consumers that the simulator allows, only the time of the clients and the network remains.
 	_, e.Group.Service.Rate = p.demand.consumerRates()
 	r, err := run(ctx, e)
 	if err != nil {
@@ -77,15 +93,19 @@ func (p *Planner) contradicts(r *bench.Result, c *candidate) bool {
 	}
 	// The highest of n normal values is about √(2 ln n) standard deviations above the mean, and rarely one more.
 	members := float64(c.members())
-	deviations := max(3, 1+math.Sqrt(2*math.Log(members)))
+	const fewestDeviations = 3 // The formula is too low for a small group, and a false alarm withdraws a good plan.
+	deviations := max(fewestDeviations, 1+math.Sqrt(2*math.Log(members)))
 	tolerance := deviations * math.Sqrt(variance*members/float64(max(1, r.Records)))
 	if c.overflow != nil { // The router starts without any history.
 		tolerance += c.overflow.Decay.Seconds() / r.DurationSeconds
 	}
+	// The simulation can show what the arithmetic leaves out, such as fetches that are too small, evictions and expired
+	// locks. A utilisation above the calculated one is a contradiction only if it is also an overload.
 	overloaded := r.MeanUtilisation > max(1, c.utilisation*(1+tolerance))
 	return overloaded || r.Highest("evictions") > 0 || finding.Has(r.Findings, finding.LocksExpire)
 }
 
+// p99 returns the p99 latency of a result in seconds, or 0 if the result has none.
 func p99(r *bench.Result) float64 { return *cmp.Or(r.LatencyP99Seconds, new(0.0)) }
 
 // speed returns the factor by which a replay must be faster than the trace.
@@ -99,15 +119,19 @@ func (p *Planner) unit() float64 {
 	return 1
 }
 
-// replays reports whether the trace is replayed. A sample is not, because its bursts would shrink as it is sped up to the
-// stated rate, and aggregated rows cannot be. Slowing a trace down much would turn
-// the producer's batches into bursts. One stray timestamp, such as 0, can make a trace too long for the simulator.
+// replays reports whether a simulation sends the recorded records, and not constant traffic. A replay is better where
+// it is possible, because it has the real bursts.
 func (p *Planner) replays() bool {
-	if !p.measured || !p.timed() || p.speed() < 0.5 || p.aggregated() {
+	// A sample is not replayed, because its bursts would shrink as it is sped up to the stated rate. Aggregated rows
+	// have no arrival times. Slowing a trace down much would turn the producer's batches into bursts; half its speed is
+	// a judgement of how much.
+	const slowest = 0.5
+	if !p.measured || !p.timed() || p.speed() < slowest || p.aggregated() {
 		return false
 	}
+	// One stray timestamp, such as 0, can make a trace too long for the simulator.
 	length := float64(p.rows[len(p.rows)-1].Time) - float64(p.rows[0].Time)
-	if length/min(1, p.speed()) >= float64(traffic.MaxDuration/2) {
+	if length/min(1, p.speed()) >= float64(longestRun) {
 		return false
 	}
 	return slices.ContainsFunc(p.rows, func(r traffic.Row) bool { return int(r.Key) != p.null })
@@ -121,6 +145,8 @@ func (a allocation) id(seed uint64) string {
 
 // simulate runs the experiment of an allocation.
 func (p *Planner) simulate(ctx context.Context, a allocation, seed uint64) (*bench.Result, error) {
+	// The latency search, the table and a review often ask for the same run. The id does not describe the pools of
+	// tenants, so those runs are not kept.
 	id := a.id(seed)
 	if r := p.simulated[id]; r != nil && a.tenants == nil {
 		return r, nil
@@ -140,9 +166,10 @@ func (p *Planner) simulate(ctx context.Context, a allocation, seed uint64) (*ben
 // Poisson arrivals at the key rates of the plan's worst window.
 func (p *Planner) experimentFor(a allocation, seed uint64) (*bench.Experiment, error) {
 	if p.replays() {
-		speed := math.Round(p.speed()*1e6) / 1e6
+		speed := math.Round(p.speed()*1e6) / 1e6 // Rounding error must not turn a speed of 1 into 0.9999999.
 		e := p.experiment(a, &traffic.Traffic{Keys: p.source.Keys, Trace: p.rows, Speed: speed}, seed)
-		e.Warmup = min(a.settling(), e.Traffic.Length()/10)
+		// Only a router needs a warm-up here, and a short one, because the start of a trace may hold its peak.
+		e.Warmup = min(a.settling(), e.Traffic.Length()/warmupOneIn)
 		return e, nil
 	}
 	t, err := p.trafficOf(p.decidingWindow(a))
@@ -152,9 +179,9 @@ func (p *Planner) experimentFor(a allocation, seed uint64) (*bench.Experiment, e
 	records := min(max(simulatedPerConsumer*float64(a.members()), minSimulatedRecords), maxSimulatedRecords)
 	// The router must settle within half of a run, which may be twice as long for that.
 	records = max(records, 2*min(a.settling().Seconds()*t.Rate, maxSimulatedRecords))
-	t.Duration = time.Duration(math.Ceil(min(records/t.Rate*1e9, float64(traffic.MaxDuration/2))))
+	t.Duration = time.Duration(math.Ceil(min(records/t.Rate*1e9, float64(longestRun))))
 	e := p.experiment(a, t, seed)
-	e.Warmup = min(max(t.Duration/10, a.settling()), t.Duration/2) // The queues start empty.
+	e.Warmup = min(max(t.Duration/warmupOneIn, a.settling()), t.Duration/2) // At least half of the run counts.
 	return e, nil
 }
 
@@ -167,14 +194,15 @@ func (a allocation) settling() time.Duration {
 	return decaysToSettle * a.overflow.Decay
 }
 
-// decidingWindow returns the window that gives an allocation its utilisation. A router that splits keys makes that
-// about the same in all busy windows, so there it also counts how much plain hashing would leave it to do. Otherwise
-// the simulation could miss the time in which records lose their order.
+// decidingWindow returns the window that gives an allocation its utilisation.
 func (p *Planner) decidingWindow(a allocation) *window {
 	if len(p.windows) == 1 {
 		return p.windows[0]
 	}
 	partitionsOf := a.router(p.digests)
+	// A router that splits keys makes the utilisation about the same in all busy windows. The simulation could then
+	// miss the time in which records lose their order. So for such a router, the score of a window also includes the
+	// utilisation under plain hashing, which shows how much the router has to do.
 	splits := a.overflow != nil || !a.keyless && len(p.top) > 0 && len(partitionsOf(p.top[0].key)) > 1
 	var hashed [][]float64
 	if splits {
@@ -198,6 +226,7 @@ func (p *Planner) decidingWindow(a allocation) *window {
 
 // worstWindow returns the window in which the busiest partitions of the allocations have the highest sum.
 func (p *Planner) worstWindow(allocations ...allocation) *window {
+	// A comparison must send the same traffic through every allocation, so one window has to serve them all.
 	highest := make([]float64, len(p.windows))
 	for _, a := range allocations {
 		for i, rates := range p.partitionRates(a) {
@@ -224,10 +253,12 @@ func (p *Planner) trafficOf(w *window) (*traffic.Traffic, error) {
 func (p *Planner) keysOf(w *window) (_ *partition.KeyTable, rate float64, err error) {
 	keys := p.source.Keys
 	records, size := keys.Total()
+	// Every window has the same shares, so the input's own table serves, and only the rate differs.
 	if !p.bursty {
 		return keys, w.total.rate / p.unit() * float64(records) / float64(p.by.Of(records, size)), nil
 	}
-	const precision = 1e9 // records in the table at the peak rate
+	// A table holds whole records. With so many at the peak rate, rounding changes no share that matters.
+	const precision = 1e9
 	table, tenants := new(partition.KeyTable), make([]string, keys.Len())
 	for key := range tenants {
 		tenants[key] = keys.Tenant(key)
@@ -236,6 +267,7 @@ func (p *Planner) keysOf(w *window) (_ *partition.KeyTable, rate float64, err er
 	table.SetTenants(tenants)
 	for key := range keys.Len() {
 		count, bytes := keys.Records(key), keys.Bytes(key)
+		// Records and bytes are scaled by the same factor, so that each key keeps the size of its records.
 		factor := p.loadOf(key, w).rate / p.unit() / float64(max(1, p.by.Of(count, bytes)))
 		rate += factor * float64(count)
 		factor *= precision / p.demand.recordRate()
@@ -260,6 +292,8 @@ func (p *Planner) experiment(a allocation, t *traffic.Traffic, seed uint64) *ben
 	if a.deployed != nil {
 		t = withRouted(t, a.deployed)
 	}
+	// The user gives only a mean processing time. Exponential times need no second parameter, and give longer queues
+	// than constant times would.
 	e := &bench.Experiment{
 		Traffic: t,
 		Topic:   partition.Topic{Client: p.source.Client, Encoding: p.source.Encoding, Partitions: a.partitions},
@@ -283,10 +317,13 @@ func (p *Planner) experiment(a allocation, t *traffic.Traffic, seed uint64) *ben
 	return e
 }
 
-// Runner simulates an experiment once, as the planner does. With it, [Proposal.Experiment] gives the plan's own figures.
+// Runner simulates an experiment once, as the planner does. With it, [Proposal.Experiment] gives the plan's own
+// figures. It leaves out the further timings and the baselines for tenants, each of which would be another run for
+// every row.
 func Runner() bench.Runner { return bench.Runner{SkipBaselines: true, MaxTimings: 1} }
 
-// manyKeys is the size from which setting up the keys of a simulation takes more time and memory than its records.
+// manyKeys is the size from which setting up the keys of a simulation takes more time and memory than its records. It
+// is rough. From this size, the planner collects garbage between runs, and a review merges small keys.
 const manyKeys = 100_000
 
 func run(ctx context.Context, e *bench.Experiment) (*bench.Result, error) {
@@ -309,7 +346,9 @@ func (p *Planner) setStrategy(e *bench.Experiment, a allocation) {
 	switch o := a.overflow; {
 	case a.shared:
 		s = &strategy.ShareGroup{Consumers: a.members()}
-	case a.keyless && p.source.Client.Null == partition.Sticky: // These two keep the keys, to count the lost order.
+	case a.keyless && p.source.Client.Null == partition.Sticky:
+		// Real producers would send null keys. These two strategies spread records in the same way but keep the keys,
+		// so that the simulation can count the lost order.
 		s = &strategy.Sticky{}
 	case a.keyless:
 		s = &strategy.RoundRobin{}
@@ -376,6 +415,8 @@ func tableStrategy(topic *partition.Topic, routes []deploy.Route) *strategy.Load
 	return s
 }
 
+// tenantStrategy gives each tenant its own partitions. The quotas, which are at least each tenant's planned peak, are
+// not simulated.
 func tenantStrategy(tenants map[string]deploy.TenantPlan) *strategy.Tiered {
 	s := new(strategy.Tiered)
 	for _, name := range slices.Sorted(maps.Keys(tenants)) {

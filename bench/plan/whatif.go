@@ -11,6 +11,8 @@ import (
 
 // faster returns how fast today's consumers must become, or nil if that is not what today's topic lacks.
 func (p *Planner) faster() *Faster {
+	// Teams often cure lag by making the consumer faster, which unlike added partitions can be undone. So the advice
+	// always gives that a size. It is no help if a partition is over its write limit.
 	d := p.demand
 	if d.Partitions == 0 {
 		return nil
@@ -25,6 +27,7 @@ func (p *Planner) faster() *Faster {
 		key = p.busiestKey(today)
 	}
 	f.KeyUtilisation = key / d.ConsumerRate
+	// Threads are an answer only if the largest key fits into one of them.
 	if d.PerThread && !today.shared && f.KeyUtilisation <= p.ceiling {
 		f.Threads = ceil(f.Factor * float64(today.threads))
 	}
@@ -85,9 +88,12 @@ var relaxations = []relaxation{
 // binding returns the first limit without which there would be a plan. If the recommendation adds partitions that the
 // user has not asked for, it returns the first default without which the cheapest plan would not. It may return nil.
 func (p *Planner) binding(ctx context.Context, best *remedy) (*Binding, error) {
+	// "No plan fits" is of little use without the limit to change. The limits interact, so the only sure way to find
+	// that one is to lift each in turn, and rank again.
 	d := p.demand
 	refused := best.obstacle != ""
 	grows := func(c *candidate) bool { return d.Partitions > 0 && d.To == 0 && c.partitions > d.Partitions }
+	// A plan that failed in its simulation already names its cause.
 	if !refused && !grows(best.candidate) || best.obstacle == TooSlow || best.obstacle == Contradicted {
 		return nil, nil
 	}
@@ -105,6 +111,7 @@ func (p *Planner) binding(ctx context.Context, best *remedy) (*Binding, error) {
 		if c == nil || !refused && grows(c) {
 			continue
 		}
+		// The user will act on this plan too, so it must pass the same simulation as a recommendation.
 		r := &remedy{choice: c.choice, candidate: c, ceiling: relaxed.ceiling}
 		if err := relaxed.confirm(ctx, r, math.Inf(1)); err != nil {
 			return nil, err
@@ -120,6 +127,9 @@ func (p *Planner) binding(ctx context.Context, best *remedy) (*Binding, error) {
 // evenConsumers returns the group of the cheapest plan for evenly spread keys, if the best candidate needs several
 // times as many. Otherwise it returns 0.
 func (p *Planner) evenConsumers(ctx context.Context, best *candidate) int {
+	// A plan can fit and still be absurd, with hundreds of consumers that mostly idle so that the largest keys stay
+	// apart. A finer key is then the better cure. The comparison is with a ranked plan and not with the formula, so
+	// that today's group and the user's limits count on both sides.
 	even := p.ranker
 	even.evenKeys = true
 	plain := slices.DeleteFunc(p.allowed(), func(c Choice) bool { return c.Routes() || c.IgnoresOrder() })
@@ -136,6 +146,8 @@ func (p *Planner) actRate(ctx context.Context, today *candidate) float64 {
 	if p.costs(today).Excess == 0 {
 		return 0
 	}
+	// The cost of staying rises with the rate, until a change is worth its effort. That is at the latest where a
+	// consumer or a partition is full.
 	full := min(p.ceiling/today.utilisation, 1/today.written)
 	growth := highestWith(1, full, func(growth float64) bool {
 		grown := p.with(func(d *Demand) { // More traffic is the same as less capacity.
@@ -151,7 +163,9 @@ func (p *Planner) actRate(ctx context.Context, today *candidate) float64 {
 
 // fewestConsumers returns the cheapest group for today's topic if it could shrink, or 0 if that is not smaller.
 func (p *Planner) fewestConsumers(ctx context.Context, today *candidate) int {
-	if p.demand.LatencyP99Seconds > 0 || today.shared { // Only a simulation could tell.
+	// A plan never shrinks a group, but it can mention that a smaller one would do. With a latency target or a share
+	// group, only a simulation could tell.
+	if p.demand.LatencyP99Seconds > 0 || today.shared {
 		return 0
 	}
 	fromOne := p.with(func(d *Demand) { d.Consumers = 1 })
