@@ -17,6 +17,9 @@ import (
 	"github.com/keyspread/keyspread/salting"
 )
 
+// This file judges a saved plan under later traffic. It uses the planner's own estimate and loads, so that a check and
+// a plan cannot disagree about the same traffic. It reads only what survives in a plan file.
+
 // A Load is what some traffic does to a plan. Rates are per second, in the unit of the plan's demand.
 type Load struct {
 	Utilisation float64 // of the busiest consumer, in its worst window
@@ -51,6 +54,7 @@ func (a *Advice) Apply(t *traffic.Traffic, topic partition.Topic) (*Load, error)
 		return nil, err
 	}
 	best := a.Plans[0]
+	// A plan that was accepted above the limit would otherwise fail its first check, on unchanged traffic.
 	p.demand.Utilisation = max(p.demand.Utilisation, best.UtilisationLimit)
 	d := p.demand
 	result := &Load{
@@ -60,6 +64,8 @@ func (a *Advice) Apply(t *traffic.Traffic, topic partition.Topic) (*Load, error)
 	}
 	result.OneKey = alloc.hasThreads() && alloc.overflow == nil &&
 		p.busiestKey(alloc) > p.busiestConsumer(alloc)/float64(alloc.threads)
+	// A plan is often just below its limit, so another sample of the same traffic exceeds that by chance. A check that
+	// failed then would soon be ignored. An overload is never excused.
 	result.Fits = result.Utilisation <= 1+roundingSlack && p.withinError(alloc)
 	if f, hidden := p.hiddenPeak(d.window()); hidden && !p.measured {
 		if a.measured() { // The planner would not take a rate from these times either.
@@ -86,10 +92,12 @@ func (a *Advice) ConsumersFor(t *traffic.Traffic, topic partition.Topic, consume
 	if err != nil {
 		return 0, err
 	}
+	// The other group shares only the topic and its producers with the plan. It is taken to have plain consumers.
 	alloc.shared = false
 	alloc.threads = 1
 	limit := consumerRate * max(a.Need.ConsumerRate/a.Demand.ConsumerRate, a.Plans[0].Utilisation) * (1 + roundingSlack)
 	fewest := max(today, ceil(p.peakRate()/limit))
+	// A bisection would not do: one more consumer changes the assignment, and can put two hot partitions together.
 	for n := min(fewest, alloc.partitions); n <= alloc.partitions; n++ {
 		alloc.consumers = n
 		if p.busiestConsumer(alloc) <= limit {
@@ -108,6 +116,8 @@ func (a *Advice) Experiment(t *traffic.Traffic, topic partition.Topic) (*bench.E
 	}
 	d := a.savedDemand()
 	if a.measured() {
+		// The saved demand has the rate that was measured. If that were stated, the trace would count as a sample, and
+		// would not be replayed.
 		d.Rate = 0
 	}
 	p, err := New(cmp.Or(t, assumedTraffic()), topic.Resized(0), d)
@@ -147,6 +157,7 @@ func (a *Advice) deploy(t *traffic.Traffic, topic partition.Topic) (p *Planner, 
 	if err := a.checkDeployable(); err != nil {
 		return nil, alloc, err
 	}
+	// The topic is given without partitions, because the count comes from the plan.
 	if p, err = a.plannerForLater(t, topic.Resized(0)); err != nil {
 		return nil, alloc, err
 	}
@@ -190,6 +201,7 @@ func (a *Advice) plannerForLater(t *traffic.Traffic, topic partition.Topic) (*Pl
 // laterRate returns a planner for the traffic's own rate if the plan also took its rate from times. Otherwise it
 // returns the stated rate, raised in proportion if the traffic is busier than both that rate and the planned trace.
 func (a *Advice) laterRate(t *traffic.Traffic, topic partition.Topic) (recorded *Planner, rate float64) {
+	// Later traffic may be a sample, and a quiet sample would hide an overload. So a stated rate is never lowered.
 	stated, own := a.Demand.Rate, a.savedDemand()
 	own.Rate, own.GrowthPerYear = 0, 0
 	p, err := New(t, topic, own)
@@ -199,6 +211,8 @@ func (a *Advice) laterRate(t *traffic.Traffic, topic partition.Topic) (recorded 
 	case a.measured():
 		return p, 0
 	}
+	// For example, a plan for 5,000/s meets a trace of 6,000/s, and is judged at 6,000/s. But if it was planned from a
+	// trace of 6,000/s, the user has chosen to scale that down, and only a busier trace is news.
 	expected := max(stated, cmp.Or(a.Window, new(Window)).Rate)
 	return nil, stated * max(1, p.demand.Rate/expected)
 }
@@ -213,6 +227,8 @@ func deployed(routing *deploy.Plan, n int, keys *partition.KeyTable) (a allocati
 		return a, nil
 	}
 	a.deployed = routing
+	// Overflow gives no key a fixed place, so its loads must be calculated as in a plan. Every other routing is asked
+	// where it sends each key, with the code that producers run.
 	if o := routing.Overflow; o != nil {
 		a.overflow = &salting.Overflow{
 			KeyRate: o.KeyRate, PartitionRate: o.PartitionRate, Decay: time.Duration(o.DecaySeconds * 1e9),
@@ -234,22 +250,28 @@ func (r ranker) partitionLimit(a allocation) float64 {
 
 // withinError reports whether every load is less than three standard deviations above its limit.
 func (r ranker) withinError(a allocation) bool {
+	// Chance alone takes a load three standard deviations above its mean about once in 740 samples. With two, a healthy
+	// topic at its limit would fail once in 44. With more, a real rise would be noticed later.
+	const deviations = 3
 	d := r.demand
 	within := func(rate, variance, limit float64) bool {
+		// Without the cap, a tiny sample would excuse any load.
 		deviation := min(math.Sqrt(max(0, variance)), weights.maxSamplingError*limit)
-		return rate <= limit*(1+roundingSlack)+3*deviation
+		return rate <= limit*(1+roundingSlack)+deviations*deviation
 	}
 	consumers, partitions := r.owners(a), a.eachPartition()
 	if !within(r.highestRate(a, consumers), r.busiestVariance(a, consumers), d.consumerLimit()*float64(a.threads)) ||
 		!within(r.highestRate(a, partitions), r.busiestVariance(a, partitions), r.partitionLimit(a)) {
 		return false
 	}
+	// The variances above are for records. The load in bytes gets a fixed allowance instead.
 	if r.inBytes != nil && r.written(a) > d.writeLimit()*(1+weights.maxSamplingError) {
 		return false
 	}
 	if !a.hasThreads() || len(r.top) == 0 {
 		return true
 	}
+	// With threads, the consumer may have room while the thread of the largest key has none.
 	largest := r.loadOf(r.top[0].key, r.windows[floats.MaxIdx(r.top[0].rates)])
 	return within(r.busiestKey(a), largest.variance, d.consumerLimit())
 }
@@ -262,7 +284,9 @@ func (r ranker) busiestVariance(a allocation, o owners) float64 {
 			if l.rate <= busiest.rate {
 				continue
 			}
-			if !r.measured { // The total rate is given, so only the shares vary. This is the variance of a ratio.
+			if !r.measured {
+				// The total rate is given, so only the shares vary. For a part X with the share s of a total T, the
+				// variance is that of X − sT, which is Var X − 2s Var X + s² Var T (the delta method for a ratio).
 				share := l.rate / r.demand.designRate()
 				l.variance += share * (share*r.windows[i].total.variance - 2*l.variance)
 			}
@@ -304,9 +328,13 @@ func Bursts(
 	if f, hidden := s.hiddenPeak(int64(defaultWindow)); hidden {
 		doubts = append(doubts, f)
 	}
+	// A share from few records is high by chance, so the windows are widened until the busiest has enough of them.
+	// Others count if they have half as many: a burst need not come at the peak. The half is a judgement, and a lower
+	// part would report more chance bursts.
 	const perPartition = 50 // records, so that the share of a partition has an error of under 15%
 	enough := max(weights.windowRecords, float64(perPartition*n))
 	s.widen(enough)
+	// At night, one key can have most of very little traffic. That harms nobody, so a burst must reach this amount.
 	meanAtPeak := s.peak() / float64(n)
 	t := newEstimate(s, partition.NewDigests(source.Keys, source.Client.ForEncoding(source.Encoding)), 1, meanAtPeak)
 	a, err := deployed(routing, n, source.Keys)
@@ -325,6 +353,7 @@ func Bursts(
 		for _, r := range s.rows[w.from:w.to] {
 			count += float64(r.Records)
 		}
+		// The shares are of the keyed load, so the records that the client spreads evenly are taken out again.
 		if s.null >= 0 && !t.digests.Rule(s.null).Decides() {
 			floats.AddConst(-t.loadOf(s.null, w).rate/float64(a.hashed), loads[:a.hashed])
 		}
@@ -351,7 +380,8 @@ func Bursts(
 // partitionBurst finds a burst of many keys on one partition, each of which is too small to stand out. A window
 // counts if it has minRecords, and minAmount on that partition.
 func (t *estimate) partitionBurst(a allocation, minRecords, minAmount float64) (highest Burst) {
-	// In this sample, each partition is a key. One more key stands for the records that are salted.
+	// In this sample, each partition is a key, so that the test for the bursts of keys finds those of partitions. One
+	// more key stands for the records that are salted.
 	s := sample{keys: a.partitions + 1, null: -1, by: t.by, width: t.width, rows: make(traffic.Trace, 0, len(t.rows))}
 	partitionsOf := a.router(t.digests)
 	for _, r := range t.rows {

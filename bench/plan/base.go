@@ -11,6 +11,9 @@ import (
 	"github.com/keyspread/keyspread/partition/deploy"
 )
 
+// This file lets a plan start from an earlier one. Otherwise "today" would always be plain hashing, and a topic whose
+// first hot key is already pinned would be judged by a load that it no longer has.
+
 // A Deployment is what an earlier plan has put in place, apart from the sizes of the topic and the group.
 type Deployment struct {
 	// Remedy is a routing, [NoKey] or [ShareGroup]. It is empty for plain hashing and an ordinary group.
@@ -35,8 +38,10 @@ func (a *Advice) Deployed() (Demand, error) {
 		d.Base.HorizonRate = d.designRate()
 	}
 	d.Partitions = a.Routing.Partitions
+	// A plan with growth starts with the smaller group, so that is the one which runs.
 	d.Consumers = cmp.Or(best.ConsumersToday, best.Consumers)
 	d.Threads = best.Threads
+	// These two were requests for the earlier plan, and have been met. Kept, they would rule out every other remedy.
 	d.To = 0
 	d.Choice = ""
 	if remedy == PerTenant { // Quotas are a requirement, and no other remedy would bring them.
@@ -101,6 +106,7 @@ func (d *Demand) shortenHorizon() {
 	if d.Base == nil || d.Base.HorizonRate == 0 || d.GrowthPerYear <= 0 {
 		return
 	}
+	// This solves Rate × (1 + GrowthPerYear)^left = HorizonRate.
 	left := math.Log(d.Base.HorizonRate/d.Rate) / math.Log1p(d.GrowthPerYear)
 	d.HorizonYears = min(max(0, left), d.HorizonYears)
 }
@@ -118,6 +124,7 @@ func layoutToday(d *Demand, s source) (allocation, error) {
 	if d.Base == nil {
 		return keyHash(d.Partitions), nil
 	}
+	// A routing names partitions and relies on one client's hash, so on another topic it would give false loads.
 	switch routing := d.Base.Routing; {
 	case routing.Partitions != d.Partitions:
 		return allocation{}, finding.Conflict("partitions", "base", "remove one of them",
@@ -146,6 +153,7 @@ func (p *Planner) today() allocation {
 	a.consumers = d.groupToday()
 	a.threads = d.threadsToday()
 	if a.shared {
+		// See members for how an allocation describes a share group.
 		a.consumers = a.partitions
 		a.threads = max(1, d.Consumers/a.partitions)
 	}

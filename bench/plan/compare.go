@@ -16,6 +16,10 @@ import (
 	"github.com/keyspread/keyspread/partition"
 )
 
+// This file builds an experiment for a user who has only an input, and wants to see hashing, salting and isolation side
+// by side. Nothing here is ranked by cost. The parameters are chosen to be fair to each strategy, because salting that
+// loses for having too few salts would teach the wrong thing.
+
 // unchanged returns plain hashing on n partitions, with today's group.
 func (p *Planner) unchanged(n int) allocation {
 	a := withGroup(n, min(n, cmp.Or(p.demand.Consumers, p.demand.groupToday(), n)))
@@ -41,14 +45,22 @@ type Comparison struct {
 	OneWindow bool
 }
 
-// These constants set the length of a comparison.
+// These constants set the length of a comparison. They are judgements: more records give steadier latencies, and make
+// the user wait longer.
 const (
 	comparedRecords     = 400_000 // the aim for constant traffic
 	comparedSeconds     = 60      // the length if the aim would take longer
-	comparedPerConsumer = 2000    // the minimum per fully loaded consumer, which limits the noise
+	comparedPerConsumer = 2000    // the minimum per fully loaded consumer; its utilisation then has an error of 3%
 	maxComparedRecords  = 1e6     // the limit for constant traffic, which bounds the memory for a backlog
-	maxReplayedRecords  = 2e6
+	maxReplayedRecords  = 2e6     // a longer trace is reduced to its worst window
 )
+
+// rateDigits is the number of significant digits in the rate or speed of a comparison. People read these values in a
+// scenario, and further digits would change a load by only a few millionths.
+const rateDigits = 6
+
+// readableDigits is the same for a duration, a factor or a quota, whose exact value is a free choice.
+const readableDigits = 2
 
 // Compare returns an experiment that sends the traffic through key hashing, salting and isolation on n partitions.
 // It replays a trace that has all records of the topic, and otherwise sends the peak traffic at a constant rate.
@@ -70,10 +82,11 @@ func (p *Planner) Compare(n int) (*Comparison, error) {
 	c := &Comparison{Experiment: p.experiment(hashed, t, cmp.Or(p.demand.Seed, 1)), OneWindow: p.bursty && !replay}
 	c.Kafka = nil // The comparison is about keys, and assumes no other settings than Kafka's.
 	if !replay {
-		c.Warmup = t.Duration / 10 // A router that learns the traffic would otherwise look worse than in a plan.
+		c.Warmup = t.Duration / warmupOneIn // A router that learns would otherwise look worse than in a plan.
 	}
 	c.Utilisation = []float64{p.utilisation(hashed), p.utilisation(salted)}
 
+	// If no key is frequent enough to list, each strategy still treats one key, and shows that this gains nothing.
 	saltedKeys, salts, isolatedKeys := 1, min(strategy.DefaultSalts, n), min(1, n-1)
 	if len(p.top) > 0 {
 		saltedKeys = len(salted.table)
@@ -95,7 +108,7 @@ func (p *Planner) Compare(n int) (*Comparison, error) {
 // comparedTraffic returns the trace if it has all records, and otherwise the window that is worst for the allocations.
 func (p *Planner) comparedTraffic(allocations ...allocation) (*traffic.Traffic, error) {
 	if p.replays() && len(p.rows) <= maxReplayedRecords {
-		return &traffic.Traffic{Keys: p.source.Keys, Trace: p.rows, Speed: units.Round(p.speed(), 6)}, nil
+		return &traffic.Traffic{Keys: p.source.Keys, Trace: p.rows, Speed: units.Round(p.speed(), rateDigits)}, nil
 	}
 	return p.constantTraffic(p.worstWindow(allocations...), allocations[0].partitions)
 }
@@ -106,18 +119,21 @@ func (p *Planner) constantTraffic(w *window, n int) (*traffic.Traffic, error) {
 	if err != nil {
 		return nil, err
 	}
+	// This is the number of consumers that the load can keep busy. Idle consumers need no records.
 	loaded := min(math.Ceil(p.demand.designRate()/p.demand.ConsumerRate), float64(n))
 	records := min(max(min(comparedRecords, comparedSeconds*rate), comparedPerConsumer*loaded), maxComparedRecords)
-	seconds := units.Round(records/rate, 2)
+	seconds := units.Round(records/rate, readableDigits)
 	if p.bursty && p.measured { // A longer run would exaggerate the backlog of a burst.
 		seconds = min(seconds, float64(p.width)/1e9)
 	}
 	duration := time.Duration(math.Round(seconds * 1e9))
-	return &traffic.Traffic{Keys: keys, Rate: units.Round(rate, 6), Duration: duration}, nil
+	return &traffic.Traffic{Keys: keys, Rate: units.Round(rate, rateDigits), Duration: duration}, nil
 }
 
 // sharedKeysOf is like keysOf, and also keeps the tenants of keys that have several.
 func (p *Planner) sharedKeysOf(w *window) (keys *partition.KeyTable, rate float64, err error) {
+	// The table of keysOf gives all records of a key to one tenant. Here the original table is scaled to the same
+	// counts instead, key by key, which keeps the proportions of the tenants.
 	source := p.source.Keys
 	if keys, rate, err = p.keysOf(w); err != nil || !p.bursty || source.SharedKeys() == 0 {
 		return keys, rate, err
@@ -136,6 +152,7 @@ func scaled(source *partition.KeyTable, factor func(key int, tenant string) floa
 		index[name] = i
 	}
 	for key := range source.Len() {
+		// Every key is added, even without load, so that the copy has the same indexes as the source.
 		if _, err := table.Add(source.Key(key), 0, 0, index[source.Tenant(key)]); err != nil {
 			return nil, err
 		}
@@ -171,16 +188,24 @@ func (p *Planner) hottest(n int, byName bool) strategy.HotSelection {
 
 // enough returns the utilisation at which treating more keys is pointless.
 func (p *Planner) enough(a allocation) float64 {
+	// Each treated key loses its order or takes a partition, so the aim is the usual limit and not perfect balance. If
+	// even load is already near that limit or above it, no routing can reach it. The aim is then 1.25 times even load.
 	return max(defaultUtilisation, p.evenRate(a)/p.demand.ConsumerRate/defaultUtilisation)
 }
 
 // fewestKeys treats the fewest top keys that are enough, or else the number that gives the lowest utilisation.
 func (p *Planner) fewestKeys(hashed allocation, limit int, treat func(a *allocation, top []topKey)) allocation {
+	const (
+		// Each list is about a third longer than the last, because each takes a calculation of all loads.
+		stepDivisor = 3
+		// A longer list must lower the utilisation by 1%. A smaller gain is not worth treating more keys.
+		worthwhile = 0.99
+	)
 	best, lowest := hashed, math.Inf(1)
-	for k := range sizes(1, min(limit, weights.listedKeys, len(p.top)), 3) {
+	for k := range sizes(1, min(limit, weights.listedKeys, len(p.top)), stepDivisor) {
 		a := hashed
 		treat(&a, p.top[:k])
-		if u := p.utilisation(a); u < 0.99*lowest {
+		if u := p.utilisation(a); u < worthwhile*lowest {
 			best, lowest = a, u
 		}
 		if lowest <= p.enough(hashed) {
@@ -193,8 +218,11 @@ func (p *Planner) fewestKeys(hashed allocation, limit int, treat func(a *allocat
 // salted routes keys as salting.Placed does.
 func (p *Planner) salted(hashed allocation) allocation {
 	n, salts := hashed.partitions, strategy.DefaultSalts
-	if len(p.top) > 0 { // Each part must leave room for the other keys of its partition.
-		salts = max(salts, ceil(4*p.top[0].peak/p.demand.ConsumerRate/p.enough(hashed)))
+	if len(p.top) > 0 {
+		// Each part must leave room for the other keys of its partition, so it may take a quarter of the aim. The value
+		// is a judgement: more parts would reorder more records.
+		const partsPerConsumer = 4
+		salts = max(salts, ceil(partsPerConsumer*p.top[0].peak/p.demand.ConsumerRate/p.enough(hashed)))
 	}
 	// Consecutive partitions tend to have the same consumer, so a smaller group needs more salts.
 	salts = min(salts*hashed.partitionsPerConsumer(), n)
@@ -209,7 +237,8 @@ func (p *Planner) salted(hashed allocation) allocation {
 	})
 }
 
-// isolated gives each key one of the last partitions. It reserves at most half of them.
+// isolated gives each key one of the last partitions. It reserves at most half of them, because all other keys must
+// fit into the rest. The range is wider than a plan's, since the partition count cannot grow here.
 func (p *Planner) isolated(hashed allocation) allocation {
 	return p.fewestKeys(hashed, hashed.partitions/2, func(a *allocation, top []topKey) {
 		a.hashed -= len(top)

@@ -11,6 +11,9 @@ import (
 	"github.com/keyspread/keyspread/partition"
 )
 
+// This file collects the figures for the charts of a review. They reuse the planner's allocations and simulations, so
+// that a chart and the table of remedies never show different numbers under the same name.
+
 // Evidence holds what a design review shows besides the plans. Wherever it covers a plan, it has that plan's numbers.
 type Evidence struct {
 	// Hashing is the baseline: today's topic and group or, for a new topic, the size for plain hashing.
@@ -50,7 +53,7 @@ type Resize struct {
 	KeysMovedShare float64
 }
 
-// shownKeys is the highest length of Evidence.Keys.
+// shownKeys is the highest length of Evidence.Keys. It only keeps the charts readable.
 const shownKeys = 6
 
 // evidence needs the remedies behind an advice that is not blocked.
@@ -59,6 +62,8 @@ func (p *Planner) evidence(ctx context.Context, a *Advice, best *remedy, remedie
 	baseline := p.unchanged(cmp.Or(p.demand.Partitions, min(p.demand.throughputBound(), p.demand.MaxPartitions)))
 	surged := baseline // See Surge.Partitions.
 	hashed := slices.IndexFunc(remedies, func(r *remedy) bool { return r.choice == Partitions && r.candidate != nil })
+	// A review compares the plan with what would happen without it. That is today's topic or, for a new topic, plain
+	// hashing at its own best size. If hashing has no size, only the count from the usual formula is left.
 	switch {
 	case a.Today != nil:
 		e.Hashing = a.Find(Today)
@@ -97,6 +102,7 @@ func (p *Planner) evidence(ctx context.Context, a *Advice, best *remedy, remedie
 		p.addResizes(e, baseline.partitions)
 	}
 
+	// The protections for tenants are routers themselves, so the surge needs a topic with plain hashing.
 	if best.obstacle == "" && p.demand.remedyOf(best.choice) == "" {
 		surged = best.allocation
 	} else if hashed >= 0 {
@@ -127,27 +133,36 @@ func (p *Planner) formula(a allocation) *remedy {
 // 48 counts still show how the utilisation falls, and take a quarter of a second.
 const maxCountWork = 48_000_000
 
-// addCounts covers today's count and those around the size of a group for plain hashing. Below half the count for even load, none comes close.
+// addCounts sets Evidence.Counts, for a range around the count at which plain hashing fits.
 func (p *Planner) addCounts(ctx context.Context, e *Evidence, a *Advice) {
+	// These numbers select only the range of a chart, and affect no plan.
+	const (
+		smallChart   = 48 // A small topic is shown up to four times the fitting count, but not beyond this one.
+		fewestCounts = 24 // So many counts are shown however large the input is. Fewer would not show a trend.
+	)
 	d := p.demand
 	fitting := p.evenCount()
 	if hashing := a.Find(Partitions); hashing.Threads == 1 {
 		fitting = max(fitting, hashing.Consumers)
 	}
+	// Kafka cannot remove partitions, and below half the count for even load no count comes close. The range goes on to
+	// twice the fitting count, and at least a quarter beyond its start, to show whether more partitions would help.
 	first := max(1, d.Partitions, min(d.throughputBound(), fitting)/2)
-	last := max(2*fitting, min(4*fitting, 48))
+	last := max(2*fitting, min(4*fitting, smallChart))
 	last = min(max(last, first*5/4), d.MaxPartitions)
 
+	// Each count places every key once or, for a measured trace, every row.
 	work := p.keys
 	if p.measured {
 		work = len(p.rows)
 	}
-	if most := max(24, maxCountWork/work); last-first > most {
+	if most := max(fewestCounts, maxCountWork/work); last-first > most {
 		first = max(first, fitting-most/2)
 		last = min(last, first+most)
 	}
 	ofPartition := func(a allocation) float64 { return p.written(a) / d.writeRate() }
 	utilisation := p.utilisation
+	// The chart shows the limit that decides. Idle consumers would be misleading if the partitions are full.
 	if ofPartition(keyHash(first)) > p.utilisation(keyHash(first)) {
 		e.CountsWrites = true
 		utilisation = ofPartition
@@ -167,7 +182,10 @@ const (
 
 // addResizes covers the counts up to four times the planned one.
 func (p *Planner) addResizes(e *Evidence, planned int) {
-	from, last := cmp.Or(p.demand.Partitions, planned), 4*planned
+	// With hash modulo count, doubling moves half of the keys, and most other counts move far more. Up to four times
+	// the count, the chart has three multiples, which is enough to show that pattern.
+	const multiples = 4
+	from, last := cmp.Or(p.demand.Partitions, planned), multiples*planned
 	e.ResizedFrom = from
 	var sample []int
 	random := rand.New(rand.NewPCG(searchSeed, 0))
@@ -189,7 +207,8 @@ func (p *Planner) addResizes(e *Evidence, planned int) {
 				}
 			}
 		}
-		if to == planned || to%from == 0 && to <= 4*from { // These get a number, which must be that of other commands.
+		if to == planned || to%from == 0 && to <= multiples*from {
+			// The chart labels these with a number, which must agree with other commands. So all keys are counted.
 			for key, after := range p.place(to) {
 				count(key, after)
 			}
@@ -205,6 +224,7 @@ func (p *Planner) addResizes(e *Evidence, planned int) {
 // addRuns simulates the baseline, and the plan unless that is nil.
 func (p *Planner) addRuns(ctx context.Context, e *Evidence, baseline allocation, planned *allocation) error {
 	t, err := p.comparedTraffic(baseline)
+	// These runs are drawn over time, and one stray timestamp would squeeze the whole replay into a corner.
 	if err == nil && t.Replays() && p.hasStrayTimes() {
 		t, err = p.constantTraffic(p.worstWindow(baseline), baseline.partitions)
 	}

@@ -9,6 +9,9 @@ import (
 	"github.com/keyspread/keyspread/partition"
 )
 
+// This file answers a question of every review: what would giving up order gain? The rows of the table cannot show
+// that, because each remedy has its own size. Here the size is fixed, and only the routing changes.
+
 // An Ordering shows what giving up order buys. It applies several routings to one topic and one group.
 type Ordering struct {
 	Partitions, Consumers, Threads int
@@ -53,10 +56,11 @@ func proposed(best *remedy, remedies []*remedy) *remedy {
 	return nil
 }
 
-// orderingSetup returns plain hashing on the topic and group for which the routings differ most usefully. A proposal
-// that gives up order must be among the points. Otherwise the question is whether giving up order would have saved the
-// setup that people start from, which needs the capacity for even load.
+// orderingSetup returns plain hashing on the topic and group on which the routings are compared.
 func (p *Planner) orderingSetup(proposal *remedy) allocation {
+	// The natural setup is the one that people start from: today's topic, or the count for even load. There are two
+	// exceptions. If that setup is too small even for even load, every routing is overloaded, and the comparison shows
+	// nothing. And a proposal that gives up order must be among the points, so its own size is used.
 	d := p.demand
 	start := p.unchanged(p.evenCount())
 	if d.Partitions > 0 {
@@ -83,6 +87,7 @@ func (p *Planner) ordering(ctx context.Context, proposal *remedy, remedies []*re
 		return nil, err
 	}
 
+	// Null keys are the far end of the trade: even load, and no order at all.
 	keyless := setup
 	keyless.keyless = true
 	routings := map[Choice]allocation{NoKey: keyless}
@@ -150,6 +155,8 @@ func (t trader) addSalting(ctx context.Context, o *Ordering, setup allocation) e
 	return nil
 }
 
+// trade returns the figures of one routing. Only the reordering takes a simulation, so a routing that keeps order needs
+// none.
 func (t trader) trade(ctx context.Context, c Choice, a allocation) (Trade, error) {
 	trade := Trade{Choice: c, Pins: a.pins(), Utilisation: t.utilisation(a), WriteUtilisation: t.writeUtilisation(a)}
 	if t.keepsOrder(c) {
@@ -165,6 +172,8 @@ func (t trader) trade(ctx context.Context, c Choice, a allocation) (Trade, error
 // result is like simulate, but quicker for a large table of which only the hot keys can lose their order.
 func (t trader) result(ctx context.Context, c Choice, a allocation) (*bench.Result, error) {
 	onlyHotKeys := c == Salted || c == Overflow
+	// Merged keys would count false reordering if every key can lose its order. A replay refers to the original keys.
+	// And a result that the table already shows must be reused, so that the two agree.
 	if !onlyHotKeys || t.keys < manyKeys || t.replays() || t.simulated[a.id(t.demand.Seed)] != nil {
 		return t.simulate(ctx, a, t.demand.Seed)
 	}
@@ -182,8 +191,9 @@ func (t trader) result(ctx context.Context, c Choice, a allocation) (*bench.Resu
 	return run(ctx, e)
 }
 
-// foldedKeys is about the size of a folded table. A merged key then has 0.002% of the traffic, so that even among 4,000
-// partitions it is too small for a router to treat, or for a thread to notice.
+// foldedKeys is about the size of a folded table. A merged key then has 0.002% of the traffic, which is 2% of the mean
+// load among 1,000 partitions. With fewer keys, the overflow router would sooner take a merged key for a hot one. With
+// more, the simulation would take longer to set up.
 const foldedKeys = 50_000
 
 // foldSmallKeys merges small keys that are hashed to the same one of n partitions. Every partition keeps its load.
@@ -198,6 +208,8 @@ func (t *estimate) foldSmallKeys(keys *partition.KeyTable, n int) (*partition.Ke
 		listed[k.key] = true
 	}
 	var groups []group
+	// Each partition has one open group, which collects small keys until it is full. The group takes the name of one of
+	// them, so it is hashed to the same partition.
 	open := make([]group, n)
 	for key, placement := range t.place(n) {
 		p, hashed := placement.Partition()

@@ -19,6 +19,10 @@ import (
 	"github.com/keyspread/keyspread/partition"
 )
 
+// This file reviews the tenants. At the planned rate, a good plan delays nobody, so a simulation at that rate would
+// make every protection look needless. The largest tenant is therefore raised until it overloads a consumer, which is
+// called a surge, and each protection is simulated under that load.
+
 // A TenantReview answers the two questions that tenants raise: whether the tenant should be the key, and what happens
 // to the others when the largest tenant sends more than usual.
 type TenantReview struct {
@@ -87,6 +91,7 @@ func (p *Planner) reviewTenants(ctx context.Context, a *Advice, hashed allocatio
 		Tenants: len(peak.rates),
 		Largest: HotKey{Key: partition.TenantName(peak.tenant), Rate: peak.rate, Share: peak.rate / p.peakRate()},
 	}
+	// The rates are sorted before they are added, because the order of a map would change the last bits of the sum.
 	r.NoTenantShare = max(0, 1-floats.Sum(slices.Sorted(maps.Values(peak.rates)))/peak.window.total.rate)
 	if err := p.compareKeys(ctx, r, a.Plans[0], peak.window); err != nil {
 		return nil, err
@@ -111,7 +116,7 @@ func (p *Planner) tenantShares(key int) iter.Seq2[string, float64] {
 // A tenantPeak is the time at which the largest tenant is busiest.
 type tenantPeak struct {
 	tenant string
-	rate   float64
+	rate   float64            // the tenant's highest; from a trace, it can exceed that in window
 	window *window            // the one of the estimate in which the tenant has its highest rate
 	rates  map[string]float64 // of every tenant in that window
 }
@@ -140,6 +145,7 @@ func (p *Planner) largestTenant() *tenantPeak {
 	if len(highest) < 2 {
 		return nil
 	}
+	// The names are sorted, so that a tie has the same winner in every run.
 	tenant := slices.MaxFunc(slices.Sorted(maps.Keys(highest)), func(a, b string) int { return cmp.Compare(highest[a], highest[b]) })
 	at := traffic.Largest(1, len(byWindow), func(i int) float64 { return byWindow[i][tenant] })[0]
 	return &tenantPeak{tenant: tenant, rate: highest[tenant], window: p.windows[at], rates: byWindow[at]}
@@ -147,6 +153,7 @@ func (p *Planner) largestTenant() *tenantPeak {
 
 // tenantRates returns the rate of every tenant in each window. It leaves out the records that have no tenant.
 func (p *Planner) tenantRates() (byWindow []map[string]float64) {
+	// The steady keys have the same proportions in every window, so one pass over them serves all windows.
 	steady := map[string]float64{}
 	for key, l := range p.steady {
 		for tenant, share := range p.tenantShares(key) {
@@ -176,6 +183,8 @@ func (p *Planner) compareKeys(ctx context.Context, r *TenantReview, best *Propos
 	if best.Feasible {
 		planned.Plan = best
 	}
+	// Keys can always be merged into their tenants. The other direction needs the users, which only a description of
+	// generated traffic still has.
 	if !p.tenantIsKey() {
 		r.ByUser = planned
 		t, err := p.keyedByTenant(w)
@@ -200,6 +209,8 @@ func (p *Planner) compareKeys(ctx context.Context, r *TenantReview, best *Propos
 
 // tenantIsKey reports whether each tenant has only one key, whatever that is called.
 func (p *Planner) tenantIsKey() bool {
+	// The names cannot be compared, because the key may be an ID while the tenant is a name. The null key is left out,
+	// because any tenant can have records without a key.
 	keys := p.source.Keys
 	seen := map[string]bool{}
 	for key := range keys.Len() {
@@ -262,6 +273,7 @@ func (p *Planner) planFor(ctx context.Context, t *traffic.Traffic) (*Keying, err
 	if err != nil {
 		return nil, err
 	}
+	// Only the cheapest plan is shown, so the other remedies are not simulated.
 	k := other.keying()
 	c := other.cheapestOf(ctx, other.allowed())
 	if c == nil {
@@ -281,11 +293,12 @@ func (p *Planner) surge(ctx context.Context, a allocation, peak *tenantPeak) (*S
 	factorFor, others := p.surgeFactors(a, peak)
 	s := &Surge{
 		Partitions: a.partitions, Consumers: a.consumers, Threads: a.threads,
-		OverloadFactor: factorFor(1), Factor: units.Round(max(1, factorFor(surgeUtilisation)), 2),
+		OverloadFactor: factorFor(1), Factor: units.Round(max(1, factorFor(surgeUtilisation)), readableDigits),
 		OthersOverload: others > 1,
 	}
 	keys, rate, err := p.sharedKeysOf(w)
 	growth := s.Factor * peak.rate / peak.rates[tenant] // from the tenant's rate in the window
+	// Only the tenant's share of the topic grows. Its keys are scaled below, so the others keep their rates.
 	rate *= 1 + (growth-1)*peak.rates[tenant]/w.total.rate
 	if err != nil || !(rate <= traffic.MaxRate) {
 		return nil, err
@@ -328,18 +341,25 @@ func (p *Planner) surge(ctx context.Context, a allocation, peak *tenantPeak) (*S
 func (p *Planner) surgeLength(rate float64) time.Duration {
 	// At 150%, a record waits half as long as the surge has lasted. That must be well above the latency at which a tenant
 	// counts as delayed, also where the 12 ms of the clients and the network decide that.
-	seconds := max(10*DelayFactor*p.demand.processingP99(), 2)
+	const (
+		delays        = 10 // The last records then wait five times as long as counts as delayed.
+		fewestSeconds = 2  // They then wait a second, which is eight times DelayFactor × 12 ms.
+	)
+	seconds := max(delays*DelayFactor*p.demand.processingP99(), fewestSeconds)
 	// With fewer records, small tenants would have none. More would take too long, and too much memory for their backlog.
 	const fewestRecords = 100_000
 	seconds = min(max(seconds, fewestRecords/rate), maxReplayedRecords/rate)
-	return time.Duration(min(units.Round(seconds, 2)*1e9, float64(traffic.MaxDuration/2)))
+	return time.Duration(min(units.Round(seconds, readableDigits)*1e9, float64(longestRun)))
 }
 
 // protections sizes each protection so that it would not slow any tenant down on an ordinary day.
 func (p *Planner) protections(a allocation, peak *tenantPeak, factorFor func(float64) float64) []strategy.Strategy {
 	d := p.demand
-	// The quota lets the tenant use a quarter of the margin between the limit and 100%, beyond which queues grow quickly.
-	factor := factorFor(d.Utilisation + (1-d.Utilisation)/4)
+	// The quota lets the tenant use a quarter of the margin between the limit and 100%, which is up to 85% by default.
+	// The part is a judgement: with more, the queues that the other tenants share grow quickly, and with none, a plan
+	// at its limit would leave the tenant no room.
+	const marginOneIn = 4
+	factor := factorFor(d.Utilisation + (1-d.Utilisation)/marginOneIn)
 	if factorFor(1) > 1 { // The consumers cope with the tenant's ordinary peak, even if above the limit.
 		factor = max(1, factor)
 	}
@@ -351,14 +371,14 @@ func (p *Planner) protections(a allocation, peak *tenantPeak, factorFor func(flo
 		}
 	}
 	limited := &strategy.Shared{Sharing: strategy.Sharing{Quota: &strategy.TenantQuota{
-		Rate:  units.Rate{PerSecond: math.Ceil(units.Round(quota, 2)), Bytes: d.By == placement.Bytes},
+		Rate:  units.Rate{PerSecond: math.Ceil(units.Round(quota, readableDigits)), Bytes: d.By == placement.Bytes},
 		Burst: units.Duration(100 * time.Millisecond), // The default would let a backlog of a second through.
 	}}}
 
 	// Dedicated partitions protect nobody while their consumers also read shared ones. So they are a topic of their own,
 	// with enough further consumers for the tenant's ordinary peak.
 	consumers := ceil(peak.rate / d.consumerLimit() / float64(a.threads))
-	if p.tenantIsKey() {
+	if p.tenantIsKey() { // One key reaches only one partition, so further consumers would be idle.
 		consumers = 1
 	}
 	consumers = min(consumers, a.consumers)
@@ -372,10 +392,11 @@ func (p *Planner) protections(a allocation, peak *tenantPeak, factorFor func(flo
 	return []strategy.Strategy{limited, dedicated, &strategy.ShuffleShard{}}
 }
 
-// surgeFactors returns a function for the factor on a tenant's peak rate at which the busiest of its consumers has a
-// utilisation. A key that overloads only its own thread does not count, because the other threads serve the other tenants.
-// It also returns the highest utilisation that the other tenants cause by themselves.
+// surgeFactors returns a function that answers: by what factor must the tenant's peak rate rise until a consumer has
+// this utilisation? It also returns the highest utilisation that the other tenants cause by themselves.
 func (p *Planner) surgeFactors(a allocation, peak *tenantPeak) (factorFor func(float64) float64, others float64) {
+	// A key of the tenant that overloads only its own thread does not count, because the other threads still serve the
+	// other tenants.
 	tenant, w := peak.tenant, peak.window
 	byKey := make([]load, p.keys)
 	for key := range byKey {
@@ -397,9 +418,12 @@ func (p *Planner) surgeFactors(a allocation, peak *tenantPeak) (factorFor func(f
 		factor := math.Inf(1)
 		for consumer, l := range own {
 			if l.rate > 0 {
+				// A consumer has the load all + (factor − 1) × own. This solves for the factor at which that reaches
+				// the utilisation, and the first consumer to get there decides.
 				factor = min(factor, 1+(utilisation*p.capacity(a.threads)-all[consumer].rate)/l.rate)
 			}
 		}
+		// So far the factor is on the tenant's rate in this window, which can be below its peak.
 		return factor * peak.rates[tenant] / peak.rate
 	}, others
 }

@@ -22,6 +22,8 @@ type TimeStep struct {
 	Keys    []float64 // for each of Evidence.Keys
 }
 
+// timelineSteps is enough points for a smooth line, and keeps a page small. Each step keeps its highest rate, so the
+// number changes no peak.
 const timelineSteps = 240
 
 // timeline returns nil if the traffic is too short to show a change.
@@ -31,8 +33,10 @@ func (p *Planner) timeline(keys []topKey) *Timeline {
 	}
 	start, length := p.rows[0].Time, p.length()
 	if p.hasStrayTimes() {
-		start, length = p.rows[len(p.rows)/100].Time, p.covered()
+		// The chart then begins where covered does. The stray rows count towards its first and its last step.
+		start, length = p.rows[len(p.rows)/negligibleOneIn].Time, p.covered()
 	}
+	// A step that is finer than the timestamps would alternate between a pile of records and nothing.
 	step := p.wholeSteps(length/timelineSteps + 1)
 	steps := make([]TimeStep, (length-1)/step+1)
 	for i := range steps {
@@ -63,7 +67,7 @@ func (p *Planner) timeline(keys []topKey) *Timeline {
 	return &Timeline{Start: time.Unix(0, start).UTC(), Steps: steps, HotKeysChange: p.surgingKey() != nil}
 }
 
-// hasStrayTimes reports whether a few timestamps would squeeze all others into a small part of a chart.
+// hasStrayTimes reports whether a few timestamps would squeeze all others into less than half of a chart.
 func (s sample) hasStrayTimes() bool { return s.length()/2 > s.covered() }
 
 // windowAmounts tracks the amount of every key in a sliding window.
