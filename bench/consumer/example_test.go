@@ -3,18 +3,22 @@ package consumer_test
 import (
 	"bytes"
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
+	"log"
 	"net"
 	"net/http"
 	"time"
 
+	"github.com/jackc/pgx/v5/pgxpool"
 	"github.com/twmb/franz-go/pkg/kfake"
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/keyspread/keyspread/bench/consumer"
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
 	"github.com/keyspread/keyspread/bench/consumer/dedup/hot"
+	"github.com/keyspread/keyspread/bench/consumer/dedup/postgres"
 )
 
 // The event "welcome" is in the topic twice, but is handled once. The consumer starts at the end of the topic, so the
@@ -99,4 +103,32 @@ func ExampleAtMostOnce() {
 	}
 	var store dedup.Store // from package postgres
 	_ = consumer.Config{Handler: consumer.AtMostOnce(store, charge)}
+}
+
+// The row of the ledger and the ID of the payment commit in one transaction, so a crash cannot separate them.
+func ExampleExactlyOnce() {
+	ctx := context.Background()
+	var pool *pgxpool.Pool // from pgxpool.New
+	store, err := postgres.New(pool, postgres.Options{Lifetimes: dedup.Lifetimes{Lease: time.Minute}})
+	if err != nil {
+		log.Fatal(err)
+	}
+	if err := store.Migrate(ctx); err != nil {
+		log.Fatal(err)
+	}
+	err = consumer.Run(ctx, consumer.Config{
+		Group: "ledger", Topics: []string{"payments"}, DeadLetterTopic: "payments.dlt",
+		DedupKey: func(_ context.Context, r *kgo.Record) (dedup.Key, error) {
+			var payment struct{ ID string }
+			err := json.Unmarshal(r.Value, &payment)
+			return dedup.Key(payment.ID), err
+		},
+		Handler: consumer.ExactlyOnce(store, func(ctx context.Context, tx postgres.Tx, r consumer.Record) error {
+			_, err := tx.Exec(ctx, "INSERT INTO ledger (payment) VALUES ($1)", string(r.Value))
+			return err
+		}),
+	}, kgo.SeedBrokers("localhost:9092"))
+	if err != nil {
+		log.Fatal(err)
+	}
 }
