@@ -33,7 +33,7 @@ func Example() {
 		fmt.Printf("utilisation %.0f%%, reordered %.0f%%, findings %v\n", 100*r.MeanUtilisation, 100*r.ReorderedShare, r.Findings)
 	}
 	// Output:
-	// utilisation 147%, reordered 0%, findings [warning: falls-behind]
+	// utilisation 147%, reordered 0%, findings [warning: falls-behind (value=1)]
 	// utilisation 42%, reordered 17%, findings []
 }
 

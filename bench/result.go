@@ -17,7 +17,7 @@ type Result struct {
 	Timings    int    `json:"timings,omitempty"` // number of timings per seed; 0 if timing does not matter
 
 	// Findings are those of the traffic and of this run.
-	Findings []finding.Finding `json:"-"`
+	Findings []finding.Finding `json:"findings,omitempty"`
 
 	metrics.Summary
 

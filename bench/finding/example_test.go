@@ -1,6 +1,7 @@
 package finding_test
 
 import (
+	"encoding/json"
 	"fmt"
 
 	"github.com/keyspread/keyspread/bench/finding"
@@ -16,7 +17,15 @@ func Example() {
 		fmt.Println("the records were written by", f.Other)
 	}
 	fmt.Println("blocked:", finding.Blocked(findings))
+	fmt.Println(findings)
+	text, err := json.Marshal(findings[1])
+	if err != nil {
+		panic(err)
+	}
+	fmt.Println(string(text))
 	// Output:
 	// the records were written by librdkafka
 	// blocked: true
+	// [warning: partial-scan blocker: wrong-client (subject=java other=librdkafka)]
+	// {"code":"wrong-client","severity":"blocker","subject":"java","other":"librdkafka"}
 }

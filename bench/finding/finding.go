@@ -7,12 +7,16 @@
 //		return fmt.Errorf("the plan rests on a false assumption: %v", advice.Findings)
 //	}
 //
-// A finding has no text. The keyspread command words each code.
+// The JSON of a result keeps the list as "findings". A finding prints its code and its details, but has no sentence.
+// The keyspread command words each code.
 package finding
 
 import (
+	"encoding/json"
 	"fmt"
+	"reflect"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/keyspread/keyspread/partition"
@@ -42,12 +46,29 @@ func (s Severity) String() string {
 	return "warning"
 }
 
+// MarshalText returns the same word as [Severity.String].
+func (s Severity) MarshalText() ([]byte, error) { return []byte(s.String()), nil }
+
+// UnmarshalJSON reads "note", "warning" or "blocker". It also reads a number, which is how a profile saves a severity.
+func (s *Severity) UnmarshalJSON(data []byte) error {
+	for _, known := range []Severity{Note, Warning, Blocker} {
+		if string(data) == `"`+known.String()+`"` {
+			*s = known
+			return nil
+		}
+	}
+	if json.Unmarshal(data, (*int)(s)) != nil {
+		return fmt.Errorf("unknown severity %s: want note, warning or blocker", data)
+	}
+	return nil
+}
+
 // A Finding is a code with its details. The comment of each code says which details it sets, and in which units.
 //
 // A function that cannot give any answer returns the reason as an error of this type.
 type Finding struct {
 	Code     Code     `json:"code"`
-	Severity Severity `json:"severity,omitzero"`
+	Severity Severity `json:"severity"`
 
 	Count      int64          `json:"count,omitzero"` // usually records or keys
 	Total      int64          `json:"total,omitzero"` // the whole of which Count is a part
@@ -63,8 +84,24 @@ type Finding struct {
 	Other   string `json:"other,omitzero"`
 }
 
-// Error returns the severity and the code.
-func (f Finding) Error() string { return fmt.Sprintf("%v: %s", f.Severity, f.Code) }
+// Error returns the severity, the code and the details that are not zero, as in
+//
+//	blocker: wrong-client (count=950 subject=java other=librdkafka)
+//
+// Errors end up in logs, so the Name appears only as its kind, such as <key>. JSON has the text of the Name.
+func (f Finding) Error() string {
+	text := fmt.Sprintf("%v: %s", f.Severity, f.Code)
+	var details []string
+	for field, value := range reflect.ValueOf(f).Fields() {
+		if field.Name != "Code" && field.Name != "Severity" && !value.IsZero() {
+			details = append(details, fmt.Sprintf("%s=%v", strings.ToLower(field.Name), value.Interface()))
+		}
+	}
+	if details == nil {
+		return text
+	}
+	return text + " (" + strings.Join(details, " ") + ")"
+}
 
 // Blocked reports whether any finding is a [Blocker].
 func Blocked(list []Finding) bool {

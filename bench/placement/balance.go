@@ -56,7 +56,7 @@ type Balance struct {
 	// ReliableCount is set if the input is a sample of a topic's records. Smaller counts may be sampling noise.
 	ReliableCount int64 `json:"reliableCount,omitempty"`
 
-	Findings []finding.Finding `json:"-"`
+	Findings []finding.Finding `json:"findings,omitempty"`
 }
 
 // Sampled reports whether the loads are estimated from a sample of a topic's records.

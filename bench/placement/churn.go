@@ -37,7 +37,7 @@ type Movement struct {
 	Undecided         []UndecidedFlow `json:"undecided"`
 	Effects           *Effects        `json:"effects"` // nil for systems without topics
 
-	Findings []finding.Finding `json:"-"`
+	Findings []finding.Finding `json:"findings,omitempty"`
 }
 
 // A Flow counts the keys and records with a given old and new partition.
@@ -76,7 +76,7 @@ type ChurnSweep struct {
 	Records int64           `json:"records"`
 	Counts  []SweepPoint    `json:"counts"` // least movement first
 
-	Findings []finding.Finding `json:"-"`
+	Findings []finding.Finding `json:"findings,omitempty"`
 }
 
 // A SweepPoint summarises the [Movement] for one target count.

@@ -24,7 +24,7 @@ type Advice struct {
 	// Routing configures producers for the first plan, and holds real keys. It is nil if that plan is infeasible.
 	Routing *deploy.Plan `json:"-"`
 	// Findings are those of the traffic and of the first plan. If one is a blocker, no plan is feasible.
-	Findings []finding.Finding `json:"-"`
+	Findings []finding.Finding `json:"findings,omitempty"`
 	// Evidence is set only by [Review], and is nil with a blocker.
 	Evidence *Evidence `json:"-"`
 

@@ -37,7 +37,7 @@ type Load struct {
 	Start  time.Time     // of the worst window; zero if the traffic has no times
 	Window time.Duration // 0 if the traffic has no times
 
-	Findings []finding.Finding
+	Findings []finding.Finding `json:"findings,omitempty"`
 }
 
 // Apply calculates the load of the first plan under other traffic, in the way in which it was planned. It uses only

@@ -247,6 +247,11 @@ func (r *runner) emit(d *reports.Document) error {
 	d.Verbose = r.verbose
 	d.VerboseHint = "Use --verbose for details."
 	d.Findings = append(r.inputFindings(), d.Findings...)
+	if r.format == reports.JSON {
+		// Results of the library bring their own lists, but the view has worded these findings for the one list at the
+		// top. Where a result is embedded at the top, its list would even have the same name.
+		d.Result = redact.WithoutFindings(d.Result)
+	}
 	if r.figures != "" {
 		if err := r.saveFigures(d, r.figures, reports.SVG, reports.PNG); err != nil {
 			return err

@@ -11,6 +11,14 @@ import (
 	"github.com/keyspread/keyspread/partition"
 )
 
+// brief leaves out the details of findings, so that they print only their severity and code.
+func brief(findings ...finding.Finding) (list []finding.Finding) {
+	for _, f := range findings {
+		list = append(list, finding.Finding{Code: f.Code, Severity: f.Severity})
+	}
+	return list
+}
+
 // severityOf loads the text and returns the severity of a finding, or "none".
 func severityOf(t *testing.T, code finding.Code, text string, o Options) string {
 	t.Helper()
@@ -135,7 +143,7 @@ func TestIncompleteExports(t *testing.T) {
 		assert.NilError(t, err)
 		var found []string
 		for _, f := range in.Findings {
-			found = append(found, f.Error())
+			found = append(found, brief(f)[0].Error())
 		}
 		assert.Check(t, strings.Join(found, ", ") == row.want, "%s: %v", name, found)
 	}

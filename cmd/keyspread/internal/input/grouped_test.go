@@ -40,7 +40,7 @@ func readingOf(t *testing.T, name, text string, o Options) string {
 		got += fmt.Sprintf(" per %d s", in.Traffic.Timeline.Width)
 	}
 	for _, f := range in.Findings {
-		got += ", " + f.Error()
+		got += ", " + brief(f)[0].Error()
 	}
 	return got
 }

@@ -43,7 +43,7 @@ func TestSparkGaps(t *testing.T) {
 			Records: 2000, Partitions: []traffic.Load{{Partition: 0, Records: 1000}, {Partition: 1, Records: 1000}},
 			Scan: &profile.Scan{Ranges: []profile.Range{{Partition: 0, End: ends[0]}, {Partition: 1, End: ends[1]}}},
 		}
-		if got := fmt.Sprint(s.gapFindings()); got != want {
+		if got := fmt.Sprint(brief(s.gapFindings()...)); got != want {
 			t.Errorf("end offsets %d: %s, want %s", ends, got, want)
 		}
 	}

@@ -147,7 +147,7 @@ func TestModelAgainstMeasurement(t *testing.T) {
 			var got []string
 			for _, f := range in.Traffic.FindingsOn(in.Topic) {
 				if f.Code != SplitKeys {
-					got = append(got, f.Error())
+					got = append(got, brief(f)[0].Error())
 				}
 			}
 			assert.Check(t, strings.Join(got, ", ") == c.want, "%s, %s: %q", name, way, got)
@@ -166,7 +166,7 @@ func TestEncodingIsNeverAWhatIf(t *testing.T) {
 	o := Options{Stated: Settings{Encoding: &partition.Int64, WhatIf: true}}
 	in, err := Load(strings.NewReader(text), "x", o)
 	assert.NilError(t, err)
-	assert.Equal(t, fmt.Sprint(in.Traffic.FindingsOn(in.Topic)), "[blocker: wrong-key-encoding]")
+	assert.Equal(t, fmt.Sprint(brief(in.Traffic.FindingsOn(in.Topic)...)), "[blocker: wrong-key-encoding]")
 
 	o.Columns.Partition = noColumn // the remedy
 	in, err = Load(strings.NewReader(text), "x", o)
@@ -207,7 +207,7 @@ func TestMisplacedBytes(t *testing.T) {
 		}
 		in, err := Load(strings.NewReader(text), "x", Options{})
 		assert.NilError(t, err)
-		assert.Equal(t, fmt.Sprint(in.Traffic.FindingsOn(in.Topic)), want)
+		assert.Equal(t, fmt.Sprint(brief(in.Traffic.FindingsOn(in.Topic)...)), want)
 	}
 }
 
@@ -221,7 +221,7 @@ func TestMissingPartitions(t *testing.T) {
 		}
 		in, err := Load(strings.NewReader(text), "x", Options{})
 		assert.NilError(t, err)
-		assert.Equal(t, fmt.Sprint(in.Traffic.Findings), want)
+		assert.Equal(t, fmt.Sprint(brief(in.Traffic.Findings...)), want)
 	}
 }
 
@@ -261,7 +261,7 @@ func TestWindowedKeys(t *testing.T) {
 			in, err := Load(strings.NewReader(text), "x", Options{})
 			assert.NilError(t, err)
 			f, _ := finding.Find(in.Traffic.Findings, MaybeWindowed)
-			assert.Equal(t, f.Error(), want)
+			assert.Equal(t, brief(f)[0].Error(), want)
 		}
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
 )
@@ -169,6 +170,25 @@ func (f *File) sum() (string, error) {
 	}
 	h.Write(f.Block)
 	return "sha256:" + hex.EncodeToString(h.Sum(nil)), nil
+}
+
+// SavedFindings are findings in the form that version 1 of the format prescribes: the severity is a number, and is
+// left out for a warning. The checksum covers the re-encoded JSON, so any other form would make saved profiles look
+// damaged. For the same reason, the fields of [finding.Finding] must keep their order.
+type SavedFindings []finding.Finding
+
+// MarshalJSON implements json.Marshaler.
+func (list SavedFindings) MarshalJSON() ([]byte, error) {
+	type saved struct {
+		Code     finding.Code `json:"code"` // repeated here in order to stay first
+		Severity int          `json:"severity,omitzero"`
+		finding.Finding
+	}
+	var numbered []saved
+	for _, f := range list {
+		numbered = append(numbered, saved{f.Code, int(f.Severity), f})
+	}
+	return json.Marshal(numbered)
 }
 
 func (f *File) shape() blockShape {

@@ -36,7 +36,7 @@ type Source struct {
 	Scan    *Scan  `json:"scan,omitempty"` // nil unless the input was a topic
 
 	// Findings are those of reading the input, which cannot be derived from its counts.
-	Findings []finding.Finding `json:"findings,omitempty"`
+	Findings SavedFindings `json:"findings,omitempty"`
 }
 
 // Findings returns the findings of all sources and their scans.

@@ -545,3 +545,17 @@ func checkMessage(t *testing.T, err error) {
 		}
 	}
 }
+
+// The checksum covers this text, so saved profiles load only as long as the text stays the same.
+func TestSavedFindingsKeepTheirForm(t *testing.T) {
+	const saved = `[{"code":"a","severity":1,"count":2,"total":3,"value":0.5,"limit":4,"partition":5,"partitions":6,` +
+		`"duration":7,"time":"2024-01-02T03:04:05Z","name":"k","subject":"s","other":"o"},` +
+		`{"code":"b"},{"code":"c","severity":-1}]`
+	var list profile.SavedFindings
+	if err := json.Unmarshal([]byte(saved), &list); err != nil {
+		t.Fatal(err)
+	}
+	if text, err := json.Marshal(list); err != nil || string(text) != saved {
+		t.Errorf("%s, %v; want %s", text, err, saved)
+	}
+}

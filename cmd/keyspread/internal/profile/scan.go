@@ -57,7 +57,7 @@ type Scan struct {
 	Group      *Group              `json:"group,omitempty"`
 
 	// Findings are what the scanner noticed, beyond what the other fields say.
-	Findings []finding.Finding `json:"findings,omitempty"`
+	Findings SavedFindings `json:"findings,omitempty"`
 }
 
 // A Period is the time from Since up to, but not including, Until.

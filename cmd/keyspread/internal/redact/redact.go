@@ -11,6 +11,7 @@ import (
 	"encoding/hex"
 	"reflect"
 
+	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/partition"
 )
 
@@ -41,13 +42,27 @@ func Copy[T any](r *Redactor, v T) T {
 
 // MapNames returns a copy of v in which f has replaced each [partition.Name] and [partition.KeyText].
 func MapNames[T any](v T, f func(partition.Name) partition.Name) T {
-	replace(reflect.ValueOf(&v).Elem(), f)
+	replace(reflect.ValueOf(&v).Elem(), func(target any) bool { return replaceName(target, f) })
+	return v
+}
+
+// WithoutFindings returns a copy of v in which every []finding.Finding is nil. A list of another type, such as the
+// list that a profile saves, stays.
+func WithoutFindings(v any) any {
+	replace(reflect.ValueOf(&v).Elem(), func(target any) bool {
+		list, found := target.(*[]finding.Finding)
+		if found {
+			*list = nil
+		}
+		return found
+	})
 	return v
 }
 
 // replace changes v in place. It copies whatever v points to before it descends, because results share memory.
-func replace(v reflect.Value, f func(partition.Name) partition.Name) {
-	if v.CanSet() && replaceName(v.Addr().Interface(), f) {
+// The function f gets a pointer to each value, and reports whether it has dealt with that value.
+func replace(v reflect.Value, f func(target any) bool) {
+	if v.CanSet() && f(v.Addr().Interface()) {
 		return
 	}
 	switch v.Kind() {
@@ -88,8 +103,8 @@ func replace(v reflect.Value, f func(partition.Name) partition.Name) {
 	}
 }
 
-// replaced returns an addressable copy of v with its names replaced.
-func replaced(v reflect.Value, f func(partition.Name) partition.Name) reflect.Value {
+// replaced returns an addressable copy of v to which [replace] has been applied.
+func replaced(v reflect.Value, f func(target any) bool) reflect.Value {
 	copied := reflect.New(v.Type()).Elem()
 	copied.Set(v)
 	replace(copied, f)

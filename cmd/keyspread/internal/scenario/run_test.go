@@ -13,6 +13,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/keyspread/keyspread/bench"
+	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
 )
 
@@ -154,6 +155,9 @@ func TestOneSaltEqualsKeyHash(t *testing.T) {
 	results := run(t, s, bench.Runner{})
 	plain, salted := results[0], results[1]
 	salted.Strategy, salted.Label, salted.Parameters, salted.HotKeys = plain.Strategy, plain.Label, plain.Parameters, nil
+	// Only the salted row warns that its strategy has no effect.
+	noEffect := func(f finding.Finding) bool { return f.Code == finding.NoEffect }
+	salted.Findings = slices.DeleteFunc(salted.Findings, noEffect)
 	if asJSON(t, plain) != asJSON(t, salted) {
 		t.Error(cmp.Diff(asJSON(t, plain), asJSON(t, salted)))
 	}
