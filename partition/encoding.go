@@ -334,9 +334,9 @@ func (c *Client) ForEncoding(e KeyEncoding) *Client {
 //	any other bytes  {"key": "\ufffd(", "keyHex": "c328"}
 type KeyText struct {
 	// Key is the text, or nil for the null key. Invalid UTF-8 is replaced by U+FFFD.
-	Key *string `json:"key"`
+	Key *string `json:"key" jsonschema:"example=user-8831" help:"The key, before key encoding."`
 	// KeyHex holds the exact bytes in hexadecimal if the key is not valid UTF-8.
-	KeyHex string `json:"keyHex,omitempty"`
+	KeyHex string `json:"keyHex,omitempty" help:"The serialised key in hexadecimal, as in a plan file. It takes precedence over key."`
 }
 
 // TextOf returns the KeyText for a non-null key.

@@ -1,6 +1,7 @@
 package salting
 
 import (
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -8,35 +9,81 @@ import (
 	"github.com/keyspread/keyspread/partition"
 )
 
-// A Table is a routing table. It maps indexes in a key table to partitions, which a [Packing] can choose.
+// A Table is a routing table. Plan files, scenarios and the router all use this type. A [Packing] can choose the
+// partitions.
+type Table []Route
+
+// A Route lists the partitions of one key. A key with one partition is pinned and keeps its order. A key with several
+// is salted: each producer cycles through them, and producer i starts at position i.
 //
-// A key with one partition is pinned and keeps its order. A key with several is salted: each producer
-// cycles through them, and producer i starts at position i.
-type Table map[int32][]int
+// The router knows no key encodings, so it takes [partition.KeyText.Bytes] for the serialised key.
+type Route struct {
+	partition.KeyText
+	Partitions []int `json:"partitions" jsonschema:"minItems=1,example=3" help:"Partitions that the key uses in turn. A key with one partition keeps its order."`
+}
+
+// Check returns an error unless r has at least one partition, and only partitions from 0 to partitions-1.
+func (r Route) Check(partitions int) error {
+	if len(r.Partitions) == 0 {
+		return errors.New("the partition list is empty")
+	}
+	for _, p := range r.Partitions {
+		if p < 0 || p >= partitions {
+			return fmt.Errorf("partition %d is out of range: want 0 to %d", p, partitions-1)
+		}
+	}
+	return nil
+}
+
+// Find returns the routes by the index of their keys. It leaves out the routes of keys that do not occur, because a key
+// can have gone quiet since the table was made. It fails if a key that occurs is listed twice.
+func (t Table) Find(keys *partition.KeyTable) (map[int32]Route, error) {
+	wanted := map[partition.Name][]int{} // positions in t; a Name tells the null key from the empty key
+	for i, route := range t {
+		key, err := route.Bytes()
+		if err != nil {
+			return nil, fmt.Errorf("table[%d]: %w", i, err)
+		}
+		wanted[nameOf(key)] = append(wanted[nameOf(key)], i)
+	}
+	found := map[int32]Route{}
+	for key := 0; key < keys.Len() && len(found) < len(wanted); key++ {
+		if at := wanted[nameOf(keys.Key(key))]; len(at) > 1 {
+			return nil, fmt.Errorf("table[%d]: the key is listed twice; remove one", at[1])
+		} else if at != nil {
+			found[int32(key)] = t[at[0]]
+		}
+	}
+	return found, nil
+}
+
+func nameOf(key []byte) partition.Name {
+	if key == nil {
+		return partition.Name{}
+	}
+	return partition.KeyName(string(key))
+}
 
 // Builder returns the Builder for the "load-aware" strategy. wrapped routes the keys that are not listed.
-// Building fails if a key has no partitions, or if a key or partition is out of range.
+// Building fails with the errors of [Table.Find] and [Route.Check].
 func (t Table) Builder(wrapped partition.Builder) partition.Builder {
 	return func(keys *partition.KeyTable, partitions int) (partition.Router, error) {
-		listed := slices.Sorted(maps.Keys(t))
+		found, err := t.Find(keys)
+		if err != nil {
+			return nil, err
+		}
+		listed := slices.Sorted(maps.Keys(found))
 		r := new(tableRouter)
 		for _, key := range listed {
-			if key < 0 || int(key) >= keys.Len() {
-				return nil, fmt.Errorf("table: key index %d is out of range: want 0 to %d", key, keys.Len()-1)
-			}
-			if len(t[key]) == 0 {
-				return nil, fmt.Errorf("table: key index %d has no partitions", key)
+			if err := found[key].Check(partitions); err != nil {
+				return nil, fmt.Errorf("table: %w", err)
 			}
 			var route []int32
-			for _, p := range t[key] {
-				if p < 0 || p >= partitions {
-					return nil, fmt.Errorf("table: partition %d is out of range: want 0 to %d", p, partitions-1)
-				}
+			for _, p := range found[key].Partitions {
 				route = append(route, int32(p))
 			}
 			r.routes = append(r.routes, route)
 		}
-		var err error
 		if r.wrapped, err = wrapped(keys, partitions); err != nil {
 			return nil, err
 		}

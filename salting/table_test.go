@@ -9,6 +9,32 @@ import (
 	"github.com/keyspread/keyspread/salting"
 )
 
+func entry(key string, partitions ...int) salting.Route {
+	return salting.Route{KeyText: partition.TextOf(key), Partitions: partitions}
+}
+
+// firstKeyOn returns a Builder that lists the first key of any key table.
+func firstKeyOn(wrapped partition.Builder, partitions ...int) partition.Builder {
+	return func(keys *partition.KeyTable, n int) (partition.Router, error) {
+		return salting.Table{{KeyText: keys.Text(0, partition.Raw), Partitions: partitions}}.Builder(wrapped)(keys, n)
+	}
+}
+
+func TestTableTellsNullEmptyAndBinaryKeysApart(t *testing.T) {
+	keys := new(partition.KeyTable)
+	for _, key := range [][]byte{nil, {}, {0xff}, {0xfe}} {
+		if _, err := keys.Add(key, 1, 0, 0); err != nil {
+			t.Fatal(err)
+		}
+	}
+	for key := range keys.Len() {
+		found, err := salting.Table{{KeyText: keys.Text(key, partition.Raw), Partitions: []int{1}}}.Find(keys)
+		if _, ok := found[int32(key)]; err != nil || !ok || len(found) != 1 {
+			t.Errorf("key %d: found %v, error %v", key, found, err)
+		}
+	}
+}
+
 func TestTable(t *testing.T) {
 	java, keys := client(t, "java"), new(partition.KeyTable)
 	for _, key := range []string{"split", "hashed", "pinned"} {
@@ -17,7 +43,7 @@ func TestTable(t *testing.T) {
 		}
 	}
 	hash := partition.NewMapping(java, partition.DefaultUnkeyed(java))
-	r, err := salting.Table{0: {3, 5, 7}, 2: {11}}.Builder(hash)(keys, 12)
+	r, err := salting.Table{entry("pinned", 11), entry("quiet", 1), entry("split", 3, 5, 7)}.Builder(hash)(keys, 12)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -37,7 +63,9 @@ func TestTable(t *testing.T) {
 		t.Errorf("parts %v", parts)
 	}
 	for want, table := range map[string]salting.Table{
-		"partition 12": {0: {12}}, "partition -1": {0: {-1}}, "no partitions": {0: {}}, "key index 3": {3: {0}},
+		"partition 12": {entry("split", 12)}, "partition -1": {entry("split", -1)}, "list is empty": {entry("split")},
+		"table[1]: the key is listed twice": {entry("split", 1), entry("split", 2)},
+		"table[0]: keyHex":                  {{KeyText: partition.KeyText{KeyHex: "xy"}, Partitions: []int{1}}},
 	} {
 		if _, err := table.Builder(hash)(keys, 12); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%v: error %v, want %q", table, err, want)

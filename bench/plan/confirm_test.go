@@ -39,7 +39,7 @@ func routingOf(t *testing.T, a *plan.Advice, p *plan.Proposal) *deploy.Plan {
 		if p.Reserved > 0 {
 			routing.Isolated.Keys = append(routing.Isolated.Keys, text)
 		} else {
-			routing.Table = append(routing.Table, deploy.Route{KeyText: text, Partitions: hot.Partitions})
+			routing.Table = append(routing.Table, salting.Route{KeyText: text, Partitions: hot.Partitions})
 		}
 	}
 	return routing
@@ -58,7 +58,7 @@ func deployed(routing *deploy.Plan) strategy.Strategy {
 		table := salting.Table{}
 		for key, partitions := range routes {
 			if partitions != nil {
-				table[int32(key)] = partitions
+				table = append(table, salting.Route{KeyText: stream.Keys.Text(key, partition.Raw), Partitions: partitions})
 			}
 		}
 		return table.Builder(stream.ClientBuilder()), err

@@ -13,6 +13,7 @@ import (
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/partition/deploy"
+	"github.com/keyspread/keyspread/salting"
 )
 
 // This file turns the planner's remedies into the public [Advice]. The recommendation is already made, so nothing here
@@ -344,7 +345,7 @@ func (p *Planner) deployable(o allocation) *deploy.Plan {
 	case o.table != nil && !o.isolates():
 		for _, r := range o.table {
 			key := deploy.KeyOf(s.Keys.Key(r.key), encoding)
-			plan.Table = append(plan.Table, deploy.Route{KeyText: key, Partitions: r.partitions})
+			plan.Table = append(plan.Table, salting.Route{KeyText: key, Partitions: r.partitions})
 		}
 	case o.table != nil:
 		// The file gives an isolated key its partition by its position in the list, so the list is in partition order.

@@ -22,6 +22,7 @@ import (
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/partition/deploy"
+	"github.com/keyspread/keyspread/salting"
 )
 
 // This file turns an allocation into an experiment of package bench. The planner has no model of latency or reordering
@@ -362,7 +363,7 @@ func (p *Planner) setStrategy(e *bench.Experiment, a allocation) {
 		hot := strategy.HotSelection{Keys: namesIn(&e.Topic, routing.Isolated.Keys)}
 		s = &strategy.Isolated{HotSelection: hot, Partitions: routing.Isolated.Partitions, Place: "round-robin"}
 	case routing.Table != nil:
-		s = tableStrategy(&e.Topic, routing.Table)
+		s = &strategy.LoadAware{Table: tableIn(&e.Topic, routing.Table)}
 	case len(routing.Tenants) > 0:
 		s = tenantStrategy(routing.Tenants)
 	}
@@ -403,16 +404,20 @@ func withRouted(t *traffic.Traffic, routing *deploy.Plan) *traffic.Traffic {
 	return &whole
 }
 
-func tableStrategy(topic *partition.Topic, routes []deploy.Route) *strategy.LoadAware {
+// tableIn spells the keys of a table as [namesIn] does. The results name keys by their text, and a key that was listed
+// by its serialised bytes would get another pseudonym than the same key in the results.
+func tableIn(topic *partition.Topic, planned salting.Table) salting.Table {
 	var keys []partition.KeyText
-	for _, r := range routes {
+	for _, r := range planned {
 		keys = append(keys, r.KeyText)
 	}
-	s := new(strategy.LoadAware)
-	for i, name := range namesIn(topic, keys) {
-		s.Table = append(s.Table, strategy.Route{Key: name, Partitions: routes[i].Partitions})
+	table := slices.Clone(planned)
+	namesIn(topic, keys) // This chooses an encoding in which every key has a text.
+	for i, key := range keys {
+		serialised, _ := key.Bytes() // The planner has written the key, or deploy.Plan.Check has read it.
+		table[i].KeyText = partition.TextOf(topic.Encoding.Text(serialised))
 	}
-	return s
+	return table
 }
 
 // tenantStrategy gives each tenant its own partitions. The quotas, which are at least each tenant's planned peak, are

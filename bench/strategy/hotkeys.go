@@ -362,9 +362,14 @@ func (s *Isolated) Builder(info StreamInfo) (partition.Builder, error) {
 		if err != nil {
 			return nil, err
 		}
-		turns := salting.Table{}
+		turnOf := map[int32]int{} // A key that is listed twice takes its last turn.
 		for i, key := range keys {
-			turns[key] = []int{i % isolated.Partitions}
+			turnOf[key] = i % isolated.Partitions
+		}
+		var turns salting.Table
+		for key, turn := range turnOf {
+			text := info.Keys.Text(int(key), partition.Raw)
+			turns = append(turns, salting.Route{KeyText: text, Partitions: []int{turn}})
 		}
 		isolated.RoundRobin = false
 		isolated.Within = turns.Builder(info.ClientBuilder())

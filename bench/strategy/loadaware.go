@@ -16,15 +16,12 @@ import (
 )
 
 // LoadAware routes the largest keys by a table and hashes the others. See [salting.Table].
+//
+// The Key of a route is the text before key encoding. A route that has a KeyHex, as in a plan file, is matched by those
+// serialised bytes instead.
 type LoadAware struct {
-	Top   int     `json:"top,omitempty" jsonschema:"minimum=1,maximum=1000,example=32" help:"Compute a table for this many of the busiest keys, from their true rates. Default 32."`
-	Table []Route `json:"table,omitempty" jsonschema:"minItems=1" help:"Use this routing table, such as one from keyspread plan."`
-}
-
-// A Route lists the partitions of one key.
-type Route struct {
-	Key        partition.Name `json:"key" jsonschema:"example=user-8831" help:"The key, before key encoding."`
-	Partitions []int          `json:"partitions" jsonschema:"minItems=1,example=3" help:"Partitions that the key uses in turn. A key with one partition keeps its order."`
+	Top   int           `json:"top,omitempty" jsonschema:"minimum=1,maximum=1000,example=32" help:"Compute a table for this many of the busiest keys, from their true rates. Default 32."`
+	Table salting.Table `json:"table,omitempty" jsonschema:"minItems=1" help:"Use this routing table, such as one from keyspread plan."`
 }
 
 const (
@@ -60,39 +57,35 @@ func (s *LoadAware) Builder(info StreamInfo) (partition.Builder, error) {
 		if err != nil {
 			return nil, err
 		}
-		table := salting.Table{}
+		var table salting.Table
 		if len(peaks.keys) > 0 {
 			for i, route := range placeWithFewSalted(peaks.packing(hashed, partitions)) {
-				table[peaks.keys[i]] = route
+				key := keys.Text(int(peaks.keys[i]), partition.Raw)
+				table = append(table, salting.Route{KeyText: key, Partitions: route})
 			}
 		}
 		return table.Builder(hash)(keys, partitions)
 	}, nil
 }
 
-// listed returns the routes of the keys that occur in the stream.
+// listed returns the table with serialised keys, which is the form that the router needs.
 func (s *LoadAware) listed(info StreamInfo) (salting.Table, error) {
-	names := make([]partition.Name, len(s.Table))
-	for i, r := range s.Table {
-		names[i] = r.Key
-	}
-	indexes, err := findKeys(info, names)
-	if err != nil {
-		return nil, fmt.Errorf("table: %w", err)
-	}
-	table := salting.Table{}
-	for i, k := range indexes {
-		if table[k] != nil {
-			return nil, fmt.Errorf("table[%d]: the key is listed twice; remove one", i)
+	table := slices.Clone(s.Table)
+	for i, route := range table {
+		if route.KeyHex != "" || route.Key == nil {
+			continue
 		}
-		if k >= 0 {
-			table[k] = s.Table[i].Partitions
+		key, err := info.Topic.Encoding.AppendKey(nil, *route.Key)
+		if err != nil {
+			return nil, fmt.Errorf("table: listed key %d is not valid in the key encoding %v", i+1, info.Topic.Encoding)
 		}
+		table[i].KeyText = partition.TextOf(string(key))
 	}
-	if len(table) == 0 {
+	found, err := table.Find(info.Keys)
+	if err == nil && len(found) == 0 { // The run would be plain hashing under another name.
 		return nil, errors.New("table: no record has any of the listed keys; remove table to compute one")
 	}
-	return table, nil
+	return table, err
 }
 
 // keyPeaks describes a stream at the times when its largest keys peak.

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"encoding/hex"
 	"fmt"
 	"io"
 	"path/filepath"
@@ -175,7 +176,8 @@ func (r *runner) redactSweeps(s *scenario.Scenario) error {
 	}
 	var names []string
 	redact.MapNames(s, func(name partition.Name) partition.Name {
-		names = append(names, name.Reveal())
+		// A routing table can also give a key as keyHex.
+		names = append(names, name.Reveal(), hex.EncodeToString([]byte(name.Reveal())))
 		return name
 	})
 	err := s.RenameSwept(func(value string) string {

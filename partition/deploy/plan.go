@@ -39,7 +39,7 @@ type Plan struct {
 	Client      string        `json:"client"`                // Kafka client preset for unlisted keys
 	KeyEncoding string        `json:"keyEncoding,omitempty"` // defaults to raw
 	Partitions  int           `json:"partitions"`            // planned partition count
-	Table       []Route       `json:"table,omitempty"`
+	Table       salting.Table `json:"table,omitempty"`
 	Isolated    *IsolatedKeys `json:"isolated,omitempty"`
 	Overflow    *Overflow     `json:"overflow,omitempty"`
 
@@ -103,9 +103,20 @@ func Load(r io.Reader) (*Plan, error) {
 }
 
 func decodeStrictly(text []byte, p *Plan) error {
+	file := struct {
+		*Plan
+		Table []struct {
+			salting.Route
+			SaltedKeys []string // ignored; older files have it, and must still load
+		} `json:"table"`
+	}{Plan: p}
 	decoder := json.NewDecoder(bytes.NewReader(text))
 	decoder.DisallowUnknownFields()
-	return decoder.Decode(p)
+	err := decoder.Decode(&file)
+	for _, entry := range file.Table {
+		p.Table = append(p.Table, entry.Route)
+	}
+	return err
 }
 
 // A proposal is one of the remedies in a file from "keyspread plan".
@@ -167,7 +178,7 @@ func (p *Plan) Routes() bool { return p.sections() > 0 }
 // MovesOrderedKeys reports whether the plan gives some key one partition that may not be its hashed one. The order of
 // such a key is at risk both when the plan is deployed and when it is replaced.
 func (p *Plan) MovesOrderedKeys() bool {
-	pins := slices.ContainsFunc(p.Table, func(r Route) bool { return len(r.Partitions) == 1 })
+	pins := slices.ContainsFunc(p.Table, func(r salting.Route) bool { return len(r.Partitions) == 1 })
 	return pins || p.Isolated != nil || p.dedicatedTenants() != nil
 }
 

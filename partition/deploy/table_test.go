@@ -8,11 +8,12 @@ import (
 
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/partition/deploy"
+	"github.com/keyspread/keyspread/salting"
 )
 
 func tablePlan(key string, partitions ...int) *deploy.Plan {
 	return &deploy.Plan{Schema: deploy.Schema, Client: "java", Partitions: 12,
-		Table: []deploy.Route{{KeyText: partition.TextOf(key), Partitions: partitions}}}
+		Table: salting.Table{{KeyText: partition.TextOf(key), Partitions: partitions}}}
 }
 
 func TestTableStartsBySeed(t *testing.T) {

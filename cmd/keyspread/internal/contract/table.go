@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"github.com/keyspread/keyspread/bench/finding"
-	"github.com/keyspread/keyspread/partition/deploy"
+	"github.com/keyspread/keyspread/salting"
 )
 
 // routes returns the sorted partitions of each key in a plan file's routing table.
@@ -46,7 +46,7 @@ func (c *Contract) splitsKeys() bool {
 	if p == nil {
 		return false
 	}
-	salts := slices.ContainsFunc(p.Table, func(r deploy.Route) bool { return len(r.Partitions) > 1 })
+	salts := slices.ContainsFunc(p.Table, func(r salting.Route) bool { return len(r.Partitions) > 1 })
 	return salts || p.Overflow != nil
 }
 

@@ -34,6 +34,19 @@ func TestLoadAwareFollowsPeaks(t *testing.T) {
 	}
 }
 
+// With the encoding avro-string:1, user-0 is sent as 12 bytes. A scenario can list either form.
+func TestLoadAwareTableTakesSerialisedKeys(t *testing.T) {
+	for _, key := range []string{`key: user-0`, `key: other, keyHex: "00000000010c757365722d30"`} {
+		s := read(t, loadAwareScenario, "workload.users.count=1", "topic.keyEncoding=avro-string:1",
+			"strategies=[{load-aware: {table: [{"+key+", partitions: [4]}]}}]")
+		for p, load := range run(t, s, bench.Runner{})[0].Load {
+			if (load.Records > 0) != (p == 4) {
+				t.Errorf("%s: partition %d has %d records", key, p, load.Records)
+			}
+		}
+	}
+}
+
 func TestLoadAwareTable(t *testing.T) {
 	results := run(t, read(t, loadAwareScenario, "workload.users.count=1",
 		"strategies=[{load-aware: {table: [{key: absent, partitions: [0]}, {key: user-0, partitions: [4, 9]}]}}]"),

@@ -12,6 +12,7 @@ import (
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/partition/deploy"
+	"github.com/keyspread/keyspread/salting"
 )
 
 // A remedyCase is a plan, and whether its routing moves a key that keeps its order.
@@ -150,7 +151,7 @@ func TestNoPauseWithoutOrder(t *testing.T) {
 func TestReplacingARoutingMovesItsKeys(t *testing.T) {
 	salted := plan.Proposal{Choice: plan.Salted, Partitions: 12, HotKeys: []plan.HotKey{{Partitions: []int{1, 2}}}}
 	for _, deployed := range [][]int{{1}, {1, 2}} {
-		routing := &deploy.Plan{Table: []deploy.Route{{Partitions: deployed}}}
+		routing := &deploy.Plan{Table: salting.Table{{Partitions: deployed}}}
 		c := testChange(t, "java", 12, salted)
 		c.today.Base = &plan.Deployment{Remedy: plan.Salted, Routing: routing}
 		assert.Equal(t, c.pauses(), len(deployed) == 1)
