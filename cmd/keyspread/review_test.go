@@ -328,6 +328,18 @@ func TestShownScenarioIsEquivalent(t *testing.T) {
 	}
 }
 
+// With --set, the scenario of an INPUT goes through a file. An override that changes nothing must not show that.
+func TestOverrideOfInputChangesOnlyItsField(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	writeFile(t, filepath.Join(dir, "tenants.csv"), "key,count,tenant\na,900,x\nb,50,y\nc,50,z\n")
+	for _, flags := range []string{"", "--seed 7 --strategy two-choices,salted", "--strategy all"} {
+		const command = "simulate tenants.csv -p 3 --rate 20/s --processing-time 70ms %s %s"
+		assertSameJSON(t, flags, jsonResult[map[string]any](t, dir, command, flags, "--set workload.producers=1"),
+			jsonResult[map[string]any](t, dir, command, flags, ""))
+	}
+}
+
 func TestReviewCommandReproducesIt(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()

@@ -228,7 +228,7 @@ func (o *simulateOptions) load(r *runner, path string) (scenarios []*scenario.Sc
 	return scenarios, nil
 }
 
-// loadComparisons treats the comparisons for an INPUT as scenario files, so that --set and --sweep apply to them.
+// loadComparisons returns the comparisons for an INPUT as scenarios.
 func (o *simulateOptions) loadComparisons(r *runner) (scenarios []*scenario.Scenario, err error) {
 	if o.comparisons, err = o.compare(r); err != nil {
 		return nil, err
@@ -236,11 +236,11 @@ func (o *simulateOptions) loadComparisons(r *runner) (scenarios []*scenario.Scen
 	options := o.Options
 	options.Partitions = nil
 	for _, c := range o.comparisons {
-		file, err := o.describe(c, r.args[0])
+		s, err := o.describe(c, r.args[0])
 		if err != nil {
 			return nil, err
 		}
-		more, err := o.sweep(r, file, options, c.Traffic)
+		more, err := o.sweep(r, s, options, c.Traffic)
 		if err != nil {
 			return nil, err
 		}
@@ -251,7 +251,7 @@ func (o *simulateOptions) loadComparisons(r *runner) (scenarios []*scenario.Scen
 
 // sweep applies the options and the sweeps to a scenario that describes an experiment with the given traffic.
 func (o *simulateOptions) sweep(
-	r *runner, file *scenario.File, options scenario.Options, t *traffic.Traffic,
+	r *runner, s *scenario.Scenario, options scenario.Options, t *traffic.Traffic,
 ) ([]*scenario.Scenario, error) {
 	options.Files = r.input
 	options.Note = r.input.Note
@@ -260,14 +260,20 @@ func (o *simulateOptions) sweep(
 	} else if t.Keys != nil {
 		options.Sample = t
 	}
-	scenarios, err := file.Sweep(options, o.sweeps)
-	if err != nil {
-		return nil, r.configError(err)
+	// Only a file has the paths that --set and --sweep address, and the limits that -p must keep to for a plan.
+	if options.Set == nil && o.sweeps == nil && options.Partitions == nil {
+		return []*scenario.Scenario{s}, r.configError(s.Resolve(options))
 	}
-	return scenarios, nil
+	file, err := s.File()
+	if err != nil {
+		return nil, err
+	}
+	scenarios, err := file.Sweep(options, o.sweeps)
+	return scenarios, r.configError(err)
 }
 
-func (o *simulateOptions) describe(c *plan.Comparison, source string) (*scenario.File, error) {
+// describe returns the scenario of a comparison, with the strategies for tenants if the traffic has tenants.
+func (o *simulateOptions) describe(c *plan.Comparison, source string) (*scenario.Scenario, error) {
 	e := *c.Experiment
 	forTenants, err := bench.TenantStrategies(&e)
 	if err != nil {
@@ -281,7 +287,7 @@ func (o *simulateOptions) describe(c *plan.Comparison, source string) (*scenario
 		}
 	}
 	e.Strategies = slices.Concat(e.Strategies, forTenants)
-	return scenario.Describe(o.keys.name, source, &e).File()
+	return scenario.Describe(o.keys.name, source, &e), nil
 }
 
 // hasKeys reports whether the argument is an INPUT instead of a scenario.
@@ -341,7 +347,11 @@ func (o *simulateOptions) show(r *runner) error {
 	if err != nil {
 		return usagef("--show: %w", err)
 	}
-	file, err := o.describe(c, source)
+	s, err := o.describe(c, source)
+	if err != nil {
+		return err
+	}
+	file, err := s.File()
 	if err != nil {
 		return err
 	}

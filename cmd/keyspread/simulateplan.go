@@ -65,11 +65,7 @@ func (o *simulateOptions) loadPlan(r *runner) ([]*scenario.Scenario, error) {
 	}
 	s := scenario.Describe(saved.Topic, source, e)
 	s.Question = fmt.Sprintf("How does the plan (%s) run?", advice.Plans[0].Choice)
-	file, err := s.File()
-	if err != nil {
-		return nil, err
-	}
-	return o.sweep(r, file, o.Options, e.Traffic)
+	return o.sweep(r, s, o.Options, e.Traffic)
 }
 
 // readPlannedInput reads the second argument or, without one, the input from which a plan was made. The traffic is nil

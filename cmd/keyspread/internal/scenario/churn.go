@@ -81,6 +81,8 @@ func FromChurn(r *placement.Movement, source string) (string, error) {
 	if err != nil {
 		return "", err
 	}
+	// Churn itself allows values that a scenario file does not, such as more than 10,000 partitions. Reading the text
+	// back ensures that simulate will accept the file. A single key stands in for the input, which is not read again.
 	var keys partition.KeyTable
 	if _, err := keys.Add([]byte("any"), 1, 0, 0); err != nil {
 		return "", err

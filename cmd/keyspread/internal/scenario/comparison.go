@@ -73,6 +73,66 @@ func Describe(name, source string, e *bench.Experiment) *Scenario {
 	return s
 }
 
+// maxUsers repeats the maximum of [Population.Count], which only the decoder of a file enforces. The limit bounds the
+// memory for synthetic keys.
+const maxUsers = 20_000_000
+
+// Resolve makes a scenario from [Describe] ready to run, without writing or reading a file. Of the options, it applies
+// Seed, Strategies, Files, Sample and Trace. The others address the text of a file, and need [Scenario.File].
+//
+// Resolve shares its steps with [File.Scenario], so that a saved scenario gives the same numbers, and so that an
+// override changes nothing but its own field.
+func (s *Scenario) Resolve(o Options) error {
+	d := &config.Document{Name: "scenario", Root: &config.Node{Kind: config.Map}} // It has no text to point at.
+	if users := s.Workload.Users; users != nil && users.Count > maxUsers {
+		return d.ErrorAt("workload.users.count", fmt.Sprintf("%d must be at most %d", users.Count, maxUsers),
+			"use a value such as 1000000")
+	}
+	if o.Seed != nil {
+		s.Seed = Seed(*o.Seed)
+	}
+	// Describe leaves these defaults out, to keep a saved file short.
+	defaults := defaultScenario().Consumers
+	s.Consumers.Model = defaults.Model
+	s.Consumers.Service.Distribution = cmp.Or(s.Consumers.Service.Distribution, defaults.Service.Distribution)
+	names, err := o.strategyNames(func(name string) bool { return s.strategiesNamed(name) != nil })
+	if err != nil {
+		return err
+	}
+	if names != nil {
+		d.Select("strategies", names, strategyFlag) // An error about a strategy then names the flag.
+		if s.Strategies, err = s.selected(names); err != nil {
+			return err
+		}
+	}
+	return s.resolve(d, o, false)
+}
+
+// selected returns the strategies with the given names. A strategy that s does not list gets its default parameters.
+func (s *Scenario) selected(names []string) (list []Spec, err error) {
+	for _, name := range names {
+		specs := s.strategiesNamed(name)
+		if specs == nil { // The decoder knows whether the defaults are enough. For example, tiered needs its tiers.
+			specs = make([]Spec, 1)
+			bare := config.Document{Root: &config.Node{Kind: config.String, Text: name, Origin: strategyFlag}}
+			if err := bare.Decode(&specs[0]); err != nil {
+				return nil, err
+			}
+		}
+		list = append(list, specs...)
+	}
+	return list, nil
+}
+
+func (s *Scenario) strategiesNamed(name string) (list []Spec) {
+	for _, spec := range s.Strategies {
+		if spec.Name == name {
+			list = append(list, spec)
+		}
+	}
+	return list
+}
+
 // File returns s as a file, to show it or to change it with [Options].
 func (s *Scenario) File() (*File, error) {
 	text, err := config.Marshal(s)

@@ -102,8 +102,14 @@ func (f *File) scenario(o Options, sweepEdits []config.Edit, swept bool) (*Scena
 	if o.Open == nil {
 		o.Open = Opener(filepath.Dir(f.name))
 	}
-	edits := []config.Edit{func(d *config.Document) error { return selectStrategies(d, o.Strategies) },
-		config.Overrides(o.Set)}
+	selectStrategies := func(d *config.Document) error {
+		names, err := o.strategyNames(func(name string) bool { return d.Choices("strategies", name) != nil })
+		if names != nil {
+			d.Select("strategies", names, strategyFlag)
+		}
+		return err
+	}
+	edits := []config.Edit{selectStrategies, config.Overrides(o.Set)}
 	if o.Partitions != nil {
 		list := strings.ReplaceAll(fmt.Sprint(o.Partitions), " ", ", ")
 		edits = append(edits, override("topic.partitions", list, "--partitions"))
@@ -121,6 +127,14 @@ func (f *File) scenario(o Options, sweepEdits []config.Edit, swept bool) (*Scena
 	if err != nil {
 		return nil, err
 	}
+	if err := s.resolve(d, o, swept); err != nil {
+		return nil, err
+	}
+	return s, nil
+}
+
+// resolve fills in the defaults, loads the input and validates s. The document d only gives errors their place.
+func (s *Scenario) resolve(d *config.Document, o Options, swept bool) error {
 	if w := &s.Workload; w.Keys > 0 { // All later steps know only the long form.
 		w.Users = &Population{Count: w.Keys}
 		w.Keys = 0
@@ -131,22 +145,22 @@ func (f *File) scenario(o Options, sweepEdits []config.Edit, swept bool) (*Scena
 	s.setDefaults()
 	s.markTenants()
 	if err := s.loadInputs(d, o); err != nil {
-		return nil, err
+		return err
 	}
 	for _, resolve := range []func() (string, *config.Problem){s.resolveTraffic, s.resolveKafka} {
 		if path, problem := resolve(); problem != nil {
-			return nil, d.ErrorAt(path, problem.Text, problem.Fix)
+			return d.ErrorAt(path, problem.Text, problem.Fix)
 		}
 	}
 	if err := s.check(d, o, swept); err != nil {
-		return nil, err
+		return err
 	}
 	var variants []Variant
 	for _, spec := range s.Strategies {
 		variants = append(variants, Variant{Spec: spec})
 	}
 	s.setVariants(variants)
-	return s, nil
+	return nil
 }
 
 // Question returns the scenario's question without opening its inputs, or "" if the file is invalid.
@@ -162,33 +176,32 @@ func (f *File) Question() string {
 // scenario lists them.
 const AllStrategies = "all"
 
-// selectStrategies applies [Options.Strategies] to the document.
-func selectStrategies(d *config.Document, names []string) error {
-	if names == nil {
-		return nil
-	}
-	known := registry.Names()
+const strategyFlag = "--strategy"
+
+// strategyNames checks and expands [Options.Strategies], given which strategies the scenario lists. It returns nil if
+// the scenario keeps its own list.
+func (o Options) strategyNames(listed func(name string) bool) ([]string, error) {
+	names, known := o.Strategies, registry.Names()
 	if slices.Equal(names, []string{AllStrategies}) {
 		names = slices.DeleteFunc(slices.Clone(known), func(name string) bool {
-			return !routesKeys(name) && d.Choices("strategies", name) == nil
+			return !routesKeys(name) && !listed(name)
 		})
 	}
 	for i, name := range names {
 		problem := func(text, fix string) error {
-			return &config.Error{Name: "--strategy " + strings.Join(names, ","), Problem: text, Fix: fix}
+			return &config.Error{Name: strategyFlag + " " + strings.Join(names, ","), Problem: text, Fix: fix}
 		}
 		if name == AllStrategies {
-			return problem("all cannot be combined with other names", "use --strategy "+AllStrategies)
+			return nil, problem("all cannot be combined with other names", "use --strategy "+AllStrategies)
 		}
 		if !slices.Contains(known, name) {
-			return problem("unknown strategy "+config.Quote(name), config.Suggest(name, append(known, AllStrategies)))
+			return nil, problem("unknown strategy "+config.Quote(name), config.Suggest(name, append(known, AllStrategies)))
 		}
 		if slices.Contains(names[:i], name) {
-			return problem(name+" is listed twice", "remove one")
+			return nil, problem(name+" is listed twice", "remove one")
 		}
 	}
-	d.Select("strategies", names, "--strategy")
-	return nil
+	return names, nil
 }
 
 func (s *Scenario) setDefaults() {
