@@ -93,7 +93,7 @@ func (s *Scenario) Resolve(o Options) error {
 	}
 	// Describe leaves these defaults out, to keep a saved file short.
 	defaults := defaultScenario().Consumers
-	s.Consumers.Model = defaults.Model
+	s.Consumers.Model = cmp.Or(s.Consumers.Model, defaults.Model)
 	s.Consumers.Service.Distribution = cmp.Or(s.Consumers.Service.Distribution, defaults.Service.Distribution)
 	names, err := o.strategyNames(func(name string) bool { return s.strategiesNamed(name) != nil })
 	if err != nil {
