@@ -46,6 +46,7 @@ type Document struct {
 	Next string
 
 	// Result is the value for JSON output, which must encode as an object. The findings become its first member.
+	// If the value has a member "findings" itself, the document must have no findings.
 	// A func(io.Writer) error is called to stream the JSON.
 	Result any
 	// Rows produces the CSV output. All rows must have the same columns.

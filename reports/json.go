@@ -76,13 +76,19 @@ func encodeJSON(w io.Writer, d *Document) error {
 	if err != nil {
 		return err
 	}
-	w = &objectWriter{w, opening}
 	if stream, ok := d.Result.(func(io.Writer) error); ok {
-		return stream(w)
+		return stream(&objectWriter{w, opening})
 	}
 	text, err := MarshalJSON(d.Result, "  ")
 	if err != nil {
 		return err
+	}
+	// A result of the library has its own list, and a reader of JSON would keep only one of two members with the same
+	// name. Only a member of the outer object has this indentation, because a string cannot contain a line break.
+	if !bytes.Contains(text, []byte("\n  \"findings\": ")) {
+		w = &objectWriter{w, opening}
+	} else if len(d.AllFindings()) > 0 {
+		return errors.New("write JSON: both the document and its result have findings; clear one of the lists")
 	}
 	_, err = w.Write(text)
 	return err

@@ -6,6 +6,8 @@ import (
 	"strings"
 	"testing"
 	"unicode/utf8"
+
+	"gotest.tools/v3/assert"
 )
 
 func FuzzMarshalJSON(f *testing.F) {
@@ -28,4 +30,23 @@ func FuzzMarshalJSON(f *testing.F) {
 			t.Errorf("%+q decodes as %+q, %v", s, got, err)
 		}
 	})
+}
+
+func TestJSONHasOneListOfFindings(t *testing.T) {
+	encode := func(d *Document) (string, error) {
+		var text strings.Builder
+		err := Encode(&text, JSON, d)
+		return text.String(), err
+	}
+	own := map[string]any{"findings": []string{"own"}}
+	text, err := encode(&Document{Result: own})
+	assert.NilError(t, err)
+	assert.Check(t, strings.Count(text, `"findings"`) == 1 && strings.Contains(text, `"own"`), text)
+
+	_, err = encode(&Document{Result: own, Findings: []Finding{{Text: "worded"}}})
+	assert.ErrorContains(t, err, "findings")
+
+	text, err = encode(&Document{Result: map[string]any{"nested": own}, Findings: []Finding{{Text: "worded"}}})
+	assert.NilError(t, err)
+	assert.Check(t, strings.Contains(text, `"own"`) && strings.Contains(text, `"worded"`), text)
 }
