@@ -30,4 +30,17 @@
 // fetches, polls and commits (member.go), the group protocols (group.go, rebalance.go), worker
 // threads (workers.go) and share groups (share.go). It keeps each partition's uncommitted records, so
 // its memory follows the backlog. It has one broker, which is never a bottleneck.
+//
+// Both models exist because they answer different questions. Ideal queues can be checked against the formulas of
+// queueing theory, and need little memory. But beside a real broker they were 25 to 60% too optimistic for large
+// records, crashes and added partitions, and they cannot show lost or duplicate records.
+//
+// Comments name the Java classes that the Kafka model imitates. ClassicKafkaConsumer, ConsumerCoordinator and
+// RecordAccumulator are in Apache Kafka's clients module, and FetchSession and DelayedFetch are part of the broker.
+//
+// # Files
+//
+// The FIFO model is in sim.go, with its phases in phases.go and its fair queues and quotas in queues.go. Both models
+// take processing times from service.go, stretch them for slow or paused consumers in speed.go, hold records back
+// after a resize in migration.go, and measure load in utilisation.go.
 package sim

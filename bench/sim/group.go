@@ -6,6 +6,9 @@ import (
 	"slices"
 )
 
+// This file has the coordinator's side of a consumer group: who is a member, when ticks happen, and how partitions
+// change hands. The steps of the rebalance protocols are in rebalance.go.
+
 // A group is a consumer group as its coordinator sees it.
 //
 // In the classic protocol, a member learns of a rebalance from a heartbeat, and joins in its next
@@ -32,7 +35,7 @@ type group struct {
 // membership is a member's state in the group protocol.
 type membership struct {
 	step       step
-	heartbeats timer
+	heartbeats timer           // a working member learns of a rebalance only from the answer to a heartbeat
 	noticeAt   int64           // when the member next hears from the coordinator
 	outdated   bool            // a new round has started, so the member's SyncGroup request fails
 	leaving    bool            // the member shuts down after its current poll
@@ -41,6 +44,8 @@ type membership struct {
 
 // A step is where a member is in a rebalance. A classic member goes from working to joined, a cooperative one by way
 // of preparing, and then through syncing back to working. A KIP-848 member is only ever working or syncing.
+//
+// The order of the values matters, because inGroup and [kafkaModel.commit] compare them.
 type step int
 
 const (
@@ -56,6 +61,9 @@ const (
 func (m *membership) inGroup() bool { return m.step >= working }
 
 // addGroups forms the groups, which are stable when the run starts.
+//
+// A run stands for a part of a long-lived group's life. The first assignment therefore takes no time, or every run
+// would begin with a backlog from the start-up.
 func (k *kafkaModel) addGroups() error {
 	main := k.addGroup(0, k.sim.config.Members)
 	nextMember, slot := len(main.members), 0
@@ -72,6 +80,7 @@ func (k *kafkaModel) addGroups() error {
 		}
 		slot += topic.Partitions
 	}
+	// The phases so far assumed instant rebalances, and served only for validation. assign records the real ones.
 	k.sim.phases = nil
 	for _, g := range k.groups {
 		k.assign(g, 0)
@@ -98,6 +107,8 @@ func (k *kafkaModel) addGroup(first, count int) *group {
 			m.step = working
 		}
 	}
+	// In Kafka, the first member to join leads, which is a matter of luck. It matters whether that is a busy member,
+	// because the leader acts only when it polls.
 	g.leader = g.members[k.random.IntN(count)]
 	k.groups = append(k.groups, g)
 	return g
@@ -107,6 +118,7 @@ func (k *kafkaModel) addGroup(first, count int) *group {
 // it, and auto.offset.reset decides where it starts.
 func (k *kafkaModel) addedAtOnce(topic, n int) bool {
 	c := &k.sim.config
+	// The other migrations restart the clients, and the model assumes that such a planned step loses nothing.
 	resize := slices.IndexFunc(c.Resizes, func(r Resize) bool { return n < r.Layout[topic].Partitions })
 	return n >= c.Layout[topic].Partitions && c.Resizes[resize].Migration == AtOnce
 }
@@ -121,12 +133,16 @@ func (k *kafkaModel) scheduleChanges() {
 	for _, stop := range c.Stops {
 		k.scheduleStop(stop)
 	}
+	// The sort is stable, because events can coincide: a member's old session must expire before the member returns.
 	slices.SortStableFunc(k.events, func(a, b event) int { return cmp.Compare(a.at, b.at) })
 }
 
 func (k *kafkaModel) schedule(at int64, apply func()) { k.events = append(k.events, event{at, apply}) }
 
 // noticeResize tells the groups of the partitions that resize i has added.
+//
+// In the classic protocol, the coordinator knows nothing of the subscribed topics. The leader notices that the metadata
+// differs from what it used for the assignment (ConsumerCoordinator.rejoinNeededOrPending).
 func (k *kafkaModel) noticeResize(i int) {
 	unassigned := func(p *partitionLog) bool { return k.target[p.slot] == noMember }
 	for _, g := range k.groups {
@@ -150,6 +166,8 @@ func (k *kafkaModel) scheduleStop(stop Stop) {
 	m := &k.members[stop.Member]
 	switch {
 	case stop.SessionTimeout > 0: // A crash. The coordinator notices it when the heartbeats have been missing for long.
+		// session.timeout.ms runs from the last heartbeat and not from the crash, so it ends up to a heartbeat interval
+		// earlier than one might expect.
 		lastHeartbeat := m.heartbeats.next(stop.From) - k.Heartbeat
 		expiry := max(stop.From, lastHeartbeat+stop.SessionTimeout)
 		k.schedule(expiry, func() { k.remove(m, outside, k.now) })
@@ -168,6 +186,8 @@ func (k *kafkaModel) scheduleStop(stop Stop) {
 	}
 }
 
+// restart starts a new process for a member that has left. The process has no partitions and fresh timers, and joins
+// the group in its first poll.
 func (k *kafkaModel) restart(m *member) {
 	m.leaving = false
 	if m.step != outside { // It has not finished its last poll yet, so it simply stays.
@@ -184,6 +204,9 @@ func (k *kafkaModel) restart(m *member) {
 }
 
 // coordinate does the coordinators' work at a tick, and schedules the next tick.
+//
+// Ticking every 10 ms would cost more than the records of a quiet topic. The next tick is therefore the earliest time
+// at which anything can happen: an event, an eviction, a step of a rebalance or the opening of a gate.
 func (k *kafkaModel) coordinate() {
 	for len(k.events) > 0 && k.events[0].at <= k.now {
 		k.events[0].apply()
@@ -204,16 +227,23 @@ func (k *kafkaModel) coordinate() {
 	if len(k.events) > 0 {
 		k.nextTick = min(k.nextTick, k.events[0].at)
 	}
+	// If a member can act before the next tick, run must not stop in between.
 	k.interacting = nextStep < k.now+tick
 	nextStep = max(nextStep, k.now+tick)
-	for _, g := range k.gates { // A long migration needs only a relative precision.
-		nextStep = min(nextStep, k.now+max(tick, (k.now-g.at)/1000))
+	// A gate opens only at a tick, so it has to be checked regularly. Checking after each further thousandth of its age
+	// makes a pause at most 0.1% too long, or one tick. An hour's drain then takes 7,000 ticks instead of 360,000.
+	const gatePrecision = 1000
+	for _, g := range k.gates {
+		nextStep = min(nextStep, k.now+max(tick, (k.now-g.at)/gatePrecision))
 	}
 	k.nextTick = min(k.nextTick, nextStep)
 }
 
 // evictSlowMembers removes the members whose poll has exceeded max.poll.interval.ms, and asks for a tick when the
 // next one would.
+//
+// [kafkaModel.process] knows of the eviction as soon as the poll starts. It takes effect only here, at a tick, because
+// it changes the state of the other members.
 func (k *kafkaModel) evictSlowMembers(g *group) {
 	for _, m := range g.members {
 		if m.evictedAt <= k.now {
@@ -234,23 +264,31 @@ func (g *group) leaderNow() *member {
 }
 
 // remove takes a member out of its group without a commit.
+//
+// next is evicted if the process keeps running and will join again, and outside otherwise. Whatever the member has
+// processed since its last commit is processed again by the next owners.
 func (k *kafkaModel) remove(m *member, next step, t int64) {
 	wasMember := m.inGroup()
 	m.step = next
 	m.evictedAt = Unknown
 	m.granted = nil
 	m.outdated = false
+	// A member that is evicted during its last poll still shuts down afterwards.
 	m.leaving = m.leaving && next == evicted
 	k.keepOnly(m, nil)
+	// An evicted member has already caused its rebalance, and does not cause another when it then stops or crashes.
 	if wasMember {
 		k.rebalance(m.group, t)
 	}
 }
 
 // assign computes the group's target assignment at time t.
+//
+// The target says only where partitions should go. They move later, as each member applies its part.
 func (k *kafkaModel) assign(g *group, t int64) {
 	s := k.sim
 	c, layout := s.config, s.config.Layout
+	// The assignor sees only the partitions that the group knows of, although producers may already use more.
 	if g.resizes > 0 {
 		layout = c.Resizes[g.resizes-1].Layout
 	}
@@ -269,6 +307,8 @@ func (k *kafkaModel) assign(g *group, t int64) {
 		k.target[p.slot] = next.owner[p.slot]
 	}
 	g.assigned = true
+	// Record the assignment as a phase, for the utilisation meters. Phases must ascend, so an assignment that is not
+	// later than the last one replaces it. After the traffic has ended, there are no arrivals left to meter.
 	if n := len(s.phases); n > 0 && s.phases[n-1].from >= t {
 		copy(s.phases[n-1].owner, k.target)
 	} else if t < c.Duration {
@@ -277,6 +317,9 @@ func (k *kafkaModel) assign(g *group, t int64) {
 }
 
 // grant returns the partitions of a member's target assignment that no other member still owns.
+//
+// A partition must never have two owners. The cooperative protocol (KIP-429) and KIP-848 both withhold it from the new
+// owner until the old one has given it up. In an eager rebalance, all partitions are free by this point.
 func (k *kafkaModel) grant(m *member) (list []*partitionLog) {
 	for _, p := range m.group.logs {
 		if k.target[p.slot] == m.id && (p.owner == nil || p.owner == m) {
@@ -286,6 +329,7 @@ func (k *kafkaModel) grant(m *member) (list []*partitionLog) {
 	return list
 }
 
+// grantAll fixes what each member receives in this round. A partition that is freed later needs another round.
 func (k *kafkaModel) grantAll(g *group) {
 	for _, m := range g.members {
 		m.granted = k.grant(m)
@@ -295,6 +339,7 @@ func (k *kafkaModel) grantAll(g *group) {
 // apply revokes the partitions that are not granted, optionally with a commit, and starts to read
 // the new ones. It reports whether it revoked any.
 func (k *kafkaModel) apply(m *member, granted []*partitionLog, commit bool) (revoked bool) {
+	// The threads catch up first, so that the commit covers all that they have started.
 	for _, pool := range m.pools {
 		k.work(pool, m.now)
 	}
@@ -307,6 +352,7 @@ func (k *kafkaModel) apply(m *member, granted []*partitionLog, commit bool) (rev
 			k.commitOffset(p, p.firstUnfinished(Unknown-1), m.now) // Records in progress are completed first.
 		}
 		if p.pool != nil {
+			// The next owner must wait for the records in progress, or it could overtake them.
 			p.idleAt = p.pool.idleAt
 		}
 	}
@@ -326,12 +372,15 @@ func (k *kafkaModel) startReading(m *member, p *partitionLog) {
 		p.reset = false
 	}
 	p.owner = m
+	// Only the committed offset survives a change of owner. This is where duplicates come from.
 	p.position = p.committed
 	p.fetched = p.committed
 
-	// The client's initial order of partitions is arbitrary.
+	// The client's initial order of partitions is arbitrary. The new partition has nothing in the buffer, so it must go
+	// before index m.buffered.
 	m.partitions = slices.Insert(m.partitions, k.random.IntN(m.buffered+1), p)
 	m.buffered++
+	// A fetch that was sent earlier cannot have asked for this partition.
 	m.fetchSent = max(m.fetchSent, m.now, p.idleAt)
 	if k.sim.config.ParallelPartitions {
 		p.pool.member = m
@@ -343,14 +392,18 @@ func (k *kafkaModel) startReading(m *member, p *partitionLog) {
 
 // keepOnly drops a member's other partitions, together with their buffered records.
 func (k *kafkaModel) keepOnly(m *member, keep []*partitionLog) {
+	// Going backwards keeps the remaining indexes valid while partitions are deleted.
 	for i := len(m.partitions) - 1; i >= 0; i-- {
 		p := m.partitions[i]
 		if slices.Contains(keep, p) {
 			continue
 		}
 		p.owner = nil
+		// This voids the partition's tasks in the worker pool, without a search through its queue.
 		p.epoch++
 		m.partitions = slices.Delete(m.partitions, i, i+1)
+		// If the partition had buffered records, dropping them may empty the buffer, and the next fetch starts only
+		// now.
 		if i < m.buffered {
 			m.buffered--
 		} else {

@@ -9,14 +9,27 @@ import (
 	"github.com/keyspread/keyspread/partition"
 )
 
-// tick is the time resolution of group coordination. It also stands for the round trips of a
-// rebalance step.
+// This file drives the Kafka model. Records pass through it in three steps: write appends them to the logs as a
+// producer would, run lets the consumers catch up, and report tells the observers which records have completed. Unlike
+// in the FIFO model, a completion time is not known on arrival, because it depends on which later records share a
+// fetch.
+
+// tick is the time resolution of group coordination, 10 ms. It also stands for the round trips of a rebalance step.
+//
+// The value is a judgement. It is a few round trips at the default delay of 2 ms, and far below the seconds that a
+// rebalance waits for heartbeats and slow polls. A longer tick would lengthen every rebalance, and a shorter one would
+// visit all members more often.
 const tick = second / 100
 
-// Sizes in Kafka's record batch format, version 2.
+// Sizes in Kafka's record batch format, version 2. They count towards batch.size and the limits of a fetch, so they
+// matter for small records.
 const (
-	batchHeaderBytes  = 61
-	recordHeaderBytes = 9 // lengths, attributes and deltas; they are variable-length integers
+	// batchHeaderBytes is DefaultRecordBatch.RECORD_BATCH_OVERHEAD.
+	batchHeaderBytes = 61
+	// recordHeaderBytes is a typical value, because most of DefaultRecord's seven fields besides the data are
+	// variable-length integers. With a value of 100 bytes, the two lengths that include the value take two bytes each,
+	// and the other five fields one.
+	recordHeaderBytes = 9
 )
 
 // A kafkaModel simulates Java clients and one broker.
@@ -25,19 +38,19 @@ const (
 // member therefore runs on its own. A stable group needs hardly any ticks.
 type kafkaModel struct {
 	Kafka
-	random  *rand.Rand  // seeded with the Timing
-	delays  [1024]int64 // quantiles of the transport delay, in random order
+	random  *rand.Rand            // seeded with the Timing
+	delays  [1 << delayBits]int64 // quantiles of the transport delay in ns, in random order
 	sim     *Sim
 	logs    []partitionLog // by slot of the final layout
 	members []member
 	groups  []*group
-	target  []int32    // latest assignment by slot
+	target  []int32    // by slot, the member that should own it; during a rebalance, partitionLog.owner differs
 	events  []event    // future changes, in time order
 	gates   []*logGate // migrations that are holding records back
 
-	now         int64 // everything before this time has been simulated
-	nextTick    int64
-	interacting bool // members can affect each other before the next tick
+	now         int64 // everything before this time, in ns, has been simulated
+	nextTick    int64 // when coordinate runs next; ticks at which nothing can happen are skipped
+	interacting bool  // members can affect each other before the next tick
 	request     produceRequest
 
 	resizes int     // number of resizes that producers know of
@@ -72,8 +85,8 @@ type KafkaStats struct {
 	// KeyUtilisation is like [ServerLoad.Utilisation] for the thread of such a key.
 	KeyUtilisation float64
 
-	// FetchBoundMax is the longest time in ns that a member needs to fetch and process its records, among the
-	// members that spend a tenth of it waiting because fetches are too small for their backlog.
+	// FetchBoundMax is the longest time in ns that a member needs to fetch and process its records. It covers only the
+	// members that spend over a tenth of that time waiting, because fetches are too small for their backlog.
 	FetchBoundMax int64
 
 	// Livelock is set if the simulation gave up because evictions prevented every commit. The
@@ -89,16 +102,20 @@ func (s *Sim) KafkaStats() *KafkaStats {
 	return &s.kafka.stats
 }
 
+// An event is a change from the configuration, such as a crash, that coordinate applies at its time.
 type event struct {
 	at    int64
 	apply func()
 }
 
+// newKafkaModel returns empty logs and stable groups. It fails if the assignor returns an invalid assignment.
 func newKafkaModel(s *Sim) (*kafkaModel, error) {
 	c := &s.config
 	k := &kafkaModel{Kafka: *c.Kafka, sim: s, logs: make([]partitionLog, s.layout.Slots())}
 	k.request.due = -1
 	k.laneWork = map[lane]int64{}
+	// The seed is the Timing and not Config.Seed, so that the same traffic can be run with different luck in the
+	// clients.
 	k.random = rand.New(rand.NewPCG(uint64(k.Timing), 0))
 	k.setDelays()
 	k.slotOf = renumbering(c.Layout, s.layout)
@@ -107,6 +124,7 @@ func newKafkaModel(s *Sim) (*kafkaModel, error) {
 	labelled := c.Fair != nil || c.Quota != nil || k.Concurrency > 0 ||
 		slices.ContainsFunc(c.Resizes, func(r Resize) bool { return r.Migration != AtOnce })
 	for slot, rank := range k.random.Perm(len(k.logs)) {
+		// Any power of two will do, because a log doubles when it is full.
 		const initialSize = 16
 		k.logs[slot] = partitionLog{slot: int32(slot), rank: rank, entries: make([]logEntry, initialSize)}
 		if labelled {
@@ -139,13 +157,18 @@ func (k *kafkaModel) push(b *partition.Batch, slots []int32) {
 			k.switchLayout()
 		}
 	}
-	// Each report visits all deferred records and all slots, so it must cover enough new records.
-	if len(k.fresh.slots) >= max(minReport, len(k.deferred.slots), 4*len(k.logs)) {
+	// Each report visits all deferred records and all slots. Waiting for at least as many new records keeps the cost
+	// per record constant, however large the backlog grows.
+	if len(k.fresh.slots) >= max(minReport, len(k.deferred.slots), minReportPerSlot*len(k.logs)) {
 		k.advance(b.Time[b.Len()-1])
 	}
 }
 
-const minReport = 1 << 14
+// The number of new records that justifies a report. These values trade memory for speed, and do not change results.
+const (
+	minReport        = 1 << 14
+	minReportPerSlot = 4
+)
 
 // switchLayout makes the producers use the next resize.
 func (k *kafkaModel) switchLayout() {
@@ -162,7 +185,7 @@ func (k *kafkaModel) switchLayout() {
 
 // A produceRequest has the records that the producer is collecting.
 type produceRequest struct {
-	number   int64
+	number   int64 // counts the requests, so that a partition can tell whether it already has a batch in this one
 	records  int
 	due      int64 // when linger.ms ends; -1 if the request has been sent
 	written  int64 // when the records reach the log
@@ -171,6 +194,10 @@ type produceRequest struct {
 
 // write models the producer. It sends the batches of all partitions in one request, when linger.ms
 // has passed since the first record or when one batch is full.
+//
+// This follows the Java producer's RecordAccumulator. One batch that is full or has lingered makes its broker ready,
+// and the sender then drains a batch of every partition on that broker. The model has one broker, so a busy partition
+// shortens the wait of all others.
 func (k *kafkaModel) write(b *partition.Batch, slots []int32, works []int64) {
 	slots, offsets := k.fresh.add(b, slots)
 	r := &k.request
@@ -179,6 +206,7 @@ func (k *kafkaModel) write(b *partition.Batch, slots []int32, works []int64) {
 			slots[i] = k.slotOf[slots[i]]
 		}
 		if time > r.due {
+			// The previous request has left, so this record starts a new linger.
 			k.startRequest(time)
 		}
 		p := &k.logs[slots[i]]
@@ -191,6 +219,7 @@ func (k *kafkaModel) write(b *partition.Batch, slots []int32, works []int64) {
 			p.batchBytes = 0
 			size += batchHeaderBytes
 		}
+		// The entry assumes that the request lingers to the end. sendEarly corrects the time if a batch fills up.
 		*p.at(p.next) = logEntry{written: r.written, work: works[i], done: Unknown, bytes: size}
 		if p.labels != nil {
 			*p.label(p.next) = logLabel{
@@ -213,17 +242,20 @@ func (k *kafkaModel) write(b *partition.Batch, slots []int32, works []int64) {
 	}
 }
 
-// startRequest begins to collect records at time t. The request cannot overtake the previous one.
+// startRequest begins to collect records at time t.
 func (k *kafkaModel) startRequest(t int64) {
 	r := &k.request
 	r.number++
 	r.records = 0
 	r.due = t + k.Linger
+	// Requests share a connection, so a short delay must not let this one overtake the previous one. The write times in
+	// a log therefore ascend, which the binary searches over a log rely on.
 	r.earliest = r.written
 	r.written = max(r.earliest, r.due+k.delay(t))
 }
 
-// sendEarly sends the request at time t. Its records are those before index end in k.fresh.
+// sendEarly sends the request at time t, because a batch has reached batch.size. Its records are those before index end
+// in k.fresh. They are already in the logs with the time for a full linger, which sendEarly replaces.
 func (k *kafkaModel) sendEarly(t int64, end int) {
 	r := &k.request
 	r.due = -1
@@ -233,16 +265,25 @@ func (k *kafkaModel) sendEarly(t int64, end int) {
 	}
 }
 
-// Message delays vary by an exponential amount with a mean of up to meanJitter. Under a backlog, a
-// millisecond can change the size of all later fetches.
+// Message delays vary by an exponential amount. Under a backlog, a millisecond decides which records a fetch just
+// misses, and that changes the size of all later fetches. A constant delay would show only one of these outcomes.
 const (
+	// meanJitter is a judgement: half of the default delay, and enough to tell the outcomes apart.
 	meanJitter = second / 1000
-	maxJitter  = 8 * meanJitter // above the highest of the quantiles in kafkaModel.delays
+	// delayBits sets the size of the table of delays, which saves a logarithm for every message. A larger table would
+	// reach further into the tail, and need a higher maxJitter.
+	delayBits = 10
+	// maxJitter bounds the table, whose highest quantile is -ln(0.5/1024) = 7.6 times the mean.
+	maxJitter = 8 * meanJitter
 )
 
+// setDelays fills the table of transport delays. A delay is a fixed part plus exponential jitter, and the mean of their
+// sum is k.Delay.
 func (k *kafkaModel) setDelays() {
 	jitter := min(k.Delay, meanJitter)
 	for i, rank := range k.random.Perm(len(k.delays)) {
+		// The midpoints of equal steps of probability give nearly the exact distribution, which random samples would
+		// not. -ln(q) is the value that an exponential variable with mean 1 exceeds with probability q.
 		quantile := (float64(rank) + 0.5) / float64(len(k.delays))
 		k.delays[i] = k.Delay - jitter + toTime(-float64(jitter)*math.Log(quantile))
 	}
@@ -250,7 +291,10 @@ func (k *kafkaModel) setDelays() {
 
 // delay returns the transport delay of a message that is sent at time t.
 func (k *kafkaModel) delay(t int64) int64 {
-	return k.delays[uint64(t)*0x9E3779B97F4A7C15>>54] // Fibonacci hashing
+	// The delay is a hash of the time, and not the next random number. answerTime may ask about the same fetch several
+	// times, and members run in an order that depends on the batches, yet a message must always get the same delay.
+	const fibonacci = 0x9E3779B97F4A7C15 // 2⁶⁴ divided by the golden ratio (Knuth's multiplicative hashing)
+	return k.delays[uint64(t)*fibonacci>>(64-delayBits)]
 }
 
 // valueOr returns column[i], or fallback if the column is nil.
@@ -261,18 +305,22 @@ func valueOr(column []int32, i int, fallback int32) int32 {
 	return column[i]
 }
 
-// run simulates the consumers up to until. All earlier records must be in the logs. While members
-// interact, it stops at a tick, so that results do not depend on the values of until.
+// run simulates the consumers up to until. All earlier records must be in the logs.
 func (k *kafkaModel) run(until int64) {
 	for k.sim.err == nil && k.nextTick <= until {
 		k.runMembers(k.nextTick)
 		k.coordinate()
 	}
+	// During a rebalance, what a member sees depends on how far the others have run. Stopping between two ticks would
+	// then make the results depend on until, and so on the size of the caller's batches.
 	if until > k.now && !k.interacting {
 		k.runMembers(until)
 	}
 }
 
+// runMembers advances all members to until, with no coordination in between. Members of a consumer group own different
+// partitions, so they can run one after the other. Members of a share group compete for records, and must be
+// interleaved.
 func (k *kafkaModel) runMembers(until int64) {
 	if k.Share {
 		k.runShareGroup(until)
@@ -287,6 +335,7 @@ func (k *kafkaModel) runMembers(until int64) {
 // advance simulates the consumers up to now and reports to the observers.
 func (k *kafkaModel) advance(now int64) {
 	c := &k.sim.config
+	// A migration's gate must exist before the consumers run past its resize, even if no record has followed it.
 	for k.resizes < len(c.Resizes) && c.ProducersSee(k.resizes) <= now {
 		k.switchLayout()
 	}
@@ -300,19 +349,29 @@ func (k *kafkaModel) advance(now int64) {
 			g.update(p, k.now)
 		}
 	}
-	// A record that is not yet in its log may or may not be lost, so it has to wait.
+	// Only records that have certainly reached their log are reported. For a later record, it is still open whether an
+	// offset reset skips it, and observers expect to hear of a loss when the record arrives.
 	written := k.now - k.Linger - k.Delay - maxJitter
 	k.report(sort.Search(len(k.fresh.slots), func(i int) bool { return k.fresh.batch.Time[i] >= written }))
 }
 
 // maxStalled is the number of evictions per member, without any progress, that counts as a livelock.
+//
+// If every poll takes longer than max.poll.interval.ms, a member is evicted before it can commit, and the next owner
+// polls the same records again. The simulation would never end. A few evictions in a row prove nothing, because a later
+// poll may be shorter. Ten is a judgement: a lower value could give up on a group that recovers, and a higher one
+// simulates more futile rounds, which count as duplicates.
 const maxStalled = 10
 
 // finish runs until the groups have committed all records.
+//
+// The backlog at the end of the traffic holds the worst latencies. Stopping at Duration would leave them out, and make
+// an overloaded group look healthy.
 func (k *kafkaModel) finish() {
 	k.run(k.sim.config.Duration)
 	for k.sim.err == nil && !k.allCommitted() {
 		if k.now > 2*maxTime {
+			// Beyond this time, adding another duration could overflow; see maxTime.
 			k.sim.err = errTimeOverflow
 		} else if k.livelocked() {
 			k.giveUp()
@@ -333,7 +392,18 @@ func (k *kafkaModel) livelocked() bool {
 	return k.stalled > maxStalled*len(k.members) && len(k.events) == 0 && k.now > k.sim.config.lastSpeedChange()
 }
 
+// fetchWaitDivisor makes a member count as limited by its fetches if it waits for over a tenth of its busy time.
+//
+// Any member with a backlog waits a little. One that is simply too slow would be told to fetch more, which would not
+// help. With a wait below a tenth, larger fetches could raise its throughput by at most 11%. The value is a judgement.
+// It errs towards blaming the processing: a member at 95% utilisation can fall behind through a shorter wait.
+const fetchWaitDivisor = 10
+
 // findFetchBound sets [KafkaStats.FetchBoundMax].
+//
+// Utilisation counts only processing, so it misses a member that falls behind while it waits for the broker. For
+// example, records of 1 MB arrive one per partition and fetch. If a record takes 0.5 ms and a round trip 4 ms, a member
+// with one partition is idle most of the time, and still falls behind above 250 records/s.
 func (k *kafkaModel) findFetchBound() {
 	for i := range k.members {
 		m := &k.members[i]
@@ -341,14 +411,17 @@ func (k *kafkaModel) findFetchBound() {
 		if m.pools == nil && !k.sim.config.ParallelPartitions { // The polling thread cannot work while it waits.
 			busy += k.sim.servers[i].work
 		}
-		if m.fetchWait > busy/10 {
+		if m.fetchWait > busy/fetchWaitDivisor {
 			k.stats.FetchBoundMax = max(k.stats.FetchBoundMax, busy)
 		}
 	}
 }
 
+// allCommitted reports whether the run is over. It is not enough that all records are processed, because a crash or an
+// eviction before the commit would deliver them again.
 func (k *kafkaModel) allCommitted() bool {
 	for i := range k.logs {
+		// A new partition with records also has to get its first owner, which settles how many of them are lost.
 		if p := &k.logs[i]; p.committed < p.next || p.reset && p.next > 0 {
 			return false
 		}
@@ -357,6 +430,9 @@ func (k *kafkaModel) allCommitted() bool {
 }
 
 // giveUp ends a livelock. An unprocessed record completes now, but not before earlier ones of its partition.
+//
+// Observers need a completion time for every record, and expect a partition to complete in order. The resulting
+// latencies are only lower bounds, which [KafkaStats.Livelock] tells the caller.
 func (k *kafkaModel) giveUp() {
 	k.stats.Livelock = true
 	for i := range k.logs {
@@ -379,7 +455,8 @@ func (k *kafkaModel) giveUp() {
 	}
 }
 
-// loggedRecords holds records in arrival order, with their places in the logs.
+// loggedRecords holds records in arrival order, with their places in the logs. The logs are by partition, but observers
+// need the order of the whole stream, and columns that the logs do not keep.
 type loggedRecords struct {
 	batch   partition.Batch
 	slots   []int32
@@ -392,6 +469,7 @@ func (r *loggedRecords) add(b *partition.Batch, slots []int32) ([]int32, []int64
 	n := len(r.slots)
 	to := &r.batch
 	to.Time = append(to.Time, b.Time...)
+	// An optional column that the stream lacks stays nil, because appending nothing to nil gives nil.
 	to.Sent = append(to.Sent, b.Sent...)
 	to.Key = append(to.Key, b.Key...)
 	to.Entity = append(to.Entity, b.Entity...)
@@ -405,6 +483,7 @@ func (r *loggedRecords) add(b *partition.Batch, slots []int32) ([]int32, []int64
 // addUnknown appends those of the first len(done) records of from whose completion time is Unknown.
 // r may be a truncated copy of from.
 func (r *loggedRecords) addUnknown(from *loggedRecords, done []int64) {
+	// The indexes ascend, so filtering in place never overwrites a record that is still to be read.
 	r.indexes = r.indexes[:0]
 	for i, d := range done {
 		if d == Unknown {
@@ -443,6 +522,7 @@ func (r *loggedRecords) clear() {
 // report passes the deferred records and the first n fresh ones to the observers.
 func (k *kafkaModel) report(n int) {
 	s := k.sim
+	// Old records come first. [Observer] promises that a completion is known before any later record arrives.
 	if old := k.deferred; len(old.slots) > 0 {
 		k.lookUp(&old, len(old.slots))
 		for _, o := range s.observers {
@@ -465,6 +545,8 @@ func (k *kafkaModel) report(n int) {
 	}
 }
 
+// reportFresh shows the first n fresh records to the observers for the first time. Those that have not completed become
+// deferred, so that a long backlog does not hold up the reports of other partitions.
 func (k *kafkaModel) reportFresh(n int) {
 	s := k.sim
 	all := k.fresh
@@ -515,6 +597,7 @@ func (k *kafkaModel) lookUp(r *loggedRecords, n int) (lost bool) {
 			lost = true
 		default:
 			e := p.at(offset)
+			// The log saves memory by not storing the start. This value is too late if the member was slowed or paused.
 			begun[i], done[i] = e.done-e.work, e.done
 		}
 	}
@@ -523,6 +606,9 @@ func (k *kafkaModel) lookUp(r *loggedRecords, n int) (lost bool) {
 
 // meter counts each record towards the utilisation of the member to which its partition was
 // assigned when it arrived.
+//
+// Utilisation measures demand. Counting the work that a member has done would never give more than 100%, however
+// overloaded the member is. The phases here are the assignments that [kafkaModel.assign] has recorded.
 func (k *kafkaModel) meter(b *partition.Batch, slots []int32) {
 	s := k.sim
 	if k.Share {

@@ -42,6 +42,8 @@ type Kafka struct {
 }
 
 // DefaultKafka returns the defaults of Kafka 4.4 for a protocol, with a delay of 2 ms.
+//
+// The delay is not a Kafka setting. It suits a cluster in the same data centre.
 func DefaultKafka(p Protocol) *Kafka {
 	const millisecond = second / 1000
 	k := &Kafka{
@@ -64,12 +66,16 @@ func DefaultKafka(p Protocol) *Kafka {
 		LockDuration:        30 * second,
 	}
 	if p == ServerSide {
+		// With KIP-848, the broker sets the interval, and its default differs from that of the classic client.
 		k.Heartbeat = 5 * second
 	}
 	return k
 }
 
 // DefaultRecordBytes is the size that the Kafka model assumes if a stream has no record sizes.
+//
+// It is the size of the values in the first comparisons with a real broker. At this size, a fetch holds thousands of
+// records per partition, so the limits in bytes seldom matter. Larger records need their real sizes.
 const DefaultRecordBytes = 100
 
 // A Protocol is a rebalance protocol.
@@ -89,14 +95,24 @@ const (
 // Timing 2 is the opposite. Higher values cover the remaining combinations evenly.
 type Timing int
 
+// The extreme timings. With auto.offset.reset=latest, a group loses what producers write to a new partition before the
+// group reads it. They have the lowest numbers after the typical case, so that three timings already span the range.
 const (
 	mostLoss  Timing = 1
 	leastLoss Timing = 2
 )
 
-// phase returns a fraction in [0, 1). Multiples of an irrational step are equidistributed, so a few
+// midInterval is the phase of every timer in Timing 0. Half an interval is the mean wait for a periodic timer, so a run
+// with a single timing shows the typical case.
+const midInterval = 0.5
+
+// phase returns a fraction in [0, 1). Multiples of an irrational step are equidistributed (Weyl's theorem), so a few
 // timings cover the interval more evenly than random numbers would.
+//
+// Each kind of timer has its own step: the golden ratio, √2, √3 or √7. None is a rational combination of the others, so
+// the phases of different timers do not move together.
 func (t Timing) phase(start, step float64) float64 {
+	// The outer conversion forbids a fused multiply-add, which would round differently on some processors.
 	_, fraction := math.Modf(start + float64(float64(t)*step))
 	return fraction
 }
@@ -110,12 +126,13 @@ func (t Timing) metadataPhases() (producer, consumer float64) {
 	case leastLoss:
 		return 1, 0
 	}
-	return t.phase(0.5, math.Phi), t.phase(0.5, math.Sqrt2)
+	return t.phase(midInterval, math.Phi), t.phase(midInterval, math.Sqrt2)
 }
 
-// A timer fires every period, including at first.
+// A timer fires at the time first, and then every period, in ns. With a period of 0, it is always due from first on.
 type timer struct{ first, period int64 }
 
+// newTimer returns a timer that first fires the fraction phase of a period after from.
 func newTimer(from, period int64, phase float64) timer {
 	return timer{from + int64(phase*float64(period)), period}
 }
@@ -131,7 +148,8 @@ func (r timer) next(t int64) int64 {
 // groupTimer returns a timer that all members share, because a rebalance restarts their timers
 // together. Different steps give independent phases.
 func (t Timing) groupTimer(period int64, step float64) timer {
-	return newTimer(-period, period, t.phase(0.5, step))
+	// The group was already running before time 0, so the timer starts one period earlier.
+	return newTimer(-period, period, t.phase(midInterval, step))
 }
 
 // ProducersSee returns when producers start to use the layout of c.Resizes[i]. In the Kafka model,
@@ -140,12 +158,17 @@ func (c *Config) ProducersSee(i int) int64 {
 	at := c.Resizes[i].At
 	if k := c.Kafka; k != nil && c.Resizes[i].Migration == AtOnce {
 		phase, _ := k.Timing.metadataPhases()
+		// Nothing tells a producer of new partitions, so it uses the old count for up to metadata.max.age.ms. All
+		// resizes share one timer. Its phase counts from the first resize, so that the extreme timings are exact.
 		at = newTimer(c.Resizes[0].At, k.ProducerMetadataAge, phase).next(at)
 	}
 	return at
 }
 
 // consumersSee returns when the groups learn of c.Resizes[i].
+//
+// A classic group depends on its leader's next metadata refresh. With KIP-848 the coordinator sees the partitions
+// itself, and a migration other than AtOnce restarts the clients, so neither has a delay here.
 func (c *Config) consumersSee(i int) int64 {
 	at := c.Resizes[i].At
 	if k := c.Kafka; k.Protocol != ServerSide && c.Resizes[i].Migration == AtOnce {
@@ -155,11 +178,14 @@ func (c *Config) consumersSee(i int) int64 {
 	return at
 }
 
+// checkKafka rejects settings that the model cannot run, or would silently ignore.
 func (c *Config) checkKafka() error {
 	k := c.Kafka
 	if k == nil {
 		return nil
 	}
+	// Most minimums guarantee progress. For example, a poll of 0 records or a full buffer of size 0 would never
+	// advance. MaxPollInterval is the longest gap between ticks, so it cannot be shorter than a tick.
 	for _, f := range []struct {
 		name       string
 		value, min int64

@@ -4,6 +4,10 @@ import "slices"
 
 // This file is the state machine of a rebalance; see [group] and [step]. The coordinator acts in step, and a member
 // in takePart.
+//
+// The model has the single steps because their number decides the cost. A member acts only when it polls, so under a
+// backlog each step takes as long as max.poll.records records: 5 s at 10 ms each. Real cooperative and KIP-848
+// handovers took 15 to 20 s under a backlog. The classic steps follow AbstractCoordinator and ConsumerCoordinator.
 
 // rebalance starts a rebalance at time t, unless members are already joining one.
 func (k *kafkaModel) rebalance(g *group, t int64) {
@@ -13,6 +17,7 @@ func (k *kafkaModel) rebalance(g *group, t int64) {
 		return
 	}
 	for _, m := range g.members {
+		// The coordinator cannot call a member. It can only answer the member's next heartbeat.
 		m.noticeAt = m.heartbeats.next(t)
 		// The previous round is void for a member that has not received its assignment.
 		m.outdated = m.step == joined || m.step == syncing && !g.assigned
@@ -32,6 +37,7 @@ func (k *kafkaModel) step(g *group) {
 	}
 	for _, m := range g.members {
 		if m.killedAt <= k.now {
+			// A crashed member does nothing, but the group still waits for it until its session expires.
 			continue
 		}
 		if k.Protocol == ServerSide && m.inGroup() && m.noticeAt <= k.now {
@@ -45,6 +51,8 @@ func (k *kafkaModel) step(g *group) {
 	g.stable = k.settled(g)
 }
 
+// allJoined reports whether the coordinator can end the join phase. It waits for every member, so the slowest poll sets
+// the length of a classic rebalance. A member whose JoinGroup was for an earlier round has to join again.
 func (g *group) allJoined() bool {
 	missing := func(m *member) bool { return m.inGroup() && (m.step != joined || m.outdated) }
 	return g.joining && !slices.ContainsFunc(g.members, missing)
@@ -53,7 +61,10 @@ func (g *group) allJoined() bool {
 // answerHeartbeat tells a KIP-848 member which partitions it may have now. If that is a change, it syncs.
 func (k *kafkaModel) answerHeartbeat(m *member) {
 	m.granted = k.grant(m)
+	// The +1 skips the heartbeat that is being answered.
 	m.noticeAt = m.heartbeats.next(k.now + 1)
+	// Comparing the counts finds a revoked partition. If one is revoked and another added, the counts are equal, but
+	// the added partition has no owner.
 	unowned := func(p *partitionLog) bool { return p.owner == nil }
 	if len(m.granted) != len(m.partitions) || slices.ContainsFunc(m.granted, unowned) {
 		m.step = syncing
@@ -61,6 +72,9 @@ func (k *kafkaModel) answerHeartbeat(m *member) {
 }
 
 // settled reports whether every member is working, and every partition is with its target.
+//
+// A settled group needs no more ticks, so this must not be true while any step is outstanding. With KIP-848, all
+// members can be working while a freed partition still waits for its new owner's heartbeat.
 func (k *kafkaModel) settled(g *group) bool {
 	busy := func(m *member) bool { return m.step != outside && (m.step != working || m.leaving) }
 	moving := func(p *partitionLog) bool {
@@ -70,6 +84,9 @@ func (k *kafkaModel) settled(g *group) bool {
 }
 
 // takePart does a member's part of the group protocol during a poll.
+//
+// It corresponds to ConsumerCoordinator.poll. The member first deals with what has happened to it, then with the answer
+// to its last request, and then sends at most one new request.
 func (k *kafkaModel) takePart(m *member) {
 	g := m.group
 	switch {
@@ -104,8 +121,12 @@ func (k *kafkaModel) rejoin(m *member) {
 }
 
 // finishSync applies the assignment that a member has received.
+//
+// In the classic protocol, this is ConsumerCoordinator.onJoinComplete.
 func (k *kafkaModel) finishSync(m *member) {
-	// With the cooperative protocol, auto-commit does not commit the partitions that it revokes.
+	// With the cooperative protocol, auto-commit does not commit the partitions that it revokes, so their new owners
+	// repeat what was processed since JoinGroup. An application that commits by itself, as one with worker threads
+	// must, is assumed to commit in onPartitionsRevoked.
 	commit := k.Protocol != Cooperative || k.CommitInterval == 0 || m.pools != nil
 	revoked := k.apply(m, m.granted, commit)
 	m.step = working
@@ -124,6 +145,9 @@ func (k *kafkaModel) finishSync(m *member) {
 }
 
 // sendNextRequest takes a member one step through the classic protocol.
+//
+// One step per call is deliberate. The Java consumer does not wait for these answers while it has records to return, so
+// it needs one poll each for the commit, JoinGroup and SyncGroup.
 func (k *kafkaModel) sendNextRequest(m *member) {
 	g := m.group
 	switch m.step {
@@ -156,6 +180,9 @@ func (k *kafkaModel) sendNextRequest(m *member) {
 }
 
 // prepareToJoin does what a member must do before JoinGroup.
+//
+// This is ConsumerCoordinator.onJoinPrepare, where the two classic protocols part. An eager member stops reading, so
+// the whole group is idle until its slowest member joins. A cooperative member keeps its partitions (KIP-429).
 func (k *kafkaModel) prepareToJoin(m *member) {
 	if k.Protocol == Eager { // It commits, gives up all partitions and waits.
 		k.apply(m, nil, true)
@@ -171,6 +198,10 @@ func (k *kafkaModel) prepareToJoin(m *member) {
 }
 
 // nextStep returns the earliest time at which a rebalance can make progress.
+//
+// coordinate skips the ticks before that time. For example, nothing happens in most of the 45 s in which a group waits
+// for a crashed member. A time that is too early costs only a needless tick, but one that is too late delays the
+// rebalance.
 func (k *kafkaModel) nextStep(g *group) int64 {
 	if g.allJoined() {
 		return k.now
@@ -183,6 +214,8 @@ func (k *kafkaModel) nextStep(g *group) int64 {
 }
 
 // nextMove returns when a member can next take part in the rebalance, or Unknown if it waits for others.
+//
+// m.now is the start of the member's next poll, and m.noticeAt its next heartbeat.
 func (k *kafkaModel) nextMove(m *member) int64 {
 	g := m.group
 	switch {
@@ -201,6 +234,9 @@ func (k *kafkaModel) nextMove(m *member) int64 {
 }
 
 // needsOnlyPoll reports whether the member will act in its next poll, whatever the others do.
+//
+// The conditions mirror the cases in which takePart and sendNextRequest act without a heartbeat, and must change with
+// them.
 func (m *member) needsOnlyPoll() bool {
 	g := m.group
 	if m.leaving || m.step == evicted || m.step == preparing || m.outdated {
@@ -209,5 +245,6 @@ func (m *member) needsOnlyPoll() bool {
 	if g.stale && m == g.leaderNow() {
 		return true
 	}
+	// The answer to its JoinGroup or SyncGroup is ready.
 	return m.step == joined && !g.joining || m.step == syncing && g.assigned
 }

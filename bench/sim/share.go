@@ -13,18 +13,24 @@ import (
 // with its next fetch. The broker hands out no record that is more than RecordLocks beyond the
 // first unacknowledged one.
 type sharePartition struct {
-	members  []int32
+	members  []int32       // the members that the partition is assigned to
 	inFlight []acquisition // in offset order; the first starts at the committed offset
 	acquired int64         // time of the latest acquisition
 	turn     int           // index in members for the next record's utilisation
 }
 
+// An acquisition is a run of records that one member has locked. It ends before the offset end, and the broker receives
+// its acknowledgement at the time acknowledged.
 type acquisition struct{ end, acknowledged int64 }
 
 // assignShares follows Kafka's SimpleAssignor: every partition gets ⌈members/partitions⌉ members,
 // and all members get about the same number of partitions. Which ones depends on the join order.
+//
+// Partitions are shared only if there are more members than partitions. With 4 members and 8 partitions, a hot
+// partition still has a single reader, just as in a consumer group.
 func (k *kafkaModel) assignShares(g *group) {
 	each := (len(g.members) + len(g.logs) - 1) / len(g.logs)
+	// Members are dealt out like cards, and the deck is shuffled again when it is empty. That keeps their counts even.
 	var order []int
 	for _, p := range g.logs {
 		p.share = new(sharePartition)
@@ -57,6 +63,8 @@ func (k *kafkaModel) runShareGroup(until int64) {
 		}
 		return a.member.now < b.member.now || a.member.now == b.member.now && a.member.id < b.member.id
 	}}
+	// An acquisition can only delay the answers to other members. A time in the heap thus stays a lower bound, and only
+	// the top has to be recomputed. The first bound is 0.
 	for i := range k.members {
 		fetches.Push(shareFetch{&k.members[i], 0})
 	}
@@ -66,6 +74,7 @@ func (k *kafkaModel) runShareGroup(until int64) {
 		for _, p := range f.member.partitions {
 			at = min(at, k.availableAt(p))
 		}
+		// The member sends its fetch only after it has processed its previous records.
 		at = max(at, f.member.now+k.Delay)
 		// If the bound is exact, no other fetch is answered earlier. Otherwise this one queues again at its new time.
 		if at == f.at {
@@ -74,6 +83,8 @@ func (k *kafkaModel) runShareGroup(until int64) {
 		f.at = at
 		fetches.FixTop()
 	}
+	// acquire applies acknowledgements only when it needs their locks. The last ones must count too, or the run would
+	// never end.
 	for i := range k.logs {
 		k.logs[i].acknowledge(until - 1)
 	}
@@ -84,6 +95,7 @@ func (k *kafkaModel) availableAt(p *partitionLog) int64 {
 	if p.position == p.end {
 		return Unknown
 	}
+	// Records are handed out in offset order, so this one cannot go before the latest acquisition.
 	at := max(p.at(p.position).written, p.share.acquired)
 	// While all locks are taken, the record waits for the oldest acquisitions to be acknowledged.
 	start := p.committed
@@ -98,6 +110,9 @@ func (k *kafkaModel) availableAt(p *partitionLog) int64 {
 }
 
 // acknowledge advances the partition's start offset to time t.
+//
+// p.committed stands for the share-partition start offset of KIP-932. It moves only over an unbroken run of
+// acknowledged records, so one slow member keeps the locks of all later acquisitions in use.
 func (p *partitionLog) acknowledge(t int64) {
 	s := p.share
 	for len(s.inFlight) > 0 && s.inFlight[0].acknowledged <= t {
@@ -117,6 +132,7 @@ func (k *kafkaModel) acquire(m *member, t int64) {
 			continue
 		}
 		p.acknowledge(t)
+		// An acquisition ends at the end of the log, at max.poll.records, or where the partition runs out of locks.
 		limit := min(p.end, p.position+left, p.committed+k.RecordLocks)
 		end := p.position
 		for ; end < limit; end++ {
@@ -127,6 +143,8 @@ func (k *kafkaModel) acquire(m *member, t int64) {
 			room -= p.at(end).bytes
 		}
 		if end == p.committed+k.RecordLocks {
+			// With the defaults and a backlog, four polls of 500 records take all 2,000 locks. A fifth member stays
+			// idle.
 			k.stats.LockLimited += end - p.position
 		}
 		p.share.inFlight = append(p.share.inFlight, acquisition{end: end})
@@ -148,6 +166,9 @@ func (k *kafkaModel) acquire(m *member, t int64) {
 }
 
 // meterShareGroup counts a partition's records towards its members in turn.
+//
+// Utilisation is measured on arrival, when it is not known which member will acquire a record. Equal turns assume that
+// the members of a partition share its load evenly.
 func (k *kafkaModel) meterShareGroup(b *partition.Batch, slots []int32) {
 	for i, slot := range slots {
 		share := k.logs[slot].share

@@ -6,6 +6,10 @@ import (
 	"github.com/keyspread/keyspread/bench/internal/minheap"
 )
 
+// The Java consumer has no worker threads, so this file models what applications build around it. The polling thread
+// hands records to a pool, pauses its partitions while the pool is full, and commits up to the first unfinished record.
+// Threads keep the order of each key on each partition, as in package consumer.
+
 // A workerPool processes records apart from the polling thread, which therefore never misses a poll.
 type workerPool struct {
 	member  *member
@@ -14,10 +18,10 @@ type workerPool struct {
 	queue   taskQueue
 	running minheap.Heap[runningTask]
 
-	now        int64
+	now        int64 // the threads have been simulated up to this time, in ns
 	idleAt     int64 // when all records in progress are done
 	roomAt     int64 // when the member last resumed fetching
-	unfinished int
+	unfinished int   // tasks that are waiting or in progress; Kafka.Buffer limits them
 	pushed     int64 // number of tasks so far
 	latest     int64 // highest number of a started task
 }
@@ -26,10 +30,10 @@ type workerPool struct {
 type task struct {
 	log    *partitionLog
 	offset int64
-	work   int64
+	work   int64 // processing time at normal speed, in ns
 	number int64 // position in the order of handover
 	epoch  int32 // the task is void if the partition has since been revoked
-	key    int32
+	key    int32 // negative if any thread may take the record at any time
 }
 
 // A lane is the records of one key on one partition. They run in order, so they use at most one thread. A key that is
@@ -51,8 +55,12 @@ type taskQueue interface {
 	nextAdmission() int64 // when a throttled record becomes available, or math.MaxInt64
 }
 
+// newPool returns a pool whose work counts towards the given server. With Concurrency, it has several threads that keep
+// the order of keys. Otherwise it has one thread, which serves a partition of its own or applies fair queuing or a
+// quota.
 func (k *kafkaModel) newPool(m *member, server int32) *workerPool {
 	pool := &workerPool{member: m, server: &k.sim.servers[server], threads: max(1, k.Concurrency)}
+	// Ties go to the older task, so that results do not depend on the layout of the heap.
 	pool.running.Less = func(a, b *runningTask) bool { return a.done < b.done || a.done == b.done && a.number < b.number }
 	if k.Concurrency > 0 {
 		q := &keyQueue{waiting: map[lane][]task{}}
@@ -74,6 +82,8 @@ func (k *kafkaModel) handOver(m *member, p *partitionLog, end int64) {
 		pool.unfinished++
 		t := task{log: p, offset: offset, work: p.at(offset).work, number: pool.pushed, epoch: p.epoch}
 		if k.NullKeys {
+			// The consumer cannot see a key that the producer dropped. Queueing by that key would let a former hot key
+			// overload one thread.
 			t.key = -1
 		} else if k.Concurrency > 0 {
 			t.key = p.label(offset).key
@@ -83,14 +93,21 @@ func (k *kafkaModel) handOver(m *member, p *partitionLog, end int64) {
 }
 
 // work simulates a pool's threads before until.
+//
+// A pool runs only on demand, so callers use work before they read or change its state.
 func (k *kafkaModel) work(pool *workerPool, until int64) {
 	for k.workOnce(pool, until) {
 	}
 }
 
 // waitForRoom returns when the pool has fewer than Buffer unfinished records, or until.
+//
+// This is the application's back pressure (Consumer.pause). Without it, the whole backlog would move into memory, and
+// threads could pick from records that a real consumer has not fetched. With it, a hot key can fill the buffer and
+// delay all other keys.
 func (k *kafkaModel) waitForRoom(pool *workerPool, until int64) int64 {
 	if pool.unfinished < k.Buffer {
+		// Room may have appeared in an earlier call for the same poll, which must not resume before that time.
 		return pool.roomAt
 	}
 	for pool.unfinished >= k.Buffer {
@@ -123,6 +140,7 @@ func (k *kafkaModel) workOnce(pool *workerPool, until int64) bool {
 		next = min(next, pool.running.Items[0].done)
 	}
 	if next >= until {
+		// Time stays where it is, because the member may still hand over records before the next completion.
 		return false
 	}
 	pool.now = next
@@ -140,19 +158,25 @@ func (k *kafkaModel) start(pool *workerPool, t task) int64 {
 	}
 	e := t.log.at(t.offset)
 	if t.offset < t.log.committed { // The log may no longer have this duplicate.
+		// Its entry may belong to a newer record by now. A stand-in with a known completion time counts as a duplicate.
 		e = &logEntry{work: t.work}
 	}
 	if t.key >= 0 && k.Concurrency > 0 && e.done == Unknown {
+		// A lane has one thread, so it can be overloaded while the pool as a whole is nearly idle.
 		k.laneWork[t.lane()] += e.work
 	}
+	// This lets the caller tell whether fair queuing had any effect; see [Sim.Reordered].
 	k.reordered = k.reordered || t.number < pool.latest
 	pool.latest = max(pool.latest, t.number)
+	// For a crashed member, processOne returns the time of the crash, which can be in the past.
 	done := max(pool.now, k.processOne(pool.member, pool.server, e, pool.now))
 	pool.idleAt = max(pool.idleAt, done)
 	return done
 }
 
 // findBusiestLane sets [KafkaStats.KeyWorkMax].
+//
+// If that work exceeds the length of the run, one key is too much for a thread, and more threads cannot help.
 func (k *kafkaModel) findBusiestLane() {
 	for _, work := range k.laneWork {
 		k.stats.KeyWorkMax = max(k.stats.KeyWorkMax, work)
@@ -160,9 +184,12 @@ func (k *kafkaModel) findBusiestLane() {
 }
 
 // A tenantQueue is in arrival order, except as fair queuing and quotas require.
+//
+// It adapts the queue of the FIFO model, so that both models treat tenants by the same rules.
 type tenantQueue struct{ serverQueue[task] }
 
 func (q *tenantQueue) push(now int64, t task) {
+	// Without fair queuing or a quota, the log may have no labels, and the tenant does not matter.
 	r := waitingRecord[task]{ref: t, tenant: noMember, work: t.work}
 	if t.log.labels != nil {
 		label := t.log.label(t.offset)
@@ -173,6 +200,7 @@ func (q *tenantQueue) push(now int64, t task) {
 }
 
 func (q *tenantQueue) pop(now int64) (task, bool) {
+	// Throttled records that have become due compete for the thread too.
 	q.admitUntil(now)
 	r, ok := q.Pop()
 	return r.ref, ok
@@ -187,6 +215,8 @@ type keyQueue struct {
 	waiting map[lane][]task // has an entry for each lane with a record that is ready or in progress
 }
 
+// push makes a task ready, unless an earlier task of its lane is unfinished. At most one task per lane is ever ready or
+// running, which keeps the lane in order and spares pop a search past blocked tasks.
 func (q *keyQueue) push(_ int64, t task) {
 	if t.key >= 0 {
 		later, busy := q.waiting[t.lane()]
@@ -194,6 +224,7 @@ func (q *keyQueue) push(_ int64, t task) {
 			q.waiting[t.lane()] = append(later, t)
 			return
 		}
+		// The empty entry marks the lane as busy.
 		q.waiting[t.lane()] = nil
 	}
 	q.ready.Push(t)
@@ -206,6 +237,8 @@ func (q *keyQueue) pop(int64) (task, bool) {
 	return q.ready.Pop(), true
 }
 
+// finish makes the lane's next task ready. That task keeps its number, so it goes before newer records of other keys.
+// An idle lane is deleted, so that memory follows the backlog and not the number of keys.
 func (q *keyQueue) finish(t task) {
 	if later := q.waiting[t.lane()]; len(later) > 0 {
 		q.ready.Push(later[0])
