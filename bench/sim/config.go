@@ -86,12 +86,18 @@ func configErrorf(field, problem string, values ...any) error {
 
 // Limits of a [Config].
 const (
-	maxTime    = math.MaxInt64 / 4 // ns, 73 years
+	// maxTime is 73 years in ns. A backlog may drain until twice that time, and a duration can still be added to such a
+	// time without overflow or a collision with [Unknown].
+	maxTime = math.MaxInt64 / 4
+	// speedUnit is the normal speed. Speeds are whole millionths, so that completion times need no floating point.
+	speedUnit = 1_000_000
+	// maxFactor and maxMembers are far above any real group. They catch mistakes in the input.
 	maxFactor  = 1000
-	speedUnit  = 1_000_000 // speeds are stored in millionths of the normal speed
 	maxMembers = 1 << 20
 )
 
+// check validates all fields once, so that the loops over records need no checks. The layouts come before the changes,
+// because they determine which members exist.
 func (c *Config) check() error {
 	if c.Duration <= 0 || c.Duration > maxTime {
 		return configErrorf("Duration", "%d ns must be from 1 to %d", c.Duration, int64(maxTime))
@@ -105,6 +111,7 @@ func (c *Config) check() error {
 	return cmp.Or(c.Service.check(), c.checkKafka(), c.checkChanges())
 }
 
+// checkLayouts checks the topics and their resizes.
 func (c *Config) checkLayouts() error {
 	if c.Layout.Slots() < 1 {
 		return configErrorf("Layout", "the layout has no partitions")
@@ -118,6 +125,8 @@ func (c *Config) checkLayouts() error {
 	if n := totalMembers(c.Layout, c.Members); n > maxMembers {
 		return configErrorf("Layout", "the topics have %d consumers in total; the limit is %d", n, maxMembers)
 	}
+	// Kafka cannot remove partitions. The simulator also relies on that: it numbers slots by the final layout, which
+	// must contain every earlier one. Topics and their groups are fixed, because members are numbered once.
 	before, at := c.Layout, int64(0)
 	for i, g := range c.Resizes {
 		field := fmt.Sprintf("Resizes[%d]", i)
@@ -145,6 +154,7 @@ func (c *Config) checkLayouts() error {
 	return nil
 }
 
+// checkChanges checks the speed changes and stops.
 func (c *Config) checkChanges() error {
 	members := totalMembers(c.Layout, c.Members)
 	for i, s := range c.Speeds {
@@ -154,6 +164,7 @@ func (c *Config) checkChanges() error {
 			return configErrorf(field+".Member", "%d must be from 0 to %d", s.Member, members-1)
 		case s.At < 0 || s.At > maxTime:
 			return configErrorf(field+".At", "%d ns must be from 0 to %d", s.At, int64(maxTime))
+		// The negated form also rejects NaN. A smaller factor could round to a speed of 0, which means stopped.
 		case !(s.Factor >= 1.0/speedUnit && s.Factor <= maxFactor):
 			return configErrorf(field+".Factor", "%g must be from 0.000001 to %d", s.Factor, maxFactor)
 		}
@@ -173,6 +184,7 @@ func (c *Config) checkChanges() error {
 		case s.SessionTimeout < 0 || s.SessionTimeout > maxTime:
 			return configErrorf(field+".SessionTimeout", "%d ns must be from 0 to %d", s.SessionTimeout, int64(maxTime))
 		}
+		// Stops that overlap or touch would leave it open which one decides the member's return. To is 0 for never.
 		for _, other := range c.Stops[:i] {
 			if other.Member == s.Member && (other.To == 0 || s.From <= other.To) && (s.To == 0 || other.From <= s.To) {
 				return configErrorf(field, "consumer %d is already stopped at that time", s.Member)

@@ -23,6 +23,8 @@ type Observer interface {
 }
 
 // Unknown is the start and completion time of a deferred record.
+//
+// It is later than any real time, so min ignores it, and a test such as done > now treats the record as pending.
 const Unknown = math.MaxInt64
 
 // Lost is the start time of a record that is never delivered. Arrive reports such a record without an

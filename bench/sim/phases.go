@@ -7,6 +7,9 @@ import (
 	"github.com/keyspread/keyspread/partition"
 )
 
+// The FIFO model knows all resizes and stops in advance, so it computes every assignment before the first record. A
+// record that its owner cannot start within a phase is deferred, and scheduled when the next phase begins.
+
 // A phase is a period with a constant layout, membership and assignment.
 type phase struct {
 	from    int64
@@ -61,6 +64,7 @@ func (c *Config) phaseStarts() []int64 {
 		}
 	}
 	slices.Sort(times)
+	// Changes at the same time make one rebalance. A phase of length 0 would give a sticky assignor an extra step.
 	return slices.Compact(times)
 }
 
@@ -71,18 +75,24 @@ func (s Stop) LeavesGroup() bool {
 }
 
 // absence returns the period in which a stopped member is out of the group.
+//
+// The coordinator cannot tell a stopped member from a slow network, so it keeps the member until the session timeout. A
+// member that is back by then never leaves, and away is false. back is math.MaxInt64 if it never returns.
 func (s Stop) absence() (leave, back int64, away bool) {
 	leave = s.From + s.SessionTimeout
 	back = s.To
 	if back == 0 {
 		back = math.MaxInt64
 	} else if s.Restart { // A restarted process is a new member, even within the session timeout.
+		// One ns of absence is enough to make the old member leave before the new one joins.
 		back = max(back, leave+1)
 	}
 	return leave, back, s.Rebalance && leave < back
 }
 
 // presentAt reports whether a member is in its group at time t.
+//
+// That is the coordinator's view: a crashed member is present, and keeps its partitions, until its session expires.
 func (c *Config) presentAt(member int, t int64) bool {
 	return !slices.ContainsFunc(c.Stops, func(s Stop) bool {
 		leave, back, away := s.absence()
@@ -91,6 +101,9 @@ func (c *Config) presentAt(member int, t int64) bool {
 }
 
 // nextKill returns the first time, no earlier than t, at which a member crashes, or Unknown.
+//
+// Only a crash loses the work in progress. A pause resumes it, and a clean shutdown, which has no session timeout,
+// finishes it first.
 func (c *Config) nextKill(member int, t int64) int64 {
 	next := int64(Unknown)
 	for _, s := range c.Stops {
@@ -110,6 +123,7 @@ func (c *Config) Layouts() []partition.Layout {
 	return layouts
 }
 
+// layoutAt returns the partitions that exist at time t, whether or not the clients know of them yet.
 func (c *Config) layoutAt(t int64) partition.Layout {
 	l := c.Layout
 	for _, g := range c.Resizes {
@@ -131,6 +145,7 @@ func (c *Config) assign(p *phase, l, last partition.Layout) error {
 	if len(owned) != l.Slots() {
 		return configErrorf("Assignor", "the assignor returned %d owners for %d slots", len(owned), l.Slots())
 	}
+	// Owners are stored by the final layout, so that a partition keeps its index for the whole run.
 	p.owner = slices.Repeat([]int32{noMember}, last.Slots())
 	p.slot = renumbering(l, last)
 	from := 0               // slot in l
@@ -144,6 +159,7 @@ func (c *Config) assign(p *phase, l, last partition.Layout) error {
 		}
 		for n := range t.Partitions {
 			m := owned[from]
+			// The assignor is the caller's code. An absent or foreign owner would give wrong results without any error.
 			if m >= 0 && (int(m) < low || int(m) >= high || !p.present[m]) {
 				return configErrorf("Assignor", "slot %d is assigned to consumer %d, which is not in its group", from, m)
 			}
@@ -156,8 +172,12 @@ func (c *Config) assign(p *phase, l, last partition.Layout) error {
 }
 
 // renumbering returns the number in the layout last of each slot of l, or nil if no number changes.
+//
+// For example, if the first of two topics grows from 4 to 6 partitions, the second topic's first slot changes from 4 to
+// 6.
 func renumbering(l, last partition.Layout) []int32 {
 	slots := l.SlotsIn(last)
+	// Slots only move up, and a shift moves all later ones too. If the last slot keeps its number, all do.
 	if int(slots[len(slots)-1]) == len(slots)-1 {
 		return nil
 	}
@@ -165,6 +185,8 @@ func renumbering(l, last partition.Layout) []int32 {
 }
 
 // SlotStartTimes returns when producers start to use each slot of the final layout.
+//
+// Times are in ns. A measure of balance needs them, or it would count a partition as idle before anyone could use it.
 func (c *Config) SlotStartTimes() []int64 {
 	last := c.layoutAt(math.MaxInt64)
 	since := make([]int64, 0, last.Slots())
@@ -186,6 +208,7 @@ func (c *Config) firstUse(topic, n int) int64 {
 
 // totalMembers returns the size of all groups together, given the size of the main group.
 func totalMembers(l partition.Layout, first int) int {
+	// The main group always reads the first topic, so that topic's Consumers is ignored.
 	for i, t := range l {
 		if i > 0 {
 			first += t.Consumers
@@ -196,6 +219,9 @@ func totalMembers(l partition.Layout, first int) int {
 
 // RoundRobin is an [Assignor] that matches Kafka's round-robin assignor when all members of a
 // group have the same subscription.
+//
+// Like RoundRobinAssignor, it deals the partitions of all topics to the members in one sequence. Starting again for
+// each topic would give the first members an extra partition of every topic that does not divide evenly.
 func RoundRobin(l partition.Layout, group int, present []bool) []int32 {
 	owners := make([]int32, 0, l.Slots())
 	var main []int32
@@ -244,6 +270,8 @@ type deferredRecords struct {
 
 func (a *deferredRecords) len() int { return len(a.slots) }
 
+// add copies record i of b, because the caller reuses the batch. The record keeps its processing time, which is drawn
+// from its position in the stream and could not be drawn again later.
 func (a *deferredRecords) add(b *partition.Batch, i int, slot int32, work, from int64) {
 	to := &a.batch
 	to.Time = append(to.Time, b.Time[i])
@@ -266,6 +294,8 @@ func appendOptional[T any](to, column []T, i int) []T {
 }
 
 // keep retains only the records whose completion time is still Unknown.
+//
+// Their order must not change, because observers match them by position in the next call of Resolve.
 func (a *deferredRecords) keep(done []int64) {
 	b := &a.batch
 	b.Time = keepUnresolved(b.Time, done)
@@ -282,6 +312,7 @@ func (a *deferredRecords) keep(done []int64) {
 	}
 }
 
+// keepUnresolved filters one column in place. An optional column that the stream lacks stays nil.
 func keepUnresolved[T any](column []T, done []int64) []T {
 	if len(column) == 0 {
 		return nil
@@ -306,8 +337,11 @@ func (s *Sim) enterPhase(next int) {
 	}
 	for i := range s.servers {
 		v := &s.servers[i]
+		// The limit of the fast path was computed for the previous phase.
 		v.fastUntil = -1
-		if v.freeAt == v.afterHandover { // The server has started nothing since the last reassignment; undo its wait.
+		// If the server has started nothing since the last reassignment, it is only waiting for previous owners. It may
+		// now lose those partitions again, so undo the wait. The loop below restores what still applies.
+		if v.freeAt == v.afterHandover {
 			v.freeAt = v.beforeHandover
 		}
 		v.afterHandover = 0
@@ -337,6 +371,9 @@ func (s *Sim) enterPhase(next int) {
 }
 
 // resolve schedules the deferred records and reports them to the observers.
+//
+// It runs at the start of a phase, before any new record arrives, so each partition stays in order. A record can be
+// deferred again if its new owner does not reach it within this phase either.
 func (s *Sim) resolve(now int64) {
 	a := &s.deferred
 	n := a.len()

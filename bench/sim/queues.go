@@ -20,14 +20,16 @@ type serverQueues struct {
 	afterCatchUp int              // number of records still buffered after the last catchUp
 
 	arrived   int64 // number of records so far
-	reordered bool
+	reordered bool  // see [Sim.Reordered]
 }
 
+// A bufferedQueue is the queue of one server in the FIFO model.
 type bufferedQueue struct {
 	serverQueue[bufferedRecord]
 	last int64 // index in the stream of the most recently started record
 }
 
+// A bufferedRecord says where a waiting record's times must be written once they are known.
 type bufferedRecord struct {
 	batch *bufferedBatch
 	i     int32
@@ -48,9 +50,12 @@ type waitingRecord[T any] struct {
 	work   int64
 }
 
+// newServerQueue returns a queue with an optional quota in front of it. Either argument may be nil.
 func newServerQueue[T any](fair *fairqueue.Options, quota *ConsumerQuota) serverQueue[T] {
 	l := serverQueue[T]{fair: fair != nil}
 	if fair == nil {
+		// A fair queue with a single tenant is a FIFO queue, so one implementation serves both cases. enqueue then
+		// gives each record the same tenant and a cost of one quantum.
 		fair = &fairqueue.Options{Quantum: 1}
 	}
 	l.Queue = fairqueue.New[waitingRecord[T]](*fair)
@@ -61,6 +66,8 @@ func newServerQueue[T any](fair *fairqueue.Options, quota *ConsumerQuota) server
 	return l
 }
 
+// arrive adds a record. With a quota, even a record that is admitted at once goes through the throttle, so that it
+// cannot overtake earlier records that are due but not yet moved to the queue.
 func (l *serverQueue[T]) arrive(now int64, r waitingRecord[T]) {
 	if l.throttle != nil {
 		l.throttle.arrive(now, r)
@@ -69,10 +76,13 @@ func (l *serverQueue[T]) arrive(now int64, r waitingRecord[T]) {
 	}
 }
 
+// enqueue makes a record available to the server from now on.
 func (l *serverQueue[T]) enqueue(now int64, r waitingRecord[T]) {
+	// An idle server has been free for a while, but cannot start before it has a record.
 	if l.Len() == 0 {
 		l.since = now
 	}
+	// The cost is the processing time, so tenants get equal time and not equal numbers of records.
 	if l.fair {
 		l.Push(r.tenant, r.work, r)
 	} else {
@@ -106,17 +116,21 @@ func (s *Sim) Reordered() bool {
 	return s.queues != nil && s.queues.reordered || s.kafka != nil && s.kafka.reordered
 }
 
+// enqueue puts a batch in the servers' queues. It takes the place of serve when records can overtake each other.
 func (s *Sim) enqueue(b *partition.Batch, slots []int32, works []int64) {
 	queues := s.queues
 	batch := queues.buffer(b, slots)
 	for i, now := range b.Time {
 		server := s.server[slots[i]]
+		// The server first makes all its earlier choices, which must not see this record.
 		s.workUntil(server, now)
 		queues.byServer[server].arrive(now, waitingRecord[bufferedRecord]{
 			bufferedRecord{batch, int32(i)}, valueOr(b.Tenant, i, noMember), valueOr(b.Bytes, i, 0), works[i],
 		})
 	}
-	if queues.records > 2*queues.afterCatchUp+1<<14 {
+	// catchUp visits every server and moves the list of batches. Waiting until the buffer has doubled keeps that cost
+	// constant per record, even if one throttled record holds all batches back. The timing does not change results.
+	if queues.records > 2*queues.afterCatchUp+minReport {
 		s.catchUp(b.Time[b.Len()-1])
 	}
 }
@@ -124,9 +138,11 @@ func (s *Sim) enqueue(b *partition.Batch, slots []int32, works []int64) {
 // catchUp runs all servers until now and passes fully scheduled batches to the observers.
 func (s *Sim) catchUp(now int64) {
 	queues := s.queues
+	// A server otherwise runs only when it receives a record, so a quiet one would hold its batches back.
 	for server := range queues.byServer {
 		s.workUntil(int32(server), now)
 	}
+	// Observers need arrival order, so a complete batch has to wait behind an incomplete one.
 	handed := 0
 	for ; handed < len(queues.batches) && queues.batches[handed].unscheduled == 0; handed++ {
 		batch := queues.batches[handed]
@@ -145,6 +161,7 @@ func (s *Sim) catchUp(now int64) {
 func (s *Sim) workUntil(server int32, now int64) {
 	v, l := &s.servers[server], &s.queues.byServer[server]
 	for l.Len() > 0 || l.admitNext(now) {
+		// A paused server picks its record when it resumes, because more tenants may be waiting by then.
 		start := s.resumeTime(v, max(v.freeAt, l.since))
 		l.admitUntil(min(start, now-1)) // The server may pick any record that the quota has admitted by then.
 		if start >= now {
@@ -154,6 +171,7 @@ func (s *Sim) workUntil(server int32, now int64) {
 		position := r.ref.batch.first + int64(r.ref.i)
 		s.queues.reordered = s.queues.reordered || position < l.last
 		l.last = position
+		// This is the step of serve. Queues exclude rebalances, so serveGeneral never defers the record.
 		end := start + r.work
 		if end > v.fastUntil {
 			start, end = s.serveGeneral(v, start, r.work)
@@ -173,12 +191,15 @@ func (s *Sim) resumeTime(v *server, at int64) int64 {
 	for intervals[i+1].from <= at {
 		i++
 	}
+	// Neighbouring intervals differ in speed, so the next one is not a stop.
 	if intervals[i].speed == 0 {
 		return intervals[i+1].from
 	}
 	return at
 }
 
+// buffer copies a batch, because the caller reuses its memory before the records are scheduled. It recycles the copies
+// that the observers are done with, so a long run without a backlog stops allocating.
 func (queues *serverQueues) buffer(b *partition.Batch, slots []int32) *bufferedBatch {
 	batch := new(bufferedBatch)
 	if n := len(queues.free); n > 0 {
@@ -200,6 +221,7 @@ func (queues *serverQueues) buffer(b *partition.Batch, slots []int32) *bufferedB
 		{&batch.Key, b.Key}, {&batch.Entity, b.Entity}, {&batch.Tenant, b.Tenant},
 		{&batch.Bytes, b.Bytes},
 	} {
+		// A column that the stream lacks must stay nil, which is how observers tell.
 		if column.from != nil {
 			*column.to = append((*column.to)[:0], column.from...)
 		}
@@ -222,20 +244,23 @@ type ConsumerQuota struct {
 // A throttleQueue holds a server's records until the quota admits them.
 type throttleQueue[T any] struct {
 	tenancy.Admission
-	bytes      bool
-	overtaking bool // other tenants may overtake a throttled record
-	last       int64
+	bytes      bool  // the quota counts bytes instead of records
+	overtaking bool  // other tenants may overtake a throttled record
+	last       int64 // admission time of the previous record, in ns; only without overtaking
 	held       minheap.Heap[throttledRecord[T]]
 	count      int64 // number of arrivals
 }
 
+// arrive asks the quota when it admits a record, and holds the record until then.
 func (in *throttleQueue[T]) arrive(now int64, r waitingRecord[T]) {
 	units := int64(1)
 	if in.bytes {
 		units = int64(r.bytes)
 	}
+	// A consumer cannot reject a record that is already in the topic, so the quota only delays.
 	at, _ := in.Admit(r.tenant, now, units)
 	if !in.overtaking {
+		// A consumer that reads in order sleeps on a throttled record, and so delays all other tenants as well.
 		at = max(at, in.last)
 		in.last = at
 	}
@@ -245,6 +270,8 @@ func (in *throttleQueue[T]) arrive(now int64, r waitingRecord[T]) {
 
 // admitNext admits the earliest throttled records if they are due before the given time, and
 // reports whether it did.
+//
+// A server with an empty queue uses it to skip ahead to its next record.
 func (l *serverQueue[T]) admitNext(before int64) bool {
 	if l.nextAdmission() >= before {
 		return false
@@ -253,6 +280,8 @@ func (l *serverQueue[T]) admitNext(before int64) bool {
 	return true
 }
 
+// admitUntil moves the records that are due by now from the throttle to the queue. Each enters with its own admission
+// time and not with now, because an idle server would have started it then.
 func (l *serverQueue[T]) admitUntil(now int64) {
 	for l.throttle != nil && l.nextAdmission() <= now {
 		r := l.throttle.held.Pop()
@@ -274,6 +303,8 @@ type throttledRecord[T any] struct {
 	waitingRecord[T]
 }
 
+// before orders records by admission time. A heap is not stable, so without the tie-break, records of one key that are
+// admitted together could swap places.
 func (r *throttledRecord[T]) before(s *throttledRecord[T]) bool {
 	return r.at < s.at || r.at == s.at && r.number < s.number
 }

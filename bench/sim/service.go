@@ -34,12 +34,15 @@ type Quantile struct {
 
 // serviceStream separates the random numbers for service times from other uses of
 // [partition.Draw].
+//
+// Any number will do that no other use has. Changing it changes all random processing times.
 const serviceStream = 200
 
 // maxService caps one service time, in ns. It is high enough that no valid Service reaches it,
 // even with a 2 GiB record at 1,000 bytes/s.
 const maxService = 100_000_000 * second // 3 years
 
+// Units of time, in ns.
 const (
 	microsecond = 1000
 	second      = 1_000_000_000
@@ -50,6 +53,7 @@ func (s Service) Mean() float64 {
 	if s.Distribution != FromQuantiles {
 		return second / s.Rate
 	}
+	// Times are uniform between two quantiles, so each piece adds its share of the records times its midpoint.
 	var mean, share, time float64
 	for i, q := range s.Quantiles {
 		if i > 0 || q.Share > 0 {
@@ -61,9 +65,13 @@ func (s Service) Mean() float64 {
 	return mean
 }
 
+// check rejects rates that whole nanoseconds cannot represent well.
 func (s Service) check() error {
 	switch s.Distribution {
 	case Constant, Exponential:
+		// The lower limits keep every time below maxService: 10,000 s per record, or 1 ms per byte. The upper limits
+		// are 1 ns per byte and 100 ns per record, at which rounding changes a record's time by at most 0.5%. The
+		// negated form also rejects NaN.
 		if !(s.Rate >= 1e-4 && s.Rate <= 1e9) {
 			return configErrorf("Service.Rate", "%g/s must be from 0.0001 to 1e9", s.Rate)
 		}
@@ -84,6 +92,7 @@ func (s Service) check() error {
 	return nil
 }
 
+// checkQuantiles checks that the quantiles describe a whole distribution.
 func (s Service) checkQuantiles() error {
 	if s.Rate != 0 || s.PerByte {
 		return configErrorf("Service.Rate", "a rate cannot be combined with quantiles; remove the rate")
@@ -97,14 +106,17 @@ func (s Service) checkQuantiles() error {
 		switch {
 		case !(q.Share >= 0 && q.Share <= 1):
 			return configErrorf(field+".Share", "%g must be from 0 to 1", q.Share)
+		// The sampler divides by the difference of two shares.
 		case i > 0 && q.Share <= before.Share:
 			return configErrorf(field+".Share", "%g must be above the previous share, %g", q.Share, before.Share)
+		// An hour is a judgement: twelve times the default max.poll.interval.ms, so more is probably a wrong unit.
 		case q.Time < before.Time || q.Time > 3600*second:
 			return configErrorf(field+".Time", "%d ns must be between the previous time, %d ns, and one hour", q.Time,
 				before.Time)
 		}
 		before = q
 	}
+	// The slowest records decide the queueing, so the simulator does not guess the tail.
 	if before.Share != 1 {
 		return configErrorf("Service.Quantiles", "the last share is %g; add the maximum time with share 1", before.Share)
 	}
@@ -132,11 +144,13 @@ type serviceSampler struct {
 
 // A segment is a linear piece of the inverse CDF.
 type segment struct {
-	to          uint64 // largest random value in the segment
-	share, time float64
+	to          uint64  // largest random value in the segment
+	share, time float64 // start of the segment: a random value, and its time in ns
 	slope       float64 // ns per unit of the random value
 }
 
+// newServiceSampler prepares inverse transform sampling: a uniform random number is taken as a share, and the time at
+// that share is the sample. Shares are scaled by 2⁶⁴ here, so that a 64-bit draw can be compared with them directly.
 func newServiceSampler(s Service, seed uint64) serviceSampler {
 	c := serviceSampler{Service: s, seed: seed}
 	if s.Distribution != FromQuantiles {
@@ -145,11 +159,13 @@ func newServiceSampler(s Service, seed uint64) serviceSampler {
 	}
 	before := Quantile{}
 	for i, q := range s.Quantiles {
+		// A share of 0 gives the minimum time. It starts the first segment, and is not one itself.
 		if i == 0 && q.Share == 0 {
 			before = q
 			continue
 		}
 		p := segment{to: math.MaxUint64, share: before.Share * 0x1p64, time: float64(before.Time)}
+		// 2⁶⁴ does not fit in a uint64, so the last segment keeps the largest value.
 		if q.Share < 1 {
 			p.to = uint64(q.Share * 0x1p64)
 		}
@@ -175,6 +191,8 @@ func (c *serviceSampler) times(b *partition.Batch) []int64 {
 		c.buffer = make([]int64, n)
 	}
 	times := c.buffer[:n]
+	// A draw depends on the record's position in the stream, and not on earlier draws. Every strategy thus gets the
+	// same slow records, and a difference between two results is not the luck of the draw.
 	base := partition.DrawBase(c.seed, serviceStream, b.Slice)
 	switch {
 	case c.PerByte:
@@ -196,6 +214,8 @@ func (c *serviceSampler) times(b *partition.Batch) []int64 {
 	return times
 }
 
+// byBytes sets times in proportion to the record sizes. With Exponential, one factor applies to the whole record,
+// because a draw for each byte would average out to a constant.
 func (c *serviceSampler) byBytes(times []int64, b *partition.Batch, base uint64) {
 	if b.Bytes == nil {
 		panic("sim: the service rate is in bytes, but the stream has no record sizes")
@@ -209,6 +229,7 @@ func (c *serviceSampler) byBytes(times []int64, b *partition.Batch, base uint64)
 	}
 }
 
+// fromQuantiles returns the time at the share draw/2⁶⁴. A linear search is enough, because there are few quantiles.
 func (c *serviceSampler) fromQuantiles(draw uint64) int64 {
 	i := 0
 	for draw > c.segments[i].to {
@@ -219,6 +240,8 @@ func (c *serviceSampler) fromQuantiles(draw uint64) int64 {
 }
 
 // toTime rounds ns to an integer and clamps it to [1, maxService].
+//
+// A time of at least 1 ns makes a server's completions strictly ascend, and leaves 0 free to mean "not constant".
 func toTime(ns float64) int64 { return max(1, min(maxService, int64(ns+0.5))) }
 
 // exponential maps a uniform 64-bit value to an exponential variable with mean 1. It computes
@@ -232,13 +255,19 @@ func toTime(ns float64) int64 { return max(1, min(maxService, int64(ns+0.5))) }
 // with an error below 4e-12.
 func exponential(draw uint64) float64 {
 	const fraction, bias = 52, 1023 // float64 mantissa bits and exponent bias
+	// Halving makes the draw fit an int64, which converts faster, so u is this value divided by 2⁶³. Setting the lowest
+	// bit avoids ln(0).
 	f := math.Float64bits(float64(int64(draw>>1 | 1)))
+	// The top 8 bits of the mantissa select the centre, and m is the mantissa as a number in [1, 2).
 	part := &logarithms[f>>(fraction-8)&0xff]
 	m := math.Float64frombits(f&(1<<fraction-1) | bias<<fraction)
 	d := m*part.inverse - 1
+	// The exponent gives k. The polynomial is the Taylor series of ln(1 + d), whose next term, d⁴/4, is the error.
 	return powers[(bias+63-f>>fraction)&63] - part.log - d*(1-d*(0.5-d*(1.0/3)))
 }
 
+// logarithms holds 1/centre and ln(centre) for the 256 equal parts of [1, 2). The table takes 4 kB, so it stays in the
+// CPU cache. A smaller one would need more terms of the series for the same error.
 var logarithms = func() (table [256]struct{ inverse, log float64 }) {
 	for i := range table {
 		centre := 1 + (float64(i)+0.5)/256

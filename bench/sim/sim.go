@@ -7,6 +7,14 @@ import (
 	"github.com/keyspread/keyspread/partition"
 )
 
+// This file has the entry points of both models, and the core of the FIFO model. That core is Lindley's recursion for a
+// queue with one server: a record starts when it has arrived and the previous record is done.
+//
+//	start = max(arrival, freeAt)
+//	freeAt = start + work
+//
+// Everything else handles the cases in which that is not enough: speed changes, stops and changes of owner.
+
 // A Sim is one simulation run. It is not safe for concurrent use.
 type Sim struct {
 	config    Config
@@ -72,6 +80,8 @@ func New(c Config, observers ...Observer) (*Sim, error) {
 			s.server[slot] = int32(slot)
 		}
 	} else {
+		// The extra server belongs to no member and never runs. Partitions without an owner point to it, so the loops
+		// over records need no test for them.
 		s.servers = make([]server, len(s.speeds)+1)
 		for m := range s.servers {
 			s.servers[m].member = int32(m)
@@ -82,6 +92,8 @@ func New(c Config, observers ...Observer) (*Sim, error) {
 		}
 	}
 	const noChanges = "%s cannot be combined with partition or membership changes; remove one of them"
+	// Queues and share groups have no way to hand their waiting records to a new owner. An error is better than results
+	// that ignore the change.
 	switch changes := len(phases) > 1; {
 	case changes && c.Fair != nil:
 		return nil, configErrorf("Fair", noChanges, "fair queuing")
@@ -102,8 +114,11 @@ func New(c Config, observers ...Observer) (*Sim, error) {
 }
 
 // checkEnd checks that no partition ends up assigned to a stopped member.
+//
+// Its records would never complete, so the run could not finish.
 func (s *Sim) checkEnd() error {
 	for slot, m := range s.phases[len(s.phases)-1].owner {
+		// The last interval is a sentinel, so the one before it has the member's final speed.
 		if intervals := s.speeds[m]; intervals[len(intervals)-2].speed == 0 {
 			return configErrorf("Stops", "consumer %d never restarts but still owns slot %d", m, slot)
 		}
@@ -125,6 +140,7 @@ func (s *Sim) Push(b *partition.Batch, slots []int32) {
 		s.kafka.push(b, slots)
 		return
 	}
+	// Owners and slot numbers change between phases, so a batch is split at each boundary. Most batches have none.
 	for from := 0; from < n; {
 		if b.Time[n-1] < s.phaseEnd {
 			if from > 0 {
@@ -153,6 +169,8 @@ func (s *Sim) Finish() error {
 	if s.queues != nil {
 		s.catchUp(math.MaxInt64)
 	}
+	// A rebalance can come after the last record, such as when a session expires. New has checked that every partition
+	// has a running owner in the last phase, so this loop ends.
 	for s.deferred.len() > 0 && s.err == nil {
 		s.enterPhase(s.phase + 1)
 	}
@@ -170,11 +188,13 @@ func (s *Sim) Finish() error {
 // arrive schedules records that all arrive in the current phase.
 func (s *Sim) arrive(b *partition.Batch, slots []int32) {
 	if s.queues != nil {
+		// With fair queuing or a quota, later arrivals can go first, so the times cannot be computed yet.
 		s.enqueue(b, slots, s.sampler.times(b))
 		s.meter(b, slots)
 		return
 	}
 	n := b.Len()
+	// The router numbers slots by the current layout. If an earlier topic grows later, those numbers shift.
 	if translation := s.phases[s.phase].slot; translation != nil {
 		s.slots = withLength(s.slots, n)
 		for i, slot := range slots {
@@ -184,6 +204,8 @@ func (s *Sim) arrive(b *partition.Batch, slots []int32) {
 	}
 	s.begun = withLength(s.begun, n)
 	s.done = withLength(s.done, n)
+	// The three loops compute the same recursion. Choosing once per batch keeps tests that are seldom needed out of the
+	// loop over records.
 	if constant := s.sampler.constantTime(); s.anyBarrierClosed(b.Time[0]) {
 		s.serveBehindBarrier(b, slots, s.sampler.times(b))
 	} else if constant > 0 && s.slotDone == nil {
@@ -201,6 +223,7 @@ func (s *Sim) arrive(b *partition.Batch, slots []int32) {
 // serve computes start and completion times from the service times in works.
 func (s *Sim) serve(b *partition.Batch, slots []int32, works []int64) {
 	n := len(b.Time)
+	// Local slices of one length let the compiler drop bounds checks and loads from the loop.
 	slots, works = slots[:n], works[:n]
 	begun, done := s.begun[:n], s.done[:n]
 	servers, serverOf, slotDone := s.servers, s.server, s.slotDone
@@ -210,6 +233,7 @@ func (s *Sim) serve(b *partition.Batch, slots []int32, works []int64) {
 		work := works[i]
 		start := max(time, v.freeAt)
 		end := start + work
+		// One comparison covers every special case, because fastUntil is the earliest time at which any can apply.
 		if end > v.fastUntil {
 			if start, end = s.serveGeneral(v, start, work); end == Unknown {
 				s.deferRecord(v, b, i, slot, work, start)
@@ -221,6 +245,7 @@ func (s *Sim) serve(b *partition.Batch, slots []int32, works []int64) {
 			v.work += work
 		}
 		begun[i], done[i] = start, end
+		// If the partition moves, its next owner must wait for this record; see enterPhase.
 		if slotDone != nil {
 			slotDone[slot] = end
 		}
@@ -228,6 +253,8 @@ func (s *Sim) serve(b *partition.Batch, slots []int32, works []int64) {
 }
 
 // serveConstant is a faster serve for a constant service time and slots that never change servers.
+//
+// It saves filling and reading a slice of equal times. Its results must be the same as those of serve.
 func (s *Sim) serveConstant(b *partition.Batch, slots []int32, work int64) {
 	n := len(b.Time)
 	slots = slots[:n]
@@ -255,18 +282,23 @@ func (s *Sim) serveConstant(b *partition.Batch, slots []int32, work int64) {
 // record must be deferred, done is Unknown and begun is its earliest possible start.
 func (s *Sim) serveGeneral(v *server, start, work int64) (begun, done int64) {
 	v.fastUntil = -1
+	// A record that starts in a later phase may have another owner by then.
 	if start >= s.phaseEnd && s.phaseEnd != math.MaxInt64 || v.member == noMember {
 		return s.phaseEnd, Unknown
 	}
 	intervals := s.speeds[v.member]
+	// A server's start times ascend, so the search continues where the last one ended.
 	for intervals[v.interval+1].from <= start {
 		v.interval++
 	}
 	begun, done, at, ok := schedule(intervals, int(v.interval), start, work)
 	if begun >= s.phaseEnd && s.phaseEnd != math.MaxInt64 {
+		// A pause has pushed the start into a later phase.
 		return s.phaseEnd, Unknown
 	}
 	if leave := s.nextDeparture(v.member); leave != math.MaxInt64 && done > leave {
+		// The member leaves before it finishes, so the next owner processes the record again from its beginning. If the
+		// member stays, a record in progress may run on into the next phase.
 		return leave, Unknown
 	}
 	if !ok {
@@ -277,12 +309,16 @@ func (s *Sim) serveGeneral(v *server, start, work int64) (begun, done int64) {
 	v.work += work
 	v.interval = int32(at)
 	if intervals[at].speed == speedUnit {
+		// At normal speed, the callers can do without this function until the speed or the phase changes.
 		v.fastUntil = min(intervals[at+1].from, s.phaseEnd, 2*maxTime)
 	}
 	return begun, done
 }
 
 // nextDeparture returns when a current member next leaves the group.
+//
+// It returns math.MaxInt64 if the member stays. The FIFO model knows all phases in advance, so it can tell at the start
+// of a record whether the member will finish it.
 func (s *Sim) nextDeparture(member int32) int64 {
 	for _, p := range s.phases[s.phase+1:] {
 		if !p.present[member] {
@@ -299,6 +335,8 @@ func (s *Sim) deferRecord(v *server, b *partition.Batch, i int, slot int32, work
 }
 
 // block prevents v and any later owner of slot from starting a record before until.
+//
+// A deferred record has no completion time that would hold up later records, so they could otherwise overtake it.
 func (s *Sim) block(v *server, slot int32, until int64) {
 	v.freeAt = max(v.freeAt, until)
 	if s.slotDone != nil {

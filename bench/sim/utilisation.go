@@ -9,6 +9,13 @@ import (
 	"github.com/keyspread/keyspread/partition"
 )
 
+// Utilisation is the work that arrives for a server, divided by the work that the server can do. Unlike busy time, it
+// can exceed 1, and so says how much capacity is missing.
+//
+// A mean over the run hides bursts: a consumer with a mean of 19% can be at 215% for a minute. There are therefore
+// three measures. [ServerLoad.Load] is the mean. ServerLoad.Utilisation is the worst window of a fixed length, which
+// can be compared with a limit. [Peak] is the worst window of any length, which finds shorter overloads.
+
 // A ServerLoad describes the utilisation of one consumer thread.
 type ServerLoad struct {
 	Member   int   // member that runs the thread at the end of the run
@@ -23,7 +30,8 @@ type ServerLoad struct {
 // Load returns Work divided by Capacity; above 1, the server cannot keep up. To keep the result
 // finite, the capacity is at least a millionth of run, the duration in ns.
 func (l ServerLoad) Load(run int64) float64 {
-	return float64(l.Work) / max(float64(l.Capacity), float64(run)/1e6, 1)
+	// The floor is the capacity of a member that runs at the lowest valid speed, so it affects only stopped members.
+	return float64(l.Work) / max(float64(l.Capacity), float64(run)/speedUnit, 1)
 }
 
 // Servers returns the load of every server, once the run is finished.
@@ -39,6 +47,7 @@ func (s *Sim) Servers() []ServerLoad {
 			l.Slot = i
 		}
 		l.Capacity = int64(min(maxTime, s.threads()*float64(s.sumOverOwners(i, 0, s.config.Duration, capacity))))
+		// Steady traffic has a busiest window too. It is news only if chance cannot explain its distance from the mean.
 		if peak := s.meters[i].peak; peak.LowerBound > l.Load(s.config.Duration) {
 			l.Peak = peak
 		}
@@ -56,6 +65,8 @@ func (s *Sim) threads() float64 {
 }
 
 // uptime returns the time in [from, to) during which a member is not stopped.
+//
+// Unlike capacity, it ignores the speed, so that utilisation can tell a stopped member from a slow one.
 func uptime(intervals []speedInterval, from, to int64) int64 {
 	var sum int64
 	for i, s := range intervals[:len(intervals)-1] {
@@ -68,6 +79,9 @@ func uptime(intervals []speedInterval, from, to int64) int64 {
 }
 
 // sumOverOwners calls f for each member that runs a server during [from, to), and sums the results.
+//
+// A server is normally one member. With ParallelPartitions it is a partition's thread, which runs at the speed of
+// whichever member owns the partition, and has no capacity before the partition exists.
 func (s *Sim) sumOverOwners(server int, from, to int64, f func(speeds []speedInterval, from, to int64) int64) int64 {
 	if !s.config.ParallelPartitions {
 		return f(s.speeds[server], from, to)
@@ -87,6 +101,7 @@ func (s *Sim) sumOverOwners(server int, from, to int64, f func(speeds []speedInt
 
 // capacity returns the work that a member can do during [from, to), in ns at normal speed.
 func capacity(intervals []speedInterval, from, to int64) int64 {
+	// A time multiplied by a speed can overflow an int64. This sum feeds only ratios, so rounding does no harm.
 	var sum float64
 	for i, s := range intervals[:len(intervals)-1] {
 		if low, high := max(from, s.from), min(to, intervals[i+1].from); low < high {
@@ -107,12 +122,19 @@ type Peak struct {
 	LowerBound  float64 // Utilisation less six standard deviations of Poisson arrivals
 }
 
-// noiseMargin is six standard deviations: the square root of a Poisson count has a deviation of
-// 0.5.
+// noiseMargin is six standard deviations. The square root of a Poisson count has a deviation of about 0.5, whatever its
+// mean, so one margin serves windows of all lengths.
+//
+// Six is a judgement. A run tests every server in every second, which can be millions of windows. Three deviations
+// would be exceeded by chance in one window of 740, and six in about one of a billion. The price is that a real
+// overload of few records goes unreported: 100 records count as only (10 - 3)² = 49.
 const noiseMargin = 3
 
 // A tally sums the sizes of records and their squares. A size is 1, or bytes if the
 // service rate is in bytes.
+//
+// The squares tell how much of the sum could be chance. One record of 1 MB says less about the rate than a thousand of
+// 1 kB.
 type tally struct{ sum, squares float64 }
 
 func (t tally) plus(u tally) tally { return tally{t.sum + u.sum, t.squares + u.squares} }
@@ -148,11 +170,13 @@ type serverMeter struct {
 	lanes     map[lane]*peakMeter // only those that have been busier than the server
 }
 
+// addMeters gives each server a meter.
 func (s *Sim) addMeters() {
 	s.meters = make([]serverMeter, len(s.servers))
 	for i := range s.meters {
 		m := &s.meters[i]
 		m.peakMeter = peakMeter{server: i, threads: s.threads()}
+		// A key uses only one of several threads, so it can overload that thread while the server has room.
 		if m.threads > 1 && !s.kafka.NullKeys {
 			m.openLanes = map[lane]tally{}
 			m.lanes = map[lane]*peakMeter{}
@@ -161,12 +185,18 @@ func (s *Sim) addMeters() {
 }
 
 // A peakLevel counts arrivals in two consecutive intervals, which together form a sliding window.
+//
+// Single intervals would cut a burst in two at their boundary. With overlapping pairs, any burst of up to one interval
+// lies wholly within some window.
 type peakLevel struct {
 	index             int64 // index of the current interval
 	previous, current tally
 }
 
 // meter adds each record to the meter of the server that reads its partition.
+//
+// It counts records or bytes, not their random processing times, so the only noise is that of the arrivals. For most
+// records it only adds to the current second, and the windows are updated once per second.
 func (s *Sim) meter(b *partition.Batch, slots []int32) {
 	meters, serverOf, perByte := s.meters, s.server, s.config.Service.PerByte
 	for i, now := range b.Time {
@@ -188,6 +218,7 @@ func (s *Sim) meter(b *partition.Batch, slots []int32) {
 	}
 }
 
+// closeSecond passes the arrivals of the current second to the windows of a server and its lanes.
 func (s *Sim) closeSecond(m *serverMeter) {
 	if m.open.sum == 0 {
 		return
@@ -209,8 +240,10 @@ func (s *Sim) closeSecond(m *serverMeter) {
 // addSecond adds the arrivals of the second before end.
 func (s *Sim) addSecond(m *peakMeter, end int64, t tally) {
 	if m.levels == nil {
+		// Each level doubles the window, and the last one covers the whole run.
 		m.levels = make([]peakLevel, bits.Len64(uint64(s.config.Duration/second)))
 	}
+	// The windows of level 0 last two seconds, so a single second needs a check of its own.
 	s.considerPeak(m, end-second, end, t)
 	s.addToLevel(m, 0, end/second-1, t)
 	s.slide(m, arrivals{end, t.sum})
@@ -219,6 +252,7 @@ func (s *Sim) addSecond(m *peakMeter, end int64, t tally) {
 // add appends a second, and drops those that ended at least length ns before it.
 func (w *slidingWindow) add(latest arrivals, length int64) {
 	if w.seconds == nil {
+		// Room for two windows means that the used-up front is removed only about once per window.
 		w.seconds = make([]arrivals, 0, 2*DefaultWindow/second)
 	}
 	if 2*w.first >= cap(w.seconds) { // Reusing the front keeps a long run free of allocations.
@@ -236,6 +270,7 @@ func (w *slidingWindow) add(latest arrivals, length int64) {
 // slide moves the window of a meter, so that it ends with the given second.
 func (s *Sim) slide(m *peakMeter, latest arrivals) {
 	start := s.config.MeteredFrom()
+	// During the warm-up, a router may still be learning the traffic. The server of unowned partitions has no capacity.
 	if latest.end <= start || s.servers[m.server].member == noMember {
 		return
 	}
@@ -254,6 +289,7 @@ func wholeSeconds(ns int64) int64 { return (ns + second - 1) / second * second }
 // MeteredFrom returns the time in ns from which arrivals count for [ServerLoad.Utilisation]. That is the first whole
 // second after the warm-up, or 0 if the run ends within a second of it.
 func (c *Config) MeteredFrom() int64 {
+	// The meters count whole seconds. With none left after the warm-up, even an overloaded run would report 0.
 	if start := wholeSeconds(c.Warmup); start+second <= c.Duration {
 		return start
 	}
@@ -271,6 +307,9 @@ func (s *Sim) utilisation(m *peakMeter, from, to int64, size float64) float64 {
 
 // addToLevel adds arrivals to interval number index of a level. When the index changes, it checks
 // the finished window for a peak and passes the finished interval to the next level.
+//
+// The levels work like the digits of a binary counter: each is updated half as often as the one below. All window
+// lengths together thus cost about two updates per second, and two tallies of memory per level.
 func (s *Sim) addToLevel(m *peakMeter, level int, index int64, t tally) {
 	if level == len(m.levels) {
 		return
@@ -280,6 +319,7 @@ func (s *Sim) addToLevel(m *peakMeter, level int, index int64, t tally) {
 		length := int64(second) << level
 		s.considerPeak(m, (l.index-1)*length, (l.index+1)*length, l.previous.plus(l.current))
 		s.addToLevel(m, level+1, l.index/2, l.current)
+		// After a gap, the interval before the new one had no arrivals.
 		if index != l.index+1 {
 			l.current = tally{}
 		}
@@ -293,6 +333,7 @@ func (s *Sim) closeMeter(server int) {
 	m := &s.meters[server]
 	s.closeSecond(m)
 	s.closeLevels(&m.peakMeter)
+	// Only the Kafka model has lanes. The order of the map is random, so ties between peaks need a fixed rule.
 	for _, meter := range m.lanes {
 		s.closeLevels(meter)
 		stats := &s.kafka.stats
@@ -308,17 +349,29 @@ func (p Peak) above(q Peak) bool {
 	return cmp.Or(cmp.Compare(p.LowerBound, q.LowerBound), cmp.Compare(q.From, p.From)) > 0
 }
 
+// closeLevels checks the windows that are still open, which would otherwise hide a burst at the end of the run. No
+// interval has the index -1, so it ends the current one. Lower levels go first, because they feed the higher ones.
 func (s *Sim) closeLevels(m *peakMeter) {
 	for level := range m.levels {
 		s.addToLevel(m, level, -1, tally{})
 	}
 }
 
+// considerPeak makes the window [from, to) the meter's peak, if its arrivals t give the highest lower bound so far.
+//
+// With n records in the window, the true mean count is at least (√n - noiseMargin)², so
+//
+//	LowerBound = Utilisation × (1 - noiseMargin/√n)²
+//
+// For records of different sizes, n is Kish's effective sample size, (Σ size)² / Σ size².
 func (s *Sim) considerPeak(m *peakMeter, from, to int64, t tally) {
 	root := t.sum / math.Sqrt(t.squares) // square root of the effective record count
+	// Nine records or fewer prove nothing. The negated form also skips an empty window, whose root is NaN.
 	if !(root > noiseMargin) || s.servers[m.server].member == noMember {
 		return
 	}
+	// Time outside the run has no arrivals, and would dilute the window. At least a second remains if the run is that
+	// long, because a sliver would exaggerate its few records.
 	to = min(to, s.config.Duration)
 	from = max(0, min(from, to-second))
 	utilisation := s.utilisation(m, from, to, t.sum)
