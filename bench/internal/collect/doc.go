@@ -7,4 +7,8 @@
 // tenant whose records must stay in order. A record is pending until it has been processed, and
 // deferred if its completion time is unknown until the next resize or rebalance. Durations are in
 // nanoseconds, and times count from the start of the run.
+//
+// Every record of a run passes through every collector, and a run can have more records than fit in memory. So the
+// collectors keep counts, histograms and pending records, and never the whole stream. Their loops are written for
+// speed, and the tests compare them with plain definitions.
 package collect

@@ -4,6 +4,8 @@ import "math/bits"
 
 // slotUsage records which partitions (slots) an entity has used. The first two are stored in the
 // struct. With a third, they all move to a bitset in slotSets.
+//
+// Most entities use one or two partitions, and a bitset for each of millions of keys would take too much memory.
 type slotUsage struct {
 	first  int32 // first slot used, plus 1; 0 if none
 	second int32 // second slot used, plus 1; if negative, -1-second is the index of the bitset
@@ -35,6 +37,7 @@ func (s *slotSets) add(r *slotUsage, slot int32) {
 		r.second = slot
 		return
 	case r.second > 0:
+		// This is the third slot. The field second becomes the index of a new bitset, so save its slot first.
 		second := r.second
 		r.second = -1 - int32(len(s.words)/s.perSet)
 		for range s.perSet {
@@ -79,6 +82,7 @@ func (s Fanout) MeanOfAll() float64 {
 	if s.Entities == 0 {
 		return 1
 	}
+	// Every entity has one slot, and each split entity has Mean-1 more on average.
 	return 1 + float64(s.Split)*(s.Mean-1)/float64(s.Entities)
 }
 
@@ -94,6 +98,7 @@ func (s Fanout) OrderedShare() float64 {
 // slot.
 func (o *Order) Fanout() Fanout {
 	var f Fanout
+	// Entities that are not checked for order use one slot each, so only their number is known.
 	for _, word := range o.seen {
 		f.Entities += bits.OnesCount64(word)
 	}

@@ -40,6 +40,9 @@ type LagPeak struct {
 }
 
 // slotLag tracks the lag of a slot that is processed in FIFO order.
+//
+// Completion times are known long before they happen. Lag at a sample is the number of arrivals minus the position of
+// the oldest pending record, so one queueHead per sample is enough, however large the backlog is.
 type slotLag struct {
 	nextSample int64 // latest known completion time, rounded up to a sample time
 	arrived    int64
@@ -63,6 +66,7 @@ func (s *slotLag) compact(now int64) {
 	n, _ := slices.BinarySearch(s.done, now+1)
 	s.dropped += int64(n)
 	s.done = s.done[:copy(s.done, s.done[n:])]
+	// Spare room in proportion to the length keeps the copying constant per record. The sizes affect only speed.
 	s.done = slices.Grow(s.done, max(64, len(s.done)/8))
 }
 
@@ -73,6 +77,9 @@ type queueHead struct {
 }
 
 // maxLagSamples limits the number of samples during the run, and again while the backlog drains.
+//
+// Each sample visits every slot. The limit gives one sample per second for 2.7 hours. Beyond that, the lengths of
+// episodes become coarser, but the maximum stays exact.
 const maxLagSamples = 10_000
 
 // LagStep returns the sampling interval for a run, in ns. It is the smallest whole number of
@@ -80,6 +87,7 @@ const maxLagSamples = 10_000
 // seconds.
 func LagStep(duration int64) int64 {
 	const second = 1_000_000_000
+	// Whole seconds would leave a short run with too few samples to show a trend.
 	if duration < 10*second {
 		return max(1, duration/10)
 	}
@@ -104,6 +112,8 @@ func (l *Lag) LastArrival(t int64) *Lag {
 	return l
 }
 
+// raisePeak notes that a slot's lag exceeds the peak since the last sample. An arrival adds one record, so the lag can
+// exceed that peak only by one. That is why callers need only a comparison, and never count a queue.
 func (l *Lag) raisePeak(slot int32, now int64) {
 	l.peak++
 	if l.peak > l.max.Value {
@@ -151,6 +161,8 @@ func (l *Lag) arrive(times []int64, slots []int32, done []int64) {
 			if s.exceeds(l.peak, times[i]) {
 				l.raisePeak(slot, times[i])
 			}
+			// A record that completes after the last arrival is pending at every arrival, which exceeds assumes for a
+			// record without a stored time.
 			if end <= l.horizon {
 				if len(s.done) == cap(s.done) {
 					s.compact(times[i])
@@ -172,6 +184,7 @@ func (l *Lag) arrive(times []int64, slots []int32, done []int64) {
 
 // addHead stores a record that will be the oldest in its slot at a future sample.
 func (l *Lag) addHead(s *slotLag, done int64) {
+	// Dropping the used heads only when they are the majority keeps the copying constant per head.
 	if s.front > 64 && s.front > len(s.heads)/2 {
 		s.heads = s.heads[:copy(s.heads, s.heads[s.front:])]
 		s.front = 0
@@ -237,6 +250,7 @@ func (l *Lag) sample() {
 		for s.front < len(s.heads) && s.heads[s.front].done <= now {
 			s.front++
 		}
+		// Without a head, all scheduled records have completed, and only the deferred ones are left.
 		lag := s.arrived - s.scheduled
 		if s.front < len(s.heads) {
 			lag = s.arrived - s.heads[s.front].position

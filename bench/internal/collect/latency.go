@@ -41,6 +41,7 @@ func (l *Latency) Finish() {}
 // add counts latencies, except for records that were sent during the warm-up or have no completion
 // time yet.
 func (l *Latency) add(times, done []int64) {
+	// Find each run of records that count, so that the histogram can take it in one tight loop.
 	for len(times) > 0 {
 		known, rest := 0, 0
 		for known < len(times) && done[known] != unknown && times[known] >= l.warmup {
@@ -76,11 +77,15 @@ type Histogram struct {
 // other values, and a quantile or mean that depends on it is +Inf.
 const Never = -1
 
+// With 2⁷ buckets per power of two, a bucket's midpoint is within 1/256, or 0.4%, of its values. Each further bit would
+// halve that error and double the size, which is 58 kB.
 const (
 	subBits = 7
 	buckets = (64 - subBits) << subBits
 )
 
+// bucket returns the bucket of x. Like a floating-point number, it consists of an exponent, shift, and the leading
+// subBits+1 bits of x. For example, 256 and 257 share bucket 256, and 258 is in bucket 257.
 func bucket(x int64) int {
 	shift := max(bits.Len64(uint64(x))-subBits-1, 0)
 	return shift<<subBits + int(uint64(x)>>(uint(shift)&63))
@@ -124,6 +129,7 @@ func (h *Histogram) AddDifferences(from, to []int64) {
 	var sum uint128
 	for i, t := range from {
 		x := to[i] - t
+		// This is bucket(x). Setting a bit takes the place of its max.
 		shift := uint(bits.Len64(uint64(x)|1<<subBits) - subBits - 1)
 		counts[shift<<subBits+uint(uint64(x)>>(shift&63))]++
 		sum.add(uint64(x))
@@ -159,12 +165,14 @@ func (h *Histogram) Quantile(q float64) float64 {
 	for i, n := range h.counts {
 		left -= n
 		if left <= 0 {
+			// The midpoint halves the worst error. Narrowing the bucket to the known extremes makes a constant exact.
 			low, high := bounds(i)
 			low = max(low, h.min)
 			high = min(high, h.max)
 			return float64(low) + float64(high-low)/2
 		}
 	}
+	// The rank lies among the values that are Never, which have no bucket.
 	return math.Inf(1)
 }
 
@@ -177,6 +185,8 @@ type CompactHistogram struct {
 	max    int64
 }
 
+// compactSubBits gives an error of at most 1/32. There is a histogram for every tenant, so size matters more than in
+// [Histogram], and the error is small beside the factor of 2 that makes a victim by default.
 const compactSubBits = 4
 
 // Add counts x, which must be non-negative or [Never].
@@ -197,6 +207,7 @@ func (r *CompactHistogram) Add(x int64) {
 // grow extends r.counts to include bucket and returns its index in r.counts.
 func (r *CompactHistogram) grow(bucket int) int {
 	first := bucket >> compactSubBits << compactSubBits
+	// Growing by whole powers of two of the value avoids a copy for every new bucket.
 	end := first + 1<<compactSubBits
 	if r.counts != nil {
 		first, end = min(first, r.first), max(end, r.first+len(r.counts))

@@ -36,6 +36,8 @@ func (l *Loads) Records() []int64 { return l.records }
 func (l *Loads) Bytes() []int64 { return l.bytes }
 
 // MaxWatchedKeys is the capacity of a [KeyWatch].
+//
+// A row number has to fit in a byte, and row 0 is taken.
 const MaxWatchedKeys = 255
 
 // A KeyWatch selects the keys whose records are counted individually.
@@ -49,6 +51,7 @@ type KeyWatch struct {
 // NewKeyWatch watches the first [MaxWatchedKeys] keys in list.
 func NewKeyWatch(list []int32) *KeyWatch {
 	w := &KeyWatch{keys: list[:min(len(list), MaxWatchedKeys)]}
+	// The three further entries are for the null key, which is -1, for key 0, and for all later keys.
 	w.row = make([]uint8, 3+slices.Max(append([]int32{0}, w.keys...)))
 	for i, k := range w.keys {
 		w.row[1+k] = uint8(1 + i)

@@ -36,6 +36,7 @@ func NewMigrationStats(at int64) *MigrationStats {
 
 // Arrive implements sim.Observer.
 func (c *MigrationStats) Arrive(b *partition.Batch, _ []int32, _, done []int64) {
+	// Once the backlog has drained, no new record can wait for it or overtake it.
 	if b.Time[0] >= c.at && b.Time[0] >= c.drained && c.unresolved == 0 {
 		return
 	}
@@ -63,6 +64,8 @@ func (c *MigrationStats) Arrive(b *partition.Batch, _ []int32, _, done []int64) 
 	}
 }
 
+// addToBacklog adds a record that was sent before the change. A deferred record is only counted until Resolve gives its
+// time, because it may turn out to have completed before the change.
 func (c *MigrationStats) addToBacklog(entity int32, done int64) {
 	if done <= c.at {
 		return
@@ -131,6 +134,7 @@ func (c *MigrationStats) Blocked() (records, longest int64) {
 // after the change.
 func (c *MigrationStats) Overtaken() (records int64) {
 	for _, o := range c.backlog {
+		// If any new record has overtaken this one, the first to complete has.
 		if o.entity >= 0 && o.done > c.entities[o.entity].firstDone {
 			records++
 		}

@@ -91,6 +91,8 @@ func (o *Order) Arrive(b *partition.Batch, slots []int32, _, done []int64) {
 		if slot := slots[i] + 1; !v.has(slot) {
 			o.sets.add(&v.slotUsage, slot)
 		}
+		// In the common case, the entity's previous record is already done, so nothing can be overtaken or need be
+		// stored.
 		if now, end := times[i], done[i]; now >= v.last && v.state == 0 && end != unknown {
 			v.arrived++
 			v.last = end
@@ -100,6 +102,8 @@ func (o *Order) Arrive(b *partition.Batch, slots []int32, _, done []int64) {
 	}
 }
 
+// prefetchSize affects only speed. The state of 128 entities takes at most 16 kB of cache lines, so it is still cached
+// when Arrive reads it.
 const prefetchSize = 128
 
 // prefetch loads the state of the given entities into the CPU cache. The CPU can overlap cache
@@ -141,9 +145,11 @@ func (o *Order) arrive(e int32, v *entityOrder, now, done int64) {
 	}
 	switch {
 	case done == unknown || done < v.last:
+		// The record overtakes an earlier one, or may do so. Only now does the entity need a tracker.
 		t := o.newTracker(e, v, now)
 		o.track(v, t, done)
 	case now < v.last:
+		// The order holds so far, but the previous record is pending, and a later one could still overtake it.
 		o.makeRoom(now)
 		v.state = o.pending.push(v.state, v.last, v.arrived)
 		fallthrough
@@ -155,6 +161,7 @@ func (o *Order) arrive(e int32, v *entityOrder, now, done int64) {
 
 // Resolve implements sim.Observer.
 func (o *Order) Resolve(b *partition.Batch, _ []int32, _, done []int64) {
+	// The simulator reports deferred records in arrival order, so they match o.deferred by position.
 	from, kept := 0, 0
 	for i, e := range b.Entities() {
 		if e < 0 || o.watched.index(e) < 0 {
@@ -197,6 +204,8 @@ func (o *Order) sweep(now int64) {
 }
 
 // makeRoom tries to reclaim completed records before the pool grows.
+//
+// An entity releases its records at its next arrival. A key that never comes again would keep them for ever.
 func (o *Order) makeRoom(now int64) {
 	if o.pending.full() && o.pending.worthSweeping(len(o.entities)) {
 		o.sweep(now)
@@ -328,6 +337,7 @@ func (w *denseIndex) index(i int32) int {
 	if word.set>>(uint(i)&63)&1 == 0 {
 		return -1
 	}
+	// The index is the number of members before i: those of earlier words, and the lower bits of this word.
 	return int(word.before) + bits.OnesCount64(word.set&(1<<(uint(i)&63)-1))
 }
 

@@ -32,6 +32,8 @@ type sortedList struct {
 
 // newTracker moves the pending records of an entity into a reorderTracker.
 func (o *Order) newTracker(e int32, v *entityOrder, now int64) *reorderTracker {
+	// Before the slice grows, try to reclaim the trackers of entities that have gone quiet. A sweep visits every
+	// entity, so it pays only with enough trackers. The threshold trades memory for speed, and does not affect results.
 	if len(o.freeTrackers) == 0 && len(o.trackers) == cap(o.trackers) && len(o.trackers) > len(o.entities)/64+64 {
 		state := v.state
 		v.state = 0 // Exclude this entity from the sweep.
@@ -50,6 +52,7 @@ func (o *Order) newTracker(e int32, v *entityOrder, now int64) *reorderTracker {
 	t.entity = e
 	pending := 0
 	if v.last > now && v.arrived > 0 {
+		// The pending records have been in order so far. Cutting their ring open gives the first sorted list.
 		ring := o.pending.push(v.state, v.last, v.arrived)
 		first := o.pending.records[ring].next
 		o.pending.records[ring].next = 0
@@ -81,6 +84,9 @@ func reuse[T any](s []T, maxCap int) []T {
 }
 
 // track adds the entity's next record to t.
+//
+// A resequencer releases a record when all earlier ones are done, so the delay is the latest earlier completion minus
+// the record's own. Behind a deferred record, that is not known yet, and resolve counts it.
 func (o *Order) track(v *entityOrder, t *reorderTracker, done int64) {
 	v.arrived++
 	t.size++
@@ -109,6 +115,8 @@ func (o *Order) countHeld(delay int64) {
 	o.delayMax = max(o.delayMax, delay)
 }
 
+// insert appends a record to the first list that stays sorted, or starts a new list. Equal times are ordered by
+// sequence, so that records which complete together count as in order.
 func (o *Order) insert(t *reorderTracker, sequence uint32, done int64) {
 	at := o.pending.alloc(done, sequence)
 	for i := range t.lists {
@@ -164,6 +172,7 @@ func (o *Order) drain(t *reorderTracker, now int64) {
 	}
 }
 
+// findNext finds the list whose head completes first. There are usually few lists, so a scan needs no heap.
 func (t *reorderTracker) findNext() {
 	lead, done := 0, int64(unknown)
 	for i := range t.lists {
@@ -201,6 +210,8 @@ type pendingRecord struct {
 }
 
 // A pool allocates pendingRecords by index. Index 0 means nil.
+//
+// Indexes take half the space of pointers, and the garbage collector need not scan them.
 type pool struct {
 	records    []pendingRecord
 	free       int32 // head of the free list
@@ -239,6 +250,8 @@ func (p *pool) full() bool { return p.free == 0 && len(p.records) == cap(p.recor
 
 // worthSweeping reports whether enough records were added since the last sweep to amortise a scan
 // of all entities.
+//
+// The numbers trade memory for speed, and do not affect results.
 func (p *pool) worthSweeping(entities int) bool {
 	return p.inUse-p.afterSweep > p.afterSweep/2+entities/8+1024
 }

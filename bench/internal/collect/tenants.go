@@ -132,6 +132,8 @@ func MaxMin(demands []float64, capacity float64) []float64 {
 	for i := range order {
 		order[i] = i
 	}
+	// This is water-filling. From the smallest demand up, each gets at most an equal part of what is left. For example,
+	// a capacity of 10 gives the demands 2, 5 and 9 the shares 2, 4 and 4.
 	slices.SortStableFunc(order, func(a, b int) int { return cmp.Compare(demands[a], demands[b]) })
 	shares := make([]float64, len(demands))
 	for served, i := range order {
