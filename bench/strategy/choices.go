@@ -37,6 +37,7 @@ const (
 // Names returns the valid values.
 func (HeadDetection) Names() []string { return []string{string(headDetected), string(headKnown)} }
 
+// builder returns the routers of W-Choices or D-Choices. The head is the set of frequent keys.
 func (h HeadDetection) builder(policy salting.HeadPolicy, info StreamInfo) partition.Builder {
 	heads := salting.Heads{Client: info.Topic.Client, Unkeyed: info.Unkeyed, Policy: policy, Seed: info.Seed}
 	if h == headKnown {
@@ -45,8 +46,10 @@ func (h HeadDetection) builder(policy salting.HeadPolicy, info StreamInfo) parti
 	}
 	return func(keys *partition.KeyTable, partitions int) (partition.Router, error) {
 		counted := heads
-		counted.Share = 1 / float64(5*partitions)
-		counted.Counters = counters(10/counted.Share, keys)
+		// The threshold of 1/(5N) is the paper's; see [salting.Heads]. Two choices are proven to balance keys below it.
+		const headDivisor = 5
+		counted.Share = 1 / float64(headDivisor*partitions)
+		counted.Counters = counters(countersPerHotKey/counted.Share, keys)
 		if err := checkCounters(counted.Counters, info.Producers); err != nil {
 			return nil, fmt.Errorf("%w; let the head be known", err)
 		}
@@ -54,13 +57,18 @@ func (h HeadDetection) builder(policy salting.HeadPolicy, info StreamInfo) parti
 	}
 }
 
+// countersPerHotKey sizes a Space-Saving sketch. At most 1/s keys can have a share of s, and a sketch with c counters
+// overestimates a share by at most 1/c (Metwally et al., 2005). Ten counters per possible hot key thus bound the error
+// at a tenth of the threshold. Fewer would save memory, and blur the line between hot and cold keys.
+const countersPerHotKey = 10
+
 // counters caps the size of a frequency sketch at the number of keys.
 func counters(upper float64, keys *partition.KeyTable) int {
 	return int(max(1, min(math.Ceil(upper), float64(keys.Len()))))
 }
 
-// maxCounters limits the total sketch size over all producers. A counter takes 60 bytes, or 120
-// with a window.
+// maxCounters limits the total sketch size over all producers. A counter takes 60 bytes, or 120 with a window, so this
+// allows 1 to 2 GB.
 const maxCounters = 1 << 24
 
 func checkCounters(each, producers int) error {

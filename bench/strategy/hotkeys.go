@@ -66,7 +66,10 @@ func (h HotSelection) threshold(s StreamInfo) Threshold {
 	if h.Above != nil {
 		return *h.Above
 	}
-	return Threshold{Share: 0.5 / float64(max(1, s.Topic.Partitions))}
+	// Such a key puts its partition at about 1.5 times the mean. The value is a judgement: a lower one balances better,
+	// but salting then gives up the order of more keys.
+	const hotLoad = 0.5
+	return Threshold{Share: hotLoad / float64(max(1, s.Topic.Partitions))}
 }
 
 // source returns either the schedule of known hot keys or an online detector.
@@ -89,10 +92,11 @@ func (h HotSelection) source(s StreamInfo) (hotkeys.Source, hotkeys.Online, erro
 	return source, nil, nil
 }
 
+// defaultWindow is ten seconds, which is a judgement. A shorter window notices a hot key sooner, but a producer sees
+// fewer of its records, so only higher rates can be told from chance; see detect.
 const defaultWindow = units.Duration(10e9)
 
-// detect configures online detection. Each producer gets ten counters per possible hot key, which
-// bounds the estimation error at a tenth of the threshold.
+// detect configures online detection, in which each producer counts only its own records.
 func (h HotSelection) detect(s StreamInfo) (hotkeys.Online, error) {
 	producers := max(1, s.Producers)
 	above := h.threshold(s)
@@ -102,10 +106,12 @@ func (h HotSelection) detect(s StreamInfo) (hotkeys.Online, error) {
 	}
 	// A window covers at least half its length. At a lower rate than this, its counts are mostly chance.
 	detectable := hotkeys.MinRecords * float64(producers) / (time.Duration(t.Window).Seconds() / 2)
-	upper := 10 / t.Share
+	upper := countersPerHotKey / t.Share
 	if above.Share == 0 {
+		// A producer sees only its part of a key's rate. A rate is the smallest share, and so needs the most counters,
+		// when the total traffic peaks.
 		t.Rate = max(above.Rate, detectable) / float64(producers)
-		upper = 10 * peakRate(s.Rates) / above.Rate
+		upper = countersPerHotKey * peakRate(s.Rates) / above.Rate
 	}
 	t.Counters = counters(upper, s.Keys)
 	if err := checkCounters(t.Counters, producers); err != nil {
@@ -126,6 +132,8 @@ func (h HotSelection) detect(s StreamInfo) (hotkeys.Online, error) {
 }
 
 // reportUndetected reports the hot keys that never reach the detectable rate, in records/s of all producers.
+//
+// Without the report, a window that is too short would look like traffic without hot keys.
 func (h HotSelection) reportUndetected(s StreamInfo, window time.Duration, detectable float64) error {
 	above := h.threshold(s)
 	threshold := above.Rate
@@ -147,6 +155,8 @@ func (h HotSelection) reportUndetected(s StreamInfo, window time.Duration, detec
 	detectedKeys, _ := hotkeys.Ever(detected)
 	missed := slices.DeleteFunc(hotKeys, func(key int32) bool { return slices.Contains(detectedKeys, key) })
 	if len(missed) > 0 {
+		// The detectable rate is inversely proportional to the window. Rounding to six digits first keeps an error of
+		// floating point from adding a whole second.
 		needed := math.Ceil(units.Round(window.Seconds()*detectable/threshold, 6))
 		s.OnFinding(finding.Finding{
 			Code: finding.HotKeysUndetected, Count: int64(len(missed)), Value: detectable,
@@ -160,6 +170,7 @@ func (h HotSelection) reportUndetected(s StreamInfo, window time.Duration, detec
 func peakRate(r *traffic.Rates) float64 {
 	total := r.BasePeak()
 	upper := total
+	// The total rises only where a window starts, so those are the only times to check.
 	for _, info := range r.Windows {
 		now := total
 		for _, w := range r.Windows {
@@ -172,6 +183,8 @@ func peakRate(r *traffic.Rates) float64 {
 	return upper
 }
 
+// find returns the hot keys according to the true rates. No real producer knows those, so this shows the best that a
+// strategy can do, apart from the errors of detection.
 func (h HotSelection) find(s StreamInfo) (hotkeys.Source, error) {
 	known := func(overrides []traffic.Window) hotkeys.Rates {
 		r := hotkeys.Rates{Base: s.Rates.Base}
@@ -213,6 +226,7 @@ func unknownName(name partition.Name) error {
 // findKeys returns the index in the stream's table of each named key, or -1 if it is absent.
 func findKeys(s StreamInfo, names []partition.Name) ([]int32, error) {
 	encoded := make([]string, len(names))
+	// Indexing the few names, and not the table, takes one pass and little memory for millions of keys.
 	indexes := make(map[string]int32, len(names))
 	for i, name := range names {
 		key, err := s.Topic.Encoding.AppendKey(nil, name.Reveal())
@@ -261,6 +275,7 @@ func (t Threshold) MarshalText() ([]byte, error) { return []byte(t.String()), ni
 // String returns the text that [Threshold.UnmarshalText] reads.
 func (t Threshold) String() string {
 	if t.Share > 0 {
+		// Rounding to 12 decimals prints 0.07 as 7%, and not as 7.000000000000001%.
 		return units.Factor(math.Round(t.Share*1e14)/1e12).String() + "%"
 	}
 	return units.RecordRate(t.Rate).String()
@@ -278,6 +293,9 @@ type Salted struct {
 }
 
 // DefaultSalts is the default number of salts, also when Salted is nested in a tenant strategy.
+//
+// The value is a judgement. More salts spread a key more thinly, but whoever needs the key's order or its total has
+// more parts to merge. Hashed salts can collide: 8 salts reach about 6 of 12 partitions.
 const DefaultSalts = 8
 
 // SaltBy selects how a record's salt is chosen.
@@ -377,6 +395,7 @@ func (s *Isolated) Builder(info StreamInfo) (partition.Builder, error) {
 	if s.Salts > 1 {
 		within := salting.Salted{Hot: hot, Salts: s.Salts, Encoding: info.Topic.Encoding, Seed: info.Seed}
 		if online != nil {
+			// Only keys that were detected as hot reach this router, so it needs no second detector.
 			within.Detect = hotkeys.Always{}
 		}
 		isolated.Within = within.Builder(info.ClientBuilder())

@@ -60,8 +60,10 @@ func DefaultOverflow(capacity, recordBytes float64) salting.Overflow {
 		ByBytes:       recordBytes > 0,
 	}
 	records := o.PartitionRate / cmp.Or(recordBytes, 1) // per second
+	// Start from the usual decay time. Lengthen it until it covers enough records, or shorten it if it covers ample.
 	seconds := min(max(usualOverflowDecay.Seconds(), minOverflowRecords/records), ampleOverflowRecords/records)
 	if seconds > maxOverflowDecay.Seconds() {
+		// Even the longest decay time covers too few records, so the measured rates will be noisy.
 		o.PartitionRate = units.Round(cautiousBudgetShare*capacity, 3)
 	}
 	seconds = min(max(seconds, minOverflowDecay.Seconds()), maxOverflowDecay.Seconds())
@@ -69,7 +71,8 @@ func DefaultOverflow(capacity, recordBytes float64) salting.Overflow {
 	return o
 }
 
-// maxOverflowPairs limits producers × partitions. A pair takes up to 580 bytes, and at least 64 partitions count.
+// maxOverflowPairs limits producers × partitions. A pair takes up to 580 bytes, so this allows 2.4 GB. At least 64
+// partitions count.
 const maxOverflowPairs = 1 << 22
 
 // MarshalJSON writes Decay with its unit, as other strategies do.
@@ -115,8 +118,11 @@ func (s *Overflow) Builder(info StreamInfo) (partition.Builder, error) {
 		recordBytes = info.RecordBytes
 	}
 	// In a short run, a slow router would still be learning the traffic when the run ends.
-	longestDecay := max(time.Duration(info.Rates.Duration)/10, time.Millisecond)
+	// A tenth is a judgement: it leaves most of the run to show the settled router, at the price of noisier rates.
+	const decaysPerRun = 10
+	longestDecay := max(time.Duration(info.Rates.Duration)/decaysPerRun, time.Millisecond)
 	return func(keys *partition.KeyTable, partitions int) (partition.Router, error) {
+		// A producer does not know the assignment, so each partition gets an equal part of its consumer's throughput.
 		capacity := consumer.PerSecond / float64(info.partitionsPerThread(partitions))
 		o := DefaultOverflow(capacity, recordBytes)
 		o.KeyRate = cmp.Or(s.KeyRate, o.KeyRate)

@@ -45,6 +45,9 @@ const (
 // Names returns the valid values.
 func (QuotaPlace) Names() []string { return []string{string(AtProducers), string(AtConsumers)} }
 
+// defaultBurst is one second, so that a quota of 500/s also lets 500 records through at once. A smaller bucket would
+// delay the random bunching of a tenant that is within its rate. A larger one passes longer bursts on to the
+// neighbours.
 const defaultBurst = units.Duration(1e9)
 
 // Check returns a [*finding.FieldError] if the parameters contradict each other.

@@ -150,6 +150,10 @@ func (t *Tiered) Builder(info StreamInfo) (partition.Builder, error) {
 }
 
 // DefaultShardSize is the default of [ShuffleShard.Partitions].
+//
+// The value is a judgement. A larger shard gives a tenant more throughput, and lets a noisy tenant reach more
+// neighbours. On 12 partitions, there are 220 shards of 3. Another tenant shares none of a noisy tenant's partitions
+// with a probability of 38%, and all of them with 0.5%.
 const DefaultShardSize = 3
 
 // ShuffleShard limits each tenant to a pseudo-random subset of the partitions.
