@@ -30,6 +30,8 @@ func newBalanceCollector(stream *sharedStream, p *producers, createdAt []int64) 
 	}
 }
 
+// fill sets the load of each partition and the imbalance, which is the highest ratio of a partition's load to its even
+// load. The busiest partition limits a topic, so the maximum says more than a variance would.
 func (c *balanceCollector) fill(r *Result, layout partition.Layout) {
 	var imbalance, bytesImbalance float64
 	var heaviest int
@@ -65,6 +67,9 @@ func (c *balanceCollector) fill(r *Result, layout partition.Layout) {
 
 // imbalanceLowerBound returns max(1, N·p/d), where the largest key has share p and uses d of N
 // partitions. It returns nil if the partition count changes.
+//
+// At best, the key puts p/d of the traffic on each of its partitions, where the mean is 1/N. For example, an unsalted
+// key with 25% of the traffic on 12 partitions gives at least 3, whatever the hash function.
 func (c *balanceCollector) imbalanceLowerBound(r *Result) *float64 {
 	records, slots := c.keyLoads.Heaviest()
 	if slots == 0 || len(c.producers.phases) > 1 {
@@ -75,6 +80,8 @@ func (c *balanceCollector) imbalanceLowerBound(r *Result) *float64 {
 
 // evenLoad returns the load that a partition would receive if traffic were always spread evenly
 // over the partitions that exist at the time. existing holds the partition count of each phase.
+//
+// The plain mean would make a topic look unbalanced just because some of its partitions were added late.
 func (c *balanceCollector) evenLoad(slot int, existing []int) (records, bytes float64) {
 	for i, p := range c.producers.phases {
 		if c.createdAt[slot] > p.from {
@@ -86,6 +93,7 @@ func (c *balanceCollector) evenLoad(slot int, existing []int) (records, bytes fl
 	return records, bytes
 }
 
+// slotsPerPhase counts the partitions of all topics in each phase. phase.partitions covers only the main topic.
 func (c *balanceCollector) slotsPerPhase() []int {
 	counts := make([]int, len(c.producers.phases))
 	for i, p := range c.producers.phases {
@@ -110,7 +118,10 @@ func (c *balanceCollector) describe(slot int) *Heaviest {
 // heavyKeys lists the dominant keys and how the strategy salts them.
 func (c *balanceCollector) heavyKeys() []HeavyKey {
 	phases := c.producers.phases
-	halfMeanLoad := 0.5 / float64(phases[len(phases)-1].partitions)
+	// This is the default threshold of the strategies for hot keys. Such a key alone puts its partition at about 1.5
+	// times the mean load.
+	const heavyLoad = 0.5
+	halfMeanLoad := heavyLoad / float64(phases[len(phases)-1].partitions)
 	list := []HeavyKey{}
 	for _, k := range peaks(c.stream.rates, halfMeanLoad) {
 		h := HeavyKey{Key: c.stream.keyName(int(k.key)), PeakShare: k.share, Salting: []KeySalting{}}
@@ -120,6 +131,7 @@ func (c *balanceCollector) heavyKeys() []HeavyKey {
 				continue
 			}
 			s := KeySalting{Partitions: p.partitions, Parts: len(slots), Possible: min(len(slots), available)}
+			// Salted keys are hashed like any other, so two salts can land on one partition.
 			slices.Sort(slots)
 			s.Reached = len(slices.Compact(slots))
 			h.Salting = append(h.Salting, s)
@@ -129,7 +141,7 @@ func (c *balanceCollector) heavyKeys() []HeavyKey {
 	return list
 }
 
-const maxHeavyKeys = 5 // maximum length of Result.HeavyKeys
+const maxHeavyKeys = 5 // maximum length of Result.HeavyKeys; it shortens the list and changes no metric
 
 // A peak is a key's highest share of the traffic.
 type peak struct {
@@ -138,11 +150,14 @@ type peak struct {
 }
 
 // peaks returns up to maxHeavyKeys keys that reach the given share of the traffic at some time, largest first.
+//
+// It works from the rates and not from counts over the run, in which a short burst would disappear.
 func peaks(r *traffic.Rates, share float64) []peak {
 	base := 0.0
 	for _, rate := range r.Base {
 		base += rate
 	}
+	// Windows add constant rates, so the shares change only where a window starts or ends.
 	times := []int64{0}
 	for _, w := range r.Windows {
 		times = append(times, w.From, w.To)

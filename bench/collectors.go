@@ -20,6 +20,8 @@ type collectors struct {
 	quota   *quotaStats      // nil without a quota
 }
 
+// newCollectors returns the collectors that a trial needs. A baseline is read only for its tenants' latencies, so it
+// saves the time and memory of the others.
 func newCollectors(t *trial) collectors {
 	createdAt := t.config.SlotStartTimes()
 	slots := len(createdAt)
@@ -59,6 +61,7 @@ func (c collectors) fill(r *Result, s *sim.Sim) {
 	c.latency.fill(r)
 	c.order.fill(r)
 	if slot := c.latency.lag.Max().Slot; r.LagEpisodes > 0 && r.Heaviest != nil && slot != r.Heaviest.Slot {
+		// A slow consumer can make a partition lag that is not the heaviest. The result then names both.
 		r.MostLagged = c.balance.describe(slot)
 	}
 	if c.tenants != nil {
@@ -99,6 +102,8 @@ func (c collectors) markIncompleteLatencies(r *Result) {
 		r.add(finding.Finding{Code: finding.QuotaHolds, Count: unfinished})
 	}
 
+	// The q-quantile ignores the slowest 1-q of the records. If more than that are still held, it depends on waits that
+	// lack the time in the topic, and is only a lower bound. A rejected record makes it infinite.
 	mark := func(name string, q, value float64, unfinished, all int64) {
 		incomplete := math.IsInf(value, 1) || float64(unfinished) > (1-q)*float64(all)
 		if incomplete && !slices.Contains(r.IncompleteLatencies, name) {

@@ -12,4 +12,9 @@
 //
 // Brokers are never a bottleneck in a simulation. [Generate] and [Evaluate] let real clients take the place of
 // package sim.
+//
+// Inside the package, a trial (trial.go) is one simulation: one strategy with one seed and one [sim.Timing]. A pass
+// generates the traffic once (stream.go) and feeds it to several trials (feed.go), so strategies are compared on the
+// same records. In each trial, producers (producers.go, quota.go) route the records to the simulator, and collectors
+// (collectors.go) turn its output into a Result. median.go combines the trials of a strategy.
 package bench

@@ -46,6 +46,7 @@ func Evaluate(ctx context.Context, e *Experiment, m *Measurement) (*Result, erro
 	c.order = newOrderCollector(t.stream, len(c.balance.createdAt), nil)
 
 	replay := newReplay(m, c)
+	// A measurement has only times and slots. Generating the traffic again supplies each record's key and tenant.
 	works := t.config.Service.Times(e.Seed)
 	err = t.drain(ctx, func(b *partition.Batch, _ []int32) error {
 		for i, work := range works(b) {
@@ -99,6 +100,7 @@ func (r *replay) next(record partition.Batch, work int64) {
 	m, i := r.measurement, r.records
 	r.records++
 	if i >= len(m.Slot) {
+		// Keep counting, so that Evaluate can report both lengths.
 		return
 	}
 	slot := m.Slot[i : i+1]
@@ -124,6 +126,7 @@ func (r *replay) next(record partition.Batch, work int64) {
 // imbalance would count a partition as idle before they knew of it.
 func (t *trial) useMeasuredPhases(m *Measurement) error {
 	layouts, phases, createdAt := t.config.Layouts(), t.producers.phases, t.collectors.balance.createdAt
+	// Going backwards leaves each slot with the first phase that has it.
 	addedIn := make([]int, len(createdAt))
 	for p, layout := range slices.Backward(layouts) {
 		for _, slot := range layout.SlotsIn(layouts[len(layouts)-1]) {
@@ -137,6 +140,7 @@ func (t *trial) useMeasuredPhases(m *Measurement) error {
 		if slot < 0 || int(slot) >= len(addedIn) {
 			return fmt.Errorf("record %d was measured on slot %d, which does not exist", i, slot)
 		}
+		// A producer that uses this slot has seen its phase, and so all earlier ones too.
 		for p := range phases[:addedIn[slot]+1] {
 			phases[p].from = min(phases[p].from, m.Sent[i])
 		}

@@ -81,8 +81,12 @@ func (e Experiment) withDefaults() *Experiment {
 	}
 	e.Topic.Client = e.Topic.Client.ForEncoding(e.Topic.Encoding)
 	e.Group.Consumers = cmp.Or(e.Group.Consumers, e.Topic.Partitions)
+	// Range comes first in the Java consumer's default partition.assignment.strategy.
 	e.Group.Assignor = cmp.Or(e.Group.Assignor, assignor.Range)
-	e.Victims.Above = cmp.Or(e.Victims.Above, 2)
+	// Twice the latency is a judgement. Every neighbour adds some queueing, so a factor near 1 would make most tenants
+	// victims. A higher one would miss real harm.
+	const victimSlowdown = 2
+	e.Victims.Above = cmp.Or(e.Victims.Above, victimSlowdown)
 	if len(e.Strategies) == 0 {
 		e.Strategies = []strategy.Strategy{&strategy.KeyHash{}}
 	}
@@ -129,7 +133,8 @@ func (e *Experiment) Validate() error {
 	return nil
 }
 
-// maxProducerCounts limits producers × partitions. Strategies that count load need 8 bytes per pair.
+// maxProducerCounts limits producers × partitions. Strategies that count load need 8 bytes per pair, so this allows 800
+// MB per trial. An error is better than running out of memory.
 const maxProducerCounts = 100_000_000
 
 func (e *Experiment) checkTopic() error {
@@ -149,6 +154,7 @@ func (e *Experiment) checkTopic() error {
 }
 
 func (e *Experiment) checkChanges() error {
+	// A change leaves out what stays the same, so now carries the counts forward.
 	now := Change{Partitions: e.Topic.Partitions, Consumers: e.Group.Consumers}
 	for i, c := range e.Changes {
 		if err := e.checkChange(now, c); err != nil {
@@ -206,6 +212,7 @@ func (e *Experiment) checkGroup() error {
 	if _, err := assignor.Parse(string(e.Group.Assignor)); err != nil {
 		return finding.Invalid("group.assignor", "", "%v", err)
 	}
+	// The simulator has the rules for service times, speeds and stops. Building one applies them without a second copy.
 	config := e.simConfig(0, 0, int64(e.Traffic.Length()))
 	config.Layout = partition.Layout{{Partitions: e.Topic.Partitions}}
 	_, err := sim.New(config)

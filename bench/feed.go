@@ -14,6 +14,9 @@ import (
 
 // feed sends the whole stream to the trials and their baselines. It generates the next block
 // of records while the trials process the current one.
+//
+// Generating the records once saves time, and working in blocks keeps the memory independent of the run's length. Each
+// trial sees its batches in order on one goroutine at a time, so the number of workers cannot change a result.
 func (o Runner) feed(ctx context.Context, stream *traffic.Stream, trials []*trial) error {
 	var all []*trial
 	for _, t := range trials {
@@ -51,6 +54,7 @@ func (o Runner) feed(ctx context.Context, stream *traffic.Stream, trials []*tria
 	return nil
 }
 
+// stepsPerPass is fixed, so that [Runner.Estimate] can tell the number of steps before any record exists.
 const stepsPerPass = 100
 
 // A progressReporter calls progress at equal steps of simulated time.
@@ -68,6 +72,9 @@ func (s *progressReporter) advance(now int64) {
 }
 
 // blockBatches is the number of batches that each trial processes before it waits for the other trials.
+//
+// It does not affect results. A larger block makes the workers wait less often, but takes more memory, and delays
+// cancellation and [Runner.Check].
 const blockBatches = 16
 
 // A block holds copies of consecutive batches, because the stream reuses its buffers.
@@ -102,6 +109,7 @@ func (c *copiedBatch) set(b *partition.Batch) {
 	}
 }
 
+// copy copies a column into buffer number i. A nil column stays nil, because that means that the stream lacks it.
 func (c *copiedBatch) copy(i int, column []int32) []int32 {
 	if column == nil {
 		return nil

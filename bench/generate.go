@@ -36,6 +36,8 @@ func Generate(ctx context.Context, e *Experiment, emit func(*Record) error) erro
 	if err != nil {
 		return err
 	}
+	// Real producers see new partitions at a time that nobody knows in advance, so each record needs a slot for every
+	// layout.
 	routing, err := newAllLayouts(t)
 	if err != nil {
 		return err
@@ -82,6 +84,8 @@ func newAllLayouts(t *trial) (*allLayouts, error) {
 	if len(layouts) == 1 {
 		return a, nil
 	}
+	// Routers have state, such as counts of load. Routing extra records through the trial's own would change its
+	// choices.
 	second, err := newTrial(t.spec, t.stream)
 	if err != nil {
 		return nil, err
@@ -110,6 +114,7 @@ func openTrial(e *Experiment) (*trial, error) {
 	if err != nil {
 		return nil, err
 	}
+	// Without noisy tenants, newTrial builds no baselines. A real run has none to compare with.
 	stream.noisy = nil
 	return newTrial(trialSpec{Experiment: e, excluded: noTenant}, stream)
 }

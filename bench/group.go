@@ -19,6 +19,7 @@ import (
 func (e *Experiment) simConfig(seed uint64, timing sim.Timing, duration int64) sim.Config {
 	g := e.Group
 	members, absences := g.membership(e.Changes)
+	// The timing also seeds the assignor, because the order in which real members join is a matter of luck too.
 	config := sim.Config{
 		Members:            members,
 		Assignor:           ownersFunc(g.Assignor, assignor.NewGroup(seed+uint64(timing))),
@@ -32,6 +33,7 @@ func (e *Experiment) simConfig(seed uint64, timing sim.Timing, duration int64) s
 		Warmup:             int64(e.Warmup),
 	}
 	if !g.IdealQueues {
+		// Trials run concurrently and change these settings, so each needs a copy.
 		config.Kafka = new(*e.Kafka)
 		config.Kafka.Protocol = protocolOf(g.Assignor)
 		config.Kafka.Timing = timing
@@ -43,6 +45,8 @@ func (e *Experiment) simConfig(seed uint64, timing sim.Timing, duration int64) s
 	return config
 }
 
+// protocolOf returns the rebalance protocol that goes with an assignor. Of the Java client's own assignors, only
+// CooperativeStickyAssignor supports the cooperative protocol.
 func protocolOf(a assignor.Assignor) sim.Protocol {
 	switch {
 	case a.ServerSide():
@@ -56,6 +60,7 @@ func protocolOf(a assignor.Assignor) sim.Protocol {
 // rebalances reports whether the group can rebalance during the run. A KIP-848 group always does, because its members
 // join one at a time.
 func (e *Experiment) rebalances() bool {
+	// A slow member can exceed max.poll.interval.ms and be evicted.
 	slows := slices.ContainsFunc(e.Group.Speeds, func(s sim.SpeedChange) bool { return s.Factor < 1 })
 	return slows || len(e.Group.Stops) > 0 || len(e.Changes) > 0 || e.Group.Assignor.ServerSide()
 }
@@ -67,6 +72,7 @@ func (g Group) membership(changes []Change) (largest int, absences []sim.Stop) {
 	for _, c := range changes {
 		largest = max(largest, c.Consumers)
 	}
+	// A member that has not joined yet has no entry, and so is absent from time 0.
 	leftAt := map[int]int64{}
 	absentUntil := func(member int, until time.Duration) {
 		absences = append(absences, sim.Stop{Member: member, From: leftAt[member], To: int64(until), Rebalance: true})
@@ -92,6 +98,8 @@ func (g Group) membership(changes []Change) (largest int, absences []sim.Stop) {
 
 // ownersFunc adapts an assignor for the simulator. Topics with their own consumer group use
 // round-robin assignment.
+//
+// g remembers the previous assignment, which the sticky assignors need, so each trial must have its own.
 func ownersFunc(a assignor.Assignor, g *assignor.Group) sim.Assignor {
 	return func(l partition.Layout, group int, present []bool) []int32 {
 		var members []int32
@@ -124,6 +132,8 @@ func sharedTopics(l partition.Layout) (topics []assignor.Topic, slots []int) {
 }
 
 // configureGroup applies what a strategy changes for the consumers.
+//
+// Most strategies only route records. Threads and share groups instead change how the records are read.
 func configureGroup(c *sim.Config, s strategy.Strategy) error {
 	if c.Kafka != nil {
 		c.Kafka.NullKeys = dropsKeys(s)
@@ -146,6 +156,7 @@ func configureGroup(c *sim.Config, s strategy.Strategy) error {
 	return nil
 }
 
+// dropsKeys reports whether a strategy sends null keys. The stream still has the keys, to count the order that is lost.
 func dropsKeys(s strategy.Strategy) bool {
 	switch s.(type) {
 	case *strategy.Sticky, *strategy.RoundRobin:
@@ -174,6 +185,7 @@ func (c groupCollector) fill(r *Result, s *sim.Sim) {
 	growsAtOnce := len(resizes) > 0 && resizes[0].Migration == sim.AtOnce
 	if c.config.Kafka == nil {
 		if growsAtOnce {
+			// Ideal queues have no offsets, so they cannot show the records that a new partition loses.
 			r.add(finding.Finding{Code: finding.LossNotSimulated})
 		}
 		return
@@ -184,6 +196,8 @@ func (c groupCollector) fill(r *Result, s *sim.Sim) {
 	}
 }
 
+// fillUtilisation reports the busiest thread, because idle threads cannot take over its partitions. A mean above 1
+// means that the lag grows for as long as the traffic lasts. A peak above 1 means only a backlog that drains again.
 func (c groupCollector) fillUtilisation(r *Result, threads []sim.ServerLoad) {
 	var capacity float64 // of the busiest thread, relative to one that never slows or stops
 	peak := threads[0].Peak
@@ -225,6 +239,8 @@ func (c groupCollector) fillDelivery(r *Result, stats *sim.KafkaStats) {
 		r.add(finding.Finding{Code: finding.NothingShared})
 	}
 
+	// A member can fall behind although its threads have room: one key can use only one thread, and small fetches leave
+	// the member waiting. Both count as utilisation.
 	bottleneck := func(code finding.Code, busy int64) {
 		load := float64(busy) / float64(c.config.Duration)
 		r.MeanUtilisation = max(r.MeanUtilisation, load)
@@ -240,14 +256,19 @@ func (c groupCollector) fillDelivery(r *Result, stats *sim.KafkaStats) {
 		r.add(finding.Finding{Code: finding.KeyExceedsThread, Value: peak.Utilisation})
 	}
 
-	if stats.LockLimited > r.Records/100 {
+	// A burst can take all locks for a moment without harm. One record in 100 is a judgement: it is the share from
+	// which the waiting can show in the p99 latency.
+	const lockLimitedOneIn = 100
+	if stats.LockLimited > r.Records/lockLimitedOneIn {
 		r.add(finding.Finding{Code: finding.FewLocks})
 	}
 	if stats.ExpiredLocks > 0 {
+		// The redelivery is not simulated, so a count of 0 duplicates would be wrong.
 		r.DuplicateRecords = nil
 		r.add(finding.Finding{Code: finding.LocksExpire, Count: stats.ExpiredLocks})
 	}
 	if stats.Livelock {
+		// The simulator gave up and set completion times itself, so every latency is only a lower bound.
 		r.Livelock = true
 		r.IncompleteLatencies = slices.DeleteFunc(metrics.Names(), func(name string) bool {
 			return !strings.HasPrefix(name, "latency") && name != "tenantP99MaxSeconds"
@@ -256,6 +277,9 @@ func (c groupCollector) fillDelivery(r *Result, stats *sim.KafkaStats) {
 }
 
 // checkRunLength reports a run that can end before the clients see the last added partitions.
+//
+// With the default metadata.max.age.ms, that takes up to five minutes. A shorter run may show neither the benefit of
+// the partitions nor the lost records.
 func (c groupCollector) checkRunLength(r *Result) {
 	k := c.config.Kafka
 	refresh := k.ProducerMetadataAge

@@ -19,6 +19,7 @@ type latencyCollector struct {
 func newLatencyCollector(config *sim.Config, slots int, warmup time.Duration) *latencyCollector {
 	duration := config.Duration
 	lag := collect.NewLag(slots, collect.LagStep(duration), duration).LastArrival(duration)
+	// The cheap way to count lag assumes that a partition's records complete in order.
 	parallel := config.Kafka != nil && (config.Kafka.Share || config.Kafka.Concurrency > 0)
 	if parallel || config.Fair != nil {
 		lag.Unordered()
@@ -56,8 +57,12 @@ func maxLatency(h interface {
 
 // lagThreshold returns the lag at which an episode begins: one second of work, but more than a short random queue.
 func (c *latencyCollector) lagThreshold(r *Result) int64 {
+	// Both values are judgements. A second of work scales with the consumer, where a fixed count would not. But for a
+	// slow consumer it is only a few records, which queue up by chance. An M/M/1 queue at 90% utilisation exceeds 100
+	// records for 0.9¹⁰¹ of the time, or 0.002%. A higher minimum would hide real backlogs of slow consumers.
 	const minimum = 100
 	perSecond := 1e9 / c.config.Service.Mean()
+	// Lag counts records, so convert bytes/s by the mean record size.
 	if c.config.Service.PerByte {
 		perSecond *= float64(r.Records) / max(float64(r.Bytes), 1)
 	}
@@ -65,7 +70,8 @@ func (c *latencyCollector) lagThreshold(r *Result) int64 {
 }
 
 // The lag series has at most seriesPoints points. Up to drainPoints of them are reserved for the
-// time after the traffic ends.
+// time after the traffic ends, so that a long drain cannot crowd out the run, nor the run the drain. The series is
+// for charts, and no metric depends on these numbers.
 const (
 	seriesPoints = 600
 	drainPoints  = 200
@@ -87,6 +93,8 @@ func downsample(samples []collect.LagSample, maxPoints int) (list []SeriesPoint)
 	return mergeSamples(samples, maxPoints)
 }
 
+// mergeSamples combines neighbouring samples into at most maxPoints points. It takes maxima, because a mean would
+// flatten the spikes that a reader looks for.
 func mergeSamples(samples []collect.LagSample, maxPoints int) (list []SeriesPoint) {
 	each := max(1, (len(samples)+maxPoints-1)/max(maxPoints, 1))
 	for from := 0; from < len(samples); from += each {

@@ -11,6 +11,8 @@ import (
 
 // median combines runs, with the given number of timings for each seed, into medians and ranges.
 func median(runs []*Result, timings int) *Result {
+	// Charts, tables and findings cannot be averaged. They come from one real run: the first seed's timing with the
+	// median p99 latency. combine then replaces only the metrics.
 	byLatency := slices.SortedStableFunc(slices.Values(runs[:timings]), func(a, b *Result) int {
 		return cmp.Compare(a.p99(), b.p99())
 	})
@@ -36,8 +38,12 @@ func median(runs []*Result, timings int) *Result {
 }
 
 // combine sets each metric of r to its median over the runs, and records its range.
+//
+// A mean would let one extreme timing or one livelock dominate.
 func (r *Result) combine(runs []*Result) {
-	tail := 0.025
+	// Seeds are random samples, so the range has their central 95%. The extremes would keep growing with more runs.
+	const seedTail = 0.025
+	tail := seedTail
 	if r.Timings > 1 {
 		tail = 0 // Timings include the extreme cases on purpose.
 	}

@@ -22,9 +22,13 @@ func newOrderCollector(stream *sharedStream, slots int, mayReorder func(key int)
 
 // mayReorder returns a function that reports whether the trial can reorder a key's records, or nil if it can reorder
 // those of any key.
+//
+// Tracking order takes memory for each key, and a key that stays on one partition and in one queue cannot be reordered.
+// With plain key hashing, that saves tracking any key.
 func (t *trial) mayReorder() func(key int) bool {
 	byKey := t.stream.Entities() == 0
 	resized := len(t.producers.phases) > 1
+	// A user or a tenant can have keys on several partitions, and a resize can move any key.
 	if !byKey || resized {
 		return nil
 	}
@@ -41,6 +45,7 @@ func (t *trial) mayReorder() func(key int) bool {
 	}
 }
 
+// maxWorstKeys is the length of Result.WorstKeys. They are examples, and the metrics count all keys.
 const maxWorstKeys = 5
 
 func (c *orderCollector) fill(r *Result) {
@@ -86,6 +91,7 @@ func newChangeCollector(config *sim.Config, e *Experiment) *changeCollector {
 	resize := 0
 	for _, change := range e.Changes {
 		effective := int64(change.At)
+		// Keys move when the producers see the new partitions, which can be minutes after their creation.
 		if change.Partitions > 0 {
 			effective = config.ProducersSee(resize)
 			resize++

@@ -54,6 +54,8 @@ type phase struct {
 
 // buildRouters gives each phase its router. If compare is set, the producers also find out whether the routers
 // differ from the client's.
+//
+// A strategy that places every record as the client does would otherwise look like evidence that it does not help.
 func (p *producers) buildRouters(s strategy.Strategy, info strategy.StreamInfo, compare bool) error {
 	info.OnHotKeys = func(n int) { p.hotKeys = &n }
 	info.OnFinding = func(f finding.Finding) { p.findings = append(p.findings, f) }
@@ -82,6 +84,8 @@ func (p *producers) layout(phase int) partition.Layout {
 }
 
 // enterPhase switches to the routers of the given phase, which inherit the state of the previous ones.
+//
+// Real producers keep running when partitions are added, so they do not forget which keys are hot.
 func (p *producers) enterPhase(next int) {
 	if next > 0 {
 		from, to := p.phases[p.phase], p.phases[next]
@@ -126,10 +130,12 @@ func (p *producers) route(b *partition.Batch) {
 	}
 }
 
+// routeInPhase routes records that all belong to the current phase, and passes them to the sink.
 func (p *producers) routeInPhase(b *partition.Batch) {
 	phase := &p.phases[p.phase]
 	p.slots = resized(p.slots, b.Len())
 	phase.router.Route(b, p.slots)
+	// Routing twice is expensive, so the comparison ends at the first difference, unless differences are counted.
 	if phase.clientRouter != nil && (!p.rerouted || p.diverted != nil) {
 		p.clientSlots = resized(p.clientSlots, b.Len())
 		phase.clientRouter.Route(b, p.clientSlots)

@@ -41,6 +41,7 @@ func (t *trial) applyTenantPolicy() error {
 		t.producers.quota = newProducerQuota(limiter, quota.Rate.Bytes, t.throttled)
 		return nil
 	}
+	// Consumers share no state, so each has a limiter of its own. A tenant on four consumers gets four times the rate.
 	t.config.Quota = &sim.ConsumerQuota{Bytes: quota.Rate.Bytes, New: func() tenancy.Admission {
 		own, _ := quota.Limiter() // The same call succeeded above.
 		return &consumerQuota{own, t.throttled}
@@ -50,10 +51,15 @@ func (t *trial) applyTenantPolicy() error {
 
 // quantum returns the processing time in ns that a tenant gets per round of fair queuing: one record, or 16 KiB if
 // the throughput is in bytes.
+//
+// This is the quantum of deficit round-robin (Shreedhar and Varghese, 1995). A larger one makes a small tenant wait
+// longer for its turn. A smaller one needs several rounds for a typical record.
 func quantum(s sim.Service) int64 {
 	ns := s.Mean()
 	if s.PerByte {
-		ns *= 16 << 10
+		// The size is a judgement, because record sizes are not known here. It equals the default batch.size.
+		const quantumBytes = 16 << 10
+		ns *= quantumBytes
 	}
 	return max(1, int64(ns))
 }
@@ -89,6 +95,8 @@ func newProducerQuota(limiter tenancy.Admission, bytes bool, stats *quotaStats) 
 // pass applies the quota to a batch. It calls enter for admitted records in time order, including
 // earlier records whose delay has ended.
 func (g *producerQuota) pass(b *partition.Batch, enter func(*partition.Batch)) {
+	// Records that pass at once are forwarded in runs, without a copy. A run ends where a record is delayed, or where
+	// an earlier one becomes due, because the simulator needs ascending times.
 	from := 0 // first record not yet forwarded or delayed
 	enterUpTo := func(to int) {
 		if to > from {
@@ -129,6 +137,7 @@ func (g *producerQuota) delay(b *partition.Batch, i int, at int64, ok bool) {
 	switch {
 	case g.stats.count(b.Tenant[i], at, ok):
 		g.sequence++
+		// The first delayed record shows which columns the stream has, and so shapes the batch for releasing records.
 		if g.sequence == 1 {
 			one := b.Part(i, i+1)
 			g.single.set(&one)
@@ -144,6 +153,8 @@ func (g *producerQuota) delay(b *partition.Batch, i int, at int64, ok bool) {
 }
 
 // release forwards the delayed records that are due.
+//
+// Each goes in a batch of its own, because a batch stands for consecutive positions in the stream.
 func (g *producerQuota) release(now int64, enter func(*partition.Batch)) {
 	for g.next <= now {
 		r := g.waiting.Pop()

@@ -78,6 +78,8 @@ type batch struct {
 	partitions int // the highest count of any trial
 }
 
+// batches groups neighbouring experiments that can share their records. Grouping only neighbours keeps the results in
+// order.
 func (o Runner) batches(experiments []*Experiment) (list []batch) {
 	for first := 0; first < len(experiments); {
 		var group []*Experiment
@@ -93,6 +95,7 @@ func (o Runner) batches(experiments []*Experiment) (list []batch) {
 	return list
 }
 
+// sameStream reports whether two experiments agree in what openStream reads, apart from the partition count.
 func sameStream(a, b *Experiment) bool {
 	return a.Traffic == b.Traffic && a.Seed == b.Seed && a.Topic.Encoding == b.Topic.Encoding &&
 		slices.Equal(a.Victims.Of, b.Victims.Of)
@@ -104,6 +107,7 @@ func (o Runner) newBatch(first int, experiments []*Experiment) (b batch) {
 		b.partitions = max(b.partitions, e.maxPartitions())
 	}
 	for _, e := range experiments {
+		// All experiments of a batch get the same timings, so that their results are comparable.
 		b.timings = max(b.timings, o.timings(e, b.partitions))
 	}
 	for i, e := range experiments {
@@ -117,12 +121,17 @@ func (o Runner) newBatch(first int, experiments []*Experiment) (b batch) {
 	return b
 }
 
-// Limits for the number of timings. The budgets are in records per strategy.
+// Limits for the number of timings. The budgets are in records per strategy. All but changeTimings are judgements that
+// trade running time for coverage: with fewer timings, a real run falls outside the reported range more often.
 const (
-	maxTimings    = 31
-	changeTimings = 3 // the typical case and both extremes of data loss
-	changeBudget  = 4_000_000
-	steadyBudget  = 400_000 // Without a change, timing matters little, and only for a small backlog.
+	// maxTimings samples a commit interval of 5 s about every 0.16 s.
+	maxTimings = 31
+	// changeTimings are the typical case and both extremes of data loss, which even the largest run needs.
+	changeTimings = 3
+	// changeBudget is well under a second of one worker's time; see [Runner.Estimate].
+	changeBudget = 4_000_000
+	// steadyBudget is lower, because without a change, timing matters little, and only for a small backlog.
+	steadyBudget = 400_000
 )
 
 // timings returns how many values of [sim.Timing] to simulate. The number is odd, so that a median
@@ -144,11 +153,13 @@ func (o Runner) timings(e *Experiment, partitions int) int {
 	return int(min(n, float64(cmp.Or(o.MaxTimings, maxTimings)))) | 1
 }
 
-// trialsPerPass limits how many trials run together on one generated workload. Each trial needs
-// memory for every key.
+// trialsPerPass limits how many trials run together on one generated workload. Each trial needs memory for every key,
+// and each further pass generates the traffic again. The value does not affect results.
 const trialsPerPass = 16
 
 // seedStream identifies the random sequence that supplies seeds for additional runs.
+//
+// Any number will do that no other use of [partition.Draw] has.
 const seedStream = 300
 
 // runBatch runs a batch with every seed, and returns one result per strategy.
@@ -185,6 +196,7 @@ func (o Runner) runBatch(ctx context.Context, b batch) ([]*Result, error) {
 // runSeed returns the result of each trial in the run with the given index.
 func (o Runner) runSeed(ctx context.Context, b batch, run int) (results []*Result, err error) {
 	seed := b.specs[0].Seed
+	// The first run keeps the experiment's seed, so more runs add to a single run and do not replace it.
 	if run > 0 {
 		seed = partition.Draw(seed, seedStream, 0, run)
 	}
@@ -258,6 +270,7 @@ func (o Runner) Estimate(experiments ...*Experiment) (w Work) {
 		e := b.specs[0]
 		trials := runs * len(b.specs)
 		if e.Traffic.HasTenants() && !o.SkipVictims && !o.SkipBaselines {
+			// Each noisy tenant adds a baseline, and by default there is one such tenant.
 			trials *= 1 + max(1, len(e.Victims.Of))
 		}
 		records := e.Traffic.Records() * float64(trials)

@@ -34,6 +34,7 @@ func openStream(e *Experiment, seed uint64, partitions int) (*sharedStream, erro
 	}
 	s := &sharedStream{Stream: stream, seed: seed, keys: stream.Keys(), encoding: e.Topic.Encoding, rates: stream.Rates()}
 	s.watch = watchKeys(s.rates, partitions)
+	// The partition depends on a key's bytes. Recorded keys have theirs already, but synthetic ones must be serialised.
 	synthetic := e.Traffic.Users.Count > 0
 	if synthetic && s.encoding != partition.Raw {
 		if s.keys, err = s.keys.Encode(s.encoding); err != nil {
@@ -55,6 +56,8 @@ func (s *sharedStream) tenantName(tenant int) partition.Name {
 	return partition.TenantName(s.tenants.Names[tenant])
 }
 
+// Every record increments one counter of a table of keys × partitions. At 4,096 counters, it takes 32 kB and fits in a
+// CPU cache. A key that is not watched cannot be named as the cause of a heavy partition, but still counts as load.
 const (
 	watchedCounters = 1 << 12 // limit on tracked keys × partitions
 	minWatchedKeys  = 64      // keys to track even if that exceeds watchedCounters
@@ -66,6 +69,7 @@ func watchKeys(rates *traffic.Rates, partitions int) *collect.KeyWatch {
 	mean := rates.Mean()
 	var list []int32 // highest rate first
 	before := func(a, b int32) int { return cmp.Or(cmp.Compare(mean[b], mean[a]), cmp.Compare(a, b)) }
+	// There can be millions of keys. Most fail the first comparison, which is cheaper than sorting them all.
 	for k := range int32(len(mean)) {
 		if len(list) == n && before(k, list[n-1]) > 0 {
 			continue
@@ -97,6 +101,8 @@ func (s *sharedStream) watchTenants(noisy []partition.Name) error {
 }
 
 // noisiest returns the tenant with the highest peak rate.
+//
+// The mean would pick a large steady tenant over the one whose burst causes the harm.
 func noisiest(f *strategy.TenantInfo, rates *traffic.Rates) int32 {
 	peak := slices.Clone(f.Rates)
 	for tenant, rate := range rates.TenantPeaks() {

@@ -50,6 +50,8 @@ func (c *tenantCollector) fill(r *Result, threads []sim.ServerLoad) {
 	if len(shares) == 0 {
 		return
 	}
+	// Jain's index of the raw throughput would call it unfair that a small tenant sends little. Relative to its max-min
+	// fair share, every tenant that gets what it is entitled to counts as 1.
 	var relative []float64
 	for _, s := range shares {
 		relative = append(relative, s.processed/s.fairShare)
@@ -76,6 +78,8 @@ func (c *tenantCollector) shares(threads []sim.ServerLoad) (list []tenantShare) 
 		demands = append(demands, demand)
 		list = append(list, tenantShare{tenant: tenant, demand: demand, processed: done * demand, slowdown: math.Inf(1)})
 	}
+	// The fair shares divide the capacity of the whole group, as if any thread could serve any tenant. A tenant that is
+	// stuck behind a neighbour while other threads are idle thus counts as treated unfairly.
 	var capacity float64
 	for _, thread := range threads {
 		capacity += float64(thread.Capacity) / c.config.Service.Mean()
@@ -87,6 +91,9 @@ func (c *tenantCollector) shares(threads []sim.ServerLoad) (list []tenantShare) 
 }
 
 // fillVictims finds the tenants whose p99 latency is much higher than in a trial without a noisy tenant.
+//
+// A high latency alone does not show its cause. The baseline has the same records and processing times except for the
+// noisy tenant's, so the difference is that tenant's effect.
 func (c *tenantCollector) fillVictims(r *Result, shares []tenantShare) {
 	r.VictimsAbove = c.threshold
 	if len(c.baselines) > 0 {
@@ -124,6 +131,7 @@ func (c *tenantCollector) compareWithBaselines(s *tenantShare) {
 		}
 	}
 	if s.baseline != nil {
+		// The ratio alone would flag harmless changes, such as from 5 to 11 ms.
 		s.victim = s.slowdown > c.threshold && p99 > c.floor && p99-s.baseline.p99(s.tenant) > c.latencyNoise()
 	}
 }
@@ -132,7 +140,11 @@ func (c *tenantCollector) compareWithBaselines(s *tenantShare) {
 // tenant with few records, that can double the p99.
 func (c *tenantCollector) latencyNoise() float64 {
 	if k := c.config.Kafka; k != nil {
-		return float64(k.Linger + 4*k.Delay)
+		// A record waits for anything up to the whole linger, depending on the other records in its request. It may
+		// also just miss a fetch, which costs a round trip of two delays. Allowing twice that, for jitter, is a
+		// judgement that errs towards fewer victims. With the defaults, the sum is 13 ms.
+		const delays = 4
+		return float64(k.Linger + delays*k.Delay)
 	}
 	return 0
 }
@@ -142,6 +154,7 @@ func (c *tenantCollector) p99(tenant int) float64 {
 	return c.loads.Loads()[tenant].Latency.Quantile(0.99)
 }
 
+// maxListedTenants keeps a result small when there are thousands of tenants. The metrics still cover all of them.
 const maxListedTenants = 20
 
 // maxListedVictims is the number of affected tenants listed in addition to the largest ones.
@@ -150,6 +163,8 @@ const maxListedVictims = 10
 // tenantsToList returns the largest tenants, followed by the noisy and most affected ones.
 func tenantsToList(shares []tenantShare) []tenantShare {
 	slices.SortStableFunc(shares, func(a, b tenantShare) int { return cmp.Compare(b.demand, a.demand) })
+	// Victims are often small tenants, which a list by size would leave out. Noisy tenants have an infinite slowdown,
+	// so they come first among the rest.
 	rest := shares[min(maxListedTenants, len(shares)):]
 	slices.SortStableFunc(rest, func(a, b tenantShare) int { return cmp.Compare(b.slowdown, a.slowdown) })
 	return shares[:min(maxListedTenants+maxListedVictims, len(shares))]

@@ -40,6 +40,7 @@ func TenantStrategies(e *Experiment) (list []strategy.Strategy, err error) {
 		}
 		list = append(list, &strategy.Dedicated{TenantSelection: noisy, Partitions: dedicatedPartitions(periods, n)})
 	}
+	// Otherwise every tenant's shard would be the whole topic.
 	if n > strategy.DefaultShardSize {
 		list = append(list, &strategy.ShuffleShard{})
 	}
@@ -47,9 +48,15 @@ func TenantStrategies(e *Experiment) (list []strategy.Strategy, err error) {
 }
 
 const (
-	tenantPeriodCount = 10  // more periods would mistake chance for a peak
-	tenantUtilisation = 0.8 // the aim for consumers that other tenants use
-	quotaMargin       = 1.2 // above the peak rate of every other tenant
+	// tenantPeriodCount is a judgement. More periods would mistake chance for a peak, and fewer would average a burst
+	// away.
+	tenantPeriodCount = 10
+	// tenantUtilisation is the aim for consumers that other tenants use. It is the planner's default limit. Above it,
+	// waiting grows quickly: in an M/M/1 queue, from 4 processing times at 80% to 9 at 90%.
+	tenantUtilisation = 0.8
+	// quotaMargin keeps the quota above the peak rate of every other tenant, because it applies to them too. A fifth is
+	// a judgement, for their bursts within a period. A larger margin lets more of the noisy tenant through.
+	quotaMargin = 1.2
 )
 
 // A tenantPeriod is the traffic in a part of a run, with key hashing.
@@ -72,6 +79,7 @@ func tenantPeriods(e *Experiment, stream *sharedStream) ([]tenantPeriod, error) 
 		periods[i].noisy = make([]float64, consumers)
 		periods[i].others = make([]float64, consumers)
 	}
+	// The +1 keeps the last record within the last period.
 	length := stream.Duration()/tenantPeriodCount + 1
 	capacity := float64(length) * float64(max(1, e.Group.Threads))
 	works := e.Group.Service.Times(e.Seed)
@@ -99,6 +107,8 @@ func quotaFor(periods []tenantPeriod, noisy int32) *strategy.TenantQuota {
 	var noisyPeak, otherPeak float64
 	for _, p := range periods {
 		for consumer, load := range p.noisy {
+			// A quota scales the noisy tenant's load on every consumer alike, so the consumer with the least room for
+			// it decides.
 			if room := tenantUtilisation - p.others[consumer]; load > max(0, room) {
 				rate = min(rate, p.rates[noisy]*room/load)
 			}
@@ -110,6 +120,7 @@ func quotaFor(periods []tenantPeriod, noisy int32) *strategy.TenantQuota {
 	if rate >= noisyPeak {
 		return nil
 	}
+	// The rate is an estimate, so it has two significant digits, and a quota must be a whole number.
 	return &strategy.TenantQuota{
 		Rate:  units.Rate{PerSecond: math.Ceil(units.Round(rate, 2))},
 		Burst: units.Duration(100 * time.Millisecond), // The default would let a backlog of a second through.
@@ -126,6 +137,8 @@ func dedicatedPartitions(periods []tenantPeriod, n int) int {
 	if noisy == 0 {
 		return 1
 	}
+	// The first term loads both sides equally. The second leaves the others enough to stay at tenantUtilisation, and
+	// applies when the topic is too small for all. Each side gets at least one partition.
 	share := min(noisy/(noisy+others), 1-others/tenantUtilisation)
 	return max(1, min(int(share*float64(n)), n-1))
 }

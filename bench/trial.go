@@ -65,6 +65,9 @@ func newTrial(spec trialSpec, stream *sharedStream) (*trial, error) {
 func (t *trial) strategy() strategy.Strategy { return t.spec.Strategies[t.spec.strategy] }
 
 // connect builds the parts of the trial, from the producers to the collectors.
+//
+// The order matters. The routers decide the layout, the collectors are sized by the layout, and the simulator needs
+// both.
 func (t *trial) connect() (err error) {
 	t.config = t.spec.simConfig(t.stream.seed, t.spec.timing, t.stream.Duration())
 	if err := configureGroup(&t.config, t.strategy()); err != nil {
@@ -93,6 +96,7 @@ func (t *trial) startProducers() error {
 			continue
 		}
 		t.config.Resizes = append(t.config.Resizes, sim.Resize{At: int64(c.At), Migration: e.Migration})
+		// The routers switch when the producers refresh their metadata, and not when the partitions are created.
 		seen := t.config.ProducersSee(len(t.config.Resizes) - 1)
 		t.producers.phases = append(t.producers.phases, phase{from: seen, partitions: c.Partitions})
 	}
@@ -139,6 +143,8 @@ func (t *trial) send(b *partition.Batch) {
 		t.producers.push(b)
 		return
 	}
+	// A record's ID is its position in the stream. Passing on the runs between the excluded records keeps the
+	// positions, which a filtered copy would not.
 	for from, n := 0, b.Len(); from < n; {
 		to := from
 		for to < n && b.Tenant[to] != t.spec.excluded {
@@ -182,6 +188,8 @@ func (t *trial) newResult(basis string) *Result {
 }
 
 // checkEffect reports a strategy, or a part of it, that changed nothing.
+//
+// Its result would otherwise look like evidence that the strategy does not help, when it was never put to work.
 func (t *trial) checkEffect(r *Result) {
 	addIf := func(applies bool, code finding.Code) {
 		if applies {
