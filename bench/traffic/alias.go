@@ -24,6 +24,7 @@ type aliasTable struct {
 // and not all zero, and their number is at most [partition.MaxKeys].
 func newAliasTable(weights []float64) (*aliasTable, error) {
 	n := len(weights)
+	// A cell stores its alias in 32 bits, so the number of keys is limited.
 	if n > partition.MaxKeys {
 		return nil, fmt.Errorf("%d weights: an alias table holds at most %d", n, partition.MaxKeys)
 	}
@@ -51,6 +52,8 @@ func newAliasTable(weights []float64) (*aliasTable, error) {
 			stack[heavy] = int32(i)
 		}
 	}
+	// Each step completes the cell of one light key, and takes what that cell lacks from a heavy key. With the shares
+	// 0.4 and 1.6, the first cell holds 0.4 of its own key and 0.6 of the heavy key, which then has 1.0 left.
 	a := &aliasTable{cells: make([]uint64, n)}
 	for light > 0 && heavy < n {
 		light--
@@ -75,12 +78,15 @@ func newAliasTable(weights []float64) (*aliasTable, error) {
 
 // newCell returns a cell that selects its own key with probability share, and alias otherwise.
 func newCell(share float64, alias int32) uint64 {
+	// A share just below 1 rounds up to 2^32, which would overflow the threshold's 32 bits, so the result is clamped.
 	threshold := uint64(share*(1<<32) + 0.5)
 	return min(threshold, math.MaxUint32)<<32 | uint64(alias)
 }
 
 // At returns the index of the key that 64 random bits select.
 func (a *aliasTable) At(word uint64) int {
+	// One multiplication gives both random choices. If word is read as a fraction in [0, 1), then the whole part of
+	// word·n is the cell, and the fractional part decides between the cell's two keys.
 	at, fraction := bits.Mul64(word, uint64(len(a.cells)))
 	cell := a.cells[at]
 	key := int(uint32(cell))

@@ -9,6 +9,13 @@ import (
 	"github.com/keyspread/keyspread/bench/internal/splitmix"
 )
 
+// This file decides when records arrive. Queues depend on that as much as on the mean rate: evenly spaced records never
+// wait below capacity, whereas bursts with the same mean can build up lag.
+//
+// Each exported type is a description, and has a process that generates its times. A process starts afresh in every
+// time slice of a [Stream]. The random processes count time from the start of the slice, because a float64 that counted
+// from the start of the run would lose whole nanoseconds after 104 days.
+
 // Arrivals is an arrival process: [Constant], [Poisson], [Bursts] or [Diurnal]. All keep the
 // requested mean rate. Values are comparable with ==.
 //
@@ -64,8 +71,8 @@ type poissonProcess struct {
 	from, to int64   // period in which records are sent, in ns
 
 	random splitmix.Source
-	start  int64
-	length float64
+	start  int64   // of the current time slice, or of the period if that is later, in ns
+	length float64 // ns from start in which records are sent
 	at     float64 // time of the last record, ns after start
 }
 
@@ -84,6 +91,8 @@ func (p *poissonProcess) times(at []int64) int {
 	for ; n < len(at); n++ {
 		now += p.gap * exponential(random.Uint64())
 		if now >= p.length {
+			// The gap that crosses the end of the slice is dropped. That causes no bias: the rest of an exponential gap
+			// has the same distribution as the new gap with which the next slice starts.
 			break
 		}
 		at[n] = p.start + int64(now)
@@ -109,13 +118,16 @@ func (Constant) base(rate float64, run int64) process {
 func (Constant) extra(rate float64, from, to int64) process { return newConstant(rate, from, to) }
 
 // A constantProcess sends record k at from + ⌊k·gap/unit⌋.
+//
+// The gap is kept as an exact fraction. Adding a rounded gap again and again would change the rate: at 300 million
+// records/s, a gap of 3 ns instead of 3⅓ would send 11% too many.
 type constantProcess struct {
 	gap, unit uint64 // records are gap/unit ns apart
 	from, to  int64
 
 	next      int64  // time of the next record
 	remainder uint64 // fraction of a nanosecond dropped from next, multiplied by unit
-	end       int64
+	end       int64  // of the current time slice, or of the period if that is earlier, in ns
 }
 
 func newConstant(rate float64, from, to int64) *constantProcess {
@@ -127,13 +139,17 @@ func newConstant(rate float64, from, to int64) *constantProcess {
 // gapOf returns the time between records, 1e9/rate ns, as the fraction gap/unit. Both values are
 // below 2^62 for rates from 1e-9 to 1e9.
 func gapOf(rate float64) (gap, unit uint64) {
+	// Treat the rate as a decimal, so that 0.1 is exactly one tenth. With a tenth decimal, gap would be 1e19, which is
+	// above 2^62.
+	const maxDecimals = 9
 	power := 1.0
-	for range 10 { // Treat the rate as a decimal, so that 0.1 is exactly one tenth.
+	for range maxDecimals + 1 {
 		if units := math.Round(rate * power); units/power == rate {
 			return uint64(second * power), uint64(units)
 		}
 		power *= 10
 	}
+	// Other rates are rounded to a multiple of 1/fine. This is the largest power of two that keeps gap below 2^62.
 	const fine = 1 << 32
 	return uint64(second) * fine, max(1, uint64(math.Round(rate*fine)))
 }
@@ -141,7 +157,8 @@ func gapOf(rate float64) (gap, unit uint64) {
 func (c *constantProcess) open(_ uint64, start, end int64) {
 	start = max(start, c.from)
 	c.end = min(end, c.to)
-	// Find the first record at or after start: the smallest k with k·gap/unit ≥ start − from.
+	// Find the first record at or after start: the smallest k with k·gap/unit ≥ start − from. The products need 128
+	// bits, because both of their factors can be close to 2^62.
 	high, low := bits.Mul64(uint64(start-c.from), c.unit)
 	k, over := bits.Div64(high, low, c.gap)
 	if over > 0 {
@@ -154,6 +171,7 @@ func (c *constantProcess) open(_ uint64, start, end int64) {
 }
 
 func (c *constantProcess) times(at []int64) int {
+	// Carrying the remainder from record to record gives ⌊k·gap/unit⌋ without a division for each record.
 	whole, part := int64(c.gap/c.unit), c.gap%c.unit
 	for i := range at {
 		if c.next >= c.end {
@@ -198,6 +216,8 @@ func (b Bursts) on() int64 { return int64(math.Round(b.On * float64(b.Period))) 
 
 func (b Bursts) base(rate float64, run int64) process {
 	p := &burstProcess{to: run, period: int64(b.Period), on: b.on()}
+	// All records of a period arrive during its burst. The gap follows from the rounded length of the burst, and not
+	// from b.On, so that the rounding does not change the mean rate.
 	p.gap = second / rate * float64(p.on) / float64(p.period)
 	return p
 }
@@ -208,14 +228,14 @@ func (Bursts) extra(rate float64, from, to int64) process { return Poisson{}.ext
 type burstProcess struct {
 	gap        float64 // mean gap between records in a burst, ns
 	to         int64   // end of the run
-	period, on int64
+	period, on int64   // lengths of a period and of its burst, in ns
 
 	random  splitmix.Source
-	start   int64
-	length  float64
-	number  int // index of the current burst
-	current struct{ from, to float64 }
-	at      float64 // time of the last record, ns after start
+	start   int64                      // of the current time slice, in ns
+	length  float64                    // of the current time slice, in ns
+	number  int                        // index of the current burst
+	current struct{ from, to float64 } // the current burst, in ns after start
+	at      float64                    // time of the last record, ns after start
 }
 
 // find returns the first burst that ends after t.
@@ -227,6 +247,8 @@ func (p *burstProcess) find(t int64) int {
 	return int(i)
 }
 
+// enter makes burst i the current one. A burst after the run gets the latest possible time, which ends the loop in
+// times and avoids an overflow of i·period.
 func (p *burstProcess) enter(i int) {
 	from, to := int64(math.MaxInt64), int64(math.MaxInt64) // There are no bursts after the run.
 	if int64(i) <= p.to/p.period {
@@ -252,6 +274,8 @@ func (p *burstProcess) times(at []int64) int {
 	n := 0
 	for ; n < len(at); n++ {
 		now += p.gap * exponential(random.Uint64())
+		// The part of a gap that reaches beyond the burst continues in the next burst. At a low rate, a gap can span
+		// several bursts.
 		for now >= p.current.to && now < p.length {
 			over := now - p.current.to
 			p.enter(p.number + 1)
@@ -311,20 +335,21 @@ func (Diurnal) extra(rate float64, from, to int64) process { return Poisson{}.ex
 // computing a sine for most candidates.
 type diurnalProcess struct {
 	amplitude  float64
-	day, shift int64
+	day, shift int64   // Diurnal.Day and Diurnal.Start, in ns
 	mean       float64 // time between records at the mean rate, in ns
-	to         int64
+	to         int64   // end of the run, in ns
 
 	random    splitmix.Source
-	start     int64
-	length    float64
-	at        float64
+	start     int64   // of the current time slice, in ns
+	length    float64 // of the current time slice, in ns
+	at        float64 // time of the last candidate, ns after start
 	gap       float64 // mean time between candidate arrivals, in ns
 	low, high float64 // lowest and highest rate in the time slice, relative to the mean rate
 }
 
 // relative returns the rate at time t divided by the mean rate.
 func (p *diurnalProcess) relative(t int64) float64 {
+	// The time is reduced to one day in integers first, so the phase is as precise after years as on the first day.
 	return 1 + p.amplitude*math.Sin(2*math.Pi*float64((t%p.day+p.shift)%p.day)/float64(p.day))
 }
 
@@ -340,16 +365,24 @@ func (p *diurnalProcess) open(base uint64, start, end int64) {
 
 // bounds returns the lowest and highest λ/λ0 between start and end, with a margin for rounding.
 func (p *diurnalProcess) bounds(start, end int64) (low, high float64) {
-	const margin = 1e-9
+	const (
+		// Thinning is exact for any bounds that enclose the rate, and wider bounds only waste candidates. The margin is
+		// therefore far above the rounding error of the sine, and too small to cost time.
+		margin = 1e-9
+		// The sine has its maximum and its minimum at these fractions of the day.
+		crest, trough = 0.25, 0.75
+	)
+	// The rate is monotonic between a crest and a trough, so it has its extremes at the ends of the interval unless the
+	// interval contains one of the two.
 	low = p.relative(start)
 	high = p.relative(end)
 	if low > high {
 		low, high = high, low
 	}
-	if p.passes(start, end, 0.25) {
+	if p.passes(start, end, crest) {
 		high = 1 + p.amplitude
 	}
-	if p.passes(start, end, 0.75) {
+	if p.passes(start, end, trough) {
 		low = 1 - p.amplitude
 	}
 	return low - margin, high + margin
@@ -360,12 +393,15 @@ func (p *diurnalProcess) bounds(start, end int64) (low, high float64) {
 func (p *diurnalProcess) passes(start, end int64, part float64) bool {
 	length := float64(end-start) / float64(p.day)
 	from := float64((start%p.day+p.shift)%p.day) / float64(p.day)
+	// The margin, a fraction of the day, turns a doubt from rounding into a yes, which only widens the bounds.
 	const margin = 1e-9
+	// math.Mod gives the time until part next occurs. Adding whole days keeps its argument positive.
 	return length >= 1 || math.Mod(part-from+2+margin, 1) <= length+2*margin
 }
 
 func (p *diurnalProcess) times(at []int64) int {
 	now, random := p.at, p.random
+	// The rate never falls below p.low in this slice, so a candidate with u below this ratio is kept at any time.
 	acceptBelow := p.low / p.high
 	n := 0
 	for n < len(at) {

@@ -6,11 +6,19 @@ import (
 	"github.com/keyspread/keyspread/partition"
 )
 
+// This file makes it faster to pick one of very many users. The alias table of a million keys has 8 MB, and its cache
+// misses were the largest cost of a simulation. The constants below do not affect the distribution, but changing them
+// changes the records that a seed gives.
+
 const (
-	// smallAlias is the number of cells that fit in a CPU's level 2 cache.
+	// smallAlias is the most keys for which one alias table is used. Its 512 KiB fit in a typical level 2 cache, where
+	// buckets would only add a second draw.
 	smallAlias = 1 << 16
-	// bucketSpread is the lowest ratio of two weights in a bucket.
+	// bucketSpread is the lowest ratio of two weights in a bucket, so at most 1% of the draws need the large table of
+	// remainders. It is a judgement: a ratio closer to 1 gives fewer such draws, but more buckets.
 	bucketSpread = 0.99
+	// maxWeightBuckets keeps the buckets and their alias table, at 24 bytes per bucket, well within that cache.
+	maxWeightBuckets = smallAlias / 8
 )
 
 // newWeightedFiller returns a filler that picks keys in proportion to their weights. It fails as newAliasTable does.
@@ -32,6 +40,8 @@ type bucket struct {
 
 // findBuckets divides the keys into buckets. It returns nil if there would be too many, as with unsorted weights.
 func findBuckets(weights []float64) (buckets []bucket) {
+	// A bucket holds only neighbours, so that a draw can compute its key without a list of members. Synthetic weights
+	// descend slowly, which makes the buckets long. highest is the highest weight in the last bucket.
 	highest := 0.0
 	for i, w := range weights {
 		if n := len(buckets); n > 0 && min(w, buckets[n-1].lowest) >= bucketSpread*max(w, highest) {
@@ -39,7 +49,7 @@ func findBuckets(weights []float64) (buckets []bucket) {
 			b.size = b.size + 1
 			b.lowest = min(w, b.lowest)
 			highest = max(w, highest)
-		} else if n < smallAlias/8 {
+		} else if n < maxWeightBuckets {
 			buckets = append(buckets, bucket{int32(i), 1, w})
 			highest = w
 		} else {
@@ -59,6 +69,8 @@ type bucketFiller struct {
 	remainders *aliasTable // nil if all are 0
 }
 
+// newBucketFiller builds the two alias tables. All remainders together are one more entry of the small table, so each
+// key's probability is its even part of its bucket plus its remainder, which is its weight.
 func newBucketFiller(weights []float64, buckets []bucket) (f bucketFiller, err error) {
 	f.buckets = buckets
 	var totals []float64
@@ -81,6 +93,7 @@ func newBucketFiller(weights []float64, buckets []bucket) (f bucketFiller, err e
 
 func (f bucketFiller) fill(column, _ []int32, base uint64, first int) {
 	aliasFiller{f.pick}.fill(column, nil, base, first)
+	// The choice within a bucket needs random bits that are independent of those that chose the bucket.
 	base = mix(base)
 	for i, picked := range column {
 		word := partition.DrawAt(base, first+i)

@@ -10,6 +10,9 @@ import (
 	"gonum.org/v1/gonum/mathext"
 )
 
+// This file gives each key its expected share of the records. A weight is a function of the key's rank and is not drawn
+// at random. Otherwise the hottest key, which decides most answers, would change with the seed.
+
 // A Distribution assigns weights to keys by rank. It is one of [Uniform], [Zipf], [LogNormal],
 // [Pareto] and [HotSet]. Values are comparable with ==. A new implementation must also be listed
 // in distributions.
@@ -26,8 +29,8 @@ type Distribution interface {
 	fill(w []float64, first, n int)
 }
 
-// blockSize is the number of keys per parallel task, chosen to fit the L1 cache. Each block has
-// its own random stream, so changing it changes the drawn counts.
+// blockSize is the number of keys per parallel task. Their weights take 16 KiB, which fits the L1 cache. Each block has
+// its own random stream, so the size must not depend on the number of CPUs, and changing it changes the drawn counts.
 const blockSize = 2048
 
 func blocksOf(n int) int { return (n + blockSize - 1) / blockSize }
@@ -51,6 +54,8 @@ func parallel(n int, do func(i int)) {
 
 // pairwiseSum sums recursively, so the rounding error grows only with the logarithm of len(w).
 func pairwiseSum(w []float64) float64 {
+	// Short lists are summed in a loop, because recursion would cost more than the additions. The length is a
+	// judgement. Another length changes the last bits of the sums, and with them the results for a seed.
 	const plain = 64
 	if len(w) > plain {
 		half := len(w) / 2
@@ -110,6 +115,8 @@ func fillPowers(w []float64, x, s float64) {
 		few   = 4         // minimum number of neighbours for using the series
 	)
 	for len(w) > 0 {
+		// run is the number of neighbours that share one call to math.Pow. They lie within span of their centre, which
+		// keeps t small. With small = 2^−8, the omitted terms are below 2^−64, which a float64 cannot resolve.
 		run := 1
 		if span := x * small / math.Max(1, s); span > few {
 			run = min(len(w), int(math.Min(2*span, blockSize)))
@@ -122,6 +129,7 @@ func fillPowers(w []float64, x, s float64) {
 			power, inverse := math.Pow(centre, -s), 1/centre
 			for j := range w[:run] {
 				t := (float64(j) - half) * inverse
+				// Horner's rule, from the term with t^7 inwards.
 				series := 1 - (s+6)/7*t
 				series = 1 - (s+5)/6*t*series
 				series = 1 - (s+4)/5*t*series
@@ -173,6 +181,9 @@ func (l LogNormal) validate() (parameter int, problem, fix string) {
 // P_1 = −Sigma and P_(k+1) = P_k′ + (k·z − Sigma)·P_k.
 func (l LogNormal) fill(w []float64, first, n int) {
 	const (
+		// The term with the k-th derivative shrinks roughly as near^−k, where near is the rank from the nearer end.
+		// Lower limits would omit terms that matter for the precision that [KeySpace.Weights] promises. With a higher
+		// value of ends, the subtraction in the exact formula would lose more digits.
 		ends   = 64   // this many of the first and last ranks use the exact formula
 		fourth = 4096 // this many of the first and last ranks need the fourth-derivative term
 	)
@@ -213,6 +224,7 @@ func normalCDF(x float64) float64 { return math.Erfc(-x/math.Sqrt2) / 2 }
 
 // normalQuantile returns the standard normal quantile of i/n, with full precision in both tails.
 func normalQuantile(i, n int) float64 {
+	// A float64 near 1 cannot hold a tiny distance from 1 precisely, so the upper half uses the symmetry of Φ.
 	if i > n-i {
 		return -mathext.NormalQuantile(float64(n-i) / float64(n))
 	}
@@ -246,7 +258,8 @@ func (p Pareto) validate() (parameter int, problem, fix string) {
 //
 //	t·c^(t−1) · (1 + (t−1)(t−2)/24/c² + (t−1)(t−2)(t−3)(t−4)/1920/c⁴ + …)
 func (p Pareto) fill(w []float64, first, n int) {
-	const exact = 512 // Later ranks use the series, whose error is below c^−6/400.
+	// Later ranks use the series, which is faster. Its error is below c^−6/400, and so about 1e-19 at this rank.
+	const exact = 512
 	t := 1 - 1/p.A
 	for len(w) > 0 && first <= exact {
 		i := float64(first)
@@ -256,6 +269,7 @@ func (p Pareto) fill(w []float64, first, n int) {
 	}
 	x := float64(first) - 0.5
 	fillPowers(w, x, 1-t)
+	// These are the coefficients of 1/c² and 1/c⁴ in the formula above, where 1920 = 24·80.
 	second := (t - 1) * (t - 2) / 24
 	fourth := second * (t - 3) * (t - 4) / 80
 	for j := range w {
@@ -296,6 +310,7 @@ func (h HotSet) validate() (parameter int, problem, fix string) {
 }
 
 func (h HotSet) fill(w []float64, first, n int) {
+	// A class without keys would lose its records: 1% of 20 keys rounds to none.
 	hot := max(1, int(math.Round(float64(n)*h.Keys/100)))
 	if h.Keys < 100 {
 		hot = max(1, min(hot, n-1))

@@ -19,6 +19,8 @@ func Largest[W cmp.Ordered](k, n int, weight func(i int) W) []int {
 		slices.SortFunc(top, func(a, b entry) int { return cmp.Or(cmp.Compare(b.weight, a.weight), a.index-b.index) })
 		top = top[:min(k, len(top))]
 	}
+	// Sorting millions of keys to find five would be wasteful. An index is kept only if it beats the k-th entry as of
+	// the last sort. Sorting again only after k more candidates spreads the cost of a sort over those candidates.
 	for i := 0; i < n && k > 0; i++ {
 		w := weight(i)
 		if len(top) >= k && w <= top[k-1].weight {

@@ -12,6 +12,10 @@ import (
 // multinomial draws the count of each key when every record picks a key independently by weight.
 // The time is linear in the number of keys and independent of the number of records. The result
 // does not depend on the number of CPUs.
+//
+// It uses the conditional binomial method (Devroye, Non-Uniform Random Variate Generation, 1986, chapter XI). Drawing
+// each of the default billion records would take far longer. Rounding the expected counts instead would give no records
+// at all to the keys that expect less than half a record.
 func multinomial(weights []float64, records int64, seed, streamNumber uint64) ([]int64, error) {
 	if err := checkWeights(weights, records); err != nil {
 		return nil, err
@@ -28,6 +32,8 @@ func multinomial(weights []float64, records int64, seed, streamNumber uint64) ([
 	})
 	suffixSums(rest, blockWeights)
 	inBlock := make([]int64, blocks)
+	// Random source 0 divides the records among the blocks, and source b+1 belongs to block b. It therefore does not
+	// matter which goroutine takes a block.
 	distribute(inBlock, blockWeights, rest, records, newPCG(seed, streamNumber, 0))
 
 	counts := make([]int64, len(weights))
@@ -56,8 +62,9 @@ func suffixSums(rest, weights []float64) float64 {
 	return sum
 }
 
-// distribute draws each key's count from a binomial distribution over the records not yet
-// assigned.
+// distribute draws each key's count from a binomial distribution over the records not yet assigned. Given the counts of
+// the earlier keys, each remaining record belongs to key i with the probability weights[i]/rest[i], where rest comes
+// from [suffixSums].
 func distribute(counts []int64, weights, rest []float64, records int64, random rand.Source) {
 	for i, w := range weights {
 		if records == 0 {
@@ -72,6 +79,9 @@ func distribute(counts []int64, weights, rest []float64, records int64, random r
 
 // apportion divides records in proportion to the weights with the largest remainder (Hamilton)
 // method. Ties go to the earlier key.
+//
+// It is for sizes that should not vary with the seed, such as the users per tenant. Rounding each part on its own would
+// not keep the total: three equal parts of 10 would add up to 9.
 func apportion(weights []float64, records int64) ([]int64, error) {
 	if err := checkWeights(weights, records); err != nil {
 		return nil, err
@@ -112,12 +122,15 @@ func apportion(weights []float64, records int64) ([]int64, error) {
 	return counts, nil
 }
 
+// checkWeights returns an error unless the weights can be turned into probabilities, and a float64 holds the number of
+// records exactly. The samplers do not check, and would return wrong counts.
 func checkWeights(weights []float64, records int64) error {
 	if records < 0 || records > maxRecords {
 		return fmt.Errorf("cannot distribute %d records: want 0 to %d", records, int64(maxRecords))
 	}
 	sum := 0.0
 	for i, w := range weights {
+		// The negated comparison also rejects NaN.
 		if !(w >= 0) {
 			return fmt.Errorf("weight %d is %g: want zero or more", i, w)
 		}

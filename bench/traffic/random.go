@@ -7,9 +7,13 @@ import (
 	"github.com/keyspread/keyspread/bench/internal/splitmix"
 )
 
+// This file turns random bits into uniform and exponential numbers. The exponential numbers are the gaps between
+// records, so one is drawn for every record.
+
 // newPCG returns an independent random source for each combination of arguments, even for
 // consecutive values.
 func newPCG(seed, stream, index uint64) *rand.PCG {
+	// Mixing between the additions keeps seed 1 of stream 2 apart from seed 2 of stream 1.
 	high := mix(mix(seed) + stream)
 	return rand.NewPCG(high, mix(high+index))
 }
@@ -17,7 +21,8 @@ func newPCG(seed, stream, index uint64) *rand.PCG {
 // mix is one step of SplitMix64.
 func mix(x uint64) uint64 { return splitmix.Mix(x + splitmix.Gamma) }
 
-// unit returns a number in [0, 1), a multiple of 2^−53.
+// unit returns a number in [0, 1), a multiple of 2^−53. It drops 11 of the 64 bits, because a float64 holds only 53.
+// Converting all of them could round up to 1.
 func unit(random rand.Source) float64 { return float64(random.Uint64()>>11) * 0x1p-53 }
 
 // A ziggurat samples a decreasing density f on x ≥ 0 (Marsaglia and Tsang, Journal of
@@ -28,15 +33,20 @@ type ziggurat struct {
 	y [layers + 1]float64 // f(x)
 }
 
+// layers is the size of Marsaglia and Tsang's table for the exponential distribution. The constants below hold only for
+// this size, and trial has 11 bits to spare for choosing a layer.
 const layers = 256
 
 // newZiggurat builds layers of the given area. The tail starts at r.
 func newZiggurat(r, area float64, f, inverse func(float64) float64) *ziggurat {
 	z := new(ziggurat)
+	// The bottom layer is a rectangle up to r plus the infinite tail. It is stored as a wider rectangle of the same
+	// area, in which a point beyond r stands for the tail.
 	z.x[0] = area / f(r)
 	z.y[0] = 0
 	z.x[1], z.y[1] = r, f(r)
 	for i := 2; i < layers; i++ {
+		// The height of a layer is its area divided by its width. The next layer is as wide as the curve at its bottom.
 		z.y[i] = z.y[i-1] + area/z.x[i-1]
 		z.x[i] = inverse(z.y[i])
 	}
@@ -61,8 +71,8 @@ func (z *ziggurat) trial(word uint64) (x float64, final bool) {
 	return x, x < z.x[layer+1]
 }
 
-// exponential maps 64 random bits to an exponential variate with mean 1. The bits also seed any
-// retries.
+// exponential maps 64 random bits to an exponential variate with mean 1. The bits also seed any retries, so a gap takes
+// exactly one value from its random stream. Unlike −ln(u), the ziggurat needs no logarithm.
 func exponential(word uint64) float64 {
 	if x, final := exponentials.trial(word); final {
 		return x
@@ -70,6 +80,8 @@ func exponential(word uint64) float64 {
 	return exponentialByRejection(word)
 }
 
+// exponentialByRejection handles the few points that trial cannot accept at once: those in the tail, and those at the
+// right end of a layer, where the curve cuts through it.
 func exponentialByRejection(word uint64) float64 {
 	z, random := exponentials, splitmix.Source(word)
 	beyond := 0.0

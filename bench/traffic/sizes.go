@@ -20,7 +20,7 @@ type Sizes interface {
 	filler() filler
 }
 
-// MaxSize is the largest size of a record, in bytes.
+// MaxSize is the largest size of a record, in bytes. A batch stores sizes as int32.
 const MaxSize = math.MaxInt32
 
 func sizeProblem(parameter string, size int) (string, string, string) {
@@ -72,6 +72,7 @@ func (b UniformSizes) filler() filler { return b }
 
 func (b UniformSizes) fill(column, _ []int32, base uint64, first int) {
 	for i := range column {
+		// The high word of the product is uniform over the Max − Min + 1 sizes; see [uniformFiller].
 		above, _ := bits.Mul64(partition.DrawAt(base, first+i), uint64(b.Max-b.Min+1))
 		column[i] = int32(b.Min + int(above))
 	}
