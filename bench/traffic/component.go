@@ -7,8 +7,12 @@ import (
 	"github.com/keyspread/keyspread/partition"
 )
 
-// Each use of [partition.Draw] has its own random stream. Changing these numbers changes all
-// results.
+// This file generates the records of a [Stream]. The base traffic and each step of a hot key are separate components
+// with their own seeds, and a merger interleaves them. Adding a hot key therefore leaves all other records as they
+// were, so a difference between two runs comes from the hot key and not from other random numbers.
+
+// Each use of [partition.Draw] has its own random stream, so that giving the records sizes, for example, does not
+// change their times or users. The numbers only have to differ, but changing them changes all results.
 const (
 	gapStream  = 10 + iota // arrival times
 	userStream             // user of a record
@@ -25,14 +29,15 @@ const (
 
 // recordColumns holds consecutive records before users are mapped to keys. Unused columns are nil.
 type recordColumns struct {
-	time   []int64
+	time   []int64 // ns since the start of the run
 	user   []int32 // partition.NullKey if the record has no user
 	mask   []int32 // ORed into the key index: −1 makes the key null, and 0 keeps it
 	tenant []int32
 	bytes  []int32
-	source []int32
+	source []int32 // index of the producer
 }
 
+// newRecords allocates n records with the same optional columns as like.
 func newRecords(n int, like recordColumns) recordColumns {
 	column := func(c []int32) []int32 {
 		if c == nil {
@@ -96,8 +101,11 @@ type component struct {
 	at, n  int
 }
 
+// fillerStreams holds the random stream of each entry in component.fillers.
 var fillerStreams = [...]uint64{nullStream, fallbackTenantStream, sizeStream, sourceStream}
 
+// open starts the time slice [start, end), in ns. All seeds follow from the number of the slice, so its records do not
+// depend on how many random values the earlier slices used.
 func (c *component) open(slice, start, end int64) {
 	c.process.open(partition.DrawBase(c.seed, gapStream, slice), start, end)
 	c.bases[0] = partition.DrawBase(c.seed, userStream, slice)
@@ -114,6 +122,8 @@ func (c *component) open(slice, start, end int64) {
 // fill generates records into r and returns how many. If r is not filled, the time slice has
 // ended.
 func (c *component) fill(r *recordColumns) int {
+	// The times come first, because they determine the number of records. The users come next, because a record's
+	// tenant and size can depend on its user.
 	n := c.process.times(r.time)
 	users := r.user[:n]
 	c.userFiller.fill(users, nil, c.bases[0], c.first)
@@ -135,6 +145,8 @@ func (c *component) refill() bool {
 	return c.n > 0
 }
 
+// before reports whether the next record of c precedes that of other. Equal times are common with [Constant] arrivals.
+// Without a fixed order for them, the result would depend on the layout of the heap.
 func (c *component) before(other *component) bool {
 	a, b := c.buffer.time[c.at], other.buffer.time[other.at]
 	return a < b || a == b && c.order < other.order
@@ -145,6 +157,7 @@ type merger struct {
 	heap []*component // ordered by the time of the next record
 }
 
+// open builds the heap for a new time slice from the components that have records in it.
 func (m *merger) open(all []*component) {
 	m.heap = m.heap[:0]
 	for _, c := range all {
@@ -157,6 +170,7 @@ func (m *merger) open(all []*component) {
 	}
 }
 
+// down moves component i down the binary heap until neither of its children precedes it.
 func (m *merger) down(i int) {
 	for h := m.heap; ; {
 		lowest := i
@@ -177,6 +191,8 @@ func (m *merger) down(i int) {
 func (m *merger) fill(r *recordColumns) int {
 	n := 0
 	for n < len(r.time) && len(m.heap) > 0 {
+		// The base traffic often has many records between two of a hot key. The loop copies the whole run of records
+		// that precede all other components, so the heap is repaired once per run and not once per record.
 		c := m.heap[0]
 		from, end := c.at, min(c.n, c.at+len(r.time)-n)
 		to := from + 1
@@ -200,12 +216,14 @@ func (m *merger) limit() int64 {
 	if len(m.heap) == 1 {
 		return math.MaxInt64
 	}
+	// In a binary heap, the second component in order is one of the two children of the top.
 	runnerUp := m.heap[1]
 	if len(m.heap) > 2 && m.heap[2].before(runnerUp) {
 		runnerUp = m.heap[2]
 	}
 	limit := runnerUp.buffer.time[runnerUp.at]
 	if m.heap[0].order < runnerUp.order {
+		// The top component wins a tie, so its records at exactly that time are included.
 		limit++
 	}
 	return limit
@@ -215,7 +233,8 @@ func (m *merger) limit() int64 {
 type aliasFiller struct{ *aliasTable }
 
 func (a aliasFiller) fill(column, _ []int32, base uint64, first int) {
-	var words [256]uint64 // Generating random values in advance lets the CPU overlap the table lookups.
+	// Generating random values in advance lets the CPU overlap the table lookups. Their number affects only the speed.
+	var words [256]uint64
 	for len(column) > 0 {
 		n := min(len(column), len(words))
 		for i := range words[:n] {
@@ -230,6 +249,10 @@ func (a aliasFiller) fill(column, _ []int32, base uint64, first int) {
 }
 
 // uniformFiller(n) gives each record a uniform random value in [0, n).
+//
+// It takes the high word of the product of 64 random bits and n, which needs no division (Lemire, Fast Random Integer
+// Generation in an Interval, ACM TOMACS 29, 2019). Lemire's rejection step is left out, so that each record uses
+// exactly one random value. The relative bias is below n/2^64.
 type uniformFiller uint64
 
 func (n uniformFiller) fill(column, _ []int32, base uint64, first int) {
@@ -266,6 +289,7 @@ type nullFiller uint64
 
 func nullShare(share float64) nullFiller {
 	if share >= 1 {
+		// 2^64 does not fit. The largest value that does leaves a key to one record in 2^64.
 		return 1<<64 - 1
 	}
 	return nullFiller(share * (1 << 64))
@@ -282,7 +306,8 @@ func (n nullFiller) fill(column, _ []int32, base uint64, first int) {
 // membership maps each user to a tenant or group.
 type membership []int32
 
-// fill sets each record's group. A record without a user gets the group of a random user.
+// fill sets each record's group. A record without a user gets the group of a random user. Such records occur in a
+// replay with null keys. They are thus spread over the groups as the users are.
 func (g membership) fill(column, users []int32, base uint64, first int) {
 	for i, u := range users {
 		if u < 0 {

@@ -11,6 +11,9 @@ import (
 	"github.com/keyspread/keyspread/partition"
 )
 
+// This file turns each [HotKey] and [Trends] into steps with a constant rate, and finds the users who send their
+// records. With constant steps, the arrival processes and [Rates] need to know nothing about rising or fading.
+
 // A resolvedHotKey is a step of a [HotKey] whose name has been looked up.
 type resolvedHotKey struct {
 	Window
@@ -22,22 +25,29 @@ func (t Traffic) hotKeys(seed uint64) []HotKey {
 	keys := slices.Clone(t.Hot)
 	random := splitmix.Source(partition.DrawBase(seed, trendStream, 0))
 	trends, run := t.Trends, t.Length()
+	// One trend per period, at a random time within it, keeps the number of trends the same for every seed. A fixed
+	// time could coincide with something else that is periodic, such as the bursts.
 	for period := time.Duration(0); trends.Every > 0 && period < run; period += min(trends.Every, run) {
 		from := period + time.Duration(random.Float64()*float64(min(trends.Every, run-period)))
 		keys = append(keys, HotKey{
 			Key: fmt.Sprint("trend-", len(keys)-len(t.Hot)), Rate: trends.Rate, From: from, To: from + trends.Duration,
+			// Equal thirds for the rise, the top and the fade are a convention; see [Trends].
 			Rise: trends.Duration / 3, Fade: trends.Duration / 3,
 		})
 	}
 	return keys
 }
 
-// rampSteps is the number of constant rates in a rise or a fade.
+// rampSteps is the number of constant rates in a rise or a fade. It is a judgement: with eight, the rate differs from a
+// straight line by at most 1/16 of the key's top rate. More steps would be smoother, but each step is a component with
+// a buffer of its own.
 const rampSteps = 8
 
 // steps returns the consecutive periods within the run in which the key has a constant rate. They have no Key yet.
 func (h HotKey) steps(run time.Duration) (steps []Window) {
 	add := func(from, to time.Duration, level float64) {
+		// This drops the empty steps of a key without a rise or a fade, and the steps of a trend that come after the
+		// run.
 		if end := min(to, run); from < end {
 			steps = append(steps, Window{Key: -1, From: int64(from), To: int64(end), Rate: level * h.Rate})
 		}
@@ -83,10 +93,13 @@ func (s *streamPlan) findHot() error {
 	case ByTenantUser:
 		s.findHotUsers(wanted, func(b []byte, i int) []byte { return p.appendTenantUser(b, i) })
 	}
+	// A user's name is accepted under every kind of key. With tenant keys, the extra records of user-7 then go to the
+	// key of that user's tenant.
 	if len(wanted) > 0 {
 		s.findHotUsers(wanted, p.appendName)
 	}
 	random := s.generator(fallbackTenantStream)
+	// Names that are still unresolved become new users.
 	for _, h := range keys { // Iterating over the map would not be deterministic.
 		if _, unresolved := wanted[h.Key]; !unresolved {
 			continue
@@ -134,6 +147,8 @@ func (s *streamPlan) setHot(wanted map[string][]int, name string, user int32) {
 	delete(wanted, name)
 }
 
+// findHotUsers resolves the wanted names that belong to users. It builds each user's name in turn and looks it up among
+// the few wanted ones, because an index of millions of names would need far more memory.
 func (s *streamPlan) findHotUsers(wanted map[string][]int, appendName func([]byte, int) []byte) {
 	var name []byte
 	for i := range s.users.len() {
@@ -144,6 +159,9 @@ func (s *streamPlan) findHotUsers(wanted map[string][]int, appendName func([]byt
 	}
 }
 
+// findHotGroups resolves the wanted names that belong to tenants or groups. The extra records come from all members, as
+// when a whole customer gets busier. That matters if order is kept per user, because the records of different users may
+// then be processed in parallel. of is a pointer because adding a user extends the membership.
 func (s *streamPlan) findHotGroups(wanted map[string][]int, names []string, of *membership) error {
 	for g, name := range names {
 		hot, found := wanted[name]

@@ -7,6 +7,9 @@ import (
 	"github.com/keyspread/keyspread/partition"
 )
 
+// This file builds the keys of a [Stream]. A partitioner hashes the bytes of a key, so each key needs its real name,
+// and not only an index. Batches refer to the keys by their index in the table.
+
 // buildKeys builds the key table, with one key per user, session, tenant or group, as Traffic.Key
 // selects.
 func (s *streamPlan) buildKeys() error {
@@ -33,6 +36,8 @@ func (p *userSet) appendTenantUser(b []byte, i int) []byte {
 	return p.appendName(b, i)
 }
 
+// buildUserKeys builds one key per user, at the user's own index. It fills the columns of the table directly, because
+// there can be millions of users, and a plan opens one stream for each remedy.
 func (s *streamPlan) buildUserKeys(appendName func([]byte, int) []byte) (err error) {
 	p := s.users
 	n := p.len()
@@ -56,6 +61,8 @@ func (s *streamPlan) buildUserKeys(appendName func([]byte, int) []byte) (err err
 	return err
 }
 
+// buildGroupKeys builds one key per tenant or group. A group has users of many tenants, so group keys get no tenant
+// names.
 func (s *streamPlan) buildGroupKeys(names []string, tenantOf func(int) int) error {
 	s.keys = new(partition.KeyTable)
 	for i, name := range names {
@@ -94,6 +101,7 @@ type session struct {
 func newSessionTracker(sessions Sessions, starts []int32) *sessionTracker {
 	c := &sessionTracker{length: sessions.Records, users: make([]session, len(starts))}
 	for i, start := range starts {
+		// Each user begins in a finished session before its first, so that its first record moves on to the key start.
 		c.users[i] = session{0, start - 1}
 	}
 	return c
@@ -119,6 +127,9 @@ func (c *sessionTracker) fill(key, user []int32) {
 // buildSessionKeys adds one key per session. It runs the stream once to count the sessions.
 func (s *streamPlan) buildSessionKeys() error {
 	p := s.users
+	// The key table must be complete before the first batch, but a user's number of sessions depends on the random
+	// records. In this first pass, every user's sessions count from 0, so its last key gives their number. The optional
+	// columns are left out to save time. They have their own random streams, so the users stay the same.
 	tracker := newSessionTracker(s.traffic.Sessions, make([]int32, p.len()))
 	bare := *s
 	bare.layout = recordColumns{}
@@ -135,6 +146,7 @@ func (s *streamPlan) buildSessionKeys() error {
 	s.starts = make([]int32, p.len())
 	var name []byte
 	for u := range s.starts {
+		// A user's sessions get consecutive indexes, so the tracker finds the next key by adding 1.
 		s.starts[u] = int32(s.keys.Len())
 		name = append(p.appendName(name[:0], u), "/s"...)
 		prefix := len(name)

@@ -9,6 +9,11 @@ import (
 	"github.com/keyspread/keyspread/partition"
 )
 
+// This file tells strategies the true rate of each key, so that a simulation can treat a key as hot without running a
+// detector. A mean over the run is not enough, because it hides a key that is hot for one minute. Synthetic traffic has
+// formulas for its rates. Traces and sessions have none, so their records are counted per second, and the counts are
+// divided into segments wherever the rate changes by more than chance explains.
+
 // Rates holds the expected rate of each key in a stream. [Rates.RateWindows] and
 // [Rates.ShareWindows] describe how the base rates vary over time.
 type Rates struct {
@@ -41,6 +46,7 @@ func (r *Rates) Mean() []float64 {
 // including those of hot keys, and returns no windows.
 func (s *Stream) Rates() *Rates {
 	r := &Rates{Base: make([]float64, s.keys.Len()), Duration: s.duration}
+	// A session exists only for a part of the run that the random records determine, so no formula gives its rate.
 	if s.traffic.key() == BySession {
 		r.counts = s.count(s.duration)
 		for key, bins := range r.counts.keys {
@@ -52,6 +58,7 @@ func (s *Stream) Rates() *Rates {
 		return r
 	}
 	if s.replay != nil {
+		// The hot keys are listed as windows below. Counting their records too would include them twice.
 		base := *s.streamPlan
 		base.hot = nil
 		r.counts = base.count(min(s.duration, s.replay.length()))
@@ -73,6 +80,7 @@ func (s *Stream) Rates() *Rates {
 	return r
 }
 
+// sumByGroup adds the value of each user to the entry of its tenant or group.
 func sumByGroup(groups, users []float64, of membership) {
 	for u, rate := range users {
 		groups[of[u]] += rate
@@ -102,11 +110,12 @@ func (p *userSet) rates(s *Stream) []float64 {
 	return rates
 }
 
-// minWindow is the shortest period over which a rate is averaged, in ns.
+// minWindow is the shortest period over which a rate is averaged, in ns. It is a judgement. Over a much shorter time,
+// two records that arrive close together would look like a high rate. A longer window would average short bursts away.
 const minWindow = int64(time.Second)
 
-// maxWindows limits the number of rate windows. A run that needs more gets longer windows, each
-// with the highest rate that occurs in it.
+// maxWindows limits the number of rate windows. A run that needs more gets longer windows, each with the highest rate
+// that occurs in it. The limit holds their memory to 32 MiB. Using the highest rate errs towards treating a key as hot.
 const maxWindows = 1 << 20
 
 // A varying arrival process changes the base rates of all keys by the same factor.
@@ -119,12 +128,15 @@ type varying interface {
 
 func (b Bursts) mean(from, to int64) float64 {
 	period := int64(b.Period)
+	// onUntil is the time spent in bursts up to t: a full burst for each whole period, and a part of the current one.
 	onUntil := func(t int64) int64 { return t/period*b.on() + min(t%period, b.on()) }
 	return float64(onUntil(to)-onUntil(from)) / float64(to-from) / b.On
 }
 
 func (d Diurnal) mean(from, to int64) float64 {
 	angle := func(t int64) float64 { return 2 * math.Pi * (float64(t) + float64(d.Start)) / float64(d.Day) }
+	// The mean of the sine over an interval is its value in the middle times sin(half)/half, where half is half of the
+	// angle that the interval spans. A difference of two cosines would lose digits for a short interval.
 	half := math.Pi * float64(to-from) / float64(d.Day)
 	return 1 + d.Amplitude*math.Sin(angle(from)+half)*math.Sin(half)/half // the integral of the sine
 }
@@ -133,6 +145,7 @@ func (d Diurnal) mean(from, to int64) float64 {
 // records arrive in a pause, so it is harmless to keep treating a key as hot there.
 func (b Bursts) peak(_, _ int64) float64 {
 	period := int64(b.Period)
+	// The busiest second starts with a burst. If bursts are much shorter than a second, they average out.
 	on := minWindow/period*b.on() + min(minWindow%period, b.on())
 	return float64(on) / float64(minWindow) / b.On
 }
@@ -160,12 +173,16 @@ func (r *Rates) RateWindows(threshold float64) []Window {
 			keys = append(keys, int32(key))
 		}
 	}
-	steps := max(1, maxWindows/max(len(keys), 1000))
+	// The keys share maxWindows. Counting at least this many keys limits a run to about a thousand steps. So the steps
+	// do not depend on the threshold, unless it selects more keys than that. The number is a judgement.
+	const minSharingKeys = 1000
+	steps := max(1, maxWindows/max(len(keys), minSharingKeys))
 	length := max(minWindow, r.Duration/int64(steps)+1)
 	var list []Window
 	for from := int64(0); from < r.Duration; {
 		to := from + length
 		factor := r.arrivals.peak(from, to)
+		// Steps with the same peak become one window. Bursts have the same peak everywhere, and so need only one.
 		for to < r.Duration && r.arrivals.peak(to, to+length) == factor {
 			to += length
 		}
@@ -181,6 +198,7 @@ func (r *Rates) RateWindows(threshold float64) []Window {
 // it ignores bursts that affect all keys equally. A window's Rate is the share multiplied by the
 // mean total rate. The threshold is a share from 0 to 1.
 func (r *Rates) ShareWindows(threshold float64) []Window {
+	// Synthetic arrivals scale all base rates by the same factor, so no share changes.
 	if r.counts == nil {
 		return nil
 	}
@@ -222,15 +240,20 @@ func (r *Rates) hotKeys() map[int]bool {
 	return keys
 }
 
+// countedWindows returns the segments of each counted key as windows. per decides whether their values, and the
+// threshold, are rates or shares.
 func (r *Rates) countedWindows(per exposure, threshold float64) []Window {
 	c, hot := r.counts, r.hotKeys()
 	exceeds := func(b bin) bool { return float64(b.records) > threshold*per(b.second, b.second+1) }
 	var windows []Window
 	for key, bins := range c.keys {
+		// A segment is a mean of its seconds, so it cannot exceed the threshold unless one of them does. That rules out
+		// most keys cheaply. A hot key is kept, because its extra rate may lift it over the threshold.
 		if !hot[key] && !slices.ContainsFunc(bins, exceeds) {
 			continue
 		}
 		segments := c.segments(bins, per)
+		// The key is steady, so its mean in Base says everything.
 		if len(segments) < 2 {
 			continue
 		}
@@ -257,6 +280,7 @@ type counts struct {
 // A bin holds the number of records in one second. Seconds without records have no bin.
 type bin struct{ second, records uint32 }
 
+// addToBins counts one record. Records come in time order, so only the last bin can be that of their second.
 func addToBins(bins []bin, second uint32) []bin {
 	if n := len(bins); n > 0 && bins[n-1].second == second {
 		bins[n-1].records++
@@ -277,6 +301,8 @@ func (s *streamPlan) count(span int64) *counts {
 			if now >= span {
 				break
 			}
+			// A final fraction of a second joins the last whole second. On its own, it could show a high rate by
+			// chance.
 			at := min(uint32(now/minWindow), c.end-1)
 			if key := b.Key[i]; key >= 0 {
 				c.keys[key] = addToBins(c.keys[key], at)
@@ -307,6 +333,7 @@ type exposure func(from, to uint32) float64
 
 func (c *counts) seconds(from, to uint32) float64 { return float64(c.time(to)-c.time(from)) / second }
 
+// records returns the number of records with a key in the seconds [from, to), as a difference of prefix sums.
 func (c *counts) records(from, to uint32) float64 {
 	before := func(second uint32) float64 {
 		if len(c.all) == int(c.end) { // Every second has a bin, so no search is needed.
@@ -325,7 +352,9 @@ type segment struct {
 
 func (s segment) rate() float64 { return s.records / s.exposure }
 
-// logLikelihood returns the Poisson log-likelihood without the terms that cancel in a ratio.
+// logLikelihood returns the Poisson log-likelihood without the terms that cancel in a ratio. For n records at the rate
+// λ = n/exposure, the full expression is n·ln λ − n, plus terms without λ. The sum of the n is the same whether or not
+// two segments are merged.
 func (s segment) logLikelihood() float64 {
 	if s.records == 0 {
 		return 0
@@ -334,10 +363,14 @@ func (s segment) logLikelihood() float64 {
 }
 
 const (
-	// significant is the log-likelihood ratio at which two rates differ by six standard deviations.
+	// significant is the log-likelihood ratio at which two rates differ by six standard deviations. A difference of z
+	// standard deviations has a ratio of about z²/2. Six is a judgement. It is strict because every second of every key
+	// is a test, and a usual level would find many bursts in steady traffic. A higher value would average weak bursts
+	// into their surroundings.
 	significant = 18
-	// minBurst is the fewest records that count as a burst. Smaller clusters are normal for any
-	// user.
+	// minBurst is the fewest records that count as a burst. Smaller clusters are normal for any user. Without this
+	// limit, a few records of a rare key within one second could be significant. It is a judgement, and a higher value
+	// ignores more short bursts.
 	minBurst = 10
 )
 
@@ -346,17 +379,25 @@ const (
 func (c *counts) segments(bins []bin, per exposure) (list []segment) {
 	from := uint32(0)
 	add := func(to, records uint32) {
+		// An interval without exposure has no rate, and becomes part of the next segment.
 		if e := per(from, to); e > 0 {
 			list = append(list, segment{to, float64(records), e})
 			from = to
 		}
 	}
 	for _, b := range bins {
+		// The empty seconds before a bin form one segment, so the work depends on the bins and not on the length of the
+		// run.
 		add(b.second, 0)
 		add(b.second+1, b.records)
 	}
 	add(c.end, 0)
-	for limit := significant / 64.0; limit <= significant; limit *= 2 {
+	// Each pass merges the neighbours whose log-likelihood ratio is within a limit, and the limit doubles from pass to
+	// pass. With the final limit at once, the seconds of a weak burst would each be absorbed by the quiet time before
+	// them, although together they are significant. The first limit, about 0.75 standard deviations, is a judgement. It
+	// must be significant divided by a power of two, so that the last pass uses exactly significant.
+	const firstLimit = significant / 64.0
+	for limit := firstLimit; limit <= significant; limit *= 2 {
 		merged := list[:0]
 		for _, s := range list {
 			for len(merged) > 0 {
@@ -366,6 +407,8 @@ func (c *counts) segments(bins []bin, per exposure) (list []segment) {
 					higher = last
 				}
 				differ := last.logLikelihood()+s.logLikelihood()-both.logLikelihood() > limit
+				// minBurst applies only in the last pass, because small segments may still grow into a burst before
+				// that.
 				if differ && (limit < significant || higher.records >= minBurst) {
 					break
 				}
@@ -379,7 +422,8 @@ func (c *counts) segments(bins []bin, per exposure) (list []segment) {
 	return list
 }
 
-// peak returns the rate of the highest segment, in records/s.
+// peak returns the rate of the highest segment, in records/s. The busiest single second would overstate the peak,
+// because some second of a steady run is always high by chance.
 func (c *counts) peak(bins []bin) (rate float64) {
 	for _, s := range c.segments(bins, c.seconds) {
 		rate = max(rate, s.rate())

@@ -10,11 +10,14 @@ import (
 	"github.com/keyspread/keyspread/partition"
 )
 
+// This file replays a [Trace]. Drawing keys from their counts assumes that each record is independent of the previous
+// one. A replay keeps what that assumption loses, such as the bursts of a key and the keys that are busy together.
+
 // A replay sends the records of a trace, starting at the beginning of the run.
 type replay struct {
 	trace Trace
 	keys  *partition.KeyTable
-	speed float64
+	speed float64 // 10 replays ten times as fast as recorded
 }
 
 // replay returns nil unless the trace is replayed.
@@ -30,6 +33,7 @@ func (r *replay) span(i int) int64 { return r.trace[i].Time - r.trace[0].Time }
 
 // scaled converts a time in the trace to a time in the simulation by applying the replay speed.
 func (r *replay) scaled(t int64) int64 {
+	// At the recorded speed, the times stay exact. A float64 would round those beyond 104 days.
 	if r.speed != 1 {
 		return int64(float64(t) / r.speed)
 	}
@@ -41,6 +45,7 @@ func (r *replay) scaled(t int64) int64 {
 func (r *replay) length() int64 {
 	last := r.span(len(r.trace) - 1)
 	gaps := int64(max(1, len(r.trace)-1))
+	// The end of a run is exclusive, so it must be at least 1 ns after the last record, even if all times are equal.
 	return max(r.scaled(last+last/gaps), r.scaled(last)+1)
 }
 
@@ -55,6 +60,8 @@ func (r *replay) user(row *Row) int32 {
 	return row.Key - 1
 }
 
+// checkTrace checks what every reader of a trace relies on without checking again: the rows are in time order, and
+// their indexes exist in the key table.
 func (t Traffic) checkTrace() *finding.FieldError {
 	switch {
 	case t.Trace == nil:
@@ -76,11 +83,14 @@ func (t Traffic) checkTrace() *finding.FieldError {
 	return nil
 }
 
+// checkReplay checks the further conditions for sending a trace record by record. A row with several records does not
+// say when each of them arrived, so such a trace can only be sent at a rate.
 func (t Traffic) checkReplay(r *replay) *finding.FieldError {
 	last := r.span(len(r.trace) - 1)
 	switch {
 	case r.keys.Len() == 1 && r.keys.HasNull():
 		return finding.Invalid("trace", "add records with keys", "all keys are null")
+	// The rows are sorted, so a negative span means that the subtraction has overflowed.
 	case last < 0 || last > int64(MaxDuration):
 		return finding.Invalid("trace", "replay a part of it", "the trace is longer than 100 years")
 	case slices.ContainsFunc(r.trace, func(row Row) bool { return row.Records != 1 || row.Bytes > MaxSize }):
@@ -89,6 +99,7 @@ func (t Traffic) checkReplay(r *replay) *finding.FieldError {
 		return finding.Invalid("arrivals", "remove it", "cannot be combined with a trace")
 	case !(r.speed > 0) || !isFinite(r.speed):
 		return finding.Invalid("speed", "use a value such as 10 to replay ten times as fast", "%g must be above 0", r.speed)
+	// The length of a replay includes one more mean gap, which doubles it for a trace of two rows. Hence the half.
 	case float64(last)/r.speed > float64(MaxDuration/2):
 		return finding.Invalid("speed", "use a higher speed", "at %g the trace lasts longer than 50 years", r.speed)
 	}
@@ -143,6 +154,7 @@ type replayer struct {
 	end  int64 // end of the time slice, in ns
 }
 
+// open searches for the first row of the time slice, so that it does not depend on the previous slice.
 func (p *replayer) open(_ uint64, start, end int64) {
 	p.from = sort.Search(len(p.trace), func(i int) bool { return p.scaled(p.span(i)) >= start })
 	p.at = p.from
@@ -189,7 +201,8 @@ func (r *replay) records(n int, run int64) []int64 {
 	return counts
 }
 
-// sizesOfTable sizes each record by its key's mean in table. It returns nil if sizes are unknown.
+// sizesOfTable sizes each record by its key's mean in table. It returns nil if sizes are unknown. One mean for all keys
+// would hide a key whose few records are large enough to overload a partition.
 func sizesOfTable(table *partition.KeyTable) filler {
 	records, bytes := table.Total()
 	if bytes == 0 {
@@ -197,6 +210,7 @@ func sizesOfTable(table *partition.KeyTable) filler {
 	}
 	m := meanSizes{others: float32(float64(bytes) / float64(records))}
 	for i := range table.Len() {
+		// The null key is not a user, so skipping it keeps byUser in the order of the users.
 		if table.Key(i) != nil {
 			m.byUser = append(m.byUser, float32(float64(table.Bytes(i))/float64(max(1, table.Records(i)))))
 		}
@@ -217,6 +231,8 @@ func (m meanSizes) fill(column, users []int32, base uint64, first int) {
 		if u >= 0 && int(u) < len(m.byUser) {
 			mean = m.byUser[u]
 		}
+		// Adding a uniform fraction (see [unit]) before rounding down turns a mean of 10.3 into 11 for 30% of the
+		// records, and into 10 for the others.
 		fraction := float64(partition.DrawAt(base, first+i)>>11) * 0x1p-53
 		column[i] = int32(min(float64(mean)+fraction, MaxSize))
 	}

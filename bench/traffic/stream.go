@@ -10,15 +10,18 @@ import (
 	"github.com/keyspread/keyspread/partition"
 )
 
+// This file turns a [Traffic] into records. Open does the work that is needed once, and keeps the result in a
+// streamPlan. A Stream then generates one batch at a time, so its memory does not grow with the length of the run.
+
 // A Stream generates the records of a [Traffic] in time order, in batches. Time is divided into
 // slices, each with its own random seed. A Stream is not safe for concurrent use; call
 // [Traffic.Open] for each goroutine.
 type Stream struct {
 	*streamPlan
 	slice     int64 // index of the current time slice
-	open      bool
-	first     int // position of the current batch's first record within the time slice
-	nextIndex int // position of the next batch's first record within the time slice
+	open      bool  // the components have started that time slice
+	first     int   // position of the current batch's first record within the time slice
+	nextIndex int   // position of the next batch's first record within the time slice
 
 	components []*component // the base traffic, then the hot keys
 	active     []*component // components that overlap the current slice
@@ -36,7 +39,7 @@ type streamPlan struct {
 	seed          uint64
 	duration      int64 // ns
 	sliceDuration int64 // ns
-	slices        int64
+	slices        int64 // number of time slices; the last one may be shorter
 
 	users      *userSet
 	keys       *partition.KeyTable
@@ -58,6 +61,7 @@ func (t Traffic) Open(seed uint64) (*Stream, error) {
 	s := &streamPlan{traffic: t, replay: t.replay(), seed: seed, duration: int64(t.Length())}
 	s.sliceDuration = sliceLength(t.rate())
 	s.slices = (s.duration-1)/s.sliceDuration + 1
+	// The order matters. A hot key can name a tenant or a group, and it can add a user, who then needs a key.
 	for _, step := range []func() error{s.initUsers, s.initGroups, s.findHot, s.buildKeys} {
 		if err := step(); err != nil {
 			return nil, trafficError(err)
@@ -67,6 +71,7 @@ func (t Traffic) Open(seed uint64) (*Stream, error) {
 	return s.stream(), nil
 }
 
+// trafficError wraps the plain errors of the samplers and the key table, so that callers get one type of error.
 func trafficError(err error) error {
 	if _, ok := err.(*finding.FieldError); ok {
 		return err
@@ -77,10 +82,18 @@ func trafficError(err error) error {
 // sliceLength returns the length of a time slice in ns: the largest power of ten that averages at
 // most 100,000 records. The rate excludes hot keys, so adding one leaves other records unchanged.
 func sliceLength(rate float64) int64 {
-	power := math.Floor(math.Log10(1e5 * second / rate))
-	return int64(math.Pow(10, max(0, min(power, 18))))
+	const (
+		// sliceRecords is a judgement. A batch ends with its slice, so short slices would give small batches, and each
+		// slice visits every component. Any value gives the same distribution, but other records for a seed.
+		sliceRecords = 1e5
+		maxPower     = 18 // 10^18 is the largest power of ten in an int64.
+	)
+	power := math.Floor(math.Log10(sliceRecords * second / rate))
+	return int64(math.Pow(10, max(0, min(power, maxPower))))
 }
 
+// initUsers decides where the users and sizes of the base records come from. A replay reads each user from the trace,
+// so it needs no sampler. Other traffic draws users by their recorded counts or by a distribution.
 func (s *streamPlan) initUsers() (err error) {
 	t := s.traffic
 	s.nullShare = t.NullShare
@@ -99,6 +112,8 @@ func (s *streamPlan) initUsers() (err error) {
 		if s.users, null, err = tableUsers(t.Keys, nil); err != nil {
 			return err
 		}
+		// A record keeps its key only if neither NullShare nor the table makes it null, so the shares do not simply add
+		// up. Two shares of 50% give 75%.
 		s.nullShare += (1 - s.nullShare) * null
 	default:
 		dist = t.Users.Shape()
@@ -108,10 +123,13 @@ func (s *streamPlan) initUsers() (err error) {
 	return err
 }
 
+// initGroups divides the users into tenants and into groups. The two divisions use different random streams, so a
+// user's tenant says nothing about its group.
 func (s *streamPlan) initGroups() (err error) {
 	t, p := s.traffic, s.users
 	if t.Tenants.Count > 0 {
 		p.tenants = numbered(tenantPrefix, t.Tenants.Count)
+		// The stated tenants replace the recorded ones, so no user has several tenants any more.
 		p.shared = nil
 		if p.tenant, err = assignTenants(p.base, p.weights, t.Tenants, s.seed); err != nil {
 			return err
@@ -131,6 +149,7 @@ func (s *streamPlan) generator(stream uint64) splitmix.Source {
 	return splitmix.Source(partition.DrawBase(s.seed, stream, 0))
 }
 
+// chooseColumns marks the optional columns that this traffic needs. The others stay nil and cost no time.
 func (s *streamPlan) chooseColumns() {
 	have := []int32{}
 	if s.nullShare > 0 {
@@ -147,6 +166,8 @@ func (s *streamPlan) chooseColumns() {
 	}
 }
 
+// stream returns a new stream at the start of the run. All streams of a plan give the same records, so sessions and
+// rates can be counted in advance with a second stream.
 func (s *streamPlan) stream() *Stream {
 	size := cmp.Or(s.traffic.BatchSize, DefaultBatchSize)
 	st := &Stream{streamPlan: s, out: newRecords(size, s.layout)}
@@ -154,6 +175,7 @@ func (s *streamPlan) stream() *Stream {
 	for i, h := range s.hot {
 		st.components = append(st.components, s.hotComponent(i, h))
 	}
+	// In the other cases, Batch.Key is the column of users or tenants itself, and needs no buffer.
 	if key := s.traffic.key(); key == BySession || key == ByGroup || s.nullShare > 0 {
 		st.key = make([]int32, size)
 	}
@@ -163,6 +185,8 @@ func (s *streamPlan) stream() *Stream {
 	return st
 }
 
+// component returns a component with the fillers of the optional columns. null is the share of its records without a
+// key. The caller sets the arrival process and the users.
 func (s *streamPlan) component(seed uint64, null float64) *component {
 	c := &component{seed: seed, to: s.duration}
 	if s.layout.mask != nil {
@@ -188,6 +212,7 @@ func (s *streamPlan) baseComponent() *component {
 		c.process = s.traffic.arrivals().base(s.traffic.Rate, s.duration)
 		c.userFiller = s.userFiller
 	}
+	// Only merging needs a buffer. A single component writes directly into the batch.
 	if len(s.hot) > 0 {
 		c.buffer = newRecords(mergeSize, s.layout)
 	}
@@ -199,6 +224,7 @@ func (s *streamPlan) readTrace(c *component) {
 	p := &replayer{replay: s.replay}
 	c.process = p
 	c.userFiller = traceFiller{p, p.user}
+	// The recorded tenants and sizes apply unless the traffic states its own.
 	if s.traffic.Tenants.Count == 0 && p.keys.HasTenants() {
 		c.fillers[1] = traceFiller{p, func(r *Row) int32 { return r.Tenant }}
 	}
@@ -207,9 +233,12 @@ func (s *streamPlan) readTrace(c *component) {
 	}
 }
 
-// mergeSize is the number of records that each component buffers for merging.
+// mergeSize is the number of records that each component buffers for merging. It does not affect the records. It is
+// smaller than a batch, because [Trends] can have thousands of components.
 const mergeSize = 512
 
+// hotComponent returns the component for step i of the hot keys. Its share of null keys is 0, because the stated rate
+// is that of the key itself. At equal times, its records follow those of the base traffic, whose order is 0.
 func (s *streamPlan) hotComponent(i int, h resolvedHotKey) *component {
 	c := s.component(partition.Draw(s.seed, extraStream, 0, i), 0)
 	c.process = s.traffic.arrivals().extra(h.Rate, h.From, h.To)
@@ -273,6 +302,8 @@ func (s *Stream) Next(b *partition.Batch) bool {
 	return true
 }
 
+// next returns the next records, and skips time slices that have none. A batch never spans two slices, because
+// [partition.Draw] identifies a record by its slice and its position in that slice.
 func (s *Stream) next() (recordColumns, bool) {
 	for s.slice < s.slices {
 		if !s.open {
@@ -289,6 +320,8 @@ func (s *Stream) next() (recordColumns, bool) {
 	return recordColumns{}, false
 }
 
+// openSlice starts the components that overlap the current time slice. The base traffic always does, so active is never
+// empty. Hot keys are left out while they are quiet, so that they cause no merging then.
 func (s *Stream) openSlice() {
 	start := s.slice * s.sliceDuration
 	end := min(start+s.sliceDuration, s.duration)
@@ -313,6 +346,8 @@ func (s *Stream) fill() int {
 	return s.active[0].fill(&s.out)
 }
 
+// keysOf returns the key index of each record. The key table lists users, tenants and groups in the order of their own
+// indexes, so an index of a user, tenant or group is also that of its key.
 func (s *Stream) keysOf(r recordColumns) []int32 {
 	key := r.user
 	switch s.traffic.key() {
@@ -328,6 +363,8 @@ func (s *Stream) keysOf(r recordColumns) []int32 {
 	if r.mask == nil {
 		return key
 	}
+	// The result goes to a buffer of its own. key may be the column of users or tenants, and a record without a key
+	// still has a user and a tenant.
 	masked := s.key[:len(key)]
 	for i, k := range key {
 		masked[i] = k | r.mask[i]

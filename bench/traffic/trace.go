@@ -22,7 +22,8 @@ type Row struct {
 	Bytes   int64 // total size; 0 if unknown
 }
 
-// Sort puts the rows in time order. Rows with equal times keep their order.
+// Sort puts the rows in time order. Rows with equal times keep their order, because Kafka's timestamps have only
+// milliseconds, and the order of a key's records within one millisecond must survive.
 func (t Trace) Sort() { slices.SortStableFunc(t, byTime) }
 
 func byTime(a, b Row) int { return cmp.Compare(a.Time, b.Time) }
@@ -57,6 +58,7 @@ func FromRecords(records iter.Seq[Record]) (*Traffic, error) {
 		}
 	}
 	keys := counter.Table()
+	// A replay would send only the records that have a time, and so understate the load without saying so.
 	if total, _ := keys.Total(); trace != nil && int64(len(trace)) < total {
 		return nil, finding.Invalid("records", "give all of them a time, or none", "only %d of %d have a time",
 			len(trace), total)

@@ -12,6 +12,9 @@ import (
 	"github.com/keyspread/keyspread/partition"
 )
 
+// This file says who the users are, and to which tenants and groups they belong. Users are kept apart from keys, so
+// that the same records can be keyed by user, session, tenant or group, and the choices compared.
+
 const (
 	tenantPrefix = "tenant-"
 	defaultGroup = "country"
@@ -48,6 +51,8 @@ func (p tenantFiller) fill(column, users []int32, base uint64, first int) {
 	}
 	for i, u := range users {
 		if shares := p.shared[u]; shares != nil {
+			// x is uniform in [0, 1), as in [unit], and selects the first tenant whose cumulative share exceeds it. The
+			// search leaves out the last tenant, which thus also gets any x above a sum that rounding has left below 1.
 			x := float64(partition.DrawAt(base, first+i)>>11) * 0x1p-53
 			column[i] = shares[sort.Search(len(shares)-1, func(j int) bool { return shares[j].upTo > x })].tenant
 		}
@@ -69,11 +74,14 @@ func (p *userSet) sumByTenant(tenants, users []float64) {
 
 func (p *userSet) len() int { return p.base + len(p.added) }
 
+// appendName appends the name of user i to b. Names are built on demand, because storing millions of them beside the
+// key table would double their memory.
 func (p *userSet) appendName(b []byte, i int) []byte {
 	switch {
 	case i >= p.base:
 		return append(b, p.added[i-p.base]...)
 	case p.table != nil:
+		// The null key is not a user, so the users after it are one position further on in the table.
 		if null := p.table.NullIndex(); null >= 0 && i >= null {
 			i++
 		}
@@ -82,7 +90,8 @@ func (p *userSet) appendName(b []byte, i int) []byte {
 	return strconv.AppendInt(append(b, keyPrefix...), int64(i), 10)
 }
 
-// add adds a user and assigns it the tenant and the group of randomly chosen existing users.
+// add adds a user and assigns it the tenant and the group of randomly chosen existing users. A tenant with many users
+// is thus more likely to get the new user than a small tenant.
 func (p *userSet) add(name string, random *splitmix.Source) (int32, *finding.FieldError) {
 	if p.len() == partition.MaxKeys {
 		return 0, finding.Invalid("users.count", "use fewer users, because hot keys add more", "more than %d users",
@@ -101,6 +110,7 @@ func (p *userSet) add(name string, random *splitmix.Source) (int32, *finding.Fie
 // newFiller returns a filler that picks a random user for each record, in proportion to their
 // weights.
 func (p *userSet) newFiller(dist Distribution) (filler, error) {
+	// Equal users need neither weights nor a table, however many they are.
 	if dist == (Uniform{}) {
 		return uniformFiller(p.base), nil
 	}
@@ -136,6 +146,8 @@ func tableUsers(table *partition.KeyTable, tenants []string) (p *userSet, null f
 		}
 		return n
 	}
+	// A recorded key can have records of several tenants. The user gets the first of them, and an entry in p.shared if
+	// there are more. Counting all its records for the first tenant would hide the load of the others.
 	weights := make([]float64, 0, table.Len())
 	var shares []tenantShare
 	for i := range table.Len() {
@@ -163,6 +175,7 @@ func tableUsers(table *partition.KeyTable, tenants []string) (p *userSet, null f
 	}
 	p.base = len(weights)
 	p.weights = func() ([]float64, error) { return weights, nil }
+	// A table without tenants reports the empty name for every key.
 	if len(p.tenants) == 1 && p.tenants[0] == "" {
 		p.tenant = nil
 		p.tenants = nil
@@ -194,6 +207,8 @@ func assign(users int, groups Population, random splitmix.Source) (membership, e
 	if err != nil {
 		return nil, err
 	}
+	// Shuffling a list with the exact sizes, instead of drawing a group for each user, keeps the sizes the same for
+	// every seed. Without the shuffle, the first group would get all the heaviest users.
 	of := make(membership, 0, users)
 	for g, n := range sizes {
 		for range n {
@@ -219,6 +234,7 @@ func numbered(prefix string, n int) []string {
 // several.
 func (s *Stream) TenantOf(key int) (tenant int32, ok bool) {
 	p := s.users
+	// Groups are independent of tenants, so a group key has records of many tenants.
 	if p.tenants == nil || s.traffic.key() == ByGroup {
 		return 0, false
 	}
@@ -227,6 +243,7 @@ func (s *Stream) TenantOf(key int) (tenant int32, ok bool) {
 	case ByTenant:
 		return int32(key), true
 	case BySession:
+		// The session belongs to the last user whose sessions start at or before this key.
 		user = sort.Search(len(s.starts), func(u int) bool { return int(s.starts[u]) > key }) - 1
 	}
 	if p.shared[int32(user)] != nil {
