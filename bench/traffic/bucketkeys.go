@@ -8,29 +8,51 @@ import (
 	"github.com/keyspread/keyspread/partition"
 )
 
-// MaxHotKeys is the most keys that [Timeline.HotKeys] lists for one bucket.
+// This file remembers the heaviest keys of each bucket of a [Timeline]. The totals of a key table hide a key that is
+// hot for one minute of a day, and a count of every key in every bucket would need too much memory.
+
+// MaxHotKeys is the most keys that [Timeline.HotKeys] lists for one bucket. The limit is a judgement. It bounds the
+// size of a saved timeline; a bucket with more unusual keys loses the lightest.
 const MaxHotKeys = 16
 
 const (
-	maxHotBuckets = 11_000 // Longer timelines have no hot keys. A week of minutes fits, in 45 MB.
-	minHotKeys    = 3      // keys per bucket that are listed even if they have their usual share
-	hotDeviance   = 5      // log-likelihood ratio of an unusual share; about three standard deviations
+	// maxHotBuckets is the most buckets that have hot keys. A week has 10,080 minutes and fits, in 45 MB.
+	maxHotBuckets = 11_000
+	// minHotKeys is the number of keys per bucket that are listed even if they have their usual share. A key that is
+	// always hot is never unusual, and would otherwise be missing. The number is a judgement.
+	minHotKeys = 3
+	// hotDeviance is the log-likelihood ratio above which a key's share is unusual. A count that is z standard
+	// deviations high has a ratio of about z²/2, so 5 is about three standard deviations. A lower value would list more
+	// keys that are high by chance, and a higher value would miss small bursts.
+	hotDeviance = 5
 )
 
 // A hotTable finds the heavy keys of one bucket. Each key maps to one set of four Space-Saving counters, so an update
 // takes constant time. A key stays if it has more than about 1% of the bucket.
+//
+// Space-Saving is from Metwally, Agrawal and El Abbadi, "Efficient Computation of Frequent and Top-k Elements in Data
+// Streams", ICDT 2005. It keeps every key that has more than a quarter of its set's score, and a set gets about 1/32 of
+// the bucket. More sets would find lighter keys, but a table must stay within 4 KiB for [maxHotBuckets].
 type hotTable [32]struct {
 	key            [4]int32 // 1 + index, or 0 if free
-	score          [4]int64
+	score          [4]int64 // see hotScore; includes the scores of the keys that had this counter before
 	records, bytes [4]int64 // since the key entered
 }
 
-// hotScore also ranks keys with few but large records.
-func hotScore(records, bytes int64) int64 { return records + bytes>>10 }
+// hotScore counts each KiB as one more record, so that one table also finds keys with few but large records. The rate
+// of exchange is a judgement: records below 1 KiB are ranked mostly by their number, and larger ones by their bytes.
+func hotScore(records, bytes int64) int64 {
+	const kibShift = 10
+	return records + bytes>>kibShift
+}
 
+// add counts the load of a key. A key without a counter takes over the one with the lowest score in its set.
 func (h *hotTable) add(key int, records, bytes int64) {
 	id := int32(key + 1)
-	set, at := &h[uint32(id)*0x9E3779B1>>27], 0
+	// Multiplying by about 2^32 divided by the golden ratio spreads consecutive indexes evenly (Knuth's multiplicative
+	// hashing). The top five bits of the product select one of the 32 sets.
+	const golden, setBits = 0x9E3779B1, 5
+	set, at := &h[uint32(id)*golden>>(32-setBits)], 0
 	for i := range set.key {
 		if set.key[i] == id {
 			at = i
@@ -39,6 +61,8 @@ func (h *hotTable) add(key int, records, bytes int64) {
 			at = i
 		}
 	}
+	// The new key inherits the score, or the next rare key would evict it before it could prove to be heavy. Its
+	// records and bytes start at 0, so that they are never overstated.
 	if set.key[at] != id {
 		set.key[at] = id
 		set.records[at] = 0
@@ -65,6 +89,7 @@ func (t *Timeline) addHot(bucket int64, key int, records, bytes int64) {
 	if key < 0 || len(t.Records) > maxHotBuckets {
 		return
 	}
+	// Tables are allocated on first use, so empty buckets and timelines without keys need none.
 	if len(t.hot) < len(t.Records) {
 		t.hot = shifted(t.hot, 0, len(t.Records))
 	}
@@ -74,7 +99,8 @@ func (t *Timeline) addHot(bucket int64, key int, records, bytes int64) {
 	t.hot[bucket].add(key, records, bytes)
 }
 
-// mergeHot adds the hot keys of a timeline whose width divides that of t.
+// mergeHot adds the hot keys of a timeline whose width divides that of t. index maps a key of other to its index in the
+// key table of t, or to -1 to drop it.
 func (t *Timeline) mergeHot(other *Timeline, index func(int) int) {
 	for i, h := range other.hot {
 		bucket := floorDiv((other.First+int64(i))*other.Width, t.Width) - t.First
@@ -118,8 +144,12 @@ func (t *Timeline) HotKeys(keys *partition.KeyTable) (list []BucketKey) {
 		for rank, r := range slices.SortedFunc(t.hot[i].all, func(a, b Row) int {
 			return cmp.Or(cmp.Compare(hotScore(b.Records, b.Bytes), hotScore(a.Records, a.Bytes)), int(a.Key-b.Key))
 		}) {
+			// x is the key's count in this bucket, and usual is the count that its share of the whole input predicts.
+			// x·ln(x/usual) − (x − usual) is the log-likelihood ratio of a Poisson mean of x against one of usual. A
+			// plain ratio would treat 3 records instead of 1 like 3,000 instead of 1,000.
 			x, usual := float64(r.Records), float64(t.Records[i])*float64(keys.Records(int(r.Key)))/float64(total)
 			unusual := x > usual && x*math.Log(x/usual)-(x-usual) > hotDeviance
+			// A single small record says nothing about a key: any rare key can hold a counter when the bucket ends.
 			if hotScore(r.Records, r.Bytes) > 1 && (rank < minHotKeys || unusual && len(list)-first < MaxHotKeys) {
 				list = append(list, BucketKey{Bucket: i, Key: int(r.Key), Records: r.Records, Bytes: r.Bytes})
 			}

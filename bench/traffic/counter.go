@@ -10,6 +10,9 @@ import (
 	"github.com/keyspread/keyspread/partition"
 )
 
+// This file has the exact part of a [Counter]: a key table with a hash index. find.go shares the lookups among cores,
+// and sampling.go takes over when the keys no longer fit in memory.
+
 // A Counter counts records by key. It is exact until [Counter.Shrink] omits keys.
 //
 // It is not safe for concurrent use. To count on several cores, see [Finder].
@@ -38,9 +41,12 @@ type Counter struct {
 
 // NewCounter returns an empty counter.
 func NewCounter() *Counter {
+	// The index doubles as needed. Its size must be a power of two, because a mask maps a hash to a slot.
+	const firstSlots = 1024
+	// The random hash seed affects no result, because keys are numbered in the order in which they arrive.
 	return &Counter{
 		table: new(partition.KeyTable), null: -1, tenants: map[string]int{},
-		slots: make([]slot, 1024), seed: maphash.MakeSeed(), epoch: 1,
+		slots: make([]slot, firstSlots), seed: maphash.MakeSeed(), epoch: 1,
 	}
 }
 
@@ -71,11 +77,14 @@ func (c *Counter) PutFrom(key []byte, from *partition.KeyTable, i int) (index in
 		if index, err = c.Put(key, load.Records, load.Bytes, []byte(load.Tenant), extra); err != nil {
 			break
 		}
+		// Extra belongs to the key as a whole, so it is added only with the first tenant.
 		extra = partition.Extra{}
 	}
 	return index, err
 }
 
+// add counts the load of a key, and adds the key if it is new. It takes the hash, which a [Finder] may have computed
+// already.
 func (c *Counter) add(key []byte, hash uint32, records, size int64, tenant []byte) (int, error) {
 	i, free := c.find(key, hash)
 	if i >= 0 {
@@ -89,8 +98,11 @@ func (c *Counter) add(key []byte, hash uint32, records, size int64, tenant []byt
 	if key == nil {
 		c.null = i
 	} else {
+		// The store is atomic, because finders read the slots at the same time.
 		free.store(newSlot(hash, i))
 	}
+	// Linear probing gets slow as the slots fill up, and find needs a free slot to stop at. A limit of three quarters
+	// is a usual trade of memory for speed, and affects no result.
 	if c.Len() > len(c.slots)/4*3 {
 		c.rehash(2 * len(c.slots))
 	}
@@ -102,6 +114,8 @@ func (c *Counter) count(i int, records, size int64, tenant []byte) error {
 	if err := c.table.Count(i, records, size); err != nil {
 		return err
 	}
+	// The key's first tenant has whatever no other tenant has, so only other tenants need an entry. A new entry counts
+	// towards the memory limit.
 	if c.table.Tenant(i) != string(tenant) && c.table.Attribute(i, int(c.TenantIndex(tenant)), records, size) {
 		c.size += entryBytes
 	}
@@ -115,12 +129,15 @@ func (c *Counter) find(key []byte, hash uint32) (int, *slot) {
 	}
 	for at := int(hash); ; at++ {
 		s := &c.slots[at&(len(c.slots)-1)]
+		// Comparing the hashes first avoids loading the bytes of other keys, which would be a cache miss each.
 		if i := s.index(); i < 0 || s.hash() == hash && bytes.Equal(c.table.Key(i), key) {
 			return i, s
 		}
 	}
 }
 
+// rehash builds a new index with the given number of slots from the stored hashes, without reading any key. It leaves
+// the old slots as they are, because finders may still read them.
 func (c *Counter) rehash(size int) {
 	old := c.slots
 	c.slots = make([]slot, size)
@@ -167,6 +184,8 @@ func (c *Counter) Table() *partition.KeyTable {
 	return c.table
 }
 
+// padExtra gives every key an entry in c.extra. That is put off until one is needed, so exact counting does not pay for
+// the entries.
 func (c *Counter) padExtra() {
 	c.extra = append(c.extra, make([]partition.Extra, c.Len()-len(c.extra))...)
 }

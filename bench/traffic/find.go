@@ -35,13 +35,15 @@ func (c *Counter) Finder() *Finder {
 	return &Finder{counter: c, epoch: c.epoch, seed: c.seed, slots: c.slots, table: *c.table}
 }
 
-// findBlock is the number of records whose memory is loaded together. It must stay in the first-level cache.
+// findBlock is the number of records whose memory is loaded together. It must stay in the first-level cache. The number
+// affects only the speed.
 const findBlock = 128
 
 // Find sets each hint from the key and the tenant that record returns for its position.
 func (f *Finder) Find(hints []Hint, record func(i int) (key, tenant []byte)) {
 	f.counter.shrinking.RLock()
 	defer f.counter.shrinking.RUnlock()
+	// The counter has shrunk, so this finder's indexes name other keys now. Empty hints make PutFound do the lookups.
 	if f.epoch != f.counter.epoch {
 		clear(hints)
 		return
@@ -75,19 +77,24 @@ func (f *Finder) probe(block []Hint) {
 		for at := int(h.hash) + 1; s.hash() != h.hash && s.index() >= 0; at++ {
 			s = slots[at&mask].load()
 		}
+		// The counter may have filled this slot after the finder was made. The finder's copy of the table lacks such a
+		// key, so the key counts as not found. A free slot has the index -1, which gives the same result.
 		if s.index() < f.table.Len() {
 			h.key = int32(s.index() + 1)
 		}
 	}
 }
 
-// confirm compares the keys that probe has found, and their tenants.
+// confirm compares the keys that probe has found, and their tenants. Two keys can have the same 32-bit hash, and
+// trusting the hash would merge their counts.
 func (f *Finder) confirm(block []Hint, keys, tenants [][]byte) {
 	if f.table.Len() == 0 {
 		return
 	}
 	var found [findBlock]int32
 	for i := range block {
+		// A hint without a key is compared with key 0, which keeps the loops uniform. The hint stays without a key
+		// whatever the outcome.
 		found[i] = max(0, block[i].key-1)
 	}
 	f.table.PrefetchKeys(found[:len(block)])
@@ -111,6 +118,7 @@ func (c *Counter) Prefetch(hints []Hint) {
 			if h.key > 0 && h.epoch == c.epoch {
 				found = append(found, h.key-1)
 			} else {
+				// PutFound will search the index for this key. Go has no portable prefetch, so the slot is simply read.
 				sum += int64(c.slots[int(h.hash)&(len(c.slots)-1)])
 			}
 		}
@@ -130,8 +138,10 @@ func (c *Counter) PutFound(h Hint, key []byte, records, bytes int64, tenant []by
 	i := int(h.key) - 1
 	switch {
 	case h.epoch != c.epoch:
+		// The hint is empty, or from before the last Shrink.
 		return c.add(key, hashKey(c.seed, key), records, bytes, tenant)
 	case i < 0:
+		// The key may have been added since the finder looked, so add searches again.
 		return c.add(key, h.hash, records, bytes, tenant)
 	case h.sameTenant:
 		return i, c.table.Count(i, records, bytes)
@@ -139,6 +149,7 @@ func (c *Counter) PutFound(h Hint, key []byte, records, bytes int64, tenant []by
 	return i, c.count(i, records, bytes, tenant)
 }
 
+// hashKey keeps 32 bits of the hash, so that the hash and an index fit in one [slot].
 func hashKey(seed maphash.Seed, key []byte) uint32 { return uint32(maphash.Bytes(seed, key)) }
 
 // A slot of the hash index holds the hash of a key and 1 + its index in one word, so that finders can read it

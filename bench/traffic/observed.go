@@ -9,6 +9,10 @@ import (
 	"github.com/keyspread/keyspread/partition"
 )
 
+// This file checks the model against the topic. Every simulated load assumes that the stated client and key encoding
+// put each key where the real producers do. Recorded traffic that has its partitions lets us test that assumption. If
+// it fails, results would describe another topic, so they get a finding that says so.
+
 // A Load is the traffic on one partition.
 type Load struct {
 	Partition int   `json:"partition"`
@@ -39,7 +43,7 @@ type Observed struct {
 type KeyPartitions struct {
 	first  []int32        // 1 + the first partition, or 0 if none is known
 	others map[int][]Load // sorted by partition
-	size   int64
+	size   int64          // accounted memory of others, in bytes
 }
 
 // Add notes that a key has the load l.
@@ -47,6 +51,8 @@ func (k *KeyPartitions) Add(key int, l Load) {
 	for len(k.first) <= key {
 		k.first = append(k.first, 0)
 	}
+	// The load on a key's first partition is not stored, because it is the key's total minus the other loads. A key
+	// with one partition thus takes only four bytes.
 	if first := int(k.first[key]); first == 0 || first == l.Partition+1 {
 		k.first[key] = int32(l.Partition + 1)
 		return
@@ -61,6 +67,8 @@ func (k *KeyPartitions) Add(key int, l Load) {
 	if k.others == nil {
 		k.others = map[int][]Load{}
 	}
+	// These are estimates: a Load of 32 bytes with some spare capacity, and a map entry with its slice header. Higher
+	// values make an input reach its memory limit sooner.
 	const loadBytes, listBytes = 40, 64
 	k.others[key] = slices.Insert(list, i, l)
 	k.size += loadBytes
@@ -72,6 +80,7 @@ func (k *KeyPartitions) Add(key int, l Load) {
 // Renumber applies the result of [Counter.Shrink].
 func (k *KeyPartitions) Renumber(index []int32) {
 	old := *k
+	// Shrink keeps the order of the remaining keys, so the list can be compacted in place.
 	*k = KeyPartitions{first: old.first[:0]}
 	for i, first := range old.first {
 		if index[i] < 0 {
@@ -144,6 +153,9 @@ func (t *Traffic) Measures(topic partition.Topic) bool {
 
 // Explains reports whether the topic's client and key encoding put the keys on their observed partitions, at the
 // observed partition count. It is false without Observed.
+//
+// No single partition count explains a topic that has grown. Uneven null keys do not count against a client, because
+// they say nothing about where it puts keys.
 func (t *Traffic) Explains(topic partition.Topic) bool {
 	f, differs := t.disagreement(topic)
 	return t.Observed != nil && t.Observed.GrownFrom == 0 && (!differs || f.Code == finding.UnevenNullKeys)
@@ -164,6 +176,8 @@ func (o *Observed) records() (sum int64) {
 
 // AsRecords returns the number of records of the mean size that hold the given bytes, or 0 if sizes are unknown.
 // Keys must not be nil.
+//
+// It lets [Observed.Stray] judge bytes too: less than 1% of the records can hold most of the bytes.
 func (t *Traffic) AsRecords(bytes int64) int64 {
 	records, total := t.Keys.Total()
 	return int64(float64(bytes) / float64(max(1, total)) * float64(records))
@@ -171,12 +185,22 @@ func (t *Traffic) AsRecords(bytes int64) int64 {
 
 // Stray reports whether so few of the observed records are misplaced that they cannot change an answer.
 func (o *Observed) Stray(misplaced int64) bool {
-	const few = 3 // In a small sample, one record is more than 1%.
+	// A few records from elsewhere, such as those that someone sent by hand, must not block every answer. The limits
+	// are judgements. Higher ones would overlook a small producer with another partitioner.
+	const (
+		oneIn = 100 // 1% of the records may be misplaced.
+		// In a small sample, one record is more than 1%. A few are then allowed, as long as they are at most 5%.
+		few      = 3
+		fewOneIn = 20
+	)
 	total := o.records()
-	return misplaced <= max(total/100, min(few, total/20))
+	return misplaced <= max(total/oneIn, min(few, total/fewOneIn))
 }
 
 // disagreement compares the model with the measurement, and returns a warning if they differ.
+//
+// It uses the strongest evidence first. The partitions of single keys can name the right client or encoding. The totals
+// per partition can only show that the model is wrong. The last test looks for load that the keys do not account for.
 func (t *Traffic) disagreement(topic partition.Topic) (_ finding.Finding, differs bool) {
 	o := t.Observed
 	if o == nil || o.records() == 0 {
@@ -197,6 +221,7 @@ func (t *Traffic) disagreement(topic partition.Topic) (_ finding.Finding, differ
 		if m.moved == 0 || m.missing(o.Loads) > 0 {
 			return f, true
 		}
+	// A known producer explains the records, and the topic's client or encoding would place them differently.
 	case o.Producer != nil && !o.Stray(m.moved):
 		f.Count = m.moved
 		f.Total, _ = t.Keys.Total()
@@ -213,6 +238,7 @@ func (t *Traffic) disagreement(topic partition.Topic) (_ finding.Finding, differ
 	if o.GrownFrom > 0 || !t.complete() {
 		return f, false // The totals cannot be compared.
 	}
+	// The modelled loads of a sampled table are estimates, so their difference from the observed loads proves nothing.
 	exact := t.Keys.Sampling() == nil
 	f.Count = m.missing(o.Loads)
 	if exact && !o.Stray(f.Count) {
@@ -221,9 +247,18 @@ func (t *Traffic) disagreement(topic partition.Topic) (_ finding.Finding, differ
 
 	// Records without a key, or a few misplaced ones, matter if they make the busiest partition busier.
 	const (
+		// All four numbers are judgements, and raising any of them gives fewer findings.
+		//
+		// The busiest partition may exceed the model by this factor, which is half of the 20% above the mean that still
+		// counts as an even load.
 		tolerance = 1.1
-		minExcess = 100 // records
-		batch     = 300 // records without a key that a sticky partitioner may send to one partition in a row
+		// A smaller excess, in records, is ignored, because a small sample exceeds the tolerance by chance.
+		minExcess = 100
+		// A sticky partitioner sends records without a key to one partition until a batch is full (KIP-480 and
+		// KIP-794). This is the assumed length of such a run. Java's default of 16 KiB holds 300 records of 55 bytes.
+		batch = 300
+		// An excess within this many standard deviations is put down to those runs.
+		deviations = 3
 	)
 	highest := slices.Max(m.loads) + m.unkeyed/int64(o.Partitions)
 	f.Count = busiest.Records - highest
@@ -233,8 +268,10 @@ func (t *Traffic) disagreement(topic partition.Topic) (_ finding.Finding, differ
 	if m.unkeyed >= f.Count {
 		f.Code = finding.UnevenNullKeys
 		f.Partition = busiest.Partition
+		// A partition gets about unkeyed/batch/partitions runs, a count whose variance is about equal to its mean. Each
+		// run has batch records, so the variance in records is batch·unkeyed/partitions.
 		deviation := math.Sqrt(batch * float64(m.unkeyed) / float64(o.Partitions))
-		return f, float64(f.Count) > 3*deviation
+		return f, float64(f.Count) > deviations*deviation
 	}
 	return f, exact
 }
@@ -246,10 +283,14 @@ type model struct {
 	moved   int64   // records that Observed.Producer puts elsewhere
 }
 
+// model hashes every key as the topic's client would. It uses the observed partition count and not topic.Partitions,
+// which may be a proposal for which nothing has been observed.
 func (t *Traffic) model(topic partition.Topic) model {
 	o := t.Observed
 	m := model{loads: make([]int64, o.Partitions)}
 	client := topic.Client.ForEncoding(topic.Encoding)
+	// This client does not allow the observed partition count. All records count as moved, and one partition gets them
+	// all, so that the comparison of totals fails too.
 	if client.Allows(o.Partitions) != nil {
 		m.loads[0] = o.records()
 		m.moved = o.records()
@@ -264,6 +305,7 @@ func (t *Traffic) model(topic partition.Topic) model {
 		} else {
 			m.unkeyed += records
 		}
+		// Null and empty keys are left out, because clients with the same hash differ in how they treat these two.
 		if compare && len(key) > 0 && !o.produced(key, topic.Encoding, placement) {
 			m.moved += records
 		}
@@ -276,6 +318,7 @@ func (o *Observed) produced(key []byte, encoding partition.KeyEncoding, placemen
 	own := o.Producer.Encoding
 	if !own.Equal(encoding) {
 		var err error
+		// The same ID hashes differently as a string and as a long, so the key is converted through its text.
 		if key, err = own.AppendKey(nil, encoding.Text(key)); err != nil {
 			return false
 		}
@@ -284,6 +327,9 @@ func (o *Observed) produced(key []byte, encoding partition.KeyEncoding, placemen
 }
 
 // missing returns the number of keyed records for which the observed loads leave no room.
+//
+// Only a shortfall counts. A partition may have more records than its keys explain, because records without a key can
+// go anywhere, but it cannot have fewer.
 func (m model) missing(observed []Load) (records int64) {
 	left := slices.Clone(m.loads)
 	for _, l := range observed {

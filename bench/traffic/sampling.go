@@ -11,13 +11,28 @@ import (
 	"github.com/keyspread/keyspread/partition"
 )
 
+// This file keeps a [Counter] within a memory limit. Dropping the light keys would not do: together they can have most
+// of the records, and the heavy keys would then look hotter than they are. Instead, some light keys carry the load of
+// the others, so the totals stay exact and the loads of partitions stay unbiased.
+
 const (
-	entryBytes = 48   // accounted size of a key or tenant, without its text
-	minKeys    = 2048 // a table of this size never shrinks
-	strata     = 256  // the totals of this many tenants stay exact
+	// entryBytes is an estimate of the memory for a key or tenant, without its text. Memory is accounted and not
+	// measured, so that the same input and limit always give the same sample. A higher value shrinks the table sooner.
+	entryBytes = 48
+	// minKeys is the size of a table that never shrinks, however low the limit is. It is a judgement: such a table
+	// needs little memory, and a smaller sample would say little about the partitions.
+	minKeys = 2048
+	// strata is the number of tenants whose totals stay exact. Further tenants share their groups with earlier ones. It
+	// is a judgement. Each stratum keeps at least one key, so the number must be well below minKeys.
+	strata = 256
 )
 
 // moduli are multiples of common partition counts. Each divides the next.
+//
+// Keys with the same hash modulo 2,400 also share a partition among 12, 50 or 200, so moving load between them changes
+// no partition's load. Without the moduli, the imbalance of 50 million equally busy keys on 200 partitions was 5.7% too
+// high. A later modulus is exact for more partition counts, but needs more keys. Because each divides the next, the
+// counts that were exact under one modulus stay exact under a later one.
 var moduli = []int{1, 12, 120, 2400, 28_800, 288_000}
 
 // Shrink omits about half of the keys if the counter needs more than limit bytes. It then returns the new index of
@@ -37,12 +52,16 @@ func (c *Counter) Shrink(limit int64) []int32 {
 	return c.halve()
 }
 
+// halve omits the keys that draw has not chosen, and repairs everything that refers to a key by its index. It returns
+// the new index of each key, or -1.
 func (c *Counter) halve() []int32 {
 	c.shrinking.Lock()
 	defer c.shrinking.Unlock()
 	c.epoch++
 	c.startSampling()
 	c.padExtra()
+	// lost is the most records of its own that any key loses in this round. An omitted key also enters the sketch, so
+	// that it still counts as a distinct key.
 	t, index, lost := c.table, c.draw(), int64(0)
 	for i, to := range index {
 		if int(to) != i {
@@ -53,6 +72,7 @@ func (c *Counter) halve() []int32 {
 		}
 	}
 	c.undercount += lost // The same key can be omitted every time.
+	// Combine overwrites index with the new positions. Tenants may vanish too, so the memory is accounted afresh.
 	c.names = t.Combine(index)
 	c.size = 0
 	clear(c.tenants)
@@ -73,6 +93,7 @@ func (c *Counter) halve() []int32 {
 	if c.null >= 0 {
 		c.null = int(index[c.null])
 	}
+	// The slots of omitted keys become free. That breaks the chains of linear probing, so the index is rebuilt.
 	for at, s := range c.slots {
 		if s.index() >= 0 {
 			c.slots[at] = newSlot(s.hash(), int(index[s.index()]))
@@ -83,13 +104,22 @@ func (c *Counter) halve() []int32 {
 }
 
 // draw returns the index of the key that takes the load of each key.
+//
+// A key that is drawn with the probability weight/total and then takes the total keeps its expected load. That is why
+// the sample is unbiased.
 func (c *Counter) draw() []int32 {
 	t := c.table
 	records, bytes := t.Total()
 	perByte := float64(records) / float64(max(1, bytes)) // Records and bytes get the same total weight.
+	// A key without records still weighs 1, because a group's weight of 0 means that the group is not open. The
+	// conversion around the product forbids a fused multiply-add, which would round differently on some CPUs.
 	weight := func(i int) float64 { return float64(max(1, t.Records(i))) + float64(float64(t.Bytes(i))*perByte) }
+	// A key at or above the threshold stays as it is, and lighter keys form groups of about that weight. Each pass
+	// lowers the threshold towards the one that keeps half of the keys. The number of passes is a judgement: stopping
+	// early leaves the threshold too high, which omits more keys than necessary but causes no bias.
+	const passes = 4
 	threshold := math.Inf(1)
-	for range 4 { // Each pass lowers the threshold towards the one that keeps half of the keys.
+	for range passes {
 		light, groups := 0.0, t.Len()/2
 		for i := range t.Len() {
 			if w := weight(i); w < threshold {
@@ -100,9 +130,13 @@ func (c *Counter) draw() []int32 {
 		}
 		threshold = light / float64(max(1, groups))
 	}
+	// Each combination of a stratum and a remainder of the hash ends with an unfinished group, which keeps a key
+	// however light it is. The modulus is the largest for which those groups keep at most one key in keysPerOpenGroup.
+	// That is a judgement: a lower value would make more partition counts exact, but free less memory.
+	const keysPerOpenGroup = 16
 	tenants, modulus := min(len(c.names), strata), 1
 	for _, m := range moduli {
-		if 16*tenants*m <= t.Len() { // Each open group keeps a key, so they must be few.
+		if keysPerOpenGroup*tenants*m <= t.Len() {
 			modulus = m
 		}
 	}
@@ -110,12 +144,14 @@ func (c *Counter) draw() []int32 {
 		first  int
 		weight float64
 	}, tenants*modulus)
+	// The seed comes from the counts, so it differs from round to round but not between two runs on the same input.
 	random := rand.New(rand.NewPCG(uint64(records), uint64(t.Len())))
 	// Until the last loop, the first key of a group points to the drawn key, and the others point to the first.
 	into, stratum, tenant := make([]int32, t.Len()), 0, c.names[0]
 	for i := range into {
 		w := weight(i)
 		into[i] = int32(i)
+		// Some clients do not hash the null key or the empty key, so these must not exchange load with other keys.
 		if w >= threshold || len(t.Key(i)) == 0 {
 			continue
 		}
@@ -123,6 +159,7 @@ func (c *Counter) draw() []int32 {
 			stratum = int(c.tenants[name]) % strata
 			tenant = name
 		}
+		// The Java client also clears the sign bit of the hash before it takes the remainder.
 		g := &open[stratum*modulus+int(partition.Murmur2(t.Key(i))&math.MaxInt32)%modulus]
 		if g.weight == 0 || g.weight >= threshold {
 			g.first = i
@@ -130,6 +167,8 @@ func (c *Counter) draw() []int32 {
 		}
 		into[i] = int32(g.first)
 		g.weight += w
+		// This is weighted reservoir sampling with one place. Replacing the drawn key with the probability w/g.weight
+		// leaves each key so far drawn in proportion to its weight, in one pass.
 		if random.Float64()*g.weight < w {
 			into[g.first] = int32(i)
 		}
@@ -142,6 +181,8 @@ func (c *Counter) draw() []int32 {
 	return into
 }
 
+// startSampling creates the HyperLogLog sketch, which estimates the number of distinct keys once the table no longer
+// has them all. A count of the omitted keys would not do, because a key can be omitted and come back many times.
 func (c *Counter) startSampling() {
 	if c.sketch == nil {
 		c.sketch = hyperloglog.NewNoSparse() // 16 KiB, with a standard error of 0.8%
@@ -158,6 +199,7 @@ func (c *Counter) Include(s *partition.Sampling, sameKeys bool) {
 	c.undercount += s.Undercount
 	c.distinct = max(c.distinct, s.Keys)
 	c.atLeast = c.atLeast || s.AtLeast
+	// A sketch holds hashes of the keys' bytes. After another encoding, the same key would count twice.
 	var sketch hyperloglog.Sketch
 	if !sameKeys || sketch.UnmarshalBinary(s.Sketch) != nil || c.sketch.Merge(&sketch) != nil {
 		c.unsketched = true
@@ -179,6 +221,8 @@ func (c *Counter) sampling() *partition.Sampling {
 	c.padExtra()
 	s := &partition.Sampling{AtLeast: c.atLeast, Undercount: c.undercount, Extra: c.extra}
 	records, _ := c.table.Total()
+	// The estimate can err in either direction, so it is held to what is certain: there are no fewer keys than this
+	// table or an included one has, and the estimate cannot exceed the records.
 	s.Keys = max(c.Len(), c.distinct, int(min(int64(c.sketch.Estimate()), records)))
 	if !c.unsketched {
 		s.Sketch, _ = c.sketch.MarshalBinary() // It cannot fail.

@@ -7,8 +7,15 @@ import (
 	"time"
 )
 
+// This file keeps the rate of recorded traffic over time, in bounded memory. A topic must be planned for its peak and
+// not for its mean. The span of an input is unknown until its end, so a timeline starts with one-second buckets and
+// combines them whenever they get too many.
+
 // maxBuckets is the usual limit on the buckets of a [Timeline]. The width is the smallest of 1s, 5s, 15s, 1m, 5m and
 // so on that keeps to it.
+//
+// The limit is a judgement. It keeps the seconds of half an hour and the minutes of a day. Wider buckets average a
+// short peak away, so a lower limit would understate peaks, and a higher one would need more memory for hot keys.
 const maxBuckets = 2_000
 
 // A Timeline counts records and bytes in consecutive time buckets. Buckets are aligned to the Unix
@@ -23,11 +30,14 @@ type Timeline struct {
 	hot []*hotTable // per bucket; may be shorter than Records
 }
 
-// widths lists the adaptive bucket widths in seconds. Each is a multiple of the previous one. At
-// the last width, maxBuckets buckets cover all valid times.
+// widths lists the adaptive bucket widths in seconds. Each is a multiple of the previous one. At the last width,
+// maxBuckets buckets cover all valid times. Buckets can therefore be combined without ever splitting one, and any two
+// adaptive timelines can be merged.
 var widths = func() []int64 {
 	const minute, hour, day = 60, 3600, 86400
 	list := []int64{1, 5, 15, minute, 5 * minute, 15 * minute, hour, 6 * hour, day, 7 * day}
+	// Widths beyond a week only ensure that every valid time fits, so their factor is arbitrary. One bucket is held
+	// back, because a span need not start at the edge of a bucket.
 	for list[len(list)-1] < (MaxSecond-MinSecond)/(maxBuckets-1) {
 		list = append(list, 4*list[len(list)-1])
 	}
@@ -71,7 +81,8 @@ func (t *Timeline) cover(from, to int64) error {
 		to = max(to, (t.First+int64(n)-1)*t.Width)
 	}
 	need := func(width int64) int64 { return floorDiv(to, width) - floorDiv(from, width) + 1 }
-	fits := func(w int64) bool { return need(w) <= maxBuckets || t.Fine && w >= 60 && need(w) <= maxHotBuckets }
+	const minute = 60 // the narrowest width, in seconds, for which Fine allows more buckets
+	fits := func(w int64) bool { return need(w) <= maxBuckets || t.Fine && w >= minute && need(w) <= maxHotBuckets }
 	if !fits(t.Width) {
 		at := slices.IndexFunc(widths, func(w int64) bool { return w%t.Width == 0 && fits(w) })
 		if at < 0 {
@@ -80,6 +91,8 @@ func (t *Timeline) cover(from, to int64) error {
 		}
 		t.widen(widths[at])
 	}
+	// Records need not arrive in time order, as when partitions are read one after another, so the timeline can also
+	// grow at its start.
 	first, n := floorDiv(from, t.Width), int(need(t.Width))
 	switch before := int(t.First - first); {
 	case len(t.Records) == 0:
@@ -113,6 +126,8 @@ func (t *Timeline) widen(width int64) {
 		return
 	}
 	first := floorDiv(t.First*t.Width, width)
+	// The counts are combined in place. That is safe because a bucket never moves to a higher index. narrow keeps the
+	// old width and hot keys for mergeHot.
 	narrow, n := *t, 0
 	for i := range t.Records {
 		at := int(floorDiv((t.First+int64(i))*t.Width, width) - first)
@@ -146,6 +161,7 @@ func (t *Timeline) Merge(other *Timeline) error {
 		return fmt.Errorf("buckets of %v and of %v are incompatible", seconds(t.Width), seconds(other.Width))
 	}
 	t.widen(width)
+	// Covering the whole span first settles the width, so the loop below never has to widen again.
 	from := other.First * other.Width
 	if err := t.cover(from, from+int64(len(other.Records)-1)*other.Width); err != nil {
 		return err
@@ -182,6 +198,7 @@ func (t *Timeline) Validate(records, bytes int64) error {
 
 // sumUpTo checks that the numbers are non-negative and sum to at most total.
 func sumUpTo(name string, list []int64, total int64) error {
+	// Subtracting from the total cannot overflow, whereas a sum of numbers from a damaged file could.
 	left := total
 	for i, n := range list {
 		if n < 0 {
@@ -195,6 +212,8 @@ func sumUpTo(name string, list []int64, total int64) error {
 	return nil
 }
 
+// floorDiv divides by a positive b and rounds down. Go's division rounds towards zero, which would put the seconds just
+// before and just after 1970 into one bucket.
 func floorDiv(a, b int64) int64 {
 	q := a / b
 	if a%b < 0 {
@@ -203,6 +222,7 @@ func floorDiv(a, b int64) int64 {
 	return q
 }
 
+// seconds converts a width for an error message. It saturates, because a time.Duration holds only 292 years.
 func seconds(n int64) time.Duration {
 	if n > math.MaxInt64/int64(time.Second) {
 		return math.MaxInt64
