@@ -17,4 +17,18 @@
 //
 // The samplers are implemented here because results must depend only on the seed, and not on
 // library versions, batch sizes or the number of CPUs.
+//
+// # How the files fit together
+//
+//   - Describing traffic: traffic.go has the type and its checks, and parse.go reads a [KeySpace] from text.
+//     distribution.go and shares.go give each key and tenant its weight.
+//   - Generating records, for simulations: stream.go combines the users (users.go), keys (keys.go), times
+//     (arrivals.go or replay.go), sizes (sizes.go) and hot keys (hotkeys.go), and component.go merges the records.
+//     rates.go gives their expected rates.
+//   - Drawing counts without records, for calculations: keyspace.go and expected.go.
+//   - Recording real traffic: counter.go counts keys, find.go looks them up on several cores, and sampling.go bounds
+//     the memory. trace.go, timeline.go and bucketkeys.go keep the times. observed.go checks whether a client explains
+//     the partitions that the records were read from.
+//   - Samplers: alias.go and buckets.go pick keys, binomial.go and multinomial.go draw counts, and random.go draws the
+//     gaps between records.
 package traffic

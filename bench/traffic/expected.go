@@ -11,15 +11,21 @@ import (
 	"github.com/keyspread/keyspread/partition"
 )
 
+// This file lets a calculation read traffic that was described for a simulation. The packages placement and plan read a
+// key table and a timeline, as they get them from a recording, so synthetic traffic is converted to the same form.
+// Without that, they would overlook its hot keys and bursts.
+
 // An Origin is the synthetic traffic from which keys were drawn.
 type Origin struct {
 	Traffic Traffic // has no Rate and no Duration if it stands for a [KeySpace]
 	Seed    uint64
 }
 
-// IsPlain reports whether the traffic has only synthetic users and their tenants, with shares that never change.
+// IsPlain reports whether the traffic has only synthetic users and their tenants, with shares that never change. A
+// distribution then describes the traffic completely, and a caller can name it instead of listing the keys.
 func (o *Origin) IsPlain() bool {
 	t := o.Traffic
+	// Tenants and tenant keys count as plain, so they are removed from the copy before the check.
 	if t.Key == ByTenant {
 		t.Key = ByUser
 	}
@@ -27,7 +33,9 @@ func (o *Origin) IsPlain() bool {
 	return t.Keys == nil && t.CheckUnshaped() == nil
 }
 
-// LostOrder returns the scope whose records must stay in order although they have several keys, or "".
+// LostOrder returns the scope whose records must stay in order although they have several keys, or "". For example, the
+// sessions of a user have different keys and land on different partitions, and Kafka keeps the order only within a
+// partition.
 func (o *Origin) LostOrder() Scope {
 	t := o.Traffic
 	if order := t.order(); order == ByTenant || order == ByUser && t.Key == BySession {
@@ -67,7 +75,10 @@ func (t Traffic) Expected(seed uint64, peak time.Duration, detail Detail) (*Traf
 	rates := stream.Rates()
 	unkeyed := t.Rate * stream.nullShare
 	steps := rates.steps(unkeyed)
-	rate := units.Round(steps.peak(peak), 9) // The sum of a million rates is not exactly the stated one.
+	// The sum of a million rates is not exactly the stated one. Nine significant digits remove that error, and keep
+	// every whole rate up to MaxRate.
+	const rateDigits = 9
+	rate := units.Round(steps.peak(peak), rateDigits)
 	result := &Traffic{Keys: t.Keys, Observed: t.Observed, Rate: rate, Findings: t.Findings}
 	if t.Keys != nil && t.CheckUnshaped() == nil { // The recorded keys also have their own sizes and tenants.
 		return result, nil
@@ -85,10 +96,12 @@ func (t Traffic) Expected(seed uint64, peak time.Duration, detail Detail) (*Traf
 		}
 	}
 	for _, w := range rates.Windows {
+		// The timeline must name a hot key, so the key must not be merged, even if its mean rate is low.
 		keys.index[w.Key] = -1
 	}
 	result.Observed = nil // It describes the recorded counts.
 	result.Origin = &Origin{t, seed}
+	// The table stands for shares, so it has DefaultRecords whatever the length of the run.
 	if result.Keys, err = keys.table(DefaultRecords, seed, detail); err != nil {
 		return nil, trafficError(err)
 	}
@@ -98,7 +111,8 @@ func (t Traffic) Expected(seed uint64, peak time.Duration, detail Detail) (*Traf
 	return result, err
 }
 
-// firstTenant returns the tenant of a key in the stream's table.
+// firstTenant returns the tenant of a key in the stream's table. A key can have several tenants, but a generated table
+// gives each key only one.
 func (s *Stream) firstTenant(key int) int32 {
 	if tenant, ok := s.TenantOf(key); ok {
 		return tenant
@@ -106,7 +120,8 @@ func (s *Stream) firstTenant(key int) int32 {
 	return int32(slices.Index(s.users.tenants, s.keys.Tenant(key)))
 }
 
-// record returns the records of a replay as a trace.
+// record returns the records of a replay as a trace. It runs the stream, so that the result includes the hot keys, the
+// speed and whatever else changes the records.
 func (s *Stream) record() (*Traffic, error) {
 	start := time.Unix(0, s.traffic.Trace[0].Time)
 	t, err := FromRecords(func(yield func(Record) bool) {
@@ -137,6 +152,8 @@ func (s *Stream) record() (*Traffic, error) {
 // sharesChange reports whether any key's share of the traffic depends on the time.
 func (r *Rates) sharesChange() bool {
 	return slices.ContainsFunc(r.Windows, func(w Window) bool {
+		// Hot keys do not follow bursts or daily cycles. Even a hot key that lasts the whole run therefore has a
+		// changing share if the base rate varies.
 		return r.arrivals != nil || w.From > 0 || w.To < r.Duration
 	})
 }
@@ -148,7 +165,9 @@ type rateSteps struct {
 	keys  map[int32][]float64 // for each key that has a [Window], by bucket
 }
 
-// steps needs the mean rate of the records without a key, because Rates does not have it.
+// steps averages the rates over the buckets that a [Timeline] of this length would have, so that described and recorded
+// traffic have the same resolution. unkeyed is the mean rate of the records without a key, in records/s, which Rates
+// does not have.
 func (r *Rates) steps(unkeyed float64) rateSteps {
 	seconds := (r.Duration-1)/int64(time.Second) + 1
 	s := rateSteps{keys: map[int32][]float64{}}
@@ -164,6 +183,8 @@ func (r *Rates) steps(unkeyed float64) rateSteps {
 	for i := range s.total {
 		from := int64(i) * width
 		to := min(from+width, r.Duration)
+		// level is the base rate in this bucket as a multiple of its mean. It does not apply to the windows of hot
+		// keys.
 		level := 1.0
 		if r.arrivals != nil {
 			level = r.arrivals.mean(from, to)
@@ -186,6 +207,7 @@ func (r *Rates) steps(unkeyed float64) rateSteps {
 func (s rateSteps) peak(period time.Duration) (highest float64) {
 	buckets := int(math.Ceil(period.Seconds() / float64(s.width)))
 	buckets = min(max(1, buckets), len(s.total))
+	// The period slides one bucket at a time. Fixed periods could cut a burst in two and report half of its rate.
 	for end := buckets; end <= len(s.total); end++ {
 		highest = max(highest, pairwiseSum(s.total[end-buckets:end])/float64(buckets))
 	}
@@ -195,6 +217,7 @@ func (s rateSteps) peak(period time.Duration) (highest float64) {
 // timeline scales the rates to the totals of a table. The index gives the position of each key in that table.
 func (s rateSteps) timeline(keys *partition.KeyTable, index map[int32]int) (*Timeline, error) {
 	records, bytes := keys.Total()
+	// The counts are rounded down, because the buckets must not hold more than the table; see [Timeline.Validate].
 	scale := 1 / pairwiseSum(s.total)
 	counts := func(rate float64) (int64, int64) {
 		return int64(rate * scale * float64(records)), int64(rate * scale * float64(bytes))
@@ -230,7 +253,8 @@ type weightedKeys struct {
 	index map[int32]int
 }
 
-// exactKeys is the most keys that [HeavyKeys] lists in full. A plan for so many takes a few seconds and 400 MB.
+// exactKeys is the most keys that [HeavyKeys] lists in full. A plan for so many takes a few seconds and 400 MB. The
+// number is a judgement. A higher one would be exact for more inputs, at a cost in time and memory.
 const exactKeys = 1_000_000
 
 // A standIn is a key in a table, with the light keys that were merged into it.
@@ -249,14 +273,27 @@ func (k weightedKeys) standIns() (list []standIn) {
 		squares += w * w
 	}
 	total := pairwiseSum(k.weights)
-	limit := max(squares/total/10, total/exactKeys)
-	limit = min(limit, total/(exactKeys/10)) // Beside one huge key, a plan that isolates it must still see the others as even.
+	const (
+		// The stand-ins may add one part in varianceParts to the variance. Fewer parts would give a smaller table that
+		// looks more uneven than the real keys are.
+		varianceParts = 10
+		// One huge key dominates the sum of squares, and would allow large stand-ins. A plan that isolates that key
+		// must still see the others as even, so no stand-in has more than 1/minStandIns of the load. This is a
+		// judgement.
+		minStandIns = exactKeys / 10
+		// Equal keys can add up to exactly the limit. Floating-point error must not decide whether the last one fits.
+		rounding = 1e-9
+	)
+	// limit is the highest weight of a stand-in. Equal keys have a tiny sum of squares, which would allow no merging at
+	// all, so the limit is at least the weight of one among exactKeys equal keys.
+	limit := max(squares/total/varianceParts, total/exactKeys)
+	limit = min(limit, total/minStandIns)
 
 	open := slices.Repeat([]int{-1}, max(1, len(k.tenants))) // by tenant, the stand-in that takes further keys
 	for key, w := range k.weights {
 		last := &open[k.tenantOf(key)]
 		_, alone := k.index[int32(key)]
-		if !alone && *last >= 0 && list[*last].weight+w <= limit*(1+1e-9) {
+		if !alone && *last >= 0 && list[*last].weight+w <= limit*(1+rounding) {
 			list[*last].weight += w
 			continue
 		}
@@ -290,6 +327,7 @@ func (k weightedKeys) table(records int64, seed uint64, detail Detail) (*partiti
 		sampling = &partition.Sampling{Keys: len(k.weights), Extra: make([]partition.Extra, 0, len(list)+1)}
 	}
 	keyed := len(weights)
+	// The null key is drawn as one more key. Clip makes append copy, so that the caller's array stays as it is.
 	if k.unkeyed > 0 {
 		weights = append(slices.Clip(weights), k.unkeyed)
 	}
@@ -314,6 +352,7 @@ func (k weightedKeys) table(records int64, seed uint64, detail Detail) (*partiti
 			key := keyOf(i)
 			name = k.name(name[:0], key)
 			tenant = k.tenantOf(key)
+			// The load of the merged keys is marked as extra, so that it does not make a stand-in look like a hot key.
 			extra = int64(float64(n) * (1 - k.weights[key]/weights[i]))
 			if _, wanted := k.index[int32(key)]; wanted {
 				k.index[int32(key)] = table.Len()

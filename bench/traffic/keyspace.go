@@ -26,8 +26,11 @@ func (d KeySpace) Users() Population {
 
 // Defaults for [ParseKeySpace].
 const (
+	// defaultKeyCount is a judgement. It is the most keys that [HeavyKeys] lists in full.
 	defaultKeyCount = 1_000_000
-	DefaultRecords  = 1_000_000_000
+	// DefaultRecords is so large that drawn counts are close to the expected shares: each of a million equal keys gets
+	// 1,000 records, give or take 3%. More records take no more time to draw.
+	DefaultRecords = 1_000_000_000
 )
 
 // maxRecords is the largest record count. A float64 represents all counts up to it exactly.
@@ -66,6 +69,7 @@ func (d KeySpace) validate() error {
 	if problem, fix := recordsRange.validate(d.Records); problem != "" {
 		return finding.Invalid("records", fix, "%s", problem)
 	}
+	// The shares must pass the same checks as in a Traffic, because the result's Origin can be simulated.
 	if err := (Traffic{Users: d.Users(), Tenants: d.Tenants}).checkUsers(); err != nil {
 		return err
 	}
@@ -82,6 +86,7 @@ func (d KeySpace) Weights() ([]float64, error) {
 		return nil, err
 	}
 	w := make([]float64, d.KeyCount)
+	// The blocks are fixed and the total is summed in a fixed order, so the number of CPUs changes no bit.
 	blocks, shape := blocksOf(len(w)), d.Users().Shape()
 	parallel(blocks, func(b int) {
 		start, end := blockBounds(b, len(w))
@@ -146,6 +151,8 @@ func (d KeySpace) Traffic(seed uint64, detail Detail) (*Traffic, error) {
 	if d.Tenants.Count > 0 {
 		keys.tenants = numbered(tenantPrefix, d.Tenants.Count)
 		known := func() ([]float64, error) { return weights, nil }
+		// A stream assigns its tenants with the same call, so a simulation with this seed gives each key the same
+		// tenant.
 		if keys.tenant, err = assignTenants(d.KeyCount, known, d.Tenants, seed); err != nil {
 			return nil, err
 		}
@@ -157,5 +164,6 @@ func (d KeySpace) Traffic(seed uint64, detail Detail) (*Traffic, error) {
 	return &Traffic{Keys: table, Origin: &Origin{Traffic{Users: d.Users(), Tenants: d.Tenants}, seed}}, nil
 }
 
-// keyCountStream identifies the random stream of [KeySpace.Keys].
+// keyCountStream identifies the random stream of [KeySpace.Keys]. Any number would do, but another one changes the
+// counts for a seed.
 const keyCountStream = 1

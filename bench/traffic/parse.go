@@ -13,6 +13,9 @@ import (
 	"github.com/keyspread/keyspread/bench/units"
 )
 
+// This file reads the short descriptions that stand in for an input file, such as keys=5M,top-key=0.3%. Every piece of
+// the text keeps its column, so that an error can point to the place and offer a fix.
+
 const (
 	keysOption      = "keys"
 	topKeyOption    = "top-key"
@@ -69,6 +72,8 @@ var distributions = []distributionSyntax{
 func ParseKeySpace(text string) (d KeySpace, err error) {
 	d = KeySpace{KeyCount: defaultKeyCount, Records: DefaultRecords}
 	parts := splitDistribution(text)
+	// The first part is a distribution unless it is an option. A part such as zipf:s=1 is a distribution with a
+	// mistake, and gets the error for that.
 	if name, _, isOption := parts[0].cut("="); !isOption || strings.Contains(name.text, ":") {
 		if d.Distribution, parts, err = parseDistribution(text, parts); err != nil {
 			return KeySpace{}, err
@@ -95,11 +100,13 @@ func ParseKeySpace(text string) (d KeySpace, err error) {
 		d.Distribution = Uniform{}
 	}
 	if invalid, ok := errors.AsType[*finding.FieldError](d.validate()); ok {
+		// validate names a field of the struct. The error is reworded to point to the option that set this field.
 		return KeySpace{}, seen[optionOf[invalid.Field]].fail(text, invalid.Problem, invalid.Fix)
 	}
 	return d, nil
 }
 
+// setOption parses the value of one option into d. text is the whole description, for errors.
 func (d *KeySpace) setOption(text string, name, value token) (err error) {
 	var n int64
 	switch name.text {
@@ -121,7 +128,8 @@ func (d *KeySpace) setOption(text string, name, value token) (err error) {
 	return err
 }
 
-// share requires the percent sign, because top-key=0.3 could mean 0.3% as well as 30%.
+// share parses a percentage. It requires the percent sign, because top-key=0.3 could mean 0.3% as well as 30%. It
+// rejects 0, which a KeySpace would read as no share at all.
 func (p token) share(text, option string) (float64, error) {
 	if _, err := units.ParseNumber(p.text); err == nil {
 		return 0, p.fail(text, "a share needs a percent sign", fmt.Sprintf("write it like %s=0.3%% or %[1]s=30%%", option))
@@ -202,6 +210,7 @@ func newToken(text string, column int) token {
 	return token{strings.TrimRight(trimmed, " "), column + len(text) - len(trimmed)}
 }
 
+// cut is like [strings.Cut], but trims both parts and keeps their columns.
 func (p token) cut(separator string) (before, after token, found bool) {
 	at := strings.Index(p.text, separator)
 	if at < 0 {
@@ -210,11 +219,13 @@ func (p token) cut(separator string) (before, after token, found bool) {
 	return newToken(p.text[:at], p.column), newToken(p.text[at+len(separator):], p.column+at+len(separator)), true
 }
 
-// fail returns an error about this part of text.
+// fail returns an error about this part of text. It quotes at most 60 characters of each, so that a long argument
+// cannot bury the message.
 func (p token) fail(text, problem, fix string) *finding.FieldError {
 	return finding.Invalid("", fix, "distribution %.60q: column %d, %.60q: %s", text, p.column, p.text, problem)
 }
 
+// splitDistribution splits text at its commas. It returns at least one token, even for an empty text.
 func splitDistribution(text string) []token {
 	var parts []token
 	column := 1
@@ -275,7 +286,8 @@ func parseDistribution(text string, parts []token) (dist Distribution, rest []to
 	return dist, parts, nil
 }
 
-// lacksSign returns the number without a percent sign if exactly one of two numbers has one.
+// lacksSign returns the number without a percent sign if exactly one of two numbers has one. In hotset:20%,0.8, the
+// second number probably means 80%, but would be read as 0.8%.
 func lacksSign(numbers []token) (bare token, mixed bool) {
 	if len(numbers) != 2 {
 		return token{}, false
@@ -290,6 +302,8 @@ func lacksSign(numbers []token) (bare token, mixed bool) {
 // suggestDistribution returns the fix for an unknown distribution name.
 func suggestDistribution(name string) string {
 	for _, l := range distributions {
+		// This is the edit distance, with a cost of 1 for each insertion, deletion and substitution. Allowing half of
+		// the name to differ is generous, but a wrong guess does little harm, because all names are listed too.
 		if smetrics.WagnerFischer(strings.ToLower(name), l.name, 1, 1, 1) <= len(l.name)/2 {
 			return fmt.Sprintf("did you mean %s? The distributions are %s", l.name, distributionNames())
 		}
@@ -297,6 +311,8 @@ func suggestDistribution(name string) string {
 	return "the distributions are " + distributionNames()
 }
 
+// integer parses a whole number within r. It reads a float, so that 1e6 and 1.5M are valid, and then rejects a fraction
+// instead of rounding it silently.
 func (p token) integer(text string, r numberRange) (int64, error) {
 	const beyond = 1 << 62 // Clamping prevents an overflow. The result is still out of range.
 	v, err := units.ParseQuantity(p.text)

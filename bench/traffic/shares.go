@@ -25,24 +25,34 @@ func FitZipf(n int, share float64) Distribution {
 	}
 	// The largest member has the weight 1, so its share is 1/harmonic(n, s), which rises with s. At an exponent of 60,
 	// the second member has less than a float64 can add to 1.
-	low, high := 0.0, 60.0
-	for high-low > 1e-12 {
+	const (
+		maxExponent = 60.0
+		// The bisection goes on far beyond the digits that are kept, so that its own error hardly affects them.
+		precision = 1e-12
+		// More significant digits would change no share noticeably, and people read the exponent.
+		digits = 6
+	)
+	low, high := 0.0, maxExponent
+	for high-low > precision {
 		if s := (low + high) / 2; share*harmonic(n, s) > 1 {
 			low = s
 		} else {
 			high = s
 		}
 	}
-	return Zipf{S: units.Round(high, 6)} // More digits would change no share, and people read the exponent.
+	return Zipf{S: units.Round(high, digits)}
 }
 
 // harmonic returns the sum of i^−s for i from 1 to n. The terms after the first hundred change so slowly that their
 // integral is within 0.001% of their sum.
 func harmonic(n int, s float64) (sum float64) {
-	exact := min(n, 100)
+	// FitZipf calls harmonic about 50 times, so adding millions of terms each time would be slow.
+	const exactTerms = 100
+	exact := min(n, exactTerms)
 	for i := 1; i <= exact; i++ {
 		sum += math.Pow(float64(i), -s)
 	}
+	// By the midpoint rule, term i is about the integral of x^−s from i − ½ to i + ½.
 	from, to := float64(exact)+0.5, float64(n)+0.5
 	if s == 1 {
 		return sum + math.Log(to/from)
@@ -72,6 +82,8 @@ func checkShares(users, tenants Population) *finding.FieldError {
 	return nil
 }
 
+// checkTop returns an error unless Top is a share that the largest member can have. It cannot be below 1/Count, because
+// then another member would have to be larger. noun names a member in the error.
 func (p Population) checkTop(field, noun string) *finding.FieldError {
 	members := units.Plural(p.Count, noun)
 	switch even := 1 / float64(p.Count); {
@@ -83,6 +95,8 @@ func (p Population) checkTop(field, noun string) *finding.FieldError {
 		return finding.Invalid(field, "remove one of them", "a share cannot be combined with the distribution %s", p.Distribution)
 	case p.Top < even*(1-1e-9): // The tolerance is for floating-point error, as in 0.25% of 400.
 		digit := math.Pow10(int(math.Floor(math.Log10(even))) - 2) // Three digits, rounded up so that the fix works.
+		// The factor just below 1 keeps floating-point error from rounding an exact 0.25% up to 0.251%. It is closer to
+		// 1 than the tolerance above, so the suggested share passes the check.
 		atLeast := percent(digit * math.Ceil(even/digit*(1-1e-10)))
 		return finding.Invalid(field, fmt.Sprintf("use %s or more, or at least %.0f %ss", atLeast, math.Ceil(1/p.Top), noun),
 			"the largest of %s has at least %s of the records, and not %s", members, atLeast, percent(p.Top))
@@ -99,11 +113,13 @@ func tooManyTenants(keys, tenants int) *finding.FieldError {
 
 // percent writes a share so that it can be pasted. The rounding only removes floating-point error.
 func percent(share float64) string {
+	// Twelve significant digits are more than anyone types, and fewer than the 15 that a float64 keeps.
 	return strconv.FormatFloat(units.Round(100*share, 12), 'f', -1, 64) + "%"
 }
 
 // shareTolerance is how far the generated share of the largest tenant may be from the stated one, relative to that.
-// Whole keys cannot add up to every share, and nobody knows a share more precisely.
+// Whole keys cannot add up to every share, and nobody knows a share more precisely. The value is a judgement. A lower
+// one would reject more descriptions that have few keys.
 const shareTolerance = 0.05
 
 // assignByLoad gives each user a tenant, so that the tenants have their shares of the records. With [assign], one heavy
@@ -142,6 +158,8 @@ func assignByLoad(weights []float64, tenants Population, random splitmix.Source)
 		return nil, err
 	}
 	roomiest := roomiestOf(room)
+	// The heaviest users come first, while the tenants still have room, and the light users then fill the gaps. A user
+	// who does not fit into the drawn tenant goes to the tenant with the most room, where it does least harm.
 	for user, weight := range weights[:free] {
 		tenant := choice.At(random.Uint64())
 		if room[tenant] < weight {
@@ -164,6 +182,8 @@ func roomiestOf(room []float64) func() int {
 		heap.Push(entry{tenant, r})
 	}
 	return func() int {
+		// The heap is not updated when a room shrinks. Stored rooms can only be too high, so once the top entry is up
+		// to date, no other tenant can have more room.
 		for top := &heap.Items[0]; top.room != room[top.tenant]; heap.FixTop() {
 			top.room = room[top.tenant]
 		}
@@ -171,6 +191,8 @@ func roomiestOf(room []float64) func() int {
 	}
 }
 
+// checkLargestTenant returns an error unless the largest tenant has the stated share, within shareTolerance. An answer
+// for another share than the stated one would be wrong without showing it. The fix offers the share that was reached.
 func checkLargestTenant(weights []float64, of membership, tenants Population) error {
 	loads := make([]float64, tenants.Count)
 	sumByGroup(loads, weights, of)

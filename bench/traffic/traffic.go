@@ -50,11 +50,18 @@ type Traffic struct {
 
 // Limits of [Traffic].
 const (
-	MaxDuration      = 100 * 365 * 24 * time.Hour
-	MinRate          = 1e-6 // records/s
-	MaxRate          = 1e9  // records/s
-	maxProducers     = 1 << 20
-	maxBatchSize     = 1 << 20
+	// MaxDuration lets the sum of two times fit in an int64 of nanoseconds, which holds 292 years.
+	MaxDuration = 100 * 365 * 24 * time.Hour
+	// MinRate, in records/s, is one record in about 12 days. A lower rate is taken to be a mistake.
+	MinRate = 1e-6
+	// MaxRate, in records/s, is one record per nanosecond, which is the resolution of the times.
+	MaxRate = 1e9
+
+	// These two limits are far above any need. They turn a mistyped number into an error before memory runs out.
+	maxProducers = 1 << 20
+	maxBatchSize = 1 << 20
+
+	// DefaultBatchSize affects only the speed. Larger batches need fewer calls, but fit less well in the CPU's caches.
 	DefaultBatchSize = 4096
 )
 
@@ -119,11 +126,15 @@ type Trends struct {
 	Rate     float64       // records/s of one key at its peak, from MinRate to MaxRate
 }
 
+// maxTrends bounds the memory and time of a stream. A trend has up to 17 steps, and each step is a component with its
+// own buffer. The number is a judgement.
 const maxTrends = 500
 
 // Validate returns a [*finding.FieldError] if a field is invalid. Only [Traffic.Open] checks the counts
 // of Keys.
 func (t Traffic) Validate() error {
+	// Later checks rely on earlier ones. For example, checkHot needs the length of the run, which in a replay needs a
+	// valid trace.
 	for _, check := range []func() *finding.FieldError{
 		t.checkUsers, t.checkTrace, t.checkTime, t.checkKeys, t.checkHot, t.checkTrends, t.checkRecords,
 	} {
@@ -134,6 +145,8 @@ func (t Traffic) Validate() error {
 	return nil
 }
 
+// checkUsers requires exactly one source of users, because with both it would be unclear which of them has the records.
+// It then checks each population alone, and the shares against each other.
 func (t Traffic) checkUsers() *finding.FieldError {
 	switch {
 	case t.Users == Population{} && t.Keys == nil:
@@ -172,6 +185,7 @@ func (p Population) check(field, example string) *finding.FieldError {
 	return nil
 }
 
+// checkTime checks the duration, rate and arrivals. A replay takes these from its trace, so it has other rules.
 func (t Traffic) checkTime() *finding.FieldError {
 	if r := t.replay(); r != nil {
 		return t.checkReplay(r)
@@ -185,6 +199,7 @@ func (t Traffic) checkTime() *finding.FieldError {
 	if err := checkRate("rate", t.Rate); err != nil {
 		return err
 	}
+	// Both values can be valid while their product is too large to count exactly in a float64.
 	if records := t.Rate * t.Duration.Seconds(); records > maxRecords {
 		return finding.Invalid("rate", "use a lower rate or a shorter duration",
 			"%g records/s for %v are more than %d records", t.Rate, t.Duration, int64(maxRecords))
@@ -214,6 +229,8 @@ func (t Traffic) arrivals() Arrivals {
 	return t.Arrivals
 }
 
+// checkKeys checks that the traffic has what Key and Order refer to, such as tenants for tenant keys. It also rejects
+// Sessions without session keys, because ignoring the field would hide a mistake.
 func (t Traffic) checkKeys() *finding.FieldError {
 	switch t.key() {
 	case ByUser:
@@ -262,9 +279,11 @@ func (t Traffic) key() Scope {
 // keys.
 func (t Traffic) order() Scope {
 	order := t.Order
+	// Session keys are a way to spread a user's records, so by default the results show what that does to their order.
 	if order == "" && t.Key == BySession {
 		order = ByUser
 	}
+	// A tenant+user key stands for one user, so order by key is order by user, and no separate entity is needed.
 	if order == "" || order == t.key() || order == ByUser && t.key() == ByTenantUser {
 		return ByKey
 	}
@@ -326,6 +345,8 @@ func (t Traffic) HasTenants() bool {
 	return t.Tenants.Count > 0 || t.Keys != nil && t.Keys.HasTenants()
 }
 
+// checkHot rejects a hot key that does not fit into the run. Cutting it off silently would simulate less load than was
+// asked for.
 func (t Traffic) checkHot() *finding.FieldError {
 	duration := t.Length()
 	for i, h := range t.Hot {
@@ -359,6 +380,8 @@ func (t Traffic) checkHot() *finding.FieldError {
 	return nil
 }
 
+// checkHotRate is like checkRate, and also bounds the number of records. It assumes that the key is hot for the whole
+// run, which can only overstate that number.
 func checkHotRate(field string, rate float64, duration time.Duration) *finding.FieldError {
 	if err := checkRate(field, rate); err != nil {
 		return err
@@ -372,6 +395,7 @@ func checkHotRate(field string, rate float64, duration time.Duration) *finding.F
 
 func (t Traffic) checkTrends() *finding.FieldError {
 	trends, run := t.Trends, t.Length()
+	// The division rounds up, so that the period in the fix is itself valid.
 	switch shortest := (run + maxTrends - 1) / maxTrends; {
 	case trends == Trends{}:
 		return nil
@@ -387,6 +411,7 @@ func (t Traffic) checkTrends() *finding.FieldError {
 
 func (t Traffic) checkRecords() *finding.FieldError {
 	switch {
+	// The negated comparison also rejects NaN.
 	case !(t.NullShare >= 0 && t.NullShare <= 1):
 		return finding.Invalid("nullShare", "use a value such as 0.1", "%g must be from 0 to 1", t.NullShare)
 	case t.Producers < 0 || t.Producers > maxProducers:
