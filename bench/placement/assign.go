@@ -66,7 +66,9 @@ type TopicPartition struct {
 	Partition int    `json:"partition"`
 }
 
-// searchedPartitions is the largest partition count for which [Assign] searches for UsefulConsumers.
+// searchedPartitions is the largest partition count for which [Assign] searches for UsefulConsumers. The search may
+// need a rebalance for every group size, so its time grows at least with the square of the count. The limit is a
+// judgement.
 const searchedPartitions = 500
 
 // EvenTopic returns a topic in which every partition has load 1.
@@ -86,8 +88,14 @@ func Assign(ctx context.Context, topics []GroupTopic, by Weight, assignors []ass
 		return nil, err
 	}
 	r.Load = g.total
-	// Large groups get fewer seeds, to answer within seconds. The count is odd, so that one group is the median.
-	r.Groups = min(1001, max(5, 200_000/len(consumers)/(len(g.sums)+slices.Max(consumers)))) | 1
+	// Large groups get fewer seeds, to answer within seconds. The count is odd, so that one group is the median. The
+	// three numbers are judgements. With fewer seeds, the reported extremes are more likely to miss a rare outcome.
+	const (
+		maxGroups = 1001    // enough to meet an outcome that one group in a few hundred has
+		minGroups = 5       // still gives a median and a range
+		work      = 200_000 // partitions and consumers, summed over all rebalances with one assignor
+	)
+	r.Groups = min(maxGroups, max(minGroups, work/len(consumers)/(len(g.sums)+slices.Max(consumers)))) | 1
 	r.Assignments = make([]*Assignment, len(consumers)*len(assignors))
 	for i, a := range assignors {
 		useful, err := g.usefulConsumers(ctx, a)
@@ -135,6 +143,9 @@ func newSimulatedGroup(seed uint64) *simulatedGroup {
 	return &simulatedGroup{group: assignor.NewGroup(seed), random: rand.New(rand.NewPCG(seed, 0))}
 }
 
+// resize adds or removes consumers until there are n, and rebalances once. The group keeps its previous assignment, on
+// which the sticky assignors depend. Random consumers leave, because the result depends on which partitions they had,
+// and nobody chooses which consumer crashes.
 func (s *simulatedGroup) resize(a assignor.Assignor, topics []assignor.Topic, n int) {
 	for ; len(s.consumers) < n; s.joined++ {
 		s.consumers = append(s.consumers, s.joined)
@@ -161,10 +172,12 @@ func (g *groupLoads) summarize(groups []*simulatedGroup, n int) *Assignment {
 	middle, last := len(groups)/2, len(groups)-1
 	imbalance := func(heaviest int64) *float64 { return finite(float64(heaviest) * float64(n) / float64(g.total)) }
 
+	// The result shows one real group, the median one. A mean over the groups would match no possible assignment.
 	slices.SortStableFunc(groups, func(a, b *simulatedGroup) int { return cmp.Compare(a.heaviest, b.heaviest) })
 	r := &Assignment{Heaviest: groups[middle].heaviest, Floor: imbalance(g.lowerBound(n))}
 	r.Consumers, r.Idle = g.consumerLoads(groups[middle].owners, n)
 	r.Imbalance = imbalance(r.Heaviest)
+	// A backlog is done when the busiest consumer is done, so its load limits the speed of the whole group.
 	r.Speedup = finite(float64(g.total) / float64(r.Heaviest))
 	r.ImbalanceMin, r.ImbalanceMax = imbalance(groups[0].heaviest), imbalance(groups[last].heaviest)
 
@@ -179,6 +192,7 @@ func (g *groupLoads) consumerLoads(owners assignor.Owners, n int) (consumers []C
 	for m := range n {
 		consumers = append(consumers, ConsumerLoad{Consumer: m, Partitions: []TopicPartition{}})
 	}
+	// Consumers are renumbered by their first partition, because their own numbers have gaps after some have left.
 	index := map[int32]int{}
 	for t, partitions := range owners {
 		for p, owner := range partitions {
@@ -240,6 +254,7 @@ func newGroupLoads(topics []GroupTopic) (*groupLoads, error) {
 // load. Also, for any j, some consumer must get j+1 of the j·n+1 largest partitions (the pigeonhole
 // principle), so its load is at least the sum of the j+1 smallest partitions in that set.
 func (g *groupLoads) lowerBound(n int) int64 {
+	// For example, two consumers with partitions of 5, 4 and 3 have a mean of 6, but one of them must take 4 + 3 = 7.
 	lowest := (g.total + int64(n) - 1) / int64(n)
 	for j := 0; j*n < len(g.sums)-1; j++ {
 		lowest = max(lowest, g.sums[j*n+1]-g.sums[j*n-j])
@@ -253,6 +268,8 @@ func (g *groupLoads) usefulConsumers(ctx context.Context, a assignor.Assignor) (
 	if partitions > searchedPartitions || a == assignor.Uniform {
 		return nil, nil
 	}
+	// Sizes are tried in turn, because a larger group can be worse: one more consumer can bring two heavy partitions
+	// together. A binary search would therefore be wrong.
 	useful, lowest := 0, int64(math.MaxInt64)
 	for n := 1; n <= partitions && lowest > g.sums[1]; n++ { // No size can beat the largest partition's load.
 		if g.lowerBound(n) >= lowest {

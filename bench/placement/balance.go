@@ -129,12 +129,15 @@ func (b *Balance) totals() (t totals) {
 func (b *Balance) measure(t totals) {
 	imbalance := metrics.Imbalance(t.load)
 	b.Imbalance = finite(imbalance)
+	// The busiest partition saturates first. At an imbalance of 2, the mean partition is then only half used.
 	b.CeilingShare = finite(1 / imbalance)
 	b.CV = finite(stats.CV(t.load))
 	b.Idle = stats.Idle(t.load)
 	if t.bytes != nil {
 		b.BytesImbalance = finite(metrics.Imbalance(t.bytes))
 	}
+	// The test needs things that are placed independently. Keys are, and records are only a fallback for inputs without
+	// keys. Bytes are not, and the key counts of a sample are estimates, so neither gets a test.
 	test := stats.ChiSquare{Statistic: math.NaN(), P: math.NaN()}
 	switch {
 	case b.ImbalanceError != nil:
@@ -149,7 +152,8 @@ func (b *Balance) measure(t totals) {
 	b.PValue = finite(test.P)
 }
 
-// occupancy returns nil unless there are few keys per partition.
+// occupancy returns nil unless there are few keys per partition. With so few, the chi-squared test can be unreliable,
+// and empty partitions are normal. The exact distribution shows what even a perfect hash would give.
 func occupancy(keys []int64) *Occupancy {
 	placed, n := int(sum(keys)), len(keys)
 	if placed == 0 || placed >= fewKeysPerPartition*n {

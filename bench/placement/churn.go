@@ -151,6 +151,7 @@ func newChurner(t *traffic.Traffic, change partition.Change, o ChurnOptions) (*c
 		return nil, err
 	}
 	converted := t.Keys
+	// A partitioner hashes bytes, and the same key has other bytes in another encoding.
 	if from.Encoding != to.Encoding {
 		texts, err := t.Keys.Decode(from.Encoding)
 		if err == nil {
@@ -240,6 +241,7 @@ func (c *churner) churn(m int) *Movement {
 
 // topMoved lists the largest moved keys. Ties keep input order.
 func (c *churner) topMoved(total int64) []MovedKey {
+	// Keys that do not move get the weight -1, so they rank last and can be removed afterwards.
 	weight := func(i int) int64 {
 		if before, after := c.before[i], c.after[i]; before == after || !before.Decided() || !after.Decided() {
 			return -1
@@ -299,6 +301,7 @@ func SweepChurn(
 		c.Progress()
 	}
 	r.Findings = c.findingsOf(largest, r.Records)
+	// The expected share does not depend on the luck of these particular keys, so it also holds for future keys.
 	slices.SortStableFunc(r.Counts, func(a, b SweepPoint) int {
 		if a.ExpectedShare != nil && b.ExpectedShare != nil {
 			return cmp.Compare(*a.ExpectedShare, *b.ExpectedShare)
@@ -326,6 +329,7 @@ func flowList(flows map[[2]partition.Placement]Flow) []Flow {
 
 func undecidedList(undecided map[[2]partition.Rule]UndecidedFlow) []UndecidedFlow {
 	list := []UndecidedFlow{}
+	// Walking through the rules, and not through the map, gives the list a fixed order.
 	for from := range partition.Refused + 1 {
 		for to := range partition.Refused + 1 {
 			if u, ok := undecided[[2]partition.Rule{from, to}]; ok {
@@ -339,6 +343,9 @@ func undecidedList(undecided map[[2]partition.Rule]UndecidedFlow) []UndecidedFlo
 }
 
 // findingsOf returns the findings of a change in which the given number of records has a partition on both sides.
+//
+// Some changes cannot be made in place. Kafka cannot remove partitions from a topic, and Flink cannot restore keyed
+// state into another number of key groups.
 func (c *churner) findingsOf(change partition.Change, placed int64) []finding.Finding {
 	var found []finding.Finding
 	from, to := change.From.Client, change.To.Client
@@ -368,6 +375,9 @@ func (c *churner) findingsOf(change partition.Change, placed int64) []finding.Fi
 
 // GrowthFindings returns the risks of changing a topic from one partition count to another. It returns nil unless
 // the count grows and the client is a Kafka client. A nil consumer means that consumers use the client's library.
+//
+// The risk depends on the consumers: with auto.offset.reset=latest, a group skips the records that reach a new
+// partition before the group has discovered it.
 func GrowthFindings(client *partition.Client, consumer *partition.Library, from, to int) []finding.Finding {
 	if client.System != "Kafka" || to <= from {
 		return nil

@@ -19,7 +19,9 @@ type EffectParameters struct {
 	StateBytes int64   `json:"stateBytes"` // total size of keyed state
 }
 
-// RestoreRate is the assumed state restore throughput, in bytes per second.
+// RestoreRate is the assumed state restore throughput, in bytes per second. It is a round figure and not a measurement.
+// The real rate depends on the brokers, the network and the state store, and the estimated times are inversely
+// proportional to it.
 const RestoreRate = 50e6
 
 // An OrderRisk describes the period in which a moved key's new records can overtake those pending
@@ -74,6 +76,8 @@ func effects(r *Movement, p EffectParameters) *Effects {
 	return e
 }
 
+// stateMove estimates the state that moves. A stated size is divided equally among the keys, because a store usually
+// holds one value per key, however many records the key has. Otherwise the bytes of the records stand in for the state.
 func stateMove(r *Movement, p EffectParameters) StateMove {
 	s := StateMove{Of: "unknown"}
 	switch {

@@ -48,6 +48,7 @@ func (s *spreader) observe(b *Balance) totals {
 	hot := s.observeKeys(b, explained)
 	t := b.totals()
 	b.measure(t)
+	// The expected values assume that a hash placed every record. They would mislead for any other partitioner.
 	if explained && len(s.undecided) == 0 {
 		s.expect(b)
 		b.Occupancy = occupancy(t.keys)
@@ -75,6 +76,7 @@ func (s *spreader) observeKeys(b *Balance, explained bool) (hot busiestPart) {
 	busiest := heaviest(b.totals().load)
 	byClient := explained && !s.traffic.Observed.Keys.Known()
 	var parts []traffic.Load
+	// only returns the partition of the current key, or nil if the key has none or several.
 	only := func() *int {
 		if len(parts) != 1 {
 			return nil
@@ -87,6 +89,7 @@ func (s *spreader) observeKeys(b *Balance, explained bool) (hot busiestPart) {
 			records, bytes := s.keys.Counted(i)
 			parts = append(parts, traffic.Load{Partition: p, Records: records, Bytes: bytes})
 		}
+		// Records without a key are expected on many partitions, so the null key is neither a hot key nor a split key.
 		keyed := s.keys.Key(i) != nil
 		for _, part := range parts {
 			b.Load[part.Partition].Keys += s.keys.Represents(i)

@@ -3,6 +3,10 @@
 // Start with [Spread], which gives the [Balance] of a topic. [Churn] finds the keys that a change of the topic moves,
 // and [Assign] distributes partition loads over a consumer group. For lag, latency and ordering, use package bench.
 // Traffic with a field that only a simulation applies is an error; see [traffic.Traffic.CheckUnshaped].
+//
+// spread.go places the keys, or observed.go takes their measured partitions. balance.go computes the metrics, and
+// verdict.go judges them. sweep.go is the short form for many partition counts. churn.go compares two topics, and
+// effects.go says what the moved keys mean for order and state. assign.go needs only the loads of partitions.
 package placement
 
 import (
@@ -44,7 +48,8 @@ func (w Weight) Of(records, bytes int64) int64 {
 	return records
 }
 
-// MaxPartitions is the largest partition count for which per-partition loads are reported.
+// MaxPartitions is the largest partition count for which per-partition loads are reported. It is a judgement that
+// bounds the size of a result, which has one entry per partition.
 const MaxPartitions = 1_000_000
 
 // check returns an error unless the traffic has keys and the topic is valid.

@@ -26,8 +26,13 @@ type Options struct {
 }
 
 const (
-	topKeys          = 10
-	testedCounts     = 16
+	// topKeys is the default length of the lists of keys. It affects no metric.
+	topKeys = 10
+	// testedCounts is the most partition counts that get the placement test, which then takes under two seconds. It is
+	// a judgement. Without the test, a verdict can be Fair where the test would have made it Uneven.
+	testedCounts = 16
+	// Beyond either of these limits, results are compact. A complete result takes several passes over the keys, and 32
+	// bytes per partition, or 128 MB at the limit. Both limits are judgements.
 	listedCounts     = 64
 	listedPartitions = 4_000_000
 )
@@ -109,10 +114,14 @@ func newSpreader(t *traffic.Traffic, topic partition.Topic, o Options) *spreader
 	s.bulkiest = traffic.Largest(1, s.keys.Len(), func(i int) int64 { return Bytes.Of(s.keys.Counted(i)) })
 	var undecided [partition.Refused + 1]Undecided
 	for i := range s.keys.Len() {
+		// Whether a client hashes a key does not depend on the partition count, so the keys are classified only once.
 		rule := s.digests.Rule(i)
 		if rule.Decides() {
 			w := s.By.Of(s.keys.Records(i), s.keys.Bytes(i))
 			s.weights.Add(w)
+			// In a sampled table, a key with its own load c was kept with a probability of about c/w, and then carries
+			// w. The Horvitz–Thompson estimate of the variance that this adds is w·(w − c), which is 0 for an exact
+			// key.
 			s.variance += float64(w) * float64(w-s.weightOf(i))
 			continue
 		}
@@ -127,8 +136,12 @@ func newSpreader(t *traffic.Traffic, topic partition.Topic, o Options) *spreader
 	return s
 }
 
+// weightOf returns the load that is known to belong to key i itself. Ranking by the full load would present a sampled
+// key, which also carries the load of omitted keys, as a hot key.
 func (s *spreader) weightOf(i int) int64 { return s.By.Of(s.keys.Counted(i)) }
 
+// undecidedFindings reports the records that the loads leave out. Without a finding, a topic whose records mostly have
+// no key would be judged by its few keyed records, and nobody would know.
 func (s *spreader) undecidedFindings() (found []finding.Finding) {
 	client := s.topic.Client
 	if client.IgnoresKey() {
@@ -168,6 +181,7 @@ func (s *spreader) spread(n int) *Balance {
 		b.TopKeys = append(b.TopKeys, s.topKey(i, n))
 	}
 	var t totals
+	// A measurement is preferred to the model, because it holds whichever partitioner the producers use.
 	if s.traffic.Measures(s.topic.Resized(n)) {
 		t = s.observe(b)
 	} else {
@@ -220,12 +234,20 @@ func (s *spreader) newBalance(n int) *Balance {
 	if known := client.KnownImbalance(n); known > 0 {
 		b.Findings = append(b.Findings, finding.Finding{Code: finding.WeakHash, Partitions: n, Value: known})
 	}
-	z := math.Sqrt(2 * math.Log(100*float64(n))) // standard errors that none of n partitions is likely to exceed
+	// The imbalance is a maximum over n partitions, so its error is that of the unluckiest one. A normal error exceeds
+	// z standard errors with a probability below exp(−z²/2). This z makes that 1/(oneIn·n) for each partition, and so
+	// at most 1/oneIn for all of them. A higher confidence would widen the error, and withhold more verdicts.
+	const oneIn = 100
+	z := math.Sqrt(2 * math.Log(oneIn*float64(n)))
 	if s.keys.Sampling() != nil {
+		// Each key is on a given partition with the probability 1/n, so the error of that partition's load has the
+		// variance s.variance·(n−1)/n². The result is z standard errors, divided by the mean load.
 		b.ImbalanceError = new(z * math.Sqrt(s.variance*float64(n-1)) / float64(max(1, s.weights.Records())))
 	}
 	if sample, ok := finding.Find(s.traffic.Findings, finding.SampledRecords); ok {
 		b.ReliableCount = int64(sample.Limit)
+		// The same formula applies if each record that was read stands for sample.Total records, which gives the
+		// variance records·(sample.Total − 1). The two samples are independent, so their errors add in squares.
 		e := z * math.Sqrt(float64(n-1)*float64(sample.Total-1)/float64(records))
 		b.ImbalanceError = new(math.Hypot(e, *cmp.Or(b.ImbalanceError, new(0.0))))
 	}
@@ -242,9 +264,11 @@ func (s *spreader) expect(b *Balance) {
 
 // test compares b with random placements of the same keys, if they are comparable.
 func (s *spreader) test(b *Balance, t totals) {
+	// The test places whole keys with their exact loads. A sample does not have those loads.
 	if !s.Test || b.HotKey == nil || b.ImbalanceError != nil {
 		return
 	}
+	// Measured loads can include records without a key, or keys on several partitions, which the test cannot imitate.
 	if b.Basis == "measured" && (len(s.undecided) > 0 || b.SplitKeys > 0 && b.Floor == nil) {
 		return
 	}
@@ -259,6 +283,7 @@ func (s *spreader) test(b *Balance, t totals) {
 
 // conclude adds the findings about bytes, and the verdict.
 func (s *spreader) conclude(b *Balance, t totals) {
+	// The error of a sample is known only in records. A few large records that it missed could change the bytes.
 	if b.Sampled() && b.By == Bytes {
 		b.Findings = append(b.Findings, finding.Finding{Code: finding.SampledBytes, Severity: finding.Blocker})
 	}

@@ -8,12 +8,14 @@ import (
 	"github.com/keyspread/keyspread/partition"
 )
 
-// sweepHeaviest is the number of top keys that heaviestKey tries before it scans all keys.
+// sweepHeaviest is the number of top keys that heaviestKey tries before it scans all keys. It affects only the speed.
+// Even among 10,000 partitions, each expects more than six of these keys, so the scan is rare.
 const sweepHeaviest = 1 << 16
 
 // sweep returns one compact balance per partition count. It is fast enough for thousands of counts.
 func (s *spreader) sweep(ctx context.Context, counts []int) ([]*Balance, error) {
 	largest := traffic.Largest(sweepHeaviest, s.keys.Len(), s.weightOf)
+	// The histograms arrive from several goroutines in any order, so they are collected by partition count.
 	swept := make(map[int]*Balance, len(counts))
 	var mu sync.Mutex
 	err := s.digests.Sweep(ctx, s.keys, counts, func(h partition.Histogram) {

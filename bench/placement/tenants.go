@@ -8,7 +8,8 @@ import (
 	"github.com/keyspread/keyspread/partition"
 )
 
-// topTenants is the number of largest tenants that a [Balance] lists.
+// topTenants is the number of largest tenants that a [Balance] lists. It must not exceed 32, because tenantIndex.ranks
+// has one bit for each.
 const topTenants = 20
 
 // A Tenant describes one tenant's load and partition use.
@@ -64,6 +65,8 @@ func newTenantIndex(keys *partition.KeyTable, by Weight) *tenantIndex {
 		}
 		t.top = append(t.top, tenant)
 	}
+	// A key can belong to several tenants. The masks are built once, so that each partition count needs no lookups by
+	// name.
 	for i := range t.ranks {
 		for load := range keys.Tenants(i) {
 			if at, named := index[load.Tenant]; named {
@@ -83,6 +86,7 @@ func (t *tenantIndex) spread(placements []partition.Placement, n int) []Tenant {
 	reached := make([]uint64, words*len(t.top)) // one bitset of partitions per tenant
 	for i, place := range placements {
 		p, ok := place.Partition()
+		// ranks &= ranks − 1 clears the lowest set bit, so the loop visits each listed tenant of the key once.
 		for ranks := t.ranks[i]; ok && ranks != 0; ranks &= ranks - 1 {
 			reached[bits.TrailingZeros32(ranks)*words+p/64] |= 1 << (p % 64)
 		}

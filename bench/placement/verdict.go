@@ -20,12 +20,22 @@ const (
 )
 
 // Significance is the level below which a p-value of a [Balance] rules out chance.
+//
+// It is stricter than the customary 5%, because a balance has two tests, and users compare several partition counts.
+// Each test still calls about one fair placement in a hundred uneven.
 const Significance = 0.01
 
 const (
+	// fewKeysPerPartition is the mean below which the number of keys is the problem. Under a perfect hash, a partition
+	// that expects k keys gets k ± √k, so even 10 equal keys per partition vary by 32%. The limit is a judgement, and a
+	// higher one would hide more hot keys behind the verdict FewKeys.
 	fewKeysPerPartition = 10
-	hotKeyExcess        = 0.5  // lowest HotKey.ExcessShare of a key that causes the imbalance
-	unevenBytesRatio    = 1.25 // of the imbalance in bytes to that in records
+	// hotKeyExcess is the lowest HotKey.ExcessShare of a key that causes the imbalance. At one half, the key matters as
+	// much as all other causes together. A lower value would blame a key whose removal leaves most of the problem.
+	hotKeyExcess = 0.5
+	// unevenBytesRatio is how many times the imbalance in bytes may be that in records. It is a judgement: sizes always
+	// vary a little, and a lower ratio would report differences that change no decision.
+	unevenBytesRatio = 1.25
 )
 
 // HasHotKey reports whether the load is uneven because of b.HotKey. Either that key alone makes a partition too busy,
@@ -35,6 +45,8 @@ func (b *Balance) HasHotKey() bool {
 		return false
 	}
 	const rounding = 1e-9 // A share of exactly 20% on 6 partitions must not count.
+	// Share·Partitions is the key's load as a multiple of the mean load. If that alone is uneven, no hash can help.
+	// This test also catches two equally hot keys, where removing one would hardly lower the imbalance.
 	tooLarge := b.HotKey.Partition != nil && b.HotKey.Share*float64(b.Partitions) > metrics.UnevenImbalance+rounding
 	return tooLarge || orNaN(b.HotKey.ExcessShare) >= hotKeyExcess
 }
@@ -42,6 +54,7 @@ func (b *Balance) HasHotKey() bool {
 // excessShare computes [HotKey.ExcessShare] for a key on the busiest partition. Without the key, another partition can
 // be the busiest.
 func excessShare(key int64, loads []int64) *float64 {
+	// The excess is the imbalance minus 1. If it falls from 0.8 to 0.2 without the key, the key's share of it is 75%.
 	excess := func(loads []int64) float64 {
 		mean := float64(max(1, sum(loads))) / float64(len(loads))
 		return max(0, float64(slices.Max(loads))/mean-1)
@@ -64,9 +77,12 @@ func (b *Balance) unevenBytes(t totals) (_ finding.Finding, uneven bool) {
 
 // judge sets the verdict from the metrics and the findings.
 func (b *Balance) judge(t totals) {
+	// A blocker means that the loads may not be those of the real topic, so no verdict is better than a wrong one.
 	if b.Imbalance == nil || finding.Blocked(b.Findings) {
 		return
 	}
+	// A balance has a HotKey if the keys on its busiest partition are known. Otherwise only the records can be counted,
+	// and few records imply few keys.
 	var few, significant bool
 	switch {
 	case b.HotKey != nil:
@@ -95,8 +111,10 @@ func (b *Balance) judge(t totals) {
 
 // inconclusive reports whether a verdict from a sample could differ for the complete data.
 func (b *Balance) inconclusive(v Verdict) bool {
+	// A sample scales its counts up, so a rare key that it happens to contain looks large, and the others are missing.
 	if (v == Hot || v == FewKeys) && b.HotKey != nil && b.HotKey.Records < b.ReliableCount {
 		return true
 	}
+	// The true imbalance may be on the other side of the limit. Without sampling, the comparison with NaN is false.
 	return math.Abs(*b.Imbalance-metrics.UnevenImbalance) < orNaN(b.ImbalanceError)
 }
