@@ -9,6 +9,7 @@ import "math"
 // record count of the largest key and the total: max(1, key · n / records). It is NaN if records
 // is 0.
 func MinImbalance(key, records int64, n int) float64 {
+	// All records of the largest key go to one partition, and the mean load is records/n.
 	return max(1, float64(key)*float64(n)/float64(records))
 }
 
@@ -20,6 +21,7 @@ func CV(loads []int64) float64 {
 		total += float64(l)
 	}
 	mean := total / float64(len(loads))
+	// A second pass over the deviations avoids the cancellation of Σl² − n·mean² when large loads are nearly equal.
 	var squares float64
 	for _, l := range loads {
 		d := float64(l) - mean
@@ -32,6 +34,8 @@ func CV(loads []int64) float64 {
 // partitions: sqrt((n-1) · s2), where s2 is the [Concentration] of the keys. The CV of a
 // particular hash varies around this value.
 func ExpectedCV(n int, s2 float64) float64 {
+	// A key with the share p is on a given partition with the probability 1/n, which adds p²·(n−1)/n² to the variance
+	// of that partition's share. Summing over the keys and dividing by the squared mean, 1/n², gives (n−1)·s2.
 	return math.Sqrt(float64(n-1) * s2)
 }
 

@@ -41,6 +41,9 @@ func chiSquare(counts []int64) ChiSquare {
 	if total == 0 {
 		return c
 	}
+	// These are Koehler and Larntz's conditions for the approximation; see [ChiSquare]. The usual rule of five per
+	// partition would refuse many inputs for which the test works.
+	const minTotal, minSquarePerPartition = 10, 10
 	mean := total / n
 	c.Statistic = 0
 	for _, count := range counts {
@@ -50,7 +53,7 @@ func chiSquare(counts []int64) ChiSquare {
 	switch {
 	case c.DF == 0:
 		c.P = 1
-	case total >= 10 && total*total >= 10*n:
+	case total >= minTotal && total*total >= minSquarePerPartition*n:
 		c.P = distuv.ChiSquared{K: float64(c.DF)}.Survival(c.Statistic)
 	}
 	return c
@@ -80,6 +83,7 @@ func NewOccupancy(keys, partitions int) *Occupancy {
 	}
 	o := &Occupancy{min: smallest}
 	g := newGeneratingFunction(keys, partitions)
+	// Each round adds one term to the polynomial, so every value of the CDF reuses the work of the previous one.
 	for c := g.low; ; c++ {
 		g.addTerm(c)
 		if c < smallest {
@@ -113,6 +117,7 @@ func (o *Occupancy) AtMost(c int) float64 {
 
 // Mean returns the expected largest number of keys on one partition.
 func (o *Occupancy) Mean() float64 {
+	// The mean of a whole number is its minimum plus the sum of P(max > c) over all c from that minimum.
 	mean := float64(o.min)
 	for _, p := range o.cdf {
 		mean += 1 - p
@@ -126,6 +131,8 @@ func ExpectedIdle(keys, partitions int) float64 {
 	if keys == 0 {
 		return float64(partitions)
 	}
+	// Log1p stays precise where 1 − 1/partitions would lose digits. With one partition it gives −Inf, and 0 keys times
+	// that would be NaN, which is why that case returns early.
 	return float64(partitions) * math.Exp(float64(keys)*math.Log1p(-1/float64(partitions)))
 }
 
@@ -143,8 +150,15 @@ type generatingFunction struct {
 func newGeneratingFunction(keys, partitions int) *generatingFunction {
 	k := float64(keys)
 	g := &generatingFunction{keys: keys, partitions: partitions, lambda: k / float64(partitions)}
-	g.low = max(0, int(g.lambda-14*math.Sqrt(g.lambda)-60)) // Lower terms sum to less than 1e-30.
-	g.points = 2 * int(math.Ceil(6*math.Sqrt(k)+20))        // Pois(K; K ± points) < 1e-30
+	// Both ranges are a number of standard deviations of a Poisson distribution, plus a margin for small means, whose
+	// tails are not normal. What they leave out is below 1e-30. Wider ranges would only take longer.
+	const (
+		lowDeviations, lowMargin   = 14, 60
+		halfDeviations, halfMargin = 6, 20 // for half of the points
+	)
+	g.low = max(0, int(g.lambda-lowDeviations*math.Sqrt(g.lambda)-lowMargin))
+	// A Fourier sum cannot tell the coefficient of x^K from those of x^(K ± points), so these must be negligible.
+	g.points = 2 * int(math.Ceil(halfDeviations*math.Sqrt(k)+halfMargin))
 	g.cos = make([]float64, g.points)
 	g.sin = make([]float64, g.points)
 	for i := range g.points {
@@ -155,6 +169,8 @@ func newGeneratingFunction(keys, partitions int) *generatingFunction {
 	return g
 }
 
+// addTerm adds Pois(λ; k)·x^k at every point. The k-th power of point j is point j·k modulo points, so the table of
+// sines and cosines serves for all powers.
 func (g *generatingFunction) addTerm(k int) {
 	q := math.Exp(logPoisson(g.lambda, k))
 	step, at := k%g.points, 0
@@ -171,19 +187,27 @@ func (g *generatingFunction) addTerm(k int) {
 // tailNegligible reports whether P(max > c) is below 1e-13. As an upper bound it uses the number
 // of partitions times the Poisson probability that one partition has more than c keys.
 func (g *generatingFunction) tailNegligible(c int) bool {
+	// This is a hundredth of the error that NewOccupancy allows itself, so further terms would change nothing visible.
+	const negligible = 1e-13
+	// The tail is at most a geometric series, whose sum is its first term divided by 1 − ratio.
 	ratio := g.lambda / float64(c+2) // upper bound on the ratio of consecutive tail terms
-	return ratio < 1 && float64(g.partitions)*math.Exp(logPoisson(g.lambda, c+1))/(1-ratio) < 1e-13
+	return ratio < 1 && float64(g.partitions)*math.Exp(logPoisson(g.lambda, c+1))/(1-ratio) < negligible
 }
 
 // coefficient returns P(max ≤ c), where x^c is the last term added.
 func (g *generatingFunction) coefficient() float64 {
+	// A term below e^−60, about 1e-26, is far under the rounding error of the sum. Skipping it saves the trigonometry.
+	const logNegligible = -60
 	n := float64(g.partitions)
 	var sum float64
 	for j := range g.re {
+		// The polynomial is raised to the power N in polar form: size is the logarithm of the magnitude.
 		size := n * math.Log(math.Hypot(g.re[j], g.im[j]))
-		if size < -60 {
+		if size < logNegligible {
 			continue
 		}
+		// Dividing by x^K turns point j back by j·K steps. Reducing that modulo points in integers keeps the angle
+		// precise.
 		high, low := bits.Mul64(uint64(j), uint64(g.keys))
 		_, turn := bits.Div64(high%uint64(g.points), low, uint64(g.points))
 		angle := n*math.Atan2(g.im[j], g.re[j]) - 2*math.Pi*float64(turn)/float64(g.points)

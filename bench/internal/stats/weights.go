@@ -36,6 +36,7 @@ func (w *Weights) Add(records int64) {
 	w.keys++
 	w.records += records
 	w.max = max(w.max, records)
+	// Loads are multiples of the divisor, which the continuity correction needs. Once it is 1, it cannot change.
 	if w.gcd != 1 {
 		w.gcd = greatestCommonDivisor(w.gcd, records)
 	}
@@ -44,6 +45,7 @@ func (w *Weights) Add(records int64) {
 		w.head.Push(records)
 		return
 	}
+	// The top of the heap is the smallest stored key. Whichever of the two is smaller goes to the tail.
 	if records > w.head.Items[0] {
 		records, w.head.Items[0] = w.head.Items[0], records
 		w.head.FixTop()
@@ -84,16 +86,20 @@ func greatestCommonDivisor(a, b int64) int64 {
 
 // Limits of [Weights.PlacementTest].
 const (
-	// Placements is the number of random placements drawn.
+	// Placements is the number of random placements drawn. It gives a standard error of 0.001 at p = 0.01. Halving that
+	// error would take four times as long.
 	Placements = 10_000
-	// PlacementKeys is how many of the busiest keys each get a random partition.
+	// PlacementKeys is how many of the busiest keys each get a random partition. The other keys then each have less
+	// than 1/4096 of the load, and are approximated. The number is a judgement: more keys would be more exact, and each
+	// of them costs time in every placement.
 	PlacementKeys = 4096
 	// PlacementPartitionsMax is the largest partition count tested. More would take seconds.
 	PlacementPartitionsMax = 10_000
 )
 
-// placementsPerStream is the number of placements per random stream. It must divide Placements.
-// Changing it changes the results for a given seed.
+// placementsPerStream is the number of placements per random stream. It must divide Placements. Changing it changes the
+// results for a given seed. Fixed streams, and not one stream per goroutine, make the result independent of the number
+// of CPUs.
 const placementsPerStream = 100
 
 // PlacementTest estimates the probability that placing the keys at random puts at least heaviest
@@ -172,8 +178,14 @@ func newPlacementSampler(w *Weights, partitions int, heaviest int64, seed uint64
 	t := &placementSampler{head: w.heaviest(), heaviest: heaviest, seed: seed, hasTail: w.tail.sum > 0}
 	if t.hasTail {
 		n := float64(partitions)
+		// The approximation is continuous, but real loads move in steps of gcd. A load of at least heaviest therefore
+		// corresponds to a continuous one of at least half a step less.
 		t.threshold = float64(heaviest) - float64(w.tail.sum)/n - float64(w.gcd)/2
+		// The tail's load on one partition has a variance of about squares/n and a third cumulant of about cubes/n. Its
+		// skewness is that cumulant divided by the variance to the power 1.5. A plain normal variable would understate
+		// the chance of a high load.
 		t.skew = w.tail.cubes * math.Sqrt(n) / math.Pow(w.tail.squares, 1.5) / 6
+		// z + skew·(z² − 1) has the variance 1 + 2·skew², which the scale divides out.
 		t.scale = math.Sqrt(w.tail.squares / n / (1 + 2*t.skew*t.skew))
 	}
 	return t
@@ -200,6 +212,7 @@ func (t *placementSampler) stream(i int64, loads []int64) int64 {
 func place(weights, loads []int64, source *rand.PCG) {
 	n := uint64(len(loads))
 	for ; len(weights) >= 2; weights = weights[2:] {
+		// Each half of r places one key: the top 32 bits of its product with n are a partition.
 		r := source.Uint64()
 		loads[r>>32*n>>32] += weights[0]
 		loads[r&math.MaxUint32*n>>32] += weights[1]
@@ -219,6 +232,8 @@ func (t *placementSampler) reaches(loads []int64) bool {
 	return false
 }
 
+// reachesWithTail adds a random part of the tail to each load, and reports whether any partition reaches the observed
+// load. The parts are drawn independently, but the tail's total is fixed, so their mean is subtracted at the end.
 func (t *placementSampler) reachesWithTail(loads []int64, normal *rand.Rand) bool {
 	var sum float64
 	heaviest := math.Inf(-1)
