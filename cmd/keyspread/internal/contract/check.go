@@ -28,8 +28,6 @@ const (
 
 	RuleMaxReorderedShare = "maxReorderedShare"
 	RuleCoPartitionedWith = "coPartitionedWith"
-	RuleDeadLetterOf      = "deadLetterOf"
-	RuleThreads           = "threads"
 	RuleOffsetAsVersion   = "offsetAsVersion"
 
 	// RulePlacement has no YAML field. It applies to a plan file, if the sample has partitions.
@@ -163,7 +161,7 @@ func (k *checker) check(sampled bool) *Verdict {
 	if sampled {
 		k.evaluate(k.allowedClients)
 	}
-	k.evaluate(k.maxReorderedShare, k.coPartitionedWith, k.deadLetterOf, k.threads, k.offsetAsVersion, k.changeRule)
+	k.evaluate(k.maxReorderedShare, k.coPartitionedWith, k.offsetAsVersion, k.changeRule)
 	if placed == nil {
 		k.evaluate(k.realTopic)
 	}

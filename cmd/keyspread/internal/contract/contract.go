@@ -70,10 +70,6 @@ type Contract struct {
 
 	// CoPartitionedWith lists topics that are joined with this one and must place keys identically.
 	CoPartitionedWith []string `json:"coPartitionedWith,omitempty" jsonschema:"uniqueItems=true,minLength=1"`
-	// DeadLetterOf names the topic whose failed records go to this one.
-	DeadLetterOf string `json:"deadLetterOf,omitempty" jsonschema:"minLength=1,example=orders"`
-	// Threads describes the thread pool inside each consumer.
-	Threads *ThreadPool `json:"threads,omitempty"`
 	// OffsetAsVersion is true if consumers use offsets as version numbers, so keys must never move.
 	OffsetAsVersion bool `json:"offsetAsVersion,omitempty"`
 	// Acknowledged lists intentional changes that would otherwise fail the comparison with a [Baseline].
@@ -147,12 +143,12 @@ func (c *Contract) other(topic string) (found *Contract) {
 
 // NeedsKeys reports whether all of the contract's rules need a key sample.
 func (c *Contract) NeedsKeys() bool {
-	return c.Scenario == "" && c.CoPartitionedWith == nil && c.DeadLetterOf == "" && c.Threads == nil && !c.OffsetAsVersion
+	return c.Scenario == "" && c.CoPartitionedWith == nil && !c.OffsetAsVersion
 }
 
-// related returns the contracts of the dead-letter source and co-partitioned topics.
+// related returns the contracts of the co-partitioned topics.
 func (c *Contract) related() (list []*Contract) {
-	for _, topic := range append([]string{c.DeadLetterOf}, c.CoPartitionedWith...) {
+	for _, topic := range c.CoPartitionedWith {
 		if other := c.other(topic); other != nil {
 			list = append(list, other)
 		}

@@ -17,8 +17,6 @@ maxReorderedShare: 0.1 %
 scenario: growing-topic
 strategy: salted
 coPartitionedWith: [payments, refunds]
-deadLetterOf: checkout
-threads: {count: 8, hash: crc32}
 offsetAsVersion: true
 acknowledged:
 - {from: 12, to: 18, because: consumers are drained first}
@@ -28,8 +26,7 @@ acknowledged:
 func TestParseRules(t *testing.T) {
 	c := parse(t, everyRule)[0]
 	if c.MaxReorderedShare != 0.001 || c.Scenario != "growing-topic" || c.Strategy != "salted" ||
-		strings.Join(c.CoPartitionedWith, " ") != "payments refunds" ||
-		c.DeadLetterOf != "checkout" || c.Threads.Count != 8 || c.Threads.Hash != "crc32" || !c.OffsetAsVersion ||
+		strings.Join(c.CoPartitionedWith, " ") != "payments refunds" || !c.OffsetAsVersion ||
 		len(c.Acknowledged) != 2 || c.Acknowledged[0] != (contract.Acknowledgement{From: "12", To: "18",
 		Because: "consumers are drained first"}) {
 		t.Errorf("parsed as %+v", c)
@@ -43,13 +40,6 @@ func TestParseRules(t *testing.T) {
 		start+"coPartitionedWith: payments",
 		start+"coPartitionedWith: [a, a]",
 		start+"coPartitionedWith: [t]",
-		start+"deadLetterOf: t",
-		start+"deadLetterOf: [a]",
-		start+"threads: 8",
-		start+"threads: {hash: murmur2}",
-		start+"threads: {count: 0}",
-		start+"threads: {count: 8, hash: murmur3}",
-		start+"threads: {size: 8}",
 		start+"offsetAsVersion: 'true'",
 		start+"acknowledged: yes",
 		start+"acknowledged: {from: 12, to: 18}",
@@ -106,32 +96,14 @@ func TestCoPartitionedKeys(t *testing.T) {
 
 // Rules about another topic must fail until its contract is linked.
 func TestUnknownTopics(t *testing.T) {
-	orders := parse(t,
-		"topic: orders-dlt\nclient: java\npartitions: 12\ncoPartitionedWith: [payments]\ndeadLetterOf: payments\n")[0]
+	orders := parse(t, "topic: orders\nclient: java\npartitions: 12\ncoPartitionedWith: [payments]\n")[0]
 	v := orders.Check(nil, contract.Options{})
-	if len(v.Rules) != 2 || v.Rules[0].Passed || v.Rules[1].Passed ||
-		!strings.Contains(v.Rules[0].Message, "payments has no contract") {
+	if len(v.Rules) != 1 || v.Rules[0].Passed || !strings.Contains(v.Rules[0].Message, "payments has no contract") {
 		t.Errorf("%+v", v.Rules)
 	}
 	contract.Link([]*contract.Contract{orders, parse(t, "topic: payments\nclient: java\npartitions: 12")[0]})
 	if v := orders.Check(nil, contract.Options{}); !v.Passed {
 		t.Errorf("%+v", v.Rules)
-	}
-}
-
-func TestDeadLetters(t *testing.T) {
-	for partitions, want := range map[int]string{
-		13: "The topic has 13 partitions, and its source orders has 12.",
-		12: "The topic has 12 partitions, and its source orders has 12.",
-		11: "The topic has 11 partitions, and its source orders has 12. Add",
-		1:  "The topic has 1 partition, and its source orders has 12. Add",
-	} {
-		list := parse(t,
-			fmt.Sprintf("topic: orders\nclient: java\npartitions: 12\n---\ntopic: orders-dlt\nclient: java\npartitions: %d\ndeadLetterOf: orders", partitions))
-		r := result(t, list[1].Check(nil, contract.Options{}), contract.RuleDeadLetterOf)
-		if r.Passed != (partitions >= 12) || !strings.HasPrefix(r.Message, want) {
-			t.Errorf("%d: %+v", partitions, r)
-		}
 	}
 }
 
@@ -159,50 +131,5 @@ func TestOffsetAsVersion(t *testing.T) {
 	}
 	if r := newContract(t, 12, "offsetAsVersion: false").Check(keys, contract.Options{Partitions: 24}); len(r.Rules) != 2 {
 		t.Errorf("%+v", r.Rules)
-	}
-}
-
-// The predicted number of busy threads must match the number that real keys reach.
-func TestThreads(t *testing.T) {
-	keys := numbered(t, 50000)
-	for _, row := range []struct {
-		client              string
-		partitions, threads int
-		hash                string
-		reached             int
-	}{
-		{"java", 12, 8, "", 2},
-		{"java", 12, 8, "murmur2", 2},
-		{"java", 12, 8, "crc32", 8},
-		{"java", 12, 8, "javahash", 8},
-		{"java", 12, 7, "murmur2", 7},
-		{"java", 12, 12, "murmur2", 1},
-		{"java", 16, 4, "murmur2", 1},
-		{"franz-go", 10, 4, "murmur2", 2},
-		{"librdkafka", 12, 9, "crc32", 3},
-		{"sarama", 6, 4, "", 2},
-		{"sarama", 6, 4, "murmur2", 4},
-		{"jump", 12, 8, "murmur2", 8},
-	} {
-		hash := ""
-		if row.hash != "" {
-			hash = ", hash: " + row.hash
-		}
-		c := parse(t, fmt.Sprintf("{topic: t, client: %s, partitions: %d, threads: {count: %d%s}}",
-			row.client, row.partitions, row.threads, hash))[0]
-		r := result(t, c.Check(keys, contract.Options{}), contract.RuleThreads)
-		if r.Passed != (row.reached == row.threads) || int(*r.Observed) != row.reached ||
-			!strings.Contains(r.Message, fmt.Sprintf("(%d in the sample)", row.reached)) {
-			t.Errorf("%+v: %+v", row, r)
-		}
-	}
-	ignoring := parse(t, "{topic: t, client: kafka-go, partitions: 12, threads: {count: 8}}")[0].Check(nil,
-		contract.Options{})
-	if r := result(t, ignoring, contract.RuleThreads); r.Passed || !strings.Contains(r.Message, "Name the threads' hash") {
-		t.Errorf("%+v", r)
-	}
-	r := result(t, newContract(t, 12, "threads: {count: 8}").Check(nil, contract.Options{}), contract.RuleThreads)
-	if want := "Hash murmur2 selects both partition and thread, so each of 12 partitions uses only 2 of 8 threads. Use another hash or 11 threads."; r.Message != want {
-		t.Errorf("%s, want %s", r.Message, want)
 	}
 }

@@ -66,7 +66,6 @@ func (f *contractFile) Check() (string, *config.Problem) {
 		}
 		f.AllowedClients = append(f.AllowedClients, client)
 	}
-	selfReference := config.Problemf("name another topic", "%s is the topic itself", config.Quote(f.Topic))
 	switch strategies := scenario.Strategies().Names(); {
 	case f.By != "" && f.By != placement.Records && f.By != placement.Bytes:
 		return "by", config.Problemf("use records or bytes", "unknown unit %s", config.Quote(string(f.By)))
@@ -74,9 +73,8 @@ func (f *contractFile) Check() (string, *config.Problem) {
 		fix := config.Suggest(f.Strategy, strategies)
 		return "strategy", config.Problemf(fix, "unknown strategy %s", config.Quote(f.Strategy))
 	case slices.Contains(f.CoPartitionedWith, f.Topic):
-		return RuleCoPartitionedWith, selfReference
-	case f.DeadLetterOf == f.Topic:
-		return RuleDeadLetterOf, selfReference
+		const fix = "name another topic"
+		return RuleCoPartitionedWith, config.Problemf(fix, "%s is the topic itself", config.Quote(f.Topic))
 	}
 	return "", nil
 }

@@ -178,7 +178,7 @@ func TestPullRequests(t *testing.T) {
 	list := "apiVersion: v1\nkind: List\nitems:\n" + strings.ReplaceAll(a+b, "---\n", "- ")
 	limited := "{topic: a, client: java, partitions: 6, allowedGrowth: [12]}"
 	versioned := "{topic: a, client: java, partitions: 6, offsetAsVersion: true}"
-	joined := "{topic: j, client: java, partitions: 6, coPartitionedWith: [a], deadLetterOf: a}"
+	joined := "{topic: j, client: java, partitions: 6, coPartitionedWith: [a]}"
 	for _, c := range []struct {
 		name          string
 		before, after files
@@ -228,7 +228,7 @@ func TestPullRequests(t *testing.T) {
 		{"count added", files{x: manifest("a", "")}, files{x: a}, x, "a?unknown-count"},
 		{"removed without a count", files{x: manifest("a", "")}, nil, x, "a!"},
 		{"related without a count", files{x: a}, files{x: manifest("a", ""), y: joined}, "prod",
-			"a?unknown-count j?unknown-count?unknown-count"},
+			"a?unknown-count j?unknown-count"},
 		{"template", files{x: a, y: b}, files{x: template}, "prod", x + "?unreadable-file b!"},
 		{"deleted template", files{x: template, y: b}, files{y: b}, "prod", "b " + x + "!"},
 		{"list from find", files{x: a, "prod/team/b.yaml": b}, files{x: a}, x, "a b!"},

@@ -88,7 +88,6 @@ const (
 	Share      Unit = "share" // in [0, 1]
 	Keys       Unit = "keys"
 	Partitions Unit = "partitions"
-	Threads    Unit = "threads"
 )
 
 // A Growth describes the topic at an allowed or proposed partition count.
