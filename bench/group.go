@@ -236,7 +236,7 @@ func (c groupCollector) fillDelivery(r *Result, stats *sim.KafkaStats) {
 		r.CommittedLagMax = new(int(stats.CommittedLagMax))
 		r.Evictions = new(int(stats.Evictions))
 	} else if c.config.Members <= c.partitions {
-		r.add(finding.Finding{Code: finding.NothingShared})
+		r.add(finding.Finding{Code: finding.NoEffect, Subject: "share group"})
 	}
 
 	// A member can fall behind although its threads have room: one key can use only one thread, and small fetches leave
@@ -288,6 +288,6 @@ func (c groupCollector) checkRunLength(r *Result) {
 	}
 	last := c.config.Resizes[len(c.config.Resizes)-1]
 	if needed := last.At + refresh; needed > c.config.Duration {
-		r.add(finding.Finding{Code: finding.ShortRun, Duration: time.Duration(needed)})
+		r.add(finding.Finding{Code: finding.LossNotSimulated, Duration: time.Duration(needed)})
 	}
 }

@@ -27,7 +27,7 @@ func median(runs []*Result, timings int) *Result {
 
 	// These findings apply if any run has their cause.
 	if m.Livelock {
-		m.add(finding.Finding{Code: finding.NeverRecovers})
+		m.add(finding.Finding{Code: finding.Evictions, Subject: "livelock"})
 	} else if m.Highest("evictions") > 0 {
 		m.add(finding.Finding{Code: finding.Evictions})
 	}

@@ -191,30 +191,23 @@ func (t *trial) newResult(basis string) *Result {
 //
 // Its result would otherwise look like evidence that the strategy does not help, when it was never put to work.
 func (t *trial) checkEffect(r *Result) {
-	addIf := func(applies bool, code finding.Code) {
-		if applies {
-			r.add(finding.Finding{Code: code})
-		}
-	}
-	addIf(r.Records == 0, finding.NoRecords)
-	resizesGroup := slices.ContainsFunc(t.spec.Changes, func(c Change) bool { return c.Consumers > 0 })
-	addIf(resizesGroup && t.config.ParallelPartitions, finding.GroupSizeUnused)
 	if r.Records == 0 || !t.shouldDiffer() {
 		return
 	}
-
+	addIf := func(applies bool, part string) {
+		if applies {
+			r.add(finding.Finding{Code: finding.NoEffect, Subject: part})
+		}
+	}
 	noHotKey := r.HotKeys != nil && *r.HotKeys == 0
 	throttled := t.throttled != nil && t.throttled.total() != collect.ThrottleStats{}
-	addIf(noHotKey && !finding.Has(r.Findings, finding.HotKeysUndetected), finding.NoHotKey)
+	addIf(noHotKey && !finding.Has(r.Findings, finding.HotKeysUndetected), "hot-key handling")
 	if !t.producers.rerouted && !throttled && !t.sim.Reordered() {
-		addIf(!noHotKey, finding.NoEffect)
+		addIf(!noHotKey, "strategy")
 		return
 	}
-	addIf(t.throttled != nil && !throttled, finding.QuotaUnused)
-	addIf(t.config.Fair != nil && !t.sim.Reordered(), finding.FairQueueUnused)
-	addIf(t.producers.rerouted && len(t.sim.Servers()) == 1 && t.spec.Group.Threads <= 1, finding.OneConsumer)
-	shard, sharded := t.strategy().(*strategy.ShuffleShard)
-	addIf(sharded && shard.Partitions >= len(r.Load), finding.ShardsTooLarge)
+	addIf(t.throttled != nil && !throttled, "quota")
+	addIf(t.config.Fair != nil && !t.sim.Reordered(), "fair queue")
 }
 
 // checkSharedKeys reports the keys whose tenants the strategy routes, delays or schedules separately. The ordering

@@ -17,45 +17,28 @@ const (
 	FewLocks Code = "few-locks"
 	// LocksExpire means that the locks of Count records expire during processing. Their redelivery is not simulated.
 	LocksExpire Code = "locks-expire"
-	// Evictions means that a poll exceeds max.poll.interval.ms in at least one run, and the group recovers.
+	// Evictions means that a poll exceeds max.poll.interval.ms in at least one run. Subject is "livelock" if every poll
+	// of a run does so. Latencies are then lower bounds.
 	Evictions Code = "evictions"
-	// NeverRecovers means that in at least one run, every poll ends in an eviction. Latencies are then lower bounds.
-	NeverRecovers Code = "never-recovers"
 	// RecordsLost means that in at least one run, consumers skip the first records of added partitions.
 	RecordsLost Code = "records-lost"
-	// LossNotSimulated means that partitions are added at once, but ideal queues cannot show the loss of records.
+	// LossNotSimulated means that partitions are added at once, but the run cannot show the loss of records. Duration
+	// is the length that the run needs until the clients see the partitions. It is 0 for ideal queues, which never lose
+	// a record.
 	LossNotSimulated Code = "loss-not-simulated"
-	// ShortRun means that the run can end before the clients see added partitions. Duration is the length that it
-	// needs.
-	ShortRun Code = "short-run"
-	// QuotaRejects means that a quota rejects Count records, whose latency is infinite.
-	QuotaRejects Code = "quota-rejects"
-	// QuotaHolds means that a quota delays Count records past the end of the run.
-	QuotaHolds Code = "quota-holds"
-	// NoRecords means that the traffic is so sparse that the run has no records.
-	NoRecords Code = "no-records"
-	// NoEffect means that the strategy behaves exactly like key hashing.
+	// OverQuota means that a quota rejects Count records, or delays them past the end of the run, so that their latency
+	// is unknown. Subject is "reject" or "delay".
+	OverQuota Code = "over-quota"
+	// NoEffect means that Subject changes nothing in the run. Subject is "strategy" if the strategy behaves exactly
+	// like key hashing. Otherwise it is a part of the strategy: "hot-key handling", "quota", "fair queue" or "share
+	// group".
 	NoEffect Code = "no-effect"
-	// NoHotKey means that the strategy treats no key as hot.
-	NoHotKey Code = "no-hot-key"
 	// HotKeysUndetected means that each producer sees too few records of Count hot keys to detect them reliably.
 	// Value is the rate that a key needs, in records/s, and Duration the window that would be long enough.
 	HotKeysUndetected Code = "hot-keys-undetected"
 	// ReordersSharedKeys means that the strategy treats tenants separately, while Count keys belong to several of
 	// them. Those keys keep their order only within each tenant.
 	ReordersSharedKeys Code = "reorders-shared-keys"
-	// QuotaUnused means that no tenant exceeds the quota.
-	QuotaUnused Code = "quota-unused"
-	// FairQueueUnused means that fair queuing processes all records in arrival order.
-	FairQueueUnused Code = "fair-queue-unused"
-	// OneConsumer means that one thread reads all partitions, so routing does not affect latency.
-	OneConsumer Code = "one-consumer"
-	// ShardsTooLarge means that shuffle sharding gives every tenant all partitions.
-	ShardsTooLarge Code = "shards-too-large"
-	// NothingShared means that a share group has no more consumers than partitions.
-	NothingShared Code = "nothing-shared"
-	// GroupSizeUnused means that the group is resized, but every partition has its own thread anyway.
-	GroupSizeUnused Code = "group-size-unused"
 	// OverloadNotSimulated means that a consumer is overloaded in a window that the run leaves out. Value is its
 	// utilisation.
 	OverloadNotSimulated Code = "overload-not-simulated"

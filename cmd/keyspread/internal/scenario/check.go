@@ -30,9 +30,6 @@ func (s *Scenario) check(d *config.Document, o Options, swept bool) error {
 			errs.Add(d.ErrorAt(path, problem.Text, problem.Fix))
 		}
 	}
-	if len(errs) == 0 {
-		s.noteNewKeys()
-	}
 	return errs.Err()
 }
 
@@ -277,17 +274,6 @@ func (s *Scenario) listedKeys(yield func(string, partition.Name) bool) {
 			if !yield(config.Item(config.Join(config.Item("strategies", i), spec.Name+".keys"), j), key) {
 				return
 			}
-		}
-	}
-}
-
-// noteNewKeys reports hot keys that are not existing users, in case that is a mistake.
-func (s *Scenario) noteNewKeys() {
-	populations := s.populations()
-	for _, h := range s.Workload.Hot {
-		if populations != nil && !isSynthetic(h.Key.Reveal(), populations) &&
-			traffic.Scope(s.Workload.Key) != traffic.ByTenantUser && traffic.Scope(s.Workload.Key) != traffic.BySession {
-			s.add(finding.Finding{Code: NewHotKey, Severity: finding.Note, Name: h.Key})
 		}
 	}
 }

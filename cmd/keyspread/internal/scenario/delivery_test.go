@@ -28,12 +28,13 @@ func TestBottlenecksAreNamed(t *testing.T) {
 	}{
 		{"workload.sizes.fixed=1MB workload.rate=1600/s consumers.service.rate=2000/s", finding.SmallFetches, true},
 		{"workload.users.count=1 strategies=[threads]", finding.KeyExceedsThread, true},
-		{"workload.rate=20/s workload.duration=30m consumers.service.rate=1/s", finding.NeverRecovers, true},
+		{"workload.rate=20/s workload.duration=30m consumers.service.rate=1/s", finding.Evictions, true},
 		{"strategies=[share-group] consumers.count=200 consumers.service.rate=20/s workload.rate=2000/s " +
 			"workload.arrivals=bursts", finding.FewLocks, false},
 	} {
 		r := run(t, read(t, healthy, strings.Fields(row.set)...), bench.Runner{})[0]
-		assert.Check(t, finding.Has(r.Findings, row.code), "%s: %v", row.set, r.Findings)
+		f, found := finding.Find(r.Findings, row.code)
+		assert.Check(t, found && (f.Subject == "livelock") == (row.code == finding.Evictions), "%s: %v", row.set, r.Findings)
 		assert.Check(t, r.MeanUtilisation > 1 == row.overloaded && r.KeepsUp() != row.overloaded, "%s: %g", row.set, r.MeanUtilisation)
 		assert.Check(t, r.CommittedLagMax == nil || int64(*r.CommittedLagMax) >= r.LagMax, row.set)
 	}

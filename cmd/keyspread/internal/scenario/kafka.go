@@ -137,7 +137,7 @@ func (k *Kafka) duration(path string) int64 { return k.number(path) * int64(time
 func (s *Scenario) resolveKafka() (string, *config.Problem) {
 	k := &s.Kafka
 	if s.Consumers.Model == FIFO && len(k.Producer)+len(k.Consumer)+len(k.Broker)+int(k.TransportDelay) > 0 {
-		s.add(finding.Finding{Code: KafkaIgnored})
+		s.add(finding.Finding{Code: PropertyIgnored, Subject: "kafka.*", Other: string(FIFO)})
 	}
 	var ignored []string
 	for _, section := range []string{"producer", "consumer", "broker"} {
@@ -156,11 +156,6 @@ func (s *Scenario) resolveKafka() (string, *config.Problem) {
 	}
 	if path, problem := s.resolveAssignor(); problem != nil {
 		return path, problem
-	}
-	for i, c := range s.Consumers.Changes {
-		if s.Consumers.Model != FIFO && c.Stop && c.Restart == nil && !s.stop(c).LeavesGroup() {
-			s.add(finding.Finding{Code: OnlyPause, Count: int64(i)})
-		}
 	}
 	return s.checkGroupProtocol()
 }

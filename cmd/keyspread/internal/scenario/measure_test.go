@@ -370,10 +370,10 @@ func TestBurstInTrace(t *testing.T) {
 }
 
 func TestNoEffectWarning(t *testing.T) {
-	const none = finding.NoEffect
+	const none = "strategy"
 	for _, c := range []struct {
 		strategy, set string
-		want          finding.Code
+		want          string // what has no effect
 	}{
 		{"key-hash", "", ""},
 		{"salted: {top: 1}", "", ""},
@@ -381,14 +381,13 @@ func TestNoEffectWarning(t *testing.T) {
 		{"shared: {quota: {rate: 10/s}}", "", ""},
 		{"salted: {top: 1, salts: 1}", "", none},
 		{"salted: {top: 1, salts: 1}", "changes=[{at: 1s, partitions: 8}]", none},
-		{"salted: {above: 1000/s}", "workload.nullShare=0.2", finding.NoHotKey},
-		{"isolated: {above: 1000/s}", "", finding.NoHotKey},
+		{"salted: {above: 1000/s}", "workload.nullShare=0.2", "hot-key handling"},
+		{"isolated: {above: 1000/s}", "", "hot-key handling"},
 		{"two-choices", "topic.partitions=[1]", none},
-		{"two-choices", "consumers.count=1", finding.OneConsumer},
 		{"shared: {quota: {rate: 1e6/s}}", "", none},
 		{"shared: {fair: true}", "workload.tenants.count=1", none},
-		{"shared: {fair: true, quota: {rate: 1e6/s}}", "", finding.QuotaUnused},
-		{"dedicated: {top: 1, fair: true}", "workload.tenants.count=2", finding.FairQueueUnused},
+		{"shared: {fair: true, quota: {rate: 1e6/s}}", "", "quota"},
+		{"dedicated: {top: 1, fair: true}", "workload.tenants.count=2", "fair queue"},
 		{"shuffle-shard: {partitions: 4}", "", none},
 	} {
 		set := []string{"workload.duration=2s", "workload.tenants={count: 5}", "strategies=[" + c.strategy + "]"}
@@ -396,10 +395,13 @@ func TestNoEffectWarning(t *testing.T) {
 			set = append(set, c.set)
 		}
 		r := run(t, read(t, steadyScenario, set...), bench.Runner{SkipVictims: true})[0]
-		var got finding.Code
+		var got string
+		unrelated := []finding.Code{finding.FallsBehind, finding.LossNotSimulated, finding.RecordsLost, finding.OverQuota}
 		for _, f := range r.Findings {
-			if !slices.Contains([]finding.Code{finding.FallsBehind, finding.ShortRun, finding.RecordsLost, finding.QuotaHolds}, f.Code) {
-				got += f.Code
+			if f.Code == finding.NoEffect {
+				got += f.Subject
+			} else if !slices.Contains(unrelated, f.Code) {
+				got += string(f.Code)
 			}
 		}
 		if got != c.want {

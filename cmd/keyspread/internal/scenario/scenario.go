@@ -42,16 +42,11 @@ type Scenario struct {
 
 // Findings about a scenario file.
 const (
-	// KafkaIgnored means that the file sets Kafka properties, but selects ideal queues.
-	KafkaIgnored finding.Code = "kafka-ignored"
-	// PropertyIgnored means that the Kafka properties in Subject are not simulated.
+	// PropertyIgnored means that the Kafka properties in Subject are not simulated. Other is the consumer model, if
+	// that is the reason.
 	PropertyIgnored finding.Code = "property-ignored"
-	// OnlyPause means that the stop with the index Count causes no rebalance.
-	OnlyPause finding.Code = "only-pause"
 	// AssertionSkipped means that no result matches the assertion in Subject.
 	AssertionSkipped finding.Code = "assertion-skipped"
-	// NewHotKey means that the hot key Name is not one of the users.
-	NewHotKey finding.Code = "new-hot-key"
 )
 
 // Findings returns the doubts about the file and its input. Every result repeats them.

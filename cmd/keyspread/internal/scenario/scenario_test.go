@@ -13,10 +13,8 @@ import (
 	validator "github.com/santhosh-tekuri/jsonschema/v6"
 	"gotest.tools/v3/golden"
 
-	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/config"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
-	"github.com/keyspread/keyspread/partition"
 )
 
 // blackFriday is a typical scenario that the tests modify.
@@ -331,14 +329,6 @@ func TestOnlySomeStrategies(t *testing.T) {
 	if _, err := scenario.Read(strings.NewReader(strings.Replace(blackFriday, "salted: imb", "salty: imb", 1)),
 		"t.yaml", o); err == nil {
 		t.Error("the unknown strategy salty was accepted")
-	}
-}
-
-func TestNewKeys(t *testing.T) {
-	text := strings.Replace(blackFriday, "user-8831,", "merchant-1,", 1)
-	want := finding.Finding{Code: scenario.NewHotKey, Severity: finding.Note, Name: partition.KeyName("merchant-1")}
-	if got := read(t, text).Findings(); !slices.Equal(got, []finding.Finding{want}) {
-		t.Errorf("findings %v", got)
 	}
 }
 

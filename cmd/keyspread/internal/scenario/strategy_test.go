@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"slices"
 	"strings"
 	"testing"
 
@@ -38,9 +39,10 @@ strategies: [%s]
 			"isolated(above=3000/s, partitions=3, topic=hot, consumers=2, salts=4)", 2},
 	} {
 		results := run(t, read(t, fmt.Sprintf(form, row.strategy)), bench.Runner{})
+		noHotKey := finding.Finding{Code: finding.NoEffect, Subject: "hot-key handling"}
 		if r := results[0]; r.Label != row.label || r.HotKeys == nil || *r.HotKeys != row.hot {
 			t.Errorf("%s: %s with %d hot keys, want %s with %d", row.strategy, r.Label, *r.HotKeys, row.label, row.hot)
-		} else if warned := finding.Has(r.Findings, finding.NoHotKey); warned != (row.hot == 0) {
+		} else if warned := slices.Contains(r.Findings, noHotKey); warned != (row.hot == 0) {
 			t.Errorf("%s: findings %v", row.strategy, r.Findings)
 		}
 	}

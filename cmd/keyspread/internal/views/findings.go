@@ -58,11 +58,12 @@ func recordsRead(n int64, findings []finding.Finding) string {
 	return units.Plural(n, "record")
 }
 
-// Sentence words a finding. A code without a wording, as in a file from a later version, stands for itself.
+// Sentence words a finding. A code without a wording, as in a file from another version, stands for itself.
+// Such a finding keeps its severity, so a saved blocker still blocks.
 func Sentence(f finding.Finding) string {
 	w, known := wordings[f.Code]
 	if !known {
-		return fmt.Sprintf("The finding %q is unknown to this version. Update keyspread.", f.Code)
+		return fmt.Sprintf("The finding %q is from another version of keyspread. Create its file again.", f.Code)
 	}
 	return w.of(f)
 }

@@ -466,47 +466,30 @@ var wordings = map[finding.Code]wording{
 		"Lower kafka.consumer.max.poll.records.",
 	},
 	finding.Evictions: {
-		"Consumers are evicted because a poll takes longer than max.poll.interval.ms.",
-		"Raise it, or lower kafka.consumer.max.poll.records.",
-	},
-	finding.NeverRecovers: {
-		"The group never recovers from evictions: each poll exceeds max.poll.interval.ms, so nothing is " +
-			"committed. Latencies and duplicates are lower bounds.",
-		"Lower kafka.consumer.max.poll.records.",
+		"Consumers are evicted because a poll takes longer than max.poll.interval.ms.{{if .Subject}} The group " +
+			"never recovers, so latencies and duplicates are lower bounds.{{end}}",
+		"Raise that interval, or lower kafka.consumer.max.poll.records.",
 	},
 	finding.RecordsLost: {
 		"Records on the new partitions can be lost.",
 		"To prevent this, set kafka.consumer.auto.offset.reset=earliest.",
 	},
 	finding.LossNotSimulated: {
-		"Ideal queues cannot lose records, but real consumers can when partitions are added.",
-		"Simulate that with consumers.model=kafka.",
+		"Adding partitions can lose records, which this run cannot show{{if .Duration}}: it can end before the " +
+			"clients see them (metadata.max.age.ms), so it also understates reordering{{end}}.",
+		"{{if .Duration}}Make the run longer than {{duration .Duration}}{{else}}Simulate that with " +
+			"consumers.model=kafka{{end}}.",
 	},
-	finding.ShortRun: {
-		"The run can end before the clients see the new partitions (metadata.max.age.ms), so it understates " +
-			"loss and reordering.",
-		"Make it last longer than {{duration .Duration}}.",
-	},
-	finding.QuotaRejects: {
-		`The quota rejects {{plural .Count "record"}}, so latencies that depend on them are not available.`,
-		"To keep these records, set over: delay.",
-	},
-	finding.QuotaHolds: {
-		`The quota delays {{plural .Count "record"}} past the end of the run, so their latency excludes ` +
-			"processing time.",
-		"If the tenant must catch up, raise the quota.",
-	},
-	finding.NoRecords: {
-		"The workload produced no records.",
-		"Raise its rate or its duration.",
+	finding.OverQuota: {
+		`The quota {{.Subject}}s {{plural .Count "record"}}{{if eq .Subject "delay"}} past the end of the ` +
+			"run{{end}}, so latencies that depend on those records are incomplete.",
+		`If the tenant must catch up, raise the quota{{if eq .Subject "reject"}}, or set over: delay{{end}}.`,
 	},
 	finding.NoEffect: {
-		"The strategy has no effect: it behaves exactly like key-hash.",
-		"Change its parameters.",
-	},
-	finding.NoHotKey: {
-		"No key is hot, so hot-key handling has no effect.",
-		"Lower the threshold with above, or select keys with top.",
+		"The {{.Subject}} has no effect in this run.",
+		`{{if eq .Subject "hot-key handling"}}No key is hot. Lower the threshold with above, or select keys ` +
+			`with top.{{else if eq .Subject "share group"}}Give it more consumers than partitions.{{else}}Change ` +
+			"its parameters, or compare it under a higher load.{{end}}",
 	},
 	finding.HotKeysUndetected: {
 		`Online detection misses {{plural .Count "hot key"}} much of the time. Each producer sees so few records ` +
@@ -518,30 +501,6 @@ var wordings = map[finding.Code]wording{
 			"each tenant is treated separately.",
 		"Use this only if order matters just within a tenant.",
 	},
-	finding.QuotaUnused: {
-		"The quota has no effect because no tenant exceeds it.",
-		"Lower its rate.",
-	},
-	finding.FairQueueUnused: {
-		"Fair queuing has no effect: all records are processed in arrival order.",
-		"Compare it under a load that builds a backlog.",
-	},
-	finding.OneConsumer: {
-		"Partitioning has no effect on latency because one consumer reads all partitions.",
-		"Add consumers.",
-	},
-	finding.ShardsTooLarge: {
-		"Shuffle sharding has no effect because every tenant uses all partitions.",
-		"Give each tenant fewer.",
-	},
-	finding.NothingShared: {
-		"No partition is shared, because the share group has no more consumers than partitions.",
-		"Add consumers.",
-	},
-	finding.GroupSizeUnused: {
-		"The number of consumers has no effect because all partitions are processed in parallel.",
-		"Set consumers.parallelPartitions=false.",
-	},
 	finding.OverloadNotSimulated: {
 		"In a time window that is not simulated, a consumer is overloaded, at {{percent .Value}}.",
 		"Use keyspread plan, which covers every window.",
@@ -550,25 +509,14 @@ var wordings = map[finding.Code]wording{
 		"no record has the {{.Name.Kind}} {{name .Name}};",
 		"correct its spelling, or remove it from the scenario",
 	},
-	scenario.KafkaIgnored: {
-		"The kafka section has no effect with consumers.model: fifo.",
-		"Remove it, or set consumers.model: kafka.",
-	},
 	scenario.PropertyIgnored: {
-		"Not simulated, and therefore ignored: {{.Subject}}.",
-		"If they affect timing, check the result with keyspread verify.",
-	},
-	scenario.OnlyPause: {
-		"consumers.changes[{{.Count}}] is a pause, because it ends within the session timeout.",
-		"For a crash and a restart, add restart: true.",
+		"Not simulated{{with .Other}} with consumers.model: {{.}}{{end}}, and therefore ignored: {{.Subject}}.",
+		"If they affect timing, {{if .Other}}set consumers.model: kafka{{else}}check the result with keyspread " +
+			"verify{{end}}.",
 	},
 	scenario.AssertionSkipped: {
 		`The assertion "{{.Subject}}" is not checked, because it matches no result.`,
 		"Check its strategy, and the values of --strategy and --sweep.",
-	},
-	scenario.NewHotKey: {
-		"The hot key {{name .Name}} is not an existing user, so it is added as a new key.",
-		"",
 	},
 	verify.LateProducer: {
 		"The producer sent {{percent .Value}} of the records late, by up to {{seconds .Duration}}, so the " +
