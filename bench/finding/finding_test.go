@@ -31,7 +31,7 @@ func TestResultsKeepFindingsInJSON(t *testing.T) {
 	list := []finding.Finding{
 		{Code: finding.WrongClient, Severity: finding.Blocker, Subject: "java"},
 		{Code: finding.UnknownName, Name: partition.KeyName("bot")},
-		{Code: finding.NoTimes, Severity: finding.Note},
+		{Code: finding.ShortTrace, Severity: finding.Note},
 	}
 	java, err := partition.Lookup("java")
 	assert.NilError(t, err)

@@ -13,8 +13,6 @@ const (
 	// UnevenBytes: the imbalance is Value in bytes, but only Limit in records. Partition has the most bytes, out
 	// of Partitions. If keys are known, the key Name has the most bytes, Count of Total.
 	UnevenBytes Code = "uneven-bytes"
-	// SampledBytes: the loads are bytes, and come from a sample of a topic's records.
-	SampledBytes Code = "sampled-bytes"
 
 	// AddsPartitions: a Kafka topic grows, so a consumer group can skip the first records of the new partitions.
 	// Subject is the library of the consumers.

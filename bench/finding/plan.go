@@ -18,31 +18,24 @@ const (
 	// UnknownSize means that a partition receives Value records/s of unknown size. Above Limit bytes each, they
 	// exceed the default throughput of a partition.
 	UnknownSize Code = "unknown-size"
-	// ShortBursts means that bursts shorter than the window of Duration raise the utilisation to Value.
-	ShortBursts Code = "short-bursts"
 	// SuspectKey means that the hot key Name, with the share Value of the traffic, is empty or is nearly all of the
 	// traffic. Subject, if set, is a remedy that needs no key.
 	SuspectKey Code = "suspect-key"
 	// SyntheticRouting means that the plan routes generated keys.
 	SyntheticRouting Code = "synthetic-routing"
-	// FewPartitions means that the plan has fewer partitions than the cluster has brokers.
-	FewPartitions Code = "few-partitions"
 	// PlanMovesKeys means that the share Value of the keys changes partition.
 	PlanMovesKeys Code = "plan-moves-keys"
 
-	// NoisyPlan means that Count records leave partition loads with a relative error of Value. Total would be enough.
+	// NoisyPlan means that a sample of Count records is too small. Total records would be enough, or all if Total is 0.
+	// As a warning, it has the relative error of the partition loads in Value. It is a blocker if the noise of a
+	// sampled scan may decide the answer. Subject is then "bytes" if the loads are bytes, which no sample can show.
 	NoisyPlan Code = "noisy-plan"
 	// ShortTrace means that the trace covers only Duration, which is at most one window.
 	ShortTrace Code = "short-trace"
-	// WideBuckets means that the traffic has only totals per Duration, which is longer than a window.
-	WideBuckets Code = "wide-buckets"
-	// NoTimes means that a plan for a trace is applied to traffic without usable times.
-	NoTimes Code = "no-times"
-	// HiddenBursts means that the traffic lists too few keys per time window to show every burst. Count, if set,
-	// is a limit that some window has reached.
+	// HiddenBursts means that the traffic lacks the exact time of some records. Duration, if set, is the step of its
+	// times. Total, if set, is the number of records, of which Count have no usable time. Otherwise the traffic lists
+	// only hot keys per time window, and Count, if set, is a limit that some window has reached.
 	HiddenBursts Code = "hidden-bursts"
-	// RoundedTimes means that a replayed trace has timestamps in steps of Duration.
-	RoundedTimes Code = "rounded-times"
 	// BacktestFailed means that the plan for the first half of a trace has a utilisation of Value in the second.
 	BacktestFailed Code = "backtest-failed"
 	// HotKeysChange means that keys are hot for only part of a trace, so the next could be larger than any in it.

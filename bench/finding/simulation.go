@@ -5,7 +5,8 @@ const (
 	// FallsBehind means that the busiest consumer ends the run with a backlog. Value is its capacity relative to
 	// normal.
 	FallsBehind Code = "falls-behind"
-	// TemporaryOverload means that a consumer is overloaded for a part of the run. Value is its peak utilisation.
+	// TemporaryOverload means that a consumer is overloaded for a part of the run. Value is its peak utilisation. In a
+	// plan, Duration is the time window that is too long to show the overload.
 	TemporaryOverload Code = "temporary-overload"
 	// KeyExceedsThread means that one key needs more than a thread on one partition, for all or a part of the run.
 	// Value is the utilisation of that thread.

@@ -35,9 +35,4 @@ const (
 	RelativeWeights Code = "relative-weights"
 	// PartialScan means that reading a topic ended early.
 	PartialScan Code = "partial-scan"
-	// UntimedRecords means that the times were ignored, because Count of Total records have none.
-	UntimedRecords Code = "untimed-records"
-	// SampleTooSmall means that noise in a sample of Count records may decide a plan. Total records would be enough,
-	// and Total is 0 if that is most of the topic.
-	SampleTooSmall Code = "sample-too-small"
 )

@@ -285,7 +285,8 @@ func (s *spreader) test(b *Balance, t totals) {
 func (s *spreader) conclude(b *Balance, t totals) {
 	// The error of a sample is known only in records. A few large records that it missed could change the bytes.
 	if b.Sampled() && b.By == Bytes {
-		b.Findings = append(b.Findings, finding.Finding{Code: finding.SampledBytes, Severity: finding.Blocker})
+		sampled := finding.Finding{Code: finding.NoisyPlan, Severity: finding.Blocker, Subject: "bytes"}
+		b.Findings = append(b.Findings, sampled)
 	}
 	if f, uneven := b.unevenBytes(t); uneven {
 		key := s.topKey(s.bulkiest[0], b.Partitions)

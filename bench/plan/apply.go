@@ -79,7 +79,9 @@ func (a *Advice) Apply(t *traffic.Traffic, topic partition.Topic) (*Load, error)
 		result.Start = p.startOf(p.worstWindow(alloc))
 		result.Window = time.Duration(p.width)
 	} else if a.Window != nil && !p.timed() {
-		result.Findings = append(result.Findings, finding.Finding{Code: finding.NoTimes})
+		records, _ := p.source.Keys.Total()
+		untimed := finding.Finding{Code: finding.HiddenBursts, Count: records, Total: records}
+		result.Findings = append(result.Findings, untimed)
 	}
 	return result, nil
 }

@@ -50,7 +50,8 @@ func TestApply(t *testing.T) {
 		load, err := a.Apply(c.later, java(t))
 		assert.NilError(t, err)
 		assert.Check(t, math.Abs(load.Utilisation-c.want) < 0.002 && load.Fits == (c.want < 0.8), "%s: %+v", name, load)
-		assert.Check(t, finding.Has(load.Findings, finding.NoTimes) == (name == "no times"), name)
+		f, _ := finding.Find(load.Findings, finding.HiddenBursts)
+		assert.Check(t, (f.Total > 0 && f.Count == f.Total) == (name == "no times"), name)
 	}
 }
 
@@ -177,12 +178,14 @@ func TestCoarseTimesHideBursts(t *testing.T) {
 		for rate, blocked := range map[float64]bool{0: true, 10: false} {
 			load, err := adviseTrace(t, plan.Demand{Rate: rate, ConsumerRate: 100}, 0, calm).Apply(coarse, java(t))
 			assert.NilError(t, err)
-			assert.Check(t, finding.Has(load.Findings, finding.WideBuckets), "%+v", load)
+			f, _ := finding.Find(load.Findings, finding.HiddenBursts)
+			assert.Check(t, f.Duration > 0, "%+v", load)
 			assert.Check(t, finding.Blocked(load.Findings) == blocked && load.Fits != blocked, "%+v", load)
 		}
 		_, _, doubts, err := plan.Bursts(coarse, java(t).Resized(4), nil, placement.Records)
 		assert.NilError(t, err)
-		assert.Check(t, finding.Has(doubts, finding.WideBuckets))
+		f, _ := finding.Find(doubts, finding.HiddenBursts)
+		assert.Check(t, f.Duration > 0, doubts)
 	}
 }
 

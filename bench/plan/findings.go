@@ -47,18 +47,15 @@ func (p *Planner) risks(r *remedy, plan *Proposal) (list []finding.Finding) {
 	burst, bursts := finding.Find(r.simulated.Findings, finding.TemporaryOverload)
 	if p.replays() && bursts &&
 		p.resolution() <= int64(time.Second) && p.width > int64(time.Second) {
-		add(finding.Finding{Code: finding.ShortBursts, Duration: time.Duration(p.width), Value: burst.Value})
+		burst.Duration = time.Duration(p.width)
+		add(burst)
 	}
 	// Records with the same rounded time arrive at once in a replay, and queue behind each other. That takes more than
 	// one row for each step. Half a second is a judgement of when the added wait is worth a warning.
 	const noticeableStep = time.Second / 2
 	step := p.resolution()
 	if p.replays() && float64(step)/p.speed() >= float64(noticeableStep) && len(p.rows) > int(p.length()/step) {
-		add(finding.Finding{Code: finding.RoundedTimes, Duration: time.Duration(step)})
-	}
-	// Each partition has one leader, so some brokers would lead none.
-	if d.Cluster != nil && a.partitions < len(d.Cluster.Brokers) {
-		add(finding.Finding{Code: finding.FewPartitions})
+		add(finding.Finding{Code: finding.HiddenBursts, Duration: time.Duration(step)})
 	}
 	if d.Partitions > 0 {
 		list = append(list, placement.GrowthFindings(p.source.Client, d.Consumer(), d.Partitions, a.partitions)...)
@@ -168,7 +165,7 @@ func (p *Planner) doubts() (list []finding.Finding) {
 		add(finding.Finding{Code: finding.ShortTrace, Duration: time.Duration(p.width)})
 	}
 	if bucket := time.Duration(p.bucket); bucket.Seconds() > cmp.Or(d.WindowSeconds, defaultWindow.Seconds()) {
-		add(finding.Finding{Code: finding.WideBuckets, Duration: bucket})
+		add(finding.Finding{Code: finding.HiddenBursts, Duration: bucket})
 	}
 	// A timeline shows a burst only for the keys that it lists. It lists no tenants, so it can hide their bursts too.
 	listsKeys := slices.ContainsFunc(p.rows, func(r traffic.Row) bool { return r.Key != otherKeys })
@@ -198,7 +195,7 @@ func (p *Planner) inputFindings(plan *Proposal) []finding.Finding {
 	weight, effectiveWeight := sampled.Count, sampled.Total
 	needed := weights.partitionRecords * int64(n) * effectiveWeight
 	if effectiveWeight > 1 && n != p.demand.Partitions && total < needed {
-		small := finding.Finding{Code: finding.SampleTooSmall, Severity: finding.Blocker, Count: total / weight}
+		small := finding.Finding{Code: finding.NoisyPlan, Severity: finding.Blocker, Count: total / weight}
 		// The suggested sample is twice the least, so that the next scan does not just miss it. If that is half of the
 		// topic or more, sampling saves little, and no size is suggested.
 		if size := 2 * needed / weight; size < total/2 {
@@ -208,7 +205,7 @@ func (p *Planner) inputFindings(plan *Proposal) []finding.Finding {
 	}
 	// A sample can miss a few large records that hold most of the bytes, and nothing in the sample would show that.
 	if isSample && p.by == placement.Bytes {
-		list = append(list, finding.Finding{Code: finding.SampledBytes, Severity: finding.Blocker})
+		list = append(list, finding.Finding{Code: finding.NoisyPlan, Severity: finding.Blocker, Subject: "bytes"})
 	}
 	return list
 }

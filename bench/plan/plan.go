@@ -96,7 +96,7 @@ func newSource(t *traffic.Traffic, topic partition.Topic) (s source, unusable st
 		unusable = "a sampled scan has no peak rate"
 	case untimed > total/negligibleOneIn && untimed < total:
 		unusable = fmt.Sprintf("%d of %d records have no time", untimed, total)
-		f := finding.Finding{Code: finding.UntimedRecords, Count: untimed, Total: total}
+		f := finding.Finding{Code: finding.HiddenBursts, Count: untimed, Total: total}
 		s.Findings = append(slices.Clone(s.Findings), f)
 	default:
 		return s, "", nil

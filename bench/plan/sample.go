@@ -196,7 +196,7 @@ func (s sample) hiddenPeak(window int64) (_ finding.Finding, hidden bool) {
 	} else if s.timed() {
 		step = s.coarseness(window)
 	}
-	return finding.Finding{Code: finding.WideBuckets, Duration: time.Duration(step)}, step > 0
+	return finding.Finding{Code: finding.HiddenBursts, Duration: time.Duration(step)}, step > 0
 }
 
 // aggregated reports whether some row is not exactly one record. Such rows have no arrival times to replay.

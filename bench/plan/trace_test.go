@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"slices"
 	"testing"
 	"time"
 
@@ -139,8 +140,7 @@ func TestTimelineLimits(t *testing.T) {
 	capped := func(records [][2]int) bool {
 		a, err := adviseTimeline(t, records)
 		assert.NilError(t, err)
-		f, _ := finding.Find(a.Findings, finding.HiddenBursts)
-		return f.Count == 16
+		return slices.Contains(a.Findings, finding.Finding{Code: finding.HiddenBursts, Count: 16})
 	}
 	assert.Assert(t, !capped(steady) && capped(append(job, steady...)))
 

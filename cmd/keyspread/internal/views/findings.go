@@ -91,7 +91,9 @@ var flagName = regexp.MustCompile(`\s--?[a-zA-Z]`)
 func findingsWithoutFlags(list []finding.Finding) []reports.Finding {
 	worded := Findings(list)
 	for i, f := range finding.Merge(list) {
-		if w := wordings[f.Code]; flagName.MatchString(w.remedy) {
+		// One wording can need a flag for some details, and none for others.
+		w := wordings[f.Code]
+		if flagName.MatchString(w.remedy) && flagName.MatchString(wording{remedy: w.remedy}.of(f)) {
 			worded[i].Text = wording{risk: w.risk}.of(f)
 		}
 	}

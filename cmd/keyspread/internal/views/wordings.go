@@ -105,14 +105,6 @@ var wordings = map[finding.Code]wording{
 		"The scan ended early, so its counts and balance do not represent the topic.",
 		"Scan again. For a shorter scan, use --since 1h or --sample 1%.",
 	},
-	finding.UntimedRecords: {
-		"The times are ignored, because {{number .Count}} of {{number .Total}} records have none. Bursts can be missed.",
-		"To include bursts, use an input in which every record has a time.",
-	},
-	finding.SampleTooSmall: {
-		`A sample of about {{plural .Count "record"}} is too small for this plan. Its noise looks like skew.`,
-		"Scan {{if .Total}}with --sample {{.Total}}{{else}}without --sample{{end}}.",
-	},
 	profile.UnscannedPartitions: {
 		"The scan covers only {{.Count}} of {{.Partitions}} partitions, so it says nothing about the topic's balance.",
 		"Scan the others, and combine the profiles with keyspread merge.",
@@ -388,10 +380,6 @@ var wordings = map[finding.Code]wording{
 			"broker can be overloaded although the records fit.",
 		"Use spread with --by bytes to see the keys, and plan with rates in MB/s.",
 	},
-	finding.SampledBytes: {
-		"A sample cannot show the balance in bytes. It can miss a few large records that hold most of them.",
-		"Scan without --sample, and shorten the period with --since.",
-	},
 	finding.AddsPartitions: {
 		"{{with library .Subject}}Adding partitions can " +
 			"{{if .StartsAtLatest}}lose records. With {{.Latest}} ({{.Title}}'s default), a group skips" +
@@ -446,8 +434,9 @@ var wordings = map[finding.Code]wording{
 		"Spread its load, or process records faster.",
 	},
 	finding.TemporaryOverload: {
-		"A consumer is temporarily overloaded, at {{percent .Value}}.",
-		"Check that the latency is acceptable.",
+		"{{if .Duration}}Bursts shorter than {{seconds .Duration}} load a consumer to{{else}}A consumer is " +
+			"temporarily overloaded, at{{end}} {{percent .Value}}.",
+		"{{if .Duration}}To plan for them, use --peak 1s{{else}}Check that the latency is acceptable{{end}}.",
 	},
 	finding.KeyExceedsThread: {
 		"The busiest key needs {{percent .Value}} of one thread, so more threads cannot help it.",
@@ -573,10 +562,6 @@ var wordings = map[finding.Code]wording{
 			"{{bytes .Limit}}, that is over the 10 MB/s that a partition typically sustains.",
 		"Give their size, as in --record-size 1kB.",
 	},
-	finding.ShortBursts: {
-		"Bursts shorter than {{seconds .Duration}} load a consumer to {{percent .Value}}.",
-		"To plan for them, use --peak 1s.",
-	},
 	finding.SuspectKey: {
 		"{{if .Name.Reveal}}Key {{name .Name}}{{else}}The empty key{{end}} has {{percent .Value}} of the traffic, " +
 			"which is probably a mistake{{if not .Name.Reveal}}: an empty key is not null{{end}}.",
@@ -588,39 +573,28 @@ var wordings = map[finding.Code]wording{
 		"The keys are synthetic, so the routing does not apply to a real topic.",
 		"Plan with real keys before you deploy it.",
 	},
-	finding.FewPartitions: {
-		"There are fewer partitions than brokers, so some brokers lead none.",
-		"To limit the load of each, set --partition-rate.",
-	},
 	finding.PlanMovesKeys: {
 		"The change moves {{percent .Value}} of the keys, which can reorder their records and affects compaction and joins.",
 		"Follow the steps in order. If the topic is compacted or joined, add --compacted or --joined.",
 	},
 	finding.NoisyPlan: {
-		"The sample of {{plural .Count \"record\"}} is too small: partition loads are uncertain by up to " +
-			"{{percent .Value}}. Another sample may give another answer.",
-		"Use about {{number .Total}} records.",
+		"{{if .Subject}}A sample can miss a few large records that hold most of the bytes{{else}}The sample of " +
+			`{{plural .Count "record"}} is too small{{end}}{{with .Value}}: partition loads are uncertain by up to ` +
+			"{{percent .}}{{end}}. Another sample may give another answer.",
+		"{{if ne .Severity 1}}Use about {{number .Total}} records{{else if .Total}}Scan with --sample " +
+			"{{.Total}}{{else}}Scan without --sample{{if .Subject}}, and shorten the period with " +
+			"--since{{end}}{{end}}.",
 	},
 	finding.ShortTrace: {
 		"The trace covers only {{seconds .Duration}}, so it may miss the peak.", "Use a longer one, or plan with --rate.",
 	},
-	finding.WideBuckets: {
-		"The input has only totals per {{seconds .Duration}}, so it hides shorter peaks and bursts.",
-		"To see them, use the exact time of each record, or read a shorter period that has no stray timestamps.",
-	},
-	finding.NoTimes: {
-		"The plan is for the worst time window, but this input has no usable times. A burst or a higher rate in it " +
-			"would go unnoticed.",
-		"Check the topic itself, or a file with the time of each record.",
-	},
 	finding.HiddenBursts: {
-		"The input lists {{if .Count}}at most {{.Count}}{{else}}only the{{end}} hot keys per time window. It hides " +
-			"bursts that involve many keys, so the peak utilisation may be too low.",
-		"Use the topic itself, or a file with the time of each record.",
-	},
-	finding.RoundedTimes: {
-		"The timestamps are rounded to {{duration .Duration}}, so the replay overstates the latency.",
-		"Export finer timestamps if latency matters.",
+		"The input {{if .Duration}}has times only in steps of {{seconds .Duration}}{{else if .Total}}has no " +
+			"usable time for {{share .Count .Total}} of its records{{else}}lists {{with .Count}}at most " +
+			"{{.}}{{else}}only the{{end}} hot keys per time window{{end}}, so it can hide bursts. The real peak and " +
+			"latency may differ.",
+		"Use the topic itself, or a file with the exact time of each record{{if .Duration}}. If a few " +
+			"timestamps are far off, read a shorter period{{end}}.",
 	},
 	finding.BacktestFailed: {
 		"This remedy failed its back-test: sized on the first half of the input, it reaches {{percent " +
