@@ -2,12 +2,12 @@ package finding
 
 // The findings of package placement.
 const (
-	// KeysIgnored: client Subject does not place records by key, but by the rule Other.
+	// KeysIgnored means that client Subject does not place records by key, but by the rule Other. Count is the number
+	// of keys, if that applies only to some.
 	KeysIgnored Code = "keys-ignored"
-	// UnhashedRecords: Count of Total records have no fixed partition, and are left out.
+	// UnhashedRecords means that Count of Total records have no fixed partition, and are left out. Subject is the
+	// client, if it rejects their keys.
 	UnhashedRecords Code = "unhashed-records"
-	// RejectedKeys: client Subject rejects the keys of Count records, which are left out.
-	RejectedKeys Code = "rejected-keys"
 	// WeakHash: the client's hash gives short numbered keys the imbalance Value on Partitions partitions.
 	WeakHash Code = "weak-hash"
 	// UnevenBytes: the imbalance is Value in bytes, but only Limit in records. Partition has the most bytes, out
@@ -21,6 +21,4 @@ const (
 	NeedsNewTopic Code = "needs-new-topic"
 	// ClientCaveat: the preset Subject has caveats; see partition.Client.
 	ClientCaveat Code = "client-caveat"
-	// KeyGroupsChange: the new parallelism gives a Flink job another default number of key groups.
-	KeyGroupsChange Code = "key-groups-change"
 )

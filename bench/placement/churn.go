@@ -355,8 +355,6 @@ func (c *churner) findingsOf(change partition.Change, placed int64) []finding.Fi
 		found = append(found, finding.Finding{Code: finding.NeedsNewTopic, Subject: from.System, Other: to.System})
 	case m < n && hasTopics(to):
 		found = append(found, finding.Finding{Code: finding.NeedsNewTopic, Subject: to.System})
-	case to.System == "Flink" && partition.FlinkKeyGroups(n) != partition.FlinkKeyGroups(m):
-		found = append(found, finding.Finding{Code: finding.KeyGroupsChange})
 	default:
 		found = GrowthFindings(from, c.Consumer, n, m)
 	}

@@ -147,15 +147,17 @@ func (s *spreader) undecidedFindings() (found []finding.Finding) {
 	if client.IgnoresKey() {
 		return []finding.Finding{keysIgnored(client)}
 	}
+	total, _ := s.keys.Total()
 	var unhashed int64
 	for _, u := range s.undecided {
 		if u.Rule == partition.Refused.String() {
-			found = append(found, finding.Finding{Code: finding.RejectedKeys, Subject: client.Name, Count: u.Records})
+			f := finding.Finding{Code: finding.UnhashedRecords, Subject: client.Name, Count: u.Records, Total: total}
+			found = append(found, f)
 		} else {
 			unhashed += u.Records
 		}
 	}
-	if total, _ := s.keys.Total(); unhashed > 0 {
+	if unhashed > 0 {
 		found = append(found, finding.Finding{Code: finding.UnhashedRecords, Count: unhashed, Total: total})
 	}
 	return found

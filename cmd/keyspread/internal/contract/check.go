@@ -116,8 +116,7 @@ func (k *checker) spreadOn(n int) *placement.Balance {
 
 // spreadCodes are the findings of a balance that a verdict repeats. For the others, see sampleFindings.
 var spreadCodes = []finding.Code{
-	finding.KeysIgnored, finding.UnhashedRecords, finding.RejectedKeys, finding.WeakHash, finding.UnevenBytes,
-	finding.NoisyPlan,
+	finding.KeysIgnored, finding.UnhashedRecords, finding.WeakHash, finding.UnevenBytes, finding.NoisyPlan,
 }
 
 func (k *checker) check(sampled bool) *Verdict {

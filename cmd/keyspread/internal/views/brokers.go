@@ -11,11 +11,8 @@ import (
 	"github.com/keyspread/keyspread/reports"
 )
 
-// Findings about a cluster. Both set Count to a number of partitions.
-const (
-	offlinePartitions finding.Code = "offline-partitions"
-	underReplicated   finding.Code = "under-replicated-partitions"
-)
+// degradedCluster: Count partitions are in the state Subject, which is "offline" or "under-replicated".
+const degradedCluster finding.Code = "degraded-cluster"
 
 // leaderBalance shows a layout whose partition loads are unknown.
 func leaderBalance(s *SpreadResults) *reports.Document {
@@ -68,11 +65,13 @@ func addBrokers(d *reports.Document, r *cluster.Report) {
 		d.Note("The placement of %s on brokers is assumed, because Kafka randomises it.",
 			units.Plural(r.Assumed, "partition"))
 	}
-	if r.Offline > 0 {
-		d.Findings = append(d.Findings, Findings([]finding.Finding{{Code: offlinePartitions, Count: int64(r.Offline)}})...)
-	}
-	if n := int64(r.UnderReplicated); n > 0 {
-		d.Findings = append(d.Findings, Findings([]finding.Finding{{Code: underReplicated, Count: n}})...)
+	for _, f := range []finding.Finding{
+		{Code: degradedCluster, Subject: "offline", Count: int64(r.Offline)},
+		{Code: degradedCluster, Subject: "under-replicated", Count: int64(r.UnderReplicated)},
+	} {
+		if f.Count > 0 {
+			d.Findings = append(d.Findings, Findings([]finding.Finding{f})...)
+		}
 	}
 	if r.Brokers[0].LeaderShare > 0 {
 		d.Explain("Leader load is the share of the topic's load in the partitions that a broker leads.")

@@ -15,17 +15,15 @@ import (
 
 // The findings of a detection. Package detect is below package finding, so they are made here.
 const (
-	// unexplainedPairs: no writer predicts Count of Total key-partition pairs.
+	// unexplainedPairs means that no writer predicts Count of Total key-partition pairs. If Subject is set instead, the
+	// producer hashes like that client, but treats negative hashes differently.
 	unexplainedPairs finding.Code = "unexplained-pairs"
-	// wrongPartitionCount: the sample rules out the given count Partitions.
+	// wrongPartitionCount means that the sample rules out the given count Partitions, or that Count pairs are beyond
+	// the given count, and were ignored.
 	wrongPartitionCount finding.Code = "wrong-partition-count"
-	// outlyingPairs: Count pairs are beyond the given partition count, and were ignored.
-	outlyingPairs finding.Code = "outlying-pairs"
 	// tiedClients: Subject and Other agree on the sample. If Partitions is set, they agree on all keys, and differ
 	// with that count.
 	tiedClients finding.Code = "tied-clients"
-	// otherSignRule: the producer hashes like client Subject, but treats negative hashes differently.
-	otherSignRule finding.Code = "other-sign-rule"
 )
 
 // Detect shows which clients explain the observed partitions of keys.
@@ -154,7 +152,7 @@ func detectionFindings(r detect.Detection) (found []finding.Finding) {
 		found = append(found, finding.Finding{Code: wrongPartitionCount, Partitions: n})
 	}
 	if r.Outliers > 0 {
-		found = append(found, finding.Finding{Code: outlyingPairs, Count: int64(r.Outliers)})
+		found = append(found, finding.Finding{Code: wrongPartitionCount, Count: int64(r.Outliers)})
 	}
 	if r.Unexplained > r.Outliers && (r.Outcome == detect.OneWriter || r.Outcome == detect.SeveralWriters) {
 		found = append(found, finding.Finding{Code: unexplainedPairs, Count: int64(r.Unexplained), Total: int64(r.Pairs)})
@@ -170,7 +168,7 @@ func detectionFindings(r detect.Detection) (found []finding.Finding) {
 				finding.Finding{Code: tiedClients, Subject: hypothesis(w.Score), Other: hypothesis(w.Rivals[0])})
 		}
 		if w.OtherSignRule {
-			found = append(found, finding.Finding{Code: otherSignRule, Subject: client})
+			found = append(found, finding.Finding{Code: unexplainedPairs, Subject: client})
 		}
 	}
 	return found

@@ -107,13 +107,10 @@ func (m *Mapper) Agreement() (notes []string) {
 	return notes
 }
 
-// UnplacedKeys: client Subject gives Count keys no fixed partition, for the reason Other.
-const UnplacedKeys finding.Code = "unplaced-keys"
-
 // Findings returns the clients' caveats, and the keys so far that have no fixed partition.
 func (m *Mapper) Findings() (found []finding.Finding) {
 	for cause, n := range m.unplaced {
-		found = append(found, finding.Finding{Code: UnplacedKeys, Subject: cause[0], Other: cause[1], Count: n})
+		found = append(found, finding.Finding{Code: finding.KeysIgnored, Subject: cause[0], Other: cause[1], Count: n})
 	}
 	slices.SortFunc(found, func(a, b finding.Finding) int {
 		return cmp.Or(cmp.Compare(a.Subject, b.Subject), cmp.Compare(a.Other, b.Other))

@@ -64,8 +64,7 @@ func rebuildAdvice(d *reports.Document, s *rebuild.Scenario, r *rebuild.Result) 
 	case r.Advice.Use == rebuild.EventSourcing:
 		d.Note("CDC would be enough with: %s.", missing)
 	default:
-		d.Note("CDC needs: %s.", missing)
-		d.Findings = Findings([]finding.Finding{{Code: rebuild.CDCFallsShort}})
+		d.Summarize("CDC does not meet the requirements yet. It needs: %s.", missing)
 	}
 }
 

@@ -340,12 +340,8 @@ var wordings = map[finding.Code]wording{
 	},
 
 	// Placement.
-	offlinePartitions: {
-		`The input has {{plural .Count "offline partition"}}, whose load no broker carries.`,
-		"Restore the brokers, and describe the topics again.",
-	},
-	underReplicated: {
-		`The input has {{plural .Count "under-replicated partition"}}, so the loads of the brokers will change.`,
+	degradedCluster: {
+		`The input has {{plural .Count (print .Subject " partition")}}, so the loads of the brokers will change.`,
 		"Describe the topics again when all replicas are in sync.",
 	},
 	UnusedLag: {
@@ -353,22 +349,17 @@ var wordings = map[finding.Code]wording{
 			"{{number .Count}} on partition {{.Partition}}. This result does not show it.",
 		"To analyse it, run {{.Other}}",
 	},
-	UnplacedKeys: {
-		`{{.Subject}} has no fixed partition for {{plural .Count "key"}} ({{.Other}}).`,
-		"If their records must stay in order, choose another key or client.",
-	},
 	finding.KeysIgnored: {
-		"Client {{.Subject}} ignores keys ({{.Other}}), so the records of a key do not stay in order.",
-		`If they must, choose a partitioner that hashes the key; see "keyspread map --clients".`,
+		`Client {{.Subject}} {{with .Count}}has no fixed partition for {{plural . "key"}}{{else}}ignores ` +
+			"keys{{end}} ({{.Other}}), so the records of a key do not stay in order.",
+		"If they must, choose {{if .Count}}another key or client{{else}}a partitioner that hashes the key; see " +
+			`"keyspread map --clients"{{end}}.`,
 	},
 	finding.UnhashedRecords: {
-		`The result leaves out {{plural .Count "record"}} ({{share .Count .Total}}) without a fixed partition, ` +
-			"such as those with a null key. They add to the load, and have no order.",
-		"If they need one, give them a key.",
-	},
-	finding.RejectedKeys: {
-		`Client {{.Subject}} rejects the keys of {{plural .Count "record"}}, which the result leaves out.`,
-		"Check the client and the key encoding.",
+		`The result leaves out {{plural .Count "record"}} ({{share .Count .Total}}) {{with .Subject}}whose keys ` +
+			"client {{.}} rejects.{{else}}without a fixed partition, such as those with a null key. They add to the " +
+			"load, and have no order.{{end}}",
+		"{{if .Subject}}Check the client and the key encoding{{else}}If they need one, give them a key{{end}}.",
 	},
 	finding.WeakHash: {
 		"Java's hashCode spreads short numbered keys unevenly over {{.Partitions}} partitions " +
@@ -399,32 +390,22 @@ var wordings = map[finding.Code]wording{
 		"{{.Subject}}: {{caveats .Subject}}",
 		"Confirm the partitioner on real records with map --detect.",
 	},
-	finding.KeyGroupsChange: {
-		"Flink's default number of key groups changes. A job that is restored from a savepoint keeps its number, " +
-			"so fewer keys move.",
-		"Set the maximum parallelism explicitly.",
-	},
 	unexplainedPairs: {
-		"{{number .Count}} of {{plural .Total \"key-partition pair\"}} match no detected client.",
-		"Look for another producer, or for one that sets the partition itself.",
+		"{{with .Subject}}Only keys with non-negative hashes match {{.}}{{else}}{{number .Count}} of " +
+			`{{plural .Total "key-partition pair"}} match no detected client{{end}}.`,
+		"Look for another producer, or for one that sets the partition itself{{if .Subject}}, perhaps with " +
+			"abs(){{end}}.",
 	},
 	wrongPartitionCount: {
-		"These records were not written for {{plural .Partitions \"partition\"}}.",
-		"Check the count, and whether partitions were added since.",
-	},
-	outlyingPairs: {
-		"Ignored {{plural .Count \"key-partition pair\"}} beyond the given partition count.",
-		"If the topic has more partitions, run this without -p.",
+		`{{with .Count}}Ignored {{plural . "key-partition pair"}} beyond the given partition count{{else}}These ` +
+			`records were not written for {{plural .Partitions "partition"}}{{end}}.`,
+		"Check whether partitions were added, or run this without -p.",
 	},
 	tiedClients: {
 		"{{.Subject}} and {{.Other}} agree on " +
 			"{{if .Partitions}}every key, but would differ with {{.Partitions}} partitions{{else}}these keys{{end}}.",
 		"{{if .Partitions}}Find out which one the producer uses before you add partitions." +
 			"{{else}}Use a larger sample to tell them apart.{{end}}",
-	},
-	otherSignRule: {
-		"Only keys with non-negative hashes match {{.Subject}}.",
-		"Check how the producer removes the sign of the hash; it may use abs().",
 	},
 
 	// Simulations.
@@ -724,10 +705,6 @@ var wordings = map[finding.Code]wording{
 	dedupsize.SharedField: {
 		"The key is unsafe, because a second effect for the same {{.Subject}} would be skipped.",
 		"Use a unique business ID.",
-	},
-	rebuild.CDCFallsShort: {
-		"CDC does not meet the requirements yet.",
-		"Add what it needs before you rely on it.",
 	},
 	rebuild.NeverCatchesUp: {
 		"With live traffic of {{rate .Value}}, the busiest partition never catches up.",
