@@ -33,6 +33,7 @@ const (
 	// RelativeWeights means that the counts are rates or shares on an arbitrary scale, so that they give no rate.
 	// Subject is the input. It is a blocker if percentages add up to only Value, of which the largest row has Limit.
 	RelativeWeights Code = "relative-weights"
-	// PartialScan means that reading a topic ended early.
+	// PartialScan means that only a part of a topic was read: Count of its Partitions, or all but Count offsets between
+	// merged scans. Without any details, the scan ended early.
 	PartialScan Code = "partial-scan"
 )

@@ -89,8 +89,9 @@ func newSource(t *traffic.Traffic, topic partition.Topic) (s source, unusable st
 			untimed -= records
 		}
 	}
+	endedEarly := func(f finding.Finding) bool { return f.Code == finding.PartialScan && f.Count == 0 }
 	switch {
-	case finding.Has(s.Findings, finding.PartialScan): // Its last windows have only some partitions.
+	case slices.ContainsFunc(s.Findings, endedEarly): // Its last windows have only some partitions.
 		unusable = "a partial scan has no peak rate"
 	case finding.Has(s.Findings, finding.SampledRecords):
 		unusable = "a sampled scan has no peak rate"

@@ -136,7 +136,7 @@ func TestSparkAgreesWithScan(t *testing.T) {
 		assert.DeepEqual(t, got.Producer, want.Producer)
 		findings := got.Sources[0].Scan.Findings // Spark cannot tell aborted records from transaction markers.
 		assert.Equal(t, len(findings), 1)
-		assert.Equal(t, fmt.Sprint(findings[0].Severity, ": ", findings[0].Code), "warning: offset-gaps")
+		assert.Equal(t, fmt.Sprint(findings[0].Severity, ": ", findings[0].Code), "warning: compacted-records")
 		until := got.Sources[0].Scan.Until // the start of the job, which is after that of the scan
 		assert.Assert(t, !until.Before(want.Sources[0].Scan.Until) && until.Before(time.Now()), until)
 		want.Sources[0].Scan.Until = until

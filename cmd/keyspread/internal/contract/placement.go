@@ -80,7 +80,7 @@ func (c *Contract) FollowedBy(in *input.Input) bool {
 }
 
 // hashingCodes are the findings that compare the partitions of an input with plain hashing.
-var hashingCodes = []finding.Code{finding.Unexplained, input.SplitKeys, input.StrayRecords, input.TopicGrew}
+var hashingCodes = []finding.Code{finding.Unexplained, input.SplitKeys, input.TopicGrew}
 
 // WithoutHashingFindings returns a list without the findings that [Contract.FollowedBy] replaces.
 func WithoutHashingFindings(list []finding.Finding) []finding.Finding {

@@ -52,10 +52,9 @@ type batch struct {
 
 // rowFacts holds what is known about rows and does not depend on their order.
 type rowFacts struct {
-	blank      int // skipped blank lines that could be empty keys
-	noBytes    int // rows without a size
-	noKey      int // JSON objects without a key
-	quotedNull int // keys that are a quoted null marker
+	blank   int // skipped blank lines that could be empty keys
+	noBytes int // rows without a size
+	noKey   int // JSON objects without a key
 
 	rounded int64 // records whose key a spreadsheet has rounded
 
@@ -70,7 +69,6 @@ func (t *rowFacts) merge(other *rowFacts) {
 	t.noBytes += other.noBytes
 	t.rounded += other.rounded
 	t.noKey += other.noKey
-	t.quotedNull += other.quotedNull
 	t.integers = t.integers || other.integers
 	t.strings = t.strings || other.strings
 	t.severalTopics = t.severalTopics || other.severalTopics

@@ -345,7 +345,7 @@ func (in *collector) observed(loads []traffic.Load) *traffic.Observed {
 // addWarnings reports the irregular rows that were counted while reading.
 func (in *collector) addWarnings() {
 	if in.severalTopics {
-		in.warn(finding.Finding{Code: SeveralTopics, Severity: finding.Blocker})
+		in.warn(finding.Finding{Code: MixedExports, Severity: finding.Blocker})
 	}
 	if in.skipped > 0 {
 		f := finding.Finding{Code: SkippedLines, Count: int64(in.skipped)}
@@ -362,8 +362,7 @@ func (in *collector) addWarnings() {
 		}
 		in.warn(f)
 	}
-	in.warnOfRows(BlankLines, in.blank, "")
-	in.warnOfRows(QuotedNull, in.quotedNull, "")
+	in.warnOfRows(UncountedLines, in.blank, "blank")
 	in.warnOfRows(MissingValues, in.noBytes, "size")
 	in.warnOfRows(MissingValues, in.noPartition, "partition")
 }

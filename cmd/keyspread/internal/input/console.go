@@ -156,7 +156,7 @@ func readConsole(src *source, in *collector) error {
 		}
 		return true, r.setPartition(line, l.partition)
 	})
-	in.warnOfRows(MultiLineValues, continued, "")
+	in.warnOfRows(UncountedLines, continued, "unlabelled")
 	return err
 }
 

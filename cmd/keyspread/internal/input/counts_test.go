@@ -8,6 +8,7 @@ import (
 	"gotest.tools/v3/assert"
 
 	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/profile"
 	"github.com/keyspread/keyspread/partition"
 )
 
@@ -101,7 +102,7 @@ func TestOffsetsOfAnExport(t *testing.T) {
 			if strings.HasPrefix(format, "%[3]s") {
 				text = "key,partition,offset\n" + text
 			}
-			assert.Check(t, severityOf(t, MissingOffsets, text, Options{}) == want, "%s, steps %v: want %s", format, steps, want)
+			assert.Check(t, severityOf(t, profile.Compacted, text, Options{}) == want, "%s, steps %v: want %s", format, steps, want)
 		}
 	}
 }
@@ -128,25 +129,26 @@ func TestIncompleteExports(t *testing.T) {
 		"round robin":        {export(equal, func(p, i int) (int, int) { return 1000*p + i, i }), ""},
 		"transactional hot key": {
 			export([4]int{1000, 190, 210, 205}, func(p, i int) (int, int) { return i + first(p)*i*4/5, i }),
-			"warning: missing-offsets",
+			"warning: compacted-records",
 		},
 		"hidden hot key": {
-			export(uneven, func(p, i int) (int, int) { return i + first(p)*i*4/5, i }), "blocker: missing-offsets",
+			export(uneven, func(p, i int) (int, int) { return i + first(p)*i*4/5, i }), "blocker: compacted-records",
 		},
 		"sample":             {export(uneven, func(_, i int) (int, int) { return 10 * i, i }), "note: sparse-records"},
 		"first records":      {export(equal, func(p, i int) (int, int) { return i, i * (1 + p) }), "blocker: capped-partitions"},
 		"last records":       {export(equal, func(p, i int) (int, int) { return 1000*p + i, 0 }), "blocker: capped-partitions"},
-		"twice":              {complete + complete, "blocker: repeated-offsets"},
-		"twice with markers": {markers + markers, "blocker: repeated-offsets"},
+		"twice":              {complete + complete, "blocker: mixed-exports"},
+		"twice with markers": {markers + markers, "blocker: mixed-exports"},
 	} {
 		in, err := Load(strings.NewReader("key,partition,offset,time\n"+row.rows), "x", Options{Times: Buckets})
 		assert.NilError(t, err)
 		var found []string
 		for _, f := range in.Findings {
 			found = append(found, brief(f)[0].Error())
+			assert.Check(t, f.Count > 0, name)
 		}
 		assert.Check(t, strings.Join(found, ", ") == row.want, "%s: %v", name, found)
 	}
 	late := "topic,key\n" + strings.Repeat("orders,a\n", sampleSize/8) + "payments,a\n"
-	assert.Equal(t, severityOf(t, SeveralTopics, late, Options{}), "blocker")
+	assert.Equal(t, severityOf(t, MixedExports, late, Options{}), "blocker")
 }

@@ -357,9 +357,6 @@ func (d *tableReader) setRow(b *batch, r *row, record *csvRecord) *ReadError {
 func (d *tableReader) setField(b *batch, r *row, role role, record *csvRecord, column int) *ReadError {
 	text, quoted := record.field(column)
 	null := string(text) == nullText || d.in.isNull(text)
-	if null && quoted && role == keyRole {
-		b.quotedNull++
-	}
 	return b.setField(r, role, text, null && !quoted)
 }
 

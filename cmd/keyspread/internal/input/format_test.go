@@ -189,10 +189,10 @@ func TestFormatWarnings(t *testing.T) {
 			"missing-values 1 size",
 		}},
 		{"rpk", Options{}, rpkOutput, 2, []string{"missing-values 1 key"}},
-		{"topics", Options{}, `{"topic":"t","partition":3,"offset":1,"ts":1,"key":"a"}{"topic":"u","partition":3,"offset":1,"ts":1,"key":"a"}`, 2, []string{"several-topics 0"}},
+		{"topics", Options{}, `{"topic":"t","partition":3,"offset":1,"ts":1,"key":"a"}{"topic":"u","partition":3,"offset":1,"ts":1,"key":"a"}`, 2, []string{"mixed-exports 0"}},
 		{"kcat", Options{Format: KcatPK}, "3 \n3 a\n", 2, []string{"maybe-null 1 ''"}},
 		{"kcat, marker", Options{Format: KcatPK, HasNullMarker: true}, "3 \n3 a\n", 2, nil},
-		{"console", Options{}, "Partition:3\ta\tb\nc\n", 1, []string{"multi-line-values 1"}},
+		{"console", Options{}, "Partition:3\ta\tb\nc\n", 1, []string{"uncounted-lines 1 unlabelled"}},
 	} {
 		t.Run(test.label, func(t *testing.T) {
 			for mode, r := range map[string]io.Reader{

@@ -38,7 +38,7 @@ func TestAmbiguousKeysGetAWarning(t *testing.T) {
 		"a:x\nb:y\nc:z\n":        "--input-format kcat-key:",
 		"a\nNULL\n":              "maybe-null 1 NULL",
 		"a\n\n":                  "maybe-null 1 ''",
-		"topic,key\nt,a\nu,a\n":  "several-topics",
+		"topic,key\nt,a\nu,a\n":  "mixed-exports",
 		"a\nnull\n":              "maybe-null 1 null",
 		"     90 0\n     10 1\n": "keys-like-partitions",
 		"time, key\n1, a\n":      "decorated-keys 0 spaces",

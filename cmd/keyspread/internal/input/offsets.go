@@ -6,18 +6,11 @@ import (
 	"slices"
 
 	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/profile"
 )
 
-// Findings about the offsets of an export.
-const (
-	// MissingOffsets means that the offsets give the imbalance Value, and the records only Limit. The export has Count
-	// records from a range of Total offsets of Partition.
-	MissingOffsets finding.Code = "missing-offsets"
-	// RepeatedOffsets means that at least Count of Total records have the partition and offset of another one.
-	RepeatedOffsets finding.Code = "repeated-offsets"
-	// CappedPartitions means that Partitions have exactly Count records each, although their traffic differs.
-	CappedPartitions finding.Code = "capped-partitions"
-)
+// CappedPartitions means that Partitions of an export have exactly Count records each, although their traffic differs.
+const CappedPartitions finding.Code = "capped-partitions"
 
 const offsetColumn = "offset"
 
@@ -93,7 +86,7 @@ func (o offsetRanges) findings() (list []finding.Finding) {
 	}
 	const few = 10
 	if repeats > max(few, records/100) {
-		return []finding.Finding{{Code: RepeatedOffsets, Severity: finding.Blocker, Count: repeats, Total: records}}
+		return []finding.Finding{{Code: MixedExports, Severity: finding.Blocker, Count: repeats, Total: records}}
 	}
 	if f, found := o.disagreement(); found {
 		list = append(list, f)
@@ -131,7 +124,7 @@ func (o offsetRanges) capped() (_ finding.Finding, found bool) {
 // disagreement reports whether the offsets are more uneven than the records, as they are if compaction has
 // hidden a hot key. Gaps alone prove nothing, because an export lacks transaction markers and may be a sample.
 func (o offsetRanges) disagreement() (_ finding.Finding, found bool) {
-	f := finding.Finding{Code: MissingOffsets}
+	f := finding.Finding{Code: profile.Compacted}
 	var offsets, records, mostRecords float64
 	for p, r := range o {
 		if r.records == 0 {
@@ -143,7 +136,7 @@ func (o offsetRanges) disagreement() (_ finding.Finding, found bool) {
 		mostRecords = max(mostRecords, float64(r.records))
 		if length > f.Total {
 			f.Partition = p
-			f.Count, f.Total = r.records, length
+			f.Count, f.Total = length-r.records, length
 		}
 	}
 	f.Value = float64(f.Total) * float64(len(o)) / offsets
@@ -155,7 +148,7 @@ func (o offsetRanges) disagreement() (_ finding.Finding, found bool) {
 	if records <= minRecords*float64(len(o)) || f.Value <= tolerance*f.Limit {
 		return finding.Finding{}, false
 	}
-	if float64(f.Total) > o.used().explicable(float64(f.Count)) {
+	if float64(f.Total) > o.used().explicable(float64(o[f.Partition].records)) {
 		f.Severity = finding.Blocker
 	}
 	return f, true

@@ -301,7 +301,6 @@ func TestSummary(t *testing.T) {
 		Rows: 5, Skipped: 1,
 		Warnings: []string{
 			`o.csv:6:3: count: not a whole number of records; skipped`,
-			"quoted-null 1",
 			"missing-values 1 size",
 		},
 	}
@@ -318,7 +317,7 @@ func TestSummary(t *testing.T) {
 	}
 	_, sum, err = loadKeys(strings.NewReader("key\na\n\n\nb\n"), "-", Options{})
 	if err != nil || len(sum.Warnings) != 1 ||
-		sum.Warnings[0] != "blank-lines 2" {
+		sum.Warnings[0] != "uncounted-lines 2 blank" {
 		t.Errorf("blank lines: %v, %q", err, sum.Warnings)
 	}
 }

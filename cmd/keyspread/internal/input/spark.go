@@ -144,7 +144,7 @@ func (s *sparkSummary) gapFindings() []finding.Finding {
 	for _, l := range s.Partitions {
 		records[l.Partition] = l.Records
 	}
-	f := finding.Finding{Code: OffsetGaps}
+	f := finding.Finding{Code: profile.Compacted}
 	var ranges offsetRanges
 	for _, r := range s.Scan.Ranges {
 		ranges = append(ranges, offsetRange{first: r.Start, last: r.End - 1, records: records[r.Partition]})

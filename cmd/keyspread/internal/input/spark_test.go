@@ -35,9 +35,9 @@ func TestDamagedSparkSummary(t *testing.T) {
 func TestSparkGaps(t *testing.T) {
 	for ends, want := range map[[2]int64]string{
 		{1000, 1000}: "[]",
-		{1800, 1900}: "[warning: offset-gaps]",
-		{1000, 1900}: "[blocker: offset-gaps]",
-		{3000, 3000}: "[blocker: offset-gaps]",
+		{1800, 1900}: "[warning: compacted-records]",
+		{1000, 1900}: "[blocker: compacted-records]",
+		{3000, 3000}: "[blocker: compacted-records]",
 	} {
 		s := sparkSummary{
 			Records: 2000, Partitions: []traffic.Load{{Partition: 0, Records: 1000}, {Partition: 1, Records: 1000}},

@@ -35,8 +35,7 @@ func java() *partition.Client {
 func (in *collector) resolve(input *Input) error {
 	t := input.Traffic
 	if o := t.Observed; o != nil && o.Partitions > profile.MaxPartitions {
-		t.Findings = append(t.Findings, finding.Finding{Code: NotPartitions, Count: int64(o.Partitions - 1)})
-		t.Observed = nil
+		t.Observed = nil // The column holds other numbers than Kafka partitions, so all loads are simulated.
 	}
 	var f fit
 	if t.Observed != nil {
@@ -85,7 +84,6 @@ func (in *collector) emptyToNull(t *traffic.Traffic) error {
 		key := t.Keys.Key(i)
 		if isEmpty(key) {
 			key = nil
-			in.warn(finding.Finding{Code: EmptyAsNull, Severity: finding.Note, Count: t.Keys.Records(i)})
 		}
 		return counter.PutFrom(key, t.Keys, i)
 	})
@@ -261,15 +259,10 @@ func (in *collector) explain(input *Input, f fit) {
 	add := func(f finding.Finding) { t.Findings = append(t.Findings, f) }
 	total, _ := t.Keys.Total()
 	stray := o.Stray(o.Misplaced)
-	if !stray {
-		t.Findings = append(t.Findings, splitKeys(t, topic.Encoding)...)
-	} else if o.GrownFrom > 0 {
+	if stray && o.GrownFrom > 0 {
 		add(finding.Finding{Code: TopicGrew, Count: int64(o.GrownFrom), Partitions: o.Partitions})
-	} else if o.Misplaced > 0 {
+	} else if !stray || o.Misplaced > 0 {
 		t.Findings = append(t.Findings, splitKeys(t, topic.Encoding)...)
-		add(finding.Finding{
-			Code: StrayRecords, Severity: finding.Note, Count: o.Misplaced, Total: total, Subject: f.Client.Name,
-		})
 	}
 	if counts := in.Stated.Partitions; len(counts) > 0 && !slices.Contains(counts, o.Partitions) {
 		add(finding.Finding{Code: OtherCount, Count: int64(counts[0]), Partitions: o.Partitions})
@@ -284,7 +277,7 @@ func (in *collector) explain(input *Input, f fit) {
 		add(finding.Finding{Code: MissingValues, Subject: in.name, Count: total, Other: "partition"})
 	}
 	if o.Partitions == 1 {
-		add(finding.Finding{Code: OnePartition})
+		add(finding.Finding{Code: MissingPartitions, Subject: in.name, Partitions: 1})
 	}
 	if missing := o.Partitions - len(o.Loads); missing > 0 {
 		gap := finding.Finding{Code: MissingPartitions, Subject: in.name, Count: int64(missing), Partitions: o.Partitions}

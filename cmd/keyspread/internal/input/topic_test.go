@@ -105,7 +105,6 @@ func TestModelAgainstMeasurement(t *testing.T) {
 		},
 		"strays": {
 			record: unless(every(1999), func(i int) Record { return Record{Key: user(i), Partition: 3} }),
-			want:   "note: stray-records",
 		},
 		"grown twice": {
 			record: func(i int) Record { return written("java", user(i), []int{4, 7, 12}[i/2000]) },
@@ -188,7 +187,6 @@ func TestEmptyKey(t *testing.T) {
 		isFile := strings.HasSuffix(way, "file")
 		assert.Check(t, in.Traffic.Keys.HasNull() == isFile, way)
 		assert.Check(t, finding.Blocked(in.Traffic.FindingsOn(in.Topic)) != isFile, way)
-		assert.Check(t, finding.Has(in.Traffic.Findings, EmptyAsNull) == isFile, way)
 	}
 	hashed := written("java", []byte{}, 12).Partition
 	for way, in := range loadEveryWay(t, withEmpty(func(int) int { return hashed }), Settings{}) {
@@ -197,7 +195,7 @@ func TestEmptyKey(t *testing.T) {
 }
 
 func TestMisplacedBytes(t *testing.T) {
-	for size, want := range map[int]string{100: "[note: stray-records]", 100_000: "[blocker: unexplained-partitions]"} {
+	for size, want := range map[int]string{100: "[]", 100_000: "[blocker: unexplained-partitions]"} {
 		text := "key,partition,bytes\n"
 		for i := range 1000 {
 			text += fmt.Sprintf("%s,%d,100\n", user(i), written("java", user(i), 12).Partition)

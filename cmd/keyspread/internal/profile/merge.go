@@ -130,7 +130,7 @@ func (m *Merger) checkScans() (findings []finding.Finding, _ error) {
 		return []finding.Finding{{Code: DifferentTopics}}, nil
 	}
 	if n := missingOffsets(scans, all); n > 0 {
-		findings = append(findings, finding.Finding{Code: GapBetweenScans, Count: n})
+		findings = append(findings, finding.Finding{Code: finding.PartialScan, Count: n})
 	}
 	return findings, checkPeriods(scans, m.timeline)
 }

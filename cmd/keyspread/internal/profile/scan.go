@@ -135,12 +135,13 @@ func CombinedScan(sources []Source) *Scan {
 
 // Findings about scans and profiles.
 const (
-	// UnscannedPartitions means that a scan covers only Count of the topic's Partitions.
-	UnscannedPartitions finding.Code = "unscanned-partitions"
+	// Compacted means that Count of Total offsets have no record, as after compaction. Value, if set, is the imbalance
+	// by offsets, and Limit that of the counts. Time, if set, starts an intact period. For an export, Subject is its
+	// name, and the offsets are those of Partition. Only a scan by this command can tell transaction markers from
+	// removed records, so for other inputs it is a blocker only if markers cannot explain the gaps.
+	Compacted finding.Code = "compacted-records"
 	// UnevenRetention means that retention has cut partitions at different times. All have their records since Time.
 	UnevenRetention finding.Code = "uneven-retention"
-	// GapBetweenScans means that merged scans leave out Count offsets.
-	GapBetweenScans finding.Code = "gap-between-scans"
 	// DifferentTopics means that scans of several topics were merged, and their partitions dropped.
 	DifferentTopics finding.Code = "different-topics"
 )
@@ -156,7 +157,7 @@ func (s *Scan) AllFindings() (list []finding.Finding) {
 		block(finding.Finding{Code: finding.PartialScan})
 	}
 	if len(s.Ranges) < s.Partitions {
-		block(finding.Finding{Code: UnscannedPartitions, Count: int64(len(s.Ranges)), Partitions: s.Partitions})
+		block(finding.Finding{Code: finding.PartialScan, Count: int64(len(s.Ranges)), Partitions: s.Partitions})
 	}
 	if !s.CommonStart.IsZero() {
 		block(finding.Finding{Code: UnevenRetention, Time: s.CommonStart})

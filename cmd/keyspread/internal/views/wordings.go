@@ -102,20 +102,15 @@ var wordings = map[finding.Code]wording{
 		"Before you change the topic, scan a busy period without --sample, as with --since 1d.",
 	},
 	finding.PartialScan: {
-		"The scan ended early, so its counts and balance do not represent the topic.",
-		"Scan again. For a shorter scan, use --since 1h or --sample 1%.",
-	},
-	profile.UnscannedPartitions: {
-		"The scan covers only {{.Count}} of {{.Partitions}} partitions, so it says nothing about the topic's balance.",
-		"Scan the others, and combine the profiles with keyspread merge.",
+		"The scan {{if .Partitions}}covers only {{.Count}} of {{.Partitions}} partitions{{else if .Count}}lacks " +
+			`{{plural .Count "offset"}} between its parts{{else}}ended early{{end}}, so its counts and balance do ` +
+			"not represent the topic.",
+		"{{if .Count}}Scan the rest, and combine the profiles with keyspread merge{{else}}Scan again. For a " +
+			"shorter scan, use --since 1h or --sample 1%{{end}}.",
 	},
 	profile.UnevenRetention: {
 		"Retention has left some partitions a shorter history, which can hide a hot partition.",
 		"To compare equal periods, scan with --since {{time .Time}}.",
-	},
-	profile.GapBetweenScans: {
-		`The profile lacks {{plural .Count "offset"}} between the scans, so it can miss a peak.`,
-		"Start each scan at the --until time of the one before.",
 	},
 	profile.DifferentTopics: {
 		"The scans are of different topics, so the profile has their keys but no partitions.",
@@ -135,16 +130,6 @@ var wordings = map[finding.Code]wording{
 			"rounded. These are not the real keys, and the real ones have other partitions.",
 		"Export the keys again as text, and do not save the file from a spreadsheet.",
 	},
-	input.MissingOffsets: {
-		byOffsets + "{{.Subject}} has only {{number .Count}} records for {{number .Total}} offsets of partition " +
-			"{{.Partition}}. Compaction may have removed the records of a hot key.",
-		"Export a period that is not compacted yet, or scan the topic, which finds one.",
-	},
-	input.RepeatedOffsets: {
-		"{{share .Count .Total}} of the records repeat a partition and offset, which inflates the rate. {{.Subject}} " +
-			"seems to hold several exports.",
-		"Export one topic once, into a new file.",
-	},
 	input.CappedPartitions: {
 		"{{.Partitions}} partitions have exactly {{number .Count}} records each, which hides their skew. {{.Subject}} " +
 			"seems to hold only the first or last records of each partition.",
@@ -155,9 +140,10 @@ var wordings = map[finding.Code]wording{
 			"a sample, or compaction has removed records, which can also hide hot keys.",
 		"For a random sample, give plan the peak rate, as in --rate 1000/s. Otherwise export a complete period.",
 	},
-	input.BlankLines: {
-		`{{.Subject}}: {{plural .Count "blank line"}} skipped, which could be empty keys.`,
-		"Write an empty key as two double quotes.",
+	input.UncountedLines: {
+		`{{.Subject}}: {{plural .Count (print .Other " line")}} not counted.`,
+		`If they are records, {{if eq .Other "blank"}}write an empty key as two double quotes{{else}}and not ` +
+			"parts of multi-line values, export the topic without its values{{end}}.",
 	},
 	input.MissingValues: {
 		`{{.Subject}} has {{plural .Count "row"}} with no {{.Other}}, ` +
@@ -170,14 +156,6 @@ var wordings = map[finding.Code]wording{
 	input.MaybeNull: {
 		`{{.Subject}}: {{.Other}} is read as a key on {{plural .Count "line"}}, so those records share a partition.`,
 		"If it means no key, use --null-marker {{.Other}}.",
-	},
-	input.EmptyAsNull: {
-		risk: `{{.Subject}}: the empty key of {{plural .Count "record"}} is read as the null key, because its partitions ` +
-			"show that it was not hashed.",
-	},
-	input.QuotedNull: {
-		`{{.Subject}}: a quoted null marker is read as a key on {{plural .Count "line"}}.`,
-		"If it means no key, remove the quotes.",
 	},
 	input.DecoratedKeys: {
 		"{{.Subject}}: the {{.Other}} around each key are read as part of it, and change its partition.",
@@ -207,13 +185,11 @@ var wordings = map[finding.Code]wording{
 		"No value of {{.Subject}} repeats in this input, so it cannot show that {{.Other}} keeps their order.",
 		"Check that each {{.Subject}} always has the same {{.Other}}, or read a longer period.",
 	},
-	input.MultiLineValues: {
-		`{{.Subject}}: {{plural .Count "line"}} without labels treated as part of multi-line values, and not counted.`,
-		"If they are records, export the topic without its values.",
-	},
-	input.SeveralTopics: {
-		"Records of several topics are counted together in {{.Subject}}, which inflates the rate and can hide skew.",
-		"Export one topic per file. To count them together, remove the topic and offset fields.",
+	input.MixedExports: {
+		"{{.Subject}} {{if .Count}}repeats a partition and offset in {{share .Count .Total}} of its " +
+			"records{{else}}has records of several topics{{end}}, which inflates the rate and can hide skew.",
+		"Export one topic once, into a new file. To count all records together, remove the topic and offset " +
+			"fields.",
 	},
 	input.KeysArePartitions: {
 		"{{.Subject}}: the keys are the numbers 0 to {{.Partition}}. If they are partitions, the results are wrong.",
@@ -224,19 +200,12 @@ var wordings = map[finding.Code]wording{
 		"For retained records, subtract kafka-get-offsets --time earliest.",
 	},
 	input.MissingPartitions: {
-		"{{.Subject}} lacks {{.Count}} of the {{.Partitions}} partitions{{with .Other}} of topic {{.}}{{end}}" +
-			"{{if eq .Severity 1}}, which is too many for chance. It does not represent the topic." +
-			"{{else}}. Unless they are empty, the results are wrong.{{end}}",
-		"{{if eq .Severity 1}}Export every partition, because a missing one may be the busiest." +
-			"{{else}}With few keys, empty partitions are normal. Otherwise, export every partition.{{end}}",
-	},
-	input.NotPartitions: {
-		"The partition column is ignored, because {{.Count}} is too large for a Kafka partition. All loads are simulated.",
-		"If another column has the partitions, choose it with --columns partition=NAME.",
-	},
-	input.OnePartition: {
-		"Every record is on partition 0, so the input may hold only a part of the topic.",
-		"If the topic has more partitions, export all of them.",
+		"{{if not .Count}}Every record of {{.Subject}} is on partition 0. Unless the topic has no other, the " +
+			"results are wrong.{{else}}{{.Subject}} lacks {{.Count}} of the {{.Partitions}} " +
+			"partitions{{with .Other}} of topic {{.}}{{end}}{{if eq .Severity 1}}, which is too many for chance. It " +
+			"does not represent the topic.{{else}}. Unless they are empty, the results are wrong.{{end}}{{end}}",
+		"{{if eq .Severity 1}}Export every partition, because a missing one may be the busiest.{{else}}With few " +
+			"keys, empty partitions are normal. Otherwise, export every partition.{{end}}",
 	},
 	input.OtherCount: {
 		`The records come from a topic with {{plural .Partitions "partition"}}, so the loads on {{.Count}} are simulated.`,
@@ -250,9 +219,6 @@ var wordings = map[finding.Code]wording{
 		"The topic has grown from {{.Count}} to {{.Partitions}} partitions. Its measured loads include older records, " +
 			"so they differ from the traffic of today.",
 		"For today's loads, read only the records since the change, as with --since in a scan.",
-	},
-	input.StrayRecords: {
-		risk: "Only {{number .Count}} of {{number .Total}} records are not on the partition that {{.Subject}} chooses.",
 	},
 	input.SplitKeys: {
 		`{{plural .Count "key"}} {{if eq .Count 1}}is{{else}}are{{end}} on several partitions, and not in order. Key ` +
@@ -269,12 +235,6 @@ var wordings = map[finding.Code]wording{
 			"If Kafka Streams wrote them, it does not hash the window, " +
 			"and the real skew is higher than shown.",
 		"Scan the topic, or export it with a partition column.",
-	},
-	input.OffsetGaps: {
-		"{{share .Count .Total}} of the offsets have no committed record. {{if eq .Severity 1}}Compaction, retention or " +
-			"aborted transactions have removed records, so{{else}}Unless they are transaction markers,{{end}} the counts " +
-			"understate the rate and the hot keys.",
-		"If the topic is compacted, run the Spark job with --since for a period that is not compacted yet.",
 	},
 	input.IntegerKeys: {
 		"The integer keys are hashed as decimal text. A producer that writes a long or an int picks other partitions.",
@@ -297,36 +257,30 @@ var wordings = map[finding.Code]wording{
 			"for a minute (measured by offsets), against {{rate .Limit}} recently.",
 		"To plan for it, add --since {{time .Time}} --until {{time (.Time.Add .Duration)}}.",
 	},
-	scan.EarlyRecords: {
-		`Timestamps are out of order, so the scan includes {{plural .Count "record"}} from before --since.`,
-		"If they matter, choose a later time.",
-	},
-	scan.LateRecords: {
-		`Timestamps are out of order, so the scan misses at least {{plural .Count "record"}} from before --until.`,
-		"Choose a later time, or remove --until.",
-	},
 	scan.StrayTimes: {
-		`Rates and replays leave out {{plural .Count "record"}} with a timestamp that is missing or more than a day out ` +
-			"of order.",
-		"Check the clocks of the producers.",
+		`Timestamps are {{if not .Subject}}missing or {{end}}out of order, so {{if eq .Subject "since"}}the ` +
+			"scan includes{{else if .Subject}}the scan misses at least{{else}}rates and replays leave out{{end}} " +
+			`{{plural .Count "record"}}{{with .Subject}} from before --{{.}}{{end}}.`,
+		"Check the clocks of the producers{{if .Subject}}, or choose a later time{{end}}.",
 	},
 	scan.MissingField: {
 		`The selected {{.Subject}} is missing in {{plural .Count "record"}}, counted as having none.`,
 		"Check the field in --{{.Subject}}.",
 	},
-	scan.UnknownSizes: {
-		"Some sizes are unknown, so a topic with uneven bytes can rank too low.",
-		"Make sure that all brokers are reachable, and that the user has the Describe ACL on the cluster.",
-	},
 	scan.UnrankedTopic: {
-		"Topic {{.Subject}} is left out: {{.Other}}.",
-		"Try again when all of its partitions have a leader.",
+		"{{if .Subject}}Topic {{.Subject}} is left out: {{.Other}}{{else}}Some sizes are unknown, so a topic " +
+			"with uneven bytes can rank too low{{end}}.",
+		"Try again when all brokers are reachable{{if not .Subject}}, and the user has the Describe ACL on the " +
+			"cluster{{end}}.",
 	},
-	scan.Compacted: {
-		byOffsets + "Compaction or retention has removed {{share .Count .Total}} of the records, so the counts " +
-			"understate the rate and the hot keys.",
-		"{{if .Time.IsZero}}Scan a period that is not compacted yet with --since. To keep one, raise " +
-			"min.compaction.lag.ms.{{else}}To read only the intact part, scan with --since {{time .Time}}.{{end}}",
+	profile.Compacted: {
+		byOffsets + "{{share .Count .Total}} of the offsets{{with .Subject}} of partition {{$.Partition}} in " +
+			"{{.}}{{end}} have no record. {{if eq .Severity 1}}Compaction, retention or aborted transactions have " +
+			"removed records, so{{else}}If compaction or retention has removed them,{{end}} the counts understate " +
+			"the rate and the hot keys.",
+		"{{if .Time.IsZero}}Read a period that is not compacted yet, as with --since in a scan. To keep such a " +
+			"period, raise min.compaction.lag.ms.{{else}}To read only the intact part, scan with --since " +
+			"{{time .Time}}.{{end}}",
 	},
 	scan.Aborted: {
 		byOffsets + "The counts leave out {{share .Count .Total}} of the records, whose transactions were aborted" +

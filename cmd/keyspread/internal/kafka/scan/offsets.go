@@ -9,14 +9,13 @@ import (
 
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/metrics"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/profile"
 )
 
 // Counts stand for what producers sent only if they agree with the offsets. All of these findings set Value to the
 // imbalance by offsets and Limit to that of the counts, unless the scan covers only some partitions.
 const (
-	// Compacted: compaction or retention has removed Count of Total records. Time, if set, starts an intact period.
-	Compacted finding.Code = "compacted-records"
-	// Aborted is like Compacted for the records of aborted transactions. It blocks only if compaction may have a part.
+	// Aborted is like [profile.Compacted] for aborted records. It blocks only if compaction may have a part.
 	Aborted finding.Code = "aborted-records"
 	// OpenTransaction: open transactions hide Count of Total offsets, most of them on Partition.
 	OpenTransaction finding.Code = "open-transaction"
@@ -88,7 +87,9 @@ func (s *scanner) offsetFindings() (found []finding.Finding) {
 	}
 
 	// Missing records lower the rate and the shares of the hot keys, even if they leave the balance as it is.
-	missing := finding.Finding{Code: Compacted, Count: sum(sent) - sum(counted), Total: sum(sent), Time: s.gaps.intactSince()}
+	missing := finding.Finding{
+		Code: profile.Compacted, Count: sum(sent) - sum(counted), Total: sum(sent), Time: s.gaps.intactSince(),
+	}
 	blocks := differs(sum(counted), sum(sent)) || differs(slices.Max(counted), slices.Max(sent))
 	if s.gaps.aborted && 2*s.gaps.compacted < missing.Count {
 		// The counts are just what a read_committed group gets. But a gap near an aborted transaction does not show

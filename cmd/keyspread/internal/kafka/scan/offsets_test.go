@@ -75,7 +75,7 @@ func (c testCluster) compactedHotKey(t *testing.T) {
 	})
 	for _, since := range []time.Time{{}, start.Add(-time.Hour)} {
 		_, s := topic.read(Options{Since: since})
-		f := wantBlocker(t, s, Compacted)
+		f := wantBlocker(t, s, profile.Compacted)
 		assert.Equal(t, fmt.Sprintf("%d of %d, %.2f against %.2f", f.Count, f.Total, f.Value, f.Limit),
 			"99 of 140, 1.71 against 1.02")
 

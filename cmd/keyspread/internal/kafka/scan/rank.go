@@ -22,13 +22,9 @@ type Ranking struct {
 	TimeRange bool `json:"timeRange,omitempty"` // the offsets are those of a period, and sizes are left out
 }
 
-// Findings of a ranking.
-const (
-	// UnknownSizes means that some brokers did not report the sizes of their logs.
-	UnknownSizes finding.Code = "unknown-sizes"
-	// UnrankedTopic means that topic Subject is left out because of the error Other.
-	UnrankedTopic finding.Code = "unranked-topic"
-)
+// UnrankedTopic means that topic Subject is left out of a ranking because of the error Other. Without a Subject, some
+// brokers did not report the sizes of their logs.
+const UnrankedTopic finding.Code = "unranked-topic"
 
 // A TopicLoad is the balance of a topic. An imbalance is the largest partition divided by the mean, or 0 without data.
 type TopicLoad struct {
@@ -61,7 +57,7 @@ func Rank(parent context.Context, c *kafka.Client, since, until time.Time) (*Ran
 	var dirs kadm.DescribedAllLogDirs
 	if !r.TimeRange {
 		if dirs, err = admin.DescribeAllLogDirs(ctx, nil); err != nil {
-			r.Findings = append(r.Findings, finding.Finding{Code: UnknownSizes})
+			r.Findings = append(r.Findings, finding.Finding{Code: UnrankedTopic})
 		}
 	}
 	for _, topic := range topics.Sorted() {

@@ -304,11 +304,9 @@ func (s *scanner) passed() (n int64) {
 
 // Findings about the records of a scan. All set Count to a number of records.
 const (
-	// EarlyRecords are included, although their timestamps are before Options.Since.
-	EarlyRecords finding.Code = "early-records"
-	// LateRecords are missed, although their timestamps are before Options.Until. Count is a lower bound.
-	LateRecords finding.Code = "late-records"
-	// StrayTimes are left out of the rates, because their timestamps are missing or implausible.
+	// StrayTimes are left out of the rates, because their timestamps are missing or implausible. If Subject is "since",
+	// they are included although they are from before Options.Since. If it is "until", they are missed although they
+	// are from before Options.Until, and Count is a lower bound.
 	StrayTimes finding.Code = "stray-timestamps"
 	// MissingField records have no value for the selected Subject, which is "key" or "tenant".
 	MissingField finding.Code = "missing-field"
@@ -337,8 +335,8 @@ func (s *scanner) finish() error {
 	}
 	r.Findings = append(s.offsetFindings(), r.Findings...)
 	for _, f := range []finding.Finding{
-		{Code: EarlyRecords, Count: s.tooEarly},
-		{Code: LateRecords, Count: s.tooLate},
+		{Code: StrayTimes, Count: s.tooEarly, Subject: "since"},
+		{Code: StrayTimes, Count: s.tooLate, Subject: "until"},
 		{Code: StrayTimes, Count: s.noTime},
 		{Code: MissingField, Count: noKey, Subject: "key"},
 		{Code: MissingField, Count: s.noTenant, Subject: "tenant"},

@@ -259,7 +259,7 @@ func (c testCluster) compaction(t *testing.T) {
 		return nil
 	})
 	_, s := topic.read(Options{})
-	assert.Equal(t, wantFinding(t, s, Compacted).Count, int64(499))
+	assert.Equal(t, wantFinding(t, s, profile.Compacted).Count, int64(499))
 
 	topic.wantNoRecord(499, "compaction")
 	assert.Equal(t, topic.keyAt(500), "updated")
@@ -271,7 +271,7 @@ func (c testCluster) retention(t *testing.T) {
 	topic.write(700, record(0, "new", 1000))
 	got, s := topic.read(midScan(t, func() { topic.deleteBefore(1500) }))
 	assert.Equal(t, got["new"], int64(700))
-	assert.Equal(t, wantFinding(t, s, Compacted).Count, 1500-got["old"])
+	assert.Equal(t, wantFinding(t, s, profile.Compacted).Count, 1500-got["old"])
 
 	topic.wantNoRecord(1499, "expired")
 	assert.Equal(t, topic.keyAt(1500), "new")
@@ -317,9 +317,9 @@ func (c testCluster) times(t *testing.T) {
 
 	write(2, 9, 0) // The first producer's clock is wrong.
 	_, s = topic.read(Options{Until: hour(3)})
-	assert.Equal(t, wantFinding(t, s, LateRecords).Count, int64(10))
+	assert.Equal(t, wantFinding(t, s, StrayTimes), finding.Finding{Code: StrayTimes, Count: 10, Subject: "until"})
 	_, s = topic.read(Options{Since: hour(1)})
-	assert.Equal(t, wantFinding(t, s, EarlyRecords).Count, int64(10))
+	assert.Equal(t, wantFinding(t, s, StrayTimes), finding.Finding{Code: StrayTimes, Count: 10, Subject: "since"})
 }
 
 type byteCounter struct{ atomic.Int64 }
@@ -347,7 +347,7 @@ func (c testCluster) cancel(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	p, resolved, err := topic.profile(ctx, midScan(t, cancel))
 	assert.ErrorIs(t, err, context.Canceled)
-	wantFinding(t, resolved.Scan, finding.PartialScan)
+	assert.Equal(t, wantFinding(t, resolved.Scan, finding.PartialScan).Count, int64(0))
 	assert.Equal(t, resolved.Scan.Ranges[0].End, p.Keys.Records(0))
 	assert.Assert(t, p.Keys.Records(0) < 3000)
 }
@@ -473,5 +473,5 @@ func TestWeekKeepsMinutes(t *testing.T) {
 	}
 	p, resolved, _ := topic.profile(t.Context(), Options{})
 	assert.Equal(t, len(p.Timeline.Records), 7*24*60+1)
-	assert.Equal(t, wantFinding(t, resolved.Scan, StrayTimes).Count, int64(3))
+	assert.Equal(t, wantFinding(t, resolved.Scan, StrayTimes), finding.Finding{Code: StrayTimes, Count: 3})
 }
