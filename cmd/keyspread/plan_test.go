@@ -74,7 +74,7 @@ func TestCheckAcceptsTheRoutedTopic(t *testing.T) {
 		runHere(t, exitOK, "check plan.json after.csv")
 		runHere(t, exitOK, "merge after.csv -o profile.json")
 		ofTotals := runHere(t, exitOK, "check plan.json profile.json --format json")
-		assert.Check(t, strings.Contains(ofTotals, string(contract.PlacementSkipped)), flags)
+		assert.Check(t, strings.Contains(ofTotals, string(contract.RulesSkipped)), flags)
 		writeFile(t, "unrouted.csv", writtenBy(hot, hashedBy(t, routing.Partitions, "java")))
 		runHere(t, exitCheckFailed, "check plan.json unrouted.csv")
 		writeFile(t, "other.csv", writtenBy(hot, hashedBy(t, routing.Partitions, "librdkafka")))

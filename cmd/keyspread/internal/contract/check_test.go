@@ -12,6 +12,7 @@ import (
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/contract"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
 	"github.com/keyspread/keyspread/partition"
 )
 
@@ -240,12 +241,12 @@ func TestGrowthMetrics(t *testing.T) {
 	}
 }
 
-// A minDistinctKeys below the partition count turns idle partitions into a warning.
+// A minDistinctKeys below the partition count accepts idle partitions.
 func TestAcceptedIdle(t *testing.T) {
 	c := newContract(t, 48, "minDistinctKeys: 10")
 	v := c.Check(countries(t), contract.Options{})
-	idle := finding.Finding{Code: contract.IdlePartitions, Partitions: 48, Count: 36}
-	if !v.Passed || !slices.Contains(v.Findings, idle) {
+	idle := finding.Finding{Code: contract.UnevenGrowth, Partitions: 48, Count: 36}
+	if !v.Passed || !strings.Contains(result(t, v, "partitions").Message, "At least 36 will be idle") {
 		t.Errorf("verdict %+v", v)
 	}
 	if v := c.Check(numbered(t, 1000), contract.Options{}); !v.Passed || len(v.Findings) > 0 {
@@ -266,14 +267,12 @@ func TestWarnings(t *testing.T) {
 	keys := numbered(t, 200)
 	for limits, want := range map[string]finding.Finding{
 		"maxImbalance: 1.5\nallowedGrowth: [96]":                     {Code: contract.UnevenGrowth, Partitions: 96},
-		"allowedGrowth: [16]":                                        {Code: contract.StaleGrowth, Partitions: 16},
-		"allowedGrowth: [12, 16, 8]":                                 {Code: contract.StaleGrowth, Partitions: 16},
-		"allowedClients: [unmasked-murmur2]":                         {Code: contract.ClientsAgreeByChance},
-		"allowedClients: [unmasked-murmur2]\nallowedGrowth: [32,48]": {Code: contract.ClientsAgreeByChance, Partitions: 48},
+		"allowedClients: [unmasked-murmur2]":                         {Code: input.TiedClients},
+		"allowedClients: [unmasked-murmur2]\nallowedGrowth: [32,48]": {Code: input.TiedClients, Partitions: 48},
 	} {
 		v := newContract(t, 16, limits).Check(keys, contract.Options{})
 		if !v.Passed || len(v.Findings) != 1 || v.Findings[0].Code != want.Code ||
-			v.Findings[0].Partitions != want.Partitions {
+			v.Findings[0].Partitions != want.Partitions || v.Findings[0].Count != 0 {
 			t.Errorf("%s: passed %v, findings %#v, want %#v", limits, v.Passed, v.Findings, want)
 		}
 	}

@@ -8,20 +8,18 @@ const (
 	NotInTerraform finding.Code = "not-in-terraform"
 	// TerraformCount means that the contract declares Count partitions, and the Terraform plan has Partitions.
 	TerraformCount finding.Code = "terraform-count"
-	// RulesSkipped means that the rules listed in Subject need a sample.
+	// RulesSkipped means that the rules listed in Subject need a sample. The placement rule also needs the partition
+	// and time of each record.
 	RulesSkipped finding.Code = "rules-skipped"
-	// PlacementSkipped means that the input has partitions, but cannot show whether they follow a plan's routing.
-	PlacementSkipped finding.Code = "placement-skipped"
 	// NotDeployed means that the records of the input contradict the plan in the file Subject.
 	NotDeployed finding.Code = "not-deployed"
 	// UnknownCount means that the rule Subject lacks a partition count from the file or resource Other.
 	UnknownCount finding.Code = "unknown-count"
 	// UnreadableFile means that the file Subject is a template, has an unknown format, or is invalid in the base.
 	UnreadableFile finding.Code = "unreadable-file"
-	// ChangeExcluded means that a topic is removed or resized in the file Subject, but others are checked.
+	// ChangeExcluded means that a topic is removed or resized in the file Subject, but others are checked. If Other is
+	// set, the topic has moved from that file to Subject.
 	ChangeExcluded finding.Code = "change-excluded"
-	// MovedAway means that a topic has moved to the file Subject, which is not among those to check.
-	MovedAway finding.Code = "moved-away"
 	// SecondDefinition means that the file Subject adds a topic that the file Other has with another partition count.
 	SecondDefinition finding.Code = "second-definition"
 	// RoutingIgnored means that the rule Subject cannot apply the routing of a plan file.
@@ -32,13 +30,7 @@ const (
 	TableChanged finding.Code = "table-changed"
 	// OtherTopic means that the contract is for the topic Subject, and the scan of Other.
 	OtherTopic finding.Code = "other-topic"
-	// IdlePartitions means that the contract allows a count of Partitions, at which at least Count have no key.
-	IdlePartitions finding.Code = "idle-partitions"
-	// StaleGrowth means that allowedGrowth lists counts up to the Partitions that the topic has.
-	StaleGrowth finding.Code = "stale-growth"
-	// UnevenGrowth means that the allowed count of Partitions has the imbalance Value, which exceeds Limit.
+	// UnevenGrowth means that the contract allows growth to Partitions, where the imbalance would be Value, above the
+	// Limit, or where at least Count partitions would be idle.
 	UnevenGrowth finding.Code = "uneven-growth"
-	// ClientsAgreeByChance means that the allowed client Subject uses another algorithm than Other. If Partitions is
-	// set, only the share Value of the keys matches at that allowed count.
-	ClientsAgreeByChance finding.Code = "clients-agree-by-chance"
 )

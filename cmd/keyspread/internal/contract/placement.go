@@ -117,7 +117,7 @@ func (k *checker) placementFindings(placed *RuleResult) {
 	if placed != nil {
 		replaced = append(replaced, input.OtherCount)
 	} else if k.inForce() {
-		k.warn(finding.Finding{Code: PlacementSkipped})
+		k.warn(finding.Finding{Code: RulesSkipped, Subject: RulePlacement})
 	}
 	k.verdict.Findings = slices.DeleteFunc(k.verdict.Findings, func(f finding.Finding) bool {
 		return slices.Contains(replaced, f.Code)

@@ -56,7 +56,7 @@ func (s *Sources) compareRevision(ctx context.Context, given []*Contract) ([]*To
 		case contains(patterns, file) && !contains(patterns, filepath.Join(r.root, t.After.path)):
 			t.After = nil // The topic has left the directories that are deployed.
 		case covers(patterns, file):
-			t.warn(finding.Finding{Code: MovedAway, Subject: t.After.Name})
+			t.warn(finding.Finding{Code: ChangeExcluded, Subject: t.After.Name, Other: t.Before.Name})
 		case t.unchanged():
 			continue
 		default:

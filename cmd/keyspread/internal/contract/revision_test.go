@@ -157,6 +157,9 @@ func outcomes(t *testing.T, paths string) (text string, fixes []string) {
 		}
 		for _, f := range v.Findings {
 			text += "?" + string(f.Code)
+			if f.Code == contract.ChangeExcluded && f.Other != "" {
+				text += "(moved)"
+			}
 		}
 	}
 	return strings.TrimSpace(text), fixes
@@ -198,7 +201,7 @@ func TestPullRequests(t *testing.T) {
 		{"both folders", files{x: a, dev: a}, nil, ".", "a! a!"},
 		{"new folder", files{x: a}, files{x: a, dev: smaller}, ".", "a?second-definition a"},
 		{"moved and shrunk", files{x: a + b}, files{x: b, y: smaller}, "prod", "b a!"},
-		{"moved away", files{x: a + b}, files{x: b, y: a}, x, "b a?moved-away"},
+		{"moved away", files{x: a + b}, files{x: b, y: a}, x, "b a?change-excluded(moved)"},
 		{"archived", files{x: a + b}, files{x: b, "archive/a.yaml": a}, "prod", "b a!"},
 		{"copied and resized", files{x: east}, files{x: east, y: manifest("a, namespace: east", "partitions: 9")},
 			"prod", "a a!?adds-partitions"},

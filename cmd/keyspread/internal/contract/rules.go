@@ -215,9 +215,6 @@ func (k *checker) enoughKeys() *RuleResult {
 			r.Message += " At least " + count(n-k.sample.keys) + " will be idle."
 		}
 		r.Passed = k.acceptsIdle()
-		if r.Passed {
-			k.warnIdle(n)
-		}
 	}
 	return r
 }
@@ -357,13 +354,6 @@ func (k *checker) describeAgreement(r *RuleResult, c ClientResult) string {
 
 // addWarnings reports risks that do not fail any rule.
 func (k *checker) addWarnings() {
-	reached := k.Contract.Partitions
-	if k.address != "" && k.verdict.Change != nil { // A Terraform plan is not applied yet.
-		reached = min(reached, k.verdict.Change.From.Partitions)
-	}
-	if slices.ContainsFunc(k.AllowedGrowth, func(n int) bool { return n <= reached }) {
-		k.warn(finding.Finding{Code: StaleGrowth, Partitions: reached})
-	}
 	balanced := k.MaxImbalance > 0 && k.spread.Imbalance != nil && *k.spread.Imbalance <= k.MaxImbalance
 	for _, g := range k.verdict.Growth {
 		if !g.Allowed || g.Proposed {
@@ -374,7 +364,8 @@ func (k *checker) addWarnings() {
 			k.warn(finding.Finding{Code: UnevenGrowth, Partitions: g.Partitions, Value: *g.Imbalance, Limit: k.MaxImbalance})
 		}
 		if k.sample.keys >= k.checked.Partitions && g.Partitions > k.sample.keys && !k.acceptsIdle() {
-			k.warnIdle(g.Partitions)
+			idle := int64(g.Partitions - k.sample.keys)
+			k.warn(finding.Finding{Code: UnevenGrowth, Partitions: g.Partitions, Count: idle})
 		}
 	}
 	for _, client := range k.AllowedClients {
@@ -390,18 +381,14 @@ func (k *checker) warnClient(client *partition.Client) {
 		own.SameMapping(partition.Topic{Client: client, Encoding: k.KeyEncoding}) {
 		return
 	}
-	f := finding.Finding{Code: ClientsAgreeByChance, Subject: client.Name, Other: k.Client.Name}
+	f := finding.Finding{Code: input.TiedClients, Subject: client.Name, Other: k.Client.Name}
 	for _, g := range k.verdict.Growth {
 		if r := k.compare(client, g.Partitions); g.Allowed && r.First != nil {
-			f.Partitions, f.Value = g.Partitions, *r.Share
+			f.Partitions = g.Partitions
 			break
 		}
 	}
 	k.warn(f)
-}
-
-func (k *checker) warnIdle(partitions int) {
-	k.warn(finding.Finding{Code: IdlePartitions, Partitions: partitions, Count: int64(partitions - k.sample.keys)})
 }
 
 func (k *checker) warn(findings ...finding.Finding) {

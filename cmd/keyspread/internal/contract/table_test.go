@@ -68,8 +68,8 @@ func TestPlansThatSplitKeys(t *testing.T) {
 				t.Errorf("%s: %s", routing, r.Message)
 			}
 		}
-		if finding.Has(v.Findings, contract.IdlePartitions) {
-			t.Errorf("%s: %v", routing, v.Findings)
+		if slices.ContainsFunc(v.Rules, func(r contract.RuleResult) bool { return r.Rule == contract.RulePartitions }) {
+			t.Errorf("%s: a split key can use all partitions, but the rules are %+v", routing, v.Rules)
 		}
 	}
 }

@@ -43,6 +43,9 @@ const (
 	OtherCount finding.Code = "other-partition-count"
 	// AssumedClient means that the input does not identify the client, which is assumed to be Subject.
 	AssumedClient finding.Code = "assumed-client"
+	// TiedClients means that the clients Subject and Other place the sampled keys alike, but with different algorithms.
+	// Partitions, if set, is a count at which they differ.
+	TiedClients finding.Code = "tied-clients"
 	// TopicGrew means that some records were written for Count partitions, before the topic had its Partitions.
 	TopicGrew finding.Code = "topic-grew"
 	// SplitKeys means that Count keys are on several partitions. The largest is Name, on Partitions of them, with the

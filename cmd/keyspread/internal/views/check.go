@@ -22,8 +22,8 @@ type CheckResults struct {
 
 // skipCodes are the findings that stand for a check that could not be made.
 var skipCodes = []finding.Code{
-	contract.RulesSkipped, contract.PlacementSkipped, contract.UnknownCount, contract.UnreadableFile,
-	contract.ChangeExcluded, contract.MovedAway, contract.SecondDefinition, contract.OverBudget,
+	contract.RulesSkipped, contract.UnknownCount, contract.UnreadableFile, contract.ChangeExcluded,
+	contract.SecondDefinition, contract.OverBudget,
 }
 
 // Check shows whether topics satisfy their contracts. Each rule becomes a check.

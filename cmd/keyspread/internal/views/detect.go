@@ -8,6 +8,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/partition/detect"
 	"github.com/keyspread/keyspread/reports"
@@ -21,9 +22,6 @@ const (
 	// wrongPartitionCount means that the sample rules out the given count Partitions, or that Count pairs are beyond
 	// the given count, and were ignored.
 	wrongPartitionCount finding.Code = "wrong-partition-count"
-	// tiedClients: Subject and Other agree on the sample. If Partitions is set, they agree on all keys, and differ
-	// with that count.
-	tiedClients finding.Code = "tied-clients"
 )
 
 // Detect shows which clients explain the observed partitions of keys.
@@ -161,11 +159,11 @@ func detectionFindings(r detect.Detection) (found []finding.Finding) {
 		client := w.Examples[0]
 		if len(w.Examples) > 1 {
 			found = append(found,
-				finding.Finding{Code: tiedClients, Subject: client, Other: w.Examples[1], Partitions: w.DifferAt})
+				finding.Finding{Code: input.TiedClients, Subject: client, Other: w.Examples[1], Partitions: w.DifferAt})
 		}
 		if len(r.Writers) > 1 && w.Rivals != nil { // With one writer, the conclusion names the rivals.
 			found = append(found,
-				finding.Finding{Code: tiedClients, Subject: hypothesis(w.Score), Other: hypothesis(w.Rivals[0])})
+				finding.Finding{Code: input.TiedClients, Subject: hypothesis(w.Score), Other: hypothesis(w.Rivals[0])})
 		}
 		if w.OtherSignRule {
 			found = append(found, finding.Finding{Code: unexplainedPairs, Subject: client})

@@ -355,11 +355,11 @@ var wordings = map[finding.Code]wording{
 			`records were not written for {{plural .Partitions "partition"}}{{end}}.`,
 		"Check whether partitions were added, or run this without -p.",
 	},
-	tiedClients: {
-		"{{.Subject}} and {{.Other}} agree on " +
-			"{{if .Partitions}}every key, but would differ with {{.Partitions}} partitions{{else}}these keys{{end}}.",
-		"{{if .Partitions}}Find out which one the producer uses before you add partitions." +
-			"{{else}}Use a larger sample to tell them apart.{{end}}",
+	input.TiedClients: {
+		"{{.Subject}} and {{.Other}} agree on these keys, but {{with .Partitions}}would differ with {{.}} " +
+			"partitions{{else}}may differ on other keys or counts{{end}}.",
+		"Before you add partitions, make sure that all producers use the same " +
+			"partitioner{{if not .Partitions}}. A larger sample may tell them apart{{end}}.",
 	},
 
 	// Simulations.
@@ -551,11 +551,10 @@ var wordings = map[finding.Code]wording{
 		"The contract has {{number .Count}} partitions, but the plan has {{.Partitions}}. The plan's count is checked.",
 		"Update the contract when you apply the plan.",
 	},
-	contract.RulesSkipped: {"Not checked without keys: {{.Subject}}.", "Pass a key file."},
-	contract.PlacementSkipped: {
-		"The check cannot tell whether the producers follow the plan. That needs the partition and time of each record, " +
-			"and its tenant if the plan has tenants. A saved scan has only totals.",
-		"Check the topic itself, as in keyspread check plan.json kafka://HOST:PORT/TOPIC.",
+	contract.RulesSkipped: {
+		`Not checked without {{if eq .Subject "placement"}}the partition, time and any tenant of each record, ` +
+			"which a saved scan lacks{{else}}keys{{end}}: {{.Subject}}.",
+		"Pass a file that has them, or the topic itself, as in kafka://HOST:PORT/TOPIC.",
 	},
 	contract.NotDeployed: {
 		"The records of the input are not where {{.Subject}} puts them, so that plan may not be what runs today.",
@@ -580,12 +579,10 @@ var wordings = map[finding.Code]wording{
 		"If both are for the same cluster, run keyspread check {{.Subject}} --base {{.Other}}.",
 	},
 	contract.ChangeExcluded: {
-		"The topic is removed or resized in {{.Subject}}, but this check is of other files or topics.",
-		"To check the change, pass that file, without --topic.",
-	},
-	contract.MovedAway: {
-		"The topic has moved to {{.Subject}}, outside the given files. If that file is not deployed, the topic is removed.",
-		"Pass that file too.",
+		"The topic {{if .Other}}has moved to{{else}}is removed or resized in{{end}} {{.Subject}}, but this " +
+			"check is of other files or topics.{{if .Other}} If that file is not deployed, the topic is " +
+			"removed.{{end}}",
+		"To check the change, pass that file too, without --topic.",
 	},
 	contract.RoutingIgnored: {
 		"Rule {{.Subject}} ignores the plan's routing, so the real value can differ.",
@@ -600,23 +597,11 @@ var wordings = map[finding.Code]wording{
 		"The contract is for topic {{.Subject}}, but the scan is of {{.Other}}.",
 		"Scan {{.Subject}}, unless both have the same traffic.",
 	},
-	contract.IdlePartitions: {
-		"The contract allows {{.Partitions}} partitions, of which at least {{number .Count}} would be idle.",
-		"To use them, choose a key with more values.",
-	},
-	contract.StaleGrowth: {
-		"The topic already has {{plural .Partitions \"partition\"}}, so part of allowedGrowth has no effect.",
-		"Remove the counts up to {{.Partitions}}.",
-	},
 	contract.UnevenGrowth: {
-		"Growth to {{.Partitions}} is allowed, but the imbalance would be {{ratio .Value}}, above the limit of " +
-			"{{ratio .Limit}}.",
-		"Remove that count from allowedGrowth, or raise maxImbalance.",
-	},
-	contract.ClientsAgreeByChance: {
-		"Client {{.Subject}} matches {{.Other}} today, but uses another algorithm. {{if .Partitions}}At the allowed " +
-			"count {{.Partitions}}, only {{percent .Value}} of keys match.{{else}}Other keys or counts may differ.{{end}}",
-		"Give all producers the same partitioner before you add partitions.",
+		`Growth to {{.Partitions}} is allowed, but {{if .Count}}at least {{plural .Count "partition"}} would be ` +
+			"idle{{else}}the imbalance would be {{ratio .Value}}, above the limit of {{ratio .Limit}}{{end}}.",
+		"Remove that count from allowedGrowth, or {{if .Count}}choose a key with more values{{else}}raise " +
+			"maxImbalance{{end}}.",
 	},
 
 	// Other commands.
