@@ -289,8 +289,9 @@ var wordings = map[finding.Code]wording{
 		"For such a group, add -X isolation.level=read_uncommitted.",
 	},
 	scan.OpenTransaction: {
-		byOffsets + `An open transaction hides the last {{plural .Count "offset"}}, mostly on partition {{.Partition}}.`,
-		"To include them, scan with -X isolation.level=read_uncommitted.",
+		byOffsets + `An open transaction hides the last {{plural .Count "offset"}}{{if .Total}}, mostly on ` +
+			"partition {{.Partition}}{{end}}.",
+		"Run this again when it has ended{{if .Total}}, or scan with -X isolation.level=read_uncommitted{{end}}.",
 	},
 
 	// Placement.
@@ -649,20 +650,13 @@ var wordings = map[finding.Code]wording{
 		"With live traffic of {{rate .Value}}, the busiest partition never catches up.",
 		"Use more partitions or faster workers.",
 	},
-	redrive.HiddenOffsets: {
-		`An open transaction hides the last {{plural .Count "offset"}} of the topic.`,
-		"Run this again when it has ended.",
-	},
 	redrive.UnsafeTopic: {
 		"Records may be missing: {{.Subject}}.",
 		"Correct the configuration before more records arrive.",
 	},
-	redrive.DeletedUnseen: {
-		`The topic deleted up to {{plural .Count "record"}} that the journal has never seen.`,
-		"Raise its retention.",
-	},
-	redrive.DeletedBeforeReplay: {
-		`The topic deleted {{plural .Count "record"}} before a replay.`,
+	redrive.DeletedLetters: {
+		`The topic deleted {{if .Subject}}up to {{end}}{{plural .Count "record"}} {{if .Subject}}that the ` +
+			"journal has never seen{{else}}before a replay{{end}}.",
 		"Raise its retention.",
 	},
 	redrive.UnknownFailureTime: {
@@ -679,43 +673,27 @@ var wordings = map[finding.Code]wording{
 		"For the class unknown-format, give run the topic with --original-topic.",
 	},
 	redrive.OtherGroups: {
-		"Other groups read topic {{.Subject}} and receive the replays too: {{.Other}}.",
-		"Check that each of them is idempotent, or skips the replays; see keyspread guide redrive.",
-	},
-	redrive.UnnamedGroup: {
-		"The dead letters do not name their group. These groups receive the replays: {{.Other}}.",
-		"Check that all but the one that failed are idempotent, or skip the replays.",
+		"These groups read topic {{.Subject}} and receive the replays too: {{.Other}}.",
+		"Check that each group that did not fail is idempotent, or skips the replays; see keyspread guide " +
+			"redrive.",
 	},
 	redrive.IdleGroup: {
 		"The replays are for group {{.Other}}, which has no visible member on topic {{.Subject}}.",
 		"Start it. If it is running, you lack the Describe ACL on groups, and other groups may be hidden too.",
 	},
 	redrive.UnverifiedStore: {
-		"The dead letters do not name their dedup store.",
-		"Check that the store is this consumer's.",
+		"{{if .Count}}All records are already done{{else if .Name.IsZero}}The dead letters do not name their " +
+			"dedup store{{else}}The lookup found none of the keys, such as {{name .Name}}{{end}}.",
+		"Check that the store is this consumer's{{if not .Name.IsZero}}, and that --key selects the ID that it " +
+			"stores{{end}}.",
 	},
-	redrive.AllDone: {
-		"All records are already done.",
-		"Check that the store is this consumer's.",
+	redrive.BroadPolicy: {
+		`The policy selects records {{with .Duration}}from {{printf "%.0f" .Hours}} hours{{else}}by age{{end}}, ` +
+			"so it can include some whose cause is not fixed.",
+		"Narrow it to one outage, with service, class, from and to.",
 	},
-	redrive.NoneDone: {
-		"The lookup found none of the keys, such as {{name .Name}}.",
-		"Check that --key selects the ID that the application stores.",
-	},
-	redrive.SelectsByAge: {
-		"The policy selects records by age, even if their cause is not fixed.",
-		"Prefer a policy with service, class, from and to.",
-	},
-	redrive.LongWindow: {
-		`A window of {{printf "%.0f" .Duration.Hours}} hours probably spans several incidents.`,
-		"Narrow it to the outage of {{.Subject}}.",
-	},
-	redrive.UnknownService: {
-		`No record has service "{{.Subject}}".`,
-		"The journal contains: {{.Other}}.",
-	},
-	redrive.UnknownClass: {
-		`No record has class "{{.Subject}}".`,
+	redrive.UnmatchedPolicy: {
+		"No record has {{.Subject}}.",
 		"The journal contains: {{.Other}}.",
 	},
 	regression.MissingBenchmark: {

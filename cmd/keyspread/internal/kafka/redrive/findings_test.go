@@ -18,7 +18,7 @@ func TestMisspelledNames(t *testing.T) {
 	assert.Equal(t, len(policyFindings(queue, &deadletter.Policy{Service: "payments", Class: failure.Class})), 0)
 	assert.DeepEqual(t, policyFindings(queue, &deadletter.Policy{Service: "payment", Class: "dependancy-down"}),
 		[]finding.Finding{
-			{Code: UnknownService, Subject: "payment", Other: "payments"},
-			{Code: UnknownClass, Subject: "dependancy-down", Other: "dependency-down"},
+			{Code: UnmatchedPolicy, Subject: `service "payment"`, Other: "payments"},
+			{Code: UnmatchedPolicy, Subject: `class "dependancy-down"`, Other: "dependency-down"},
 		})
 }

@@ -191,7 +191,8 @@ func TestSecondJournalSendsNothingAgain(t *testing.T) {
 	f.approveAll()
 	result, err := f.run()
 	assert.Equal(t, f.states(result, err), "replayed")
-	assert.Assert(t, finding.Has(result.Findings, redrive.NoneDone))
+	doubt, _ := finding.Find(result.Findings, redrive.UnverifiedStore)
+	assert.Assert(t, !doubt.Name.IsZero(), result.Findings)
 	f.journal += "2"
 	f.approveAll()
 	assert.Equal(t, f.states(f.run()), "blocked")

@@ -642,8 +642,8 @@ func TestDeletedRecords(t *testing.T) {
 	assert.Equal(t, s.Archived[1], redrive.Archived{
 		ID: id(1), State: "past-retention", By: "keyspread redrive", Reason: "deleted from the dead-letter topic",
 	})
-	assert.DeepEqual(t, s.Findings[0], finding.Finding{Code: redrive.DeletedUnseen, Count: 1})
-	assert.Equal(t, s.Findings[1].Code, redrive.DeletedBeforeReplay)
+	assert.DeepEqual(t, s.Findings[0], finding.Finding{Code: redrive.DeletedLetters, Count: 1, Subject: "unseen"})
+	assert.Assert(t, s.Findings[1].Code == redrive.DeletedLetters && s.Findings[1].Subject == "", s.Findings)
 }
 
 func TestHiddenRecordsCauseWarnings(t *testing.T) {
@@ -659,7 +659,7 @@ func TestHiddenRecordsCauseWarnings(t *testing.T) {
 		[]kadm.AlterConfig{{Name: "cleanup.policy", Value: new("compact")}}, dlt)
 	assert.NilError(t, err)
 	findings := f.status(time.Now()).Findings
-	assert.Equal(t, findings[0], finding.Finding{Code: redrive.HiddenOffsets, Count: 2})
+	assert.Equal(t, findings[0], finding.Finding{Code: scan.OpenTransaction, Count: 2})
 	assert.Assert(t, findings[1].Code == redrive.UnsafeTopic && strings.Contains(findings[1].Subject, "is compacted"))
 }
 

@@ -135,9 +135,9 @@ func (r *run) doubtStore(letters []*letter) {
 	}
 	switch {
 	case done > 1 && done == len(letters):
-		r.note(finding.Finding{Code: AllDone})
+		r.note(finding.Finding{Code: UnverifiedStore, Count: int64(done)})
 	case done == 0 && r.firstKey != nil && r.Store.Lookup != "":
-		r.note(finding.Finding{Code: NoneDone, Name: partition.KeyName(partition.Raw.Text(r.firstKey))})
+		r.note(finding.Finding{Code: UnverifiedStore, Name: partition.KeyName(partition.Raw.Text(r.firstKey))})
 	}
 }
 

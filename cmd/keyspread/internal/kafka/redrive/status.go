@@ -108,7 +108,7 @@ func (t *Topic) Status(now dedup.Time, window time.Duration) *Status {
 	}
 	slices.SortStableFunc(s.Records, func(a, b *Pending) int { return cmp.Compare(a.Failed, b.Failed) })
 	if n := s.States[deadletter.PastRetention.String()]; n > 0 {
-		s.Findings = append(s.Findings, finding.Finding{Code: DeletedBeforeReplay, Count: n})
+		s.Findings = append(s.Findings, finding.Finding{Code: DeletedLetters, Count: n})
 	}
 	if unreadable > 0 {
 		s.Findings = append(s.Findings, finding.Finding{Code: UnreadableHeaders, Count: unreadable})

@@ -86,12 +86,8 @@ func (t *target) describe(of *writer) (_ *Target, findings []finding.Finding) {
 			d.OtherGroups = append(d.OtherGroups, name)
 		}
 	}
-	groups := finding.Finding{Code: OtherGroups, Subject: t.name, Other: strings.Join(d.OtherGroups, ", ")}
-	if of.group == "" {
-		groups.Code = UnnamedGroup
-	}
-	if len(d.OtherGroups) > 0 {
-		findings = append(findings, groups)
+	if others := strings.Join(d.OtherGroups, ", "); others != "" {
+		findings = append(findings, finding.Finding{Code: OtherGroups, Subject: t.name, Other: others})
 	}
 	if of.group != "" && !running {
 		findings = append(findings, finding.Finding{Code: IdleGroup, Subject: t.name, Other: of.group})

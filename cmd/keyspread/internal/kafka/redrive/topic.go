@@ -128,7 +128,7 @@ func Load(ctx context.Context, c *kafka.Client, name string, queue *deadletter.Q
 		return nil, err
 	}
 	if hidden > 0 {
-		t.warn(finding.Finding{Code: HiddenOffsets, Count: hidden})
+		t.warn(finding.Finding{Code: scan.OpenTransaction, Count: hidden})
 	}
 	if err := consumer.CheckDeadLetterTopic(ctx, c.Client, name); err != nil {
 		t.warn(finding.Finding{Code: UnsafeTopic, Subject: err.Error()})
@@ -262,7 +262,7 @@ func (t *Topic) findDeleted(ranges []profile.Range) (ids []string, _ error) {
 		unseen += max(0, ranges[partition].Start-offset)
 	}
 	if unseen > 0 {
-		t.warn(finding.Finding{Code: DeletedUnseen, Count: unseen})
+		t.warn(finding.Finding{Code: DeletedLetters, Count: unseen, Subject: "unseen"})
 	}
 	return ids, nil
 }

@@ -17,7 +17,8 @@ import (
 const (
 	// Aborted is like [profile.Compacted] for aborted records. It blocks only if compaction may have a part.
 	Aborted finding.Code = "aborted-records"
-	// OpenTransaction: open transactions hide Count of Total offsets, most of them on Partition.
+	// OpenTransaction means that open transactions hide Count of Total offsets, most of them on Partition. For a
+	// dead-letter topic, only Count is set.
 	OpenTransaction finding.Code = "open-transaction"
 )
 
