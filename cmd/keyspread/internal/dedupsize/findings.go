@@ -12,37 +12,33 @@ const (
 	ShortTTL finding.Code = "short-ttl"
 	// SlowStore means that the store Subject cannot make Value claims per second. Limit is its measured rate.
 	SlowStore finding.Code = "slow-store"
-	// SharedKey means that Count messages were lost because another had the same key.
+	// SharedKey means that different messages can have the same key. Count were lost, or the key is only the field
+	// Subject, which different effects share.
 	SharedKey finding.Code = "shared-dedup-key"
-	// ChangingKey means that Count messages were duplicated because their redelivery had another key.
+	// ChangingKey means that a redelivery can have another key. Count messages were duplicated, or the key has the
+	// field Subject, which a retry may change.
 	ChangingKey finding.Code = "changing-dedup-key"
-	// DuplicatedInOutage means that Count messages were duplicated while the store was down.
+	// DuplicatedInOutage means that fail-open duplicated Total messages: Count while the store was down, and the others
+	// later, because they had not been recorded.
 	DuplicatedInOutage finding.Code = "duplicated-in-outage"
-	// DuplicatedAfterOutage means that Count messages were duplicated because fail-open had not recorded them.
-	DuplicatedAfterOutage finding.Code = "duplicated-after-outage"
-	// DuplicatedAfterTTL means that Count messages were duplicated because their record had expired.
-	DuplicatedAfterTTL finding.Code = "duplicated-after-ttl"
-	// DuplicatedAfterFlush means that Count messages were duplicated because the hot tier lost its data.
-	DuplicatedAfterFlush finding.Code = "duplicated-after-flush"
-	// UnstableField means that the key has the field Subject, which a retry may change.
-	UnstableField finding.Code = "unstable-dedup-field"
-	// SharedField means that the key is only the field Subject, which different effects share.
-	SharedField finding.Code = "shared-dedup-field"
+	// ForgottenKey means that Total messages were duplicated because the hot tier no longer had their record. Count of
+	// those records had expired, and the others were lost in a flush.
+	ForgottenKey finding.Code = "forgotten-dedup-key"
 )
 
 // Findings returns the causes of lost and duplicated messages.
 func (r Run) Findings() (list []finding.Finding) {
-	add := func(code finding.Code, messages int64) {
-		if messages > 0 {
-			list = append(list, finding.Finding{Code: code, Count: messages})
+	c := r.Causes
+	for _, f := range []finding.Finding{
+		{Code: SharedKey, Count: r.Lost},
+		{Code: ChangingKey, Count: c.KeyChanged},
+		{Code: DuplicatedInOutage, Count: c.DuringOutage, Total: c.DuringOutage + c.AfterOutage},
+		{Code: ForgottenKey, Count: c.Expired, Total: c.Expired + c.Flushed},
+	} {
+		if f.Count > 0 || f.Total > 0 {
+			list = append(list, f)
 		}
 	}
-	add(SharedKey, r.Lost)
-	add(ChangingKey, r.Causes.KeyChanged)
-	add(DuplicatedInOutage, r.Causes.DuringOutage)
-	add(DuplicatedAfterOutage, r.Causes.AfterOutage)
-	add(DuplicatedAfterTTL, r.Causes.Expired)
-	add(DuplicatedAfterFlush, r.Causes.Flushed)
 
 	// A run can be too small to show that a key is unsafe.
 	fields, err := dedup.ParseFields(r.Setup.Key)
@@ -50,9 +46,9 @@ func (r Run) Findings() (list []finding.Finding) {
 		return list
 	}
 	for _, risk := range fields.Risks() {
-		code := UnstableField
+		code := ChangingKey
 		if risk.Shared {
-			code = SharedField
+			code = SharedKey
 		}
 		list = append(list, finding.Finding{Code: code, Subject: risk.Field})
 	}

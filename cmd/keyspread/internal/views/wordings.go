@@ -615,36 +615,24 @@ var wordings = map[finding.Code]wording{
 		"Batch the claims, shard the store, or measure your own with --benchmark.",
 	},
 	dedupsize.SharedKey: {
-		"{{number .Count}} lost, because another message had the same key.",
+		"{{with .Subject}}The key is unsafe, because a second effect for the same {{.}} would be " +
+			"skipped{{else}}{{number .Count}} lost, because another message had the same key{{end}}.",
 		"Use a unique business ID.",
 	},
 	dedupsize.ChangingKey: {
-		"{{number .Count}} duplicated, because the redelivery had another key.",
+		"{{with .Subject}}The key is unsafe, because a retry may have another {{.}}{{else}}{{number .Count}} " +
+			"duplicated, because the redelivery had another key{{end}}.",
 		"Use a stable business ID.",
 	},
 	dedupsize.DuplicatedInOutage: {
-		"{{number .Count}} duplicated during the outage.",
+		"{{number .Total}} duplicated ({{number .Count}} during the outage), because fail-open checks and " +
+			"records nothing.",
 		"Use fail-closed if a delay does less harm.",
 	},
-	dedupsize.DuplicatedAfterOutage: {
-		"{{number .Count}} duplicated after the outage, because fail-open records nothing.",
-		"Use fail-closed.",
-	},
-	dedupsize.DuplicatedAfterTTL: {
-		"{{number .Count}} duplicated after the TTL.",
-		"Raise it or add a durable tier.",
-	},
-	dedupsize.DuplicatedAfterFlush: {
-		"{{number .Count}} duplicated, because the hot tier lost its data.",
-		"Add a durable tier.",
-	},
-	dedupsize.UnstableField: {
-		"The key is unsafe, because a retry may have another {{.Subject}}.",
-		"Use a stable business ID.",
-	},
-	dedupsize.SharedField: {
-		"The key is unsafe, because a second effect for the same {{.Subject}} would be skipped.",
-		"Use a unique business ID.",
+	dedupsize.ForgottenKey: {
+		"{{number .Total}} duplicated after {{if .Count}}the TTL{{if lt .Count .Total}} ({{number .Count}}) or " +
+			"after {{end}}{{end}}{{if lt .Count .Total}}the hot tier lost its data{{end}}.",
+		"Add a durable tier{{if .Count}}, or raise the TTL{{end}}.",
 	},
 	rebuild.NeverCatchesUp: {
 		"With live traffic of {{rate .Value}}, the busiest partition never catches up.",
