@@ -26,7 +26,7 @@ func Verify(v *verify.Report) *reports.Document {
 		}
 		return c.Label
 	}
-	broker := cmp.Or(v.Broker, "kfake")
+	broker := cmp.Or(v.Broker, "kfake, which is not a real broker")
 	var measured []*verify.Comparison
 	for i, c := range v.Comparisons {
 		if c.Measured == nil {

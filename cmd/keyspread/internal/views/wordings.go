@@ -443,14 +443,9 @@ var wordings = map[finding.Code]wording{
 		`The assertion "{{.Subject}}" is not checked, because it matches no result.`,
 		"Check its strategy, and the values of --strategy and --sweep.",
 	},
-	verify.LateProducer: {
-		"The producer sent {{percent .Value}} of the records late, by up to {{seconds .Duration}}, so the " +
-			"machine or the broker could not keep the schedule.",
-		"Lower the rates, or use an idle machine.",
-	},
-	verify.LateConsumers: {
-		"The consumers finished {{percent .Value}} of the records late, by up to {{seconds .Duration}}, so " +
-			"the machine could not keep the schedule.",
+	verify.MissedSchedule: {
+		"The {{.Subject}} handled {{percent .Value}} of the records late, by up to {{seconds .Duration}}, so " +
+			"the machine or the broker could not keep the schedule.",
 		"Lower the rates, or use an idle machine.",
 	},
 	verify.UnknownGroupSettings: {
@@ -464,10 +459,6 @@ var wordings = map[finding.Code]wording{
 	verify.NotDeleted: {
 		"Could not delete {{.Subject}}.",
 		"Use kafka-topics.sh --delete and kafka-consumer-groups.sh --delete.",
-	},
-	verify.MeasuredOnFake: {
-		"kfake is an in-process imitation, not a real broker.",
-		"Use -b HOST:PORT for Kafka.",
 	},
 
 	// Plans.
@@ -691,10 +682,6 @@ var wordings = map[finding.Code]wording{
 	regression.NoTime: {
 		"Benchmark {{.Subject}} reports no ns/op, so its time was not compared.",
 		"Let it report ns/op, or use --allocs-only.",
-	},
-	regression.NoAllocations: {
-		"Allocations were not compared{{with .Subject}} for {{.}}{{end}}.",
-		"Run the benchmarks with -benchmem.",
 	},
 	regression.NoisyBenchmark: {
 		"{{.Subject}} takes {{ratio .Value}} the time, but the runs are too noisy to be sure (p = {{printf " +

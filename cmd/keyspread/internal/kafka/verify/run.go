@@ -367,7 +367,7 @@ func (r *run) findings() []finding.Finding {
 	if assignmentMatters && !predictable {
 		r.caveats = append(r.caveats, finding.Finding{Code: OtherAssignment, Subject: string(g.Assignor)})
 	}
-	return slices.Concat(r.caveats, r.producer.late.findings(LateProducer), r.slow.findings(LateConsumers))
+	return slices.Concat(r.caveats, r.producer.late.findings("producer"), r.slow.findings("consumers"))
 }
 
 // cleanUp deletes the run's topics and groups. It returns those that remain with the reason, or "".

@@ -30,17 +30,15 @@ const Prefix = "keyspread-verify-"
 
 // Findings about a measurement.
 const (
-	// LateProducer and LateConsumers mean that the share Value of the records missed the schedule, by up to Duration.
-	LateProducer  finding.Code = "late-producer"
-	LateConsumers finding.Code = "late-consumers"
+	// MissedSchedule means that Subject, "producer" or "consumers", handled the share Value of the records late, by up
+	// to Duration.
+	MissedSchedule finding.Code = "missed-schedule"
 	// UnknownGroupSettings means that the broker did not show its settings for consumer groups.
 	UnknownGroupSettings finding.Code = "unknown-group-settings"
 	// OtherAssignment means that the assignor in Subject may assign partitions differently than simulated.
 	OtherAssignment finding.Code = "other-assignment"
 	// NotDeleted means that the temporary topics and groups in Subject remain.
 	NotDeleted finding.Code = "not-deleted"
-	// MeasuredOnFake means that no real broker took part.
-	MeasuredOnFake finding.Code = "measured-on-fake"
 )
 
 // A Cluster says how to reach Kafka. See [kafka.Connect].
@@ -151,7 +149,6 @@ func (c *Comparison) Measure(ctx context.Context, cluster *Cluster, progress fun
 			return err
 		}
 		defer fake.Close()
-		r.caveats = append(r.caveats, finding.Finding{Code: MeasuredOnFake})
 		cluster = &Cluster{new(kafka.Config), fake.ListenAddrs()[0], 30 * time.Second}
 	}
 	r.cluster = *cluster

@@ -249,7 +249,8 @@ func TestWarnsOfSlowBroker(t *testing.T) {
 	assert.NilError(t, err)
 	_, findings, err := w.Produce(t.Context(), *f.cluster, "orders", nil)
 	assert.NilError(t, err)
-	assert.Assert(t, finding.Has(findings, verify.LateProducer), findings)
+	late, _ := finding.Find(findings, verify.MissedSchedule)
+	assert.Equal(t, late.Subject, "producer")
 }
 
 func TestProducePlacesKeysLikeTheClient(t *testing.T) {
