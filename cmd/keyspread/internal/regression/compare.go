@@ -139,7 +139,7 @@ func Compare(base, head *Results, o Options) (*Comparison, error) {
 		return nil, fmt.Errorf("%s has nothing to compare; write both files with: %s", head.name, goTest)
 	}
 	if !slices.ContainsFunc(c.Benchmarks, func(b Change) bool { return b.Allocs != nil }) {
-		c.warn(finding.Finding{Code: NoAllocations})
+		c.warn(finding.Finding{Code: MissingUnit, Other: "allocs/op"})
 	}
 	return c, nil
 }
@@ -191,9 +191,9 @@ func (c *Comparison) add(b benchmark, base, head *Results) error {
 		c.Benchmarks = append(c.Benchmarks, change)
 	}
 	if !timed && !c.AllocsOnly {
-		c.warn(finding.Finding{Code: NoTime, Subject: b.String()})
+		c.warn(finding.Finding{Code: MissingUnit, Subject: b.String(), Other: "ns/op"})
 	} else if !counted && c.AllocsOnly {
-		c.warn(finding.Finding{Code: NoAllocations, Subject: b.String()})
+		c.warn(finding.Finding{Code: MissingUnit, Subject: b.String(), Other: "allocs/op"})
 	}
 	return nil
 }

@@ -109,12 +109,12 @@ func TestPartialComparisons(t *testing.T) {
 	untimed := without(base, `[\d.]+ ns/op`)
 	c, err = compare(untimed, untimed, regression.Options{})
 	assert.NilError(t, err)
-	assert.Equal(t, c.Findings[1], finding.Finding{Code: regression.NoTime, Subject: encode})
+	assert.Equal(t, c.Findings[1], finding.Finding{Code: regression.MissingUnit, Subject: encode, Other: "ns/op"})
 
 	base, same := without(base, `\d+ B/op.*`), without(captured(t, "same"), `\d+ B/op.*`)
 	c, err = compare(base, same, regression.Options{})
 	assert.NilError(t, err)
-	assert.DeepEqual(t, c.Findings, []finding.Finding{{Code: regression.NoAllocations}})
+	assert.DeepEqual(t, c.Findings, []finding.Finding{{Code: regression.MissingUnit, Other: "allocs/op"}})
 	_, err = compare(base, same, regression.Options{AllocsOnly: true})
 	assert.ErrorContains(t, err, "nothing to compare")
 }

@@ -6,10 +6,9 @@ import "github.com/keyspread/keyspread/bench/finding"
 const (
 	// MissingBenchmark means that the file Other has no results for the benchmark Subject.
 	MissingBenchmark finding.Code = "missing-benchmark"
-	// NoTime means that the benchmark Subject reports no ns/op.
-	NoTime finding.Code = "no-time"
-	// NoAllocations means that the benchmark Subject, or every one if that is empty, reports no allocs/op.
-	NoAllocations finding.Code = "no-allocations"
+	// MissingUnit means that the benchmark Subject, or every one if that is empty, does not report the unit Other,
+	// which is "ns/op" or "allocs/op".
+	MissingUnit finding.Code = "missing-unit"
 	// NoisyBenchmark means that the benchmark Subject takes Value times as long, but the p-value Limit is too high to
 	// be sure.
 	NoisyBenchmark finding.Code = "noisy-benchmark"

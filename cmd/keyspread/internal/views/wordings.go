@@ -679,9 +679,11 @@ var wordings = map[finding.Code]wording{
 		"{{.Other}} has no results for {{.Subject}}, so it was not compared.",
 		"Check that it was added or removed on purpose, and does not need a file that git ignores.",
 	},
-	regression.NoTime: {
-		"Benchmark {{.Subject}} reports no ns/op, so its time was not compared.",
-		"Let it report ns/op, or use --allocs-only.",
+	regression.MissingUnit: {
+		"{{with .Subject}}Benchmark {{.}} reports{{else}}The benchmarks report{{end}} no {{.Other}}, so that " +
+			"was not compared.",
+		`{{if eq .Other "ns/op"}}Report it, or use --allocs-only{{else}}Run the benchmarks with ` +
+			"-benchmem{{end}}.",
 	},
 	regression.NoisyBenchmark: {
 		"{{.Subject}} takes {{ratio .Value}} the time, but the runs are too noisy to be sure (p = {{printf " +
