@@ -10,6 +10,9 @@ import (
 	"strings"
 )
 
+// This file gives the columns of a table their roles by name. CSV, TSV, JSON and Parquet share these rules, so that the
+// same export gives the same answer in each format. grouped.go infers the roles that the names leave open.
+
 // Columns selects input columns or JSON members that do not have the standard names: key, count,
 // bytes, tenant, partition, and time, timestamp or ts. Names ignore case and surrounding spaces.
 //
@@ -27,7 +30,8 @@ var roleNames = [...]string{
 	partitionRole: partitionColumn, timeRole: timeColumn,
 }
 
-// partitionNames are other names that exports give the partition column.
+// partitionNames are other names that exports give the partition column, such as _partition in ClickHouse's Kafka
+// engine and ROWPARTITION in ksqlDB. Without that column, the client would be assumed instead of detected.
 var partitionNames = []string{"partition_id", "partitionid", "kafka_partition", "_partition", "rowpartition"}
 
 // isSet reports whether any column is selected. Every format can ignore its partitions.
@@ -61,6 +65,8 @@ func (c Columns) resolve(header []string) Columns {
 // ignoreStalePartitions leaves out the partition column if another key is selected, because it describes the real key.
 // The column stays if the user selects it too, or asks which client wrote the records.
 func (in *collector) ignoreStalePartitions(header []string) {
+	// For example, --key region asks what would happen with another key. No client explains today's partitions from
+	// that key, so the column would cause a false blocker about a custom partitioner.
 	c := &in.Columns
 	_, hasPartition := c.find(header, partitionRole)
 	replacesKey := c.Key != "" && columnName([]byte(c.Key)) != keyColumn && findColumn(header, keyColumn) >= 0
@@ -99,6 +105,7 @@ func (c *Columns) named(name string) role {
 // role returns the role of a normalised column name. The rank orders the standard time names: if a
 // header has several, the one with the lowest rank is used.
 func (c *Columns) role(name string) (r role, rank int) {
+	// The user's choice comes first. With --key tenant, the column named tenant is the key and nothing else.
 	if r := c.named(name); r != unused {
 		return r, 0
 	}
@@ -343,6 +350,7 @@ func (in *collector) describe(index columnIndex, header []string) string {
 			continue // Many commands ignore times, so do not report the column.
 		}
 		unused = append(unused, name)
+		// The ignored column may be a count that was not recognised; see collector.finish.
 		in.mayHaveCount = !counted && in.Columns.Count != noColumn
 	}
 	if len(unused) > 0 {
@@ -448,6 +456,8 @@ func (c Columns) find(header []string, want role) (name string, ok bool) {
 
 // likely guesses the column for a role from its name. It returns "" if no name fits.
 func (c Columns) likely(header []string, r role) string {
+	// The guess only goes into the suggested fix of an error, so a wrong guess cannot change an answer. The tests are
+	// in order of confidence.
 	fits := map[role][]func(name string) bool{
 		keyRole: {
 			func(name string) bool { return strings.HasSuffix(name, "key") },
@@ -462,6 +472,7 @@ func (c Columns) likely(header []string, r role) string {
 		for _, name := range header {
 			plain := columnName([]byte(name))
 			role, _ := c.role(plain)
+			// A name that quote would escape or shorten could not be pasted into a command.
 			if role == unused && plain != "" && quote([]byte(name)) == `"`+name+`"` && fit(plain) {
 				return strings.TrimSpace(name)
 			}

@@ -7,6 +7,9 @@ import (
 	"github.com/keyspread/keyspread/partition"
 )
 
+// This file joins several columns into one key, so that a user can try a key such as merchant_id+region without
+// exporting the data again.
+
 // keyParts returns the positions of the columns of a composite key, such as merchant_id+region. It returns nil if
 // the key is one column, whose name may contain a plus sign, or if a part is not in the header.
 func (c Columns) keyParts(header []string) (parts []int) {
@@ -47,6 +50,7 @@ type compositeKey [][]byte
 func (k *compositeKey) add(r *row) {
 	var part []byte
 	if !r.null {
+		// The copy is never nil, so an empty part stays different from a null part.
 		part = append([]byte{}, r.key...)
 	}
 	*k = append(*k, part)

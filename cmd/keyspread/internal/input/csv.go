@@ -13,6 +13,9 @@ import (
 	"github.com/keyspread/keyspread/bench/units"
 )
 
+// This file recognises CSV and TSV, finds their columns, and turns their records into rows. csvreader.go splits the
+// records, and table.go has the heuristics for the separator and the header.
+
 var csvFormat = format{
 	name:          CSV,
 	columns:       true,
@@ -31,7 +34,8 @@ var tsvFormat = format{
 	hasPartitions: true,
 }
 
-// nullText is how database exports write null in CSV and TSV. In quotes, it is ordinary text.
+// nullText is how MySQL's INTO OUTFILE, PostgreSQL's COPY in text format and Hive write null. Read as text, all records
+// without a key would form one false hot key. In quotes, it is ordinary text.
 const nullText = `\N`
 
 // mustBeTable is the reason shown to the user when CSV or TSV is assumed only because the caller needs columns.
@@ -81,6 +85,7 @@ func sniffDelimited(s sample, separator byte) (reason string, ok bool) {
 	if s.names.isSet() || len(t.first()) < 2 {
 		return "", false
 	}
+	// Without a header, only the two default layouts are recognised: user-7,120 and 2026-03-01 12:00:00,user-7.
 	fits, reason := isKeyListRow, "because the second field is an integer"
 	if isTraceRow(t.first()) {
 		fits, reason = isTraceRow, "because the lines start with a time"
@@ -91,7 +96,7 @@ func sniffDelimited(s sample, separator byte) (reason string, ok bool) {
 			bad++
 		}
 	}
-	if bad*10 > len(t.rows) {
+	if bad*rowsPerOutlier > len(t.rows) {
 		return "", false
 	}
 	return reason, true
@@ -127,6 +132,8 @@ func readDelimited(src *source, in *collector) error {
 		separator = '\t'
 	}
 	t := s.tableOr(separator)
+	// The user has chosen the format, so its separator applies. If that leaves one column although another separator
+	// fits, each whole line would become a key.
 	if in.reason == "" && t.separator != separator {
 		found := t.separator
 		if t = s.split(separator); len(t.first()) == 1 {
@@ -168,6 +175,7 @@ func (d *tableReader) readHeader(src *source) error {
 		case s.whole || scanner.err != nil:
 			return nil
 		default:
+			// The first record is longer than the sample.
 			size *= 2
 		}
 	}
@@ -201,6 +209,7 @@ func (d *tableReader) fill(b *tableBatch, text []byte, err error) {
 func (d *tableReader) addBatch(src *source, b *tableBatch) error {
 	err := d.in.addBatch(&b.batch, func(row int, err *ReadError) {
 		text, start := b.scanner.text, b.starts[row]
+		// Errors are rare, so parsing the bad record again is cheaper than keeping the fields of every record.
 		again := newCSVScanner(text[start:], d.sample.separator, true)
 		again.scan()
 		err.Line = src.line + bytes.Count(text[:start], newlineByte)
@@ -245,6 +254,7 @@ func (d *tableReader) start(first *csvRecord, line int) error {
 // findColumns sets the columns from the header, from the user's positions or by default.
 func (d *tableReader) findColumns(header []string) (readErr *ReadError) {
 	in, t := d.in, d.sample
+	// The line user-7,3 usually has a count. For the caller of Samples, it has a partition.
 	if in.onSample != nil && !in.Columns.isSet() && len(header) == 2 && isInteger([]byte(header[1])) {
 		in.Columns = Columns{Key: "1", Partition: "2"}
 	}
@@ -255,6 +265,7 @@ func (d *tableReader) findColumns(header []string) (readErr *ReadError) {
 	in.Columns = in.Columns.resolve(header)
 	in.ignoreStalePartitions(header)
 	if isData {
+		// The methods of a table expect a header, so the numbers of the columns serve as one.
 		t.rows = slices.Concat([][]string{header}, t.rows)
 	}
 	// The first row may be data, and the sample can end within a very long header.
@@ -285,6 +296,8 @@ func (d *tableReader) findColumns(header []string) (readErr *ReadError) {
 	}
 	d.keyParts = in.Columns.keyParts(header)
 	d.offset = 1 + findColumn(header, offsetColumn)
+	// A file that is written as "120, user-7" has a space before every key. The space changes the hash, but trimming it
+	// would be wrong if the producer really sends it. So the keys stay as they are, with a warning.
 	padded := func(cell string) bool { return cell != strings.TrimSpace(cell) }
 	if cells := t.column(d.columns[keyRole]); len(cells) > 1 && every(cells[1:], padded) {
 		in.warn(finding.Finding{Code: DecoratedKeys, Other: "spaces"})
@@ -296,6 +309,8 @@ func (d *tableReader) findColumns(header []string) (readErr *ReadError) {
 func (d *tableReader) defaultColumns(first []string) *ReadError {
 	names := d.in.Columns
 	switch {
+	// The row 2026-03-01 00:00:00,m1,200000 from Spark or Hive fits the default time,key,tenant. Its 200,000 records
+	// would count as one record of the tenant "200000".
 	case !names.isSet() && isTraceRow(first) && d.in.onSample == nil && d.sample.isGroupedWithoutHeader():
 		last := strconv.Itoa(d.width)
 		return &ReadError{
@@ -308,6 +323,7 @@ func (d *tableReader) defaultColumns(first []string) *ReadError {
 		return nil
 	case !names.isSet() && (d.width == 1 || isKeyListRow(first) || d.width <= headerlessWidth && isInteger([]byte(first[1]))):
 		d.columns = newColumnIndex(roleOrder[:d.width]...)
+		// A user who names the format has accepted its default layout.
 		if d.width > 1 && d.in.reason != "" {
 			return d.sample.checkKeyList()
 		}
@@ -334,6 +350,8 @@ func (d *tableReader) setRow(b *batch, r *row, record *csvRecord) *ReadError {
 			return readErr
 		}
 	}
+	// The topic and the offset have no role in the counts. They only show whether the export is complete and from one
+	// topic.
 	if d.topic > 0 {
 		text, _ := record.field(d.topic - 1)
 		b.noteTopic(text)

@@ -6,7 +6,8 @@ import (
 	"io"
 )
 
-// maxFields limits the number of columns of a table.
+// maxFields limits the number of columns of a table, and of fields in a line of kafka-console-consumer. The value is a
+// judgement. It is well above the 1,600 columns that PostgreSQL allows.
 const maxFields = 4096
 
 // maxSeparators limits the fields of any record, because the parser allocates about 40 bytes for each.
@@ -83,6 +84,7 @@ func (s *csvScanner) scan() bool {
 	if s.length == len(s.text) {
 		return false
 	}
+	// encoding/csv skips blank lines, but in a table with one column they can be null keys.
 	cells, end := blankRecord, s.length+blankLine(s.text[s.length:])
 	if end == s.length {
 		s.separators = 0
@@ -96,6 +98,7 @@ func (s *csvScanner) scan() bool {
 	}
 	raw = dropCR(raw)
 	lines, err := s.setFields(raw[:min(len(raw), maxLine+1)], cells)
+	// A record at the end of a chunk is in doubt: its last field may go on, or its quote may close, in the next chunk.
 	if !s.last && end == len(s.text) && len(raw) <= maxLine && (!terminated || err != nil) {
 		return false
 	}
@@ -132,6 +135,8 @@ func (s *csvScanner) setFields(raw []byte, cells []string) (lines int, err *Read
 	s.record.fields = s.record.fields[:0]
 	at := 0
 	for _, cell := range cells {
+		// An unquoted field is as long as its cell. A quoted field is measured in the raw text, and checked strictly,
+		// because with lazy quotes one stray quote would silently swallow the following rows.
 		end := at + len(cell)
 		if at < len(raw) && raw[at] == '"' {
 			text, length := unquote(raw[at:])
@@ -167,6 +172,7 @@ func unquote(raw []byte) (text []byte, length int) {
 			continue
 		}
 		i++
+		// Two quotes in a row stand for one quote (RFC 4180, section 2). A single quote ends the field.
 		if i == len(raw) || raw[i] != '"' {
 			if text = raw[1 : i-1]; bytes.IndexByte(text, '"') >= 0 { // ReplaceAll always allocates.
 				text = bytes.ReplaceAll(text, []byte(`""`), []byte(`"`))

@@ -39,15 +39,20 @@ const (
 const countedNouns = `(event|request|req|message|msg|record|row|hit|order|call|click|view|edit|download|transaction|op)`
 
 var (
-	// These match the letters of a whole name, so that error_rate and retry_count remain unknown.
+	// These match all letters of a name, without digits and punctuation. So num_events and msgs_per_sec match, whereas
+	// error_rate and retry_count, which count something other than records, remain unknown.
 	countName = regexp.MustCompile(`^(n|cnt|counts?|occurrences|freq(uency)?|` +
 		`(n|num|number|total|sum)?(of)?` + countedNouns + `s(total|count|sum)?|(total|` + countedNouns + `)(count|cnt))$`)
 	proportionName = regexp.MustCompile(`^(avg|mean)?(` + countedNouns + `s?|count|traffic|rate)?` +
 		`(rate|(share|pct|percent|percentage|fraction)(of(total|traffic))?|weight|throughput|[emqrt]ps|` +
 		`(per|s)(s|sec|second|min|minute|hour|day))$`)
-	// SQL engines give these names to a column without an alias.
+	// SQL engines give these names to a column without an alias: count(1) in Spark, count_star() in DuckDB, f0_ in
+	// BigQuery, _c1 in Hive, _col1 in Trino and Athena, and EXPR$1 in Flink.
 	unnamedAggregate = regexp.MustCompile(`^(count(_star)?\(.*\)|f\d+_|_c(ol)?\d+|expr\$\d+)$`)
 
+	// A word such as amount or status names a property of one record, unless a word such as sum or total is beside it.
+	// pandas writes its row numbers under an empty name, and calls that column "Unnamed: 0" when it reads the file
+	// again. Doubting all such columns would block most ordinary traces.
 	attributeWords = strings.Fields(`id offset partition index unnamed seq sequence version status code type age price
 		amount cost size bytes length latency duration ms lat lon zip port year month week day hour minute time timestamp ts`)
 	aggregateWords  = strings.Fields("count cnt sum total per")
@@ -88,6 +93,8 @@ func (t table) read(c Columns) reading {
 	}
 	var numbers, times, others []int // the columns without a role
 	perRecordTimes := false
+	// Sort the columns without a role into periods, possible counts and the rest. One column of exact times is enough
+	// to show that the rows may be single records.
 	for i, name := range header {
 		role, _ := c.role(columnName([]byte(name)))
 		isFree := role == unused && !slices.Contains(c.keyParts(header), i) && findColumn(header, name) == i
@@ -107,6 +114,8 @@ func (t table) read(c Columns) reading {
 	_, keyed := c.find(header, keyRole)
 	_, counted := c.find(header, countRole)
 	seeksCount := !counted && c.Count == ""
+	// No name suggests a count, but the structure does, as in hour,key,size. pandas writes that header for
+	// groupby().size(). The sample is too short to be sure, so isRegular checks the whole table later.
 	if last := t.measurePerPeriod(c); seeksCount && numbers == nil && !perRecordTimes && last >= 0 {
 		r.Count = header[last]
 		r.doubted, r.onlyIfRegular = true, true
@@ -114,8 +123,11 @@ func (t table) read(c Columns) reading {
 	if seeksCount && numbers != nil {
 		count, isNamed := t.likeliestCount(numbers)
 		switch {
+		// The name and the structure agree. Only then is the column used without a doubt. If the key is still unknown,
+		// any other column may be the key, so all of them count as the group.
 		case isNamed && !perRecordTimes && t.isUnique(func(i int) bool { return i != count && (!keyed || t.canGroupBy(c, i)) }):
 			r.Count = header[count]
+		// Only the name or only the structure suggests a count, so both readings are counted and compared.
 		case isNamed || !perRecordTimes && t.isUnique(func(i int) bool { return i != count && t.canGroupBy(c, i) }):
 			r.Count = header[count]
 			r.doubted = true
@@ -129,11 +141,15 @@ func (t table) read(c Columns) reading {
 	isProportion := meaningOf(name) == proportion || hasWord(name, proportionWords) // The user can select any name.
 	cells := t.column(slices.Index(header, name))[1:]
 	r.scale = scaleFor(cells, isProportion)
+	// parseWeight reads 12.5% as 0.125, so such cells add up to 1. Plain numbers under a name such as pct add up to
+	// 100.
 	if len(cells) > 0 && strings.HasSuffix(strings.TrimSpace(cells[0]), "%") {
 		r.whole = 1
 	} else if hasWord(strings.ReplaceAll(name, "%", " pct"), []string{"pct", "percent", "percentage"}) {
 		r.whole = 100
 	}
+	// The table has counts, so its other columns are what it was grouped by. A role is inferred only if exactly one
+	// column is left for it.
 	if _, timed := c.find(header, timeRole); !timed && c.Time == "" && len(times) == 1 {
 		r.Time = header[times[0]]
 		r.inferredTime = true
@@ -149,6 +165,7 @@ func (t table) read(c Columns) reading {
 func (t table) measurePerPeriod(c Columns) int {
 	header := t.first()
 	last := len(header) - 1
+	// The period and the key need two columns before the number.
 	if last < 2 || len(t.rows) < minRows {
 		return -1
 	}
@@ -175,8 +192,11 @@ func (t table) isGroupedWithoutHeader() bool {
 // isRegular reports whether the most frequent keys have equally many rows, and more than one. In a grouped table they
 // have one in every period, whereas five keys of a trace hardly ever tie for the most records.
 func isRegular(keys *partition.KeyTable) bool {
-	top := traffic.Largest(5, keys.Len(), keys.Records)
-	return len(top) == 5 && keys.Records(top[0]) > 1 && keys.Records(top[0]) == keys.Records(top[4])
+	// The number is a judgement. Fewer keys would tie by chance in a small trace. More would miss a grouped table in
+	// which only a few keys are active in every period.
+	const tied = 5
+	top := traffic.Largest(tied, keys.Len(), keys.Records)
+	return len(top) == tied && keys.Records(top[0]) > 1 && keys.Records(top[0]) == keys.Records(top[tied-1])
 }
 
 // numeric matches the start of a number that is not negative. It also matches those that are then refused, because an
@@ -193,7 +213,7 @@ func (t table) mostCells(column int, f func(cell string) bool) bool {
 	cells := slices.DeleteFunc(t.column(column)[1:], func(cell string) bool {
 		return cell == "" || cell == nullText || cell == "null"
 	})
-	return len(slices.DeleteFunc(slices.Clone(cells), f))*10 < len(cells)
+	return len(slices.DeleteFunc(slices.Clone(cells), f))*rowsPerOutlier < len(cells)
 }
 
 // repeats reports whether the values of a column occur at least twice on average.
@@ -204,6 +224,7 @@ func (t table) repeats(column int) bool { return 2*distinct(t.column(column)[1:]
 func (t table) isBucket(column int) bool {
 	return t.repeats(column) || t.mostCells(column, func(cell string) bool {
 		at, _ := parseTime([]byte(cell))
+		// Only one record in 60 has a whole minute by chance, even if the times have no fractions of a second.
 		return at.second%60 == 0 && at.nano == 0
 	})
 }
@@ -267,6 +288,7 @@ func (in *collector) infer(t table) {
 	}
 	in.reading = t.read(in.Columns)
 	in.Columns = in.reading.Columns
+	// Rates and shares give the proportions of the keys, but the number of records is made up; see scaleFor.
 	if in.reading.scale > 0 {
 		in.Columns.Bytes = noColumn // Without a number of records, their size is unknown.
 		in.warn(finding.Finding{Code: finding.RelativeWeights, Severity: finding.Note})
@@ -279,8 +301,11 @@ func (in *collector) warnOfMissingShare() {
 	if in.reading.whole == 0 || in.reading.scale == 0 {
 		return
 	}
-	const rounding = 0.05 // Less does not change a key's share by more than the two readings may differ.
+	// Rounded percentages rarely add up to exactly 100. If 5% are missing, each key's share is about 5% too high, which
+	// is the error that compareReadings accepts as well.
+	const rounding = 0.05
 	sum := float64(in.counts.records) / in.reading.scale
+	// A column named pct can also hold fractions, which add up to 1 and are complete.
 	if areFractions := math.Abs(sum-1) <= rounding; !areFractions && sum/in.reading.whole < 1-rounding {
 		in.findings = slices.DeleteFunc(in.findings, func(f finding.Finding) bool { return f.Code == finding.RelativeWeights })
 		in.warn(finding.Finding{
@@ -296,14 +321,17 @@ func (in *collector) addOther(key int, weight float64) {
 	in.other[key] += weight
 }
 
+// usualPartitions is the partition count at which a doubt is judged, besides any count that the user has stated. It is
+// the count that the commands assume by default.
+const usualPartitions = 12
+
 // compareReadings reports a doubted count. It is a blocker if the two readings differ in what verdicts depend on: the
 // share of the largest key, and that of the busiest partition. They always differ in the rate, which matters only to
 // those who take it from the times.
 func (in *collector) compareReadings(keys *partition.KeyTable) {
-	const (
-		tolerance       = 0.05 // A plan leaves more spare capacity than this, and the loads of a sample vary as much.
-		usualPartitions = 12
-	)
+	// The readings agree if they are within 5%. A plan leaves more spare capacity than that, and the loads of a sample
+	// vary as much. A lower value would make the user choose between readings that give the same advice.
+	const tolerance = 0.05
 	// A replay takes its rate from the times, and sampling may have omitted the other reading's hot key.
 	differ := in.Times == Replay || keys.Sampling() != nil
 	for _, n := range append([]int{usualPartitions}, in.Stated.Partitions...) {
@@ -337,6 +365,7 @@ func (in *collector) compareReadings(keys *partition.KeyTable) {
 func largestShares(keys *partition.KeyTable, n int, weight func(key int) float64) (top, busiest float64) {
 	loads, total := make([]float64, max(1, n)), 0.0
 	for i := range keys.Len() {
+		// This is the Java client's formula, which clears the sign bit of the hash.
 		loads[int(partition.Murmur2(keys.Key(i))&math.MaxInt32)%len(loads)] += weight(i)
 		top = max(top, weight(i))
 		total += weight(i)

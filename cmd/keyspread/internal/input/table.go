@@ -10,13 +10,21 @@ import (
 	"strings"
 )
 
+// This file guesses the separator and the header of a table from its first rows.
+
 // A table is the start of an input that has columns. It is used to detect separator, header and columns.
 type table struct {
 	separator byte
 	rows      [][]string
 }
 
-// sampleRows is the most rows of a table.
+// rowsPerOutlier lets about one row in 10 break a pattern, such as the number of fields. A few damaged rows should be
+// reported with their line numbers, instead of changing how the whole input is read. The value is a judgement. A lower
+// value would find patterns in lists of keys that merely contain commas or digits.
+const rowsPerOutlier = 10
+
+// sampleRows is the most rows that the heuristics look at. The value is a judgement. With fewer rows, a trace with many
+// keys would more often show no repeated key, and so look like the result of GROUP BY.
 const sampleRows = 1000
 
 // excelSeparator matches the line with which Excel names the separator of a CSV file.
@@ -25,6 +33,7 @@ var excelSeparator = regexp.MustCompile(`^"?sep=([,;|\t])"?\r?\n`)
 // split parses the first rows of the sample with the given separator.
 func (s sample) split(separator byte) table {
 	text := s.text[len(excelSeparator.Find(s.text)):]
+	// The sample can end in the middle of a row, which would seem to lack fields.
 	if end := bytes.LastIndexByte(text, '\n'); !s.whole && end >= 0 {
 		text = text[:end]
 	}
@@ -45,6 +54,8 @@ func (s sample) table() (table, bool) {
 	if m := excelSeparator.FindSubmatch(s.text); m != nil {
 		return s.split(m[1][0]), true
 	}
+	// The tab comes first, because it hardly ever occurs inside a field, and the space comes last, because it often
+	// does. Excel uses the semicolon where the comma is the decimal mark, and sqlite3 uses the vertical bar.
 	for _, separator := range []byte("\t,;| ") {
 		t := s.split(separator)
 		if len(t.first()) < 2 {
@@ -56,6 +67,7 @@ func (s sample) table() (table, bool) {
 			continue
 		}
 		_, named := s.names.find(t.first(), keyRole)
+		// A header with a key column is proof enough, except with spaces: "key" can be a word in any sentence.
 		if named && separator != ' ' || t.mostRows(func(row []string) bool { return len(row) == len(t.first()) }) {
 			return t, true
 		}
@@ -78,7 +90,7 @@ func (t table) mostRows(f func(row []string) bool) bool {
 			failed++
 		}
 	}
-	return failed*10 < len(t.rows)
+	return failed*rowsPerOutlier < len(t.rows)
 }
 
 func (t table) column(i int) (cells []string) {
@@ -100,6 +112,8 @@ func isNumberOrTime(cell string) bool {
 // hasHeader guesses whether the first row names the columns. A header contains no number or time,
 // and has either a typical column name or a text cell above a numeric column.
 func (t table) hasHeader() bool {
+	// Both mistakes matter. A header that is read as data adds a key. Data that is read as a header loses the first
+	// row, which is the hot key if the table is sorted by count.
 	if slices.ContainsFunc(t.first(), isNumberOrTime) {
 		return false
 	}
@@ -145,13 +159,16 @@ func (t table) suggestColumns() string {
 		}
 	}
 	c := Columns{Key: strconv.Itoa(key + 1)}
+	// Distinct keys that are followed by whole numbers look like key,count. The fix must then name the count too, or
+	// each key would count once.
 	if len(t.first()) == 2 && key == 0 && every(t.column(1), isCount) && distinct(t.column(0)) == len(t.rows) {
 		c.Count = "2"
 	}
 	return fmt.Sprintf("%s if the first key is %s", c.flags(), quote([]byte(t.first()[key])))
 }
 
-// minRows is the minimum number of rows for heuristics that depend on repeated keys.
+// minRows is the fewest rows from which a heuristic concludes that keys do or do not repeat. The value is a judgement.
+// With a lower value, a short list that someone has typed would be doubted by chance.
 const minRows = 20
 
 // keyName returns the name of the key column in the header, which may be inferred.
@@ -162,6 +179,8 @@ func (t table) keyName(c Columns) (name string, ok bool) {
 	return t.read(c).find(t.first(), keyRole)
 }
 
+// unixTime matches a Unix time from July 2017 to May 2033, in seconds or a smaller unit. The range is narrow so that
+// few IDs and counts match. It serves only to guess what a column is, and parseTime accepts other years.
 var unixTime = regexp.MustCompile(`^1[5-9]\d{8}(\d{3})*(\.\d+)?$`)
 
 // checkKeyList returns an error if a table without a header may be something other than
@@ -171,13 +190,17 @@ func (t table) checkKeyList() *ReadError {
 	switch first := t.column(0); {
 	case len(first) < 2:
 		return nil
+	// Rows such as 0,5120 and 1,4980 are the loads of partitions. As keys, they would be hashed a second time.
 	case isSequence(first):
 		problem, other = "the first column counts from 0", "--columns partition=1,count=2"
+	// In the trace 1767225600,42, the time would be the key, and the user ID would be its count.
 	case every(first, unixTime.MatchString):
 		problem, other = "the first column looks like a time", "--key 2 --columns time=1"
+	// In the trace user-7,1767225600, the time would be a count of 1.8 billion records.
 	case every(t.column(1), unixTime.MatchString):
 		problem, other = "the second column looks like a time", "--key 1 --columns time=2"
-	case len(first) >= minRows && distinct(first)*10 < len(first)*9:
+	// A list of counts has each key once. If keys repeat, the number is more likely a partition or an amount.
+	case len(first) >= minRows && distinct(first)*rowsPerOutlier < len(first)*(rowsPerOutlier-1):
 		problem, other = "keys repeat, so the second column may not be a count", "--key 1"
 	default:
 		return nil

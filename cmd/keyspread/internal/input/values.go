@@ -14,6 +14,9 @@ import (
 	"github.com/keyspread/keyspread/bench/traffic"
 )
 
+// This file parses counts and times as spreadsheets, databases and dashboards write them. Text with two meanings is an
+// error, because a count that is off by a factor of 1,000 can hide the hot key.
+
 // parseUint parses a non-negative decimal integer and ignores surrounding spaces.
 func parseUint(text []byte) (int64, bool) {
 	if !isDigits(text) {
@@ -93,6 +96,8 @@ func parseCount(text []byte, field, unit string) (int64, *ReadError) {
 		n, ok = parseUint(withoutSeparators(text))
 	}
 	if !ok && !oneDot.Match(bytes.TrimSpace(text)) && field == countColumn { // In a size, B would mean bytes.
+		// pandas writes 1000.0 if a column has missing values, and dashboards write 1.2M. From 2^53 on, a float64 no
+		// longer holds every integer.
 		x, hasUnit, isNumber := parseWeight(string(text))
 		n, ok = int64(x), isNumber && !hasUnit && x == math.Trunc(x) && x < 1<<53
 	}
@@ -153,6 +158,9 @@ func parseTime(text []byte) (timestamp, error) {
 }
 
 // unitsPerSecond infers the unit of a Unix time from its magnitude.
+//
+// 1e11 seconds is in the year 5138, and 1e11 milliseconds is in March 1973. The other limits are the same two dates for
+// the next units. So the unit is right for every time between those dates.
 func unitsPerSecond(n int64) int64 {
 	switch {
 	case n < 1e11:
@@ -181,6 +189,8 @@ func parseCompactDate(digits []byte) (time.Time, bool) {
 // checkTime rejects a number such as 20240101 (a date or a Unix time?) unless an earlier row had
 // an unambiguous time.
 func (in *collector) checkTime(m timestamp) *ReadError {
+	// As Unix seconds, 20240101 is in August 1970, and the next day would be one second later. The rate would then be
+	// 86,400 times too high.
 	if m.ambiguous && !in.unixTimes {
 		return &ReadError{
 			Field: timeColumn, Problem: "this could be a date or a Unix time",
@@ -216,11 +226,16 @@ func nanos(fraction []byte) (n int32) {
 	return n
 }
 
+// dateLayouts has RFC 3339 and the variants that exports use: a space instead of the T in SQL and pandas, the suffix
+// UTC in BigQuery, an offset such as +00 in PostgreSQL and DuckDB, and the days and minutes of grouped tables. Forms
+// such as 03/01/2026 are left out, because the order of day and month is unknown.
 var dateLayouts = []string{time.RFC3339, "2006-01-02 15:04:05Z07:00", "2006-01-02T15:04:05",
 	"2006-01-02 15:04:05", "2006-01-02 15:04:05 UTC",
 	"2006-01-02 15:04:05Z07", "2006-01-02T15:04:05Z0700", time.DateOnly, "2006-01-02 15:04", "2006-01-02T15:04"}
 
 func parseDate(text []byte) (timestamp, error) {
+	// Detection tries every cell as a time, so rule out most text before trying ten layouts. RFC 3339 with nanoseconds
+	// and an offset has 35 bytes.
 	const longest = 40
 	if len(text) > longest || len(text) < len(time.DateOnly) || text[4] != '-' {
 		return timestamp{}, errTime

@@ -9,6 +9,9 @@ import (
 	"github.com/keyspread/keyspread/bench/units"
 )
 
+// This file reads counts that are really rates or shares, as dashboards export them. The rest of keyspread needs whole
+// numbers of records, so such values are scaled up, and only their proportions mean anything.
+
 // A weighting says what the count column holds. The zero value means numbers of records.
 type weighting struct {
 	scale   float64 // records per unit, if the column holds rates or shares
@@ -19,6 +22,8 @@ type weighting struct {
 func (w weighting) set(r *row, text []byte) (readErr *ReadError) {
 	if w.doubted {
 		var ok bool
+		// The column may not be a count, so a bad value is no error. But a number that cannot be read could be the hot
+		// key's count. NaN makes compareReadings report that the readings differ.
 		if r.weight, _, ok = parseWeight(string(text)); !ok && numeric.Match(text) {
 			r.weight = math.NaN()
 		}
@@ -57,12 +62,15 @@ func scaleFor(cells []string, isProportion bool) float64 {
 	case sum == 0:
 		sum = 1
 	}
+	// The factor is the smallest power of ten that brings the sum to DefaultRecords. A power of ten keeps the digits of
+	// the input: 12.5% can become 125,000,000 records.
 	return math.Pow(10, math.Ceil(math.Log10(traffic.DefaultRecords/sum)))
 }
 
 // weightText matches a number as dashboards show it: 1.2M, 12.5%, 3.4k/s or 3.4 K req/s.
 var weightText = regexp.MustCompile(`^(.*\d) ?([kKMGB]?)(?: ?(%)|(?: ?[a-z]{2,})?(/[a-z]+))?$`)
 
+// B is a billion, as in 1.2B, and not a byte.
 var magnitudes = map[string]float64{"": 1, "k": 1e3, "K": 1e3, "M": 1e6, "G": 1e9, "B": 1e9}
 
 // parseWeight parses a count, a share or a rate, which it converts to one per second. It reports whether the text has
