@@ -104,6 +104,8 @@ func (b *batch) keep(text []byte) []byte {
 	if len(text) == 0 {
 		return []byte{} // An empty key must not become the null key.
 	}
+	// One buffer for the batch avoids an allocation for each field. If append moves the buffer, the earlier copies stay
+	// valid in the old array.
 	b.text = append(b.text, text...)
 	return b.text[len(b.text)-len(text):]
 }
@@ -123,6 +125,7 @@ func (b *batch) setField(r *row, column role, text []byte, null bool) (readErr *
 		r.key, r.null = text, null
 	case column == countRole:
 		readErr = b.weighting.set(r, text)
+	// A missing size is not an error, because a tombstone has none. The sizes are then too low, so there is a warning.
 	case column == bytesRole && (null || len(text) == 0):
 		b.noBytes++
 	case null:
@@ -144,6 +147,8 @@ func (b *batch) setField(r *row, column role, text []byte, null bool) (readErr *
 
 // findKeys encodes the keys of a batch and looks them up. It is safe for concurrent use.
 func (in *collector) findKeys(b *batch) {
+	// Totals and rounded numbers are recognised by their text, so this comes before the encoding. The label Total would
+	// not be a valid int64 key.
 	for i := range b.rows {
 		r := &b.rows[i]
 		r.isSum = r.counted && r.err == nil && (string(r.key) == otherKeys || in.isTotal(r))
@@ -163,6 +168,8 @@ func (in *collector) findKeys(b *batch) {
 		}
 	}
 	b.hints = slices.Grow(b.hints, len(b.rows))[:len(b.rows)]
+	// All workers search the one shared table, and leave hints that make counting cheap. A table for each worker would
+	// multiply the memory, and the sample under --memory would depend on the number of cores.
 	in.finder.Load().Find(b.hints, func(i int) (key, tenant []byte) { return b.key(i), b.rows[i].tenant })
 }
 
@@ -183,6 +190,8 @@ func (in *collector) encodeKey(buffer, text []byte) ([]byte, *ReadError) {
 
 // addBatch counts the rows of the next batch. It calls locate to add the position to the error of a bad row.
 func (in *collector) addBatch(b *batch, locate func(row int, err *ReadError)) error {
+	// With millions of keys, nearly every count is a cache miss. Prefetching for a group of rows lets those misses
+	// overlap. The size of the group affects only the speed.
 	const prefetched = 256
 	in.merge(&b.rowFacts)
 	for i := range b.rows {
@@ -201,6 +210,7 @@ func (in *collector) addBatch(b *batch, locate func(row int, err *ReadError)) er
 		if readErr != nil {
 			readErr.Name = in.name
 			locate(i, readErr)
+			// The count of the bad row is known, and tells whether skipping the row could hide a hot key.
 			if r.counted || r.err == nil {
 				readErr.records = r.records
 			}

@@ -13,6 +13,8 @@ import (
 	"github.com/keyspread/keyspread/partition"
 )
 
+// This file counts the rows of all formats. A reader only parses, so a check that is added here holds for every format.
+
 // A collector receives the rows of one input from any format, and tracks errors and findings.
 type collector struct {
 	Options
@@ -27,7 +29,7 @@ type collector struct {
 
 	format   Format
 	encoding partition.KeyEncoding // applied to the keys while they are counted
-	rows     int64                 // excludes the header, blank lines and skipped lines
+	rows     int64                 // counted so far; excludes the header, blank lines and skipped lines
 	findings []finding.Finding
 
 	counter  *traffic.Counter
@@ -130,6 +132,7 @@ func (in *collector) add(r *row, key []byte, hint traffic.Hint) *ReadError {
 		in.emitSample(r)
 		return nil
 	}
+	// All checks come before the first change, so that a row that --skip-bad skips leaves nothing behind.
 	readErr := in.checkTime(r.at)
 	if readErr == nil && in.Times == Replay {
 		readErr = checkReplayed(r)
@@ -170,11 +173,14 @@ func (in *collector) add(r *row, key []byte, hint traffic.Hint) *ReadError {
 
 // noteTime adds a row to the timeline, and to the trace at a time in nanoseconds.
 func (in *collector) noteTime(key int, at int64, r *row) {
-	const rowBytes = 32
+	const rowBytes = 32 // the size of a traffic.Row
 	if r.counted {
-		// The query in the guide gives minutes, which a plan should keep for a week. A profile has wider buckets, so that
-		// merging the parts of an input gives the same profile as reading all of it.
+		// The SQL query in the guide on inputs counts by minute, and a plan should keep those minutes for up to a week.
+		// A profile keeps wider buckets, so that merging the parts of an input gives the same profile as reading all of
+		// it.
 		in.timeline.Fine = in.timeline.Fine || in.Times == Rows
+		// Euclid's algorithm finds the period by which the table was grouped: if all times are multiples of 3,600, the
+		// rows are hours. See finishTimes.
 		for rest := r.at.second; rest != 0; {
 			in.timeStep, rest = rest, in.timeStep%rest
 		}
@@ -182,6 +188,7 @@ func (in *collector) noteTime(key int, at int64, r *row) {
 	if err := in.timeline.AddKey(r.at.second, key, r.records, r.bytes); err != nil {
 		in.fatal = fmt.Errorf("%s: %w", in.name, err)
 	}
+	// A trace grows with the records, and the timeline does not. The trace gets as much memory as the keys.
 	if in.Memory != nil && int64(len(in.trace))*rowBytes > in.Memory.ForKeys() {
 		in.dropTrace()
 	}
@@ -218,6 +225,8 @@ func (in *collector) shrink() {
 		return
 	}
 	if index := in.counter.Shrink(max(1, in.Memory.ForKeys()-in.placed.Size())); index != nil {
+		// Sampling has dropped keys and renumbered the others, so everything that holds key indexes must follow. A
+		// trace needs the key of every record, and cannot.
 		in.placed.Renumber(index)
 		in.newest.renumber(func(i int) int { return int(index[i]) })
 		in.timeline = in.timeline.Renumber(func(i int) int { return int(index[i]) })
@@ -238,7 +247,9 @@ func (in *collector) emitSample(r *row) {
 	}
 }
 
-// maxBadLines limits how many bad lines are counted. Beyond it, reading stops and --skip-bad is not suggested.
+// maxBadLines limits how many bad lines are counted. Beyond it, reading stops and --skip-bad is not suggested, because
+// so many bad lines point to a wrong format. The value is a judgement. A higher one would only delay the error for such
+// a file.
 const maxBadLines = 1000
 
 // run reads the whole input. If more than SkipBad lines are bad, it returns the error for the first unskipped one.
@@ -251,6 +262,8 @@ func (in *collector) run(src *source, f format) error {
 	if in.firstBad == nil {
 		return err
 	}
+	// In a warehouse, a column named partition often holds a date. Then every row fails, and the fix is to ignore the
+	// column.
 	if in.rows == 0 && in.firstBad.Field == partitionColumn && in.onSample == nil && f.columns && !f.loadsOnly &&
 		f.name != ConsoleConsumer {
 		names := in.Columns
@@ -258,7 +271,8 @@ func (in *collector) run(src *source, f format) error {
 		in.firstBad.Fix = "if the column is not a Kafka partition, ignore it with " + names.flags()
 	}
 	bad := in.skipped + in.badLines
-	if err == nil && in.rows > 0 && in.counts.safeToSkip(bad) && !f.loadsOnly { // Skipping a partition would change the imbalance.
+	// In a table of loads, each line is a whole partition, so skipping any line would change the imbalance.
+	if err == nil && in.rows > 0 && in.counts.safeToSkip(bad) && !f.loadsOnly {
 		if in.firstBad.Fix != "" {
 			in.firstBad.Fix += ", or "
 		}
@@ -287,6 +301,7 @@ func (in *collector) tolerate(err *ReadError) error {
 	}
 	in.skipped++
 	skipped := *err
+	// A note goes to standard error, which must not hold data from records.
 	skipped.Text = ""
 	skipped.Fix = "skipped"
 	in.note(skipped.Error())
@@ -315,7 +330,12 @@ func (in *collector) finish() (*traffic.Traffic, error) {
 	for _, f := range in.offsets.findings() {
 		in.warn(f)
 	}
-	unique := keys.Len() >= minRows && int64(keys.Len()) >= in.rows-in.rows/50
+	// If nearly every row has its own key and some column is ignored, the table may be the result of GROUP BY key, with
+	// a count that was not recognised. Every key would then look equally busy. Up to 2% of the rows may repeat a key,
+	// so that a few duplicates do not silence the warning. That share is a judgement, and a higher share would warn
+	// about more real traces.
+	const rowsPerRepeat = 50
+	unique := keys.Len() >= minRows && int64(keys.Len()) >= in.rows-in.rows/rowsPerRepeat
 	if unique && in.mayHaveCount && !finding.Blocked(in.findings) && in.Times != Replay && !in.Candidate {
 		in.warn(finding.Finding{Code: NoRepeats})
 	}
@@ -335,6 +355,7 @@ func (in *collector) finish() (*traffic.Traffic, error) {
 
 // observed describes at least one load. Unless the input is a scan, the partition count is only a lower bound.
 func (in *collector) observed(loads []traffic.Load) *traffic.Observed {
+	// An export does not show empty partitions, so a topic with 12 partitions can seem to have 11. See identify.
 	o := &traffic.Observed{Partitions: loads[len(loads)-1].Partition + 1, Loads: loads, Keys: in.placed}
 	if in.scan != nil {
 		o.Partitions = max(o.Partitions, in.scan.Partitions)
@@ -354,10 +375,12 @@ func (in *collector) addWarnings() {
 		}
 		in.warn(f)
 	}
-	// A Kafka tool prints the key that the producer sent, however odd that is.
+	// Excel shows the ID 4000021234567890 as 4.00002E+15, and saves it so in CSV. Many IDs then become one false hot
+	// key. The output of Kafka's tools is exempt, because it has the key that the producer sent, however odd that key
+	// is.
 	if in.rounded > 0 && slices.Contains([]Format{CSV, TSV, Keys, Uniq, NDJSON, Parquet}, in.format) {
 		f := finding.Finding{Code: RoundedKeys, Count: in.rounded, Total: in.counts.records}
-		if in.rounded > in.counts.records/100 { // Fewer records cannot hide a hot key.
+		if in.rounded > in.counts.records/negligibleOneIn {
 			f.Severity = finding.Blocker
 		}
 		in.warn(f)
@@ -369,15 +392,21 @@ func (in *collector) addWarnings() {
 
 // warnOfPartitionNumbers warns if the keys are exactly 0 to n-1, as in the output of kcat -f '%p\n'.
 func (in *collector) warnOfPartitionNumbers(keys *partition.KeyTable) {
+	// Partition numbers that are read as keys would be hashed again, and their collisions would show a skew that the
+	// topic does not have. Few topics have more than maxPartitions, so a longer sequence is more likely to be IDs from
+	// a counter. The limit is a judgement.
 	const maxPartitions = 1000
 	records, _ := keys.Total()
 	n := keys.Len()
+	// There is no doubt if the user has chosen the format or the columns, if a header names the key, or if the records
+	// have partitions as well. Numbers that never repeat are a plain list of keys.
 	if in.reason == "" || in.header || in.Columns.isSet() || len(in.totals) > 0 || n < 2 || n > maxPartitions ||
 		records <= int64(n) {
 		return
 	}
 	var texts []string
 	for i := range n {
+		// kafka-console-consumer prints Partition:3.
 		texts = append(texts, strings.TrimPrefix(string(keys.Key(i)), "Partition:"))
 	}
 	if isSequence(texts) {

@@ -11,6 +11,9 @@ import (
 	"github.com/keyspread/keyspread/partition"
 )
 
+// This file guards tables of counts, in which a single row can decide the verdict. A skipped row can be the hot key,
+// and a row of totals looks like a hot key.
+
 // TotalRow means that the row of key Name has Count records, which may be a sum of other rows. Other lists the
 // totals that were left out, each followed by a comma.
 const TotalRow finding.Code = "total-row"
@@ -51,6 +54,8 @@ func (c *rowCounts) add(r *row, n int64) {
 // addBad notes a bad line.
 func (c *rowCounts) addBad(err *ReadError) {
 	switch {
+	// The count itself is bad, as in user-7,20,000 without quotes. If the text has no digit, as in a repeated header,
+	// it cannot be a large number.
 	case err.Field == countColumn || err.extraFields:
 		c.uncounted = true
 		c.unreadable = c.unreadable || strings.ContainsAny(err.Text, "0123456789")
@@ -61,8 +66,14 @@ func (c *rowCounts) addBad(err *ReadError) {
 	}
 }
 
-// negligible reports whether so few records cannot change a result.
-func (c *rowCounts) negligible(records int64) bool { return records <= 1+c.records/100 }
+// negligibleOneIn says that 1% of the records may be lost or misread without a blocker. Even on one of 12 partitions,
+// they would add only 12% to its mean load. The value is a judgement, and the same as in traffic.Observed.Stray. It
+// errs towards an answer if the topic has hundreds of partitions.
+const negligibleOneIn = 100
+
+// negligible reports whether so few records cannot change a result. One record always is, so that a small file can have
+// a bad line too.
+func (c *rowCounts) negligible(records int64) bool { return records <= 1+c.records/negligibleOneIn }
 
 // safeToSkip reports whether the given number of bad lines cannot change a result.
 func (c *rowCounts) safeToSkip(lines int) bool {
@@ -76,17 +87,23 @@ func (c *rowCounts) safeToSkip(lines int) bool {
 func (c *rowCounts) skippedHeavy() bool { return c.present && (c.unreadable || !c.negligible(c.bad)) }
 
 var (
-	totalLabel      = regexp.MustCompile(`(?i)(^\PL*|\s)(sub|grand)?[-_]?totals?(\PL*$|\s)|^\PL*sum\PL*$`)
+	// totalLabel matches the labels of spreadsheets and pivot tables, such as "Grand Total" and "acme Total".
+	totalLabel = regexp.MustCompile(`(?i)(^\PL*|\s)(sub|grand)?[-_]?totals?(\PL*$|\s)|^\PL*sum\PL*$`)
+	// maybeTotalLabel also matches labels that real keys can have, so the sums must confirm it. pandas calls its
+	// margins All, and GROUP BY ROLLUP leaves the key null or blank.
 	maybeTotalLabel = regexp.MustCompile(`(?i)total|\b(sum|all\b)|^[^\pL\pN]*$`)
 )
 
-// fewRows is the size up to which a table often has round shares, so that one key has exactly half by chance.
+// fewRows is the size up to which a table often has round shares, so that one key has exactly half by chance. The value
+// is a judgement. A lower value would block typed examples, and a higher value would miss more totals.
 const fewRows = 5
 
 // mayBeTotal reports whether the largest row has two readings: a hot key, or a total that a spreadsheet or GROUP BY
 // ROLLUP has added. No key is larger than the total that includes it. Such a row has at least a third of the records,
 // so the two readings give different verdicts.
 func (c *rowCounts) mayBeTotal(rows int64) bool {
+	// A total needs two rows to add up, so it is the third row and has at least 2 records. Of two equal keys, each
+	// would seem to be the total of the other.
 	if !c.present || rows < 3 || c.largest < 2 {
 		return false
 	}
@@ -99,8 +116,9 @@ func (c *rowCounts) mayBeTotal(rows int64) bool {
 	case others != c.largest || bytes.ContainsAny(c.largestKey, "0123456789"): // IDs have digits, and labels do not.
 		return false
 	}
-	// The label may be in another language. A total is the first or the last row, but so is the largest of a few keys
-	// with shares such as 50%, 30% and 20%.
+	// The row equals the sum of all others, and its label may be in another language, such as Gesamt. A total is the
+	// first or the last row. But the largest key is also first in a sorted table with shares such as 50%, 30% and 20%,
+	// so the first row needs a longer table than the last row does.
 	return c.largestRow == 1 && rows > fewRows || c.largestRow == rows && rows > 3
 }
 
@@ -140,8 +158,17 @@ func (in *collector) isTotal(r *row) bool {
 	return strings.Contains(","+strings.Join(in.Totals, ",")+",", ","+label+",")
 }
 
-// otherKeys is the key of a row that has the rest of a time bucket, as in the query of the guide on inputs. The same
-// records are in the rows without a time, by key. So neither a burst nor the long tail needs a row per key and bucket.
+// otherKeys is the key of a row that sums up the light keys of one time bucket. The SQL query in the guide on inputs
+// writes it:
+//
+//	time,key,count
+//	12:00,hot,900
+//	12:00,(other keys),100
+//	,a,60
+//	,b,40
+//
+// The 100 records appear twice: by time for the timeline, and by key for the counts. So the export keeps both the
+// bursts and the long tail, without a row for each key in each bucket.
 const otherKeys = "(other keys)"
 
 // addSum adds a row whose records are also in other rows.
@@ -167,6 +194,8 @@ func (in *collector) finishTimes(keys *partition.KeyTable) error {
 		in.timeline, in.trace = nil, nil
 		return nil
 	}
+	// With rows of otherKeys, the timeline and the keys must have the same total. If they do not, the export was cut
+	// off, for example by a limit on the rows of a download.
 	untimed, _ := keys.Total()
 	for _, records := range t.Records {
 		untimed -= records
@@ -177,7 +206,9 @@ func (in *collector) finishTimes(keys *partition.KeyTable) error {
 			Fix: "export the whole result of the query, without a limit on its rows, and give every record a time",
 		}
 	}
-	// The count of an hour belongs to the whole hour, and not to the narrower bucket in which the hour starts.
+	// The count of an hour belongs to the whole hour. In the bucket of its first minute, it would look like a burst of
+	// 60 times the rate. So the buckets get the longest usual period that divides all times: a day, an hour, 15
+	// minutes, 5 minutes or a minute.
 	for _, width := range []int64{86400, 3600, 900, 300, 60} {
 		if len(t.Records) > 1 && in.timeStep%width == 0 && width%t.Width == 0 {
 			in.timeline = &traffic.Timeline{Width: width, Fine: t.Fine}

@@ -48,10 +48,13 @@ func (e *ReadError) Error() string {
 // Unwrap returns the underlying error.
 func (e *ReadError) Unwrap() error { return e.Err }
 
-// shownRunes is the maximum length of input text in a message.
+// shownRunes is the maximum length of input text in a message. It shows a whole UUID, but keeps a record of a megabyte
+// from flooding the terminal.
 const shownRunes = 60
 
 // quote shortens, escapes and quotes untrusted text for a message.
+//
+// A key can hold any bytes, including escape sequences that a terminal would obey.
 func quote(text []byte) string {
 	end := 0
 	for range shownRunes {

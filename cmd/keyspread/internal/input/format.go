@@ -64,7 +64,9 @@ type format struct {
 	hasPartitions bool // can provide the partition of each key
 }
 
-// formats is in detection order, with the most distinctive formats first.
+// formats is in detection order, and the first match wins. Formats with a signature or fixed labels come first, because
+// their lines also fit the looser formats. For example, the output of kcat -J is valid NDJSON, a line of
+// kafka-console-consumer is valid TSV, and every line is a valid key.
 var formats = []format{
 	parquetFormat, dumpLogFormat, consoleFormat, sparkFormat, profileFormat,
 	kcatJSONFormat, rpkJSONFormat, ndjsonFormat,
@@ -106,7 +108,9 @@ func formatNamed(name Format) (format, error) {
 	return format{}, fmt.Errorf("unknown input format %q: want auto|%s", name, FormatNames())
 }
 
-// sampleSize is the number of bytes used for format detection.
+// sampleSize is the number of bytes from which the format and the columns are detected. The size is a judgement: it
+// holds sampleRows rows of 65 bytes. A larger sample would notice more, but every sniff function scans it. Lines after
+// the sample are still checked against the chosen format.
 const sampleSize = 64 << 10
 
 // A sample is the beginning of an input.
@@ -123,6 +127,7 @@ func (s sample) lines() iter.Seq[[]byte] {
 	return func(yield func([]byte) bool) {
 		for rest := s.text; len(rest) > 0; {
 			line, after, ended := bytes.Cut(rest, newlineByte)
+			// Half a line would look malformed. But if the records are huge, half a line is the only evidence.
 			truncated := !ended && !s.whole && len(rest) < len(s.text)/2
 			if line = dropCR(line); truncated || !isToolMessage(line) && !yield(line) {
 				return
@@ -160,6 +165,8 @@ func detectFormat(s sample, ext string) (f format, reason string, readErr *ReadE
 				return f, "", readErr
 			}
 		}
+		// The extension .json counts only as a last resort, because profiles, Spark summaries and the output of kcat
+		// and rpk all have it. It prevents JSON records without a member named key from being read as keys.
 		if (f.name == Keys || f.name == LoadTable && s.needsPartitions) && ext == ".json" {
 			return ndjsonFormat, byName, nil
 		}
@@ -167,9 +174,11 @@ func detectFormat(s sample, ext string) (f format, reason string, readErr *ReadE
 			return f, byName, nil
 		}
 		reason, ok := f.sniff(s)
+		// The tab-separated output of kcat has no selectable columns. With --key 3, the user wants it read as TSV.
 		if !ok || s.names.byPosition() && f.name == KcatPOKS {
 			continue
 		}
+		// Ignoring --key would answer for another key than the user has asked about.
 		if named && !f.columns {
 			return f, "", &ReadError{Line: 1, Problem: s.names.noColumns(f.displayName())}
 		}

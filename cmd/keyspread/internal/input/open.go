@@ -18,6 +18,8 @@ import (
 	"github.com/keyspread/keyspread/bench/units"
 )
 
+// This file opens and decompresses inputs, and limits the memory that reading them may use.
+
 // A compression is a supported file compression format.
 type compression struct {
 	name      string
@@ -34,7 +36,9 @@ var compressions = []compression{
 // longestMagic is the length of the longest file signature, in bytes.
 const longestMagic = 16
 
-// unsupportedFiles lists signatures of file types that must not be mistaken for keys.
+// unsupportedFiles lists the signatures of binary files that users may pass by mistake. Split at line feeds, such a
+// file would give random keys, and so a perfect balance. Each signature is long enough that a key such as PK or Obj
+// does not match.
 var unsupportedFiles = []struct{ name, magic, fix string }{
 	{"xz data", "\xFD7zXZ\x00", "decompress it with xz -dc"},
 	{"bzip2 data", "BZh91AY&SY", "decompress it with bzip2 -dc"},
@@ -74,6 +78,7 @@ func decompress(file io.ReadCloser, path string) (io.ReadCloser, error) {
 	if err != nil && err != io.EOF {
 		return nil, err // The error already names the file.
 	}
+	// The content decides, and not the name, because a pipe has no name.
 	for _, c := range compressions {
 		if !c.matches(start) {
 			continue
@@ -90,6 +95,7 @@ func decompress(file io.ReadCloser, path string) (io.ReadCloser, error) {
 		}
 	}
 	for _, c := range compressions {
+		// The file may be damaged or in an unknown compression format, so it is not safe to read it as text.
 		if strings.HasSuffix(strings.ToLower(path), c.extension) {
 			return nil, fmt.Errorf("%s: the name ends in %s, but this is not %s data; rename it if it is not compressed",
 				path, c.extension, c.name)
@@ -131,6 +137,7 @@ func regularFile(r io.Reader) (file *os.File, size int64) {
 	case *decompressor:
 		file, _ = r.file.(*os.File)
 	}
+	// Stat returns an error for a nil file, which covers all other readers.
 	if info, err := file.Stat(); err == nil && info.Mode().IsRegular() {
 		return file, info.Size()
 	}
@@ -190,6 +197,7 @@ type MemoryLimit struct {
 // NewMemoryLimit returns a limit of the given number of bytes. Inputs may fill half of
 // it. The other half is for building the key table and for garbage.
 func NewMemoryLimit(bytes int64) *MemoryLimit {
+	// The limit applies to growth, so that what the process already holds does not count against this input.
 	maxHeap := heapBytes() + bytes/2
 	return &MemoryLimit{bytes: bytes, maxHeap: maxHeap, nextGC: maxHeap}
 }
@@ -237,20 +245,25 @@ func (m *MemoryLimit) check(n int) error {
 	if m == nil {
 		return nil
 	}
+	// Measuring the heap after every short read would be slow. A longer interval would overshoot the limit by more.
+	const measureEvery = 64 << 10
 	m.pending += n
-	if m.pending < 64<<10 {
+	if m.pending < measureEvery {
 		return nil
 	}
 	m.pending = 0
 	if heapBytes() <= m.nextGC {
 		return nil
 	}
+	// The heap includes garbage, and an input must not fail because of garbage. Only a collection shows what is live.
 	runtime.GC()
 	live := heapBytes()
 	if live > m.maxHeap {
 		return m.exceeded()
 	}
-	m.nextGC = max(m.maxHeap, live+m.bytes/8) // Avoid constant collections just below the limit.
+	// Just below the limit, every measurement would force a collection. So the heap may first grow by an eighth of the
+	// limit, which comes out of the half that is reserved for garbage.
+	m.nextGC = max(m.maxHeap, live+m.bytes/8)
 	return nil
 }
 
@@ -270,7 +283,7 @@ func (l limitedReader) Read(p []byte) (int, error) {
 // checkMemory checks the size of a trace in formats that decompress their own data. It is called
 // with the approximate size of each row or batch.
 func (in *collector) checkMemory(bytes int) error {
-	const rowBytes = 32
+	const rowBytes = 32 // the size of a traffic.Row
 	if in.Times != Replay {
 		return nil
 	}

@@ -6,6 +6,9 @@ import (
 	"sync"
 )
 
+// This file spreads parsing over the cores, but keeps the order of the input. The order decides the numbering of the
+// keys, the sample under --memory and the first error. So the constants here affect only speed and memory.
+
 // chunkSize is the amount of text in a batch, in bytes. A parsed batch then fits the cache of a core.
 const chunkSize = 64 << 10
 
@@ -31,6 +34,7 @@ func (in *collector) batches() int {
 //
 // Only the work runs on other goroutines, and it has finished when inOrder returns.
 func inOrder[B any](n int, start func(*B) (work func()), use func(*B) error) error {
+	// The ring bounds the memory: a batch is filled again only after use has finished with it.
 	ring := make([]struct {
 		batch B
 		work  sync.WaitGroup
@@ -71,12 +75,15 @@ func readChunks[B any](src *source, n int, border string, parse func(*B, []byte,
 		err    error
 		parsed B
 	}
+	// The copy reads ahead. The original is pointed at each chunk in turn, so that errors get the right line.
 	input, ended := *src, false
 	start := func(c *chunk) func() {
 		if ended {
 			return nil
 		}
 		s := input.sample(input.chunkSize)
+		// A line feed can also be inside a quoted CSV field. Knowing that would take a parse from the start of the
+		// input, on one core. It is faster to guess, and to repair the rare wrong guess below.
 		if i := bytes.LastIndex(s.text, []byte(border)); i >= 0 && !s.whole {
 			s.text = s.text[:i+1]
 		}
@@ -106,6 +113,7 @@ func readChunks[B any](src *source, n int, border string, parse func(*B, []byte,
 		src.err = c.err
 		err := use(&c.parsed)
 		rest = append(rest[:0], src.window()...)
+		// Waiting for a quarter more text makes the attempts a geometric series, so their total time is linear.
 		retryAt = len(rest) + len(rest)/4
 		return err
 	})

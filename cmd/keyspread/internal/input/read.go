@@ -12,6 +12,9 @@ import (
 	"github.com/keyspread/keyspread/partition"
 )
 
+// This file has the entry points. Load and Samples both call begin, which chooses the format, and then let the format's
+// reader feed a collector.
+
 // Options configures reading. The zero value detects the format and topic, and ignores times.
 type Options struct {
 	Format Format // empty means Auto
@@ -180,6 +183,7 @@ func begin(src *source, name string, o Options, use func(Sample) error) (*collec
 	}
 	in := newCollector(src.name, o)
 	in.onSample, src.memory = use, o.Memory
+	// The caller of Samples tries the key encodings itself, so it needs the text of the keys.
 	if use != nil {
 		in.keepKeys()
 	}
@@ -190,11 +194,15 @@ func begin(src *source, name string, o Options, use func(Sample) error) (*collec
 		}
 	}
 	if _, ok := src.r.(Records); ok {
+		// A scan can take long, so a wrong key encoding must not make it fail halfway.
 		in.keepKeys() // A scan is saved before its keys are encoded.
 		in.format, in.layout = topicFormat.name, topicFormat.layout
 		return in, topicFormat, nil
 	}
+	// Excel starts "CSV UTF-8" with a byte-order mark, which would become part of the first column name or key.
 	src.skipBOM()
+	// Windows PowerShell 5 redirects output as UTF-16. Read as bytes, each key would be full of zeros, and would hash
+	// to another partition than the real key.
 	if isUTF16(src.sample(len(utf16LittleEndian)).text) {
 		return nil, format{}, &ReadError{Name: src.name, Line: 1, Problem: "this is UTF-16 text", Fix: utf16Fix}
 	}
@@ -213,6 +221,7 @@ func begin(src *source, name string, o Options, use func(Sample) error) (*collec
 		}
 	}
 	in.format, in.layout = f.name, f.layout
+	// Only a guess from the content can be blamed for a bad line, so only then do errors suggest another format.
 	in.guessed = in.reason != "" && in.reason != byName
 	return in, f, nil
 }
@@ -230,6 +239,7 @@ func isUTF16(start []byte) bool {
 const traceFix = "a trace has the columns time,key[,tenant][,bytes]; name them in a header, or with --key, --tenant and --columns"
 
 func (t timestamp) unixNano() (int64, *ReadError) {
+	// A trace holds nanoseconds in an int64, which reach 292 years from 1970. The last second is left for t.nano.
 	const maxSecond = math.MaxInt64/int64(time.Second) - 1
 	if t.second > maxSecond || t.second < -maxSecond {
 		return 0, &ReadError{Problem: "the time is not between 1678 and 2262"}
@@ -291,6 +301,7 @@ func Samples(r io.Reader, name string, o Options, use func(Sample) error) ([]fin
 
 func parsePartition(text []byte) (int, *ReadError) {
 	n, ok := parseUint(text)
+	// The Kafka protocol has 32 bits for a partition, and the partition count, n+1, must fit as well.
 	if !ok || n >= math.MaxInt32 {
 		return 0, &ReadError{
 			Field: partitionColumn, Text: quote(text), Problem: "not a partition", Fix: "want a non-negative integer",

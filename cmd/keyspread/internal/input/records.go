@@ -8,6 +8,8 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/profile"
 )
 
+// This file lets a scan of a live topic take the place of a file, so that both get the same counting and detection.
+
 // A Record is a record of a Kafka topic, without its value.
 type Record struct {
 	Key       []byte // nil for the null key
@@ -44,6 +46,7 @@ func readRecords(src *source, in *collector) error {
 		if in.Times == Replay && r.Time.IsZero() {
 			return nil // The scan has a warning about these records.
 		}
+		// A scan gives no partition if it takes the key from another field. Such a key still needs an encoding.
 		in.serialized = r.Partition >= 0
 		readErr := in.add(&row{
 			key: r.Key, null: r.Key == nil, records: r.Weight, bytes: r.Size * r.Weight, tenant: r.Tenant,

@@ -12,7 +12,12 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/profile"
 )
 
-// maxLine is the maximum length of a line or multi-line record, in bytes.
+// This file buffers an input, and splits it into lines. Detection looks at the start of the input before a reader
+// consumes it, and standard input cannot be read twice, so both work on the same buffer.
+
+// maxLine is the maximum length of a line or multi-line record, in bytes. Without a limit, a file that has no line
+// feeds would be buffered whole. The value is that of the largest key that a profile can hold, and far above the 1 MiB
+// that a broker accepts by default (message.max.bytes).
 const maxLine = profile.MaxKeySize
 
 // bufferSize is the initial buffer size in bytes. The buffer grows to fit long lines.
@@ -68,6 +73,8 @@ func (s *source) extend() {
 	}
 }
 
+// makeRoom moves the unread bytes to the front of the buffer. It doubles the buffer only if they fill it, so the memory
+// follows the longest record and not the size of the input.
 func (s *source) makeRoom() {
 	switch {
 	case s.err != nil:
@@ -112,6 +119,8 @@ func (s *source) skipBOM() (marked bool) {
 		return s.hasBOM
 	}
 	s.started = true
+	// Wait for more bytes only while they could still be a mark. A user who types a key of one letter expects an answer
+	// at once.
 	for s.err == nil && len(s.window()) < len(byteOrderMark) && bytes.HasPrefix(byteOrderMark, s.window()) {
 		s.extend()
 	}
@@ -183,8 +192,10 @@ func (s *source) copyTo(w io.Writer, limit int64, fix string) (size int64, err e
 
 // readAll returns the unread input, for formats that are a single JSON document.
 func (s *source) readAll() ([]byte, error) {
+	// The limit, in bytes, only stops an endless pipe. It is twice the default of --memory.
+	const maxDocument = 4 << 30
 	var b bytes.Buffer
-	_, err := s.copyTo(&b, 4<<30, "split the data into several files")
+	_, err := s.copyTo(&b, maxDocument, "split the data into several files")
 	return b.Bytes(), err
 }
 
@@ -252,6 +263,7 @@ func (l *Lines) next() (text []byte, ok bool) {
 			l.err = s.tooLong()
 		case s.err == nil:
 			s.extend()
+		// After a read error, the rest of the buffer may be half a key, so it is not a last line.
 		case s.failure() != nil:
 			l.err = s.failure()
 		case len(w) > 0:
@@ -328,6 +340,7 @@ func (b *lineBatch) fill(lines *Lines, parse lineParser) {
 	b.reset(weighting{})
 	b.places = b.places[:0]
 	for number, line := range lines.All() {
+		// The row points into the line, and must outlive the next read from the source.
 		line = b.keep(line)
 		r := b.newRow()
 		isRecord, readErr := parse(line, r)
@@ -353,12 +366,14 @@ func (b *lineBatch) locate(row int, err *ReadError) {
 	err.Text = cmp.Or(err.Text, quote(b.rows[row].key))
 }
 
-// offset returns the position of the subslice part in line. It compares capacities, so do not clip part.
+// offset returns the position of the subslice part in line. Both slices reach to the end of the same array, so their
+// capacities differ by that position. Parsers therefore need not track columns, but must not clip part.
 func offset(line, part []byte) int { return min(cap(line)-cap(part), len(line)) }
 
 // cutNumber splits line after its leading digits.
 func cutNumber(line []byte) (digits, rest []byte) {
 	n := 0
+	// Bytes are unsigned, so a character below '0' wraps around to a large value.
 	for n < len(line) && line[n]-'0' <= 9 {
 		n++
 	}
