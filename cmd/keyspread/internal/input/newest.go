@@ -8,6 +8,9 @@ import (
 	"github.com/keyspread/keyspread/bench/traffic"
 )
 
+// This file keeps the newest records of each partition. A topic holds old records long after its producers have
+// changed, so only the newest records show whether a new partition count or a plan is in use.
+
 // newestRecords holds the last records of each partition. They show how the producers place keys today.
 type newestRecords [][]keyAt
 
@@ -25,11 +28,14 @@ type Placed struct {
 	Time      time.Time
 }
 
-// minNewest is the number of records of each partition that tell a topic's current partition count.
+// minNewest is the number of records of each partition that tell a topic's current partition count. The value is a
+// judgement. More records would reach further back, to before the topic grew, and fewer could miss a small producer.
 const minNewest = 100
 
 // keptNewest returns the number of records to keep of each partition.
 func (in *collector) keptNewest() int {
+	// The partitions share this number of records, which take 6 MiB, and up to four times as much between two trims.
+	// More records would give the placement rule of a contract a longer period to judge.
 	const total = 1 << 18
 	if !in.Newest {
 		return minNewest
@@ -37,8 +43,10 @@ func (in *collector) keptNewest() int {
 	return max(minNewest, total/len(in.newest))
 }
 
-// placedNewest returns the records of the period for which no partition has dropped any.
+// placedNewest returns the records of the latest period for which every partition still has all of its records.
 func (in *collector) placedNewest() (placed []Placed) {
+	// A busy partition's list reaches back less far than a quiet partition's. Without a common start, the quiet
+	// partitions would seem to get more than their share. The start is at least 1, because 0 is an unknown time.
 	start := int64(1)
 	for _, list := range in.newest {
 		if n := in.keptNewest(); len(list) >= n {
@@ -60,13 +68,12 @@ func (in *collector) placedNewest() (placed []Placed) {
 // noteOrder notes the position of a row that has a partition: its offset, or else its time, or else its place in the
 // file. Rows with counts have no order.
 func (in *collector) noteOrder(key int, r *row) {
-	const maxPartitions = 100_000
 	position, millis := in.rows, int64(0)
 	if r.at.known {
 		millis = r.at.second*1000 + int64(r.at.nano)/1e6
 	}
 	switch {
-	case in.counts.present || r.observed > maxPartitions:
+	case in.counts.present || r.observed > maxTracked:
 		return
 	case r.offset > 0:
 		position = r.offset
@@ -77,6 +84,7 @@ func (in *collector) noteOrder(key int, r *row) {
 		in.newest = append(in.newest, nil)
 	}
 	list := &in.newest[r.observed-1]
+	// A file need not be in order, so trimming takes a sort. Letting the list grow fourfold makes that sort rare.
 	if n := in.keptNewest(); len(*list) >= 4*n {
 		*list = append((*list)[:0], last(*list, n)...)
 	}
@@ -102,6 +110,9 @@ func (n newestRecords) renumber(index func(int) int) {
 // stillWrittenFor reports whether the newest records are placed for an earlier partition count. If the topic had
 // simply grown, that placement would have stopped.
 func (in *collector) stillWrittenFor(earlier []int, t *traffic.Traffic, f fit) bool {
+	// Suppose that a topic has grown from 12 to 18 partitions. Old records that were placed for 12 are harmless. But if
+	// a producer still hashes for 12, a plan for 18 would be wrong. The time of the change is unknown, so the code
+	// estimates how many records of each partition are certainly later, and looks only at those.
 	isCurrent := in.placer(t, f, []int{f.Partitions})
 	isEarlier := in.placer(t, f, earlier)
 	current := make([]float64, len(in.newest)) // records by partition
@@ -132,6 +143,9 @@ func (in *collector) stillWrittenFor(earlier []int, t *traffic.Traffic, f fit) b
 			}
 		}
 	}
-	const few = 3
-	return stale > max(few, seen/50)
+	// Producers learn of new partitions at different times (metadata.max.age.ms), and the estimate above is rough. So a
+	// few stale records, or one in 50, prove nothing. Both limits are judgements. Lower limits would block topics that
+	// have simply grown.
+	const few, recordsPerStale = 3, 50
+	return stale > max(few, seen/recordsPerStale)
 }

@@ -12,6 +12,10 @@ import (
 	"github.com/keyspread/keyspread/partition/detect"
 )
 
+// This file works out how the records of an input were partitioned. Clients hash differently: by default, the Java
+// client uses murmur2 and librdkafka uses CRC-32. A simulation with the wrong client would put every hot key on the
+// wrong partition. The search uses a sample of the keys, and its result is then checked against all of them.
+
 // A fit is the known producer that comes closest to the partitions of an input.
 type fit struct {
 	partition.Topic
@@ -60,7 +64,9 @@ func (in *collector) identify(t *traffic.Traffic) fit {
 	if !f.detected {
 		f.Topic = in.guess(pairs, o)
 	}
-	// The detector can find a weak hash by accident in keys that differ only in their windows.
+	// The keys may be windowed keys of Kafka Streams. That is worth trying even after a detection, if the detected
+	// client fails on most pairs: the detector can find a weak hash by accident in keys that differ only in their
+	// windows.
 	if !f.detected || 2*len(unexplained(f.Topic, pairs)) > len(pairs) {
 		if windowed, ok := in.identifyWindowed(t, pairs); ok {
 			f = windowed
@@ -70,11 +76,15 @@ func (in *collector) identify(t *traffic.Traffic) fit {
 	f.Partitions = max(f.Partitions, o.Partitions)
 	counts := []int{f.Partitions}
 	if f.detected {
+		// Kafka does not move records when partitions are added. Records that fit an earlier count are therefore not
+		// misplaced, unless a producer still writes for that count.
 		if earlier := earlierCounts(f.Topic, pairs); earlier != nil && !in.stillWrittenFor(earlier, t, f) {
 			counts = append(counts, earlier...)
 			f.grownFrom = slices.Min(earlier)
 		}
 	}
+	// A scan can tell null from empty, but exports often write both as an empty field. Without a detected client, the
+	// partitions are no evidence either way.
 	f.emptyIsNull = in.scan == nil && f.detected && in.emptyKeyIsElsewhere(t, f, counts)
 	f.misplaced = in.countMisplaced(t, f, counts)
 	return f
@@ -96,6 +106,8 @@ func (in *collector) emptyKeyIsElsewhere(t *traffic.Traffic, f fit, counts []int
 			elsewhere += l.Records
 		}
 	}
+	// A hashed empty key has no records elsewhere. Null keys that are spread evenly have at least half of them
+	// elsewhere. The limit of a quarter lies midway. Read as one key, the null keys would be a false hot key.
 	return 4*elsewhere > t.Keys.Records(i)
 }
 
@@ -109,6 +121,7 @@ func (in *collector) identifyFromTotals(t *traffic.Traffic) fit {
 		f.detected = t.Observed.Stray(p.Misplaced)
 		return f
 	}
+	// Explains reads the partition count from Observed, so each candidate's count is set there for the moment.
 	lowest := t.Observed.Partitions
 	defer func() { t.Observed.Partitions = lowest }()
 	for _, topic := range in.candidates(lowest) {
@@ -120,12 +133,13 @@ func (in *collector) identifyFromTotals(t *traffic.Traffic) fit {
 	return fit{Topic: in.fallback(lowest, len(t.Observed.Loads), t.Keys.Len())}
 }
 
-// detectionKeys is the number of keys used to detect the client. A few dozen identify
-// one client. More are needed to notice a second one.
+// detectionKeys is the number of keys used to detect the client. A few dozen identify one client. More are needed to
+// notice a second client: if it writes 1% of the keys, the sample has about 5 of them. A higher value would slow down
+// the search, which tries many clients, encodings and partition counts.
 const detectionKeys = 500
 
-// sampleKeys returns the indexes of keys from all parts of a table. It leaves out null and empty keys, which clients
-// do not hash.
+// sampleKeys returns the indexes of keys from all parts of a table. It leaves out the null key, which Kafka's default
+// Java partitioner does not hash, and the empty key, which clients treat differently and which may stand for null.
 func sampleKeys(keys *partition.KeyTable) (sample []int) {
 	n := int64(keys.Len())
 	size := min(n, detectionKeys)
@@ -143,6 +157,9 @@ func sampleKeys(keys *partition.KeyTable) (sample []int) {
 // detect returns the client that explains the most pairs, if it beats chance. The topic has at least lowest partitions.
 func (in *collector) detect(pairs []pair, lowest int) (_ partition.Topic, found bool) {
 	highest := profile.MaxPartitions
+	// The first attempt uses the keys as they were counted. The second attempt also tries the other encodings, because
+	// the key 42 in a file may have been hashed as text, as an int32 or as an int64. The keys of a scan are already the
+	// producer's bytes, so there the second attempt fixes the partition count instead.
 	own := []partition.KeyEncoding{in.encoding}
 	attempts := []*detect.Detector{detect.New(nil, own, nil), detect.New(nil, nil, nil)}
 	if in.serialized { // Any count shows that a topic has grown, but the known count needs fewer keys.
@@ -172,7 +189,7 @@ func (in *collector) detect(pairs []pair, lowest int) (_ partition.Topic, found 
 // guess returns the first candidate that explains nearly all pairs. It serves samples that are too small for detect.
 func (in *collector) guess(pairs []pair, o *traffic.Observed) partition.Topic {
 	for _, topic := range in.candidates(o.Partitions) {
-		if len(unexplained(topic, pairs)) <= len(pairs)/100 {
+		if len(unexplained(topic, pairs)) <= len(pairs)/negligibleOneIn {
 			return topic
 		}
 	}
@@ -212,8 +229,11 @@ func (in *collector) fallback(lowest, used, keys int) partition.Topic {
 	if topic.Client.IgnoresKey() {
 		topic.Client = java()
 	}
-	// If many keys fill exactly the lowest count, a higher stated count is a question, and not the real count.
-	if used == lowest && lowest > 1 && keys >= 3*lowest {
+	// If the records fill partitions 0 to 11 and the user states 24, the user is asking what would happen with 24. With
+	// 3 keys per partition, even a 13th partition would be empty only about 6% of the time, (12/13)^36. With fewer
+	// keys, the higher partitions can be empty by chance, so the stated count is believed.
+	const keysPerPartition = 3
+	if used == lowest && lowest > 1 && keys >= keysPerPartition*lowest {
 		topic.Partitions = lowest
 	}
 	return topic
@@ -244,6 +264,7 @@ func earlierCounts(topic partition.Topic, pairs []pair) (counts []int) {
 	const maxCount, maxPairs = 1024, 200 // These bound the time of the search.
 	const alpha = 0.01                   // probability of finding a count by chance
 	pairs = unexplained(topic, pairs)
+	// A topic can have grown several times. Each round takes the count that explains the most of the remaining pairs.
 	for len(pairs) > 0 {
 		var tried []pair
 		for i := 0; i < len(pairs); i += 1 + len(pairs)/maxPairs {
@@ -252,9 +273,14 @@ func earlierCounts(topic partition.Topic, pairs []pair) (counts []int) {
 		best, most := 0, 0
 		for n := 2; n < min(topic.Partitions, maxCount); n++ {
 			matches := len(tried) - len(unexplained(topic.Resized(n), tried))
+			// A count must explain a quarter of the remaining pairs. The share is a judgement. It allows for four
+			// earlier counts with equal traffic, whereas a lower share would more often excuse a custom partitioner as
+			// growth.
 			if matches <= most || 4*matches < len(tried) {
 				continue
 			}
+			// If n is unrelated to the pairs, each pair on a partition below n still matches with probability 1/n. Up
+			// to topic.Partitions counts are tried, so alpha is divided by that number (the Bonferroni correction).
 			byChance := distuv.Binomial{P: 1 / float64(n)}
 			for _, p := range tried {
 				if p.partition < n {
@@ -283,6 +309,7 @@ func (in *collector) placer(t *traffic.Traffic, f fit, counts []int) func(key, p
 	buffer := []byte{} // A nil key would be the null key.
 	return func(i, p int) bool {
 		key := t.Keys.Key(i)
+		// A key that is not hashed can be on any partition.
 		if key == nil || len(key) == 0 && (f.emptyIsNull || client.RuleOf(key) != partition.Hashed) {
 			return true
 		}
@@ -305,11 +332,15 @@ func (in *collector) countMisplaced(t *traffic.Traffic, f fit, counts []int) int
 		loads = t.AppendKeyLoads(loads[:0], i)
 		for _, l := range loads {
 			if !places(i, l.Partition) {
+				// In a sampled table, a key also stands for keys that were dropped, which are assumed to be misplaced
+				// alike.
 				records += l.Records + t.Keys.Extra(i).Records/int64(len(loads))
 				bytes += l.Bytes + t.Keys.Extra(i).Bytes/int64(len(loads))
 			}
 		}
 	}
+	// Less than 1% of the records can hold most of the bytes. The result is then the number of average records with
+	// those bytes, so that the caller sees that they matter.
 	if byBytes := t.AsRecords(bytes); t.Observed.Stray(records) && !t.Observed.Stray(byBytes) {
 		return byBytes
 	}

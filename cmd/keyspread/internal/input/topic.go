@@ -17,6 +17,10 @@ import (
 	"github.com/keyspread/keyspread/partition"
 )
 
+// This file completes an input after its keys are counted. It settles the client, the key encoding and the partition
+// count, where a stated value beats a detected value, and a detected value beats the default. It also reports where the
+// partitions of the records contradict those settings.
+
 // Topic returns the first stated client and the stated key encoding, or java and raw. It has no partition count.
 func (s Settings) Topic() partition.Topic {
 	topic := partition.Topic{Client: java(), Encoding: *cmp.Or(s.Encoding, &partition.Raw)}
@@ -51,6 +55,7 @@ func (in *collector) resolve(input *Input) error {
 		return fmt.Errorf("%s: %w", in.name, err)
 	}
 	t.Findings = append(in.savedFindings(), t.Findings...)
+	// The profile is made before the keys are encoded. If the encoding then fails, a long scan can still be saved.
 	input.Profile = in.toProfile(t, f)
 	input.Detected = f.detected
 	err := in.selectTopic(input, f)
@@ -91,6 +96,7 @@ func (in *collector) emptyToNull(t *traffic.Traffic) error {
 
 // replaceKeys gives t the keys of a new counter. The function put adds key i to it, and returns the new index.
 func (in *collector) replaceKeys(t *traffic.Traffic, counter *traffic.Counter, put func(int) (int, error)) (err error) {
+	// Several old keys can become one new key. Everything that refers to keys by index is therefore rebuilt.
 	for _, name := range t.Keys.TenantNames() { // The trace refers to their order.
 		counter.TenantIndex([]byte(name))
 	}
@@ -130,6 +136,8 @@ func (in *collector) toProfile(t *traffic.Traffic, f fit) *profile.Profile {
 	}
 	source := &p.Sources[0]
 	source.Findings = finding.Merge(source.Findings, in.findings)
+	// The digits of 42 hash differently from the 8 bytes that LongSerializer writes. The type of a column in Parquet or
+	// JSON does not tell which the producer sends.
 	if in.integerKeys() && in.Stated.Encoding == nil && !f.detected {
 		source.Findings = append(source.Findings, finding.Finding{Code: IntegerKeys})
 	}
@@ -178,14 +186,19 @@ func (in *collector) serialization(t *traffic.Traffic) (partition.KeyEncoding, e
 	}
 	sample, binary := sampleKeys(t.Keys), 0
 	for _, i := range sample {
+		// The Confluent wire format and small big-endian integers start with a zero byte, and can still be valid UTF-8.
 		if key := t.Keys.Key(i); !utf8.Valid(key) || key[0] == 0 {
 			binary++
 		}
 	}
+	// The majority decides, so that a few damaged keys do not turn all text into hex. The bytes that are hashed stay
+	// the same either way.
 	if 2*binary <= len(sample) && saved != partition.Hex {
 		return partition.Raw, nil
 	}
 	var seen []partition.KeyEncoding
+	// Every key is checked, and not a sample. The schema ID is part of the hashed bytes, so a second ID can put the
+	// same logical key on another partition.
 	for i := 0; i < t.Keys.Len() && in.KeySchema != nil; i++ {
 		if key := t.Keys.Key(i); len(key) > 0 {
 			e, err := in.KeySchema(key)
@@ -276,13 +289,18 @@ func (in *collector) explain(input *Input, f fit) {
 	if total > 0 {
 		add(finding.Finding{Code: MissingValues, Subject: in.name, Count: total, Other: "partition"})
 	}
+	// kcat -p 0 exports one partition, which looks like a topic with only one partition.
 	if o.Partitions == 1 {
 		add(finding.Finding{Code: MissingPartitions, Subject: in.name, Partitions: 1})
 	}
 	if missing := o.Partitions - len(o.Loads); missing > 0 {
 		gap := finding.Finding{Code: MissingPartitions, Subject: in.name, Count: int64(missing), Partitions: o.Partitions}
+		// With few keys, hashing leaves partitions empty. With many keys, an empty partition means that the export has
+		// left it out, together with any hot key on it. The probability is a judgement: it blocks at most one complete
+		// export in 10,000.
+		const implausible = 1e-4
 		hashed := f.detected && stray && o.GrownFrom == 0
-		if hashed && logChanceOfEmpty(missing, o.Partitions, t.Keys.Len()) < math.Log(1e-4) {
+		if hashed && logChanceOfEmpty(missing, o.Partitions, t.Keys.Len()) < math.Log(implausible) {
 			gap.Severity = finding.Blocker
 		}
 		add(gap)
@@ -292,6 +310,8 @@ func (in *collector) explain(input *Input, f fit) {
 // logChanceOfEmpty bounds the log of the probability that hashed keys leave at least k of n partitions empty:
 // C(n, k) · (1 − k/n)^keys.
 func logChanceOfEmpty(k, n, keys int) float64 {
+	// This is the union bound: there are C(n, k) sets of k partitions, and each key misses a given set with probability
+	// 1 − k/n. Logarithms keep the binomial coefficient from overflowing.
 	return combin.LogGeneralizedBinomial(float64(n), float64(k)) + float64(keys)*math.Log1p(-float64(k)/float64(n))
 }
 
@@ -302,6 +322,8 @@ func splitKeys(t *traffic.Traffic, encoding partition.KeyEncoding) []finding.Fin
 	var loads []traffic.Load
 	for i := range t.Keys.Len() {
 		loads = t.AppendKeyLoads(loads[:0], i)
+		// A key on several partitions has no order, so a plan must not claim to keep it. Null keys are spread by
+		// design, and the empty key may stand for null.
 		if len(loads) < 2 || len(t.Keys.Key(i)) == 0 {
 			continue
 		}
@@ -332,12 +354,14 @@ func (in *collector) assumptions(input *Input, f fit) (list []finding.Finding) {
 	if in.integerKeys() && finding.Has(input.Profile.Sources[0].Findings, IntegerKeys) {
 		list = append(list, finding.Finding{Code: IntegerKeys})
 	}
+	// If the whole keys explain the partitions, the producer hashes them whole, whatever they end in.
 	if fits {
 		return list
 	}
 	keys := input.Profile.Keys
 	if windows := slices.DeleteFunc(in.windows(), func(w window) bool { return !w.endsInTimes(keys) }); len(windows) > 0 {
-		const usualPartitions = 12
+		// The highest count is the strictest test, because it has the lowest mean load. The last window has the longest
+		// suffix in its encoding: a session key also ends in a time if only 8 of its 16 bytes are removed.
 		n := slices.Max(append([]int{usualPartitions}, in.Stated.Partitions...))
 		maybe := finding.Finding{Code: MaybeWindowed}
 		if !f.known && windows[len(windows)-1].hidesHotKey(keys, n) {

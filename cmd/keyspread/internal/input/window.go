@@ -10,6 +10,9 @@ import (
 	"github.com/keyspread/keyspread/partition"
 )
 
+// This file recognises the windowed keys of Kafka Streams. Such a key ends in the time of its window, but all windows
+// of one inner key go to the same partition. Counted whole, one hot key would look like many light keys.
+
 // A window is the suffix that Kafka Streams appends to a windowed key. Streams hashes only the inner key, with the
 // partitioner of the Java client; see WindowedStreamPartitioner. The zero value is no suffix.
 type window struct {
@@ -20,10 +23,11 @@ type window struct {
 
 // windows lists the suffixes that the keys of this input could have.
 func (in *collector) windows() (list []window) {
-	// A time window adds its start, and the changelog of a window store a sequence number as well. A session window
-	// adds its end and its start.
+	// A time window adds its start, in 8 bytes. The changelog of a window store adds a sequence number of 4 bytes as
+	// well. A session window adds its end and its start. See WindowKeySchema and SessionKeySchema in Kafka Streams.
 	sizes := []int{8, 12, 16}
 	encodings := []partition.KeyEncoding{in.encoding}
+	// The suffix is binary, so a text export is likely to have the key in hex or base64.
 	if in.Stated.Encoding == nil && in.scan == nil {
 		encodings = append(encodings, partition.Hex, partition.Base64)
 	}
@@ -49,6 +53,7 @@ func (w window) innerPairs(pairs []pair) (inner []pair) {
 	seen := map[pair]bool{}
 	for _, p := range pairs {
 		p.text, _ = w.split(p.text)
+		// The windows of one inner key are one piece of evidence about the hash, and must not count as many.
 		if !seen[p] {
 			seen[p] = true
 			inner = append(inner, p)
@@ -59,6 +64,8 @@ func (w window) innerPairs(pairs []pair) (inner []pair) {
 
 // endsInTimes reports whether the suffix of nearly every key starts with a recent time in Unix milliseconds.
 func (w window) endsInTimes(keys *partition.KeyTable) bool {
+	// The years are a generous guess at the times of real windows. These 90 years are about 1 in 6 million of all
+	// 8-byte values, so text and random bytes do not end in such a time by chance.
 	from := time.Date(2010, 1, 1, 0, 0, 0, 0, time.UTC).UnixMilli()
 	to := time.Date(2100, 1, 1, 0, 0, 0, 0, time.UTC).UnixMilli()
 	sample, others := sampleKeys(keys), 0
@@ -70,7 +77,7 @@ func (w window) endsInTimes(keys *partition.KeyTable) bool {
 		if millis < from || millis > to {
 			others++
 		}
-		if others > len(sample)/100 {
+		if others > len(sample)/negligibleOneIn {
 			return false
 		}
 	}
@@ -80,6 +87,8 @@ func (w window) endsInTimes(keys *partition.KeyTable) bool {
 // hidesHotKey reports whether the hottest inner key would load one of n partitions much more than any whole key.
 func (w window) hidesHotKey(keys *partition.KeyTable, n int) bool {
 	const (
+		// Both limits are judgements. Below the tolerance, the hidden load is about the spare capacity that a plan
+		// leaves by default. The minimum keeps a few records of a tiny input from causing a blocker.
 		tolerance = 0.2 // of the mean load of a partition
 		minExcess = 10  // records
 	)
@@ -115,7 +124,11 @@ func (in *collector) identifyWindowed(t *traffic.Traffic, pairs []pair) (_ fit, 
 			for _, earlier := range earlierCounts(topic, inner) {
 				rest = unexplained(topic.Resized(earlier), rest)
 			}
-			if len(rest) <= len(inner)/10 && len(unexplained(topic, pairs)) > len(pairs)/10 {
+			// The inner keys must explain 90% of the partitions, and the whole keys must not, because an ordinary key
+			// can end in a time too. The share is a judgement. A wrong hash explains only about 1/n of the pairs, and
+			// countMisplaced still checks every record afterwards.
+			const pairsPerMiss = 10
+			if len(rest) <= len(inner)/pairsPerMiss && len(unexplained(topic, pairs)) > len(pairs)/pairsPerMiss {
 				return fit{Topic: topic, detected: true, known: true, window: w}, true
 			}
 		}
