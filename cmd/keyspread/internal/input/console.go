@@ -13,6 +13,10 @@ import (
 	"github.com/keyspread/keyspread/partition/detect"
 )
 
+// This file reads the output of kafka-console-consumer and kafka-dump-log. Both tools print for people, and escape
+// nothing, so the key has to be told apart from the headers and the value. Taking the value for the key would make
+// every key distinct, so a line that remains ambiguous is an error.
+
 // consoleFormat is the output of kafka-console-consumer's DefaultMessageFormatter:
 //
 //	[timestamp] [partition] [offset] [delivery] [epoch] [headers] [key] [value]
@@ -117,6 +121,8 @@ func sniffConsole(s sample) (reason string, ok bool) {
 	if _, ok := separatorAfterLabel(s); ok {
 		return "because the lines start with labels such as Partition or Offset", true
 	}
+	// With only print.key=true, or with kcat -K, the lines have no labels. A JSON value at the end of every line is
+	// then the only sign that they are a key and a value.
 	separator := separatorBeforeJSON(s)
 	if separator == nil || s.names.isSet() && s.names != (Columns{Key: strconv.Itoa(columnNumber(s.names.Key))}) {
 		return "", false
@@ -136,6 +142,8 @@ func readConsole(src *source, in *collector) error {
 	inValue, continued := false, 0
 	err := readKcat(src, in, func(line []byte, r *row) (bool, *ReadError) {
 		l.split(line, layout.separator)
+		// A value can contain line feeds, as pretty-printed JSON does. Every record starts with a label, so a line
+		// without a label continues the previous value.
 		if l.labelled == 0 && layout.labelled > 0 && inValue {
 			continued++
 			return false, nil
@@ -144,6 +152,8 @@ func readConsole(src *source, in *collector) error {
 		if !ok || l.labelled != layout.labelled || len(l.fields) < layout.minFields || len(l.fields) > layout.maxFields {
 			return false, &ReadError{Column: 1, Problem: "the fields differ from those of the first records", Fix: consoleFix}
 		}
+		// The tool prints the raw bytes of a key such as a long. Those bytes can include tabs and line feeds, so some
+		// keys would be cut short.
 		if hasControl(key) {
 			return false, binaryKey(key)
 		}
@@ -179,6 +189,7 @@ func (in *collector) readMillis(r *row, line, text []byte) *ReadError {
 func (r *row) setMillis(line, text []byte) *ReadError {
 	err := errTime
 	if n, ok := parseUint(text); ok {
+		// A Kafka timestamp is always in milliseconds, so its unit is not guessed from its size.
 		r.at, err = fromUnix(n, 1e3)
 	}
 	if err != nil {
@@ -196,9 +207,12 @@ type consoleLayout struct {
 }
 
 var (
+	// The user can set key.separator to any text. These match the usual choices after a label and before a JSON value,
+	// including a \t that the shell did not expand.
 	leadingSeparator  = regexp.MustCompile(`^(\t|\\t|[<_]+[A-Za-z]+[>_]+|[^\pL\pN{\["]+)`)
 	trailingSeparator = regexp.MustCompile(`(\t|\\t| *([,;:|#~^-]+|[=-]>) *| +)$`)
-	headerField       = regexp.MustCompile(`^[^\s{\[":]+:`)
+	// headerField matches the start of the headers, which the tool prints as name:value.
+	headerField = regexp.MustCompile(`^[^\s{\[":]+:`)
 )
 
 // separatorAfterLabel returns the punctuation that follows the first label in every line.
@@ -212,6 +226,7 @@ func separatorAfterLabel(s sample) (separator []byte, ok bool) {
 					separator = bytes.Clone(leadingSeparator.Find(rest))
 					ok = true
 				}
+				// The first key may itself start with punctuation, so keep only the prefix that all lines share.
 				for len(rest) > 0 && !bytes.HasPrefix(rest, separator) {
 					separator = separator[:len(separator)-1]
 				}
@@ -266,8 +281,11 @@ func (l consoleLine) endsWithJSON() bool {
 // inferConsole finds the layout from the start of the input, or explains why it is ambiguous.
 func inferConsole(src *source, in *collector) (consoleLayout, *ReadError) {
 	s := src.sample(sampleSize)
-	if bytes.Count(s.text, newlineByte) < 200 { // The records are large, so take a larger sample.
-		s = src.sample(4 << 20)
+	// With large values, the usual sample has few records, and findKeyByPartition needs a few dozen different keys. The
+	// sizes are judgements: the large sample has wantedLines records of 20 KiB.
+	const wantedLines, largeSample = 200, 4 << 20
+	if bytes.Count(s.text, newlineByte) < wantedLines {
+		s = src.sample(largeSample)
 	}
 	separator, labelled := separatorAfterLabel(s)
 	if !labelled {
@@ -286,7 +304,9 @@ func inferConsole(src *source, in *collector) (consoleLayout, *ReadError) {
 	refuse := func(problem, fix string) (consoleLayout, *ReadError) {
 		return layout, s.errorAt(first.text, problem, fix)
 	}
-	if len(lines) == 1 && len(first.fields) > 3 { // The tool's line.separator is probably not a newline.
+	// A record has at most 3 unlabelled fields: headers, key and value. With more fields on a single line, the tool's
+	// line.separator is probably not a line feed, and only the first record would be counted.
+	if len(lines) == 1 && len(first.fields) > 3 {
 		return refuse("the line seems to hold several records", consoleFix)
 	}
 	if in.Columns.isSet() {
@@ -336,11 +356,15 @@ func (c *consoleLayout) findKeyByShape(lines []consoleLine) bool {
 		lowest = min(lowest, len(l.fields))
 		highest = max(highest, len(l.fields))
 	}
+	// The key and the value must both be there. A single field is no evidence, because by default the tool prints only
+	// the value.
 	if lowest != key+2 {
 		return false
 	}
 	// Values may contain tabs, but keys do not. Other separators may occur in both.
 	if !bytes.Equal(c.separator, tabByte) {
+		// With kcat -K: the line user:7:paid could have the key user or user:7. So a separator that is common in keys
+		// is trusted only if a JSON value shows where the key ends.
 		common := len(c.separator) == 1 && bytes.ContainsAny(c.separator, ":-_./, ")
 		if highest != lowest || common && !every(lines, consoleLine.endsWithJSON) {
 			return false
@@ -357,6 +381,9 @@ func (c *consoleLayout) findKeyByShape(lines []consoleLine) bool {
 // findKeyByPartition tries each likely field range as the key until a known client reproduces the
 // printed partitions.
 func (c *consoleLayout) findKeyByPartition(lines []consoleLine, in *collector) bool {
+	// The key is the first field, or the second after headers. If it contains the separator, it runs to the last field,
+	// or to the one before the value. The last candidates allow for separators in the headers. A wrong range hashes to
+	// unrelated partitions, so an exact match identifies the key.
 	candidates := []fieldRange{{0, 0}, {1, 1}, {0, -1}, {1, -1}, {0, -2}, {1, -2}, {2, -2}, {-2, -2}, {-1, -1}}
 	for _, candidate := range candidates {
 		detector := detect.New(nil, nil, nil)
@@ -419,6 +446,7 @@ func readDumpLog(src *source, in *collector) error {
 			return false, &ReadError{Problem: "the record is incomplete"}
 		}
 		rest := line[len(m[0]):]
+		// Consumers never see control records, so those records are no load.
 		if bytes.HasPrefix(rest, []byte(" endTxnMarker: ")) || bytes.HasPrefix(rest, []byte(" controlType: ")) {
 			return false, nil
 		}
@@ -434,6 +462,8 @@ func readDumpLog(src *source, in *collector) error {
 			}
 			r.key, _, _ = bytes.Cut(rest, []byte(" payload: "))
 			decodedNumber := isInteger(r.key) // With --key-decoder-class, the printed length differs from keySize.
+			// The tool decodes the key as UTF-8 by default. If the printed length is not keySize, bytes were replaced
+			// or cut off, and the text would hash to the wrong partition.
 			if hasControl(r.key) || strconv.Itoa(len(r.key)) != string(m[2]) && !decodedNumber {
 				return false, binaryKey(r.key)
 			}

@@ -16,6 +16,12 @@ import (
 	"github.com/go-json-experiment/json/jsontext"
 )
 
+// This file reads JSON objects: NDJSON, and the output of kcat -J and rpk topic consume.
+//
+// There are two paths. Workers decode whole chunks with a jsonBatch, and stop at the first object that is unusual. The
+// goroutine that counts then reads the rest of the chunk one object at a time. Only that slow path accepts control
+// characters, joins objects across chunks and reports syntax errors.
+
 // ndjsonFormat is a sequence of JSON objects whose members are named like CSV columns. An object may span lines.
 // The key is a string, a number or null.
 var ndjsonFormat = format{
@@ -42,6 +48,7 @@ var kcatJSONFormat = format{
 			every(positionMembers, has) && slices.ContainsFunc([]string{"ts", "tstype", "broker", "payload"}, has)
 	},
 	read: func(src *source, in *collector) error {
+		// The members are fixed, because each object is exactly one record.
 		return readJSON(src, in, &Columns{Time: "ts", Bytes: noColumn, Count: noColumn, Tenant: noColumn})
 	},
 }
@@ -62,12 +69,15 @@ var rpkJSONFormat = format{
 
 const topicMember = "topic"
 
+// positionMembers are in the output of both kcat and rpk. A dump from a user's own consumer can have them too, so each
+// format also requires a member that is typical of its tool.
 var positionMembers = []string{topicMember, partitionColumn, offsetColumn}
 
 // firstObject returns a function that reports whether the sample starts with an object that has a given member.
 func (s sample) firstObject() (has func(name string) bool) {
 	var scanner jsonScanner
 	_, err := scanner.scan(s.text)
+	// The first object can be longer than the sample. The members up to that point still identify the format.
 	valid := err == nil || err == io.ErrUnexpectedEOF && !s.whole
 	return func(name string) bool {
 		matches := func(m jsonMember) bool { return columnName(m.name) == columnName([]byte(name)) }
@@ -125,6 +135,7 @@ func readJSON(src *source, in *collector, columns *Columns) error {
 	if columns == nil {
 		in.infer(src.sample(sampleSize).objects())
 	}
+	// rpk indents its objects over several lines. Only a brace in the first column is likely to start a new object.
 	if err := readChunks(src, in.batches(), "\n{", j.fill, j.addChunk); err != nil {
 		return err
 	}
@@ -134,6 +145,7 @@ func readJSON(src *source, in *collector, columns *Columns) error {
 			return src.sampleError(in.Columns.missingColumnError(r, j.firstNames))
 		}
 	}
+	// If only some objects have a count, the others have counted as one record each, which may be far too low.
 	if in.counts.rows > 0 {
 		in.warnOfRows(MissingValues, int(in.rows-in.counts.rows), "count")
 	}
@@ -325,6 +337,7 @@ func truncatedJSON() *ReadError {
 // skipBadObject advances to the next line that does not look like the inside of an object, if j.skipping is set.
 func (j *jsonReader) skipBadObject() {
 	for w := j.src.window(); j.skipping && len(w) > 0; w = j.src.window() {
+		// Without this, each remaining line of a bad object from rpk would count as another bad line.
 		if j.lineStart && strings.IndexByte(" \t}]\"", w[0]) < 0 {
 			j.skipping = false
 			return
@@ -346,6 +359,7 @@ func (b *jsonBatch) findLayout() jsonLayout {
 		b.seen |= 1 << r
 		switch {
 		case r == unused, r == timeRole && !b.times:
+		// An object can have both time and ts. If the preferred member is null, the other member is used.
 		case r == timeRole && string(m.value) == "null":
 			l.nullTime = true
 		case l.index[r] < 0 || rank < b.roles[l.index[r]].rank:
@@ -400,6 +414,8 @@ func (b *jsonBatch) setRow(r *row, object []byte) (place []byte, _ *ReadError) {
 		return duplicate.value, &ReadError{Problem: "duplicate member " + quote(duplicate.name)}
 	case index[keyRole] >= 0:
 		place = members[index[keyRole]].value
+	// rpk omits a null or an empty key. In other JSON, a missing member more likely means that the key has another
+	// name, and reading every key as null would show a perfect balance.
 	case b.format == RpkJSON:
 		place = object
 		r.null = true
@@ -432,6 +448,7 @@ func (b *jsonBatch) setRow(r *row, object []byte) (place []byte, _ *ReadError) {
 	}
 	switch {
 	case r.null || b.strings:
+	// The key 42 without quotes may have been sent as an integer; see IntegerKeys.
 	case l.keyParts == nil && isInteger(place):
 		b.integers = true
 	default:
@@ -445,11 +462,14 @@ func (b *jsonBatch) setMember(r *row, column role, m *jsonMember) *ReadError {
 	switch {
 	case !ok:
 		return &ReadError{Field: roleNames[column], Text: quote(m.value), Problem: "invalid surrogate pair"}
+	// These bytes start an object, an array, true and false. The spaces and the order of members in an object change
+	// its hash, so the user has to decide on its text.
 	case (column == keyRole || column == tenantRole) && m.value[0] != '"' && strings.IndexByte("{[tf", m.value[0]) >= 0:
 		return &ReadError{
 			Field: roleNames[column], Text: quote(m.value), Problem: "not a string or number",
 			Fix: fmt.Sprintf("convert it to a string with jq -c '.[%s] |= tojson'", quote(m.name)),
 		}
+	// kcat and rpk print Kafka's timestamp, which is always in milliseconds.
 	case column == timeRole && b.format != NDJSON && isDigits(text):
 		return r.setMillis(text, text)
 	}
@@ -548,6 +568,7 @@ func (s *jsonScanner) readObject(text []byte) error {
 		if err != nil {
 			return err
 		}
+		// Most objects have the same members as the previous object, so the decoded name is reused.
 		if i < len(previous) && bytes.Equal(label, previous[i].label) {
 			s.members = s.members[:i+1]
 		} else {
@@ -614,6 +635,8 @@ var arrayOfObjects = regexp.MustCompile(`^\[\s*\{\s*"`)
 
 // sniffDocument recognises JSON that is not one key per line: an array of objects, or a value that spans lines.
 func sniffDocument(s sample) (reason string, ok bool) {
+	// Read as bare keys, indented JSON would have hot keys such as "}," and a one-line array would be a single key. The
+	// JSON reader reads such input or explains how to convert it.
 	text := bytes.Trim(s.text, jsonSpace)
 	if len(text) == 0 || text[0] != '{' && text[0] != '[' {
 		return "", false

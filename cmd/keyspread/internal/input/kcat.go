@@ -8,6 +8,9 @@ import (
 	"strings"
 )
 
+// This file reads the line formats of kcat and of uniq -c. kcat prints whatever its -f or -K option says, without a
+// header, so only a few common forms are supported.
+
 // kcatPKFormat is a partition, a space and a key. Such a line could also be a bare key, so the
 // format is only detected when the caller requires partitions.
 var kcatPKFormat = format{
@@ -65,6 +68,7 @@ func sniffKcatPOKS(s sample) (reason string, ok bool) {
 			return "", false
 		}
 		lines++
+		// In key,count,bytes,tenant, the third column is a size, and so always a number.
 		if len(p.key) > 0 && !isInteger(p.key) {
 			keys = true
 		}
@@ -73,6 +77,8 @@ func sniffKcatPOKS(s sample) (reason string, ok bool) {
 		}
 		offsets[string(p.partition)] = p.offset
 	}
+	// In a key list, the first column does not repeat, so "increasing" would hold without any evidence. Hence the
+	// demand for two lines per partition on average. A wrong match would take the sizes for the keys.
 	grown := growing && lines >= 2*len(offsets)
 	return "because the lines have a partition, an offset, a key and a size", lines > 0 && (keys || grown)
 }
@@ -121,6 +127,7 @@ func (in *collector) parseKcatPOKS(line []byte, r *row) (bool, *ReadError) {
 
 // kcatKeyFormat is the output of kcat -K: key, separator, value. The user must name the separator.
 func kcatKeyFormat(name Format, separator string) (format, error) {
+	// kcat expands escapes such as \t in -K, so the same spelling works here.
 	if strings.ContainsRune(separator, '\\') {
 		if text, err := strconv.Unquote(`"` + separator + `"`); err == nil {
 			separator = text
@@ -176,6 +183,8 @@ func readKcat(src *source, in *collector, parse lineParser) error {
 func (in *collector) kcatKey(r *row, text []byte) {
 	r.key = text
 	r.null = in.isNull(text)
+	// Without -Z, kcat prints the null key and the empty key alike. The Java client spreads null keys, but hashes the
+	// empty key to one partition.
 	if len(text) == 0 && !r.null {
 		in.emptyKeys++
 	}
@@ -201,6 +210,8 @@ var uniqFormat = format{
 
 // sniffUniq requires counts that are padded to a common width, which is 7 for GNU and 4 for BSD.
 func sniffUniq(s sample) (reason string, ok bool) {
+	// The padding tells a count from the partition in "3 user-7", which kcat does not pad. A count that fills the width
+	// has no padding, so such lines are accepted if they are at least as wide as the others.
 	width, unpadded := 0, len(s.text)
 	for line := range s.lines() {
 		digits, rest := cutNumber(bytes.TrimLeft(line, " "))
@@ -232,6 +243,7 @@ func (in *collector) parseUniq(line []byte, r *row) (bool, *ReadError) {
 	if readErr != nil {
 		return false, readErr.at(line, digits)
 	}
+	// uniq has counted whole records and not keys, so each count would be 1.
 	if in.guessed && bytes.IndexByte(key, '\t') >= 0 {
 		return false, &ReadError{Problem: "the line has several fields after the count", Fix: "give uniq -c only the keys"}
 	}

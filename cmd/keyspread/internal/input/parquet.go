@@ -22,6 +22,10 @@ import (
 	parquetformat "github.com/parquet-go/parquet-go/format"
 )
 
+// This file reads Parquet. Apart from a sample, it decodes only the columns that have a role, so a large column of
+// values costs almost nothing. A value means what its text would mean in CSV, so that both exports of a table give the
+// same answer.
+
 // parquetFormat is Parquet with columns named as in CSV. Keys are strings, byte arrays, UUIDs or
 // integers, and the last two are converted to text. Errors give the row number as the line.
 var parquetFormat = format{
@@ -38,10 +42,12 @@ var parquetFormat = format{
 
 var parquetMagic = []byte("PAR1")
 
-// maxSpool limits the temporary copy of a piped or compressed Parquet file, in bytes.
+// maxSpool limits the temporary copy of a piped or compressed Parquet file, in bytes, so that an endless pipe cannot
+// fill the disk. The value is a judgement. A regular file is read in place, and has no limit.
 const maxSpool = 16 << 30
 
-// readParquet needs random access, so it copies anything but a regular file to a temporary file.
+// readParquet copies anything but a regular file to a temporary file. The schema of a Parquet file is in its footer, so
+// the file cannot be read as a stream.
 func readParquet(src *source, in *collector) error {
 	if _, plain := src.r.(*plainFile); plain {
 		if file, size := regularFile(src.r); file != nil {
@@ -66,6 +72,7 @@ func readParquetFile(file io.ReaderAt, size int64, in *collector) (err error) {
 	if err := checkFooter(file, size); err != nil {
 		return damagedParquet(in.name, err)
 	}
+	// Page indexes and Bloom filters only help to skip rows, and every row is needed.
 	f, err := parquet.OpenFile(file, size, &parquet.FileConfig{
 		SkipPageIndex: true, SkipBloomFilters: true, ReadBufferSize: 256 << 10, ReadMode: parquet.ReadModeSync,
 	})
@@ -78,6 +85,7 @@ func readParquetFile(file io.ReaderAt, size int64, in *collector) (err error) {
 		return readErr
 	}
 	in.reportFormat()
+	// Deferred calls run in reverse order: the decoders are told to stop, and are then awaited.
 	var decoders sync.WaitGroup
 	defer decoders.Wait()
 	stop := make(chan struct{})
@@ -252,6 +260,8 @@ func (p *parquetReader) decodeGroup(c *parquetColumn, number int, stop <-chan st
 
 // start gives a batch the next rows, up to the end of the shortest page. It returns the work that converts them.
 func (p *parquetReader) start(b *parquetBatch) (work func()) {
+	// The pages of different columns end at different rows. A batch that stays within one page of each column can point
+	// into those pages without copying.
 	rows := int64(batchRows)
 	for _, c := range p.used {
 		if p.err == nil {
@@ -313,6 +323,8 @@ func (p *parquetReader) addBatch(b *parquetBatch) error {
 // parquet-go allocates the sizes that a file declares, so they are checked first. Lengths inside a page are not
 // checked, and a crafted page can still request several gigabytes.
 const (
+	// The limits are judgements, far above what ordinary writers produce. Lower limits would refuse valid files, and
+	// higher limits would let a damaged file exhaust the memory.
 	maxFooter     = 256 << 20 // bytes
 	maxPage       = 128 << 20 // bytes; typical pages have 1 MiB
 	maxPageValues = 64 << 20
@@ -348,6 +360,7 @@ func checkPages(file io.ReaderAt, c *parquetformat.ColumnMetaData) error {
 		if size > maxPage || values > maxPageValues {
 			return fmt.Errorf("a page of %d bytes and %d values is too large", size, values)
 		}
+		// Skip the data of the page. The buffered reader has already taken a part of it from the chunk.
 		if _, err := chunk.Seek(int64(h.CompressedPageSize)-int64(r.Buffered()), io.SeekCurrent); err != nil {
 			return err
 		}
@@ -452,6 +465,7 @@ func (c *parquetColumn) setAll(b *batch, page parquet.Page) {
 		r := &b.rows[i]
 		var readErr *ReadError
 		switch {
+		// In a flat optional column, definition level 0 means null. A null has no entry in the values, so next stays.
 		case len(defined) > 0 && defined[i] == 0:
 			readErr = b.setField(r, c.role, nullWord, true)
 		case dictionary != nil:
@@ -547,6 +561,7 @@ func (c *parquetColumn) initTime(in *parquet.Column) (*parquetColumn, *ReadError
 	c.index = in.Index()
 	c.kind = in.Type().Kind()
 	fits := c.kind == parquet.Int64 || c.kind == parquet.Int32 || c.kind == parquet.ByteArray
+	// Older writers give the unit only as a converted type. A logical type, if there is one, overrides it below.
 	if converted := in.Type().ConvertedType(); converted != nil {
 		switch *converted {
 		case deprecated.TimestampMillis:

@@ -13,8 +13,13 @@ import (
 	"github.com/keyspread/keyspread/partition"
 )
 
+// This file reads the profiles that keyspread has saved. Package profile decodes them. The code here recognises them
+// even if they are damaged, and adds their keys to a collector.
+
 // isUTF16JSON reports whether text starts like JSON in UTF-16, with either byte order.
 func isUTF16JSON(text []byte) bool {
+	// Without a byte-order mark, UTF-16 shows as ASCII characters that alternate with zero bytes. One such character
+	// could be the start of a binary key, so two are required.
 	const prefixLen = 2 // characters
 	text = bytes.TrimPrefix(bytes.TrimPrefix(text, []byte(utf16LittleEndian)), []byte(utf16BigEndian))
 	for low := range 2 {
@@ -66,6 +71,7 @@ func sniffProfile(s sample) (reason string, ok bool) {
 	if ok {
 		return bySchema, true
 	}
+	// An object with a key is a record, whatever its other members are called.
 	if members[keyColumn] {
 		return "", false
 	}
@@ -76,6 +82,8 @@ func sniffProfile(s sample) (reason string, ok bool) {
 		}
 	}
 	switch {
+	// The schema is missing. One member such as "block" can be a coincidence, so more evidence is needed: a second
+	// member, or JSON that breaks off.
 	case own > 1, own > 0 && err != nil, hasProfileLine(text):
 		return "because of its members", true
 	}
@@ -169,6 +177,7 @@ func (in *collector) addProfile(p *profile.Profile) error {
 	keys := p.Keys
 	in.producer = p.Producer
 	in.scan = profile.CombinedScan(p.Sources)
+	// A scan has saved the bytes that the producer hashed, unless it took the key from a field of the records.
 	in.serialized = in.scan != nil && in.scan.KeyField == ""
 	if in.serialized {
 		in.keepKeys()
@@ -194,6 +203,7 @@ func (in *collector) addProfile(p *profile.Profile) error {
 	if in.timeline == nil || p.Timeline == nil {
 		return nil
 	}
+	// The timeline refers to keys by index, and the encoding or the memory limit may have changed the indexes.
 	in.timeline = p.Timeline.Renumber(func(i int) int {
 		if key, err := in.encodeKey(nil, keys.Key(i)); err == nil {
 			return in.counter.Index(key)

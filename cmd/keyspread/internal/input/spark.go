@@ -14,6 +14,10 @@ import (
 	"github.com/keyspread/keyspread/partition"
 )
 
+// This file reads the summary that the Spark job writes for data that is too large for one machine. The job only
+// counts. The client is detected here, from a sample of keys with their partitions, so that it is detected as for any
+// other input.
+
 var sparkSchema = regexp.MustCompile(`^\s*\{\s*"schema"\s*:\s*"keyspread/spark/v1"`)
 
 var sparkFormat = format{
@@ -86,6 +90,7 @@ func readSpark(src *source, in *collector) error {
 	if len(pairs.totals) > 0 && len(p.Partitions) > 0 {
 		sample := &traffic.Traffic{Keys: pairs.counter.Table(), Observed: pairs.observed(p.Partitions)}
 		fit := pairs.identify(sample)
+		// The pairs are only a sample, so their misplaced share is scaled up to all records.
 		fit.misplaced = int64(float64(fit.misplaced) / float64(pairs.rows) * float64(s.Records))
 		p.Producer = fit.saved(sample.Observed)
 		in.window = fit.window
@@ -108,6 +113,7 @@ func (s *sparkSummary) profile(name string) (*profile.Profile, error) {
 		Keys: keys.Table(), Partitions: s.Partitions,
 		Sources: []profile.Source{{Name: strings.ToValidUTF8(name, "\uFFFD"), Records: s.Records, Scan: s.Scan}},
 	}
+	// The job writes the totals separately, so they reveal keys that were lost or repeated.
 	if records, bytes := p.Keys.Total(); records != s.Records || bytes != s.Bytes || keys.Len() != len(s.Keys) {
 		return nil, errSparkCounts
 	}
@@ -151,14 +157,17 @@ func (s *sparkSummary) gapFindings() []finding.Finding {
 		gaps := r.End - r.Start - records[r.Partition]
 		f.Count += gaps
 		f.Total += r.End - r.Start
-		if gaps-records[r.Partition] > s.Records/int64(10*len(s.Scan.Ranges)) {
+		// The gaps that markers cannot explain are removed records. If they exceed a tenth of a mean partition's
+		// records, they can change the answer. A scan tolerates the same error.
+		const tolerableOneIn = 10
+		if gaps-records[r.Partition] > s.Records/int64(tolerableOneIn*len(s.Scan.Ranges)) {
 			f.Severity = finding.Blocker
 		}
 	}
 	if uneven, found := ranges.disagreement(); found {
 		f.Severity = max(f.Severity, uneven.Severity)
 	}
-	if f.Severity != finding.Blocker && f.Count <= f.Total/100 {
+	if f.Severity != finding.Blocker && f.Count <= f.Total/negligibleOneIn {
 		return nil
 	}
 	return []finding.Finding{f}
