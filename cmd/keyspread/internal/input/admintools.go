@@ -10,6 +10,9 @@ import (
 	"slices"
 )
 
+// This file reads the output of kafka-get-offsets and kafka-log-dirs, which show the skew of a topic without reading
+// any record.
+
 // getOffsetsFormat is the output of kafka-get-offsets: topic:partition:offset.
 var getOffsetsFormat = format{
 	name:      GetOffsets,
@@ -21,7 +24,7 @@ var getOffsetsFormat = format{
 
 // maxBadOffsetPercent is the percentage of malformed lines that sniffGetOffsets tolerates. Such lines are then
 // reported as errors, instead of causing the whole input to be read as one key per line.
-const maxBadOffsetPercent = 10
+const maxBadOffsetPercent = 100 / rowsPerOutlier
 
 // sniffGetOffsets requires each topic to list partitions 0 to n-1 exactly once, which rules out keys such as
 // user:17:3. At least one topic must have two partitions. One partition may be missing for each malformed line.
@@ -108,7 +111,9 @@ func sniffLogDirs(s sample) (reason string, ok bool) {
 		}
 		text = rest
 	}
-	brokers := bytes.Contains(text[:min(len(text), 1024)], []byte(`"logDirs"`)) &&
+	// The first broker's logDirs come within a few dozen bytes. Further on, the word could be part of a record.
+	const nearStart = 1024
+	brokers := bytes.Contains(text[:min(len(text), nearStart)], []byte(`"logDirs"`)) &&
 		bytes.Contains(text, []byte(`"brokers"`))
 	return "because it is a JSON object of brokers and their logDirs", brokers
 }
@@ -165,9 +170,11 @@ func readLogDirs(src *source, in *collector) error {
 
 func (in *collector) addReplica(r replica) *ReadError {
 	name := []byte(r.Partition)
+	// A topic name can contain hyphens too, as in order-events-3.
 	dash := bytes.LastIndexByte(name, '-')
 	n, readErr := parsePartition(name[dash+1:])
 	switch {
+	// A future replica is an unfinished copy of a replica that is listed as well.
 	case r.IsFuture:
 		return nil
 	case readErr != nil || dash < 0:

@@ -12,6 +12,10 @@ import (
 	"github.com/keyspread/keyspread/bench/cluster"
 )
 
+// This file reads the leaders and replicas of partitions. The loads of brokers are only right if every partition is
+// there. Options such as --under-replicated-partitions print a subset that looks just as valid, so the reader insists
+// on each topic's PartitionCount line and on all of its partitions.
+
 // topicsDescribeFormat is the output of kafka-topics --describe. It has replicas, but no loads.
 var topicsDescribeFormat = format{
 	name:      TopicsDescribe,
@@ -160,6 +164,8 @@ func parseReplicas(line string) (p cluster.Partition, ok bool) {
 	if leader != nil {
 		p.Leader = leader[0]
 	}
+	// The leader is in the ISR, the ISR is among the replicas, and a reassignment starts from at least one replica. A
+	// line that breaks these rules is damaged, and would give a wrong leader after a simulated failure.
 	return p, isSubset(leader, p.ISR) && isSubset(p.ISR, p.Replicas) && len(p.Adding) < len(p.Replicas)
 }
 

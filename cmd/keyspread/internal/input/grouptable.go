@@ -13,6 +13,9 @@ import (
 	"github.com/keyspread/keyspread/partition/assignor"
 )
 
+// This file reads the tables of kafka-consumer-groups and rpk group describe. They are often copied from a terminal or
+// a chat, and so cut off. A lost row or digit would give a false all-clear, so the reader notes any sign of damage.
+
 // consumerGroupsFormat is the output of kafka-consumer-groups --describe, which has one table per group.
 var consumerGroupsFormat = format{
 	name:      ConsumerGroups,
@@ -114,6 +117,7 @@ func (r *groupReader) summary(name, value string) {
 	}
 	switch g := r.loads.group(r.group); name {
 	case "STATE":
+		// Classic groups have PreparingRebalance and CompletingRebalance. The other two states are those of KIP-848.
 		g.rebalancing = strings.HasSuffix(value, "Rebalance") || value == "Reconciling" || value == "Assigning"
 	case "BALANCER":
 		g.assignor = assignor.OfProtocol(value, false)
@@ -131,6 +135,7 @@ func (r *groupReader) summary(name, value string) {
 // rpk leaves them blank instead, so only their position in the line tells the member's cells apart.
 func (r *groupReader) cells(line string, fields []string) map[string]string {
 	from := func(name string) string { return line[min(len(line), strings.Index(r.heading, " "+name)+1):] }
+	// Positions can be trusted only if the lag is still under its heading. Pasting can collapse the spaces.
 	aligned := r.format == RpkGroup && strings.HasPrefix(from("LAG")+" ", fields[r.width-1]+" ")
 	cells := map[string]string{}
 	for i, name := range r.columns {
@@ -151,6 +156,7 @@ func (r *groupReader) row(line string, fields []string) (readErr *ReadError) {
 	key, l := loadKey{topic: cells["TOPIC"], group: cmp.Or(cells["GROUP"], r.group)}, noLoad
 	l.member = strings.TrimPrefix(cmp.Or(cells["CONSUMER-ID"], cells["MEMBER-ID"]), "-")
 	cut := r.isCut(fields, cells, l.member)
+	// A bare UUID tells the user nothing about which consumer is meant, and a live group's members get the same prefix.
 	if client := cells["CLIENT-ID"]; client != "" && modernID.MatchString(l.member) && !strings.HasPrefix(l.member, client) {
 		l.member = client + "-" + l.member // as in a classic group
 	}
@@ -194,7 +200,8 @@ func (r *groupReader) isCut(fields []string, cells map[string]string, member str
 	if r.format == RpkGroup { // Here, a row without a member does end after the lag.
 		return member != "" && host == "" && r.column("HOST") >= 0 || r.src.cut && member == "" && r.before.member != ""
 	}
-	// A client ID can be empty. Otherwise the ID of a dynamic member is the client ID, a hyphen and a UUID.
+	// A client ID can be empty. Otherwise the ID of a dynamic member is the client ID, a hyphen and a UUID. So if the
+	// member is billing-1-UUID and the last line ends in "bill", the line was cut inside the client ID.
 	inClient := strings.HasPrefix(member, client) && !strings.HasPrefix(member+"-", client+"-")
 	return len(fields) <= max(r.column("CONSUMER-ID"), r.column("HOST")) ||
 		r.src.cut && r.column("CLIENT-ID") >= 0 && (len(fields) < len(r.columns) || client != "" && inClient)

@@ -14,6 +14,10 @@ import (
 	"github.com/keyspread/keyspread/partition/assignor"
 )
 
+// This file turns one or two saved tables into the same lag.History that watching a live group gives, so that one
+// diagnosis serves both. A table that may be incomplete is an error, because the missing row could be the stuck
+// partition.
+
 // A savedGroup is what a table says about a consumer group, beyond the offsets.
 type savedGroup struct {
 	hosts       map[string]string // by member; nil if the input does not name members
@@ -39,6 +43,7 @@ func (g *savedGroup) addMember(id, host, client string) {
 	if id != "" {
 		g.hosts[id] = strings.TrimPrefix(host, "/")
 	}
+	// Kafka Streams names its consumers after their threads, as in app-UUID-StreamThread-1-consumer.
 	g.streams = g.streams || strings.Contains(id+client, "-StreamThread-")
 }
 
@@ -53,6 +58,7 @@ func (in *collector) damaged(src *source, problem string) {
 // checkLag compares a lag with its offsets. A lost digit changes a number tenfold, so a factor of 2 finds that,
 // and allows for a tool that reads the three values at different moments.
 func (in *collector) checkLag(src *source, l load) {
+	// The 2 offsets that are added keep tiny lags, such as 0 and 5, from counting as different.
 	if want := max(0, l.end-l.committed); min(l.lag, l.end, l.committed) >= 0 && max(want, l.lag)/2 > min(want, l.lag)+2 {
 		in.damaged(src, fmt.Sprintf("the lag is %d, but the offsets %d and %d give %d", l.lag, l.committed, l.end, want))
 	}
@@ -87,6 +93,7 @@ func Histories(tables []*Input, group string, interval time.Duration) (histories
 			continue
 		}
 		a, b := tables[0], in
+		// The same table twice would show no progress on any partition, and so a group that is stuck.
 		if reflect.DeepEqual(a.table.topics, b.table.topics) {
 			return nil, fmt.Errorf("%s and %s are the same table; give only one, or save the second later", a.Name, b.Name)
 		}
@@ -175,6 +182,7 @@ func (in *Input) history(name string, topics []string) (*lag.History, error) {
 			l.end = max(l.end, cmp.Or(shared[p], &noLoad).end)
 			total += max(0, l.lag)
 			switch {
+			// The table has lags but no offsets, so it cannot tell arrivals from processing.
 			case l.lag >= 0 && (l.end < 0 || t.counted):
 				h.NoOffsets = true
 			case l.end < 0 && l.committed >= 0:
@@ -194,6 +202,7 @@ func (in *Input) history(name string, topics []string) (*lag.History, error) {
 		return nil, fmt.Errorf("TOTAL-LAG is %d, but the rows add up to %d", g.totalLag, total)
 	}
 	if h.NoOffsets {
+		// With committed offsets of 0, the end offsets are the lags.
 		s.Committed, s.End = make([]int64, len(lags)), lags
 	}
 	for id, host := range g.hosts {
@@ -214,6 +223,7 @@ func prepend(h, old *lag.History, a, b *Input) error {
 	}
 	first, second := old.Samples[0], h.Samples[0]
 	s := first
+	// The topic can have gained partitions between the tables. Those get no committed offset in the first sample.
 	s.Committed, s.End = slices.Repeat([]int64{-1}, len(h.Partitions)), make([]int64, len(h.Partitions))
 	var moved []int // from the indexes of old to those of h
 	var backwards string
@@ -230,7 +240,10 @@ func prepend(h, old *lag.History, a, b *Input) error {
 		s.Committed[j], s.End[j] = first.Committed[i], first.End[i]
 		// An exporter reads the end and the lag at different moments, so their difference wavers by a few arrivals.
 		arrived, consumed := second.End[j]-s.End[j], second.Committed[j]-s.Committed[j]
-		if b.Format == Prometheus && consumed < 0 && -consumed <= arrived/10 {
+		// The committed offset may therefore go back by a tenth of the arrivals. That share is a judgement: a lower
+		// share would call a stuck partition a reset, and a higher share would call a small reset a stuck partition.
+		const waverOneIn = 10
+		if b.Format == Prometheus && consumed < 0 && -consumed <= arrived/waverOneIn {
 			s.Committed[j], consumed = second.Committed[j], 0
 		}
 		forwards = forwards || arrived > 0 || consumed > 0
@@ -241,6 +254,8 @@ func prepend(h, old *lag.History, a, b *Input) error {
 			backwards = fmt.Sprintf("%s: the end offset goes from %d back to %d", where, s.End[j], second.End[j])
 		}
 	}
+	// If offsets only go back, the tables were given in the wrong order. If others advance, the order is right, and no
+	// rate between the tables would be valid.
 	if backwards != "" && !forwards {
 		return fmt.Errorf("%s, and no offset advances; give the older table first: %s %s", backwards,
 			ShellQuote(b.Name), ShellQuote(a.Name))

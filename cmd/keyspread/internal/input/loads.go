@@ -19,6 +19,10 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/profile"
 )
 
+// This file collects the loads of partitions from inputs without keys, and reads them from Prometheus metrics. Each
+// tool reports only some quantities, so a missing quantity must stay different from 0: a partition with an unknown end
+// offset is not an idle partition.
+
 // PartitionLoads holds the load of each partition of a topic, from an input without keys.
 type PartitionLoads struct {
 	Topic string // empty if the input does not name it
@@ -53,7 +57,7 @@ type loadKey struct{ topic, group string }
 
 // A load holds the quantities of one partition. Missing ones are unknownLoad.
 type load struct {
-	start, committed, end, bytes, lag int64
+	start, committed, end, bytes, lag int64  // three offsets, the size on disk, and the lag in offsets
 	member                            string // the ID of the assigned group member, or empty
 }
 
@@ -84,6 +88,8 @@ func (t *loadTable) finish(in *collector) ([]PartitionLoads, error) {
 			p.HasLag = p.HasLag || l.lag >= 0
 		}
 		for number, l := range byNumber {
+			// An unknown start counts as 0. The start and the end are read at different moments, so the start can be
+			// later.
 			end := max(l.end, 0)
 			load := traffic.Load{Partition: number, Records: end - min(max(l.start, 0), end), Bytes: max(l.bytes, 0)}
 			p.Partitions = append(p.Partitions, PartitionLoad{Load: load, Lag: max(l.lag, 0)})
@@ -94,11 +100,15 @@ func (t *loadTable) finish(in *collector) ([]PartitionLoads, error) {
 	slices.SortFunc(all, func(a, b PartitionLoads) int {
 		return cmp.Or(cmp.Compare(a.Topic, b.Topic), cmp.Compare(a.Group, b.Group))
 	})
+	// A cluster may have thousands of topics, so only the first few in sorted order are checked for gaps.
+	const checkedTopics = 5
 	for i, p := range all {
-		if i < 5 { // Limit the warnings, because a cluster may have thousands of topics.
+		if i < checkedTopics {
 			t.warnIncomplete(in, p)
 		}
 	}
+	// An end offset counts every record since the partition was created, including those that retention has deleted. A
+	// partition that was added later then looks cold.
 	if t.lacksStartOffsets() {
 		in.warn(finding.Finding{Code: EndOffsets})
 	}
@@ -125,6 +135,7 @@ func (t *loadTable) warnIncomplete(in *collector, p PartitionLoads) {
 	if missing := last + 1 - len(p.Partitions); missing > 0 {
 		in.warn(finding.Finding{Code: MissingPartitions, Count: int64(missing), Partitions: last + 1, Other: escaped(p.Topic)})
 	}
+	// These count the partitions that lack each quantity: subtracting unknownLoad, which is -1, adds one.
 	var end, bytes, lag int64
 	for _, l := range t.topics[loadKey{p.Topic, p.Group}] {
 		end -= min(l.end, 0)
@@ -178,6 +189,7 @@ func (t *loadTable) parseLag(text []byte) (int64, *ReadError) {
 func isTopic(text []byte) bool {
 	const longest = 249 // bytes, org.apache.kafka.common.internals.Topic
 	for _, c := range text {
+		// Bytes are unsigned, so one comparison tests a range. Setting the bit 0x20 makes a letter lower case.
 		if c-'0' > 9 && c|0x20-'a' > 'z'-'a' && c != '.' && c != '_' && c != '-' {
 			return false
 		}
@@ -192,6 +204,8 @@ var noLoad = load{start: unknownLoad, committed: unknownLoad, end: unknownLoad, 
 func (in *collector) addLoad(key loadKey, partition int, l load) *ReadError {
 	t := &in.loads
 	switch {
+	// Two runs of a tool may have been appended to one file. Adding the rows up would double the load, and keeping one
+	// row would mix two moments.
 	case t.topics[key][partition] != nil:
 		fix := "pass the output of a single run"
 		if in.format == LoadTable {
@@ -314,6 +328,7 @@ func readPrometheus(src *source, in *collector) error {
 var metricTimestamp = regexp.MustCompile(`((?:^\w+\s|\})\s*[^\s{}]+)\s+[0-9][0-9.eE+]*\s*$`)
 
 func (in *collector) addMetric(src *source, q quantity, l map[string]string, value float64) *ReadError {
+	// Each exporter has its own names for the labels.
 	partition := cmp.Or(l["partition"], l["partition_id"], l["redpanda_partition"])
 	if partition == "" {
 		return nil // The metric is a sum over partitions.
@@ -334,6 +349,8 @@ func (in *collector) addMetric(src *source, q quantity, l map[string]string, val
 		return in.maxLoad(key, n, q, int64(value))
 	}
 	key.group = cmp.Or(l["group"], l["group_id"], l["consumergroup"], l["consumer_group"], l["redpanda_group"])
+	// Replicas explain several offsets or sizes for a partition, but a group has only one lag. A second lag means that
+	// scrapes or clusters are mixed.
 	if known := in.loads.topics[key][n]; known != nil && known.lag >= 0 && known.lag != int64(value) {
 		in.loads.damage = cmp.Or(in.loads.damage, &ReadError{
 			Name: in.name, Line: src.line - 1, Problem: fmt.Sprintf("partition %d has a second lag", n),

@@ -64,6 +64,8 @@ func findLoadColumns(t table, names Columns) (c loadColumns, ok bool) {
 			"highoffset", "highwatermark", "maxoffset"),
 		hasHeader: !isData,
 	}
+	// A table with a key column has more to offer, and is read as CSV. Without this format, partition,count would have
+	// its partition numbers taken for keys and hashed again.
 	hasKey := withRole(keyRole, -1) >= 0
 	hasLoad := max(c.count, c.bytes, c.lag, c.end) >= 0
 	return c, !hasKey && names.missing(header) == nil && c.partition >= 0 && hasLoad
@@ -123,6 +125,8 @@ func (c loadColumns) add(src *source, in *collector, cells []string) *ReadError 
 	row.bytes = number(c.bytes, bytesColumn, "bytes")
 	row.start = number(c.start, "offset", "records")
 	row.end = number(c.end, "offset", "records")
+	// A stated lag is used as it is, and the committed offset is then optional. Otherwise the lag is the distance from
+	// the committed offset to the end.
 	if text := cell(c.lag); text != "" {
 		var err *ReadError
 		row.lag, err = in.loads.parseLag([]byte(text))
@@ -139,6 +143,7 @@ func (c loadColumns) add(src *source, in *collector, cells []string) *ReadError 
 	if c.consumer >= 0 && max(c.lag, c.committed) >= 0 {
 		in.loads.group(cell(c.group)).addMember(row.member, cell(c.host), "")
 	}
+	// A count is stored as the range of offsets from 0, so that the rest of the code needs no second quantity.
 	if c.count >= 0 {
 		in.loads.counted = true
 		row.start = 0
