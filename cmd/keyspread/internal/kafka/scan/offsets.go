@@ -92,6 +92,7 @@ func (s *scanner) offsetFindings() (found []finding.Finding) {
 		Code: profile.Compacted, Count: sum(sent) - sum(counted), Total: sum(sent), Time: s.gaps.intactSince(),
 	}
 	blocks := differs(sum(counted), sum(sent)) || differs(slices.Max(counted), slices.Max(sent))
+	// Aborts get the blame if compaction explains less than half of the missing records.
 	if s.gaps.aborted && 2*s.gaps.compacted < missing.Count {
 		// The counts are just what a read_committed group gets. But a gap near an aborted transaction does not show
 		// its cause, so in a compacted topic it can also be a hot key.

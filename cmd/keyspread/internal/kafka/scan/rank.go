@@ -38,6 +38,8 @@ type TopicLoad struct {
 }
 
 // Small reports whether the topic has fewer than 100 offsets per partition, which can be uneven by chance.
+//
+// At that size, chance alone gives the count of a partition a standard deviation of 10%.
 func (t TopicLoad) Small() bool { return t.Offsets < 100*int64(t.Partitions) }
 
 // Rank compares all topics that the client may describe, except internal ones. It reads no records.

@@ -71,7 +71,9 @@ func (s *scanner) selectRecent(ctx context.Context) error {
 	if !s.result.Assignment.Compacted {
 		peak := x.busiest(span{first, end})
 		lastMinute := span{x.within(first, end, newest.Add(-time.Minute)), end}
-		const noise = 1.05 // between the minutes of steady traffic
+		// The minutes of steady traffic differ a little, and the busiest of them is not worth half of the records. The
+		// factor is a judgement. A peak that it ignores is at most 5% above the last minute.
+		const noise = 1.05
 		if peak.from.next.Before(spans[0].from.time) && peak.rate() > noise*lastMinute.rate() {
 			last, middle := present(limit/2), peak.from.next.Add(time.Minute/2)
 			spans = []span{widest(limit/2, func(d time.Duration) span {
@@ -92,9 +94,12 @@ func (s *scanner) readTail(ctx context.Context) (newest time.Time, limit, total 
 	if err != nil {
 		return newest, 0, 0, err
 	}
+	// The last offset can be a transaction marker, so each partition gives at least two. The partitions also share
+	// sizeSample offsets, for a rough mean size. That size only limits how much is read, so a small sample will do.
+	const minTail, sizeSample = 2, 50
 	for i, r := range ranges {
 		total += r.End - r.Start
-		ranges[i].Start = max(r.Start, r.End-int64(2+50/len(ranges))) // The last offset can be a transaction marker.
+		ranges[i].Start = max(r.Start, r.End-int64(minTail+sizeSample/len(ranges)))
 	}
 	var records, bytes float64
 	err = log.Read(ctx, ranges, func(r *kgo.Record) {
@@ -227,6 +232,9 @@ func (x *timeIndex) within(first, last mark, t time.Time) mark {
 // most offsets, which gives a day parts of about 20 minutes, and then those with the highest rate. So it finds the top
 // of a daily cycle and a large burst, but can miss a burst that hardly raises the rate of its part.
 func (x *timeIndex) busiest(whole span) span {
+	// Each step is one request. The 64 surveys cut a day of 1,440 minutes into the parts of about 20 minutes. Five
+	// refinements narrow such a part to a minute, so 32 are enough for about six candidates. More steps would find
+	// smaller bursts, and delay every plan of a live topic.
 	const surveys, refinements = 64, 32
 	byRate := func(a, b span) int { return cmp.Compare(a.rate(), b.rate()) }
 	order := func(a, b span) int { return cmp.Compare(a.offsets(), b.offsets()) }

@@ -23,13 +23,24 @@ func (b block) weight(offset int64) int64 {
 // sampleBlocks selects about the given share of a range by stratified sampling: it divides the range evenly, and
 // takes one block at a random position in each part. Blocks suit Kafka, which returns whole batches.
 func sampleBlocks(r profile.Range, share float64) (blocks []block) {
-	const minOffsets, blockOffsets, minBlocks, maxBlocks = 100, 250, 20, 200
+	// All four values are judgements.
+	const (
+		// A quiet partition's share could be a handful of records, each of which would stand for many.
+		minOffsets = 100
+		// Longer blocks need fewer fetches. But the records of a key often come in runs, so they tell less per record.
+		blockOffsets = 250
+		// Fewer blocks would miss more bursts, and give sampleVariance too few differences. More would slow the scan
+		// down, because each block can need a fetch of its own.
+		minBlocks, maxBlocks = 20, 200
+	)
 	total := r.End - r.Start
 	wanted := max(minOffsets, int64(share*float64(total)))
 	if wanted >= total {
 		return []block{{r.Start, r.End, total}}
 	}
 	n := min(max(wanted/blockOffsets, minBlocks), maxBlocks)
+	// The seed is fixed, so the same offsets give the same sample. It differs by partition, so that the partitions do
+	// not all miss the same moments.
 	random := rand.New(rand.NewPCG(1, uint64(r.Partition)))
 	for i := range n {
 		from, to := total*i/n, total*(i+1)/n
@@ -43,7 +54,8 @@ func sampleBlocks(r profile.Range, share float64) (blocks []block) {
 // The usual formula assumes independent records, and is far too low if the records of a key come in runs.
 //
 // It compares neighbouring blocks, which is the successive difference estimator (Wolter, "Introduction to Variance
-// Estimation", chapter 8). Keys are hashed into classes to bound the memory.
+// Estimation", chapter 8). Keys are hashed into classes to bound the memory. The number of classes is a judgement:
+// with fewer, the ups and downs of more keys would be mixed in one class, and the estimate would be noisier.
 type sampleVariance struct {
 	block             block
 	blocks            int

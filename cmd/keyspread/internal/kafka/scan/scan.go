@@ -210,7 +210,7 @@ func (s *scanner) count(b batch, add func(*input.Record) error) error {
 			if r.Timestamp.Unix() < since {
 				s.tooEarly += weight
 			}
-			if s.Key != nil && c.detected < 100 {
+			if s.Key != nil && c.detected < detectionRecords {
 				c.detected++
 				_ = s.detector.Add(string(r.Key), r.Key == nil, int(r.Partition)) // The partition is valid.
 			}
@@ -232,10 +232,19 @@ func (s *scanner) count(b batch, add func(*input.Record) error) error {
 	return nil
 }
 
+// minTimestamp is in April 1970. Today's Unix seconds, read as milliseconds, are in January 1970.
+//
+// maxDisorder is a judgement. A day allows for a producer that writes local time as UTC, which is off by up to 14
+// hours. A lower value would drop the times of more late records, and a higher value would let strays stretch the
+// windows further.
 const (
 	minTimestamp = 1e7       // Unix seconds; a producer that writes seconds instead of milliseconds stays below it
 	maxDisorder  = 24 * 3600 // seconds by which a timestamp may precede its partition's first one, or follow the present
 )
+
+// detectionRecords is the number of records of each partition that identify the client if the scan replaces the key. A
+// few dozen different keys are enough, and the rest allows for repeated keys. More would slow the scan down.
+const detectionRecords = 100
 
 // plausible reports whether a record can have been written at this Unix time. One stray timestamp would stretch
 // the time windows of a profile, and so hide the peak rate.

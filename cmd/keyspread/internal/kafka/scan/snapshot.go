@@ -119,9 +119,11 @@ func (s *scanner) snapshot(ctx context.Context) error {
 			s.result.SampleWeight = max(s.result.SampleWeight, b.size/(b.end-b.start))
 		}
 		if c.End < visible.end[s.topic][int32(c.Partition)].Offset && !s.Until.IsZero() {
-			// Look past the end, to notice if one wrong timestamp has ended the range early.
+			// Look past the end, to notice if one wrong timestamp has ended the range early. The length is a judgement:
+			// a longer run of wrong timestamps goes unnoticed, but every scan with an end pays for these offsets.
+			const lookAhead = 100
 			c.blocks = append(c.blocks, block{
-				start: c.End, end: min(c.End+100, visible.end[s.topic][int32(c.Partition)].Offset),
+				start: c.End, end: min(c.End+lookAhead, visible.end[s.topic][int32(c.Partition)].Offset),
 			})
 		}
 		c.seek(c.Start)
@@ -156,6 +158,8 @@ func (s *scanner) checkStart(ctx context.Context, admin *kadm.Client, first kadm
 func (s *scanner) checkRetention(ctx context.Context, admin *kadm.Client, first kadm.ListedOffsets) error {
 	var start, older int64
 	for _, c := range s.cursors {
+		// A partition is busy if it has at least half of the mean offsets. A quiet partition can start late merely
+		// because it gets few records.
 		busy := 2*(c.End-c.Start)*int64(len(s.cursors)) >= s.offsets
 		if o := first[s.topic][int32(c.Partition)]; busy && o.Offset > 0 && c.Start > 0 {
 			start = max(start, o.Timestamp)
@@ -169,7 +173,10 @@ func (s *scanner) checkRetention(ctx context.Context, admin *kadm.Client, first 
 	for _, c := range s.cursors {
 		older += max(0, min(c.End, after[s.topic][int32(c.Partition)].Offset)-c.Start)
 	}
-	if older > s.offsets/10 {
+	// Retention deletes whole segments, so partitions never start at quite the same time. With a tenth, the error in a
+	// load stays about as small as tolerable allows for other missing records.
+	const tolerableOneIn = 10
+	if older > s.offsets/tolerableOneIn {
 		s.result.CommonStart = common
 	}
 	return cmp.Or(err, after.Error())
