@@ -23,6 +23,9 @@ func (p placer) size(key int) float64 {
 }
 
 // keyDecays is the most decay times of traffic that the router's count of a key holds.
+//
+// It is one more than keyDecays in package salting: a steady rate leaves 4 decay times in the count whenever the count
+// decays, and the traffic until the next decay comes on top.
 const keyDecays = 5
 
 // movable returns a function that takes records in time order, and reports whether the overflow router may have
@@ -47,6 +50,8 @@ func (p placer) movable() func(input.Placed) bool {
 // because they may predate the router.
 func (p placer) recent() []input.Placed {
 	end := p.newest[len(p.newest)-1].Time
+	// Three decay times are a judgement. A shorter period would be dominated by the burst that the router allows, and a
+	// longer period would be slower to show that a router was deployed or removed.
 	list := p.newest[slices.IndexFunc(p.newest, func(rec input.Placed) bool {
 		return end.Sub(rec.Time).Seconds() <= 3*p.Routing.Overflow.DecaySeconds
 	}):]
@@ -56,6 +61,9 @@ func (p placer) recent() []input.Placed {
 // undiverted looks for a partition that receives far more than the overflow router would let through. A smaller
 // excess can also come from bursts or unequal producers, so it is a finding.
 func (p placer) undiverted(r *RuleResult) string {
+	// The factors are judgements. An excess of up to 5% is taken for noise, and only an excess of over 25% fails the
+	// rule. Lower factors would fail builds because of a burst, and higher factors would miss a producer without the
+	// router.
 	const suspicious, tolerance = 1.05, 1.25
 	o := p.overflow()
 	if o == nil {

@@ -200,7 +200,11 @@ func (p placer) unrouted(r *RuleResult) string {
 // unsalted looks for a salted key that has too many records on its hashed partition. That may be one of its planned
 // partitions, so no single record shows a fault.
 func (p placer) unsalted(r *RuleResult) string {
-	const latest, significance = 300, 1e-6
+	// The three values are judgements. With 300 records, the share of a key with two partitions has a standard error of
+	// 3 percentage points, and older records would hide a recent change. The significance is strict because every
+	// salted key is tested in every CI run. The share must also be 10% above the plan, because without times all
+	// records count, and then even a harmless excess is significant.
+	const latest, significance, minExcess = 300, 1e-6, 1.1
 	atHome := map[int][]bool{} // by key, in time order
 	for _, rec := range p.newest {
 		if len(p.routes[rec.Key]) > 1 {
@@ -225,7 +229,7 @@ func (p placer) unsalted(r *RuleResult) string {
 		}
 		share := float64(stayed) / float64(all)
 		byChance := distuv.Binomial{N: float64(all), P: expected}
-		if share > 1.1*expected && byChance.Survival(float64(stayed-1)) < significance {
+		if share > minExcess*expected && byChance.Survival(float64(stayed-1)) < significance {
 			r.Observed = &share
 			return fmt.Sprintf("Key %s has %s of %s on partition %d instead of %s. A producer does not have the plan.",
 				r.mention(p.keys.Name(key, p.KeyEncoding)), units.FormatPercent(share), p.records(all), p.hashed[key],
@@ -257,13 +261,19 @@ type tally struct {
 // settled reports whether the wrong records are strays, or have stopped. If a producer still wrote them, the run of
 // correct records at the end would be no longer than the earlier runs.
 func (t tally) settled() bool {
-	const strayShare, minRun = 200, 20
-	return t.wrong <= t.records/strayShare || t.since >= max(minRun, 3*t.longest)
+	// The values are judgements. One record in 200 may be a stray. The last run must be three times the longest earlier
+	// run, because equal runs are common by chance. It must also have 20 records, because the earlier runs are empty if
+	// every record was wrong before a deployment. Higher factors would fail a finished deployment for longer, and lower
+	// factors would pass an unfinished deployment more often.
+	const strayShare, minRun, runFactor = 200, 20, 3
+	return t.wrong <= t.records/strayShare || t.since >= max(minRun, runFactor*t.longest)
 }
 
 // tally counts the latest of the selected records, or all of them if they have no times.
 // It calls selected in time order.
 func (p placer) tally(selected func(input.Placed) bool) (t tally) {
+	// A topic keeps the records from before the plan, so only the latest count. The number is a judgement: it allows 5
+	// strays. With fewer records, a producer with a small share of the traffic could go unseen.
 	const latest = 1000
 	if p.newest == nil {
 		return p.tallyAll(selected)

@@ -28,12 +28,17 @@ type Planned struct {
 func ForPlan(name string, today partition.Topic, t *traffic.Traffic, a *plan.Advice) *Planned {
 	best := a.Plans[0]
 	n := best.Partitions
+	// The limit is there to catch a change to a key with few values, such as a country. The number is a judgement: with
+	// 10 keys per partition, hashing leaves a given partition empty with a probability of about e^-10.
+	const keysPerPartition = 10
 	c := &Planned{
 		Topic: name, Client: today.Client.Name, Partitions: n, KeyEncoding: today.Encoding.String(),
-		MinDistinctKeys: 10 * n,
+		MinDistinctKeys: keysPerPartition * n,
 	}
 	if t != nil {
-		if s := newSample(t.Keys, today.Client.ForEncoding(today.Encoding), placement.Records); s.keys < 20*n {
+		// Unless today's input has twice that many keys, a smaller sample of the same traffic could fail the contract.
+		const ample = 2 * keysPerPartition
+		if s := newSample(t.Keys, today.Client.ForEncoding(today.Encoding), placement.Records); s.keys < ample*n {
 			c.MinDistinctKeys = min(n, s.keys)
 		}
 	} else if today.Client.IgnoresKey() {
