@@ -312,7 +312,8 @@ func (d *diagnosis) askAbandoned(t *track) {
 		}
 	}
 	if c.Partitions != nil {
-		// Flink commits at its checkpoints, which are often a minute apart.
+		// Flink commits at its checkpoints, which are often a minute apart. At the usual period of 30 s, two and
+		// a half periods are 75 s, which include such a checkpoint.
 		d.open = d.open || d.Standalone && d.since(d.first()) < d.Period*5/2
 		d.add(c)
 	}

@@ -59,7 +59,8 @@ func (g *Group) Doubts(a *plan.Advice, topic string, measured bool) (list []find
 		return list
 	}
 	// Chance gives 100 records a deviation of 10%, so fewer could exceed the plan by accident.
-	if rate := g.TopicRate(topic); rate > distinct*d.Rate && rate*g.WatchedSeconds > 100 {
+	const minArrivals = 100
+	if rate := g.TopicRate(topic); rate > distinct*d.Rate && rate*g.WatchedSeconds > minArrivals {
 		list = append(list, finding.Finding{Code: BusierThanPlanned, Subject: g.Name, Value: rate, Limit: d.Rate})
 	}
 	if !measured {

@@ -75,6 +75,8 @@ func (d *diagnosis) keepsItsDistance(t *track) bool {
 		pace += weight * (d.StartAges[p] - d.Ages[p]).Seconds() / span
 	}
 	overloaded := t.flow.processed / t.flow.arrived // the pace if the traffic has not changed
+	// The pace must be nearer to 1 than to that of an overload, and within 5% of 1. Half of maxError is a judgement: a
+	// wider margin would more often take a slight overload for a deliberate delay.
 	return math.Abs(pace-1) < min(maxError/2, math.Abs(pace-overloaded))
 }
 
@@ -221,6 +223,7 @@ func (d *diagnosis) askHot(t *track) (excess float64, hot bool) {
 	standsOut := others != nil && d.arrivalRate(p) > hotFactor*usual && matters
 	ofKey := c.KeyShare * own
 	switch {
+	// One key is blamed if it is most of the excess. Otherwise several keys have met on the partition.
 	case standsOut && ofKey > excess/2:
 		c.Kind = HotKey
 	case ofKey > t.flow.rate(): // No number of consumers helps, even if every partition has such a key.
@@ -287,6 +290,7 @@ func (d *diagnosis) setCapacity() {
 		g.ConsumerRate = slowest
 	}
 	if !witnesses[0].reliable {
+		// This is only the duration that the finding suggests for the next watch.
 		longer := 2 * d.since(d.first()).Round(time.Minute)
 		g.Findings = append(g.Findings, finding.Finding{Code: RoughRate, Subject: g.Name, Duration: longer})
 	}
@@ -311,6 +315,7 @@ func (d *diagnosis) hasThreads(t *track) bool {
 	for _, s := range t.commits[slices.Index(t.commits, t.from) : len(t.commits)-1] {
 		fetchable += min(float64(d.backlog(s, p)), fetchBytes/max(1, records.Bytes))
 	}
-	// A client that commits a whole poll late can lag by several polls, but not by five.
+	// A client that commits a whole poll late can lag by several polls, but not by five. The number is a
+	// judgement, and a lower number would find threads in more consumers that have only one.
 	return fetchable > 5*d.flow(t.from, t.to, p).processed
 }

@@ -116,5 +116,5 @@ func (p *Profile) counted(i int) int64 {
 // Limits on the contents of a profile.
 const (
 	MaxPartitions = 1_000_000 // about five times the size of a large cluster
-	MaxKeySize    = 16 << 20  // bytes
+	MaxKeySize    = 16 << 20  // bytes; 16 times the batch that a broker accepts by default (message.max.bytes)
 )

@@ -171,6 +171,9 @@ func (s *Scan) AllFindings() (list []finding.Finding) {
 }
 
 // ReliableCount returns the smallest count whose standard error is below a third of it. It is 0 without sampling.
+//
+// A count c that is estimated from one record in w has a relative standard error of about √(w/c). For c = 10·w, that is
+// 32%.
 func (s *Scan) ReliableCount() int64 { return 10 * s.EffectiveWeight }
 
 // sameTopic treats an unknown ID as a match, so that an overlap is never missed.
@@ -202,7 +205,9 @@ func checkDisjoint(earlier, added []Source) error {
 // checkPeriods returns an error if the scans cover different periods for different partitions. The loads of those
 // partitions could not be compared. The timeline limits the periods to those with records, and may be empty.
 func checkPeriods(sources []Source, t *traffic.Timeline) error {
-	const tolerance = 0.02 // share of the whole period
+	// Scans that run one after another never end at the same second. If the periods differ by this share, steady
+	// traffic gives loads that are off by the same share. The value is a judgement, and errs towards an error.
+	const tolerance = 0.02
 	since, until, now := map[int]int64{}, map[int]int64{}, time.Now().Unix()
 	for _, source := range sources {
 		from, to := max(0, source.Scan.Since.Unix()), cmp.Or(max(0, source.Scan.Until.Unix()), now)

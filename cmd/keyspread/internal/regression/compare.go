@@ -21,14 +21,17 @@ const (
 	// Alpha is the significance level. It is stricter than benchstat's 0.05, because one false alarm among all
 	// benchmarks fails a build.
 	Alpha = 0.01
-	// MinRuns is the smallest sample with which the Mann-Whitney U test can reach Alpha.
+	// MinRuns is the smallest sample with which the Mann-Whitney U test can reach Alpha. With n runs on each side, the
+	// lowest two-sided p is 2/C(2n, n), which is 0.029 for 4 runs and 0.008 for 5.
 	MinRuns = 5
 
 	// Maps, pools and goroutines make the same code allocate a little more or less. Smaller relative rises are noise.
+	// Both shares are judgements. Lower shares would fail unchanged code, and higher shares would pass larger rises.
 	allocsNoise = 0.01
 	bytesNoise  = 0.05
 	// B/op includes rare allocations, divided by a varying number of iterations. So a rise must reach wordBytes, or
-	// amortisedBytes if the typical operation does not allocate.
+	// amortisedBytes if the typical operation does not allocate. The first is Go's smallest size class, and the second
+	// is a judgement.
 	wordBytes      = 8
 	amortisedBytes = 64
 )
