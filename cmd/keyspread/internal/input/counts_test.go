@@ -151,4 +151,9 @@ func TestIncompleteExports(t *testing.T) {
 	}
 	late := "topic,key\n" + strings.Repeat("orders,a\n", sampleSize/8) + "payments,a\n"
 	assert.Equal(t, severityOf(t, MixedExports, late, Options{}), "blocker")
+	assert.Equal(t, severityOf(t, MixedExports, "Topic,key\norders,a\npayments,b\n", Options{}), "blocker")
+	const objects = `{"topic":"a","offset":1,"id":"x"}` + "\n" + `{"topic":"b","offset":2,"id":"y"}` + "\n"
+	byID := Options{Columns: Columns{Key: "id"}}
+	assert.Equal(t, severityOf(t, MixedExports, objects, byID), "blocker")
+	assert.Equal(t, severityOf(t, MixedExports, strings.ReplaceAll(objects, "offset", "page"), byID), "none")
 }

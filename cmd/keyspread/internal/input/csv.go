@@ -284,7 +284,7 @@ func (d *tableReader) findColumns(header []string) (readErr *ReadError) {
 	}
 	in.header = !isData
 	if in.Columns.named(topicMember) == unused {
-		d.topic = 1 + slices.Index(header, topicMember)
+		d.topic = 1 + findColumn(header, topicMember)
 	}
 	if d.width > maxFields {
 		return &ReadError{

@@ -368,11 +368,15 @@ func (b *jsonBatch) findLayout() jsonLayout {
 			l.duplicate = i
 			return l
 		}
-		if string(m.name) == topicMember && b.format != NDJSON {
+		if string(m.name) == topicMember && (b.format != NDJSON || r == unused) {
 			l.topic = i
 		} else if string(m.name) == offsetColumn {
 			l.offset = i
 		}
+	}
+	// In an application's own JSON, a member named topic can mean anything. Beside an offset, it is a Kafka topic.
+	if b.format == NDJSON && l.offset < 0 {
+		l.topic = -1
 	}
 	if l.index[keyRole] < 0 && strings.Contains(b.columns.Key, "+") {
 		l.keyParts = b.columns.keyParts(jsonNames(b.members))
