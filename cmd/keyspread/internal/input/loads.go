@@ -100,12 +100,8 @@ func (t *loadTable) finish(in *collector) ([]PartitionLoads, error) {
 	slices.SortFunc(all, func(a, b PartitionLoads) int {
 		return cmp.Or(cmp.Compare(a.Topic, b.Topic), cmp.Compare(a.Group, b.Group))
 	})
-	// A cluster may have thousands of topics, so only the first few in sorted order are checked for gaps.
-	const checkedTopics = 5
-	for i, p := range all {
-		if i < checkedTopics {
-			t.warnIncomplete(in, p)
-		}
+	for _, p := range all {
+		t.warnIncomplete(in, p)
 	}
 	// An end offset counts every record since the partition was created, including those that retention has deleted. A
 	// partition that was added later then looks cold.

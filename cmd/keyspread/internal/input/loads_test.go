@@ -240,6 +240,14 @@ func TestMalformedOffsets(t *testing.T) {
 	}
 }
 
+func TestGapInTheLastOfManyTopics(t *testing.T) {
+	offsets := manyLines(20, func(i int) string { return fmt.Sprintf("t%d:0:5", i) }) + "z:1:5\n"
+	_, _, sum, err := keysOrLoads(strings.NewReader(offsets), "x", Options{Format: GetOffsets})
+	if err != nil || !slices.Contains(sum.Warnings, "missing-partitions 1 z") {
+		t.Errorf("got %q, %v; want a warning about topic z", sum.Warnings, err)
+	}
+}
+
 func TestLoadTableWithoutTopic(t *testing.T) {
 	_, _, sum, err := keysOrLoads(strings.NewReader("partition,count\n0,5\n2,7\n"), "x", Options{})
 	want := []string{"missing-partitions 1"}
