@@ -25,7 +25,7 @@ var checkCommand = command{
 	summary: "Check a topic against its contract, and exit with 3 if it fails",
 	help: `CONTRACT is a YAML file like the one below, a Strimzi or topicctl topic, a directory of
 these, a saved plan, or the output of "terraform show -json PLAN". A topic that is removed or
-renamed fails, unless that is acknowledged. "keyspread guide ci" lists all rules.
+renamed fails, unless that is acknowledged. See "keyspread guide contracts".
 
   topic: orders
   client: java

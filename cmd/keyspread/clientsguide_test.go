@@ -14,7 +14,7 @@ import (
 
 // The two tables in the guide must say what partition.Libraries says.
 func TestGuideHasTheLibraries(t *testing.T) {
-	guide := readText(t, "guides/clients.md")
+	guide := readText(t, "guides/reference/clients.md")
 	either := func(condition bool, yes, no string) string { return map[bool]string{true: yes, false: no}[condition] }
 	span := func(d time.Duration, zero string) string { return either(d > 0, units.Duration(d).String(), zero) }
 	for _, l := range partition.Libraries() {

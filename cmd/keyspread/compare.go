@@ -25,7 +25,7 @@ Without --base, compare reads two saved outputs of go test -bench: first the bas
 With only one file, it shows the benchmarks as tables and charts.
 
 A benchmark fails if allocs/op or B/op rises by more than noise, or if it is significantly slower
-by more than the threshold. "keyspread guide benchmarks" has a workflow for CI.
+by more than the threshold. "keyspread guide ci" has a workflow for CI.
 
 Example:
   keyspread compare --base main ./...

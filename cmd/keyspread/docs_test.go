@@ -3,8 +3,10 @@ package main
 import (
 	"encoding/json"
 	"fmt"
+	"io/fs"
 	"os"
 	"os/exec"
+	"path"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -13,6 +15,8 @@ import (
 	"unicode/utf8"
 
 	"github.com/invopop/jsonschema"
+	"gotest.tools/v3/assert"
+	"gotest.tools/v3/assert/cmp"
 
 	"github.com/keyspread/keyspread/bench/metrics"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
@@ -20,20 +24,32 @@ import (
 
 var (
 	consoleBlock   = regexp.MustCompile("(?ms)^```console\n.*?^```\n")
+	measuredBlock  = regexp.MustCompile("(?ms)^```console measured\n\\$ (.*?)\n(.*?)^```\n")
+	benchmarkName  = regexp.MustCompile(`Hot/claims=[a-z-]*[a-z]`)
+	guideMention   = regexp.MustCompile(`keyspread guide ([a-z-]+)`)
 	namedYAMLBlock = regexp.MustCompile("(?ms)^```yaml\n(# (\\S+)\n.*?)^```\n")
 	generatedBlock = regexp.MustCompile(`(?s)(<!-- generated: (\w+) -->\n).*?(<!-- end -->)`)
 	localLink      = regexp.MustCompile(`\]\(([^):#]+)[)#]`)
 	makeCommand    = regexp.MustCompile("(?m)(?:^|`)make ([a-z-]+)")
 )
 
+// documents returns the paths of the pages whose commands are tested.
+func documents() []string {
+	paths, _ := filepath.Glob("guides/*.md")
+	reference, _ := filepath.Glob("guides/reference/*.md")
+	paths = append(paths, reference...)
+	for _, path := range []string{
+		"README.md", ".github/CONTRIBUTING.md", "bench/README.md", "bench/consumer/README.md",
+	} {
+		paths = append(paths, "../../"+path)
+	}
+	return paths
+}
+
 // TestDocumentation runs the commands in the README and the guides, and checks their output,
 // figures, generated sections, links and make targets.
 func TestDocumentation(t *testing.T) {
-	paths, _ := filepath.Glob("guides/*.md")
-	for _, path := range []string{"README.md", ".github/CONTRIBUTING.md", "bench/README.md", "bench/consumer/README.md"} {
-		paths = append(paths, "../../"+path)
-	}
-	for _, path := range paths {
+	for _, path := range documents() {
 		t.Run(filepath.Base(path), func(t *testing.T) {
 			t.Parallel()
 			text := readText(t, path)
@@ -47,7 +63,7 @@ func TestDocumentation(t *testing.T) {
 			for _, link := range localLink.FindAllStringSubmatch(text, -1) {
 				target := filepath.Join(filepath.Dir(path), link[1])
 				if filepath.Ext(target) == ".svg" {
-					checkGolden(t, target, readText(t, filepath.Join(dir, filepath.Base(target))))
+					checkGolden(t, target, readText(t, filepath.Join(dir, "slides", filepath.Base(target))))
 				} else if _, err := os.Stat(target); err != nil {
 					t.Errorf("broken link: %v", err)
 				}
@@ -59,6 +75,58 @@ func TestDocumentation(t *testing.T) {
 			}
 		})
 	}
+}
+
+// TestMeasuredExamples runs the commands that need the repository and the go command. Their times differ in every run, so
+// the pages keep the output of one run, and the test compares only the names of the benchmarks.
+func TestMeasuredExamples(t *testing.T) {
+	if testing.Short() {
+		t.Skip("needs git; runs in make test-long")
+	}
+	outputs := map[string]string{}
+	for _, path := range documents() {
+		for _, block := range measuredBlock.FindAllStringSubmatch(readText(t, path), -1) {
+			command, shown := block[1], block[2]
+			if outputs[command] == "" {
+				// Exit code 3 is a verdict on the times, which a busy machine can cause.
+				outputs[command] = shell(t, "../..", command+" 2>&1 || [ $? = 3 ]")
+			}
+			got := outputs[command]
+			if !benchmarkName.MatchString(shown) {
+				// The go command can first report its downloads.
+				assert.Check(t, shown != "" && strings.HasSuffix(got, shown), "%s: %s prints:\n%s", path, command, got)
+				continue
+			}
+			names := func(output string) []string {
+				return slices.Compact(slices.Sorted(slices.Values(benchmarkName.FindAllString(output, -1))))
+			}
+			assert.Check(t, cmp.DeepEqual(names(got), names(shown)), "%s: %s prints:\n%s", path, command, got)
+		}
+	}
+}
+
+// Every page is in the index, a how-to guide is short, and help and messages name only pages that exist.
+func TestGuideIndex(t *testing.T) {
+	var names []string
+	for _, section := range guideSections {
+		files, _ := filepath.Glob(filepath.Join("guides", section.dir, "*.md"))
+		for _, file := range files {
+			name := strings.TrimSuffix(filepath.Base(file), ".md")
+			assert.Check(t, name == "README" || slices.Contains(section.names, name), "%s is not in the index", file)
+			if words := len(strings.Fields(readText(t, file))); section.dir == "" && words >= 1000 {
+				t.Errorf("%s has %d words, want fewer than 1,000", file, words)
+			}
+		}
+		names = append(names, section.names...)
+	}
+	assert.NilError(t, filepath.WalkDir(".", func(path string, _ fs.DirEntry, err error) error {
+		if extension := filepath.Ext(path); extension == ".go" || extension == ".md" {
+			for _, mention := range guideMention.FindAllStringSubmatch(readText(t, path), -1) {
+				assert.Check(t, slices.Contains(names, mention[1]), "%s: there is no page %s", path, mention[1])
+			}
+		}
+		return err
+	}))
 }
 
 // exampleDirectory returns a directory with a file for each YAML block that starts with "# NAME".
@@ -111,9 +179,21 @@ func checkWidth(t *testing.T, output string) {
 func generate(t *testing.T, section string) (text string) {
 	switch section {
 	case "simulation":
-		_, code, _ := strings.Cut(readText(t, "../../bench/example_test.go"), "func Example() {")
-		code, _, _ = strings.Cut(code, "\t// Output:")
-		return "```go" + strings.ReplaceAll(code, "\n\t", "\n") + "```\n"
+		return excerpt(t, "bench/example_test.go", "func Example() {", "\t// Output:")
+	case "quota":
+		return excerpt(t, "tenancy/example_test.go", "func ExampleBucket_Wait() {", "\tthrottle()")
+	case "payments":
+		return excerpt(t, "bench/consumer/example_test.go", "// from pgxpool.New", "\tif err != nil {\n\t\tlog.Fatal(err)\n\t}\n}")
+	case "guides":
+		for _, section := range guideSections {
+			text += "\n## " + section.heading + "\n\n"
+			for _, name := range section.names {
+				title, _, err := readGuide(section.dir, name)
+				assert.NilError(t, err)
+				text += fmt.Sprintf("- [%s](%s.md)\n", title, path.Join(section.dir, name))
+			}
+		}
+		return text
 	case "python":
 		return "```python\n" + readText(t, "../../partition/deploy/python/keyspread.py") + "```\n"
 	case "storebenchmark":
@@ -133,6 +213,14 @@ func generate(t *testing.T, section string) (text string) {
 	}
 	t.Fatalf("unknown generated section %q", section)
 	return ""
+}
+
+// excerpt returns a code block with the part of a function that lies between two strings.
+func excerpt(t *testing.T, file, after, before string) string {
+	_, code, foundStart := strings.Cut(readText(t, "../../"+file), after)
+	code, _, foundEnd := strings.Cut(code, before)
+	assert.Assert(t, foundStart && foundEnd, "%s lacks %q or %q", file, after, before)
+	return "```go" + strings.ReplaceAll(code, "\n\t", "\n") + "```\n"
 }
 
 // fieldList returns the described fields of a schema as a nested list. A repeated group of fields
@@ -211,11 +299,12 @@ func TestGuideWorkflow(t *testing.T) {
 		t.Skip("needs git; runs in make test-long")
 	}
 	guide := readText(t, "guides/ci.md")
-	inputs := regexp.MustCompile(`files: .*\s+(\S+)\s+(\S+)\s+base: (\S+)(?s:.*?)files: (\S+)\s+sample: (\S+)`)
+	inputs := regexp.MustCompile(`files: (\S+)\s+base: (\S+)(?s:.*?)files: (\S+)\s+sample: (\S+)`)
 	steps := inputs.ReplaceAllString(inputs.FindString(guide),
-		"keyspread check --github $1 $2 --base $3 >&2 && keyspread check --github $4 $5 >&2")
+		"keyspread check --github $1 --base $2 >&2 && keyspread check --github $3 $4 >&2")
 	const commit = "git add topics; git -c user.name=test -c user.email=test@example.com commit -qm change; "
 	dir := exampleDirectory(t, guide)
+	writeFile(t, filepath.Join(dir, "audit.yaml"), "{topic: audit, client: java, partitions: 3}")
 	shell(t, dir, "git init -q; mkdir topics; cp orders.yaml audit.yaml topics; "+commit)
 	shell(t, dir, "keyspread merge example:flights -o sample.json")
 	for _, c := range []struct{ change, exit string }{

@@ -21,7 +21,7 @@ var generateCommand = command{
 	summary: "Write a scenario's workload as a trace file, or to a topic",
 	help: scenarioHelp + `
 The trace is CSV with the columns time,key[,tenant][,bytes][,topic],partition. With --topic, the
-records go to an existing topic at the scenario's rate. See "keyspread guide verify".
+records go to an existing topic at the scenario's rate.
 
 Examples:
   keyspread generate bot-among-users --strategy salted -o trace.csv.gz

@@ -2,14 +2,12 @@ package main
 
 import (
 	"cmp"
-	"embed"
 	"fmt"
 	"slices"
 	"strings"
 
 	"github.com/urfave/cli/v2"
 
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/config"
 	"github.com/keyspread/keyspread/reports"
 )
 
@@ -132,44 +130,6 @@ func flagNames(c *cli.Command) (names []string) {
 		names = append(names, dashed(f.Names()[0]))
 	}
 	return names
-}
-
-//go:embed guides/*.md
-var guides embed.FS
-
-var guideCommand = command{
-	name:    "guide",
-	args:    "[NAME]",
-	summary: "List the guides, or print one",
-	define: func(r *runner) action {
-		return func() (*reports.Document, error) { return nil, printGuide(r) }
-	},
-}
-
-func printGuide(r *runner) error {
-	files, err := guides.ReadDir("guides")
-	if err != nil {
-		return err
-	}
-	var names []string
-	index := "Read a guide with \"keyspread guide NAME\".\n\n"
-	for _, file := range files {
-		text, err := guides.ReadFile("guides/" + file.Name())
-		if err != nil {
-			return err
-		}
-		name := strings.TrimSuffix(file.Name(), ".md")
-		if slices.Contains(r.args, name) {
-			return r.print(string(text))
-		}
-		title, _, _ := strings.Cut(strings.TrimPrefix(string(text), "# "), "\n")
-		names = append(names, name)
-		index = index + fmt.Sprintf("  %-18s%s\n", name, title)
-	}
-	if len(r.args) > 0 {
-		return usagef("unknown guide %q; %s", r.args[0], config.Suggest(r.args[0], names))
-	}
-	return r.print(index)
 }
 
 var completionCommand = command{

@@ -18,9 +18,9 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
 )
 
-// guideQuery returns the GROUP BY query that the guide on inputs tells people to run.
+// guideQuery returns the GROUP BY query that the page on large inputs tells people to run.
 func guideQuery(t *testing.T) string {
-	match := regexp.MustCompile("(?s)```sql\n(.*?)```").FindStringSubmatch(readText(t, "guides/inputs.md"))
+	match := regexp.MustCompile("(?s)```sql\n(.*?)```").FindStringSubmatch(readText(t, "guides/reference/large-inputs.md"))
 	assert.Assert(t, match != nil, "the guide has no query")
 	return match[1]
 }

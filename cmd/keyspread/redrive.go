@@ -27,7 +27,7 @@ const storeVariable = "KEYSPREAD_DEDUP_STORE"
 var redriveCommand = command{
 	name:        "redrive",
 	summary:     "Inspect and replay a dead-letter topic",
-	help:        `Start with status, then approve and run. See "keyspread guide redrive".`,
+	help:        `Start with status, then approve and run. See "keyspread guide consume".`,
 	subcommands: []command{redriveStatus, redriveApprove, redriveRun, redriveArchive},
 }
 
@@ -235,7 +235,7 @@ func (r *runner) dedupKeyFlag(o *valueOptions) {
 func (r *runner) valueSchemaFlags(o *valueOptions) {
 	bind(r, &o.schema, serde.OpenValueSchema, "value-schema FILE",
 		"the consumer's .proto[:MESSAGE], .avsc or JSON Schema")
-	bind(r, &o.registryURL, nonEmpty, "schema-registry URL", "Schema Registry; see keyspread guide key-formats")
+	bind(r, &o.registryURL, nonEmpty, "schema-registry URL", "Schema Registry; see keyspread guide inputs")
 }
 
 // dedupKey returns nil without --key.

@@ -14,7 +14,7 @@ import (
 func (r *runner) schemaFlags() {
 	var url string
 	var keys, values *serde.Schemas
-	bind(r, &url, nonEmpty, "schema-registry URL", "Schema Registry; see keyspread guide key-formats")
+	bind(r, &url, nonEmpty, "schema-registry URL", "Schema Registry; see keyspread guide inputs")
 	bind(r, &keys, serde.Open, "key-schema FILE", "schema of the keys, as .avsc or .proto")
 	bind(r, &values, serde.Open, "value-schema FILE", "schema of the values, as .avsc or .proto")
 	registry := sync.OnceValues(func() (*serde.Schemas, error) { return r.registry(url) })

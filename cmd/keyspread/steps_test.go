@@ -32,7 +32,7 @@ func TestStepsForAddingPartitionsAgree(t *testing.T) {
 
 	var text strings.Builder
 	assert.NilError(t, reports.Encode(&text, reports.Text, &reports.Document{Procedure: churn}))
-	assert.Check(t, strings.Contains(readText(t, "guides/add-partitions.md"), text.String()))
+	assert.Check(t, strings.Contains(readText(t, "guides/reference/add-partitions.md"), text.String()))
 }
 
 // The first step saves the same plan with its real keys, and no step shows a property from the command line.

@@ -20,7 +20,7 @@ var verifyCommand = command{
 	help: scenarioHelp + `
 verify runs in real time. It creates a temporary topic and group for each strategy, and deletes them
 afterwards, also on Ctrl-C. Without -b it uses kfake, which is not a real broker.
-See "keyspread guide verify".
+See "keyspread guide kafka-model".
 
 Examples:
   keyspread verify bot-among-users -b localhost:9092 --dry-run

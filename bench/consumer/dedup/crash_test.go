@@ -98,7 +98,7 @@ func crashOutcome(t *testing.T, policy crashPolicy, c crashCase) string {
 
 // The crash matrix must match the worked example and the table in the guide (P9, W-E3).
 func TestCrashMatrix(t *testing.T) {
-	guide, err := os.ReadFile("../../../cmd/keyspread/guides/dedup-sizing.md")
+	guide, err := os.ReadFile("../../../cmd/keyspread/guides/reference/dedup-sizing.md")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -158,8 +158,8 @@ func (in *collector) isTotal(r *row) bool {
 	return strings.Contains(","+strings.Join(in.Totals, ",")+",", ","+label+",")
 }
 
-// otherKeys is the key of a row that sums up the light keys of one time bucket. The SQL query in the guide on inputs
-// writes it:
+// otherKeys is the key of a row that sums up the light keys of one time bucket. The SQL query on the reference page
+// on large inputs writes it:
 //
 //	time,key,count
 //	12:00,hot,900

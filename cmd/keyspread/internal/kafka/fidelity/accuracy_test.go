@@ -188,7 +188,7 @@ with a metadata refresh of at most 5 s. The model was developed with these cases
 and growth-kip-848, so expect more misses on others.
 
 A measured figure is the median of the runs, with their minimum and maximum. A simulated figure is the median and the
-range over the [timings](../../../guides/kafka-model.md#ranges). The tolerance is 10%% or 25 ms for latency,
+range over the [timings](../../../guides/reference/kafka-model.md#ranges). The tolerance is 10%% or 25 ms for latency,
 10%% or 15 records for lag, and one percentage point for the reordered share. Duplicates and lost records are judged
 only against the range. Figures that are always zero on both sides are neither shown nor counted.
 

@@ -1,0 +1,67 @@
+package main
+
+import (
+	"embed"
+	"fmt"
+	"path"
+	"slices"
+	"strings"
+
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/config"
+	"github.com/keyspread/keyspread/reports"
+)
+
+//go:embed guides/*.md guides/reference/*.md
+var guideFiles embed.FS
+
+// guideSections lists the pages in reading order, which is neither the alphabet's nor that of the directory.
+var guideSections = []struct {
+	heading, dir string
+	names        []string
+}{
+	{"How-to guides", "", []string{"new-topic", "hot-key", "noisy-tenant", "lag", "ci", "consume"}},
+	{"Reference", "reference", []string{
+		"glossary", "inputs", "large-inputs", "scan", "connect", "clients", "plan", "add-partitions", "deploy",
+		"lag-causes", "contracts", "benchmarks", "scenarios", "metrics", "kafka-model", "dedup-sizing", "redrive", "rebuild",
+	}},
+}
+
+var guideCommand = command{
+	name:    "guide",
+	args:    "[NAME]",
+	summary: "List the guides, or print one",
+	define: func(r *runner) action {
+		return func() (*reports.Document, error) { return nil, printGuide(r) }
+	},
+}
+
+func printGuide(r *runner) error {
+	var names []string
+	index := "Read a page with \"keyspread guide NAME\".\n"
+	for _, section := range guideSections {
+		index += "\n" + section.heading + ":\n"
+		for _, name := range section.names {
+			title, text, err := readGuide(section.dir, name)
+			if err != nil {
+				return err
+			}
+			if slices.Contains(r.args, name) {
+				return r.print(text)
+			}
+			names = append(names, name)
+			index += fmt.Sprintf("  %-16s%s\n", name, title)
+		}
+	}
+	if len(r.args) > 0 {
+		return usagef("unknown guide %q; %s", r.args[0], config.Suggest(r.args[0], names))
+	}
+	return r.print(index)
+}
+
+// readGuide returns a page in Markdown, and its first heading.
+func readGuide(dir, name string) (title, text string, err error) {
+	data, err := guideFiles.ReadFile(path.Join("guides", dir, name+".md"))
+	text = string(data)
+	title, _, _ = strings.Cut(strings.TrimPrefix(text, "# "), "\n")
+	return title, text, err
+}
