@@ -178,7 +178,7 @@ bench-check: build ## run each short benchmark once, and check the allocations i
 	bench/speed/allocs.sh > out/allocs.txt
 	bin/keyspread compare bench/speed/gate.txt out/allocs.txt --allocs-only
 
-speed: ## measure the speed targets, and update bench/speed; needs git, a C compiler and what test-kafka needs
+speed: ## measure the speed targets, and update bench/speed; needs a C compiler and what test-kafka needs
 	bench/speed/measure.sh $(ROUNDS) > bench/speed/new.txt
 	mv bench/speed/new.txt bench/speed/bench.txt
 	$(GO) run ./cmd/keyspread compare bench/speed/bench.txt -o bench/speed/README.md

@@ -4,26 +4,24 @@
 package speed_test
 
 import (
-	"bufio"
 	"fmt"
-	"math/rand/v2"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"strings"
 	"syscall"
 	"testing"
 	"time"
 
 	"gotest.tools/v3/assert"
-)
 
-const root = "../.."
+	"github.com/keyspread/keyspread/bench/traffic"
+)
 
 // A usage is what a program has needed.
 type usage struct {
-	wall, cpu float64 // seconds
-	peak      float64 // resident memory in MB
-	output    []byte
+	wall float64 // seconds
+	peak float64 // resident memory in MB
 }
 
 // run runs a program in dir.
@@ -34,93 +32,60 @@ func run(b *testing.B, dir, program string, args ...string) usage {
 	start := time.Now()
 	output, err := cmd.CombinedOutput()
 	assert.NilError(b, err, "%s\n%s", cmd, output)
-	state := cmd.ProcessState
-	kibibytes := state.SysUsage().(*syscall.Rusage).Maxrss
-	return usage{
-		wall:   time.Since(start).Seconds(),
-		cpu:    (state.UserTime() + state.SystemTime()).Seconds(),
-		peak:   float64(kibibytes) * 1024 / 1e6,
-		output: output,
-	}
+	kibibytes := cmd.ProcessState.SysUsage().(*syscall.Rusage).Maxrss
+	return usage{wall: time.Since(start).Seconds(), peak: float64(kibibytes) * 1024 / 1e6}
 }
 
-func build(b *testing.B, source string) (program string) {
+func build(b *testing.B) (program string) {
 	program = filepath.Join(b.TempDir(), "keyspread")
-	run(b, source, "go", "build", "-o", program, "./cmd/keyspread")
+	run(b, "../..", "go", "build", "-o", program, "./cmd/keyspread")
 	return program
 }
 
-type workload struct {
-	keys, records, partitions int
+// BenchmarkPlanMemory reports the peak memory of a review of a million keys, with all remedies.
+func BenchmarkPlanMemory(b *testing.B) {
+	const command = "plan keys.csv -p 24 --rate 100000/s --consumer-rate 5000/s --allow-reorder -o review.html"
+	program := build(b)
+	for _, distribution := range []string{"zipf:0.7", "zipf:1.05"} {
+		b.Run(distribution, func(b *testing.B) {
+			dir := writeKeys(b, distribution+",keys=1e6")
+			var peak float64
+			for b.Loop() {
+				peak = max(peak, run(b, dir, program, strings.Fields(command)...).peak)
+			}
+			b.ReportMetric(peak, "peak-MB")
+		})
+	}
 }
 
-// write saves a scenario in which no consumer is overloaded, and returns its path.
-func (w workload) write(b *testing.B) string {
-	path := filepath.Join(b.TempDir(), "scenario.yaml")
-	assert.NilError(b, os.WriteFile(path, fmt.Appendf(nil, `
-name: speed
-workload: {duration: %ds, rate: 100000/s, users: {count: %d, distribution: "zipf:1"}}
-topic: {partitions: [%d]}
-consumers: {service: {rate: 30000/s}}
-strategies: [key-hash]
-`, w.records/100_000, w.keys, w.partitions), 0o644))
-	return path
+// BenchmarkDescription compares a plan for a description of 5 million keys with one for a file of a million.
+func BenchmarkDescription(b *testing.B) {
+	const flags = " --rate 20k/s --processing-time 8ms -o review.html"
+	program, dir := build(b), writeKeys(b, "keys=1M,top-key=0.3%")
+	var file, described usage
+	for b.Loop() {
+		for input, sum := range map[string]*usage{"keys.csv": &file, "keys=5M,top-key=0.3%,tenants=400,top-tenant=20%": &described} {
+			u := run(b, dir, program, strings.Fields("plan "+input+flags)...)
+			sum.wall += u.wall
+			sum.peak = max(sum.peak, u.peak)
+		}
+	}
+	b.ReportMetric(described.wall/file.wall, "x-file")
+	b.ReportMetric(described.peak/file.peak, "x-file-memory")
+	b.ReportMetric(described.wall*1e9/float64(b.N), "ns/op")
 }
 
-// writeRows saves a CSV file of records with equally frequent keys in a scattered order, and returns its path. It
-// streams them, because the peak memory of this process is the minimum for its children.
-func (w workload) writeRows(b *testing.B) string {
-	file, err := os.Create(filepath.Join(b.TempDir(), "records.csv"))
+// writeKeys returns a directory with keys.csv.
+func writeKeys(b *testing.B, keySpace string) (dir string) {
+	space, err := traffic.ParseKeySpace(keySpace)
 	assert.NilError(b, err)
-	defer file.Close()
-	out := bufio.NewWriter(file)
-	fmt.Fprintln(out, "key,bytes")
-	random := rand.New(rand.NewPCG(1, 2))
-	for i := range w.records {
-		key := i
-		if i >= w.keys {
-			key = random.IntN(w.keys)
-		}
-		fmt.Fprintf(out, "user-%018d,200\n", key)
+	keys, err := space.Keys(1)
+	assert.NilError(b, err)
+	csv := []byte("key,count\n")
+	for i := range keys.Len() {
+		csv = fmt.Appendf(csv, "%s,%d\n", keys.Key(i), keys.Records(i))
 	}
-	assert.NilError(b, out.Flush())
-	return file.Name()
-}
-
-func (w workload) String() string {
-	return fmt.Sprintf("keys=%gM/records=%gM/partitions=%d", float64(w.keys)/1e6, float64(w.records)/1e6, w.partitions)
-}
-
-// BenchmarkGrowth shows how the time and the memory of commands grow with their input.
-func BenchmarkGrowth(b *testing.B) {
-	program := build(b, root)
-	measure := func(b *testing.B, args ...string) {
-		for b.Loop() {
-			u := run(b, "", program, args...)
-			b.ReportMetric(u.wall, "wall-sec")
-			b.ReportMetric(u.cpu, "cpu-sec")
-			b.ReportMetric(u.peak, "peak-MB")
-		}
-		b.ReportMetric(0, "ns/op")
-	}
-	workloads := []workload{
-		{1e6, 10e6, 64},
-		{1e5, 10e6, 64}, {10e6, 10e6, 64},
-		{1e6, 2e6, 64}, {1e6, 50e6, 64},
-		{1e6, 10e6, 640},
-	}
-	for _, w := range workloads {
-		b.Run(fmt.Sprint("spread/", w), func(b *testing.B) {
-			measure(b, "spread", w.writeRows(b), "-p", fmt.Sprint(w.partitions))
-		})
-	}
-	for _, w := range workloads {
-		b.Run(fmt.Sprint("simulate/", w), func(b *testing.B) { measure(b, "simulate", w.write(b)) })
-	}
-	for _, keys := range []float64{0.1, 1, 5} {
-		b.Run(fmt.Sprintf("plan/keys=%gM/partitions=24", keys), func(b *testing.B) {
-			measure(b, "plan", fmt.Sprintf("zipf:0.7,keys=%g,records=1e10", keys*1e6),
-				"-p", "24", "--rate", "100k/s", "--consumer-rate", "5k/s")
-		})
-	}
+	dir = b.TempDir()
+	assert.NilError(b, os.WriteFile(filepath.Join(dir, "keys.csv"), csv, 0o644))
+	return dir
 }
