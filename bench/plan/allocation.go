@@ -101,7 +101,8 @@ func (a *allocation) home(digests *partition.Digests, key int) []int {
 	return candidates
 }
 
-// router returns a function that gives the partitions of any key.
+// router returns a function that gives the partitions of any key. It indexes the routing table once, because its
+// callers ask about every key of the input.
 func (a *allocation) router(digests *partition.Digests) func(key int) []int {
 	table := make(map[int][]int, len(a.table))
 	for _, r := range a.table {
@@ -119,7 +120,8 @@ func (a *allocation) router(digests *partition.Digests) func(key int) []int {
 // limit, each partition is its own owner, so the same code finds the busiest consumer and the busiest partition.
 type owners []int
 
-// sum adds up the loads of the partitions by owner.
+// sum adds up the loads of the partitions by owner. A consumer is overloaded by all of its partitions together, so no
+// single partition need look busy.
 func (o owners) sum(loads []load) []load {
 	sums := make([]load, slices.Max(o)+1)
 	for p, l := range loads {
@@ -128,7 +130,8 @@ func (o owners) sum(loads []load) []load {
 	return sums
 }
 
-// sumRates is like sum for rates. It overwrites and returns sums, which has an element for each owner.
+// sumRates is like sum for rates. It overwrites and returns sums, which has an element for each owner. The caller
+// supplies that slice, so that repeated calls allocate nothing.
 func (o owners) sumRates(sums, rates []float64) []float64 {
 	clear(sums)
 	for p, rate := range rates {

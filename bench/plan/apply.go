@@ -143,6 +143,8 @@ func (a *Advice) savedDemand() Demand {
 	return d
 }
 
+// checkDeployable returns an error unless the first plan could run in production. An infeasible plan has no routing,
+// and JSON leaves the routing out, because it holds real keys.
 func (a *Advice) checkDeployable() error {
 	switch {
 	case len(a.Plans) == 0 || a.Plans[0].Obstacle != "" || a.Plans[0].Consumers < 1:
@@ -167,7 +169,8 @@ func (a *Advice) deploy(t *traffic.Traffic, topic partition.Topic) (p *Planner, 
 	return p, alloc, err
 }
 
-// allocation returns what the first plan does with some keys.
+// allocation returns what the first plan does with some keys. It starts from the saved routing, which names keys by
+// their bytes, because the same key has another index in each input.
 func (a *Advice) allocation(keys *partition.KeyTable) (allocation, error) {
 	alloc, err := deployed(a.Routing, a.Routing.Partitions, keys)
 	if err != nil {

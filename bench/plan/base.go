@@ -111,7 +111,9 @@ func (d *Demand) shortenHorizon() {
 	d.HorizonYears = min(max(0, left), d.HorizonYears)
 }
 
-// hashedToday returns the number of partitions over which today's producers hash the keys that they do not route.
+// hashedToday returns the number of partitions over which today's producers hash the keys that they do not route. A
+// larger topic must have a multiple of this number, and not of the total, for each new partition to take its keys from
+// only one old partition.
 func (d *Demand) hashedToday() int {
 	if d.Base != nil && d.Base.Routing.Isolated != nil {
 		return d.Partitions - d.Base.Routing.Isolated.Partitions

@@ -27,7 +27,8 @@ func (p *Planner) unchanged(n int) allocation {
 	return a
 }
 
-// baseline returns today's topic or, if there is none, plain hashing on the count for even load.
+// baseline returns today's topic or, if there is none, plain hashing on the count for even load. A new topic has no
+// present, and that count is what its team would get from the usual formula.
 func (p *Planner) baseline() allocation {
 	if p.demand.Partitions > 0 {
 		return p.today()
@@ -106,6 +107,8 @@ func (p *Planner) Compare(n int) (*Comparison, error) {
 }
 
 // comparedTraffic returns the trace if it has all records, and otherwise the window that is worst for the allocations.
+// A replay shows real bursts, but the records of a sample are too sparse to queue as the topic's do. The worst window
+// at a constant rate errs on the safe side.
 func (p *Planner) comparedTraffic(allocations ...allocation) (*traffic.Traffic, error) {
 	if p.replays() && len(p.rows) <= maxReplayedRecords {
 		return &traffic.Traffic{Keys: p.source.Keys, Trace: p.rows, Speed: units.Round(p.speed(), rateDigits)}, nil
@@ -170,7 +173,8 @@ func scaled(source *partition.KeyTable, factor func(key int, tenant string) floa
 	return table, nil
 }
 
-// hottest selects the n largest keys, by name if that is wanted and every one of them has a name that is text.
+// hottest selects the n largest keys, by name if that is wanted and every one of them has a name that is text. A
+// scenario file can hold a name only as text, so the other keys are selected by their rank.
 func (p *Planner) hottest(n int, byName bool) strategy.HotSelection {
 	if !byName || n > len(p.top) {
 		return strategy.HotSelection{Top: n}

@@ -145,6 +145,7 @@ type bound struct {
 	unit                string
 }
 
+// check returns an error that states the valid range. The comparison is written so that NaN fails it.
 func (b bound) check() error {
 	if b.value >= b.lower && b.value <= b.upper {
 		return nil
@@ -348,7 +349,8 @@ func (d *Demand) fewestConsumers() int {
 // groupToday returns the number of today's consumers that have a partition. It is 0 for a new topic.
 func (d *Demand) groupToday() int { return min(d.fewestConsumers(), d.Partitions) }
 
-// threadsToday returns the number of threads in each of today's consumers, which a plan does not lower.
+// threadsToday returns the number of threads in each of today's consumers, which a plan does not lower. Without a
+// processing time, the rate is that of a whole consumer, which therefore counts as one thread.
 func (d *Demand) threadsToday() int {
 	if d.PerThread && d.Partitions > 0 {
 		return max(1, d.Threads)
@@ -395,6 +397,7 @@ func ceil(x float64) int { return int(math.Ceil(min(x*(1-roundingSlack), 1<<53))
 // so Advice.AssumedRecordBytes reports it.
 const assumedRecordBytes = 1000
 
+// recordBytes returns the mean record size. A simulation processes records, so a rate in bytes needs some size.
 func (d *Demand) recordBytes() float64 {
 	if d.RecordBytes == 0 {
 		return assumedRecordBytes

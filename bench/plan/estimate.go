@@ -238,7 +238,9 @@ func (t *estimate) keysAbove(rate float64) int {
 // isBursty reports whether a key that has records is hot in only some windows.
 func (t *estimate) isBursty(key int) bool { return t.steady[key].rate == 0 }
 
-// loadOf returns the load of a key in a window. It is zero for a bursty key that sent nothing then.
+// loadOf returns the load of a key in a window. It is zero for a bursty key that sent nothing then. Only bursty keys
+// are stored for each window. A steady key gets its share of the window's steady traffic, which saves memory, and keeps
+// chance from looking like a burst.
 func (t *estimate) loadOf(key int, w *window) load {
 	if i, ok := slices.BinarySearchFunc(w.bursty, key, func(a keyLoad, key int) int { return a.key - key }); ok {
 		return w.bursty[i].load
@@ -314,7 +316,8 @@ func (t *estimate) hashSteadyKeys(a allocation) []load {
 	return sums
 }
 
-// place hashes every key to one of n partitions. The next call overwrites the result.
+// place hashes every key to one of n partitions. The next call overwrites the result. The search tries many partition
+// counts, and a new slice of a million keys for each would be mostly garbage.
 func (t *estimate) place(n int) []partition.Placement {
 	if t.placements == nil {
 		t.placements = make([]partition.Placement, t.keys)
@@ -323,7 +326,8 @@ func (t *estimate) place(n int) []partition.Placement {
 	return t.placements
 }
 
-// byPartition sums loads that are indexed by key.
+// byPartition sums loads that are indexed by key. The load of a salted key is divided equally among its partitions,
+// because producers use them in turn.
 func (t *estimate) byPartition(a allocation, byKey []load) []load {
 	sums, partitionsOf := make([]load, a.partitions), a.router(t.digests)
 	for key, amount := range byKey {
@@ -363,7 +367,8 @@ func (t *estimate) highestRate(a allocation, o owners) float64 {
 	return slices.Max(t.highestRates(a, o))
 }
 
-// estimatedRates returns the highest rate of each owner in the windows of the estimate.
+// estimatedRates returns the highest rate of each owner in the windows of the estimate. The loads are summed within
+// each window before the maximum is taken, because two partitions of one consumer may peak at different times.
 func (t *estimate) estimatedRates(a allocation, o owners) []float64 {
 	highest := make([]float64, slices.Max(o)+1)
 	for _, loads := range t.loads(a) {

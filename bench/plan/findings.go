@@ -224,7 +224,8 @@ func (p *Planner) tenantFindings() []finding.Finding {
 	return []finding.Finding{shared}
 }
 
-// ofOtherTenants counts the records of a key that do not belong to its first tenant.
+// ofOtherTenants counts the records of a key that do not belong to its first tenant. Routing by tenant would send them
+// to other partitions than the rest of the key.
 func ofOtherTenants(keys *partition.KeyTable, key int) (records int64) {
 	for load := range keys.Tenants(key) {
 		if load.Tenant != keys.Tenant(key) {

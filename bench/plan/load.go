@@ -47,6 +47,7 @@ func (r ranker) utilisationOf(a allocation, consumer, key float64) float64 {
 }
 
 // writeUtilisation returns the rate of the busiest partition as a share of its write limit, or 0 without that limit.
+// More consumers or threads cannot lower this figure, so it is kept apart from their utilisation.
 func (r ranker) writeUtilisation(a allocation) float64 {
 	if math.IsInf(r.demand.writeRate(), 1) {
 		return 0

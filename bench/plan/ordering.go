@@ -131,7 +131,8 @@ type trader struct {
 	folded map[*partition.KeyTable]*partition.KeyTable // caches foldSmallKeys
 }
 
-// addSalting varies the number of salts of the largest keys.
+// addSalting varies the number of salts of the largest keys. Each point takes a simulation, so a number of salts is
+// skipped if the arithmetic shows that it would hardly lower the load.
 func (t trader) addSalting(ctx context.Context, o *Ordering, setup allocation) error {
 	lowest := math.Inf(1)
 	for _, salts := range saltCounts {

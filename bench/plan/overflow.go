@@ -74,7 +74,8 @@ func (l splitLoads) markMovable(partition int, rate float64, sudden bool) {
 	}
 }
 
-// splitLoads finds the movable part of the partition loads of one window.
+// splitLoads finds the movable part of the partition loads of one window. The router never diverts a key below its key
+// rate, so a partition that is overloaded by small keys stays overloaded.
 func (t *estimate) splitLoads(loads []load, a allocation, window int) splitLoads {
 	l := newSplitLoads(len(loads))
 	copy(l.rates, ratesOf(loads))

@@ -153,6 +153,8 @@ func Review(ctx context.Context, t *traffic.Traffic, topic partition.Topic, d De
 	return advise(ctx, t, topic, d, true)
 }
 
+// advise is the common part of [Advise] and [Review]. Without traffic it assumes even load, and marks the advice,
+// because real keys can only be less even.
 func advise(ctx context.Context, t *traffic.Traffic, topic partition.Topic, d Demand, review bool) (*Advice, error) {
 	assumed := t == nil
 	if assumed {

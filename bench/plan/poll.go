@@ -113,7 +113,8 @@ func (p *Planner) fullPoll(limit int64) (records, seconds float64) {
 	return min(float64(limit), math.Ceil(float64(defaults.FetchBytes)/size)), size / d.ConsumerRate
 }
 
-// pollFinding reports that a plan depends on its settings.
+// pollFinding reports that a plan depends on its settings. Its details describe the library's default poll, which is
+// what happens if nobody applies those settings.
 func (p *Planner) pollFinding(a allocation, poll *Poll) finding.Finding {
 	polling, deadline := p.polling(a)
 	records, seconds := p.fullPoll(polling.Records)

@@ -239,6 +239,8 @@ func (p *Planner) roomForNewKey(a allocation) float64 {
 }
 
 // largestKeyLoad returns the key that fills the largest part of one thread or one partition, and which of them it is.
+// These can be two keys: one with many small records fills a thread, and one with a few large records fills a
+// partition.
 func (p *Planner) largestKeyLoad() (key int, utilisation float64, of Limit) {
 	key, rate := p.largestKey()
 	writer, written := cmp.Or(p.inBytes, p.estimate).largestKey()

@@ -26,6 +26,8 @@ type ranker struct {
 	evenKeys bool    // pretend that the keys are spread evenly
 }
 
+// newRanker returns a ranker whose consumers keep enough spare capacity to recover from the demand's outage. The trials
+// are drawn only when a risk is first needed.
 func newRanker(t *estimate, d *Demand) ranker {
 	return ranker{
 		estimate: t, demand: d, trials: sync.OnceValue(t.newTrials), assignments: map[[2]int]owners{},

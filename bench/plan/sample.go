@@ -188,7 +188,8 @@ func (s sample) coarseness(window int64) int64 {
 	return step
 }
 
-// hiddenPeak returns a finding if the times are too coarse to show the peak of a window.
+// hiddenPeak returns a finding if the times are too coarse to show the peak of a window. With dates as times, for
+// example, a day's records could have arrived evenly or all in one minute, and no plan suits both.
 func (s sample) hiddenPeak(window int64) (_ finding.Finding, hidden bool) {
 	var step int64
 	if s.timed() && s.hasOutliers() {
@@ -287,7 +288,8 @@ func (s sample) resolution() (step int64) {
 // only 59 minutes apart.
 func (s sample) length() int64 { return s.rows[len(s.rows)-1].Time - s.rows[0].Time + s.resolution() }
 
-// amount returns the records or bytes of a row.
+// amount returns the records or bytes of a row. The row of otherKeys counts only with the fraction of it that belongs
+// to this sample.
 func (s sample) amount(r traffic.Row) float64 {
 	if r.Key == otherKeys {
 		return s.part * float64(s.by.Of(r.Records, r.Bytes))
@@ -390,7 +392,7 @@ func (s sample) peaks(n int, groupOf func(key int) int) []float64 {
 	return peaks
 }
 
-// peak returns the amount in the busiest window.
+// peak returns the amount in the busiest window. The window slides, because fixed minutes could cut a burst in two.
 func (s sample) peak() (highest float64) {
 	for w := range s.slide(func(int, float64) {}) {
 		highest = max(highest, w.amount)

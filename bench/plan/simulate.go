@@ -112,7 +112,8 @@ func p99(r *bench.Result) float64 { return *cmp.Or(r.LatencyP99Seconds, new(0.0)
 // speed returns the factor by which a replay must be faster than the trace.
 func (p *Planner) speed() float64 { return p.scale * float64(p.width) / 1e9 / p.unit() }
 
-// unit converts the amounts of the sample to the unit of the demand.
+// unit converts the amounts of the sample to the unit of the demand. The units differ if the demand is in bytes, but
+// the input has no sizes, so that its records were counted instead.
 func (p *Planner) unit() float64 {
 	if p.by != p.demand.By {
 		return p.demand.recordBytes()

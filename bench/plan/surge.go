@@ -100,7 +100,8 @@ func (p *Planner) reviewTenants(ctx context.Context, a *Advice, hashed allocatio
 	return r, err
 }
 
-// tenantShares yields the tenants of a key, with their shares of its load.
+// tenantShares yields the tenants of a key, with their shares of its load. Several tenants can use one key, and a surge
+// of one tenant must raise only that tenant's part.
 func (p *Planner) tenantShares(key int) iter.Seq2[string, float64] {
 	keys := p.source.Keys
 	return func(yield func(string, float64) bool) {

@@ -193,6 +193,8 @@ func (o *pool) size(ctx context.Context, whole ranker, limit float64, counts []i
 	return best
 }
 
+// describe returns the pools for the advice. It reports the quota as the whole number that the plan file has, so that
+// the two agree.
 func (t *poolSet) describe() (pools []Pool) {
 	for _, o := range t.pools {
 		pools = append(pools, Pool{

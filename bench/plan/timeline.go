@@ -81,6 +81,8 @@ func (t *estimate) keyAmounts() *windowAmounts {
 	return &windowAmounts{estimate: t, byKey: make([]float64, t.keys), steadyTotal: floats.Sum(ratesOf(t.steady))}
 }
 
+// change follows records that enter or leave the window. Steady keys share one total, as they do in the estimate, so
+// that the chart shows the rates that the plan was sized for.
 func (w *windowAmounts) change(key int, amount float64) {
 	if key == otherKeys || w.steady[key].rate > 0 {
 		w.steadyNow += amount
