@@ -255,7 +255,8 @@ func (k *kafkaModel) evictSlowMembers(g *group) {
 	}
 }
 
-// leaderNow returns the leader. If it has left, the first remaining member takes over.
+// leaderNow returns the leader. If it has left, the first remaining member takes over. In the classic protocol the
+// leader computes the assignment and notices new partitions, so the group cannot do without one.
 func (g *group) leaderNow() *member {
 	for i := 0; !g.leader.inGroup() && i < len(g.members); i++ {
 		g.leader = g.members[i]

@@ -137,7 +137,8 @@ func newTimer(from, period int64, phase float64) timer {
 	return timer{from + int64(phase*float64(period)), period}
 }
 
-// next returns the first time, no earlier than t, at which the timer fires.
+// next returns the first time, no earlier than t, at which the timer fires. Computing that time spares the simulation
+// an event for every firing that changes nothing.
 func (r timer) next(t int64) int64 {
 	if t <= r.first || r.period == 0 {
 		return max(t, r.first)

@@ -63,7 +63,9 @@ type backlog struct {
 	done       int64 // latest known completion time
 }
 
-// barriers returns a barrier for each resize that holds records back.
+// barriers returns a barrier for each resize that holds records back. A drain holds back all new records until the old
+// ones are done. With a new topic, a record waits only for the old records of its own entity. AtOnce has no barrier,
+// which is why it reorders.
 func (c *Config) barriers() (list []*barrier) {
 	for _, g := range c.Resizes {
 		if g.Migration != AtOnce {

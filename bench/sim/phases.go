@@ -198,7 +198,8 @@ func (c *Config) SlotStartTimes() []int64 {
 	return since
 }
 
-// firstUse returns when producers learn of partition n of a topic. The partition must be in the final layout.
+// firstUse returns when producers learn of partition n of a topic. The partition must be in the final layout. That is
+// later than the resize, because producers see new partitions only at a metadata refresh.
 func (c *Config) firstUse(topic, n int) int64 {
 	if n < c.Layout[topic].Partitions {
 		return 0

@@ -99,7 +99,8 @@ type bufferedBatch struct {
 	unscheduled int   // number of records not yet scheduled
 }
 
-// newServerQueues returns nil if neither fair queuing nor quotas are enabled.
+// newServerQueues returns nil if neither fair queuing nor quotas are enabled. A plain FIFO server needs no queue,
+// because a record's completion time is known on arrival.
 func newServerQueues(fair *fairqueue.Options, quota *ConsumerQuota, servers int) *serverQueues {
 	if fair == nil && quota == nil {
 		return nil
@@ -289,7 +290,8 @@ func (l *serverQueue[T]) admitUntil(now int64) {
 	}
 }
 
-// nextAdmission returns when the quota admits the next record, or math.MaxInt64.
+// nextAdmission returns when the quota admits the next record, or math.MaxInt64. That value lets callers compare times
+// without a special case for an empty throttle.
 func (l *serverQueue[T]) nextAdmission() int64 {
 	if l.throttle == nil || l.throttle.held.Len() == 0 {
 		return math.MaxInt64

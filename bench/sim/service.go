@@ -176,7 +176,8 @@ func newServiceSampler(s Service, seed uint64) serviceSampler {
 	return c
 }
 
-// constantTime returns the service time if it is the same for all records, or 0.
+// constantTime returns the service time if it is the same for all records, or 0. Push can then use a faster loop, which
+// needs no column of times.
 func (c *serviceSampler) constantTime() int64 {
 	if c.Distribution == Constant && !c.PerByte {
 		return toTime(c.mean)

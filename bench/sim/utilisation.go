@@ -56,7 +56,8 @@ func (s *Sim) Servers() []ServerLoad {
 	return loads
 }
 
-// threads returns the number of records that a server can process at a time.
+// threads returns the number of records that a server can process at a time. It multiplies the server's capacity. Only
+// the Kafka model has worker threads.
 func (s *Sim) threads() float64 {
 	if s.kafka == nil {
 		return 1

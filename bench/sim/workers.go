@@ -230,6 +230,7 @@ func (q *keyQueue) push(_ int64, t task) {
 	q.ready.Push(t)
 }
 
+// pop returns the oldest ready task. Its lane stays busy until finish, so no other thread can overtake the task.
 func (q *keyQueue) pop(int64) (task, bool) {
 	if q.ready.Len() == 0 {
 		return task{}, false
