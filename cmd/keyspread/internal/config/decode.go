@@ -160,6 +160,9 @@ func (d *Document) object(n *Node, path string, v reflect.Value) error {
 	unknown := false
 	for _, entry := range n.Fields {
 		i := slices.Index(names, entry.Name)
+		if i < 0 && d.IgnoreUnknown {
+			continue
+		}
 		if i < 0 {
 			unknown = true
 			errs.Add(d.errorAtNode(entry.keyNode(), path, "unknown field "+Quote(entry.Name), Suggest(entry.Name, names)))

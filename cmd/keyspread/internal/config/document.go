@@ -21,6 +21,9 @@ const MaxFileSize = 1 << 20
 type Document struct {
 	Name string // file name, for errors
 	Root *Node
+	// IgnoreUnknown makes Decode skip the fields that the struct does not have, instead of reporting them.
+	IgnoreUnknown bool
+
 	text []byte
 }
 

@@ -84,7 +84,11 @@ func (f *contractFile) Check() (string, *config.Problem) {
 //
 // Parse also accepts plan files, Strimzi KafkaTopic resources, Kubernetes lists and topicctl topics. Other resources
 // are skipped. Partitions is 0 if a manifest omits it, and in a document that only acknowledges a change.
-func Parse(r io.Reader, name string) ([]*Contract, error) {
+func Parse(r io.Reader, name string) ([]*Contract, error) { return parse(r, name, false) }
+
+// parse ignores unknown fields if the file is from a git revision. Nobody can correct that file, and it may have a rule
+// of another version of keyspread. To refuse it would leave the very change that removes the rule unchecked.
+func parse(r io.Reader, name string, committed bool) ([]*Contract, error) {
 	buffered := bufio.NewReader(r)
 	if is, _ := IsTerraform(buffered, name); is {
 		return nil, &config.Error{Name: name, Problem: "this is Terraform output, not a contract",
@@ -97,6 +101,7 @@ func Parse(r io.Reader, name string) ([]*Contract, error) {
 	}
 	var contracts []*Contract
 	for _, d := range expandLists(docs) {
+		d.IgnoreUnknown = committed
 		c, err := decode(d)
 		if err != nil {
 			return nil, err

@@ -176,7 +176,7 @@ func (r *revision) topics(ctx context.Context, path string) ([]*Contract, error)
 // parse accepts an invalid file, because a change that repairs it could otherwise never pass.
 func (r *revision) parse(text []byte, path string) []*Contract {
 	name := r.display(path)
-	contracts, err := parseVersion(text, name, false)
+	contracts, err := parseVersion(text, name, false, true)
 	if err != nil {
 		contracts = unreadableFile(name)
 	}

@@ -110,6 +110,13 @@ func TestGitRevision(t *testing.T) {
 	assert.Check(t, is.Contains(baselines(t, "main", "orders.yaml", grown), "orders.yaml is not in a git repository"))
 }
 
+func TestRevisionWithAnUnknownRule(t *testing.T) {
+	const withRule = "{topic: a, client: java, partitions: 12, formerRule: true}"
+	commit(t, map[string]string{"a.yaml": withRule})
+	assert.Equal(t, baselines(t, "main", "a.yaml", topics("a", 6)), "a had 12")
+	assert.Check(t, is.Contains(baselines(t, "main", "a.yaml", withRule), "formerRule"))
+}
+
 // Contracts are matched by topic name, whichever file they were in.
 func TestMovedTopics(t *testing.T) {
 	commit(t, map[string]string{

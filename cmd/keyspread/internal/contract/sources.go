@@ -99,7 +99,7 @@ func (s *Sources) read(path string, named bool) error {
 		s.resources = append(s.resources, resources...)
 		return err
 	}
-	contracts, err := parseVersion(text, path, named)
+	contracts, err := parseVersion(text, path, named, false)
 	s.contracts = append(s.contracts, contracts...)
 	return err
 }
@@ -117,8 +117,8 @@ func isKustomize(text []byte, name string) bool {
 
 // parseVersion is like [Parse], but accepts a template and a file without topics. Unless the user has named the file,
 // it also accepts one that is about something else.
-func parseVersion(text []byte, name string, named bool) ([]*Contract, error) {
-	contracts, err := Parse(bytes.NewReader(text), name)
+func parseVersion(text []byte, name string, named, committed bool) ([]*Contract, error) {
+	contracts, err := parse(bytes.NewReader(text), name, committed)
 	switch {
 	case err == nil || errors.Is(err, errNoContract) || !named && !definesTopic.Match(text):
 		return contracts, nil
@@ -153,7 +153,7 @@ func (s *Sources) compare(ctx context.Context) ([]*TopicChange, error) {
 	if err != nil {
 		return nil, err
 	}
-	before, err := parseVersion(text, s.Base, true)
+	before, err := parseVersion(text, s.Base, true, false)
 	if err != nil {
 		return nil, err
 	}
