@@ -52,9 +52,10 @@ type batch struct {
 
 // rowFacts holds what is known about rows and does not depend on their order.
 type rowFacts struct {
-	blank   int // skipped blank lines that could be empty keys
-	noBytes int // rows without a size
-	noKey   int // JSON objects without a key
+	blank      int // skipped blank lines that could be empty keys
+	noBytes    int // rows without a size
+	noKey      int // JSON objects without a key
+	quotedNull int // keys that are a quoted null marker
 
 	rounded int64 // records whose key a spreadsheet has rounded
 
@@ -69,6 +70,7 @@ func (t *rowFacts) merge(other *rowFacts) {
 	t.noBytes += other.noBytes
 	t.rounded += other.rounded
 	t.noKey += other.noKey
+	t.quotedNull += other.quotedNull
 	t.integers = t.integers || other.integers
 	t.strings = t.strings || other.strings
 	t.severalTopics = t.severalTopics || other.severalTopics

@@ -386,6 +386,7 @@ func (in *collector) addWarnings() {
 		in.warn(f)
 	}
 	in.warnOfRows(UncountedLines, in.blank, "blank")
+	in.warnOfRows(QuotedNull, in.quotedNull, "")
 	in.warnOfRows(MissingValues, in.noBytes, "size")
 	in.warnOfRows(MissingValues, in.noPartition, "partition")
 }

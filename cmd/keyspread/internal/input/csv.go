@@ -375,6 +375,10 @@ func (d *tableReader) setRow(b *batch, r *row, record *csvRecord) *ReadError {
 func (d *tableReader) setField(b *batch, r *row, role role, record *csvRecord, column int) *ReadError {
 	text, quoted := record.field(column)
 	null := string(text) == nullText || d.in.isNull(text)
+	// Quotes make the marker an ordinary key. But some tools quote every field, and their nulls would be one hot key.
+	if null && quoted && role == keyRole {
+		b.quotedNull++
+	}
 	return b.setField(r, role, text, null && !quoted)
 }
 

@@ -13,6 +13,8 @@ const (
 	MissingValues finding.Code = "missing-values"
 	// MaybeNull means that Count rows have a key that may stand for the null key. Other is that marker, quoted.
 	MaybeNull finding.Code = "maybe-null"
+	// QuotedNull means that Count rows have a quoted null marker, which is an ordinary key.
+	QuotedNull finding.Code = "quoted-null"
 	// DecoratedKeys means that every key includes Other, which is "double quotes" or "spaces".
 	DecoratedKeys finding.Code = "decorated-keys"
 	// WholeLines means that each line is one key, but seems to have parts. Other holds the flags that select one.
@@ -39,6 +41,8 @@ const (
 
 // Findings about the topic that the records come from.
 const (
+	// NotPartitions means that the partition column was ignored, because it holds the number Count.
+	NotPartitions finding.Code = "not-partitions"
 	// OtherCount means that the topic has Partitions, and not the stated Count.
 	OtherCount finding.Code = "other-partition-count"
 	// AssumedClient means that the input does not identify the client, which is assumed to be Subject.

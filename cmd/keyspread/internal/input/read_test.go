@@ -301,6 +301,7 @@ func TestSummary(t *testing.T) {
 		Rows: 5, Skipped: 1,
 		Warnings: []string{
 			`o.csv:6:3: count: not a whole number of records; skipped`,
+			"quoted-null 1",
 			"missing-values 1 size",
 		},
 	}

@@ -39,7 +39,9 @@ func java() *partition.Client {
 func (in *collector) resolve(input *Input) error {
 	t := input.Traffic
 	if o := t.Observed; o != nil && o.Partitions > profile.MaxPartitions {
-		t.Observed = nil // The column holds other numbers than Kafka partitions, so all loads are simulated.
+		// Without the partitions, nothing shows whether the stated client is the real one.
+		t.Findings = append(t.Findings, finding.Finding{Code: NotPartitions, Count: int64(o.Partitions - 1)})
+		t.Observed = nil
 	}
 	var f fit
 	if t.Observed != nil {

@@ -209,6 +209,10 @@ func TestMisplacedBytes(t *testing.T) {
 	}
 }
 
+func TestColumnThatHoldsNoPartitions(t *testing.T) {
+	assert.Equal(t, severityOf(t, NotPartitions, "key,partition\na,1\nb,99999999\n", Options{}), "warning")
+}
+
 func TestMissingPartitions(t *testing.T) {
 	for keys, want := range map[int]string{16: "[warning: missing-partitions]", 500: "[blocker: missing-partitions]"} {
 		text := "key,partition\n"

@@ -157,6 +157,14 @@ var wordings = map[finding.Code]wording{
 		`{{.Subject}}: {{.Other}} is read as a key on {{plural .Count "line"}}, so those records share a partition.`,
 		"If it means no key, use --null-marker {{.Other}}.",
 	},
+	input.QuotedNull: {
+		`{{.Subject}}: a quoted null marker is read as a key on {{plural .Count "line"}}.`,
+		"If it means no key, remove the quotes.",
+	},
+	input.NotPartitions: {
+		"The partition column is ignored, because {{.Count}} is too large for a Kafka partition. All loads are simulated.",
+		"If another column has the partitions, choose it with --columns partition=NAME.",
+	},
 	input.DecoratedKeys: {
 		"{{.Subject}}: the {{.Other}} around each key are read as part of it, and change its partition.",
 		`If the producers do not send them, remove them{{if ne .Other "spaces"}}, as jq -r does{{end}}.`,
