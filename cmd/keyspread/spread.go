@@ -55,6 +55,7 @@ func defineSpread(r *runner) action {
 		if len(stated.Clients)*len(stated.Partitions) > maxResults {
 			return nil, usagef("--client and --partitions give more than %d combinations; use fewer", maxResults)
 		}
+		r.input.Topic = brokers.topic
 		in, err := r.readInput(r.args[0], stated, input.NoTimes)
 		if err != nil {
 			return nil, err

@@ -100,8 +100,14 @@ func (t *loadTable) finish(in *collector) ([]PartitionLoads, error) {
 	slices.SortFunc(all, func(a, b PartitionLoads) int {
 		return cmp.Or(cmp.Compare(a.Topic, b.Topic), cmp.Compare(a.Group, b.Group))
 	})
+	// The metrics of one broker lack partitions of every topic. A few examples say so, and thousands would hide the result.
+	const examples = 5
+	enough := len(in.findings) + examples
 	for _, p := range all {
-		t.warnIncomplete(in, p)
+		selected := in.Topic == "" || p.Topic == "" || p.Topic == in.Topic
+		if selected && len(in.findings) < enough {
+			t.warnIncomplete(in, p)
+		}
 	}
 	// An end offset counts every record since the partition was created, including those that retention has deleted. A
 	// partition that was added later then looks cold.

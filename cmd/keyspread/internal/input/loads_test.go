@@ -246,6 +246,16 @@ func TestGapInTheLastOfManyTopics(t *testing.T) {
 	if err != nil || !slices.Contains(sum.Warnings, "missing-partitions 1 z") {
 		t.Errorf("got %q, %v; want a warning about topic z", sum.Warnings, err)
 	}
+
+	allIncomplete := strings.ReplaceAll(offsets, ":0:", ":1:")
+	_, _, sum, _ = keysOrLoads(strings.NewReader(allIncomplete), "x", Options{Format: GetOffsets})
+	if len(sum.Warnings) != 6 { // five topics, and the end offsets
+		t.Errorf("got %q, want only a few examples", sum.Warnings)
+	}
+	_, _, sum, _ = keysOrLoads(strings.NewReader(allIncomplete), "x", Options{Format: GetOffsets, Topic: "z"})
+	if len(sum.Warnings) != 2 || sum.Warnings[0] != "missing-partitions 1 z" {
+		t.Errorf("got %q, want a warning only about the selected topic", sum.Warnings)
+	}
 }
 
 func TestLoadTableWithoutTopic(t *testing.T) {

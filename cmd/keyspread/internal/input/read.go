@@ -40,6 +40,9 @@ type Options struct {
 	// nil, no row is a total. Otherwise a row that may be a total is a blocker.
 	Totals []string
 
+	// Topic, if set, is the only topic of a table of loads that gets warnings about its missing partitions and values.
+	Topic string
+
 	// Candidate means that the key is one of several to compare, so it is no surprise if it never repeats.
 	Candidate bool
 
