@@ -176,12 +176,13 @@ func (r *runner) redactSweeps(s *scenario.Scenario) error {
 	}
 	var names []string
 	redact.MapNames(s, func(name partition.Name) partition.Name {
-		// A routing table can also give a key as keyHex.
-		names = append(names, name.Reveal(), hex.EncodeToString([]byte(name.Reveal())))
+		// A routing table can also give a key as keyHex, whose letters can have either case.
+		names = append(names, strings.ToLower(name.Reveal()), hex.EncodeToString([]byte(name.Reveal())))
 		return name
 	})
 	err := s.RenameSwept(func(value string) string {
-		if slices.ContainsFunc(names, func(name string) bool { return name != "" && strings.Contains(value, name) }) {
+		lower := strings.ToLower(value)
+		if slices.ContainsFunc(names, func(name string) bool { return name != "" && strings.Contains(lower, name) }) {
 			return r.names.Name(partition.KeyName(value)).Reveal()
 		}
 		return value
