@@ -191,13 +191,15 @@ func (t *trial) newResult(basis string) *Result {
 //
 // Its result would otherwise look like evidence that the strategy does not help, when it was never put to work.
 func (t *trial) checkEffect(r *Result) {
-	if r.Records == 0 || !t.shouldDiffer() {
-		return
-	}
 	addIf := func(applies bool, part string) {
 		if applies {
 			r.add(finding.Finding{Code: finding.NoEffect, Subject: part})
 		}
+	}
+	resizesGroup := slices.ContainsFunc(t.spec.Changes, func(c Change) bool { return c.Consumers > 0 })
+	addIf(resizesGroup && t.config.ParallelPartitions, "group size")
+	if r.Records == 0 || !t.shouldDiffer() {
+		return
 	}
 	noHotKey := r.HotKeys != nil && *r.HotKeys == 0
 	throttled := t.throttled != nil && t.throttled.total() != collect.ThrottleStats{}
@@ -208,6 +210,7 @@ func (t *trial) checkEffect(r *Result) {
 	}
 	addIf(t.throttled != nil && !throttled, "quota")
 	addIf(t.config.Fair != nil && !t.sim.Reordered(), "fair queue")
+	addIf(t.producers.rerouted && len(t.sim.Servers()) == 1 && t.spec.Group.Threads <= 1, "routing")
 }
 
 // checkSharedKeys reports the keys whose tenants the strategy routes, delays or schedules separately. The ordering

@@ -208,6 +208,7 @@ var registry = []Client{
 		Default: true, Checked: VerifiedByRunning, Version: "2.3.0",
 		Source: "https://github.com/apache/flink/blob/master/flink-runtime/src/main/java/org/apache/flink/runtime/state/KeyGroupRangeAssignment.java",
 		Caveats: []string{"The partition count is the parallelism, with the default maximum parallelism. " +
+			"A job that is restored from a savepoint keeps its old maximum, so fewer keys may move. " +
 			"Set the key encoding for Long, Integer or UUID keys."},
 	},
 	{

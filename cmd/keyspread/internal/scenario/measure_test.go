@@ -389,6 +389,7 @@ func TestNoEffectWarning(t *testing.T) {
 		{"shared: {fair: true, quota: {rate: 1e6/s}}", "", "quota"},
 		{"dedicated: {top: 1, fair: true}", "workload.tenants.count=2", "fair queue"},
 		{"shuffle-shard: {partitions: 4}", "", none},
+		{"two-choices", "consumers.count=1", "routing"},
 	} {
 		set := []string{"workload.duration=2s", "workload.tenants={count: 5}", "strategies=[" + c.strategy + "]"}
 		if c.set != "" {

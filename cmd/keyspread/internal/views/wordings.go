@@ -196,8 +196,8 @@ var wordings = map[finding.Code]wording{
 	input.MixedExports: {
 		"{{.Subject}} {{if .Count}}repeats a partition and offset in {{share .Count .Total}} of its " +
 			"records{{else}}has records of several topics{{end}}, which inflates the rate and can hide skew.",
-		"Export one topic once, into a new file. To count all records together, remove the topic and offset " +
-			"fields.",
+		"Export one topic once, into a new file.{{if not .Count}} To count all records together, remove the topic " +
+			"and offset fields.{{end}}",
 	},
 	input.KeysArePartitions: {
 		"{{.Subject}}: the keys are the numbers 0 to {{.Partition}}. If they are partitions, the results are wrong.",
@@ -314,8 +314,9 @@ var wordings = map[finding.Code]wording{
 	},
 	finding.KeysIgnored: {
 		`Client {{.Subject}} {{with .Count}}has no fixed partition for {{plural . "key"}}{{else}}ignores ` +
-			"keys{{end}} ({{.Other}}), so the records of a key do not stay in order.",
-		"If they must, choose {{if .Count}}another key or client{{else}}a partitioner that hashes the key; see " +
+			"keys{{end}} ({{.Other}}), so {{if .Count}}such records are unordered or rejected{{else}}the records " +
+			"of a key do not stay in order{{end}}.",
+		"If order matters, choose {{if .Count}}another key or client{{else}}a partitioner that hashes the key; see " +
 			`"keyspread map --clients"{{end}}.`,
 	},
 	finding.UnhashedRecords: {
@@ -421,8 +422,10 @@ var wordings = map[finding.Code]wording{
 	finding.NoEffect: {
 		"The {{.Subject}} has no effect in this run.",
 		`{{if eq .Subject "hot-key handling"}}No key is hot. Lower the threshold with above, or select keys ` +
-			`with top.{{else if eq .Subject "share group"}}Give it more consumers than partitions.{{else}}Change ` +
-			"its parameters, or compare it under a higher load.{{end}}",
+			`with top.{{else if eq .Subject "share group"}}Give it more consumers than partitions.` +
+			`{{else if eq .Subject "routing"}}One consumer reads all partitions, so add consumers.` +
+			`{{else if eq .Subject "group size"}}Set consumers.parallelPartitions=false.` +
+			"{{else}}Check its parameters against the load and the partition count.{{end}}",
 	},
 	finding.HotKeysUndetected: {
 		`Online detection misses {{plural .Count "hot key"}} much of the time. Each producer sees so few records ` +
@@ -526,8 +529,8 @@ var wordings = map[finding.Code]wording{
 	finding.HiddenBursts: {
 		"The input {{if .Duration}}has times only in steps of {{seconds .Duration}}{{else if .Total}}has no " +
 			"usable time for {{share .Count .Total}} of its records{{else}}lists {{with .Count}}at most " +
-			"{{.}}{{else}}only the{{end}} hot keys per time window{{end}}, so it can hide bursts. The real peak and " +
-			"latency may differ.",
+			"{{.}}{{else}}only the{{end}} hot keys per time window{{end}}, so it can {{if .Duration}}hide or " +
+			"exaggerate{{else}}hide{{end}} bursts. The real peak and latency may differ.",
 		"Use the topic itself, or a file with the exact time of each record{{if .Duration}}. If a few " +
 			"timestamps are far off, read a shorter period{{end}}.",
 	},
