@@ -26,7 +26,8 @@ type Deployment struct {
 
 // Deployed returns the demand from which to plan again, once the first plan of a has been carried out. The topic, the
 // group and the routing of that plan are then today's, and the limits stay the same. Set the rate with
-// [Advice.LaterRate]. Deployed uses the same fields as [Advice.Apply], and has the same errors.
+// [Advice.LaterRate]. Deployed uses the fields that [Advice.Apply] uses and Proposal.ConsumersToday, and has the same
+// errors as Apply.
 func (a *Advice) Deployed() (Demand, error) {
 	if err := a.checkDeployable(); err != nil {
 		return Demand{}, err

@@ -56,7 +56,8 @@ type Resize struct {
 // shownKeys is the highest length of Evidence.Keys. It only keeps the charts readable.
 const shownKeys = 6
 
-// evidence needs the remedies behind an advice that is not blocked.
+// evidence computes what the charts of a review show, by comparing the best remedy with a baseline. It is separate from
+// the advice, because its further simulations take time that only a review needs. The advice must not be blocked.
 func (p *Planner) evidence(ctx context.Context, a *Advice, best *remedy, remedies []*remedy) (e *Evidence, err error) {
 	e = new(Evidence)
 	baseline := p.unchanged(cmp.Or(p.demand.Partitions, min(p.demand.throughputBound(), p.demand.MaxPartitions)))

@@ -249,4 +249,5 @@ func (q *keyQueue) finish(t task) {
 	}
 }
 
+// nextAdmission reports that no record is throttled. Quotas belong to a tenantQueue, and a keyQueue has none.
 func (q *keyQueue) nextAdmission() int64 { return math.MaxInt64 }
