@@ -32,7 +32,7 @@ const (
 	OverQuota Code = "over-quota"
 	// NoEffect means that Subject changes nothing in the run. Subject is "strategy" if the strategy behaves exactly
 	// like key hashing. Otherwise it is a part of the strategy: "hot-key handling", "quota", "fair queue" or "share
-	// group".
+	// group". It is "routing" if one thread reads all partitions, and "group size" if every partition has its own thread.
 	NoEffect Code = "no-effect"
 	// HotKeysUndetected means that each producer sees too few records of Count hot keys to detect them reliably.
 	// Value is the rate that a key needs, in records/s, and Duration the window that would be long enough.
