@@ -17,7 +17,7 @@ import (
 
 // applyTenantPolicy installs the strategy's quota and fair queuing, if it has any.
 func (t *trial) applyTenantPolicy() error {
-	policy, ok := t.strategy().(strategy.TenantPolicy)
+	policy, ok := t.strategy.(strategy.TenantPolicy)
 	if !ok {
 		return nil
 	}

@@ -3,6 +3,7 @@ package bench
 import (
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/metrics"
+	"github.com/keyspread/keyspread/bench/strategy"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
 )
@@ -11,6 +12,9 @@ import (
 // (see sim.Timing), the Summary holds medians. The other fields come from the first seed, and from its
 // timing with the median p99 latency.
 type Result struct {
+	// Strategy is the strategy with the sizes that it had in the run. See [strategy.Sizer] and [strategy.Label].
+	Strategy strategy.Strategy `json:"-"`
+
 	Basis      string `json:"basis"`             // "simulated" or "measured"
 	Partitions int    `json:"partitions"`        // initial partition count
 	Runs       int    `json:"runs"`              // number of random seeds

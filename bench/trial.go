@@ -31,6 +31,7 @@ func (s trialSpec) fail(err error) error {
 type trial struct {
 	spec      trialSpec
 	stream    *sharedStream
+	strategy  strategy.Strategy // with its sizes
 	config    sim.Config
 	producers *producers
 	throttled *quotaStats // nil without a quota
@@ -62,45 +63,9 @@ func newTrial(spec trialSpec, stream *sharedStream) (*trial, error) {
 	return t, nil
 }
 
-func (t *trial) strategy() strategy.Strategy { return t.spec.Strategies[t.spec.strategy] }
-
-// connect builds the parts of the trial, from the producers to the collectors.
-//
-// The order matters. The routers decide the layout, the collectors are sized by the layout, and the simulator needs
-// both.
-func (t *trial) connect() (err error) {
-	t.config = t.spec.simConfig(t.stream.seed, t.spec.timing, t.stream.Duration())
-	if err := configureGroup(&t.config, t.strategy()); err != nil {
-		return err
-	}
-	if err := t.startProducers(); err != nil {
-		return err
-	}
-	if err := t.applyTenantPolicy(); err != nil {
-		return err
-	}
-	t.collectors = newCollectors(t)
-	if t.sim, err = sim.New(t.config, t.collectors.observers()...); err != nil {
-		return err
-	}
-	t.producers.sink = t.sim.Push
-	return nil
-}
-
-// startProducers builds a router for each partition count of the run, and tells the simulator their layouts.
-func (t *trial) startProducers() error {
+// streamInfo returns what a strategy may know about the trial.
+func (t *trial) streamInfo() strategy.StreamInfo {
 	e := t.spec.Experiment
-	t.producers = &producers{phases: []phase{{partitions: e.Topic.Partitions}}}
-	for _, c := range e.Changes {
-		if c.Partitions == 0 {
-			continue
-		}
-		t.config.Resizes = append(t.config.Resizes, sim.Resize{At: int64(c.At), Migration: e.Migration})
-		// The routers switch when the producers refresh their metadata, and not when the partitions are created.
-		seen := t.config.ProducersSee(len(t.config.Resizes) - 1)
-		t.producers.phases = append(t.producers.phases, phase{from: seen, partitions: c.Partitions})
-	}
-
 	info := strategy.StreamInfo{
 		Topic:       e.Topic.Resized(e.maxPartitions()),
 		Unkeyed:     *e.Unkeyed,
@@ -116,11 +81,58 @@ func (t *trial) startProducers() error {
 		info.Threads = e.Group.Consumers * max(1, e.Group.Threads)
 	}
 	info.Unkeyed.Seed = t.stream.seed
+	return info
+}
+
+// connect builds the parts of the trial, from the producers to the collectors.
+//
+// The order matters. The routers decide the layout, the collectors are sized by the layout, and the simulator needs
+// both.
+func (t *trial) connect() (err error) {
+	info := t.streamInfo()
+	t.strategy = t.spec.Strategies[t.spec.strategy]
+	if sizer, ok := t.strategy.(strategy.Sizer); ok {
+		if t.strategy, err = sizer.Sized(info); err != nil {
+			return err
+		}
+	}
+	t.config = t.spec.simConfig(t.stream.seed, t.spec.timing, t.stream.Duration())
+	if err := configureGroup(&t.config, t.strategy); err != nil {
+		return err
+	}
+	if err := t.startProducers(info); err != nil {
+		return err
+	}
+	if err := t.applyTenantPolicy(); err != nil {
+		return err
+	}
+	t.collectors = newCollectors(t)
+	if t.sim, err = sim.New(t.config, t.collectors.observers()...); err != nil {
+		return err
+	}
+	t.producers.sink = t.sim.Push
+	return nil
+}
+
+// startProducers builds a router for each partition count of the run, and tells the simulator their layouts.
+func (t *trial) startProducers(info strategy.StreamInfo) error {
+	e := t.spec.Experiment
+	t.producers = &producers{phases: []phase{{partitions: e.Topic.Partitions}}}
+	for _, c := range e.Changes {
+		if c.Partitions == 0 {
+			continue
+		}
+		t.config.Resizes = append(t.config.Resizes, sim.Resize{At: int64(c.At), Migration: e.Migration})
+		// The routers switch when the producers refresh their metadata, and not when the partitions are created.
+		seen := t.config.ProducersSee(len(t.config.Resizes) - 1)
+		t.producers.phases = append(t.producers.phases, phase{from: seen, partitions: c.Partitions})
+	}
+
 	compare := t.spec.excluded == noTenant && t.shouldDiffer()
-	if _, diverts := t.strategy().(*strategy.Overflow); diverts {
+	if _, diverts := t.strategy.(*strategy.Overflow); diverts {
 		t.producers.diverted = &diversions{keys: map[int32]struct{}{}}
 	}
-	if err := t.producers.buildRouters(t.strategy(), info, compare); err != nil {
+	if err := t.producers.buildRouters(t.strategy, info, compare); err != nil {
 		return err
 	}
 	t.config.Layout = t.producers.layout(0)
@@ -132,8 +144,8 @@ func (t *trial) startProducers() error {
 
 // shouldDiffer reports whether the strategy is meant to place or schedule records differently than key hashing does.
 func (t *trial) shouldDiffer() bool {
-	_, hashes := t.strategy().(*strategy.KeyHash)
-	return !hashes && !changesOnlyConsumers(t.strategy())
+	_, hashes := t.strategy.(*strategy.KeyHash)
+	return !hashes && !changesOnlyConsumers(t.strategy)
 }
 
 // send pushes a batch without the excluded tenant's records. Other records keep their IDs, so
@@ -177,7 +189,7 @@ func (t *trial) result() (*Result, error) {
 }
 
 func (t *trial) newResult(basis string) *Result {
-	r := &Result{Basis: basis, Partitions: t.spec.Topic.Partitions, Runs: 1, HotKeys: t.producers.hotKeys}
+	r := &Result{Strategy: t.strategy, Basis: basis, Partitions: t.spec.Topic.Partitions, Runs: 1, HotKeys: t.producers.hotKeys}
 	r.DurationSeconds = seconds(t.stream.Duration())
 	r.Tenants = len(t.stream.Tenants())
 	if d := t.producers.diverted; d != nil {
@@ -216,8 +228,8 @@ func (t *trial) checkEffect(r *Result) {
 // checkSharedKeys reports the keys whose tenants the strategy routes, delays or schedules separately. The ordering
 // metrics can miss that: a short run may have no overtaking, and they start after a quota at the producers.
 func (t *trial) checkSharedKeys(r *Result) {
-	_, byTenant := t.strategy().(strategy.TenantPolicy)
-	if _, together := t.strategy().(*strategy.Shared); together {
+	_, byTenant := t.strategy.(strategy.TenantPolicy)
+	if _, together := t.strategy.(*strategy.Shared); together {
 		byTenant = t.config.Fair != nil || t.throttled != nil
 	}
 	if !byTenant || t.stream.Entities() > 0 { // With entities, order matters only within a user or a tenant.

@@ -24,6 +24,12 @@ type Strategy interface {
 	Builder(StreamInfo) (partition.Builder, error)
 }
 
+// A Sizer is a Strategy whose default sizes follow from the traffic, such as the number of keys that it isolates.
+type Sizer interface {
+	// Sized returns a copy with those sizes filled in, which routes the stream as the original does.
+	Sized(StreamInfo) (Strategy, error)
+}
+
 // Func adapts a function to a Strategy without parameters.
 type Func func(StreamInfo) (partition.Builder, error)
 

@@ -14,30 +14,13 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/config"
 )
 
-var option = config.NewOption[strategy.Strategy]
-
-// registry holds the name, default parameters and description of every built-in strategy.
-var registry = config.Options[strategy.Strategy]{
-	option("key-hash", &strategy.KeyHash{}, "Uses the client's partitioner, so each key stays on one partition."),
-	option("round-robin", &strategy.RoundRobin{}, "Ignores keys and cycles through the partitions."),
-	option("sticky", &strategy.Sticky{}, "Ignores keys and fills one batch per partition."),
-	option("salted", &strategy.Salted{Salts: strategy.DefaultSalts, Choose: "random", Place: "hashed"},
-		"Spreads each hot key over several subkeys, such as user-8831#0 to #7."),
-	option("isolated", &strategy.Isolated{Partitions: 1, Place: "hashed"}, "Reserves partitions for hot keys."),
-	option("load-aware", &strategy.LoadAware{}, "Pins or salts the largest keys by load, and hashes the others."),
-	option("overflow", &strategy.Overflow{}, "Diverts the excess of hot keys while their partition is overloaded."),
-	option("two-choices", &strategy.TwoChoices{}, "Picks the less loaded of two partitions per key."),
-	option("w-choices", &strategy.WChoices{Head: "detected"}, "Like two-choices, but frequent keys may use any partition."),
-	option("d-choices", &strategy.DChoices{Head: "detected"}, "Like two-choices, but frequent keys get just enough extra choices."),
-	option("threads", &strategy.Threads{Count: strategy.DefaultThreads, Buffer: strategy.DefaultBuffer},
-		"Processes different keys in parallel inside each consumer, and keeps each key's order."),
-	option("share-group", &strategy.ShareGroup{}, "Reads with a share group (KIP-932), so that consumers can share a partition."),
-	option("shared", &strategy.Shared{}, "Tenants share all partitions, optionally with quotas or fair queuing."),
-	option("dedicated", &strategy.Dedicated{Partitions: 1}, "Reserves partitions for selected tenants."),
-	option("tiered", &strategy.Tiered{}, "Reserves partitions for groups of tenants."),
-	option("shuffle-shard", &strategy.ShuffleShard{Partitions: strategy.DefaultShardSize},
-		"Limits each tenant to a pseudo-random subset of partitions."),
-}
+// registry offers the built-in strategies to the decoder.
+var registry = func() (options config.Options[strategy.Strategy]) {
+	for _, kind := range strategy.Kinds() {
+		options = append(options, config.NewOption(kind.Name, kind.Default, kind.Help))
+	}
+	return options
+}()
 
 // Strategies returns the built-in strategies. Callers must not modify the result.
 func Strategies() config.Options[strategy.Strategy] { return registry }
@@ -50,19 +33,17 @@ type Spec struct {
 // SpecOf names a strategy as a scenario would, and fills in its defaults. Other strategies get the name "custom".
 func SpecOf(s strategy.Strategy) Spec {
 	var spec Spec
-	for _, o := range registry {
-		if reflect.TypeOf(o.New()) != reflect.TypeOf(s) {
-			continue
-		}
-		parameters := reflect.ValueOf(spec.Choose(o.Name)).Elem()
-		for field, value := range reflect.ValueOf(s).Elem().Fields() {
-			if !value.IsZero() {
-				parameters.FieldByIndex(field.Index).Set(value)
-			}
-		}
+	name := strategy.Name(s)
+	if !slices.Contains(registry.Names(), name) {
+		spec.Name, spec.Value = name, s
 		return spec
 	}
-	spec.Name, spec.Value = "custom", s
+	parameters := reflect.ValueOf(spec.Choose(name)).Elem()
+	for field, value := range reflect.ValueOf(s).Elem().Fields() {
+		if field.IsExported() && !value.IsZero() {
+			parameters.FieldByIndex(field.Index).Set(value)
+		}
+	}
 	return spec
 }
 
