@@ -34,6 +34,7 @@ func newCollectors(t *trial) collectors {
 		c.latency = newLatencyCollector(&t.config, slots, t.spec.Warmup)
 		c.order = newOrderCollector(t.stream, slots, t.mayReorder())
 		c.changes = newChangeCollector(&t.config, t.spec.Experiment)
+		t.producers.churn = newChurnCollector(t)
 	}
 	if t.producers.quota != nil {
 		t.producers.quota.onUnadmitted = c.addUnadmitted

@@ -21,6 +21,10 @@ type Experiment struct {
 	Traffic *traffic.Traffic
 	Topic   partition.Topic // a nil Client means the Java client
 	Group   Group
+	// PartitionsToday is the count from which keys move: today, the client hashes every key to one of so many partitions.
+	// The default is Topic.Partitions.
+	PartitionsToday int
+
 	// Strategies each give one [Result]. The default is [strategy.KeyHash].
 	Strategies []strategy.Strategy
 
@@ -80,6 +84,7 @@ func (e Experiment) withDefaults() *Experiment {
 		e.Topic.Client, _ = partition.Lookup("java")
 	}
 	e.Topic.Client = e.Topic.Client.ForEncoding(e.Topic.Encoding)
+	e.PartitionsToday = cmp.Or(e.PartitionsToday, e.Topic.Partitions)
 	e.Group.Consumers = cmp.Or(e.Group.Consumers, e.Topic.Partitions)
 	// Range comes first in the Java consumer's default partition.assignment.strategy.
 	e.Group.Assignor = cmp.Or(e.Group.Assignor, assignor.Range)
@@ -141,6 +146,9 @@ func (e *Experiment) checkTopic() error {
 	client := e.Topic.Client
 	if err := client.Allows(e.Topic.Partitions); err != nil {
 		return finding.Invalid("topic.partitions", "", "%v", err)
+	}
+	if err := client.Allows(e.PartitionsToday); err != nil {
+		return finding.Invalid("topic.partitionsToday", "", "%v", err)
 	}
 	if client.Null == partition.Refused && e.Traffic.HasNullKeys() {
 		return finding.Invalid("traffic.nullShare", "use another client, or remove the null keys",

@@ -21,6 +21,7 @@ type producers struct {
 	hotKeys  *int              // number of keys that the strategy has treated as hot; nil if it ignores hot keys
 	rerouted bool              // a record was placed differently than the client would
 	diverted *diversions       // nil unless the strategy is overflow
+	churn    *churnCollector   // nil in a baseline
 	findings []finding.Finding // of the strategy
 
 	slots, clientSlots []int32 // scratch space
@@ -143,6 +144,9 @@ func (p *producers) routeInPhase(b *partition.Batch) {
 		if p.diverted != nil {
 			p.diverted.add(b.Key, p.slots, p.clientSlots)
 		}
+	}
+	if p.churn != nil {
+		p.churn.add(phase, b.Key, p.slots)
 	}
 	phase.records += int64(b.Len())
 	for _, bytes := range b.Bytes {

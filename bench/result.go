@@ -17,8 +17,13 @@ type Result struct {
 
 	Basis      string `json:"basis"`             // "simulated" or "measured"
 	Partitions int    `json:"partitions"`        // initial partition count
+	Consumers  int    `json:"consumers"`         // initial size of the group
 	Runs       int    `json:"runs"`              // number of random seeds
 	Timings    int    `json:"timings,omitempty"` // number of timings per seed; 0 if timing does not matter
+
+	// ExtraPartitions and ExtraConsumers are what the strategy takes in addition, in topics of its own.
+	ExtraPartitions int `json:"extraPartitions"`
+	ExtraConsumers  int `json:"extraConsumers"`
 
 	// Findings are those of the traffic and of this run.
 	Findings []finding.Finding `json:"findings,omitempty"`

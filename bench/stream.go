@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"sync"
 
 	"github.com/keyspread/keyspread/bench/internal/collect"
 	"github.com/keyspread/keyspread/bench/strategy"
@@ -24,6 +25,26 @@ type sharedStream struct {
 	noisy   []int32              // tenants whose effect on others is measured
 
 	skipBaselines bool // see Runner.SkipBaselines
+
+	shared sync.Map // see once
+}
+
+// once returns what calculate has returned for an equal key. Trials start concurrently, and each would otherwise pass
+// over all keys for the same result.
+func once[T any](s *sharedStream, key any, calculate func() T) T {
+	result, _ := s.shared.LoadOrStore(key, sync.OnceValue(calculate))
+	return result.(func() T)()
+}
+
+// placements returns where a client puts each key on n partitions.
+func (s *sharedStream) placements(client *partition.Client, n int) []partition.Placement {
+	return once(s, [2]any{client, n}, func() []partition.Placement {
+		list := make([]partition.Placement, s.keys.Len())
+		for key := range list {
+			list[key] = client.Place(s.keys.Key(key), n)
+		}
+		return list
+	})
 }
 
 // openStream starts the traffic of e, for trials with up to the given number of partitions.

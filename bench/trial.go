@@ -185,12 +185,19 @@ func (t *trial) result() (*Result, error) {
 	groupCollector{&t.config, t.spec.Topic.Partitions}.fill(r, t.sim)
 	t.checkEffect(r)
 	t.checkSharedKeys(r)
+	phases := t.producers.phases
+	r.KeysMovedShare = t.producers.churn.share(&phases[len(phases)-1], dropsKeys(t.strategy))
 	return r, nil
 }
 
 func (t *trial) newResult(basis string) *Result {
 	r := &Result{Strategy: t.strategy, Basis: basis, Partitions: t.spec.Topic.Partitions, Runs: 1, HotKeys: t.producers.hotKeys}
 	r.DurationSeconds = seconds(t.stream.Duration())
+	r.Consumers = t.config.Members
+	for _, topic := range t.config.Layout[1:] {
+		r.ExtraPartitions += topic.Partitions
+		r.ExtraConsumers += topic.Consumers
+	}
 	r.Tenants = len(t.stream.Tenants())
 	if d := t.producers.diverted; d != nil {
 		r.DivertedShare = new(float64(d.records) / float64(max(d.total, 1)))

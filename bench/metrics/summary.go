@@ -18,6 +18,7 @@ type Summary struct {
 	QuotaSummary
 	OverflowSummary
 	OrderingSummary
+	ChurnSummary
 	FanOutSummary
 	FairnessSummary
 }
@@ -85,6 +86,11 @@ type OrderingSummary struct {
 	ResequencerMax         int64   `json:"resequencerMax"`
 	ResequencerMeanSeconds float64 `json:"resequencerMeanSeconds"`
 	ResequencerMaxSeconds  float64 `json:"resequencerMaxSeconds"`
+}
+
+// ChurnSummary describes what it takes to get from today's partitions to those of the run.
+type ChurnSummary struct {
+	KeysMovedShare *float64 `json:"keysMovedShare"`
 }
 
 // FanOutSummary describes how many partitions each key uses.
@@ -195,6 +201,8 @@ var Table = []Metric{
 	{"resequencerMaxSeconds", "max resequencing delay", units.KindSeconds, LowerIsBetter,
 		"Highest latency that a resequencer would add."},
 
+	{"keysMovedShare", "keys moved", units.KindShare, LowerIsBetter,
+		"Share of the keys with a record on another partition than hashing gives them at today's count."},
 	{"fanOutMax", "max fan-out", units.KindCount, LowerIsBetter,
 		"Most partitions used by one key."},
 	{"fanOutMean", "mean fan-out", units.KindRatio, LowerIsBetter,
