@@ -100,3 +100,17 @@ func (m *mappingRouter[P]) Fixed(key int) (slot int32, ok bool) {
 	p := m.placements[key+1]
 	return int32(p), p >= 0
 }
+
+func (m *mappingRouter[P]) ruleOf(key []byte) Rule { return m.client.RuleOf(key) }
+
+// IgnoresKey reports whether r spreads the records of a serialised key without hashing the key. A router from
+// [NewMapping] follows its client: Java spreads only the null key, and librdkafka the empty key too. Any other router
+// is taken to spread only the null key.
+func IgnoresKey(r Router, key []byte) bool {
+	m, ok := r.(interface{ ruleOf([]byte) Rule })
+	if !ok {
+		return key == nil
+	}
+	rule := m.ruleOf(key)
+	return !rule.Decides() && rule != Refused
+}

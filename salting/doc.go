@@ -1,14 +1,14 @@
 // Package salting provides routing strategies for hot keys:
 //
 //   - [Salted] spreads a hot key over several keys, such as user-8831#0 to #7.
-//   - [Isolated] gives hot keys dedicated partitions.
+//   - [Isolated] leaves each hot key alone on its partition, and [SeparateTopic] moves hot keys to another topic.
 //   - [Table] pins or salts the largest keys on partitions that a [Packing] chooses by load.
 //   - [Overflow] diverts the excess of any hot key while its partition is overloaded.
 //   - [TwoChoices] sends each record to the less loaded of two partitions.
 //   - [Heads] extends TwoChoices with more partitions for frequent keys.
 //
 // Each strategy is a struct of parameters with a method that returns a [partition.Builder]. Salted
-// and Isolated wrap another Builder and can be nested. They take known hot keys from a
+// and SeparateTopic wrap another Builder and can be nested. They take known hot keys from a
 // [hotkeys.Source] or detect them with a [hotkeys.Online].
 //
 //	hot, err := hotkeys.AboveRate(rates, 500)

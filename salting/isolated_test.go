@@ -1,154 +1,111 @@
 package salting_test
 
 import (
-	"reflect"
+	"fmt"
+	"math"
 	"slices"
 	"strings"
 	"testing"
 
-	"pgregory.net/rapid"
+	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/salting"
-	"github.com/keyspread/keyspread/salting/hotkeys"
 )
 
-// Cold keys are hashed over the first eight partitions, and hot keys over the last four.
-func TestIsolatedKeysHaveTheLastPartitions(t *testing.T) {
-	const n, hot = 8, 4
+func on(key string, partitions ...int) salting.Route {
+	return salting.Route{KeyText: partition.TextOf(key), Partitions: partitions}
+}
+
+// neighbourOf applies the rule for neighbours with the murmur2 of franz-go.
+func neighbourOf(key []byte, n int, isolated ...int) int {
+	stock := kgo.StickyKeyPartitioner(nil).ForTopic("")
+	for i := 0; ; i++ {
+		if p := stock.Partition(&kgo.Record{Key: fmt.Appendf(nil, "%s#%d", key, i)}, n); !slices.Contains(isolated, p) {
+			return p
+		}
+	}
+}
+
+func TestIsolationMovesOnlyNeighbours(t *testing.T) {
+	const n = 12
 	keys := users(t, 1000)
-	java := client(t, "java")
-	r := build(t, salting.Isolated{Hot: hotkeys.List(3, 500, 7), Partitions: hot}.Builder(plain(t, "java")), keys, n+hot)
-	for key, slot := range route(r, batch(sequence(1000)...)) {
-		want, _ := java.Place(keys.Key(key), n).Partition()
-		if key == 3 || key == 7 || key == 500 {
-			want, _ = java.Place(keys.Key(key), hot).Partition()
-			want += n
+	// With ten isolated partitions, many neighbours need a suffix of two digits.
+	for _, isolated := range [][]int{{4}, {4, 0, 11}, {4, 0, 1, 2, 3, 5, 7, 8, 10, 11}} {
+		s := salting.Isolated{Keys: salting.Table{on("user-7", 4)}}
+		for _, p := range isolated[1:] {
+			s.Keys = append(s.Keys, on(fmt.Sprint("quiet-", p), p))
 		}
-		if int(slot) != want {
-			t.Errorf("user-%d is on %d, want %d", key, slot, want)
-		}
-		if partition.SplitsKey(r, key) {
-			t.Errorf("user-%d may be split", key)
-		}
-	}
-	if got, want := partition.LayoutOf(r, n+hot),
-		(partition.Layout{{Partitions: n + hot}}); !reflect.DeepEqual(got, want) {
-		t.Errorf("layout %v, want %v", got, want)
-	}
-}
-
-func TestIsolatedRoundRobin(t *testing.T) {
-	isolated := salting.Isolated{Hot: hotkeys.List(3, 500, 7, 8, 9), Partitions: 2, RoundRobin: true}
-	r := build(t, isolated.Builder(plain(t, "java")), users(t, 501), 6)
-	if got, want := route(r, batch(3, 7, 8, 9, 500, 3)), []int32{4, 5, 4, 5, 4, 4}; !slices.Equal(got, want) {
-		t.Errorf("%v, want %v", got, want)
-	}
-}
-
-// With OwnTopic, cold keys keep all partitions of the main topic.
-func TestIsolatedTopic(t *testing.T) {
-	isolated := salting.Isolated{Hot: hotkeys.List(1), Partitions: 3, OwnTopic: true, Name: "hot", Consumers: 2}
-	r := build(t, isolated.Builder(plain(t, "java")), table(t, "user-1042", "user-8831"), 12)
-	if got, want := partition.LayoutOf(r, 12),
-		(partition.Layout{{Partitions: 12}, {Name: "hot", Partitions: 3, Consumers: 2}}); !reflect.DeepEqual(got, want) {
-		t.Errorf("layout %v, want %v", got, want)
-	}
-	hot, _ := client(t, "java").Place([]byte("user-8831"), 3).Partition()
-	if got, want := route(r, batch(0, 1)), []int32{4, 12 + int32(hot)}; !slices.Equal(got, want) {
-		t.Errorf("%v, want %v", got, want)
-	}
-}
-
-// Nested routers must number their slots consecutively by topic.
-func TestIsolatedNests(t *testing.T) {
-	keys := table(t, "user-1042", "user-8831", "user-2207", "user-77519")
-	inner := salting.Isolated{Hot: hotkeys.List(1, 2), Partitions: 1, OwnTopic: true, Name: "inner"}
-	outer := salting.Isolated{Hot: hotkeys.List(2, 3), Partitions: 1}
-	r := build(t, outer.Builder(inner.Builder(plain(t, "java"))), keys, 7)
-	if got, want := partition.LayoutOf(r, 7),
-		(partition.Layout{{Partitions: 7}, {Name: "inner", Partitions: 1},
-			{Name: "inner", Partitions: 1}}); !reflect.DeepEqual(got, want) {
-		t.Errorf("layout %v, want %v", got, want)
-	}
-	// The Java client maps user-1042 to partition 4 of 6.
-	if got, want := route(r, batch(0, 1, 2, 3)), []int32{4, 7, 8, 6}; !slices.Equal(got, want) {
-		t.Errorf("%v, want %v", got, want)
-	}
-}
-
-// Salts must stay within the dedicated partitions.
-func TestSaltedWithinIsolated(t *testing.T) {
-	hot := hotkeys.List(1)
-	for _, place := range []salting.Place{salting.Placed, salting.Hashed} {
-		salted := salting.Salted{Hot: hot, Salts: 4, Place: place, Choose: salting.ByRoundRobin}
-		isolated := salting.Isolated{Hot: hot, Partitions: 4, Within: salted.Builder(plain(t, "java"))}
-		r := build(t, isolated.Builder(plain(t, "java")), table(t, "user-1042", "user-8831", "user-2207"), 10)
-		slots := route(r, batch(0, 1, 1, 1, 1, 2))
-		distinct, _ := spread(slots[1:5])
-		if place == salting.Placed && distinct != 4 || slices.Min(slots[1:5]) < 6 || slots[0] != 4 || slots[5] != 1 {
-			t.Errorf("place %d: %v: want user-1042 on 4, user-2207 on 1, and user-8831 on the last four", place, slots)
-		}
-		if partition.SplitsKey(r, 0) || !partition.SplitsKey(r, 1) || partition.SplitsKey(r, 2) {
-			t.Error("want only user-8831 to be split")
-		}
-	}
-}
-
-// Stateful sub-routers must behave as if each received only its own records.
-func TestIsolatedSubRoutersAreIndependent(t *testing.T) {
-	keys := users(t, 40)
-	two := salting.TwoChoices{Client: client(t, "java"), Unkeyed: partition.StickyPerBytes(), Seed: 3}.Builder()
-	key := plain(t, "java")
-	rapid.Check(t, func(t *rapid.T) {
-		source, err := hotkeys.Top(rates(t), 3)
-		if err != nil {
-			t.Fatal(err)
-		}
-		others := rapid.SampledFrom([]partition.Builder{two, key}).Draw(t, "others")
-		within := rapid.SampledFrom([]partition.Builder{two, key,
-			salting.Salted{Hot: source, Salts: 3}.Builder(key)}).Draw(t, "within")
-		var sides [2]partition.Router
-		isolated, err := salting.Isolated{Hot: source, Partitions: 4, Within: within}.Builder(others)(keys, 10)
-		if err == nil {
-			if sides[0], err = others(keys, 6); err == nil {
-				sides[1], err = within(keys, 4)
+		for _, name := range []string{"java", "librdkafka", "sarama"} {
+			r := build(t, s.Builder(plain(t, name)), keys, n)
+			for key, slot := range route(r, batch(sequence(1000)...)) {
+				want, _ := client(t, name).Place(keys.Key(key), n).Partition()
+				if key == 7 {
+					want = 4
+				} else if slices.Contains(isolated, want) {
+					want = neighbourOf(keys.Key(key), n, isolated...)
+				}
+				if int(slot) != want || partition.SplitsKey(r, key) {
+					t.Fatalf("%s, isolating %v: user-%d is on %d, want only %d", name, isolated, key, slot, want)
+				}
 			}
 		}
-		if err != nil {
-			t.Fatal(err)
-		}
-		b := stream(t)
-		for i, slot := range route(isolated, b) {
-			part := b.Part(i, i+1)
-			hot, _ := source.Hot(b.Time[i])
-			want := int32(0)
-			if slices.Contains(hot, b.Key[i]) {
-				want = 6 + route(sides[1], &part)[0]
-			} else {
-				want = route(sides[0], &part)[0]
+	}
+}
+
+func TestIsolationOfNullAndEmptyKeys(t *testing.T) {
+	const n, records = 5, 6000
+	for _, name := range []string{"java", "librdkafka", "librdkafka-murmur2", "librdkafka-consistent", "kafkajs"} {
+		for index, key := range map[int32][]byte{partition.NullKey: nil, 0: {}} {
+			home, hashed := client(t, name).Place(key, n).Partition()
+			builder := salting.Isolated{Keys: salting.Table{on("hot", home)}}.Builder(plain(t, name))
+			known, unknown := build(t, builder, table(t, ""), n), build(t, builder, table(t), n)
+			var shares [n]float64
+			for i := range records {
+				// Each record is large and late enough to make a sticky producer choose again.
+				b := &partition.Batch{First: i, Key: []int32{index}, Time: []int64{int64(i) * 1e9}, Bytes: []int32{1e6}}
+				slot := route(known, b)[0]
+				if got := unknown.(partition.KeyRouter).RouteKey(key, b); got != slot {
+					t.Fatalf("%s, key %#v: RouteKey gives %d, and Route %d", name, key, got, slot)
+				}
+				shares[slot] += 1.0 / records
 			}
-			if slot != want {
-				t.Fatalf("record %d with key %d is on %d, want %d", i, b.Key[i], slot, want)
+			want := [n]float64{.25, .25, .25, .25, .25}
+			if hashed {
+				want = [n]float64{}
+				want[neighbourOf(key, n, home)] = 1
+			}
+			want[home] = 0
+			for p := range n {
+				if math.Abs(shares[p]-want[p]) > want[p]/10 {
+					t.Fatalf("%s, key %#v: shares %.2f, want %.2f", name, key, shares, want)
+				}
 			}
 		}
-	})
+	}
+}
+
+// Key b must leave the home of a, and its first choice is the home of the smaller key c.
+func TestIsolateMovesTheLaterOfTwoKeys(t *testing.T) {
+	keys := [][]byte{[]byte("a"), []byte("b"), []byte("c")}
+	first := neighbourOf(keys[1], 12, 3)
+	want := []int{3, neighbourOf(keys[1], 12, 3, first), first}
+	if got := salting.Isolate(keys, []int{3, 3, first}, 12); !slices.Equal(got, want) {
+		t.Errorf("%v, want %v", got, want)
+	}
 }
 
 func TestIsolatedErrors(t *testing.T) {
-	good := salting.Isolated{Hot: hotkeys.List(0), Partitions: 2}
-	for want, change := range map[string]func(s *salting.Isolated){
-		"no hot keys are configured":       func(s *salting.Isolated) { s.Hot = nil },
-		"0 partitions for hot keys":        func(s *salting.Isolated) { s.Partitions = 0 },
-		"3 of 3 partitions for hot keys":   func(s *salting.Isolated) { s.Partitions = 3 },
-		"-1 consumers":                     func(s *salting.Isolated) { s.OwnTopic, s.Consumers = true, -1 },
-		"require a separate topic":         func(s *salting.Isolated) { s.Consumers = 1 },
-		"hot keys 0 to 9 are out of range": func(s *salting.Isolated) { s.Hot = hotkeys.List(0, 9) },
-		"either RoundRobin or Within":      func(s *salting.Isolated) { s.RoundRobin, s.Within = true, plain(t, "java") },
+	for want, listed := range map[string]salting.Table{
+		"3 keys leave none of 3 partitions":    {on("a", 0), on("b", 1), on("c", 2)},
+		"isolated[0]: the key has 2":           {on("a", 0, 1)},
+		"isolated[0]: the partition list":      {on("a")},
+		"isolated[1]: partition 3 is out of":   {on("a", 0), on("b", 3)},
+		"isolated[1]: partition 0 already has": {on("a", 0), on("b", 0)},
+		"the key is listed twice":              {on("a", 0), on("a", 1)},
 	} {
-		s := good
-		change(&s)
-		if _, err := s.Builder(plain(t, "java"))(table(t, "a"), 3); err == nil || !strings.Contains(err.Error(), want) {
+		_, err := salting.Isolated{Keys: listed}.Builder(plain(t, "java"))(table(t, "a"), 3)
+		if err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("error %v, want %q", err, want)
 		}
 	}

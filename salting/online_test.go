@@ -72,9 +72,9 @@ func TestSaltedWithDetection(t *testing.T) {
 }
 
 // Only hot records may use the dedicated partitions.
-func TestIsolatedWithDetection(t *testing.T) {
+func TestSeparateTopicWithDetection(t *testing.T) {
 	var on, off int64
-	s := salting.Isolated{Partitions: 3, Detect: hotkeys.Threshold{
+	s := salting.SeparateTopic{Partitions: 3, Detect: hotkeys.Threshold{
 		Rate: 100, Window: 10 * second, Counters: 50, OnTransition: func(s hotkeys.Transition) {
 			if s.Hot {
 				on = s.At
@@ -85,7 +85,7 @@ func TestIsolatedWithDetection(t *testing.T) {
 	}}
 	b := bursting()
 	keys := users(t, 10)
-	for i, slot := range route(build(t, s.Builder(plain(t, "java")), keys, 12), b) {
+	for i, slot := range route(build(t, s.Builder(plain(t, "java")), keys, 9), b) {
 		if hot := b.Key[i] == 0 && on > 0 && b.Time[i] >= on && (off == 0 || b.Time[i] < off); hot != (slot >= 9) {
 			t.Fatalf("record %d of user-%d at %d ns is on %d; hot from %d to %d", i, b.Key[i], b.Time[i], slot, on, off)
 		}
@@ -103,7 +103,7 @@ func TestDetectionSurvivesResize(t *testing.T) {
 	keys, java := users(t, 10), plain(t, "java")
 	detect := hotkeys.Threshold{Rate: 100, Window: 10e9, Counters: 50}
 	salted := salting.Salted{Salts: 4, Choose: salting.ByRoundRobin, Place: salting.Placed, Detect: detect}
-	isolated := salting.Isolated{Partitions: 3, Detect: detect}
+	isolated := salting.SeparateTopic{Partitions: 3, Detect: detect}
 	within := isolated
 	within.Within = salting.Salted{Salts: 4, Place: salting.Placed, Detect: hotkeys.Always{}}.Builder(java)
 	for name, builder := range map[string]partition.Builder{
@@ -139,10 +139,8 @@ func TestDetectionErrors(t *testing.T) {
 		"salted: set either Hot or Detect": salting.Salted{Hot: hotkeys.List(1), Detect: detect,
 			Salts: 2}.Builder(java),
 		"salted: no hot keys": salting.Salted{Salts: 2}.Builder(java),
-		"isolated: hot keys: rate 0": salting.Isolated{Partitions: 1,
+		"isolated: hot keys: rate 0": salting.SeparateTopic{Partitions: 1,
 			Detect: hotkeys.Threshold{Window: 9, Counters: 1}}.Builder(java),
-		"isolated: round-robin placement": salting.Isolated{Partitions: 1, Detect: detect,
-			RoundRobin: true}.Builder(java),
 		`salted: cannot append a salt to key "user-0"`: salting.Salted{Detect: detect, Salts: 2, Encoding: whole}.Builder(java),
 	} {
 		if _, err := builder(keys, 4); err == nil || !strings.HasPrefix(err.Error(), want) {

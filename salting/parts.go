@@ -65,7 +65,7 @@ func (r *twoChoicesRouter[P]) parts(key int) (slots []int32, available int) {
 }
 
 // parts uses the hot router for keys that are ever hot, and the cold router otherwise.
-func (r *isolatedRouter) parts(key int) (slots []int32, available int) {
+func (r *separateRouter) parts(key int) (slots []int32, available int) {
 	s := &r.cold
 	if slots, _ := Parts(r.hot.router, key); r.everHot.set.has(int32(key)) != 0 || r.online && len(slots) > 0 {
 		s = &r.hot

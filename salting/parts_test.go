@@ -35,14 +35,14 @@ func TestParts(t *testing.T) {
 			salting.TwoChoices{Client: java, Unkeyed: partition.StickyPerBytes(), Seed: 3}.Builder(), 2, n,
 		},
 		"isolated and salted": {
-			salting.Isolated{Hot: hot, Partitions: 3, Within: salted.Builder(plain)}.Builder(plain), 8, 3,
+			salting.SeparateTopic{Hot: hot, Partitions: 3, Within: salted.Builder(plain)}.Builder(plain), 8, 3,
 		},
 		"salted, detected": {online.Builder(plain), 8, n},
 		"placed, detected": {onlinePlaced.Builder(plain), 8, n},
 		"both, detected": {
-			salting.Isolated{Detect: detect, Partitions: 3, Within: always.Builder(plain)}.Builder(plain), 8, 3,
+			salting.SeparateTopic{Detect: detect, Partitions: 3, Within: always.Builder(plain)}.Builder(plain), 8, 3,
 		},
-		"isolated": {salting.Isolated{Hot: hot, Partitions: 3}.Builder(plain), 0, 0},
+		"isolated": {salting.SeparateTopic{Hot: hot, Partitions: 3}.Builder(plain), 0, 0},
 		"plain":    {plain, 0, 0},
 	} {
 		r := build(t, row.builder, keys, n)

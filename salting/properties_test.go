@@ -20,8 +20,8 @@ func compositions(t testing.TB, hot hotkeys.Source) map[string]partition.Builder
 	random := salting.Salted{Hot: hot, Salts: 3, Seed: 9}
 	nextSalt := salting.Salted{Hot: hot, Salts: 4, Choose: salting.ByRoundRobin, Place: salting.Placed}
 	record := salting.Salted{Hot: hot, Salts: 5, Choose: salting.ByRecord}
-	isolated := salting.Isolated{Hot: hot, Partitions: 2}
-	own := salting.Isolated{Hot: hot, Partitions: 3, OwnTopic: true, RoundRobin: true}
+	isolated := salting.SeparateTopic{Hot: hot, Partitions: 2}
+	own := salting.SeparateTopic{Hot: hot, Partitions: 3, Name: "hot"}
 	head := func(policy salting.HeadPolicy) partition.Builder {
 		return salting.Heads{
 			Client: librdkafka, Unkeyed: partition.DefaultUnkeyed(librdkafka), Policy: policy, Share: .1, Seed: 3,
@@ -32,7 +32,7 @@ func compositions(t testing.TB, hot hotkeys.Source) map[string]partition.Builder
 	online := func(choose salting.Choice, place salting.Place) salting.Salted {
 		return salting.Salted{Detect: detect, Salts: 3, Choose: choose, Place: place, Seed: 9}
 	}
-	dedicated := salting.Isolated{Detect: detect, Partitions: 2}
+	dedicated := salting.SeparateTopic{Detect: detect, Partitions: 2}
 	both := dedicated
 	both.Within = salting.Salted{Detect: hotkeys.Always{}, Salts: 4, Place: salting.Placed}.Builder(key)
 	within := isolated
@@ -40,7 +40,12 @@ func compositions(t testing.TB, hot hotkeys.Source) map[string]partition.Builder
 	overflow := salting.Overflow{KeyRate: 1e-3, PartitionRate: 1e-2, Decay: time.Second}
 	limiter := overflow
 	limiter.Topic = partition.Destination{Partitions: 2}
+	inPlace := salting.Isolated{Keys: salting.Table{on("user-1", 2), on("quiet", 0)}}
 	return map[string]partition.Builder{
+		"in place":                inPlace.Builder(key),
+		"two choices in place":    inPlace.Builder(two),
+		"in place over own topic": inPlace.Builder(own.Builder(key)),
+		"salted over in place":    record.Builder(inPlace.Builder(key)),
 		"overflow":                overflow.Builder(key),
 		"overflow to a topic":     limiter.Builder(own.Builder(key)),
 		"salted, random":          random.Builder(key),

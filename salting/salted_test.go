@@ -493,8 +493,8 @@ func TestHotKeysChangeWithinBatch(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		isolated, err := salting.Isolated{Hot: source,
-			Partitions: 2}.Builder(partition.NewMapping(java, partition.StickyPerBytes()))(keys, n+2)
+		isolated, err := salting.SeparateTopic{Hot: source,
+			Partitions: 2}.Builder(partition.NewMapping(java, partition.StickyPerBytes()))(keys, n)
 		if err != nil {
 			t.Fatal(err)
 		}

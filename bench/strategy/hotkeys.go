@@ -341,6 +341,7 @@ type Isolated struct {
 	Consumers  int           `json:"consumers,omitempty" jsonschema:"minimum=1,example=2" help:"Size of a separate consumer group for that topic. Default: use the main group."`
 	Place      IsolatedPlace `json:"place,omitempty" help:"Hot keys go to the reserved partitions hashed (default) or round-robin."`
 	Salts      int           `json:"salts,omitempty" jsonschema:"minimum=1,maximum=65536,example=4" help:"Number of subkeys per hot key. Default 1."`
+	Table      salting.Table `json:"table,omitempty" jsonschema:"minItems=1" help:"Isolate these keys, each on its one partition, as in a file from keyspread plan."`
 }
 
 // IsolatedPlace selects how hot keys map to the reserved partitions.
@@ -367,15 +368,21 @@ func (s *Isolated) Builder(info StreamInfo) (partition.Builder, error) {
 	if err := s.Check(); err != nil {
 		return nil, err
 	}
+	if len(s.Table) > 0 {
+		table, err := (&LoadAware{Table: s.Table}).listed(info)
+		if err != nil {
+			return nil, err
+		}
+		return salting.Isolated{Keys: table}.Builder(info.ClientBuilder()), nil
+	}
 	hot, online, err := s.source(info)
 	if err != nil {
 		return nil, err
 	}
-	isolated := salting.Isolated{
-		Hot: hot, Detect: online, Partitions: cmp.Or(s.Partitions, 1), OwnTopic: s.Topic != "",
-		Name: s.Topic, Consumers: s.Consumers, RoundRobin: s.Place == "round-robin",
+	isolated := salting.SeparateTopic{
+		Hot: hot, Detect: online, Partitions: cmp.Or(s.Partitions, 1), Name: s.Topic, Consumers: s.Consumers,
 	}
-	if isolated.RoundRobin && s.Keys != nil { // Listed keys take their turns in the order of the list, as in a plan file.
+	if s.Place == "round-robin" && s.Keys != nil { // Listed keys take their turns in the order of the list.
 		keys, err := findKeys(info, s.Keys)
 		if err != nil {
 			return nil, err
@@ -389,7 +396,6 @@ func (s *Isolated) Builder(info StreamInfo) (partition.Builder, error) {
 			text := info.Keys.Text(int(key), partition.Raw)
 			turns = append(turns, salting.Route{KeyText: text, Partitions: []int{turn}})
 		}
-		isolated.RoundRobin = false
 		isolated.Within = turns.Builder(info.ClientBuilder())
 	}
 	if s.Salts > 1 {

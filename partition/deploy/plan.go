@@ -269,15 +269,21 @@ func (r *routing) isolate(section *IsolatedKeys) error {
 	if len(section.Keys) == 0 {
 		return errors.New("isolated: the key list is empty")
 	}
+	var turns salting.Table
 	hot := make([]int32, len(section.Keys))
 	for i, key := range section.Keys {
 		if err := r.addKey(key); err != nil {
 			return fmt.Errorf("isolated.keys[%d]: %w", i, err)
 		}
 		hot[i] = int32(i)
+		turns = append(turns, salting.Route{KeyText: key, Partitions: []int{i % max(section.Partitions, 1)}})
 	}
-	isolated := salting.Isolated{Hot: hotkeys.List(hot...), Partitions: section.Partitions, RoundRobin: true}
-	r.planned = isolated.Builder(r.stock)
+	isolated := salting.SeparateTopic{
+		Hot: hotkeys.List(hot...), Partitions: section.Partitions, Within: turns.Builder(r.stock),
+	}
+	r.planned = func(keys *partition.KeyTable, n int) (partition.Router, error) {
+		return isolated.Builder(r.stock)(keys, n-section.Partitions)
+	}
 	return nil
 }
 
