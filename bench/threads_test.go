@@ -23,7 +23,7 @@ func threadedExperiment(consumers int, strategies ...strategy.Strategy) *bench.E
 			Hot: []traffic.HotKey{{Key: "hot", Rate: 200}},
 		},
 		Topic:      partition.Topic{Partitions: 8},
-		Group:      bench.Group{Consumers: consumers, Threads: 16, Service: sim.Service{Rate: 100}},
+		Group:      bench.Group{Consumers: consumers, Threads: 16, Service: sim.Service{Rate: 100, Distribution: sim.Constant}},
 		Strategies: strategies,
 	}
 }

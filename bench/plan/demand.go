@@ -11,6 +11,7 @@ import (
 	"github.com/keyspread/keyspread/bench/cluster"
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/placement"
+	"github.com/keyspread/keyspread/bench/sim"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/partition"
@@ -37,6 +38,8 @@ type Demand struct {
 	ConsumerRate float64 `json:"consumerRate"` // throughput of one consumer, or of one thread
 	// PerThread says that ConsumerRate is for one thread whose handler mostly waits, so that threads multiply it.
 	PerThread bool `json:"perThread,omitempty"`
+	// ConstantTimes says that every record, or every byte, takes the same time. It affects latency, and not utilisation.
+	ConstantTimes bool `json:"constantTimes,omitempty"`
 	// PartitionRate is the write throughput of one partition, in either unit. The default is 10 MB/s, which applies
 	// only if record sizes are known.
 	PartitionRate units.Rate `json:"partitionRate,omitzero"`
@@ -416,6 +419,15 @@ func (d *Demand) recordRate() float64 {
 // serviceRate returns one consumer's throughput in records per second.
 func (d *Demand) serviceRate() float64 { return d.ConsumerRate * d.recordRate() / d.designRate() }
 
-// processingP99 returns the 99th percentile of exponential processing times, in seconds. The share of the records
-// that take longer than t is exp(−rate × t), which is 1/100 at t = ln(100)/rate.
-func (d *Demand) processingP99() float64 { return math.Log(100) / d.serviceRate() }
+// Distribution returns the distribution of the simulated processing times.
+func (d *Demand) Distribution() sim.Distribution {
+	if d.ConstantTimes {
+		return sim.Constant
+	}
+	return sim.Service{}.Distribution
+}
+
+// processingP99 returns the 99th percentile of the processing times, in seconds.
+func (d *Demand) processingP99() float64 {
+	return sim.Service{Rate: d.serviceRate(), Distribution: d.Distribution()}.P99() / 1e9
+}

@@ -4,6 +4,8 @@ import (
 	"context"
 	"math"
 	"time"
+
+	"github.com/keyspread/keyspread/bench/sim"
 )
 
 // This file has the figures for carrying out a plan. A plan is sized for the horizon, but carried out at today's rate.
@@ -96,7 +98,8 @@ func (r ranker) drain(today, draining allocation) *Drain {
 	const busiestQueue = 0.95
 	u := r.utilisation(draining)
 	// In an M/M/1 queue, the time until a record is done is exponential too, and 1/(1-u) times the processing time.
-	queue := r.demand.processingP99() / (1 - min(u, busiestQueue))
+	// Constant times give a shorter queue, so the estimate is safe for them too.
+	queue := sim.Service{Rate: r.demand.serviceRate()}.P99() / 1e9 / (1 - min(u, busiestQueue))
 	commit := max(usualCommitInterval, r.demand.Consumer().CommitInterval)
 	d := &Drain{Seconds: commit.Seconds() + queue}
 	if u > 1 { // Otherwise the backlog is gone before the pause.

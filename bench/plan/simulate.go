@@ -282,7 +282,7 @@ func (p *Planner) keysOf(w *window) (_ *partition.KeyTable, rate float64, err er
 	return table, rate, nil
 }
 
-// experiment sends traffic through an allocation, to consumers with exponential processing times.
+// experiment sends traffic through an allocation.
 func (p *Planner) experiment(a allocation, t *traffic.Traffic, seed uint64) *bench.Experiment {
 	d := p.demand
 	if p.by != d.By {
@@ -294,15 +294,13 @@ func (p *Planner) experiment(a allocation, t *traffic.Traffic, seed uint64) *ben
 	if a.deployed != nil {
 		t = withRouted(t, a.deployed)
 	}
-	// The user gives only a mean processing time. Exponential times need no second parameter, and give longer queues
-	// than constant times would.
 	e := &bench.Experiment{
 		Traffic: t,
 		Topic:   partition.Topic{Client: p.source.Client, Encoding: p.source.Encoding, Partitions: a.partitions},
 		Group: bench.Group{
 			Consumers: a.consumers,
 			Assignor:  d.Assignor,
-			Service:   sim.Service{Rate: d.ConsumerRate, PerByte: d.By == placement.Bytes, Distribution: sim.Exponential},
+			Service:   sim.Service{Rate: d.ConsumerRate, PerByte: d.By == placement.Bytes, Distribution: d.Distribution()},
 		},
 		Kafka: p.kafka(a),
 		Seed:  seed,

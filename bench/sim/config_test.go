@@ -88,7 +88,7 @@ func TestConfigErrors(t *testing.T) {
 }
 
 func TestTimeOverflow(t *testing.T) {
-	s, err := New(Config{Layout: partition.Layout{{Partitions: 1}}, Members: 1, Service: Service{Rate: 1e-4},
+	s, err := New(Config{Layout: partition.Layout{{Partitions: 1}}, Members: 1, Service: Service{Rate: 1e-4, Distribution: Constant},
 		Duration: 1000,
 		Speeds:   []SpeedChange{{Factor: 1e-6}}})
 	if err != nil {

@@ -53,7 +53,7 @@ func Example() {
 
 	config := sim.Config{
 		Layout: partition.LayoutOf(router, 12), Members: 12,
-		Service: sim.Service{Rate: 1_000}, Seed: 42, Duration: stream.Duration(),
+		Service: sim.Service{Rate: 1_000, Distribution: sim.Constant}, Seed: 42, Duration: stream.Duration(),
 	}
 	var worst slowest
 	s, err := sim.New(config, &worst)

@@ -33,7 +33,7 @@ func instant() *sim.Kafka {
 func kafkaConfig(partitions, members int) sim.Config {
 	return sim.Config{
 		Layout: partition.Layout{{Partitions: partitions}}, Members: members, Kafka: instant(),
-		Service: sim.Service{Rate: 100}, Duration: 100_000 * milli,
+		Service: sim.Service{Rate: 100, Distribution: sim.Constant}, Duration: 100_000 * milli,
 	}
 }
 

@@ -27,7 +27,7 @@ func TestMigrations(t *testing.T) {
 			got, change := &recorder{}, collect.NewMigrationStats(150)
 			s, err := sim.New(sim.Config{
 				Layout: partition.Layout{{Partitions: 1}}, Members: 2, ParallelPartitions: true,
-				Service: sim.Service{Rate: 1e7}, Duration: 1000,
+				Service: sim.Service{Rate: 1e7, Distribution: sim.Constant}, Duration: 1000,
 				Resizes: []sim.Resize{{At: 150, Layout: partition.Layout{{Partitions: 2}}, Migration: c.migration}},
 			}, got, change)
 			if err != nil {

@@ -38,7 +38,7 @@ func TestDeterminism(t *testing.T) {
 func TestScaling(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		s := drawScenario(t)
-		s.config.Service = sim.Service{Rate: 1e7}
+		s.config.Service = sim.Service{Rate: 1e7, Distribution: sim.Constant}
 		s.config.Speeds = nil
 		short, long := &recorder{}, &recorder{}
 		s.run(t, 4, short)
@@ -155,7 +155,7 @@ func TestResize(t *testing.T) {
 	got := &recorder{}
 	s, err := sim.New(sim.Config{
 		Layout: partition.Layout{{Partitions: 1}, {Name: "hot", Partitions: 1}}, Members: 3,
-		Service: sim.Service{Rate: 1e7}, Duration: 1000,
+		Service: sim.Service{Rate: 1e7, Distribution: sim.Constant}, Duration: 1000,
 		Resizes: []sim.Resize{{At: 150, Layout: partition.Layout{{Partitions: 2}, {Name: "hot", Partitions: 1}}}},
 	}, got)
 	if err != nil {

@@ -139,7 +139,7 @@ func TestCollectorsWithFairQueuing(t *testing.T) {
 func TestFairInterleavesTenants(t *testing.T) {
 	got := &recorder{}
 	s, err := sim.New(sim.Config{
-		Layout: partition.Layout{{Partitions: 1}}, Members: 1, Service: sim.Service{Rate: 1e7}, Duration: 1000,
+		Layout: partition.Layout{{Partitions: 1}}, Members: 1, Service: sim.Service{Rate: 1e7, Distribution: sim.Constant}, Duration: 1000,
 		Fair: &fairqueue.Options{Quantum: 100},
 	}, got)
 	if err != nil {
@@ -157,7 +157,7 @@ func TestFairInterleavesTenants(t *testing.T) {
 
 func TestFairRejectsResize(t *testing.T) {
 	_, err := sim.New(sim.Config{
-		Layout: partition.Layout{{Partitions: 1}}, Members: 1, Service: sim.Service{Rate: 1e7}, Duration: 1000,
+		Layout: partition.Layout{{Partitions: 1}}, Members: 1, Service: sim.Service{Rate: 1e7, Distribution: sim.Constant}, Duration: 1000,
 		Fair:    &fairqueue.Options{Quantum: 100},
 		Resizes: []sim.Resize{{At: 150, Layout: partition.Layout{{Partitions: 2}}}},
 	})

@@ -38,9 +38,9 @@ func drawScenario(t *rapid.T) *scenario {
 		members += topic.Consumers
 	}
 	c.Service = rapid.SampledFrom([]sim.Service{
-		{Rate: 1e7},
+		{Rate: 1e7, Distribution: sim.Constant},
 		{Rate: 1e7, Distribution: sim.Exponential},
-		{Rate: 1e8, PerByte: true},
+		{Rate: 1e8, PerByte: true, Distribution: sim.Constant},
 		{Rate: 1e8, PerByte: true, Distribution: sim.Exponential},
 		{Distribution: sim.FromQuantiles, Quantiles: []sim.Quantile{{0, 1}, {0.5, 20}, {0.9, 200}, {1, 900}}},
 		{Distribution: sim.FromQuantiles, Quantiles: []sim.Quantile{{1, 30}}},

@@ -10,20 +10,35 @@ import (
 // A Service describes the processing time of a record at normal speed. Rate must be from 0.0001 to
 // 1e7 records/s or from 1000 to 1e9 bytes/s.
 type Service struct {
-	Distribution Distribution
-	Rate         float64    // mean throughput of one server; 0 with FromQuantiles
-	PerByte      bool       // Rate is in bytes/s; the stream must have record sizes
-	Quantiles    []Quantile // for FromQuantiles only; ascending, ending with share 1
+	Distribution Distribution // default Exponential
+	Rate         float64      // mean throughput of one server; 0 with FromQuantiles
+	PerByte      bool         // Rate is in bytes/s; the stream must have record sizes
+	Quantiles    []Quantile   // for FromQuantiles only; ascending, ending with share 1
 }
 
 // A Distribution is a type of service time distribution.
 type Distribution int
 
+// Exponential is the default. People usually know only the mean processing time. Exponential times need no second
+// parameter, and err on the safe side of constant times, with which records wait half as long in an M/G/1 queue.
 const (
-	Constant      Distribution = iota // every record, or every byte, takes the same time
-	Exponential                       // exponentially distributed times
+	Exponential   Distribution = iota // exponentially distributed times
+	Constant                          // every record, or every byte, takes the same time
 	FromQuantiles                     // times interpolated from Service.Quantiles
 )
+
+// String returns "exponential", "constant" or "interpolated".
+func (d Distribution) String() string {
+	switch d {
+	case Exponential:
+		return "exponential"
+	case Constant:
+		return "constant"
+	case FromQuantiles:
+		return "interpolated"
+	}
+	return fmt.Sprintf("Distribution(%d)", int(d))
+}
 
 // A Quantile states that a Share of the records take at most Time. The distribution is
 // interpolated linearly between quantiles. If the first share is above 0, it starts at (0, 0).
@@ -63,6 +78,19 @@ func (s Service) Mean() float64 {
 		time = float64(q.Time)
 	}
 	return mean
+}
+
+// P99 returns the 99th percentile of the service time in ns per record, or per byte if PerByte is set. The Service
+// must be valid.
+func (s Service) P99() float64 {
+	switch s.Distribution {
+	case Exponential: // The share of the records that take longer than t is exp(−t/mean).
+		return math.Log(100) * s.Mean()
+	case FromQuantiles:
+		sampler := newServiceSampler(s, 0)
+		return float64(sampler.fromQuantiles(math.MaxUint64 / 100 * 99))
+	}
+	return s.Mean()
 }
 
 // check rejects rates that whole nanoseconds cannot represent well.

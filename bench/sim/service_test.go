@@ -108,14 +108,14 @@ func TestServiceTimes(t *testing.T) {
 			t.Errorf("%s: the test does not detect a 3%% error", row.name)
 		}
 	}
-	if times := newTestTimes(Service{Rate: 3e6, PerByte: true}, []int32{0, 1, 3, 3000}); !slices.Equal(times,
+	if times := newTestTimes(Service{Rate: 3e6, PerByte: true, Distribution: Constant}, []int32{0, 1, 3, 3000}); !slices.Equal(times,
 		[]int64{1, 333, 1000, 1_000_000}) {
 		t.Errorf("constant times by bytes: %v", times)
 	}
-	if times := newTestTimes(Service{Rate: 6000}, []int32{0, 9}); !slices.Equal(times, []int64{166_667, 166_667}) {
+	if times := newTestTimes(Service{Rate: 6000, Distribution: Constant}, []int32{0, 9}); !slices.Equal(times, []int64{166_667, 166_667}) {
 		t.Errorf("constant times: %v", times)
 	}
-	if times := newTestTimes(Service{Rate: 1000, PerByte: true}, []int32{math.MaxInt32}); !slices.Equal(times,
+	if times := newTestTimes(Service{Rate: 1000, PerByte: true, Distribution: Constant}, []int32{math.MaxInt32}); !slices.Equal(times,
 		[]int64{math.MaxInt32 * 1_000_000}) {
 		t.Errorf("the largest record at the slowest rate: %v", times)
 	}
@@ -145,5 +145,17 @@ func TestServiceTimesIgnoreBatching(t *testing.T) {
 	next.Slice++
 	if slices.Equal(c.times(&next), want) {
 		t.Error("two slices have the same times")
+	}
+}
+
+func TestServiceP99(t *testing.T) {
+	for want, s := range map[float64]Service{
+		4_605_170: {Rate: 1000}, // The default is exponential, and ln(100) is 4.60517.
+		1_000_000: {Rate: 1000, Distribution: Constant},
+		1900:      {Distribution: FromQuantiles, Quantiles: []Quantile{{0.9, 1000}, {1, 2000}}},
+	} {
+		if got := math.Round(s.P99()); got != want {
+			t.Errorf("%v: got %g ns, want %g", s.Distribution, got, want)
+		}
 	}
 }

@@ -102,7 +102,7 @@ func TestMD1(t *testing.T) {
 		if testing.Short() && row.rho != .5 && row.rho != .8 {
 			continue
 		}
-		l := runQueue(t, sim.Service{Rate: 1e9 / unit}, row.rho, recordsEach(100_000))
+		l := runQueue(t, sim.Service{Rate: 1e9 / unit, Distribution: sim.Constant}, row.rho, recordsEach(100_000))
 		name := fmt.Sprintf("M/D/1 at %g: ", row.rho)
 		near(t, name+"mean wait", l.wait.Total.Mean()/unit, row.wait, .03)
 		near(t, name+"p99 wait", l.wait.Total.Quantile(.99)/unit, row.p99, .03)
@@ -248,7 +248,7 @@ func TestLagArithmetic(t *testing.T) {
 	const second = 1_000_000_000
 	lag, latency := collect.NewLag(1, second, 1100*second), collect.NewLatency(0)
 	s, err := sim.New(sim.Config{
-		Layout: partition.Layout{{Partitions: 1}}, Members: 1, Service: sim.Service{Rate: 1000}, Duration: 1100 * second,
+		Layout: partition.Layout{{Partitions: 1}}, Members: 1, Service: sim.Service{Rate: 1000, Distribution: sim.Constant}, Duration: 1100 * second,
 	}, lag, latency)
 	if err != nil {
 		t.Fatal(err)

@@ -13,6 +13,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/placement"
+	"github.com/keyspread/keyspread/bench/sim"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
@@ -163,6 +164,7 @@ func (o *planOptions) useScenario(r *runner) error {
 				units.Duration(units.Round(seconds*1e9, 3)))
 		}
 	}
+	d.ConstantTimes = group.Service.Distribution == sim.Constant
 	d.Threads = group.Threads
 	if !r.isSet("max-threads") {
 		d.MaxThreads = max(d.MaxThreads, group.Threads)

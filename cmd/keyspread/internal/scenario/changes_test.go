@@ -110,7 +110,7 @@ func TestMembersJoinAndLeave(t *testing.T) {
 name: members
 workload: {duration: 100s, rate: 20/s, arrivals: constant, users: {count: 1}}
 topic: {partitions: [2], client: java}
-consumers: {model: fifo, count: 1, service: {rate: 10/s}}
+consumers: {model: fifo, count: 1, service: {rate: 10/s, distribution: constant}}
 strategies: [round-robin]
 changes: [{at: 10s, consumers: 3}, {at: 50s, consumers: 1}]
 `), bench.Runner{})

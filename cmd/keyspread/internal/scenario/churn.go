@@ -83,10 +83,10 @@ func churnScenario(r *placement.Movement, source string) (*Scenario, error) {
 		Topic: TopicSpec{
 			Partitions: []int{from}, Client: ClientName(r.From.Client.Name), KeyEncoding: r.From.Encoding.String(),
 		},
-		// Each partition has an ideal queue of its own, as in the estimate of churn.
+		// Each partition has an ideal queue of its own and a constant speed, as in the estimate of churn.
 		Consumers: Consumers{
 			Model: "fifo", Count: 1, ParallelPartitions: true,
-			Service: Service{Rate: &units.Rate{PerSecond: service}},
+			Service: Service{Rate: &units.Rate{PerSecond: service}, Distribution: constantTimes},
 			Changes: []ConsumerChange{{Stop: true, Until: &at}},
 		},
 		Strategies: defaultScenario().Strategies,

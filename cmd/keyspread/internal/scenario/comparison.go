@@ -27,8 +27,8 @@ func Describe(name, source string, e *bench.Experiment) *Scenario {
 		},
 	}
 	s.Consumers.Service.Rate = &units.Rate{PerSecond: service.Rate, Bytes: service.PerByte}
-	if service.Distribution == sim.Exponential {
-		s.Consumers.Service.Distribution = "exponential"
+	if service.Distribution == sim.Constant {
+		s.Consumers.Service.Distribution = constantTimes
 	}
 	if e.Group.Consumers != e.Topic.Partitions {
 		s.Consumers.Count = e.Group.Consumers
@@ -91,10 +91,8 @@ func (s *Scenario) Resolve(o Options) error {
 	if o.Seed != nil {
 		s.Seed = Seed(*o.Seed)
 	}
-	// Describe leaves these defaults out, to keep a saved file short.
-	defaults := defaultScenario().Consumers
-	s.Consumers.Model = cmp.Or(s.Consumers.Model, defaults.Model)
-	s.Consumers.Service.Distribution = cmp.Or(s.Consumers.Service.Distribution, defaults.Service.Distribution)
+	// Describe leaves this default out, to keep a saved file short.
+	s.Consumers.Model = cmp.Or(s.Consumers.Model, defaultScenario().Consumers.Model)
 	names, err := o.strategyNames(func(name string) bool { return s.strategiesNamed(name) != nil })
 	if err != nil {
 		return err

@@ -81,8 +81,8 @@ func (s *Scenario) group() bench.Group {
 }
 
 func (s Service) model() (m sim.Service) {
-	if s.Distribution == "exponential" {
-		m.Distribution = sim.Exponential
+	if s.Distribution == constantTimes {
+		m.Distribution = sim.Constant
 	}
 	if s.Rate != nil {
 		m.Rate = s.Rate.PerSecond

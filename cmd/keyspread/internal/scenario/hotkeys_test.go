@@ -107,7 +107,7 @@ workload:
   users: {count: 400}
   hot: [{key: user-7, rate: 2000/s}]
   producers: 300
-consumers: {model: fifo, service: {rate: 2100/s}}
+consumers: {model: fifo, service: {rate: 2100/s, distribution: constant}}
 strategies: [{salted: {detect: online}}, {salted: {detect: online, above: 30/s}}]
 `
 	for _, r := range run(t, read(t, text), bench.Runner{}) {

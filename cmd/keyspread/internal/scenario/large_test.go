@@ -62,7 +62,7 @@ consumers: {service: {rate: 12000/s, distribution: exponential}}
 		{"steady", "strategies=[key-hash]"},
 		{"two-choices", "strategies=[two-choices]"},
 		{"backlog", "consumers.service.rate=4000/s"},
-		{"few-consumers", "consumers={count: 4, service: {rate: 50000/s}}"},
+		{"few-consumers", "consumers={count: 4, service: {rate: 50000/s, distribution: constant}}"},
 		{"few-keys", "workload.users={count: 1000}"},
 		{"low-rate", "workload={duration: 10h, rate: 100/s, users: {count: 1000000}}"},
 		{"thread-per-partition", "consumers.parallelPartitions=true"},

@@ -12,7 +12,7 @@ const loadAwareScenario = `
 name: load-aware
 workload: {duration: 10s, rate: 10000/s, users: {count: 1000, distribution: "zipf:1.2"}, producers: 3}
 topic: {partitions: [13], client: java}
-consumers: {count: 13, service: {rate: 2000/s}}
+consumers: {count: 13, service: {rate: 2000/s, distribution: constant}}
 strategies: [load-aware]
 `
 

@@ -19,7 +19,7 @@ const slow = `
 name: slow
 workload: {duration: 60s, rate: 2000/s, users: {count: 1000}, arrivals: constant}
 topic: {partitions: [2]}
-consumers: {model: fifo, count: 2, service: {rate: 2000/s}, changes: [CHANGE]}
+consumers: {model: fifo, count: 2, service: {rate: 2000/s, distribution: constant}, changes: [CHANGE]}
 strategies: [round-robin]
 assert: ["meanUtilisation <= 1"]
 `
@@ -61,7 +61,7 @@ func TestLoadOfAddedPartitions(t *testing.T) {
 name: grows
 workload: {duration: 20s, rate: 4000/s, arrivals: constant, users: {count: 10}}
 topic: {partitions: [4]}
-consumers: {model: fifo, count: 8, parallelPartitions: true, service: {rate: 2000/s}}
+consumers: {model: fifo, count: 8, parallelPartitions: true, service: {rate: 2000/s, distribution: constant}}
 strategies: [round-robin]
 changes: [{at: 10s, partitions: 8}]
 `), bench.Runner{})[0]
@@ -83,7 +83,7 @@ func TestSeriesCoversDrain(t *testing.T) {
 name: drains
 workload: {duration: 20s, rate: 1000/s, arrivals: constant, users: {count: 10}}
 topic: {partitions: [1]}
-consumers: {model: fifo, count: 1, service: {rate: 2000/s}, changes: [{at: 0s, consumer: 0, speed: `+speed+`}]}
+consumers: {model: fifo, count: 1, service: {rate: 2000/s, distribution: constant}, changes: [{at: 0s, consumer: 0, speed: `+speed+`}]}
 strategies: [key-hash]
 `), bench.Runner{})[0]
 		last := r.Series[len(r.Series)-1]

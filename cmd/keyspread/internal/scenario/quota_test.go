@@ -250,7 +250,7 @@ func TestLatencyIncludesThrottling(t *testing.T) {
 		{"rejected", "quota: {rate: 1/s, over: reject}", "", 200, 0, 3},
 	} {
 		s := replay(t, c.seconds, send, fmt.Sprintf(`
-consumers: {model: fifo, count: 1, parallelPartitions: true, service: {rate: 10/s}%s}
+consumers: {model: fifo, count: 1, parallelPartitions: true, service: {rate: 10/s, distribution: constant}%s}
 strategies: [shared: {%s}]
 victims: {of: ["y"]}
 assert: ["latencyP99Seconds <= 1h", "latencyMaxSeconds <= 1h", "tenantP99MaxSeconds <= 1h"]`, c.more, c.shared))

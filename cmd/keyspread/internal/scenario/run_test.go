@@ -348,7 +348,7 @@ func randomScenario(t *rapid.T) string {
 	add("consumers:\n  count: %s\n  parallelPartitions: %s\n  assignor: %s", pick("members", "2", "5", "20"),
 		pick("parallel partitions", "false", "true"), pick("assignor", "cooperative-sticky", "round-robin", "range"))
 	add("  model: %s", pick("model", "kafka", "fifo"))
-	add("  service: %s", pick("service", "{rate: 400/s}", "{rate: 5000/s, distribution: exponential}",
+	add("  service: %s", pick("service", "{rate: 400/s, distribution: constant}", "{rate: 5000/s}",
 		"{rate: 1MB/s}", "{quantiles: {0.5: 1ms, 1: 20ms}}"))
 	add("  changes: %s",
 		pick("members change", "[]", "[{at: 500ms, consumer: 1, speed: 0.3, until: 1s}]",

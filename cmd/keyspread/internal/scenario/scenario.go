@@ -173,7 +173,7 @@ type Consumers struct {
 // A Service describes the processing time of records.
 type Service struct {
 	Rate         *units.Rate         `json:"rate,omitempty" positive:"true" jsonschema:"example=6000/s" help:"Throughput of one thread, such as 6000/s or 20MB/s."`
-	Distribution ServiceDistribution `json:"distribution,omitempty" help:"Distribution of processing times. Default constant."`
+	Distribution ServiceDistribution `json:"distribution,omitempty" help:"Distribution of processing times. Default exponential."`
 	Quantiles    Quantiles           `json:"quantiles,omitempty" help:"Processing times to use instead of rate, such as {0.5: 1ms, 0.99: 20ms, 1: 1s}."`
 }
 
@@ -236,7 +236,7 @@ func defaultScenario() *Scenario {
 	return &Scenario{
 		Seed:      1,
 		Topic:     TopicSpec{Partitions: []int{12}, Client: "java", KeyEncoding: "raw"},
-		Consumers: Consumers{Model: KafkaClients, Service: Service{Distribution: "constant"}},
+		Consumers: Consumers{Model: KafkaClients},
 	}
 }
 
@@ -302,7 +302,9 @@ func (Migration) Names() []string {
 }
 
 // Names implements config.Enum.
-func (ServiceDistribution) Names() []string { return []string{"constant", "exponential"} }
+func (ServiceDistribution) Names() []string { return []string{"exponential", constantTimes} }
+
+const constantTimes = "constant"
 
 // JSONSchema accepts client presets and jump.
 func (ClientName) JSONSchema() *jsonschema.Schema {

@@ -161,7 +161,7 @@ func TestJumpClient(t *testing.T) {
 name: custom
 workload: {duration: 30s, rate: 3000/s, users: {count: 3000, distribution: "zipf:0.6"}}
 topic: {partitions: [6], client: jump}
-consumers: {model: fifo, service: {rate: 5000/s}}
+consumers: {model: fifo, service: {rate: 5000/s, distribution: constant}}
 strategies: [key-hash]
 %s
 `

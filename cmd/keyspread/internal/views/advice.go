@@ -543,7 +543,7 @@ func (v planView) tooSlow(noPlan string) string {
 	case clients > processing && 2*clients > target: // No consumer is fast enough to leave them the rest.
 		return fmt.Sprintf("%s The clients and the network alone take %s. Raise --latency-p99.", text, units.FormatSeconds(clients))
 	case 2*processing > target:
-		return fmt.Sprintf("%s Exponential processing times alone have a p99 of %s. Use faster consumers, or raise "+
+		return fmt.Sprintf("%s The processing times alone have a p99 of %s. Use faster consumers, or raise "+
 			"--latency-p99.", text, units.FormatSeconds(processing))
 	case v.Window != nil && v.Window.Replayed && v.Window.Seconds > 1:
 		return text + " Plan for short bursts with --peak 1s, use faster consumers, or raise --latency-p99."

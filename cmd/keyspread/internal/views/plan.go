@@ -124,8 +124,8 @@ func (v planView) basis() string {
 	if seconds := v.windowSeconds(); seconds > 0 && v.Generated != nil { // People would expect the minute of simulate.
 		window = "busiest " + units.FormatSeconds(seconds) + " (see --peak)"
 	}
-	facts := join(", ", window, v.rate(v.Demand.ConsumerRate)+" per "+v.worker(), "exponential processing times",
-		"client "+v.Hashing.Client.Name, consumer, encoding, assignor)
+	facts := join(", ", window, v.rate(v.Demand.ConsumerRate)+" per "+v.worker(),
+		v.Demand.Distribution().String()+" processing times", "client "+v.Hashing.Client.Name, consumer, encoding, assignor)
 	var today string
 	if v.Today != nil && v.Today.Remedy != "" {
 		today = fmt.Sprintf("Today is the deployed plan (%s).", v.Today.Remedy)

@@ -236,8 +236,8 @@ func (v planView) assumptionSection(page *ReviewPage) *reports.Document {
 	s.Notes = nonEmpty(append(s.Notes, v.Source.periodsRead()))
 	s.Note("Producers use the partitioner of the %s client, with the key encoding %s.",
 		v.Hashing.Client.Name, v.Hashing.Encoding)
-	s.Note("%s", join(" ", fmt.Sprintf("The peak rate is %s. One %s processes %s, with exponential processing times.",
-		v.designRate(), v.worker(), v.rate(d.ConsumerRate)), v.measurement()))
+	s.Note("%s", join(" ", fmt.Sprintf("The peak rate is %s. One %s processes %s, with %s processing times.",
+		v.designRate(), v.worker(), v.rate(d.ConsumerRate), d.Distribution()), v.measurement()))
 	if d.Consumers == 0 && v.Today != nil && v.Today.Consumers == v.Today.Partitions {
 		s.Note("The topic has one consumer per partition today.")
 	}

@@ -165,7 +165,7 @@ func TestKafkaRunner(t *testing.T) {
 name: smoke
 workload: {duration: 2s, rate: 10/s, users: {count: 100}, hot: [{key: burst, rate: 1000/s, to: 250ms}]}
 topic: {partitions: [1]}
-consumers: {count: 2, service: {rate: 100/s}, changes: [{at: 1s, consumer: 0, stop: true}]}
+consumers: {count: 2, service: {rate: 100/s, distribution: constant}, changes: [{at: 1s, consumer: 0, stop: true}]}
 kafka:
   consumer: {session.timeout.ms: 3000, heartbeat.interval.ms: 200, auto.commit.interval.ms: 200}
 `, "smoke.yaml")

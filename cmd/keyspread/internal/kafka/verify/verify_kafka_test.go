@@ -21,7 +21,7 @@ const overloaded = `
 name: overloaded
 workload: {duration: 3s, rate: 60/s, users: {count: 100}, hot: [{key: user-7, rate: 150/s}]}
 topic: {partitions: [3]}
-consumers: {service: {rate: 100/s}}
+consumers: {service: {rate: 100/s, distribution: constant}}
 kafka: {consumer: {auto.commit.interval.ms: 1000}}
 `
 

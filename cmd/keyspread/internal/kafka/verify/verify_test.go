@@ -35,7 +35,7 @@ workload:
   hot: [{key: user-7, rate: 200/s}]
   nullShare: 5%
 topic: {partitions: [4]}
-consumers: {count: 2, service: {rate: 2000/s}}
+consumers: {count: 2, service: {rate: 2000/s, distribution: constant}}
 kafka:
   producer: {linger.ms: 1}
   consumer: {auto.commit.interval.ms: 100, heartbeat.interval.ms: 50, fetch.max.wait.ms: 50}

@@ -10,7 +10,7 @@ workload:
   hot: [{key: user-8831, rate: 4000/s, from: 15s, to: 45s}]
   producers: 5
 topic: {partitions: [12], client: java}
-consumers: {count: 12, service: {rate: 2500/s, distribution: exponential}}
+consumers: {count: 12, service: {rate: 2500/s}}
 strategies:
   - key-hash
   - salted: {above: 1000/s, salts: 8}

@@ -11,7 +11,7 @@ workload:
 topic: {partitions: [12], client: java}
 consumers:
   count: 6
-  service: {rate: 1600/s, distribution: exponential}
+  service: {rate: 1600/s}
   changes: [{at: 30s, consumer: 2, stop: true, until: 70s, sessionTimeout: 10s}]
 strategies:
   - key-hash

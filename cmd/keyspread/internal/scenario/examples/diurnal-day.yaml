@@ -12,7 +12,7 @@ workload:
   users: {count: 20000, distribution: "zipf:0.9"}
   warmup: 1h
 topic: {partitions: [12], client: java}
-consumers: {count: 18, service: {rate: 1.6/s, distribution: exponential}}
+consumers: {count: 18, service: {rate: 1.6/s}}
 kafka:
   consumer: {max.poll.records: 100, auto.offset.reset: earliest} # 500 records would take over 5 minutes.
 changes: [{at: 12h, partitions: 18}]

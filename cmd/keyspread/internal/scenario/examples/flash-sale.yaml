@@ -14,7 +14,7 @@ workload:
     - {key: user-31, rate: 1500/s, from: 20s, to: 22s}
   producers: 8
 topic: {partitions: [24], client: java}
-consumers: {count: 12, service: {rate: 3000/s, distribution: exponential}}
+consumers: {count: 12, service: {rate: 3000/s}}
 strategies:
   - key-hash
   - salted: {above: 400/s, salts: 4}

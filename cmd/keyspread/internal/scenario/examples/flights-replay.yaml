@@ -6,7 +6,7 @@ seed: 42
 workload:
   replay: {trace: "example:flights", speed: 1440}
 topic: {partitions: [6, 12], client: java}
-consumers: {count: 6, service: {rate: 70/s, distribution: exponential}}
+consumers: {count: 6, service: {rate: 70/s}}
 strategies:
   - key-hash
   - salted: {top: 20, salts: 4}

@@ -11,7 +11,7 @@ workload:
   rate: 12000/s
   users: {count: 100000, distribution: "zipf:0.7"}
 topic: {partitions: [12], client: java}
-consumers: {count: 24, service: {rate: 950/s, distribution: exponential}}
+consumers: {count: 24, service: {rate: 950/s}}
 kafka:
   producer: {metadata.max.age.ms: 10000}
   consumer: {metadata.max.age.ms: 10000}

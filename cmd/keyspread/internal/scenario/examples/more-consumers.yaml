@@ -8,5 +8,5 @@ workload:
   rate: 12000/s
   users: {count: 100000, distribution: "zipf:0.7"}
 topic: {partitions: [12], client: java}
-consumers: {count: 4, service: {rate: 2000/s, distribution: exponential}}
+consumers: {count: 4, service: {rate: 2000/s}}
 changes: [{at: 20s, consumers: 12}]

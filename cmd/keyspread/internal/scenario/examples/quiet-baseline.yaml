@@ -10,7 +10,7 @@ workload:
   users: {count: 200000, distribution: "lognormal:0,1"}
   producers: 3
 topic: {partitions: [12], client: java}
-consumers: {count: 12, service: {rate: 2500/s, distribution: exponential}}
+consumers: {count: 12, service: {rate: 2500/s}}
 strategies: [key-hash, sticky, two-choices]
 assert:
   - "key-hash: imbalance <= 1.2"

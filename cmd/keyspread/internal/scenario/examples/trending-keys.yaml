@@ -12,7 +12,7 @@ workload:
   trends: {every: 15s, duration: 24s, rate: 1400/s}
   producers: 5
 topic: {partitions: [12], client: java}
-consumers: {count: 12, service: {rate: 1000/s, distribution: exponential}}
+consumers: {count: 12, service: {rate: 1000/s}}
 strategies:
   - key-hash
   - salted: {keys: [trend-0, trend-1], place: placed}

@@ -12,5 +12,5 @@ workload:
   order: user
   sessions: {records: 20}
 topic: {partitions: [12], client: java}
-consumers: {count: 12, service: {rate: 2000/s, distribution: exponential}}
+consumers: {count: 12, service: {rate: 2000/s}}
 strategies: [key-hash]

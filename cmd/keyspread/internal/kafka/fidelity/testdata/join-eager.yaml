@@ -2,5 +2,5 @@ name: join-eager
 question: A fifth member joins under backlog, with the range assignor.
 workload: {replay: {trace: hot.csv.gz}}
 topic: {partitions: [12]}
-consumers: {count: 4, service: {rate: 100/s}}
+consumers: {count: 4, service: {rate: 100/s, distribution: constant}}
 changes: [{at: 24s, consumers: 5}]

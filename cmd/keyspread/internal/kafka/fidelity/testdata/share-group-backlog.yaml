@@ -6,5 +6,5 @@ workload:
   users: {count: 5000}
   hot: [{key: user-8831, rate: 170/s, from: 10s, to: 25s}]
 topic: {partitions: [2]}
-consumers: {count: 2, service: {rate: 100/s}}
+consumers: {count: 2, service: {rate: 100/s, distribution: constant}}
 strategies: [share-group: {consumers: 4}]
