@@ -69,14 +69,17 @@ type Change struct {
 	Consumers  int           // the newest consumers leave first
 }
 
-// Victims configures the analysis of noisy neighbours. A victim is a tenant whose p99 latency is much higher than in
-// the same run without a noisy tenant. Each noisy tenant adds one simulation per strategy.
+// Victims defines which tenants count as delayed by a noisy tenant. By default, a tenant is delayed if its p99 latency is
+// over 10 times that in the same run without the noisy tenant, and over 10 times the p99 of the processing time. Each
+// noisy tenant adds one simulation per strategy.
 type Victims struct {
 	Of    []partition.Name // the noisy tenants; the default is the one with the highest peak rate
-	Above float64          // the factor by which a victim's latency rises; the default is 2
-	// Floor is a p99 latency that makes no tenant a victim. A tenant with a few records can have a very low one by chance.
-	Floor time.Duration
+	Above float64          // the factor; the default is [DelayFactor]
 }
+
+// DelayFactor is the default of [Victims.Above]. An M/M/1 queue reaches it at a utilisation of 90%. A factor of 2 would
+// count the ordinary queueing at 50%, and a higher one would need a longer run to show an overload.
+const DelayFactor = 10
 
 // withDefaults returns a copy of e in which no optional field is missing.
 func (e Experiment) withDefaults() *Experiment {
@@ -88,10 +91,7 @@ func (e Experiment) withDefaults() *Experiment {
 	e.Group.Consumers = cmp.Or(e.Group.Consumers, e.Topic.Partitions)
 	// Range comes first in the Java consumer's default partition.assignment.strategy.
 	e.Group.Assignor = cmp.Or(e.Group.Assignor, assignor.Range)
-	// Twice the latency is a judgement. Every neighbour adds some queueing, so a factor near 1 would make most tenants
-	// victims. A higher one would miss real harm.
-	const victimSlowdown = 2
-	e.Victims.Above = cmp.Or(e.Victims.Above, victimSlowdown)
+	e.Victims.Above = cmp.Or(e.Victims.Above, DelayFactor)
 	if len(e.Strategies) == 0 {
 		e.Strategies = []strategy.Strategy{&strategy.KeyHash{}}
 	}

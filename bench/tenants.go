@@ -16,7 +16,7 @@ type tenantCollector struct {
 	loads     *collect.Tenants
 	warmup    int64
 	threshold float64            // see Victims.Above
-	floor     float64            // see Victims.Floor; in ns
+	floor     float64            // the p99 latency up to which no tenant is delayed, in ns
 	excluded  int32              // the tenant that a baseline leaves out, or noTenant
 	baselines []*tenantCollector // one per noisy tenant
 }
@@ -24,13 +24,17 @@ type tenantCollector struct {
 func newTenantCollector(t *trial, slots int) *tenantCollector {
 	warmup := int64(t.spec.Warmup)
 	loads := collect.NewTenants(len(t.stream.tenants.Names), slots, warmup, t.stream.Duration())
+	processing := t.config.Service.P99()
+	if t.config.Service.PerByte {
+		processing *= t.spec.Traffic.MeanSize()
+	}
 	return &tenantCollector{
 		stream:    t.stream,
 		config:    &t.config,
 		loads:     loads,
 		warmup:    warmup,
 		threshold: t.spec.Victims.Above,
-		floor:     float64(t.spec.Victims.Floor),
+		floor:     t.spec.Victims.Above * processing,
 		excluded:  t.spec.excluded,
 	}
 }
@@ -131,7 +135,7 @@ func (c *tenantCollector) compareWithBaselines(s *tenantShare) {
 		}
 	}
 	if s.baseline != nil {
-		// The ratio alone would flag harmless changes, such as from 5 to 11 ms.
+		// The ratio alone would flag a tenant whose few records were processed very quickly in the baseline, by chance.
 		s.victim = s.slowdown > c.threshold && p99 > c.floor && p99-s.baseline.p99(s.tenant) > c.latencyNoise()
 	}
 }

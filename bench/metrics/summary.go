@@ -214,8 +214,8 @@ var Table = []Metric{
 		"Jain's index of tenant throughput relative to the max-min fair share; 1 is fair."},
 	{"tenantP99MaxSeconds", "p99 of other tenants", units.KindSeconds, LowerIsBetter,
 		"Highest p99 latency of any tenant other than the noisy ones."},
-	{"victims", "victims", units.KindCount, LowerIsBetter,
-		"Tenants whose p99 latency a noisy tenant multiplies by more than victims.above."},
+	{"victims", "delayed tenants", units.KindCount, LowerIsBetter,
+		"Tenants whose p99 latency a noisy tenant multiplies by more than victims.above, by default 10."},
 }
 
 // Lookup returns the metric with the given name.

@@ -69,14 +69,9 @@ type Protection struct {
 	*bench.Result
 }
 
-const (
-	// surgeUtilisation is what the simulated surge gives the busiest consumer. With less, its backlog would take a long
-	// run to tell from ordinary queueing.
-	surgeUtilisation = 1.5
-	// DelayFactor is the rise of its p99 latency from which a tenant counts as delayed. The comparison is with a run
-	// without the largest tenant, and even the ordinary traffic of that tenant can double a latency.
-	DelayFactor = 10
-)
+// surgeUtilisation is what the simulated surge gives the busiest consumer. With less, its backlog would take a long run
+// to tell from ordinary queueing.
+const surgeUtilisation = 1.5
 
 // reviewTenants returns nil with fewer than two tenants.
 func (p *Planner) reviewTenants(ctx context.Context, a *Advice, hashed allocation) (r *TenantReview, err error) {
@@ -318,10 +313,7 @@ func (p *Planner) surge(ctx context.Context, a allocation, peak *tenantPeak) (*S
 	}
 
 	e := p.experiment(a, &traffic.Traffic{Keys: keys, Rate: rate, Duration: p.surgeLength(rate)}, p.demand.Seed)
-	e.Victims = bench.Victims{
-		Of: []partition.Name{partition.TenantName(tenant)}, Above: DelayFactor,
-		Floor: time.Duration(DelayFactor * p.demand.processingP99() * 1e9), // Ordinary queueing at 90% reaches this.
-	}
+	e.Victims.Of = []partition.Name{partition.TenantName(tenant)}
 	runner := bench.Runner{MaxTimings: 1}
 	for i, protection := range append(e.Strategies, p.protections(a, peak, factorFor)...) {
 		e.Strategies = []strategy.Strategy{protection} // One run for all would need four times the memory for the keys.
@@ -344,9 +336,9 @@ func (p *Planner) surgeLength(rate float64) time.Duration {
 	// counts as delayed, also where the 12 ms of the clients and the network decide that.
 	const (
 		delays        = 10 // The last records then wait five times as long as counts as delayed.
-		fewestSeconds = 2  // They then wait a second, which is eight times DelayFactor × 12 ms.
+		fewestSeconds = 2  // They then wait a second, which is eight times bench.DelayFactor × 12 ms.
 	)
-	seconds := max(delays*DelayFactor*p.demand.processingP99(), fewestSeconds)
+	seconds := max(delays*bench.DelayFactor*p.demand.processingP99(), fewestSeconds)
 	// With fewer records, small tenants would have none. More would take too long, and too much memory for their backlog.
 	const fewestRecords = 100_000
 	seconds = min(max(seconds, fewestRecords/rate), maxReplayedRecords/rate)

@@ -158,7 +158,7 @@ func (v simulation) countVictims(r *scenario.Row) {
 	if *r.Victims == 0 {
 		victims = "no other tenant"
 	}
-	v.Summarize("The load of %s slows down %s.", noisy, victims)
+	v.Summarize("The load of %s delays %s.", noisy, victims)
 }
 
 // compare says what the other rows gain over the first.

@@ -204,7 +204,7 @@ func (v planView) tenantSection() *reports.Document {
 		""+
 		"Shuffle sharding limits each tenant to %d partitions, which a large tenant overloads sooner. "+
 		"None of them speeds up the largest tenant itself.",
-		v.surgeBasis(), plan.DelayFactor, strategy.DefaultShardSize)
+		v.surgeBasis(), bench.DelayFactor, strategy.DefaultShardSize)
 	return s
 }
 

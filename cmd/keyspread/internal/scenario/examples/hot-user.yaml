@@ -13,7 +13,6 @@ workload:
   hot: [{key: user-8831, rate: 1500/s, from: 10s, to: 25s}]
 topic: {partitions: [12], client: java}
 consumers: {count: 12, service: {rate: 900/s}}
-victims: {above: 10}
 strategies:
   - key-hash
   - dedicated: {tenants: [tenant-1], partitions: 3}

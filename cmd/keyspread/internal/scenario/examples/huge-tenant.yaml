@@ -12,7 +12,6 @@ workload:
   tenants: {count: 100, distribution: "hotset:1%,33%"}
 topic: {partitions: [24], client: java}
 consumers: {count: 24, service: {rate: 500/s}}
-victims: {above: 10}
 strategies:
   - key-hash
   - shuffle-shard

@@ -13,7 +13,7 @@ workload:
   key: tenant
 topic: {partitions: [24], client: java}
 consumers: {count: 24, service: {rate: 1200/s}}
-victims: {of: [tenant-0, tenant-1, tenant-2], above: 10}
+victims: {of: [tenant-0, tenant-1, tenant-2]}
 strategies:
   - key-hash
   - dedicated: {top: 3}

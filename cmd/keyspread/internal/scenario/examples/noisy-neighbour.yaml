@@ -11,7 +11,6 @@ workload:
   tenants: {count: 100, distribution: "hotset:1%,64%"}
 topic: {partitions: [12], client: java}
 consumers: {count: 12, service: {rate: 850/s}}
-victims: {above: 10}
 strategies:
   - key-hash
   - shared: {quota: {rate: 4500/s, burst: 10ms}}

@@ -15,7 +15,7 @@ workload:
     - {key: tenant-2, rate: 4/s, from: 18h, to: 22h}
 topic: {partitions: [12], client: java}
 consumers: {count: 12, service: {rate: 3/s}}
-victims: {of: [tenant-1, tenant-2], above: 10}
+victims: {of: [tenant-1, tenant-2]}
 strategies:
   - key-hash
   - dedicated: {tenants: [tenant-1]}
