@@ -77,6 +77,8 @@ func (t *trial) streamInfo() strategy.StreamInfo {
 		RecordBytes: e.Traffic.MeanSize(),
 		Throughput:  units.Rate{PerSecond: 1e9 / e.Group.Service.Mean(), Bytes: e.Group.Service.PerByte},
 	}
+	info.ThreadsEach = e.Group.Threads
+	info.Owners = func(n int) []int { return e.Group.Assignor.Owners(n, e.Group.Consumers) }
 	if !e.Group.ParallelPartitions {
 		info.Threads = e.Group.Consumers * max(1, e.Group.Threads)
 	}

@@ -56,6 +56,10 @@ type StreamInfo struct {
 
 	Throughput units.Rate // of one consumer thread
 	Threads    int        // consumer threads that share the partitions at the start; 0 means one per partition
+
+	ThreadsEach int // threads in one consumer that share its keys; 0 means 1
+	// Owners returns the consumer of each of n partitions, when the group is formed.
+	Owners func(n int) []int
 }
 
 // ClientBuilder returns a builder for the client's own partitioner, which other strategies wrap.

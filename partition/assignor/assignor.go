@@ -202,3 +202,17 @@ func unowned(topics []Topic, members []*member) (free []topicPartition) {
 	}
 	return free
 }
+
+// Owners returns the member, counted from 0, that gets each partition of one topic when a group is formed. Members
+// beyond the partition count stay idle. The result is always the same, although a real group's can depend on the IDs
+// of its members. The assignor must be one of Kafka's.
+func (a Assignor) Owners(partitions, members int) (owners []int) {
+	ids := make([]int32, min(members, partitions))
+	for i := range ids {
+		ids[i] = int32(i)
+	}
+	for _, member := range NewGroup(1).Rebalance(a, []Topic{{Partitions: partitions}}, ids)[0] {
+		owners = append(owners, int(member))
+	}
+	return owners
+}
