@@ -167,8 +167,6 @@ type Proposal struct {
 	// ConsumersToday is the group that is enough until the traffic grows. It is set only for the first plan, and only
 	// if it is smaller than Consumers, which is for the horizon.
 	ConsumersToday int `json:"consumersToday,omitempty"`
-	// Reserved is the number of partitions at the end of the topic that each hold one isolated key.
-	Reserved int `json:"reserved,omitempty"`
 	// Poll holds settings that the consumers need. It is nil if Kafka's defaults cause no evictions.
 	Poll *Poll `json:"poll,omitempty"`
 

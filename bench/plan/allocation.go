@@ -1,6 +1,7 @@
 package plan
 
 import (
+	"fmt"
 	"slices"
 
 	"github.com/keyspread/keyspread/partition"
@@ -18,7 +19,8 @@ type allocation struct {
 	shared     bool              // a share group; each of the threads is then a consumer of its own
 	keyless    bool              // producers send no key, so every partition gets the same load
 	overflow   *salting.Overflow // nil unless producers divert the excess of large keys
-	hashed     int               // keys are hashed to this many partitions; any others are reserved
+	hashed     []int             // the partitions that any key can reach; the others belong to isolated keys or tenants
+	isolation  *isolation        // nil unless keys have partitions to themselves
 	table      []route           // routes for a prefix of estimate.top
 	tenants    *poolSet          // nil unless tenants have dedicated partitions
 	fixed      [][]int           // by key, its partitions under a deployed routing; nil while planning
@@ -33,7 +35,7 @@ type route struct {
 
 // keyHash returns the allocation of unchanged producers, with one consumer per partition.
 func keyHash(partitions int) allocation {
-	return allocation{partitions: partitions, consumers: partitions, threads: 1, hashed: partitions}
+	return allocation{partitions: partitions, consumers: partitions, threads: 1, hashed: partitionNumbers[:partitions]}
 }
 
 // withGroup is like keyHash for a smaller group.
@@ -63,8 +65,33 @@ func (a *allocation) partitionsPerConsumer() int {
 
 func (a *allocation) hasThreads() bool { return a.threads > 1 && !a.shared }
 
-// isolates reports whether keys have reserved partitions.
-func (a *allocation) isolates() bool { return a.table != nil && a.hashed < a.partitions }
+// An isolation keeps the keys that are not listed off some partitions. See [salting.Isolated].
+type isolation struct {
+	keys     *partition.KeyTable
+	isolated []bool // by partition
+	id       string // the same for equal isolations
+}
+
+// reserve isolates some partitions of an allocation that hashes its keys.
+func (a *allocation) reserve(keys *partition.KeyTable, partitions []int) {
+	isolated := make([]bool, a.partitions)
+	for _, p := range partitions {
+		isolated[p] = true
+	}
+	a.isolation = &isolation{keys: keys, isolated: isolated, id: fmt.Sprint(partitions)}
+	a.hashed = slices.DeleteFunc(slices.Clone(a.hashed), func(p int) bool { return isolated[p] })
+}
+
+// avoid returns the partition of a key that the client hashes to p. A nil isolation returns p.
+func (s *isolation) avoid(key, p int) int {
+	if s == nil || !s.isolated[p] {
+		return p
+	}
+	return salting.Neighbour(s.keys.Key(key), s.isolated)
+}
+
+// isolates reports whether the keys of the table have their partitions to themselves.
+func (a *allocation) isolates() bool { return a.table != nil && a.isolation != nil }
 
 // pins reports whether a table sends some key to one partition that the key shares with others.
 func (a *allocation) pins() bool {
@@ -80,25 +107,27 @@ var partitionNumbers = func() []int {
 	return numbers
 }()
 
-// home returns the partition that a key is hashed to. Records that the client does not hash use a whole range.
+// home returns the partition of a key if the table does not list it. Records that the client does not hash use several.
 func (a *allocation) home(digests *partition.Digests, key int) []int {
 	// The result is a slice of partitionNumbers, because this runs for every key of every candidate and must not
 	// allocate memory. The caller must not change the result.
 	if a.fixed != nil && a.fixed[key] != nil {
 		return a.fixed[key]
 	}
-	candidates := partitionNumbers[:a.hashed]
 	if a.keyless {
-		return candidates
+		return a.hashed
 	}
+	candidates, spread := partitionNumbers[:a.partitions], a.hashed
 	// The key is hashed within its tenant's pool, as if that were the whole topic.
 	if a.tenants != nil {
 		candidates = a.tenants.poolOf[key].partitions
+		spread = candidates
 	}
 	if p, ok := digests.PlaceKey(key, len(candidates)).Partition(); ok {
+		p = a.isolation.avoid(key, p)
 		return candidates[p : p+1]
 	}
-	return candidates
+	return spread
 }
 
 // router returns a function that gives the partitions of any key. It indexes the routing table once, because its

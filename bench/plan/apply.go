@@ -224,10 +224,10 @@ func (a *Advice) laterRate(t *traffic.Traffic, topic partition.Topic) (recorded 
 
 // deployed returns the allocation that a routing gives the keys on n partitions. A nil routing hashes all keys.
 func deployed(routing *deploy.Plan, n int, keys *partition.KeyTable) (a allocation, err error) {
-	a = keyHash(n)
 	if n > len(partitionNumbers) {
 		return a, finding.Invalid("partitions", "", "%d partitions are too many for a plan", n)
 	}
+	a = keyHash(n)
 	if routing == nil || !routing.Routes() {
 		return a, nil
 	}
@@ -241,11 +241,17 @@ func deployed(routing *deploy.Plan, n int, keys *partition.KeyTable) (a allocati
 		}
 		return a, routing.Check()
 	}
-	if routing.Isolated != nil {
-		a.hashed -= routing.Isolated.Partitions
+	if a.fixed, err = routing.PartitionsOf(keys); err != nil {
+		return a, err
 	}
-	a.fixed, err = routing.PartitionsOf(keys)
-	return a, err
+	if routing.Isolated != nil {
+		var isolated []int
+		for _, r := range routing.Isolated {
+			isolated = append(isolated, r.Partitions...)
+		}
+		a.reserve(keys, isolated)
+	}
+	return a, nil
 }
 
 // partitionLimit returns the highest rate for one partition, which one consumer reads.
@@ -360,7 +366,10 @@ func Bursts(
 		}
 		// The shares are of the keyed load, so the records that the client spreads evenly are taken out again.
 		if s.null >= 0 && !t.digests.Rule(s.null).Decides() {
-			floats.AddConst(-t.loadOf(s.null, w).rate/float64(a.hashed), loads[:a.hashed])
+			each := t.loadOf(s.null, w).rate / float64(len(a.hashed))
+			for _, p := range a.hashed {
+				loads[p] -= each
+			}
 		}
 		if count < enough/2 || slices.Max(loads) < meanAtPeak {
 			continue

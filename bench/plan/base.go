@@ -3,7 +3,6 @@ package plan
 import (
 	"cmp"
 	"math"
-	"slices"
 
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/traffic"
@@ -112,16 +111,6 @@ func (d *Demand) shortenHorizon() {
 	d.HorizonYears = min(max(0, left), d.HorizonYears)
 }
 
-// hashedToday returns the number of partitions over which today's producers hash the keys that they do not route. A
-// larger topic must have a multiple of this number, and not of the total, for each new partition to take its keys from
-// only one old partition.
-func (d *Demand) hashedToday() int {
-	if d.Base != nil && d.Base.Routing.Isolated != nil {
-		return d.Partitions - d.Base.Routing.Isolated.Partitions
-	}
-	return d.Partitions
-}
-
 // layoutToday returns where today's producers send the keys. It has one consumer for each partition.
 func layoutToday(d *Demand, s source) (allocation, error) {
 	if d.Base == nil {
@@ -161,19 +150,4 @@ func (p *Planner) today() allocation {
 		a.threads = max(1, d.Consumers/a.partitions)
 	}
 	return a
-}
-
-// inPlace returns the largest keys in the order in which they get the reserved partitions. A key that is isolated today
-// comes first, so that it can keep its partition.
-func (r ranker) inPlace(keys []topKey) []topKey {
-	position := func(k topKey) int {
-		if home := r.layoutToday.home(r.digests, k.key)[0]; home >= r.layoutToday.hashed {
-			return home
-		}
-		return r.layoutToday.partitions
-	}
-	if r.layoutToday.hashed == r.layoutToday.partitions {
-		return keys
-	}
-	return slices.SortedStableFunc(slices.Values(keys), func(a, b topKey) int { return position(a) - position(b) })
 }

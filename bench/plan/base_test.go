@@ -1,6 +1,7 @@
 package plan_test
 
 import (
+	"fmt"
 	"testing"
 
 	"gotest.tools/v3/assert"
@@ -45,23 +46,38 @@ func TestDeployedPlanIsToday(t *testing.T) {
 	}
 }
 
-// The first plan has added a 13th partition for one key. A second, larger key gets a 14th, and no other key moves.
-func TestSecondHotKeyMovesAlone(t *testing.T) {
-	records := users(8000) // They send 10,800/s, which is too much for fewer than 12 consumers.
-	records["first"] = 6000
-	records["second"] = 6500
-	isolated := &deploy.IsolatedKeys{Keys: []partition.KeyText{partition.TextOf("first")}, Partitions: 1}
-	routing := &deploy.Plan{Schema: deploy.Schema, Client: "java", Partitions: 13, Isolated: isolated}
+// A second, larger key is hashed to the partition of the first, and has moved away as its neighbour. Both keys stay
+// where they are, and only the keys beside the second one move.
+func TestSecondHotKeyMovesOnlyItsNeighbours(t *testing.T) {
+	const n, own = 16, 3
+	first, second := keyOn(t, "first", own, n), keyOn(t, "second", own, n)
+	today := func(key string) int {
+		p := java(t).Client.Place([]byte(key), n)
+		for i := 0; p == own; i++ {
+			p = java(t).Client.Place(fmt.Appendf(nil, "%s#%d", key, i), n)
+		}
+		return int(p)
+	}
+	records, neighbours := users(8000), 0.0
+	for key := range records {
+		if today(key) == today(second) {
+			neighbours++
+		}
+	}
+	records[first] = 6000
+	records[second] = 6500
+	isolated := deploy.IsolatedKeys{{KeyText: partition.TextOf(first), Partitions: []int{own}}}
+	routing := &deploy.Plan{Schema: deploy.Schema, Client: "java", Partitions: n, Isolated: isolated}
 	a := advise(t, weighted(t, records), plan.Demand{
-		Rate: 12_500, ConsumerRate: 1000, Partitions: 13, MaxPartitions: 14, Choice: plan.Isolated,
+		Rate: 12_500, ConsumerRate: 1000, Partitions: n, MaxPartitions: n, Choice: plan.Isolated,
 		Base: &plan.Deployment{Remedy: plan.Isolated, Routing: routing},
 	})
 	p := a.Plans[0]
 	assert.Assert(t, p.Feasible && a.Today.Utilisation > 1, summary(a))
-	assert.Equal(t, p.Partitions, 14)
-	assert.DeepEqual(t, a.Routing.Isolated.Keys, append(isolated.Keys, partition.TextOf("second")))
-	assert.Check(t, near(*p.KeysMovedShare, 1.0/8002, 1e-9), *p.KeysMovedShare)
-	assert.Check(t, near(*p.RecordsMovedShare, 6500.0/92_500, 1e-9), *p.RecordsMovedShare)
+	want := deploy.IsolatedKeys{{KeyText: partition.TextOf(second), Partitions: []int{today(second)}}, isolated[0]}
+	assert.DeepEqual(t, a.Routing.Isolated, want)
+	assert.Check(t, near(*p.KeysMovedShare, neighbours/8002, 1e-9), *p.KeysMovedShare)
+	assert.Check(t, near(*p.RecordsMovedShare, 10*neighbours/92_500, 1e-9), *p.RecordsMovedShare)
 }
 
 // More consumers need no change to the producers, but more partitions make the routing invalid.
@@ -104,7 +120,7 @@ func TestIsolatedKeysAreSimulatedInPlace(t *testing.T) {
 	records["a"], records["b"], records["c"] = 1500, 2500, 6000
 	d := plan.Demand{Rate: 3000, ConsumerRate: 1000, Partitions: 12, Consumers: 6, MaxConsumers: 6, Choice: plan.Isolated}
 	p := advise(t, weighted(t, records), d).Plans[0]
-	assert.Equal(t, p.Reserved, 3)
+	assert.Equal(t, len(p.HotKeys), 3)
 	assert.Check(t, near(p.Simulation.MeanUtilisation, p.Utilisation, 0.02), p.Simulation.MeanUtilisation)
 }
 

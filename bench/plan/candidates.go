@@ -34,7 +34,7 @@ func (r ranker) counts(choice Choice) (list []int) {
 			continue
 		}
 		if d.Partitions > 0 { // In a multiple, each new partition takes its keys from only one old partition.
-			list = append(list, d.Partitions, factor*d.hashedToday())
+			list = append(list, factor*d.Partitions)
 		} else {
 			list = append(list, factor, factor*d.Consumers)
 		}
@@ -193,35 +193,33 @@ func (r ranker) listedKeys(share float64, n int) int {
 	return min(max(1, r.keysAbove(share*r.peakRate()/float64(n))), weights.listedKeys)
 }
 
-// isolations give each of the largest keys one of the last partitions.
-func (r ranker) isolations(n int) (list []allocation) {
-	d := r.demand
-	// The reserved partitions come last, so that the other keys are hashed to the first ones as on a smaller topic.
+// isolations give each of the largest keys a partition to itself.
+func (r ranker) isolations(n int) []allocation {
 	keys := min(r.listedKeys(weights.isolatedShare, n), ceil(weights.reservedShare*float64(n)))
-	order := r.inPlace(r.top[:keys])
-	isolate := func(partitions int) allocation {
-		a := keyHash(partitions)
-		a.hashed -= keys
-		for _, k := range r.top[:keys] {
-			position := slices.IndexFunc(order, func(other topKey) bool { return other.key == k.key })
-			a.table = append(a.table, route{k.key, []int{a.hashed + position}})
+	if keys >= n {
+		return nil
+	}
+	return []allocation{r.isolate(keyHash(n), keys)}
+}
+
+// isolate isolates so many of the largest keys of an allocation that hashes its keys. They must be fewer than its
+// partitions.
+func (r ranker) isolate(a allocation, keys int) allocation {
+	serialised, homes := make([][]byte, keys), make([]int, keys)
+	for i, k := range r.top[:keys] {
+		serialised[i] = r.keyTable.Key(k.key)
+		homes[i] = a.home(r.digests, k.key)[0]
+		// A key stays where a deployed routing has put it. So a key that is isolated today keeps its partition.
+		if today := r.layoutToday; today.partitions == a.partitions && today.fixed != nil && len(today.fixed[k.key]) == 1 {
+			homes[i] = today.fixed[k.key][0]
 		}
-		return a
 	}
-	// There are two ways to get the reserved partitions. To take them from the n partitions changes the divisor of the
-	// hash, and so moves nearly every key. But it can be undone.
-	if keys < n && (d.Partitions == 0 || d.isGiven(n)) {
-		list = append(list, isolate(n))
+	own := salting.Isolate(serialised, homes, a.partitions)
+	for i, k := range r.top[:keys] {
+		a.table = append(a.table, route{k.key, []int{own[i]}})
 	}
-	// To add them to today's count moves no other key, but cannot be undone.
-	grown := n + keys
-	if n == d.Partitions {
-		grown = d.hashedToday() + keys
-	}
-	if d.Partitions > 0 && d.To == 0 && grown > n && grown <= d.MaxPartitions {
-		list = append(list, isolate(grown))
-	}
-	return list
+	a.reserve(r.keyTable, own)
+	return a
 }
 
 // saltings spread each of the largest keys over several partitions.

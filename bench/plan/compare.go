@@ -245,10 +245,7 @@ func (p *Planner) salted(hashed allocation) allocation {
 // fit into the rest. The range is wider than a plan's, since the partition count cannot grow here.
 func (p *Planner) isolated(hashed allocation) allocation {
 	return p.fewestKeys(hashed, hashed.partitions/2, func(a *allocation, top []topKey) {
-		a.hashed -= len(top)
-		for i, hot := range top {
-			a.table = append(a.table, route{hot.key, []int{a.hashed + i}})
-		}
+		*a = p.isolate(*a, len(top))
 	})
 }
 

@@ -31,13 +31,10 @@ func routingOf(t *testing.T, a *plan.Advice, p *plan.Proposal) *deploy.Plan {
 	}
 	assert.Assert(t, p.Choice != plan.Overflow)
 	routing := &deploy.Plan{Schema: deploy.Schema, Client: "java", Partitions: p.Partitions}
-	if p.Reserved > 0 {
-		routing.Isolated = &deploy.IsolatedKeys{Partitions: p.Reserved}
-	}
 	for _, hot := range p.HotKeys {
 		text := weighted(t, map[string]int64{hot.Key.Reveal(): 1}).Text(0, java(t).Encoding)
-		if p.Reserved > 0 {
-			routing.Isolated.Keys = append(routing.Isolated.Keys, text)
+		if p.Choice == plan.Isolated {
+			routing.Isolated = append(routing.Isolated, salting.Route{KeyText: text, Partitions: hot.Partitions})
 		} else {
 			routing.Table = append(routing.Table, salting.Route{KeyText: text, Partitions: hot.Partitions})
 		}

@@ -51,12 +51,18 @@ type estimate struct {
 	windows []*window // the busiest is first
 	top     []topKey  // largest first
 
-	steadyByCount map[int][]load        // caches steady, summed by partition
-	placements    []partition.Placement // the result of place
-	overflow      overflowReplay
+	steadySums map[hashing][]load    // caches steady, summed by partition
+	placements []partition.Placement // the result of place
+	overflow   overflowReplay
 	// inBytes is for a demand in records whose partitions have a limit in bytes, and is otherwise nil. Its rates count
 	// each record by its size relative to the mean.
 	inBytes *estimate
+}
+
+// A hashing identifies where an allocation sends the keys that it does not list.
+type hashing struct {
+	partitions int
+	isolation  string
 }
 
 // A window holds the rates during one span. Variances describe the difference from another sample.
@@ -83,7 +89,7 @@ type topKey struct {
 
 // newEstimate analyses a sample that has at least one row. The limit is the rate that one partition may receive.
 func newEstimate(s sample, digests *partition.Digests, scale, limit float64) *estimate {
-	t := &estimate{sample: s, digests: digests, scale: scale, steadyByCount: map[int][]load{}}
+	t := &estimate{sample: s, digests: digests, scale: scale, steadySums: map[hashing][]load{}}
 	t.steady, t.sum = s.totals()
 	bursts := s.bursts(t.steady, t.sum)
 	t.bursty = len(bursts) > 0
@@ -295,24 +301,26 @@ func (t *estimate) loads(a allocation) [][]load {
 
 // hashSteadyKeys sums the steady keys by partition, as if there were no table. It dominates the time of a search.
 func (t *estimate) hashSteadyKeys(a allocation) []load {
-	// The cache is by partition count, and these two place keys by more than that.
+	// The cache is by partition count and isolated partitions, and these two place keys by more than that.
 	if a.tenants != nil || a.fixed != nil {
 		return t.byPartition(a, t.steady)
-	} else if sums := t.steadyByCount[a.hashed]; sums != nil {
+	}
+	id := hashing{a.partitions, cmp.Or(a.isolation, new(isolation)).id}
+	if sums := t.steadySums[id]; sums != nil {
 		return sums
 	}
-	sums, placements := make([]load, a.hashed), t.place(a.hashed)
+	sums, placements := make([]load, a.partitions), t.place(a.partitions)
 	var unkeyed load
 	for key, amount := range t.steady {
 		if p, ok := placements[key].Partition(); ok {
-			sums[p].add(amount, 1)
+			sums[a.isolation.avoid(key, p)].add(amount, 1)
 		} else {
 			// The client spreads these records itself, which over a window is taken to be even.
 			unkeyed.add(amount, 1)
 		}
 	}
-	divide(sums, partitionNumbers[:a.hashed], unkeyed, 1)
-	t.steadyByCount[a.hashed] = sums
+	divide(sums, a.hashed, unkeyed, 1)
+	t.steadySums[id] = sums
 	return sums
 }
 

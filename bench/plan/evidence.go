@@ -171,7 +171,7 @@ func (p *Planner) addCounts(ctx context.Context, e *Evidence, a *Advice) {
 	e.FirstCount = first
 	for n := first; n <= last && ctx.Err() == nil; n++ {
 		e.Counts = append(e.Counts, utilisation(keyHash(n)))
-		delete(p.steadyByCount, n) // Thousands of counts would take much memory.
+		delete(p.steadySums, hashing{partitions: n}) // Thousands of counts would take much memory.
 	}
 }
 

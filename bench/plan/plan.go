@@ -340,6 +340,7 @@ func plannerFor(source source, s sample, digests *partition.Digests, d Demand) *
 		t.inBytes = newEstimate(s, digests, t.scale/d.RecordBytes, d.writeLimit())
 	}
 	r := newRanker(t, &d)
+	r.keyTable = source.Keys
 	r.layoutToday = source.layoutToday
 	return &Planner{
 		ranker: r, source: source,

@@ -201,8 +201,7 @@ func TestMaxConsumers(t *testing.T) {
 	}
 }
 
-// Plans must not shrink the topic. Their key movement must be computed without the partitions
-// reserved for hot keys.
+// Plans must not shrink the topic.
 func TestTopicNeverShrinks(t *testing.T) {
 	hot := users(5000)
 	hot["whale"] = 20_000
@@ -220,12 +219,15 @@ func TestTopicNeverShrinks(t *testing.T) {
 		if p.Choice == plan.NoKey {
 			continue
 		}
-		hashed := p.Partitions - p.Reserved
+		hashed := p.Partitions
 		common := min(12, hashed) // becomes the greatest common divisor
 		for 12%common != 0 || hashed%common != 0 {
 			common--
 		}
 		want := 1 - float64(common)/float64(max(12, hashed))
+		if p.Choice == plan.Isolated { // The neighbours of the whale move too.
+			want += (1 - want) / float64(p.Partitions)
+		}
 		if p.Partitions < 12 || p.KeysMovedShare == nil || math.Abs(*p.KeysMovedShare-want) > 0.03 {
 			t.Errorf("%s on %d partitions: %+v, want a moved key share of %.2f", p.Choice, p.Partitions, p, want)
 		}
@@ -364,16 +366,16 @@ func TestAssignorOfTheGroup(t *testing.T) {
 }
 
 // A key that nearly fills a consumer leaves no room for hashed keys. It takes one of today's partitions if the others
-// can do without, because that can be undone. Otherwise it gets a new one, and no other key moves.
-func TestReservedPartition(t *testing.T) {
+// can do without, because that can be undone. Only its neighbours then move. Otherwise the topic doubles.
+func TestIsolatedPartition(t *testing.T) {
 	records := users(10_000)
 	records["whale"] = 10_000
 	keys := weighted(t, records)
-	for today, want := range map[int]int{16: 16, 11: 12} {
+	for today, want := range map[int]int{16: 16, 11: 22} {
 		a := advise(t, keys, plan.Demand{Rate: 9900, ConsumerRate: 950, Partitions: today, Choice: plan.Isolated, Utilisation: 0.95})
 		p := a.Plans[0]
-		assert.Check(t, p.Reserved == 1 && p.Partitions == want, summary(a))
-		assert.Check(t, (*p.KeysMovedShare == 1.0/10_001) == (want > today), *p.KeysMovedShare)
+		assert.Check(t, len(p.HotKeys) == 1 && p.Partitions == want, summary(a))
+		assert.Check(t, (math.Abs(*p.KeysMovedShare-1.0/16) < 0.01) == (want == today), *p.KeysMovedShare)
 		assertFitsOwnInput(t, a, &traffic.Traffic{Keys: keys})
 	}
 }

@@ -148,9 +148,6 @@ func (p *Planner) proposal(r *remedy) (_ *Proposal, err error) {
 	for i, route := range a.table {
 		out.HotKeys = append(out.HotKeys, p.hotKey(route.key, p.top[i].peak, route.partitions))
 	}
-	if a.isolates() {
-		out.Reserved = len(a.table)
-	}
 	if a.tenants != nil {
 		out.Pools = a.tenants.describe()
 	}
@@ -298,8 +295,8 @@ func (p *Planner) churn(to allocation) (ofKeys, ofRecords *float64) {
 		return new(1.0), new(1.0)
 	}
 	// Hashing all keys at once is much quicker than routing each, and only tenants and listed keys need the latter.
-	before := slices.Clone(p.place(from.hashed))
-	after := p.place(to.hashed)
+	before := slices.Clone(p.place(from.partitions))
+	after := p.place(to.partitions)
 	routed := slices.Repeat([]bool{to.tenants != nil || from.fixed != nil}, p.keys)
 	for _, r := range to.table {
 		routed[r.key] = true
@@ -312,7 +309,7 @@ func (p *Planner) churn(to allocation) (ofKeys, ofRecords *float64) {
 		n := float64(p.source.Keys.Records(key))
 		keys++
 		records += n
-		moved := after[key] != placement
+		moved := to.isolation.avoid(key, int(after[key])) != int(placement)
 		if routed[key] {
 			moved = !slices.Equal(partitionsOf(key), from.home(p.digests, key))
 		}
@@ -344,17 +341,14 @@ func (p *Planner) deployable(o allocation) *deploy.Plan {
 			KeyRate: o.overflow.KeyRate, PartitionRate: o.overflow.PartitionRate,
 			DecaySeconds: o.overflow.Decay.Seconds(), ByBytes: o.overflow.ByBytes,
 		}
-	case o.table != nil && !o.isolates():
+	case o.table != nil:
 		for _, r := range o.table {
 			key := deploy.KeyOf(s.Keys.Key(r.key), encoding)
 			plan.Table = append(plan.Table, salting.Route{KeyText: key, Partitions: r.partitions})
 		}
-	case o.table != nil:
-		// The file gives an isolated key its partition by its position in the list, so the list is in partition order.
-		plan.Isolated = &deploy.IsolatedKeys{Partitions: len(o.table)}
-		byPartition := func(a, b route) int { return a.partitions[0] - b.partitions[0] }
-		for _, r := range slices.SortedFunc(slices.Values(o.table), byPartition) {
-			plan.Isolated.Keys = append(plan.Isolated.Keys, deploy.KeyOf(s.Keys.Key(r.key), encoding))
+		if o.isolates() {
+			plan.Isolated = deploy.IsolatedKeys(plan.Table)
+			plan.Table = nil
 		}
 	case o.tenants != nil:
 		plan.Tenants = map[string]deploy.TenantPlan{}

@@ -9,14 +9,17 @@ import (
 	"sync"
 
 	"gonum.org/v1/gonum/floats"
+
+	"github.com/keyspread/keyspread/partition"
 )
 
 // A ranker finds the cheapest candidate of a remedy that meets the constraints of a demand. It only calculates, and
 // leaves the simulation to the [Planner].
 type ranker struct {
 	*estimate
-	demand *Demand
-	trials func() *trials // draws them on the first call; copies of the ranker share them
+	demand   *Demand
+	keyTable *partition.KeyTable // has the bytes of the estimate's keys
+	trials   func() *trials      // draws them on the first call; copies of the ranker share them
 	// layoutToday is where today's producers send the keys. It has no partitions for a new topic.
 	layoutToday allocation
 	// assignments caches the owners of the partitions, by the numbers of partitions and of consumers.

@@ -272,9 +272,9 @@ func TestHeadroom(t *testing.T) {
 		}
 		capacity := d.ConsumerRate * float64(p.Threads)
 		worst := h.NewKeyRate / d.ConsumerRate
-		for i := range p.Partitions - p.Reserved {
+		for i := range p.Partitions {
 			more := maps.Clone(records)
-			more[keyOn(t, "new", i, p.Partitions-p.Reserved)] = int64(10 * h.NewKeyRate)
+			more[keyOn(t, "new", i, p.Partitions)] = int64(10 * h.NewKeyRate)
 			worst = max(worst, busiest(more)/capacity)
 		}
 		assert.Check(t, near(worst, 1, 0.001), "%s: %.3f with a new key of %.0f/s", choice, worst, h.NewKeyRate)

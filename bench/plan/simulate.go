@@ -141,7 +141,7 @@ func (p *Planner) replays() bool {
 
 // id identifies the simulation of an allocation without tenants.
 func (a allocation) id(seed uint64) string {
-	return fmt.Sprint(a.partitions, a.consumers, a.threads, a.shared, a.keyless, a.hashed, a.table, a.overflow,
+	return fmt.Sprint(a.partitions, a.consumers, a.threads, a.shared, a.keyless, a.isolates(), a.table, a.overflow,
 		a.deployed != nil, seed)
 }
 
@@ -359,8 +359,7 @@ func (p *Planner) setStrategy(e *bench.Experiment, a allocation) {
 		}
 		s = &strategy.Overflow{KeyRate: o.KeyRate, PartitionRate: &o.PartitionRate, Decay: decay, ByBytes: o.ByBytes}
 	case routing.Isolated != nil:
-		hot := strategy.HotSelection{Keys: namesIn(&e.Topic, routing.Isolated.Keys)}
-		s = &strategy.Isolated{HotSelection: hot, Partitions: routing.Isolated.Partitions, Place: "round-robin"}
+		s = &strategy.Isolated{Table: tableIn(&e.Topic, salting.Table(routing.Isolated))}
 	case routing.Table != nil:
 		s = &strategy.LoadAware{Table: tableIn(&e.Topic, routing.Table)}
 	case len(routing.Tenants) > 0:
@@ -372,12 +371,8 @@ func (p *Planner) setStrategy(e *bench.Experiment, a allocation) {
 // withRouted returns traffic whose table has every key and tenant that a deployed routing names. Some may have gone quiet
 // since, and a strategy would take them for typing errors. They get no records.
 func withRouted(t *traffic.Traffic, routing *deploy.Plan) *traffic.Traffic {
-	listed := slices.Clone(cmp.Or(routing.Isolated, new(deploy.IsolatedKeys)).Keys)
-	for _, r := range routing.Table {
-		listed = append(listed, r.KeyText)
-	}
 	missing := map[string]bool{}
-	for _, k := range listed {
+	for _, k := range slices.Concat(routing.Table, salting.Table(routing.Isolated)) {
 		key, _ := k.Bytes() // deploy.Plan.Check has read it.
 		missing[string(key)] = true
 	}
@@ -403,18 +398,22 @@ func withRouted(t *traffic.Traffic, routing *deploy.Plan) *traffic.Traffic {
 	return &whole
 }
 
-// tableIn spells the keys of a table as [namesIn] does. The results name keys by their text, and a key that was listed
-// by its serialised bytes would get another pseudonym than the same key in the results.
+// tableIn spells the keys of a plan by their text, as the results do. A key that was listed by its serialised bytes would
+// get another pseudonym than the same key in the results. If the text of a key does not determine its bytes, tableIn
+// switches the topic to hexadecimal names. That moves no key, because all are already encoded.
 func tableIn(topic *partition.Topic, planned salting.Table) salting.Table {
-	var keys []partition.KeyText
+	var serialised [][]byte
 	for _, r := range planned {
-		keys = append(keys, r.KeyText)
+		key, _ := r.Bytes() // The planner has written the key, or deploy.Plan.Check has read it.
+		serialised = append(serialised, key)
+		text := topic.Encoding.Text(key)
+		if again, err := topic.Encoding.AppendKey(nil, text); err != nil || !bytes.Equal(again, key) || !utf8.ValidString(text) {
+			topic.Encoding = partition.Hex
+		}
 	}
 	table := slices.Clone(planned)
-	namesIn(topic, keys) // This chooses an encoding in which every key has a text.
-	for i, key := range keys {
-		serialised, _ := key.Bytes() // The planner has written the key, or deploy.Plan.Check has read it.
-		table[i].KeyText = partition.TextOf(topic.Encoding.Text(serialised))
+	for i, key := range serialised {
+		table[i].KeyText = partition.TextOf(topic.Encoding.Text(key))
 	}
 	return table
 }
@@ -428,22 +427,4 @@ func tenantStrategy(tenants map[string]deploy.TenantPlan) *strategy.Tiered {
 		s.Tiers = append(s.Tiers, strategy.Tier{TenantSelection: selection, Partitions: tenants[name].Partitions})
 	}
 	return s
-}
-
-// namesIn returns the names by which a strategy finds the keys of a plan in a topic. If the text of a key does not
-// determine its bytes, it switches the topic to hexadecimal names. That moves no key, because all are already encoded.
-func namesIn(topic *partition.Topic, keys []partition.KeyText) (names []partition.Name) {
-	var serialised [][]byte
-	for _, k := range keys {
-		key, _ := k.Bytes() // The planner has written the key, or deploy.Plan.Check has read it.
-		serialised = append(serialised, key)
-		text := topic.Encoding.Text(key)
-		if again, err := topic.Encoding.AppendKey(nil, text); err != nil || !bytes.Equal(again, key) || !utf8.ValidString(text) {
-			topic.Encoding = partition.Hex
-		}
-	}
-	for _, key := range serialised {
-		names = append(names, partition.KeyName(topic.Encoding.Text(key)))
-	}
-	return names
 }

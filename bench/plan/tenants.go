@@ -126,7 +126,7 @@ func (r ranker) perTenant(ctx context.Context) *candidate {
 		pool.rows = nil
 	}
 	// Every partition has its own consumer. Otherwise a noisy tenant would still delay the others.
-	a := allocation{partitions: total, consumers: total, threads: 1, hashed: counts[0], tenants: t}
+	a := allocation{partitions: total, consumers: total, threads: 1, hashed: partitionNumbers[:counts[0]], tenants: t}
 	if total > cmp.Or(d.MaxConsumers, total) {
 		return nil
 	}

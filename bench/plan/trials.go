@@ -187,8 +187,8 @@ func (tr *trials) peaks(a allocation, consumers owners, capacity float64) []floa
 		bins = a.eachPartition()
 	}
 	shares := make([]float64, slices.Max(bins)+1) // of the hashed partitions, by bin
-	for _, bin := range bins[:a.hashed] {
-		shares[bin] += 1 / float64(a.hashed)
+	for _, p := range a.hashed {
+		shares[bins[p]] += 1 / float64(len(a.hashed))
 	}
 
 	peaks := make([]float64, weights.trials)
@@ -237,7 +237,10 @@ type placedKey struct {
 // newPlacement calculates what all trials of a window have in common. shares holds each bin's share of the hashed
 // partitions.
 func (tr *trials) newPlacement(a allocation, w trialWindow, bins owners, shares []float64) trialPlacement {
-	p := trialPlacement{trials: tr, bins: bins, hashedBins: bins[:a.hashed]}
+	p := trialPlacement{trials: tr, bins: bins, hashedBins: make(owners, len(a.hashed))}
+	for i, partition := range a.hashed {
+		p.hashedBins[i] = bins[partition]
+	}
 	if a.keyless {
 		// Without keys, there is nothing to place and no luck of the hash: all load is even.
 		w = trialWindow{rest: w.total}

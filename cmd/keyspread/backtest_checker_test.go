@@ -6,6 +6,7 @@ import (
 	"math"
 	"math/rand/v2"
 	"slices"
+	"strconv"
 	"testing"
 
 	"gotest.tools/v3/assert"
@@ -16,15 +17,11 @@ import (
 
 // A planFile holds the fields of a plan that the checker reads.
 type planFile struct {
-	Client     string
-	Partitions int
-	Table      []struct {
+	Client          string
+	Partitions      int
+	Table, Isolated []struct {
 		Key        string
 		Partitions []int
-	}
-	Isolated *struct {
-		Keys       []struct{ Key string }
-		Partitions int
 	}
 	Overflow *struct {
 		KeyRate, PartitionRate, DecaySeconds float64
@@ -68,25 +65,22 @@ func murmur2(data []byte) uint32 {
 
 func hashed(key string, partitions int) int { return int(murmur2([]byte(key))&0x7fffffff) % partitions }
 
-// listedRoutes returns the partitions that each listed key uses in turn, and the number that other keys hash to.
-func (p *planFile) listedRoutes() (routes map[string][]int, shared int) {
-	routes = map[string][]int{}
+// listedRoutes returns the partitions that each listed key uses in turn, and those that other keys must avoid.
+func (p *planFile) listedRoutes() (routes map[string][]int, isolated map[int]bool) {
+	routes, isolated = map[string][]int{}, map[int]bool{}
 	for _, route := range p.Table {
 		routes[route.Key] = route.Partitions
 	}
-	if p.Isolated == nil {
-		return routes, p.Partitions
+	for _, route := range p.Isolated {
+		routes[route.Key] = route.Partitions
+		isolated[route.Partitions[0]] = true
 	}
-	shared = p.Partitions - p.Isolated.Partitions
-	for i, listed := range p.Isolated.Keys {
-		routes[listed.Key] = []int{shared + i%p.Isolated.Partitions}
-	}
-	return routes, shared
+	return routes, isolated
 }
 
 // place returns the partition of each record, without overflow.
 func (p *planFile) place(records []record) []int {
-	routes, shared := p.listedRoutes()
+	routes, isolated := p.listedRoutes()
 	sent := map[string]int{}
 	partitions := make([]int, len(records))
 	for i, r := range records {
@@ -94,7 +88,10 @@ func (p *planFile) place(records []record) []int {
 			partitions[i] = route[sent[r.key]%len(route)]
 			sent[r.key]++
 		} else {
-			partitions[i] = hashed(r.key, shared)
+			partitions[i] = hashed(r.key, p.Partitions)
+			for suffix := 0; isolated[partitions[i]]; suffix++ {
+				partitions[i] = hashed(r.key+"#"+strconv.Itoa(suffix), p.Partitions)
+			}
 		}
 	}
 	return partitions
@@ -220,7 +217,7 @@ func TestBacktestChecker(t *testing.T) {
 	for routing, want := range map[string]float64{
 		`"table": []`: 8,
 		`"table": [{"key": "abc", "partitions": [0, 2]}]`:                   4,
-		`"isolated": {"keys": [{"key": "abc"}], "partitions": 1}`:           8,
+		`"isolated":[{"key":"abc","partitions":[3]}]`:                       8,
 		`"overflow": {"keyRate": 1, "partitionRate": 3, "decaySeconds": 1}`: 3,
 	} {
 		var p planFile

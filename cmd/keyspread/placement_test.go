@@ -23,7 +23,7 @@ func TestPlacement(t *testing.T) {
 		hashed   = ``
 		pinned   = `"table": [{"key": "whale", "partitions": [5]}],`
 		salted   = `"table": [{"key": "whale", "partitions": [0, 1, 2, 3, 4, 5]}],`
-		isolated = `"isolated": {"keys": [{"key": "whale"}], "partitions": 1},`
+		isolated = `"isolated": [{"key": "whale", "partitions": [1]}],`
 		overflow = `"overflow": {"keyRate": 6, "partitionRate": 130, "decaySeconds": 3},`
 	)
 	const unconfirmed = "above its budget"
@@ -44,8 +44,10 @@ func TestPlacement(t *testing.T) {
 		{pinned, 6, "jjjj", 3, "not deployed"},
 		{pinned, 6, "pppj", 3, "Some producers"},
 		{pinned, 6, "pppc", 3, "another hash"},
-		{isolated, 7, "pppp", 3, ""},
-		{isolated, 7, "pppj", 3, "Some producers"},
+		{isolated, 12, "pppp", 3, ""},
+		{isolated, 6, "pppp", 3, ""},
+		{isolated, 6, "jjjj", 3, "not deployed"},
+		{isolated, 6, "pppj", 3, "Some producers"},
 		{salted, 6, "pppp", 3, ""},
 		{salted, 6, "jjjj", 3, "does not have the plan"},
 		{salted, 6, "pppj", 3, "does not have the plan"},

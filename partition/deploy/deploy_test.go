@@ -20,7 +20,6 @@ import (
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/partition/deploy"
 	"github.com/keyspread/keyspread/salting"
-	"github.com/keyspread/keyspread/salting/hotkeys"
 )
 
 func client(t testing.TB, name string) *partition.Client {
@@ -178,14 +177,18 @@ func TestProducerMatchesSimulation(t *testing.T) {
 		c := client(t, name)
 		unkeyed := partition.DefaultUnkeyed(c)
 		unkeyed.Seed = 99
-		isolated := salting.Isolated{Hot: hotkeys.List(2, 3, 4), Partitions: 3, RoundRobin: true}
+		isolated := salting.Isolated{}
+		for _, key := range []int{2, 3, 4} {
+			isolated.Keys = append(isolated.Keys, salting.Route{KeyText: keys.Text(key, partition.Raw), Partitions: []int{2 * key}})
+		}
 		router, err := isolated.Builder(partition.NewMapping(c, unkeyed))(keys, 12)
 		assert.NilError(t, err)
 		want := make([]int32, b.Len())
 		router.Route(b, want)
 
 		plan := planWith(fmt.Sprintf(
-			`"client":%q,"isolated":{"keys":[{"key":"bot-1"},{"key":"bot-2"},{"key":"vip"}],"partitions":3}`, name))
+			`"client":%q,"isolated":[{"key":"bot-1","partitions":[4]},{"key":"bot-2","partitions":[6]},`+
+				`{"key":"vip","partitions":[8]}]`, name))
 		p := partitionerOf(t, plan, deploy.Options{Seed: 99, Now: ticks()})
 		assert.DeepEqual(t, produce(t, p, all, map[string]int{"orders": 12}), want)
 	}

@@ -209,7 +209,8 @@ func (j jvm) testSameDecisions(t *testing.T) {
 	}{
 		"plain":    {replay{plan: planWith(`"topic":"orders"`), records: records}, 0},
 		"table":    {replay{plan: planWith(tableField), records: records}, 40_000},
-		"isolated": {replay{plan: planWith(isolatedField), records: records}, 500_000},
+		"isolated": {replay{plan: planWith(isolatedField), records: records}, 150_000},
+		"crowded":  {replay{plan: planWith(crowdedField()), records: records}, 600_000},
 		"int64":    {replay{plan: planWith(int64Fields), records: records}, 5000},
 		"overflow": {replay{plan: planWith(inRecords), records: records}, 150_000},
 		"bytes": {replay{
@@ -310,10 +311,10 @@ func (j jvm) testFallback(t *testing.T) {
 	assert.Assert(t, cmp.Contains(log, "Topic orders has no plan, so its keys are hashed. The plans for [export]"))
 }
 
-// Ten records fill the batch.size of 1,000 bytes. Partition 1 has no leader, and 10 and 11 can be reserved.
+// Ten records fill the batch.size of 1,000 bytes. Partition 1 has no leader, and 0, 5 and 11 can be isolated.
 func (j jvm) testNullKeys(t *testing.T) {
 	for field, want := range map[string][]int{
-		isolatedField:     {0, 2, 3, 4, 5, 6, 7, 8, 9},
+		isolatedField:     {2, 3, 4, 6, 7, 8, 9, 10},
 		overflowField:     {0, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11},
 		`"topic":"other"`: {0, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11},
 	} {

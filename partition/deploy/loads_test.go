@@ -47,13 +47,20 @@ func TestLoads(t *testing.T) {
 	for _, p := range []int{0, 2, 4, 6} {
 		salted[p] += 2000
 	}
-	isolated := append(users(6), 8000, 500)
+	isolated := []float64{2: 8000, 7: 500}
+	for i := range 1000 {
+		p := place(fmt.Sprintf("user-%d", i), 8)
+		for suffix := 0; p == 2 || p == 7; suffix++ {
+			p = place(fmt.Sprintf("user-%d#%d", i, suffix), 8)
+		}
+		isolated[p]++
+	}
 	for _, row := range []struct {
 		plan string
 		want []float64
 	}{
 		{`"table": [{"key": "hot", "partitions": [0, 2, 4, 6]}]}`, salted},
-		{`"isolated": {"keys": [{"key": "hot"}, {"key": "bot"}], "partitions": 2}}`, isolated},
+		{`"isolated":[{"key":"hot","partitions":[2]},{"key":"bot","partitions":[7]}]}`, isolated},
 	} {
 		p, err := deploy.Load(strings.NewReader(start + row.plan))
 		if err != nil {

@@ -154,6 +154,7 @@ func hotKeyRecords() []kgo.Record {
 var hotKeyPlans = []struct{ name, fields string }{
 	{"table", `"partitions":64,"table":[{"key":"user-8831","partitions":[0,5,7]}]`},
 	{"overflow", `"partitions":64,"overflow":{"keyRate":30000,"partitionRate":720000,"decaySeconds":1}`},
+	{"isolated", `"partitions":64,` + strings.Replace(crowdedField(), "user-0", "user-8831", 1)},
 }
 
 func BenchmarkHotKeyPlans(b *testing.B) {
@@ -171,9 +172,16 @@ func BenchmarkHotKeyPlans(b *testing.B) {
 	}
 }
 
-// BenchmarkOverflow alternates between the two plans, and reports the ratio of their times. Only overflow has a
-// hook for acknowledgements.
+// Of the plans, only overflow has a hook for acknowledgements.
 func BenchmarkOverflow(b *testing.B) {
+	compareWithTable(b, hotKeyPlans[1].fields)
+	b.ReportMetric(float64(overflowMemory(b))/1e6, "total-MB")
+}
+
+func BenchmarkIsolation(b *testing.B) { compareWithTable(b, hotKeyPlans[2].fields) }
+
+// compareWithTable alternates between a plan and a table, and reports the ratio of their times.
+func compareWithTable(b *testing.B, fields string) {
 	all := hotKeyRecords()
 	ends := make([]int64, 64)
 	route := func(topic ackedTopic) time.Duration {
@@ -185,13 +193,12 @@ func BenchmarkOverflow(b *testing.B) {
 		return time.Since(start)
 	}
 	table := ackedOrdersOf(b, planWith(hotKeyPlans[0].fields), deploy.Options{})
-	overflow := ackedOrdersOf(b, planWith(hotKeyPlans[1].fields), deploy.Options{})
-	var tableTime, overflowTime time.Duration
+	other := ackedOrdersOf(b, planWith(fields), deploy.Options{})
+	var tableTime, otherTime time.Duration
 	b.ReportAllocs()
 	for b.Loop() {
 		tableTime += route(table)
-		overflowTime += route(overflow)
+		otherTime += route(other)
 	}
-	b.ReportMetric(overflowTime.Seconds()/tableTime.Seconds(), "x-table")
-	b.ReportMetric(float64(overflowMemory(b))/1e6, "total-MB")
+	b.ReportMetric(otherTime.Seconds()/tableTime.Seconds(), "x-table")
 }

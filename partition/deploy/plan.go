@@ -13,7 +13,6 @@ import (
 
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/salting"
-	"github.com/keyspread/keyspread/salting/hotkeys"
 )
 
 // Schema identifies the format and version of [Plan] files.
@@ -40,7 +39,7 @@ type Plan struct {
 	KeyEncoding string        `json:"keyEncoding,omitempty"` // defaults to raw
 	Partitions  int           `json:"partitions"`            // planned partition count
 	Table       salting.Table `json:"table,omitempty"`
-	Isolated    *IsolatedKeys `json:"isolated,omitempty"`
+	Isolated    IsolatedKeys  `json:"isolated,omitempty"`
 	Overflow    *Overflow     `json:"overflow,omitempty"`
 
 	Tenants map[string]TenantPlan `json:"tenants,omitempty"`
@@ -48,11 +47,25 @@ type Plan struct {
 	QuotaBy string                `json:"quotaBy,omitempty"`      // quota unit: records or bytes
 }
 
-// IsolatedKeys lists hot keys that get the last partitions of the topic, in turn. Other keys are hashed over the rest.
-// See [salting.Isolated].
-type IsolatedKeys struct {
-	Keys       []partition.KeyText `json:"keys"`
-	Partitions int                 `json:"partitions"` // number of reserved partitions
+// IsolatedKeys lists hot keys, each with the one partition that it has to itself. [salting.Isolated] says where the
+// other records go.
+//
+//	"isolated": [{"key": "bot-1", "partitions": [3]}]
+type IsolatedKeys []salting.Route
+
+// UnmarshalJSON refuses unknown fields. It also refuses the object of earlier plans, which hashed the other keys over
+// fewer partitions: producers that followed both rules at once would reorder nearly every key.
+func (k *IsolatedKeys) UnmarshalJSON(text []byte) error {
+	if bytes.HasPrefix(text, []byte("{")) {
+		return errors.New("isolated: this earlier form reserved the last partitions, but keys are now isolated in place: " +
+			"make a new plan from the keys alone")
+	}
+	decoder := json.NewDecoder(bytes.NewReader(text))
+	decoder.DisallowUnknownFields()
+	if err := decoder.Decode((*[]salting.Route)(k)); err != nil {
+		return fmt.Errorf("isolated: %w", err)
+	}
+	return nil
 }
 
 // KeyOf returns the form in which a plan lists a serialised key, which must not be null.
@@ -265,25 +278,16 @@ func (p *Plan) hashing(seed uint64) (*routing, error) {
 	}, nil
 }
 
-func (r *routing) isolate(section *IsolatedKeys) error {
-	if len(section.Keys) == 0 {
+func (r *routing) isolate(listed IsolatedKeys) error {
+	if len(listed) == 0 {
 		return errors.New("isolated: the key list is empty")
 	}
-	var turns salting.Table
-	hot := make([]int32, len(section.Keys))
-	for i, key := range section.Keys {
-		if err := r.addKey(key); err != nil {
-			return fmt.Errorf("isolated.keys[%d]: %w", i, err)
+	for i, route := range listed {
+		if err := r.addKey(route.KeyText); err != nil {
+			return fmt.Errorf("isolated[%d]: %w", i, err)
 		}
-		hot[i] = int32(i)
-		turns = append(turns, salting.Route{KeyText: key, Partitions: []int{i % max(section.Partitions, 1)}})
 	}
-	isolated := salting.SeparateTopic{
-		Hot: hotkeys.List(hot...), Partitions: section.Partitions, Within: turns.Builder(r.stock),
-	}
-	r.planned = func(keys *partition.KeyTable, n int) (partition.Router, error) {
-		return isolated.Builder(r.stock)(keys, n-section.Partitions)
-	}
+	r.planned = salting.Isolated{Keys: salting.Table(listed)}.Builder(r.stock)
 	return nil
 }
 

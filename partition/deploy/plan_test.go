@@ -19,9 +19,11 @@ const (
 	tableField = `"table":[{"key":"bot","partitions":[2,5,9]},{"key":"vip","partitions":[0,7]},` +
 		`{"key":"Zürich","partitions":[9],"saltedKeys":["Zürich#1"]},{"key":"","partitions":[4]},` +
 		`{"key":"?","keyHex":"FF00","partitions":[3]}]`
-	isolatedField = `"isolated":{"keys":[{"key":"vip"},{"key":"bot"},{"key":"Zürich"}],"partitions":2}`
-	overflowField = `"overflow":{"keyRate":10,"partitionRate":200,"decaySeconds":1.5}`
-	int64Fields   = `"keyEncoding":"int64","table":[{"key":"8831","keyHex":"000000000000227f","partitions":[10,11]}]`
+	isolatedField = `"isolated":[{"key":"vip","partitions":[0]},{"key":"bot","partitions":[11]},{"key":"Zürich","partitions":[5]}]`
+	// Earlier plans gave these keys the last partitions.
+	earlierIsolatedField = `"isolated":{"keys":[{"key":"vip"},{"key":"bot"}],"partitions":2}`
+	overflowField        = `"overflow":{"keyRate":10,"partitionRate":200,"decaySeconds":1.5}`
+	int64Fields          = `"keyEncoding":"int64","table":[{"key":"8831","keyHex":"000000000000227f","partitions":[10,11]}]`
 )
 
 // planWith returns a plan for Java and 12 partitions, with the given fields added or replaced.
@@ -95,12 +97,17 @@ var invalidPlans = map[string]string{
 	planWith(`"table":[{"keyHex":"-1","partitions":[1]}]`):                   `table\[0\]: keyHex "-1"`,
 	planWith(`"keyEncoding":"int64","table":[{"key":"5","partitions":[1]}]`): `key "5" needs keyHex`,
 
-	planWith(`"isolated":{"keys":[],"partitions":2}`):                            `isolated: the key list is empty`,
-	planWith(`"isolated":{"keys":[{"key":"a"}]}`):                                `isolated: 0 .*partitions for hot keys`,
-	planWith(`"isolated":{"keys":[{"key":"a"}],"partitions":12}`):                `isolated: 12 of 12 partitions`,
-	planWith(`"isolated":{"keys":[{"key":"a"}],"partitions":1,"place":"x"}`):     `unknown field "place"`,
-	planWith(`"isolated":{"keys":[{"key":"a","salts":2}],"partitions":1}`):       `unknown field "salts"`,
-	planWith(`"isolated":{"keys":[{"key":"a"},{"keyHex":"61"}],"partitions":2}`): `isolated.keys\[1\]: key .* twice`,
+	planWith(earlierIsolatedField):                            `isolated: this earlier form .* new plan`,
+	planWith(advice("isolated") + "," + earlierIsolatedField): `isolated: this earlier form .* new plan`,
+
+	planWith(`"isolated":[]`):                                                          `isolated: the key list is empty`,
+	planWith(`"isolated":[{"key":"a","partitions":[]}]`):                               `isolated\[0\]: the partition list is empty`,
+	planWith(`"isolated":[{"key":"a","partitions":[12]}]`):                             `isolated\[0\]: partition 12 is out of range`,
+	planWith(`"isolated":[{"key":"a","partitions":[1,2]}]`):                            `isolated\[0\]: the key has 2 partitions`,
+	planWith(`"partitions":1,"isolated":[{"key":"a","partitions":[0]}]`):               `leave none of 1`,
+	planWith(`"isolated":[{"key":"a","place":2}]`):                                     `unknown field "place"`,
+	planWith(`"isolated":[{"key":"a","partitions":[1]},{"key":"b","partitions":[1]}]`): `isolated\[1\]: partition 1 already`,
+	planWith(`"isolated":[{"key":"a","partitions":[1]},{"key":"a","partitions":[2]}]`): `isolated\[1\]: key .* twice`,
 
 	planWith(`"overflow":{}`):                                                `overflow: key rate 0`,
 	planWith(`"overflow":{"keyRate":1e16,"decaySeconds":1}`):                 `overflow: key rate 1`,
@@ -148,20 +155,22 @@ func TestKeysAreMatchedAsSerialised(t *testing.T) {
 		assert.NilError(t, err)
 		key := deploy.KeyOf([]byte(c.serialised), encoding)
 		assert.Equal(t, *key.Key, c.text)
-		listed, err := json.Marshal(key)
+		listed, err := json.Marshal(deploy.IsolatedKeys{{KeyText: key, Partitions: []int{11}}})
 		assert.NilError(t, err)
-		plan := planWith(fmt.Sprintf(`"keyEncoding":%q,"isolated":{"keys":[%s],"partitions":1}`, c.encoding, listed))
+		plan := planWith(fmt.Sprintf(`"keyEncoding":%q,"isolated":%s`, c.encoding, listed))
 		topic := ordersOf(t, plan, deploy.Options{})
 		assert.Equal(t, topic.Partition(&kgo.Record{Key: []byte(c.serialised)}, 12), 11, c)
 		assert.Equal(t, topic.Partition(&kgo.Record{Key: []byte(c.text)}, 12) == 11, c.text == c.serialised, c)
 	}
 }
 
-func TestKeysAreIsolatedInTurn(t *testing.T) {
-	topic := ordersOf(t, planWith(isolatedField), deploy.Options{})
-	for key, want := range map[string]int{"vip": 10, "bot": 11, "Zürich": 10} {
-		assert.Equal(t, topic.Partition(&kgo.Record{Key: []byte(key)}, 12), want, key)
+// crowdedField isolates all partitions but 10 and 11, so that many keys need a suffix of two digits.
+func crowdedField() string {
+	var routes []string
+	for p := range 10 {
+		routes = append(routes, fmt.Sprintf(`{"key":"user-%d","partitions":[%[1]d]}`, p))
 	}
+	return `"isolated":[` + strings.Join(routes, ",") + "]"
 }
 
 // FuzzLoad checks that every plan that loads can partition records.

@@ -73,7 +73,7 @@ func TestPythonAgreesWithGo(t *testing.T) {
 		if client == "librdkafka" { // It does not hash the empty key, so no plan for it can list that key.
 			table = strings.Replace(table, `"key":""`, `"key":"other"`, 1)
 		}
-		for _, fields := range []string{advice("threads"), table, isolatedField, int64Fields, tenantsField} {
+		for _, fields := range []string{advice("threads"), table, isolatedField, crowdedField(), int64Fields, tenantsField} {
 			c := pythonCase{Plan: planWith(fmt.Sprintf(`"client":%q,%s`, client, fields)), Partitioner: partitioner}
 			for i, key := range slices.Repeat(keys, 6) { // Six is a whole number of turns for every salted key.
 				r := pythonRecord{Tenant: new(string(rune('a' + i%len(keys)%4))), Partitions: 12}
@@ -129,8 +129,8 @@ func TestPythonKeepsKeylessRecordsOffDedicatedPartitions(t *testing.T) {
 		slices.Sort(result.Partitions)
 		used = append(used, fmt.Sprint(slices.Compact(result.Partitions)))
 	}
-	const shared = "[0 1 2 3 4 5 6 7 8 9]"
-	assert.DeepEqual(t, used, []string{shared, shared, shared, "[10 11]"})
+	const free = "[1 2 3 4 6 7 8 9 10]"
+	assert.DeepEqual(t, used, []string{free, free, "[0 1 2 3 4 5 6 7 8 9]", "[10 11]"})
 }
 
 func TestPythonFollowsThePartitionCount(t *testing.T) {
@@ -156,12 +156,14 @@ func TestPythonRefuses(t *testing.T) {
 		`{"schema":"keyspread/plan/v1","plans":[{"choice":"today","feasible":false}]}`: `obstacle`,
 		`{"schema":"keyspread/plan/v1","plans":[{"choice":"pinned","feasible":true}]}`: `redacted`,
 
-		planWith(advice("pinned") + `,"tabel":[]`):                    `no table`,
-		planWith(overflowField):                                       `overflow`,
-		planWith(`"topic":"payments"`):                                `--topic orders`,
-		planWith(`"table":[{"key":"a","partitions":[12]}]`):           `0 to 11`,
-		planWith(`"isolated":{"keys":[{"key":"a"}],"partitions":12}`): `leave none`,
-		planWith(`"tenants":{"a":{"partitions":2}}`):                  `record's tenant`,
+		planWith(advice("pinned") + `,"tabel":[]`):                           `no table`,
+		planWith(overflowField):                                              `overflow`,
+		planWith(`"topic":"payments"`):                                       `--topic orders`,
+		planWith(`"table":[{"key":"a","partitions":[12]}]`):                  `0 to 11`,
+		planWith(`"partitions":1,"isolated":[{"key":"a","partitions":[0]}]`): `leave none`,
+		planWith(`"isolated":[{"key":"a","partitions":[0,1]}]`):              `one partition of its own`,
+		planWith(earlierIsolatedField):                                       `this earlier form .* new plan`,
+		planWith(`"tenants":{"a":{"partitions":2}}`):                         `record's tenant`,
 	} {
 		add(plan, "murmur2_random", pattern)
 	}

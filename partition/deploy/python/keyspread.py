@@ -20,24 +20,26 @@ class Router:
             raise ValueError(f"{path}: {problem}")
         self._topic, self._producer, self._planned = topic, producer, plan["partitions"]
 
-        # Dedicated partitions are the last ones, so those that all other records share are 0 to self._shared - 1.
-        isolated = plan.get("isolated") or {"keys": [], "partitions": 0}
-        self._shared = self._planned - isolated["partitions"]
+        shared = self._planned  # Tenants take the last partitions.
         self._tenants = {}
         for name, tenant in sorted((plan.get("tenants") or {}).items(), reverse=True):
             if tenant.get("partitions"):
-                self._tenants[name] = range(self._shared - tenant["partitions"], self._shared)
-                self._shared -= tenant["partitions"]
-        routes = [(route, route["partitions"]) for route in plan.get("table") or []]
-        routes += [(key, [self._shared + i % isolated["partitions"]]) for i, key in enumerate(isolated["keys"])]
+                self._tenants[name] = range(shared - tenant["partitions"], shared)
+                shared -= tenant["partitions"]
+        isolated = plan.get("isolated") or []
         self._turns = {}
-        for listed, partitions in routes:
+        for listed in (plan.get("table") or []) + isolated:
+            partitions = listed.get("partitions")
             if not partitions or not all(0 <= p < self._planned for p in partitions):
                 raise ValueError(f"{path}: key {listed['key']!r} needs partitions from 0 to {self._planned - 1}")
             key = bytes.fromhex(listed["keyHex"]) if listed.get("keyHex") else listed["key"].encode()
             first = random.randrange(len(partitions))  # Producers must not all start on the same partition.
             self._turns[key] = itertools.cycle(partitions[first:] + partitions[:first])
-        if self._shared < 1:
+        self._isolated = {listed["partitions"][0] for listed in isolated if len(listed["partitions"]) == 1}
+        if len(self._isolated) < len(isolated):
+            raise ValueError(f"{path}: each isolated key needs one partition of its own")
+        self._shared = [p for p in range(shared) if p not in self._isolated]
+        if not self._shared:
             raise ValueError(f"{path}: the dedicated partitions leave none for other keys")
 
         self._lock = threading.Lock()
@@ -61,14 +63,21 @@ class Router:
         if key in self._turns:
             with self._lock:
                 return next(self._turns[key])
-        if self._shared == self._planned:
+        if len(self._shared) == self._planned:
             return CLIENT_CHOOSES
-        partitions = self._tenants.get(tenant, range(self._shared))
+        partitions = self._tenants.get(tenant, self._shared)
         keyless = key is None or (key == b"" and self._partitioner == "consistent_random")
         if keyless and self._partitioner.endswith("_random"):
             return random.choice(partitions)
         hash_of = _HASHES[self._partitioner.replace("_random", "")]
-        return partitions[hash_of(key or b"") % len(partitions)]
+        key = key or b""
+        if not self._isolated:
+            return partitions[hash_of(key) % len(partitions)]
+        partition = hash_of(key) % self._planned
+        suffixes = itertools.count()
+        while partition in self._isolated:
+            partition = _murmur2(b"%b#%d" % (key, next(suffixes))) % self._planned
+        return partition
 
     def _count_partitions(self, timeout):
         # The request also tells the producer of new partitions. It would fail a record for one that it does not know.
@@ -97,6 +106,9 @@ def _problem(plan, topic, partitioner):
         return "the file has no partitions: if its keys are redacted, plan again with the real keys"
     if section and not plan.get(section):
         return f"the choice is {choice}, but the file has no {section}: check its spelling"
+    if isinstance(plan.get("isolated"), dict):
+        return ("isolated: this earlier form reserved the last partitions, but keys are now isolated in place: "
+                "make a new plan from the keys alone")
     if choice == "overflow" or plan.get("overflow") is not None:
         return "only Java and franz-go can run overflow: plan again with --choice salted"
     if (plan.get("topic") or topic) != topic:

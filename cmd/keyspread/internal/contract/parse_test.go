@@ -300,10 +300,10 @@ func TestPlanFile(t *testing.T) {
 	}
 	for routing, want := range map[string]float64{
 		"": 0.75 * 4, // the hot key plus a quarter of the users
-		`"table": [{"key": "hot", "partitions": [0, 1, 2, 3]}],`:   1,
-		`"table": [{"key": "hot", "partitions": [0, 1, 3]}],`:      11. / 36 * 4,
-		`"table": [{"key": "hot", "partitions": [0, 1]}],`:         5. / 12 * 4,
-		`"isolated": {"keys": [{"key": "hot"}], "partitions": 1},`: 8. / 12 * 4,
+		`"table": [{"key": "hot", "partitions": [0, 1, 2, 3]}],`: 1,
+		`"table": [{"key": "hot", "partitions": [0, 1, 3]}],`:    11. / 36 * 4,
+		`"table": [{"key": "hot", "partitions": [0, 1]}],`:       5. / 12 * 4,
+		`"isolated":[{"key":"hot","partitions":[1]}],`:           8. / 12 * 4,
 	} {
 		c := parse(t, fmt.Sprintf(planFile, routing))[0]
 		if c.Topic != "orders" ||
@@ -327,7 +327,7 @@ func TestPlanFile(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	alone := fmt.Sprintf(text, `"isolated": {"keys": [{"key": "a"}, {"key": "b"}], "partitions": 2},`)
+	alone := fmt.Sprintf(text, `"isolated":[{"key":"a","partitions":[0]},{"key":"b","partitions":[2]}],`)
 	if r := result(t, parse(t, alone)[0].Check(few, contract.Options{}), contract.RuleMaxImbalance); !r.Passed ||
 		*r.Observed != 1.2 {
 		t.Errorf("40 of 100 records on one of 3 partitions, limit 1.2: %+v, observed %v", r, *r.Observed)

@@ -48,7 +48,7 @@ func ForPlan(name string, today partition.Topic, t *traffic.Traffic, a *plan.Adv
 		c.MinDistinctKeys = 0
 	}
 	change := partition.Change{From: today, To: today.Resized(n)}
-	if today.Partitions > 0 && !change.CleanSplit() { // This happens with reserved partitions and consistent hashing.
+	if today.Partitions > 0 && !change.CleanSplit() { // This happens with a count that the user has chosen, and with consistent hashing.
 		c.Acknowledged = []Acknowledgement{{
 			From: strconv.Itoa(today.Partitions), To: strconv.Itoa(n),
 			Because: "the plan moves " + units.FormatPercent(*best.KeysMovedShare) + " of the keys",

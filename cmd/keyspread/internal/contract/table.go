@@ -7,11 +7,11 @@ import (
 	"github.com/keyspread/keyspread/salting"
 )
 
-// routes returns the sorted partitions of each key in a plan file's routing table.
+// routes returns the sorted partitions of each key that a plan file lists.
 func (c *Contract) routes() map[string][]int {
 	routes := map[string][]int{}
 	if c.Routing != nil {
-		for _, r := range c.Routing.Table {
+		for _, r := range slices.Concat(c.Routing.Table, salting.Table(c.Routing.Isolated)) {
 			key, _ := r.Bytes() // validated by readPlan
 			routes[string(key)] = slices.Sorted(slices.Values(r.Partitions))
 		}
@@ -50,7 +50,9 @@ func (c *Contract) splitsKeys() bool {
 	return salts || p.Overflow != nil
 }
 
-// tablesAgree reports whether two plans pin the same keys to the same partitions and split none.
+// tablesAgree reports whether two plans pin or isolate the same keys on the same partitions and split none.
 func tablesAgree(a, b *Contract) bool {
-	return !a.splitsKeys() && !b.splitsKeys() && changedRoutes(a, b) == 0
+	return !a.splitsKeys() && !b.splitsKeys() && changedRoutes(a, b) == 0 && a.isolates() == b.isolates()
 }
+
+func (c *Contract) isolates() bool { return c.Routing != nil && c.Routing.Isolated != nil }

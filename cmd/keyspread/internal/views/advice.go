@@ -275,9 +275,9 @@ func routingOf(p *plan.Proposal) string {
 		return "give every tenant a quota"
 	case len(p.Pools) > 1:
 		return fmt.Sprintf("dedicate partitions to %s, and give every tenant a quota", units.Plural(len(p.Pools)-1, "tenant"))
-	case p.Reserved == 1:
+	case p.Choice == plan.Isolated && len(p.HotKeys) == 1:
 		return fmt.Sprintf("isolate key %s on a partition of its own", hotKeyNames(p.HotKeys))
-	case p.Reserved > 1:
+	case p.Choice == plan.Isolated:
 		return fmt.Sprintf("isolate %s on partitions of their own", hotKeyNames(p.HotKeys))
 	case p.Choice == plan.NoKey:
 		return "send a null key from every producer"

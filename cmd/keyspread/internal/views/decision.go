@@ -254,10 +254,10 @@ func routingClause(p *plan.Proposal) string {
 		return fmt.Sprintf("dedicate partitions to %s, with a quota for every tenant", units.Plural(len(p.Pools)-1, "tenant"))
 	case p.Choice == plan.PerTenant:
 		return "give every tenant a quota"
-	case p.Reserved == 1:
+	case p.Choice == plan.Isolated && len(p.HotKeys) == 1:
 		return fmt.Sprintf("give key %s a partition of its own (isolated)", hotKeyNames(p.HotKeys))
-	case p.Reserved > 1:
-		return fmt.Sprintf("give %d hot keys partitions of their own (isolated)", p.Reserved)
+	case p.Choice == plan.Isolated:
+		return fmt.Sprintf("give %d hot keys partitions of their own (isolated)", len(p.HotKeys))
 	case p.Choice == plan.Salted:
 		return fmt.Sprintf("spread %s over several partitions (salted)", units.Plural(len(saltedKeys(p)), "hot key"))
 	}

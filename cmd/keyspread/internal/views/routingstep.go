@@ -53,8 +53,9 @@ func (c change) routingRule() string {
 	case c.to.Pools != nil:
 		return fmt.Sprintf("%s Hash each key %s, but over the partitions of its tenant.", where, hash)
 	case c.to.Choice == plan.Isolated:
-		return fmt.Sprintf(`%s Give each key under "isolated" in %s its own partition, from %d upwards. Hash all other `+
-			"keys %s, but over %[3]d partitions.", where, c.PlanFile, c.to.Partitions-c.to.Reserved, hash)
+		return fmt.Sprintf(`%s Send each key under "isolated" in %s to its partition. Hash any other key %s. If that gives `+
+			"an isolated partition, take the first other one that Java's murmur2 gives the key with #0, #1, … appended, "+
+			"and send the key unchanged. Keep null keys off the isolated partitions.", where, c.PlanFile, hash)
 	}
 	return fmt.Sprintf(`%s Send each key under "table" in %s to its partitions in turn, and leave all other records to `+
 		"the client's own partitioner.", where, c.PlanFile)

@@ -31,7 +31,7 @@ func remedyCases() []remedyCase {
 		{Proposal: plan.Proposal{Choice: plan.PerTenant, Pools: make([]plan.Pool, 1)}},
 		{plan.Proposal{Choice: plan.Salted, HotKeys: []plan.HotKey{salted, pinned}}, true},
 		{plan.Proposal{Choice: plan.Pinned, HotKeys: []plan.HotKey{pinned}}, true},
-		{plan.Proposal{Choice: plan.Isolated, HotKeys: []plan.HotKey{pinned}, Reserved: 1}, true},
+		{plan.Proposal{Choice: plan.Isolated, HotKeys: []plan.HotKey{pinned}}, true},
 		{plan.Proposal{Choice: plan.PerTenant, Pools: make([]plan.Pool, 2)}, true},
 	}
 }
@@ -180,7 +180,7 @@ func TestThreadsFollowTheLibrary(t *testing.T) {
 }
 
 func TestRoutingFollowsTheLibrary(t *testing.T) {
-	isolated := plan.Proposal{Choice: plan.Isolated, Partitions: 7, Reserved: 1}
+	isolated := plan.Proposal{Choice: plan.Isolated, Partitions: 7}
 	for client, want := range map[string]string{
 		"java": "keyspread-partitioner", "franz-go": "deploy.Load", "confluent-python": "keyspread.py", "sarama": "",
 	} {

@@ -34,6 +34,10 @@ final class Field {
     return !value.isJsonNull();
   }
 
+  boolean isObject() {
+    return value.isJsonObject();
+  }
+
   Field get(String name) {
     JsonElement found = JsonNull.INSTANCE;
     for (Map.Entry<String, JsonElement> member : members()) {

@@ -16,6 +16,7 @@ import java.io.InputStream;
 import java.io.InputStreamReader;
 import java.io.Reader;
 import java.util.Arrays;
+import java.util.BitSet;
 import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -35,7 +36,7 @@ final class Plan {
 
   final String topic; // "" if the plan is for all topics
   final int partitions;
-  final int reserved; // the number of partitions for isolated keys, at the end of the topic
+  final BitSet isolatedPartitions = new BitSet(); // not changed after the constructor
   final Routes routes; // pinned, salted and isolated keys
   final Overflow.Settings overflow; // null if the plan has none
   private final boolean rawKeys;
@@ -95,9 +96,13 @@ final class Plan {
         "partition count " + count + " is out of range: want 1 to " + Integer.MAX_VALUE);
     partitions = (int) count;
 
-    routes = new Routes(table.size() + isolated.get("keys").items().size());
+    isolated.require(!isolated.isObject(), "this earlier form reserved the last partitions, but keys are now isolated "
+        + "in place: make a new plan from the keys alone");
+    routes = new Routes(table.size() + isolated.items().size());
     table.forEach(this::addRoute);
-    reserved = isolated.isSet() ? isolate(isolated) : 0;
+    if (isolated.isSet()) {
+      isolate(isolated);
+    }
     overflow = file.get("overflow").isSet() ? new Overflow.Settings(file.get("overflow")) : null;
   }
 
@@ -121,7 +126,8 @@ final class Plan {
         "the choice is " + choice + ", but the file has no table, isolated, overflow or tenants: check their spelling");
   }
 
-  private void addRoute(Field route) {
+  /** Lists a key, and returns its partitions. */
+  private int[] addRoute(Field route) {
     route.allowOnly("key", "keyHex", "partitions", "saltedKeys"); // Older files have saltedKeys.
     List<Field> listed = route.get("partitions").items();
     route.require(!listed.isEmpty(), "the partition list is empty");
@@ -133,21 +139,21 @@ final class Plan {
       turns[i] = (int) partition;
     }
     add(route, turns);
+    return turns;
   }
 
-  /** Gives the isolated keys the last partitions in turn, and returns the number of those. */
-  private int isolate(Field section) {
-    section.allowOnly("keys", "partitions");
-    List<Field> keys = section.get("keys").items();
+  private void isolate(Field section) {
+    List<Field> keys = section.items();
     section.require(!keys.isEmpty(), "the key list is empty");
-    long count = section.get("partitions").integer();
-    section.require(count >= 1 && count < partitions,
-        count + " of " + partitions + " partitions for hot keys: want 1 to " + (partitions - 1));
-    for (int i = 0; i < keys.size(); i++) {
-      keys.get(i).allowOnly("key", "keyHex");
-      add(keys.get(i), new int[] {(int) (partitions - count + i % count)});
+    section.require(keys.size() < partitions, keys.size() + " keys leave none of " + partitions
+        + " partitions for other keys; list at most " + (partitions - 1));
+    for (Field key : keys) {
+      key.allowOnly("key", "keyHex", "partitions");
+      int[] own = addRoute(key);
+      key.require(own.length == 1, "the key has " + own.length + " partitions: want one");
+      key.require(!isolatedPartitions.get(own[0]), "partition " + own[0] + " already has a key: give each key its own");
+      isolatedPartitions.set(own[0]);
     }
-    return (int) count;
   }
 
   private void add(Field entry, int[] turns) {

@@ -1,5 +1,6 @@
 package io.github.keyspread;
 
+import java.util.BitSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -20,6 +21,8 @@ final class TopicRouter {
 
   /** Stands for the hash of a null key. No int has this value. */
   private static final long NULL_KEY = Long.MIN_VALUE;
+
+  private static final BitSet NONE = new BitSet();
 
   /** A thread's last decision. */
   private static final class Decision {
@@ -67,11 +70,10 @@ final class TopicRouter {
   private int place(byte[] key, int hash, int size, Cluster cluster) {
     int count = cluster.partitionsForTopic(topic).size();
     if (!planApplies(count)) {
-      return key == null || ignoreKeys ? sticky(size, count, cluster) : Utils.toPositive(hash) % count;
+      return key == null || ignoreKeys ? sticky(size, count, NONE, cluster) : Utils.toPositive(hash) % count;
     }
-    int shared = count - plan.reserved;
     if (key == null) {
-      int partition = sticky(size, shared, cluster);
+      int partition = sticky(size, count, plan.isolatedPartitions, cluster);
       if (overflow != null) {
         overflow.countUnkeyed(partition, size);
       }
@@ -81,7 +83,10 @@ final class TopicRouter {
     if (route != null) {
       return nextTurn(route);
     }
-    int usual = Utils.toPositive(hash) % shared;
+    int usual = Utils.toPositive(hash) % count;
+    if (plan.isolatedPartitions.get(usual)) {
+      return Neighbour.partition(key, count, plan.isolatedPartitions);
+    }
     return overflow == null ? usual : overflow.place(hash, usual, size);
   }
 
@@ -126,24 +131,27 @@ final class TopicRouter {
     return route.partitions[(int) ((first + sent.getAndIncrement(route.index)) % turns)];
   }
 
-  /** Stays on one of the first shared partitions for batch.size bytes, as the built-in partitioner does (KIP-794). */
-  private synchronized int sticky(int size, int shared, Cluster cluster) {
-    if (stickyPartition < 0 || stickyPartition >= shared || stickyBytes >= batchSize) {
-      stickyPartition = randomPartition(shared, cluster.availablePartitionsForTopic(topic));
+  /** Stays on a partition that is not isolated for batch.size bytes, as the built-in partitioner does (KIP-794). */
+  private synchronized int sticky(int size, int count, BitSet isolated, Cluster cluster) {
+    if (stickyPartition < 0 || stickyPartition >= count || isolated.get(stickyPartition) || stickyBytes >= batchSize) {
+      stickyPartition = randomPartition(count, isolated, cluster.availablePartitionsForTopic(topic));
       stickyBytes = 0;
     }
     stickyBytes += size + RECORD_OVERHEAD;
     return stickyPartition;
   }
 
-  /** Returns a partition below the limit, with a leader if there is one. */
-  private static int randomPartition(int limit, List<PartitionInfo> available) {
+  /** Returns a partition that is not isolated, with a leader if there is one. */
+  private static int randomPartition(int count, BitSet isolated, List<PartitionInfo> available) {
     ThreadLocalRandom random = ThreadLocalRandom.current();
-    int chosen = random.nextInt(limit);
+    int chosen = random.nextInt(count);
+    while (isolated.get(chosen)) {
+      chosen = random.nextInt(count);
+    }
     int candidates = 0;
     for (int i = 0; i < available.size(); i++) { // An iterator would be an allocation.
       int partition = available.get(i).partition();
-      if (partition < limit) {
+      if (!isolated.get(partition)) {
         candidates++;
         if (random.nextInt(candidates) == 0) { // reservoir sampling
           chosen = partition;
