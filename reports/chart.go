@@ -8,8 +8,8 @@ import (
 	"github.com/keyspread/keyspread/bench/units"
 )
 
-// A Chart is the data of a figure. Set exactly one of Lines, Marks, Loads, Bars, Dots and HeatMap. Lines and Loads can
-// also have Marks.
+// A Chart is the data of a figure. Set exactly one of Lines, Marks, Loads, Bars, Dots, HeatMap and Table. Lines and
+// Loads can also have Marks.
 type Chart struct {
 	// Name identifies the chart, and is the base of its file name, such as "spread-java-12".
 	Name string
@@ -23,6 +23,7 @@ type Chart struct {
 	Bars    []*Bars  // likewise
 	Dots    []Dot
 	HeatMap *HeatMap
+	Table   *BarTable
 	// Limit, if positive, is a value of Loads or Dots, or a utilisation on the Y axis of Lines and Marks,
 	// that is marked with a dashed line.
 	Limit float64
@@ -97,6 +98,29 @@ type Dot struct {
 	Tone             Tone
 }
 
+// A BarTable is a table in which each column is a panel of horizontal bars. The first column holds utilisations, whose
+// bars have the colour of [ToneOf] for Chart.Limit.
+type BarTable struct {
+	Columns []BarColumn
+	Rows    []BarRow
+}
+
+// A BarColumn is one panel of a [BarTable].
+type BarColumn struct {
+	Title string
+	Axis
+	AtLeast float64 // the lowest end of the scale, so that a negligible value does not fill the panel
+}
+
+// A BarRow is one row of a [BarTable].
+type BarRow struct {
+	Group  string // heads the consecutive rows that have it; may be empty
+	Name   string
+	Remark string    // goes below the name; may be empty
+	Stated bool      // the title is about this row
+	Values []float64 // by column; NaN if unknown
+}
+
 // A HeatMap is a sparse matrix of the keys that go from one partition (row) to another (column).
 type HeatMap struct {
 	Rows, Columns int
@@ -139,7 +163,7 @@ func (d *Document) AddChart(c *Chart) {
 	if c == nil {
 		return
 	}
-	if len(c.Lines)+len(c.Marks)+len(c.Loads)+len(c.Bars)+len(c.Dots) > 0 || c.HeatMap != nil {
+	if len(c.Lines)+len(c.Marks)+len(c.Loads)+len(c.Bars)+len(c.Dots) > 0 || c.HeatMap != nil || c.Table != nil {
 		d.Charts = append(d.Charts, c)
 	}
 }

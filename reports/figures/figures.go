@@ -146,6 +146,8 @@ func (c *canvas) draw(target vg.Canvas, chart *reports.Chart, width vg.Length) (
 		err = c.dots(chart)
 	case len(chart.Bars) > 0:
 		err = c.bars(chart)
+	case chart.Table != nil:
+		err = c.barTable(chart)
 	case chart.HeatMap != nil:
 		err = c.heatMap(chart)
 	default:

@@ -75,6 +75,7 @@ var (
 	axisStyle     = style(12, muted, xfont.WeightNormal)
 	tickStyle     = style(11.5, muted, xfont.WeightNormal)
 	noteStyle     = style(12.5, ink, xfont.WeightBold)
+	panelStyle    = style(14, ink, xfont.WeightBold)
 	peakStyle     = style(19, ink, xfont.WeightBold)
 )
 

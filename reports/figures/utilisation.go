@@ -26,6 +26,13 @@ var toneLabels = map[reports.Tone]string{
 	reports.Fine: "within the limit", reports.AtRisk: "above the limit", reports.Overloaded: "overloaded",
 }
 
+func toneLegend() (legend []legendEntry) {
+	for _, tone := range []reports.Tone{reports.Fine, reports.AtRisk, reports.Overloaded} {
+		legend = append(legend, swatch(toneLabels[tone], toneColours[tone]))
+	}
+	return legend
+}
+
 // loads draws utilisations as bars on one scale, with lines at the limit and at 100%.
 func (c *canvas) loads(chart *reports.Chart) error {
 	top := 1.0
@@ -35,10 +42,7 @@ func (c *canvas) loads(chart *reports.Chart) error {
 		}
 		top = max(top, slices.Max(l.Values))
 	}
-	var legend []legendEntry
-	for _, tone := range []reports.Tone{reports.Fine, reports.AtRisk, reports.Overloaded} {
-		legend = append(legend, swatch(toneLabels[tone], toneColours[tone]))
-	}
+	legend := toneLegend()
 	if slices.ContainsFunc(chart.Loads, func(l *reports.Loads) bool { return l.Keys != nil }) {
 		legend = append(legend, swatch("its largest hot key", keyColour))
 	}
