@@ -19,6 +19,7 @@ import (
 type Rates struct {
 	Base     []float64 // mean records/s by key, without hot-key traffic
 	Windows  []Window  // the steps of Traffic.Hot and Traffic.Trends
+	Unkeyed  float64   // mean records/s without a key
 	Duration int64     // length of the run, ns
 
 	arrivals varying // nil unless the arrival process changes its rate
@@ -46,6 +47,7 @@ func (r *Rates) Mean() []float64 {
 // including those of hot keys, and returns no windows.
 func (s *Stream) Rates() *Rates {
 	r := &Rates{Base: make([]float64, s.keys.Len()), Duration: s.duration}
+	r.Unkeyed = s.traffic.Rate * s.nullShare
 	// A session exists only for a part of the run that the random records determine, so no formula gives its rate.
 	if s.traffic.key() == BySession {
 		r.counts = s.count(s.duration)
@@ -69,6 +71,9 @@ func (s *Stream) Rates() *Rates {
 		r.Windows = append(r.Windows, h.Window)
 	}
 	of := s.users.rates(s)
+	if s.replay != nil {
+		r.Unkeyed = max(0, s.traffic.Records()*second/float64(s.duration)-pairwiseSum(of)-pairwiseSum(r.Mean()))
+	}
 	switch s.traffic.key() {
 	case ByTenant:
 		s.users.sumByTenant(r.Base, of)

@@ -1,0 +1,128 @@
+package traffic
+
+import (
+	"sort"
+	"time"
+)
+
+// This file averages [Rates] over a window, such as the minute by which utilisation is judged. Times are in ns since the
+// start of the run.
+
+// Between returns the mean rate of each key from one time to a later one, in records/s. Counted keys use whole seconds.
+func (r *Rates) Between(from, to int64) []float64 {
+	rates := make([]float64, len(r.Base))
+	factor := r.factor(from, to)
+	for key := range rates {
+		rates[key] = r.base(key, from, to) * factor
+	}
+	for _, w := range r.Windows {
+		rates[w.Key] += w.between(from, to)
+	}
+	return rates
+}
+
+// between returns what a window adds to the mean rate between two times.
+func (w Window) between(from, to int64) float64 {
+	return w.Rate * float64(max(0, min(to, w.To)-max(from, w.From))) / float64(to-from)
+}
+
+// factor returns what the arrival process multiplies all base rates by between two times.
+func (r *Rates) factor(from, to int64) float64 {
+	if r.arrivals == nil {
+		return 1
+	}
+	return r.arrivals.mean(from, to)
+}
+
+// base returns the rate of a key between two times, without windows and the arrival process.
+func (r *Rates) base(key int, from, to int64) float64 {
+	if r.counts == nil {
+		return r.Base[key]
+	}
+	bins, records := r.counts.keys[key], 0.0
+	first := sort.Search(len(bins), func(i int) bool { return int64(bins[i].second) >= from/minWindow })
+	for _, b := range bins[first:] {
+		if int64(b.second) >= max(to, from+minWindow)/minWindow {
+			break
+		}
+		records += float64(b.records)
+	}
+	return records * second / float64(to-from)
+}
+
+// Peaks returns the busiest window of the given width for each of the n keys with the highest rates in any such window,
+// largest first. The Rate of a window is the key's whole rate times its weight, and keys for which that is 0 are left
+// out. Peaks also returns the window in which the base traffic of all keys is busiest, which has only its times.
+func (r *Rates) Peaks(n int, width time.Duration, weight func(key int) float64) (keys []Window, busiest Window) {
+	length := min(max(int64(width), minWindow), r.Duration)
+	at := func(key int32, start int64) Window {
+		start = max(0, min(start, r.Duration-length))
+		return Window{Key: key, From: start, To: start + length}
+	}
+	busiest = at(0, r.busiestStart(length))
+	factor := r.factor(busiest.From, busiest.To)
+	extra := map[int32][]Window{}
+	for _, w := range r.Windows {
+		extra[w.Key] = append(extra[w.Key], w)
+	}
+	peakOf := func(key int) Window {
+		peak := at(int32(key), busiest.From)
+		if r.counts != nil {
+			peak = at(peak.Key, busiestStart(r.counts.keys[key], length))
+		}
+		peak.Rate = r.base(key, peak.From, peak.To) * factor
+		// The sum of a key's windows is highest in a period that starts or ends with one of them.
+		for _, w := range extra[peak.Key] {
+			for _, other := range []Window{at(w.Key, w.From), at(w.Key, w.To-length)} {
+				other.Rate = r.base(key, other.From, other.To) * r.factor(other.From, other.To)
+				for _, part := range extra[w.Key] {
+					other.Rate += part.between(other.From, other.To)
+				}
+				if other.Rate > peak.Rate {
+					peak = other
+				}
+			}
+		}
+		peak.Rate *= weight(key)
+		return peak
+	}
+	for _, key := range Largest(n, len(r.Base), func(key int) float64 { return peakOf(key).Rate }) {
+		if peak := peakOf(key); peak.Rate > 0 {
+			keys = append(keys, peak)
+		}
+	}
+	return keys, busiest
+}
+
+// busiestStart returns the start of the period of the given length that has the most base traffic.
+func (r *Rates) busiestStart(length int64) (start int64) {
+	if r.counts != nil {
+		return busiestStart(r.counts.all, length)
+	}
+	// An arrival process is periodic, so more steps would find hardly a higher peak.
+	const steps = 1000
+	for from := int64(0); from+length <= r.Duration; from += r.Duration/steps + 1 {
+		if r.factor(from, from+length) > r.factor(start, start+length) {
+			start = from
+		}
+	}
+	return start
+}
+
+// busiestStart returns the start of the period of the given length in which the bins have the most records.
+func busiestStart(bins []bin, length int64) (start int64) {
+	var records, most int64
+	first := 0
+	for _, b := range bins {
+		records += int64(b.records)
+		for int64(b.second-bins[first].second)*minWindow >= length {
+			records -= int64(bins[first].records)
+			first++
+		}
+		if records > most {
+			most = records
+			start = int64(bins[first].second) * minWindow
+		}
+	}
+	return start
+}
