@@ -24,7 +24,7 @@ func Example() {
 		},
 		Topic:      partition.Topic{Partitions: 6},
 		Group:      bench.Group{Service: sim.Service{Rate: 800}},
-		Strategies: []strategy.Strategy{&strategy.KeyHash{}, &strategy.Salted{Salts: 6, Place: "placed"}},
+		Strategies: []strategy.Strategy{&strategy.KeyHash{}, &strategy.Salted{Salts: 6, Chosen: true}},
 	})
 	if err != nil {
 		log.Fatal(err)

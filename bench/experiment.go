@@ -27,6 +27,9 @@ type Experiment struct {
 
 	// Strategies each give one [Result]. The default is [strategy.KeyHash].
 	Strategies []strategy.Strategy
+	// SizedFor is set if Traffic is only one window of longer traffic with the same keys. The strategies then list the
+	// hot keys of all windows, as deployed ones would have to. By default they size themselves for Traffic.
+	SizedFor *strategy.Peaks
 
 	Changes   []Change      // in time order
 	Migration sim.Migration // how Changes add partitions

@@ -50,7 +50,7 @@ func TestInvalidExperiments(t *testing.T) {
 func TestStrategiesHaveDefaults(t *testing.T) {
 	e := smallExperiment()
 	e.Strategies = []strategy.Strategy{
-		&strategy.Salted{}, &strategy.Isolated{}, &strategy.LoadAware{}, &strategy.WChoices{}, &strategy.DChoices{},
+		&strategy.Salted{}, &strategy.Isolated{}, &strategy.Pinned{}, &strategy.WChoices{}, &strategy.DChoices{},
 		&strategy.Threads{}, &strategy.ShareGroup{}, &strategy.Shared{}, &strategy.ShuffleShard{}, &strategy.Overflow{},
 		&strategy.Dedicated{TenantSelection: strategy.TenantSelection{Top: 1}},
 	}
@@ -92,9 +92,9 @@ func TestOverflowCountsDivertedRecords(t *testing.T) {
 
 func TestInvalidStrategyIsIdentified(t *testing.T) {
 	e := smallExperiment()
-	e.Strategies = []strategy.Strategy{&strategy.KeyHash{}, &strategy.Salted{Place: "anywhere"}}
+	e.Strategies = []strategy.Strategy{&strategy.KeyHash{}, &strategy.Salted{Choose: "anywhere"}}
 	_, err := bench.Run(t.Context(), e)
-	assert.Error(t, err, `strategies[1]: place: unknown value "anywhere"; choose from hashed, placed`)
+	assert.Error(t, err, `strategies[1]: choose: unknown value "anywhere"; choose from random, round-robin, record`)
 }
 
 func TestFindingsOfTrafficReachResults(t *testing.T) {

@@ -159,7 +159,7 @@ func configureGroup(c *sim.Config, s strategy.Strategy) error {
 // dropsKeys reports whether a strategy sends null keys. The stream still has the keys, to count the order that is lost.
 func dropsKeys(s strategy.Strategy) bool {
 	switch s.(type) {
-	case *strategy.Sticky, *strategy.RoundRobin:
+	case *strategy.NoKey, *strategy.Sticky, *strategy.RoundRobin:
 		return true
 	}
 	return false

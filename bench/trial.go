@@ -79,6 +79,13 @@ func (t *trial) streamInfo() strategy.StreamInfo {
 	}
 	info.ThreadsEach = e.Group.Threads
 	info.Owners = func(n int) []int { return e.Group.Assignor.Owners(n, e.Group.Consumers) }
+	info.Peaks = func() *strategy.Peaks {
+		if e.SizedFor != nil {
+			return e.SizedFor
+		}
+		key := [3]any{e.Topic.Client, e.Peak, e.Group.Service.PerByte}
+		return once(t.stream, key, func() *strategy.Peaks { return t.stream.peaks(e) })
+	}
 	if !e.Group.ParallelPartitions {
 		info.Threads = e.Group.Consumers * max(1, e.Group.Threads)
 	}

@@ -58,7 +58,7 @@ func BenchmarkRoute(b *testing.B) {
 		{"plain", java},
 		{"salted/random", salting.Salted{Hot: hot, Salts: 8}.Builder(java)},
 		{"salted/round-robin", salting.Salted{Hot: hot, Salts: 8, Choose: salting.ByRoundRobin}.Builder(java)},
-		{"salted/placed", salting.Salted{Hot: hot, Salts: 8, Place: salting.Placed}.Builder(java)},
+		{"salted/placed", salting.Salted{Hot: hot, Salts: 8, Place: salting.Chosen}.Builder(java)},
 		{"isolated", salting.Isolated{Keys: salting.Table{on("user-0", 3), on("user-1", 9)}}.Builder(java)},
 		{"isolated/topic", salting.SeparateTopic{Hot: hot, Partitions: 8}.Builder(java)},
 		{"overflow", salting.Overflow{KeyRate: 700, PartitionRate: 17_000, Decay: time.Second}.Builder(java)},

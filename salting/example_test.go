@@ -21,7 +21,7 @@ func Example() {
 	}
 	hot := int32(index)
 
-	salted := salting.Salted{Hot: hotkeys.List(hot), Salts: 3, Choose: salting.ByRoundRobin, Place: salting.Placed}
+	salted := salting.Salted{Hot: hotkeys.List(hot), Salts: 3, Choose: salting.ByRoundRobin, Place: salting.Chosen}
 	build := salted.Builder(partition.NewMapping(java, partition.DefaultUnkeyed(java)))
 	router, err := build(&keys, 12)
 	if err != nil {

@@ -41,7 +41,7 @@ func TestSaltedWithDetection(t *testing.T) {
 			},
 		}}
 		if placed {
-			s.Place = salting.Placed
+			s.Place = salting.Chosen
 		}
 		b := bursting()
 		slots := route(build(t, s.Builder(plain(t, "java")), keys, n), b)
@@ -102,10 +102,10 @@ func TestDetectionSurvivesResize(t *testing.T) {
 	first, second := b.Part(0, half), b.Part(half, half+20)
 	keys, java := users(t, 10), plain(t, "java")
 	detect := hotkeys.Threshold{Rate: 100, Window: 10e9, Counters: 50}
-	salted := salting.Salted{Salts: 4, Choose: salting.ByRoundRobin, Place: salting.Placed, Detect: detect}
+	salted := salting.Salted{Salts: 4, Choose: salting.ByRoundRobin, Place: salting.Chosen, Detect: detect}
 	isolated := salting.SeparateTopic{Partitions: 3, Detect: detect}
 	within := isolated
-	within.Within = salting.Salted{Salts: 4, Place: salting.Placed, Detect: hotkeys.Always{}}.Builder(java)
+	within.Within = salting.Salted{Salts: 4, Place: salting.Chosen, Detect: hotkeys.Always{}}.Builder(java)
 	for name, builder := range map[string]partition.Builder{
 		"salted": salted.Builder(java), "isolated": isolated.Builder(java), "salted within": within.Builder(java),
 	} {

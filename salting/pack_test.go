@@ -18,29 +18,19 @@ func TestPacking(t *testing.T) {
 	three := limits([]int{0}, []int{1}, []int{2})
 	for name, test := range map[string]struct {
 		packing salting.Packing
-		want    [][]int
+		want    []int
 	}{
 		"the largest key takes the least loaded partition": {
 			salting.Packing{Hashed: loads{{6, 1, 4}}, Keys: loads{{8}, {5}, {3}}, Limits: three},
-			[][]int{{1}, {2}, {0}},
-		},
-		"a split key avoids a large whole key": {
-			salting.Packing{Hashed: loads{{1, 1, 1}}, Keys: loads{{16}, {8}}, Split: 1, Limits: three},
-			[][]int{{1, 2}, {0}},
+			[]int{1, 2, 0},
 		},
 		"keys that peak at different times share a partition": {
 			salting.Packing{Hashed: loads{{5, 0, 5}, {5, 0, 5}}, Keys: loads{{9, 0}, {0, 9}}, Limits: three},
-			[][]int{{1}, {1}},
+			[]int{1, 1},
 		},
 		"a consumer's keys spread over its partitions": {
 			salting.Packing{Hashed: loads{{1, 1}}, Keys: loads{{3}, {2}}, Limits: limits([]int{0, 1}, []int{0}, []int{1})},
-			[][]int{{0}, {1}},
-		},
-		"the parts of a key go to different consumers": {
-			salting.Packing{
-				Hashed: loads{{0, 0, 0, 0}}, Keys: loads{{18}}, Split: 1, Limits: limits([]int{0, 1}, []int{2, 3}),
-			},
-			[][]int{{0, 2}},
+			[]int{0, 1},
 		},
 	} {
 		if got := test.packing.Place(); !reflect.DeepEqual(got, test.want) {

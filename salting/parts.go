@@ -24,15 +24,15 @@ func (r *saltedRouter) parts(key int) (slots []int32, available int) {
 	first := r.first + r.everHot.rank(int32(key))*int32(r.Salts)
 	for salt := range int32(r.Salts) {
 		index := first + salt
-		if r.Place == Placed {
+		if r.Place == Chosen {
 			index = int32(key)
 		}
 		slot, ok := partition.FixedSlot(r.wrapped, int(index))
 		if !ok {
 			return nil, 0
 		}
-		if r.Place == Placed {
-			slot = offsetSlot(r.layout, slot, salt)
+		if r.Place == Chosen {
+			slot = r.chosenSlot(r.layout, slot, salt)
 		}
 		slots = append(slots, slot)
 	}
@@ -47,7 +47,7 @@ func (r *onlineRouter) parts(key int) (slots []int32, available int) {
 	home, _ := partition.FixedSlot(r.wrapped, key)
 	one := partition.Batch{Time: make([]int64, 1), Key: []int32{int32(key)}}
 	for salt := range int32(r.Salts) {
-		slot := offsetSlot(r.layout, home, salt)
+		slot := r.chosenSlot(r.layout, home, salt)
 		if r.Place == Hashed {
 			slot = r.place(r.keys.Key(key), salt, &one)
 		}

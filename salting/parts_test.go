@@ -18,11 +18,11 @@ func TestParts(t *testing.T) {
 	plain := partition.NewMapping(java, partition.StickyPerBytes())
 	hot := hotkeys.List(0)
 	salted := salting.Salted{Hot: hot, Salts: 8, Choose: salting.ByRoundRobin}
-	placed := salting.Salted{Hot: hot, Salts: 8, Choose: salting.ByRoundRobin, Place: salting.Placed}
+	placed := salting.Salted{Hot: hot, Salts: 8, Choose: salting.ByRoundRobin, Place: salting.Chosen}
 	detect := hotkeys.Threshold{Rate: 1, Window: 2, Counters: 9} // every key is hot
 	online := salting.Salted{Detect: detect, Salts: 8, Choose: salting.ByRoundRobin}
 	onlinePlaced := online
-	onlinePlaced.Place = salting.Placed
+	onlinePlaced.Place = salting.Chosen
 	always := salting.Salted{Detect: hotkeys.Always{}, Salts: 8, Choose: salting.ByRoundRobin}
 	for name, row := range map[string]struct {
 		builder   partition.Builder

@@ -18,7 +18,7 @@ func compositions(t testing.TB, hot hotkeys.Source) map[string]partition.Builder
 	key := partition.NewMapping(librdkafka, partition.DefaultUnkeyed(librdkafka))
 	two := salting.TwoChoices{Client: librdkafka, Unkeyed: partition.DefaultUnkeyed(librdkafka), Seed: 3}.Builder()
 	random := salting.Salted{Hot: hot, Salts: 3, Seed: 9}
-	nextSalt := salting.Salted{Hot: hot, Salts: 4, Choose: salting.ByRoundRobin, Place: salting.Placed}
+	nextSalt := salting.Salted{Hot: hot, Salts: 4, Choose: salting.ByRoundRobin, Place: salting.Chosen}
 	record := salting.Salted{Hot: hot, Salts: 5, Choose: salting.ByRecord}
 	isolated := salting.SeparateTopic{Hot: hot, Partitions: 2}
 	own := salting.SeparateTopic{Hot: hot, Partitions: 3, Name: "hot"}
@@ -34,7 +34,7 @@ func compositions(t testing.TB, hot hotkeys.Source) map[string]partition.Builder
 	}
 	dedicated := salting.SeparateTopic{Detect: detect, Partitions: 2}
 	both := dedicated
-	both.Within = salting.Salted{Detect: hotkeys.Always{}, Salts: 4, Place: salting.Placed}.Builder(key)
+	both.Within = salting.Salted{Detect: hotkeys.Always{}, Salts: 4, Place: salting.Chosen}.Builder(key)
 	within := isolated
 	within.Within = nextSalt.Builder(key)
 	overflow := salting.Overflow{KeyRate: 1e-3, PartitionRate: 1e-2, Decay: time.Second}
@@ -60,7 +60,7 @@ func compositions(t testing.TB, hot hotkeys.Source) map[string]partition.Builder
 		"d-choices":               head(salting.DChoices),
 		"w-choices in isolated":   isolated.Builder(head(salting.WChoices)),
 		"salted, detected":        online(salting.ByRandom, salting.Hashed).Builder(key),
-		"placed, detected":        online(salting.ByRoundRobin, salting.Placed).Builder(key),
+		"placed, detected":        online(salting.ByRoundRobin, salting.Chosen).Builder(key),
 		"detected over two":       online(salting.ByRoundRobin, salting.Hashed).Builder(two),
 		"isolated, detected":      dedicated.Builder(key),
 		"isolated two, detected":  dedicated.Builder(two),

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"math/bits"
+	"slices"
 
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/salting/hotkeys"
@@ -56,10 +57,10 @@ const (
 	// Hashed hashes the salted key like any other key. Salts may collide, so more salts do not
 	// always help.
 	Hashed Place = iota
-	// Placed sends salt i to partition (p + i) mod n, where p is the key's own partition. The key
-	// is unchanged, so it needs a custom partitioner. It uses the whole topic and must not wrap a
+	// Chosen sends the salts to the partitions of [Spaced], starting from the key's own. That is where the suffixes
+	// of [ChooseSalts] land, and the key can also stay unchanged. It uses the whole topic and must not wrap a
 	// router that reserves partitions, such as [Isolated].
-	Placed
+	Chosen
 )
 
 // Stream numbers for [partition.Draw].
@@ -118,7 +119,7 @@ func (s Salted) check() error {
 		return fmt.Errorf("salted: %d salts: must be from 1 to %d", s.Salts, MaxSalts)
 	case s.Choose > ByRecord:
 		return fmt.Errorf("salted: unknown salt choice %d", s.Choose)
-	case s.Place > Placed:
+	case s.Place > Chosen:
 		return fmt.Errorf("salted: unknown salt placement %d", s.Place)
 	}
 	return nil
@@ -156,7 +157,7 @@ func (s Salted) salted(key []byte, salt int) ([]byte, error) {
 	text := s.Encoding.Text(key)
 	salted, err := s.Encoding.AppendKey(nil, string(s.Codec.Append(nil, []byte(text), salt)))
 	if err != nil {
-		return nil, fmt.Errorf("salted: cannot append a salt to key %q in encoding %s: %w; use placed salts", text,
+		return nil, fmt.Errorf("salted: cannot append a salt to key %q in encoding %s: %w; use chosen salts", text,
 			s.Encoding, err)
 	}
 	return salted, nil
@@ -189,10 +190,10 @@ func (r *saltedRouter) Route(b *partition.Batch, slots []int32) {
 		return
 	}
 	choices := r.choose(b, list)
-	if r.Place == Placed {
+	if r.Place == Chosen {
 		r.wrapped.Route(b, slots)
 		for j, i := range list {
-			slots[i] = offsetSlot(r.layout, slots[i], choices[j].salt)
+			slots[i] = r.chosenSlot(r.layout, slots[i], choices[j].salt)
 		}
 		return
 	}
@@ -279,17 +280,28 @@ func (r *saltedRouter) Fixed(key int) (slot int32, ok bool) {
 
 func (r *saltedRouter) Layout() partition.Layout { return r.layout }
 
-// offsetSlot returns slot + salt, wrapping around within the slot's topic.
-func offsetSlot(l partition.Layout, slot, salt int32) int32 {
+// Spaced returns count of n partitions at equal distances from the first, in ascending order. The range assignor gives a
+// consumer neighbouring partitions, so consecutive ones would often leave a whole salted key with one consumer.
+func Spaced(first, count, n int) []int {
+	partitions := make([]int, count)
+	for salt := range partitions {
+		partitions[salt] = spaced(first, salt, count, n)
+	}
+	slices.Sort(partitions)
+	return partitions
+}
+
+func spaced(first, salt, salts, n int) int {
+	return int((int64(first) + int64(salt)*int64(n)/int64(min(salts, n))) % int64(n))
+}
+
+// chosenSlot returns the slot of a chosen salt, within the topic of the key's own slot.
+func (s *Salted) chosenSlot(l partition.Layout, slot, salt int32) int32 {
 	topic := 0
 	start := int32(0)
 	for slot-start >= int32(l[topic].Partitions) {
 		start += int32(l[topic].Partitions)
 		topic++
 	}
-	at, size := uint32(slot-start)+uint32(salt), uint32(l[topic].Partitions)
-	if at >= size {
-		at %= size
-	}
-	return start + int32(at)
+	return start + int32(spaced(int(slot-start), int(salt), s.Salts, l[topic].Partitions))
 }

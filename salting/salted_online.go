@@ -59,7 +59,7 @@ func (s Salted) online(wrapped partition.Builder, keys *partition.KeyTable, part
 
 func (r *onlineRouter) Route(b *partition.Batch, slots []int32) {
 	list, d := r.classifier.hotRecords(b), r.draws(b)
-	if len(list) == 0 || r.fixed || r.Place == Placed {
+	if len(list) == 0 || r.fixed || r.Place == Chosen {
 		r.wrapped.Route(b, slots)
 	}
 	if len(list) == 0 {
@@ -68,9 +68,9 @@ func (r *onlineRouter) Route(b *partition.Batch, slots []int32) {
 	for _, i := range list {
 		r.everHot.add(b.Key[i])
 	}
-	if r.Place == Placed {
+	if r.Place == Chosen {
 		for _, i := range list {
-			slots[i] = offsetSlot(r.layout, slots[i], r.salt(uint64(b.Key[i]), b, int(i), d))
+			slots[i] = r.chosenSlot(r.layout, slots[i], r.salt(uint64(b.Key[i]), b, int(i), d))
 		}
 		return
 	}
@@ -132,7 +132,7 @@ func (r *onlineRouter) RouteKey(key []byte, b *partition.Batch) int32 {
 	if slot < 0 {
 		return slot
 	}
-	return offsetSlot(r.layout, slot, salt)
+	return r.chosenSlot(r.layout, slot, salt)
 }
 
 // Splits implements [partition.Splitter]. Any key may become hot.

@@ -286,8 +286,8 @@ func TestSaltOccupancy(t *testing.T) {
 			t.Errorf("N=%d, K=%d: %.4f of the keys use all partitions, want %.4f ± %.4f", row.n, row.k, all/keys, got.all, e)
 		}
 
-		// Placed salts must be spread as evenly as possible.
-		salted.Place = salting.Placed
+		// Chosen salts must be spread as evenly as possible.
+		salted.Place = salting.Chosen
 		r = build(t, salted.Builder(plain(t, "java")), users(t, keys), row.n)
 		for key := range int32(200) {
 			distinct, largest := spread(route(r, batch(repeat(key, row.k)...)))
@@ -308,7 +308,7 @@ func sequence(n int) []int32 {
 }
 
 func TestPlacedSaltsFollowTheKeysOwnPartition(t *testing.T) {
-	salted := salting.Salted{Hot: hotkeys.List(0), Salts: 4, Choose: salting.ByRoundRobin, Place: salting.Placed}
+	salted := salting.Salted{Hot: hotkeys.List(0), Salts: 4, Choose: salting.ByRoundRobin, Place: salting.Chosen}
 	r := build(t, salted.Builder(plain(t, "java")), table(t, "user-1042"), 6) // partition 4
 	if got, want := route(r, batch(repeat(0, 6)...)), []int32{4, 5, 0, 1, 4, 5}; !slices.Equal(got, want) {
 		t.Errorf("%v, want %v", got, want)
@@ -323,7 +323,7 @@ func TestOneSaltHasNoEffect(t *testing.T) {
 		b.Key = append(b.Key, int32(partition.Draw(1, 2, 3, i)%51)-1)
 	}
 	for _, name := range []string{"java", "librdkafka", "sarama", "kafka-go"} {
-		for _, place := range []salting.Place{salting.Hashed, salting.Placed} {
+		for _, place := range []salting.Place{salting.Hashed, salting.Chosen} {
 			want := build(t, plain(t, name), keys, 12)
 			one := salting.Salted{Hot: hotkeys.List(sequence(50)...), Salts: 1, Place: place}
 			got := build(t, one.Builder(plain(t, name)), keys, 12)
@@ -344,7 +344,7 @@ func TestSaltChoice(t *testing.T) {
 	keys := users(t, 3)
 	b := batch(repeat(1, records)...)
 	router := func(choice salting.Choice, seed uint64) partition.Router {
-		s := salting.Salted{Hot: hotkeys.List(1), Salts: salts, Choose: choice, Place: salting.Placed, Seed: seed}
+		s := salting.Salted{Hot: hotkeys.List(1), Salts: salts, Choose: choice, Place: salting.Chosen, Seed: seed}
 		return build(t, s.Builder(plain(t, "java")), keys, salts)
 	}
 	for _, choice := range []salting.Choice{salting.ByRandom, salting.ByRecord} {
@@ -370,7 +370,7 @@ func TestSaltChoice(t *testing.T) {
 	// Each producer has its own round-robin position.
 	b = batch(repeat(1, 6)...)
 	b.Source = []int32{0, 0, 3, 0, 3, 1}
-	s := salting.Salted{Hot: hotkeys.List(0, 1), Salts: 2, Choose: salting.ByRoundRobin, Place: salting.Placed}
+	s := salting.Salted{Hot: hotkeys.List(0, 1), Salts: 2, Choose: salting.ByRoundRobin, Place: salting.Chosen}
 	start := int32(client(t, "java").Place([]byte("user-1"), 6))
 	want := []int32{0, 1, 0, 0, 1, 0}
 	for i := range want {

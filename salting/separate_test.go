@@ -47,13 +47,13 @@ func TestSeparateTopicNests(t *testing.T) {
 // Salts must stay within the dedicated partitions.
 func TestSaltedWithinSeparateTopic(t *testing.T) {
 	hot := hotkeys.List(1)
-	for _, place := range []salting.Place{salting.Placed, salting.Hashed} {
+	for _, place := range []salting.Place{salting.Chosen, salting.Hashed} {
 		salted := salting.Salted{Hot: hot, Salts: 4, Place: place, Choose: salting.ByRoundRobin}
 		isolated := salting.SeparateTopic{Hot: hot, Partitions: 4, Within: salted.Builder(plain(t, "java"))}
 		r := build(t, isolated.Builder(plain(t, "java")), table(t, "user-1042", "user-8831", "user-2207"), 6)
 		slots := route(r, batch(0, 1, 1, 1, 1, 2))
 		distinct, _ := spread(slots[1:5])
-		if place == salting.Placed && distinct != 4 || slices.Min(slots[1:5]) < 6 || slots[0] != 4 || slots[5] != 1 {
+		if place == salting.Chosen && distinct != 4 || slices.Min(slots[1:5]) < 6 || slots[0] != 4 || slots[5] != 1 {
 			t.Errorf("place %d: %v: want user-1042 on 4, user-2207 on 1, and user-8831 on the last four", place, slots)
 		}
 		if partition.SplitsKey(r, 0) || !partition.SplitsKey(r, 1) || partition.SplitsKey(r, 2) {

@@ -64,7 +64,7 @@ func nameOf(key []byte) partition.Name {
 	return partition.KeyName(string(key))
 }
 
-// Builder returns the Builder for the "load-aware" strategy. wrapped routes the keys that are not listed.
+// Builder returns the Builder that follows the table. wrapped routes the keys that are not listed.
 // Building fails with the errors of [Table.Find] and [Route.Check].
 func (t Table) Builder(wrapped partition.Builder) partition.Builder {
 	return func(keys *partition.KeyTable, partitions int) (partition.Router, error) {

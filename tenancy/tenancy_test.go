@@ -6,11 +6,12 @@ import (
 	"strings"
 	"testing"
 
+	"pgregory.net/rapid"
+
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/salting"
 	"github.com/keyspread/keyspread/salting/hotkeys"
 	"github.com/keyspread/keyspread/tenancy"
-	"pgregory.net/rapid"
 )
 
 // A fixture is a key table in which key i belongs to tenant i mod tenants.
@@ -127,7 +128,7 @@ func TestRangesRefuses(t *testing.T) {
 
 func TestSaltedWithinRange(t *testing.T) {
 	w := newFixture(t, 300, 3)
-	salted := salting.Salted{Hot: hotkeys.List(4), Salts: 16, Choose: salting.ByRoundRobin, Place: salting.Placed}
+	salted := salting.Salted{Hot: hotkeys.List(4), Salts: 16, Choose: salting.ByRoundRobin, Place: salting.Chosen}
 	s := tenancy.Ranges{Of: []int32{tenancy.Shared, 0}, Ranges: []tenancy.Range{{Partitions: 4}}, Owner: w.owner}
 	r := build(t, s.Builder(salted.Builder(plain(t))), w.keys, 12)
 	b := &partition.Batch{Time: make([]int64, 16), Key: slices.Repeat([]int32{4}, 16), Tenant: slices.Repeat([]int32{1}, 16)}

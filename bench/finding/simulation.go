@@ -40,9 +40,6 @@ const (
 	// ReordersSharedKeys means that the strategy treats tenants separately, while Count keys belong to several of
 	// them. Those keys keep their order only within each tenant.
 	ReordersSharedKeys Code = "reorders-shared-keys"
-	// OverloadNotSimulated means that a consumer is overloaded in a window that the run leaves out. Value is its
-	// utilisation.
-	OverloadNotSimulated Code = "overload-not-simulated"
 	// UnknownName means that a strategy or an experiment lists the key or tenant Name, which no record has.
 	UnknownName Code = "unknown-name"
 )

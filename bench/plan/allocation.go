@@ -22,6 +22,7 @@ type allocation struct {
 	hashed     []int             // the partitions that any key can reach; the others belong to isolated keys or tenants
 	isolation  *isolation        // nil unless keys have partitions to themselves
 	table      []route           // routes for a prefix of estimate.top
+	suffixes   int               // the routes are those of the salts #0, #1 and so on, of which each key has this many
 	tenants    *poolSet          // nil unless tenants have dedicated partitions
 	fixed      [][]int           // by key, its partitions under a deployed routing; nil while planning
 	deployed   *deploy.Plan      // that routing

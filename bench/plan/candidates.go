@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"slices"
 
-	"github.com/keyspread/keyspread/bench/strategy"
 	"github.com/keyspread/keyspread/salting"
 )
 
@@ -187,16 +186,10 @@ func (r ranker) overflows(a allocation) (list []allocation) {
 	return list
 }
 
-// listedKeys counts the keys whose rate exceeds a share of the mean of n partitions. It includes the largest key in any
-// case, so that every remedy has a size for a user who selects it.
-func (r ranker) listedKeys(share float64, n int) int {
-	return min(max(1, r.keysAbove(share*r.peakRate()/float64(n))), weights.listedKeys)
-}
-
 // isolations give each of the largest keys a partition to itself.
 func (r ranker) isolations(n int) []allocation {
-	keys := min(r.listedKeys(weights.isolatedShare, n), ceil(weights.reservedShare*float64(n)))
-	if keys >= n {
+	keys := r.largest.Isolated(n)
+	if keys == 0 {
 		return nil
 	}
 	return []allocation{r.isolate(keyHash(n), keys)}
@@ -227,63 +220,36 @@ func (r ranker) saltings(n int) (list []allocation) {
 	if n == 1 {
 		return nil
 	}
-	// With threads, a part must be small beside one thread, and not only beside its partition.
-	parts := weights.saltsPerShare * float64(n)
+	// The group is not known yet, so the salts are for the usual number of threads.
+	threads := 1
 	if r.demand.PerThread {
-		parts *= float64(weights.referenceThreads)
+		threads = weights.referenceThreads
 	}
 	var lengths []int
 	for _, share := range weights.saltedShares {
-		lengths = append(lengths, r.listedKeys(share, n))
+		lengths = append(lengths, r.largest.Above(share, n))
 	}
 	for _, keys := range slices.Compact(lengths) {
 		a := keyHash(n)
 		for _, k := range r.top[:keys] {
-			// A larger key gets more salts. With one number for all, either the parts of the largest key would be too
-			// large, or small keys would be scattered for nothing. Without threads, a key of 25% on 48 partitions gets
-			// 4 × 48 × 0.25 = 48 salts, and a key of 5% gets 10.
-			salts := min(n, max(strategy.DefaultSalts, ceil(parts*k.peak/r.peakRate())))
-			a.table = append(a.table, route{k.key, spaced(a.home(r.digests, k.key)[0], salts, n)})
+			salts := r.largest.ChosenSalts(k.peak, n, threads)
+			a.table = append(a.table, route{k.key, salting.Spaced(a.home(r.digests, k.key)[0], salts, n)})
 		}
 		list = append(list, a)
 	}
 	return list
 }
 
-// spaced returns count of n partitions at equal distances from the first. The range assignor gives a consumer
-// neighbouring partitions, so consecutive salts would often leave the whole key with one consumer.
-func spaced(first, count, n int) []int {
-	partitions := make([]int, count)
-	for i := range partitions {
-		partitions[i] = (first + i*n/count) % n
-	}
-	slices.Sort(partitions)
-	return partitions
-}
-
 // pinned gives each of the largest keys that has no route yet the partition that keeps the load most even.
 func (r ranker) pinned(a allocation) allocation {
-	// The packing sees each key's rate in every window, and not only its peak. Two keys that are hot at different times
-	// can then share a consumer.
-	var packing salting.Packing
 	routed := len(a.table)
+	listed := max(routed, r.largest.Pinned(a.partitions))
 	a.table = slices.Clone(a.table)
-	for _, k := range r.top[routed:max(routed, r.listedKeys(weights.pinnedShare, a.partitions))] {
+	for _, k := range r.top[routed:listed] {
 		a.table = append(a.table, route{key: k.key}) // Without partitions, the key adds no load yet.
-		packing.Keys = append(packing.Keys, k.rates)
 	}
-	packing.Hashed = r.partitionRates(a)
-	// Only the proportions matter, so every consumer gets the same limit.
-	packing.Limits = slices.Repeat([]salting.Limit{{Load: r.peakRate()}}, a.consumers)
-	for p, consumer := range r.owners(a) {
-		packing.Limits[consumer].Partitions = append(packing.Limits[consumer].Partitions, p)
-	}
-	// Among the partitions of one consumer, a key takes the emptiest. That keeps the table good for a larger group.
-	for p := range a.partitions {
-		packing.Limits = append(packing.Limits, salting.Limit{Partitions: []int{p}, Load: r.peakRate()})
-	}
-	for i, partitions := range packing.Place() {
-		a.table[routed+i].partitions = partitions
+	for i, at := range r.largest.Pin(r.largest.Keys[routed:listed], r.partitionRates(a), r.owners(a)) {
+		a.table[routed+i].partitions = []int{at}
 	}
 	return a
 }

@@ -4,21 +4,22 @@ import (
 	"cmp"
 	"fmt"
 	"math"
+	"slices"
 	"time"
-	"unicode/utf8"
+
+	"gonum.org/v1/gonum/floats"
 
 	"github.com/keyspread/keyspread/bench"
 	"github.com/keyspread/keyspread/bench/finding"
-	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/strategy"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/salting"
 )
 
-// This file builds an experiment for a user who has only an input, and wants to see hashing, salting and isolation side
-// by side. Nothing here is ranked by cost. The parameters are chosen to be fair to each strategy, because salting that
-// loses for having too few salts would teach the wrong thing.
+// This file turns an input into the traffic of a simulation, for a user who wants to see strategies side by side. Nothing
+// here is ranked or sized: each strategy sizes itself, as it does in any other experiment.
 
 // unchanged returns plain hashing on n partitions, with today's group.
 func (p *Planner) unchanged(n int) allocation {
@@ -36,14 +37,14 @@ func (p *Planner) baseline() allocation {
 	return p.unchanged(p.evenCount())
 }
 
-// A Comparison is an experiment with key hashing, salting and, if there are several partitions, isolation.
+// A Comparison is an experiment with the planner's traffic and today's group. The caller adds the strategies.
 type Comparison struct {
 	*bench.Experiment
-	// Utilisation holds, for each strategy, the calculated utilisation of the busiest consumer in its worst window.
-	Utilisation []float64
 	// OneWindow is true if keys have bursts, but the input cannot be replayed. The experiment then has the rates of
-	// only one window.
+	// only the window that is worst for hashing, and [Comparison.Focus] selects that of another strategy or count.
 	OneWindow bool
+
+	planner *Planner
 }
 
 // These constants set the length of a comparison. They are judgements: more records give steadier latencies, and make
@@ -63,15 +64,15 @@ const rateDigits = 6
 // readableDigits is the same for a duration, a factor or a quota, whose exact value is a free choice.
 const readableDigits = 2
 
-// Compare returns an experiment that sends the traffic through key hashing, salting and isolation on n partitions.
+// Compare returns an experiment on the first of some partition counts, whose traffic is long enough for all of them.
 // It replays a trace that has all records of the topic, and otherwise sends the peak traffic at a constant rate.
-func (p *Planner) Compare(n int) (*Comparison, error) {
-	if n > 2*MaxPartitions {
-		return nil, finding.Invalid("partitions", fmt.Sprintf("use at most %d", 2*MaxPartitions), "%d is too many", n)
+func (p *Planner) Compare(counts ...int) (*Comparison, error) {
+	most := slices.Max(counts)
+	if most > 2*MaxPartitions {
+		return nil, finding.Invalid("partitions", fmt.Sprintf("use at most %d", 2*MaxPartitions), "%d is too many", most)
 	}
-	hashed := p.unchanged(n)
-	salted, isolated := p.salted(hashed), p.isolated(hashed)
-	t, err := p.comparedTraffic(hashed, salted, isolated)
+	hashed := p.unchanged(counts[0])
+	t, err := p.comparedTraffic(hashed, most)
 	if err != nil {
 		return nil, err
 	}
@@ -79,41 +80,24 @@ func (p *Planner) Compare(n int) (*Comparison, error) {
 		t.Keys = nil
 		t.Users, t.Tenants, t.Key = origin.Traffic.Users, origin.Traffic.Tenants, origin.Traffic.Key
 	}
-	replay := t.Replays()
-	c := &Comparison{Experiment: p.experiment(hashed, t, cmp.Or(p.demand.Seed, 1)), OneWindow: p.bursty && !replay}
-	c.Kafka = nil // The comparison is about keys, and assumes no other settings than Kafka's.
-	if !replay {
-		c.Warmup = t.Duration / warmupOneIn // A router that learns would otherwise look worse than in a plan.
+	e := p.experiment(hashed, t, cmp.Or(p.demand.Seed, 1))
+	e.Strategies = nil
+	e.Group.Consumers = p.demand.Consumers // Without a stated size, each count has a consumer for each partition.
+	e.Kafka = nil                          // The comparison is about keys, and assumes no other settings than Kafka's.
+	if !t.Replays() {
+		e.Warmup = t.Duration / warmupOneIn // A router that learns would otherwise look worse than in a plan.
 	}
-	c.Utilisation = []float64{p.utilisation(hashed), p.utilisation(salted)}
-
-	// If no key is frequent enough to list, each strategy still treats one key, and shows that this gains nothing.
-	saltedKeys, salts, isolatedKeys := 1, min(strategy.DefaultSalts, n), min(1, n-1)
-	if len(p.top) > 0 {
-		saltedKeys = len(salted.table)
-		salts = len(salted.table[0].partitions)
-		isolatedKeys = len(isolated.table)
-	}
-	byName := replay || p.bursty || p.by == placement.Bytes // The simulator would select other keys than the planner.
-	// Unlike a suffix, consecutive partitions work for every key encoding.
-	c.Strategies = append(c.Strategies,
-		&strategy.Salted{HotSelection: p.hottest(saltedKeys, byName), Salts: salts, Place: "placed"})
-	if isolatedKeys > 0 {
-		c.Strategies = append(c.Strategies,
-			&strategy.Isolated{HotSelection: p.hottest(isolatedKeys, byName), Partitions: isolatedKeys, Place: "round-robin"})
-		c.Utilisation = append(c.Utilisation, p.utilisation(isolated))
-	}
-	return c, nil
+	return &Comparison{Experiment: e, OneWindow: p.bursty && !t.Replays(), planner: p}, nil
 }
 
-// comparedTraffic returns the trace if it has all records, and otherwise the window that is worst for the allocations.
+// comparedTraffic returns the trace if it has all records, and otherwise the window that is worst for an allocation.
 // A replay shows real bursts, but the records of a sample are too sparse to queue as the topic's do. The worst window
 // at a constant rate errs on the safe side.
-func (p *Planner) comparedTraffic(allocations ...allocation) (*traffic.Traffic, error) {
+func (p *Planner) comparedTraffic(a allocation, partitions int) (*traffic.Traffic, error) {
 	if p.replays() && len(p.rows) <= maxReplayedRecords {
 		return &traffic.Traffic{Keys: p.source.Keys, Trace: p.rows, Speed: units.Round(p.speed(), rateDigits)}, nil
 	}
-	return p.constantTraffic(p.worstWindow(allocations...), allocations[0].partitions)
+	return p.constantTraffic(p.worstWindow(a), partitions)
 }
 
 // constantTraffic returns the key rates of a window, for long enough to compare strategies on n partitions.
@@ -173,86 +157,103 @@ func scaled(source *partition.KeyTable, factor func(key int, tenant string) floa
 	return table, nil
 }
 
-// hottest selects the n largest keys, by name if that is wanted and every one of them has a name that is text. A
-// scenario file can hold a name only as text, so the other keys are selected by their rank.
-func (p *Planner) hottest(n int, byName bool) strategy.HotSelection {
-	if !byName || n > len(p.top) {
-		return strategy.HotSelection{Top: n}
+// Focus returns a variant of the comparison, which has one strategy, in the windows that are worst for that strategy.
+// The first experiment has the busiest consumer. A salted key can be hot at another time, and then a second experiment
+// shows the order that is lost. In both, the strategy lists the hot keys of the whole input, as in a plan. A strategy
+// that was sized and judged in one window would hide the keys that overload a consumer in another.
+//
+// Focus returns only e itself without OneWindow, or if the variant has other keys or another client.
+func (c *Comparison) Focus(e *bench.Experiment) (list []*bench.Experiment, err error) {
+	p, t := c.planner, e.Traffic
+	added := t.Hot != nil || t.Trends != traffic.Trends{}
+	sameKeys := t.Keys == c.Traffic.Keys && cmp.Or(t.Key, traffic.ByUser) == traffic.ByUser && !added
+	if !c.OneWindow || !sameKeys || e.Topic.Client.Name != p.source.Client.Name {
+		return []*bench.Experiment{e}, nil
 	}
-	var names []partition.Name
-	for _, hot := range p.top[:n] {
-		text := p.source.Encoding.Text(p.source.Keys.Key(hot.key))
-		if text == "" || !utf8.ValidString(text) {
-			return strategy.HotSelection{Top: n}
+	windows, err := p.windowsFor(e)
+	if err != nil {
+		return nil, err
+	}
+	for _, w := range slices.Compact(windows) {
+		keys, rate, err := p.sharedKeysOf(w)
+		if err != nil {
+			return nil, err
 		}
-		names = append(names, partition.KeyName(text))
+		focused := *e
+		focused.Traffic = new(*t)
+		focused.Traffic.Keys = keys
+		focused.Traffic.Rate *= rate / c.Traffic.Rate // The variant may have another rate than the comparison.
+		focused.SizedFor = p.largest
+		list = append(list, &focused)
 	}
-	return strategy.HotSelection{Keys: names}
+	return list, nil
 }
 
-// enough returns the utilisation at which treating more keys is pointless.
-func (p *Planner) enough(a allocation) float64 {
-	// Each treated key loses its order or takes a partition, so the aim is the usual limit and not perfect balance. If
-	// even load is already near that limit or above it, no routing can reach it. The aim is then 1.25 times even load.
-	return max(defaultUtilisation, p.evenRate(a)/p.demand.ConsumerRate/defaultUtilisation)
+// windowsFor returns the windows of [Comparison.Focus].
+func (p *Planner) windowsFor(e *bench.Experiment) ([]*window, error) {
+	n, s := e.Topic.Partitions, e.Strategies[0]
+	a, busiest, err := p.routedBy(s, withGroup(n, min(n, cmp.Or(e.Group.Consumers, n))))
+	if err != nil {
+		return nil, err
+	}
+	for i, loads := range p.loads(a) {
+		busiest[i] = max(busiest[i], slices.Max(ratesOf(p.owners(a).sum(loads))))
+	}
+	windows := []*window{p.windows[floats.MaxIdx(busiest)]}
+	if _, salts := s.(*strategy.Salted); salts {
+		windows = append(windows, p.decidingWindow(a))
+	}
+	return windows, nil
 }
 
-// fewestKeys treats the fewest top keys that are enough, or else the number that gives the lowest utilisation.
-func (p *Planner) fewestKeys(hashed allocation, limit int, treat func(a *allocation, top []topKey)) allocation {
-	const (
-		// Each list is about a third longer than the last, because each takes a calculation of all loads.
-		stepDivisor = 3
-		// A longer list must lower the utilisation by 1%. A smaller gain is not worth treating more keys.
-		worthwhile = 0.99
-	)
-	best, lowest := hashed, math.Inf(1)
-	for k := range sizes(1, min(limit, weights.listedKeys, len(p.top)), stepDivisor) {
-		a := hashed
-		treat(&a, p.top[:k])
-		if u := p.utilisation(a); u < worthwhile*lowest {
-			best, lowest = a, u
-		}
-		if lowest <= p.enough(hashed) {
-			break
+// routedBy adds to plain hashing the routes that a strategy gives the top keys, if the strategy has a fixed list. It also
+// returns the highest rate of any partition outside the topic, by window.
+func (p *Planner) routedBy(s strategy.Strategy, a allocation) (_ allocation, elsewhere []float64, err error) {
+	elsewhere = make([]float64, len(p.windows))
+	if !strategy.ListsByPeaks(s) {
+		return a, elsewhere, nil
+	}
+	if s, ok := s.(*strategy.Isolated); ok && s.Topic == "" && s.Partitions == 0 { // This also moves small keys.
+		return p.isolate(a, p.largest.Isolated(a.partitions)), elsewhere, nil
+	}
+	keys := new(partition.KeyTable)
+	for _, k := range p.largest.Keys {
+		if _, err := keys.Add(k.Key, 0, 0, 0); err != nil {
+			return a, nil, err
 		}
 	}
-	return best
-}
-
-// salted routes keys as salting.Placed does.
-func (p *Planner) salted(hashed allocation) allocation {
-	n, salts := hashed.partitions, strategy.DefaultSalts
-	if len(p.top) > 0 {
-		// Each part must leave room for the other keys of its partition, so it may take a quarter of the aim. The value
-		// is a judgement: more parts would reorder more records.
-		const partsPerConsumer = 4
-		salts = max(salts, ceil(partsPerConsumer*p.top[0].peak/p.demand.ConsumerRate/p.enough(hashed)))
+	client := p.source.Client.ForEncoding(p.source.Encoding)
+	build, err := s.Builder(strategy.StreamInfo{
+		Topic:   partition.Topic{Client: client, Encoding: p.source.Encoding, Partitions: a.partitions},
+		Unkeyed: partition.DefaultUnkeyed(client), Keys: keys, ThreadsEach: a.threads,
+		Peaks: func() *strategy.Peaks { return p.largest }, Owners: func(int) []int { return p.owners(a) },
+	})
+	if err != nil {
+		return a, nil, err
 	}
-	// Consecutive partitions tend to have the same consumer, so a smaller group needs more salts.
-	salts = min(salts*hashed.partitionsPerConsumer(), n)
-	return p.fewestKeys(hashed, weights.listedKeys, func(a *allocation, top []topKey) {
-		for _, hot := range top {
-			r := route{key: hot.key}
-			for salt := range salts {
-				r.partitions = append(r.partitions, (a.home(p.digests, hot.key)[0]+salt)%n)
+	router, err := build(keys, a.partitions)
+	if err != nil {
+		return a, nil, err
+	}
+	outside := map[[2]int]float64{} // by slot and window
+	for i, k := range p.top {
+		slots, _ := salting.Parts(router, i)
+		if slot, fixed := partition.FixedSlot(router, i); fixed {
+			slots = []int32{slot}
+		}
+		r := route{key: k.key}
+		for _, slot := range slots {
+			if int(slot) < a.partitions {
+				r.partitions = append(r.partitions, int(slot))
+				continue
 			}
-			a.table = append(a.table, r)
+			for w, rate := range k.rates {
+				at := [2]int{int(slot), w}
+				outside[at] += rate / float64(len(slots))
+				elsewhere[w] = max(elsewhere[w], outside[at])
+			}
 		}
-	})
-}
-
-// isolated gives each key one of the last partitions. It reserves at most half of them, because all other keys must
-// fit into the rest. The range is wider than a plan's, since the partition count cannot grow here.
-func (p *Planner) isolated(hashed allocation) allocation {
-	return p.fewestKeys(hashed, hashed.partitions/2, func(a *allocation, top []topKey) {
-		*a = p.isolate(*a, len(top))
-	})
-}
-
-// Warn adds a finding to a result of the strategy with index i if its consumers keep up in the simulated window, but
-// not in all.
-func (c *Comparison) Warn(i int, r *bench.Result) {
-	if c.OneWindow && c.Utilisation[i] > 1 && r.KeepsUp() {
-		r.Findings = append(r.Findings, finding.Finding{Code: finding.OverloadNotSimulated, Value: c.Utilisation[i]})
+		a.table = append(a.table, r)
 	}
+	return a, elsewhere, nil
 }

@@ -1,11 +1,13 @@
 package plan
 
+import "github.com/keyspread/keyspread/bench/strategy"
+
 // weights holds the numbers by which the planner ranks and estimates. If a recommendation is wrong, change one of
 // these, a constraint or the trials, and run the back-test again. Do not add a rule: an earlier planner chose by
 // thresholds and exceptions, and its advice jumped between remedies as the rate changed.
 //
 // The unit of cost is one consumer. The costs are judgements of what a team would trade, and not measurements. Only
-// turnover, reservedShare and overflowImbalance were chosen with the traces of README.md in view.
+// turnover and overflowImbalance were chosen with the traces of README.md in view.
 var weights = struct {
 	partition, thread                           float64
 	resize, consumerCode, dropKey, grow, router float64
@@ -19,11 +21,7 @@ var weights = struct {
 	overflowImbalance float64
 	partitionsEach    float64
 
-	pinnedShare, isolatedShare float64
-	reservedShare              float64
-	saltedShares               []float64
-	saltsPerShare              float64
-	listedKeys                 int
+	saltedShares []float64
 
 	trials, trialKeys, trialWindows int
 	stableFactor, turnover          float64
@@ -95,17 +93,10 @@ var weights = struct {
 	// the time of searching thousands of counts for a remedy that does not work.
 	routedCounts: 8,
 
-	// The keys that a router lists, by their rate relative to the mean partition. That does not depend on the topic's
-	// rate, so a higher rate never brings a cheaper candidate.
-
-	pinnedShare:   0.1,  // Smaller keys even out by themselves, and would make the table go stale sooner.
-	isolatedShare: 0.5,  // A smaller key would leave more than half of its partition unused.
-	reservedShare: 0.25, // Every key that is not listed, now or later, must fit into the other partitions.
-	// Salting costs order, so several lists compete, each with the keys above one of these shares. The short lists suit
-	// plain consumers. With threads, a far smaller key can be too large for its one thread.
-	saltedShares:  []float64{1, 1.0 / 4, 1.0 / 16, 1.0 / 64},
-	saltsPerShare: 4,  // Each part is then at most a quarter of a mean partition, and fits beside the hashed keys.
-	listedKeys:    64, // People must review the list, and a longer one goes stale sooner.
+	// Package strategy sizes the routers. But salting costs order, so several lists compete, each with the keys above
+	// one of these multiples of the mean partition. The short lists suit plain consumers. With threads, a far smaller key
+	// can be too large for its one thread.
+	saltedShares: []float64{1, strategy.HotLoad, 1.0 / 4, 1.0 / 16, 1.0 / 64},
 
 	// The trials.
 

@@ -6,9 +6,11 @@ import (
 	"math"
 	"slices"
 	"sort"
+	"sync"
 
 	"gonum.org/v1/gonum/floats"
 
+	"github.com/keyspread/keyspread/bench/strategy"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
 )
@@ -46,11 +48,13 @@ type estimate struct {
 	scale   float64 // converts an amount in one window to a rate
 	sum     load    // amount of the whole sample
 
-	bursty  bool      // some key has bursts
-	steady  []load    // amount of each steady key in the whole sample; zero for bursty keys
-	windows []*window // the busiest is first
-	top     []topKey  // largest first
+	bursty  bool            // some key has bursts
+	steady  []load          // amount of each steady key in the whole sample; zero for bursty keys
+	windows []*window       // the busiest is first
+	top     []topKey        // largest first
+	largest *strategy.Peaks // the same keys, in the form by which strategies are sized
 
+	caches     sync.Mutex            // guards the next two for simulations, which size their strategies concurrently
 	steadySums map[hashing][]load    // caches steady, summed by partition
 	placements []partition.Placement // the result of place
 	overflow   overflowReplay
@@ -127,8 +131,14 @@ func newEstimate(s sample, digests *partition.Digests, scale, limit float64) *es
 			addWindow(at, 1)
 		}
 	}
-	for i := range t.top {
-		t.top[i].rates = t.rates(t.top[i].key)
+	t.largest = &strategy.Peaks{Total: t.peakRate(), Hashed: func(n int) [][]float64 {
+		t.caches.Lock()
+		defer t.caches.Unlock()
+		return t.partitionRates(keyHash(n))
+	}}
+	for i, k := range t.top {
+		t.top[i].rates = t.rates(k.key)
+		t.largest.Keys = append(t.largest.Keys, strategy.Peak{Key: s.table.Key(k.key), Rate: k.peak, Rates: t.top[i].rates})
 	}
 	return t
 }

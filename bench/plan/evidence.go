@@ -224,7 +224,7 @@ func (p *Planner) addResizes(e *Evidence, planned int) {
 
 // addRuns simulates the baseline, and the plan unless that is nil.
 func (p *Planner) addRuns(ctx context.Context, e *Evidence, baseline allocation, planned *allocation) error {
-	t, err := p.comparedTraffic(baseline)
+	t, err := p.comparedTraffic(baseline, baseline.partitions)
 	// These runs are drawn over time, and one stray timestamp would squeeze the whole replay into a corner.
 	if err == nil && t.Replays() && p.hasStrayTimes() {
 		t, err = p.constantTraffic(p.worstWindow(baseline), baseline.partitions)

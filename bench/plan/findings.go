@@ -59,8 +59,9 @@ func (p *Planner) risks(r *remedy, plan *Proposal) (list []finding.Finding) {
 	}
 	if d.Partitions > 0 {
 		list = append(list, placement.GrowthFindings(p.source.Client, d.Consumer(), d.Partitions, a.partitions)...)
-		if moved := *plan.KeysMovedShare; moved > 0 && !d.Unordered && !a.keyless {
-			add(finding.Finding{Code: finding.PlanMovesKeys, Value: moved})
+		// The switch to overflow moves no key by itself, although the plan counts those that the router diverts later.
+		if moved, _ := p.churn(a); *moved > 0 && !d.Unordered && !a.keyless {
+			add(finding.Finding{Code: finding.PlanMovesKeys, Value: *moved})
 		}
 	}
 	return list

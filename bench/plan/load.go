@@ -4,8 +4,6 @@ import (
 	"cmp"
 	"math"
 	"slices"
-
-	"github.com/keyspread/keyspread/partition/assignor"
 )
 
 // This file turns the rates of partitions into the utilisations of consumers. A consumer has two limits: its threads
@@ -24,15 +22,7 @@ func (r ranker) owners(a allocation) owners {
 	}
 	// Kafka's assignors balance the number of partitions, and not their load. So the real assignor runs here: an ideal
 	// assignment would promise a balance that no group gets.
-	members := make([]int32, a.consumers)
-	for i := range members {
-		members[i] = int32(i)
-	}
-	topics := []assignor.Topic{{Partitions: a.partitions}}
-	var o owners
-	for _, member := range assignor.NewGroup(searchSeed).Rebalance(r.demand.Assignor, topics, members)[0] {
-		o = append(o, int(member))
-	}
+	o := r.demand.Assignor.Owners(a.partitions, a.consumers)
 	r.assignments[size] = o
 	return o
 }

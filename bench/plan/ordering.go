@@ -2,11 +2,12 @@ package plan
 
 import (
 	"context"
-	"math"
 	"slices"
 
 	"github.com/keyspread/keyspread/bench"
+	"github.com/keyspread/keyspread/bench/strategy"
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/salting"
 )
 
 // This file answers a question of every review: what would giving up order gain? The rows of the table cannot show
@@ -17,8 +18,8 @@ type Ordering struct {
 	Partitions, Consumers, Threads int
 
 	Hashing Trade
-	// Salting spreads the same SaltedKeys keys over more and more partitions. It leaves out the counts that gain
-	// nothing, and is nil if no key is hot.
+	// Salting has the salted strategies of [strategy.ForHotKeys]: first fixed suffixes, if the keys can take them, and
+	// then chosen salts. All treat the same SaltedKeys keys. It is nil if no key is hot.
 	Salting    []Trade
 	SaltedKeys int
 	// Others has no key and, if they can treat a hot key, isolation and overflow. It also has the routing of
@@ -30,17 +31,12 @@ type Ordering struct {
 // same values as in a proposal with the same routing and size.
 type Trade struct {
 	Choice Choice
-	Salts  int  // per salted key; only in Ordering.Salting
+	Salts  int  // of the largest key; only in Ordering.Salting
+	Chosen bool // those salts are chosen, and not #0, #1 and so on
 	Pins   bool // the routing pins some keys, also if its choice is to salt others
 
 	Utilisation, WriteUtilisation, ReorderedShare float64
 }
-
-// saltCounts are the points of Ordering.Salting. Each takes a simulation, and the gain is in the first few.
-var saltCounts = []int{2, 4, 8, 16, 64}
-
-// saltGain is the share by which more salts must lower the load. With less, their point would hide the one before.
-const saltGain = 0.02
 
 // proposed returns the best remedy or, if that is infeasible, the cheapest that only the order of hot keys rules out.
 // It may return nil.
@@ -93,7 +89,7 @@ func (p *Planner) ordering(ctx context.Context, proposal *remedy, remedies []*re
 	routings := map[Choice]allocation{NoKey: keyless}
 	treatable := p.hotKeys() > 0 && setup.partitions > 1
 	if treatable {
-		routings[Isolated] = p.isolated(setup)
+		routings[Isolated] = p.isolate(setup, p.largest.Isolated(setup.partitions))
 		// The router's budget gives each partition one thread, so it says nothing about a group with more.
 		if a := p.withOverflow(setup); !a.hasThreads() {
 			routings[Overflow] = a
@@ -118,10 +114,7 @@ func (p *Planner) ordering(ctx context.Context, proposal *remedy, remedies []*re
 	if !treatable {
 		return o, nil
 	}
-	o.SaltedKeys = min(p.hotKeys(), weights.listedKeys)
-	if proposal != nil && proposal.choice == Salted && !proposal.pins() { // The curve then passes the proposal.
-		o.SaltedKeys = len(proposal.table)
-	}
+	o.SaltedKeys = p.largest.Hot(setup.partitions)
 	return o, t.addSalting(ctx, o, setup)
 }
 
@@ -131,26 +124,26 @@ type trader struct {
 	folded map[*partition.KeyTable]*partition.KeyTable // caches foldSmallKeys
 }
 
-// addSalting varies the number of salts of the largest keys. Each point takes a simulation, so a number of salts is
-// skipped if the arithmetic shows that it would hardly lower the load.
+// addSalting adds the salted strategies that a simulation compares by default.
 func (t trader) addSalting(ctx context.Context, o *Ordering, setup allocation) error {
-	lowest := math.Inf(1)
-	for _, salts := range saltCounts {
-		salts = min(salts, setup.partitions)
-		a := setup
-		for _, k := range t.top[:o.SaltedKeys] {
-			a.table = append(a.table, route{k.key, spaced(a.home(t.digests, k.key)[0], salts, a.partitions)})
-		}
-		fullness := t.demand.fullness(t.utilisation(a), t.writeUtilisation(a))
-		if fullness > (1-saltGain)*lowest {
+	refusesSuffix := func(k strategy.Peak) bool { return !salting.TakesSuffix(k.Key, t.source.Encoding) }
+	for _, s := range strategy.ForHotKeys(!slices.ContainsFunc(t.largest.Keys[:o.SaltedKeys], refusesSuffix)) {
+		salted, ok := s.(*strategy.Salted)
+		if !ok {
 			continue
 		}
-		lowest = fullness
+		a, _, err := t.routedBy(salted, setup)
+		if err != nil {
+			return err
+		}
+		a.table = a.table[:o.SaltedKeys] // The other keys stay at home.
+		a.suffixes = salted.Salts
 		trade, err := t.trade(ctx, Salted, a)
 		if err != nil {
 			return err
 		}
-		trade.Salts = salts
+		trade.Salts = len(a.table[0].partitions)
+		trade.Chosen = salted.Chosen
 		o.Salting = append(o.Salting, trade)
 	}
 	return nil

@@ -144,6 +144,11 @@ func (p *Planner) proposal(r *remedy) (_ *Proposal, err error) {
 	out.Imbalance = out.HottestRate * float64(a.partitions) / p.peakRate()
 	if d.Partitions > 0 {
 		out.KeysMovedShare, out.RecordsMovedShare = p.churn(a)
+		if s := r.simulated; r.choice == Overflow && s != nil && s.KeysMovedShare != nil {
+			// Only a run shows which keys the router diverts.
+			*out.KeysMovedShare = max(*out.KeysMovedShare, *s.KeysMovedShare)
+			*out.RecordsMovedShare = max(*out.RecordsMovedShare, *s.DivertedShare)
+		}
 	}
 	for i, route := range a.table {
 		out.HotKeys = append(out.HotKeys, p.hotKey(route.key, p.top[i].peak, route.partitions))

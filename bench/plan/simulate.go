@@ -142,7 +142,7 @@ func (p *Planner) replays() bool {
 // id identifies the simulation of an allocation without tenants.
 func (a allocation) id(seed uint64) string {
 	return fmt.Sprint(a.partitions, a.consumers, a.threads, a.shared, a.keyless, a.isolates(), a.table, a.overflow,
-		a.deployed != nil, seed)
+		a.suffixes, a.deployed != nil, seed)
 }
 
 // simulate runs the experiment of an allocation.
@@ -226,16 +226,10 @@ func (p *Planner) decidingWindow(a allocation) *window {
 	return p.windows[floats.MaxIdx(scores)]
 }
 
-// worstWindow returns the window in which the busiest partitions of the allocations have the highest sum.
-func (p *Planner) worstWindow(allocations ...allocation) *window {
-	// A comparison must send the same traffic through every allocation, so one window has to serve them all.
-	highest := make([]float64, len(p.windows))
-	for _, a := range allocations {
-		for i, rates := range p.partitionRates(a) {
-			highest[i] += slices.Max(rates)
-		}
-	}
-	return p.windows[floats.MaxIdx(highest)]
+// worstWindow returns the window in which the busiest partition of an allocation is busiest.
+func (p *Planner) worstWindow(a allocation) *window {
+	rates := p.partitionRates(a)
+	return p.windows[traffic.Largest(1, len(rates), func(i int) float64 { return slices.Max(rates[i]) })[0]]
 }
 
 // trafficOf returns constant traffic with the key rates of a window, and without a duration. The plans share its table
@@ -302,8 +296,9 @@ func (p *Planner) experiment(a allocation, t *traffic.Traffic, seed uint64) *ben
 			Assignor:  d.Assignor,
 			Service:   sim.Service{Rate: d.ConsumerRate, PerByte: d.By == placement.Bytes, Distribution: d.Distribution()},
 		},
-		Kafka: p.kafka(a),
-		Seed:  seed,
+		PartitionsToday: d.Partitions,
+		Kafka:           p.kafka(a),
+		Seed:            seed,
 	}
 	p.setStrategy(e, a)
 	// Constant traffic stands for the worst window, so all of it counts as one. Its busiest minute would be only noise.
@@ -346,12 +341,13 @@ func (p *Planner) setStrategy(e *bench.Experiment, a allocation) {
 	switch o := a.overflow; {
 	case a.shared:
 		s = &strategy.ShareGroup{Consumers: a.members()}
-	case a.keyless && p.source.Client.Null == partition.Sticky:
-		// Real producers would send null keys. These two strategies spread records in the same way but keep the keys,
-		// so that the simulation can count the lost order.
-		s = &strategy.Sticky{}
-	case a.keyless:
+	case a.keyless && NoKey.RunsOn(p.source.Client, p.demand.Consumer()):
+		s = &strategy.NoKey{}
+	case a.keyless: // The row shows what another client would gain.
 		s = &strategy.RoundRobin{}
+	case a.suffixes > 0:
+		s = &strategy.Salted{Salts: a.suffixes}
+		e.SizedFor = p.largest
 	case o != nil:
 		decay := o.Decay
 		if !e.Traffic.Replays() { // A run of heavy traffic is too short to settle in. The steady state is the same.
@@ -360,8 +356,10 @@ func (p *Planner) setStrategy(e *bench.Experiment, a allocation) {
 		s = &strategy.Overflow{KeyRate: o.KeyRate, PartitionRate: &o.PartitionRate, Decay: decay, ByBytes: o.ByBytes}
 	case routing.Isolated != nil:
 		s = &strategy.Isolated{Table: tableIn(&e.Topic, salting.Table(routing.Isolated))}
+	case slices.ContainsFunc(routing.Table, func(r salting.Route) bool { return len(r.Partitions) > 1 }):
+		s = &strategy.Salted{Chosen: true, Table: tableIn(&e.Topic, routing.Table)}
 	case routing.Table != nil:
-		s = &strategy.LoadAware{Table: tableIn(&e.Topic, routing.Table)}
+		s = &strategy.Pinned{Table: tableIn(&e.Topic, routing.Table)}
 	case len(routing.Tenants) > 0:
 		s = tenantStrategy(routing.Tenants)
 	}

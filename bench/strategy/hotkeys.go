@@ -12,14 +12,15 @@ import (
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/partition"
-	"github.com/keyspread/keyspread/salting"
 	"github.com/keyspread/keyspread/salting/hotkeys"
 )
 
-// A HotSelection selects hot keys by threshold, rank or name. Set at most one of Above, Top and
-// Keys.
+// A HotSelection selects hot keys by threshold, rank or name. Set at most one of Above, Top and Keys.
+//
+// With Above or Top, a key is treated only while it is hot. The zero value gives a fixed list, as a plan has: see
+// [Peaks.Hot].
 type HotSelection struct {
-	Above *Threshold       `json:"above,omitempty" help:"Hot-key threshold, such as 500/s or 1%. Default: half the mean partition load."`
+	Above *Threshold       `json:"above,omitempty" help:"Treat a key only while it is above this, such as 500/s or 1%. Default: always treat the largest key, and all that ever reach half the mean partition load."`
 	Top   int              `json:"top,omitempty" jsonschema:"minimum=1,example=10" help:"Treat this many of the busiest keys as hot."`
 	Keys  []partition.Name `json:"keys,omitempty" jsonschema:"minItems=1,example=user-8831" help:"Treat these keys as hot."`
 
@@ -39,6 +40,10 @@ const (
 func (HotDetection) Names() []string { return []string{string(hotKnown), string(hotOnline)} }
 
 func (h HotSelection) online() bool { return h.Detect == hotOnline }
+
+func (h HotSelection) isDefault() bool {
+	return h.Above == nil && h.Top == 0 && h.Keys == nil && !h.online()
+}
 
 // Check returns a [*finding.FieldError] if the parameters contradict each other.
 func (h HotSelection) Check() error {
@@ -66,10 +71,7 @@ func (h HotSelection) threshold(s StreamInfo) Threshold {
 	if h.Above != nil {
 		return *h.Above
 	}
-	// Such a key puts its partition at about 1.5 times the mean. The value is a judgement: a lower one balances better,
-	// but salting then gives up the order of more keys.
-	const hotLoad = 0.5
-	return Threshold{Share: hotLoad / float64(max(1, s.Topic.Partitions))}
+	return Threshold{Share: HotLoad / float64(max(1, s.Topic.Partitions))}
 }
 
 // source returns either the schedule of known hot keys or an online detector.
@@ -85,10 +87,8 @@ func (h HotSelection) source(s StreamInfo) (hotkeys.Source, hotkeys.Online, erro
 	if err != nil {
 		return nil, nil, err
 	}
-	if s.OnHotKeys != nil {
-		ever, _ := hotkeys.Ever(source)
-		s.OnHotKeys(len(ever))
-	}
+	ever, _ := hotkeys.Ever(source)
+	s.reportHotKeys(len(ever))
 	return source, nil, nil
 }
 
@@ -199,6 +199,10 @@ func (h HotSelection) find(s StreamInfo) (hotkeys.Source, error) {
 		}
 		return r
 	}
+	if h.isDefault() {
+		keys, err := h.list(s)
+		return hotkeys.List(indexesOf(s.Keys, keys)...), err
+	}
 	if h.Top > 0 {
 		return hotkeys.Top(known(s.Rates.ShareWindows(0)), h.Top)
 	}
@@ -219,33 +223,63 @@ func (h HotSelection) find(s StreamInfo) (hotkeys.Source, error) {
 	return hotkeys.List(list...), nil
 }
 
+// list returns the serialised keys that are ever hot, largest first.
+func (h HotSelection) list(s StreamInfo) (keys [][]byte, err error) {
+	peaks := s.Peaks()
+	if h.isDefault() || h.Top > 0 {
+		for _, k := range peaks.Keys[:min(len(peaks.Keys), cmp.Or(h.Top, peaks.Hot(s.Topic.Partitions)))] {
+			keys = append(keys, k.Key)
+		}
+		return keys, nil
+	}
+	source, err := h.find(s)
+	if err != nil {
+		return nil, err
+	}
+	ever, _ := hotkeys.Ever(source)
+	for _, key := range ever {
+		keys = append(keys, s.Keys.Key(int(key)))
+	}
+	rates := map[string]float64{}
+	for _, k := range peaks.Keys {
+		rates[string(k.Key)] = k.Rate
+	}
+	slices.SortStableFunc(keys, func(a, b []byte) int { return cmp.Compare(rates[string(b)], rates[string(a)]) })
+	return keys, nil
+}
+
 func unknownName(name partition.Name) error {
 	return finding.Finding{Code: finding.UnknownName, Severity: finding.Blocker, Name: name}
 }
 
 // findKeys returns the index in the stream's table of each named key, or -1 if it is absent.
-func findKeys(s StreamInfo, names []partition.Name) ([]int32, error) {
-	encoded := make([]string, len(names))
-	// Indexing the few names, and not the table, takes one pass and little memory for millions of keys.
-	indexes := make(map[string]int32, len(names))
+func findKeys(s StreamInfo, names []partition.Name) (_ []int32, err error) {
+	keys := make([][]byte, len(names))
 	for i, name := range names {
-		key, err := s.Topic.Encoding.AppendKey(nil, name.Reveal())
-		if err != nil {
+		if keys[i], err = s.Topic.Encoding.AppendKey(nil, name.Reveal()); err != nil {
 			return nil, fmt.Errorf("listed key %d is not valid in the key encoding %v", i+1, s.Topic.Encoding)
 		}
-		encoded[i] = string(key)
-		indexes[encoded[i]] = -1
 	}
-	for i := range s.Keys.Len() {
-		if _, named := indexes[string(s.Keys.Key(i))]; named {
-			indexes[string(s.Keys.Key(i))] = int32(i)
+	return indexesOf(s.Keys, keys), nil
+}
+
+// indexesOf is like findKeys for serialised keys.
+func indexesOf(table *partition.KeyTable, keys [][]byte) (list []int32) {
+	// Indexing the few keys, and not the table, takes one pass and little memory for millions of keys.
+	indexes := make(map[string]int32, len(keys))
+	for _, key := range keys {
+		indexes[string(key)] = -1
+	}
+	for i, missing := 0, len(indexes); i < table.Len() && missing > 0; i++ {
+		if indexes[string(table.Key(i))] < 0 && i != table.NullIndex() {
+			indexes[string(table.Key(i))] = int32(i)
+			missing--
 		}
 	}
-	list := make([]int32, len(names))
-	for i, key := range encoded {
-		list[i] = indexes[key]
+	for _, key := range keys {
+		list = append(list, indexes[string(key)])
 	}
-	return list, nil
+	return list
 }
 
 // A Threshold is the rate, or share of all records, above which a key is hot.
@@ -283,128 +317,3 @@ func (t Threshold) String() string {
 
 // Pattern returns a regular expression for the text of a threshold.
 func (Threshold) Pattern() string { return units.RecordRatePattern + "|" + units.SharePattern }
-
-// Salted spreads each hot key over several subkeys. See [salting.Salted].
-type Salted struct {
-	HotSelection
-	Salts  int       `json:"salts,omitempty" jsonschema:"minimum=1,maximum=65536,example=8" help:"Number of subkeys per hot key. Default 8."`
-	Choose SaltBy    `json:"choose,omitempty" help:"Salt selection: random (default), round-robin or record (hash of the record ID)."`
-	Place  SaltPlace `json:"place,omitempty" help:"Subkeys are hashed like any key (default) or placed on consecutive partitions."`
-}
-
-// DefaultSalts is the default number of salts, also when Salted is nested in a tenant strategy.
-//
-// The value is a judgement. More salts spread a key more thinly, but whoever needs the key's order or its total has
-// more parts to merge. Hashed salts can collide: 8 salts reach about 6 of 12 partitions.
-const DefaultSalts = 8
-
-// SaltBy selects how a record's salt is chosen.
-type SaltBy string
-
-// SaltPlace selects how salted keys map to partitions.
-type SaltPlace string
-
-var (
-	saltChoices = map[SaltBy]salting.Choice{
-		"random": salting.ByRandom, "round-robin": salting.ByRoundRobin, "record": salting.ByRecord,
-	}
-	saltPlaces = map[SaltPlace]salting.Place{"hashed": salting.Hashed, "placed": salting.Placed}
-)
-
-// Names returns the valid values.
-func (SaltBy) Names() []string { return []string{"random", "round-robin", "record"} }
-
-// Names returns the valid values.
-func (SaltPlace) Names() []string { return []string{"hashed", "placed"} }
-
-// Builder implements Strategy.
-func (s *Salted) Builder(info StreamInfo) (partition.Builder, error) {
-	if err := cmp.Or(checkEnum("choose", s.Choose), checkEnum("place", s.Place)); err != nil {
-		return nil, err
-	}
-	hot, online, err := s.source(info)
-	if err != nil {
-		return nil, err
-	}
-	return salting.Salted{
-		Hot: hot, Detect: online, Salts: cmp.Or(s.Salts, DefaultSalts),
-		Choose: saltChoices[s.Choose], Place: saltPlaces[s.Place],
-		Encoding: info.Topic.Encoding, Seed: info.Seed,
-	}.Builder(info.ClientBuilder()), nil
-}
-
-// Isolated reserves partitions for hot keys. See [salting.Isolated].
-type Isolated struct {
-	HotSelection
-	Partitions int           `json:"partitions,omitempty" jsonschema:"minimum=1,maximum=10000,example=2" help:"Number of partitions reserved for hot keys. Default 1."`
-	Topic      string        `json:"topic,omitempty" help:"Separate topic for hot keys. Default: the last partitions of the main topic."`
-	Consumers  int           `json:"consumers,omitempty" jsonschema:"minimum=1,example=2" help:"Size of a separate consumer group for that topic. Default: use the main group."`
-	Place      IsolatedPlace `json:"place,omitempty" help:"Hot keys go to the reserved partitions hashed (default) or round-robin."`
-	Salts      int           `json:"salts,omitempty" jsonschema:"minimum=1,maximum=65536,example=4" help:"Number of subkeys per hot key. Default 1."`
-	Table      salting.Table `json:"table,omitempty" jsonschema:"minItems=1" help:"Isolate these keys, each on its one partition, as in a file from keyspread plan."`
-}
-
-// IsolatedPlace selects how hot keys map to the reserved partitions.
-type IsolatedPlace string
-
-// Names returns the valid values.
-func (IsolatedPlace) Names() []string { return []string{"hashed", "round-robin"} }
-
-// Check returns a [*finding.FieldError] if the parameters contradict each other.
-func (s *Isolated) Check() error {
-	switch {
-	case s.Consumers > 0 && s.Topic == "":
-		return finding.Invalid("consumers", "add topic: NAME", "a separate consumer group needs a separate topic")
-	case s.Place == "round-robin" && s.online():
-		return finding.Invalid("place", "set place: hashed", "round-robin cannot be combined with online detection")
-	case s.Place == "round-robin" && s.Salts > 1:
-		return finding.Invalid("salts", "set place: hashed", "cannot be combined with place: round-robin")
-	}
-	return cmp.Or(checkEnum("place", s.Place), s.HotSelection.Check())
-}
-
-// Builder implements Strategy.
-func (s *Isolated) Builder(info StreamInfo) (partition.Builder, error) {
-	if err := s.Check(); err != nil {
-		return nil, err
-	}
-	if len(s.Table) > 0 {
-		table, err := (&LoadAware{Table: s.Table}).listed(info)
-		if err != nil {
-			return nil, err
-		}
-		return salting.Isolated{Keys: table}.Builder(info.ClientBuilder()), nil
-	}
-	hot, online, err := s.source(info)
-	if err != nil {
-		return nil, err
-	}
-	isolated := salting.SeparateTopic{
-		Hot: hot, Detect: online, Partitions: cmp.Or(s.Partitions, 1), Name: s.Topic, Consumers: s.Consumers,
-	}
-	if s.Place == "round-robin" && s.Keys != nil { // Listed keys take their turns in the order of the list.
-		keys, err := findKeys(info, s.Keys)
-		if err != nil {
-			return nil, err
-		}
-		turnOf := map[int32]int{} // A key that is listed twice takes its last turn.
-		for i, key := range keys {
-			turnOf[key] = i % isolated.Partitions
-		}
-		var turns salting.Table
-		for key, turn := range turnOf {
-			text := info.Keys.Text(int(key), partition.Raw)
-			turns = append(turns, salting.Route{KeyText: text, Partitions: []int{turn}})
-		}
-		isolated.Within = turns.Builder(info.ClientBuilder())
-	}
-	if s.Salts > 1 {
-		within := salting.Salted{Hot: hot, Salts: s.Salts, Encoding: info.Topic.Encoding, Seed: info.Seed}
-		if online != nil {
-			// Only keys that were detected as hot reach this router, so it needs no second detector.
-			within.Detect = hotkeys.Always{}
-		}
-		isolated.Within = within.Builder(info.ClientBuilder())
-	}
-	return isolated.Builder(info.ClientBuilder()), nil
-}

@@ -14,12 +14,12 @@ type Kind struct {
 func Kinds() []Kind {
 	return []Kind{
 		{"key-hash", &KeyHash{}, "Uses the client's partitioner, so each key stays on one partition."},
+		{"no-key", &NoKey{}, "Sends null keys, which the client spreads by its own rule."},
 		{"round-robin", &RoundRobin{}, "Ignores keys and cycles through the partitions."},
 		{"sticky", &Sticky{}, "Ignores keys and fills one batch per partition."},
-		{"salted", &Salted{Salts: DefaultSalts, Choose: "random", Place: "hashed"},
-			"Spreads each hot key over several subkeys, such as user-8831#0 to #7."},
-		{"isolated", &Isolated{Partitions: 1, Place: "hashed"}, "Reserves partitions for hot keys."},
-		{"load-aware", &LoadAware{}, "Pins or salts the largest keys by load, and hashes the others."},
+		{"pinned", &Pinned{}, "Sends each of the largest keys to one partition that is chosen by load."},
+		{"isolated", &Isolated{}, "Gives each hot key a partition to itself, in place or in a separate topic."},
+		{"salted", &Salted{}, "Spreads each hot key with the suffixes #0 to #7, or with chosen salts."},
 		{"overflow", &Overflow{}, "Diverts the excess of hot keys while their partition is overloaded."},
 		{"two-choices", &TwoChoices{}, "Picks the less loaded of two partitions per key."},
 		{"w-choices", &WChoices{Head: "detected"}, "Like two-choices, but frequent keys may use any partition."},
@@ -33,6 +33,19 @@ func Kinds() []Kind {
 		{"shuffle-shard", &ShuffleShard{Partitions: DefaultShardSize},
 			"Limits each tenant to a pseudo-random subset of partitions."},
 	}
+}
+
+// ForHotKeys returns the usual comparison: hashing, salting at a few sizes, chosen salts, isolation, and isolation in a
+// separate topic. Fixed suffixes are left out unless the keys can take them; see [salting.TakesSuffix].
+func ForHotKeys(suffixes bool) []Strategy {
+	list := []Strategy{&KeyHash{}}
+	if suffixes {
+		// Most of the gain is in the first few salts. Twelve is the number that teams try on the usual 12 partitions.
+		for _, salts := range []int{2, 4, DefaultSalts, 12} {
+			list = append(list, &Salted{Salts: salts})
+		}
+	}
+	return append(list, &Salted{Chosen: true}, &Isolated{}, &Isolated{Topic: "hot"})
 }
 
 // Name returns the name of a built-in strategy, such as "salted". Any other strategy is "custom".

@@ -1,13 +1,14 @@
 // Package strategy describes the ways to place and consume records that an experiment can compare.
 //
 // Start with [KeyHash], which is what producers do by default. For hot keys, compare it with [Salted], [Isolated],
-// [LoadAware], [Overflow] and [Threads]. For tenants, use [Shared], [Dedicated], [Tiered] and [ShuffleShard]. Pass
+// [Pinned], [Overflow] and [Threads]. For tenants, use [Shared], [Dedicated], [Tiered] and [ShuffleShard]. Pass
 // pointers, and leave a field at zero for its default. The routers are in packages partition, salting and tenancy.
 //
 // A strategy of your own implements [Strategy]; the examples of package bench have one.
 package strategy
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 
@@ -45,6 +46,7 @@ type StreamInfo struct {
 	Unkeyed partition.Unkeyed   // placement of records without a key
 	Keys    *partition.KeyTable // the table that the builder will receive
 	Rates   *traffic.Rates      // true rate of each key
+	Peaks   func() *Peaks       // the largest keys, by which strategies size themselves
 	Seed    uint64              // random seed for the router
 
 	OnHotKeys func(keys int)        // if set, receives the number of keys that are ever hot, or detected as hot so far
@@ -54,12 +56,23 @@ type StreamInfo struct {
 	Producers   int         // number of producers; 0 means 1
 	RecordBytes float64     // mean size of a record; 0 if the records have no sizes
 
-	Throughput units.Rate // of one consumer thread
-	Threads    int        // consumer threads that share the partitions at the start; 0 means one per partition
-
-	ThreadsEach int // threads in one consumer that share its keys; 0 means 1
+	Throughput  units.Rate // of one consumer thread
+	Threads     int        // consumer threads that share the partitions at the start; 0 means one per partition
+	ThreadsEach int        // threads in one consumer that share its keys; 0 means 1
 	// Owners returns the consumer of each of n partitions, when the group is formed.
 	Owners func(n int) []int
+}
+
+// home returns the partition to which the client hashes a serialised key, or 0 if the client does not hash the key.
+func (s StreamInfo) home(key []byte, n int) int {
+	at, _ := s.Topic.Client.Place(key, n).Partition()
+	return max(0, at)
+}
+
+func (s StreamInfo) reportHotKeys(keys int) {
+	if s.OnHotKeys != nil {
+		s.OnHotKeys(keys)
+	}
 }
 
 // ClientBuilder returns a builder for the client's own partitioner, which other strategies wrap.
@@ -72,6 +85,21 @@ type KeyHash struct{}
 
 // Builder implements Strategy.
 func (*KeyHash) Builder(s StreamInfo) (partition.Builder, error) { return s.ClientBuilder(), nil }
+
+// NoKey sends every record without its key, and leaves the partition to the client's rule for null keys. The simulation
+// still knows the keys, and so counts the order that is lost.
+type NoKey struct{}
+
+// Builder implements Strategy. It fails for a client that does not spread null keys.
+func (*NoKey) Builder(s StreamInfo) (partition.Builder, error) {
+	switch client := s.Topic.Client; {
+	case client.Null.Decides() || client.Null == partition.Refused:
+		return nil, fmt.Errorf("client %s does not spread records without a key; use round-robin", client.Name)
+	case client.Null == partition.Sticky:
+		return partition.NewSticky(s.Unkeyed), nil
+	}
+	return partition.NewRoundRobin(), nil
+}
 
 // RoundRobin drops the keys and cycles through the partitions.
 type RoundRobin struct{}

@@ -2,6 +2,7 @@ package main
 
 import (
 	"encoding/hex"
+	"encoding/json"
 	"fmt"
 	"io"
 	"path/filepath"
@@ -26,17 +27,17 @@ const trafficGroup = "Traffic"
 var simulateCommand = command{
 	name:    "simulate",
 	args:    "[INPUT|SCENARIO|PLAN...]",
-	summary: "Compare partitioning strategies on lag, latency, ordering and fairness",
-	help: `With --consumer-rate or --processing-time, simulate compares key hashing, salting and isolation for
-the keys of INPUT. If INPUT has tenants, it compares quotas, fair queuing, dedicated partitions and
-shuffle sharding by the latency of the other tenants. For a SCENARIO, these flags override the file.
+	summary: "Compare partitioning strategies on balance, ordering loss and churn",
+	help: `With --consumer-rate or --processing-time, simulate compares hashing, salting and isolation for the
+keys of INPUT, at each count of -p. Keys move relative to hashing on the first count. If INPUT has
+tenants, simulate adds the protections for those. For a SCENARIO, these flags override the file.
 A PLAN from "plan -o plan.json" runs as a scenario, on its own input or on the next argument.
 
 ` + inputHelp + "\n" + scenarioHelp + `
 See "keyspread guide scenarios". The exit code is 3 if an assertion in the scenario fails.
 
 Examples:
-  keyspread simulate example:airports -p 12 --rate 20000/s --consumer-rate 2500/s
+  keyspread simulate keys=5000,top-key=30% -p 12,24,48 --rate 6k/s --consumer-rate 1k/s
   keyspread simulate --list
   keyspread simulate bot-among-users --chart lag -o lag.png
   keyspread simulate bot-among-users --strategy salted --sweep salts=2,4,8`,
@@ -51,17 +52,18 @@ type simulateOptions struct {
 	runs   int
 	isPlan bool // the first argument is a saved plan
 
-	// These are for an INPUT.
-	keys        planOptions
-	comparisons []*plan.Comparison
+	keys planOptions // for an INPUT
+
+	standard   bool // nobody has named the strategies, so they are those of [scenario.Standard]
+	noSuffixes bool // those are without fixed salts
 }
 
 func defineSimulate(r *runner) action {
 	var o simulateOptions
 	var list, showFile, schema bool
 	bind(r, &o.Strategies, listOf(nonEmpty), "strategy,s NAME,...|all",
-		"strategies to compare (default: those in the scenario)")
-	bind(r, &o.Partitions, partitionCounts, "partitions,p N,...", "partition counts (default: those in the scenario, detected, or 12)")
+		"strategies to compare (default: the scenario's, or the usual ones)")
+	bind(r, &o.Partitions, partitionCounts, "partitions,p N,...", "partition counts, today's first (default: the input's, or 12)")
 	bindRepeated(r, &o.Set, nonEmpty, "set PATH=VALUE", "override a field, such as workload.rate=8000/s")
 	bindRepeated(r, &o.sweeps, scenario.ParseSweep, "sweep PATH=VALUE,...", "run once per value, such as salts=1..8")
 	bind(r, &o.runs, intRange(1, 1000), "runs N", "repeat with N seeds, and report medians and ranges").def(1)
@@ -139,11 +141,13 @@ func (o *simulateOptions) run(r *runner) (*reports.Document, error) {
 	if err != nil {
 		return nil, err
 	}
-	if !r.isSet("set", "sweep") { // The calculation does not know of other parameters.
-		o.warnOfOtherWindows(outcome.Results)
-	}
+	outcome.NoSuffixes = o.noSuffixes
 	dropGeneralWarning(r, outcome.Results)
-	return show(r, views.Simulate, outcome), nil
+	view := views.Simulate
+	if o.standard && r.format == reports.Text && !r.verbose {
+		view = func(o *scenario.Outcome) *reports.Document { return views.Comparison(o, r.inputFindings()) }
+	}
+	return show(r, view, outcome), nil
 }
 
 // dropGeneralWarning removes the input's warning about shared keys if another names the strategies that reorder them.
@@ -193,31 +197,22 @@ func (r *runner) redactSweeps(s *scenario.Scenario) error {
 	return nil
 }
 
-func (o *simulateOptions) warnOfOtherWindows(rows []*scenario.Row) {
-	for _, c := range o.comparisons {
-		for i, compared := range c.Strategies {
-			for _, row := range rows {
-				if row.Partitions == c.Topic.Partitions && row.Strategy == scenario.SpecOf(compared).Name {
-					c.Warn(i, row.Result)
-				}
-			}
-		}
-	}
-}
-
 // load returns one scenario for each combination of swept values.
 func (o *simulateOptions) load(r *runner, path string) (scenarios []*scenario.Scenario, err error) {
 	if o.isPlan {
 		return o.loadPlan(r)
 	}
 	if hasKeys(r) {
-		return o.loadComparisons(r)
+		return o.loadComparison(r)
 	}
 	file, err := readScenario(r, path, &o.Options)
 	if err == nil && setsTraffic(r) {
 		var overrides []string
 		overrides, err = o.flagOverrides(r, file)
 		o.Set = slices.Concat(overrides, o.Set)
+	}
+	if err == nil && o.Strategies == nil && file.DescribesOnlyTraffic(o.Options) {
+		err = o.setStandard(file)
 	}
 	if err == nil {
 		scenarios, err = file.Sweep(o.Options, o.sweeps)
@@ -229,25 +224,38 @@ func (o *simulateOptions) load(r *runner, path string) (scenarios []*scenario.Sc
 	return scenarios, nil
 }
 
-// loadComparisons returns the comparisons for an INPUT as scenarios.
-func (o *simulateOptions) loadComparisons(r *runner) (scenarios []*scenario.Scenario, err error) {
-	if o.comparisons, err = o.compare(r); err != nil {
+// setStandard gives a scenario the strategies that a file of keys would get.
+func (o *simulateOptions) setStandard(file *scenario.File) error {
+	quiet := o.Options
+	quiet.Note = nil // The scenario is read again.
+	s, err := file.Scenario(quiet)
+	if err != nil {
+		return err
+	}
+	list, err := json.Marshal(o.standardFor(s.Cases()[0].Experiment, s.Topic.Partitions))
+	o.Set = append(o.Set, "strategies="+string(list))
+	return err
+}
+
+func (o *simulateOptions) standardFor(e *bench.Experiment, counts []int) []scenario.Spec {
+	list, suffixes := scenario.Standard(e.Traffic, e.Topic.Encoding, counts)
+	o.standard = true
+	o.noSuffixes = !suffixes
+	return list
+}
+
+// loadComparison returns the comparison for an INPUT as scenarios.
+func (o *simulateOptions) loadComparison(r *runner) ([]*scenario.Scenario, error) {
+	c, err := o.compare(r)
+	if err != nil {
 		return nil, err
 	}
 	options := o.Options
 	options.Partitions = nil
-	for _, c := range o.comparisons {
-		s, err := o.describe(c, r.args[0])
-		if err != nil {
-			return nil, err
-		}
-		more, err := o.sweep(r, s, options, c.Traffic)
-		if err != nil {
-			return nil, err
-		}
-		scenarios = append(scenarios, more...)
+	if c.OneWindow {
+		options.Focus = c.Focus
 	}
-	return scenarios, nil
+	return o.sweep(r, o.describe(c, r.args[0]), options, c.Traffic)
 }
 
 // sweep applies the options and the sweeps to a scenario that describes an experiment with the given traffic.
@@ -273,22 +281,15 @@ func (o *simulateOptions) sweep(
 	return scenarios, r.configError(err)
 }
 
-// describe returns the scenario of a comparison, with the strategies for tenants if the traffic has tenants.
-func (o *simulateOptions) describe(c *plan.Comparison, source string) (*scenario.Scenario, error) {
-	e := *c.Experiment
-	forTenants, err := bench.TenantStrategies(&e)
-	if err != nil {
-		return nil, err
+// describe returns the scenario of a comparison. A strategy that --strategy names has its defaults, as in any scenario.
+func (o *simulateOptions) describe(c *plan.Comparison, source string) *scenario.Scenario {
+	s := scenario.Describe(o.keys.name, source, c.Experiment)
+	s.Topic.Partitions = o.Partitions
+	s.Consumers.Count = c.Group.Consumers // A stated group stays the same at every count.
+	if o.Strategies == nil {
+		s.Strategies = o.standardFor(c.Experiment, o.Partitions)
 	}
-	if forTenants != nil && o.Strategies == nil { // --strategy can select any of them.
-		e.Strategies = e.Strategies[:1]
-		// No strategy for tenants helps the tenant of a hot key, so salting stays if it relieves a busy consumer.
-		if hashed, salted := c.Utilisation[0], c.Utilisation[1]; hashed > 0.8 && salted < 0.9*hashed {
-			e.Strategies = c.Strategies[:2]
-		}
-	}
-	e.Strategies = slices.Concat(e.Strategies, forTenants)
-	return scenario.Describe(o.keys.name, source, &e), nil
+	return s
 }
 
 // hasKeys reports whether the argument is an INPUT instead of a scenario.
@@ -298,8 +299,8 @@ func setsTraffic(r *runner) bool {
 	return slices.ContainsFunc(r.options, func(o *option) bool { return o.group == trafficGroup && r.isSet(o.names[0]) })
 }
 
-// compare reads the INPUT, and returns one scenario for each partition count.
-func (o *simulateOptions) compare(r *runner) (comparisons []*plan.Comparison, err error) {
+// compare reads the INPUT, and completes o.Partitions.
+func (o *simulateOptions) compare(r *runner) (*plan.Comparison, error) {
 	k := &o.keys
 	if len(r.args) != 1 {
 		return nil, usagef("give one INPUT, such as keys.csv or example:airports")
@@ -310,49 +311,39 @@ func (o *simulateOptions) compare(r *runner) (comparisons []*plan.Comparison, er
 		return nil, err
 	}
 	k.demand.Partitions = 0 // The planner only estimates the rates.
-	counts := r.partitionsOrDefault(o.Partitions, k.input.Topic)
-	spinner := r.progress("choosing parameters", 0)
+	o.Partitions = r.partitionsOrDefault(o.Partitions, k.input.Topic)
+	spinner := r.progress("finding the peak", 0)
 	defer spinner.close()
 	p, err := plan.New(k.traffic, k.topic, k.demand)
 	if err != nil {
 		return nil, demandError(r, err)
 	}
-	for _, n := range counts {
-		c, err := p.Compare(n)
-		if err != nil {
-			return nil, demandError(r, err)
-		}
-		comparisons = append(comparisons, c)
+	c, err := p.Compare(o.Partitions...)
+	if err != nil {
+		return nil, demandError(r, err)
 	}
 	spinner.close()
 	r.findings = k.traffic.FindingsOn(k.topic)
-	if comparisons[0].OneWindow {
-		r.note("some keys have bursts; simulating only the worst time window")
+	if c.OneWindow {
+		r.note("some keys have bursts; simulating each row in its own worst time window")
 	}
-	return comparisons, nil
+	return c, nil
 }
 
 // show prints the scenario that is equivalent to an INPUT and its flags.
 func (o *simulateOptions) show(r *runner) error {
 	if err := r.conflict("show", "set", "sweep", "strategy", "seed"); err != nil {
 		return err
-	} else if len(o.Partitions) > 1 {
-		return usagef("each partition count has its own scenario; use --show with -p %d", o.Partitions[0])
 	}
-	comparisons, err := o.compare(r)
+	c, err := o.compare(r)
 	if err != nil {
 		return err
 	}
-	c := comparisons[0]
 	source, err := scenario.RelativeSource(r.output, r.args[0])
 	if err != nil {
 		return usagef("--show: %w", err)
 	}
-	s, err := o.describe(c, source)
-	if err != nil {
-		return err
-	}
-	file, err := s.File()
+	file, err := o.describe(c, source).File()
 	if err != nil {
 		return err
 	}
@@ -361,7 +352,7 @@ func (o *simulateOptions) show(r *runner) error {
 		text = "# Run this scenario with " + reports.EscapeText(flags[1:]) + "\n" + text
 	}
 	if c.OneWindow {
-		r.note("a scenario file cannot select that window, so this one is not equivalent")
+		r.note("a scenario file cannot select those windows, so this one is not equivalent")
 		text = "# This scenario has the key shares of the whole input, without its bursts.\n" + text
 	}
 	return r.print(text)

@@ -30,6 +30,7 @@ func Describe(name, source string, e *bench.Experiment) *Scenario {
 	if service.Distribution == sim.Constant {
 		s.Consumers.Service.Distribution = constantTimes
 	}
+	s.Topic.PartitionsToday = e.PartitionsToday
 	if e.Group.Consumers != e.Topic.Partitions {
 		s.Consumers.Count = e.Group.Consumers
 	}

@@ -1,6 +1,7 @@
 package scenario
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"strconv"
@@ -35,17 +36,23 @@ func (s *Scenario) Cases() (list []Case) {
 	return list
 }
 
+// PartitionsToday returns the count from which keys move.
+func (s *Scenario) PartitionsToday() int {
+	return cmp.Or(s.Topic.PartitionsToday, s.Topic.Partitions[0])
+}
+
 // experiment converts all but the strategies and migrations, for n partitions.
 func (s *Scenario) experiment(n int) *bench.Experiment {
 	e := &bench.Experiment{
-		Traffic: s.traffic,
-		Topic:   s.topic.Resized(n),
-		Group:   s.group(),
-		Kafka:   s.kafkaConfig(),
-		Unkeyed: s.unkeyed(),
-		Warmup:  time.Duration(s.Workload.Warmup),
-		Peak:    time.Duration(s.Workload.Peak),
-		Seed:    uint64(s.Seed),
+		Traffic:         s.traffic,
+		Topic:           s.topic.Resized(n),
+		PartitionsToday: s.PartitionsToday(),
+		Group:           s.group(),
+		Kafka:           s.kafkaConfig(),
+		Unkeyed:         s.unkeyed(),
+		Warmup:          time.Duration(s.Workload.Warmup),
+		Peak:            time.Duration(s.Workload.Peak),
+		Seed:            uint64(s.Seed),
 	}
 	for _, c := range s.Changes {
 		e.Changes = append(e.Changes, bench.Change{At: time.Duration(c.At), Partitions: c.Partitions, Consumers: c.Consumers})
@@ -61,7 +68,7 @@ func (s *Scenario) group() bench.Group {
 	g := bench.Group{
 		Consumers:          c.Count,
 		Threads:            c.Threads,
-		Service:            c.Service.model(),
+		Service:            c.Service.Model(),
 		Assignor:           assignor.Assignor(c.Assignor),
 		IdealQueues:        c.Model == FIFO,
 		ParallelPartitions: c.ParallelPartitions,
@@ -80,7 +87,8 @@ func (s *Scenario) group() bench.Group {
 	return g
 }
 
-func (s Service) model() (m sim.Service) {
+// Model returns the processing times as the simulator takes them.
+func (s Service) Model() (m sim.Service) {
 	if s.Distribution == constantTimes {
 		m.Distribution = sim.Constant
 	}

@@ -6,12 +6,15 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"reflect"
 	"slices"
+	"sort"
 	"strings"
 	"unicode"
 
 	"github.com/keyspread/keyspread/bench"
 	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/strategy"
 	"github.com/keyspread/keyspread/bench/traffic"
 )
@@ -23,13 +26,18 @@ type Outcome struct {
 	Seed       uint64      `json:"seed"`
 	Results    []*Row      `json:"results"`
 	Violations []Violation `json:"breaches"`
+
+	// NoSuffixes is set if the rows with fixed salts are left out, because the keys cannot take a suffix.
+	NoSuffixes bool `json:"noSuffixes,omitempty"`
 }
 
 // A Row is the result of a [Case], with the names that identify it.
 type Row struct {
 	Strategy   string            `json:"strategy"`
-	Label      string            `json:"label"` // the name with other than default parameters, and swept values
-	Parameters strategy.Strategy `json:"parameters"`
+	Label      string            `json:"label"`               // the name with other than default parameters, and swept values
+	Title      string            `json:"title"`               // the same in plain words and with the size, as tables and charts show it
+	Parameters strategy.Strategy `json:"parameters"`          // with the sizes that follow from the traffic
+	Curve      string            `json:"-"`                   // like Title, without any size that changes along a sweep
 	Migration  Migration         `json:"migration,omitempty"` // empty means at-once
 	Sweep      []Setting         `json:"sweep,omitempty"`
 	*bench.Result
@@ -38,8 +46,8 @@ type Row struct {
 // Row names a result of the variant.
 func (r Variant) Row(result *bench.Result) *Row {
 	return &Row{
-		Strategy: r.Name, Label: r.FullLabel(), Parameters: r.Value, Migration: r.Migration, Sweep: r.Settings(),
-		Result: result,
+		Strategy: r.Name, Label: r.FullLabel(), Title: r.title(result.Strategy), Parameters: result.Strategy,
+		Curve: r.curve(), Migration: r.Migration, Sweep: r.Settings(), Result: result,
 	}
 }
 
@@ -55,8 +63,7 @@ func Experiments(cases []Case) (list []*bench.Experiment) {
 func RunCases(ctx context.Context, runner bench.Runner, cases []Case) (rows []*Row, err error) {
 	results, err := runner.Run(ctx, Experiments(cases)...)
 	if failed, ok := errors.AsType[*bench.StrategyError](err); ok {
-		c := cases[failed.Experiment]
-		return nil, fmt.Errorf("strategy %s with %d partitions: %w", c.FullLabel(), c.Topic.Partitions, failed.Err)
+		return nil, cases[failed.Experiment].fail(failed.Err)
 	}
 	for i, result := range results {
 		rows = append(rows, cases[i].Row(result))
@@ -69,7 +76,7 @@ func Run(ctx context.Context, runner bench.Runner, scenarios ...*Scenario) (*Out
 	first := scenarios[0]
 	o := &Outcome{Schema: "keyspread/result/v1", Scenario: first, Seed: uint64(first.Seed), Violations: []Violation{}}
 	for _, s := range scenarios {
-		rows, err := RunCases(ctx, runner, s.Cases())
+		rows, err := s.run(ctx, runner)
 		if err != nil {
 			return nil, err
 		}
@@ -77,6 +84,48 @@ func Run(ctx context.Context, runner bench.Runner, scenarios ...*Scenario) (*Out
 		o.Violations = append(o.Violations, s.Violations(rows)...)
 	}
 	return o, nil
+}
+
+func (s *Scenario) run(ctx context.Context, runner bench.Runner) (rows []*Row, err error) {
+	if s.focus == nil {
+		return RunCases(ctx, runner, s.Cases())
+	}
+	// Each case gets a table of keys of its own, so the cases run in turn to save memory.
+	for _, c := range s.Cases() {
+		windows, err := s.focus(c.Experiment)
+		if err != nil {
+			return nil, c.fail(err)
+		}
+		var cases []Case
+		for _, e := range windows {
+			cases = append(cases, Case{c.Variant, e})
+		}
+		byWindow, err := RunCases(ctx, runner, cases)
+		if err != nil {
+			return nil, err
+		}
+		for _, other := range byWindow[1:] {
+			byWindow[0].takeWorseOrder(other.Result)
+		}
+		rows = append(rows, byWindow[0])
+	}
+	return rows, nil
+}
+
+// takeWorseOrder replaces the ordering metrics of r with those of another window, if that reorders more.
+func (r *Row) takeWorseOrder(other *bench.Result) {
+	if other.ReorderedShare <= r.ReorderedShare {
+		return
+	}
+	r.OrderingSummary = other.OrderingSummary
+	r.WorstKeys = other.WorstKeys
+	for field := range reflect.TypeOf(r.OrderingSummary).Fields() {
+		delete(r.Intervals, field.Tag.Get("json")) // They are the ranges of the replaced values.
+	}
+}
+
+func (c Case) fail(err error) error {
+	return fmt.Errorf("strategy %s with %d partitions: %w", c.FullLabel(), c.Topic.Partitions, err)
 }
 
 // Entity returns "key", "user" or "tenant", whichever the ordering metrics are measured for.
@@ -158,54 +207,73 @@ func (o *Outcome) ByMigration() (rows []*Row) {
 	return rows
 }
 
-// ComparesTenants reports whether the latency of the other tenants decides between the rows. That is so if the scenario
-// asks for victims, or if any strategy is meant for tenants.
+// ComparesTenants reports whether the rows should show the tenants that are delayed. That is so if the scenario asks
+// for victims, or if any strategy is meant for tenants.
 func (o *Outcome) ComparesTenants() bool {
-	if o.Results[0].Victims == nil {
-		return false
-	}
-	return o.Scenario.Victims != nil || slices.ContainsFunc(o.Results, func(r *Row) bool {
-		_, forTenants := r.Parameters.(strategy.TenantPolicy)
-		return forTenants
-	})
+	return o.Results[0].Victims != nil && (o.Scenario.Victims != nil || slices.ContainsFunc(o.Results, (*Row).Protects))
+}
+
+// Protects reports whether the strategy is meant to protect tenants from each other.
+func (r *Row) Protects() bool {
+	_, forTenants := r.Parameters.(strategy.TenantPolicy)
+	return forTenants
+}
+
+// KeepsOrder reports whether the row has shown no way to reorder a record.
+func (r *Row) KeepsOrder() bool {
+	return r.ReorderedRecords == 0 && r.OrderedKeyShare == 1 && !finding.Has(r.Findings, finding.ReordersSharedKeys)
+}
+
+// AboutTenants reports whether the latency of the other tenants decides between the rows. Beside strategies for hot keys,
+// the latency of all records decides, unless the scenario asks for victims.
+func (o *Outcome) AboutTenants() bool {
+	forHotKeys := func(r *Row) bool { return r.HotKeys != nil && !r.Protects() }
+	return o.ComparesTenants() && (o.Scenario.Victims != nil || !slices.ContainsFunc(o.Results, forHotKeys))
 }
 
 // LatencyMetric returns the name of the metric that decides between the rows.
 func (o *Outcome) LatencyMetric() string {
-	if o.ComparesTenants() {
+	if o.AboutTenants() {
 		return "tenantP99MaxSeconds"
 	}
 	return "latencyP99Seconds"
 }
 
-// Faster returns the alternative to the first row that has the lowest [Outcome.LatencyMetric], or one that keeps order
-// at up to twice that. It returns nil unless that gains more than 10%, which is the noise of one run. Other
-// tenants that are not victims must gain half.
-func (o *Outcome) Faster() *Row {
-	metric, ofTenants := o.LatencyMetric(), o.ComparesTenants()
-	limit := math.Inf(1)
-	if base := o.Results[0].Value(metric); base != nil {
-		limit = 0.9 * *base
-		if ofTenants && *o.Results[0].Victims == 0 {
-			limit = 0.5 * *base
+// Faster returns the alternatives that have a lower [Outcome.LatencyMetric] than the first row, the best one first.
+//
+// No row wins by having more. The rows within the usual limit on utilisation come first, and of those the ones with the
+// fewest partitions and consumers. Only then does the latency decide, which counts twice for a row that gives up order.
+func (o *Outcome) Faster() []*Row {
+	base, metric, ofTenants := o.Results[0], o.LatencyMetric(), o.AboutTenants()
+	// A noisy tenant is meant to fall behind, so the utilisation says nothing about a protection.
+	trouble := func(r *Row) int {
+		if ofTenants {
+			return *cmp.Or(r.Victims, new(0))
 		}
+		return sort.SearchFloat64s([]float64{plan.DefaultUtilisation, 1}, r.Utilisation) // the limits that it exceeds
 	}
+	// A gain of 10% is the noise of one run. Where there is no trouble, a change is worthwhile only if it gains half.
+	gain := 0.9
+	if trouble(base) == 0 {
+		gain = 0.5
+	}
+	limit := gain * *cmp.Or(base.Value(metric), new(math.Inf(1)))
 	faster := slices.DeleteFunc(o.alternatives()[1:], func(r *Row) bool {
-		// A short run can hide an overload from the p99 latency. But a noisy tenant is meant to fall behind.
-		overloaded := !ofTenants && !r.KeepsUp()
+		overloaded := !ofTenants && !r.KeepsUp() // A short run can hide an overload from the p99 latency.
 		incomplete := r.Value(metric) == nil || slices.Contains(r.IncompleteLatencies, metric)
 		return overloaded || incomplete || *r.Value(metric) >= limit
 	})
-	if len(faster) == 0 {
-		return nil
-	}
+	size := func(r *Row) int { return r.Partitions + r.ExtraPartitions + r.Consumers + r.ExtraConsumers }
 	cost := func(r *Row) float64 {
-		if r.ReorderedRecords > 0 || finding.Has(r.Findings, finding.ReordersSharedKeys) {
-			return 2 * *r.Value(metric)
+		if r.KeepsOrder() {
+			return *r.Value(metric)
 		}
-		return *r.Value(metric)
+		return 2 * *r.Value(metric)
 	}
-	return slices.MinFunc(faster, func(a, b *Row) int { return cmp.Compare(cost(a), cost(b)) })
+	slices.SortStableFunc(faster, func(a, b *Row) int {
+		return cmp.Or(trouble(a)-trouble(b), size(a)-size(b), cmp.Compare(cost(a), cost(b)))
+	})
+	return faster
 }
 
 // BenchmarkNames gives results the same names as BenchmarkStrategy does, so that benchstat can

@@ -11,6 +11,8 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/keyspread/keyspread/bench"
+	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/strategy"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/config"
@@ -48,6 +50,8 @@ type Options struct {
 	// Trace, if not nil, is replayed in place of the file that the scenario names. Its keys are already encoded.
 	Trace *traffic.Traffic
 
+	// Focus, if not nil, gives [Run] the experiments for a case, as [plan.Comparison.Focus] does.
+	Focus func(*bench.Experiment) ([]*bench.Experiment, error)
 	// Files configures the input readers. Its Encoding and Note fields are ignored.
 	Files input.Options
 
@@ -142,6 +146,7 @@ func (s *Scenario) resolve(d *config.Document, o Options, swept bool) error {
 	if o.Sample != nil {
 		s.useProfile()
 	}
+	s.focus = o.Focus
 	s.setDefaults()
 	s.markTenants()
 	if err := s.loadInputs(d, o); err != nil {
@@ -181,7 +186,16 @@ const strategyFlag = "--strategy"
 // strategyNames checks and expands [Options.Strategies], given which strategies the scenario lists. It returns nil if
 // the scenario keeps its own list.
 func (o Options) strategyNames(listed func(name string) bool) ([]string, error) {
-	names, known := o.Strategies, registry.Names()
+	known := registry.Names()
+	var names []string
+	for _, name := range o.Strategies {
+		// These rows of a plan are plain hashing, and differ only in the sizes of the topic and the group.
+		if c := plan.Choice(name); c != plan.Today && c != plan.Consumers && c != plan.Partitions {
+			names = append(names, name)
+		} else if hashing := strategy.Name(&strategy.KeyHash{}); !slices.Contains(slices.Concat(names, o.Strategies), hashing) {
+			names = append(names, hashing)
+		}
+	}
 	if slices.Equal(names, []string{AllStrategies}) {
 		names = slices.DeleteFunc(slices.Clone(known), func(name string) bool {
 			return !routesKeys(name) && !listed(name)

@@ -47,11 +47,11 @@ func SpecOf(s strategy.Strategy) Spec {
 	return spec
 }
 
-// routesKeys reports whether the named strategy only places keys, and so suits any scenario. The others need tenants
-// or change the consumers.
+// routesKeys reports whether the named strategy only places keys, and so suits any scenario. The others need tenants,
+// change the consumers, or need a client that spreads null keys.
 func routesKeys(name string) bool {
 	switch new(Spec).Choose(name).(type) {
-	case strategy.TenantPolicy, *strategy.Threads, *strategy.ShareGroup:
+	case strategy.TenantPolicy, *strategy.Threads, *strategy.ShareGroup, *strategy.NoKey:
 		return false
 	}
 	return true

@@ -28,7 +28,7 @@ func TestSimilarUsers(t *testing.T) {
 // and restoring their order takes a buffer and time.
 func TestHotUser(t *testing.T) {
 	results := run(t, read(t, users, "workload.rate=1000/s", "workload.hot=[{key: bot, rate: 1000/s}]",
-		"strategies=[key-hash, salted: {above: 500/s, salts: 6, place: placed}]"), bench.Runner{})
+		"strategies=[key-hash, salted: {above: 500/s, salts: 6, chosen: true}]"), bench.Runner{})
 	plain, salted := results[0], results[1]
 	assert.Check(t, *plain.Imbalance > 3 && *salted.Imbalance < 1.1, "%g, salted %g", *plain.Imbalance, *salted.Imbalance)
 	assert.Check(t, plain.ReorderedRecords == 0 && plain.Highest("resequencerMax") == 0)

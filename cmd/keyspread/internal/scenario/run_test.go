@@ -357,7 +357,7 @@ func randomScenario(t *rapid.T) string {
 		"[{at: 700ms, partitions: 15}, {at: 800ms, consumers: 21}]\nmigrations: [at-once, drain-first, new-topic]"))
 	add("kafka: {producer: {metadata.max.age.ms: 300}, consumer: {metadata.max.age.ms: 300}}")
 	add("strategies:\n  - key-hash\n  - %s\n  - %s\n  - %s",
-		pick("salted", "salted: {top: 2, salts: 3}", "salted: {above: 100/s, choose: round-robin, place: placed}",
+		pick("salted", "salted: {top: 2, salts: 3}", "salted: {above: 100/s, choose: round-robin, chosen: true}",
 			"salted: {above: 5 %, choose: record}"),
 		pick("isolated", "isolated: {top: 1}",
 			"isolated: {above: 100/s, topic: hot, partitions: 3, consumers: 2, salts: 4}",

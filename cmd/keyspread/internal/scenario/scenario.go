@@ -9,6 +9,7 @@ import (
 
 	"github.com/invopop/jsonschema"
 
+	"github.com/keyspread/keyspread/bench"
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/sim"
 	"github.com/keyspread/keyspread/bench/traffic"
@@ -27,7 +28,7 @@ type Scenario struct {
 	Topic      TopicSpec     `json:"topic,omitempty" help:"The topic and its producer client."`
 	Consumers  Consumers     `json:"consumers" help:"The consumer group."`
 	Kafka      Kafka         `json:"kafka,omitzero" help:"Properties of the Kafka clients and the broker. Default: Kafka's defaults."`
-	Strategies []Spec        `json:"strategies,omitempty" jsonschema:"minItems=1,example=key-hash" help:"Strategies to compare, with optional parameters. Default [key-hash]."`
+	Strategies []Spec        `json:"strategies,omitempty" jsonschema:"minItems=1,example=key-hash" help:"Strategies to compare, with optional parameters. Default: key-hash, which simulate compares with salting and isolation unless the scenario has changes or assertions."`
 	Changes    []TopicChange `json:"changes,omitempty" help:"Changes to the topic or consumer group during the run."`
 	Migrations []Migration   `json:"migrations,omitempty" jsonschema:"minItems=1,uniqueItems=true,example=at-once" help:"Methods of adding partitions to compare. Default [at-once]."`
 	Victims    *Victims      `json:"victims,omitempty" help:"How to identify tenants that a noisy tenant delays."`
@@ -36,8 +37,9 @@ type Scenario struct {
 	// The remaining fields are resolved when the scenario is read.
 	Variants []Variant `json:"-"`
 	limits   []limit
-	topic    partition.Topic  // without the partition count
-	traffic  *traffic.Traffic // with the findings about the scenario
+	topic    partition.Topic                                      // without the partition count
+	traffic  *traffic.Traffic                                     // with the findings about the scenario
+	focus    func(*bench.Experiment) ([]*bench.Experiment, error) // see Options.Focus
 }
 
 // Findings about a scenario file.
@@ -153,9 +155,10 @@ type ReplaySpec struct {
 
 // A TopicSpec describes the topic and its producer client.
 type TopicSpec struct {
-	Partitions  []int      `json:"partitions,omitempty" jsonschema:"minItems=1,uniqueItems=true,minimum=1,maximum=10000,example=12" help:"Partition counts to compare. Default [12]."`
-	Client      ClientName `json:"client,omitempty" help:"Producer client preset. Default java."`
-	KeyEncoding string     `json:"keyEncoding,omitempty" help:"Key serialisation. Default raw."`
+	Partitions      []int      `json:"partitions,omitempty" jsonschema:"minItems=1,uniqueItems=true,minimum=1,maximum=10000,example=12" help:"Partition counts to compare. Default [12]."`
+	PartitionsToday int        `json:"partitionsToday,omitempty" jsonschema:"minimum=1,maximum=10000,example=12" help:"Count from which keys move. Default: the first of partitions."`
+	Client          ClientName `json:"client,omitempty" help:"Producer client preset. Default java."`
+	KeyEncoding     string     `json:"keyEncoding,omitempty" help:"Key serialisation. Default raw."`
 }
 
 // Consumers describes a consumer group.

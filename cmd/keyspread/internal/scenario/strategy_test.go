@@ -30,7 +30,7 @@ strategies: [%s]
 	}{
 		{"{salted: {above: 3000/s}}", "salted(above=3000/s)", 2},
 		{"{salted: {above: 3900/s, salts: 2, choose: record}}", "salted(above=3900/s, salts=2, choose=record)", 1},
-		{"{salted: {above: 40 %, place: placed}}", "salted(above=40%, place=placed)", 2},
+		{"{salted: {above: 40 %, chosen: true}}", "salted(above=40%, chosen=true)", 2},
 		{"{salted: {above: 90 %}}", "salted(above=90%)", 0},
 		{"{salted: {top: 1}}", "salted(top=1)", 2}, // user-0, then user-9
 		{"{salted: {keys: [user-1, user-9], salts: 3}}", "salted(keys=2 listed, salts=3)", 2},
@@ -64,7 +64,7 @@ func TestListedKeys(t *testing.T) {
 name: listed
 workload: {%s}
 consumers: {service: {rate: 1000/s}}
-strategies: [{salted: {keys: [%s], place: placed}}]
+strategies: [{salted: {keys: [%s], chosen: true}}]
 `
 	for _, row := range []struct{ workload, valid, invalid, fix string }{
 		{"duration: 2s, rate: 500/s, users: {count: 5}, tenants: {count: 2}, key: tenant", "tenant-1", "user-1",

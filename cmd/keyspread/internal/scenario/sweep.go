@@ -1,6 +1,7 @@
 package scenario
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"regexp"
@@ -159,6 +160,9 @@ func (f *File) Sweep(o Options, sweeps []Sweep) ([]*Scenario, error) {
 		s, err := f.scenario(o, sweepEdits(settings, ""), true)
 		if err != nil {
 			return nil, err
+		}
+		if len(scenarios) > 0 { // A sweep over the counts has one today, as a list of them has.
+			s.Topic.PartitionsToday = cmp.Or(s.Topic.PartitionsToday, scenarios[0].PartitionsToday())
 		}
 		var variants []Variant
 		for i, spec := range s.Strategies {

@@ -2,8 +2,11 @@ package scenario
 
 import (
 	"fmt"
+	"reflect"
 	"slices"
 	"strings"
+
+	"github.com/keyspread/keyspread/bench/strategy"
 )
 
 // setVariants combines each strategy with each migration, removes duplicates and makes the labels
@@ -28,6 +31,10 @@ func (s *Scenario) setVariants(variants []Variant) {
 	for i := range s.Variants {
 		r := &s.Variants[i]
 		r.distinguishing = r.Differences(strategies)
+		twins := slices.DeleteFunc(slices.Clone(strategies), func(other Spec) bool {
+			return strategy.Label(other.Value) != strategy.Label(r.Value)
+		})
+		r.beyondTitle = r.Differences(twins)
 		label := r.FullLabel()
 		count[label]++
 		if count[label] > 1 { // Variants that differ only in list items have the same label.
@@ -44,6 +51,7 @@ type Variant struct {
 	parameterSweep []Setting
 	scenarioSweep  []Setting // swept values outside the strategy
 	distinguishing []string  // parameters that differ between variants of the strategy
+	beyondTitle    []string  // those of them without which two variants would have the same title
 	ordinal        int       // 2, 3, … if an earlier variant has the same label
 }
 
@@ -70,6 +78,38 @@ func (r Variant) FullLabel() string {
 		label += " " + shortPath(s.Path) + "=" + s.Value
 	}
 	return label
+}
+
+// title is like FullLabel in plain words, for the strategy with its sizes.
+func (r Variant) title(sized strategy.Strategy) string {
+	title := strategy.Label(sized)
+	for name, value := range jsonFields(r.Parameters()) {
+		if slices.Contains(r.beyondTitle, name) {
+			title += ", " + name + "=" + labelValue(value)
+		}
+	}
+	if r.ordinal > 0 {
+		title += fmt.Sprintf(" #%d", r.ordinal)
+	}
+	if r.Migration != "" {
+		title += ", " + string(r.Migration)
+	}
+	for _, s := range r.scenarioSweep {
+		title += ", " + shortPath(s.Path) + "=" + s.Value
+	}
+	return title
+}
+
+// curve names the strategy by what all values of a sweep have in common.
+func (r Variant) curve() string {
+	unswept := SpecOf(r.Value).Value
+	for field, value := range reflect.ValueOf(unswept).Elem().Fields() {
+		name, _, _ := strings.Cut(field.Tag.Get("json"), ",")
+		if slices.ContainsFunc(r.parameterSweep, func(s Setting) bool { return s.Path == name }) {
+			value.SetZero()
+		}
+	}
+	return strategy.Label(unswept)
 }
 
 // shortPath returns the last two elements of a path, or the name of a Kafka property.

@@ -171,7 +171,7 @@ func latencyCell(column string, p *plan.Proposal) reports.Cell {
 
 var obstacleVerdicts = map[plan.Obstacle]string{
 	plan.KeyTooLarge: "one key is too large", plan.Overloaded: "overloaded", plan.OtherCount: "not the proposed count",
-	plan.KeysMustStay: "keys must not move", plan.OtherClient: "the client cannot run it", plan.BreaksOrder: "order is required",
+	plan.KeysMustStay: "keys must not move", plan.OtherClient: "not with this client", plan.BreaksOrder: "order is required",
 	plan.TooSlow: "latency too high", plan.Contradicted: "fails in simulation",
 }
 

@@ -192,7 +192,8 @@ func (v planView) figures(p *plan.Proposal) reports.Row {
 		follows(reports.Utilisation, utilisation), count("partitions", p.Partitions), groupCell(p),
 		follows(reports.HighestRate, lasts), follows(reports.NeedsRun, share("risk", p.Risk)),
 		follows(reports.NeedsRun, latencyCell("p99 latency", p)),
-		follows(reports.NeedsRun, share("reordered", p.ReorderedShare)), follows(reports.NeedsRun, backtest),
+		follows(reports.NeedsRun, share("reordered", p.ReorderedShare)), share("keys moved", p.KeysMovedShare),
+		follows(reports.NeedsRun, backtest),
 	}
 }
 

@@ -346,10 +346,10 @@ func (v planView) orderingChart() *reports.Chart {
 		}
 		c.Marks = append(c.Marks, m)
 	}
-	if o.Salting != nil {
-		name := "salting " + units.Plural(o.SaltedKeys, "hot key")
+	if fixed := len(o.Salting) - 1; fixed > 0 { // The last point has chosen salts.
+		name := "appending #0, #1, … to " + units.Plural(o.SaltedKeys, "hot key")
 		curve := reports.Line{Name: name, Join: reports.InOrder, Points: []reports.Point{v.tradePoint(o.Hashing)}}
-		for _, t := range o.Salting {
+		for _, t := range o.Salting[:fixed] {
 			curve.Points = append(curve.Points, v.tradePoint(t))
 		}
 		c.Lines = []reports.Line{curve}
@@ -374,6 +374,9 @@ func (v planView) orderingChart() *reports.Chart {
 }
 
 func tradeName(t plan.Trade) string {
+	if t.Chosen {
+		return units.Plural(t.Salts, "chosen salt")
+	}
 	if t.Salts > 0 {
 		return units.Plural(t.Salts, "salt")
 	}

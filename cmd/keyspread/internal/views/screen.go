@@ -192,10 +192,14 @@ func (v planView) remedyTable(plans []*plan.Proposal) *reports.Table {
 		if p.Obstacle == plan.BreaksOrder {
 			verdict = "needs " + orderFlag(p.Choice)
 		}
-		t.Add(
-			text("remedy", p.Choice), count("partitions", p.Partitions), groupCell(p), share("utilisation", p.Utilisation),
-			share("risk", p.Risk), latencyCell("p99", p), share("reordered", p.ReorderedShare), text("verdict", verdict),
-		)
+		size := reports.Row{count("partitions", p.Partitions), groupCell(p)}
+		if v.Today != nil { // The column for the keys moved needs the room.
+			size = reports.Row{text(sizeColumn, size[0].String()+" / "+size[1].String())}
+		}
+		t.Add(slices.Concat(reports.Row{text("remedy", p.Choice)}, size, reports.Row{
+			share("utilisation", p.Utilisation), share("risk", p.Risk), latencyCell("p99", p),
+			share("reordered", p.ReorderedShare), share("keys moved", p.KeysMovedShare), text("verdict", verdict),
+		})...)
 	}
 	return t
 }
@@ -206,7 +210,7 @@ func (v planView) addDetails(d *reports.Document) {
 	more := d.Table("")
 	for _, p := range v.sized() {
 		more.Add(
-			text("remedy", p.Choice), ratio("imbalance", p.Imbalance), share("keys moved", p.KeysMovedShare),
+			text("remedy", p.Choice), ratio("imbalance", p.Imbalance),
 			share("back-test", cmp.Or(p.Backtest, new(plan.Backtest)).Utilisation).If(p.Backtest != nil),
 		)
 	}

@@ -6,10 +6,13 @@ import (
 	"math"
 	"slices"
 	"strconv"
+	"strings"
 
 	"github.com/keyspread/keyspread/bench"
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/metrics"
+	"github.com/keyspread/keyspread/bench/plan"
+	"github.com/keyspread/keyspread/bench/strategy"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
 	"github.com/keyspread/keyspread/reports"
@@ -17,21 +20,25 @@ import (
 
 // Simulate compares the strategies of a simulation. Each violated assertion becomes a failed check.
 func Simulate(o *scenario.Outcome) *reports.Document {
+	v := newSimulation(o)
+	v.explainSalts(o)
+	return v.Document
+}
+
+func newSimulation(o *scenario.Outcome) simulation {
 	name, r := o.Scenario.Name, o.Results[0]
 	v := simulation{
 		Document: &reports.Document{Title: join(": ", "Simulation", name), Result: o}, results: o.Results,
-		entity: o.Scenario.Entity(), ofTenants: o.ComparesTenants(),
+		entity: o.Scenario.Entity(), ofTenants: o.AboutTenants(), withTenants: o.ComparesTenants(),
+		today: o.Scenario.PartitionsToday(),
 	}
 	v.latency, _ = metrics.Lookup(o.LatencyMetric())
 	v.severalCounts = len(groupBy(o.Results, func(r *scenario.Row) int { return r.Partitions })) > 1
-	facts := []string{
-		units.Plural(r.Records, "record"), units.Plural(r.Partitions, "partition"), fmt.Sprint("seed ", o.Seed),
-	}
+	service := o.Scenario.Consumers.Service.Model()
+	processing := service.Distribution.String() + " processing times"
+	facts := []string{units.Plural(r.Records, "record"), processing, fmt.Sprint("seed ", o.Seed)}
 	if slices.ContainsFunc(o.Results, func(other *scenario.Row) bool { return other.Records != r.Records }) {
-		facts[0] += " (varies by row)"
-	}
-	if v.severalCounts {
-		facts[1] = ""
+		facts[0] += " in the first row"
 	}
 	if r.LostRecords == nil {
 		facts = append(facts, "ideal queues")
@@ -40,6 +47,11 @@ func Simulate(o *scenario.Outcome) *reports.Document {
 	}
 	v.Basis = "Simulated: " + join(", ", facts...) + "."
 	v.subtitle = join(". ", name, v.Basis)
+	if r.Sweep == nil && service.Rate > 0 { // A slide must say for which load it holds.
+		v.subtitle = fmt.Sprintf("%s. Simulated: about %s, and %s per consumer thread, with %s.", name,
+			units.KindRate.Format(units.Round(float64(r.Records)/r.DurationSeconds, 2)),
+			o.Scenario.Consumers.Service.Rate.Format(), processing)
+	}
 	v.Findings = rowFindings(o.Results, func(r *scenario.Row) (string, []finding.Finding) { return v.name(r), r.Findings })
 	for _, violation := range o.Violations {
 		v.Checks = append(v.Checks, reports.Check{
@@ -49,6 +61,10 @@ func Simulate(o *scenario.Outcome) *reports.Document {
 	}
 	v.summarize(o)
 	v.overview()
+	if o.NoSuffixes {
+		v.Note("Fixed salts are left out, because these keys are not text and cannot take a suffix such as #0. " +
+			"The keyspread partitioners reach the partitions of chosen salts with the key unchanged.")
+	}
 	v.delivery()
 	v.allMetrics(name)
 	v.changes()
@@ -69,7 +85,34 @@ func Simulate(o *scenario.Outcome) *reports.Document {
 		v.Note("All runs use the same key names. Named keys, tenants and charts come from the first run.")
 	}
 	v.Explain(`"keyspread guide metrics" defines every metric.`)
-	return v.Document
+	return v
+}
+
+// Comparison is like [Simulate] for the standard strategies in a terminal, where one partition count must fit one screen.
+// Those strategies include bad ones on purpose, so the warnings about single rows give way. Those about the input stay.
+func Comparison(o *scenario.Outcome, ofInput []reports.Finding) *reports.Document {
+	v := newSimulation(o)
+	d := v.Document
+	// Each further count or swept value lengthens the table, and takes no room from the rest.
+	limit := screenLines + len(o.Results) - len(o.Scenario.Strategies)
+	d.Findings = slices.DeleteFunc(d.Findings, func(f reports.Finding) bool {
+		return f.Code == finding.FallsBehind // The column of utilisations says that.
+	})
+	const next = "Next: add -o comparison.png for the figure, or --verbose for %s."
+	d.Next = fmt.Sprintf(next, "details")
+	hidden := 0
+	for i, f := range slices.Backward(d.Findings) {
+		if f.Severity == finding.Warning && !slices.Contains(ofInput, f) && lineCount(d) > limit {
+			d.Findings = slices.Delete(d.Findings, i, i+1)
+			hidden++
+			d.Next = fmt.Sprintf(next, units.Plural(hidden, "more warning"))
+		}
+	}
+	const saltsLines = 3 // with the blank line above the note
+	if hidden == 0 && lineCount(d)+saltsLines <= limit {
+		v.explainSalts(o)
+	}
+	return d
 }
 
 // A simulation is the document of an outcome while it is being built.
@@ -79,16 +122,24 @@ type simulation struct {
 	entity        string         // unit of ordering, such as "key" or "user"
 	latency       metrics.Metric // decides between the rows
 	ofTenants     bool           // it is the latency of the other tenants
+	withTenants   bool           // the table counts the tenants that are delayed
+	best          *scenario.Row  // the alternative that the summary and the charts state; may be nil
+	today         int            // the partition count from which keys move
 	severalCounts bool
 	showsRanges   bool
 	subtitle      string
 }
 
+// name names a row within a sentence, where the commas of its title would mislead: "salted (8 salts) on 24 partitions".
 func (v simulation) name(r *scenario.Row) string {
-	if v.severalCounts {
-		return fmt.Sprintf("%s on %d", r.Label, r.Partitions)
+	name := r.Title
+	if kind, details, found := strings.Cut(name, ", "); found {
+		name = kind + " (" + details + ")"
 	}
-	return r.Label
+	if v.severalCounts {
+		name += " on " + units.Plural(r.Partitions, "partition")
+	}
+	return name
 }
 
 func describeViolation(b scenario.Violation) string {
@@ -107,7 +158,7 @@ func describeViolation(b scenario.Violation) string {
 		b.Label, b.Partitions, b.Metric, value, b.Operator, b.Limit)
 }
 
-func (v simulation) summarize(o *scenario.Outcome) {
+func (v *simulation) summarize(o *scenario.Outcome) {
 	base := o.Results[0]
 	switch {
 	case base.Livelock:
@@ -115,10 +166,10 @@ func (v simulation) summarize(o *scenario.Outcome) {
 	case v.ofTenants:
 		v.Summarize("With %s, the worst p99 latency of the other tenants is %s.", v.name(base), p99(base, v.latency.Name))
 	default:
-		v.Summarize("With %s, p99 latency is %s and the busiest consumer peaks at %s utilisation.", v.name(base),
-			p99(base, v.latency.Name), units.FormatPercent(base.Utilisation))
+		v.Summarize("With %s, the busiest consumer runs at %s, and the p99 latency is %s.", v.name(base),
+			units.FormatPercent(base.Utilisation), p99(base, v.latency.Name))
 	}
-	if v.ofTenants || base.Victims != nil && *base.Victims > 0 && len(o.ByMigration()) == 1 {
+	if v.withTenants || base.Victims != nil && *base.Victims > 0 && len(o.ByMigration()) == 1 {
 		v.countVictims(base)
 	}
 	if i := slices.IndexFunc(v.results, func(r *scenario.Row) bool { return r.Highest("lostRecords") > 0 }); i >= 0 {
@@ -162,7 +213,7 @@ func (v simulation) countVictims(r *scenario.Row) {
 }
 
 // compare says what the other rows gain over the first.
-func (v simulation) compare(o *scenario.Outcome) {
+func (v *simulation) compare(o *scenario.Outcome) {
 	base := o.Results[0]
 	if migrations := o.ByMigration(); len(migrations) > 1 {
 		for _, r := range migrations {
@@ -174,28 +225,53 @@ func (v simulation) compare(o *scenario.Outcome) {
 		}
 		return
 	}
-	switch best := o.Faster(); {
+	faster := o.Faster()
+	if len(faster) > 0 {
+		v.best = faster[0]
+	}
+	switch best := v.best; {
 	case v.ofTenants && best != nil:
-		v.Summarize("%s lowers their p99 latency to %s. %s", v.name(best), p99(best, v.latency.Name), v.ordering(best))
+		v.Summarize("With %s, their p99 latency is %s. %s", v.name(best), p99(best, v.latency.Name), v.price(best))
 	case v.ofTenants && len(v.results) > 1:
 		v.Summarize("No other strategy lowers their latency much.")
 	case best != nil:
-		v.Summarize("%s lowers p99 latency to %s. %s", v.name(best), p99(best, v.latency.Name), v.ordering(best))
+		v.Summarize("With %s, the busiest consumer runs at %s, and the p99 is %s. %s", v.name(best),
+			units.FormatPercent(best.Utilisation), p99(best, v.latency.Name), join(" ", v.price(best), v.inOrder(faster)))
 	case base.ReorderedRecords > 0:
 		v.Summarize("%s of the records are processed out of order.", units.FormatPercent(base.ReorderedShare))
+	case len(v.results) > 1 && !slices.ContainsFunc(v.results, func(r *scenario.Row) bool { return r.KeepsUp() }):
+		v.Summarize("No row keeps up. To find the partitions and consumers that would, use keyspread plan.")
+	case len(v.results) > 1 && base.Utilisation <= plan.DefaultUtilisation && base.Sweep == nil:
+		v.Summarize("That is within the usual limit of %s, and no other row halves the latency.",
+			units.FormatPercent(plan.DefaultUtilisation))
 	}
 }
 
-func (v simulation) ordering(r *scenario.Row) string {
+// price says what a row costs in order, in churn and in capacity.
+func (v simulation) price(r *scenario.Row) string {
+	var costs clauses
 	switch {
 	case r.ReorderedRecords > 0:
-		return fmt.Sprintf("It processes %s of the records out of order.", units.FormatPercent(r.ReorderedShare))
+		costs.add(true, "reorders %s of the records", units.FormatPercent(r.ReorderedShare))
 	case finding.Has(r.Findings, finding.ReordersSharedKeys):
-		return "It can reorder the keys that belong to several tenants."
+		costs.add(true, "can reorder the keys that belong to several tenants")
 	case r.OrderedKeyShare < 1:
-		return fmt.Sprintf("No record was reordered, but some %ss use several partitions.", v.entity)
+		costs.add(true, "can reorder the %ss that use several partitions", v.entity)
+	default:
+		costs.add(true, "keeps every %s in order", v.entity)
 	}
-	return "It keeps the order of every " + v.entity + "."
+	costs.add(value(r.KeysMovedShare) > 0, "moves %s of the keys", units.FormatPercent(value(r.KeysMovedShare)))
+	costs.add(r.ExtraConsumers > 0, "takes %s", units.Plural(r.ExtraConsumers, "more consumer"))
+	return "That " + costs.String() + "."
+}
+
+// inOrder names the best of the faster rows that keeps order, unless that is the best of all.
+func (v simulation) inOrder(faster []*scenario.Row) string {
+	i := slices.IndexFunc(faster, (*scenario.Row).KeepsOrder)
+	if i <= 0 {
+		return ""
+	}
+	return fmt.Sprintf("The best row that keeps order is %s, at %s.", v.name(faster[i]), units.FormatPercent(faster[i].Utilisation))
 }
 
 func metricCell(column string, m metrics.Metric, r *scenario.Row) reports.Cell {
@@ -244,29 +320,71 @@ func (v *simulation) delivery() {
 	}
 }
 
-// overview writes the main table.
-func (v *simulation) overview() {
-	columns := []string{"imbalance", "lagMax", "latencyP99Seconds", "reorderedShare"}
-	if v.ofTenants {
-		columns = []string{v.latency.Name, "victims", "latencyP99Seconds", "lagMax", "reorderedShare"}
+// explainSalts tells the two kinds of salts apart, if the table has both.
+func (v simulation) explainSalts(o *scenario.Outcome) {
+	has := func(chosen bool) bool {
+		return slices.ContainsFunc(v.results, func(r *scenario.Row) bool {
+			s, salts := r.Parameters.(*strategy.Salted)
+			return salts && s.Chosen == chosen
+		})
 	}
-	t := v.Table("")
-	for _, r := range v.results {
-		row := reports.Row{text("strategy", r.Label), count("partitions", r.Partitions).If(v.severalCounts)}
-		for _, name := range columns {
+	if !has(true) || !has(false) {
+		return
+	}
+	collide := "can collide"
+	if o.Scenario.Workload.Users != nil && o.Scenario.Workload.Hot == nil {
+		collide = "collide differently for your real keys"
+	}
+	v.Note("Plain salts are the suffixes #0, #1 and so on, which %s. Chosen salts land on different partitions, "+
+		"and keyspread plan --choice salted prints them.", collide)
+}
+
+// sizeColumn heads a cell such as "12 / 6", in a table that has no room for two columns.
+const sizeColumn = "partitions / consumers"
+
+// sizeCells shows what a row has to work with, so that no row wins unnoticed by having more.
+func sizeCells(r *scenario.Row, narrow bool) reports.Row {
+	partitions, consumers := r.Partitions+r.ExtraPartitions, r.Consumers+r.ExtraConsumers
+	if narrow {
+		return reports.Row{text(sizeColumn, fmt.Sprintf("%d / %d", partitions, consumers))}
+	}
+	return reports.Row{count("partitions", partitions), count("consumers", consumers)}
+}
+
+// overview writes the main table: balance, ordering loss and churn.
+func (v *simulation) overview() {
+	cells := func(r *scenario.Row, names ...string) (row reports.Row) {
+		for _, name := range names {
 			m, _ := metrics.Lookup(name)
-			if v.ofTenants && name == "latencyP99Seconds" {
-				m.Label = "p99 of all"
-			}
+			m.Label = strings.TrimSuffix(m.Label, " latency") // The table must fit 100 columns.
 			row = append(row, v.briefCell(m, r))
 		}
-		t.Add(row...)
+		return row
+	}
+	tenants, t := v.Table(""), v.Table("")
+	oneTable := v.withTenants && !v.ofTenants
+	for _, r := range v.results {
+		name := reports.Row{text("strategy", r.Title)}
+		row := cells(r, "utilisation", "imbalance", "latencyP99Seconds", "reorderedShare", "keysMovedShare")
+		row[0].Tone = reports.ToneOf(r.Utilisation, plan.DefaultUtilisation)
+		if oneTable {
+			row = append(row, cells(r, "victims")...)
+		}
+		t.Add(slices.Concat(name, sizeCells(r, oneTable), row)...)
+		if v.ofTenants {
+			name = append(name, count("partitions", r.Partitions).If(v.severalCounts))
+			tenants.Add(slices.Concat(name, cells(r, "victims", v.latency.Name, "lagMax"))...)
+		}
 		if r.QuotaRejected != nil && *r.QuotaRejected+*r.QuotaDelayed+*r.QuotaHeld > 0 {
 			affected := ""
 			if len(r.TenantDelays) > 0 {
 				affected = " It affects " + inSentence(r.TenantDelays[0].Tenant) + " most."
 			}
-			v.Note("%s: the quota delays %s and rejects %s.%s", v.name(r), units.Plural(*r.QuotaDelayed+*r.QuotaHeld, "record"),
+			report := v.Note
+			if oneTable { // The screen is full.
+				report = v.Explain
+			}
+			report("%s: the quota delays %s and rejects %s.%s", v.name(r), units.Plural(*r.QuotaDelayed+*r.QuotaHeld, "record"),
 				units.FormatCount(int64(*r.QuotaRejected)), affected)
 		}
 		if r.DivertedKeys != nil && *r.DivertedKeys > 0 {
@@ -274,9 +392,9 @@ func (v *simulation) overview() {
 			v.Note("%s diverts %s (%s), from %s.", v.name(r), units.Plural(records, "record"),
 				units.FormatPercent(*r.DivertedShare), units.Plural(*r.DivertedKeys, "key"))
 		}
-		if n := slices.IndexFunc(r.Load, func(l bench.SlotLoad) bool { return !l.Topic.IsZero() }); n >= 0 {
-			v.Note("%s also uses %s outside the topic.", v.name(r), units.Plural(len(r.Load)-n, "partition"))
-		}
+	}
+	if v.severalCounts || v.today != v.results[0].Partitions {
+		v.Note("Keys move relative to hashing on %s.", units.Plural(v.today, "partition"))
 	}
 }
 
@@ -295,7 +413,8 @@ func (v simulation) allMetrics(name string) {
 	for _, r := range v.results {
 		row := reports.Row{
 			text("strategy", r.Strategy), text("label", r.Label), count("partitions", r.Partitions), count("runs", r.Runs),
-			text("basis", r.Basis),
+			text("basis", r.Basis), count("consumers", r.Consumers),
+			count("extraPartitions", r.ExtraPartitions), count("extraConsumers", r.ExtraConsumers),
 		}
 		b := reports.Benchmark{Name: names.Of(r)}
 		for _, m := range metrics.Table {
@@ -380,4 +499,5 @@ var benchUnits = map[string]string{
 	"imbalance": "imbalance", "bytesImbalance": "bytes-imbalance", "lagMax": "lag-max",
 	"latencyP50Seconds": "p50-sec", "latencyP99Seconds": "p99-sec", "reorderedShare": "reordered-share",
 	"resequencerMax": "resequencer-records", "fanOutMax": "fan-out", "orderedKeyShare": "ordered-key-share",
+	"keysMovedShare": "keys-moved-share",
 }

@@ -10,7 +10,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench"
 	"github.com/keyspread/keyspread/bench/metrics"
-	"github.com/keyspread/keyspread/bench/strategy"
+	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
 	"github.com/keyspread/keyspread/reports"
@@ -34,83 +34,74 @@ func (v simulation) charts() {
 	for _, same := range sweeps {
 		v.sweepCharts(same[0].Path)
 	}
-	if len(v.Charts) > 0 {
+	if len(v.Charts) > 0 { // A curve shows a sweep better than a bar for each value does.
+		v.AddChart(v.comparisonChart())
 		return
 	}
-	if len(sweeps) > 0 { // The values are not numbers, so each result gets a row.
-		c := v.chart("sweep", v.sweepTitle(v.latency), logAxis(v.latency.Label, v.latency.Unit), reports.Axis{})
-		for _, r := range v.results {
-			if x := value(r.Value(v.latency.Name)); x > 0 {
-				c.Dots = append(c.Dots, reports.Dot{Name: v.sweptName(r, ""), Value: x, Low: x, High: x})
-			}
-		}
-		v.AddChart(c)
+	v.AddChart(v.comparisonChart())
+	if v.withTenants {
+		v.AddChart(v.tenantChart())
 	}
-	for _, results := range groupBy(v.results, func(r *scenario.Row) int { return r.Partitions }) {
-		charts := []*reports.Chart{v.loadChart(results), v.orderingChart(results), v.lagChart(results)}
-		if v.ofTenants { // By the latency of all tenants, doing nothing would look best.
-			charts = []*reports.Chart{v.tenantChart(results), v.loadChart(results), v.lagChart(results)}
-		}
-		for _, c := range charts {
-			if n := results[0].Partitions; v.severalCounts {
-				c.Name += fmt.Sprint("-", n)
-				c.Title += ", on " + units.Plural(n, "partition")
-			}
-			v.AddChart(c)
-		}
-		if len(v.Charts) >= chartedCounts {
-			v.Explain("The charts end at %s.", units.Plural(results[0].Partitions, "partition"))
-			break
-		}
+	if v.ofTenants { // A protection leaves the noisy tenant's consumer overloaded, so balance is not the answer.
+		slices.Reverse(v.Charts)
 	}
+	// More panels or lines than these could not be told apart. The charts then keep the rows that the summary states.
+	const legible = 4
+	rows := v.results
+	if len(rows) > legible {
+		rows = v.stated()
+	}
+	v.AddChart(v.loadChart(rows))
+	v.AddChart(v.lagChart(rows))
 }
 
-var strategyNames = map[string]string{
-	"key-hash": "hashing", "salted": "salting", "isolated": "isolation", "share-group": "share group",
-	"shared": "shared partitions", "dedicated": "dedicated partitions", "shuffle-shard": "shuffle sharding",
+// stated returns the rows that the summary is about. The titles of the charts are about the same ones.
+func (v simulation) stated() []*scenario.Row {
+	if v.best == nil {
+		return v.results[:1]
+	}
+	return []*scenario.Row{v.results[0], v.best}
 }
 
-// strategyName names a strategy without its parameters.
-func strategyName(s strategy.Strategy) string {
-	if shared, ok := s.(*strategy.Shared); ok {
-		switch {
-		case shared.Quota != nil && shared.Fair:
-			return "quota and fair queuing"
-		case shared.Quota != nil:
-			return "quota"
-		case shared.Fair:
-			return "fair queuing"
+// contrast gives a figure for each of the stated rows.
+func (v simulation) contrast(subject string, figure func(*scenario.Row) string) string {
+	var parts []string
+	for _, r := range v.stated() {
+		parts = append(parts, figure(r)+" with "+v.name(r))
+	}
+	return subject + " " + strings.Join(parts, ", and ")
+}
+
+// comparisonChart draws the main table.
+func (v simulation) comparisonChart() *reports.Chart {
+	base := v.results[0]
+	title := fmt.Sprintf("With %s, the busiest consumer runs at %s", v.name(base), units.FormatPercent(base.Utilisation))
+	if best := v.best; best != nil {
+		title = fmt.Sprintf("With %s, the busiest consumer goes from %s to %s. %s", v.name(best),
+			units.FormatPercent(base.Utilisation), units.FormatPercent(best.Utilisation), strings.TrimSuffix(v.price(best), "."))
+	} else if base.Utilisation <= plan.DefaultUtilisation {
+		title += ", which is within the limit"
+	}
+	c := &reports.Chart{Name: "comparison", Title: title, Subtitle: v.subtitle, Limit: plan.DefaultUtilisation}
+	moved := "keys moved from hashing on " + units.Plural(v.today, "partition")
+	// The scales reach at least full capacity, and a quarter of the records or keys.
+	c.Table = &reports.BarTable{Columns: []reports.BarColumn{
+		{Title: "Balance", Axis: axis("utilisation of the busiest consumer", units.KindShare), AtLeast: 1},
+		{Title: "Ordering loss", Axis: axis("records processed out of order", units.KindShare), AtLeast: 0.25},
+		{Title: "Churn", Axis: axis(moved, units.KindShare), AtLeast: 0.25},
+	}}
+	for _, r := range v.results {
+		row := reports.BarRow{
+			Group: units.Plural(r.Partitions, "partition") + ", " + units.Plural(r.Consumers, "consumer"),
+			Name:  r.Title, Stated: slices.Contains(v.stated(), r),
+			Values: []float64{r.Utilisation, r.ReorderedShare, value(r.KeysMovedShare)},
 		}
-	}
-	name := scenario.SpecOf(s).Name
-	return cmp.Or(strategyNames[name], name)
-}
-
-// plainLabel names a row in a chart. It has parameters only if nothing else tells it from another row.
-func plainLabel(r *scenario.Row, all []*scenario.Row) string {
-	plain := func(r *scenario.Row) string { return join(", ", strategyName(r.Parameters), string(r.Migration)) }
-	if slices.ContainsFunc(all, func(other *scenario.Row) bool { return other != r && plain(other) == plain(r) }) {
-		return r.Label
-	}
-	return plain(r)
-}
-
-// contrast states a metric for the first row, and for the row with the lowest value if that is another.
-func contrast(rows []*scenario.Row, subject, metric string) string {
-	m, _ := metrics.Lookup(metric)
-	with := func(r *scenario.Row) string {
-		return m.Unit.Format(value(r.Value(metric))) + " with " + plainLabel(r, rows)
-	}
-	lowest := rows[0]
-	for _, r := range rows {
-		if value(r.Value(metric)) < value(lowest.Value(metric)) && !slices.Contains(r.IncompleteLatencies, metric) {
-			lowest = r
+		if r.ExtraPartitions > 0 {
+			row.Remark = "+" + units.Plural(r.ExtraPartitions, "partition") + ", +" + units.Plural(r.ExtraConsumers, "consumer")
 		}
+		c.Table.Rows = append(c.Table.Rows, row)
 	}
-	if lowest == rows[0] {
-		return subject + " " + with(lowest)
-	}
-	return fmt.Sprintf("%s %s, and %s", subject, with(rows[0]), with(lowest))
+	return c
 }
 
 // partitionAxis explains the numbers of the partitions if a strategy has a second topic.
@@ -124,10 +115,10 @@ func partitionAxis(results ...*scenario.Row) reports.Axis {
 }
 
 func (v simulation) loadChart(results []*scenario.Row) *reports.Chart {
-	title := contrast(results, "The imbalance is", "imbalance")
+	title := v.contrast("The imbalance is", func(r *scenario.Row) string { return units.FormatRatio(value(r.Imbalance)) })
 	c := v.chart("load", title, partitionAxis(results...), axis("records", units.KindCount))
 	for _, r := range results {
-		bars := &reports.Bars{Name: plainLabel(r, results)}
+		bars := &reports.Bars{Name: v.name(r)}
 		for _, l := range r.Load {
 			bars.Values = append(bars.Values, float64(l.Records))
 			bars.Even = append(bars.Even, l.Even)
@@ -137,54 +128,29 @@ func (v simulation) loadChart(results []*scenario.Row) *reports.Chart {
 	return c
 }
 
-// orderingChart has no data for a single row.
-func (v simulation) orderingChart(results []*scenario.Row) *reports.Chart {
-	c := v.chart("ordering", contrast(results, "The p99 latency is", v.latency.Name),
-		axis("records processed out of order", units.KindShare), logAxis("p99 latency", units.KindSeconds))
-	if len(results) == 1 {
-		return c
-	}
-	for _, r := range results {
-		m := reports.Mark{Name: v.latencyLabel(r, results)}
-		m.X, m.Y = r.ReorderedShare, value(r.LatencyP99Seconds)
-		if !r.KeepsUp() {
-			m.Name += ": overloaded"
-			m.Tone = reports.Overloaded
+// tenantChart is for the first count, because a row for each strategy at each count would be too many.
+func (v simulation) tenantChart() *reports.Chart {
+	const metric = "tenantP99MaxSeconds"
+	c := newTenantChart(v.contrast("The other tenants wait", func(r *scenario.Row) string { return p99(r, metric) }), v.subtitle)
+	for _, r := range v.results {
+		name := v.name(r)
+		if slices.Contains(r.IncompleteLatencies, metric) {
+			name += " (at least)"
 		}
-		if m.Y > 0 {
-			c.Marks = append(c.Marks, m)
-		} else {
-			c.Subtitle += " There is no p99 latency for " + plainLabel(r, results) + "."
+		if r.Partitions == v.results[0].Partitions || r == v.best {
+			addTenantLatency(c, name, r.Result, "")
 		}
-	}
-	return c
-}
-
-func (v simulation) latencyLabel(r *scenario.Row, all []*scenario.Row) string {
-	if slices.Contains(r.IncompleteLatencies, v.latency.Name) {
-		return plainLabel(r, all) + " (at least)"
-	}
-	return plainLabel(r, all)
-}
-
-func (v simulation) tenantChart(results []*scenario.Row) *reports.Chart {
-	c := newTenantChart(contrast(results, "The other tenants wait", v.latency.Name), v.subtitle)
-	for _, r := range results {
-		addTenantLatency(c, v.latencyLabel(r, results), r.Result, "")
 	}
 	return c
 }
 
 func (v simulation) lagChart(results []*scenario.Row) *reports.Chart {
 	c := newLagChart("", v.subtitle)
-	var peaks []int64
+	peaks := map[*scenario.Row]int64{}
 	for _, r := range results {
-		peaks = append(peaks, addLag(c, plainLabel(r, results), r.Result, ""))
+		peaks[r] = addLag(c, v.name(r), r.Result, "")
 	}
-	c.Title = fmt.Sprintf("The lag reaches %s with %s", units.Plural(peaks[0], "record"), plainLabel(results[0], results))
-	if i := slices.Index(peaks, slices.Min(peaks)); i > 0 {
-		c.Title += fmt.Sprintf(", and %s with %s", units.FormatCount(peaks[i]), plainLabel(results[i], results))
-	}
+	c.Title = v.contrast("The lag reaches", func(r *scenario.Row) string { return units.Plural(peaks[r], "record") })
 	if results[0].Runs > 1 || results[0].Timings > 1 {
 		c.Subtitle += " This is one of several runs."
 	}
@@ -228,12 +194,12 @@ func addLag(c *reports.Chart, name string, r *bench.Result, tone reports.Tone) (
 
 func lastField(path string) string { return path[strings.LastIndexByte(path, '.')+1:] }
 
-// sweptName names a row by its strategy and its swept values, apart from that of one path.
+// sweptName names the line of a row: by its strategy and its swept values, apart from that of one path.
 func (v simulation) sweptName(r *scenario.Row, except string) string {
-	name := join(", ", strategyName(r.Parameters), string(r.Migration))
+	name := join(", ", r.Curve, string(r.Migration))
 	twins := slices.DeleteFunc(slices.Clone(v.results), func(other *scenario.Row) bool {
 		return !slices.Equal(other.Sweep, r.Sweep) || other.Partitions != r.Partitions ||
-			other.Migration != r.Migration || strategyName(other.Parameters) != strategyName(r.Parameters)
+			other.Migration != r.Migration || other.Curve != r.Curve
 	})
 	if len(twins) > 1 { // The scenario lists the strategy several times, with other parameters.
 		name += fmt.Sprintf(" #%d", slices.Index(twins, r)+1)

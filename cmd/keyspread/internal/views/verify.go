@@ -65,7 +65,7 @@ func Verify(v *verify.Report) *reports.Document {
 		measuredLag := addLag(lag, "measured", c.Measured.Result, "")
 		simulatedLag := addLag(lag, "simulated", c.Simulated.Result, "")
 		lag.Title = fmt.Sprintf("With %s, the lag reaches %s, against %s in a simulated run",
-			strategyName(c.Simulated.Parameters), units.Plural(measuredLag, "record"), units.FormatCount(simulatedLag))
+			c.Simulated.Title, units.Plural(measuredLag, "record"), units.FormatCount(simulatedLag))
 		d.AddChart(lag)
 	}
 	if measured == nil {

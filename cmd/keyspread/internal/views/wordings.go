@@ -437,10 +437,6 @@ var wordings = map[finding.Code]wording{
 			"each tenant is treated separately.",
 		"Use this only if order matters just within a tenant.",
 	},
-	finding.OverloadNotSimulated: {
-		"In a time window that is not simulated, a consumer is overloaded, at {{percent .Value}}.",
-		"Use keyspread plan, which covers every window.",
-	},
 	finding.UnknownName: {
 		"no record has the {{.Name.Kind}} {{name .Name}};",
 		"correct its spelling, or remove it from the scenario",

@@ -18,5 +18,5 @@ consumers: {count: 12, service: {rate: 3000/s}}
 strategies:
   - key-hash
   - salted: {above: 400/s, salts: 4}
-  - salted: {above: 400/s, salts: 4, choose: round-robin, place: placed}
+  - salted: {above: 400/s, salts: 4, choose: round-robin, chosen: true}
   - two-choices

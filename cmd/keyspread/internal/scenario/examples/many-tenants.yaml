@@ -17,9 +17,9 @@ victims: {of: [tenant-0, tenant-1, tenant-2]}
 strategies:
   - key-hash
   - dedicated: {top: 3}
-  - dedicated: {top: 3, partitions: 3, salted: {top: 3, salts: 3, place: placed}}
+  - dedicated: {top: 3, partitions: 3, salted: {top: 3, salts: 3, chosen: true}}
 assert:
   - "key-hash: victims >= 100"
   - "dedicated: victims <= 0"
   - "dedicated(top=3, partitions=1): latencyP99Seconds >= 10s"
-  - "dedicated(top=3, partitions=3, salted={top=3, salts=3, place=placed}): latencyP99Seconds <= 100ms"
+  - "dedicated(top=3, partitions=3, salted={top=3, salts=3, chosen=true}): latencyP99Seconds <= 100ms"

@@ -15,10 +15,10 @@ topic: {partitions: [12], client: java}
 consumers: {count: 12, service: {rate: 1000/s}}
 strategies:
   - key-hash
-  - salted: {keys: [trend-0, trend-1], place: placed}
-  - salted: {detect: online, place: placed}
+  - salted: {keys: [trend-0, trend-1], chosen: true}
+  - salted: {detect: online, chosen: true}
   - overflow: {decay: 2s}
 assert:
   - "key-hash: latencyP99Seconds >= 5s"
-  - "salted(keys=2 listed, place=placed): latencyP99Seconds >= 5s"
+  - "salted(keys=2 listed, chosen=true): latencyP99Seconds >= 5s"
   - "overflow: latencyP99Seconds <= 200ms"

@@ -15,6 +15,6 @@ consumers: {count: 12, service: {rate: 2000/s}}
 strategies:
   - key-hash
   - isolated: {top: 1, topic: vip, partitions: 4, consumers: 4}
-  - isolated: {top: 1, topic: vip, partitions: 4, consumers: 4, salts: 16}
-  - salted: {above: 5%, salts: 8, place: placed}
+  - isolated: {top: 1, topic: vip, partitions: 4, consumers: 4, topicSalts: 16}
+  - salted: {above: 5%, salts: 8, chosen: true}
   - two-choices

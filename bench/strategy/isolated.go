@@ -1,0 +1,137 @@
+package strategy
+
+import (
+	"cmp"
+	"fmt"
+
+	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/salting"
+	"github.com/keyspread/keyspread/salting/hotkeys"
+)
+
+// Isolated gives each hot key a partition to itself. The key stays where it is, and its neighbours move; see
+// [salting.Isolated]. The partition is the key's for the whole run, even if the key is hot only for a while.
+//
+// With Topic, the hot keys move to a separate topic instead, and no other key moves; see [salting.SeparateTopic].
+type Isolated struct {
+	HotSelection
+	Partitions int    `json:"partitions,omitempty" jsonschema:"minimum=1,maximum=10000,example=2" help:"Partitions for hot keys. Default: one for each, but without a separate topic at most a quarter of all."`
+	Topic      string `json:"topic,omitempty" help:"Separate topic for the hot keys. Default: they stay on their partitions, and the other keys leave those."`
+	Consumers  int    `json:"consumers,omitempty" jsonschema:"minimum=1,example=2" help:"Size of the separate topic's own consumer group. Default: one per partition."`
+	TopicSalts int    `json:"topicSalts,omitempty" jsonschema:"minimum=1,maximum=65536,example=4" help:"Salts per hot key in the separate topic. Default: the keys are not salted."`
+
+	Table salting.Table `json:"table,omitempty" jsonschema:"minItems=1" help:"The keys, each with its one partition, as in a file from keyspread plan."`
+}
+
+// Check returns a [*finding.FieldError] if the parameters contradict each other.
+func (s *Isolated) Check() error {
+	const addTopic = "add topic: hot"
+	switch listed := max(s.Top, len(s.Keys)); {
+	case s.Table != nil && (!s.isDefault() || s.Partitions > 0 || s.Topic != ""):
+		return finding.Invalid("table", "remove the table, or the other fields", "already has the keys and their partitions")
+	case s.Topic != "":
+	case s.Consumers > 0:
+		return finding.Invalid("consumers", addTopic, "a separate consumer group needs a separate topic")
+	case s.TopicSalts > 0:
+		return finding.Invalid("topicSalts", addTopic, "applies only to a separate topic")
+	case s.online():
+		return finding.Invalid("detect", addTopic, "producers that detect hot keys would not agree on which partitions to avoid")
+	case s.Partitions > 0 && listed > s.Partitions:
+		return finding.Invalid("partitions", fmt.Sprintf("use %d, or %s", listed, addTopic),
+			"%d keys cannot each have one of %d partitions", listed, s.Partitions)
+	}
+	return s.HotSelection.Check()
+}
+
+// Sized implements [Sizer].
+func (s *Isolated) Sized(info StreamInfo) (Strategy, error) {
+	if err := s.Check(); err != nil || s.Table != nil {
+		return s, err
+	}
+	hot, err := s.keys(info)
+	sized := *s
+	if s.Topic == "" {
+		sized.Partitions = len(hot)
+		return &sized, err
+	}
+	sized.Partitions = cmp.Or(s.Partitions, min(len(hot), MaxListed), 1)
+	sized.Consumers = cmp.Or(s.Consumers, sized.Partitions)
+	return &sized, err
+}
+
+// keys returns the serialised keys to isolate.
+func (s *Isolated) keys(info StreamInfo) ([][]byte, error) {
+	hot, err := s.list(info)
+	if s.Topic != "" || s.Top > 0 || s.Keys != nil {
+		return hot, err
+	}
+	return hot[:min(len(hot), cmp.Or(s.Partitions, mostIsolated(info.Topic.Partitions)))], err
+}
+
+func (s *Isolated) detail() string {
+	switch keys := max(s.Partitions, len(s.Table)); {
+	case s.Topic != "":
+		return "separate topic"
+	case keys > 0:
+		return units.Plural(keys, "key")
+	}
+	return ""
+}
+
+// Builder implements Strategy.
+func (s *Isolated) Builder(info StreamInfo) (partition.Builder, error) {
+	sized, err := s.Sized(info)
+	if err != nil {
+		return nil, err
+	}
+	if s.Table != nil {
+		table, err := serialised(s.Table, info)
+		return salting.Isolated{Keys: table}.Builder(info.ClientBuilder()), err
+	}
+	hot, err := s.keys(info)
+	if err != nil {
+		return nil, err
+	}
+	if s.Topic != "" {
+		return sized.(*Isolated).separate(info, hot)
+	}
+	info.reportHotKeys(len(hot))
+	return func(keys *partition.KeyTable, n int) (partition.Router, error) {
+		var homes []int
+		for _, key := range hot {
+			homes = append(homes, info.home(key, n))
+		}
+		var table salting.Table
+		for i, at := range salting.Isolate(hot, homes, n) {
+			table = append(table, routeOf(hot[i], at))
+		}
+		return salting.Isolated{Keys: table}.Builder(info.ClientBuilder())(keys, n)
+	}, nil
+}
+
+// separate returns the routers for a separate topic, which must have its sizes.
+func (s *Isolated) separate(info StreamInfo, listed [][]byte) (partition.Builder, error) {
+	hot, online, err := s.source(info)
+	if err != nil {
+		return nil, err
+	}
+	topic := salting.SeparateTopic{Hot: hot, Detect: online, Partitions: s.Partitions, Name: s.Topic, Consumers: s.Consumers}
+	if s.TopicSalts > 1 {
+		within := salting.Salted{Hot: hot, Salts: s.TopicSalts, Encoding: info.Topic.Encoding, Seed: info.Seed}
+		if online != nil {
+			// Only keys that were detected as hot reach this router, so it needs no second detector.
+			within.Detect = hotkeys.Always{}
+		}
+		topic.Within = within.Builder(info.ClientBuilder())
+	} else if online == nil {
+		// Known keys take the partitions in turn. If three keys were hashed to three partitions, two would usually collide.
+		var turns salting.Table
+		for i, key := range listed {
+			turns = append(turns, routeOf(key, i%s.Partitions))
+		}
+		topic.Within = turns.Builder(info.ClientBuilder())
+	}
+	return topic.Builder(info.ClientBuilder()), nil
+}

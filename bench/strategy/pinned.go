@@ -1,0 +1,101 @@
+package strategy
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/salting"
+)
+
+// Pinned sends each of the largest keys to one partition, which is chosen to balance the consumers. Every key keeps its
+// order. See [salting.Table].
+type Pinned struct {
+	Top   int           `json:"top,omitempty" jsonschema:"minimum=1,maximum=1000,example=32" help:"Pin this many of the busiest keys. Default: those above a tenth of the mean partition load, up to 64."`
+	Table salting.Table `json:"table,omitempty" jsonschema:"minItems=1" help:"The keys, each with its one partition, as in a file from keyspread plan."`
+}
+
+// Check returns a [*finding.FieldError] if the parameters contradict each other.
+func (s *Pinned) Check() error {
+	if s.Top > 0 && s.Table != nil {
+		return finding.Invalid("", "remove one", "top cannot be combined with table")
+	}
+	if i := slices.IndexFunc(s.Table, func(r salting.Route) bool { return len(r.Partitions) > 1 }); i >= 0 {
+		return finding.Invalid(fmt.Sprintf("table[%d]", i), "give the table to salted", "a pinned key has only one partition")
+	}
+	return nil
+}
+
+// Sized implements [Sizer].
+func (s *Pinned) Sized(info StreamInfo) (Strategy, error) {
+	if s.Table != nil {
+		return s, nil
+	}
+	return &Pinned{Top: len(s.keys(info))}, nil
+}
+
+func (s *Pinned) keys(info StreamInfo) []Peak {
+	peaks := info.Peaks()
+	return peaks.Keys[:min(len(peaks.Keys), cmp.Or(s.Top, peaks.Pinned(info.Topic.Partitions)))]
+}
+
+func (s *Pinned) detail() string {
+	if keys := max(s.Top, len(s.Table)); keys > 0 {
+		return units.Plural(keys, "key")
+	}
+	return ""
+}
+
+// Builder implements Strategy.
+func (s *Pinned) Builder(info StreamInfo) (partition.Builder, error) {
+	if err := s.Check(); err != nil {
+		return nil, err
+	}
+	if s.Table != nil {
+		table, err := serialised(s.Table, info)
+		return table.Builder(info.ClientBuilder()), err
+	}
+	peaks, pinned := info.Peaks(), s.keys(info)
+	return func(keys *partition.KeyTable, n int) (partition.Router, error) {
+		rest := peaks.Hashed(n)
+		for _, k := range pinned {
+			for window, rate := range k.Rates {
+				rest[window][info.home(k.Key, n)] -= rate
+			}
+		}
+		var table salting.Table
+		for i, at := range peaks.Pin(pinned, rest, info.Owners(n)) {
+			table = append(table, routeOf(pinned[i].Key, at))
+		}
+		return table.Builder(info.ClientBuilder())(keys, n)
+	}, nil
+}
+
+func routeOf(serialised []byte, partitions ...int) salting.Route {
+	return salting.Route{KeyText: partition.TextOf(string(serialised)), Partitions: partitions}
+}
+
+// serialised returns a strategy's table in the form that routers need. The Key of a route is the text before key
+// encoding. A route that has a KeyHex, as in a plan file, is matched by those serialised bytes instead.
+func serialised(listed salting.Table, info StreamInfo) (salting.Table, error) {
+	table := slices.Clone(listed)
+	for i, route := range table {
+		if route.KeyHex != "" || route.Key == nil {
+			continue
+		}
+		key, err := info.Topic.Encoding.AppendKey(nil, *route.Key)
+		if err != nil {
+			return nil, fmt.Errorf("table: listed key %d is not valid in the key encoding %v", i+1, info.Topic.Encoding)
+		}
+		table[i] = routeOf(key, route.Partitions...)
+	}
+	found, err := table.Find(info.Keys)
+	if err == nil && len(found) == 0 { // The run would be plain hashing under another name.
+		return nil, errors.New("table: no record has any of the listed keys; remove table to compute one")
+	}
+	return table, err
+}
