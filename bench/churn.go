@@ -63,7 +63,7 @@ func (c *churnCollector) add(p *phase, keys, slots []int32) {
 // of the last router, so the run must be over.
 func (c *churnCollector) share(last *phase, dropsKeys bool) *float64 {
 	var keys, moved float64
-	probe := partition.Batch{Time: []int64{c.stream.Duration()}, Key: []int32{0}, Bytes: []int32{1}}
+	probe := partition.Batch{Time: []int64{c.stream.Duration()}, Key: []int32{0}, Bytes: []int32{1}, Source: []int32{0}}
 	slot := []int32{0}
 	for key, today := range c.today {
 		if !today.Decided() {

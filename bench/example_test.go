@@ -34,7 +34,7 @@ func Example() {
 	}
 	// Output:
 	// utilisation 147%, reordered 0%, findings [warning: falls-behind (value=1)]
-	// utilisation 43%, reordered 27%, findings []
+	// utilisation 42%, reordered 28%, findings []
 }
 
 // lastForHot sends one key to the last partition and leaves other keys to the wrapped router.

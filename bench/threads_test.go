@@ -42,7 +42,7 @@ func assertNear(t *testing.T, got, want float64) {
 
 func TestSaltedKeyHasAThreadOnEachPartition(t *testing.T) {
 	for _, consumers := range []int{1, 2, 8} {
-		salted := &strategy.Salted{Salts: 4, Place: "placed"}
+		salted := &strategy.Salted{Salts: 4, Chosen: true, Choose: "random"}
 		results := runOnce(t, threadedExperiment(consumers, &strategy.KeyHash{}, salted))
 
 		r := results[0]

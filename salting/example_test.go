@@ -31,7 +31,7 @@ func Example() {
 	partitions := make([]int32, records.Len())
 	router.Route(&records, partitions)
 	fmt.Println(partitions)
-	// Output: [4 5 6 4]
+	// Output: [4 8 0 4]
 }
 
 // A producer appends a salt to the key, and a consumer removes it.

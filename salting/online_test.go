@@ -58,7 +58,7 @@ func TestSaltedWithDetection(t *testing.T) {
 			want, _ := java.Place(keys.Key(int(k)), n).Partition()
 			if k == 0 && b.Time[i] >= on && b.Time[i] < off {
 				if placed {
-					want = (home + turn%4) % n
+					want = (home + turn%4*n/4) % n
 				} else {
 					want, _ = java.Place(salting.Codec{}.Append(nil, []byte("user-0"), turn%4), n).Partition()
 				}

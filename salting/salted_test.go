@@ -307,10 +307,10 @@ func sequence(n int) []int32 {
 	return keys
 }
 
-func TestPlacedSaltsFollowTheKeysOwnPartition(t *testing.T) {
+func TestChosenSaltsAreSpacedFromTheKeysOwnPartition(t *testing.T) {
 	salted := salting.Salted{Hot: hotkeys.List(0), Salts: 4, Choose: salting.ByRoundRobin, Place: salting.Chosen}
 	r := build(t, salted.Builder(plain(t, "java")), table(t, "user-1042"), 6) // partition 4
-	if got, want := route(r, batch(repeat(0, 6)...)), []int32{4, 5, 0, 1, 4, 5}; !slices.Equal(got, want) {
+	if got, want := route(r, batch(repeat(0, 6)...)), []int32{4, 5, 1, 2, 4, 5}; !slices.Equal(got, want) {
 		t.Errorf("%v, want %v", got, want)
 	}
 }
@@ -372,7 +372,7 @@ func TestSaltChoice(t *testing.T) {
 	b.Source = []int32{0, 0, 3, 0, 3, 1}
 	s := salting.Salted{Hot: hotkeys.List(0, 1), Salts: 2, Choose: salting.ByRoundRobin, Place: salting.Chosen}
 	start := int32(client(t, "java").Place([]byte("user-1"), 6))
-	want := []int32{0, 1, 0, 0, 1, 0}
+	want := []int32{0, 3, 0, 0, 3, 0}
 	for i := range want {
 		want[i] = (start + want[i]) % 6
 	}

@@ -19,6 +19,9 @@ import (
 )
 
 // A Strategy assigns records to partitions. The tags of the built-in ones give the range and purpose of each field.
+//
+// To count the keys that move, a run ends by routing one more record of each key that had none, unless the router is a
+// [partition.FixedRouter] that knows the key.
 type Strategy interface {
 	// Builder returns a router builder for the stream, or an error if the strategy does not apply
 	// to it.

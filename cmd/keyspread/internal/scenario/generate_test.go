@@ -73,7 +73,7 @@ func TestMeasuredQueuesMatchSimulation(t *testing.T) {
 func TestGenerateGivesSlotsUnderEveryLayout(t *testing.T) {
 	s := read(t, generated)
 	config, err := bench.SimConfig(s.Cases()[2].Experiment)
-	if got := fmt.Sprint(config.Layouts()); err != nil || got != "[[{ 4 0} {hot 2 0}] [{ 6 0} {hot 2 0}]]" {
+	if got := fmt.Sprint(config.Layouts()); err != nil || got != "[[{ 4 0} {hot 2 2}] [{ 6 0} {hot 2 2}]]" {
 		t.Fatalf("layouts %s, error %v", got, err)
 	}
 	var before, after [8]bool

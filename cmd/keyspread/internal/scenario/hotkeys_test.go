@@ -23,7 +23,7 @@ workload:
 topic: {partitions: [12], client: java}
 consumers: {count: 4, service: {rate: 1200/s}}
 strategies: [key-hash, {salted: {above: 300/s, salts: 4}}, {salted: {above: 300/s, salts: 4, detect: online, window: 6s}},
-  {isolated: {above: 300/s, partitions: 3, salts: 3, detect: online, window: 6s}}]
+  {isolated: {above: 300/s, topic: hot, partitions: 3, topicSalts: 3, detect: online, window: 6s}}]
 changes: [{at: 18s, partitions: 18}]
 `
 
@@ -73,7 +73,7 @@ func TestDetectionValidation(t *testing.T) {
 func TestSwitchesReorderRecords(t *testing.T) {
 	prefix, _, _ := strings.Cut(onlineScenario, "strategies")
 	text := strings.Replace(prefix, "rate: 1200/s", "rate: 700/s",
-		1) + "strategies: [{isolated: {keys: [user-8831], partitions: 3}}, {isolated: {above: 300/s, partitions: 3, detect: online, window: 6s}}]\n"
+		1) + "strategies: [{isolated: {keys: [user-8831], partitions: 3}}, {isolated: {above: 300/s, topic: hot, partitions: 3, detect: online, window: 6s}}]\n"
 	results := run(t, read(t, text), bench.Runner{})
 	if unchanged := results[0]; unchanged.ReorderedRecords != 0 {
 		t.Errorf("%s: %d records are reordered", unchanged.Label, unchanged.ReorderedRecords)

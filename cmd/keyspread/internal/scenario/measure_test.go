@@ -356,9 +356,9 @@ func TestHotKeysPerWindow(t *testing.T) {
 }
 
 func TestBurstInTrace(t *testing.T) {
-	s := replay(t, 1800, botBurst, "consumers: {service: {rate: 20/s}}\nstrategies: [isolated: {above: 10/s}]")
+	s := replay(t, 1800, botBurst, "consumers: {service: {rate: 20/s}}\nstrategies: [isolated: {above: 10/s, topic: hot}]")
 	r := run(t, s, bench.Runner{})[0]
-	if got := r.Load[5].Records; got != 2400 {
+	if got := r.Load[6].Records; got != 2400 {
 		t.Errorf("%d records are isolated, want the burst of 2400", got)
 	}
 	if len(r.HeavyKeys) != 1 || math.Abs(r.HeavyKeys[0].PeakShare-2.0/3) > 0.01 {

@@ -65,6 +65,7 @@ func TestQuotasConserveRecords(t *testing.T) {
 		}
 	}
 	unreached.Label, unreached.Parameters = free.Label, free.Parameters
+	unreached.Title = free.Title
 	unreached.QuotaDelayed, unreached.QuotaRejected, unreached.QuotaHeld = nil, nil, nil
 	maps.DeleteFunc(unreached.Intervals, func(name string, _ [2]float64) bool { return strings.HasPrefix(name, "quota") })
 	if asJSON(t, free) != asJSON(t, unreached) {
@@ -115,6 +116,8 @@ type spyingRouter struct {
 	partition.Router
 	admitted []admittedRecord
 }
+
+func (r *spyingRouter) Fixed(key int) (int32, bool) { return partition.FixedSlot(r.Router, key) }
 
 func (r *spyingRouter) Route(b *partition.Batch, slots []int32) {
 	for i := range b.Len() {
@@ -287,7 +290,7 @@ func TestFairWithOneTenant(t *testing.T) {
 	for _, text := range []string{one, strings.Replace(one, "rate: 1000/s", "rate: 1MB/s", 1)} {
 		results := run(t, read(t, text), bench.Runner{})
 		plain, fair := results[0], results[1]
-		fair.Label, fair.Parameters = plain.Label, plain.Parameters
+		fair.Title, fair.Label, fair.Parameters = plain.Title, plain.Label, plain.Parameters
 		if asJSON(t, plain) != asJSON(t, fair) {
 			t.Error(cmp.Diff(asJSON(t, plain), asJSON(t, fair)))
 		}

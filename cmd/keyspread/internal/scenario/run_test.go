@@ -104,7 +104,7 @@ func TestRunIsDeterministic(t *testing.T) {
 			continue
 		}
 		text := strings.Replace(small(), "[4, 6]", "[6]", 1)
-		alone := read(t, text)
+		alone := read(t, text, "topic.partitionsToday=4")
 		kept := alone.Strategies[i%len(alone.Strategies)]
 		sc, err := scenario.ReadFile(strings.NewReader(text), "t.yaml")
 		if err != nil {
@@ -155,6 +155,7 @@ func TestOneSaltEqualsKeyHash(t *testing.T) {
 	results := run(t, s, bench.Runner{})
 	plain, salted := results[0], results[1]
 	salted.Strategy, salted.Label, salted.Parameters, salted.HotKeys = plain.Strategy, plain.Label, plain.Parameters, nil
+	salted.Title = plain.Title
 	// Only the salted row warns that its strategy has no effect.
 	noEffect := func(f finding.Finding) bool { return f.Code == finding.NoEffect }
 	salted.Findings = slices.DeleteFunc(salted.Findings, noEffect)
@@ -360,9 +361,9 @@ func randomScenario(t *rapid.T) string {
 		pick("salted", "salted: {top: 2, salts: 3}", "salted: {above: 100/s, choose: round-robin, chosen: true}",
 			"salted: {above: 5 %, choose: record}"),
 		pick("isolated", "isolated: {top: 1}",
-			"isolated: {above: 100/s, topic: hot, partitions: 3, consumers: 2, salts: 4}",
-			"isolated: {top: 3, topic: hot, partitions: 2, place: round-robin}"),
-		pick("other", "round-robin", "sticky", "two-choices", "w-choices", "d-choices", "load-aware", "overflow"))
+			"isolated: {above: 100/s, topic: hot, partitions: 3, consumers: 2, topicSalts: 4}",
+			"isolated: {top: 3, topic: hot, partitions: 2}"),
+		pick("other", "round-robin", "sticky", "two-choices", "w-choices", "d-choices", "pinned", "overflow"))
 	return b.String()
 }
 

@@ -33,7 +33,7 @@ consumers: {count: 12, assignor: cooperative-sticky, service: {rate: 6000/s, dis
 strategies:
   - key-hash
   - salted: {above: 500/s, salts: 8}
-  - isolated: {top: 10, partitions: 4}
+  - isolated: {top: 3, partitions: 4}
   - two-choices
 changes: [{at: 5m, partitions: 24}]        # a partition count can only grow
 assert: ["salted: imbalance <= 1.5", "key-hash: reorderedShare <= 0.001"]   # without a strategy name: every row
@@ -52,8 +52,8 @@ func TestRead(t *testing.T) {
 	s := read(t, blackFriday)
 	if s.Workload.Rate != 50000 || s.Workload.Hot[0].From.String() != "1m" ||
 		s.Consumers.Service.Rate.PerSecond != 6000 || len(s.Strategies) != 4 ||
-		s.Strategies[1].Label() != "salted(above=500/s)" ||
-		s.Strategies[2].Label() != "isolated(top=10, partitions=4)" || s.Changes[0].Partitions != 24 {
+		s.Strategies[1].Label() != "salted(above=500/s, salts=8)" ||
+		s.Strategies[2].Label() != "isolated(top=3, partitions=4)" || s.Changes[0].Partitions != 24 {
 		t.Errorf("%+v", s)
 	}
 }
@@ -153,12 +153,12 @@ func TestScenarioErrors(t *testing.T) {
 		{"key: user-8831", "key: ''", `''`, "workload.hot[0].key"},
 		{"from: 1m, to: 4m", "from: 1m, to: 0s", `0s`, "workload.hot[0].to"},
 		{"salts: 8", "salts: 70000", `70000`, "strategies[1].salted.salts"},
-		{"top: 10,", "top: 0,", `0,`, "strategies[2].isolated.top"},
-		{"top: 10,", "keys: [user-1, usr-2],", `usr-2`, "strategies[2].isolated.keys[1]"},
+		{"top: 3,", "top: 0,", `0,`, "strategies[2].isolated.top"},
+		{"top: 3,", "keys: [user-1, usr-2],", `usr-2`, "strategies[2].isolated.keys[1]"},
 		{"count: 12,", "count: 12, model: fifo, changes: [{at: 9m, consumer: 4, stop: true}],",
 			`consumers`, "consumers.changes[0].until"},
-		{"top: 10,", "keys: [],", `keys`, "strategies[2].isolated.keys"},
-		{"top: 10,", "top: 10, consumers: 0,", `0,`, "strategies[2].isolated.consumers"},
+		{"top: 3,", "keys: [],", `keys`, "strategies[2].isolated.keys"},
+		{"top: 3,", "top: 2, consumers: 0,", `0,`, "strategies[2].isolated.consumers"},
 		{"partitions: 24", "partitions: 20000", `20000`, "changes[0].partitions"},
 		{"at: 5m", "at: 0s", `0s`, "changes[0].at"},
 		{"partitions: 24}]", "partitions: 24}, {at: 5m, consumers: 24}]", `5m, consumers`, "changes[1].at"},
@@ -279,7 +279,7 @@ const everything = `{"name": "x", "question": "?", "seed": 3, "workload": {"dura
 "topic": {"partitions": [3, 4], "client": "java", "keyEncoding": "raw"},
 "consumers": {"count": 3, "parallelPartitions": true, "assignor": "range", "service": {"rate": "2MB/s", "distribution": "exponential"},
 "changes": [{"at": "1s", "consumer": 1, "speed": 0.5, "until": "2s"}, {"at": "3s", "consumer": 0, "stop": true, "sessionTimeout": "1s"}]},
-"strategies": ["key-hash", {"salted": {"above": "1 %", "salts": 4, "choose": "round-robin", "place": "placed"}}, {"isolated": {"keys": ["user-1/s0"], "partitions": 2, "topic": "hot"}}, "sticky",
+"strategies": ["key-hash", {"salted": {"above": "1 %", "salts": 4, "choose": "round-robin", "chosen": true}}, {"isolated": {"keys": ["user-1/s0"], "partitions": 2, "topic": "hot"}}, "sticky",
 {"overflow": {"keyRate": "30/s", "partitionRate": 0, "decay": "2s", "topic": "excess"}}],
 "changes": [{"at": "5s", "partitions": 8}, {"at": "6s", "consumers": 5}], "migrations": ["at-once", "drain-first"], "victims": {"of": ["tenant-1"], "above": 3}, "assert": ["imbalance <= 9"]}`
 

@@ -34,9 +34,9 @@ strategies: [%s]
 		{"{salted: {above: 90 %}}", "salted(above=90%)", 0},
 		{"{salted: {top: 1}}", "salted(top=1)", 2}, // user-0, then user-9
 		{"{salted: {keys: [user-1, user-9], salts: 3}}", "salted(keys=2 listed, salts=3)", 2},
-		{"{isolated: {top: 2, partitions: 2, place: round-robin}}", "isolated(top=2, partitions=2, place=round-robin)", 3},
-		{"{isolated: {above: 3000/s, topic: hot, partitions: 3, consumers: 2, salts: 4}}",
-			"isolated(above=3000/s, partitions=3, topic=hot, consumers=2, salts=4)", 2},
+		{"{isolated: {top: 2, partitions: 2}}", "isolated(top=2, partitions=2)", 2},
+		{"{isolated: {above: 3000/s, topic: hot, partitions: 3, consumers: 2, topicSalts: 4}}",
+			"isolated(above=3000/s, partitions=3, topic=hot, consumers=2, topicSalts=4)", 2},
 	} {
 		results := run(t, read(t, fmt.Sprintf(form, row.strategy)), bench.Runner{})
 		noHotKey := finding.Finding{Code: finding.NoEffect, Subject: "hot-key handling"}

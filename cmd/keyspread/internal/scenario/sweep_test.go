@@ -68,7 +68,7 @@ func TestSweepCombines(t *testing.T) {
 	var want []string
 	for _, distribution := range []string{"'lognormal:0,1'", "uniform"} {
 		for _, label := range []string{"key-hash", "salted(above=500/s, salts=1)", "salted(above=500/s, salts=8)",
-			"isolated(top=10, partitions=4, salts=1)", "isolated(top=10, partitions=4, salts=8)", "two-choices"} {
+			"isolated(top=3, partitions=4)", "two-choices"} {
 			want = append(want, label+" users.distribution="+distribution)
 		}
 	}
@@ -96,8 +96,8 @@ func TestRowLabels(t *testing.T) {
 		"  - salted: {above: 500/s, salts: 2}\n  - salted: {keys: [user-1]}\n  - salted: {keys: [user-2]}", 1)
 	text = strings.Replace(text, "salted: imbalance", "salted(above=500/s, salts=8): imbalance", 1)
 	text = strings.Replace(text, "assert: [", "assert: [\"salted(above=500/s, salts=2): latencyP99Seconds <= 9s\", ", 1)
-	want := []string{"key-hash", "salted(above=500/s, salts=8)", "isolated(top=10, partitions=4)",
-		"salted(above=500/s, salts=2)", "salted(keys=1 listed, salts=8)", "salted(keys=1 listed, salts=8) #2"}
+	want := []string{"key-hash", "salted(above=500/s, salts=8)", "isolated(top=3, partitions=4)",
+		"salted(above=500/s, salts=2)", "salted(keys=1 listed)", "salted(keys=1 listed) #2"}
 	s := read(t, text)
 	if got := labelsOf(s); !slices.Equal(got, want) {
 		t.Errorf("%q, want %q", got, want)
@@ -112,8 +112,7 @@ func TestRowLabels(t *testing.T) {
 		t.Fatal(err)
 	}
 	want = []string{"key-hash", "salted(above=500/s, salts=1)", "salted(above=500/s, salts=2)",
-		"salted(above=500/s, salts=4)", "isolated(top=10, partitions=4, salts=1)",
-		"isolated(top=10, partitions=4, salts=2)", "isolated(top=10, partitions=4, salts=4)"}
+		"salted(above=500/s, salts=4)", "isolated(top=3, partitions=4)"}
 	if got := labelsOf(swept[0]); !slices.Equal(got, want) {
 		t.Errorf("%q, want %q", got, want)
 	}

@@ -16,10 +16,10 @@ consumers: {count: 13, service: {rate: 2000/s, distribution: constant}}
 strategies: [{salted: {chosen: true}}]
 `
 
-// The bot's mean rate fits one consumer, but its peak needs four.
+// The bot's mean rate fits one consumer, but its peak needs four. Unsalted, it leaves a lag of over 3,000.
 func TestChosenSaltsFollowPeaks(t *testing.T) {
 	s := read(t, tableScenario, "workload.hot=[{key: bot, rate: 8000/s, from: 4s, to: 4500ms}]", "workload.peak=1s")
-	if r := run(t, s, bench.Runner{})[0]; r.LagMax > 50 {
+	if r := run(t, s, bench.Runner{})[0]; r.LagMax > 150 {
 		t.Errorf("max lag %d", r.LagMax)
 	}
 }

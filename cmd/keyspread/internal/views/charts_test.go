@@ -61,16 +61,15 @@ strategies: [key-hash, round-robin]
 		t.Fatal(err)
 	}
 	d := Simulate(o)
-	for _, r := range o.Results {
-		n := r.Partitions
-		wantChart(t, d, fmt.Sprint("load-", n), fmt.Sprintf("partition %d: %s, %s the even share",
+	assert.Equal(t, d.Charts[0].Name, "comparison")
+	for i, r := range o.Results {
+		wantChart(t, d, "load", fmt.Sprintf("partition %d: %s, %s the even share",
 			r.Heaviest.Slot, units.Plural(r.Load[r.Heaviest.Slot].Records, "record"), units.FormatRatio(*r.Imbalance)))
-		point := fmt.Sprintf(": p99 latency %s at ", units.FormatSeconds(*r.LatencyP99Seconds))
-		marks := wantChart(t, d, fmt.Sprint("ordering-", n), point,
-			"hashing: overloaded").Marks
-		if marks[0].Tone == "" || marks[1].Tone != "" || marks[0].X != 0 || marks[1].X == 0 {
-			t.Errorf("got %v, want a warning only for key-hash, and reordering only for round-robin", marks)
+		want := []float64{r.Utilisation, r.ReorderedShare, *r.KeysMovedShare}
+		for _, value := range want {
+			wantChart(t, d, "comparison", r.Title+": "+units.FormatPercent(value))
 		}
+		assert.DeepEqual(t, d.Charts[0].Table.Rows[i].Values, want)
 		var peak int64
 		for _, p := range r.Series {
 			if p.Seconds <= 10 {
@@ -79,7 +78,7 @@ strategies: [key-hash, round-robin]
 		}
 		lag := units.Plural(peak, "record")
 		if r.Strategy == "key-hash" { // The lag of the hot partition grows until the traffic ends.
-			points := wantChart(t, d, fmt.Sprint("lag-", n), "hashing: "+lag+" at time 10 s").Lines[0].Points
+			points := wantChart(t, d, "lag", " partitions: "+lag+" at time 10 s").Lines[i].Points
 			if last := points[len(points)-1]; last != (reports.Point{X: 10, Y: float64(peak)}) {
 				t.Errorf("the lag ends at %v, want its peak when the producers stop", last)
 			}
@@ -89,7 +88,7 @@ strategies: [key-hash, round-robin]
 
 func TestSweepChartHasEveryRow(t *testing.T) {
 	row := func(s strategy.Strategy, latency float64, sweep ...scenario.Setting) *scenario.Row {
-		r := &scenario.Row{Parameters: s, Sweep: sweep, Result: new(bench.Result)}
+		r := &scenario.Row{Parameters: s, Curve: strategy.Label(s), Sweep: sweep, Result: new(bench.Result)}
 		r.LatencyP99Seconds = &latency
 		return r
 	}
@@ -105,12 +104,12 @@ func TestSweepChartHasEveryRow(t *testing.T) {
 	}
 	c := chartOf("2", "8")
 	assert.DeepEqual(t, c.Lines, []reports.Line{
-		{Name: "hashing", Points: []reports.Point{{X: 2, Y: 30}, {X: 8, Y: 30}}},
-		{Name: "salting", Points: []reports.Point{{X: 2, Y: 9}, {X: 8, Y: 2}}},
+		{Name: "key-hash", Points: []reports.Point{{X: 2, Y: 30}, {X: 8, Y: 30}}},
+		{Name: "salted", Points: []reports.Point{{X: 2, Y: 9}, {X: 8, Y: 2}}},
 	})
 	assert.Assert(t, strings.Contains(c.Title, units.FormatSeconds(2)), c.Title)
 	assert.Assert(t, strings.Contains(c.Title, units.FormatSeconds(30)))
-	assert.Equal(t, len(chartOf("few", "many").Dots), 3)
+	assert.Equal(t, len(chartOf("few", "many").Table.Rows), 3)
 }
 
 func TestChurnChartHasEveryChange(t *testing.T) {
