@@ -51,8 +51,8 @@ func TestStrategiesHaveDefaults(t *testing.T) {
 	e := smallExperiment()
 	e.Strategies = []strategy.Strategy{
 		&strategy.Salted{}, &strategy.Isolated{}, &strategy.Pinned{}, &strategy.WChoices{}, &strategy.DChoices{},
-		&strategy.Threads{}, &strategy.ShareGroup{}, &strategy.Shared{}, &strategy.ShuffleShard{}, &strategy.Overflow{},
-		&strategy.Dedicated{TenantSelection: strategy.TenantSelection{Top: 1}},
+		&strategy.Threads{}, &strategy.ShareGroup{}, &strategy.Quota{}, &strategy.ShuffleShard{}, &strategy.Overflow{},
+		&strategy.FairQueue{}, &strategy.Dedicated{}, &strategy.PerTenant{},
 	}
 	results, err := bench.Runner{MaxTimings: 1}.Run(t.Context(), e)
 	assert.NilError(t, err)

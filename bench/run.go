@@ -11,6 +11,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench/internal/collect"
 	"github.com/keyspread/keyspread/bench/sim"
+	"github.com/keyspread/keyspread/bench/strategy"
 	"github.com/keyspread/keyspread/partition"
 )
 
@@ -20,6 +21,29 @@ import (
 // It returns a [*finding.FieldError] if the experiment is invalid, a [*StrategyError] if a strategy cannot be
 // simulated, and the error of ctx if that ends.
 func Run(ctx context.Context, e *Experiment) ([]*Result, error) { return Runner{}.Run(ctx, e) }
+
+// Sized returns the strategies of an experiment with the sizes that [Run] would give them, without simulating them. A
+// caller can thus size strategies for an ordinary day, and run them on other traffic. The errors are those of Run.
+func Sized(e *Experiment) ([]strategy.Strategy, error) {
+	if err := e.Validate(); err != nil {
+		return nil, err
+	}
+	e = e.withDefaults()
+	stream, err := openStream(e, e.Seed, e.maxPartitions())
+	if err != nil {
+		return nil, err
+	}
+	t := trial{spec: trialSpec{Experiment: e}, stream: stream}
+	list := slices.Clone(e.Strategies)
+	for i, s := range list {
+		if sizer, ok := s.(strategy.Sizer); ok {
+			if list[i], err = sizer.Sized(t.streamInfo()); err != nil {
+				return nil, &StrategyError{Strategy: i, Err: err}
+			}
+		}
+	}
+	return list, nil
+}
 
 // A Runner controls how experiments are run. The zero value is what [Run] uses.
 type Runner struct {

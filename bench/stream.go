@@ -7,9 +7,11 @@ import (
 	"sync"
 
 	"github.com/keyspread/keyspread/bench/internal/collect"
+	"github.com/keyspread/keyspread/bench/sim"
 	"github.com/keyspread/keyspread/bench/strategy"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/assignor"
 )
 
 // A sharedStream is the traffic of one seed, which all trials of a pass share.
@@ -118,7 +120,22 @@ func (s *sharedStream) watchTenants(noisy []partition.Name) error {
 			s.noisy = append(s.noisy, tenant)
 		}
 	}
+	s.tenants.Noisy = s.noisy
 	return nil
+}
+
+// tenantPeaks measures the tenants on a copy of the stream, once for all strategies of an experiment.
+func (s *sharedStream) tenantPeaks(e *Experiment, info strategy.StreamInfo) (*strategy.TenantPeaks, error) {
+	measure := func() (*strategy.TenantPeaks, error) {
+		n := e.Topic.Partitions
+		owners := info.Owners(n)
+		if e.Group.ParallelPartitions { // Each partition then has the throughput of a consumer.
+			owners = assignor.Range.Owners(n, n)
+		}
+		return strategy.MeasureTenants(info, s.Again(), cmp.Or(e.Peak, sim.DefaultWindow), owners)
+	}
+	shared, _ := s.shared.LoadOrStore([2]any{"tenants", e}, sync.OnceValues(measure))
+	return shared.(func() (*strategy.TenantPeaks, error))()
 }
 
 // noisiest returns the tenant with the highest peak rate.
@@ -134,6 +151,9 @@ func noisiest(f *strategy.TenantInfo, rates *traffic.Rates) int32 {
 			outside := 1 - float64(w.To-w.From)/float64(rates.Duration) // Avoid counting the burst twice.
 			peak[tenant] = max(peak[tenant], f.Rates[tenant]+w.Rate*outside)
 		}
+	}
+	if none := slices.Index(f.Names, ""); none >= 0 { // The records without a tenant are not a tenant.
+		peak[none] = -1
 	}
 	return int32(slices.Index(peak, slices.Max(peak)))
 }

@@ -83,9 +83,7 @@ func TestStrategiesOverrideThreads(t *testing.T) {
 func TestThreadsRefuseFairQueuing(t *testing.T) {
 	e := smallExperiment()
 	e.Group.Threads = 4
-	shared := &strategy.Shared{}
-	shared.Fair = true
-	e.Strategies = []strategy.Strategy{shared}
+	e.Strategies = []strategy.Strategy{&strategy.FairQueue{}}
 	_, err := bench.Run(t.Context(), e)
 	assert.ErrorContains(t, err, "threads cannot be combined with fair queuing")
 }

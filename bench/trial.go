@@ -90,6 +90,7 @@ func (t *trial) streamInfo() strategy.StreamInfo {
 		info.Threads = e.Group.Consumers * max(1, e.Group.Threads)
 	}
 	info.Unkeyed.Seed = t.stream.seed
+	info.TenantPeaks = func() (*strategy.TenantPeaks, error) { return t.stream.tenantPeaks(e, info) }
 	return info
 }
 
@@ -245,9 +246,6 @@ func (t *trial) checkEffect(r *Result) {
 // metrics can miss that: a short run may have no overtaking, and they start after a quota at the producers.
 func (t *trial) checkSharedKeys(r *Result) {
 	_, byTenant := t.strategy.(strategy.TenantPolicy)
-	if _, together := t.strategy.(*strategy.Shared); together {
-		byTenant = t.config.Fair != nil || t.throttled != nil
-	}
 	if !byTenant || t.stream.Entities() > 0 { // With entities, order matters only within a user or a tenant.
 		return
 	}

@@ -28,7 +28,7 @@ type Range struct {
 	Consumers  int    // size of the separate topic's consumer group; 0 shares the main group
 }
 
-// Builder returns a Builder for the "dedicated" and "tiered" strategies. It calls wrapped once per
+// Builder returns a Builder for the "dedicated" and "per-tenant" strategies. It calls wrapped once per
 // range and once for the shared partitions.
 func (s Ranges) Builder(wrapped partition.Builder) partition.Builder {
 	return func(keys *partition.KeyTable, partitions int) (partition.Router, error) {

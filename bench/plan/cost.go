@@ -36,7 +36,6 @@ var weights = struct {
 	latencyMargin              float64
 	latencyRuns, latencyHalves int
 	evictionRisk               float64
-	tenantShare, tenantRoom    float64
 
 	hotKey, suspectShare, coarseFactor float64
 	noisyError, wantedError            float64
@@ -135,11 +134,6 @@ var weights = struct {
 	// This is the accepted probability that one full poll is too slow. A consumer that polls once per second then
 	// exceeds max.poll.interval.ms once in 30 years. It is so low because a group may never recover from an eviction.
 	evictionRisk: 1e-9,
-
-	// Tenants.
-
-	tenantShare: 0.5, // A tenant that needs less of a partition would leave most of its own unused.
-	tenantRoom:  1.2, // A quota at the tenant's peak would throttle it on the next busy day.
 
 	// What the advice mentions.
 

@@ -418,11 +418,11 @@ func tableIn(topic *partition.Topic, planned salting.Table) salting.Table {
 
 // tenantStrategy gives each tenant its own partitions. The quotas, which are at least each tenant's planned peak, are
 // not simulated.
-func tenantStrategy(tenants map[string]deploy.TenantPlan) *strategy.Tiered {
-	s := new(strategy.Tiered)
+func tenantStrategy(tenants map[string]deploy.TenantPlan) *strategy.PerTenant {
+	s := new(strategy.PerTenant)
 	for _, name := range slices.Sorted(maps.Keys(tenants)) {
 		selection := strategy.TenantSelection{Tenants: []partition.Name{partition.TenantName(name)}}
-		s.Tiers = append(s.Tiers, strategy.Tier{TenantSelection: selection, Partitions: tenants[name].Partitions})
+		s.Pools = append(s.Pools, strategy.Pool{TenantSelection: selection, Partitions: tenants[name].Partitions})
 	}
 	return s
 }

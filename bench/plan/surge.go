@@ -12,7 +12,6 @@ import (
 	"gonum.org/v1/gonum/floats"
 
 	"github.com/keyspread/keyspread/bench"
-	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/strategy"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/bench/units"
@@ -59,14 +58,8 @@ type Surge struct {
 	OthersOverload bool
 
 	Unprotected *bench.Result
-	Protections []Protection
-}
-
-// A Protection is a strategy that should keep a surge from delaying the other tenants. Result.Victims counts those that
-// are still delayed.
-type Protection struct {
-	Strategy strategy.Strategy // a quota, dedicated partitions or shuffle sharding
-	*bench.Result
+	// Protections has a result for each of [strategy.Protections], which is sized for the traffic before the surge.
+	Protections []*bench.Result
 }
 
 // surgeUtilisation is what the simulated surge gives the busiest consumer. With less, its backlog would take a long run
@@ -285,49 +278,83 @@ func (p *Planner) planFor(ctx context.Context, t *traffic.Traffic) (*Keying, err
 
 // surge simulates a surge of the largest tenant with plain hashing, and with each protection.
 func (p *Planner) surge(ctx context.Context, a allocation, peak *tenantPeak) (*Surge, error) {
-	tenant, w := peak.tenant, peak.window
 	factorFor, others := p.surgeFactors(a, peak)
 	s := &Surge{
 		Partitions: a.partitions, Consumers: a.consumers, Threads: a.threads,
 		OverloadFactor: factorFor(1), Factor: units.Round(max(1, factorFor(surgeUtilisation)), readableDigits),
 		OthersOverload: others > 1,
 	}
-	keys, rate, err := p.sharedKeysOf(w)
-	growth := s.Factor * peak.rate / peak.rates[tenant] // from the tenant's rate in the window
-	// Only the tenant's share of the topic grows. Its keys are scaled below, so the others keep their rates.
-	rate *= 1 + (growth-1)*peak.rates[tenant]/w.total.rate
-	if err != nil || !(rate <= traffic.MaxRate) {
+	ordinary, err := p.tenantTraffic(peak, a.partitions)
+	if err != nil {
 		return nil, err
 	}
+	surging, err := p.surgeTraffic(peak, s.Factor, a.partitions)
+	if err != nil || surging == nil || ordinary == nil {
+		return nil, err
+	}
+	experiment := func(t *traffic.Traffic) *bench.Experiment {
+		e := p.experiment(a, t, cmp.Or(p.demand.Seed, 1))
+		e.Victims.Of = []partition.Name{partition.TenantName(peak.tenant)}
+		return e
+	}
+	e := experiment(ordinary)
+	e.Strategies = strategy.Protections(a.partitions, a.threads)
+	protections, err := bench.Sized(e)
+	if err != nil {
+		return nil, err
+	}
+	e = experiment(surging)
+	e.Warmup = surging.Duration / warmupOneIn
+	var all []*bench.Result
+	for _, each := range append(e.Strategies, protections...) {
+		e.Strategies = []strategy.Strategy{each} // One run for all would need six times the memory for the keys.
+		results, err := bench.Runner{MaxTimings: 1}.Run(ctx, e)
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, results[0])
+	}
+	s.Unprotected = all[0]
+	s.Protections = all[1:]
+	return s, nil
+}
+
+// tenantTraffic returns the traffic for which a review and a comparison size the protections on n partitions: the trace
+// if it can be replayed, and otherwise the peak of the largest tenant.
+func (p *Planner) tenantTraffic(peak *tenantPeak, n int) (*traffic.Traffic, error) {
+	if p.replays() && len(p.rows) <= maxReplayedRecords {
+		return &traffic.Traffic{Keys: p.source.Keys, Trace: p.rows, Speed: units.Round(p.speed(), rateDigits)}, nil
+	}
+	return p.surgeTraffic(peak, 1, n)
+}
+
+// surgeTraffic returns constant traffic in which a tenant sends factor times its peak rate. It returns nil if the topic
+// would exceed [traffic.MaxRate].
+func (p *Planner) surgeTraffic(peak *tenantPeak, factor float64, n int) (*traffic.Traffic, error) {
+	t, err := p.constantTraffic(peak.window, n)
+	inWindow := peak.rates[peak.tenant]
+	growth := units.Round(factor*peak.rate/inWindow, rateDigits)
+	if err != nil || growth == 1 {
+		return t, err
+	}
+	// Only the tenant's share of the topic grows. Its keys are scaled below, so the others keep their rates.
+	t.Rate = units.Round(t.Rate*(1+(growth-1)*inWindow/peak.window.total.rate), rateDigits)
+	if !(t.Rate <= traffic.MaxRate) {
+		return nil, nil
+	}
+	if factor > 1 {
+		t.Duration = p.surgeLength(t.Rate)
+	}
 	// A small sample has too few records to scale them without rounding errors.
-	records, _ := keys.Total()
+	records, _ := t.Keys.Total()
 	precision := max(1, float64(traffic.DefaultRecords/records))
-	keys, err = scaled(keys, func(_ int, of string) float64 {
-		if of == tenant {
+	t.Keys, err = scaled(t.Keys, func(_ int, of string) float64 {
+		if of == peak.tenant {
 			return precision * growth
 		}
 		return precision
 	})
-	if err != nil {
-		return nil, err
-	}
-
-	e := p.experiment(a, &traffic.Traffic{Keys: keys, Rate: rate, Duration: p.surgeLength(rate)}, p.demand.Seed)
-	e.Victims.Of = []partition.Name{partition.TenantName(tenant)}
-	runner := bench.Runner{MaxTimings: 1}
-	for i, protection := range append(e.Strategies, p.protections(a, peak, factorFor)...) {
-		e.Strategies = []strategy.Strategy{protection} // One run for all would need four times the memory for the keys.
-		results, err := runner.Run(ctx, e)
-		if err != nil {
-			return nil, err
-		}
-		if i == 0 {
-			s.Unprotected = results[0]
-		} else {
-			s.Protections = append(s.Protections, Protection{protection, results[0]})
-		}
-	}
-	return s, nil
+	return t, err
 }
 
 // surgeLength returns how long a surge with a rate in records per second is simulated.
@@ -343,46 +370,6 @@ func (p *Planner) surgeLength(rate float64) time.Duration {
 	const fewestRecords = 100_000
 	seconds = min(max(seconds, fewestRecords/rate), maxReplayedRecords/rate)
 	return time.Duration(min(units.Round(seconds, readableDigits)*1e9, float64(longestRun)))
-}
-
-// protections sizes each protection so that it would not slow any tenant down on an ordinary day.
-func (p *Planner) protections(a allocation, peak *tenantPeak, factorFor func(float64) float64) []strategy.Strategy {
-	d := p.demand
-	// The quota lets the tenant use a quarter of the margin between the limit and 100%, which is up to 85% by default.
-	// The part is a judgement: with more, the queues that the other tenants share grow quickly, and with none, a plan
-	// at its limit would leave the tenant no room.
-	const marginOneIn = 4
-	factor := factorFor(d.Utilisation + (1-d.Utilisation)/marginOneIn)
-	if factorFor(1) > 1 { // The consumers cope with the tenant's ordinary peak, even if above the limit.
-		factor = max(1, factor)
-	}
-	// A quota applies to every tenant, so it must also leave room for the second largest.
-	quota := peak.rate * factor
-	for other, rate := range peak.rates {
-		if other != peak.tenant {
-			quota = max(quota, weights.tenantRoom*rate)
-		}
-	}
-	limited := &strategy.Shared{Sharing: strategy.Sharing{Quota: &strategy.TenantQuota{
-		Rate:  units.Rate{PerSecond: math.Ceil(units.Round(quota, readableDigits)), Bytes: d.By == placement.Bytes},
-		Burst: units.Duration(100 * time.Millisecond), // The default would let a backlog of a second through.
-	}}}
-
-	// Dedicated partitions protect nobody while their consumers also read shared ones. So they are a topic of their own,
-	// with enough further consumers for the tenant's ordinary peak.
-	consumers := ceil(peak.rate / d.consumerLimit() / float64(a.threads))
-	if p.tenantIsKey() { // One key reaches only one partition, so further consumers would be idle.
-		consumers = 1
-	}
-	consumers = min(consumers, a.consumers)
-	dedicated := &strategy.Dedicated{
-		TenantSelection: strategy.TenantSelection{Tenants: []partition.Name{partition.TenantName(peak.tenant)}},
-		Partitions:      consumers * a.partitionsPerConsumer(), Topics: true, Consumers: consumers,
-	}
-	if a.partitions <= strategy.DefaultShardSize { // Every shard would be the whole topic.
-		return []strategy.Strategy{limited, dedicated}
-	}
-	return []strategy.Strategy{limited, dedicated, &strategy.ShuffleShard{}}
 }
 
 // surgeFactors returns a function that answers: by what factor must the tenant's peak rate rise until a consumer has

@@ -7,6 +7,7 @@ import (
 
 	"gotest.tools/v3/assert"
 
+	"github.com/keyspread/keyspread/bench"
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/strategy"
 	"github.com/keyspread/keyspread/bench/traffic"
@@ -31,12 +32,34 @@ func TestSurgeOfTheLargestTenant(t *testing.T) {
 	assert.Check(t, near(s.OverloadFactor, 1+40.0/15, 0.05), s.OverloadFactor)
 	assert.Check(t, near(s.Unprotected.MeanUtilisation, 1.5, 0.05), s.Unprotected.MeanUtilisation)
 	assert.Check(t, *s.Unprotected.Victims == 39, "every tenant has users on every partition")
-	assert.Assert(t, len(s.Protections) == 3 && !s.OthersOverload)
-	quota, dedicated, shuffle := s.Protections[0], s.Protections[1], s.Protections[2]
-	assert.Check(t, *quota.Victims == 0 && quota.Strategy.(*strategy.Shared).Quota.Rate.PerSecond > 900)
+	assert.Assert(t, len(s.Protections) == 5 && !s.OthersOverload)
+	quota, dedicated, shuffle := s.Protections[0], s.Protections[2], s.Protections[3]
+	assert.Check(t, *s.Protections[1].Victims == 0 && *s.Protections[4].Victims == 0, "fair-queue and per-tenant")
+	assert.Check(t, *quota.Victims == 0 && quota.Strategy.(*strategy.Quota).Rate.PerSecond > 900)
 	assert.Check(t, *dedicated.Victims == 0 && dedicated.Strategy.(*strategy.Dedicated).Consumers == 3)
 	// Two shards of 3 among 12 partitions overlap with the probability 1 − C(9,3)/C(12,3), which is 62%.
 	assert.Check(t, near(float64(*shuffle.Victims), 0.62*39, 0.3), *shuffle.Victims)
+}
+
+func TestReviewAndComparisonHaveTheSameProtections(t *testing.T) {
+	// The largest tenant already puts the consumers above 150%, so the review adds no surge.
+	input := &traffic.Traffic{Keys: tenantKeys(t, 9000, 400, 300, 200, 100)}
+	d := plan.Demand{Rate: 500, ConsumerRate: 50, Partitions: 6, MaxPartitions: 6}
+	_, r := reviewTenants(t, input, d)
+	assert.Assert(t, r.Surge.Factor == 1 && *r.Surge.Unprotected.Victims == 4)
+
+	planner, err := plan.New(input, java(t), d)
+	assert.NilError(t, err)
+	c, err := planner.Compare(6)
+	assert.NilError(t, err)
+	c.Strategies = strategy.Protections(6, 1)
+	results, err := bench.Runner{MaxTimings: 1}.Run(t.Context(), c.Experiment)
+	assert.NilError(t, err)
+	assert.Equal(t, len(results), len(r.Surge.Protections))
+	for i, reviewed := range r.Surge.Protections {
+		assert.Equal(t, strategy.Label(reviewed.Strategy), strategy.Label(results[i].Strategy))
+		assert.Equal(t, *reviewed.Victims, *results[i].Victims, strategy.Label(reviewed.Strategy))
+	}
 }
 
 func TestKeyingByTenant(t *testing.T) {

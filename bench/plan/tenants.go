@@ -8,6 +8,7 @@ import (
 	"math"
 	"slices"
 
+	"github.com/keyspread/keyspread/bench/strategy"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/partition/deploy"
@@ -53,7 +54,7 @@ func (r ranker) tenantPools(limit float64) *poolSet {
 			continue
 		}
 		i := indexes[name]
-		if peaks[i]*r.scale*(1+roundingSlack) >= weights.tenantShare*limit {
+		if strategy.NeedsPool(peaks[i]*r.scale*(1+roundingSlack), limit) {
 			byTenant[i] = &pool{tenant: name}
 			t.pools = append(t.pools, byTenant[i])
 		}
@@ -160,11 +161,11 @@ func (o *pool) size(ctx context.Context, whole ranker, limit float64, counts []i
 	alone.Partitions = 0
 	alone.PerThread = false
 	r := newRanker(newEstimate(s, whole.digests, whole.scale, limit), &alone)
-	// The usable rate leaves room for the quota. A large tenant must be able to grow by tenantRoom. In the shared pool,
+	// The usable rate leaves room for the quota. A large tenant must be able to grow by TenantRoom. In the shared pool,
 	// the largest tenant must be able to send its whole quota to the busiest partition, on top of the usual load.
-	usable := limit / weights.tenantRoom
+	usable := limit / strategy.TenantRoom
 	if o.tenant == "" {
-		usable = limit - weights.tenantRoom*o.peak
+		usable = limit - strategy.TenantRoom*o.peak
 	}
 	usable *= 1 + roundingSlack
 	for _, n := range counts {

@@ -27,9 +27,10 @@ func Kinds() []Kind {
 		{"threads", &Threads{Count: DefaultThreads, Buffer: DefaultBuffer},
 			"Processes different keys in parallel inside each consumer, and keeps each key's order."},
 		{"share-group", &ShareGroup{}, "Reads with a share group (KIP-932), so that consumers can share a partition."},
-		{"shared", &Shared{}, "Tenants share all partitions, optionally with quotas or fair queuing."},
-		{"dedicated", &Dedicated{Partitions: 1}, "Reserves partitions for selected tenants."},
-		{"tiered", &Tiered{}, "Reserves partitions for groups of tenants."},
+		{"quota", &Quota{}, "Limits the rate of each tenant."},
+		{"fair-queue", &FairQueue{}, "Lets the tenants of each consumer take turns."},
+		{"dedicated", &Dedicated{}, "Gives the noisy tenant, or each selected one, a topic and consumers of its own."},
+		{"per-tenant", &PerTenant{}, "Reserves partitions of the topic for large tenants."},
 		{"shuffle-shard", &ShuffleShard{Partitions: DefaultShardSize},
 			"Limits each tenant to a pseudo-random subset of partitions."},
 	}

@@ -6,18 +6,41 @@ import (
 
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/tenancy"
 )
 
 // A TenantPolicy is a Strategy that also applies quotas or fair queuing.
 type TenantPolicy interface{ Policy() Sharing }
 
-// A TenantQuota limits the rate of each tenant.
-type TenantQuota struct {
-	Rate  units.Rate     `json:"rate" positive:"true" jsonschema:"example=500/s" help:"Sustained rate per tenant, such as 500/s or 10MB/s."`
-	Burst units.Duration `json:"burst,omitempty" positive:"true" jsonschema:"example=2s" help:"Token bucket size, as time at the sustained rate. Default 1s."`
+// A Quota keeps the client's partitioner, and limits the rate of each tenant.
+//
+// The default rate lets the noisy tenant fill a consumer to 85%. It is at least [TenantRoom] times the peak of every other
+// tenant, and at least the noisy tenant's own peak if the consumers cope with that.
+type Quota struct {
+	Rate  units.Rate     `json:"rate,omitzero" positive:"true" jsonschema:"example=500/s" help:"Sustained rate per tenant, such as 500/s or 10MB/s. Default: what the consumers have room for."`
+	Burst units.Duration `json:"burst,omitempty" positive:"true" jsonschema:"example=2s" help:"Token bucket size, as time at the sustained rate. Default 100ms."`
 	Over  OverQuota      `json:"over,omitempty" help:"Action for excess records: delay (default) or reject."`
-	At    QuotaPlace     `json:"at,omitempty" help:"Enforce at producers (default) or consumers. Without fair, a throttled tenant blocks its consumer."`
+	At    QuotaPlace     `json:"at,omitempty" help:"Enforce at producers (default) or consumers. Without fair queuing, a throttled tenant blocks its consumer."`
+}
+
+// Sized implements Sizer.
+func (q *Quota) Sized(info StreamInfo) (Strategy, error) {
+	sharing, err := q.Policy().sized(info)
+	return new(*sharing.Quota), err
+}
+
+// Builder implements Strategy.
+func (*Quota) Builder(info StreamInfo) (partition.Builder, error) { return info.ClientBuilder(), nil }
+
+// Policy implements TenantPolicy.
+func (q *Quota) Policy() Sharing { return Sharing{Quota: q} }
+
+func (q *Quota) detail() string {
+	if q.Rate.PerSecond == 0 {
+		return ""
+	}
+	return q.Rate.Format()
 }
 
 // OverQuota selects the action for records that exceed a quota.
@@ -45,15 +68,18 @@ const (
 // Names returns the valid values.
 func (QuotaPlace) Names() []string { return []string{string(AtProducers), string(AtConsumers)} }
 
-// defaultBurst is one second, so that a quota of 500/s also lets 500 records through at once. A smaller bucket would
-// delay the random bunching of a tenant that is within its rate. A larger one passes longer bursts on to the
-// neighbours.
-const defaultBurst = units.Duration(1e9)
+// defaultBurst is a tenth of a second, so that a quota of 500/s lets 50 records through at once. A smaller bucket would
+// delay the random bunching of a tenant that is within its rate. A whole second would let a backlog through that delays
+// the neighbours.
+const defaultBurst = units.Duration(1e8)
 
 // Check returns a [*finding.FieldError] if the parameters contradict each other.
-func (q *TenantQuota) Check() error {
+func (q *Quota) Check() error {
 	if q.Over == overReject && q.At == AtConsumers {
 		return finding.Invalid("over", "set over: delay or at: producers", "consumers cannot reject records")
+	}
+	if q.Rate.PerSecond == 0 && q.At == AtConsumers { // The default is for the whole topic, and not for each consumer.
+		return finding.Invalid("rate", "use a value such as 500/s", "is required for a quota at the consumers")
 	}
 	if rate := q.Rate.PerSecond; rate != math.Trunc(rate) || rate > 1e12 {
 		return finding.Invalid("rate", "use a value such as 5/s",
@@ -63,7 +89,7 @@ func (q *TenantQuota) Check() error {
 }
 
 // Limiter returns a new rate limiter, which counts in the unit of q.Rate. It fails if q is invalid.
-func (q *TenantQuota) Limiter() (tenancy.Admission, error) {
+func (q *Quota) Limiter() (tenancy.Admission, error) {
 	if err := q.Check(); err != nil {
 		return nil, err
 	}

@@ -1,7 +1,7 @@
 // Package strategy describes the ways to place and consume records that an experiment can compare.
 //
 // Start with [KeyHash], which is what producers do by default. For hot keys, compare it with [Salted], [Isolated],
-// [Pinned], [Overflow] and [Threads]. For tenants, use [Shared], [Dedicated], [Tiered] and [ShuffleShard]. Pass
+// [Pinned], [Overflow] and [Threads]. For tenants, compare it with the [Protections]. Pass
 // pointers, and leave a field at zero for its default. The routers are in packages partition, salting and tenancy.
 //
 // A strategy of your own implements [Strategy]; the examples of package bench have one.
@@ -54,6 +54,9 @@ type StreamInfo struct {
 
 	OnHotKeys func(keys int)        // if set, receives the number of keys that are ever hot, or detected as hot so far
 	OnFinding func(finding.Finding) // if set, receives doubts about the strategy
+
+	// TenantPeaks returns the result of [MeasureTenants] for the start of the run. It needs Tenants.
+	TenantPeaks func() (*TenantPeaks, error)
 
 	Tenants     *TenantInfo // nil if the workload has no tenants
 	Producers   int         // number of producers; 0 means 1

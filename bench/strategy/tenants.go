@@ -7,15 +7,17 @@ import (
 	"slices"
 
 	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/tenancy"
 )
 
-// TenantInfo describes the tenants of a stream. Its slices are indexed by tenant.
+// TenantInfo describes the tenants of a stream. Names and Rates are indexed by tenant.
 type TenantInfo struct {
 	Names []string
 	Rates []float64        // mean records per second
 	Owner tenancy.TenantOf // maps a key to its tenant
+	Noisy []int32          // the tenants from which the others need protection; none if there is only one tenant
 }
 
 // Find returns the index of a tenant. If no record has it, the error is a [finding.Finding].
@@ -27,8 +29,8 @@ func (f *TenantInfo) Find(name partition.Name) (int32, error) {
 	return int32(tenant), nil
 }
 
-// ByRate returns the tenant indexes, highest mean rate first.
-func (f *TenantInfo) ByRate() (tenants []int32) {
+// byRate returns the tenant indexes, highest mean rate first.
+func (f *TenantInfo) byRate() (tenants []int32) {
 	for i := range f.Names {
 		tenants = append(tenants, int32(i))
 	}
@@ -63,7 +65,7 @@ func (s TenantSelection) find(f *TenantInfo, assigned []int32) ([]int32, error) 
 		return nil, err
 	}
 	if s.Top > 0 {
-		free := slices.DeleteFunc(f.ByRate(), func(tenant int32) bool { return assigned[tenant] != tenancy.Shared })
+		free := slices.DeleteFunc(f.byRate(), func(tenant int32) bool { return assigned[tenant] != tenancy.Shared })
 		return free[:min(s.Top, len(free))], nil
 	}
 	var found []int32
@@ -80,78 +82,144 @@ func (s TenantSelection) find(f *TenantInfo, assigned []int32) ([]int32, error) 
 	return found, nil
 }
 
-// Dedicated reserves partitions for each selected tenant.
+// Dedicated gives each selected tenant a topic of its own, with further consumers. By default it selects the noisy
+// tenant, and adds enough consumers for that tenant's peak.
 type Dedicated struct {
 	TenantSelection
-	Partitions int  `json:"partitions,omitempty" jsonschema:"minimum=1,maximum=10000,example=2" help:"Partitions per selected tenant. Default 1."`
-	Topics     bool `json:"topics,omitempty" help:"Give each selected tenant a separate topic instead of the last partitions."`
-	Consumers  int  `json:"consumers,omitempty" jsonschema:"minimum=1,example=2" help:"Size of a separate consumer group per topic. Default: use the main group."`
+	Partitions int `json:"partitions,omitempty" jsonschema:"minimum=1,maximum=10000,example=2" help:"Partitions of each tenant's topic. Default: one per consumer."`
+	Consumers  int `json:"consumers,omitempty" jsonschema:"minimum=1,example=2" help:"Consumers of each tenant's topic. Default: one per partition, or enough for the tenant's peak."`
 	Sharing
 }
 
 // Check returns a [*finding.FieldError] if the parameters contradict each other.
 func (d *Dedicated) Check() error {
-	if d.Consumers > 0 && !d.Topics {
-		return finding.Invalid("consumers", "add topics: true", "separate consumer groups need separate topics")
+	if d.Top == 0 && d.Tenants == nil {
+		return nil
 	}
 	return d.TenantSelection.Check()
 }
 
-// Builder implements Strategy.
-func (d *Dedicated) Builder(info StreamInfo) (partition.Builder, error) {
-	if info.Tenants == nil {
-		return nil, ErrNoTenants
+func (d *Dedicated) selected(f *TenantInfo) ([]int32, error) {
+	if d.Top == 0 && d.Tenants == nil {
+		return f.Noisy, nil
 	}
-	s := tenancy.Ranges{Of: slices.Repeat([]int32{tenancy.Shared}, len(info.Tenants.Names)), Owner: info.Tenants.Owner}
-	selected, err := d.find(info.Tenants, s.Of)
+	return d.find(f, f.noRanges().Of)
+}
+
+// Sized implements Sizer.
+func (d *Dedicated) Sized(info StreamInfo) (_ Strategy, err error) {
+	sized := *d
+	if sized.Sharing, err = d.sized(info); err != nil {
+		return nil, err
+	}
+	selected, err := d.selected(info.Tenants)
 	if err != nil {
 		return nil, err
 	}
-	for _, tenant := range selected {
-		r := tenancy.Range{Partitions: cmp.Or(d.Partitions, 1), Consumers: d.Consumers}
-		if d.Topics {
-			r.Topic = info.Tenants.Names[tenant]
+	sized.Consumers = cmp.Or(d.Consumers, d.Partitions)
+	if sized.Consumers == 0 {
+		peaks, err := info.TenantPeaks()
+		if err != nil {
+			return nil, err
 		}
+		for _, tenant := range selected {
+			sized.Consumers = max(sized.Consumers, peaks.consumersFor(info, tenant, 1))
+		}
+	}
+	sized.Partitions = cmp.Or(d.Partitions, sized.Consumers)
+	return &sized, nil
+}
+
+// Builder implements Strategy.
+func (d *Dedicated) Builder(info StreamInfo) (partition.Builder, error) {
+	sized, err := d.Sized(info)
+	if err != nil {
+		return nil, err
+	}
+	d = sized.(*Dedicated)
+	s := info.Tenants.noRanges()
+	selected, _ := d.selected(info.Tenants) // Sized has checked the selection.
+	for _, tenant := range selected {
 		s.Of[tenant] = int32(len(s.Ranges))
-		s.Ranges = append(s.Ranges, r)
+		topic := cmp.Or(info.Tenants.Names[tenant], "no-tenant")
+		s.Ranges = append(s.Ranges, tenancy.Range{Partitions: d.Partitions, Consumers: d.Consumers, Topic: topic})
 	}
 	return d.wrap(info, s.Builder)
 }
 
-// Tiered reserves partitions for groups of tenants.
-type Tiered struct {
-	Tiers []Tier `json:"tiers" jsonschema:"minItems=1" help:"Groups of tenants. All other tenants share the remaining partitions."`
+func (d *Dedicated) detail() string {
+	if d.Consumers == 0 {
+		return ""
+	}
+	return units.Plural(d.Consumers, "consumer")
+}
+
+// noRanges returns ranges in which all tenants still share the topic.
+func (f *TenantInfo) noRanges() tenancy.Ranges {
+	return tenancy.Ranges{Of: slices.Repeat([]int32{tenancy.Shared}, len(f.Names)), Owner: f.Owner}
+}
+
+// PerTenant reserves the last partitions of the topic for large tenants. All other tenants share the first partitions.
+type PerTenant struct {
+	// If Pools is nil, each tenant for which [NeedsPool] holds gets a pool, as far as the topic has consumers to spare.
+	Pools []Pool `json:"pools,omitempty" jsonschema:"minItems=1" help:"Reserved partitions. Default: a pool for each tenant that needs 40% of a consumer, as far as they fit."`
 	Sharing
 }
 
-// A Tier is a group of tenants that share reserved partitions.
-type Tier struct {
+// A Pool is a range of partitions that is reserved for one tenant, or for a tier of several.
+type Pool struct {
 	TenantSelection
-	Partitions int `json:"partitions" jsonschema:"minimum=1,maximum=10000,example=4" help:"Partitions for the whole tier."`
+	Partitions int `json:"partitions" jsonschema:"minimum=1,maximum=10000,example=4" help:"Partitions that the selected tenants share."`
+}
+
+// Sized implements Sizer.
+func (t *PerTenant) Sized(info StreamInfo) (_ Strategy, err error) {
+	sized := *t
+	if sized.Sharing, err = t.sized(info); err != nil || t.Pools != nil {
+		return &sized, err
+	}
+	peaks, err := info.TenantPeaks()
+	if err != nil {
+		return nil, err
+	}
+	sized.Pools = peaks.pools(info)
+	return &sized, nil
 }
 
 // Builder implements Strategy.
-func (t *Tiered) Builder(info StreamInfo) (partition.Builder, error) {
-	if info.Tenants == nil {
-		return nil, ErrNoTenants
+func (t *PerTenant) Builder(info StreamInfo) (partition.Builder, error) {
+	sized, err := t.Sized(info)
+	if err != nil {
+		return nil, err
 	}
-	s := tenancy.Ranges{Of: slices.Repeat([]int32{tenancy.Shared}, len(info.Tenants.Names)), Owner: info.Tenants.Owner}
-	for i, tier := range t.Tiers {
-		selected, err := tier.find(info.Tenants, s.Of)
+	s := info.Tenants.noRanges()
+	for i, pool := range sized.(*PerTenant).Pools {
+		selected, err := pool.find(info.Tenants, s.Of)
 		if err != nil {
-			return nil, fmt.Errorf("tiers[%d]: %w", i, err)
+			return nil, fmt.Errorf("pools[%d]: %w", i, err)
 		}
 		for _, tenant := range selected {
 			s.Of[tenant] = int32(i)
 		}
-		s.Ranges = append(s.Ranges, tenancy.Range{Partitions: tier.Partitions})
+		s.Ranges = append(s.Ranges, tenancy.Range{Partitions: pool.Partitions})
 	}
 	return t.wrap(info, s.Builder)
 }
 
+func (t *PerTenant) detail() string {
+	if t.Pools == nil {
+		return ""
+	}
+	reserved := 0
+	for _, pool := range t.Pools {
+		reserved += pool.Partitions
+	}
+	return units.Plural(reserved, "partition")
+}
+
 // DefaultShardSize is the default of [ShuffleShard.Partitions].
 //
-// The value is a judgement. A larger shard gives a tenant more throughput, and lets a noisy tenant reach more
+// A larger shard gives a tenant more throughput, and lets a noisy tenant reach more
 // neighbours. On 12 partitions, there are 220 shards of 3. Another tenant shares none of a noisy tenant's partitions
 // with a probability of 38%, and all of them with 0.5%.
 const DefaultShardSize = 3
@@ -171,22 +239,58 @@ func (s *ShuffleShard) Builder(info StreamInfo) (partition.Builder, error) {
 	return s.wrap(info, tenancy.Shuffle{Names: info.Tenants.Names, Partitions: size, Owner: info.Tenants.Owner}.Builder)
 }
 
-// Shared lets all tenants use all partitions.
-type Shared struct{ Sharing }
-
-// Builder implements Strategy.
-func (s *Shared) Builder(info StreamInfo) (partition.Builder, error) {
-	if info.Tenants == nil {
-		return nil, ErrNoTenants
-	}
-	return s.wrap(info, func(within partition.Builder) partition.Builder { return within })
+// Sized implements Sizer.
+func (s *ShuffleShard) Sized(info StreamInfo) (Strategy, error) {
+	sharing, err := s.sized(info)
+	return &ShuffleShard{cmp.Or(s.Partitions, DefaultShardSize), sharing}, err
 }
 
-// Sharing holds the options that all tenant strategies support.
+func (s *ShuffleShard) detail() string {
+	return fmt.Sprint(cmp.Or(s.Partitions, DefaultShardSize), " each")
+}
+
+// FairQueue keeps the client's partitioner. Each consumer serves its tenants by deficit round-robin instead of in
+// arrival order, and reads ahead without a limit to find their records.
+type FairQueue struct {
+	Quota *Quota `json:"quota,omitempty" help:"Per-tenant rate limit. Default: unlimited."`
+}
+
+// Sized implements Sizer.
+func (f *FairQueue) Sized(info StreamInfo) (Strategy, error) {
+	sharing, err := f.Policy().sized(info)
+	return &FairQueue{sharing.Quota}, err
+}
+
+// Builder implements Strategy.
+func (*FairQueue) Builder(info StreamInfo) (partition.Builder, error) {
+	return info.ClientBuilder(), nil
+}
+
+// Policy implements TenantPolicy.
+func (f *FairQueue) Policy() Sharing { return Sharing{Quota: f.Quota, Fair: true} }
+
+// Sharing holds the options of the strategies that route by tenant.
 type Sharing struct {
-	Salted *Salted      `json:"salted,omitempty" help:"Salt hot keys within their tenant's partitions."`
-	Quota  *TenantQuota `json:"quota,omitempty" help:"Per-tenant rate limit. Default: unlimited."`
-	Fair   bool         `json:"fair,omitempty" help:"Consumers serve tenants by deficit round-robin with unlimited read-ahead, instead of in arrival order."`
+	Salted *Salted `json:"salted,omitempty" help:"Salt hot keys within their tenant's partitions."`
+	Quota  *Quota  `json:"quota,omitempty" help:"Per-tenant rate limit. Default: unlimited."`
+	Fair   bool    `json:"fair,omitempty" help:"Consumers serve tenants by deficit round-robin with unlimited read-ahead, instead of in arrival order."`
+}
+
+// sized gives a quota its default rate. It fails if the traffic has no tenants.
+func (s Sharing) sized(info StreamInfo) (Sharing, error) {
+	if info.Tenants == nil {
+		return s, ErrNoTenants
+	}
+	if s.Quota == nil || s.Quota.Rate.PerSecond != 0 {
+		return s, nil
+	}
+	peaks, err := info.TenantPeaks()
+	if err = cmp.Or(s.Quota.Check(), err); err != nil {
+		return s, err
+	}
+	s.Quota = new(*s.Quota)
+	s.Quota.Rate = units.Rate{PerSecond: peaks.quota(info.Tenants.Noisy), Bytes: info.Throughput.Bytes}
+	return s, nil
 }
 
 // wrap builds a tenant router around the client's partitioner, which it first salts if s.Salted is set.

@@ -34,6 +34,9 @@ type Window struct {
 	Rate     float64 // additional records/s
 }
 
+// Steady reports whether every key is known to have one rate for the whole run.
+func (r *Rates) Steady() bool { return r.arrivals == nil && r.counts == nil && !r.sharesChange() }
+
 // Mean returns the rate of each key over the whole run, windows included.
 func (r *Rates) Mean() []float64 {
 	mean := slices.Clone(r.Base)

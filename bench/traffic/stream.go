@@ -250,6 +250,9 @@ func (s *streamPlan) hotComponent(i int, h resolvedHotKey) *component {
 	return c
 }
 
+// Again returns an independent stream of the same records, from their start. The streams share their table of keys.
+func (s *Stream) Again() *Stream { return s.stream() }
+
 // Duration returns the length of the run in ns.
 func (s *Stream) Duration() int64 { return s.duration }
 

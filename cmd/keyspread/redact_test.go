@@ -70,7 +70,7 @@ topic: {partitions: [4]}
 consumers: {service: {rate: 20/s}}
 strategies:
   - salted: {keys: [sEcret-alice]}
-  - shared: {quota: {rate: 5/s}}
+  - quota: {rate: 5/s}
   - dedicated: {tenants: [sEcretTenant0], quota: {rate: 5/s, over: reject}}
 assert: ["imbalance <= 1"]`,
 

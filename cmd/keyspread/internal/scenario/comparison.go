@@ -111,7 +111,7 @@ func (s *Scenario) Resolve(o Options) error {
 func (s *Scenario) selected(names []string) (list []Spec, err error) {
 	for _, name := range names {
 		specs := s.strategiesNamed(name)
-		if specs == nil { // The decoder knows whether the defaults are enough. For example, tiered needs its tiers.
+		if specs == nil { // The decoder knows whether the defaults are enough.
 			specs = make([]Spec, 1)
 			bare := config.Document{Root: &config.Node{Kind: config.String, Text: name, Origin: strategyFlag}}
 			if err := bare.Decode(&specs[0]); err != nil {

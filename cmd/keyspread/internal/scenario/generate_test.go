@@ -29,7 +29,7 @@ strategies:
   - salted: {above: 500/s, salts: 3}
   - isolated: {top: 2, topic: hot, partitions: 2}
   - two-choices
-  - shared: {quota: {rate: 800/s, burst: 10ms}}
+  - quota: {rate: 800/s, burst: 10ms}
 changes: [{at: 5s, partitions: 6}]
 `
 

@@ -228,7 +228,7 @@ func TestLagBetweenSamples(t *testing.T) {
 		return nil
 	}, `
 consumers: {service: {rate: 1000/s}}
-strategies: [key-hash, shared: {fair: true}]
+strategies: [key-hash, fair-queue]
 assert: ["lagMax <= 10"]`)
 	results := run(t, s, bench.Runner{})
 	for _, r := range results {
@@ -377,16 +377,16 @@ func TestNoEffectWarning(t *testing.T) {
 	}{
 		{"key-hash", "", ""},
 		{"salted: {top: 1}", "", ""},
-		{"shared: {fair: true}", "", ""},
-		{"shared: {quota: {rate: 10/s}}", "", ""},
+		{"fair-queue", "", ""},
+		{"quota: {rate: 10/s}", "", ""},
 		{"salted: {top: 1, salts: 1}", "", none},
 		{"salted: {top: 1, salts: 1}", "changes=[{at: 1s, partitions: 8}]", none},
 		{"salted: {above: 1000/s}", "workload.nullShare=0.2", "hot-key handling"},
 		{"isolated: {above: 1000/s}", "", "hot-key handling"},
 		{"two-choices", "topic.partitions=[1]", none},
-		{"shared: {quota: {rate: 1e6/s}}", "", none},
-		{"shared: {fair: true}", "workload.tenants.count=1", none},
-		{"shared: {fair: true, quota: {rate: 1e6/s}}", "", "quota"},
+		{"quota: {rate: 1e6/s}", "", none},
+		{"fair-queue", "workload.tenants.count=1", none},
+		{"fair-queue: {quota: {rate: 1e6/s}}", "", "quota"},
 		{"dedicated: {top: 1, fair: true}", "workload.tenants.count=2", "fair queue"},
 		{"shuffle-shard: {partitions: 4}", "", none},
 		{"two-choices", "consumers.count=1", "routing"},

@@ -9,9 +9,11 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+	"gotest.tools/v3/assert"
 	"pgregory.net/rapid"
 
 	"github.com/keyspread/keyspread/bench"
+	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/strategy"
 	_ "github.com/keyspread/keyspread/bench/testseed"
 	"github.com/keyspread/keyspread/bench/units"
@@ -25,10 +27,10 @@ import (
 func quotas() string {
 	return strings.NewReplacer(
 
-		"tenants: {count: 10}", `tenants: {count: 10, distribution: "hotset:10%,50%"}`, "strategies:\n", `strategies:
-  - shared
-  - shared: {quota: {rate: 1e9/s}}
-  - shared: {quota: {rate: `+sized("30", "300")+`/s, burst: 500ms}}
+		"tenants: {count: 10}", `tenants: {count: 10, distribution: "hotset:10%,50%"}`, "strategies:\n  - key-hash\n", `strategies:
+  - key-hash
+  - quota: {rate: 1e9/s}
+  - quota: {rate: `+sized("30", "300")+`/s, burst: 500ms}
   - shuffle-shard: {quota: {rate: `+sized("30", "300")+`/s, over: reject}}
   - dedicated: {top: 1, quota: {rate: `+sized("20", "200")+`kB/s}}
 `).Replace(small())
@@ -42,7 +44,7 @@ func TestQuotasConserveRecords(t *testing.T) {
 	free, unreached := results[0], results[1]
 	for i, r := range results {
 		if r.QuotaDelayed == nil {
-			if i%variants != 0 && strings.HasPrefix(r.Label, "shared") {
+			if i%variants != 0 && strings.HasPrefix(r.Label, "quota") {
 				t.Errorf("%s: quota metrics are missing", r.Label)
 			}
 			continue
@@ -64,12 +66,12 @@ func TestQuotasConserveRecords(t *testing.T) {
 			t.Errorf("%s: %d delayed, %d rejected, %d held", r.Label, delayed, rejected, held)
 		}
 	}
-	unreached.Label, unreached.Parameters = free.Label, free.Parameters
-	unreached.Title = free.Title
+	assert.Check(t, finding.Has(unreached.Findings, finding.NoEffect))
+	unreached.Findings = slices.DeleteFunc(unreached.Findings, func(f finding.Finding) bool { return f.Code == finding.NoEffect })
 	unreached.QuotaDelayed, unreached.QuotaRejected, unreached.QuotaHeld = nil, nil, nil
 	maps.DeleteFunc(unreached.Intervals, func(name string, _ [2]float64) bool { return strings.HasPrefix(name, "quota") })
-	if asJSON(t, free) != asJSON(t, unreached) {
-		t.Error(cmp.Diff(asJSON(t, free), asJSON(t, unreached)))
+	if asJSON(t, free.Result) != asJSON(t, unreached.Result) {
+		t.Error(cmp.Diff(asJSON(t, free.Result), asJSON(t, unreached.Result)))
 	}
 }
 
@@ -87,9 +89,9 @@ func TestQuotasAreDeterministic(t *testing.T) {
 	}
 }
 
-// A spy is the shared strategy with routers that log every admitted record.
+// A spy is key hashing with routers that log every admitted record.
 type spy struct {
-	strategy.Shared
+	strategy.Sharing
 	routers []*spyingRouter
 }
 
@@ -104,12 +106,12 @@ type admittedRecord struct {
 }
 
 func (s *spy) Builder(at strategy.StreamInfo) (partition.Builder, error) {
-	plain, err := s.Shared.Builder(at)
+	plain := at.ClientBuilder()
 	return func(keys *partition.KeyTable, partitions int) (partition.Router, error) {
 		r, err := plain(keys, partitions)
 		s.routers = append(s.routers, &spyingRouter{Router: r})
 		return s.routers[len(s.routers)-1], err
-	}, err
+	}, nil
 }
 
 type spyingRouter struct {
@@ -147,7 +149,7 @@ consumers: {service: {rate: 1000/s}}
 		quota := tenancy.Quota{Rate: rapid.Int64Range(180, 20_000).Draw(t, "rate")} // The burst must fit the largest record.
 		quota.Burst = quota.Rate / 2
 		all, some := new(spy), new(spy)
-		some.Quota = &strategy.TenantQuota{Rate: units.Rate{PerSecond: float64(quota.Rate), Bytes: inBytes},
+		some.Quota = &strategy.Quota{Rate: units.Rate{PerSecond: float64(quota.Rate), Bytes: inBytes},
 			Burst: 5e8, Over: over}
 		e := s.Cases()[0].Experiment
 		e.Strategies = []strategy.Strategy{all, some}
@@ -194,11 +196,11 @@ func checkAdmitted(
 
 // A consumer-side quota loses no records. Without fair queuing, it also delays other tenants.
 func TestQuotaAtConsumers(t *testing.T) {
-	text := crowdedScenario[:strings.Index(crowdedScenario, "  - shared")] + `  - shared
-  - shared: {fair: true, quota: {rate: 1e9/s, at: consumers}}
-  - shared: {fair: true, quota: {rate: 200/s, at: consumers}}
-  - shared: {quota: {rate: 200/s, at: consumers}}
-  - shared: {quota: {rate: 200kB/s, at: consumers}}
+	text := crowdedScenario[:strings.Index(crowdedScenario, "  - key-hash")] + `  - key-hash
+  - fair-queue: {quota: {rate: 1e9/s, at: consumers}}
+  - fair-queue: {quota: {rate: 200/s, at: consumers}}
+  - quota: {rate: 200/s, at: consumers}
+  - quota: {rate: 200kB/s, at: consumers}
 `
 	results := run(t, read(t, text), bench.Runner{SkipVictims: true})
 	free, unreached, fair, waiting, inBytes := results[0], results[1], results[2], results[3], results[4]
@@ -240,13 +242,13 @@ func TestLatencyIncludesThrottling(t *testing.T) {
 		return nil
 	}
 	for _, c := range []struct {
-		name, shared, more string
-		seconds            int
-		max                float64 // 0 means nil
-		violations         int
+		name, strategy, more string
+		seconds              int
+		max                  float64 // 0 means nil
+		violations           int
 	}{
 		{"delayed", "quota: {rate: 1/s}", "", 200, 99.1, 0},
-		{"fair", "fair: true, quota: {rate: 1/s}", "", 200, 99.1, 0},
+		{"fair", "fair-queue: {quota: {rate: 1/s}}", "", 200, 99.1, 0},
 		{"rebalance", "quota: {rate: 1/s}",
 			", changes: [{at: 90s, consumer: 0, stop: true, until: 150s, sessionTimeout: 20s}]", 200, 151, 0},
 		{"held", "quota: {rate: 1/s}", "", 10, 99, 3},
@@ -254,9 +256,9 @@ func TestLatencyIncludesThrottling(t *testing.T) {
 	} {
 		s := replay(t, c.seconds, send, fmt.Sprintf(`
 consumers: {model: fifo, count: 1, parallelPartitions: true, service: {rate: 10/s, distribution: constant}%s}
-strategies: [shared: {%s}]
+strategies: [%s]
 victims: {of: ["y"]}
-assert: ["latencyP99Seconds <= 1h", "latencyMaxSeconds <= 1h", "tenantP99MaxSeconds <= 1h"]`, c.more, c.shared))
+assert: ["latencyP99Seconds <= 1h", "latencyMaxSeconds <= 1h", "tenantP99MaxSeconds <= 1h"]`, c.more, c.strategy))
 		results := run(t, s, bench.Runner{})
 		r := results[0]
 		x := r.TenantLoads[slices.IndexFunc(r.TenantLoads, func(l bench.TenantLoad) bool { return l.Tenant.Reveal() == "x" })]
@@ -278,21 +280,22 @@ workload: {duration: 10s, rate: 3000/s, users: {count: 500}, tenants: {count: 10
 topic: {partitions: [4], client: java}
 consumers: {model: fifo, count: 2, service: {rate: 1000/s, distribution: exponential}, changes: [{at: 3s, consumer: 1, speed: 0.5, until: 5s}, {at: 6s, consumer: 0, stop: true, until: 7s}]}
 strategies:
-  - shared
-  - shared: {fair: true}
-  - dedicated: {top: 1, fair: true}
+  - key-hash
+  - fair-queue
+  - per-tenant: {pools: [{top: 1, partitions: 1}], fair: true}
 `
 
 // With one tenant, fair queuing must be identical to FIFO.
 func TestFairWithOneTenant(t *testing.T) {
 	one := strings.Replace(crowdedScenario, `{count: 10, distribution: "hotset:10%,50%"}`, "{count: 1}", 1)
-	one = one[:strings.Index(one, "  - dedicated")]
+	one = one[:strings.Index(one, "  - per-tenant")]
 	for _, text := range []string{one, strings.Replace(one, "rate: 1000/s", "rate: 1MB/s", 1)} {
 		results := run(t, read(t, text), bench.Runner{})
 		plain, fair := results[0], results[1]
-		fair.Title, fair.Label, fair.Parameters = plain.Title, plain.Label, plain.Parameters
-		if asJSON(t, plain) != asJSON(t, fair) {
-			t.Error(cmp.Diff(asJSON(t, plain), asJSON(t, fair)))
+		assert.Check(t, finding.Has(fair.Findings, finding.NoEffect))
+		fair.Findings = slices.DeleteFunc(fair.Findings, func(f finding.Finding) bool { return f.Code == finding.NoEffect })
+		if asJSON(t, plain.Result) != asJSON(t, fair.Result) {
+			t.Error(cmp.Diff(asJSON(t, plain.Result), asJSON(t, fair.Result)))
 		}
 	}
 }
@@ -304,7 +307,7 @@ func TestFairness(t *testing.T) {
 	plain, fair := want[0], want[1]
 	if fair.ReorderedRecords != 0 || fair.Records != plain.Records || fair.DrainSeconds != plain.DrainSeconds ||
 		*fair.LatencyP50Seconds > 0.5**plain.LatencyP50Seconds {
-		t.Errorf("%s\nwithout fair queuing: %s", asJSON(t, fair), asJSON(t, plain))
+		t.Errorf("%s\nwithout fair queuing: %s", asJSON(t, fair.Result), asJSON(t, plain.Result))
 	}
 	for _, batch := range []int{1, 20000} {
 		s := read(t, crowdedScenario)

@@ -249,9 +249,9 @@ func (s *Scenario) markTenants() {
 		switch v := spec.Value.(type) {
 		case *strategy.Dedicated:
 			mark(v.Tenants)
-		case *strategy.Tiered:
-			for _, tier := range v.Tiers {
-				mark(tier.Tenants)
+		case *strategy.PerTenant:
+			for _, pool := range v.Pools {
+				mark(pool.Tenants)
 			}
 		}
 	}

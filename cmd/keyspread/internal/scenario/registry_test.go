@@ -24,7 +24,7 @@ func TestStrategiesAreRegistered(t *testing.T) {
 		}
 	}
 	if got, want := strings.Join(names,
-		" "), "key-hash no-key round-robin sticky salted pinned isolated overflow two-choices w-choices d-choices threads share-group shared dedicated tiered shuffle-shard"; got != want {
+		" "), "key-hash no-key round-robin sticky salted pinned isolated overflow two-choices w-choices d-choices threads share-group quota fair-queue dedicated per-tenant shuffle-shard"; got != want {
 		t.Errorf("%s, want %s", got, want)
 	}
 }

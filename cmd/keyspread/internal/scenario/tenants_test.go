@@ -23,7 +23,7 @@ consumers: {service: {rate: 600/s, distribution: exponential}}
 // Per-tenant metrics must add up to the totals under every tenant strategy.
 func TestTenantsAddUp(t *testing.T) {
 	s := read(t, tenantScenario+`
-strategies: [key-hash, two-choices, dedicated: {top: 1, partitions: 3}, dedicated: {top: 2, topics: true, consumers: 1}, shuffle-shard: {partitions: 2}]
+strategies: [key-hash, two-choices, per-tenant, dedicated: {top: 2, consumers: 1}, shuffle-shard: {partitions: 2}]
 `)
 	for _, r := range run(t, s, bench.Runner{}) {
 		var records, bytes, late int64
@@ -47,7 +47,7 @@ strategies: [key-hash, two-choices, dedicated: {top: 1, partitions: 3}, dedicate
 func TestBaselineRun(t *testing.T) {
 	s := read(t, tenantScenario+`
 victims: {of: [tenant-0, tenant-2], above: 1}
-strategies: [key-hash, dedicated: {tenants: [tenant-0, tenant-2], partitions: 1, topics: true, consumers: 1}]
+strategies: [key-hash, dedicated: {tenants: [tenant-0, tenant-2], partitions: 1, consumers: 1}]
 `, "consumers.model=fifo")
 	results := run(t, s, bench.Runner{})
 	shared, isolated := results[0], results[1]
@@ -136,15 +136,16 @@ func TestConclusionsOfScenarios(t *testing.T) {
 
 func TestInvalidTenantStrategies(t *testing.T) {
 	for _, row := range []struct{ strategy, set, want string }{
-		{"shared: {fair: true}", "changes=[{at: 1s, partitions: 24}]", "fair queuing cannot be combined with partition"},
-		{"shared: {quota: {rate: 1MB/s}}", "", "the quota is in bytes, but the records have no sizes"},
-		{"shared: {quota: {rate: 0.5/s}}", "", "quota.rate: 0.5/s must be a whole number per second"},
-		{"shared: {quota: {rate: 1e12/s, burst: 8760h}}", "", "burst of 1000000000000000000 is out of range"},
-		{"dedicated: {top: 3, partitions: 4}", "", "12 of 12 partitions are dedicated"},
-		{"dedicated: {top: 3, topics: true, consumers: 1000000}", "", "the limit is 1048576"},
-		{"dedicated: {partitions: 4}", "", "strategies[0].dedicated: no tenants are selected"},
-		{"tiered: {tiers: [{top: 1, partitions: 4}, {tenants: [tenant-0], partitions: 4}]}", "",
-			`tiers[1]: tenants[0] is already selected`},
+		{"fair-queue", "changes=[{at: 1s, partitions: 24}]", "fair queuing cannot be combined with partition"},
+		{"quota: {rate: 1MB/s}", "", "the quota is in bytes, but the records have no sizes"},
+		{"quota: {rate: 0.5/s}", "", "quota.rate: 0.5/s must be a whole number per second"},
+		{"quota: {rate: 1e12/s, burst: 8760h}", "", "burst of 1000000000000000000 is out of range"},
+		{"per-tenant: {pools: [{top: 3, partitions: 12}]}", "", "12 of 12 partitions are dedicated"},
+		{"dedicated: {top: 3, partitions: 1, consumers: 1000000}", "", "the limit is 1048576"},
+		{"per-tenant: {pools: [{partitions: 4}]}", "", "per-tenant.pools[0]: no tenants are selected"},
+		{"quota: {at: consumers}", "", "quota.rate: is required"},
+		{"per-tenant: {pools: [{top: 1, partitions: 4}, {tenants: [tenant-0], partitions: 4}]}", "",
+			`pools[1]: tenants[0] is already selected`},
 		{"shuffle-shard", "workload={duration: 1s, rate: 100/s, users: {count: 10}}", "the workload has no tenants"},
 	} {
 		text := `

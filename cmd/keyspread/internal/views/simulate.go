@@ -487,8 +487,8 @@ func (v simulation) tenants() {
 				count("partitions", l.Partitions),
 				seconds("p99 latency", l.LatencyP99Seconds), seconds("without the noisy tenant", l.BaselineP99Seconds).If(l.Victim))
 		}
-		if len(victims) > 0 && (r.Strategy == "dedicated" || r.Strategy == "tiered") {
-			v.Explain("%s: dedicated partitions do not isolate a tenant if its consumers also read other partitions.", v.name(r))
+		if len(victims) > 0 && r.Strategy == "per-tenant" {
+			v.Explain("%s: reserved partitions do not isolate a tenant if its consumers also read other partitions.", v.name(r))
 		}
 	}
 }

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/keyspread/keyspread/bench"
 	"github.com/keyspread/keyspread/bench/plan"
@@ -49,8 +48,8 @@ func (v planView) tenantSummary() string {
 		return join(" ", key, sentences(surge+" would delay no other tenant"))
 	}
 	surge += " would delay " + v.delayedTenants(s.Unprotected)
-	if i := slices.IndexFunc(s.Protections, func(p plan.Protection) bool { return victims(p.Result) == 0 }); i >= 0 {
-		surge += ", but not with " + protectionKind(s.Protections[i].Strategy) // The section has the others.
+	if i := slices.IndexFunc(s.Protections, func(p *bench.Result) bool { return victims(p) == 0 }); i >= 0 {
+		surge += ", but not with " + protectionName(s.Protections[i].Strategy) // The section has the others.
 	}
 	return join(" ", key, sentences(surge))
 }
@@ -114,12 +113,15 @@ func (v planView) surgeVerdict() string {
 	}
 	var containing, failing clauses
 	for _, p := range s.Protections {
-		containing.add(victims(p.Result) == 0, "%s", protectionName(p.Strategy))
-		failing.add(victims(p.Result) > 0, "%s", protectionName(p.Strategy))
+		containing.add(victims(p) == 0, "%s", protectionName(p.Strategy))
+		failing.add(victims(p) > 0, "%s", protectionName(p.Strategy))
 	}
-	contain, fail := "no quota, dedicated partitions or shuffle sharding would contain that on this topic", ""
+	contain, fail := "no protection would contain that on this topic", ""
 	if containing != nil {
-		contain = strings.Join(containing, " or ") + " would contain that"
+		contain = containing.String() + " would contain that"
+	}
+	if len(containing) > 1 {
+		contain = containing.String() + " would each contain that"
 	}
 	if containing != nil && failing != nil {
 		fail = failing.String() + " would not"
@@ -149,26 +151,19 @@ func (v planView) delayedTenants(r *bench.Result) string {
 	return "all " + units.Plural(others, "other tenant")
 }
 
-func protectionKind(s strategy.Strategy) string {
-	switch s.(type) {
-	case *strategy.Shared:
-		return "a quota"
+// protectionName names a protection in a sentence, with the size that somebody would have to set up.
+func protectionName(s strategy.Strategy) string {
+	switch s := s.(type) {
+	case *strategy.Quota:
+		return "a quota of " + s.Rate.Format()
+	case *strategy.FairQueue:
+		return "a fair queue"
 	case *strategy.Dedicated:
-		return "dedicated partitions"
+		return units.Plural(s.Consumers, "dedicated consumer")
+	case *strategy.PerTenant:
+		return "per-tenant partitions"
 	}
 	return "shuffle sharding"
-}
-
-// protectionName adds the size to the kind.
-func protectionName(s strategy.Strategy) string {
-	var size string
-	switch s := s.(type) {
-	case *strategy.Shared:
-		size = "of " + s.Quota.Rate.Format() + " per tenant"
-	case *strategy.Dedicated:
-		size = "with " + units.Plural(s.Consumers, "more consumer")
-	}
-	return join(" ", protectionKind(s), size)
 }
 
 // tenantSection has the evidence for [planView.tenantVerdicts]. It is nil without tenants.
@@ -197,13 +192,16 @@ func (v planView) tenantSection() *reports.Document {
 	protections := s.Table("")
 	protections.Add(v.protectionRow("none", surge.Unprotected)...)
 	for _, p := range surge.Protections {
-		protections.Add(v.protectionRow(protectionName(p.Strategy), p.Result)...)
+		protections.Add(v.protectionRow(strategy.Label(p.Strategy), p)...)
 	}
 	s.Basis = fmt.Sprintf("%s A tenant is delayed if its p99 latency is over %d times that without the largest tenant. "+
-		"A quota holds the excess back at the producers. Dedicated partitions serve only the largest tenant, in a topic of its own. "+
-		""+
+		"Each protection is sized for the traffic before the surge. A quota holds each tenant's excess back at the producers. "+
+		"A fair queue lets tenants take turns, and holds the backlog in the consumer's memory. "+
+		"Dedicated consumers are added for the largest tenant, with a topic of its own. "+
+		"Per-tenant partitions are taken from this topic for large tenants, here without quotas, and can be too few "+
+		"even before the surge; --per-tenant plans enough of them. "+
 		"Shuffle sharding limits each tenant to %d partitions, which a large tenant overloads sooner. "+
-		"None of them speeds up the largest tenant itself.",
+		"In the surge, the largest tenant's own records can wait under any protection.",
 		v.surgeBasis(), bench.DelayFactor, strategy.DefaultShardSize)
 	return s
 }
@@ -239,7 +237,7 @@ func (v planView) protectionRow(name string, r *bench.Result) reports.Row {
 		own = r.TenantLoads[i].LatencyP99Seconds
 	}
 	return reports.Row{
-		text("protection", name), verdict, count("tenants delayed", victims(r)),
+		text("protection", name), verdict, count("delayed tenants", victims(r)),
 		seconds("their worst p99", r.TenantP99MaxSeconds), seconds("p99 of the largest", own),
 	}
 }
@@ -268,17 +266,17 @@ func (v planView) tenantChart() *reports.Chart {
 	if r.Surge.OthersOverload {
 		c.Subtitle += " Other tenants also overload a consumer by themselves."
 	}
-	var best *plan.Protection
+	var best *bench.Result
 	for _, p := range r.Surge.Protections {
 		var tone reports.Tone
-		if victims(p.Result) == 0 && !r.Surge.OthersOverload {
+		if victims(p) == 0 && !r.Surge.OthersOverload {
 			tone = reports.Fine
-			best = cmp.Or(best, &p)
+			best = cmp.Or(best, p)
 		}
-		addTenantLatency(c, protectionKind(p.Strategy), p.Result, tone)
+		addTenantLatency(c, strategy.Label(p.Strategy), p, tone)
 	}
 	if best != nil && victims(r.Surge.Unprotected) > 0 {
-		c.Title += fmt.Sprintf(", or %s with %s", units.FormatSeconds(value(best.TenantP99MaxSeconds)), protectionKind(best.Strategy))
+		c.Title += fmt.Sprintf(", or %s with %s", units.FormatSeconds(value(best.TenantP99MaxSeconds)), protectionName(best.Strategy))
 	}
 	return c
 }

@@ -209,7 +209,7 @@ func TestSkipsWhatItCannotRun(t *testing.T) {
 	for reason, set := range map[string][]string{
 		"fifo":         {"consumers.model=fifo"},
 		"one thread":   {"consumers.parallelPartitions=true"},
-		"fair queuing": {"strategies=[shared: {fair: true}]"},
+		"fair queuing": {"strategies=[fair-queue]"},
 		"share groups": {"strategies=[share-group]"},
 		"migrations":   {"changes=[{at: 100ms, partitions: 6}]", "migrations=[drain-first]"},
 		"the broker has": {"kafka={consumer: {group.protocol: consumer}, " +

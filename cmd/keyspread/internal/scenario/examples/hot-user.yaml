@@ -1,5 +1,5 @@
 # For 15 s, user-8831 of tenant-1 adds 25% to the traffic. Every tenant has users on its
-# partition, so all 99 others see a p99 latency of many seconds. Dedicated partitions
+# partition, so all 99 others see a p99 latency of many seconds. Dedicated consumers
 # confine the delay to tenant-1. Salting removes the delay but reorders the hot user's
 # records.
 name: hot-user

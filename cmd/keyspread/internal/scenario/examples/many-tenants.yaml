@@ -1,6 +1,6 @@
 # Records are keyed by tenant. Three of 1,003 tenants each exceed one consumer's
 # throughput and delay the eighth of small tenants that share their partitions.
-# Dedicated partitions protect the small tenants. The large ones also need salting,
+# Dedicated consumers protect the small tenants. The large ones also need salting,
 # which reorders their records.
 name: many-tenants
 question: Three large tenants and 1,000 small ones share a topic. Which tenants are delayed?
@@ -16,7 +16,7 @@ consumers: {count: 24, service: {rate: 1200/s}}
 victims: {of: [tenant-0, tenant-1, tenant-2]}
 strategies:
   - key-hash
-  - dedicated: {top: 3}
+  - dedicated: {top: 3, partitions: 1}
   - dedicated: {top: 3, partitions: 3, salted: {top: 3, salts: 3, chosen: true}}
 assert:
   - "key-hash: victims >= 100"

@@ -1,8 +1,8 @@
-# Tenant-1 is busy in the morning and tenant-2 in the evening. A partition dedicated to
+# Tenant-1 is busy in the morning and tenant-2 in the evening. A partition reserved for
 # tenant-1 is idle for most of the day and does not help in the evening. A quota works
 # for whichever tenant is busy.
 name: shifting-tenants
-question: Tenants peak at different times of day. Does a dedicated partition help?
+question: Tenants peak at different times of day. Does a reserved partition help?
 seed: 42
 workload:
   duration: 1d
@@ -18,9 +18,9 @@ consumers: {count: 12, service: {rate: 3/s}}
 victims: {of: [tenant-1, tenant-2]}
 strategies:
   - key-hash
-  - dedicated: {tenants: [tenant-1]}
-  - shared: {quota: {rate: 1/s, burst: 1m}}
+  - per-tenant: {pools: [{tenants: [tenant-1], partitions: 1}]}
+  - quota: {rate: 1/s, burst: 1m}
 assert:
   - "key-hash: victims >= 25"
-  - "dedicated: victims >= 10"
-  - "shared: victims <= 0"
+  - "per-tenant: victims >= 10"
+  - "quota: victims <= 0"

@@ -1,0 +1,253 @@
+package strategy
+
+import (
+	"maps"
+	"math"
+	"slices"
+	"time"
+
+	"gonum.org/v1/gonum/floats"
+
+	"github.com/keyspread/keyspread/bench/traffic"
+	"github.com/keyspread/keyspread/partition"
+)
+
+// Protections returns the strategies that keep a noisy tenant from delaying the others, as far as they apply to a topic
+// with so many partitions, and to consumers with so many threads each. Every one sizes itself.
+func Protections(partitions, threads int) []Strategy {
+	list := []Strategy{&Quota{}}
+	if threads <= 1 { // The simulator has no fair queue in front of threads.
+		list = append(list, &FairQueue{})
+	}
+	list = append(list, &Dedicated{})
+	if partitions > DefaultShardSize { // Otherwise every shard would be the whole topic.
+		list = append(list, &ShuffleShard{})
+	}
+	if partitions > 1 {
+		list = append(list, &PerTenant{})
+	}
+	return list
+}
+
+const (
+	// TenantRoom is the factor by which a tenant can exceed its peak within its quota or its partitions. With less, the
+	// next busy day would throttle the tenant. More takes further consumers, and lets more of a noisy tenant through.
+	TenantRoom = 1.2
+	// poolUtilisation is the limit for the consumers of a pool, as it is for a plan by default. Above it, waiting grows
+	// quickly: in an M/M/1 queue, from 4 processing times at 80% to 9 at 90%.
+	poolUtilisation = 0.8
+	// quotaUtilisation is how far a quota lets a noisy tenant fill a shared consumer. At 80%, a plan at its limit would
+	// leave the tenant no room. From 90%, the other tenants count as delayed.
+	quotaUtilisation = 0.85
+)
+
+// NeedsPool reports whether [PerTenant] gives a tenant partitions of its own. The tenant's peak rate and the limit for
+// one consumer have the same unit.
+func NeedsPool(peak, limit float64) bool {
+	const share = 0.5 // A smaller tenant would leave most of its consumer unused. A larger one would crowd a shared one.
+	return peak >= share*limit
+}
+
+// TenantPeaks describes the tenants of a stream at their busiest, which is what the protections are sized for.
+type TenantPeaks struct {
+	// Rates are per second, in the unit of StreamInfo.Throughput.
+	rates    []float64         // by tenant, each in its own busiest period
+	total    float64           // in the topic's busiest period
+	atTotal  map[int32]float64 // by tenant, in that period
+	capacity float64           // of one consumer
+
+	fits      float64 // the rate of a noisy tenant at which a consumer reaches quotaUtilisation
+	overloads bool    // a consumer of a noisy tenant is above 100% in some period
+
+	amounts               []map[int32]float64 // by tenant and key, over the whole run
+	partitions, consumers int
+}
+
+// MeasureTenants reads a stream to its end, for [StreamInfo.TenantPeaks]. It averages rates over at most the window.
+// Owners has the consumer of each partition, counted from 0. It fails if the client cannot place the keys.
+func MeasureTenants(info StreamInfo, stream *traffic.Stream, window time.Duration, owners []int) (*TenantPeaks, error) {
+	router, err := info.ClientBuilder()(info.Keys, len(owners))
+	if err != nil {
+		return nil, err
+	}
+	p := &TenantPeaks{
+		rates:    make([]float64, len(info.Tenants.Names)),
+		capacity: info.Throughput.PerSecond * float64(max(1, info.ThreadsEach)),
+		fits:     math.Inf(1), partitions: len(owners), consumers: slices.Max(owners) + 1,
+	}
+	for range p.rates {
+		p.amounts = append(p.amounts, map[int32]float64{})
+	}
+	length := stream.Duration() + 1 // The busiest part of steady traffic would be only chance.
+	if !info.Rates.Steady() {
+		const fewestPeriods = 10 // Fewer would average away a burst in a short run, and more would have too few records.
+		length = min(int64(window), length/fewestPeriods+1)
+	}
+	now := p.newPeriod(0)
+	var busiest tenantPeriod // of the noisy tenants
+	endPeriod := func() {
+		p.add(now, len(info.Tenants.Noisy))
+		if floats.Sum(now.noisy) > floats.Sum(busiest.noisy) {
+			busiest = now
+		}
+	}
+	var slots []int32
+	for b := new(partition.Batch); stream.Next(b); {
+		slots = slices.Grow(slots[:0], b.Len())[:b.Len()]
+		router.Route(b, slots)
+		for i, tenant := range b.Tenant {
+			if index := b.Time[i] / length; index != now.index {
+				endPeriod()
+				now = p.newPeriod(index)
+			}
+			rate := 1e9 / float64(length)
+			if info.Throughput.Bytes {
+				rate *= float64(b.Bytes[i])
+			}
+			p.amounts[tenant][b.Key[i]] += rate
+			now.tenants[tenant] += rate
+			now.all[owners[slots[i]]] += rate
+			if slices.Contains(info.Tenants.Noisy, tenant) {
+				now.noisy[owners[slots[i]]] += rate
+			}
+		}
+	}
+	endPeriod()
+	for consumer := range busiest.noisy { // This finds how far the tenant can grow, if it fills no consumer yet.
+		p.fit(busiest, consumer, len(info.Tenants.Noisy))
+	}
+	return p, nil
+}
+
+// A tenantPeriod holds the rates in a part of a run, with key hashing.
+type tenantPeriod struct {
+	index      int64
+	tenants    map[int32]float64
+	noisy, all []float64 // by consumer
+}
+
+func (p *TenantPeaks) newPeriod(index int64) tenantPeriod {
+	return tenantPeriod{index, map[int32]float64{}, make([]float64, p.consumers), make([]float64, p.consumers)}
+}
+
+func (p *TenantPeaks) add(period tenantPeriod, noisyTenants int) {
+	if total := floats.Sum(period.all); total > p.total {
+		p.total = total
+		p.atTotal = period.tenants
+	}
+	for tenant, rate := range period.tenants {
+		p.rates[tenant] = max(p.rates[tenant], rate)
+	}
+	for consumer, rate := range period.all {
+		if rate > quotaUtilisation*p.capacity { // The few records of a calm period say little about a surge.
+			p.fit(period, consumer, noisyTenants)
+		}
+	}
+}
+
+// fit lowers p.fits to what one consumer has room for. A quota scales a tenant's load on every consumer alike.
+func (p *TenantPeaks) fit(period tenantPeriod, consumer, noisyTenants int) {
+	if own, all := period.noisy[consumer], period.all[consumer]; own > 0 {
+		room := quotaUtilisation*p.capacity - (all - own)
+		p.fits = min(p.fits, room/own*floats.Sum(period.noisy)/float64(noisyTenants))
+		p.overloads = p.overloads || all > p.capacity
+	}
+}
+
+// quota returns the highest rate per tenant that leaves every consumer room for the other tenants.
+func (p *TenantPeaks) quota(noisy []int32) float64 {
+	least := 1.0
+	for tenant, rate := range p.rates {
+		if !slices.Contains(noisy, int32(tenant)) { // A quota applies to the other tenants too.
+			least = max(least, TenantRoom*rate)
+		} else if !p.overloads { // Traffic with which the consumers cope is not throttled.
+			least = max(least, rate)
+		}
+	}
+	rate := least
+	if !math.IsInf(p.fits, 1) {
+		rate = max(least, p.fits)
+	}
+	// The rate is an estimate, so it has two significant digits. Rounding must not throttle a tenant at its peak.
+	step := max(1, math.Pow(10, math.Floor(math.Log10(rate))-1))
+	return step * max(math.Round(rate/step), math.Ceil(least/step))
+}
+
+// usable returns the peak rate that one consumer of a pool may have.
+func (p *TenantPeaks) usable() float64 { return poolUtilisation * p.capacity / TenantRoom }
+
+// consumersFor returns the fewest consumers that a tenant needs to itself, if each reads so many consecutive partitions.
+func (p *TenantPeaks) consumersFor(info StreamInfo, tenant int32, each int) int {
+	peak, amounts := p.rates[tenant], p.amounts[tenant]
+	keys := slices.Sorted(maps.Keys(amounts)) // The order of a map would change the last bits of the sums.
+	var total float64
+	for _, key := range keys {
+		total += amounts[key]
+	}
+	if total == 0 {
+		return 1
+	}
+	// busiest returns the rate of the busiest of n consumers, and that of the largest key, which no number divides.
+	busiest := func(n int) (consumer, largest float64) {
+		loads, spread := make([]float64, n), 0.0
+		for _, key := range keys {
+			var serialised []byte
+			if key >= 0 {
+				serialised = info.Keys.Key(int(key))
+			}
+			rate := peak * amounts[key] / total
+			if at, hashed := info.Topic.Client.Place(serialised, n*each).Partition(); hashed {
+				loads[at/each] += rate
+				largest = max(largest, rate)
+			} else {
+				spread += rate
+			}
+		}
+		return slices.Max(loads) + spread/float64(n), largest
+	}
+	_, largest := busiest(1)
+	aim := max(p.usable(), TenantRoom*largest)
+	n := min(int(math.Ceil(peak/aim)), maxPoolPartitions/each)
+	// Beyond twice the number for even load, further consumers would be mostly idle. Each step hashes every key, so
+	// large pools grow by a sixteenth.
+	const stepDivisor = 16
+	for most := min(2*n, maxPoolPartitions/each); n < most; n = min(most, n+max(1, n/stepDivisor)) {
+		if rate, _ := busiest(n); rate <= aim {
+			break
+		}
+	}
+	return n
+}
+
+// maxPoolPartitions repeats the maximum in the tags of [Dedicated] and [Pool], so that a scenario can state every size.
+const maxPoolPartitions = 10_000
+
+// pools divides the consumers of the topic. The tenants that share the rest keep what they need, so the largest tenant
+// may get too small a pool. A further tenant gets a pool only if all of it fits.
+func (p *TenantPeaks) pools(info StreamInfo) []Pool {
+	pools := []Pool{}
+	each := p.partitions / p.consumers // Partitions protect nobody while their consumer also reads shared ones.
+	free, shared := p.consumers, p.total
+	for _, tenant := range traffic.Largest(p.consumers, len(p.rates), func(i int) float64 { return p.rates[i] }) {
+		name := partition.TenantName(info.Tenants.Names[tenant])
+		if name.IsZero() || !NeedsPool(p.rates[tenant], poolUtilisation*p.capacity) {
+			continue
+		}
+		rest := shared - p.atTotal[int32(tenant)]
+		spare := free - max(1, int(math.Ceil(rest/p.usable())))
+		consumers := p.consumersFor(info, int32(tenant), each)
+		if len(pools) == 0 && free > 1 {
+			// The others give up their room to grow if that lets the tenant keep up.
+			if tight := free - max(1, int(math.Ceil(rest/TenantRoom/p.usable()))); float64(tight)*p.capacity > p.rates[tenant] {
+				spare = tight
+			}
+			consumers = max(1, min(consumers, spare))
+		} else if consumers > spare {
+			continue
+		}
+		pools = append(pools, Pool{TenantSelection{Tenants: []partition.Name{name}}, consumers * each})
+		free -= consumers
+		shared = rest
+	}
+	return pools
+}
