@@ -73,8 +73,8 @@ type Change struct {
 }
 
 // Victims defines which tenants count as delayed by a noisy tenant. By default, a tenant is delayed if its p99 latency is
-// over 10 times that in the same run without the noisy tenant, and over 10 times the p99 of the processing time. Each
-// noisy tenant adds one simulation per strategy.
+// over 10 times that in the same run without the noisy tenant, and over 10 times the p99 of the processing time. That
+// run has key hashing in place of a protection. Each noisy tenant adds one simulation per strategy.
 type Victims struct {
 	Of    []partition.Name // the noisy tenants; the default is the one with the highest peak rate
 	Above float64          // the factor; the default is [DelayFactor]

@@ -127,3 +127,11 @@ func TestProtectionsReportSharedKeys(t *testing.T) {
 		assert.Equal(t, shared.Count, []int64{0, 30, 30, 30}[i])
 	}
 }
+
+func TestProtectionThatCrowdsTheOthersDelaysThem(t *testing.T) {
+	// The other 19 tenants send 1,520/s to two consumers of 500/s.
+	e := tenantExperiment()
+	pool := strategy.Pool{TenantSelection: strategy.TenantSelection{Top: 1}, Partitions: 6}
+	e.Strategies = []strategy.Strategy{&strategy.PerTenant{Pools: []strategy.Pool{pool}}}
+	assert.Equal(t, *runOnce(t, e)[0].Victims, 19)
+}

@@ -101,6 +101,11 @@ func (t *trial) streamInfo() strategy.StreamInfo {
 func (t *trial) connect() (err error) {
 	info := t.streamInfo()
 	t.strategy = t.spec.Strategies[t.spec.strategy]
+	// Without the noisy tenant, nobody would need a protection. A baseline that kept the protection would hide the delay
+	// that the protection itself causes, as when it leaves the other tenants too few partitions.
+	if _, protects := t.strategy.(strategy.TenantPolicy); protects && t.spec.excluded != noTenant {
+		t.strategy = &strategy.KeyHash{}
+	}
 	if sizer, ok := t.strategy.(strategy.Sizer); ok {
 		if t.strategy, err = sizer.Sized(info); err != nil {
 			return err

@@ -58,8 +58,10 @@ strategies: [key-hash, dedicated: {tenants: [tenant-0, tenant-2], partitions: 1,
 	if *isolated.Victims != 0 || isolated.VictimsAbove != 1 {
 		t.Errorf("%d victims despite dedicated consumers", *isolated.Victims)
 	}
+	// A baseline hashes the keys of all other tenants, so it equals the isolated run only if one tenant is set apart.
+	isolated = run(t, read(t, tenantScenario+"strategies: [dedicated]", "consumers.model=fifo"), bench.Runner{})[0]
 	for _, l := range isolated.TenantLoads {
-		if noisy := l.Tenant.Reveal() == "tenant-0" || l.Tenant.Reveal() == "tenant-2"; noisy != (l.BaselineP99Seconds == nil) ||
+		if noisy := l.Tenant.Reveal() == "tenant-0"; noisy != (l.BaselineP99Seconds == nil) ||
 			!noisy && *l.BaselineP99Seconds != *l.LatencyP99Seconds {
 			t.Errorf("%s: p99 %v, baseline %v", l.Tenant, l.LatencyP99Seconds, l.BaselineP99Seconds)
 		}
