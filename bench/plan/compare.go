@@ -160,7 +160,8 @@ func scaled(source *partition.KeyTable, factor func(key int, tenant string) floa
 // Focus returns a variant of the comparison, which has one strategy, in the windows that are worst for that strategy.
 // The first experiment has the busiest consumer. A salted key can be hot at another time, and then a second experiment
 // shows the order that is lost. In both, the strategy lists the hot keys of the whole input, as in a plan. A strategy
-// that was sized and judged in one window would hide the keys that overload a consumer in another.
+// that was sized and judged in one window would hide the keys that overload a consumer in another. A protection runs
+// at the peak of the largest tenant, as in a review.
 //
 // Focus returns only e itself without OneWindow, or if the variant has other keys or another client.
 func (c *Comparison) Focus(e *bench.Experiment) (list []*bench.Experiment, err error) {
@@ -169,6 +170,23 @@ func (c *Comparison) Focus(e *bench.Experiment) (list []*bench.Experiment, err e
 	sameKeys := t.Keys == c.Traffic.Keys && cmp.Or(t.Key, traffic.ByUser) == traffic.ByUser && !added
 	if !c.OneWindow || !sameKeys || e.Topic.Client.Name != p.source.Client.Name {
 		return []*bench.Experiment{e}, nil
+	}
+	focus := func(keys *partition.KeyTable, rate float64) *bench.Experiment {
+		focused := *e
+		focused.Traffic = new(*t)
+		focused.Traffic.Keys = keys
+		focused.Traffic.Rate = rate * (t.Rate / c.Traffic.Rate) // The variant may have another rate than the comparison.
+		focused.SizedFor = p.largest
+		return &focused
+	}
+	if _, protects := e.Strategies[0].(strategy.TenantPolicy); protects {
+		peak := p.largestTenant()
+		if peak == nil {
+			return []*bench.Experiment{e}, nil
+		}
+		busiest, err := p.tenantTraffic(peak, e.Topic.Partitions)
+		busiest = cmp.Or(busiest, c.Traffic)
+		return []*bench.Experiment{focus(busiest.Keys, busiest.Rate)}, err
 	}
 	windows, err := p.windowsFor(e)
 	if err != nil {
@@ -179,12 +197,7 @@ func (c *Comparison) Focus(e *bench.Experiment) (list []*bench.Experiment, err e
 		if err != nil {
 			return nil, err
 		}
-		focused := *e
-		focused.Traffic = new(*t)
-		focused.Traffic.Keys = keys
-		focused.Traffic.Rate *= rate / c.Traffic.Rate // The variant may have another rate than the comparison.
-		focused.SizedFor = p.largest
-		list = append(list, &focused)
+		list = append(list, focus(keys, rate))
 	}
 	return list, nil
 }

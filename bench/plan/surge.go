@@ -319,11 +319,18 @@ func (p *Planner) surge(ctx context.Context, a allocation, peak *tenantPeak) (*S
 	return s, nil
 }
 
-// tenantTraffic returns the traffic for which a review and a comparison size the protections on n partitions: the trace
-// if it can be replayed, and otherwise the peak of the largest tenant.
+// tenantTraffic returns the traffic for which a review and a comparison size the protections on n partitions: a replay
+// or a description as it is compared, and otherwise the peak of the largest tenant.
 func (p *Planner) tenantTraffic(peak *tenantPeak, n int) (*traffic.Traffic, error) {
-	if p.replays() && len(p.rows) <= maxReplayedRecords {
-		return &traffic.Traffic{Keys: p.source.Keys, Trace: p.rows, Speed: units.Round(p.speed(), rateDigits)}, nil
+	c, err := p.Compare(n)
+	if err != nil {
+		return nil, err
+	}
+	// Generating a million users takes over 100 MB. Beyond that, the planner's smaller table stands in for them, and the
+	// last digit of a size can differ from the comparison's.
+	const mostUsers = 1_000_000
+	if users := c.Traffic.Users.Count; c.Traffic.Replays() || users > 0 && users <= mostUsers {
+		return c.Traffic, nil
 	}
 	return p.surgeTraffic(peak, 1, n)
 }

@@ -238,7 +238,7 @@ func (o *simulateOptions) setStandard(file *scenario.File) error {
 }
 
 func (o *simulateOptions) standardFor(e *bench.Experiment, counts []int) []scenario.Spec {
-	list, suffixes := scenario.Standard(e.Traffic, e.Topic.Encoding, counts)
+	list, suffixes := scenario.Standard(e.Traffic, e.Topic.Encoding, counts, e.Group.Threads)
 	o.standard = true
 	o.noSuffixes = !suffixes
 	return list

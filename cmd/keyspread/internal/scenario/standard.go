@@ -13,9 +13,12 @@ import (
 
 // Standard returns the strategies that are compared if the user names none: those for hot keys and, if the traffic has
 // tenants, the protections. It also reports whether the largest keys can take a suffix. If not, the list has no fixed salts.
-func Standard(t *traffic.Traffic, encoding partition.KeyEncoding, counts []int) (list []Spec, suffixes bool) {
+func Standard(t *traffic.Traffic, encoding partition.KeyEncoding, counts []int, threads int) (list []Spec, suffixes bool) {
 	suffixes = takesSuffix(t, encoding)
 	strategies := strategy.ForHotKeys(suffixes)
+	if t.Tenants.Count > 1 || t.Keys != nil && len(t.Keys.TenantNames()) > 1 { // A single tenant has no neighbours.
+		strategies = append(strategies, strategy.Protections(slices.Min(counts), threads)...)
+	}
 	for _, s := range strategies {
 		list = append(list, SpecOf(s))
 	}
