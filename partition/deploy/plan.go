@@ -116,20 +116,9 @@ func Load(r io.Reader) (*Plan, error) {
 }
 
 func decodeStrictly(text []byte, p *Plan) error {
-	file := struct {
-		*Plan
-		Table []struct {
-			salting.Route
-			SaltedKeys []string // ignored; older files have it, and must still load
-		} `json:"table"`
-	}{Plan: p}
 	decoder := json.NewDecoder(bytes.NewReader(text))
 	decoder.DisallowUnknownFields()
-	err := decoder.Decode(&file)
-	for _, entry := range file.Table {
-		p.Table = append(p.Table, entry.Route)
-	}
-	return err
+	return decoder.Decode(p)
 }
 
 // A proposal is one of the remedies in a file from "keyspread plan".

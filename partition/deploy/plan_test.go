@@ -17,7 +17,7 @@ import (
 
 const (
 	tableField = `"table":[{"key":"bot","partitions":[2,5,9]},{"key":"vip","partitions":[0,7]},` +
-		`{"key":"Zürich","partitions":[9],"saltedKeys":["Zürich#1"]},{"key":"","partitions":[4]},` +
+		`{"key":"Zürich","partitions":[9]},{"key":"","partitions":[4]},` +
 		`{"key":"?","keyHex":"FF00","partitions":[3]}]`
 	isolatedField = `"isolated":[{"key":"vip","partitions":[0]},{"key":"bot","partitions":[11]},{"key":"Zürich","partitions":[5]}]`
 	// Earlier plans gave these keys the last partitions.

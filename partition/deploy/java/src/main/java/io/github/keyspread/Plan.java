@@ -128,7 +128,7 @@ final class Plan {
 
   /** Lists a key, and returns its partitions. */
   private int[] addRoute(Field route) {
-    route.allowOnly("key", "keyHex", "partitions", "saltedKeys"); // Older files have saltedKeys.
+    route.allowOnly("key", "keyHex", "partitions");
     List<Field> listed = route.get("partitions").items();
     route.require(!listed.isEmpty(), "the partition list is empty");
     int[] turns = new int[listed.size()];
