@@ -94,6 +94,11 @@ func (o *checkOptions) run(r *runner) (*reports.Document, error) {
 		if err != nil {
 			return nil, err
 		}
+		if len(sampled) == 1 && o.Partitions == 0 && o.Client == nil { // After a change, the salts hash elsewhere.
+			if err := sampled[0].StripSalts(in); err != nil {
+				return nil, err
+			}
+		}
 		keys = in.Traffic.Keys
 		o.Input = in
 		r.findings = nil // The verdicts have those that apply to their contracts.

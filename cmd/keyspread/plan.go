@@ -256,6 +256,7 @@ func (o *planOptions) publish(r *runner, a *plan.Advice) (*views.PlanFile, error
 		a.Routing = nil // Pseudonyms route no records, and the limits need the routing.
 	} else {
 		file.Plan = a.Routing
+		file.ChooseSalts()
 		file.Contract = contract.ForPlan(o.name, o.topic.Resized(a.Demand.Partitions), o.traffic, a)
 	}
 	for i, f := range a.Findings {
@@ -475,6 +476,9 @@ func (o *planOptions) readKeys(r *runner) error {
 	r.seed = 1 // Synthetic keys must not change with --seed, or the plan could.
 	o.stated.WhatIf = r.isSet("partitions") && o.stated.Partitions == nil
 	in, err := r.readKeys(path, o.stated, input.Rows)
+	if err == nil && o.base != nil {
+		err = o.base.StripSalts(in)
+	}
 	if err != nil {
 		return err
 	}

@@ -161,9 +161,11 @@ func (o *planOptions) applyBase(r *runner, in *input.Input) {
 	t.Findings = contract.WithoutHashingFindings(t.Findings)
 	o.traffic = &t
 	r.findings = contract.WithoutHashingFindings(r.findings)
-	if !followed {
+	if !followed || !in.Missalted.IsZero() {
 		f := finding.Finding{Code: contract.NotDeployed, Subject: input.ShellQuote(o.basePath)}
-		if isTopic(r.args[0]) { // A file may be older than the plan, but a topic shows what runs today.
+		if followed {
+			f.Name = in.Missalted
+		} else if isTopic(r.args[0]) { // A file may be older than the plan, but a topic shows what runs today.
 			f.Severity = finding.Blocker
 		}
 		r.findings = append(r.findings, f)

@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"github.com/keyspread/keyspread/bench/traffic"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/contract"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/views"
@@ -55,7 +56,7 @@ func (o *simulateOptions) loadPlan(r *runner) ([]*scenario.Scenario, error) {
 	}
 	advice := saved.Advice()
 	topic := partition.Topic{Client: saved.Client, Encoding: saved.KeyEncoding}
-	source, t, err := r.readPlannedInput(path, topic)
+	source, t, err := r.readPlannedInput(path, saved)
 	if err != nil {
 		return nil, err
 	}
@@ -70,7 +71,7 @@ func (o *simulateOptions) loadPlan(r *runner) ([]*scenario.Scenario, error) {
 
 // readPlannedInput reads the second argument or, without one, the input from which a plan was made. The traffic is nil
 // for a plan that had no input.
-func (r *runner) readPlannedInput(planPath string, topic partition.Topic) (path string, _ *traffic.Traffic, _ error) {
+func (r *runner) readPlannedInput(planPath string, saved *contract.Contract) (path string, _ *traffic.Traffic, _ error) {
 	source := readPlanHeader(planPath).Source
 	switch {
 	case len(r.args) > 1:
@@ -93,11 +94,11 @@ func (r *runner) readPlannedInput(planPath string, topic partition.Topic) (path 
 	r.detail = traffic.HeavyKeys
 	r.seed = 1                      // The plan has drawn synthetic keys with this seed.
 	r.input.Columns.Partition = "-" // The plan says where records go, whatever partitions they are on now.
-	in, err := r.readKeys(path, input.Settings{Clients: []*partition.Client{topic.Client}, Encoding: &topic.Encoding}, input.Rows)
+	in, err := r.readKeys(path, input.Settings{Clients: []*partition.Client{saved.Client}, Encoding: &saved.KeyEncoding}, input.Rows)
 	if err != nil {
 		return "", nil, err
 	}
-	return path, in.Traffic, nil
+	return path, in.Traffic, saved.StripSalts(in)
 }
 
 // findSource returns the path of a plan's input, or "" if it is gone. A plan that went to standard output did not know

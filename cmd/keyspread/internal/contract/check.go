@@ -80,6 +80,7 @@ type checker struct {
 	traffic        *traffic.Traffic // has the keys
 	scan           *profile.Scan    // nil unless they come from a topic
 	newest         []input.Placed
+	missalted      partition.Name
 	readerFindings []finding.Finding
 	baseline       *Baseline
 	simulation     *Simulation
@@ -95,6 +96,7 @@ func newChecker(c *Contract, keys *partition.KeyTable, o Options) *checker {
 		k.traffic = o.Input.Traffic
 		k.scan = o.Input.Scan
 		k.newest = o.Input.Newest
+		k.missalted = o.Input.Missalted
 		k.readerFindings = o.Input.Findings
 	}
 	k.checked = partition.Topic{

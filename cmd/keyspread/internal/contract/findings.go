@@ -11,7 +11,8 @@ const (
 	// RulesSkipped means that the rules listed in Subject need a sample. The placement rule also needs the partition
 	// and time of each record.
 	RulesSkipped finding.Code = "rules-skipped"
-	// NotDeployed means that the records of the input contradict the plan in the file Subject.
+	// NotDeployed means that the records of the input contradict the plan in the file Subject. If Name is set, the only
+	// difference is that this key does not have its chosen salts in turn.
 	NotDeployed finding.Code = "not-deployed"
 	// UnknownCount means that the rule Subject lacks a partition count from the file or resource Other.
 	UnknownCount finding.Code = "unknown-count"

@@ -104,7 +104,10 @@ func (k *checker) utilisation() *RuleResult {
 	if load.Scaled {
 		r.Message += fmt.Sprintf(" The sample is scaled to a peak of %s.", rate(load.Rate))
 	}
-	if !r.Passed {
+	if !k.missalted.IsZero() {
+		r.Message += fmt.Sprintf(" Key %s has suffixes, but not the chosen salts in turn. Append those under "+
+			"chosenSalts in the plan.", r.mention(k.missalted))
+	} else if !r.Passed {
 		r.Message += fmt.Sprintf(" Plan again with this traffic and --base %s.", input.ShellQuote(k.Name))
 	}
 	return r

@@ -102,6 +102,8 @@ type Input struct {
 
 	// Newest has all records from some time on, in time order. It needs Options.Newest, times and partitions.
 	Newest []Placed
+	// Missalted is a listed key whose suffixes do not follow the plan, or the zero Name. See [Input.StripSalts].
+	Missalted partition.Name
 
 	Loads []PartitionLoads // sorted by topic and group; nil if the input has keys
 	table *loadTable       // the source of Loads, for [Histories]

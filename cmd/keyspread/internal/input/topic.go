@@ -96,30 +96,44 @@ func (in *collector) emptyToNull(t *traffic.Traffic) error {
 	})
 }
 
-// replaceKeys gives t the keys of a new counter. The function put adds key i to it, and returns the new index.
-func (in *collector) replaceKeys(t *traffic.Traffic, counter *traffic.Counter, put func(int) (int, error)) (err error) {
+// replaceKeys is like the function replaceKeys, and also renumbers the newest records.
+func (in *collector) replaceKeys(t *traffic.Traffic, counter *traffic.Counter, put func(int) (int, error)) error {
+	index, err := replaceKeys(t, counter, put)
+	if err == nil {
+		in.newest.renumber(func(i int) int { return index[i] })
+	}
+	return err
+}
+
+// replaceKeys gives t the keys of a new counter, and returns the new index of each key. The function put adds key i to
+// the counter, and returns its index there.
+func replaceKeys(t *traffic.Traffic, counter *traffic.Counter, put func(int) (int, error)) (index []int, err error) {
 	// Several old keys can become one new key. Everything that refers to keys by index is therefore rebuilt.
 	for _, name := range t.Keys.TenantNames() { // The trace refers to their order.
 		counter.TenantIndex([]byte(name))
 	}
 	var placed traffic.KeyPartitions
-	index := make([]int, t.Keys.Len())
+	index = make([]int, t.Keys.Len())
 	for i := range index {
 		if index[i], err = put(i); err != nil {
-			return err
+			return nil, err
+		}
+		if t.Observed == nil {
+			continue
 		}
 		for _, l := range t.AppendKeyLoads(nil, i) {
 			placed.Add(index[i], l)
 		}
 	}
 	t.Keys = counter.Table()
-	t.Observed.Keys = placed
-	in.newest.renumber(func(i int) int { return index[i] })
+	if t.Observed != nil {
+		t.Observed.Keys = placed
+	}
 	t.Timeline = t.Timeline.Renumber(func(i int) int { return index[i] })
 	for i, row := range t.Trace {
 		t.Trace[i].Key = int32(index[row.Key])
 	}
-	return nil
+	return index, nil
 }
 
 // savedFindings returns the findings of a scan or a profile, except those that the options have settled.

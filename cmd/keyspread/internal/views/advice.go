@@ -50,7 +50,7 @@ func (v planView) decisionLines() []string {
 	return append(v.diagnosis(),
 		join(" ", v.suspectKey(), v.coarseKey(), v.assumedInput(), fragile, action),
 		join(" ", v.effect(), v.overloadRisk(), v.order()),
-		v.migrationRisk(), join(" ", assumed, v.keyMargin()))
+		v.briefSalts(), v.migrationRisk(), join(" ", assumed, v.keyMargin()))
 }
 
 // assumedInput states what the request has left to a default, if that could change the answer. It is usually empty.
@@ -282,9 +282,9 @@ func routingOf(p *plan.Proposal) string {
 	case p.Choice == plan.NoKey:
 		return "send a null key from every producer"
 	case p.Choice == plan.Salted && len(salted) < len(p.HotKeys):
-		return fmt.Sprintf("salt %s, and pin %d more", units.Plural(len(salted), "hot key"), len(p.HotKeys)-len(salted))
+		return fmt.Sprintf("salt %s with chosen salts, and pin %d more", units.Plural(len(salted), "hot key"), len(p.HotKeys)-len(salted))
 	case p.Choice == plan.Salted:
-		return fmt.Sprintf("salt %s", units.Plural(len(salted), "hot key"))
+		return fmt.Sprintf("salt %s with chosen salts", units.Plural(len(salted), "hot key"))
 	case p.Choice == plan.Pinned:
 		return fmt.Sprintf("pin %s", units.Plural(len(p.HotKeys), "hot key"))
 	}

@@ -259,7 +259,7 @@ func routingClause(p *plan.Proposal) string {
 	case p.Choice == plan.Isolated:
 		return fmt.Sprintf("give %d hot keys partitions of their own (isolated)", len(p.HotKeys))
 	case p.Choice == plan.Salted:
-		return fmt.Sprintf("spread %s over several partitions (salted)", units.Plural(len(saltedKeys(p)), "hot key"))
+		return fmt.Sprintf("spread %s over several partitions (salted, with chosen salts)", units.Plural(len(saltedKeys(p)), "hot key"))
 	}
 	return fmt.Sprintf("move %s to chosen partitions (pinned)", units.Plural(len(p.HotKeys), "hot key"))
 }

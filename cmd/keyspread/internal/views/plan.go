@@ -23,6 +23,8 @@ type PlanFile struct {
 	Schema       string `json:"schema"` // deploy.Schema
 	*deploy.Plan        // nil if the best plan is infeasible, or if it routes redacted names
 
+	Salts *ChosenSalts `json:"chosenSalts,omitempty"` // see ChooseSalts
+
 	Topic  string  `json:"topic"`
 	Input  string  `json:"input"`
 	Source *Source `json:"source,omitempty"` // nil without an input

@@ -125,7 +125,7 @@ func (v planView) whatIf() *reports.WhatIf {
 var remedyGlosses = map[plan.Choice]string{
 	plan.Today: "change nothing", plan.Consumers: "only resize the group", plan.Threads: "work in parallel, by key",
 	plan.Partitions: "plain hashing", plan.Pinned: "place hot keys by load", plan.Isolated: "one partition per hot key",
-	plan.Salted: "spread listed keys", plan.Overflow: "divert a key's excess", plan.NoKey: "send a null key",
+	plan.Salted: "with chosen salts", plan.Overflow: "divert a key's excess", plan.NoKey: "send a null key",
 	plan.ShareGroup: "share each partition", plan.PerTenant: "separate the tenants",
 }
 

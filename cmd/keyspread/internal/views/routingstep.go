@@ -25,6 +25,9 @@ func (c change) prepareProducers() reports.Step {
 	default:
 		how = c.routingRule()
 	}
+	if c.salts != nil {
+		how += " Or keep the stock partitioner, and append each listed key's salts in turn, one to each record."
+	}
 	if c.to.Pools != nil {
 		quotas = fmt.Sprintf("Enforce the quotas in %s with a token bucket for each tenant.", c.PlanFile)
 	}
@@ -33,7 +36,7 @@ func (c change) prepareProducers() reports.Step {
 	}
 	const build = "Build and test producers that follow the plan, but do not deploy them yet. Stop here if the " +
 		"topic is compacted or joined."
-	return reports.Step{Text: join(" ", build, how, quotas, limits, c.fleetLimit, `See "keyspread guide deploy".`)}
+	return reports.Step{Text: join(" ", build, how, c.dropOldSalts(), quotas, limits, c.fleetLimit, `See "keyspread guide deploy".`)}
 }
 
 // usesJar reports whether our Java partitioner runs the plan. It cannot see a record's tenant, and Kafka
@@ -70,6 +73,9 @@ func (c change) deployPartitioner() reports.Step {
 	if !c.Live {
 		s.Text += fmt.Sprintf(" The plan applies only to the topic %s%s.", c.Topic,
 			c.hint("; for another, plan with --topic"))
+	}
+	if c.salts != nil {
+		s.Text += " Producers that append salts need only their new code, and no plan file or settings."
 	}
 	if c.usesJar() {
 		s.Properties = []string{"partitioner.class=io.github.keyspread.PlanPartitioner", "keyspread.plan=" + c.PlanFile}

@@ -196,7 +196,7 @@ func (v planView) remedyTable(plans []*plan.Proposal) *reports.Table {
 		if v.Today != nil { // The column for the keys moved needs the room.
 			size = reports.Row{text(sizeColumn, size[0].String()+" / "+size[1].String())}
 		}
-		t.Add(slices.Concat(reports.Row{text("remedy", p.Choice)}, size, reports.Row{
+		t.Add(slices.Concat(reports.Row{remedyCell(p)}, size, reports.Row{
 			share("utilisation", p.Utilisation), share("risk", p.Risk), latencyCell("p99", p),
 			share("reordered", p.ReorderedShare), share("keys moved", p.KeysMovedShare), text("verdict", verdict),
 		})...)

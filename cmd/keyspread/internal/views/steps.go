@@ -55,6 +55,8 @@ type change struct {
 	forReview bool // the reader does not run this command
 
 	fleetLimit string // see planView.fleetLimit
+
+	salts *ChosenSalts // nil unless the change brings salts that a stock partitioner can use
 }
 
 // procedure returns the steps of the best plan, or those to a new topic. It has none for any other refusal.
@@ -88,6 +90,9 @@ func (v planView) changeTo(p *plan.Proposal) change {
 	c.findings = v.Findings
 	c.fleetLimit = v.fleetLimit()
 	c.instead = v.insteadOfGrowth(false)
+	if p.Choice == plan.Salted {
+		c.salts = v.Salts
+	}
 	if v.Today != nil {
 		c.today.Consumers = v.Today.Consumers
 	}
@@ -176,6 +181,7 @@ func (c change) procedure() reports.Procedure {
 	}
 	add(c.assumptions() != nil || c.instead != "" || c.growsUnderStreams(), "confirm-consumers", c.confirmConsumers)
 	add(c.routes() && c.Save != "", "save-plan", c.savePlan)
+	add(c.salts != nil, "strip-salts", c.stripSalts)
 	add(c.routes(), "prepare-producers", c.prepareProducers)
 	add(c.groups.needsRepair(), "repair-consumers", c.repairConsumers)
 	add(c.isNew(), "create-topic", c.createTopic)
@@ -407,7 +413,7 @@ func (c change) switchProducers() reports.Step {
 		text += fmt.Sprintf(" Make %s the key of their records.", c.KeyField)
 	}
 	if !c.routes() {
-		text += fmt.Sprintf(" They must hash keys as the %s client does.", c.client.Name)
+		text = join(" ", text, fmt.Sprintf("They must hash keys as the %s client does.", c.client.Name), c.dropOldSalts())
 	}
 	return reports.Step{Text: text}
 }
@@ -455,6 +461,8 @@ func (c change) undo() string {
 	add(c.reroutes() && c.needsOrder(), "Going back to the old routing moves keys, so "+
 		"stop the producers and drain every group first.")
 	add(c.routes() && !(c.reroutes() && c.needsOrder()), "You can go back one producer at a time.")
+	add(c.salts != nil, "With salts, change the producers back first. The consumers must strip the salts for as long as "+
+		"the topic holds salted records.")
 	add(c.to.Choice == plan.Overflow && c.usesJar(), removeInterceptor)
 	if !c.isNew() {
 		add(c.shares(), "To return to the old group, stop the producers, drain the share group, and reset the old "+

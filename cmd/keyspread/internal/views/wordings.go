@@ -556,9 +556,11 @@ var wordings = map[finding.Code]wording{
 		"Pass a file that has them, or the topic itself, as in kafka://HOST:PORT/TOPIC.",
 	},
 	contract.NotDeployed: {
-		"The records of the input are not where {{.Subject}} puts them, so that plan may not be what runs today.",
-		"To see what differs, run keyspread check {{.Subject}} on this input. If the producers hash their keys, " +
-			"remove --base.",
+		"{{if .Name.IsZero}}The records of the input are not where {{.Subject}} puts them, so that plan may not be what " +
+			"runs today.{{else}}Key {{name .Name}} does not have the salts of {{.Subject}} in turn, so its suffixes " +
+			"count as keys of their own.{{end}}",
+		"{{if .Name.IsZero}}To see what differs, run keyspread check {{.Subject}} on this input. If the producers hash " +
+			"their keys, remove --base.{{else}}Append the salts under chosenSalts in that file.{{end}}",
 	},
 	contract.UnknownCount: {
 		"Rule {{.Subject}} was not checked, because the partition count is unset or unknown in one version of {{.Other}}.",

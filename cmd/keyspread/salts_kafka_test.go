@@ -1,0 +1,42 @@
+//go:build kafka
+
+package main
+
+import (
+	"encoding/json"
+	"math"
+	"testing"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+	"gotest.tools/v3/assert"
+
+	"github.com/keyspread/keyspread/bench/servertest"
+)
+
+func TestKafkaStockProducerWithChosenSalts(t *testing.T) {
+	c := servertest.SharedKafka(t)
+	for _, client := range []string{"java", "librdkafka"} {
+		t.Run(client, func(t *testing.T) {
+			topic := "chosen-salts-" + client
+			c.CreateTopic(t, topic, 12, 1)
+			// Check takes a rate only from a second or more, so 18,000 records cannot exceed the planned rate.
+			keys := saltedOrders(t, planSalts(t, "--rate 18k/s --consumer-rate 3k/s --topic "+topic+" --client "+client))
+			c.Produce(t, client, topic, keys)
+
+			var file struct {
+				Plans []struct{ Utilisation float64 }
+			}
+			assert.NilError(t, json.Unmarshal([]byte(readText(t, "plan.json")), &file))
+			ends, err := c.Admin.ListEndOffsets(t.Context(), topic)
+			assert.NilError(t, err)
+			var busiest int64
+			ends.Each(func(o kadm.ListedOffset) { busiest = max(busiest, o.Offset) })
+			measured := float64(busiest) / float64(len(keys)) * 18_000 / 3000
+			t.Logf("promised %.4f, measured %.4f", file.Plans[0].Utilisation, measured)
+			assert.Check(t, math.Abs(measured-file.Plans[0].Utilisation) < 0.002)
+
+			checked := checkedUtilisation(t, 0, "kafka://"+c.Addr+"/"+topic)
+			assert.Check(t, math.Abs(checked-measured) < 0.002, checked)
+		})
+	}
+}
