@@ -184,7 +184,8 @@ type Proposal struct {
 	Imbalance        float64   `json:"imbalance"`   // HottestRate / mean partition rate at the peak
 	DecidedBy        Limit     `json:"decidedBy,omitempty"`
 
-	// Risk is the share of trials in which a consumer exceeds 100%. In a trial, other keys are as hot as today's.
+	// Risk is the share of trials in which a consumer, or the one thread of a key, exceeds 100%. In a trial,
+	// other keys are as hot as today's.
 	Risk  float64 `json:"risk"`
 	Cost  float64 `json:"cost"` // the sum of Costs
 	Costs Costs   `json:"costs,omitzero"`

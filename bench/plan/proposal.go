@@ -273,12 +273,17 @@ func (p *Planner) oversized() *Oversized {
 	a := p.baseline()
 	window := floats.MaxIdx(p.rates(key))
 	consumers := p.owners(a)
-	together := consumers.sum(p.loads(a)[window])[consumers[a.home(p.digests, key)[0]]].rate
+	home := a.home(p.digests, key) // A deployed plan may have salted the key.
+	together := consumers.sum(p.loads(a)[window])[consumers[home[0]]].rate
 	own := p.rates(key)[window]
-	o.AloneSeconds = o.PeakSeconds * (o.Utilisation - 1)
-	o.WaitSeconds = max(o.AloneSeconds, o.PeakSeconds*(together/d.ConsumerRate-1))
-	if others := p.windows[window].total.rate - own; others > 0 {
-		o.NeighbourShare = min(1, max(0, together-own)/others)
+	neighbours := max(0, together-own/float64(len(home)))
+	if !a.shared { // The members of a share group divide a key among them.
+		o.AloneSeconds = o.PeakSeconds * max(0, o.Utilisation/float64(len(home))-1)
+	}
+	o.WaitSeconds = max(o.AloneSeconds, o.PeakSeconds*(together/(d.ConsumerRate*float64(a.threads))-1))
+	// The key holds only one thread, so its neighbours fall behind only if the other threads are too few for them.
+	if others := p.windows[window].total.rate - own; others > 0 && o.WaitSeconds > 0 && neighbours > p.capacity(a.threads-1) {
+		o.NeighbourShare = min(1, neighbours/others)
 	}
 	return o
 }

@@ -201,7 +201,9 @@ func (r ranker) figures(choice Choice, a allocation) *figures {
 		partition:       sync.OnceValue(func() float64 { return slices.Max(r.estimatedRates(a, a.eachPartition())) }),
 		written:         sync.OnceValue(func() float64 { return r.writeUtilisation(a) }),
 		reordered:       sync.OnceValue(func() float64 { return r.reorderedShare(a) }),
-		trialPeaks:      sync.OnceValue(func() []float64 { return r.trials().peaks(a, r.owners(a), r.capacity(mostThreads)) }),
+		trialPeaks: sync.OnceValue(func() []float64 {
+			return r.trials().peaks(a, r.owners(a), r.capacity(mostThreads), r.capacity(1))
+		}),
 	}
 	if a.overflow == nil { // With overflow, any key may fill its partition, which complete accounts for.
 		f.largestKey = r.busiestKey(a)
@@ -209,7 +211,7 @@ func (r ranker) figures(choice Choice, a allocation) *figures {
 	return f
 }
 
-// risk returns the share of the trials in which a consumer with so many threads exceeds 100%.
+// risk returns the share of the trials in which a consumer with so many threads, or the thread of one key, exceeds 100%.
 func (f *figures) risk(threads int) float64 {
 	// The peaks are sorted, so the overloaded trials are those after the place where the capacity would be inserted.
 	peaks := f.trialPeaks()
@@ -232,6 +234,9 @@ func (f *figures) complete(c *candidate) {
 	c.utilisation = f.utilisationOf(c.allocation, f.consumer(), key)
 	c.written = f.written()
 	c.risk = f.risk(c.threads)
+	if c.overflow != nil && key > f.capacity(1) { // The trials do not follow the diverted parts of a key.
+		c.risk = 1
+	}
 	c.reordered = f.reordered()
 	c.cost = f.costs(c).Total()
 }

@@ -179,8 +179,9 @@ func (t *estimate) stableKeys() []bool {
 }
 
 // peaks returns the highest rate of any consumer in each trial, in ascending order. A trial ends early once it
-// has exceeded the given capacity, so a rate above that is only a lower bound.
-func (tr *trials) peaks(a allocation, consumers owners, capacity float64) []float64 {
+// has exceeded the given capacity, so a rate above that is only a lower bound. The rate is infinite if a key exceeds
+// the capacity of its one thread, because no number of threads is then enough.
+func (tr *trials) peaks(a allocation, consumers owners, capacity, thread float64) []float64 {
 	// The overflow router acts on partitions. Otherwise it is quicker to add the keys to their consumers at once.
 	bins := consumers
 	if a.overflow != nil {
@@ -199,6 +200,10 @@ func (tr *trials) peaks(a allocation, consumers owners, capacity float64) []floa
 		for trial := range peaks {
 			// A trial fails if any of its windows does, so the other windows cannot change its outcome.
 			if peaks[trial] > capacity {
+				continue
+			}
+			if !a.shared && a.overflow == nil && p.overloadsThread(thread, trial) {
+				peaks[trial] = math.Inf(1)
 				continue
 			}
 			p.place(loads, trial)
@@ -290,6 +295,20 @@ func (p *trialPlacement) place(loads splitLoads, trial int) {
 			loads.markMovable(p.bins[partition], k.movable, k.sudden)
 		}
 	}
+}
+
+// overloadsThread reports whether a key sends one partition more than the capacity of a thread. A key with a new name is
+// not salted.
+func (p *trialPlacement) overloadsThread(capacity float64, trial int) bool {
+	for _, k := range p.keys {
+		if k.rate <= capacity { // The largest keys are first.
+			break
+		}
+		if !p.keepsName[trial][k.id] || k.rate > capacity*float64(len(k.partitions)) {
+			return true
+		}
+	}
+	return false
 }
 
 // busiest returns the highest rate of the consumers, once each has the noise of another sample.

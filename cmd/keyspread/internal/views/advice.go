@@ -610,7 +610,7 @@ func (v planView) oversizedKey() string {
 // oversizedWait says what an oversized key does to a topic that stays as it is. It may be empty.
 func (v planView) oversizedWait() string {
 	k := v.Oversized
-	if k == nil || k.Limit != plan.ConsumerLimit || v.best.Feasible || v.Today == nil {
+	if k == nil || k.Limit != plan.ConsumerLimit || k.WaitSeconds == 0 || v.best.Feasible || v.Today == nil {
 		return ""
 	}
 	wait := fmt.Sprintf("Without a change, after %s at its peak of %s, the key's records would wait %s",

@@ -272,8 +272,8 @@ func (v planView) costTable() *reports.Table {
 }
 
 // riskMeaning defines the column of that name.
-const riskMeaning = "Risk is the share of trials in which a consumer exceeds 100%. In a trial, other keys are as hot " +
-	"as today's, apart from those that the input shows to be hot throughout."
+const riskMeaning = "Risk is the share of trials in which a consumer or a thread exceeds 100%. In a trial, other keys " +
+	"are as hot as today's, apart from those that the input shows to be hot throughout."
 
 func (v planView) addAssumptions(d *reports.Document) {
 	if v.best.Pools != nil {
