@@ -1,14 +1,20 @@
 package main
 
 import (
+	"fmt"
 	"io"
 	"path/filepath"
 	"strings"
+	"time"
 
 	"github.com/klauspost/compress/gzip"
 	"github.com/klauspost/compress/zstd"
 
+	"github.com/keyspread/keyspread/bench"
+	"github.com/keyspread/keyspread/bench/strategy"
+	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka/verify"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
 	"github.com/keyspread/keyspread/partition"
@@ -17,13 +23,15 @@ import (
 
 var generateCommand = command{
 	name:    "generate",
-	args:    "SCENARIO",
+	args:    "SCENARIO|DESCRIPTION",
 	summary: "Write a scenario's workload as a trace file, or to a topic",
 	help: scenarioHelp + `
+A DESCRIPTION such as keys=100k,top-key=15% needs --rate. It lasts a minute, unless it has records=N.
 The trace is CSV with the columns time,key[,tenant][,bytes][,topic],partition. With --topic, the
 records go to an existing topic at the scenario's rate.
 
 Examples:
+  keyspread generate keys=100k,top-key=15% --rate 1k/s -o trace.csv
   keyspread generate bot-among-users --strategy salted -o trace.csv.gz
   keyspread generate quiet-baseline --dry-run`,
 	define: defineGenerate,
@@ -31,11 +39,12 @@ Examples:
 
 func defineGenerate(r *runner) action {
 	var o simulateOptions
-	var strategy, address, topic string
+	var name, address, topic string
 	var partitions int
 	var dryRun bool
-	bind(r, &strategy, nonEmpty, "strategy,s NAME", "strategy that selects the partitions (default: the first)")
+	bind(r, &name, nonEmpty, "strategy,s NAME", "strategy that selects the partitions (default: the first)")
 	bind(r, &partitions, intRange(1, 10000), "partitions,p N", "override the partition count")
+	bind(r, &o.keys.demand.Rate, positive(parseRecordRate), "rate RATE", "peak rate of the topic, such as 1k/s")
 	o.overrideFlags(r)
 	bind(r, &r.output, nonEmpty, "output,o FILE", "write the trace to FILE, which may end in .gz or .zst")
 	bind(r, &topic, nonEmpty, "topic TOPIC", "write to this topic, or to kafka://HOST:PORT/TOPIC")
@@ -56,13 +65,13 @@ func defineGenerate(r *runner) action {
 				return nil, usagef("the URL names no topic; write it like kafka://localhost:9092/orders")
 			}
 		}
-		if strategy != "" {
-			o.Strategies = []string{strategy}
+		if name != "" {
+			o.Strategies = []string{name}
 		}
 		if partitions > 0 {
 			o.Partitions = []int{partitions}
 		}
-		loaded, err := o.load(r, r.args[0])
+		loaded, err := o.loadWorkload(r, r.args[0])
 		if err != nil {
 			return nil, err
 		}
@@ -85,6 +94,42 @@ func defineGenerate(r *runner) action {
 		}
 		return nil, produce(r, w, address, topic, dryRun)
 	}
+}
+
+func parseRecordRate(text string) (float64, error) {
+	rate, err := units.ParseRate(text)
+	if err == nil && rate.Bytes {
+		err = fmt.Errorf("%q is in bytes; give records, as in 1k/s", text)
+	}
+	return rate.PerSecond, err
+}
+
+// loadWorkload is like load, and also takes a description without any consumers.
+func (o *simulateOptions) loadWorkload(r *runner, path string) ([]*scenario.Scenario, error) {
+	if !traffic.IsKeySpace(path) {
+		return o.load(r, path)
+	}
+	space, err := traffic.ParseKeySpace(path)
+	rate := o.keys.demand.Rate
+	switch {
+	case err != nil:
+		return nil, usageError(err)
+	case rate == 0:
+		return nil, usagef("%s has no rate; add one, as in --rate 1k/s", path)
+	}
+	t := &traffic.Traffic{
+		Users: space.Users(), Tenants: space.Tenants, Key: traffic.Scope(r.input.Columns.Key),
+		Rate: rate, Duration: time.Minute, // the window in which a plan looks for the peak
+	}
+	if space.Records != traffic.DefaultRecords {
+		t.Duration = time.Duration(float64(space.Records) / rate * float64(time.Second))
+	}
+	topic := input.Settings{}.Topic()
+	topic.Partitions = r.partitionsOrDefault(o.Partitions, topic)[0]
+	e := &bench.Experiment{Traffic: t, Topic: topic, Strategies: []strategy.Strategy{&strategy.KeyHash{}}, Seed: 1}
+	// A scenario needs consumers. Even load fills half of these, so that a strategy treats only keys that stand out.
+	e.Group.Service.Rate = 2 * rate / float64(topic.Partitions)
+	return o.sweep(r, scenario.Describe("generated", path, e), o.Options, t)
 }
 
 func writeTrace(r *runner, c scenario.Case) error {

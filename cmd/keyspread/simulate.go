@@ -206,7 +206,7 @@ func (o *simulateOptions) load(r *runner, path string) (scenarios []*scenario.Sc
 		return o.loadComparison(r)
 	}
 	file, err := readScenario(r, path, &o.Options)
-	if err == nil && setsTraffic(r) {
+	if err == nil && (setsTraffic(r) || r.isSet("rate")) {
 		var overrides []string
 		overrides, err = o.flagOverrides(r, file)
 		o.Set = slices.Concat(overrides, o.Set)
