@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/keyspread/keyspread/bench/internal/collect"
+	"github.com/keyspread/keyspread/bench/metrics"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/salting"
@@ -75,7 +76,7 @@ func (c *balanceCollector) imbalanceLowerBound(r *Result) *float64 {
 	if slots == 0 || len(c.producers.phases) > 1 {
 		return nil
 	}
-	return finite(max(1, float64(records)/float64(slots)*float64(len(r.Load))/float64(r.Records)))
+	return finite(max(1, metrics.OverMean(float64(records)/float64(slots), float64(r.Records), len(r.Load))))
 }
 
 // evenLoad returns the load that a partition would receive if traffic were always spread evenly
@@ -153,7 +154,7 @@ type peak struct {
 //
 // It works from the rates and not from counts over the run, in which a short burst would disappear.
 func peaks(r *traffic.Rates, share float64) []peak {
-	base := 0.0
+	base := r.Unkeyed
 	for _, rate := range r.Base {
 		base += rate
 	}

@@ -168,7 +168,7 @@ type KeyLoad struct {
 // A HeavyKey is a key that reaches at least half the mean partition load at some time.
 type HeavyKey struct {
 	Key       partition.Name `json:"key"`
-	PeakShare float64        `json:"peakShare"` // highest share of the keyed records
+	PeakShare float64        `json:"peakShare"` // highest share of all records
 	Salting   []KeySalting   `json:"salting"`   // one per partition count; empty if the key is not salted
 }
 

@@ -2,14 +2,20 @@ package metrics
 
 // Imbalance returns the largest load divided by the mean load. It is at least 1, or NaN if all
 // loads are 0.
-func Imbalance(loads []int64) float64 {
+func Imbalance[L int64 | float64](loads []L) float64 {
 	var total float64
-	var heaviest int64
+	var heaviest L
 	for _, l := range loads {
 		total += float64(l)
 		heaviest = max(heaviest, l)
 	}
-	return float64(heaviest) * float64(len(loads)) / total
+	return max(1, OverMean(float64(heaviest), total, len(loads))) // Rounding can leave equal loads just below 1.
+}
+
+// OverMean returns a load as a multiple of the mean load of n partitions or consumers, which have the given total. The
+// total includes the records without a key. For the busiest of the n, the result is the [Imbalance].
+func OverMean[L int64 | float64](load, total L, n int) float64 {
+	return float64(load) * float64(n) / float64(total)
 }
 
 // UnevenImbalance is the largest [Imbalance] that counts as even.

@@ -8,6 +8,7 @@ import (
 	"math/rand/v2"
 	"slices"
 
+	"github.com/keyspread/keyspread/bench/metrics"
 	"github.com/keyspread/keyspread/partition/assignor"
 )
 
@@ -170,7 +171,7 @@ func (s *simulatedGroup) resize(a assignor.Assignor, topics []assignor.Topic, n 
 func (g *groupLoads) summarize(groups []*simulatedGroup, n int) *Assignment {
 	groups = slices.Clone(groups)
 	middle, last := len(groups)/2, len(groups)-1
-	imbalance := func(heaviest int64) *float64 { return finite(float64(heaviest) * float64(n) / float64(g.total)) }
+	imbalance := func(heaviest int64) *float64 { return finite(metrics.OverMean(heaviest, g.total, n)) }
 
 	// The result shows one real group, the median one. A mean over the groups would match no possible assignment.
 	slices.SortStableFunc(groups, func(a, b *simulatedGroup) int { return cmp.Compare(a.heaviest, b.heaviest) })

@@ -3,6 +3,7 @@ package placement
 import (
 	"math"
 	"slices"
+	"time"
 
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/internal/stats"
@@ -25,7 +26,7 @@ type Balance struct {
 	Keys        int    `json:"keys"`  // distinct keys; 0 if unknown
 	Bytes       int64  `json:"bytes"` // 0 if unknown
 
-	Imbalance      *float64 `json:"imbalance"`      // highest load / mean load
+	Imbalance      *float64 `json:"imbalance"`      // highest load / mean load, over the whole period
 	BytesImbalance *float64 `json:"bytesImbalance"` // imbalance in bytes, regardless of By
 	// Verdict is nil without load, with a blocker among the Findings, and if a sample is too small to tell.
 	Verdict      *Verdict `json:"verdict"`
@@ -34,6 +35,9 @@ type Balance struct {
 	CV           *float64 `json:"cv"`           // coefficient of variation of the loads
 	CVExpected   *float64 `json:"cvExpected"`   // expected CV under random placement
 	Idle         int      `json:"idle"`         // partitions without load
+
+	// BusiestWindow is for the caller to set, with plan.BusiestWindow.
+	BusiestWindow *Window `json:"busiestWindow,omitempty"`
 
 	ChiSquared      *float64       `json:"chiSquared"`      // has Partitions - 1 degrees of freedom
 	PValue          *float64       `json:"pValue"`          // p-value of ChiSquared; nil for small samples
@@ -57,6 +61,19 @@ type Balance struct {
 	ReliableCount int64 `json:"reliableCount,omitempty"`
 
 	Findings []finding.Finding `json:"findings,omitempty"`
+}
+
+// A Window is the period in which one partition has the highest load of any partition at any time.
+type Window struct {
+	Imbalance float64   `json:"imbalance"` // that load / the mean load of a partition at the topic's peak
+	Partition int       `json:"partition"`
+	Start     time.Time `json:"start,omitzero"`   // zero for generated traffic
+	Seconds   float64   `json:"seconds,omitzero"` // likewise
+}
+
+// Share returns a load as a share of all records or bytes, including those with the null key. It is 0 without load.
+func (b *Balance) Share(records, bytes int64) float64 {
+	return float64(b.Of(records, bytes)) / float64(max(1, b.Of(b.Records, b.Bytes)))
 }
 
 // Sampled reports whether the loads are estimated from a sample of a topic's records.
@@ -102,8 +119,8 @@ type HotKey struct {
 	ExcessShare *float64 `json:"excessShare"`
 }
 
-// Undecided counts records that the client rejects or places without using the key. They are
-// excluded from partition loads.
+// Undecided counts records that the client rejects or places without using the key. Rejected records are not in
+// the loads. The others load all partitions equally, as they do over time with every client's rule.
 type Undecided struct {
 	Rule    string `json:"rule"` // the client's behaviour, such as sticky or random
 	Records int64  `json:"records"`
@@ -112,7 +129,21 @@ type Undecided struct {
 }
 
 // totals holds one number per partition. Load is in the unit of the balance, and bytes is nil if sizes are unknown.
-type totals struct{ load, keys, bytes []int64 }
+type totals struct {
+	load, keys, bytes []int64
+	// These are the sums for the records that the client spreads evenly. The lists leave those records out, because the
+	// tests of the hash need the hashed load alone.
+	evenLoad, evenBytes int64
+}
+
+// withEven returns the loads after each has got an equal part of even.
+func withEven(loads []int64, even int64) []float64 {
+	all := make([]float64, len(loads))
+	for p, load := range loads {
+		all[p] = float64(load) + float64(even)/float64(len(loads))
+	}
+	return all
+}
 
 func (b *Balance) totals() (t totals) {
 	for _, l := range b.Load {
@@ -127,14 +158,15 @@ func (b *Balance) totals() (t totals) {
 
 // measure sets the metrics that depend only on the totals.
 func (b *Balance) measure(t totals) {
-	imbalance := metrics.Imbalance(t.load)
+	loads := withEven(t.load, t.evenLoad)
+	imbalance := metrics.Imbalance(loads)
 	b.Imbalance = finite(imbalance)
 	// The busiest partition saturates first. At an imbalance of 2, the mean partition is then only half used.
 	b.CeilingShare = finite(1 / imbalance)
-	b.CV = finite(stats.CV(t.load))
-	b.Idle = stats.Idle(t.load)
+	b.CV = finite(stats.CV(loads))
+	b.Idle = stats.Idle(loads)
 	if t.bytes != nil {
-		b.BytesImbalance = finite(metrics.Imbalance(t.bytes))
+		b.BytesImbalance = finite(metrics.Imbalance(withEven(t.bytes, t.evenBytes)))
 	}
 	// The test needs things that are placed independently. Keys are, and records are only a fallback for inputs without
 	// keys. Bytes are not, and the key counts of a sample are estimates, so neither gets a test.

@@ -55,8 +55,8 @@ func (s *spreader) observe(b *Balance) totals {
 	}
 	if hot.load > 0 {
 		b.HotKey = &HotKey{
-			TopKey:      s.topKey(hot.index, b.Partitions),
-			ExcessShare: excessShare(hot.load, t.load),
+			TopKey:      s.topKey(b, hot.index),
+			ExcessShare: excessShare(hot.load, t),
 		}
 		b.HotKey.Partition = hot.partition
 	}

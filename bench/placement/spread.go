@@ -95,6 +95,7 @@ type spreader struct {
 	weights   stats.Weights     // of the hashed keys
 	variance  float64           // from sampling, summed over the hashed keys
 	undecided []Undecided       // keys that the client does not hash
+	even      traffic.Load      // the part of undecided that the client spreads over all partitions
 
 	// Compact results do not need these fields, so they are set on first use.
 	placements []partition.Placement // at the latest partition count
@@ -125,6 +126,10 @@ func newSpreader(t *traffic.Traffic, topic partition.Topic, o Options) *spreader
 			s.variance += float64(w) * float64(w-s.weightOf(i))
 			continue
 		}
+		if rule != partition.Refused {
+			s.even.Records += s.keys.Records(i)
+			s.even.Bytes += s.keys.Bytes(i)
+		}
 		u := &undecided[rule]
 		u.Rule = rule.String()
 		u.Records += s.keys.Records(i)
@@ -140,25 +145,22 @@ func newSpreader(t *traffic.Traffic, topic partition.Topic, o Options) *spreader
 // key, which also carries the load of omitted keys, as a hot key.
 func (s *spreader) weightOf(i int) int64 { return s.By.Of(s.keys.Counted(i)) }
 
-// undecidedFindings reports the records that the loads leave out. Without a finding, a topic whose records mostly have
-// no key would be judged by its few keyed records, and nobody would know.
+// undecidedFindings reports the records that no key places. Without a finding, a topic whose records mostly have
+// no key would look well balanced, and nobody would know that they have no order.
 func (s *spreader) undecidedFindings() (found []finding.Finding) {
 	client := s.topic.Client
 	if client.IgnoresKey() {
 		return []finding.Finding{keysIgnored(client)}
 	}
 	total, _ := s.keys.Total()
-	var unhashed int64
 	for _, u := range s.undecided {
 		if u.Rule == partition.Refused.String() {
 			f := finding.Finding{Code: finding.UnhashedRecords, Subject: client.Name, Count: u.Records, Total: total}
 			found = append(found, f)
-		} else {
-			unhashed += u.Records
 		}
 	}
-	if unhashed > 0 {
-		found = append(found, finding.Finding{Code: finding.UnhashedRecords, Count: unhashed, Total: total})
+	if s.even.Records > 0 {
+		found = append(found, finding.Finding{Code: finding.UnhashedRecords, Other: "even", Count: s.even.Records, Total: total})
 	}
 	return found
 }
@@ -180,7 +182,7 @@ func (s *spreader) spread(n int) *Balance {
 		b.Load[p].Partition = p
 	}
 	for _, i := range s.top {
-		b.TopKeys = append(b.TopKeys, s.topKey(i, n))
+		b.TopKeys = append(b.TopKeys, s.topKey(b, i))
 	}
 	var t totals
 	// A measurement is preferred to the model, because it holds whichever partitioner the producers use.
@@ -212,15 +214,33 @@ func (s *spreader) simulate(b *Balance) totals {
 			heaviestOf[p] = int32(i + 1)
 		}
 	}
-	t := b.totals()
+	t := s.addEven(b.totals())
+	for p := range b.Load { // These whole numbers differ by at most 1, and add up to the total.
+		b.Load[p].Records += equalPart(s.even.Records, p, b.Partitions)
+		b.Load[p].Bytes += equalPart(s.even.Bytes, p, b.Partitions)
+	}
 	b.measure(t)
 	s.expect(b)
 	b.Occupancy = occupancy(t.keys)
-	if b.Imbalance != nil {
-		b.HotKey = s.hotKey(int(heaviestOf[heaviest(t.load)]-1), t)
+	if sum(t.load) > 0 {
+		b.HotKey = s.hotKey(b, int(heaviestOf[heaviest(t.load)]-1), t)
 	}
 	return t
 }
+
+func equalPart(total int64, p, n int) int64 {
+	return total/int64(n) + (total%int64(n)+int64(p))/int64(n)
+}
+
+// addEven completes the totals of the hashed keys.
+func (s *spreader) addEven(t totals) totals {
+	t.evenLoad = s.By.Of(s.even.Records, s.even.Bytes)
+	t.evenBytes = s.even.Bytes
+	return t
+}
+
+// load returns the sum of the loads of all partitions.
+func (s *spreader) load() int64 { return s.weights.Records() + s.By.Of(s.even.Records, s.even.Bytes) }
 
 // newBalance returns a simulated result without loads.
 func (s *spreader) newBalance(n int) *Balance {
@@ -244,7 +264,7 @@ func (s *spreader) newBalance(n int) *Balance {
 	if s.keys.Sampling() != nil {
 		// Each key is on a given partition with the probability 1/n, so the error of that partition's load has the
 		// variance s.variance·(n−1)/n². The result is z standard errors, divided by the mean load.
-		b.ImbalanceError = new(z * math.Sqrt(s.variance*float64(n-1)) / float64(max(1, s.weights.Records())))
+		b.ImbalanceError = new(z * math.Sqrt(s.variance*float64(n-1)) / float64(max(1, s.load())))
 	}
 	if sample, ok := finding.Find(s.traffic.Findings, finding.SampledRecords); ok {
 		b.ReliableCount = int64(sample.Limit)
@@ -256,12 +276,13 @@ func (s *spreader) newBalance(n int) *Balance {
 	return b
 }
 
-// expect sets the metrics that assume that a hash of its key places every record.
+// expect sets the metrics that assume that the client places every record.
 func (s *spreader) expect(b *Balance) {
 	if b.ImbalanceError == nil {
-		b.CVExpected = finite(stats.ExpectedCV(b.Partitions, s.weights.S2()))
+		hashed := float64(s.weights.Records()) / float64(s.load()) // Even load raises the mean, and not the deviation.
+		b.CVExpected = finite(hashed * stats.ExpectedCV(b.Partitions, s.weights.S2()))
 	}
-	b.Floor = finite(stats.MinImbalance(s.weights.Heaviest(), s.weights.Records(), b.Partitions))
+	b.Floor = finite(stats.MinImbalance(s.weights.Heaviest(), s.load(), b.Partitions))
 }
 
 // test compares b with random placements of the same keys, if they are comparable.
@@ -291,7 +312,7 @@ func (s *spreader) conclude(b *Balance, t totals) {
 		b.Findings = append(b.Findings, sampled)
 	}
 	if f, uneven := b.unevenBytes(t); uneven {
-		key := s.topKey(s.bulkiest[0], b.Partitions)
+		key := s.topKey(b, s.bulkiest[0])
 		f.Name = key.Key
 		f.Count, f.Total = key.Bytes, b.Bytes
 		b.Findings = append(b.Findings, f)
@@ -300,17 +321,15 @@ func (s *spreader) conclude(b *Balance, t totals) {
 }
 
 // hotKey describes key i as the hot key of simulated loads.
-func (s *spreader) hotKey(i int, t totals) *HotKey {
-	return &HotKey{TopKey: s.topKey(i, len(t.load)), ExcessShare: excessShare(s.weightOf(i), t.load)}
+func (s *spreader) hotKey(b *Balance, i int, t totals) *HotKey {
+	return &HotKey{TopKey: s.topKey(b, i), ExcessShare: excessShare(s.weightOf(i), t)}
 }
 
-func (s *spreader) topKey(i, n int) TopKey {
+func (s *spreader) topKey(b *Balance, i int) TopKey {
 	k := TopKey{Key: s.keys.Name(i, s.topic.Encoding)}
 	k.Records, k.Bytes = s.keys.Counted(i)
-	if total := s.By.Of(s.keys.Total()); total > 0 {
-		k.Share = float64(s.weightOf(i)) / float64(total)
-	}
-	if p, ok := s.digests.PlaceKey(i, n).Partition(); ok {
+	k.Share = b.Share(k.Records, k.Bytes)
+	if p, ok := s.digests.PlaceKey(i, b.Partitions).Partition(); ok {
 		k.Partition = &p
 	}
 	return k

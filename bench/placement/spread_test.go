@@ -126,18 +126,27 @@ func TestSpreadAddsUp(t *testing.T) {
 		c := client(t, name)
 		got := spreader(t, table(t, keys, records), c, partition.Raw).Spread(n)
 		want := make([]traffic.Load, n)
-		undecided := int64(0)
+		var undecided, even int64
 		total := int64(0)
 		for i, key := range keys {
 			total += records[i]
 			p, ok := c.Place(key, n).Partition()
 			if !ok {
 				undecided += records[i]
+				if c.RuleOf(key) != partition.Refused {
+					even += records[i]
+				}
 				continue
 			}
 			want[p].Records += records[i]
 			want[p].Bytes += 10 * records[i]
 			want[p].Keys++
+		}
+		for i := range int(even) { // The records and their bytes are dealt out one by one.
+			want[n-1-i%n].Records++
+		}
+		for i := range 10 * int(even) {
+			want[n-1-i%n].Bytes++
 		}
 		sum, counted := int64(0), int64(0)
 		for p := range want {
@@ -150,7 +159,7 @@ func TestSpreadAddsUp(t *testing.T) {
 		for _, u := range got.Undecided {
 			counted += u.Records
 		}
-		if counted != undecided || sum+counted != total || got.Records != total {
+		if counted != undecided || sum+counted-even != total || got.Records != total {
 			rt.Fatalf("loads %d and undecided %d of %d records; want undecided %d of %d",
 				sum, counted, got.Records, undecided, total)
 		}
@@ -186,7 +195,7 @@ func TestSpreadShowsKeys(t *testing.T) {
 	if got.TopKeys[0].Key.Reveal() != "\xc3(" || !got.TopKeys[1].Key.IsZero() {
 		t.Errorf("got %+v", got.TopKeys)
 	}
-	assert.DeepEqual(t, got.Findings, []finding.Finding{{Code: finding.UnhashedRecords, Count: 1, Total: 3}}, names)
+	assert.DeepEqual(t, got.Findings, []finding.Finding{{Code: finding.UnhashedRecords, Other: "even", Count: 1, Total: 3}}, names)
 }
 
 // weigh returns two tables of the same keys. Byte counts in the first equal record counts in the
@@ -257,7 +266,7 @@ func TestByBytes(t *testing.T) {
 				byBytes.Test, byRecords.Test = tested, tested
 				got, want, unweighed := byBytes.Spreads(list...), byRecords.Spreads(list...), plain.Spreads(list...)
 				for i := range list {
-					if len(list) <= 16 && (got[i].ImbalancePValue != nil) != (tested && got[i].Imbalance != nil) {
+					if len(list) <= 16 && (got[i].ImbalancePValue != nil) != (tested && got[i].HotKey != nil) {
 						t.Fatalf("%s, %d keys at %d: compared with random placements: %v",
 							name, keys, list[i], got[i].ImbalancePValue != nil)
 					}

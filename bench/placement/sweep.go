@@ -38,7 +38,7 @@ func (s *spreader) sweep(ctx context.Context, counts []int) ([]*Balance, error) 
 // compact builds a balance from a histogram. It is safe for concurrent use.
 func (s *spreader) compact(h partition.Histogram, largest []int) *Balance {
 	b := s.newBalance(h.Partitions)
-	t := totals{load: h.Records, keys: h.Keys, bytes: h.Bytes}
+	t := s.addEven(totals{load: h.Records, keys: h.Keys, bytes: h.Bytes})
 	if s.By == Bytes {
 		t.load = h.Bytes
 	}
@@ -47,8 +47,8 @@ func (s *spreader) compact(h partition.Histogram, largest []int) *Balance {
 	}
 	b.measure(t)
 	s.expect(b)
-	if b.Imbalance != nil {
-		b.HotKey = s.hotKey(s.heaviestKey(heaviest(t.load), h.Partitions, largest), t)
+	if sum(t.load) > 0 {
+		b.HotKey = s.hotKey(b, s.heaviestKey(heaviest(t.load), h.Partitions, largest), t)
 	}
 	s.conclude(b, t)
 	return b

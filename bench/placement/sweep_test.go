@@ -105,9 +105,9 @@ func TestSpreadsSweeps(t *testing.T) {
 
 // The lower bound is the largest key's share times the partition count.
 func TestLowerBound(t *testing.T) {
-	s := spreader(t, table(t, [][]byte{[]byte("a"), []byte("b"), nil}, []int64{3, 1, 100}),
+	s := spreader(t, table(t, [][]byte{[]byte("a"), []byte("b"), nil}, []int64{3, 1, 4}),
 		client(t, "java"), partition.Raw)
-	for n, want := range map[int]float64{1: 1, 2: 1.5, 8: 6} { // The null key is excluded.
+	for n, want := range map[int]float64{1: 1, 4: 1.5, 8: 3} { // The share is of all 8 records.
 		r := s.Spread(n)
 		if *r.Floor != want || *r.Imbalance < *r.Floor {
 			t.Errorf("at %d: floor %v, imbalance %v, want %v", n, *r.Floor, *r.Imbalance, want)

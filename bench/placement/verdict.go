@@ -53,15 +53,17 @@ func (b *Balance) HasHotKey() bool {
 
 // excessShare computes [HotKey.ExcessShare] for a key on the busiest partition. Without the key, another partition can
 // be the busiest.
-func excessShare(key int64, loads []int64) *float64 {
+func excessShare(key int64, t totals) *float64 {
 	// The excess is the imbalance minus 1. If it falls from 0.8 to 0.2 without the key, the key's share of it is 75%.
 	excess := func(loads []int64) float64 {
-		mean := float64(max(1, sum(loads))) / float64(len(loads))
-		return max(0, float64(slices.Max(loads))/mean-1)
+		if sum(loads) == 0 {
+			return 0
+		}
+		return metrics.Imbalance(withEven(loads, t.evenLoad)) - 1
 	}
-	without := slices.Clone(loads)
-	without[heaviest(loads)] -= key
-	return finite(1 - excess(without)/excess(loads))
+	without := slices.Clone(t.load)
+	without[heaviest(t.load)] -= key
+	return finite(1 - excess(without)/excess(t.load))
 }
 
 // unevenBytes returns a finding if a balance in records hides a much worse one in bytes.
@@ -93,7 +95,7 @@ func (b *Balance) judge(t totals) {
 		few = keys < fewKeysPerPartition*b.Partitions
 		significant = orNaN(b.PValue) < Significance || orNaN(b.ImbalancePValue) < Significance
 	case b.By == Records: // Without keys the p-value is ignored, because repeated keys make it small under any hash.
-		few = sum(t.load) < fewKeysPerPartition*int64(b.Partitions)
+		few = sum(t.load)+t.evenLoad < fewKeysPerPartition*int64(b.Partitions)
 	}
 	verdict := Fair
 	switch {

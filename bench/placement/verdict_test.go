@@ -280,10 +280,11 @@ func TestMetricsInJSON(t *testing.T) {
 		r    *placement.Balance
 		null []string
 	}{
-		"many keys":                  {spread(t, numbered(t, "user-", 0, 99), "java", 3), nil},
-		"one partition":              {spread(t, numbered(t, "user-", 0, 99), "java", 1), nil},
-		"one key":                    {spread(t, numbered(t, "user-", 0, 0), "java", 3), []string{"pValue"}},
-		"a client that ignores keys": {spread(t, numbered(t, "user-", 0, 99), "kafka-go", 3), numbers},
+		"many keys":     {spread(t, numbered(t, "user-", 0, 99), "java", 3), nil},
+		"one partition": {spread(t, numbered(t, "user-", 0, 99), "java", 1), nil},
+		"one key":       {spread(t, numbered(t, "user-", 0, 0), "java", 3), []string{"pValue"}},
+		"a client that ignores keys": {spread(t, numbered(t, "user-", 0, 99), "kafka-go", 3),
+			[]string{"chiSquared", "pValue", "imbalancePValue"}},
 		"keys without records": {spread(t, table(t, [][]byte{[]byte("a")}, []int64{0}), "java", 3),
 			[]string{"imbalance", "ceilingShare", "pValue", "imbalancePValue", "verdict"}},
 		"no keys": {spread(t, &partition.KeyTable{}, "java", 3), numbers},

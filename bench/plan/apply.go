@@ -309,13 +309,15 @@ func (r ranker) busiestVariance(a allocation, o owners) float64 {
 
 func (t *estimate) startOf(w *window) time.Time { return time.Unix(0, t.rows[w.from].Time).UTC() }
 
-// A Burst is the share that a key or a partition has of the keyed load in one time window.
+// A Burst is the share that a key or a partition has of all load in one time window.
 type Burst struct {
 	Share     float64 // 0 if there is no burst
 	Key       partition.Name
 	Partition int
 	Start     time.Time
 	Window    time.Duration
+
+	amount float64 // records or bytes
 }
 
 // Bursts returns the highest shares that a key and a partition of the topic reach during a burst, in which the share
@@ -327,28 +329,20 @@ type Burst struct {
 func Bursts(
 	recorded *traffic.Traffic, topic partition.Topic, routing *deploy.Plan, by placement.Weight,
 ) (ofKey, ofPartition Burst, doubts []finding.Finding, err error) {
-	source, _, err := newSource(recorded, topic)
-	if err != nil {
-		return ofKey, ofPartition, doubts, err
-	}
 	n := topic.Partitions
-	s := newSample(source, &Demand{By: by})
-	if !s.timed() || s.peak() == 0 || n > len(partitionNumbers) {
-		return ofKey, ofPartition, doubts, nil
-	}
-	if f, hidden := s.hiddenPeak(int64(defaultWindow)); hidden {
-		doubts = append(doubts, f)
-	}
 	// A share from few records is high by chance, so the windows are widened until the busiest has enough of them.
 	// Others count if they have half as many: a burst need not come at the peak. The half is a judgement, and a lower
 	// part would report more chance bursts.
 	const perPartition = 50 // records, so that the share of a partition has an error of under 15%
 	enough := max(weights.windowRecords, float64(perPartition*n))
-	s.widen(enough)
+	t, doubts, err := inWindows(recorded, topic, by, enough)
+	if t == nil {
+		return ofKey, ofPartition, doubts, err
+	}
+	s := t.sample
 	// At night, one key can have most of very little traffic. That harms nobody, so a burst must reach this amount.
 	meanAtPeak := s.peak() / float64(n)
-	t := newEstimate(s, partition.NewDigests(source.Keys, source.Client.ForEncoding(source.Encoding)), 1, meanAtPeak)
-	a, err := deployed(routing, n, source.Keys)
+	a, err := deployed(routing, n, s.table)
 	if err != nil {
 		return ofKey, ofPartition, doubts, err
 	}
@@ -364,13 +358,6 @@ func Bursts(
 		for _, r := range s.rows[w.from:w.to] {
 			count += float64(r.Records)
 		}
-		// The shares are of the keyed load, so the records that the client spreads evenly are taken out again.
-		if s.null >= 0 && !t.digests.Rule(s.null).Decides() {
-			each := t.loadOf(s.null, w).rate / float64(len(a.hashed))
-			for _, p := range a.hashed {
-				loads[p] -= each
-			}
-		}
 		if count < enough/2 || slices.Max(loads) < meanAtPeak {
 			continue
 		}
@@ -384,7 +371,7 @@ func Bursts(
 			if share := k.rates[i] / total; share > ofKey.Share {
 				ofKey = burst
 				ofKey.Share = share
-				ofKey.Key = source.Keys.Name(k.key, source.Encoding)
+				ofKey.Key = s.table.Name(k.key, topic.Encoding)
 			}
 		}
 	}
@@ -395,13 +382,10 @@ func Bursts(
 // counts if it has minRecords, and minAmount on that partition.
 func (t *estimate) partitionBurst(a allocation, minRecords, minAmount float64) (highest Burst) {
 	// In this sample, each partition is a key, so that the test for the bursts of keys finds those of partitions. One
-	// more key stands for the records that are salted.
+	// more key stands for the records that are salted or have no key.
 	s := sample{keys: a.partitions + 1, null: -1, by: t.by, width: t.width, rows: make(traffic.Trace, 0, len(t.rows))}
 	partitionsOf := a.router(t.digests)
 	for _, r := range t.rows {
-		if !t.digests.Rule(int(r.Key)).Decides() {
-			continue
-		}
 		partitions := partitionsOf(int(r.Key))
 		r.Key = int32(a.partitions)
 		if len(partitions) == 1 {
@@ -412,14 +396,17 @@ func (t *estimate) partitionBurst(a allocation, minRecords, minAmount float64) (
 	bursts := s.bursts(s.totals())
 	for p := range a.partitions {
 		w := bursts[p]
-		var records, total float64
-		for _, r := range s.rows[w.from:w.to] {
+		var records, total, amount float64
+		for _, r := range t.rows[w.from:w.to] {
 			records += float64(r.Records)
-			total += s.amount(r)
+			total += t.amount(r)
+			if partitions := partitionsOf(int(r.Key)); slices.Contains(partitions, p) {
+				amount += t.amount(r) / float64(len(partitions))
+			}
 		}
-		if records >= minRecords && w.amount >= minAmount && w.amount/total > highest.Share {
+		if records >= minRecords && amount >= minAmount && amount/total > highest.Share {
 			start := time.Unix(0, s.rows[w.from].Time).UTC()
-			highest = Burst{Share: w.amount / total, Partition: p, Start: start, Window: time.Duration(s.width)}
+			highest = Burst{Share: amount / total, Partition: p, Start: start, Window: time.Duration(s.width), amount: amount}
 		}
 	}
 	return highest

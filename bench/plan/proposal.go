@@ -141,7 +141,7 @@ func (p *Planner) proposal(r *remedy) (_ *Proposal, err error) {
 	const shown = 1000 // Utilisations are shown to 0.1%, so a finer limit could not be told from the plan's own figure.
 	out.UtilisationLimit = max(d.Utilisation, float64(ceil(shown*max(out.Utilisation, r.written)))/shown)
 	out.HottestRate = p.highestRate(a, a.eachPartition())
-	out.Imbalance = out.HottestRate * float64(a.partitions) / p.peakRate()
+	out.Imbalance = p.imbalance(a, out.HottestRate)
 	if d.Partitions > 0 {
 		out.KeysMovedShare, out.RecordsMovedShare = p.churn(a)
 		if s := r.simulated; r.choice == Overflow && s != nil && s.KeysMovedShare != nil {

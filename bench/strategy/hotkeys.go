@@ -187,7 +187,7 @@ func peakRate(r *traffic.Rates) float64 {
 // strategy can do, apart from the errors of detection.
 func (h HotSelection) find(s StreamInfo) (hotkeys.Source, error) {
 	known := func(overrides []traffic.Window) hotkeys.Rates {
-		r := hotkeys.Rates{Base: s.Rates.Base}
+		r := hotkeys.Rates{Base: s.Rates.Base, Unkeyed: s.Rates.Unkeyed}
 		for _, w := range s.Rates.Windows {
 			r.Windows = append(r.Windows, hotkeys.Window(w))
 		}

@@ -210,22 +210,22 @@ func (r *Rates) ShareWindows(threshold float64) []Window {
 	if r.counts == nil {
 		return nil
 	}
-	list, total := r.countedWindows(r.counts.records, threshold), pairwiseSum(r.Base)
+	list, total := r.countedWindows(r.counts.records, threshold), pairwiseSum(r.Base)+r.Unkeyed
 	for i := range list {
 		list[i].Rate *= total
 	}
 	return list
 }
 
-// BasePeak returns the highest rate of the base traffic of all keys together, in records/s.
+// BasePeak returns the highest rate of the base traffic including null keys, in records/s.
 func (r *Rates) BasePeak() float64 {
 	switch {
 	case r.counts != nil:
 		return r.counts.peak(r.counts.all)
 	case r.arrivals != nil:
-		return pairwiseSum(r.Base) * r.arrivals.peak(0, r.Duration)
+		return (pairwiseSum(r.Base) + r.Unkeyed) * r.arrivals.peak(0, r.Duration)
 	}
-	return pairwiseSum(r.Base)
+	return pairwiseSum(r.Base) + r.Unkeyed
 }
 
 // TenantPeaks returns the highest rate of each tenant's base traffic, in records/s. It
@@ -281,7 +281,7 @@ type counts struct {
 	span          int64  // length of the counted period from the start of the run, in ns
 	end           uint32 // number of whole seconds in span; the last one also covers any remaining fraction
 	keys, tenants [][]bin
-	all           []bin     // totals over all non-null keys
+	all           []bin     // totals of all records
 	before        []float64 // before[i] is the sum of all[:i]
 }
 
@@ -314,8 +314,8 @@ func (s *streamPlan) count(span int64) *counts {
 			at := min(uint32(now/minWindow), c.end-1)
 			if key := b.Key[i]; key >= 0 {
 				c.keys[key] = addToBins(c.keys[key], at)
-				c.all = addToBins(c.all, at)
 			}
+			c.all = addToBins(c.all, at)
 			if b.Tenant != nil {
 				c.tenants[b.Tenant[i]] = addToBins(c.tenants[b.Tenant[i]], at)
 			}
@@ -341,7 +341,7 @@ type exposure func(from, to uint32) float64
 
 func (c *counts) seconds(from, to uint32) float64 { return float64(c.time(to)-c.time(from)) / second }
 
-// records returns the number of records with a key in the seconds [from, to), as a difference of prefix sums.
+// records returns the number of records in the seconds [from, to), as a difference of prefix sums.
 func (c *counts) records(from, to uint32) float64 {
 	before := func(second uint32) float64 {
 		if len(c.all) == int(c.end) { // Every second has a bin, so no search is needed.

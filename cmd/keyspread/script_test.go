@@ -70,6 +70,7 @@ var fixtures = map[string]string{
 	"SCHEMAS":  "internal/kafka/serde/testdata",
 	"INGEST":   "internal/input/testdata",
 	"PLANS":    "internal/contract/testdata/terraform",
+	"FAULTS":   "testdata/faults",
 	"INPUTS":   inputs,
 	"CAPTURED": filepath.Join(inputs, captured),
 }

@@ -3,10 +3,16 @@ package main
 import (
 	"cmp"
 	"errors"
+	"os"
 	"slices"
+	"strings"
 
+	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/placement"
+	"github.com/keyspread/keyspread/bench/plan"
+	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/views"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/reports"
@@ -56,7 +62,14 @@ func defineSpread(r *runner) action {
 			return nil, usagef("--client and --partitions give more than %d combinations; use fewer", maxResults)
 		}
 		r.input.Topic = brokers.topic
-		in, err := r.readInput(r.args[0], stated, input.NoTimes)
+		times := input.NoTimes
+		switch {
+		case r.namesTimes():
+			times = input.Rows
+		case isTopic(r.args[0]): // The times of a topic need no parsing, and buckets take bounded memory.
+			times = input.Buckets
+		}
+		in, err := r.readInput(r.args[0], stated, times)
 		if err != nil {
 			return nil, err
 		}
@@ -74,6 +87,11 @@ func defineSpread(r *runner) action {
 		if err != nil {
 			return nil, err
 		}
+		if in.Traffic != nil && r.input.Columns.Time != "-" {
+			if err := addBusiestWindows(r, in, stated, results.Results); err != nil {
+				return nil, err
+			}
+		}
 		if results.Brokers, err = brokerShares(assignment, in, results.Results); err != nil {
 			return nil, err
 		}
@@ -82,6 +100,56 @@ func defineSpread(r *runner) action {
 		}
 		return show(r, views.Spread, results), nil
 	}
+}
+
+func (r *runner) namesTimes() bool { return r.input.Columns.Time != "" && r.input.Columns.Time != "-" }
+
+// windowRows bounds the work on windows that the user has not asked for. Times make reading several times slower, and
+// take memory for each row. This many rows cost about a second, and a higher limit would cost more in proportion.
+const windowRows = 500_000
+
+// windowResults is the most results that get a window, because each takes several passes over the rows.
+const windowResults = 16
+
+// addBusiestWindows sets the busiest window of each result. A small file is read again for its times, so that neither
+// their cost nor their faults can affect the result for the whole period.
+func addBusiestWindows(r *runner, in *input.Input, stated input.Settings, results []*placement.Balance) error {
+	path, t := r.args[0], in.Traffic
+	unread := !r.namesTimes() && !isTopic(path) && !isScenario(path) && !traffic.IsKeySpace(path)
+	if len(results) > windowResults || !unread && t.Timeline == nil {
+		return nil
+	}
+	info, err := os.Stat(path)
+	repeatable := err == nil && info.Mode().IsRegular() || strings.HasPrefix(path, scenario.ExamplePrefix)
+	tooLarge := t.Keys.Len() > windowRows || unread && in.Rows > windowRows
+	if unread && !repeatable || tooLarge && !r.namesTimes() {
+		r.note("showing only the whole period; if the input has times, plan finds its busiest window")
+		return nil
+	}
+	if unread {
+		r.input.Note = nil // The first reading has made the same remarks.
+		timed, err := r.load(path, stated, input.Rows)
+		if err != nil {
+			r.note("showing only the whole period, because the times cannot be read; plan says why")
+			return r.ctx.Err()
+		}
+		t = timed.Traffic
+		t.Observed = in.Traffic.Observed // It knows whether the clients are a what-if.
+	}
+	for _, b := range results {
+		client, err := partition.Lookup(b.Client)
+		if err != nil || t.Timeline == nil || b.Imbalance == nil { // Without a client, the keys do not give the loads.
+			continue
+		}
+		topic := partition.Topic{Client: client, Encoding: in.Topic.Encoding, Partitions: b.Partitions}
+		if finding.Blocked(t.FindingsOn(topic)) {
+			continue
+		}
+		if b.BusiestWindow, err = plan.BusiestWindow(t, topic, b.By); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // spreadInput returns the loads for every client and partition count, or the observed loads if

@@ -102,6 +102,7 @@ func intersection(a, b []int32) []int32 {
 type Rates struct {
 	Base    []float64 // non-negative rates, indexed like the key table
 	Windows []Window
+	Unkeyed float64 // rate of the records with the null key, which count in the total of [AboveShare]
 
 	// Overrides temporarily replace a key's base rate and must not overlap for the same key. They
 	// do not change the total used by [AboveShare].
@@ -219,7 +220,7 @@ func (r Rates) schedule(isHot func(rank int, rate, total float64) bool) (Source,
 	if err := r.Check(); err != nil {
 		return nil, err
 	}
-	baseTotal := 0.0
+	baseTotal := r.Unkeyed
 	for _, rate := range r.Base {
 		baseTotal += rate
 	}

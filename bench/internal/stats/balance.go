@@ -15,7 +15,7 @@ func MinImbalance(key, records int64, n int) float64 {
 
 // CV returns the coefficient of variation: the population standard deviation divided by the mean.
 // It is NaN if all loads are 0.
-func CV(loads []int64) float64 {
+func CV[L int64 | float64](loads []L) float64 {
 	var total float64
 	for _, l := range loads {
 		total += float64(l)
@@ -55,7 +55,7 @@ func (c *Concentration) Add(records int64) {
 func (c *Concentration) S2() float64 { return c.squares / (c.sum * c.sum) }
 
 // Idle returns the number of partitions without load.
-func Idle(loads []int64) (idle int) {
+func Idle[L int64 | float64](loads []L) (idle int) {
 	for _, l := range loads {
 		if l == 0 {
 			idle++

@@ -139,7 +139,7 @@ func TestInequalityProperties(t *testing.T) {
 		for i := range other {
 			other[i] *= 1000
 		}
-		for what, f := range map[string]func([]int64) float64{"imbalance": metrics.Imbalance, "CV": stats.CV} {
+		for what, f := range map[string]func([]int64) float64{"imbalance": metrics.Imbalance[int64], "CV": stats.CV[int64]} {
 			if a, b := f(loads), f(other); math.Abs(a-b) > 1e-12*max(1, a) {
 				rt.Fatalf("%s changed from %v to %v after scaling and shuffling", what, a, b)
 			}

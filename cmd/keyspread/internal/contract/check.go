@@ -9,6 +9,7 @@ import (
 	"gonum.org/v1/gonum/floats"
 
 	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/bench/metrics"
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/traffic"
@@ -128,11 +129,8 @@ func (k *checker) check(sampled bool) *Verdict {
 		Client: k.checked.Client.Name, Partitions: k.checked.Partitions, Unit: k.spread.Unit,
 		Present: k.declared(), KeyEncoding: k.KeyEncoding.String(), Assumed: k.ClientAssumed,
 		Basis: k.spread.Basis, Sampled: k.spread.Sampled(), NoKeys: !sampled,
-		Records: k.sample.records, Keys: k.sample.keys, Passed: true,
+		Records: k.spread.Records, Keys: k.sample.keys, Passed: true,
 		Growth: k.growth(), Clients: []ClientResult{},
-	}
-	if k.spread.Basis == "measured" {
-		k.verdict.Records = k.spread.Records // These loads include null keys.
 	}
 	k.warn(k.readerFindings...)
 	k.warn(k.sampleFindings()...)
@@ -251,7 +249,7 @@ func (k *checker) growth() []Growth {
 		if loads, err := k.plannedLoads(g.Partitions); err != nil { // maxImbalance reports it.
 			g.Imbalance = nil
 		} else if floats.Sum(loads) > 0 {
-			g.Imbalance = new(slices.Max(loads) * float64(len(loads)) / floats.Sum(loads))
+			g.Imbalance = new(metrics.Imbalance(loads))
 		}
 	}
 	return list

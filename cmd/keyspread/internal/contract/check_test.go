@@ -289,7 +289,8 @@ func TestNothingToMeasure(t *testing.T) {
 			t.Errorf("passed: %+v", v)
 		}
 		for _, r := range v.Rules {
-			if r.Passed && r.Rule != "allowedClients" {
+			even := v == ignoring && r.Rule == "maxImbalance" // Round robin has a known load.
+			if r.Passed != even && r.Rule != "allowedClients" {
 				t.Errorf("passed: %+v", r)
 			}
 		}
@@ -304,14 +305,14 @@ func TestNothingToMeasure(t *testing.T) {
 	}
 }
 
-// Null keys and keys without records do not count towards key limits.
+// Null keys and keys without records do not count as keys, but a key's share is of all records.
 func TestUncountedKeys(t *testing.T) {
 	keys := table(t, []string{"a", "b", "c"}, 3, 1, 0)
 	if _, err := keys.Add(nil, 96, 0, 0); err != nil {
 		t.Fatal(err)
 	}
-	v := newContract(t, 2, "maxKeyShare: 75 %\nminDistinctKeys: 2").Check(keys, contract.Options{})
-	if !v.Passed || v.Keys != 2 || v.Records != 4 {
+	v := newContract(t, 2, "maxKeyShare: 3 %\nminDistinctKeys: 2").Check(keys, contract.Options{})
+	if !v.Passed || v.Keys != 2 || v.Records != 100 {
 		t.Errorf("verdict %+v", v)
 	}
 	if !finding.Has(v.Findings, finding.UnhashedRecords) {

@@ -11,6 +11,7 @@ import (
 	"gonum.org/v1/gonum/floats"
 
 	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/bench/metrics"
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/units"
@@ -86,11 +87,11 @@ func (k *checker) maxImbalance() *RuleResult {
 	}
 	if planned, err := k.plannedLoads(k.checked.Partitions); err != nil {
 		k.warn(finding.Finding{Code: RoutingIgnored, Subject: RuleMaxImbalance})
-	} else if total := floats.Sum(planned); total > 0 {
+	} else if floats.Sum(planned) > 0 {
 		subject = "Imbalance with the plan's routing"
 		loads = planned
 		hot = nil
-		imbalance = new(max(1, slices.Max(loads)*float64(len(loads))/total))
+		imbalance = new(metrics.Imbalance(loads))
 		if math.Abs(*imbalance/k.MaxImbalance-1) <= 1e-9 { // Do not fail because of rounding.
 			imbalance = &k.MaxImbalance
 		}
@@ -109,8 +110,7 @@ func (k *checker) maxImbalance() *RuleResult {
 	r.Message += fmt.Sprintf(" %s of the %s go to %s %d",
 		units.FormatPercent(slices.Max(loads)/total), k.spread.By, k.spread.Unit, floats.MaxIdx(loads))
 	if !r.Passed && hot != nil {
-		share := float64(k.By.Of(hot.Records, hot.Bytes)) / total
-		r.Message += fmt.Sprintf(", and key %s alone has %s", r.mention(hot.Key), units.FormatPercent(share))
+		r.Message += fmt.Sprintf(", and key %s alone has %s", r.mention(hot.Key), units.FormatPercent(hot.Share))
 	}
 	r.Message += "."
 	if e := k.spread.ImbalanceError; e != nil && math.Abs(*imbalance-k.MaxImbalance) < *e {
@@ -130,15 +130,7 @@ func (k *checker) plannedLoads(n int) ([]float64, error) {
 	if k.Routing == nil {
 		return nil, nil
 	}
-	weights := make([]int64, k.keys.Len())
-	for i := range weights {
-		weights[i] = k.By.Of(k.keys.Records(i), k.keys.Bytes(i))
-	}
-	weighted, err := k.keys.WithRecords(weights)
-	if err != nil {
-		return nil, err
-	}
-	return k.routing(n).Loads(weighted)
+	return plan.Loads(k.keys, k.checked.Resized(n), k.routing(n), k.By)
 }
 
 // routing returns the routing of a plan file for the checked client and n partitions. Any other hashes all keys.
@@ -156,7 +148,7 @@ func (k *checker) maxKeyShare() *RuleResult {
 	if k.sample.top < 0 {
 		return k.limitResult(RuleMaxKeyShare, Share, subject, nil, float64(k.MaxKeyShare))
 	}
-	share := float64(k.sample.topLoad) / float64(k.sample.load)
+	share := k.spread.Share(k.keys.Counted(k.sample.top))
 	if b := k.keyBurst; b.Share > share {
 		r := k.limitResult(RuleMaxKeyShare, Share, subject, &b.Share, float64(k.MaxKeyShare))
 		r.Message += fmt.Sprintf(" Key %s has this share %s. No key has more than %s of the whole sample.",
@@ -164,16 +156,17 @@ func (k *checker) maxKeyShare() *RuleResult {
 		return r
 	}
 	r := k.limitResult(RuleMaxKeyShare, Share, subject, &share, float64(k.MaxKeyShare))
-	load := fmt.Sprintf("%s of %s %s", units.FormatCount(k.sample.topLoad), units.FormatCount(k.sample.load), k.spread.By)
+	load := fmt.Sprintf("%s of %s %s", units.FormatCount(k.sample.topLoad), units.FormatCount(k.By.Of(k.keys.Total())),
+		k.spread.By)
 	if finding.Has(k.spread.Findings, finding.RelativeWeights) {
 		load = "this share"
 	}
 	r.Message += fmt.Sprintf(" Key %s has %s.", r.mention(k.keys.Name(k.sample.top, k.KeyEncoding)), load)
-	if s := k.keys.Sampling(); s != nil && r.Passed && share+float64(s.Undercount)/float64(k.sample.records) > *r.Limit {
+	if s := k.keys.Sampling(); s != nil && r.Passed && share+float64(s.Undercount)/float64(k.spread.Records) > *r.Limit {
 		r.inconclusive()
 	} else if k.spread.Sampled() {
 		// The margin is three standard errors.
-		margin := 3 * math.Sqrt(max(share, *r.Limit)*float64(k.scan.EffectiveWeight)/float64(k.sample.records))
+		margin := 3 * math.Sqrt(max(share, *r.Limit)*float64(k.scan.EffectiveWeight)/float64(k.spread.Records))
 		if math.Abs(share-*r.Limit) < margin {
 			r.inconclusive()
 		}

@@ -92,6 +92,7 @@ const (
 type Input struct {
 	Name   string // for messages
 	Format Format // never Auto
+	Rows   int64  // number of rows that were counted
 
 	// Traffic has the keys in the encoding of Topic, and all findings. It is nil if the input has only Loads.
 	Traffic *traffic.Traffic
@@ -142,7 +143,7 @@ func (in *collector) load(src *source, f format) (_ *Input, err error) {
 	if err := in.run(src, f); err != nil {
 		return nil, err
 	}
-	input := &Input{Name: in.name, Format: f.name, Scan: in.scan, Topic: in.Stated.Topic()}
+	input := &Input{Name: in.name, Format: f.name, Rows: in.rows, Scan: in.scan, Topic: in.Stated.Topic()}
 	if f.loadsOnly {
 		input.table = &in.loads
 		input.Loads, err = in.loads.finish(in)

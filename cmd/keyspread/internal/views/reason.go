@@ -59,7 +59,7 @@ func loadsReason(r *placement.Balance) string {
 }
 
 func keysReason(r *placement.Balance) string {
-	hotShare := placedShare(r, r.HotKey.Records, r.HotKey.Bytes)
+	hotShare := r.HotKey.Share
 	top := topShare(r)
 	if !(top > hotShare) {
 		top = hotShare

@@ -18,9 +18,9 @@ func unevenBalance() *placement.Balance {
 		Partitions: 12, Unit: "partition", By: placement.Records, Records: 100_000, Keys: 5000,
 		Imbalance: new(1.3), Verdict: new(placement.Uneven), PValue: new(0.42), ImbalancePValue: new(0.31),
 		Load:    []traffic.Load{{Keys: 5000}},
-		TopKeys: []placement.TopKey{{Key: partition.KeyName("top"), Records: 9000, Partition: new(1)}},
+		TopKeys: []placement.TopKey{{Key: partition.KeyName("top"), Records: 9000, Share: 0.09, Partition: new(1)}},
 		HotKey: &placement.HotKey{
-			TopKey:      placement.TopKey{Key: partition.KeyName("user 7"), Records: 4700},
+			TopKey:      placement.TopKey{Key: partition.KeyName("user 7"), Records: 4700, Share: 0.047},
 			ExcessShare: new(1.0),
 		},
 	}

@@ -7,6 +7,7 @@ import (
 	"math/bits"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/keyspread/keyspread/bench/cluster"
 	"github.com/keyspread/keyspread/bench/finding"
@@ -136,7 +137,7 @@ func byImbalance(a, b *placement.Balance) int {
 func summarizeSpreads(d *reports.Document, results []*placement.Balance) {
 	placed := slices.DeleteFunc(slices.Clone(results), func(r *placement.Balance) bool { return r.Imbalance == nil })
 	if len(placed) == 0 {
-		d.Summarize("The balance is unknown, because the input has no load that is placed by key.")
+		d.Summarize("The balance is unknown, because the input has no load that the client accepts.")
 		return
 	}
 	best, worst := slices.MinFunc(placed, byImbalance), slices.MaxFunc(placed, byImbalance)
@@ -144,6 +145,7 @@ func summarizeSpreads(d *reports.Document, results []*placement.Balance) {
 		d.Summarize("The busiest of %s has %s the mean %s.", units.Plural(worst.Partitions, worst.Unit),
 			units.FormatRatio(*worst.Imbalance), loadName(worst.By))
 		summarizeBytes(d, results)
+		summarizeWindow(d, placed)
 		if why := reason(worst); why != "" {
 			d.Summarize("%s", why)
 		}
@@ -156,13 +158,36 @@ func summarizeSpreads(d *reports.Document, results []*placement.Balance) {
 	d.Summarize("Imbalance ranges from %s (%s) to %s (%s).", units.FormatRatio(*best.Imbalance), name(best),
 		units.FormatRatio(*worst.Imbalance), name(worst))
 	summarizeBytes(d, results)
+	summarizeWindow(d, placed)
 	if why := reason(worst); why != "" {
 		d.Summarize("With %s: %s", name(worst), why)
 	} else if value(worst.Floor) > metrics.UnevenImbalance {
 		top := *worst.Floor / float64(worst.Partitions)
-		d.Summarize("The top key has %s of the %s that %s places by key.", units.FormatPercent(top), worst.By, worst.Client)
-		d.Summarize("For these, no count is faster than %s evenly loaded partitions.", units.FormatNumber(1/top))
+		d.Summarize("The top key has %s of the %s.", units.FormatPercent(top), worst.By)
+		d.Summarize("No count is faster than %s evenly loaded partitions.", units.FormatNumber(1/top))
 	}
+}
+
+// summarizeWindow extends the first line with the highest imbalance of any window, and names the period of each figure.
+func summarizeWindow(d *reports.Document, results []*placement.Balance) {
+	timed := slices.DeleteFunc(slices.Clone(results), func(r *placement.Balance) bool { return r.BusiestWindow == nil })
+	if len(timed) == 0 {
+		return
+	}
+	worst := slices.MaxFunc(timed, func(a, b *placement.Balance) int {
+		return cmp.Compare(a.BusiestWindow.Imbalance, b.BusiestWindow.Imbalance)
+	})
+	w := worst.BusiestWindow
+	where := fmt.Sprint(worst.Unit, " ", w.Partition)
+	if len(results) > 1 {
+		where += " of " + spreadName(worst)
+	}
+	if w.Seconds > 0 {
+		where += fmt.Sprintf(", %s from %s", units.FormatSeconds(w.Seconds), w.Start.Format(time.RFC3339))
+	}
+	d.Summary[0] = fmt.Sprintf("%s over the whole period. The imbalance in the busiest window is %s (%s).",
+		strings.TrimSuffix(d.Summary[0], "."), units.FormatRatio(w.Imbalance), where)
+	d.Explain("The busiest window compares the highest load of any partition with the mean load at the topic's peak.")
 }
 
 // summarizeBytes extends the latest sentence of the summary if the bytes are much more uneven than the records.
@@ -227,20 +252,11 @@ func spreadBasis(results []*placement.Balance) string {
 	return "Measured: " + input + "."
 }
 
-// placedShare returns a load as a share of the load that the client places by key.
-func placedShare(r *placement.Balance, records, bytes int64) float64 {
-	placed := r.Of(r.Records, r.Bytes)
-	for _, u := range r.Undecided {
-		placed -= r.Of(u.Records, u.Bytes)
-	}
-	return fraction(r.Of(records, bytes), placed)
-}
-
-// topShare returns the placed share of the largest key that adds to the loads, or NaN if there is none.
+// topShare returns the share of the largest key that has a partition, or NaN if there is none.
 func topShare(r *placement.Balance) float64 {
 	for _, k := range r.TopKeys {
 		if r.Basis == "measured" && !k.Key.IsZero() || r.Basis != "measured" && k.Partition != nil {
-			return placedShare(r, k.Records, k.Bytes)
+			return k.Share
 		}
 	}
 	return math.NaN()
@@ -262,6 +278,10 @@ func verdict(r *placement.Balance) reports.Cell {
 
 func balanceTable(d *reports.Document, results []*placement.Balance) {
 	t := d.Table("")
+	busiestColumn := "busiest partition"
+	if len(results) > 1 && slices.ContainsFunc(results, func(r *placement.Balance) bool { return r.BusiestWindow != nil }) {
+		busiestColumn = "busiest" // The column of the window needs the room.
+	}
 	for _, r := range results {
 		known := r.Imbalance != nil
 		busiest := busiestFirst(r)[0].Partition
@@ -269,8 +289,10 @@ func balanceTable(d *reports.Document, results []*placement.Balance) {
 		t.Add(
 			text("client", r.Client).If(r.Keys > 0), text("topic", r.Input).If(r.Keys == 0),
 			count("partitions", r.Partitions), ratio("imbalance", r.Imbalance),
+			ratio("busiest window", cmp.Or(r.BusiestWindow, new(placement.Window)).Imbalance).
+				If(r.BusiestWindow != nil && len(results) > 1),
 			ratio("byte imbalance", r.BytesImbalance).If(r.By != placement.Bytes),
-			count("busiest partition", busiest).If(known), share("top key", top),
+			count(busiestColumn, busiest).If(known), share("top key", top),
 			count("empty", r.Idle).If(known), verdict(r),
 			ratio("lower bound", r.Floor).Verbose(), number("CV", r.CV).Verbose(),
 			number("expected CV", r.CVExpected).Verbose(), number("p-value", r.ImbalancePValue).Verbose(),
@@ -337,7 +359,7 @@ func loadTables(d *reports.Document, r *placement.Balance) {
 	}
 	for _, l := range loads {
 		t.Add(
-			count(r.Unit, l.Partition), share("share", placedShare(r, l.Records, l.Bytes)),
+			count(r.Unit, l.Partition), share("share", r.Share(l.Records, l.Bytes)),
 			count("records", l.Records).If(r.Records > 0),
 			size("bytes", l.Bytes).If(r.Bytes > 0), count("keys", l.Keys).If(r.Keys > 0),
 		)
@@ -362,7 +384,7 @@ func spreadRows(s *SpreadResults) reports.RowSource {
 			}
 			for _, l := range r.Load {
 				add(client, partitions, count("partition", l.Partition), count("records", l.Records),
-					share("share", placedShare(r, l.Records, l.Bytes)), count("keys", l.Keys), size("bytes", l.Bytes), by)
+					share("share", r.Share(l.Records, l.Bytes)), count("keys", l.Keys), size("bytes", l.Bytes), by)
 			}
 		}
 		return nil
@@ -408,7 +430,7 @@ func spreadChart(r *placement.Balance) *reports.Chart {
 	for _, k := range keys {
 		if k.Partition != nil {
 			bars.Highlight = fmt.Sprintf("key %s (%s)", inCell(k.Key),
-				units.FormatPercent(placedShare(r, k.Records, k.Bytes)))
+				units.FormatPercent(k.Share))
 			bars.HighlightIndex = *k.Partition
 			bars.HighlightValue = float64(r.Of(k.Records, k.Bytes))
 			break

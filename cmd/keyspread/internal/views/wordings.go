@@ -320,9 +320,10 @@ var wordings = map[finding.Code]wording{
 			`"keyspread map --clients"{{end}}.`,
 	},
 	finding.UnhashedRecords: {
-		`The result leaves out {{plural .Count "record"}} ({{share .Count .Total}}) {{with .Subject}}whose keys ` +
-			"client {{.}} rejects.{{else}}without a fixed partition, such as those with a null key. They add to the " +
-			"load, and have no order.{{end}}",
+		`The result {{if .Other}}assumes an even spread of{{else}}leaves out{{end}} ` +
+			`{{plural .Count "record"}} ({{share .Count .Total}}) {{with .Subject}}whose keys ` +
+			"client {{.}} rejects.{{else}}without a fixed partition, such as those with a null key. They " +
+			"have no order.{{end}}",
 		"{{if .Subject}}Check the client and the key encoding{{else}}If they need one, give them a key{{end}}.",
 	},
 	finding.WeakHash: {

@@ -10,6 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 
 	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/bench/metrics"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka"
 )
 
@@ -111,5 +112,5 @@ func balance(loads []int64) (total int64, imbalance float64) {
 	for _, n := range loads {
 		total += n
 	}
-	return total, float64(slices.Max(loads)) * float64(len(loads)) / float64(max(1, total))
+	return total, metrics.OverMean(slices.Max(loads), max(1, total), len(loads))
 }

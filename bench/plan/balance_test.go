@@ -1,0 +1,70 @@
+package plan_test
+
+import (
+	"fmt"
+	"math"
+	"slices"
+	"testing"
+	"time"
+
+	"gotest.tools/v3/assert"
+
+	"github.com/keyspread/keyspread/bench"
+	"github.com/keyspread/keyspread/bench/placement"
+	"github.com/keyspread/keyspread/bench/plan"
+	"github.com/keyspread/keyspread/bench/sim"
+	"github.com/keyspread/keyspread/bench/traffic"
+	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/deploy"
+	"github.com/keyspread/keyspread/salting"
+)
+
+// For five minutes, 50 records/s have no key, and 50 go evenly to 4 partitions. In one minute, a bot adds 100/s. The
+// bot then has half of all records, and its partition has 125/s where the mean is 50/s.
+func TestNullKeysCountInEveryWindow(t *testing.T) {
+	topic := java(t).Resized(4)
+	var users [][]byte
+	for i := 0; len(users) < 100; i++ {
+		if key := fmt.Append(nil, "u", i); int(topic.Client.Place(key, 4)) == len(users)%4 {
+			users = append(users, key)
+		}
+	}
+	var records []traffic.Record
+	for i := range 15_000 {
+		keys := [][]byte{nil, users[i%100]}
+		if i/3000 == 2 {
+			keys = append(keys, []byte("bot"), []byte("bot"))
+		}
+		for _, key := range keys {
+			records = append(records, traffic.Record{Key: key, Time: time.UnixMilli(int64(20 * i))})
+		}
+	}
+	recorded, err := traffic.FromRecords(slices.Values(records))
+	assert.NilError(t, err)
+	check := func(name string, got, want float64) {
+		t.Helper()
+		assert.Check(t, math.Abs(got-want) < 0.01, "%s: got %v, want %v", name, got, want)
+	}
+
+	window, err := plan.BusiestWindow(recorded, topic, placement.Records)
+	assert.NilError(t, err)
+	check("busiest window", window.Imbalance, 2.5)
+	assert.Check(t, window.Start.Unix() == 120 && window.Seconds == 60, "%+v", window)
+
+	ofKey, ofPartition, _, err := plan.Bursts(recorded, topic, nil, placement.Records)
+	assert.NilError(t, err)
+	check("burst of the key", ofKey.Share, 0.5)
+	check("burst of the partition", ofPartition.Share, 0.625)
+
+	results, err := bench.Run(t.Context(), &bench.Experiment{
+		Traffic: recorded, Topic: topic, Group: bench.Group{Service: sim.Service{Rate: 1000}},
+	})
+	assert.NilError(t, err)
+	check("simulated share", results[0].HeavyKeys[0].PeakShare, 0.5)
+
+	table := salting.Table{{KeyText: partition.TextOf("bot"), Partitions: []int{0, 3}}}
+	routing := &deploy.Plan{Schema: deploy.Schema, Client: "java", Partitions: 4, Table: table}
+	loads, err := plan.Loads(recorded.Keys, topic, routing, placement.Records)
+	assert.NilError(t, err)
+	assert.DeepEqual(t, loads, []float64{10_500, 7500, 7500, 10_500})
+}
