@@ -68,3 +68,15 @@ func TestNullKeysCountInEveryWindow(t *testing.T) {
 	assert.NilError(t, err)
 	assert.DeepEqual(t, loads, []float64{10_500, 7500, 7500, 10_500})
 }
+
+// routedLoads returns the keyed records of each partition, as the producers' own code places them.
+func routedLoads(p *deploy.Plan, keys *partition.KeyTable) ([]float64, error) {
+	routes, err := p.PartitionsOf(keys)
+	loads := make([]float64, p.Partitions)
+	for i, partitions := range routes {
+		for _, at := range partitions {
+			loads[at] += float64(keys.Records(i)) / float64(len(partitions))
+		}
+	}
+	return loads, err
+}

@@ -262,7 +262,7 @@ func TestHeadroom(t *testing.T) {
 
 		// Ten records of the sample stand for 1/s.
 		busiest := func(records map[string]int64) float64 {
-			loads, err := a.Routing.Loads(weighted(t, records))
+			loads, err := routedLoads(a.Routing, weighted(t, records))
 			assert.NilError(t, err)
 			owners, sums := rangeOwners(p.Partitions, p.Consumers), make([]float64, p.Consumers)
 			for i, load := range loads {

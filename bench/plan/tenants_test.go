@@ -73,7 +73,7 @@ func TestAdviseTenants(t *testing.T) {
 		if err != nil {
 			t.Fatalf("%v\n%s", err, text)
 		}
-		loads, err := file.Loads(keys)
+		loads, err := routedLoads(file, keys)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -7,21 +7,6 @@ import (
 	"github.com/keyspread/keyspread/partition"
 )
 
-// Loads returns the expected number of records per partition. See [Plan.PartitionsOf] for the keys and errors.
-func (p *Plan) Loads(keys *partition.KeyTable) ([]float64, error) {
-	routes, err := p.PartitionsOf(keys)
-	if err != nil {
-		return nil, err
-	}
-	loads := make([]float64, p.Partitions)
-	for i, partitions := range routes {
-		for _, at := range partitions {
-			loads[at] += float64(keys.Records(i)) / float64(len(partitions))
-		}
-	}
-	return loads, nil
-}
-
 // PartitionsOf lists, for each of the encoded keys, the partitions that get equal parts of its records. The list is
 // nil if the client spreads or rejects the key. It fails for an overflow plan.
 func (p *Plan) PartitionsOf(keys *partition.KeyTable) ([][]int, error) {
