@@ -116,7 +116,8 @@ const windowResults = 16
 func addBusiestWindows(r *runner, in *input.Input, stated input.Settings, results []*placement.Balance) error {
 	path, t := r.args[0], in.Traffic
 	unread := !r.namesTimes() && !isTopic(path) && !isScenario(path) && !traffic.IsKeySpace(path)
-	if len(results) > windowResults || !unread && t.Timeline == nil {
+	untimed := in.Format == input.Keys || in.Format == input.Uniq || !unread && t.Timeline == nil
+	if untimed || len(results) > windowResults {
 		return nil
 	}
 	info, err := os.Stat(path)
