@@ -9,8 +9,12 @@ import (
 	"github.com/keyspread/keyspread/partition"
 )
 
-// Overflow moves the excess of a hot key away from an overloaded partition. It needs no list of keys, so it also
-// works when the hot keys change.
+// Overflow moves records away from an overloaded partition. It needs no list of keys, so it also works when the hot
+// keys change.
+//
+// Overflow may reorder any key of such a partition. It aims at the hot keys, but a producer cannot tell a small key
+// that only it sends from a large key that the whole fleet sends. If the other keys must stay in order, salt a list of
+// keys with [Salted] or a [Table].
 //
 // Producers share no state, and do not know how many they are. If a producer's records get the offsets 100 and 700 a
 // second apart, the partition receives 600 records per second from all producers together. If a key has a third of
@@ -22,16 +26,16 @@ import (
 // nothing for the decay time, so each producer sends at least one record in that time to a hot key's own partition.
 // The budget therefore holds for fewer producers than PartitionRate times Decay, counted in records.
 //
-// A producer needs 64 bytes per partition, and 16 KiB to 4 MiB for keys, whatever their number. Keys with the same
+// A producer needs 72 bytes per partition, and 16 KiB to 4 MiB for keys, whatever their number. Keys with the same
 // [partition.Murmur2] hash count as one. A router for a new partition count starts with empty counts.
 //
 // Source of the two choices: Azar, Broder, Karlin and Upfal, "Balanced Allocations", 1994.
 type Overflow struct {
 	// KeyRate is the rate above which a key may move, per second and for all producers together. A key also needs more
-	// than two recent records at one producer.
+	// than two recent records at one producer, and the share [OverflowMinShare].
 	KeyRate float64
 	// PartitionRate is the budget of a partition, per second and for all producers together. If it is 0, every key
-	// above KeyRate moves.
+	// above KeyRate moves, whatever its share.
 	PartitionRate float64
 	// Decay is the time over which a partition's rate is measured. An idle partition accepts a burst of up to
 	// PartitionRate times Decay. A shorter time reacts sooner, but judges from fewer records.
@@ -45,6 +49,11 @@ type Overflow struct {
 	// Seed selects the random partitions. Simulated producer i has the seed Seed+i.
 	Seed uint64
 }
+
+// OverflowMinShare is the share that a key must have of what one producer has for the key's partition, before [Overflow]
+// diverts the key. Without this condition, a producer that catches up would divert nearly all of its keys. With 20%, a
+// few large keys could share a partition and all stay, which overloads consumers on real traces.
+const OverflowMinShare = 0.1
 
 const (
 	// keyDecays is the number of decay times over which keys are counted. A producer has only its own records to judge
@@ -99,8 +108,9 @@ type OverflowProducer struct {
 	firstTarget int // the first slot of the separate topic, or 0
 
 	sets     [][keysPerSet]keyCount
-	setShift int   // a key's set is its hash without so many low bits
-	agedAt   int64 // when the key counts last decayed
+	offered  []float64 // by usual slot, before any diversion; in the unit of the key counts, and with their decay
+	setShift int       // a key's set is its hash without so many low bits
+	agedAt   int64     // when the key counts last decayed
 
 	seed  uint64
 	draws int
@@ -144,6 +154,7 @@ func (o Overflow) newProducer(partitions int) *OverflowProducer {
 		budget:   o.PartitionRate / 1e9,
 		slots:    make([]slotLoad, partitions+o.Topic.Partitions),
 		sets:     make([][keysPerSet]keyCount, 1<<setBits),
+		offered:  make([]float64, partitions),
 		setShift: 32 - setBits,
 		seed:     o.Seed,
 	}
@@ -174,9 +185,15 @@ func (p *OverflowProducer) place(hash int64, usual, size int32, now int64) int32
 	if p.byBytes {
 		amount = float64(size)
 	}
+	if age := elapsed(p.agedAt, now); age >= p.decay {
+		p.ageKeys(age)
+		p.agedAt = now
+	}
+	p.offered[usual] += amount
 	slot := usual
 	if hash >= 0 {
-		if ofKey := p.countKey(uint32(hash), amount, now); ofKey > minKeyRecords*amount {
+		ofKey := p.countKey(uint32(hash), amount)
+		if ofKey > minKeyRecords*amount {
 			slot = p.choose(usual, ofKey, now)
 		}
 	}
@@ -219,7 +236,8 @@ func (p *OverflowProducer) Acknowledge(slot int32, offset, now int64) {
 // choose returns the slot for a record whose key has the given count.
 func (p *OverflowProducer) choose(usual int32, ofKey float64, now int64) int32 {
 	home := &p.slots[usual]
-	if !p.isFresh(home, now) {
+	small := p.budget > 0 && ofKey < OverflowMinShare*p.offered[usual]
+	if small || !p.isFresh(home, now) {
 		return usual
 	}
 	all, own := p.records(home, now)
@@ -299,11 +317,7 @@ func (p *OverflowProducer) kept(from, to int64) float64 {
 func elapsed(from, to int64) float64 { return float64(max(0, to-from)) }
 
 // countKey adds a record to its key's count, and returns that. It returns 0 for a key that is too rare to be counted.
-func (p *OverflowProducer) countKey(hash uint32, amount float64, now int64) float64 {
-	if age := elapsed(p.agedAt, now); age >= p.decay {
-		p.ageKeys(age)
-		p.agedAt = now
-	}
+func (p *OverflowProducer) countKey(hash uint32, amount float64) float64 {
 	set := &p.sets[hash>>p.setShift]
 	smallest := &set[0]
 	for i := range set {
@@ -327,6 +341,9 @@ func (p *OverflowProducer) countKey(hash uint32, amount float64, now int64) floa
 func (p *OverflowProducer) ageKeys(age float64) {
 	keyDecay := float64(keyDecays * p.decay)
 	kept := keyDecay / (keyDecay + age)
+	for i := range p.offered {
+		p.offered[i] *= kept
+	}
 	for i := range p.sets {
 		for j := range p.sets[i] {
 			p.sets[i][j].amount *= kept

@@ -245,3 +245,27 @@ func TestOverflowErrors(t *testing.T) {
 		}
 	}
 }
+
+// One producer sends 400 keys of 10/s each. It stalls for 20 s, and then catches up at ten times its rate. Every
+// partition is then above its budget and every key above the key rate, but no key is hot.
+func TestOverflowLeavesOrdinaryKeysWhileCatchingUp(t *testing.T) {
+	const n, stalled, resumed = 12, 30 * second, 50 * second
+	keys, java := users(t, 400), plain(t, "java")
+	b := poisson(keys.Len(), 10, 10, 1, 70)
+	for i, due := range b.Time {
+		if due > stalled {
+			b.Time[i] = max(due, resumed+(due-stalled)/10)
+		}
+	}
+	o := salting.Overflow{KeyRate: 32, PartitionRate: 720, Decay: 2 * time.Second}
+	hashed := route(build(t, java, keys, n), b)
+	moved := map[int32]bool{}
+	for i, slot := range route(build(t, o.Builder(java), keys, n), b) {
+		if slot != hashed[i] {
+			moved[b.Key[i]] = true
+		}
+	}
+	if len(moved) > 0 {
+		t.Errorf("%d keys were diverted, want none", len(moved))
+	}
+}

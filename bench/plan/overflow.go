@@ -58,7 +58,7 @@ func (r ranker) overflowFullness(a allocation, growth float64) float64 {
 // splitLoads are the rates of partitions, with the part of each that the overflow router may move.
 type splitLoads struct {
 	rates   []float64
-	movable []float64 // what the keys above the key rate send
+	movable []float64 // what the keys send that are large enough to move
 	sudden  []bool    // some of that is a burst, which the router must first notice
 }
 
@@ -66,9 +66,10 @@ func newSplitLoads(n int) splitLoads {
 	return splitLoads{rates: make([]float64, n), movable: make([]float64, n), sudden: make([]bool, n)}
 }
 
-// markMovable notes that the router may move so much of a partition's rate, which may be nothing.
+// markMovable notes that the router may move a key above its key rate, if the key has enough of its partition's rate.
+// That rate must be complete.
 func (l splitLoads) markMovable(partition int, rate float64, sudden bool) {
-	if rate > 0 {
+	if rate >= salting.OverflowMinShare*l.rates[partition] {
 		l.movable[partition] += rate
 		l.sudden[partition] = l.sudden[partition] || sudden
 	}

@@ -226,17 +226,17 @@ func (tr *trials) peaks(a allocation, consumers owners, capacity, thread float64
 type trialPlacement struct {
 	*trials
 	keys       []placedKey
-	bins       owners    // of the partitions
-	hashedBins owners    // of those to which a new name can be hashed
-	even       []float64 // the mean load that each bin gets from the small keys
-	deviations []float64 // the standard deviation of that load
+	large      []placedKey // those of keys that are above the key rate of the overflow router
+	bins       owners      // of the partitions
+	hashedBins owners      // of those to which a new name can be hashed
+	even       []float64   // the mean load that each bin gets from the small keys
+	deviations []float64   // the standard deviation of that load
 }
 
 type placedKey struct {
 	trialKey
-	partitions []int   // under its present name
-	movable    float64 // what the overflow router may divert
-	sudden     bool    // the key has a burst
+	partitions []int // under its present name
+	sudden     bool  // the key has a burst
 }
 
 // newPlacement calculates what all trials of a window have in common. shares holds each bin's share of the hashed
@@ -254,8 +254,8 @@ func (tr *trials) newPlacement(a allocation, w trialWindow, bins owners, shares 
 	for _, k := range w.keys {
 		placed := placedKey{trialKey: k, partitions: partitionsOf(k.key)}
 		if a.overflow != nil && k.key != tr.null && k.rate > a.overflow.KeyRate {
-			placed.movable = k.rate
 			placed.sudden = tr.isBursty(k.key)
+			p.large = append(p.large, placed)
 		}
 		p.keys = append(p.keys, placed)
 	}
@@ -282,19 +282,28 @@ func (p *trialPlacement) place(loads splitLoads, trial int) {
 	for i := range p.keys {
 		k := &p.keys[i]
 		if !keepsName[k.id] {
-			// The hash is read as a fraction of 2³², and multiplied by the count. Unlike a remainder, this keeps a key
-			// at the same relative place in every count, so that candidates differ by their sizes more than by their
-			// luck.
-			bin := p.hashedBins[uint64(hashes[k.id])*uint64(len(p.hashedBins))>>32]
-			loads.rates[bin] += k.rate
-			loads.markMovable(bin, k.movable, k.sudden)
+			loads.rates[p.binOf(hashes[k.id])] += k.rate
 			continue
 		}
 		for _, partition := range k.partitions {
 			loads.rates[p.bins[partition]] += k.rate / float64(len(k.partitions))
-			loads.markMovable(p.bins[partition], k.movable, k.sudden)
 		}
 	}
+	for i := range p.large {
+		k := &p.large[i]
+		bin := p.bins[k.partitions[0]]
+		if !keepsName[k.id] {
+			bin = p.binOf(hashes[k.id])
+		}
+		loads.markMovable(bin, k.rate, k.sudden)
+	}
+}
+
+// binOf returns the bin of a new name. The hash is read as a fraction of 2³², and multiplied by the count. Unlike a
+// remainder, this keeps a key at the same relative place in every count, so that candidates differ by their sizes more
+// than by their luck.
+func (p *trialPlacement) binOf(hash uint32) int {
+	return p.hashedBins[uint64(hash)*uint64(len(p.hashedBins))>>32]
 }
 
 // overloadsThread reports whether a key sends one partition more than the capacity of a thread. A key with a new name is

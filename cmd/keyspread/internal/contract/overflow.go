@@ -10,6 +10,7 @@ import (
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
 	"github.com/keyspread/keyspread/partition/deploy"
+	"github.com/keyspread/keyspread/salting"
 )
 
 func (p placer) overflow() *deploy.Overflow { return p.routing(p.Partitions).Overflow }
@@ -80,11 +81,19 @@ func (p placer) undiverted(r *RuleResult) string {
 		}
 	}
 	busiest := floats.MaxIdx(loads)
+	var offered float64 // to the busiest partition, before any diversion
+	for _, rec := range list {
+		if p.hashed[rec.Key] == busiest || p.hashed[rec.Key] < 0 && rec.Partition == busiest {
+			offered += p.size(rec.Key)
+		}
+	}
+	// A key with this amount is above the key rate from any start, and has the share that the router demands.
+	large := max(o.KeyRate*(seconds+keyDecays*o.DecaySeconds), salting.OverflowMinShare*offered)
 	unmovable := loads[busiest]
 	for key, amount := range atHome {
 		if p.hashed[key] != busiest {
 			atHome[key] = 0
-		} else if amount > o.KeyRate*(seconds+keyDecays*o.DecaySeconds) { // It is above the key rate from any start.
+		} else if amount > large {
 			unmovable -= amount
 		}
 	}

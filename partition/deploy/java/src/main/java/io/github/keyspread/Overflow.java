@@ -4,7 +4,7 @@ import java.util.Arrays;
 import java.util.function.LongSupplier;
 
 /**
- * Diverts the excess of a hot key while its partition is overloaded. This is OverflowProducer in salting/overflow.go,
+ * Diverts records of any key from an overloaded partition. This is OverflowProducer in salting/overflow.go,
  * which explains the method and its constants. Both must make the same decisions, so change them together, and keep
  * the order of the arithmetic. All times are in nanoseconds.
  */
@@ -37,6 +37,7 @@ final strictfp class Overflow {
     }
   }
 
+  private static final double MIN_SHARE = 0.1;
   private static final int KEY_DECAYS = 4;
   private static final int MIN_KEY_RECORDS = 2;
   private static final double ASSUMED_IDLE = 0.25;
@@ -88,6 +89,7 @@ final strictfp class Overflow {
   private final int setBits;
   private final int[] hashes;
   private final double[] amounts;
+  private final double[] offered; // by usual partition, before any diversion
   private long agedAt;
 
   private long random; // the state of SplitMix64, as in Go's partition.DrawAt
@@ -103,14 +105,20 @@ final strictfp class Overflow {
     setBits = Math.min(Math.max(Long.SIZE - Long.numberOfLeadingZeros(4L * partitions - 1), 8), 16);
     hashes = new int[KEYS_PER_SET << setBits];
     amounts = new double[hashes.length];
+    offered = new double[partitions];
     random = seed;
+  }
+
+  int partitions() {
+    return loads.length;
   }
 
   /** Returns the partition of a record, given the murmur2 hash of its key and its usual partition. */
   synchronized int place(int hash, int usual, int bytes) {
     long now = clock.getAsLong();
     double amount = byBytes ? bytes : 1;
-    double ofKey = countKey(hash, amount, now);
+    offer(usual, amount, now);
+    double ofKey = countKey(hash, amount);
     int partition = ofKey > MIN_KEY_RECORDS * amount ? choose(usual, ofKey, now) : usual;
     count(loads[partition], amount, now);
     return partition;
@@ -118,7 +126,10 @@ final strictfp class Overflow {
 
   /** A record without a key never moves, but adds to the load of its partition. */
   synchronized void countUnkeyed(int partition, int bytes) {
-    count(loads[partition], byBytes ? bytes : 1, clock.getAsLong());
+    long now = clock.getAsLong();
+    double amount = byBytes ? bytes : 1;
+    offer(partition, amount, now);
+    count(loads[partition], amount, now);
   }
 
   private void count(Load load, double amount, long now) {
@@ -156,7 +167,8 @@ final strictfp class Overflow {
   private int choose(int usual, double ofKey, long now) {
     Load home = loads[usual];
     double rate = home.rate(now);
-    if (!home.isFresh(now) || rate < budget || loads.length == 1) {
+    boolean small = budget > 0 && ofKey < MIN_SHARE * offered[usual];
+    if (small || !home.isFresh(now) || rate < budget || loads.length == 1) {
       return usual;
     }
     double fleet = Math.max(1, (home.all(now) + 1) / (home.own(now) + 1));
@@ -195,16 +207,24 @@ final strictfp class Overflow {
     return Math.max(0, to - from);
   }
 
-  /** Adds a record to its key's count, and returns that. It returns 0 for a key that is too rare to be counted. */
-  private double countKey(int hash, double amount, long now) {
+  /** Counts a record for its usual partition. That count decays together with those of the keys. */
+  private void offer(int usual, double amount, long now) {
     double age = elapsed(agedAt, now);
     if (age >= decay) {
       double kept = KEY_DECAYS * decay / (KEY_DECAYS * decay + age);
       for (int i = 0; i < amounts.length; i++) {
         amounts[i] *= kept;
       }
+      for (int i = 0; i < offered.length; i++) {
+        offered[i] *= kept;
+      }
       agedAt = now;
     }
+    offered[usual] += amount;
+  }
+
+  /** Adds a record to its key's count, and returns that. It returns 0 for a key that is too rare to be counted. */
+  private double countKey(int hash, double amount) {
     int start = (hash >>> (32 - setBits)) * KEYS_PER_SET;
     int smallest = start;
     for (int i = start; i < start + KEYS_PER_SET; i++) {
