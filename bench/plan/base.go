@@ -116,8 +116,12 @@ func layoutToday(d *Demand, s source) (allocation, error) {
 	if d.Base == nil {
 		return keyHash(d.Partitions), nil
 	}
-	// A routing names partitions and relies on one client's hash, so on another topic it would give false loads.
-	switch routing := d.Base.Routing; {
+	routing := new(*d.Base.Routing)
+	if routing.Overflow != nil { // The router names no partition, and goes on in a topic that has grown.
+		routing.Partitions = max(routing.Partitions, d.Partitions)
+	}
+	// Any other routing names partitions, and each relies on one client's hash. Another topic would give false loads.
+	switch {
 	case routing.Partitions != d.Partitions:
 		return allocation{}, finding.Conflict("partitions", "base", "remove one of them",
 			"the deployed plan is for %d partitions", routing.Partitions)
@@ -133,7 +137,7 @@ func layoutToday(d *Demand, s source) (allocation, error) {
 	case len(routing.Tenants) > 0 && !s.Keys.HasTenants():
 		return allocation{}, finding.Invalid("perTenant", "name the field that is the tenant", "the keys have no tenants")
 	}
-	a, err := deployed(d.Base.Routing, d.Partitions, s.Keys)
+	a, err := deployed(routing, d.Partitions, s.Keys)
 	a.keyless = d.Base.Remedy == NoKey
 	a.shared = d.Base.Remedy == ShareGroup
 	return a, err

@@ -3,6 +3,7 @@ package main
 import (
 	"encoding/json"
 	"fmt"
+	"log/slog"
 	"math/rand/v2"
 	"strings"
 	"testing"
@@ -66,7 +67,7 @@ func TestPlacement(t *testing.T) {
 		writeFile(t, "plan.json", file)
 		routing := new(deploy.Plan)
 		assert.NilError(t, json.Unmarshal([]byte(file), routing))
-		writeFile(t, "orders.csv", switchedTo(t, routing, c.producers, time.Duration(c.seconds)*time.Second))
+		writeFile(t, "orders.csv", switchedTo(t, routing, c.partitions, c.producers, time.Duration(c.seconds)*time.Second))
 
 		var out, remarks strings.Builder
 		run(t.Context(), strings.Fields("check plan.json orders.csv --format json"), nil, &out, &remarks)
@@ -84,21 +85,54 @@ func TestPlacement(t *testing.T) {
 	}
 }
 
+// The topic of an overflow plan grows from 6 to 8 partitions. The advice of check leads to a plan that passes.
+func TestOverflowOnAGrownTopic(t *testing.T) {
+	t.Chdir(t.TempDir())
+	keyspread := func(status int, args string) string {
+		t.Helper()
+		var out, remarks strings.Builder
+		assert.Equal(t, run(t.Context(), strings.Fields(args), nil, &out, &remarks), status, "%s%s", &out, &remarks)
+		return out.String()
+	}
+	load := func(text string) *deploy.Plan {
+		routing, err := deploy.Load(strings.NewReader(text))
+		assert.NilError(t, err)
+		return routing
+	}
+	writeFile(t, "orders.csv", switchedTo(t, &deploy.Plan{Schema: deploy.Schema, Client: "java", Partitions: 6}, 6, "j", 0))
+	first := keyspread(0, "plan orders.csv -p 6 --consumer-rate 180/s --choice overflow --format json")
+	writeFile(t, "plan.json", first)
+	routing := load(first)
+	assert.Equal(t, routing.Partitions, 6)
+	writeFile(t, "orders.csv", switchedTo(t, routing, 8, "pppp", 40*time.Second))
+
+	assert.Check(t, strings.Contains(keyspread(3, "check plan.json orders.csv --format json"), "and --base plan.json"))
+	for _, flags := range []string{"", "-p 8"} {
+		second := keyspread(0, "plan orders.csv --base plan.json --format json "+flags)
+		assert.Check(t, !strings.Contains(second, string(contract.NotDeployed)))
+		assert.Equal(t, load(second).Partitions, 8)
+		assert.DeepEqual(t, load(second).Overflow, routing.Overflow)
+		writeFile(t, "second.json", second)
+		keyspread(0, "check second.json orders.csv")
+	}
+}
+
 // switchedTo returns 500 records per second, of which the key whale has 60%.
-func switchedTo(t *testing.T, routing *deploy.Plan, producers string, length time.Duration) string {
+func switchedTo(t *testing.T, routing *deploy.Plan, partitions int, producers string, length time.Duration) string {
 	const before = 20 * time.Second
 	var now time.Duration
 	var routers []kgo.TopicPartitioner
 	var hooks [][]kgo.Hook
 	for i := range producers {
 		o := deploy.Options{Seed: uint64(1 + i), Now: func() int64 { return int64(now - before) }}
+		o.Logger = slog.New(slog.DiscardHandler)
 		client, err := deploy.NewClient([]*deploy.Plan{routing}, o)
 		assert.NilError(t, err)
 		defer client.Close()
 		routers = append(routers, client.OptValue(kgo.RecordPartitioner).(kgo.Partitioner).ForTopic("orders"))
 		hooks = append(hooks, client.OptValue(kgo.WithHooks).([]kgo.Hook))
 	}
-	ends := make([]int64, routing.Partitions)
+	ends := make([]int64, partitions)
 	java, err := partition.Lookup("java")
 	assert.NilError(t, err)
 	crc32, err := partition.Lookup("librdkafka")
@@ -115,11 +149,11 @@ func switchedTo(t *testing.T, routing *deploy.Plan, producers string, length tim
 		case now < before || producers[i] == 'o':
 			at = int(java.Place(key, 6))
 		case producers[i] == 'j':
-			at = int(java.Place(key, routing.Partitions))
+			at = int(java.Place(key, partitions))
 		case producers[i] == 'c':
-			at = int(crc32.Place(key, routing.Partitions))
+			at = int(crc32.Place(key, partitions))
 		default:
-			at = routers[i].Partition(&kgo.Record{Key: key}, routing.Partitions)
+			at = routers[i].Partition(&kgo.Record{Key: key}, partitions)
 			for _, hook := range hooks[i] {
 				acked := &kgo.Record{Topic: "orders", Partition: int32(at), Offset: ends[at]}
 				hook.(kgo.HookProduceRecordUnbuffered).OnProduceRecordUnbuffered(acked, nil)

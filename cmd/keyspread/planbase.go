@@ -151,6 +151,9 @@ func inherit[T any](r *runner, field *T, value T, flags ...string) {
 // applyBase completes the demand once the input has been read, and compares its partitions with the deployed plan.
 func (o *planOptions) applyBase(r *runner, in *input.Input) {
 	d, base := &o.demand, o.base
+	if d.Partitions == base.Partitions {
+		d.Partitions = base.CountIn(in.Traffic)
+	}
 	d.Consumers = cmp.Or(d.Consumers, base.demand.Consumers)
 	d.Assignor = cmp.Or(d.Assignor, base.demand.Assignor)
 

@@ -12,7 +12,7 @@ import (
 	"github.com/keyspread/keyspread/salting"
 )
 
-// Overflow diverts the excess of hot keys while their partition is overloaded. See
+// Overflow diverts records from an overloaded partition, and may reorder any of its keys. See
 // [salting.Overflow] for the parameters.
 type Overflow struct {
 	KeyRate       float64 `json:"keyRate"`       // per second, for all producers together
@@ -37,7 +37,8 @@ func (o *Overflow) router(seed uint64) *salting.Overflow {
 // Options.OtherTopics instead.
 //
 // This is the only way to run an overflow plan, which learns the load of each partition from the offsets that the
-// client's records get. NewClient fails if there is such a plan and the client asks for no acknowledgements.
+// client's records get. Such a plan names no partition, so it applies to any partition count.
+// NewClient fails if there is such a plan and the client asks for no acknowledgements.
 func NewClient(plans []*Plan, o Options, opts ...kgo.Opt) (*kgo.Client, error) {
 	if len(plans) == 0 {
 		return nil, errors.New("plan: there is none: pass the result of deploy.Load")
@@ -80,9 +81,9 @@ type offsetHook struct {
 	last      *salting.OverflowProducer
 }
 
-// add starts a router for a topic. It replaces that of a topic which the client has purged.
-func (h *offsetHook) add(topic string, r *routing) *salting.OverflowProducer {
-	router, err := r.overflow.NewProducer(r.partitions)
+// add starts a router for a topic with n partitions. It replaces any earlier router of that topic.
+func (h *offsetHook) add(topic string, r *routing, n int) *salting.OverflowProducer {
+	router, err := r.overflow.NewProducer(n)
 	if err != nil {
 		panic(err) // Plan.compile has checked the parameters.
 	}

@@ -2,6 +2,7 @@ package deploy_test
 
 import (
 	"runtime"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -80,6 +81,31 @@ func TestOverflowMatchesSimulation(t *testing.T) {
 			}
 		}
 		assert.Assert(t, diverted > 100, "%d records were diverted", diverted)
+	}
+}
+
+// One key has 1,500 of 4,000 records per second. Hashing would give its partition about 1,800/s.
+func TestOverflowGoesOnWhenTheTopicGrows(t *testing.T) {
+	const rate, seconds, budget = 4000, 20, 720
+	var now int64
+	plan := planWith(`"partitions":6,"overflow":{"keyRate":32,"partitionRate":720,"decaySeconds":2}`)
+	topic := ackedOrdersOf(t, plan, deploy.Options{Seed: 1, Now: func() int64 { return now }, Logger: discard})
+	ends := make([]int64, 8)
+	for _, n := range []int{6, 8} {
+		rates := make([]float64, n) // after the first half
+		for i := range 2 * seconds * rate {
+			now += 1e9 / rate
+			r := &kgo.Record{Topic: "orders", Key: []byte("bot")}
+			if i%8 >= 3 {
+				r.Key = strconv.AppendInt(nil, int64(i%2001), 10)
+			}
+			topic.send(r, ends[:n])
+			topic.acknowledge(r)
+			if i >= seconds*rate {
+				rates[r.Partition] += 1.0 / seconds
+			}
+		}
+		assert.Check(t, slices.Max(rates) < 1.02*budget && slices.Min(rates) > 400, "%d partitions: %.0f", n, rates)
 	}
 }
 

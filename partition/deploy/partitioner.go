@@ -93,17 +93,13 @@ type partitioner struct {
 func (p *partitioner) ForTopic(topic string) kgo.TopicPartitioner {
 	if p.topic == "" || p.topic == topic {
 		p.used.Store(true)
-		t := &topicPartitioner{
+		return &topicPartitioner{
 			partitioner: p,
 			name:        topic,
 			planned:     p.routing.newPlacer(p.routing.planned, p.routing.partitions),
 			stock:       map[int]*placer{},
 			warned:      map[int]bool{},
 		}
-		if p.offsets != nil {
-			t.overflow = p.offsets.add(topic, p.routing)
-		}
-		return t
 	}
 	if !p.used.Load() { // A plan is named after its input file by default, so its topic may be one that does not exist.
 		p.unusedWarning.Do(func() {
@@ -123,7 +119,8 @@ type topicPartitioner struct {
 	*partitioner
 	name     string
 	planned  *placer
-	overflow *salting.OverflowProducer // nil unless the plan has that section
+	overflow *salting.OverflowProducer // nil until an overflow plan has placed a record
+	count    int                       // the partition count of overflow
 	stock    map[int]*placer           // by partition count
 	warned   map[int]bool              // by partition count
 }
@@ -136,35 +133,45 @@ func (t *topicPartitioner) RequiresConsistency(r *kgo.Record) bool {
 
 // Partition implements [kgo.TopicPartitioner]. It returns -1, which fails the record, if the client rejects the key.
 func (t *topicPartitioner) Partition(r *kgo.Record, n int) int {
+	placer := t.planned
 	if n != t.routing.partitions {
-		return t.fallBack(r, n)
+		placer = t.fallBack(r, n)
 	}
 	tenant := ""
 	if t.routing.tenants != nil {
 		tenant = t.options.Tenant(r)
 	}
 	size, now := recordSize(r), t.options.Now()
-	at := t.planned.place(r.Key, tenant, size, now)
-	if t.overflow != nil && at >= 0 {
-		t.offsets.mu.Lock()
-		at = int(t.overflow.Place(r.Key, int32(at), size, now))
-		t.offsets.mu.Unlock()
+	at := placer.place(r.Key, tenant, size, now)
+	if t.offsets == nil || at < 0 {
+		return at
 	}
+	if n != t.count { // Another count gives the keys other partitions, so the router starts with empty counts.
+		t.overflow = t.offsets.add(t.name, t.routing, n)
+		t.count = n
+	}
+	t.offsets.mu.Lock()
+	at = int(t.overflow.Place(r.Key, int32(at), size, now))
+	t.offsets.mu.Unlock()
 	return at
 }
 
-// fallBack places a record as the plan's client does. It is not final, because metadata can be out of date for minutes
+// fallBack returns the placer of the plan's client. It is not final, because metadata can be out of date for minutes
 // after partitions are added.
-func (t *topicPartitioner) fallBack(r *kgo.Record, n int) int {
+func (t *topicPartitioner) fallBack(r *kgo.Record, n int) *placer {
 	if !t.warned[n] && t.RequiresConsistency(r) {
 		t.warned[n] = true
-		t.warn("keyspread: the plan is for another partition count, so keys are hashed until the counts match",
+		effect := "so keys are hashed until the counts match"
+		if t.offsets != nil {
+			effect = "but overflow goes on with the same budget for each partition"
+		}
+		t.warn("keyspread: the plan is for another partition count, "+effect,
 			"topic", t.name, "partitions", n, "planned", t.routing.partitions)
 	}
 	if t.stock[n] == nil {
 		t.stock[n] = t.routing.newPlacer(t.routing.stock, n)
 	}
-	return t.stock[n].place(r.Key, "", recordSize(r), t.options.Now())
+	return t.stock[n]
 }
 
 // recordSize approximates the bytes that a record adds to a producer batch.

@@ -30,16 +30,20 @@ func (k *checker) placement() *RuleResult {
 			k.Routing.Topic, k.scan.Topic, input.ShellQuote(k.scan.Topic))
 		return r
 	}
-	if other, differs := finding.Find(k.traffic.Findings, input.OtherCount); differs {
+	if other, differs := finding.Find(k.traffic.Findings, input.OtherCount); differs && other.Partitions != k.Partitions {
 		r.Unit = Partitions
 		r.Observed = new(float64(other.Partitions))
 		r.Limit = new(float64(k.Partitions))
 		r.Message = fmt.Sprintf("The topic has %s, but the plan is for %s.", units.Plural(other.Partitions, "partition"),
 			count(k.Partitions))
-		if other.Partitions < k.Partitions {
+		switch {
+		case other.Partitions < k.Partitions:
 			r.Message += " Follow the plan's steps to add partitions."
-		} else {
-			r.Message += " Plan again with this traffic."
+		case k.CountIn(k.traffic) == other.Partitions:
+			r.Message += fmt.Sprintf(" Overflow goes on, but the group may need another size. "+
+				"Plan again with this traffic and --base %s.", input.ShellQuote(k.Name))
+		default:
+			r.Message += " Plan again with this traffic, and without --base."
 		}
 		return r
 	}
@@ -69,10 +73,23 @@ func (k *checker) placement() *RuleResult {
 	return r
 }
 
+// CountIn returns the partition count on which producers follow the plan file of c. That is the plan's own count, unless
+// the plan has overflow and the traffic shows that the topic has grown.
+func (c *Contract) CountIn(t *traffic.Traffic) int {
+	if c.Routing == nil || c.Routing.Overflow == nil || t.Observed == nil {
+		return c.Partitions
+	}
+	return max(c.Partitions, t.Observed.Partitions)
+}
+
 // FollowedBy reports whether nothing in an input contradicts that producers follow the plan file of c.
 func (c *Contract) FollowedBy(in *input.Input) bool {
 	existing := *c
 	existing.newTopic = false // The caller says that the input is from the planned topic.
+	if n := c.CountIn(in.Traffic); n > c.Partitions {
+		existing.before = c.Partitions
+		existing.Partitions = n
+	}
 	k := newChecker(&existing, in.Traffic.Keys, Options{Input: in})
 	k.verdict = new(Verdict)
 	placed := k.placement()

@@ -29,8 +29,10 @@ import org.slf4j.LoggerFactory;
  *
  * <p>An overflow plan also needs {@link PlanInterceptor}, and acks of 1 or all.
  *
- * <p>A plan applies to the topic that it names, while that topic has the planned number of partitions. All other
- * records are placed as the built-in partitioner places them. This class is thread-safe.
+ * <p>A plan applies to the topic that it names, while that topic has the planned number of partitions. Overflow
+ * applies to any number. All other records are placed as the built-in partitioner places them.
+ *
+ * <p>This class is thread-safe.
  */
 public final class PlanPartitioner implements Partitioner {
   /** The plan files, one per topic and separated by commas. A name that starts with "classpath:" is a resource. */
@@ -151,11 +153,7 @@ public final class PlanPartitioner implements Partitioner {
     if (plan == null) {
       warnOfUnusedPlan(topic);
     }
-    Overflow overflow = null;
-    if (plan != null && plan.overflow != null) {
-      overflow = new Overflow(plan.overflow, plan.partitions, seed, clock);
-    }
-    return new TopicRouter(topic, plan, overflow, seed, batchSize, ignoreKeys && plan == null);
+    return new TopicRouter(topic, plan, clock, seed, batchSize, ignoreKeys && plan == null);
   }
 
   /** A plan is named after its input file by default, so its topic may be one that does not exist. */

@@ -6,6 +6,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicLongArray;
+import java.util.function.LongSupplier;
 import org.apache.kafka.common.Cluster;
 import org.apache.kafka.common.PartitionInfo;
 import org.apache.kafka.common.utils.Utils;
@@ -33,21 +34,22 @@ final class TopicRouter {
 
   private final String topic;
   private final Plan plan; // null if the topic has none
-  private final Overflow overflow; // null unless the plan has that section
+  private final LongSupplier clock;
   private final long seed;
   private final int batchSize;
   private final boolean ignoreKeys;
   private final AtomicLongArray sent; // records of each salted key, by Route.index
   private final ThreadLocal<Decision> lastDecision = ThreadLocal.withInitial(Decision::new);
   private final Set<Integer> loggedCounts = ConcurrentHashMap.newKeySet();
+  private volatile Overflow latestOverflow; // null until an overflow plan has placed a record
   private volatile int lastLoggedCount;
   private int stickyPartition = -1; // guarded by this
   private long stickyBytes; // guarded by this
 
-  TopicRouter(String topic, Plan plan, Overflow overflow, long seed, int batchSize, boolean ignoreKeys) {
+  TopicRouter(String topic, Plan plan, LongSupplier clock, long seed, int batchSize, boolean ignoreKeys) {
     this.topic = topic;
     this.plan = plan;
-    this.overflow = overflow;
+    this.clock = clock;
     this.seed = seed;
     this.batchSize = batchSize;
     this.ignoreKeys = ignoreKeys;
@@ -72,6 +74,7 @@ final class TopicRouter {
     if (!planApplies(count)) {
       return key == null || ignoreKeys ? sticky(size, count, NONE, cluster) : Utils.toPositive(hash) % count;
     }
+    Overflow overflow = plan.overflow == null ? null : overflowFor(count);
     if (key == null) {
       int partition = sticky(size, count, plan.isolatedPartitions, cluster);
       if (overflow != null) {
@@ -90,7 +93,21 @@ final class TopicRouter {
     return overflow == null ? usual : overflow.place(hash, usual, size);
   }
 
+  /** Another partition count gives the keys other partitions, so the router then starts with empty counts. */
+  private Overflow overflowFor(int count) {
+    Overflow overflow = latestOverflow;
+    return overflow != null && overflow.partitions() == count ? overflow : startOverflow(count);
+  }
+
+  private synchronized Overflow startOverflow(int count) {
+    if (latestOverflow == null || latestOverflow.partitions() != count) { // Another thread may have been first.
+      latestOverflow = new Overflow(plan.overflow, count, seed, clock);
+    }
+    return latestOverflow;
+  }
+
   void acknowledge(int partition, long offset) {
+    Overflow overflow = latestOverflow;
     if (overflow != null) {
       overflow.acknowledge(partition, offset);
     }
@@ -114,11 +131,12 @@ final class TopicRouter {
       return true;
     }
     if (count != lastLoggedCount && loggedCounts.add(count)) {
-      LOG.warn("Topic {} has {} partitions, but its plan is for {}. Its keys are hashed until the counts match.",
-          topic, count, plan.partitions);
+      String effect = plan.overflow == null
+          ? "Its keys are hashed until the counts match." : "Overflow goes on with the same budget for each partition.";
+      LOG.warn("Topic {} has {} partitions, but its plan is for {}. {}", topic, count, plan.partitions, effect);
     }
     lastLoggedCount = count;
-    return false;
+    return plan.overflow != null;
   }
 
   /** The seed selects the first turn, so that producers do not all start with the same partition. */
