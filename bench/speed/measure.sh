@@ -66,6 +66,9 @@ run bench/consumer 'Kafka/Threads' 1x
 target 'overflow partitioner, against the table partitioner: x-table <= 2; allocs/op <= 0; total-MB <= 16'
 run partition/deploy 'Overflow$' 1s
 
+target 'isolation in place, against the table partitioner: x-table <= 1.5; allocs/op <= 0'
+run partition/deploy 'Isolation$' 1s
+
 target 'a review of 1 M keys, with all remedies: peak-MB <= 600'
 run bench/speed PlanMemory 1x
 target 'a description of 5 M keys, against a file of 1 M, with 10% for noise: x-file <= 1.1; x-file-memory <= 1.1'

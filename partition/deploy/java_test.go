@@ -196,6 +196,7 @@ func TestKafkaJava(t *testing.T) {
 	t.Run("NullKeys", j.testNullKeys)
 	t.Run("Threads", j.testThreads)
 	t.Run("Producer", j.testProducer)
+	t.Run("IsolateAlike", j.testIsolateAlike)
 }
 
 func (j jvm) testSameDecisions(t *testing.T) {
@@ -304,6 +305,14 @@ func (j jvm) testFallback(t *testing.T) {
 	assert.Assert(t, cmp.Contains(log, "Topic orders has 6 partitions, but its plan is for 12."))
 	assert.Assert(t, cmp.Contains(log, "Topic orders has 13 partitions, but its plan is for 12."))
 
+	grown := replay{plan: planWith(`"partitions":6,` + overflowField), records: changingHotKeys(60_000, 8)}
+	for i := range 30_000 {
+		grown.records[i].partitions = 6
+	}
+	got, _, log = grown.inJava(t, j)
+	assert.Assert(t, slices.Equal(got, grown.inGo(t)), "Java and Go divert differently in a topic that has grown")
+	assert.Assert(t, cmp.Contains(log, "Topic orders has 8 partitions, but its plan is for 6. Overflow goes on"))
+
 	r.plan = planWith(`"topic":"export",` + tableField)
 	got, _, log = r.inJava(t, j)
 	assert.DeepEqual(t, got, r.inGo(t))
@@ -348,6 +357,16 @@ func (j jvm) testThreads(t *testing.T) {
 	assert.Equal(t, len(histogram(got)), 12)
 }
 
+// configure writes the properties that Send.java reads.
+func (j jvm) configure(t *testing.T, brokers, plans string) {
+	j.write(t, "producer.properties", fmt.Sprintf(`bootstrap.servers=%s
+		key.serializer=org.apache.kafka.common.serialization.StringSerializer
+		value.serializer=org.apache.kafka.common.serialization.StringSerializer
+		linger.ms=0
+		partitioner.class=io.github.keyspread.PlanPartitioner
+		keyspread.plan=%s`, brokers, plans))
+}
+
 // A real producer gets the partitioner from its properties alone.
 func (j jvm) testProducer(t *testing.T) {
 	cluster := servertest.SharedKafka(t)
@@ -359,12 +378,7 @@ func (j jvm) testProducer(t *testing.T) {
 	j.write(t, "clicks.json", planWith(`"topic":"clicks","overflow":{"keyRate":0.001,"decaySeconds":600}`))
 	const interceptor = "\ninterceptor.classes=io.github.keyspread.PlanInterceptor"
 	send := func(plans string, lines []string) *exec.Cmd {
-		j.write(t, "producer.properties", fmt.Sprintf(`bootstrap.servers=%s
-			key.serializer=org.apache.kafka.common.serialization.StringSerializer
-			value.serializer=org.apache.kafka.common.serialization.StringSerializer
-			linger.ms=0
-			partitioner.class=io.github.keyspread.PlanPartitioner
-			keyspread.plan=%s`, cluster.Addr, plans))
+		j.configure(t, cluster.Addr, plans)
 		cmd := j.command(t, "Send")
 		cmd.Stdin = strings.NewReader(strings.Join(lines, "\n"))
 		return cmd
@@ -407,5 +421,44 @@ func (j jvm) testProducer(t *testing.T) {
 		assert.Assert(t, err != nil)
 		assert.Assert(t, cmp.Contains(string(failure), "Failed to construct kafka producer"))
 		assert.Assert(t, cmp.Regexp("ConfigException: .*"+want, string(failure)))
+	}
+}
+
+// Real producers in the three languages send the same keys. The broker must report the partitions that the rule gives
+// with the murmur2 of franz-go.
+func (j jvm) testIsolateAlike(t *testing.T) {
+	const topic = "isolated-alike"
+	cluster := servertest.SharedKafka(t)
+	cluster.CreateTopic(t, topic, 12, 1)
+	plan := planWith(isolatedField)
+	j.write(t, "isolated.json", plan)
+
+	keys, want := []string{"vip", "bot", "Zürich"}, []string{"0", "11", "5"}
+	stock := kgo.StickyKeyPartitioner(nil).ForTopic(topic)
+	for i := range 200 {
+		key := fmt.Sprint("user-", i)
+		p := stock.Partition(&kgo.Record{Key: []byte(key)}, 12)
+		for suffix := 0; p == 0 || p == 11 || p == 5; suffix++ {
+			p = stock.Partition(&kgo.Record{Key: fmt.Appendf(nil, "%s#%d", key, suffix)}, 12)
+		}
+		keys = append(keys, key)
+		want = append(want, strconv.Itoa(p))
+	}
+
+	producer := clientOf(t, plan, deploy.Options{}, kgo.SeedBrokers(cluster.Addr))
+	var lines []string
+	for i, key := range keys {
+		r := &kgo.Record{Topic: topic, Key: []byte(key)}
+		assert.NilError(t, producer.ProduceSync(t.Context(), r).FirstErr())
+		assert.Equal(t, fmt.Sprint(r.Partition), want[i], key)
+		lines = append(lines, topic+":"+key)
+	}
+
+	j.configure(t, cluster.Addr, "isolated.json")
+	python := servertest.Python(t, "testdata/python/send.py", cluster.Addr, topic, filepath.Join(j.dir, "isolated.json"))
+	python.Env = append(os.Environ(), "PYTHONPATH=python", "PYTHONDONTWRITEBYTECODE=1")
+	for _, cmd := range []*exec.Cmd{j.command(t, "Send"), python} {
+		cmd.Stdin = strings.NewReader(strings.Join(lines, "\n"))
+		assert.Check(t, cmp.DeepEqual(strings.Fields(servertest.Run(t, cmd)), want), cmd.Path)
 	}
 }

@@ -34,7 +34,7 @@ func (l *lab) testPythonIsolation(t *testing.T) {
 	}
 	assert.NilError(t, os.WriteFile(filepath.Join(s.dir, "keys.csv"), []byte("key\n"+keys), 0o644))
 	_, err := s.shell("keyspread plan keys.csv --topic " + topic + " --client confluent-python -p 6 " +
-		"--rate 5000/s --consumer-rate 1000/s --choice isolated -o plan.json")
+		"--rate 5000/s --consumer-rate 1000/s --choice isolated --to 12 -o plan.json")
 	assert.NilError(t, err)
 	text, err := os.ReadFile(filepath.Join(s.dir, "plan.json"))
 	assert.NilError(t, err)
