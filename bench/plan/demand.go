@@ -50,7 +50,7 @@ type Demand struct {
 	// Utilisation is the limit for any partition or consumer; default 0.8. A plan may exceed it, at a cost.
 	Utilisation       float64 `json:"utilisation"`
 	LatencyP99Seconds float64 `json:"latencyP99Seconds,omitempty"` // from arrival to completion
-	AllowReorder      bool    `json:"allowReorder,omitempty"`      // hot keys may lose their order
+	AllowReorder      bool    `json:"allowReorder,omitempty"`      // allows Salted, and Overflow, which may reorder any key
 	Unordered         bool    `json:"unordered,omitempty"`         // no key needs its order
 	Choice            Choice  `json:"choice,omitempty"`            // recommended whatever its cost, even if it reorders
 

@@ -26,7 +26,7 @@ const (
 	Pinned     Choice = "pinned"      // each hot key goes to one chosen partition
 	Isolated   Choice = "isolated"    // each hot key has a partition to itself
 	Salted     Choice = "salted"      // each hot key uses several partitions
-	Overflow   Choice = "overflow"    // a large key leaves its partition only while that is overloaded
+	Overflow   Choice = "overflow"    // any key may leave its partition, but only while that is overloaded
 	NoKey      Choice = "no-key"      // producers send a null key
 	ShareGroup Choice = "share-group" // several consumers read each partition (KIP-932)
 	PerTenant  Choice = "per-tenant"  // large tenants have dedicated partitions, and every tenant has a quota

@@ -20,7 +20,7 @@ func Kinds() []Kind {
 		{"salted", &Salted{}, "Spreads each hot key with the suffixes #0 to #7, or with chosen salts."},
 		{"pinned", &Pinned{}, "Sends each of the largest keys to one partition that is chosen by load."},
 		{"isolated", &Isolated{}, "Gives each hot key a partition to itself, in place or in a separate topic."},
-		{"overflow", &Overflow{}, "Diverts the excess of hot keys while their partition is overloaded."},
+		{"overflow", &Overflow{}, "Diverts records from an overloaded partition, and may reorder any of its keys."},
 		{"two-choices", &TwoChoices{}, "Picks the less loaded of two partitions per key."},
 		{"w-choices", &WChoices{Head: "detected"}, "Like two-choices, but frequent keys may use any partition."},
 		{"d-choices", &DChoices{Head: "detected"}, "Like two-choices, but frequent keys get just enough extra choices."},

@@ -14,7 +14,7 @@ import (
 	"github.com/keyspread/keyspread/salting"
 )
 
-// Overflow diverts the excess of hot keys while their partition is overloaded. See [salting.Overflow].
+// Overflow diverts records from an overloaded partition, and may reorder any of its keys. See [salting.Overflow].
 type Overflow struct {
 	KeyRate       float64       `json:"keyRate,omitempty" unit:"rate" positive:"true" jsonschema:"example=30" help:"A key below this rate, such as 30/s, never moves. Default: 3.2% of a consumer's throughput, divided by its partitions."`
 	PartitionRate *float64      `json:"partitionRate,omitempty" unit:"rate" jsonschema:"minimum=0,example=720" help:"Rate above which a partition sheds hot keys; 0 means always. Default: 72% of the same, or 66% if that is under 5 records/s."`
@@ -71,7 +71,7 @@ func DefaultOverflow(capacity, recordBytes float64) salting.Overflow {
 	return o
 }
 
-// maxOverflowPairs limits producers × partitions. A pair takes up to 580 bytes, so this allows 2.4 GB. At least 64
+// maxOverflowPairs limits producers × partitions. A pair takes up to 590 bytes, so this allows 2.5 GB. At least 64
 // partitions count.
 const maxOverflowPairs = 1 << 22
 

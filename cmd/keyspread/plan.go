@@ -393,7 +393,7 @@ func limitFlags(r *runner, d *plan.Demand, perTenant *bool) {
 	bind(r, &d.MaxConsumers, consumerCount, "max-consumers N", "largest consumer group to allow")
 	bind(r, &d.MaxThreads, intRange(1, 10_000), "max-threads N",
 		"most threads per consumer, with --processing-time").def(plan.DefaultMaxThreads)
-	r.boolFlag(&d.AllowReorder, "allow-reorder", "let the records of hot keys lose their order")
+	r.boolFlag(&d.AllowReorder, "allow-reorder", "allow salting, and overflow, which may reorder any key")
 	bind(r, &d.Choice, oneOf(plan.Choices()...), "choice NAME",
 		"select a remedy from the table instead of the recommendation")
 	r.boolFlag(perTenant, "per-tenant", "give large tenants their own partitions, and every tenant a quota")

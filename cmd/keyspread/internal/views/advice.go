@@ -402,6 +402,10 @@ func (v planView) partitionRate() string {
 	return cmp.Or(v.Demand.PartitionRate, plan.DefaultPartitionRate()).Format()
 }
 
+// overflowOrder goes with every recommendation of overflow. A simulation understates the loss of order, because there
+// each producer sends a part of every key.
+const overflowOrder = "Overflow may reorder any key. To reorder only listed keys, use --choice salted."
+
 // order says whose records stay in order. It is empty if the user needs none.
 func (v planView) order() string {
 	switch p := v.best; {
@@ -416,8 +420,8 @@ func (v planView) order() string {
 	case p.Keeps == plan.Salted:
 		return "The salted keys still lose their order."
 	case p.Remedy() == plan.Overflow:
-		return fmt.Sprintf("Hot keys lose their order: the router diverts %s of the records %s.",
-			units.FormatPercent(value(p.DivertedShare)), v.simulatedPeriod())
+		return fmt.Sprintf("The router diverts %s of the records %s. %s",
+			units.FormatPercent(value(p.DivertedShare)), v.simulatedPeriod(), overflowOrder)
 	case p.Choice == plan.Salted:
 		return fmt.Sprintf("The records of %s lose their order.", hotKeyNames(saltedKeys(p)))
 	case finding.Has(v.Findings, input.SplitKeys):
@@ -566,7 +570,13 @@ func (v planView) permissions() string {
 			ways = append(ways, fmt.Sprintf("If %s, add %s.", condition, orderFlag(p.Choice)))
 		}
 	}
-	if hotKeys != nil {
+	switch {
+	case hotKeys != nil && hotKeys.Remedy() == plan.Overflow:
+		permit("any key may lose its order in an overload", hotKeys)
+		if salted := v.Find(plan.Salted); salted != nil && salted.Obstacle == plan.BreaksOrder {
+			ways = append(ways, "If only hot keys may, use --choice salted.")
+		}
+	case hotKeys != nil:
 		permit("hot keys may lose their order", hotKeys)
 	}
 	if allKeys != nil && v.suspectKey() == "" {

@@ -249,7 +249,7 @@ func groupClause(p *plan.Proposal) string {
 func routingClause(p *plan.Proposal) string {
 	switch {
 	case p.Choice == plan.Overflow:
-		return "let the producers send a hot key's excess to less busy consumers (overflow)"
+		return "let the producers send an overloaded partition's excess to less busy consumers (overflow)"
 	case len(p.Pools) > 1:
 		return fmt.Sprintf("dedicate partitions to %s, with a quota for every tenant", units.Plural(len(p.Pools)-1, "tenant"))
 	case p.Choice == plan.PerTenant:
@@ -296,6 +296,9 @@ func (v planView) cost(subject string, p *plan.Proposal) string {
 	}
 	if v.IgnoresKeys {
 		return text + " " + v.order()
+	}
+	if p.Remedy() == plan.Overflow && !v.Demand.Unordered {
+		text += " " + overflowOrder
 	}
 	if !p.KeepsOrder {
 		return fmt.Sprintf("%s %s, %s of the records are processed out of order.",

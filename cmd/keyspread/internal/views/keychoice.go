@@ -159,7 +159,7 @@ func (k *KeyChoice) recommend(d *reports.Document, best *KeyCandidate) {
 	case k.OrderedBy == "":
 		d.Summarize("If only the order of %s matters, use %s", strings.Join(best.KeptOrders(), " and "), answer)
 	case best.Reorders:
-		d.Summarize("If hot keys may lose their order, use %s", answer)
+		d.Summarize("If keys may lose their order, use %s", answer)
 	case best.Order(k.OrderedBy).kept():
 		d.Summarize("To keep the order of %s, use %s", k.OrderedBy, answer)
 	default:

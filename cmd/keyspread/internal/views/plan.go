@@ -321,7 +321,7 @@ func (v planView) addRouting(d *reports.Document, listKeys bool) {
 	}
 	if v.Plan != nil && v.Overflow != nil {
 		o := v.Overflow
-		d.Note("The router diverts a key above %s while its partition is above %s, counted over %s.",
+		d.Note("The router diverts keys that seem above %s while their partition is above %s, over %s.",
 			v.rate(o.KeyRate), v.rate(o.PartitionRate), units.FormatSeconds(o.DecaySeconds))
 	}
 }

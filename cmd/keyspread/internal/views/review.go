@@ -125,7 +125,7 @@ func (v planView) whatIf() *reports.WhatIf {
 var remedyGlosses = map[plan.Choice]string{
 	plan.Today: "change nothing", plan.Consumers: "only resize the group", plan.Threads: "work in parallel, by key",
 	plan.Partitions: "plain hashing", plan.Pinned: "place hot keys by load", plan.Isolated: "one partition per hot key",
-	plan.Salted: "with chosen salts", plan.Overflow: "divert a key's excess", plan.NoKey: "send a null key",
+	plan.Salted: "with chosen salts", plan.Overflow: "divert a partition's excess", plan.NoKey: "send a null key",
 	plan.ShareGroup: "share each partition", plan.PerTenant: "separate the tenants",
 }
 
@@ -201,7 +201,7 @@ func (v planView) evidenceSection() *reports.Document {
 	s := &reports.Document{Title: "Evidence", Charts: v.evidenceCharts()}
 	if v.Evidence.Ordering.Salting != nil {
 		s.Basis = "A salted key is spread over several partitions, and an isolated key has one of its own. " +
-			"With overflow, a key leaves its partition only while that is too busy."
+			"With overflow, any key may leave its partition while that is too busy."
 	}
 	s.Findings = findingsWithoutFlags(without(v.Findings, migrationCodes))
 	s.Notes = v.diagnosis()

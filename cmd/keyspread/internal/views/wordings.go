@@ -539,7 +539,7 @@ var wordings = map[finding.Code]wording{
 	finding.HotKeysChange: {
 		"Hot keys change: key {{name .Name}} needs {{percent .Value}} of a consumer thread, but only at times. " +
 			"The risk covers new keys of that size, and not larger ones.",
-		"Alert on lag{{if .Subject}}, or use --choice overflow if hot keys may lose their order{{end}}.",
+		"Alert on lag{{if .Subject}}, or use --choice overflow if any key may lose its order{{end}}.",
 	},
 
 	// Checks.
