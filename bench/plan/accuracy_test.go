@@ -107,7 +107,7 @@ func (g *generator) input(s *traffic.Traffic) *traffic.Traffic {
 
 // utilisation sends a sample through the deployed partitioner. It returns the highest utilisation of a consumer in
 // any minute of a trace, or else over the whole sample at the demanded rate.
-func (g *generator) utilisation(t *testing.T, routing *deploy.Plan, consumers int, s *traffic.Traffic) float64 {
+func (g *generator) utilisation(t *testing.T, routing *deploy.Plan, producers, consumers int, s *traffic.Traffic) float64 {
 	d, window := g.demand, time.Minute
 	if !g.timed {
 		seconds := float64(d.By.Of(s.Keys.Total())) / d.Rate
@@ -117,19 +117,26 @@ func (g *generator) utilisation(t *testing.T, routing *deploy.Plan, consumers in
 			s.Trace[i].Time = int64(float64(r.Time) * seconds / traceSeconds)
 		}
 	}
-	return busiestConsumer(t, routing, consumers, s, d.By, window) / window.Seconds() / d.ConsumerRate
+	return busiestConsumer(t, routing, producers, consumers, s, d.By, window) / window.Seconds() / d.ConsumerRate
 }
 
 // checkPromises tests a recommendation on the sample that it was made for.
 func (g *generator) checkPromises(t *testing.T, a *plan.Advice, s *traffic.Traffic) {
 	p := a.Plans[0]
 	limit := p.UtilisationLimit
+	alone := g.utilisation(t, a.Routing, 1, p.Consumers, s)
+	asPlanned := alone
 	if p.Choice == plan.Overflow { // This is a lone producer with other random choices than the planner's fleet.
 		limit += 0.005
 	}
+	if p.Choice == plan.Overflow && g.timed {
+		// The planner replays a trace with five producers. A lone one knows each key's share exactly, and can do better.
+		asPlanned = g.utilisation(t, a.Routing, 5, p.Consumers, s)
+	}
 	// The planner divides the bytes of a salted key exactly, but a partitioner divides its records.
-	if u := g.utilisation(t, a.Routing, p.Consumers, s); u > limit || math.Abs(u-p.Utilisation) > 0.03 {
-		t.Errorf("%s: the deployed plan has a utilisation of %.3f, promised %.3f", p.Choice, u, p.Utilisation)
+	if alone > min(limit, p.Utilisation+0.03) || math.Abs(asPlanned-p.Utilisation) > 0.03 {
+		t.Errorf("%s: the deployed plan has a utilisation of %.3f, and %.3f with one producer; promised %.3f",
+			p.Choice, asPlanned, alone, p.Utilisation)
 	}
 	sent := s
 	if !g.timed {
@@ -170,7 +177,7 @@ func (g *generator) evaluate(t *testing.T) (outcomes []outcome) {
 	var a *plan.Advice
 	judge := func(routing *deploy.Plan, consumers int, limit float64) outcome {
 		size := float64(consumers) / float64(a.Need.Consumers)
-		return outcome{size: size, utilisation: g.utilisation(t, routing, consumers, fresh), limit: limit}
+		return outcome{size: size, utilisation: g.utilisation(t, routing, 1, consumers, fresh), limit: limit}
 	}
 	for _, method := range []int{inOrder, reordering} {
 		d := g.demand

@@ -71,7 +71,7 @@ func TestApplyToEachKindOfConsumer(t *testing.T) {
 		assert.NilError(t, err)
 		want := 4 * p.Utilisation
 		if choice == plan.Overflow {
-			want = busiestConsumer(t, a.Routing, p.Consumers, later, placement.Records, time.Minute) / 60 / 20
+			want = busiestConsumer(t, a.Routing, 1, p.Consumers, later, placement.Records, time.Minute) / 60 / 20
 		}
 		assert.Check(t, !load.Fits && near(load.Utilisation, want, 0.02), "%s: %+v, want %g", choice, load, want)
 	}

@@ -127,17 +127,23 @@ func busiest(rows traffic.Trace, by placement.Weight, window time.Duration, grou
 }
 
 // busiestConsumer sends a trace through the franz-go partitioner of a routing. It returns the most records or bytes
-// that a consumer gets in any window.
+// that a consumer gets in any window. Each record comes from a random producer.
 func busiestConsumer(
-	t *testing.T, routing *deploy.Plan, consumers int, s *traffic.Traffic, by placement.Weight, window time.Duration,
+	t *testing.T, routing *deploy.Plan, producers, consumers int, s *traffic.Traffic, by placement.Weight,
+	window time.Duration,
 ) float64 {
 	t.Helper()
 	var now int64
-	client, err := deploy.NewClient([]*deploy.Plan{routing}, deploy.Options{Seed: 1, Now: func() int64 { return now }})
-	assert.NilError(t, err)
-	defer client.Close()
-	topic := client.OptValue(kgo.RecordPartitioner).(kgo.Partitioner).ForTopic("topic")
-	hooks := client.OptValue(kgo.WithHooks).([]kgo.Hook)
+	topics, hooks := make([]kgo.TopicPartitioner, producers), make([][]kgo.Hook, producers)
+	for i := range producers {
+		o := deploy.Options{Seed: uint64(1 + i), Now: func() int64 { return now }}
+		client, err := deploy.NewClient([]*deploy.Plan{routing}, o)
+		assert.NilError(t, err)
+		defer client.Close()
+		topics[i] = client.OptValue(kgo.RecordPartitioner).(kgo.Partitioner).ForTopic("topic")
+		hooks[i] = client.OptValue(kgo.WithHooks).([]kgo.Hook)
+	}
+	random := rand.New(rand.NewPCG(1, 2))
 	ends := make([]int64, routing.Partitions)
 	routed := slices.Clone(s.Trace) // with partitions in the place of keys
 	routed.Sort()
@@ -147,10 +153,11 @@ func busiestConsumer(
 		record.Key = s.Keys.Key(int(r.Key))
 		size := max(0, int(r.Bytes)-len(record.Key))
 		record.Value = slices.Grow(record.Value[:0], size)[:size]
-		record.Partition = int32(topic.Partition(&record, routing.Partitions))
+		producer := random.IntN(producers)
+		record.Partition = int32(topics[producer].Partition(&record, routing.Partitions))
 		record.Offset = ends[record.Partition]
 		ends[record.Partition]++
-		for _, hook := range hooks {
+		for _, hook := range hooks[producer] {
 			hook.(kgo.HookProduceRecordUnbuffered).OnProduceRecordUnbuffered(&record, nil)
 		}
 		routed[i].Key = record.Partition

@@ -52,7 +52,7 @@ func TestOverflowEstimateAgreesWithRouter(t *testing.T) {
 		"above the capacity": {800, 120, 240},
 	} {
 		records := withKey(c.rate, c.from, c.to, 1)
-		want := busiestConsumer(t, a.Routing, a.Plans[0].Consumers, records, placement.Records, time.Minute) / 60 / 100
+		want := busiestConsumer(t, a.Routing, 1, a.Plans[0].Consumers, records, placement.Records, time.Minute) / 60 / 100
 		load, err := a.Apply(withKey(c.rate, c.from, c.to, 5), java(t))
 		assert.NilError(t, err)
 		assert.Check(t, near(load.Utilisation, want, 0.05), "%s: estimated %.3f, routed %.3f", name, load.Utilisation, want)
