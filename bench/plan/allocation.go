@@ -88,8 +88,11 @@ func (s *isolation) avoid(key, p int) int {
 	if s == nil || !s.isolated[p] {
 		return p
 	}
-	return salting.Neighbour(s.keys.Key(key), s.isolated)
+	return s.neighbour(key)
 }
+
+// neighbour is a function of its own, so that the compiler inlines avoid into the passes over all keys.
+func (s *isolation) neighbour(key int) int { return salting.Neighbour(s.keys.Key(key), s.isolated) }
 
 // isolates reports whether the keys of the table have their partitions to themselves.
 func (a *allocation) isolates() bool { return a.table != nil && a.isolation != nil }
