@@ -4,6 +4,7 @@
 package speed_test
 
 import (
+	"encoding/json"
 	"fmt"
 	"os"
 	"os/exec"
@@ -15,6 +16,7 @@ import (
 
 	"gotest.tools/v3/assert"
 
+	"github.com/keyspread/keyspread/bench/strategy"
 	"github.com/keyspread/keyspread/bench/traffic"
 )
 
@@ -73,6 +75,30 @@ func BenchmarkDescription(b *testing.B) {
 	b.ReportMetric(described.wall/file.wall, "x-file")
 	b.ReportMetric(described.peak/file.peak, "x-file-memory")
 	b.ReportMetric(described.wall*1e9/float64(b.N), "ns/op")
+}
+
+// BenchmarkComparison compares the table of 8 strategies at 3 counts with a run for each of its rows, for a million keys.
+func BenchmarkComparison(b *testing.B) {
+	program, dir := build(b), writeKeys(b, "keys=1M,top-key=20%")
+	simulate := func(more ...string) usage {
+		return run(b, dir, program, append(strings.Fields("simulate keys.csv --rate 6k/s --consumer-rate 1k/s"), more...)...)
+	}
+	var table, rows usage
+	for b.Loop() {
+		u := simulate("-p", "12,24,48")
+		table.wall += u.wall
+		table.peak = max(table.peak, u.peak)
+		for _, s := range strategy.ForHotKeys(true) {
+			spec, err := json.Marshal([]map[string]any{{strategy.Name(s): s}})
+			assert.NilError(b, err)
+			for _, count := range []string{"12", "24", "48"} {
+				rows.wall += simulate("-p", count, "--set", "strategies="+string(spec)).wall
+			}
+		}
+	}
+	b.ReportMetric(table.wall/rows.wall, "x-single-runs")
+	b.ReportMetric(table.peak, "peak-MB")
+	b.ReportMetric(table.wall*1e9/float64(b.N), "ns/op")
 }
 
 // writeKeys returns a directory with keys.csv.

@@ -73,6 +73,8 @@ target 'a review of 1 M keys, with all remedies: peak-MB <= 600'
 run bench/speed PlanMemory 1x
 target 'a description of 5 M keys, against a file of 1 M, with 10% for noise: x-file <= 1.1; x-file-memory <= 1.1'
 run bench/speed 'Description$' 1x
+target 'simulate with 8 strategies at 3 counts and 1 M keys, against 24 runs: x-single-runs <= 1; peak-MB <= 600'
+run bench/speed 'Comparison$' 1x
 
 target 'hashing a table of keys, against franz-go: rate-ratio >= 2.5; allocs/op <= 0'
 run partition 'Murmur2/bytes=16$' 1s
