@@ -7,6 +7,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench/internal/collect"
 	"github.com/keyspread/keyspread/bench/metrics"
+	"github.com/keyspread/keyspread/bench/strategy"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/salting"
@@ -17,15 +18,17 @@ type balanceCollector struct {
 	stream    *sharedStream
 	producers *producers
 	createdAt []int64 // creation time of each slot, which is a partition of any topic
+	ofPeak    float64 // see Experiment.OfPeak
 	loads     *collect.Loads
 	keyLoads  *collect.KeyLoads
 }
 
-func newBalanceCollector(stream *sharedStream, p *producers, createdAt []int64) *balanceCollector {
+func newBalanceCollector(stream *sharedStream, p *producers, createdAt []int64, ofPeak float64) *balanceCollector {
 	return &balanceCollector{
 		stream:    stream,
 		producers: p,
 		createdAt: createdAt,
+		ofPeak:    cmp.Or(ofPeak, 1),
 		loads:     collect.NewLoads(len(createdAt)),
 		keyLoads:  collect.NewKeyLoads(stream.watch, len(createdAt)),
 	}
@@ -76,7 +79,7 @@ func (c *balanceCollector) imbalanceLowerBound(r *Result) *float64 {
 	if slots == 0 || len(c.producers.phases) > 1 {
 		return nil
 	}
-	return finite(max(1, metrics.OverMean(float64(records)/float64(slots), float64(r.Records), len(r.Load))))
+	return finite(max(1, metrics.OverMean(float64(records)/float64(slots), float64(r.Records)/c.ofPeak, len(r.Load))))
 }
 
 // evenLoad returns the load that a partition would receive if traffic were always spread evenly
@@ -91,7 +94,7 @@ func (c *balanceCollector) evenLoad(slot int, existing []int) (records, bytes fl
 		records += float64(p.records) / float64(existing[i])
 		bytes += float64(p.bytes) / float64(existing[i])
 	}
-	return records, bytes
+	return records / c.ofPeak, bytes / c.ofPeak
 }
 
 // slotsPerPhase counts the partitions of all topics in each phase. phase.partitions covers only the main topic.
@@ -119,10 +122,7 @@ func (c *balanceCollector) describe(slot int) *Heaviest {
 // heavyKeys lists the dominant keys and how the strategy salts them.
 func (c *balanceCollector) heavyKeys() []HeavyKey {
 	phases := c.producers.phases
-	// This is the default threshold of the strategies for hot keys. Such a key alone puts its partition at about 1.5
-	// times the mean load.
-	const heavyLoad = 0.5
-	halfMeanLoad := heavyLoad / float64(phases[len(phases)-1].partitions)
+	halfMeanLoad := strategy.HotLoad / float64(phases[len(phases)-1].partitions)
 	list := []HeavyKey{}
 	for _, k := range peaks(c.stream.rates, halfMeanLoad) {
 		h := HeavyKey{Key: c.stream.keyName(int(k.key)), PeakShare: k.share, Salting: []KeySalting{}}

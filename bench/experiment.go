@@ -30,6 +30,9 @@ type Experiment struct {
 	// SizedFor is set if Traffic is only one window of longer traffic with the same keys. The strategies then list the
 	// hot keys of all windows, as deployed ones would have to. By default they size themselves for Traffic.
 	SizedFor *strategy.Peaks
+	// OfPeak is the rate of that window as a share of the peak rate; 0 means 1. The imbalance compares the busiest
+	// partition with the mean at the peak, as in a plan.
+	OfPeak float64
 
 	Changes   []Change      // in time order
 	Migration sim.Migration // how Changes add partitions

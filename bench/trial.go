@@ -1,6 +1,7 @@
 package bench
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/keyspread/keyspread/bench/finding"
@@ -208,7 +209,10 @@ func (t *trial) result() (*Result, error) {
 func (t *trial) newResult(basis string) *Result {
 	r := &Result{Strategy: t.strategy, Basis: basis, Partitions: t.spec.Topic.Partitions, Runs: 1, HotKeys: t.producers.hotKeys}
 	r.DurationSeconds = seconds(t.stream.Duration())
-	r.Consumers = t.config.Members
+	r.Consumers = t.spec.Group.Consumers
+	if group, shares := t.strategy.(*strategy.ShareGroup); shares {
+		r.Consumers = cmp.Or(group.Consumers, r.Consumers)
+	}
 	for _, topic := range t.config.Layout[1:] {
 		r.ExtraPartitions += topic.Partitions
 		r.ExtraConsumers += topic.Consumers

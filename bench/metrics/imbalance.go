@@ -20,3 +20,7 @@ func OverMean[L int64 | float64](load, total L, n int) float64 {
 
 // UnevenImbalance is the largest [Imbalance] that counts as even.
 const UnevenImbalance = 1.2
+
+// UtilisationLimit is the highest utilisation that counts as healthy, unless the user states another. Above it, queues
+// grow quickly, and an outage takes over four times as long to make up.
+const UtilisationLimit = 0.8

@@ -198,7 +198,8 @@ type Proposal struct {
 	DivertedShare     *float64      `json:"divertedShare,omitempty"` // of the records; only for Overflow
 	Simulation        *bench.Result `json:"-"`
 
-	// KeysMovedShare is the share of keys that move from today's partitions. It is nil for a new topic.
+	// KeysMovedShare is the share of keys that move from today's partitions. It is nil for a new topic, and for
+	// Overflow without a simulation.
 	KeysMovedShare    *float64 `json:"keysMovedShare,omitempty"`
 	RecordsMovedShare *float64 `json:"recordsMovedShare,omitempty"` // share of the records that those keys have
 

@@ -197,7 +197,9 @@ func (c *Comparison) Focus(e *bench.Experiment) (list []*bench.Experiment, err e
 		if err != nil {
 			return nil, err
 		}
-		list = append(list, focus(keys, rate))
+		focused := focus(keys, rate)
+		focused.OfPeak = w.total.rate / p.peakRate()
+		list = append(list, focused)
 	}
 	return list, nil
 }

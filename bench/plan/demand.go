@@ -10,6 +10,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench/cluster"
 	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/bench/metrics"
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/sim"
 	"github.com/keyspread/keyspread/bench/traffic"
@@ -86,9 +87,8 @@ type Demand struct {
 
 // The defaults and limits of a [Demand].
 const (
-	DefaultUtilisation = 0.8 // Above it, queues grow quickly, and an outage takes over four times as long to make up.
-	DefaultReplication = 3   // With min.insync.replicas=2, the topic still accepts writes while one broker is down.
-	DefaultMaxThreads  = 32  // More would exceed the usual pools of database connections.
+	DefaultReplication = 3  // With min.insync.replicas=2, the topic still accepts writes while one broker is down.
+	DefaultMaxThreads  = 32 // More would exceed the usual pools of database connections.
 	// A shorter overload only builds a brief backlog, and a longer window would hide one that users notice. A minute is
 	// a judgement between the two. A shorter window gives higher peaks, and so larger plans.
 	defaultWindow = time.Minute
@@ -104,7 +104,7 @@ func DefaultPartitionRate() units.Rate { return units.Rate{PerSecond: 10e6, Byte
 
 func (d *Demand) setDefaults() {
 	d.By = cmp.Or(d.By, placement.Records)
-	d.Utilisation = cmp.Or(d.Utilisation, DefaultUtilisation)
+	d.Utilisation = cmp.Or(d.Utilisation, metrics.UtilisationLimit)
 	d.Replication = cmp.Or(d.Replication, DefaultReplication)
 	// A proposed count is meant, so a lower maximum must not rule it out.
 	d.MaxPartitions = max(cmp.Or(d.MaxPartitions, MaxPartitions), d.To)

@@ -1,6 +1,7 @@
 package plan_test
 
 import (
+	"fmt"
 	"math"
 	"slices"
 	"testing"
@@ -56,11 +57,19 @@ func TestOrderingOfOneHotKey(t *testing.T) {
 			var salts []int
 			for _, s := range o.Salting {
 				salts = append(salts, s.Salts)
-				assert.Check(t, near(s.Utilisation, others+whale/float64(s.Salts), 0.05), "%+v", s)
+				onPartition := make([]float64, 12)
+				for salt := range s.Salts {
+					at := salt
+					if !s.Chosen {
+						at, _ = java(t).Client.Place(fmt.Append(nil, "whale#", salt), 12).Partition()
+					}
+					onPartition[at]++
+				}
+				assert.Check(t, near(s.Utilisation, others+whale*slices.Max(onPartition)/float64(s.Salts), 0.05), "%+v", s)
 				// Only the whale loses its order.
 				assert.Check(t, s.ReorderedShare > 0.1 && s.ReorderedShare < 1.0/3, "%+v", s)
 			}
-			assert.DeepEqual(t, salts, []int{2, 4, 8, 12})
+			assert.DeepEqual(t, salts, []int{2, 4, 8, 12, 12})
 			// The plan salts the whale over all partitions too, and is simulated with every key.
 			salted, last := a.Find(plan.Salted), o.Salting[len(o.Salting)-1]
 			assert.Check(t, near(last.ReorderedShare, *salted.ReorderedShare, 0.03), "%+v", last)

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/keyspread/keyspread/bench/metrics"
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/strategy"
 	"github.com/keyspread/keyspread/bench/traffic"
@@ -24,7 +25,7 @@ func (r ranker) withOverflow(a allocation) allocation {
 	// consumer; and its write limit.
 	capacity := min(d.ConsumerRate, d.ConsumerRate*float64(a.threads)/float64(a.partitionsPerConsumer()), d.writeRate())
 	// The defaults aim below the default limit, so a stricter one lowers them in proportion.
-	capacity *= min(1, d.consumerLimit()/d.ConsumerRate/DefaultUtilisation)
+	capacity *= min(1, d.consumerLimit()/d.ConsumerRate/metrics.UtilisationLimit)
 	var recordBytes float64
 	if d.By == placement.Bytes {
 		recordBytes = d.recordBytes()

@@ -144,8 +144,10 @@ func (p *Planner) proposal(r *remedy) (_ *Proposal, err error) {
 	out.Imbalance = p.imbalance(a, out.HottestRate)
 	if d.Partitions > 0 {
 		out.KeysMovedShare, out.RecordsMovedShare = p.churn(a)
-		if s := r.simulated; r.choice == Overflow && s != nil && s.KeysMovedShare != nil {
-			// Only a run shows which keys the router diverts.
+		// Only a run shows which keys the router diverts.
+		if s := r.simulated; r.choice == Overflow && s == nil {
+			out.KeysMovedShare, out.RecordsMovedShare = nil, nil
+		} else if r.choice == Overflow && s.KeysMovedShare != nil {
 			*out.KeysMovedShare = max(*out.KeysMovedShare, *s.KeysMovedShare)
 			*out.RecordsMovedShare = max(*out.RecordsMovedShare, *s.DivertedShare)
 		}

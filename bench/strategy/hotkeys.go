@@ -17,7 +17,7 @@ import (
 
 // A HotSelection selects hot keys by threshold, rank or name. Set at most one of Above, Top and Keys.
 //
-// With Above or Top, a key is treated only while it is hot. The zero value gives a fixed list, as a plan has: see
+// With Above, a key is treated only while it is hot. The zero value gives a fixed list, as a plan has: see
 // [Peaks.Hot].
 type HotSelection struct {
 	Above *Threshold       `json:"above,omitempty" help:"Treat a key only while it is above this, such as 500/s or 1%. Default: always treat the largest key, and all that ever reach half the mean partition load."`

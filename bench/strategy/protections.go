@@ -8,6 +8,7 @@ import (
 
 	"gonum.org/v1/gonum/floats"
 
+	"github.com/keyspread/keyspread/bench/metrics"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
 )
@@ -33,9 +34,6 @@ const (
 	// TenantRoom is the factor by which a tenant can exceed its peak within its quota or its partitions. With less, the
 	// next busy day would throttle the tenant. More takes further consumers, and lets more of a noisy tenant through.
 	TenantRoom = 1.2
-	// poolUtilisation is the limit for the consumers of a pool, as it is for a plan by default. Above it, waiting grows
-	// quickly: in an M/M/1 queue, from 4 processing times at 80% to 9 at 90%.
-	poolUtilisation = 0.8
 	// quotaUtilisation is how far a quota lets a noisy tenant fill a shared consumer. At 80%, a plan at its limit would
 	// leave the tenant no room. From 90%, the other tenants count as delayed.
 	quotaUtilisation = 0.85
@@ -174,7 +172,7 @@ func (p *TenantPeaks) quota(noisy []int32) float64 {
 }
 
 // usable returns the peak rate that one consumer of a pool may have.
-func (p *TenantPeaks) usable() float64 { return poolUtilisation * p.capacity / TenantRoom }
+func (p *TenantPeaks) usable() float64 { return metrics.UtilisationLimit * p.capacity / TenantRoom }
 
 // consumersFor returns the fewest consumers that a tenant needs to itself, if each reads so many consecutive partitions.
 func (p *TenantPeaks) consumersFor(info StreamInfo, tenant int32, each int) int {
@@ -230,7 +228,7 @@ func (p *TenantPeaks) pools(info StreamInfo) []Pool {
 	free, shared := p.consumers, p.total
 	for _, tenant := range traffic.Largest(p.consumers, len(p.rates), func(i int) float64 { return p.rates[i] }) {
 		name := partition.TenantName(info.Tenants.Names[tenant])
-		if name.IsZero() || !NeedsPool(p.rates[tenant], poolUtilisation*p.capacity) {
+		if name.IsZero() || !NeedsPool(p.rates[tenant], metrics.UtilisationLimit*p.capacity) {
 			continue
 		}
 		rest := shared - p.atTotal[int32(tenant)]

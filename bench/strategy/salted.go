@@ -65,10 +65,14 @@ func (s *Salted) Sized(info StreamInfo) (Strategy, error) {
 
 // mostChosen returns the number of chosen salts that the largest key gets on n partitions.
 func (s *Salted) mostChosen(info StreamInfo, n int) int {
-	if peaks := info.Peaks(); s.Salts == 0 && len(peaks.Keys) > 0 {
-		return peaks.ChosenSalts(peaks.Keys[0].Rate, n, info.ThreadsEach)
+	if s.Salts > 0 {
+		return min(n, s.Salts)
 	}
-	return min(n, cmp.Or(s.Salts, DefaultSalts))
+	hot, _ := s.list(info) // Builder reports the error.
+	if len(hot) == 0 {
+		return min(n, DefaultSalts)
+	}
+	return info.Peaks().ChosenSalts(info.Peaks().rateOf(hot[0]), n, info.ThreadsEach)
 }
 
 func (s *Salted) detail() string {
@@ -92,8 +96,8 @@ func (s *Salted) Builder(info StreamInfo) (partition.Builder, error) {
 		table, err := serialised(s.Table, info)
 		return table.Builder(info.ClientBuilder()), err
 	}
-	if s.Chosen && s.isDefault() && s.Salts == 0 && s.Choose == "" {
-		return saltEachBySize(info), nil
+	if s.Chosen && s.Salts == 0 && s.Choose == "" && s.Above == nil && !s.online() {
+		return s.saltEachBySize(info)
 	}
 	hot, online, err := s.source(info)
 	if err != nil {
@@ -113,17 +117,17 @@ func (s *Salted) Builder(info StreamInfo) (partition.Builder, error) {
 	}, nil
 }
 
-// saltEachBySize gives each hot key as many chosen salts as its size needs, as a plan does.
-func saltEachBySize(info StreamInfo) partition.Builder {
+// saltEachBySize gives each key of a fixed list as many chosen salts as its size needs, as a plan does.
+func (s *Salted) saltEachBySize(info StreamInfo) (partition.Builder, error) {
 	peaks := info.Peaks()
-	hot := peaks.Keys[:peaks.Hot(info.Topic.Partitions)]
+	hot, err := s.list(info)
 	info.reportHotKeys(len(hot))
 	return func(keys *partition.KeyTable, n int) (partition.Router, error) {
 		var table salting.Table
-		for _, k := range hot {
-			salts := peaks.ChosenSalts(k.Rate, n, info.ThreadsEach)
-			table = append(table, routeOf(k.Key, salting.Spaced(info.home(k.Key, n), salts, n)...))
+		for _, key := range hot {
+			salts := peaks.ChosenSalts(peaks.rateOf(key), n, info.ThreadsEach)
+			table = append(table, routeOf(key, salting.Spaced(info.home(key, n), salts, n)...))
 		}
 		return table.Builder(info.ClientBuilder())(keys, n)
-	}
+	}, err
 }

@@ -1,6 +1,7 @@
 package strategy
 
 import (
+	"bytes"
 	"math"
 	"slices"
 	"sort"
@@ -60,6 +61,14 @@ func ListsByPeaks(s Strategy) bool {
 		return s.Table == nil && s.isDefault()
 	}
 	return false
+}
+
+// rateOf returns the peak rate of a serialised key, or 0 if the key is not among the largest.
+func (p *Peaks) rateOf(key []byte) float64 {
+	if i := slices.IndexFunc(p.Keys, func(k Peak) bool { return bytes.Equal(k.Key, key) }); i >= 0 {
+		return p.Keys[i].Rate
+	}
+	return 0
 }
 
 // Above counts the keys that exceed load times the mean rate of n partitions, up to [MaxListed]. The largest key counts

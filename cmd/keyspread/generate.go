@@ -26,7 +26,7 @@ var generateCommand = command{
 	args:    "SCENARIO|DESCRIPTION",
 	summary: "Write a scenario's workload as a trace file, or to a topic",
 	help: scenarioHelp + `
-A DESCRIPTION such as keys=100k,top-key=15% needs --rate. It lasts a minute, unless it has records=N.
+A DESCRIPTION such as keys=100k,top-key=15% needs --rate. It lasts a minute, or records=N.
 The trace is CSV with the columns time,key[,tenant][,bytes][,topic],partition. With --topic, the
 records go to an existing topic at the scenario's rate.
 

@@ -79,7 +79,7 @@ func TestEstimateComesFirst(t *testing.T) {
 		"--sweep workload.duration=1s,999s --runs 1000 -p 2,3": "simulating 2,000,000 million records; estimated time",
 	} {
 		var stderr bytes.Buffer
-		run(ctx, strings.Fields("simulate - "+flags), strings.NewReader(scenario), io.Discard, &stderr)
+		run(ctx, strings.Fields("simulate - -s key-hash "+flags), strings.NewReader(scenario), io.Discard, &stderr)
 		if got := stderr.String(); !strings.Contains(got, want) || strings.Count(got, "estimated") != min(1, len(want)) {
 			t.Errorf("%q: %q, want %q", flags, got, want)
 		}

@@ -132,6 +132,9 @@ func withoutExtras(review, plain *plan.Advice) *plan.Advice {
 		p.Backtest = nil
 		if !p.Feasible && plain.Plans[i].ReorderedShare == nil {
 			p.LatencyP99Seconds, p.ReorderedShare, p.DivertedShare = nil, nil, nil
+			if p.Choice == plan.Overflow {
+				p.KeysMovedShare, p.RecordsMovedShare = nil, nil
+			}
 		}
 		a.Plans[i] = &p
 	}
@@ -395,9 +398,9 @@ func TestReviewFindsOverloads(t *testing.T) {
 		"scaled peak without the hot key": {
 			twoPeaks, "simulate trace.csv -p 12 --rate 700/s --consumer-rate 55/s -s salted", "cannot keep up",
 		},
-		"overload outside the simulated window": { // Key hashing and isolation are worst in the first minute.
+		"overload in another window than that of hashing": { // Key hashing and isolation are worst in the first minute.
 			burstTrace(burst{"bot", 0, 60, 200}, burst{"", 120, 180, 600}),
-			"simulate trace.csv -p 12 --rate 700/s --consumer-rate 55/s -s salted", "window that is not simulated",
+			"simulate trace.csv -p 12 --rate 700/s --consumer-rate 55/s -s salted", `runs at 1[2-4]\d\.\d%`,
 		},
 		"hot keys in turn": { // Salting only one of them is not enough.
 			burstTrace(burst{"a", 0, 60, 60}, burst{"b", 60, 120, 60}, burst{"c", 120, 180, 60}),
@@ -409,8 +412,9 @@ func TestReviewFindsOverloads(t *testing.T) {
 			want: "At risk.*the p99 latency is not safely below 8 ms",
 		},
 		"small group": {
-			command: "simulate example:airports -p 24 --consumers 16 --rate 2000/s --consumer-rate 250/s -s salted",
-			want:    `peaks at [1-7]\d\.\d%`,
+			command: "keyspread plan example:airports -p 24 --consumers 16 --max-consumers 16 --rate 2000/s --consumer-rate 250/s " +
+				"--choice salted --format json > p.json; keyspread simulate p.json",
+			want: `runs at [1-7]\d\.\d%`,
 		},
 		"barely overloaded": {
 			command: "plan example:airports -p 12 --rate 16.2/s --consumer-rate 2.5/s --format markdown",

@@ -14,7 +14,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench"
 	"github.com/keyspread/keyspread/bench/finding"
-	"github.com/keyspread/keyspread/bench/plan"
+	"github.com/keyspread/keyspread/bench/metrics"
 	"github.com/keyspread/keyspread/bench/strategy"
 	"github.com/keyspread/keyspread/bench/traffic"
 )
@@ -119,6 +119,7 @@ func (r *Row) takeWorseOrder(other *bench.Result) {
 	}
 	r.OrderingSummary = other.OrderingSummary
 	r.WorstKeys = other.WorstKeys
+	r.Findings = slices.DeleteFunc(r.Findings, func(f finding.Finding) bool { return f.Code == finding.NoEffect })
 	for field := range reflect.TypeOf(r.OrderingSummary).Fields() {
 		delete(r.Intervals, field.Tag.Get("json")) // They are the ranges of the replaced values.
 	}
@@ -250,7 +251,8 @@ func (o *Outcome) Faster() []*Row {
 		if ofTenants {
 			return *cmp.Or(r.Victims, new(0))
 		}
-		return sort.SearchFloat64s([]float64{plan.DefaultUtilisation, 1}, r.Utilisation) // the limits that it exceeds
+		burst, _ := finding.Find(r.Findings, finding.TemporaryOverload)
+		return sort.SearchFloat64s([]float64{metrics.UtilisationLimit, 1}, max(r.Utilisation, burst.Value)) // the limits that it exceeds
 	}
 	// A gain of 10% is the noise of one run. Where there is no trouble, a change is worthwhile only if it gains half.
 	gain := 0.9

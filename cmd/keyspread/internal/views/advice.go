@@ -404,7 +404,7 @@ func (v planView) partitionRate() string {
 
 // overflowOrder goes with every recommendation of overflow. A simulation understates the loss of order, because there
 // each producer sends a part of every key.
-const overflowOrder = "Overflow may reorder any key. To reorder only listed keys, use --choice salted."
+const overflowOrder = "Overflow may reorder any key. To reorder only listed keys, use "
 
 // order says whose records stay in order. It is empty if the user needs none.
 func (v planView) order() string {
@@ -421,7 +421,7 @@ func (v planView) order() string {
 		return "The salted keys still lose their order."
 	case p.Remedy() == plan.Overflow:
 		return fmt.Sprintf("The router diverts %s of the records %s. %s",
-			units.FormatPercent(value(p.DivertedShare)), v.simulatedPeriod(), overflowOrder)
+			units.FormatPercent(value(p.DivertedShare)), v.simulatedPeriod(), overflowOrder+"--choice salted.")
 	case p.Choice == plan.Salted:
 		return fmt.Sprintf("The records of %s lose their order.", hotKeyNames(saltedKeys(p)))
 	case finding.Has(v.Findings, input.SplitKeys):

@@ -298,7 +298,7 @@ func (v planView) cost(subject string, p *plan.Proposal) string {
 		return text + " " + v.order()
 	}
 	if p.Remedy() == plan.Overflow && !v.Demand.Unordered {
-		text += " " + overflowOrder
+		text += " " + overflowOrder + "salting."
 	}
 	if !p.KeepsOrder {
 		return fmt.Sprintf("%s %s, %s of the records are processed out of order.",

@@ -56,7 +56,7 @@ func (k KeySalts) suffixes() (text string) {
 // remedyCell names the remedy of a row. Without "chosen", a reader would expect the row's load from #0, #1, #2 and so on.
 func remedyCell(p *plan.Proposal) reports.Cell {
 	if p.Choice == plan.Salted {
-		return text("remedy", "chosen salts")
+		return text("remedy", "salted, chosen")
 	}
 	return text("remedy", p.Choice)
 }

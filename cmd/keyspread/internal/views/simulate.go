@@ -11,7 +11,6 @@ import (
 	"github.com/keyspread/keyspread/bench"
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/metrics"
-	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/strategy"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
@@ -48,7 +47,7 @@ func newSimulation(o *scenario.Outcome) simulation {
 	v.Basis = "Simulated: " + join(", ", facts...) + "."
 	v.subtitle = join(". ", name, v.Basis)
 	if r.Sweep == nil && service.Rate > 0 { // A slide must say for which load it holds.
-		v.subtitle = fmt.Sprintf("%s. Simulated: about %s, and %s per consumer thread, with %s.", name,
+		v.subtitle = fmt.Sprintf("Simulated %s: a mean of %s, and %s per consumer thread, with %s.", name,
 			units.KindRate.Format(units.Round(float64(r.Records)/r.DurationSeconds, 2)),
 			o.Scenario.Consumers.Service.Rate.Format(), processing)
 	}
@@ -96,7 +95,7 @@ func Comparison(o *scenario.Outcome, ofInput []reports.Finding) *reports.Documen
 	// Each further count or swept value lengthens the table, and takes no room from the rest.
 	limit := screenLines + len(o.Results) - len(o.Scenario.Strategies)
 	d.Findings = slices.DeleteFunc(d.Findings, func(f reports.Finding) bool {
-		return f.Code == finding.FallsBehind // The column of utilisations says that.
+		return f.Code == finding.FallsBehind || f.Code == finding.NoEffect // The figures of the row show both.
 	})
 	const next = "Next: add -o comparison.png for the figure, or --verbose for %s."
 	d.Next = fmt.Sprintf(next, "details")
@@ -190,6 +189,18 @@ func (v *simulation) summarize(o *scenario.Outcome) {
 			join("-", load.Topic.Reveal(), strconv.Itoa(load.Partition)))
 	}
 	v.compare(o)
+	if v.treatsColdKeys(o) {
+		v.Summarize("No key is hot, so salting and isolation gain little.")
+	}
+}
+
+// treatsColdKeys reports whether there are rows for hot keys, but no such key. HeavyKeys counts records, and so cannot
+// tell for consumers that are limited in bytes, or in which one key can overload its thread.
+func (v simulation) treatsColdKeys(o *scenario.Outcome) bool {
+	consumers := o.Scenario.Consumers
+	return !consumers.Service.Model().PerByte && consumers.Threads <= 1 && (v.best == nil || v.best.HotKeys == nil) &&
+		slices.ContainsFunc(v.results, func(r *scenario.Row) bool { return r.HotKeys != nil }) &&
+		!slices.ContainsFunc(v.results, func(r *scenario.Row) bool { return len(r.HeavyKeys) > 0 })
 }
 
 // p99 formats a latency metric, which may be only a lower bound.
@@ -241,9 +252,9 @@ func (v *simulation) compare(o *scenario.Outcome) {
 		v.Summarize("%s of the records are processed out of order.", units.FormatPercent(base.ReorderedShare))
 	case len(v.results) > 1 && !slices.ContainsFunc(v.results, func(r *scenario.Row) bool { return r.KeepsUp() }):
 		v.Summarize("No row keeps up. To find the partitions and consumers that would, use keyspread plan.")
-	case len(v.results) > 1 && base.Utilisation <= plan.DefaultUtilisation && base.Sweep == nil:
-		v.Summarize("That is within the usual limit of %s, and no other row halves the latency.",
-			units.FormatPercent(plan.DefaultUtilisation))
+	case len(v.results) > 1 && base.Utilisation <= metrics.UtilisationLimit && base.Sweep == nil:
+		v.Summarize("The utilisation is within the usual limit of %s, and no other row halves the latency.",
+			units.FormatPercent(metrics.UtilisationLimit))
 	}
 }
 
@@ -257,6 +268,8 @@ func (v simulation) price(r *scenario.Row) string {
 		costs.add(true, "can reorder the keys that belong to several tenants")
 	case r.OrderedKeyShare < 1:
 		costs.add(true, "can reorder the %ss that use several partitions", v.entity)
+	case value(r.KeysMovedShare) > 0:
+		costs.add(true, "keeps every %s in order after the switch", v.entity)
 	default:
 		costs.add(true, "keeps every %s in order", v.entity)
 	}
@@ -271,7 +284,8 @@ func (v simulation) inOrder(faster []*scenario.Row) string {
 	if i <= 0 {
 		return ""
 	}
-	return fmt.Sprintf("The best row that keeps order is %s, at %s.", v.name(faster[i]), units.FormatPercent(faster[i].Utilisation))
+	return fmt.Sprintf("The best row that keeps order is %s, at %s and %s.", v.name(faster[i]),
+		units.FormatPercent(faster[i].Utilisation), p99(faster[i], v.latency.Name))
 }
 
 func metricCell(column string, m metrics.Metric, r *scenario.Row) reports.Cell {
@@ -363,14 +377,18 @@ func (v *simulation) overview() {
 	}
 	tenants, t := v.Table(""), v.Table("")
 	oneTable := v.withTenants && !v.ofTenants
+	var figures []reports.Row
 	for _, r := range v.results {
-		name := reports.Row{text("strategy", r.Title)}
-		row := cells(r, "utilisation", "imbalance", "latencyP99Seconds", "reorderedShare", "keysMovedShare")
-		row[0].Tone = reports.ToneOf(r.Utilisation, plan.DefaultUtilisation)
+		figures = append(figures, cells(r, "utilisation", "imbalance", "latencyP99Seconds", "reorderedShare", "keysMovedShare"))
+	}
+	narrow := oneTable || v.showsRanges || v.results[0].Runs > 1
+	for i, r := range v.results {
+		name, row := reports.Row{text("strategy", r.Title)}, figures[i]
+		row[0].Tone = reports.ToneOf(r.Utilisation, metrics.UtilisationLimit)
 		if oneTable {
 			row = append(row, cells(r, "victims")...)
 		}
-		t.Add(slices.Concat(name, sizeCells(r, oneTable), row)...)
+		t.Add(slices.Concat(name, sizeCells(r, narrow), row)...)
 		if v.ofTenants {
 			name = append(name, count("partitions", r.Partitions).If(v.severalCounts))
 			tenants.Add(slices.Concat(name, cells(r, "victims", v.latency.Name, "lagMax"))...)

@@ -10,7 +10,6 @@ import (
 
 	"github.com/keyspread/keyspread/bench"
 	"github.com/keyspread/keyspread/bench/metrics"
-	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
 	"github.com/keyspread/keyspread/reports"
@@ -79,10 +78,10 @@ func (v simulation) comparisonChart() *reports.Chart {
 	if best := v.best; best != nil {
 		title = fmt.Sprintf("With %s, the busiest consumer goes from %s to %s. %s", v.name(best),
 			units.FormatPercent(base.Utilisation), units.FormatPercent(best.Utilisation), strings.TrimSuffix(v.price(best), "."))
-	} else if base.Utilisation <= plan.DefaultUtilisation {
+	} else if base.Utilisation <= metrics.UtilisationLimit {
 		title += ", which is within the limit"
 	}
-	c := &reports.Chart{Name: "comparison", Title: title, Subtitle: v.subtitle, Limit: plan.DefaultUtilisation}
+	c := &reports.Chart{Name: "comparison", Title: title, Subtitle: v.subtitle, Limit: metrics.UtilisationLimit}
 	moved := "keys moved from hashing on " + units.Plural(v.today, "partition")
 	// The scales reach at least full capacity, and a quarter of the records or keys.
 	c.Table = &reports.BarTable{Columns: []reports.BarColumn{
@@ -98,6 +97,9 @@ func (v simulation) comparisonChart() *reports.Chart {
 		}
 		if r.ExtraPartitions > 0 {
 			row.Remark = "+" + units.Plural(r.ExtraPartitions, "partition") + ", +" + units.Plural(r.ExtraConsumers, "consumer")
+		}
+		if r.QuotaHeld != nil && *r.QuotaHeld+*r.QuotaRejected > 0 { // Otherwise a quota would seem to balance at no cost.
+			row.Remark = join(", ", row.Remark, "holds back "+units.Plural(*r.QuotaHeld+*r.QuotaRejected, "record"))
 		}
 		c.Table.Rows = append(c.Table.Rows, row)
 	}

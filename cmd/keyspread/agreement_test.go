@@ -1,0 +1,168 @@
+package main
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	"gonum.org/v1/gonum/floats/scalar"
+	"gotest.tools/v3/assert"
+
+	"github.com/keyspread/keyspread/bench"
+	"github.com/keyspread/keyspread/bench/sim"
+	"github.com/keyspread/keyspread/bench/strategy"
+	"github.com/keyspread/keyspread/bench/traffic"
+	"github.com/keyspread/keyspread/partition"
+)
+
+// randomKeys returns up to three hot keys, some hundred ordinary ones and often null keys, also as a file.
+func randomKeys(t *testing.T, random *rand.Rand) (_ *partition.KeyTable, ndjson string) {
+	keys := new(partition.KeyTable)
+	add := func(key []byte, text string, count int64) {
+		_, err := keys.Add(key, count, 0, 0)
+		assert.NilError(t, err)
+		ndjson += fmt.Sprintf("{\"key\":%s,\"count\":%d}\n", text, count)
+	}
+	hot := 1 + random.IntN(3)
+	for i := range 300 + random.IntN(300) {
+		name, count := fmt.Sprintf("shop-%x", random.Uint64()), 100+random.Int64N(2000)
+		if i < hot {
+			count = 100_000 + random.Int64N(50_000)
+		}
+		add([]byte(name), strconv.Quote(name), count)
+	}
+	if random.IntN(3) > 0 {
+		add(nil, "null", 50_000+random.Int64N(100_000))
+	}
+	return keys, ndjson
+}
+
+// The same traffic goes through flags, YAML and the library, and through spread, check, plan and simulate.
+func TestEveryWayGivesTheSameFigures(t *testing.T) {
+	seeds := uint64(5)
+	if testing.Short() {
+		seeds = 1
+	}
+	for seed := range seeds {
+		t.Run(fmt.Sprint(seed), func(t *testing.T) {
+			t.Parallel()
+			checkAgreement(t, rand.New(rand.NewPCG(seed, 0)))
+		})
+	}
+}
+
+// agreed holds the figures that a row of plan and a row of simulate both have.
+type agreed struct {
+	Choice, Title                                                             string
+	Utilisation, Imbalance, LatencyP99Seconds, ReorderedShare, KeysMovedShare float64
+	HotKeys                                                                   any // a list in a plan, and a count in a simulation
+}
+
+// check allows for sampling noise. Null keys are noisier than others, because they arrive in batches.
+func (got agreed) check(t *testing.T, name string, want agreed) {
+	t.Helper()
+	assert.Check(t, scalar.EqualWithinRel(got.Utilisation, want.Utilisation, 0.06) &&
+		scalar.EqualWithinRel(got.Imbalance, want.Imbalance, 0.06) &&
+		scalar.EqualWithinRel(got.LatencyP99Seconds, want.LatencyP99Seconds, 0.15) &&
+		scalar.EqualWithinAbs(got.ReorderedShare, want.ReorderedShare, 0.01) &&
+		got.KeysMovedShare == want.KeysMovedShare, "%s: got %+v, want %+v", name, got, want)
+}
+
+func checkAgreement(t *testing.T, random *rand.Rand) {
+	dir := t.TempDir()
+	keys, ndjson := randomKeys(t, random)
+	n := 8 + random.IntN(9)
+	client, err := partition.Lookup([]string{"java", "librdkafka", "sarama"}[random.IntN(3)])
+	assert.NilError(t, err)
+	writeFile(t, filepath.Join(dir, "keys.ndjson"), ndjson)
+	writeFile(t, filepath.Join(dir, "s.yaml"), fmt.Sprintf(`name: s
+workload: {duration: 1m, rate: 6000/s, profile: keys.ndjson}
+topic: {partitions: [%d], client: %s}
+consumers: {service: {rate: 3000/s}}`, n, client.Name))
+	writeFile(t, filepath.Join(dir, "c.yaml"),
+		fmt.Sprintf("{topic: keys, partitions: %d, client: %s, maxKeyShare: 90%%, maxImbalance: 7}", n, client.Name))
+	topic := fmt.Sprintf("keys.ndjson -p %d --client %s", n, client.Name)
+	flags := topic + " --rate 6k/s --consumer-rate 3k/s"
+
+	type table struct{ Results, Plans []agreed }
+	plans := jsonResult[table](t, dir, "plan %s --allow-reorder", flags).Plans
+	planned := func(choice string) agreed {
+		return plans[slices.IndexFunc(plans, func(p agreed) bool { return p.Choice == choice })]
+	}
+	// A plan searches over the number of salted keys.
+	asPlanned := &strategy.Salted{Chosen: true, HotSelection: strategy.HotSelection{Top: len(planned("salted").HotKeys.([]any))}}
+	results, err := bench.Run(t.Context(), &bench.Experiment{
+		Traffic: &traffic.Traffic{Keys: keys, Rate: 6000, Duration: time.Minute},
+		Topic:   partition.Topic{Client: client, Partitions: n}, Group: bench.Group{Service: sim.Service{Rate: 3000}},
+		Strategies: append(strategy.ForHotKeys(true), &strategy.Pinned{}, asPlanned),
+	})
+	assert.NilError(t, err)
+	var library []agreed
+	for _, r := range results {
+		library = append(library, agreed{
+			"", strategy.Label(r.Strategy), r.Utilisation, *r.Imbalance, *r.LatencyP99Seconds, r.ReorderedShare, *r.KeysMovedShare, nil,
+		})
+	}
+	for _, args := range []string{flags, "s.yaml"} {
+		rows := jsonResult[table](t, dir, "simulate %s", args).Results
+		rows = append(rows, jsonResult[table](t, dir, "simulate %s -s pinned", args).Results...)
+		assert.Equal(t, len(rows), len(library)-1)
+		for i, row := range rows {
+			assert.Equal(t, row.Title, library[i].Title)
+			row.check(t, args, library[i])
+		}
+	}
+
+	for choice, row := range map[string]int{"today": 0, "salted": 9, "isolated": 6, "pinned": 8} {
+		planned(choice).check(t, choice, library[row])
+	}
+
+	// These figures are calculated, and so must be the same but for the rounding of the null records.
+	total, _ := keys.Total()
+	largest := max(keys.Records(0), keys.Records(1), keys.Records(2))
+	want := map[string]float64{"maxImbalance": plans[0].Imbalance, "maxKeyShare": float64(largest) / float64(total)}
+	assert.Equal(t, plans[0].Choice, "today")
+	spread := jsonResult[struct {
+		Results []struct {
+			Imbalance float64
+			TopKeys   []struct {
+				Key   *string
+				Share float64
+			}
+		}
+	}](t, dir, "spread %s", topic).Results[0]
+	assert.Check(t, scalar.EqualWithinRel(spread.Imbalance, want["maxImbalance"], 1e-4), "%+v", spread)
+	if spread.TopKeys[0].Key == nil {
+		spread.TopKeys = spread.TopKeys[1:]
+	}
+	assert.Equal(t, spread.TopKeys[0].Share, want["maxKeyShare"])
+	assert.Check(t, scalar.EqualWithinRel(results[0].HeavyKeys[0].PeakShare, want["maxKeyShare"], 1e-9))
+	checked := jsonResult[struct {
+		Verdicts []struct {
+			Rules []struct {
+				Rule     string
+				Observed float64
+			}
+		}
+	}](t, dir, "check c.yaml keys.ndjson")
+	for _, rule := range checked.Verdicts[0].Rules {
+		if value, limited := want[rule.Rule]; limited {
+			assert.Check(t, scalar.EqualWithinRel(rule.Observed, value, 1e-4), "%+v", rule)
+			delete(want, rule.Rule)
+		}
+	}
+	assert.Equal(t, len(want), 0)
+}
+
+func TestComparisonFitsOneScreen(t *testing.T) {
+	for _, input := range []string{"testdata/faults/orders.csv", "example:wikipedia"} {
+		output := shell(t, ".", "keyspread simulate -p 12 --rate 6k/s --consumer-rate 1k/s "+input)
+		checkWidth(t, output)
+		assert.Check(t, strings.Count(output, "\n") <= 24, output)
+	}
+}
