@@ -44,8 +44,10 @@ type Experiment struct {
 
 	Victims Victims
 	Warmup  time.Duration // records that are sent earlier do not count for latency or utilisation
-	Peak    time.Duration // the window over which utilisation is averaged, in whole seconds; the default is a minute
-	Seed    uint64        // determines all random choices
+	// Peak is the window over which utilisation is averaged, in whole seconds. The default is a minute, or the
+	// [traffic.Traffic.ShortestPeak], so that a simulation sees the same peak as a plan.
+	Peak time.Duration
+	Seed uint64 // determines all random choices
 }
 
 // A Group is a consumer group.
@@ -93,6 +95,7 @@ func (e Experiment) withDefaults() *Experiment {
 		e.Topic.Client, _ = partition.Lookup("java")
 	}
 	e.Topic.Client = e.Topic.Client.ForEncoding(e.Topic.Encoding)
+	e.Peak = cmp.Or(e.Peak, e.Traffic.ShortestPeak(sim.DefaultWindow))
 	e.PartitionsToday = cmp.Or(e.PartitionsToday, e.Topic.Partitions)
 	e.Group.Consumers = cmp.Or(e.Group.Consumers, e.Topic.Partitions)
 	// Range comes first in the Java consumer's default partition.assignment.strategy.

@@ -7,7 +7,6 @@ import (
 
 	"gonum.org/v1/gonum/floats"
 
-	"github.com/keyspread/keyspread/bench/sim"
 	"github.com/keyspread/keyspread/bench/strategy"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
@@ -24,7 +23,7 @@ const (
 func (s *sharedStream) peaks(e *Experiment) *strategy.Peaks {
 	client := e.Topic.Client
 	size, nullSize := s.recordSizes(e)
-	largest, busiest := s.rates.Peaks(peakKeys, cmp.Or(e.Peak, sim.DefaultWindow), func(key int) float64 {
+	largest, busiest := s.rates.Peaks(peakKeys, e.Peak, func(key int) float64 {
 		if !client.RuleOf(s.keys.Key(key)).Decides() {
 			return 0
 		}

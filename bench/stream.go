@@ -7,7 +7,6 @@ import (
 	"sync"
 
 	"github.com/keyspread/keyspread/bench/internal/collect"
-	"github.com/keyspread/keyspread/bench/sim"
 	"github.com/keyspread/keyspread/bench/strategy"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
@@ -132,7 +131,7 @@ func (s *sharedStream) tenantPeaks(e *Experiment, info strategy.StreamInfo) (*st
 		if e.Group.ParallelPartitions { // Each partition then has the throughput of a consumer.
 			owners = assignor.Range.Owners(n, n)
 		}
-		return strategy.MeasureTenants(info, s.Again(), cmp.Or(e.Peak, sim.DefaultWindow), owners)
+		return strategy.MeasureTenants(info, s.Again(), e.Peak, owners)
 	}
 	shared, _ := s.shared.LoadOrStore([2]any{"tenants", e}, sync.OnceValues(measure))
 	return shared.(func() (*strategy.TenantPeaks, error))()

@@ -1,6 +1,8 @@
 package traffic
 
 import (
+	"cmp"
+	"math"
 	"sort"
 	"time"
 )
@@ -61,16 +63,24 @@ func (r *Rates) Peaks(n int, width time.Duration, weight func(key int) float64) 
 	}
 	busiest = at(0, r.busiestStart(length))
 	factor := r.factor(busiest.From, busiest.To)
+	if mean := pairwiseSum(r.Base) + r.Unkeyed; r.counts != nil && mean > 0 { // A steady key has its share of the peak.
+		from, to := uint32(busiest.From/minWindow), min(uint32(busiest.To/minWindow), r.counts.end)
+		factor = max(1, r.counts.records(from, max(from, to))*second/float64(length)/mean)
+	}
 	extra := map[int32][]Window{}
 	for _, w := range r.Windows {
 		extra[w.Key] = append(extra[w.Key], w)
 	}
 	peakOf := func(key int) Window {
 		peak := at(int32(key), busiest.From)
+		peak.Rate = r.Base[key] * factor
 		if r.counts != nil {
-			peak = at(peak.Key, busiestStart(r.counts.keys[key], length))
+			burst := at(peak.Key, busiestStart(r.counts.keys[key], length))
+			burst.Rate = r.base(key, burst.From, burst.To)
+			if exceedsChance(burst.Rate*float64(length)/second, peak.Rate*float64(length)/second) {
+				peak = burst
+			}
 		}
-		peak.Rate = r.base(key, peak.From, peak.To) * factor
 		// The sum of a key's windows is highest in a period that starts or ends with one of them.
 		for _, w := range extra[peak.Key] {
 			for _, other := range []Window{at(w.Key, w.From), at(w.Key, w.To-length)} {
@@ -92,6 +102,12 @@ func (r *Rates) Peaks(n int, width time.Duration, weight func(key int) float64) 
 		}
 	}
 	return keys, busiest
+}
+
+// exceedsChance reports whether a count is a burst beside the expected one, by the test that separates segments. On a
+// slow topic, some window of every key would otherwise make that key look hot.
+func exceedsChance(records, expected float64) bool {
+	return records >= minBurst && records > expected && records*math.Log(records/expected)-(records-expected) > significant
 }
 
 // busiestStart returns the start of the period of the given length that has the most base traffic.
@@ -125,4 +141,25 @@ func busiestStart(bins []bin, length int64) (start int64) {
 		}
 	}
 	return start
+}
+
+// ShortestPeak returns how long the briefest peak that the traffic describes lasts: that of a hot key, a trend or the
+// arrival process. It returns the limit if that is shorter, and at least a second. A longer window would average the
+// peak away, and a shorter one would only add noise.
+func (t *Traffic) ShortestPeak(limit time.Duration) time.Duration {
+	for _, h := range t.Hot {
+		if plateau := cmp.Or(h.To, t.Length()) - h.From - h.Rise - h.Fade; plateau < t.Length() {
+			limit = min(limit, plateau)
+		}
+	}
+	if t.Trends.Duration > 0 {
+		limit = min(limit, t.Trends.Duration/3) // A trend rises, peaks and fades for a third each.
+	}
+	switch a := t.arrivals().(type) {
+	case Bursts:
+		limit = min(limit, time.Duration(a.on()))
+	case Diurnal:
+		limit = min(limit, a.Day/24) // The busiest hour is within 0.3% of the peak.
+	}
+	return max(limit.Truncate(time.Second), time.Second)
 }
