@@ -179,7 +179,15 @@ func (o Runner) timings(e *Experiment, partitions int) int {
 
 // trialsPerPass limits how many trials run together on one generated workload. Each trial needs memory for every key,
 // and each further pass generates the traffic again. The value does not affect results.
-const trialsPerPass = 16
+func (b batch) trialsPerPass() int {
+	const (
+		keysPerPass  = 8_000_000 // of all trials together, which then take about 200 MB
+		fewest, most = 4, 16     // With fewer, generating would take most of the time. More would save little of it.
+	)
+	t := b.specs[0].Traffic
+	keys := max(1, t.Users.Count, cmp.Or(t.Keys, new(partition.KeyTable)).Len())
+	return min(max(keysPerPass/keys, fewest), most)
+}
 
 // seedStream identifies the random sequence that supplies seeds for additional runs.
 //
@@ -192,7 +200,7 @@ func (o Runner) runBatch(ctx context.Context, b batch) ([]*Result, error) {
 
 	// If one seed cannot occupy all workers, several seeds run at once.
 	workers := cmp.Or(o.Workers, runtime.GOMAXPROCS(0))
-	seeds := max(1, min(len(bySeed), workers/min(len(b.specs), trialsPerPass)))
+	seeds := max(1, min(len(bySeed), workers/min(len(b.specs), b.trialsPerPass())))
 	o.Workers = max(1, workers/seeds)
 	group, ctx := errgroup.WithContext(ctx)
 	group.SetLimit(seeds)
@@ -228,7 +236,7 @@ func (o Runner) runSeed(ctx context.Context, b batch, run int) (results []*Resul
 	for i := range specs { // Each seed also has timings of its own.
 		specs[i].timing += sim.Timing(run * b.timings)
 	}
-	for pass := range slices.Chunk(specs, trialsPerPass) {
+	for pass := range slices.Chunk(specs, b.trialsPerPass()) {
 		if err := ctx.Err(); err != nil {
 			return nil, err
 		}
@@ -299,7 +307,7 @@ func (o Runner) Estimate(experiments ...*Experiment) (w Work) {
 		}
 		records := e.Traffic.Records() * float64(trials)
 		workers := min(trials, cmp.Or(o.Workers, runtime.GOMAXPROCS(0)))
-		passes := (len(b.specs) + trialsPerPass - 1) / trialsPerPass
+		passes := (len(b.specs) + b.trialsPerPass() - 1) / b.trialsPerPass()
 		w.Records += records
 		w.Seconds += records / recordsPerSecond / float64(workers)
 		w.Steps += runs * passes * stepsPerPass
