@@ -172,8 +172,11 @@ func (c backtestCase) checkMonotonic(base *planFile, options ...string) {
 	}
 	ratio := other.Plans[0].Cost / base.Plans[0].Cost
 	lowest := 1.0
-	if other.Overflow != nil { // Its utilisation comes from a replay through the router, and so has a little noise.
-		lowest = 0.97
+	if other.Overflow != nil {
+		// The utilisation comes from a replay through the router, whose random choices can add a record to the worst
+		// minute. Between 80% and 100%, the cost rises by four times the consumers for even load.
+		oneRecord := 1 / (60 * c.consumerRate())
+		lowest -= oneRecord / (1 - 0.8) * 4 * float64(c.even) / base.Plans[0].Cost
 	}
 	assert.Check(c, ratio >= lowest, "%v: slower consumers have %.3f times the cost", options, ratio)
 	c.scores.factors = append(c.scores.factors, ratio)
