@@ -18,6 +18,7 @@ type Result struct {
 	Basis      string `json:"basis"`             // "simulated" or "measured"
 	Partitions int    `json:"partitions"`        // initial partition count
 	Consumers  int    `json:"consumers"`         // initial size of the group
+	Threads    int    `json:"threads"`           // in each consumer
 	Runs       int    `json:"runs"`              // number of random seeds
 	Timings    int    `json:"timings,omitempty"` // number of timings per seed; 0 if timing does not matter
 

@@ -209,6 +209,7 @@ func (t *trial) result() (*Result, error) {
 func (t *trial) newResult(basis string) *Result {
 	r := &Result{Strategy: t.strategy, Basis: basis, Partitions: t.spec.Topic.Partitions, Runs: 1, HotKeys: t.producers.hotKeys}
 	r.DurationSeconds = seconds(t.stream.Duration())
+	r.Threads = max(1, cmp.Or(t.config.Kafka, new(sim.Kafka)).Concurrency)
 	r.Consumers = t.spec.Group.Consumers
 	if group, shares := t.strategy.(*strategy.ShareGroup); shares {
 		r.Consumers = cmp.Or(group.Consumers, r.Consumers)

@@ -141,13 +141,13 @@ var Table = []Metric{
 		"Number of tenants."},
 
 	{"imbalance", "imbalance", units.KindRatio, LowerIsBetter,
-		"Records on the busiest partition, divided by an even share."},
+		"Records on the busiest partition over the whole run, divided by an even share."},
 	{"imbalanceFloor", "imbalance lower bound", units.KindRatio, LowerIsBetter,
 		"Imbalance caused by the largest key alone; null if partitions are added."},
 	{"bytesImbalance", "byte imbalance", units.KindRatio, LowerIsBetter,
 		"Imbalance in bytes; null if record sizes are unknown."},
 	{"utilisation", "utilisation", units.KindShare, LowerIsBetter,
-		"The busiest consumer's work divided by its capacity, in the worst window of workload.peak (a minute)."},
+		"The busiest consumer's work divided by its capacity, in the worst window of workload.peak (usually a minute)."},
 	{"meanUtilisation", "mean utilisation", units.KindShare, LowerIsBetter,
 		"The same over the whole run. Above 100% it cannot keep up."},
 

@@ -8,7 +8,6 @@ import (
 
 	"gonum.org/v1/gonum/floats"
 
-	"github.com/keyspread/keyspread/bench"
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/traffic"
@@ -112,7 +111,10 @@ func (a *Advice) ConsumersFor(t *traffic.Traffic, topic partition.Topic, consume
 // Experiment returns the experiment of the first plan for some traffic. For the traffic that was planned for, it is that
 // of [Proposal.Experiment], which an Advice loses in JSON. Nil traffic means what it means to [Advise]. Experiment uses
 // the same fields as [Advice.Apply], and has the same errors.
-func (a *Advice) Experiment(t *traffic.Traffic, topic partition.Topic) (*bench.Experiment, error) {
+//
+// A salted plan is simulated while its keys are hot, but can have its utilisation from another window. The result then
+// has OneWindow, and [Comparison.Focus] adds that window.
+func (a *Advice) Experiment(t *traffic.Traffic, topic partition.Topic) (*Comparison, error) {
 	if err := a.checkDeployable(); err != nil {
 		return nil, err
 	}
@@ -130,7 +132,12 @@ func (a *Advice) Experiment(t *traffic.Traffic, topic partition.Topic) (*bench.E
 	if err != nil {
 		return nil, err
 	}
-	return p.experimentFor(alloc, d.Seed)
+	e, err := p.experimentFor(alloc, d.Seed)
+	if err != nil {
+		return nil, err
+	}
+	oneWindow := p.bursty && !p.replays() && a.Plans[0].Remedy() == Salted
+	return &Comparison{Experiment: e, OneWindow: oneWindow, planner: p, planned: &alloc}, nil
 }
 
 // savedDemand returns the demand under which other traffic is read.

@@ -45,6 +45,7 @@ type Comparison struct {
 	OneWindow bool
 
 	planner *Planner
+	planned *allocation // that of a saved plan; may be nil
 }
 
 // These constants set the length of a comparison. They are judgements: more records give steadier latencies, and make
@@ -188,7 +189,7 @@ func (c *Comparison) Focus(e *bench.Experiment) (list []*bench.Experiment, err e
 		busiest = cmp.Or(busiest, c.Traffic)
 		return []*bench.Experiment{focus(busiest.Keys, busiest.Rate)}, err
 	}
-	windows, err := p.windowsFor(e)
+	windows, err := c.windowsFor(e)
 	if err != nil {
 		return nil, err
 	}
@@ -205,18 +206,32 @@ func (c *Comparison) Focus(e *bench.Experiment) (list []*bench.Experiment, err e
 }
 
 // windowsFor returns the windows of [Comparison.Focus].
-func (p *Planner) windowsFor(e *bench.Experiment) ([]*window, error) {
-	n, s := e.Topic.Partitions, e.Strategies[0]
+func (c *Comparison) windowsFor(e *bench.Experiment) ([]*window, error) {
+	p, n, s := c.planner, e.Topic.Partitions, e.Strategies[0]
 	a, busiest, err := p.routedBy(s, withGroup(n, min(n, cmp.Or(e.Group.Consumers, n))))
 	if err != nil {
 		return nil, err
+	}
+	salts, _ := s.(*strategy.Salted)
+	asPlanned := c.planned != nil && salts != nil && salts.Table != nil
+	if asPlanned {
+		a = *c.planned
 	}
 	for i, loads := range p.loads(a) {
 		busiest[i] = max(busiest[i], slices.Max(ratesOf(p.owners(a).sum(loads))))
 	}
 	windows := []*window{p.windows[floats.MaxIdx(busiest)]}
-	if _, salts := s.(*strategy.Salted); salts {
-		windows = append(windows, p.decidingWindow(a))
+	if asPlanned {
+		return append(windows, p.decidingWindow(a)), nil
+	}
+	salted := make([]float64, len(p.windows))
+	for i, r := range a.table {
+		if len(r.partitions) > 1 {
+			floats.Add(salted, p.top[i].rates)
+		}
+	}
+	if slices.Max(salted) > 0 {
+		windows = append(windows, p.windows[floats.MaxIdx(salted)])
 	}
 	return windows, nil
 }

@@ -47,7 +47,7 @@ func TestPollFollowsTheLibrary(t *testing.T) {
 		backlog.Traffic = &traffic.Traffic{Keys: keys, Rate: 1000, Duration: 20 * time.Second}
 		backlog.Warmup = 0
 		backlog.Peak = 0
-		results, err := bench.Run(t.Context(), backlog)
+		results, err := bench.Run(t.Context(), backlog.Experiment)
 		assert.NilError(t, err)
 		assert.Equal(t, *results[0].Evictions, 0, c.consumer)
 	}

@@ -127,9 +127,9 @@ type trader struct {
 // addSalting adds the salted strategies that a simulation compares by default.
 func (t trader) addSalting(ctx context.Context, o *Ordering, setup allocation) error {
 	refusesSuffix := func(k strategy.Peak) bool { return !salting.TakesSuffix(k.Key, t.source.Encoding) }
-	for _, s := range strategy.ForHotKeys(!slices.ContainsFunc(t.largest.Keys[:o.SaltedKeys], refusesSuffix)) {
+	for _, s := range strategy.ForHotKeys() {
 		salted, ok := s.(*strategy.Salted)
-		if !ok {
+		if !ok || !salted.Chosen && slices.ContainsFunc(t.largest.Keys[:o.SaltedKeys], refusesSuffix) {
 			continue
 		}
 		a, _, err := t.routedBy(salted, setup)

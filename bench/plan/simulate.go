@@ -205,7 +205,7 @@ func (p *Planner) decidingWindow(a allocation) *window {
 	// A router that splits keys makes the utilisation about the same in all busy windows. The simulation could then
 	// miss the time in which records lose their order. So for such a router, the score of a window also includes the
 	// utilisation under plain hashing, which shows how much the router has to do.
-	splits := a.overflow != nil || !a.keyless && len(p.top) > 0 && len(partitionsOf(p.top[0].key)) > 1
+	splits := a.overflow != nil || a.keyless || len(p.top) > 0 && len(partitionsOf(p.top[0].key)) > 1
 	var hashed [][]float64
 	if splits {
 		hashed = p.partitionRates(keyHash(a.partitions))

@@ -88,7 +88,7 @@ func BenchmarkComparison(b *testing.B) {
 		u := simulate("-p", "12,24,48")
 		table.wall += u.wall
 		table.peak = max(table.peak, u.peak)
-		for _, s := range strategy.ForHotKeys(true) {
+		for _, s := range strategy.ForHotKeys() {
 			spec, err := json.Marshal([]map[string]any{{strategy.Name(s): s}})
 			assert.NilError(b, err)
 			for _, count := range []string{"12", "24", "48"} {

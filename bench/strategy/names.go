@@ -37,16 +37,14 @@ func Kinds() []Kind {
 }
 
 // ForHotKeys returns the usual comparison: hashing, salting at a few sizes, chosen salts, isolation, and isolation in a
-// separate topic. Fixed suffixes are left out unless the keys can take them; see [salting.TakesSuffix].
-func ForHotKeys(suffixes bool) []Strategy {
-	list := []Strategy{&KeyHash{}}
-	if suffixes {
+// separate topic. Salts that are not chosen need keys that can take a suffix; see [salting.TakesSuffix].
+func ForHotKeys() []Strategy {
+	return []Strategy{
+		&KeyHash{},
 		// Most of the gain is in the first few salts. Twelve is the number that teams try on the usual 12 partitions.
-		for _, salts := range []int{2, 4, DefaultSalts, 12} {
-			list = append(list, &Salted{Salts: salts})
-		}
+		&Salted{Salts: 2}, &Salted{Salts: 4}, &Salted{Salts: DefaultSalts}, &Salted{Salts: 12},
+		&Salted{Chosen: true}, &Isolated{}, &Isolated{Topic: "hot"},
 	}
-	return append(list, &Salted{Chosen: true}, &Isolated{}, &Isolated{Topic: "hot"})
 }
 
 // Name returns the name of a built-in strategy, such as "salted". Any other strategy is "custom".
@@ -62,8 +60,12 @@ func Name(s Strategy) string {
 // Label returns the name of a strategy with its main size, such as "salted, 12 chosen salts". A label holds no key or
 // tenant. A size that depends on the traffic is known only for the result of [Sizer.Sized].
 func Label(s Strategy) string {
+	label := Name(s)
 	if detailed, ok := s.(interface{ detail() string }); ok && detailed.detail() != "" {
-		return Name(s) + ", " + detailed.detail()
+		label += ", " + detailed.detail()
 	}
-	return Name(s)
+	if sharing, ok := s.(interface{ additions() string }); ok {
+		label += sharing.additions()
+	}
+	return label
 }

@@ -2,6 +2,7 @@ package strategy
 
 import (
 	"cmp"
+	"slices"
 
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/units"
@@ -77,6 +78,8 @@ func (s *Salted) mostChosen(info StreamInfo, n int) int {
 
 func (s *Salted) detail() string {
 	switch salts := cmp.Or(s.most, s.Salts); {
+	case slices.ContainsFunc(s.Table, func(r salting.Route) bool { return len(r.Partitions) == 1 }):
+		return "chosen and pinned"
 	case s.Chosen && salts > 0:
 		return units.Plural(salts, "chosen salt")
 	case s.Chosen:

@@ -210,6 +210,9 @@ func (t *PerTenant) detail() string {
 	if t.Pools == nil {
 		return ""
 	}
+	if len(t.Pools) == 0 {
+		return "no pool"
+	}
 	reserved := 0
 	for _, pool := range t.Pools {
 		reserved += pool.Partitions
@@ -274,6 +277,20 @@ type Sharing struct {
 	Salted *Salted `json:"salted,omitempty" help:"Salt hot keys within their tenant's partitions."`
 	Quota  *Quota  `json:"quota,omitempty" help:"Per-tenant rate limit. Default: unlimited."`
 	Fair   bool    `json:"fair,omitempty" help:"Consumers serve tenants by deficit round-robin with unlimited read-ahead, instead of in arrival order."`
+}
+
+// additions continues a [Label] with the options that are set.
+func (s Sharing) additions() (text string) {
+	if s.Salted != nil {
+		text += ", salted"
+	}
+	if s.Quota != nil {
+		text += ", quota"
+	}
+	if s.Fair {
+		text += ", fair"
+	}
+	return text
 }
 
 // sized gives a quota its default rate. It fails if the traffic has no tenants.

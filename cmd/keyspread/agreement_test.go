@@ -99,7 +99,7 @@ consumers: {service: {rate: 3000/s}}`, n, client.Name))
 	results, err := bench.Run(t.Context(), &bench.Experiment{
 		Traffic: &traffic.Traffic{Keys: keys, Rate: 6000, Duration: time.Minute},
 		Topic:   partition.Topic{Client: client, Partitions: n}, Group: bench.Group{Service: sim.Service{Rate: 3000}},
-		Strategies: append(strategy.ForHotKeys(true), &strategy.Pinned{}, asPlanned),
+		Strategies: append(strategy.ForHotKeys(), &strategy.Pinned{}, asPlanned),
 	})
 	assert.NilError(t, err)
 	var library []agreed

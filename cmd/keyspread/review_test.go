@@ -396,7 +396,7 @@ func TestReviewFindsOverloads(t *testing.T) {
 			`equal shares, each would get 106\.1%`,
 		},
 		"scaled peak without the hot key": {
-			twoPeaks, "simulate trace.csv -p 12 --rate 700/s --consumer-rate 55/s -s salted", "cannot keep up",
+			twoPeaks, "simulate trace.csv -p 12 --rate 700/s --consumer-rate 55/s -s salted", `(?s)its lag grows.*grows +[1-9]\d\.\d%`,
 		},
 		"overload in another window than that of hashing": { // Key hashing and isolation are worst in the first minute.
 			burstTrace(burst{"bot", 0, 60, 200}, burst{"", 120, 180, 600}),

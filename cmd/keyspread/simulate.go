@@ -54,8 +54,7 @@ type simulateOptions struct {
 
 	keys planOptions // for an INPUT
 
-	standard   bool // nobody has named the strategies, so they are those of [scenario.Standard]
-	noSuffixes bool // those are without fixed salts
+	standard bool // nobody has named the strategies, so they are those of [scenario.Standard]
 }
 
 func defineSimulate(r *runner) action {
@@ -125,9 +124,13 @@ func (o *simulateOptions) run(r *runner) (*reports.Document, error) {
 		simulator.MaxTimings = plan.Runner().MaxTimings
 	}
 	var cases []scenario.Case
+	noSuffixes := false
 	for _, s := range scenarios {
 		if err := r.redactSweeps(s); err != nil {
 			return nil, err
+		}
+		if s.DropSuffixes() {
+			noSuffixes = true
 		}
 		cases = append(cases, s.Cases()...)
 	}
@@ -141,11 +144,13 @@ func (o *simulateOptions) run(r *runner) (*reports.Document, error) {
 	if err != nil {
 		return nil, err
 	}
-	outcome.NoSuffixes = o.noSuffixes
+	outcome.NoSuffixes = noSuffixes
 	dropGeneralWarning(r, outcome.Results)
 	view := views.Simulate
-	if o.standard && r.format == reports.Text && !r.verbose {
-		view = func(o *scenario.Outcome) *reports.Document { return views.Comparison(o, r.inputFindings()) }
+	if r.format == reports.Text && !r.verbose {
+		view = func(outcome *scenario.Outcome) *reports.Document {
+			return views.SimulateScreen(outcome, o.standard, r.inputFindings())
+		}
 	}
 	return show(r, view, outcome), nil
 }
@@ -238,10 +243,8 @@ func (o *simulateOptions) setStandard(file *scenario.File) error {
 }
 
 func (o *simulateOptions) standardFor(e *bench.Experiment, counts []int) []scenario.Spec {
-	list, suffixes := scenario.Standard(e.Traffic, e.Topic.Encoding, counts, e.Group.Threads)
 	o.standard = true
-	o.noSuffixes = !suffixes
-	return list
+	return scenario.Standard(e.Traffic, counts, e.Group.Threads)
 }
 
 // loadComparison returns the comparison for an INPUT as scenarios.

@@ -64,7 +64,10 @@ func (o *simulateOptions) loadPlan(r *runner) ([]*scenario.Scenario, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", path, err)
 	}
-	s := scenario.Describe(saved.Topic, source, e)
+	s := scenario.Describe(saved.Topic, source, e.Experiment)
+	if e.OneWindow {
+		o.Focus = e.Focus
+	}
 	s.Question = fmt.Sprintf("How does the plan (%s) run?", advice.Plans[0].Choice)
 	return o.sweep(r, s, o.Options, e.Traffic)
 }

@@ -80,6 +80,12 @@ func Run(ctx context.Context, runner bench.Runner, scenarios ...*Scenario) (*Out
 		if err != nil {
 			return nil, err
 		}
+		for i, r := range rows {
+			// A default can turn out to have the size that another variant states. Only the label tells those apart.
+			if slices.ContainsFunc(rows[:i], func(other *Row) bool { return other.Title == r.Title && other.Partitions == r.Partitions }) {
+				r.Title = r.Label
+			}
+		}
 		o.Results = append(o.Results, rows...)
 		o.Violations = append(o.Violations, s.Violations(rows)...)
 	}
@@ -119,6 +125,7 @@ func (r *Row) takeWorseOrder(other *bench.Result) {
 	}
 	r.OrderingSummary = other.OrderingSummary
 	r.WorstKeys = other.WorstKeys
+	r.HeavyKeys = other.HeavyKeys
 	r.Findings = slices.DeleteFunc(r.Findings, func(f finding.Finding) bool { return f.Code == finding.NoEffect })
 	for field := range reflect.TypeOf(r.OrderingSummary).Fields() {
 		delete(r.Intervals, field.Tag.Get("json")) // They are the ranges of the replaced values.
@@ -263,7 +270,8 @@ func (o *Outcome) Faster() []*Row {
 	faster := slices.DeleteFunc(o.alternatives()[1:], func(r *Row) bool {
 		overloaded := !ofTenants && !r.KeepsUp() // A short run can hide an overload from the p99 latency.
 		incomplete := r.Value(metric) == nil || slices.Contains(r.IncompleteLatencies, metric)
-		return overloaded || incomplete || *r.Value(metric) >= limit
+		shrinks := r.Partitions < base.Partitions // Kafka cannot remove partitions.
+		return overloaded || shrinks || incomplete || *r.Value(metric) >= limit
 	})
 	size := func(r *Row) int { return r.Partitions + r.ExtraPartitions + r.Consumers + r.ExtraConsumers }
 	cost := func(r *Row) float64 {

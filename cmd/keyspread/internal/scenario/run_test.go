@@ -104,13 +104,13 @@ func TestRunIsDeterministic(t *testing.T) {
 			continue
 		}
 		text := strings.Replace(small(), "[4, 6]", "[6]", 1)
-		alone := read(t, text, "topic.partitionsToday=4")
+		alone := read(t, text)
 		kept := alone.Strategies[i%len(alone.Strategies)]
 		sc, err := scenario.ReadFile(strings.NewReader(text), "t.yaml")
 		if err != nil {
 			t.Fatal(err)
 		}
-		s, err := sc.Scenario(scenario.Options{Strategies: []string{kept.Name}})
+		s, err := sc.Scenario(scenario.Options{Strategies: []string{kept.Name}, Set: []string{"topic.partitionsToday=4"}})
 		if err != nil {
 			t.Fatal(err)
 		}

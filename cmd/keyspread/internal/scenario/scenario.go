@@ -84,7 +84,7 @@ type Workload struct {
 	Sizes     *Sizes           `json:"sizes,omitempty" help:"Record sizes, if the trace or profile has none."`
 	NullShare units.Share      `json:"nullShare,omitempty" jsonschema:"minimum=0,maximum=1,example=0.1" help:"Share of records without a key."`
 	Warmup    units.Duration   `json:"warmup,omitempty" help:"Initial period to exclude from latency and utilisation."`
-	Peak      units.Duration   `json:"peak,omitempty" positive:"true" jsonschema:"example=1m" help:"Window over which utilisation is averaged, in whole seconds. Default 1m."`
+	Peak      units.Duration   `json:"peak,omitempty" positive:"true" jsonschema:"example=1m" help:"Window over which utilisation is averaged, in whole seconds. Default: 1m, or the length of the shortest burst that the workload describes."`
 }
 
 // Check implements config.Checker.

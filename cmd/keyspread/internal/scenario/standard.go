@@ -12,17 +12,40 @@ import (
 )
 
 // Standard returns the strategies that are compared if the user names none: those for hot keys and, if the traffic has
-// tenants, the protections. It also reports whether the largest keys can take a suffix. If not, the list has no fixed salts.
-func Standard(t *traffic.Traffic, encoding partition.KeyEncoding, counts []int, threads int) (list []Spec, suffixes bool) {
-	suffixes = takesSuffix(t, encoding)
-	strategies := strategy.ForHotKeys(suffixes)
+// tenants, the protections.
+func Standard(t *traffic.Traffic, counts []int, threads int) (list []Spec) {
+	strategies := strategy.ForHotKeys()
 	if t.Tenants.Count > 1 || t.Keys != nil && len(t.Keys.TenantNames()) > 1 { // A single tenant has no neighbours.
 		strategies = append(strategies, strategy.Protections(slices.Min(counts), threads)...)
 	}
 	for _, s := range strategies {
 		list = append(list, SpecOf(s))
 	}
-	return list, suffixes
+	return list
+}
+
+// DropSuffixes leaves out the variants that append #0, #1 and so on, if the largest keys cannot take a suffix, and
+// reports whether it did. If no variant has chosen salts, those take their place. A scenario with assertions stays as it
+// is, because a limit must not pass for another strategy than it names.
+func (s *Scenario) DropSuffixes() bool {
+	salts := func(chosen bool) func(Variant) bool {
+		return func(v Variant) bool {
+			salted, ok := v.Value.(*strategy.Salted)
+			return ok && (salted.Chosen || salted.Table != nil) == chosen
+		}
+	}
+	if s.Assert != nil || !slices.ContainsFunc(s.Variants, salts(false)) || takesSuffix(s.traffic, s.topic.Encoding) {
+		return false
+	}
+	if slices.ContainsFunc(s.Variants, salts(true)) {
+		s.Variants = slices.DeleteFunc(s.Variants, salts(false))
+	}
+	for _, v := range s.Variants {
+		if salted, ok := v.Value.(*strategy.Salted); ok {
+			salted.Chosen = true
+		}
+	}
+	return true
 }
 
 func takesSuffix(t *traffic.Traffic, encoding partition.KeyEncoding) bool {

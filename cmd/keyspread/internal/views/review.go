@@ -188,13 +188,13 @@ func (v planView) figures(p *plan.Proposal) reports.Row {
 	if v.Demand.By == placement.Bytes {
 		lasts.Column, lasts.Unit = "limit reached at, per second", units.KindBytes
 	}
-	return reports.Row{
-		follows(reports.Utilisation, utilisation), count("partitions", p.Partitions), groupCell(p),
+	size := topicAndGroup(p.Partitions, p, v.Today != nil && v.Window != nil) // Keys moved and the back-test need the room.
+	return slices.Concat(reports.Row{follows(reports.Utilisation, utilisation)}, size, reports.Row{
 		follows(reports.HighestRate, lasts), follows(reports.NeedsRun, share("risk", p.Risk)),
 		follows(reports.NeedsRun, latencyCell("p99 latency", p)),
 		follows(reports.NeedsRun, share("reordered", p.ReorderedShare)), share("keys moved", p.KeysMovedShare),
 		follows(reports.NeedsRun, backtest),
-	}
+	})
 }
 
 func (v planView) evidenceSection() *reports.Document {

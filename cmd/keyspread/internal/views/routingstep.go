@@ -75,7 +75,7 @@ func (c change) deployPartitioner() reports.Step {
 			c.hint("; for another, plan with --topic"))
 	}
 	if c.salts != nil {
-		s.Text += " Producers that append salts need only their new code, and no plan file or settings."
+		s.Text += " The plan file and any settings are only for producers that do not append salts."
 	}
 	if c.usesJar() {
 		s.Properties = []string{"partitioner.class=io.github.keyspread.PlanPartitioner", "keyspread.plan=" + c.PlanFile}

@@ -54,11 +54,15 @@ func (k KeySalts) suffixes() (text string) {
 }
 
 // remedyCell names the remedy of a row. Without "chosen", a reader would expect the row's load from #0, #1, #2 and so on.
+// Without "pinned", the reader would expect it from salting alone.
 func remedyCell(p *plan.Proposal) reports.Cell {
-	if p.Choice == plan.Salted {
-		return text("remedy", "salted, chosen")
+	switch {
+	case p.Choice != plan.Salted:
+		return text("remedy", p.Choice)
+	case len(saltedKeys(p)) < len(p.HotKeys):
+		return text("remedy", "salted, pinned")
 	}
-	return text("remedy", p.Choice)
+	return text("remedy", "salted, chosen")
 }
 
 // briefSalts gives the salts of a salted recommendation, or says why it has none.
@@ -80,9 +84,9 @@ func (v planView) briefSalts() string {
 
 // stripSalts comes before any producer changes, because a consumer would take user-8831#7 for another user.
 func (c change) stripSalts() reports.Step {
-	s := reports.Step{Text: fmt.Sprintf("Producers can keep their stock partitioner if they append these salts, "+
-		"which hold %s. In that case, first deploy consumers that strip the salts from these keys, in every group. "+
-		"Otherwise skip this step.", c.salts.validity())}
+	s := reports.Step{Text: fmt.Sprintf("With the keyspread partitioner, skip this step. To keep the stock "+
+		"partitioner, producers append the following salts, which hold %s. First deploy consumers that strip the "+
+		"salts from these keys, in every group.", c.salts.validity())}
 	for _, k := range c.salts.Keys {
 		s.Text += fmt.Sprintf(" Key %s: %s.", inSentence(k.Key), k.suffixes())
 	}

@@ -186,16 +186,29 @@ func (s *PlanScreen) next(hiddenWarnings int) string {
 
 // remedyTable has a row for each of the plans.
 func (v planView) remedyTable(plans []*plan.Proposal) *reports.Table {
+	t := v.remedyRows(plans, v.Today != nil) // An existing topic needs room for the keys moved.
+	// A table that is too wide would be printed in two parts, with the verdicts apart from their figures.
+	const headerLines = 2
+	splits := func() bool { return lineCount(&reports.Document{Tables: []*reports.Table{t}}) > len(plans)+headerLines }
+	if splits() {
+		t = v.remedyRows(plans, true)
+	}
+	if splits() {
+		for i, p := range plans {
+			t.Rows[i][0].Value = string(p.Choice)
+		}
+	}
+	return t
+}
+
+func (v planView) remedyRows(plans []*plan.Proposal, narrow bool) *reports.Table {
 	t := new(reports.Table)
 	for _, p := range plans {
 		verdict := v.verdict(p)
 		if p.Obstacle == plan.BreaksOrder {
 			verdict = "needs " + orderFlag(p.Choice)
 		}
-		size := reports.Row{count("partitions", p.Partitions), groupCell(p)}
-		if v.Today != nil { // The column for the keys moved needs the room.
-			size = reports.Row{text(sizeColumn, size[0].String()+" / "+size[1].String())}
-		}
+		size := topicAndGroup(p.Partitions, p, narrow)
 		t.Add(slices.Concat(reports.Row{remedyCell(p)}, size, reports.Row{
 			share("utilisation", p.Utilisation), share("risk", p.Risk), latencyCell("p99", p),
 			share("reordered", p.ReorderedShare), share("keys moved", p.KeysMovedShare), text("verdict", verdict),

@@ -11,6 +11,7 @@ import (
 	"github.com/keyspread/keyspread/bench"
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/metrics"
+	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/strategy"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
@@ -34,20 +35,21 @@ func newSimulation(o *scenario.Outcome) simulation {
 	v.latency, _ = metrics.Lookup(o.LatencyMetric())
 	v.severalCounts = len(groupBy(o.Results, func(r *scenario.Row) int { return r.Partitions })) > 1
 	service := o.Scenario.Consumers.Service.Model()
+	v.inBytes = service.PerByte
 	processing := service.Distribution.String() + " processing times"
-	facts := []string{units.Plural(r.Records, "record"), processing, fmt.Sprint("seed ", o.Seed)}
-	if slices.ContainsFunc(o.Results, func(other *scenario.Row) bool { return other.Records != r.Records }) {
-		facts[0] += " in the first row"
+	length := units.FormatSeconds(r.DurationSeconds)
+	if !slices.ContainsFunc(o.Results, func(other *scenario.Row) bool { return other.Records != r.Records }) {
+		length = units.Plural(r.Records, "record") + " in " + length
 	}
+	facts := []string{length, processing, "client " + string(o.Scenario.Topic.Client), fmt.Sprint("seed ", o.Seed)}
 	if r.LostRecords == nil {
 		facts = append(facts, "ideal queues")
-	} else {
-		facts = append(facts, "Java clients")
 	}
 	v.Basis = "Simulated: " + join(", ", facts...) + "."
 	v.subtitle = join(". ", name, v.Basis)
 	if r.Sweep == nil && service.Rate > 0 { // A slide must say for which load it holds.
-		v.subtitle = fmt.Sprintf("Simulated %s: a mean of %s, and %s per consumer thread, with %s.", name,
+		v.subtitle = fmt.Sprintf("Simulated for %s at about %s, with %s per consumer thread and %s.",
+			units.FormatSeconds(r.DurationSeconds),
 			units.KindRate.Format(units.Round(float64(r.Records)/r.DurationSeconds, 2)),
 			o.Scenario.Consumers.Service.Rate.Format(), processing)
 	}
@@ -59,10 +61,10 @@ func newSimulation(o *scenario.Outcome) simulation {
 		v.Summarize("Assertion failed: %s", sentence(describeViolation(violation)))
 	}
 	v.summarize(o)
-	v.overview()
+	v.overview(o.Scenario)
 	if o.NoSuffixes {
-		v.Note("Fixed salts are left out, because these keys are not text and cannot take a suffix such as #0. " +
-			"The keyspread partitioners reach the partitions of chosen salts with the key unchanged.")
+		v.Note("Plain salts are left out, because these keys are not text and cannot take a suffix such as #0. " +
+			"For chosen salts, the producers then need the keyspread partitioner, which leaves the key unchanged.")
 	}
 	v.delivery()
 	v.allMetrics(name)
@@ -87,16 +89,24 @@ func newSimulation(o *scenario.Outcome) simulation {
 	return v
 }
 
-// Comparison is like [Simulate] for the standard strategies in a terminal, where one partition count must fit one screen.
-// Those strategies include bad ones on purpose, so the warnings about single rows give way. Those about the input stay.
-func Comparison(o *scenario.Outcome, ofInput []reports.Finding) *reports.Document {
+// SimulateScreen is like [Simulate] for a terminal, and has no warning that only repeats the table.
+//
+// With the standard strategies, one partition count must fit one screen. Those strategies include bad ones on purpose,
+// so the warnings about single rows give way. The warnings about the input stay.
+func SimulateScreen(o *scenario.Outcome, standard bool, ofInput []reports.Finding) *reports.Document {
 	v := newSimulation(o)
 	d := v.Document
-	// Each further count or swept value lengthens the table, and takes no room from the rest.
-	limit := screenLines + len(o.Results) - len(o.Scenario.Strategies)
-	d.Findings = slices.DeleteFunc(d.Findings, func(f reports.Finding) bool {
-		return f.Code == finding.FallsBehind || f.Code == finding.NoEffect // The figures of the row show both.
+	d.Findings = rowFindings(o.Results, func(r *scenario.Row) (string, []finding.Finding) {
+		return v.name(r), slices.DeleteFunc(slices.Clone(r.Findings), func(f finding.Finding) bool {
+			overload := f.Code == finding.FallsBehind || f.Code == finding.TemporaryOverload
+			return overload && r.Utilisation > 1 || standard && f.Code == finding.NoEffect
+		})
 	})
+	if !standard {
+		return d
+	}
+	// Each further count or swept value lengthens the table, and takes no room from the rest.
+	limit := screenLines + max(0, len(o.Results)-len(o.Scenario.Strategies))
 	const next = "Next: add -o comparison.png for the figure, or --verbose for %s."
 	d.Next = fmt.Sprintf(next, "details")
 	hidden := 0
@@ -124,6 +134,7 @@ type simulation struct {
 	withTenants   bool           // the table counts the tenants that are delayed
 	best          *scenario.Row  // the alternative that the summary and the charts state; may be nil
 	today         int            // the partition count from which keys move
+	inBytes       bool           // the consumers are limited in bytes
 	severalCounts bool
 	showsRanges   bool
 	subtitle      string
@@ -132,7 +143,7 @@ type simulation struct {
 // name names a row within a sentence, where the commas of its title would mislead: "salted (8 salts) on 24 partitions".
 func (v simulation) name(r *scenario.Row) string {
 	name := r.Title
-	if kind, details, found := strings.Cut(name, ", "); found {
+	if kind, details, found := strings.Cut(name, ", "); found && name != r.Label {
 		name = kind + " (" + details + ")"
 	}
 	if v.severalCounts {
@@ -164,6 +175,8 @@ func (v *simulation) summarize(o *scenario.Outcome) {
 		v.Summarize("With %s, the group never recovers from evictions. Lower max.poll.records.", v.name(base))
 	case v.ofTenants:
 		v.Summarize("With %s, the worst p99 latency of the other tenants is %s.", v.name(base), p99(base, v.latency.Name))
+	case !base.KeepsUp():
+		v.Summarize("With %s, the busiest consumer runs at %s, so its lag grows.", v.name(base), units.FormatPercent(base.Utilisation))
 	default:
 		v.Summarize("With %s, the busiest consumer runs at %s, and the p99 latency is %s.", v.name(base),
 			units.FormatPercent(base.Utilisation), p99(base, v.latency.Name))
@@ -182,7 +195,11 @@ func (v *simulation) summarize(o *scenario.Outcome) {
 	if base.MostLagged != nil { // A burst can cause the latency without making its partition the busiest.
 		h, which = base.MostLagged, "partition with the highest lag"
 	}
-	if h != nil && h.TopKey != nil && value(base.Imbalance) > metrics.UnevenImbalance {
+	const notableOneIn = 10 // A smaller key is not the cause of its partition's load.
+	if base.KeysMovedShare == nil {
+		v.Summarize("Client %s places no record by its key, so no key has a partition or an order today.", o.Scenario.Topic.Client)
+	} else if h != nil && h.TopKey != nil && value(base.Imbalance) > metrics.UnevenImbalance &&
+		h.TopKey.Records > base.Load[h.Slot].Records/notableOneIn {
 		load := base.Load[h.Slot]
 		v.Summarize("Key %s sends %s of the records on the %s (%s).", inCell(h.TopKey.Key),
 			units.FormatPercent(fraction(h.TopKey.Records, load.Records)), which,
@@ -197,8 +214,7 @@ func (v *simulation) summarize(o *scenario.Outcome) {
 // treatsColdKeys reports whether there are rows for hot keys, but no such key. HeavyKeys counts records, and so cannot
 // tell for consumers that are limited in bytes, or in which one key can overload its thread.
 func (v simulation) treatsColdKeys(o *scenario.Outcome) bool {
-	consumers := o.Scenario.Consumers
-	return !consumers.Service.Model().PerByte && consumers.Threads <= 1 && (v.best == nil || v.best.HotKeys == nil) &&
+	return !v.inBytes && o.Scenario.Consumers.Threads <= 1 && (v.best == nil || v.best.HotKeys == nil) &&
 		slices.ContainsFunc(v.results, func(r *scenario.Row) bool { return r.HotKeys != nil }) &&
 		!slices.ContainsFunc(v.results, func(r *scenario.Row) bool { return len(r.HeavyKeys) > 0 })
 }
@@ -263,7 +279,8 @@ func (v simulation) price(r *scenario.Row) string {
 	var costs clauses
 	switch {
 	case r.ReorderedRecords > 0:
-		costs.add(true, "reorders %s of the records", units.FormatPercent(r.ReorderedShare))
+		costs.add(true, "reorders %s of the records (%s)", units.FormatPercent(r.ReorderedShare),
+			units.Plural(max(r.KeysReordered, *cmp.Or(r.HotKeys, new(0))), v.entity))
 	case finding.Has(r.Findings, finding.ReordersSharedKeys):
 		costs.add(true, "can reorder the keys that belong to several tenants")
 	case r.OrderedKeyShare < 1:
@@ -281,7 +298,7 @@ func (v simulation) price(r *scenario.Row) string {
 // inOrder names the best of the faster rows that keeps order, unless that is the best of all.
 func (v simulation) inOrder(faster []*scenario.Row) string {
 	i := slices.IndexFunc(faster, (*scenario.Row).KeepsOrder)
-	if i <= 0 {
+	if i <= 0 || faster[i].Utilisation > 1 {
 		return ""
 	}
 	return fmt.Sprintf("The best row that keeps order is %s, at %s and %s.", v.name(faster[i]),
@@ -349,28 +366,49 @@ func (v simulation) explainSalts(o *scenario.Outcome) {
 	if o.Scenario.Workload.Users != nil && o.Scenario.Workload.Hot == nil {
 		collide = "collide differently for your real keys"
 	}
-	v.Note("Plain salts are the suffixes #0, #1 and so on, which %s. Chosen salts land on different partitions, "+
-		"and keyspread plan --choice salted prints them.", collide)
+	v.Note("Plain salts are the suffixes #0, #1 and so on, which %s. Chosen salts do not collide. "+
+		"keyspread plan --choice salted sizes them anew, and lists them.", collide)
 }
-
-// sizeColumn heads a cell such as "12 / 6", in a table that has no room for two columns.
-const sizeColumn = "partitions / consumers"
 
 // sizeCells shows what a row has to work with, so that no row wins unnoticed by having more.
 func sizeCells(r *scenario.Row, narrow bool) reports.Row {
-	partitions, consumers := r.Partitions+r.ExtraPartitions, r.Consumers+r.ExtraConsumers
+	group := &plan.Proposal{Consumers: r.Consumers + r.ExtraConsumers, Threads: r.Threads}
+	return topicAndGroup(r.Partitions+r.ExtraPartitions, group, narrow)
+}
+
+// topicAndGroup returns two cells, or one such as "12 / 6" for a table that has no room for two.
+func topicAndGroup(partitions int, group *plan.Proposal, narrow bool) reports.Row {
+	cells := reports.Row{count("partitions", partitions), groupCell(group)}
 	if narrow {
-		return reports.Row{text(sizeColumn, fmt.Sprintf("%d / %d", partitions, consumers))}
+		return reports.Row{text("partitions, consumers", cells[0].String()+" / "+cells[1].String())}
 	}
-	return reports.Row{count("partitions", partitions), count("consumers", consumers)}
+	return cells
+}
+
+// hasBursts reports whether the busiest window, which gives the utilisation, is unlike the whole run, which gives the
+// imbalance.
+func (v simulation) hasBursts() bool {
+	const noise = 1.1 // The busiest minute of steady traffic stays below this multiple of the mean.
+	return v.results[0].Utilisation > noise*v.results[0].MeanUtilisation
 }
 
 // overview writes the main table: balance, ordering loss and churn.
-func (v *simulation) overview() {
+func (v *simulation) overview(s *scenario.Scenario) {
+	imbalance := "imbalance"
+	if v.inBytes { // The utilisation beside it is in bytes too.
+		imbalance = "bytesImbalance"
+	}
 	cells := func(r *scenario.Row, names ...string) (row reports.Row) {
 		for _, name := range names {
 			m, _ := metrics.Lookup(name)
 			m.Label = strings.TrimSuffix(m.Label, " latency") // The table must fit 100 columns.
+			if name == imbalance && v.hasBursts() {
+				m.Label = "overall " + m.Label
+			}
+			if name == "latencyP99Seconds" && !r.KeepsUp() { // As in a plan, a number would only reflect the length of the run.
+				row = append(row, text(m.Label, "grows"))
+				continue
+			}
 			row = append(row, v.briefCell(m, r))
 		}
 		return row
@@ -379,7 +417,7 @@ func (v *simulation) overview() {
 	oneTable := v.withTenants && !v.ofTenants
 	var figures []reports.Row
 	for _, r := range v.results {
-		figures = append(figures, cells(r, "utilisation", "imbalance", "latencyP99Seconds", "reorderedShare", "keysMovedShare"))
+		figures = append(figures, cells(r, "utilisation", imbalance, "latencyP99Seconds", "reorderedShare", "keysMovedShare"))
 	}
 	narrow := oneTable || v.showsRanges || v.results[0].Runs > 1
 	for i, r := range v.results {
@@ -411,7 +449,7 @@ func (v *simulation) overview() {
 				units.FormatPercent(*r.DivertedShare), units.Plural(*r.DivertedKeys, "key"))
 		}
 	}
-	if v.severalCounts || v.today != v.results[0].Partitions {
+	if v.severalCounts || s.Topic.PartitionsToday > 0 {
 		v.Note("Keys move relative to hashing on %s.", units.Plural(v.today, "partition"))
 	}
 }

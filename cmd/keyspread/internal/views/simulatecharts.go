@@ -9,7 +9,9 @@ import (
 	"strings"
 
 	"github.com/keyspread/keyspread/bench"
+	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/metrics"
+	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
 	"github.com/keyspread/keyspread/reports"
@@ -50,7 +52,9 @@ func (v simulation) charts() {
 	if len(rows) > legible {
 		rows = v.stated()
 	}
-	v.AddChart(v.loadChart(rows))
+	if !v.inBytes { // The chart counts records, and would contradict the table.
+		v.AddChart(v.loadChart(rows))
+	}
 	v.AddChart(v.lagChart(rows))
 }
 
@@ -91,7 +95,7 @@ func (v simulation) comparisonChart() *reports.Chart {
 	}}
 	for _, r := range v.results {
 		row := reports.BarRow{
-			Group: units.Plural(r.Partitions, "partition") + ", " + units.Plural(r.Consumers, "consumer"),
+			Group: units.Plural(r.Partitions, "partition") + ", " + groupOf(&plan.Proposal{Consumers: r.Consumers, Threads: r.Threads}),
 			Name:  r.Title, Stated: slices.Contains(v.stated(), r),
 			Values: []float64{r.Utilisation, r.ReorderedShare, value(r.KeysMovedShare)},
 		}
@@ -100,6 +104,9 @@ func (v simulation) comparisonChart() *reports.Chart {
 		}
 		if r.QuotaHeld != nil && *r.QuotaHeld+*r.QuotaRejected > 0 { // Otherwise a quota would seem to balance at no cost.
 			row.Remark = join(", ", row.Remark, "holds back "+units.Plural(*r.QuotaHeld+*r.QuotaRejected, "record"))
+		}
+		if burst, has := finding.Find(r.Findings, finding.TemporaryOverload); has && r.Utilisation <= 1 {
+			row.Remark = join(", ", row.Remark, "briefly at "+units.FormatPercent(burst.Value))
 		}
 		c.Table.Rows = append(c.Table.Rows, row)
 	}

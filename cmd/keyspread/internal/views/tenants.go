@@ -199,7 +199,7 @@ func (v planView) tenantSection() *reports.Document {
 		"A fair queue lets tenants take turns, and holds the backlog in the consumer's memory. "+
 		"Dedicated consumers are added for the largest tenant, with a topic of its own. "+
 		"Per-tenant partitions are taken from this topic for large tenants, here without quotas, and can be too few "+
-		"even before the surge; --per-tenant plans enough of them. "+
+		"even before the surge; a per-tenant plan has enough of them. "+
 		"Shuffle sharding limits each tenant to %d partitions, which a large tenant overloads sooner. "+
 		"In the surge, the largest tenant's own records can wait under any protection.",
 		v.surgeBasis(), bench.DelayFactor, strategy.DefaultShardSize)
