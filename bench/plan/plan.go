@@ -23,7 +23,7 @@
 //     half of a trace what the first half would have given (backtest.go). None of this changes the ranking.
 //
 // The other files ask further questions of the same estimate: what a review shows (evidence.go, ordering.go,
-// timeline.go, surge.go), what happens to a saved plan (apply.go, base.go), and how to compare three strategies on a
+// timeline.go, surge.go), what happens to a saved plan (apply.go, base.go), and which traffic compares strategies on a
 // given topic (compare.go).
 //
 // The weights and thresholds of the ranking are in the variable weights, in cost.go, with their reasons. README.md

@@ -141,7 +141,7 @@ func TestExperimentGivesThePlansFigures(t *testing.T) {
 		assert.NilError(r, err)
 		other := *best.Experiment()
 		other.Seed = 77
-		results, err := plan.Runner().Run(r.Context(), saved, &other)
+		results, err := plan.Runner().Run(r.Context(), saved.Experiment, &other)
 		assert.NilError(r, err)
 		assert.DeepEqual(r, results[0].Summary, best.Simulation.Summary)
 		lowest, highest := best.Utilisation-0.035, best.Utilisation+0.035
