@@ -6,7 +6,6 @@ import (
 	"slices"
 
 	"github.com/keyspread/keyspread/bench/finding"
-	"github.com/keyspread/keyspread/bench/metrics"
 	"github.com/keyspread/keyspread/partition"
 )
 
@@ -213,7 +212,7 @@ func (t *Traffic) disagreement(topic partition.Topic) (_ finding.Finding, differ
 	busiest := slices.MaxFunc(o.Loads, func(a, b Load) int { return cmp.Compare(a.Records, b.Records) })
 	f := finding.Finding{
 		Code: finding.Unexplained, Subject: topic.Client.Name, Count: o.Misplaced, Total: o.records(),
-		Value: metrics.OverMean(busiest.Records, o.records(), o.Partitions),
+		Value: float64(busiest.Records) * float64(o.Partitions) / float64(o.records()),
 	}
 	m := t.model(topic)
 	switch {
