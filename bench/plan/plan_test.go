@@ -219,6 +219,12 @@ func TestTopicNeverShrinks(t *testing.T) {
 		if p.Choice == plan.NoKey {
 			continue
 		}
+		if p.Choice == plan.Overflow && p.Simulation == nil { // Only a run shows which keys the router diverts.
+			if p.Partitions < 12 || p.KeysMovedShare != nil {
+				t.Errorf("overflow without a simulation: %+v, want 12 partitions or more, and no moved key share", p)
+			}
+			continue
+		}
 		hashed := p.Partitions
 		common := min(12, hashed) // becomes the greatest common divisor
 		for 12%common != 0 || hashed%common != 0 {
