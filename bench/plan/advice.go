@@ -211,6 +211,12 @@ type Proposal struct {
 	experiment *bench.Experiment // It is not a public field, because it holds the real keys.
 }
 
+// ListsInventedKeys reports whether the routing lists keys whose real names are unknown. Such a plan shows what a list
+// of the largest keys would achieve, but producers cannot use it.
+func (p *Proposal) ListsInventedKeys() bool {
+	return slices.ContainsFunc(p.HotKeys, func(k HotKey) bool { return k.Invented })
+}
+
 // A ConsumerLoad is the utilisation of one consumer, with what its largest hot key needs of one thread.
 type ConsumerLoad struct {
 	Utilisation    float64
@@ -278,6 +284,8 @@ type HotKey struct {
 	Rate       float64        `json:"rate"`  // in the key's busiest window
 	Share      float64        `json:"share"` // Rate / the topic's peak rate
 	Partitions []int          `json:"partitions,omitempty"`
+	// Invented is true if the traffic was described, so that Key only stands for the real key of the same rank.
+	Invented bool `json:"invented,omitempty"`
 }
 
 // A Pool is a range of partitions for one large tenant, or for all small ones.

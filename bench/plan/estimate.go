@@ -243,6 +243,9 @@ func (t *estimate) topKeys(bursts map[int]span, steadyScale float64) (top []topK
 // hash has no single partition to be moved from.
 func (t *estimate) routable(key int) bool { return key != t.null && t.digests.Rule(key).Decides() }
 
+// isInvented reports whether the partition of a key follows from a name that no real producer sends.
+func (t *estimate) isInvented(key int) bool { return t.origin.Invents(key) && t.routable(key) }
+
 // peakRate returns the total rate in the busiest window.
 func (t *estimate) peakRate() float64 { return t.windows[0].total.rate }
 

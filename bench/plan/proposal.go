@@ -292,7 +292,7 @@ func (p *Planner) oversized() *Oversized {
 
 func (p *Planner) hotKey(key int, peak float64, partitions []int) HotKey {
 	name := p.source.Keys.Name(key, p.source.Encoding)
-	return HotKey{Key: name, Rate: peak, Share: peak / p.peakRate(), Partitions: partitions}
+	return HotKey{Key: name, Rate: peak, Share: peak / p.peakRate(), Partitions: partitions, Invented: p.isInvented(key)}
 }
 
 // churn returns the shares of the hashed keys, and of their records, that an allocation moves from today's partitions.

@@ -24,6 +24,7 @@ import (
 type sample struct {
 	rows    traffic.Trace
 	table   *partition.KeyTable
+	origin  *traffic.Origin  // nil for recorded traffic
 	keys    int              // upper bound of the key indexes
 	null    int              // index of the null key, or -1
 	by      placement.Weight // the unit of the amounts; records if the input has no sizes
@@ -45,7 +46,8 @@ const otherKeys = -1
 
 func newSample(source source, d *Demand) sample {
 	s := sample{
-		rows: source.Trace, table: source.Keys, keys: source.Keys.Len(), null: source.Keys.NullIndex(), by: d.By, measured: d.Rate == 0,
+		rows: source.Trace, table: source.Keys, origin: source.Origin, keys: source.Keys.Len(), null: source.Keys.NullIndex(),
+		by: d.By, measured: d.Rate == 0,
 	}
 	if _, size := source.Keys.Total(); size == 0 {
 		s.by = placement.Records // Assume equal record sizes.

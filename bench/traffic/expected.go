@@ -1,6 +1,7 @@
 package traffic
 
 import (
+	"bytes"
 	"maps"
 	"math"
 	"slices"
@@ -19,7 +20,16 @@ import (
 type Origin struct {
 	Traffic Traffic // has no Rate and no Duration if it stands for a [KeySpace]
 	Seed    uint64
+
+	named []int // the positions of Traffic.Hot in the table of keys
 }
+
+// InventsKeys reports whether the generator has named the keys, as user-0, user-1 and so on. Real keys have other names,
+// and so other partitions. The result is false for a nil Origin, and if the traffic was made from recorded keys.
+func (o *Origin) InventsKeys() bool { return o != nil && o.Traffic.Keys == nil }
+
+// Invents is like [Origin.InventsKeys] for the key at one position of the table. The keys of Traffic.Hot are real.
+func (o *Origin) Invents(key int) bool { return o.InventsKeys() && !slices.Contains(o.named, key) }
 
 // IsPlain reports whether the traffic has only synthetic users and their tenants, with shares that never change. A
 // distribution then describes the traffic completely, and a caller can name it instead of listing the keys.
@@ -100,10 +110,15 @@ func (t Traffic) Expected(seed uint64, peak time.Duration, detail Detail) (*Traf
 		keys.index[w.Key] = -1
 	}
 	result.Observed = nil // It describes the recorded counts.
-	result.Origin = &Origin{t, seed}
+	result.Origin = &Origin{Traffic: t, Seed: seed}
 	// The table stands for shares, so it has DefaultRecords whatever the length of the run.
 	if result.Keys, err = keys.table(DefaultRecords, seed, detail); err != nil {
 		return nil, trafficError(err)
+	}
+	for _, key := range slices.Sorted(maps.Keys(keys.index)) {
+		if !bytes.HasPrefix(stream.keys.Key(int(key)), []byte(trendPrefix)) {
+			result.Origin.named = append(result.Origin.named, keys.index[key])
+		}
 	}
 	if rates.sharesChange() {
 		result.Timeline, err = steps.timeline(result.Keys, keys.index)

@@ -30,7 +30,7 @@ func (t Traffic) hotKeys(seed uint64) []HotKey {
 	for period := time.Duration(0); trends.Every > 0 && period < run; period += min(trends.Every, run) {
 		from := period + time.Duration(random.Float64()*float64(min(trends.Every, run-period)))
 		keys = append(keys, HotKey{
-			Key: fmt.Sprint("trend-", len(keys)-len(t.Hot)), Rate: trends.Rate, From: from, To: from + trends.Duration,
+			Key: fmt.Sprint(trendPrefix, len(keys)-len(t.Hot)), Rate: trends.Rate, From: from, To: from + trends.Duration,
 			// Equal thirds for the rise, the top and the fade are a convention; see [Trends].
 			Rise: trends.Duration / 3, Fade: trends.Duration / 3,
 		})

@@ -161,7 +161,8 @@ func (d KeySpace) Traffic(seed uint64, detail Detail) (*Traffic, error) {
 	if err != nil {
 		return nil, trafficError(err)
 	}
-	return &Traffic{Keys: table, Origin: &Origin{Traffic{Users: d.Users(), Tenants: d.Tenants}, seed}}, nil
+	origin := &Origin{Traffic: Traffic{Users: d.Users(), Tenants: d.Tenants}, Seed: seed}
+	return &Traffic{Keys: table, Origin: origin}, nil
 }
 
 // keyCountStream identifies the random stream of [KeySpace.Keys]. Any number would do, but another one changes the

@@ -17,6 +17,7 @@ import (
 
 const (
 	tenantPrefix = "tenant-"
+	trendPrefix  = "trend-"
 	defaultGroup = "country"
 )
 
