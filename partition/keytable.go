@@ -3,6 +3,7 @@ package partition
 import (
 	"errors"
 	"fmt"
+	"maps"
 	"math"
 	"slices"
 )
@@ -227,6 +228,29 @@ func (t *KeyTable) WithRecords(records []int64) (*KeyTable, error) {
 	view.arena = view.arena[:len(view.arena):len(view.arena)]
 	view.ends = view.ends[:len(view.ends):len(view.ends)]
 	return &view, nil
+}
+
+// Renamed returns a read-only view of the table in which some keys have other bytes, which are given by index. The
+// caller is responsible for avoiding duplicate keys, and must not rename the null key.
+func (t *KeyTable) Renamed(names map[int][]byte) *KeyTable {
+	size := len(t.arena)
+	for _, name := range names {
+		size += len(name)
+	}
+	view := *t
+	view.arena = make([]byte, 0, size)
+	view.ends = make([]int, t.Len())
+	pending := slices.Sorted(maps.Keys(names)) // A lookup for each of a million keys would take most of the time.
+	for i := range view.ends {
+		key := t.Key(i)
+		if len(pending) > 0 && pending[0] == i {
+			key = names[i]
+			pending = pending[1:]
+		}
+		view.arena = append(view.arena, key...)
+		view.ends[i] = len(view.arena)
+	}
+	return &view
 }
 
 // Encode returns a read-only view of the table in which the text of every key is replaced

@@ -26,6 +26,7 @@ type allocation struct {
 	tenants    *poolSet          // nil unless tenants have dedicated partitions
 	fixed      [][]int           // by key, its partitions under a deployed routing; nil while planning
 	deployed   *deploy.Plan      // that routing
+	renamed    map[int]int       // by key, the partition of an invented key under another name; see ranker.typical
 }
 
 // A route divides the records of a key equally among partitions.
@@ -65,6 +66,11 @@ func (a *allocation) partitionsPerConsumer() int {
 }
 
 func (a *allocation) hasThreads() bool { return a.threads > 1 && !a.shared }
+
+// hasPools reports whether tenants have dedicated partitions, in a plan or under a deployed routing.
+func (a *allocation) hasPools() bool {
+	return a.tenants != nil || a.deployed != nil && len(a.deployed.Tenants) > 0
+}
 
 // An isolation keeps the keys that are not listed off some partitions. See [salting.Isolated].
 type isolation struct {
@@ -115,6 +121,9 @@ var partitionNumbers = func() []int {
 func (a *allocation) home(digests *partition.Digests, key int) []int {
 	// The result is a slice of partitionNumbers, because this runs for every key of every candidate and must not
 	// allocate memory. The caller must not change the result.
+	if p, renamed := a.renamed[key]; renamed {
+		return partitionNumbers[p : p+1]
+	}
 	if a.fixed != nil && a.fixed[key] != nil {
 		return a.fixed[key]
 	}

@@ -128,7 +128,7 @@ func (a *Advice) Experiment(t *traffic.Traffic, topic partition.Topic) (*Compari
 	if err != nil {
 		return nil, err
 	}
-	alloc, err := a.allocation(p.source.Keys)
+	alloc, err := a.allocation(p)
 	if err != nil {
 		return nil, err
 	}
@@ -172,14 +172,14 @@ func (a *Advice) deploy(t *traffic.Traffic, topic partition.Topic) (p *Planner, 
 	if p, err = a.plannerForLater(t, topic.Resized(0)); err != nil {
 		return nil, alloc, err
 	}
-	alloc, err = a.allocation(p.source.Keys)
+	alloc, err = a.allocation(p)
 	return p, alloc, err
 }
 
-// allocation returns what the first plan does with some keys. It starts from the saved routing, which names keys by
+// allocation returns what the first plan does with the keys of a planner. It starts from the saved routing, which names keys by
 // their bytes, because the same key has another index in each input.
-func (a *Advice) allocation(keys *partition.KeyTable) (allocation, error) {
-	alloc, err := deployed(a.Routing, a.Routing.Partitions, keys)
+func (a *Advice) allocation(p *Planner) (allocation, error) {
+	alloc, err := deployed(a.Routing, a.Routing.Partitions, p.source.Keys)
 	if err != nil {
 		return alloc, err
 	}
@@ -191,7 +191,7 @@ func (a *Advice) allocation(keys *partition.KeyTable) (allocation, error) {
 		alloc.shared = true
 		alloc.threads = max(1, best.Consumers/alloc.partitions)
 	}
-	return alloc, nil
+	return p.typical(alloc), nil
 }
 
 // measured reports whether the plan took its rate from the times of a trace.

@@ -153,5 +153,5 @@ func (p *Planner) today() allocation {
 		a.consumers = a.partitions
 		a.threads = max(1, d.Consumers/a.partitions)
 	}
-	return a
+	return p.typical(a)
 }

@@ -34,7 +34,7 @@ func (p *Planner) baseline() allocation {
 	if p.demand.Partitions > 0 {
 		return p.today()
 	}
-	return p.unchanged(p.evenCount())
+	return p.typical(p.unchanged(p.evenCount()))
 }
 
 // A Comparison is an experiment with the planner's traffic and today's group. The caller adds the strategies.
@@ -177,6 +177,9 @@ func (c *Comparison) Focus(e *bench.Experiment) (list []*bench.Experiment, err e
 		focused.Traffic = new(*t)
 		focused.Traffic.Keys = keys
 		focused.Traffic.Rate = rate * (t.Rate / c.Traffic.Rate) // The variant may have another rate than the comparison.
+		if c.planned != nil {
+			focused.Traffic = p.withNames(focused.Traffic, *c.planned)
+		}
 		focused.SizedFor = p.largest
 		return &focused
 	}

@@ -53,6 +53,7 @@ type estimate struct {
 	windows []*window       // the busiest is first
 	top     []topKey        // largest first
 	largest *strategy.Peaks // the same keys, in the form by which strategies are sized
+	trials  func() *trials  // draws them on the first call
 
 	caches     sync.Mutex            // guards the next two for simulations, which size their strategies concurrently
 	steadySums map[hashing][]load    // caches steady, summed by partition
@@ -94,6 +95,7 @@ type topKey struct {
 // newEstimate analyses a sample that has at least one row. The limit is the rate that one partition may receive.
 func newEstimate(s sample, digests *partition.Digests, scale, limit float64) *estimate {
 	t := &estimate{sample: s, digests: digests, scale: scale, steadySums: map[hashing][]load{}}
+	t.trials = sync.OnceValue(t.newTrials)
 	t.steady, t.sum = s.totals()
 	bursts := s.bursts(t.steady, t.sum)
 	t.bursty = len(bursts) > 0
@@ -318,6 +320,15 @@ func (t *estimate) hashSteadyKeys(a allocation) []load {
 	if a.tenants != nil || a.fixed != nil {
 		return t.byPartition(a, t.steady)
 	}
+	if renamed := a.renamed; renamed != nil {
+		a.renamed = nil
+		sums := slices.Clone(t.hashSteadyKeys(a))
+		for _, key := range slices.Sorted(maps.Keys(renamed)) { // The order of a map would change the last bits.
+			divide(sums, a.home(t.digests, key), t.steady[key], -1)
+			sums[renamed[key]].add(t.steady[key], 1)
+		}
+		return sums
+	}
 	id := hashing{a.partitions, cmp.Or(a.isolation, new(isolation)).id}
 	if sums := t.steadySums[id]; sums != nil {
 		return sums
@@ -407,10 +418,18 @@ func (t *estimate) hasExactRates(a allocation) bool {
 	return t.measured && t.bucket == 0 && !a.keyless && (a.overflow == nil || !t.aggregated())
 }
 
+// expectedRate estimates the highest rate of any owner. For invented keys, that is the median of the trials.
+func (t *estimate) expectedRate(a allocation, o owners) float64 {
+	if t.dependsOnLuck(a) {
+		return median(t.trials().allPeaks(a, o, onlyInvented))
+	}
+	return slices.Max(t.estimatedRates(a, o))
+}
+
 // rateAtLeast returns a lower bound for highestRate, without a pass over all records.
 func (t *estimate) rateAtLeast(a allocation, o owners) float64 {
-	rate := slices.Max(t.estimatedRates(a, o))
-	if t.hasExactRates(a) { // The exact rate can be below the estimate, and a bound must not exceed it.
+	rate := t.expectedRate(a, o)
+	if t.hasExactRates(a) || t.dependsOnLuck(a) { // The exact rate can be below the estimate, and a bound must not exceed it.
 		return rate / weights.estimateError
 	}
 	return rate

@@ -61,6 +61,7 @@ const shownKeys = 6
 func (p *Planner) evidence(ctx context.Context, a *Advice, best *remedy, remedies []*remedy) (e *Evidence, err error) {
 	e = new(Evidence)
 	baseline := p.unchanged(cmp.Or(p.demand.Partitions, min(p.demand.throughputBound(), p.demand.MaxPartitions)))
+	baseline = p.typical(baseline)
 	surged := baseline // See Surge.Partitions.
 	hashed := slices.IndexFunc(remedies, func(r *remedy) bool { return r.choice == Partitions && r.candidate != nil })
 	// A review compares the plan with what would happen without it. That is today's topic or, for a new topic, plain

@@ -152,6 +152,7 @@ func (t trader) addSalting(ctx context.Context, o *Ordering, setup allocation) e
 // trade returns the figures of one routing. Only the reordering takes a simulation, so a routing that keeps order needs
 // none.
 func (t trader) trade(ctx context.Context, c Choice, a allocation) (Trade, error) {
+	a = t.typical(a)
 	trade := Trade{Choice: c, Pins: a.pins(), Utilisation: t.utilisation(a), WriteUtilisation: t.writeUtilisation(a)}
 	if t.keepsOrder(c) {
 		return trade, nil

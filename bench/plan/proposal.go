@@ -299,6 +299,7 @@ func (p *Planner) hotKey(key int, peak float64, partitions []int) HotKey {
 func (p *Planner) churn(to allocation) (ofKeys, ofRecords *float64) {
 	var keys, records, keysMoved, recordsMoved float64
 	from := p.layoutToday
+	to.renamed = nil // A key must have the same name before and after.
 	// Without keys today, no key has a partition to leave. A deployed routing that stays moves nothing either.
 	if from.keyless || to.deployed != nil {
 		return new(0.0), new(0.0)

@@ -5,7 +5,6 @@ import (
 	"context"
 	"math"
 	"slices"
-	"sort"
 	"sync"
 
 	"gonum.org/v1/gonum/floats"
@@ -19,7 +18,6 @@ type ranker struct {
 	*estimate
 	demand   *Demand
 	keyTable *partition.KeyTable // has the bytes of the estimate's keys
-	trials   func() *trials      // draws them on the first call; copies of the ranker share them
 	// layoutToday is where today's producers send the keys. It has no partitions for a new topic.
 	layoutToday allocation
 	// assignments caches the owners of the partitions, by the numbers of partitions and of consumers.
@@ -29,11 +27,10 @@ type ranker struct {
 	evenKeys bool    // pretend that the keys are spread evenly
 }
 
-// newRanker returns a ranker whose consumers keep enough spare capacity to recover from the demand's outage. The trials
-// are drawn only when a risk is first needed.
+// newRanker returns a ranker whose consumers keep enough spare capacity to recover from the demand's outage.
 func newRanker(t *estimate, d *Demand) ranker {
 	return ranker{
-		estimate: t, demand: d, trials: sync.OnceValue(t.newTrials), assignments: map[[2]int]owners{},
+		estimate: t, demand: d, assignments: map[[2]int]owners{},
 		ceiling: 1 / d.recovery(),
 	}
 }
@@ -182,27 +179,30 @@ type figures struct {
 	ranker
 	largestKey float64 // the highest rate that one key sends to one partition; 0 if the key can use several threads
 
-	consumerAtLeast func() float64   // lower bound for the rate of the busiest consumer
-	consumer        func() float64   // that rate itself, which for a trace takes a pass over all records
-	partition       func() float64   // estimated rate of the busiest partition
-	written         func() float64   // utilisation of the busiest partition's write limit
-	reordered       func() float64   // share of the records
-	trialPeaks      func() []float64 // rate of the busiest consumer in each trial, ascending
+	placed          func() allocation // see ranker.typical
+	consumerAtLeast func() float64    // lower bound for the rate of the busiest consumer
+	consumer        func() float64    // that rate itself, which for a trace takes a pass over all records
+	partition       func() float64    // estimated rate of the busiest partition
+	written         func() float64    // utilisation of the busiest partition's write limit
+	reordered       func() float64    // share of the records
+	trialPeaks      func() []float64  // rate of the busiest consumer in each trial
 }
 
 func (r ranker) figures(choice Choice, a allocation) *figures {
 	// A trial ends early above some capacity. That must be the highest one that risk will be asked about.
 	_, mostThreads := r.threadRange(choice, a)
 	mostThreads = max(mostThreads, a.threads)
+	placed := sync.OnceValue(func() allocation { return r.typical(a) })
 	f := &figures{
 		ranker:          r,
+		placed:          placed,
 		consumerAtLeast: sync.OnceValue(func() float64 { return r.rateAtLeast(a, r.owners(a)) }),
-		consumer:        sync.OnceValue(func() float64 { return r.busiestConsumer(a) }),
-		partition:       sync.OnceValue(func() float64 { return slices.Max(r.estimatedRates(a, a.eachPartition())) }),
-		written:         sync.OnceValue(func() float64 { return r.writeUtilisation(a) }),
+		consumer:        sync.OnceValue(func() float64 { return r.busiestConsumer(placed()) }),
+		partition:       sync.OnceValue(func() float64 { return r.expectedRate(a, a.eachPartition()) }),
+		written:         sync.OnceValue(func() float64 { return r.writeUtilisation(placed()) }),
 		reordered:       sync.OnceValue(func() float64 { return r.reorderedShare(a) }),
 		trialPeaks: sync.OnceValue(func() []float64 {
-			return r.trials().peaks(a, r.owners(a), r.capacity(mostThreads), r.capacity(1))
+			return r.trials().peaks(a, r.owners(a), anyKey, r.capacity(mostThreads), r.capacity(1))
 		}),
 	}
 	if a.overflow == nil { // With overflow, any key may fill its partition, which complete accounts for.
@@ -213,10 +213,8 @@ func (r ranker) figures(choice Choice, a allocation) *figures {
 
 // risk returns the share of the trials in which a consumer with so many threads, or the thread of one key, exceeds 100%.
 func (f *figures) risk(threads int) float64 {
-	// The peaks are sorted, so the overloaded trials are those after the place where the capacity would be inserted.
-	peaks := f.trialPeaks()
-	within := sort.SearchFloat64s(peaks, f.capacity(threads))
-	return float64(len(peaks)-within) / float64(len(peaks))
+	overloads := floats.Count(func(peak float64) bool { return peak >= f.capacity(threads) }, f.trialPeaks())
+	return float64(overloads) / float64(weights.trials)
 }
 
 // capacity returns the rate at which a consumer with so many threads is at 100%.
@@ -226,6 +224,7 @@ func (r ranker) capacity(threads int) float64 {
 
 // complete sets all figures of a candidate to their true values.
 func (f *figures) complete(c *candidate) {
+	c.renamed = f.placed().renamed
 	key := f.largestKey
 	// A key that the router leaves on a partition still has only one thread there, however many the consumer has.
 	if c.overflow != nil && c.hasThreads() {

@@ -76,7 +76,7 @@ func (p *Planner) startingGroup(ctx context.Context, now ranker, plan *remedy) *
 			break
 		}
 		// A still smaller group may fit, because the assignment changes with the size. So the search goes on.
-		if now.utilisation(a) > ceiling*(1+roundingSlack) {
+		if now.utilisation(now.typical(a)) > ceiling*(1+roundingSlack) {
 			continue
 		}
 		if c := now.judge(plan.choice, a); c.cost < lowest {

@@ -285,6 +285,7 @@ func (p *Planner) experiment(a allocation, t *traffic.Traffic, seed uint64) *ben
 	if a.overflow != nil {
 		t.Producers = typicalFleet
 	}
+	t = p.withNames(t, a)
 	if a.deployed != nil {
 		t = withRouted(t, a.deployed)
 	}

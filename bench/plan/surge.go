@@ -243,6 +243,9 @@ func (p *Planner) keyedByTenant(w *window) (_ *traffic.Traffic, err error) {
 		}
 	}
 	t := &traffic.Traffic{Keys: counter.Table(), Trace: slices.Clone(p.source.Trace)}
+	if p.origin.InventsKeys() { // The tenants are invented too.
+		t.Origin = new(traffic.Origin)
+	}
 	for i, row := range t.Trace {
 		t.Trace[i].Key = index[keys.TenantNames()[row.Tenant]]
 		t.Trace[i].Tenant = 0

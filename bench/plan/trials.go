@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"gonum.org/v1/gonum/floats"
+	"gonum.org/v1/gonum/stat"
 	"gonum.org/v1/gonum/stat/distuv"
 )
 
@@ -18,7 +19,8 @@ const searchSeed = 1
 // In a trial, the keys have today's rates but new names, and so new partitions that no table knows. That one test
 // shows whether a count fits only by a lucky hash, and whether a table will go stale. A key keeps its name only if the
 // trace shows that it is hot throughout, and even then not in every trial. Without times nothing shows that, so all
-// keys keep their names in half of the trials.
+// keys keep their names in half of the trials. An invented key has no name to keep, unless a routing lists it: that
+// list stands for one of the real keys.
 //
 // Only the largest keys are placed one by one. The others are even load, with the normal deviation that hashing gives
 // them. Finally each consumer gets the noise with which records arrive.
@@ -28,7 +30,7 @@ type trials struct {
 	*estimate
 	windows   []trialWindow
 	stable    []bool     // by trialKey.id, whether the key is hot throughout; nil without usable times
-	keepsName [][]bool   // by trial and trialKey.id
+	keepsName [][]bool   // by trialKey.id and trial
 	hashes    [][]uint32 // of the new names, by trial and trialKey.id
 	normal    []float64  // draws from the standard normal distribution
 }
@@ -39,6 +41,7 @@ type trialWindow struct {
 	total   float64    // rate of all records
 	rest    float64    // rate of the records that are not in keys
 	squares float64    // sum of the squared rates of the hashed keys in rest, from which their deviation follows
+	cubes   float64    // the same for the cubed rates, from which their skewness follows; only for invented keys
 
 	dispersion float64   // variance of a rate in another sample, divided by that rate
 	noise      []float64 // draws of the highest standardised error among all windows that are as busy
@@ -60,37 +63,47 @@ func (t *estimate) newTrials() *trials {
 	random := rand.New(rand.NewPCG(searchSeed, 0))
 	tr := &trials{estimate: t, normal: highestOfNormals(random, 1)}
 	tr.stable = t.stableKeys()
+	tr.keepsName = make([][]bool, weights.topKeys+1)
 	for trial := range weights.trials {
 		// The fixed length gives the keys the same luck in every estimate, however many there are.
-		hashes, keepsName := make([]uint32, weights.topKeys+1), make([]bool, weights.topKeys+1)
+		hashes := make([]uint32, weights.topKeys+1)
 		for id := range hashes {
 			hashes[id] = random.Uint32()
 			replaced := random.Float64() < weights.turnover
+			var keepsName bool
 			switch {
 			case id >= len(t.top): // The null key has no name to change.
-				keepsName[id] = true
+				keepsName = true
 			case tr.stable == nil:
 				// Nothing shows whether the hot keys last, so both readings count equally. A table that works only for
 				// today's names then has a risk of 50%.
-				keepsName[id] = trial%2 == 0
+				keepsName = trial%2 == 0
 			default:
-				keepsName[id] = tr.stable[id] && !replaced
+				keepsName = tr.stable[id] && !replaced
 			}
+			tr.keepsName[id] = append(tr.keepsName[id], keepsName)
 		}
 		tr.hashes = append(tr.hashes, hashes)
-		tr.keepsName = append(tr.keepsName, keepsName)
 	}
 
 	// How unevenly hashing spreads small keys follows from the sum of their squared rates; see newPlacement. Records
 	// that the client does not hash are spread evenly, and add nothing.
-	steadySquares := 0.0
+	var steadySquares, steadyCubes float64
 	for key, l := range t.steady {
-		if t.digests.Rule(key).Decides() {
+		switch {
+		case !t.digests.Rule(key).Decides():
+		case t.origin.InventsKeys() && t.sampled != nil:
+			// The key stands for several of its own size, which are hashed one by one.
+			own := l.rate * (1 - float64(t.sampled.Extra[key].Records)/float64(t.table.Records(key)))
+			steadySquares += l.rate * own
+			steadyCubes += l.rate * square(own)
+		default:
 			steadySquares += square(l.rate - l.unseen)
+			steadyCubes += cube(l.rate - l.unseen)
 		}
 	}
 	for _, w := range t.windows[:min(len(t.windows), weights.trialWindows)] {
-		tw := t.newTrialWindow(w, steadySquares)
+		tw := t.newTrialWindow(w, steadySquares, steadyCubes)
 		tw.noise = highestOfNormals(random, w.repeats)
 		tr.windows = append(tr.windows, tw)
 	}
@@ -98,6 +111,14 @@ func (t *estimate) newTrials() *trials {
 }
 
 func square(x float64) float64 { return x * x }
+func cube(x float64) float64   { return x * x * x }
+
+// quantile returns the lowest of some values that a share of them does not exceed.
+func quantile(share float64, values []float64) float64 {
+	return stat.Quantile(share, stat.Empirical, slices.Sorted(slices.Values(values)), nil)
+}
+
+func median(values []float64) float64 { return quantile(0.5, values) }
 
 // highestOfNormals returns draws of the maximum of n standard normal variables, whose distribution function is Φⁿ.
 func highestOfNormals(random *rand.Rand, n int) []float64 {
@@ -113,16 +134,18 @@ func highestOfNormals(random *rand.Rand, n int) []float64 {
 	return slices.Repeat(list, 2)
 }
 
-// newTrialWindow divides a window into its largest keys and the rest. steadySquares is the sum of the squared amounts
-// of all hashed steady keys in the whole sample.
-func (t *estimate) newTrialWindow(w *window, steadySquares float64) trialWindow {
+// newTrialWindow divides a window into its largest keys and the rest. The two sums are of the squared and the cubed
+// amounts of all hashed steady keys in the whole sample.
+func (t *estimate) newTrialWindow(w *window, steadySquares, steadyCubes float64) trialWindow {
 	tw := trialWindow{total: w.total.rate, rest: w.total.rate, squares: steadySquares * square(w.steady.rate)}
+	tw.cubes = steadyCubes * cube(w.steady.rate)
 	if w.total.rate > 0 {
 		tw.dispersion = w.total.variance / w.total.rate
 	}
 	for _, k := range w.bursty {
 		if t.digests.Rule(k.key).Decides() {
 			tw.squares += square(k.rate)
+			tw.cubes += cube(k.rate)
 		}
 	}
 	for id, k := range t.top {
@@ -134,13 +157,22 @@ func (t *estimate) newTrialWindow(w *window, steadySquares float64) trialWindow 
 	// Each window selects its own largest keys, because a key that is large in a burst may be absent from the others.
 	tw.keys = slices.DeleteFunc(tw.keys, func(k trialKey) bool { return k.rate == 0 })
 	slices.SortStableFunc(tw.keys, func(a, b trialKey) int { return cmp.Compare(b.rate, a.rate) })
-	tw.keys = tw.keys[:min(len(tw.keys), weights.trialKeys)]
+	// For invented keys, the trials give the utilisation itself, and must be more exact than for a risk. So if all keys
+	// are at hand, all are placed.
+	if !t.origin.InventsKeys() || t.keys > weights.topKeys {
+		tw.keys = tw.keys[:min(len(tw.keys), weights.trialKeys)]
+	}
 	// The selected keys are placed one by one, so they must not count in the rest too.
 	for _, k := range tw.keys {
 		tw.rest -= k.rate
 		tw.squares -= square(k.rate)
+		tw.cubes -= cube(k.rate)
 	}
 	tw.squares = max(0, tw.squares) // Rounding can leave less.
+	if !t.origin.InventsKeys() {
+		tw.cubes = 0
+	}
+	tw.cubes = min(max(0, tw.cubes), math.Pow(tw.squares, 1.5)) // One key has the most, and rounding could give more.
 	return tw
 }
 
@@ -178,10 +210,26 @@ func (t *estimate) stableKeys() []bool {
 	return stable
 }
 
-// peaks returns the highest rate of any consumer in each trial, in ascending order. A trial ends early once it
+// A renaming says which keys get new names in the trials.
+type renaming int
+
+const (
+	anyKey       renaming = iota // as [trials] describes; for the risk
+	onlyInvented                 // the invented keys that no routing lists; for the utilisation
+)
+
+// These say for each trial whether a key keeps its name. They are read-only.
+var inAllTrials, inNoTrial = slices.Repeat([]bool{true}, weights.trials), make([]bool, weights.trials)
+
+// allPeaks is like peaks, and ends no trial early.
+func (tr *trials) allPeaks(a allocation, consumers owners, renames renaming) []float64 {
+	return tr.peaks(a, consumers, renames, math.Inf(1), math.Inf(1))
+}
+
+// peaks returns the highest rate of any consumer in each trial. A trial ends early once it
 // has exceeded the given capacity, so a rate above that is only a lower bound. The rate is infinite if a key exceeds
 // the capacity of its one thread, because no number of threads is then enough.
-func (tr *trials) peaks(a allocation, consumers owners, capacity, thread float64) []float64 {
+func (tr *trials) peaks(a allocation, consumers owners, renames renaming, capacity, thread float64) []float64 {
 	// The overflow router acts on partitions. Otherwise it is quicker to add the keys to their consumers at once.
 	bins := consumers
 	if a.overflow != nil {
@@ -196,7 +244,10 @@ func (tr *trials) peaks(a allocation, consumers owners, capacity, thread float64
 	loads := newSplitLoads(len(shares))
 	byConsumer, staying := make([]float64, a.consumers), make([]float64, len(shares))
 	for _, w := range tr.windows {
-		p := tr.newPlacement(a, w, bins, shares)
+		if renames == onlyInvented { // A utilisation is for this sample, and has no noise of another.
+			w.dispersion = 0
+		}
+		p := tr.newPlacement(a, w, bins, shares, renames)
 		for trial := range peaks {
 			// A trial fails if any of its windows does, so the other windows cannot change its outcome.
 			if peaks[trial] > capacity {
@@ -218,7 +269,6 @@ func (tr *trials) peaks(a allocation, consumers owners, capacity, thread float64
 			peaks[trial] = max(peaks[trial], tr.busiest(noisy, w, trial))
 		}
 	}
-	slices.Sort(peaks)
 	return peaks
 }
 
@@ -231,17 +281,19 @@ type trialPlacement struct {
 	hashedBins owners      // of those to which a new name can be hashed
 	even       []float64   // the mean load that each bin gets from the small keys
 	deviations []float64   // the standard deviation of that load
+	skews      []float64   // the factor on z² − 1 that gives the load its skewness
 }
 
 type placedKey struct {
 	trialKey
-	partitions []int // under its present name
-	sudden     bool  // the key has a burst
+	partitions []int  // under its present name
+	keepsName  []bool // by trial
+	sudden     bool   // the key has a burst
 }
 
 // newPlacement calculates what all trials of a window have in common. shares holds each bin's share of the hashed
 // partitions.
-func (tr *trials) newPlacement(a allocation, w trialWindow, bins owners, shares []float64) trialPlacement {
+func (tr *trials) newPlacement(a allocation, w trialWindow, bins owners, shares []float64, renames renaming) trialPlacement {
 	p := trialPlacement{trials: tr, bins: bins, hashedBins: make(owners, len(a.hashed))}
 	for i, partition := range a.hashed {
 		p.hashedBins[i] = bins[partition]
@@ -250,9 +302,15 @@ func (tr *trials) newPlacement(a allocation, w trialWindow, bins owners, shares 
 		// Without keys, there is nothing to place and no luck of the hash: all load is even.
 		w = trialWindow{rest: w.total}
 	}
-	partitionsOf := a.router(tr.digests)
+	partitionsOf, lists := a.router(tr.digests), tr.lists(a)
 	for _, k := range w.keys {
-		placed := placedKey{trialKey: k, partitions: partitionsOf(k.key)}
+		placed := placedKey{trialKey: k, partitions: partitionsOf(k.key), keepsName: tr.keepsName[k.id]}
+		switch listed := lists(k.key); {
+		case tr.isInvented(k.key) && !listed:
+			placed.keepsName = inNoTrial
+		case renames == onlyInvented:
+			placed.keepsName = inAllTrials
+		}
 		if a.overflow != nil && k.key != tr.null && k.rate > a.overflow.KeyRate {
 			placed.sudden = tr.isBursty(k.key)
 			p.large = append(p.large, placed)
@@ -264,25 +322,33 @@ func (tr *trials) newPlacement(a allocation, w trialWindow, bins owners, shares 
 		// A small key of rate r is in the bin with the probability s, the bin's share. That adds r² × s × (1 − s) to
 		// the variance of the bin's load, and the keys are hashed independently, so their variances add up.
 		p.deviations = append(p.deviations, math.Sqrt(max(0, w.squares*share*(1-share))))
+		// With few keys in a bin, high loads are more likely than in a normal distribution. Of 480 consumers with 5,000
+		// equal keys, the busiest gets 21, and not 20. This is the first term of the Cornish–Fisher expansion.
+		skew := 0.0
+		if w.squares > 0 && share > 0 && share < 1-roundingSlack {
+			skew = w.cubes / w.squares * (1 - 2*share) / 6
+		}
+		p.skews = append(p.skews, skew)
 	}
 	return p
 }
 
 // place sets the loads of the bins in one trial.
 func (p *trialPlacement) place(loads splitLoads, trial int) {
-	hashes, keepsName := p.hashes[trial], p.keepsName[trial]
+	hashes := p.hashes[trial]
 	// A random start in the shuffled list gives each bin a normal value without drawing one, in the innermost loop of
 	// the search. The trial's first hash serves as that start, and busiest uses the second.
 	normal := p.normal[hashes[0]%draws:]
 	for bin, even := range p.even {
-		loads.rates[bin] = even + p.deviations[bin]*normal[bin]
+		z := normal[bin]
+		loads.rates[bin] = even + p.deviations[bin]*z + p.skews[bin]*(z*z-1)
 	}
 	clear(loads.movable)
 	clear(loads.sudden)
 	for i := range p.keys {
 		k := &p.keys[i]
-		if !keepsName[k.id] {
-			loads.rates[p.binOf(hashes[k.id])] += k.rate
+		if !k.keepsName[trial] {
+			loads.rates[pick(p.hashedBins, hashes[k.id])] += k.rate
 			continue
 		}
 		for _, partition := range k.partitions {
@@ -292,19 +358,17 @@ func (p *trialPlacement) place(loads splitLoads, trial int) {
 	for i := range p.large {
 		k := &p.large[i]
 		bin := p.bins[k.partitions[0]]
-		if !keepsName[k.id] {
-			bin = p.binOf(hashes[k.id])
+		if !k.keepsName[trial] {
+			bin = pick(p.hashedBins, hashes[k.id])
 		}
 		loads.markMovable(bin, k.rate, k.sudden)
 	}
 }
 
-// binOf returns the bin of a new name. The hash is read as a fraction of 2³², and multiplied by the count. Unlike a
+// pick returns the bin of a new name. The hash is read as a fraction of 2³², and multiplied by the count. Unlike a
 // remainder, this keeps a key at the same relative place in every count, so that candidates differ by their sizes more
 // than by their luck.
-func (p *trialPlacement) binOf(hash uint32) int {
-	return p.hashedBins[uint64(hash)*uint64(len(p.hashedBins))>>32]
-}
+func pick(bins []int, hash uint32) int { return bins[uint64(hash)*uint64(len(bins))>>32] }
 
 // overloadsThread reports whether a key sends one partition more than the capacity of a thread. A key with a new name is
 // not salted.
@@ -313,7 +377,7 @@ func (p *trialPlacement) overloadsThread(capacity float64, trial int) bool {
 		if k.rate <= capacity { // The largest keys are first.
 			break
 		}
-		if !p.keepsName[trial][k.id] || k.rate > capacity*float64(len(k.partitions)) {
+		if !k.keepsName[trial] || k.rate > capacity*float64(len(k.partitions)) {
 			return true
 		}
 	}
