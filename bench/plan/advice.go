@@ -28,6 +28,7 @@ type Advice struct {
 	// Evidence is set only by [Review], and is nil with a blocker.
 	Evidence *Evidence `json:"-"`
 
+	Count     *Count          `json:"count,omitempty"`        // nil unless the first plan is feasible, for a new topic, and not PerTenant
 	Today     *Baseline       `json:"today,omitempty"`        // nil for a new topic
 	Faster    *Faster         `json:"faster,omitempty"`       // nil unless faster consumers would bring today's topic to the limit
 	Binding   *Binding        `json:"binding,omitempty"`      // nil unless one limit forces a refusal, or added partitions
@@ -75,6 +76,7 @@ func (a *Advice) AddFindings(findings ...finding.Finding) {
 	a.Routing = nil
 	a.Evidence = nil
 	a.Brokers = nil
+	a.Count = nil
 	a.Faster = nil
 	a.Binding = nil
 	a.Drain = nil
@@ -117,6 +119,31 @@ type Baseline struct {
 	Threads     int     `json:"threads"`          // in each consumer
 	Remedy      Choice  `json:"remedy,omitempty"` // that of Demand.Base
 	Utilisation float64 `json:"utilisation"`      // of the busiest consumer, in its worst window
+}
+
+// A Count holds the reasons for the partition count of a new topic. That count is the first of 6, 12, 24, 48, 96, 144 and
+// so on whose Proposal.CarriedRate reaches RequiredRate, unless the limits of the demand call for another.
+type Count struct {
+	// RequiredRate is twice today's peak, or less if the largest key would then need most of the limit by itself. It is
+	// at least Need.Rate, unless that key is above the limit on a thread of its own.
+	RequiredRate float64 `json:"requiredRate"`
+	// UnevenKeys is true if the keys are so few or so uneven that even eight times Need.Partitions do not carry that rate.
+	UnevenKeys bool `json:"unevenKeys,omitempty"`
+
+	// Smaller is the next smaller count, or 0. It carries SmallerRate, with the remedy and the threads of the plan.
+	Smaller     int     `json:"smaller,omitempty"`
+	SmallerRate float64 `json:"smallerRate,omitempty"`
+
+	// WithoutThreads is what the same routing takes with plain consumers, if possible on the same count. It is nil for a
+	// plan without threads, and if no plain group fits.
+	WithoutThreads *Size `json:"withoutThreads,omitempty"`
+}
+
+// A Size is a topic with a group of plain consumers.
+type Size struct {
+	Partitions  int     `json:"partitions"`
+	Consumers   int     `json:"consumers"`
+	Utilisation float64 `json:"utilisation"` // of the busiest consumer
 }
 
 // A Need is the lower bound: the capacity required if load were perfectly even.
@@ -162,8 +189,11 @@ type Proposal struct {
 	Obstacle Obstacle `json:"obstacle,omitempty"` // empty if the plan is feasible
 
 	Partitions int `json:"partitions"`
-	Consumers  int `json:"consumers"`
-	Threads    int `json:"threads"` // per consumer
+	// CarriedRate is the highest rate at which the count is within its limits in nine trials of ten, if each partition has
+	// a consumer of its own with Threads threads. A share group keeps its members for each partition instead.
+	CarriedRate float64 `json:"carriedRate"`
+	Consumers   int     `json:"consumers"` // if they are one more than Partitions, one is a spare
+	Threads     int     `json:"threads"`   // per consumer
 	// ConsumersToday is the group that is enough until the traffic grows. It is set only for the first plan, and only
 	// if it is smaller than Consumers, which is for the horizon.
 	ConsumersToday int `json:"consumersToday,omitempty"`
@@ -171,9 +201,11 @@ type Proposal struct {
 	Poll *Poll `json:"poll,omitempty"`
 
 	// Utilisation is that of the busiest consumer in its worst window. With threads, it is that of the largest key on
-	// its one thread if that is higher.
+	// its one thread if that is higher. For invented keys, it is the median over other names.
 	Utilisation float64 `json:"utilisation"`
-	// Loads holds the same for every consumer, busiest first.
+	// UtilisationOneDown is the same while one consumer is down. It is nil for a group of one, which then stops.
+	UtilisationOneDown *float64 `json:"utilisationOneDown"`
+	// Loads holds the utilisation for every consumer, busiest first.
 	Loads []ConsumerLoad `json:"-"`
 	// UtilisationLimit is the limit for [Advice.Apply]: Demand.Utilisation, or the plan's own if that is higher.
 	UtilisationLimit float64 `json:"utilisationLimit"`
@@ -185,7 +217,7 @@ type Proposal struct {
 	DecidedBy        Limit     `json:"decidedBy,omitempty"`
 
 	// Risk is the share of trials in which a consumer, or the one thread of a key, exceeds 100%. In a trial,
-	// other keys are as hot as today's.
+	// other keys are as hot as today's, and the group of a new topic has one consumer down.
 	Risk  float64 `json:"risk"`
 	Cost  float64 `json:"cost"` // the sum of Costs
 	Costs Costs   `json:"costs,omitzero"`
@@ -252,6 +284,9 @@ type Headroom struct {
 	Rate float64 `json:"rate"`
 	// TodayRate is like Rate for the group Proposal.ConsumersToday, and is 0 without that.
 	TodayRate float64 `json:"todayRate,omitempty"`
+	// These are the utilisations of that group at today's peak, as in a [Proposal].
+	TodayUtilisation        float64  `json:"todayUtilisation,omitempty"`
+	TodayUtilisationOneDown *float64 `json:"todayUtilisationOneDown,omitempty"`
 	// ActRate is where another plan becomes cheaper, or else where a consumer is full. It is set only if the
 	// recommendation is to change nothing, although today is above the limit.
 	ActRate    float64 `json:"actRate,omitempty"`

@@ -15,6 +15,7 @@ import (
 type allocation struct {
 	partitions int
 	consumers  int               // at most partitions
+	spare      bool              // one more consumer has no partition, and takes over from any other
 	threads    int               // per consumer, at least 1
 	shared     bool              // a share group; each of the threads is then a consumer of its own
 	keyless    bool              // producers send no key, so every partition gets the same load
@@ -54,11 +55,36 @@ func (a *allocation) members() int {
 	if a.shared {
 		return a.consumers * a.threads
 	}
+	if a.spare {
+		return a.consumers + 1
+	}
 	return a.consumers
 }
 
+// resized returns the allocation with so many consumers, which may be one more than its partitions.
+func (a allocation) resized(consumers int) allocation {
+	a.consumers = min(consumers, a.partitions)
+	a.spare = consumers > a.partitions
+	return a
+}
+
+// oneDown returns the allocation after one member has left the group, as during every deployment. A group of one stays
+// as it is.
+func (a allocation) oneDown() allocation {
+	if a.shared && a.threads > 1 { // The member may be one of those that read the busiest partition.
+		a.threads--
+		return a
+	}
+	return a.resized(max(1, a.members()-1))
+}
+
 // threadsEach returns the number of threads in each member of the group.
-func (a *allocation) threadsEach() int { return a.threads * a.consumers / a.members() }
+func (a *allocation) threadsEach() int {
+	if a.shared {
+		return 1
+	}
+	return a.threads
+}
 
 // partitionsPerConsumer returns the most partitions that a consumer gets.
 func (a *allocation) partitionsPerConsumer() int {

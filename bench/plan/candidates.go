@@ -2,6 +2,8 @@ package plan
 
 import (
 	"cmp"
+	"math"
+	"math/bits"
 	"slices"
 
 	"github.com/keyspread/keyspread/salting"
@@ -13,7 +15,8 @@ import (
 //
 // A candidate is built in the order of these functions: counts, layouts, groups, routed and threadRange.
 
-// counts lists the partition counts of a remedy, in ascending order.
+// counts lists the partition counts of a remedy, in ascending order. A new topic gets one of these only if no
+// count of count.go has a group.
 func (r ranker) counts(choice Choice) (list []int) {
 	d := r.demand
 	switch {
@@ -38,13 +41,13 @@ func (r ranker) counts(choice Choice) (list []int) {
 			list = append(list, factor, factor*d.Consumers)
 		}
 	}
-	fewest := cmp.Or(d.Partitions, max(d.Consumers, weights.fewestPartitions))
+	fewest := cmp.Or(d.Partitions, max(d.Consumers, weights.counts[0]))
 	if choice == Partitions && d.Partitions > 0 {
 		fewest++
 	}
 	most := d.MaxPartitions
 	if choice.Routes() { // This only ends a search that finds nothing. Such counts would be too costly to win.
-		most = min(most, weights.routedCounts*max(d.throughputBound(), fewest))
+		most = min(most, weights.formulaFactor*max(d.throughputBound(), fewest))
 	}
 	return within(list, fewest, most)
 }
@@ -75,6 +78,9 @@ func (r ranker) groups(choice Choice, partitions int) []int {
 	fewest := min(d.fewestConsumers(), partitions)
 	most := cmp.Or(d.MaxConsumers, partitions)
 	list := []int{fewest}
+	if r.isNew && choice != ShareGroup {
+		return r.groupsOfNewTopic(partitions)
+	}
 	switch choice {
 	case Today:
 		return list
@@ -92,6 +98,32 @@ func (r ranker) groups(choice Choice, partitions int) []int {
 		list = append(list, (partitions+each-1)/each)
 	}
 	return within(list, fewest, most)
+}
+
+// groupsOfNewTopic is like groups for a group that must be able to lose a consumer. So each size also comes with one
+// consumer more: 7 consumers on 12 partitions are no faster than 6, but are still as fast when one is down.
+func (r ranker) groupsOfNewTopic(partitions int) []int {
+	d := r.demand
+	most := min(cmp.Or(d.MaxConsumers, math.MaxInt), partitions+1)
+	fewest := min(cmp.Or(d.Consumers, 2), most)
+	list := []int{fewest}
+	for each := 1; each <= partitions; each++ {
+		size := (partitions + each - 1) / each
+		list = append(list, size, size+1)
+	}
+	return within(list, fewest, most)
+}
+
+// isSettled reports whether a count is selected before its group, by the user or as in count.go.
+func (r ranker) isSettled(partitions int) bool { return r.isNew || r.demand.isGiven(partitions) }
+
+// isPoolSize reports whether a number of threads is one that people configure: 1, 2, 4, 8, 12, 16, 24, 32, 48 and so on.
+// A pool of 25 would be fitted to a rate that is only a guess.
+func isPoolSize(threads int) bool {
+	if threads%12 == 0 {
+		threads /= 12
+	}
+	return bits.OnesCount(uint(threads)) == 1
 }
 
 // The limits of a share group.
@@ -125,7 +157,9 @@ func (r ranker) threadRange(choice Choice, a allocation) (fewest, most int) {
 		return d.threadsToday() + 1, d.mostThreads()
 	case a.overflow != nil: // The budget of the router is for one number of threads.
 		return a.threads, a.threads
-	case choice == Today, choice == Consumers, choice == Partitions && (d.Partitions == 0 || d.To > 0):
+	case r.isNew: // Plain consumers have a search of their own.
+		return min(2, d.mostThreads()), d.mostThreads()
+	case choice == Today, choice == Consumers, choice == Partitions && d.To > 0:
 		return d.threadsToday(), d.threadsToday() // The same sizes with more threads are candidates of Threads.
 	}
 	return d.threadsToday(), d.mostThreads()
@@ -159,7 +193,7 @@ func (r ranker) routed(choice Choice, a allocation) []allocation {
 	case Pinned:
 		return []allocation{r.pinned(a)}
 	case Salted:
-		if r.demand.isGiven(a.partitions) { // Pinning the other hot keys too can make this count enough.
+		if r.isSettled(a.partitions) { // Pinning the other hot keys too can make this count enough.
 			return []allocation{a, r.pinned(a)}
 		}
 	case Overflow:
@@ -173,10 +207,10 @@ func (r ranker) routed(choice Choice, a allocation) []allocation {
 func (r ranker) overflows(a allocation) (list []allocation) {
 	// A key can use one thread on each partition, so each partition should have a thread. Partitions that share a
 	// thread also share its budget, and divert records while the consumer still has room. That is accepted only for a
-	// count that the user has given, or that the write limit demands.
+	// count that is settled, or that the write limit demands.
 	d := r.demand
 	each := a.partitionsPerConsumer()
-	if each == 1 || d.isGiven(a.partitions) || d.writeRate() < d.ConsumerRate {
+	if each == 1 || r.isSettled(a.partitions) || d.writeRate() < d.ConsumerRate {
 		list = append(list, r.withOverflow(a))
 	}
 	if each > 1 && each <= d.mostThreads() {

@@ -15,8 +15,11 @@ var weights = struct {
 	referenceThreads                            int
 	saltedReordering                            float64
 
-	routedCounts      int
-	fewestPartitions  int
+	counts                               []int
+	carriedPeaks, carriedTrials, keyPart float64
+	plainPartitions, formulaFactor       int
+	firstExcess                          float64
+
 	room, roomForKey  float64
 	overflowImbalance float64
 	partitionsEach    float64
@@ -24,6 +27,7 @@ var weights = struct {
 	saltedShares []float64
 
 	trials, trialKeys, trialWindows int
+	medianTrials                    int
 	stableFactor, turnover          float64
 	maxSamplingError                float64
 
@@ -70,10 +74,32 @@ var weights = struct {
 	// share rises with the number of salts and the utilisation, and the table shows the simulated one.
 	saltedReordering: 0.5,
 
-	// The constraints on a new or larger topic, whose count is hard to change again.
+	// A new topic.
 
-	// Six partitions divide evenly among 1, 2, 3 or 6 consumers, and among the usual 3 brokers.
-	fewestPartitions: 6,
+	// Each count divides evenly among many groups, and among the usual 3 brokers. The steps are wide, so that a guess
+	// of the rate that is 10% off rarely changes the count. With finer steps, topics would have fewer partitions.
+	counts: []int{6, 12, 24, 48, 96, 144, 192, 240, 360, 480, 720, 960, 1440, 1920, 2880, 3840},
+	// The count must carry this many times today's peak, which at a growth of 30% lasts for over two years. Today's group
+	// then has about two partitions or more for each consumer, and so can lose a consumer.
+	carriedPeaks: 2,
+	// A count carries a rate in this share of the trials. With the median, every other team would reach the limit sooner
+	// than it was told. A higher share would buy many partitions against a rare meeting of large keys.
+	carriedTrials: 0.9,
+	// No count helps a large key, so the required rate ends where that key needs this part of the limit. Nearer to 1,
+	// the key would need a partition almost to itself, which hashing gives it only among very many.
+	keyPart: 0.75,
+	// Up to this count, a new topic does without threads. A higher value would recommend a hundred consumers where a few
+	// with threads would do. With a lower one, more topics would be too small for a team that has no pool.
+	plainPartitions: 96,
+	// With this many times the partitions of the usual formula, the mean partition needs a tenth of a consumer. More
+	// would hardly help, so a new topic stops there, and so does the search for a router on a larger topic.
+	formulaFactor: 8,
+	// Just above the limit, a new topic pays this share of a certain overload. Without that step, it would start at 81%
+	// to save one consumer. An existing topic has no step, because it should not have to change at 80.1%.
+	firstExcess: 0.25,
+
+	// The constraints on a larger topic, whose count is hard to change again.
+
 	// With a consumer for each partition, the topic must take half as much traffic again. Partitions are cheap beside
 	// the pause that adding them takes, so this errs towards too many.
 	room: 1.5,
@@ -85,12 +111,9 @@ var weights = struct {
 	// load. Producers learn of an overload from their offsets, and react late, so the partitions are never quite even.
 	// A higher value gives such a topic more partitions.
 	overflowImbalance: 1.25,
-	// On a new count, a consumer has at most this many partitions. More would not even out its load, and would only be
+	// On a larger count, a consumer has at most this many partitions. More would not even out its load, and would only be
 	// more chances to win by a lucky hash.
 	partitionsEach: 4,
-	// A router that needs more than this many times the partitions of even load has missed its purpose. The limit saves
-	// the time of searching thousands of counts for a remedy that does not work.
-	routedCounts: 8,
 
 	// Package strategy sizes the routers. But salting costs order, so several lists compete, each with the keys above
 	// one of these multiples of the mean partition. The short lists suit plain consumers. With threads, a far smaller key
@@ -99,9 +122,10 @@ var weights = struct {
 
 	// The trials.
 
-	trials:       200, // A risk of 10% then has a standard error of 2 points.
-	trialKeys:    200, // Any other key has under 0.5% of the load, so their sum is nearly normal.
-	trialWindows: 16,  // These are the busiest windows, and the bursts of the largest keys. Each more adds time.
+	trials:       200,  // A risk of 10% then has a standard error of 2 points.
+	medianTrials: 1000, // With 50 keys, the median of 200 trials can be off by over 2 points. Each more adds time.
+	trialKeys:    200,  // Any other key has under 0.5% of the load, so their sum is nearly normal.
+	trialWindows: 16,   // These are the busiest windows, and the bursts of the largest keys. Each more adds time.
 	// A key is hot throughout if its peaks in the thirds of a trace differ by at most this factor. A higher factor
 	// would trust tables for keys that come and go. A lower one would take ordinary variation for a new key.
 	stableFactor: 2,
@@ -166,11 +190,11 @@ func (c Costs) Total() float64 { return c.Running + c.Effort + c.Risk + c.Excess
 // whose figures are not all known yet are a lower bound.
 func (r ranker) costs(c *candidate) Costs {
 	d := r.demand
-	failure := weights.failure * r.even()
+	failure := weights.failure * r.even(c)
 	costs := Costs{
 		Running: float64(c.members()) +
 			weights.partition*float64(c.partitions) +
-			weights.thread*float64(c.consumers*c.threads),
+			weights.thread*float64(c.members()*c.threadsEach()),
 		Effort: r.effort(c),
 		Risk:   failure * c.risk,
 	}
@@ -179,6 +203,9 @@ func (r ranker) costs(c *candidate) Costs {
 	// limit of 80%, a consumer at 84% costs a fifth of failure.
 	if above := max(c.utilisation, c.written) - d.Utilisation; above > roundingSlack && d.Utilisation < 1 {
 		costs.Excess = failure * above / (1 - d.Utilisation)
+		if r.isNew {
+			costs.Excess += weights.firstExcess * (failure - costs.Excess)
+		}
 	}
 	// Permission to reorder does not make it free. Otherwise a plan would give up order to save a single consumer.
 	if !d.Unordered {
@@ -189,12 +216,14 @@ func (r ranker) costs(c *candidate) Costs {
 
 // even returns the number of consumers that evenly spread load needs at the limit. It scales what may go wrong, because
 // an overload of a large group is worse than that of a small one.
-func (r ranker) even() float64 {
+func (r ranker) even(c *candidate) float64 {
 	threads := min(r.demand.mostThreads(), weights.referenceThreads)
-	if c := r.demand.Choice; c == Consumers || c == ShareGroup { // The user has selected consumers without threads.
+	// The user may have selected consumers without threads. And a new topic sizes those as if there were no threads,
+	// beside which hundreds of consumers are so costly that the cheapest group would run at 95%.
+	if selected := r.demand.Choice; selected == Consumers || selected == ShareGroup || r.isNew && !c.hasThreads() {
 		threads = 1
 	}
-	// The number is the same for all candidates, or a small group would pay less for the same overload. It is not
+	// The number is the same for all sizes, or a small group would pay less for the same overload. It is not
 	// rounded, so that the cost does not jump with the rate. It is at least 1, because a small topic can fail too.
 	return max(1, r.peakRate()/(r.demand.consumerLimit()*float64(threads)))
 }

@@ -166,9 +166,12 @@ func (d *Demand) check() error {
 	case d.To > 0 && d.To < d.Partitions:
 		return finding.Invalid("to", fmt.Sprintf("use %d or more, such as %d", d.Partitions, 2*d.Partitions),
 			"the topic has %d partitions, and Kafka cannot remove any", d.Partitions)
-	case d.Partitions == 0 && d.To == 0 && d.MaxPartitions > 0 && d.MaxPartitions < max(d.Consumers, weights.fewestPartitions):
-		return finding.Invalid("maxPartitions", fmt.Sprintf("use %d or more", max(d.Consumers, weights.fewestPartitions)),
-			"a new topic has at least %d partitions, and one for each consumer", weights.fewestPartitions)
+	case d.Partitions == 0 && d.To > 0 && d.Consumers > d.To+1: // One consumer may be a spare.
+		return finding.Conflict("to", "consumers", fmt.Sprintf("use %d or more", d.Consumers),
+			"%d partitions would leave some of the %d consumers idle", d.To, d.Consumers)
+	case d.Partitions == 0 && d.MaxPartitions > 0 && d.Consumers > d.MaxPartitions+1:
+		return finding.Conflict("maxPartitions", "consumers", fmt.Sprintf("use %d or more", d.Consumers),
+			"%d partitions would leave some of the %d consumers idle", d.MaxPartitions, d.Consumers)
 	case d.MaxConsumers > 0 && d.Consumers > d.MaxConsumers:
 		return finding.Conflict("maxConsumers", "consumers", fmt.Sprintf("use %d or more", d.Consumers),
 			"the group already has %d consumers, and a plan never shrinks it", d.Consumers)
@@ -177,7 +180,7 @@ func (d *Demand) check() error {
 	case d.OutageSeconds > 0 && d.DrainSeconds == 0:
 		return finding.Invalid("drainSeconds", "set the time to catch up", "an outage needs a drain time")
 	case d.MaxPartitions > 0 && d.Partitions > d.MaxPartitions && d.Partitions <= MaxPartitions:
-		return finding.Invalid("maxPartitions", fmt.Sprintf("use %d to %d", d.Partitions, MaxPartitions),
+		return finding.Conflict("maxPartitions", "partitions", fmt.Sprintf("use %d to %d", d.Partitions, MaxPartitions),
 			"the topic already has more than %d partitions", d.MaxPartitions)
 	}
 	if err := d.checkChoice(); err != nil {

@@ -25,11 +25,11 @@ type Evidence struct {
 	Keys     []HotKey  // the largest, in order; only those that are hot
 	Timeline *Timeline // nil unless the traffic covers several windows
 
-	// Counts holds the utilisation of plain hashing with one consumer per partition, for every count from FirstCount.
-	// If a partition fills up before its consumer, CountsWrites is true, and they are write utilisations.
-	Counts       []float64
-	CountsWrites bool
-	FirstCount   int
+	// Capacity has the counts around today's and the plan's, including those two, in ascending order.
+	Capacity []Capacity
+	// KeyCeiling is the rate at which the largest key reaches the limit by itself, on its thread or its partition. No
+	// count carries more while that key stays in order. It is infinite if the client hashes no frequent key.
+	KeyCeiling float64
 
 	// Resizes has every count above ResizedFrom, up to four times the first plan's, in ascending order. ResizedFrom is
 	// today's count or, for a new topic, the plan's. Without a plan, the way out that reorders takes its place, or else
@@ -44,6 +44,16 @@ type Evidence struct {
 	Replayed      bool
 
 	Tenants *TenantReview // nil with fewer than two tenants
+}
+
+// A Capacity holds the rates that one partition count carries, as in Proposal.CarriedRate.
+type Capacity struct {
+	Partitions int
+	Formula    float64 // what the usual formula promises, which assumes even load
+	Hashing    float64 // with plain hashing and plain consumers
+	// Planned is for the routing and the threads of the first plan, or of the way out of a refusal. It is 0 if those are
+	// the same as for Hashing, and for pools of tenants.
+	Planned float64
 }
 
 // A Resize is the share of the keys that move if a topic grows, with unchanged producers. For a large table, it comes
@@ -97,7 +107,7 @@ func (p *Planner) evidence(ctx context.Context, a *Advice, best *remedy, remedie
 		return nil, err
 	}
 	e.Timeline = p.timeline(hot)
-	p.addCounts(ctx, e, a)
+	p.addCapacity(ctx, e, proposal)
 	if proposal != nil {
 		p.addResizes(e, proposal.partitions)
 	} else {
@@ -131,49 +141,32 @@ func (p *Planner) formula(a allocation) *remedy {
 	return &remedy{choice: Partitions, candidate: p.judge(Partitions, a), ceiling: p.ceiling, obstacle: Overloaded}
 }
 
-// maxCountWork limits the rows or keys that are placed for all of Evidence.Counts together. With a million keys,
-// 48 counts still show how the utilisation falls, and take a quarter of a second.
-const maxCountWork = 48_000_000
-
-// addCounts sets Evidence.Counts, for a range around the count at which plain hashing fits.
-func (p *Planner) addCounts(ctx context.Context, e *Evidence, a *Advice) {
-	// These numbers select only the range of a chart, and affect no plan.
-	const (
-		smallChart   = 48 // A small topic is shown up to four times the fitting count, but not beyond this one.
-		fewestCounts = 24 // So many counts are shown however large the input is. Fewer would not show a trend.
-	)
+// addCapacity sets Evidence.Capacity. The proposal may be nil.
+func (p *Planner) addCapacity(ctx context.Context, e *Evidence, proposal *remedy) {
 	d := p.demand
-	fitting := p.evenCount()
-	if hashing := a.Find(Partitions); hashing.Threads == 1 {
-		fitting = max(fitting, hashing.Consumers)
+	planned := p.evenCount()
+	if proposal != nil {
+		planned = proposal.partitions
 	}
-	// Kafka cannot remove partitions, and below half the count for even load no count comes close. The range goes on to
-	// twice the fitting count, and at least a quarter beyond its start, to show whether more partitions would help.
-	first := max(1, d.Partitions, min(d.throughputBound(), fitting)/2)
-	last := max(2*fitting, min(4*fitting, smallChart))
-	last = min(max(last, first*5/4), d.MaxPartitions)
+	counts := slices.Clone(weights.counts)
+	if !p.isNew { // A topic grows to a multiple of its count.
+		for i, n := range counts {
+			counts[i] = d.Partitions * n / weights.counts[0]
+		}
+	}
+	counts = within(append(counts, planned), 1, MaxPartitions)
+	const beyond = 2 // So many larger counts show whether more partitions would help.
+	counts = counts[:min(len(counts), slices.Index(counts, planned)+1+beyond)]
 
-	// Each count places every key once or, for a measured trace, every row.
-	work := p.keys
-	if p.measured {
-		work = len(p.rows)
+	differs := proposal != nil && !proposal.hasPools() && (proposal.threads > 1 || d.remedyOf(proposal.choice) != "")
+	for _, n := range counts {
+		c := Capacity{Partitions: n, Formula: float64(n) * d.partitionLimit(), Hashing: p.carried(keyHash(n))}
+		if differs && ctx.Err() == nil {
+			c.Planned = p.capacityOf(proposal.candidate, n)
+		}
+		e.Capacity = append(e.Capacity, c)
 	}
-	if most := max(fewestCounts, maxCountWork/work); last-first > most {
-		first = max(first, fitting-most/2)
-		last = min(last, first+most)
-	}
-	ofPartition := func(a allocation) float64 { return p.written(a) / d.writeRate() }
-	utilisation := p.utilisation
-	// The chart shows the limit that decides. Idle consumers would be misleading if the partitions are full.
-	if ofPartition(keyHash(first)) > p.utilisation(keyHash(first)) {
-		e.CountsWrites = true
-		utilisation = ofPartition
-	}
-	e.FirstCount = first
-	for n := first; n <= last && ctx.Err() == nil; n++ {
-		e.Counts = append(e.Counts, utilisation(keyHash(n)))
-		delete(p.steadySums, hashing{partitions: n}) // Thousands of counts would take much memory.
-	}
+	e.KeyCeiling = p.keyCeiling(Partitions)
 }
 
 // The size of the sample for Evidence.Resizes.

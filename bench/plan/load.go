@@ -36,6 +36,24 @@ func (r ranker) utilisationOf(a allocation, consumer, key float64) float64 {
 	return max(consumer/float64(a.threads), key) / r.demand.ConsumerRate
 }
 
+// groupSize returns the consumers to report for an allocation. Today's group may have one spare consumer, as a plan for
+// a new topic may. Any more are only idle.
+func (r ranker) groupSize(a allocation) int {
+	if !a.shared && a.consumers == a.partitions && r.demand.Consumers == a.partitions+1 {
+		return r.demand.Consumers
+	}
+	return a.members()
+}
+
+// utilisationOneDown is like utilisation while one consumer is down. It returns nil if no consumer would be left.
+func (r ranker) utilisationOneDown(a allocation) *float64 {
+	a.spare = a.spare || !a.shared && r.demand.Consumers > a.partitions
+	if a.members() == 1 {
+		return nil
+	}
+	return new(r.utilisation(r.typical(a.oneDown())))
+}
+
 // writeUtilisation returns the rate of the busiest partition as a share of its write limit, or 0 without that limit.
 // More consumers or threads cannot lower this figure, so it is kept apart from their utilisation.
 func (r ranker) writeUtilisation(a allocation) float64 {
@@ -92,7 +110,10 @@ func (p *Planner) describeLoads(a allocation) []ConsumerLoad {
 		}
 	}
 	// In a share group, the members of a partition divide its load equally, so each has the same utilisation.
-	loads = slices.Repeat(loads, a.members()/a.consumers)
+	loads = slices.Repeat(loads, a.threads/a.threadsEach())
+	if p.groupSize(a) > len(loads) {
+		loads = append(loads, ConsumerLoad{})
+	}
 	slices.SortStableFunc(loads, func(a, b ConsumerLoad) int { return cmp.Compare(b.Utilisation, a.Utilisation) })
 	return loads
 }
@@ -120,9 +141,12 @@ func (t *estimate) largestKeyRates(a allocation) []float64 {
 }
 
 // largestKey returns the key that has the highest rate in any window, among those that have one partition.
-func (t *estimate) largestKey() (key int, rate float64) {
-	if len(t.top) > 0 {
-		key, rate = t.top[0].key, t.top[0].peak
+func (t *estimate) largestKey() (key int, rate float64) { return t.largestKeyAfter(0) }
+
+// largestKeyAfter is like largestKey, without so many of the top keys.
+func (t *estimate) largestKeyAfter(skipped int) (key int, rate float64) {
+	if len(t.top) > skipped {
+		key, rate = t.top[skipped].key, t.top[skipped].peak
 	}
 	// The null key is never a top key, because no table can list it. But it can still be the largest.
 	if t.hashesNull() && slices.Max(t.rates(t.null)) > rate {

@@ -54,7 +54,7 @@ func proposed(best *remedy, remedies []*remedy) *remedy {
 
 // orderingSetup returns plain hashing on the topic and group on which the routings are compared.
 func (p *Planner) orderingSetup(proposal *remedy) allocation {
-	// The natural setup is the one that people start from: today's topic, or the count for even load. There are two
+	// The natural setup is the one that people start from: today's topic, or the plan for a new one. There are two
 	// exceptions. If that setup is too small even for even load, every routing is overloaded, and the comparison shows
 	// nothing. And a proposal that gives up order must be among the points, so its own size is used.
 	d := p.demand
@@ -64,10 +64,12 @@ func (p *Planner) orderingSetup(proposal *remedy) allocation {
 	}
 	tooSmall := p.evenRate(start) > d.ConsumerRate || p.peakRate()/float64(start.partitions) > d.writeRate()
 	switch {
-	case proposal != nil && !proposal.shared && (tooSmall || proposal.choice.Reorders()):
+	case proposal != nil && !proposal.shared && (p.isNew || tooSmall || proposal.choice.Reorders()):
 		a := withGroup(proposal.partitions, proposal.consumers)
 		a.threads = proposal.threads
 		return a
+	case proposal != nil && (p.isNew || tooSmall):
+		return keyHash(proposal.partitions)
 	case tooSmall:
 		return keyHash(p.evenCount())
 	}

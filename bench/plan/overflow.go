@@ -49,11 +49,18 @@ const typicalFleet = 5
 // overflowFullness returns the load of an allocation as a share of its limits, if the traffic grows by a factor. The
 // router keeps a hot partition near its budget, so the load is not proportional to the rate.
 func (r ranker) overflowFullness(a allocation, growth float64) float64 {
-	o := *a.overflow // More traffic is the same as smaller budgets and limits.
+	a = a.afterGrowth(growth)
+	return growth * r.demand.fullness(r.utilisation(a), r.writeUtilisation(a))
+}
+
+// afterGrowth returns an allocation whose router diverts as if the traffic had grown by a factor. More traffic is the
+// same as smaller budgets.
+func (a allocation) afterGrowth(growth float64) allocation {
+	o := *a.overflow
 	o.KeyRate /= growth
 	o.PartitionRate /= growth
 	a.overflow = &o
-	return growth * r.demand.fullness(r.utilisation(a), r.writeUtilisation(a))
+	return a
 }
 
 // splitLoads are the rates of partitions, with the part of each that the overflow router may move.

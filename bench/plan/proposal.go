@@ -53,6 +53,11 @@ func (p *Planner) advice(ctx context.Context, best *remedy, remedies []*remedy) 
 	if a.Binding, err = p.binding(ctx, best); err != nil {
 		return nil, err
 	}
+	if p.isNew && best.obstacle == "" && best.choice != PerTenant {
+		if a.Count, err = p.explainCount(ctx, best.candidate); err != nil {
+			return nil, err
+		}
+	}
 	// The findings come last, because a blocker withdraws much of what is set above.
 	risks := p.risks(best, a.Plans[0])
 	a.AddFindings(slices.Concat(p.inputFindings(a.Plans[0]), p.keyMistakes(), risks, p.doubts())...)
@@ -65,7 +70,7 @@ func (p *Planner) describeTraffic(a *Advice) {
 	if d.Partitions > 0 {
 		today := p.today()
 		a.Today = &Baseline{
-			Partitions: d.Partitions, Consumers: today.members(), Threads: today.threadsEach(),
+			Partitions: d.Partitions, Consumers: p.groupSize(today), Threads: today.threadsEach(),
 			Remedy: d.deployedRemedy(), Utilisation: p.utilisation(today),
 		}
 	}
@@ -125,7 +130,11 @@ func (p *Planner) proposal(r *remedy) (_ *Proposal, err error) {
 	out.Costs = p.costs(r.candidate)
 	out.Cost = out.Costs.Total()
 	out.Partitions = a.partitions
-	out.Consumers = a.members()
+	out.CarriedRate = out.Headroom.Rate // The pools of tenants already have a consumer for each partition.
+	if !a.hasPools() {
+		out.CarriedRate = p.carried(a)
+	}
+	out.Consumers = p.groupSize(a)
 	out.Threads = a.threadsEach()
 	out.Poll = p.safePoll(a)
 	out.DecidedBy = p.decidedBy(r)
@@ -137,6 +146,7 @@ func (p *Planner) proposal(r *remedy) (_ *Proposal, err error) {
 	}
 	out.Loads = p.describeLoads(a)
 	out.Utilisation = out.Loads[0].Utilisation
+	out.UtilisationOneDown = p.utilisationOneDown(a)
 	// The limit is rounded up, so that a plan above Demand.Utilisation passes a check on its own traffic.
 	const shown = 1000 // Utilisations are shown to 0.1%, so a finer limit could not be told from the plan's own figure.
 	out.UtilisationLimit = max(d.Utilisation, float64(ceil(shown*max(out.Utilisation, r.written)))/shown)

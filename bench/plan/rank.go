@@ -24,6 +24,7 @@ type ranker struct {
 	assignments map[[2]int]owners
 
 	ceiling  float64 // the highest utilisation of a consumer: 1, or less for a recovery or latency target
+	isNew    bool    // the topic does not exist yet, and is sized as in count.go
 	evenKeys bool    // pretend that the keys are spread evenly
 }
 
@@ -31,7 +32,7 @@ type ranker struct {
 func newRanker(t *estimate, d *Demand) ranker {
 	return ranker{
 		estimate: t, demand: d, assignments: map[[2]int]owners{},
-		ceiling: 1 / d.recovery(),
+		ceiling: 1 / d.recovery(), isNew: d.Partitions == 0,
 	}
 }
 
@@ -42,6 +43,7 @@ func (r ranker) with(change func(*Demand)) ranker {
 	r.demand = new(*r.demand)
 	change(r.demand)
 	r.ceiling = 1 / r.demand.recovery()
+	r.isNew = r.demand.Partitions == 0
 	return r
 }
 
@@ -55,31 +57,71 @@ type candidate struct {
 	risk        float64 // share of the trials in which a consumer exceeds 100%
 	reordered   float64 // calculated share of the records
 	cost        float64 // in consumers; see Costs
+
+	needsNoThreads bool // plain consumers keep a new topic within the limit, on a moderate count
 }
 
-// cheapestOf returns the cheapest candidate of several remedies, or nil. Of equal ones, it returns the first.
+// cheapestOf returns the candidate to recommend among several remedies, or nil. Of equal ones, it returns the first.
 func (r ranker) cheapestOf(ctx context.Context, choices []Choice) (best *candidate) {
-	// The best cost so far is the bound for the next remedy, whose search can then end early.
+	var found []*candidate
 	bound := math.Inf(1)
 	for _, choice := range choices {
-		if c := r.cheapest(ctx, choice, bound); c != nil {
-			best = c
+		c := r.cheapest(ctx, choice, bound)
+		if c == nil {
+			continue
+		}
+		found = append(found, c)
+		if !r.isNew && !r.origin.InventsKeys() { // Only the cost decides, so the next search can end early.
 			bound = c.cost
+		}
+	}
+	for _, c := range found {
+		if !r.givesWay(c, found) {
+			best = cheaper(best, c)
 		}
 	}
 	return best
 }
 
-// cheapest returns the cheapest candidate of a remedy, or nil if none meets the constraints at a cost below the bound.
-func (r ranker) cheapest(ctx context.Context, choice Choice, bound float64) *candidate {
-	s := search{ranker: r, choice: choice, bound: bound}
-	// Tenants have no list of candidates, because each pool is sized by itself.
-	if choice == PerTenant {
-		if c := r.perTenant(ctx); c != nil && s.admits(c) {
-			return c
+// givesWay reports whether plain hashing, among the rivals, is recommended before a candidate, whatever they cost. That
+// is so if the candidate needs what the team may not have, and hashing does well enough without it: a pool of threads for
+// a new topic, or the names of keys that are only described.
+func (r ranker) givesWay(c *candidate, rivals []*candidate) bool {
+	listsInvented := slices.ContainsFunc(c.table, func(listed route) bool { return r.isInvented(listed.key) })
+	grows := func(c *candidate) bool { return !r.isNew && c.partitions > r.demand.Partitions }
+	return slices.ContainsFunc(rivals, func(h *candidate) bool {
+		if h.choice.Routes() || h.choice.IgnoresOrder() || !r.withinLimit(h) {
+			return false
 		}
+		affordable := float64(h.members()) <= weights.coarseFactor*float64(c.members()) && (grows(c) || !grows(h))
+		return c.hasThreads() && h.needsNoThreads || listsInvented && affordable
+	})
+}
+
+// withinLimit reports whether the consumers and the partitions of a candidate are within Demand.Utilisation.
+func (r ranker) withinLimit(c *candidate) bool {
+	return r.demand.fullness(c.utilisation, c.written) <= 1+roundingSlack
+}
+
+// cheapest returns the best candidate of a remedy, or nil if none meets the constraints at a cost below the bound.
+func (r ranker) cheapest(ctx context.Context, choice Choice, bound float64) (c *candidate) {
+	switch {
+	case choice == PerTenant: // Tenants have no list of candidates, because each pool is sized by itself.
+		c = r.perTenant(ctx)
+	case r.isNew:
+		c = r.newTopic(ctx, choice)
+	default:
+		return r.cheapestOnAnyCount(ctx, choice, bound)
+	}
+	if s := (search{ranker: r, bound: bound}); c == nil || !s.admits(c) {
 		return nil
 	}
+	return c
+}
+
+// cheapestOnAnyCount is like cheapest, and lets the cost select the count together with the group.
+func (r ranker) cheapestOnAnyCount(ctx context.Context, choice Choice, bound float64) *candidate {
+	s := search{ranker: r, choice: choice, bound: bound}
 	for _, n := range r.counts(choice) {
 		// This is branch and bound. The counts ascend, and so does the cost of running them with the smallest group.
 		// Once that alone reaches the best cost, no later count can win.
@@ -122,10 +164,14 @@ func (s *search) tryGroups(a allocation) {
 		key = s.busiestKey(a)
 		writtenKey = cmp.Or(s.inBytes, s.estimate).busiestKey(a)
 	}
-	for _, a.consumers = range s.groups(s.choice, a.partitions) {
+	for _, consumers := range s.groups(s.choice, a.partitions) {
+		a = a.resized(consumers)
 		// Most groups fail even with even load and the most threads, which takes no pass over the keys to see.
 		ideal := candidate{choice: s.choice, allocation: a}
-		_, most := s.threadRange(s.choice, a)
+		fewest, most := s.threadRange(s.choice, a)
+		if s.isNew { // What may go wrong costs less with threads; see even.
+			ideal.threads = fewest
+		}
 		ideal.utilisation = max(s.evenRate(a)/float64(max(1, most)), key) / s.demand.ConsumerRate
 		ideal.written = max(s.peakRate()/float64(a.partitions), writtenKey) / s.demand.writeRate()
 		if !s.admits(&ideal) {
@@ -143,11 +189,15 @@ func (r ranker) evenRate(a allocation) float64 { return r.peakRate() / float64(a
 // tryThreads tries every number of threads for an allocation. It learns the figures from the quickest to the slowest to
 // calculate, and stops as soon as they rule the candidate out.
 func (s *search) tryThreads(a allocation) {
-	f := s.figures(s.choice, a)
 	fewest, most := s.threadRange(s.choice, a)
+	a.threads = fewest
+	f := s.figures(s.choice, a)
 	// Fewer threads would be overloaded even with perfectly even load.
 	fewest = max(fewest, ceil(s.evenRate(a)/s.demand.ConsumerRate))
 	for a.threads = fewest; a.threads <= most; a.threads++ {
+		if s.isNew && !a.shared && a.threads < most && !isPoolSize(a.threads) {
+			continue
+		}
 		// A figure that is not known yet is 0 or a lower bound, so each test can only reject what the last would. The
 		// order is: the largest key, the estimated windows, the trials, and a pass over all records of a trace.
 		c := candidate{choice: s.choice, allocation: a}
@@ -160,7 +210,7 @@ func (s *search) tryThreads(a allocation) {
 		if !s.admits(&c) || !s.leavesRoom(a, f) {
 			continue
 		}
-		c.risk = f.risk(a.threads)
+		c.risk = f.risk(a)
 		if !s.admits(&c) {
 			continue
 		}
@@ -202,7 +252,8 @@ func (r ranker) figures(choice Choice, a allocation) *figures {
 		written:         sync.OnceValue(func() float64 { return r.writeUtilisation(placed()) }),
 		reordered:       sync.OnceValue(func() float64 { return r.reorderedShare(a) }),
 		trialPeaks: sync.OnceValue(func() []float64 {
-			return r.trials().peaks(a, r.owners(a), anyKey, r.capacity(mostThreads), r.capacity(1))
+			tried := r.inTrials(a)
+			return r.trials().peaks(tried, r.owners(tried), anyKey, r.capacity(mostThreads), r.capacity(1))
 		}),
 	}
 	if a.overflow == nil { // With overflow, any key may fill its partition, which complete accounts for.
@@ -211,8 +262,18 @@ func (r ranker) figures(choice Choice, a allocation) *figures {
 	return f
 }
 
-// risk returns the share of the trials in which a consumer with so many threads, or the thread of one key, exceeds 100%.
-func (f *figures) risk(threads int) float64 {
+// inTrials returns an allocation as the trials find it. The group of a new topic has one consumer down. An existing
+// group is not held to that, because its team has chosen its own margin.
+func (r ranker) inTrials(a allocation) allocation {
+	if r.isNew {
+		return a.oneDown()
+	}
+	return a
+}
+
+// risk returns the share of the trials in which a consumer of an allocation, or the thread of one key, exceeds 100%.
+func (f *figures) risk(a allocation) float64 {
+	threads := f.inTrials(a).threads
 	overloads := floats.Count(func(peak float64) bool { return peak >= f.capacity(threads) }, f.trialPeaks())
 	return float64(overloads) / float64(weights.trials)
 }
@@ -232,7 +293,7 @@ func (f *figures) complete(c *candidate) {
 	}
 	c.utilisation = f.utilisationOf(c.allocation, f.consumer(), key)
 	c.written = f.written()
-	c.risk = f.risk(c.threads)
+	c.risk = f.risk(c.allocation)
 	if c.overflow != nil && key > f.capacity(1) { // The trials do not follow the diverted parts of a key.
 		c.risk = 1
 	}
@@ -247,11 +308,11 @@ func (r ranker) judge(choice Choice, a allocation) *candidate {
 	return c
 }
 
-// leavesRoom reports whether a new or larger topic could take more traffic, with a consumer for each partition. Without
-// this constraint, the cheapest topic would soon have to grow again. A count that the user has given needs no room.
+// leavesRoom reports whether a larger topic could take more traffic, with a consumer for each partition. Without
+// this constraint, the cheapest topic would soon have to grow again. A settled count needs no such test.
 func (r ranker) leavesRoom(a allocation, f *figures) bool {
 	d := r.demand
-	if d.isGiven(a.partitions) {
+	if r.isSettled(a.partitions) {
 		return true
 	}
 	growth := weights.room

@@ -162,7 +162,6 @@ func (p *Planner) remedies(ctx context.Context, review bool) (list []*remedy, er
 		list = append(list, p.size(ctx, choice))
 	}
 	list = p.withoutIdleRouters(list)
-	p.sizeWithoutThreads(ctx, list)
 
 	// A remedy that already costs more than a feasible one is not worth enlarging to meet the latency target.
 	bound := math.Inf(1)
@@ -175,25 +174,21 @@ func (p *Planner) remedies(ctx context.Context, review bool) (list []*remedy, er
 		if err := p.confirm(ctx, r, bound); err != nil {
 			return nil, err
 		}
-		if r.obstacle == "" && p.demand.selects(r.choice) {
+		if r.obstacle == "" && p.demand.selects(r.choice) && !p.givesWay(r.candidate, p.feasible(list)) {
 			bound = min(bound, r.cost)
 		}
 	}
 	return list, ctx.Err()
 }
 
-// sizeWithoutThreads gives the row for plain consumers on a new topic the size that they would get if threads were
-// ruled out. People read that row as the fallback. But beside threads, hundreds of consumers are so costly that the
-// cheapest of them would run at 95%. The row can only become costlier, so the recommendation stays.
-func (p *Planner) sizeWithoutThreads(ctx context.Context, list []*remedy) {
-	i := slices.IndexFunc(list, func(r *remedy) bool { return r.choice == Partitions && r.candidate != nil })
-	if p.demand.Partitions > 0 || p.demand.mostThreads() == 1 || i < 0 || list[i] == p.recommend(list) {
-		return
+// feasible returns the candidates of the remedies that could be recommended, as far as is known yet.
+func (p *Planner) feasible(list []*remedy) (candidates []*candidate) {
+	for _, r := range list {
+		if r.obstacle == "" && p.demand.selects(r.choice) {
+			candidates = append(candidates, r.candidate)
+		}
 	}
-	plain := p.with(func(d *Demand) { d.MaxThreads = 1 })
-	if c := plain.cheapest(ctx, Partitions, math.Inf(1)); c != nil {
-		list[i].candidate = p.judge(Partitions, c.allocation)
-	}
+	return candidates
 }
 
 // cheaperFirst orders remedies by their cost. Those without a size come last.
@@ -234,13 +229,17 @@ func (p *Planner) whyNoSize(choice Choice) Obstacle {
 }
 
 // withoutIdleRouters leaves out the routers for hot keys if no key is hot, unless one is cheapest or selected. Such a
-// row would be plain hashing at a higher cost, and takes time to simulate.
+// row would be plain hashing at a higher cost, and takes time to simulate. For a new topic that is sound with plain
+// hashing, the same goes for a router that saves nothing.
 func (p *Planner) withoutIdleRouters(list []*remedy) []*remedy {
-	if p.hotKeys() > 0 {
-		return list
-	}
 	best := p.recommend(list)
-	return slices.DeleteFunc(list, func(r *remedy) bool { return r.choice.treatsHotKeys() && r != best })
+	// With a latency target, the simulation may yet enlarge the best plan, or reject it.
+	sound := p.isNew && best.obstacle == "" && !best.choice.Routes() && p.withinLimit(best.candidate) &&
+		p.demand.LatencyP99Seconds == 0
+	return slices.DeleteFunc(list, func(r *remedy) bool {
+		savesNothing := sound && r.candidate != nil && r.cost-weights.router >= best.cost
+		return r.choice.treatsHotKeys() && r != best && (p.hotKeys() == 0 || savesNothing)
+	})
 }
 
 // hotKeys counts the keys that need a noticeable part of a consumer or a partition.
@@ -324,7 +323,7 @@ func (p *Planner) recommend(list []*remedy) *remedy {
 	list = slices.DeleteFunc(slices.Clone(list), func(r *remedy) bool { return !p.demand.selects(r.choice) })
 	for _, obstacle := range []Obstacle{"", TooSlow, Contradicted} {
 		matching := slices.DeleteFunc(slices.Clone(list), func(r *remedy) bool {
-			return r.obstacle != obstacle || p.forbids(r.choice) != ""
+			return r.obstacle != obstacle || p.forbids(r.choice) != "" || p.givesWay(r.candidate, p.feasible(list))
 		})
 		if len(matching) > 0 {
 			return slices.MinFunc(matching, cheaperFirst)

@@ -42,6 +42,8 @@ func (p *Planner) addRollout(ctx context.Context, a *Advice, best *remedy) {
 		if first.members() < best.members() {
 			a.Plans[0].ConsumersToday = first.members()
 			a.Plans[0].Headroom.TodayRate = now.limitRate(first)
+			a.Plans[0].Headroom.TodayUtilisation = first.utilisation
+			a.Plans[0].Headroom.TodayUtilisationOneDown = now.utilisationOneDown(first.allocation)
 		}
 		if !first.shared { // A larger group can start before the pause, and then shortens it.
 			draining.consumers = min(first.consumers, draining.partitions)
@@ -65,6 +67,10 @@ func (p *Planner) startingGroup(ctx context.Context, now ranker, plan *remedy) *
 		ceiling = max(ceiling, d.consumerLimit()/d.ConsumerRate)
 	}
 	a, lowest := plan.allocation, math.Inf(1)
+	fewest := d.fewestConsumers()
+	if p.isNew {
+		fewest = p.groupsOfNewTopic(a.partitions)[0]
+	}
 	// The topic and the routing stay those of the plan, so that only the group has to grow later. In a share group, the
 	// size to vary is the number of members for each partition.
 	size := &a.consumers
@@ -72,7 +78,8 @@ func (p *Planner) startingGroup(ctx context.Context, now ranker, plan *remedy) *
 		size = &a.threads
 	}
 	for most := *size; *size > 0 && ctx.Err() == nil; *size -= max(1, most/startingSizes) {
-		if a.members() < min(d.fewestConsumers(), plan.members()) {
+		a.spare = a.spare && *size == most
+		if a.members() < min(fewest, plan.members()) {
 			break
 		}
 		// A still smaller group may fit, because the assignment changes with the size. So the search goes on.

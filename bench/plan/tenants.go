@@ -101,7 +101,7 @@ func (r ranker) perTenant(ctx context.Context) *candidate {
 			if i == 0 && d.Partitions > 0 {
 				n += (d.Partitions - (total+n)%d.Partitions) % d.Partitions
 			}
-			tooFew := i == 0 && d.Partitions == 0 && total+n < weights.fewestPartitions
+			tooFew := i == 0 && d.Partitions == 0 && total+n < weights.counts[0]
 			if !tooFew && total+n <= d.MaxPartitions && !slices.Contains(candidates, n) {
 				candidates = append(candidates, n)
 			}
@@ -161,6 +161,7 @@ func (o *pool) size(ctx context.Context, whole ranker, limit float64, counts []i
 	alone.Partitions = 0
 	alone.PerThread = false
 	r := newRanker(newEstimate(s, whole.digests, whole.scale, limit), &alone)
+	r.isNew = false // Each partition of a pool has its own consumer, so there is no group to select.
 	// The usable rate leaves room for the quota. A large tenant must be able to grow by TenantRoom. In the shared pool,
 	// the largest tenant must be able to send its whole quota to the busiest partition, on top of the usual load.
 	usable := limit / strategy.TenantRoom

@@ -64,7 +64,11 @@ func (t *estimate) newTrials() *trials {
 	tr := &trials{estimate: t, normal: highestOfNormals(random, 1)}
 	tr.stable = t.stableKeys()
 	tr.keepsName = make([][]bool, weights.topKeys+1)
-	for trial := range weights.trials {
+	count := weights.trials
+	if t.origin.InventsKeys() {
+		count = weights.medianTrials
+	}
+	for trial := range count {
 		// The fixed length gives the keys the same luck in every estimate, however many there are.
 		hashes := make([]uint32, weights.topKeys+1)
 		for id := range hashes {
@@ -215,11 +219,12 @@ type renaming int
 
 const (
 	anyKey       renaming = iota // as [trials] describes; for the risk
+	unlistedKeys                 // the same, but not the keys that a routing lists; for the rate that a count carries
 	onlyInvented                 // the invented keys that no routing lists; for the utilisation
 )
 
 // These say for each trial whether a key keeps its name. They are read-only.
-var inAllTrials, inNoTrial = slices.Repeat([]bool{true}, weights.trials), make([]bool, weights.trials)
+var inAllTrials, inNoTrial = slices.Repeat([]bool{true}, weights.medianTrials), make([]bool, weights.medianTrials)
 
 // allPeaks is like peaks, and ends no trial early.
 func (tr *trials) allPeaks(a allocation, consumers owners, renames renaming) []float64 {
@@ -241,8 +246,11 @@ func (tr *trials) peaks(a allocation, consumers owners, renames renaming, capaci
 	}
 
 	peaks := make([]float64, weights.trials)
+	if renames == onlyInvented && a.overflow == nil { // The trials of the router are slow, and differ little.
+		peaks = make([]float64, weights.medianTrials)
+	}
 	loads := newSplitLoads(len(shares))
-	byConsumer, staying := make([]float64, a.consumers), make([]float64, len(shares))
+	byConsumer, staying := make([]float64, slices.Max(consumers)+1), make([]float64, len(shares))
 	for _, w := range tr.windows {
 		if renames == onlyInvented { // A utilisation is for this sample, and has no noise of another.
 			w.dispersion = 0
@@ -308,7 +316,7 @@ func (tr *trials) newPlacement(a allocation, w trialWindow, bins owners, shares 
 		switch listed := lists(k.key); {
 		case tr.isInvented(k.key) && !listed:
 			placed.keepsName = inNoTrial
-		case renames == onlyInvented:
+		case renames == onlyInvented, renames == unlistedKeys && listed:
 			placed.keepsName = inAllTrials
 		}
 		if a.overflow != nil && k.key != tr.null && k.rate > a.overflow.KeyRate {

@@ -41,7 +41,7 @@ func (v planView) decisionLines() []string {
 		action = "The plan is for the time after that repair. " + action
 	}
 	var fragile, assumed string
-	if v.best.Risk > highRisk {
+	if v.best.Risk > highRisk && (v.Today != nil || v.best.Choice.Routes()) && v.Generated == nil {
 		fragile = "This plan may hold only while the same keys stay hot."
 	}
 	if v.AssumedKeys {
@@ -49,7 +49,8 @@ func (v planView) decisionLines() []string {
 	}
 	return append(v.diagnosis(),
 		join(" ", v.suspectKey(), v.coarseKey(), v.assumedInput(), fragile, action),
-		join(" ", v.effect(), v.overloadRisk(), v.order()),
+		v.whyCount(),
+		join(" ", v.todaysLoad(), v.effect(), v.overloadRisk(), v.order()), v.threadsTrade(),
 		v.briefSalts(), v.migrationRisk(), join(" ", assumed, v.keyMargin()))
 }
 
@@ -92,9 +93,9 @@ func (v planView) keyMargin() string {
 	}
 	overload := fmt.Sprintf("%s (%s)", shareAtMost(m.Overload), v.rate(units.Round(roundDown(m.Overload)*v.Need.Rate, 3)))
 	if roundDown(m.Limit) <= m.Assumed || roundDown(m.Limit) == roundDown(m.Overload) {
-		return fmt.Sprintf("The plan is overloaded if the largest key's share exceeds %s.", overload)
+		return fmt.Sprintf("The plan is overloaded if one key sends over %s of the traffic.", overload)
 	}
-	return fmt.Sprintf("The largest key's share may be %s within the limit, and %s before an overload.",
+	return fmt.Sprintf("The plan holds until one key sends %s of the traffic, and is overloaded from %s.",
 		shareAtMost(m.Limit), overload)
 }
 
@@ -260,7 +261,10 @@ func groupOf(p *plan.Proposal) string {
 	case p.Remedy() == plan.ShareGroup:
 		return "a share group of " + group
 	case p.Threads > 1:
-		return fmt.Sprintf("%s with %d threads each", group, p.Threads)
+		group = fmt.Sprintf("%s with %d threads each", group, p.Threads)
+	}
+	if p.Partitions > 0 && p.Consumers > p.Partitions {
+		group += " (one is a spare)"
 	}
 	return group
 }
@@ -333,9 +337,10 @@ func (v planView) effect() string {
 			text += " instead of today's " + units.FormatPercent(today.Utilisation)
 		}
 	}
+	text += oneDown(p.UtilisationOneDown)
 	switch p.DecidedBy {
 	case plan.PartitionLimit:
-		text += fmt.Sprintf(", and the busiest partition receives %s of %s", units.FormatPercent(written(p)), v.partitionRate())
+		text += fmt.Sprintf(". The busiest partition receives %s of %s", units.FormatPercent(written(p)), v.partitionRate())
 	case plan.LatencyLimit:
 		return fmt.Sprintf("%s. The p99 latency limit of %s decides.", text, units.FormatSeconds(d.LatencyP99Seconds))
 	}
@@ -365,7 +370,11 @@ func (v planView) lasts() string {
 	case p.Costs.Excess > 0:
 		return fmt.Sprintf("That is above %s, so the plan is at risk.", limit)
 	}
-	return fmt.Sprintf("The plan reaches %s at %s.", limit, v.rate(units.Round(p.Headroom.Rate, 3)))
+	subject := "plan"
+	if v.Today == nil && p.DecidedBy != plan.PartitionLimit { // The count lasts longer.
+		subject = "group"
+	}
+	return fmt.Sprintf("The %s reaches %s at %s.", subject, limit, v.rate(units.Round(p.Headroom.Rate, 3)))
 }
 
 // notableRisk is the risk from which a sentence mentions it. The table always has it.
@@ -375,7 +384,22 @@ func (v planView) overloadRisk() string {
 	if v.best.Risk < notableRisk {
 		return ""
 	}
-	return fmt.Sprintf("If other keys become as hot, the risk of an overload is %s.", units.FormatPercent(v.best.Risk))
+	return capitalise(v.riskClause(v.best)) + "."
+}
+
+// riskClause says what the trials of a plan have assumed, and how many of them have failed.
+func (v planView) riskClause(p *plan.Proposal) string {
+	condition := "if the hot keys land on other partitions"
+	if len(p.HotKeys) > 0 || p.Keeps.Routes() {
+		condition = "because other keys can become as hot"
+	} else if v.Generated != nil {
+		condition = "depending on where the real keys land"
+	}
+	var down string
+	if v.Today == nil && p.UtilisationOneDown != nil && p.Pools == nil {
+		down = " with one consumer down"
+	}
+	return fmt.Sprintf("%s, the risk of an overload%s is %s", condition, down, units.FormatPercent(p.Risk))
 }
 
 // migrationRisk says what can go wrong on the way to the plan. It is empty if nothing can.
@@ -455,7 +479,7 @@ func (v planView) otherSpeeds(withFlags bool) string {
 		return fmt.Sprintf("A smaller group of %d would also be enough.", p.Headroom.FewestConsumers)
 	case v.Faster != nil && (v.Faster.Threads == 0 || v.Faster.Threads > v.Demand.MaxThreads):
 		return "To be within the limit without any other change, " + v.faster(withFlags) + "."
-	case p.Threads > 1 && p.Threads == v.Demand.MaxThreads && withFlags:
+	case p.Threads > 1 && p.Threads == v.Demand.MaxThreads && withFlags && v.Today != nil:
 		return fmt.Sprintf("The plan uses all %d threads that --max-threads allows.", p.Threads)
 	}
 	return ""

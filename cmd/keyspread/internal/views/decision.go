@@ -93,8 +93,7 @@ func (v planView) status() (reports.Tone, string) {
 	case finding.Has(v.Findings, finding.HotKeysChange):
 		return reports.AtRisk, load + ". But the hot keys change, and the next one could overload a consumer."
 	case p.Risk > highRisk || v.best.Feasible && p.Costs.Risk > 0 && v.best.Cost < p.Cost:
-		return reports.AtRisk, fmt.Sprintf("%s. But if other keys become as hot, the risk of an overload is %s.",
-			load, units.FormatPercent(p.Risk))
+		return reports.AtRisk, fmt.Sprintf("%s. But %s.", load, v.riskClause(p))
 	case v.Today == nil && !v.best.Feasible:
 		return reports.AtRisk, load + ", but no plan meets all requirements."
 	}

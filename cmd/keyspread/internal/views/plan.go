@@ -192,6 +192,10 @@ func (v planView) verdict(p *plan.Proposal) string {
 		return "recommended"
 	case !v.best.Feasible:
 		return "fits"
+	case p.Cost < v.best.Cost && v.Demand.Choice == "" && p.ListsInventedKeys():
+		return "needs the real keys"
+	case p.Cost < v.best.Cost && v.Demand.Choice == "":
+		return "needs a thread pool"
 	case p.Cost < v.best.Cost:
 		return "cheaper, not selected"
 	}
@@ -203,7 +207,7 @@ func (v planView) costlierBy(p *plan.Proposal) string {
 	running, effort := "more partitions", "resizes the group"
 	switch {
 	case p.Consumers > v.best.Consumers:
-		running = "more consumers"
+		running = "needs " + units.Plural(p.Consumers, "consumer")
 	case p.Consumers*p.Threads > v.best.Consumers*v.best.Threads:
 		running = "more threads"
 	}
@@ -252,6 +256,7 @@ func (v planView) csv() *reports.Table {
 			share("backtestUtilisation", cmp.Or(p.Backtest, new(plan.Backtest)).Utilisation).If(p.Backtest != nil),
 			count("pollRecords", poll.Records).If(poll.Records > 0),
 			count("pollIntervalMs", poll.IntervalMS).If(poll.IntervalMS > 0),
+			number("carriedRate", p.CarriedRate).If(sized), share("utilisationOneDown", p.UtilisationOneDown),
 		)
 	}
 	return t
@@ -273,7 +278,8 @@ func (v planView) costTable() *reports.Table {
 
 // riskMeaning defines the column of that name.
 const riskMeaning = "Risk is the share of trials in which a consumer or a thread exceeds 100%. In a trial, other keys " +
-	"are as hot as today's, apart from those that the input shows to be hot throughout."
+	"are as hot as today's, apart from those that the input shows to be hot throughout. A new topic also has " +
+	"one consumer down."
 
 func (v planView) addAssumptions(d *reports.Document) {
 	if v.best.Pools != nil {

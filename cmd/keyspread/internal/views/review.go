@@ -43,7 +43,7 @@ func ShortReview(page *ReviewPage) *reports.Document {
 		d.Decision.Tenants = join(" ", v.tenantVerdicts()...) // There is no section about them.
 		remedies := v.remedySection()
 		// Of the evidence, one chart shows the cause, and one why the plan answers it.
-		reason := v.countsChart()
+		reason := v.capacityChart()
 		if v.best.Choice.Routes() || v.Oversized != nil {
 			reason = v.orderingChart()
 		}

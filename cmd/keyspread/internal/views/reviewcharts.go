@@ -6,8 +6,6 @@ import (
 	"math"
 	"slices"
 
-	"gonum.org/v1/gonum/floats"
-
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/units"
@@ -19,7 +17,7 @@ import (
 func (v planView) evidenceCharts() []*reports.Chart {
 	var d reports.Document
 	for _, chart := range []*reports.Chart{
-		v.orderingChart(), v.churnChart(), v.trafficChart(), v.countsChart(), v.lagChart(), v.tenantChart(),
+		v.orderingChart(), v.churnChart(), v.trafficChart(), v.capacityChart(), v.lagChart(), v.tenantChart(),
 	} {
 		d.AddChart(v.ofTopic(chart))
 	}
@@ -222,51 +220,17 @@ func (v planView) keysChart() *reports.Chart {
 	return c
 }
 
-func (v planView) countsChart() *reports.Chart {
-	counts, from := v.Evidence.Counts, v.Evidence.FirstCount
-	if len(counts) < 2 {
-		return nil
+// capacityChart shows the rate that each partition count carries, beside what the usual formula promises.
+func (v planView) capacityChart() *reports.Chart {
+	hashing, formula := reports.Line{Name: "plain hashing"}, reports.Line{Name: "the usual formula", Reference: true}
+	for _, c := range v.Evidence.Capacity {
+		hashing.Points = append(hashing.Points, reports.Point{X: float64(c.Partitions), Y: c.Hashing})
+		formula.Points = append(formula.Points, reports.Point{X: float64(c.Partitions), Y: c.Formula})
 	}
-	to := from + len(counts) - 1
-	c := &reports.Chart{
-		Name: "partitions", Limit: v.limit(),
-		Loads:    []*reports.Loads{{First: from, Values: counts, Follows: reports.AsConsumer}},
-		Subtitle: "Simulated utilisation of the busiest consumer, with plain hashing.",
-		X:        axis("partition count", units.KindCount), Y: axis("utilisation", units.KindShare),
+	return &reports.Chart{
+		Name: "capacity", Title: "The rate that each count carries", Subtitle: "Simulated, with one consumer per partition.",
+		X: axis("partition count", units.KindCount), Y: v.rateAxis(), Lines: []reports.Line{hashing, formula},
 	}
-	setup := fmt.Sprintf("With one %s per partition", v.worker())
-	if v.Evidence.CountsWrites {
-		setup = "For the write limit"
-		c.Subtitle = "Simulated writes to the busiest partition with plain hashing, as a share of " + v.partitionRate() + "."
-		c.Limit = v.Demand.Utilisation
-		c.Loads[0].Follows = reports.AsWrite
-	}
-	fits := func(x float64) bool { return reports.ToneOf(x, c.Limit) == reports.Fine }
-	firstFit := slices.IndexFunc(counts, fits)
-	switch floats.Count(fits, counts) {
-	case 0:
-		c.Title = fmt.Sprintf("%s, no count from %d to %d fits", setup, from, to)
-	case len(counts) - firstFit:
-		c.Title = fmt.Sprintf("%s, every count from %d to %d fits", setup, from+firstFit, to)
-	default:
-		c.Title = fmt.Sprintf("%s, a count of %d fits, but some higher ones do not", setup, from+firstFit)
-	}
-	if p := v.best; p.Feasible && p.Choice == plan.Partitions && p.Partitions >= from && p.Partitions <= to {
-		c.Marks = []reports.Mark{{Name: fmt.Sprint("plan: ", p.Partitions), Point: reports.Point{X: float64(p.Partitions)}}}
-		if firstFit >= 0 && from+firstFit < p.Partitions && v.Demand.To == 0 {
-			c.Subtitle += " " + v.whyMorePartitions()
-		}
-	}
-	return c
-}
-
-func (v planView) whyMorePartitions() string {
-	var aims clauses
-	aims.add(v.best.DecidedBy == plan.LatencyLimit, "the latency target")
-	aims.add(v.best.Consumers < v.best.Partitions, "its smaller group")
-	aims.add(true, "room to grow, the risk from other hot keys")
-	aims.add(v.Today != nil, "a clean split of today's partitions")
-	return fmt.Sprintf("A count can fit by luck. The plan also weighs %s.", aims)
 }
 
 // runBasis describes the traffic of the charts of lag and tenants.

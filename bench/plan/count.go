@@ -1,0 +1,239 @@
+package plan
+
+import (
+	"cmp"
+	"context"
+	"math"
+	"slices"
+
+	"github.com/keyspread/keyspread/bench/strategy"
+)
+
+// This file sizes a new topic in two steps. A partition count lasts for years, and a group can change every day, so the
+// count comes first: it is the first of weights.counts that carries twice the peak. The cost then selects only the group.
+// In one search for both, the saving of a single consumer would decide the count, and 10% more traffic could halve it.
+
+// newTopic returns the count and the group of a remedy for a topic that does not exist yet, or nil.
+func (r ranker) newTopic(ctx context.Context, choice Choice) *candidate {
+	// Most clients have no pool of threads that keeps keys in order, so the count must do without one if it can.
+	withoutThreads := r.with(func(d *Demand) { d.MaxThreads = 1 })
+	withoutThreads.ceiling = r.ceiling
+	count := withoutThreads.firstCount(choice)
+	var plain *candidate
+	if choice != Threads {
+		plain = withoutThreads.groupFrom(ctx, choice, count)
+	}
+	if plain != nil {
+		fewPartitions := count <= weights.plainPartitions && plain.partitions <= r.countsFrom(weights.plainPartitions)[0]
+		plain.needsNoThreads = fewPartitions && r.withinLimit(plain)
+	}
+	// Hashing with threads is the remedy Threads, and the members of a share group have none.
+	if r.demand.mostThreads() == 1 || choice == Partitions || choice == ShareGroup || plain != nil && plain.needsNoThreads {
+		return plain
+	}
+	// Threads could do with very few partitions, but the team would then depend on its pool for ever.
+	count = max(min(count, weights.plainPartitions), r.firstCount(choice))
+	return cheaper(plain, r.groupFrom(ctx, choice, count))
+}
+
+// cheaper returns the cheaper of two candidates, either of which may be nil.
+func cheaper(a, b *candidate) *candidate {
+	if a == nil || b != nil && b.cost < a.cost {
+		return b
+	}
+	return a
+}
+
+// firstCount returns the first count that carries the required rate of a remedy, whatever counts the user allows.
+func (r ranker) firstCount(choice Choice) int {
+	for _, n := range weights.counts {
+		if n >= r.demand.countCap() || len(r.carrying(choice, n)) > 0 {
+			return n
+		}
+	}
+	return MaxPartitions
+}
+
+// countCap returns the count from which more partitions only make it less likely that two large keys meet. Twelve
+// keys would otherwise get 720 partitions.
+func (d *Demand) countCap() int { return weights.formulaFactor * d.throughputBound() }
+
+// countsFrom lists the counts that the user allows for a new topic, starting as near to the given one as possible.
+func (r ranker) countsFrom(first int) []int {
+	d := r.demand
+	if d.To > 0 {
+		return []int{d.To}
+	}
+	first = min(max(first, d.Consumers), d.MaxPartitions)
+	return within(append(slices.Clone(weights.counts), d.MaxPartitions), first, d.MaxPartitions)
+}
+
+// groupFrom returns the cheapest group on a count, or on a later count if the constraints demand that. It may return nil.
+func (r ranker) groupFrom(ctx context.Context, choice Choice, first int) (best *candidate) {
+	d := r.demand
+	for _, n := range r.countsFrom(first) {
+		if ctx.Err() != nil || best != nil && weights.partition*float64(n) >= best.cost {
+			break
+		}
+		best = cheaper(best, r.groupOn(choice, n))
+		// A group of a limited size can divide more partitions more evenly: the busiest of 22 consumers gets 38% more than
+		// the mean of 48 partitions, and 1% more of 240.
+		limited := d.MaxConsumers > 0 && d.MaxConsumers < n
+		if best != nil && (r.withinLimit(best) || !limited) {
+			break
+		}
+	}
+	if best == nil && d.To == 0 { // Tight limits can leave only another count, such as 10 for 5 consumers.
+		return r.cheapestOnAnyCount(ctx, choice, math.Inf(1))
+	}
+	return best
+}
+
+// groupOn returns the cheapest group for a new topic of n partitions, or nil.
+func (r ranker) groupOn(choice Choice, n int) *candidate {
+	// A group that the user has stated grows only if it is above the limit.
+	if d := r.demand; d.Consumers > 0 && d.Consumers != d.MaxConsumers {
+		stated := r.with(func(d *Demand) { d.MaxConsumers = d.Consumers })
+		stated.ceiling = r.ceiling
+		if c := stated.groupOn(choice, n); c != nil && r.withinLimit(c) {
+			return c
+		}
+	}
+	layouts := r.layouts(choice, n)
+	if len(layouts) > 1 { // The cheapest list of salted keys could be too short for the rate that has selected the count.
+		if carrying := r.carrying(choice, n); len(carrying) > 0 {
+			layouts = carrying
+		}
+	}
+	s := search{ranker: r, choice: choice, bound: math.Inf(1)}
+	for _, layout := range layouts {
+		s.tryGroups(layout)
+	}
+	return s.best
+}
+
+// carrying lists the layouts of a remedy that carry its required rate on n partitions, with the most threads.
+func (r ranker) carrying(choice Choice, n int) []allocation {
+	threads := r.demand.mostThreads()
+	if choice == ShareGroup {
+		threads = locksPerPartition
+	}
+	required := r.requiredRate(choice, threads) * (1 - roundingSlack)
+	if float64(n)*r.partitionLimit(allocation{threads: threads}) < required { // Not even equal partitions would do.
+		return nil
+	}
+	return slices.DeleteFunc(r.layouts(choice, n), func(a allocation) bool {
+		return r.carriedBy(choice, a, threads) < required
+	})
+}
+
+// requiredRate returns the rate that the count of a new topic must carry, if each consumer has so many threads.
+func (r ranker) requiredRate(choice Choice, threads int) float64 {
+	d, ceiling := r.demand, r.keyCeiling(choice)
+	rate := max(d.designRate(), min(weights.carriedPeaks*d.Rate, weights.keyPart*ceiling))
+	// A key with a thread of its own has no neighbours there, so more partitions would not relieve that key at all.
+	if threads > 1 && choice != ShareGroup {
+		return min(rate, ceiling)
+	}
+	return rate
+}
+
+// keyCeiling returns the rate of the topic at which the largest key that a remedy cannot split reaches the limit by
+// itself. No count carries more. The rate is infinite without such a key.
+func (r ranker) keyCeiling(choice Choice) float64 {
+	if choice == NoKey || r.evenKeys {
+		return math.Inf(1)
+	}
+	d, split := r.demand, 0
+	limit := d.consumerLimit()
+	switch choice {
+	case Salted:
+		split = strategy.MaxListed
+	case Overflow:
+		split = weights.topKeys
+	case ShareGroup:
+		limit *= locksPerPartition
+	}
+	_, key := r.largestKeyAfter(split)
+	_, written := cmp.Or(r.inBytes, r.estimate).largestKeyAfter(split)
+	return d.designRate() * min(limit/key, d.writeLimit()/written)
+}
+
+// carriedBy is like carried for a layout that has no group yet.
+func (r ranker) carriedBy(choice Choice, layout allocation, threads int) float64 {
+	a := r.routed(choice, layout)[0]
+	a.threads = threads
+	return r.carried(a)
+}
+
+// carried returns the highest rate of the topic at which an allocation is within its limits in nine trials of ten, if
+// each partition has a consumer of its own with the allocation's threads.
+func (r ranker) carried(a allocation) float64 {
+	d := r.demand
+	a.consumers = a.partitions
+	// The listed keys keep their names, because a list that has gone stale can be replaced, unlike the count.
+	busiest := func(t *estimate, a allocation) float64 {
+		return quantile(weights.carriedTrials, t.trials().allPeaks(a, a.eachPartition(), unlistedKeys))
+	}
+	if a.overflow != nil { // The router diverts more as the traffic grows, so the answer takes a search.
+		a = r.withOverflow(a)
+		return highestWith(0, float64(a.partitions)*d.partitionLimit(), func(rate float64) bool {
+			growth := rate / d.designRate()
+			return growth*busiest(r.estimate, a.afterGrowth(growth)) <= d.partitionLimit()
+		})
+	}
+	rate := busiest(r.estimate, a)
+	written := rate
+	if r.inBytes != nil {
+		written = busiest(r.inBytes, a)
+	}
+	return d.designRate() / d.fullness(r.utilisationOf(a, rate, r.busiestKey(a)), written/d.writeRate())
+}
+
+// capacityOf returns the rate that the remedy and the threads of a candidate would carry on n partitions.
+func (r ranker) capacityOf(c *candidate, n int) (highest float64) {
+	if n == c.partitions {
+		return r.carried(c.allocation)
+	}
+	choice := cmp.Or(r.demand.remedyOf(c.choice), Partitions)
+	for _, layout := range r.layouts(choice, n) {
+		highest = max(highest, r.carriedBy(choice, layout, c.threads))
+	}
+	return highest
+}
+
+// explainCount returns the reasons for the count of a new topic.
+func (p *Planner) explainCount(ctx context.Context, c *candidate) (*Count, error) {
+	d := p.demand
+	count := &Count{RequiredRate: p.requiredRate(c.choice, c.threads)}
+	count.UnevenKeys = c.partitions >= d.countCap() && p.carried(c.allocation) < count.RequiredRate*(1-roundingSlack)
+	if i, _ := slices.BinarySearch(weights.counts, c.partitions); i > 0 {
+		count.Smaller = weights.counts[i-1]
+		count.SmallerRate = p.capacityOf(c, count.Smaller)
+	}
+	if !c.hasThreads() {
+		return count, nil
+	}
+	// The plain group is on the plan's count if that is within the limit, and otherwise on a count of its own.
+	choice := cmp.Or(d.remedyOf(c.choice), Partitions)
+	for _, to := range []int{c.partitions, d.To} {
+		plain := *p
+		plain.ranker = p.with(func(d *Demand) {
+			d.MaxThreads = 1
+			d.To = to
+		})
+		r := plain.size(ctx, choice)
+		if r.candidate == nil || !p.fits(r.candidate) {
+			continue
+		}
+		fast, err := plain.meetLatency(ctx, r, math.Inf(1))
+		if err != nil {
+			return nil, err
+		}
+		if fast && (p.withinLimit(r.candidate) || to == d.To) {
+			count.WithoutThreads = &Size{Partitions: r.partitions, Consumers: r.members(), Utilisation: r.utilisation}
+			break
+		}
+	}
+	return count, nil
+}
