@@ -86,7 +86,7 @@ func (p *Planner) evidence(ctx context.Context, a *Advice, best *remedy, remedie
 		baseline = remedies[hashed].allocation
 	default: // The table of remedies shows the formula's count instead, so it needs all figures.
 		r := p.formula(baseline)
-		if r.simulated, err = p.simulate(ctx, baseline, p.demand.Seed); err != nil {
+		if r.simulated, err = p.simulate(ctx, baseline, p.demand.Seed).result(); err != nil {
 			return nil, err
 		}
 		if p.before != nil {
@@ -103,9 +103,6 @@ func (p *Planner) evidence(ctx context.Context, a *Advice, best *remedy, remedie
 		e.Keys = append(e.Keys, p.hotKey(k.key, k.peak, nil))
 	}
 	proposal := proposed(best, remedies)
-	if e.Ordering, err = p.ordering(ctx, proposal, remedies); err != nil {
-		return nil, err
-	}
 	e.Timeline = p.timeline(hot)
 	p.addCapacity(ctx, e, proposal)
 	if proposal != nil {
@@ -231,21 +228,22 @@ func (p *Planner) addRuns(ctx context.Context, e *Evidence, baseline allocation,
 	if p.demand.Partitions > 0 || planned != nil { // Otherwise no group has, or is told to change, the default settings.
 		before.Kafka = nil
 	}
-	if e.Before, err = run(ctx, before); err != nil {
-		return err
-	}
+	started := p.background.start(ctx, Runner(), before)
 	if planned != nil {
-		e.After, err = p.runOn(ctx, *planned, t)
+		if e.After, err = p.runOn(ctx, *planned, t); err != nil {
+			return err
+		}
 	}
+	e.Before, err = started.result()
 	return err
 }
 
 // runOn simulates a plan with the given traffic. As in the plan's own figures, the router has time to settle.
 func (p *Planner) runOn(ctx context.Context, a allocation, t *traffic.Traffic) (*bench.Result, error) {
 	if t.Replays() {
-		return p.simulate(ctx, a, p.demand.Seed)
+		return p.simulate(ctx, a, p.demand.Seed).result()
 	}
 	e := p.experiment(a, t, p.demand.Seed)
 	e.Warmup = min(a.settling(), t.Duration/2)
-	return run(ctx, e)
+	return p.run(ctx, e)
 }

@@ -54,7 +54,7 @@ func (p *Planner) CheapestOfAll() (cost float64, found bool) {
 
 // FoldSmallKeys returns the folded table of the planner's keys for n partitions.
 func (p *Planner) FoldSmallKeys(n int) (*partition.KeyTable, error) {
-	return p.foldSmallKeys(p.source.Keys, n)
+	return p.foldSmallKeys(p.source.Keys, keyHash(n))
 }
 
 const TypicalFleet = typicalFleet

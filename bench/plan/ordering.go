@@ -4,7 +4,6 @@ import (
 	"context"
 	"slices"
 
-	"github.com/keyspread/keyspread/bench"
 	"github.com/keyspread/keyspread/bench/strategy"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/salting"
@@ -36,6 +35,8 @@ type Trade struct {
 	Pins   bool // the routing pins some keys, also if its choice is to salt others
 
 	Utilisation, WriteUtilisation, ReorderedShare float64
+
+	pending *simulation // will give ReorderedShare; see Ordering.wait
 }
 
 // proposed returns the best remedy or, if that is infeasible, the cheapest that only the order of hot keys rules out.
@@ -76,12 +77,11 @@ func (p *Planner) orderingSetup(proposal *remedy) allocation {
 	return start
 }
 
-// ordering compares the routings. The proposal may be nil.
-func (p *Planner) ordering(ctx context.Context, proposal *remedy, remedies []*remedy) (_ *Ordering, err error) {
+// startOrdering begins to compare the routings. The proposal may be nil.
+func (p *Planner) startOrdering(ctx context.Context, proposal *remedy, remedies []*remedy) (_ *Ordering, err error) {
 	setup := p.orderingSetup(proposal)
 	o := &Ordering{Partitions: setup.partitions, Consumers: setup.consumers, Threads: setup.threads}
-	t := trader{Planner: p, folded: map[*partition.KeyTable]*partition.KeyTable{}}
-	if o.Hashing, err = t.trade(ctx, Partitions, setup); err != nil {
+	if o.Hashing, err = p.trade(ctx, Partitions, setup); err != nil {
 		return nil, err
 	}
 
@@ -106,7 +106,7 @@ func (p *Planner) ordering(ctx context.Context, proposal *remedy, remedies []*re
 	for _, c := range Choices() {
 		a, possible := routings[c]
 		if possible && (c == Isolated || c == Overflow || c == NoKey || proposal != nil && c == proposal.choice) {
-			trade, err := t.trade(ctx, c, a)
+			trade, err := p.trade(ctx, c, a)
 			if err != nil {
 				return nil, err
 			}
@@ -117,30 +117,46 @@ func (p *Planner) ordering(ctx context.Context, proposal *remedy, remedies []*re
 		return o, nil
 	}
 	o.SaltedKeys = p.largest.Hot(setup.partitions)
-	return o, t.addSalting(ctx, o, setup)
+	return o, p.addSalting(ctx, o, setup)
 }
 
-// A trader finds the figures of routings on one topic.
-type trader struct {
-	*Planner
-	folded map[*partition.KeyTable]*partition.KeyTable // caches foldSmallKeys
+// wait completes the trades, once their simulations have ended.
+func (o *Ordering) wait() error {
+	trades := []*Trade{&o.Hashing}
+	for _, list := range [][]Trade{o.Salting, o.Others} {
+		for i := range list {
+			trades = append(trades, &list[i])
+		}
+	}
+	for _, t := range trades {
+		if t.pending == nil {
+			continue
+		}
+		r, err := t.pending.result()
+		if err != nil {
+			return err
+		}
+		t.ReorderedShare = r.ReorderedShare
+		t.pending = nil
+	}
+	return nil
 }
 
 // addSalting adds the salted strategies that a simulation compares by default.
-func (t trader) addSalting(ctx context.Context, o *Ordering, setup allocation) error {
-	refusesSuffix := func(k strategy.Peak) bool { return !salting.TakesSuffix(k.Key, t.source.Encoding) }
+func (p *Planner) addSalting(ctx context.Context, o *Ordering, setup allocation) error {
+	refusesSuffix := func(k strategy.Peak) bool { return !salting.TakesSuffix(k.Key, p.source.Encoding) }
 	for _, s := range strategy.ForHotKeys() {
 		salted, ok := s.(*strategy.Salted)
-		if !ok || !salted.Chosen && slices.ContainsFunc(t.largest.Keys[:o.SaltedKeys], refusesSuffix) {
+		if !ok || !salted.Chosen && slices.ContainsFunc(p.largest.Keys[:o.SaltedKeys], refusesSuffix) {
 			continue
 		}
-		a, _, err := t.routedBy(salted, setup)
+		a, _, err := p.routedBy(salted, setup)
 		if err != nil {
 			return err
 		}
 		a.table = a.table[:o.SaltedKeys] // The other keys stay at home.
 		a.suffixes = salted.Salts
-		trade, err := t.trade(ctx, Salted, a)
+		trade, err := p.trade(ctx, Salted, a)
 		if err != nil {
 			return err
 		}
@@ -153,39 +169,33 @@ func (t trader) addSalting(ctx context.Context, o *Ordering, setup allocation) e
 
 // trade returns the figures of one routing. Only the reordering takes a simulation, so a routing that keeps order needs
 // none.
-func (t trader) trade(ctx context.Context, c Choice, a allocation) (Trade, error) {
-	a = t.typical(a)
-	trade := Trade{Choice: c, Pins: a.pins(), Utilisation: t.utilisation(a), WriteUtilisation: t.writeUtilisation(a)}
-	if t.keepsOrder(c) {
+func (p *Planner) trade(ctx context.Context, c Choice, a allocation) (Trade, error) {
+	a = p.typical(a)
+	trade := Trade{Choice: c, Pins: a.pins(), Utilisation: p.utilisation(a), WriteUtilisation: p.writeUtilisation(a)}
+	if p.keepsOrder(c) {
 		return trade, nil
 	}
-	r, err := t.result(ctx, c, a)
-	if err == nil {
-		trade.ReorderedShare = r.ReorderedShare
-	}
+	var err error
+	trade.pending, err = p.simulateHotKeys(ctx, c, a)
 	return trade, err
 }
 
-// result is like simulate, but quicker for a large table of which only the hot keys can lose their order.
-func (t trader) result(ctx context.Context, c Choice, a allocation) (*bench.Result, error) {
+// simulateHotKeys is like simulate, but quicker for a large table of which only the hot keys can lose their order.
+func (p *Planner) simulateHotKeys(ctx context.Context, c Choice, a allocation) (*simulation, error) {
 	onlyHotKeys := c == Salted || c == Overflow
 	// Merged keys would count false reordering if every key can lose its order. A replay refers to the original keys.
 	// And a result that the table already shows must be reused, so that the two agree.
-	if !onlyHotKeys || t.keys < manyKeys || t.replays() || t.simulated[a.id(t.demand.Seed)] != nil {
-		return t.simulate(ctx, a, t.demand.Seed)
+	if !onlyHotKeys || p.keys < manyKeys || p.replays() || p.simulated[a.id(p.demand.Seed)] != nil {
+		return p.simulate(ctx, a, p.demand.Seed), nil
 	}
-	e, err := t.experimentFor(a, t.demand.Seed)
+	e, err := p.experimentFor(a, p.demand.Seed)
 	if err != nil {
 		return nil, err
 	}
-	keys := e.Traffic.Keys
-	if t.folded[keys] == nil {
-		if t.folded[keys], err = t.foldSmallKeys(keys, a.partitions); err != nil {
-			return nil, err
-		}
+	if e.Traffic.Keys, err = p.foldSmallKeys(e.Traffic.Keys, a); err != nil {
+		return nil, err
 	}
-	e.Traffic.Keys = t.folded[keys]
-	return run(ctx, e)
+	return p.background.start(ctx, Runner(), e), nil
 }
 
 // foldedKeys is about the size of a folded table. A merged key then has 0.002% of the traffic, which is 2% of the mean
@@ -193,8 +203,8 @@ func (t trader) result(ctx context.Context, c Choice, a allocation) (*bench.Resu
 // more, the simulation would take longer to set up.
 const foldedKeys = 50_000
 
-// foldSmallKeys merges small keys that are hashed to the same one of n partitions. Every partition keeps its load.
-func (t *estimate) foldSmallKeys(keys *partition.KeyTable, n int) (*partition.KeyTable, error) {
+// foldSmallKeys merges small keys that are hashed to the same partition. Every partition keeps its load.
+func (t *estimate) foldSmallKeys(keys *partition.KeyTable, a allocation) (*partition.KeyTable, error) {
 	type group struct {
 		key            int // gives the group its name, and so its partition
 		records, bytes int64
@@ -204,11 +214,14 @@ func (t *estimate) foldSmallKeys(keys *partition.KeyTable, n int) (*partition.Ke
 	for _, k := range t.top {
 		listed[k.key] = true
 	}
+	for key := range a.renamed {
+		listed[key] = true
+	}
 	var groups []group
 	// Each partition has one open group, which collects small keys until it is full. The group takes the name of one of
 	// them, so it is hashed to the same partition.
-	open := make([]group, n)
-	for key, placement := range t.place(n) {
+	open := make([]group, a.partitions)
+	for key, placement := range t.place(a.partitions) {
 		p, hashed := placement.Partition()
 		if !hashed || listed[key] {
 			groups = append(groups, group{key, keys.Records(key), keys.Bytes(key)})

@@ -39,7 +39,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/keyspread/keyspread/bench"
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/traffic"
@@ -186,6 +185,11 @@ func (p *Planner) advise(ctx context.Context, review bool) (*Advice, error) {
 	if c := p.demand.Choice; c.treatsHotKeys() && len(p.top) == 0 {
 		return nil, finding.Invalid("choice", "remove it", "%s has no effect, because the client hashes no frequent key", c)
 	}
+	// No simulation may go on reading the caller's traffic after an error.
+	ctx, cancel := context.WithCancel(ctx)
+	defer p.background.running.Wait()
+	defer cancel()
+
 	p.prepareBacktest()
 	if err := p.findIdleLatency(ctx); err != nil {
 		return nil, err
@@ -195,16 +199,26 @@ func (p *Planner) advise(ctx context.Context, review bool) (*Advice, error) {
 		return nil, err
 	}
 	best := p.recommend(remedies)
+	var ordering *Ordering
+	if review { // Its simulations run while the advice is calculated.
+		if ordering, err = p.startOrdering(ctx, proposed(best, remedies), remedies); err != nil {
+			return nil, err
+		}
+	}
 	for _, r := range remedies {
 		if r == best || review && r.simulated != nil { // Each back-test is another ranking, and only a review compares them.
 			r.backtest = p.backtest(ctx, r)
 		}
 	}
 	a, err := p.advice(ctx, best, remedies)
-	if err == nil && review && !finding.Blocked(a.Findings) {
-		a.Evidence, err = p.evidence(ctx, a, best, remedies)
+	if err != nil || !review || finding.Blocked(a.Findings) {
+		return a, err
 	}
-	return a, err
+	if a.Evidence, err = p.evidence(ctx, a, best, remedies); err != nil {
+		return nil, err
+	}
+	a.Evidence.Ordering = ordering
+	return a, ordering.wait()
 }
 
 // A Planner holds the estimated rate of every key, for several questions about the same traffic.
@@ -214,9 +228,10 @@ type Planner struct {
 	source        source
 	before, after *Planner // for the halves of a trace; nil without usable times
 
-	simulated map[string]*bench.Result     // by allocation and seed
-	constant  map[*window]*traffic.Traffic // the key shares and the rate of each window that was simulated
-	idleP99   float64                      // see Need.IdleP99Seconds
+	background *background
+	simulated  map[string]*simulation       // by allocation and seed
+	constant   map[*window]*traffic.Traffic // the key shares and the rate of each window that was simulated
+	idleP99    float64                      // see Need.IdleP99Seconds
 }
 
 // New returns a planner for traffic that is not nil. It takes the rate and the record size from the traffic where
@@ -343,7 +358,7 @@ func plannerFor(source source, s sample, digests *partition.Digests, d Demand) *
 	r.keyTable = source.Keys
 	r.layoutToday = source.layoutToday
 	return &Planner{
-		ranker: r, source: source,
-		simulated: map[string]*bench.Result{}, constant: map[*window]*traffic.Traffic{},
+		ranker: r, source: source, background: &background{slots: make(chan struct{}, concurrentRuns)},
+		simulated: map[string]*simulation{}, constant: map[*window]*traffic.Traffic{},
 	}
 }

@@ -158,17 +158,28 @@ func (p *Planner) allowed() []Choice {
 // forbids have a size too, which shows what a permission would gain. They are simulated only if it would gain
 // something, or for the charts of a review.
 func (p *Planner) remedies(ctx context.Context, review bool) (list []*remedy, err error) {
+	// Simulations take most of the time. Today is always simulated, because every plan is compared with it.
+	shown := func(r *remedy) bool {
+		return r.candidate != nil && (r.obstacle == "" || r.choice == Today || review && r.choice.treatsHotKeys())
+	}
 	for _, choice := range p.choices() {
-		list = append(list, p.size(ctx, choice))
+		r := p.size(ctx, choice)
+		list = append(list, r)
+		if shown(r) && !choice.treatsHotKeys() { // This row stays in any case, so it can run beside the further searches.
+			p.simulate(ctx, r.allocation, p.demand.Seed)
+		}
 	}
 	list = p.withoutIdleRouters(list)
+	for _, r := range list {
+		if shown(r) {
+			p.simulate(ctx, r.allocation, p.demand.Seed)
+		}
+	}
 
 	// A remedy that already costs more than a feasible one is not worth enlarging to meet the latency target.
 	bound := math.Inf(1)
 	for _, r := range slices.SortedStableFunc(slices.Values(list), cheaperFirst) {
-		charted := review && r.choice.treatsHotKeys()
-		// Simulations take most of the time. Today is always simulated, because every plan is compared with it.
-		if r.obstacle != "" && r.choice != Today && !charted && r.candidate != nil && r.cost >= bound {
+		if !shown(r) && r.candidate != nil && r.cost >= bound {
 			continue
 		}
 		if err := p.confirm(ctx, r, bound); err != nil {
@@ -258,7 +269,7 @@ func (p *Planner) confirm(ctx context.Context, r *remedy, bound float64) (err er
 			return err
 		}
 	}
-	if r.simulated, err = p.simulate(ctx, r.allocation, p.demand.Seed); err != nil {
+	if r.simulated, err = p.simulate(ctx, r.allocation, p.demand.Seed).result(); err != nil {
 		return err
 	}
 	switch { // These come before what the demand forbids, because no permission would make the remedy work.

@@ -9,6 +9,7 @@ import (
 	"math"
 	"runtime"
 	"slices"
+	"sync"
 	"time"
 	"unicode/utf8"
 
@@ -51,7 +52,7 @@ func (p *Planner) meetsLatency(ctx context.Context, a allocation) (bool, error) 
 	// The search keeps the first size that passes, and so favours a lucky run. Every run must therefore pass. The seeds
 	// are fixed, so that the caller's seed cannot change the size.
 	for seed := range uint64(weights.latencyRuns) {
-		r, err := p.simulate(ctx, a, searchSeed+seed)
+		r, err := p.simulate(ctx, a, searchSeed+seed).result()
 		if err != nil || p99(r)*weights.latencyMargin > p.demand.LatencyP99Seconds {
 			return false, err
 		}
@@ -75,7 +76,7 @@ func (p *Planner) findIdleLatency(ctx context.Context) error {
 	}
 	// With the fastest consumers that the simulator allows, only the time of the clients and the network remains.
 	_, e.Group.Service.Rate = p.demand.consumerRates()
-	r, err := run(ctx, e)
+	r, err := p.run(ctx, e)
 	if err != nil {
 		return err
 	}
@@ -139,29 +140,65 @@ func (p *Planner) replays() bool {
 	return slices.ContainsFunc(p.rows, func(r traffic.Row) bool { return int(r.Key) != p.null })
 }
 
-// id identifies the simulation of an allocation without tenants.
+// id identifies the simulation of an allocation.
 func (a allocation) id(seed uint64) string {
+	var pools []string
+	for _, pool := range cmp.Or(a.tenants, new(poolSet)).pools {
+		pools = append(pools, fmt.Sprintf("%q %d", pool.tenant, len(pool.partitions)))
+	}
 	return fmt.Sprint(a.partitions, a.consumers, a.threads, a.shared, a.keyless, a.isolates(), a.table, a.overflow,
-		a.suffixes, a.deployed != nil, seed)
+		a.suffixes, a.deployed != nil, pools, a.renamed, seed)
 }
 
-// simulate runs the experiment of an allocation.
-func (p *Planner) simulate(ctx context.Context, a allocation, seed uint64) (*bench.Result, error) {
-	// The latency search, the table and a review often ask for the same run. The id does not describe the pools of
-	// tenants, so those runs are not kept.
+// A background runs simulations while the planner goes on. They share only the traffic, which none of them changes, so
+// the results do not depend on the number of cores.
+type background struct {
+	slots   chan struct{}
+	running sync.WaitGroup
+}
+
+// concurrentRuns limits the memory of a plan: a simulation of a million keys takes over 100 MB.
+const concurrentRuns = 2
+
+// A simulation is an experiment that has been started. Its result waits until the experiment has ended.
+type simulation struct{ result func() (*bench.Result, error) }
+
+// start begins to run an experiment with one strategy. The caller must not change the experiment afterwards.
+func (b *background) start(ctx context.Context, runner bench.Runner, e *bench.Experiment) *simulation {
+	s := &simulation{sync.OnceValues(func() (*bench.Result, error) {
+		b.slots <- struct{}{}
+		defer func() { <-b.slots }()
+		if keys := e.Traffic.Keys; keys != nil && keys.Len() >= manyKeys {
+			// The tables of the previous simulation are garbage, but the collector would wait until the heap has doubled.
+			runtime.GC()
+		}
+		results, err := runner.Run(ctx, e)
+		if err != nil {
+			return nil, err
+		}
+		return results[0], nil
+	})}
+	b.running.Go(func() { _, _ = s.result() }) // Whoever asks for the result gets the error.
+	return s
+}
+
+// run returns the result of an experiment.
+func (p *Planner) run(ctx context.Context, e *bench.Experiment) (*bench.Result, error) {
+	return p.background.start(ctx, Runner(), e).result()
+}
+
+// simulate starts the experiment of an allocation.
+func (p *Planner) simulate(ctx context.Context, a allocation, seed uint64) *simulation {
+	// The latency search, the table and a review often ask for the same run.
 	id := a.id(seed)
-	if r := p.simulated[id]; r != nil && a.tenants == nil {
-		return r, nil
+	if p.simulated[id] == nil {
+		e, err := p.experimentFor(a, seed)
+		if err != nil {
+			return &simulation{func() (*bench.Result, error) { return nil, err }}
+		}
+		p.simulated[id] = p.background.start(ctx, Runner(), e)
 	}
-	e, err := p.experimentFor(a, seed)
-	if err != nil {
-		return nil, err
-	}
-	r, err := run(ctx, e)
-	if err == nil && a.tenants == nil {
-		p.simulated[id] = r
-	}
-	return r, err
+	return p.simulated[id]
 }
 
 // experimentFor returns the experiment that gives the simulated figures of a plan: a replay of a measured trace, or else
@@ -321,18 +358,6 @@ func Runner() bench.Runner { return bench.Runner{SkipBaselines: true, MaxTimings
 // manyKeys is the size from which setting up the keys of a simulation takes more time and memory than its records. It
 // is rough. From this size, the planner collects garbage between runs, and a review merges small keys.
 const manyKeys = 100_000
-
-func run(ctx context.Context, e *bench.Experiment) (*bench.Result, error) {
-	if keys := e.Traffic.Keys; keys != nil && keys.Len() >= manyKeys {
-		// The tables of the previous simulation are garbage, but the collector would wait until the heap has doubled.
-		runtime.GC()
-	}
-	results, err := Runner().Run(ctx, e)
-	if err != nil {
-		return nil, err
-	}
-	return results[0], nil
-}
 
 // setStrategy gives an experiment the built-in strategy that routes as an allocation does. A scenario can name such a
 // strategy, and change its parameters.

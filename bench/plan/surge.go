@@ -308,14 +308,17 @@ func (p *Planner) surge(ctx context.Context, a allocation, peak *tenantPeak) (*S
 	}
 	e = experiment(surging)
 	e.Warmup = surging.Duration / warmupOneIn
-	var all []*bench.Result
+	var started []*simulation
 	for _, each := range append(e.Strategies, protections...) {
-		e.Strategies = []strategy.Strategy{each} // One run for all would need six times the memory for the keys.
-		results, err := bench.Runner{MaxTimings: 1}.Run(ctx, e)
-		if err != nil {
+		one := *e
+		one.Strategies = []strategy.Strategy{each} // One run for all would need six times the memory for the keys.
+		started = append(started, p.background.start(ctx, bench.Runner{MaxTimings: 1}, &one))
+	}
+	all := make([]*bench.Result, len(started))
+	for i, run := range started {
+		if all[i], err = run.result(); err != nil {
 			return nil, err
 		}
-		all = append(all, results[0])
 	}
 	s.Unprotected = all[0]
 	s.Protections = all[1:]
