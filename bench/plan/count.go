@@ -19,21 +19,24 @@ func (r ranker) newTopic(ctx context.Context, choice Choice) *candidate {
 	withoutThreads := r.with(func(d *Demand) { d.MaxThreads = 1 })
 	withoutThreads.ceiling = r.ceiling
 	count := withoutThreads.firstCount(choice)
-	var plain *candidate
-	if choice != Threads {
-		plain = withoutThreads.groupFrom(ctx, choice, count)
-	}
-	if plain != nil {
-		fewPartitions := count <= weights.plainPartitions && plain.partitions <= r.countsFrom(weights.plainPartitions)[0]
-		plain.needsNoThreads = fewPartitions && r.withinLimit(plain)
-	}
+
+	var threaded *candidate
 	// Hashing with threads is the remedy Threads, and the members of a share group have none.
-	if r.demand.mostThreads() == 1 || choice == Partitions || choice == ShareGroup || plain != nil && plain.needsNoThreads {
+	if r.demand.mostThreads() > 1 && choice != Partitions && choice != ShareGroup {
+		// Threads could do with very few partitions, but the team would then depend on its pool for ever.
+		threaded = r.groupFrom(ctx, choice, max(min(count, weights.plainPartitions), r.firstCount(choice)))
+	}
+	moderate := count <= weights.plainPartitions
+	// The second test only saves the search among hundreds of plain consumers, each of which costs 1.
+	if choice == Threads || !moderate && threaded != nil && threaded.cost < r.peakRate()/r.demand.ConsumerRate {
+		return threaded
+	}
+	plain := withoutThreads.groupFrom(ctx, choice, count)
+	if moderate && plain != nil && r.withinLimit(plain) && plain.partitions <= r.countsFrom(weights.plainPartitions)[0] {
+		plain.needsNoThreads = true
 		return plain
 	}
-	// Threads could do with very few partitions, but the team would then depend on its pool for ever.
-	count = max(min(count, weights.plainPartitions), r.firstCount(choice))
-	return cheaper(plain, r.groupFrom(ctx, choice, count))
+	return cheaper(plain, threaded)
 }
 
 // cheaper returns the cheaper of two candidates, either of which may be nil.
@@ -123,6 +126,9 @@ func (r ranker) carrying(choice Choice, n int) []allocation {
 		return nil
 	}
 	return slices.DeleteFunc(r.layouts(choice, n), func(a allocation) bool {
+		if choice == Overflow { // This saves the search for the highest rate.
+			return !r.overflowCarries(n, required)
+		}
 		return r.carriedBy(choice, a, threads) < required
 	})
 }
@@ -171,23 +177,28 @@ func (r ranker) carriedBy(choice Choice, layout allocation, threads int) float64
 func (r ranker) carried(a allocation) float64 {
 	d := r.demand
 	a.consumers = a.partitions
-	// The listed keys keep their names, because a list that has gone stale can be replaced, unlike the count.
-	busiest := func(t *estimate, a allocation) float64 {
-		return quantile(weights.carriedTrials, t.trials().allPeaks(a, a.eachPartition(), unlistedKeys))
-	}
 	if a.overflow != nil { // The router diverts more as the traffic grows, so the answer takes a search.
-		a = r.withOverflow(a)
-		return highestWith(0, float64(a.partitions)*d.partitionLimit(), func(rate float64) bool {
-			growth := rate / d.designRate()
-			return growth*busiest(r.estimate, a.afterGrowth(growth)) <= d.partitionLimit()
-		})
+		even := float64(a.partitions) * d.partitionLimit()
+		return highestWith(0, even, func(rate float64) bool { return r.overflowCarries(a.partitions, rate) })
 	}
-	rate := busiest(r.estimate, a)
+	rate := r.unluckyRate(a)
 	written := rate
 	if r.inBytes != nil {
-		written = busiest(r.inBytes, a)
+		written = r.inBytes.unluckyRate(a)
 	}
 	return d.designRate() / d.fullness(r.utilisationOf(a, rate, r.busiestKey(a)), written/d.writeRate())
+}
+
+// overflowCarries reports whether n partitions with the overflow router carry a rate.
+func (r ranker) overflowCarries(n int, rate float64) bool {
+	growth := rate / r.demand.designRate()
+	return growth*r.unluckyRate(r.withOverflow(keyHash(n)).afterGrowth(growth)) <= r.demand.partitionLimit()
+}
+
+// unluckyRate returns the rate that the busiest partition exceeds in one trial of ten. The listed keys keep their names,
+// because a list that has gone stale can be replaced, unlike the count.
+func (t *estimate) unluckyRate(a allocation) float64 {
+	return quantile(weights.carriedTrials, t.trials().allPeaks(a, a.eachPartition(), unlistedKeys, weights.trials))
 }
 
 // capacityOf returns the rate that the remedy and the threads of a candidate would carry on n partitions.

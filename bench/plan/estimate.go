@@ -421,15 +421,21 @@ func (t *estimate) hasExactRates(a allocation) bool {
 // expectedRate estimates the highest rate of any owner. For invented keys, that is the median of the trials.
 func (t *estimate) expectedRate(a allocation, o owners) float64 {
 	if t.dependsOnLuck(a) {
-		return median(t.trials().allPeaks(a, o, onlyInvented))
+		return median(t.trials().allPeaks(a, o, onlyInvented, weights.trials))
 	}
 	return slices.Max(t.estimatedRates(a, o))
 }
 
 // rateAtLeast returns a lower bound for highestRate, without a pass over all records.
 func (t *estimate) rateAtLeast(a allocation, o owners) float64 {
+	if t.dependsOnLuck(a) {
+		// The lowest quarter of 64 trials is above the median once in 80,000 cases. A placement of whole keys can be a
+		// little below that median.
+		const few, quarter, wholeKeys = 64, 0.25, 0.99
+		return wholeKeys * quantile(quarter, t.trials().allPeaks(a, o, onlyInvented, few))
+	}
 	rate := t.expectedRate(a, o)
-	if t.hasExactRates(a) || t.dependsOnLuck(a) { // The exact rate can be below the estimate, and a bound must not exceed it.
+	if t.hasExactRates(a) { // The exact rate can be below the estimate, and a bound must not exceed it.
 		return rate / weights.estimateError
 	}
 	return rate

@@ -253,7 +253,7 @@ func (r ranker) figures(choice Choice, a allocation) *figures {
 		reordered:       sync.OnceValue(func() float64 { return r.reorderedShare(a) }),
 		trialPeaks: sync.OnceValue(func() []float64 {
 			tried := r.inTrials(a)
-			return r.trials().peaks(tried, r.owners(tried), anyKey, r.capacity(mostThreads), r.capacity(1))
+			return r.trials().peaks(tried, r.owners(tried), anyKey, weights.trials, r.capacity(mostThreads), r.capacity(1))
 		}),
 	}
 	if a.overflow == nil { // With overflow, any key may fill its partition, which complete accounts for.

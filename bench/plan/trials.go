@@ -227,14 +227,14 @@ const (
 var inAllTrials, inNoTrial = slices.Repeat([]bool{true}, weights.medianTrials), make([]bool, weights.medianTrials)
 
 // allPeaks is like peaks, and ends no trial early.
-func (tr *trials) allPeaks(a allocation, consumers owners, renames renaming) []float64 {
-	return tr.peaks(a, consumers, renames, math.Inf(1), math.Inf(1))
+func (tr *trials) allPeaks(a allocation, consumers owners, renames renaming, count int) []float64 {
+	return tr.peaks(a, consumers, renames, count, math.Inf(1), math.Inf(1))
 }
 
-// peaks returns the highest rate of any consumer in each trial. A trial ends early once it
+// peaks returns the highest rate of any consumer in each of so many trials. A trial ends early once it
 // has exceeded the given capacity, so a rate above that is only a lower bound. The rate is infinite if a key exceeds
 // the capacity of its one thread, because no number of threads is then enough.
-func (tr *trials) peaks(a allocation, consumers owners, renames renaming, capacity, thread float64) []float64 {
+func (tr *trials) peaks(a allocation, consumers owners, renames renaming, count int, capacity, thread float64) []float64 {
 	// The overflow router acts on partitions. Otherwise it is quicker to add the keys to their consumers at once.
 	bins := consumers
 	if a.overflow != nil {
@@ -245,10 +245,7 @@ func (tr *trials) peaks(a allocation, consumers owners, renames renaming, capaci
 		shares[bins[p]] += 1 / float64(len(a.hashed))
 	}
 
-	peaks := make([]float64, weights.trials)
-	if renames == onlyInvented && a.overflow == nil { // The trials of the router are slow, and differ little.
-		peaks = make([]float64, weights.medianTrials)
-	}
+	peaks := make([]float64, count)
 	loads := newSplitLoads(len(shares))
 	byConsumer, staying := make([]float64, slices.Max(consumers)+1), make([]float64, len(shares))
 	for _, w := range tr.windows {
@@ -394,6 +391,9 @@ func (p *trialPlacement) overloadsThread(capacity float64, trial int) bool {
 
 // busiest returns the highest rate of the consumers, once each has the noise of another sample.
 func (tr *trials) busiest(rates []float64, w trialWindow, trial int) (highest float64) {
+	if w.dispersion == 0 {
+		return floats.Max(rates)
+	}
 	noise := w.noise[tr.hashes[trial][1]%draws:]
 	for consumer, rate := range rates {
 		// This consumer cannot become the busiest, which saves a square root.

@@ -34,11 +34,14 @@ func (r ranker) typical(a allocation) allocation {
 	if !math.IsInf(r.demand.writeRate(), 1) { // The busiest partition matters too. The consumers have the last word.
 		bins = []owners{a.eachPartition(), r.owners(a)}
 	}
-	medians, distances := make([]float64, len(bins)), make([]float64, weights.medianTrials)
+	count := weights.medianTrials
+	if a.overflow != nil { // The trials of the router are slow, and differ little.
+		count = weights.trials
+	}
+	medians, distances := make([]float64, len(bins)), make([]float64, count)
 	for i, o := range bins {
-		peaks := tr.allPeaks(a, o, onlyInvented)
+		peaks := tr.allPeaks(a, o, onlyInvented, count)
 		medians[i] = median(peaks)
-		distances = distances[:len(peaks)]
 		for trial, peak := range peaks {
 			distances[trial] += square(peak/medians[i] - 1)
 		}
