@@ -25,6 +25,8 @@ type Library struct {
 	// MetadataAge is how long a producer can go on using the old partition count.
 	MetadataAge time.Duration
 
+	// Member is what the library's users create to get one consumer of a group, with its article.
+	Member   string
 	Assignor string // the default, as package assignor names it
 	Threads  Threading
 	Poll     Polling
@@ -89,6 +91,7 @@ var (
 	Java = &Library{
 		Name: "java", Title: "Java", Version: "4.4.0", names: []string{"spring-hashcode"},
 		Overflow: true, NamesPartition: "ProducerRecord", MetadataAge: 5 * time.Minute,
+		Member:   "a KafkaConsumer on a thread of its own",
 		Assignor: "range", Poll: javaPoll, RebalanceWait: 5 * time.Minute,
 		Share:          &ShareConsumer{API: "KafkaShareConsumer", SetGroup: "group.id=%s", Poll: javaPoll},
 		StartsAtLatest: true, Earliest: "auto.offset.reset=earliest", Latest: "auto.offset.reset=latest",
@@ -101,6 +104,7 @@ var (
 	KafkaStreams = &Library{
 		Name: "kafka-streams", Title: "Kafka Streams", Version: "4.4.0", names: []string{"ksqldb"},
 		Overflow: true, NamesPartition: "a StreamPartitioner", MetadataAge: 5 * time.Minute,
+		Member:   "a stream thread",
 		Assignor: "round-robin", Threads: StreamThreads, RebalanceWait: 5 * time.Minute, CommitInterval: 30 * time.Second,
 		Poll: Polling{
 			Records: 1000, SetRecords: "consumer.max.poll.records=%d",
@@ -118,6 +122,7 @@ var (
 			"librdkafka-fnv1a-random"},
 		NamesPartition: "the call to produce",
 		MetadataAge:    5 * time.Minute,
+		Member:         "a consumer object with a thread or process of its own",
 		Assignor:       "range", RebalanceWait: 5 * time.Minute,
 		Poll: Polling{
 			Records: 1, Deadline: 5 * time.Minute, MaxDeadline: 24 * time.Hour, SetDeadline: "max.poll.interval.ms=%d",
@@ -133,6 +138,7 @@ var (
 		names:          []string{"sarama-reference", "sarama-crc32", "sarama-murmur2"},
 		NamesPartition: "a config.Producer.Partitioner, because the default overwrites ProducerMessage.Partition",
 		MetadataAge:    10 * time.Minute,
+		Member:         "a ConsumerGroup with a client of its own",
 		Assignor:       "range", Threads: PartitionThreads, RebalanceWait: time.Minute,
 		StartsAtLatest: true,
 		Earliest:       "config.Consumer.Offsets.Initial = sarama.OffsetOldest",
@@ -145,6 +151,7 @@ var (
 	FranzGo = &Library{
 		Name: "franz-go", Title: "franz-go", Version: "1.22.3", names: []string{"franz-go-sarama-hasher"},
 		Overflow: true, NamesPartition: "a kgo.RecordPartitioner", MetadataAge: 5 * time.Minute,
+		Member:   "a kgo.Client with a goroutine that polls it",
 		Assignor: "cooperative-sticky",
 		Share: &ShareConsumer{
 			API: "franz-go", SetGroup: `kgo.ShareGroup("%s")`,
@@ -163,6 +170,7 @@ var (
 			"kafka-go-murmur2", "kafka-go-murmur2-consistent"},
 		NamesPartition: "a Writer.Balancer, because the writer ignores Message.Partition",
 		MetadataAge:    15 * time.Second,
+		Member:         "a Reader with a GroupID and a goroutine of its own",
 		Assignor:       "range",
 		Earliest:       "config.StartOffset = kafka.FirstOffset", Latest: "config.StartOffset = kafka.LastOffset",
 		FastDiscovery: "config.WatchPartitionChanges = true",
@@ -174,6 +182,7 @@ var (
 		Name: "kafkajs", Title: "KafkaJS", Version: "2.2.4", names: []string{"kafkajs-legacy"},
 		NamesPartition: "the partition field of the message",
 		MetadataAge:    5 * time.Minute,
+		Member:         "an object from kafka.consumer()",
 		Assignor:       "round-robin", Threads: PartitionThreads, RebalanceWait: time.Minute,
 		Poll: Polling{
 			Records: 1, Deadline: 30 * time.Second, MaxDeadline: 30 * time.Minute, SetDeadline: "sessionTimeout: %d",

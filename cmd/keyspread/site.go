@@ -37,7 +37,7 @@ func hasOwnCount(path string, in *input.Input) bool {
 func (r *runner) site(topic string, in *input.Input) views.Site {
 	s := views.Site{
 		Topic: topic, Bootstrap: "localhost:9092", CommandConfig: r.kafka.configFile,
-		HasProperties: r.kafka.properties != nil,
+		HasProperties: r.kafka.properties != nil, Spring: r.consumerClient() == "spring-kafka",
 	}
 	if in == nil || in.Scan == nil || !isTopic(in.Profile.Sources[0].Name) {
 		return s

@@ -53,3 +53,21 @@ func TestStepsSaveThePlan(t *testing.T) {
 	assert.Equal(t, steps[len(steps)-2].Command,
 		"keyspread check plan.json kafka://localhost:9092/airports --command-config 'my client.properties'")
 }
+
+func TestGroupInTheTermsOfTheTeam(t *testing.T) {
+	t.Parallel()
+	const plain = "--rate 1000/s --processing-time 20ms -p 96 --consumers 32 --choice today"
+	const threads = "--rate 9000/s --processing-time 20ms -p 12 --choice threads" // 180 threads would be at 100%.
+	for flags, want := range map[string][3]bool{
+		plain:                            {},
+		plain + " --client spring-kafka": {true, false, false},
+		threads + " --consumer-client spring-kafka": {false, true, true},
+	} {
+		for _, format := range []string{"text", "markdown"} {
+			out := runHere(t, exitOK, "plan keys=20k "+flags+" --format "+format)
+			for i, text := range []string{"instances times concurrency, such as 8 times 4", "adds plain consumers", "in batches"} {
+				assert.Check(t, strings.Contains(out, text) == want[i], "%s: %q in\n%s", flags, text, out)
+			}
+		}
+	}
+}

@@ -51,7 +51,7 @@ func (v planView) decisionLines() []string {
 		join(" ", v.suspectKey(), v.coarseKey(), v.assumedInput(), fragile, action),
 		v.whyCount(),
 		join(" ", v.todaysLoad(), v.effect(), v.overloadRisk(), v.order()), v.threadsTrade(),
-		v.briefSalts(), v.migrationRisk(), join(" ", assumed, v.keyMargin()))
+		v.springGroup(), v.batches(), v.briefSalts(), v.migrationRisk(), join(" ", assumed, v.keyMargin()))
 }
 
 // assumedInput states what the request has left to a default, if that could change the answer. It is usually empty.

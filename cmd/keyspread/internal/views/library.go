@@ -26,6 +26,7 @@ func describedLibrary(name string) *partition.Library {
 	}
 	return &partition.Library{
 		Title:         cmp.Or(l.Title, "your library"),
+		Member:        "a member of the group with a thread or process of its own",
 		Earliest:      "a start at the earliest offset",
 		Latest:        "a start at the latest offset",
 		FastDiscovery: "a metadata refresh every 5 seconds",
@@ -38,9 +39,14 @@ func (c change) settings() *partition.Library { return describedLibrary(c.consum
 
 // withSettings adds settings to a step. Descriptions go into its text, because nobody can paste them.
 func (c change) withSettings(s reports.Step, settings ...string) reports.Step {
-	if c.consumer.Known() {
+	switch {
+	case c.Spring && c.to.Threads <= 1: // Spring Boot ignores a bare property. With threads, SmallRye gets the settings.
+		for _, setting := range settings {
+			s.Properties = append(s.Properties, "spring.kafka.consumer.properties."+setting)
+		}
+	case c.consumer.Known():
 		s.Properties = append(s.Properties, settings...)
-	} else {
+	default:
 		s.Text += fmt.Sprintf(" Look up how %s sets %s.", c.settings().Title, strings.Join(settings, ", and "))
 	}
 	return s

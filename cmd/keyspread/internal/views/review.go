@@ -101,7 +101,7 @@ func (v planView) remedySection() *reports.Document {
 	if v.best.Feasible {
 		s.Summarize("%s", v.lasts())
 	}
-	s.Notes = nonEmpty([]string{v.fleetLimit(), v.otherSpeeds(false)})
+	s.Notes = nonEmpty([]string{v.springGroup(), v.batches(), v.fleetLimit(), v.otherSpeeds(false)})
 	s.Basis = fmt.Sprintf("Utilisation is that of the busiest consumer. Latency and reordering are simulated %s. %s",
 		v.simulatedPeriod(), riskMeaning)
 	if v.Evidence.Hashing.Backtest != nil {

@@ -20,6 +20,7 @@ type Site struct {
 	CommandConfig    string   // file of client properties; may be empty
 	HasProperties    bool     // the user also gave properties with -X, which are never printed
 	Groups           []string // all groups that read the topic; nil if they are unknown
+	Spring           bool     // the user has said that the consumers use spring-kafka, whose library is Java
 
 	// Switches means that the producers may not hash the planned key today, so that any key can move.
 	Switches bool
@@ -346,12 +347,11 @@ func (c change) runConsumers() reports.Step {
 		sizes = append(sizes, fmt.Sprintf("%d in %s", g.Consumers, g.Name))
 	}
 	s := reports.Step{Text: fmt.Sprintf("Run %s.", strings.Join(sizes, ", and "))}
-	if c.consumer.Threads == partition.StreamThreads {
-		s.Text += fmt.Sprintf(" Each is a stream thread, so num.stream.threads times the number of instances must be %d. "+
-			"Threads beyond one per partition stay idle.", c.to.Consumers)
-	}
 	if c.runsEarly() && c.to.Consumers > c.today.Partitions {
 		s.Text += fmt.Sprintf(" Until the topic grows, only %d have work.", c.today.Partitions)
+	}
+	if c.to.Consumers > 1 && c.to.Threads <= 1 {
+		s = c.withInstances(s)
 	}
 	if c.sharesPartitions() {
 		s.Text += fmt.Sprintf(" The plan assumes the %s assignor.", c.today.Assignor)

@@ -20,7 +20,8 @@ func (c change) withThreads(s reports.Step) reports.Step {
 	case c.consumer == partition.FranzGo:
 		how = fmt.Sprintf("Set Config.Concurrency = %d in bench/consumer.", c.to.Threads)
 	case c.consumer == partition.Java:
-		how = `Use SmallRye Reactive Messaging 4.36 or later, which is part of Quarkus, with these properties. ` +
+		how = springThreads + " To stay with Spring's listeners, plan without threads" + c.hint(" (--max-threads 1)") + ". " +
+			`Otherwise use SmallRye Reactive Messaging 4.36 or later, which is part of Quarkus, with these properties. ` +
 			`Give the handler @Incoming("records") and @Blocking(value = "handlers", ordered = false).`
 		if !c.isNew() {
 			how += " Keep the ID of today's group, or the consumers would not resume from its offsets."
@@ -28,7 +29,6 @@ func (c change) withThreads(s reports.Step) reports.Step {
 		if ordered {
 			how += " Do not read keys as byte[], or they lose their order."
 		}
-		how += " Spring's concurrency adds consumers, not threads."
 		s.Properties = c.smallRyeProperties(s.Properties, ordered)
 	case ordered:
 		how = "Each consumer needs one pool, in which any free thread takes the next key that no other thread has. " +
