@@ -45,6 +45,10 @@ type Plan struct {
 	Tenants map[string]TenantPlan `json:"tenants,omitempty"`
 	Others  *TenantPlan           `json:"otherTenants,omitempty"` // quota for each unlisted tenant
 	QuotaBy string                `json:"quotaBy,omitempty"`      // quota unit: records or bytes
+
+	// InventedNames says that the plan is for described traffic, and lists keys or tenants that no producer sends. Such
+	// a plan can be simulated, but [Load] refuses it.
+	InventedNames bool `json:"inventedNames,omitempty"`
 }
 
 // IsolatedKeys lists hot keys, each with the one partition that it has to itself. [salting.Isolated] says where the
@@ -86,15 +90,19 @@ func Load(r io.Reader) (*Plan, error) {
 	}
 	text = bytes.TrimPrefix(text, []byte("\ufeff")) // Windows editors add a byte order mark.
 	var file struct {
-		Schema   string
-		Plans    []proposal
-		Overflow struct{ Producers json.RawMessage }
+		Schema        string
+		Plans         []proposal
+		InventedNames bool
+		Overflow      struct{ Producers json.RawMessage }
 	}
 	if err := json.Unmarshal(text, &file); err != nil {
 		return nil, fmt.Errorf("plan: %w", err)
 	}
 	if file.Schema != Schema {
 		return nil, wrongSchema(file.Schema)
+	}
+	if file.InventedNames {
+		return nil, errors.New("plan: the listed keys or tenants are invented: plan again from a file of real keys, or from the topic")
 	}
 	if file.Overflow.Producers != nil { // The file's decay time and its promises are those of another router.
 		return nil, errors.New("plan: overflow.producers belongs to an earlier router, which needed a producer count: " +

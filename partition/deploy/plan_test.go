@@ -77,6 +77,8 @@ var invalidPlans = map[string]string{
 	planWith(`"partitions":4294967308`):    `4294967308`,
 	planWith(`"tenants":{"t":{"rate":1}}`): `tenant`,
 
+	planWith(advice("pinned") + `,"inventedNames":true,` + tableField): `are invented`,
+
 	`{"schema":"keyspread/plan/v1","plans":[{"feasible":false}]}`: `no plan is feasible`,
 	`{"schema":"keyspread/plan/v1","plans":[{"feasible":true}]}`:  `keys are redacted`,
 	planWith(advice("pinned") + `,"tabel":[]`):                    `the choice is pinned, but the file has no table`,

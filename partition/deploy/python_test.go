@@ -156,6 +156,8 @@ func TestPythonRefuses(t *testing.T) {
 		`{"schema":"keyspread/plan/v1","plans":[{"choice":"today","feasible":false}]}`: `obstacle`,
 		`{"schema":"keyspread/plan/v1","plans":[{"choice":"pinned","feasible":true}]}`: `redacted`,
 
+		planWith(advice("pinned") + `,"inventedNames":true,` + tableField): `are invented`,
+
 		planWith(advice("pinned") + `,"tabel":[]`):                           `no table`,
 		planWith(overflowField):                                              `overflow`,
 		planWith(`"topic":"payments"`):                                       `--topic orders`,

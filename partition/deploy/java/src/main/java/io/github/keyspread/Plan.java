@@ -76,6 +76,8 @@ final class Plan {
   private Plan(Field file) {
     String schema = file.get("schema").string();
     file.require(schema.equals(SCHEMA), "schema \"" + schema + "\" is not supported: want \"" + SCHEMA + "\"");
+    file.require(!file.get("inventedNames").bool(),
+        "the listed keys or tenants are invented: plan again from a file of real keys, or from the topic");
     List<Field> table = file.get("table").items();
     Field isolated = file.get("isolated");
     int sections = (table.isEmpty() ? 0 : 1) + (isolated.isSet() ? 1 : 0) + (file.get("overflow").isSet() ? 1 : 0);
@@ -114,7 +116,7 @@ final class Plan {
     List<Field> plans = file.get("plans").items();
     if (plans.isEmpty()) {
       file.allowOnly("schema", "topic", "client", "keyEncoding", "partitions", "table", "isolated", "overflow",
-          "tenants", "otherTenants", "quotaBy");
+          "tenants", "otherTenants", "quotaBy", "inventedNames");
       return;
     }
     file.require(plans.get(0).get("feasible").bool(), "no plan is feasible: see plans[0].obstacle");
