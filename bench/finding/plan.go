@@ -21,8 +21,6 @@ const (
 	// SuspectKey means that the hot key Name, with the share Value of the traffic, is empty or is nearly all of the
 	// traffic. Subject, if set, is a remedy that needs no key.
 	SuspectKey Code = "suspect-key"
-	// SyntheticRouting means that the plan routes generated keys.
-	SyntheticRouting Code = "synthetic-routing"
 	// PlanMovesKeys means that the share Value of the keys changes partition.
 	PlanMovesKeys Code = "plan-moves-keys"
 

@@ -87,7 +87,7 @@ func (a *Advice) AddFindings(findings ...finding.Finding) {
 // planCodes are the findings that describe a plan, and not the traffic.
 var planCodes = []finding.Code{
 	finding.PollTooSlow, finding.AddsPartitions, finding.PlanMovesKeys, finding.GroupTooLarge, finding.AboveLimit,
-	finding.TemporaryOverload, finding.SyntheticRouting, finding.BacktestFailed,
+	finding.TemporaryOverload, finding.BacktestFailed,
 	finding.HotKeysChange, finding.UnknownSize,
 }
 

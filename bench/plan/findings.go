@@ -83,10 +83,6 @@ func (p *Planner) keyRisks(r *remedy) (list []finding.Finding) {
 		}
 		list = append(list, f)
 	}
-	// The table lists invented keys, which no real producer sends.
-	if r.table != nil && p.source.Origin != nil {
-		list = append(list, finding.Finding{Code: finding.SyntheticRouting})
-	}
 	return list
 }
 

@@ -248,6 +248,7 @@ func (o *planOptions) publish(r *runner, a *plan.Advice) (*views.PlanFile, error
 		Schema: deploy.Schema, Topic: o.name, Input: inputName(r.cli.Args().First()), Basis: "simulated", Advice: a,
 		Hashing: o.topic, Groups: groups, Source: o.source(r),
 	}
+	file.MarkInvented(o.traffic)
 	if !best.Feasible {
 		file.Site = o.site(r, false) // A refusal can have the steps to a new topic.
 		return file, nil

@@ -60,6 +60,10 @@ func (o *planOptions) readBase(r *runner) error {
 	if err != nil {
 		return fmt.Errorf("%s: %w", o.basePath, err)
 	}
+	if base.Base.Routing.InventedNames && !isGenerated(r.args[0]) {
+		return usagef("--base: %s lists invented keys or tenants, so no producer follows it; remove --base, and give "+
+			"the flags of that plan", o.basePath)
+	}
 	o.base = &basePlan{saved, base}
 
 	d := &o.demand
@@ -117,8 +121,7 @@ func (o *planOptions) readBase(r *runner) error {
 // A plan for the column customer must not be judged by the column key. An input of another kind has other fields.
 func (r *runner) readAsPlanned(planPath, later string) error {
 	source := readPlanHeader(planPath).Source
-	generated := func(path string) bool { return traffic.IsKeySpace(path) || isScenario(path) }
-	if source == nil || isTopic(source.Path) != isTopic(later) || generated(source.Path) != generated(later) {
+	if source == nil || isTopic(source.Path) != isTopic(later) || isGenerated(source.Path) != isGenerated(later) {
 		return nil
 	}
 	flags := map[string]string{}
@@ -140,6 +143,8 @@ func (r *runner) readAsPlanned(planPath, later string) error {
 	}
 	return r.setFlags(flags)
 }
+
+func isGenerated(path string) bool { return traffic.IsKeySpace(path) || isScenario(path) }
 
 // inherit sets a field, unless the user has given one of its flags.
 func inherit[T any](r *runner, field *T, value T, flags ...string) {

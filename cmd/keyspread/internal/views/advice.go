@@ -48,7 +48,7 @@ func (v planView) decisionLines() []string {
 		assumed = assumesEvenKeys
 	}
 	return append(v.diagnosis(),
-		join(" ", v.suspectKey(), v.coarseKey(), v.assumedInput(), fragile, action),
+		join(" ", v.undeployable(), v.suspectKey(), v.coarseKey(), v.assumedInput(), fragile, action),
 		v.whyCount(),
 		join(" ", v.todaysLoad(), v.effect(), v.overloadRisk(), v.order()), v.threadsTrade(),
 		v.springGroup(), v.batches(), v.briefSalts(), v.migrationRisk(), join(" ", assumed, v.keyMargin()))
@@ -280,34 +280,23 @@ func routingOf(p *plan.Proposal) string {
 	case len(p.Pools) > 1:
 		return fmt.Sprintf("dedicate partitions to %s, and give every tenant a quota", units.Plural(len(p.Pools)-1, "tenant"))
 	case p.Choice == plan.Isolated && len(p.HotKeys) == 1:
-		return fmt.Sprintf("isolate key %s on a partition of its own", hotKeyNames(p.HotKeys))
+		return fmt.Sprintf("isolate %s on a partition of its own", keyNames(p.HotKeys...))
 	case p.Choice == plan.Isolated:
-		return fmt.Sprintf("isolate %s on partitions of their own", hotKeyNames(p.HotKeys))
+		return fmt.Sprintf("isolate %s on partitions of their own", keyNames(p.HotKeys...))
 	case p.Choice == plan.NoKey:
 		return "send a null key from every producer"
 	case p.Choice == plan.Salted && len(salted) < len(p.HotKeys):
-		return fmt.Sprintf("salt %s with chosen salts, and pin %d more", units.Plural(len(salted), "hot key"), len(p.HotKeys)-len(salted))
+		return fmt.Sprintf("salt %s with chosen salts, and pin %d more", keyCount(salted), len(p.HotKeys)-len(salted))
 	case p.Choice == plan.Salted:
-		return fmt.Sprintf("salt %s with chosen salts", units.Plural(len(salted), "hot key"))
+		return fmt.Sprintf("salt %s with chosen salts", keyCount(salted))
 	case p.Choice == plan.Pinned:
-		return fmt.Sprintf("pin %s", units.Plural(len(p.HotKeys), "hot key"))
+		return fmt.Sprintf("pin %s", keyCount(p.HotKeys))
 	}
 	return ""
 }
 
 func saltedKeys(p *plan.Proposal) []plan.HotKey {
 	return slices.DeleteFunc(slices.Clone(p.HotKeys), func(k plan.HotKey) bool { return len(k.Partitions) == 1 })
-}
-
-func hotKeyNames(keys []plan.HotKey) string {
-	first := inSentence(keys[0].Key)
-	switch len(keys) {
-	case 1:
-		return first
-	case 2:
-		return first + " and " + inSentence(keys[1].Key)
-	}
-	return first + " and " + units.Plural(len(keys)-1, "other key")
 }
 
 // designRate names the rate that the plans are for.
@@ -447,7 +436,7 @@ func (v planView) order() string {
 		return fmt.Sprintf("The router diverts %s of the records %s. %s",
 			units.FormatPercent(value(p.DivertedShare)), v.simulatedPeriod(), overflowOrder+"--choice salted.")
 	case p.Choice == plan.Salted:
-		return fmt.Sprintf("The records of %s lose their order.", hotKeyNames(saltedKeys(p)))
+		return fmt.Sprintf("The records of %s lose their order.", keyNames(saltedKeys(p)...))
 	case finding.Has(v.Findings, input.SplitKeys):
 		return "The plan assumes one partition for each key, but some keys of the input are on several."
 	case v.changeTo(p).pauses():
@@ -633,8 +622,8 @@ func (v planView) oversizedKey() string {
 	if k.Limit == plan.PartitionLimit {
 		unit = "partition"
 	}
-	text := fmt.Sprintf("Key %s alone needs %s of a %s, so no plan keeps its order.",
-		inSentence(k.Key), units.FormatPercent(k.Utilisation), unit)
+	text := fmt.Sprintf("%s alone needs %s of a %s, so no plan keeps its order.",
+		capitalise(keyNames(k.HotKey)), units.FormatPercent(k.Utilisation), unit)
 	if v.keysMustStay() {
 		text += " " + v.whyKeysMustStay()
 	}

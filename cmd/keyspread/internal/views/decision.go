@@ -140,8 +140,8 @@ func (v planView) whyBusy(p *plan.Proposal) string {
 		causes = append(causes, fmt.Sprintf("Even with equal shares, each would get %s.", units.FormatPercent(mean)))
 	}
 	if len(keys) > 0 && keys[0].Rate/throughput > v.limit() && p.KeepsOrder {
-		causes = append(causes, fmt.Sprintf("One hot key, %s, alone needs %s of a %s.",
-			inSentence(keys[0].Key), units.FormatPercent(keys[0].Rate/throughput), v.worker()))
+		causes = append(causes, fmt.Sprintf("One hot key%s alone needs %s of a %s.",
+			aside(keys[0]), units.FormatPercent(keys[0].Rate/throughput), v.worker()))
 	}
 	return cmp.Or(join(" ", causes...),
 		fmt.Sprintf("The work is uneven: the average consumer gets only %s.", units.FormatPercent(mean)))
@@ -149,7 +149,7 @@ func (v planView) whyBusy(p *plan.Proposal) string {
 
 // caution states the doubts that could change the answer.
 func (v planView) caution() string {
-	doubts := []string{v.coarseKey(), v.pastPeak()}
+	doubts := []string{v.undeployable(), v.coarseKey(), v.pastPeak()}
 	if f, suspect := finding.Find(v.Findings, finding.SuspectKey); suspect {
 		doubts = append(doubts, wording{risk: wordings[f.Code].risk}.of(f))
 	}
@@ -254,13 +254,13 @@ func routingClause(p *plan.Proposal) string {
 	case p.Choice == plan.PerTenant:
 		return "give every tenant a quota"
 	case p.Choice == plan.Isolated && len(p.HotKeys) == 1:
-		return fmt.Sprintf("give key %s a partition of its own (isolated)", hotKeyNames(p.HotKeys))
+		return fmt.Sprintf("give %s a partition of its own (isolated)", keyNames(p.HotKeys...))
 	case p.Choice == plan.Isolated:
-		return fmt.Sprintf("give %d hot keys partitions of their own (isolated)", len(p.HotKeys))
+		return fmt.Sprintf("give %s partitions of their own (isolated)", keyCount(p.HotKeys))
 	case p.Choice == plan.Salted:
-		return fmt.Sprintf("spread %s over several partitions (salted, with chosen salts)", units.Plural(len(saltedKeys(p)), "hot key"))
+		return fmt.Sprintf("spread %s over several partitions (salted, with chosen salts)", keyCount(saltedKeys(p)))
 	}
-	return fmt.Sprintf("move %s to chosen partitions (pinned)", units.Plural(len(p.HotKeys), "hot key"))
+	return fmt.Sprintf("move %s to chosen partitions (pinned)", keyCount(p.HotKeys))
 }
 
 // cost names the capacity, the work, the interruption and the order that a plan takes.

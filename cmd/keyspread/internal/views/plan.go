@@ -25,6 +25,10 @@ type PlanFile struct {
 
 	Salts *ChosenSalts `json:"chosenSalts,omitempty"` // see ChooseSalts
 
+	// MarkInvented sets these. Unlike Plan, they survive redaction.
+	NeedsNames    bool  `json:"-"` // the routing lists invented keys or tenants
+	InventedPools []int `json:"-"` // the positions of those tenants in the pools of the best plan
+
 	Topic  string  `json:"topic"`
 	Input  string  `json:"input"`
 	Source *Source `json:"source,omitempty"` // nil without an input
@@ -316,12 +320,13 @@ func (v planView) addRouting(d *reports.Document, listKeys bool) {
 	keys := d.Table("Routed keys")
 	keys.Verbose = !listKeys
 	for _, k := range v.best.HotKeys {
-		keys.Add(text("key", inCell(k.Key)), text("peak rate", v.rate(k.Rate)), text("partitions", list(k.Partitions, 12)))
+		keys.Add(text("key", keyLabel(k.Key, v.best.HotKeys)), text("peak rate", v.rate(k.Rate)),
+			text("partitions", list(k.Partitions, 12)))
 	}
 	pools := d.Table("")
-	for _, p := range v.best.Pools {
+	for i, p := range v.best.Pools {
 		pools.Add(
-			text("tenant", cmp.Or(p.Tenant.Reveal(), units.Plural(p.Tenants, "other")+" (shared)")),
+			text("tenant", v.poolLabel(i)),
 			count("partitions", p.Partitions), text("peak rate", v.rate(p.Rate)), text("quota per tenant", v.rate(p.Quota)),
 		)
 	}

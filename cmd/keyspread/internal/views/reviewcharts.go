@@ -71,7 +71,7 @@ func (v planView) balanceChart() *reports.Chart {
 	}
 	var peaks clauses
 	add := func(name string, p *plan.Proposal) {
-		l := consumerBars(p)
+		l := consumerBars(p, e.Keys)
 		if v.writesAreCharted() {
 			l = &reports.Loads{
 				Name: units.Plural(p.Partitions, "partition"), First: 1, Values: p.WriteLoads, Follows: reports.AsWrite,
@@ -115,13 +115,13 @@ func (v planView) balanceChart() *reports.Chart {
 }
 
 // consumerBars marks the hot keys, and names the largest. More names would crowd a panel.
-func consumerBars(p *plan.Proposal) *reports.Loads {
+func consumerBars(p *plan.Proposal, ranking []plan.HotKey) *reports.Loads {
 	l := &reports.Loads{Name: groupOf(p), First: 1, Follows: reports.AsConsumer}
 	for i, load := range p.Loads {
 		l.Values = append(l.Values, load.Utilisation)
 		if load.KeyUtilisation > 0 {
 			at := reports.Point{X: float64(l.First + i), Y: load.KeyUtilisation}
-			l.Keys = append(l.Keys, reports.Mark{Name: inCell(load.Key), Point: at})
+			l.Keys = append(l.Keys, reports.Mark{Name: keyLabel(load.Key, ranking), Point: at})
 		}
 	}
 	slices.SortStableFunc(l.Keys, func(a, b reports.Mark) int { return cmp.Compare(b.Y, a.Y) })
@@ -179,7 +179,7 @@ func (v planView) trafficChart() *reports.Chart {
 	}
 	c.Lines = []reports.Line{{Name: "all keys"}}
 	for _, k := range keys {
-		c.Lines = append(c.Lines, reports.Line{Name: inCell(k.Key)})
+		c.Lines = append(c.Lines, reports.Line{Name: keyLabel(k.Key, keys)})
 	}
 	peak := reports.Mark{Name: "peak"}
 	for _, step := range t.Steps {
@@ -211,7 +211,7 @@ func (v planView) keysChart() *reports.Chart {
 			v.worker(), v.rate(throughput)),
 	}
 	for _, k := range keys {
-		dot := reports.Dot{Name: inCell(k.Key), Value: k.Rate, High: k.Rate}
+		dot := reports.Dot{Name: keyLabel(k.Key, keys), Value: k.Rate, High: k.Rate}
 		if k.Rate > throughput {
 			dot.Tone = reports.Overloaded
 		}

@@ -26,7 +26,7 @@ type KeySalts struct {
 // ChooseSalts sets f.Salts for a salted plan with real keys. If any listed key takes no suffix, the plan gets no salts,
 // because a part of the table would not give the planned load.
 func (f *PlanFile) ChooseSalts() {
-	if f.Plan == nil || f.Generated != nil || f.Plans[0].Remedy() != plan.Salted {
+	if f.Plan == nil || f.NeedsNames || f.Plans[0].Remedy() != plan.Salted {
 		return
 	}
 	chosen := &ChosenSalts{For: f.Hashing.Resized(f.Plan.Partitions)}
@@ -71,7 +71,7 @@ func (v planView) briefSalts() string {
 	switch s := v.Salts; {
 	case v.best.Choice != plan.Salted:
 		return ""
-	case v.Plan == nil || v.Generated != nil:
+	case v.Plan == nil || v.NeedsNames:
 		return "Salts depend on the text of a key, so only a plan that shows the real keys lists them."
 	case s == nil:
 		return "A listed key takes no suffix, so producers must name its partitions instead."

@@ -127,8 +127,8 @@ func (v planView) largestKey() string {
 	if k == nil || v.suspectKey() != "" || v.Oversized != nil && !v.best.Feasible {
 		return ""
 	}
-	return fmt.Sprintf("The largest key, %s, has %s of the traffic, and alone needs %s of a %s.",
-		inSentence(k.Key), units.FormatPercent(k.Share), units.FormatPercent(k.Rate/v.Demand.ConsumerRate), v.worker())
+	return fmt.Sprintf("The largest key%s has %s of the traffic, and alone needs %s of a %s.",
+		aside(*k), units.FormatPercent(k.Share), units.FormatPercent(k.Rate/v.Demand.ConsumerRate), v.worker())
 }
 
 func nonEmpty(lines []string) []string {

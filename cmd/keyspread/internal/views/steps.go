@@ -75,12 +75,15 @@ func (v planView) stepsFor(review bool) reports.Procedure {
 	}
 	c := v.changeTo(v.best)
 	c.forReview = review
+	if v.NeedsNames {
+		return c.untilNamesAreKnown()
+	}
 	return c.procedure()
 }
 
 // hasSteps reports whether there is anything to carry out.
 func (v planView) hasSteps() bool {
-	return v.moves() || v.best.Feasible && !v.changeTo(v.best).isEmpty()
+	return v.moves() || v.NeedsNames || v.best.Feasible && !v.changeTo(v.best).isEmpty()
 }
 
 func (v planView) changeTo(p *plan.Proposal) change {

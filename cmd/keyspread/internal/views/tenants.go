@@ -40,7 +40,7 @@ func (v planView) tenantSummary() string {
 	if s == nil {
 		return key
 	}
-	surge := "a surge of " + inSentence(r.Largest.Key)
+	surge := "a surge of " + largestTenant(r)
 	if !v.surgesOnPlan() {
 		surge = "with plain hashing, " + surge
 	}
@@ -61,7 +61,7 @@ func (v planView) keyChoice() (choice, reason string) {
 		return "", ""
 	}
 	user, tenant := r.ByUser.Plan, r.ByTenant.Plan
-	needs := fmt.Sprintf("%s needs %s times what one %s can do", inSentence(r.Largest.Key),
+	needs := fmt.Sprintf("%s needs %s times what one %s can do", largestTenant(r),
 		units.FormatNumber(units.Round(r.ByTenant.Largest.Rate/v.Demand.ConsumerRate, 2)), v.worker())
 	byUser := "Key by user"
 	if v.Generated == nil { // Recorded keys can be anything, such as orders.
@@ -92,7 +92,7 @@ func (v planView) surgeVerdict() string {
 	if s == nil {
 		return ""
 	}
-	name := inSentence(r.Largest.Key)
+	name := largestTenant(r)
 	cause := fmt.Sprintf("A surge of %s to %s times its peak", name, units.FormatNumber(s.Factor))
 	switch {
 	case s.Factor == 1:
@@ -173,8 +173,8 @@ func (v planView) tenantSection() *reports.Document {
 		return nil
 	}
 	s := &reports.Document{Title: "Tenants"}
-	s.Summarize("The largest of %s is %s, with %s of the traffic at its peak.",
-		units.Plural(r.Tenants, "tenant"), inSentence(r.Largest.Key), units.FormatPercent(r.Largest.Share))
+	s.Summarize("The largest of %s%s has %s of the traffic at its peak.",
+		units.Plural(r.Tenants, "tenant"), aside(r.Largest), units.FormatPercent(r.Largest.Share))
 	s.Summary = append(s.Summary, join(" ", v.tenantVerdicts()...))
 	if r.ByUser != nil {
 		keys := s.Table("")
@@ -245,7 +245,7 @@ func (v planView) protectionRow(name string, r *bench.Result) reports.Row {
 func (v planView) surgeBasis() string {
 	r := v.tenants()
 	return fmt.Sprintf("Simulated on %s: %s sends %s for %s.", units.Plural(r.Surge.Partitions, "partition"),
-		inSentence(r.Largest.Key),
+		largestTenant(r),
 		v.rate(units.Round(r.Largest.Rate*r.Surge.Factor, 2)), units.FormatSeconds(r.Surge.Unprotected.DurationSeconds))
 }
 

@@ -47,8 +47,8 @@ func Times(c *TimeComparison) *reports.Document {
 	}
 	d.Tables = []*reports.Table{t}
 	if i := slices.IndexFunc(c.Times, func(a TimedAdvice) bool { return !a.Plans[0].Feasible && a.Oversized != nil }); i >= 0 {
-		d.Note("From %s, key %s alone is too much for one thread.",
-			units.FormatSeconds(c.Times[i].ProcessingSeconds), inSentence(c.Times[i].Oversized.Key))
+		d.Note("From %s, %s alone is too much for one thread.",
+			units.FormatSeconds(c.Times[i].ProcessingSeconds), keyNames(c.Times[i].Oversized.HotKey))
 	}
 	if slices.ContainsFunc(c.Times, TimedAdvice.grows) {
 		d.Note("Adding partitions cannot be undone. Measure the time first: the whole plan says how to avoid them.")

@@ -498,15 +498,12 @@ var wordings = map[finding.Code]wording{
 		"Give their size, as in --record-size 1kB.",
 	},
 	finding.SuspectKey: {
-		"{{if .Name.Reveal}}Key {{name .Name}}{{else}}The empty key{{end}} has {{percent .Value}} of the traffic, " +
-			"which is probably a mistake{{if not .Name.Reveal}}: an empty key is not null{{end}}.",
+		"{{if .Name.IsZero}}The largest key{{else if .Name.Reveal}}Key {{name .Name}}{{else}}The empty key{{end}} " +
+			"has {{percent .Value}} of the traffic, " +
+			"which is probably a mistake{{if not (or .Name.IsZero .Name.Reveal)}}: an empty key is not null{{end}}.",
 		"{{if .Subject}}Send a null key (no-key), and plan with --ordered-by none.{{else}}" +
 			"Give these records distinct keys.{{end}}" +
-			"{{if not .Name.Reveal}} If it means null in a file, add --null-marker ''.{{end}}",
-	},
-	finding.SyntheticRouting: {
-		"The keys are synthetic, so the routing does not apply to a real topic.",
-		"Plan with real keys before you deploy it.",
+			"{{if not (or .Name.IsZero .Name.Reveal)}} If it means null in a file, add --null-marker ''.{{end}}",
 	},
 	finding.PlanMovesKeys: {
 		"The change moves {{percent .Value}} of the keys, which can reorder their records and affects compaction and joins.",
@@ -537,7 +534,8 @@ var wordings = map[finding.Code]wording{
 		"Plan from a longer trace, and alert on lag.",
 	},
 	finding.HotKeysChange: {
-		"Hot keys change: key {{name .Name}} needs {{percent .Value}} of a consumer thread, but only at times. " +
+		"Hot keys change: {{if .Name.IsZero}}one key{{else}}key {{name .Name}}{{end}} " +
+			"needs {{percent .Value}} of a consumer thread, but only at times. " +
 			"The risk covers new keys of that size, and not larger ones.",
 		"Alert on lag{{if .Subject}}, or use --choice overflow if any key may lose its order{{end}}.",
 	},

@@ -1,0 +1,168 @@
+package views
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/bench/plan"
+	"github.com/keyspread/keyspread/bench/traffic"
+	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/reports"
+)
+
+// This file words keys and tenants that may be invented. A reader would look for user-0 in vain, so such a key is
+// called by its rank.
+
+// MarkInvented notes which names in a plan the generator of the traffic has made up, and keeps producers from loading a
+// routing that lists any. It must run before the names are redacted. The traffic may be nil.
+func (f *PlanFile) MarkInvented(t *traffic.Traffic) {
+	if t != nil && t.Origin != nil {
+		f.markNames(t.Origin)
+	}
+	if r := f.Routing; r != nil { // A routing that is kept from an earlier plan keeps its mark.
+		r.InventedNames = r.InventedNames || f.Plans[0].ListsInventedKeys() || f.InventedPools != nil
+		f.NeedsNames = r.InventedNames
+	}
+}
+
+// markNames handles the names that, unlike those of hot keys, the planner has not marked.
+func (f *PlanFile) markNames(o *traffic.Origin) {
+	stated := func(n partition.Name) bool {
+		return slices.ContainsFunc(o.Traffic.Hot, func(k traffic.HotKey) bool { return k.Key == n.Reveal() })
+	}
+	for i, found := range f.Findings {
+		namesKey := found.Code == finding.SuspectKey || found.Code == finding.HotKeysChange
+		if namesKey && o.InventsKeys() && !stated(found.Name) {
+			f.Findings[i].Name = partition.Name{}
+		}
+	}
+	if o.Traffic.Tenants.Count == 0 { // Any tenants are those of recorded keys.
+		return
+	}
+	for i, pool := range f.Plans[0].Pools {
+		if !pool.Tenant.IsZero() && !stated(pool.Tenant) {
+			f.InventedPools = append(f.InventedPools, i)
+		}
+	}
+	if r := f.view().tenants(); r != nil {
+		r.Largest.Invented = !stated(r.Largest.Key)
+	}
+}
+
+// keyNames names the largest keys of a topic in a sentence, as in "key bot-1", "bot-1 and 2 other keys" or "the 3
+// largest keys".
+func keyNames(keys ...plan.HotKey) string {
+	named := slices.DeleteFunc(slices.Clone(keys), func(k plan.HotKey) bool { return k.Invented })
+	switch {
+	case len(named) == 0 && len(keys) == 1:
+		return "the largest key"
+	case len(named) == 0:
+		return "the " + units.Plural(len(keys), "largest key")
+	case len(keys) == 1:
+		return "key " + inSentence(keys[0].Key)
+	case len(keys) == 2 && len(named) == 2:
+		return inSentence(keys[0].Key) + " and " + inSentence(keys[1].Key)
+	}
+	return inSentence(named[0].Key) + " and " + units.Plural(len(keys)-1, "other key")
+}
+
+// keyCount is like keyNames, but only counts real keys.
+func keyCount(keys []plan.HotKey) string {
+	if len(keys) > 0 && keys[0].Invented {
+		return keyNames(keys...)
+	}
+	return units.Plural(len(keys), "hot key")
+}
+
+// aside returns a real name between commas, to follow words such as "the largest key".
+func aside(k plan.HotKey) string {
+	if k.Invented {
+		return ""
+	}
+	return ", " + inSentence(k.Key) + ","
+}
+
+func largestTenant(r *plan.TenantReview) string {
+	if r.Largest.Invented {
+		return "the largest tenant"
+	}
+	return inSentence(r.Largest.Key)
+}
+
+// keyLabel names a key in a table or a chart. The ranking has the largest keys, in order.
+func keyLabel(key partition.Name, ranking []plan.HotKey) string {
+	switch i := slices.IndexFunc(ranking, func(k plan.HotKey) bool { return k.Key == key }); {
+	case i >= 0 && ranking[i].Invented:
+		return byRank(i+1, "key")
+	case i < 0 && slices.ContainsFunc(ranking, func(k plan.HotKey) bool { return k.Invented }):
+		return "a hot key"
+	}
+	return inCell(key)
+}
+
+// poolLabel names the tenants of the i-th pool of the best plan.
+func (v planView) poolLabel(i int) string {
+	pool := v.best.Pools[i]
+	switch {
+	case pool.Tenant.Reveal() == "":
+		return units.Plural(pool.Tenants, "other") + " (shared)"
+	case !slices.Contains(v.InventedPools, i):
+		return pool.Tenant.Reveal()
+	}
+	rank := 1
+	for j, other := range v.best.Pools {
+		if !other.Tenant.IsZero() && (other.Rate > pool.Rate || other.Rate == pool.Rate && j < i) {
+			rank++
+		}
+	}
+	return byRank(rank, "tenant")
+}
+
+func byRank(rank int, noun string) string {
+	if rank == 1 {
+		return "largest " + noun
+	}
+	return fmt.Sprintf("%s of rank %d", noun, rank)
+}
+
+// listed says what the routing of a plan lists.
+func listed(p *plan.Proposal) string {
+	if p.Remedy() == plan.PerTenant {
+		return "tenants"
+	}
+	return "keys"
+}
+
+// undeployable opens a plan that lists invented names. It is empty for any other plan.
+func (v planView) undeployable() string {
+	if !v.NeedsNames {
+		return ""
+	}
+	return fmt.Sprintf("This plan cannot be deployed until the real %s are known: plan again from a file of their counts, "+
+		"or from kafka://BROKER/TOPIC.", listed(v.best))
+}
+
+// untilNamesAreKnown returns the steps that are safe without the routing. An existing topic gets no more partitions and
+// no smaller group, because those sizes hold only with the routing.
+func (c change) untilNamesAreKnown() (p reports.Procedure) {
+	text := fmt.Sprintf("Plan again from the real %s, with a file of their counts or kafka://BROKER/TOPIC as the input, and "+
+		"follow the steps of that plan. Producers cannot load this plan.", listed(c.to))
+	hashed := &plan.Proposal{Choice: plan.Partitions, Partitions: cmp.Or(c.today.Partitions, c.to.Partitions), Poll: c.to.Poll}
+	if c.isNew() || !c.grows() && c.to.Consumers >= c.today.Consumers {
+		hashed.Consumers = c.to.Consumers
+		hashed.Threads = c.to.Threads
+	}
+	meanwhile := change{Site: c.Site, client: c.client, consumer: c.consumer, today: c.today, to: hashed, forReview: c.forReview}
+	meanwhile.today.Base = nil // The producers stay as they are.
+	meanwhile.Switches = false
+	meanwhile.PlanFile = ""
+	if !meanwhile.isEmpty() {
+		text += " If you cannot yet, take the following steps, but without the routing a consumer may be overloaded."
+		p = meanwhile.procedure()
+	}
+	p.Steps = slices.Insert(p.Steps, 0, reports.Step{Action: "plan-again", Text: text})
+	return p
+}
