@@ -4,6 +4,8 @@ import (
 	"math"
 	"slices"
 
+	"gonum.org/v1/gonum/floats"
+
 	"github.com/keyspread/keyspread/bench/traffic"
 )
 
@@ -54,7 +56,7 @@ func (p *Planner) keyMargin(c *candidate) *KeyMargin {
 // growingKeys returns the share of the largest key, and a function that gives the utilisations of the busiest consumer
 // and the busiest partition if that share is higher. The total rate stays the same.
 //
-// Only the largest keys are placed again, and all others shrink alike. That takes microseconds, whereas new traffic
+// Only the largest keys are placed again, and all others shrink alike. That takes a millisecond, whereas new traffic
 // would take a second for each share.
 func (p *Planner) growingKeys(a allocation) (assumed float64, withLargest func(share float64) (consumer, written float64)) {
 	at := slices.Index(p.windows, p.decidingWindow(a))
@@ -65,7 +67,7 @@ func (p *Planner) growingKeys(a allocation) (assumed float64, withLargest func(s
 		}
 		return p.loadOf(key, w).rate
 	}
-	keys := traffic.Largest(weights.topKeys, p.keys, rateOf)
+	keys := traffic.Largest(weights.trialKeys, p.keys, rateOf)
 	partitionsOf := a.router(p.digests)
 	// rest is what the partitions hold without the largest keys. It keeps its shape, and fills what those keys leave.
 	rest := p.loads(a)[at]
@@ -75,6 +77,22 @@ func (p *Planner) growingKeys(a allocation) (assumed float64, withLargest func(s
 		restRate -= rateOf(key)
 	}
 
+	// As a key grows, its place matters more. So the utilisations are again medians over the places of invented keys.
+	placements := [][][]int{nil} // by trial and rank
+	if p.dependsOnLuck(a) {
+		placements = make([][][]int, weights.medianTrials)
+	}
+	lists := p.lists(a)
+	for rank, key := range keys {
+		partitions, moves := partitionsOf(key), p.dependsOnLuck(a) && p.isInvented(key) && !lists(key)
+		for trial := range placements {
+			if moves {
+				partitions = partitionNumbers[pick(a.hashed, p.trials().hashes[trial][rank]):][:1]
+			}
+			placements[trial] = append(placements[trial], partitions)
+		}
+	}
+
 	return rateOf(keys[0]) / p.peakRate(), func(share float64) (consumer, written float64) {
 		// If the largest key was underestimated, the next ones probably were too. Under Zipf's law, the key of rank k
 		// (from 1) has share × k^−exponent. To grow only one key would overstate the margin.
@@ -82,22 +100,29 @@ func (p *Planner) growingKeys(a allocation) (assumed float64, withLargest func(s
 		if zipf, ok := traffic.FitZipf(p.source.Keys.Distinct(), share).(traffic.Zipf); ok {
 			exponent = zipf.S
 		}
-		loads := make([]load, a.partitions)
+		rates := make([]float64, len(keys))
 		left, largestPart := w.total.rate, 0.0
 		for rank, key := range keys {
 			rate := min(left, share*p.peakRate()*math.Pow(float64(rank+1), -exponent))
 			if rank > 0 { // Traffic of another shape can have larger keys here, which only give way to the largest.
 				rate = min(left, max(rate, rateOf(key)*(1-share)))
 			}
-			partitions := partitionsOf(key)
-			divide(loads, partitions, load{rate: rate}, 1)
-			largestPart = max(largestPart, rate/float64(len(partitions)))
+			rates[rank] = rate
+			largestPart = max(largestPart, rate/float64(len(partitionsOf(key))))
 			left -= rate
 		}
-		for partition, l := range rest {
-			loads[partition].add(l, left/max(restRate, roundingSlack))
+		var byConsumer, byPartition []float64
+		loads, sums, others := make([]float64, a.partitions), make([]float64, a.consumers), ratesOf(rest)
+		for _, placement := range placements {
+			floats.ScaleTo(loads, left/max(restRate, roundingSlack), others)
+			for rank, partitions := range placement {
+				for _, at := range partitions {
+					loads[at] += rates[rank] / float64(len(partitions))
+				}
+			}
+			byConsumer = append(byConsumer, slices.Max(p.owners(a).sumRates(sums, loads)))
+			byPartition = append(byPartition, slices.Max(loads))
 		}
-		busiest := slices.Max(ratesOf(p.owners(a).sum(loads)))
-		return p.utilisationOf(a, busiest, largestPart), slices.Max(ratesOf(loads)) / p.demand.writeRate()
+		return p.utilisationOf(a, median(byConsumer), largestPart), median(byPartition) / p.demand.writeRate()
 	}
 }
