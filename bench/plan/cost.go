@@ -94,8 +94,8 @@ var weights = struct {
 	// With this many times the partitions of the usual formula, the mean partition needs a tenth of a consumer. More
 	// would hardly help, so a new topic stops there, and so does the search for a router on a larger topic.
 	formulaFactor: 8,
-	// Just above the limit, a new topic pays this share of a certain overload. Without that step, it would start at 81%
-	// to save one consumer. An existing topic has no step, because it should not have to change at 80.1%.
+	// Above the limit, a new topic pays this share of a certain overload on top. Without that step, a remedy at 81% would
+	// beat one with a consumer more. An existing topic has no step, because it should not have to change at 80.1%.
 	firstExcess: 0.25,
 
 	// The constraints on a larger topic, whose count is hard to change again.
@@ -172,7 +172,7 @@ var weights = struct {
 
 // Costs are the terms of a plan's cost, in consumers. The cheapest feasible plan is the recommendation.
 //
-// The last three are each 4 × even × a share from 0 to 1, where even is the number of consumers that evenly spread load
+// The last three are each 4 × even × a share, where even is the number of consumers that evenly spread load
 // needs at the limit, and at least 1.
 type Costs struct {
 	Running float64 `json:"running"` // consumers + partitions/10 + threads/32
@@ -204,7 +204,7 @@ func (r ranker) costs(c *candidate) Costs {
 	if above := max(c.utilisation, c.written) - d.Utilisation; above > roundingSlack && d.Utilisation < 1 {
 		costs.Excess = failure * above / (1 - d.Utilisation)
 		if r.isNew {
-			costs.Excess += weights.firstExcess * (failure - costs.Excess)
+			costs.Excess += failure * weights.firstExcess
 		}
 	}
 	// Permission to reorder does not make it free. Otherwise a plan would give up order to save a single consumer.

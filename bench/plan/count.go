@@ -94,25 +94,32 @@ func (r ranker) groupFrom(ctx context.Context, choice Choice, first int) (best *
 
 // groupOn returns the cheapest group for a new topic of n partitions, or nil.
 func (r ranker) groupOn(choice Choice, n int) *candidate {
-	// A group that the user has stated grows only if it is above the limit.
-	if d := r.demand; d.Consumers > 0 && d.Consumers != d.MaxConsumers {
-		stated := r.with(func(d *Demand) { d.MaxConsumers = d.Consumers })
-		stated.ceiling = r.ceiling
-		if c := stated.groupOn(choice, n); c != nil && r.withinLimit(c) {
-			return c
-		}
-	}
 	layouts := r.layouts(choice, n)
 	if len(layouts) > 1 { // The cheapest list of salted keys could be too short for the rate that has selected the count.
 		if carrying := r.carrying(choice, n); len(carrying) > 0 {
 			layouts = carrying
 		}
 	}
-	s := search{ranker: r, choice: choice, bound: math.Inf(1)}
-	for _, layout := range layouts {
-		s.tryGroups(layout)
+	// A new topic starts above the limit only if every group would. A group that the user has stated grows only if that
+	// group is above the limit.
+	calm := r
+	calm.ceiling = min(r.ceiling, r.demand.Utilisation)
+	attempts := []ranker{calm, r}
+	if r.demand.Consumers > 0 {
+		stated := r.with(func(d *Demand) { d.MaxConsumers = d.Consumers })
+		stated.ceiling = calm.ceiling
+		attempts = []ranker{stated, calm, r}
 	}
-	return s.best
+	for _, attempt := range attempts {
+		s := search{ranker: attempt, choice: choice, bound: math.Inf(1)}
+		for _, layout := range layouts {
+			s.tryGroups(layout)
+		}
+		if s.best != nil {
+			return s.best
+		}
+	}
+	return nil
 }
 
 // carrying lists the layouts of a remedy that carry its required rate on n partitions, with the most threads.
