@@ -312,6 +312,12 @@ func (r ranker) judge(choice Choice, a allocation) *candidate {
 // this constraint, the cheapest topic would soon have to grow again. A settled count needs no such test.
 func (r ranker) leavesRoom(a allocation, f *figures) bool {
 	d := r.demand
+	// A new topic has its room from count.go. But the overflow router also needs some within today's group: the nearer
+	// all partitions are to their budgets, the more records the router diverts, and the less evenly.
+	if r.isNew && d.To == 0 && a.overflow != nil {
+		even := r.peakRate() * float64(a.partitionsPerConsumer()) / float64(a.partitions)
+		return weights.overflowImbalance*even <= r.ceiling*r.capacity(a.threads)
+	}
 	if r.isSettled(a.partitions) {
 		return true
 	}

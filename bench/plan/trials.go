@@ -317,7 +317,8 @@ func (tr *trials) newPlacement(a allocation, w trialWindow, bins owners, shares 
 			placed.keepsName = inAllTrials
 		}
 		if a.overflow != nil && k.key != tr.null && k.rate > a.overflow.KeyRate {
-			placed.sudden = tr.isBursty(k.key)
+			// The router takes as long to notice a burst on any count, so only the group must allow for that time.
+			placed.sudden = tr.isBursty(k.key) && renames != unlistedKeys
 			p.large = append(p.large, placed)
 		}
 		p.keys = append(p.keys, placed)
