@@ -38,6 +38,7 @@ func (p *Planner) advice(ctx context.Context, best *remedy, remedies []*remedy) 
 	p.describeTraffic(a)
 	if best.obstacle == "" {
 		a.Routing = p.deployable(best.allocation)
+		a.Routing.InventedNames = a.Routing.InventedNames || a.Plans[0].ListsInventedKeys()
 		a.Brokers = p.brokers(best.allocation)
 		a.KeyMargin = p.keyMargin(best.candidate)
 		a.Need.EvenConsumers = p.evenConsumers(ctx, best.candidate)

@@ -379,8 +379,8 @@ func (v planView) overloadRisk() string {
 // riskClause says what the trials of a plan have assumed, and how many of them have failed.
 func (v planView) riskClause(p *plan.Proposal) string {
 	condition := "if the hot keys land on other partitions"
-	if len(p.HotKeys) > 0 || p.Keeps.Routes() {
-		condition = "because other keys can become as hot"
+	if len(p.HotKeys) > 0 || p.Keeps.Routes() && p.Keeps != plan.Overflow {
+		condition = "as the list of keys can go stale"
 	} else if v.Generated != nil {
 		condition = "depending on where the real keys land"
 	}

@@ -22,8 +22,8 @@ func (f *PlanFile) MarkInvented(t *traffic.Traffic) {
 	if t != nil && t.Origin != nil {
 		f.markNames(t.Origin)
 	}
-	if r := f.Routing; r != nil { // A routing that is kept from an earlier plan keeps its mark.
-		r.InventedNames = r.InventedNames || f.Plans[0].ListsInventedKeys() || f.InventedPools != nil
+	if r := f.Routing; r != nil { // The planner has marked a list of invented keys.
+		r.InventedNames = r.InventedNames || f.InventedPools != nil
 		f.NeedsNames = r.InventedNames
 	}
 }
