@@ -148,7 +148,7 @@ func (g *generator) checkPromises(t *testing.T, a *plan.Advice, s *traffic.Traff
 	latency, target := *r.LatencyP99Seconds, cmp.Or(g.demand.LatencyP99Seconds, math.Inf(1))
 	if r.MeanUtilisation > p.Utilisation+0.025 || latency > min(target, 1.25**p.LatencyP99Seconds) ||
 		r.ReorderedShare > 1.1**p.ReorderedShare {
-		t.Errorf("%s: simulated utilisation %.3f, p99 %.3f s and reordering %.4f; promised %.3f, %.3f s and %.4f", p.Choice,
+		t.Errorf("%s\nsimulated utilisation %.3f, p99 %.3f s and reordering %.4f; promised %.3f, %.3f s and %.4f", summary(a),
 			r.MeanUtilisation, latency, r.ReorderedShare, p.Utilisation, *p.LatencyP99Seconds, *p.ReorderedShare)
 	}
 	assertFitsOwnInput(t, a, g.input(s))

@@ -45,7 +45,7 @@ func TestApply(t *testing.T) {
 		"a trace that was slowed":   {40, trace(t, 0, calm), 0.4},
 		"a burst in a slowed trace": {40, trace(t, 0, calm, burst), 1.2},
 	} {
-		a := adviseTrace(t, plan.Demand{Rate: c.rate, ConsumerRate: 100}, 0, calm)
+		a := adviseTrace(t, plan.Demand{Rate: c.rate, ConsumerRate: 100, Consumers: 1}, 0, calm)
 		assert.Equal(t, a.Plans[0].Consumers, 1)
 		load, err := a.Apply(c.later, java(t))
 		assert.NilError(t, err)
@@ -89,7 +89,7 @@ func TestApplyGivesAKeyOneThread(t *testing.T) {
 
 // A load above the limit fits only if the sample is too small to be sure of it.
 func TestApplyAllowsForSamplingError(t *testing.T) {
-	a := adviseTrace(t, plan.Demand{ConsumerRate: 100}, 0, stream{"u", 500, 0, 600, 0.02, 1})
+	a := adviseTrace(t, plan.Demand{ConsumerRate: 100, Consumers: 1}, 0, stream{"u", 500, 0, 600, 0.02, 1})
 	for rate, fits := range map[float64]bool{81: true, 90: false} {
 		load, err := a.Apply(trace(t, 0, stream{"u", 500, 0, 600, 1 / rate, 1}), java(t))
 		assert.NilError(t, err)

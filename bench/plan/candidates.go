@@ -11,7 +11,7 @@ import (
 
 // This file lists the candidates of each remedy. The lists depend on the shares of the keys, but not on the rate or on
 // the speed of a consumer, apart from bounds that leave out useless sizes. That is why the cost of the recommendation
-// never falls as the rate rises.
+// for an existing topic never falls as the rate rises.
 //
 // A candidate is built in the order of these functions: counts, layouts, groups, routed and threadRange.
 

@@ -22,8 +22,9 @@ func (p *Planner) CheapestAdvice(ctx context.Context) *Advice {
 		return nil
 	}
 	best := &Proposal{
-		Choice: c.choice, Partitions: c.partitions, Consumers: c.members(), Threads: c.threadsEach(),
+		Choice: c.choice, Partitions: c.partitions, Consumers: p.groupSize(c.allocation), Threads: c.threadsEach(),
 		Utilisation: c.utilisation, Risk: c.risk, Cost: c.cost,
+		UtilisationOneDown: p.utilisationOneDown(c.allocation), CarriedRate: p.carried(c.allocation),
 	}
 	return &Advice{Demand: *p.demand, Plans: []*Proposal{best}, Routing: p.deployable(c.allocation)}
 }

@@ -16,7 +16,8 @@
 //     tenants.go). Each has an allocation, from which the load of every consumer follows (allocation.go, load.go).
 //  3. It removes the candidates that break a constraint, and finds the cheapest of the others (rank.go). The cost adds
 //     up what a candidate takes to run, the effort to get there, and what may go wrong (cost.go). Its risk comes from
-//     trials, in which the hot keys have other names (trials.go).
+//     trials, in which the hot keys have other names (trials.go). A new topic gets its count first, and the cost selects
+//     only its group (count.go). Invented keys are placed as in the median trial (typical.go).
 //  4. It simulates the cheapest candidate of each choice with the Kafka model of package bench (simulate.go, poll.go),
 //     and recommends the cheapest feasible plan (remedy.go).
 //  5. It describes the result (proposal.go, findings.go, whatif.go, margin.go, rollout.go), and tests on the second

@@ -206,7 +206,7 @@ func TestTopicNeverShrinks(t *testing.T) {
 	hot := users(5000)
 	hot["whale"] = 20_000
 	keys := weighted(t, hot)
-	demand := plan.Demand{Rate: 10_000, ConsumerRate: 6000}
+	demand := plan.Demand{Rate: 10_000, ConsumerRate: 12_000}
 	if best := advise(t, keys, demand).Plans[0]; best.Partitions >= 12 || best.KeysMovedShare != nil {
 		t.Fatalf("a new topic: %d partitions, %v of the keys move", best.Partitions, best.KeysMovedShare)
 	}
@@ -403,7 +403,7 @@ func TestLatencyTarget(t *testing.T) {
 func TestConsumersAreNotALimit(t *testing.T) {
 	keys := weighted(t, users(5000))
 	for _, c := range []struct{ today, limit, want int }{
-		{0, 0, 7}, {4, 0, 7}, {10, 0, 10}, {0, 50, 7}, {4, 50, 7}, {10, 10, 10},
+		{0, 0, 8}, {4, 0, 8}, {10, 0, 10}, {0, 50, 8}, {4, 50, 8}, {10, 10, 10},
 	} {
 		d := plan.Demand{Rate: 5000, ConsumerRate: 1000, Consumers: c.today, MaxConsumers: c.limit}
 		if p := advise(t, keys, d).Plans[0]; !p.Feasible || p.Consumers != c.want {

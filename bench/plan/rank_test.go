@@ -1,6 +1,7 @@
 package plan_test
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"math/rand/v2"
@@ -65,6 +66,12 @@ func (r request) cost(change func(*plan.Demand)) float64 {
 	return math.Inf(1)
 }
 
+// existing gives the request a topic, if it has none. Only then does the cost select the count.
+func (r request) existing() request {
+	r.demand.Partitions = cmp.Or(r.demand.Partitions, min(6, cmp.Or(r.demand.To, 6)))
+	return r
+}
+
 func unchanged(*plan.Demand) {}
 
 // costSlack is far below any term of the cost. It allows for the router's rates, which are rounded to three digits.
@@ -72,6 +79,7 @@ const costSlack = 0.02
 
 func TestCostFollowsTheRates(t *testing.T) {
 	forRandomRequests(t, 12, 60, func(r request) {
+		r = r.existing()
 		busier, faster := r.cost(unchanged), r.cost(unchanged)
 		for _, factor := range []float64{1.03, 1.1, 1.3, 1.7, 2.5} {
 			next := r.cost(func(d *plan.Demand) { d.Rate *= factor })
@@ -86,6 +94,7 @@ func TestCostFollowsTheRates(t *testing.T) {
 
 func TestAllowingMoreNeverCostsMore(t *testing.T) {
 	forRandomRequests(t, 12, 60, func(r request) {
+		r = r.existing()
 		r.demand.AllowReorder = false
 		if r.demand.MaxConsumers > 0 { // Otherwise the limit would also say how large today's group is.
 			r.demand.Consumers = max(r.demand.Consumers, 1)
@@ -157,6 +166,7 @@ func TestExperimentGivesThePlansFigures(t *testing.T) {
 // The bounds of the search may skip only candidates that cannot win.
 func TestSearchFindsTheCheapest(t *testing.T) {
 	forRandomRequests(t, 4, 24, func(r request) {
+		r = r.existing()
 		smaller := func(d *plan.Demand) {
 			d.MaxPartitions = 36
 			d.MaxThreads = 6
@@ -235,15 +245,15 @@ func TestRiskOfATable(t *testing.T) {
 	}
 }
 
-// A new or larger topic takes 1.5 times the rate, unless its largest key would first need 70% of a consumer.
+// A larger topic takes 1.5 times the rate, unless its largest key would first need 70% of a consumer.
 func TestRoomToGrow(t *testing.T) {
 	for share, factor := range map[float64]float64{0.001: 1.5, 0.1: 0.7 / 0.6, 0.13: 1} {
 		keys := withWhale(t, 20_000, share)
-		best := advise(t, keys, plan.Demand{Rate: 6000, ConsumerRate: 1000, Choice: plan.Partitions}).Plans[0]
+		best := advise(t, keys, plan.Demand{Rate: 6000, ConsumerRate: 1000, Partitions: 1, Choice: plan.Partitions}).Plans[0]
 		assert.Check(t, factor*best.HottestRate <= 1000 && best.Partitions >= 6, "a key with %g: %+v", share, best)
 	}
 	even := weighted(t, users(20_000))
-	tooFew := advise(t, even, plan.Demand{Rate: 6000, ConsumerRate: 1000, MaxPartitions: 9})
+	tooFew := advise(t, even, plan.Demand{Rate: 6000, ConsumerRate: 1000, Partitions: 1, MaxPartitions: 9})
 	assert.Check(t, !tooFew.Plans[0].Feasible && tooFew.Binding.Limit == plan.MaxPartitionsLimit)
 	given := advise(t, even, plan.Demand{Rate: 6000, ConsumerRate: 1000, Partitions: 4, To: 8}).Plans[0]
 	assert.Check(t, given.Feasible && given.Partitions == 8)

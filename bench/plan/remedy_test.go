@@ -134,7 +134,7 @@ func TestKeyMistakes(t *testing.T) {
 	assert.Check(t, finding.Has(advise(t, withWhale(t, 1000, 0.95), d).Findings, finding.SuspectKey))
 	assert.Check(t, !finding.Has(advise(t, withWhale(t, 1000, 0.5), d).Findings, finding.SuspectKey))
 
-	// Hashing must keep any two of 30 keys apart, which takes far more consumers than their 20 for even load.
+	// Hashing must keep any two of 30 keys apart, which takes far more consumers than the 25 for even load.
 	few := users(30)
 	for key := range few {
 		few[key] = 1e6
@@ -142,7 +142,7 @@ func TestKeyMistakes(t *testing.T) {
 	d = plan.Demand{Rate: 16_000, ConsumerRate: 1000, MaxPartitions: 1000, Choice: plan.Partitions}
 	assert.Equal(t, advise(t, weighted(t, users(20_000)), d).Need.EvenConsumers, 0)
 	a := advise(t, weighted(t, few), d)
-	assert.Check(t, a.Need.EvenConsumers == 20 && a.Plans[0].Consumers > 60, "%d: %s", a.Need.EvenConsumers, summary(a))
+	assert.Check(t, a.Need.EvenConsumers == 25 && a.Plans[0].Consumers > 60, "%d: %s", a.Need.EvenConsumers, summary(a))
 }
 
 // A thread handles 50/s, and the topic has 2,000/s.
@@ -236,8 +236,10 @@ func TestPartitionLimit(t *testing.T) {
 	} {
 		a := advise(t, keys, c.demand)
 		p := a.Plans[0]
-		assert.Check(t, a.Need.Partitions == c.bound && p.DecidedBy == c.limit, "%s: %+v, %s", name, a.Need, p.DecidedBy)
-		assert.Check(t, p.Feasible && p.Partitions >= c.bound && p.Consumers <= 3, "%s: %s", name, summary(a))
+		assert.Check(t, p.Feasible && p.Partitions >= 2*c.bound && p.Consumers <= 3, "%s: %s", name, summary(a))
+		c.demand.To = c.bound + 2
+		decidedBy := advise(t, keys, c.demand).Plans[0].DecidedBy
+		assert.Check(t, a.Need.Partitions == c.bound && decidedBy == c.limit, "%s: %+v, %s", name, a.Need, decidedBy)
 	}
 }
 
@@ -302,12 +304,13 @@ func TestOversizedKeyWaits(t *testing.T) {
 	}
 }
 
-// With a key at 79%, the other keys of its partition must stay below 1%, which takes hundreds of partitions.
+// With a key at 79%, the other keys of its partition must stay below 1%, which takes hundreds of partitions. The
+// count stops at eight times the formula's 8.
 func TestKeyJustBelowTheLimit(t *testing.T) {
 	a := advise(t, withWhale(t, 100_000, 0.79/6), plan.Demand{Rate: 6000, ConsumerRate: 1000, Choice: plan.Partitions})
 	best := a.Plans[0]
-	assert.Assert(t, best.Feasible && best.Partitions <= 60, summary(a))
-	assert.Assert(t, finding.Has(a.Findings, finding.AboveLimit))
+	assert.Assert(t, best.Feasible && best.Partitions == 96, summary(a))
+	assert.Assert(t, finding.Has(a.Findings, finding.AboveLimit) && a.Count.UnevenKeys)
 }
 
 // One key has 1% of the records and half of the 30 MB/s.

@@ -1,0 +1,223 @@
+package plan_test
+
+import (
+	"errors"
+	"fmt"
+	"math"
+	"math/rand/v2"
+	"slices"
+	"strconv"
+	"testing"
+	"time"
+
+	"gonum.org/v1/gonum/floats"
+	"gonum.org/v1/gonum/floats/scalar"
+	"gotest.tools/v3/assert"
+
+	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/bench/plan"
+	"github.com/keyspread/keyspread/bench/traffic"
+)
+
+// freshNames holds the rate of each partition, for many namings of the same keys. It shares no code with the planner.
+type freshNames [][]float64
+
+// withFreshNames hashes the keys of a description under new names, with the real partitioner.
+func withFreshNames(t *testing.T, description string, rate float64, partitions int) (f freshNames, keys []float64) {
+	t.Helper()
+	space, err := traffic.ParseKeySpace(description)
+	assert.NilError(t, err)
+	rates, err := space.Weights()
+	assert.NilError(t, err)
+	floats.Scale(rate/floats.Sum(rates), rates)
+	client, random := java(t).Client, rand.New(rand.NewPCG(7, 7))
+	var name []byte
+	for range 301 {
+		loads := make([]float64, partitions)
+		for _, r := range rates {
+			name = strconv.AppendUint(name[:0], random.Uint64(), 32)
+			loads[client.Place(name, partitions)] += r
+		}
+		f = append(f, loads)
+	}
+	return f, rates
+}
+
+// busiest returns a quantile of the rate of the busiest consumer. With random names, only the number of a consumer's
+// partitions matters, and that is the same under every assignor.
+func (f freshNames) busiest(consumers int, quantile float64) float64 {
+	var peaks []float64
+	for _, loads := range f {
+		sums := make([]float64, consumers)
+		for p, load := range loads {
+			sums[p%consumers] += load
+		}
+		peaks = append(peaks, slices.Max(sums))
+	}
+	slices.Sort(peaks)
+	return peaks[int(quantile*float64(len(peaks)))]
+}
+
+// forRandomDescriptions runs a test on new topics with at least 5,000 keys, whose largest needs at most half a thread.
+func forRandomDescriptions(t *testing.T, test func(r request, description string)) {
+	count := 60
+	if testing.Short() {
+		count = 8
+	}
+	for seed := range count {
+		random := rand.New(rand.NewPCG(uint64(seed), 67))
+		between := func(low, high float64) float64 { return low * math.Pow(high/low, random.Float64()) }
+		d := plan.Demand{Rate: between(200, 20_000), ConsumerRate: 1 / between(0.0005, 0.05), PerThread: seed%2 == 0}
+		keys := math.Round(between(5000, 30_000))
+		description := fmt.Sprint("keys=", keys)
+		if share := min(0.2, between(0.05, 0.5)*d.ConsumerRate/d.Rate); share > 2/keys && seed%5 > 0 {
+			description += fmt.Sprintf(",top-key=%.4f%%", 100*share)
+		}
+		t.Run(fmt.Sprintf("%s,rate=%.0f,each=%.0f,threads=%v", description, d.Rate, d.ConsumerRate, d.PerThread), func(t *testing.T) {
+			t.Parallel()
+			test(request{T: t, traffic: described(t, description), demand: d}, description)
+		})
+	}
+}
+
+func TestNewTopicHoldsWithFreshNames(t *testing.T) {
+	forRandomDescriptions(t, func(r request, description string) {
+		p, d := r.planner(unchanged).Cheapest(r.Context()), r.demand
+		assert.Assert(r, p.Remedy() == "" && p.Consumers >= 2 && p.Utilisation <= 0.8, "%+v", p)
+		names, keys := withFreshNames(r.T, description, d.Rate, p.Partitions)
+		utilisation := func(consumers int, quantile float64) float64 {
+			return max(keys[0], names.busiest(consumers, quantile)/float64(p.Threads)) / d.ConsumerRate
+		}
+		all, oneDown := utilisation(p.Consumers, 0.5), utilisation(p.Consumers-1, 0.5)
+		// Loads come in whole keys. If 9 and 10 equal keys on the busiest consumer are about as likely, either is a median.
+		smallestKey := slices.Min(keys) / d.ConsumerRate / float64(p.Threads)
+		tolerance := max(0.03, 1.05*smallestKey)
+		size := fmt.Sprintf("%d / %d × %d", p.Partitions, p.Consumers, p.Threads)
+		assert.Check(r, scalar.EqualWithinAbs(p.Utilisation, all, tolerance), "%s: stated %.3f, true %.3f", size, p.Utilisation, all)
+		assert.Check(r, oneDown <= 1 && scalar.EqualWithinAbs(*p.UtilisationOneDown, oneDown, tolerance),
+			"%s with one down: stated %.3f, true %.3f", size, *p.UtilisationOneDown, oneDown)
+
+		// With 200 trials on one side and 301 on the other, "nine of ten" has a standard error of 3 points.
+		atCarried := func(quantile float64) float64 { return utilisation(p.Partitions, quantile) * p.CarriedRate / d.Rate }
+		tolerance = max(0.01, smallestKey*p.CarriedRate/d.Rate)
+		assert.Check(r, atCarried(0.8) < 0.8+tolerance && atCarried(0.98) > 0.8-tolerance,
+			"%s at its carried rate: %.3f", size, atCarried(0.9))
+	})
+}
+
+func TestCountNeverFalls(t *testing.T) {
+	forRandomDescriptions(t, func(r request, _ string) {
+		previous := 0
+		for i, factor := range []float64{0.5, 0.7, 0.85, 0.95, 1} {
+			p := r.planner(func(d *plan.Demand) {
+				if i%2 == 0 {
+					d.Rate *= factor
+				} else {
+					d.ConsumerRate /= factor
+				}
+			}).Cheapest(r.Context())
+			assert.Check(r, p.Partitions >= previous, "%d and then %d, at %g times the work", previous, p.Partitions, factor)
+			previous = p.Partitions
+		}
+	})
+}
+
+func TestNewTopicIsKeptByTheNextPlan(t *testing.T) {
+	forRandomDescriptions(t, func(r request, _ string) {
+		first := r.planner(unchanged).CheapestAdvice(r.Context())
+		deployed, err := first.Deployed()
+		assert.NilError(r, err)
+		before, again := first.Plans[0], r.planner(func(d *plan.Demand) { *d = deployed }).Cheapest(r.Context())
+		assert.Check(r, again.Choice == plan.Today && again.Consumers == before.Consumers && again.Utilisation == before.Utilisation,
+			"%+v, and then %+v", before, again)
+	})
+}
+
+// With few keys, the generated names can be far luckier than real ones. A plan, its simulation and the saved plan must
+// all have the median, whatever the seed.
+func TestInventedKeysHaveTheMedianLoad(t *testing.T) {
+	const description = "keys=50,top-key=10%"
+	input := described(t, description)
+	for _, d := range []plan.Demand{{}, {Partitions: 32, Consumers: 16, Choice: plan.Today}} {
+		d.Rate, d.ConsumerRate = 3000, 520
+		a, err := plan.Advise(t.Context(), input, java(t), d)
+		assert.NilError(t, err)
+		p := a.Plans[0]
+		names, _ := withFreshNames(t, description, d.Rate, p.Partitions)
+		median := names.busiest(p.Consumers, 0.5) / d.ConsumerRate
+		assert.Check(t, scalar.EqualWithinAbs(p.Utilisation, median, 0.03), "want %.3f: %s", median, summary(a))
+		assert.Check(t, scalar.EqualWithinAbs(p.Simulation.MeanUtilisation, p.Utilisation, 0.02), p.Simulation.MeanUtilisation)
+
+		load, err := a.Apply(input, java(t))
+		assert.NilError(t, err)
+		assert.Check(t, load.Fits && load.Utilisation == p.Utilisation, "%+v", load)
+		saved, err := a.Experiment(input, java(t))
+		assert.NilError(t, err)
+		results, err := plan.Runner().Run(t.Context(), saved.Experiment)
+		assert.NilError(t, err)
+		assert.DeepEqual(t, results[0].Summary, p.Simulation.Summary)
+
+		d.Seed = 99
+		other, err := plan.Advise(t.Context(), input, java(t), d)
+		assert.NilError(t, err)
+		assert.Equal(t, summary(other), summary(a))
+	}
+}
+
+// Two hot keys of 40% share a partition, and a scenario has named them. No trial may part them.
+func TestNamedKeysAreReal(t *testing.T) {
+	shaped := traffic.Traffic{Duration: time.Minute, Rate: 1200, Users: traffic.Population{Count: 50_000}}
+	for _, prefix := range []string{"a", "b"} {
+		shaped.Hot = append(shaped.Hot, traffic.HotKey{Key: keyOn(t, prefix, 3, 12), Rate: 400})
+	}
+	expected, err := shaped.Expected(1, 0, traffic.HeavyKeys)
+	assert.NilError(t, err)
+	a, err := plan.Advise(t.Context(), expected, java(t), plan.Demand{ConsumerRate: 1000, Partitions: 12, Choice: plan.Pinned})
+	assert.NilError(t, err)
+	assert.Check(t, scalar.EqualWithinAbs(a.Today.Utilisation, 0.9, 0.005), a.Today.Utilisation)
+	assert.Check(t, len(a.Plans[0].HotKeys) == 2 && !a.Routing.InventedNames, summary(a))
+}
+
+// A consumer does 1,000/s, so n partitions carry a little under n × 800/s.
+func TestLimitsOfANewTopic(t *testing.T) {
+	input := described(t, "keys=100k")
+	for name, c := range map[string]struct {
+		plan.Demand
+		want string
+	}{
+		"twice the peak":             {plan.Demand{Rate: 5000}, "24 / 8 × 1"},
+		"a horizon below twice":      {plan.Demand{Rate: 5000, GrowthPerYear: 0.01, HorizonYears: 1}, "24 / 8 × 1"},
+		"a horizon beyond twice":     {plan.Demand{Rate: 4500, GrowthPerYear: 1, HorizonYears: 2}, "24 / 25 × 1"},
+		"a proposed count":           {plan.Demand{Rate: 5000, To: 7}, "7 / 8 × 1"},
+		"the highest count":          {plan.Demand{Rate: 5000, MaxPartitions: 20}, "20 / 8 × 1"},
+		"fewer than six":             {plan.Demand{Rate: 500, MaxPartitions: 4}, "4 / 2 × 1"},
+		"one consumer":               {plan.Demand{Rate: 500, MaxConsumers: 1}, "6 / 1 × 1"},
+		"a stated group":             {plan.Demand{Rate: 500, Consumers: 30}, "48 / 30 × 1"},
+		"a later count for the same": {plan.Demand{Rate: 5000, MaxConsumers: 7}, "48 / 7 × 1"},
+		"no listed count divides":    {plan.Demand{Rate: 4700, MaxConsumers: 5, MaxPartitions: 12}, "10 / 5 × 1"},
+		"threads for a small group":  {plan.Demand{Rate: 5000, PerThread: true, MaxConsumers: 2}, "24 / 2 × 8"},
+		"no threads up to 96":        {plan.Demand{Rate: 30_000, PerThread: true}, "96 / 48 × 1"},
+		"threads beyond 96":          {plan.Demand{Rate: 40_000, PerThread: true}, "96 / 3 × 24"},
+		"the most threads":           {plan.Demand{Rate: 40_000, PerThread: true, MaxThreads: 21}, "96 / 3 × 21"},
+	} {
+		c.ConsumerRate = 1000
+		p := request{T: t, traffic: input, demand: c.Demand}.planner(unchanged).Cheapest(t.Context())
+		assert.Assert(t, p != nil, name)
+		got := fmt.Sprintf("%d / %d × %d", p.Partitions, p.Consumers, p.Threads)
+		assert.Check(t, got == c.want, "%s: got %s, want %s", name, got, c.want)
+	}
+}
+
+func TestContradictingLimitsAreBothNamed(t *testing.T) {
+	for want, d := range map[string]plan.Demand{
+		"to consumers":             {To: 4, Consumers: 8},
+		"maxPartitions consumers":  {MaxPartitions: 6, Consumers: 10},
+		"maxPartitions partitions": {MaxPartitions: 6, Partitions: 12},
+		"maxConsumers consumers":   {MaxConsumers: 2, Consumers: 3},
+	} {
+		d.Rate, d.ConsumerRate = 500, 1000
+		_, err := plan.Advise(t.Context(), nil, java(t), d)
+		invalid, ok := errors.AsType[*finding.FieldError](err)
+		assert.Check(t, ok && invalid.Field+" "+invalid.Other == want, "%s: %v", want, err)
+	}
+}
