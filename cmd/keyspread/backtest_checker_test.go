@@ -33,7 +33,7 @@ type planFile struct {
 		Choice                         string
 		Feasible, KeepsOrder           bool
 		Partitions, Consumers, Threads int
-		Risk, Cost                     float64
+		Risk                           float64
 	}
 	Parameters struct{ Assignor string }
 }
@@ -212,6 +212,7 @@ func TestBacktestChecker(t *testing.T) {
 		assert.Equal(t, int32(murmur2([]byte(key))), want)
 	}
 	assert.DeepEqual(t, rangeOwners(5, 3), []int{0, 0, 1, 1, 2})
+	assert.DeepEqual(t, rangeOwners(3, 4), []int{0, 1, 2}) // The spare consumer is idle.
 
 	var records []record // Key abc hashes to partition 3 of 4, and has 8 records/s.
 	for i := range 8 * 300 {

@@ -33,7 +33,7 @@ func TestBacktest(t *testing.T) {
 		t.Skip("runs in make test-long")
 	}
 	traces := allTraces(t)
-	scores := &scoreboard{diverted: map[int][]float64{}}
+	scores := &scoreboard{diverted: map[int][]float64{}, totals: map[string]total{}}
 	for _, name := range slices.Sorted(maps.Keys(traces)) {
 		t.Run(name, func(t *testing.T) {
 			halves := split(t, name, traces[name])
@@ -43,6 +43,7 @@ func TestBacktest(t *testing.T) {
 					c.checkReordered()
 					c.checkOverflow(1, 5)
 					c.checkOrdered()
+					c.listFormulas()
 				})
 			}
 		})
@@ -87,7 +88,21 @@ const manyProducers = 100
 type scoreboard struct {
 	rows     []string
 	diverted map[int][]float64 // shares of the overflow plans, by number of producers
-	factors  []float64         // by which the cost rose for slower consumers
+	totals   map[string]total  // by method
+}
+
+// A total sums the cases of one method.
+type total struct{ cases, overloads, consumers, partitions int }
+
+func (s *scoreboard) add(method string, partitions, consumers int, utilisation float64) {
+	sum := s.totals[method]
+	sum.cases++
+	sum.partitions += partitions
+	sum.consumers += consumers
+	if utilisation > 1 {
+		sum.overloads++
+	}
+	s.totals[method] = sum
 }
 
 func (s *scoreboard) report(t *testing.T) {
@@ -101,12 +116,46 @@ func (s *scoreboard) report(t *testing.T) {
 		t.Logf("With %d producers, overflow diverts %.1f%% of the records on average.", producers, 100*mean)
 		assert.Check(t, mean <= 0.12 || producers == manyProducers, "that is more than 12%")
 	}
-	if len(s.factors) > 0 {
-		slices.Sort(s.factors)
-		median := s.factors[len(s.factors)/2]
-		t.Logf("Consumers that are 5%% slower raise the cost by a median factor of %.2f, and at most %.2f.",
-			median, slices.Max(s.factors))
-		assert.Check(t, median <= 1.2, "the advice jumps")
+	for _, method := range slices.Sorted(maps.Keys(s.totals)) {
+		t.Logf("%s: %+v", method, s.totals[method])
+	}
+	for _, command := range []string{"plan", "plan --allow-reorder"} {
+		for _, f := range formulas {
+			ours, theirs := s.totals[command].overloads, s.totals[command+", "+f.name].overloads
+			assert.Check(t, ours <= theirs, "%s has %d overloads, and %s has %d", command, ours, f.name, theirs)
+		}
+	}
+}
+
+// formulas are what a team would do without a plan: divide the peak by 80% of a consumer's throughput, perhaps double
+// the result, and run one consumer per partition.
+var formulas = []struct {
+	name   string
+	factor int
+}{{"the formula", 1}, {"twice the formula", 2}}
+
+// hashedUtilisation measures plain hashing on the second half, with n partitions and n consumers.
+func (c backtestCase) hashedUtilisation(n int) float64 {
+	return c.weight * peakRate(c.second, func(i int) int { return hashed(c.second[i].key, n) }) / c.consumerRate()
+}
+
+func (c backtestCase) listFormulas() {
+	for _, f := range formulas {
+		n := f.factor * c.even
+		c.scores.rows = append(c.scores.rows, fmt.Sprintf("| %s, %d | %s | | %d | %d | | %.0f%% | | |",
+			c.name, c.even, f.name, n, n, 100*c.hashedUtilisation(n)))
+	}
+}
+
+// addTotals counts a plan and the formulas. A refusal counts for none of them, so that all have the same cases.
+func (c backtestCase) addTotals(command string, s score) {
+	if s.plan == nil {
+		return
+	}
+	c.scores.add(command, s.plan.Partitions, s.plan.Plans[0].Consumers, s.utilisation)
+	for _, f := range formulas {
+		n := f.factor * c.even
+		c.scores.add(command+", "+f.name, n, n, c.hashedUtilisation(n))
 	}
 }
 
@@ -126,6 +175,7 @@ func (c backtestCase) consumerRate() float64 {
 func (c backtestCase) checkReordered() {
 	s := c.score(c.plan([]string{"--allow-reorder"}), 1, "--allow-reorder")
 	assert.Check(c, s.plan != nil, "--allow-reorder: no recommendation")
+	c.addTotals("plan --allow-reorder", s)
 	c.checkMonotonic(s.plan, "--allow-reorder")
 }
 
@@ -147,6 +197,7 @@ func (c backtestCase) checkOverflow(fleets ...int) {
 
 func (c backtestCase) checkOrdered() {
 	s := c.score(c.plan(nil), 1, "")
+	c.addTotals("plan", s)
 	if c.name == "flights" && c.even < 24 {
 		assert.Check(c, s.plan != nil && s.plan.Plans[0].Risk <= statedRisk, "stable keys must get a plan with a low risk")
 	}
@@ -161,7 +212,8 @@ func (c backtestCase) checkOrdered() {
 	c.checkMonotonic(s.plan)
 }
 
-// checkMonotonic compares a plan with the one for slower consumers, which must not cost less.
+// checkMonotonic compares a plan with the one for slower consumers, in which no remedy may have fewer partitions.
+// For the planner, slower consumers are the same as a higher rate.
 func (c backtestCase) checkMonotonic(base *planFile, options ...string) {
 	slower := c
 	slower.slowdown = 0.05
@@ -170,16 +222,14 @@ func (c backtestCase) checkMonotonic(base *planFile, options ...string) {
 		assert.Check(c, other == nil, "%v: only slower consumers have a plan", options)
 		return
 	}
-	ratio := other.Plans[0].Cost / base.Plans[0].Cost
-	lowest := 1.0
-	if other.Overflow != nil {
-		// The utilisation comes from a replay through the router, whose random choices can add a record to the worst
-		// minute. Between 80% and 100%, the cost rises by four times the consumers for even load.
-		oneRecord := 1 / (60 * c.consumerRate())
-		lowest -= oneRecord / (1 - 0.8) * 4 * float64(c.even) / base.Plans[0].Cost
+	for _, before := range base.Plans {
+		for _, after := range other.Plans {
+			if before.Choice == after.Choice && before.Feasible && after.Feasible {
+				assert.Check(c, after.Partitions >= before.Partitions, "%v: slower consumers take %s from %d to %d partitions",
+					options, before.Choice, before.Partitions, after.Partitions)
+			}
+		}
 	}
-	assert.Check(c, ratio >= lowest, "%v: slower consumers have %.3f times the cost", options, ratio)
-	c.scores.factors = append(c.scores.factors, ratio)
 }
 
 // plan runs the command on the first half. It returns nil if there is no recommendation.
