@@ -77,6 +77,22 @@ func FormatPercent(share float64) string {
 	return withUnit(text, "%")
 }
 
+// FormatUtilisation is like [FormatPercent], but adds the digits that show a share to be above a limit or above 1.
+// With a limit of 0.8, the share 0.8004 is "80.04%". An excess below 10⁻⁹ counts as a rounding error.
+func FormatUtilisation(share, limit float64) string {
+	if share > 1 {
+		limit = 1
+	}
+	decimals := 1
+	for share > limit+1e-9 && fixed(100*share, decimals) == fixed(100*limit, decimals) {
+		decimals++
+	}
+	if decimals == 1 {
+		return FormatPercent(share)
+	}
+	return withUnit(fixed(100*share, decimals), "%")
+}
+
 // FormatRatio formats a multiplier: "2.10×", "12.0×", "1,200×".
 func FormatRatio(x float64) string {
 	decimals := 0
