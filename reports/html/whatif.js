@@ -1,5 +1,5 @@
 // The controls rescale loads that the page already has. With fixed routing, a consumer's utilisation is proportional to
-// the rate and inversely proportional to its throughput. Everything else is marked as needing a new run.
+// the rate and inversely proportional to its throughput. Everything else is marked as out of date.
 function addWhatIf(form) {
   const [rate, throughput] = all("input", form);
   const limit = Number(form.dataset.limit);
@@ -13,7 +13,12 @@ function addWhatIf(form) {
   const verdicts = { "fine": "fits", "at-risk": "above limit", "overloaded": "overloaded" };
   const rounding = 1e-9;
   const toneOf = (x, highest = limit) => x > 1 + rounding ? "overloaded" : x > highest + rounding ? "at-risk" : "fine";
-  const percent = new Intl.NumberFormat("en", { style: "percent", minimumFractionDigits: 1 }).format;
+  // Like units.FormatUtilisation, this adds the digits that show a utilisation to be above its limit.
+  function percent(x, highest = limit, digits = 1) {
+    const { format } = new Intl.NumberFormat("en", { style: "percent", minimumFractionDigits: digits });
+    const bound = x > 1 ? 1 : highest;
+    return x > bound + rounding && format(x) === format(bound) ? percent(x, highest, digits + 1) : format(x);
+  }
   const unit = rate.dataset.unit.replace(/^\w/, " $&");
   const inUnit = (x, digits) => x.toLocaleString("en", { maximumSignificantDigits: digits }) + unit;
   const colour = name => getComputedStyle(form).getPropertyValue("--" + name);
@@ -51,7 +56,8 @@ function addWhatIf(form) {
     load.consumer *= factor;
     load.write *= factorOf(rate);
     const { text, value = NaN, tone = "stale" } = figureOf(load);
-    cell.textContent = text;
+    const keepsValue = tone === "stale" && cell.matches(".number") && /\d/.test(cell.textContent);
+    cell.textContent = keepsValue ? `was ${cell.firstChild.textContent}` : text;
     Object.assign(cell.dataset, { value, tone });
   }
 
@@ -80,7 +86,7 @@ function addWhatIf(form) {
       });
       const heading = all(".peak", svg)[i];
       const tone = toneOf(peak * growth, highest);
-      if (heading && growth > 0) relabel(heading, `${percent(peak * growth)}, ${labels[tone]}`, colour(tone + "-ink"));
+      if (heading && growth > 0) relabel(heading, `${percent(peak * growth, highest)}, ${labels[tone]}`, colour(tone + "-ink"));
       if (heading && growth === 0) relabel(heading, needsRun, colour("muted"));
     });
     all(".rule", svg).forEach(rule => rule.setAttribute("transform", `translate(0 ${rule.dataset.height * (1 - zoom)})`));
@@ -119,8 +125,10 @@ function addWhatIf(form) {
     const title = `What if: ${inUnit(rate.valueAsNumber, 6)}, throughput ${inUnit(throughput.valueAsNumber, 6)}`;
     cells.forEach(cell => rescaleCell(cell, factor));
     charts.forEach(svg => rescaleChart(svg, factor, title));
-    output.textContent = `Remedies that fit as sized: ${remediesWith("fine") || "none of those that scale"}.`;
-    if (remediesWith("stale")) output.textContent += ` Unknown without a new run: ${remediesWith("stale")}.`;
+    const [fitting, unknown] = [remediesWith("fine"), remediesWith("stale")];
+    const none = `No ${unknown && "other "}allowed plan is within the limit at ${inUnit(rate.valueAsNumber, 6)}, as sized below.`;
+    output.textContent = unknown && `Unknown without a new run: ${unknown}. `;
+    output.textContent += fitting ? `Remedies that fit as sized: ${fitting}.` : none;
   }
 
   form.addEventListener("input", update);

@@ -25,7 +25,7 @@ import (
 // checkDecision requires that the first screen is enough to decide, and that the page is short.
 func (b tab) checkDecision(status string) {
 	assert.Check(b, is.Equal(value[string](b, `all(".status")[0].textContent`), status))
-	for _, selector := range []string{".decision", "figure[data-name=balance]"} {
+	for _, selector := range []string{".decision", "figure"} {
 		bottom := value[float64](b, `visible(%q)[0].getBoundingClientRect().bottom`, selector)
 		assert.Check(b, bottom <= 800, "%s ends at %.0f px", selector, bottom)
 	}
@@ -94,6 +94,7 @@ func testWhatIf(t *testing.T, chromium context.Context) {
 			mustExit(t, command+"plan.json", 0)
 			b := openTab(t, chromium, path, true)
 			original := value[string](b, `all("main")[0].innerHTML`)
+			reviewed := b.remedy(c.choice)
 			for _, factor := range [][2]float64{{0.5, 1}, {1.5, 0.75}, {1, 2}, {1.25, 1}} {
 				rate, throughput := c.rate*factor[0], c.throughput*factor[1]
 				want := engineUtilisation(t, c.input, rate, throughput)
@@ -105,14 +106,16 @@ func testWhatIf(t *testing.T, chromium context.Context) {
 				assert.Check(t, math.Abs(b.drawnUtilisation()-want) < 0.01, "drawn: %g, want %g", b.drawnUtilisation(), want)
 				listed := strings.Contains(value[string](b, `all("output")[0].textContent`), c.choice)
 				assert.Check(t, is.Equal(listed, want <= 0.8))
-				overflow := b.remedy("overflow")
-				for _, text := range []string{row["p99 latency"], row["reordered"], overflow["utilisation"], overflow["verdict"]} {
-					assert.Check(t, is.Equal(text, "needs a new run"))
-				}
+				assert.Check(t, is.Equal(row["p99 latency"], "was "+reviewed["p99 latency"]))
+				assert.Check(t, is.Equal(row["reordered"], "was "+reviewed["reordered"]))
+				assert.Check(t, is.Regexp("^was ", b.remedy("overflow")["utilisation"]))
+				assert.Check(t, is.Equal(b.remedy("overflow")["verdict"], "needs a new run"))
 			}
 			if *screenshots != "" {
 				b.saveScreenshots(path)
 			}
+			b.enter(c.rate*0.8002/engineUtilisation(t, c.input, c.rate, c.throughput), c.throughput)
+			assert.Check(t, is.Equal(b.remedy(c.choice)["utilisation"], "80.02%"))
 			b.enter(c.rate, 0)
 			assert.Check(t, b.count(".rescaled") == 0 && b.count("output:not(:empty)") == 1, "0 is not rejected")
 			b.enter(1, 1)
