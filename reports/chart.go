@@ -8,8 +8,8 @@ import (
 	"github.com/keyspread/keyspread/bench/units"
 )
 
-// A Chart is the data of a figure. Set exactly one of Lines, Marks, Loads, Bars, Dots, HeatMap and Table. Lines and
-// Loads can also have Marks.
+// A Chart is the data of a figure. Set exactly one of Lines, Marks, Loads, Bars, Dots, HeatMap and Table. Lines can
+// also have Marks and Levels.
 type Chart struct {
 	// Name identifies the chart, and is the base of its file name, such as "spread-java-12".
 	Name string
@@ -19,6 +19,7 @@ type Chart struct {
 
 	Lines   []Line
 	Marks   []Mark
+	Levels  []Mark   // horizontal lines through these points, beside which their names stand
 	Loads   []*Loads // drawn side by side on one scale
 	Bars    []*Bars  // likewise
 	Dots    []Dot
@@ -34,9 +35,10 @@ type Chart struct {
 
 // An Axis describes the values along one side of a chart.
 type Axis struct {
-	Label string
-	Unit  units.Kind
-	Log   bool // logarithmic scale; all values must be positive
+	Label   string
+	Unit    units.Kind
+	Log     bool      // logarithmic scale; all values must be positive
+	TicksAt []float64 // in ascending order; nil selects round numbers
 }
 
 // A Line is one series of a line chart.

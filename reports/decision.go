@@ -7,6 +7,7 @@ type Decision struct {
 	Problem, Action, Cost string
 	// Caution is a doubt that could change the answer, and Risk one that remains if it holds. Both may be empty.
 	Caution, Risk string
+	Count         string // why a new topic gets its partition count; may be empty
 	Tenants       string // what the choice means for the tenants that share the topic; may be empty
 }
 

@@ -36,6 +36,7 @@ func (m *markdownWriter) document(d *Page, heading string) error {
 		m.lines("**"+x.Status.Label()+".** ", x.Problem)
 		m.lines("**Caution:** ", x.Caution)
 		m.lines("**What to do:** ", x.Action)
+		m.lines("**Why that count:** ", x.Count)
 		m.lines("**What it costs:** ", x.Cost)
 		m.lines("**Risk:** ", x.Risk)
 		m.lines("**Tenants:** ", x.Tenants)

@@ -54,6 +54,9 @@ func (c *canvas) lines(chart *reports.Chart) error {
 		if series.Tone != "" {
 			style.Color = toneColours[series.Tone]
 		}
+		if series.Tone == reports.Recommended { // The width tells this line from the others without colour.
+			style.Width, style.Dashes = 2.8, nil
+		}
 		if series.Join == reports.Unjoined || len(points) == 1 && !series.Reference {
 			p.Add(markers(points, style.Color, markRadius-vg.Length(min(2, len(points)/10))))
 			legend = append(legend, swatch(series.Name, style.Color))
@@ -63,7 +66,7 @@ func (c *canvas) lines(chart *reports.Chart) error {
 		if series.Reference {
 			style = referenceLine
 			style.Dashes = referenceDashes[i%len(referenceDashes)]
-		} else if len(points) <= 25 && len(marks) == 0 {
+		} else if len(points) <= 25 && (len(marks) == 0 || chart.X.TicksAt != nil) {
 			p.Add(markers(points, style.Color, 3))
 		} else if len(points) > 600 {
 			style.Width, style.Dashes = 0.8, nil
@@ -82,6 +85,14 @@ func (c *canvas) lines(chart *reports.Chart) error {
 		p.Add(markers(plotter.XYs{plotter.XY(m.Point)}, toneColours[m.Tone], markRadius))
 	}
 	extend(&p.X, chart.X.Log, 1.03)
+	for _, level := range chart.Levels {
+		if err := cmp.Or(checkValues(chart.X, level.X), checkValues(chart.Y, level.Y)); err != nil {
+			return err
+		}
+		ends := plotter.XYs{{X: p.X.Min, Y: level.Y}, {X: p.X.Max, Y: level.Y}}
+		p.Add(&plotter.Line{XYs: ends, LineStyle: levelLine})
+		paths = append(paths, ends)
+	}
 	if chart.Limit > 0 {
 		rule := func(y float64, label string, style draw.LineStyle) {
 			ends := plotter.XYs{{X: p.X.Min, Y: y}, {X: p.X.Max, Y: y}}
@@ -99,7 +110,7 @@ func (c *canvas) lines(chart *reports.Chart) error {
 			return ticker(chart.Y).Ticks(low, min(1, high))
 		})
 	}
-	if len(marks) > 0 && chart.Y.Log { // The labels need room.
+	if len(marks)+len(chart.Levels) > 0 && chart.Y.Log { // The labels need room.
 		extend(&p.Y, true, max(1.5, math.Pow(p.Y.Max/p.Y.Min, 0.12)))
 	}
 	if room := (p.Y.Max - p.Y.Min) / 6; chart.Limit > 0 && room > 0 {
@@ -150,9 +161,9 @@ func describePoint(chart *reports.Chart, name string, p reports.Point) string {
 	return fmt.Sprintf("%s: %s at %s", shorten(name, 80), quantity(chart.Y, p.Y), quantity(chart.X, p.X))
 }
 
-// labelMarks writes the names of marks, and keeps them off the paths.
+// labelMarks writes the names of levels and marks, and keeps them off the paths.
 func (c *canvas) labelMarks(f frame, chart *reports.Chart, marks []reports.Mark, paths []plotter.XYs) {
-	if len(marks) == 0 {
+	if len(marks)+len(chart.Levels) == 0 {
 		return
 	}
 	l := labeller{canvas: c, frame: f}
@@ -164,6 +175,9 @@ func (c *canvas) labelMarks(f frame, chart *reports.Chart, marks []reports.Mark,
 			from := path[max(0, i-1)]
 			l.addLine(f.at(from.X, from.Y), f.at(to.X, to.Y))
 		}
+	}
+	for _, level := range chart.Levels {
+		l.write(level.Name, f.at(level.X, level.Y), levelLine.Color)
 	}
 	for i, m := range marks {
 		c.hover(l.write(m.Name, f.at(m.X, m.Y), toneInks[m.Tone]), describePoint(chart, m.Name, m.Point))

@@ -170,6 +170,7 @@ var (
 
 	referenceLine = draw.LineStyle{Color: ink, Width: 1.2, Dashes: []vg.Length{5, 4}}
 	capacityLine  = draw.LineStyle{Color: ink, Width: 1.4}
+	levelLine     = draw.LineStyle{Color: purple, Width: 1}
 	leaderLine    = draw.LineStyle{Color: muted, Width: 0.6}
 	gridLine      = draw.LineStyle{Color: grid, Width: 0.8}
 )
@@ -188,12 +189,22 @@ func newPlot(x, y reports.Axis) *plot.Plot {
 	for axis, a := range map[*plot.Axis]reports.Axis{&p.X: x, &p.Y: y} {
 		axis.Tick.Label.Font, axis.Tick.Label.Color = tickStyle.Font, muted
 		axis.Tick.Marker = ticker(a)
+		if a.TicksAt != nil {
+			axis.Tick.Marker = givenTicks(a)
+		}
 		if a.Log {
 			axis.Scale = plot.LogScale{}
 		}
 	}
 	p.Add(&plotter.Grid{Horizontal: gridLine})
 	return p
+}
+
+func givenTicks(a reports.Axis) (ticks plot.ConstantTicks) {
+	for _, x := range a.TicksAt {
+		ticks = append(ticks, plot.Tick{Value: x, Label: format(a, x)})
+	}
+	return ticks
 }
 
 // A ticker labels ticks in the unit of an axis.

@@ -68,7 +68,7 @@ func (c *canvas) loadHeading(chart *reports.Chart, l *reports.Loads) {
 	tone := reports.ToneOf(peak, chart.Limit)
 	style := peakStyle
 	style.Color = toneInks[tone]
-	c.group(`class="peak"`, func() { c.caption(units.FormatPercent(peak)+", "+toneLabels[tone], style) })
+	c.group(`class="peak"`, func() { c.caption(units.FormatUtilisation(peak, chart.Limit)+", "+toneLabels[tone], style) })
 }
 
 func (c *canvas) loadPanel(chart *reports.Chart, l *reports.Loads, top float64, height vg.Length) {
@@ -93,11 +93,6 @@ func (c *canvas) loadPanel(chart *reports.Chart, l *reports.Loads, top float64, 
 			}
 		}
 	})
-	for _, m := range chart.Marks {
-		x, width := f.x(m.X), noteStyle.Width(m.Name)
-		c.StrokeLine2(leaderLine, x, f.y(0), x, f.Max.Y-16)
-		c.FillText(noteStyle, vg.Point{X: min(max(x-width/2, f.Min.X), f.Max.X-width), Y: f.Max.Y}, c.escape(m.Name))
-	}
 	c.loadBars(f, l, chart.Limit)
 	if l.Keys != nil {
 		c.group(`class="keys"`, func() { c.loadKeys(f, l, chart.Limit) })
