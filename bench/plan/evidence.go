@@ -16,7 +16,8 @@ import (
 
 // Evidence holds what a design review shows besides the plans. Wherever it covers a plan, it has that plan's numbers.
 type Evidence struct {
-	// Hashing is the baseline: today's topic and group or, for a new topic, the size for plain hashing.
+	// Hashing is the baseline: today's topic and group or, for a new topic, Formula. If a new topic has no plan, but
+	// plain hashing has a size, the baseline has that size.
 	Hashing *Proposal
 	// Formula is plain hashing on the count for even load, Need.Partitions. It is nil for an existing topic.
 	Formula  *Proposal
@@ -25,7 +26,7 @@ type Evidence struct {
 	Keys     []HotKey  // the largest, in order; only those that are hot
 	Timeline *Timeline // nil unless the traffic covers several windows
 
-	// Capacity has the counts around today's and the plan's, including those two, in ascending order.
+	// Capacity has the plan's count and its neighbours, in ascending order. An existing topic starts at today's count.
 	Capacity []Capacity
 	// KeyCeiling is the rate at which the largest key reaches the limit by itself, on its thread or its partition. No
 	// count carries more while that key stays in order. It is infinite if the client hashes no frequent key.
@@ -74,12 +75,15 @@ func (p *Planner) evidence(ctx context.Context, a *Advice, best *remedy, remedie
 	baseline = p.typical(baseline)
 	surged := baseline // See Surge.Partitions.
 	hashed := slices.IndexFunc(remedies, func(r *remedy) bool { return r.choice == Partitions && r.candidate != nil })
-	// A review compares the plan with what would happen without it. That is today's topic or, for a new topic, plain
-	// hashing at its own best size. If hashing has no size, only the count from the usual formula is left.
+	// A review compares the plan with what would happen without it. That is today's topic or, for a new topic, the
+	// count from the usual formula. A refusal shows how far plain hashing gets at its own best size, if it has one.
 	switch {
 	case a.Today != nil:
 		e.Hashing = a.Find(Today)
 		baseline = p.today()
+	case hashed >= 0 && best.obstacle == "":
+		e.Formula, err = p.proposal(p.formula(baseline))
+		e.Hashing = e.Formula
 	case hashed >= 0:
 		e.Hashing = a.Find(Partitions)
 		e.Formula, err = p.proposal(p.formula(baseline))
@@ -114,8 +118,10 @@ func (p *Planner) evidence(ctx context.Context, a *Advice, best *remedy, remedie
 	// The protections for tenants are routers themselves, so the surge needs a topic with plain hashing.
 	if best.obstacle == "" && p.demand.remedyOf(best.choice) == "" {
 		surged = best.allocation
-	} else if hashed >= 0 {
-		surged = remedies[hashed].allocation
+	} else if best.obstacle == "" || p.isNew && proposal != nil {
+		surged = p.typical(proposal.withPlainHashing())
+	} else if p.isNew {
+		surged = baseline
 	}
 	if e.Tenants, err = p.reviewTenants(ctx, a, surged); err != nil {
 		return nil, err
@@ -154,6 +160,10 @@ func (p *Planner) addCapacity(ctx context.Context, e *Evidence, proposal *remedy
 	counts = within(append(counts, planned), 1, MaxPartitions)
 	const beyond = 2 // So many larger counts show whether more partitions would help.
 	counts = counts[:min(len(counts), slices.Index(counts, planned)+1+beyond)]
+	const below = 3 // Still smaller counts would leave less of the chart to those that are in question.
+	for p.isNew && slices.Index(counts, planned) > below && counts[1] <= p.evenCount() {
+		counts = counts[1:]
+	}
 
 	differs := proposal != nil && !proposal.hasPools() && (proposal.threads > 1 || d.remedyOf(proposal.choice) != "")
 	for _, n := range counts {

@@ -40,6 +40,17 @@ func TestResizesFollowTheory(t *testing.T) {
 	assert.Check(t, e.Ordering.Salting == nil, "no key is hot")
 }
 
+// The busiest of n partitions has the whale's 5%, and about 1/n of the rest.
+func TestCapacityFollowsTheory(t *testing.T) {
+	e := review(t, withWhale(t, 30_000, 0.05), plan.Demand{Rate: 300, ConsumerRate: 100}).Evidence
+	assert.Check(t, near(e.KeyCeiling, 80/0.05, 0.001), e.KeyCeiling)
+	assert.Assert(t, len(e.Capacity) > 3)
+	for _, c := range e.Capacity {
+		n := float64(c.Partitions)
+		assert.Check(t, near(c.Formula, 80*n, 1e-9) && near(c.Hashing, 80/(0.05+0.95/n), 0.03), "%+v", c)
+	}
+}
+
 // The whale needs 200% of a consumer, and the other keys need a third of each of the 12 consumers.
 func TestOrderingOfOneHotKey(t *testing.T) {
 	const whale, others = 2.0, 1.0 / 3

@@ -53,6 +53,16 @@ func proposed(best *remedy, remedies []*remedy) *remedy {
 	return nil
 }
 
+// withPlainHashing returns the same topic and group without a router. A share group becomes one consumer per partition.
+func (a allocation) withPlainHashing() allocation {
+	if a.shared {
+		return keyHash(a.partitions)
+	}
+	plain := withGroup(a.partitions, a.consumers)
+	plain.threads = a.threads
+	return plain
+}
+
 // orderingSetup returns plain hashing on the topic and group on which the routings are compared.
 func (p *Planner) orderingSetup(proposal *remedy) allocation {
 	// The natural setup is the one that people start from: today's topic, or the plan for a new one. There are two
@@ -65,12 +75,8 @@ func (p *Planner) orderingSetup(proposal *remedy) allocation {
 	}
 	tooSmall := p.evenRate(start) > d.ConsumerRate || p.peakRate()/float64(start.partitions) > d.writeRate()
 	switch {
-	case proposal != nil && !proposal.shared && (p.isNew || tooSmall || proposal.choice.Reorders()):
-		a := withGroup(proposal.partitions, proposal.consumers)
-		a.threads = proposal.threads
-		return a
-	case proposal != nil && (p.isNew || tooSmall):
-		return keyHash(proposal.partitions)
+	case proposal != nil && (p.isNew || tooSmall || proposal.choice.Reorders() && !proposal.shared):
+		return proposal.withPlainHashing()
 	case tooSmall:
 		return keyHash(p.evenCount())
 	}

@@ -36,7 +36,7 @@ type TenantReview struct {
 	Surge            *Surge // nil if the tenant would have to exceed [traffic.MaxRate]
 }
 
-// A Keying is the cheapest plan for one choice of the key.
+// A Keying is the cheapest plan for one choice of the key. If there is a recommendation, both keys have its count.
 type Keying struct {
 	Planned bool // this is the key of the traffic
 	Keys    int
@@ -47,7 +47,7 @@ type Keying struct {
 // A Surge is a period in which every key of the largest tenant sends more, and all other keys send as much as before.
 type Surge struct {
 	// The surge hits the topic and group of the recommendation. The protections cannot be combined with a router for
-	// hot keys, so such a recommendation is replaced by the plan for plain hashing, or else by the baseline.
+	// hot keys, so the surge uses plain hashing. Without a plan, it hits the count of Evidence.ResizedFrom.
 	Partitions, Consumers, Threads int
 
 	// OverloadFactor is the factor on the tenant's rate at which a consumer reaches 100%. It is at most 1 if one already
@@ -178,7 +178,7 @@ func (p *Planner) compareKeys(ctx context.Context, r *TenantReview, best *Propos
 		r.ByUser = planned
 		t, err := p.keyedByTenant(w)
 		if err == nil {
-			r.ByTenant, err = p.planFor(ctx, t)
+			r.ByTenant, err = p.planFor(ctx, t, best)
 		}
 		return err
 	}
@@ -191,7 +191,7 @@ func (p *Planner) compareKeys(ctx context.Context, r *TenantReview, best *Propos
 	byUser.Key = traffic.ByUser
 	t, err := byUser.Expected(origin.Seed, 0, traffic.HeavyKeys)
 	if err == nil {
-		r.ByUser, err = p.planFor(ctx, t)
+		r.ByUser, err = p.planFor(ctx, t, best)
 	}
 	return err
 }
@@ -253,8 +253,8 @@ func (p *Planner) keyedByTenant(w *window) (_ *traffic.Traffic, err error) {
 	return t, nil
 }
 
-// planFor returns the cheapest plan for the same demand with other keys.
-func (p *Planner) planFor(ctx context.Context, t *traffic.Traffic) (*Keying, error) {
+// planFor returns the cheapest plan for the same demand with other keys, on the count of best if that is feasible.
+func (p *Planner) planFor(ctx context.Context, t *traffic.Traffic, best *Proposal) (*Keying, error) {
 	d := *p.demand
 	d.Base = nil // A deployed routing is for the other key.
 	d.Choice = ""
@@ -264,6 +264,9 @@ func (p *Planner) planFor(ctx context.Context, t *traffic.Traffic) (*Keying, err
 	other, err := New(t, partition.Topic{Client: p.source.Client}, d)
 	if err != nil {
 		return nil, err
+	}
+	if best.Feasible {
+		other.ranker = other.with(func(d *Demand) { d.To = best.Partitions })
 	}
 	// Only the cheapest plan is shown, so the other remedies are not simulated.
 	k := other.keying()

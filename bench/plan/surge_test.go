@@ -71,8 +71,9 @@ func TestKeyingByTenant(t *testing.T) {
 	keyed, err := byTenant.Expected(1, 0, traffic.HeavyKeys)
 	assert.NilError(t, err)
 
-	// Each review predicts the plan of the other.
+	// Each review predicts the plan of the other on its own count.
 	ofUsers, fromUsers := reviewTenants(t, described(t, "keys=20k,tenants=400,top-tenant=20%"), d)
+	d.To = ofUsers.Plans[0].Partitions
 	ofTenants, fromTenants := reviewTenants(t, keyed, d)
 	size := func(p *plan.Proposal) string { return fmt.Sprint(p.Choice, p.Partitions, p.Consumers) }
 	assert.Equal(t, size(fromUsers.ByTenant.Plan), size(ofTenants.Plans[0]))
