@@ -103,11 +103,14 @@ func TestReviewEqualsSingleCommands(t *testing.T) {
 			if name == "live topic" {
 				return // It has a burst, and spread shows the mean.
 			}
-			last := e.FirstCount + len(e.Counts) - 1
-			spreads := jsonResult[views.SpreadResults](t, dir, "spread %s -p %d..%d %s", c.input, e.FirstCount, last, c.by)
 			total := a.Need.Rate / a.Demand.ConsumerRate
-			for i, b := range spreads.Results {
-				assertClose(t, fmt.Sprint("the utilisation of ", b.Partitions), e.Counts[i], *b.Imbalance*total/float64(b.Partitions))
+			if name == "distribution" { // A plan places invented keys as in the median trial, and spread by their names.
+				sum := 0.0
+				for _, l := range e.Hashing.Loads {
+					sum += l.Utilisation
+				}
+				assertClose(t, "the load of the group", sum, total)
+				return
 			}
 			today := jsonResult[views.SpreadResults](t, dir, "spread %s -p 12 %s", c.input, c.by).Results[0]
 			var shares []float64
@@ -189,28 +192,28 @@ func TestReviewDecides(t *testing.T) {
 		charts string
 	}{
 		"demo": {demo + " --allow-reorder", reports.Overloaded, `editor-603.*overflow.*no more consumers.* out of order`,
-			"balance ordering churn traffic partitions lag tenants"},
+			"balance ordering churn traffic capacity lag tenants"},
 		"no plan": {demo + " --tenant -", reports.Overloaded, `No plan keeps every key in order.*overflow takes`,
-			"balance ordering churn traffic partitions lag"},
+			"balance ordering churn traffic capacity lag"},
 		"healthy": {airports + "9000/s", reports.Fine, `Keep the 12 partitions.*Nothing`,
-			"balance ordering churn traffic partitions"},
+			"balance ordering churn traffic capacity"},
 		"uneven": {airports + "20000/s", reports.Overloaded, `125.0%.*uneven.*pinned.*must stop for about 15 min`,
-			"balance ordering churn traffic partitions lag"},
+			"balance ordering churn traffic capacity lag"},
 		"growth": {airports + "20000/s --choice partitions", reports.Overloaded,
 			`times faster.*If you cannot, grow.*cannot be removed.*must stop for about 15 min`,
-			"balance ordering churn traffic partitions lag"},
+			"balance ordering churn traffic capacity lag"},
 		"above the limit": {airports + "15000/s", reports.AtRisk, `93.8%.*above the limit`,
-			"balance ordering churn traffic partitions lag"},
+			"balance ordering churn traffic capacity lag"},
 		"only after growth": {airports + "10000/s --growth 100%/y --horizon 1y", reports.AtRisk, `After growth.*125.0%`,
-			"balance ordering churn traffic partitions lag"},
+			"balance ordering churn traffic capacity lag"},
 		"compacted": {airports + "20000/s --compacted", reports.Overloaded, `must not move`,
-			"balance ordering churn traffic partitions lag"},
+			"balance ordering churn traffic capacity lag"},
 		"threads": {"uniform,keys=5000 -p 12 --consumers 4 --rate 1000/s --processing-time 50ms", reports.Overloaded,
-			`equal shares.*threads each.*consumer's code`, "balance ordering churn partitions lag"},
+			`equal shares.*threads each.*consumer's code`, "balance ordering churn capacity lag"},
 		"share group": {airports + "20000/s --choice share-group", reports.Overloaded, `12 more consumers.*out of order`,
-			"balance ordering churn traffic partitions lag"},
-		"new, without keys": {"--rate 1000/s --consumer-rate 300/s", reports.Fine, `new topic.*run 5 consumers`,
-			"balance ordering churn partitions"},
+			"balance ordering churn traffic capacity lag"},
+		"new, without keys": {"--rate 1000/s --consumer-rate 300/s", reports.Fine, `new topic.*one consumer down.*run 6 consumers`,
+			"capacity balance ordering churn"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			if testing.Short() && name != "demo" {
@@ -238,12 +241,68 @@ func TestReviewDecides(t *testing.T) {
 	}
 }
 
+// Only the chart of the counts, the table of remedies and the comparison with the formula may have other counts.
+func TestReviewKeepsToOneCount(t *testing.T) {
+	trace := filepath.Join(t.TempDir(), "trace.csv")
+	writeFile(t, trace, burstTrace(burst{"bot", 30, 90, 10}))
+	const tenants = "keys=5k,top-key=5%,tenants=50,top-tenant=8% --rate 600/s --consumer-rate 100/s"
+	for name, args := range map[string]string{
+		"trace":           trace + " --consumer-rate 20/s --choice overflow",
+		"threads":         "keys=2M,top-key=0.5%,tenants=300,top-tenant=20% --rate 12k/s --processing-time 5ms",
+		"the other key":   tenants,
+		"router":          tenants + " --choice overflow",
+		"existing router": tenants + " -p 9 --choice pinned",
+	} {
+		t.Run(name, func(t *testing.T) {
+			if testing.Short() && name != "trace" {
+				t.Skip("runs in make test-long")
+			}
+			t.Parallel()
+			a := reviewOf(t, "%s", args)
+			d, e := views.Review(&views.ReviewPage{PlanFile: a}), a.Evidence
+			counts := []int{e.Ordering.Partitions, e.ResizedFrom}
+			if name == "trace" {
+				counts = append(counts, len(e.After.Load))
+				assert.Check(t, is.Len(e.Before.Load, a.Need.Partitions))
+				lag := d.AllCharts()[slices.Index(figures.Names(d.AllCharts()), "lag")]
+				assert.Check(t, is.Contains(lag.Lines[0].Name, "formula"))
+			} else {
+				counts = append(counts, e.Tenants.Surge.Partitions)
+			}
+			if name == "the other key" {
+				counts = append(counts, e.Tenants.ByTenant.Plan.Partitions)
+			}
+			for _, n := range counts {
+				assert.Check(t, n == a.Plans[0].Partitions || n == a.Demand.Partitions, "%v", counts)
+			}
+			assert.Check(t, is.Equal(d.Charts[0].Name == "capacity", a.Today == nil))
+			assert.Check(t, is.Equal(d.Decision.Count != "", a.Today == nil))
+		})
+	}
+}
+
+func TestWhatIfNeedsAPlanThatScales(t *testing.T) {
+	t.Parallel()
+	for flags, want := range map[string]bool{"": true, "--choice overflow": false, "--latency-p99 5s": false} {
+		a := reviewOf(t, "keys=100 -p 2 --rate 10/s --consumer-rate 20/s %s", flags)
+		assert.Check(t, is.Equal(views.Review(&views.ReviewPage{PlanFile: a}).Sections[0].WhatIf != nil, want), flags)
+	}
+}
+
+func TestReviewJustAboveTheLimit(t *testing.T) {
+	t.Parallel()
+	page := shell(t, "", "keyspread plan keys=100 -p 1 --to 1 --rate 80.02/s --consumer-rate 100/s --format html")
+	assert.Check(t, strings.Contains(page, "gets 80.02% of the work") && strings.Contains(page, "80.02%, above the limit"))
+	assert.Check(t, !strings.Contains(page, "80.0%, above"))
+}
+
 // checkChartsAgree compares the charts of a review with its sentences and with the plans in its table.
 func checkChartsAgree(t *testing.T, d *reports.Document, a *plan.Advice) {
 	t.Helper()
-	panels := d.Charts[0].Loads
+	balance := d.Charts[len(d.Charts)-1]
+	panels := balance.Loads
 	for _, panel := range panels {
-		assert.Check(t, is.Contains(d.Charts[0].Title, units.FormatPercent(slices.Max(panel.Values))))
+		assert.Check(t, is.Contains(balance.Title, units.FormatPercent(slices.Max(panel.Values))))
 	}
 	judged := panels[0]
 	if a.Today == nil {
@@ -268,6 +327,13 @@ func checkChartsAgree(t *testing.T, d *reports.Document, a *plan.Advice) {
 				highest = max(highest, p.Y)
 			}
 			assertClose(t, "the hot key's peak", highest, a.Oversized.Rate)
+		case c.Name == "capacity" && a.Plans[0].Feasible:
+			best := a.Plans[0]
+			at := reports.Point{X: float64(best.Partitions), Y: best.CarriedRate}
+			assert.Check(t, is.Equal(c.Marks[0].Point, at))
+			assert.Check(t, slices.ContainsFunc(c.Lines, func(l reports.Line) bool { return slices.Contains(l.Points, at) }))
+			assert.Check(t, is.Contains(c.Title, units.FormatRate(units.Round(at.Y, 3))))
+			assert.Check(t, is.Equal(c.Levels[0].Y, a.Demand.Rate))
 		case c.Name == "ordering":
 			checkOrderingChart(t, c, a)
 		case c.Name == "churn":
@@ -280,7 +346,7 @@ func checkChartsAgree(t *testing.T, d *reports.Document, a *plan.Advice) {
 				stated = *best.KeysMovedShare
 			}
 			assert.Check(t, is.Contains(c.Title, units.FormatPercent(stated)))
-		case c.Name == "lag" && a.Today.Utilisation > 1.1:
+		case c.Name == "lag" && a.Evidence.Hashing.Utilisation > 1.1:
 			points := c.Lines[0].Points
 			assertClose(t, "the lag at the end", points[len(points)-1].Y, float64(a.Evidence.Before.LagMax))
 		}
@@ -426,7 +492,7 @@ func TestReviewFindsOverloads(t *testing.T) {
 		},
 		"write limit": { // The consumers are at 47.6%, so their bars would be green.
 			command: "plan example:airports -p 24 --rate 20000/s --consumer-rate 5000/s --partition-rate 2000/s --format html",
-			want:    `(?s)>Overloaded<.*The busiest partition runs at 119\.0% today.*For the write limit`,
+			want:    `(?s)>Overloaded<.*The busiest partition runs at 119\.0% today.*today&#39;s count: 1\d,\d00/s on 24`,
 		},
 		"write limit and growth": {
 			command: "plan example:airports -p 24 --rate 20000/s --consumer-rate 2500/s --partition-rate 2000/s " +

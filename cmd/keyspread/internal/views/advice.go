@@ -318,7 +318,7 @@ func (v planView) effect() string {
 	if p.ConsumersToday > 0 {
 		busiest = "the busiest of " + units.Plural(p.Consumers, "consumer")
 	}
-	text := fmt.Sprintf("At %s, %s runs at %s", at, busiest, units.FormatPercent(p.Utilisation))
+	text := fmt.Sprintf("At %s, %s runs at %s", at, busiest, v.utilisation(p))
 	if today := v.Today; today != nil && units.FormatPercent(today.Utilisation) != units.FormatPercent(p.Utilisation) {
 		if v.Need.Rate != d.Rate { // That load is still to come.
 			text += fmt.Sprintf(" instead of %s without a change", units.FormatPercent(today.Utilisation))
@@ -329,7 +329,8 @@ func (v planView) effect() string {
 	text += oneDown(p.UtilisationOneDown)
 	switch p.DecidedBy {
 	case plan.PartitionLimit:
-		text += fmt.Sprintf(". The busiest partition receives %s of %s", units.FormatPercent(written(p)), v.partitionRate())
+		text += fmt.Sprintf(". The busiest partition receives %s of %s",
+			units.FormatUtilisation(written(p), d.Utilisation), v.partitionRate())
 	case plan.LatencyLimit:
 		return fmt.Sprintf("%s. The p99 latency limit of %s decides.", text, units.FormatSeconds(d.LatencyP99Seconds))
 	}
@@ -348,9 +349,6 @@ func (v planView) lasts() string {
 		limit = "the limit of " + units.FormatPercent(v.Demand.Utilisation)
 	} else if p.DecidedBy == plan.RecoveryLimit {
 		limit += " (to recover in time)"
-	}
-	if units.FormatPercent(p.Utilisation) == units.FormatPercent(v.limit()) && p.Costs.Excess > 0 {
-		return fmt.Sprintf("That is at %s, so there is no room to grow.", limit)
 	}
 	switch {
 	case p.Headroom.ActRate > 0:
@@ -574,7 +572,7 @@ func (v planView) permissions() string {
 		return fmt.Sprintf("For a plan that fits, use --choice %s instead.", p.Choice)
 	}
 	var ways []string
-	hotKeys := v.cheapest(func(p *plan.Proposal) bool { return p.Obstacle == plan.BreaksOrder && !p.Choice.IgnoresOrder() })
+	hotKeys := v.reorderingWayOut()
 	allKeys := v.cheapest(func(p *plan.Proposal) bool { return p.Obstacle == plan.BreaksOrder && p.Choice.IgnoresOrder() })
 	permit := func(condition string, p *plan.Proposal) {
 		if v.Demand.Choice != "" {

@@ -23,17 +23,22 @@ func eachPartition(p *plan.Proposal) string {
 	return "one consumer"
 }
 
+// countCarries gives the carried rate of the plan.
+func (v planView) countCarries() string {
+	p := v.best
+	if units.Round(p.CarriedRate, 3) < units.Round(p.Headroom.Rate, 3) { // The group would seem to outlast its count.
+		return v.carriedRate(p.CarriedRate) + " in nine trials of ten"
+	}
+	return v.carriedRate(p.CarriedRate)
+}
+
 // whyCount says what the count of a new topic carries, and what the next smaller count would. It may be empty.
 func (v planView) whyCount() string {
 	p, c := v.best, v.Count
 	if c == nil {
 		return ""
 	}
-	carried := v.carriedRate(p.CarriedRate)
-	if units.Round(p.CarriedRate, 3) < units.Round(p.Headroom.Rate, 3) { // The group would seem to outlast its count.
-		carried += " in nine trials of ten"
-	}
-	text := fmt.Sprintf("That count carries %s, with %s per partition.", carried, eachPartition(p))
+	text := fmt.Sprintf("That count carries %s, with %s per partition.", v.countCarries(), eachPartition(p))
 	if c.Smaller > 0 {
 		text += fmt.Sprintf(" A count of %s would carry %s%s.",
 			units.FormatCount(int64(c.Smaller)), v.carriedRate(c.SmallerRate), v.whyNotSmaller())

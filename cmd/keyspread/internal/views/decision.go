@@ -18,12 +18,14 @@ import (
 func (v planView) decision() *reports.Decision {
 	d := &reports.Decision{Caution: v.caution(), Risk: v.risk(), Tenants: v.tenantSummary()}
 	d.Status, d.Problem = v.status()
+	d.Problem = join(" ", d.Problem, v.withOneDown())
 	other := v.alternative()
 	switch {
 	case v.best.Feasible:
 		now := orElse(v.insteadOfGrowth(false), v.instruction(startingPlan(v.best)))
 		d.Action = join(" ", now, v.laterGroup(v.best), v.canWait())
-		d.Cost = v.cost("It", v.best)
+		d.Count = v.whyCount()
+		d.Cost = join(" ", v.cost("It", v.best), v.threadsTrade())
 	case other != nil:
 		d.Action = v.noPlan(other)
 		d.Cost = v.cost("The remedy "+string(other.Choice), other)
@@ -32,6 +34,23 @@ func (v planView) decision() *reports.Decision {
 		d.Cost = "This review cannot put a cost on that change."
 	}
 	return d
+}
+
+// withOneDown follows the status of a new topic, which is that of the plan. It is empty for other reviews.
+func (v planView) withOneDown() string {
+	switch down := v.best.UtilisationOneDown; {
+	case v.Today != nil || !v.best.Feasible:
+		return ""
+	case down == nil:
+		return "Nothing runs while that consumer is down."
+	default:
+		return join(" ", "With one consumer down, it is "+units.FormatPercent(*down)+".", v.todaysLoad())
+	}
+}
+
+// utilisation formats the utilisation of a plan for a sentence that compares it with the limit.
+func (v planView) utilisation(p *plan.Proposal) string {
+	return units.FormatUtilisation(p.Utilisation, v.limit())
 }
 
 // limit returns the highest utilisation that a consumer should have.
@@ -78,7 +97,7 @@ func (v planView) status() (reports.Tone, string) {
 	switch {
 	case v.writesDecide(p):
 		return overload(written(p)), fmt.Sprintf("%s. One partition receives %s of the %s that it can take.",
-			load, units.FormatPercent(written(p)), v.partitionRate())
+			load, units.FormatUtilisation(written(p), v.Demand.Utilisation), v.partitionRate())
 	case v.toneOf(p) == reports.Overloaded:
 		return overload(p.Utilisation), join(" ", v.backlogs(), load+", so records pile up.", v.whyBusy(p))
 	case v.toneOf(p) == reports.AtRisk:
@@ -124,7 +143,7 @@ func (v planView) peakLoad(p *plan.Proposal) string {
 		peak, verb = "This is a new topic. "+peak, "would get"
 	}
 	return fmt.Sprintf("%s%s, the busiest consumer %s %s of the work that it can do",
-		peak, rate, verb, units.FormatPercent(p.Utilisation))
+		peak, rate, verb, v.utilisation(p))
 }
 
 // whyBusy names a key only if that key alone is above the limit.
@@ -322,10 +341,12 @@ func (v planView) alternative() *plan.Proposal {
 	if v.Binding != nil {
 		return v.Binding.Plan
 	}
-	return cmp.Or(
-		v.cheapest(func(p *plan.Proposal) bool { return p.Feasible }),
-		v.cheapest(func(p *plan.Proposal) bool { return p.Obstacle == plan.BreaksOrder && !p.Choice.IgnoresOrder() }),
-	)
+	return cmp.Or(v.cheapest(func(p *plan.Proposal) bool { return p.Feasible }), v.reorderingWayOut())
+}
+
+// reorderingWayOut returns the cheapest plan that only the order of hot keys rules out, or nil.
+func (v planView) reorderingWayOut() *plan.Proposal {
+	return v.cheapest(func(p *plan.Proposal) bool { return p.Obstacle == plan.BreaksOrder && !p.Choice.IgnoresOrder() })
 }
 
 // noPlan says why there is no plan, and names the ways out. The other plan may be nil.

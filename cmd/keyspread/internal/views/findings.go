@@ -26,6 +26,7 @@ var wordingFuncs = template.FuncMap{
 	"number":   units.FormatCount,
 	"plural":   func(n any, noun string) string { return units.Plural(reflect.ValueOf(n).Int(), noun) },
 	"percent":  units.FormatPercent,
+	"against":  units.FormatUtilisation,
 	"ratio":    units.FormatRatio,
 	"rate":     units.FormatRate,
 	"bytes":    units.FormatBytes,

@@ -90,7 +90,7 @@ func Plan(f *PlanFile) *reports.Document {
 	}
 	f.Procedure = v.procedure()
 	if f.Evidence != nil {
-		d.Charts = append([]*reports.Chart{v.balanceChart()}, v.evidenceCharts()...)
+		d.Charts = append(v.mainCharts(), v.evidenceCharts()...)
 	}
 	return d
 }

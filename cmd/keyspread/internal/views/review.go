@@ -43,14 +43,17 @@ func ShortReview(page *ReviewPage) *reports.Document {
 		d.Decision.Tenants = join(" ", v.tenantVerdicts()...) // There is no section about them.
 		remedies := v.remedySection()
 		// Of the evidence, one chart shows the cause, and one why the plan answers it.
-		reason := v.capacityChart()
+		cause, reason := v.trafficChart(), v.capacityChart()
+		if v.Today == nil { // The opening has two charts, which leaves room for one.
+			cause, reason = nil, cause
+		}
 		if v.best.Choice.Routes() || v.Oversized != nil {
 			reason = v.orderingChart()
 		}
 		if v.best.Choice == plan.PerTenant {
 			reason = v.tenantChart()
 		}
-		remedies.AddChart(v.ofTopic(v.trafficChart()))
+		remedies.AddChart(v.ofTopic(cause))
 		remedies.AddChart(v.ofTopic(reason))
 		d.Sections = append(d.Sections, remedies)
 	}
@@ -86,7 +89,7 @@ func (v planView) opening() *reports.Document {
 		return d
 	}
 	d.Decision = v.decision()
-	d.AddChart(v.balanceChart())
+	d.Charts = v.mainCharts()
 	d.Basis = "Producers write records to partitions, and consumers are the workers that process them. " +
 		"Records with one key, such as a customer, share a partition and so stay in order. " +
 		"A hot key has much of the traffic. The limit leaves room for bursts and outages."
@@ -104,13 +107,18 @@ func (v planView) remedySection() *reports.Document {
 	s.Notes = nonEmpty([]string{v.springGroup(), v.batches(), v.fleetLimit(), v.otherSpeeds(false)})
 	s.Basis = fmt.Sprintf("Utilisation is that of the busiest consumer. Latency and reordering are simulated %s. %s",
 		v.simulatedPeriod(), riskMeaning)
-	if v.Evidence.Hashing.Backtest != nil {
+	if cmp.Or(v.best.Backtest, v.Evidence.Hashing.Backtest) != nil {
 		s.Basis += " " + backtestMeaning
 	}
 	return s
 }
 
+// whatIf returns nil if the page could not judge its own proposal at other rates.
 func (v planView) whatIf() *reports.WhatIf {
+	verdict := v.verdictCell(cmp.Or(v.proposed(), v.Evidence.Hashing)).Rescale
+	if verdict.Shows == reports.NeedsRun || verdict.Unconfirmed {
+		return nil
+	}
 	unit, size := "/s", 1.0
 	if v.Demand.By == placement.Bytes {
 		unit, size = "MB/s", 1e6
@@ -150,7 +158,7 @@ func (v planView) verdictCell(p *plan.Proposal) reports.Cell {
 	c.Rescale.Unconfirmed = v.Demand.LatencyP99Seconds > 0 || p.Obstacle == plan.Contradicted ||
 		p.Backtest != nil && !p.Backtest.Passed
 	if v.writesDecide(p) {
-		c.Gloss = "writes at " + units.FormatPercent(written(p))
+		c.Gloss = "writes at " + units.FormatUtilisation(written(p), v.Demand.Utilisation)
 	}
 	switch {
 	case p.Feasible && p.Choice == v.best.Choice:
@@ -180,6 +188,9 @@ func (v planView) figures(p *plan.Proposal) reports.Row {
 	}
 	utilisation := share("utilisation", p.Utilisation)
 	utilisation.Tone = v.toneOf(p)
+	if precise := v.utilisation(p); precise != units.FormatPercent(p.Utilisation) {
+		utilisation.Gloss = precise
+	}
 	backtest := share("back-test", cmp.Or(p.Backtest, new(plan.Backtest)).Utilisation).If(p.Backtest != nil)
 	if p.Backtest != nil {
 		backtest.Tone = reports.ToneOf(p.Backtest.Utilisation, v.limit())

@@ -12,12 +12,24 @@ import (
 	"github.com/keyspread/keyspread/reports"
 )
 
-// evidenceCharts returns the charts that follow the main one. Every plan has the first two, and each of the others is
+// mainCharts open a review. For a new topic the count leads, because it lasts for years, unlike the group.
+func (v planView) mainCharts() []*reports.Chart {
+	if v.Today == nil {
+		return []*reports.Chart{v.ofTopic(v.capacityChart()), v.balanceChart()}
+	}
+	return []*reports.Chart{v.balanceChart()}
+}
+
+// evidenceCharts returns the charts that follow the main ones. Every plan has the first two, and each of the others is
 // left out if it has nothing to say.
 func (v planView) evidenceCharts() []*reports.Chart {
 	var d reports.Document
+	var capacity *reports.Chart
+	if v.Today != nil { // The review of a new topic opens with this chart.
+		capacity = v.capacityChart()
+	}
 	for _, chart := range []*reports.Chart{
-		v.orderingChart(), v.churnChart(), v.trafficChart(), v.capacityChart(), v.lagChart(), v.tenantChart(),
+		v.orderingChart(), v.churnChart(), v.trafficChart(), capacity, v.lagChart(), v.tenantChart(),
 	} {
 		d.AddChart(v.ofTopic(chart))
 	}
@@ -27,12 +39,22 @@ func (v planView) evidenceCharts() []*reports.Chart {
 // baselineName is a short adverbial for Evidence.Hashing.
 func (v planView) baselineName() string {
 	switch {
+	case v.Today == nil && v.isBaseline(v.Evidence.Formula):
+		return "with the formula's count"
 	case v.Today == nil:
 		return "with plain hashing"
 	case v.Need.Rate != v.Demand.Rate:
 		return "without a change"
 	}
 	return "today"
+}
+
+// countName labels the formula's count, which a chart uses only if there is no plan.
+func (v planView) countName(n int) string {
+	if !v.best.Feasible && n == v.Need.Partitions && n != v.Demand.Partitions {
+		return "the formula's " + units.Plural(n, "partition")
+	}
+	return units.Plural(n, "partition")
 }
 
 // isBaseline reports whether a plan has the topic, routing and group of the baseline.
@@ -85,12 +107,12 @@ func (v planView) balanceChart() *reports.Chart {
 		}
 		l.Name = capitalise(name) + ": " + l.Name
 		c.Loads = append(c.Loads, l)
-		peaks.add(true, "at %s %s", units.FormatPercent(l.Values[0]), name)
+		peaks.add(true, "at %s %s", units.FormatUtilisation(l.Values[0], c.Limit), name)
 	}
 	if v.Today == nil {
 		add("with the formula's count", e.Formula)
 	}
-	if v.Today != nil || !v.best.Feasible && e.Hashing != e.Formula {
+	if v.Today != nil || !v.best.Feasible && !v.isBaseline(e.Formula) {
 		add(v.baselineName(), e.Hashing)
 	}
 	if other := v.alternative(); other != nil && !v.isBaseline(other) {
@@ -220,19 +242,6 @@ func (v planView) keysChart() *reports.Chart {
 	return c
 }
 
-// capacityChart shows the rate that each partition count carries, beside what the usual formula promises.
-func (v planView) capacityChart() *reports.Chart {
-	hashing, formula := reports.Line{Name: "plain hashing"}, reports.Line{Name: "the usual formula", Reference: true}
-	for _, c := range v.Evidence.Capacity {
-		hashing.Points = append(hashing.Points, reports.Point{X: float64(c.Partitions), Y: c.Hashing})
-		formula.Points = append(formula.Points, reports.Point{X: float64(c.Partitions), Y: c.Formula})
-	}
-	return &reports.Chart{
-		Name: "capacity", Title: "The rate that each count carries", Subtitle: "Simulated, with one consumer per partition.",
-		X: axis("partition count", units.KindCount), Y: v.rateAxis(), Lines: []reports.Line{hashing, formula},
-	}
-}
-
 // runBasis describes the traffic of the charts of lag and tenants.
 func (v planView) runBasis() string {
 	if v.Evidence.Replayed {
@@ -290,7 +299,7 @@ func (v planView) proposed() *plan.Proposal {
 
 var tradeNames = map[plan.Choice]string{
 	plan.Partitions: "hashing", plan.Pinned: "pinned keys", plan.Isolated: "isolated keys", plan.Salted: "salted keys",
-	plan.NoKey: "no key",
+	plan.NoKey: "no key", plan.PerTenant: "pools of tenants",
 }
 
 // orderingChart shows what giving up order buys, on one topic and group.
@@ -319,7 +328,7 @@ func (v planView) orderingChart() *reports.Chart {
 		c.Lines = []reports.Line{curve}
 	}
 	c.Title = v.orderingTitle(subject, c.Limit)
-	setup := fmt.Sprintf("%s and %s", units.Plural(o.Partitions, "partition"),
+	setup := fmt.Sprintf("%s and %s", v.countName(o.Partitions),
 		groupOf(&plan.Proposal{Consumers: o.Consumers, Threads: o.Threads}))
 	c.Subtitle = fmt.Sprintf("Every point has %s.", setup)
 	if p := v.best; p.Feasible && !v.proposes(o.Hashing) && !slices.ContainsFunc(o.Others, v.proposes) {
@@ -437,7 +446,7 @@ func (v planView) churnChart() *reports.Chart {
 	case v.Today == nil && p.Feasible:
 		start.Name, start.Tone = fmt.Sprint("the plan: ", from), reports.Recommended
 	case v.Today == nil:
-		start.Name = units.Plural(from, "partition")
+		start.Name = v.countName(from)
 	case p.Feasible && (*p.KeysMovedShare > 0 || p.Partitions != from):
 		moved := units.FormatPercent(*p.KeysMovedShare)
 		at := reports.Point{X: float64(p.Partitions), Y: *p.KeysMovedShare}

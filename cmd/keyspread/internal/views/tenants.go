@@ -70,6 +70,8 @@ func (v planView) keyChoice() (choice, reason string) {
 	switch {
 	case user == nil && tenant == nil:
 		return "", fmt.Sprintf("Keying by tenant would not help, because %s.", needs)
+	case tenant == nil && r.ByTenant.Largest.Rate <= v.Demand.ConsumerRate: // Another count might work.
+		return byUser + ".", fmt.Sprintf("Keying by tenant does not work on %s.", v.countName(user.Partitions))
 	case tenant == nil:
 		return byUser + ".", fmt.Sprintf("Keying by tenant does not work, because %s.", needs)
 	case user == nil:
@@ -82,7 +84,7 @@ func (v planView) keyChoice() (choice, reason string) {
 	case tenant.Cost > user.Cost+1: // Less than a consumer is no reason to prefer a key.
 		return byUser + ", unless a tenant's records must stay in order.", "Keying by tenant takes " + planWords(tenant) + "."
 	}
-	return "Keying by tenant costs no more.", "It also keeps each tenant's records in order."
+	return "Keying by tenant costs no more on this count.", "It also keeps each tenant's records in order."
 }
 
 // surgeVerdict says whom a surge of the largest tenant delays, and what contains it.
@@ -244,7 +246,7 @@ func (v planView) protectionRow(name string, r *bench.Result) reports.Row {
 
 func (v planView) surgeBasis() string {
 	r := v.tenants()
-	return fmt.Sprintf("Simulated on %s: %s sends %s for %s.", units.Plural(r.Surge.Partitions, "partition"),
+	return fmt.Sprintf("Simulated on %s: %s sends %s for %s.", v.countName(r.Surge.Partitions),
 		largestTenant(r),
 		v.rate(units.Round(r.Largest.Rate*r.Surge.Factor, 2)), units.FormatSeconds(r.Surge.Unprotected.DurationSeconds))
 }

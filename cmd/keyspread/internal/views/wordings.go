@@ -488,7 +488,7 @@ var wordings = map[finding.Code]wording{
 		"With {{.Total}} consumers, {{.Count}} would be idle.", "Stop them, unless they are standbys.",
 	},
 	finding.AboveLimit: {
-		"The plan runs at {{percent .Value}}, above the limit of {{percent .Limit}}, so it has little room " +
+		"The plan runs at {{against .Value .Limit}}, above the limit of {{percent .Limit}}, so it has little room " +
 			"for growth or to catch up after an outage.",
 		"Watch the lag. For more room, use a faster handler or a finer key.",
 	},
