@@ -221,7 +221,7 @@ func (v planView) risk() string {
 	case v.moves() || v.best.Feasible && v.changeTo(v.best).pauses():
 		return join(" ", text, "Unless the steps are followed in order, the switch can lose or reorder records.")
 	case v.best.Feasible && v.addsThreads(v.best):
-		return join(" ", text, "Threads help only if a consumer mostly waits, as for a database.")
+		return join(" ", text, "Threads process several keys at once, which helps only if a consumer mostly waits.")
 	}
 	return text
 }
@@ -245,7 +245,7 @@ func (v planView) instruction(p *plan.Proposal) string {
 	do.add(p.Choice.Routes(), "%s", routingClause(p))
 	do.add(p.Choice == plan.NoKey, "let the producers send records without a key (no-key)")
 	do.add(v.Today == nil || p.Consumers != v.Today.Consumers || v.addsThreads(p) || v.changeTo(p).shares(),
-		"run %s", groupClause(p))
+		"run %s", groupOf(p))
 	for _, g := range v.growing() {
 		do.add(true, "run %d in group %s", g.Consumers, g.Name)
 	}
@@ -255,13 +255,6 @@ func (v planView) instruction(p *plan.Proposal) string {
 		do.add(status != reports.Fine, "set an alert on their backlog")
 	}
 	return do.String()
-}
-
-func groupClause(p *plan.Proposal) string {
-	if p.Threads > 1 {
-		return groupOf(p) + ", to process several keys at once"
-	}
-	return groupOf(p)
 }
 
 func routingClause(p *plan.Proposal) string {
