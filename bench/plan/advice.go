@@ -124,8 +124,8 @@ type Baseline struct {
 // A Count holds the reasons for the partition count of a new topic. That count is the first of 6, 12, 24, 48, 96, 144 and
 // so on whose Proposal.CarriedRate reaches RequiredRate, unless the limits of the demand call for another.
 type Count struct {
-	// RequiredRate is twice today's peak, or less if the largest key would then need most of the limit by itself. It is
-	// at least Need.Rate, unless that key is above the limit on a thread of its own.
+	// RequiredRate is twice today's peak, or less for Overflow and if the largest key would need most of the limit. It
+	// is at least Need.Rate, unless that key is above the limit on a thread of its own.
 	RequiredRate float64 `json:"requiredRate"`
 	// UnevenKeys is true if the keys are so few or so uneven that even eight times Need.Partitions do not carry that rate.
 	UnevenKeys bool `json:"unevenKeys,omitempty"`

@@ -133,8 +133,8 @@ func (r ranker) carrying(choice Choice, n int) []allocation {
 		return nil
 	}
 	return slices.DeleteFunc(r.layouts(choice, n), func(a allocation) bool {
-		if choice == Overflow { // This saves the search for the highest rate.
-			return !r.overflowCarries(n, required)
+		if choice == Overflow { // The router needs the room that leavesRoom describes.
+			return weights.overflowImbalance*required > float64(n)*r.demand.partitionLimit() || !r.overflowCarries(n, required)
 		}
 		return r.carriedBy(choice, a, threads) < required
 	})
@@ -143,7 +143,13 @@ func (r ranker) carrying(choice Choice, n int) []allocation {
 // requiredRate returns the rate that the count of a new topic must carry, if each consumer has so many threads.
 func (r ranker) requiredRate(choice Choice, threads int) float64 {
 	d, ceiling := r.demand, r.keyCeiling(choice)
-	rate := max(d.designRate(), min(weights.carriedPeaks*d.Rate, weights.keyPart*ceiling))
+	peaks := weights.carriedPeaks
+	// For overflow, spare partitions cost order every day: the partitions of a consumer share its budget, so a key is
+	// diverted while that consumer still has room. On the back-test, twice the peak diverted 15% instead of 7%.
+	if choice == Overflow {
+		peaks = 1
+	}
+	rate := max(d.designRate(), min(peaks*d.Rate, weights.keyPart*ceiling))
 	// A key with a thread of its own has no neighbours there, so more partitions would not relieve that key at all.
 	if threads > 1 && choice != ShareGroup {
 		return min(rate, ceiling)

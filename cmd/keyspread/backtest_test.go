@@ -186,8 +186,7 @@ func (c backtestCase) checkOverflow(fleets ...int) {
 		c.Error("no overflow plan")
 		return
 	}
-	// A new topic must leave room for 1.5 times the rate, and the next count on the list can be a third higher. On these
-	// sparse traces, each of several producers sees few offsets, so their router needs more room to hold the limit.
+	// The router needs a quarter more than even load, and the next count on the list can be twice as high.
 	assert.Check(c, p.Plans[0].Consumers <= 2*c.even+c.even/2, "too many consumers")
 	for _, producers := range fleets {
 		s := c.score(p, producers, fmt.Sprint("overflow, fleet of ", producers))

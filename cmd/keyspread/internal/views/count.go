@@ -65,6 +65,8 @@ func (v planView) whyNotSmaller() string {
 		return ", which leaves too little room to grow"
 	case c.SmallerRate < c.RequiredRate:
 		return ", which is under twice the peak"
+	case v.best.Choice == plan.Overflow:
+		return ", but would leave the router too little room"
 	case v.best.Threads > 1:
 		return ", but would leave less room without threads"
 	}
