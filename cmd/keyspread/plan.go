@@ -34,7 +34,7 @@ var planCommand = command{
 Without INPUT, load is even. -o x.html writes a review, x.json a plan. Exit code 3 means no plan.
 
 Examples:
-  keyspread plan keys=5M,top-key=0.3% --rate 20k/s --processing-time 8ms -o review.html`,
+  keyspread plan keys=200k,top-key=2% --rate 1000/s --processing-time 5ms -o review.html`,
 	define: definePlan,
 }
 

@@ -24,3 +24,6 @@ def failed: [.verdicts[].rules[] | select(.passed == false).rule];
 
 # The number of dead letters in each state, from redrive approve, run or archive.
 def states: reduce .records[].state as $state ({}; .[$state] += 1);
+
+# The recommendation of plan, as [partitions, consumers, threads].
+def size: .plans[0] | [.partitions, .consumers, .threads];
