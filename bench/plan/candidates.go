@@ -282,6 +282,7 @@ func (r ranker) pinned(a allocation) allocation {
 	for _, k := range r.top[routed:listed] {
 		a.table = append(a.table, route{key: k.key}) // Without partitions, the key adds no load yet.
 	}
+	a = r.typical(a)
 	for i, at := range r.largest.Pin(r.largest.Keys[routed:listed], r.partitionRates(a), r.owners(a)) {
 		a.table[routed+i].partitions = []int{at}
 	}

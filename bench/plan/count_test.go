@@ -221,3 +221,16 @@ func TestContradictingLimitsAreBothNamed(t *testing.T) {
 		assert.Check(t, ok && invalid.Field+" "+invalid.Other == want, "%s: %v", want, err)
 	}
 }
+
+// Pins even out whatever the other keys leave, so a description must do about as well as real keys of the same sizes.
+func TestPinsFitInventedKeys(t *testing.T) {
+	input := described(t, "zipf:1.2,keys=20k")
+	d := plan.Demand{Rate: 50_000, ConsumerRate: 5000, Partitions: 13, To: 13, Choice: plan.Salted}
+	a, err := plan.Advise(t.Context(), input, java(t), d)
+	assert.NilError(t, err)
+	want := advise(t, input.Keys, d).Plans[0].Utilisation
+	assert.Check(t, scalar.EqualWithinAbs(a.Plans[0].Utilisation, want, 0.015), "want %.3f: %s", want, summary(a))
+	load, err := a.Apply(input, java(t))
+	assert.NilError(t, err)
+	assert.Check(t, a.Routing.InventedNames && scalar.EqualWithinAbs(load.Utilisation, a.Plans[0].Utilisation, 1e-9), "%+v", load)
+}

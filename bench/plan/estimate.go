@@ -418,9 +418,9 @@ func (t *estimate) hasExactRates(a allocation) bool {
 	return t.measured && t.bucket == 0 && !a.keyless && (a.overflow == nil || !t.aggregated())
 }
 
-// expectedRate estimates the highest rate of any owner. For invented keys, that is the median of the trials.
+// expectedRate estimates the highest rate of any owner. For invented keys without a place, that is the median of the trials.
 func (t *estimate) expectedRate(a allocation, o owners) float64 {
-	if t.dependsOnLuck(a) {
+	if t.dependsOnLuck(a) && a.renamed == nil {
 		return median(t.trials().allPeaks(a, o, onlyInvented, weights.trials))
 	}
 	return slices.Max(t.estimatedRates(a, o))
@@ -428,7 +428,7 @@ func (t *estimate) expectedRate(a allocation, o owners) float64 {
 
 // rateAtLeast returns a lower bound for highestRate, without a pass over all records.
 func (t *estimate) rateAtLeast(a allocation, o owners) float64 {
-	if t.dependsOnLuck(a) {
+	if t.dependsOnLuck(a) && a.renamed == nil {
 		// The lowest quarter of 64 trials is above the median once in 80,000 cases. A placement of whole keys can be a
 		// little below that median.
 		const few, quarter, wholeKeys = 64, 0.25, 0.99

@@ -51,6 +51,9 @@ func (r ranker) utilisationOneDown(a allocation) *float64 {
 	if a.members() == 1 {
 		return nil
 	}
+	if _, pins := r.withoutPins(a); pins { // The pins are for this placement.
+		return new(r.utilisation(a.oneDown()))
+	}
 	return new(r.utilisation(r.typical(a.oneDown())))
 }
 

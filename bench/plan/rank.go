@@ -242,6 +242,9 @@ func (r ranker) figures(choice Choice, a allocation) *figures {
 	// A trial ends early above some capacity. That must be the highest one that risk will be asked about.
 	_, mostThreads := r.threadRange(choice, a)
 	mostThreads = max(mostThreads, a.threads)
+	if a.fixed != nil { // Pins that are fitted to one placement can do better than any trial, which is then no bound.
+		a = r.typical(a)
+	}
 	placed := sync.OnceValue(func() allocation { return r.typical(a) })
 	f := &figures{
 		ranker:          r,

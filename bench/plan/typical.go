@@ -1,6 +1,7 @@
 package plan
 
 import (
+	"cmp"
 	"maps"
 	"math"
 	"slices"
@@ -29,6 +30,11 @@ func (r ranker) typical(a allocation) allocation {
 	if !r.dependsOnLuck(a) {
 		return a
 	}
+	// A plan for the real keys would pin its keys into the gaps that the others leave. So the others are placed first.
+	if rest, pins := r.withoutPins(a); pins {
+		a.renamed = r.typical(rest).renamed
+		return a
+	}
 	tr, lists := r.trials(), r.lists(a)
 	bins := []owners{r.owners(a)}
 	if !math.IsInf(r.demand.writeRate(), 1) { // The busiest partition matters too. The consumers have the last word.
@@ -43,7 +49,7 @@ func (r ranker) typical(a allocation) allocation {
 		peaks := tr.allPeaks(a, o, onlyInvented, count)
 		medians[i] = median(peaks)
 		for trial, peak := range peaks {
-			distances[trial] += square(peak/medians[i] - 1)
+			distances[trial] += square(peak/cmp.Or(medians[i], 1) - 1)
 		}
 	}
 
@@ -67,6 +73,31 @@ func (r ranker) typical(a allocation) allocation {
 		}
 	}
 	return a
+}
+
+// withoutPins returns an allocation in which the pinned keys are on no partition, and whether there were any.
+func (t *estimate) withoutPins(a allocation) (_ allocation, found bool) {
+	if a.pins() {
+		a.table = slices.Clone(a.table)
+		for i, r := range a.table {
+			if len(r.partitions) == 1 {
+				a.table[i].partitions = nil
+			}
+		}
+		return a, true
+	}
+	if a.deployed == nil || a.deployed.Table == nil {
+		return a, false
+	}
+	lists := t.lists(a)
+	a.fixed = slices.Clone(a.fixed)
+	for _, k := range t.top {
+		if lists(k.key) && len(a.fixed[k.key]) == 1 {
+			a.fixed[k.key] = []int{} // Nil would mean that the key is hashed.
+			found = true
+		}
+	}
+	return a, found
 }
 
 // level adds small keys to a.renamed until the busiest owner has the target rate, as nearly as whole keys allow. A trial
