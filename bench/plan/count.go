@@ -100,18 +100,19 @@ func (r ranker) groupOn(choice Choice, n int) *candidate {
 			layouts = carrying
 		}
 	}
-	// A new topic starts above the limit only if every group would. A group that the user has stated grows only if that
-	// group is above the limit.
+	// A new topic starts above the limit, or cannot lose a consumer, only if that is so with every group. The cost alone
+	// would miss the latter wherever all trials fail anyway, as they do for a list of keys that come and go.
 	calm := r
 	calm.ceiling = min(r.ceiling, r.demand.Utilisation)
-	attempts := []ranker{calm, r}
-	if r.demand.Consumers > 0 {
+	searches := []search{{ranker: calm, mustSurvive: true}, {ranker: calm}, {ranker: r}}
+	if r.demand.Consumers > 0 { // A group that the user has stated grows only if it is above the limit.
 		stated := r.with(func(d *Demand) { d.MaxConsumers = d.Consumers })
 		stated.ceiling = calm.ceiling
-		attempts = []ranker{stated, calm, r}
+		searches = slices.Insert(searches, 0, search{ranker: stated})
 	}
-	for _, attempt := range attempts {
-		s := search{ranker: attempt, choice: choice, bound: math.Inf(1)}
+	for _, s := range searches {
+		s.choice = choice
+		s.bound = math.Inf(1)
 		for _, layout := range layouts {
 			s.tryGroups(layout)
 		}

@@ -234,3 +234,10 @@ func TestPinsFitInventedKeys(t *testing.T) {
 	assert.NilError(t, err)
 	assert.Check(t, a.Routing.InventedNames && scalar.EqualWithinAbs(load.Utilisation, a.Plans[0].Utilisation, 1e-9), "%+v", load)
 }
+
+// The hot key comes and goes, so every trial fails, and the risk cannot tell one group from another.
+func TestNewGroupSurvivesWhateverItsRisk(t *testing.T) {
+	input := trace(t, 0, stream{"u", 500, 0, 600, 0.05, 1}, stream{"bot", 1, 60, 120, 0.025, 1})
+	p := request{T: t, traffic: input, demand: plan.Demand{ConsumerRate: 19.5, Choice: plan.Salted}}.planner(unchanged).Cheapest(t.Context())
+	assert.Check(t, p.Risk == 1 && *p.UtilisationOneDown <= 1, "%+v", p)
+}

@@ -139,9 +139,10 @@ func (r ranker) cheapestOnAnyCount(ctx context.Context, choice Choice, bound flo
 // A search holds the cheapest candidate of a remedy so far.
 type search struct {
 	ranker
-	choice Choice
-	best   *candidate
-	bound  float64 // the cost to beat
+	choice      Choice
+	best        *candidate
+	bound       float64 // the cost to beat
+	mustSurvive bool    // the group must keep up with one consumer down
 }
 
 // admits reports whether the figures of a candidate are within the constraints, and would make it the cheapest. It sets
@@ -215,11 +216,17 @@ func (s *search) tryThreads(a allocation) {
 			continue
 		}
 		f.complete(&c)
-		if s.admits(&c) {
+		if s.admits(&c) && (!s.mustSurvive || s.survives(c.allocation)) {
 			s.best = new(c)
 			s.bound = c.cost
 		}
 	}
+}
+
+// survives reports whether a group keeps up while one consumer is down.
+func (r ranker) survives(a allocation) bool {
+	utilisation := r.utilisationOneDown(a)
+	return utilisation != nil && *utilisation <= 1+roundingSlack
 }
 
 // figures holds what the traffic does to an allocation with any number of threads. Threads change the capacity of a

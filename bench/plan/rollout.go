@@ -86,7 +86,8 @@ func (p *Planner) startingGroup(ctx context.Context, now ranker, plan *remedy) *
 		if now.utilisation(now.typical(a)) > ceiling*(1+roundingSlack) {
 			continue
 		}
-		if c := now.judge(plan.choice, a); c.cost < lowest {
+		c := now.judge(plan.choice, a)
+		if c.cost < lowest && (!p.isNew || a.members() == d.Consumers || now.survives(c.allocation)) {
 			best, lowest = c, c.cost
 		}
 	}
