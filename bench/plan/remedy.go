@@ -241,14 +241,14 @@ func (p *Planner) whyNoSize(choice Choice) Obstacle {
 
 // withoutIdleRouters leaves out the routers for hot keys if no key is hot, unless one is cheapest or selected. Such a
 // row would be plain hashing at a higher cost, and takes time to simulate. For a new topic that is sound with plain
-// hashing, the same goes for a router that saves nothing.
+// hashing, the same goes for a router that saves less than one consumer.
 func (p *Planner) withoutIdleRouters(list []*remedy) []*remedy {
 	best := p.recommend(list)
 	// With a latency target, the simulation may yet enlarge the best plan, or reject it.
 	sound := p.isNew && best.obstacle == "" && !best.choice.Routes() && p.withinLimit(best.candidate) &&
 		p.demand.LatencyP99Seconds == 0
 	return slices.DeleteFunc(list, func(r *remedy) bool {
-		savesNothing := sound && r.candidate != nil && r.cost-weights.router >= best.cost
+		savesNothing := sound && r.candidate != nil && r.cost-weights.router > best.cost-1
 		return r.choice.treatsHotKeys() && r != best && (p.hotKeys() == 0 || savesNothing)
 	})
 }

@@ -93,7 +93,7 @@ func (v planView) keyMargin() string {
 	}
 	overload := fmt.Sprintf("%s (%s)", shareAtMost(m.Overload), v.rate(units.Round(roundDown(m.Overload)*v.Need.Rate, 3)))
 	if roundDown(m.Limit) <= m.Assumed || roundDown(m.Limit) == roundDown(m.Overload) {
-		return fmt.Sprintf("The plan is overloaded if one key sends over %s of the traffic.", overload)
+		return fmt.Sprintf("The plan is overloaded if the share of one key exceeds %s.", overload)
 	}
 	return fmt.Sprintf("The plan holds until one key sends %s of the traffic, and is overloaded from %s.",
 		shareAtMost(m.Limit), overload)

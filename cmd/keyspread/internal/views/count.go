@@ -70,7 +70,7 @@ func (v planView) whyNotSmaller() string {
 	case v.best.Threads > 1:
 		return ", but would leave less room without threads"
 	}
-	return ", but no group on it meets your limits"
+	return ", but would not suit your limits as well"
 }
 
 // oneDown continues a sentence about a utilisation with the same figure for one consumer less, which may be nil.
