@@ -133,11 +133,19 @@ func (r ranker) carrying(choice Choice, n int) []allocation {
 	if float64(n)*r.partitionLimit(allocation{threads: threads}) < required { // Not even equal partitions would do.
 		return nil
 	}
-	return slices.DeleteFunc(r.layouts(choice, n), func(a allocation) bool {
+	return slices.DeleteFunc(r.countedLayouts(choice, n, threads), func(a allocation) bool {
 		if choice == Overflow { // The router needs the room that leavesRoom describes.
 			return weights.overflowImbalance*required > float64(n)*r.demand.partitionLimit() || !r.overflowCarries(n, required)
 		}
 		return r.carriedBy(choice, a, threads) < required
+	})
+}
+
+// countedLayouts lists the layouts by which a count is judged. Salting dozens of small keys would save partitions, but
+// order is worth more. Only with threads can such a key be too large.
+func (r ranker) countedLayouts(choice Choice, n, threads int) []allocation {
+	return slices.DeleteFunc(r.layouts(choice, n), func(a allocation) bool {
+		return threads == 1 && len(a.table) > r.largest.Hot(n)
 	})
 }
 
@@ -221,7 +229,7 @@ func (r ranker) capacityOf(c *candidate, n int) (highest float64) {
 		return r.carried(c.allocation)
 	}
 	choice := cmp.Or(r.demand.remedyOf(c.choice), Partitions)
-	for _, layout := range r.layouts(choice, n) {
+	for _, layout := range r.countedLayouts(choice, n, c.threads) {
 		highest = max(highest, r.carriedBy(choice, layout, c.threads))
 	}
 	return highest
