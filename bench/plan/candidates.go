@@ -193,7 +193,7 @@ func (r ranker) routed(choice Choice, a allocation) []allocation {
 	case Pinned:
 		return []allocation{r.pinned(a)}
 	case Salted:
-		if r.isSettled(a.partitions) { // Pinning the other hot keys too can make this count enough.
+		if r.demand.isGiven(a.partitions) { // Pinning the other hot keys too can make this count enough.
 			return []allocation{a, r.pinned(a)}
 		}
 	case Overflow:

@@ -197,6 +197,7 @@ func TestLimitsOfANewTopic(t *testing.T) {
 		"no listed count divides":    {plan.Demand{Rate: 4700, MaxConsumers: 5, MaxPartitions: 12}, "10 / 5 × 1"},
 		"threads for a small group":  {plan.Demand{Rate: 5000, PerThread: true, MaxConsumers: 2}, "24 / 2 × 8"},
 		"no threads up to 96":        {plan.Demand{Rate: 30_000, PerThread: true}, "96 / 48 × 1"},
+		"exactly full with one down": {plan.Demand{Rate: 1000}, "6 / 3 × 1"},
 		"threads beyond 96":          {plan.Demand{Rate: 40_000, PerThread: true}, "96 / 3 × 24"},
 		"the most threads":           {plan.Demand{Rate: 40_000, PerThread: true, MaxThreads: 21}, "96 / 3 × 21"},
 	} {

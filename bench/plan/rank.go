@@ -225,8 +225,11 @@ func (s *search) tryThreads(a allocation) {
 
 // survives reports whether a group keeps up while one consumer is down.
 func (r ranker) survives(a allocation) bool {
+	// Round inputs often give exactly 100%, at which a queue never drains. A lower value would add a consumer for the
+	// few minutes of a deployment.
+	const nearlyFull = 0.99
 	utilisation := r.utilisationOneDown(a)
-	return utilisation != nil && *utilisation <= 1+roundingSlack
+	return utilisation != nil && *utilisation <= nearlyFull
 }
 
 // figures holds what the traffic does to an allocation with any number of threads. Threads change the capacity of a
