@@ -46,10 +46,16 @@ func (r ranker) counts(choice Choice) (list []int) {
 		fewest++
 	}
 	most := d.MaxPartitions
-	if choice.Routes() { // This only ends a search that finds nothing. Such counts would be too costly to win.
-		most = min(most, weights.formulaFactor*max(d.throughputBound(), fewest))
+	if choice.Routes() {
+		most = min(most, r.mostRouted())
 	}
 	return within(list, fewest, most)
+}
+
+// mostRouted returns the count that ends the search for a router, which would be too costly to win beyond it.
+func (r ranker) mostRouted() int {
+	d := r.demand
+	return weights.formulaFactor * max(d.throughputBound(), cmp.Or(d.Partitions, max(d.Consumers, weights.counts[0])))
 }
 
 // isRegular reports whether n has no prime factor above 5. Such counts divide evenly among many group sizes.

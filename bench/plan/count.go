@@ -82,11 +82,13 @@ func (r ranker) groupFrom(ctx context.Context, choice Choice, first int) (best *
 		// A group of a limited size can divide more partitions more evenly: the busiest of 22 consumers gets 38% more than
 		// the mean of 48 partitions, and 1% more of 240.
 		limited := d.MaxConsumers > 0 && d.MaxConsumers < n
-		if best != nil && (r.withinLimit(best) || !limited) {
+		if best != nil && (r.withinLimit(best) || !limited) || choice.Routes() && n >= r.mostRouted() {
 			break
 		}
 	}
-	if best == nil && d.To == 0 { // Tight limits can leave only another count, such as 10 for 5 consumers.
+	// A maximum can leave only another count, such as 10 for 5 consumers. So can the hashes of real keys.
+	hasMaximum := d.MaxConsumers > 0 || choice == ShareGroup
+	if best == nil && d.To == 0 && (hasMaximum || !r.origin.InventsKeys()) {
 		return r.cheapestOnAnyCount(ctx, choice, math.Inf(1))
 	}
 	return best
@@ -100,27 +102,36 @@ func (r ranker) groupOn(choice Choice, n int) *candidate {
 			layouts = carrying
 		}
 	}
-	// A new topic starts above the limit, or cannot lose a consumer, only if that is so with every group. The cost alone
-	// would miss the latter wherever all trials fail anyway, as they do for a list of keys that come and go.
-	calm := r
-	calm.ceiling = min(r.ceiling, r.demand.Utilisation)
-	searches := []search{{ranker: calm, mustSurvive: true}, {ranker: calm}, {ranker: r}}
-	if r.demand.Consumers > 0 { // A group that the user has stated grows only if it is above the limit.
-		stated := r.with(func(d *Demand) { d.MaxConsumers = d.Consumers })
-		stated.ceiling = calm.ceiling
-		searches = slices.Insert(searches, 0, search{ranker: stated})
-	}
-	for _, s := range searches {
+	cheapest := func(s search) *candidate {
 		s.choice = choice
 		s.bound = math.Inf(1)
 		for _, layout := range layouts {
 			s.tryGroups(layout)
 		}
-		if s.best != nil {
-			return s.best
+		return s.best
+	}
+	calm := r
+	calm.ceiling = min(r.ceiling, r.demand.Utilisation)
+	if r.demand.Consumers > 0 { // A group that the user has stated grows only if it is above the limit.
+		stated := r.with(func(d *Demand) { d.MaxConsumers = d.Consumers })
+		stated.ceiling = calm.ceiling
+		if c := cheapest(search{ranker: stated}); c != nil {
+			return c
 		}
 	}
-	return nil
+	// A new topic starts above the limit, or cannot lose a consumer, only if that is so with every group. The cost alone
+	// would miss the latter wherever all trials fail anyway, as they do for a list of keys that come and go.
+	s := search{ranker: calm}
+	best := cheapest(s)
+	if best == nil && calm.ceiling < r.ceiling {
+		s.ranker = r
+		best = cheapest(s)
+	}
+	if best == nil || r.survives(best.allocation) {
+		return best
+	}
+	s.mustSurvive = true
+	return cmp.Or(cheapest(s), best)
 }
 
 // carrying lists the layouts of a remedy that carry its required rate on n partitions, with the most threads.

@@ -165,6 +165,15 @@ func (s *search) tryGroups(a allocation) {
 		key = s.busiestKey(a)
 		writtenKey = cmp.Or(s.inBytes, s.estimate).busiestKey(a)
 	}
+	// A new topic has many groups, and none does better than a consumer for each partition. Only the budgets of the
+	// overflow router are lower with fewer.
+	var hottest func() float64
+	if alone := a; s.isNew && s.choice != Overflow {
+		hottest = sync.OnceValue(func() float64 {
+			routings := s.routed(s.choice, alone)
+			return s.rateAtLeast(routings[len(routings)-1], alone.eachPartition())
+		})
+	}
 	for _, consumers := range s.groups(s.choice, a.partitions) {
 		a = a.resized(consumers)
 		// Most groups fail even with even load and the most threads, which takes no pass over the keys to see.
@@ -177,6 +186,9 @@ func (s *search) tryGroups(a allocation) {
 		ideal.written = max(s.peakRate()/float64(a.partitions), writtenKey) / s.demand.writeRate()
 		if !s.admits(&ideal) {
 			continue
+		}
+		if hottest != nil && hottest() > s.ceiling*s.capacity(most) {
+			return
 		}
 		for _, routed := range s.routed(s.choice, a) {
 			s.tryThreads(routed)
