@@ -127,6 +127,8 @@ type Count struct {
 	// RequiredRate is twice today's peak, or less for Overflow and if the largest key would need most of the limit. It
 	// is at least Need.Rate, unless that key is above the limit on a thread of its own.
 	RequiredRate float64 `json:"requiredRate"`
+	// KeyCeiling is the rate at which that key reaches the limit. It is set only if it has lowered RequiredRate.
+	KeyCeiling float64 `json:"keyCeiling,omitempty"`
 	// UnevenKeys is true if the keys are so few or so uneven that even eight times Need.Partitions do not carry that rate.
 	UnevenKeys bool `json:"unevenKeys,omitempty"`
 

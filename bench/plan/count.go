@@ -250,6 +250,9 @@ func (r ranker) capacityOf(c *candidate, n int) (highest float64) {
 func (p *Planner) explainCount(ctx context.Context, c *candidate) (*Count, error) {
 	d := p.demand
 	count := &Count{RequiredRate: p.requiredRate(c.choice, c.threads)}
+	if ceiling := p.keyCeiling(c.choice); weights.keyPart*ceiling < weights.carriedPeaks*d.Rate {
+		count.KeyCeiling = ceiling
+	}
 	count.UnevenKeys = c.partitions >= d.countCap() && p.carried(c.allocation) < count.RequiredRate*(1-roundingSlack)
 	if i, _ := slices.BinarySearch(weights.counts, c.partitions); i > 0 {
 		count.Smaller = weights.counts[i-1]

@@ -50,7 +50,7 @@ func (v planView) decisionLines() []string {
 	return append(v.diagnosis(),
 		join(" ", v.undeployable(), v.suspectKey(), v.coarseKey(), v.assumedInput(), fragile, action),
 		v.whyCount(),
-		join(" ", v.todaysLoad(), v.effect(), v.overloadRisk(), v.order()), v.threadsTrade(),
+		join(" ", v.todaysLoad(), v.effect(), v.overloadRisk(), v.order()), join(" ", v.threadsTrade(), v.plainFlags()),
 		v.springGroup(), v.batches(), v.briefSalts(), v.migrationRisk(), join(" ", assumed, v.keyMargin()))
 }
 
@@ -85,14 +85,15 @@ const assumesEvenKeys = "This assumes a million equally busy keys. For skew, giv
 // keyMargin says how large the largest key may be, if its size is only a guess. It is empty for recorded traffic.
 func (v planView) keyMargin() string {
 	if o := v.Oversized; o != nil && v.Generated != nil && !v.best.Feasible {
-		return fmt.Sprintf("To stay in order, a key must have under %s of the traffic.", shareAtMost(o.Share/o.Utilisation))
+		return fmt.Sprintf("To stay in order without an overload, a key must have under %s of the traffic.", shareAtMost(o.Share/o.Utilisation))
 	}
 	m := v.KeyMargin
 	if m == nil {
 		return ""
 	}
 	overload := fmt.Sprintf("%s (%s)", shareAtMost(m.Overload), v.rate(units.Round(roundDown(m.Overload)*v.Need.Rate, 3)))
-	if roundDown(m.Limit) <= m.Assumed || roundDown(m.Limit) == roundDown(m.Overload) {
+	// A latency target is missed long before the limit, so the plan cannot be said to hold until then.
+	if v.Demand.LatencyP99Seconds > 0 || roundDown(m.Limit) <= m.Assumed || roundDown(m.Limit) == roundDown(m.Overload) {
 		return fmt.Sprintf("The plan is overloaded if the share of one key exceeds %s.", overload)
 	}
 	return fmt.Sprintf("The plan holds until one key sends %s of the traffic, and is overloaded from %s.",

@@ -36,6 +36,9 @@ func (v planView) capacityChart() *reports.Chart {
 		}
 		highest = max(highest, at.Formula, at.Planned)
 	}
+	if p := v.charted(); p != nil && v.writesLimitCount(p) {
+		c.Subtitle += fmt.Sprintf(" A partition takes at most %s.", v.partitionRate())
+	}
 	c.Marks = v.capacityMarks()
 	v.addLevels(c, highest)
 	if p := v.best; p.Feasible && p.CarriedRate < v.Need.Rate && p.Headroom.Rate >= v.Need.Rate {
@@ -134,7 +137,7 @@ func (v planView) capacityTitle() string {
 	p, e, peak := v.best, v.Evidence, "the peak of "+v.designRate()
 	if p.Feasible {
 		carries := join(" ", "A count of", units.FormatCount(int64(p.Partitions)), "carries", v.countCarries(), v.plannedSetup())
-		factor := roundDown(p.CarriedRate / v.Need.Rate)
+		factor := roundDown(units.Round(p.CarriedRate, 3) / v.Need.Rate)
 		switch {
 		case factor < 1:
 			return fmt.Sprintf("%s, which is under %s", carries, peak)

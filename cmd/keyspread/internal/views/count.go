@@ -38,15 +38,36 @@ func (v planView) whyCount() string {
 	if c == nil {
 		return ""
 	}
-	text := fmt.Sprintf("That count carries %s, with %s per partition.", v.countCarries(), eachPartition(p))
+	each := eachPartition(p)
+	if v.writesLimitCount(p) {
+		each = "a write limit of " + v.partitionRate()
+	}
+	text := fmt.Sprintf("That count carries %s, with %s per partition.", v.countCarries(), each)
 	if c.Smaller > 0 {
 		text += fmt.Sprintf(" A count of %s would carry %s%s.",
 			units.FormatCount(int64(c.Smaller)), v.carriedRate(c.SmallerRate), v.whyNotSmaller())
 	}
-	if c.UnevenKeys {
+	switch { // These say why the count itself leaves less room than usual.
+	case c.UnevenKeys:
 		text += " The keys are too few or too uneven for more partitions to help much."
+	case p.CarriedRate >= 2*v.Demand.Rate:
+	case p.Choice == plan.Overflow:
+		text += " Spare partitions would make the router divert more records."
+	case p.CarriedRate < c.RequiredRate && (v.Demand.To > 0 || p.Partitions == v.Demand.MaxPartitions):
+		text += " Your limit on partitions leaves no room for twice the peak."
+	case c.KeyCeiling > 0:
+		text += fmt.Sprintf(" The largest key caps any count at %s.", v.carriedRate(c.KeyCeiling))
 	}
 	return text
+}
+
+// writesLimitCount reports whether a partition would reach its write limit before a consumer of its own is full.
+func (v planView) writesLimitCount(p *plan.Proposal) bool {
+	thread := p.HottestRate / float64(p.Threads)
+	if k := v.LargestKey; k != nil && p.KeepsOrder {
+		thread = max(thread, k.Rate)
+	}
+	return written(p)/v.Demand.Utilisation > thread/v.Need.ConsumerRate
 }
 
 // whyNotSmaller continues a sentence about the rate of the next smaller count. It may be empty.
@@ -112,7 +133,26 @@ func (v planView) threadsTrade() string {
 	case p.Threads > 1:
 		return "Without threads, no such plan fits."
 	case threads.Feasible && 2*threads.Consumers < p.Consumers && threads.Partitions <= p.Partitions:
-		return fmt.Sprintf("With a thread pool that keeps keys in order, %s would do%s.", groupOf(threads), when)
+		pool := "a thread pool"
+		if threads.KeepsOrder && !v.Demand.Unordered {
+			pool += " that keeps keys in order"
+		}
+		return fmt.Sprintf("With %s, %s would do%s.", pool, groupOf(threads), when)
 	}
 	return ""
+}
+
+// plainFlags gives the flags for the plan without threads. It is empty if there is no such plan.
+func (v planView) plainFlags() string {
+	if v.Count == nil || v.Count.WithoutThreads == nil {
+		return ""
+	}
+	flags := "--max-threads 1"
+	if d, n := v.Demand, v.Count.WithoutThreads.Partitions; n == v.best.Partitions && d.To == 0 && d.MaxPartitions > n {
+		flags += fmt.Sprint(" --max-partitions ", n)
+	}
+	if v.Demand.Choice == plan.Threads {
+		flags += " in place of --choice"
+	}
+	return "For that plan, use " + flags + "."
 }

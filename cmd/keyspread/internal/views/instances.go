@@ -69,7 +69,7 @@ func (v planView) springGroup() string {
 	instances, each, rest := splitGroup(p.Consumers)
 	text := fmt.Sprintf("In Spring, consumers are instances times concurrency, such as %d times %d", instances, each)
 	if rest > 0 {
-		text += fmt.Sprint(", plus ", rest)
+		text += fmt.Sprint(", and one instance with ", rest)
 	}
 	if each > 1 {
 		text += fmt.Sprintf(" (a restart then stops %d)", each)

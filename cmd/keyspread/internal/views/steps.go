@@ -304,6 +304,9 @@ func (c change) createTopic() reports.Step {
 		command += " --config cleanup.policy=compact"
 	}
 	text := "Create the topic."
+	if !c.client.Default && c.client.Option != "" && c.to.Remedy() == "" {
+		text += fmt.Sprintf(" Its producers must partition as %s does, whose setting is %s.", c.client.Name, c.client.Option)
+	}
 	if c.Live {
 		text += " It needs a name that is not in use" + c.hint(", which you can give with --topic") + "."
 	}
