@@ -38,7 +38,7 @@ func (r ranker) counts(choice Choice) (list []int) {
 		if d.Partitions > 0 { // In a multiple, each new partition takes its keys from only one old partition.
 			list = append(list, factor*d.Partitions)
 		} else {
-			list = append(list, factor, factor*d.Consumers)
+			list = append(list, factor, factor*cmp.Or(d.MaxConsumers, d.Consumers))
 		}
 	}
 	fewest := cmp.Or(d.Partitions, max(d.Consumers, weights.counts[0]))

@@ -71,67 +71,101 @@ func (r ranker) countsFrom(first int) []int {
 	return within(append(slices.Clone(weights.counts), d.MaxPartitions), first, d.MaxPartitions)
 }
 
-// groupFrom returns the cheapest group on a count, or on a later count if the constraints demand that. It may return nil.
+// groupFrom returns the cheapest group on a count, or on another count if the constraints demand that. It may return nil.
 func (r ranker) groupFrom(ctx context.Context, choice Choice, first int) (best *candidate) {
 	d := r.demand
-	for _, n := range r.countsFrom(first) {
-		if ctx.Err() != nil || best != nil && weights.partition*float64(n) >= best.cost {
-			break
-		}
-		best = cheaper(best, r.groupOn(choice, n))
-		// A group of a limited size can divide more partitions more evenly: the busiest of 22 consumers gets 38% more than
-		// the mean of 48 partitions, and 1% more of 240.
-		limited := d.MaxConsumers > 0 && d.MaxConsumers < n
-		if best != nil && (r.withinLimit(best) || !limited) || choice.Routes() && n >= r.mostRouted() {
-			break
+	listed := r.countsFrom(first)
+	first = listed[0]
+	if choice.Routes() {
+		listed = within(listed, first, max(first, r.mostRouted()))
+	}
+	// A small group divides more partitions more evenly: the busiest of 22 consumers gets 38% more than the mean of 48
+	// partitions, and 1% more of 240. So the size that the user has stated is worth a later count.
+	if d.Consumers > 0 {
+		moderate := within(slices.Clone(listed), first, max(first, d.countCap()))
+		if c := r.withinLimitOf(d.Consumers).firstGroup(ctx, choice, moderate); c != nil {
+			return c
 		}
 	}
-	// A maximum can leave only another count, such as 10 for 5 consumers. So can the hashes of real keys.
-	hasMaximum := d.MaxConsumers > 0 || choice == ShareGroup
-	if best == nil && d.To == 0 && (hasMaximum || !r.origin.InventsKeys()) {
-		return r.cheapestOnAnyCount(ctx, choice, math.Inf(1))
+	calm := r.withinLimitOf(d.MaxConsumers)
+	larger, smaller := r.unlistedCounts(choice, first)
+	capped := d.MaxConsumers > 0 && d.MaxConsumers < first
+	if capped {
+		best = calm.firstGroup(ctx, choice, slices.Concat(listed, larger, smaller))
+	} else {
+		best = calm.groupOn(choice, first)
 	}
-	return best
+	if best != nil {
+		return best
+	}
+
+	// Only now may the topic start above the limit. Under a maximum, the count decides by how much.
+	if capped {
+		for _, n := range slices.Concat(listed[:1], larger, within(slices.Clone(smaller), first/2, first)) {
+			best = cheaper(best, r.firstGroup(ctx, choice, []int{n}))
+		}
+	}
+	if best != nil {
+		return best
+	}
+	return r.firstGroup(ctx, choice, slices.Concat(listed, larger, smaller))
 }
 
-// groupOn returns the cheapest group for a new topic of n partitions, or nil.
+// withinLimitOf returns a ranker for the groups that are within the limit, with at most so many consumers unless that is 0.
+func (r ranker) withinLimitOf(consumers int) ranker {
+	calm := r.with(func(d *Demand) { d.MaxConsumers = consumers })
+	calm.ceiling = min(r.ceiling, r.demand.Utilisation)
+	return calm
+}
+
+// unlistedCounts returns the last resorts on both sides of a count, nearest first. With at most 10 consumers and 32
+// partitions, for example, only 30 divide evenly. Real keys can also collide on every listed count.
+func (r ranker) unlistedCounts(choice Choice, first int) (larger, smaller []int) {
+	d := r.demand
+	if d.To > 0 || d.MaxConsumers == 0 && choice != ShareGroup && r.origin.InventsKeys() {
+		return nil, nil
+	}
+	larger = within(r.counts(choice), first+1, 2*first) // Beyond that, the listed counts divide about as evenly.
+	smaller = within(r.counts(choice), 1, first-1)
+	slices.Reverse(smaller)
+	return larger, smaller
+}
+
+// firstGroup returns the group on the first of some counts that has one, or nil.
+func (r ranker) firstGroup(ctx context.Context, choice Choice, counts []int) *candidate {
+	for _, n := range counts {
+		if ctx.Err() != nil {
+			break
+		}
+		if c := r.groupOn(choice, n); c != nil {
+			return c
+		}
+	}
+	return nil
+}
+
+// groupOn returns the cheapest group for a new topic of n partitions, or nil. If any group can lose a consumer, so can
+// the result. The cost alone would miss that wherever all trials fail, as they do for a list of keys that come and go.
 func (r ranker) groupOn(choice Choice, n int) *candidate {
 	layouts := r.layouts(choice, n)
-	if len(layouts) > 1 { // The cheapest list of salted keys could be too short for the rate that has selected the count.
+	if len(layouts) > 1 && r.demand.MaxConsumers == 0 {
+		// The cheapest list of salted keys could be too short for the rate that has selected the count.
 		if carrying := r.carrying(choice, n); len(carrying) > 0 {
 			layouts = carrying
 		}
 	}
-	cheapest := func(s search) *candidate {
-		s.choice = choice
-		s.bound = math.Inf(1)
+	cheapest := func(mustSurvive bool) *candidate {
+		s := search{ranker: r, choice: choice, bound: math.Inf(1), mustSurvive: mustSurvive}
 		for _, layout := range layouts {
 			s.tryGroups(layout)
 		}
 		return s.best
 	}
-	calm := r
-	calm.ceiling = min(r.ceiling, r.demand.Utilisation)
-	if r.demand.Consumers > 0 { // A group that the user has stated grows only if it is above the limit.
-		stated := r.with(func(d *Demand) { d.MaxConsumers = d.Consumers })
-		stated.ceiling = calm.ceiling
-		if c := cheapest(search{ranker: stated}); c != nil {
-			return c
-		}
-	}
-	// A new topic starts above the limit, or cannot lose a consumer, only if that is so with every group. The cost alone
-	// would miss the latter wherever all trials fail anyway, as they do for a list of keys that come and go.
-	s := search{ranker: calm}
-	best := cheapest(s)
-	if best == nil && calm.ceiling < r.ceiling {
-		s.ranker = r
-		best = cheapest(s)
-	}
+	best := cheapest(false)
 	if best == nil || r.survives(best.allocation) {
 		return best
 	}
-	s.mustSurvive = true
-	return cmp.Or(cheapest(s), best)
+	return cmp.Or(cheapest(true), best)
 }
 
 // carrying lists the layouts of a remedy that carry its required rate on n partitions, with the most threads.

@@ -111,7 +111,7 @@ func (r ranker) cheapest(ctx context.Context, choice Choice, bound float64) (c *
 	case r.isNew:
 		c = r.newTopic(ctx, choice)
 	default:
-		return r.cheapestOnAnyCount(ctx, choice, bound)
+		return r.existingTopic(ctx, choice, bound)
 	}
 	if s := (search{ranker: r, bound: bound}); c == nil || !s.admits(c) {
 		return nil
@@ -119,8 +119,8 @@ func (r ranker) cheapest(ctx context.Context, choice Choice, bound float64) (c *
 	return c
 }
 
-// cheapestOnAnyCount is like cheapest, and lets the cost select the count together with the group.
-func (r ranker) cheapestOnAnyCount(ctx context.Context, choice Choice, bound float64) *candidate {
+// existingTopic is like cheapest for a topic that exists. The cost then selects the count together with the group.
+func (r ranker) existingTopic(ctx context.Context, choice Choice, bound float64) *candidate {
 	s := search{ranker: r, choice: choice, bound: bound}
 	for _, n := range r.counts(choice) {
 		// This is branch and bound. The counts ascend, and so does the cost of running them with the smallest group.
