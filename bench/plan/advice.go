@@ -125,7 +125,7 @@ type Baseline struct {
 // so on whose Proposal.CarriedRate reaches RequiredRate, unless the limits of the demand call for another.
 type Count struct {
 	// RequiredRate is twice today's peak, or less for Overflow and if the largest key would need most of the limit. It
-	// is at least Need.Rate, unless that key is above the limit on a thread of its own.
+	// is at least Need.Rate, unless that key alone reaches the limit.
 	RequiredRate float64 `json:"requiredRate"`
 	// KeyCeiling is the rate at which that key reaches the limit. It is set only if it has lowered RequiredRate.
 	KeyCeiling float64 `json:"keyCeiling,omitempty"`

@@ -174,7 +174,7 @@ func (r ranker) carrying(choice Choice, n int) []allocation {
 	if choice == ShareGroup {
 		threads = locksPerPartition
 	}
-	required := r.requiredRate(choice, threads) * (1 - roundingSlack)
+	required := r.requiredRate(choice) * (1 - roundingSlack)
 	if float64(n)*r.partitionLimit(allocation{threads: threads}) < required { // Not even equal partitions would do.
 		return nil
 	}
@@ -194,8 +194,8 @@ func (r ranker) countedLayouts(choice Choice, n, threads int) []allocation {
 	})
 }
 
-// requiredRate returns the rate that the count of a new topic must carry, if each consumer has so many threads.
-func (r ranker) requiredRate(choice Choice, threads int) float64 {
+// requiredRate returns the rate that the count of a new topic must carry.
+func (r ranker) requiredRate(choice Choice) float64 {
 	d, ceiling := r.demand, r.keyCeiling(choice)
 	peaks := weights.carriedPeaks
 	// For overflow, spare partitions cost order every day: the partitions of a consumer share its budget, so a key is
@@ -204,11 +204,10 @@ func (r ranker) requiredRate(choice Choice, threads int) float64 {
 		peaks = 1
 	}
 	rate := max(d.designRate(), min(peaks*d.Rate, weights.keyPart*ceiling))
-	// A key with a thread of its own has no neighbours there, so more partitions would not relieve that key at all.
-	if threads > 1 && choice != ShareGroup {
-		return min(rate, ceiling)
-	}
-	return rate
+	// No count exceeds the ceiling. A key that has its own partition or thread comes this near to it, despite the noise
+	// of a sample, and more partitions would then not help at all.
+	const nearly = 0.98
+	return min(rate, nearly*ceiling)
 }
 
 // keyCeiling returns the rate of the topic at which the largest key that a remedy cannot split reaches the limit by
@@ -283,7 +282,7 @@ func (r ranker) capacityOf(c *candidate, n int) (highest float64) {
 // explainCount returns the reasons for the count of a new topic.
 func (p *Planner) explainCount(ctx context.Context, c *candidate) (*Count, error) {
 	d := p.demand
-	count := &Count{RequiredRate: p.requiredRate(c.choice, c.threads)}
+	count := &Count{RequiredRate: p.requiredRate(c.choice)}
 	if ceiling := p.keyCeiling(c.choice); weights.keyPart*ceiling < weights.carriedPeaks*d.Rate {
 		count.KeyCeiling = ceiling
 	}

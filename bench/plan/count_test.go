@@ -246,3 +246,9 @@ func TestNewGroupSurvivesWhateverItsRisk(t *testing.T) {
 	p := request{T: t, traffic: input, demand: plan.Demand{ConsumerRate: 19.5, Choice: plan.Salted}}.planner(unchanged).Cheapest(t.Context())
 	assert.Check(t, p.Risk == 1 && *p.UtilisationOneDown <= 1, "%+v", p)
 }
+
+// An isolated key of 90% is as busy on any count.
+func TestCountStopsAtTheCeiling(t *testing.T) {
+	a := advise(t, withWhale(t, 20_000, 1.0/3), plan.Demand{Rate: 2700, ConsumerRate: 1000, Choice: plan.Isolated})
+	assert.Check(t, a.Plans[0].Partitions == 6 && scalar.EqualWithinRel(a.Count.KeyCeiling, 2400, 0.001), summary(a))
+}

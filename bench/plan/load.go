@@ -54,7 +54,11 @@ func (r ranker) utilisationOneDown(a allocation) *float64 {
 	if _, pins := r.withoutPins(a); pins { // The pins are for this placement.
 		return new(r.utilisation(a.oneDown()))
 	}
-	return new(r.utilisation(r.typical(a.oneDown())))
+	utilisation := r.utilisation(r.typical(a.oneDown()))
+	if r.dependsOnLuck(a) { // A smaller group has no lower median, but its placement can come out a key lower.
+		utilisation = max(utilisation, r.utilisation(a))
+	}
+	return &utilisation
 }
 
 // writeUtilisation returns the rate of the busiest partition as a share of its write limit, or 0 without that limit.
