@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"math"
 
+	"gonum.org/v1/gonum/floats/scalar"
+
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
@@ -20,7 +22,8 @@ type Deployment struct {
 	Routing *deploy.Plan // what the producers have loaded; required
 	// HorizonRate is the rate that the plan has expected after growth, or 0. Traffic that has since grown towards that
 	// rate has used up a part of Demand.HorizonYears.
-	HorizonRate float64
+	HorizonRate      float64
+	HorizonConsumers int // the group that the plan has foreseen for that rate
 }
 
 // Deployed returns the demand from which to plan again, once the first plan of a has been carried out. The topic, the
@@ -36,6 +39,7 @@ func (a *Advice) Deployed() (Demand, error) {
 	d.Base = &Deployment{Remedy: remedy, Routing: a.Routing}
 	if d.growth() > 1 {
 		d.Base.HorizonRate = d.designRate()
+		d.Base.HorizonConsumers = best.Consumers
 	}
 	d.Partitions = a.Routing.Partitions
 	// A plan with growth starts with the smaller group, so that is the one which runs.
@@ -109,6 +113,27 @@ func (d *Demand) shortenHorizon() {
 	// This solves Rate × (1 + GrowthPerYear)^left = HorizonRate.
 	left := math.Log(d.Base.HorizonRate/d.Rate) / math.Log1p(d.GrowthPerYear)
 	d.HorizonYears = min(max(0, left), d.HorizonYears)
+}
+
+// foreseenGroup returns the group that the deployed plan has for its horizon, or nil unless that group is still to come
+// and still within the limit. Ranked anew, the group of a new topic would lose its spare consumer, or give way to threads.
+func (r ranker) foreseenGroup() *candidate {
+	d := r.demand
+	if d.Base == nil || !scalar.EqualWithinRel(d.designRate(), d.Base.HorizonRate, roundingSlack) {
+		return nil
+	}
+	size := d.Base.HorizonConsumers
+	if size <= d.groupToday() || size > cmp.Or(d.MaxConsumers, size) {
+		return nil
+	}
+	a := r.layoutToday.resized(size)
+	a.threads = d.threadsToday()
+	c := r.judge(Consumers, a)
+	if !r.withinLimit(c) || !r.fits(c) {
+		return nil
+	}
+	c.foreseen = true
+	return c
 }
 
 // layoutToday returns where today's producers send the keys. It has one consumer for each partition.

@@ -252,3 +252,16 @@ func TestCountStopsAtTheCeiling(t *testing.T) {
 	a := advise(t, withWhale(t, 20_000, 1.0/3), plan.Demand{Rate: 2700, ConsumerRate: 1000, Choice: plan.Isolated})
 	assert.Check(t, a.Plans[0].Partitions == 6 && scalar.EqualWithinRel(a.Count.KeyCeiling, 2400, 0.001), summary(a))
 }
+
+func TestPlanWithGrowthIsKept(t *testing.T) {
+	input := described(t, "keys=20k,top-key=2%")
+	d := plan.Demand{Rate: 5000, ConsumerRate: 1000, PerThread: true, GrowthPerYear: 0.5, HorizonYears: 3}
+	first, err := plan.Advise(t.Context(), input, java(t), d)
+	assert.NilError(t, err)
+	d, err = first.Deployed()
+	assert.NilError(t, err)
+	again, err := plan.Advise(t.Context(), input, java(t), d)
+	assert.NilError(t, err)
+	sizes := func(p *plan.Proposal) []int { return []int{p.Partitions, p.ConsumersToday, p.Consumers, p.Threads} }
+	assert.DeepEqual(t, sizes(again.Plans[0]), sizes(first.Plans[0]))
+}

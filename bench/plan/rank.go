@@ -59,6 +59,7 @@ type candidate struct {
 	cost        float64 // in consumers; see Costs
 
 	needsNoThreads bool // plain consumers keep a new topic within the limit, on a moderate count
+	foreseen       bool // see foreseenGroup
 }
 
 // cheapestOf returns the candidate to recommend among several remedies, or nil. Of equal ones, it returns the first.
@@ -85,7 +86,7 @@ func (r ranker) cheapestOf(ctx context.Context, choices []Choice) (best *candida
 
 // givesWay reports whether plain hashing, among the rivals, is recommended before a candidate, whatever they cost. That
 // is so if the candidate needs what the team may not have, and hashing does well enough without it: a pool of threads for
-// a new topic, or the names of keys that are only described.
+// a new topic, or the names of keys that are only described. The next step of a deployed plan comes first too.
 func (r ranker) givesWay(c *candidate, rivals []*candidate) bool {
 	listsInvented := slices.ContainsFunc(c.table, func(listed route) bool { return r.isInvented(listed.key) })
 	grows := func(c *candidate) bool { return !r.isNew && c.partitions > r.demand.Partitions }
@@ -94,7 +95,7 @@ func (r ranker) givesWay(c *candidate, rivals []*candidate) bool {
 			return false
 		}
 		affordable := float64(h.members()) <= weights.coarseFactor*float64(c.members()) && (grows(c) || !grows(h))
-		return c.hasThreads() && h.needsNoThreads || listsInvented && affordable
+		return h.foreseen && h != c || c.hasThreads() && h.needsNoThreads || listsInvented && affordable
 	})
 }
 
@@ -121,6 +122,11 @@ func (r ranker) cheapest(ctx context.Context, choice Choice, bound float64) (c *
 
 // existingTopic is like cheapest for a topic that exists. The cost then selects the count together with the group.
 func (r ranker) existingTopic(ctx context.Context, choice Choice, bound float64) *candidate {
+	if choice == Consumers {
+		if c := r.foreseenGroup(); c != nil {
+			return c
+		}
+	}
 	s := search{ranker: r, choice: choice, bound: bound}
 	for _, n := range r.counts(choice) {
 		// This is branch and bound. The counts ascend, and so does the cost of running them with the smallest group.

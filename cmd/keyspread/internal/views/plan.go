@@ -198,7 +198,7 @@ func (v planView) verdict(p *plan.Proposal) string {
 		return "fits"
 	case p.Cost < v.best.Cost && v.Demand.Choice == "" && p.ListsInventedKeys():
 		return "needs the real keys"
-	case p.Cost < v.best.Cost && v.Demand.Choice == "":
+	case p.Cost < v.best.Cost && v.Demand.Choice == "" && v.addsThreads(p):
 		return "needs a thread pool"
 	case p.Cost < v.best.Cost:
 		return "cheaper, not selected"
