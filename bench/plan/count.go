@@ -101,7 +101,8 @@ func (r ranker) groupFrom(ctx context.Context, choice Choice, first int) (best *
 
 	// Only now may the topic start above the limit. Under a maximum, the count decides by how much.
 	if capped {
-		for _, n := range slices.Concat(listed[:1], larger, within(slices.Clone(smaller), first/2, first)) {
+		// Fewer partitions would not carry the peak, and more would cost more than their evenness saves.
+		for _, n := range within(slices.Concat(listed, larger, smaller), first/2, 4*first) {
 			best = cheaper(best, r.firstGroup(ctx, choice, []int{n}))
 		}
 	}

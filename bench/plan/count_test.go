@@ -201,7 +201,7 @@ func TestLimitsOfANewTopic(t *testing.T) {
 		"a stated group on a later count": {plan.Demand{Rate: 5000, Consumers: 7}, "48 / 7 × 1"},
 		"a far later count":               {plan.Demand{Rate: 7750, MaxConsumers: 10}, "240 / 10 × 1"},
 		"two maxima":                      {plan.Demand{Rate: 7400, MaxConsumers: 10, MaxPartitions: 32}, "30 / 10 × 1"},
-		"two maxima, above the limit":     {plan.Demand{Rate: 8100, MaxConsumers: 10, MaxPartitions: 32}, "20 / 10 × 1"},
+		"two maxima, above the limit":     {plan.Demand{Rate: 8100, MaxConsumers: 10, MaxPartitions: 32}, "18 / 10 × 1"}, // 20 cannot lose one.
 		"threads beyond 96":               {plan.Demand{Rate: 40_000, PerThread: true}, "96 / 3 × 24"},
 		"the most threads":                {plan.Demand{Rate: 40_000, PerThread: true, MaxThreads: 21}, "96 / 3 × 21"},
 	} {
