@@ -170,7 +170,8 @@ var weights = struct {
 	partitionRecords: 1000,
 }
 
-// Costs are the terms of a plan's cost, in consumers. The cheapest feasible plan is the recommendation.
+// Costs are the terms of a plan's cost, in consumers. The cheapest feasible plan is usually the recommendation. But
+// threads for a new topic, and a list of invented keys, give way to plain hashing if that does well enough.
 //
 // The last three are each 4 × even × a share, where even is the number of consumers that evenly spread load
 // needs at the limit, and at least 1.

@@ -120,7 +120,7 @@ func (r ranker) withinLimitOf(consumers int) ranker {
 }
 
 // unlistedCounts returns the last resorts on both sides of a count, nearest first. With at most 10 consumers and 32
-// partitions, for example, only 30 divide evenly. Real keys can also collide on every listed count.
+// partitions, for example, 30 divide evenly, but no listed count does. Real keys can also collide on every listed count.
 func (r ranker) unlistedCounts(choice Choice, first int) (larger, smaller []int) {
 	d := r.demand
 	if d.To > 0 || d.MaxConsumers == 0 && choice != ShareGroup && r.origin.InventsKeys() {
@@ -150,7 +150,8 @@ func (r ranker) firstGroup(ctx context.Context, choice Choice, counts []int) *ca
 func (r ranker) groupOn(choice Choice, n int) *candidate {
 	layouts := r.layouts(choice, n)
 	if len(layouts) > 1 && r.demand.MaxConsumers == 0 {
-		// The cheapest list of salted keys could be too short for the rate that has selected the count.
+		// The cheapest list of salted keys could be too short for the rate that has selected the count. A group of a
+		// limited size keeps all lists, because it may fit only with a long one.
 		if carrying := r.carrying(choice, n); len(carrying) > 0 {
 			layouts = carrying
 		}

@@ -328,8 +328,9 @@ func (p *Planner) keepsOrder(c Choice) bool {
 	return !p.demand.remedyOf(c).Reorders() && !sharedKeys && !p.source.Client.IgnoresKey()
 }
 
-// recommend returns the cheapest feasible remedy that the demand selects. If none is feasible, it returns the one that
-// best explains why: the cheapest that failed in its simulation, or else the topic as the user has described it.
+// recommend returns the cheapest feasible remedy that the demand selects, and that need not give way to another. If
+// none is feasible, it returns the one that best explains why: the cheapest that failed in its simulation, or else the
+// topic as the user has described it.
 func (p *Planner) recommend(list []*remedy) *remedy {
 	list = slices.DeleteFunc(slices.Clone(list), func(r *remedy) bool { return !p.demand.selects(r.choice) })
 	for _, obstacle := range []Obstacle{"", TooSlow, Contradicted} {

@@ -268,7 +268,7 @@ func (v planView) csv() *reports.Table {
 
 // costTable shows the terms of every plan's cost.
 func (v planView) costTable() *reports.Table {
-	t := &reports.Table{Title: "The cost of each remedy, in consumers. The cheapest that is allowed is recommended."}
+	t := &reports.Table{Title: "The cost of each remedy, in consumers. If a cheaper one lost, its verdict says why."}
 	term := func(name string, x float64) reports.Cell { return number(name, math.Round(10*x)/10) }
 	for _, p := range v.sized() {
 		c := p.Costs
