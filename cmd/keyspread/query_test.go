@@ -33,7 +33,7 @@ type queryCase struct {
 }
 
 func queryCases(t *testing.T) []queryCase {
-	file, err := input.Open("internal/scenario/examples/wikipedia-edits.csv.zst", nil)
+	file, err := input.Open("../../bench/traces/wikipedia-edits.csv.zst", nil)
 	assert.NilError(t, err)
 	defer file.Close()
 	wikipedia, err := io.ReadAll(file)
