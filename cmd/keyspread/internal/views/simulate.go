@@ -472,10 +472,10 @@ func (v simulation) allMetrics(name string) {
 			text("basis", r.Basis), count("consumers", r.Consumers),
 			count("extraPartitions", r.ExtraPartitions), count("extraConsumers", r.ExtraConsumers),
 		}
-		b := reports.Benchmark{Name: names.Of(r)}
+		b := reports.Benchmark{Name: names.Row(r.Label, r.Partitions)}
 		for _, m := range metrics.Table {
 			row = append(row, metricCell(m.Name, m, r))
-			if unit, ok := benchUnits[m.Name]; ok {
+			if unit := m.BenchmarkUnit(); unit != "" {
 				b.Add(unit, string(m.Better), r.Value(m.Name))
 			}
 		}
@@ -547,13 +547,4 @@ func (v simulation) tenants() {
 			v.Explain("%s: reserved partitions do not isolate a tenant if its consumers also read other partitions.", v.name(r))
 		}
 	}
-}
-
-// benchUnits names the metrics of the benchmark output. BenchmarkStrategy reports the same units,
-// so that benchstat can join both.
-var benchUnits = map[string]string{
-	"imbalance": "imbalance", "bytesImbalance": "bytes-imbalance", "lagMax": "lag-max",
-	"latencyP50Seconds": "p50-sec", "latencyP99Seconds": "p99-sec", "reorderedShare": "reordered-share",
-	"resequencerMax": "resequencer-records", "fanOutMax": "fan-out", "orderedKeyShare": "ordered-key-share",
-	"keysMovedShare": "keys-moved-share",
 }

@@ -1,0 +1,13 @@
+package metrics
+
+// benchmarkUnits has the metrics that are worth tracking with benchstat. That tool knows a time by the suffix "sec".
+var benchmarkUnits = map[string]string{
+	"imbalance": "imbalance", "bytesImbalance": "bytes-imbalance", "utilisation": "utilisation", "lagMax": "lag-max",
+	"latencyP50Seconds": "p50-sec", "latencyP99Seconds": "p99-sec", "reorderedShare": "reordered-share",
+	"resequencerMax": "resequencer-records", "fanOutMax": "fan-out", "orderedKeyShare": "ordered-key-share",
+	"keysMovedShare": "keys-moved-share", "victims": "delayed-tenants",
+}
+
+// BenchmarkUnit returns the unit of the metric in the output of go test -bench, such as "reordered-share". It returns ""
+// if benchmarks do not report the metric.
+func (m Metric) BenchmarkUnit() string { return benchmarkUnits[m.Name] }
