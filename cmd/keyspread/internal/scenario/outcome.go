@@ -286,8 +286,7 @@ func (o *Outcome) Faster() []*Row {
 	return faster
 }
 
-// BenchmarkNames gives results the same names as BenchmarkStrategy does, so that benchstat can
-// compare them.
+// BenchmarkNames names results as Go names sub-benchmarks, so that benchstat can compare them.
 type BenchmarkNames struct {
 	scenario string
 	taken    map[string]int
@@ -297,9 +296,6 @@ type BenchmarkNames struct {
 func NewBenchmarkNames(sc string) *BenchmarkNames {
 	return &BenchmarkNames{sc, map[string]int{}}
 }
-
-// Of returns the name of a result, without the "Benchmark" prefix.
-func (n *BenchmarkNames) Of(r *Row) string { return n.Row(r.Label, r.Partitions) }
 
 // Row returns the name for a label and partition count. Duplicates get the suffix #01 and so on,
 // as in package testing.

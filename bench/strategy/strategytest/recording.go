@@ -1,0 +1,76 @@
+package strategytest
+
+import (
+	"context"
+	"slices"
+
+	"github.com/keyspread/keyspread/bench"
+	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/bench/strategy"
+	"github.com/keyspread/keyspread/partition"
+)
+
+// A recording holds what a strategy receives during a simulation. A replay can thus time the strategy alone, which in a
+// simulation takes far less time than the generator and the consumers do.
+type recording struct {
+	info    strategy.StreamInfo
+	batches []partition.Batch
+	slots   []int32 // has room for the longest batch
+}
+
+// record simulates the workload once, with a recording as the strategy.
+func (w workload) record(ctx context.Context) (*recording, error) {
+	r := new(recording)
+	// Further timings, or the runs without the noisy tenant, would add the records again.
+	_, err := bench.Runner{MaxTimings: 1, SkipVictims: true}.Run(ctx, w.experiment(r))
+	return r, err
+}
+
+// Builder implements [strategy.Strategy].
+func (r *recording) Builder(info strategy.StreamInfo) (partition.Builder, error) {
+	r.info = info
+	// These would report to a simulation that has ended.
+	r.info.OnHotKeys = func(int) {}
+	r.info.OnFinding = func(finding.Finding) {}
+	return func(keys *partition.KeyTable, partitions int) (partition.Router, error) {
+		client, err := info.ClientBuilder()(keys, partitions)
+		return recorder{client, r}, err
+	}, nil
+}
+
+// A recorder routes as the client does, and keeps a copy of each batch.
+type recorder struct {
+	partition.Router
+	*recording
+}
+
+func (r recorder) Route(b *partition.Batch, slots []int32) {
+	r.Router.Route(b, slots)
+	kept := *b
+	kept.Time = slices.Clone(b.Time)
+	for _, column := range []*[]int32{&kept.Key, &kept.Entity, &kept.Tenant, &kept.Bytes, &kept.Source} {
+		*column = slices.Clone(*column)
+	}
+	r.batches = append(r.batches, kept)
+	r.slots = slices.Grow(r.slots, b.Len())
+}
+
+// Fixed implements [partition.FixedRouter]. Without it, the simulation would end with a probe for each unused key.
+func (r recorder) Fixed(key int) (slot int32, ok bool) { return partition.FixedSlot(r.Router, key) }
+
+// replay routes all records with a new router, because a used one remembers loads and times.
+func (r *recording) replay(s strategy.Strategy) error {
+	build, err := s.Builder(r.info)
+	if err != nil {
+		return err
+	}
+	router, err := build(r.info.Keys, partitions)
+	if err != nil {
+		return err
+	}
+	for i := range r.batches {
+		batch := &r.batches[i]
+		router.Route(batch, r.slots[:batch.Len()])
+	}
+	return nil
+}

@@ -1,0 +1,55 @@
+package strategytest
+
+import (
+	"slices"
+	"testing"
+
+	"gotest.tools/v3/assert"
+
+	"github.com/keyspread/keyspread/bench"
+	"github.com/keyspread/keyspread/bench/strategy"
+	"github.com/keyspread/keyspread/partition"
+)
+
+// A tally counts the records that a router sends to each partition.
+type tally struct {
+	partition.Router
+	records []int64
+}
+
+func (t tally) Route(b *partition.Batch, slots []int32) {
+	t.Router.Route(b, slots)
+	for _, slot := range slots {
+		t.records[slot]++
+	}
+}
+
+// Overflow depends on the time, the key and the producer of each record. So equal loads show that the timed loop does
+// the same work as the simulation, however often it runs.
+func TestReplayRoutesAsTheSimulationDoes(t *testing.T) {
+	workloads, err := standardWorkloads()
+	assert.NilError(t, err)
+	for _, w := range workloads {
+		results, err := bench.Run(t.Context(), w.experiment(&strategy.Overflow{}))
+		assert.NilError(t, err)
+		var want []int64
+		for _, load := range results[0].Load {
+			want = append(want, 2*load.Records)
+		}
+
+		got := make([]int64, partitions)
+		counted := strategy.Func(func(info strategy.StreamInfo) (partition.Builder, error) {
+			build, err := results[0].Strategy.Builder(info)
+			return func(keys *partition.KeyTable, n int) (partition.Router, error) {
+				router, err := build(keys, n)
+				return tally{router, got}, err
+			}, err
+		})
+		stream, err := w.record(t.Context())
+		assert.NilError(t, err)
+		for range 2 {
+			assert.NilError(t, stream.replay(counted))
+		}
+		assert.Check(t, slices.Equal(got, want), "%s: got %v, want %v", w.name, got, want)
+	}
+}
