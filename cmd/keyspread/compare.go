@@ -108,6 +108,7 @@ func compareRevision(r *runner, revision string, s regression.Selection, o regre
 	}
 	// Both sides ran the same selection, so a benchmark that one side lacks was added or removed by the change.
 	o.AllowMissing = true
+	o.Paired = true
 	c, err := regression.Compare(before, after, o)
 	if err != nil {
 		return nil, err

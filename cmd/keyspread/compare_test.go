@@ -129,7 +129,7 @@ func (s shop) compare(wantCode int, args ...string) (c comparison) {
 // verdicts returns a line such as "Total-2 slower 1.25" for each benchmark.
 func (c comparison) verdicts() (lines []string) {
 	for _, b := range c.Benchmarks {
-		lines = append(lines, fmt.Sprintf("%s %s %.2f", b.Name, b.Time.Verdict, b.Time.Ratio()))
+		lines = append(lines, fmt.Sprintf("%s %s %.2f", b.Name, b.Time.Verdict, b.Time.Ratio))
 	}
 	return lines
 }

@@ -1,8 +1,8 @@
 // Package regression decides whether Go benchmarks have become slower or allocate more.
 //
 // [Read] parses the output of go test -bench, and [Compare] compares two such outputs. The statistics are those of
-// benchstat. The two runs should alternate on one machine, so that changes in its speed affect both. [Base.Measure] makes
-// such runs for a git commit and the work tree.
+// benchstat. [Base.Measure] runs a git commit and the work tree in turns, so that changes in the machine's speed affect
+// both. Such runs are compared in pairs, which cancels most of those changes.
 package regression
 
 import (
@@ -11,6 +11,7 @@ import (
 	"slices"
 
 	"golang.org/x/perf/benchmath"
+	"gonum.org/v1/gonum/floats"
 	"gonum.org/v1/gonum/stat"
 
 	"github.com/keyspread/keyspread/bench/finding"
@@ -41,6 +42,9 @@ type Options struct {
 	Threshold    float64 `json:"threshold"`  // slowdown that is tolerated; 0.1 is 10%
 	AllocsOnly   bool    `json:"allocsOnly"` // ignore times, which allows single runs and different machines
 	AllowMissing bool    `json:"-"`          // skip benchmarks that only one side has
+
+	// Paired is for the results of [Base.Measure]. Both sides ran the same selection, in turns.
+	Paired bool `json:"paired"`
 }
 
 // A Comparison is the result of [Compare].
@@ -68,16 +72,15 @@ type Change struct {
 type Time struct {
 	BaseSeconds float64 `json:"baseSeconds"`
 	HeadSeconds float64 `json:"headSeconds"`
-	// The ratios of the lower and upper quartile of the head's runs to the base's median.
+	// Ratio is the head's time divided by the base's. It compares the medians, or is the typical ratio within a pair of runs.
+	Ratio float64 `json:"ratio"`
+	// The quartiles of the head's runs, each divided by the base's median, or by the other run of its pair.
 	LowRatio  float64 `json:"lowRatio"`
 	HighRatio float64 `json:"highRatio"`
 	Runs      int     `json:"runs"` // of the side that has fewer
-	P         float64 `json:"p"`    // two-sided Mann-Whitney U test
+	P         float64 `json:"p"`    // two-sided; of the Mann-Whitney U test, or of a trimmed t-test for pairs
 	Verdict   Verdict `json:"verdict"`
 }
-
-// Ratio returns the time of the head divided by that of the base.
-func (t *Time) Ratio() float64 { return t.HeadSeconds / t.BaseSeconds }
 
 // A Verdict classifies a change in time.
 type Verdict string
@@ -185,10 +188,10 @@ func (c *Comparison) add(b benchmark, base, head *Results) error {
 		change.Bytes = compareAllocs(before.bytes, after.bytes, bytesNoise, minRise, setupFactor)
 	}
 	if timed {
-		if benchfile.Median(before.seconds) == 0 || benchfile.Median(after.seconds) == 0 {
+		if slices.Min(before.seconds) == 0 || slices.Min(after.seconds) == 0 {
 			return fmt.Errorf("the time of %s is 0; make it do some work", b)
 		}
-		change.Time = compareTimes(before.seconds, after.seconds, c.Threshold)
+		change.Time = c.compareTimes(before.seconds, after.seconds)
 	}
 	if timed || counted {
 		c.Benchmarks = append(c.Benchmarks, change)
@@ -224,20 +227,30 @@ func pValue(base, head []float64) float64 {
 	return benchmath.AssumeNothing.Compare(benchfile.Sample(base), benchfile.Sample(head)).P
 }
 
-func compareTimes(base, head []float64, threshold float64) *Time {
+func (o Options) compareTimes(base, head []float64) *Time {
 	t := &Time{
 		BaseSeconds: benchfile.Median(base), HeadSeconds: benchfile.Median(head), Runs: min(len(base), len(head)),
-		P: pValue(base, head), Verdict: Unchanged,
+		Verdict: Unchanged,
 	}
-	sorted := slices.Sorted(slices.Values(head))
-	t.LowRatio = stat.Quantile(0.25, stat.Empirical, sorted, nil) / t.BaseSeconds
-	t.HighRatio = stat.Quantile(0.75, stat.Empirical, sorted, nil) / t.BaseSeconds
-	switch slower, significant := t.Ratio() > 1+threshold, t.P < Alpha; {
+	ratios := slices.Clone(head)
+	if o.Paired && len(base) == len(head) { // A benchmark that skips itself now and then has lost its pairs.
+		floats.Div(ratios, base)
+		slices.Sort(ratios)
+		t.Ratio, t.P = trimmedTTest(ratios)
+	} else {
+		floats.Scale(1/t.BaseSeconds, ratios)
+		slices.Sort(ratios)
+		t.Ratio = t.HeadSeconds / t.BaseSeconds
+		t.P = pValue(base, head)
+	}
+	t.LowRatio = stat.Quantile(0.25, stat.Empirical, ratios, nil)
+	t.HighRatio = stat.Quantile(0.75, stat.Empirical, ratios, nil)
+	switch slower, significant := t.Ratio > 1+o.Threshold, t.P < Alpha; {
 	case slower && significant:
 		t.Verdict = Slower
 	case slower:
 		t.Verdict = Inconclusive
-	case significant && 1/t.Ratio() > 1+threshold:
+	case significant && 1/t.Ratio > 1+o.Threshold:
 		t.Verdict = Faster
 	}
 	return t

@@ -227,3 +227,51 @@ func TestOtherCoreCount(t *testing.T) {
 		assert.Check(t, !got.Benchmarks[0].Allocs.Increased && got.Benchmarks[0].Bytes == nil, cores)
 	}
 }
+
+// The machine's speed varies fourfold, and two pairs are disturbed. The expected values are SciPy's, for the logarithms d
+// of the ratios: exp(trim_mean(d, 0.2)), and ttest_ind(d, zeros(10), trim=0.2, equal_var=False).
+func TestPairsAgreeWithSciPy(t *testing.T) {
+	base := timed(100, 210, 150, 98, 400, 120, 305, 101, 180, 99)
+	head := timed(126, 255, 199, 120, 310, 151, 390, 300, 221, 127)
+	c, err := compare(base, head, regression.Options{Threshold: 0.1, Paired: true})
+	assert.NilError(t, err)
+	got := c.Benchmarks[0].Time
+	assert.Equal(t, fmt.Sprintf("%.4f %.3e %s", got.Ratio, got.P, got.Verdict), "1.2552 6.693e-06 slower")
+}
+
+func timed(nanoseconds ...float64) (text string) {
+	for _, ns := range nanoseconds {
+		text += fmt.Sprintf("BenchmarkA 1 %f ns/op\n", ns)
+	}
+	return text
+}
+
+// The simulated machine changes its speed from pair to pair, and takes twice the time for one run in twenty.
+func TestPairsDetectMoreOnABusyMachine(t *testing.T) {
+	failures := func(slowdown float64, paired bool) (n int) {
+		random := rand.New(rand.NewPCG(1, 2))
+		run := func(ns float64) string {
+			if random.IntN(20) == 0 {
+				ns *= 2
+			}
+			return timed(ns * math.Exp(0.08*random.NormFloat64()))
+		}
+		for range 100 {
+			var base, head string
+			for range 30 {
+				ns := 100 * math.Exp(0.3*random.NormFloat64())
+				base += run(ns)
+				head += run(slowdown * ns)
+			}
+			c, err := compare(base, head, regression.Options{Threshold: 0.1, Paired: paired})
+			assert.NilError(t, err)
+			if c.Benchmarks[0].Time.Verdict == regression.Slower {
+				n++
+			}
+		}
+		return n
+	}
+	assert.Equal(t, failures(1, true), 0)
+	paired, unpaired := failures(1.25, true), failures(1.25, false)
+	assert.Assert(t, paired >= 98 && unpaired < 80, "of 100 slowdowns, pairs detect %d, and medians %d", paired, unpaired)
+}

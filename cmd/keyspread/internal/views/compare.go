@@ -35,14 +35,14 @@ func Compare(s *CompareResults) *reports.Document {
 	}
 	chart := &reports.Chart{
 		Name: "compare", X: axis("time relative to the base", units.KindRatio),
-		Subtitle: "Measured: medians, the middle half of the head's runs, and the limit (dashed)", Limit: 1 + s.Threshold,
+		Subtitle: "Measured: the ratio, the middle half of the runs, and the limit (dashed)", Limit: 1 + s.Threshold,
 	}
 	table, names := d.Table(""), changeNames(s.Benchmarks)
 	var failed, inconclusive int
 	for i, b := range s.Benchmarks {
 		result, checks := judgeChange(names[i], b)
 		if t := b.Time; t != nil && t.Verdict == regression.Inconclusive {
-			noisy := finding.Finding{Code: regression.NoisyBenchmark, Subject: names[i], Value: t.Ratio(), Limit: t.P}
+			noisy := finding.Finding{Code: regression.NoisyBenchmark, Subject: names[i], Value: t.Ratio, Limit: t.P}
 			d.Findings = append(d.Findings, Findings([]finding.Finding{noisy})...)
 		}
 		if slices.ContainsFunc(checks, func(f reports.Check) bool { return f.Status == reports.Skipped }) {
@@ -56,17 +56,18 @@ func Compare(s *CompareResults) *reports.Document {
 		t, a := cmp.Or(b.Time, new(regression.Time)), cmp.Or(b.Allocs, new(regression.Allocs))
 		sized, size := b.Bytes != nil, cmp.Or(b.Bytes, new(regression.Allocs))
 		table.Add(text("benchmark", names[i]), seconds("base", t.BaseSeconds).If(timed),
-			seconds("head", t.HeadSeconds).If(timed), ratio("ratio", t.Ratio()).If(timed),
+			seconds("head", t.HeadSeconds).If(timed), ratio("ratio", t.Ratio).If(timed),
 			number("p", t.P).If(timed).Verbose(), count("runs", t.Runs).If(timed).Verbose(),
 			text("allocs", allocsText(a)).If(counted), text("bytes", allocsText(size)).If(sized).Verbose(),
 			text("result", result))
 		csv.Add(text("package", b.Package), text("benchmark", b.Name), number("baseSeconds", t.BaseSeconds).If(timed),
-			number("headSeconds", t.HeadSeconds).If(timed), number("p", t.P).If(timed), text("verdict", t.Verdict),
+			number("headSeconds", t.HeadSeconds).If(timed), number("ratio", t.Ratio).If(timed),
+			number("p", t.P).If(timed), text("verdict", t.Verdict),
 			number("baseAllocs", a.Base).If(counted), number("headAllocs", a.Head).If(counted),
 			boolean("allocsIncreased", a.Increased).If(counted), number("baseBytes", size.Base).If(sized),
 			number("headBytes", size.Head).If(sized), boolean("bytesIncreased", size.Increased).If(sized))
 		if timed {
-			dot := reports.Dot{Name: names[i], Value: t.Ratio(), Low: t.LowRatio, High: t.HighRatio}
+			dot := reports.Dot{Name: names[i], Value: t.Ratio, Low: t.LowRatio, High: t.HighRatio}
 			chart.Dots = append(chart.Dots, dot)
 		}
 	}
@@ -95,6 +96,9 @@ func Compare(s *CompareResults) *reports.Document {
 	} else {
 		d.Note("A benchmark fails if it allocates more, or if it is over %s slower with p < %g.",
 			units.FormatPercent(s.Threshold), regression.Alpha)
+		if s.Paired {
+			d.Note("The times are medians. The ratio compares each run with the base's run beside it.")
+		}
 	}
 	// A chart has a limited number of rows, so the slowest come first.
 	slices.SortStableFunc(chart.Dots, func(a, b reports.Dot) int { return cmp.Compare(b.Value, a.Value) })
@@ -131,7 +135,7 @@ func judgeChange(name string, b regression.Change) (result string, checks []repo
 	result = "pass"
 	if t := b.Time; t != nil {
 		f := reports.Check{Subject: name, Rule: "time", Message: fmt.Sprintf("It takes %s the time (p = %.2g).",
-			units.FormatRatio(t.Ratio()), t.P)}
+			units.FormatRatio(t.Ratio), t.P)}
 		switch t.Verdict {
 		case regression.Slower:
 			f.Status = reports.Failed
