@@ -173,8 +173,16 @@ func TestCompareBaseReportsAddedAndRemovedBenchmarks(t *testing.T) {
 	assert.DeepEqual(t, c.verdicts(), []string{"Total-2 unchanged 1.00"})
 	assert.Equal(t, fmt.Sprint(c.Findings), "[{missing-benchmark} {missing-benchmark}]")
 
-	// A gate that compares nothing must not pass.
-	s.compare(exitFailure, "--base", "main", "./added")
+	// The change that adds the first benchmarks passes with a warning, wherever the command runs.
+	c = s.compare(exitOK, "--base", "main", "./added")
+	assert.Check(t, is.Len(c.Benchmarks, 0))
+	assert.Equal(t, fmt.Sprint(c.Findings), "[{missing-benchmark}]")
+	inside := shell(t, filepath.Join(s.dir(), "added"), "keyspread compare --base main --allocs-only --figures out --format json")
+	assert.Check(t, is.Contains(inside, "missing-benchmark"))
+
+	// A selection that matches nothing in the work tree must not pass, even if it did match in the base.
+	s.write("removed/other.go", "package other\n")
+	s.compare(exitFailure, "--base", "main", "./removed")
 	s.compare(exitFailure, "--base", "main", "--bench", "Typo", "./price")
 }
 

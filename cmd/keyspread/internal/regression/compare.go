@@ -107,17 +107,20 @@ type Allocs struct {
 
 // Compare compares the benchmarks of head with those of base. It fails if the two have different benchmarks or
 // metrics, if their times come from different machines, or if there are too few runs to detect a slowdown.
+//
+// Paired results may have no benchmark in common, because a change can add the first ones. The comparison then has only
+// findings. Two such files are an error, because they more likely come from different commands.
 func Compare(base, head *Results, o Options) (*Comparison, error) {
-	if base.machine != head.machine && !o.AllocsOnly {
+	if base.machine != head.machine && !o.AllocsOnly && !o.Paired {
 		return nil, fmt.Errorf("%s is from %q, but %s is from %q; run both on one machine, or use --allocs-only",
 			base.name, base.machine, head.name, head.machine)
 	}
 	c := &Comparison{Options: o, Machine: head.machine}
 	c.sameSetup = base.machine == head.machine && base.overlaps(head)
-	if o.AllocsOnly {
+	if o.AllocsOnly && !o.Paired {
 		base = cmp.Or(base.namedLike(head), base)
 	}
-	if !base.overlaps(head) {
+	if !base.overlaps(head) && !o.Paired {
 		return nil, fmt.Errorf("no benchmark is in both files: %s starts with %s, and %s with %s; "+
 			"run both with the same packages, -bench and -cpu", base.name, base.benchmarks[0], head.name, head.benchmarks[0])
 	}
@@ -132,6 +135,9 @@ func Compare(base, head *Results, o Options) (*Comparison, error) {
 			}
 			c.warn(finding.Finding{Code: MissingBenchmark, Subject: b.String(), Other: side[1].name})
 		}
+	}
+	if !base.overlaps(head) {
+		return c, nil
 	}
 	for _, b := range head.benchmarks {
 		if base.samples[b] == nil {

@@ -70,8 +70,8 @@ type Selection struct {
 // It writes only to a temporary directory, which it removes. A benchmark that only one side has is in the results of
 // that side alone.
 //
-// Measure fails if either side does not build, with a [*BuildError]. It also fails if a benchmark fails, or if no
-// benchmark is on both sides.
+// Measure fails if either side does not build, with a [*BuildError]. It also fails if a benchmark fails, or if the
+// selection matches no benchmark of the work tree.
 func (b *Base) Measure(ctx context.Context, s Selection, progress func(float64)) (base, head *Results, err error) {
 	temp, err := os.MkdirTemp("", "keyspread-compare-")
 	if err != nil {
@@ -113,8 +113,9 @@ func (b *Base) checkOut(ctx context.Context, temp string) (sides [2]*side, err e
 	if err := git.Export(ctx, b.root, b.Commit, copied); err != nil {
 		return sides, fmt.Errorf("copy %s: %w", b, err)
 	}
-	if _, err := os.Stat(filepath.Join(copied, b.prefix)); err != nil {
-		return sides, fmt.Errorf("%s has no directory %s; run this in a directory above, or use a later --base", b, b.prefix)
+	// If the change adds the working directory, the base has no packages there.
+	if err := os.MkdirAll(filepath.Join(copied, b.prefix), 0o755); err != nil {
+		return sides, err
 	}
 	sides[headSide], err = newSide("the work tree", b.root, b.prefix, temp)
 	if err != nil {
@@ -207,9 +208,11 @@ func alternate(ctx context.Context, sides [2]*side, s Selection, progress func(f
 		}
 		// One run is enough to report the benchmarks that only one side has.
 		paths = slices.DeleteFunc(paths, func(path string) bool { return !shareBenchmarks(sides, path) })
-		if len(paths) == 0 {
-			return nothingToCompare(sides, s)
-		}
+	}
+	// A mistyped pattern would otherwise pass every change.
+	if sides[headSide].results.benchmarks == nil {
+		return fmt.Errorf("no benchmark in %s matches %q; check the packages and --bench, "+
+			"and give build tags as in GOFLAGS=-tags=integration", strings.Join(s.Packages, " "), s.Bench)
 	}
 	return nil
 }
@@ -236,15 +239,4 @@ func shareBenchmarks(sides [2]*side, path string) bool {
 	return slices.ContainsFunc(sides[headSide].results.benchmarks, func(b benchmark) bool {
 		return b.pkg == path && sides[baseSide].results.samples[b] != nil
 	})
-}
-
-// nothingToCompare returns an error, because a gate that compares nothing must not pass.
-func nothingToCompare(sides [2]*side, s Selection) error {
-	found := sides[headSide].results.benchmarks
-	if found == nil {
-		return fmt.Errorf("no benchmark in %s matches %q; check the packages and --bench, "+
-			"and give build tags as in GOFLAGS=-tags=integration", strings.Join(s.Packages, " "), s.Bench)
-	}
-	return fmt.Errorf("%s has none of the work tree's benchmarks, such as %s; commit them first, "+
-		"and use that commit as --base", sides[baseSide].name, found[0])
 }

@@ -72,6 +72,8 @@ func Compare(s *CompareResults) *reports.Document {
 		}
 	}
 	switch all := units.Plural(len(names), "benchmark"); {
+	case len(names) == 0:
+		d.Summarize("Nothing was compared, because all benchmarks are new.")
 	case failed > 0:
 		d.Summarize("%d of %s regressed.", failed, all)
 	case inconclusive > 0:
