@@ -29,9 +29,15 @@ type Chart struct {
 	// that is marked with a dashed line.
 	Limit float64
 
+	// Wide gives the chart the full width of a page, also in a section.
+	Wide bool
+
 	// Link is the URL path of the drawn figure. If it is set, Markdown output embeds the figure.
 	Link string
 }
+
+// MaxRows is the most Dots, or rows of a Table, that a figure shows. A PNG of that height takes about 100 MB to draw.
+const MaxRows = 200
 
 // An Axis describes the values along one side of a chart.
 type Axis struct {
@@ -95,6 +101,7 @@ type Bars struct {
 
 // A Dot is one row of a dot plot: a value on the X axis, with a line from Low to High.
 type Dot struct {
+	Group            string // heads the consecutive rows that have it; may be empty
 	Name             string
 	Value, Low, High float64
 	Tone             Tone

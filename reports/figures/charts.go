@@ -19,11 +19,8 @@ import (
 	"github.com/keyspread/keyspread/reports"
 )
 
-// A chart with more lines or rows than these limits is illegible, so the rest are left out.
-const (
-	maxLines = 14
-	maxRows  = 20
-)
+// A chart with more lines is illegible, so the rest are left out.
+const maxLines = 14
 
 // truncate returns the first n items, and states on the figure if there were more.
 func truncate[T any](c *canvas, items []T, n int) []T {
@@ -325,16 +322,32 @@ func (c *canvas) nameRows(p *plot.Plot, names []string) {
 	p.Y.Tick.Marker = ticks
 }
 
-func rowsHeight(rows int) vg.Length { return 24 + 26*vg.Length(max(2, rows)) }
+// rowsHeight gives a long list closer rows, so that more of them fit one screen.
+func rowsHeight(rows int) vg.Length {
+	n := vg.Length(max(2, rows))
+	return 24 + min(26*n, max(17*n, 400))
+}
+
+func startsGroup(dots []reports.Dot, i int) bool {
+	if i == 0 {
+		return dots[0].Group != ""
+	}
+	return dots[i].Group != dots[i-1].Group
+}
 
 func (c *canvas) dots(chart *reports.Chart) error {
-	p, dots := newPlot(chart.X, chart.Y), truncate(c, chart.Dots, maxRows)
-	var names []string
+	p, dots := newPlot(chart.X, chart.Y), truncate(c, chart.Dots, reports.MaxRows)
+	var names []string // by row; the heading of a group has a row without a name
+	var rows []float64 // the position of each dot
 	for i, dot := range dots {
 		if err := checkValues(chart.X, dot.Value, dot.Low, dot.High); err != nil {
 			return err
 		}
-		y, end := float64(-i), dot.High
+		if startsGroup(dots, i) {
+			names = append(names, "")
+		}
+		y, end := float64(-len(names)), dot.High
+		rows = append(rows, y)
 		if end > 0.8*chart.Limit { // The line would cross the label.
 			end = max(end, chart.Limit)
 		}
@@ -349,7 +362,7 @@ func (c *canvas) dots(chart *reports.Chart) error {
 		names = append(names, dot.Name)
 	}
 	if chart.Limit > 0 {
-		ends := plotter.XYs{{X: chart.Limit, Y: 0.5}, {X: chart.Limit, Y: 0.5 - float64(len(dots))}}
+		ends := plotter.XYs{{X: chart.Limit, Y: 0.5}, {X: chart.Limit, Y: 0.5 - float64(len(names))}}
 		p.Add(&plotter.Line{XYs: ends, LineStyle: referenceLine})
 	}
 	c.nameRows(p, names)
@@ -357,13 +370,16 @@ func (c *canvas) dots(chart *reports.Chart) error {
 		p.X.Min /= 1.5
 	}
 	extend(&p.X, chart.X.Log, 1.1)
-	f := c.plot(p, rowsHeight(len(dots)), chart.X.Label)
+	f := c.plot(p, rowsHeight(len(names)), chart.X.Label)
 	for i, dot := range dots {
+		if startsGroup(dots, i) {
+			c.FillText(noteStyle, vg.Point{X: c.Min.X, Y: f.y(rows[i] + 1.45)}, fit(c.escape(dot.Group), noteStyle, c.Size().X))
+		}
 		text := shorten(dot.Name, 80) + ": " + quantity(chart.X, dot.Value)
 		if 0 < dot.Low && dot.Low < dot.High {
 			text += fmt.Sprintf(", line from %s to %s", format(chart.X, dot.Low), format(chart.X, dot.High))
 		}
-		c.hover(rectangle(c.Min.X, f.y(float64(-i)-0.5), c.Max.X, f.y(float64(-i)+0.5)), text)
+		c.hover(rectangle(c.Min.X, f.y(rows[i]-0.5), c.Max.X, f.y(rows[i]+0.5)), text)
 	}
 	return nil
 }

@@ -15,9 +15,8 @@ import (
 
 // The layout of a bar table.
 const (
-	maxTableRows = 60 // More would not fit a page.
-	tableGap     = 14
-	tableValue   = 50 // the room for the text after the longest bar
+	tableGap   = 14
+	tableValue = 50 // the room for the text after the longest bar
 	// In a narrower panel, the bars would be shorter than their values. The panels then go below each other.
 	minTablePanel = 2 * tableValue
 )
@@ -25,7 +24,7 @@ const (
 // barTable draws one panel of horizontal bars for each column, beside the names of the rows.
 func (c *canvas) barTable(chart *reports.Chart) error {
 	t := *chart.Table
-	t.Rows = truncate(c, t.Rows, maxTableRows)
+	t.Rows = truncate(c, t.Rows, reports.MaxRows)
 	var names vg.Length
 	for _, row := range t.Rows {
 		if len(row.Values) != len(t.Columns) {

@@ -13,16 +13,17 @@ const full, half, narrow = 918, 450, 366
 type figure struct {
 	Name, Title  string
 	Wide, Narrow template.HTML
+	Whole        bool // takes a whole row
 }
 
 // newFigures draws the charts of a section. Below the top level, they stand in pairs.
 func newFigures(charts []*reports.Chart, level int) (list []figure, err error) {
-	wide := full
-	if level > 1 {
-		wide = half
-	}
 	for _, chart := range charts {
-		f := figure{Name: chart.Name, Title: chart.Title}
+		f := figure{Name: chart.Name, Title: chart.Title, Whole: chart.Wide}
+		wide := full
+		if level > 1 && !chart.Wide {
+			wide = half
+		}
 		if f.Wide, err = draw(chart, wide); err != nil {
 			return nil, err
 		}
