@@ -11,8 +11,8 @@ import (
 
 	"golang.org/x/perf/benchfmt"
 	"golang.org/x/perf/benchproc"
-	"golang.org/x/perf/benchunit"
 
+	"github.com/keyspread/keyspread/bench/metrics"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/benchfile"
 	"github.com/keyspread/keyspread/reports"
@@ -31,10 +31,11 @@ type benchmarkConfig struct {
 }
 
 type benchmarkSummary struct {
-	Name    string            `json:"name"`
-	Runs    int               `json:"runs"`
-	Values  []benchmarkValue  `json:"values"`
-	Targets []benchmarkTarget `json:"reach,omitempty"`
+	Name   string           `json:"name"`
+	Runs   int              `json:"runs"`
+	Values []benchmarkValue `json:"values"`
+
+	parameters []parameter
 }
 
 // A benchmarkValue holds the median, minimum and maximum over all runs.
@@ -43,40 +44,17 @@ type benchmarkValue struct {
 	Median float64 `json:"median"`
 	Low    float64 `json:"low"`
 	High   float64 `json:"high"`
+
+	simulated *metrics.Metric // nil unless the value comes from the simulator
 }
 
-// A benchmarkTarget comes from a line such as "target: hashing: x-franz-go >= 2.5; allocs/op <= 0",
-// which applies to the benchmarks below it.
-type benchmarkTarget struct {
-	About   string  `json:"about"`
-	Unit    string  `json:"unit"`
-	AtLeast bool    `json:"atLeast"`
-	Value   float64 `json:"value"`
-}
-
-func parseTargets(line string) (targets []benchmarkTarget, err error) {
-	about := ""
-	if i := strings.LastIndex(line, ": "); i >= 0 {
-		about, line = line[:i], line[i+2:]
-	}
-	for _, condition := range strings.FieldsFunc(line, func(r rune) bool { return r == ';' }) {
-		t, operator := benchmarkTarget{About: about}, ""
-		if _, err := fmt.Sscan(condition, &t.Unit, &operator, &t.Value); err != nil || operator != "<=" && operator != ">=" {
-			return nil, fmt.Errorf("invalid target %q; write it like x-franz-go >= 2.5", condition)
-		}
-		t.Value, t.Unit = benchunit.Tidy(t.Value, t.Unit)
-		t.AtLeast = operator == ">="
-		targets = append(targets, t)
-	}
-	return targets, nil
-}
-
-// Benchmarks summarises the output of go test -bench: the median and range of each metric, and whether it meets its
-// target. Errors start with the name of the file.
+// Benchmarks summarises the output of go test -bench. Each benchmark function gets a section, with a chart and with the
+// median and range of each metric. Errors start with the name of the file.
 func Benchmarks(file io.Reader, name string) (*reports.Document, error) {
 	s := &benchmarkResults{Schema: schema("benchmark"), Basis: "measured"}
 	var runs []*benchfmt.Result
-	err := benchfile.Read(file, name, func(run *benchfmt.Result) error {
+	var content strings.Builder
+	err := benchfile.Read(io.TeeReader(file, &content), name, func(run *benchfmt.Result) error {
 		runs = append(runs, run.Clone())
 		for _, c := range run.Config {
 			if entry := (benchmarkConfig{c.Key, string(c.Value)}); !slices.Contains(s.Config, entry) {
@@ -104,7 +82,9 @@ func Benchmarks(file io.Reader, name string) (*reports.Document, error) {
 			s.Results = append(s.Results, summary)
 		}
 	}
-	return benchmarks(s), nil
+	d := benchmarks(s)
+	addRemarks(d, content.String())
+	return d, nil
 }
 
 // distinctNames appends the configuration in which runs differ to their names, so that runs on
@@ -119,7 +99,7 @@ func distinctNames(runs []*benchfmt.Result) (map[*benchfmt.Result]string, error)
 		keys = append(keys, projection.Project(r))
 	}
 	fields := slices.DeleteFunc(benchproc.NonSingularFields(keys), func(f *benchproc.Field) bool {
-		return f.Name == "target" || strings.HasPrefix(f.Name, "note")
+		return remarkLine.MatchString(f.Name + ": text")
 	})
 	names := map[*benchfmt.Result]string{}
 	for i, r := range runs {
@@ -138,7 +118,7 @@ func distinctNames(runs []*benchfmt.Result) (map[*benchfmt.Result]string, error)
 var gomaxprocsSuffix = regexp.MustCompile(`-[0-9]+$`)
 
 func summarizeRuns(name string, runs []*benchfmt.Result) (s benchmarkSummary, err error) {
-	s = benchmarkSummary{Name: name, Runs: len(runs)}
+	s = benchmarkSummary{Name: name, Runs: len(runs), parameters: parametersOf(name)}
 	var all []benchfmt.Value
 	for _, r := range runs {
 		all = append(all, r.Values...)
@@ -152,94 +132,59 @@ func summarizeRuns(name string, runs []*benchfmt.Result) (s benchmarkSummary, er
 			values = append(values, v.Value)
 		}
 		median := benchfile.Median(values)
-		s.Values = append(s.Values, benchmarkValue{group[0].Unit, median, slices.Min(values), slices.Max(values)})
+		s.Values = append(s.Values, benchmarkValue{Unit: group[0].Unit, Median: median, Low: slices.Min(values), High: slices.Max(values)})
 	}
-	s.Targets, err = parseTargets(runs[0].GetConfig("target"))
-	return s, err
+	s.identifyMetrics()
+	return s, nil
 }
 
 func benchmarks(s *benchmarkResults) *reports.Document {
 	var csv reports.Table
+	for _, b := range s.Results {
+		for _, v := range b.Values {
+			csv.Add(text("benchmark", b.Name), count("runs", b.Runs), text("unit", v.Unit), number("median", v.Median),
+				number("low", v.Low), number("high", v.High))
+		}
+	}
 	var machine []string
-	d := &reports.Document{Title: "Benchmarks", Result: s, Rows: csv.Each}
 	for _, c := range s.Config {
-		if strings.HasPrefix(c.Key, "note") {
-			d.Note("%s", c.Value)
-		} else if c.Key == "goos" || c.Key == "goarch" || c.Key == "cpu" {
+		if c.Key == "goos" || c.Key == "goarch" || c.Key == "cpu" {
 			machine = append(machine, c.Value)
 		}
 	}
-	d.Basis = join(" on ", "Measured", list(machine, 6)) + ". Values are medians, with the range of the runs in brackets."
-	isImbalance := func(v benchmarkValue) bool { return v.Unit == "imbalance" }
-	if slices.ContainsFunc(s.Results, func(b benchmarkSummary) bool { return slices.ContainsFunc(b.Values, isImbalance) }) {
-		d.Note("Metrics such as imbalance and lag are simulated by the benchmarks, not timed.")
+	measured := join(" on ", "measured", list(machine, 6))
+	d := &reports.Document{Title: "Benchmarks", Result: s, Rows: csv.Each}
+	d.Basis = "Times are " + measured + ". Values are medians, with the range of the runs in brackets."
+	var names []string
+	for _, results := range groupBy(s.Results, benchmarkSummary.function) {
+		f := newFamily(results)
+		d.Sections = append(d.Sections, f.section(measured))
+		names = append(names, f.name)
 	}
-	targets := d.Table("Targets")
-	var misses []string
-	function := func(b benchmarkSummary) string { return string(benchfmt.Name(b.Name).Base()) }
-	for _, group := range groupBy(s.Results, function) {
-		t := d.Table(function(group[0]))
-		chart := &reports.Chart{
-			Name: "benchmark-" + strings.ToLower(t.Title), Title: t.Title,
-			Subtitle: join(" on ", "Measured", list(machine, 6)), X: logAxis("time per operation", units.KindSeconds),
-		}
-		for _, b := range group {
-			name := strings.TrimPrefix(b.Name, t.Title+"/")
-			row := reports.Row{text("benchmark", name), count("runs", b.Runs)}
-			for _, v := range b.Values {
-				row = append(row, v.cell(v.Unit))
-				csv.Add(text("benchmark", b.Name), count("runs", b.Runs), text("unit", v.Unit), number("median", v.Median),
-					number("low", v.Low), number("high", v.High))
-				if v.Unit == "sec/op" && v.Low > 0 {
-					chart.Dots = append(chart.Dots, reports.Dot{Name: name, Value: v.Median, Low: v.Low, High: v.High})
-				}
-				misses = append(misses, addTargets(targets, b, v)...)
-			}
-			t.Add(row...)
-		}
-		t.Verbose = !slices.ContainsFunc(group, func(b benchmarkSummary) bool { return b.Targets == nil })
-		d.AddChart(chart)
-	}
-	switch all := len(targets.Rows); {
-	case all == 0:
-		d.Summarize("The file has %s.", units.Plural(len(s.Results), "benchmark"))
-	case misses == nil:
-		d.Summarize("Every target is met.")
-	default:
-		d.Summarize("The benchmarks meet %d of %s. The misses are in %s.", all-len(misses), units.Plural(all, "target"),
-			list(slices.Compact(misses), 8))
-	}
+	d.Summarize("These are the results of %s: %s.", units.Plural(len(s.Results), "benchmark"), list(names, 6))
 	return d
 }
 
-func (v benchmarkValue) cell(column string) reports.Cell {
-	c := number(column, v.Median)
-	if strings.Contains(v.Unit, "sec/") || strings.HasSuffix(v.Unit, "-sec") {
-		c.Unit = units.KindSeconds
-	} else if strings.HasSuffix(v.Unit, "-B") {
-		c.Unit = units.KindBytes
-	}
-	if v.Low != v.High {
-		c.Value = reports.Interval{Median: v.Median, Low: v.Low, High: v.High}
-	}
-	return c
-}
+// remarkLine matches the configuration lines that hold a sentence for the reader. They are read from the text, because
+// package benchfmt keeps only the last line with a key, and none that follows the last result.
+var remarkLine = regexp.MustCompile(`(?m)^(blocker|missing|note)(?:-(\S+))?:[ \t]+(.*\S)`)
 
-// addTargets adds a row for each target of a value, and names the benchmark's function for each miss.
-func addTargets(t *reports.Table, b benchmarkSummary, v benchmarkValue) (misses []string) {
-	for _, target := range b.Targets {
-		if target.Unit != v.Unit {
-			continue
+// addRemarks puts a line such as "missing-redis: …" before the summary. A line such as "note-dedup: …" goes to the
+// section of BenchmarkDedup, or to the top if there is no such section.
+func addRemarks(d *reports.Document, content string) {
+	seen := map[string]bool{}
+	for _, match := range remarkLine.FindAllStringSubmatch(content, -1) {
+		line, kind, subject, remark := match[0], match[1], match[2], match[3]
+		i := slices.IndexFunc(d.Sections, func(s *reports.Document) bool { return strings.EqualFold(s.Title, subject) })
+		switch {
+		case seen[line]:
+		case kind != "note":
+			d.Summary = slices.Insert(d.Summary, len(d.Summary)-1, remark)
+		case i >= 0:
+			d.Sections[i].Summarize("%s", remark)
+		default:
+			d.Note("%s", remark)
 		}
-		median, operator, met := v.cell("median"), "≤ ", v.Median <= target.Value
-		if target.AtLeast {
-			operator, met = "≥ ", v.Median >= target.Value
-		}
-		t.Add(text("benchmark", b.Name), text("description", target.About), text("metric", v.Unit),
-			text("target", operator+median.Unit.Format(target.Value)), median, boolean("met", met))
-		if !met {
-			misses = append(misses, string(benchfmt.Name(b.Name).Base()))
-		}
+		seen[line] = true
 	}
-	return misses
 }

@@ -87,12 +87,7 @@ func (v simulation) comparisonChart() *reports.Chart {
 	}
 	c := &reports.Chart{Name: "comparison", Title: title, Subtitle: v.subtitle, Limit: metrics.UtilisationLimit}
 	moved := "keys moved from hashing on " + units.Plural(v.today, "partition")
-	// The scales reach at least full capacity, and a quarter of the records or keys.
-	c.Table = &reports.BarTable{Columns: []reports.BarColumn{
-		{Title: "Balance", Axis: axis("utilisation of the busiest consumer", units.KindShare), AtLeast: 1},
-		{Title: "Ordering loss", Axis: axis("records processed out of order", units.KindShare), AtLeast: 0.25},
-		{Title: "Churn", Axis: axis(moved, units.KindShare), AtLeast: 0.25},
-	}}
+	c.Table = comparisonTable(moved)
 	for _, r := range v.results {
 		row := reports.BarRow{
 			Group: units.Plural(r.Partitions, "partition") + ", " + groupOf(&plan.Proposal{Consumers: r.Consumers, Threads: r.Threads}),
@@ -111,6 +106,16 @@ func (v simulation) comparisonChart() *reports.Chart {
 		c.Table.Rows = append(c.Table.Rows, row)
 	}
 	return c
+}
+
+// comparisonTable has columns for the utilisation, the reordered records and the moved keys. The scales reach at least
+// full capacity, and a quarter of the records or keys.
+func comparisonTable(movedLabel string) *reports.BarTable {
+	return &reports.BarTable{Columns: []reports.BarColumn{
+		{Title: "Balance", Axis: axis("utilisation of the busiest consumer", units.KindShare), AtLeast: 1},
+		{Title: "Ordering loss", Axis: axis("records processed out of order", units.KindShare), AtLeast: 0.25},
+		{Title: "Churn", Axis: axis(movedLabel, units.KindShare), AtLeast: 0.25},
+	}}
 }
 
 // partitionAxis explains the numbers of the partitions if a strategy has a second topic.

@@ -22,7 +22,6 @@ func encode(t *testing.T, format reports.Format, d *reports.Document) string {
 
 func TestBenchmarkSummary(t *testing.T) {
 	d, err := Benchmarks(strings.NewReader(`cpu: a
-target: fast: B/op <= 2
 BenchmarkX-2 1 1 B/op
 BenchmarkX-2 1 9 B/op
 BenchmarkX-2 1 2 B/op
@@ -48,7 +47,6 @@ func TestBenchmarkErrors(t *testing.T) {
 		"PASS\n": "x.txt has no benchmark results",
 		"BenchmarkA 1 5 ns/op\n--- FAIL: BenchmarkB\n": `x.txt:2: the benchmarks failed with "--- FAIL: BenchmarkB"`,
 		"BenchmarkA 1 NaN ns/op\n":                     "x.txt:1: benchmark A reports NaN",
-		"target: fast\nBenchmarkA 1 5 ns/op\n":         `x.txt:2: invalid target "fast"`,
 	} {
 		_, err := Benchmarks(strings.NewReader(text), "x.txt")
 		assert.ErrorContains(t, err, want)

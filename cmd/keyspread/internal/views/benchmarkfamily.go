@@ -1,0 +1,195 @@
+package views
+
+import (
+	"cmp"
+	"fmt"
+	"math"
+	"slices"
+	"strings"
+
+	"golang.org/x/perf/benchfmt"
+
+	"github.com/keyspread/keyspread/bench/metrics"
+	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/reports"
+)
+
+// A parameter is one part of a benchmark's name, such as "store=redis". A part without "=" has only a value.
+type parameter struct{ name, value string }
+
+func (p parameter) String() string { return join("=", p.name, p.value) }
+
+func parametersOf(benchmark string) (parameters []parameter) {
+	for _, part := range strings.Split(benchmark, "/")[1:] {
+		p := parameter{value: part}
+		if name, value, _ := strings.Cut(part, "="); name != "" && value != "" {
+			p = parameter{name, value}
+		}
+		parameters = append(parameters, p)
+	}
+	return parameters
+}
+
+func (b benchmarkSummary) function() string { return string(benchfmt.Name(b.Name).Base()) }
+
+// median returns NaN if the benchmark does not report the unit.
+func (b benchmarkSummary) median(unit string) float64 {
+	if i := slices.IndexFunc(b.Values, func(v benchmarkValue) bool { return v.Unit == unit }); i >= 0 {
+		return b.Values[i].Median
+	}
+	return math.NaN()
+}
+
+// A family holds the results of one benchmark function, in groups. For example, "Dedup/store=redis/claims=new" is the
+// row "redis" in the group "claims=new".
+type family struct {
+	name     string
+	compared string // the parameter that names the rows; empty if no part of a name has "="
+	rows     []familyRow
+}
+
+type familyRow struct {
+	benchmarkSummary
+	group, label string
+}
+
+// newFamily names the rows after the parameter with the most values, because that gives the fewest groups.
+func newFamily(results []benchmarkSummary) family {
+	f := family{name: results[0].function()}
+	var named []parameter
+	for _, b := range results {
+		for _, p := range b.parameters {
+			if p.name != "" && !slices.Contains(named, p) {
+				named = append(named, p)
+			}
+		}
+	}
+	if byName := groupBy(named, func(p parameter) string { return p.name }); byName != nil {
+		f.compared = slices.MaxFunc(byName, func(a, b []parameter) int { return len(a) - len(b) })[0].name
+	}
+	for _, b := range results {
+		row := familyRow{benchmarkSummary: b}
+		for _, p := range b.parameters {
+			if p.name == f.compared {
+				row.label = join("/", row.label, p.value)
+			} else {
+				row.group = join(", ", row.group, p.String())
+			}
+		}
+		row.label = cmp.Or(row.label, f.name)
+		f.rows = append(f.rows, row)
+	}
+	f.rows = slices.Concat(groupBy(f.rows, func(r familyRow) string { return r.group })...)
+	return f
+}
+
+func (f family) section(measured string) *reports.Document {
+	d := &reports.Document{Title: f.name}
+	var simulated []string
+	for _, group := range groupBy(f.rows, func(r familyRow) string { return r.group }) {
+		t := d.Table(group[0].group)
+		t.Whole = true
+		for _, r := range group {
+			row := reports.Row{text(cmp.Or(f.compared, "benchmark"), r.label), count("runs", r.Runs)}
+			for _, v := range r.Values {
+				row = append(row, v.cell())
+				if m := v.simulated; m != nil && !slices.Contains(simulated, m.Label) {
+					simulated = append(simulated, m.Label)
+				}
+			}
+			t.Add(row...)
+		}
+	}
+	if simulated != nil {
+		d.Basis = "Simulated, and not measured: " + strings.Join(simulated, ", ") + "."
+	}
+	for rows := range slices.Chunk(f.rows, reports.MaxRows) {
+		d.AddChart(f.comparisonChart(rows))
+		// The first metric is the time, unless a benchmark reports none.
+		for _, alike := range groupBy(rows, func(r familyRow) string { return r.Values[0].Unit }) {
+			d.AddChart(f.dotChart(alike, measured))
+		}
+	}
+	return d
+}
+
+// dotChart shows the first metric of all rows on one axis. It returns nil if a value is negative.
+func (f family) dotChart(rows []familyRow, measured string) *reports.Chart {
+	c := &reports.Chart{Name: "benchmark-" + strings.ToLower(f.name), Wide: true}
+	var medians, lows []float64
+	for _, r := range rows {
+		v := r.Values[0]
+		c.Dots = append(c.Dots, reports.Dot{Group: r.group, Name: r.label, Value: v.Median, Low: v.Low, High: v.High})
+		medians = append(medians, v.Median)
+		lows = append(lows, v.Low)
+	}
+	if slices.Min(lows) < 0 {
+		return nil
+	}
+	metric := rows[0].Values[0].cell()
+	c.Subtitle = "The median and the range of the runs"
+	if metric.Column == "sec/op" {
+		metric.Column = "time per operation"
+		c.Subtitle += ", " + measured
+	}
+	c.X = axis(metric.Column, metric.Unit)
+	if slices.Min(lows) > 0 { // Benchmarks often differ by orders of magnitude.
+		c.X = logAxis(metric.Column, metric.Unit)
+	}
+	ends := slices.Compact([]string{metric.Unit.Format(slices.Min(medians)), metric.Unit.Format(slices.Max(medians))})
+	c.Title = fmt.Sprintf("%s: the %s is %s", f.name, metric.Column, strings.Join(ends, " to "))
+	return c
+}
+
+// comparisonChart is the main chart of simulate. It returns nil unless the rows have the metrics of a strategy.
+func (f family) comparisonChart(rows []familyRow) *reports.Chart {
+	c := &reports.Chart{
+		Name: "comparison-" + strings.ToLower(f.name), Title: "What each strategy gains in balance, and what it costs",
+		Subtitle: "Simulated", Limit: metrics.UtilisationLimit, Table: comparisonTable("keys moved from hashing"), Wide: true,
+	}
+	for _, r := range rows {
+		values := []float64{r.median("utilisation"), r.median("reordered-share"), r.median("keys-moved-share")}
+		if math.IsNaN(values[0]) || math.IsNaN(values[1]) {
+			return nil
+		}
+		row := reports.BarRow{Group: r.group, Name: r.label, Values: values}
+		if more := r.median("consumers") - rows[0].median("consumers"); more > 0 {
+			row.Remark = "+" + units.Plural(int(more), "consumer")
+		}
+		c.Table.Rows = append(c.Table.Rows, row)
+	}
+	return c
+}
+
+// identifyMetrics marks the values that come from the simulator, and puts them last, in their usual order. The simulator
+// always reports the imbalance. Without that, a unit such as p99-sec is something that the benchmark has measured.
+func (b benchmarkSummary) identifyMetrics() {
+	if math.IsNaN(b.median("imbalance")) {
+		return
+	}
+	position := func(v benchmarkValue) int {
+		return slices.IndexFunc(metrics.Table, func(m metrics.Metric) bool { return m.BenchmarkUnit() == v.Unit })
+	}
+	slices.SortStableFunc(b.Values, func(x, y benchmarkValue) int { return position(x) - position(y) })
+	for i, v := range b.Values {
+		if at := position(v); at >= 0 {
+			b.Values[i].simulated = &metrics.Table[at]
+		}
+	}
+}
+
+func (v benchmarkValue) cell() reports.Cell {
+	c := number(v.Unit, v.Median)
+	switch m := v.simulated; {
+	case m != nil:
+		c = cell(m.Label, m.Unit, v.Median)
+	case strings.Contains(v.Unit, "sec/") || strings.HasSuffix(v.Unit, "-sec"):
+		c.Unit = units.KindSeconds
+	case strings.HasSuffix(v.Unit, "-B") || v.Unit == "B/op":
+		c.Unit = units.KindBytes
+	}
+	if v.Low != v.High {
+		c.Value = reports.Interval{Median: v.Median, Low: v.Low, High: v.High}
+	}
+	return c
+}

@@ -1,0 +1,77 @@
+package views_test
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"gotest.tools/v3/assert"
+	is "gotest.tools/v3/assert/cmp"
+
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/views"
+	"github.com/keyspread/keyspread/reports"
+	"github.com/keyspread/keyspread/reports/figures"
+)
+
+func showBenchmarks(t *testing.T, output string) *reports.Document {
+	t.Helper()
+	d, err := views.Benchmarks(strings.NewReader(output), "bench.txt")
+	assert.NilError(t, err)
+	return d
+}
+
+func TestBenchmarksShareOneChart(t *testing.T) {
+	charts := showBenchmarks(t, `
+BenchmarkEncode/codec=json/size=small-8 1 10 ns/op
+BenchmarkEncode/codec=json/size=large-8 1 20 ns/op
+BenchmarkEncode/codec=gob/size=small-8 1 30 ns/op
+BenchmarkEncode/size=large/codec=xml-8 1 40 ns/op
+BenchmarkEncode/copy-8 1 50 ns/op
+`).AllCharts()
+	assert.Assert(t, is.Len(charts, 1))
+	var got []string
+	for _, dot := range charts[0].Dots {
+		got = append(got, fmt.Sprintf("%s %s %.0f", dot.Group, dot.Name, 1e9*dot.Value))
+	}
+	assert.DeepEqual(t, got, []string{
+		"size=small json 10", "size=small gob 30", "size=large json 20", "size=large xml 40", "copy Encode 50",
+	})
+}
+
+func TestEveryBenchmarkIsDrawn(t *testing.T) {
+	output := "BenchmarkA/n=row0 1 0 ns/op\nBenchmarkA/n=row1 1 7 hits/op\n"
+	const rows = reports.MaxRows + 10
+	for i := 2; i < rows; i++ {
+		output += fmt.Sprintf("BenchmarkA/n=row%d 1 %[1]d ns/op\n", i)
+	}
+	var drawn string
+	for _, chart := range showBenchmarks(t, output).AllCharts() {
+		image, err := figures.Render(chart, reports.SVG)
+		assert.NilError(t, err)
+		drawn += string(image)
+	}
+	for i := range rows {
+		assert.Check(t, strings.Contains(drawn, fmt.Sprintf(">row%d<", i)), "row %d", i)
+	}
+}
+
+func TestBenchmarkRemarks(t *testing.T) {
+	d := showBenchmarks(t, `
+note-dedup: First.
+note-dedup: Second.
+BenchmarkDedup/store=memory 1 10 ns/op
+missing-redis: No Redis.
+BenchmarkDedup/store=bbolt 1 10 ns/op
+missing-redis: No Redis.
+missing-postgres: No Postgres.
+`)
+	assert.DeepEqual(t, d.Summary[:len(d.Summary)-1], []string{"No Redis.", "No Postgres."})
+	assert.DeepEqual(t, d.Sections[0].Summary, []string{"First.", "Second."})
+	assert.Check(t, is.Len(d.Sections[0].Tables, 1), "a remark must not split the results")
+}
+
+func TestOnlyTheSimulatorsMetricsAreCalledSimulated(t *testing.T) {
+	d := showBenchmarks(t, "BenchmarkServer 1 9 ns/op 2 p99-sec\nBenchmarkStrategy 1 9 ns/op 2 p99-sec 3 imbalance\n")
+	assert.Equal(t, d.Sections[0].Basis, "")
+	assert.Check(t, is.Contains(d.Sections[1].Basis, "p99"))
+}
