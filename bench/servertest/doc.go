@@ -5,7 +5,9 @@
 // socket, and are removed even if the test binary crashes.
 //
 // Under -short these functions skip the test. Otherwise a missing server fails the test. Run
-// .ci/services to install both. [Launch] runs any other server with the same cleanup.
+// .ci/services to install both. If Postgres is neither in PATH nor where its usual packages put it, set
+// KEYSPREAD_POSTGRES_PREFIX to the directory that has bin/postgres.
+// [Launch] runs any other server with the same cleanup.
 //
 // [SharedKafka] returns an Apache Kafka broker on loopback. Tests that kill a broker, or need other settings, start
 // their own with [Kafka]. [Java], [Python] and [Spark] run real clients against it. They need

@@ -2,6 +2,7 @@ package servertest
 
 import (
 	"fmt"
+	"os"
 	"os/exec"
 	"path/filepath"
 	"slices"
@@ -16,14 +17,25 @@ func SkipIfShort(tb testing.TB) {
 	}
 }
 
+// Installed reports whether a program, such as "redis-server" or "postgres", is where this package looks for it.
+// A benchmark can use it to leave a server out and say so. A test must fail instead.
+func Installed(program string) bool {
+	_, err := find(program)
+	return err == nil
+}
+
 // find locates a program in PATH, or where Debian, RPM and Homebrew packages install Postgres.
 func find(program string) (string, error) {
 	if path, err := exec.LookPath(program); err == nil {
 		return path, nil
 	}
-	for _, prefix := range []string{
+	prefixes := []string{
 		"/usr/lib/postgresql/*", "/usr/pgsql-*", "/opt/homebrew/opt/postgresql@*", "/usr/local/opt/postgresql@*",
-	} {
+	}
+	if prefix := os.Getenv("KEYSPREAD_POSTGRES_PREFIX"); prefix != "" {
+		prefixes = []string{prefix}
+	}
+	for _, prefix := range prefixes {
 		if matches, _ := filepath.Glob(filepath.Join(prefix, "bin", program)); len(matches) > 0 {
 			return slices.Max(matches), nil
 		}

@@ -192,3 +192,15 @@ func TestMissingProgram(t *testing.T) {
 		t.Errorf("got %v, want an error that names .ci/services", err)
 	}
 }
+
+// A benchmark may leave a missing server out, but a test must not.
+func TestMissingServerFailsTests(t *testing.T) {
+	command := exec.Command(os.Args[0], "-test.run=^Test(Redis|Postgres)SurvivesKill$")
+	command.Env = append(os.Environ(), "PATH="+t.TempDir(), "KEYSPREAD_POSTGRES_PREFIX="+t.TempDir())
+	out, _ := command.CombinedOutput()
+	for _, want := range []string{"FAIL: TestRedis", "redis-server not found", "FAIL: TestPostgres", "postgres not found"} {
+		if !strings.Contains(string(out), want) {
+			t.Errorf("want %q in:\n%s", want, out)
+		}
+	}
+}
