@@ -59,7 +59,7 @@ GATE_PACKAGES = $$(sed -n 's/^pkg: //p' bench/speed/gate.txt)
 GATE_PATTERN = $$(awk '/^Benchmark/ {gsub("/", "$$/^", $$1); print "^" $$1 "$$"}' bench/speed/gate.txt | paste -s -d '|' -)
 
 .PHONY: help demo build dist jar image test test-random test-long test-nightly test-kafka kafka-timed kafka-others \
-	kafka-payments race race-build fuzz bench speed measure-dedup bench-dedup test-platforms test-release test-image \
+	kafka-payments race race-build fuzz bench speed measure-dedup test-platforms test-release test-image \
 	test-spark test-browser fidelity record-lag bench-scan bench-consumer bench-redrive bench-ci bench-check vectors \
 	golden lint
 
@@ -196,10 +196,6 @@ bench-redrive: ## check that a dry run of a million dead letters takes under 1 G
 measure-dedup: ## measure the bytes per entry in Redis and Postgres
 	KEYSPREAD_MEASURE=1 $(GO) test -count 1 -v -timeout 30m -run 'BytesPerEntry' \
 		./bench/consumer/dedup/redis ./bench/consumer/dedup/postgres
-
-bench-dedup: ## benchmark all dedup stores and their peers; needs Redis and Postgres
-	$(GO) test -tags large -p 1 -run '^$$' -bench 'Store$$' -cpu 1,2 ./bench/consumer/dedup/...
-	$(GO) test -C bench/peers -run '^$$' -bench 'Store$$' -cpu 1,2 ./claims
 
 vectors: ## regenerate the test vectors with the real clients; needs their toolchains
 	partition/testdata/clients/generate.sh

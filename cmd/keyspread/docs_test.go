@@ -25,7 +25,7 @@ import (
 var (
 	consoleBlock   = regexp.MustCompile("(?ms)^```console\n.*?^```\n")
 	measuredBlock  = regexp.MustCompile("(?ms)^```console measured\n\\$ (.*?)\n(.*?)^```\n")
-	benchmarkName  = regexp.MustCompile(`Hot/claims=[a-z-]*[a-z]`)
+	benchmarkName  = regexp.MustCompile(`store=memory/claims=[a-z-]*[a-z]`)
 	guideMention   = regexp.MustCompile(`keyspread guide ([a-z-]+)`)
 	namedYAMLBlock = regexp.MustCompile("(?ms)^```yaml\n(# (\\S+)\n.*?)^```\n")
 	generatedBlock = regexp.MustCompile(`(?s)(<!-- generated: (\w+) -->\n).*?(<!-- end -->)`)
@@ -197,7 +197,7 @@ func generate(t *testing.T, section string) (text string) {
 	case "python":
 		return "```python\n" + readText(t, "../../partition/deploy/python/keyspread.py") + "```\n"
 	case "storebenchmark":
-		_, code, _ := strings.Cut(readText(t, "../../bench/consumer/dedup/bolt/store_large_test.go"), "\nfunc ")
+		_, code, _ := strings.Cut(readText(t, "../../bench/consumer/dedup/bench_bbolt_test.go"), "\nfunc ")
 		return "```go\nfunc " + code + "```\n"
 	case "metrics":
 		for _, m := range metrics.Table {

@@ -3,35 +3,150 @@ package dedup_test
 import (
 	"context"
 	"encoding/binary"
+	"fmt"
+	"strings"
+	"sync"
 	"testing"
 	"time"
 
+	"github.com/jackc/pgx/v5/pgxpool"
+
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
+	"github.com/keyspread/keyspread/bench/consumer/dedup/internal/benchkeys"
+	"github.com/keyspread/keyspread/bench/consumer/dedup/postgres"
+	"github.com/keyspread/keyspread/bench/consumer/dedup/redis"
 	"github.com/keyspread/keyspread/bench/consumer/dedup/storetest"
+	"github.com/keyspread/keyspread/bench/servertest"
 )
 
-// The default benchmarks keep few records, so they start quickly and depend little on the memory
-// traffic of other programs. The build tag "large" adds a million records and servers.
-const fewEntries = 10_000
-
-func openHot(t testing.TB, l dedup.Lifetimes) dedup.Store { return newRounding(t, l) }
-
-func BenchmarkHot(b *testing.B) {
-	storetest.Benchmark(b, storetest.Subject{Open: openHot, Tick: time.Millisecond, Entries: fewEntries, OnHeap: true})
+// BenchmarkDedup times the claims of every store, with the same 10,000 entries and the same keys.
+// [storetest.Benchmark] describes the cases, the concurrency, and how new keys make a store grow.
+//
+// bbolt, Redis and Postgres all sync a claim to the disk of the temporary directory before they answer. If that
+// directory is in memory, set TMPDIR. Redis is often run without that guarantee, so redis-no-fsync is a server without
+// persistence. The servers share the machine and listen on a Unix socket, so add the round trip of your network.
+// Every store fits in memory, and no read waits for the disk.
+//
+// A two-tier store is the table in memory in front of a durable store, with [dedup.ClaimsDurable], which makes a claim
+// as safe as in the durable store alone. The hot tier answers every redelivery here. [BenchmarkFilter] times
+// [dedup.ClaimsHot], and redeliveries that the hot tier has forgotten. A [dedup.TwoTier] has no batches.
+func BenchmarkDedup(b *testing.B) {
+	runStores(b, storetest.Benchmark, []benchStore{
+		{"memory", nil, memorySubject()},
+		{"bbolt", nil, bboltSubject()},
+		{"redis", redisServer, redisSubject("--appendonly", "yes", "--appendfsync", "always")},
+		{"redis-no-fsync", redisServer, redisSubject()},
+		{"postgres", postgresServer, postgresSubject()},
+		{"two-tier-bbolt", nil, twoTierSubject(bboltSubject())},
+		{"two-tier-postgres", postgresServer, twoTierSubject(postgresSubject())},
+	})
 }
 
-// BenchmarkTwoTier uses a second table as the durable tier, because a table needs no sweeps.
-func BenchmarkTwoTier(b *testing.B) {
-	open := func(t testing.TB, l dedup.Lifetimes) dedup.Store {
-		options := dedup.TwoTierOptions{Claims: dedup.ClaimsDurable, HotTTL: l.TTL}
-		return tiers(t, newRounding(t, l), newRounding(t, l), options)
+type benchStore struct {
+	name    string
+	server  *benchServer // nil if the store needs only Go
+	subject storetest.Subject
+}
+
+type benchServer struct {
+	name, program    string
+	debian, homebrew string // package names
+	reported         sync.Once
+}
+
+var (
+	redisServer    = &benchServer{name: "Redis", program: "redis-server", debian: "redis-server", homebrew: "redis"}
+	postgresServer = &benchServer{name: "Postgres", program: "postgres", debian: "postgresql", homebrew: "postgresql@17"}
+)
+
+// skipMissing prints a configuration line of the benchmark format, because go test shows a skip only with -v.
+func (s *benchServer) skipMissing(b *testing.B) {
+	s.reported.Do(func() {
+		fmt.Printf("missing-%s: %s is not installed, so it was not measured. "+
+			"Install it with %q (Debian/Ubuntu) or %q (macOS).\n",
+			strings.ToLower(s.name), s.name, "sudo apt-get install "+s.debian, "brew install "+s.homebrew)
+	})
+	b.SkipNow()
+}
+
+// runStores runs a sub-benchmark for each store that -bench selects. The missing servers come first, because a
+// configuration line applies only to the results after it, and would otherwise split the table of benchstat.
+func runStores(b *testing.B, benchmark func(*testing.B, storetest.Subject), stores []benchStore) {
+	var installed []benchStore
+	for _, s := range stores {
+		if s.server == nil || servertest.Installed(s.server.program) {
+			installed = append(installed, s)
+		} else {
+			b.Run("store="+s.name, s.server.skipMissing)
+		}
 	}
-	storetest.Benchmark(b, storetest.Subject{Open: open, Tick: time.Millisecond, Entries: fewEntries})
+	for _, s := range installed {
+		s.subject.Tick = time.Millisecond // the resolution of the table in memory
+		b.Run("store="+s.name, func(b *testing.B) { benchmark(b, s.subject) })
+	}
+}
+
+func memorySubject() storetest.Subject {
+	open := func(t testing.TB, l dedup.Lifetimes) dedup.Store { return newRounding(t, l) }
+	return storetest.Subject{Open: open, OnHeap: true}
+}
+
+func redisSubject(settings ...string) storetest.Subject {
+	open := func(t testing.TB, l dedup.Lifetimes) dedup.Store {
+		client, err := redis.Dial(servertest.NewRedis(t, settings...).Address())
+		if err != nil {
+			t.Fatal(err)
+		}
+		t.Cleanup(client.Close)
+		store, err := redis.New(client, redis.Options{Lifetimes: l})
+		if err != nil {
+			t.Fatal(err)
+		}
+		return store
+	}
+	return storetest.Subject{Open: open, OwnClock: true}
+}
+
+func postgresSubject() storetest.Subject {
+	var pool *pgxpool.Pool
+	open := func(t testing.TB, l dedup.Lifetimes) dedup.Store {
+		var err error
+		// With the default pool, the fill and a high -cpu would wait for connections.
+		pool, err = pgxpool.New(t.Context(), servertest.Postgres(t)+" pool_max_conns=32")
+		if err != nil {
+			t.Fatal(err)
+		}
+		t.Cleanup(pool.Close)
+		store, err := postgres.New(pool, postgres.Options{Lifetimes: l})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if err := store.Migrate(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+		return store
+	}
+	// A connection chooses its query plan from its first statements. After the batches of the fill, single claims would
+	// reuse a plan that a consumer without batches never gets, and would look twice as fast.
+	reconnect := func(_ testing.TB, filled dedup.Store, _ dedup.Lifetimes) dedup.Store {
+		pool.Reset()
+		return filled
+	}
+	return storetest.Subject{Open: open, AfterFill: reconnect}
+}
+
+// twoTierSubject adds the hot tier after the fill. The untimed redeliveries then copy every entry to that tier.
+func twoTierSubject(durable storetest.Subject) storetest.Subject {
+	addHotTier := func(t testing.TB, store dedup.Store, l dedup.Lifetimes) dedup.Store {
+		store = durable.AfterFill(t, store, l)
+		return tiers(t, newRounding(t, l), store, dedup.TwoTierOptions{Claims: dedup.ClaimsDurable, HotTTL: l.TTL})
+	}
+	return storetest.Subject{Open: durable.Open, AfterFill: addHotTier}
 }
 
 // BenchmarkGuard claims, applies and completes a new message.
 func BenchmarkGuard(b *testing.B) {
-	const lifetime = fewEntries * time.Millisecond
+	const lifetime = benchkeys.Entries * time.Millisecond
 	var now dedup.Time
 	table := newRounding(b, dedup.Lifetimes{Lease: lifetime, TTL: lifetime})
 	guard, err := dedup.NewGuard(table, dedup.FailClosed, func() dedup.Time { return now })
@@ -47,7 +162,7 @@ func BenchmarkGuard(b *testing.B) {
 			b.Fatal(verdict, err)
 		}
 	}
-	for range fewEntries {
+	for range benchkeys.Entries {
 		deliver()
 	}
 	b.ReportAllocs()

@@ -270,3 +270,21 @@ func TestTwoTierHitAllocations(t *testing.T) {
 		}
 	}
 }
+
+// The durable tier is a table here, so any allocation comes from the logic of the two tiers.
+func TestTwoTierNewKeyAllocations(t *testing.T) {
+	for _, claims := range bothClaims {
+		lifetimes := dedup.Lifetimes{Lease: 50, TTL: 100}
+		store := tiers(t, newTable(t, lifetimes), newTable(t, lifetimes), dedup.TwoTierOptions{Claims: claims, HotTTL: 100})
+		ctx, key := t.Context(), dedup.Key{0}
+		n := testing.AllocsPerRun(250, func() {
+			key[0]++
+			if claim, err := store.Claim(ctx, key, 0); err != nil || claim.Outcome != dedup.Claimed {
+				t.Fatal(claim.Outcome, err)
+			}
+		})
+		if n != 0 {
+			t.Errorf("claims %s: %v allocations", claims, n)
+		}
+	}
+}

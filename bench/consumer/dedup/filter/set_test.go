@@ -256,29 +256,6 @@ func TestOptions(t *testing.T) {
 	}
 }
 
-// BenchmarkMayContain looks up absent keys, which is what a filter does for each new message. The
-// build tag "large" adds a million keys and the other operations.
-func BenchmarkMayContain(b *testing.B) {
-	const n = 10_000
-	filters := sets(b, n)
-	for _, name := range []string{"bloom", "cuckoo16"} {
-		set := filters[name]
-		for i := range uint64(n) {
-			if err := set.Add(numbered(i)); err != nil {
-				b.Fatal(err)
-			}
-		}
-		b.Run("set="+name, func(b *testing.B) {
-			key := numbered(n)
-			b.ReportAllocs()
-			for i := uint64(n); b.Loop(); i++ {
-				binary.LittleEndian.PutUint64(key[8:], i)
-				set.MayContain(key)
-			}
-		})
-	}
-}
-
 func TestNoAllocations(t *testing.T) {
 	for name, set := range sets(t, 100_000) {
 		warm := NewWarm(set)

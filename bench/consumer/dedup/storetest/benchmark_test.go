@@ -9,6 +9,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -25,6 +26,12 @@ var benchmarked = []struct {
 }{
 	{"heap", "", storetest.Subject{
 		Open: func(t testing.TB, l dedup.Lifetimes) dedup.Store { return open(t, l) }, OnHeap: true,
+		AfterFill: func(t testing.TB, filled dedup.Store, _ dedup.Lifetimes) dedup.Store {
+			if n := filled.(*dedup.Reference).Len(); n != 10_000 {
+				t.Errorf("the store has %d entries", n)
+			}
+			return filled
+		},
 	}},
 	{"own-clock", "", storetest.Subject{Open: openOwnClock, OwnClock: true}},
 	{"not-on-heap", "10000 entries use too little heap", storetest.Subject{OnHeap: true,
@@ -44,29 +51,65 @@ var benchmarked = []struct {
 	{"down", "connection refused", storetest.Subject{
 		Open: patched(func(c *patchedStore) { c.claim = always(0, errors.New("connection refused")) }),
 	}},
-	{"short-keys", "done, want claimed", storetest.Subject{
+	{"short-keys", "in progress, want claimed", storetest.Subject{
 		Open: patched(func(c *patchedStore) { c.key = func(key dedup.Key) dedup.Key { return key[:2] } }),
 	}},
-	{"forgets/claims=zipf", "claimed, want done", storetest.Subject{
+	{"forgets", "claimed, want done", storetest.Subject{
 		Open: patched(func(c *patchedStore) { c.claim = always(dedup.Claimed, nil) }),
 	}},
-	{"never-completes/claims=hot-key", "in progress, want done", storetest.Subject{
+	{"never-completes", "in progress, want done", storetest.Subject{
 		Open: patched(func(c *patchedStore) {
 			c.complete = func(context.Context, dedup.Key, dedup.Token, []byte, dedup.Time) error { return nil }
+		}),
+	}},
+	{"forgets-later/claims=redelivered", "claimed, want done", storetest.Subject{
+		Open: patched(func(*patchedStore) {}),
+		AfterFill: func(_ testing.TB, filled dedup.Store, _ dedup.Lifetimes) dedup.Store {
+			var calls atomic.Int64
+			return &patchedStore{
+				Reference: filled.(*patchedStore).Reference,
+				claim: func(ctx context.Context, key dedup.Key, now dedup.Time) (dedup.Claim, error) {
+					if calls.Add(1) > 10_000 { // after the untimed redeliveries
+						return dedup.Claim{Outcome: dedup.Claimed}, nil
+					}
+					return filled.Claim(ctx, key, now)
+				},
+			}
+		},
+	}},
+	{"loses-one", "in progress, want done", storetest.Subject{
+		Open: patched(func(c *patchedStore) {
+			c.complete = func(ctx context.Context, key dedup.Key, token dedup.Token, result []byte, now dedup.Time) error {
+				if token == 10_000 {
+					return nil
+				}
+				return c.Reference.Complete(ctx, key, token, result, now)
+			}
 		}),
 	}},
 	{"skips-last/claims=batch", "outcome 0, want claimed", storetest.Subject{
 		Open: patched(func(c *patchedStore) {
 			c.batch = func(ctx context.Context, keys []dedup.Key, now dedup.Time, claims []dedup.Claim) error {
-				return c.Reference.ClaimBatch(ctx, keys[:len(keys)-1], now, claims[:len(keys)-1])
+				n := len(keys)
+				if c.Len() > 10_000 { // after the fill
+					n--
+				}
+				return c.Reference.ClaimBatch(ctx, keys[:n], now, claims[:n])
 			}
 		}),
 	}},
 }
 
+// patched opens a changed store. Its batches consist of its own claims, unless the change replaces them.
 func patched(change func(*patchedStore)) func(testing.TB, dedup.Lifetimes) dedup.Store {
 	return func(t testing.TB, l dedup.Lifetimes) dedup.Store {
 		c := &patchedStore{Reference: open(t, l)}
+		c.batch = func(ctx context.Context, keys []dedup.Key, now dedup.Time, claims []dedup.Claim) (err error) {
+			for i := 0; i < len(keys) && err == nil; i++ {
+				claims[i], err = c.Claim(ctx, keys[i], now)
+			}
+			return err
+		}
 		change(c)
 		return c
 	}
@@ -117,7 +160,7 @@ func TestBenchmark(t *testing.T) {
 			results[strings.TrimPrefix(r.Name.String(), "Child/")] = r.Clone()
 		}
 	}
-	for _, claims := range []string{"uniform", "zipf", "hot-key", "new-3", "batch"} {
+	for _, claims := range []string{"redelivered", "hot-key", "new-3", "batch"} {
 		r, ok := results["heap/claims="+claims]
 		if !ok {
 			t.Fatalf("no result for %s in %v", claims, slices.Sorted(maps.Keys(results)))

@@ -60,9 +60,13 @@ type Subject struct {
 	// Rounds scales the concurrency tests (default 1,000). Use fewer for network stores.
 	Rounds int
 
-	// Entries is the number of completed keys that [Benchmark] starts with (default 100,000).
+	// Entries is the number of completed keys that [Benchmark] starts with (default 10,000).
 	// If the store allocates its capacity in advance, set it to that capacity.
 	Entries int
+
+	// AfterFill, if set, receives the store that [Benchmark] has filled, and returns the store to time.
+	// For example, Open can turn fsync off for a quick fill, and AfterFill can turn it on again.
+	AfterFill func(t testing.TB, filled dedup.Store, lifetimes dedup.Lifetimes) dedup.Store
 
 	// OnHeap means that the store keeps all its records on the Go heap. [Benchmark] then reports
 	// their size. Leave it false if any record is in a file or on a server.
