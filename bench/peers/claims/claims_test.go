@@ -26,11 +26,25 @@ import (
 
 const manyEntries = 1_000_000
 
-func BenchmarkXsyncStore(b *testing.B) {
-	open := func(testing.TB, dedup.Lifetimes) dedup.Store {
-		return xsyncStore{outcomes: xsync.NewMap[string, dedup.Outcome]()}
+// BenchmarkMillionEntries runs the cases of BenchmarkDedup on the table in memory and on a concurrent map, with too
+// many entries for the processor's caches.
+func BenchmarkMillionEntries(b *testing.B) {
+	run := func(store string, open func(testing.TB, dedup.Lifetimes) dedup.Store) {
+		subject := storetest.Subject{Open: open, Tick: time.Millisecond, Entries: manyEntries, OnHeap: true}
+		b.Run("store="+store, func(b *testing.B) { storetest.Benchmark(b, subject) })
 	}
-	storetest.Benchmark(b, storetest.Subject{Open: open, Tick: time.Millisecond, Entries: manyEntries, OnHeap: true})
+	run("memory", func(t testing.TB, l dedup.Lifetimes) dedup.Store { return newTable(t, l) })
+	run("xsync", func(testing.TB, dedup.Lifetimes) dedup.Store {
+		return xsyncStore{outcomes: xsync.NewMap[string, dedup.Outcome]()}
+	})
+}
+
+func newTable(t testing.TB, l dedup.Lifetimes) *hot.Table {
+	table, err := hot.New(hot.Options{Lifetimes: l, Secret: [16]byte{1}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return table
 }
 
 // An xsyncStore is a concurrent map that does only what the benchmark needs. It has no tokens and
@@ -59,6 +73,9 @@ func (x xsyncStore) Complete(_ context.Context, key dedup.Key, _ dedup.Token, _ 
 // consumer and a million live keys of 16 bytes. They take turns with the same messages. Run it
 // with -cpu 1 -benchtime 2000000x, because shorter runs miss the garbage collection of otter.
 //
+// Unlike in BenchmarkDedup, a tenth of the messages in claims=redelivered and claims=hot-key are new, so that keys
+// keep expiring. In claims=mostly-new and claims=batch, a tenth are redeliveries.
+//
 // The standard metrics are those of the table. B/entry is its heap per live key after two TTLs.
 func BenchmarkClaimRatio(b *testing.B) {
 	var s *stream
@@ -70,10 +87,7 @@ func BenchmarkClaimRatio(b *testing.B) {
 		}
 	}
 	before := liveHeap()
-	table, err := hot.New(hot.Options{Lifetimes: dedup.Lifetimes{Lease: ratioTTL, TTL: ratioTTL}, Secret: [16]byte{1}})
-	if err != nil {
-		b.Fatal(err)
-	}
+	table := newTable(b, dedup.Lifetimes{Lease: ratioTTL, TTL: ratioTTL})
 	warm(func(t *turn) { t.claimInTable(b, table, 1) })
 	s = nil
 	entryBytes := (liveHeap() - before) / manyEntries
@@ -92,13 +106,13 @@ func BenchmarkClaimRatio(b *testing.B) {
 		hotKey      bool
 		batch       int // for the table; otter has no batches
 	}{
-		{"miss", 0, false, 1},
-		{"dup=10", 10, false, 1},
-		{"hit", 90, false, 1},
-		{"hot key", 90, true, 1},
-		{"batches of 64", 10, false, 64},
+		{"new", 0, false, 1},
+		{"mostly-new", 10, false, 1},
+		{"redelivered", 90, false, 1},
+		{"hot-key", 90, true, 1},
+		{"batch", 10, false, 64},
 	} {
-		b.Run(c.name, func(b *testing.B) {
+		b.Run("claims="+c.name, func(b *testing.B) {
 			b.StopTimer()
 			var tableTime, otterTime time.Duration
 			for left := b.N; left > 0; left -= turnSize {
