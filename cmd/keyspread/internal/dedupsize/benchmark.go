@@ -40,7 +40,7 @@ func ReadBenchmark(r io.Reader, name string) ([]StoreConstant, error) {
 	var all []*storeRuns
 	err := benchfile.Read(r, name, func(result *benchfmt.Result) error {
 		parts := storeBenchmark.FindStringSubmatch(result.Name.String())
-		if parts == nil {
+		if parts == nil || isOtherBenchmark(result) {
 			return nil
 		}
 		store, workload, consumers := parts[1], parts[2], cmp.Or(parts[3], "1")
@@ -67,9 +67,17 @@ func ReadBenchmark(r io.Reader, name string) ([]StoreConstant, error) {
 			return nil, fmt.Errorf("%s: %q has no result for claims=new: run all its sub-benchmarks",
 				name, "Benchmark"+s.store)
 		}
-		stores = append(stores, s.summary())
+		stores = append(stores, s.summary(s.label(all)))
 	}
 	return stores, nil
+}
+
+// isOtherBenchmark reports whether a result only has a name like those of storetest.Benchmark, as those of BenchmarkFilter
+// do. A line that was cut off also lacks claims/s, but it lacks the last column too, which is allocs/op.
+func isOtherBenchmark(r *benchfmt.Result) bool {
+	_, hasRate := r.Value("claims/s")
+	_, isWhole := r.Value("allocs/op")
+	return isWhole && !hasRate
 }
 
 func (s *storeRuns) add(workload string, r *benchfmt.Result) error {
@@ -96,9 +104,19 @@ func (s *storeRuns) add(workload string, r *benchfmt.Result) error {
 
 func (s *storeRuns) median(key string) float64 { return benchfile.Median(s.values[key]) }
 
-func (s *storeRuns) summary() StoreConstant {
+// label shortens a name such as "Dedup/store=redis" to "redis", unless the file has stores of another benchmark too.
+func (s *storeRuns) label(all []*storeRuns) string {
+	family, store, found := strings.Cut(s.store, "/store=")
+	isOutside := func(other *storeRuns) bool { return !strings.HasPrefix(other.store, family+"/store=") }
+	if !found || slices.ContainsFunc(all, isOutside) {
+		return s.store
+	}
+	return store
+}
+
+func (s *storeRuns) summary(label string) StoreConstant {
 	c := StoreConstant{
-		Store: s.store + " -cpu " + s.consumers, Basis: BasisBenchmark, KeyBytes: 36,
+		Store: label + " -cpu " + s.consumers, Basis: BasisBenchmark, KeyBytes: 36,
 		ClaimsPerSecond: s.median("new claims/s"), BatchClaimsPerSecond: s.median("batch claims/s"),
 		ClaimsSource: fmt.Sprintf("Median of %s with %s entries on %s",
 			units.Plural(len(s.values["new claims/s"]), "run"), units.FormatCount(int64(s.median("new entries"))),

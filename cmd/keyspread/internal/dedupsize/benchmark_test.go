@@ -10,12 +10,12 @@ import (
 
 // captured returns the output of go test -run '^$' in bench/consumer/dedup, with these arguments:
 //
-//	bolt     -tags large -bench Store -cpu 1,4 -count 3 -benchtime 500ms ./bolt
-//	stores   -tags large -bench 'Store$' -cpu 1 -benchtime 200ms . ./redis ./postgres
-//	short    -bench Hot -benchtime 1x .
-//	other    -bench 'Guard|Hot/claims=zipf' -benchtime 100ms .
-//	failed   -bench Child/never ./storetest, as the child process of TestBenchmark
-//	unbuilt  like bolt, with a compile error
+//	bolt     -bench Dedup/store=bbolt -cpu 1,4 -count 3 -benchtime 200ms .
+//	stores   -bench 'Dedup|Filter' -cpu 1 -benchtime 200ms .
+//	short    -bench Dedup/store=memory -benchtime 1x .
+//	other    -bench 'Guard|Dedup/store=memory/claims=hot-key|Filter/store=bbolt/filter=bloom' -benchtime 100ms .
+//	failed   -bench Child/forgets-later ./storetest, as the child process of TestBenchmark
+//	unbuilt  ./bolt, with a compile error
 func captured(t *testing.T, name string) string {
 	t.Helper()
 	data, err := os.ReadFile("testdata/" + name + ".txt")
@@ -31,13 +31,14 @@ func TestReadBenchmark(t *testing.T) {
 		Bytes, Claims, Batch float64
 	}
 	want := []row{
-		{"BoltStore -cpu 1", 0, 389, 4258},
-		{"BoltStore -cpu 4", 0, 408, 5850},
-		{"HotStore -cpu 1", 32.93, 1721966, 2326109},
-		{"ReferenceStore -cpu 1", 232.1, 1008319, 765767},
-		{"XsyncStore -cpu 1", 106, 1681825, 0},
-		{"RedisStore -cpu 1", 0, 9082, 32305},
-		{"PostgresStore -cpu 1", 0, 363.6, 14997},
+		{"bbolt -cpu 1", 0, (1823 + 1944) / 2., (18268 + 19469) / 2.}, // four runs, from both files
+		{"bbolt -cpu 4", 0, 2416, 16604},
+		{"memory -cpu 1", 34, 7510458, 6916561},
+		{"redis -cpu 1", 0, 3062, 40527},
+		{"redis-no-fsync -cpu 1", 0, 21855, 72429},
+		{"postgres -cpu 1", 0, 2618, 40996},
+		{"two-tier-bbolt -cpu 1", 0, 2058, 0},
+		{"two-tier-postgres -cpu 1", 0, 2446, 0},
 	}
 	stores, err := ReadBenchmark(strings.NewReader(captured(t, "bolt")+captured(t, "stores")), "in")
 	if err != nil {
@@ -55,7 +56,7 @@ func TestReadBenchmark(t *testing.T) {
 	p.Benchmarked = stores
 	r := size(t, p)
 	bolt, hot := r.Stores[0], r.Stores[2]
-	if bolt.Bytes != nil || *bolt.Load != 500./389 || *hot.Bytes != 1_422_576_000 {
+	if bolt.Bytes != nil || *bolt.Load != 500/1883.5 || *hot.Bytes != 34*43_200_000 {
 		t.Errorf("bolt %+v, hot %+v", bolt, hot)
 	}
 	for i, c := range storeConstants {
@@ -65,20 +66,30 @@ func TestReadBenchmark(t *testing.T) {
 	}
 }
 
+func TestReadBenchmarkKeepsFamiliesApart(t *testing.T) {
+	bolt := captured(t, "bolt")
+	for _, other := range []string{"Mine", "Mine/store=bbolt"} {
+		stores, err := ReadBenchmark(strings.NewReader(bolt+strings.ReplaceAll(bolt, "Dedup/store=bbolt", other)), "in")
+		if err != nil || len(stores) != 4 || stores[0].Store != "Dedup/store=bbolt -cpu 1" || stores[2].Store != other+" -cpu 1" {
+			t.Errorf("%s: %+v, %v", other, stores, err)
+		}
+	}
+}
+
 func TestReadBenchmarkErrors(t *testing.T) {
 	bolt := captured(t, "bolt")
 	for _, c := range []struct{ input, want string }{
 		{"", "in: no results of storetest.Benchmark"},
 		{captured(t, "other"), "in: no results of storetest.Benchmark"},
-		{captured(t, "failed"), `in:1: the benchmarks failed with "--- FAIL: BenchmarkChild/never-completes/claims=uniform"`},
-		{bolt + captured(t, "unbuilt"), "in:37: the benchmarks failed"},
-		{captured(t, "short"), `in:8: "BenchmarkHot" timed only 1 claim: run it with -benchtime 1s`},
+		{captured(t, "failed"), `in:1: the benchmarks failed with "--- FAIL: BenchmarkChild/forgets-later/claims=redelivered"`},
+		{bolt + captured(t, "unbuilt"), "in:31: the benchmarks failed"},
+		{captured(t, "short"), `in:7: "BenchmarkDedup/store=memory" timed only 1 claim: run it with -benchtime 1s`},
 		{bolt + strings.Replace(bolt, "AMD EPYC", "Apple M2", 1), `has results for cpu "AMD EPYC" and "Apple M2"`},
-		{bolt + strings.Replace(bolt, "dedup/bolt", "dedup/fork", 1), `"BenchmarkBoltStore" has results for pkg`},
+		{bolt + strings.Replace(bolt, "consumer/dedup", "consumer/fork", 1), `"BenchmarkDedup/store=bbolt" has results for pkg`},
 		{strings.ReplaceAll(bolt, "claims=new", "claims=old"), "has no result for claims=new"},
-		{strings.Replace(bolt, "389.0", "+Inf", 1), "in:23: \"BenchmarkBoltStore\" has no positive value for claims/s"},
-		{bolt[:strings.Index(bolt, "389.0")], "has no positive value for claims/s"},
-		{bolt[:strings.Index(bolt, "389.0")+2], "in:23: missing units; the run was cut off"},
+		{strings.Replace(bolt, "1994 claims", "+Inf claims", 1), "in:17: \"BenchmarkDedup/store=bbolt\" has no positive value for claims/s"},
+		{bolt[:strings.Index(bolt, "1994 claims")], "has no positive value for claims/s"},
+		{bolt[:strings.Index(bolt, "1994 claims")+2], "in:17: missing units; the run was cut off"},
 	} {
 		_, err := ReadBenchmark(strings.NewReader(c.input), "in")
 		if err == nil || !strings.Contains(err.Error(), c.want) {

@@ -41,10 +41,10 @@ var storeConstants = []StoreConstant{
 	{
 		Store: "hot", Tier: "hot", BytesPerEntry: 34.4, BytesPerEntryMin: 30.2, BytesPerEntryMax: 34.4,
 		KeyBytes: 36, Basis: "measured",
-		Source:          "heap size at the lowest table load, for any key length; go1.26.8 linux/amd64, 2026-12 (make bench-dedup)",
+		Source:          "heap size at the lowest table load, for any key length; go1.26.8 linux/amd64, 2026-12 (BenchmarkMillionEntries)",
 		Expires:         "automatic",
 		ClaimsPerSecond: 1_100_000,
-		ClaimsSource:    "one core, 1,000,000 records: 900 ns/claim, or 225 ns within the CPU cache; 2026-12 (make bench-dedup)",
+		ClaimsSource:    "one core, 1,000,000 records: 900 ns/claim, or 225 ns within the CPU cache; 2026-12 (BenchmarkMillionEntries)",
 	},
 	{
 		Store: "bolt", Tier: "durable", BytesPerEntry: 176, BytesPerEntryMin: 121, BytesPerEntryMax: 217, KeyBytes: 36,
@@ -52,7 +52,7 @@ var storeConstants = []StoreConstant{
 		Source:          "bbolt v1.5 file, 2026-12: 176 with sweeps, 217 for 100,000 and 152 for 1,000,000 batched records (BenchmarkFileSize); 121 for 1,000,000 single writes",
 		Expires:         "needs a periodic sweep; the file does not shrink",
 		ClaimsPerSecond: 516, BatchClaimsPerSecond: 7_951,
-		ClaimsSource: "with fsync, 2026-12 (make bench-dedup)",
+		ClaimsSource: "with fsync, 2026-12 (make bench)",
 	},
 	{
 		Store: "redis", Tier: "durable", BytesPerEntry: 144.8, BytesPerEntryMin: 144.8,
@@ -60,7 +60,7 @@ var storeConstants = []StoreConstant{
 		Source:          "used_memory for 1,000,000 records with a TTL, 175.6 after a rehash; Redis 7.0.15 with jemalloc, 2026-12 (make measure-dedup)",
 		Expires:         "automatic",
 		ClaimsPerSecond: 16_103, BatchClaimsPerSecond: 43_541,
-		ClaimsSource: "local server, 2026-12 (make bench-dedup)",
+		ClaimsSource: "local server without fsync, 2026-12 (make bench)",
 	},
 	{
 		Store: "postgres", Tier: "durable", BytesPerEntry: 287.3, BytesPerEntryMin: 193.2, BytesPerEntryMax: 287.3,
@@ -68,7 +68,7 @@ var storeConstants = []StoreConstant{
 		Source:          "table and indexes for 1,000,000 claimed, completed and vacuumed rows, 193.2 if written once; PostgreSQL 15, 2026-12 (make measure-dedup)",
 		Expires:         "needs a periodic sweep",
 		ClaimsPerSecond: 501, BatchClaimsPerSecond: 21_093,
-		ClaimsSource: "one connection with fsync, 2026-12 (make bench-dedup)",
+		ClaimsSource: "one connection with fsync, 2026-12 (make bench)",
 	},
 	{
 		Store: "redis, keys with empty values", Tier: "durable", BytesPerEntry: publishedRedis,
