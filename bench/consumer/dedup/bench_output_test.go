@@ -57,7 +57,7 @@ func withoutServers(t *testing.T) (env []string) {
 func TestBenchmarkEqualEntries(t *testing.T) {
 	servertest.SkipIfShort(t)
 	results := benchResults(t, nil, "Dedup", "100x")
-	assert.Equal(t, len(results), 5*4+2*3, "five stores have four cases, and the two-tier stores have no batches")
+	assert.Equal(t, len(results), 7*4, "seven stores have four cases each")
 	for name, result := range results {
 		assert.Equal(t, metric(t, result, "entries"), 10_000.0, name)
 	}

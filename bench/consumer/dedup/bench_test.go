@@ -29,7 +29,7 @@ import (
 //
 // A two-tier store is the table in memory in front of a durable store, with [dedup.ClaimsDurable], which makes a claim
 // as safe as in the durable store alone. The hot tier answers every redelivery here. [BenchmarkFilter] times
-// [dedup.ClaimsHot], and redeliveries that the hot tier has forgotten. A [dedup.TwoTier] has no batches.
+// [dedup.ClaimsHot], and redeliveries that the hot tier has forgotten.
 func BenchmarkDedup(b *testing.B) {
 	runStores(b, storetest.Benchmark, []benchStore{
 		{"memory", nil, memorySubject()},
@@ -139,9 +139,22 @@ func postgresSubject() storetest.Subject {
 func twoTierSubject(durable storetest.Subject) storetest.Subject {
 	addHotTier := func(t testing.TB, store dedup.Store, l dedup.Lifetimes) dedup.Store {
 		store = durable.AfterFill(t, store, l)
-		return tiers(t, newRounding(t, l), store, dedup.TwoTierOptions{Claims: dedup.ClaimsDurable, HotTTL: l.TTL})
+		options := dedup.TwoTierOptions{Claims: dedup.ClaimsDurable, HotTTL: l.TTL}
+		return oneByOne{tiers(t, newRounding(t, l), store, options)}
 	}
 	return storetest.Subject{Open: durable.Open, AfterFill: addHotTier}
+}
+
+// oneByOne claims a batch as the caller of a two-tier store must, because that store has no call for batches.
+type oneByOne struct{ *dedup.TwoTier }
+
+func (s oneByOne) ClaimBatch(ctx context.Context, keys []dedup.Key, now dedup.Time, claims []dedup.Claim) (err error) {
+	for i, key := range keys {
+		if claims[i], err = s.Claim(ctx, key, now); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // BenchmarkGuard claims, applies and completes a new message.
