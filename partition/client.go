@@ -1,6 +1,7 @@
 package partition
 
 import (
+	"errors"
 	"fmt"
 	"math"
 	"strconv"
@@ -11,31 +12,49 @@ import (
 const MaxPartitions = math.MaxInt32
 
 // A Client describes one partitioner of a client library: its hash, its reduction to a partition
-// number, and its handling of null and empty keys. Use [Lookup] or [Clients] to get one.
+// number, and its handling of null and empty keys. Use [Lookup] or [Clients] to get a preset, and [FromFunc]
+// for a partitioner of your own.
 type Client struct {
-	Name      string       // preset name, for [Lookup]
-	Aliases   []string     // wrappers and frameworks that use the same partitioner
-	System    string       // Kafka, Pulsar, Flink, …
-	Unit      string       // the system's term: partition, shard or subtask
-	Hash      Hash         // hash of the serialized key
-	Reduction Reduction    // converts the hash to a partition number
-	Null      Rule         // handling of null keys
-	Empty     Rule         // handling of empty keys
-	Keyed     Rule         // handling of other keys; Hashed unless the client ignores keys
-	Default   bool         // whether this is the library's default partitioner
-	Option    string       // library setting that selects this partitioner, if any
-	Custom    bool         // whether producers must implement it themselves; see [Jump]
-	Explicit  bool         // whether a framework names each partition, which bypasses any partitioner of ours
-	Text      bool         // whether keys must be valid UTF-8
-	MaxCount  int          // maximum partition count; 0 means [MaxPartitions]
-	MaxRunes  int          // maximum key length in characters; 0 means unlimited
-	Size      int          // required key length in bytes; 0 means any
-	Checked   Verification // how the preset was verified
-	Version   string       // library versions used for verification
-	Source    string       // URL of the partitioner's definition
-	Caveats   []string     // warnings to show with every result
-	Notes     []string     // background information for the client list
+	Name     string       // shown in results; [Lookup] finds a preset by this name
+	Aliases  []string     // wrappers and frameworks that use the same partitioner
+	System   string       // Kafka, Pulsar, Flink, …
+	Unit     string       // the system's term: partition, shard or subtask
+	Null     Rule         // handling of null keys
+	Empty    Rule         // handling of empty keys
+	Keyed    Rule         // handling of other keys; Hashed unless the client ignores keys
+	Default  bool         // whether this is the library's default partitioner
+	Option   string       // library setting that selects this partitioner, if any
+	Custom   bool         // whether producers must implement it themselves; see [Jump] and [FromFunc]
+	Explicit bool         // whether a framework names each partition, which bypasses any partitioner of ours
+	Text     bool         // whether keys must be valid UTF-8
+	MaxCount int          // maximum partition count; 0 means [MaxPartitions]
+	MaxRunes int          // maximum key length in characters; 0 means unlimited
+	Size     int          // required key length in bytes; 0 means any
+	Checked  Verification // how the preset was verified
+	Version  string       // library versions used for verification
+	Source   string       // URL of the partitioner's definition
+	Caveats  []string     // warnings to show with every result
+	Notes    []string     // background information for the client list
+
+	// Each of these has several fast paths that must agree, so no caller can replace a part of them.
+	hash      hasher
+	reduction reduction
+
+	function *function // replaces both; nil in a preset
+	preset   string    // the name in the registry, or empty; unlike Name, it may select behaviour
 }
+
+// Hash returns the name of the client's hash function, such as "murmur2".
+func (c *Client) Hash() string { return c.hash.Name }
+
+// HashBits returns the width of the client's [Digest]: 31 (Flink), 32 or 128 (Kinesis). It is 0 if there is no digest.
+func (c *Client) HashBits() int { return c.hash.Bits }
+
+// Reduction returns the name of the rule that converts the hash to a partition number, such as "mask".
+func (c *Client) Reduction() string { return c.reduction.Name }
+
+// Formula returns that rule for display. In the formula, i is the signed hash and u the unsigned hash.
+func (c *Client) Formula() string { return c.reduction.Formula }
 
 // A Verification records how a preset was checked against the real client.
 type Verification string
@@ -50,30 +69,37 @@ type Digest struct{ Hi, Lo uint64 }
 
 // Place returns the placement of key among n partitions. A nil key is Kafka's null key.
 //
-// Place accepts any key, but may panic if [Client.Allows] rejects n.
+// Place accepts any key, but may panic if [Client.Allows] rejects n. If the function of [FromFunc] fails, Place
+// panics with a [*Fault]; see [Recover].
 func (c *Client) Place(key []byte, n int) Placement {
 	mustBeValidCount(n)
-	d, rule := c.Digest(key)
-	return c.PlaceDigest(d, rule, n)
+	rule := c.RuleOf(key)
+	switch {
+	case rule != Hashed:
+		return c.placeDigest(Digest{}, rule, n)
+	case c.function != nil:
+		return c.function.place(key, n)
+	}
+	return Placement(c.reduction.Reduce(c.hash.Sum(key), n))
 }
 
-// Digest hashes key for use with [Client.PlaceDigest] at several partition counts. The digest is
-// zero unless rule is [Hashed].
+// Digest hashes key for use with [Client.Reduce] at several partition counts. The digest is
+// zero unless rule is [Hashed]. Both methods panic for a client from [FromFunc], which has no hash; use [Digests].
 func (c *Client) Digest(key []byte) (d Digest, rule Rule) {
 	if rule = c.RuleOf(key); rule != Hashed {
 		return Digest{}, rule
 	}
-	return c.Hash.Sum(key), Hashed
+	return c.hash.Sum(key), Hashed
 }
 
 // Reduce returns the partition, in [0, n), of a hashed key.
 func (c *Client) Reduce(d Digest, n int) int {
 	mustBeValidCount(n)
-	return c.Reduction.Reduce(d, n)
+	return c.reduction.Reduce(d, n)
 }
 
-// PlaceDigest is like [Client.Place], but takes the results of [Client.Digest].
-func (c *Client) PlaceDigest(d Digest, rule Rule, n int) Placement {
+// placeDigest is like [Client.Place], but takes the results of [Client.Digest].
+func (c *Client) placeDigest(d Digest, rule Rule, n int) Placement {
 	switch rule {
 	case Hashed:
 		return Placement(c.Reduce(d, n))
@@ -128,10 +154,10 @@ func (c *Client) UnplacedReason(key []byte) string {
 // Raw formats the value that the client reduces to a partition. Depending on the system, this is a
 // signed 32-bit hash, hash key or key group.
 func (c *Client) Raw(d Digest, n int) string {
-	if c.Reduction.Intermediate != nil {
-		return strconv.Itoa(c.Reduction.Intermediate(d, n))
+	if c.reduction.Intermediate != nil {
+		return strconv.Itoa(c.reduction.Intermediate(d, n))
 	}
-	if c.Hash.Bits == 128 {
+	if c.hash.Bits == 128 {
 		return d.bigInt().String()
 	}
 	return strconv.FormatInt(int64(int32(d.Lo)), 10)
@@ -141,8 +167,8 @@ func (c *Client) Raw(d Digest, n int) string {
 func (c *Client) CompatiblePreset(other *Client) (preset *Client, ok bool) {
 	for i := range registry {
 		r := &registry[i]
-		if r.Source != c.Source || r.Name == c.Name || r.Hash.Name != other.Hash.Name ||
-			r.Reduction.Name != other.Reduction.Name {
+		if r.Source != c.Source || r.preset == c.preset || r.hash.Name != other.hash.Name ||
+			r.reduction.Name != other.reduction.Name {
 			continue
 		}
 		// Prefer a preset that spreads null keys, as default partitioners do.
@@ -156,8 +182,14 @@ func (c *Client) CompatiblePreset(other *Client) (preset *Client, ok bool) {
 // IgnoresKey reports whether the client ignores keys, and so does not preserve per-key ordering.
 func (c *Client) IgnoresKey() bool { return c.Keyed != Hashed }
 
-// Allows returns an error if the client does not support n partitions.
+// Allows returns an error if the client does not support n partitions, or cannot place keys at all, as the zero Client.
 func (c *Client) Allows(n int) error {
+	if c == nil || c.hash.Name == "" {
+		return errors.New("the client has no partitioner: get a client from partition.Lookup or partition.FromFunc")
+	}
+	if c.function != nil && c.function.partition == nil {
+		return fmt.Errorf("partitioner %q has a nil function: pass a function to partition.FromFunc", c.Name)
+	}
 	if c.MaxCount > 0 && n > c.MaxCount {
 		return fmt.Errorf("%s has at most %d %ss, not %d", c.Name, c.MaxCount, c.Unit, n)
 	}
@@ -255,7 +287,7 @@ func (p Placement) String() string {
 // on the last character. Modulo 30 and 32 it depends on the sum and the alternating sum of the
 // characters. The imbalances were measured for user-0 to user-99999; see TestKnownImbalance.
 func (c *Client) KnownImbalance(n int) float64 {
-	if name := c.Hash.Name; name != "javahash" && name != "javahash-utf8" {
+	if name := c.hash.Name; name != "javahash" && name != "javahash-utf8" {
 		return 0
 	}
 	for _, known := range []struct {

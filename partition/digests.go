@@ -1,12 +1,13 @@
 package partition
 
 // Digests caches one client's hashes for a key table, so that the table can be placed at many
-// partition counts without rehashing.
+// partition counts without rehashing. A client from [FromFunc] has no hashes, so its function is called for each count.
 type Digests struct {
 	client *Client
-	narrow []uint32 // used for hashes of up to 32 bits
-	wide   []Digest // used for longer hashes
-	rules  []Rule   // rule per key; nil if every key is hashed
+	keys   *KeyTable // only for a function
+	narrow []uint32  // used for hashes of up to 32 bits
+	wide   []Digest  // used for longer hashes
+	rules  []Rule    // rule per key; nil if every key is hashed
 }
 
 // NewDigests hashes every key in the table.
@@ -20,12 +21,16 @@ func NewDigests(t *KeyTable, c *Client) *Digests {
 			d.rules[i] = rule
 		}
 	}
-	d.hashKeys(t)
+	if c.IsFunc() {
+		d.keys = new(*t) // The caller may add keys later.
+	} else {
+		d.hashKeys(t)
+	}
 	return d
 }
 
 func (d *Digests) hashKeys(t *KeyTable) {
-	hash := d.client.Hash
+	hash := d.client.hash
 	if hash.Sum32 != nil {
 		d.narrow = make([]uint32, t.Len())
 	} else {
@@ -58,39 +63,51 @@ func (d *Digests) Rule(i int) Rule {
 }
 
 // Len returns the number of keys.
-func (d *Digests) Len() int { return max(len(d.narrow), len(d.wide)) }
+func (d *Digests) Len() int {
+	if d.keys != nil {
+		return d.keys.Len()
+	}
+	return max(len(d.narrow), len(d.wide))
+}
 
 // Client returns the client passed to [NewDigests].
 func (d *Digests) Client() *Client { return d.client }
 
 // Place writes each key's placement among n partitions to placements, which must have
-// [Digests.Len] elements. It panics if n is invalid.
+// [Digests.Len] elements. It panics as [Client.Place] does.
 func (d *Digests) Place(placements []Placement, n int) {
 	mustBeValidCount(n)
 	placements = placements[:d.Len()]
-	if of32 := d.client.Reduction.Reduce32; d.narrow != nil && of32 != nil {
+	if d.keys != nil {
+		d.client.placeTable(d.keys, placements, n)
+		return
+	}
+	if of32 := d.client.reduction.Reduce32; d.narrow != nil && of32 != nil {
 		for i, h := range d.narrow {
 			placements[i] = Placement(of32(h, int32(n)))
 		}
-	} else if d.wide != nil && d.client.Reduction.Reduce != nil {
+	} else if d.wide != nil && d.client.reduction.Reduce != nil {
 		for i, digest := range d.wide {
-			placements[i] = Placement(d.client.Reduction.Reduce(digest, n))
+			placements[i] = Placement(d.client.reduction.Reduce(digest, n))
 		}
 	}
 	for i, rule := range d.rules {
 		if rule != Hashed {
-			placements[i] = d.client.PlaceDigest(Digest{}, rule, n)
+			placements[i] = d.client.placeDigest(Digest{}, rule, n)
 		}
 	}
 }
 
-// PlaceKey returns the placement of key i among n partitions. It panics if n is invalid.
+// PlaceKey returns the placement of key i among n partitions. It panics as [Client.Place] does.
 func (d *Digests) PlaceKey(i, n int) Placement {
+	if d.keys != nil {
+		return d.client.Place(d.keys.Key(i), n)
+	}
 	digest := Digest{}
 	if d.narrow != nil {
 		digest.Lo = uint64(d.narrow[i])
 	} else {
 		digest = d.wide[i]
 	}
-	return d.client.PlaceDigest(digest, d.Rule(i), n)
+	return d.client.placeDigest(digest, d.Rule(i), n)
 }

@@ -14,5 +14,6 @@
 //
 // To place many keys, store them in a [KeyTable] and use [Digests]. A [Change] predicts how many
 // keys move when the partition count, client or encoding changes. [Jump] provides
-// consistent hashing, and a [Router] places a stream of records over time.
+// consistent hashing, and a [Router] places a stream of records over time. [FromFunc] makes a Client from a
+// partitioner of your own.
 package partition

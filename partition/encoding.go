@@ -297,7 +297,7 @@ func (c *Client) ForEncoding(e KeyEncoding) *Client {
 		hashCode = javaLongHash
 		size = 8
 	case uuidKind:
-		if c.Name == "pulsar-java" { // Pulsar hashes a text UUID as an ordinary string.
+		if c.preset == "pulsar-java" { // Pulsar hashes a text UUID as an ordinary string.
 			return c
 		}
 		name = "UUID.hashCode"
@@ -312,13 +312,13 @@ func (c *Client) ForEncoding(e KeyEncoding) *Client {
 	}
 	object := *c
 	object.Text, object.Size = false, size
-	switch c.Name {
+	switch c.preset {
 	case "spring-hashcode":
-		object.Hash = newHash32(name, 32, hashCode)
+		object.hash = newHash32(name, 32, hashCode)
 	case "flink":
-		object.Hash = newFlinkHash(name, hashCode)
+		object.hash = newFlinkHash(name, hashCode)
 	case "pulsar-java":
-		object.Hash = newHash32("javahash of Base64", 32, func(key []byte) uint32 {
+		object.hash = newHash32("javahash of Base64", 32, func(key []byte) uint32 {
 			return javaStringHash([]byte(base64.StdEncoding.EncodeToString(key)))
 		})
 	default:

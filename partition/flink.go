@@ -32,7 +32,7 @@ func FlinkKeyGroups(parallelism int) int {
 }
 
 // flinkSubtask reduces a hash to one of n subtasks through its key group.
-var flinkSubtask = func() Reduction {
+var flinkSubtask = func() reduction {
 	group := func(h uint32, n int) int { return int(h % uint32(FlinkKeyGroups(n))) }
 	r := newReduction32("key-group", "floor((u mod P)·n / P), P = default maximum parallelism",
 		func(h uint32, n int32) int {
@@ -42,6 +42,6 @@ var flinkSubtask = func() Reduction {
 	return r
 }()
 
-func newFlinkHash(name string, hashCode func(key []byte) uint32) Hash {
+func newFlinkHash(name string, hashCode func(key []byte) uint32) hasher {
 	return newHash32("murmur3("+name+")", 31, func(key []byte) uint32 { return flinkHash(hashCode(key)) })
 }

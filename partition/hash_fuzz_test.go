@@ -370,7 +370,7 @@ func FuzzFlink(f *testing.F) {
 }
 
 // FuzzPlace checks, for every client and key type, that Place never panics, stays in range and
-// agrees with PlaceDigest.
+// agrees with placeDigest.
 func FuzzPlace(f *testing.F) {
 	for i, key := range seedKeys() {
 		f.Add(key, i%7 == 0, uint32(seedCounts[i%len(seedCounts)]-1))
@@ -396,8 +396,8 @@ func FuzzPlace(f *testing.F) {
 					t.Fatalf("%s, key %x, n=%d: partition %d is out of range", c.Name, key, n, p)
 				}
 				d, rule := c.Digest(key)
-				if later := c.PlaceDigest(d, rule, n); got != later {
-					t.Fatalf("%s, key %x, n=%d: Place = %v, PlaceDigest = %v", c.Name, key, n, got, later)
+				if later := c.placeDigest(d, rule, n); got != later {
+					t.Fatalf("%s, key %x, n=%d: Place = %v, placeDigest = %v", c.Name, key, n, got, later)
 				}
 				if rule != Hashed {
 					if d != (Digest{}) || got.Decided() != (rule == PartitionZero) {
@@ -405,16 +405,16 @@ func FuzzPlace(f *testing.F) {
 					}
 					continue
 				}
-				if bits.Len64(d.Hi) > max(0, c.Hash.Bits-64) || c.Hash.Bits < 64 && bits.Len64(d.Lo) > c.Hash.Bits {
-					t.Fatalf("%s, key %x: digest %v is wider than %d bits", c.Name, key, d, c.Hash.Bits)
+				if bits.Len64(d.Hi) > max(0, c.hash.Bits-64) || c.hash.Bits < 64 && bits.Len64(d.Lo) > c.hash.Bits {
+					t.Fatalf("%s, key %x: digest %v is wider than %d bits", c.Name, key, d, c.hash.Bits)
 				}
-				if c.Hash.Sum32 != nil {
-					if d != (Digest{Lo: uint64(c.Hash.Sum32(key))}) {
+				if c.hash.Sum32 != nil {
+					if d != (Digest{Lo: uint64(c.hash.Sum32(key))}) {
 						t.Fatalf("%s, key %x: Sum and Sum32 differ", c.Name, key)
 					}
 				}
-				if c.Reduction.Reduce32 != nil {
-					if narrow := c.Reduction.Reduce32(uint32(d.Lo), int32(n)); narrow != c.Reduce(d, n) {
+				if c.reduction.Reduce32 != nil {
+					if narrow := c.reduction.Reduce32(uint32(d.Lo), int32(n)); narrow != c.Reduce(d, n) {
 						t.Fatalf("%s, key %x, n=%d: Reduce32 = %d, Reduce = %d", c.Name, key, n, narrow, c.Reduce(d, n))
 					}
 				}

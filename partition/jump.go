@@ -18,8 +18,9 @@ func jump(key uint64, n int) int {
 var jumpReduction = newReduction32("jump", "jump(u, n)", func(h uint32, n int32) int { return jump(uint64(h), int(n)) })
 
 var jumpClient = &Client{
-	Name: "jump", System: "Kafka", Unit: "partition", Hash: murmur2Hash, Reduction: jumpReduction, Null: Sticky,
+	Name: "jump", System: "Kafka", Unit: "partition", hash: murmur2Hash, reduction: jumpReduction, Null: Sticky,
 	Custom: true, Option: "custom partitioner", Checked: VerifiedByDocs, Source: "https://arxiv.org/abs/1406.2294",
+	preset: "jump",
 	Notes: []string{
 		"Moves the fewest possible keys when partitions are added, and needs no lookup table.",
 		"No client includes this partitioner. Every producer of the topic must implement it.",

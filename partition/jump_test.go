@@ -38,8 +38,8 @@ const manyHashes = 200_000
 func forEachHash(c Change, hashes uint64, use func(from, to int)) {
 	for i := range hashes {
 		h := uint32(i * (1 << 32) / hashes)
-		use(c.From.Client.Reduction.Reduce32(h, int32(c.From.Partitions)),
-			c.To.Client.Reduction.Reduce32(h, int32(c.To.Partitions)))
+		use(c.From.Client.reduction.Reduce32(h, int32(c.From.Partitions)),
+			c.To.Client.reduction.Reduce32(h, int32(c.To.Partitions)))
 	}
 }
 
@@ -91,7 +91,7 @@ func TestMonotone(t *testing.T) {
 		c := Jump()
 		n, m := rapid.IntRange(1, 60).Draw(t, "from"), rapid.IntRange(1, 60).Draw(t, "to")
 		for _, h := range rapid.SliceOfN(rapid.Uint32(), 50, 50).Draw(t, "hashes") {
-			from, to := c.Reduction.Reduce32(h, int32(n)), c.Reduction.Reduce32(h, int32(m))
+			from, to := c.reduction.Reduce32(h, int32(n)), c.reduction.Reduce32(h, int32(m))
 			if from < 0 || from >= n || to < 0 || to >= m {
 				t.Fatalf("hash %08x: partitions %d of %d and %d of %d", h, from, n, to, m)
 			}
@@ -245,7 +245,7 @@ func FuzzLookup(f *testing.F) {
 		if again, err := Lookup(c.Name); err != nil || again != c {
 			t.Fatalf("%q has the canonical name %s, which resolves to %v, %v", name, c.Name, again, err)
 		}
-		if err := c.Allows(2); err == nil && c.Hash.Bits == 32 {
+		if err := c.Allows(2); err == nil && c.hash.Bits == 32 {
 			if p := c.Place([]byte("user-1"), 2); p.Decided() && p > 1 {
 				t.Fatalf("%s puts a key in partition %v of 2", c.Name, p)
 			}

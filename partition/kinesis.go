@@ -7,12 +7,12 @@ import (
 )
 
 // md5Hash is the Kinesis hash key: the MD5 sum as a 128-bit big-endian number.
-var md5Hash = Hash{Name: "md5", Bits: 128, Sum: func(key []byte) Digest {
+var md5Hash = hasher{Name: "md5", Bits: 128, Sum: func(key []byte) Digest {
 	return digestOf(md5.Sum(key))
 }}
 
 // evenRanges maps a hash key to one of n equal shards, as in a stream that was never resharded.
-var evenRanges = Reduction{
+var evenRanges = reduction{
 	Name:    "even-ranges",
 	Formula: "min(floor(u / floor(2^128/n)), n-1)",
 	Reduce: func(d Digest, n int) int {

@@ -201,16 +201,20 @@ func Libraries() []*Library {
 func (l *Library) Known() bool { return l.Version != "" }
 
 // Library returns the library that has the partitioner. It is never nil, but may not be [Library.Known].
+// A partitioner from [FromFunc] is taken to run in [Java], the default client.
 func (c *Client) Library() *Library {
-	if l := libraryNamed(c.Name); l != nil {
+	if c.preset == "" {
+		return Java
+	}
+	if l := libraryNamed(c.preset); l != nil {
 		return l
 	}
 	// The sources are partition_assignment_strategy in aiokafka and kafka-python, and assignment_strategy in ruby-kafka.
-	other := &Library{Name: c.Name, Assignor: "range"}
+	other := &Library{Name: c.preset, Assignor: "range"}
 	if c.Default { // Any other preset here is a custom partitioner, which can be in any library.
-		other.Title = c.Name
+		other.Title = c.preset
 	}
-	if c.Name == "aiokafka" || c.Name == "ruby-kafka" {
+	if c.preset == "aiokafka" || c.preset == "ruby-kafka" {
 		other.Assignor = "round-robin"
 	}
 	return other

@@ -1,7 +1,7 @@
 package partition
 
-// A Reduction maps the digest of a key to one of n partitions.
-type Reduction struct {
+// A reduction maps the digest of a key to one of n partitions.
+type reduction struct {
 	Name         string                      // mask, unsigned, abs-after, …
 	Formula      string                      // for display; i is the signed hash and u the unsigned hash
 	Reduce       func(d Digest, n int) int   // n must be positive
@@ -12,8 +12,8 @@ type Reduction struct {
 	Dividend func(h uint32) uint32
 }
 
-func newReduction32(name, formula string, reduce32 func(h uint32, n int32) int) Reduction {
-	return Reduction{
+func newReduction32(name, formula string, reduce32 func(h uint32, n int32) int) reduction {
+	return reduction{
 		Name:     name,
 		Formula:  formula,
 		Reduce32: reduce32,
@@ -22,7 +22,7 @@ func newReduction32(name, formula string, reduce32 func(h uint32, n int32) int) 
 }
 
 // newModulo returns the reduction dividend(h) mod n.
-func newModulo(name, formula string, dividend func(h uint32) uint32) Reduction {
+func newModulo(name, formula string, dividend func(h uint32) uint32) reduction {
 	r := newReduction32(name, formula, func(h uint32, n int32) int { return int(dividend(h) % uint32(n)) })
 	r.Dividend = dividend
 	return r

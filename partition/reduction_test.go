@@ -17,7 +17,7 @@ import (
 type edgeKey struct {
 	key  string // text key
 	hex  string // binary key, used instead if set
-	hash Hash
+	hash hasher
 	sum  uint32
 	want map[string]int // client → partition among 12
 }
@@ -90,11 +90,11 @@ func TestEdgeKeys(t *testing.T) {
 	}
 }
 
-var moduloReductions = []Reduction{mask, unsigned, absAfter, absBefore, zeroMinAbs}
+var moduloReductions = []reduction{mask, unsigned, absAfter, absBefore, zeroMinAbs}
 
 // equal reports whether two reductions are the same function.
-func equal(a, b Reduction) bool {
-	same := func(r Reduction) string {
+func equal(a, b reduction) bool {
+	same := func(r reduction) string {
 		if r.Name == absBefore.Name {
 			return absAfter.Name
 		}
@@ -108,20 +108,20 @@ func TestEdgeKeysCatchWrongReductions(t *testing.T) {
 	checked := 0
 	for _, c := range Clients() {
 		for _, wrong := range moduloReductions {
-			if c.Reduction.Reduce32 == nil || equal(c.Reduction, wrong) {
+			if c.reduction.Reduce32 == nil || equal(c.reduction, wrong) {
 				continue
 			}
 			rows, noticed := 0, false
 			for _, edge := range edgeKeys {
 				if want, ok := edge.want[c.Name]; ok {
 					rows++
-					noticed = noticed || wrong.Reduce32(c.Hash.Sum32(edge.bytes(t)), 12) != want
+					noticed = noticed || wrong.Reduce32(c.hash.Sum32(edge.bytes(t)), 12) != want
 				}
 			}
 			if rows > 1 {
 				checked++
 				if !noticed {
-					t.Errorf("%s with %s instead of %s: no edge key shows it", c.Name, wrong.Name, c.Reduction.Name)
+					t.Errorf("%s with %s instead of %s: no edge key shows it", c.Name, wrong.Name, c.reduction.Name)
 				}
 			}
 		}
@@ -145,7 +145,7 @@ func TestCountsThatHideBugs(t *testing.T) {
 		{"others", []int32{3, 6, 7, 10, 12, 24, 50, 97, 100, 1000, 10000}},
 	}
 	for _, mistake := range []struct {
-		right, wrong Reduction
+		right, wrong reduction
 		hidden       string // group of counts that hides the bug, besides 1 and 2
 	}{
 		{mask, unsigned, "powers of two"},
@@ -245,7 +245,7 @@ func TestReductionsByDefinition(t *testing.T) {
 			spring = 0
 		}
 		for _, c := range []struct {
-			r    Reduction
+			r    reduction
 			want int64
 		}{
 			{mask, u % (1 << 31) % wide},
@@ -271,11 +271,11 @@ func TestPlacementsAreInRange(t *testing.T) {
 				continue
 			}
 			d := Digest{Hi: hi, Lo: lo}
-			if c.Hash.Bits < 128 {
+			if c.hash.Bits < 128 {
 				d.Hi = 0
 			}
-			if c.Hash.Bits < 64 {
-				d.Lo &= 1<<c.Hash.Bits - 1
+			if c.hash.Bits < 64 {
+				d.Lo &= 1<<c.hash.Bits - 1
 			}
 			if p := c.Reduce(d, int(n)); p < 0 || p >= int(n) {
 				t.Fatalf("%s, digest %x, n=%d: partition %d is out of range", c.Name, d, n, p)
@@ -338,7 +338,7 @@ func TestKnownImbalance(t *testing.T) {
 	warned := 0
 	for _, c := range Clients() {
 		if c.KnownImbalance(31) == 0 {
-			if c.Hash.Sum32 != nil && c.Reduction.Dividend != nil && !c.IgnoresKey() {
+			if c.hash.Sum32 != nil && c.reduction.Dividend != nil && !c.IgnoresKey() {
 				if got := imbalance(c, "user-%d", 31); got > 1.1 {
 					t.Errorf("%s: imbalance %.2f at 31, and no warning", c.Name, got)
 				}

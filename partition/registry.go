@@ -31,7 +31,7 @@ const (
 var registry = []Client{
 	{
 		Name: "java", Aliases: []string{"kafka-streams", "ksqldb", "spring-kafka"},
-		Hash: murmur2Hash, Reduction: mask, Null: Sticky,
+		hash: murmur2Hash, reduction: mask, Null: Sticky,
 		Default: true, Checked: VerifiedByRunning, Version: "4.4.0", Source: kafkaSource,
 		Notes: []string{
 			"An explicit partition, partitioner.class or partitioner.ignore.keys=true overrides the key hash. " +
@@ -45,7 +45,7 @@ var registry = []Client{
 		Name: "librdkafka",
 		Aliases: []string{"confluent-python", "confluent-kafka-python", "confluent-go", "confluent-kafka-go",
 			"confluent-dotnet", "confluent-kafka-dotnet", "node-rdkafka", "karafka", "rust-rdkafka", "php-rdkafka"},
-		Hash: crc32Hash, Reduction: unsigned, Null: StickyRandom, Empty: StickyRandom,
+		hash: crc32Hash, reduction: unsigned, Null: StickyRandom, Empty: StickyRandom,
 		Default: true, Option: "partitioner=consistent_random", Checked: VerifiedByRunning, Version: "2.0.2, 2.16.0",
 		Source: librdkafkaSource,
 		Notes: []string{
@@ -56,16 +56,16 @@ var registry = []Client{
 		},
 	},
 	{
-		Name: "librdkafka-consistent", Hash: crc32Hash, Reduction: unsigned, Null: PartitionZero, Empty: PartitionZero,
+		Name: "librdkafka-consistent", hash: crc32Hash, reduction: unsigned, Null: PartitionZero, Empty: PartitionZero,
 		Option: "partitioner=consistent", Checked: VerifiedByRunning, Version: "2.0.2, 2.16.0", Source: librdkafkaSource,
 	},
 	{
-		Name: "librdkafka-murmur2", Hash: murmur2Hash, Reduction: mask, Null: Hashed,
+		Name: "librdkafka-murmur2", hash: murmur2Hash, reduction: mask, Null: Hashed,
 		Option: "partitioner=murmur2", Checked: VerifiedByRunning, Version: "2.0.2, 2.16.0", Source: librdkafkaSource,
 		Caveats: []string{"All null keys go to one partition. Use murmur2_random to match Java."},
 	},
 	{
-		Name: "librdkafka-murmur2-random", Hash: murmur2Hash, Reduction: mask, Null: StickyRandom,
+		Name: "librdkafka-murmur2-random", hash: murmur2Hash, reduction: mask, Null: StickyRandom,
 		Option: "partitioner=murmur2_random", Checked: VerifiedByRunning, Version: "2.0.2, 2.16.0", Source: librdkafkaSource,
 		Notes: []string{
 			"Compatible with Java. Unlike the default, it sends all empty keys to one partition (librdkafka issue 4510).",
@@ -73,28 +73,28 @@ var registry = []Client{
 		},
 	},
 	{
-		Name: "librdkafka-fnv1a", Hash: fnv1aHash, Reduction: absBefore, Null: Hashed,
+		Name: "librdkafka-fnv1a", hash: fnv1aHash, reduction: absBefore, Null: Hashed,
 		Option: "partitioner=fnv1a", Checked: VerifiedByRunning, Version: "2.0.2, 2.16.0", Source: librdkafkaSource,
 	},
 	{
-		Name: "librdkafka-fnv1a-random", Hash: fnv1aHash, Reduction: absBefore, Null: StickyRandom,
+		Name: "librdkafka-fnv1a-random", hash: fnv1aHash, reduction: absBefore, Null: StickyRandom,
 		Option: "partitioner=fnv1a_random", Checked: VerifiedByRunning, Version: "2.0.2, 2.16.0", Source: librdkafkaSource,
 		Notes: []string{lingerNote},
 	},
 	{
-		Name: "franz-go", Hash: murmur2Hash, Reduction: mask, Null: Sticky,
+		Name: "franz-go", hash: murmur2Hash, reduction: mask, Null: Sticky,
 		Default: true, Option: "UniformBytesPartitioner", Checked: VerifiedByRunning, Version: "1.22.3", Source: franzSource,
 		Notes: []string{"Null keys change partition every 64 KiB, preferring partitions with a short queue."},
 	},
 	{
-		Name: "franz-go-sarama-hasher", Hash: fnv1aHash, Reduction: unsigned, Null: Sticky,
+		Name: "franz-go-sarama-hasher", hash: fnv1aHash, reduction: unsigned, Null: Sticky,
 		Option: "StickyKeyPartitioner(SaramaHasher(fnv))", Checked: VerifiedByRunning, Version: "1.22.3",
 		Source: franzSource,
 		Caveats: []string{"SaramaHasher does not match sarama; SaramaCompatHasher does. " +
 			"These results apply to 64-bit platforms only."},
 	},
 	{
-		Name: "sarama", Hash: fnv1aHash, Reduction: absAfter, Null: Random,
+		Name: "sarama", hash: fnv1aHash, reduction: absAfter, Null: Random,
 		Default: true, Option: "NewHashPartitioner", Checked: VerifiedByRunning, Version: "1.61.1", Source: saramaSource,
 		Notes: []string{
 			"ByteEncoder(nil) and StringEncoder(\"\") are hashed as empty keys, not treated as null.",
@@ -102,92 +102,92 @@ var registry = []Client{
 		},
 	},
 	{
-		Name: "sarama-reference", Hash: fnv1aHash, Reduction: mask, Null: Random,
+		Name: "sarama-reference", hash: fnv1aHash, reduction: mask, Null: Random,
 		Option: "NewReferenceHashPartitioner", Checked: VerifiedByRunning, Version: "1.61.1", Source: saramaSource,
 		Caveats: []string{"Does not match the Java client, because it hashes with FNV-1a."},
 	},
 	{
-		Name: "sarama-crc32", Hash: crc32Hash, Reduction: unsigned, Null: Random, Empty: PartitionZero,
+		Name: "sarama-crc32", hash: crc32Hash, reduction: unsigned, Null: Random, Empty: PartitionZero,
 		Option: "NewConsistentCRCHashPartitioner", Checked: VerifiedByRunning, Version: "1.61.1", Source: saramaSource,
 	},
 	{
-		Name: "sarama-murmur2", Hash: murmur2Hash, Reduction: mask, Null: Random,
+		Name: "sarama-murmur2", hash: murmur2Hash, reduction: mask, Null: Random,
 		Option: "NewMurmur2Partitioner", Checked: VerifiedByRunning, Version: "1.61.1", Source: saramaSource,
 	},
 	{
-		Name: "kafka-go", Hash: Hash{Name: "none"}, Reduction: Reduction{Name: "none", Formula: "the key is not used"},
+		Name: "kafka-go", hash: hasher{Name: "none"}, reduction: reduction{Name: "none", Formula: "the key is not used"},
 		Null: RoundRobin, Empty: RoundRobin, Keyed: RoundRobin,
 		Default: true, Option: "RoundRobin", Checked: VerifiedByRunning, Version: "0.4.51", Source: kafkaGoSource,
 		Caveats: []string{"The default balancer ignores the key. Load is even, but per-key ordering is lost."},
 	},
 	{
-		Name: "kafka-go-hash", Hash: fnv1aHash, Reduction: absAfter, Null: RoundRobin,
+		Name: "kafka-go-hash", hash: fnv1aHash, reduction: absAfter, Null: RoundRobin,
 		Option: "Hash", Checked: VerifiedByRunning, Version: "0.4.51", Source: kafkaGoSource, Caveats: []string{indexNote},
 	},
 	{
-		Name: "kafka-go-reference", Hash: fnv1aHash, Reduction: mask, Null: Random,
+		Name: "kafka-go-reference", hash: fnv1aHash, reduction: mask, Null: Random,
 		Option: "ReferenceHash", Checked: VerifiedByRunning, Version: "0.4.51", Source: kafkaGoSource,
 		Caveats: []string{indexNote},
 	},
 	{
-		Name: "kafka-go-crc32", Hash: crc32Hash, Reduction: unsigned, Null: Random, Empty: Random,
+		Name: "kafka-go-crc32", hash: crc32Hash, reduction: unsigned, Null: Random, Empty: Random,
 		Option: "CRC32Balancer{}", Checked: VerifiedByRunning, Version: "0.4.51", Source: kafkaGoSource,
 	},
 	{
-		Name: "kafka-go-crc32-consistent", Hash: crc32Hash, Reduction: unsigned, Null: PartitionZero, Empty: PartitionZero,
+		Name: "kafka-go-crc32-consistent", hash: crc32Hash, reduction: unsigned, Null: PartitionZero, Empty: PartitionZero,
 		Option: "CRC32Balancer{Consistent: true}", Checked: VerifiedByRunning, Version: "0.4.51", Source: kafkaGoSource,
 	},
 	{
-		Name: "kafka-go-murmur2", Hash: murmur2Hash, Reduction: mask, Null: Random,
+		Name: "kafka-go-murmur2", hash: murmur2Hash, reduction: mask, Null: Random,
 		Option: "Murmur2Balancer{}", Checked: VerifiedByRunning, Version: "0.4.51", Source: kafkaGoSource,
 	},
 	{
-		Name: "kafka-go-murmur2-consistent", Hash: murmur2Hash, Reduction: mask, Null: Hashed,
+		Name: "kafka-go-murmur2-consistent", hash: murmur2Hash, reduction: mask, Null: Hashed,
 		Option: "Murmur2Balancer{Consistent: true}", Checked: VerifiedByRunning, Version: "0.4.51", Source: kafkaGoSource,
 	},
 	{
-		Name: "kafka-python", Hash: murmur2Hash, Reduction: mask, Null: RandomAvailable,
+		Name: "kafka-python", hash: murmur2Hash, reduction: mask, Null: RandomAvailable,
 		Default: true, Checked: VerifiedByRunning, Version: "3.0.12",
 		Source: "https://github.com/dpkp/kafka-python/blob/master/kafka/partitioner/default.py",
 	},
 	{
-		Name: "aiokafka", Hash: murmur2Hash, Reduction: mask, Null: RandomAvailable,
+		Name: "aiokafka", hash: murmur2Hash, reduction: mask, Null: RandomAvailable,
 		Default: true, Checked: VerifiedByRunning, Version: "0.14.0",
 		Source: "https://github.com/aio-libs/aiokafka/blob/master/aiokafka/partitioner.py",
 	},
 	{
-		Name: "kafkajs", Hash: murmur2Hash, Reduction: mask, Null: RoundRobin,
+		Name: "kafkajs", hash: murmur2Hash, reduction: mask, Null: RoundRobin,
 		Default: true, Option: "DefaultPartitioner (2.x), JavaCompatiblePartitioner (1.x)", Checked: VerifiedByRunning,
 		Version: "2.2.4", Source: kafkaJSSource,
 	},
 	{
-		Name: "kafkajs-legacy", Hash: newHash32("kafkajs-float", 32, kafkaJSFloat), Reduction: mask, Null: RoundRobin,
+		Name: "kafkajs-legacy", hash: newHash32("kafkajs-float", 32, kafkaJSFloat), reduction: mask, Null: RoundRobin,
 		Option: "DefaultPartitioner (1.x), LegacyPartitioner (2.x)", Checked: VerifiedByRunning,
 		Version: "1.16.0, 2.2.4", Source: kafkaJSSource,
 		Notes: []string{"The default in KafkaJS 1.x. Upgrading to 2.x without LegacyPartitioner moves almost every key."},
 	},
 	{
-		Name: "ruby-kafka", Hash: crc32Hash, Reduction: unsigned, Null: Random, Empty: PartitionZero,
+		Name: "ruby-kafka", hash: crc32Hash, reduction: unsigned, Null: Random, Empty: PartitionZero,
 		Default: true, Checked: VerifiedByRunning, Version: "1.5.0 on Ruby 3.1.2",
 		Source: "https://github.com/zendesk/ruby-kafka/blob/master/lib/kafka/partitioner.rb",
 		Notes:  []string{"With hash_function: :murmur2, it matches the java preset."},
 	},
 	{
-		Name: "spring-hashcode", Hash: newHash32("javahash", 32, javaStringHash), Reduction: zeroMinAbs, Null: Refused,
+		Name: "spring-hashcode", hash: newHash32("javahash", 32, javaStringHash), reduction: zeroMinAbs, Null: Refused,
 		Text: true, Explicit: true,
 		Option: "Spring Cloud Stream with a partition key expression", Checked: VerifiedByRunning, Version: "5.0.4",
 		Source: "https://github.com/spring-cloud/spring-cloud-stream/blob/main/core/spring-cloud-stream/src/main/java/org/springframework/cloud/stream/binder/PartitionHandler.java",
 		Notes:  []string{"The default when a partition key expression is set. A null partition key is an error."},
 	},
 	{
-		Name: "unmasked-murmur2", Hash: murmur2Hash, Reduction: unsigned, Null: Random,
+		Name: "unmasked-murmur2", hash: murmur2Hash, reduction: unsigned, Null: Random,
 		Option: "none (a common bug)", Checked: VerifiedByRunning,
 		Source: "https://github.com/confluentinc/librdkafka/pull/1816",
 		Caveats: []string{"Omits Java's sign mask, a bug found in several clients. " +
 			"Half of all keys differ from Java unless the partition count is a power of two."},
 	},
 	{
-		Name: "pulsar-java", System: "Pulsar", Hash: newHash32("javahash", 32, javaStringHash), Reduction: mask,
+		Name: "pulsar-java", System: "Pulsar", hash: newHash32("javahash", 32, javaStringHash), reduction: mask,
 		Null: RoundRobin, Text: true,
 		Default: true, Option: "JavaStringHash", Checked: VerifiedByRunning, Version: "5.0.1",
 		Source: "https://github.com/apache/pulsar/blob/master/pulsar-client/src/main/java/org/apache/pulsar/client/impl/JavaStringHash.java",
@@ -195,7 +195,7 @@ var registry = []Client{
 			"The C++ and Python clients default to a different hash. All clients agree with Murmur3Hash."},
 	},
 	{
-		Name: "pulsar-go", System: "Pulsar", Hash: newHash32("javahash-utf8", 32, pulsarGoHash), Reduction: unsigned,
+		Name: "pulsar-go", System: "Pulsar", hash: newHash32("javahash-utf8", 32, pulsarGoHash), reduction: unsigned,
 		Null: RoundRobin, Empty: RoundRobin,
 		Default: true, Option: "JavaStringHash", Checked: VerifiedByRunning, Version: "0.19.0",
 		Source: "https://github.com/apache/pulsar-client-go/blob/master/pulsar/internal/hash.go",
@@ -204,7 +204,7 @@ var registry = []Client{
 	},
 	{
 		Name: "flink", System: "Flink", Unit: "subtask", MaxCount: flinkMaxKeyGroups,
-		Hash: newFlinkHash("javahash", javaStringHash), Reduction: flinkSubtask, Null: Refused, Text: true,
+		hash: newFlinkHash("javahash", javaStringHash), reduction: flinkSubtask, Null: Refused, Text: true,
 		Default: true, Checked: VerifiedByRunning, Version: "2.3.0",
 		Source: "https://github.com/apache/flink/blob/master/flink-runtime/src/main/java/org/apache/flink/runtime/state/KeyGroupRangeAssignment.java",
 		Caveats: []string{"The partition count is the parallelism, with the default maximum parallelism. " +
@@ -212,7 +212,7 @@ var registry = []Client{
 			"Set the key encoding for Long, Integer or UUID keys."},
 	},
 	{
-		Name: "kinesis", System: "Kinesis", Unit: "shard", Hash: md5Hash, Reduction: evenRanges, Null: Refused,
+		Name: "kinesis", System: "Kinesis", Unit: "shard", hash: md5Hash, reduction: evenRanges, Null: Refused,
 		Empty: Refused, Text: true, MaxRunes: 256,
 		Default: true, Checked: VerifiedByDocs,
 		Source:  "https://docs.aws.amazon.com/kinesis/latest/APIReference/API_PutRecordsRequestEntry.html",
@@ -223,6 +223,7 @@ var registry = []Client{
 func init() {
 	for i := range registry {
 		c := &registry[i]
+		c.preset = c.Name
 		if c.System == "" {
 			c.System = "Kafka"
 		}

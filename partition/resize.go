@@ -10,11 +10,12 @@ import (
 type Change struct{ From, To Topic }
 
 func samePartitioner(a, b *Client) bool {
-	return a.Hash.Name == b.Hash.Name && a.Reduction.Name == b.Reduction.Name && a.Keyed == b.Keyed
+	return a.hash.Name == b.hash.Name && a.reduction.Name == b.reduction.Name && a.Keyed == b.Keyed &&
+		a.function == b.function
 }
 
 // Expected returns the fraction of keys that move, assuming uniform hashes.
-// It returns NaN if no formula applies, as for a client that ignores keys or for correlated hashes.
+// It returns NaN if no formula applies, as for a client that ignores keys, for [FromFunc] or for correlated hashes.
 // N and M below are the old and new partition counts.
 //
 // If both sides take the same hash modulo the count, the result is accurate to lcm(N, M)/2^31. The
@@ -38,8 +39,11 @@ func (c Change) Expected() float64 {
 	if c.From == c.To {
 		return 0
 	}
-	if c.From.Encoding != c.To.Encoding || from.Hash.Name != to.Hash.Name {
-		if correlated(from.Hash, to.Hash) {
+	if from.IsFunc() || to.IsFunc() {
+		return math.NaN()
+	}
+	if c.From.Encoding != c.To.Encoding || from.hash.Name != to.hash.Name {
+		if correlated(from.hash, to.hash) {
 			return math.NaN()
 		}
 		return independent
@@ -47,14 +51,14 @@ func (c Change) Expected() float64 {
 	if f, ok := c.moduloFactor(); ok {
 		return 1 - f*float64(min(n, m))/lcm(n, m)
 	}
-	if from.Reduction.Name == to.Reduction.Name {
-		switch from.Reduction.Name {
+	if from.reduction.Name == to.reduction.Name {
+		switch from.reduction.Name {
 		case jumpReduction.Name:
 			return c.Optimum()
 		case evenRanges.Name:
 			return 1 - commonRanges(min(n, m), max(n, m))
 		case flinkSubtask.Name:
-			return countMoved(from.Reduction, max(FlinkKeyGroups(n), FlinkKeyGroups(m)), n, m)
+			return countMoved(from.reduction, max(FlinkKeyGroups(n), FlinkKeyGroups(m)), n, m)
 		}
 	}
 	if from.Custom != to.Custom {
@@ -91,9 +95,9 @@ var signRules = map[string]signRule{
 //	negate and another   agree for gcd(2, g) in g cases  f = (1 + gcd(2, g)/g)/2
 func (c Change) moduloFactor() (f float64, ok bool) {
 	from, to := c.From.client(), c.To.client()
-	a, known := signRules[from.Reduction.Name]
-	b, also := signRules[to.Reduction.Name]
-	if !known || !also || c.From.Encoding != c.To.Encoding || from.Hash.Name != to.Hash.Name {
+	a, known := signRules[from.reduction.Name]
+	b, also := signRules[to.reduction.Name]
+	if !known || !also || c.From.Encoding != c.To.Encoding || from.hash.Name != to.hash.Name {
 		return 0, false
 	}
 	g := gcd(c.From.Partitions, c.To.Partitions)
@@ -124,7 +128,7 @@ func commonRanges(n, m int) float64 {
 }
 
 // countMoved returns the fraction of the hashes in [0, size) that move when n partitions become m.
-func countMoved(r Reduction, size, n, m int) float64 {
+func countMoved(r reduction, size, n, m int) float64 {
 	moved := 0
 	for h := range size {
 		if r.Reduce32(uint32(h), int32(n)) != r.Reduce32(uint32(h), int32(m)) {
@@ -138,7 +142,7 @@ func countMoved(r Reduction, size, n, m int) float64 {
 //
 // CRC-32 is linear, so changing a prefix flips the same hash bits for all keys of one length.
 // FNV-1a and Java's hashCode both keep the parity of the input in their lowest bit.
-func correlated(a, b Hash) bool {
+func correlated(a, b hasher) bool {
 	if a.Name == b.Name {
 		return !mixesWell(a)
 	}
@@ -146,7 +150,7 @@ func correlated(a, b Hash) bool {
 }
 
 // hashFamily returns the same name for hash functions that are correlated.
-func hashFamily(h Hash) string {
+func hashFamily(h hasher) string {
 	switch name := h.Name; {
 	case strings.HasPrefix(name, "murmur3("):
 		return "murmur3 of a hash code" // a small Integer and Long have the same hash code
@@ -157,7 +161,7 @@ func hashFamily(h Hash) string {
 	}
 }
 
-func mixesWell(h Hash) bool {
+func mixesWell(h hasher) bool {
 	switch h.Name {
 	case murmur2Hash.Name, "kafkajs-float", md5Hash.Name, "murmur3(javahash)":
 		return true
@@ -177,7 +181,7 @@ func (c Change) Optimum() float64 {
 // …, kp+k−1 for ranges.
 //
 // A change that moves no keys is a clean split. For Flink, CleanSplit is conservatively false if
-// the number of key groups changes.
+// the number of key groups changes. It is also false if the answer depends on the function of [FromFunc].
 func (c Change) CleanSplit() bool {
 	few, many := c.From.Partitions, c.To.Partitions
 	if many%few != 0 || c.From.client().IgnoresKey() || c.To.client().IgnoresKey() {
@@ -192,10 +196,10 @@ func (c Change) CleanSplit() bool {
 	if !c.From.SameMapping(c.To) {
 		return false
 	}
-	if c.From.Client.Custom {
+	if from := c.From.client(); from.Custom || from.IsFunc() {
 		return few == many
 	}
-	return c.From.client().Reduction.Name != flinkSubtask.Name || FlinkKeyGroups(few) == FlinkKeyGroups(many)
+	return c.From.client().reduction.Name != flinkSubtask.Name || FlinkKeyGroups(few) == FlinkKeyGroups(many)
 }
 
 func gcd(a, b int) int {

@@ -112,7 +112,7 @@ func TestExpectedOfReductions(t *testing.T) {
 				source := make([]int, m) // old partition + 1 for each new one; -1 if its keys come from several
 				for h := uint64(0); h < 1<<32; h += step {
 					d := partition.Digest{Lo: h}
-					switch c.From.Client.Hash.Bits {
+					switch c.From.Client.HashBits() {
 					case 14:
 						d.Lo = h >> 18
 					case 31:
@@ -315,7 +315,7 @@ func TestExpectedBounds(t *testing.T) {
 		if change.CleanSplit() && back.CleanSplit() && n != m {
 			rt.Fatalf("%s: %d to %d and back are both clean", c.Name, n, m)
 		}
-		if c.Hash.Name == "murmur2" {
+		if c.Hash() == "murmur2" {
 			if moved < change.Optimum()-1e-12 {
 				rt.Fatalf("%s: %d to %d moves %v, less than the optimum %v", c.Name, n, m, moved, change.Optimum())
 			}

@@ -9,6 +9,7 @@ type mappingRouter[P narrowInt] struct {
 	// placements[k+1] is the [Placement] of key k. Index 0 is for the null key.
 	placements []P
 	unkeyed    *unkeyedPlacer
+	keys       *KeyTable // only for a client from FromFunc
 }
 
 // A narrowInt stores a [Placement].
@@ -20,7 +21,8 @@ type narrowInt interface{ int8 | int16 | int32 }
 // The Builder fails if a parameter is out of range or the client rejects a key in the table.
 // [Router.Route] panics on a null key if c.Null is [Refused].
 func NewMapping(c *Client, u Unkeyed) Builder {
-	return func(keys *KeyTable, partitions int) (Router, error) {
+	return func(keys *KeyTable, partitions int) (_ Router, err error) {
+		defer Recover(&err)
 		if err := u.Check(); err != nil {
 			return nil, err
 		}
@@ -28,7 +30,10 @@ func NewMapping(c *Client, u Unkeyed) Builder {
 			return nil, err
 		}
 		placements := make([]Placement, 1+keys.Len())
-		placements[0] = c.Place(nil, partitions)
+		placements[0] = rulePlacement(Hashed) // A function need not cope with a null key that no record has.
+		if !c.IsFunc() || c.Null != Hashed {
+			placements[0] = c.Place(nil, partitions)
+		}
 		NewDigests(keys, c).Place(placements[1:], partitions)
 		for i, p := range placements[1:] {
 			if p.Rule() == Refused {
@@ -37,16 +42,19 @@ func NewMapping(c *Client, u Unkeyed) Builder {
 		}
 		switch {
 		case partitions <= 1<<7:
-			return newMapping[int8](c, placements, newUnkeyed(u, partitions)), nil
+			return newMapping[int8](c, keys, placements, newUnkeyed(u, partitions)), nil
 		case partitions <= 1<<15:
-			return newMapping[int16](c, placements, newUnkeyed(u, partitions)), nil
+			return newMapping[int16](c, keys, placements, newUnkeyed(u, partitions)), nil
 		}
-		return newMapping[int32](c, placements, newUnkeyed(u, partitions)), nil
+		return newMapping[int32](c, keys, placements, newUnkeyed(u, partitions)), nil
 	}
 }
 
-func newMapping[P narrowInt](c *Client, placements []Placement, u *unkeyedPlacer) *mappingRouter[P] {
+func newMapping[P narrowInt](c *Client, keys *KeyTable, placements []Placement, u *unkeyedPlacer) *mappingRouter[P] {
 	m := &mappingRouter[P]{client: c, placements: make([]P, len(placements)), unkeyed: u}
+	if c.IsFunc() {
+		m.keys = keys
+	}
 	for i, p := range placements {
 		m.placements[i] = P(p)
 	}
@@ -71,6 +79,15 @@ func (m *mappingRouter[P]) Route(b *Batch, slots []int32) {
 			slots[i] = m.spread(Placement(p), b, i)
 		}
 	}
+	if m.keys == nil {
+		return
+	}
+	// A function may choose at random only for a hot key. Sampling the records asks most often about such a key.
+	for i := 0; i < len(b.Key); i += recheckEvery {
+		if k := b.Key[i]; k != NullKey {
+			m.client.confirm(m.keys.Key(int(k)), m.unkeyed.n, Placement(placements[k+1]))
+		}
+	}
 }
 
 func (m *mappingRouter[P]) RouteKey(key []byte, b *Batch) int32 {
@@ -86,6 +103,9 @@ func (m *mappingRouter[P]) RouteKey(key []byte, b *Batch) int32 {
 
 // spread places a record whose key does not determine its partition.
 func (m *mappingRouter[P]) spread(p Placement, b *Batch, i int) int32 {
+	if p.Rule() == Hashed {
+		return int32(m.client.Place(nil, m.unkeyed.n))
+	}
 	if p.Rule() == Refused {
 		panic(fmt.Sprintf("partition: client %s rejects null keys", m.client.Name))
 	}

@@ -46,7 +46,7 @@ const (
 // For modulo reductions, Sweep is much faster than calling [Digests.Place] per count. If n divides
 // L, then h mod n = (h mod L) mod n, so one histogram modulo L serves all divisors of L.
 //
-// Sweep returns an error only if ctx is cancelled. It panics if a count is invalid or d was built
+// Sweep returns a [*Fault], or the error of ctx. It panics if a count is invalid or d was built
 // from another table.
 func (d *Digests) Sweep(ctx context.Context, t *KeyTable, counts []int, yield func(Histogram)) error {
 	for _, n := range counts {
@@ -55,7 +55,7 @@ func (d *Digests) Sweep(ctx context.Context, t *KeyTable, counts []int, yield fu
 	if d.Len() != t.Len() {
 		panic("partition: the digests belong to a different key table")
 	}
-	if d.narrow == nil || d.client.Reduction.Dividend == nil {
+	if d.narrow == nil || d.client.reduction.Dividend == nil {
 		return d.sweepEachCount(ctx, t, counts, yield)
 	}
 	multiples := commonMultiples(counts, max(1, min(sweepBins, d.Len())))
@@ -95,7 +95,8 @@ func runWorkers(ctx context.Context, jobs int, newWorker func() func(job int) er
 	var next atomic.Int64
 	var group errgroup.Group
 	for range min(runtime.GOMAXPROCS(0), jobs) {
-		group.Go(func() error {
+		group.Go(func() (err error) {
+			defer Recover(&err)
 			work := newWorker()
 			for ctx.Err() == nil {
 				job := int(next.Add(1)) - 1
@@ -249,7 +250,7 @@ func (s *sweep) load(from, to int) {
 	s.dividends = s.dividends[:0]
 	s.weights = s.weights[:0]
 	s.bytes = s.bytes[:0]
-	dividend := s.digests.client.Reduction.Dividend
+	dividend := s.digests.client.reduction.Dividend
 	for i := from; i < to; i++ {
 		if !s.digests.hashes(i) {
 			continue

@@ -51,7 +51,7 @@ func TestDividend(t *testing.T) {
 	random := rand.New(rand.NewPCG(3, 2))
 	remainders := map[string]bool{}
 	for _, c := range Clients() {
-		r := c.Reduction
+		r := c.reduction
 		if r.Dividend == nil {
 			continue
 		}
@@ -149,13 +149,13 @@ func TestSweep(t *testing.T) {
 		}
 		swept := map[string]bool{} // test each distinct mapping once
 		for _, c := range Clients() {
-			mapping := fmt.Sprint(c.Hash.Name, c.Reduction.Name, c.Null, c.Empty, c.Keyed)
-			if swept[mapping] || name == "many" && c.Reduction.Dividend == nil {
+			mapping := fmt.Sprint(c.hash.Name, c.reduction.Name, c.Null, c.Empty, c.Keyed)
+			if swept[mapping] || name == "many" && c.reduction.Dividend == nil {
 				continue
 			}
 			swept[mapping] = true
 			counts := counts
-			if c.Reduction.Dividend == nil { // these reductions are slower
+			if c.reduction.Dividend == nil { // these reductions are slower
 				counts = upTo(min(largest, 300))
 			}
 			t.Run(name+"/"+c.Name, func(t *testing.T) { checkSweep(t, table, c, counts) })

@@ -59,7 +59,7 @@ const (
 // DefaultUnkeyed returns the client's default settings, with a seed of 0.
 func DefaultUnkeyed(c *Client) Unkeyed {
 	u := StickyPerBytes()
-	switch c.Name {
+	switch c.preset {
 	case "franz-go":
 		u.BatchBytes, u.Linger = franzBytes, franzLinger
 	case "franz-go-sarama-hasher": // StickyKeyPartitioner

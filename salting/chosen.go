@@ -44,7 +44,9 @@ const (
 //
 // ChooseSalts fails if the key takes no suffix (see [TakesSuffix]), if the client does not hash the salted key, or if a
 // partition is out of range or is not reached within 100 tries per partition of the topic.
-func ChooseSalts(topic partition.Topic, key []byte, partitions []int) ([]int, error) {
+func ChooseSalts(topic partition.Topic, key []byte, partitions []int) (_ []int, err error) {
+	defer partition.Recover(&err)
+	topic = topic.WithDefaults()
 	if !TakesSuffix(key, topic.Encoding) {
 		return nil, errors.New("choose salts: the key is not text, so it takes no suffix")
 	}

@@ -85,17 +85,7 @@ func referenceHash(seed uint64, key []byte, n int) int {
 }
 
 // grouping is a client that hashes keys like the reference simulator.
-var grouping = &partition.Client{
-	Name: "key grouping",
-	Hash: partition.Hash{Name: "murmur3", Bits: 64, Sum: func(key []byte) partition.Digest {
-		hi, _ := murmur3.SeedSum128(13, 13, key)
-		return partition.Digest{Lo: hi}
-	}},
-	Reduction: partition.Reduction{Name: "abs-after", Reduce: func(d partition.Digest, n int) int {
-		p := int(int32(uint32(d.Lo))) % n
-		return max(p, -p)
-	}},
-}
+var grouping = partition.FromFunc("key grouping", func(key []byte, n int) int { return referenceHash(13, key, n) })
 
 // pair returns a key's two candidates in the reference simulator.
 func pair(key []byte, n int) (first, second int) {

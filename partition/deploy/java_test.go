@@ -268,7 +268,7 @@ func (j jvm) testClients(t *testing.T) {
 	java := client(t, "java")
 	for i, result := range j.loadTexts(t, plans) {
 		c := client(t, names[i])
-		sameHash := c.Hash.Name == java.Hash.Name && c.Reduction.Name == java.Reduction.Name
+		sameHash := c.Hash() == java.Hash() && c.Reduction() == java.Reduction()
 		want := "does not place keys as Java does"
 		if sameHash && c.Empty == partition.Hashed && !c.Null.Decides() {
 			want = "accepted"

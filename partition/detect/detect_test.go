@@ -575,11 +575,7 @@ func TestDetectBadPartition(t *testing.T) {
 
 // Log10P must equal the exact binomial tail.
 func TestDetectProbability(t *testing.T) {
-	zero := &partition.Client{
-		Name:      "zero",
-		Hash:      partition.Hash{Name: "none", Bits: 32, Sum: func([]byte) partition.Digest { return partition.Digest{} }},
-		Reduction: partition.Reduction{Name: "zero", Reduce: func(partition.Digest, int) int { return 0 }},
-	}
+	java := partition.Clients()[0]
 	sizes := []int{1, 2, 7, 60, 400}
 	if testing.Short() {
 		sizes = sizes[:4]
@@ -587,11 +583,11 @@ func TestDetectProbability(t *testing.T) {
 	for _, n := range []int{2, 3, 12, 97} {
 		for _, keys := range sizes {
 			for _, match := range []int{0, 1, keys / n, keys/n + 1, keys / 2, keys - 1, keys} {
-				d := detect.New([]*partition.Client{zero}, nil, []int{n})
+				d := detect.New([]*partition.Client{java}, nil, []int{n})
 				for i, text := range users(keys) {
-					p := 1
-					if i < match {
-						p = 0
+					p := int(java.Place([]byte(text), n))
+					if i >= match {
+						p = (p + 1) % n
 					}
 					add(t, d, text, p)
 				}

@@ -118,7 +118,7 @@ func (s *search) score(r result) Score {
 		score.Clients = append(score.Clients, c.Name)
 	}
 	for _, group := range r.byMapping() {
-		score.Mappings = append(score.Mappings, group[0].Hash.Name+", "+group[0].Reduction.Name)
+		score.Mappings = append(score.Mappings, group[0].Hash()+", "+group[0].Reduction())
 		score.Examples = append(score.Examples, group[0].Name)
 	}
 	if score.Keys > 0 {
@@ -237,7 +237,7 @@ func (r *result) nextDifference() int {
 	one := groups[0][0]
 	for _, group := range groups[1:] {
 		other, n := group[0], r.partitions
-		if one.Hash.Name != other.Hash.Name || differAt(one, other, n) {
+		if one.Hash() != other.Hash() || differAt(one, other, n) {
 			continue // Only this sample cannot tell them apart.
 		}
 		for !differAt(one, other, n) {
@@ -250,7 +250,7 @@ func (r *result) nextDifference() int {
 
 // sameMapping reports whether two clients have the same hash and equivalent reductions.
 func sameMapping(a, b *partition.Client) bool {
-	return a.Hash.Name == b.Hash.Name && (a.Reduction.Name == b.Reduction.Name || !differAt(a, b, 97) &&
+	return a.Hash() == b.Hash() && (a.Reduction() == b.Reduction() || !differAt(a, b, 97) &&
 		!differAt(a, b, 12))
 }
 
@@ -259,7 +259,7 @@ func sameMapping(a, b *partition.Client) bool {
 func differAt(a, b *partition.Client, n int) bool {
 	for i := range uint32(256) {
 		d := partition.Digest{Lo: uint64(1<<31 + i*0x9e3779b1)}
-		if a.Reduction.Reduce(d, n) != b.Reduction.Reduce(d, n) {
+		if a.Reduce(d, n) != b.Reduce(d, n) {
 			return true
 		}
 	}
@@ -268,7 +268,7 @@ func differAt(a, b *partition.Client, n int) bool {
 
 // hasOtherSignRule computes [Writer.OtherSignRule].
 func (s *search) hasOtherSignRule(w *writer) bool {
-	if w.client.Hash.Bits != 32 {
+	if w.client.HashBits() != 32 {
 		return false
 	}
 	var keys, match [2]int // index 0 counts non-negative hashes, and index 1 negative ones

@@ -35,7 +35,7 @@ func (d *Detector) mappings() []*mapping {
 		start := len(all)
 		for _, c := range d.clients {
 			as := c.ForEncoding(e)
-			w := signature{as.Hash.Name, as.Reduction.Name, as.Text, as.MaxRunes}
+			w := signature{as.Hash(), as.Reduction(), as.Text, as.MaxRunes}
 			if known[w] == nil {
 				known[w] = &mapping{encoding: e, client: as}
 				all = append(all, known[w])
@@ -43,7 +43,7 @@ func (d *Detector) mappings() []*mapping {
 			known[w].clients = append(known[w].clients, c)
 		}
 		slices.SortStableFunc(all[start:], func(a, b *mapping) int {
-			return cmp.Compare(a.client.Hash.Name, b.client.Hash.Name)
+			return cmp.Compare(a.client.Hash(), b.client.Hash())
 		})
 	}
 	return all

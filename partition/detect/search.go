@@ -224,7 +224,7 @@ func (s *search) isSpurious(r *result, predictions []int32) bool {
 
 func (s *search) requiredEffect(r *result) float64 {
 	for _, w := range s.writers {
-		if r.client.Hash.Name == w.client.Hash.Name && r.client.Reduction.Name != w.client.Reduction.Name {
+		if r.client.Hash() == w.client.Hash() && r.client.Reduction() != w.client.Reduction() {
 			return minVariantEffect
 		}
 	}
@@ -474,7 +474,7 @@ func (s *search) evaluateEncoding(hypotheses []hypothesis, tallies []tally, keys
 				tallies[j].skip()
 				continue
 			}
-			tallies[j].add(m.client.Reduction.Reduce(d, h.partitions), h.partitions, left, claimed)
+			tallies[j].add(m.client.Reduce(d, h.partitions), h.partitions, left, claimed)
 		}
 	}
 }
@@ -483,7 +483,7 @@ func (s *search) evaluateEncoding(hypotheses []hypothesis, tallies []tally, keys
 func (m *mapping) digest(
 	key []byte, previous *mapping, d partition.Digest, rule partition.Rule,
 ) (partition.Digest, partition.Rule) {
-	if previous != nil && previous.client.Hash.Name == m.client.Hash.Name && m.client.RuleOf(key) == rule {
+	if previous != nil && previous.client.Hash() == m.client.Hash() && m.client.RuleOf(key) == rule {
 		return d, rule
 	}
 	return m.client.Digest(key)
@@ -500,7 +500,7 @@ func (s *search) predict(h hypothesis) []int32 {
 			continue
 		}
 		if d, rule := h.client.Digest(key); rule == partition.Hashed {
-			predictions[i] = int32(h.client.Reduction.Reduce(d, h.partitions))
+			predictions[i] = int32(h.client.Reduce(d, h.partitions))
 		}
 	}
 	return predictions

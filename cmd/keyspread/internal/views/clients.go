@@ -39,7 +39,7 @@ func Clients(presets []*partition.Client) *reports.Document {
 	for _, c := range presets {
 		l.Clients = append(l.Clients, clientEntry{
 			Name: c.Name, Aliases: nonNil(c.Aliases), System: c.System, Unit: c.Unit,
-			Hash: c.Hash.Name, Reduction: c.Reduction.Name, Formula: c.Reduction.Formula,
+			Hash: c.Hash(), Reduction: c.Reduction(), Formula: c.Formula(),
 			NullKey: c.Null.String(), EmptyKey: c.Empty.String(), OtherKeys: c.Keyed.String(),
 			Default: c.Default, Option: c.Option, Checked: string(c.Checked), Version: c.Version, Source: c.Source,
 			Caveats: nonNil(c.Caveats), Notes: nonNil(c.Notes),

@@ -65,7 +65,7 @@ func (m *Mapper) Map(name partition.Name, key []byte) (placements []KeyPlacement
 		for j, n := range m.Partitions {
 			p := KeyPlacement{KeyText: partition.TextOf(name.Reveal()), Client: client.Name, Partitions: n, Unit: client.Unit,
 				Reason: reason}
-			if number, ok := client.PlaceDigest(digest, rule, n).Partition(); ok {
+			if number, ok := client.Place(key, n).Partition(); ok {
 				p.Partition = &number
 			}
 			if m.Hashes && rule == partition.Hashed {

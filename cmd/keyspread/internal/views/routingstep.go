@@ -51,7 +51,7 @@ func (c change) routingRule() string {
 	if library := c.client.Library(); library.Known() {
 		where = fmt.Sprintf("Name each record's partition in %s.", library.NamesPartition)
 	}
-	hash := fmt.Sprintf("as the client does (%s)", c.client.Hash.Name)
+	hash := fmt.Sprintf("as the client does (%s)", c.client.Hash())
 	switch {
 	case c.to.Pools != nil:
 		return fmt.Sprintf("%s Hash each key %s, but over the partitions of its tenant.", where, hash)
