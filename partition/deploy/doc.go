@@ -3,7 +3,8 @@
 //	plan, err := deploy.Load(file)
 //	client, err := deploy.NewClient([]*deploy.Plan{plan}, deploy.Options{}, kgo.SeedBrokers(…))
 //
-// If other code creates the client, [Plan.Partitioner] runs every plan except overflow.
+// If other code creates the client, [Plan.Partitioner] runs every plan except overflow. In the other direction,
+// [FromKgo] lets you simulate and plan with the partitioner that a franz-go producer has today.
 //
 // Keys that the plan does not list are hashed as the plan's client hashes them. A plan changes only a record's
 // partition and not its key, so consumers need no decoding step. Producers do not share state.

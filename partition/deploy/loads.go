@@ -9,7 +9,8 @@ import (
 
 // PartitionsOf lists, for each of the encoded keys, the partitions that get equal parts of its records. The list is
 // nil if the client spreads or rejects the key. It fails for an overflow plan.
-func (p *Plan) PartitionsOf(keys *partition.KeyTable) ([][]int, error) {
+func (p *Plan) PartitionsOf(keys *partition.KeyTable) (_ [][]int, err error) {
+	defer partition.Recover(&err)
 	if p.Overflow != nil {
 		return nil, errors.New("with overflow, a key has no fixed partitions: they depend on record order")
 	}

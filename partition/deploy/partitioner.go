@@ -93,13 +93,17 @@ type partitioner struct {
 func (p *partitioner) ForTopic(topic string) kgo.TopicPartitioner {
 	if p.topic == "" || p.topic == topic {
 		p.used.Store(true)
-		return &topicPartitioner{
+		t := &topicPartitioner{
 			partitioner: p,
 			name:        topic,
 			planned:     p.routing.newPlacer(p.routing.planned, p.routing.partitions),
 			stock:       map[int]*placer{},
 			warned:      map[int]bool{},
 		}
+		if p.routing.client.IsFunc() {
+			return guardedPartitioner{t}
+		}
+		return t
 	}
 	if !p.used.Load() { // A plan is named after its input file by default, so its topic may be one that does not exist.
 		p.unusedWarning.Do(func() {
@@ -154,6 +158,22 @@ func (t *topicPartitioner) Partition(r *kgo.Record, n int) int {
 	at = int(t.overflow.Place(r.Key, int32(at), size, now))
 	t.offsets.mu.Unlock()
 	return at
+}
+
+// A guardedPartitioner fails a record for which Plan.Custom fails. A panic could be on one of kgo's goroutines.
+type guardedPartitioner struct{ *topicPartitioner }
+
+// Partition implements [kgo.TopicPartitioner].
+func (g guardedPartitioner) Partition(r *kgo.Record, n int) (at int) {
+	var err error
+	defer func() {
+		if err != nil {
+			g.warn("keyspread: the record has no partition", "topic", g.name, "error", err)
+			at = -1
+		}
+	}()
+	defer partition.Recover(&err)
+	return g.topicPartitioner.Partition(r, n)
 }
 
 // fallBack returns the placer of the plan's client. It is not final, because metadata can be out of date for minutes

@@ -49,6 +49,39 @@ type Plan struct {
 	// InventedNames says that the plan is for described traffic, and lists keys or tenants that no producer sends. Such
 	// a plan can be simulated, but [Load] refuses it.
 	InventedNames bool `json:"inventedNames,omitempty"`
+
+	// Custom places the unlisted keys if the plan was made for a partitioner from [partition.FromFunc] or [FromKgo]. A
+	// file cannot hold a function, so [Load] refuses such a plan: decode it with package json, and set Custom again.
+	Custom *partition.Client `json:"-"`
+}
+
+// customPrefix keeps every reader of a plan from taking a function that is called "java" for the preset.
+const customPrefix = "custom:"
+
+// SetClient makes c the partitioner of the unlisted keys.
+func (p *Plan) SetClient(c *partition.Client) {
+	p.Client, p.Custom = c.Name, nil
+	if c.IsFunc() {
+		p.Client, p.Custom = customPrefix+c.Name, c
+	}
+}
+
+// HasClient reports whether c is the partitioner of the unlisted keys.
+func (p *Plan) HasClient(c *partition.Client) bool {
+	if p.Custom != nil || c.IsFunc() {
+		return p.Custom == c
+	}
+	return p.Client == c.Name
+}
+
+func (p *Plan) client() (*partition.Client, error) {
+	if p.Custom != nil {
+		return p.Custom, nil
+	}
+	if name, custom := strings.CutPrefix(p.Client, customPrefix); custom {
+		return nil, fmt.Errorf("a file cannot hold the partitioner %q: decode the plan with json.Unmarshal, and set Plan.Custom", name)
+	}
+	return partition.Lookup(p.Client)
 }
 
 // IsolatedKeys lists hot keys, each with the one partition that it has to itself. [salting.Isolated] says where the
@@ -251,7 +284,7 @@ func (p *Plan) compile(seed uint64) (*routing, error) {
 
 // hashing returns the routing of the plan's client alone.
 func (p *Plan) hashing(seed uint64) (*routing, error) {
-	client, err := partition.Lookup(p.Client)
+	client, err := p.client()
 	if err != nil {
 		return nil, err
 	}
