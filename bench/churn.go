@@ -40,6 +40,7 @@ func (c *churnCollector) differs(p *phase, key int, slot int32) bool {
 // knownMove reports whether a key moves, if the router can tell that without any record.
 func (c *churnCollector) knownMove(p *phase, key int) (moves, known bool) {
 	if slot, fixed := partition.FixedSlot(p.router, key); fixed {
+		p.check(int32(key), slot)
 		return c.differs(p, key, slot), true
 	}
 	slots, _ := salting.Parts(p.router, key)
@@ -77,7 +78,7 @@ func (c *churnCollector) share(last *phase, dropsKeys bool) *float64 {
 				tenant, _ := c.stream.tenants.Owner(key)
 				probe.Tenant = append(probe.Tenant[:0], tenant)
 			}
-			last.router.Route(&probe, slot)
+			last.route(&probe, slot)
 			probe.First++
 			moves = c.differs(last, key, slot[0])
 		}

@@ -29,7 +29,11 @@ type Measurement struct {
 // measured and stay empty.
 //
 // It fails if the measurement does not fit the traffic, or if ctx ends.
-func Evaluate(ctx context.Context, e *Experiment, m *Measurement) (*Result, error) {
+func Evaluate(ctx context.Context, e *Experiment, m *Measurement) (_ *Result, err error) {
+	defer partition.Recover(&err)
+	if m == nil {
+		return nil, errors.New("the measurement is missing")
+	}
 	if len(m.Sent) != len(m.Slot) || len(m.Done) != len(m.Slot) {
 		return nil, errors.New("the measurement's Slot, Sent and Done differ in length")
 	}

@@ -30,11 +30,11 @@ func Example() {
 		log.Fatal(err)
 	}
 	for _, r := range results {
-		fmt.Printf("utilisation %.0f%%, reordered %.0f%%, findings %v\n", 100*r.MeanUtilisation, 100*r.ReorderedShare, r.Findings)
+		fmt.Println(r, r.Findings)
 	}
 	// Output:
-	// utilisation 147%, reordered 0%, findings [warning: falls-behind (value=1)]
-	// utilisation 42%, reordered 28%, findings []
+	// key-hash: imbalance 3.53, utilisation 147%, reordered 0% [warning: falls-behind (value=1)]
+	// salted, 6 chosen salts: imbalance 1.01, utilisation 42%, reordered 28.1% []
 }
 
 // lastForHot sends one key to the last partition and leaves other keys to the wrapped router.
@@ -94,9 +94,9 @@ func Example_customStrategy() {
 	}
 	for _, r := range results {
 		last := float64(r.Load[5].Records) / float64(r.Records)
-		fmt.Printf("imbalance %.1f, the last partition has %.0f%%\n", *r.Imbalance, 100*last)
+		fmt.Printf("%s: imbalance %.1f, the last partition has %.0f%%\n", r.Label, *r.Imbalance, 100*last)
 	}
 	// Output:
-	// imbalance 3.5, the last partition has 9%
-	// imbalance 3.5, the last partition has 59%
+	// key-hash: imbalance 3.5, the last partition has 9%
+	// LastForHot: imbalance 3.5, the last partition has 59%
 }

@@ -3,6 +3,8 @@ package bench
 import (
 	"cmp"
 	"fmt"
+	"reflect"
+	"slices"
 	"time"
 
 	"github.com/keyspread/keyspread/bench/finding"
@@ -91,10 +93,7 @@ const DelayFactor = 10
 
 // withDefaults returns a copy of e in which no optional field is missing.
 func (e Experiment) withDefaults() *Experiment {
-	if e.Topic.Client == nil {
-		e.Topic.Client, _ = partition.Lookup("java")
-	}
-	e.Topic.Client = e.Topic.Client.ForEncoding(e.Topic.Encoding)
+	e.Topic.Client = e.Topic.WithDefaults().Client.ForEncoding(e.Topic.Encoding)
 	e.Peak = cmp.Or(e.Peak, e.Traffic.ShortestPeak(sim.DefaultWindow))
 	e.PartitionsToday = cmp.Or(e.PartitionsToday, e.Topic.Partitions)
 	e.Group.Consumers = cmp.Or(e.Group.Consumers, e.Topic.Partitions)
@@ -125,6 +124,12 @@ func (e *Experiment) maxPartitions() int {
 // Validate returns a [*finding.FieldError] if a field is invalid. Whether a strategy suits the traffic shows only in
 // [Run].
 func (e *Experiment) Validate() error {
+	if e == nil {
+		return finding.Invalid("experiment", "", "is missing")
+	}
+	if i := slices.IndexFunc(e.Strategies, isNil); i >= 0 {
+		return finding.Invalid(fmt.Sprintf("strategies[%d]", i), "use a strategy such as &strategy.KeyHash{}", "is nil")
+	}
 	if e.Traffic == nil {
 		return finding.Invalid("traffic", "", "is missing")
 	}
@@ -147,12 +152,21 @@ func (e *Experiment) Validate() error {
 	return nil
 }
 
+// isNil reports whether an interface is nil, or holds a nil pointer or function.
+func isNil[T any](value T) bool {
+	v := reflect.ValueOf(value)
+	return !v.IsValid() || (v.Kind() == reflect.Pointer || v.Kind() == reflect.Func) && v.IsNil()
+}
+
 // maxProducerCounts limits producers × partitions. Strategies that count load need 8 bytes per pair, so this allows 800
 // MB per trial. An error is better than running out of memory.
 const maxProducerCounts = 100_000_000
 
 func (e *Experiment) checkTopic() error {
 	client := e.Topic.Client
+	if err := client.Allows(1); err != nil {
+		return finding.Invalid("topic.client", "", "%v", err)
+	}
 	if err := client.Allows(e.Topic.Partitions); err != nil {
 		return finding.Invalid("topic.partitions", "", "%v", err)
 	}

@@ -1,11 +1,10 @@
 package bench
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"sync"
-
-	"golang.org/x/sync/errgroup"
 
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/bench/units"
@@ -28,18 +27,14 @@ func (o Runner) feed(ctx context.Context, stream *traffic.Stream, trials []*tria
 	for current.fill(stream); current.n > 0; current, next = next, current {
 		var generator sync.WaitGroup
 		generator.Go(func() { next.fill(stream) })
-		var group errgroup.Group
-		group.SetLimit(o.Workers)
-		for _, t := range all {
-			group.Go(func() error {
-				for i := range current.n {
-					t.send(&current.batches[i].Batch)
-				}
-				return ctx.Err()
-			})
-		}
+		_, err := parallelMap(o.Workers, all, func(t *trial) (struct{}, error) {
+			for i := range current.n {
+				t.send(&current.batches[i].Batch)
+			}
+			return struct{}{}, nil
+		})
 		generator.Wait()
-		if err := group.Wait(); err != nil {
+		if err := cmp.Or(err, ctx.Err()); err != nil {
 			return err
 		}
 		progress.advance(current.until)

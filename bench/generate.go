@@ -31,7 +31,8 @@ func SimConfig(e *Experiment) (sim.Config, error) {
 
 // Generate calls emit for each record that the simulation of the first strategy of e would send, in time order. The
 // record is valid only during the call. Its errors are those of [Run] and of emit.
-func Generate(ctx context.Context, e *Experiment, emit func(*Record) error) error {
+func Generate(ctx context.Context, e *Experiment, emit func(*Record) error) (err error) {
+	defer partition.Recover(&err)
 	t, err := openTrial(e)
 	if err != nil {
 		return err
@@ -86,7 +87,7 @@ func newAllLayouts(t *trial) (*allLayouts, error) {
 	}
 	// Routers have state, such as counts of load. Routing extra records through the trial's own would change its
 	// choices.
-	second, err := newTrial(t.spec, t.stream)
+	second, err := guarded(t.spec, t.stream.newTrial)
 	if err != nil {
 		return nil, err
 	}
@@ -98,7 +99,7 @@ func newAllLayouts(t *trial) (*allLayouts, error) {
 func (a *allLayouts) route(b *partition.Batch, phase int, current []int32) [][]int32 {
 	for i, other := range a.others {
 		a.slots[i] = resized(a.slots[i], len(current))
-		other.router.Route(b, a.slots[i])
+		other.route(b, a.slots[i])
 	}
 	a.slots[phase] = append(a.slots[phase][:0], current...)
 	return a.slots
@@ -116,7 +117,7 @@ func openTrial(e *Experiment) (*trial, error) {
 	}
 	// Without noisy tenants, newTrial builds no baselines. A real run has none to compare with.
 	stream.noisy = nil
-	return newTrial(trialSpec{Experiment: e, excluded: noTenant}, stream)
+	return guarded(trialSpec{Experiment: e, excluded: noTenant}, stream.newTrial)
 }
 
 // drain passes the whole stream through the trial's producers to sink, instead of the simulator.

@@ -68,7 +68,9 @@ func (s *sharedStream) peaks(e *Experiment) *strategy.Peaks {
 			for key, rate := range ratesIn(w) {
 				add(placements[key], rate)
 			}
-			add(client.Place(nil, n), null)
+			if null > 0 { // A function need not cope with a null key that no record has.
+				add(client.Place(nil, n), null)
+			}
 			floats.AddConst(spread/float64(n), loads)
 			byWindow = append(byWindow, loads)
 		}

@@ -1,6 +1,7 @@
 package bench
 
 import (
+	"fmt"
 	"math"
 	"slices"
 
@@ -51,6 +52,37 @@ type phase struct {
 	clientRouter partition.Router // nil if the router is not compared with the client's
 	records      int64
 	bytes        int64
+
+	slots int    // in the router's layout
+	label string // of the strategy
+	keys  *partition.KeyTable
+}
+
+// route calls the router, which may be the caller's own, and checks its slots.
+func (p *phase) route(b *partition.Batch, slots []int32) {
+	for i := range slots {
+		slots[i] = -1 // A record that the router skips must not keep the slot of an earlier record.
+	}
+	p.router.Route(b, slots)
+	for i, slot := range slots {
+		p.check(b.Key[i], slot)
+	}
+}
+
+// check panics with a fault if the router's slot for a key does not exist; see guarded.
+func (p *phase) check(key, slot int32) {
+	if uint(slot) >= uint(p.slots) {
+		panic(p.fault(key, slot))
+	}
+}
+
+func (p *phase) fault(key, slot int32) *partition.Fault {
+	f := &partition.Fault{Partitioner: p.label, Partitions: p.partitions}
+	f.Problem = fmt.Sprintf("partition %d is out of range: give every record one from 0 to %d", slot, p.slots-1)
+	if key != partition.NullKey {
+		f.Key = p.keys.Name(int(key), partition.Raw)
+	}
+	return f
 }
 
 // buildRouters gives each phase its router. If compare is set, the producers also find out whether the routers
@@ -64,11 +96,21 @@ func (p *producers) buildRouters(s strategy.Strategy, info strategy.StreamInfo, 
 	if err != nil {
 		return err
 	}
+	label := strategy.Label(s)
+	if build == nil {
+		return fmt.Errorf("strategy %q returned a nil Builder and no error", label)
+	}
 	for i := range p.phases {
 		phase := &p.phases[i]
 		if phase.router, err = build(info.Keys, phase.partitions); err != nil {
 			return err
 		}
+		if isNil(phase.router) {
+			return fmt.Errorf("strategy %q returned a nil Router and no error for %d partitions", label, phase.partitions)
+		}
+		phase.slots = p.layout(i).Slots()
+		phase.label = label
+		phase.keys = info.Keys
 		if !compare {
 			continue
 		}
@@ -135,7 +177,7 @@ func (p *producers) route(b *partition.Batch) {
 func (p *producers) routeInPhase(b *partition.Batch) {
 	phase := &p.phases[p.phase]
 	p.slots = resized(p.slots, b.Len())
-	phase.router.Route(b, p.slots)
+	phase.route(b, p.slots)
 	// Routing twice is expensive, so the comparison ends at the first difference, unless differences are counted.
 	if phase.clientRouter != nil && (!p.rerouted || p.diverted != nil) {
 		p.clientSlots = resized(p.clientSlots, b.Len())

@@ -1,6 +1,8 @@
 package bench
 
 import (
+	"fmt"
+
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/metrics"
 	"github.com/keyspread/keyspread/bench/strategy"
@@ -12,8 +14,10 @@ import (
 // (see sim.Timing), the Summary holds medians. The other fields come from the first seed, and from its
 // timing with the median p99 latency.
 type Result struct {
-	// Strategy is the strategy with the sizes that it had in the run. See [strategy.Sizer] and [strategy.Label].
+	// Strategy is the strategy with the sizes that it had in the run. See [strategy.Sizer].
 	Strategy strategy.Strategy `json:"-"`
+	// Label is the [strategy.Label] of Strategy, such as "salted, 6 chosen salts".
+	Label string `json:"strategy"`
 
 	Basis      string `json:"basis"`             // "simulated" or "measured"
 	Partitions int    `json:"partitions"`        // initial partition count
@@ -58,6 +62,15 @@ type Result struct {
 
 	// Livelock is true if, in at least one run, the group never recovered from evictions.
 	Livelock bool `json:"livelock,omitempty"`
+}
+
+// String returns the label with the main metrics, such as "key-hash: imbalance 3.52, utilisation 147%, reordered 0%".
+func (r *Result) String() string {
+	if r.Imbalance == nil {
+		return r.Label
+	}
+	return fmt.Sprintf("%s: imbalance %.2f, utilisation %.0f%%, reordered %.3g%%",
+		r.Label, *r.Imbalance, 100*r.Utilisation, 100*r.ReorderedShare)
 }
 
 func (r *Result) add(f finding.Finding) { r.Findings = append(r.Findings, f) }

@@ -19,12 +19,14 @@ import (
 // experiment.
 //
 // It returns a [*finding.FieldError] if the experiment is invalid, a [*StrategyError] if a strategy cannot be
-// simulated, and the error of ctx if that ends.
+// simulated, and the error of ctx if that ends. If a partitioner or a router panics, or gives a partition out of range,
+// the StrategyError wraps a [*partition.Fault].
 func Run(ctx context.Context, e *Experiment) ([]*Result, error) { return Runner{}.Run(ctx, e) }
 
 // Sized returns the strategies of an experiment with the sizes that [Run] would give them, without simulating them. A
 // caller can thus size strategies for an ordinary day, and run them on other traffic. The errors are those of Run.
-func Sized(e *Experiment) ([]strategy.Strategy, error) {
+func Sized(e *Experiment) (_ []strategy.Strategy, err error) {
+	defer partition.Recover(&err)
 	if err := e.Validate(); err != nil {
 		return nil, err
 	}
@@ -206,6 +208,7 @@ func (o Runner) runBatch(ctx context.Context, b batch) ([]*Result, error) {
 	group.SetLimit(seeds)
 	for i := range bySeed {
 		group.Go(func() (err error) {
+			defer partition.Recover(&err)
 			bySeed[i], err = o.runSeed(ctx, b, i)
 			return err
 		})
@@ -259,7 +262,7 @@ func (o Runner) runPass(ctx context.Context, stream *sharedStream, specs []trial
 		stream.noisy = nil
 	}
 	stream.skipBaselines = o.SkipBaselines
-	trials, err := parallelMap(o.Workers, specs, func(spec trialSpec) (*trial, error) { return newTrial(spec, stream) })
+	trials, err := parallelMap(o.Workers, specs, stream.newTrial)
 	if err != nil {
 		return nil, err
 	}
@@ -269,15 +272,29 @@ func (o Runner) runPass(ctx context.Context, stream *sharedStream, specs []trial
 	return parallelMap(o.Workers, trials, (*trial).result)
 }
 
-// parallelMap applies f to every item. It returns the error of the first failing item in
+// A failer is a trial or its spec.
+type failer interface{ fail(error) error }
+
+// guarded returns f(item), and attributes an error or a panic to the strategy of the item.
+func guarded[In failer, Out any](item In, f func(In) (Out, error)) (_ Out, err error) {
+	defer func() {
+		if err != nil {
+			err = item.fail(err)
+		}
+	}()
+	defer partition.Recover(&err)
+	return f(item)
+}
+
+// parallelMap applies f to every item, as guarded does. It returns the error of the first failing item in
 // input order, so that error messages do not depend on scheduling.
-func parallelMap[In, Out any](workers int, items []In, f func(In) (Out, error)) ([]Out, error) {
+func parallelMap[In failer, Out any](workers int, items []In, f func(In) (Out, error)) ([]Out, error) {
 	results, errs := make([]Out, len(items)), make([]error, len(items))
 	var group errgroup.Group
 	group.SetLimit(workers)
 	for i, item := range items {
 		group.Go(func() error {
-			results[i], errs[i] = f(item)
+			results[i], errs[i] = guarded(item, f)
 			return errs[i]
 		})
 	}

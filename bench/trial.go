@@ -2,6 +2,7 @@ package bench
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 
 	"github.com/keyspread/keyspread/bench/finding"
@@ -43,18 +44,20 @@ type trial struct {
 	filtered   partition.Batch // scratch space for send
 }
 
+func (t *trial) fail(err error) error { return t.spec.fail(err) }
+
 // newTrial returns a trial with its baselines.
-func newTrial(spec trialSpec, stream *sharedStream) (*trial, error) {
-	t := &trial{spec: spec, stream: stream}
+func (s *sharedStream) newTrial(spec trialSpec) (*trial, error) {
+	t := &trial{spec: spec, stream: s}
 	if err := t.connect(); err != nil {
-		return nil, spec.fail(err)
+		return nil, err
 	}
-	if spec.excluded != noTenant || stream.skipBaselines {
+	if spec.excluded != noTenant || s.skipBaselines {
 		return t, nil
 	}
-	for _, tenant := range stream.noisy {
+	for _, tenant := range s.noisy {
 		spec.excluded = tenant
-		baseline, err := newTrial(spec, stream)
+		baseline, err := s.newTrial(spec)
 		if err != nil {
 			return nil, err
 		}
@@ -110,6 +113,9 @@ func (t *trial) connect() (err error) {
 	if sizer, ok := t.strategy.(strategy.Sizer); ok {
 		if t.strategy, err = sizer.Sized(info); err != nil {
 			return err
+		}
+		if isNil(t.strategy) {
+			return fmt.Errorf("%T.Sized returned a nil strategy and no error", sizer)
 		}
 	}
 	t.config = t.spec.simConfig(t.stream.seed, t.spec.timing, t.stream.Duration())
@@ -191,7 +197,7 @@ func (t *trial) result() (*Result, error) {
 	for _, each := range append(slices.Clip(t.baselines), t) {
 		each.producers.close()
 		if err := each.sim.Finish(); err != nil {
-			return nil, t.spec.fail(err)
+			return nil, err
 		}
 	}
 	r := t.newResult("simulated")
@@ -208,6 +214,7 @@ func (t *trial) result() (*Result, error) {
 
 func (t *trial) newResult(basis string) *Result {
 	r := &Result{Strategy: t.strategy, Basis: basis, Partitions: t.spec.Topic.Partitions, Runs: 1, HotKeys: t.producers.hotKeys}
+	r.Label = strategy.Label(t.strategy)
 	r.DurationSeconds = seconds(t.stream.Duration())
 	r.Threads = max(1, cmp.Or(t.config.Kafka, new(sim.Kafka)).Concurrency)
 	r.Consumers = t.spec.Group.Consumers

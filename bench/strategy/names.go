@@ -1,6 +1,10 @@
 package strategy
 
-import "reflect"
+import (
+	"cmp"
+	"fmt"
+	"reflect"
+)
 
 // A Kind is a built-in strategy under the one name that it has in plans, flags, scenarios and results.
 type Kind struct {
@@ -54,13 +58,27 @@ func Name(s Strategy) string {
 			return kind.Name
 		}
 	}
-	return "custom"
+	return custom
 }
+
+const custom = "custom"
 
 // Label returns the name of a strategy with its main size, such as "salted, 12 chosen salts". A label holds no key or
 // tenant. A size that depends on the traffic is known only for the result of [Sizer.Sized].
+//
+// The label of any other strategy is the result of its String method, or else the name of its type. A [Func] is "custom".
 func Label(s Strategy) string {
 	label := Name(s)
+	value := reflect.Indirect(reflect.ValueOf(s))
+	if _, isFunc := s.(Func); isFunc || !value.IsValid() {
+		return label
+	}
+	if label == custom {
+		if named, ok := s.(fmt.Stringer); ok {
+			return cmp.Or(named.String(), custom)
+		}
+		return cmp.Or(value.Type().Name(), custom)
+	}
 	if detailed, ok := s.(interface{ detail() string }); ok && detailed.detail() != "" {
 		label += ", " + detailed.detail()
 	}

@@ -4,7 +4,8 @@
 // [Pinned], [Overflow] and [Threads]. For tenants, compare it with the [Protections]. Pass
 // pointers, and leave a field at zero for its default. The routers are in packages partition, salting and tenancy.
 //
-// A strategy of your own implements [Strategy]; the examples of package bench have one.
+// A strategy of your own implements [Strategy]; the examples of package bench have one. If the key alone decides the
+// partition, [Partitioner] is enough.
 package strategy
 
 import (
@@ -91,6 +92,25 @@ type KeyHash struct{}
 
 // Builder implements Strategy.
 func (*KeyHash) Builder(s StreamInfo) (partition.Builder, error) { return s.ClientBuilder(), nil }
+
+// Partitioner uses another partitioner than the topic's, such as one from [partition.FromFunc]. Beside [KeyHash], it
+// compares two partitioners on the same records, and its keys moved are the cost of the switch. To run a partitioner
+// beneath other strategies, make it the client of the topic instead.
+type Partitioner struct {
+	Client *partition.Client // nil means the Java client
+}
+
+// Builder implements Strategy.
+func (p Partitioner) Builder(s StreamInfo) (partition.Builder, error) {
+	return partition.NewMapping(p.client().ForEncoding(s.Topic.Encoding), s.Unkeyed), nil
+}
+
+// String returns the name of the client.
+func (p Partitioner) String() string { return p.client().Name }
+
+func (p Partitioner) client() *partition.Client {
+	return partition.Topic{Client: p.Client}.WithDefaults().Client
+}
 
 // NoKey sends every record without its key, and leaves the partition to the client's rule for null keys. The simulation
 // still knows the keys, and so counts the order that is lost.

@@ -70,6 +70,7 @@ func TestQuotasConserveRecords(t *testing.T) {
 	unreached.Findings = slices.DeleteFunc(unreached.Findings, func(f finding.Finding) bool { return f.Code == finding.NoEffect })
 	unreached.QuotaDelayed, unreached.QuotaRejected, unreached.QuotaHeld = nil, nil, nil
 	maps.DeleteFunc(unreached.Intervals, func(name string, _ [2]float64) bool { return strings.HasPrefix(name, "quota") })
+	unreached.Result.Label = free.Result.Label
 	if asJSON(t, free.Result) != asJSON(t, unreached.Result) {
 		t.Error(cmp.Diff(asJSON(t, free.Result), asJSON(t, unreached.Result)))
 	}
@@ -294,6 +295,7 @@ func TestFairWithOneTenant(t *testing.T) {
 		plain, fair := results[0], results[1]
 		assert.Check(t, finding.Has(fair.Findings, finding.NoEffect))
 		fair.Findings = slices.DeleteFunc(fair.Findings, func(f finding.Finding) bool { return f.Code == finding.NoEffect })
+		fair.Result.Label = plain.Result.Label
 		if asJSON(t, plain.Result) != asJSON(t, fair.Result) {
 			t.Error(cmp.Diff(asJSON(t, plain.Result), asJSON(t, fair.Result)))
 		}
