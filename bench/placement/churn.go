@@ -100,10 +100,10 @@ type ChurnOptions struct {
 	Consumer *partition.Library
 }
 
-// Churn reports which keys of t move in a change. The keys must be serialised in the encoding of change.From.
+// Churn reports which keys of t move in a change. Recorded keys must be serialised in the encoding of change.From.
 //
-// It fails if t has no Keys, a client does not allow its partition count, a key does not fit the new encoding,
-// or ctx ends.
+// It fails if t is nil or invalid, a client does not allow its partition count or has a [*partition.Fault], a key does
+// not fit the new encoding, or ctx ends.
 func Churn(ctx context.Context, t *traffic.Traffic, change partition.Change) (*Movement, error) {
 	movements, err := Churns(ctx, t, change, []int{change.To.Partitions}, ChurnOptions{})
 	if err != nil {
@@ -115,7 +115,8 @@ func Churn(ctx context.Context, t *traffic.Traffic, change partition.Change) (*M
 // Churns is like [Churn] for each of the counts in place of change.To.Partitions, and hashes the keys only once.
 func Churns(
 	ctx context.Context, t *traffic.Traffic, change partition.Change, counts []int, o ChurnOptions,
-) (movements []*Movement, _ error) {
+) (movements []*Movement, err error) {
+	defer partition.Recover(&err)
 	if len(counts) == 0 {
 		return nil, nil
 	}
@@ -125,7 +126,7 @@ func Churns(
 		return nil, err
 	}
 	for _, m := range counts {
-		if err := cmp.Or(ctx.Err(), check(t, change.To.Resized(m))); err != nil {
+		if err := cmp.Or(ctx.Err(), check(c.to.Resized(m))); err != nil {
 			return nil, err
 		}
 		movements = append(movements, c.churn(m))
@@ -146,8 +147,12 @@ type churner struct {
 }
 
 func newChurner(t *traffic.Traffic, change partition.Change, o ChurnOptions) (*churner, error) {
-	from, to := change.From, change.To
-	if err := cmp.Or(check(t, from), check(t, to)); err != nil {
+	from, to := change.From.WithDefaults(), change.To.WithDefaults()
+	if err := cmp.Or(check(from), check(to)); err != nil {
+		return nil, err
+	}
+	t, err := t.Counted(from, 0, traffic.EveryKey)
+	if err != nil {
 		return nil, err
 	}
 	converted := t.Keys
@@ -266,7 +271,8 @@ func (c *churner) topMoved(total int64) []MovedKey {
 // expected share of moved keys, or by the actual number if no formula applies. It fails as [Churn] does.
 func SweepChurn(
 	ctx context.Context, t *traffic.Traffic, largest partition.Change, o ChurnOptions,
-) (*ChurnSweep, error) {
+) (_ *ChurnSweep, err error) {
+	defer partition.Recover(&err)
 	c, err := newChurner(t, largest, o)
 	if err != nil {
 		return nil, err
@@ -300,7 +306,7 @@ func SweepChurn(
 		r.Counts = append(r.Counts, count)
 		c.Progress()
 	}
-	r.Findings = c.findingsOf(largest, r.Records)
+	r.Findings = c.findingsOf(c.change(c.to.Partitions), r.Records)
 	// The expected share does not depend on the luck of these particular keys, so it also holds for future keys.
 	slices.SortStableFunc(r.Counts, func(a, b SweepPoint) int {
 		if a.ExpectedShare != nil && b.ExpectedShare != nil {

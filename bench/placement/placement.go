@@ -1,8 +1,8 @@
-// Package placement answers where the keys of recorded traffic land, without simulating time.
+// Package placement answers where the keys of some traffic land, without simulating time.
 //
 // Start with [Spread], which gives the [Balance] of a topic. [Churn] finds the keys that a change of the topic moves,
 // and [Assign] distributes partition loads over a consumer group. For lag, latency and ordering, use package bench.
-// Traffic with a field that only a simulation applies is an error; see [traffic.Traffic.CheckUnshaped].
+// Synthetic traffic counts with its expected shares of a billion records; see [traffic.Traffic.Counted].
 //
 // spread.go places the keys, or observed.go takes their measured partitions. balance.go computes the metrics, and
 // verdict.go judges them. sweep.go is the short form for many partition counts. churn.go compares two topics, and
@@ -14,8 +14,6 @@ import (
 	"fmt"
 	"math"
 
-	"github.com/keyspread/keyspread/bench/finding"
-	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
 )
 
@@ -52,15 +50,9 @@ func (w Weight) Of(records, bytes int64) int64 {
 // bounds the size of a result, which has one entry per partition.
 const MaxPartitions = 1_000_000
 
-// check returns an error unless the traffic has keys and the topic is valid.
-func check(t *traffic.Traffic, topic partition.Topic) error {
-	switch {
-	case t.Keys == nil:
-		return finding.Invalid("keys", "count them with a traffic.Counter", "the traffic has no keys")
-	case topic.Client == nil:
-		return finding.Invalid("client", "get one from partition.Lookup", "the topic has no client")
-	}
-	return cmp.Or(t.CheckUnshaped(), partition.CheckCount(topic.Partitions), topic.Client.Allows(topic.Partitions))
+// check returns an error unless the topic is valid.
+func check(topic partition.Topic) error {
+	return cmp.Or(partition.CheckCount(topic.Partitions), topic.Client.Allows(topic.Partitions))
 }
 
 // finite returns nil for NaN and infinity, which JSON cannot represent.

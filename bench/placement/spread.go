@@ -37,10 +37,10 @@ const (
 	listedPartitions = 4_000_000
 )
 
-// Spread places the keys of t on the topic's partitions. The keys must be serialised in the topic's encoding. If t was
+// Spread places the keys of t on the topic's partitions. Recorded keys must be serialised in the topic's encoding. If t was
 // read from this topic, the loads are the measured ones; see [traffic.Traffic.Measures].
 //
-// It fails if t has no Keys, the client does not allow the partition count, or ctx ends.
+// It fails if t is nil or invalid, the client does not allow the partition count or has a [*partition.Fault], or ctx ends.
 func Spread(ctx context.Context, t *traffic.Traffic, topic partition.Topic, o Options) (*Balance, error) {
 	balances, err := Spreads(ctx, t, topic, []int{topic.Partitions}, o)
 	if err != nil {
@@ -54,16 +54,21 @@ func Spread(ctx context.Context, t *traffic.Traffic, topic partition.Topic, o Op
 // about 1 kB.
 func Spreads(
 	ctx context.Context, t *traffic.Traffic, topic partition.Topic, counts []int, o Options,
-) ([]*Balance, error) {
+) (_ []*Balance, err error) {
+	defer partition.Recover(&err)
+	topic = topic.WithDefaults()
 	partitions := 0
 	for _, n := range counts {
-		if err := check(t, topic.Resized(n)); err != nil {
+		if err := check(topic.Resized(n)); err != nil {
 			return nil, err
 		}
 		partitions += n
 	}
 	if len(counts) == 0 {
 		return nil, nil
+	}
+	if t, err = t.Counted(topic, 0, traffic.EveryKey); err != nil {
+		return nil, err
 	}
 	o.Test = o.Test && len(counts) <= testedCounts
 	s := newSpreader(t, topic, o)

@@ -47,7 +47,8 @@ type Load struct {
 // If the plan took its rate from the times of a trace, so does Apply, and times that are too coarse for that are a
 // blocker. If the plan has a stated rate, or the traffic has no times, the traffic counts as a sample and is scaled to
 // the rate of the plan. A trace that is busier than both that rate and the planned trace raises the rate in proportion.
-func (a *Advice) Apply(t *traffic.Traffic, topic partition.Topic) (*Load, error) {
+func (a *Advice) Apply(t *traffic.Traffic, topic partition.Topic) (_ *Load, err error) {
+	defer partition.Recover(&err)
 	p, alloc, err := a.deploy(t, topic)
 	if err != nil {
 		return nil, err
@@ -88,7 +89,8 @@ func (a *Advice) Apply(t *traffic.Traffic, topic partition.Topic) (*Load, error)
 // ConsumersFor sizes another group for the topic and routing of the first plan. Its consumers have the given throughput,
 // in the unit of the demand. It returns the fewest, but no fewer than today, that are within the limit or no busier than
 // those of the plan. It returns 0 if one for each partition is too few. The errors are those of [Advice.Apply].
-func (a *Advice) ConsumersFor(t *traffic.Traffic, topic partition.Topic, consumerRate float64, today int) (int, error) {
+func (a *Advice) ConsumersFor(t *traffic.Traffic, topic partition.Topic, consumerRate float64, today int) (_ int, err error) {
+	defer partition.Recover(&err)
 	p, alloc, err := a.deploy(t, topic)
 	if err != nil {
 		return 0, err
@@ -114,7 +116,8 @@ func (a *Advice) ConsumersFor(t *traffic.Traffic, topic partition.Topic, consume
 //
 // A salted plan is simulated while its keys are hot, but can have its utilisation from another window. The result then
 // has OneWindow, and [Comparison.Focus] adds that window.
-func (a *Advice) Experiment(t *traffic.Traffic, topic partition.Topic) (*Comparison, error) {
+func (a *Advice) Experiment(t *traffic.Traffic, topic partition.Topic) (_ *Comparison, err error) {
+	defer partition.Recover(&err)
 	if err := a.checkDeployable(); err != nil {
 		return nil, err
 	}
@@ -124,7 +127,10 @@ func (a *Advice) Experiment(t *traffic.Traffic, topic partition.Topic) (*Compari
 		// would not be replayed.
 		d.Rate = 0
 	}
-	p, err := New(cmp.Or(t, assumedTraffic()), topic.Resized(0), d)
+	if t == nil {
+		t = assumedTraffic()
+	}
+	p, err := New(t, topic.Resized(0), d)
 	if err != nil {
 		return nil, err
 	}
@@ -179,6 +185,10 @@ func (a *Advice) deploy(t *traffic.Traffic, topic partition.Topic) (p *Planner, 
 // allocation returns what the first plan does with the keys of a planner. It starts from the saved routing, which names keys by
 // their bytes, because the same key has another index in each input.
 func (a *Advice) allocation(p *Planner) (allocation, error) {
+	// The loads would mix two partitioners, and a topic without a client would silently get those of murmur2.
+	if client := p.source.Client; (a.Routing.Custom != nil || client.IsFunc()) && !a.Routing.HasClient(client) {
+		return allocation{}, finding.Invalid("client", "pass the client that was planned for", "the plan is for %s", a.Routing.Client)
+	}
 	alloc, err := deployed(a.Routing, a.Routing.Partitions, p.source.Keys)
 	if err != nil {
 		return alloc, err
@@ -336,6 +346,7 @@ type Burst struct {
 func Bursts(
 	recorded *traffic.Traffic, topic partition.Topic, routing *deploy.Plan, by placement.Weight,
 ) (ofKey, ofPartition Burst, doubts []finding.Finding, err error) {
+	defer partition.Recover(&err)
 	n := topic.Partitions
 	// A share from few records is high by chance, so the windows are widened until the busiest has enough of them.
 	// Others count if they have half as many: a burst need not come at the peak. The half is a judgement, and a lower

@@ -140,26 +140,34 @@ func TestApplyNeedsARouting(t *testing.T) {
 }
 
 func TestSimulationFieldsAreNotIgnored(t *testing.T) {
-	for field, set := range map[string]func(*traffic.Traffic){
-		"hot":       func(s *traffic.Traffic) { s.Hot = []traffic.HotKey{{Key: "bot", Rate: 1000}} },
-		"nullShare": func(s *traffic.Traffic) { s.NullShare = 0.5 },
-		"key":       func(s *traffic.Traffic) { s.Key = traffic.ByTenant },
-		"tenants":   func(s *traffic.Traffic) { s.Tenants.Count = 3 },
-		"sizes":     func(s *traffic.Traffic) { s.Sizes = traffic.FixedSize(100) },
-		"duration":  func(s *traffic.Traffic) { s.Duration = time.Second },
-		"speed":     func(s *traffic.Traffic) { s.Speed = 3 },
-	} {
-		shaped := trace(t, 0, stream{"u", 50, 0, 60, 0.1, 1})
-		set(shaped)
-		_, err := plan.Advise(t.Context(), shaped, java(t), plan.Demand{ConsumerRate: 100})
-		assert.Equal(t, invalidField(err), field)
-		_, err = placement.Spread(t.Context(), shaped, java(t).Resized(4), placement.Options{})
-		if field == "speed" { // It does not change the shares of the partitions.
-			assert.NilError(t, err)
-		} else {
-			assert.Equal(t, invalidField(err), field)
-		}
+	// The trace has 500 records/s for a minute.
+	shaped := func(set func(*traffic.Traffic)) (rate float64, b *placement.Balance) {
+		s := trace(t, 0, stream{"u", 50, 0, 60, 0.002, 1})
+		set(s)
+		a, err := plan.Advise(t.Context(), s, java(t), plan.Demand{ConsumerRate: 2000})
+		assert.NilError(t, err)
+		b, err = placement.Spread(t.Context(), s, java(t).Resized(4), placement.Options{})
+		assert.NilError(t, err)
+		return a.Demand.Rate, b
 	}
+	about := func(got, want float64) {
+		t.Helper()
+		assert.Check(t, got > 0.95*want && got < 1.05*want, "got %v, want %v", got, want)
+	}
+	rate, b := shaped(func(s *traffic.Traffic) { s.Hot = []traffic.HotKey{{Key: "bot", Rate: 500}} })
+	about(rate, 1000)
+	about(b.TopKeys[0].Share, 0.5)
+	rate, _ = shaped(func(s *traffic.Traffic) { s.Speed = 3 })
+	about(rate, 1500)
+	_, b = shaped(func(s *traffic.Traffic) { s.NullShare = 0.5 })
+	about(float64(b.Undecided[0].Records), 15_000)
+	_, b = shaped(func(s *traffic.Traffic) { s.Key, s.Tenants.Count = traffic.ByTenant, 3 })
+	assert.Equal(t, b.Keys, 3)
+	assert.Equal(t, b.TenantCount, 3)
+	_, b = shaped(func(s *traffic.Traffic) { s.Sizes = traffic.FixedSize(100) })
+	assert.Equal(t, b.Bytes, 100*b.Records)
+	_, b = shaped(func(s *traffic.Traffic) { s.Duration = 30 * time.Second })
+	about(float64(b.Records), 15_000)
 }
 
 func TestCoarseTimesHideBursts(t *testing.T) {

@@ -21,7 +21,8 @@ func (t *estimate) imbalance(a allocation, rate float64) float64 {
 
 // Loads returns the records or bytes of each partition under a routing, over the whole period. It includes the records
 // without a key. It fails for an invalid routing, and for overflow, whose loads depend on the rates.
-func Loads(keys *partition.KeyTable, topic partition.Topic, routing *deploy.Plan, by placement.Weight) ([]float64, error) {
+func Loads(keys *partition.KeyTable, topic partition.Topic, routing *deploy.Plan, by placement.Weight) (_ []float64, err error) {
+	defer partition.Recover(&err)
 	a, err := deployed(routing, topic.Partitions, keys)
 	if err != nil {
 		return nil, err
@@ -33,14 +34,15 @@ func Loads(keys *partition.KeyTable, topic partition.Topic, routing *deploy.Plan
 	for key := range byKey {
 		byKey[key].rate = float64(by.Of(keys.Records(key), keys.Bytes(key)))
 	}
-	t := estimate{digests: partition.NewDigests(keys, topic.Client.ForEncoding(topic.Encoding))}
+	t := estimate{digests: partition.NewDigests(keys, topic.WithDefaults().Client.ForEncoding(topic.Encoding))}
 	return ratesOf(t.byPartition(a, byKey)), nil
 }
 
 // BusiestWindow returns the window that gives Proposal.Imbalance for hashed keys. Windows last a minute, or longer if
 // the traffic is sparse. The result is nil without usable times, if one window covers all of the traffic, and beyond
 // twice [MaxPartitions]. It fails for the traffic that [Advise] rejects.
-func BusiestWindow(recorded *traffic.Traffic, topic partition.Topic, by placement.Weight) (*placement.Window, error) {
+func BusiestWindow(recorded *traffic.Traffic, topic partition.Topic, by placement.Weight) (_ *placement.Window, err error) {
+	defer partition.Recover(&err)
 	t, _, err := inWindows(recorded, topic, by, weights.windowRecords)
 	if t == nil || t.width >= t.covered() {
 		return nil, err
@@ -58,7 +60,7 @@ func BusiestWindow(recorded *traffic.Traffic, topic partition.Topic, by placemen
 		}
 	}
 	w := &placement.Window{Imbalance: t.imbalance(a, busiest.amount), Partition: busiest.Partition}
-	if recorded.Origin == nil {
+	if t.origin == nil {
 		w.Start = busiest.Start
 		w.Seconds = float64(t.width) / 1e9
 	}
@@ -70,7 +72,7 @@ func BusiestWindow(recorded *traffic.Traffic, topic partition.Topic, by placemen
 func inWindows(
 	recorded *traffic.Traffic, topic partition.Topic, by placement.Weight, enough float64,
 ) (_ *estimate, doubts []finding.Finding, _ error) {
-	source, _, err := newSource(recorded, topic)
+	source, _, err := newSource(recorded, topic, 0)
 	if err != nil {
 		return nil, nil, err
 	}

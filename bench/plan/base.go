@@ -150,7 +150,7 @@ func layoutToday(d *Demand, s source) (allocation, error) {
 	case routing.Partitions != d.Partitions:
 		return allocation{}, finding.Conflict("partitions", "base", "remove one of them",
 			"the deployed plan is for %d partitions", routing.Partitions)
-	case routing.Client != s.Client.Name:
+	case !routing.HasClient(s.Client):
 		return allocation{}, finding.Conflict("client", "base", "remove one of them",
 			"the deployed plan is for %s", routing.Client)
 	case d.Base.Remedy.IgnoresOrder() && !d.Unordered:

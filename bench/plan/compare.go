@@ -67,7 +67,8 @@ const readableDigits = 2
 
 // Compare returns an experiment on the first of some partition counts, whose traffic is long enough for all of them.
 // It replays a trace that has all records of the topic, and otherwise sends the peak traffic at a constant rate.
-func (p *Planner) Compare(counts ...int) (*Comparison, error) {
+func (p *Planner) Compare(counts ...int) (_ *Comparison, err error) {
+	defer partition.Recover(&err)
 	most := slices.Max(counts)
 	if most > 2*MaxPartitions {
 		return nil, finding.Invalid("partitions", fmt.Sprintf("use at most %d", 2*MaxPartitions), "%d is too many", most)
@@ -166,10 +167,13 @@ func scaled(source *partition.KeyTable, factor func(key int, tenant string) floa
 //
 // Focus returns only e itself without OneWindow, or if the variant has other keys or another client.
 func (c *Comparison) Focus(e *bench.Experiment) (list []*bench.Experiment, err error) {
+	defer partition.Recover(&err)
 	p, t := c.planner, e.Traffic
 	added := t.Hot != nil || t.Trends != traffic.Trends{}
 	sameKeys := t.Keys == c.Traffic.Keys && cmp.Or(t.Key, traffic.ByUser) == traffic.ByUser && !added
-	if !c.OneWindow || !sameKeys || e.Topic.Client.Name != p.source.Client.Name {
+	variant := partition.Topic{Client: e.Topic.Client, Encoding: p.source.Encoding}.WithDefaults()
+	sameClient := variant.Client.Name == p.source.Client.Name && variant.SameMapping(p.source.Topic)
+	if !c.OneWindow || !sameKeys || !sameClient {
 		return []*bench.Experiment{e}, nil
 	}
 	focus := func(keys *partition.KeyTable, rate float64) *bench.Experiment {

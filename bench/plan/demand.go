@@ -111,15 +111,13 @@ func (d *Demand) setDefaults() {
 	d.MaxThreads = cmp.Or(d.MaxThreads, DefaultMaxThreads)
 }
 
-// useLibrary applies what follows from the library of the consumers. A nil producer is the Java client.
+// useLibrary applies what follows from the library of the consumers.
 func (d *Demand) useLibrary(producer *partition.Client) (err error) {
-	consumer := partition.Java
+	consumer := producer.Library()
 	if d.ConsumerClient != "" {
 		if consumer, err = partition.LookupLibrary(d.ConsumerClient); err != nil {
 			return finding.Invalid("consumerClient", "name a Kafka library", "%v", err)
 		}
-	} else if producer != nil {
-		consumer = producer.Library()
 	}
 	d.ConsumerClient = consumer.Name
 	// Libraries differ in their default assignor, which decides which partitions add up on one consumer.

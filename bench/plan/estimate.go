@@ -54,6 +54,7 @@ type estimate struct {
 	top     []topKey        // largest first
 	largest *strategy.Peaks // the same keys, in the form by which strategies are sized
 	trials  func() *trials  // draws them on the first call
+	uniform sync.Map        // caches isUniform, by partition count
 
 	caches     sync.Mutex            // guards the next two for simulations, which size their strategies concurrently
 	steadySums map[hashing][]load    // caches steady, summed by partition

@@ -17,7 +17,8 @@
 //  3. It removes the candidates that break a constraint, and finds the cheapest of the others (rank.go). The cost adds
 //     up what a candidate takes to run, the effort to get there, and what may go wrong (cost.go). Its risk comes from
 //     trials, in which the hot keys have other names (trials.go). A new topic gets its count first, and the cost selects
-//     only its group (count.go). Invented keys are placed as in the median trial (typical.go).
+//     only its group (count.go). Invented keys are placed as in the median trial (typical.go), unless a caller's
+//     partitioner is not uniform (uniform.go).
 //  4. It simulates the cheapest candidate of each choice with the Kafka model of package bench (simulate.go, poll.go),
 //     and recommends the cheapest feasible plan (remedy.go).
 //  5. It describes the result (proposal.go, findings.go, whatif.go, margin.go, rollout.go), and tests on the second
@@ -56,27 +57,19 @@ type source struct {
 
 // newSource draws the keys of synthetic traffic, and drops the times if they would give false peaks. It returns the
 // reason for that, or an empty string.
-func newSource(t *traffic.Traffic, topic partition.Topic) (s source, unusable string, err error) {
-	if err := checkTraffic(t); err != nil {
+func newSource(t *traffic.Traffic, topic partition.Topic, peak time.Duration) (s source, unusable string, err error) {
+	topic = topic.WithDefaults()
+	if err := topic.Client.Allows(1); err != nil {
+		return s, "", finding.Invalid("client", "", "%v", err)
+	}
+	detail := traffic.HeavyKeys
+	if topic.Client.IsFunc() { // One key can stand for its neighbours only under a uniform hash.
+		detail = traffic.EveryKey
+	}
+	if t, err = t.Counted(topic, peak, detail); err != nil {
 		return s, "", err
 	}
 	s = source{Traffic: *t, Topic: topic}
-	if s.Client == nil {
-		s.Client, _ = partition.Lookup("java")
-	}
-	// A description such as "200,000 users, of whom the largest has 0.3%" has no keys yet. The planner needs real bytes
-	// to hash, and the fixed seed gives the same description the same plan.
-	if s.Keys == nil {
-		space := traffic.KeySpace{
-			Distribution: t.Users.Shape(), KeyCount: t.Users.Count, Records: traffic.DefaultRecords,
-		}
-		drawn, err := space.Traffic(searchSeed, traffic.HeavyKeys)
-		if err != nil {
-			return s, "", err
-		}
-		s.Keys, s.Origin = drawn.Keys, drawn.Origin
-		return s, "", nil
-	}
 	// A peak from only some of the records is too low, and would give too small a plan. So the times are used only if
 	// nearly all records have one. Otherwise they are dropped, and the user must state the rate.
 	total, _ := s.Keys.Total()
@@ -112,20 +105,6 @@ func newSource(t *traffic.Traffic, topic partition.Topic) (s source, unusable st
 // a judgement: a higher one would reject more inputs for faults that hardly change the plan.
 const negligibleOneIn = 100
 
-// checkTraffic rejects the fields that would change the load in a simulation, but not in a plan.
-func checkTraffic(t *traffic.Traffic) error {
-	// To ignore such a field would be worse than an error: the plan would be for less load than the caller has
-	// described.
-	switch {
-	case t.Speed != 0 && t.Speed != 1:
-		return finding.Invalid("speed", "remove it, and set Demand.Rate to the peak rate", "only a replay applies this field")
-	case t.Arrivals != nil && t.Arrivals != traffic.Arrivals(traffic.Poisson{}):
-		return finding.Invalid("arrivals", "remove it, and set Demand.Rate to the peak rate",
-			"only a simulation applies this field")
-	}
-	return t.CheckUnshaped()
-}
-
 // recordedInTime reports whether the traffic has real times. Generated traffic can also change over time, but its
 // second half is no evidence about its first, and its times are not dates.
 func (p *Planner) recordedInTime() bool { return p.timed() && p.source.Origin == nil }
@@ -141,9 +120,12 @@ func needsRate(problem string, args ...any) error {
 // million equally busy keys. The topic has today's client, key encoding and partition count, which is 0 for a new
 // topic. A nil client means the Java client.
 //
-// Invalid parameters yield a [*finding.FieldError]. So do the fields of the traffic that only a simulation applies:
-// Speed, Arrivals, and those of [traffic.Traffic.CheckUnshaped]. Convert such traffic with
-// [traffic.Traffic.Expected]. Traffic.Rate is the default rate in records.
+// Hot keys, tenants and the other fields of a simulation apply as in [traffic.Traffic.Counted], and the peak of the
+// result is the default rate in records. Invalid parameters yield a [*finding.FieldError].
+//
+// The client can come from [partition.FromFunc], and its failure on any count that the planner tries is a
+// [*partition.Fault]. If the function cannot be told from a uniform hash, synthetic keys load the partitions as in the
+// median of many sets of names, as with a preset. Otherwise they count where the function puts them.
 func Advise(ctx context.Context, t *traffic.Traffic, topic partition.Topic, d Demand) (*Advice, error) {
 	return advise(ctx, t, topic, d, false)
 }
@@ -155,7 +137,8 @@ func Review(ctx context.Context, t *traffic.Traffic, topic partition.Topic, d De
 
 // advise is the common part of [Advise] and [Review]. Without traffic it assumes even load, and marks the advice,
 // because real keys can only be less even.
-func advise(ctx context.Context, t *traffic.Traffic, topic partition.Topic, d Demand, review bool) (*Advice, error) {
+func advise(ctx context.Context, t *traffic.Traffic, topic partition.Topic, d Demand, review bool) (_ *Advice, err error) {
+	defer partition.Recover(&err)
 	assumed := t == nil
 	if assumed {
 		if d.Rate == 0 {
@@ -178,7 +161,10 @@ func advise(ctx context.Context, t *traffic.Traffic, topic partition.Topic, d De
 
 // assumedTraffic stands in for a missing input. A million equally busy keys are practically even load.
 func assumedTraffic() *traffic.Traffic {
-	return &traffic.Traffic{Users: traffic.Population{Count: 1e6}}
+	users := &traffic.Traffic{Users: traffic.Population{Count: 1e6}}
+	// The names stay raw, because the topic's encoding may accept only numbers. Nothing else could fail.
+	t, _ := users.Counted(partition.Topic{}, 0, traffic.HeavyKeys)
+	return t
 }
 
 func (p *Planner) advise(ctx context.Context, review bool) (*Advice, error) {
@@ -237,29 +223,30 @@ type Planner struct {
 
 // New returns a planner for traffic that is not nil. It takes the rate and the record size from the traffic where
 // possible. Invalid parameters yield a [*finding.FieldError].
-func New(t *traffic.Traffic, topic partition.Topic, d Demand) (*Planner, error) {
+func New(t *traffic.Traffic, topic partition.Topic, d Demand) (_ *Planner, err error) {
+	defer partition.Recover(&err)
 	// The demand is completed in two stages. What does not depend on the traffic is checked first, so that a typing
 	// error is reported before the passes over a large input.
 	d.Partitions = cmp.Or(d.Partitions, topic.Partitions)
-	if d.Rate == 0 && t.Rate != 0 {
-		d.Rate = t.Rate
-		if d.By == placement.Bytes {
-			d.Rate *= t.MeanSize()
-		}
-		if d.Rate == 0 {
-			return nil, needsRate("the rate of the traffic is in records, but the demand is in bytes")
-		}
-	}
 	d.setDefaults()
-	if err := d.useLibrary(topic.Client); err != nil {
+	if err := d.useLibrary(topic.WithDefaults().Client); err != nil {
 		return nil, err
 	}
 	if err := d.check(); err != nil {
 		return nil, err
 	}
-	source, unusable, err := newSource(t, topic)
+	source, unusable, err := newSource(t, topic, time.Duration(d.WindowSeconds*1e9))
 	if err != nil {
 		return nil, err
+	}
+	if d.Rate == 0 && source.Rate != 0 {
+		d.Rate = source.Rate
+		if d.By == placement.Bytes {
+			d.Rate *= source.MeanSize()
+		}
+		if d.Rate == 0 {
+			return nil, needsRate("the rate of the traffic is in records, but the demand is in bytes")
+		}
 	}
 	if unusable != "" && d.Rate == 0 {
 		return nil, needsRate("%s", unusable)

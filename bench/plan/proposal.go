@@ -351,9 +351,8 @@ func (p *Planner) deployable(o allocation) *deploy.Plan {
 		return new(*o.deployed)
 	}
 	s := p.source
-	plan := &deploy.Plan{
-		Schema: deploy.Schema, Client: s.Client.Name, KeyEncoding: s.Encoding.String(), Partitions: o.partitions,
-	}
+	plan := &deploy.Plan{Schema: deploy.Schema, KeyEncoding: s.Encoding.String(), Partitions: o.partitions}
+	plan.SetClient(s.Client)
 	encoding := s.Encoding
 	if _, needed := encoding.Schema(); needed { // A partitioner has the serialised key, but no schema.
 		encoding = partition.Hex

@@ -248,11 +248,15 @@ func (tr *trials) peaks(a allocation, consumers owners, renames renaming, count 
 	peaks := make([]float64, count)
 	loads := newSplitLoads(len(shares))
 	byConsumer, staying := make([]float64, slices.Max(consumers)+1), make([]float64, len(shares))
-	for _, w := range tr.windows {
+	biased := tr.bias(a)
+	for i, w := range tr.windows {
 		if renames == onlyInvented { // A utilisation is for this sample, and has no noise of another.
 			w.dispersion = 0
 		}
 		p := tr.newPlacement(a, w, bins, shares, renames)
+		if biased != nil {
+			biased.apply(&p, i)
+		}
 		for trial := range peaks {
 			// A trial fails if any of its windows does, so the other windows cannot change its outcome.
 			if peaks[trial] > capacity {
@@ -308,10 +312,11 @@ func (tr *trials) newPlacement(a allocation, w trialWindow, bins owners, shares 
 		w = trialWindow{rest: w.total}
 	}
 	partitionsOf, lists := a.router(tr.digests), tr.lists(a)
+	uniform := tr.isUniform(a.partitions)
 	for _, k := range w.keys {
 		placed := placedKey{trialKey: k, partitions: partitionsOf(k.key), keepsName: tr.keepsName[k.id]}
 		switch listed := lists(k.key); {
-		case tr.isInvented(k.key) && !listed:
+		case tr.isInvented(k.key) && !listed && uniform:
 			placed.keepsName = inNoTrial
 		case renames == onlyInvented, renames == unlistedKeys && listed:
 			placed.keepsName = inAllTrials

@@ -19,9 +19,10 @@ import (
 // or a simulation needs a partition for every key, so the planner builds a placement that has the median load.
 
 // dependsOnLuck reports whether invented names decide the loads of an allocation. The trials know no pools of tenants,
-// so those keep the generated names, and only their risk covers other names.
+// so those keep the generated names, and only their risk covers other names. The same holds for a function that is not
+// uniform.
 func (t *estimate) dependsOnLuck(a allocation) bool {
-	return t.origin.InventsKeys() && a.partitions > 0 && !a.keyless && !a.hasPools()
+	return t.origin.InventsKeys() && a.partitions > 0 && !a.keyless && !a.hasPools() && t.isUniform(a.partitions)
 }
 
 // typical returns an allocation whose invented keys load the busiest consumer as in the median trial. Real keys, and the

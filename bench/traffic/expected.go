@@ -2,6 +2,8 @@ package traffic
 
 import (
 	"bytes"
+	"cmp"
+	"fmt"
 	"maps"
 	"math"
 	"slices"
@@ -40,7 +42,7 @@ func (o *Origin) IsPlain() bool {
 		t.Key = ByUser
 	}
 	t.Tenants = Population{}
-	return t.Keys == nil && t.CheckUnshaped() == nil
+	return t.Keys == nil && !t.shaped()
 }
 
 // LostOrder returns the scope whose records must stay in order although they have several keys, or "". For example, the
@@ -90,7 +92,7 @@ func (t Traffic) Expected(seed uint64, peak time.Duration, detail Detail) (*Traf
 	const rateDigits = 9
 	rate := units.Round(steps.peak(peak), rateDigits)
 	result := &Traffic{Keys: t.Keys, Observed: t.Observed, Rate: rate, Findings: t.Findings}
-	if t.Keys != nil && t.CheckUnshaped() == nil { // The recorded keys also have their own sizes and tenants.
+	if t.Keys != nil && !t.shaped() { // The recorded keys also have their own sizes and tenants.
 		return result, nil
 	}
 
@@ -124,6 +126,61 @@ func (t Traffic) Expected(seed uint64, peak time.Duration, detail Detail) (*Traf
 		result.Timeline, err = steps.timeline(result.Keys, keys.index)
 	}
 	return result, err
+}
+
+// Counted returns any traffic in the form that the packages placement and plan read, with Keys in the topic's encoding.
+// They call it themselves. Recorded traffic that no other field changes is returned as it is.
+//
+// Other traffic is converted by [Traffic.Expected] with the seed 0, so that its users have the same tenants as in an
+// experiment with the default seed. Traffic whose shares do not depend on the time needs no Rate and no Duration.
+// Nil or invalid traffic yields a [*finding.FieldError].
+func (t *Traffic) Counted(topic partition.Topic, peak time.Duration, detail Detail) (*Traffic, error) {
+	if t == nil {
+		return nil, finding.Invalid("traffic", "", "is missing")
+	}
+	if t.Keys != nil && !t.shaped() && t.steady() {
+		return t, nil
+	}
+	counted, err := t.count(peak, detail)
+	if err != nil {
+		return nil, err
+	}
+	if counted.Observed == nil { // The doubts that follow from the observed partitions must outlive them.
+		counted.Findings = finding.Merge(t.FindingsOn(topic), counted.Findings)
+	}
+	if t.Keys == nil && topic.Encoding != partition.Raw {
+		if counted.Keys, err = counted.Keys.Encode(topic.Encoding); err != nil {
+			return nil, fmt.Errorf("key encoding %s: %w", topic.Encoding, err)
+		}
+	}
+	return counted, nil
+}
+
+// steady reports whether the base records have the rate that Rate or the trace states.
+func (t Traffic) steady() bool { return cmp.Or(t.Speed, 1) == 1 && t.arrivals() == Arrivals(Poisson{}) }
+
+// count is like Expected, but needs a rate and a duration only if they affect the shares.
+func (t Traffic) count(peak time.Duration, detail Detail) (counted *Traffic, err error) {
+	if err := t.checkUsers(); err != nil {
+		return nil, err
+	}
+	rate := t.Rate
+	switch {
+	case t.Replays() || !t.steady() || len(t.Hot) > 0 || t.Trends != Trends{} || t.Key == BySession:
+		return t.Expected(0, peak, detail)
+	case t.shaped():
+		t.Rate = cmp.Or(t.Rate, 1)
+		t.Duration = cmp.Or(t.Duration, time.Second)
+		counted, err = t.Expected(0, peak, detail)
+	default: // Users alone need no stream, which would hold every name.
+		const seed = 1 // It decides only the noise of the counts, which is then that of the command's descriptions.
+		counted, err = KeySpace{Distribution: t.Users.Shape(), KeyCount: t.Users.Count, Records: DefaultRecords}.Traffic(seed, detail)
+	}
+	if err != nil {
+		return nil, err
+	}
+	counted.Rate = rate
+	return counted, nil
 }
 
 // firstTenant returns the tenant of a key in the stream's table. A key can have several tenants, but a generated table

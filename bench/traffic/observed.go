@@ -202,6 +202,7 @@ func (o *Observed) Stray(misplaced int64) bool {
 // It uses the strongest evidence first. The partitions of single keys can name the right client or encoding. The totals
 // per partition can only show that the model is wrong. The last test looks for load that the keys do not account for.
 func (t *Traffic) disagreement(topic partition.Topic) (_ finding.Finding, differs bool) {
+	topic = topic.WithDefaults()
 	o := t.Observed
 	if o == nil || o.records() == 0 {
 		return finding.Finding{}, false
@@ -227,7 +228,7 @@ func (t *Traffic) disagreement(topic partition.Topic) (_ finding.Finding, differ
 		f.Total, _ = t.Keys.Total()
 		if topic.Encoding.Equal(o.Producer.Encoding) {
 			f.Code = finding.WrongClient
-			f.Other = o.Producer.Client.Name
+			f.Other = o.Producer.WithDefaults().Client.Name
 		} else {
 			f.Code = finding.WrongEncoding
 			f.Subject = topic.Encoding.String()
@@ -323,7 +324,7 @@ func (o *Observed) produced(key []byte, encoding partition.KeyEncoding, placemen
 			return false
 		}
 	}
-	return o.Producer.Client.ForEncoding(own).Place(key, o.Partitions) == placement
+	return o.Producer.WithDefaults().Client.ForEncoding(own).Place(key, o.Partitions) == placement
 }
 
 // missing returns the number of keyed records for which the observed loads leave no room.

@@ -290,27 +290,11 @@ func (t Traffic) order() Scope {
 	return order
 }
 
-// CheckUnshaped returns a [*finding.FieldError] if a field adds, removes or changes records when a stream is opened.
-// A calculation that reads only Keys, Trace or Users would overlook such a field.
-func (t Traffic) CheckUnshaped() error {
-	for _, f := range []struct {
-		name  string
-		isSet bool
-	}{
-		{"hot", len(t.Hot) > 0},
-		{"trends", t.Trends != Trends{}},
-		{"nullShare", t.NullShare != 0},
-		{"key", t.key() != ByUser},
-		{"tenants", t.Tenants != Population{}},
-		{"sizes", t.Sizes != nil},
-		{"duration", t.Duration != 0 && t.Replays()},
-	} {
-		if f.isSet {
-			return finding.Invalid(f.name, "remove it and pass the resulting records to traffic.FromRecords, or use bench.Run",
-				"only a simulation applies this field")
-		}
-	}
-	return nil
+// shaped reports whether a field adds, removes or changes records when a stream is opened. A calculation that reads only
+// Keys, Trace or Users would overlook such a field.
+func (t Traffic) shaped() bool {
+	return len(t.Hot) > 0 || t.Trends != Trends{} || t.NullShare != 0 || t.key() != ByUser ||
+		t.Tenants != Population{} || t.Sizes != nil || t.Duration != 0 && t.Replays()
 }
 
 // Replays reports whether a stream sends the records of the trace, instead of drawing keys at t.Rate.

@@ -31,6 +31,26 @@ func KeyCounts(keys []int64) ChiSquare { return chiSquare(keys) }
 // inconclusive.
 func RecordCounts(records []int64) ChiSquare { return chiSquare(records) }
 
+// LooksRandom reports whether a uniform random hash could give these numbers of keys per partition. They can fail by
+// being too uneven, or too even, as when consecutive numbers are dealt in turn. Too few keys for a test look random.
+func LooksRandom(keys []int64) bool {
+	// A plan tests over a hundred counts, so a higher level would now and then reject a good hash. A lower one would
+	// overlook more bias among few keys.
+	const level = 1e-7
+	c := chiSquare(keys)
+	if c.DF == 0 || math.IsNaN(c.P) {
+		return true
+	}
+	var total float64
+	for _, count := range keys {
+		total += float64(count)
+	}
+	// Whole numbers can be equal by chance, so the lower tail allows for one key of difference on each partition.
+	n := float64(len(keys))
+	even := distuv.ChiSquared{K: float64(c.DF)}.CDF(c.Statistic + n*n/total)
+	return min(c.P, even) > level
+}
+
 func chiSquare(counts []int64) ChiSquare {
 	n := float64(len(counts))
 	var total float64

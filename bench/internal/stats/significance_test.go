@@ -213,3 +213,16 @@ func BenchmarkOccupancy(b *testing.B) {
 		})
 	}
 }
+
+func TestLooksRandom(t *testing.T) {
+	for want, list := range map[bool][][]int64{
+		true:  {{7}, {2, 0, 0}, {500, 500}, {95, 108, 101, 88, 112, 96}},
+		false: {{100, 0}, {120, 120, 120, 120, 120, 0}, {1e4, 1e4, 1e4, 1e4, 1e4, 1e4}},
+	} {
+		for _, keys := range list {
+			if got := stats.LooksRandom(keys); got != want {
+				t.Errorf("%v: got %t, want %t", keys, got, want)
+			}
+		}
+	}
+}

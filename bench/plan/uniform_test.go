@@ -1,0 +1,96 @@
+package plan_test
+
+import (
+	"fmt"
+	"math"
+	"slices"
+	"strconv"
+	"testing"
+	"time"
+
+	"gotest.tools/v3/assert"
+
+	"github.com/keyspread/keyspread/bench/plan"
+	"github.com/keyspread/keyspread/bench/traffic"
+	"github.com/keyspread/keyspread/partition"
+)
+
+func TestFunctionsThatAreNotUniform(t *testing.T) {
+	id := func(key []byte) int {
+		number, err := strconv.Atoi(string(key[len("user-"):]))
+		if err != nil {
+			panic(err)
+		}
+		return number
+	}
+	const rate, consumerRate = 1000.0, 160.0
+	for _, c := range []struct {
+		name     string
+		users    int
+		feasible bool
+		f        func(key []byte, n int) int
+	}{
+		{"zero", 5000, false, func([]byte, int) int { return 0 }},
+		{"zero with few keys", 5, false, func([]byte, int) int { return 0 }},
+		{"last byte", 5000, true, func(key []byte, n int) int { return int(key[len(key)-1]) % n }},
+		{"in turn", 60, true, func(key []byte, n int) int { return id(key) % n }},
+		{"hash of the number", 500, true, func(key []byte, n int) int { return int(partition.Draw(1, 1, 1, id(key)) % uint64(n)) }},
+	} {
+		described := &traffic.Traffic{Users: traffic.Population{Count: c.users}}
+		recorded := &traffic.Traffic{Keys: new(partition.KeyTable)}
+		for i := range c.users {
+			_, err := recorded.Keys.Add(fmt.Append(nil, "user-", i), 1e5, 0, 0)
+			assert.NilError(t, err)
+		}
+		for _, load := range []*traffic.Traffic{described, recorded} {
+			for _, today := range []int{0, 6} {
+				t.Run(fmt.Sprintf("%s/described=%t/today=%d", c.name, load == described, today), func(t *testing.T) {
+					topic := partition.Topic{Client: partition.FromFunc("java", c.f), Partitions: today}
+					a, err := plan.Advise(t.Context(), load, topic, plan.Demand{Rate: rate, ConsumerRate: consumerRate, MaxPartitions: 48})
+					assert.NilError(t, err)
+					assert.Equal(t, a.Find(plan.Partitions).Feasible, c.feasible)
+					for _, p := range a.Plans {
+						if p.Choice != plan.Today && p.Choice != plan.Partitions || p.Consumers == 0 {
+							continue
+						}
+						loads := make([]float64, p.Consumers)
+						owners := a.Demand.Assignor.Owners(p.Partitions, p.Consumers)
+						for key := range c.users {
+							loads[owners[c.f(recorded.Keys.Key(key), p.Partitions)]] += rate / float64(c.users) / consumerRate
+						}
+						want := slices.Max(loads)
+						assert.Check(t, math.Abs(p.Utilisation/want-1) < 0.002, "%s: got %v, want %v", p.Choice, p.Utilisation, want)
+						if c.name == "hash of the number" && load == recorded {
+							continue // This hash is uniform, so the trials hash the small keys anew, as for a preset.
+						}
+						// The trials must not credit the count with a balance that the function does not give.
+						most := rate * a.Demand.Utilisation * consumerRate / p.HottestRate
+						assert.Check(t, p.CarriedRate <= 1.001*most, "%s carries %v, want at most %v", p.Choice, p.CarriedRate, most)
+					}
+				})
+			}
+		}
+	}
+}
+
+func TestRoutingKeepsTheFunction(t *testing.T) {
+	lastByte := func(key []byte, n int) int { return int(key[len(key)-1]) % n }
+	topic := partition.Topic{Client: partition.FromFunc("java", lastByte), Partitions: 12}
+	load := &traffic.Traffic{
+		Duration: time.Minute, Rate: 500, Users: traffic.Population{Count: 5000}, Hot: []traffic.HotKey{{Key: "bot", Rate: 75}},
+	}
+	a, err := plan.Review(t.Context(), load, topic, plan.Demand{ConsumerRate: 100, Choice: plan.Isolated, MaxPartitions: 48})
+	assert.NilError(t, err)
+	applied, err := a.Apply(load, topic)
+	assert.NilError(t, err)
+	assert.Check(t, math.Abs(applied.Utilisation-0.75) < 0.001, applied.Utilisation) // The bot is alone.
+	again, err := a.Deployed()
+	assert.NilError(t, err)
+	_, err = plan.New(load, topic, again)
+	assert.NilError(t, err)
+
+	_, err = a.Apply(load, partition.Topic{})
+	assert.Equal(t, invalidField(err), "client")
+	_, err = plan.New(load, partition.Topic{}, again)
+	assert.Equal(t, invalidField(err), "client")
+}
