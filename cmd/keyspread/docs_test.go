@@ -180,6 +180,8 @@ func generate(t *testing.T, section string) (text string) {
 	switch section {
 	case "simulation":
 		return excerpt(t, "bench/example_test.go", "func Example() {", "\t// Output:")
+	case "partitioner":
+		return "```go\n" + readText(t, "../../bench/example_jump_test.go") + "```\n"
 	case "quota":
 		return excerpt(t, "tenancy/example_test.go", "func ExampleBucket_Wait() {", "\tthrottle()")
 	case "payments":
