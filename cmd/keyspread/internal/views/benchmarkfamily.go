@@ -91,7 +91,11 @@ func (f family) section(measured string) *reports.Document {
 		t.Whole = true
 		for _, r := range group {
 			row := reports.Row{text(cmp.Or(f.compared, "benchmark"), r.label), count("runs", r.Runs)}
-			for _, v := range r.Values {
+			for i, v := range r.Values {
+				// Beside the time, these ranges would only widen the table. CSV and JSON have them.
+				if i > 0 && (v.Unit == "B/op" || v.Unit == "allocs/op" || strings.HasSuffix(v.Unit, "/s")) {
+					v.Low, v.High = v.Median, v.Median
+				}
 				row = append(row, v.cell())
 				if m := v.simulated; m != nil && !slices.Contains(simulated, m.Label) {
 					simulated = append(simulated, m.Label)
