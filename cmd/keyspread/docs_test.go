@@ -62,7 +62,8 @@ func TestDocumentation(t *testing.T) {
 			checkGolden(t, path, text)
 			for _, link := range localLink.FindAllStringSubmatch(text, -1) {
 				target := filepath.Join(filepath.Dir(path), link[1])
-				if filepath.Ext(target) == ".svg" {
+				// TestResultsPage draws the charts of the benchmarks.
+				if filepath.Ext(target) == ".svg" && !strings.HasPrefix(filepath.ToSlash(target), resultsDirectory) {
 					checkGolden(t, target, readText(t, filepath.Join(dir, "slides", filepath.Base(target))))
 				} else if _, err := os.Stat(target); err != nil {
 					t.Errorf("broken link: %v", err)
@@ -200,6 +201,9 @@ func generate(t *testing.T, section string) (text string) {
 		return "```python\n" + readText(t, "../../partition/deploy/python/keyspread.py") + "```\n"
 	case "storebenchmark":
 		_, code, _ := strings.Cut(readText(t, "../../bench/consumer/dedup/bench_bbolt_test.go"), "\nfunc ")
+		return "```go\nfunc " + code + "```\n"
+	case "strategybenchmark":
+		_, code, _ := strings.Cut(readText(t, "../../bench/strategy/strategytest/example_test.go"), "\nfunc ")
 		return "```go\nfunc " + code + "```\n"
 	case "metrics":
 		for _, m := range metrics.Table {

@@ -22,6 +22,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 	"sync"
 	"testing"
 
@@ -32,7 +33,7 @@ import (
 
 // A Subject is a strategy to benchmark.
 type Subject struct {
-	Name         string            // follows "strategy=" in the name of a benchmark; the default is [strategy.Name]
+	Name         string            // follows "strategy=" in the name of a benchmark; by default, [strategy.Label] without sizes
 	Strategy     strategy.Strategy // required
 	NeedsTenants bool              // leaves out the workloads that have no tenants
 }
@@ -69,7 +70,8 @@ var reported = slices.DeleteFunc(slices.Clone(metrics.Table), func(m metrics.Met
 // is no subject, or if [bench.Run] fails for one.
 //
 // The time and the allocations are measured. One operation builds the strategy's router, and routes all records of the
-// workload. A router hashes each distinct key once, whereas a producer hashes the key of every record.
+// workload. A router hashes each distinct key once, whereas a producer hashes the key of every record. The time of a
+// function from [partition.FromFunc] includes our checks of its answers, so compare it only with another function.
 //
 // The other metrics come from one simulation with a fixed seed, so they do not depend on b.N or on the machine's speed:
 //
@@ -113,7 +115,8 @@ func Benchmark(b *testing.B, subjects ...Subject) {
 func (s Subject) run(b *testing.B, w workload, stream *recording) {
 	// The simulation runs only if -bench selects the subject, and only once for any -count.
 	simulate := sync.OnceValues(func() ([]*bench.Result, error) { return bench.Run(b.Context(), w.experiment(s.Strategy)) })
-	b.Run("strategy="+cmp.Or(s.Name, strategy.Name(s.Strategy)), func(b *testing.B) {
+	kind, _, _ := strings.Cut(strategy.Label(s.Strategy), ",")
+	b.Run("strategy="+cmp.Or(s.Name, kind), func(b *testing.B) {
 		results, err := simulate()
 		if err != nil {
 			b.Fatal(err)
