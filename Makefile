@@ -1,7 +1,5 @@
 GO       ?= go
 FUZZTIME ?= 30s
-BENCH    ?= .
-COUNT    ?= 6
 ROUNDS   ?= 3
 CASES    ?= .
 RUNS     ?= 3
@@ -60,7 +58,7 @@ GATE_PATTERN = $$(awk '/^Benchmark/ {gsub("/", "$$/^", $$1); print "^" $$1 "$$"}
 
 .PHONY: help demo build dist jar image test test-random test-long test-nightly test-kafka kafka-timed kafka-others \
 	kafka-payments race race-build fuzz bench speed measure-dedup test-platforms test-release test-image \
-	test-spark test-browser fidelity record-lag bench-scan bench-consumer bench-redrive bench-ci bench-check vectors \
+	test-spark test-browser fidelity record-lag bench-memory bench-ci bench-check vectors \
 	golden lint
 
 help: ## list the targets
@@ -165,8 +163,17 @@ race-build:
 fuzz: ## run each fuzz target for FUZZTIME
 	@sh .ci/fuzz $(FUZZTIME)
 
-bench: ## run the benchmarks that match BENCH, COUNT times; TAGS=large adds the long ones
-	$(GO) test -tags '$(TAGS)' -run '^$$' -bench '$(BENCH)' -benchmem -count $(COUNT) -timeout 2h ./...
+# A disk changes its speed from minute to minute. With rounds, that shows as a range for all stores, whereas -count would
+# make one store look slow. With -cpu 1, a time is the latency of one call. After a line FAIL, compare refuses the file.
+bench: build ## benchmark the strategies and the dedup stores in ROUNDS of a minute, and write out/bench.html
+	@mkdir -p out && rm -f out/bench.html && cp bench/speed/notes.txt out/bench.txt
+	@for round in $$(seq $(ROUNDS)); do \
+		echo "Round $$round of $(ROUNDS)"; \
+		$(GO_TEST) -run '^$$' -bench '^Benchmark(Strategy|Dedup|Filter)$$' -benchtime 200ms -cpu 1 \
+			./bench ./bench/consumer/dedup || { echo FAIL; break; }; \
+	done | tee -a out/bench.txt
+	bin/keyspread compare out/bench.txt -o out/bench.html
+	@echo 'Wrote out/bench.html.'; sed -n 's/^missing-[a-z]*: //p' out/bench.txt | sort -u
 
 bench-ci: build ## fail if this tree is slower than the commit BASE, or allocates more; writes a chart to out/bench
 	bin/keyspread compare --base '$(or $(BASE),main)' --bench "$(GATE_PATTERN)" --figures out/bench \
@@ -178,19 +185,14 @@ bench-check: build ## run each short benchmark once, and check the allocations i
 	bench/speed/allocs.sh > out/allocs.txt
 	bin/keyspread compare bench/speed/gate.txt out/allocs.txt --allocs-only
 
-speed: ## measure the speed targets, and update bench/speed; needs a C compiler and what test-kafka needs
-	bench/speed/measure.sh $(ROUNDS) > bench/speed/new.txt
-	mv bench/speed/new.txt bench/speed/bench.txt
-	$(GO) run ./cmd/keyspread compare bench/speed/bench.txt -o bench/speed/README.md
+speed: bench ## also benchmark against peers, and update bench/speed/README.md; needs a C compiler and what test-kafka needs
+	bench/speed/peers.sh $(ROUNDS) > out/peers.txt
+	cp out/peers.txt bench/speed
+	grep -vFxf bench/speed/notes.txt out/bench.txt > bench/speed/bench.txt
+	$(GO_TEST) ./cmd/keyspread -run '^TestResultsPage$$' -update
 
-bench-scan: ## compare scan and lag with other tools on Apache Kafka, and count 50 M keys in 512 MB
-	$(GO) test -tags kafka -run '^$$' -bench 'KafkaScan|KafkaWatch' -benchtime 5x -timeout 30m ./cmd/keyspread/internal/kafka/scan
+bench-memory: ## check that 50 M keys fit in 512 MB, and a million dead letters in 1 GB; needs what test-kafka needs
 	$(GO) test -tags large -run '^$$' -bench '^BenchmarkMemory$$' -benchtime 1x -timeout 30m ./cmd/keyspread -keys 50000000
-
-bench-consumer: ## compare the consumer loop with hand-written code; needs what test-kafka needs
-	$(GO) test -tags kafka -run '^$$' -bench Kafka -benchtime 3x -timeout 30m ./bench/consumer
-
-bench-redrive: ## check that a dry run of a million dead letters takes under 1 GB; needs what test-kafka needs
 	$(GO) test -tags kafka -run '^$$' -bench KafkaMemory -benchtime 1x -timeout 30m ./cmd/keyspread/internal/kafka/redrive
 
 measure-dedup: ## measure the bytes per entry in Redis and Postgres

@@ -1,6 +1,6 @@
 //go:build large
 
-// Package speed_test benchmarks whole commands. measure.sh turns the results into the speed report.
+// Package speed_test benchmarks whole commands. peers.sh runs them for the results page.
 package speed_test
 
 import (

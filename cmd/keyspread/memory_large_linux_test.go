@@ -22,7 +22,7 @@ import (
 	"github.com/keyspread/keyspread/partition"
 )
 
-var distinctKeys = flag.Int64("keys", 100_000, "distinct keys in BenchmarkMemory; make bench-scan uses 50000000")
+var distinctKeys = flag.Int64("keys", 100_000, "distinct keys in BenchmarkMemory; make bench-memory uses 50000000")
 
 // BenchmarkMemory measures the peak RSS and the error of the command with --memory 512MB and keys of 32 bytes.
 // The keys are equally busy, which is the hardest case for sampling.

@@ -64,6 +64,7 @@ var testPages = []testPage{
 	{name: "simulate", charts: true, command: "simulate bot-among-users"},
 	{name: "churn", charts: true, command: "churn example:flights -p 12 --to 18,24"},
 	{name: "dedup", charts: true, command: "dedup size --rate 5000/s --ttl 24h --entry-size 150B"},
+	{name: "benchmarks", charts: true, command: "compare bench.txt"},
 	{name: "hostile-review", charts: true, hostile: true,
 		command: "plan hostile.csv -p 3 --rate 100/s --consumer-rate 40/s --choice salted --verbose"},
 	{name: "hostile-check", hostile: true, exit: exitCheckFailed, command: "check contract.yaml hostile.csv"},
@@ -124,7 +125,9 @@ func writeFile(t *testing.T, path, text string) {
 func TestBrowser(t *testing.T) {
 	install(t)
 	axe, chromium := fetchAxe(t), startChromium(t)
+	benchmarks := readText(t, "../../../bench/speed/notes.txt") + readText(t, "../../../bench/speed/bench.txt")
 	t.Chdir(t.TempDir())
+	writeFile(t, "bench.txt", benchmarks)
 	writeHostileInputs(t)
 	for _, page := range testPages {
 		t.Run(page.name, func(t *testing.T) {

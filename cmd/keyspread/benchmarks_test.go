@@ -1,0 +1,209 @@
+package main
+
+import (
+	"bytes"
+	"cmp"
+	"fmt"
+	"io/fs"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"golang.org/x/perf/benchfmt"
+	"golang.org/x/perf/benchunit"
+	"gonum.org/v1/gonum/floats/scalar"
+	"gotest.tools/v3/assert"
+
+	"github.com/keyspread/keyspread/bench/strategy"
+	"github.com/keyspread/keyspread/bench/strategy/strategytest"
+	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/benchfile"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/views"
+	"github.com/keyspread/keyspread/reports"
+	"github.com/keyspread/keyspread/reports/figures"
+)
+
+const resultsDirectory = "../../bench/speed/"
+
+var measuredValue = regexp.MustCompile(`\s+\S+ (ns|B|allocs)/op`)
+
+// TestResultsPage keeps bench/speed/README.md and its charts current. The simulated half comes from a fresh run of the
+// benchmarks, and the measured half from the files that make speed has saved.
+func TestResultsPage(t *testing.T) {
+	t.Parallel()
+	fresh := shell(t, "../..", "go test -vet=off -run '^$' -bench . -benchtime 1x ./bench")
+	fresh = measuredValue.ReplaceAllString(fresh, "")
+	t.Run("metrics equal those of simulate", func(t *testing.T) { checkAgainstSimulate(t, fresh) })
+
+	notes := readText(t, resultsDirectory+"notes.txt")
+	simulated, err := views.Benchmarks(strings.NewReader(notes+fresh), "the output")
+	assert.NilError(t, err)
+	measured, err := views.Benchmarks(strings.NewReader(notes+readText(t, resultsDirectory+"bench.txt")), "bench.txt")
+	assert.NilError(t, err)
+	assert.Equal(t, len(measured.Summary), 1, "a store was not measured: %s", measured.Summary[0])
+
+	blocks := map[string]string{}
+	for _, section := range measured.Sections {
+		if section.Title == "Strategy" {
+			times := section.Charts[1]
+			section = simulated.Sections[0]
+			section.Charts[1] = times
+		}
+		blocks[strings.ToLower(section.Title)] = pageSection(t, section)
+	}
+	blocks["peers"], blocks["memory"] = peerTables(t)
+	page := generatedBlock.ReplaceAllStringFunc(readText(t, resultsDirectory+"README.md"), func(block string) string {
+		parts := generatedBlock.FindStringSubmatch(block)
+		assert.Check(t, blocks[parts[2]] != "", "there are no results for %s", parts[2])
+		return parts[1] + blocks[parts[2]] + parts[3]
+	})
+	checkGolden(t, resultsDirectory+"README.md", page)
+}
+
+// pageSection returns the notes and the main chart of a section as Markdown. The rest is folded away.
+func pageSection(t *testing.T, section *reports.Document) string {
+	for _, chart := range section.Charts {
+		image, err := figures.Render(chart, reports.SVG)
+		assert.NilError(t, err)
+		chart.Link = chart.Name + ".svg"
+		checkGolden(t, resultsDirectory+chart.Link, string(image))
+	}
+	return markdown(t, &reports.Document{
+		Notes: section.Summary, Charts: section.Charts[:1],
+		Sections: []*reports.Document{
+			{Title: "All figures", Collapsed: true, Tables: section.Tables, Charts: section.Charts[1:], Basis: section.Basis},
+		},
+	})
+}
+
+func markdown(t *testing.T, d *reports.Document) string {
+	var text bytes.Buffer
+	assert.NilError(t, reports.Encode(&text, reports.Markdown, d))
+	return text.String() + "\n"
+}
+
+func readResults(t *testing.T, output string) (results []*benchfmt.Result) {
+	assert.NilError(t, benchfile.Read(strings.NewReader(output), "the output", func(r *benchfmt.Result) error {
+		results = append(results, r.Clone())
+		return nil
+	}))
+	return results
+}
+
+// peerTables returns the tables of ratios and of memory. See describe in peers.sh for the configuration lines.
+func peerTables(t *testing.T) (ratios, memory string) {
+	type figure struct{ work, variant, label, unit string }
+	var order []figure
+	runs := map[figure][]float64{}
+	results := readResults(t, readText(t, resultsDirectory+"peers.txt"))
+	cores := regexp.MustCompile(`-\d+$`)
+	for _, r := range results {
+		_, variant, _ := strings.Cut(cores.ReplaceAllString(r.Name.String(), ""), "/")
+		for shown := range strings.SplitSeq(r.GetConfig("shown"), ";") {
+			unit, label, _ := strings.Cut(shown, "=")
+			_, unit = benchunit.Tidy(1, unit)
+			value, ok := r.Value(unit)
+			assert.Assert(t, ok, "%s reports no %s", r.Name, unit)
+			if unit == "rate-ratio" {
+				value = 1 / value
+			}
+			f := figure{r.GetConfig("work"), variant, label, unit}
+			if runs[f] == nil {
+				order = append(order, f)
+			}
+			runs[f] = append(runs[f], value)
+		}
+	}
+	ratios = "| work | case | peer | our time ÷ the peer's |\n|---|---|---|--:|\n"
+	memory = "| work | case | memory |\n|---|---|--:|\n"
+	for _, f := range order {
+		spread := reports.Interval{Median: benchfile.Median(runs[f]), Low: slices.Min(runs[f]), High: slices.Max(runs[f])}
+		if strings.Contains(f.unit, "B") {
+			memory += fmt.Sprintf("| %s | %s | %s %s |\n", f.work, f.variant, units.KindBytes.Format(spread.Median), f.label)
+		} else {
+			ratios += fmt.Sprintf("| %s | %s | %s | %s |\n", f.work, f.variant, f.label, reports.Cell{Value: spread, Unit: units.KindRatio})
+		}
+	}
+	return ratios + fmt.Sprintf("\nMeasured on %s, with %s.\n", results[0].GetConfig("cpu"), results[0].GetConfig("versions")), memory + "\n"
+}
+
+// checkAgainstSimulate runs each workload through the command, from its scenario file, and compares all metrics.
+func checkAgainstSimulate(t *testing.T, output string) {
+	withParameters := map[string]string{
+		"salted-chosen":  "{salted: {chosen: true}}",
+		"salted-online":  "{salted: {detect: online}}",
+		"isolated-topic": "{isolated: {topic: hot}}",
+	}
+	var strategies []string
+	for _, s := range strategytest.Builtin() {
+		strategies = append(strategies, cmp.Or(withParameters[s.Name], strategy.Name(s.Strategy)))
+	}
+	byWorkload := map[string][]*benchfmt.Result{}
+	for _, r := range readResults(t, output) {
+		workload := strings.TrimPrefix(strings.Split(r.Name.String(), "/")[1], "workload=")
+		byWorkload[workload] = append(byWorkload[workload], r)
+	}
+	assert.Equal(t, len(byWorkload), 6)
+	for workload, results := range byWorkload {
+		// The strategies that need tenants come last.
+		command := fmt.Sprintf("keyspread simulate workloads/%s.yaml --set 'strategies=[%s]' --format bench",
+			workload, strings.Join(strategies[:len(results)], ", "))
+		simulated := readResults(t, shell(t, resultsDirectory, command))
+		assert.Equal(t, len(simulated), len(results))
+		for i, r := range results {
+			for _, unit := range []string{"imbalance", "reordered-share", "keys-moved-share", "utilisation", "p99-sec", "delayed-tenants"} {
+				got, reported := r.Value(unit)
+				want, exists := simulated[i].Value(unit)
+				// Package testing prints four digits, and at most seven decimals.
+				equal := reported == exists && scalar.EqualWithinAbsOrRel(got, want, 1e-7, 5.1e-4)
+				assert.Check(t, equal, "%s has %g %s, but simulate has %g", r.Name, got, unit, want)
+			}
+		}
+	}
+}
+
+var (
+	// A command stands in backquotes, on a line of its own, or in a code block of a Go comment.
+	goTestCommand     = regexp.MustCompile("(?m)(?:`|^(?:\\$ |//\t)?)(go test (?:'[^'\n]*'|[^`'\n>|#])*)")
+	benchFlag         = regexp.MustCompile(` -bench[ =]'?([^' /]+)`)
+	listArguments     = regexp.MustCompile(` (-C \S+|-tags[ =]\S+)`)
+	packageArgument   = regexp.MustCompile(` \./\S+`)
+	benchmarkFunction = regexp.MustCompile(`(?m)^func (Benchmark\w*)\(`)
+)
+
+// TestDocumentedBenchmarksRun exists because go test prints PASS if -bench matches nothing. The quick version looks for
+// a matching function. The long version runs the command, which also checks the names of sub-benchmarks.
+func TestDocumentedBenchmarksRun(t *testing.T) {
+	t.Parallel()
+	commands := map[string]string{} // the values are the files
+	assert.NilError(t, filepath.WalkDir("../..", func(path string, _ fs.DirEntry, err error) error {
+		if extension := filepath.Ext(path); extension == ".md" || extension == ".go" {
+			for _, match := range goTestCommand.FindAllStringSubmatch(readText(t, path), -1) {
+				// Without a package, a command is meant for the reader's own code.
+				if benchFlag.MatchString(match[1]) && packageArgument.MatchString(match[1]) {
+					commands[strings.TrimSpace(match[1])] = path
+				}
+			}
+		}
+		return err
+	}))
+	assert.Check(t, commands["go test -bench . ./bench"] != "", "the search has missed the README's command")
+	for command, path := range commands {
+		list := "go list" + strings.Join(listArguments.FindAllString(command, -1), "") +
+			` -f '{{range .TestGoFiles}}{{$.Dir}}/{{println .}}{{end}}{{range .XTestGoFiles}}{{$.Dir}}/{{println .}}{{end}}'` +
+			strings.Join(packageArgument.FindAllString(command, -1), "")
+		pattern := regexp.MustCompile(benchFlag.FindStringSubmatch(command)[1])
+		found := false
+		for file := range strings.Lines(shell(t, "../..", list)) {
+			for _, function := range benchmarkFunction.FindAllStringSubmatch(readText(t, strings.TrimSpace(file)), -1) {
+				found = found || pattern.MatchString(function[1])
+			}
+		}
+		if found && !testing.Short() {
+			found = readResults(t, shell(t, "../..", command+" -vet=off -run '^$' -benchtime 1x -count 1")) != nil
+		}
+		assert.Check(t, found, "%s: %s runs no benchmark", path, command)
+	}
+}
