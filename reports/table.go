@@ -21,6 +21,8 @@ type Table struct {
 	Plain bool
 	// Whole makes HTML output keep all columns together, however wide they are.
 	Whole bool
+	// Folded makes HTML output keep the table among the details, because a chart shows the same.
+	Folded bool
 }
 
 // A Row has at most one cell for each column.

@@ -1,12 +1,17 @@
 package metrics
 
+import "github.com/keyspread/keyspread/bench/units"
+
 // benchmarkUnits has the metrics that are worth tracking with benchstat. That tool knows a time by the suffix "sec".
 var benchmarkUnits = map[string]string{
 	"imbalance": "imbalance", "bytesImbalance": "bytes-imbalance", "utilisation": "utilisation", "lagMax": "lag-max",
 	"latencyP50Seconds": "p50-sec", "latencyP99Seconds": "p99-sec", "reorderedShare": "reordered-share",
 	"resequencerMax": "resequencer-records", "fanOutMax": "fan-out", "orderedKeyShare": "ordered-key-share",
-	"keysMovedShare": "keys-moved-share", "victims": "delayed-tenants",
+	"keysMovedShare": "keys-moved-share", "victims": "delayed-tenants", "consumers": "consumers",
 }
+
+// Consumers is no field of [Summary]. Benchmarks report it, because a strategy that adds consumers would otherwise look free.
+var Consumers = Metric{"consumers", "consumers", units.KindCount, LowerIsBetter, "Consumers, with those that the strategy adds."}
 
 // BenchmarkUnit returns the unit of the metric in the output of go test -bench, such as "reordered-share". It returns ""
 // if benchmarks do not report the metric.

@@ -73,7 +73,7 @@ func pageSection(t *testing.T, section *reports.Document) string {
 	return markdown(t, &reports.Document{
 		Notes: section.Summary, Charts: section.Charts[:1],
 		Sections: []*reports.Document{
-			{Title: "All figures", Collapsed: true, Tables: section.Tables, Charts: section.Charts[1:], Basis: section.Basis},
+			{Title: "All figures", Collapsed: true, Tables: section.Tables, Charts: section.Charts[1:]},
 		},
 	})
 }

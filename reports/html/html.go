@@ -143,7 +143,7 @@ func (s *section) addTable(t *reports.Table) error {
 		return err
 	}
 	brief, all := t.SplitColumns(rows, s.Open), t.SplitColumns(rows, true)
-	if t.Verbose {
+	if t.Verbose || t.Folded {
 		s.MoreTables = append(s.MoreTables, newTables(t.Title, rows, all)...)
 		return nil
 	}

@@ -87,10 +87,9 @@ func Benchmark(b *testing.B, subjects ...Subject) {
 		b.Fatal("there is no strategy to benchmark; pass a Subject, or strategytest.Builtin()...")
 	}
 	// These lines tell benchstat that one run is enough for a simulated metric.
-	for _, m := range reported {
+	for _, m := range append(slices.Clip(reported), metrics.Consumers) {
 		fmt.Printf("Unit %s assume=exact better=%s\n", m.BenchmarkUnit(), m.Better)
 	}
-	fmt.Println("Unit consumers assume=exact better=lower")
 
 	workloads, err := standardWorkloads()
 	if err != nil {
@@ -137,6 +136,6 @@ func (s Subject) run(b *testing.B, w workload, stream *recording) {
 				b.ReportMetric(*value, m.BenchmarkUnit())
 			}
 		}
-		b.ReportMetric(float64(result.Consumers+result.ExtraConsumers), "consumers")
+		b.ReportMetric(float64(result.Consumers+result.ExtraConsumers), metrics.Consumers.BenchmarkUnit())
 	})
 }

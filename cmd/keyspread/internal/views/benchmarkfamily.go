@@ -53,7 +53,11 @@ type familyRow struct {
 	group, label string
 }
 
-// newFamily names the rows after the parameter with the most values, because that gives the fewest groups.
+// subjects are the parameters that keyspread's benchmarks compare. A filter stands before a store, and so comes first.
+var subjects = []string{"strategy", "filter", "store"}
+
+// newFamily names the rows after one of the subjects. Otherwise it takes the parameter with the most values, because that
+// gives the fewest groups.
 func newFamily(results []benchmarkSummary) family {
 	f := family{name: results[0].function()}
 	var named []parameter
@@ -66,6 +70,11 @@ func newFamily(results []benchmarkSummary) family {
 	}
 	if byName := groupBy(named, func(p parameter) string { return p.name }); byName != nil {
 		f.compared = slices.MaxFunc(byName, func(a, b []parameter) int { return len(a) - len(b) })[0].name
+	}
+	for _, subject := range slices.Backward(subjects) {
+		if slices.ContainsFunc(named, func(p parameter) bool { return p.name == subject }) {
+			f.compared = subject
+		}
 	}
 	for _, b := range results {
 		row := familyRow{benchmarkSummary: b}
@@ -85,27 +94,29 @@ func newFamily(results []benchmarkSummary) family {
 
 func (f family) section(measured string) *reports.Document {
 	d := &reports.Document{Title: f.name}
-	var simulated []string
+	const unfoldedRows = 20 // More would push the next chart a whole screen down.
+	runsDiffer := slices.ContainsFunc(f.rows, func(r familyRow) bool { return r.Runs != f.rows[0].Runs })
+	if !runsDiffer {
+		d.Basis = "Each benchmark has " + units.Plural(f.rows[0].Runs, "run") + "."
+	}
 	for _, group := range groupBy(f.rows, func(r familyRow) string { return r.group }) {
-		t := d.Table(group[0].group)
-		t.Whole = true
+		// Both kinds of metrics would not fit one table, and a reader should not mistake one for the other.
+		simulatedTable := d.Table(join(", ", group[0].group, "simulated"))
+		measuredTable := d.Table(group[0].group)
 		for _, r := range group {
-			row := reports.Row{text(cmp.Or(f.compared, "benchmark"), r.label), count("runs", r.Runs)}
-			for i, v := range r.Values {
-				// Beside the time, these ranges would only widen the table. CSV and JSON have them.
-				if i > 0 && (v.Unit == "B/op" || v.Unit == "allocs/op" || strings.HasSuffix(v.Unit, "/s")) {
-					v.Low, v.High = v.Median, v.Median
-				}
-				row = append(row, v.cell())
-				if m := v.simulated; m != nil && !slices.Contains(simulated, m.Label) {
-					simulated = append(simulated, m.Label)
-				}
+			label := text(cmp.Or(f.compared, "benchmark"), r.label)
+			simulatedCells, measuredCells := r.cells()
+			if simulatedCells != nil {
+				simulatedTable.Add(slices.Insert(simulatedCells, 0, label)...)
 			}
-			t.Add(row...)
+			if measuredCells != nil {
+				measuredTable.Add(slices.Insert(measuredCells, 0, label, count("runs", r.Runs).If(runsDiffer))...)
+			}
 		}
 	}
-	if simulated != nil {
-		d.Basis = "Simulated, and not measured: " + strings.Join(simulated, ", ") + "."
+	for _, t := range d.Tables {
+		t.Whole = true
+		t.Folded = len(f.rows) > unfoldedRows
 	}
 	for rows := range slices.Chunk(f.rows, reports.MaxRows) {
 		d.AddChart(f.comparisonChart(rows))
@@ -115,6 +126,21 @@ func (f family) section(measured string) *reports.Document {
 		}
 	}
 	return d
+}
+
+func (b benchmarkSummary) cells() (simulated, measured reports.Row) {
+	for i, v := range b.Values {
+		// Beside the time, these ranges would only widen the table. CSV and JSON have them.
+		if i > 0 && (v.Unit == "B/op" || v.Unit == "allocs/op" || strings.HasSuffix(v.Unit, "/s")) {
+			v.Low, v.High = v.Median, v.Median
+		}
+		if v.simulated != nil {
+			simulated = append(simulated, v.cell())
+		} else {
+			measured = append(measured, v.cell())
+		}
+	}
+	return simulated, measured
 }
 
 // dotChart shows the first metric of all rows on one axis. It returns nil if a value is negative.
@@ -171,13 +197,14 @@ func (b benchmarkSummary) identifyMetrics() {
 	if math.IsNaN(b.median("imbalance")) {
 		return
 	}
+	known := append(slices.Clone(metrics.Table), metrics.Consumers)
 	position := func(v benchmarkValue) int {
-		return slices.IndexFunc(metrics.Table, func(m metrics.Metric) bool { return m.BenchmarkUnit() == v.Unit })
+		return slices.IndexFunc(known, func(m metrics.Metric) bool { return m.BenchmarkUnit() == v.Unit })
 	}
 	slices.SortStableFunc(b.Values, func(x, y benchmarkValue) int { return position(x) - position(y) })
 	for i, v := range b.Values {
 		if at := position(v); at >= 0 {
-			b.Values[i].simulated = &metrics.Table[at]
+			b.Values[i].simulated = &known[at]
 		}
 	}
 }

@@ -67,11 +67,21 @@ missing-postgres: No Postgres.
 `)
 	assert.DeepEqual(t, d.Summary[:len(d.Summary)-1], []string{"No Redis.", "No Postgres."})
 	assert.DeepEqual(t, d.Sections[0].Summary, []string{"First.", "Second."})
-	assert.Check(t, is.Len(d.Sections[0].Tables, 1), "a remark must not split the results")
+	assert.Check(t, d.Sections[0].Charts[0].Dots[1].Group == "", "a remark must not split the results")
 }
 
 func TestOnlyTheSimulatorsMetricsAreCalledSimulated(t *testing.T) {
 	d := showBenchmarks(t, "BenchmarkServer 1 9 ns/op 2 p99-sec\nBenchmarkStrategy 1 9 ns/op 2 p99-sec 3 imbalance\n")
-	assert.Equal(t, d.Sections[0].Basis, "")
-	assert.Check(t, is.Contains(d.Sections[1].Basis, "p99"))
+	server, strategy := d.Sections[0].Tables[0], d.Sections[1].Tables[0]
+	assert.Check(t, is.Len(server.Rows, 0))
+	assert.Equal(t, fmt.Sprint(strategy.Title, strategy.Rows), "simulated[[Strategy 3.00× 2 s]]")
+}
+
+func TestTwoStrategiesStandSideBySide(t *testing.T) {
+	var output string
+	for workload := range 3 {
+		output += fmt.Sprintf("BenchmarkA/workload=%d/strategy=ours 1 1 ns/op\nBenchmarkA/workload=%[1]d/strategy=yours 1 1 ns/op\n", workload)
+	}
+	second := showBenchmarks(t, output).AllCharts()[0].Dots[1]
+	assert.Equal(t, second.Group+" "+second.Name, "workload=0 yours")
 }
