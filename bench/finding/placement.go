@@ -8,7 +8,8 @@ const (
 	// UnhashedRecords means that Count of Total records have no fixed partition. If Other is "even", they count
 	// as even load, and otherwise they are left out. Subject is the client, if it rejects their keys.
 	UnhashedRecords Code = "unhashed-records"
-	// WeakHash: the client's hash gives short numbered keys the imbalance Value on Partitions partitions.
+	// WeakHash: the client's hash gives short numbered keys the imbalance Value on Partitions partitions. For a
+	// caller's function, Value is that of the traffic's own keys.
 	WeakHash Code = "weak-hash"
 	// UnevenBytes: the imbalance is Value in bytes, but only Limit in records. Partition has the most bytes, out
 	// of Partitions. If keys are known, the key Name has the most bytes, Count of Total.

@@ -229,6 +229,9 @@ func (r ranker) keyCeiling(choice Choice) float64 {
 		limit *= locksPerPartition
 	}
 	_, key := r.largestKeyAfter(split)
+	if !choice.Routes() { // A router can separate keys that the client does not.
+		key = max(key, r.inseparable())
+	}
 	_, written := cmp.Or(r.inBytes, r.estimate).largestKeyAfter(split)
 	return d.designRate() * min(limit/key, d.writeLimit()/written)
 }

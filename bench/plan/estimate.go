@@ -56,6 +56,9 @@ type estimate struct {
 	trials  func() *trials  // draws them on the first call
 	uniform sync.Map        // caches isUniform, by partition count
 
+	findSingledOut sync.Once
+	singledOut     map[int]bool // caches isSingledOut
+
 	caches     sync.Mutex            // guards the next two for simulations, which size their strategies concurrently
 	steadySums map[hashing][]load    // caches steady, summed by partition
 	placements []partition.Placement // the result of place
@@ -247,7 +250,9 @@ func (t *estimate) topKeys(bursts map[int]span, steadyScale float64) (top []topK
 func (t *estimate) routable(key int) bool { return key != t.null && t.digests.Rule(key).Decides() }
 
 // isInvented reports whether the partition of a key follows from a name that no real producer sends.
-func (t *estimate) isInvented(key int) bool { return t.origin.Invents(key) && t.routable(key) }
+func (t *estimate) isInvented(key int) bool {
+	return t.origin.Invents(key) && t.routable(key) && !t.isSingledOut(key)
+}
 
 // peakRate returns the total rate in the busiest window.
 func (t *estimate) peakRate() float64 { return t.windows[0].total.rate }

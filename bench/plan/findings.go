@@ -32,7 +32,7 @@ func (p *Planner) risks(r *remedy, plan *Proposal) (list []finding.Finding) {
 	if plan.Costs.Excess > 0 {
 		add(finding.Finding{Code: finding.AboveLimit, Value: max(r.utilisation, r.written), Limit: d.Utilisation})
 	}
-	list = append(list, p.keyRisks(r)...)
+	list = slices.Concat(list, p.weakHash(a.partitions), p.keyRisks(r))
 	// Without sizes, the write limit was not applied. That matters only if records of an ordinary size would exceed it.
 	largest := DefaultPartitionRate().PerSecond / plan.HottestRate // record size, in bytes
 	if math.IsInf(d.writeRate(), 1) && largest < assumedRecordBytes {

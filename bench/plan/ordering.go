@@ -2,6 +2,7 @@ package plan
 
 import (
 	"context"
+	"errors"
 	"slices"
 
 	"github.com/keyspread/keyspread/bench/strategy"
@@ -157,6 +158,9 @@ func (p *Planner) addSalting(ctx context.Context, o *Ordering, setup allocation)
 			continue
 		}
 		a, _, err := p.routedBy(salted, setup)
+		if _, refused := errors.AsType[*partition.Fault](err); refused && !salted.Chosen {
+			continue // A function that parses its keys need not accept a suffix, which no producer sends today.
+		}
 		if err != nil {
 			return err
 		}

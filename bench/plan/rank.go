@@ -356,8 +356,8 @@ func (r ranker) leavesRoom(a allocation, f *figures) bool {
 	if d.HorizonYears > 0 { // The rates are already those at the horizon.
 		growth = 1
 	}
-	if f.largestKey > 0 {
-		growth = max(1, min(growth, weights.roomForKey*d.ConsumerRate/f.largestKey))
+	if largest := max(f.largestKey, r.inseparable()); largest > 0 {
+		growth = max(1, min(growth, weights.roomForKey*d.ConsumerRate/largest))
 	}
 	// Above its budget, the overflow router keeps the partitions nearly even, and each has one thread.
 	busiest := weights.overflowImbalance * r.peakRate() / float64(a.partitions)

@@ -2,8 +2,12 @@ package plan
 
 import (
 	"fmt"
+	"math"
+	"slices"
 
+	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/internal/stats"
+	"github.com/keyspread/keyspread/bench/metrics"
 	"github.com/keyspread/keyspread/partition"
 )
 
@@ -19,13 +23,7 @@ func (t *estimate) isUniform(n int) bool {
 	if known, ok := t.uniform.Load(n); ok {
 		return known.(bool)
 	}
-	counts := make([]int64, n)
-	for key := range t.digests.Len() {
-		if p, ok := t.digests.PlaceKey(key, n).Partition(); ok {
-			counts[p]++
-		}
-	}
-	uniform := stats.LooksRandom(counts)
+	uniform := stats.LooksRandom(t.keyCounts(n))
 	if uniform && t.origin.InventsKeys() && len(t.top) > 0 {
 		// A function that parses its keys may fail on other names. That is no fault, because no producer sends them.
 		counts, err := t.countRenamed(t.top[0].key, n)
@@ -33,6 +31,70 @@ func (t *estimate) isUniform(n int) bool {
 	}
 	t.uniform.Store(n, uniform)
 	return uniform
+}
+
+// keyCounts returns the number of keys on each of n partitions.
+func (t *estimate) keyCounts(n int) []int64 {
+	counts := make([]int64, n)
+	for key := range t.digests.Len() {
+		if p, ok := t.digests.PlaceKey(key, n).Partition(); ok {
+			counts[p]++
+		}
+	}
+	return counts
+}
+
+// weakHash returns a warning if the function itself, and not chance, spreads the keys unevenly over n partitions.
+func (t *estimate) weakHash(n int) []finding.Finding {
+	if t.isUniform(n) {
+		return nil
+	}
+	counts := t.keyCounts(n)
+	even := math.Ceil(float64(t.keys) / float64(n))
+	if imbalance := float64(slices.Max(counts)) / even; imbalance > metrics.UnevenImbalance {
+		return []finding.Finding{{Code: finding.WeakHash, Partitions: n, Value: imbalance}}
+	}
+	return nil
+}
+
+// isSingledOut reports whether a function knows one of the top keys by its name, as when it sends user-0 to partition 0.
+// The other keys may look uniform, but another name would not stand for this key.
+func (t *estimate) isSingledOut(key int) bool {
+	if !t.digests.Client().IsFunc() {
+		return false
+	}
+	t.findSingledOut.Do(func() {
+		t.singledOut = map[int]bool{}
+		for _, k := range t.top {
+			// No topic need have the probed counts, so a function that fails on them is not at fault.
+			t.singledOut[k.key], _ = t.keepsPartition(k.key)
+		}
+	})
+	return t.singledOut[key]
+}
+
+// keepsPartition reports whether a key has the same partition on three unrelated counts, from the start or from the end.
+// A hash modulo the count does that to one key in 100,000. A consistent hash does that to 3%, which then keep their names.
+func (t *estimate) keepsPartition(key int) (_ bool, err error) {
+	defer partition.Recover(&err)
+	var fromStart, fromEnd []int
+	for _, n := range []int{29, 211, 997} {
+		at := int(t.digests.PlaceKey(key, n))
+		fromStart = append(fromStart, at)
+		fromEnd = append(fromEnd, n-at)
+	}
+	return len(slices.Compact(fromStart)) == 1 || len(slices.Compact(fromEnd)) == 1, nil
+}
+
+// inseparable returns the rate of the keys that a function keeps on one partition however far the topic may grow, or 0
+// for a uniform hash. For example, the last digit keeps a tenth of the keys together. They limit a topic as one key does.
+func (r ranker) inseparable() float64 {
+	n := min(r.demand.MaxPartitions, max(r.demand.countCap(), weights.formulaFactor*r.demand.Partitions))
+	if r.isUniform(n) {
+		return 0
+	}
+	a := keyHash(n)
+	return r.highestRate(a, a.eachPartition())
 }
 
 // countRenamed counts by partition the names that withNames would try for a key. They also show the bias of a function

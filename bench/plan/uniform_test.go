@@ -10,6 +10,7 @@ import (
 
 	"gotest.tools/v3/assert"
 
+	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
@@ -93,4 +94,46 @@ func TestRoutingKeepsTheFunction(t *testing.T) {
 	assert.Equal(t, invalidField(err), "client")
 	_, err = plan.New(load, partition.Topic{}, again)
 	assert.Equal(t, invalidField(err), "client")
+}
+
+func TestKeysThatAFunctionSinglesOutKeepTheirNames(t *testing.T) {
+	vips := func(key []byte, n int) int {
+		if slices.Contains([]string{"user-0", "user-1", "user-2"}, string(key)) {
+			return n - 1
+		}
+		return int(partition.Murmur2(key) % uint32(n))
+	}
+	load := &traffic.Traffic{Rate: 5000, Users: traffic.Population{Count: 10_000, Top: 0.1}}
+	topic := partition.Topic{Client: partition.FromFunc("vips", vips), Partitions: 12}
+	a, err := plan.Advise(t.Context(), load, topic, plan.Demand{ConsumerRate: 1000})
+	assert.NilError(t, err)
+	// The three keys send 18.4%, and share their partition with a twelfth of the others: 126%. Murmur2 gives 86%.
+	today := a.Find(plan.Today).Utilisation
+	assert.Check(t, math.Abs(today-1.26) < 0.05, today)
+}
+
+// The last digit reaches ten partitions, so no count does better than 12.
+func TestNoPartitionsThatAFunctionCannotReach(t *testing.T) {
+	lastDigit := partition.FromFunc("last digit", func(key []byte, n int) int { return int(key[len(key)-1]-'0') % n })
+	load := &traffic.Traffic{Rate: 700, Users: traffic.Population{Count: 10_000}}
+	for _, today := range []int{0, 6, 24} {
+		a, err := plan.Advise(t.Context(), load, partition.Topic{Client: lastDigit, Partitions: today}, plan.Demand{ConsumerRate: 100})
+		assert.NilError(t, err)
+		got := a.Plans[0]
+		assert.Check(t, got.Feasible && got.Partitions == max(12, today) && math.Abs(got.Utilisation-0.7) < 0.001, summary(a))
+		assert.Check(t, today < 24 || finding.Has(a.Findings, finding.WeakHash), a.Findings)
+	}
+}
+
+func TestReviewOfAFunctionThatRefusesSuffixes(t *testing.T) {
+	byNumber := partition.FromFunc("by number", func(key []byte, n int) int {
+		number, err := strconv.Atoi(string(key[len("user-"):]))
+		if err != nil {
+			panic(err)
+		}
+		return number % n
+	})
+	load := &traffic.Traffic{Rate: 500, Users: traffic.Population{Count: 1000, Top: 0.1}}
+	_, err := plan.Review(t.Context(), load, partition.Topic{Client: byNumber, Partitions: 12}, plan.Demand{ConsumerRate: 100})
+	assert.NilError(t, err)
 }
