@@ -1,11 +1,14 @@
 package dedupsize
 
 import (
+	"fmt"
 	"os"
+	"slices"
 	"strings"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+	"gotest.tools/v3/assert"
 )
 
 // captured returns the output of go test -run '^$' in bench/consumer/dedup, with these arguments:
@@ -95,5 +98,19 @@ func TestReadBenchmarkErrors(t *testing.T) {
 		if err == nil || !strings.Contains(err.Error(), c.want) {
 			t.Errorf("%v, want %s", err, c.want)
 		}
+	}
+}
+
+func TestBuiltInRatesAreThoseOfTheResultsPage(t *testing.T) {
+	page, err := os.ReadFile("../../../../bench/speed/bench.txt")
+	assert.NilError(t, err)
+	measured, err := ReadBenchmark(strings.NewReader(string(page)), "bench.txt")
+	assert.NilError(t, err)
+	rates := func(stores []StoreConstant, name string) string {
+		s := stores[slices.IndexFunc(stores, func(s StoreConstant) bool { return s.Store == name })]
+		return fmt.Sprintf("%.2g and %.2g", s.ClaimsPerSecond, s.BatchClaimsPerSecond)
+	}
+	for builtIn, name := range map[string]string{"bolt": "bbolt", "redis": "redis", "postgres": "postgres"} {
+		assert.Equal(t, rates(storeConstants, builtIn), rates(measured, name+" -cpu 1"), "update %s in stores.go", builtIn)
 	}
 }

@@ -37,6 +37,7 @@ func (r *SizeResult) ClaimsCaveat() string {
 	return "one process and a local store on two shared cores"
 }
 
+// The claim rates of the durable stores are those of bench/speed/README.md, rounded to two digits.
 var storeConstants = []StoreConstant{
 	{
 		Store: "hot", Tier: "hot", BytesPerEntry: 34.4, BytesPerEntryMin: 30.2, BytesPerEntryMax: 34.4,
@@ -51,7 +52,7 @@ var storeConstants = []StoreConstant{
 		Basis:           "measured",
 		Source:          "bbolt v1.5 file, 2026-12: 176 with sweeps, 217 for 100,000 and 152 for 1,000,000 batched records (BenchmarkFileSize); 121 for 1,000,000 single writes",
 		Expires:         "needs a periodic sweep; the file does not shrink",
-		ClaimsPerSecond: 516, BatchClaimsPerSecond: 7_951,
+		ClaimsPerSecond: 1_600, BatchClaimsPerSecond: 17_000,
 		ClaimsSource: "with fsync, 2026-12 (make bench)",
 	},
 	{
@@ -59,15 +60,15 @@ var storeConstants = []StoreConstant{
 		BytesPerEntryMax: 175.6, KeyBytes: 36, Basis: "measured",
 		Source:          "used_memory for 1,000,000 records with a TTL, 175.6 after a rehash; Redis 7.0.15 with jemalloc, 2026-12 (make measure-dedup)",
 		Expires:         "automatic",
-		ClaimsPerSecond: 16_103, BatchClaimsPerSecond: 43_541,
-		ClaimsSource: "local server without fsync, 2026-12 (make bench)",
+		ClaimsPerSecond: 2_900, BatchClaimsPerSecond: 40_000,
+		ClaimsSource: "local server with appendfsync always, 2026-12 (make bench)",
 	},
 	{
 		Store: "postgres", Tier: "durable", BytesPerEntry: 287.3, BytesPerEntryMin: 193.2, BytesPerEntryMax: 287.3,
 		KeyBytes: 36, Basis: "measured",
 		Source:          "table and indexes for 1,000,000 claimed, completed and vacuumed rows, 193.2 if written once; PostgreSQL 15, 2026-12 (make measure-dedup)",
 		Expires:         "needs a periodic sweep",
-		ClaimsPerSecond: 501, BatchClaimsPerSecond: 21_093,
+		ClaimsPerSecond: 1_400, BatchClaimsPerSecond: 21_000,
 		ClaimsSource: "one connection with fsync, 2026-12 (make bench)",
 	},
 	{
