@@ -7,3 +7,20 @@ workload:
   peak: 5s
 topic: {partitions: [12]}
 consumers: {service: {rate: 150/s}}
+strategies:
+  - key-hash
+  - round-robin
+  - salted
+  - salted: {chosen: true}
+  - salted: {detect: online}
+  - pinned
+  - isolated
+  - isolated: {topic: hot}
+  - overflow
+  - two-choices
+  - w-choices
+  - quota
+  - fair-queue
+  - dedicated
+  - shuffle-shard
+  - per-tenant

@@ -38,6 +38,11 @@ type Subject struct {
 	NeedsTenants bool              // leaves out the workloads that have no tenants
 }
 
+func (s Subject) name() string {
+	kind, _, _ := strings.Cut(strategy.Label(s.Strategy), ",")
+	return strings.ReplaceAll(cmp.Or(s.Name, kind), "/", "_") // A slash would start another part of the name.
+}
+
 // Builtin returns key hashing, the usual ways to place hot keys, and the protections against a noisy tenant. Each has its
 // default sizes. Threads and share groups are left out, because they change the consumers and not the placement.
 func Builtin() []Subject {
@@ -67,17 +72,17 @@ var reported = slices.DeleteFunc(slices.Clone(metrics.Table), func(m metrics.Met
 })
 
 // Benchmark runs a sub-benchmark such as "workload=zipf/strategy=salted" for each workload and subject. It fails if there
-// is no subject, or if [bench.Run] fails for one.
+// is no subject, if two have the same name, or if [bench.Run] fails for one.
 //
 // The time and the allocations are measured. One operation builds the strategy's router, and routes all records of the
-// workload. A router hashes each distinct key once, whereas a producer hashes the key of every record. The time of a
-// function from [partition.FromFunc] includes our checks of its answers, so compare it only with another function.
+// workload. A router hashes each distinct key once, whereas a producer hashes the key of every record. For a function
+// from [partition.FromFunc], both figures include our checks of its answers, so compare them only with another function's.
 //
 // The other metrics come from one simulation with a fixed seed, so they do not depend on b.N or on the machine's speed:
 //
 //	imbalance         the records on the busiest partition, divided by the mean
 //	utilisation       the busiest consumer's work divided by its capacity, in its worst 5 s
-//	p99-sec           the 99th percentile of the latency
+//	p99-sec           the 99th percentile of the latency; while a lag grows, a longer run would give more
 //	reordered-share   the share of the records that are processed after a later record of their key
 //	keys-moved-share  the share of the keys with a record on another partition than under key hashing
 //	delayed-tenants   the tenants that the largest tenant delays, if the workload has tenants
@@ -86,7 +91,12 @@ func Benchmark(b *testing.B, subjects ...Subject) {
 	if len(subjects) == 0 {
 		b.Fatal("there is no strategy to benchmark; pass a Subject, or strategytest.Builtin()...")
 	}
-	// These lines tell benchstat that one run is enough for a simulated metric.
+	for i, s := range subjects {
+		if slices.ContainsFunc(subjects[:i], func(other Subject) bool { return other.name() == s.name() }) {
+			b.Fatalf("two subjects are called %q; give subject %d a Name", s.name(), i)
+		}
+	}
+	// With these lines, benchstat needs only one run of a simulated metric, and keyspread compare fails if one worsens.
 	for _, m := range append(slices.Clip(reported), metrics.Consumers) {
 		fmt.Printf("Unit %s assume=exact better=%s\n", m.BenchmarkUnit(), m.Better)
 	}
@@ -114,8 +124,7 @@ func Benchmark(b *testing.B, subjects ...Subject) {
 func (s Subject) run(b *testing.B, w workload, stream *recording) {
 	// The simulation runs only if -bench selects the subject, and only once for any -count.
 	simulate := sync.OnceValues(func() ([]*bench.Result, error) { return bench.Run(b.Context(), w.experiment(s.Strategy)) })
-	kind, _, _ := strings.Cut(strategy.Label(s.Strategy), ",")
-	b.Run("strategy="+cmp.Or(s.Name, kind), func(b *testing.B) {
+	b.Run("strategy="+s.name(), func(b *testing.B) {
 		results, err := simulate()
 		if err != nil {
 			b.Fatal(err)
