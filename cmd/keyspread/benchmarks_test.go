@@ -2,7 +2,6 @@ package main
 
 import (
 	"bytes"
-	"cmp"
 	"fmt"
 	"io/fs"
 	"path/filepath"
@@ -16,7 +15,6 @@ import (
 	"gonum.org/v1/gonum/floats/scalar"
 	"gotest.tools/v3/assert"
 
-	"github.com/keyspread/keyspread/bench/strategy"
 	"github.com/keyspread/keyspread/bench/strategy/strategytest"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/benchfile"
@@ -42,7 +40,7 @@ func TestResultsPage(t *testing.T) {
 	assert.NilError(t, err)
 	measured, err := views.Benchmarks(strings.NewReader(notes+readText(t, resultsDirectory+"bench.txt")), "bench.txt")
 	assert.NilError(t, err)
-	assert.Equal(t, len(measured.Summary), 1, "a store was not measured: %s", measured.Summary[0])
+	assert.Equal(t, len(measured.Summary), 1, "a store was not measured: %s", measured.Summary)
 
 	blocks := map[string]string{}
 	for _, section := range measured.Sections {
@@ -85,10 +83,11 @@ func markdown(t *testing.T, d *reports.Document) string {
 }
 
 func readResults(t *testing.T, output string) (results []*benchfmt.Result) {
-	assert.NilError(t, benchfile.Read(strings.NewReader(output), "the output", func(r *benchfmt.Result) error {
+	_, err := benchfile.Read(strings.NewReader(output), "the output", func(r *benchfmt.Result) error {
 		results = append(results, r.Clone())
 		return nil
-	}))
+	})
+	assert.NilError(t, err)
 	return results
 }
 
@@ -131,25 +130,15 @@ func peerTables(t *testing.T) (ratios, memory string) {
 
 // checkAgainstSimulate runs each workload through the command, from its scenario file, and compares all metrics.
 func checkAgainstSimulate(t *testing.T, output string) {
-	withParameters := map[string]string{
-		"salted-chosen":  "{salted: {chosen: true}}",
-		"salted-online":  "{salted: {detect: online}}",
-		"isolated-topic": "{isolated: {topic: hot}}",
-	}
-	var strategies []string
-	for _, s := range strategytest.Builtin() {
-		strategies = append(strategies, cmp.Or(withParameters[s.Name], strategy.Name(s.Strategy)))
-	}
 	byWorkload := map[string][]*benchfmt.Result{}
 	for _, r := range readResults(t, output) {
 		workload := strings.TrimPrefix(strings.Split(r.Name.String(), "/")[1], "workload=")
 		byWorkload[workload] = append(byWorkload[workload], r)
 	}
 	assert.Equal(t, len(byWorkload), 6)
+	assert.Equal(t, len(byWorkload["tenants"]), len(strategytest.Builtin()))
 	for workload, results := range byWorkload {
-		// The strategies that need tenants come last.
-		command := fmt.Sprintf("keyspread simulate workloads/%s.yaml --set 'strategies=[%s]' --format bench",
-			workload, strings.Join(strategies[:len(results)], ", "))
+		command := "keyspread simulate workloads/" + workload + ".yaml --format bench"
 		simulated := readResults(t, shell(t, resultsDirectory, command))
 		assert.Equal(t, len(simulated), len(results))
 		for i, r := range results {
@@ -167,7 +156,7 @@ func checkAgainstSimulate(t *testing.T, output string) {
 var (
 	// A command stands in backquotes, on a line of its own, or in a code block of a Go comment.
 	goTestCommand     = regexp.MustCompile("(?m)(?:`|^(?:\\$ |//\t)?)(go test (?:'[^'\n]*'|[^`'\n>|#])*)")
-	benchFlag         = regexp.MustCompile(` -bench[ =]'?([^' /]+)`)
+	benchFlag         = regexp.MustCompile(` -bench[ =]['"]?([^'" /]+)`)
 	listArguments     = regexp.MustCompile(` (-C \S+|-tags[ =]\S+)`)
 	packageArgument   = regexp.MustCompile(` \./\S+`)
 	benchmarkFunction = regexp.MustCompile(`(?m)^func (Benchmark\w*)\(`)

@@ -25,7 +25,8 @@ Without --base, compare reads two saved outputs of go test -bench: first the bas
 With only one file, it shows the benchmarks as tables and charts.
 
 A benchmark fails if allocs/op or B/op rises by more than noise, or if it is significantly slower
-by more than the threshold. "keyspread guide ci" has a workflow for CI.
+by more than the threshold. It also fails if an exact metric, such as the imbalance of a strategy,
+worsens by that much. "keyspread guide ci" has a workflow for CI.
 
 Example:
   keyspread compare --base main ./...
@@ -86,7 +87,7 @@ func compareRevision(r *runner, revision string, s regression.Selection, o regre
 	if err != nil {
 		return nil, usagef("--base: %w", err)
 	}
-	if s.Packages == nil {
+	if len(s.Packages) == 0 {
 		s.Packages = []string{"."} // as in go test
 	}
 	if o.AllocsOnly && !r.isSet("count") {

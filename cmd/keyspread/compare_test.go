@@ -110,7 +110,7 @@ func (s shop) compare(wantCode int, args ...string) (c comparison) {
 	s.Helper()
 	before, temp := s.snapshot(), s.TempDir()
 	var stderr strings.Builder
-	cmd := exec.CommandContext(s.Context(), "keyspread", append([]string{"compare", "--count=5", "--format=json"}, args...)...)
+	cmd := exec.CommandContext(s.Context(), "keyspread", append([]string{"compare", "--count=10", "--format=json"}, args...)...)
 	cmd.Dir = s.dir()
 	cmd.Env = append(cmd.Environ(), "TMPDIR="+temp, "GOMAXPROCS=2")
 	cmd.Stderr = &stderr
@@ -140,7 +140,7 @@ func TestCompareBasePassesUnchangedCode(t *testing.T) {
 	c := s.compare(exitOK, "--base", "main", "./...")
 	assert.DeepEqual(t, c.verdicts(), []string{"Total-2 unchanged 1.00", "Cart/Put-2 unchanged 1.00", "Cart/Get-2 unchanged 1.00"})
 	for _, b := range c.Benchmarks {
-		assert.Equal(t, b.Time.Runs, 5, b.Name)
+		assert.Equal(t, b.Time.Runs, 10, b.Name)
 	}
 	assert.Check(t, is.Len(c.Findings, 0))
 	assert.Equal(t, c.Base.Commit+"\n", shell(t, s.root, "git rev-parse main"))
@@ -157,7 +157,30 @@ func TestCompareBaseFailsASlowdown(t *testing.T) {
 	assert.DeepEqual(t, c.verdicts(), []string{"Total-2 slower 1.25", "Cart/Put-2 unchanged 1.00", "Cart/Get-2 slower 1.25"})
 
 	s.commit()
-	s.compare(exitCheckFailed, "--base", "HEAD^", "--bench", "Total", "example.com/shop/...")
+	c = s.compare(exitCheckFailed, "--base", "HEAD^", "--bench", "Total", "example.com/shop/...")
+	assert.Check(t, c.Benchmarks[0].Time.Paired)
+}
+
+func TestCompareBaseFailsAWorseExactMetric(t *testing.T) {
+	t.Parallel()
+	s := newShop(t)
+	s.write("price/price_test.go", `package price
+
+import (
+	"fmt"
+	"testing"
+)
+
+func BenchmarkBalance(b *testing.B) {
+	fmt.Println("Unit imbalance assume=exact better=lower")
+	b.ReportMetric(50, "ns/op")
+	b.ReportMetric(Nanoseconds, "imbalance")
+}
+`)
+	s.commit()
+	s.setTime("125")
+	c := s.compare(exitCheckFailed, "--base", "main", "./price")
+	assert.DeepEqual(t, c.Benchmarks[0].Worse, []regression.Exact{{Unit: "imbalance", Base: 100, Head: 125}})
 }
 
 func TestCompareBaseReportsAddedAndRemovedBenchmarks(t *testing.T) {

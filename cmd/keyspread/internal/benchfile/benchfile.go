@@ -17,29 +17,29 @@ import (
 var failure = regexp.MustCompile(`(?m)^(FAIL\b|panic: |fatal error: |signal: ).*|--- FAIL: .*`)
 
 // Read calls add for each result, which is valid only during the call. It fails if a run failed, if a result is
-// malformed, or if add fails. Errors start with the name and the line.
-func Read(r io.Reader, name string, add func(*benchfmt.Result) error) error {
+// malformed, or if add fails. Errors start with the name and the line. Read returns what the "Unit" lines declare.
+func Read(r io.Reader, name string, add func(*benchfmt.Result) error) (benchfmt.UnitMetadataMap, error) {
 	data, err := io.ReadAll(r)
 	if err != nil {
-		return fmt.Errorf("%s: %w", name, err)
+		return nil, fmt.Errorf("%s: %w", name, err)
 	}
 	if at := failure.FindIndex(data); at != nil {
-		return fmt.Errorf("%s:%d: the benchmarks failed with %.80q; fix them and run them again",
+		return nil, fmt.Errorf("%s:%d: the benchmarks failed with %.80q; fix them and run them again",
 			name, 1+bytes.Count(data[:at[0]], []byte("\n")), bytes.TrimSpace(data[at[0]:at[1]]))
 	}
 	reader := benchfmt.NewReader(bytes.NewReader(data), name)
 	for reader.Scan() {
 		switch record := reader.Result().(type) {
 		case *benchfmt.SyntaxError:
-			return fmt.Errorf("%w; the run was cut off, or a benchmark printed something instead of using b.Log", record)
+			return nil, fmt.Errorf("%w; the run was cut off, or a benchmark printed something instead of using b.Log", record)
 		case *benchfmt.Result:
 			if err := add(record); err != nil {
 				_, line := record.Pos()
-				return fmt.Errorf("%s:%d: %w", name, line, err)
+				return nil, fmt.Errorf("%s:%d: %w", name, line, err)
 			}
 		}
 	}
-	return reader.Err()
+	return reader.Units(), reader.Err()
 }
 
 // Sample returns a sorted copy of values.

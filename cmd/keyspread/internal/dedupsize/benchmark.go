@@ -38,7 +38,7 @@ type storeRuns struct {
 // with the same name come from different machines or packages.
 func ReadBenchmark(r io.Reader, name string) ([]StoreConstant, error) {
 	var all []*storeRuns
-	err := benchfile.Read(r, name, func(result *benchfmt.Result) error {
+	_, err := benchfile.Read(r, name, func(result *benchfmt.Result) error {
 		parts := storeBenchmark.FindStringSubmatch(result.Name.String())
 		if parts == nil || isOtherBenchmark(result) {
 			return nil

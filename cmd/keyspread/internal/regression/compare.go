@@ -8,8 +8,11 @@ package regression
 import (
 	"cmp"
 	"fmt"
+	"maps"
+	"math"
 	"slices"
 
+	"golang.org/x/perf/benchfmt"
 	"golang.org/x/perf/benchmath"
 	"gonum.org/v1/gonum/floats"
 	"gonum.org/v1/gonum/stat"
@@ -44,7 +47,7 @@ type Options struct {
 	AllowMissing bool    `json:"-"`          // skip benchmarks that only one side has
 
 	// Paired is for the results of [Base.Measure]. Both sides ran the same selection, in turns.
-	Paired bool `json:"paired"`
+	Paired bool `json:"-"`
 }
 
 // A Comparison is the result of [Compare].
@@ -66,6 +69,15 @@ type Change struct {
 	Time    *Time   `json:"time,omitempty"`
 	Allocs  *Allocs `json:"allocs,omitempty"`
 	Bytes   *Allocs `json:"bytes,omitempty"` // nil unless both sides report B/op
+
+	Worse []Exact `json:"worse,omitempty"` // the exact metrics that have worsened by more than the threshold
+}
+
+// Exact compares a metric that has no noise, as a line such as "Unit imbalance assume=exact better=lower" declares.
+type Exact struct {
+	Unit string  `json:"unit"`
+	Base float64 `json:"base"`
+	Head float64 `json:"head"`
 }
 
 // Time compares the median time per operation.
@@ -79,6 +91,7 @@ type Time struct {
 	HighRatio float64 `json:"highRatio"`
 	Runs      int     `json:"runs"` // of the side that has fewer
 	P         float64 `json:"p"`    // two-sided; of the Mann-Whitney U test, or of a trimmed t-test for pairs
+	Paired    bool    `json:"paired"`
 	Verdict   Verdict `json:"verdict"`
 }
 
@@ -115,7 +128,7 @@ func Compare(base, head *Results, o Options) (*Comparison, error) {
 		return nil, fmt.Errorf("%s is from %q, but %s is from %q; run both on one machine, or use --allocs-only",
 			base.name, base.machine, head.name, head.machine)
 	}
-	c := &Comparison{Options: o, Machine: head.machine}
+	c := &Comparison{Options: o, Machine: head.machine, Benchmarks: []Change{}}
 	c.sameSetup = base.machine == head.machine && base.overlaps(head)
 	if o.AllocsOnly && !o.Paired {
 		base = cmp.Or(base.namedLike(head), base)
@@ -147,7 +160,7 @@ func Compare(base, head *Results, o Options) (*Comparison, error) {
 			return nil, err
 		}
 	}
-	if c.Benchmarks == nil {
+	if len(c.Benchmarks) == 0 {
 		return nil, fmt.Errorf("%s has nothing to compare; write both files with: %s", head.name, goTest)
 	}
 	if !slices.ContainsFunc(c.Benchmarks, func(b Change) bool { return b.Allocs != nil }) {
@@ -198,6 +211,7 @@ func (c *Comparison) add(b benchmark, base, head *Results) error {
 			return fmt.Errorf("the time of %s is 0; make it do some work", b)
 		}
 		change.Time = c.compareTimes(before.seconds, after.seconds)
+		change.Worse = c.worsened(before, after, head.units)
 	}
 	if timed || counted {
 		c.Benchmarks = append(c.Benchmarks, change)
@@ -208,6 +222,21 @@ func (c *Comparison) add(b benchmark, base, head *Results) error {
 		c.warn(finding.Finding{Code: MissingUnit, Subject: b.String(), Other: "allocs/op"})
 	}
 	return nil
+}
+
+// worsened finds the exact metrics that have regressed. A faster partitioner that ruins the balance must not pass.
+func (o Options) worsened(before, after *samples, declared benchfmt.UnitMetadataMap) (list []Exact) {
+	for _, unit := range slices.Sorted(maps.Keys(after.others)) {
+		if before.others[unit] == nil || declared.GetAssumption(unit) != benchmath.AssumeExact {
+			continue
+		}
+		e := Exact{unit, benchfile.Median(before.others[unit]), benchfile.Median(after.others[unit])}
+		direction := float64(declared.GetBetter(unit)) // 1 if higher is better, -1 if lower is, and otherwise 0
+		if direction*(e.Base-e.Head) > o.Threshold*math.Abs(e.Base) {
+			list = append(list, e)
+		}
+	}
+	return list
 }
 
 // repeats reports whether there are several runs, and all have the same value.
@@ -239,7 +268,9 @@ func (o Options) compareTimes(base, head []float64) *Time {
 		Verdict: Unchanged,
 	}
 	ratios := slices.Clone(head)
-	if o.Paired && len(base) == len(head) { // A benchmark that skips itself now and then has lost its pairs.
+	// A benchmark that skips itself now and then has lost its pairs.
+	t.Paired = o.Paired && len(base) == len(head) && t.Runs >= minPairs
+	if t.Paired {
 		floats.Div(ratios, base)
 		slices.Sort(ratios)
 		t.Ratio, t.P = trimmedTTest(ratios)

@@ -275,3 +275,25 @@ func TestPairsDetectMoreOnABusyMachine(t *testing.T) {
 	paired, unpaired := failures(1.25, true), failures(1.25, false)
 	assert.Assert(t, paired >= 98 && unpaired < 80, "of 100 slowdowns, pairs detect %d, and medians %d", paired, unpaired)
 }
+
+func TestFewRunsAreNotPaired(t *testing.T) {
+	c, err := compare(timed(100, 108, 93, 104, 97), timed(131, 117, 133, 120, 125), regression.Options{Threshold: 0.1, Paired: true})
+	assert.NilError(t, err)
+	assert.Equal(t, c.Benchmarks[0].Time.Verdict, regression.Slower)
+}
+
+func TestExactMetrics(t *testing.T) {
+	const units = "Unit skew assume=exact better=lower\nUnit hits assume=exact better=higher\nUnit keys assume=exact\n" +
+		"Unit noisy better=lower\n"
+	file := func(values string) string { return units + strings.Repeat("BenchmarkA 1 5 ns/op "+values+"\n", 5) }
+	for _, c := range []struct{ base, head, want string }{
+		{"2 skew 10 hits", "2.3 skew 8 hits", "[{hits 10 8} {skew 2 2.3}]"},
+		{"2 skew 10 hits", "2.1 skew 20 hits", "[]"},
+		{"0 skew", "0.01 skew", "[{skew 0 0.01}]"},
+		{"1 keys 1 noisy", "9 keys 9 noisy 9 skew", "[]"},
+	} {
+		got, err := compare(file(c.base), file(c.head), regression.Options{Threshold: 0.1})
+		assert.NilError(t, err)
+		assert.Equal(t, fmt.Sprint(got.Benchmarks[0].Worse), c.want)
+	}
+}

@@ -12,7 +12,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/benchfile"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/git"
 )
 
@@ -143,7 +142,7 @@ func newSide(name, root, prefix, temp string) (*side, error) {
 	}
 	return &side{
 		tree:    tree{name: name, root: root, dir: filepath.Join(root, prefix), temp: temp},
-		results: &Results{name: name, samples: map[benchmark]*samples{}},
+		results: newResults(name),
 	}, nil
 }
 
@@ -211,7 +210,7 @@ func alternate(ctx context.Context, sides [2]*side, s Selection, progress func(f
 	}
 	// A mistyped pattern would otherwise pass every change.
 	if sides[headSide].results.benchmarks == nil {
-		return fmt.Errorf("no benchmark in %s matches %q; check the packages and --bench, "+
+		return fmt.Errorf("no benchmark in %s matches %q; check the packages, --bench and any b.Skip, "+
 			"and give build tags as in GOFLAGS=-tags=integration", strings.Join(s.Packages, " "), s.Bench)
 	}
 	return nil
@@ -231,7 +230,7 @@ func (s *side) sample(ctx context.Context, path, pattern string) error {
 		return err
 	}
 	output = gluedResult.ReplaceAll(output, []byte("\n$0"))
-	return benchfile.Read(bytes.NewReader(output), "the output of "+path+" in "+s.name, s.results.add)
+	return s.results.read(bytes.NewReader(output), "the output of "+path+" in "+s.name)
 }
 
 // shareBenchmarks reports whether both sides have results for some benchmark of a package.

@@ -11,11 +11,15 @@ import (
 // an extreme ratio, which would hide a slowdown from a plain t-test. More trimming would waste the runs of a quiet machine.
 const trimmed = 0.2
 
+// minPairs is the smallest sample that is compared in pairs. A smaller one keeps so few degrees of freedom that the U test
+// detects more.
+const minPairs = 10
+
 // trimmedTTest returns the typical ratio of some pairs of runs, and the two-sided p-value for a true ratio of 1. The
-// ratios must be positive and sorted, and there must be at least MinRuns.
+// ratios must be positive and sorted, and there must be at least minPairs.
 //
 // It is the t-test for the trimmed mean of their logarithms. On a busy machine, Wilcoxon's signed-rank test detects no
-// more, and it cannot reach Alpha with fewer than 8 pairs.
+// more, and gonum does not have its distribution.
 //
 // Source: Tukey and McLaughlin, "Less vulnerable confidence and significance procedures for location based on a single
 // sample", Sankhyā A 25, 1963.

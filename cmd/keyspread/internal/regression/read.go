@@ -3,6 +3,7 @@ package regression
 import (
 	"fmt"
 	"io"
+	"maps"
 	"math"
 	"regexp"
 	"slices"
@@ -19,20 +20,24 @@ type Results struct {
 	machine    string // goos, goarch and cpu
 	benchmarks []benchmark
 	samples    map[benchmark]*samples
+	units      benchfmt.UnitMetadataMap
 }
 
 // A benchmark identifies the lines that are runs of the same code.
 type benchmark struct{ pkg, name string }
 
 // samples holds one value per run. All but the iterations are per operation.
-type samples struct{ iterations, seconds, allocs, bytes []float64 }
+type samples struct {
+	iterations, seconds, allocs, bytes []float64
+	others                             map[string][]float64 // by unit
+}
 
 // Read parses the output of go test -bench. The name appears in errors. It fails if there is no result, if a result
 // is malformed, if a run failed or did not finish, or if the results come from different machines.
 func Read(r io.Reader, name string) (*Results, error) {
-	results := &Results{name: name, samples: map[benchmark]*samples{}}
+	results := newResults(name)
 	var text strings.Builder
-	if err := benchfile.Read(io.TeeReader(r, &text), name, results.add); err != nil {
+	if err := results.read(io.TeeReader(r, &text), name); err != nil {
 		return nil, err
 	}
 	if line := unfinishedRun(text.String()); line > 0 {
@@ -63,6 +68,17 @@ func unfinishedRun(text string) (start int) {
 
 const goTest = "go test -run '^$' -bench . -benchmem -count 10"
 
+func newResults(name string) *Results {
+	return &Results{name: name, samples: map[benchmark]*samples{}, units: benchfmt.UnitMetadataMap{}}
+}
+
+// read adds the results of one output.
+func (s *Results) read(r io.Reader, name string) error {
+	units, err := benchfile.Read(r, name, s.add)
+	maps.Copy(s.units, units)
+	return err
+}
+
 func (s *Results) add(r *benchfmt.Result) error {
 	machine := fmt.Sprintf("%s/%s, %s", r.GetConfig("goos"), r.GetConfig("goarch"), r.GetConfig("cpu"))
 	if s.benchmarks != nil && machine != s.machine {
@@ -71,13 +87,15 @@ func (s *Results) add(r *benchfmt.Result) error {
 	s.machine = machine
 	b := benchmark{r.GetConfig("pkg"), r.Name.String()}
 	if s.samples[b] == nil {
-		s.samples[b], s.benchmarks = new(samples), append(s.benchmarks, b)
+		s.samples[b] = &samples{others: map[string][]float64{}}
+		s.benchmarks = append(s.benchmarks, b)
 	}
 	runs := s.samples[b]
 	runs.iterations = append(runs.iterations, float64(r.Iters))
 	for _, v := range r.Values {
 		list := map[string]*[]float64{"sec/op": &runs.seconds, "allocs/op": &runs.allocs, "B/op": &runs.bytes}[v.Unit]
 		if list == nil {
+			runs.others[v.Unit] = append(runs.others[v.Unit], v.Value)
 			continue
 		}
 		if !(v.Value >= 0) || math.IsInf(v.Value, 0) {

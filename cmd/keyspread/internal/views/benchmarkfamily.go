@@ -94,6 +94,12 @@ func newFamily(results []benchmarkSummary) family {
 
 func (f family) section(measured string) *reports.Document {
 	d := &reports.Document{Title: f.name}
+	// Two cells of a row cannot share a heading.
+	heading := f.compared
+	isMetric := func(r familyRow) bool { return !math.IsNaN(r.median(heading)) }
+	if heading == "" || heading == "runs" || slices.ContainsFunc(f.rows, isMetric) {
+		heading = join(": ", "benchmark", heading)
+	}
 	const unfoldedRows = 20 // More would push the next chart a whole screen down.
 	runsDiffer := slices.ContainsFunc(f.rows, func(r familyRow) bool { return r.Runs != f.rows[0].Runs })
 	if !runsDiffer {
@@ -104,7 +110,7 @@ func (f family) section(measured string) *reports.Document {
 		simulatedTable := d.Table(join(", ", group[0].group, "simulated"))
 		measuredTable := d.Table(group[0].group)
 		for _, r := range group {
-			label := text(cmp.Or(f.compared, "benchmark"), r.label)
+			label := text(heading, r.label)
 			simulatedCells, measuredCells := r.cells()
 			if simulatedCells != nil {
 				simulatedTable.Add(slices.Insert(simulatedCells, 0, label)...)
@@ -192,9 +198,9 @@ func (f family) comparisonChart(rows []familyRow) *reports.Chart {
 }
 
 // identifyMetrics marks the values that come from the simulator, and puts them last, in their usual order. The simulator
-// always reports the imbalance. Without that, a unit such as p99-sec is something that the benchmark has measured.
+// always reports reordered-share. Without that, a unit such as p99-sec is something that the benchmark has measured.
 func (b benchmarkSummary) identifyMetrics() {
-	if math.IsNaN(b.median("imbalance")) {
+	if math.IsNaN(b.median("reordered-share")) {
 		return
 	}
 	known := append(slices.Clone(metrics.Table), metrics.Consumers)

@@ -54,7 +54,7 @@ func Benchmarks(file io.Reader, name string) (*reports.Document, error) {
 	s := &benchmarkResults{Schema: schema("benchmark"), Basis: "measured"}
 	var runs []*benchfmt.Result
 	var content strings.Builder
-	err := benchfile.Read(io.TeeReader(file, &content), name, func(run *benchfmt.Result) error {
+	_, err := benchfile.Read(io.TeeReader(file, &content), name, func(run *benchfmt.Result) error {
 		runs = append(runs, run.Clone())
 		for _, c := range run.Config {
 			if entry := (benchmarkConfig{c.Key, string(c.Value)}); !slices.Contains(s.Config, entry) {
@@ -169,7 +169,7 @@ func benchmarks(s *benchmarkResults) *reports.Document {
 // package benchfmt keeps only the last line with a key, and none that follows the last result.
 var remarkLine = regexp.MustCompile(`(?m)^(blocker|missing|note)(?:-(\S+))?:[ \t]+(.*\S)`)
 
-// addRemarks puts a line such as "missing-redis: …" before the summary. A line such as "note-dedup: …" goes to the
+// addRemarks puts a line such as "missing-redis: …" in the summary. A line such as "note-dedup: …" goes to the
 // section of BenchmarkDedup, or to the top if there is no such section.
 func addRemarks(d *reports.Document, content string) {
 	seen := map[string]bool{}
@@ -178,8 +178,10 @@ func addRemarks(d *reports.Document, content string) {
 		i := slices.IndexFunc(d.Sections, func(s *reports.Document) bool { return strings.EqualFold(s.Title, subject) })
 		switch {
 		case seen[line]:
-		case kind != "note":
-			d.Summary = slices.Insert(d.Summary, len(d.Summary)-1, remark)
+		case kind == "blocker":
+			d.Summary = slices.Insert(d.Summary, 0, remark)
+		case kind == "missing":
+			d.Summarize("%s", remark)
 		case i >= 0:
 			d.Sections[i].Summarize("%s", remark)
 		default:

@@ -65,16 +65,16 @@ BenchmarkDedup/store=bbolt 1 10 ns/op
 missing-redis: No Redis.
 missing-postgres: No Postgres.
 `)
-	assert.DeepEqual(t, d.Summary[:len(d.Summary)-1], []string{"No Redis.", "No Postgres."})
+	assert.DeepEqual(t, d.Summary[1:], []string{"No Redis.", "No Postgres."})
 	assert.DeepEqual(t, d.Sections[0].Summary, []string{"First.", "Second."})
 	assert.Check(t, d.Sections[0].Charts[0].Dots[1].Group == "", "a remark must not split the results")
 }
 
 func TestOnlyTheSimulatorsMetricsAreCalledSimulated(t *testing.T) {
-	d := showBenchmarks(t, "BenchmarkServer 1 9 ns/op 2 p99-sec\nBenchmarkStrategy 1 9 ns/op 2 p99-sec 3 imbalance\n")
+	d := showBenchmarks(t, "BenchmarkServer 1 9 ns/op 2 p99-sec 3 imbalance\nBenchmarkStrategy 1 9 ns/op 2 p99-sec 0 reordered-share\n")
 	server, strategy := d.Sections[0].Tables[0], d.Sections[1].Tables[0]
 	assert.Check(t, is.Len(server.Rows, 0))
-	assert.Equal(t, fmt.Sprint(strategy.Title, strategy.Rows), "simulated[[Strategy 3.00× 2 s]]")
+	assert.Equal(t, fmt.Sprint(strategy.Title, strategy.Rows), "simulated[[Strategy 2 s 0.0%]]")
 }
 
 func TestTwoStrategiesStandSideBySide(t *testing.T) {
@@ -84,4 +84,10 @@ func TestTwoStrategiesStandSideBySide(t *testing.T) {
 	}
 	second := showBenchmarks(t, output).AllCharts()[0].Dots[1]
 	assert.Equal(t, second.Group+" "+second.Name, "workload=0 yours")
+}
+
+func TestAParameterMayBeNamedLikeAMetric(t *testing.T) {
+	var page strings.Builder
+	assert.NilError(t, reports.Encode(&page, reports.Markdown, showBenchmarks(t, "BenchmarkPool/workers=7 1 11 workers\n")))
+	assert.Check(t, is.Contains(page.String(), "| 7 | 11 |"))
 }

@@ -98,7 +98,7 @@ func Compare(s *CompareResults) *reports.Document {
 	} else {
 		d.Note("A benchmark fails if it allocates more, or if it is over %s slower with p < %g.",
 			units.FormatPercent(s.Threshold), regression.Alpha)
-		if s.Paired {
+		if slices.ContainsFunc(s.Benchmarks, func(b regression.Change) bool { return b.Time != nil && b.Time.Paired }) {
 			d.Note("The times are medians. The ratio compares each run with the base's run beside it.")
 		}
 	}
@@ -166,5 +166,9 @@ func judgeChange(name string, b regression.Change) (result string, checks []repo
 	}
 	judge("allocs", "Allocations", b.Allocs)
 	judge("bytes", "Bytes", b.Bytes)
+	for _, e := range b.Worse {
+		message := fmt.Sprintf("The exact metric %s worsened from %g to %g.", e.Unit, e.Base, e.Head)
+		checks = append(checks, reports.Check{Subject: name, Rule: e.Unit, Status: reports.Failed, Message: message})
+	}
 	return result, checks
 }
