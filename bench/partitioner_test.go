@@ -182,11 +182,19 @@ func TestBadClientsAreErrors(t *testing.T) {
 
 func TestNilArgumentsAreErrors(t *testing.T) {
 	_, errs := allCalls(t, nil, nil)
-	for _, err := range errs[:3] {
+	for _, err := range errs {
 		assert.Error(t, err, "traffic: is missing")
 	}
-	assert.ErrorContains(t, errs[3], "give the peak rate") // With a rate, Advise assumes even load.
-	_, err := bench.Run(t.Context(), nil)
+	// With a rate, a plan for even load would be possible. It would be too small for the keys that the caller meant.
+	demand := plan.Demand{Rate: 400, ConsumerRate: 140}
+	_, err := plan.Advise(t.Context(), nil, partition.Topic{}, demand)
+	assert.Error(t, err, "traffic: is missing")
+	advice, err := plan.Advise(t.Context(), withBot(), partition.Topic{}, demand)
+	assert.NilError(t, err)
+	_, err = advice.Experiment(nil, partition.Topic{})
+	assert.Error(t, err, "traffic: is missing")
+
+	_, err = bench.Run(t.Context(), nil)
 	assert.Error(t, err, "experiment: is missing")
 	_, err = plan.Advise(t.Context(), withBot(), partition.Topic{}, plan.Demand{})
 	assert.ErrorContains(t, err, "consumerRate")

@@ -111,8 +111,8 @@ func (a *Advice) ConsumersFor(t *traffic.Traffic, topic partition.Topic, consume
 }
 
 // Experiment returns the experiment of the first plan for some traffic. For the traffic that was planned for, it is that
-// of [Proposal.Experiment], which an Advice loses in JSON. Nil traffic means what it means to [Advise]. Experiment uses
-// the same fields as [Advice.Apply], and has the same errors.
+// of [Proposal.Experiment], which an Advice loses in JSON. The traffic may be nil only if a.AssumedKeys is set.
+// Experiment otherwise uses the same fields as [Advice.Apply], and has the same errors.
 //
 // A salted plan is simulated while its keys are hot, but can have its utilisation from another window. The result then
 // has OneWindow, and [Comparison.Focus] adds that window.
@@ -127,7 +127,7 @@ func (a *Advice) Experiment(t *traffic.Traffic, topic partition.Topic) (_ *Compa
 		// would not be replayed.
 		d.Rate = 0
 	}
-	if t == nil {
+	if t == nil && a.AssumedKeys {
 		t = assumedTraffic()
 	}
 	p, err := New(t, topic.Resized(0), d)

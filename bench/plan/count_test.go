@@ -221,6 +221,7 @@ func TestContradictingLimitsAreBothNamed(t *testing.T) {
 		"maxConsumers consumers":   {MaxConsumers: 2, Consumers: 3},
 	} {
 		d.Rate, d.ConsumerRate = 500, 1000
+		d.AssumeEvenLoad = true
 		_, err := plan.Advise(t.Context(), nil, java(t), d)
 		invalid, ok := errors.AsType[*finding.FieldError](err)
 		assert.Check(t, ok && invalid.Field+" "+invalid.Other == want, "%s: %v", want, err)

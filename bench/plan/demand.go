@@ -32,6 +32,9 @@ type Demand struct {
 	// WindowSeconds is the period over which rates in a trace are averaged. The default is a minute, or longer
 	// if Rate is set and the trace is sparse.
 	WindowSeconds float64 `json:"windowSeconds,omitempty"`
+	// AssumeEvenLoad lets [Advise] and [Review] plan for nil traffic, as if it had a million equally busy keys. Rate is
+	// then required.
+	AssumeEvenLoad bool `json:"-"`
 
 	GrowthPerYear float64 `json:"growthPerYear,omitempty"` // compound growth; 0.3 means 30% per year
 	HorizonYears  float64 `json:"horizonYears,omitempty"`  // how long the plan must last

@@ -116,8 +116,8 @@ func needsRate(problem string, args ...any) error {
 
 // Advise returns the cheapest plan of each [Choice] that applies. A plan that cannot be recommended has an [Obstacle].
 //
-// The traffic needs Keys or Users, and its Trace or Timeline reveals bursts. If it is nil, the planner assumes a
-// million equally busy keys. The topic has today's client, key encoding and partition count, which is 0 for a new
+// The traffic needs Keys or Users, and its Trace or Timeline reveals bursts. Nil traffic is an error, unless
+// Demand.AssumeEvenLoad is set. The topic has today's client, key encoding and partition count, which is 0 for a new
 // topic. A nil client means the Java client.
 //
 // Hot keys, tenants and the other fields of a simulation apply as in [traffic.Traffic.Counted], and the peak of the
@@ -135,11 +135,11 @@ func Review(ctx context.Context, t *traffic.Traffic, topic partition.Topic, d De
 	return advise(ctx, t, topic, d, true)
 }
 
-// advise is the common part of [Advise] and [Review]. Without traffic it assumes even load, and marks the advice,
-// because real keys can only be less even.
+// advise is the common part of [Advise] and [Review]. It marks an advice that assumes even load, because real keys can
+// only be less even.
 func advise(ctx context.Context, t *traffic.Traffic, topic partition.Topic, d Demand, review bool) (_ *Advice, err error) {
 	defer partition.Recover(&err)
-	assumed := t == nil
+	assumed := t == nil && d.AssumeEvenLoad
 	if assumed {
 		if d.Rate == 0 {
 			return nil, needsRate("there is no input with timestamps")

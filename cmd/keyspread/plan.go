@@ -465,6 +465,7 @@ func (o *planOptions) readKeys(r *runner) error {
 		o.stated.Partitions = []int{d.Partitions}
 	}
 	if len(r.args) == 0 {
+		d.AssumeEvenLoad = true
 		o.topic = o.stated.Topic()
 		o.name = cmp.Or(o.name, "topic")
 		if r.isSet("key-encoding", "peak", "per-tenant") {

@@ -259,9 +259,10 @@ func (c *Contract) decodePartial(d *config.Document) error {
 func (c *Contract) readPlan(text []byte) error {
 	var file struct {
 		deploy.Plan
-		Parameters plan.Demand
-		Window     *plan.Window
-		Plans      []struct {
+		Parameters  plan.Demand
+		Window      *plan.Window
+		AssumedKeys bool
+		Plans       []struct {
 			Choice, Keeps                      plan.Choice
 			Consumers, ConsumersToday, Threads int
 			Headroom                           *plan.Headroom
@@ -290,7 +291,10 @@ func (c *Contract) readPlan(text []byte) error {
 		Choice: saved.Choice, Keeps: saved.Keeps, UtilisationLimit: saved.UtilisationLimit, Headroom: saved.Headroom,
 		Consumers: saved.Consumers, ConsumersToday: saved.ConsumersToday, Threads: saved.Threads,
 	}
-	c.advice = &plan.Advice{Demand: file.Parameters, Window: file.Window, Plans: []*plan.Proposal{best}, Routing: &file.Plan}
+	c.advice = &plan.Advice{
+		Demand: file.Parameters, Window: file.Window, AssumedKeys: file.AssumedKeys,
+		Plans: []*plan.Proposal{best}, Routing: &file.Plan,
+	}
 	return nil
 }
 
