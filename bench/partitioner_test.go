@@ -1,6 +1,7 @@
 package bench_test
 
 import (
+	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -40,7 +41,7 @@ func onTwelve(load *traffic.Traffic, client *partition.Client, strategies ...str
 }
 
 // allCalls returns the JSON and the error of Run, Spread, Churn and Advise. Each of them tries 24 partitions.
-func allCalls(t *testing.T, load *traffic.Traffic, client *partition.Client) (texts []string, errs []error) {
+func allCalls(ctx context.Context, t *testing.T, load *traffic.Traffic, client *partition.Client) (texts []string, errs []error) {
 	add := func(result any, err error) {
 		errs = append(errs, err)
 		text, err := json.Marshal(result)
@@ -49,15 +50,15 @@ func allCalls(t *testing.T, load *traffic.Traffic, client *partition.Client) (te
 	}
 	e := onTwelve(load, client, append(strategy.ForHotKeys(), &strategy.Overflow{}, &strategy.TwoChoices{})...)
 	e.Changes = []bench.Change{{At: 5 * time.Second, Partitions: 24}}
-	add(bench.Run(t.Context(), e))
-	add(placement.Spread(t.Context(), load, e.Topic.Resized(24), placement.Options{}))
-	churn, err := placement.Churn(t.Context(), load, partition.Change{From: e.Topic, To: e.Topic.Resized(24)})
+	add(bench.Run(ctx, e))
+	add(placement.Spread(ctx, load, e.Topic.Resized(24), placement.Options{}))
+	churn, err := placement.Churn(ctx, load, partition.Change{From: e.Topic, To: e.Topic.Resized(24)})
 	if err == nil { // Only a preset has a theory.
 		churn.ExpectedShare, churn.CleanSplit = nil, false
 	}
 	add(churn, err)
 	for _, today := range []int{0, 12} {
-		add(plan.Advise(t.Context(), load, e.Topic.Resized(today), plan.Demand{ConsumerRate: 140, MaxPartitions: 48, Consumers: 24 - today}))
+		add(plan.Advise(ctx, load, e.Topic.Resized(today), plan.Demand{ConsumerRate: 140, MaxPartitions: 48, Consumers: 24 - today}))
 	}
 	return texts, errs
 }
@@ -77,10 +78,10 @@ func TestWrappedMurmur2EqualsJava(t *testing.T) {
 	})
 	assert.NilError(t, err)
 	for _, load := range []*traffic.Traffic{synthetic, recorded} {
-		want, errs := allCalls(t, load, nil)
+		want, errs := allCalls(t.Context(), t, load, nil)
 		assert.NilError(t, errors.Join(errs...))
 		for _, client := range []*partition.Client{wrapped, franz} {
-			got, errs := allCalls(t, load, client)
+			got, errs := allCalls(t.Context(), t, load, client)
 			assert.NilError(t, errors.Join(errs...))
 			assert.DeepEqual(t, got, want)
 		}
@@ -173,7 +174,7 @@ func TestBadClientsAreErrors(t *testing.T) {
 		`"mine" with 24 partitions: partition 24 is out of range`: at24(func() int { return 24 }),
 		`"mine" with 24 partitions: panic at`:                     at24(func() int { panic("no") }),
 	} {
-		_, errs := allCalls(t, withBot(), client)
+		_, errs := allCalls(t.Context(), t, withBot(), client)
 		for i, err := range errs {
 			assert.ErrorContains(t, err, want, "call %d", i)
 		}
@@ -181,9 +182,14 @@ func TestBadClientsAreErrors(t *testing.T) {
 }
 
 func TestNilArgumentsAreErrors(t *testing.T) {
-	_, errs := allCalls(t, nil, nil)
+	_, errs := allCalls(t.Context(), t, nil, nil)
 	for _, err := range errs {
 		assert.Error(t, err, "traffic: is missing")
+	}
+	var noContext context.Context
+	_, errs = allCalls(noContext, t, withBot(), nil)
+	for _, err := range errs {
+		assert.Error(t, err, "context: is missing")
 	}
 	// With a rate, a plan for even load would be possible. It would be too small for the keys that the caller meant.
 	demand := plan.Demand{Rate: 400, ConsumerRate: 140}

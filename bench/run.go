@@ -9,6 +9,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/internal/collect"
 	"github.com/keyspread/keyspread/bench/sim"
 	"github.com/keyspread/keyspread/bench/strategy"
@@ -82,6 +83,9 @@ func (e *StrategyError) Unwrap() error { return e.Err }
 // Run is like the function [Run] for several experiments, whose results it concatenates. Neighbours with the same
 // Traffic pointer and seed share the generated records, which saves time.
 func (o Runner) Run(ctx context.Context, experiments ...*Experiment) (results []*Result, err error) {
+	if ctx == nil {
+		return nil, finding.Invalid("context", "", "is missing")
+	}
 	for _, e := range experiments {
 		if err := e.Validate(); err != nil {
 			return nil, err

@@ -117,6 +117,9 @@ func Churns(
 	ctx context.Context, t *traffic.Traffic, change partition.Change, counts []int, o ChurnOptions,
 ) (movements []*Movement, err error) {
 	defer partition.Recover(&err)
+	if ctx == nil {
+		return nil, finding.Invalid("context", "", "is missing")
+	}
 	if len(counts) == 0 {
 		return nil, nil
 	}

@@ -56,6 +56,9 @@ func Spreads(
 	ctx context.Context, t *traffic.Traffic, topic partition.Topic, counts []int, o Options,
 ) (_ []*Balance, err error) {
 	defer partition.Recover(&err)
+	if ctx == nil {
+		return nil, finding.Invalid("context", "", "is missing")
+	}
 	topic = topic.WithDefaults()
 	partitions := 0
 	for _, n := range counts {

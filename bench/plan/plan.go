@@ -139,6 +139,9 @@ func Review(ctx context.Context, t *traffic.Traffic, topic partition.Topic, d De
 // only be less even.
 func advise(ctx context.Context, t *traffic.Traffic, topic partition.Topic, d Demand, review bool) (_ *Advice, err error) {
 	defer partition.Recover(&err)
+	if ctx == nil {
+		return nil, finding.Invalid("context", "", "is missing")
+	}
 	assumed := t == nil && d.AssumeEvenLoad
 	if assumed {
 		if d.Rate == 0 {
