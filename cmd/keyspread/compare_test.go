@@ -202,6 +202,8 @@ func TestCompareBaseReportsAddedAndRemovedBenchmarks(t *testing.T) {
 	assert.Equal(t, fmt.Sprint(c.Findings), "[{missing-benchmark}]")
 	inside := shell(t, filepath.Join(s.dir(), "added"), "keyspread compare --base main --allocs-only --figures out --format json")
 	assert.Check(t, is.Contains(inside, "missing-benchmark"))
+	image := shell(t, s.dir(), "keyspread compare --base main --allocs-only -o compare.png ./added 2>&1")
+	assert.Check(t, is.Contains(image, "compare.png was not written"))
 
 	// A selection that matches nothing in the work tree must not pass, even if it did match in the base.
 	s.write("removed/other.go", "package other\n")

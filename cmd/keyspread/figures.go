@@ -36,6 +36,10 @@ func (r *runner) writeImage(d *reports.Document) error {
 		r.printFindings(d.AllFindings())
 		return exitError{fmt.Errorf("no reliable answer, so %s was not written", r.output), exitCheckFailed}
 	}
+	if len(charts) == 0 && d.Checks != nil { // The exit code of a gate must not depend on the format of its output.
+		r.notef("this result has no chart, so %s was not written", r.output)
+		return nil
+	}
 	if len(charts) == 0 {
 		return usagef("this result has no chart; remove -o %s, or use -o result.html", r.output)
 	}
