@@ -110,7 +110,7 @@ func TestBuiltInRatesAreThoseOfTheResultsPage(t *testing.T) {
 		s := stores[slices.IndexFunc(stores, func(s StoreConstant) bool { return s.Store == name })]
 		return fmt.Sprintf("%.2g and %.2g", s.ClaimsPerSecond, s.BatchClaimsPerSecond)
 	}
-	for builtIn, name := range map[string]string{"bolt": "bbolt", "redis": "redis", "postgres": "postgres"} {
-		assert.Equal(t, rates(storeConstants, builtIn), rates(measured, name+" -cpu 1"), "update %s in stores.go", builtIn)
+	for _, name := range []string{"bbolt", "redis", "postgres"} {
+		assert.Equal(t, rates(storeConstants, name), rates(measured, name+" -cpu 1"), "update %s in stores.go", name)
 	}
 }

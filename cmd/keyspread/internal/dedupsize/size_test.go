@@ -346,7 +346,7 @@ func TestStoreLoad(t *testing.T) {
 			loads[s.Store] = [2]float64{*s.Load * s.ClaimsPerSecond, *s.BatchLoad * s.BatchClaimsPerSecond}
 		}
 	}
-	for _, store := range []string{"bolt", "redis", "postgres"} {
+	for _, store := range []string{"bbolt", "redis", "postgres"} {
 		if got := loads[store]; !near(got[0], 2000, 1e-6) || !near(got[1], 2000, 1e-6) {
 			t.Errorf("%s: loads times capacities are %v, want the rate", store, got)
 		}
@@ -358,7 +358,7 @@ func TestStoreLoad(t *testing.T) {
 		}
 	}
 	slices.Sort(slow)
-	if !slices.Equal(slow, []string{"bolt", "postgres"}) {
+	if !slices.Equal(slow, []string{"bbolt", "postgres"}) {
 		t.Errorf("slow stores: %v", slow)
 	}
 }

@@ -3,7 +3,7 @@ package dedupsize
 // A StoreConstant holds the measured entry size and claim throughput of a store. Zero means not
 // measured.
 type StoreConstant struct {
-	Store string `json:"store"` // hot, bolt, postgres, redis, …
+	Store string `json:"store"` // as in BenchmarkDedup: memory, bbolt, redis, postgres, …
 	Tier  string `json:"tier"`  // hot or durable; empty for BasisBenchmark
 	// BytesPerEntry is the space used by a completed key of KeyBytes bytes with no result.
 	// BytesPerEntryMin and BytesPerEntryMax give its range over store sizes and write patterns.
@@ -40,7 +40,7 @@ func (r *SizeResult) ClaimsCaveat() string {
 // The claim rates of the durable stores are those of bench/speed/README.md, rounded to two digits.
 var storeConstants = []StoreConstant{
 	{
-		Store: "hot", Tier: "hot", BytesPerEntry: 34.4, BytesPerEntryMin: 30.2, BytesPerEntryMax: 34.4,
+		Store: "memory", Tier: "hot", BytesPerEntry: 34.4, BytesPerEntryMin: 30.2, BytesPerEntryMax: 34.4,
 		KeyBytes: 36, Basis: "measured",
 		Source:          "heap size at the lowest table load, for any key length; go1.26.8 linux/amd64, 2026-12 (BenchmarkMillionEntries)",
 		Expires:         "automatic",
@@ -48,7 +48,7 @@ var storeConstants = []StoreConstant{
 		ClaimsSource:    "one core, 1,000,000 records: 900 ns/claim, or 225 ns within the CPU cache; 2026-12 (BenchmarkMillionEntries)",
 	},
 	{
-		Store: "bolt", Tier: "durable", BytesPerEntry: 176, BytesPerEntryMin: 121, BytesPerEntryMax: 217, KeyBytes: 36,
+		Store: "bbolt", Tier: "durable", BytesPerEntry: 176, BytesPerEntryMin: 121, BytesPerEntryMax: 217, KeyBytes: 36,
 		Basis:           "measured",
 		Source:          "bbolt v1.5 file, 2026-12: 176 with sweeps, 217 for 100,000 and 152 for 1,000,000 batched records (BenchmarkFileSize); 121 for 1,000,000 single writes",
 		Expires:         "needs a periodic sweep; the file does not shrink",

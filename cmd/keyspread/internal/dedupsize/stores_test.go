@@ -30,7 +30,7 @@ func TestHotConstant(t *testing.T) {
 		}
 	}
 	c := storeConstants[0]
-	if got := float64(table.Bytes()) / n; c.Store != "hot" || got < c.BytesPerEntryMin || got > c.BytesPerEntryMax {
+	if got := float64(table.Bytes()) / n; c.Store != "memory" || got < c.BytesPerEntryMin || got > c.BytesPerEntryMax {
 		t.Errorf("%s: measured %.1f B per record, but storeConstants has %g to %g; update it",
 			c.Store, got, c.BytesPerEntryMin, c.BytesPerEntryMax)
 	}

@@ -38,7 +38,6 @@ func DedupSize(r *dedupsize.SizeResult) *reports.Document {
 			d.Note("A benchmark measures the entry size only of a store on the Go heap.")
 		}
 	}
-	d.Note(`The "hot" store is the in-memory table of keyspread.`)
 	t := d.Table("")
 	for _, s := range r.Stores {
 		t.Add(text("store", s.Store), number("bytes/entry", s.BytesPerEntry).If(s.Bytes != nil), size("size", s.Bytes),
