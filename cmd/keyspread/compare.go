@@ -26,7 +26,7 @@ With only one file, it shows the benchmarks as tables and charts.
 
 A benchmark fails if allocs/op or B/op rises by more than noise, or if it is significantly slower
 by more than the threshold. It also fails if an exact metric, such as the imbalance of a strategy,
-worsens by that much. "keyspread guide ci" has a workflow for CI.
+worsens. "keyspread guide benchmarks" has the rules, and "keyspread guide ci" a workflow for CI.
 
 Example:
   keyspread compare --base main ./...
@@ -46,7 +46,7 @@ func defineCompare(r *runner) action {
 	bind(r, &selection.Bench, parseBenchPattern, "bench REGEXP", "run only these benchmarks, as in go test").requires("base")
 	bind(r, &selection.Count, intRange(regression.MinRuns, 10_000), "count N", "runs of each benchmark").requires("base")
 	bind(r, &o.Threshold, units.ParseShare, "threshold SHARE", "slowdown that is tolerated").def("10%")
-	r.boolFlag(&o.AllocsOnly, "allocs-only", "ignore times; in files, one run from any machine is then enough")
+	r.boolFlag(&o.AllocsOnly, "allocs-only", "check allocations and exact metrics, but not times; files need only one run")
 	r.boolFlag(&o.AllowMissing, "allow-missing", "skip benchmarks that only one file has; --base implies this")
 	r.warnOnlyFlag()
 	r.outputFlags(reports.JUnit)

@@ -180,7 +180,7 @@ func BenchmarkBalance(b *testing.B) {
 	s.commit()
 	s.setTime("125")
 	c := s.compare(exitCheckFailed, "--base", "main", "./price")
-	assert.DeepEqual(t, c.Benchmarks[0].Worse, []regression.Exact{{Unit: "imbalance", Base: 100, Head: 125}})
+	assert.DeepEqual(t, c.Benchmarks[0].Exact, []regression.Exact{{Unit: "imbalance", Base: 100, Head: 125, Worsened: true}})
 }
 
 func TestCompareBaseReportsAddedAndRemovedBenchmarks(t *testing.T) {

@@ -42,7 +42,7 @@ inputs:
     description: For compare, the slowdown that is tolerated. The default is 10%.
     default: ''
   allocs-only:
-    description: For compare, true ignores times, and judges only allocations.
+    description: For compare, true ignores times, and judges only allocations and exact metrics.
     default: ''
 
 runs:

@@ -29,6 +29,11 @@ const (
 	// lowest two-sided p is 2/C(2n, n), which is 0.029 for 4 runs and 0.008 for 5.
 	MinRuns = 5
 
+	// ExactTolerance is the share by which an exact metric may worsen. It is not the threshold for times, which people
+	// raise on a noisy machine. A partitioner that leaves one of 12 partitions empty raises the imbalance by 9%, so a much
+	// higher value would pass that. On the even workload, 20 good hashes differed by up to 3%, and those should pass.
+	ExactTolerance = 0.05
+
 	// Maps, pools and goroutines make the same code allocate a little more or less. Smaller relative rises are noise.
 	// Both shares are judgements. Lower shares would fail unchanged code, and higher shares would pass larger rises.
 	allocsNoise = 0.01
@@ -43,7 +48,7 @@ const (
 // Options controls [Compare].
 type Options struct {
 	Threshold    float64 `json:"threshold"`  // slowdown that is tolerated; 0.1 is 10%
-	AllocsOnly   bool    `json:"allocsOnly"` // ignore times, which allows single runs and different machines
+	AllocsOnly   bool    `json:"allocsOnly"` // ignore times, but not exact metrics; allows single runs and two machines
 	AllowMissing bool    `json:"-"`          // skip benchmarks that only one side has
 
 	// Paired is for the results of [Base.Measure]. Both sides ran the same selection, in turns.
@@ -60,24 +65,29 @@ type Comparison struct {
 	sameSetup bool // both sides have the same machine and core count
 }
 
+// HasTimes reports whether the time of any benchmark was compared.
+func (c *Comparison) HasTimes() bool {
+	return slices.ContainsFunc(c.Benchmarks, func(b Change) bool { return b.Time != nil })
+}
+
 func (c *Comparison) warn(f finding.Finding) { c.Findings = append(c.Findings, f) }
 
-// A Change compares one benchmark. At least one of Time and Allocs is set.
+// A Change compares one benchmark. At least one of Time, Allocs and Exact is set.
 type Change struct {
 	Package string  `json:"package"`
 	Name    string  `json:"name"`
 	Time    *Time   `json:"time,omitempty"`
 	Allocs  *Allocs `json:"allocs,omitempty"`
 	Bytes   *Allocs `json:"bytes,omitempty"` // nil unless both sides report B/op
-
-	Worse []Exact `json:"worse,omitempty"` // the exact metrics that have worsened by more than the threshold
+	Exact   []Exact `json:"exact,omitempty"` // sorted by unit
 }
 
 // Exact compares a metric that has no noise, as a line such as "Unit imbalance assume=exact better=lower" declares.
 type Exact struct {
-	Unit string  `json:"unit"`
-	Base float64 `json:"base"`
-	Head float64 `json:"head"`
+	Unit     string  `json:"unit"`
+	Base     float64 `json:"base"`
+	Head     float64 `json:"head"`
+	Worsened bool    `json:"worsened"` // by more than [ExactTolerance]
 }
 
 // Time compares the median time per operation.
@@ -163,7 +173,7 @@ func Compare(base, head *Results, o Options) (*Comparison, error) {
 	if len(c.Benchmarks) == 0 {
 		return nil, fmt.Errorf("%s has nothing to compare; write both files with: %s", head.name, goTest)
 	}
-	if !slices.ContainsFunc(c.Benchmarks, func(b Change) bool { return b.Allocs != nil }) {
+	if c.HasTimes() && !slices.ContainsFunc(c.Benchmarks, func(b Change) bool { return b.Allocs != nil }) {
 		c.warn(finding.Finding{Code: MissingUnit, Other: "allocs/op"})
 	}
 	return c, nil
@@ -185,11 +195,12 @@ func (c *Comparison) add(b benchmark, base, head *Results) error {
 		case counted && s.allocs == nil:
 			return fmt.Errorf("%s has no allocs/op for %s; run both sides with -benchmem", side.name, b)
 		case timed && len(s.seconds) < MinRuns:
-			return fmt.Errorf("%s has %d of the %d runs of %s that are needed to detect a slowdown; use -count 10",
+			return fmt.Errorf("%s has %d of the %d runs of %s that are needed to detect a slowdown; "+
+				"use -count 10, or --allocs-only to ignore times",
 				side.name, len(s.seconds), MinRuns, b)
 		}
 	}
-	change := Change{Package: b.pkg, Name: b.name}
+	change := Change{Package: b.pkg, Name: b.name, Exact: compareExact(before, after, head.units)}
 	// If the head runs half as many iterations, whatever the setup allocates counts twice as much in each.
 	setupFactor := benchfile.Median(before.iterations) / benchfile.Median(after.iterations)
 	if counted {
@@ -211,30 +222,31 @@ func (c *Comparison) add(b benchmark, base, head *Results) error {
 			return fmt.Errorf("the time of %s is 0; make it do some work", b)
 		}
 		change.Time = c.compareTimes(before.seconds, after.seconds)
-		change.Worse = c.worsened(before, after, head.units)
 	}
-	if timed || counted {
+	if timed || counted || change.Exact != nil {
 		c.Benchmarks = append(c.Benchmarks, change)
 	}
-	if !timed && !c.AllocsOnly {
+	switch {
+	case change.Exact != nil && after.seconds == nil && !counted: // A simulation has nothing to measure.
+	case !timed && !c.AllocsOnly:
 		c.warn(finding.Finding{Code: MissingUnit, Subject: b.String(), Other: "ns/op"})
-	} else if !counted && c.AllocsOnly {
+	case !counted && c.AllocsOnly:
 		c.warn(finding.Finding{Code: MissingUnit, Subject: b.String(), Other: "allocs/op"})
 	}
 	return nil
 }
 
-// worsened finds the exact metrics that have regressed. A faster partitioner that ruins the balance must not pass.
-func (o Options) worsened(before, after *samples, declared benchfmt.UnitMetadataMap) (list []Exact) {
+// compareExact compares the metrics that are declared exact, and that are better in one direction. A faster partitioner
+// that ruins the balance must not pass.
+func compareExact(before, after *samples, declared benchfmt.UnitMetadataMap) (list []Exact) {
 	for _, unit := range slices.Sorted(maps.Keys(after.others)) {
-		if before.others[unit] == nil || declared.GetAssumption(unit) != benchmath.AssumeExact {
+		direction := float64(declared.GetBetter(unit)) // 1 if higher is better, -1 if lower is, and otherwise 0
+		if before.others[unit] == nil || direction == 0 || declared.GetAssumption(unit) != benchmath.AssumeExact {
 			continue
 		}
-		e := Exact{unit, benchfile.Median(before.others[unit]), benchfile.Median(after.others[unit])}
-		direction := float64(declared.GetBetter(unit)) // 1 if higher is better, -1 if lower is, and otherwise 0
-		if direction*(e.Base-e.Head) > o.Threshold*math.Abs(e.Base) {
-			list = append(list, e)
-		}
+		e := Exact{Unit: unit, Base: benchfile.Median(before.others[unit]), Head: benchfile.Median(after.others[unit])}
+		e.Worsened = direction*(e.Base-e.Head) > ExactTolerance*math.Abs(e.Base)
+		list = append(list, e)
 	}
 	return list
 }

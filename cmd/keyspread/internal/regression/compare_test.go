@@ -285,15 +285,32 @@ func TestFewRunsAreNotPaired(t *testing.T) {
 func TestExactMetrics(t *testing.T) {
 	const units = "Unit skew assume=exact better=lower\nUnit hits assume=exact better=higher\nUnit keys assume=exact\n" +
 		"Unit noisy better=lower\n"
-	file := func(values string) string { return units + strings.Repeat("BenchmarkA 1 5 ns/op "+values+"\n", 5) }
+	// An exact metric needs no second run, and the options for times must not hide it.
+	modes := []struct {
+		regression.Options
+		measured string
+		runs     int
+	}{
+		{regression.Options{Threshold: 0.1}, "5 ns/op 0 allocs/op", 5},
+		{regression.Options{Threshold: 0.5}, "5 ns/op 0 allocs/op", 5},
+		{regression.Options{AllocsOnly: true}, "5 ns/op 0 allocs/op", 1},
+		{regression.Options{Threshold: 0.1}, "", 1},
+	}
 	for _, c := range []struct{ base, head, want string }{
-		{"2 skew 10 hits", "2.3 skew 8 hits", "[{hits 10 8} {skew 2 2.3}]"},
-		{"2 skew 10 hits", "2.1 skew 20 hits", "[]"},
-		{"0 skew", "0.01 skew", "[{skew 0 0.01}]"},
-		{"1 keys 1 noisy", "9 keys 9 noisy 9 skew", "[]"},
+		{"2 skew 10 hits", "2.3 skew 8 hits", "[{hits 10 8 true} {skew 2 2.3 true}]"},
+		{"2 skew 10 hits", "2.08 skew 20 hits", "[{hits 10 20 false} {skew 2 2.08 false}]"},
+		{"1 skew", "1.09 skew", "[{skew 1 1.09 true}]"}, // One of 12 partitions gets no record.
+		{"0 skew", "0.01 skew", "[{skew 0 0.01 true}]"},
+		{"1 keys 1 noisy 1 hits", "9 keys 9 noisy 9 skew 1 hits", "[{hits 1 1 false}]"},
 	} {
-		got, err := compare(file(c.base), file(c.head), regression.Options{Threshold: 0.1})
-		assert.NilError(t, err)
-		assert.Equal(t, fmt.Sprint(got.Benchmarks[0].Worse), c.want)
+		for _, mode := range modes {
+			file := func(values string) string {
+				return units + strings.Repeat("BenchmarkA 1 "+mode.measured+" "+values+"\n", mode.runs)
+			}
+			got, err := compare(file(c.base), file(c.head), mode.Options)
+			assert.NilError(t, err)
+			assert.Equal(t, fmt.Sprint(got.Benchmarks[0].Exact), c.want, "%+v", mode)
+			assert.Equal(t, len(got.Findings), 0, "%+v", mode)
+		}
 	}
 }

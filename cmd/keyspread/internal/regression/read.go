@@ -81,6 +81,7 @@ func (s *Results) read(r io.Reader, name string) error {
 
 func (s *Results) add(r *benchfmt.Result) error {
 	machine := fmt.Sprintf("%s/%s, %s", r.GetConfig("goos"), r.GetConfig("goarch"), r.GetConfig("cpu"))
+	machine = strings.Trim(machine, "/, ") // A file need not name its machine.
 	if s.benchmarks != nil && machine != s.machine {
 		return fmt.Errorf("this result is from %q, but earlier ones are from %q; use one machine", machine, s.machine)
 	}

@@ -21,14 +21,19 @@ type CompareResults struct {
 	*regression.Comparison
 }
 
-// Compare shows how benchmarks have changed. Each time, allocation count and byte count becomes a check.
+// Compare shows how benchmarks have changed. Each time, allocation count, byte count and exact metric becomes a check.
 func Compare(s *CompareResults) *reports.Document {
 	var csv reports.Table
 	s.Schema = schema("compare")
 	s.Basis = "measured"
 	d := &reports.Document{
 		Title: "Benchmark comparison", Result: s, Rows: csv.Each, Findings: Findings(s.Findings),
-		Basis: "Measured on " + s.Machine + ".",
+		Basis: join(" on ", "Measured", s.Machine) + ".",
+	}
+	isMeasured := func(b regression.Change) bool { return b.Time != nil || b.Allocs != nil }
+	if s.Base == nil && !slices.ContainsFunc(s.Benchmarks, isMeasured) { // as in two outputs of simulate --format bench
+		s.Basis = "simulated"
+		d.Basis = "Simulated: the files have only exact metrics."
 	}
 	if s.Base != nil {
 		d.Basis = fmt.Sprintf("Measured against %s on %s.", s.Base, s.Machine)
@@ -93,14 +98,18 @@ func Compare(s *CompareResults) *reports.Document {
 			d.Summarize("%s: %s", f.Subject, f.Message)
 		}
 	}
-	if s.AllocsOnly {
-		d.Note("Only allocations were compared.")
-	} else {
+	if s.HasTimes() {
 		d.Note("A benchmark fails if it allocates more, or if it is over %s slower with p < %g.",
 			units.FormatPercent(s.Threshold), regression.Alpha)
-		if slices.ContainsFunc(s.Benchmarks, func(b regression.Change) bool { return b.Time != nil && b.Time.Paired }) {
-			d.Note("The times are medians. The ratio compares each run with the base's run beside it.")
-		}
+	} else {
+		d.Note("Times were not compared.")
+	}
+	if slices.ContainsFunc(s.Benchmarks, func(b regression.Change) bool { return b.Exact != nil }) {
+		d.Note("A benchmark fails if an exact metric, such as a simulated one, worsens by over %s.",
+			units.FormatPercent(regression.ExactTolerance))
+	}
+	if slices.ContainsFunc(s.Benchmarks, func(b regression.Change) bool { return b.Time != nil && b.Time.Paired }) {
+		d.Note("The times are medians. The ratio compares each run with the base's run beside it.")
 	}
 	// A chart has a limited number of rows, so the slowest come first.
 	slices.SortStableFunc(chart.Dots, func(a, b reports.Dot) int { return cmp.Compare(b.Value, a.Value) })
@@ -166,9 +175,13 @@ func judgeChange(name string, b regression.Change) (result string, checks []repo
 	}
 	judge("allocs", "Allocations", b.Allocs)
 	judge("bytes", "Bytes", b.Bytes)
-	for _, e := range b.Worse {
-		message := fmt.Sprintf("The exact metric %s worsened from %g to %g.", e.Unit, e.Base, e.Head)
-		checks = append(checks, reports.Check{Subject: name, Rule: e.Unit, Status: reports.Failed, Message: message})
+	for _, e := range b.Exact {
+		f := reports.Check{Subject: name, Rule: e.Unit}
+		f.Message = fmt.Sprintf("The exact metric %s went from %g to %g.", e.Unit, e.Base, e.Head)
+		if e.Worsened {
+			f.Status = reports.Failed
+		}
+		checks = append(checks, f)
 	}
 	return result, checks
 }
