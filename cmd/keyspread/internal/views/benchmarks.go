@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"io"
+	"maps"
 	"math"
 	"regexp"
 	"slices"
@@ -90,7 +91,12 @@ func Benchmarks(file io.Reader, name string) (*reports.Document, error) {
 // distinctNames appends the configuration in which runs differ to their names, so that runs on
 // different machines are never averaged.
 func distinctNames(runs []*benchfmt.Result) (map[*benchfmt.Result]string, error) {
-	projection, err := new(benchproc.ProjectionParser).Parse(".config,/gomaxprocs", nil)
+	hasCores := endInCoreCounts(runs)
+	parts := ".config"
+	if hasCores {
+		parts += ",/gomaxprocs"
+	}
+	projection, err := new(benchproc.ProjectionParser).Parse(parts, nil)
 	if err != nil {
 		return nil, err
 	}
@@ -103,7 +109,10 @@ func distinctNames(runs []*benchfmt.Result) (map[*benchfmt.Result]string, error)
 	})
 	names := map[*benchfmt.Result]string{}
 	for i, r := range runs {
-		names[r] = gomaxprocsSuffix.ReplaceAllString(string(r.Name), "")
+		names[r] = r.Name.String()
+		if hasCores {
+			names[r] = withoutCores(r)
+		}
 		for _, f := range fields {
 			if f.Name == "/gomaxprocs" {
 				names[r] += "/gomaxprocs=" + cmp.Or(keys[i].Get(f), "1")
@@ -115,7 +124,30 @@ func distinctNames(runs []*benchfmt.Result) (map[*benchfmt.Result]string, error)
 	return names, nil
 }
 
-var gomaxprocsSuffix = regexp.MustCompile(`-[0-9]+$`)
+// coreSuffix matches what go test appends to a name if it runs on more than one core.
+var coreSuffix = regexp.MustCompile(`-([2-9]|[1-9][0-9]+)$`)
+
+func withoutCores(r *benchfmt.Result) string { return coreSuffix.ReplaceAllString(r.Name.String(), "") }
+
+// endInCoreCounts reports whether the numbers at the end of the names are core counts. On one core, go test appends
+// nothing, so the number in "algo=sha-256" is part of the name. The two cases differ in that go test runs all benchmarks
+// of a function with the same core counts.
+func endInCoreCounts(runs []*benchfmt.Result) bool {
+	var first map[string]bool
+	for _, same := range groupBy(runs, withoutCores) {
+		suffixes := map[string]bool{}
+		for _, r := range same {
+			suffixes[coreSuffix.FindString(r.Name.String())] = true
+		}
+		if first == nil {
+			first = suffixes
+		}
+		if !maps.Equal(first, suffixes) {
+			return false
+		}
+	}
+	return len(first) > 1 || !first[""]
+}
 
 func summarizeRuns(name string, runs []*benchfmt.Result) (s benchmarkSummary, err error) {
 	s = benchmarkSummary{Name: name, Runs: len(runs), parameters: parametersOf(name)}

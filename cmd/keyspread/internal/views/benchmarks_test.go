@@ -91,3 +91,28 @@ func TestAParameterMayBeNamedLikeAMetric(t *testing.T) {
 	assert.NilError(t, reports.Encode(&page, reports.Markdown, showBenchmarks(t, "BenchmarkPool/workers=7 1 11 workers\n")))
 	assert.Check(t, is.Contains(page.String(), "| 7 | 11 |"))
 }
+
+// dotsOf returns the group and the name of each row in the chart of some benchmarks.
+func dotsOf(t *testing.T, benchmarks string) (rows []string) {
+	var output string
+	for name := range strings.FieldsSeq(benchmarks) {
+		output += "BenchmarkA/" + name + " 1 1 ns/op\n"
+	}
+	for _, dot := range showBenchmarks(t, output).AllCharts()[0].Dots {
+		rows = append(rows, strings.TrimSpace(dot.Group+" "+dot.Name))
+	}
+	return rows
+}
+
+func TestANumberInANameIsNoCoreCount(t *testing.T) {
+	for benchmarks, want := range map[string][]string{
+		"store=lru-4 store=lru-16 store=map":       {"lru-4", "lru-16", "map"},
+		"store=lru-4-8 store=lru-16-8 store=map-8": {"lru-4", "lru-16", "map"},
+		"store=lru store=lru-1":                    {"lru", "lru-1"},
+		"store=lru store=lru-4 store=map store=map-4": {
+			"gomaxprocs=1 lru", "gomaxprocs=1 map", "gomaxprocs=4 lru", "gomaxprocs=4 map",
+		},
+	} {
+		assert.Check(t, is.DeepEqual(dotsOf(t, benchmarks), want), benchmarks)
+	}
+}
