@@ -200,6 +200,8 @@ func TestNilArgumentsAreErrors(t *testing.T) {
 	_, err = advice.Experiment(nil, partition.Topic{})
 	assert.Error(t, err, "traffic: is missing")
 
+	_, err = traffic.FromRecords(nil)
+	assert.Error(t, err, "records: is missing")
 	_, err = bench.Run(t.Context(), nil)
 	assert.Error(t, err, "experiment: is missing")
 	_, err = plan.Advise(t.Context(), withBot(), partition.Topic{}, plan.Demand{})

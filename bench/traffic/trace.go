@@ -37,7 +37,8 @@ type Record struct {
 }
 
 // FromRecords returns traffic with the Keys of the records, and with their Trace if they have times. The records may
-// come in any order. It returns a [*finding.FieldError] if a size is negative, or if only some records have a time.
+// come in any order. It returns a [*finding.FieldError] if records is nil, if a size is negative, or if only some
+// records have a time.
 //
 // Records have no offsets or partitions, so the traffic has no Findings and no Observed. Results cannot tell that
 // compaction has removed the records of a hot key, or that producers use another partitioner. Pass all records of a
@@ -45,6 +46,9 @@ type Record struct {
 //
 // If you have counts instead of records, fill a [Counter] and set Traffic.Keys to its table.
 func FromRecords(records iter.Seq[Record]) (*Traffic, error) {
+	if records == nil {
+		return nil, finding.Invalid("records", "", "is missing")
+	}
 	counter := NewCounter()
 	var trace Trace
 	for r := range records {
