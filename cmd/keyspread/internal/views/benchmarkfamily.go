@@ -50,14 +50,14 @@ type family struct {
 
 type familyRow struct {
 	benchmarkSummary
-	group, label string
+	group, label, chartLabel string
 }
 
 // subjects are the parameters that keyspread's benchmarks compare. A filter stands before a store, and so comes first.
 var subjects = []string{"strategy", "filter", "store"}
 
-// newFamily names the rows after one of the subjects. Otherwise it takes the parameter with the most values, because that
-// gives the fewest groups.
+// newFamily names the rows after one of the subjects, if that has several values. Otherwise it takes the parameter with the
+// most values, because that gives the fewest groups.
 func newFamily(results []benchmarkSummary) family {
 	f := family{name: results[0].function()}
 	var named []parameter
@@ -68,11 +68,17 @@ func newFamily(results []benchmarkSummary) family {
 			}
 		}
 	}
-	if byName := groupBy(named, func(p parameter) string { return p.name }); byName != nil {
-		f.compared = slices.MaxFunc(byName, func(a, b []parameter) int { return len(a) - len(b) })[0].name
+	values := map[string]int{} // by the name of the parameter
+	for _, p := range named {
+		values[p.name]++
+	}
+	for _, p := range named {
+		if values[p.name] > values[f.compared] {
+			f.compared = p.name
+		}
 	}
 	for _, subject := range slices.Backward(subjects) {
-		if slices.ContainsFunc(named, func(p parameter) bool { return p.name == subject }) {
+		if values[subject] > 1 {
 			f.compared = subject
 		}
 	}
@@ -85,7 +91,13 @@ func newFamily(results []benchmarkSummary) family {
 				row.group = join(", ", row.group, p.String())
 			}
 		}
+		row.chartLabel = row.label
+		// A table has the parameter in its heading. In a chart, "redis" explains itself, but "100" does not.
+		if row.label != "" && !slices.Contains(subjects, f.compared) {
+			row.chartLabel = parameter{f.compared, row.label}.String()
+		}
 		row.label = cmp.Or(row.label, f.name)
+		row.chartLabel = cmp.Or(row.chartLabel, f.name)
 		f.rows = append(f.rows, row)
 	}
 	f.rows = slices.Concat(groupBy(f.rows, func(r familyRow) string { return r.group })...)
@@ -155,7 +167,7 @@ func (f family) dotChart(rows []familyRow, measured string) *reports.Chart {
 	var medians, lows []float64
 	for _, r := range rows {
 		v := r.Values[0]
-		c.Dots = append(c.Dots, reports.Dot{Group: r.group, Name: r.label, Value: v.Median, Low: v.Low, High: v.High})
+		c.Dots = append(c.Dots, reports.Dot{Group: r.group, Name: r.chartLabel, Value: v.Median, Low: v.Low, High: v.High})
 		medians = append(medians, v.Median)
 		lows = append(lows, v.Low)
 	}
@@ -183,14 +195,23 @@ func (f family) comparisonChart(rows []familyRow) *reports.Chart {
 		Name: "comparison-" + strings.ToLower(f.name), Title: "What each strategy gains in balance, and what it costs",
 		Subtitle: "Simulated", Limit: metrics.UtilisationLimit, Table: comparisonTable("keys moved from hashing"), Wide: true,
 	}
+	fewest := math.Inf(1)
+	for _, r := range f.rows {
+		fewest = min(fewest, r.median("consumers"))
+	}
 	for _, r := range rows {
 		values := []float64{r.median("utilisation"), r.median("reordered-share"), r.median("keys-moved-share")}
 		if math.IsNaN(values[0]) || math.IsNaN(values[1]) {
 			return nil
 		}
-		row := reports.BarRow{Group: r.group, Name: r.label, Values: values}
-		if more := r.median("consumers") - rows[0].median("consumers"); more > 0 {
-			row.Remark = "+" + units.Plural(int(more), "consumer")
+		row := reports.BarRow{Group: r.group, Name: r.chartLabel, Values: values}
+		// The remark gives the whole group, because a file may have no row without added consumers.
+		if consumers := r.median("consumers"); consumers > fewest {
+			row.Remark = units.Plural(int(consumers), "consumer")
+		}
+		// Without this, a protection for tenants would seem to gain nothing over hashing.
+		if delayed := r.median("delayed-tenants"); delayed > 0 {
+			row.Remark = join(", ", row.Remark, units.Plural(int(delayed), "delayed tenant"))
 		}
 		c.Table.Rows = append(c.Table.Rows, row)
 	}

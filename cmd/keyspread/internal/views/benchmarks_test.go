@@ -34,7 +34,8 @@ BenchmarkEncode/copy-8 1 50 ns/op
 		got = append(got, fmt.Sprintf("%s %s %.0f", dot.Group, dot.Name, 1e9*dot.Value))
 	}
 	assert.DeepEqual(t, got, []string{
-		"size=small json 10", "size=small gob 30", "size=large json 20", "size=large xml 40", "copy Encode 50",
+		"size=small codec=json 10", "size=small codec=gob 30", "size=large codec=json 20", "size=large codec=xml 40",
+		"copy Encode 50",
 	})
 }
 
@@ -51,7 +52,7 @@ func TestEveryBenchmarkIsDrawn(t *testing.T) {
 		drawn += string(image)
 	}
 	for i := range rows {
-		assert.Check(t, strings.Contains(drawn, fmt.Sprintf(">row%d<", i)), "row %d", i)
+		assert.Check(t, strings.Contains(drawn, fmt.Sprintf(">n=row%d<", i)), "row %d", i)
 	}
 }
 
@@ -115,4 +116,19 @@ func TestANumberInANameIsNoCoreCount(t *testing.T) {
 	} {
 		assert.Check(t, is.DeepEqual(dotsOf(t, benchmarks), want), benchmarks)
 	}
+}
+
+func TestASingleStoreDoesNotNameTheRows(t *testing.T) {
+	got := dotsOf(t, "store=redis/policy=lru store=redis/policy=lfu")
+	assert.DeepEqual(t, got, []string{"store=redis policy=lru", "store=redis policy=lfu"})
+}
+
+func TestAStrategysRowStatesItsGroupAndDelayedTenants(t *testing.T) {
+	const result = "BenchmarkA/strategy=%s 1 1 utilisation 0 reordered-share 0 keys-moved-share %d consumers %d delayed-tenants\n"
+	output := fmt.Sprintf(result, "isolated", 13, 2) + fmt.Sprintf(result, "dedicated", 18, 0) + fmt.Sprintf(result, "quota", 12, 0)
+	var remarks []string
+	for _, row := range showBenchmarks(t, output).AllCharts()[0].Table.Rows {
+		remarks = append(remarks, row.Remark)
+	}
+	assert.DeepEqual(t, remarks, []string{"13 consumers, 2 delayed tenants", "18 consumers", ""})
 }
