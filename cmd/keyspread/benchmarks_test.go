@@ -60,6 +60,17 @@ func TestResultsPage(t *testing.T) {
 	checkGolden(t, resultsDirectory+"README.md", page)
 }
 
+func TestThePageOfAFunctionSaysWhatItsTimeIncludes(t *testing.T) {
+	if testing.Short() {
+		t.Skip("builds the benchmarks of another package; runs in make test-long")
+	}
+	t.Parallel()
+	output := shell(t, "../..", "go test -vet=off -run '^$' -bench Mine/workload=even -benchtime 1x ./bench/strategy/strategytest")
+	d, err := views.Benchmarks(strings.NewReader(output), "the output")
+	assert.NilError(t, err)
+	assert.Equal(t, len(d.Sections[0].Summary), 1)
+}
+
 // pageSection returns the notes and the main chart of a section as Markdown. The rest is folded away.
 func pageSection(t *testing.T, section *reports.Document) string {
 	for _, chart := range section.Charts {

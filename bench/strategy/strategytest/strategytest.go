@@ -43,6 +43,16 @@ func (s Subject) name() string {
 	return strings.ReplaceAll(cmp.Or(s.Name, kind), "/", "_") // A slash would start another part of the name.
 }
 
+// isFunc reports whether the subject is a caller's function or franz-go partitioner.
+func (s Subject) isFunc() bool {
+	p, ok := s.Strategy.(strategy.Partitioner)
+	return ok && p.Client != nil && p.Client.IsFunc()
+}
+
+const functionNote = "The time and the allocations of a function or a franz-go partitioner include keyspread's checks of " +
+	"its answers, so compare them only with others of their kind. Equally good hashes differ on skewed workloads, " +
+	"because different hot keys happen to collide. Judge a hash by the even workload."
+
 // Builtin returns key hashing, the usual ways to place hot keys, and the protections against a noisy tenant. Each has its
 // default sizes. Threads and share groups are left out, because they change the consumers and not the placement.
 func Builtin() []Subject {
@@ -99,6 +109,11 @@ func Benchmark(b *testing.B, subjects ...Subject) {
 	// With these lines, benchstat needs only one run of a simulated metric, and keyspread compare fails if one worsens.
 	for _, m := range append(slices.Clip(reported), metrics.Consumers) {
 		fmt.Printf("Unit %s assume=exact better=%s\n", m.BenchmarkUnit(), m.Better)
+	}
+	// Without this note, the page of keyspread compare would make any function look slow, and a good hash look bad.
+	if slices.ContainsFunc(subjects, Subject.isFunc) {
+		function, _, _ := strings.Cut(strings.TrimPrefix(b.Name(), "Benchmark"), "/")
+		fmt.Printf("note-%s: %s\n", strings.ToLower(function), functionNote)
 	}
 
 	workloads, err := standardWorkloads()
