@@ -99,7 +99,7 @@ test-random: ## run the quick tests with random seeds; repeat a failure with RAP
 	RAPID_SEED=0 $(GO_TEST) -short -count 1 ./...
 	RAPID_SEED=0 $(GO_TEST) -count 1 -run 'TestReplaySafety' ./bench/consumer/deadletter -rapid.checks 2000
 
-test-long: ## run the tests that make test skips or makes smaller; needs git, Python, Redis and Postgres (see .ci/services)
+test-long: ## run the tests that make test skips or makes smaller; needs git, Python and the servers of .ci/services
 	$(GO) test -C .ci/tools -vet=off ./...
 	long=$$($(call tool,longtests) .) && $(GO_TEST) -timeout 30m -skip '$(SCALE)' $$long
 	$(GO_TEST) -short -tags purego ./partition

@@ -2,10 +2,10 @@
 //
 // [Redis] and [Postgres] return an empty database on a server shared by the test binary. Tests
 // that kill or pause a server use [NewRedis] or [NewPostgres]. Servers listen only on a Unix
-// socket, and are removed even if the test binary crashes.
+// socket, and are removed even if the test binary crashes. [NewPgBouncer] puts a pooler in front of Postgres.
 //
 // Under -short these functions skip the test. Otherwise a missing server fails the test. Run
-// .ci/services to install both. If Postgres is neither in PATH nor where its usual packages put it, set
+// .ci/services to install them. If Postgres is neither in PATH nor where its usual packages put it, set
 // KEYSPREAD_POSTGRES_PREFIX to the directory that has bin/postgres.
 // [Launch] runs any other server with the same cleanup.
 //

@@ -24,9 +24,12 @@ func Installed(program string) bool {
 	return err == nil
 }
 
-// find locates a program in PATH, or where Debian, RPM and Homebrew packages install Postgres.
+// find locates a program in PATH, or where Debian, RPM and Homebrew packages install Postgres and PgBouncer.
 func find(program string) (string, error) {
 	if path, err := exec.LookPath(program); err == nil {
+		return path, nil
+	}
+	if path, err := exec.LookPath("/usr/sbin/" + program); err == nil {
 		return path, nil
 	}
 	prefixes := []string{

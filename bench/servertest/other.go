@@ -18,6 +18,8 @@ func Postgres(tb testing.TB) string                  { return unsupported(tb).Ad
 func NewRedis(tb testing.TB, _ ...string) *Server    { return unsupported(tb) }
 func NewPostgres(tb testing.TB, _ ...string) *Server { return unsupported(tb) }
 
+func NewPgBouncer(tb testing.TB, _ string, _ ...string) *Server { return unsupported(tb) }
+
 func Launch(tb testing.TB, _, _ string, _ ...string) *Server { return unsupported(tb) }
 func (*Server) Await(func() error)                           {}
 
