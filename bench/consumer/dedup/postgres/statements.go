@@ -239,6 +239,9 @@ WHERE l.locktype = 'advisory' AND l.classid = ` + markLock + ` AND l.objsubid = 
 	AND a.datname = current_database() AND a.usename = session_user
 	AND a.xact_start < statement_timestamp() - l.objid::bigint * interval '1 millisecond'`
 
+// upForSQL reports whether the server has been running for $1 seconds.
+const upForSQL = `SELECT pg_postmaster_start_time() < now() - $1::float8 * interval '1 second'`
+
 // guardSetting does not exist, so reading it fails.
 const guardSetting = "keyspread.the_handler_must_not_commit"
 

@@ -31,15 +31,17 @@ func (s *Store) MaxTransactions() int { return max(1, int(s.pool.Stat().MaxConns
 // The transaction must end within the lease. Otherwise the server or another caller may close its connection, so that
 // a frozen process does not keep its keys.
 //
-// A nil error means that all keys are done. An invalid key and the error of effect are returned as they are. Any other
-// error matches one of these:
+// A nil error means that all keys are done. An invalid key is returned as it is, and so is the error of effect, unless
+// a conflict or an outage replaces that error. Any other error matches one of these:
 //
 //   - [dedup.ErrInProgress]: another consumer holds a key, or the server reported a lock timeout, a deadlock or a
 //     serialization failure, also to the effect. Try again. The effect's lock_timeout defaults to one second.
 //   - [dedup.ErrAborted]: the effect ignored a failed statement, left rows open, tried to end the transaction, or
 //     violated a deferred constraint.
-//   - [dedup.ErrStoreDown]: the database failed. If that happened during the commit, the next call finds out whether
-//     the commit succeeded.
+//   - [dedup.ErrStoreDown]: the server, a pooler or the connection failed, also under a statement of the effect,
+//     whatever the effect then returned. If that happened during the commit, the next call finds out whether the commit
+//     succeeded. Failures that a record can cause are left to the effect: an ended context, statement_timeout, a bad
+//     argument, an expired lease, or pg_terminate_backend on a server that stays up.
 func (s *Store) Transact(
 	ctx context.Context, keys []dedup.Key, now dedup.Time, effect func(tx Tx, fresh []int) error,
 ) error {
@@ -65,12 +67,17 @@ func (s *Store) Transact(
 	conn := pooled.Conn()
 	defer rollBack(ctx, conn)
 
+	began := time.Now()
 	fresh, err := s.begin(ctx, conn, keys, now)
 	if err != nil || len(fresh) == 0 {
 		return err
 	}
 	tx := &effectTx{conn: conn}
 	effectErr := tx.run(effect, fresh)
+	if outage := s.findOutage(ctx, tx, effectErr, began); outage != nil {
+		// The cause is not wrapped, because the effect may have returned the same value.
+		return fmt.Errorf("%w: %v", dedup.ErrStoreDown, s.explain("run the handler", outage))
+	}
 	if err := s.checkEffect(conn.PgConn(), effectErr, tx.failure); err != nil {
 		return err
 	}
@@ -196,10 +203,13 @@ func (s *Store) transactError(verb string, err error) error {
 
 // SQLSTATE codes (PostgreSQL manual, appendix A).
 const (
+	missingStatement     = "26000"
 	invalidCursorName    = "34000"
 	serializationFailure = "40001"
 	deadlockDetected     = "40P01"
+	duplicateStatement   = "42P05"
 	lockNotAvailable     = "55P03"
+	adminShutdown        = "57P01"
 )
 
 // serverClasses are the SQLSTATE classes that describe the server rather than the data: connection exception,

@@ -1,6 +1,7 @@
 package postgres
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -46,6 +47,8 @@ type effectTx struct {
 	returned bool         // the effect has returned
 	lastErr  func() error // returns the error of the last call once its results have been read
 	failure  error        // the error that failed or ended the transaction
+	closed   bool         // the connection is closed
+	loss     error        // the error of the call during which the connection closed
 }
 
 // run calls effect and then detaches t from its connection, also after a panic.
@@ -79,6 +82,10 @@ func (t *effectTx) use(call func() (lastErr func() error)) (refusal error) {
 func (t *effectTx) noteFailure() {
 	switch conn := t.conn.PgConn(); {
 	case conn.IsBusy(): // The results of the last call have not been read.
+	case t.closed: // Later calls fail without naming the cause.
+	case conn.IsClosed() && t.lastErr != nil:
+		t.closed = true
+		t.loss = t.lastErr()
 	case conn.TxStatus() == txOpen:
 		t.failure = nil // The effect may have rolled back to a savepoint.
 	case t.failure == nil && t.lastErr != nil:
@@ -136,7 +143,11 @@ func (t *effectTx) CopyFrom(
 ) (copied int64, err error) {
 	refusal := t.use(func() func() error {
 		copied, err = t.conn.CopyFrom(ctx, table, columns, rows)
-		return func() error { return err }
+		cause := err
+		if t.conn.IsClosed() {
+			cause = cmp.Or(ctx.Err(), err) // The driver can report the end of the context as a network error.
+		}
+		return func() error { return cause }
 	})
 	if refusal != nil {
 		return 0, refusal
