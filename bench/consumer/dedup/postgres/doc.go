@@ -23,6 +23,10 @@
 // any other value. After a broken connection, repeat the call. A claim that had succeeded then blocks the key until
 // its lease expires.
 //
+// Behind a pooler in transaction mode, add default_query_exec_mode=cache_describe to the URL, or set
+// max_prepared_statements in PgBouncer 1.21 or later. Otherwise calls fail, and their errors name both settings.
+// Never use the mode describe_exec there, because it can run the statement of another client without an error.
+//
 // Tokens come from a sequence. A blocked claim draws its token after the wait, so tokens always
 // increase for a key.
 package postgres

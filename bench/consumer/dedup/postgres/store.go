@@ -312,6 +312,11 @@ func checkCompletion(key dedup.Key, token dedup.Token, result []byte) error {
 	return dedup.CheckCompletion(key, token, result)
 }
 
+// poolerAdvice names the only mode of the driver that both works through a pooler and encodes arguments as the default
+// mode does. The modes exec and simple_protocol do not know the types of the parameters, so they cannot encode a struct.
+const poolerAdvice = "behind a pooler such as PgBouncer, add default_query_exec_mode=cache_describe to the " +
+	"parameters of the Postgres URL, or set max_prepared_statements = 200 in PgBouncer 1.21 or later"
+
 // advice maps SQLSTATE codes (PostgreSQL manual, appendix A) to suggested fixes.
 var advice = map[string]string{
 	"25P02": "the transaction failed before: roll it back and run it again",
@@ -323,6 +328,9 @@ var advice = map[string]string{
 	"53300": "the server has no free connection: use a smaller pool",
 	"55P03": "another transaction held a lock beyond lock_timeout: retry",
 	"57014": "cancelled by the context or statement_timeout",
+
+	duplicateStatement: poolerAdvice,
+	missingStatement:   poolerAdvice,
 }
 
 // explain wraps err with the operation and a suggested fix.
