@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"math/rand/v2"
 	"net"
 	"slices"
@@ -103,9 +104,9 @@ func (c *countingConn) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// The last two modes are those that work with PgBouncer.
+// All modes but the first work with PgBouncer.
 func TestTransact(t *testing.T) {
-	for _, mode := range []string{"cache_statement", "exec", "simple_protocol"} {
+	for _, mode := range []string{"cache_statement", "cache_describe", "exec", "simple_protocol"} {
 		t.Run(mode, func(t *testing.T) {
 			var trips atomic.Int64
 			dsn := servertest.Postgres(t) + " pool_max_conns=1 default_query_exec_mode=" + mode
@@ -293,6 +294,26 @@ func TestTransactOutcomes(t *testing.T) {
 		}), dedup.ErrInProgress, "40P01"},
 		{"serialization failure at the commit", run("insert into late values ('40001')"), dedup.ErrInProgress, "40001"},
 		{"full disk at the commit", run("insert into late values ('53100')"), dedup.ErrStoreDown, "disk"},
+		{"replaced full disk", then(run("select fail('53100')", "select 1"), refused), dedup.ErrStoreDown, "disk"},
+		{"ignored missing statement", ignore(run("execute missing")), dedup.ErrStoreDown, poolerSetting},
+		{"duplicate statement in a savepoint", func(tx postgres.Tx) error {
+			err := run("savepoint s", "select fail('42P05')")(tx)
+			return cmp.Or(run("rollback to s")(tx), err)
+		}, dedup.ErrStoreDown, poolerSetting},
+		{"recovery from an outage", run("savepoint s", "select fail('53100')", "rollback to s"), nil, ""},
+		{"read-only server", run("select fail('25006')"), dedup.ErrStoreDown, "25006"},
+		{"connection failure", run("select fail('08006')"), dedup.ErrStoreDown, "08006"},
+		{"starting server", run("select fail('57P03')"), dedup.ErrStoreDown, "57P03"},
+		{"statement that predates the schema", run("prepare old as select * from once", "alter table once add m int",
+			"execute old"), dedup.ErrStoreDown, "0A000"},
+		{"unsupported feature", ignore(run("select fail('0A000')")), dedup.ErrAborted, "0A000"},
+		{"statement timeout", ignore(run("set local statement_timeout = 1", "select pg_sleep(30)")),
+			dedup.ErrAborted, "57014"},
+		{"NUL byte", ignore(run("select '\x00'")), dedup.ErrAborted, "08P01"},
+		{"limit on temporary files", ignore(run("select fail('53400')")), dedup.ErrAborted, "53400"},
+		{"program limit", ignore(run("select fail('54000')")), dedup.ErrAborted, "54000"},
+		{"internal error", ignore(run("select fail('XX000')")), dedup.ErrAborted, "XX000"},
+		{"network error of another service", then(run(), io.ErrUnexpectedEOF), io.ErrUnexpectedEOF, ""},
 	} {
 		t.Run(row.name, func(t *testing.T) {
 			err := store.Transact(ctx, keys(i), 0, func(tx postgres.Tx, fresh []int) error {
