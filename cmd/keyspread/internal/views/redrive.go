@@ -40,6 +40,9 @@ func RedriveStatus(s *redrive.Status) *reports.Document {
 	if oldest != nil {
 		d.Summarize("The oldest failed %s ago.", units.FormatSeconds(*oldest))
 	}
+	if s.Expired > 0 {
+		d.Summarize("Up to %s expired without a decision in the journal.", units.Plural(s.Expired, "more record"))
+	}
 	arrivalRate := float64(s.Arrivals) / s.WindowSeconds
 	d.Summarize("In the last %s, %s arrived (%s).", units.Duration(s.WindowSeconds*float64(time.Second)),
 		units.Plural(s.Arrivals, "record"), units.FormatRate(arrivalRate))
@@ -47,6 +50,7 @@ func RedriveStatus(s *redrive.Status) *reports.Document {
 	gauge("oldest_age_seconds", "Time since the first failure of the oldest unresolved record.", *cmp.Or(oldest, new(0.0)))
 	gauge("oldest_produced_age_seconds", "Time since the oldest unresolved record was produced.",
 		*cmp.Or(oldestProduced, new(0.0)))
+	gauge("expired_records", "Upper bound of the records that the topic deleted while they were unresolved.", float64(s.Expired))
 	gauge("arrivals_per_second", "Arrival rate over the last hour.", arrivalRate)
 
 	classes := d.Table("")

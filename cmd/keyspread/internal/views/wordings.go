@@ -642,9 +642,8 @@ var wordings = map[finding.Code]wording{
 		"Correct the configuration before more records arrive.",
 	},
 	redrive.DeletedLetters: {
-		`The topic deleted {{if .Subject}}up to {{end}}{{plural .Count "record"}} {{if .Subject}}that the ` +
-			"journal has never seen{{else}}before a replay{{end}}.",
-		"Raise its retention.",
+		`The topic deleted up to {{plural .Count "unresolved record"}}.`,
+		"Raise its retention.ms, and recover the records from their original topic.",
 	},
 	redrive.UnknownFailureTime: {
 		`The time of the failure is unknown for {{plural .Count "record"}}, as with Kafka Connect and Streams, ` +

@@ -17,8 +17,7 @@ const (
 	// UnsafeTopic means that the topic's configuration can lose records. Subject is the error of
 	// [consumer.CheckDeadLetterTopic].
 	UnsafeTopic finding.Code = "unsafe-dead-letter-topic"
-	// DeletedLetters means that the topic deleted Count unresolved records. If Subject is "unseen", the journal does
-	// not have them, and Count is an upper bound.
+	// DeletedLetters means that the topic deleted up to Count unresolved records; see the field Expired of [Status].
 	DeletedLetters finding.Code = "deleted-dead-letters"
 	// UnknownFailureTime means that Count records do not say when they failed.
 	UnknownFailureTime finding.Code = "unknown-failure-time"

@@ -642,8 +642,8 @@ func TestDeletedRecords(t *testing.T) {
 	assert.Equal(t, s.Archived[1], redrive.Archived{
 		ID: id(1), State: "past-retention", By: "keyspread redrive", Reason: "deleted from the dead-letter topic",
 	})
-	assert.DeepEqual(t, s.Findings[0], finding.Finding{Code: redrive.DeletedLetters, Count: 1, Subject: "unseen"})
-	assert.Assert(t, s.Findings[1].Code == redrive.DeletedLetters && s.Findings[1].Subject == "", s.Findings)
+	assert.Equal(t, s.Expired, int64(3))
+	assert.DeepEqual(t, s.Findings, []finding.Finding{{Code: redrive.DeletedLetters, Count: 3}})
 }
 
 func TestHiddenRecordsCauseWarnings(t *testing.T) {

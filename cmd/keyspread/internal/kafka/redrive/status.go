@@ -39,6 +39,9 @@ type Status struct {
 	Records []*Pending `json:"records,omitzero"`
 	// Archived are the resolved records that were not replayed, in the order of their arrival.
 	Archived []Archived `json:"archived,omitempty"`
+	// Expired counts the deleted offsets that the journal does not show as resolved before their deletion.
+	// It is an upper bound of the lost records, because a transaction marker has an offset too.
+	Expired int64 `json:"expiredRecords"`
 
 	WindowSeconds float64 `json:"windowSeconds"`
 	Arrivals      int64   `json:"arrivals"` // records of the topic with a timestamp in the window before Time
@@ -79,7 +82,7 @@ type Archived struct {
 func (t *Topic) Status(now dedup.Time, window time.Duration) *Status {
 	s := &Status{
 		Schema: StatusSchema, Basis: t.basis(), Topic: t.name, Time: deadletter.Timestamp(now),
-		States: map[string]int64{}, Records: []*Pending{},
+		States: map[string]int64{}, Records: []*Pending{}, Expired: t.expired,
 		WindowSeconds: window.Seconds(), Findings: slices.Clone(t.findings),
 	}
 	for r := range t.queue.All() {
@@ -107,9 +110,6 @@ func (t *Topic) Status(now dedup.Time, window time.Duration) *Status {
 		}
 	}
 	slices.SortStableFunc(s.Records, func(a, b *Pending) int { return cmp.Compare(a.Failed, b.Failed) })
-	if n := s.States[deadletter.PastRetention.String()]; n > 0 {
-		s.Findings = append(s.Findings, finding.Finding{Code: DeletedLetters, Count: n})
-	}
 	if unreadable > 0 {
 		s.Findings = append(s.Findings, finding.Finding{Code: UnreadableHeaders, Count: unreadable})
 	}

@@ -48,6 +48,7 @@ type Topic struct {
 	ranges  []profile.Range // the offsets that letters covers
 	queue   *deadletter.Queue
 	letters []*letter // by partition and offset
+	expired int64     // see [Status]
 
 	findings []finding.Finding // reasons why records may be missing
 }
@@ -133,7 +134,7 @@ func Load(ctx context.Context, c *kafka.Client, name string, queue *deadletter.Q
 	if err := consumer.CheckDeadLetterTopic(ctx, c.Client, name); err != nil {
 		t.warn(finding.Finding{Code: UnsafeTopic, Subject: err.Error()})
 	}
-	deleted, err := t.findDeleted(ranges)
+	deleted, unseen, err := t.findDeleted(ranges)
 	if err != nil {
 		return nil, err
 	}
@@ -143,7 +144,19 @@ func Load(ctx context.Context, c *kafka.Client, name string, queue *deadletter.Q
 		}
 	}
 	deleted = slices.DeleteFunc(deleted, func(id string) bool { return !t.state(id).Unresolved() })
-	return t, queue.Archive(deleted, deadletter.PastRetention, actor, "deleted from the dead-letter topic", t.Now())
+	if err := queue.Archive(deleted, deadletter.PastRetention, actor, "deleted from the dead-letter topic", t.Now()); err != nil {
+		return nil, err
+	}
+	t.expired = unseen
+	for r := range queue.All() {
+		if r.Disposition == deadletter.PastRetention {
+			t.expired++
+		}
+	}
+	if t.expired > 0 {
+		t.warn(finding.Finding{Code: DeletedLetters, Count: t.expired})
+	}
+	return t, nil
 }
 
 func (t *Topic) read(ctx context.Context, ranges []profile.Range, o LoadOptions) error {
@@ -231,40 +244,37 @@ func toTime(t time.Time) dedup.Time {
 }
 
 // findDeleted returns the IDs of the queue's records that are missing from the topic, whose partitions have the given
-// offsets. It also checks that the queue belongs to the topic.
-func (t *Topic) findDeleted(ranges []profile.Range) (ids []string, _ error) {
-	next := map[int]int64{} // by partition, the offset after the queue's last record
+// offsets, and the number of deleted offsets that the queue does not have. It also checks that the queue belongs to the topic.
+func (t *Topic) findDeleted(ranges []profile.Range) (ids []string, unseen int64, _ error) {
+	for _, offsets := range ranges {
+		unseen += offsets.Start
+	}
 	for r := range t.queue.All() {
 		if r.Failure.Cluster != t.cluster {
-			return nil, fmt.Errorf("the journal belongs to the cluster %q, but this is the cluster %q; "+
+			return nil, 0, fmt.Errorf("the journal belongs to the cluster %q, but this is the cluster %q; "+
 				"check the address, or use another journal", r.Failure.Cluster, t.cluster)
 		}
 		var partition int
 		var offset int64
 		suffix, ok := strings.CutPrefix(r.ID, t.name+"/")
 		if _, err := fmt.Sscanf(suffix, "%d/%d", &partition, &offset); !ok || err != nil || partition < 0 {
-			return nil, fmt.Errorf("the journal has the record %q, which is not of topic %q; "+
+			return nil, 0, fmt.Errorf("the journal has the record %q, which is not of topic %q; "+
 				"use one journal for each dead-letter topic", r.ID, t.name)
 		}
 		i, present := slices.BinarySearchFunc(t.letters, position{int32(partition), offset}, (*letter).compare)
 		if partition >= len(ranges) || offset >= ranges[partition].End ||
 			present && r.Replays == 0 && r.Quarantined != t.letters[i].timestamp {
-			return nil, fmt.Errorf("the record %q of the journal differs from the topic; "+
+			return nil, 0, fmt.Errorf("the record %q of the journal differs from the topic; "+
 				"check the cluster's address, or start a new journal if the topic was created again", r.ID)
 		}
-		next[partition] = max(next[partition], offset+1)
+		if offset < ranges[partition].Start {
+			unseen--
+		}
 		if !present {
 			ids = append(ids, r.ID)
 		}
 	}
-	var unseen int64
-	for partition, offset := range next {
-		unseen += max(0, ranges[partition].Start-offset)
-	}
-	if unseen > 0 {
-		t.warn(finding.Finding{Code: DeletedLetters, Count: unseen, Subject: "unseen"})
-	}
-	return ids, nil
+	return ids, unseen, nil
 }
 
 // basis says whether the records are real.
