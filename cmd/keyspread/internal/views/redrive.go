@@ -136,7 +136,11 @@ func describeUnsafe(d *reports.Document, records []*redrive.Pending) {
 // describeJournal adds what an audit needs.
 func describeJournal(d *reports.Document, s *redrive.Status) {
 	streamTable(d, "Records that were not replayed", s.Archived, func(a redrive.Archived) reports.Row {
-		return reports.Row{text("id", a.ID), text("state", a.State), text("by", a.By), text("reason", a.Reason)}
+		original := fmt.Sprintf("%s/%d/%d", a.Original.Topic, a.Original.Partition, a.Original.Offset)
+		return reports.Row{
+			text("id", a.ID), text("state", a.State), text("produced", a.Produced.String()).If(a.Produced != 0),
+			text("original", original).If(a.Original.Topic != ""), text("by", a.By), text("reason", a.Reason),
+		}
 	})
 	d.Note("The journal is intact.")
 	if s.TornBytes > 0 {

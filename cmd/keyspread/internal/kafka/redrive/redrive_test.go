@@ -629,7 +629,8 @@ func TestDeletedRecords(t *testing.T) {
 	f.fail("unsafe", func(_ *kgo.Record, l *headers.Letter) { l.Class = deadletter.UnknownOutcome })
 	f.approveAll()
 	f.states(f.run())
-	f.fail("approved")
+	produced := time.Now().Truncate(time.Millisecond)
+	f.fail("approved", producedAt(produced))
 	f.approveAll()
 	f.fail("unseen")
 	f.fail("kept")
@@ -641,6 +642,7 @@ func TestDeletedRecords(t *testing.T) {
 	assert.DeepEqual(t, s.States, map[string]int64{"past-retention": 2, "quarantined": 1})
 	assert.Equal(t, s.Archived[1], redrive.Archived{
 		ID: id(1), State: "past-retention", By: "keyspread redrive", Reason: "deleted from the dead-letter topic",
+		Produced: deadletter.Timestamp(produced.UnixNano()),
 	})
 	assert.Equal(t, s.Expired, int64(3))
 	assert.DeepEqual(t, s.Findings, []finding.Finding{{Code: redrive.DeletedLetters, Count: 3}})

@@ -75,6 +75,17 @@ type Archived struct {
 	State  string `json:"state"`
 	By     string `json:"by"`
 	Reason string `json:"reason"`
+	// Produced is when the record was first produced, or zero if that is unknown.
+	Produced deadletter.Timestamp `json:"produced,omitzero"`
+	// Original is zero if the topic no longer has the dead letter, or if its headers do not have the position.
+	Original Original `json:"original,omitzero"`
+}
+
+// An Original is the position of the record that failed.
+type Original struct {
+	Topic     string `json:"topic"`
+	Partition int32  `json:"partition"`
+	Offset    int64  `json:"offset"`
 }
 
 // Status returns the state of the topic at now, with the arrivals in the window before it. Records are sorted by
@@ -85,16 +96,24 @@ func (t *Topic) Status(now dedup.Time, window time.Duration) *Status {
 		States: map[string]int64{}, Records: []*Pending{}, Expired: t.expired,
 		WindowSeconds: window.Seconds(), Findings: slices.Clone(t.findings),
 	}
+	archivedAt := map[string]int{} // by ID, the index in s.Archived
 	for r := range t.queue.All() {
 		s.States[r.Status()]++
 		if r.State == deadletter.Archived && !r.Unresolved() {
-			s.Archived = append(s.Archived, Archived{r.ID, r.Status(), r.Actor, cmp.Or(r.Note, r.Reason)})
+			archivedAt[r.ID] = len(s.Archived)
+			s.Archived = append(s.Archived, Archived{
+				ID: r.ID, State: r.Status(), By: r.Actor, Reason: cmp.Or(r.Note, r.Reason),
+				Produced: deadletter.Timestamp(r.Failure.Origin),
+			})
 		}
 	}
 	var unreadable int64
 	for _, l := range t.letters {
 		if l.timestamp > now.Add(-window) {
 			s.Arrivals++
+		}
+		if i, archived := archivedAt[l.id]; archived && l.from.known() {
+			s.Archived[i].Original = Original{l.topic, l.from.partition, l.from.offset}
 		}
 		if l.untimed {
 			s.UnknownFailureTimes++

@@ -4,9 +4,11 @@ import (
 	"testing"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kgo"
 	"gotest.tools/v3/assert"
 
 	"github.com/keyspread/keyspread/bench/consumer/deadletter"
+	"github.com/keyspread/keyspread/bench/consumer/deadletter/headers"
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka/redrive"
 )
@@ -42,4 +44,21 @@ func TestExpiredRecords(t *testing.T) {
 		assert.Equal(t, f.status(time.Now()).Expired, int64(3))
 	}
 	assert.Equal(t, withoutJournal(), int64(5))
+}
+
+func producedAt(at time.Time) change {
+	return func(r *kgo.Record, _ *headers.Letter) { r.Timestamp = at }
+}
+
+func TestArchivedRecordsHaveTheirOriginals(t *testing.T) {
+	f := newFixture(t)
+	produced := time.Date(2026, 1, 5, 12, 0, 0, 0, time.UTC)
+	f.offset = 40
+	f.fail("quarantined")
+	f.fail("archived", producedAt(produced))
+	f.states(f.archive(id(1)))
+	assert.DeepEqual(t, f.status(time.Now()).Archived, []redrive.Archived{{
+		ID: id(1), State: "refused", By: "operator", Reason: "refused", Produced: deadletter.Timestamp(produced.UnixNano()),
+		Original: redrive.Original{Topic: source, Partition: 3, Offset: 41},
+	}})
 }
