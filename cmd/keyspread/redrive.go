@@ -38,7 +38,8 @@ var redriveStatus = command{
 	help: `Reads the headers of keyspread's consumer, Spring Kafka, Spring Cloud Stream, Kafka Streams,
 Kafka Connect and SmallRye. It changes nothing. TOPIC has the form kafka://HOST:PORT/NAME.
 --format csv lists the IDs of the records. With --journal, it also verifies the journal, counts
-the records by state, and lists the dedup keys of the unsafe records.
+the records by state, and lists the dedup keys of the unsafe records. With the consumer's store
+too, it shows how many replays were applied.
 
 Examples:
   keyspread redrive status kafka://demo/payments.dlt
@@ -246,10 +247,46 @@ func (o *valueOptions) dedupKey(registry *serde.Schemas) serde.Field {
 	return o.schema.Decoding(o.key.Bind(registry, registry))
 }
 
+func (r *runner) storeFlags(o *redrive.StoreOptions) {
+	bind(r, &o.URL, nonEmpty, "store URL", "the consumer's Postgres or Redis; or set $"+storeVariable)
+	bind(r, &o.Name, nonEmpty, "store-name NAME", "its table (default dedup_claims) or key prefix (default dedup)")
+}
+
+func (r *runner) lookupFlags(o *redrive.StoreOptions, ttl *time.Duration) {
+	bind(r, &o.Lookup, nonEmpty, "lookup QUERY", "your own check: SQL with $1, or a Redis key with {key}")
+	bind(r, ttl, parseTTL, "ttl TIME", "how long processed keys are kept, such as 7d or forever")
+}
+
+// storeURL returns the value of --store or else of its variable. The demo ignores the variable, which names a real store.
+func (r *runner) storeURL(o redrive.StoreOptions) string {
+	if r.onDemo() {
+		return o.URL
+	}
+	return cmp.Or(o.URL, os.Getenv(storeVariable))
+}
+
+// openStore opens the store that the flags name, or else that of the demo. User names what needs it, for an error.
+func (r *runner) openStore(o redrive.StoreOptions, user string) (*redrive.Store, error) {
+	o.URL = r.storeURL(o)
+	o.Timeout = r.kafka.timeout
+	switch {
+	case o.URL != "":
+		return redrive.OpenStore(r.ctx, o)
+	case r.onDemo() && o.Lookup == "":
+		return redrive.DemoStore(r.ctx)
+	}
+	return nil, usagef("%s needs the consumer's dedup store; "+
+		"add --store postgres://USER@HOST/DATABASE or --store redis://HOST:6379/0", user)
+}
+
 func defineRedriveStatus(r *runner) action {
 	o := deadLetterOptions{load: redrive.LoadOptions{Errors: true}}
 	var values valueOptions
+	var storeOptions redrive.StoreOptions
+	var ttl time.Duration
 	r.journalFlag(&o)
+	r.storeFlags(&storeOptions)
+	r.lookupFlags(&storeOptions, &ttl)
 	r.dedupKeyFlag(&values)
 	r.valueSchemaFlags(&values)
 	r.connectionFlags()
@@ -260,13 +297,23 @@ func defineRedriveStatus(r *runner) action {
 			o.journal = ""
 		}
 		registry, err := r.registry(values.registryURL)
-		if err != nil {
+		if err := cmp.Or(err, r.conflict("lookup", "store-name")); err != nil {
 			return nil, err
 		}
 		err = r.withDeadLetters(&o, false, func(t *redrive.Topic) error {
 			status := t.Status(t.Now(), time.Hour)
 			if err := t.FindKeys(r.ctx, status, values.dedupKey(registry)); err != nil {
 				return err
+			}
+			if r.storeURL(storeOptions) != "" || r.isSet("store-name", "lookup", "ttl") {
+				store, err := r.openStore(storeOptions, "the check of the replays")
+				if err != nil {
+					return err
+				}
+				defer store.Close()
+				if status.Replays, err = t.CheckReplays(r.ctx, store, values.dedupKey(registry), ttl); err != nil {
+					return err
+				}
 			}
 			status.Journal = o.journal
 			status.Chain = o.tail.Chain
@@ -366,12 +413,10 @@ func defineRedriveRun(r *runner) action {
 	bind(r, &run.Rate, positive(units.ParseRecordRate), "max-rate RATE", "send at most this fast").def("100/s")
 	bind(r, &run.OriginalTopic, nonEmpty, "original-topic TOPIC", "replay to this topic if no header names one")
 	r.group = "Idempotency check"
-	bind(r, &store.URL, nonEmpty, "store URL", "the consumer's Postgres or Redis; or set $"+storeVariable)
-	bind(r, &store.Name, nonEmpty, "store-name NAME", "its table (default dedup_claims) or key prefix (default dedup)")
+	r.storeFlags(&store)
 	bind(r, &store.Lost, nonEmpty, "lost-store ID", "it replaces this store, whose dead letters are then unsafe")
-	bind(r, &store.Lookup, nonEmpty, "lookup QUERY", "your own check: SQL with $1, or a Redis key with {key}")
+	r.lookupFlags(&store, &run.TTL)
 	r.dedupKeyFlag(&values)
-	bind(r, &run.TTL, parseTTL, "ttl TIME", "how long processed keys are kept, such as 7d or forever")
 	bind(r, &o.reason, nonEmpty, "not-applied TEXT", "replay the selected unsafe records instead; TEXT is the evidence")
 	r.group = "Schema check"
 	r.valueSchemaFlags(&values)
@@ -382,9 +427,6 @@ func defineRedriveRun(r *runner) action {
 	r.outputFlags()
 	return func() (*reports.Document, error) {
 		registry, err := r.registry(values.registryURL)
-		if !r.onDemo() { // The variable names a real store.
-			store.URL = cmp.Or(store.URL, os.Getenv(storeVariable))
-		}
 		err = cmp.Or(err, r.conflict("value-schema", "subject"), r.conflict("lookup", "store-name", "lost-store"))
 		switch {
 		case err != nil:
@@ -392,9 +434,6 @@ func defineRedriveRun(r *runner) action {
 			err = usagef("the journal %q does not exist; check the path, or run keyspread redrive approve first", o.journal)
 		case o.reason != "" && len(r.args) == 1 && !r.isSet(filterFlags...):
 			err = usagef("select the records that --not-applied is about, with IDs or with flags such as --class")
-		case store.URL == "" && (!r.onDemo() || store.Lookup != ""):
-			err = usagef("the idempotency check needs the consumer's dedup store; " +
-				"add --store postgres://USER@HOST/DATABASE or --store redis://HOST:6379/0")
 		case store.Lookup != "" && run.TTL == 0:
 			err = usagef("--lookup needs to know how long processed keys are kept; add --ttl 7d or --ttl forever")
 		case values.schema != nil:
@@ -414,13 +453,7 @@ func defineRedriveRun(r *runner) action {
 			run.NotApplied = &deadletter.Decision{By: operator(), Reason: o.reason}
 		}
 		run.Key = values.dedupKey(registry)
-		if store.URL == "" {
-			run.Store, err = redrive.DemoStore(r.ctx)
-		} else {
-			store.Timeout = r.kafka.timeout
-			run.Store, err = redrive.OpenStore(r.ctx, store)
-		}
-		if err != nil {
+		if run.Store, err = r.openStore(store, "the idempotency check"); err != nil {
 			return nil, err
 		}
 		defer run.Store.Close()

@@ -52,6 +52,8 @@ func TestRedriveCommands(t *testing.T) {
 		{"run @dlt $J" + schema, "add --store", 2},
 		{"run @dlt $J --store redis://127.0.0.1:1", "add --value-schema", 2},
 		{"run @dlt $J --store redis://127.0.0.1:1 --execute" + schema, "dedup store: redis: connect", 1},
+		{"status @dlt $J --store redis://127.0.0.1:1", "dedup store: redis: connect", 1},
+		{"status @dlt $J --lookup p:{key}", "add --store", 2},
 		{"status @dlt $J -o DIR/dlt.prom", "", 0},
 		{"status @dlt $J", "The journal is intact.", 0},
 		{"status @dlt $J", "Measured in topic dlt", 0},

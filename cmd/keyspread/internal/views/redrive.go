@@ -91,14 +91,32 @@ func RedriveStatus(s *redrive.Status) *reports.Document {
 	}
 	bounced := s.States[deadletter.Bounced.String()]
 	if sent := bounced + s.States[redrive.Replayed] + s.States[deadletter.Transformed.String()]; sent > 0 {
-		d.Note("Replay success is %s: %s of %s failed again so far. This figure does not reveal duplicates.",
-			units.FormatPercent(fraction(sent-bounced, sent)), units.FormatCount(bounced), units.Plural(sent, "replayed record"))
-		gauge("replay_success_ratio", "Share of replays that have not failed again. It does not reveal duplicates.",
-			fraction(sent-bounced, sent))
+		d.Note("So far, %s of %s failed again.", units.FormatCount(bounced), units.Plural(sent, "replayed record"))
+		if success, known := describeReplays(d, s.Replays, sent); known {
+			gauge("replay_success_ratio", "Share of the checked replays that were applied. It does not reveal duplicates.", success)
+		}
 	}
 	d.Explain("A record is unresolved if it is quarantined, approved but not yet replayed, or unsafe.")
 	d.Explain("A failed replay keeps the time of its first failure.")
 	return d
+}
+
+// describeReplays returns the share of the checked replays that were applied, unless none was checked.
+func describeReplays(d *reports.Document, r *redrive.Replays, sent int64) (success float64, known bool) {
+	if r == nil {
+		d.Note("To see how many were applied, add the consumer's store, as in --store redis://HOST:6379/0.")
+		return 0, false
+	}
+	if r.Checked > 0 {
+		success = fraction(r.Applied, r.Checked)
+		d.Note("Replay success is %s: the store shows %s of %s as applied. This figure does not reveal duplicates.",
+			units.FormatPercent(success), units.FormatCount(r.Applied), units.Plural(r.Checked, "replay"))
+	}
+	if r.Checked < sent {
+		d.Note("The check left out %s. It needs the dead letter, its dedup key (see --key), and its consumer's store "+
+			"within the TTL.", units.Plural(sent-r.Checked, "replay"))
+	}
+	return success, r.Checked > 0
 }
 
 func redriveBasis(basis, topic, journal string) string {

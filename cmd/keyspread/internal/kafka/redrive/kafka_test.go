@@ -123,7 +123,7 @@ func TestKafkaIncident(t *testing.T) {
 					"Archived 3 records."))
 			}
 
-			metrics := output("status", url, "--journal", journal, "--format", "prometheus")
+			metrics := output("status", url, "--journal", journal, "--store", storeURL, "--format", "prometheus")
 			for _, line := range []string{
 				`records{state="already-done",topic="%s.dlt"} 12`, `records{state="` + oldState + `",topic="%s.dlt"} 3`,
 				`records{state="replayed",topic="%s.dlt"} 185`, `depth{topic="%s.dlt"} 0`,

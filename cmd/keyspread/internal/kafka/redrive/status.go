@@ -3,6 +3,7 @@ package redrive
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"slices"
 	"time"
 
@@ -11,6 +12,7 @@ import (
 	"github.com/keyspread/keyspread/bench/consumer/deadletter"
 	"github.com/keyspread/keyspread/bench/consumer/deadletter/headers"
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
+	"github.com/keyspread/keyspread/bench/consumer/outcome"
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/profile"
 	"github.com/keyspread/keyspread/partition"
@@ -42,6 +44,8 @@ type Status struct {
 	// Expired counts the deleted offsets that the journal does not show as resolved before their deletion.
 	// It is an upper bound of the lost records, because a transaction marker has an offset too.
 	Expired int64 `json:"expiredRecords"`
+	// Replays is nil unless the caller sets it to the result of [Topic.CheckReplays].
+	Replays *Replays `json:"replays,omitempty"`
 
 	WindowSeconds float64 `json:"windowSeconds"`
 	Arrivals      int64   `json:"arrivals"` // records of the topic with a timestamp in the window before Time
@@ -50,6 +54,15 @@ type Status struct {
 	UnknownFailureTimes int64 `json:"unknownFailureTimes"`
 
 	Findings []finding.Finding `json:"-"`
+}
+
+// Replays counts what a store knows about the replayed records.
+type Replays struct {
+	// Checked leaves out a replay if the store may have forgotten it or belongs to another consumer, or if its
+	// dead letter or its dedup key is missing.
+	Checked int64 `json:"checked"`
+	// Applied counts the checked replays that have not failed again and that the store shows as applied.
+	Applied int64 `json:"applied"`
 }
 
 // A Pending record still needs an operator.
@@ -138,31 +151,97 @@ func (t *Topic) Status(now dedup.Time, window time.Duration) *Status {
 	return s
 }
 
-// FindKeys reads the dedup keys of the unsafe records of s from the topic, because the journal has no keys. It calls
-// keyOf, which may be nil, for a dead letter without a key in its headers. If that fails, the Key stays zero.
-func (t *Topic) FindKeys(ctx context.Context, s *Status, keyOf func(*kgo.Record) ([]byte, error)) error {
-	unsafe := map[string]*Pending{}
-	for _, p := range s.Records {
-		if p.State == deadletter.Unsafe.String() {
-			unsafe[p.ID] = p
-		}
-	}
-	var ranges []profile.Range
-	for _, l := range t.letters {
-		if unsafe[l.id] != nil {
-			ranges = append(ranges, profile.Range{Partition: int(l.at.partition), Start: l.at.offset, End: l.at.offset + 1})
-		}
-	}
-	return t.log.Read(ctx, ranges, func(r *kgo.Record) {
+// A keyFunc returns the dedup key in a dead letter, without a scope.
+type keyFunc = func(*kgo.Record) ([]byte, error)
+
+// headerOr returns the dedup key in the headers, or else that of field, which may be nil.
+func headerOr(field keyFunc) keyFunc {
+	return func(r *kgo.Record) ([]byte, error) {
 		h, _ := headers.Parse(r) // An unknown format has no key in its headers.
-		key := h.DedupKey
-		if len(key) == 0 && keyOf != nil {
-			key, _ = keyOf(r)
+		if len(h.DedupKey) > 0 || field == nil {
+			return h.DedupKey, nil
 		}
-		if len(key) > 0 {
-			unsafe[idOf(r)].Key = partition.KeyName(string(key))
+		return field(r)
+	}
+}
+
+// readKeys returns the dedup keys of the letters by their IDs, from the topic, because the journal has no keys.
+// It leaves out a letter for which keyOf fails.
+func (t *Topic) readKeys(ctx context.Context, letters []*letter, keyOf keyFunc) (map[string]dedup.Key, error) {
+	var ranges []profile.Range
+	for _, l := range letters {
+		ranges = append(ranges, profile.Range{Partition: int(l.at.partition), Start: l.at.offset, End: l.at.offset + 1})
+	}
+	keys := map[string]dedup.Key{}
+	err := t.log.Read(ctx, ranges, func(r *kgo.Record) {
+		if key, err := keyOf(r); err == nil && len(key) > 0 {
+			keys[idOf(r)] = slices.Clone(key)
 		}
 	})
+	return keys, err
+}
+
+// FindKeys sets the dedup keys of the unsafe records of s. It calls keyOf, which may be nil, for a dead letter
+// without a key in its headers. If that fails, the Key stays zero.
+func (t *Topic) FindKeys(ctx context.Context, s *Status, keyOf keyFunc) error {
+	unsafe := slices.DeleteFunc(slices.Clone(t.letters), func(l *letter) bool {
+		return t.state(l.id).Disposition != deadletter.Unsafe
+	})
+	keys, err := t.readKeys(ctx, unsafe, headerOr(keyOf))
+	for _, p := range s.Records {
+		if key := keys[p.ID]; key != nil {
+			p.Key = partition.KeyName(string(key))
+		}
+	}
+	return err
+}
+
+// CheckReplays asks the store which replays were applied. KeyOf and ttl are like Key and TTL of [RunOptions], but
+// an unknown TTL counts as forever. It returns an error if the store or the topic cannot be read.
+func (t *Topic) CheckReplays(ctx context.Context, store *Store, keyOf keyFunc, ttl time.Duration) (*Replays, error) {
+	limited, cancel := context.WithTimeout(ctx, store.Timeout)
+	defer cancel()
+	history, err := store.history(limited)
+	if err != nil {
+		return nil, fmt.Errorf("%w: %w", dedup.ErrStoreDown, err)
+	}
+	var letters []*letter
+	for _, l := range t.letters {
+		r := t.state(l.id)
+		kept := cmp.Or(l.ttl, ttl, dedup.Forever)
+		if store.Lookup != "" { // The TTL in the headers is that of the dedup store.
+			kept = cmp.Or(ttl, dedup.Forever)
+		}
+		age := time.Duration(t.Now() - r.Since)
+		if r.State == deadletter.Replayed && age <= min(kept, history) && store.checkOwner(l.writer) == nil {
+			letters = append(letters, l)
+		}
+	}
+	if store.Lookup == "" || keyOf == nil { // An application's own table can have another key than the headers.
+		keyOf = headerOr(keyOf)
+	}
+	keys, err := t.readKeys(ctx, letters, keyOf)
+	if err != nil {
+		return nil, err
+	}
+	replays := &Replays{Checked: int64(len(keys))}
+	for _, l := range letters {
+		key := keys[l.id]
+		if key == nil || t.state(l.id).Disposition == deadletter.Bounced {
+			continue
+		}
+		if store.Lookup == "" {
+			key = dedup.Scoped(l.scope, key)
+		}
+		f, err := store.fateOf(ctx, key, l.round)
+		if err != nil {
+			return nil, err
+		}
+		if f.Kind == outcome.Applied {
+			replays.Applied++
+		}
+	}
+	return replays, nil
 }
 
 // Oldest returns the seconds since the first of the records failed, and since the first was produced. Either is nil
