@@ -134,7 +134,7 @@ func (q *Queue) Approve(ids []string, by, reason string, now Time) error {
 }
 
 // Archive archives the given records with a disposition that needs no check, such as [Refused]. Each record must be
-// unfinished or [Unsafe], or none is archived.
+// unfinished or [Unsafe], or none is archived. A record that is already Refused can be refused again, with a new reason.
 func (q *Queue) Archive(ids []string, d Disposition, by, reason string, now Time) error {
 	return q.moveEach(ids, func(r Record) (entries []Entry) {
 		e := Entry{Time: now, ID: r.ID, From: r.State, To: UnderReview, Actor: by, Reason: reason}

@@ -122,3 +122,25 @@ func TestClassifier(t *testing.T) {
 		t.Errorf("%s", got)
 	}
 }
+
+func TestRefusalCanGetANewReason(t *testing.T) {
+	queue := newQueue(t, deadletter.IdempotencyFirst)
+	move(t, queue, deadletter.Arrival("a", 1, "test", providerDown))
+	for _, step := range []struct {
+		disposition deadletter.Disposition
+		reason      string
+		allowed     bool
+	}{
+		{deadletter.Refused, "declined", true},
+		{deadletter.Refused, "declined", false},
+		{deadletter.Refused, "paid by hand", true},
+		{deadletter.PastRetention, "deleted", false},
+	} {
+		if err := queue.Archive([]string{"a"}, step.disposition, "alice", step.reason, 2); (err == nil) != step.allowed {
+			t.Errorf("%+v: got the error %v", step, err)
+		}
+	}
+	if r, _ := queue.Get("a"); r.Disposition != deadletter.Refused || r.Reason != "paid by hand" {
+		t.Errorf("the record is %s with the reason %q", r.Status(), r.Reason)
+	}
+}

@@ -61,10 +61,12 @@ func (o Order) transition(r *Record, e Entry) error {
 	if e.From != r.State {
 		return fmt.Errorf("%w: it is in %s", ErrStateChanged, r.State)
 	}
-	if e.From == Archived && r.Disposition != Unsafe && !r.Reopenable() {
+	// A refusal stays final, but can get a new reason, as when the payment is settled by hand later.
+	amends := r.Disposition == Refused && e.To == Archived && e.Disposition == Refused && e.Reason != r.Reason
+	if e.From == Archived && r.Disposition != Unsafe && !r.Reopenable() && !amends {
 		return fmt.Errorf("%w: %s is final", ErrNotAllowed, Archived)
 	}
-	if err := checkEdge(allowed[o], e.From, e.To); err != nil {
+	if err := checkEdge(allowed[o], e.From, e.To); err != nil && !amends {
 		return err
 	}
 	if err := o.validate(r, e); err != nil {
