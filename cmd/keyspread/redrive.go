@@ -79,12 +79,14 @@ var redriveArchive = command{
 	name:    "archive",
 	args:    "TOPIC [ID...]",
 	summary: "Archive dead letters without a replay",
-	help: `Marks the selected records as refused, so that they are never replayed. This cannot be undone.
-The records stay in the topic.
+	help: `Archiving only stops replays. A reset of the offsets, or a new record with the same ID, still
+reaches the handler. To prevent that for a record that you have settled by hand, add --settled,
+which also works on a record that was archived earlier. Neither can be undone. The records stay
+in the topic. After a crash, repeat the command.
 
 Examples:
   keyspread redrive archive kafka://demo/payments.dlt payments.dlt/0/17 \
-    --journal demo.journal --reason "refunded by hand"`,
+    --journal demo.journal --settled --reason "booked in ticket 4711"`,
 	define: defineRedriveArchive,
 }
 
@@ -365,7 +367,41 @@ func defineDecision(r *runner, o *deadLetterOptions, decide decision) action {
 }
 
 func defineRedriveArchive(r *runner) action {
-	return defineDecision(r, new(deadLetterOptions), (*redrive.Topic).Archive)
+	var settled bool
+	var storeOptions redrive.StoreOptions
+	var values valueOptions
+	r.boolFlag(&settled, "settled", "also use up the IDs in the consumer's dedup store")
+	r.storeFlags(&storeOptions)
+	bind(r, &storeOptions.Lost, nonEmpty, "lost-store ID", "it replaces this store, which the dead letters name")
+	r.dedupKeyFlag(&values)
+	r.valueSchemaFlags(&values)
+	var store *redrive.Store
+	var key serde.Field
+	archive := defineDecision(r, new(deadLetterOptions),
+		func(t *redrive.Topic, f redrive.Filter, by, reason string) (*redrive.Result, error) {
+			if settled {
+				return t.Settle(r.ctx, store, key, f, by, reason)
+			}
+			return t.Archive(f, by, reason)
+		})
+	return func() (*reports.Document, error) {
+		if !settled && r.isSet("store", "store-name", "lost-store", "key", "value-schema", "schema-registry") {
+			return nil, usagef("archive uses the store and the dedup key only to use up IDs; add --settled, or remove their flags")
+		}
+		if !settled {
+			return archive()
+		}
+		registry, err := r.registry(values.registryURL)
+		if err != nil {
+			return nil, err
+		}
+		key = values.dedupKey(registry)
+		if store, err = r.openStore(storeOptions, "--settled"); err != nil {
+			return nil, err
+		}
+		defer store.Close()
+		return archive()
+	}
 }
 
 func defineRedriveApprove(r *runner) action {

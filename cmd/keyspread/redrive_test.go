@@ -47,6 +47,7 @@ func TestRedriveCommands(t *testing.T) {
 		{"status @dlt $J", "does not exist yet", 0},
 		{"approve @dlt $J --policy DIR/policy.yaml", `No record has class "defect"`, 0},
 		{"archive @dlt dlt/0/0 dlt/0/2 $J --reason x", "Archived 2 records", 0},
+		{"archive @dlt dlt/0/0 $J --reason x --settled", "add --store", 2},
 		{"approve @dlt $J --all --reason x", "Approved 37 records", 0},
 		{"status @empty $J", `not of topic "empty"`, 1},
 		{"run @dlt $J" + schema, "add --store", 2},

@@ -93,7 +93,8 @@ func RedriveStatus(s *redrive.Status) *reports.Document {
 	if sent := bounced + s.States[redrive.Replayed] + s.States[deadletter.Transformed.String()]; sent > 0 {
 		d.Note("So far, %s of %s failed again.", units.FormatCount(bounced), units.Plural(sent, "replayed record"))
 		if success, known := describeReplays(d, s.Replays, sent); known {
-			gauge("replay_success_ratio", "Share of the checked replays that were applied. It does not reveal duplicates.", success)
+			gauge("replay_success_ratio", "Share of the checked replays that were applied. It does not reveal duplicates.",
+				success)
 		}
 	}
 	d.Explain("A record is unresolved if it is quarantined, approved but not yet replayed, or unsafe.")
@@ -186,9 +187,8 @@ func RedriveResult(r *redrive.Result) *reports.Document {
 		Basis: redriveBasis(r.Basis, r.Topic, ""),
 	}
 	switch {
-	case r.Action == redrive.Approve, r.Action == redrive.Archive:
-		d.Summarize("%s %s.", map[redrive.Action]string{redrive.Approve: "Approved", redrive.Archive: "Archived"}[r.Action],
-			units.Plural(len(r.Records), "record"))
+	case r.Action != redrive.DryRun && r.Action != redrive.Execute:
+		summarizeDecision(d, r)
 		summary := d.Table("")
 		byClass := func(o *redrive.Outcome) string { return o.Group + "\x00" + string(o.Class) }
 		for _, same := range groupBy(r.Records, byClass) {
@@ -211,6 +211,28 @@ func RedriveResult(r *redrive.Result) *reports.Document {
 		}
 	})
 	return d
+}
+
+func summarizeDecision(d *reports.Document, r *redrive.Result) {
+	records := units.Plural(len(r.Records), "record")
+	switch r.Action {
+	case redrive.Approve:
+		d.Summarize("Approved %s.", records)
+	case redrive.Archive:
+		d.Summarize("Archived %s, which only stops replays.", records)
+		d.Summarize("A reset of the offsets, or a new record with the same ID, still reaches the handler.")
+		d.Summarize("To prevent that for a record that you have settled by hand, archive it again with --settled.")
+	case redrive.Settle:
+		d.Summarize("Archived %s as settled, and used up each ID in the consumer's store.", records)
+	}
+	applied := slices.DeleteFunc(slices.Clone(r.Records), func(o *redrive.Outcome) bool { return !o.AlreadyApplied })
+	if len(applied) > 0 {
+		d.Summarize("The consumer had already applied %s, so check for a double booking.", units.Plural(len(applied), "record"))
+		table := d.Table("")
+		for _, o := range applied {
+			table.Add(text("already applied", o.ID))
+		}
+	}
 }
 
 // unresolvedAdvice has the states that leave a record unresolved.

@@ -91,6 +91,7 @@ type Action string
 const (
 	Approve Action = "approve"
 	Archive Action = "archive"
+	Settle  Action = "settle"
 	DryRun  Action = "dry-run"
 	Execute Action = "execute"
 )
@@ -106,6 +107,8 @@ type Outcome struct {
 	Reason string `json:"reason"`
 	// Key is the dedup key of an unsafe record, so that the operator can ask the receiver about it.
 	Key string `json:"key,omitempty"`
+	// AlreadyApplied means that the consumer had applied a record that an operator has also settled by hand.
+	AlreadyApplied bool `json:"alreadyApplied,omitempty"`
 }
 
 // States of an [Outcome] that a run does not journal as a disposition.
@@ -168,7 +171,8 @@ func (t *Topic) ApproveBy(p *deadletter.Policy) (*Result, error) {
 }
 
 // Archive archives the quarantined, approved and unsafe records that match f, so that they are never replayed.
-// The journal records the person and the reason, which are both required.
+// The consumer still handles their IDs; see [Topic.Settle]. The journal records the person and the reason, which are
+// both required.
 func (t *Topic) Archive(f Filter, by, reason string) (*Result, error) {
 	found, err := t.find(f, deadletter.Record.Unresolved)
 	if err == nil {

@@ -44,16 +44,20 @@ func paymentID(_ context.Context, r *kgo.Record) (dedup.Key, error) {
 // consume runs the consumer loop until it has committed the whole original topic. Calls of handle do not overlap.
 func (f *fixture) consume(store dedup.Store, handle func(payment string, value []byte) error) {
 	var mu sync.Mutex
+	f.consumeWith(consumer.AtLeastOnce(store, dedup.FailClosed, func(_ context.Context, r consumer.Record) error {
+		mu.Lock()
+		defer mu.Unlock()
+		id, _ := paymentID(context.Background(), r.Record)
+		return handle(string(id), r.Value)
+	}))
+}
+
+func (f *fixture) consumeWith(handler consumer.Handler) {
 	config := consumer.Config{
 		Group: "ledger", Topics: []string{source}, DeadLetterTopic: dlt, DedupKey: paymentID, Attempts: 1,
 		Classifier: deadletter.Classifier{{Err: errBank, Class: deadletter.DependencyDown}},
 		Logger:     slog.New(slog.DiscardHandler),
-		Handler: consumer.AtLeastOnce(store, dedup.FailClosed, func(_ context.Context, r consumer.Record) error {
-			mu.Lock()
-			defer mu.Unlock()
-			id, _ := paymentID(context.Background(), r.Record)
-			return handle(string(id), r.Value)
-		}),
+		Handler:    handler,
 	}
 	ctx, stop := context.WithCancel(f.Context())
 	defer stop()

@@ -126,10 +126,10 @@ func (r *run) consumerOf(letters []*letter) (*writer, error) {
 			first.topic = topic
 		case !sameConsumer(first, l.writer):
 			return nil, fmt.Errorf("the records are from the groups %q and %q, and each can have its own dedup store; "+
-				"replay one at a time, as with --group %q", first.group, l.group, cmp.Or(first.group, l.group))
+				"select one at a time, as with --group %q", first.group, l.group, cmp.Or(first.group, l.group))
 		case topic != first.topic:
 			return nil, fmt.Errorf("the records are from the topics %q and %q, and each has its own schema; "+
-				"replay one at a time, as with --source %q", first.topic, topic, cmp.Or(l.topic, first.topic))
+				"select one at a time, as with --source %q", first.topic, topic, cmp.Or(l.topic, first.topic))
 		}
 	}
 	for _, l := range letters {

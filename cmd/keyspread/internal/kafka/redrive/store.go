@@ -18,10 +18,12 @@ import (
 	"github.com/keyspread/keyspread/bench/finding"
 )
 
-// A Store is what a consumer has processed. The idempotency check only reads it.
+// A Store is what a consumer has processed. Only [Topic.Settle] writes to it.
 type Store struct {
 	StoreOptions
 	peek     outcome.Peeker
+	writable dedup.Store // Its completions never expire. It is nil for a lookup.
+	renewing dedup.Store // the same data with the TTL longTTL, because only a store with a TTL renews keys
 	history  historyFunc
 	identity string // see [dedup.Identity]
 	expires  bool   // A key of the lookup has a TTL.
@@ -54,14 +56,20 @@ func forever(context.Context) (time.Duration, error) { return dedup.Forever, nil
 
 // NewStore returns a Store for a durable dedup store, which keeps expired claims until it is swept.
 func NewStore(store dedup.Store) *Store {
-	return &Store{StoreOptions: StoreOptions{Timeout: time.Minute}, peek: store.Peek, history: forever, close: func() {}}
+	return &Store{
+		StoreOptions: StoreOptions{Timeout: time.Minute},
+		peek:         store.Peek, writable: store, renewing: store, history: forever, close: func() {},
+	}
 }
 
 // Close closes the connections that [OpenStore] opened.
 func (s *Store) Close() { s.close() }
 
-// anyLifetimes satisfies the constructors of the stores. Reads do not use it.
-var anyLifetimes = dedup.Lifetimes{Lease: time.Minute}
+// The lifetimes of what [Topic.Settle] writes. Reads do not use them.
+var (
+	noTTL   = dedup.Lifetimes{Lease: time.Minute}
+	longTTL = dedup.Lifetimes{Lease: time.Minute, TTL: 100 * 365 * 24 * time.Hour}
+)
 
 // OpenStore connects to a store. It returns an error if that is unreachable, if no consumer has used it, or if the
 // lookup is invalid. Errors do not contain the URL, which can have a password.
@@ -103,7 +111,7 @@ func (s *Store) openPostgres(ctx context.Context) error {
 		s.looksUpStore, err = readsDedupStore(ctx, pool, s.Lookup)
 		return err
 	}
-	options := postgres.Options{Lifetimes: anyLifetimes, Table: s.Name}
+	options := postgres.Options{Lifetimes: noTTL, Table: s.Name}
 	if schema, table, ok := strings.Cut(s.Name, "."); ok {
 		options.Schema, options.Table = schema, table
 	}
@@ -112,6 +120,11 @@ func (s *Store) openPostgres(ctx context.Context) error {
 		return err
 	}
 	s.peek = store.Peek
+	s.writable = store
+	options.Lifetimes = longTTL
+	if s.renewing, err = postgres.New(pool, options); err != nil {
+		return err
+	}
 	s.identity, err = store.PeekIdentity(ctx)
 	if e, ok := errors.AsType[*pgconn.PgError](err); ok && (e.Code == undefinedTable || e.Code == undefinedColumn) {
 		return fmt.Errorf("%s; give the table of keyspread's consumer with --store-name, "+
@@ -126,7 +139,7 @@ func (s *Store) openRedis(ctx context.Context) error {
 		return err
 	}
 	s.close = client.Close
-	store, err := redis.New(client, redis.Options{Lifetimes: anyLifetimes, Prefix: s.Name})
+	store, err := redis.New(client, redis.Options{Lifetimes: noTTL, Prefix: s.Name})
 	if err != nil {
 		return err
 	}
@@ -143,6 +156,10 @@ func (s *Store) openRedis(ctx context.Context) error {
 		return s.useRedisLookup(ctx, client)
 	}
 	s.peek = store.Peek
+	s.writable = store
+	if s.renewing, err = redis.New(client, redis.Options{Lifetimes: longTTL, Prefix: s.Name}); err != nil {
+		return err
+	}
 	if s.identity, err = store.PeekIdentity(ctx); err != nil || s.identity != "" {
 		return err
 	}

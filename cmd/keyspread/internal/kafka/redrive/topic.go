@@ -144,7 +144,8 @@ func Load(ctx context.Context, c *kafka.Client, name string, queue *deadletter.Q
 		}
 	}
 	deleted = slices.DeleteFunc(deleted, func(id string) bool { return !t.state(id).Unresolved() })
-	if err := queue.Archive(deleted, deadletter.PastRetention, actor, "deleted from the dead-letter topic", t.Now()); err != nil {
+	err = queue.Archive(deleted, deadletter.PastRetention, actor, "deleted from the dead-letter topic", t.Now())
+	if err != nil {
 		return nil, err
 	}
 	t.expired = unseen
