@@ -22,8 +22,8 @@ type Config struct {
 	// DeadLetterTopic must exist and must not be compacted. If a record is too large for it, its dead letter
 	// only refers to the record; see [headers.Reference].
 	DeadLetterTopic string
-	// DedupKey returns the ID of the event in a record, which must be unique in all Topics. Records with the same
-	// ID are processed once. The record key is rarely that ID, because it usually names a user or an account.
+	// DedupKey returns the ID of the event in a record, which must be unique in all Topics. Of the records with one
+	// ID, only one has an effect. The record key is rarely that ID, because it usually names a user or an account.
 	// The offset and the timestamp are not either, because a duplicate or a replay has new ones.
 	//
 	// It is called concurrently, and its context ends after Timeout. After an error that is marked with [Temporary],
@@ -52,7 +52,8 @@ type Config struct {
 	// is 5. The count restarts after a restart or when the partition is reassigned. See also [Temporary].
 	Attempts int
 	// MinBackoff and MaxBackoff limit the delay between retries, which doubles each time and has a
-	// jitter of 50%. The defaults are 100 ms and 5 s.
+	// jitter of 50%. The defaults are 100 ms and 5 s. With Concurrency, MinBackoff also sets the rate of calls in
+	// an outage, which is one per MinBackoff for every four threads.
 	MinBackoff, MaxBackoff time.Duration
 	// GracePeriod is how long a rebalance or a shutdown waits for a running handler before it cancels
 	// the handler's context. The default is 10 s. Keep it well below [kgo.RebalanceTimeout].

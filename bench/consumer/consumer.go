@@ -34,7 +34,7 @@ const fetchBackoff = time.Second / 2
 //
 // The options configure the client, e.g. with [kgo.SeedBrokers], TLS and SASL. Run changes the defaults
 // to read committed, a [kgo.FetchMaxWait] of 100 ms and a [kgo.MetadataMaxAge] of 30 s. It overrides the group, the
-// topics, acks, idempotence and the client's context. It never calls the functions of [kgo.OnPartitionsAssigned],
+// topics, the commits, acks, idempotence and the client's context. It never calls the functions of [kgo.OnPartitionsAssigned],
 // [kgo.OnPartitionsRevoked] and [kgo.OnPartitionsLost]: use Config.OnAssignment.
 // Options that change what is committed or published are errors.
 //
@@ -46,7 +46,7 @@ func Run(ctx context.Context, config Config, options ...kgo.Opt) error {
 	if err != nil {
 		return fmt.Errorf("consumer: %w", err)
 	}
-	// The watchdog outlasts ctx, to report a handler that holds up the shutdown.
+	// The watchdog and the commits outlast ctx, because a handler can hold up the shutdown.
 	var background sync.WaitGroup
 	defer background.Wait()
 	watching, stopWatching := context.WithCancel(context.Background())
@@ -63,6 +63,7 @@ func Run(ctx context.Context, config Config, options ...kgo.Opt) error {
 	}
 	c.checkThreads()
 	background.Go(func() { c.watch(watching) })
+	background.Go(func() { c.commitPeriodically(watching) })
 	background.Go(func() { c.maintain(ctx) })
 	background.Go(func() { c.trackReadiness(ctx) })
 	background.Go(func() { c.watchTransactions(ctx) })
@@ -84,6 +85,7 @@ type consumer struct {
 	scheduler   *scheduler
 	member      *member
 	publishing  *semaphore.Weighted // held while a dead letter is produced
+	committing  *semaphore.Weighted // held during a commit
 	scopePrefix dedup.Key
 	slow        time.Duration // how long a call may take before it is reported
 	start       kgo.Offset    // where the user's options start a topic that is new to the group
@@ -104,6 +106,7 @@ func newConsumer(ctx context.Context, config Config, options []kgo.Opt) (*consum
 		Config:       config,
 		member:       &member{shutdown: ctx, report: config.OnAssignment, owned: map[topicPartition]bool{}},
 		publishing:   semaphore.NewWeighted(1),
+		committing:   semaphore.NewWeighted(1),
 		scopePrefix:  dedup.Scoped(config.Scope, nil),
 		slow:         min(slow, config.Timeout),
 		coarseKeyLog: rate.Sometimes{Interval: time.Minute},
@@ -137,7 +140,7 @@ func (c *consumer) clientOptions(user []kgo.Opt) []kgo.Opt {
 		kgo.WithContext(context.Background()), // The last commit happens after the caller's context ends.
 		kgo.ConsumerGroup(c.Group),
 		kgo.ConsumeTopics(), // Without topics the client does not join the group before prepare has passed.
-		kgo.AutoCommitMarks(),
+		kgo.DisableAutoCommit(),
 		kgo.BlockRebalanceOnPoll(),
 		kgo.KeepControlRecords(), // Committing past transaction markers lets the lag reach 0.
 		kgo.RequiredAcks(kgo.AllISRAcks()),
@@ -147,13 +150,16 @@ func (c *consumer) clientOptions(user []kgo.Opt) []kgo.Opt {
 			c.member.assign(added)
 		}),
 		kgo.OnPartitionsRevoked(func(ctx context.Context, _ *kgo.Client, revoked map[string][]int32) {
-			c.scheduler.revoke(revoked)
-			c.commit(ctx)
+			if err := c.commit(ctx, c.scheduler.revoke(revoked)); err != nil {
+				c.Logger.Warn("commit failed, so finished records will be delivered again", "error", err)
+			}
 			c.member.revoke(revoked)
 		}),
-		kgo.OnPartitionsLost(func(_ context.Context, _ *kgo.Client, lost map[string][]int32) {
+		kgo.OnPartitionsLost(func(ctx context.Context, _ *kgo.Client, lost map[string][]int32) {
 			c.member.leave()
 			c.scheduler.revoke(lost)
+			// A commit that has begun must fail before the member joins again, or it could undo that of the next owner.
+			_ = c.commit(ctx, nil)
 		}),
 	}
 	return slices.Concat(defaults, user, required)
@@ -185,6 +191,9 @@ func (c *consumer) prepare(ctx context.Context) error {
 	if err := CheckDeadLetterTopic(ctx, c.client, c.DeadLetterTopic); err != nil {
 		return err
 	}
+	if len(response.Brokers) > 0 {
+		c.readMetadataLimit(ctx, response.Brokers[0].NodeID)
+	}
 	return c.adoptOffsets(ctx)
 }
 
@@ -193,10 +202,6 @@ func (c *consumer) checkThreads() {
 	if limit := c.Handler.transactions; limit > 0 && c.Concurrency > limit {
 		c.Logger.Warn(fmt.Sprintf("only %d of %d threads can run, because each needs a connection to the store; "+
 			"raise the size of the pool to %d", limit, c.Concurrency, c.Concurrency+1))
-	}
-	if c.Concurrency > 1 && dedup.IsLocal(c.Handler.store) {
-		c.Logger.Warn("threads finish records ahead of the commit, and another process would repeat them because " +
-			"it cannot read this dedup store; use Postgres or Redis")
 	}
 }
 
@@ -219,14 +224,6 @@ func (c *consumer) logFetchError(p kgo.FetchTopicPartition) {
 		message += "; if the topic was created again, restart the consumer"
 	}
 	c.Logger.Error(message, "topic", p.Topic, "partition", p.Partition, "error", p.Err)
-}
-
-func (c *consumer) commit(ctx context.Context) {
-	ctx, cancel := context.WithTimeout(ctx, brokerTimeout)
-	defer cancel()
-	if err := c.client.CommitMarkedOffsets(ctx); err != nil {
-		c.Logger.Warn("commit failed, so finished records will be delivered again", "error", err)
-	}
 }
 
 // A clientLogger forwards the warnings and errors of the client, such as failed periodic commits.

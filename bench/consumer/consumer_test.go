@@ -65,7 +65,7 @@ func TestStartErrors(t *testing.T) {
 		assert.ErrorContains(t, run(c.config(handler)), want)
 	}
 	for want, options := range map[string][]kgo.Opt{
-		"disable autocommitting":        {kgo.DisableAutoCommit()},
+		"marked autocommitting":         {kgo.AutoCommitMarks()},
 		"greedy autocommitting":         {kgo.GreedyAutoCommit()},
 		"kgo.ConsumeRegex":              {kgo.ConsumeRegex()},
 		"kgo.ManualFlushing":            {kgo.ManualFlushing()},

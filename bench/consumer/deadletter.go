@@ -15,48 +15,22 @@ import (
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
 )
 
-// deadLetter publishes the dead letter of a task, and finishes the task once the store knows that.
-//
-// It does so without a thread. If the topic is unavailable, each letter takes brokerTimeout to fail, and the letters
-// wait for each other.
-func (w *worker) deadLetter(t *task) (err error) {
-	w.scheduler.yield(w.job, t, func() {
-		if err = w.publishOnce(t); err != nil {
-			return
-		}
-		// Without this mark, a redelivery would add a dead letter that an operator has to resolve again.
-		w.step.enter(t.public(), "the dedup store")
-		if err = w.unlessFailOpen(w.mark(w.positionKey("published", t))); err != nil {
-			return
-		}
-		w.scheduler.finish(w.job, []*task{t}, false)
-		w.step.leave()
-	})
-	return err
-}
-
-// publishOnce publishes the dead letter of a task, unless an earlier try has done so.
-func (w *worker) publishOnce(t *task) error {
-	if t.published {
-		return nil
-	}
-	class := t.outcome.Class
+// deadLetter makes one attempt to publish the dead letter of a task, and reports it.
+func (w *worker) deadLetter(t *task) error {
 	letter := headers.Letter{
-		Group: w.Group, Class: class, Error: t.cause.Error(),
+		Group: w.Group, Class: t.class, Error: t.cause.Error(),
 		Scope: w.Scope, DedupKey: t.dedupKey, DedupTTL: w.Handler.dedupTTL, Round: t.round,
 	}
 	if err := w.publish(t, letter); err != nil {
 		return fmt.Errorf("publishing the dead letter to %s failed: %w", w.DeadLetterTopic, err)
 	}
-	t.published = true
-	w.log(slog.LevelError, "record dead-lettered", &t.record, "class", class, "error", t.cause)
-	w.emit(t, Event{Kind: DeadLetter, Class: class, Err: t.cause})
+	w.log(slog.LevelError, "record dead-lettered", &t.record, "class", t.class, "error", t.cause)
+	w.emit(t, Event{Kind: DeadLetter, Class: t.class, Err: t.cause})
 	return nil
 }
 
 // publish makes one attempt to publish a dead letter. If that is too large, it publishes a reference instead.
 func (w *worker) publish(t *task, letter headers.Letter) (err error) {
-	w.step.enter(t.public(), "the dedup store")
 	ctx, cancel := context.WithTimeout(w.work, storeTimeout)
 	defer cancel()
 	letter.Store, err = dedup.Identity(ctx, w.Handler.store)

@@ -27,7 +27,7 @@
 // for a limited time, the lease. Completing it marks the key as processed until the store's TTL ends.
 //
 // Run commits an offset only if all earlier records of the partition were processed, skipped or dead-lettered.
-// Commits happen every [kgo.AutoCommitInterval], before a partition is revoked, and at shutdown.
+// Commits happen every [kgo.AutoCommitInterval], after a dead letter, before a partition is revoked, and at shutdown.
 //
 // A topic that is new to the group starts where [kgo.ConsumeStartOffset] says, and a partition that is added later is
 // read from its start. Before Run takes over the group of another client, commit that group's idle partitions too, or
@@ -46,8 +46,9 @@
 // key through all its retries and waits. It has no thread while it waits, and the retries of all keys together get at
 // most half of the threads. Other keys wait only if the partition's buffer is full, or in an outage; see below.
 //
-// After a crash or a rebalance, all records after the first unfinished one are delivered again. The store
-// recognises those that were processed, skipped or dead-lettered, so members with threads must share it.
+// The metadata of a commit lists the records that are finished beyond its offset. No record starts unless that list has
+// room for it. With the default of the broker's offset.metadata.max.bytes, other keys get at least 24,000 offsets ahead
+// of a waiting record. They get about 46,000 ahead of a waiting key that has a tenth of the records.
 //
 // Memory is bounded whatever the lag is. A partition is paused when it has 10,000 unfinished records, when it
 // is 100,000 records ahead of its first unfinished one, or when it has used its share of 64 MiB, but at least
@@ -69,22 +70,35 @@
 //
 // Waiting does not count towards Config.Attempts, and is never silent. Each partition that waits logs the reason
 // about every 10 s. By default the retries of a record last about 1.5 s, so mark an outage of the handler's own
-// dependencies with [Temporary]. While 32 keys of a partition are failing and none succeeds, the partition tries only
-// one new record per Config.MinBackoff.
+// dependencies with [Temporary].
+//
+// With threads, an outage gets a steady load, however large the backlog is. Each success earns its partition two
+// retries. All other retries share one budget, which is 20 calls per second for 8 threads and the default
+// Config.MinBackoff. Once 32 keys of a partition have failed in a row, its new records share that budget too, until one
+// record succeeds. The newest records go first then, and those that have failed least often.
 //
 // A dead letter has the class unknown-outcome if an attempt outside a transaction may have had an effect. With
 // [AtLeastOnce], that means a timeout, a cancellation, a panic or a claim that expired unfinished. A panic in
 // a transaction has the class defect. Package headers describes the format.
 //
-// # Dead letters and skips are final
+// # The store remembers effects, and the group remembers progress
 //
-// Suppose that a payment is declined and dead-lettered, the cause goes away, and the consumer restarts from an earlier
-// offset. The payment does not reach the handler again, because the store has its outcome. Neither does a duplicate
-// from the producer, which gets a dead letter of its own. Only a replay by keyspread redrive passes a dead letter, and
-// only the first replay of it. Package outcome explains how.
+// Suppose that a payment is declined and dead-lettered. Its record is finished, so the group does not deliver it again.
+// But its ID is not used up. A correction from the producer, a replay by keyspread redrive, or a reset of the offsets
+// reaches the handler. An ID is used up only if its effect happened, or may have happened under [AtMostOnce].
 //
-// A skip takes one entry in the store, and a dead letter two. They expire like the entries of processed events. If
-// Config.DedupKey found no key, the outcome is kept for at least half the TTL. A crash can repeat a dead letter.
+//	after                                      these reach the handler, unless their ID is used up
+//	a graceful restart or a rebalance          unfinished records, whatever the TTL is
+//	a crash, or an eviction from the group     also those that have finished since the last commit
+//	a reset of the offsets                     all records from the new offset on
+//
+// So after a bad release, roll back and reset the offsets. The store prevents a second effect within its TTL. The
+// payments that an operator has archived reach the handler too, unless keyspread redrive archive --settled has used up
+// their IDs. The guide "consume" has the steps.
+//
+// A dead letter is committed before the next record of its key runs. A crash can repeat a skip. A crash just after a
+// dead letter can repeat the record too, which may then succeed, and keyspread redrive finds the letter already done.
+// Package outcome explains how an unknown outcome differs from a success.
 //
 // A replay names the group that failed. Other groups skip it, unless the topic is compacted.
 //

@@ -15,7 +15,7 @@ import (
 )
 
 // ErrSkip is returned by a handler or by Config.DedupKey for a record that needs no processing. A transaction is rolled
-// back, and there is no dead letter. A skip is final, so it takes an entry in the store, as a success does.
+// back, and there is no dead letter. A skip does not use up the dedup key, so a later record with that key is handled.
 var ErrSkip = NotApplied(errors.New("skip this record"))
 
 // Permanent marks an error of a handler, so that the record is dead-lettered without further attempts.

@@ -211,7 +211,7 @@ func TestSkip(t *testing.T) {
 	stop := c.start(config)
 	c.awaitCommit(0, 5)
 	stop()
-	assert.DeepEqual(t, c.sent(), []string{"ignored", "a"})
+	assert.DeepEqual(t, c.sent(), []string{"ignored", "ignored", "a"})
 	for kind, want := range map[consumer.Kind]int{
 		consumer.Skipped: 3, consumer.Processed: 1, consumer.Duplicate: 1, consumer.DeadLetter: 0, consumer.Retry: 0,
 	} {

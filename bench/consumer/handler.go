@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"slices"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -28,8 +29,8 @@ type Record struct {
 // context of Run and of [kgo.Record.Context], where hooks such as kotel's put the span of the record. A batch has
 // several spans, so its function must take them from its records.
 type Handler struct {
-	// attempt finishes the tasks, except those of which the store has another outcome than a success. An error of
-	// the handler finishes none.
+	// attempt finishes the tasks, or fails one whose earlier delivery has an unknown outcome. An error of the handler
+	// finishes none.
 	attempt   func(*worker, []*task) error
 	guarantee guarantee
 	invalid   error
@@ -38,9 +39,8 @@ type Handler struct {
 	lifetimes    dedup.Lifetimes // zero if unknown
 	dedupTTL     time.Duration   // for dead letters
 	failOpen     bool
-	inMemory     bool // The store never blocks, and may not keep results.
-	batchSize    int  // 0 without transactions
-	transactions int  // how many may be open at a time
+	batchSize    int // 0 without transactions
+	transactions int // how many may be open at a time
 }
 
 type guarantee uint8
@@ -111,19 +111,13 @@ func guarded(
 	}
 	h := Handler{guarantee: guarantee, store: store, dedupTTL: guard.CompletionTTL(), failOpen: policy == dedup.FailOpen}
 	h.lifetimes, _ = dedup.LifetimesOf(store)
-	h.inMemory = inMemory(store)
 	h.attempt = func(w *worker, tasks []*task) error { return w.attemptGuarded(guard, tasks[0], handle) }
 	return h
 }
 
-func inMemory(store dedup.Store) bool {
-	_, neverBlocks := store.(interface{ NeverBlocks() })
-	return neverBlocks
-}
-
 // bounded adds a timeout to a store that can block.
 func bounded(store dedup.Store, guarantee guarantee) (dedup.Store, error) {
-	if inMemory(store) {
+	if _, inMemory := store.(interface{ NeverBlocks() }); inMemory {
 		return store, nil
 	}
 	timeout := storeTimeout
@@ -138,28 +132,28 @@ func bounded(store dedup.Store, guarantee guarantee) (dedup.Store, error) {
 func (w *worker) attemptGuarded(guard *dedup.Guard, t *task, handle func(context.Context, Record) error) (err error) {
 	effect := func(_ context.Context, token dedup.Token) ([]byte, error) {
 		t.token = token
-		if t.filtered {
-			return nil, nil
-		}
 		return nil, w.call(t, func(ctx context.Context) error { return handle(ctx, t.public()) })
 	}
 	var verdict dedup.Verdict
-	if w.Handler.guarantee == atMostOnce && !t.filtered {
+	if w.Handler.guarantee == atMostOnce {
 		verdict, _, err = guard.DoAtMostOnce(w.work, t.storeKey, origin(t), effect)
 	} else {
 		verdict, _, err = guard.Do(w.work, t.storeKey, effect)
 	}
-	switch verdict {
-	case dedup.Wait:
+	switch {
+	case verdict == dedup.Wait:
 		return err
-	case dedup.Skipped:
-		return w.recallDone(t)
+	case verdict == dedup.Skipped && w.Handler.guarantee == atMostOnce:
+		return w.recall(t)
+	case verdict == dedup.Skipped:
+		w.finish(Duplicate, t)
+		return nil
 	}
 	w.finish(Processed, t)
 	if verdict == dedup.Unprotected && !w.Handler.failOpen {
-		err = w.retryCompletion(t, err)
+		err = w.retryCompletion(t)
 	}
-	if err != nil && !t.filtered {
+	if err != nil {
 		w.log(slog.LevelWarn, "record processed, but a duplicate is possible", &t.record, "error", err)
 	}
 	return nil
@@ -176,11 +170,14 @@ func origin(t *task) dedup.Time {
 }
 
 // retryCompletion records an effect once the store is back, so that an outage causes no duplicate.
-func (w *worker) retryCompletion(t *task, err error) error {
-	for err != nil && !errors.Is(err, dedup.ErrLost) && w.wait(t, err) {
-		w.step.enter(t.public(), "the dedup store")
+func (w *worker) retryCompletion(t *task) (err error) {
+	w.insist(t, "the dedup store", func(t *task) error {
 		err = w.Handler.store.Complete(w.work, t.storeKey, t.token, nil, dedup.Now())
-	}
+		if errors.Is(err, dedup.ErrLost) {
+			return nil
+		}
+		return storeError(err)
+	})
 	return err
 }
 
@@ -197,8 +194,8 @@ type TxStore[Tx any] interface {
 // are committed once per key within the TTL of the store. The handler cannot commit. It returns nil for a
 // commit, and an error for a rollback. Anything that it does outside the transaction can happen repeatedly.
 //
-// Records wait while the store is down. An outage that makes handle fail uses up one attempt. A deadlock or a
-// lock timeout uses none.
+// Records wait while the store is down. A statement that fails because of the server, a pooler or the connection uses
+// no attempt, whatever handle returns. Nor does a deadlock or a lock timeout. Config.Timeout and statement_timeout use one.
 func ExactlyOnce[Tx any](store TxStore[Tx], handle func(context.Context, Tx, Record) error) Handler {
 	if handle == nil {
 		return Handler{invalid: errNoFunction}
@@ -212,7 +209,7 @@ func ExactlyOnce[Tx any](store TxStore[Tx], handle func(context.Context, Tx, Rec
 // 500 suits most tables. The records are of one partition, in the order of their offsets, and without duplicates.
 // A batch does not wait for more records to arrive.
 //
-// After an error, the batch is rolled back and tried again in halves. So the error need not say which record
+// After an error of handle, the batch is rolled back and tried again in halves. So the error need not say which record
 // caused it. Only a record that fails alone is retried, dead-lettered or, after [ErrSkip], skipped. With
 // Config.Concurrency, the other keys of the batch do not wait for its retries. If a batch takes a second or more to
 // fail, its records are tried one by one instead.
@@ -240,29 +237,23 @@ func attemptInTransaction[Tx any](
 	w *worker, store TxStore[Tx], tasks []*task, handle func(context.Context, Tx, []Record) error,
 ) error {
 	var processed []*task
-	isFresh := make([]bool, len(tasks))
 	effect := func(tx Tx, fresh []int) error {
 		var records []Record
-		var first *task // of the records
 		for _, i := range fresh {
-			t := tasks[i]
-			isFresh[i] = true
-			processed = append(processed, t)
-			if !t.filtered {
-				first = cmp.Or(first, t)
-				records = append(records, t.public())
-			}
+			processed = append(processed, tasks[i])
+			records = append(records, tasks[i].public())
 		}
-		if first == nil {
-			return nil
-		}
-		return w.call(first, func(ctx context.Context) error {
+		return w.call(processed[0], func(ctx context.Context) error {
 			err := handle(ctx, tx, records)
 			// A late call fails even if it succeeds, because the server may have ended its transaction.
 			return cmp.Or(err, ctx.Err())
 		})
 	}
-	err := store.Transact(w.owned, storeKeys(tasks), dedup.Now(), effect)
+	keys := make([]dedup.Key, len(tasks))
+	for i, t := range tasks {
+		keys[i] = t.storeKey
+	}
+	err := store.Transact(w.owned, keys, dedup.Now(), effect)
 	if errors.Is(err, dedup.ErrAborted) {
 		return handlerError{err}
 	}
@@ -270,11 +261,8 @@ func attemptInTransaction[Tx any](
 		return err
 	}
 	w.finish(Processed, processed...)
-	var done []*task
-	for i, t := range tasks {
-		if !isFresh[i] {
-			done = append(done, t)
-		}
+	if len(processed) < len(tasks) {
+		w.finish(Duplicate, slices.DeleteFunc(slices.Clone(tasks), (*task).isFinished)...)
 	}
-	return w.recallDone(done...)
+	return nil
 }

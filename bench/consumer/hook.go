@@ -31,7 +31,7 @@ type Kind string
 // Each delivery of a record ends with one of the first four kinds, unless a rebalance or a shutdown interrupts it.
 const (
 	Processed  Kind = "processed"   // The handler succeeded.
-	Duplicate  Kind = "duplicate"   // The event was processed before, or the record has its dead letter.
+	Duplicate  Kind = "duplicate"   // The event was processed before.
 	Skipped    Kind = "skipped"     // See [ErrSkip]. A replay for another group is skipped too.
 	DeadLetter Kind = "dead-letter" // The broker acknowledged the dead letter.
 	Retry      Kind = "retry"       // The handler failed and will be called again.

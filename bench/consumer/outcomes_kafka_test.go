@@ -5,9 +5,15 @@ package consumer_test
 import (
 	"context"
 	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kgo"
 	"gotest.tools/v3/assert"
 
 	"github.com/keyspread/keyspread/bench/consumer"
@@ -18,12 +24,15 @@ import (
 	"github.com/keyspread/keyspread/bench/servertest"
 )
 
-// TestKafkaOutcomes repeats the tests of final outcomes and of waiting on Apache Kafka, Postgres and Redis.
+// TestKafkaOutcomes repeats the tests of outcomes and of waiting on Apache Kafka, Postgres and Redis.
 func TestKafkaOutcomes(t *testing.T) {
 	kafka := servertest.SharedKafka(t)
 	for name, test := range map[string]func(*testing.T, *cluster, newHandler){
-		"final":   testOutcomesAreFinal,
-		"failing": func(t *testing.T, c *cluster, h newHandler) { testFailingKeys(t, c, h, 8) },
+		"finished":  testFinishedRecordsStayFinished,
+		"release":   testBadRelease,
+		"corrected": testCorrectedRecords,
+		"failing":   func(t *testing.T, c *cluster, h newHandler) { testFailingKeys(t, c, h, 8) },
+		"queue":     testFinishedJobDoesNotQueueBehindRetries,
 		"registry": func(t *testing.T, c *cluster, h newHandler) {
 			testRegistryOutage(t, c, h, outages["unavailable"])
 		},
@@ -35,6 +44,164 @@ func TestKafkaOutcomes(t *testing.T) {
 				test(t, newTopics(t, kafka, topic, 3), handler)
 			})
 		}
+	}
+}
+
+// TestKafkaProgress repeats the tests of the commit's metadata on Apache Kafka, and adds those that need its settings.
+func TestKafkaProgress(t *testing.T) {
+	t.Parallel()
+	kafka := servertest.SharedKafka(t)
+	tests := maps.Clone(progressTests)
+	tests["tool"] = func(t *testing.T, g *stuckGroup) { testResetWithKafkasTool(t, g, kafka.Addr) }
+	tests["compacted"] = testCompactedRecords
+	tests["ttl"] = testWaitOutlastsTheTTL
+	tests["distance"] = testOneStuckRecord
+	for name, test := range tests {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			test(t, &stuckGroup{cluster: newTopics(t, kafka, fmt.Sprint("progress-", name, time.Now().UnixNano()), 1)})
+		})
+	}
+}
+
+// The reset leaves the offset as it is, so only the metadata shows it.
+func testResetWithKafkasTool(t *testing.T, g *stuckGroup, broker string) {
+	ids := withStuck(100)
+	g.produce(0, ids...)
+	stop := g.run()
+	g.awaitSent(90)
+	stop()
+	servertest.Run(t, servertest.Java(t, "org.apache.kafka.tools.consumer.group.ConsumerGroupCommand",
+		"--bootstrap-server", broker, "--group", g.group, "--topic", g.topic, "--reset-offsets", "--to-earliest", "--execute"))
+	g.finish(100)
+	assertKeyOrder(t, g.sent()[90:], ids)
+}
+
+// While the group is down, compaction deletes both finished and unfinished records.
+func testCompactedRecords(t *testing.T, g *stuckGroup) {
+	g.produce(0, "stuck1:a", "x:a", "stuck2:a", "y:a", "stuck1:b", "x:b")
+	stop := g.run()
+	g.awaitSent(3)
+	stop()
+
+	var settings []kadm.AlterConfig
+	for name, value := range map[string]string{"cleanup.policy": "compact", "min.cleanable.dirty.ratio": "0", "segment.ms": "1"} {
+		settings = append(settings, kadm.AlterConfig{Name: name, Value: &value})
+	}
+	_, err := g.admin.AlterTopicConfigs(t.Context(), settings, g.topic)
+	assert.NilError(t, err)
+	end := int64(6)
+	g.await("compaction", func() bool {
+		g.produce(0, fmt.Sprint("filler", end)) // The active segment is never compacted.
+		end++
+		time.Sleep(time.Second)
+		reader := g.newClient(kgo.ConsumeTopics(g.topic))
+		defer reader.Close()
+		return reader.PollRecords(t.Context(), 1).Records()[0].Offset == 2
+	})
+	g.finish(end)
+	later := slices.DeleteFunc(g.sent()[3:], func(id string) bool { return strings.HasPrefix(id, "filler") })
+	assertKeyOrder(t, later, []string{"stuck2:a", "stuck1:b"})
+	assert.Equal(t, len(g.sent()), int(end)-1)
+}
+
+// One account waits for longer than the TTL, and then the consumer restarts.
+func testWaitOutlastsTheTTL(t *testing.T, g *stuckGroup) {
+	l := newLedger(t, dedup.Lifetimes{Lease: time.Hour, TTL: time.Second})
+	ids := append([]string{"stuck"}, byUser(0, 50, 0, 200)...)
+	g.produce(0, ids...)
+	config := g.config(consumer.ExactlyOnce(l.Store, func(ctx context.Context, tx postgres.Tx, r consumer.Record) error {
+		if r.Offset == 0 && !g.freed.Load() {
+			return errOutage
+		}
+		return book(ctx, tx, r)
+	}))
+	config.Concurrency = 3
+	stop := g.start(config, noPeriodicCommit)
+	g.awaitEvents(consumer.Processed, 200)
+	time.Sleep(2 * l.Lifetimes().TTL)
+	stop()
+	g.freed.Store(true)
+	g.start(config)
+	g.awaitCommit(0, 201)
+	assertKeyOrder(t, l.booked(), ids)
+}
+
+func testOneStuckRecord(t *testing.T, g *stuckGroup) {
+	const ahead = 99_999
+	g.produce(0, append([]string{"stuck"}, byUser(0, 50, 0, ahead)...)...)
+	stop := g.run()
+	g.awaitSent(ahead)
+	stop()
+	g.finish(1 + ahead)
+	assert.DeepEqual(t, g.sent()[ahead:], []string{"stuck"})
+}
+
+// 300 characters cannot hold the progress of these records, so the other keys wait instead.
+func TestKafkaLowMetadataLimit(t *testing.T) {
+	t.Parallel()
+	kafka := servertest.Kafka(t, servertest.KafkaOptions{Properties: map[string]string{"offset.metadata.max.bytes": "300"}})
+	g := &stuckGroup{cluster: newTopics(t, kafka, "limit", 1)}
+	ids := withStuck(10_000)
+	g.produce(0, ids...)
+	for range 2 {
+		waits := len(g.eventsOf(consumer.Waiting))
+		stop := g.run()
+		g.awaitSent(2000)
+		g.awaitEvents(consumer.Waiting, waits+50)
+		stop()
+	}
+	assert.Assert(t, len(g.sent()) < 5000)
+	g.finish(10_000)
+	assertKeyOrder(t, g.sent(), ids)
+	assert.Assert(t, !strings.Contains(g.logged(), "refused"))
+}
+
+// A bank is down for 6,000 keys on 6 partitions, with 8 threads and the default backoff. Threads that slept through
+// the backoffs made 217 dead letters in 40 s. The bounds are on rates, so a slow machine cannot exceed them.
+func TestKafkaOutage(t *testing.T) {
+	t.Parallel()
+	const partitions, keys, callsPerSecond, lettersPerSecond = 6, 6000, 20, 217. / 40
+	kafka := servertest.SharedKafka(t)
+	for name, row := range map[string]struct {
+		handler string
+		err     error
+	}{
+		"attempts": {"ExactlyOnce", errBusy}, "temporary": {"AtLeastOnce", errOutage},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			c := newTopics(t, kafka, fmt.Sprint("outage-", name, time.Now().UnixNano()), partitions)
+			for p := range int32(partitions) {
+				c.produce(p, numbered(p, 0, keys/partitions)...)
+			}
+			var up atomic.Bool
+			var calls atomic.Int64
+			config := c.defaults(serverHandlers[row.handler](t, func(context.Context, consumer.Record) error {
+				if calls.Add(1); up.Load() {
+					return nil
+				}
+				return row.err
+			}))
+			config.Concurrency = 8
+			began := time.Now()
+			c.start(config)
+			// Each partition begins with 32 keys and 32 retries, and those that the other threads have already taken.
+			const burst = partitions * (32 + 32 + 8)
+			for range 4 {
+				time.Sleep(10 * time.Second)
+				made, letters := calls.Load(), len(c.eventsOf(consumer.DeadLetter))
+				seconds := time.Since(began).Seconds()
+				t.Logf("after %.0f s: %d calls and %d dead letters", seconds, made, letters)
+				assert.Assert(t, float64(made) <= burst+callsPerSecond*seconds)
+				assert.Assert(t, float64(letters) <= lettersPerSecond*seconds)
+			}
+			up.Store(true)
+			for p := range int32(partitions) {
+				c.awaitCommit(p, keys/partitions)
+			}
+			c.await("all events", func() bool { return len(c.processed())+len(c.eventsOf(consumer.DeadLetter)) == keys })
+		})
 	}
 }
 
@@ -77,11 +244,11 @@ func TestKafkaReplayRenewsItsDeadLetter(t *testing.T) {
 	} {
 		c := newTopics(t, kafka, fmt.Sprint("renew-", name, time.Now().UnixNano()), 1)
 		event := dedup.Scoped(c.group, key("a"))
-		// The shorter TTL stands for a dead letter that has only an hour left.
-		declined := outcome.Outcome{Kind: outcome.DeadLetter}
-		assert.NilError(t, row.old.Complete(t.Context(), event, 1, declined.Result(), dedup.Now()))
+		// The shorter TTL stands for an unknown outcome that has only an hour left.
+		unknown := outcome.Outcome{Kind: outcome.Unknown}
+		assert.NilError(t, row.old.Complete(t.Context(), event, 1, unknown.Result(), dedup.Now()))
 		replayed := dedup.Now().Truncate(time.Second)
-		c.produceRecords(c.replay("a", headers.Letter{Group: c.group}))
+		c.produceRecords(c.replay("a", headers.Letter{Group: c.group, Round: 1}))
 		c.start(c.config(atLeastOnce(row.store, c.send)))
 		c.awaitSent(1)
 		stored, _, err := row.store.Peek(t.Context(), event, dedup.Now())

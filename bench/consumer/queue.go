@@ -4,8 +4,6 @@ import (
 	"bytes"
 	"cmp"
 	"container/list"
-	"context"
-	"errors"
 	"slices"
 	"strings"
 	"time"
@@ -15,7 +13,6 @@ import (
 
 	"github.com/keyspread/keyspread/bench/consumer/deadletter"
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
-	"github.com/keyspread/keyspread/bench/consumer/outcome"
 	"github.com/keyspread/keyspread/bench/internal/minheap"
 )
 
@@ -25,19 +22,20 @@ type task struct {
 	bytes  int
 
 	// The job sets these.
-	dedupKey, scopedKey dedup.Key   // The first is the end of the second. Both are nil for a keyless record.
+	dedupKey, scopedKey dedup.Key   // The first is the end of the second. Both are nil for an undecodable record.
 	round               int         // of the event; see package outcome
-	storeKey            dedup.Key   // of that round, or of the position of a keyless record
-	decided             time.Time   // when an operator confirmed that the previous round was not applied
+	storeKey            dedup.Key   // of that round
+	decided             time.Time   // when an operator confirmed that the event was not applied
 	token               dedup.Token // of the last claim outside a transaction
 	failures, attempts  int         // of the handler; temporary errors count only as failures
+	waits               int         // backoffs so far, for any cause
 	unknown             bool        // An attempt has an unknown outcome.
 	alone               bool        // It may fail again, so it joins no batch.
-	waited, finished    bool
-	// Config.DedupKey has skipped the record. Its position is completed like the key of any other record, only without
-	// a call of the handler, so that it can be part of a batch.
-	filtered bool
-	ending
+	finished            bool
+
+	// A task that has a cause will not reach the handler again, and needs a dead letter.
+	cause error
+	class deadletter.Class
 
 	// Ordered tasks with the same key run one after the other.
 	ordered bool
@@ -46,40 +44,16 @@ type task struct {
 	arrival int64           // position among all records of the consumer
 	index   int64           // position among the records of the assignment
 	before  kgo.EpochOffset // what may be committed while this is the first unfinished task
-	element *list.Element   // in the unfinished tasks
-	block   *block
+	element *list.Element   // in the unfinished tasks; nil after assignment.rewind
 }
 
-// An ending is the progress of a task that will not reach the handler again.
-type ending struct {
-	outcome outcome.Outcome
-	cause   error // of a dead letter
-
-	stored    bool
-	recalled  bool // Another delivery has stored the outcome.
-	published bool
-}
-
-func (t *task) hasEnded() bool  { return t.outcome.Kind != outcome.None }
-func (t *task) isPending() bool { return !t.finished }
+func (t *task) isFinished() bool { return t.finished }
+func (t *task) isPending() bool  { return !t.finished }
 
 // fail ends a task with a dead letter.
 func (t *task) fail(class deadletter.Class, cause error) {
-	t.outcome = outcome.Outcome{Kind: outcome.DeadLetter, Class: class, Error: cause.Error()}
+	t.class = class
 	t.cause = cause
-}
-
-// recall ends a task with the outcome of another delivery.
-func (t *task) recall(o outcome.Outcome) {
-	t.ending = ending{outcome: o, stored: true, recalled: true}
-	if o.Kind == outcome.DeadLetter {
-		t.cause = errors.New(o.Error + " (in an earlier delivery of this event)")
-	}
-}
-
-// sharesKey reports whether two tasks of a partition must run one after the other.
-func (t *task) sharesKey(other *task) bool {
-	return t == other || t.ordered && other.ordered && t.key == other.key
 }
 
 // newTask copies r, because even a small record keeps its whole fetch response in memory.
@@ -120,7 +94,7 @@ type queue struct {
 	topicPartition
 	assignment *assignment // nil while the partition is revoked
 	paused     bool
-	commit     map[string]map[int32]kgo.EpochOffset // reused for each mark
+	inherited  progress // for the next assignment
 
 	ready   minheap.Heap[*task] // the oldest task of each key that is not in progress
 	waiting map[string][]*task  // the later tasks of each key that is ready or in progress
@@ -130,7 +104,6 @@ type queue struct {
 
 func newQueue(id topicPartition) *queue {
 	q := &queue{topicPartition: id, waiting: map[string][]*task{}}
-	q.commit = map[string]map[int32]kgo.EpochOffset{id.topic: {}}
 	q.ready.Less = func(a, b **task) bool { return (*a).arrival < (*b).arrival }
 	q.waitLog.Interval = reportInterval
 	q.slowLog.Interval = reportInterval
@@ -138,12 +111,20 @@ func newQueue(id topicPartition) *queue {
 	return q
 }
 
-func (q *queue) add(t *task) {
-	q.assignment.add(t)
-	if t.record.Attrs.IsControl() {
-		q.assignment.remove(t) // A transaction marker only needs to be committed.
-		return
+// admit queues the held tasks for which a commit's metadata of limit characters has room.
+func (q *queue) admit(limit int) {
+	a := q.assignment
+	for len(a.held) > 0 && a.hasRoom(a.held[0], limit) {
+		t := a.held[0]
+		a.held[0] = nil // frees the record once it is finished
+		a.held = a.held[1:]
+		if a.add(t) {
+			q.add(t)
+		}
 	}
+}
+
+func (q *queue) add(t *task) {
 	if t.ordered {
 		if later, busy := q.waiting[t.key]; busy {
 			q.waiting[t.key] = append(later, t)
@@ -178,8 +159,10 @@ func (q *queue) take(tasks []*task, n int) []*task {
 func (q *queue) takeProbe() *task {
 	slices.SortFunc(q.ready.Items, byArrival) // A sorted slice is a heap too.
 	last := q.ready.Len() - 1
-	for last > 0 && q.assignment.failedKeys[q.ready.Items[last].key] {
-		last--
+	for ; last > 0; last-- {
+		if _, failed := q.assignment.failedIn[q.ready.Items[last].key]; !failed {
+			break
+		}
 	}
 	t := q.ready.Items[last]
 	q.ready.Items = slices.Delete(q.ready.Items, last, last+1)
@@ -217,12 +200,13 @@ func (q *queue) release(tasks []*task) {
 	}
 }
 
-// handBack releases the keys of some tasks of a job. Those that are unfinished come first again.
-func (q *queue) handBack(tasks []*task) {
+// handBack releases the keys of the tasks of a job, except for that of kept. The unfinished tasks, other than kept,
+// come first again.
+func (q *queue) handBack(tasks []*task, kept *task) {
 	unfinished := map[string][]*task{}
 	for _, t := range tasks {
 		switch {
-		case t.finished:
+		case t.finished || t == kept:
 		case t.ordered:
 			unfinished[t.key] = append(unfinished[t.key], t)
 		default:
@@ -232,7 +216,7 @@ func (q *queue) handBack(tasks []*task) {
 	for key, earlier := range unfinished {
 		q.waiting[key] = append(earlier, q.waiting[key]...)
 	}
-	q.release(tasks)
+	q.release(slices.DeleteFunc(slices.Clone(tasks), func(t *task) bool { return kept.ordered && t.key == kept.key }))
 }
 
 // dropQueued drops the tasks that no job has taken. They stay unfinished, so no commit passes them.
@@ -243,87 +227,9 @@ func (q *queue) dropQueued() {
 		}
 	}
 	q.ready.Items = nil
+	q.assignment.held = nil
+	q.assignment.retries.Items = nil
 	for key := range q.waiting {
 		q.waiting[key] = nil
 	}
-}
-
-// An assignment is one period in which the consumer owns a partition. It tracks what may be committed.
-type assignment struct {
-	shutdown context.Context
-	// owned ends with the assignment or at shutdown. No attempt starts after that.
-	owned context.Context
-	stop  context.CancelFunc
-	// work is the context of an attempt. It ends a grace period after owned, or earlier if no job is running.
-	work  context.Context
-	abort context.CancelFunc
-
-	// The scheduler's mutex guards the other fields.
-	jobs        int
-	unfinished  list.List // of *task, by offset
-	bytes       int       // of the unfinished tasks
-	added       int64
-	end, marked kgo.EpochOffset // after the last task, and what was last marked for a commit
-	block       *block          // of the last task
-
-	// See scheduler.throttle.
-	failedInARow int
-	failedKeys   map[string]bool // those that have not succeeded since
-	throttled    bool
-	holds        int // A throttled partition starts a job only if no delay or other probe holds it back.
-}
-
-func newAssignment(shutdown context.Context, grace time.Duration) *assignment {
-	a := &assignment{shutdown: shutdown, marked: kgo.EpochOffset{Offset: -1}, failedKeys: map[string]bool{}}
-	a.owned, a.stop = context.WithCancel(shutdown)
-	a.work, a.abort = context.WithCancel(context.WithoutCancel(shutdown))
-	context.AfterFunc(a.owned, func() { time.AfterFunc(grace, a.abort) })
-	return a
-}
-
-// stopped also checks for a shutdown, because a handler can see that before the cancellation reaches owned.
-func (a *assignment) stopped() bool { return a.shutdown.Err() != nil || a.owned.Err() != nil }
-
-func (a *assignment) abortIfIdle() {
-	if a.jobs == 0 && a.stopped() {
-		a.abort()
-	}
-}
-
-func (a *assignment) add(t *task) {
-	if a.added == 0 {
-		// The start is committed too, so that monitoring shows the lag of a new group whose first record waits.
-		a.end = kgo.EpochOffset{Epoch: t.record.LeaderEpoch, Offset: t.record.Offset}
-	}
-	if index := t.record.Offset / blockOffsets; a.block == nil || a.block.index != index {
-		a.block = &block{index: index}
-	}
-	t.block = a.block
-	t.index = a.added
-	t.before = a.end
-	t.element = a.unfinished.PushBack(t)
-	a.added++
-	a.bytes += t.bytes
-	a.end = kgo.EpochOffset{Epoch: t.record.LeaderEpoch, Offset: t.record.Offset + 1}
-}
-
-func (a *assignment) remove(t *task) {
-	a.unfinished.Remove(t.element)
-	a.bytes -= t.bytes
-}
-
-// position returns the offset before which all records are finished.
-func (a *assignment) position() kgo.EpochOffset {
-	if first := a.unfinished.Front(); first != nil {
-		return first.Value.(*task).before
-	}
-	return a.end
-}
-
-// uncommitted returns the number of records from the position on, finished or not.
-func (a *assignment) uncommitted() int64 {
-	if first := a.unfinished.Front(); first != nil {
-		return a.added - first.Value.(*task).index
-	}
-	return 0
 }

@@ -11,7 +11,7 @@ import (
 )
 
 // adoptOffsets lets a new group continue where the group that is named by its scope has stopped. Otherwise a renamed
-// group would read the topics again, and repeat what is older than the TTL or was dead-lettered.
+// group would read the topics again, and repeat what is older than the TTL or was dead-lettered. The metadata is copied too.
 func (c *consumer) adoptOffsets(ctx context.Context) error {
 	if c.Scope == c.Group {
 		return nil

@@ -69,7 +69,7 @@ func TestNotAppliedAllowsOneCall(t *testing.T) {
 			decided := time.Now()
 			for range 2 {
 				replay := m.email()
-				headers.SetAddress(replay, headers.Address{Group: row.group, Scope: group, NotApplied: decided})
+				headers.SetAddress(replay, headers.Address{Group: row.group, Scope: group, Round: 1, NotApplied: decided})
 				m.deliver(replay)
 				m.store.expireLeases()
 			}

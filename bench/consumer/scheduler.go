@@ -10,12 +10,10 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
-	"golang.org/x/sync/semaphore"
 )
 
 // A source is the part of a [kgo.Client] that the scheduler controls.
 type source interface {
-	MarkCommitOffsets(map[string]map[int32]kgo.EpochOffset)
 	PauseFetchPartitions(map[string][]int32) map[string][]int32
 	ResumeFetchPartitions(map[string][]int32)
 }
@@ -31,34 +29,34 @@ type scheduler struct {
 	byKey     bool // Otherwise all records of a partition count as one key.
 	batchSize int
 	grace     time.Duration
-
-	threads *semaphore.Weighted
-	// A try that fails can take long, for example until a timeout. Jobs that try again get half the threads, so that
-	// others can run.
-	contenders *semaphore.Weighted
-	running    sync.WaitGroup // includes jobs that outlasted the grace period
+	running   sync.WaitGroup // includes jobs that outlasted the grace period
 
 	mu       sync.Mutex
 	queues   map[topicPartition]*queue // includes revoked ones, which may still have a job
 	assigned []*queue
 	jobs     map[*job]struct{}
 	arrivals int64 // number of records so far
+
+	freeThreads   int
+	metadataLimit int // in characters
+	budget
 }
 
 func newScheduler(shutdown context.Context, config Config, source source, process func(*job)) *scheduler {
 	threads := cmp.Or(config.Concurrency, math.MaxInt)
 	usable := min(threads, cmp.Or(config.Handler.transactions, threads))
 	return &scheduler{
-		source:     source,
-		process:    process,
-		shutdown:   shutdown,
-		byKey:      config.Concurrency > 0,
-		batchSize:  max(1, config.Handler.batchSize),
-		grace:      config.GracePeriod,
-		threads:    semaphore.NewWeighted(int64(threads)),
-		contenders: semaphore.NewWeighted(int64(max(1, usable/2))),
-		queues:     map[topicPartition]*queue{},
-		jobs:       map[*job]struct{}{},
+		source:        source,
+		process:       process,
+		shutdown:      shutdown,
+		byKey:         config.Concurrency > 0,
+		batchSize:     max(1, config.Handler.batchSize),
+		grace:         config.GracePeriod,
+		freeThreads:   threads,
+		metadataLimit: defaultMetadataLimit,
+		budget:        newBudget(config, usable),
+		queues:        map[topicPartition]*queue{},
+		jobs:          map[*job]struct{}{},
 	}
 }
 
@@ -74,21 +72,38 @@ func (s *scheduler) add(records []*kgo.Record) {
 	for _, t := range tasks {
 		s.arrivals++
 		t.arrival = s.arrivals
-		q.add(t)
+		q.assignment.bytes += t.bytes
+	}
+	if a := q.assignment; len(a.held) == 0 {
+		a.held = tasks
+	} else {
+		a.held = append(a.held, tasks...)
 	}
 	s.update(q)
 	s.dispatch()
 }
 
+// queueOf returns the state of a partition.
+func (s *scheduler) queueOf(id topicPartition) *queue {
+	if s.queues[id] == nil {
+		s.queues[id] = newQueue(id)
+	}
+	return s.queues[id]
+}
+
+// inherit notes the progress with which the next assignment of a partition begins.
+func (s *scheduler) inherit(id topicPartition, p progress) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.queueOf(id).inherited = p
+}
+
 // assign returns the state of a partition, and begins an assignment if it has none.
 func (s *scheduler) assign(id topicPartition) *queue {
-	q := s.queues[id]
-	if q == nil {
-		q = newQueue(id)
-		s.queues[id] = q
-	}
+	q := s.queueOf(id)
 	if q.assignment == nil {
-		q.assignment = newAssignment(s.shutdown, s.grace)
+		q.assignment = newAssignment(s.shutdown, s.grace, id, q.inherited)
+		q.inherited = progress{}
 		s.assigned = append(s.assigned, q)
 	}
 	return q
@@ -113,16 +128,35 @@ func (s *scheduler) run(j *job) {
 	}
 }
 
-// next begins a job. It returns nil if no record is ready or no thread is free.
+// next begins a job, and resumes the retries that come before it. It returns nil if no record is ready or no thread is
+// free. Retries and probes come first, because a backlog of new records would otherwise starve them.
 func (s *scheduler) next() *job {
-	q := s.oldestReady()
-	if q == nil || s.shutdown.Err() != nil || !s.threads.TryAcquire(1) {
+	for s.freeThreads > 0 && s.shutdown.Err() == nil {
+		q, isProbe := s.nextBudgeted()
+		if q == nil {
+			return s.begin(s.oldestReady(), false)
+		}
+		if isProbe {
+			return s.begin(q, true)
+		}
+		j := q.assignment.retries.Pop()
+		s.occupy(j, true)
+		close(j.resumed)
+	}
+	return nil
+}
+
+// begin returns a job with ready records of a partition, or nil if q is nil.
+func (s *scheduler) begin(q *queue, isProbe bool) *job {
+	if q == nil {
 		return nil
 	}
-	j := &job{assignment: q.assignment, queue: q, began: time.Now(), hasThread: true}
-	if j.throttled {
-		j.tasks = []*task{q.takeProbe()}
+	j := &job{assignment: q.assignment, queue: q, began: time.Now()}
+	s.occupy(j, isProbe)
+	if isProbe {
+		j.tasks = append(j.single[:0], q.takeProbe())
 		j.isProbe = true
+		s.probes++
 		j.holds++
 	} else {
 		j.tasks = q.take(j.single[:0], s.batchSize)
@@ -132,11 +166,18 @@ func (s *scheduler) next() *job {
 	return j
 }
 
-// oldestReady returns the partition with the oldest ready record, or nil.
+// occupy gives a job a free thread.
+func (s *scheduler) occupy(j *job, hasSlot bool) {
+	s.freeThreads--
+	j.hasThread = true
+	j.hasSlot = hasSlot
+}
+
+// oldestReady returns the partition with the oldest ready record that is no probe, or nil.
 func (s *scheduler) oldestReady() *queue {
 	var oldest *queue
 	for _, q := range s.assigned {
-		if q.ready.Len() == 0 || q.assignment.throttled && q.assignment.holds > 0 {
+		if q.ready.Len() == 0 || s.isSuspect(q.assignment) {
 			continue
 		}
 		if oldest == nil || q.ready.Items[0].arrival < oldest.ready.Items[0].arrival {
@@ -154,12 +195,8 @@ func (s *scheduler) finish(j *job, tasks []*task, recovered bool) {
 	for _, t := range tasks {
 		t.finished = true
 		if recovered {
-			delete(j.failedKeys, t.key)
+			j.countSuccess(t)
 		}
-	}
-	if recovered {
-		j.failedInARow = 0
-		j.throttled = false
 	}
 	if j.assignment != j.queue.assignment {
 		return // The grace period is over, so the records belong to the next owner.
@@ -168,6 +205,7 @@ func (s *scheduler) finish(j *job, tasks []*task, recovered bool) {
 		j.assignment.remove(t)
 	}
 	s.update(j.queue)
+	s.dispatch() // The tasks may have earned credit, or made room for held ones.
 }
 
 // end frees the keys and the thread of a job.
@@ -181,93 +219,124 @@ func (s *scheduler) end(j *job) {
 
 // vacate frees what a job shares with other keys.
 func (s *scheduler) vacate(j *job) {
-	if j.isProbe {
-		j.isProbe = false
-		j.holds--
-	}
 	if j.hasThread {
 		j.hasThread = false
-		s.threads.Release(1)
+		s.freeThreads++
 	}
-	if j.contends {
+	if j.hasSlot {
 		s.dispatch() // New records go first, or the next retry could take the only thread again.
-		j.contends = false
-		s.contenders.Release(1)
+		j.hasSlot = false
+		s.freeSlots++
+	}
+	if j.isProbe {
+		j.isProbe = false
+		s.probes--
+		j.holds--
 	}
 }
 
-// yield runs wait, while the job keeps only the key of one task. Other jobs take its thread and its other tasks.
-// The job has a thread again afterwards, unless it was stopped, and then counts as a contender.
-func (s *scheduler) yield(j *job, waiting *task, wait func()) {
-	s.mu.Lock()
-	if !j.stopped() { // Otherwise the queue has dropped its tasks, and must not get any back.
-		others := slices.DeleteFunc(slices.Clone(j.tasks), waiting.sharesKey)
-		j.tasks = slices.DeleteFunc(slices.Clone(j.tasks), func(t *task) bool { return !waiting.sharesKey(t) })
-		j.queue.handBack(others)
-	}
-	s.vacate(j)
-	s.dispatch()
-	s.mu.Unlock()
-
-	wait()
-	j.contends = s.contenders.Acquire(j.owned, 1) == nil
-	j.hasThread = j.contends && s.threads.Acquire(j.owned, 1) == nil
-}
-
-// throttle counts a failed record of a job's partition. It returns the delay for the number of such records in a row,
-// and for the number of the partition's jobs, which includes those that wait.
-//
-// A delay other than 0 throttles the partition until a record recovers it. The partition then starts one probe at a
-// time, and none during a delay.
-func (s *scheduler) throttle(j *job, failed *task, delayAfter func(inARow, jobs int) time.Duration) time.Duration {
+// narrow leaves a job with one task and its key. Other jobs take the other tasks.
+func (s *scheduler) narrow(j *job, kept *task) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	a := j.assignment
-	if len(a.failedKeys) >= maxUnfinished { // No more keys fit in the buffer, so most of these are gone.
-		clear(a.failedKeys)
-	}
-	a.failedKeys[failed.key] = true
-	a.failedInARow++
-	delay := delayAfter(a.failedInARow, a.jobs)
-	if delay == 0 {
-		return 0
-	}
-	a.throttled = true
-	a.holds++
-	time.AfterFunc(delay, func() {
-		s.mu.Lock()
-		defer s.mu.Unlock()
-		a.holds--
+	if len(j.tasks) > 1 && !j.stopped() { // After a stop, the queue has dropped its tasks, and must not get any back.
+		j.queue.handBack(j.tasks, kept)
+		j.tasks = []*task{kept}
 		s.dispatch()
-	})
-	return delay
+	}
+}
+
+// park narrows a job, and frees its thread.
+func (s *scheduler) park(j *job, kept *task) {
+	s.narrow(j, kept)
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.vacate(j)
+	s.dispatch()
+}
+
+// resume waits until a parked job has a thread for a retry, or is stopped.
+func (s *scheduler) resume(j *job) {
+	s.mu.Lock()
+	j.resumed = make(chan struct{})
+	if !j.stopped() {
+		j.retries.Push(j)
+		s.dispatch()
+	}
+	s.mu.Unlock()
+	select {
+	case <-j.resumed:
+	case <-j.owned.Done():
+	}
+}
+
+// checkpoints returns the progress that is not committed, of the assigned partitions and of some revoked ones.
+func (s *scheduler) checkpoints(revoked []*assignment) map[topicPartition]checkpoint {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	assignments := slices.Clone(revoked)
+	for _, q := range s.assigned {
+		assignments = append(assignments, q.assignment)
+	}
+	points := map[topicPartition]checkpoint{}
+	for _, a := range assignments {
+		if a.changes != a.committed.changes {
+			points[a.id] = checkpoint{a.progress().within(s.metadataLimit), a, a.changes}
+		}
+	}
+	return points
+}
+
+// committed notes that the broker has accepted a checkpoint.
+func (s *scheduler) committed(point checkpoint) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	point.assignment.committed = point
+}
+
+// isCommitted reports whether the next owner of the partition would pass over a finished task.
+func (s *scheduler) isCommitted(j *job, t *task) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return t.element == nil || j.committed.has(t.record.Offset)
+}
+
+// limitMetadata sets how many characters the metadata of a commit may have.
+func (s *scheduler) limitMetadata(limit int) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.metadataLimit = limit
 }
 
 // The limits of a partition's buffer.
 const (
 	// maxUnfinished is also the default buffer of the simulator's threads.
 	maxUnfinished = 10_000
-	// maxUncommitted limits how far other keys get ahead of a stalled one, because a crash delivers them again.
+	// maxUncommitted limits how far other keys get ahead of a stalled one, because the next owner fetches them again.
 	maxUncommitted = 100_000
 	// The partitions share sharedBytes, but each may use minBytes.
 	sharedBytes, minBytes = 64 << 20, 4 << 20
 )
 
-// update marks the offset to commit for a partition. It pauses the partition when its buffer is full, and
-// resumes it at half of that. Pauses should be rare, because each can discard a fetch.
+// update queues the held tasks of a partition that have room. It pauses the partition when that reaches a limit, and
+// resumes it at half of that limit. Pauses should be rare, because each can discard a fetch.
 func (s *scheduler) update(q *queue) {
 	a := q.assignment
-	if position := a.position(); position != a.marked {
-		a.marked = position
-		q.commit[q.topic][q.partition] = position
-		s.source.MarkCommitOffsets(q.commit)
+	if !a.stopped() {
+		q.admit(s.metadataLimit)
 	}
-	fill := max(
-		float64(a.unfinished.Len())/maxUnfinished,
-		float64(a.uncommitted())/maxUncommitted,
-		float64(a.bytes)/float64(max(minBytes, sharedBytes/len(s.assigned))),
-	)
-	s.setPaused(q, fill >= 1 || q.paused && fill > 0.5)
+	paused := false
+	// Each limit has its own state. Otherwise a burst would pause a partition for good once it is half as far ahead of
+	// a stuck record as it may be.
+	for i, fill := range [len(a.full)]float64{
+		float64(a.unfinished.Len()+len(a.held)) / maxUnfinished,
+		float64(a.uncommitted()) / maxUncommitted,
+		float64(a.bytes) / float64(max(minBytes, sharedBytes/len(s.assigned))),
+	} {
+		a.full[i] = fill >= 1 || a.full[i] && fill > 0.5
+		paused = paused || a.full[i]
+	}
+	s.setPaused(q, paused)
 }
 
 func (s *scheduler) setPaused(q *queue, paused bool) {
@@ -285,9 +354,9 @@ func (s *scheduler) setPaused(q *queue, paused bool) {
 
 // revoke drops the queued records of the partitions, and waits at most the grace period for the running ones.
 // A record that runs longer keeps its claim, so the next owner of the partition waits for it.
-func (s *scheduler) revoke(partitions map[string][]int32) {
+// It returns the assignments that have ended.
+func (s *scheduler) revoke(partitions map[string][]int32) (ending []*assignment) {
 	revoked := func(q *queue) bool { return slices.Contains(partitions[q.topic], q.partition) }
-	var ending []*assignment
 	s.mu.Lock()
 	for _, q := range s.assigned {
 		if revoked(q) {
@@ -313,6 +382,7 @@ func (s *scheduler) revoke(partitions map[string][]int32) {
 		}
 	}
 	s.assigned = slices.DeleteFunc(s.assigned, revoked)
+	return ending
 }
 
 // runningJobs returns the jobs that have not ended.
@@ -329,8 +399,9 @@ type job struct {
 	tasks     []*task
 	began     time.Time
 	hasThread bool
-	contends  bool
+	hasSlot   bool
 	isProbe   bool
+	resumed   chan struct{} // closed when a parked job has a thread again
 	step      step
 
 	// Most jobs have one record. These fields save two allocations for each.

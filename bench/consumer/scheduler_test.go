@@ -17,14 +17,7 @@ import (
 )
 
 // A fakeSource records what the scheduler tells the client about one partition.
-type fakeSource struct {
-	marked int64
-	paused bool
-}
-
-func (f *fakeSource) MarkCommitOffsets(offsets map[string]map[int32]kgo.EpochOffset) {
-	f.marked = offsets[""][0].Offset
-}
+type fakeSource struct{ paused bool }
 
 func (f *fakeSource) PauseFetchPartitions(map[string][]int32) map[string][]int32 {
 	f.paused = true
@@ -42,6 +35,9 @@ func startScheduler(ctx context.Context, threads int, source source, handle func
 	})
 	return s
 }
+
+// position returns the offset that the scheduler would commit for its only partition.
+func (s *scheduler) position() int64 { return s.checkpoints(nil)[topicPartition{}].position.Offset }
 
 // completions collects when the simulator completes each record. Its Kafka model defers none.
 type completions []int64
@@ -128,6 +124,26 @@ func TestThreadsMatchTheSimulator(t *testing.T) {
 	}
 }
 
+// A large fetch fills the buffer for a moment, when the partition is already far ahead of a stuck record.
+func TestPartitionResumesAheadOfAStuckRecord(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		source, release := &fakeSource{}, make(chan struct{})
+		defer close(release)
+		s := startScheduler(t.Context(), 2, source, func(r *kgo.Record) {
+			if r.Offset == 0 {
+				<-release
+			}
+		})
+		records := make([]*kgo.Record, 60_000)
+		for i := range records {
+			records[i] = &kgo.Record{Offset: int64(i)}
+		}
+		s.add(records)
+		synctest.Wait()
+		assert.Assert(t, !source.paused)
+	})
+}
+
 func TestStalledKeyPausesItsPartition(t *testing.T) {
 	large := make([]byte, 1<<20)
 	for name, row := range map[string]struct {
@@ -154,11 +170,11 @@ func TestStalledKeyPausesItsPartition(t *testing.T) {
 					synctest.Wait()
 				}
 				assert.Equal(t, offset, row.limit)
-				assert.Equal(t, source.marked, int64(0))
+				assert.Equal(t, s.position(), int64(0))
 				close(release)
 				s.running.Wait()
 				assert.Assert(t, !source.paused)
-				assert.Equal(t, source.marked, offset)
+				assert.Equal(t, s.position(), offset)
 			})
 		})
 	}

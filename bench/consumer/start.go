@@ -24,7 +24,7 @@ var atStart = kgo.NewOffset().AtStart()
 type adjustFunc = func(context.Context, map[string]map[int32]kgo.Offset) (map[string]map[int32]kgo.Offset, error)
 
 // takeOverStart notes where the options start a new group. It returns further options that keep the client itself
-// from skipping records.
+// from skipping records, and that pass the progress of a partition's previous owner to the scheduler.
 func (c *consumer) takeOverStart(options []kgo.Opt) ([]kgo.Opt, error) {
 	// Only a client can tell what options say. This one has no topics and none of the user's hooks, so it does nothing.
 	inert := []kgo.Opt{kgo.BrokerMaxReadBytes(1 << 30)} // the maximum, which allows any kgo.FetchMaxBytes
@@ -50,7 +50,18 @@ func (c *consumer) takeOverStart(options []kgo.Opt) ([]kgo.Opt, error) {
 	if reset != atStart && !isRewind && !stops {
 		reset = rewind
 	}
-	safe := []kgo.Opt{kgo.ConsumeStartOffset(atStart), kgo.ConsumeResetOffset(reset)}
+	onFetched := probe.OptValue(kgo.OnOffsetsFetched).(fetchedFunc)
+	safe := []kgo.Opt{
+		kgo.ConsumeStartOffset(atStart),
+		kgo.ConsumeResetOffset(reset),
+		kgo.OnOffsetsFetched(func(ctx context.Context, client *kgo.Client, response *kmsg.OffsetFetchResponse) error {
+			c.inherit(response)
+			if onFetched == nil {
+				return nil
+			}
+			return onFetched(ctx, client, response)
+		}),
+	}
 	if c.start == atStart {
 		return safe, nil
 	}

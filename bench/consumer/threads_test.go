@@ -78,7 +78,6 @@ func TestThreadsKeepKeyOrderThroughRetries(t *testing.T) {
 	c.awaitCommit(1, 500)
 	assertKeyOrder(t, c.sent(), slices.Concat(ids...))
 	assert.Equal(t, len(c.eventsOf(consumer.Retry)), 2*72)
-	c.awaitLog("cannot read this dedup store", 1)
 }
 
 func TestNullKeysHaveNoOrderButEmptyKeysDo(t *testing.T) {
@@ -117,13 +116,15 @@ func TestKeyWaitsForAHandlerThatTimedOut(t *testing.T) {
 		return c.send(ctx, r)
 	})
 	config.Attempts, config.Timeout, config.GracePeriod = 2, 20*time.Millisecond, time.Millisecond
+	var assignments atomic.Int32
+	config.OnAssignment = func(partitions map[string][]int32, _ bool) { assignments.Add(int32(len(partitions))) }
 	c.start(config)
 	c.awaitLog(`offset=1 error="still waiting for the handler after`, 1)
 	c.awaitSent(2)
 	c.awaitCommit(0, 1)
 	store.expireLeases()
 	c.expel()
-	c.awaitLog(`"duplicate skipped" topic=emails partition=0 offset=3`, 1)
+	c.await("the second assignment", func() bool { return assignments.Load() == 2 })
 	c.produce(0, "b:4")
 	c.awaitSent(3)
 	assert.DeepEqual(t, c.sent(), []string{"b:0", "b:3", "b:4"})
@@ -199,7 +200,6 @@ func TestTriesForLockedKeysLeaveThreadsForOthers(t *testing.T) {
 	c.awaitCommit(0, 9)
 }
 
-// The members share a store, because each rebalance delivers the finished records after a slow one again.
 func TestThreadsLoseNothingInRebalances(t *testing.T) {
 	for name, option := range balancers {
 		t.Run(name, func(t *testing.T) {

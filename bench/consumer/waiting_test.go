@@ -63,6 +63,33 @@ func testFailingKeys(t *testing.T, c *cluster, newHandler newHandler, failing in
 	}
 }
 
+func TestFinishedJobDoesNotQueueBehindRetries(t *testing.T) {
+	t.Parallel()
+	testFinishedJobDoesNotQueueBehindRetries(t, newCluster(t, 2), localHandlers["table"])
+}
+
+// The accounts of one partition fail, and their retries hang until the test ends. On another partition, an account has
+// a declined payment and then a good one.
+func testFinishedJobDoesNotQueueBehindRetries(t *testing.T, c *cluster, newHandler newHandler) {
+	c.produce(0, numbered(0, 0, 200)...)
+	hanging, signalHanging := context.WithCancel(t.Context())
+	config := c.config(newHandler(t, func(_ context.Context, r consumer.Record) error {
+		if r.Partition == 1 {
+			return map[int64]error{0: errDeclined}[r.Offset]
+		}
+		if slices.ContainsFunc(c.eventsOf(consumer.Waiting), func(e consumer.Event) bool { return e.Record.Record == r.Record }) {
+			signalHanging()
+			<-t.Context().Done()
+		}
+		return errOutage
+	}))
+	config.Concurrency = 3
+	c.start(config)
+	receive(t, hanging.Done())
+	c.produce(1, "a:declined", "a:good")
+	c.awaitCommit(1, 2)
+}
+
 // Eight keys have a backlog of charges, each of which gets no answer.
 func TestUnknownOutcomesDoNotStarveOtherKeys(t *testing.T) {
 	for _, healthyAt := range []int{8, 4000} {
@@ -107,7 +134,7 @@ func TestOutageDoesNotUseUpTheBacklog(t *testing.T) {
 	c.awaitEvents(consumer.Retry, outageKeys)
 	c.produce(1, "other") // Without the throttle, it would run after all records of partition 0.
 	c.awaitCommit(1, 1)
-	assert.Assert(t, len(c.eventsOf(consumer.Retry)) < outageKeys+threads)
+	assert.Assert(t, len(c.eventsOf(consumer.Retry)) <= outageKeys+threads) // The first turn comes at once.
 }
 
 func TestTemporaryErrorsUseNoAttempts(t *testing.T) {

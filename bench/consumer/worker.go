@@ -14,7 +14,6 @@ import (
 
 	"github.com/keyspread/keyspread/bench/consumer/deadletter"
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
-	"github.com/keyspread/keyspread/bench/consumer/outcome"
 )
 
 // A worker takes the records of one job through their attempts.
@@ -40,21 +39,27 @@ func (c *consumer) process(j *job) {
 // advance takes the next step for the first of a job's unfinished tasks, and for those that can go with it.
 func (w *worker) advance(tasks []*task) {
 	first := tasks[0]
-	if err := w.identify(first, true); err != nil {
+	switch err := w.identify(first); {
+	case err != nil:
 		w.wait(first, err)
 		return
-	}
-	if first.hasEnded() {
-		w.concludeOrWait(first)
+	case first.finished:
+		return
+	case first.cause != nil:
+		w.conclude(first)
 		return
 	}
 	// A task with any problem ends the batch. It is dealt with when it is the first.
-	joins := func(t *task) bool { return !t.finished && !t.alone && w.identify(t, false) == nil && !t.hasEnded() }
+	joins := func(t *task) bool { return !t.alone && w.identify(t) == nil && t.cause == nil }
 	n := 1
 	for !first.alone && n < len(tasks) && joins(tasks[n]) {
 		n++
 	}
-	w.deliver(tasks[:n])
+	batch := tasks[:n]
+	if slices.ContainsFunc(batch, (*task).isFinished) { // Config.DedupKey has skipped those.
+		batch = slices.DeleteFunc(slices.Clone(batch), (*task).isFinished)
+	}
+	w.deliver(batch)
 }
 
 // deliver makes one attempt for the tasks. It halves a batch that fails, so that only the record at fault uses up
@@ -80,16 +85,15 @@ func (w *worker) deliver(tasks []*task) bool {
 		half := len(tasks) / 2
 		return w.deliver(tasks[:half]) && w.deliver(tasks[half:])
 	case failed && errors.Is(failure, ErrSkip):
-		first.outcome.Kind = outcome.Skipped
-		// After a skip, the halving goes on where it was. A dead letter hands the other keys back instead.
-		return w.concludeOrWait(first) && first.outcome.Kind == outcome.Skipped
+		w.finish(Skipped, first)
+		return true
 	case failed:
 		w.handleFailure(first, failure)
 	case w.stopped(): // The stop may have caused the error.
 	case errors.Is(err, dedup.ErrUnknownOutcome):
 		w.adoptClaim(first)
 		first.fail(deadletter.UnknownOutcome, err)
-		w.concludeOrWait(first)
+		w.conclude(first)
 	default:
 		w.wait(w.pending()[0], err)
 	}
@@ -105,17 +109,7 @@ func (w *worker) dissolve(tasks []*task) {
 	for _, t := range tasks {
 		t.alone = true
 	}
-	w.rest(w.pending()[0], 0)
-}
-
-// concludeOrWait reports whether the task was finished at this try. It also runs after a stop, because the error of
-// a handler may have the only reference to a charge.
-func (w *worker) concludeOrWait(t *task) bool {
-	err := w.conclude(t)
-	if err != nil && !w.wait(t, err) && t.cause != nil && !t.published {
-		w.log(slog.LevelWarn, "record failed, and is left to the next owner", &t.record, "error", t.cause)
-	}
-	return err == nil
+	w.scheduler.narrow(w.job, tasks[0])
 }
 
 // adoptClaim lets a task complete the claim that the guard has renewed when it refused the task. No handler can run
@@ -158,33 +152,21 @@ func (w *worker) handleFailure(t *task, failure error) {
 	}
 	t.fail(w.classify(failure, t.unknown), failure)
 	if !unrepeatable {
-		w.concludeOrWait(t)
+		w.conclude(t)
 		return
 	}
 	// Such a call is not retried, so an outage of the receiver would otherwise turn the whole backlog into dead
 	// letters. The key rests for longer than its partition, so that other keys get the next calls.
-	delay := w.scheduler.throttle(w.job, t, w.delayAfterUnknown)
-	if w.concludeOrWait(t) {
-		w.rest(t, 2*delay)
+	w.scheduler.countFailure(w.job, t)
+	delay := w.scheduler.holdBack(w.job, w.delayAfterUnknown)
+	if w.conclude(t) {
+		w.rest(2 * delay)
 	}
 }
 
 // delayAfterUnknown doubles with each unknown outcome of an at-most-once call in a row.
-func (w *worker) delayAfterUnknown(inARow, _ int) time.Duration {
+func (w *worker) delayAfterUnknown(inARow int) time.Duration {
 	return time.Duration(min(math.Ldexp(float64(w.MinBackoff), inARow-1), float64(w.MaxBackoff)))
-}
-
-// outageKeys is how many keys of a partition must fail in a row before that counts as an outage. If even half of all
-// keys fail, such a run has a chance of 1 in 4 billion.
-const outageKeys = 32
-
-// delayAfterWait slows a partition down in an outage. A waiting record has no thread, so the whole buffer would
-// otherwise call the broken service, and use up its attempts, at once.
-func (w *worker) delayAfterWait(inARow, jobs int) time.Duration {
-	if min(inARow, jobs) < outageKeys { // A few keys with a backlog also fail many times in a row.
-		return 0
-	}
-	return w.MinBackoff
 }
 
 // tookOver reports whether the guard has kept the claim of an at-least-once call that had no effect. It does so after
@@ -213,11 +195,7 @@ func (w *worker) prepareRetry(t *task, failure error) {
 			return
 		}
 	}
-	if t.unknown && t.token != 0 {
-		// The guard has kept our claim, but its call has returned. If this fails, the retry waits for the lease.
-		w.step.enter(t.public(), "the dedup store")
-		_ = w.Handler.store.Release(w.work, t.storeKey, t.token, dedup.Now())
-	}
+	w.releaseClaim(t)
 }
 
 // call runs the user's handler for the tasks that begin with first.
@@ -273,21 +251,17 @@ func (w *worker) classify(err error, unknown bool) deadletter.Class {
 // finish ends tasks that need no dead letter.
 func (w *worker) finish(kind Kind, tasks ...*task) {
 	// A duplicate or a record that Config.DedupKey skips can finish in an outage too, unless it has waited for its end.
-	recovered := slices.ContainsFunc(tasks, func(t *task) bool { return t.waited || !t.filtered && kind != Duplicate })
+	recovered := slices.ContainsFunc(tasks, func(t *task) bool {
+		return t.waits > 0 || kind != Duplicate && t.dedupKey != nil
+	})
 	w.scheduler.finish(w.job, tasks, recovered)
 	w.backoff.Reset()
 	for _, t := range tasks {
-		switch {
-		case t.filtered:
-			w.emit(t, Event{Kind: Skipped})
-			continue
-		case t.dedupKey == nil:
-		case kind == Duplicate || t.recalled:
-			w.checkDuplicate(t)
-		default:
+		switch kind {
+		case Processed:
 			w.recent.remember(t)
-		}
-		if kind == Duplicate {
+		case Duplicate:
+			w.checkDuplicate(t)
 			w.log(slog.LevelDebug, "duplicate skipped", &t.record)
 		}
 		w.emit(t, Event{Kind: kind})
@@ -299,31 +273,54 @@ func (w *worker) wait(t *task, cause error) bool {
 	if w.stopped() {
 		return false
 	}
+	w.reportWait(t, cause)
+	return w.backOff(t)
+}
+
+func (w *worker) reportWait(t *task, cause error) {
 	w.queue.waitLog.Do(func() {
 		elapsed := time.Since(w.began).Round(time.Second)
 		w.log(slog.LevelWarn, "record is waiting", &t.record, "elapsed", elapsed, "error", cause)
 	})
 	w.emit(t, Event{Kind: Waiting, Err: cause})
-	return w.backOff(t)
 }
 
-// backOff waits for longer each time. It returns false if the job was stopped.
+// backOff waits for longer each time, and then for a thread. Meanwhile the job holds nothing but the key of t.
+// It returns false if the job was stopped.
 func (w *worker) backOff(t *task) bool {
-	if !t.waited { // Each record counts once, however often it fails.
-		t.waited = true
-		w.scheduler.throttle(w.job, t, w.delayAfterWait)
+	t.waits++
+	if t.waits == 1 { // Each record counts once, however often it fails.
+		w.scheduler.countFailure(w.job, t)
 	}
-	w.rest(t, w.backoff.NextBackOff())
+	w.scheduler.park(w.job, t)
+	w.rest(w.backoff.NextBackOff())
+	w.step.enter(t.public(), "its turn to try again")
+	w.scheduler.resume(w.job)
 	return !w.stopped()
 }
 
-// rest lets time pass, during which the job holds nothing but the key of t.
-func (w *worker) rest(t *task, d time.Duration) {
+// insist repeats a step that needs no thread until it succeeds. What names the service that the step calls. It returns
+// false if the job was stopped first. The job has no thread and no other task afterwards.
+func (w *worker) insist(t *task, what string, step func(*task) error) bool {
+	w.scheduler.park(w.job, t)
+	for {
+		w.step.enter(t.public(), what)
+		err := step(t)
+		if err == nil || w.stopped() {
+			return err == nil
+		}
+		w.reportWait(t, err)
+		w.rest(w.backoff.NextBackOff())
+		if w.stopped() {
+			return false
+		}
+	}
+}
+
+// rest lets time pass, unless the job is stopped.
+func (w *worker) rest(d time.Duration) {
 	w.step.leave()
-	w.scheduler.yield(w.job, t, func() {
-		sleep(w.owned, d)
-		w.step.enter(t.public(), "a free thread")
-	})
+	sleep(w.owned, d)
 }
 
 func sleep(ctx context.Context, d time.Duration) {

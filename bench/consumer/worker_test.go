@@ -15,7 +15,7 @@ import (
 	"github.com/keyspread/keyspread/bench/consumer/dedup/hot"
 )
 
-// BenchmarkRecord takes new records from a fetch to the marked offset: through the scheduler, a claim in memory and an
+// BenchmarkRecord takes new records from a fetch to the offset to commit: through the scheduler, a claim in memory and an
 // empty handler. One operation is one record.
 func BenchmarkRecord(b *testing.B) {
 	for _, threads := range []int{0, 64} {
@@ -33,8 +33,7 @@ func BenchmarkRecord(b *testing.B) {
 			}, nil)
 			assert.NilError(b, err)
 			c.client.Close()
-			source := new(fakeSource)
-			c.scheduler.source = source
+			c.scheduler.source = new(fakeSource)
 
 			fetch := make([]*kgo.Record, 500)
 			for i := range fetch {
@@ -52,7 +51,7 @@ func BenchmarkRecord(b *testing.B) {
 				c.scheduler.running.Wait()
 			}
 			assert.Equal(b, handled.Load(), int64(b.N))
-			assert.Equal(b, source.marked, int64(b.N))
+			assert.Equal(b, c.scheduler.position(), int64(b.N))
 		})
 	}
 }

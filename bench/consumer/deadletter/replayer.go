@@ -204,9 +204,9 @@ func (a *attempt) send(ctx context.Context, send Sender) (Disposition, error) {
 	return a.finish(last)
 }
 
-// OutcomePrefix begins the results with which package outcome completes the key of an event that was not applied.
-// A [Replayer] returns an error for such a key, because only a replay that names its round passes it.
-const OutcomePrefix = "keyspread:"
+// OutcomePrefix begins the result with which package outcome completes the key of an event whose outcome is unknown.
+// A [Replayer] returns an error for such a key, because only a replay that names the next round passes it.
+const OutcomePrefix = "keyspread:unknown:"
 
 // errFree makes the guard release its claim, so that the consumer can take it.
 var errFree = fmt.Errorf("the key is free: %w", dedup.ErrNotApplied)
@@ -233,7 +233,7 @@ func (a *attempt) lookUp(ctx context.Context) (done bool, err error) {
 		return false, doubt
 	}
 	if bytes.HasPrefix(result, []byte(OutcomePrefix)) {
-		return false, errors.New("package consumer has ended the event without applying it: use keyspread redrive")
+		return false, errors.New("package consumer has stored an unknown outcome: use keyspread redrive")
 	}
 	return verdict == dedup.Skipped, err
 }

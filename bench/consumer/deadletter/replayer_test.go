@@ -172,11 +172,11 @@ func TestResume(t *testing.T) {
 	}
 }
 
-// The consumer loop has completed the key when it gave up. That must not archive the record as done.
-func TestDeadLetterOutcomeIsNotASuccess(t *testing.T) {
+// The consumer loop has completed the key after a timeout. That must not archive the record as done.
+func TestUnknownOutcomeIsNotASuccess(t *testing.T) {
 	f := newFixture(t, deadletter.IdempotencyFirst)
 	f.arrive("a")
-	result := outcome.Outcome{Kind: outcome.DeadLetter}.Result()
+	result := outcome.Outcome{Kind: outcome.Unknown}.Result()
 	assert.NilError(t, f.claims.Complete(t.Context(), dedup.Key("a"), f.claim("a"), result, f.now))
 	_, err := f.replay("a", "{}")
 	assert.ErrorContains(t, err, "keyspread redrive")

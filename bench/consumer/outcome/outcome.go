@@ -1,16 +1,17 @@
-// Package outcome keeps dead letters and skips in a dedup store, so that they are as final as a success.
+// Package outcome tells an unknown outcome from a success in a dedup store.
 //
-// Suppose that a payment is declined. The consumer completes its dedup key with the [Outcome] as the result, and only
-// then publishes the dead letter. Every later delivery of the payment finds the key done, and does not reach the
-// handler. One key decides between success and failure, so two members cannot do one each.
+// Suppose that a card charge times out. The bank may have made the charge, so the consumer must not call the bank
+// again. The consumer completes the payment's dedup key with the [Outcome] as the result, and only then publishes the
+// dead letter. A call that certainly had no effect, such as a declined charge, leaves nothing in the store.
 //
-// A completed key never changes, because caches rely on that. So a replay begins a new round, which has its own [Key]:
+// A completed key never changes, because caches rely on that. So when an operator confirms that the charge was not
+// made, the replay begins a new round, which has its own [Key]:
 //
-//	round 0   the original record     declined, and dead-lettered with Round 0
-//	round 1   the replay of round 0   timed out, and dead-lettered with Round 1
-//	round 2   the replay of round 1   applied
+//	round 0   the original record                 timed out, and dead-lettered with Round 0
+//	round 1   the replay after that decision      declined, and dead-lettered with Round 1
+//	round 1   the replay of that dead letter      applied
 //
-// If two operators replay the dead letter of round 0, both replays belong to round 1, and only one reaches the handler.
+// If two operators decide about round 0, both replays belong to round 1, and at most one of them has an effect.
 // [Last] tells what has become of an event.
 package outcome
 
@@ -19,7 +20,6 @@ import (
 	"context"
 	"crypto/sha256"
 	"fmt"
-	"strings"
 
 	"github.com/keyspread/keyspread/bench/consumer/deadletter"
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
@@ -29,17 +29,15 @@ import (
 type Kind uint8
 
 const (
-	None       Kind = iota // The round has not ended, or its entry has expired.
-	Applied                // The handler succeeded. No further round reaches the handler.
-	Skipped                // The handler found nothing to do.
-	DeadLetter             // The consumer gave up. It may not have published the dead letter yet.
+	None    Kind = iota // The round has not ended, or its entry has expired.
+	Applied             // The effect has happened. No further round reaches the handler.
+	Unknown             // The effect may have happened. Only an operator's decision begins the next round.
 )
 
 // An Outcome is the end of one round of an event.
 type Outcome struct {
 	Kind Kind
-	// Class and Error describe a DeadLetter, so that another member can publish it after a crash.
-	Class deadletter.Class
+	// Error is the cause of an [Unknown] outcome, so that another member can publish the dead letter after a crash.
 	Error string
 }
 
@@ -52,40 +50,28 @@ func Key(key dedup.Key, round int) dedup.Key {
 	return fmt.Appendf(nil, "replay/%d/%x", round, sha256.Sum256(key))
 }
 
-// A result begins with one of these, so that it differs from the results of other users of a [dedup.Guard].
-const (
-	skippedResult    = deadletter.OutcomePrefix + "skipped"
-	deadLetterResult = deadletter.OutcomePrefix + "dead-letter\x00" // The class, a zero byte and the error follow.
-)
-
 // maxErrorBytes limits the size of an entry. A dead letter has no more of the error either.
 const maxErrorBytes = 1 << 10
 
 // Result returns the result with which to complete the key of the round. It is nil for [Applied].
 func (o Outcome) Result() []byte {
-	switch o.Kind {
-	case Skipped:
-		return []byte(skippedResult)
-	case DeadLetter:
-		return fmt.Appendf(nil, "%s%s\x00%s", deadLetterResult, o.Class, o.Error[:min(len(o.Error), maxErrorBytes)])
+	if o.Kind != Unknown {
+		return nil
 	}
-	return nil
+	return []byte(deadletter.OutcomePrefix + o.Error[:min(len(o.Error), maxErrorBytes)])
 }
 
 // Of returns the outcome in a record of a store. A store in memory remembers only that there was a result. Of takes
-// that for an unclassified dead letter.
+// that for an unknown outcome.
 func Of(r dedup.Record) Outcome {
-	details, isDeadLetter := bytes.CutPrefix(r.Result, []byte(deadLetterResult))
+	cause, isUnknown := bytes.CutPrefix(r.Result, []byte(deadletter.OutcomePrefix))
 	switch {
 	case r.Outcome != dedup.Done:
 		return Outcome{}
-	case isDeadLetter:
-		class, text, _ := strings.Cut(string(details), "\x00")
-		return Outcome{Kind: DeadLetter, Class: deadletter.Class(class), Error: text}
-	case string(r.Result) == skippedResult:
-		return Outcome{Kind: Skipped}
+	case isUnknown:
+		return Outcome{Kind: Unknown, Error: string(cause)}
 	case r.HasResult && r.Result == nil:
-		return Outcome{Kind: DeadLetter, Class: deadletter.Unclassified, Error: "the store has not kept the error"}
+		return Outcome{Kind: Unknown, Error: "the store has not kept the error"}
 	}
 	return Outcome{Kind: Applied}
 }

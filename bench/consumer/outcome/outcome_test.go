@@ -7,16 +7,13 @@ import (
 
 	"gotest.tools/v3/assert"
 
-	"github.com/keyspread/keyspread/bench/consumer/deadletter"
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
 	"github.com/keyspread/keyspread/bench/consumer/outcome"
 )
 
 var (
 	applied  = outcome.Outcome{Kind: outcome.Applied}
-	skipped  = outcome.Outcome{Kind: outcome.Skipped}
-	declined = outcome.Outcome{Kind: outcome.DeadLetter, Class: "rejected", Error: "declined\x00 by the bank"}
-	timedOut = outcome.Outcome{Kind: outcome.DeadLetter, Class: deadletter.UnknownOutcome}
+	timedOut = outcome.Outcome{Kind: outcome.Unknown, Error: "no answer\x00 from the bank"}
 )
 
 func done(result []byte) dedup.Record {
@@ -24,14 +21,14 @@ func done(result []byte) dedup.Record {
 }
 
 func TestOf(t *testing.T) {
-	for _, o := range []outcome.Outcome{applied, skipped, declined, timedOut} {
+	for _, o := range []outcome.Outcome{applied, timedOut, {Kind: outcome.Unknown}} {
 		assert.Equal(t, outcome.Of(done(o.Result())), o)
 	}
 	assert.Equal(t, outcome.Of(done([]byte("a receipt of a guard"))), applied)
 	assert.Equal(t, outcome.Of(dedup.Record{Outcome: dedup.InProgress}).Kind, outcome.None)
-	assert.Equal(t, outcome.Of(dedup.Record{Outcome: dedup.Done, HasResult: true}).Kind, outcome.DeadLetter)
+	assert.Equal(t, outcome.Of(dedup.Record{Outcome: dedup.Done, HasResult: true}).Kind, outcome.Unknown)
 
-	long := outcome.Outcome{Kind: outcome.DeadLetter, Error: strings.Repeat("x", 1<<20)}
+	long := outcome.Outcome{Kind: outcome.Unknown, Error: strings.Repeat("x", 1<<20)}
 	assert.Equal(t, len(outcome.Of(done(long.Result())).Error), 1024)
 }
 
@@ -44,11 +41,11 @@ func TestLast(t *testing.T) {
 		wantRound int
 	}{
 		"a new event":             {},
-		"a dead letter":           {stored: rounds{0: declined}, from: 1, want: declined},
-		"a replay failed":         {stored: rounds{0: declined, 1: timedOut}, want: timedOut, wantRound: 1},
-		"a replay was applied":    {stored: rounds{0: declined, 1: timedOut, 2: applied}, want: applied, wantRound: 2},
+		"an unknown outcome":      {stored: rounds{0: timedOut}, from: 1, want: timedOut},
+		"a replay failed":         {stored: rounds{0: timedOut, 1: timedOut}, want: timedOut, wantRound: 1},
+		"a replay was applied":    {stored: rounds{0: timedOut, 1: timedOut, 2: applied}, want: applied, wantRound: 2},
 		"round 0 has expired":     {stored: rounds{1: timedOut, 2: applied}, from: 1, want: applied, wantRound: 2},
-		"a success is not undone": {stored: rounds{0: applied, 1: declined}, from: 2, want: applied},
+		"a success is not undone": {stored: rounds{0: applied, 1: timedOut}, from: 2, want: applied},
 	} {
 		t.Run(name, func(t *testing.T) {
 			event := dedup.Scoped("ledger", dedup.Key("p-1"))

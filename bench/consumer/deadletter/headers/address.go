@@ -30,7 +30,8 @@ const (
 // and value that its first header names.
 type Address struct {
 	Group, Scope string
-	// Round is that of the dead letter. The replay, and the decision in NotApplied, are about that round only.
+	// Round is the round in which the replay runs; see package outcome. It is that of the dead letter, or the next one
+	// if the dead letter has an unknown outcome and an operator has confirmed that the effect was not applied.
 	Round int
 	// Shared means that other groups must not skip the replay, as in a compacted topic, where it replaces the original.
 	Shared bool
@@ -74,7 +75,7 @@ func AddressOf(r *kgo.Record) (Address, bool) {
 		Scope:  string(last(r.Headers, addressScope)),
 		Shared: last(r.Headers, addressShared) != nil,
 	}
-	a.Round, _ = parseRound(r.Headers, addressRound) // An invalid round becomes 0, which passes no later dead letter.
+	a.Round, _ = parseRound(r.Headers, addressRound) // An invalid round becomes 0, which passes no unknown outcome.
 	if ms, err := strconv.ParseInt(string(last(r.Headers, addressNotApplied)), 10, 64); err == nil {
 		a.NotApplied = time.UnixMilli(ms)
 	}

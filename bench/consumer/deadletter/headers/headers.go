@@ -76,7 +76,7 @@ type Letter struct {
 	Scope    string        // of the dedup key; empty if the consumer uses none
 	Store    string        // identity of the dedup store; empty if unknown
 	DedupTTL time.Duration // [dedup.Forever] without a TTL; 0 if unknown
-	// Round is how many replays of the event have failed, including this one. See package outcome.
+	// Round is how many unknown outcomes of the event operators have decided about. See package outcome.
 	Round int
 
 	ReplayOf string // ID of the dead letter whose replay failed, if any

@@ -10,6 +10,7 @@ import (
 	"syscall"
 	"testing"
 
+	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"gotest.tools/v3/assert"
 
@@ -19,8 +20,8 @@ import (
 // Every fault strikes inside a transaction, however many payments there are. make test-nightly books 100,000.
 var payments = flag.Int("payments", 30_000, "number of payments in each crash test")
 
-// Static members book one payment at a time, through 10 graceful restarts, 100 SIGKILLs, a broker restart and a
-// database outage. A partition has one thread here, so no account can get ahead of a slow one.
+// Static members book one payment at a time, through 10 graceful restarts, a bad release, 100 SIGKILLs, a
+// broker restart and a database outage. A partition has one thread here, so no account can get ahead of a slow one.
 func TestKafkaCrashes(t *testing.T) {
 	t.Parallel() // The crash tests spend much of their time waiting for retries, sessions and leases.
 	s := newSystem(t, servertest.Kafka(t, servertest.KafkaOptions{}), static)
@@ -29,7 +30,7 @@ func TestKafkaCrashes(t *testing.T) {
 	faults = slices.Insert(faults, 33, (*system).restartBroker)
 	faults = slices.Insert(faults, 66, (*system).crashDatabase)
 	restarts := slices.Repeat([]fault{(*system).restart}, 10)
-	s.run(*payments, slices.Concat(restarts, []fault{(*system).checkGraceful}, faults))
+	s.run(*payments, slices.Concat(restarts, []fault{(*system).checkGraceful, (*system).badRelease}, faults))
 	assert.NilError(t, s.check())
 	assert.Equal(t, s.transactions(), len(s.ledger))
 	assert.Equal(t, s.overtaken(), 0)
@@ -45,6 +46,7 @@ var dynamicFaults = []fault{
 	(*system).kill,
 	(*system).stop,
 	(*system).add,
+	(*system).badRelease,
 	(*system).pause,
 	(*system).kill,
 	holdBack(syscall.SIGKILL),
@@ -67,14 +69,13 @@ func TestKafkaCrashesWithBatches(t *testing.T) {
 	assert.Assert(t, s.transactions() < len(s.ledger)/2, "%d transactions are too many for batches", s.transactions())
 }
 
-// The trigger deletes each dedup row in the statement that inserts it. The program is the same. Claims and the outcomes
-// of dead letters stay, because the test is about booked payments.
+// The trigger deletes each dedup row in the statement that inserts it. The program is the same.
 func TestKafkaCrashesFailWithoutDedup(t *testing.T) {
 	t.Parallel()
 	s := newSystem(t, servertest.SharedKafka(t), static)
 	s.exec(`CREATE FUNCTION forget() RETURNS trigger LANGUAGE plpgsql AS
 			'BEGIN DELETE FROM dedup_claims WHERE key = NEW.key; RETURN NULL; END';
-		CREATE TRIGGER forget AFTER INSERT ON dedup_claims FOR EACH ROW WHEN (NEW.done AND NEW.result IS NULL)
+		CREATE TRIGGER forget AFTER INSERT ON dedup_claims FOR EACH ROW WHEN (NEW.done)
 			EXECUTE FUNCTION forget()`)
 	s.onlyPoison = true // While one partition waits for retries, the others commit, and a kill would repeat nothing.
 	s.run(10_000, slices.Repeat([]fault{(*system).kill}, 10))
@@ -95,7 +96,7 @@ func TestKafkaCrashesFailWithoutDedup(t *testing.T) {
 // unless the disturbance has its effect.
 type fault func(s *system, n int)
 
-// run spreads the faults evenly over the payments, stops the members at the end, and reads the result.
+// run spreads the faults evenly over the payments, redrives the dead letters, stops the members, and reads the result.
 func (s *system) run(total int, faults []fault) {
 	share := (total - len(s.sent)) / len(faults)
 	for _, fault := range faults {
@@ -107,6 +108,10 @@ func (s *system) run(total int, faults []fault) {
 	}
 	s.produce(total)
 	s.settle()
+	if !s.onlyPoison {
+		s.redrive()
+		s.awaitNoLag()
+	}
 	s.endAll(syscall.SIGTERM)
 	s.readResult()
 	s.Logf("%d payments in the ledger and %d dead-lettered, with %d repeated dead letters, after %d process starts",
@@ -135,7 +140,7 @@ var exitStates = map[syscall.Signal]string{syscall.SIGTERM: "exit status 0", sys
 
 // holdBack returns a fault in which the hottest account waits for a lock, and so holds back the commit of partition 0.
 // Meanwhile 200 later payments of that partition finish, 20 of them as dead letters whose cause then goes away.
-// The signal then ends all members, so their successors receive all of those records again.
+// The signal then ends all members, so their successors fetch all of those records again.
 func holdBack(signal syscall.Signal) fault {
 	return func(s *system, n int) {
 		s.settle() // No earlier payment is left to wait behind the lock.
@@ -175,18 +180,69 @@ func holdBack(signal syscall.Signal) fault {
 	}
 }
 
-// checkGraceful is no disturbance, but ends a series of graceful ones. Those must not repeat a dead letter.
+// badRelease deploys a release that skips and dead-letters valid payments, and in which a member crashes. It then rolls
+// back, and resets the offsets to before the release. The final redrive leaves out those dead letters, so only the
+// reset can recover the payments.
+func (s *system) badRelease(n int) {
+	s.settle()
+	before, err := s.kafka.Admin.FetchOffsets(s.Context(), s.group)
+	assert.NilError(s, errors.Join(err, before.Error()))
+	first := len(s.sent)
+	bad := release{int64(first + 1), int64(n)}
+	s.deploy(bad, func() {})
+	s.kill(n)
+	s.settle()
+	for i := first; i < n; i++ {
+		if p := &s.sent[i]; bad.fault(p.payment) != nil {
+			p.failed = true
+			assert.Equal(s, s.count("SELECT count(*) FROM ledger WHERE id = $1", p.ID), 0)
+		}
+	}
+
+	s.deploy(release{}, func() {
+		reset := kadm.Offsets{}
+		before.Each(func(o kadm.OffsetResponse) { reset.AddOffset(o.Topic, o.Partition, max(0, o.At-100), -1) })
+		assert.NilError(s, s.kafka.Admin.CommitAllOffsets(s.Context(), s.group, reset))
+	})
+}
+
+// deploy stops all members, calls between while the group is empty, and starts them with another release.
+func (s *system) deploy(r release, between func()) {
+	members := s.members
+	s.endAll(syscall.SIGTERM)
+	for _, m := range members {
+		if m.instance != "" { // A static member stays in the group until its session expires.
+			_, err := s.kafka.Admin.LeaveGroup(s.Context(), kadm.LeaveGroup(s.group).InstanceIDs(m.instance))
+			assert.NilError(s, err)
+		}
+	}
+	s.await("an empty group", func() bool { return len(s.assignment()) == 0 })
+	between()
+	s.release = r
+	for _, m := range members {
+		s.start(m.instance)
+	}
+	s.awaitGroup(s.members)
+}
+
+// checkGraceful is no disturbance, but ends a series of graceful ones. Those must not repeat a record that has a dead
+// letter, neither with a second letter nor with a success.
 func (s *system) checkGraceful(n int) {
 	s.produce(n)
 	s.settle()
 	s.readResult()
-	assert.NilError(s, s.check())
 	if strings.Contains(s.logged(), "group manage loop errored") {
 		// An overloaded machine can freeze a member for longer than its session.
 		s.Logf("a member lost its session, which excuses %d repeated dead letters", s.repeatedLetters())
 		return
 	}
 	assert.Equal(s, s.repeatedLetters(), 0, "repeated dead letters")
+	for _, p := range s.sent {
+		if p.failed {
+			hasSecondChance := p.copies > len(s.deadLetters[p.ID])
+			assert.Equal(s, slices.Contains(s.ledger, p.payment), hasSecondChance, p.ID)
+		}
+	}
 }
 
 // restart sends SIGTERM to a static member inside a transaction, and replaces it.
@@ -288,10 +344,14 @@ func (s *system) transactions() int {
 	return s.count("SELECT count(DISTINCT xmin::text) FROM ledger")
 }
 
-// overtaken returns the number of payments that were booked after a later payment of their partition.
+// overtaken returns the number of payments that were booked after a later payment of their partition, although
+// they never failed.
 func (s *system) overtaken() (n int) {
 	var latest [partitions]int64
 	for _, row := range s.ledger {
+		if s.sent[row.Cents-1].failed {
+			continue
+		}
 		partition := s.sent[row.Cents-1].partition
 		if row.Cents < latest[partition] {
 			n++

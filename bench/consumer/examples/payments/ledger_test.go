@@ -20,7 +20,8 @@ import (
 type sent struct {
 	payment
 	partition int32
-	class     deadletter.Class // of its dead letter, or "" if it must be booked
+	class     deadletter.Class // of its dead letters if it is invalid, or "" if it must be booked
+	failed    bool             // It is valid, but was declined or skipped at first.
 	copies    int              // records in the topic
 }
 
@@ -39,33 +40,25 @@ type result struct {
 
 var (
 	errBookedTwice = errors.New("booked more than once")
-	errBoth        = errors.New("both booked and dead-lettered")
 	errOutOfOrder  = errors.New("booked out of order")
 )
 
-// check verifies that each payment is either booked once or has a dead letter for each of its records, and that each
-// account is booked in order.
+// check verifies that each valid payment is booked once, and that each invalid one has a dead letter for each of its
+// records. The payments that never failed must have no dead letter, and be booked in the order of their account.
 func (r result) check() error {
 	position := map[string]int{} // in the ledger, by payment ID
-	var both []string
 	for i, row := range r.ledger {
 		if _, found := position[row.ID]; found {
 			return fmt.Errorf("payment %s is %w", row.ID, errBookedTwice)
 		}
 		position[row.ID] = i
-		if len(r.deadLetters[row.ID]) > 0 {
-			both = append(both, row.ID)
-		}
-	}
-	if len(both) > 0 {
-		return fmt.Errorf("%d payments are %w: %v", len(both), errBoth, both)
 	}
 	latest := map[string]int{} // position of the latest payment, by account
 	for _, p := range r.sent {
 		i, booked := position[p.ID]
 		letters := r.deadLetters[p.ID]
 		switch {
-		case slices.ContainsFunc(letters, func(l letter) bool { return l.class != p.class }):
+		case !p.failed && slices.ContainsFunc(letters, func(l letter) bool { return l.class != p.class }):
 			return fmt.Errorf("payment %s is dead-lettered as %v, want %q", p.ID, letters, p.class)
 		case p.class != "" && distinct(letters) != p.copies:
 			return fmt.Errorf("payment %s has %d records, but the dead letters %v", p.ID, p.copies, letters)
@@ -75,10 +68,12 @@ func (r result) check() error {
 			return fmt.Errorf("payment %s is lost", p.ID)
 		case r.ledger[i] != p.payment:
 			return fmt.Errorf("payment %v is booked as %v", p.payment, r.ledger[i])
+		case p.failed:
 		case i < latest[p.Account]:
 			return fmt.Errorf("payment %s is %w, before %s", p.ID, errOutOfOrder, r.ledger[latest[p.Account]].ID)
+		default:
+			latest[p.Account] = i
 		}
-		latest[p.Account] = i
 		delete(position, p.ID)
 	}
 	for id := range position {
@@ -116,9 +111,15 @@ func TestCheck(t *testing.T) {
 	assert.ErrorIs(t, check(a2, b1, a1), errOutOfOrder)
 	assert.ErrorIs(t, check(a1, b1, a2, b1), errBookedTwice)
 	assert.Error(t, check(a1, a2), "payment b1 is lost")
-	assert.ErrorIs(t, check(a1, b1, a2, poison), errBoth)
+	assert.Error(t, check(a1, b1, a2, poison), "payment b2 must not be booked")
 	assert.Error(t, check(a1, b1, a2, payment{ID: "c1"}), "payment c1 must not be booked")
 	assert.ErrorContains(t, check(a1, b1, payment{ID: "a2", Account: "a", Cents: 4}), "is booked as")
+
+	r.deadLetters["a1"] = []letter{{deadletter.Unclassified, 0}}
+	assert.ErrorContains(t, check(a1, b1, a2), "payment a1 is dead-lettered as")
+	r.sent[0].failed = true
+	assert.NilError(t, check(a2, b1, a1), "a replay comes after later payments")
+	assert.Error(t, check(b1, a2), "payment a1 is lost")
 
 	r.deadLetters["b2"][1].offset = 3
 	assert.ErrorContains(t, check(a1, b1, a2), "payment b2 has 2 records")

@@ -110,13 +110,14 @@ func bookBatch(ctx context.Context, tx postgres.Tx, records []consumer.Record) e
 
 func main() {
 	flag.Parse()
-	if err := run(time.Minute); err != nil {
+	if err := run(time.Minute, consumer.Run); err != nil {
 		log.Fatal(err)
 	}
 }
 
 // run consumes until the process is interrupted. The lease is how long a member that hangs can hold up a payment.
-func run(lease time.Duration, options ...kgo.Opt) error {
+// The crash test replaces consume, to shorten the client's timeouts and to play a bad release.
+func run(lease time.Duration, consume func(context.Context, consumer.Config, ...kgo.Opt) error) error {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
 
@@ -152,11 +153,11 @@ func run(lease time.Duration, options ...kgo.Opt) error {
 	if *batch != 0 {
 		handler = consumer.ExactlyOnceBatch(store, *batch, bookBatch)
 	}
-	options = append(options, kgo.SeedBrokers(strings.Split(*brokers, ",")...))
+	options := []kgo.Opt{kgo.SeedBrokers(strings.Split(*brokers, ",")...)}
 	if *instance != "" {
 		options = append(options, kgo.InstanceID(*instance))
 	}
-	return consumer.Run(ctx, consumer.Config{
+	return consume(ctx, consumer.Config{
 		Group:           *group,
 		Topics:          []string{*topic},
 		DeadLetterTopic: *topic + ".dlt",

@@ -26,7 +26,7 @@ func (s *system) checkMetrics() {
 	for _, p := range s.sent {
 		for i := range p.copies {
 			kind := consumer.Processed
-			if p.class != "" {
+			if p.class != "" || p.failed {
 				kind = consumer.DeadLetter
 			} else if i > 0 {
 				kind = consumer.Duplicate

@@ -15,6 +15,8 @@ import (
 	"os/exec"
 	"path/filepath"
 	"slices"
+	"strings"
+	"sync"
 	"syscall"
 	"testing"
 	"time"
@@ -25,8 +27,10 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"gotest.tools/v3/assert"
 
+	"github.com/keyspread/keyspread/bench/consumer"
 	"github.com/keyspread/keyspread/bench/consumer/deadletter"
 	"github.com/keyspread/keyspread/bench/consumer/deadletter/headers"
+	"github.com/keyspread/keyspread/bench/consumer/dedup"
 	"github.com/keyspread/keyspread/bench/servertest"
 )
 
@@ -56,7 +60,9 @@ const (
 func TestMain(m *testing.M) {
 	name := os.Getenv("PAYMENTS_MEMBER")
 	if name == "" {
-		os.Exit(m.Run())
+		m.Run()
+		os.RemoveAll(commandDir)
+		return
 	}
 	go func() { // ends the process if the test dies
 		io.Copy(io.Discard, os.Stdin)
@@ -69,8 +75,69 @@ func TestMain(m *testing.M) {
 	if membership(os.Getenv("PAYMENTS_MEMBERSHIP")) == dynamic {
 		options = append(options, kgo.SessionTimeout(sessionTimeout), kgo.HeartbeatInterval(100*time.Millisecond))
 	}
-	if err := run(shortLease, options...); err != nil {
+	var bad release
+	if _, err := fmt.Sscan(os.Getenv("PAYMENTS_RELEASE"), &bad.from, &bad.to); err != nil {
 		log.Fatal(err)
+	}
+	err := run(shortLease, func(ctx context.Context, config consumer.Config, own ...kgo.Opt) error {
+		config.DedupKey = func(ctx context.Context, r *kgo.Record) (dedup.Key, error) {
+			p, _ := decode(r)
+			if err := bad.fault(p); err != nil {
+				return nil, err
+			}
+			return paymentID(ctx, r)
+		}
+		return consumer.Run(ctx, config, append(options, own...)...)
+	})
+	if err != nil {
+		log.Fatal(err)
+	}
+}
+
+// A release mishandles some of the payments whose amounts are in a range. The zero value is a good release.
+type release struct{ from, to int64 }
+
+// fault skips every tenth payment in the range, and dead-letters every hundredth.
+func (r release) fault(p payment) error {
+	switch {
+	case p.Cents < r.from || p.Cents > r.to:
+	case p.Cents%10 == 3:
+		return consumer.ErrSkip
+	case p.Cents%100 == 7:
+		return errors.New("a defect of the release")
+	}
+	return nil
+}
+
+var commandDir string
+
+// buildCommand returns the path of the keyspread command.
+var buildCommand = sync.OnceValues(func() (path string, err error) {
+	if commandDir, err = os.MkdirTemp("", "payments"); err != nil {
+		return "", err
+	}
+	path = filepath.Join(commandDir, "keyspread")
+	if output, err := exec.Command("go", "build", "-C", "../../../..", "-o", path, "./cmd/keyspread").CombinedOutput(); err != nil {
+		return "", fmt.Errorf("%w: %s", err, output)
+	}
+	return path, nil
+})
+
+// redrive replays the dead letters of the declined payments with the keyspread command.
+func (s *system) redrive() {
+	command, err := buildCommand()
+	assert.NilError(s, err)
+	common := []string{
+		"kafka://" + s.kafka.Addr + "/" + s.topic + ".dlt", "--journal", filepath.Join(s.TempDir(), "journal"),
+		"--class", string(deadletter.Unclassified), "--timeout", patience.String(),
+	}
+	run := []string{
+		"run", "--execute", "--max-rate", "1k/s", "--store", s.database.Address(), "--value-schema", "payment.schema.json",
+	}
+	for _, args := range [][]string{{"approve", "--reason", "the causes have gone"}, run} {
+		output := servertest.Run(s, exec.Command(command, slices.Concat([]string{"redrive"}, args, common)...))
+		summary, _, _ := strings.Cut(output, "\n")
+		s.Log(summary)
 	}
 }
 
@@ -91,6 +158,7 @@ type system struct {
 
 	membership membership
 	flags      []string
+	release    release   // of the members that start next
 	members    []*member // oldest first
 	starts     int
 	log        *os.File // shared by all members
@@ -149,6 +217,7 @@ func (s *system) start(instance string) *member {
 		"-instance", instance, "-postgres", s.database.Address()+" application_name="+m.name, "-metrics", "127.0.0.1:0")
 	m.Args = append(m.Args, s.flags...)
 	m.Env = append(os.Environ(), "PAYMENTS_MEMBER="+m.name, "PAYMENTS_MEMBERSHIP="+string(s.membership))
+	m.Env = append(m.Env, fmt.Sprint("PAYMENTS_RELEASE=", s.release.from, s.release.to))
 	m.Stderr = s.log
 	_, err := m.StdinPipe()
 	assert.NilError(s, errors.Join(err, m.Start()))
@@ -335,12 +404,12 @@ func (s *system) fail(i, attempts int) {
 // decline makes payment i fail until it has a dead letter and the test calls removeCauses.
 func (s *system) decline(i int) {
 	s.fail(i, math.MaxInt32)
-	s.sent[i].class = deadletter.Unclassified
+	s.sent[i].failed = true
 	s.declined = append(s.declined, i)
 }
 
 // removeCauses lets the declined payments that have a dead letter succeed, should they reach the handler again.
-// The producer then repeats those with an even number. For the others, a redelivery may be the only second chance.
+// The producer then repeats those with an even number. For the others, only a crash or a replay is a second chance.
 func (s *system) removeCauses() {
 	s.readDeadLetters()
 	s.declined = slices.DeleteFunc(s.declined, func(i int) bool {

@@ -81,8 +81,7 @@ func TestKafkaIncident(t *testing.T) {
 			}
 			b.awaitEnd(name+".dlt", 200)
 			b.down.Store(false)
-			// Only a replay passes a dead letter, so the delayed retry has the address of the group.
-			b.pay(0, 12, headers.Address{Group: name})
+			b.pay(0, 12)
 			b.awaitConsumer()
 
 			assert.Check(t, is.Contains(output("status", url), "has 200 unresolved records"))
@@ -120,7 +119,7 @@ func TestKafkaIncident(t *testing.T) {
 			b.awaitConsumer()
 			if row.transformed == 0 {
 				assert.Check(t, is.Contains(output("archive", url, "--journal", journal, "--all", "--reason", "paid by hand"),
-					"Archived 3 records."))
+					"Archived 3 records, which"))
 			}
 
 			metrics := output("status", url, "--journal", journal, "--store", storeURL, "--format", "prometheus")
@@ -144,10 +143,54 @@ func TestKafkaIncident(t *testing.T) {
 	}
 	t.Run("reference", func(t *testing.T) { testLargeRecord(t, cluster, binary) })
 	t.Run("two-operators", func(t *testing.T) { testTwoOperators(t, cluster, binary) })
+	for name, open := range map[string]func(testing.TB) (dedup.Store, string){"postgres": postgresStore, "redis": redisStore} {
+		t.Run("fates-"+name, func(t *testing.T) { testFates(t, cluster, binary, open) })
+	}
 	t.Run("compacted", func(t *testing.T) { testTransactions(t, cluster) })
 	for _, program := range []string{"StreamsLedger", "SpringLedger"} {
 		t.Run(program, func(t *testing.T) { testApplication(t, cluster, binary, program) })
 	}
+}
+
+// Of four dead letters, one is settled by hand, one is only archived, one is replayed and skipped, and one expires.
+func testFates(t *testing.T, cluster *servertest.Cluster, binary string, open func(testing.TB) (dedup.Store, string)) {
+	store, storeURL := open(t)
+	name, journal := fmt.Sprint("fates-", time.Now().UnixNano()), filepath.Join(t.TempDir(), "journal")
+	b := startBank(t, cluster, name, store)
+	redrive := func(action string, args ...string) string {
+		common := []string{"redrive", action, "kafka://" + cluster.Addr + "/" + name + ".dlt", "--journal", journal}
+		return exits(t, 0, exec.CommandContext(t.Context(), binary, append(common, args...)...))
+	}
+	fail := func(payment int) {
+		b.down.Store(true)
+		b.pay(payment, payment+1)
+		b.awaitConsumer()
+		b.down.Store(false)
+	}
+	fail(0)
+	redrive("archive", "--all", "--reason", "booked by hand", "--settled", "--store", storeURL)
+	fail(1)
+	assert.Check(t, is.Contains(redrive("archive", "--all", "--reason", "declined"), "still reaches the handler"))
+	fail(2)
+	b.skips.Store(true)
+	redrive("approve", "--all", "--reason", "the bank is up")
+	redrive("run", "--execute", "--store", storeURL, "--value-schema", schemaFile)
+	b.awaitConsumer()
+	assert.Check(t, is.Contains(redrive("status", "--store", storeURL), "Replay success is 0.0%"))
+
+	fail(3)
+	ends, err := cluster.Admin.ListEndOffsets(t.Context(), name+".dlt")
+	assert.NilError(t, err)
+	_, err = cluster.Admin.DeleteRecords(t.Context(), ends.Offsets())
+	assert.NilError(t, err)
+	assert.Check(t, is.Contains(redrive("status", "--format", "prometheus"), `expired_records{topic="`+name+`.dlt"} 1`+"\n"))
+
+	b.skips.Store(false)
+	b.pay(0, 2)
+	b.awaitConsumer()
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	assert.DeepEqual(t, b.charges, map[string]int{"p-1": 1})
 }
 
 // A transaction deletes a key of a compacted topic. This needs a real broker, because kfake does not list aborted
@@ -278,6 +321,7 @@ type bank struct {
 	cluster *servertest.Cluster
 	name    string
 	down    atomic.Bool
+	skips   atomic.Bool
 	mu      sync.Mutex
 	charges map[string]int
 }
@@ -301,6 +345,9 @@ func startBank(t *testing.T, cluster *servertest.Cluster, name string, store ded
 			if b.down.Load() {
 				return errDown
 			}
+			if b.skips.Load() {
+				return consumer.ErrSkip
+			}
 			id, err := paymentID(context.Background(), r.Record)
 			b.mu.Lock()
 			defer b.mu.Unlock()
@@ -317,7 +364,7 @@ func startBank(t *testing.T, cluster *servertest.Cluster, name string, store ded
 	return b
 }
 
-func (b *bank) pay(from, to int, addresses ...headers.Address) {
+func (b *bank) pay(from, to int) {
 	var records []*kgo.Record
 	for i := from; i < to; i++ {
 		amount := `"cents":100`
@@ -326,9 +373,6 @@ func (b *bank) pay(from, to int, addresses ...headers.Address) {
 		}
 		r := &kgo.Record{
 			Topic: b.name, Key: fmt.Append(nil, "account-", i%40), Value: fmt.Appendf(nil, `{"id":"p-%d",%s}`, i, amount),
-		}
-		for _, address := range addresses {
-			headers.SetAddress(r, address)
 		}
 		records = append(records, r)
 	}

@@ -257,7 +257,7 @@ func TestLookupInTheConsumersStore(t *testing.T) {
 	identity, err := dedup.Identity(t.Context(), f.store)
 	assert.NilError(t, err)
 	f.fail("a", func(_ *kgo.Record, l *headers.Letter) { l.Store = identity })
-	f.end("a", outcome.Outcome{Kind: outcome.DeadLetter})
+	f.end("a", outcome.Outcome{Kind: outcome.Unknown})
 	f.approveAll()
 	f.options.TTL = dedup.Forever
 	options := storeAt(url)

@@ -205,7 +205,7 @@ func (r *run) replay(ctx context.Context, p *payload) error {
 		return blocked{err}
 	}
 	// The dead letter of an undecodable duplicate, for example, does not show what happened to the event.
-	if r.store.fate.Class == deadletter.UnknownOutcome && r.store.fate.round == p.round {
+	if r.store.fate.Kind == outcome.Unknown && r.store.fate.round == p.round {
 		message.MaybeApplied = "the dedup store has an attempt that ended without a result"
 	}
 	message.Veto = func() error { return r.veto(ctx, p) }
@@ -241,8 +241,6 @@ func (r *run) checkNewest(l *letter, f fate) error {
 	switch {
 	case f.Kind == outcome.Applied:
 		return nil
-	case f.round > l.round && f.Kind == outcome.Skipped:
-		return errors.New("the handler has skipped a replay of it since; archive the record")
 	case f.round > newest.round:
 		return errors.New("a replay of it has failed since; repeat the command to find the newer dead letter")
 	case newest != l:
@@ -359,6 +357,10 @@ func (r *run) send(ctx context.Context, p *payload, value []byte) error {
 	}
 	if r.NotApplied != nil {
 		address.NotApplied = r.started
+	}
+	// A decision passes only the unknown outcome that its own dead letter reports. The operator may not know of another.
+	if r.NotApplied != nil && p.inDoubt {
+		address.Round++
 	}
 	headers.SetAddress(replay, address)
 	r.sent = true

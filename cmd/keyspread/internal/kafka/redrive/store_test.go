@@ -130,24 +130,20 @@ func TestRedisHistory(t *testing.T) {
 }
 
 func TestRounds(t *testing.T) {
-	applied, skipped := outcome.Outcome{Kind: outcome.Applied}, outcome.Outcome{Kind: outcome.Skipped}
-	declined := outcome.Outcome{Kind: outcome.DeadLetter, Class: deadletter.Rejected}
-	unknown := outcome.Outcome{Kind: outcome.DeadLetter, Class: deadletter.UnknownOutcome}
+	applied, unknown := outcome.Outcome{Kind: outcome.Applied}, outcome.Outcome{Kind: outcome.Unknown}
 	rows := []struct {
 		payment string
 		round   int // of the dead letter, whose own class is harmless
 		stored  []outcome.Outcome
 		want    string
 	}{
-		{"declined", 0, []outcome.Outcome{declined}, "replayed"},
-		{"skipped", 0, []outcome.Outcome{skipped}, "replayed"},
+		{"declined", 0, nil, "replayed"},
 		{"unknown", 0, []outcome.Outcome{unknown}, "unsafe"},
-		{"declined after a decision", 1, []outcome.Outcome{unknown, declined}, "replayed"},
-		{"applied later", 0, []outcome.Outcome{declined, declined, applied}, "already-done"},
+		{"declined after a decision", 1, []outcome.Outcome{unknown}, "replayed"},
+		{"applied later", 0, []outcome.Outcome{unknown, unknown, applied}, "already-done"},
 		{"applied earlier", 1, []outcome.Outcome{applied}, "already-done"},
-		{"failed again", 0, []outcome.Outcome{declined, declined}, "blocked"},
-		{"skipped later", 0, []outcome.Outcome{declined, skipped}, "blocked"},
-		{"claimed", 0, []outcome.Outcome{declined}, "not-checked"},
+		{"failed again", 0, []outcome.Outcome{unknown, unknown}, "blocked"},
+		{"claimed", 0, nil, "not-checked"},
 	}
 	for name, open := range map[string]func(testing.TB) (dedup.Store, string){
 		"postgres": postgresStore, "redis": redisStore,

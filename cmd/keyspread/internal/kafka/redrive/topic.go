@@ -194,8 +194,10 @@ func (l *letter) supersedes(other *letter) bool {
 	switch {
 	case l.replayOf == other.id || other.replayOf == l.id:
 		return l.replayOf == other.id
-	case l.round > 0 || other.round > 0: // Keyspread's consumer calls its handler in one round only once.
+	case l.round != other.round:
 		return l.round > other.round
+	case l.round > 0 && l.inDoubt && other.inDoubt: // A round has only one unknown outcome, so both report that one.
+		return false
 	case l.at.partition == other.at.partition:
 		return l.bounced() && l.at.offset > other.at.offset
 	}

@@ -58,18 +58,18 @@ func (c *cluster) replay(id string, l headers.Letter) *kgo.Record {
 
 var errDeclined = consumer.Permanent(consumer.NotApplied(errors.New("declined")))
 
-func TestOutcomesAreFinal(t *testing.T) {
+func TestFinishedRecordsStayFinished(t *testing.T) {
 	for name, newHandler := range localHandlers {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			testOutcomesAreFinal(t, newCluster(t, 1), newHandler)
+			testFinishedRecordsStayFinished(t, newCluster(t, 1), newHandler)
 		})
 	}
 }
 
 // One key holds back the commit, while 20 records each are declined, skipped, undecodable and filtered. Then every
 // cause goes away, and the consumer restarts.
-func testOutcomesAreFinal(t *testing.T, c *cluster, newHandler newHandler) {
+func testFinishedRecordsStayFinished(t *testing.T, c *cluster, newHandler newHandler) {
 	const each = 20
 	ids, want := []string{"hot:0"}, []string{"hot:0"}
 	for i := range each {
@@ -110,40 +110,33 @@ func testOutcomesAreFinal(t *testing.T, c *cluster, newHandler newHandler) {
 	letters := c.deadLetters()
 	assert.Equal(t, len(letters), 2*each)
 
-	// A duplicate from the producer does not pass either, and is not lost.
-	c.produce(0, "0:declined", "0:skipped")
-	c.awaitCommit(0, end+2)
-	assertKeyOrder(t, c.processed(), want)
-	assert.Equal(t, len(c.deadLetters()), 2*each+1)
-
 	// Each replay is sent twice, and a late duplicate follows.
 	for _, id := range []string{"0:declined", "0:undecodable"} {
 		letter := letters[slices.IndexFunc(letters, func(l headers.Letter) bool { return ids[l.Offset] == id })]
 		c.produceRecords(c.replay(id, letter), c.replay(id, letter), c.record(0, id))
 		want = append(want, id)
 	}
-	c.awaitCommit(0, end+8)
+	c.awaitCommit(0, end+6)
 	c.awaitEvents(consumer.Processed, len(want))
 	assertKeyOrder(t, c.processed(), want)
-	assert.Equal(t, len(c.deadLetters()), 2*each+1)
+	assert.Equal(t, len(c.deadLetters()), 2*each)
 }
 
-// The process ends after it has stored the outcome, and before the broker has the dead letter.
+// The process ends after it has stored an unknown outcome, and before the broker has the dead letter.
 func TestNextOwnerPublishesTheDeadLetter(t *testing.T) {
 	t.Parallel()
 	c, store := newCluster(t, 1), newStore(t)
 	c.produce(0, "a")
-	config := c.config(atLeastOnce(store, func(context.Context, consumer.Record) error { return errBusy }))
-	config.Classifier = deadletter.Classifier{{Err: errBusy, Class: deadletter.DependencyDown}}
+	config := c.config(consumer.AtMostOnce(store, func(context.Context, consumer.Record) error { return errBusy }))
 	stop := c.start(config, kgo.RecordPartitioner(nowhere))
 	c.awaitLog("publishing the dead letter", 1)
 	stop()
 
-	c.start(c.config(atLeastOnce(store, c.send)))
+	c.start(c.config(consumer.AtMostOnce(store, c.send)))
 	c.awaitCommit(0, 1)
 	assert.Equal(t, len(c.sent()), 0)
 	letter := c.deadLetters()[0]
-	assert.Equal(t, letter.Class, deadletter.DependencyDown)
+	assert.Equal(t, letter.Class, deadletter.UnknownOutcome)
 	assert.Assert(t, is.Contains(letter.Error, errBusy.Error()))
 }
 
@@ -151,28 +144,6 @@ func TestNextOwnerPublishesTheDeadLetter(t *testing.T) {
 var nowhere = kgo.BasicConsistentPartitioner(func(string) func(*kgo.Record, int) int {
 	return func(_ *kgo.Record, partitions int) int { return partitions }
 })
-
-// A member is frozen after its handler has failed. Meanwhile another member applies the event.
-func TestNoDeadLetterAfterAnotherMemberSucceeded(t *testing.T) {
-	t.Parallel()
-	c, store := newCluster(t, 2), newStore(t)
-	c.produce(0, "a")
-	thawed, thaw := context.WithCancel(t.Context())
-	c.start(c.config(atLeastOnce(store, func(ctx context.Context, r consumer.Record) error {
-		if c.send(ctx, r); r.Partition == 0 {
-			<-thawed.Done()
-			return errBusy
-		}
-		return nil
-	})))
-	c.awaitSent(1)
-	store.expireLeases()
-	c.produce(1, "a")
-	c.awaitCommit(1, 1)
-	thaw()
-	c.awaitCommit(0, 1)
-	assert.Equal(t, len(c.deadLetters()), 0)
-}
 
 // Each call has an unknown outcome. Two operators decide about each dead letter that they see.
 func TestDecisionIsAboutOneRound(t *testing.T) {
@@ -188,26 +159,45 @@ func TestDecisionIsAboutOneRound(t *testing.T) {
 		assert.Equal(t, len(m.sent()), round+1)
 		for _, letter := range m.deadLetters() {
 			replay := m.email()
-			headers.SetAddress(replay, headers.Address{Group: group, Round: letter.Round, NotApplied: time.Now()})
+			headers.SetAddress(replay, headers.Address{Group: group, Round: letter.Round + 1, NotApplied: time.Now()})
 			m.deliver(replay)
 		}
 		assert.Equal(t, len(m.sent()), round+2)
 	}
 }
 
-// The topic is created again, and another record gets the offset of one that was filtered.
-func TestPositionDoesNotHideAnotherRecord(t *testing.T) {
-	t.Parallel()
-	store := newStore(t)
-	for _, id := range []string{"filtered", "new"} {
-		c := newCluster(t, 1)
-		c.produce(0, id)
-		config := c.config(atLeastOnce(store, c.send))
-		if id == "filtered" {
-			config.DedupKey = func(context.Context, *kgo.Record) (dedup.Key, error) { return nil, consumer.ErrSkip }
-		}
-		c.start(config)
-		c.awaitCommit(0, 1)
-		assert.Equal(t, slices.Contains(c.sent(), id), id == "new")
+// A charge times out, an operator decides that it was not applied, and the replay is declined. The second replay needs
+// no further decision, also if the handler has changed to another guarantee meanwhile.
+func TestDeclinedReplayKeepsItsRound(t *testing.T) {
+	for _, stillAtMostOnce := range []bool{true, false} {
+		m := &mailer{newCluster(t, 1), newStore(t), true, dedup.FailClosed}
+		stop := m.run(func() error { return timeout })
+		m.deliver(m.email())
+		stop()
+		stop = m.run(func() error { return errDeclined })
+		decided := m.email()
+		headers.SetAddress(decided, headers.Address{Group: group, Round: 1, NotApplied: time.Now()})
+		m.deliver(decided)
+		stop()
+
+		m.atMostOnce = stillAtMostOnce
+		m.run(nil)
+		letter := m.deadLetters()[1]
+		m.deliver(m.replay("a", letter))
+		m.deliver(m.replay("a", letter))
+		m.deliver(m.email())
+		assert.Equal(t, len(m.sent()), 3)
+		assert.Equal(t, len(m.deadLetters()), 2)
 	}
+}
+
+// AtLeastOnce may repeat a call, so a timeout neither uses up the ID nor makes the next record wait for the lease.
+func TestTimeoutDoesNotUseUpAnAtLeastOnceID(t *testing.T) {
+	t.Parallel()
+	m := &mailer{newCluster(t, 1), newStore(t), false, dedup.FailClosed}
+	m.run(func() error { return consumer.Permanent(timeout) })
+	m.deliver(m.email())
+	m.deliver(m.email())
+	assert.Equal(t, len(m.sent()), 2)
+	assert.Equal(t, m.deadLetters()[0].Class, deadletter.UnknownOutcome)
 }

@@ -1,0 +1,170 @@
+package consumer
+
+import (
+	"cmp"
+	"time"
+
+	"github.com/keyspread/keyspread/bench/internal/minheap"
+)
+
+// A record that waits has no thread. Without a limit, an outage would therefore make the whole buffer call the broken
+// service, again and again, and use up its attempts. So the calls that are likely to fail share a budget. Those are
+// retries, and probes: the new records of a partition whose last keys have all failed.
+//
+//   - Such a call needs a slot, and only half of the threads are slots, because a failure can take until its timeout.
+//     One probe may run on top of that, so that a healthy key does not wait for the retries of others.
+//   - Successes earn a partition credit for retries, as in the retry budgets of gRPC and Finagle.
+//   - A retry without credit waits for a turn, and so does a probe in an outage. Turns come at a fixed rate.
+//
+// The partitions are served in rotation, and each alternates between probes and retries.
+const (
+	// outageKeys is how many keys of a partition must fail in a row before that counts as an outage. If even half of
+	// all keys fail, such a run has a chance of 1 in 4 billion.
+	outageKeys = 32
+	// maxCredit is the burst of retries with which an outage begins.
+	maxCredit = 32
+	// creditPerSuccess is above 1, so that the retries speed up after an outage. It also lets a third of all records
+	// use up five attempts each without waiting for a turn.
+	creditPerSuccess = 2
+	// threadsPerTurn is the number of threads that get one turn per Config.MinBackoff. With the defaults, that is 2.5
+	// calls per thread and second. A thread that slept through the backoffs of its record would make 3.3.
+	threadsPerTurn = 4
+)
+
+// A budget is what the retries and probes of all partitions share. The scheduler's mutex guards it.
+type budget struct {
+	freeSlots int   // -1 during the extra probe
+	probes    int   // that are running
+	served    int64 // number of retries and probes so far
+	// suspectKeys is how many keys of a partition must fail in a row before its new records are probes. From then on,
+	// slow failures cannot take the threads of other partitions.
+	suspectKeys int
+
+	turn      time.Duration // the time between two turns, or 0 for no limit
+	turnTaken bool
+}
+
+func newBudget(config Config, usableThreads int) budget {
+	b := budget{freeSlots: max(1, usableThreads/2)}
+	b.suspectKeys = max(2, b.freeSlots) // One failing key says nothing about the others.
+	if config.Concurrency > 0 {         // Otherwise each partition has one record at a time, whose backoff is the limit.
+		b.turn = config.MinBackoff / time.Duration(usableThreads) * threadsPerTurn
+	}
+	return b
+}
+
+// health is what an assignment knows about the failures of its partition.
+type health struct {
+	// A streak is the time since the last success.
+	streak, keysInStreak, unknownsInStreak int
+	failedIn                               map[string]int // the last streak of each key that has not succeeded since
+
+	outage bool
+	holds  int // In an outage, a probe starts only if no delay or other probe of the partition holds it back.
+
+	retries    minheap.Heap[*job] // whose backoff is over
+	credit     int
+	servedAt   int64
+	probedLast bool
+}
+
+func newHealth() health {
+	h := health{failedIn: map[string]int{}, credit: maxCredit}
+	// A record that has failed once is more likely to succeed than one that has failed ten times.
+	h.retries.Less = func(a, b **job) bool {
+		x, y := (*a).tasks[0], (*b).tasks[0]
+		return cmp.Or(cmp.Compare(x.waits, y.waits), byArrival(x, y)) < 0
+	}
+	return h
+}
+
+// countSuccess ends the streak, and with it an outage.
+func (h *health) countSuccess(t *task) {
+	delete(h.failedIn, t.key)
+	h.streak++
+	h.keysInStreak = 0
+	h.unknownsInStreak = 0
+	h.outage = false
+	h.credit = min(h.credit+creditPerSuccess, maxCredit)
+}
+
+// countFailure notes the first failure of a task.
+func (s *scheduler) countFailure(j *job, t *task) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if len(j.failedIn) >= maxUnfinished { // No more keys fit in the buffer, so most of these are gone.
+		clear(j.failedIn)
+	}
+	// A few keys with a backlog also fail many times in a row, so each key counts once.
+	if streak, failed := j.failedIn[t.key]; !failed || streak != j.streak || !t.ordered {
+		j.keysInStreak++
+	}
+	j.failedIn[t.key] = j.streak
+	j.outage = j.outage || j.keysInStreak >= outageKeys
+}
+
+// holdBack begins an outage of a job's partition after an unknown outcome, and starts no probe for a while. It returns
+// that time, which delayAfter gives for the number of unknown outcomes in a row.
+func (s *scheduler) holdBack(j *job, delayAfter func(inARow int) time.Duration) time.Duration {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	a := j.assignment
+	a.unknownsInStreak++
+	a.outage = true
+	a.holds++
+	delay := delayAfter(a.unknownsInStreak)
+	s.after(delay, func() { a.holds-- })
+	return delay
+}
+
+// after makes a change later, and starts the jobs that the change allows.
+func (s *scheduler) after(delay time.Duration, change func()) {
+	time.AfterFunc(delay, func() {
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		change()
+		s.dispatch()
+	})
+}
+
+// isSuspect reports whether the new records of a partition are probes.
+func (b *budget) isSuspect(a *assignment) bool { return a.outage || a.keysInStreak >= b.suspectKeys }
+
+func (b *budget) mayRetry(a *assignment) bool {
+	return a.retries.Len() > 0 && b.freeSlots > 0 && (a.credit > 0 || !b.turnTaken)
+}
+
+func (b *budget) mayProbe(q *queue) bool {
+	a := q.assignment
+	hasThread := b.freeSlots > 0 || b.probes == 0
+	hasTurn := !a.outage || a.holds == 0 && !b.turnTaken
+	return q.ready.Len() > 0 && b.isSuspect(a) && hasThread && hasTurn
+}
+
+// nextBudgeted charges a retry or a probe to the budget, and returns its partition. It returns nil if none may start.
+func (s *scheduler) nextBudgeted() (next *queue, isProbe bool) {
+	for _, q := range s.assigned {
+		eligible := s.mayRetry(q.assignment) || s.mayProbe(q)
+		if eligible && (next == nil || q.assignment.servedAt < next.assignment.servedAt) {
+			next = q
+		}
+	}
+	if next == nil {
+		return nil, false
+	}
+	a := next.assignment
+	isProbe = !s.mayRetry(a) || s.mayProbe(next) && !a.probedLast
+	a.probedLast = isProbe
+	s.freeSlots--
+	s.served++
+	a.servedAt = s.served
+	switch {
+	case isProbe && !a.outage:
+	case !isProbe && a.credit > 0:
+		a.credit--
+	case s.turn > 0:
+		s.turnTaken = true
+		s.after(s.turn, func() { s.turnTaken = false })
+	}
+	return next, isProbe
+}
