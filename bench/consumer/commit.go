@@ -78,7 +78,7 @@ func (c *consumer) send(checkpoints map[topicPartition]checkpoint) (refused int,
 				t.Partitions[i].Metadata = new(metadata[topicPartition{t.Topic, p.Partition}])
 			}
 		}
-		return nil
+		return c.checkMember(request.MemberID) // The broker would accept old progress from a new member.
 	})
 	c.client.CommitOffsetsSync(ctx, offsets, func(
 		client *kgo.Client, request *kmsg.OffsetCommitRequest, response *kmsg.OffsetCommitResponse, failure error,

@@ -42,10 +42,33 @@ const fetchBackoff = time.Second / 2
 // Neither skips records after that. A partition that is added later is read from its start, and so is a partition
 // whose committed offset is out of range. With [kgo.NoResetOffset], the latter stops with an error instead.
 func Run(ctx context.Context, config Config, options ...kgo.Opt) error {
-	c, err := newConsumer(ctx, config, options)
+	err := run(ctx, config, options)
+	for evicted := errors.Is(err, errEvicted); evicted && err != nil; err = run(ctx, config, options) {
+		cmp.Or(config.Logger, slog.Default()).Warn("starting a new client", "error", err)
+		sleep(ctx, fetchBackoff)
+	}
 	if err != nil {
 		return fmt.Errorf("consumer: %w", err)
 	}
+	return nil
+}
+
+// errEvicted ends a client whose partitions are out of date.
+//
+// Suppose that a member's session expires just as it rejoins for a cooperative rebalance. The client then joins under a
+// new member ID, but reports no loss, and keeps its partitions and their positions. Another member may have processed
+// those partitions meanwhile. Only a new client reads that member's commits.
+var errEvicted = errors.New("the group has evicted this member during a rebalance")
+
+// run consumes with one client. It returns nil after parent has ended.
+func run(parent context.Context, config Config, options []kgo.Opt) error {
+	ctx, abandon := context.WithCancel(parent)
+	defer abandon()
+	c, err := newConsumer(ctx, config, options)
+	if err != nil {
+		return err
+	}
+	c.abandon = abandon
 	// The watchdog and the commits outlast ctx, because a handler can hold up the shutdown.
 	var background sync.WaitGroup
 	defer background.Wait()
@@ -59,7 +82,7 @@ func Run(ctx context.Context, config Config, options ...kgo.Opt) error {
 		return nil
 	}
 	if err != nil {
-		return fmt.Errorf("consumer: %w", err)
+		return err
 	}
 	c.checkThreads()
 	background.Go(func() { c.watch(watching) })
@@ -70,13 +93,27 @@ func Run(ctx context.Context, config Config, options ...kgo.Opt) error {
 	c.client.AddConsumeTopics(c.Topics...)
 	for ctx.Err() == nil {
 		fetches := c.client.PollFetches(ctx)
-		c.enqueue(ctx, fetches)
+		if id, _ := c.client.GroupMetadata(); c.checkMember(id) == nil {
+			c.enqueue(ctx, fetches)
+		}
 		c.client.AllowRebalance()
 		if fetches.Err() != nil && fetches.NumRecords() == 0 {
 			sleep(ctx, fetchBackoff) // Some errors recur at once.
 		}
 	}
+	if parent.Err() == nil {
+		return errEvicted
+	}
 	return nil
+}
+
+// checkMember abandons the client if its partitions were assigned to another member ID than the given one.
+func (c *consumer) checkMember(id string) error {
+	if c.member.ownsAs(id) {
+		return nil
+	}
+	c.abandon()
+	return errEvicted
 }
 
 type consumer struct {
@@ -84,6 +121,7 @@ type consumer struct {
 	client      *kgo.Client
 	scheduler   *scheduler
 	member      *member
+	abandon     func()              // see errEvicted
 	publishing  *semaphore.Weighted // held while a dead letter is produced
 	committing  *semaphore.Weighted // held during a commit
 	scopePrefix dedup.Key
@@ -146,8 +184,10 @@ func (c *consumer) clientOptions(user []kgo.Opt) []kgo.Opt {
 		kgo.RequiredAcks(kgo.AllISRAcks()),
 		// After a purge, sequence numbers start again, and the broker could discard a letter as a duplicate.
 		kgo.DisableIdempotentWrite(),
-		kgo.OnPartitionsAssigned(func(_ context.Context, _ *kgo.Client, added map[string][]int32) {
-			c.member.assign(added)
+		kgo.OnPartitionsAssigned(func(_ context.Context, client *kgo.Client, added map[string][]int32) {
+			if id, _ := client.GroupMetadata(); c.checkMember(id) == nil {
+				c.member.assign(id, added)
+			}
 		}),
 		kgo.OnPartitionsRevoked(func(ctx context.Context, _ *kgo.Client, revoked map[string][]int32) {
 			if err := c.commit(ctx, c.scheduler.revoke(revoked)); err != nil {
@@ -155,7 +195,8 @@ func (c *consumer) clientOptions(user []kgo.Opt) []kgo.Opt {
 			}
 			c.member.revoke(revoked)
 		}),
-		kgo.OnPartitionsLost(func(ctx context.Context, _ *kgo.Client, lost map[string][]int32) {
+		kgo.OnPartitionsLost(func(ctx context.Context, _ *kgo.Client, _ map[string][]int32) {
+			lost := c.member.partitions() // The client leaves out those that it was about to revoke.
 			c.member.leave()
 			c.scheduler.revoke(lost)
 			// A commit that has begun must fail before the member joins again, or it could undo that of the next owner.

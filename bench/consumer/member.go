@@ -14,6 +14,7 @@ type member struct {
 
 	mu      sync.Mutex // also keeps the reports in order
 	owned   map[topicPartition]bool
+	id      string // under which the member owns them
 	joined  bool
 	started bool // The group will read each record that is produced from now on.
 
@@ -22,8 +23,9 @@ type member struct {
 	ready    bool
 }
 
-func (m *member) assign(partitions map[string][]int32) {
+func (m *member) assign(id string, partitions map[string][]int32) {
 	m.update(func() {
+		m.id = id
 		m.joined = true
 		for topic, numbers := range partitions {
 			for _, partition := range numbers {
@@ -65,6 +67,13 @@ func (m *member) update(change func()) {
 	m.report(byTopic(visible), ready)
 }
 
+// ownsAs reports whether all partitions of the member, if it has any, were assigned to a member ID.
+func (m *member) ownsAs(id string) bool {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return len(m.owned) == 0 || m.id == id
+}
+
 func (m *member) partitions() map[string][]int32 {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -92,5 +101,5 @@ func (c *consumer) trackReadiness(ctx context.Context) {
 	}
 	c.member.update(func() { c.member.started = true })
 	<-ctx.Done()
-	c.member.leave()
+	c.member.update(func() {}) // reports the shutdown
 }

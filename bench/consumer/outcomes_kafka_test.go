@@ -4,8 +4,10 @@ package consumer_test
 
 import (
 	"context"
+	"encoding/binary"
 	"fmt"
 	"maps"
+	"net"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -14,6 +16,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
 	"gotest.tools/v3/assert"
 
 	"github.com/keyspread/keyspread/bench/consumer"
@@ -135,6 +138,68 @@ func testOneStuckRecord(t *testing.T, g *stuckGroup) {
 	stop()
 	g.finish(1 + ahead)
 	assert.DeepEqual(t, g.sent()[ahead:], []string{"stuck"})
+}
+
+// A gatedConn calls before with the API key of each request.
+type gatedConn struct {
+	net.Conn
+	before func(kmsg.Key)
+}
+
+func (c gatedConn) Write(request []byte) (int, error) {
+	c.before(kmsg.Key(binary.BigEndian.Uint16(request[4:])))
+	return c.Conn.Write(request)
+}
+
+// The first member cannot finish offset 1, and is cut off for longer than its session just as it rejoins. The second
+// member finishes and commits both partitions. When the first is back, the commits must not go back to 1.
+func TestKafkaEvictedWhileRejoining(t *testing.T) {
+	t.Parallel()
+	c := newTopics(t, servertest.SharedKafka(t), fmt.Sprint("evicted-", time.Now().UnixNano()), 2)
+	var armed, cut atomic.Bool
+	defer cut.Store(false)
+	gate := func(key kmsg.Key) {
+		if key == kmsg.JoinGroup && armed.Swap(false) {
+			cut.Store(true)
+		}
+		for cut.Load() {
+			time.Sleep(10 * time.Millisecond)
+		}
+	}
+	dialer := kgo.Dialer(func(ctx context.Context, network, address string) (net.Conn, error) {
+		conn, err := new(net.Dialer).DialContext(ctx, network, address)
+		return gatedConn{conn, gate}, err
+	})
+	first := c.threaded(4, newTable(t), func(ctx context.Context, r consumer.Record) error {
+		if r.Offset == 1 {
+			return errOutage
+		}
+		return c.send(ctx, r)
+	})
+	session := kgo.SessionTimeout(6 * time.Second)
+	c.start(first, dialer, session)
+	produce := func(from, to int) {
+		for p := range int32(2) {
+			c.produce(p, numbered(p, from, to)...)
+		}
+	}
+	awaitCommits := func(offset int64) {
+		c.awaitCommit(0, offset)
+		c.awaitCommit(1, offset)
+	}
+	produce(0, 2)
+	awaitCommits(1)
+	armed.Store(true)
+	stopSecond := c.start(c.threaded(4, newTable(t), c.send), session)
+	c.await("the cut", cut.Load)
+	produce(2, 12)
+	awaitCommits(12)
+
+	cut.Store(false)
+	c.awaitLog("has evicted this member", 1)
+	stopSecond()
+	produce(12, 13)
+	awaitCommits(13)
 }
 
 // 300 characters cannot hold the progress of these records, so the other keys wait instead.
