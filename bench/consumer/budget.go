@@ -21,8 +21,10 @@ const (
 	// outageKeys is how many keys of a partition must fail in a row before that counts as an outage. If even half of
 	// all keys fail, such a run has a chance of 1 in 4 billion.
 	outageKeys = 32
-	// maxCredit is the burst of retries with which an outage begins.
-	maxCredit = 32
+	// baseCredit is the burst of retries with which an outage begins. A partition can save creditPerJob more for each
+	// record in progress, which is what the default of five attempts takes. Otherwise the successes of a backlog would
+	// be over before the backoffs of its failures.
+	baseCredit, creditPerJob = 32, 4
 	// creditPerSuccess is above 1, so that the retries speed up after an outage. It also lets a third of all records
 	// use up five attempts each without waiting for a turn.
 	creditPerSuccess = 2
@@ -33,9 +35,10 @@ const (
 
 // A budget is what the retries and probes of all partitions share. The scheduler's mutex guards it.
 type budget struct {
-	freeSlots int   // -1 during the extra probe
-	probes    int   // that are running
-	served    int64 // number of retries and probes so far
+	freeSlots  int   // -1 during the extra probe
+	probes     int   // that are running
+	extraProbe bool  // It leaves a thread for other partitions.
+	served     int64 // number of retries and probes so far
 	// suspectKeys is how many keys of a partition must fail in a row before its new records are probes. From then on,
 	// slow failures cannot take the threads of other partitions.
 	suspectKeys int
@@ -45,7 +48,7 @@ type budget struct {
 }
 
 func newBudget(config Config, usableThreads int) budget {
-	b := budget{freeSlots: max(1, usableThreads/2)}
+	b := budget{freeSlots: max(1, usableThreads/2), extraProbe: usableThreads > 2}
 	b.suspectKeys = max(2, b.freeSlots) // One failing key says nothing about the others.
 	if config.Concurrency > 0 {         // Otherwise each partition has one record at a time, whose backoff is the limit.
 		b.turn = config.MinBackoff / time.Duration(usableThreads) * threadsPerTurn
@@ -61,6 +64,8 @@ type health struct {
 
 	outage bool
 	holds  int // In an outage, a probe starts only if no delay or other probe of the partition holds it back.
+	// The last probe was a duplicate or was filtered, and so made no call. The next one inherits its turn.
+	turnUnused bool
 
 	retries    minheap.Heap[*job] // whose backoff is over
 	credit     int
@@ -69,7 +74,7 @@ type health struct {
 }
 
 func newHealth() health {
-	h := health{failedIn: map[string]int{}, credit: maxCredit}
+	h := health{failedIn: map[string]int{}, credit: baseCredit}
 	// A record that has failed once is more likely to succeed than one that has failed ten times.
 	h.retries.Less = func(a, b **job) bool {
 		x, y := (*a).tasks[0], (*b).tasks[0]
@@ -79,13 +84,13 @@ func newHealth() health {
 }
 
 // countSuccess ends the streak, and with it an outage.
-func (h *health) countSuccess(t *task) {
-	delete(h.failedIn, t.key)
-	h.streak++
-	h.keysInStreak = 0
-	h.unknownsInStreak = 0
-	h.outage = false
-	h.credit = min(h.credit+creditPerSuccess, maxCredit)
+func (a *assignment) countSuccess(t *task) {
+	delete(a.failedIn, t.key)
+	a.streak++
+	a.keysInStreak = 0
+	a.unknownsInStreak = 0
+	a.outage = false
+	a.credit = min(a.credit+creditPerSuccess, baseCredit+creditPerJob*a.jobs)
 }
 
 // countFailure notes the first failure of a task.
@@ -136,8 +141,8 @@ func (b *budget) mayRetry(a *assignment) bool {
 
 func (b *budget) mayProbe(q *queue) bool {
 	a := q.assignment
-	hasThread := b.freeSlots > 0 || b.probes == 0
-	hasTurn := !a.outage || a.holds == 0 && !b.turnTaken
+	hasThread := b.freeSlots > 0 || b.extraProbe && b.probes == 0
+	hasTurn := !a.outage || a.holds == 0 && (a.turnUnused || !b.turnTaken)
 	return q.ready.Len() > 0 && b.isSuspect(a) && hasThread && hasTurn
 }
 
@@ -159,7 +164,8 @@ func (s *scheduler) nextBudgeted() (next *queue, isProbe bool) {
 	s.served++
 	a.servedAt = s.served
 	switch {
-	case isProbe && !a.outage:
+	case isProbe && (!a.outage || a.turnUnused):
+		a.turnUnused = false
 	case !isProbe && a.credit > 0:
 		a.credit--
 	case s.turn > 0:

@@ -1,6 +1,7 @@
 package consumer
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -35,7 +36,12 @@ func runBank(t *testing.T, answer func(account string) error, test func(*testing
 		b := &bank{paid: map[string]time.Time{}, offsets: map[int32]int64{}}
 		config := Config{
 			Concurrency: 8, Logger: slog.New(slog.DiscardHandler),
-			DedupKey: func(_ context.Context, r *kgo.Record) (dedup.Key, error) { return r.Key, nil },
+			DedupKey: func(_ context.Context, r *kgo.Record) (dedup.Key, error) {
+				if bytes.HasPrefix(r.Key, []byte("filtered")) {
+					return nil, ErrSkip
+				}
+				return r.Key, nil
+			},
 			Handler: AtLeastOnce(store, dedup.FailClosed, func(_ context.Context, r Record) error {
 				err := answer(string(r.Key))
 				b.mu.Lock()
@@ -139,6 +145,20 @@ func TestHealthyKeysDoNotQueueBehindFailingOnes(t *testing.T) {
 	}
 }
 
+// As after a reset, nearly all records need no call, and the others fail. Only the calls are limited.
+func TestRecordsWithoutACallNeedNoTurn(t *testing.T) {
+	runBank(t, func(string) error { return errDown }, func(t *testing.T, b *bank) {
+		for range 100 {
+			b.pay(0, "filtered", 19)
+			b.pay(0, "failing", 1)
+		}
+		b.during(5 * time.Second)
+		calls, _ := b.during(5 * time.Second)
+		assert.Assert(t, calls <= 100, calls)
+		assert.Equal(t, len(b.scheduler.checkpoints(nil)[topicPartition{}].unfinished), 99) // None follows the last.
+	})
+}
+
 // Every fifth account fails four times. Its retries are paid for by the successes, so they need not wait for turns.
 func TestSuccessesEarnRetries(t *testing.T) {
 	var mu sync.Mutex
@@ -151,6 +171,15 @@ func TestSuccessesEarnRetries(t *testing.T) {
 		}
 		return nil
 	}
+	runBank(t, answer, func(t *testing.T, b *bank) { // A backlog earns its credit before the first backoff ends.
+		for range 100 {
+			b.pay(0, "flaky backlog", 1)
+			b.pay(0, "good", 20)
+			b.during(0)
+		}
+		_, paid := b.during(5 * time.Second)
+		assert.Equal(t, paid, 2100)
+	})
 	runBank(t, answer, func(t *testing.T, b *bank) {
 		for range 2000 {
 			b.pay(0, "good", 4)

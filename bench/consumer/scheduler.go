@@ -198,6 +198,9 @@ func (s *scheduler) finish(j *job, tasks []*task, recovered bool) {
 			j.countSuccess(t)
 		}
 	}
+	if j.isProbe && !recovered {
+		j.turnUnused = true
+	}
 	if j.assignment != j.queue.assignment {
 		return // The grace period is over, so the records belong to the next owner.
 	}
