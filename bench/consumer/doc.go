@@ -66,6 +66,7 @@
 //	another member has claimed the key    wait until its claim ends or its lease expires
 //	the store is down                     wait, unless the policy is fail-open
 //	the dead letter cannot be published   wait
+//	its commit has to wait or fails       wait, as through a rebalance
 //	a producer's transaction stays open   wait
 //
 // Waiting does not count towards Config.Attempts, and is never silent. Each partition that waits logs the reason
@@ -85,7 +86,8 @@
 //
 // Suppose that a payment is declined and dead-lettered. Its record is finished, so the group does not deliver it again.
 // But its ID is not used up. A correction from the producer, a replay by keyspread redrive, or a reset of the offsets
-// reaches the handler. An ID is used up only if its effect happened, or may have happened under [AtMostOnce].
+// reaches the handler. An ID is used up only if the handler has succeeded, or may have had an effect under
+// [AtMostOnce].
 //
 //	after                                      these reach the handler, unless their ID is used up
 //	a graceful restart or a rebalance          unfinished records, whatever the TTL is

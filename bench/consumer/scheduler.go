@@ -304,6 +304,13 @@ func (s *scheduler) isCommitted(j *job, t *task) bool {
 	return t.element == nil || j.committed.has(t.record.Offset)
 }
 
+// isFull reports whether a job's partition takes no further records until some finish.
+func (s *scheduler) isFull(j *job) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return j.queue.paused || len(j.held) > 0
+}
+
 // limitMetadata sets how many characters the metadata of a commit may have.
 func (s *scheduler) limitMetadata(limit int) {
 	s.mu.Lock()

@@ -280,7 +280,8 @@ func (w *worker) wait(t *task, cause error) bool {
 func (w *worker) reportWait(t *task, cause error) {
 	w.queue.waitLog.Do(func() {
 		elapsed := time.Since(w.began).Round(time.Second)
-		w.log(slog.LevelWarn, "record is waiting", &t.record, "elapsed", elapsed, "error", cause)
+		w.log(slog.LevelWarn, "record is waiting", &t.record, "elapsed", elapsed, "error", cause,
+			"partition_paused", w.scheduler.isFull(w.job))
 	})
 	w.emit(t, Event{Kind: Waiting, Err: cause})
 }
