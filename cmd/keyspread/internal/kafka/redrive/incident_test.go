@@ -300,6 +300,48 @@ func TestLaterStep(t *testing.T) {
 	}
 }
 
+// correction lets a payment of 9,900 cents and its correction to 99 fail. The result consumes with a bank that is up,
+// and returns what that books.
+func (f *fixture) correction() (consume func(declines string) []string) {
+	for _, cents := range []int{9900, 99} {
+		f.produce(&kgo.Record{Topic: source, Key: []byte("account"), Value: fmt.Appendf(nil, `{"id":"p","cents":%d}`, cents)})
+	}
+	f.consume(f.store, func(string, []byte) error { return errBank })
+	return func(declines string) (booked []string) {
+		f.consume(f.store, func(_ string, value []byte) error {
+			if strings.HasSuffix(string(value), ":"+declines+"}") {
+				return errors.New("declined")
+			}
+			booked = append(booked, string(value))
+			return nil
+		})
+		return booked
+	}
+}
+
+func TestCorrectionIsReplayedBeforeItsOriginal(t *testing.T) {
+	f := newFixture(t)
+	consume := f.correction()
+	f.approveAll()
+	assert.Equal(t, f.states(f.run()), "blocked replayed")
+	assert.DeepEqual(t, consume(""), []string{`{"id":"p","cents":99}`})
+	assert.Equal(t, f.states(f.run()), "already-done")
+}
+
+// The operator wants the original after all, and the bank declines the correction.
+func TestBounceOfOneVersionDoesNotBlockAnother(t *testing.T) {
+	f := newFixture(t)
+	consume := f.correction()
+	f.approveAll()
+	f.states(f.run())
+	assert.Equal(t, len(consume("99")), 0)
+	f.states(f.archive(id(2)))
+	assert.Equal(t, f.states(f.run()), "unsafe") // An archived record may have been booked by hand.
+	f.options.NotApplied = &deadletter.Decision{By: "operator", Reason: "nobody has booked it"}
+	assert.Equal(t, f.states(f.run()), "replayed")
+	assert.DeepEqual(t, consume(""), []string{`{"id":"p","cents":9900}`})
+}
+
 // D21: a policy that selects by age replays a record whose cause is not fixed, so it fails again.
 // D11, D12: the consumer classifies it on each arrival.
 func TestBroadPolicy(t *testing.T) {

@@ -215,6 +215,7 @@ func (r *run) maybeOurs(replay *kgo.Record, id string) bool {
 func (r *run) findDuplicates(ctx context.Context, consumer *writer) (err error) {
 	r.maybeApplied = map[digest]*letter{}
 	r.waiting = map[digest]*letter{}
+	r.latest = map[digest]*letter{}
 	r.bounces = map[digest][]*letter{}
 	if r.Store.Lookup != "" || r.NotApplied != nil {
 		r.replayed = map[digest]*letter{}
@@ -227,6 +228,9 @@ func (r *run) findDuplicates(ctx context.Context, consumer *writer) (err error) 
 	}
 	note := func(l *letter) {
 		r.remember(l)
+		if latest := r.latest[l.effect]; l.keyed && r.state(l.id).Unresolved() && (latest == nil || l.producedAfter(latest)) {
+			r.latest[l.effect] = l
+		}
 		if l.bounced() {
 			r.bounces[l.effect] = append(r.bounces[l.effect], l)
 		}

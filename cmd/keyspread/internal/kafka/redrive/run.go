@@ -66,6 +66,7 @@ type run struct {
 	replayed     map[digest]*letter // nil if the consumer is certain to skip a duplicate
 	waiting      map[digest]*letter // Another journal has replayed it, and the replay is unconsumed.
 	bounces      map[digest][]*letter
+	latest       map[digest]*letter // of those that were unresolved, the one that was produced last
 
 	unconsumed map[string]bool // IDs of dead letters whose replays wait in the topic
 	otherKey   *letter         // Its dedup key is not what RunOptions.Key gives.
@@ -308,7 +309,13 @@ func (r *run) keyOf(record *kgo.Record) (dedup.Key, error) {
 
 // veto returns an error if the replay of a record that has passed both checks would do harm.
 func (r *run) veto(ctx context.Context, p *payload) error {
-	if other := r.replayed[p.effect]; other != nil && !r.isBounce(p.letter, r.state(other.id)) {
+	// The consumer applies the first version that it gets, and would drop a correction as a duplicate.
+	if later := r.latest[p.effect]; later != nil && later.value != p.value && later.producedAfter(p.letter) &&
+		r.state(later.id).Unresolved() {
+		return blocked{fmt.Errorf("%s is a later record with the same dedup key and another value; "+
+			"replay or archive that record first", later.id)}
+	}
+	if other := r.replayed[p.effect]; other != nil && !r.isOver(other, p.letter) {
 		return blocked{fmt.Errorf("its duplicate %s is replayed; repeat the command once that is processed", other.id)}
 	}
 	if r.unconsumed[p.id] {
@@ -330,6 +337,14 @@ func (r *run) veto(ctx context.Context, p *payload) error {
 		return blocked{err}
 	}
 	return nil
+}
+
+// isOver reports whether the replay of one dead letter is known to be over, as far as another of the same effect is
+// concerned. If another version of the event has bounced, checkNewest has ruled out an unknown outcome.
+func (r *run) isOver(replayed, l *letter) bool {
+	record := r.state(replayed.id)
+	otherVersion := l.keyed && l.value != replayed.value
+	return otherVersion && record.Disposition == deadletter.Bounced || r.isBounce(l, record)
 }
 
 // isBounce reports whether a dead letter stems from the replay of another one with the same effect.

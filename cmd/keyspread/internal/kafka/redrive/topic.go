@@ -14,6 +14,7 @@ import (
 	"crypto/sha256"
 	"errors"
 	"fmt"
+	"hash/crc32"
 	"slices"
 	"strings"
 	"time"
@@ -66,6 +67,7 @@ type letter struct {
 	// effect is equal for two dead letters of the same effect. A consumer writes a second one if the producer sent a
 	// duplicate, or if it crashed before its commit.
 	effect digest
+	value  uint32 // its checksum, which tells a correction from a duplicate
 }
 
 // A writer holds what many dead letters have in common.
@@ -194,6 +196,8 @@ func (l *letter) supersedes(other *letter) bool {
 	switch {
 	case l.replayOf == other.id || other.replayOf == l.id:
 		return l.replayOf == other.id
+	case l.keyed && l.value != other.value && !l.inDoubt: // The failure of one version says nothing about another.
+		return false
 	case l.round != other.round:
 		return l.round > other.round
 	case l.round > 0 && l.inDoubt && other.inDoubt: // A round has only one unknown outcome, so both report that one.
@@ -202,6 +206,15 @@ func (l *letter) supersedes(other *letter) bool {
 		return l.bounced() && l.at.offset > other.at.offset
 	}
 	return l.bounced() && l.timestamp > other.timestamp
+}
+
+// producedAfter reports whether the original record of l is known to be later than that of another dead letter.
+func (l *letter) producedAfter(other *letter) bool {
+	if l.produced != other.produced {
+		return l.produced > other.produced
+	}
+	areOriginals := l.replayOf == "" && other.replayOf == ""
+	return areOriginals && l.from.partition == other.from.partition && l.from.offset > other.from.offset
 }
 
 func idOf(r *kgo.Record) string { return fmt.Sprintf("%s/%d/%d", r.Topic, r.Partition, r.Offset) }
@@ -220,6 +233,7 @@ func newLetter(r *kgo.Record) *letter {
 		timestamp: toTime(r.Timestamp), produced: toTime(h.Produced),
 		size:  recordOverhead + len(r.Key) + len(r.Value),
 		error: h.Error, replayOf: headers.ReplayOf(r),
+		value: crc32.Update(crc32.ChecksumIEEE(r.Value), crc32.IEEETable, []byte(h.Reference)),
 	}
 	l.writer = &writer{
 		topic: h.Topic, group: h.Group, scope: h.Scope, store: h.Store, class: h.Class, ttl: h.DedupTTL, round: h.Round,
