@@ -113,6 +113,10 @@ func describeReplays(d *reports.Document, r *redrive.Replays, sent int64) (succe
 		d.Note("Replay success is %s: the store shows %s of %s as applied. This figure does not reveal duplicates.",
 			units.FormatPercent(success), units.FormatCount(r.Applied), units.Plural(r.Checked, "replay"))
 	}
+	if len(r.Missing) > 0 {
+		d.Note("The handler has skipped or not yet received %s, such as %s. --format json lists all.",
+			units.Plural(len(r.Missing), "replay"), r.Missing[0])
+	}
 	if r.Checked < sent {
 		d.Note("The check left out %s. It needs the dead letter, its dedup key (see --key), and its consumer's store "+
 			"within the TTL.", units.Plural(sent-r.Checked, "replay"))
@@ -158,7 +162,8 @@ func describeJournal(d *reports.Document, s *redrive.Status) {
 		original := fmt.Sprintf("%s/%d/%d", a.Original.Topic, a.Original.Partition, a.Original.Offset)
 		return reports.Row{
 			text("id", a.ID), text("state", a.State), text("produced", a.Produced.String()).If(a.Produced != 0),
-			text("original", original).If(a.Original.Topic != ""), text("by", a.By), text("reason", a.Reason),
+			text("original", original).If(a.Original.Topic != ""), text("key", a.Key.Reveal()).If(!a.Key.IsZero()),
+			text("by", a.By), text("reason", a.Reason),
 		}
 	})
 	d.Note("The journal is intact.")

@@ -19,8 +19,9 @@ const (
 )
 
 // Settle is like [Topic.Archive], but first uses up the IDs of the records in the consumer's store, so that no record
-// with such an ID reaches the handler again. It also takes records that were refused earlier. KeyOf is like Key of
-// [RunOptions], and the store must have no lookup.
+// with such an ID reaches the handler again. It also takes records that were refused earlier, and by their IDs those
+// that were replayed, which keep that state. KeyOf is like Key of [RunOptions],
+// and the store must have no lookup.
 //
 // Settle changes nothing if a record has no dedup key or belongs to another store. It can be repeated after an error
 // or a crash, because it writes the journal last.
@@ -39,7 +40,9 @@ func (t *Topic) Settle(ctx context.Context, store *Store, keyOf keyFunc, f Filte
 			return nil, fmt.Errorf("used up %d of %d IDs and archived nothing: record %q: %w", i, len(letters), l.id, err)
 		}
 	}
-	ids := slices.DeleteFunc(idsOf(letters), t.isSettled)
+	ids := slices.DeleteFunc(idsOf(letters), func(id string) bool {
+		return t.isSettled(id) || t.state(id).State == deadletter.Replayed
+	})
 	if err := t.queue.Archive(ids, deadletter.Refused, by, settledReason+reason, t.Now()); err != nil {
 		return nil, err
 	}
@@ -60,9 +63,12 @@ func (t *Topic) isSettled(id string) bool {
 	return r.Disposition == deadletter.Refused && strings.HasPrefix(r.Reason, settledReason)
 }
 
-// findToSettle returns the unresolved and the refused records that match f.
+// findToSettle returns the records that match f and can be settled.
 func (t *Topic) findToSettle(f Filter) ([]*letter, error) {
-	letters, err := t.find(f, func(r deadletter.Record) bool { return r.Unresolved() || r.Disposition == deadletter.Refused })
+	letters, err := t.find(f, func(r deadletter.Record) bool {
+		// The handler may have skipped a replay, or may not have received it yet.
+		return r.Unresolved() || r.Disposition == deadletter.Refused || r.State == deadletter.Replayed && len(f.IDs) > 0
+	})
 	if err != nil {
 		return nil, err
 	}

@@ -163,6 +163,21 @@ func TestSettleWaitsForAClaim(t *testing.T) {
 	assert.Equal(t, outcome.Of(f.entry("claimed", 0)).Kind, outcome.Applied)
 }
 
+// The handler skips a replay, and the operator then books the payment by hand.
+func TestSettleASkippedReplay(t *testing.T) {
+	f := newFixture(t)
+	f.fail("a")
+	f.approveAll()
+	f.states(f.run())
+	f.consume(f.store, func(string, []byte) error { return consumer.ErrSkip })
+	replays, err := f.checkReplays()
+	assert.NilError(t, err)
+	assert.DeepEqual(t, replays.Missing, []string{id(0)})
+	assert.Equal(t, f.states(f.settle()), "")
+	assert.Equal(t, f.states(f.settle(id(0))), "replayed")
+	assert.Equal(t, outcome.Of(f.entry("a", 0)).Kind, outcome.Applied)
+}
+
 func TestSettleArchivedRecords(t *testing.T) {
 	f := newFixture(t)
 	f.fail("deleted")

@@ -63,6 +63,9 @@ type Replays struct {
 	Checked int64 `json:"checked"`
 	// Applied counts the checked replays that have not failed again and that the store shows as applied.
 	Applied int64 `json:"applied"`
+	// Missing has the IDs of the checked replays that have neither failed again nor been applied. The handler has
+	// skipped those, or has not received them yet.
+	Missing []string `json:"missing,omitempty"`
 }
 
 // A Pending record still needs an operator.
@@ -92,6 +95,8 @@ type Archived struct {
 	Produced deadletter.Timestamp `json:"produced,omitzero"`
 	// Original is zero if the topic no longer has the dead letter, or if its headers do not have the position.
 	Original Original `json:"original,omitzero"`
+	// Key is the dedup key of a refused record, if [Topic.FindKeys] has found it.
+	Key partition.Name `json:"key,omitzero"`
 }
 
 // An Original is the position of the record that failed.
@@ -181,16 +186,22 @@ func (t *Topic) readKeys(ctx context.Context, letters []*letter, keyOf keyFunc) 
 	return keys, err
 }
 
-// FindKeys sets the dedup keys of the unsafe records of s. It calls keyOf, which may be nil, for a dead letter
-// without a key in its headers. If that fails, the Key stays zero.
+// FindKeys sets the dedup keys of the unsafe and the refused records of s. It calls keyOf, which may be nil, for a
+// dead letter without a key in its headers. If that fails, the Key stays zero.
 func (t *Topic) FindKeys(ctx context.Context, s *Status, keyOf keyFunc) error {
-	unsafe := slices.DeleteFunc(slices.Clone(t.letters), func(l *letter) bool {
-		return t.state(l.id).Disposition != deadletter.Unsafe
+	letters := slices.DeleteFunc(slices.Clone(t.letters), func(l *letter) bool {
+		d := t.state(l.id).Disposition
+		return d != deadletter.Unsafe && d != deadletter.Refused
 	})
-	keys, err := t.readKeys(ctx, unsafe, headerOr(keyOf))
+	keys, err := t.readKeys(ctx, letters, headerOr(keyOf))
 	for _, p := range s.Records {
 		if key := keys[p.ID]; key != nil {
 			p.Key = partition.KeyName(string(key))
+		}
+	}
+	for i, a := range s.Archived {
+		if key := keys[a.ID]; key != nil {
+			s.Archived[i].Key = partition.KeyName(string(key))
 		}
 	}
 	return err
@@ -239,6 +250,8 @@ func (t *Topic) CheckReplays(ctx context.Context, store *Store, keyOf keyFunc, t
 		}
 		if f.Kind == outcome.Applied {
 			replays.Applied++
+		} else {
+			replays.Missing = append(replays.Missing, l.id)
 		}
 	}
 	return replays, nil

@@ -13,6 +13,7 @@ import (
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
 	"github.com/keyspread/keyspread/bench/servertest"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka/redrive"
+	"github.com/keyspread/keyspread/partition"
 )
 
 func (f *fixture) archive(ids ...string) (*redrive.Result, error) {
@@ -62,6 +63,7 @@ func TestArchivedRecordsHaveTheirOriginals(t *testing.T) {
 	assert.DeepEqual(t, f.status(time.Now()).Archived, []redrive.Archived{{
 		ID: id(1), State: "refused", By: "operator", Reason: "refused", Produced: deadletter.Timestamp(produced.UnixNano()),
 		Original: redrive.Original{Topic: source, Partition: 3, Offset: 41},
+		Key:      partition.KeyName("archived"),
 	}})
 }
 
@@ -77,7 +79,8 @@ func (f *fixture) wantReplays(applied, checked int64) {
 	f.Helper()
 	replays, err := f.checkReplays()
 	assert.NilError(f, err)
-	assert.Equal(f, *replays, redrive.Replays{Applied: applied, Checked: checked})
+	assert.Equal(f, replays.Applied, applied)
+	assert.Equal(f, replays.Checked, checked)
 }
 
 func TestOnlyAnAppliedReplayIsASuccess(t *testing.T) {
