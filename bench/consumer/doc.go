@@ -47,8 +47,8 @@
 // most half of the threads. Other keys wait only if the partition's buffer is full, or in an outage; see below.
 //
 // The metadata of a commit lists the records that are finished beyond its offset. No record starts unless that list has
-// room for it. With the default of the broker's offset.metadata.max.bytes, other keys get at least 24,000 offsets ahead
-// of a waiting record. They get about 46,000 ahead of a waiting key that has a tenth of the records.
+// room for it. With the default of the broker's offset.metadata.max.bytes, the list holds any 24,000 offsets. It holds
+// about 46,000 if a waiting key has a tenth of them, and any number if only a few records wait.
 //
 // Memory is bounded whatever the lag is. A partition is paused when it has 10,000 unfinished records, when it
 // is 100,000 records ahead of its first unfinished one, or when it has used its share of 64 MiB, but at least
@@ -66,7 +66,7 @@
 //	another member has claimed the key    wait until its claim ends or its lease expires
 //	the store is down                     wait, unless the policy is fail-open
 //	the dead letter cannot be published   wait
-//	its commit has to wait or fails       wait, as through a rebalance
+//	the dead letter is not yet committed  wait, also while the group rebalances
 //	a producer's transaction stays open   wait
 //
 // Waiting does not count towards Config.Attempts, and is never silent. Each partition that waits logs the reason
