@@ -38,17 +38,25 @@ var rpkGroupFormat = format{
 
 var (
 	// rpkStart matches a summary, or the header with which --print-commits starts.
-	rpkStart   = regexp.MustCompile(`^\s*(GROUP .*\n\s*COORDINATOR|TOPIC +PARTITION .* LAG +MEMBER-ID)`)
+	rpkStart   = regexp.MustCompile(`(?m)^ *(GROUP .*\n\s*COORDINATOR|TOPIC +PARTITION .* LAG +MEMBER-ID)`)
 	rpkSummary = regexp.MustCompile(`^\s*(GROUP|COORDINATOR[A-Z-]*|STATE|BALANCER|MEMBERS|TOTAL-LAG|ERROR)\b\s*(.*?)\s*$`)
 	// modernID matches the ID of a member with group.protocol=consumer, which is a UUID in base64.
 	modernID    = regexp.MustCompile(`^[\w-]{22}$`)
 	rebalancing = regexp.MustCompile(`^Warning: Consumer group '(.*)' is rebalancing`)
 )
 
+// hasGroups allows for whatever a terminal shows above the table, such as a prompt or the messages of kubectl.
 func hasGroups(s sample) bool {
+	left := 20 // Further down, the words of a header are more likely to be part of a record.
 	for line := range s.lines() {
+		if isGroupHeader(strings.Fields(string(line))) {
+			return true
+		}
 		if !isGroupMessage(line) {
-			return isGroupHeader(strings.Fields(string(line)))
+			left--
+		}
+		if left == 0 {
+			break
 		}
 	}
 	return false
@@ -78,6 +86,7 @@ type groupReader struct {
 	width   int      // the number of columns up to the last offset or lag
 	group   string   // of rpk's latest summary
 	before  load     // of the previous row
+	label   string   // the first cell of that row
 }
 
 func readGroups(src *source, in *collector) error {
@@ -95,6 +104,7 @@ func readGroups(src *source, in *collector) error {
 			r.width = 1 + max(r.column("PARTITION"), r.column("LOG-END-OFFSET"), r.column("LAG"))
 		case in.format == RpkGroup && summary != nil && (r.columns == nil || len(fields) < r.width && fields[0] == "GROUP"):
 			r.summary(summary[1], summary[2])
+		case r.isChatter(fields):
 		case r.columns == nil:
 			return &ReadError{
 				Field: "header", Problem: "want a header with TOPIC, PARTITION and LAG first",
@@ -107,6 +117,20 @@ func readGroups(src *source, in *collector) error {
 		}
 		return nil
 	})
+}
+
+// isChatter reports whether a line is something else that the terminal showed, and no row or part of one.
+func (r *groupReader) isChatter(fields []string) bool {
+	numbers := 0
+	for _, field := range fields {
+		if isInteger([]byte(field)) {
+			numbers++
+		}
+	}
+	if r.columns == nil {
+		return numbers < 2 // A row has at least a partition and an offset. Here, its header would have been cut off.
+	}
+	return numbers == 0 && len(fields) < r.width && !r.src.cut && !strings.HasPrefix(r.label, fields[0]) && r.label != ""
 }
 
 func (r *groupReader) column(name string) int { return slices.Index(r.columns, name) }
@@ -190,7 +214,7 @@ func (r *groupReader) row(line string, fields []string) (readErr *ReadError) {
 		return readErr
 	}
 	r.checkLag(r.src, l)
-	r.before = l
+	r.before, r.label = l, fields[0]
 	return r.addLoad(key, n, l)
 }
 

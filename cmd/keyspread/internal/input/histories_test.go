@@ -108,6 +108,13 @@ func TestHistories(t *testing.T) {
 		"rpk, only commits": {group: "g", want: []string{"g: [{t 0}] | [1] [3] m@h[0]"}, tables: []string{
 			"TOPIC PARTITION CURRENT-OFFSET LOG-END-OFFSET LAG MEMBER-ID CLIENT-ID HOST\nt 0 1 3 2 m my app h",
 		}},
+		"from a terminal": {want: []string{"g: [{t 0}] | [1] [3] m@h[0]"}, tables: []string{
+			"$ kubectl run client -it --rm -- kafka-consumer-groups.sh --describe --group g\nPress enter for a prompt.\n\n" +
+				groupHeader + "g t 0 1 3 2 m h c\npod \"client\" deleted\n$\n",
+		}},
+		"rpk from a terminal": {group: "stopped", want: []string{"stopped: streams rebalancing [{pay 0}] | [-1] [0]"},
+			tables: []string{"$ rpk group describe billing stopped\n" + rpkGroupOutput},
+		},
 		"by group": {tables: []string{groupsOutput}, group: "audit", want: []string{"audit: [{orders 0}] | [1] [1250]"}},
 		"a new group": {
 			tables: []string{groupHeader + "a t 0 1 2 1 - - -", groupHeader + "a t 0 2 3 1 - - -\nb t 0 1 3 2 - - -"},
@@ -181,6 +188,7 @@ func TestHistoriesErrors(t *testing.T) {
 		"TOTAL-LAG is 5, but the rows add up to 0":        {rpkGroupOutput + "\nGROUP cut\nTOTAL-LAG 5\n"},
 		"a:12: the row":                                   {upTo(rpkGroupOutput, "20              10")},
 		"a:11: the row":                                   {upTo(rpkGroupOutput, "pod-0")},
+		"want a header":                                   {"g t 0 1 3 2 m h c\n" + groupHeader + "h t 0 1 3 2 m h c\n"},
 		"as two files":                                    {first + second},
 		"a and b are the same table":                      {first, first},
 		`"store", but b has only ["orders-app"]`:          {first, savedTable(t, "stuck")},

@@ -93,6 +93,7 @@ var (
 	// toolMessage matches the status lines that Kafka's tools and kcat print, and that 2>&1 or a copy from a terminal
 	// mixes with the records. As the first line, such a message would defeat detection. Elsewhere it would be a key.
 	toolMessage = regexp.MustCompile(`^(Option --[\w.-]+ is deprecated|Warning: --[\w.-]+ is deprecated|(\^C)?Processed a total of \d+ messages|` +
+		`Defaulted container "|Picked up \w+_OPTIONS: |` +
 		`The consumer rebalance protocol \(KIP-848\)|% (Reached end of topic|Auto-selecting)|SLF4J(\(.\))?: |` +
 		`\[\d{4}-\d\d-\d\d [\d:,]+\] (INFO|WARN|ERROR) .*\([\w.$]+\)$|org\.apache\.kafka\.common\.errors\.TimeoutException)`)
 
@@ -114,7 +115,7 @@ var (
 func isToolMessage(line []byte) bool {
 	// Most lines are keys, so check the length and first byte before running the slow regular expression. A new message
 	// must have over 20 bytes, and its first byte must be in this list.
-	return len(line) > 20 && strings.IndexByte("OW^PT%S[o", line[0]) >= 0 && toolMessage.Match(line)
+	return len(line) > 20 && strings.IndexByte("OW^PT%S[oD", line[0]) >= 0 && toolMessage.Match(line)
 }
 
 // hasControl reports whether text has a control character that text files do not use.
