@@ -106,7 +106,7 @@ func (o *groupOptions) watchCluster(r *runner, report *views.LagReport) (histori
 			report.Flags += fmt.Sprintf(" --%s %s", flag, input.ShellQuote(r.cli.String(flag)))
 		}
 	}
-	options := scan.WatchOptions{Topic: topic}
+	options := scan.WatchOptions{Topic: topic, ShareGroups: true}
 	if o.observe > 0 && address != demoAddress { // The demo needs no real time.
 		options.First = func(histories []*lag.History) {
 			// The watch matters more than its preview, so a failed write is left to the final output.

@@ -21,6 +21,7 @@ import (
 // A savedGroup is what a table says about a consumer group, beyond the offsets.
 type savedGroup struct {
 	hosts       map[string]string // by member; nil if the input does not name members
+	static      map[string]bool   // by member
 	size        int               // the number of members, which only rpk states
 	totalLag    int64             // unknownLoad, except from rpk
 	assignor    assignor.Assignor
@@ -38,9 +39,11 @@ func (t *loadTable) group(name string) *savedGroup {
 // addMember notes that the input names members, and adds one unless the ID is empty.
 func (g *savedGroup) addMember(id, host, client string) {
 	if g.hosts == nil {
-		g.hosts = map[string]string{}
+		g.hosts, g.static = map[string]string{}, map[string]bool{}
 	}
 	if id != "" {
+		// The broker makes an ID from a UUID and the group.instance.id, or else the client ID.
+		g.static[id] = client != "" && !strings.HasPrefix(id, client)
 		g.hosts[id] = strings.TrimPrefix(host, "/")
 	}
 	// Kafka Streams names its consumers after their threads, as in app-UUID-StreamThread-1-consumer.
@@ -179,6 +182,7 @@ func (in *Input) history(name string, topics []string) (*lag.History, error) {
 				return nil, fmt.Errorf("partition %d of topic %q is missing", p, topic)
 			}
 			l := *cmp.Or(own[p], &noLoad) // Exporters leave out the partitions without a committed offset.
+			l.start = max(l.start, cmp.Or(shared[p], &noLoad).start)
 			l.end = max(l.end, cmp.Or(shared[p], &noLoad).end)
 			total += max(0, l.lag)
 			switch {
@@ -194,8 +198,9 @@ func (in *Input) history(name string, topics []string) (*lag.History, error) {
 			assigned[l.member] = append(assigned[l.member], len(h.Partitions))
 			h.Partitions = append(h.Partitions, lag.TopicPartition{Topic: topic, Partition: p})
 			s.Committed = append(s.Committed, l.committed)
-			s.End = append(s.End, max(0, l.end))
-			lags = append(lags, max(0, l.lag))
+			s.Start = append(s.Start, l.start)
+			s.End = append(s.End, l.end)
+			lags = append(lags, l.lag)
 		}
 	}
 	if g.totalLag >= 0 && total != g.totalLag {
@@ -203,10 +208,16 @@ func (in *Input) history(name string, topics []string) (*lag.History, error) {
 	}
 	if h.NoOffsets {
 		// With committed offsets of 0, the end offsets are the lags.
-		s.Committed, s.End = make([]int64, len(lags)), lags
+		for p, lag := range lags {
+			if s.Committed[p] = min(0, lag); lag >= 0 {
+				s.Start[p], s.End[p] = unknownLoad, lag
+			}
+		}
 	}
 	for id, host := range g.hosts {
-		s.Members = append(s.Members, lag.Assignment{ID: id, Host: host, Partitions: append([]int{}, assigned[id]...)})
+		s.Members = append(s.Members, lag.Assignment{
+			ID: id, Host: host, Partitions: append([]int{}, assigned[id]...), Static: g.static[id],
+		})
 	}
 	for n := len(s.Members); n < min(g.size, profile.MaxPartitions) && !h.NoMembers; n++ { // rpk only counts idle members.
 		s.Members = append(s.Members, lag.Assignment{ID: fmt.Sprint("unlisted-", n+1), Partitions: []int{}})
@@ -225,6 +236,7 @@ func prepend(h, old *lag.History, a, b *Input) error {
 	s := first
 	// The topic can have gained partitions between the tables. Those get no committed offset in the first sample.
 	s.Committed, s.End = slices.Repeat([]int64{-1}, len(h.Partitions)), make([]int64, len(h.Partitions))
+	s.Start = make([]int64, len(h.Partitions))
 	var moved []int // from the indexes of old to those of h
 	var backwards string
 	forwards := false
@@ -237,7 +249,7 @@ func prepend(h, old *lag.History, a, b *Input) error {
 			return fmt.Errorf("%s lacks %s, which %s has; %s", b.Name, where, a.Name, saveAgain)
 		}
 		moved = append(moved, j)
-		s.Committed[j], s.End[j] = first.Committed[i], first.End[i]
+		s.Committed[j], s.Start[j], s.End[j] = first.Committed[i], first.Start[i], first.End[i]
 		// An exporter reads the end and the lag at different moments, so their difference wavers by a few arrivals.
 		arrived, consumed := second.End[j]-s.End[j], second.Committed[j]-s.Committed[j]
 		// The committed offset may therefore go back by a tenth of the arrivals. That share is a judgement: a lower

@@ -147,7 +147,7 @@ func TestHistories(t *testing.T) {
 		}},
 		"an end is missing": {
 			tables: []string{metricsOf(9, 4) + `kafka_consumergroup_lag{consumergroup="g",topic="t",partition="2"} 8` + "\n"},
-			want:   []string{"g: no-members no-offsets [{t 0} {t 1} {t 2}] | [0 0 0] [0 4 8]"},
+			want:   []string{"g: no-members no-offsets [{t 0} {t 1} {t 2}] | [-1 0 0] [5 4 8]"},
 		},
 		"a lag that falls": {
 			tables: []string{"partition,lag\n0,9\n", "partition,lag\n0,4\n"},
@@ -203,6 +203,14 @@ func TestHistoriesErrors(t *testing.T) {
 	}
 	_, err := historiesOf("shop", 0, first)
 	assert.ErrorContains(t, err, `--group "store"`)
+}
+
+func TestHistoriesKeepStartsAndStaticMembers(t *testing.T) {
+	histories, err := historiesOf("billing", 0, strings.Replace(rpkGroupOutput, "app-1 ", "pod-0-", 1))
+	assert.NilError(t, err)
+	s := histories[0].Samples[0]
+	assert.DeepEqual(t, s.Start, []int64{0, 400, 10})
+	assert.Check(t, s.Members[1].ID == "pod-0-" && s.Members[1].Static && !s.Members[0].Static, s.Members)
 }
 
 // A cut anywhere in a row is found. Only one at the end of a row can leave a table that looks complete.

@@ -329,6 +329,9 @@ func readPrometheus(src *source, in *collector) error {
 // expfmt rejects.
 var metricTimestamp = regexp.MustCompile(`((?:^\w+\s|\})\s*[^\s{}]+)\s+[0-9][0-9.eE+]*\s*$`)
 
+// noCommit is the lag that kafka_exporter reports for a partition without a committed offset.
+const noCommit = -1
+
 func (in *collector) addMetric(src *source, q quantity, l map[string]string, value float64) *ReadError {
 	// Each exporter has its own names for the labels.
 	partition := cmp.Or(l["partition"], l["partition_id"], l["redpanda_partition"])
@@ -341,7 +344,7 @@ func (in *collector) addMetric(src *source, q quantity, l map[string]string, val
 		return readErr
 	case value >= 1<<63:
 		return &ReadError{Problem: "the value is too large"}
-	case value < 0 && q == consumerLag:
+	case value < 0 && value != noCommit && q == consumerLag: // The exporter has read the end before the commit.
 		value = 0
 	case value < 0 || math.IsNaN(value): // The partition exists, but the exporter has no value.
 		value = unknownLoad

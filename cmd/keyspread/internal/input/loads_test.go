@@ -102,7 +102,7 @@ func TestReadLoads(t *testing.T) {
 		},
 		{"log-dirs", LogDirs, LogDirs, logDirsOutput, []string{"my-topic/ 1:,5,,", "orders/ 0:,1000,,"}, []string{"missing-partitions 1 my-topic"}},
 		{"log-dirs, the JSON alone", LogDirs, LogDirs, logDirsOutput[strings.Index(logDirsOutput, "{"):], []string{"my-topic/ 1:,5,,", "orders/ 0:,1000,,"}, []string{"missing-partitions 1 my-topic"}},
-		{"prometheus", Prometheus, Prometheus, prometheusOutput, []string{`orders/ 0:250,4096,, 3:1250,0,,`, "orders/audit 3:,,0,", "orders/billing 3:,,250,", `p"q\/ 0:7,,,`}, []string{
+		{"prometheus", Prometheus, Prometheus, prometheusOutput, []string{`orders/ 0:250,4096,, 3:1250,0,,`, "orders/audit 3:,,,", "orders/billing 3:,,250,", `p"q\/ 0:7,,,`}, []string{
 			"missing-partitions 2 orders",
 			"missing-values 1 size",
 			"missing-partitions 3 orders",

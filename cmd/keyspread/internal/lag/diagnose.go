@@ -13,6 +13,10 @@ type diagnosis struct {
 	density float64  // turns offsets into records
 	tracks  []*track // every partition is in exactly one
 
+	moves  [][]*Sample   // by partition, the calm samples that first showed a commit
+	gap    time.Duration // that members may need for a commit; 0 if no commit was seen
+	losses []loss
+
 	group      *Group
 	members    map[*track]*Member
 	partitions []*Partition // by index in the history
@@ -62,14 +66,18 @@ func (h *History) StartOffsets() []int64 {
 
 func (h *History) diagnose() *diagnosis {
 	d := &diagnosis{History: h, membership: h.membership(), density: h.recordsPerOffset(), members: map[*track]*Member{}}
+	d.findMoves()
+	d.findLosses()
 	d.track()
 	d.describe()
+	d.askLosses()
 	// A fault of the whole group would make every member look faulty, so its answer ends the questions.
 	if !d.askRebalancing() && !d.askSnapshot() && !d.askStopped() {
 		d.askStalls()
 		d.askOverload()
 		d.askUnclear()
 	}
+	d.askUncommitted()
 	d.conclude()
 	return d
 }
@@ -83,31 +91,27 @@ func (d *diagnosis) track() {
 		for _, p := range a.Partitions {
 			owned[p] = true
 		}
-		d.tracks = append(d.tracks, d.follow(a))
+		d.tracks = append(d.tracks, d.follow(a, false))
 	}
 	if rest := slices.DeleteFunc(d.everyPartition(), func(p int) bool { return owned[p] }); len(rest) > 0 {
-		t := d.follow(Assignment{Partitions: rest})
-		t.unowned = true
-		d.tracks = append(d.tracks, t)
+		d.tracks = append(d.tracks, d.follow(Assignment{Partitions: rest}, true))
 	}
-	var gap time.Duration
+	d.gap = d.commitGap()
 	for _, t := range d.tracks {
-		if !d.Saved {
-			gap = max(gap, d.longestGap(t))
-		}
-	}
-	for _, t := range d.tracks {
-		d.findStalls(t, gap)
+		d.findStalls(t)
 		d.measure(t)
 	}
 }
 
-func (d *diagnosis) add(c Cause) { d.group.Causes = append(d.group.Causes, c) }
+// add returns the added cause, which stays valid until the next one is added.
+func (d *diagnosis) add(c Cause) *Cause {
+	d.group.Causes = append(d.group.Causes, c)
+	return &d.group.Causes[len(d.group.Causes)-1]
+}
 
 // cannotTell adds an open question about a member, which may be nil.
 func (d *diagnosis) cannotTell(t *track, check Check, candidates ...Kind) *Cause {
-	d.add(Cause{Kind: CannotTell, Member: d.members[t], Check: check, Candidates: candidates})
-	return &d.group.Causes[len(d.group.Causes)-1]
+	return d.add(Cause{Kind: CannotTell, Member: d.members[t], Check: check, Candidates: candidates})
 }
 
 // askRebalancing answers for a group whose members have not had the time to show anything.
@@ -141,6 +145,8 @@ func (d *diagnosis) askRebalancing() (answered bool) {
 			}
 		}
 		d.add(c)
+	case d.runs > 0 && d.departures == 0: // More time would only show more runs.
+		d.cannotTell(nil, ReadLog, Schedule, NoMembers)
 	default:
 		d.open = true
 		d.cannotTell(nil, d.moreTime(), RebalanceLoop)
@@ -168,16 +174,16 @@ func (d *diagnosis) askSnapshot() (answered bool) {
 	if !d.isSnapshot() {
 		return false
 	}
-	d.open = true
+	d.open = !d.Share // No number of samples shows more about a share group.
 	var abandoned, untouched []*Partition
 	unexplained := false
 	for _, t := range d.tracks {
 		for _, p := range t.Partitions {
 			offset := d.last().Committed[p]
-			switch lag := d.last().End[p] - max(0, offset); {
-			case t.unowned && !d.NoMembers && offset >= 0 && lag > markerOffsets:
+			switch lag := d.partitions[p].Lag; {
+			case t.unowned && !d.NoMembers && lag > markerOffsets:
 				abandoned = append(abandoned, d.partitions[p])
-			case lag > minBacklog && offset <= 0 && !d.NoOffsets:
+			case lag > minBacklog && offset == 0 && !d.NoOffsets:
 				untouched = append(untouched, d.partitions[p])
 			case lag > minBacklog:
 				unexplained = true
@@ -186,7 +192,7 @@ func (d *diagnosis) askSnapshot() (answered bool) {
 	}
 	switch {
 	case abandoned != nil:
-		d.add(Cause{Kind: NoMembers, Partitions: abandoned})
+		d.addAbandoned(Cause{Partitions: abandoned})
 	case untouched != nil:
 		d.cannotTell(nil, d.moreTime(), StuckPartition, RareCommits).Partitions = untouched
 	case unexplained:
@@ -215,18 +221,17 @@ func (d *diagnosis) askStopped() (answered bool) {
 	}
 	var c *Cause
 	switch t := stopped[0]; {
-	case !longest.proved:
-		d.open = true
-		c = d.cannotTell(nil, d.moreTime(), GroupStopped, LongPoll, RareCommits)
-	case !d.HasOffsets(): // A console consumer never commits, and neither does one that keeps its offsets elsewhere.
+	case !longest.open && !d.HasOffsets(): // A console consumer never commits, nor does one that keeps its offsets elsewhere.
 		c = d.cannotTell(t, ReadLog, RareCommits, GroupStopped)
+	case !longest.proved:
+		d.open = d.open || longest.open
+		c = d.cannotTell(nil, d.moreTime(), GroupStopped, LongPoll, RareCommits)
 	case t.unowned:
 		c = d.cannotTell(nil, ListMembers, NoMembers, GroupStopped)
 	case len(stopped) == 1: // No other member has records to show that it still works.
 		c = d.cannotTell(t, ReadLog, StuckPartition, GroupStopped)
 	default:
-		d.add(Cause{Kind: GroupStopped, Members: len(stopped)})
-		c = &d.group.Causes[0]
+		c = d.add(Cause{Kind: GroupStopped, Members: len(stopped)})
 		if longest.longPoll {
 			c.Candidates = []Kind{LongPoll}
 		}
@@ -240,7 +245,7 @@ func (d *diagnosis) askStopped() (answered bool) {
 
 // isAbandoned reports whether a track has the partitions that nothing reads.
 func (d *diagnosis) isAbandoned(t *track) bool {
-	moved := func(p int) bool { return t.from.Committed[p] != d.last().Committed[p] }
+	moved := func(p int) bool { return len(d.moves[p]) > 0 }
 	// Between two tables, a member can have committed before it left.
 	left := d.Saved && slices.ContainsFunc(d.first().Members, func(a Assignment) bool {
 		return slices.ContainsFunc(a.Partitions, func(p int) bool { return slices.Contains(t.Partitions, p) })
@@ -268,7 +273,7 @@ func (d *diagnosis) askStalls() {
 				stuck = append(stuck, s)
 				continue
 			}
-			d.open = d.open || !s.proved
+			d.open = d.open || s.open
 			c := Cause{Kind: OpenTransaction, Partitions: d.stalled([]stall{s}), Seconds: d.since(s.start).Seconds()}
 			if transaction, known := d.Transactions[s.partition]; known {
 				c.Transaction = &transaction
@@ -286,15 +291,34 @@ func (d *diagnosis) askStalls() {
 		if stuck[0].longPoll {
 			c.Candidates = append(c.Candidates, LongPoll)
 		}
-		if stuck[0].proved && !d.topicMoved(stuck[0].partition) { // A consumer can pause a retry topic for hours.
-			c.Kind, c.Check, c.Candidates = CannotTell, ReadLog, []Kind{Delay, StuckPartition}
-		}
-		if !stuck[0].proved {
-			d.open = true
+		mayBeDead := d.mayBeDead(t, stuck[0].start)
+		switch {
+		case !stuck[0].proved:
+			d.open = d.open || stuck[0].open
 			c.Kind, c.Check, c.Candidates = CannotTell, d.moreTime(), []Kind{StuckPartition, LongPoll, RareCommits}
+			if mayBeDead {
+				c.Candidates = append(c.Candidates, DeadMember)
+			}
+		case mayBeDead:
+			c.Kind, c.Check, c.Candidates = CannotTell, ReadLog, []Kind{DeadMember, StuckPartition}
+		case !d.topicMoved(stuck[0].partition): // A consumer can pause a retry topic for hours.
+			c.Kind, c.Check, c.Candidates = CannotTell, ReadLog, []Kind{Delay, StuckPartition}
 		}
 		d.add(c)
 	}
+}
+
+// mayBeDead reports whether the consumer of a track can have died at a sample, without the broker showing it. The broker
+// notices within a minute that an ordinary member is gone, but knows nothing about a consumer that has not joined.
+func (d *diagnosis) mayBeDead(t *track, since *Sample) bool {
+	if t.unowned {
+		return !d.NoMembers
+	}
+	// The last commit of a member can come just after the first record that it leaves waiting.
+	if !d.Saved {
+		since = d.calmAt(since.Time.Add(d.gap))
+	}
+	return t.Static && d.flow(since, d.last(), t.Partitions...).processed == 0
 }
 
 // topicMoved reports whether the group has committed on the topic of a partition.
@@ -305,18 +329,26 @@ func (d *diagnosis) topicMoved(p int) bool {
 
 // askAbandoned reports the partitions that have lag and no member.
 func (d *diagnosis) askAbandoned(t *track) {
-	c := Cause{Kind: NoMembers, Seconds: d.since(t.from).Seconds()}
+	c := Cause{Seconds: d.since(&d.calm[0]).Seconds()}
 	for _, p := range t.Partitions {
-		if d.partitions[p].Lag > markerOffsets {
+		if d.lag(d.last(), p) > markerOffsets {
 			c.Partitions = append(c.Partitions, d.partitions[p])
 		}
 	}
 	if c.Partitions != nil {
-		// Flink commits at its checkpoints, which are often a minute apart. At the usual period of 30 s, two and
-		// a half periods are 75 s, which include such a checkpoint.
-		d.open = d.open || d.Standalone && d.since(d.first()) < d.Period*5/2
-		d.add(c)
+		// Flink commits at its checkpoints, which are often a minute apart.
+		d.open = d.open || !d.joins() && d.since(d.first()) < minPatience
+		d.addAbandoned(c)
 	}
+}
+
+// addAbandoned adds the cause for partitions without a member. A consumer that assigns itself its partitions never is one.
+func (d *diagnosis) addAbandoned(c Cause) {
+	c.Kind = NoMembers
+	if !d.joins() && d.since(d.first()) < MaxCommitInterval {
+		c.Kind, c.Check, c.Candidates = CannotTell, d.moreTime(), []Kind{NoMembers, RareCommits}
+	}
+	d.add(c)
 }
 
 // askUnclear reports the members with a backlog that neither grows nor shrinks for certain. Those do not matter once
@@ -325,9 +357,10 @@ func (d *diagnosis) askUnclear() {
 	for _, t := range d.tracks {
 		switch {
 		case d.isAbandoned(t):
-		case t.stalls == nil && d.neverCommitted(t): // Its lag is unknown, and it may hang in its first poll.
+		case d.neverCommitted(t): // Its first poll may still end.
 			d.open = d.open || d.since(d.first()) < d.patience()
-			d.cannotTell(t, ReadLog, StuckPartition, LongPoll, RareCommits)
+		case t.trend == Unclear && d.witnesses == nil && d.Saved && !t.busy:
+			d.cannotTell(t, d.moreTime(), RareCommits, TooFewConsumers, SlowMember)
 		case t.trend == Unclear && d.witnesses == nil:
 			d.open = true
 			d.cannotTell(t, d.moreTime(), TooFewConsumers, SlowMember, Delay, RareCommits)
@@ -339,8 +372,16 @@ func (d *diagnosis) askUnclear() {
 
 // neverCommitted reports whether a member has partitions with records, and no committed offset in any.
 func (d *diagnosis) neverCommitted(t *track) bool {
-	return slices.ContainsFunc(t.Partitions, func(p int) bool { return d.last().End[p] > minBacklog }) &&
+	return slices.ContainsFunc(t.Partitions, d.lagIsUnknown) &&
 		!slices.ContainsFunc(t.Partitions, func(p int) bool { return d.last().Committed[p] >= 0 })
+}
+
+// askUncommitted withholds the all-clear from a group with partitions whose lag is unknown. Their consumer may have
+// begun at the end of the log, or may hang on the first record.
+func (d *diagnosis) askUncommitted() {
+	if d.group.LagIsPartial && len(d.group.Causes) == 0 {
+		d.cannotTell(nil, ReadLog, NoCommits, StuckPartition)
+	}
 }
 
 // conclude merges the causes of each kind, the worst first, and gives the verdict.
@@ -356,7 +397,8 @@ func (d *diagnosis) conclude() {
 		return lag
 	}
 	slices.SortStableFunc(g.Causes, func(a, b Cause) int {
-		return cmp.Or(slices.Index(kinds, a.Kind)-slices.Index(kinds, b.Kind), cmp.Compare(weight(b), weight(a)))
+		return cmp.Or(cmp.Compare(b.Deleted, a.Deleted), // Even the suspicion of a loss comes first.
+			slices.Index(kinds, a.Kind)-slices.Index(kinds, b.Kind), cmp.Compare(weight(b), weight(a)))
 	})
 	merged := []Cause{}
 	for _, c := range g.Causes {
@@ -364,11 +406,12 @@ func (d *diagnosis) conclude() {
 		if c.Member != nil {
 			c.Members = max(1, c.Members)
 		}
-		if n := len(merged) - 1; n >= 0 && merged[n].Kind == c.Kind {
+		switch n := len(merged) - 1; {
+		case n < 0 || merged[n].Kind != c.Kind || merged[n].Deleted > 0:
+			merged = append(merged, c)
+		case c.Kind != CannotTell || merged[n].Candidates[0] == c.Candidates[0]: // Of different questions, one is enough.
 			merged[n].Members += c.Members
 			merged[n].Partitions = slices.Concat(merged[n].Partitions, c.Partitions)
-		} else {
-			merged = append(merged, c)
 		}
 	}
 	g.Causes = merged
@@ -378,7 +421,8 @@ func (d *diagnosis) conclude() {
 		g.Status = CatchingUp
 	case len(g.Causes) == 0:
 		g.Status = KeepsUp
-	case g.Causes[0].Kind != CannotTell || g.Trend == Grows || g.Trend == Stalled && !d.open:
+	case slices.ContainsFunc(g.Causes, func(c Cause) bool { return c.Kind != CannotTell }),
+		g.Trend == Grows || g.Trend == Stalled && !d.open:
 		g.Status = Behind
 	default:
 		g.Status = Unknown

@@ -2,6 +2,7 @@ package lag
 
 import (
 	"cmp"
+	"math"
 	"slices"
 
 	"gonum.org/v1/gonum/stat"
@@ -14,7 +15,9 @@ func (d *diagnosis) describe() {
 	g := &Group{
 		Name: d.Name, Samples: len(d.Samples), Saved: d.Saved, NoOffsets: d.NoOffsets,
 		WatchedSeconds: d.since(d.first()).Seconds(),
-		Rebalances:     d.rebalances, Assignor: d.Assignor, Streams: d.Streams, Members: []*Member{}, Causes: []Cause{},
+		Rebalances:     d.rebalances, Assignor: d.Assignor, Streams: d.Streams, Share: d.Share,
+		Inactive: !d.NoMembers && len(d.membership.members) == 0 && d.rebalances == 0 && !d.committedSince(d.first()),
+		Members:  []*Member{}, Causes: []Cause{},
 	}
 	d.group = g
 	d.partitions = make([]*Partition, len(d.Partitions))
@@ -27,7 +30,7 @@ func (d *diagnosis) describe() {
 			d.partitions[p] = d.describePartition(t, p)
 			own = append(own, d.partitions[p].Facts)
 			m.Partitions = append(m.Partitions, d.Partitions[p])
-			g.LagIsPartial = g.LagIsPartial || d.last().Committed[p] < 0 && d.first().End[p] > 0
+			g.LagIsPartial = g.LagIsPartial || d.lagIsUnknown(p)
 		}
 		m.Facts = total(own)
 		if m.Trend != Stalled {
@@ -45,15 +48,29 @@ func (d *diagnosis) describe() {
 	}
 	g.Facts = total(all)
 	g.Ratio = d.ratio(d.flow(d.first(), d.last(), d.everyPartition()...))
+	if g.Rate > 0 { // These rates are from one commit to another.
+		g.Ratio = g.ArrivalRate / g.Rate
+	}
 	g.Partitions = slices.Clone(d.partitions)
-	slices.SortStableFunc(g.Partitions, func(a, b *Partition) int { return cmp.Compare(b.Lag, a.Lag) })
+	slices.SortStableFunc(g.Partitions, func(a, b *Partition) int { return cmp.Compare(b.atMost(), a.atMost()) })
 	slices.SortStableFunc(g.Members, func(a, b *Member) int { return cmp.Compare(b.Lag, a.Lag) })
+}
+
+// atMost returns the most that the lag of a partition can be.
+func (p *Partition) atMost() int64 {
+	if p.LagIsUnknown {
+		return math.MaxInt64
+	}
+	return p.Lag
 }
 
 func (d *diagnosis) describePartition(t *track, p int) *Partition {
 	out := &Partition{TopicPartition: d.Partitions[p], Offset: d.last().Committed[p], Waiting: slices.Contains(t.waiting, p)}
-	out.Lag = d.lag(d.last(), p)
-	if !d.startIsUnknown(p) {
+	out.LagIsUnknown = d.lagIsUnknown(p)
+	if !out.LagIsUnknown {
+		out.Lag = d.lag(d.last(), p)
+	}
+	if !out.LagIsUnknown && !d.startIsUnknown(p) {
 		out.Growth = out.Lag - d.lag(d.first(), p)
 	}
 	f := d.flow(t.from, t.to, p)
@@ -61,6 +78,8 @@ func (d *diagnosis) describePartition(t *track, p int) *Partition {
 	case i >= 0:
 		out.Trend = Stalled
 		f = d.flow(t.stalls[i].start, d.last(), p)
+	case out.LagIsUnknown:
+		out.Trend = Unclear
 	case t.trend != Grows && t.trend != Shrinks:
 		out.Trend = t.trend
 	case f.growth() > 0: // A member takes its partitions in turns, so this can differ from its own trend.

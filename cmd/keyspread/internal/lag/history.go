@@ -26,13 +26,16 @@ type History struct {
 	Saved bool
 	// NoMembers means that the source does not name members, as with most metrics. The group may well have some.
 	NoMembers bool
-	// NoOffsets means that the source has only the lag. The samples then have 0 in Committed, and the lag in End.
+	// NoOffsets means that the source has only the lag. The samples then have 0 in Committed, and the lag in End,
+	// except where the lag is unknown.
 	NoOffsets bool
 
 	// Assignor is the one that the broker reports. It is empty if that is unknown, or is not one of Kafka's.
 	Assignor assignor.Assignor
 	// Streams means that the group is a Kafka Streams application.
 	Streams bool
+	// Share means that the group is a share group. Kafka reports only its lag, so NoMembers and NoOffsets are set too.
+	Share bool
 	// Standalone means that no consumer has ever joined the group. Flink, for one, commits without joining.
 	Standalone bool
 
@@ -61,7 +64,8 @@ type Sample struct {
 	Rebalancing bool         // the broker says so
 	Members     []Assignment // sorted by ID
 	Committed   []int64      // -1 without a committed offset
-	End         []int64      // the high watermark
+	Start       []int64      // the log start offset; nil or -1 if unknown
+	End         []int64      // the high watermark; -1 if unknown, which it can be only without a committed offset
 	Stable      []int64      // the last stable offset, at which a read_committed consumer waits; nil if unknown
 }
 
@@ -71,6 +75,9 @@ type Assignment struct {
 	Partitions []int    // ascending; empty for an idle member
 	Topics     []string // that the member subscribes to; nil if unknown
 
+	// Static means that the member has a group.instance.id. If it dies, it keeps its partitions until its session ends,
+	// which is usually set to minutes.
+	Static bool
 	// CommitsAhead means that a commit can include the poll that the member is still processing. Java consumers do
 	// that with group.protocol=consumer and automatic commits.
 	CommitsAhead bool
@@ -140,6 +147,25 @@ func (h *History) position(s *Sample, p int) int64 {
 	return s.Committed[p]
 }
 
+// start returns the log start offset of a partition, or 0 if that is unknown.
+func (s *Sample) start(p int) int64 {
+	if s.Start == nil {
+		return 0
+	}
+	return max(0, s.Start[p])
+}
+
+// lagIsUnknown reports whether a partition has no committed offset, and is not known to be empty.
+func (h *History) lagIsUnknown(p int) bool {
+	s := h.last()
+	return s.Committed[p] < 0 && (s.End[p] < 0 || s.End[p] > s.start(p))
+}
+
+// joins reports whether the consumers are known to join their group, so that a lack of members means that none runs.
+func (h *History) joins() bool {
+	return !h.Saved && !h.Standalone || slices.ContainsFunc(h.Samples, func(s Sample) bool { return len(s.Members) > 0 })
+}
+
 // startIsUnknown reports whether a partition got its first commit during the history, for records that are older.
 func (h *History) startIsUnknown(p int) bool {
 	return h.first().Committed[p] < 0 && h.last().Committed[p] >= 0 && h.first().End[p] > minBacklog
@@ -193,14 +219,14 @@ type flow struct {
 	span float64
 }
 
-func (h *History) flow(from, to *Sample, partitions ...int) flow {
+func (d *diagnosis) flow(from, to *Sample, partitions ...int) flow {
 	f := flow{span: to.Time.Sub(from.Time).Seconds()}
 	if f.span == 0 {
 		f.span = 1
 	}
 	for _, p := range partitions {
 		f.arrived += float64(to.End[p] - from.End[p])
-		f.processed += float64(max(0, h.position(to, p)-h.position(from, p)))
+		f.processed += float64(max(0, d.position(to, p)-d.position(from, p)-d.passedOver(from, to, p)))
 	}
 	return f
 }
@@ -214,6 +240,13 @@ func (f flow) rate() float64 { return f.processed / f.span }
 // deviation returns the standard deviation that chance gives the growth of a queue that is just full. The counts of
 // Poisson arrivals and of exponential processing times each have their mean as their variance.
 func (f flow) deviation() float64 { return math.Sqrt(max(0, f.arrived) + f.processed) }
+
+// standsOut reports whether a member that is well away from its capacity could not have had this flow by chance. With
+// thousands of records, any growth beyond chance does. With a few dozen, the queue of a member that is 90% busy
+// sometimes doubles.
+func (f flow) standsOut() bool {
+	return math.Abs(f.growth())+maxError*f.processed > causeDeviations*f.deviation()
+}
 
 // byTopic groups partitions by their topic.
 func (h *History) byTopic(partitions []int) map[string][]int {

@@ -4,14 +4,19 @@
 // Every source becomes a [History]. For a live group, add a [Sample] several times per second until
 // [History.Settled] reports true. Then call [History.Diagnose].
 //
-// A diagnosis first establishes the facts of each member (track.go and stall.go). It then asks about the group, about
-// the members and about the keys, in that order (diagnose.go and overload.go), because each answer would also produce
-// the symptoms of the later ones. If the database is down, for example, every partition looks stuck. A question that
-// the evidence leaves open is answered with [CannotTell].
+// Offsets show commits, and not work. A consumer that commits every 10 minutes looks stopped for 10 minutes, so a
+// diagnosis trusts an offset only at the moment at which it was committed (commits.go).
+//
+// A diagnosis first looks for records that were deleted unread (retention.go), and establishes the facts of each
+// member (track.go and stall.go). It then asks about the group, about the members and about the keys, in that order
+// (diagnose.go and overload.go), because each answer would also produce the symptoms of the later ones. If the database
+// is down, for example, every partition looks stuck. A question that the evidence leaves open is answered with
+// [CannotTell].
 package lag
 
 import (
 	"cmp"
+	"math"
 	"slices"
 
 	"github.com/keyspread/keyspread/bench/finding"
@@ -24,7 +29,7 @@ type Group struct {
 	Name   string `json:"name"`
 	Status Status `json:"status"`
 	Facts
-	// LagIsPartial means that a partition with records has no committed offset. Its lag counts only new records.
+	// LagIsPartial means that Lag leaves out a partition whose lag is unknown; see [Partition].
 	LagIsPartial bool `json:"lagIsPartial,omitempty"`
 	// Causes has the most urgent first. It is empty if the group keeps up or is catching up.
 	Causes []Cause `json:"causes"`
@@ -46,6 +51,9 @@ type Group struct {
 	// Assignor is the one that the broker reports. It is empty if that is unknown, or is not one of Kafka's.
 	Assignor assignor.Assignor `json:"assignor,omitempty"`
 	Streams  bool              `json:"streams,omitempty"` // the group is a Kafka Streams application
+	Share    bool              `json:"share,omitempty"`   // the group is a share group
+	// Inactive means that the group had no members and made no commits.
+	Inactive bool `json:"inactive,omitempty"`
 
 	Members    []*Member    `json:"members"`    // the most lag first; empty also if the source names none
 	Partitions []*Partition `json:"partitions"` // likewise
@@ -65,10 +73,28 @@ const (
 	KeepsUp    Status = "keeps-up"
 )
 
-// WorstFirst orders groups by their status, and then by their lag.
+// WorstFirst orders groups for a reader who is looking for an incident. A lag that grows comes first, and so does a
+// running group that loses records. Abandoned groups have the largest lags on most clusters, so the size comes last.
 func WorstFirst(a, b *Group) int {
 	order := []Status{Behind, Unknown, CatchingUp, KeepsUp}
-	return cmp.Or(slices.Index(order, a.Status)-slices.Index(order, b.Status), cmp.Compare(b.Lag, a.Lag))
+	return cmp.Or(a.urgency()-b.urgency(), slices.Index(order, a.Status)-slices.Index(order, b.Status),
+		// Among inactive groups, the one that stopped last is the most likely to be missed.
+		cmp.Compare(a.inactiveSeconds(), b.inactiveSeconds()), cmp.Compare(b.Lag, a.Lag))
+}
+
+// urgency is the index of the first description that fits a group.
+func (g *Group) urgency() int {
+	lags := g.Status != KeepsUp
+	grows := lags && g.Status != CatchingUp && (g.Trend == Grows || g.Growth > 0)
+	loses := len(g.Causes) > 0 && g.Causes[0].Kind == RecordsLost
+	return slices.Index([]bool{loses && !g.Inactive, grows && !g.Inactive, grows, lags && !g.Inactive, lags, true}, true)
+}
+
+func (g *Group) inactiveSeconds() float64 {
+	if !g.Inactive {
+		return 0
+	}
+	return cmp.Or(g.LagSeconds, math.Inf(1))
 }
 
 // Facts are what the offsets show about a group, a member or a partition, without any judgement of the cause.
@@ -120,6 +146,8 @@ type Partition struct {
 	Member partition.Name `json:"member,omitzero"`
 	Offset int64          `json:"offset"` // committed; -1 for none
 	Facts
+	// LagIsUnknown means that the partition has records, but no committed offset. Lag is then 0.
+	LagIsUnknown bool `json:"lagIsUnknown,omitempty"`
 	// Waiting means that the partition stood still while its member worked on the backlog of another.
 	Waiting bool `json:"waiting,omitempty"`
 }
@@ -129,7 +157,8 @@ type Kind string
 
 // The kinds of causes, in the order in which they are reported.
 const (
-	NoMembers       Kind = "no-members" // the group has none, or some partitions have none
+	RecordsLost     Kind = "records-lost" // they were deleted before the group had read them
+	NoMembers       Kind = "no-members"   // the group has none, or some partitions have none
 	RebalanceLoop   Kind = "rebalance-loop"
 	GroupStopped    Kind = "group-stopped"
 	OpenTransaction Kind = "open-transaction"
@@ -145,16 +174,21 @@ const (
 	Delay       Kind = "deliberate-delay"
 	LongPoll    Kind = "long-poll"
 	RareCommits Kind = "rare-commits"
+	NoCommits   Kind = "no-commits"   // the consumer began at the end of the log, or keeps its offsets elsewhere
+	DeadMember  Kind = "dead-member"  // whose partitions the broker does not give to another
+	Schedule    Kind = "schedule"     // the consumers run only from time to time
+	SharedLimit Kind = "shared-limit" // such as a database or a quota, which slows all members alike
 )
 
 var kinds = []Kind{
-	NoMembers, RebalanceLoop, GroupStopped, OpenTransaction, StuckPartition, SlowMember, IdleMembers, HotKey,
-	HotPartition, TooFewConsumers, CannotTell,
+	RecordsLost, NoMembers, RebalanceLoop, GroupStopped, OpenTransaction, StuckPartition, SlowMember, IdleMembers,
+	HotKey, HotPartition, TooFewConsumers, CannotTell,
 }
 
-// IsFault reports whether the cause needs a repair, because no capacity cures it.
+// IsFault reports whether the cause of a lag needs a repair, because no capacity cures it. Lost records are a
+// consequence of the lag, and so no fault.
 func (k Kind) IsFault() bool {
-	return slices.Contains(kinds[:slices.Index(kinds, HotKey)], k)
+	return slices.Contains(kinds[slices.Index(kinds, NoMembers):slices.Index(kinds, HotKey)], k)
 }
 
 // A Check is an observation that would separate the candidates of [CannotTell].
@@ -178,6 +212,11 @@ type Cause struct {
 	Partitions []*Partition `json:"partitions,omitempty"` // that stand still or are hot; the worst first
 	Seconds    float64      `json:"seconds,omitempty"`    // for which those have been seen to stand still
 
+	// Deleted is the offsets of Partitions that were deleted before the group had committed them. Skipped is those that
+	// were still there, and that the group passed over when it went on from the end of the log.
+	Deleted int64 `json:"deleted,omitempty"`
+	Skipped int64 `json:"skipped,omitempty"`
+
 	// Departures is how often members left that had joined during the watch. Seconds is then the time spent rebalancing.
 	Departures  int          `json:"departures,omitempty"`
 	Transaction *Transaction `json:"transaction,omitempty"`
@@ -192,7 +231,7 @@ type Cause struct {
 	KeyShare float64        `json:"keyShare,omitempty"` // of the records that reach the member
 	Unkeyed  bool           `json:"unkeyed,omitempty"`  // the records of a hot partition have no key
 
-	// Candidates are the possible causes for CannotTell. For a standstill, they are the unlikely ones that remain.
+	// Candidates are the possible causes for CannotTell. For other kinds, they are what offsets cannot exclude.
 	Candidates []Kind `json:"candidates,omitempty"`
 	Check      Check  `json:"check,omitempty"`
 }

@@ -322,9 +322,9 @@ func TestDiagnose(t *testing.T) {
 			world:  world{arrivals: each(6, 20), speeds: healthy, stopAt: 10 * time.Second},
 			causes: only(lag.GroupStopped),
 		},
-		"stopped": {
+		"stopped, or commits every five minutes": {
 			world:  world{arrivals: each(6, 20), speeds: healthy, hung: []int{0, 1, 2}},
-			causes: only(lag.GroupStopped),
+			causes: only(lag.CannotTell),
 		},
 		"too few": {
 			world:  world{arrivals: each(6, 70), backlog: each(6, 2000), speeds: healthy},
@@ -402,6 +402,10 @@ func TestDiagnose(t *testing.T) {
 	} {
 		for _, c.client = range []client{java, spring, timer, connect, interleaved} {
 			t.Run(name+"/"+c.client.name, func(t *testing.T) {
+				c := c
+				if 0 < c.stopAt && c.stopAt < c.client.commit { // The watch sees no commit, and so not how rare they are.
+					c.causes = only(lag.CannotTell)
+				}
 				for seed := range uint64(2) {
 					g := c.watch(seed)
 					assert.DeepEqual(t, kinds(g), c.causes)
@@ -682,7 +686,10 @@ func TestTables(t *testing.T) {
 		cause          lag.Kind
 	}{
 		"keeps up":              {[2]int64{900, 12_700}, [2]int64{1000, 13_000}, 2 * time.Minute, lag.KeepsUp, ""},
-		"overloaded":            {[2]int64{0, 8000}, [2]int64{5000, 17_000}, 2 * time.Minute, lag.Behind, lag.TooFewConsumers},
+		"overloaded":            {[2]int64{0, 8000}, [2]int64{15_000, 27_000}, 2 * time.Minute, lag.Behind, lag.TooFewConsumers},
+		"overloaded of late":    {[2]int64{0, 8000}, [2]int64{5000, 17_000}, 2 * time.Minute, lag.Behind, lag.CannotTell},
+		"commits every minute":  {[2]int64{0, 12_000}, [2]int64{3200, 16_500}, 133 * time.Second, lag.Unknown, lag.CannotTell},
+		"seems to catch up":     {[2]int64{0, 18_000}, [2]int64{5900, 21_500}, 156 * time.Second, lag.Unknown, lag.CannotTell},
 		"stopped before":        {[2]int64{900, 900}, [2]int64{1000, 5000}, 10 * time.Minute, lag.Behind, lag.GroupStopped},
 		"stopped since":         {[2]int64{1000, 1000}, [2]int64{1000, 5000}, 10 * time.Minute, lag.Unknown, lag.CannotTell},
 		"stopped in between":    {[2]int64{990, 1500}, [2]int64{1000, 61_000}, 10 * time.Minute, lag.Behind, lag.CannotTell},

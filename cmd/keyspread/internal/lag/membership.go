@@ -19,19 +19,29 @@ type membership struct {
 
 	rebalances  int
 	rebalancing time.Duration // in all
-	departures  int           // of members that had joined during the history; those that leave together count once
+	// departures counts the members that had joined during the history, and left work behind. Those that leave together
+	// count once.
+	departures int
+	runs       int // of a job: its members joined, processed what was waiting, and left
 }
 
 func (h *History) membership() membership {
 	m := membership{calm: h.Samples, members: h.first().Members}
 	newcomers := map[string]bool{}
 	var disturbed, departed time.Time
+	var empty *Sample // the latest without members
 	for i := 1; i < len(h.Samples); i++ {
 		before, s := &h.Samples[i-1], &h.Samples[i]
 		changed := !slices.EqualFunc(before.Members, s.Members, func(a, b Assignment) bool {
 			return a.ID == b.ID && slices.Equal(a.Partitions, b.Partitions)
 		})
-		if changed && newcomerLeft(before, s, newcomers) && (departed.IsZero() || s.Time.Sub(departed) > CommitInterval) {
+		if len(before.Members) == 0 {
+			empty = before
+		}
+		switch left := changed && newcomerLeft(before, s, newcomers); {
+		case left && empty != nil && !h.pending(h.everyPartition(), empty, s):
+			m.runs++
+		case left && (departed.IsZero() || s.Time.Sub(departed) > CommitInterval):
 			m.departures++
 			departed = s.Time
 		}

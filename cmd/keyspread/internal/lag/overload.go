@@ -21,11 +21,14 @@ func (d *diagnosis) askOverload() {
 		}
 		switch times := d.peersAreFaster(t); {
 		case t.unowned:
-			d.cannotTell(nil, ListMembers, TooFewConsumers, SlowMember, HotKey).Ratio = d.ratio(t.flow)
+			d.cannotTell(nil, ListMembers, TooFewConsumers, SharedLimit, SlowMember, HotKey).Ratio = d.ratio(t.flow)
 		case t.sudden:
 			d.cannotTell(t, SampleAgain, TooFewConsumers, SlowMember, StuckPartition, GroupStopped).Ratio = d.ratio(t.flow)
 		case d.keepsItsDistance(t):
 			d.cannotTell(t, TimeHandler, Delay, TooFewConsumers).Ratio = d.ratio(t.flow)
+		case times > 0 && d.Saved && !slices.ContainsFunc(d.tracks, (*track).worksWithoutLag):
+			// Only a member without lag shows that commits are frequent. The others may just have made one commit more.
+			d.cannotTell(t, TimeHandler, SlowMember, TooFewConsumers, RareCommits).Ratio = d.ratio(t.flow)
 		case times > 0:
 			t.slow = true
 			c := d.overloadOf(t, SlowMember)
@@ -61,10 +64,12 @@ func (d *diagnosis) askOverload() {
 	d.addTooFew(crowded)
 }
 
+func (t *track) worksWithoutLag() bool { return t.trend == Current && t.flow.processed > 0 }
+
 // keepsItsDistance reports whether a member's lag grows in records, but not in time. A consumer that waits until each
 // record is 5 minutes old processes the traffic of 5 minutes ago, which is no capacity.
 func (d *diagnosis) keepsItsDistance(t *track) bool {
-	if d.StartAges == nil {
+	if d.StartAges == nil || d.wasOvertaken(t.working) { // Retention limits the age too.
 		return false
 	}
 	// The ages reach to the last sample, which can have a later commit than the measured period.
@@ -120,9 +125,16 @@ func (d *diagnosis) peersAreFaster(t *track) (times float64) {
 	var faster []float64
 	equal := 0
 	for _, peer := range d.peers(t) {
-		if measured, least := d.compare(peer, t); measured > distinct && least > 1+maxError {
+		measured, least := d.compare(peer, t)
+		leads := measured > distinct && least > 1+maxError
+		// Two equal members differ by chance. The mean of n exponential times has a relative variance of 1/n.
+		chance := causeDeviations * math.Sqrt(1/peer.flow.processed+1/t.flow.processed)
+		switch {
+		case leads && least > 1+chance:
 			faster = append(faster, measured)
-		} else if peer.busy && (measured == 0 || measured*distinct > 1) {
+		case leads:
+			d.open = true
+		case peer.busy && (measured == 0 || measured*distinct > 1):
 			equal++
 		}
 	}
@@ -135,12 +147,12 @@ func (d *diagnosis) peersAreFaster(t *track) (times float64) {
 // compare returns how many times as much as a member a peer has processed, and the least that this can be. Records of
 // two topics can differ in cost by any factor, so the topic on which the peer leads by least counts.
 func (d *diagnosis) compare(peer, t *track) (measured, least float64) {
-	if len(peer.commits) < 2 || peer.flow.processed == 0 {
+	if len(peer.points) < 2 || peer.flow.processed == 0 || d.wasOvertaken(slices.Concat(peer.working, t.working)) {
 		return 0, 0
 	}
 	var ratios []float64
 	ofPeer := d.byTopic(peer.working)
-	for topic, partitions := range d.byTopic(t.working) {
+	for topic, partitions := range d.byTopic(t.Partitions) { // One that stands still now may have had its turn.
 		if own := d.flow(t.from, t.to, partitions...); own.processed > 0 {
 			ratios = append(ratios, d.flow(peer.from, peer.to, ofPeer[topic]...).rate()/own.rate())
 		}
@@ -248,6 +260,8 @@ func (d *diagnosis) addTooFew(crowded []*track) {
 		rate += t.flow.rate()
 	}
 	c := Cause{Kind: TooFewConsumers, Member: d.members[worst], Members: len(crowded), Ratio: arrivals / rate}
+	// Members that wait for the same database are equally slow too, and more of them would only wait longer.
+	c.Candidates = []Kind{SharedLimit}
 	var loads []float64
 	for _, peer := range d.peers(worst) {
 		loads = append(loads, d.arrivalRate(peer.working...))
@@ -278,7 +292,7 @@ func (d *diagnosis) setCapacity() {
 	// Offsets do not show how a member divides its time between two topics.
 	if len(topics) != 1 || g.WatchedSeconds == 0 {
 		for t, m := range d.members {
-			if len(t.commits) > 1 && t.flow.processed > 0 {
+			if len(t.points) > 1 && t.flow.processed > 0 {
 				g.ConsumerRateAtLeast = max(g.ConsumerRateAtLeast, m.Rate*(1-t.error/t.flow.processed))
 			}
 		}
@@ -312,7 +326,7 @@ func (d *diagnosis) hasThreads(t *track) bool {
 		return false
 	}
 	var fetchable float64
-	for _, s := range t.commits[slices.Index(t.commits, t.from) : len(t.commits)-1] {
+	for _, s := range t.points[slices.Index(t.points, t.from) : len(t.points)-1] {
 		fetchable += min(float64(d.backlog(s, p)), fetchBytes/max(1, records.Bytes))
 	}
 	// A client that commits a whole poll late can lag by several polls, but not by five. The number is a

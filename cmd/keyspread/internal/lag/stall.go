@@ -11,6 +11,8 @@ type stall struct {
 	start     *Sample // since which that is so
 	held      bool    // the member has read up to a transaction that has been open all that time
 	proved    bool    // it has lasted long enough to be a fault
+	// open means that watching for longer could still prove the stall, or end it.
+	open bool
 	// longPoll means that the member could still be in one poll: it has not committed since, may have taken a full poll,
 	// and has not exceeded the default time for one.
 	longPoll bool
@@ -28,9 +30,8 @@ func (d *diagnosis) stallStart(samples []Sample, p int) (start *Sample) {
 	return start
 }
 
-// findStalls divides the partitions of a member into those that stand still and those that it works on. The gap is
-// the longest time that any member has needed for a commit.
-func (d *diagnosis) findStalls(t *track, gap time.Duration) {
+// findStalls divides the partitions of a member into those that stand still and those that it works on.
+func (d *diagnosis) findStalls(t *track) {
 	for _, p := range t.Partitions {
 		start := d.stallStart(d.calm, p)
 		// A table does not show when the records arrived, so a standstill since the first one is only a suspicion.
@@ -47,12 +48,14 @@ func (d *diagnosis) findStalls(t *track, gap time.Duration) {
 			d.backlog(d.last(), p) <= minBacklog
 		// A commit on another partition shows that the member is alive, and has left this one out. The first commit
 		// does not, because its poll can have begun earlier.
-		passedOver := len(t.commits) > 1 && t.commits[len(t.commits)-2].Time.After(start.Time) && length > CommitInterval
-		ordinary := suspectGaps * max(gap, CommitInterval)
+		passedOver := len(t.commits) > 1 && t.commits[len(t.commits)-2].Time.After(start.Time) &&
+			length > max(CommitInterval, suspectGaps*t.cycle)
+		ordinary := suspectGaps * max(d.gap, CommitInterval)
 		switch {
 		case held && (length > ordinary || start == &d.calm[0]):
 			// An ordinary transaction lasts for a fraction of a second, so two commit intervals settle this.
-			t.stalls = append(t.stalls, stall{partition: p, start: start, held: true, proved: length > suspectGaps*CommitInterval})
+			proved := length > suspectGaps*CommitInterval
+			t.stalls = append(t.stalls, stall{partition: p, start: start, held: true, proved: proved, open: !proved})
 		case !d.Saved && length <= ordinary && !passedOver: // The next commit may move it.
 			t.working = append(t.working, p)
 		case d.hasOlderWork(t, start) && len(t.parallel()) < 2:
@@ -60,8 +63,11 @@ func (d *diagnosis) findStalls(t *track, gap time.Duration) {
 			t.working = append(t.working, p)
 			t.waiting = append(t.waiting, p)
 		default:
+			long := !fresh && length >= min(d.patience(), MaxCommitInterval)
+			proved := long && d.exceedsCommitInterval(p, length)
 			t.stalls = append(t.stalls, stall{
-				partition: p, start: start, proved: !fresh && length >= max(d.patience(), stuckGaps*gap),
+				// If no commit was seen, the proof takes ten minutes. Nobody should wait for that without being asked.
+				partition: p, start: start, proved: proved, open: !proved && (!long || d.gap > 0),
 				longPoll: !passedOver && length < pollInterval && float64(d.lag(start, p)) > d.allowance(t.Partitions),
 			})
 		}
@@ -69,10 +75,32 @@ func (d *diagnosis) findStalls(t *track, gap time.Duration) {
 	slices.SortStableFunc(t.stalls, func(a, b stall) int { return a.start.Time.Compare(b.start.Time) })
 }
 
+// exceedsCommitInterval reports whether a partition has stood still for too long to be waiting for its next commit.
+func (d *diagnosis) exceedsCommitInterval(p int, length time.Duration) bool {
+	switch {
+	case d.Saved && length >= MaxCommitInterval:
+		return true
+	case d.gap == 0:
+		return length >= MaxCommitInterval
+	case d.Saved:
+		// The others may have made only one commit between the tables. Their interval is then that time plus the gap,
+		// which this partition exceeds only if its commit was already older than theirs.
+		usual := suspectGaps * d.gap.Seconds() * d.arrivalRate(p)
+		return length >= stuckGaps*d.gap && float64(d.lag(d.first(), p)) > usual
+	}
+	return length >= stuckGaps*d.gap
+}
+
 // hasOlderWork reports whether the member is working on records that it could have fetched before the given sample.
 func (d *diagnosis) hasOlderWork(t *track, since *Sample) bool {
+	// If the member has just finished those records, its work on the next partition is not committed yet.
+	recently := d.last()
+	if at := recently.Time.Add(-suspectGaps * max(d.gap, CommitInterval)); !d.Saved && at.After(since.Time) {
+		recently = d.calmAt(at)
+	}
 	return slices.ContainsFunc(t.Partitions, func(p int) bool {
-		return d.last().Committed[p] != since.Committed[p] && d.pending([]int{p}, since, d.last())
+		older := func(s *Sample) bool { return s.Committed[p] != since.Committed[p] && d.pending([]int{p}, since, s) }
+		return older(d.last()) || older(recently)
 	})
 }
 

@@ -14,6 +14,10 @@ const (
 	fetchBytes = 1 << 20
 )
 
+// MaxCommitInterval is the longest time between commits that is allowed for where none was seen. Flink jobs commit at
+// their checkpoints, and sinks that write files when they close one, which is often set to 5 or 10 minutes.
+const MaxCommitInterval = 10 * time.Minute
+
 // What counts as a backlog.
 const (
 	// markerOffsets is the lag that a finished partition can keep for ever. A client that commits the offset after its
@@ -29,6 +33,9 @@ const (
 	// backlogSteps is the number of commits by which a batch consumer trails: the batch that it is processing, and the
 	// one before, if a timer commits.
 	backlogSteps = 2
+	// maxTrail is the most traffic by which a member can trail and still be said to keep up, unless its rates prove
+	// that. A backlog of a minute must never pass, and an arrival rate from few records can be a quarter too high.
+	maxTrail = 45 * time.Second
 )
 
 // How long to look.
@@ -58,6 +65,9 @@ const (
 	// A lag has changed if the change exceeds sureDeviations of what chance gives, which chance does on one side in 2%
 	// of watches. It has not if the change is within flatDeviations. In between, the watch goes on.
 	sureDeviations, flatDeviations = 2, 0.5
+	// causeDeviations is the distance from 90% or 110% of a member's capacity that excludes such a load. A watch asks
+	// about every member every second, so one question must be wrong far less often than once in a thousand times.
+	causeDeviations = 4
 	// maxError is the accepted uncertainty of a capacity, and half of the planner's default reserve.
 	maxError = 0.1
 	// minRecords makes the mean of exponential processing times exact to 5%.

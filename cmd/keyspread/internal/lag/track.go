@@ -14,6 +14,10 @@ type track struct {
 	// commits are the samples that first showed a commit. Offsets move in steps, so only the time from one commit to
 	// another gives a true rate, and only the lag at a commit is free of finished work.
 	commits []*Sample
+	// points are the moments at which the lag of all its partitions is known. They are the commits, unless the partitions
+	// are committed at different times. In that case, cycle is the time in which each has its commit.
+	points []*Sample
+	cycle  time.Duration
 
 	stalls  []stall // of partitions that stand still, the longest first
 	working []int   // the other partitions
@@ -25,34 +29,10 @@ type track struct {
 	flow     flow    // in that period
 	busy     bool    // there was a backlog at every commit of that period
 	error    float64 // offsets by which flow.processed can be wrong
-	sudden   bool    // the first of two tables shows no backlog, so the member can have stopped at any time since
+	sudden   bool    // the first of two tables proves no backlog, so the member can have stopped at any time since
 	slow     bool    // its peers process more
 	reliable bool    // the rate is within maxError
 }
-
-// follow finds the commits of a member.
-func (d *diagnosis) follow(a Assignment) *track {
-	t := &track{Assignment: a}
-	if d.Saved && !d.isSnapshot() {
-		t.commits = []*Sample{d.first(), d.last()}
-		return t
-	}
-	for i := 1; i < len(d.calm); i++ {
-		before, s := &d.calm[i-1], &d.calm[i]
-		moved := func(p int) bool { return s.Committed[p] != before.Committed[p] }
-		isFirst := func(p int) bool { return moved(p) && before.Committed[p] < 0 }
-		switch {
-		case slices.ContainsFunc(a.Partitions, isFirst): // It is unknown where the member began.
-			t.commits = []*Sample{s}
-		case !slices.ContainsFunc(a.Partitions, moved):
-		case t.commits == nil || s.Time.Sub(t.latest().Time) >= minStep:
-			t.commits = append(t.commits, s)
-		}
-	}
-	return t
-}
-
-func (t *track) latest() *Sample { return t.commits[len(t.commits)-1] }
 
 // allowance returns the backlog, in offsets, that partitions can have at a commit although their member keeps up.
 func (d *diagnosis) allowance(partitions []int) float64 {
@@ -68,8 +48,8 @@ func (d *diagnosis) allowance(partitions []int) float64 {
 // measure finds the rates and the trend of the working partitions.
 func (d *diagnosis) measure(t *track) {
 	t.from, t.to = &d.calm[0], d.last()
-	if len(t.commits) > 1 {
-		t.from, t.to = t.commits[0], t.latest()
+	if len(t.points) > 1 {
+		t.from, t.to = t.points[0], t.points[len(t.points)-1]
 	}
 	t.flow = d.flow(t.from, t.to, t.working...)
 	switch {
@@ -88,6 +68,10 @@ func (d *diagnosis) measure(t *track) {
 
 // compareTables measures a member from two tables. Each was saved at some point between two commits, so its lag
 // includes an unknown amount of finished work.
+//
+// A member without a backlog always commits the end of the log. If it commits once a minute, its lag is anything from
+// 0 to a minute of traffic, so a change in that lag is no trend. But its new commit is then beyond the end in the first
+// table, and its lag is no larger than the step from the old commit to the new one.
 func (d *diagnosis) compareTables(t *track) {
 	timed := d.since(d.first()) > 0
 	share := func(interval time.Duration) float64 { return float64(interval) / float64(d.length()) }
@@ -95,29 +79,39 @@ func (d *diagnosis) compareTables(t *track) {
 	timing, chance := share(d.commitInterval())*t.flow.processed, sureDeviations*t.flow.deviation()
 	// ordinary returns the lag of a member that keeps up, and trails by so many of the usual commits.
 	ordinary := func(steps time.Duration) float64 {
-		return d.allowance(t.working) + share(max(steps*CommitInterval, d.commitInterval()))*t.flow.arrived
+		return d.allowance(t.working) + share(min(max(steps*CommitInterval, d.commitInterval()), maxTrail))*t.flow.arrived
+	}
+	// exceedsStep reports whether a table shows a lag that no commit interval explains.
+	exceedsStep := func(s *Sample) bool {
+		return slices.ContainsFunc(t.working, func(p int) bool {
+			f := d.flow(t.from, t.to, p)
+			excess := float64(d.lag(s, p)) - f.processed
+			return f.processed > 0 && excess > d.allowance([]int{p})+causeDeviations*f.deviation()
+		})
 	}
 	// A member may also have finished most of a poll, which is no larger than its lag or its progress.
 	t.error = max(timing, min(pollRecords, max(before, after), t.flow.processed))
-	t.busy = d.pending(t.working, t.from, t.to)
-	t.sudden = before <= ordinary(backlogSteps)
+	t.busy = exceedsStep(t.from)
+	t.sudden = !t.busy || before <= ordinary(backlogSteps)
 	growth := t.flow.growth()
-	holds := growth <= chance+timing
-	if !timed { // The tables could be hours apart, so only the first one shows how large a step between commits is.
-		holds = holds && after <= chance+d.allowance(t.working)+backlogSteps*d.largestLag(t.from)
+	holds := growth <= chance+timing && after <= ordinary(backlogSteps+1) // The table can be just before a commit.
+	if !timed {
+		// The tables could be hours apart, so only the first one shows how large a step between commits is. And an
+		// overload of maxError all that time would have left twice the lag that passes here.
+		holds = holds && after <= chance+d.allowance(t.working)+backlogSteps*d.largestLag(t.from) &&
+			after <= d.allowance(t.working)+maxError/2*t.flow.arrived
 	}
+	changed := math.Abs(growth) > math.Hypot(chance, t.error) && t.flow.standsOut()
 	switch {
-	case !t.busy && holds && after <= ordinary(backlogSteps+1): // The table can be just before a commit.
+	case holds && !d.pending(t.working, t.from, t.to):
 		t.trend = Current
 		t.error = timing
 	case t.flow.processed == 0, slices.ContainsFunc(t.working, d.startIsUnknown):
 		t.trend = Unclear
-	case !t.busy && !timed: // The tables could be seconds apart, so that this is only the work of one commit.
-		t.trend = Unclear
-	case math.Abs(growth) > math.Hypot(chance, t.error):
+	case changed && (t.busy || timed && growth > 0 && exceedsStep(t.to)):
 		t.trend = d.direction(t)
 		t.busy = true
-	case timed && math.Abs(growth) <= chance:
+	case t.busy && timed && math.Abs(growth) <= chance:
 		t.trend = Steady
 	default:
 		t.trend = Unclear
@@ -135,16 +129,16 @@ func (d *diagnosis) largestLag(s *Sample) (most float64) {
 // compareCommits measures a live member.
 func (d *diagnosis) compareCommits(t *track) {
 	allowance := d.allowance(t.working)
-	start := len(t.commits)
-	for start > 0 && float64(d.backlog(t.commits[start-1], t.working...)) > allowance {
+	start := len(t.points)
+	for start > 0 && float64(d.backlog(t.points[start-1], t.working...)) > allowance {
 		start--
 	}
-	run := t.commits[start:] // since the member last had no backlog
+	run := t.points[start:] // since the member last had no backlog
 	switch {
 	case len(run) == 0:
 		t.trend = Current
-		if t.CommitsAhead && len(t.commits) > 1 { // The last poll may still be waiting.
-			t.error = d.commitError(t, t.commits)
+		if t.CommitsAhead && len(t.points) > 1 { // The last poll may still be waiting.
+			t.error = d.commitError(t, t.points)
 		}
 		return
 	case run[len(run)-1].Time.Sub(run[0].Time) < minSpan:
@@ -161,6 +155,9 @@ func (d *diagnosis) compareCommits(t *track) {
 	t.from = run[0]
 	t.flow = d.flow(t.from, t.to, t.working...)
 	t.error = d.commitError(t, run)
+	if t.cycle > 0 { // The points are interpolated, and the member may have given a whole cycle to one partition.
+		t.error += t.cycle.Seconds() * t.flow.rate() / 2
+	}
 	enough := t.flow.processed >= minRecords || maxError*t.flow.span >= CommitInterval.Seconds()
 	t.reliable = enough && t.error <= maxError*t.flow.processed
 
@@ -175,10 +172,14 @@ func (d *diagnosis) compareCommits(t *track) {
 	flat := flatDeviations * t.flow.deviation()
 	step := t.flow.processed / float64(len(run)-1)
 	// With rare commits, even a real backlog is only a step or two. Its member then processes far more than arrives.
-	small := float64(d.backlog(t.to, t.working...)) <= backlogSteps*step+allowance &&
-		t.flow.processed <= distinct*t.flow.arrived
-	switch sure := math.Abs(growth) > d.noise(t, run); {
-	case small && (long && growth <= flat || final && !sure):
+	backlog := float64(d.backlog(t.to, t.working...))
+	small := backlog <= backlogSteps*step+allowance && t.flow.processed <= distinct*t.flow.arrived
+	// But a step can be ten minutes. So a long backlog needs rates that exclude an overload, and that no deletion has
+	// flattered.
+	harmless := backlog <= maxTrail.Seconds()*t.flow.rate() ||
+		growth+t.error+causeDeviations*t.flow.deviation() < maxError*t.flow.processed && !d.wasOvertaken(t.working)
+	switch sure := math.Abs(growth) > d.noise(t, run) && t.flow.standsOut(); {
+	case small && harmless && (long && growth <= flat || final && !sure):
 		// The member takes all that there is, and is slow to commit it. A larger batch may take no longer.
 		t.trend = Current
 		t.busy = false
@@ -252,27 +253,4 @@ func (t *track) parallel() (partitions []int) {
 		}
 	}
 	return partitions
-}
-
-// longestGap returns the longest time for which records waited until the member's next commit.
-func (d *diagnosis) longestGap(t *track) (longest time.Duration) {
-	var waitingSince *Sample
-	for i := 1; i < len(d.calm) && t.commits != nil; i++ {
-		before, s := &d.calm[i-1], &d.calm[i]
-		if waitingSince == nil && d.backlog(before, t.Partitions...) > int64(markerOffsets*len(t.Partitions)) {
-			waitingSince = before
-		}
-		moved := slices.ContainsFunc(t.Partitions, func(p int) bool { return s.Committed[p] != before.Committed[p] })
-		if moved && waitingSince != nil {
-			longest = max(longest, s.Time.Sub(waitingSince.Time))
-			waitingSince = nil
-		}
-	}
-	// The wait for the first commit began before the watch. If that commit cleared the lag, its size shows how long ago.
-	rate := d.arrivalRate(t.Partitions...)
-	if t.commits != nil && rate > 0 && float64(d.backlog(t.commits[0], t.Partitions...)) <= d.allowance(t.Partitions) {
-		seconds := float64(d.lag(&d.calm[0], t.Partitions...)-minBacklog) / rate
-		longest = max(longest, time.Duration(min(seconds, pollInterval.Seconds())*float64(time.Second)))
-	}
-	return longest
 }

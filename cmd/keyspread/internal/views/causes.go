@@ -12,10 +12,9 @@ import (
 // backlog gives the lag in records, and in time if that is known.
 func (g *Group) backlog() string {
 	text := units.Plural(g.Lag, "record")
-	if g.LagIsPartial {
-		text = "at least " + text
-	}
 	switch {
+	case g.LagIsPartial:
+		text = "at least " + text
 	case g.LagSeconds < 1:
 	case g.Saved: // A table has no timestamps, and the rate may have been different.
 		text += fmt.Sprintf(" (up to %s of traffic)", roughTime(g.LagSeconds))
@@ -30,7 +29,24 @@ func (g *Group) verdict() string {
 	if len(g.Causes) == 0 {
 		return g.facts()
 	}
+	if g.Causes[0].Deleted > 0 {
+		return join(" ", g.evidence(g.Causes[0]), g.facts())
+	}
 	return join(" ", g.facts(), g.evidence(g.Causes[0]))
+}
+
+// summary gives the facts about a group, and each cause with its remedy. Lost records come before all else.
+func (g *Group) summary() []string {
+	lines := []string{g.facts()}
+	for _, c := range g.Causes {
+		line := join(" ", g.evidence(c), g.remedy(c))
+		if c.Deleted > 0 {
+			lines = slices.Insert(lines, 0, line)
+		} else {
+			lines = append(lines, line)
+		}
+	}
+	return lines
 }
 
 // brief gives the status and the first cause in a few words.
@@ -42,10 +58,35 @@ func (g *Group) brief() string {
 	return text
 }
 
-// facts says how large the lag is, and where it is heading.
+// facts says how large the lag is, where it is heading, and what those figures leave out.
 func (g *Group) facts() string {
+	unknown := slices.DeleteFunc(slices.Clone(g.Partitions), func(p *lag.Partition) bool { return !p.LagIsUnknown })
+	var doubt string
+	switch {
+	case len(unknown) > 0 && g.Lag == 0:
+		return fmt.Sprintf("The lag of group %s is unknown, because %s.", g.Name, g.withoutLag(unknown))
+	case len(unknown) > 0:
+		doubt = fmt.Sprintf("The rest is unknown, because %s.", g.withoutLag(unknown))
+	case g.Saved && (g.Trend == lag.Grows || g.Trend == lag.Shrinks):
+		doubt = "That assumes several commits between the tables."
+	}
+	return join(" ", g.heading(), doubt)
+}
+
+// withoutLag is a clause that says why the lag of some partitions is unknown.
+func (g *Group) withoutLag(partitions []*lag.Partition) string {
+	if g.NoOffsets {
+		return "none is reported for " + partitionNames(partitions)
+	}
+	return "there are records but no committed offset on " + partitionNames(partitions)
+}
+
+// heading says how large the lag is, and where it is heading.
+func (g *Group) heading() string {
 	lags := fmt.Sprintf("Group %s lags by %s", g.Name, g.backlog())
 	growth := g.ArrivalRate - g.Rate
+	// Unless a standstill is a fault, the records may have been processed and not yet committed.
+	faulty := g.Growth > 0 && len(g.Causes) > 0 && g.Causes[0].Kind != lag.CannotTell
 	switch {
 	case g.Status == lag.KeepsUp && g.Rebalances > 1:
 		return fmt.Sprintf("Group %s keeps up, although it rebalanced %d times. Its lag is %s.", g.Name, g.Rebalances, g.backlog())
@@ -62,7 +103,7 @@ func (g *Group) facts() string {
 			lags, units.FormatNumber(units.Round(g.slowestRecovery(), 2)))
 	case g.Samples == 1:
 		return lags + "."
-	case g.Status == lag.Behind && g.Growth > 0 && growth > 0:
+	case growth > 0 && (g.Trend == lag.Grows || faulty):
 		return fmt.Sprintf("%s, and the lag grows by %s.", lags, roughRate(growth))
 	case g.Trend == lag.Grows && g.Growth <= 0:
 		return lags + ", and part of that lag grows."
@@ -87,6 +128,11 @@ func (g *Group) slowestRecovery() float64 {
 
 // causeNames complete "because of …" and "it could be …".
 var causeNames = map[lag.Kind]string{
+	lag.RecordsLost:     "lost records",
+	lag.NoCommits:       "a consumer that has not committed there",
+	lag.DeadMember:      "a consumer that has died",
+	lag.Schedule:        "a job that runs on a schedule",
+	lag.SharedLimit:     "a limit that the consumers share",
 	lag.NoMembers:       "a lack of members",
 	lag.RebalanceLoop:   "a rebalance loop",
 	lag.GroupStopped:    "a stop of the whole group",
@@ -105,9 +151,16 @@ var causeNames = map[lag.Kind]string{
 // evidence names a cause, and says what shows it.
 func (g *Group) evidence(c lag.Cause) string {
 	switch c.Kind {
+	case lag.RecordsLost:
+		text := fmt.Sprintf("Group %s has lost records: about %s were deleted from %s before the group had read them.",
+			g.Name, units.FormatCount(c.Deleted), partitionNames(c.Partitions))
+		if c.Skipped > 0 {
+			text += fmt.Sprintf(" The group then went on from the end of the log, and skipped %s more.", units.FormatCount(c.Skipped))
+		}
+		return text
 	case lag.NoMembers:
 		if len(g.Members) == 0 {
-			return "The group has no members."
+			return "The group has no members at the moment."
 		}
 		return fmt.Sprintf("No member reads %s, which has a lag of %s.", partitionNames(c.Partitions), lagOf(c.Partitions))
 	case lag.RebalanceLoop:
@@ -153,8 +206,8 @@ func (g *Group) evidence(c lag.Cause) string {
 		if c.Times > 0 {
 			spread = fmt.Sprintf("The busiest has %s the usual load, and", multiple(c.Times))
 		}
-		return fmt.Sprintf("The group has too few consumers. %s on %s, records arrive %s as fast as they are processed.",
-			spread, units.Plural(c.Members, "member"), multiple(c.Ratio))
+		return fmt.Sprintf("The group has too few consumers, or they share a limit, such as a database or a quota. "+
+			"%s on %s, records arrive %s as fast as they are processed.", spread, units.Plural(c.Members, "member"), multiple(c.Ratio))
 	}
 	return g.doubt(c)
 }
@@ -174,6 +227,21 @@ func (g *Group) remainingDoubt(c lag.Cause) (text string) {
 func (g *Group) doubt(c lag.Cause) string {
 	var seen string
 	switch {
+	case c.Deleted > 0:
+		return fmt.Sprintf("Group %s may have lost records: up to %s were deleted from %s before the group had committed them.",
+			g.Name, units.FormatCount(c.Deleted), partitionNames(c.Partitions))
+	case g.Share:
+		return "It is a share group, and the causes of its lag were not examined."
+	case c.Candidates[0] == lag.NoMembers && c.Check != lag.ListMembers:
+		return "The group has no members, and no commit was seen. Its consumers may have stopped, or may work without " +
+			"joining the group, as those of Flink do."
+	case c.Candidates[0] == lag.Schedule:
+		return "Members joined, processed what was waiting, and left again, as a job that runs on a schedule does."
+	case c.Candidates[0] == lag.NoCommits:
+		return "The consumer may have begun at the end of the log and received nothing since, or may hang on the first record."
+	case c.Candidates[0] == lag.GroupStopped && c.Seconds > 0:
+		return fmt.Sprintf("Records are waiting, and no member has committed for %s. Either the whole group has stopped, or "+
+			"its polls or commits are further apart than that.", roughTime(c.Seconds))
 	case len(c.Partitions) > 0 && g.Samples == 1:
 		return fmt.Sprintf("Partition %s is still %s, so it may be stuck, but one sample cannot tell.%s",
 			partitionName(c.Partitions[0]), offsetOf(c.Partitions[0]), also("Likewise", c.Partitions))
@@ -208,13 +276,13 @@ func (g *Group) doubt(c lag.Cause) string {
 func (g *Group) remedy(c lag.Cause) string {
 	const plan = "keyspread plan compares the remedies."
 	switch c.Kind {
+	case lag.RecordsLost:
+		return "To lose no more, raise retention.ms or retention.bytes. Only the producers can send those records again."
 	case lag.NoMembers:
 		if len(g.Members) > 0 {
-			return "Start the consumers of that topic. If the group no longer needs it, delete its offsets with " +
-				"kafka-consumer-groups.sh --delete-offsets, which cannot be undone."
+			return "If the group still needs that topic, start its consumers."
 		}
-		return "Start its consumers. If the group is abandoned, you can delete it, but that cannot be undone. Consumers " +
-			"that do not join a group, such as Flink's, show only when they commit."
+		return "If its consumers should be running, start them. A job that runs on a schedule looks the same between two runs."
 	case lag.RebalanceLoop:
 		return "Read the log of a member that left. If a poll exceeded max.poll.interval.ms, raise that, or take fewer " +
 			"records per poll. If the member crashed, fix the crash. More consumers will not help."
@@ -224,8 +292,8 @@ func (g *Group) remedy(c lag.Cause) string {
 		return "Unless its transactions are meant to last this long, restart that producer. If it is gone, the broker aborts the transaction after " +
 			"transaction.timeout.ms, and kafka-transactions.sh find-hanging shows one that outlives that."
 	case lag.StuckPartition:
-		return "Read the member's log for a record at or after that offset that it retries or hangs on, and repair " +
-			"or dead-letter that record."
+		return "Read the member's log. If the member retries or hangs on a record at or after that offset, repair or " +
+			"dead-letter that record."
 	case lag.SlowMember:
 		return "Restart that member. If the lag follows its partitions, make those records cheaper. More partitions " +
 			"will not help."
@@ -246,19 +314,34 @@ func (g *Group) remedy(c lag.Cause) string {
 	case lag.TooFewConsumers:
 		switch {
 		case len(c.Member.Partitions) > 1:
-			return "Add consumers, up to one per partition, or make them faster."
+			return "Add one consumer. If the group's total rate rises, add more, up to one per partition. If not, look for the limit."
 		case g.Streams:
 			return "Make the processing faster. A Kafka Streams application with state does not start after partitions " +
 				"have been added."
 		}
-		return "More members would be idle, so make the consumers faster, as with threads or batches. Adding " +
-			"partitions cannot be undone."
+		return "More members would be idle, so see what the handler waits for, or make the consumers faster, as with " +
+			"threads or batches. Adding partitions cannot be undone."
 	}
 	return g.check(c)
 }
 
 // check says how to separate the candidates of an open question.
 func (g *Group) check(c lag.Cause) string {
+	switch {
+	case c.Deleted > 0:
+		return "If so, the consumers' logs say that an offset was out of range."
+	case g.Share:
+		return "kafka-share-groups.sh --describe --members lists its members."
+	case c.Candidates[0] == lag.Schedule:
+		return "If that is intended, the lag is only what arrives between two runs."
+	case c.Candidates[0] == lag.DeadMember:
+		return "Check that the consumer is running. If it is, its log shows what it waits for."
+	case c.Candidates[0] == lag.NoMembers && c.Check != lag.ListMembers:
+		return "If the consumers should be running, check that they are."
+	case c.Candidates[0] == lag.GroupStopped && c.Check == lag.WatchLonger:
+		return "If the group usually commits more often, check what the members share, such as a database or the last " +
+			"deployment. To be sure, " + g.measureLonger() + "."
+	}
 	switch c.Check {
 	case lag.SampleAgain:
 		if !g.Saved {
@@ -281,9 +364,9 @@ func (g *Group) check(c lag.Cause) string {
 	return "To find out, " + g.measureLonger() + "."
 }
 
-// measureLonger is a clause that asks for twice the time, and for more than the default max.poll.interval.ms.
+// measureLonger is a clause that asks for twice the time, and for more than any usual poll or commit interval.
 func (g *Group) measureLonger() string {
-	longer := units.Duration(max(2*time.Duration(g.WatchedSeconds/60+1)*time.Minute, 6*time.Minute))
+	longer := units.Duration(max(2*time.Duration(g.WatchedSeconds/60+1)*time.Minute, lag.MaxCommitInterval))
 	if g.Saved {
 		return fmt.Sprintf("save two tables that are %v apart", longer)
 	}

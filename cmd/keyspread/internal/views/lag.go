@@ -36,11 +36,7 @@ func Lag(r *LagReport) *reports.Document {
 		checks = append(checks, check)
 	}
 	d := r.fit(func(d *reports.Document) {
-		worst := r.All[0]
-		d.Summary = []string{worst.facts()}
-		for _, c := range worst.Causes {
-			d.Summary = append(d.Summary, join(" ", worst.evidence(c), worst.remedy(c)))
-		}
+		d.Summary = r.All[0].summary()
 		d.Next = r.next()
 	})
 	d.Title, d.Result, d.Rows, d.Checks = join(" on ", "Consumer lag", r.Cluster), r, r.csv().Each, checks
@@ -111,7 +107,7 @@ func (r *LagReport) next() string {
 	flags.add(len(r.All) > 1, "--group NAME for another group")
 	flags.add(!r.Verbose, "--verbose for every member and partition")
 	switch {
-	case worst.ConsumerRate > 0 && r.Cluster != "" && !worst.Causes[0].Kind.IsFault():
+	case worst.ConsumerRate > 0 && r.Cluster != "" && !slices.ContainsFunc(worst.Causes, isFault):
 		return fmt.Sprintf("Next: keyspread plan %s/%s%s", r.Cluster, worst.ConsumerTopic, r.Flags)
 	case flags == nil:
 		return ""
@@ -119,10 +115,14 @@ func (r *LagReport) next() string {
 	return "Next: add " + flags.either() + "."
 }
 
+func isFault(c lag.Cause) bool { return c.Kind.IsFault() }
+
 // basis says what the figures come from.
 func (g *Group) basis() string {
 	period := units.FormatSeconds(g.WatchedSeconds)
 	switch {
+	case g.Share:
+		return "Measured by the broker, which reports only the lag of a share group."
 	case g.Samples == 1:
 		return "Measured once, from the committed offsets."
 	case g.NoOffsets:
@@ -195,25 +195,41 @@ func (g *Group) partitionTable(rows int) *reports.Table {
 		} else if p.Trend == lag.Shrinks && slices.ContainsFunc(g.Members, behind) { // The relief will not last.
 			facts.Trend = "has its turn"
 		}
+		cells := g.factCells(facts)
+		cells[0] = cells[0].If(!p.LagIsUnknown)
 		t.Add(slices.Concat([]reports.Cell{
 			text("partition", partitionName(p)), count("offset", p.Offset).If(p.Offset >= 0 && !g.NoOffsets),
-		}, g.factCells(facts))...)
+		}, cells)...)
 	}
 	return withRest(t, "partition", rows, len(g.Partitions))
 }
 
+// groupTable has at most so many rows. Unless that is enough for all groups, few of the rows go to inactive ones, of
+// which an old cluster has dozens.
 func (groups Groups) groupTable(rows int) *reports.Table {
+	const fewInactive = 3
 	t := new(reports.Table)
-	for _, g := range first(groups.All, rows) {
+	shown, inactive := 0, 0
+	for _, g := range groups.All {
+		if g.Inactive {
+			inactive++
+		}
+		if shown == rows || g.Inactive && inactive > fewInactive && rows < len(groups.All) {
+			continue
+		}
+		shown++
 		var kinds []lag.Kind
 		for _, c := range g.Causes {
 			kinds = append(kinds, c.Kind)
 		}
-		t.Add(text("group", g.Name), count("members", len(g.Members)), count("lag", g.Lag),
+		t.Add(text("group", g.Name), count("members", len(g.Members)).If(!g.Share), count("lag", g.Lag).If(g.Lag > 0 || !g.LagIsPartial),
 			seconds("age", units.Round(g.LagSeconds, 2)).If(g.LagSeconds > 0), text("status", g.Status),
 			text("cause", list(kinds, 1)))
 	}
-	return withRest(t, "group", rows, len(groups.All))
+	if withRest(t, "group", shown, len(groups.All)); t.Title != "" && inactive > fewInactive {
+		t.Title += fmt.Sprintf(", of which %d have no members", inactive)
+	}
+	return t
 }
 
 // csv has one row for each partition of each group.
@@ -224,7 +240,7 @@ func (groups Groups) csv() *reports.Table {
 		for _, p := range g.Partitions {
 			t.Add(text("group", g.Name), text("status", g.Status), text("topic", p.Topic), count("partition", p.Partition),
 				text("member", p.Member.Reveal()), count("offset", p.Offset).If(p.Offset >= 0 && !g.NoOffsets),
-				count("lag", p.Lag), seconds("lagSeconds", p.LagSeconds).If(p.LagSeconds > 0),
+				count("lag", p.Lag).If(!p.LagIsUnknown), seconds("lagSeconds", p.LagSeconds).If(p.LagSeconds > 0),
 				count("growth", p.Growth).If(g.Samples > 1), rate("arrivalRate", p.ArrivalRate).If(timed),
 				rate("rate", p.Rate).If(timed), text("trend", p.Trend))
 		}

@@ -216,9 +216,14 @@ It also assumes spare CPU. With six cases at once, which saturated two cores, al
 In these [situations](situations_test.go) we know why a real group lags, because we caused it. Topics have 6 partitions,
 a record takes 20 ms, and the members are Java consumers with default settings, unless the row says otherwise. The
 answers come from [recordings](testdata/recorded) of a broker, replayed until the diagnosis ends the watch.
-` + "`make test-kafka`" + ` runs the same situations with the commands ` + "`lag` and `plan`" + `.
-At least 12 answers must be right, and the rest must be cannot-tell. The diagnosis was developed with these recordings
-at hand, so expect it to do less well on other situations.
+` + "`make test-kafka`" + ` runs those with a quick answer again, with the commands ` + "`lag` and `plan`" + `.
+Where offsets look the same for two causes, the right answer is cannot-tell, with the true cause as a candidate. The
+diagnosis was developed with these recordings at hand, so expect it to do less well on other situations.
+
+A second test [generates](../../lag/generated_test.go) 1,200 groups whose truth is known. Their load is random but steady,
+they commit every 1 s to 10 min, together or in turn, with or without joining the group, and some lose records to retention.
+No group at up to 90%% may get a cause, and no group at 110%% or more may keep up once it has a backlog of a minute. Of the
+histories with three commits per partition and 5,000 records between them, 90%% must get a definite verdict.
 
 | situation | truth | answer | watched | result |
 |---|---|---|--:|---|

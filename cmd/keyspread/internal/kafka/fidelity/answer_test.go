@@ -1,6 +1,7 @@
 package fidelity
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"slices"
@@ -9,19 +10,20 @@ import (
 
 const (
 	cannotTell = "cannot-tell"
-	// minRight is the number of situations that must get their true cause. The others must get cannotTell.
-	minRight = 12
+	// maxOpen is the number of situations that may get cannotTell instead of their right answer.
+	maxOpen = 2
 	// rateTolerance is the relative error that a measured rate may have, as in TestKafkaLoop.
 	rateTolerance = 0.1
 )
 
 // An answer has the fields of a group in the JSON of the commands lag and plan that a user acts on.
 type answer struct {
-	Name, Status   string
-	Lag            int64
-	Causes         []answerCause
-	ConsumerRate   float64
-	WatchedSeconds float64
+	Name, Status      string
+	Lag               int64
+	Causes            []answerCause
+	ConsumerRate      float64
+	ArrivalRate, Rate float64
+	WatchedSeconds    float64
 }
 
 type answerCause struct {
@@ -30,12 +32,16 @@ type answerCause struct {
 	Partitions  []struct{ Partition int }
 	Transaction struct{ TransactionalID string }
 	Candidates  []string
+	Deleted     int64
 }
 
 func (a answer) String() string {
 	var causes []string
 	for _, c := range a.Causes {
 		details := slices.Concat(strings.Fields(c.Key), strings.Fields(c.Transaction.TransactionalID))
+		if c.Deleted > 0 {
+			details = append(details, fmt.Sprint(c.Deleted))
+		}
 		for _, candidate := range c.Candidates {
 			details = append(details, "perhaps "+candidate)
 		}
@@ -56,9 +62,19 @@ func (a answer) String() string {
 }
 
 // judge reports whether an answer is right. An answer that cannot tell is neither right nor an error.
-func (e expectation) judge(a answer) (right bool, err error) {
-	capacity := 1 / handlerTime.Seconds()
+func (s situation) judge(a answer) (right bool, err error) {
+	e, capacity := s.want, 1/cmp.Or(s.slowTime, handlerTime).Seconds()
+	lost := false
+	if e.lost > 0 && len(a.Causes) > 0 && a.Causes[0].Deleted > 0 {
+		if c := a.Causes[0]; c.Cause != "records-lost" || !near(float64(c.Deleted), float64(e.lost)) {
+			return false, fmt.Errorf("%v: %d records were lost", a, e.lost)
+		}
+		lost, a.Causes = true, a.Causes[1:]
+	}
 	switch {
+	// The growth is the difference of two rates, so its relative error is larger than theirs.
+	case e.growth > 0 && a.Status == "behind" && math.Abs((a.ArrivalRate-a.Rate)/e.growth-1) > 2*rateTolerance:
+		return false, fmt.Errorf("%v: the lag grows by %.0f/s, and not by %.0f/s", a, e.growth, a.ArrivalRate-a.Rate)
 	case a.ConsumerRate > 0 && !e.capacity:
 		return false, fmt.Errorf("%v: that rate is not a capacity", a)
 	case a.ConsumerRate > 0 && !near(a.ConsumerRate, capacity):
@@ -73,6 +89,7 @@ func (e expectation) judge(a answer) (right bool, err error) {
 	named, candidate := false, false
 	for _, c := range a.Causes {
 		if c.Cause == cannotTell {
+			named = named || e.open && slices.Contains(c.Candidates, e.cause) && (e.growth == 0 || a.Status == "behind")
 			candidate = candidate || slices.Contains(c.Candidates, e.cause)
 			continue
 		}
@@ -87,7 +104,7 @@ func (e expectation) judge(a answer) (right bool, err error) {
 	case !named && !candidate:
 		return false, fmt.Errorf("%v: the candidates leave out %s", a, e.cause)
 	}
-	return named && e.capacity == (a.ConsumerRate > 0), nil
+	return named && e.capacity == (a.ConsumerRate > 0) && lost == (e.lost > 0), nil
 }
 
 func (e expectation) judgeCause(group string, c answerCause) error {
@@ -115,11 +132,11 @@ func (s situation) judgeGroups(answers []answer) (right bool, err error) {
 	if !slices.Equal(names, s.groups()) {
 		return false, fmt.Errorf("the groups are %v, want %v", names, s.groups())
 	}
-	right, err = s.want.judge(answers[0])
+	right, err = s.judge(answers[0])
 	if err != nil || len(answers) == 1 {
 		return right, err
 	}
-	healthy, err := expectation{}.judge(answers[1])
+	healthy, err := situation{}.judge(answers[1])
 	return right && healthy, err
 }
 

@@ -23,19 +23,21 @@ import (
 // TestKafkaSwitches, but after TestKafkaLoop: together they fill two cores, and the handlers in that test slow down.
 func TestKafkaLag(t *testing.T) {
 	t.Parallel()
-	var wrongOrOpen atomic.Int64
-	newLab(t, servertest.SharedKafka(t)).runSituations(t, func(s *liveSituation) {
+	var open atomic.Int64
+	quick := slices.DeleteFunc(slices.Clone(situations), func(s situation) bool { return s.long })
+	newLab(t, servertest.SharedKafka(t)).runSituations(t, quick, func(s *liveSituation) {
 		var planners sync.WaitGroup
 		defer planners.Wait()
 		for _, topic := range s.topics() {
-			planners.Go(func() { s.t.Run("plan-"+topic, func(t *testing.T) { s.checkPlan(t, topic) }) })
+			if s.client != shareConsumer { // plan measures only consumer groups.
+				planners.Go(func() { s.t.Run("plan-"+topic, func(t *testing.T) { s.checkPlan(t, topic) }) })
+			}
 		}
 		if !s.checkLag() {
-			wrongOrOpen.Add(1)
+			open.Add(1)
 		}
 	})
-	rightAnswers := len(situations) - int(wrongOrOpen.Load())
-	assert.Check(t, rightAnswers >= minRight, "only %d answers are right", rightAnswers)
+	assert.Check(t, open.Load() <= maxOpen, "%d answers are not right", open.Load())
 }
 
 // A lagOutput has the fields of the JSON of lag and plan that the situations are about.

@@ -21,7 +21,7 @@ import (
 
 // TestRecordLag records the history of each situation, for TestLag. Run it with make record-lag.
 func TestRecordLag(t *testing.T) {
-	newLab(t, servertest.SharedKafka(t)).runSituations(t, (*liveSituation).record)
+	newLab(t, servertest.SharedKafka(t)).runSituations(t, situations, (*liveSituation).record)
 }
 
 func (s *liveSituation) record() {
@@ -34,7 +34,7 @@ func (s *liveSituation) record() {
 
 	// The long period keeps the watch going after the diagnosis is clear. The default period then ends it.
 	var histories []*lag.History
-	options := scan.WatchOptions{Topic: s.group(), Period: longestWatch}
+	options := scan.WatchOptions{Topic: s.group(), Period: longestWatch, ShareGroups: true}
 	options.First = func(first []*lag.History) { histories = first }
 	options.Progress = func(elapsed, _ time.Duration) {
 		for _, h := range histories {
@@ -65,7 +65,7 @@ func (s *liveSituation) record() {
 // another moment, at which other partitions may be worth reading.
 func (s *liveSituation) completeRecent(h *lag.History) {
 	for i, p := range h.Partitions {
-		if _, ok := h.Recent[i]; ok {
+		if _, ok := h.Recent[i]; ok || h.Share {
 			continue
 		}
 		end := h.Samples[len(h.Samples)-1].Stable[i]

@@ -25,20 +25,26 @@ var laterStarts = []time.Duration{
 
 // TestLag replays the recordings of the situations.
 func TestLag(t *testing.T) {
-	rightAnswers := 0
 	for _, s := range situations {
 		recordings := s.readRecordings(t)
 		right, err := s.judgeGroups(replay(t, recordings, 0))
 		assert.Check(t, err, s.name)
-		if right {
-			rightAnswers++
-		}
+		assert.Check(t, right, "%s is left open", s.name)
 		for _, start := range laterStarts {
 			_, err := s.judgeGroups(replay(t, recordings, start))
 			assert.Check(t, err, "%s, from %v on", s.name, start)
 		}
 	}
-	assert.Check(t, rightAnswers >= minRight, "only %d answers are right", rightAnswers)
+}
+
+// With rare commits, much depends on where between two of them the watch begins.
+func TestLagFromEveryStart(t *testing.T) {
+	tasks := situations[slices.IndexFunc(situations, func(s situation) bool { return s.client == assignedTask })]
+	recordings := tasks.readRecordings(t)
+	for start := time.Duration(0); start < time.Minute; start += 4 * time.Second {
+		right, err := tasks.judgeGroups(replay(t, recordings, start))
+		assert.Check(t, right, "from %v on: %v", start, err)
+	}
 }
 
 // lagTable returns the rows that compare the answers with the truth.
@@ -91,7 +97,7 @@ func watch(recorded lag.History, delay time.Duration) *lag.History {
 	h := recorded
 	h.Period = defaultPeriod
 	h.Samples = nil
-	h.Ages = nil // They belong to the last sample of the recording.
+	h.Ages, h.StartAges = nil, nil // They belong to the last sample of the recording.
 	start := recorded.Samples[0].Time.Add(delay)
 	for _, sample := range recorded.Samples {
 		if sample.Time.Before(start) {

@@ -33,15 +33,20 @@ type situation struct {
 	name, truth string
 	setup
 	want expectation
+	// long means that the diagnosis needs minutes, which TestKafkaLag does not spend. The situation is only replayed.
+	long bool
 }
 
 // An expectation is the right answer for a situation.
 type expectation struct {
-	cause       string // empty for a group that keeps up
-	key         string // that the cause names
-	partition   bool   // the cause names the partition faulty, and no other
-	member      bool   // the cause names the member faulty
-	transaction string // that the cause names
+	cause       string  // empty for a group that keeps up
+	open        bool    // offsets cannot exclude other causes, so the right answer has this one as a candidate
+	lost        int64   // records that were deleted unread, if the watch began before that
+	growth      float64 // of the lag, in records per second; 0 is not checked
+	key         string  // that the cause names
+	partition   bool    // the cause names the partition faulty, and no other
+	member      bool    // the cause names the member faulty
+	transaction string  // that the cause names
 	// capacity means that the members' rate is a capacity, so that a plan can use it. It is not one if they have
 	// time to spare, are faulty, or share their time between topics.
 	capacity bool
@@ -54,6 +59,7 @@ type setup struct {
 	secondRate float64       // of a second topic that the group reads
 	keyShare   float64       // of bigKey
 	keyTime    time.Duration // for a record of bigKey; 0 means handlerTime
+	slowTime   time.Duration // for every record, once the database is slow
 	abortShare float64       // of the producer's transactions; 0 means a producer without transactions
 	backfill   float64       // records per second in one minute, three days ago
 
@@ -71,6 +77,9 @@ const (
 	javaConsumer client = iota
 	kafkaStreams
 	librdkafka
+	assignedTask // a Java consumer that assigns itself its partitions, and so joins no group
+	scheduledJob // a franz-go consumer that runs for a few seconds of every 20
+	shareConsumer
 )
 
 // An incident happens to a group that has been running.
@@ -83,9 +92,20 @@ const (
 	databaseDown             // All members pause their partitions.
 	membersLeave             // The members leave, while those of healthyGroup go on.
 	poisonRecord             // The handler never returns from one record.
+	deletion                 // The group has a backlog, and most of it is deleted 10 s into the watch.
+	databaseSlow             // Every record takes slowTime.
+	memberDies               // One member stops. Being static, it does not leave the group.
 )
 
 var readCommitted = []string{"isolation.level=read_committed"}
+
+// deletedRecords is the size of the incident deletion.
+const deletedRecords = 19_000
+
+// commitEvery also makes polls short, because a Java consumer commits only between two polls.
+func commitEvery(interval time.Duration) []string {
+	return []string{fmt.Sprint("auto.commit.interval.ms=", interval.Milliseconds()), "max.poll.records=50"}
+}
 
 var situations = []situation{
 	{
@@ -120,7 +140,7 @@ var situations = []situation{
 	{
 		name: "paused", truth: "All six members pause, because their database is down.",
 		setup: setup{members: 6, rate: 60, incident: databaseDown},
-		want:  expectation{cause: "group-stopped"},
+		want:  expectation{cause: "group-stopped", open: true},
 	},
 	{
 		name: "no-members", truth: "A group has lost its members. Another group on the topic keeps up.",
@@ -156,6 +176,42 @@ var situations = []situation{
 		name: "stuck", truth: "The handler of one of six members never returns from a record.",
 		setup: setup{members: 6, rate: 60, incident: poisonRecord},
 		want:  expectation{cause: "stuck-partition", partition: true},
+	},
+	{
+		name: "tasks", truth: "Two tasks assign themselves three partitions each, and commit every 60 s, a moment apart. They are at 140%.",
+		setup: setup{client: assignedTask, members: 2, rate: 140, properties: commitEvery(time.Minute)},
+		want:  expectation{cause: "too-few-consumers", open: true, growth: 40}, long: true,
+	},
+	{
+		name: "rare-commits", truth: "Three members commit every 100 s. They are at 80%.",
+		setup: setup{members: 3, rate: 120, properties: commitEvery(100 * time.Second)}, long: true,
+	},
+	{
+		name: "retention", truth: "Two members are at 140%, and 19,000 of their unread records are deleted.",
+		setup: setup{members: 2, rate: 140, incident: deletion, properties: []string{
+			"auto.offset.reset=earliest", "max.partition.fetch.bytes=4096", "max.poll.records=50",
+		}},
+		want: expectation{cause: "too-few-consumers", lost: deletedRecords, capacity: true},
+	},
+	{
+		name: "slow-database", truth: "A database slows the handlers of all six members from 20 to 200 ms, and so to 200%.",
+		setup: setup{members: 6, rate: 60, incident: databaseSlow, slowTime: 200 * time.Millisecond, properties: []string{"max.poll.records=20"}},
+		want:  expectation{cause: "too-few-consumers", capacity: true}, long: true,
+	},
+	{
+		name: "dead-member", truth: "One of six static members is dead, and its session lasts for 10 minutes.",
+		setup: setup{members: 6, rate: 60, incident: memberDies, properties: []string{"session.timeout.ms=600000"}},
+		want:  expectation{cause: "dead-member", open: true}, long: true,
+	},
+	{
+		name: "cron", truth: "A job runs every 20 s, processes what is waiting, and leaves the group.",
+		setup: setup{client: scheduledJob, rate: 50},
+		want:  expectation{cause: "schedule", open: true}, long: true,
+	},
+	{
+		name: "share-group", truth: "The member of a share group is at 280%.",
+		setup: setup{client: shareConsumer, rate: 140},
+		want:  expectation{cause: "too-few-consumers", open: true},
 	},
 }
 

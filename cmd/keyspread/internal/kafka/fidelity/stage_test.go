@@ -13,6 +13,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -36,11 +37,12 @@ type liveSituation struct {
 	java io.Writer // commands for Groups.java
 
 	backfillDate string
+	slow         atomic.Bool // the incident databaseSlow has begun
 }
 
 // runSituations starts the situations side by side. It calls test for each one as soon as its group is in
 // the state that the situation describes, and ends the situation when test returns.
-func (l *lab) runSituations(t *testing.T, test func(*liveSituation)) {
+func (l *lab) runSituations(t *testing.T, situations []situation, test func(*liveSituation)) {
 	// The members with long polls would log an error for each poll. An exception still ends the JVM with a message.
 	cmd := servertest.JavaWith(t, l.classPath, "-Dlog4j2.level=FATAL", "Groups")
 	cmd.Dir = t.TempDir()
@@ -84,11 +86,15 @@ func (s *liveSituation) start(seed uint64) {
 	// a consumer would skip whatever is sent before it has found its position.
 	start := s.ends().Offsets()
 	for _, group := range s.groups() {
-		servertest.Eventually(s.t, func() error { return s.Admin.CommitAllOffsets(s.t.Context(), group, start) })
+		if s.client != shareConsumer { // Offsets would make it a consumer group.
+			servertest.Eventually(s.t, func() error { return s.Admin.CommitAllOffsets(s.t.Context(), group, start) })
+		}
 		s.startMembers(group)
 	}
 	for _, group := range s.groups() {
-		s.awaitMembers(group, s.members)
+		if s.client < assignedTask { // The others have no lasting members.
+			s.awaitMembers(group, s.members)
+		}
 	}
 
 	producer := s.connect()
@@ -109,9 +115,21 @@ func (s *liveSituation) start(seed uint64) {
 }
 
 func (s *liveSituation) startMembers(group string) {
-	if s.client == librdkafka {
+	switch s.client {
+	case librdkafka:
 		cmd := servertest.Python(s.t, "testdata/consumers.py", s.Addr, group, s.group(), fmt.Sprint(s.members))
 		startWithInput(s.t, cmd)
+		return
+	case scheduledJob:
+		s.inBackground(s.runJobs)
+		return
+	case shareConsumer:
+		member := s.connect(kgo.ShareGroup(group), kgo.ConsumeTopics(s.group()), kgo.ShareMaxRecords(50))
+		s.inBackground(func(ctx context.Context) {
+			for ctx.Err() == nil { // A poll accepts the records of the one before.
+				time.Sleep(time.Duration(member.PollRecords(ctx, 50).NumRecords()) * handlerTime)
+			}
+		})
 		return
 	}
 	s.t.Cleanup(func() { s.tell("stop", group) })
@@ -133,8 +151,53 @@ func (s *liveSituation) startMembers(group string) {
 			"consumer", group, strings.Join(s.topics(), ","),
 			fmt.Sprint(slowdown), fmt.Sprint(s.pollTime.Milliseconds()), "client.id=" + clientID(group, i),
 		}
+		if s.incident == memberDies {
+			command = append(command, "group.instance.id="+clientID(group, i))
+		}
+		if s.client == assignedTask {
+			each := s.partitionCount() / s.members
+			command = append(command, fmt.Sprint("assign.from=", i*each), fmt.Sprint("assign.to=", (i+1)*each))
+			time.Sleep(700 * time.Millisecond)
+		}
 		s.tell(append(command, properties...)...)
 	}
+}
+
+// inBackground runs a function, which must return when its context ends, as that does with the situation.
+func (s *liveSituation) inBackground(run func(context.Context)) {
+	var running sync.WaitGroup
+	running.Go(func() { run(s.t.Context()) })
+	s.t.Cleanup(running.Wait)
+}
+
+// runJobs starts a new consumer every 20 s, which takes what it gets within 6 s.
+func (s *liveSituation) runJobs(ctx context.Context) {
+	for schedule := time.Tick(20 * time.Second); ctx.Err() == nil; {
+		job := s.connect(kgo.ConsumerGroup(s.group()), kgo.ConsumeTopics(s.group()))
+		run, end := context.WithTimeout(ctx, 6*time.Second)
+		for run.Err() == nil {
+			job.PollFetches(run)
+		}
+		end()
+		job.Close() // This commits.
+		select {
+		case <-schedule:
+		case <-ctx.Done():
+		}
+	}
+}
+
+// deleteUnread moves the start of each partition past the group, as retention does. The shared broker applies
+// retention only every five minutes.
+func (s *liveSituation) deleteUnread(ctx context.Context) {
+	commits, err := s.Admin.FetchOffsets(ctx, s.group())
+	assert.Check(s.t, err)
+	var starts kadm.Offsets
+	commits.Each(func(o kadm.OffsetResponse) {
+		starts.AddOffset(o.Topic, o.Partition, o.At+deletedRecords/int64(s.partitionCount()), -1)
+	})
+	deleted, err := s.Admin.DeleteRecords(ctx, starts)
+	assert.Check(s.t, cmp.Or(err, deleted.Error()))
 }
 
 func (s *liveSituation) startIncident() {
@@ -150,6 +213,20 @@ func (s *liveSituation) startIncident() {
 		now := time.Now()
 		rate := float64(1000 * s.partitionCount())
 		s.send(s.connect(), s.arrivals(rand.New(rand.NewPCG(0, 1)), s.group(), rate, now.Add(-time.Second), now)...)
+	case deletion:
+		now, producer := time.Now(), s.connect(kgo.ProducerBatchMaxBytes(4096)) // A fetch has at least a whole batch.
+		s.send(producer, s.arrivals(rand.New(rand.NewPCG(0, 1)), s.group(), 1.3*deletedRecords, now.Add(-time.Second), now)...)
+		s.inBackground(func(ctx context.Context) {
+			select {
+			case <-time.After(20 * time.Second): // The watch begins 10 s after an incident.
+				s.deleteUnread(ctx)
+			case <-ctx.Done():
+			}
+		})
+	case databaseSlow:
+		s.slow.Store(true)
+	case memberDies:
+		s.tell("stop", clientID(s.group(), faulty))
 	case databaseDown:
 		s.tell("pause", s.group())
 	case membersLeave:
@@ -224,6 +301,9 @@ func (s *liveSituation) arrivals(random *rand.Rand, topic string, rate float64, 
 		key, work := fmt.Sprint("user-", random.IntN(10_000)), handlerTime
 		if random.Float64() < s.keyShare {
 			key, work = bigKey, cmp.Or(s.keyTime, handlerTime)
+		}
+		if s.slow.Load() {
+			work = s.slowTime
 		}
 		r := &kgo.Record{Topic: topic, Key: []byte(key), Value: recordValue(work), Timestamp: from}
 		records = append(records, r)

@@ -24,6 +24,9 @@ func (w *watcher) each(ctx context.Context, read func(context.Context, *lag.Hist
 	var running errgroup.Group
 	running.SetLimit(4) // Each can hold a round of fetched records.
 	for _, g := range w.groups {
+		if g.NoOffsets {
+			continue
+		}
 		running.Go(func() error {
 			read(ctx, &g.History)
 			return nil

@@ -27,7 +27,8 @@ type group struct {
 	hidden   bool   // the broker withholds the members, because the user may not describe one of their topics
 	members  []member
 	commits  kadm.OffsetResponses
-	topics   map[string]bool // all that were ever seen, because a rebalance hides the subscriptions; true if assigned
+	shares   kadm.ShareOffsets // in place of commits
+	topics   map[string]bool   // all that were ever seen, because a rebalance hides the subscriptions; true if assigned
 }
 
 type member struct {
@@ -81,9 +82,9 @@ func (w *watcher) selectGroups(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		// A consumer that assigns itself partitions has no protocol. Share groups and Connect workers have no offsets.
+		// A consumer that assigns itself partitions has no protocol. Connect workers have no offsets.
 		names = slices.DeleteFunc(listed.Groups(), func(name string) bool {
-			return !slices.Contains([]string{"", "consumer", "streams"}, listed[name].ProtocolType)
+			return !slices.Contains([]string{"", "consumer", "streams", "share"}, listed[name].ProtocolType)
 		})
 		// A user who may describe the cluster sees the names of all groups.
 		commits := w.admin().FetchManyOffsets(ctx, names...)
@@ -99,16 +100,20 @@ func (w *watcher) selectGroups(ctx context.Context) error {
 		return err
 	}
 	if w.Group != "" {
-		return w.groups[0].check(w.Topic)
+		return w.check(w.groups[0])
 	}
-	w.groups = slices.DeleteFunc(w.groups, func(g *group) bool { return g.check(w.Topic) != nil })
+	w.groups = slices.DeleteFunc(w.groups, func(g *group) bool { return w.check(g) != nil })
 	return nil
 }
 
-// check fails unless the group reads the topic, or any topic if the name is empty.
-func (g *group) check(topic string) error {
+// check fails unless the group reads the selected topic, or any topic if none is selected.
+func (w *watcher) check(g *group) error {
+	topic := w.Topic
 	_, reads := g.topics[topic]
 	switch {
+	case g.Share && !w.ShareGroups:
+		return permanent{fmt.Errorf("group %q is a share group, whose members do not own partitions; "+
+			"remove --group, or see its lag with keyspread lag", g.Name)}
 	case reads, topic == "" && (len(g.topics) > 0 || g.hidden):
 		return nil
 	case g.hidden:
@@ -139,7 +144,7 @@ func (g *group) rebalancing() bool {
 	return slices.Contains([]string{"PreparingRebalance", "CompletingRebalance", "Reconciling", "Assigning"}, g.state)
 }
 
-// describe reads the state, the members and the committed offsets of each group. Each of Kafka's three group
+// describe reads the state, the members and the committed offsets of each group. Each of Kafka's four group
 // protocols has its own request, which fails for the groups of the others, and on brokers without that protocol.
 func (w *watcher) describe(ctx context.Context) error {
 	if len(w.groups) == 0 {
@@ -150,9 +155,8 @@ func (w *watcher) describe(ctx context.Context) error {
 		g.state, g.members = "", nil
 		left[g.Name] = g
 	}
-	all := slices.Sorted(maps.Keys(left))
 	for _, describe := range []func(context.Context, map[string]*group) error{
-		w.describeClassic, w.describeModern, w.describeStreams,
+		w.describeClassic, w.describeModern, w.describeStreams, w.describeShare,
 	} {
 		if len(left) == 0 {
 			break
@@ -162,8 +166,13 @@ func (w *watcher) describe(ctx context.Context) error {
 		}
 		maps.DeleteFunc(left, func(_ string, g *group) bool { return g.state != "" || g.hidden })
 	}
-	commits := w.admin().FetchManyOffsets(ctx, all...)
-	for _, g := range w.groups {
+	committing := slices.DeleteFunc(slices.Clone(w.groups), func(g *group) bool { return g.Share })
+	var names []string
+	for _, g := range committing {
+		names = append(names, g.Name)
+	}
+	commits := w.admin().FetchManyOffsets(ctx, names...)
+	for _, g := range committing {
 		g.commits = commits[g.Name].Fetched
 		if err := cmp.Or(commits[g.Name].Err, g.commits.Error()); err != nil && !errors.Is(err, kerr.GroupIDNotFound) {
 			return err
@@ -197,7 +206,8 @@ func (w *watcher) describeClassic(ctx context.Context, groups map[string]*group)
 		for _, m := range d.Members {
 			if join, ok := m.Join.AsConsumer(); ok {
 				only := kadm.DescribedGroup{Members: []kadm.DescribedGroupMember{m}}
-				g.add(lag.Assignment{ID: m.MemberID, Host: m.ClientHost, Topics: join.Topics}, only.AssignedPartitions())
+				a := lag.Assignment{ID: m.MemberID, Host: m.ClientHost, Topics: join.Topics, Static: m.InstanceID != nil}
+				g.add(a, only.AssignedPartitions())
 			}
 		}
 	}
@@ -224,7 +234,9 @@ func (w *watcher) describeModern(ctx context.Context, groups map[string]*group) 
 					assigned.Add(t.Topic, t.Partitions...)
 				}
 				id := m.ClientID + "-" + m.MemberID // as in a classic group
-				g.add(lag.Assignment{ID: id, Host: m.ClientHost, Topics: m.SubscribedTopics, CommitsAhead: true}, assigned)
+				g.add(lag.Assignment{
+					ID: id, Host: m.ClientHost, Topics: m.SubscribedTopics, Static: m.InstanceID != nil, CommitsAhead: true,
+				}, assigned)
 			}
 		}
 	}
@@ -260,10 +272,42 @@ func (w *watcher) describeStreams(ctx context.Context, groups map[string]*group)
 					assigned.Add(topic, tasks.Partitions...)
 				}
 			}
-			g.add(lag.Assignment{ID: m.ClientID + "-" + m.MemberID, Host: m.ClientHost, Topics: topics}, assigned)
+			id := m.ClientID + "-" + m.MemberID
+			g.add(lag.Assignment{ID: id, Host: m.ClientHost, Topics: topics, Static: m.InstanceID != nil}, assigned)
 		}
 	}
 	return nil
+}
+
+// describeShare describes the share groups (KIP-932), and reads their lag.
+func (w *watcher) describeShare(ctx context.Context, groups map[string]*group) error {
+	described, _ := w.admin().DescribeShareGroups(ctx, slices.Sorted(maps.Keys(groups))...)
+	for name, d := range described {
+		g := groups[name]
+		if d.Err != nil || g == nil || !g.accept(0, d.GroupState) {
+			continue
+		}
+		g.Share, g.NoOffsets = true, true
+		for _, topic := range d.SubscribedTopics() {
+			g.reads(topic, false)
+		}
+		offsets, _ := w.admin().DescribeShareGroupOffsets(ctx, name) // Without an answer, the lag is unknown.
+		g.shares = offsets[name].Offsets
+		g.shares.Each(func(o kadm.ShareOffset) { g.reads(o.Topic, false) })
+	}
+	return nil
+}
+
+// setShareLag replaces the offsets of a sample with the lag, as [lag.History] has it for NoOffsets. Brokers report the
+// lag of a share group since Kafka 4.2.
+func (g *group) setShareLag(s *lag.Sample) {
+	for i, p := range g.Partitions {
+		s.End[i] -= s.Start[i]
+		if o, ok := g.shares.Lookup(p.Topic, int32(p.Partition)); ok && o.Err == nil && o.Lag >= 0 {
+			s.Committed[i], s.End[i] = 0, o.Lag
+		}
+	}
+	s.Start, s.Stable = nil, nil
 }
 
 // accept records the result of a request for one of the newer protocols, and reports whether that describes the group.

@@ -36,6 +36,8 @@ type WatchOptions struct {
 	// Without either, all groups that the user may describe are selected.
 	Topic, Group string
 	Period       time.Duration // see [lag.History]; 0 takes one sample
+	// ShareGroups selects share groups too. Their histories have only the lag.
+	ShareGroups bool
 	// LagOnly ends the watch as soon as it is clear that no group lags. Rates are then unknown.
 	LagOnly bool
 	Clock   Clock // nil means real time
@@ -170,9 +172,13 @@ func (w *watcher) sample(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	latest := map[lag.TopicPartition]int64{}
+	earliest, latest := map[lag.TopicPartition]int64{}, map[lag.TopicPartition]int64{}
 	for _, p := range slices.Concat(partitions...) {
-		latest[p] = latestOffset
+		earliest[p], latest[p] = earliestOffset, latestOffset
+	}
+	starts, err := w.listOffsets(ctx, readUncommitted, earliest)
+	if err != nil {
+		return err
 	}
 	stable, err := w.listOffsets(ctx, readCommitted, latest)
 	if err != nil {
@@ -196,10 +202,17 @@ func (w *watcher) sample(ctx context.Context) error {
 				commit.At = -1
 			}
 			s.Committed = append(s.Committed, commit.At)
+			s.Start = append(s.Start, starts[p].Offset)
 			s.Stable = append(s.Stable, stable[p].Offset)
 			s.End = append(s.End, ends[p].Offset)
 		}
-		g.NoMembers = g.state == ""
+		if n := len(g.Samples); n > 0 && slices.Equal(s.Start, g.Samples[n-1].Start) {
+			s.Start = g.Samples[n-1].Start // The start of a log rarely moves, so the samples share the memory.
+		}
+		if g.Share {
+			g.setShareLag(&s)
+		}
+		g.NoMembers = g.state == "" || g.Share
 		g.Add(s)
 	}
 	return nil

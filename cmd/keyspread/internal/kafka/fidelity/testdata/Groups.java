@@ -6,6 +6,9 @@
 //     streams GROUP TOPIC PROPERTY...                          Starts a Kafka Streams application that counts by key.
 //     pause GROUP                                              The members pause their partitions, and keep polling.
 //     stop GROUP                                               The members finish their polls, and leave.
+//     stop CLIENT_ID                                           One member does so. If it is static, it does not leave.
+//
+// A consumer with the properties assign.from and assign.to assigns itself that range of partitions, and joins no group.
 //
 // The value of a record starts with its processing time in milliseconds. A member multiplies that time by SLOWDOWN,
 // and needs POLL_MILLIS more for each poll that has records.
@@ -15,7 +18,9 @@ import java.time.Duration;
 import java.util.*;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.locks.LockSupport;
+import java.util.stream.IntStream;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.serialization.*;
 import org.apache.kafka.streams.*;
 import org.apache.kafka.streams.kstream.Consumed;
@@ -46,10 +51,16 @@ public class Groups {
 
     static void consume(String group, String topics, long slowdown, long pollMillis, Properties properties) {
         properties.put("group.id", group);
+        String from = (String) properties.remove("assign.from"), to = (String) properties.remove("assign.to");
         try (var consumer = new KafkaConsumer<>(properties, new StringDeserializer(), new StringDeserializer())) {
-            consumer.subscribe(List.of(topics.split(",")));
+            if (from == null) {
+                consumer.subscribe(List.of(topics.split(",")));
+            } else {
+                var numbers = IntStream.range(Integer.parseInt(from), Integer.parseInt(to));
+                consumer.assign(numbers.mapToObj(p -> new TopicPartition(topics, p)).toList());
+            }
             long overslept = 0; // The next poll makes up for it, so that a busy machine keeps the rate.
-            while (!stopped.contains(group)) {
+            while (!stopped.contains(group) && !stopped.contains(properties.get("client.id"))) {
                 if (paused.contains(group)) consumer.pause(consumer.assignment());
                 var records = consumer.poll(Duration.ofSeconds(1));
                 if (records.isEmpty()) continue;

@@ -1,0 +1,118 @@
+package lag_test
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"gotest.tools/v3/assert"
+
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/lag"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/views"
+	"github.com/keyspread/keyspread/reports"
+)
+
+var oneMember = []lag.Assignment{{ID: "a", Partitions: []int{0}}}
+
+// A member processes 100/s of 140/s. At second 12, the log loses all that is below offset 20,200.
+func TestDeletedRecords(t *testing.T) {
+	watch := func(afterwards func(second int64) int64) *lag.Group {
+		return history(func(second int64) lag.Sample {
+			s := lag.Sample{Members: oneMember, Start: []int64{0}, Committed: []int64{second / 2 * 200}, End: []int64{30_000 + 140*second}}
+			if second >= 12 {
+				s.Start[0] = 20_200
+			}
+			if second >= 14 {
+				s.Committed[0] = afterwards(second / 2 * 2)
+			}
+			return s
+		}).Diagnose()
+	}
+	earliest := watch(func(second int64) int64 { return 20_200 + 100*(second-12) })
+	assert.DeepEqual(t, kinds(earliest), []lag.Kind{lag.RecordsLost, lag.TooFewConsumers})
+	assert.Check(t, earliest.Causes[0].Deleted == 19_000 && earliest.Causes[0].Skipped == 0, earliest.Causes[0])
+	assert.Equal(t, earliest.ConsumerRate, 100.0) // The jump is no work.
+	checkScreen(t, earliest)
+
+	latest := watch(func(second int64) int64 { return 30_000 + 140*second })
+	assert.DeepEqual(t, kinds(latest), []lag.Kind{lag.RecordsLost})
+	assert.Check(t, latest.Status == lag.Behind && latest.Causes[0].Skipped == 30_000+140*14-20_200, latest.Causes[0])
+	checkScreen(t, latest)
+}
+
+func TestDeletionThatLosesNothing(t *testing.T) {
+	for name, sample := range map[string]func(second int64) lag.Sample{
+		"Kafka Streams deletes what it has committed": func(second int64) lag.Sample {
+			done := second / 5 * 1000
+			return lag.Sample{Members: oneMember, Start: []int64{done}, Committed: []int64{done}, End: []int64{50_000 + 100*second}}
+		},
+		"a transaction marker expires": func(int64) lag.Sample {
+			return lag.Sample{Start: []int64{901}, Committed: []int64{900}, End: []int64{901}}
+		},
+		"all records have expired from a partition without a commit": func(int64) lag.Sample {
+			return lag.Sample{Members: oneMember, Start: []int64{900}, Committed: []int64{-1}, End: []int64{900}}
+		},
+	} {
+		assert.Check(t, kinds(history(sample).Diagnose()) == nil, name)
+	}
+}
+
+func TestRecordsExpireWithoutMembers(t *testing.T) {
+	g := history(func(int64) lag.Sample {
+		return lag.Sample{Start: []int64{700}, Committed: []int64{200}, End: []int64{900}}
+	}).Diagnose()
+	assert.DeepEqual(t, kinds(g), []lag.Kind{lag.RecordsLost, lag.NoMembers})
+	assert.Equal(t, g.Causes[0].Deleted, int64(500))
+	checkScreen(t, g)
+}
+
+// Nothing is committed. That is a fault only once it has lasted for longer than any usual commit interval.
+func TestStandstillWithoutCommits(t *testing.T) {
+	diagnose := func(members []lag.Assignment, minutes int64) *lag.Group {
+		h := &lag.History{Period: 30 * time.Second, Partitions: partitions(2, 1), Standalone: members == nil}
+		for second := range 60*minutes + 1 {
+			end := 100 + 10*second
+			h.Add(lag.Sample{Time: time.Unix(second, 0), Members: members, Committed: []int64{0, 0}, End: []int64{end, end}})
+		}
+		g := h.Diagnose()
+		checkScreen(t, g)
+		return g
+	}
+	assert.DeepEqual(t, kinds(diagnose(members("a", "b"), 9)), []lag.Kind{lag.CannotTell})
+	assert.DeepEqual(t, kinds(diagnose(members("a", "b"), 10)), []lag.Kind{lag.GroupStopped})
+	assert.DeepEqual(t, kinds(diagnose(nil, 9)), []lag.Kind{lag.CannotTell})
+	assert.DeepEqual(t, kinds(diagnose(nil, 10)), []lag.Kind{lag.NoMembers})
+}
+
+// The abandoned groups lag by millions, and half of those lags grow. One running group has just begun to fall behind.
+func TestIncidentAmongAbandonedGroups(t *testing.T) {
+	var groups []*lag.Group
+	add := func(name string, members []lag.Assignment, backlog, arrivals, rate int64) {
+		h := history(func(second int64) lag.Sample {
+			return lag.Sample{Members: members, Committed: []int64{second / 5 * 5 * rate}, End: []int64{backlog + arrivals*second}}
+		})
+		h.Name = name
+		groups = append(groups, h.Diagnose())
+	}
+	for i := range int64(52) {
+		add(fmt.Sprint("abandoned-", i), nil, 1e6*(i+1), i%2*100, 0)
+	}
+	add("healthy", oneMember, 0, 100, 100)
+	add("recovering", oneMember, 1e5, 100, 200)
+	add("just-crashed", nil, 3000, 100, 0)
+	add("overloaded", oneMember, 2000, 140, 100)
+	slices.SortStableFunc(groups, lag.WorstFirst)
+	assert.DeepEqual(t, []string{groups[0].Name, groups[1].Name, groups[55].Name}, []string{"overloaded", "just-crashed", "healthy"})
+
+	report := new(views.LagReport)
+	for _, g := range groups {
+		report.All = append(report.All, &views.Group{Group: g})
+	}
+	var screen strings.Builder
+	assert.NilError(t, reports.Encode(&screen, reports.Text, views.Lag(report)))
+	for text, times := range map[string]int{"abandoned-": 2, "recovering": 1, "healthy": 1, "53 have no members": 1} {
+		assert.Check(t, strings.Count(screen.String(), text) == times, "%q in\n%s", text, &screen)
+	}
+}
