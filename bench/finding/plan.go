@@ -13,6 +13,10 @@ const (
 
 	// GroupTooLarge means that Count of today's Total consumers would have no partition.
 	GroupTooLarge Code = "group-too-large"
+	// SharedLimit means that the throughput Value was measured, and may be that of a database or a quota that the
+	// consumers share. Count consumers read Total partitions today. If Partitions is set, no plan exceeds that count,
+	// although one might with a stated throughput. Otherwise the plan adds partitions at the user's request.
+	SharedLimit Code = "shared-limit"
 	// AboveLimit means that the plan has a utilisation of Value, which is below 1 but above the Limit.
 	AboveLimit Code = "above-limit"
 	// UnknownSize means that a partition receives Value records/s of unknown size. Above Limit bytes each, they

@@ -88,7 +88,7 @@ func (a *Advice) AddFindings(findings ...finding.Finding) {
 var planCodes = []finding.Code{
 	finding.PollTooSlow, finding.AddsPartitions, finding.PlanMovesKeys, finding.GroupTooLarge, finding.AboveLimit,
 	finding.TemporaryOverload, finding.BacktestFailed,
-	finding.HotKeysChange, finding.UnknownSize,
+	finding.HotKeysChange, finding.UnknownSize, finding.SharedLimit,
 }
 
 // withoutMoot leaves out the warnings about a withdrawn plan, and those that a blocker repeats.

@@ -40,6 +40,9 @@ type Demand struct {
 	HorizonYears  float64 `json:"horizonYears,omitempty"`  // how long the plan must last
 
 	ConsumerRate float64 `json:"consumerRate"` // throughput of one consumer, or of one thread
+	// MeasuredRate says that ConsumerRate was only observed on a group, whose members may share a limit such as a database.
+	// No plan then adds partitions for the sake of the consumers, unless To or Choice asks for them.
+	MeasuredRate bool `json:"measuredRate,omitempty"`
 	// PerThread says that ConsumerRate is for one thread whose handler mostly waits, so that threads multiply it.
 	PerThread bool `json:"perThread,omitempty"`
 	// ConstantTimes says that every record, or every byte, takes the same time. It affects latency, and not utilisation.

@@ -18,7 +18,7 @@
 //     up what a candidate takes to run, the effort to get there, and what may go wrong (cost.go). Its risk comes from
 //     trials, in which the hot keys have other names (trials.go). A new topic gets its count first, and the cost selects
 //     only its group (count.go). Invented keys are placed as in the median trial (typical.go), unless a caller's
-//     partitioner is not uniform (uniform.go).
+//     partitioner is not uniform (uniform.go). A throughput that was only measured limits the count (measured.go).
 //  4. It simulates the cheapest candidate of each choice with the Kafka model of package bench (simulate.go, poll.go),
 //     and recommends the cheapest feasible plan (remedy.go).
 //  5. It describes the result (proposal.go, findings.go, whatif.go, margin.go, rollout.go), and tests on the second
@@ -180,6 +180,10 @@ func (p *Planner) advise(ctx context.Context, review bool) (*Advice, error) {
 	defer p.background.running.Wait()
 	defer cancel()
 
+	requested := *p.demand // The advice keeps the user's maximum, so that a stated throughput lifts the limit again.
+	if requested.LimitsCount() {
+		p.demand.MaxPartitions = p.justifiedCount(ctx)
+	}
 	p.prepareBacktest()
 	if err := p.findIdleLatency(ctx); err != nil {
 		return nil, err
@@ -200,7 +204,7 @@ func (p *Planner) advise(ctx context.Context, review bool) (*Advice, error) {
 			r.backtest = p.backtest(ctx, r)
 		}
 	}
-	a, err := p.advice(ctx, best, remedies)
+	a, err := p.advice(ctx, requested, best, remedies)
 	if err != nil || !review || finding.Blocked(a.Findings) {
 		return a, err
 	}

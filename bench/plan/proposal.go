@@ -20,9 +20,9 @@ import (
 // affects the ranking.
 
 // advice describes the remedies, with the best one first.
-func (p *Planner) advice(ctx context.Context, best *remedy, remedies []*remedy) (*Advice, error) {
+func (p *Planner) advice(ctx context.Context, requested Demand, best *remedy, remedies []*remedy) (*Advice, error) {
 	d := p.demand
-	a := &Advice{Demand: *d, Need: d.need(), Oversized: p.oversized()}
+	a := &Advice{Demand: requested, Need: d.need(), Oversized: p.oversized()}
 	a.Need.IdleP99Seconds = p.idleP99
 	for _, r := range remedies {
 		proposal, err := p.proposal(r)
@@ -60,7 +60,7 @@ func (p *Planner) advice(ctx context.Context, best *remedy, remedies []*remedy) 
 		}
 	}
 	// The findings come last, because a blocker withdraws much of what is set above.
-	risks := p.risks(best, a.Plans[0])
+	risks := append(p.sharedLimit(ctx, a, best, remedies), p.risks(best, a.Plans[0])...)
 	a.AddFindings(slices.Concat(p.inputFindings(a.Plans[0]), p.keyMistakes(), risks, p.doubts())...)
 	return a, ctx.Err()
 }

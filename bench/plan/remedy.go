@@ -96,7 +96,7 @@ func (p *Planner) choices() []Choice {
 		case Threads:
 			return d.mostThreads() == d.threadsToday()
 		case Partitions:
-			return d.To > 0 && d.To == d.Partitions
+			return d.To > 0 && d.To == d.Partitions || d.LimitsCount() && d.MaxPartitions == d.Partitions
 		case NoKey:
 			return p.source.Client.IgnoresKey() && d.Choice != NoKey
 		case PerTenant:
@@ -217,9 +217,12 @@ func (p *Planner) size(ctx context.Context, choice Choice) *remedy {
 		return r
 	}
 	r.obstacle = p.whyNoSize(choice)
+	largest := min(d.Partitions, cmp.Or(d.MaxConsumers, d.Partitions))
 	switch { // The user has asked about these sizes, so the advice shows how far they are from fitting.
 	case choice == Today:
 		r.candidate = p.judge(Today, p.today())
+	case choice == Consumers && d.LimitsCount() && largest > d.groupToday(): // This is as far as today's topic goes.
+		r.candidate = p.judge(Consumers, p.today().resized(largest))
 	case choice == Partitions && d.To > 0:
 		r.candidate = p.judge(Partitions, withGroup(d.To, min(d.To, cmp.Or(d.MaxConsumers, d.To))))
 	}

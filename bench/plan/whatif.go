@@ -62,7 +62,7 @@ var relaxations = []relaxation{
 	},
 	{
 		limit:   MaxPartitionsLimit,
-		applies: func(d *Demand) bool { return d.MaxPartitions < MaxPartitions },
+		applies: func(d *Demand) bool { return d.MaxPartitions < MaxPartitions && !d.LimitsCount() },
 		lift:    func(d *Demand) { d.MaxPartitions = MaxPartitions },
 	},
 	{

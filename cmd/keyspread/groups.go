@@ -54,6 +54,7 @@ func (o *planOptions) watchGroups(r *runner) error {
 	d.Assignor = cmp.Or(d.Assignor, o.planned.Assignor)
 	if !stated {
 		d.ConsumerRate = units.Round(o.planned.Capacity(o.liveTopic), 3)
+		d.MeasuredRate = true
 	}
 	// An application with state does not start again after partitions have been added, whichever group the plan is for.
 	inherit(r, &d.Joined, d.Joined || streams, "joined")

@@ -89,7 +89,11 @@ func TestSeveralGroups(t *testing.T) {
 		code = run(t.Context(), args, nil, &out, io.Discard)
 		return out.String(), code
 	}
-	output, code := plan("--format", "json")
+	output, code := plan()
+	assert.Equal(t, code, exitCheckFailed, "the slow group needs 8 partitions, but only by its measured throughput")
+	assert.Check(t, cmp.Regexp(`--consumer-rate [\d.]+/s[\s\\]+--group slow`, output))
+
+	output, code = plan("--choice", "partitions", "--format", "json")
 	assert.Equal(t, code, exitOK)
 	assert.NilError(t, json.Unmarshal([]byte(output), &got))
 	assert.Assert(t, cmp.Len(got.Groups, 4))

@@ -250,7 +250,7 @@ func (o *planOptions) publish(r *runner, a *plan.Advice) (*views.PlanFile, error
 	}
 	file.MarkInvented(o.traffic)
 	if !best.Feasible {
-		file.Site = o.site(r, false) // A refusal can have the steps to a new topic.
+		file.Site = o.site(r, a, false) // A refusal can have the steps to a new topic.
 		return file, nil
 	}
 	if remedy := best.Remedy(); r.redact && remedy.Routes() && remedy != plan.Overflow {
@@ -268,7 +268,7 @@ func (o *planOptions) publish(r *runner, a *plan.Advice) (*views.PlanFile, error
 			a.Findings[i].Severity = finding.Note
 		}
 	}
-	file.Site = o.site(r, file.Plan != nil)
+	file.Site = o.site(r, a, file.Plan != nil)
 	return file, nil
 }
 

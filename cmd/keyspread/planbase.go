@@ -94,6 +94,7 @@ func (o *planOptions) readBase(r *runner) error {
 	inherit(r, &d.ConsumerClient, base.ConsumerClient, "consumer-client")
 	inherit(r, &d.By, base.By, "consumer-rate", "processing-time")
 	inherit(r, &d.ConsumerRate, base.ConsumerRate, "consumer-rate", "processing-time")
+	inherit(r, &d.MeasuredRate, base.MeasuredRate, "consumer-rate", "processing-time")
 	d.ConstantTimes = base.ConstantTimes
 	inherit(r, &d.PerThread, base.PerThread, "consumer-rate", "processing-time")
 	inherit(r, &d.WindowSeconds, base.WindowSeconds, "peak")

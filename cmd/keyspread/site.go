@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/keyspread/keyspread/bench/placement"
+	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka"
@@ -56,9 +57,12 @@ func (r *runner) site(topic string, in *input.Input) views.Site {
 }
 
 // site adds the files of a plan. The output of this run can be deployed only if it has the real keys.
-func (o *planOptions) site(r *runner, hasRealKeys bool) views.Site {
+func (o *planOptions) site(r *runner, a *plan.Advice, hasRealKeys bool) views.Site {
 	s := r.site(o.name, o.input)
 	s.PlanFile = r.output
+	if a.Demand.MeasuredRate {
+		s.Stated = r.commandLine("output", "format", "figures", "chart") + o.measuredFlags()
+	}
 	s.SavedRate = o.base != nil && !r.isSet("rate") && o.traffic.Trace == nil && o.traffic.Timeline == nil
 	if in := o.input; in != nil {
 		p := in.Profile.Producer
@@ -75,7 +79,7 @@ func (o *planOptions) site(r *runner, hasRealKeys bool) views.Site {
 		} else if o.base != nil {
 			s.PlanFile = "new-" + filepath.Base(o.basePath)
 		}
-		s.Save = o.repeatCommand(r) + " -o " + s.PlanFile
+		s.Save = o.repeatCommand(r, a) + " -o " + s.PlanFile
 	}
 	if o.group == "" { // The steps concern every group, and not only a selected one.
 		for _, g := range o.groups {
@@ -160,20 +164,30 @@ func (o *planOptions) periodFlags() (flags string) {
 }
 
 // repeatCommand returns a command that makes the same plan again. For a live topic, it states all that was measured.
-func (o *planOptions) repeatCommand(r *runner) string {
+func (o *planOptions) repeatCommand(r *runner, a *plan.Advice) string {
 	without := []string{"output", "format", "figures", "chart", "verbose", "redact", "steps"}
 	if !isTopic(r.cli.Args().First()) {
 		return r.commandLine(without...)
 	}
-	command := r.commandLine(append(without, "observe", "since", "until")...) + o.periodFlags()
-	if r.measuresThroughput() {
-		command += fmt.Sprintf(" --consumer-rate %s/s", strconv.FormatFloat(o.demand.ConsumerRate, 'f', -1, 64))
+	var limit string
+	if a.Demand.LimitsCount() && a.Demand.To == 0 { // The command states the throughput, which alone would allow more.
+		without = append(without, "max-partitions")
+		limit = fmt.Sprint(" --max-partitions ", a.Plans[0].Partitions)
 	}
+	command := r.commandLine(append(without, "observe", "since", "until")...) + o.periodFlags() + o.measuredFlags() + limit
 	if o.planned != nil && o.planned.Assignor != "" && !r.isSet("assignor") {
 		command += " --assignor " + string(o.planned.Assignor)
 	}
-	if len(o.groups) > 1 {
-		command += " --group " + input.ShellQuote(o.planned.Name)
-	}
 	return command + " --observe 0s"
+}
+
+// measuredFlags states a measured throughput, and the group that the plan is for. Each flag follows a space.
+func (o *planOptions) measuredFlags() (flags string) {
+	if o.demand.MeasuredRate {
+		flags = fmt.Sprintf(" --consumer-rate %s/s", strconv.FormatFloat(o.demand.ConsumerRate, 'f', -1, 64))
+	}
+	if len(o.groups) > 1 {
+		flags += " --group " + input.ShellQuote(o.planned.Name)
+	}
+	return flags
 }

@@ -16,9 +16,6 @@ const (
 	// ParallelPartitions means that the members seem to have threads, so that one partition may not be able to use
 	// all their throughput. None exceeded the rate Value, but the plan has one with Limit.
 	ParallelPartitions finding.Code = "parallel-partitions"
-	// OnlyHotMember means that only the member with the hot key Name has shown its capacity, and that the plan moves
-	// keys. It is a blocker if the plan adds partitions, and the key has too few records to be the plain reason.
-	OnlyHotMember finding.Code = "only-hot-member"
 	// RoughRate means that commits were so rare or irregular that the throughput can be wrong by over 10%.
 	// Duration is a time to watch that would do better.
 	RoughRate finding.Code = "rough-rate"
@@ -74,14 +71,6 @@ func (g *Group) Doubts(a *plan.Advice, topic string, measured bool) (list []find
 			Code: ParallelPartitions, Subject: g.Name, Value: g.PartitionRate, Limit: best.HottestRate,
 		})
 	}
-	if hot, alone := g.onlyHotMember(); alone && best.Feasible && best.KeysMovedShare != nil && *best.KeysMovedShare > 0 {
-		f := finding.Finding{Code: OnlyHotMember, Subject: g.Name, Name: hot.Key}
-		// If most of the member's records have that key, the measured rate is at least right for the key.
-		if best.Partitions > d.Partitions && hot.KeyShare < 0.5 {
-			f.Severity = finding.Blocker
-		}
-		list = append(list, f)
-	}
 	return append(list, g.Findings...)
 }
 
@@ -103,14 +92,4 @@ func (g *Group) otherTopic(topic string) (f finding.Finding, found bool) {
 		}
 	}
 	return f, found
-}
-
-// onlyHotMember finds a throughput that may describe the records of a costly key, and not a consumer.
-func (g *Group) onlyHotMember() (hot Cause, found bool) {
-	i := slices.IndexFunc(g.Causes, func(c Cause) bool { return c.Kind == HotKey || c.Kind == HotPartition })
-	if i < 0 || g.Causes[i].Key.IsZero() {
-		return hot, false
-	}
-	hot = g.Causes[i]
-	return hot, !slices.ContainsFunc(g.Members, func(m *Member) bool { return m.Busy && m != hot.Member })
 }

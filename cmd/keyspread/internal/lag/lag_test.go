@@ -533,8 +533,7 @@ func TestWatchesLongerOnlyIfNeeded(t *testing.T) {
 func TestDoubts(t *testing.T) {
 	doubts := func(w world, d plan.Demand, measured bool) []finding.Finding {
 		d.By = "records"
-		plans := []*plan.Proposal{{Feasible: true, HottestRate: 70, KeysMovedShare: new(0.5)}}
-		plans[0].Partitions = 12
+		plans := []*plan.Proposal{{Feasible: true, HottestRate: 70}}
 		return w.watch(1).Doubts(&plan.Advice{Demand: d, Plans: plans}, "a", measured)
 	}
 	codes := func(w world, d plan.Demand, measured bool) (list []finding.Code) {
@@ -559,12 +558,6 @@ func TestDoubts(t *testing.T) {
 	overloaded.speeds, overloaded.backlog = each(3, 300), nil
 	assert.DeepEqual(t, codes(overloaded, right, false), []finding.Code{lag.OtherTopics})
 	assert.Check(t, !finding.Blocked(doubts(overloaded, right, false)))
-
-	hot := world{arrivals: with(each(6, 25), 95), backlog: []float64{3000}, hotShare: 0.74, speeds: each(3, 100), client: java}
-	assert.DeepEqual(t, codes(hot, right, true), []finding.Code{lag.OnlyHotMember})
-	assert.Check(t, !finding.Blocked(doubts(hot, right, true)))
-	hot.hotShare = 0.5 // Most of the member's records now have other keys.
-	assert.Check(t, finding.Blocked(doubts(hot, right, true)))
 }
 
 // A Java consumer with 100 records per second receives 115. It fetches its whole backlog, so its polls grow. One poll

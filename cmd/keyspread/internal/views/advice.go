@@ -20,9 +20,9 @@ import (
 // The doubts that could change the answer come first, and then whatever avoids a step that cannot be undone.
 func (v planView) decisionLines() []string {
 	if !v.best.Feasible {
-		return slices.Concat(v.diagnosis(), v.refusal(), []string{v.keyMargin()})
+		return slices.Concat(v.diagnosis(), []string{v.sharedLimit()}, v.refusal(), []string{v.keyMargin()})
 	}
-	action := join(" ", v.action(), v.sizes())
+	action := join(" ", v.action(), v.moreConsumers(), v.sizes())
 	if finding.Has(v.Findings, lag.ParallelPartitions) {
 		action = "This plan is wrong if a consumer processes several records at once, and that seems to be so. " +
 			"In that case, add --processing-time. Otherwise: " + action
@@ -47,7 +47,7 @@ func (v planView) decisionLines() []string {
 	if v.AssumedKeys {
 		assumed = assumesEvenKeys
 	}
-	return append(v.diagnosis(),
+	return append(v.diagnosis(), v.sharedLimit(),
 		join(" ", v.undeployable(), v.suspectKey(), v.coarseKey(), v.assumedInput(), fragile, action),
 		v.whyCount(),
 		join(" ", v.todaysLoad(), v.effect(), v.overloadRisk(), v.order()), join(" ", v.threadsTrade(), v.plainFlags()),
@@ -498,7 +498,7 @@ func (v planView) refusal() []string {
 			lasting = "added partitions cannot be removed"
 		}
 	}
-	ways := orElse(preferred, lift, lasting)
+	ways := join(" ", orElse(preferred, lift, lasting), v.moreConsumers())
 	return []string{v.suspectKey(), join(" ", v.whyNoPlan(), ways), v.permissions()}
 }
 
@@ -527,6 +527,8 @@ func (v planView) whyNoPlan() string {
 		return v.oversizedKey()
 	case v.keysMustStay() || v.moves():
 		return fmt.Sprintf("%s without moving keys. %s", noPlanFits, v.whyKeysMustStay())
+	case v.withheldAbove() > 0:
+		return fmt.Sprintf("%s on %s.", noPlanFits, units.Plural(v.withheldAbove(), "partition"))
 	case d.Choice != "":
 		return noPlanFits + "."
 	}

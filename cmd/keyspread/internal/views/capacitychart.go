@@ -11,7 +11,11 @@ import (
 )
 
 // capacityChart shows the rate that each partition count carries, beside what the usual formula promises.
+// It is nil if it would prescribe the partitions that a measured throughput does not justify.
 func (v planView) capacityChart() *reports.Chart {
+	if v.withheldAbove() > 0 || v.Demand.LimitsCount() && !v.best.Feasible {
+		return nil
+	}
 	c := &reports.Chart{
 		Name: "capacity", Title: v.capacityTitle(), X: axis("partitions", units.KindCount), Y: v.rateAxis(),
 		Subtitle: "The highest rate within the limit, with one consumer per partition, in nine of ten simulated placements of the keys.",

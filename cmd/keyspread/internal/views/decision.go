@@ -30,7 +30,7 @@ func (v planView) decision() *reports.Decision {
 		d.Action = v.noPlan(other)
 		d.Cost = v.cost("The remedy "+string(other.Choice), other)
 	default:
-		d.Action = v.noPlan(nil)
+		d.Action = join(" ", v.noPlan(nil), v.moreConsumers())
 		d.Cost = "This review cannot put a cost on that change."
 	}
 	return d
@@ -168,7 +168,7 @@ func (v planView) whyBusy(p *plan.Proposal) string {
 
 // caution states the doubts that could change the answer.
 func (v planView) caution() string {
-	doubts := []string{v.undeployable(), v.coarseKey(), v.pastPeak()}
+	doubts := []string{v.sharedLimit(), v.undeployable(), v.coarseKey(), v.pastPeak()}
 	if f, suspect := finding.Find(v.Findings, finding.SuspectKey); suspect {
 		doubts = append(doubts, wording{risk: wordings[f.Code].risk}.of(f))
 	}
@@ -201,6 +201,7 @@ func (v planView) caution() string {
 func (v planView) risk() string {
 	covered := []finding.Code{
 		lag.ParallelPartitions, lag.SlowerThanStated, finding.BacktestFailed, finding.PollTooSlow, finding.SuspectKey,
+		finding.SharedLimit,
 	}
 	risks := slices.DeleteFunc(without(v.planFindings(), covered), func(f finding.Finding) bool {
 		return f.Severity != finding.Warning
@@ -363,6 +364,8 @@ func (v planView) noPlan(other *plan.Proposal) string {
 		}[v.Binding.Limit]
 	case v.best.Obstacle == plan.KeyTooLarge:
 		why, way = "No plan keeps every key in order", join(", or ", way, "use a finer key")
+	case v.withheldAbove() > 0:
+		why = "No plan fits " + units.Plural(v.withheldAbove(), "partition")
 	case v.keysMustStay():
 		why, way = "The keys of this topic must not move", join(", or ", way, "migrate to a new topic")
 	case d.Choice != "":

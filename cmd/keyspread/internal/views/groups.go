@@ -61,8 +61,17 @@ func (u *Unplanned) request() string {
 		if d.PerThread {
 			throughput = fmt.Sprintf("--processing-time %.4gms", 1000/d.ConsumerRate)
 		}
-		return fmt.Sprintf("No record has a key. To plan for even load, put the peak rate into: keyspread plan --topic %s "+
-			"-p %d --consumers %d --rate %.0f/s %s", input.ShellQuote(u.Topic), d.Partitions,
+		var doubt string
+		if d.LimitsCount() {
+			throughput += fmt.Sprint(" --max-partitions ", d.Partitions)
+			f := finding.Finding{
+				Code: finding.SharedLimit, Value: d.ConsumerRate, Partitions: d.Partitions,
+				Count: int64(d.Consumers), Total: int64(d.Partitions),
+			}
+			doubt = Sentence(f) + " If the consumers are simply too few, raise --max-partitions. "
+		}
+		return fmt.Sprintf("No record has a key. %sTo plan for even load, put the peak rate into: keyspread plan --topic %s "+
+			"-p %d --consumers %d --rate %.0f/s %s", doubt, input.ShellQuote(u.Topic), d.Partitions,
 			max(1, d.Consumers), cmp.Or(d.Rate, max(1, g.TopicRate(u.Topic))), throughput)
 	}
 	var reason string

@@ -225,7 +225,7 @@ func (v planView) evidenceSection() *reports.Document {
 }
 
 func (v planView) stepSection() *reports.Document {
-	if !v.hasSteps() {
+	if !v.hasSteps() && v.planAgain() == nil {
 		return nil
 	}
 	s := &reports.Document{Title: "Steps", Procedure: v.stepsFor(true)}

@@ -31,7 +31,7 @@ const (
 // only to a per-tenant plan, which they block.
 var summarisedCodes = []finding.Code{
 	finding.SuspectKey, finding.PollTooSlow, finding.AboveLimit, finding.AddsPartitions, finding.PlanMovesKeys,
-	finding.SharedKeys,
+	finding.SharedKeys, finding.SharedLimit,
 }
 
 // Screen shows the decision, the remedies, the warnings and what to run next. By default they
@@ -145,6 +145,7 @@ func (s *PlanScreen) document(parts screenParts) *reports.Document {
 		d.Summary = nonEmpty(v.decisionLines())
 		d.Tables = []*reports.Table{v.remedyTable(parts.plans)}
 		d.Notes = parts.notes
+		d.Steps = v.planAgain()
 		if s.Verbose {
 			v.addDetails(d)
 		} else {

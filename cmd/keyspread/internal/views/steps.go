@@ -27,6 +27,7 @@ type Site struct {
 	KeyField string // the planned key, if it is not the record's own
 
 	PlanFile   string  // where the plan is, or will be, saved as JSON
+	Stated     string  // this command with its measured throughput as a flag; empty if the user has stated that
 	Save       string  // the command that writes PlanFile; empty if this run does
 	LatestRate float64 // records per second in the last minute of a live topic; 0 if unknown, or with a stated rate
 	SavedRate  bool    // the rate is that of an earlier plan, because the input has none
@@ -71,14 +72,16 @@ func (v planView) stepsFor(review bool) reports.Procedure {
 		c.forReview = review
 		return c.newTopicProcedure()
 	case !v.best.Feasible:
-		return reports.Procedure{}
+		return reports.Procedure{Steps: v.planAgain()}
 	}
 	c := v.changeTo(v.best)
 	c.forReview = review
 	if v.NeedsNames {
 		return c.untilNamesAreKnown()
 	}
-	return c.procedure()
+	procedure := c.procedure()
+	procedure.Steps = append(procedure.Steps, v.planAgain()...)
+	return procedure
 }
 
 // hasSteps reports whether there is anything to carry out.
@@ -183,7 +186,7 @@ func (c change) procedure() reports.Procedure {
 			steps = append(steps, s)
 		}
 	}
-	add(c.assumptions() != nil || c.instead != "" || c.growsUnderStreams(), "confirm-consumers", c.confirmConsumers)
+	add(c.confirmConsumers().Text != "", "confirm-consumers", c.confirmConsumers)
 	add(c.routes() && c.Save != "", "save-plan", c.savePlan)
 	add(c.salts != nil, "strip-salts", c.stripSalts)
 	add(c.routes(), "prepare-producers", c.prepareProducers)
@@ -257,21 +260,10 @@ func (c change) savePlan() reports.Step {
 	return reports.Step{Text: text, Command: c.Save}
 }
 
-// assumptions lists what a measurement cannot show, but the steps depend on.
-func (c change) assumptions() (list []string) {
-	if finding.Has(c.findings, lag.ParallelPartitions) {
-		list = append(list, "a consumer processes one record at a time")
-	}
-	if f, found := finding.Find(c.findings, lag.OnlyHotMember); found && c.grows() {
-		list = append(list, fmt.Sprintf("the records of key %s take no longer than others", inSentence(f.Name)))
-	}
-	return list
-}
-
 func (c change) growsUnderStreams() bool { return c.grows() && c.consumer == partition.KafkaStreams }
 
 func (c change) confirmConsumers() reports.Step {
-	var instead, confirm, state string
+	var instead, confirm, shared, state string
 	if c.growsUnderStreams() && !c.today.Joined && !c.today.Compacted {
 		state = "If the application has state, stop here: after the topic has grown, it would not start again, because " +
 			"its changelog topics keep today's partition count."
@@ -279,11 +271,14 @@ func (c change) confirmConsumers() reports.Step {
 	if c.instead != "" {
 		instead = fmt.Sprintf("First try to %s. If that works, stop here.", c.instead)
 	}
-	if list := c.assumptions(); list != nil {
-		confirm = fmt.Sprintf("Confirm that %s. If not, stop here%s.",
-			strings.Join(list, ", and that "), c.hint(", and plan with --processing-time"))
+	if finding.Has(c.findings, lag.ParallelPartitions) {
+		confirm = fmt.Sprintf("Confirm that a consumer processes one record at a time. If not, stop here%s.",
+			c.hint(", and plan with --processing-time"))
 	}
-	return reports.Step{Text: join(" ", instead, confirm, state)}
+	if f, found := finding.Find(c.findings, finding.SharedLimit); found && f.Partitions == 0 {
+		shared = wording{risk: sharedLimitCheck}.of(f) + " If there is such a limit, stop here."
+	}
+	return reports.Step{Text: join(" ", instead, confirm, shared, state)}
 }
 
 func (c change) dropKey() reports.Step {

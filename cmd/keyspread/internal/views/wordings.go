@@ -38,11 +38,6 @@ var wordings = map[finding.Code]wording{
 			" threads, more consumers or partitions may not help.",
 		"If there are threads, give the time for one record with --processing-time.",
 	},
-	lag.OnlyHotMember: {
-		"Only the member with key {{name .Name}} has shown its capacity. If that key's records take longer than " +
-			"others, the plan is too small for the key, and too large for the rest.",
-		"{{if eq .Severity 1}}Give{{else}}In that case, give{{end}} the time for one record with --processing-time.",
-	},
 	lag.RoughRate: {
 		"Group {{.Subject}} commits so rarely or irregularly that its measured throughput can be wrong by " +
 			"over 10%.",
@@ -486,6 +481,11 @@ var wordings = map[finding.Code]wording{
 	},
 	finding.GroupTooLarge: {
 		"With {{.Total}} consumers, {{.Count}} would be idle.", "Stop them, unless they are standbys.",
+	},
+	finding.SharedLimit: {
+		"The measured {{rate .Value}} per consumer may come from a limit that they share, such as a database or a quota" +
+			"{{if .Partitions}}, so it does not justify more partitions.{{else}}. More partitions would then not help.{{end}}",
+		sharedLimitCheck,
 	},
 	finding.AboveLimit: {
 		"The plan runs at {{against .Value .Limit}}, above the limit of {{percent .Limit}}, so it has little room " +

@@ -168,22 +168,36 @@ func (s *system) diagnose() (p planFile) {
 	_, before := s.counts()
 	start := time.Now()
 	line := fmt.Sprintf("keyspread plan kafka://%s/%s -o plan.json ", s.Addr, s.topic)
-	_, err := s.shell(line + strings.Join(flags, " "))
-	assert.NilError(t, err)
+	_, planErr := s.shell(line + strings.Join(flags, " "))
 	_, after := s.counts()
 	assert.Assert(t, after > before+100, "the group must fall behind, but its backlog went from %d to %d", before, after)
 
-	text, err := os.ReadFile(filepath.Join(s.dir, "plan.json"))
-	assert.NilError(t, err)
-	assert.NilError(t, json.Unmarshal(text, &p))
-	t.Logf("groups %+v, plan %+v", p.Groups, p.Plans[:min(1, len(p.Plans))])
-	assert.Assert(t, len(p.Groups) == 1, "%s", text)
+	p = s.readPlan()
 	g := p.Groups[0]
 	assert.Check(t, len(g.Causes) == 1 && g.Causes[0].Cause == s.cause, "the causes are %v, want %s", g.Causes, s.cause)
 	handled := 1 / s.processingTime(start).Seconds()
 	t.Logf("the handler's rate is %.1f/s", handled)
 	assert.Check(t, math.Abs(g.ConsumerRate/handled-1) <= 0.1, "measured %.1f/s", g.ConsumerRate)
+	if s.choice == "partitions" { // A measured throughput adds none, but these handlers are known to share no limit.
+		assert.Assert(t, planErr != nil && len(p.Steps) == 1 && p.Steps[0].Action == "plan-again", "%+v", p)
+		_, planErr = s.shell(p.Steps[0].Command + " --observe 0s -o plan.json")
+		p = s.readPlan()
+	}
+	assert.NilError(t, planErr)
 	assert.Equal(t, p.Plans[0].Choice, s.choice)
+	// With a selected remedy, the offer of more partitions is not part of carrying it out.
+	if last := len(p.Steps) - 1; p.Steps[last].Action == "plan-again" {
+		p.Steps = p.Steps[:last]
+	}
+	return p
+}
+
+func (s *system) readPlan() (p planFile) {
+	text, err := os.ReadFile(filepath.Join(s.dir, "plan.json"))
+	assert.NilError(s.t, err)
+	assert.NilError(s.t, json.Unmarshal(text, &p))
+	s.t.Logf("groups %+v, plan %+v", p.Groups, p.Plans[:min(1, len(p.Plans))])
+	assert.Assert(s.t, len(p.Groups) == 1, "%s", text)
 	return p
 }
 
