@@ -26,7 +26,7 @@ func (r ranker) counts(choice Choice) (list []int) {
 		return []int{d.To}
 	case d.To > 0:
 		return nil
-	case d.Partitions > 0 && (choice == Threads || choice == ShareGroup && d.keysMustStay()):
+	case d.Partitions > 0 && (choice == Threads || choice == ShareGroup && d.KeysMustStay()):
 		return []int{d.Partitions} // With more partitions, threads are a candidate of Partitions.
 	}
 	// Trying every count would take long, and would find one that fits only by a lucky hash. So the list has only

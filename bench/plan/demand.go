@@ -389,7 +389,8 @@ func (d *Demand) fullness(consumer, written float64) float64 {
 	return max(consumer*d.ConsumerRate/d.consumerLimit(), written/d.Utilisation)
 }
 
-func (d *Demand) keysMustStay() bool { return d.Compacted || d.Joined }
+// KeysMustStay reports whether no key may change its partition, not even in a clean split.
+func (d *Demand) KeysMustStay() bool { return d.Compacted || d.Joined }
 
 // roundingSlack is the relative tolerance for floating-point error. Without it, 800/s on a consumer of 1,000/s could be
 // just above a limit of 80%, after the rates of many keys are added up. It is far above such errors, and far below any

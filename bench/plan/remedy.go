@@ -117,9 +117,9 @@ func (p *Planner) forbids(c Choice) Obstacle {
 	switch {
 	case (c == Today || c == Consumers) && d.To > d.Partitions:
 		return OtherCount
-	case d.keysMustStay() && (c.Routes() || c == NoKey || grows && d.Partitions > 0):
+	case d.KeysMustStay() && (c.Routes() || c == NoKey || grows && d.Partitions > 0):
 		return KeysMustStay
-	case d.keysMustStay() && d.deployedRemedy() != d.keeps(c): // To remove a routing moves keys too.
+	case d.KeysMustStay() && d.deployedRemedy() != d.keeps(c): // To remove a routing moves keys too.
 		return KeysMustStay
 	case d.Joined && c == ShareGroup: // Any member may get a key, and only one has its state.
 		return KeysMustStay

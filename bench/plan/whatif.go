@@ -77,7 +77,7 @@ var relaxations = []relaxation{
 	},
 	{
 		limit:   KeysLimit,
-		applies: func(d *Demand) bool { return d.keysMustStay() && d.Partitions > 0 },
+		applies: func(d *Demand) bool { return d.KeysMustStay() && d.Partitions > 0 },
 		lift: func(d *Demand) {
 			d.Partitions = 0
 			d.Base = nil

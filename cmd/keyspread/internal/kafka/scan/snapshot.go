@@ -5,7 +5,6 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
@@ -188,7 +187,7 @@ func isCompacted(ctx context.Context, c *kafka.Client, topic string) (compacted,
 	topics, _ := kadm.NewClient(c.Client).DescribeTopicConfigs(ctx, topic)
 	described, _ := topics.On(topic, nil)
 	return slices.ContainsFunc(described.Configs, func(config kadm.Config) bool {
-		return config.Key == "cleanup.policy" && strings.Contains(config.MaybeValue(), "compact")
+		return config.Key == "cleanup.policy" && cluster.Compacts(config.MaybeValue())
 	}), described.Configs != nil
 }
 
