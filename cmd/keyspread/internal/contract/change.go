@@ -26,7 +26,7 @@ type Baseline struct {
 
 // An Acknowledgement accepts a change that would otherwise fail the check, such as one that mixes
 // keys from different partitions. From and To are partition counts, clients or key encodings. To is
-// "deleted" if the topic is removed, renamed or replaced. The YAML field takes one or a list:
+// "deleted" if the topic is removed, renamed or replaced, and "rerouted" for another routing. The YAML field takes one or a list:
 //
 //	acknowledged: {from: 12, to: 18, because: "consumers are drained first"}
 type Acknowledgement struct {
@@ -117,20 +117,29 @@ func expected(c partition.Change) *float64 {
 
 // A step is a change to one field.
 type step struct {
-	field      string
-	from, to   string
-	reshuffles bool // on its own, this step mixes keys from different partitions
+	field    string
+	from, to string
+	risky    bool // it needs an acknowledgement
 }
 
-func (s step) String() string { return s.field + " from " + s.from + " to " + s.to }
+func (s step) String() string {
+	if s.to == rerouted {
+		return s.field
+	}
+	return s.field + " from " + s.from + " to " + s.to
+}
 
-// steps lists the fields that differ.
-func steps(from, to partition.Topic) (list []step) {
+const rerouted = "rerouted"
+
+// steps lists the fields that differ. A step is risky if on its own it mixes keys from different partitions, or moves
+// keys that must stay.
+func steps(from, to partition.Topic, mustStay bool) (list []step) {
 	add := func(field, before, after string, change func(*partition.Topic)) {
 		if before != after {
 			alone := from
 			change(&alone)
-			list = append(list, step{field, before, after, !(partition.Change{From: from, To: alone}).CleanSplit()})
+			c := partition.Change{From: from, To: alone}
+			list = append(list, step{field, before, after, !c.CleanSplit() || mustStay && movesKeys(c)})
 		}
 	}
 	add(RulePartitions, fmt.Sprint(from.Partitions), fmt.Sprint(to.Partitions),
@@ -142,7 +151,8 @@ func steps(from, to partition.Topic) (list []step) {
 }
 
 // changeRule compares the contract with its baseline. Shrinking always fails. A change needs an acknowledgement if
-// it mixes keys from different partitions or grows to a count that the baseline's allowedGrowth does not list.
+// it mixes keys from different partitions, moves keys that must stay, or grows to a count that the baseline's
+// allowedGrowth does not list.
 func (k *checker) changeRule() *RuleResult {
 	if k.baseline == nil {
 		return nil
@@ -157,7 +167,13 @@ func (k *checker) changeRule() *RuleResult {
 		return r
 	}
 	from, to := k.topicOf(k.baseline.Contract), k.checked
-	list := steps(from, to)
+	why := k.whyKeysMustStay()
+	mustStay := why != ""
+	list := steps(from, to, mustStay)
+	reroutes := k.reroutes(k.baseline.Contract)
+	if mustStay && reroutes {
+		list = append(list, step{"the routing", fmt.Sprint(from.Partitions), rerouted, true})
+	}
 	if len(list) == 0 {
 		r.Observed = new(0.0)
 		r.Message = fmt.Sprintf("The topic still has %s and client %s, as in %s.",
@@ -175,13 +191,20 @@ func (k *checker) changeRule() *RuleResult {
 		r.Passed = false
 		r.Message = shrinkMessage(from.Partitions, to.Partitions)
 		return r
+	case mustStay && (reroutes || movesKeys(partition.Change{From: from, To: to})):
+		if reroutes && (r.Observed == nil || *r.Observed == 0) { // The formula knows only hashing.
+			r.Observed = nil
+			r.Message = fmt.Sprintf("Changing %s moves keys.", joinSteps(list))
+		}
+		r.Message += " " + why
+		return k.acknowledge(r, "Migrate to a new topic", list...)
 	case from.Client.IgnoresKey() && to.Client.IgnoresKey():
 		r.Message = "Changing " + joinSteps(list) + " is safe because the client ignores keys."
 		return r
 	case c.CleanSplit && listed:
 		return r
 	}
-	list[0].reshuffles = list[0].reshuffles || !listed // If the partition count changed, it is step 0.
+	list[0].risky = list[0].risky || !listed // If the partition count changed, it is step 0.
 	advice := suggestAlternative(from, to)
 	if !listed {
 		source := c.Since
@@ -214,7 +237,7 @@ func (k *checker) removalRule() *RuleResult {
 	default:
 		r.Message = fmt.Sprintf("The topic was in %s, and is removed or renamed.", k.Name)
 	}
-	return k.acknowledge(r, "Keep the topic", step{from: from, to: "deleted", reshuffles: true})
+	return k.acknowledge(r, "Keep the topic", step{from: from, to: "deleted", risky: true})
 }
 
 // knowsCount reports whether c has a partition count. If not, it records that the rule is skipped.
@@ -235,11 +258,11 @@ func (k *checker) acknowledge(r *RuleResult, advice string, list ...step) *RuleR
 	}
 	accept := "add acknowledged: " + acknowledgements(missing, "")
 	switch {
-	case k.source != native || k.verdict.Change.Removed: // There is no contract to add it to.
+	case k.source != native || k.planned || k.verdict.Change.Removed: // There is no YAML contract to add it to.
 		accept = fmt.Sprintf("save {topic: '%s', acknowledged: %s} in a YAML file, below a line with ---, "+
 			"and pass that file too", k.Topic, acknowledgements(missing, k.place()))
 	case k.lines["acknowledged"] > 0:
-		risky := slices.DeleteFunc(list, func(s step) bool { return !s.reshuffles })
+		risky := slices.DeleteFunc(list, func(s step) bool { return !s.risky })
 		accept = "remove the earlier acknowledgement and add acknowledged: " + acknowledgements(risky, "")
 	}
 	r.Message += " " + advice + ", or " + accept + "."
@@ -266,12 +289,15 @@ func acknowledgements(list []step, place string) string {
 func (k *checker) unacknowledged(list []step) (missing []step) {
 	for _, s := range list {
 		at := slices.IndexFunc(k.Acknowledged, func(a Acknowledgement) bool {
+			if strings.HasPrefix(a.Because, planReason) && k.whyKeysMustStay() != "" {
+				return false
+			}
 			return a.From == s.from && a.To == s.to && (a.In == "" || a.In == k.place())
 		})
 		switch {
 		case at >= 0:
 			k.verdict.Change.Acknowledged = append(k.verdict.Change.Acknowledged, k.Acknowledged[at].Because)
-		case s.reshuffles:
+		case s.risky:
 			missing = append(missing, s)
 		}
 	}

@@ -35,7 +35,7 @@ const (
 	RulePlacement = "placement"
 	// RuleUtilisation has no YAML field. It applies to the contract of a plan file.
 	RuleUtilisation = "utilisation"
-	// RuleChange has no YAML field. It applies whenever a baseline is given.
+	// RuleChange has no YAML field. It applies whenever a baseline is given, and to any change if keys must stay.
 	RuleChange = "change"
 	// RuleTopic has no YAML field. It applies to a scan of a topic, and to any sample with another partition count.
 	RuleTopic = "topic"
@@ -160,7 +160,9 @@ func (k *checker) check(sampled bool) *Verdict {
 	if sampled {
 		k.evaluate(k.allowedClients)
 	}
-	k.evaluate(k.maxReorderedShare, k.coPartitionedWith, k.offsetAsVersion, k.changeRule)
+	k.evaluate(k.maxReorderedShare, k.coPartitionedWith, k.offsetAsVersion)
+	k.compareWithToday()
+	k.evaluate(k.changeRule)
 	if placed == nil {
 		k.evaluate(k.realTopic)
 	}

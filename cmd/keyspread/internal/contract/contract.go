@@ -84,6 +84,8 @@ type Contract struct {
 	others           []*Contract    // contracts that this one can refer to; see Link
 	source           source
 	cluster          cluster
+	cleanup          cleanup
+	joined           bool         // a plan file says so
 	path             string       // of the file in its git repository; empty unless the base is a revision
 	object           string       // metadata.name of a KafkaTopic
 	address          string       // of a Terraform resource

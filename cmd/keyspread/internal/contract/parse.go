@@ -34,6 +34,7 @@ type contractFile struct {
 	ClientName         string   `json:"client" jsonschema:"example=java"`
 	EncodingName       string   `json:"keyEncoding,omitempty" jsonschema:"minLength=1,example=raw"`
 	AllowedClientNames []string `json:"allowedClients,omitempty"`
+	Compacted          bool     `json:"compacted,omitempty"`
 }
 
 // Check implements config.Checker. It also resolves the client and encoding names.
@@ -45,6 +46,9 @@ func (f *contractFile) Check() (string, *config.Problem) {
 		return "scenario", config.Problemf("add maxReorderedShare: 0.1%", "needs a limit")
 	case f.Strategy != "" && f.Scenario == "":
 		return "strategy", config.Problemf("add scenario: FILE", "needs a scenario")
+	}
+	if f.Compacted {
+		f.cleanup = compacts
 	}
 	var err error
 	if f.Client, err = partition.Lookup(f.ClientName); err != nil {
@@ -237,6 +241,7 @@ func (c *Contract) decodeManifest(d *config.Document, namePath string) error {
 	if partitions != nil && partitions.Kind != config.Null {
 		fields = append(fields, config.Field{Name: RulePartitions, Line: partitions.Line, Value: partitions})
 	}
+	c.cleanup = manifestCleanup(d)
 	d.Root = &config.Node{Kind: config.Map, Line: d.Root.Line, Fields: fields}
 	return c.decodePartial(d)
 }
@@ -277,6 +282,10 @@ func (c *Contract) readPlan(text []byte) error {
 	}
 	c.Topic = cmp.Or(file.Topic, c.Topic) // Producers read only this name, so users correct only this one.
 	c.before = file.Parameters.Partitions
+	c.joined = file.Parameters.Joined
+	if file.Parameters.Compacted {
+		c.cleanup = compacts
+	}
 	if file.Routes() {
 		c.Routing = &file.Plan
 		if err := file.Check(); err != nil {

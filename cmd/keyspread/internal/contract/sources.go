@@ -44,6 +44,7 @@ func (s *Sources) Changes(ctx context.Context) ([]*TopicChange, error) {
 		return nil, noContract(s.Paths[0])
 	}
 	changes = merge(changes, s.resources)
+	shareCleanup(changes)
 	var remaining []*Contract
 	for _, t := range changes {
 		c := t.Contract()

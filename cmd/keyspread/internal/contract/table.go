@@ -51,6 +51,12 @@ func (c *Contract) splitsKeys() bool {
 	return salts || p.Overflow != nil
 }
 
+// reroutes reports whether a key can get another partition from the routing of a plan file than it did in old.
+func (c *Contract) reroutes(old *Contract) bool {
+	overflows := func(c *Contract) bool { return c.Routing != nil && c.Routing.Overflow != nil }
+	return changedRoutes(old, c) > 0 || old.isolates() != c.isolates() || overflows(old) != overflows(c)
+}
+
 // tablesAgree reports whether two plans pin or isolate the same keys on the same partitions and split none.
 func tablesAgree(a, b *Contract) bool {
 	return !a.splitsKeys() && !b.splitsKeys() && changedRoutes(a, b) == 0 && a.isolates() == b.isolates()

@@ -49,8 +49,8 @@ func IsTerraform(r *bufio.Reader, name string) (bool, error) {
 // parseTerraform reads the output of "terraform show -json PLAN". A replaced topic is a removal and an addition.
 // Invalid input yields a [*config.Error].
 //
-// Contracts and errors contain only resource addresses, topic names and partition counts. The address replaces a
-// sensitive name. See https://developer.hashicorp.com/terraform/internals/json-format.
+// Contracts and errors contain only resource addresses, topic names, partition counts and whether a topic is compacted.
+// The address replaces a sensitive name. See https://developer.hashicorp.com/terraform/internals/json-format.
 func parseTerraform(text []byte, name string) (changes []*TopicChange, err error) {
 	invalid := func(problem, fix string) ([]*TopicChange, error) {
 		return nil, &config.Error{Name: name, Problem: problem, Fix: fix}
@@ -83,6 +83,7 @@ func parseTerraform(text []byte, name string) (changes []*TopicChange, err error
 		before := topicOf(r, name, c.Before, c.BeforeSensitive)
 		before.unmanaged = slices.Contains(c.Actions, tfjson.ActionForget)
 		after := topicOf(r, name, c.After, c.AfterSensitive)
+		after.cleanup = max(after.cleanup, resourceCleanup(c.AfterUnknown))
 		count := topicTypes[r.Type].partitions
 		resizes := attribute(c.Before, count) != attribute(c.After, count)
 		if c.Actions.Update() && resizes && min(before.Partitions, after.Partitions) == 0 {
@@ -127,6 +128,7 @@ func topicOf(r *tfjson.ResourceChange, file string, values, sensitive any) *Cont
 	c.Topic = cmp.Or(topic, r.Address)
 	c.Name = file
 	c.address = r.Address
+	c.cleanup = resourceCleanup(values)
 	if n, _ := public(topicTypes[r.Type].partitions).(float64); 1 <= n && n <= MaxPartitions {
 		c.Partitions = int(n)
 	}

@@ -212,6 +212,7 @@ func (t *TopicChange) withContract(file *TopicChange, replaced bool) *TopicChang
 	}
 	merged := &TopicChange{Since: t.Since, After: new(*file.After), findings: slices.Clone(t.findings)}
 	merged.After.Partitions = t.After.Partitions
+	merged.After.cleanup = max(file.cleanup(), t.cleanup())
 	merged.After.address = t.After.place()
 	updated := file.After.Partitions == t.After.Partitions
 	if !updated && t.HasPartitions() && t.After.source == terraform {

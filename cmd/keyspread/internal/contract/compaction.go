@@ -1,0 +1,146 @@
+package contract
+
+import (
+	"encoding/json"
+	"strings"
+
+	kafkacluster "github.com/keyspread/keyspread/bench/cluster"
+	"github.com/keyspread/keyspread/bench/plan"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/config"
+	"github.com/keyspread/keyspread/partition"
+)
+
+// A cleanup is what a definition says about compaction. Of several definitions of a topic, the highest value counts.
+type cleanup int
+
+const (
+	deletes    cleanup = iota // Kafka's default
+	mayCompact                // the policy is a variable, or is misspelled
+	compacts
+)
+
+func cleanupOf(policy string) cleanup {
+	switch {
+	case kafkacluster.Compacts(policy):
+		return compacts
+	case strings.Trim(strings.ReplaceAll(strings.ToLower(policy), "delete", ""), "[], \n") != "":
+		return mayCompact
+	}
+	return deletes
+}
+
+// manifestCleanup reads the cleanup.policy of a manifest, which is a string or a list.
+func manifestCleanup(d *config.Document) (c cleanup) {
+	// Strimzi has config, and topicctl has settings. Other operators with the kind KafkaTopic have configs.
+	for _, section := range []string{"config", "settings", "configs"} {
+		if policy := d.At("spec." + section + ".cleanup.policy"); policy != nil {
+			c = max(c, cleanupOf(policy.Text))
+			for _, item := range policy.Items {
+				c = max(c, cleanupOf(item.Text))
+			}
+		}
+	}
+	return c
+}
+
+// resourceCleanup finds the policy at any depth in the values of a Terraform resource. Most providers have a map with
+// cleanup.policy, Aiven has a list of blocks with cleanup_policy, and AWS has a string of JSON.
+func resourceCleanup(values any) (c cleanup) {
+	switch v := values.(type) {
+	case string:
+		var object map[string]any
+		if json.Unmarshal([]byte(v), &object) == nil {
+			return resourceCleanup(object)
+		}
+	case []any:
+		for _, item := range v {
+			c = max(c, resourceCleanup(item))
+		}
+	case map[string]any:
+		for name, value := range v {
+			policy, isText := value.(string)
+			switch {
+			case name != "cleanup.policy" && name != "cleanup_policy":
+				c = max(c, resourceCleanup(value))
+			case isText:
+				c = max(c, cleanupOf(policy))
+			case value == true: // This is how after_unknown marks a value.
+				c = max(c, mayCompact)
+			}
+		}
+	}
+	return c
+}
+
+// cleanup considers both versions. Records from before the change stay behind if compaction starts with the change.
+// And if compaction ends with it, the consumers may still read the topic as a table.
+func (t *TopicChange) cleanup() (c cleanup) {
+	for _, version := range []*Contract{t.Before, t.After} {
+		if version != nil {
+			c = max(c, version.cleanup)
+		}
+	}
+	return c
+}
+
+// shareCleanup gives each contract the policy of the manifests and resources with its topic, unless it is merged with
+// one of them. Manifests do not share a policy, because they may be for different clusters.
+func shareCleanup(changes []*TopicChange) {
+	for _, t := range changes {
+		c := t.Contract()
+		for _, other := range changes {
+			o := other.Contract()
+			if c.source == native && c.address == "" && o.source != native && o.Topic == c.Topic {
+				c.cleanup = max(c.cleanup, other.cleanup())
+			}
+		}
+	}
+}
+
+// scansTopic reports whether the keys come from the very topic of the contract.
+func (k *checker) scansTopic() bool { return k.scan != nil && k.scan.Topic == k.Topic && !k.newTopic }
+
+// whyKeysMustStay applies the planner's rule to all that is known of the topic. It returns "" if keys may move.
+func (k *checker) whyKeysMustStay() string {
+	versions := &TopicChange{After: k.Contract}
+	if k.baseline != nil {
+		versions.Before = k.baseline.Contract
+	}
+	policy := versions.cleanup()
+	if k.scansTopic() && k.scan.Assignment != nil && k.scan.Assignment.Compacted {
+		policy = compacts
+	}
+	d := plan.Demand{Compacted: policy != deletes, Joined: k.joined || versions.Before != nil && versions.Before.joined}
+	switch {
+	case !d.KeysMustStay():
+		return ""
+	case policy == compacts:
+		return "The topic is compacted, so the old records of a key that moves are never replaced or deleted."
+	case policy == mayCompact:
+		return "The cleanup.policy is neither delete nor compact, so the topic may be compacted, and no key may move."
+	}
+	return "The topic is joined, so a key that moves loses its state and its join partner."
+}
+
+// compareWithToday lets the change rule judge a proposal, or growth that the live topic has yet to undergo, if keys
+// must stay. Only that rule takes an acknowledgement.
+func (k *checker) compareWithToday() {
+	if k.baseline != nil || k.whyKeysMustStay() == "" {
+		return
+	}
+	today := *k.Contract
+	today.AllowedGrowth = nil // This has its own rule.
+	name := k.Name
+	if k.scansTopic() {
+		today.Partitions, name = k.scan.Partitions, "the live topic"
+	}
+	if today.declared() != k.checked && today.Partitions <= k.checked.Partitions {
+		k.baseline = &Baseline{Name: name, Contract: &today}
+		k.verdict.Change = k.change()
+	}
+}
+
+// movesKeys is true unless every key is known to keep its partition.
+func movesKeys(c partition.Change) bool {
+	return c.From.Partitions != c.To.Partitions || c.To.Partitions > 1 && !c.CleanSplit()
+}
