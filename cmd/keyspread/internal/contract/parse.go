@@ -25,6 +25,8 @@ const (
 	keyEncodingField = "keyEncoding"
 )
 
+const strimziKind = "KafkaTopic"
+
 // AssumedClient is the client preset for files that do not name one.
 const AssumedClient = "java"
 
@@ -179,7 +181,7 @@ func decode(d *config.Document) (*Contract, error) {
 	case strings.HasPrefix(schema, "keyspread/"):
 		fix := "pass a contract or a " + deploy.Schema + " file"
 		return nil, d.ErrorAt("schema", config.Quote(schema)+" is not supported", fix)
-	case d.At("apiVersion") != nil && d.StringAt("kind") == "KafkaTopic":
+	case d.At("apiVersion") != nil && d.StringAt("kind") == strimziKind:
 		// https://strimzi.io/docs/operators/latest/configuring.html#type-KafkaTopicSpec-reference
 		c := newContract(strimzi)
 		c.object = entry(d, "metadata", "name")
@@ -189,9 +191,12 @@ func decode(d *config.Document) (*Contract, error) {
 			return c, c.decodeManifest(d, "spec.topicName")
 		}
 		return c, c.decodeManifest(d, "metadata.name")
+	case d.At("apiVersion") != nil && config.IsTypo(d.StringAt("kind"), strimziKind):
+		return nil, d.ErrorAt("kind", "unknown kind "+config.Quote(d.StringAt("kind")), "did you mean "+strimziKind+"?")
 	case d.At("apiVersion") != nil && d.At("kind") != nil, d.At("spec.bootstrapAddrs") != nil, d.At("spec.acls") != nil:
 		return nil, nil
-	case d.At("meta.name") != nil && d.At("spec") != nil:
+	case d.At("meta") != nil && d.At("spec") != nil &&
+		cmp.Or(d.At("spec.partitions"), d.At("spec.replicationFactor"), d.At("meta.cluster")) != nil:
 		// https://github.com/segmentio/topicctl#topics
 		c := newContract(topicctl)
 		c.cluster = cluster{entry(d, "meta", "environment"), entry(d, "meta", "cluster"), entry(d, "meta", "region")}

@@ -4,12 +4,10 @@ import (
 	"bufio"
 	"bytes"
 	"context"
-	"errors"
 	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -103,32 +101,6 @@ func (s *Sources) read(path string, named bool) error {
 	contracts, err := parseVersion(text, path, named, false)
 	s.contracts = append(s.contracts, contracts...)
 	return err
-}
-
-var (
-	definesTopic   = regexp.MustCompile(`(?m)kind"?: *["']?KafkaTopic\b|^\{?topic: *["'\w]|^meta:|"keyspread/plan/`)
-	templateAction = regexp.MustCompile(`(?m)^[^#\n]*[{$]\{`)
-	patchesTopic   = regexp.MustCompile(`path"?: *["']?/(spec/partitions|spec/topicName|metadata/name)`)
-)
-
-// isKustomize reports whether a file is a kustomization, or a JSON patch that can resize or rename a topic.
-func isKustomize(text []byte, name string) bool {
-	return strings.HasPrefix(filepath.Base(name), "kustomization.") || patchesTopic.Match(text)
-}
-
-// parseVersion is like [Parse], but accepts a template and a file without topics. Unless the user has named the file,
-// it also accepts one that is about something else.
-func parseVersion(text []byte, name string, named, committed bool) ([]*Contract, error) {
-	contracts, err := parse(bytes.NewReader(text), name, committed)
-	switch {
-	case err == nil || errors.Is(err, errNoContract) || !named && !definesTopic.Match(text):
-		return contracts, nil
-	case isKustomize(text, name):
-		return nil, nil
-	case templateAction.Match(text):
-		return unreadableFile(name), nil
-	}
-	return nil, err
 }
 
 func unreadableFile(name string) []*Contract {

@@ -572,7 +572,8 @@ var wordings = map[finding.Code]wording{
 	contract.UnreadableFile: {
 		"The topics in {{.Subject}} were not compared, because one version of it is a template, is invalid or has " +
 			"an unknown format.",
-		"Render both versions, as with helm template, and run keyspread check new.yaml --base old.yaml.",
+		"If it is a template, render both versions, as with helm template, and run keyspread check new.yaml " +
+			"--base old.yaml. Otherwise pass the file by its name to see the error.",
 	},
 	contract.SecondDefinition: {
 		"The topic in {{.Subject}} was checked as a new one, but {{.Other}} has it with another partition count.",

@@ -1,0 +1,144 @@
+package contract
+
+import (
+	"bytes"
+	"errors"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/config"
+	"github.com/keyspread/keyspread/partition"
+)
+
+// parseVersion is like [Parse], but accepts a template and a file without topics. Unless the user has named the file,
+// it also accepts one that is about something else. A file that may be either is listed as unreadable.
+func parseVersion(text []byte, name string, named, committed bool) ([]*Contract, error) {
+	contracts, err := parse(bytes.NewReader(text), name, committed)
+	if err == nil || errors.Is(err, errNoContract) {
+		return contracts, nil
+	}
+	guess := definition
+	if !named {
+		guess = recognise(text, name)
+	}
+	switch {
+	case guess == foreign || isKustomize(text, name):
+		return nil, nil
+	case guess == doubtful || templateAction.Match(text):
+		return unreadableFile(name), nil
+	}
+	return nil, err
+}
+
+// A resemblance says how much an invalid file looks like the definition of a topic.
+type resemblance int
+
+const (
+	foreign resemblance = iota
+	doubtful
+	definition
+)
+
+// These patterns work on text, because the file need not be valid YAML.
+var (
+	documentStart  = regexp.MustCompile(`(?m)^---`)
+	comment        = regexp.MustCompile(`(?m)(^|\s)#.*|^\x{feff}`)
+	blockField     = regexp.MustCompile(`(?m)^([ \t-]*)["']?([\w.-]+)["']? *:[ "']*([\w.-]*)`)
+	flowField      = regexp.MustCompile(`[{,]\s*()["']?([\w.-]+)["']? *:[ "']*([\w.-]*)`)
+	flowStart      = regexp.MustCompile(`^[\s-]*[\[{][^{]`)
+	kafkaTopicKind = regexp.MustCompile(`kind["']? *: *["']?KafkaTopic\b`)
+	strimziVersion = regexp.MustCompile(`apiVersion["']? *: *["']?kafka\.strimzi\.io`)
+	topicSetting   = regexp.MustCompile(`(?m)(^|[\s{,"'])(partit\w+|replicationFactor|retentionMinutes)["']? *:`)
+	savedPlan      = regexp.MustCompile(`schema"?: *"keyspread/plan/`)
+	templateAction = regexp.MustCompile(`(?m)^[^#\n]*[{$]\{`)
+	patchesTopic   = regexp.MustCompile(`path"?: *["']?/(spec/partitions|spec/topicName|metadata/name)`)
+)
+
+// isKustomize reports whether a file is a kustomization, or a JSON patch that can resize or rename a topic.
+func isKustomize(text []byte, name string) bool {
+	return strings.HasPrefix(filepath.Base(name), "kustomization.") || patchesTopic.Match(text)
+}
+
+// recognise never goes by one word, because other tools have fields such as meta and topic too.
+func recognise(text []byte, name string) (best resemblance) {
+	for _, document := range documentStart.Split(comment.ReplaceAllString(string(text), ""), -1) {
+		fields := outerFields(document)
+		best = max(best, resemblesManifest(document, fields), resemblesContract(fields))
+	}
+	if strings.HasPrefix(filepath.Base(name), "values") { // The values of a Helm chart can have any fields.
+		return min(best, doubtful)
+	}
+	return best
+}
+
+// outerFields returns the least indented fields of a document, with the first word of each value.
+func outerFields(document string) map[string]string {
+	pattern := blockField
+	if flowStart.MatchString(document) {
+		pattern = flowField
+	}
+	fields := map[string]string{}
+	least := len(document)
+	for _, m := range pattern.FindAllStringSubmatch(document, -1) {
+		indent, name, value := len(m[1]), m[2], m[3]
+		if indent < least {
+			least = indent
+			clear(fields)
+		}
+		if indent == least {
+			fields[name] = value
+		}
+	}
+	return fields
+}
+
+func resemblesManifest(document string, fields map[string]string) resemblance {
+	_, hasMeta := fields["meta"]
+	_, hasSpec := fields["spec"]
+	kind, hasKind := fields["kind"]
+	hasSetting, isStrimzi := topicSetting.MatchString(document), strimziVersion.MatchString(document)
+	holdsTopic := kafkaTopicKind.MatchString(document) && (isStrimzi || hasSetting)
+	switch {
+	case savedPlan.MatchString(document), config.IsTypo(kind, strimziKind), holdsTopic && strings.HasSuffix(kind, "List"):
+		return definition
+	case hasSetting && (hasMeta && hasSpec || isStrimzi && hasSpec && !hasKind):
+		return definition
+	case holdsTopic, hasSetting && (hasMeta || hasSpec && !hasKind):
+		return doubtful
+	}
+	return foreign
+}
+
+// The fields of a contract, except by, scenario and strategy, which are too common to say anything.
+var (
+	commonFields = []string{"topic", clientField, RulePartitions, "compacted", "acknowledged"}
+	ownFields    = []string{
+		keyEncodingField, RuleMaxImbalance, RuleMaxKeyShare, RuleMinDistinctKeys, RuleAllowedGrowth, RuleAllowedClients,
+		RuleMaxReorderedShare, RuleCoPartitionedWith, RuleOffsetAsVersion,
+	}
+)
+
+func resemblesContract(fields map[string]string) resemblance {
+	known, telling := 0, false
+	for name, value := range fields {
+		means := func(field string) bool { return config.IsTypo(name, field) }
+		_, err := partition.Lookup(value)
+		switch {
+		case slices.ContainsFunc(ownFields, means), means(clientField) && err == nil:
+			known++
+			telling = true
+		case slices.ContainsFunc(commonFields, means) && (value != "" || name == "acknowledged"):
+			known++
+		}
+	}
+	const required = 3 // topic, client and partitions
+	switch {
+	case known >= required, known > 1 && (telling || known == len(fields)):
+		return definition
+	case known > 1, known == 1 && len(fields) == 1:
+		return doubtful
+	}
+	return foreign
+}
