@@ -47,9 +47,10 @@ func (a *Acknowledgement) Check() (string, *config.Problem) {
 
 // A Change describes the difference from a [Baseline].
 type Change struct {
-	Since             string          `json:"since"`             // file or git revision
-	New               bool            `json:"new"`               // the topic is new, and the other fields are empty
-	Removed           bool            `json:"removed,omitempty"` // the topic is removed, and From and To are empty
+	Since             string          `json:"since"`               // file or git revision
+	New               bool            `json:"new"`                 // the topic is new, and the other fields are empty
+	Removed           bool            `json:"removed,omitempty"`   // the topic is removed, and From and To are empty
+	Unchanged         bool            `json:"unchanged,omitempty"` // the count, client, key encoding and routing are the same
 	From              partition.Topic `json:"from"`
 	To                partition.Topic `json:"to"`
 	ExpectedShare     *float64        `json:"expectedShare"`  // KeysMovedShare for a uniform hash; nil if unknown
@@ -175,6 +176,7 @@ func (k *checker) changeRule() *RuleResult {
 		list = append(list, step{"the routing", fmt.Sprint(from.Partitions), rerouted, true})
 	}
 	if len(list) == 0 {
+		c.Unchanged = !reroutes
 		r.Observed = new(0.0)
 		r.Message = fmt.Sprintf("The topic still has %s and client %s, as in %s.",
 			units.Plural(to.Partitions, to.Client.Unit), to.Client.Name, c.Since)

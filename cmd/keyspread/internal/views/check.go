@@ -37,8 +37,9 @@ func Check(s *CheckResults) *reports.Document {
 		return d
 	}
 	d.Basis = checkBasis(s.Verdicts[0])
-	t := d.Table("")
+	t, rest := d.Table(""), d.VerboseTable("Unchanged topics")
 	var checked, unchecked []string
+	unchanged := unchangedTopics(s.Verdicts)
 	names := topicNames(s.Verdicts)
 	for _, v := range s.Verdicts {
 		if len(v.Rules) == 0 {
@@ -64,7 +65,11 @@ func Check(s *CheckResults) *reports.Document {
 				failed = append(failed, r.Rule)
 			}
 			d.Checks = append(d.Checks, check)
-			t.Add(text("topic", v.Topic).If(len(s.Verdicts) > 1), text("rule", r.Rule), text("result", result),
+			table := t
+			if slices.Contains(unchanged, v) && (v.NoKeys || r.Rule == contract.RuleChange) && r.Passed {
+				table = rest
+			}
+			table.Add(text("topic", v.Topic).If(len(s.Verdicts) > 1), text("rule", r.Rule), text("result", result),
 				text("details", r.Message))
 			csv.Add(
 				text("topic", v.Topic), text("client", v.Client), count("partitions", v.Partitions), text("rule", r.Rule),
@@ -92,15 +97,21 @@ func Check(s *CheckResults) *reports.Document {
 		}
 		checkDetails(d, v)
 	}
-	noteAssumedClients(d, s.Verdicts)
+	noteAssumedClients(d, slices.DeleteFunc(slices.Clone(s.Verdicts), func(v *contract.Verdict) bool {
+		return v.NoKeys && slices.Contains(unchanged, v) // Nothing depends on the client.
+	}))
 	d.Findings = rowFindings(s.Verdicts, func(v *contract.Verdict) (string, []finding.Finding) {
 		return cmp.Or(v.Resource, names[v]), v.Findings
 	})
 	if s.Passed && checked != nil {
-		d.Summarize("%s passed for %s.", units.Plural(len(t.Rows), "check"), list(slices.Compact(checked), 4))
+		d.Summarize("%s passed for %s.", units.Plural(len(csv.Rows), "check"), list(slices.Compact(checked), 4))
 	}
 	if unchecked != nil {
 		d.Summarize("No rule was checked for %s.", list(unchecked, 4))
+	}
+	if unchanged != nil {
+		d.Summarize("Partitions and client are unchanged for %s since %s.", units.Plural(len(unchanged), "topic"),
+			unchanged[0].Change.Since)
 	}
 	for _, v := range s.Verdicts {
 		for _, r := range v.Rules {
@@ -120,6 +131,16 @@ func Check(s *CheckResults) *reports.Document {
 		}
 	}
 	return d
+}
+
+// unchangedTopics returns the verdicts that the default output only counts. A single topic keeps its rows.
+func unchangedTopics(verdicts []*contract.Verdict) (unchanged []*contract.Verdict) {
+	for _, v := range verdicts {
+		if len(verdicts) > 1 && v.Change != nil && v.Change.Unchanged {
+			unchanged = append(unchanged, v)
+		}
+	}
+	return unchanged
 }
 
 // noteAssumedClients adds one note for each client, however many topics there are.
