@@ -245,7 +245,11 @@ func (k *checker) removalRule() *RuleResult {
 // knowsCount reports whether c has a partition count. If not, it records that the rule is skipped.
 func (k *checker) knowsCount(rule string, c *Contract) bool {
 	if c.Partitions == 0 {
-		k.warn(finding.Finding{Code: UnknownCount, Subject: rule, Other: cmp.Or(c.address, c.Name)})
+		other := cmp.Or(c.address, c.Name)
+		if other == k.Name { // Without the name, many topics share one warning.
+			other = ""
+		}
+		k.warn(finding.Finding{Code: UnknownCount, Subject: rule, Other: other})
 	}
 	return c.Partitions > 0
 }

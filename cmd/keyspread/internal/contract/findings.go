@@ -14,9 +14,11 @@ const (
 	// NotDeployed means that the records of the input contradict the plan in the file Subject. If Name is set, the only
 	// difference is that this key does not have its chosen salts in turn.
 	NotDeployed finding.Code = "not-deployed"
-	// UnknownCount means that the rule Subject lacks a partition count from the file or resource Other.
+	// UnknownCount means that the rule Subject lacks a partition count from the file or resource Other, or else
+	// from the topic's own file.
 	UnknownCount finding.Code = "unknown-count"
 	// UnreadableFile means that the file Subject is a template, has an unknown format, or is invalid in the base.
+	// If Other is set, the file is in Terraform's language, and Other is a shell command that checks it.
 	UnreadableFile finding.Code = "unreadable-file"
 	// ChangeExcluded means that a topic is removed or resized in the file Subject, but others are checked. If Other is
 	// set, the topic has moved from that file to Subject.

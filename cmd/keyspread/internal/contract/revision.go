@@ -66,6 +66,10 @@ func (s *Sources) compareRevision(ctx context.Context, given []*Contract) ([]*To
 	}
 	known := slices.Concat(before, after)
 	for _, path := range r.changed {
+		if isTFSource(path) && covers(patterns, filepath.Join(r.root, path)) {
+			earlier, _ := git.Run(ctx, r.root, "show", r.name+":"+path) // A new file has no earlier version.
+			s.addTFSource(r.display(path), earlier)                     // Its topics may be removed.
+		}
 		hasTopics := slices.ContainsFunc(known, func(c *Contract) bool { return c.path == path })
 		isScenario := slices.ContainsFunc(given, func(c *Contract) bool { return relative(r.root, c.ScenarioPath()) == path })
 		if covers(patterns, filepath.Join(r.root, path)) && !hasTopics && !isScenario && r.mayChangeTopics(ctx, path) {
@@ -94,7 +98,7 @@ func (r *revision) mayChangeTopics(ctx context.Context, path string) bool {
 type revision struct {
 	name, root string
 	files      []string // all in the commit
-	changed    []string // YAML and JSON files that have since been added, edited or deleted
+	changed    []string // YAML, JSON and Terraform files that have since been added, edited or deleted
 }
 
 // openRevision finds a revision in the repository that holds path.
@@ -123,7 +127,7 @@ func openRevision(ctx context.Context, name, path string) (*revision, error) {
 	untracked := list("ls-files", "-z", "--others", "--exclude-standard")
 	changed := slices.Sorted(slices.Values(append(edited, untracked...))) // After git rm, a new file is in both.
 	r.changed = slices.DeleteFunc(slices.Compact(changed), func(file string) bool {
-		return !isYAML(file) && filepath.Ext(file) != ".json"
+		return !isYAML(file) && !isTFSource(file) && filepath.Ext(file) != ".json"
 	})
 	return r, err
 }
@@ -175,6 +179,9 @@ func (r *revision) topics(ctx context.Context, path string) ([]*Contract, error)
 
 // parse accepts an invalid file, because a change that repairs it could otherwise never pass.
 func (r *revision) parse(text []byte, path string) []*Contract {
+	if isTFSource(path) {
+		return nil
+	}
 	name := r.display(path)
 	contracts, err := parseVersion(text, name, false, true)
 	if err != nil {

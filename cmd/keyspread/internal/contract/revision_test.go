@@ -180,6 +180,7 @@ func TestPullRequests(t *testing.T) {
 	const link = "-> ../"
 	const asJSON = `{"apiVersion": "v1", "kind": "KafkaTopic", "metadata": {"name": "a"}, "spec": {"partitions": %d}}`
 	const helm = "kafka:\n  provisioning:\n    topics:\n      - name: events\n        partitions: %d\n"
+	const resource = `resource "confluent_kafka_topic" "b" {}`
 	const six = "partitions: 6"
 	a, b, smaller := manifest("a", six), manifest("b", six), manifest("a", "partitions: 3")
 	east, west := manifest("a, namespace: east", six), manifest("a, namespace: west", six)
@@ -258,6 +259,9 @@ func TestPullRequests(t *testing.T) {
 		{"resized elsewhere", files{x: a, dev: a}, files{x: a, dev: smaller}, "prod", "a a?change-excluded"},
 		{"plan in a folder", files{x: a}, files{"prod/plan.json": string(terraform)}, "prod",
 			"a! audit! audit-v2 kafka_topic.private orders payments refunds clicks clicks"},
+		{"Terraform", files{x: a}, files{x: a, "prod/a.tf": resource}, "prod", "a prod/a.tf?unreadable-file"},
+		{"deleted Terraform", files{x: a, "prod/a.tf": resource}, files{x: a}, "prod", "a prod/a.tf?unreadable-file"},
+		{"Terraform without topics", files{x: a}, files{x: a, "prod/a.tf": `resource "aws_sns_topic" "a" {}`}, "prod", "a"},
 		{"repaired", files{x: a + "["}, files{x: a}, x, "a?unreadable-file"},
 	} {
 		t.Run(c.name, func(t *testing.T) {

@@ -24,6 +24,7 @@ type Sources struct {
 	files     []string // all that were read
 	contracts []*Contract
 	resources []*TopicChange
+	tfSources []tfSource
 }
 
 // Changes reads the files, and lists every topic in them with its earlier version, and every removed topic.
@@ -35,6 +36,10 @@ func (s *Sources) Changes(ctx context.Context) ([]*TopicChange, error) {
 		}
 	}
 	changes, err := s.compare(ctx)
+	if err != nil {
+		return nil, err
+	}
+	unchecked, err := s.uncheckedTerraform(len(changes) > 0)
 	if err != nil {
 		return nil, err
 	}
@@ -56,7 +61,7 @@ func (s *Sources) Changes(ctx context.Context) ([]*TopicChange, error) {
 		}
 	}
 	Link(remaining)
-	return changes, checkLinks(remaining)
+	return append(changes, unchecked...), checkLinks(remaining)
 }
 
 // walk reads a file, or the YAML files and manifests below a directory, or those that match a pattern.
@@ -70,7 +75,8 @@ func (s *Sources) walk(pattern string) error {
 			match += string(filepath.Separator) // This makes WalkDir follow a link.
 		}
 		err := filepath.WalkDir(match, func(path string, entry fs.DirEntry, err error) error {
-			if path == match && !isDir(path) || err == nil && !entry.IsDir() && (isYAML(path) || isJSONManifest(path)) {
+			found := err == nil && !entry.IsDir() && (isYAML(path) || isTFSource(path) || isJSONManifest(path))
+			if found || path == match && !isDir(path) {
 				return s.read(path, path == pattern)
 			}
 			return err
@@ -91,6 +97,10 @@ func (s *Sources) read(path string, named bool) error {
 	text, err := s.ReadFile(path)
 	if err != nil {
 		return err
+	}
+	if isTFSource(path) {
+		s.addTFSource(path, text)
+		return nil
 	}
 	if is, _ := IsTerraform(bufio.NewReader(bytes.NewReader(text)), path); is {
 		resources, err := parseTerraform(text, path)
@@ -153,11 +163,11 @@ func checkLinks(contracts []*Contract) error {
 	return nil
 }
 
-// IsSource reports whether a path is for a YAML file, a pattern or a directory. With a base, it may be deleted.
+// IsSource reports whether a path is for a YAML or Terraform file, a pattern or a directory. With a base, it may be deleted.
 func (s *Sources) IsSource(path string) bool {
 	deleted := s.Base != "" && path != "-" && !exists(path) && !strings.Contains(path, ":") && filepath.Ext(path) == ""
 	pattern := strings.ContainsAny(path, "*?[") && !exists(path) && !strings.Contains(path, ":")
-	return isYAML(path) || isDir(path) || deleted || pattern
+	return isYAML(path) || isTFSource(path) || isDir(path) || deleted || pattern
 }
 
 func isYAML(path string) bool {

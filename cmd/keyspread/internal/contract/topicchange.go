@@ -67,6 +67,7 @@ func (t *TopicChange) Check(keys *partition.KeyTable, o Options) *Verdict {
 	switch {
 	case t.After == nil && !t.excluded:
 		k.evaluate(k.removalRule)
+	case finding.Has(t.findings, UnreadableFile): // It already says more.
 	case c.source == unreadable || t.Before != nil && t.Before.source == unreadable:
 		k.warn(finding.Finding{Code: UnreadableFile, Subject: c.Name})
 	case t.excluded:

@@ -95,6 +95,10 @@ func Check(s *CheckResults) *reports.Document {
 				})
 			}
 		}
+		if f, ok := finding.Find(v.Findings, contract.UnreadableFile); ok && f.Other != "" {
+			commands := strings.Split(f.Other, " && ")
+			d.Steps = []reports.Step{{Action: "check-terraform", Text: "Check Terraform's topics.", Properties: commands}}
+		}
 		checkDetails(d, v)
 	}
 	noteAssumedClients(d, slices.DeleteFunc(slices.Clone(s.Verdicts), func(v *contract.Verdict) bool {

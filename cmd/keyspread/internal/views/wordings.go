@@ -562,7 +562,8 @@ var wordings = map[finding.Code]wording{
 			"their keys, remove --base.{{else}}Append the salts under chosenSalts in that file.{{end}}",
 	},
 	contract.UnknownCount: {
-		"Rule {{.Subject}} was not checked, because the partition count is unset or unknown in one version of {{.Other}}.",
+		"Rule {{.Subject}} was not checked, because the partition count is unset or unknown in one version of " +
+			`{{or .Other "the file"}}.`,
 		"Compare the count with that of the real topic, and state it in the file.",
 	},
 	contract.OverBudget: {
@@ -570,10 +571,11 @@ var wordings = map[finding.Code]wording{
 		"Check that every producer has the router, and that there are no more producers than in the plan.",
 	},
 	contract.UnreadableFile: {
-		"The topics in {{.Subject}} were not compared, because one version of it is a template, is invalid or has " +
-			"an unknown format.",
-		"If it is a template, render both versions, as with helm template, and run keyspread check new.yaml " +
-			"--base old.yaml. Otherwise pass the file by its name to see the error.",
+		"{{if .Other}}The topics that Terraform defines were not checked.{{else}}The topics were not compared, because " +
+			"one version of the file is a template, is invalid or has an unknown format.{{end}}",
+		"{{if .Other}}Check the output of terraform show -json for a plan of each root module.{{else}}If it is a " +
+			"template, render both versions, as with helm template, and run keyspread check new.yaml --base old.yaml. " +
+			"Otherwise pass the file by its name to see the error.{{end}}",
 	},
 	contract.SecondDefinition: {
 		"The topic in {{.Subject}} was checked as a new one, but {{.Other}} has it with another partition count.",
