@@ -100,7 +100,7 @@ func (c command) build(parent string) *cli.Command {
 			if err := r.checkArguments(c.args); err != nil {
 				return err
 			}
-			return r.run(act)
+			return r.hinter().fitError(r.run(act))
 		}
 	}
 	for _, o := range r.options {
@@ -148,7 +148,7 @@ func (r *runner) run(act action) error {
 		r.printFindings(r.inputFindings())
 	}
 	if f, ok := errors.AsType[finding.Finding](err); ok {
-		return exitError{errors.New(views.Sentence(redact.Copy(r.names, f))), exitUsage}
+		return exitError{errors.New(r.hinter().fitFinding(views.Sentence(redact.Copy(r.names, f)))), exitUsage}
 	}
 	return r.redactError(err)
 }
@@ -166,7 +166,8 @@ func (r *runner) inputFindings() []reports.Finding {
 func (r *runner) printFindings(findings []reports.Finding) {
 	for _, f := range findings {
 		if f.Severity > finding.Note || r.verbose {
-			fmt.Fprintf(r.cli.App.ErrWriter, "%s: %v: %s\n", r.path, f.Severity, reports.EscapeControls(f.Text))
+			text := r.hinter().fitFinding(f.Text)
+			fmt.Fprintf(r.cli.App.ErrWriter, "%s: %v: %s\n", r.path, f.Severity, reports.EscapeControls(text))
 		}
 	}
 }
@@ -247,6 +248,7 @@ func (r *runner) emit(d *reports.Document) error {
 	d.Verbose = r.verbose
 	d.VerboseHint = "Use --verbose for details."
 	d.Findings = append(r.inputFindings(), d.Findings...)
+	r.hinter().fitDocument(d)
 	if r.format == reports.JSON {
 		// Results of the library bring their own lists, but the view has worded these findings for the one list at the
 		// top. Where a result is embedded at the top, its list would even have the same name.

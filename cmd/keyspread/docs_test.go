@@ -150,6 +150,9 @@ func runBlock(t *testing.T, dir, block string) string {
 		if command, ok := strings.CutPrefix(line, "$ "); ok {
 			output := shell(t, dir, command)
 			checkWidth(t, output)
+			if strings.Count(command, "keyspread ") == 1 {
+				assert.Check(t, cmp.Len(wrongHints(strings.Fields(command), output), 0), command)
+			}
 			result += line + output
 		}
 	}

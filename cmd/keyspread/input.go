@@ -280,7 +280,7 @@ func (r *runner) addFindings(in *input.Input, stated input.Settings) {
 		r.findings = finding.Merge(r.findings, in.Traffic.Findings)
 	}
 	if undecoded(in, stated) {
-		r.notef("%s: showing the binary keys in hex; %s", in.Name, decodeHint(in))
+		r.notef("%s: showing the binary keys in hex; %s", in.Name, r.hinter().fitAlternatives(decodeHint(in)))
 	}
 }
 

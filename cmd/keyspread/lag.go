@@ -84,9 +84,12 @@ func (r *runner) savedHistories(paths []string, group string, interval time.Dura
 	}
 	var tables []*input.Input
 	for _, path := range paths {
+		if isScenario(path) {
+			return nil, usagef("%s has no consumer lag; %s", path, input.LagFix)
+		}
 		in, err := r.load(path, input.Settings{}, input.NoTimes)
 		if err != nil {
-			return nil, err
+			return nil, input.WantLag(err)
 		}
 		tables = append(tables, in)
 	}

@@ -118,6 +118,11 @@ func (s *session) run(ts *testscript.TestScript, code string, command []string) 
 		ts.Fatalf("got exit code %d, want %d", s.code, want)
 	}
 	checkOneScreen(ts, command)
+	for _, stream := range []string{"stdout", "stderr"} {
+		if flags := wrongHints(command, ts.ReadFile(stream)); len(flags) > 0 {
+			ts.Fatalf("%s names %s, which the command lacks", stream, flags)
+		}
+	}
 	return want
 }
 

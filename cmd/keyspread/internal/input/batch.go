@@ -184,7 +184,7 @@ func (in *collector) encodeKey(buffer, text []byte) ([]byte, *ReadError) {
 	if err != nil {
 		return nil, &ReadError{
 			Field: keyColumn, Text: quote(text), Problem: err.Error(), Err: err,
-			Fix: fmt.Sprintf("--key-encoding is %s: choose the encoding that matches the keys", in.encoding),
+			Fix: fmt.Sprintf("the key encoding is %s: choose the encoding that matches the keys", in.encoding),
 		}
 	}
 	return key, nil

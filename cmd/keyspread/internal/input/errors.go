@@ -19,9 +19,10 @@ type ReadError struct {
 	Fix     string
 	Err     error // underlying error, if any
 
-	extraFields bool  // the row is too wide, as it is with 20,000 outside quotes
-	records     int64 // the count of the bad row, or 0 if it is unknown
-	fatal       bool  // Options.SkipBad does not apply
+	format      Format // of the input, if it was recognised
+	extraFields bool   // the row is too wide, as it is with 20,000 outside quotes
+	records     int64  // the count of the bad row, or 0 if it is unknown
+	fatal       bool   // Options.SkipBad does not apply
 }
 
 // Error returns one line in the form name:line:column: field "text": problem; fix.

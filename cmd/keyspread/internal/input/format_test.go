@@ -119,7 +119,7 @@ func TestFormatErrors(t *testing.T) {
 		{"uniq, no key", Options{Format: Uniq}, "      1\n", `x:1:7: "      1": want a count, a space and a key; read whole lines as keys with --input-format keys`},
 		{"uniq, spaces", Options{Format: Uniq}, "   \n", `x:1:4: "   ": want a count, a space and a key; read whole lines as keys with --input-format keys`},
 		{"uniq, overflow", Options{Format: Uniq}, " 9223372036854775808 a\n", `x:1:2: count "9223372036854775808": larger than 9223372036854775807`},
-		{"uniq, encoding", Options{Format: Uniq, Stated: encoded(t, "int32").Stated}, "      1 7\n      1 x\n", `x:2:9: key "x": not a decimal integer, which int32 requires; --key-encoding is int32: choose the encoding that matches the keys, or skip bad lines with --skip-bad 1`},
+		{"uniq, encoding", Options{Format: Uniq, Stated: encoded(t, "int32").Stated}, "      1 7\n      1 x\n", `x:2:9: key "x": not a decimal integer, which int32 requires; the key encoding is int32: choose the encoding that matches the keys, or skip bad lines with --skip-bad 1`},
 
 		{"ndjson, no key", Options{}, `{"key":1}` + "\n" + ` {"count":1}`, `x:2:2: "{\"count\":1}": the object has no member "key"; write "key":null for the null key, or skip bad lines with --skip-bad 1`},
 		{"ndjson, key of another kind", Options{}, `{"key":"a"} {"key":{"id":7}}`, `x:1:20: key "{\"id\":7}": not a string or number; convert it to a string with jq -c '.["key"] |= tojson', or skip bad lines with --skip-bad 1`},
@@ -134,7 +134,7 @@ func TestFormatErrors(t *testing.T) {
 		{"ndjson, no comma", Options{}, "{\"key\":1}\n{\n\"key\":1\n\"count\":2}", `x:4:1: "\"count\":2}": invalid character '"' after object value (expecting ',' or '}'); skip bad lines with --skip-bad 1`},
 		{"ndjson, half a surrogate pair", Options{}, `{"key":"\ud83d"}`, `x:1:8: key "\"\\ud83d\"": invalid surrogate pair`},
 		{"ndjson, nested too deep", Options{}, `{"key":1}` + "\n" + `{"x":` + nested, `x:2:10005: "[": exceeded max depth; skip bad lines with --skip-bad 1`},
-		{"ndjson, encoding", Options{Stated: encoded(t, "int32").Stated}, `{"key":"x"}`, `x:1:8: key "x": not a decimal integer, which int32 requires; --key-encoding is int32: choose the encoding that matches the keys`},
+		{"ndjson, encoding", Options{Stated: encoded(t, "int32").Stated}, `{"key":"x"}`, `x:1:8: key "x": not a decimal integer, which int32 requires; the key encoding is int32: choose the encoding that matches the keys`},
 		{"ndjson, total", Options{}, `{"key":1,"count":9223372036854775807}` + "\n" + `{"key":1}`, `x:2:8: the total number of records exceeds 9223372036854775807; skip bad lines with --skip-bad 1`},
 		{"kcat -J, no key", Options{Format: KcatJSON}, `{"topic":"t"}`, `x:1:1: "{\"topic\":\"t\"}": the object has no member "key"; write "key":null for the null key`},
 

@@ -2,6 +2,7 @@ package input
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"maps"
 	"reflect"
@@ -130,11 +131,21 @@ func groupNames(histories []*lag.History) (names []string) {
 	return names
 }
 
+// LagFix says which inputs have consumer lag.
+const LagFix = "save the output of kafka-consumer-groups.sh --describe or rpk group describe, or give a cluster as kafka://HOST:PORT"
+
+// WantLag corrects an error of [Load] for a caller that needs consumer lag. No fix would give lag to another format.
+func WantLag(err error) error {
+	if e, ok := errors.AsType[*ReadError](err); ok && !slices.Contains([]Format{ConsumerGroups, RpkGroup, Prometheus}, e.format) {
+		e.Fix = LagFix
+	}
+	return err
+}
+
 // histories returns the selected groups of one table.
 func (in *Input) histories(group string) (histories []*lag.History, _ error) {
 	if !in.HasLag() {
-		return nil, fmt.Errorf("%s has no consumer lag; save the output of kafka-consumer-groups.sh --describe or "+
-			"rpk group describe, or give a cluster as kafka://HOST:PORT", in.Name)
+		return nil, fmt.Errorf("%s has no consumer lag; %s", in.Name, LagFix)
 	}
 	if in.table.damage != nil {
 		return nil, in.table.damage

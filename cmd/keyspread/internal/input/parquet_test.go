@@ -142,7 +142,7 @@ func TestParquetErrors(t *testing.T) {
 		{"count in text", parquetOf(t, []textCount{{"a", "many"}}), Options{}, `x:1: count "many": not a whole number of records; write digits only`},
 		{"negative fraction", parquetOf(t, []counts{{"a", ptr(0.5)}, {"b", ptr(-1.5)}}), Options{}, `x:2: count "-1.5": not a rate or a share; write it like 1234.5, 3.4k/s or 12.5%`},
 		{"null count", parquetOf(t, []counts{{"a", nil}}), Options{}, `x:1: count "null": not a whole number of records; write digits only`},
-		{"encoding", good, encoded(t, "int32"), `x:1: key "a": not a decimal integer, which int32 requires; --key-encoding is int32: choose the encoding that matches the keys`},
+		{"encoding", good, encoded(t, "int32"), `x:1: key "a": not a decimal integer, which int32 requires; the key encoding is int32: choose the encoding that matches the keys`},
 		{"total", parquetOf(t, []struct {
 			Key   string `parquet:"key"`
 			Count int64  `parquet:"count"`

@@ -1,6 +1,7 @@
 package input
 
 import (
+	"errors"
 	"fmt"
 	"io"
 	"math"
@@ -140,6 +141,11 @@ func Load(r io.Reader, name string, o Options) (*Input, error) {
 }
 
 func (in *collector) load(src *source, f format) (_ *Input, err error) {
+	defer func() {
+		if e, ok := errors.AsType[*ReadError](err); ok {
+			e.format = f.name
+		}
+	}()
 	if err := in.run(src, f); err != nil {
 		return nil, err
 	}

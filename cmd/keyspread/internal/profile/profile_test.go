@@ -459,7 +459,7 @@ func TestProfileEncodings(t *testing.T) {
 	p := profileOf(t, "key,count\n7,5\nx,1\n07,3\n", input.Options{})
 	text := fileOf(t, p, 100)
 	_, _, err := load(bytes.NewReader(text), "x", input.Options{Stated: input.Settings{Encoding: &partition.Int64}})
-	if want := `x:2: key "x": not a decimal integer, which int64 requires; --key-encoding is int64`; err == nil || !strings.Contains(err.Error(), want) {
+	if want := `x:2: key "x": not a decimal integer, which int64 requires; the key encoding is int64`; err == nil || !strings.Contains(err.Error(), want) {
 		t.Errorf("%v, want %s", err, want)
 	}
 	p, in, err := load(bytes.NewReader(text), "x", input.Options{Stated: input.Settings{Encoding: &partition.Int64}, SkipBad: 1})

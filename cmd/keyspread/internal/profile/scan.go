@@ -194,7 +194,7 @@ func checkDisjoint(earlier, added []Source) error {
 			}
 			if r, ok := overlap(a.Scan.Ranges, b.Scan.Ranges); ok {
 				return fmt.Errorf("offsets %d to %d of partition %d of topic %s are also in an earlier input; "+
-					"scan separate partitions with --only-partitions, or separate times with --since and --until",
+					"scan separate partitions with keyspread scan --only-partitions, or separate times with --since and --until",
 					r.Start, r.End-1, r.Partition, a.Scan.Topic)
 			}
 		}

@@ -63,7 +63,7 @@ var wordings = map[finding.Code]wording{
 		"The input matches neither {{.Subject}} nor another identifiable partitioner, so simulated loads do not describe " +
 			"this topic. At least {{share .Count .Total}} of the records or bytes are on other partitions, as with a " +
 			"custom partitioner, several clients or an outdated partition count. The measured imbalance is {{ratio .Value}}.",
-		"If a deployed plan routes these keys, check it, or plan with --base plan.json. If nothing moves them on " +
+		"If a deployed plan routes these keys, check it, or give it to keyspread plan --base. If nothing moves them on " +
 			"purpose, make all producers use one partitioner. To plan or simulate afresh from the keys, " + ignorePartitions,
 	},
 	finding.WrongClient: {
@@ -82,7 +82,7 @@ var wordings = map[finding.Code]wording{
 		`Only the heavy keys and a sample of the others were kept, out of about {{plural .Total "key"}}. Numbers of keys ` +
 			`and simulated loads are estimates, and a key's count can be up to {{plural .Count "record"}} too low. ` +
 			`Other warnings count only the kept keys.`,
-		"For exact results, read the original data with a higher --memory (--max-keys in Spark).",
+		"For exact results, read the original data with a higher --memory (max-keys in Spark).",
 	},
 	finding.SharedKeys: {
 		`{{if eq .Count 0}}Records without a key belong to several tenants, so the load of each pool is unknown.` +
@@ -133,7 +133,7 @@ var wordings = map[finding.Code]wording{
 	finding.SparseRecords: {
 		"Only {{share .Count .Total}} of the offsets have a record, so the times understate the rate. {{.Subject}} is " +
 			"a sample, or compaction has removed records, which can also hide hot keys.",
-		"For a random sample, give plan the peak rate, as in --rate 1000/s. Otherwise export a complete period.",
+		"For a random sample, give the peak rate to keyspread plan --rate. Otherwise export a complete period.",
 	},
 	input.UncountedLines: {
 		`{{.Subject}}: {{plural .Count (print .Other " line")}} not counted.`,
@@ -241,7 +241,7 @@ var wordings = map[finding.Code]wording{
 	},
 	input.IntegerKeys: {
 		"The integer keys are hashed as decimal text. A producer that writes a long or an int picks other partitions.",
-		"In that case, use --key-encoding int64 or int32 (keyEncoding in a contract or scenario).",
+		"In that case, use --key-encoding int64 or int32, or state int64 or int32 as keyEncoding in a contract or scenario.",
 	},
 	input.SeveralSchemas: {
 		"The keys have {{.Count}} encodings. The schema ID is hashed with the key, so equal keys can be on different " +
@@ -329,7 +329,7 @@ var wordings = map[finding.Code]wording{
 	finding.UnevenBytes: {
 		"The busiest of {{.Partitions}} partitions has {{ratio .Value}} the mean load in bytes, so its consumer and " +
 			"broker can be overloaded although the records fit.",
-		"Use spread with --by bytes to see the keys, and plan with rates in MB/s.",
+		"Use keyspread spread --by bytes to see the keys, and plan with rates in MB/s.",
 	},
 	finding.AddsPartitions: {
 		"{{with library .Subject}}Adding partitions can " +
@@ -348,7 +348,7 @@ var wordings = map[finding.Code]wording{
 	},
 	finding.ClientCaveat: {
 		"{{.Subject}}: {{caveats .Subject}}",
-		"Confirm the partitioner on real records with map --detect.",
+		"Confirm the partitioner on real records with keyspread map --detect.",
 	},
 	unexplainedPairs: {
 		"{{with .Subject}}Only keys with non-negative hashes match {{.}}{{else}}{{number .Count}} of " +

@@ -94,6 +94,9 @@ func OpenStore(ctx context.Context, o StoreOptions) (s *Store, err error) {
 	return s, nil
 }
 
+// orUnsettled is the alternative to a lookup for a command that writes to the store. Each command shows only its own.
+const orUnsettled = ", or archive the records without --settled"
+
 var errInvalidURL = errors.New("invalid URL; write it like postgres://USER@HOST/DATABASE or redis://HOST:6379/0")
 
 func (s *Store) openPostgres(ctx context.Context) error {
@@ -128,7 +131,7 @@ func (s *Store) openPostgres(ctx context.Context) error {
 	s.identity, err = store.PeekIdentity(ctx)
 	if e, ok := errors.AsType[*pgconn.PgError](err); ok && (e.Code == undefinedTable || e.Code == undefinedColumn) {
 		return fmt.Errorf("%s; give the table of keyspread's consumer with --store-name, "+
-			"or ask the application's own table with %s", e.Message, sqlExample)
+			"or ask the application's own table with %s"+orUnsettled, e.Message, sqlExample)
 	}
 	return err
 }
@@ -167,7 +170,8 @@ func (s *Store) openRedis(ctx context.Context) error {
 		return err
 	}
 	return fmt.Errorf("keyspread's consumer has not used the prefix %q in this database; give its prefix with "+
-		"--store-name, or ask the application's own keys with %s", cmp.Or(s.Name, redis.DefaultPrefix), redisExample)
+		"--store-name, or ask the application's own keys with %s"+orUnsettled,
+		cmp.Or(s.Name, redis.DefaultPrefix), redisExample)
 }
 
 // checkOwner returns an error if the store cannot be the one that the writer of a dead letter uses.
@@ -180,7 +184,7 @@ func (s *Store) checkOwner(w *writer) error {
 		return nil
 	case w.scope == "" && w.store == "":
 		return fmt.Errorf("the dead letters are not from keyspread's consumer, so its dedup store does not have them; "+
-			"ask the application's own data with %s or %s", sqlExample, redisExample)
+			"ask the application's own data with %s or %s"+orUnsettled, sqlExample, redisExample)
 	case w.store == "", w.store == s.identity, w.store == s.Lost:
 		return nil
 	}

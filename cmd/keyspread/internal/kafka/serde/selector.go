@@ -134,7 +134,7 @@ func (s Selector) bindField(schemas *Schemas, part func(*kgo.Record) []byte) Fie
 		case len(data) == 0:
 			return nil, nil
 		case id != 0 && schemas == nil:
-			return nil, fmt.Errorf("the %s has schema %d; add --schema-registry URL or --%[1]s-schema FILE", s.part, id)
+			return nil, fmt.Errorf("the %s has schema %d; add --schema-registry URL, or --%[1]s-schema FILE", s.part, id)
 		case id != 0:
 			c, document, err := schemas.decode(data)
 			// Avro has no field tags, so another version of a schema can decode to wrong values without an error.

@@ -1,0 +1,101 @@
+package main
+
+import (
+	"errors"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"gotest.tools/v3/assert"
+	is "gotest.tools/v3/assert/cmp"
+)
+
+func hinterOf(args ...string) hinter {
+	root := rootCommand.build("")
+	h := hinter{root, root}
+	h.command = h.find(args)
+	return h
+}
+
+// wrongHints returns the flags in the output of a command that the user cannot give to it. Every script and every
+// documented command is held to this. The output may repeat what the user has typed.
+func wrongHints(command []string, output string) []string {
+	at := slices.Index(command, "keyspread")
+	if at < 0 || slices.ContainsFunc(command, func(arg string) bool { return isHelp(arg) || arg == "help" }) {
+		return nil
+	}
+	h := hinterOf(command[at+1:]...)
+	if h.command.Action == nil || h.command.Name == "guide" || h.command.Name == "completion" {
+		return nil
+	}
+	if strings.HasPrefix(output, "{") || strings.HasPrefix(output, "<") { // Here, quotes do not mark data.
+		output = strings.NewReplacer(`\"`, `"`, `"`, "; ").Replace(output)
+	}
+	output = regexp.MustCompile(`(?s)<(style|script).*?</(style|script)>|style=;[^>]*>|var\(--`).ReplaceAllString(output, "")
+	output = regexp.MustCompile(`\s*(\\\n)?\s+`).ReplaceAllString(output, " ")
+	return slices.DeleteFunc(h.missing(output), func(flag string) bool {
+		return slices.ContainsFunc(command, func(arg string) bool { return strings.HasPrefix(arg, flag) })
+	})
+}
+
+func TestWrongHints(t *testing.T) {
+	for text, want := range map[string][]string{
+		"add --group, or --rate":                               {"--rate"},
+		"use --no-such-flag":                                   {"--no-such-flag"},
+		`the key "--rate" is large`:                            nil,
+		`see "keyspread plan --rate 1/s", and --group`:         nil,
+		"run keyspread redrive archive --settled --lookup x":   {"--lookup"},
+		"run keyspread\n  plan \\\n  --rate 1/s":               nil,
+		"run kafka-topics.sh --describe, or add --compacted":   {"--compacted"},
+		`{"text": "keyspread's consumer needs --store \"x\""}`: {"--store"},
+	} {
+		assert.Check(t, is.DeepEqual(append([]string(nil), wrongHints([]string{"keyspread", "lag"}, text)...), want), text)
+	}
+}
+
+func TestHintsFitTheCommand(t *testing.T) {
+	unused := usagef("no table; give it with --store-name, or ask with --lookup 'x', or archive without --settled")
+	archive, replay := hinterOf("redrive", "archive").fitError(unused), hinterOf("redrive", "run").fitError(unused)
+	assert.Error(t, archive, "no table; give it with --store-name, or archive without --settled")
+	assert.Error(t, replay, "no table; give it with --store-name, or ask with --lookup 'x'")
+	assert.Equal(t, exitCode(archive), exitUsage)
+	assert.Error(t, hinterOf("lag").fitError(errors.New("bad; use --key 1; fix it")), "bad; fix it")
+
+	const text = "Key --x is 1.5 times too large. Add --rate 1/s, or wait. Use --peak 1s. Try keyspread plan --peak 1s."
+	assert.Equal(t, hinterOf("plan").fitFinding(text), text)
+	assert.Equal(t, hinterOf("check").fitFinding(text), "Key --x is 1.5 times too large. Wait. Try keyspread plan --peak 1s.")
+}
+
+// Every command that reads a file gets inputs that make the shared readers suggest their flags.
+func TestHintsForBadInputs(t *testing.T) {
+	dir := t.TempDir()
+	contract, scenario, path := filepath.Join(dir, "c.yaml"), filepath.Join(dir, "s.yaml"), filepath.Join(dir, "input")
+	writeFile(t, contract, "{topic: a, client: java, partitions: 2}")
+	writeFile(t, scenario, "{name: s, workload: {replay: {trace: input}}, consumers: {count: 1, service: {rate: 50/s}}}")
+	commands := [][]string{
+		{"lag"}, {"lag", path}, {"spread"}, {"spread", "-p", "2", "keys=10", "--brokers"}, {"merge", "--format", "json"}, {"assign"},
+		{"churn", "--to", "4"}, {"map", "--detect"}, {"check", contract}, {"plan", "-p", "2"}, {"compare", path}, {"rebuild"},
+	}
+	for _, text := range []string{
+		"", "1 a\n2 b\n3 c\n", "a:1\nb:2\n", "a\tb\nc\td\n", "key,count\na,1\nb,many\n", "0,5\n1,7\n2,9\n", "{\"id\": 1}\n",
+		"1\n2\n3\n", "key,count\na,5\nb,5\ntotal,10\nnull,1\n", "partition,count\n0,1\n0,2\n", "\x00\x01\x02",
+		`{"schema": "keyspread/profile/v0"}`,
+	} {
+		writeFile(t, path, text)
+		lines := [][]string{{"simulate", scenario}, {"generate", scenario}, {"spread", scenario}, {"lag", scenario}}
+		for _, c := range commands {
+			lines = append(lines, slices.Concat(c, []string{path}))
+		}
+		for _, args := range lines {
+			var output strings.Builder
+			run(t.Context(), args, nil, &output, &output)
+			wrong := wrongHints(append([]string{"keyspread"}, args...), output.String())
+			assert.Check(t, len(wrong) == 0, "%s with %q names %s:\n%s", args, text, wrong, &output)
+			if args[0] == "lag" && len(args) == 2 {
+				assert.Check(t, is.Contains(output.String(), "kafka-consumer-groups"), text)
+			}
+		}
+	}
+}
