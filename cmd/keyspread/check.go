@@ -138,7 +138,10 @@ func (o *checkOptions) prepare(
 		}
 	}
 	selected, err = contract.Select(all, o.topic, hasSample)
-	if err == nil && !hasSample && o.sources.Base == "" && !o.sources.Terraform &&
+	// In a directory of manifests, finding and validating them is a check in itself, and the user has set no rule.
+	validates := !slices.ContainsFunc(o.sources.Paths, isFile) &&
+		!slices.ContainsFunc(selected, func(t *contract.TopicChange) bool { return !t.Contract().IsManifest() })
+	if err == nil && !hasSample && o.sources.Base == "" && !o.sources.Terraform && !validates &&
 		!slices.ContainsFunc(selected, func(t *contract.TopicChange) bool { return !t.Contract().NeedsKeys() }) {
 		err = errors.New("nothing to check; add a file of keys, or compare revisions with --base")
 	}

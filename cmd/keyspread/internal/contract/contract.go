@@ -148,6 +148,9 @@ func (c *Contract) NeedsKeys() bool {
 	return c.Scenario == "" && c.CoPartitionedWith == nil && !c.OffsetAsVersion
 }
 
+// IsManifest reports whether the contract stands for a file of Strimzi or topicctl, which has no rules of its own.
+func (c *Contract) IsManifest() bool { return c.source == strimzi || c.source == topicctl }
+
 // related returns the contracts of the co-partitioned topics.
 func (c *Contract) related() (list []*Contract) {
 	for _, topic := range c.CoPartitionedWith {

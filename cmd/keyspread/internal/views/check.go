@@ -110,7 +110,12 @@ func Check(s *CheckResults) *reports.Document {
 	if s.Passed && checked != nil {
 		d.Summarize("%s passed for %s.", units.Plural(len(csv.Rows), "check"), list(slices.Compact(checked), 4))
 	}
-	if unchecked != nil {
+	switch v := s.Verdicts[0]; {
+	case checked == nil && v.NoKeys && v.Change == nil && len(d.Checks) == 0:
+		d.Basis = ""
+		d.Summarize("Only the definition of %s was checked, and it is valid. To check a change, add --base; to check the keys, "+
+			"add a file of them.", list(unchecked, 4))
+	case unchecked != nil:
 		d.Summarize("No rule was checked for %s.", list(unchecked, 4))
 	}
 	if unchanged != nil {
