@@ -27,6 +27,7 @@ type KeyTable struct {
 	shared   sharedLoads
 	sampling *Sampling // nil unless keys are omitted
 	omitted  []int32   // with sampling, the number of omitted keys that key i stands for
+	unlisted int       // the number of keys that stand in for a remainder
 
 	totalRecords, totalBytes int64
 }
@@ -273,7 +274,9 @@ func (t *KeyTable) convert(appendKey func([]byte, string) ([]byte, error)) (*Key
 	view.arena = []byte{}
 	view.ends = make([]int, t.Len())
 	for i := range view.ends {
-		if key := t.Key(i); key != nil {
+		if key := t.Key(i); t.IsUnlisted(i) {
+			view.arena = append(view.arena, key...)
+		} else if key != nil {
 			var err error
 			if view.arena, err = appendKey(view.arena, string(key)); err != nil {
 				return nil, fmt.Errorf("key %.60q: %w", key, err)

@@ -27,7 +27,7 @@ type Extra struct{ Records, Bytes int64 }
 
 // MarkSampled declares that the table is a sample, or that it is exact if s is nil. Call it after adding all keys.
 func (t *KeyTable) MarkSampled(s *Sampling) {
-	t.sampling = s
+	t.sampling, t.unlisted = s, 0
 	if s == nil {
 		return
 	}
@@ -38,11 +38,18 @@ func (t *KeyTable) MarkSampled(s *Sampling) {
 	var total, sum float64
 	for i := range t.Len() {
 		total += others(i)
+		if t.IsUnlisted(i) {
+			t.unlisted++
+		}
+	}
+	omitted := max(0, s.Keys-t.Len())
+	if t.HasRemainder() { // Its keys were never seen, so no sketch can count them.
+		omitted = 0
 	}
 	t.omitted = make([]int32, t.Len())
 	for i, assigned := 0, 0; i < t.Len() && total > 0; i++ {
 		sum += others(i)
-		next := int(math.Round(sum / total * float64(t.Distinct()-t.Len())))
+		next := int(math.Round(sum / total * float64(omitted)))
 		t.omitted[i] = int32(min(next-assigned, math.MaxInt32))
 		assigned = next
 	}
@@ -67,15 +74,27 @@ func (t *KeyTable) Counted(i int) (records, bytes int64) {
 	return t.records[i] - t.sampling.Extra[i].Records, t.Bytes(i) - t.sampling.Extra[i].Bytes
 }
 
-// Distinct returns the number of distinct keys in the input. It is an estimate if the table is sampled.
+// IsUnlisted reports whether key i has an invented name and no load of its own, and only stands in for keys that the
+// input does not list. No result should name such a key, and no key encoding applies to it.
+func (t *KeyTable) IsUnlisted(i int) bool {
+	extra := t.Extra(i).Records
+	return extra > 0 && extra == t.records[i]
+}
+
+// HasRemainder reports whether any key is unlisted. The number of keys behind that remainder is unknown.
+func (t *KeyTable) HasRemainder() bool { return t.unlisted > 0 }
+
+// Distinct returns the number of distinct keys in the input, without a remainder. It is an estimate if the table is
+// sampled.
 func (t *KeyTable) Distinct() int {
-	if t.sampling == nil {
-		return t.Len()
+	if t.sampling == nil || t.HasRemainder() {
+		return t.Len() - t.unlisted
 	}
 	return max(t.Len(), t.sampling.Keys)
 }
 
 // Represents returns the part of [KeyTable.Distinct] that key i accounts for. It is 1 unless the table is sampled.
+// An unlisted key counts as 1 too, so that shares of keys include the remainder.
 func (t *KeyTable) Represents(i int) int {
 	if t.sampling == nil {
 		return 1

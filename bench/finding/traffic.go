@@ -30,9 +30,14 @@ const (
 	// blocker if that column gives other shares, or if the rate is taken from the times. Other selects the column, and
 	// Subject rules it out.
 	UnusedCount Code = "unused-count"
-	// RelativeWeights means that the counts are rates or shares on an arbitrary scale, so that they give no rate.
-	// Subject is the input. It is a blocker if percentages add up to only Value, of which the largest row has Limit.
+	// RelativeWeights means that the counts are rates or shares on an arbitrary scale, and no numbers of records.
+	// Subject is the input.
 	RelativeWeights Code = "relative-weights"
+	// Coverage means that the Count keys of the table Subject have the share Value of the traffic, and that unlisted
+	// keys have the rest. Other is the evidence: percentages, total, row, rates or stated. Name is a row that sums up
+	// the rest. Limit, if set, is the share in a second reading, and the finding is a blocker if the answer depends on
+	// that. Without a Value, the table shows nothing, and is assumed to be complete.
+	Coverage Code = "coverage"
 	// PartialScan means that only a part of a topic was read: Count of its Partitions, or all but Count offsets between
 	// merged scans. Without any details, the scan ended early.
 	PartialScan Code = "partial-scan"

@@ -251,7 +251,7 @@ func (c *churner) churn(m int) *Movement {
 func (c *churner) topMoved(total int64) []MovedKey {
 	// Keys that do not move get the weight -1, so they rank last and can be removed afterwards.
 	weight := func(i int) int64 {
-		if before, after := c.before[i], c.after[i]; before == after || !before.Decided() || !after.Decided() {
+		if before, after := c.before[i], c.after[i]; before == after || !before.Decided() || !after.Decided() || c.keys.IsUnlisted(i) {
 			return -1
 		}
 		return Records.Of(c.keys.Counted(i))

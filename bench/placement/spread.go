@@ -120,6 +120,7 @@ func newSpreader(t *traffic.Traffic, topic partition.Topic, o Options) *spreader
 		digests: partition.NewDigests(t.Keys, topic.Client.ForEncoding(topic.Encoding)),
 	}
 	s.top = traffic.Largest(cmp.Or(o.Top, topKeys), s.keys.Len(), s.weightOf)
+	s.top = slices.DeleteFunc(s.top, s.keys.IsUnlisted)
 	s.bulkiest = traffic.Largest(1, s.keys.Len(), func(i int) int64 { return Bytes.Of(s.keys.Counted(i)) })
 	var undecided [partition.Refused + 1]Undecided
 	for i := range s.keys.Len() {
@@ -230,8 +231,8 @@ func (s *spreader) simulate(b *Balance) totals {
 	b.measure(t)
 	s.expect(b)
 	b.Occupancy = occupancy(t.keys)
-	if sum(t.load) > 0 {
-		b.HotKey = s.hotKey(b, int(heaviestOf[heaviest(t.load)]-1), t)
+	if i := int(heaviestOf[heaviest(t.load)] - 1); sum(t.load) > 0 && !s.keys.IsUnlisted(i) {
+		b.HotKey = s.hotKey(b, i, t)
 	}
 	return t
 }

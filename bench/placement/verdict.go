@@ -90,7 +90,7 @@ func (b *Balance) judge(t totals) {
 	case b.HotKey != nil:
 		keys := int(sum(t.keys))
 		if b.ImbalanceError != nil {
-			keys = b.Keys // A sweep counts only the keys of the sample.
+			keys = max(keys, b.Keys) // A sweep counts only the keys of the sample.
 		}
 		few = keys < fewKeysPerPartition*b.Partitions
 		significant = orNaN(b.PValue) < Significance || orNaN(b.ImbalancePValue) < Significance

@@ -246,8 +246,10 @@ func (t *estimate) topKeys(bursts map[int]span, steadyScale float64) (top []topK
 }
 
 // routable reports whether a routing table can list a key. The null key has no name, and a key that the client does not
-// hash has no single partition to be moved from.
-func (t *estimate) routable(key int) bool { return key != t.null && t.digests.Rule(key).Decides() }
+// hash has no single partition to be moved from. The name of an unlisted key is unknown.
+func (t *estimate) routable(key int) bool {
+	return key != t.null && t.digests.Rule(key).Decides() && !t.table.IsUnlisted(key)
+}
 
 // isInvented reports whether the partition of a key follows from a name that no real producer sends.
 func (t *estimate) isInvented(key int) bool {

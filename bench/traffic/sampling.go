@@ -233,7 +233,7 @@ func (c *Counter) sampling() *partition.Sampling {
 // KeyFindings returns the findings that belong in Traffic.Findings for a table that is sampled, or whose keys have
 // several tenants.
 func KeyFindings(keys *partition.KeyTable) (list []finding.Finding) {
-	if s := keys.Sampling(); s != nil {
+	if s := keys.Sampling(); s != nil && (s.Undercount > 0 || !keys.HasRemainder()) {
 		list = append(list, finding.Finding{Code: finding.SampledKeys, Count: s.Undercount, Total: int64(s.Keys)})
 	}
 	if n := keys.SharedKeys(); n > 0 {

@@ -209,7 +209,7 @@ func (f *File) summarise(p *Profile, topKeys int) {
 	f.Tail = Tail{Keys: f.Keys, Records: f.Records, Bytes: f.Bytes}
 	for rank, i := range traffic.Largest(topKeys+1, keys.Len(), p.counted) {
 		records, bytes := keys.Counted(i)
-		if rank == topKeys {
+		if rank == topKeys || keys.IsUnlisted(i) {
 			f.Tail.RecordsMax = records
 			break
 		}
