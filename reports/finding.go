@@ -47,6 +47,7 @@ const BlockedPrefix = "No reliable answer: "
 // A Page is a document as people read it.
 type Page struct {
 	*Document          // shared unless the page is blocked, because a streamed table adds its notes at the end
+	Summary   []string // that of the document, after any warning about the coverage
 	Blocked   bool     // Summary holds blockers instead of a verdict
 	Warnings  []string // of this page, unless an earlier one has them
 	Details   []string
@@ -66,17 +67,23 @@ func (d *Document) Page() *Page {
 
 func (d *Document) page(blocked bool, shown map[Finding]bool) *Page {
 	var fresh []Finding
+	var leads []string
 	for _, f := range d.Findings {
-		if !shown[f] {
-			shown[f] = true
+		switch {
+		case shown[f]:
+		case f.Code == finding.Coverage && f.Severity == finding.Warning && !blocked: // Every figure depends on it.
+			leads = append(leads, f.Text)
+		default:
 			fresh = append(fresh, f)
 		}
+		shown[f] = true
 	}
 	p := &Page{Document: d, Blocked: blocked, Warnings: texts(fresh, finding.Warning)}
 	p.Details = slices.Concat(d.Details, texts(fresh, finding.Note))
 	if blocked {
 		p.Document = &Document{Title: d.Title, Tables: d.Tables, Basis: d.Basis, Checks: d.Checks}
 	}
+	p.Summary = slices.Concat(leads, p.Document.Summary)
 	for _, section := range d.Sections {
 		p.Sections = append(p.Sections, section.page(blocked, shown))
 	}

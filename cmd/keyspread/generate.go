@@ -114,6 +114,8 @@ func (o *simulateOptions) loadWorkload(r *runner, path string) ([]*scenario.Scen
 	switch {
 	case err != nil:
 		return nil, usageError(err)
+	case r.input.Coverage > 0:
+		return nil, usagef("%s: %w", path, input.ErrNoCounts)
 	case rate == 0:
 		return nil, usagef("%s has no rate; add one, as in --rate 1k/s", path)
 	}

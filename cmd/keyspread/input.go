@@ -14,6 +14,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/traffic"
+	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/config"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
@@ -53,6 +54,8 @@ func (r *runner) inputFlags() {
 		}
 		return nil
 	})
+	bind(r, &o.Coverage, positive(units.ParseShare), "coverage SHARE",
+		"share of the traffic that the keys in a table have, such as 30% for a top 100")
 	bind(r, &o.SkipBad, intRange(0, math.MaxInt32), "skip-bad N", "skip up to N invalid lines, with a warning")
 	r.memoryFlag()
 	r.schemaFlags()
@@ -70,7 +73,7 @@ func (r *runner) fieldFlags() {
 // readingFlags returns the flags that another command needs to read the same records, each after a space.
 func (r *runner) readingFlags() (flags string) {
 	for _, flag := range []string{
-		"null-marker", "input-format", "columns", "totals", "skip-bad",
+		"null-marker", "input-format", "columns", "totals", "coverage", "skip-bad",
 		"since", "until", "sample", "max-rate", "key", "tenant", "command-config",
 	} {
 		if r.isSet(flag) {
@@ -238,6 +241,9 @@ func (r *runner) distinctArguments() (paths []string) {
 // load reads a source, and detects the settings that are not stated from its partitions. It can return an input with
 // an error; see [input.Load].
 func (r *runner) load(path string, stated input.Settings, times input.Times) (*input.Input, error) {
+	if traffic.IsKeySpace(path) && r.input.Coverage > 0 {
+		return nil, usagef("%s: %w", path, input.ErrNoCounts)
+	}
 	if traffic.IsKeySpace(path) {
 		return r.describedKeys(path, stated.Topic())
 	}
@@ -250,6 +256,7 @@ func (r *runner) load(path string, stated input.Settings, times input.Times) (*i
 		options.Times = times
 		if strings.HasPrefix(path, scenario.ExamplePrefix) {
 			options.Note = nil // The format of an example is not in doubt.
+			options.Complete = true
 		}
 		bar := r.progress(name, 100)
 		defer bar.close()

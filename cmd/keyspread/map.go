@@ -100,6 +100,8 @@ func mapKeys(r *runner, o mapOptions) (*reports.Document, error) {
 	switch {
 	case len(o.encodings) > 1:
 		return nil, usagef("a list of key encodings needs --detect; give one encoding")
+	case r.isSet("coverage"):
+		return nil, usageError(input.ErrNoCounts)
 	case r.isSet("key", "tenant", "columns") || r.input.Format != input.Auto && r.input.Format != input.Keys:
 		return nil, usagef("--key, --tenant, --columns and --input-format need --detect; without it, each whole line is one key")
 	}

@@ -177,7 +177,9 @@ func (o *planOptions) advise(r *runner) (*reports.Document, error) {
 		advise = plan.Review
 	}
 	spinner := r.progress("planning", 0)
-	advice, err := advise(r.ctx, o.traffic, o.topic, o.demand)
+	advice, err := o.adviseBothReadings(r, func(t *traffic.Traffic) (*plan.Advice, error) {
+		return advise(r.ctx, t, o.topic, o.demand)
+	})
 	spinner.close()
 	if err != nil {
 		return nil, demandError(r, err)
@@ -468,8 +470,8 @@ func (o *planOptions) readKeys(r *runner) error {
 		d.AssumeEvenLoad = true
 		o.topic = o.stated.Topic()
 		o.name = cmp.Or(o.name, "topic")
-		if r.isSet("key-encoding", "peak", "per-tenant") {
-			return usagef("--key-encoding, --peak and --per-tenant need keys; give an INPUT")
+		if r.isSet("key-encoding", "coverage", "peak", "per-tenant") {
+			return usagef("--key-encoding, --coverage, --peak and --per-tenant need keys; give an INPUT")
 		}
 		return nil
 	}
@@ -477,6 +479,9 @@ func (o *planOptions) readKeys(r *runner) error {
 	r.detail = traffic.HeavyKeys
 	r.seed = 1 // Synthetic keys must not change with --seed, or the plan could.
 	o.stated.WhatIf = r.isSet("partitions") && o.stated.Partitions == nil
+	if d.By != placement.Bytes {
+		r.input.Rate = d.Rate
+	}
 	in, err := r.readKeys(path, o.stated, input.Rows)
 	if err == nil && o.base != nil {
 		err = o.base.StripSalts(in)

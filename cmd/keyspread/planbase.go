@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"maps"
+	"path/filepath"
 	"slices"
 	"strings"
 
@@ -128,6 +129,9 @@ func (r *runner) readAsPlanned(planPath, later string) error {
 	flags := map[string]string{}
 	for _, name := range []string{"key", "tenant", "columns", "null-marker"} {
 		flags[name] = source.Flags[name]
+	}
+	if filepath.Base(later) == filepath.Base(source.Path) { // Another export can list more keys, or all of them.
+		flags["coverage"] = source.Flags["coverage"]
 	}
 	if isTopic(later) { // The steps have made the planned field the key of the records.
 		delete(flags, "key")

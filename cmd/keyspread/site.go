@@ -143,8 +143,8 @@ func (o *planOptions) source(r *runner) *views.Source {
 
 // sourceFlags select the records of an input and their fields. They hold no secrets, unlike those for a connection.
 var sourceFlags = []string{
-	"input-format", "columns", "key", "tenant", "null-marker", "totals", "skip-bad", "key-schema", "value-schema",
-	"since", "until", "sample",
+	"input-format", "columns", "key", "tenant", "null-marker", "totals", "coverage", "skip-bad", "key-schema",
+	"value-schema", "since", "until", "sample",
 }
 
 // periodFlags returns the flags that select the same records of a live topic again, each after a space. No flags

@@ -129,7 +129,7 @@ func (k *checker) check(sampled bool) *Verdict {
 		Client: k.checked.Client.Name, Partitions: k.checked.Partitions, Unit: k.spread.Unit,
 		Present: k.declared(), KeyEncoding: k.KeyEncoding.String(), Assumed: k.ClientAssumed,
 		Basis: k.spread.Basis, Sampled: k.spread.Sampled(), NoKeys: !sampled,
-		Records: k.spread.Records, Keys: k.sample.keys, Passed: true,
+		Records: k.spread.Records, Keys: min(k.sample.keys, k.keys.Distinct()), Passed: true,
 		Growth: k.growth(), Clients: []ClientResult{},
 	}
 	k.warn(k.readerFindings...)
@@ -172,8 +172,18 @@ func (k *checker) check(sampled bool) *Verdict {
 	} else {
 		k.warnUnchecked()
 	}
+	k.settleCoverage()
 	k.verdict.withdrawIfBlocked()
 	return k.verdict
+}
+
+// settleCoverage drops the doubt whether a table is complete, if its keys pass as they are listed. A remainder could
+// only lower their shares. With times, it would also raise the rate.
+func (k *checker) settleCoverage() {
+	if !k.verdict.Passed || k.keys.HasRemainder() || k.advice != nil && k.traffic.Timeline != nil {
+		return
+	}
+	k.verdict.Findings = slices.DeleteFunc(k.verdict.Findings, func(f finding.Finding) bool { return f.Code == finding.Coverage })
 }
 
 // evaluate runs rules and records their results. A rule returns nil if it does not apply.

@@ -194,8 +194,8 @@ func (k *checker) enoughKeys() *RuleResult {
 	if k.planned && k.MinDistinctKeys == 0 && k.MaxImbalance == 0 {
 		return nil // The plan is for records that are not partitioned by key.
 	}
-	if k.splitsKeys() {
-		return nil // A few keys can use all partitions.
+	if k.splitsKeys() || k.keys.HasRemainder() {
+		return nil // A few keys can use all partitions, and a remainder has many.
 	}
 	n := k.checked.Partitions
 	r := k.countKeys(RulePartitions, n)
@@ -220,11 +220,12 @@ func (k *checker) acceptsIdle() bool {
 // countKeys evaluates a rule that requires a minimum number of distinct keys.
 func (k *checker) countKeys(rule string, lower int) *RuleResult {
 	r := k.result(rule, Keys)
-	limit, observed := float64(lower), float64(k.sample.keys)
+	keys := min(k.sample.keys, k.keys.Distinct()) // The keys of a remainder were not counted.
+	limit, observed := float64(lower), float64(keys)
 	r.Limit = &limit
 	r.Observed = &observed
-	r.Passed = k.sample.keys >= lower
-	r.Message = "The sample has " + units.Plural(k.sample.keys, "distinct key")
+	r.Passed = keys >= lower
+	r.Message = "The sample has " + units.Plural(keys, "distinct key")
 	return r
 }
 

@@ -25,6 +25,8 @@ type row struct {
 	null    bool       // the key is null, and its text is ignored
 	counted bool       // the input gives the number of records
 	isSum   bool       // the row repeats the records of other rows; see [collector.addSum]
+	isRest  bool       // the row may sum up the keys that the table does not list
+	isNoKey bool       // and it cannot be a key
 }
 
 // rawKey returns the text of the key, which is nil only for the null key.
@@ -153,7 +155,9 @@ func (in *collector) findKeys(b *batch) {
 	// not be a valid int64 key.
 	for i := range b.rows {
 		r := &b.rows[i]
-		r.isSum = r.counted && r.err == nil && (string(r.key) == otherKeys || in.isTotal(r))
+		if r.counted && r.err == nil {
+			in.classify(r)
+		}
 		if isRounded(r.key) {
 			b.rounded += r.records
 		}
@@ -165,6 +169,9 @@ func (in *collector) findKeys(b *batch) {
 			if r := &b.rows[i]; r.err == nil && !r.null && !r.isSum {
 				buffer, r.err = in.encodeKey(buffer, r.rawKey())
 				key = b.keep(buffer)
+				if r.isRest && r.err != nil { // Other is not an int64.
+					key, r.err, r.isNoKey = r.key, nil, true
+				}
 			}
 			b.encoded = append(b.encoded, key)
 		}

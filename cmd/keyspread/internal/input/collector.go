@@ -45,6 +45,12 @@ type collector struct {
 	unlisted int64     // records in the rows of otherKeys
 	timeStep int64     // greatest common divisor of the times of counted rows, in seconds
 
+	sumRows   map[string]int64 // by label, the records of a row of Options.Totals; 0 if the label has several rows
+	restKey   []byte           // the encoded key of the largest row that may sum up the unlisted keys
+	restName  string           // its text
+	restSize  int64            // its records
+	restIsSum bool             // it cannot be a key
+
 	totals   profile.Totals
 	counts   rowCounts
 	offsets  offsetRanges
@@ -69,7 +75,8 @@ type collector struct {
 func newCollector(name string, o Options) *collector {
 	in := &collector{
 		Options: o, name: name, encoding: o.Stated.Topic().Encoding, counter: traffic.NewCounter(),
-		totals: profile.Totals{}, loads: loadTable{topics: map[loadKey]map[int]*load{}, groups: map[string]*savedGroup{}},
+		sumRows: map[string]int64{},
+		totals:  profile.Totals{}, loads: loadTable{topics: map[loadKey]map[int]*load{}, groups: map[string]*savedGroup{}},
 	}
 	in.finder.Store(in.counter.Finder())
 	if o.Times >= Buckets {
@@ -158,6 +165,10 @@ func (in *collector) add(r *row, key []byte, hint traffic.Hint) *ReadError {
 	}
 	in.rows++
 	in.counts.add(r, in.rows)
+	if r.isRest && r.records > in.restSize {
+		in.restKey, in.restName, in.restSize = slices.Clone(key), string(r.key), r.records
+		in.restIsSum = r.isNoKey
+	}
 	if in.reading.doubted {
 		in.addOther(i, r.weight)
 	}
@@ -326,7 +337,6 @@ func (in *collector) finish() (*traffic.Traffic, error) {
 	if in.reading.doubted && (!in.reading.onlyIfRegular || isRegular(keys)) {
 		in.compareReadings(keys)
 	}
-	in.warnOfMissingShare()
 	for _, f := range in.offsets.findings() {
 		in.warn(f)
 	}

@@ -346,6 +346,10 @@ func (in *collector) describe(index columnIndex, header []string) string {
 		if slices.Contains(index[:], i) || slices.Contains(keyParts, i) {
 			continue
 		}
+		if s := in.reading.shares; s.perRecord > 0 && s.name == name {
+			text += ", " + quote([]byte(name)) + " as share"
+			continue
+		}
 		if r, rank := in.Columns.role(columnName([]byte(name))); r == timeRole && rank == 0 {
 			continue // Many commands ignore times, so do not report the column.
 		}

@@ -21,9 +21,10 @@ const TotalRow finding.Code = "total-row"
 // rowCounts watches the counts of rows. If each row is one record, no single row can change a result. In a table of
 // counts, one row can be the hot key.
 type rowCounts struct {
-	present bool  // the input has counts
-	rows    int64 // good rows that have a count
-	records int64 // in all good rows
+	present   bool  // the input has counts
+	hasSingle bool  // one of them is 1
+	rows      int64 // good rows that have a count
+	records   int64 // in all good rows
 
 	largest    int64  // count of the largest row
 	largestKey []byte // its key before encoding; nil for the null key
@@ -39,6 +40,7 @@ func (c *rowCounts) add(r *row, n int64) {
 	c.records += r.records
 	if r.counted {
 		c.rows++
+		c.hasSingle = c.hasSingle || r.records == 1
 	}
 	if r.records <= c.largest {
 		return
@@ -124,7 +126,6 @@ func (c *rowCounts) mayBeTotal(rows int64) bool {
 
 // warnOfTotal adds a blocker if the largest row may be a total, unless the user has said that none is.
 func (in *collector) warnOfTotal(keys *partition.KeyTable) {
-	hasNone := in.Totals != nil && len(in.Totals) == 0 || in.format == Uniq // uniq -c writes no total.
 	key, records := in.counts.largestKey, in.counts.largest
 	mayBeTotal := in.counts.mayBeTotal(in.rows)
 	if !mayBeTotal && in.counts.present && in.rows > int64(keys.Len()) {
@@ -133,7 +134,7 @@ func (in *collector) warnOfTotal(keys *partition.KeyTable) {
 		key, records = keys.Key(largest), keys.Records(largest)
 		mayBeTotal = keys.Len() > fewRows && 2*records == in.counts.records && maybeTotalLabel.Match(key)
 	}
-	if hasNone || !mayBeTotal {
+	if in.hasOnlyKeys() || !mayBeTotal {
 		return
 	}
 	f := finding.Finding{Code: TotalRow, Severity: finding.Blocker, Count: records}
@@ -144,6 +145,21 @@ func (in *collector) warnOfTotal(keys *partition.KeyTable) {
 		f.Other += label + ","
 	}
 	in.warn(f)
+}
+
+// hasOnlyKeys reports whether no row is a sum, because the user says so, or because uniq -c writes none.
+func (in *collector) hasOnlyKeys() bool {
+	return in.Totals != nil && len(in.Totals) == 0 || in.format == Uniq
+}
+
+// classify marks a row with a count whose label may not be a key.
+func (in *collector) classify(r *row) {
+	isTotal := in.isTotal(r)
+	// In a table with times, otherKeys repeats other rows. In any other table, it is a label like (other).
+	repeats := in.reading.hasTimes && string(r.key) == otherKeys
+	r.isRest = !repeats && !in.hasOnlyKeys() && in.Coverage != 1 && isRestLabel(r.key)
+	r.isNoKey = r.isRest && isTotal
+	r.isSum = repeats || isTotal && !r.isRest
 }
 
 // isTotal reports whether the user has named the key of a row as that of a total. The key may contain commas.
@@ -173,7 +189,12 @@ const otherKeys = "(other keys)"
 
 // addSum adds a row whose records are also in other rows.
 func (in *collector) addSum(r *row) {
-	if string(r.key) != otherKeys {
+	if label := string(r.key); label != otherKeys {
+		if _, seen := in.sumRows[label]; seen {
+			in.sumRows[label] = 0
+		} else {
+			in.sumRows[label] = r.records
+		}
 		return
 	}
 	in.unlisted += r.records

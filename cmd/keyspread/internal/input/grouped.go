@@ -42,10 +42,11 @@ var (
 	// These match all letters of a name, without digits and punctuation. So num_events and msgs_per_sec match, whereas
 	// error_rate and retry_count, which count something other than records, remain unknown.
 	countName = regexp.MustCompile(`^(n|cnt|counts?|occurrences|freq(uency)?|` +
-		`(n|num|number|total|sum)?(of)?` + countedNouns + `s(total|count|sum)?|(total|` + countedNouns + `)(count|cnt))$`)
+		`(n|num|number|count|total|sum)?(of)?` + countedNouns + `s(total|count|sum)?|(total|doc|` + countedNouns + `)(count|cnt))$`)
 	proportionName = regexp.MustCompile(`^(avg|mean)?(` + countedNouns + `s?|count|traffic|rate)?` +
-		`(rate|(share|pct|percent|percentage|fraction)(of(total|traffic))?|weight|throughput|[emqrt]ps|` +
+		`(rate|(share|pct|percent|percentage|fraction|proportion|ratio)(of(total|traffic))?|weight|throughput|[emqrt]ps|` +
 		`(per|s)(s|sec|second|min|minute|hour|day))$`)
+	perSecondName = regexp.MustCompile(`(^[emqrt]ps|pers|persec|persecond)$`)
 	// SQL engines give these names to a column without an alias: count(1) in Spark, count_star() in DuckDB, f0_ in
 	// BigQuery, _c1 in Hive, _col1 in Trino and Athena, and EXPR$1 in Flink.
 	unnamedAggregate = regexp.MustCompile(`^(count(_star)?\(.*\)|f\d+_|_c(ol)?\d+|expr\$\d+)$`)
@@ -79,9 +80,11 @@ func hasWord(name string, list []string) bool {
 type reading struct {
 	Columns // the user's, and those that were inferred
 	weighting
+	hasTimes      bool // the table has a time column, whether or not it is read
 	inferredTime  bool
-	whole         float64 // what the count column adds up to if it has percentages of all records; otherwise 0
-	onlyIfRegular bool    // the count is doubted only if the whole table has a row per key and period
+	shares        shareColumn
+	areRates      bool // the count column has records per unit of time
+	onlyIfRegular bool // the count is doubted only if the whole table has a row per key and period
 }
 
 // read infers the columns that the user has not selected. The first row of the table is its header.
@@ -122,6 +125,7 @@ func (t table) read(c Columns) reading {
 	}
 	if seeksCount && numbers != nil {
 		count, isNamed := t.likeliestCount(numbers)
+		isNamed = isNamed || len(numbers) == 1 && t.mostCells(count, isRate)
 		switch {
 		// The name and the structure agree. Only then is the column used without a doubt. If the key is still unknown,
 		// any other column may be the key, so all of them count as the group.
@@ -139,23 +143,25 @@ func (t table) read(c Columns) reading {
 		return r
 	}
 	isProportion := meaningOf(name) == proportion || hasWord(name, proportionWords) // The user can select any name.
-	cells := t.column(slices.Index(header, name))[1:]
-	r.scale = scaleFor(cells, isProportion)
-	// parseWeight reads 12.5% as 0.125, so such cells add up to 1. Plain numbers under a name such as pct add up to
-	// 100.
-	if len(cells) > 0 && strings.HasSuffix(strings.TrimSpace(cells[0]), "%") {
-		r.whole = 1
-	} else if hasWord(strings.ReplaceAll(name, "%", " pct"), []string{"pct", "percent", "percentage"}) {
-		r.whole = 100
-	}
+	count := slices.Index(header, name)
+	r.scale = scaleFor(t.column(count)[1:], isProportion)
+	r.shares = t.shareColumn(count, r.scale)
+	hasUnit := t.mostCells(count, isRate)
+	r.areRates = r.scale > 0 && (hasUnit || perSecondName.MatchString(strings.Join(words(name), "")))
+	others = slices.DeleteFunc(others, func(i int) bool {
+		_, _, isShare := t.shares(i)
+		return isShare && t.mostCells(i, numeric.MatchString)
+	})
 	// The table has counts, so its other columns are what it was grouped by. A role is inferred only if exactly one
 	// column is left for it.
 	if _, timed := c.find(header, timeRole); !timed && c.Time == "" && len(times) == 1 {
 		r.Time = header[times[0]]
 		r.inferredTime = true
 	}
-	if !keyed && c.Key == "" && len(others) == 1 && len(t.rows) > minRows {
-		r.Key = header[others[0]] // A few rows could be any report, such as one of topics and their sizes.
+	// A few rows could be any report, such as one of topics and their sizes, unless they have rates or shares.
+	isTraffic := len(t.rows) > minRows || hasUnit || r.shares.perRecord > 0
+	if !keyed && c.Key == "" && len(others) == 1 && isTraffic {
+		r.Key = header[others[0]]
 	}
 	return r
 }
@@ -288,30 +294,12 @@ func (in *collector) infer(t table) {
 	}
 	in.reading = t.read(in.Columns)
 	in.Columns = in.reading.Columns
+	_, timed := in.Columns.find(t.first(), timeRole)
+	in.reading.hasTimes = timed || in.Columns.Time != ""
 	// Rates and shares give the proportions of the keys, but the number of records is made up; see scaleFor.
 	if in.reading.scale > 0 {
 		in.Columns.Bytes = noColumn // Without a number of records, their size is unknown.
 		in.warn(finding.Finding{Code: finding.RelativeWeights, Severity: finding.Note})
-	}
-}
-
-// warnOfMissingShare adds a blocker if percentages add up to much less than 100%, as those of a top ten do. Scaled up to
-// the whole topic, every key would look several times as hot.
-func (in *collector) warnOfMissingShare() {
-	if in.reading.whole == 0 || in.reading.scale == 0 {
-		return
-	}
-	// Rounded percentages rarely add up to exactly 100. If 5% are missing, each key's share is about 5% too high, which
-	// is the error that compareReadings accepts as well.
-	const rounding = 0.05
-	sum := float64(in.counts.records) / in.reading.scale
-	// A column named pct can also hold fractions, which add up to 1 and are complete.
-	if areFractions := math.Abs(sum-1) <= rounding; !areFractions && sum/in.reading.whole < 1-rounding {
-		in.findings = slices.DeleteFunc(in.findings, func(f finding.Finding) bool { return f.Code == finding.RelativeWeights })
-		in.warn(finding.Finding{
-			Code: finding.RelativeWeights, Severity: finding.Blocker, Value: sum / in.reading.whole,
-			Limit: float64(in.counts.largest) / in.reading.scale / in.reading.whole,
-		})
 	}
 }
 
@@ -325,13 +313,15 @@ func (in *collector) addOther(key int, weight float64) {
 // the count that the commands assume by default.
 const usualPartitions = 12
 
+// tolerance is the relative difference up to which two readings or two sums agree. A plan leaves more spare capacity
+// than 5%, the loads of a sample vary as much, and rounded percentages rarely add up to exactly 100. A lower value would
+// make the user choose between readings that give the same advice.
+const tolerance = 0.05
+
 // compareReadings reports a doubted count. It is a blocker if the two readings differ in what verdicts depend on: the
 // share of the largest key, and that of the busiest partition. They always differ in the rate, which matters only to
 // those who take it from the times.
 func (in *collector) compareReadings(keys *partition.KeyTable) {
-	// The readings agree if they are within 5%. A plan leaves more spare capacity than that, and the loads of a sample
-	// vary as much. A lower value would make the user choose between readings that give the same advice.
-	const tolerance = 0.05
 	// A replay takes its rate from the times, and sampling may have omitted the other reading's hot key.
 	differ := in.Times == Replay || keys.Sampling() != nil
 	for _, n := range append([]int{usualPartitions}, in.Stated.Partitions...) {
@@ -340,11 +330,7 @@ func (in *collector) compareReadings(keys *partition.KeyTable) {
 		}
 		top, busiest := largestShares(keys, n, func(i int) float64 { return float64(keys.Records(i)) })
 		otherTop, otherBusiest := largestShares(keys, n, func(i int) float64 { return in.other[i] })
-		// A difference between small keys counts only if a partition would notice it. An unreadable number gives NaN,
-		// which is within no tolerance.
-		agree := math.Abs(top-otherTop) <= tolerance*max(top, 1/float64(n)) &&
-			math.Abs(busiest-otherBusiest) <= tolerance*busiest
-		differ = !agree
+		differ = !sharesAgree(n, top, busiest, otherTop, otherBusiest)
 	}
 	if !differ && (in.timeline == nil || len(in.timeline.Records) == 0) {
 		return
@@ -358,6 +344,12 @@ func (in *collector) compareReadings(keys *partition.KeyTable) {
 		f.Severity = finding.Blocker
 	}
 	in.findings = append(in.findings, f)
+}
+
+// sharesAgree compares two results of largestShares. A difference between small keys counts only if a partition would
+// notice it. An unreadable number gives NaN, which is within no tolerance.
+func sharesAgree(n int, top, busiest, otherTop, otherBusiest float64) bool {
+	return math.Abs(top-otherTop) <= tolerance*max(top, 1/float64(n)) && math.Abs(busiest-otherBusiest) <= tolerance*busiest
 }
 
 // largestShares returns the shares of the largest key and of the busiest of n partitions. The client is not known yet,

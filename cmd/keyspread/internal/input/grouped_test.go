@@ -82,8 +82,8 @@ func TestGroupedExports(t *testing.T) {
 		{"hour,key,size", "2026-01-05 0%[3]d:00," + pair, "330", "10", "1%, blocker: unused-count"},
 		{"hour,key,amount", "2026-01-05 0%[3]d:00," + pair, "330", "10", "1%, blocker: unused-count"},
 		{"key,rate,total", "%[1]s,0.5,%[2]s", "330", "10", doubted},
-		{"key,percent", pair, "3%", "0.1%", "23%, blocker: relative-weights"},
-		{"key,pct", pair, "39", "0", "100%, blocker: relative-weights"},
+		{"key,percent", pair, "3%", "0.1%", "3%, note: relative-weights, warning: coverage"},
+		{"key,pct", pair, "39", "0", "39%, note: relative-weights, warning: coverage"},
 		{"key,pct", pair, "0.25", "0.0075", relative},
 	} {
 		text := export(c.header+"\n", c.row, c.hot, c.cold)

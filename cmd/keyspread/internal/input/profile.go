@@ -216,7 +216,9 @@ func (in *collector) addProfile(p *profile.Profile) error {
 // addFrom adds key i of a table.
 func (in *collector) addFrom(keys *partition.KeyTable, i int) *ReadError {
 	key, readErr := in.encodeKey(nil, keys.Key(i))
-	if readErr != nil {
+	if keys.IsUnlisted(i) {
+		key = keys.Key(i)
+	} else if readErr != nil {
 		return readErr
 	}
 	in.shrink()

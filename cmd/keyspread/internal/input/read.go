@@ -41,6 +41,16 @@ type Options struct {
 	// nil, no row is a total. Otherwise a row that may be a total is a blocker.
 	Totals []string
 
+	// Coverage is the share of the traffic that the keys in a table of counts have, above 0 and at most 1. It replaces
+	// what the table shows, and is an error for other inputs. If it is 0, the table decides; see [finding.Coverage].
+	Coverage float64
+
+	// Complete means that the input is known to list every key, so that this needs no mention as an assumption.
+	Complete bool
+
+	// Rate, if set, is the stated rate of the topic in records/s. A table of rates is compared with it.
+	Rate float64
+
 	// Topic, if set, is the only topic of a table of loads that gets warnings about its missing partitions and values.
 	Topic string
 
@@ -102,6 +112,10 @@ type Input struct {
 	Topic    partition.Topic
 	Detected bool // the partitions of the keys identify the producer
 
+	// Assumption is set if a table of counts does not show whether it is complete. Findings has it only if the keys are
+	// uneven at the usual or a stated partition count.
+	Assumption *finding.Finding
+
 	// Newest has all records from some time on, in time order. It needs Options.Newest, times and partitions.
 	Newest []Placed
 	// Missalted is a listed key whose suffixes do not follow the plan, or the zero Name. See [Input.StripSalts].
@@ -150,7 +164,9 @@ func (in *collector) load(src *source, f format) (_ *Input, err error) {
 		return nil, err
 	}
 	input := &Input{Name: in.name, Format: f.name, Rows: in.rows, Scan: in.scan, Topic: in.Stated.Topic()}
-	if f.loadsOnly {
+	if f.loadsOnly && in.Coverage > 0 {
+		err = fmt.Errorf("%s: %w", in.name, ErrNoCounts)
+	} else if f.loadsOnly {
 		input.table = &in.loads
 		input.Loads, err = in.loads.finish(in)
 	} else {
@@ -192,6 +208,10 @@ func (in *Input) LagCommand() string {
 func begin(src *source, name string, o Options, use func(Sample) error) (*collector, format, error) {
 	if err := o.Check(); err != nil {
 		return nil, format{}, err
+	}
+	// A scan can take long, so it must not start with a coverage that it would then refuse.
+	if _, isTopic := src.r.(Records); o.Coverage > 0 && (isTopic || use != nil) {
+		return nil, format{}, fmt.Errorf("%s: %w", src.name, ErrNoCounts)
 	}
 	in := newCollector(src.name, o)
 	in.onSample, src.memory = use, o.Memory

@@ -106,7 +106,8 @@ func distinct(cells []string) int { return len(slices.Compact(slices.Sorted(slic
 
 func isNumberOrTime(cell string) bool {
 	_, err := strconv.ParseFloat(strings.TrimSpace(cell), 64)
-	return err == nil || isCount(cell) || isDateTime([]byte(cell))
+	_, hasUnit, _ := parseWeight(cell)
+	return err == nil || hasUnit || isCount(cell) || isDateTime([]byte(cell))
 }
 
 // hasHeader guesses whether the first row names the columns. A header contains no number or time,
@@ -159,9 +160,13 @@ func (t table) suggestColumns() string {
 		}
 	}
 	c := Columns{Key: strconv.Itoa(key + 1)}
-	// Distinct keys that are followed by whole numbers look like key,count. The fix must then name the count too, or
+	// Distinct keys that are followed by whole numbers, rates or shares look like key,count. The fix must then name the count too, or
 	// each key would count once.
-	if len(t.first()) == 2 && key == 0 && every(t.column(1), isCount) && distinct(t.column(0)) == len(t.rows) {
+	isWeight := func(cell string) bool {
+		_, hasUnit, _ := parseWeight(cell)
+		return hasUnit || isCount(cell)
+	}
+	if len(t.first()) == 2 && key == 0 && every(t.column(1), isWeight) && distinct(t.column(0)) == len(t.rows) {
 		c.Count = "2"
 	}
 	return fmt.Sprintf("%s if the first key is %s", c.flags(), quote([]byte(t.first()[key])))

@@ -56,6 +56,12 @@ func (in *collector) resolve(input *Input) error {
 	if err := in.removeWindows(t, cmp.Or(f.window, in.window)); err != nil {
 		return fmt.Errorf("%s: %w", in.name, err)
 	}
+	if t.Observed != nil { // A remainder has no observed partitions, but the topic keeps its count.
+		input.Topic.Partitions = t.Observed.Partitions
+	}
+	if err := in.cover(input); err != nil {
+		return fmt.Errorf("%s: %w", in.name, err)
+	}
 	t.Findings = append(in.savedFindings(), t.Findings...)
 	// The profile is made before the keys are encoded. If the encoding then fails, a long scan can still be saved.
 	input.Profile = in.toProfile(t, f)
@@ -167,9 +173,6 @@ func (in *collector) toProfile(t *traffic.Traffic, f fit) *profile.Profile {
 // selectTopic fills in the settings that are not stated.
 func (in *collector) selectTopic(input *Input, f fit) (err error) {
 	topic := &input.Topic
-	if o := input.Traffic.Observed; o != nil {
-		topic.Partitions = o.Partitions
-	}
 	if in.scan != nil {
 		topic.Partitions = max(topic.Partitions, in.scan.Partitions)
 		if f.Client == nil {
@@ -378,7 +381,7 @@ func (in *collector) assumptions(input *Input, f fit) (list []finding.Finding) {
 	if windows := slices.DeleteFunc(in.windows(), func(w window) bool { return !w.endsInTimes(keys) }); len(windows) > 0 {
 		// The highest count is the strictest test, because it has the lowest mean load. The last window has the longest
 		// suffix in its encoding: a session key also ends in a time if only 8 of its 16 bytes are removed.
-		n := slices.Max(append([]int{usualPartitions}, in.Stated.Partitions...))
+		n := in.strictestCount()
 		maybe := finding.Finding{Code: MaybeWindowed}
 		if !f.known && windows[len(windows)-1].hidesHotKey(keys, n) {
 			maybe.Severity = finding.Blocker

@@ -70,6 +70,12 @@ func scaleFor(cells []string, isProportion bool) float64 {
 // weightText matches a number as dashboards show it: 1.2M, 12.5%, 3.4k/s or 3.4 K req/s.
 var weightText = regexp.MustCompile(`^(.*\d) ?([kKMGB]?)(?: ?(%)|(?: ?[a-z]{2,})?(/[a-z]+))?$`)
 
+// isRate matches a number with a unit of time, such as 3.4k/s.
+func isRate(cell string) bool {
+	_, hasUnit, _ := parseWeight(cell)
+	return hasUnit && strings.Contains(cell, "/")
+}
+
 // B is a billion, as in 1.2B, and not a byte.
 var magnitudes = map[string]float64{"": 1, "k": 1e3, "K": 1e3, "M": 1e6, "G": 1e9, "B": 1e9}
 

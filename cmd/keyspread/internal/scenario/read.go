@@ -2,6 +2,7 @@ package scenario
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -286,6 +287,8 @@ func (s *Scenario) loadInputs(d *config.Document, o Options) error {
 		s.use(o.Sample)
 	case w.Profile != "":
 		return s.readInput(d, o, "workload.profile", w.Profile)
+	case o.Files.Coverage > 0:
+		return d.ErrorAt("workload", input.ErrNoCounts.Error(), "")
 	}
 	return nil
 }
@@ -313,6 +316,9 @@ func (s *Scenario) readInput(d *config.Document, o Options, path, name string) e
 	}
 	o.Files.Stated = s.stated(d)
 	o.Files.Note = o.Note
+	o.Files.Coverage = cmp.Or(o.Files.Coverage, float64(s.Workload.Coverage))
+	o.Files.Complete = strings.HasPrefix(name, ExamplePrefix)
+	o.Files.Rate = float64(s.Workload.Rate)
 	if path == tracePath {
 		o.Files.Times = input.Replay
 	}

@@ -71,6 +71,7 @@ type Workload struct {
 	TopKey    units.Share      `json:"topKey,omitempty" positive:"true" jsonschema:"maximum=1,example=0.003" help:"Share of the records that the most active user has, such as 0.3%. Replaces the users' distribution."`
 	Users     *Population      `json:"users,omitempty" help:"Synthetic users; user-0 is the most active."`
 	Profile   string           `json:"profile,omitempty" help:"Key list or profile file to use instead of users."`
+	Coverage  units.Share      `json:"coverage,omitempty" positive:"true" jsonschema:"maximum=1,example=0.3" help:"Share of the traffic that the keys in profile have, if it lists only the largest. Default: what the file shows, or 100%."`
 	Replay    *ReplaySpec      `json:"replay,omitempty" help:"Trace to replay instead of users."`
 	Tenants   *Population      `json:"tenants,omitempty" help:"Tenants, or their number. The distribution sets each tenant's share of the users."`
 	TopTenant units.Share      `json:"topTenant,omitempty" positive:"true" jsonschema:"maximum=1,example=0.2" help:"Share of the records that the largest tenant has, such as 20%. Replaces the tenants' distribution."`
@@ -94,6 +95,8 @@ func (w *Workload) Check() (string, *config.Problem) {
 		return "keys", config.Problemf("remove one", "cannot be combined with users")
 	case w.TopKey > 0 && w.Keys == 0 && w.Users == nil:
 		return "topKey", config.Problemf("add keys: 1M", "applies only to synthetic users")
+	case w.Coverage > 0 && w.Profile == "":
+		return "coverage", config.Problemf("remove it", "applies only to a profile")
 	case w.TopTenant > 0 && w.Tenants == nil:
 		return "topTenant", config.Problemf("add tenants: 400", "needs the number of tenants")
 	case w.Replay != nil && w.Rate != 0 && w.Users == nil: // With users, the traffic has a better error.

@@ -223,7 +223,7 @@ func checkBasis(v *contract.Verdict) string {
 		basis += " of a sample"
 	}
 	return fmt.Sprintf("%s: %s, %s, %s, client %s.", basis, recordsRead(v.Records, v.Findings),
-		units.Plural(v.Keys, "key"), units.Plural(v.Partitions, v.Unit), v.Client)
+		keysRead(v.Keys, v.Findings), units.Plural(v.Partitions, v.Unit), v.Client)
 }
 
 func checkDetails(d *reports.Document, v *contract.Verdict) {

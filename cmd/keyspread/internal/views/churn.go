@@ -33,7 +33,7 @@ func Churn(s *ChurnResults) *reports.Document {
 	d := &reports.Document{Result: s}
 	describe := func(input string, records int64, keys int, findings []finding.Finding) {
 		d.Title = join(": ", "Key movement", input)
-		d.Basis = fmt.Sprintf("Simulated placement of %s, %s.", recordsRead(records, findings), units.Plural(keys, "key"))
+		d.Basis = fmt.Sprintf("Simulated placement of %s, %s.", recordsRead(records, findings), keysRead(keys, findings))
 	}
 	if len(s.Changes) > 0 {
 		describe(s.Changes[0].Input, s.Changes[0].Records, s.Changes[0].Keys, s.Changes[0].Findings)
@@ -120,7 +120,8 @@ func churnChanges(d *reports.Document, changes []*placement.Movement) {
 	t := d.Table("")
 	for _, r := range changes {
 		t.Add(
-			text("from", sideName(r.From)), text("to", sideName(r.To)), count("keys moved", r.KeysMoved),
+			text("from", sideName(r.From)), text("to", sideName(r.To)),
+			count("keys moved", r.KeysMoved).If(!hasRemainder(r.Findings)),
 			share("of keys", r.KeysMovedShare), share("of records", r.RecordsMovedShare),
 			share("of bytes", fraction(r.BytesMoved, r.Bytes)), share("expected", r.ExpectedShare),
 			share("ideal", r.OptimumShare), count("tenants affected", r.TenantsTouched).If(r.Tenants > 0).Verbose(),
@@ -189,7 +190,8 @@ func churnSweep(d *reports.Document, s *placement.ChurnSweep) {
 	t, csv := d.Table(""), new(reports.Table)
 	for i, r := range s.Counts {
 		if i < shown {
-			t.Add(count("partitions", r.Partitions), count("keys moved", r.KeysMoved), share("of keys", r.KeysMovedShare),
+			t.Add(count("partitions", r.Partitions), count("keys moved", r.KeysMoved).If(!hasRemainder(s.Findings)),
+				share("of keys", r.KeysMovedShare),
 				share("of records", r.RecordsMovedShare), share("expected", r.ExpectedShare),
 				share("ideal", r.OptimumShare), boolean("clean split", r.CleanSplit))
 		}
@@ -286,7 +288,7 @@ func flowChart(r *placement.Movement) *reports.Chart {
 	return &reports.Chart{
 		Name:     "churn-" + sideName(r.From) + "-to-" + sideName(r.To),
 		Title:    fmt.Sprintf("%s: %s of the keys move", changeName(r), units.FormatPercent(value(r.KeysMovedShare))),
-		Subtitle: join(". ", r.Input, "Simulated: "+units.Plural(r.Keys, "key")+"."),
+		Subtitle: join(". ", r.Input, "Simulated: "+keysRead(r.Keys, r.Findings)+"."),
 		X:        axis("new "+r.To.Client.Unit, units.KindCount),
 		Y:        axis("old "+r.From.Client.Unit, units.KindCount),
 		HeatMap:  m,

@@ -5,6 +5,7 @@ import (
 	"reflect"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"text/template"
 	"time"
@@ -41,6 +42,27 @@ var wordingFuncs = template.FuncMap{
 	"inWords":  inWords,
 	"timespan": units.FormatSeconds,
 	"totals":   totalsValue,
+	"coverage": coverageValue,
+}
+
+// coverageValue returns a value for --coverage. Four digits are more exact than any figure that follows from it.
+func coverageValue(share float64) string {
+	return strconv.FormatFloat(units.Round(100*share, 4), 'f', -1, 64) + "%"
+}
+
+// hasRemainder reports whether the traffic has unlisted keys, whose number is unknown.
+func hasRemainder(findings []finding.Finding) bool {
+	return slices.ContainsFunc(findings, func(f finding.Finding) bool {
+		return f.Code == finding.Coverage && f.Value > 0 && (f.Limit < 1 || f.Other == "stated")
+	})
+}
+
+// keysRead describes the keys of an input.
+func keysRead(n int, findings []finding.Finding) string {
+	if hasRemainder(findings) {
+		return "listed and unlisted keys"
+	}
+	return units.Plural(n, "key")
 }
 
 // totalsValue returns the value of --totals that adds a key to the earlier ones.
@@ -75,7 +97,7 @@ func (w wording) of(f finding.Finding) string {
 	if err := t.Execute(&text, f); err != nil {
 		panic(err) // A test executes every template.
 	}
-	return text.String()
+	return strings.TrimSpace(text.String())
 }
 
 // Findings words the findings in the lists, once each.

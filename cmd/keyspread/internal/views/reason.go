@@ -30,7 +30,7 @@ func reason(r *placement.Balance) string {
 	default:
 		why = keysReason(r)
 	}
-	if e := value(r.ImbalanceError); e > 0 {
+	if e := value(r.ImbalanceError); e > 0 && !hasRemainder(r.Findings) {
 		why += fmt.Sprintf(" Sampling can change the imbalance by up to %.2f.", max(e, 0.01))
 	}
 	return why

@@ -243,7 +243,7 @@ func (v planView) assumptionSection(page *ReviewPage) *reports.Document {
 		s.Note("%s", v.generatedTraffic())
 	} else if !v.AssumedKeys {
 		s.Note("Future traffic is like %s, which has %s and %s.",
-			cmp.Or(v.Input, "standard input"), recordsRead(page.Records, v.Findings), units.Plural(page.Keys, "key"))
+			cmp.Or(v.Input, "standard input"), recordsRead(page.Records, v.Findings), keysRead(page.Keys, v.Findings))
 	}
 	s.Notes = nonEmpty(append(s.Notes, v.Source.periodsRead()))
 	s.Note("Producers use the partitioner of the %s client, with the key encoding %s.",

@@ -154,8 +154,8 @@ func (s *PlanScreen) document(parts screenParts) *reports.Document {
 	}
 	warnings := 0
 	for _, f := range findings {
-		// A peak that was not read can change the whole plan, so it is never left out.
-		optional := f.Severity == finding.Warning && f.Code != scan.UnreadPeak
+		// A peak or keys that were not read can change the whole plan, so they are never left out.
+		optional := f.Severity == finding.Warning && f.Code != scan.UnreadPeak && f.Code != finding.Coverage
 		if optional {
 			warnings++
 		}

@@ -229,7 +229,7 @@ func spreadBasis(results []*placement.Balance) string {
 		input = units.FormatBytes(float64(r.Bytes))
 	}
 	if r.Keys > 0 {
-		input += ", " + units.Plural(r.Keys, "key")
+		input += ", " + keysRead(r.Keys, r.Findings)
 	}
 	var measured []string
 	for _, r := range results {

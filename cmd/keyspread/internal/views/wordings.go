@@ -174,11 +174,28 @@ var wordings = map[finding.Code]wording{
 		"If the column is a count, a rate or a share, use {{.Other}}. If each row is one record, use {{.Subject}}.",
 	},
 	finding.RelativeWeights: {
-		"{{if .Value}}The percentages in {{.Subject}} add up to only {{percent .Value}}, so the other keys are missing.{{else}}" +
-			"{{.Subject}} has rates or shares, and not counts. They are scaled to whole numbers of records, of which " +
-			"only the proportions matter.{{end}}",
-		"{{if .Value}}Export every key with its count, or describe the traffic instead, " +
-			"as in keys=1M,top-key={{percent .Limit}}.{{end}}",
+		"{{.Subject}} has rates or shares, and not counts. They are scaled to whole numbers of records, of which " +
+			"only the proportions matter.",
+		"",
+	},
+	finding.Coverage: {
+		`{{if not .Value}}This assumes that the input lists every key.` +
+			`{{else if and .Limit (ne .Other "stated")}}` +
+			`{{if not .Name.IsZero}}Row {{name .Name}} of {{.Subject}} is either the sum of unlisted keys, or a key.` +
+			`{{else if eq .Other "rates"}}The rates in {{.Subject}} add up to {{percent .Value}} of the topic's rate.` +
+			`{{else}}The shares in {{.Subject}} are either percentages or fractions.{{end}}` +
+			`{{if ne .Severity 1}} The figures are for a complete list.{{end}}` +
+			`{{else}}The {{plural .Count "listed key"}} {{if eq .Count 1}}has{{else}}have{{end}} {{percent .Value}} of the traffic, ` +
+			`{{if eq .Other "stated"}}as stated{{if .Limit}}, although {{.Subject}} shows {{percent .Limit}}{{end}}` +
+			`{{else if eq .Other "row"}}by the row {{name .Name}}{{else}}by the {{.Other}} in the file{{end}}. ` +
+			`The rest counts as many small keys.{{end}}`,
+		`{{if not .Value}}If not, give their share, as in --coverage 30%.` +
+			`{{else if eq .Other "stated"}}` +
+			`{{else if and .Limit (lt .Limit 1.0)}}For percentages, use --coverage {{coverage .Value}}. For fractions, use ` +
+			`--coverage {{coverage .Limit}}.` +
+			`{{else if .Limit}}If it lists only the largest keys, use --coverage {{coverage .Value}}. If it lists every key, ` +
+			`use --coverage 100%.` +
+			`{{else if not .Name.IsZero}}If {{name .Name}} is a key, use --coverage 100%.{{end}}`,
 	},
 	input.NoRepeats: {
 		"{{.Subject}}: few or no keys repeat and each row counts 1, so this input cannot show a hot key.",
