@@ -282,7 +282,7 @@ func acknowledgements(list []step, place string) string {
 	}
 	var items []string
 	for _, s := range list {
-		items = append(items, fmt.Sprintf("{from: %s, to: %s%s, because: …}", s.from, s.to, place))
+		items = append(items, fmt.Sprintf("{from: %s, to: %s%s, because: '…'}", s.from, s.to, place))
 	}
 	if len(items) == 1 {
 		return items[0]

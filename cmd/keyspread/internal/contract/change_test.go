@@ -52,7 +52,7 @@ func TestChange(t *testing.T) {
 		{topic("java", 12, ""), topic("sarama", 18, acknowledged), true, 17. / 18,
 			"acknowledged: it is drained first; a new topic"},
 		{topic("java", 12, ""), topic("librdkafka", 18, acknowledged), false, 17. / 18,
-			"acknowledged: [{from: 12, to: 18, because: …}, {from: java, to: librdkafka"},
+			"acknowledged: [{from: 12, to: 18, because: '…'}, {from: java, to: librdkafka"},
 		{topic("java", 12, ""), topic("java", 12, ", keyEncoding: json"), false, 11. / 12, "raw to json"},
 		{topic("java", 12, ", keyEncoding: avro-string:1"), topic("java", 12, ", keyEncoding: avro-string:2"), false, 11. / 12,
 			"avro-string:1 to avro-string:2"},

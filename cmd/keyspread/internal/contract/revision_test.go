@@ -158,7 +158,7 @@ func outcomes(t *testing.T, paths string) (text string, fixes []string) {
 		for _, r := range v.Rules {
 			if !r.Passed {
 				text += "!"
-				message := strings.ReplaceAll(r.Message, "because: …", "because: it is unused")
+				message := strings.ReplaceAll(r.Message, "…", "it is unused, and empty")
 				fixes = append(fixes, regexp.MustCompile(`\{topic: .*\}|acknowledged: \[.*\]`).FindAllString(message, 1)...)
 			}
 		}
