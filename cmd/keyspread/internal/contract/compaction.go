@@ -14,8 +14,9 @@ import (
 type cleanup int
 
 const (
-	deletes    cleanup = iota // Kafka's default
-	mayCompact                // the policy is a variable, or is misspelled
+	unstated cleanup = iota // Kafka's default is to delete
+	deletes
+	mayCompact // the policy is a variable, or is misspelled
 	compacts
 )
 
@@ -83,14 +84,15 @@ func (t *TopicChange) cleanup() (c cleanup) {
 	return c
 }
 
-// shareCleanup gives each contract the policy of the manifests and resources with its topic, unless it is merged with
-// one of them. Manifests do not share a policy, because they may be for different clusters.
+// shareCleanup gives the policy of the manifests and resources with a topic to the other files with that topic that state
+// none: a contract, or a Kustomize patch that only sets the count. A manifest for another cluster is another topic.
 func shareCleanup(changes []*TopicChange) {
 	for _, t := range changes {
 		c := t.Contract()
+		takes := c.address == "" && (c.source == native || t.cleanup() == unstated)
 		for _, other := range changes {
 			o := other.Contract()
-			if c.source == native && c.address == "" && o.source != native && o.Topic == c.Topic {
+			if takes && o.source != native && o.Topic == c.Topic && (c.cluster == cluster{} || c.cluster == o.cluster) {
 				c.cleanup = max(c.cleanup, other.cleanup())
 			}
 		}
@@ -110,7 +112,7 @@ func (k *checker) whyKeysMustStay() string {
 	if k.scansTopic() && k.scan.Assignment != nil && k.scan.Assignment.Compacted {
 		policy = compacts
 	}
-	d := plan.Demand{Compacted: policy != deletes, Joined: k.joined || versions.Before != nil && versions.Before.joined}
+	d := plan.Demand{Compacted: policy > deletes, Joined: k.joined || versions.Before != nil && versions.Before.joined}
 	switch {
 	case !d.KeysMustStay():
 		return ""

@@ -138,3 +138,15 @@ func TestKeysMustStayWithoutABase(t *testing.T) {
 		assert.Assert(t, c.Check(keys, live).Passed)
 	}
 }
+
+// A Kustomize patch has only the count, and the policy is in the file that it patches.
+func TestPatchOfCompactedTopic(t *testing.T) {
+	t.Chdir(t.TempDir())
+	base := manifest("a", "partitions: 3, config: {cleanup.policy: compact}") + "\n---\n"
+	for name, text := range map[string]string{"old.yaml": manifest("a", "partitions: 6"), "new.yaml": manifest("a", "partitions: 12")} {
+		assert.NilError(t, os.WriteFile(name, []byte(text), 0o600))
+	}
+	assert.NilError(t, os.WriteFile("base.yaml", []byte(base), 0o600))
+	assert.Check(t, failures(t, "old.yaml", "new.yaml") == nil)
+	assert.Check(t, strings.Contains(strings.Join(failures(t, "old.yaml", "new.yaml", "base.yaml"), " "), "compacted"))
+}
