@@ -130,7 +130,10 @@ func (r *groupReader) isChatter(fields []string) bool {
 	if r.columns == nil {
 		return numbers < 2 // A row has at least a partition and an offset. Here, its header would have been cut off.
 	}
-	return numbers == 0 && len(fields) < r.width && !r.src.cut && !strings.HasPrefix(r.label, fields[0]) && r.label != ""
+	if len(fields) >= r.width { // Only the row of an idle member has no numbers.
+		return numbers == 0 && !slices.Contains(fields, "-")
+	}
+	return numbers == 0 && !r.src.cut && !strings.HasPrefix(r.label, fields[0]) && r.label != ""
 }
 
 func (r *groupReader) column(name string) int { return slices.Index(r.columns, name) }

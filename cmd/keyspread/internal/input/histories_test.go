@@ -110,7 +110,7 @@ func TestHistories(t *testing.T) {
 		}},
 		"from a terminal": {want: []string{"g: [{t 0}] | [1] [3] m@h[0]"}, tables: []string{
 			"$ kubectl run client -it --rm -- kafka-consumer-groups.sh --describe --group g\nPress enter for a prompt.\n\n" +
-				groupHeader + "g t 0 1 3 2 m h c\npod \"client\" deleted\n$\n",
+				groupHeader + "g t 0 1 3 2 m h c\npod \"client\" deleted\n$ kubectl get pods -n kafka -o wide\n",
 		}},
 		"rpk from a terminal": {group: "stopped", want: []string{"stopped: streams rebalancing [{pay 0}] | [-1] [0]"},
 			tables: []string{"$ rpk group describe billing stopped\n" + rpkGroupOutput},
