@@ -72,16 +72,36 @@ func (d *diagnosis) shortestCycle(partitions []int) (shortest time.Duration) {
 	return shortest
 }
 
+// cycleOf returns the time between two commits of a partition, or 0 if its member commits all its partitions at once.
+// Tasks that have not joined the group can each have another.
+func (d *diagnosis) cycleOf(t *track, p int) time.Duration {
+	switch moves := d.moves[p]; {
+	case !t.unowned || t.cycle == 0 || len(moves) == 0:
+		return t.cycle
+	case len(moves) == 1:
+		return max(t.cycle, d.timeToArrive(d.position(moves[0], p)-d.position(&d.calm[0], p), p))
+	}
+	return d.shortestCycle([]int{p})
+}
+
 // align returns the points of a track whose partitions are committed at different times.
 //
 // Take two tasks that commit once a minute, one a second after the other. At the commit of the first, the lag of the
 // second includes 59 s of finished work, and so no sample shows the lag of both. Each partition is therefore measured
 // at its own commits, and the points are made up: they have the lag that lies on the line between two of those.
 func (d *diagnosis) align(t *track) (points []*Sample) {
+	hasBacklog := func(p int) bool {
+		n := len(d.moves[p])
+		return n > 0 && float64(d.backlog(d.moves[p][n-1], p)) > d.allowance(t.Partitions)
+	}
 	trusted := map[int][]*Sample{}
 	from, to := t.commits[0].Time, d.last().Time // Between these, each partition has a trusted sample on both sides.
 	for _, p := range t.Partitions {
-		samples := d.trusted(p, t.cycle)
+		samples := d.trusted(p, d.cycleOf(t, p))
+		// Without a backlog elsewhere, this partition is not waiting for its turn. Its task may commit more rarely.
+		if t.unowned && d.moves[p] == nil && !slices.ContainsFunc(t.Partitions, hasBacklog) {
+			samples = nil
+		}
 		if samples != nil {
 			trusted[p] = samples
 		}

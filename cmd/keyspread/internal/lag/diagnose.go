@@ -360,7 +360,11 @@ func (d *diagnosis) askUnclear() {
 		case d.neverCommitted(t): // Its first poll may still end.
 			d.open = d.open || d.since(d.first()) < d.patience()
 		case t.trend == Unclear && d.witnesses == nil && d.Saved && !t.busy:
-			d.cannotTell(t, d.moreTime(), RareCommits, TooFewConsumers, SlowMember)
+			check := WatchLive // Two more tables of such a group would look the same.
+			if d.since(d.first()) == 0 {
+				check = StateInterval
+			}
+			d.cannotTell(t, check, RareCommits, TooFewConsumers, SlowMember)
 		case t.trend == Unclear && d.witnesses == nil:
 			d.open = true
 			d.cannotTell(t, d.moreTime(), TooFewConsumers, SlowMember, Delay, RareCommits)
@@ -422,7 +426,7 @@ func (d *diagnosis) conclude() {
 	case len(g.Causes) == 0:
 		g.Status = KeepsUp
 	case slices.ContainsFunc(g.Causes, func(c Cause) bool { return c.Kind != CannotTell }),
-		g.Trend == Grows || g.Trend == Stalled && !d.open:
+		g.Trend == Grows || g.Trend == Stalled && !d.open && (d.joins() || d.NoMembers):
 		g.Status = Behind
 	default:
 		g.Status = Unknown

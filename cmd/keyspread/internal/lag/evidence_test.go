@@ -59,6 +59,24 @@ func TestDeletionThatLosesNothing(t *testing.T) {
 	}
 }
 
+func TestTablesFurtherApartThanRetention(t *testing.T) {
+	h := &lag.History{Saved: true, Partitions: partitions(1, 1), Samples: []lag.Sample{
+		{Members: oneMember, Start: []int64{100_000}, Committed: []int64{199_900}, End: []int64{200_000}},
+		{Members: oneMember, Start: []int64{460_000}, Committed: []int64{559_900}, End: []int64{560_000}},
+	}}
+	assert.Equal(t, h.Diagnose().Status, lag.KeepsUp)
+}
+
+// A member processes 100/s. The producer sends 1,170 records every 9 s, which is 130/s.
+func TestProducerInBursts(t *testing.T) {
+	for phase := range int64(9) {
+		g := history(func(second int64) lag.Sample {
+			return lag.Sample{Members: oneMember, Committed: []int64{second / 5 * 500}, End: []int64{9000 + (second+phase)/9*1170}}
+		}).Diagnose()
+		assert.Check(t, g.Status == lag.Behind && g.ArrivalRate > 110, "%s at %.0f/s", g.Status, g.ArrivalRate)
+	}
+}
+
 func TestRecordsExpireWithoutMembers(t *testing.T) {
 	g := history(func(int64) lag.Sample {
 		return lag.Sample{Start: []int64{700}, Committed: []int64{200}, End: []int64{900}}
@@ -66,6 +84,16 @@ func TestRecordsExpireWithoutMembers(t *testing.T) {
 	assert.DeepEqual(t, kinds(g), []lag.Kind{lag.RecordsLost, lag.NoMembers})
 	assert.Equal(t, g.Causes[0].Deleted, int64(500))
 	checkScreen(t, g)
+}
+
+// The partition is empty by now, so there is no record on which its member could hang.
+func TestExpiredPartitionIsNotStuck(t *testing.T) {
+	g := history(func(second int64) lag.Sample {
+		return lag.Sample{
+			Members: members("a", "b"), Start: []int64{0, 9000}, Committed: []int64{second / 5 * 500, 200}, End: []int64{100 * second, 9000},
+		}
+	}).Diagnose()
+	assert.Check(t, kinds(g)[0] == lag.RecordsLost && !slices.Contains(kinds(g), lag.StuckPartition), kinds(g))
 }
 
 // Nothing is committed. That is a fault only once it has lasted for longer than any usual commit interval.

@@ -82,6 +82,8 @@ func (d *diagnosis) describePartition(t *track, p int) *Partition {
 		out.Trend = Unclear
 	case t.trend != Grows && t.trend != Shrinks:
 		out.Trend = t.trend
+	case d.Saved && !d.pending([]int{p}, t.from, t.to) && d.timeToArrive(out.Lag, p) <= CommitInterval:
+		out.Trend = Current
 	case f.growth() > 0: // A member takes its partitions in turns, so this can differ from its own trend.
 		out.Trend = Grows
 	default:

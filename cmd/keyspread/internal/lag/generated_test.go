@@ -30,6 +30,7 @@ type model struct {
 	Interval time.Duration // between commits
 	Jitter   float64       // the share by which a commit can be late
 	Phases   string        // what has a timer of its own: the "group", a "member" or a "partition"; or "moment"
+	Mixed    bool          // each member that has not joined has a shorter interval than the one before
 	Joins    bool          // the members join the group, instead of assigning themselves partitions
 
 	Retention time.Duration // 0 for none
@@ -56,6 +57,7 @@ func randomModel(random *rand.Rand) model {
 	distance := math.Pow(random.Float64(), 2)
 	m.Load = []float64{0.9 - 0.8*distance, 1.1 + 1.5*distance}[random.IntN(2)]
 	m.Interval = seconds(m.Interval.Seconds() / (1 + m.Jitter))
+	m.Mixed = !m.Joins && random.IntN(2) == 0
 	if random.IntN(3) == 0 {
 		m.Retention = seconds(between(random, 120, 3600))
 	}
@@ -138,7 +140,11 @@ func (r *run) step() {
 		if r.now < due {
 			continue
 		}
-		r.nextCommit[p] += r.Interval + delay
+		interval := r.Interval + delay
+		if r.Mixed {
+			interval = max(time.Second, interval/time.Duration(1+2*(p/r.PartitionsEach)))
+		}
+		r.nextCommit[p] += interval
 		r.committed[p] = r.position[p]
 		if r.commits[p]++; r.commits[p] == 1 {
 			r.firstCommit[p] = r.committed[p]

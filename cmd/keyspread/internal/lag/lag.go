@@ -198,6 +198,7 @@ type Check string
 const (
 	SampleAgain   Check = "second-sample"  // one sample shows no movement
 	WatchLonger   Check = "watch-longer"   // or save the tables further apart
+	WatchLive     Check = "watch-live"     // only that shows the commits
 	StateInterval Check = "state-interval" // a short interval would explain what the tables show
 	ListMembers   Check = "list-members"   // the source names none
 	ReadLog       Check = "read-log"       // of the member

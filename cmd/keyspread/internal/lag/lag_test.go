@@ -681,6 +681,7 @@ func TestTables(t *testing.T) {
 		"keeps up":              {[2]int64{900, 12_700}, [2]int64{1000, 13_000}, 2 * time.Minute, lag.KeepsUp, ""},
 		"overloaded":            {[2]int64{0, 8000}, [2]int64{15_000, 27_000}, 2 * time.Minute, lag.Behind, lag.TooFewConsumers},
 		"overloaded of late":    {[2]int64{0, 8000}, [2]int64{5000, 17_000}, 2 * time.Minute, lag.Behind, lag.CannotTell},
+		"grew for an hour":      {[2]int64{0, 300_000}, [2]int64{500, 420_000}, time.Hour, lag.Behind, lag.CannotTell},
 		"commits every minute":  {[2]int64{0, 12_000}, [2]int64{3200, 16_500}, 133 * time.Second, lag.Unknown, lag.CannotTell},
 		"seems to catch up":     {[2]int64{0, 18_000}, [2]int64{5900, 21_500}, 156 * time.Second, lag.Unknown, lag.CannotTell},
 		"stopped before":        {[2]int64{900, 900}, [2]int64{1000, 5000}, 10 * time.Minute, lag.Behind, lag.GroupStopped},

@@ -45,13 +45,17 @@ func (d *diagnosis) findLosses() {
 	if d.losses == nil {
 		return
 	}
-	// Retention can be shorter than a commit interval. It then deletes no more than the work of one commit.
-	interval := cmp.Or(d.shortestCycle(d.everyPartition()), MaxCommitInterval)
+	shared := d.shortestCycle(d.everyPartition())
 	stopped := d.joins() && !d.NoMembers && !slices.ContainsFunc(d.Samples, func(s Sample) bool { return len(s.Members) > 0 })
 	for i := range d.losses {
 		l := &d.losses[i]
 		p := l.partition
-		step := max(float64(largest), d.arrivalRate(p)*interval.Seconds())
+		interval := shared
+		if !d.joins() { // Each task can have its own.
+			interval = d.shortestCycle([]int{p})
+		}
+		// Retention can be shorter than a commit interval. It then deletes no more than the work of one commit.
+		step := max(float64(largest), d.arrivalRate(p)*cmp.Or(interval, MaxCommitInterval).Seconds())
 		step = distinct*step + minBacklog
 		switch {
 		case stopped:
@@ -114,10 +118,16 @@ func (d *diagnosis) askLosses() {
 // wasRead reports whether a consumer that keeps up explains a deleted range.
 func (d *diagnosis) wasRead(l loss) bool {
 	p := l.partition
+	// Tables can be further apart than the retention. That says nothing if the lag is a small part of the log in both. A
+	// group that keeps jumping to the end is that close to it only in one table of ten.
+	isNear := func(s *Sample) bool { return 10*d.lag(s, p) > s.End[p]-s.start(p) }
+	if d.Saved && d.last().start(p) > d.first().End[p] && !isNear(d.first()) && !isNear(d.last()) {
+		return true
+	}
 	if d.partitions[p].Trend != Current {
 		return false
 	}
-	if d.Saved { // The tables can be further apart than the retention. But the first must not show a backlog.
+	if d.Saved { // The first table must not show a backlog.
 		return l.jump != nil && d.since(d.first()) > 0 && d.timeToArrive(d.lag(d.first(), p), p) <= maxTrail
 	}
 	// One commit that clears the lag could also be a jump to the end, and so could a second.

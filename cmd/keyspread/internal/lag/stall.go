@@ -18,11 +18,12 @@ type stall struct {
 	longPoll bool
 }
 
-// stallStart returns the sample since which a partition has had lag and has not moved, or nil if it has no lag.
+// stallStart returns the sample since which a partition has had lag and has not moved, or nil if it has no lag or
+// no record left.
 func (d *diagnosis) stallStart(samples []Sample, p int) (start *Sample) {
 	for i := range slices.Backward(samples) {
 		s := &samples[i]
-		if s.Committed[p] != d.last().Committed[p] || d.lag(s, p) <= markerOffsets {
+		if s.Committed[p] != d.last().Committed[p] || d.lag(s, p) <= markerOffsets || s.start(p) >= s.End[p] {
 			break
 		}
 		start = s
@@ -49,8 +50,8 @@ func (d *diagnosis) findStalls(t *track) {
 		// A commit on another partition shows that the member is alive, and has left this one out. The first commit
 		// does not, because its poll can have begun earlier.
 		passedOver := len(t.commits) > 1 && t.commits[len(t.commits)-2].Time.After(start.Time) &&
-			length > max(CommitInterval, suspectGaps*t.cycle)
-		ordinary := suspectGaps * max(d.gap, CommitInterval)
+			length > max(CommitInterval, suspectGaps*d.cycleOf(t, p))
+		ordinary := suspectGaps * max(d.gap, CommitInterval, d.cycleOf(t, p))
 		switch {
 		case held && (length > ordinary || start == &d.calm[0]):
 			// An ordinary transaction lasts for a fraction of a second, so two commit intervals settle this.

@@ -85,7 +85,11 @@ func (d *diagnosis) compareTables(t *track) {
 	exceedsStep := func(s *Sample) bool {
 		return slices.ContainsFunc(t.working, func(p int) bool {
 			f := d.flow(t.from, t.to, p)
-			excess := float64(d.lag(s, p)) - f.processed
+			step := f.processed
+			if timed {
+				step = min(step, share(MaxCommitInterval)*max(f.arrived, f.processed))
+			}
+			excess := float64(d.lag(s, p)) - step
 			return f.processed > 0 && excess > d.allowance([]int{p})+causeDeviations*f.deviation()
 		})
 	}
@@ -195,7 +199,16 @@ func (d *diagnosis) compareCommits(t *track) {
 // noise returns the change in a member's lag, between the first and the last of some commits, that means nothing.
 func (d *diagnosis) noise(t *track, commits []*Sample) float64 {
 	f := d.flow(commits[0], commits[len(commits)-1], t.working...)
-	return max(sureDeviations*f.deviation(), d.commitError(t, commits))
+	// A producer that sends a batch every 10 s makes the lag rise and fall by that batch.
+	var most, least float64
+	for i := range d.calm {
+		if s := &d.calm[i]; s.Time.After(commits[0].Time) && s.Time.Before(commits[len(commits)-1].Time) {
+			part := d.flow(commits[0], s, t.working...)
+			ahead := part.arrived - f.arrivalRate()*part.span
+			most, least = max(most, ahead), min(least, ahead)
+		}
+	}
+	return max(sureDeviations*f.deviation(), d.commitError(t, commits), most-least)
 }
 
 // commitError returns the offsets by which commits can misstate what a member has processed. A timer that commits only

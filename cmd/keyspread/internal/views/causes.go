@@ -348,6 +348,9 @@ func (g *Group) check(c lag.Cause) string {
 			return "Remove --observe 0s to watch the group."
 		}
 		return "Save another table 2 minutes after the last, and give those two with --interval 2m."
+	case lag.WatchLive:
+		return "If the group commits more often than the age of its lag, it is behind. To see its commits, run keyspread lag " +
+			"kafka://HOST:PORT."
 	case lag.StateInterval:
 		return "Add --interval with the time between the tables, which should be at least 2 minutes."
 	case lag.ListMembers:
