@@ -36,7 +36,8 @@ const (
 	// Coverage means that the Count keys of the table Subject have the share Value of the traffic, and that unlisted
 	// keys have the rest. Other is the evidence: percentages, total, row, rates or stated. Name is a row that sums up
 	// the rest. Limit, if set, is the share in a second reading, and the finding is a blocker if the answer depends on
-	// that. Without a Value, the table shows nothing, and is assumed to be complete.
+	// that. Without a Value, the table shows nothing, and is assumed to be complete. Total is set if the list ends
+	// with a large key: an unlisted key can then have one in Total records.
 	Coverage Code = "coverage"
 	// PartialScan means that only a part of a topic was read: Count of its Partitions, or all but Count offsets between
 	// merged scans. Without any details, the scan ended early.

@@ -71,12 +71,12 @@ func (r *runner) fieldFlags() {
 }
 
 // readingFlags returns the flags that another command needs to read the same records, each after a space.
-func (r *runner) readingFlags() (flags string) {
+func (r *runner) readingFlags(except ...string) (flags string) {
 	for _, flag := range []string{
 		"null-marker", "input-format", "columns", "totals", "coverage", "skip-bad",
 		"since", "until", "sample", "max-rate", "key", "tenant", "command-config",
 	} {
-		if r.isSet(flag) {
+		if r.isSet(flag) && !slices.Contains(except, flag) {
 			flags += fmt.Sprintf(" --%s=%s", flag, input.ShellQuote(r.cli.String(flag)))
 		}
 	}

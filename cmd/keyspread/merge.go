@@ -68,7 +68,7 @@ func mergeInputs(r *runner) (*profile.Profile, error) {
 	var piles []finding.Finding // of records without a key
 	for _, path := range r.distinctArguments() {
 		in, err := r.load(path, input.Settings{}, input.Buckets)
-		if in != nil { // The keys are saved as they are, and need not fit an encoding.
+		if err == nil || in != nil && in.Profile != nil { // The keys are saved as they are, and need not fit an encoding.
 			err = in.RequireKeys()
 		}
 		if err != nil {

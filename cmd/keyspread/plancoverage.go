@@ -28,10 +28,11 @@ func (o *planOptions) adviseBothReadings(r *runner, advise func(*traffic.Traffic
 		return advice, err
 	}
 	r.findings = slices.DeleteFunc(r.findings, isDoubt)
-	// At a stated rate, a remainder only evens out the load. Without one, it adds to the rate.
+	// At a stated rate, a remainder only evens out the load. Without one, it adds to the rate, and so to every figure.
 	best := advice.Plans[0]
-	agree := o.demand.Rate > 0 && best.Feasible && best.Choice == plan.Today
-	if !agree {
+	stated := o.demand.Rate > 0
+	agree := stated && best.Feasible && best.Choice == plan.Today
+	if !agree && (stated || doubt.Value > 0) {
 		other, err := plan.Advise(r.ctx, cut, o.topic, o.demand)
 		agree = err == nil && sameAdvice(best, other.Plans[0]) // A failure of the other reading is a difference too.
 	}

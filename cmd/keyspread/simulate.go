@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"encoding/hex"
 	"encoding/json"
 	"fmt"
@@ -14,6 +15,7 @@ import (
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/traffic"
+	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/redact"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
@@ -346,12 +348,14 @@ func (o *simulateOptions) show(r *runner) error {
 	if err != nil {
 		return usagef("--show: %w", err)
 	}
-	file, err := o.describe(c, source).File()
+	s := o.describe(c, source)
+	s.Workload.Coverage = units.Share(r.input.Coverage)
+	file, err := s.File()
 	if err != nil {
 		return err
 	}
 	text := file.String()
-	if flags := r.readingFlags(); flags != "" {
+	if flags := r.readingFlags("coverage"); flags != "" {
 		text = "# Run this scenario with " + reports.EscapeText(flags[1:]) + "\n" + text
 	}
 	if c.OneWindow {
@@ -397,8 +401,8 @@ func keysNotScenario(r *runner, path string) error {
 	if r.cli.Command.Name == "simulate" {
 		return usagef("%s holds keys, not a scenario; add the rates, as in --rate 10000/s --consumer-rate 2500/s", path)
 	}
-	return usagef("%s holds keys, not a scenario; make one with keyspread simulate %s --rate 10000/s "+
-		"--consumer-rate 2500/s --show", path, input.ShellQuote(path))
+	return usagef("%s holds keys, not a scenario; make one with keyspread simulate %s%s --rate %s "+
+		"--consumer-rate 2500/s --show", path, input.ShellQuote(path), r.readingFlags(), cmp.Or(r.cli.String("rate"), "10000/s"))
 }
 
 func listSimulations(r *runner) (*reports.Document, error) {

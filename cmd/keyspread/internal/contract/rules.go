@@ -175,13 +175,15 @@ func (k *checker) maxKeyShare() *RuleResult {
 }
 
 func (k *checker) minDistinctKeys() *RuleResult {
-	if k.MinDistinctKeys == 0 {
+	if k.MinDistinctKeys == 0 || k.planned && k.keys.HasRemainder() { // Like the plan, this takes a remainder for many keys.
 		return nil
 	}
 	r := k.countKeys(RuleMinDistinctKeys, k.MinDistinctKeys)
 	r.Message += ", and the minimum is " + count(k.MinDistinctKeys) + "."
 	if k.checked.Client.IgnoresKey() {
 		r.Message += " Client " + k.checked.Client.Name + " ignores keys."
+	} else if k.keys.HasRemainder() && !r.Passed {
+		r.Message += " The unlisted keys cannot be counted, so list more of them."
 	} else if s := k.keys.Sampling(); k.spread.Sampled() && !r.Passed || s != nil && (s.AtLeast && !r.Passed ||
 		math.Abs(*r.Observed / *r.Limit - 1) < 0.025) {
 		r.inconclusive() // The margin is three standard errors of the sketch.

@@ -30,8 +30,9 @@ const (
 )
 
 // restLabel matches the row in which a dashboard sums up the keys that it does not list.
-var restLabel = regexp.MustCompile(`(?i)^\PL*(all\PL*)?(the\PL*)?(others?|rest|remaining|remainder|everything\PL*else|long\PL*tail)` +
-	`(\PL*(values|keys|series|items|rows)|\PL+\pL+s)?(\P{L}*\(.*\))?[^\pL\pN]*$`)
+var restLabel = regexp.MustCompile(`(?i)^[ (\[<_*-]*(all[ _-]?)?(the[ _-]?)?` +
+	`(others?|rest|remaining|remainder|every(thing|one|body)[ _-]?else|long[ _-]?tail)` +
+	`([ _-]?(values|keys|series|items|rows)|[_-]\pL+s|( [\d,]+)? \pL+)?( *\(.*\))?[ )\]>_*.…-]*$`)
 
 // isRestLabel reports whether a key may stand for all unlisted keys.
 func isRestLabel(key []byte) bool {
@@ -39,8 +40,9 @@ func isRestLabel(key []byte) bool {
 	return len(key) > 0 && !isDigits(key[len(key)-1:]) && restLabel.Match(key)
 }
 
-// isPlainWord matches labels such as Other, which a category can have too. No producer sends (other) or __other__.
-var isPlainWord = regexp.MustCompile(`^ *\pL+([-_ ]\pL+)? *$`).MatchString
+// isMarkedLabel matches labels that no producer sends, such as (other), __other__ and Other (4,980). A category can
+// well be called Other.
+var isMarkedLabel = regexp.MustCompile(`^ *(__.*__|.*\(.*\)|\[.*\]|<.*>) *$`).MatchString
 
 // isShareName reports whether the name of a column promises shares, and whether it promises percentages.
 func isShareName(name string) (isShare, isPercent bool) {
@@ -211,7 +213,7 @@ func (in *collector) shownCoverage(t *traffic.Traffic) (f finding.Finding, restR
 		f.Name = partition.KeyName(in.restName)
 		// Among IDs, a word in the last row is no key, if a sorted table would have had it further up.
 		isAppended := restRow == t.Keys.Len()-1 && all-l.records > l.smallest && 2*l.ids > l.keys && l.smallest > 1
-		isSure = isAppended || !isPlainWord(in.restName) || in.restIsSum
+		isSure = isAppended || isMarkedLabel(in.restName) || in.restIsSum
 	}
 	low, high := 1.0, 1.0
 	switch {
@@ -294,6 +296,7 @@ func (in *collector) cover(input *Input) (err error) {
 		}
 		return nil
 	case f.Severity < finding.Blocker:
+		in.doubtEvenness(&f, t.Keys, restRow)
 		err = addRemainder(t, f.Value, restRow)
 	case f.Limit < 1:
 		err = addRemainder(t, f.Limit, restRow)
@@ -302,6 +305,19 @@ func (in *collector) cover(input *Input) (err error) {
 	}
 	in.warn(f)
 	return err
+}
+
+// doubtEvenness adds to a finding that the list ends too early for the remainder to be nearly even. The top 10 of 60
+// stores end at 2%, and a few more such stores on one of 24 partitions would double its load.
+func (in *collector) doubtEvenness(f *finding.Finding, keys *partition.KeyTable, restRow int) {
+	// Keys with a fifth of a partition's mean load give that load a standard deviation of up to 45%, and typical tails,
+	// which fall off, about half of that. That is the reserve of a plan.
+	const ofPartition = 0.2
+	l := newListing(keys, restRow)
+	share := f.Value * float64(l.smallest) / float64(l.records)
+	if min(share, 1-f.Value)*float64(in.strictestCount()) > ofPartition && l.mayBeCut() {
+		f.Severity, f.Total = finding.Warning, int64(math.Round(1/min(share, 1-f.Value)))
+	}
 }
 
 // strictestCount returns the highest of the stated and the usual partition counts, at which a key stands out most.
@@ -346,6 +362,7 @@ func (in *collector) coverAsStated(t *traffic.Traffic, f finding.Finding, restRo
 	if f.Other != "" && f.Other != byRates && !isNear(f.Value, tolerance) && !isNear(f.Limit, tolerance) {
 		stated.Severity, stated.Limit = finding.Warning, f.Value
 	}
+	in.doubtEvenness(&stated, t.Keys, restRow)
 	in.warn(stated)
 	return addRemainder(t, stated.Value, restRow)
 }

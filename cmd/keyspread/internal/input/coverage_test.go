@@ -38,7 +38,8 @@ func TestCoverage(t *testing.T) {
 		want string
 	}{
 		{"key,count" + top, Options{}, "50% warning 0/0"},
-		{"key,count" + top, Options{Coverage: 0.2}, "10% note 0.2/0"},
+		{"key,count" + top, Options{Coverage: 0.2}, shown}, // Unlisted keys could have 4% each.
+		{"key,count | k1,100 | k2,99 | k3,2", Options{Coverage: 0.2}, "10% note 0.2/0"},
 		{"key,count | k1,100 | k2,99 | k3,1", Options{}, "50%"},
 		{"key,count | k1,100 | k2,50 | k3,50", Options{}, "50%"},
 
@@ -57,7 +58,11 @@ func TestCoverage(t *testing.T) {
 		{"key,count | __other__,800" + top, Options{}, shown},
 		{"key,count | (other keys),800" + top, Options{}, shown},
 		{"key,count | Other,800" + top, Options{}, "10% blocker 0.2/1"},
-		{"key,count | Other,800" + top, Options{Coverage: 0.2}, "10% note 0.2/0"},
+		{"key,count | Other,800" + top, Options{Coverage: 0.2}, shown},
+		{"key,count | rest.orders,800" + top, Options{}, "10% warning 0/0"},
+		{"key,count | /rest/status,800" + top, Options{}, "10% warning 0/0"},
+		{"key,count | other-tenants,800" + top, Options{}, "10% blocker 0.2/1"},
+		{"key,count" + top + " | Everyone else,800", Options{}, shown},
 		{"key,count | Other,800" + top, Options{Totals: []string{"Other"}}, shown},
 		{"key,count" + top + " | Other,800", Options{Coverage: 1}, "10%"},
 		{"key,count" + top + " | Other,2", Options{}, "50% note 0.99/1"},

@@ -19,6 +19,8 @@ func reason(r *placement.Balance) string {
 	switch {
 	case r.Imbalance == nil || r.Compact() || finding.Blocked(r.Findings):
 		return ""
+	case r.Verdict == nil && hasRemainder(r.Findings):
+		why = "A verdict would depend on the unlisted keys."
 	case r.Verdict == nil:
 		why = "The sample is too small for a verdict."
 	case len(r.TopKeys) > 0 && r.TopKeys[0].Records < r.ReliableCount:

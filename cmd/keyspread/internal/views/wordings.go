@@ -188,7 +188,8 @@ var wordings = map[finding.Code]wording{
 			`{{else}}The {{plural .Count "listed key"}} {{if eq .Count 1}}has{{else}}have{{end}} {{percent .Value}} of the traffic, ` +
 			`{{if eq .Other "stated"}}as stated{{if .Limit}}, although {{.Subject}} shows {{percent .Limit}}{{end}}` +
 			`{{else if eq .Other "row"}}by the row {{name .Name}}{{else}}by the {{.Other}} in the file{{end}}. ` +
-			`The rest counts as many small keys.{{end}}`,
+			`The rest counts as many small keys{{if .Total}}, but any of them could have {{share 1 .Total}}, so the load may be ` +
+			`far less even. List more keys before you act{{end}}.{{end}}`,
 		`{{if not .Value}}If not, give their share, as in --coverage 30%.` +
 			`{{else if eq .Other "stated"}}` +
 			`{{else if and .Limit (lt .Limit 1.0)}}For percentages, use --coverage {{coverage .Value}}. For fractions, use ` +
