@@ -95,7 +95,12 @@ func (d *diagnosis) describePartition(t *track, p int) *Partition {
 	}
 	if d.since(t.from) > 0 && !d.NoOffsets {
 		out.ArrivalRate = d.density * f.arrivalRate()
-		out.Rate = d.density * f.rate()
+		switch {
+		case len(t.points) > 1:
+			out.Rate = d.density * f.rate()
+		case out.Trend == Current: // One commit gives no rate, but shows that all that had arrived was processed.
+			out.Rate = out.ArrivalRate
+		}
 		if f.arrived > 0 {
 			out.LagSeconds = float64(out.Lag) / f.arrivalRate()
 		}

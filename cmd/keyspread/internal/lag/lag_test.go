@@ -647,6 +647,7 @@ func TestRareCommits(t *testing.T) {
 		return lag.Sample{Committed: []int64{done, done}, End: []int64{end, end}, Members: members("a", "b")}
 	}).Diagnose()
 	assert.Equal(t, g.Status, lag.KeepsUp)
+	assert.Equal(t, g.Rate, 200.0) // That one commit has the work of 3 minutes, and not of the watch.
 }
 
 // Nothing arrives, and member b has never committed the records that are there.

@@ -354,6 +354,9 @@ func (g *Group) check(c lag.Cause) string {
 	case lag.StateInterval:
 		return "Add --interval with the time between the tables, which should be at least 2 minutes."
 	case lag.ListMembers:
+		if !g.Saved {
+			return "The broker shows no members, so read the consumers' logs."
+		}
 		return "The source lacks the members or the offsets, so read the consumers' logs, or use the output of " +
 			"kafka-consumer-groups.sh --describe."
 	case lag.ReadLog:
