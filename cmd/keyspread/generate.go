@@ -77,6 +77,10 @@ func defineGenerate(r *runner) action {
 		}
 		cases := loaded[0].Cases()
 		first := cases[0]
+		if keys := first.Traffic.Keys; keys != nil && keys.HasRemainder() && first.Topic.Encoding != partition.Raw {
+			return nil, usagef("the unlisted keys get invented names, which are not valid %v keys; "+
+				"add --set topic.keyEncoding=raw, or --coverage 100%% for only the listed keys", first.Topic.Encoding)
+		}
 		if len(cases) > 1 {
 			r.notef("using the first of several choices: %s with %s; select another with --strategy and -p",
 				first.FullLabel(), units.Plural(first.Topic.Partitions, "partition"))
