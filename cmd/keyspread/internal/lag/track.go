@@ -136,8 +136,13 @@ func (d *diagnosis) compareCommits(t *track) {
 	start := len(t.points)
 	for start > 0 && float64(d.backlog(t.points[start-1], t.working...)) > allowance {
 		start--
+		// The commit that jumps over deleted records includes an unknown amount of work on them.
+		jumped := func(p int) bool { return d.passedOver(t.points[start-1], t.points[start], p) > 0 }
+		if start > 0 && slices.ContainsFunc(t.working, jumped) {
+			break
+		}
 	}
-	run := t.points[start:] // since the member last had no backlog
+	run := t.points[start:] // since the member last had no backlog, or lost records
 	switch {
 	case len(run) == 0:
 		t.trend = Current

@@ -126,6 +126,8 @@ func (s *liveSituation) checkPlan(t *testing.T, topic string) {
 	switch {
 	case s.client == kafkaStreams:
 		assert.Check(t, !best.Feasible || best.KeysMovedShare == 0, "the plan moves keys")
+	case s.incident == deletion: // What is left of the burst that made the backlog is the peak, and varies in size.
+		assert.Check(t, best.Partitions <= s.partitionCount(), "the plan is %+v", best)
 	case s.keyShare > 0:
 		assert.Check(t, !best.Feasible, "the key needs more than one member, so no plan can keep its order")
 	default:
