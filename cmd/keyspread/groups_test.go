@@ -97,7 +97,7 @@ func TestSeveralGroups(t *testing.T) {
 	assert.Equal(t, code, exitOK)
 	assert.NilError(t, json.Unmarshal([]byte(output), &got))
 	assert.Assert(t, cmp.Len(got.Groups, 4))
-	stopped, slow, fast := got.Groups[0], got.Groups[1], got.Groups[2]
+	slow, fast, stopped := got.Groups[0], got.Groups[1], got.Groups[2] // Running groups come first.
 	assert.Equal(t, stopped, group{Name: "stopped", Status: "behind"})
 	assert.Equal(t, slow.Name+" "+fast.Name, "slow fast")
 	assert.Equal(t, got.Groups[3], group{Name: "idle", Status: "keeps-up", Consumers: 1})
@@ -115,7 +115,7 @@ func TestSeveralGroups(t *testing.T) {
 	assert.Check(t, cmp.Contains(steps["run-consumers"], fmt.Sprint(fast.Consumers, " in fast")))
 
 	output, _ = plan("--group", "stopped")
-	assert.Check(t, strings.HasPrefix(output, "Group stopped lags by 1") && strings.Contains(output, "Start its consumers"), output)
+	assert.Check(t, strings.HasPrefix(output, "Group stopped lags by 1") && strings.Contains(output, "has no members"), output)
 
 	output, code = plan("--group", "idle")
 	assert.Equal(t, code, exitCheckFailed)

@@ -336,8 +336,9 @@ func (d *diagnosis) askAbandoned(t *track) {
 		}
 	}
 	if c.Partitions != nil {
-		// Flink commits at its checkpoints, which are often a minute apart.
-		d.open = d.open || !d.joins() && d.since(d.first()) < minPatience
+		// Flink commits at its checkpoints, which are often a minute apart. At the usual period of 30 s, two and
+		// a half periods are 75 s, which include such a checkpoint.
+		d.open = d.open || d.Standalone && d.since(d.first()) < d.Period*5/2
 		d.addAbandoned(c)
 	}
 }
@@ -425,8 +426,8 @@ func (d *diagnosis) conclude() {
 		g.Status = CatchingUp
 	case len(g.Causes) == 0:
 		g.Status = KeepsUp
-	case slices.ContainsFunc(g.Causes, func(c Cause) bool { return c.Kind != CannotTell }),
-		g.Trend == Grows || g.Trend == Stalled && !d.open && (d.joins() || d.NoMembers):
+	case g.Inactive && g.Lag > 0, slices.ContainsFunc(g.Causes, func(c Cause) bool { return c.Kind != CannotTell }),
+		g.Trend == Grows || g.Trend == Stalled && !d.open:
 		g.Status = Behind
 	default:
 		g.Status = Unknown

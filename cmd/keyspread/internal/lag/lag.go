@@ -67,7 +67,7 @@ type Status string
 
 // The verdicts, from the worst to the best.
 const (
-	Behind     Status = "behind"  // some of its lag grows, or is not being worked on
+	Behind     Status = "behind"  // some of its lag grows, or shows no sign of being worked on
 	Unknown    Status = "unknown" // it has lag, but the evidence does not show where that is heading
 	CatchingUp Status = "catching-up"
 	KeepsUp    Status = "keeps-up"
