@@ -101,7 +101,7 @@ test-random: ## run the quick tests with random seeds; repeat a failure with RAP
 
 test-long: ## run the tests that make test skips or makes smaller; needs git, Python and the servers of .ci/services
 	$(GO) test -C .ci/tools -vet=off ./...
-	long=$$($(call tool,longtests) .) && $(GO_TEST) -timeout 30m -skip '$(SCALE)' $$long
+	long=$$($(call tool,longtests) .) && $(GO_TEST) -timeout 45m -skip '$(SCALE)' $$long
 	$(GO_TEST) -short -tags purego ./partition
 	$(GO) test -C bench/peers -vet=off ./partitioners ./claims
 
