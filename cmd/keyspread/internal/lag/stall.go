@@ -86,7 +86,7 @@ func (d *diagnosis) exceedsCommitInterval(p int, length time.Duration) bool {
 	case d.Saved:
 		// The others may have made only one commit between the tables. Their interval is then that time plus the gap,
 		// which this partition exceeds only if its commit was already older than theirs.
-		usual := suspectGaps * d.gap.Seconds() * d.arrivalRate(p)
+		usual := suspectGaps*d.gap.Seconds()*d.arrivalRate(p) + d.allowance([]int{p})
 		return length >= stuckGaps*d.gap && float64(d.lag(d.first(), p)) > usual
 	}
 	return length >= stuckGaps*d.gap
