@@ -88,7 +88,7 @@ func (d *diagnosis) cycleOf(t *track, p int) time.Duration {
 //
 // Take two tasks that commit once a minute, one a second after the other. At the commit of the first, the lag of the
 // second includes 59 s of finished work, and so no sample shows the lag of both. Each partition is therefore measured
-// at its own commits, and the points are made up: they have the lag that lies on the line between two of those.
+// at its own commits, and a point has the lag of each partition, interpolated between two of those commits.
 func (d *diagnosis) align(t *track) (points []*Sample) {
 	hasBacklog := func(p int) bool {
 		n := len(d.moves[p])

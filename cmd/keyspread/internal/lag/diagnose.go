@@ -343,7 +343,8 @@ func (d *diagnosis) askAbandoned(t *track) {
 	}
 }
 
-// addAbandoned adds the cause for partitions without a member. A consumer that assigns itself its partitions never is one.
+// addAbandoned adds the cause for partitions without a member. A consumer that assigns itself its partitions is never
+// listed as a member, so the cause stays open unless the consumers are known to join.
 func (d *diagnosis) addAbandoned(c Cause) {
 	c.Kind = NoMembers
 	if !d.joins() && d.since(d.first()) < MaxCommitInterval {

@@ -198,7 +198,7 @@ type Check string
 const (
 	SampleAgain   Check = "second-sample"  // one sample shows no movement
 	WatchLonger   Check = "watch-longer"   // or save the tables further apart
-	WatchLive     Check = "watch-live"     // only that shows the commits
+	WatchLive     Check = "watch-live"     // because saved tables do not show when commits happen
 	StateInterval Check = "state-interval" // a short interval would explain what the tables show
 	ListMembers   Check = "list-members"   // the source names none
 	ReadLog       Check = "read-log"       // of the member

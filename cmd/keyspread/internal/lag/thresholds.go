@@ -14,8 +14,8 @@ const (
 	fetchBytes = 1 << 20
 )
 
-// MaxCommitInterval is the longest time between commits that is allowed for where none was seen. Flink jobs commit at
-// their checkpoints, and sinks that write files when they close one, which is often set to 5 or 10 minutes.
+// MaxCommitInterval is the longest commit interval that a diagnosis considers possible. A Flink job commits at its
+// checkpoints, and a sink that writes files commits when it closes a file. Both are often set to 5 or 10 minutes.
 const MaxCommitInterval = 10 * time.Minute
 
 // What counts as a backlog.
