@@ -26,27 +26,10 @@ packages_with = $$($(GO) list -f '{{.Dir}}' ./... | while read -r dir; do \
 # Tests, the linker and the linter make much garbage, so this saves up to a quarter of their time.
 test test-random test-long test-nightly race race-build golden lint: export GOGC ?= 400
 
-# These tests only add more records or more random cases to their quick versions, so test-long leaves them to test-nightly.
-SCALE = ^Test(MM1|MD1|MG1|Resequencing|UnlimitedHandlers|AccuracyOfPlans)$$|^TestBacktest$$/^large$$
-
 # The race detector runs only on packages that use synchronisation. The planner starts no goroutine, and uses
 # sync.OnceValue only to delay calculations.
 CONCURRENT = $$($(GO) list -f '{{.ImportPath}} {{.Imports}} {{.TestImports}} {{.XTestImports}}' ./... | \
 	sed -nE 's/ .*[[ /]sync[] /].*//p' | grep -v '/bench/plan$$')
-
-# These tests are slow under the race detector and add no concurrency of their own.
-SEQUENTIAL = ^Test(Redacted|Review(Equals|Summary)|Shown|DetectionTakes|$\
-	(Scripts|Documentation|Help|NoControlCharacters|Sweep|BytesPerEntry|EmbeddedScenarios|HotKeysPerWindow|$\
-	PeakUtilisation|BottlenecksAreNamed|BufferBoundaries|LongJSON|ConsoleOptions|ParquetEncodings)$$)
-
-# These tests are also slow under the race detector. They run the same goroutines as quicker tests in their packages,
-# on more data, so race leaves them to test-nightly.
-RACE_SCALE = |^Test(Binomial|Compacted|PlacementOf|Chunks|$\
-	(BlockerWithdrawsEveryVerdict|CheckAcceptsTheRoutedTopic|ScannedKeys|ReviewDecides|StepsSaveThePlan|ToolOutput|$\
-	ReviewCommandReproducesIt|KeysOfAPartitionedExport|ModelAgainstMeasurement|FormatsAgree|WindowedKeys|$\
-	MultinomialJoint|SampledKeysOfATenant|SpreaderSweep|PlacementWithTail|SlowLeak|OverflowCountsDivertedRecords|$\
-	MemoryLimit|SamplesAgree|BucketDraws|From|HotGroups|HotKeyVerdict|ByBytes|UUIDs|FullDisk|FullFileSystem|$\
-	FalsePositives|OverflowMemoryIsBounded)$$)
 
 # The tests in these packages compare measured times with predicted ones, so they get the processor first.
 KAFKA_TIMED = ./cmd/keyspread/internal/kafka/fidelity ./cmd/keyspread/internal/kafka/verify
@@ -101,13 +84,14 @@ test-random: ## run the quick tests with random seeds; repeat a failure with RAP
 
 test-long: ## run the tests that make test skips or makes smaller; needs git, Python and the servers of .ci/services
 	$(GO) test -C .ci/tools -vet=off ./...
-	long=$$($(call tool,longtests) .) && $(GO_TEST) -timeout 45m -skip '$(SCALE)' $$long
+	long=$$($(call tool,longtests) .) && $(GO_TEST) -timeout 45m $$long
 	$(GO_TEST) -short -tags purego ./partition
 	$(GO) test -C bench/peers -vet=off ./partitioners ./claims
 
+test-nightly: export KEYSPREAD_NIGHTLY = 1
 test-nightly: ## run the tests of scale, of Spark and of Java's dead-letter libraries; needs what test-kafka needs
 	$(GO_TEST) -timeout 1h ./...
-	$(MAKE) race RACE_SCALE=
+	$(MAKE) race
 	$(KAFKA_TEST) -run '^TestJavaLibraries$$' ./bench/consumer/deadletter/headers
 	$(GO) test -C $(PAYMENTS) -vet=off -tags kafka -count 1 -timeout 20m . -payments 100000
 	$(MAKE) test-spark
@@ -153,7 +137,7 @@ record-lag: ## record the lag situations in CASES for make test, in five minutes
 	$(GO) test ./cmd/keyspread/internal/kafka/fidelity -update
 
 race: ## run the concurrent tests with the race detector; needs Redis and Postgres
-	$(GO_TEST) -race -short -skip '$(SEQUENTIAL)$(RACE_SCALE)' -timeout 40m $(CONCURRENT)
+	$(GO_TEST) -race -short -timeout 40m $(CONCURRENT)
 	$(GO_TEST) -race -run '^TestStore$$' ./bench/consumer/dedup/redis ./bench/consumer/dedup/postgres
 
 # Compiling is half of make race. This target only fills the build cache, so that .ci/run can do so while tests wait.

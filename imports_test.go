@@ -57,7 +57,7 @@ var (
 		`bench/consumer/deadletter`: `bench/(consumer/dedup|units)`,
 	}
 	// Only tests, examples and other programs may link an embedded database or a test server.
-	neverImported = `bench/consumer/dedup/bolt|bench/servertest`
+	neverImported = `bench/consumer/dedup/bolt|bench/servertest|bench/testsize`
 )
 
 func matches(pattern, path string) bool {

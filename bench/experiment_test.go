@@ -12,6 +12,7 @@ import (
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/sim"
 	"github.com/keyspread/keyspread/bench/strategy"
+	"github.com/keyspread/keyspread/bench/testsize"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
 )
@@ -62,6 +63,7 @@ func TestStrategiesHaveDefaults(t *testing.T) {
 
 // One key has 1,500 records/s, and the default budget of its partition is 720/s.
 func TestOverflowCountsDivertedRecords(t *testing.T) {
+	testsize.RaceNightly(t)
 	keys := new(partition.KeyTable)
 	_, err := keys.Add([]byte("hot"), 1, 0, 0)
 	assert.NilError(t, err)

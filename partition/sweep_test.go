@@ -17,6 +17,8 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 	"pgregory.net/rapid"
+
+	"github.com/keyspread/keyspread/bench/testsize"
 )
 
 func TestDivisor(t *testing.T) {
@@ -130,6 +132,7 @@ func weighted(t testing.TB, random *rand.Rand, keys int, records func() int64) *
 // TestSweep compares Sweep with Place for packed bins ("light"), unpacked bins ("heavy") and
 // several blocks ("many").
 func TestSweep(t *testing.T) {
+	testsize.Sequential(t)
 	largest := 3000
 	if testing.Short() {
 		largest = 100

@@ -17,6 +17,7 @@ import (
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/placement"
 	_ "github.com/keyspread/keyspread/bench/testseed"
+	"github.com/keyspread/keyspread/bench/testsize"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
 )
@@ -302,6 +303,7 @@ func TestShrinkingWarns(t *testing.T) {
 }
 
 func TestSweep(t *testing.T) {
+	testsize.Sequential(t)
 	c := churner(t, users(t, 20_000), "java", 12, "java")
 	got, err := c.Sweep(t.Context(), 48)
 	if err != nil {

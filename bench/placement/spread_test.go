@@ -16,6 +16,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/placement"
+	"github.com/keyspread/keyspread/bench/testsize"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
 )
@@ -253,6 +254,7 @@ func metricsOf(r *placement.Balance, by placement.Weight) placement.Balance {
 // Weighting by bytes must give the same metrics as weighting by records when the numbers are
 // equal. The slow placement test runs only on the small inputs.
 func TestByBytes(t *testing.T) {
+	testsize.RaceNightly(t)
 	random := rand.New(rand.NewPCG(11, 1))
 	for _, keys := range []int{5, 300, 3000} {
 		bytes, records := weigh(t, random, keys)

@@ -11,6 +11,7 @@ import (
 	"gotest.tools/v3/assert"
 
 	"github.com/keyspread/keyspread/bench/placement"
+	"github.com/keyspread/keyspread/bench/testsize"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
 )
@@ -25,6 +26,7 @@ func counts(first, last int) []int {
 
 // A compact spread must equal a full spread in every field that it keeps.
 func TestSpreaderSweep(t *testing.T) {
+	testsize.RaceNightly(t)
 	random := rand.New(rand.NewPCG(5, 1))
 	keys, records := [][]byte{nil, {}, {0xff}}, []int64{70, 80, 90}
 	for i := range 3000 {

@@ -17,6 +17,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench/internal/stats"
 	"github.com/keyspread/keyspread/bench/placement"
+	"github.com/keyspread/keyspread/bench/testsize"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
 )
@@ -128,6 +129,7 @@ func TestObservedLoads(t *testing.T) {
 // One key has 80% of the records:
 // https://github.com/j3-signalroom/kafka_cluster-topic-key_distribution_analyzer-tool
 func TestHotKeyVerdict(t *testing.T) {
+	testsize.RaceNightly(t)
 	keys, records := [][]byte{[]byte("hot-key")}, []int64{8000}
 	for i := range 2000 {
 		keys, records = append(keys, fmt.Appendf(nil, "cold-key-%d", i)), append(records, 1)
@@ -179,6 +181,7 @@ func TestCountryCodes(t *testing.T) {
 // Java's hashCode spreads 100,000 random UUIDs evenly:
 // https://github.com/spring-cloud/spring-cloud-stream/issues/3117
 func TestUUIDs(t *testing.T) {
+	testsize.RaceNightly(t)
 	rng := rand.New(rand.NewPCG(11, 12))
 	keys := make([][]byte, 100_000)
 	for i := range keys {

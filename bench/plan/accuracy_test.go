@@ -18,6 +18,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/plan"
+	"github.com/keyspread/keyspread/bench/testsize"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition/deploy"
 )
@@ -230,7 +231,7 @@ func TestAccuracyOfPlans(t *testing.T) {
 	outcomes := make([][]outcome, 40)
 	t.Run("workloads", func(t *testing.T) {
 		for i := range outcomes {
-			if testing.Short() && i != 17 && i != 18 { // a quick trace in records, and a list in bytes
+			if !testsize.Nightly() && i != 17 && i != 18 { // a quick trace in records, and a list in bytes
 				continue
 			}
 			t.Run(fmt.Sprint(i), func(t *testing.T) {
@@ -239,7 +240,7 @@ func TestAccuracyOfPlans(t *testing.T) {
 			})
 		}
 	})
-	if testing.Short() {
+	if !testsize.Nightly() {
 		t.Skip("runs in make test-long")
 	}
 	table := "| Method | Median consumers / lower bound | Refused | Within 80% | 80% to 100% | Overloaded |\n" +

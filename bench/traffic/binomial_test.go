@@ -8,6 +8,8 @@ import (
 	"testing"
 
 	"gonum.org/v1/gonum/stat/distuv"
+
+	"github.com/keyspread/keyspread/bench/testsize"
 )
 
 // exactBinomial returns P(X = k) from the definition.
@@ -19,6 +21,7 @@ func exactBinomial(k, n int, p float64) float64 {
 // TestBinomialFits covers both algorithms, their boundary at n·p = 10, and p > ½. It must reject
 // a 1% error in p and a shift by a tenth of the standard deviation.
 func TestBinomialFits(t *testing.T) {
+	testsize.RaceNightly(t)
 	for _, c := range []struct {
 		n int
 		p float64
@@ -56,6 +59,7 @@ func TestBinomialFits(t *testing.T) {
 
 // For tiny p, binomial draws must fit a Poisson distribution, which then differs by only about p.
 func TestBinomialPoisson(t *testing.T) {
+	testsize.RaceNightly(t)
 	for _, mean := range []float64{0.01, 0.2, 0.3, 3, 3.99, 4.01, 9.9, 10.1, 25} {
 		off, draws := 1.01, int(max(30_000, 1.2e6/mean))
 		if mean < 0.1 {
@@ -77,6 +81,7 @@ func TestBinomialPoisson(t *testing.T) {
 // TestBinomialHuge compares with the exact CDF. It must reject a shift by a twentieth of the
 // standard deviation.
 func TestBinomialHuge(t *testing.T) {
+	testsize.RaceNightly(t)
 	const cells, draws = 40, 60_000
 	for _, c := range []struct {
 		n int64
@@ -159,6 +164,7 @@ func (x *exactCDF) upTo(k float64) float64 {
 // For the largest n and p = ½, draws must fit a normal distribution, which differs by only about
 // 1/n.
 func TestBinomialNormal(t *testing.T) {
+	testsize.RaceNightly(t)
 	const cells, draws = 50, 100_000
 	counts, weights, control := make([]int64, cells), make([]float64, cells), make([]float64, cells)
 	random := rand.NewPCG(14, 15)
@@ -176,6 +182,7 @@ func TestBinomialNormal(t *testing.T) {
 // TestBinomialMoments compares mean and variance over many draws with np and npq,
 // within five standard errors, and checks that a p off by 1% would be noticed.
 func TestBinomialMoments(t *testing.T) {
+	testsize.RaceNightly(t)
 	const draws = 200_000
 	for _, c := range []struct {
 		n int64
@@ -299,6 +306,7 @@ func TestLogRatioBounds(t *testing.T) {
 }
 
 func TestBinomialEdges(t *testing.T) {
+	testsize.RaceNightly(t)
 	random := rand.NewPCG(1, 2)
 	for _, c := range []struct {
 		n         int64

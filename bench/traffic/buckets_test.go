@@ -4,6 +4,8 @@ import (
 	"math"
 	"slices"
 	"testing"
+
+	"github.com/keyspread/keyspread/bench/testsize"
 )
 
 // bucketCases returns weights that are numerous and regular enough for a bucketFiller.
@@ -57,6 +59,7 @@ func TestBucketShares(t *testing.T) {
 }
 
 func TestBucketDraws(t *testing.T) {
+	testsize.RaceNightly(t)
 	weights := zipfWeights(t, 1, 2*smallAlias)
 	f := bucketsOf(t, weights)
 	column := make([]int32, 10_000_000)

@@ -12,6 +12,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"gotest.tools/v3/assert"
 
+	"github.com/keyspread/keyspread/bench/testsize"
 	"github.com/keyspread/keyspread/partition"
 )
 
@@ -159,6 +160,7 @@ func bytesPerKey(tb testing.TB, keys int) float64 {
 }
 
 func TestSampledKeysOfATenant(t *testing.T) {
+	testsize.RaceNightly(t)
 	const keys, tenants = 100_000, 10
 	random := rand.New(rand.NewPCG(1, 2))
 	c := NewCounter()

@@ -8,6 +8,8 @@ import (
 	"testing"
 
 	"pgregory.net/rapid"
+
+	"github.com/keyspread/keyspread/bench/testsize"
 )
 
 func drawMultinomial(t testing.TB, weights []float64, records int64, seed uint64) []int64 {
@@ -47,6 +49,7 @@ func TestMultinomialFits(t *testing.T) {
 // TestMultinomialJoint checks the joint distribution of three keys, within one block and across
 // blocks. Tests of single keys cannot detect a wrong covariance.
 func TestMultinomialJoint(t *testing.T) {
+	testsize.RaceNightly(t)
 	const records = 6
 	for _, at := range [][3]int{{0, 1, 2}, {5, 5 + blockSize, 2 * blockSize}} {
 		weights := make([]float64, at[2]+1)

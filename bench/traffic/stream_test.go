@@ -14,6 +14,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/bench/testsize"
 	"github.com/keyspread/keyspread/partition"
 )
 
@@ -197,6 +198,7 @@ func TestBatchSize(t *testing.T) {
 
 // TestFrom checks that starting at a later slice gives a suffix of the full stream.
 func TestFrom(t *testing.T) {
+	testsize.RaceNightly(t)
 	traffic := plainTraffic
 	traffic.Duration, traffic.Rate, traffic.Producers, traffic.NullShare = 11*time.Second, 10_001, 3, 0.2
 	traffic.Hot = []HotKey{
@@ -408,6 +410,7 @@ func TestHotCounts(t *testing.T) {
 
 // TestHotGroups checks that the users of a hot tenant share its records by weight.
 func TestHotGroups(t *testing.T) {
+	testsize.RaceNightly(t)
 	traffic := plainTraffic
 	traffic.Users = Population{Count: 40, Distribution: Zipf{1}}
 	traffic.Tenants, traffic.Key, traffic.Order = Population{Count: 4}, ByTenant, ByUser

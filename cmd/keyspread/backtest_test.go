@@ -22,6 +22,8 @@ import (
 
 	"github.com/klauspost/compress/zstd"
 	"gotest.tools/v3/assert"
+
+	"github.com/keyspread/keyspread/bench/testsize"
 )
 
 // TestBacktest plans on the first half of a trace, and measures the plan on the second. With -v it prints the scores.
@@ -49,6 +51,9 @@ func TestBacktest(t *testing.T) {
 		})
 	}
 	t.Run("large", func(t *testing.T) {
+		if !testsize.Nightly() {
+			t.Skip("only adds scale; runs in make test-nightly")
+		}
 		c := backtestCase{T: t, halves: split(t, "50,000/s", largeTraffic()), even: 24, scores: scores}
 		c.checkOverflow(manyProducers)
 	})

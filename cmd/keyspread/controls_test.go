@@ -5,10 +5,13 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+
+	"github.com/keyspread/keyspread/bench/testsize"
 )
 
 // No command prints control characters from its input, in any format or on standard error.
 func TestNoControlCharacters(t *testing.T) {
+	testsize.Sequential(t)
 	const controls = "\x1b\a\u009b\u202e"
 	t.Chdir(t.TempDir())
 	t.Setenv("GITHUB_STEP_SUMMARY", "")

@@ -14,6 +14,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/keyspread/keyspread/bench/testsize"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/config"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
 	"github.com/keyspread/keyspread/partition"
@@ -44,6 +45,7 @@ func leakPattern(t *testing.T) *regexp.Regexp {
 // With --redact, no output, error or figure contains a key or tenant name.
 // Each command also runs without --redact, to prove that the test can detect a leak.
 func TestRedactedOutput(t *testing.T) {
+	testsize.Sequential(t)
 	leak := leakPattern(t)
 	t.Chdir(t.TempDir())
 	t.Setenv("GITHUB_STEP_SUMMARY", "")
@@ -213,6 +215,7 @@ func TestPseudonyms(t *testing.T) {
 }
 
 func TestRedactedErrors(t *testing.T) {
+	testsize.Sequential(t)
 	const hidden = "; --redact hides the reason, so run the command once without it"
 	r := &runner{redact: true}
 	inFile := &input.ReadError{Name: "a.csv", Line: 3, Column: 7, Text: "sEcret", Problem: "sEcret", Fix: "sEcret"}

@@ -12,6 +12,8 @@ import (
 	"github.com/rogpeppe/go-internal/txtar"
 	"gotest.tools/v3/assert"
 	"gotest.tools/v3/golden"
+
+	"github.com/keyspread/keyspread/bench/testsize"
 )
 
 // TestMain puts the command on the PATH of all tests.
@@ -53,7 +55,10 @@ func absolute(t *testing.T, path string) string {
 	return path
 }
 
-func TestScripts(t *testing.T) { runScripts(t, "testdata/script") }
+func TestScripts(t *testing.T) {
+	testsize.Sequential(t)
+	runScripts(t, "testdata/script")
+}
 
 // These scripts take the input formats and special cases through several commands.
 func TestLongScripts(t *testing.T) {

@@ -11,6 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"gotest.tools/v3/assert"
 
+	"github.com/keyspread/keyspread/bench/testsize"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/partition/deploy"
 	"github.com/keyspread/keyspread/salting"
@@ -142,6 +143,7 @@ func TestOverflowHasNoTable(t *testing.T) {
 }
 
 func TestOverflowMemoryIsBounded(t *testing.T) {
+	testsize.RaceNightly(t)
 	allocated := overflowMemory(t)
 	assert.Assert(t, allocated < 6<<20, "2 million keys allocated %d bytes", allocated)
 }

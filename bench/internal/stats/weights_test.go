@@ -12,6 +12,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/keyspread/keyspread/bench/internal/stats"
+	"github.com/keyspread/keyspread/bench/testsize"
 )
 
 func weights(records ...int64) *stats.Weights {
@@ -41,6 +42,7 @@ func plausible(count int, exact float64) bool {
 // With equal keys, PlacementTest must match the exact distribution of the busiest partition's
 // load.
 func TestPlacementOfEqualKeys(t *testing.T) {
+	testsize.RaceNightly(t)
 	for _, size := range [][2]int{{6, 6}, {60, 6}, {61, 7}, {100, 100}, {500, 50}, {3, 1000}} {
 		o := stats.NewOccupancy(size[0], size[1])
 		w := equal(size[0], 7)
@@ -58,6 +60,7 @@ func TestPlacementOfEqualKeys(t *testing.T) {
 
 // With a few unequal keys, PlacementTest must match an enumeration of all placements.
 func TestPlacementOfWeights(t *testing.T) {
+	testsize.RaceNightly(t)
 	for _, row := range []struct {
 		n       int
 		records []int64
@@ -139,6 +142,7 @@ func simulate(keys, load int, pick func(rng *rand.Rand, key int) int) int {
 // PlacementTest approximates the load of small keys. Its result must be within 10% of the exact
 // probability, plus sampling error. A plain normal approximation must fail the same check.
 func TestPlacementWithTail(t *testing.T) {
+	testsize.RaceNightly(t)
 	for _, size := range [][2]int{{5000, 12}, {20_000, 50}, {20_000, 500}} {
 		keys, n := size[0], size[1]
 		o := stats.NewOccupancy(keys, n)
@@ -173,6 +177,7 @@ func TestPlacementWithTail(t *testing.T) {
 
 // The expected value comes from placing every key individually, without approximating small keys.
 func TestPlacementOfZipf(t *testing.T) {
+	testsize.RaceNightly(t)
 	const keys, n, placements = 9000, 40, 4000
 	records := make([]int64, keys)
 	total := 0.0
@@ -250,6 +255,7 @@ func TestPlacementProperties(t *testing.T) {
 }
 
 func TestPlacementOfTailIgnoresOrder(t *testing.T) {
+	testsize.RaceNightly(t)
 	ascending, descending := make([]int64, 5000), make([]int64, 5000)
 	for i := range ascending {
 		ascending[i], descending[i] = int64(i), int64(4*(4999-i))

@@ -15,6 +15,7 @@ import (
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
 	"github.com/keyspread/keyspread/bench/consumer/dedup/bolt"
 	"github.com/keyspread/keyspread/bench/testseed"
+	"github.com/keyspread/keyspread/bench/testsize"
 )
 
 // fill completes one key per tick, starting at 0.
@@ -62,6 +63,7 @@ func ids(n int) []dedup.Key {
 
 // A sweep of several transactions must delete exactly the expired records.
 func TestSweep(t *testing.T) {
+	testsize.Sequential(t)
 	var reported []string
 	store, _ := create(t, bolt.Options{
 		Lifetimes: dedup.Lifetimes{Lease: 1 << 40, TTL: 1000},

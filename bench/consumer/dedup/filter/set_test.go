@@ -12,6 +12,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
+	"github.com/keyspread/keyspread/bench/testsize"
 )
 
 // numbered returns a distinct 16-byte key for each number.
@@ -122,6 +123,7 @@ func falsePositives(build func(replication int) Set, keys, queries int) (mean, b
 // TestFalsePositives compares measured rates with the formulas, and shows that the
 // comparison can fail.
 func TestFalsePositives(t *testing.T) {
+	testsize.RaceNightly(t)
 	for _, row := range []struct {
 		keys int
 		rate float64

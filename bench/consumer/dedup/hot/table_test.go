@@ -19,6 +19,7 @@ import (
 	"github.com/keyspread/keyspread/bench/consumer/dedup/hot"
 	"github.com/keyspread/keyspread/bench/consumer/dedup/storetest"
 	"github.com/keyspread/keyspread/bench/testseed"
+	"github.com/keyspread/keyspread/bench/testsize"
 )
 
 func TestStore(t *testing.T) {
@@ -113,7 +114,7 @@ func TestOneWinnerWhileGrowing(t *testing.T) {
 	table := open(t, hot.Options{Lifetimes: ticks, Resolution: 1, Shards: 1})
 	const goroutines = 64
 	keys := 20_000
-	if raceEnabled {
+	if testsize.Race() {
 		keys = 4_000
 	}
 	seed := testseed.Get(t)
@@ -242,7 +243,7 @@ func TestNoFalseMatches(t *testing.T) {
 	mustClaim(t, table, dedup.Key("welcome-e100"), 1, dedup.Done)
 	mustClaim(t, table, dedup.Key("welcome-e101"), 1, dedup.Claimed)
 	keys := 500_000
-	if raceEnabled || testing.Short() {
+	if testsize.Race() || testing.Short() {
 		keys /= 10
 	}
 	for n := range keys {
@@ -524,6 +525,7 @@ func TestBatch(t *testing.T) {
 
 // This measures heap use for a million records, after loading and after two TTLs.
 func TestBytesPerEntry(t *testing.T) {
+	testsize.Sequential(t)
 	n := 1_000_000
 	if testing.Short() {
 		n = 200_000

@@ -13,6 +13,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"github.com/parquet-go/parquet-go"
 
+	"github.com/keyspread/keyspread/bench/testsize"
 	"github.com/keyspread/keyspread/bench/traffic"
 )
 
@@ -122,6 +123,7 @@ var keyedFormats = []Format{
 // TestFormatsAgree checks that format, compression, line endings and a byte-order mark do not
 // affect the key table.
 func TestFormatsAgree(t *testing.T) {
+	testsize.RaceNightly(t)
 	all := testRecords(2000)
 	c, s := traffic.NewCounter(), traffic.NewCounter()
 	for _, r := range all {
@@ -175,6 +177,7 @@ func TestFormatsAgree(t *testing.T) {
 }
 
 func TestSamplesAgree(t *testing.T) {
+	testsize.RaceNightly(t)
 	all := testRecords(2000)
 	var want []Sample
 	for _, r := range all {

@@ -7,11 +7,14 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+
+	"github.com/keyspread/keyspread/bench/testsize"
 )
 
 // TestConsoleOptions reads what Kafka's own formatter printed with many options and
 // separators. Every output must give exactly the topic's keys or be refused.
 func TestConsoleOptions(t *testing.T) {
+	testsize.Sequential(t)
 	file, err := Open("testdata/kafka/captured/formatter.ndjson.zst", nil)
 	if err != nil {
 		t.Fatal(err)

@@ -8,6 +8,8 @@ import (
 	"testing/iotest"
 
 	"github.com/google/go-cmp/cmp"
+
+	"github.com/keyspread/keyspread/bench/testsize"
 )
 
 // kcatOutput has partition, offset, key and size. Its keys are numeric, so detection must use the
@@ -230,6 +232,7 @@ func TestParseFormat(t *testing.T) {
 
 // TestLongJSON reads objects at the size limit and one byte over it.
 func TestLongJSON(t *testing.T) {
+	testsize.Sequential(t)
 	for _, over := range []int{0, 1} {
 		object := `{"key":"a","x":"` + strings.Repeat("x", maxLine-len(`{"key":"a","x":""}`)+over) + `"}`
 		table, _, err := loadKeys(strings.NewReader(object+"\n"+`{"key":"b"}`), "x", Options{})

@@ -16,6 +16,8 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 	"github.com/klauspost/compress/zstd"
+
+	"github.com/keyspread/keyspread/bench/testsize"
 )
 
 const openInput = "key,count,tenant\nuser-7,812,acme\n\"user,8\",1,umbrella\nuser-7,3,acme\n"
@@ -175,6 +177,7 @@ func TestUnsupportedFiles(t *testing.T) {
 }
 
 func TestMemoryLimit(t *testing.T) {
+	testsize.RaceNightly(t)
 	const rows = 20_000
 	type record struct {
 		Key string `parquet:"key,zstd"`

@@ -15,6 +15,8 @@ import (
 	"github.com/parquet-go/parquet-go"
 	"gotest.tools/v3/assert"
 	"pgregory.net/rapid"
+
+	"github.com/keyspread/keyspread/bench/testsize"
 )
 
 // TestInOrder runs in a bubble, which fails if a goroutine is left blocked.
@@ -71,6 +73,7 @@ func outcome(r io.Reader, size int, o Options) string {
 
 // TestChunks checks that chunks change neither results nor errors. A single chunk is read sequentially.
 func TestChunks(t *testing.T) {
+	testsize.RaceNightly(t)
 	inputs := map[Format]struct {
 		header    string
 		good, bad []string
@@ -145,6 +148,7 @@ func TestParquetBatches(t *testing.T) {
 
 // TestChunksSampled checks that formats, chunks and cores do not change the sample under a memory limit.
 func TestChunksSampled(t *testing.T) {
+	testsize.RaceNightly(t)
 	type record struct {
 		Time  int64  `parquet:"time"`
 		Key   string `parquet:"key"`

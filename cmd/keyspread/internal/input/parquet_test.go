@@ -17,6 +17,7 @@ import (
 	"github.com/google/uuid"
 	"github.com/parquet-go/parquet-go"
 
+	"github.com/keyspread/keyspread/bench/testsize"
 	"github.com/keyspread/keyspread/bench/traffic"
 )
 
@@ -307,6 +308,7 @@ func parquetRows[T any](t *testing.T, n int, row func(i int) T, options ...parqu
 // TestParquetEncodings checks that encoding, page version and compression do not affect the counts.
 // The LZ4 cases fail with parquet-go v0.32.0.
 func TestParquetEncodings(t *testing.T) {
+	testsize.Sequential(t)
 	type plain struct {
 		Key   string `parquet:"key,plain"`
 		Count int64  `parquet:"count,plain"`

@@ -14,6 +14,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/bench/testsize"
 	"github.com/keyspread/keyspread/partition"
 )
 
@@ -325,6 +326,7 @@ func TestSummary(t *testing.T) {
 
 // TestBufferBoundaries uses small buffers to split records at every possible position.
 func TestBufferBoundaries(t *testing.T) {
+	testsize.Sequential(t)
 	random := rand.New(rand.NewPCG(3, 4))
 	var plain, quoted bytes.Buffer
 	rows := 300

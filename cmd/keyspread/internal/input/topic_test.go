@@ -13,6 +13,7 @@ import (
 	"gotest.tools/v3/assert"
 
 	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/bench/testsize"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/profile"
 	"github.com/keyspread/keyspread/partition"
 )
@@ -77,6 +78,7 @@ func loadEveryWay(t *testing.T, record func(i int) Record, stated Settings) map[
 }
 
 func TestModelAgainstMeasurement(t *testing.T) {
+	testsize.RaceNightly(t)
 	byJava := func(i int) Record { return written("java", user(i), 12) }
 	unless := func(other func(i int) bool, record func(i int) Record) func(int) Record {
 		return func(i int) Record {
@@ -228,6 +230,7 @@ func TestMissingPartitions(t *testing.T) {
 }
 
 func TestWindowedKeys(t *testing.T) {
+	testsize.RaceNightly(t)
 	for _, size := range []int{8, 12, 16} {
 		record := func(i int) Record {
 			r := written("java", user(i%2*i%200), 12) // user-0 has half of the records.
