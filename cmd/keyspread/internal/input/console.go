@@ -10,7 +10,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/keyspread/keyspread/partition/detect"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/detect"
 )
 
 // This file reads the output of kafka-console-consumer and kafka-dump-log. Both tools print for people, and escape

@@ -16,8 +16,8 @@ import (
 	"pgregory.net/rapid"
 
 	_ "github.com/keyspread/keyspread/bench/testseed"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/detect"
 	"github.com/keyspread/keyspread/partition"
-	"github.com/keyspread/keyspread/partition/detect"
 )
 
 // A writer returns the partition for the key with index i.

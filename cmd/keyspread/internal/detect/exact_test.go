@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"testing"
 
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/detect"
 	"github.com/keyspread/keyspread/partition"
-	"github.com/keyspread/keyspread/partition/detect"
 )
 
 func TestExactFindsCountFromPartialSample(t *testing.T) {

@@ -3,8 +3,8 @@ package detect_test
 import (
 	"fmt"
 
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/detect"
 	"github.com/keyspread/keyspread/partition"
-	"github.com/keyspread/keyspread/partition/detect"
 )
 
 // The keys and partitions of 200 records reveal the producer's hash and the partition count.
