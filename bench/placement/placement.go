@@ -1,12 +1,12 @@
 // Package placement answers where the keys of some traffic land, without simulating time.
 //
-// Start with [Spread], which gives the [Balance] of a topic. [Churn] finds the keys that a change of the topic moves,
-// and [Assign] distributes partition loads over a consumer group. For lag, latency and ordering, use package bench.
+// Start with [Spread], which gives the [Balance] of a topic. [Churn] finds the keys that a change of the topic moves.
+// For lag, latency and ordering, use package bench.
 // Synthetic traffic counts with its expected shares of a billion records; see [traffic.Traffic.Counted].
 //
 // spread.go places the keys, or observed.go takes their measured partitions. balance.go computes the metrics, and
 // verdict.go judges them. sweep.go is the short form for many partition counts. churn.go compares two topics, and
-// effects.go says what the moved keys mean for order and state. assign.go needs only the loads of partitions.
+// effects.go says what the moved keys mean for order and state.
 package placement
 
 import (
@@ -25,7 +25,7 @@ const (
 	Records Weight = "records"
 	Bytes   Weight = "bytes"
 
-	Partitions Weight = "partitions" // each partition counts as 1; only for [Assign]
+	Partitions Weight = "partitions" // each partition counts as 1; only for the load of consumers
 )
 
 // ParseWeight parses "records" or "bytes".

@@ -8,6 +8,7 @@ import (
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/assignment"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/views"
@@ -89,7 +90,7 @@ func defineAssign(r *runner) action {
 			return nil, usagef("%d partitions and %d assignments are too many; the limits are %d and %d",
 				partitions, len(consumers)*len(assignors), maxGroupPartitions, maxAssignments)
 		}
-		result, err := placement.Assign(r.ctx, group.topics, group.by, assignors, consumers)
+		result, err := assignment.Compare(r.ctx, group.topics, group.by, assignors, consumers)
 		if err != nil {
 			return nil, usageError(err)
 		}
@@ -99,14 +100,14 @@ func defineAssign(r *runner) action {
 
 // A consumerGroup collects the topics that a group reads.
 type consumerGroup struct {
-	topics []placement.GroupTopic
+	topics []assignment.Topic
 	by     placement.Weight
 }
 
 // add adds the loads of a balance as a topic. It uses defaultName if the balance does not name one.
 func (g *consumerGroup) add(b *placement.Balance, defaultName string) error {
 	name, _, _ := strings.Cut(b.Input, " (") // Drop the list of consumer groups.
-	topic := placement.GroupTopic{Topic: cmp.Or(name, defaultName), Basis: b.Basis}
+	topic := assignment.Topic{Topic: cmp.Or(name, defaultName), Basis: b.Basis}
 	if len(g.topics) > 0 && g.by != b.By {
 		return fmt.Errorf("topic %s is measured in %s, but earlier topics in %s; set --by", topic.Topic, b.By, g.by)
 	}
@@ -121,13 +122,13 @@ func (g *consumerGroup) add(b *placement.Balance, defaultName string) error {
 	return nil
 }
 
-func parseTopic(text string) (placement.GroupTopic, error) {
+func parseTopic(text string) (assignment.Topic, error) {
 	name, count, _ := strings.Cut(text, "=")
 	n, err := intRange(1, maxGroupPartitions)(count)
 	if err != nil || name == "" {
-		return placement.GroupTopic{}, fmt.Errorf("%q is not NAME=PARTITIONS; write it like orders=12", text)
+		return assignment.Topic{}, fmt.Errorf("%q is not NAME=PARTITIONS; write it like orders=12", text)
 	}
-	return placement.EvenTopic(name, n), nil
+	return assignment.EvenTopic(name, n), nil
 }
 
 func addTopics(r *runner, group *consumerGroup, stated input.Settings, by placement.Weight) error {

@@ -5,14 +5,14 @@ import (
 	"fmt"
 	"strconv"
 
-	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/assignment"
 	"github.com/keyspread/keyspread/partition/assignor"
 	"github.com/keyspread/keyspread/reports"
 )
 
 // Assign shows the load of each consumer under each assignor.
-func Assign(r *placement.Assignments) *reports.Document {
+func Assign(r *assignment.Comparison) *reports.Document {
 	var topics []string
 	var client string
 	loads := map[string][]int64{}
@@ -30,7 +30,7 @@ func Assign(r *placement.Assignments) *reports.Document {
 		Rows: assignRows(r, loads),
 		Result: struct {
 			Schema string `json:"schema"`
-			*placement.Assignments
+			*assignment.Comparison
 		}{schema("assign"), r},
 	}
 	a, role := r.Assignments[0], ""
@@ -83,7 +83,7 @@ func Assign(r *placement.Assignments) *reports.Document {
 }
 
 // imbalanceRange returns the lowest and the highest imbalance, or "" if they look the same.
-func imbalanceRange(a *placement.Assignment, separator string) string {
+func imbalanceRange(a *assignment.Group, separator string) string {
 	low, high := units.FormatRatio(value(a.ImbalanceMin)), units.FormatRatio(value(a.ImbalanceMax))
 	if low == high {
 		return ""
@@ -91,7 +91,7 @@ func imbalanceRange(a *placement.Assignment, separator string) string {
 	return low + separator + high
 }
 
-func consumerLoads(d *reports.Document, r *placement.Assignments, a *placement.Assignment) {
+func consumerLoads(d *reports.Document, r *assignment.Comparison, a *assignment.Group) {
 	t := d.VerboseTable(a.Assignor + ", " + units.Plural(len(a.Consumers), "consumer"))
 	for _, m := range a.Consumers {
 		var names []string
@@ -107,7 +107,7 @@ func consumerLoads(d *reports.Document, r *placement.Assignments, a *placement.A
 	}
 }
 
-func assignRows(r *placement.Assignments, loads map[string][]int64) reports.RowSource {
+func assignRows(r *assignment.Comparison, loads map[string][]int64) reports.RowSource {
 	return func(add func(...reports.Cell) bool) error {
 		for _, a := range r.Assignments {
 			for _, m := range a.Consumers {

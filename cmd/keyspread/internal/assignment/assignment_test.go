@@ -1,4 +1,4 @@
-package placement_test
+package assignment_test
 
 import (
 	"context"
@@ -9,13 +9,14 @@ import (
 	"testing"
 
 	"github.com/keyspread/keyspread/bench/placement"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/assignment"
 	"github.com/keyspread/keyspread/partition/assignor"
 )
 
-func assign(t *testing.T, topics []placement.GroupTopic, assignors []assignor.Assignor,
-	members ...int) []*placement.Assignment {
+func assign(t *testing.T, topics []assignment.Topic, assignors []assignor.Assignor,
+	members ...int) []*assignment.Group {
 	t.Helper()
-	r, err := placement.Assign(context.Background(), topics, placement.Records, assignors, members)
+	r, err := assignment.Compare(context.Background(), topics, placement.Records, assignors, members)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -25,8 +26,8 @@ func assign(t *testing.T, topics []placement.GroupTopic, assignors []assignor.As
 // These cases come from public reports.
 func TestAssignCases(t *testing.T) {
 	// https://github.com/zendesk/ruby-kafka/issues/647
-	topics := []placement.GroupTopic{placement.EvenTopic("t0", 4), placement.EvenTopic("t1", 1),
-		placement.EvenTopic("t2", 1)}
+	topics := []assignment.Topic{assignment.EvenTopic("t0", 4), assignment.EvenTopic("t1", 1),
+		assignment.EvenTopic("t2", 1)}
 	both := assign(t, topics, []assignor.Assignor{assignor.Range, assignor.RoundRobin}, 3)
 	for i, want := range []struct {
 		heaviest int64
@@ -39,9 +40,9 @@ func TestAssignCases(t *testing.T) {
 	}
 
 	// One of 16 partitions has 70% of the traffic plus an even share of the rest.
-	hot := placement.GroupTopic{Topic: "orgs", Load: slices.Repeat([]int64{1875}, 16)}
+	hot := assignment.Topic{Topic: "orgs", Load: slices.Repeat([]int64{1875}, 16)}
 	hot.Load[6] = 71875
-	for _, a := range assign(t, []placement.GroupTopic{hot}, assignor.All(), 16, 40) {
+	for _, a := range assign(t, []assignment.Topic{hot}, assignor.All(), 16, 40) {
 		if math.Abs(*a.Speedup-1.39) > 0.005 || a.Heaviest != 71875 || *a.Floor != *a.Imbalance ||
 			a.Idle != len(a.Consumers)-16 {
 			t.Errorf("%s with %d members: speed-up %.3f, %d idle", a.Assignor, len(a.Consumers), *a.Speedup, a.Idle)
@@ -57,7 +58,7 @@ func TestAssignBounds(t *testing.T) {
 	reached := 0
 	for seed := range uint64(150) {
 		r := rand.New(rand.NewPCG(seed, 1))
-		topic := placement.GroupTopic{Topic: "t", Load: make([]int64, 1+r.IntN(7))}
+		topic := assignment.Topic{Topic: "t", Load: make([]int64, 1+r.IntN(7))}
 		var total int64
 		for p := range topic.Load {
 			topic.Load[p] = 1 + r.Int64N(50)
@@ -70,7 +71,7 @@ func TestAssignBounds(t *testing.T) {
 		for _, a := range []assignor.Assignor{assignor.Range, assignor.ByLoad} {
 			lowest, useful := int64(math.MaxInt64), 0
 			for _, n := range steps {
-				item := assign(t, []placement.GroupTopic{topic}, []assignor.Assignor{a}, n)[0]
+				item := assign(t, []assignment.Topic{topic}, []assignor.Assignor{a}, n)[0]
 				best := float64(lightest(topic.Load, make([]int64, n))) * float64(n) / float64(total)
 				if *item.Floor > best+1e-9 || *item.Imbalance < best-1e-9 {
 					t.Fatalf("seed %d, %d members: lower bound %g, optimum %g, %s %g", seed, n, *item.Floor, best, a, *item.Imbalance)
@@ -109,7 +110,7 @@ func lightest(left, carried []int64) int64 {
 }
 
 func TestAssignSteps(t *testing.T) {
-	steps := assign(t, []placement.GroupTopic{placement.EvenTopic("b", 4), placement.EvenTopic("a", 8)},
+	steps := assign(t, []assignment.Topic{assignment.EvenTopic("b", 4), assignment.EvenTopic("a", 8)},
 		[]assignor.Assignor{assignor.RoundRobin, assignor.Sticky}, 3, 4, 3)
 	var moved, before []int
 	for _, a := range steps {
@@ -133,8 +134,8 @@ func TestAssignSteps(t *testing.T) {
 
 // Java's sticky assignors take partitions from every topic. The uniform assignor takes whole topics.
 func TestAssignThreeTopics(t *testing.T) {
-	topics := []placement.GroupTopic{{Topic: "clicks", Load: slices.Repeat([]int64{100}, 6)},
-		placement.EvenTopic("invoices", 6), placement.EvenTopic("refunds", 6)}
+	topics := []assignment.Topic{{Topic: "clicks", Load: slices.Repeat([]int64{100}, 6)},
+		assignment.EvenTopic("invoices", 6), assignment.EvenTopic("refunds", 6)}
 	got := assign(t, topics, []assignor.Assignor{assignor.CooperativeSticky, assignor.Uniform}, 1, 3)[2:]
 	for i, want := range []float64{1, 600.0 / 204} {
 		if a := got[i]; *a.ImbalanceMin != want || *a.ImbalanceMax != want {
@@ -145,7 +146,7 @@ func TestAssignThreeTopics(t *testing.T) {
 
 func TestAssignExtremes(t *testing.T) {
 	// Three members that join together get partitions 0-1, 2-3 and 4-5. If the third joins later, it gets 2 and 5.
-	topics := []placement.GroupTopic{{Topic: "t", Load: []int64{1, 1, 4, 1, 1, 4}}}
+	topics := []assignment.Topic{{Topic: "t", Load: []int64{1, 1, 4, 1, 1, 4}}}
 	got := assign(t, topics, []assignor.Assignor{assignor.Uniform, assignor.Range}, 3, 2)
 	if a := got[0]; *a.ImbalanceMin != 1.25 || *a.ImbalanceMax != 2 {
 		t.Errorf("uniform: imbalance %g to %g, want 1.25 to 2", *a.ImbalanceMin, *a.ImbalanceMax)
@@ -158,7 +159,7 @@ func TestAssignExtremes(t *testing.T) {
 		t.Errorf("range moves %d (%d to %d), want 3 (2 to 3)", a.Moved, a.MovedMin, a.MovedMax)
 	}
 	for _, a := range got {
-		heaviest := slices.MaxFunc(a.Consumers, func(a, b placement.ConsumerLoad) int { return int(a.Load - b.Load) })
+		heaviest := slices.MaxFunc(a.Consumers, func(a, b assignment.ConsumerLoad) int { return int(a.Load - b.Load) })
 		if heaviest.Load != a.Heaviest {
 			t.Errorf("%s: the members shown have a maximum of %d, want %d", a.Assignor, heaviest.Load, a.Heaviest)
 		}
@@ -166,23 +167,23 @@ func TestAssignExtremes(t *testing.T) {
 }
 
 func TestAssignLimits(t *testing.T) {
-	huge := []placement.GroupTopic{{Topic: "a", Load: []int64{math.MaxInt64}}, {Topic: "b", Load: []int64{1}}}
-	if _, err := placement.Assign(context.Background(), huge, placement.Records, assignor.All(),
+	huge := []assignment.Topic{{Topic: "a", Load: []int64{math.MaxInt64}}, {Topic: "b", Load: []int64{1}}}
+	if _, err := assignment.Compare(context.Background(), huge, placement.Records, assignor.All(),
 		[]int{1}); err == nil || !strings.Contains(err.Error(), "exceeds") {
 		t.Errorf("int64 overflow: %v", err)
 	}
 	stopped, stop := context.WithCancel(context.Background())
 	stop()
-	if _, err := placement.Assign(stopped, []placement.GroupTopic{placement.EvenTopic("t", 3)},
+	if _, err := assignment.Compare(stopped, []assignment.Topic{assignment.EvenTopic("t", 3)},
 		placement.Partitions, assignor.All(), []int{1}); err != context.Canceled {
 		t.Errorf("stopped: %v", err)
 	}
-	many := assign(t, []placement.GroupTopic{placement.EvenTopic("t", 500+1)},
+	many := assign(t, []assignment.Topic{assignment.EvenTopic("t", 500+1)},
 		[]assignor.Assignor{assignor.Range}, 2)[0]
 	if many.UsefulConsumers != nil {
 		t.Errorf("%d useful members of %d partitions", *many.UsefulConsumers, 500+1)
 	}
-	idle := assign(t, []placement.GroupTopic{{Topic: "t", Load: []int64{0, 0}}}, assignor.All(), 3)
+	idle := assign(t, []assignment.Topic{{Topic: "t", Load: []int64{0, 0}}}, assignor.All(), 3)
 	for _, a := range idle {
 		if a.Imbalance != nil || a.Floor != nil || a.Speedup != nil || a.ImbalanceMax != nil || a.Idle != 1 {
 			t.Errorf("without load: %+v", a)

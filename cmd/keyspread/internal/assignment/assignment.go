@@ -1,4 +1,6 @@
-package placement
+// Package assignment distributes the loads of partitions over a consumer group, and compares assignors and group
+// sizes. Start with [Compare].
+package assignment
 
 import (
 	"cmp"
@@ -9,31 +11,32 @@ import (
 	"slices"
 
 	"github.com/keyspread/keyspread/bench/metrics"
+	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/partition/assignor"
 )
 
-// Assignments compares consumer loads under several assignors and group sizes. It is computed from
+// A Comparison holds the consumer loads under several assignors and group sizes. It is computed from
 // partition loads without contacting a broker.
-type Assignments struct {
-	Basis       string        `json:"basis"`       // always "simulated"
-	By          Weight        `json:"by"`          // unit of load
-	Load        int64         `json:"load"`        // total over all topics
-	Topics      []GroupTopic  `json:"topics"`      // sorted by name
-	Groups      int           `json:"groups"`      // groups simulated where results vary, with seeds 0, 1, …
-	Assignments []*Assignment `json:"assignments"` // in the order of the group sizes, then of the assignors
+type Comparison struct {
+	Basis       string           `json:"basis"`       // always "simulated"
+	By          placement.Weight `json:"by"`          // unit of load
+	Load        int64            `json:"load"`        // total over all topics
+	Topics      []Topic          `json:"topics"`      // sorted by name
+	Groups      int              `json:"groups"`      // groups simulated where results vary, with seeds 0, 1, …
+	Assignments []*Group         `json:"assignments"` // in the order of the group sizes, then of the assignors
 }
 
-// A GroupTopic is a topic that a consumer group reads.
-type GroupTopic struct {
+// A Topic is a topic that a consumer group reads.
+type Topic struct {
 	Topic  string  `json:"topic"`
 	Client string  `json:"client"` // set only for simulated loads
 	Basis  string  `json:"basis"`  // simulated, measured, or assumed (equal loads)
 	Load   []int64 `json:"load"`   // indexed by partition
 }
 
-// An Assignment is the state of a consumer group after a rebalance. Random member IDs and the timing of joins
+// A Group is the state of a consumer group after a rebalance. Random member IDs and the timing of joins
 // can decide it, so it describes the group with the median Heaviest, and gives the extremes of all groups.
-type Assignment struct {
+type Group struct {
 	Assignor        string         `json:"assignor"`
 	ConsumersBefore int            `json:"consumersBefore"` // 0 for a new group
 	Consumers       []ConsumerLoad `json:"consumers"`
@@ -67,37 +70,36 @@ type TopicPartition struct {
 	Partition int    `json:"partition"`
 }
 
-// searchedPartitions is the largest partition count for which [Assign] searches for UsefulConsumers. The search may
-// need a rebalance for every group size, so its time grows at least with the square of the count. The limit is a
-// judgement.
+// searchedPartitions is the largest partition count for which [Compare] searches for UsefulConsumers. The search may
+// need a rebalance for every group size, so its time grows at least with the square of the count.
 const searchedPartitions = 500
 
 // EvenTopic returns a topic in which every partition has load 1.
-func EvenTopic(name string, partitions int) GroupTopic {
-	return GroupTopic{Topic: name, Basis: "assumed", Load: slices.Repeat([]int64{1}, partitions)}
+func EvenTopic(name string, partitions int) Topic {
+	return Topic{Topic: name, Basis: "assumed", Load: slices.Repeat([]int64{1}, partitions)}
 }
 
-// Assign resizes a consumer group to each size in consumers in turn, and reports each assignor's
+// Compare resizes a consumer group to each size in consumers in turn, and reports each assignor's
 // result. Each change is one rebalance, and random consumers leave. It fails if a topic is listed
 // twice, the total load overflows, or ctx ends.
-func Assign(ctx context.Context, topics []GroupTopic, by Weight, assignors []assignor.Assignor,
-	consumers []int) (*Assignments, error) {
-	topics = slices.SortedFunc(slices.Values(topics), func(a, b GroupTopic) int { return cmp.Compare(a.Topic, b.Topic) })
-	r := &Assignments{Basis: "simulated", By: by, Topics: topics}
+func Compare(ctx context.Context, topics []Topic, by placement.Weight, assignors []assignor.Assignor,
+	consumers []int) (*Comparison, error) {
+	topics = slices.SortedFunc(slices.Values(topics), func(a, b Topic) int { return cmp.Compare(a.Topic, b.Topic) })
+	r := &Comparison{Basis: "simulated", By: by, Topics: topics}
 	g, err := newGroupLoads(topics)
 	if err != nil {
 		return nil, err
 	}
 	r.Load = g.total
-	// Large groups get fewer seeds, to answer within seconds. The count is odd, so that one group is the median. The
-	// three numbers are judgements. With fewer seeds, the reported extremes are more likely to miss a rare outcome.
+	// Large groups get fewer seeds, to answer within seconds. The count is odd, so that one group is the median. With
+	// fewer seeds, the reported extremes are more likely to miss a rare outcome.
 	const (
 		maxGroups = 1001    // enough to meet an outcome that one group in a few hundred has
 		minGroups = 5       // still gives a median and a range
 		work      = 200_000 // partitions and consumers, summed over all rebalances with one assignor
 	)
 	r.Groups = min(maxGroups, max(minGroups, work/len(consumers)/(len(g.sums)+slices.Max(consumers)))) | 1
-	r.Assignments = make([]*Assignment, len(consumers)*len(assignors))
+	r.Assignments = make([]*Group, len(consumers)*len(assignors))
 	for i, a := range assignors {
 		useful, err := g.usefulConsumers(ctx, a)
 		if err != nil {
@@ -168,14 +170,14 @@ func (s *simulatedGroup) resize(a assignor.Assignor, topics []assignor.Topic, n 
 }
 
 // summarize returns the median and the extremes of groups with n consumers.
-func (g *groupLoads) summarize(groups []*simulatedGroup, n int) *Assignment {
+func (g *groupLoads) summarize(groups []*simulatedGroup, n int) *Group {
 	groups = slices.Clone(groups)
 	middle, last := len(groups)/2, len(groups)-1
 	imbalance := func(heaviest int64) *float64 { return finite(metrics.OverMean(heaviest, g.total, n)) }
 
 	// The result shows one real group, the median one. A mean over the groups would match no possible assignment.
 	slices.SortStableFunc(groups, func(a, b *simulatedGroup) int { return cmp.Compare(a.heaviest, b.heaviest) })
-	r := &Assignment{Heaviest: groups[middle].heaviest, Floor: imbalance(g.lowerBound(n))}
+	r := &Group{Heaviest: groups[middle].heaviest, Floor: imbalance(g.lowerBound(n))}
 	r.Consumers, r.Idle = g.consumerLoads(groups[middle].owners, n)
 	r.Imbalance = imbalance(r.Heaviest)
 	// A backlog is done when the busiest consumer is done, so its load limits the speed of the whole group.
@@ -229,7 +231,7 @@ type groupLoads struct {
 	sums   []int64 // sums[i] is the load of the i heaviest partitions
 }
 
-func newGroupLoads(topics []GroupTopic) (*groupLoads, error) {
+func newGroupLoads(topics []Topic) (*groupLoads, error) {
 	g := &groupLoads{sums: []int64{0}}
 	var loads []int64
 	for _, t := range topics {
@@ -286,4 +288,12 @@ func (g *groupLoads) usefulConsumers(ctx context.Context, a assignor.Assignor) (
 		}
 	}
 	return &useful, nil
+}
+
+// finite returns nil for the NaN that a group without load gives, which JSON cannot represent.
+func finite(x float64) *float64 {
+	if math.IsNaN(x) {
+		return nil
+	}
+	return &x
 }
