@@ -10,111 +10,76 @@ import (
 // A Summary holds the scalar metrics of one simulation. [Table] defines each field.
 // A nil field does not apply to the run.
 type Summary struct {
-	TrafficSummary
-	BalanceSummary
-	LagSummary
-	LatencySummary
-	DeliverySummary
-	QuotaSummary
-	OverflowSummary
+	DurationSeconds float64 `json:"durationSeconds"` // length of the traffic
+	Records         int64   `json:"records"`         // written to the topic
+	Bytes           int64   `json:"bytes"`           // written to the topic; 0 if sizes are unknown
+	Keys            int     `json:"keys"`            // distinct units of ordering, which are usually keys
+	Tenants         int     `json:"tenants"`         // 0 if the traffic has none
+
+	Imbalance       *float64 `json:"imbalance"`       // records of the busiest partition / mean
+	ImbalanceFloor  *float64 `json:"imbalanceFloor"`  // the Imbalance that the largest key alone causes
+	BytesImbalance  *float64 `json:"bytesImbalance"`  // bytes of the busiest partition / mean
+	Utilisation     float64  `json:"utilisation"`     // busiest consumer's work / capacity, in the worst window
+	MeanUtilisation float64  `json:"meanUtilisation"` // the same fraction over the whole run
+
+	LagMax            int64   `json:"lagMax"`            // most unprocessed records on one partition
+	DrainSeconds      float64 `json:"drainSeconds"`      // from the end of the traffic until no lag is left
+	LagEpisodes       int     `json:"lagEpisodes"`       // periods with over a second of throughput as lag
+	LagLongestSeconds float64 `json:"lagLongestSeconds"` // length of the longest such period
+
+	// Latency is the time from sending a record to finishing its processing, with quota delays. A rejected record has
+	// infinite latency, and infinite values are nil.
+	LatencyP50Seconds *float64 `json:"latencyP50Seconds"` // median over all records
+	LatencyP99Seconds *float64 `json:"latencyP99Seconds"` // 99th percentile
+	LatencyMaxSeconds *float64 `json:"latencyMaxSeconds"` // of the slowest record
+
+	// The consequences of commits are nil in the FIFO model.
+	CommittedLagMax  *int `json:"committedLagMax"`  // most records beyond a partition's committed offset
+	DuplicateRecords *int `json:"duplicateRecords"` // times that a record is processed again
+	LostRecords      *int `json:"lostRecords"`      // records that an offset reset skips
+	Evictions        *int `json:"evictions"`        // times that a consumer exceeds max.poll.interval.ms
+
+	// These are nil without a tenant quota.
+	QuotaDelayed  *int `json:"quotaDelayed"`  // records that are admitted late
+	QuotaRejected *int `json:"quotaRejected"` // records that are dropped
+	QuotaHeld     *int `json:"quotaHeld"`     // records that still wait when the run ends
+
+	// These are nil unless the strategy is overflow.
+	DivertedShare *float64 `json:"divertedShare"` // fraction of the records that leave their key's partition
+	DivertedKeys  *int     `json:"divertedKeys"`  // keys with at least one such record
+
 	OrderingSummary
-	ChurnSummary
-	FanOutSummary
-	FairnessSummary
-}
 
-// TrafficSummary describes the simulated traffic.
-type TrafficSummary struct {
-	DurationSeconds float64 `json:"durationSeconds"`
-	Records         int64   `json:"records"`
-	Bytes           int64   `json:"bytes"`
-	Keys            int     `json:"keys"`
-	Tenants         int     `json:"tenants"`
-}
+	KeysMovedShare *float64 `json:"keysMovedShare"` // fraction of the keys with a record on another partition than today
 
-// BalanceSummary describes how evenly partitions and consumers are loaded.
-type BalanceSummary struct {
-	Imbalance       *float64 `json:"imbalance"`
-	ImbalanceFloor  *float64 `json:"imbalanceFloor"`
-	BytesImbalance  *float64 `json:"bytesImbalance"`
-	Utilisation     float64  `json:"utilisation"`
-	MeanUtilisation float64  `json:"meanUtilisation"`
-}
+	FanOutMax       int     `json:"fanOutMax"`       // most partitions that one key uses
+	FanOutMean      float64 `json:"fanOutMean"`      // mean number of partitions per key
+	OrderedKeyShare float64 `json:"orderedKeyShare"` // fraction of the keys that stay on one partition
 
-// LagSummary describes consumer lag.
-type LagSummary struct {
-	LagMax            int64   `json:"lagMax"`
-	DrainSeconds      float64 `json:"drainSeconds"`
-	LagEpisodes       int     `json:"lagEpisodes"`
-	LagLongestSeconds float64 `json:"lagLongestSeconds"`
-}
-
-// LatencySummary describes the time from sending a record to finishing its processing.
-// It includes quota delays. A rejected record has infinite latency, and infinite values are nil.
-type LatencySummary struct {
-	LatencyP50Seconds *float64 `json:"latencyP50Seconds"`
-	LatencyP99Seconds *float64 `json:"latencyP99Seconds"`
-	LatencyMaxSeconds *float64 `json:"latencyMaxSeconds"`
-}
-
-// DeliverySummary describes commits and their consequences. Its fields are nil in the FIFO model.
-type DeliverySummary struct {
-	CommittedLagMax  *int `json:"committedLagMax"`
-	DuplicateRecords *int `json:"duplicateRecords"`
-	LostRecords      *int `json:"lostRecords"`
-	Evictions        *int `json:"evictions"`
-}
-
-// QuotaSummary describes the effect of tenant quotas. Its fields are nil without a quota.
-type QuotaSummary struct {
-	QuotaDelayed  *int `json:"quotaDelayed"`
-	QuotaRejected *int `json:"quotaRejected"`
-	QuotaHeld     *int `json:"quotaHeld"`
-}
-
-// OverflowSummary describes what the overflow strategy diverted. Its fields are nil for other strategies.
-type OverflowSummary struct {
-	DivertedShare *float64 `json:"divertedShare"`
-	DivertedKeys  *int     `json:"divertedKeys"`
+	// These are nil without tenants.
+	Fairness            *float64 `json:"fairness"`            // Jain's index of throughput / fair share; 1 is fair
+	TenantP99MaxSeconds *float64 `json:"tenantP99MaxSeconds"` // highest p99 latency of a tenant that is not noisy
+	Victims             *int     `json:"victims"`             // number of tenants that a noisy tenant delays
 }
 
 // OrderingSummary describes out-of-order processing and the cost of restoring order.
 type OrderingSummary struct {
-	ReorderedShare         float64 `json:"reorderedShare"`
-	ReorderedRecords       int64   `json:"reorderedRecords"`
-	KeysReordered          int     `json:"keysReordered"`
-	ResequencerMax         int64   `json:"resequencerMax"`
-	ResequencerMeanSeconds float64 `json:"resequencerMeanSeconds"`
-	ResequencerMaxSeconds  float64 `json:"resequencerMaxSeconds"`
-}
-
-// ChurnSummary describes what it takes to get from today's partitions to those of the run.
-type ChurnSummary struct {
-	KeysMovedShare *float64 `json:"keysMovedShare"`
-}
-
-// FanOutSummary describes how many partitions each key uses.
-type FanOutSummary struct {
-	FanOutMax       int     `json:"fanOutMax"`
-	FanOutMean      float64 `json:"fanOutMean"`
-	OrderedKeyShare float64 `json:"orderedKeyShare"`
-}
-
-// FairnessSummary describes how tenants affect each other. Its fields are nil without tenants.
-type FairnessSummary struct {
-	Fairness            *float64 `json:"fairness"`
-	TenantP99MaxSeconds *float64 `json:"tenantP99MaxSeconds"`
-	Victims             *int     `json:"victims"`
+	ReorderedShare         float64 `json:"reorderedShare"`         // ReorderedRecords / records with a key
+	ReorderedRecords       int64   `json:"reorderedRecords"`       // processed after a later record of their key
+	KeysReordered          int     `json:"keysReordered"`          // keys with at least one such record
+	ResequencerMax         int64   `json:"resequencerMax"`         // most records of one key in a resequencer
+	ResequencerMeanSeconds float64 `json:"resequencerMeanSeconds"` // mean latency that a resequencer would add
+	ResequencerMaxSeconds  float64 `json:"resequencerMaxSeconds"`  // highest latency that it would add
 }
 
 // A Metric describes one field of [Summary]. To add a metric, add the field and its table entry
 // in this file, and set the field in package bench.
 type Metric struct {
-	Name   string // JSON field name, also used in assertions and CSV headers
-	Label  string // column heading
-	Unit   units.Kind
-	Better Direction
-	Help   string // definition, in full sentences
+	Name   string     // JSON field name, also used in assertions and CSV headers
+	Label  string     // column heading
+	Unit   units.Kind // selects how values are formatted
+	Better Direction  // which way an improvement goes
+	Help   string     // definition, in full sentences
 }
 
 // A Direction indicates which values of a metric are preferable.

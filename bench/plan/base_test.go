@@ -36,7 +36,7 @@ func TestDeployedPlanIsToday(t *testing.T) {
 			assert.Check(t, near(today.Utilisation, before.Utilisation, 1e-6), summary(again))
 			assert.Check(t, near(today.Cost, before.Cost-before.Costs.Effort, 1e-6), "%+v %+v", today.Costs, before.Costs)
 			assert.Equal(t, *today.KeysMovedShare, 0.0)
-			before.Simulation.ChurnSummary = today.Simulation.ChurnSummary // The count of today has changed.
+			before.Simulation.KeysMovedShare = today.Simulation.KeysMovedShare // The count of today has changed.
 			assert.DeepEqual(t, today.Simulation.Summary, before.Simulation.Summary)
 			assert.DeepEqual(t, again.Routing, first.Routing)
 

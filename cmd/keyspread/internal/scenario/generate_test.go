@@ -60,7 +60,12 @@ func TestMeasuredQueuesMatchSimulation(t *testing.T) {
 			t.Fatal(err)
 		}
 		figures := func(r *bench.Result) []any {
-			return []any{r.Load, r.LatencySummary, r.LagSummary, r.OrderingSummary, r.QuotaSummary, r.Series}
+			return []any{
+				r.Load, r.Series, r.OrderingSummary,
+				r.LatencyP50Seconds, r.LatencyP99Seconds, r.LatencyMaxSeconds,
+				r.LagMax, r.DrainSeconds, r.LagEpisodes, r.LagLongestSeconds,
+				r.QuotaDelayed, r.QuotaRejected, r.QuotaHeld,
+			}
 		}
 		// A measured partition starts with its first record, so its even load is slightly lower.
 		even := cmp.FilterPath(func(p cmp.Path) bool { return p.Last().String() == ".Even" }, cmpopts.EquateApprox(0.01, 0))
