@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"math"
 	"slices"
+	"strconv"
 	"time"
 
 	"github.com/keyspread/keyspread/bench/finding"
@@ -310,7 +311,7 @@ func (t Threshold) MarshalText() ([]byte, error) { return []byte(t.String()), ni
 func (t Threshold) String() string {
 	if t.Share > 0 {
 		// Rounding to 12 decimals prints 0.07 as 7%, and not as 7.000000000000001%.
-		return units.Factor(math.Round(t.Share*1e14)/1e12).String() + "%"
+		return strconv.FormatFloat(math.Round(t.Share*1e14)/1e12, 'f', -1, 64) + "%"
 	}
 	return units.RecordRate(t.Rate).String()
 }

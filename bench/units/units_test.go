@@ -28,9 +28,6 @@ func TestParse(t *testing.T) {
 		{new(Rate), map[string]string{"300/min": "5/s", "5000": "5000/s", "1e6/s": "1000000/s", "20MB": "20MB/s"},
 			[]string{"5/", "0/x", "-5/s", "1e308PB/s"}},
 		{new(RecordRate), map[string]string{"7200 /h": "2/s", "2,500/s": "2500/s"}, []string{"20MB/s"}},
-		{new(Share), map[string]string{"80%": "0.8", "33.3 %": "0.333", ".5": "0.5", "1e-3%": "0.00001"},
-			[]string{"80", "101%", "-1%"}},
-		{new(Factor), map[string]string{"150%": "1.5", "2": "2"}, []string{"-1"}},
 	} {
 		for input, want := range test.valid {
 			if err := test.value.UnmarshalText([]byte(input)); err != nil || test.value.String() != want {
@@ -111,6 +108,22 @@ func TestParseQuantity(t *testing.T) {
 	for _, text := range []string{"5m", "M", "1e3k", "5MB"} { // A small m could also mean milli.
 		if got, err := ParseQuantity(text); err == nil {
 			t.Errorf("%s: got %g, want an error", text, got)
+		}
+	}
+}
+
+func TestParseShareAndFactor(t *testing.T) {
+	for text, want := range map[string]float64{"80%": 0.8, "33.3 %": 0.333, ".5": 0.5, "1e-3%": 0.00001, "101%": 1.01, "80": 80} {
+		if got, err := ParseFactor(text); err != nil || got != want {
+			t.Errorf("factor %s: got %v, %v; want %v", text, got, err, want)
+		}
+		if got, err := ParseShare(text); (err == nil) != (want <= 1) || err == nil && got != want {
+			t.Errorf("share %s: got %v, %v", text, got, err)
+		}
+	}
+	for _, text := range []string{"-1", "-1%", "", "NaN", "Inf"} {
+		if got, err := ParseFactor(text); err == nil {
+			t.Errorf("%s: got %v, want an error", text, got)
 		}
 	}
 }

@@ -1,7 +1,6 @@
 package units
 
 import (
-	"bytes"
 	"fmt"
 	"strconv"
 	"strings"
@@ -106,38 +105,6 @@ func (r *RecordRate) UnmarshalText(text []byte) error {
 
 // MarshalText implements encoding.TextMarshaler.
 func (r RecordRate) MarshalText() ([]byte, error) { return []byte(r.String()), nil }
-
-// A Share is a fraction from 0 to 1, such as 0.8 or 80%. It is encoded as a JSON number.
-type Share float64
-
-// String returns the exact value, such as "0.8".
-func (s Share) String() string { return decimal(float64(s)) }
-
-// UnmarshalText implements encoding.TextUnmarshaler using [ParseShare].
-func (s *Share) UnmarshalText(text []byte) error {
-	value, err := ParseShare(string(text))
-	*s = Share(value)
-	return err
-}
-
-// UnmarshalJSON accepts a number or a string.
-func (s *Share) UnmarshalJSON(data []byte) error { return s.UnmarshalText(bytes.Trim(data, `"`)) }
-
-// A Factor is like a [Share] but may exceed 1, such as 1.5 or 150%.
-type Factor float64
-
-// String returns the exact value, such as "1.5".
-func (f Factor) String() string { return decimal(float64(f)) }
-
-// UnmarshalText implements encoding.TextUnmarshaler using [ParseFactor].
-func (f *Factor) UnmarshalText(text []byte) error {
-	value, err := ParseFactor(string(text))
-	*f = Factor(value)
-	return err
-}
-
-// UnmarshalJSON accepts a number or a string.
-func (f *Factor) UnmarshalJSON(data []byte) error { return f.UnmarshalText(bytes.Trim(data, `"`)) }
 
 // decimal formats x exactly and without an exponent.
 func decimal(x float64) string { return strconv.FormatFloat(x, 'f', -1, 64) }

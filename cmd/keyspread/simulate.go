@@ -15,7 +15,7 @@ import (
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/traffic"
-	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/config"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/redact"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
@@ -349,7 +349,7 @@ func (o *simulateOptions) show(r *runner) error {
 		return usagef("--show: %w", err)
 	}
 	s := o.describe(c, source)
-	s.Workload.Coverage = units.Share(r.input.Coverage)
+	s.Workload.Coverage = config.Share(r.input.Coverage)
 	file, err := s.File()
 	if err != nil {
 		return err

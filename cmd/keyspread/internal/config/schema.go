@@ -27,8 +27,8 @@ var unitPatterns = map[reflect.Type]string{
 	reflect.TypeFor[units.Size]():       units.SizePattern,
 	reflect.TypeFor[units.Rate]():       units.RatePattern,
 	reflect.TypeFor[units.RecordRate](): units.RecordRatePattern,
-	reflect.TypeFor[units.Share]():      units.SharePattern,
-	reflect.TypeFor[units.Factor]():     units.SharePattern,
+	reflect.TypeFor[Share]():            units.SharePattern,
+	reflect.TypeFor[Factor]():           units.SharePattern,
 }
 
 // generateSchema returns the schema of a type. It describes values with units as plain numbers.

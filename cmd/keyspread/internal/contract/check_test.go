@@ -10,7 +10,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/keyspread/keyspread/bench/finding"
-	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/config"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/contract"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
 	"github.com/keyspread/keyspread/partition"
@@ -388,14 +388,14 @@ func TestTightening(t *testing.T) {
 		loose := &contract.Contract{
 			Topic: "t", Client: java, Partitions: rapid.IntRange(1, 24).Draw(rt, "partitions"),
 			MaxImbalance:    rapid.Float64Range(1, 24).Draw(rt, "maxImbalance"),
-			MaxKeyShare:     units.Share(rapid.Float64Range(0.01, 1).Draw(rt, "maxKeyShare")),
+			MaxKeyShare:     config.Share(rapid.Float64Range(0.01, 1).Draw(rt, "maxKeyShare")),
 			MinDistinctKeys: rapid.IntRange(1, 40).Draw(rt, "minDistinctKeys"),
 			AllowedGrowth:   rapid.SliceOfNDistinct(rapid.IntRange(1, 30), 0, 5, rapid.ID).Draw(rt, "allowedGrowth"),
 			AllowedClients:  []*partition.Client{},
 		}
 		tight := *loose
 		tight.MaxImbalance = rapid.Float64Range(1, loose.MaxImbalance).Draw(rt, "tighter maxImbalance")
-		tight.MaxKeyShare = units.Share(rapid.Float64Range(0.001, float64(loose.MaxKeyShare)).Draw(rt, "tighter maxKeyShare"))
+		tight.MaxKeyShare = config.Share(rapid.Float64Range(0.001, float64(loose.MaxKeyShare)).Draw(rt, "tighter maxKeyShare"))
 		tight.MinDistinctKeys = rapid.IntRange(loose.MinDistinctKeys, 50).Draw(rt, "tighter minDistinctKeys")
 		tight.AllowedGrowth = loose.AllowedGrowth[:rapid.IntRange(0, len(loose.AllowedGrowth)).Draw(rt,
 			"tighter allowedGrowth")]

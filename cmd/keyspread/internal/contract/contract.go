@@ -18,7 +18,6 @@ import (
 
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/plan"
-	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/config"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
 	"github.com/keyspread/keyspread/partition"
@@ -53,7 +52,7 @@ type Contract struct {
 	// MaxImbalance limits the load of the busiest partition, as a multiple of the mean.
 	MaxImbalance float64 `json:"maxImbalance,omitempty" jsonschema:"minimum=1,example=1.5"`
 	// MaxKeyShare limits the largest key's share of the load.
-	MaxKeyShare units.Share `json:"maxKeyShare,omitempty" jsonschema:"exclusiveMinimum=0,example=20%"`
+	MaxKeyShare config.Share `json:"maxKeyShare,omitempty" jsonschema:"exclusiveMinimum=0,example=20%"`
 	// MinDistinctKeys is the required number of keys that have records and are partitioned by key.
 	MinDistinctKeys int `json:"minDistinctKeys,omitempty" jsonschema:"minimum=1,example=1000"`
 	// AllowedGrowth lists the partition counts that the topic may grow to.
@@ -62,7 +61,7 @@ type Contract struct {
 	AllowedClients []*partition.Client `json:"-"`
 
 	// MaxReorderedShare limits the share of reordered records when Scenario is simulated.
-	MaxReorderedShare units.Share `json:"maxReorderedShare,omitempty" jsonschema:"exclusiveMinimum=0,example=0.1%"`
+	MaxReorderedShare config.Share `json:"maxReorderedShare,omitempty" jsonschema:"exclusiveMinimum=0,example=0.1%"`
 	// Scenario is a path relative to the contract, or the name of an embedded scenario.
 	Scenario string `json:"scenario,omitempty" jsonschema:"minLength=1,example=peak.yaml"`
 	// Strategy selects the strategy to simulate. The default is [DefaultStrategy].

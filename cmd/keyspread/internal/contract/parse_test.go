@@ -12,7 +12,6 @@ import (
 	"gotest.tools/v3/golden"
 
 	"github.com/keyspread/keyspread/bench/finding"
-	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/config"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/contract"
 	"github.com/keyspread/keyspread/partition"
@@ -64,7 +63,7 @@ func TestParse(t *testing.T) {
 		lower.MaxImbalance != 0 || lower.MaxKeyShare != 0 || lower.MinDistinctKeys != 0 || lower.LineOf("maxImbalance") != 1 {
 		t.Errorf("parsed as %+v", lower)
 	}
-	for text, want := range map[string]units.Share{
+	for text, want := range map[string]config.Share{
 		"0.2": 0.2, "20 %": 0.2, "20%": 0.2, `"20 %"`: 0.2, "1": 1, "100 %": 1, "0.1 %": 0.001, "33.3 %": 0.333, "1.0": 1,
 	} {
 		if got := parse(t, "{topic: t, client: java, partitions: 1, maxKeyShare: "+text+"}")[0].MaxKeyShare; got != want {

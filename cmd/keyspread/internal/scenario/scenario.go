@@ -68,13 +68,13 @@ type Workload struct {
 	Rate      units.RecordRate `json:"rate,omitempty" positive:"true" jsonschema:"example=50000/s" help:"Mean record rate, excluding hot keys. Not allowed with replay."`
 	Arrivals  *Arrivals        `json:"arrivals,omitempty" help:"Arrival process. Default poisson."`
 	Keys      int              `json:"keys,omitempty" unit:"count" jsonschema:"minimum=1,maximum=20000000,example=1000000" help:"Number of synthetic users, such as 5M. Short for users: {count: N}."`
-	TopKey    units.Share      `json:"topKey,omitempty" positive:"true" jsonschema:"maximum=1,example=0.003" help:"Share of the records that the most active user has, such as 0.3%. Replaces the users' distribution."`
+	TopKey    config.Share     `json:"topKey,omitempty" positive:"true" jsonschema:"maximum=1,example=0.003" help:"Share of the records that the most active user has, such as 0.3%. Replaces the users' distribution."`
 	Users     *Population      `json:"users,omitempty" help:"Synthetic users; user-0 is the most active."`
 	Profile   string           `json:"profile,omitempty" help:"Key list or profile file to use instead of users."`
-	Coverage  units.Share      `json:"coverage,omitempty" positive:"true" jsonschema:"maximum=1,example=0.3" help:"Share of the traffic that the keys in profile have, if it lists only the largest. Default: what the file shows, or 100%."`
+	Coverage  config.Share     `json:"coverage,omitempty" positive:"true" jsonschema:"maximum=1,example=0.3" help:"Share of the traffic that the keys in profile have, if it lists only the largest. Default: what the file shows, or 100%."`
 	Replay    *ReplaySpec      `json:"replay,omitempty" help:"Trace to replay instead of users."`
 	Tenants   *Population      `json:"tenants,omitempty" help:"Tenants, or their number. The distribution sets each tenant's share of the users."`
-	TopTenant units.Share      `json:"topTenant,omitempty" positive:"true" jsonschema:"maximum=1,example=0.2" help:"Share of the records that the largest tenant has, such as 20%. Replaces the tenants' distribution."`
+	TopTenant config.Share     `json:"topTenant,omitempty" positive:"true" jsonschema:"maximum=1,example=0.2" help:"Share of the records that the largest tenant has, such as 20%. Replaces the tenants' distribution."`
 	Groups    *Groups          `json:"groups,omitempty" help:"Another grouping of users, such as country."`
 	Key       KeyScope         `json:"key,omitempty" help:"Attribute used as the record key. Default user."`
 	Order     OrderScope       `json:"order,omitempty" help:"Scope in which ordering is measured. Default key, or user with session keys."`
@@ -83,7 +83,7 @@ type Workload struct {
 	Trends    *Trends          `json:"trends,omitempty" help:"A series of new hot keys, trend-0, trend-1 and so on, which appear, peak and fade."`
 	Producers int              `json:"producers,omitempty" jsonschema:"minimum=1,maximum=1048576,example=5" help:"Number of independent producers. Default 1."`
 	Sizes     *Sizes           `json:"sizes,omitempty" help:"Record sizes, if the trace or profile has none."`
-	NullShare units.Share      `json:"nullShare,omitempty" jsonschema:"minimum=0,maximum=1,example=0.1" help:"Share of records without a key."`
+	NullShare config.Share     `json:"nullShare,omitempty" jsonschema:"minimum=0,maximum=1,example=0.1" help:"Share of records without a key."`
 	Warmup    units.Duration   `json:"warmup,omitempty" help:"Initial period to exclude from latency and utilisation."`
 	Peak      units.Duration   `json:"peak,omitempty" positive:"true" jsonschema:"example=1m" help:"Window over which utilisation is averaged, in whole seconds. Default: 1m, or the length of the shortest burst that the workload describes."`
 }
@@ -198,7 +198,7 @@ func (s *Service) Check() (string, *config.Problem) {
 type ConsumerChange struct {
 	At             units.Duration  `json:"at"`
 	Consumer       int             `json:"consumer" jsonschema:"minimum=0,example=3" help:"Consumer index, starting at 0."`
-	Speed          *units.Factor   `json:"speed,omitempty" jsonschema:"exclusiveMinimum=0,example=0.5" help:"Speed relative to normal, such as 0.5 or 50%."`
+	Speed          *config.Factor  `json:"speed,omitempty" jsonschema:"exclusiveMinimum=0,example=0.5" help:"Speed relative to normal, such as 0.5 or 50%."`
 	Stop           bool            `json:"stop,omitempty" help:"The consumer crashes, or pauses if it returns within the session timeout."`
 	Until          *units.Duration `json:"until,omitempty" positive:"true" jsonschema:"example=2m" help:"Time at which the consumer returns to normal. Default: never."`
 	Restart        *bool           `json:"restart,omitempty" help:"The consumer returns as a new process, so the group waits for its old session to expire. Default: the same process continues."`

@@ -70,7 +70,7 @@ func (s *Scenario) resolveTraffic() (string, *config.Problem) {
 }
 
 // model converts a population, whose largest member has the share top of the records unless that is 0.
-func (p *Population) model(top units.Share) traffic.Population {
+func (p *Population) model(top config.Share) traffic.Population {
 	if p == nil {
 		return traffic.Population{}
 	}
@@ -82,7 +82,7 @@ func (p *Population) model(top units.Share) traffic.Population {
 }
 
 // populationOf is the inverse of [Population.model].
-func populationOf(m traffic.Population) (_ *Population, top units.Share) {
+func populationOf(m traffic.Population) (_ *Population, top config.Share) {
 	if m.Count == 0 {
 		return nil, 0
 	}
@@ -90,7 +90,7 @@ func populationOf(m traffic.Population) (_ *Population, top units.Share) {
 	if m.Distribution != nil {
 		p.Distribution = Distribution(m.Distribution.String())
 	}
-	return p, units.Share(m.Top)
+	return p, config.Share(m.Top)
 }
 
 func (g *Groups) population() *Population {
@@ -144,11 +144,11 @@ type (
 	poissonArrivals  struct{}
 	constantArrivals struct{}
 	burstArrivals    struct {
-		OnShare units.Share    `json:"onShare,omitempty" jsonschema:"exclusiveMinimum=0,maximum=1,example=0.2" help:"Share of the time spent in bursts. Default 20%."`
+		OnShare config.Share   `json:"onShare,omitempty" jsonschema:"exclusiveMinimum=0,maximum=1,example=0.2" help:"Share of the time spent in bursts. Default 20%."`
 		Period  units.Duration `json:"period,omitempty" positive:"true" jsonschema:"example=10s" help:"Length of one burst and its pause. Default 10s."`
 	}
 	diurnalArrivals struct {
-		Amplitude units.Share    `json:"amplitude,omitempty" jsonschema:"exclusiveMinimum=0,maximum=1,example=0.6" help:"Relative swing. The default, 0.6, gives 0.4 to 1.6 times the mean rate."`
+		Amplitude config.Share   `json:"amplitude,omitempty" jsonschema:"exclusiveMinimum=0,maximum=1,example=0.6" help:"Relative swing. The default, 0.6, gives 0.4 to 1.6 times the mean rate."`
 		Day       units.Duration `json:"day,omitempty" positive:"true" jsonschema:"example=24h" help:"Length of one cycle. Default 24h."`
 		Start     units.Duration `json:"start,omitempty" help:"Offset into the cycle. At 0, the rate is at its mean and rising."`
 	}
@@ -235,7 +235,7 @@ func (q *Quantiles) SetEntry(name, text string) error {
 func (q Quantiles) MarshalJSON() ([]byte, error) {
 	entries := map[string]units.Duration{}
 	for share, value := range q {
-		entries[units.Share(share).String()] = value
+		entries[config.Share(share).String()] = value
 	}
 	return json.Marshal(entries)
 }
