@@ -338,9 +338,9 @@ func synthetic(t testing.TB, distribution string) *partition.KeyTable {
 	t.Helper()
 	space, err := traffic.ParseKeySpace(distribution)
 	assert.NilError(t, err)
-	keys, err := space.Keys(1)
+	drawn, err := space.Traffic(1, traffic.EveryKey)
 	assert.NilError(t, err)
-	return keys
+	return drawn.Keys
 }
 
 // Two hot keys are on neighbouring partitions, which the range assignor gives to one consumer.

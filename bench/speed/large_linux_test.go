@@ -105,8 +105,9 @@ func BenchmarkComparison(b *testing.B) {
 func writeKeys(b *testing.B, keySpace string) (dir string) {
 	space, err := traffic.ParseKeySpace(keySpace)
 	assert.NilError(b, err)
-	keys, err := space.Keys(1)
+	drawn, err := space.Traffic(1, traffic.EveryKey)
 	assert.NilError(b, err)
+	keys := drawn.Keys
 	csv := []byte("key,count\n")
 	for i := range keys.Len() {
 		csv = fmt.Appendf(csv, "%s,%d\n", keys.Key(i), keys.Records(i))

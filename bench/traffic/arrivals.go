@@ -22,9 +22,6 @@ import (
 // Hot keys do not follow bursts or daily cycles. Their records are evenly spaced under Constant,
 // and Poisson otherwise.
 type Arrivals interface {
-	// String returns the process with its parameters, such as bursts:0.2,10s.
-	fmt.Stringer
-
 	// validate describes the first invalid parameter. It returns empty strings if all are valid.
 	validate() (parameter, problem, fix string)
 
@@ -51,8 +48,6 @@ const second = float64(time.Second)
 
 // Poisson models many independent users. The gaps between records are independent and exponential.
 type Poisson struct{}
-
-func (Poisson) String() string { return "poisson" }
 
 func (Poisson) validate() (parameter, problem, fix string) { return "", "", "" }
 
@@ -106,8 +101,6 @@ func (p *poissonProcess) times(at []int64) int {
 // accumulate. Rates with up to nine decimals are exact, and others are rounded to 2^−32
 // records/s.
 type Constant struct{}
-
-func (Constant) String() string { return "constant" }
 
 func (Constant) validate() (parameter, problem, fix string) { return "", "", "" }
 
@@ -194,9 +187,6 @@ type Bursts struct {
 	On     float64       // share of time spent in bursts, in (0, 1]
 	Period time.Duration // length of a burst plus a pause
 }
-
-// String returns a text such as "bursts:0.2,10s".
-func (b Bursts) String() string { return fmt.Sprintf("bursts:%s,%v", formatFloat(b.On), b.Period) }
 
 func (b Bursts) validate() (parameter, problem, fix string) {
 	switch {
@@ -298,15 +288,6 @@ type Diurnal struct {
 	Amplitude float64       // in (0, 1]; at 1 the rate drops to zero once a day
 	Day       time.Duration // length of the cycle; shorten it to fit a short run
 	Start     time.Duration // offset into the cycle, from 0 to Day
-}
-
-// String returns "diurnal:" and the parameters.
-func (d Diurnal) String() string {
-	text := fmt.Sprintf("diurnal:%s,%v", formatFloat(d.Amplitude), d.Day)
-	if d.Start != 0 {
-		text += fmt.Sprintf(",%v", d.Start)
-	}
-	return text
 }
 
 func (d Diurnal) validate() (parameter, problem, fix string) {

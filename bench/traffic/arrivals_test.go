@@ -1,6 +1,7 @@
 package traffic
 
 import (
+	"fmt"
 	"math"
 	"math/big"
 	"testing"
@@ -194,7 +195,7 @@ func TestBursts(t *testing.T) {
 			}
 			control := ones(50)
 			control[0], control[49] = 1.1, 0.9
-			wantFit(t, b.String()+" within bursts", phases, ones(50), control)
+			wantFit(t, fmt.Sprintf("%+v", b)+" within bursts", phases, ones(50), control)
 			if b.On == 0.2 { // These bursts are long enough for a dispersion test.
 				counts := map[int64]int64{}
 				for _, at := range times {
@@ -255,8 +256,8 @@ func TestDiurnal(t *testing.T) {
 				flatter[i] = integral(Diurnal{d.Amplitude - 0.03, d.Day, d.Start}, 0, from, to)
 				later[i] = integral(d, 0.01, from, to)
 			}
-			wantFit(t, d.String(), counts, weights[:], flatter[:])
-			wantFit(t, d.String(), counts, weights[:], later[:])
+			wantFit(t, fmt.Sprintf("%+v", d), counts, weights[:], flatter[:])
+			wantFit(t, fmt.Sprintf("%+v", d), counts, weights[:], later[:])
 		}
 	}
 }

@@ -116,8 +116,8 @@ func TestValidate(t *testing.T) {
 		if _, err := d.Weights(); err == nil {
 			t.Errorf("%v: Weights succeeded, want an error", d)
 		}
-		if _, err := d.Keys(1); err == nil {
-			t.Errorf("%v: Keys succeeded, want an error", d)
+		if _, err := d.Traffic(1, EveryKey); err == nil {
+			t.Errorf("%v: Traffic succeeded, want an error", d)
 		}
 	}
 }
@@ -144,11 +144,11 @@ func TestDistributionRoundTrip(t *testing.T) {
 			KeyCount:     rapid.IntRange(1, partition.MaxKeys).Draw(t, "n"),
 			Records:      rapid.Int64Range(0, maxRecords).Draw(t, "m"),
 		}
-		got, err := ParseKeySpace(want.String())
+		got, err := ParseKeySpace(describe(want))
 		if err != nil || got != want {
 			t.Errorf("%s: got %v, %v", want, got, err)
 		}
-		if _, err := ParseDistribution(want.Distribution.String()); err != nil || !IsKeySpace(want.String()) {
+		if _, err := ParseDistribution(want.Distribution.String()); err != nil || !IsKeySpace(describe(want)) {
 			t.Errorf("%s: not recognised, %v", want, err)
 		}
 	})
@@ -171,7 +171,7 @@ func FuzzParseDistribution(f *testing.F) {
 			}
 			return
 		}
-		if again, err := ParseKeySpace(d.String()); err != nil || again != d || d.validate() != nil {
+		if again, err := ParseKeySpace(describe(d)); err != nil || again != d || d.validate() != nil {
 			t.Errorf("%q: %v is read back as %v, %v", text, d, again, err)
 		}
 	})

@@ -9,7 +9,7 @@ import (
 )
 
 // A KeySpace describes a synthetic set of keys and their record counts. [ParseKeySpace] reads one
-// from text, and [KeySpace.Keys] draws a key table from it.
+// from text, and [KeySpace.Traffic] draws a key table from it.
 type KeySpace struct {
 	Distribution Distribution // nil if TopKey is set
 	KeyCount     int          // number of possible keys, 1 to [partition.MaxKeys]
@@ -127,20 +127,10 @@ func (r numberRange) validate(n int64) (problem, fix string) {
 // A synthetic key is named keyPrefix followed by its rank, counting from 0.
 const keyPrefix = "user-"
 
-// Keys draws the record count of each key without generating the records. Keys are named user-0,
-// user-1 and so on, in descending order of weight. Keys that receive no records are omitted.
+// Traffic draws the record count of each key without generating the records, and returns traffic that knows its
+// [Origin]. Keys are named user-0, user-1 and so on, in descending order of weight. Keys without records are omitted.
 //
-// The result depends only on d and the seed. Keys needs 16 bytes of temporary memory per key, and
-// fails if a field is out of range.
-func (d KeySpace) Keys(seed uint64) (*partition.KeyTable, error) {
-	t, err := d.Traffic(seed, EveryKey)
-	if err != nil {
-		return nil, err
-	}
-	return t.Keys, nil
-}
-
-// Traffic is like [KeySpace.Keys], and returns the table as traffic that knows its [Origin]. The error is a
+// The result depends only on d and the arguments. The call needs 16 bytes of temporary memory per key. The error is a
 // [*finding.FieldError], also if the keys cannot be divided so that the largest tenant has its share.
 func (d KeySpace) Traffic(seed uint64, detail Detail) (*Traffic, error) {
 	weights, err := d.Weights()
@@ -165,6 +155,6 @@ func (d KeySpace) Traffic(seed uint64, detail Detail) (*Traffic, error) {
 	return &Traffic{Keys: table, Origin: origin}, nil
 }
 
-// keyCountStream identifies the random stream of [KeySpace.Keys]. Any number would do, but another one changes the
+// keyCountStream identifies the random stream of [KeySpace.Traffic]. Any number would do, but another one changes the
 // counts for a seed.
 const keyCountStream = 1

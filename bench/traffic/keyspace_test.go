@@ -17,10 +17,11 @@ func syntheticKeys(t testing.TB, text string, seed uint64) []string {
 	if err != nil {
 		t.Fatal(err)
 	}
-	table, err := d.Keys(seed)
+	drawn, err := d.Traffic(seed, EveryKey)
 	if err != nil {
 		t.Fatal(err)
 	}
+	table := drawn.Keys
 	if records, bytes := table.Total(); records != d.Records || bytes != 0 {
 		t.Errorf("%s: %d records and %d bytes", text, records, bytes)
 	}
@@ -66,10 +67,11 @@ func TestKeysDeterministic(t *testing.T) {
 // TestKeysOmitsEmpty checks that omitting keys without records does not rename the others.
 func TestKeysOmitsEmpty(t *testing.T) {
 	d := KeySpace{Distribution: Uniform{}, KeyCount: 1000, Records: 300}
-	table, err := d.Keys(1)
+	drawn, err := d.Traffic(1, EveryKey)
 	if err != nil {
 		t.Fatal(err)
 	}
+	table := drawn.Keys
 	if n := table.Len(); n < 220 || n > 300 { // 1000·(1 − e^−0.3) = 259 on average
 		t.Errorf("%d keys", n)
 	}
@@ -96,4 +98,23 @@ func content(t *partition.KeyTable) []string {
 		lines = append(lines, strings.TrimRight(fmt.Sprintf("%s %d %d %s", key, t.Records(i), t.Bytes(i), t.Tenant(i)), " "))
 	}
 	return lines
+}
+
+// describe returns the syntax of [ParseKeySpace], such as zipf:1.05,keys=1000000,records=1000000000.
+func describe(d KeySpace) string {
+	var parts []string
+	if d.Distribution != nil {
+		parts = append(parts, d.Distribution.String())
+	}
+	add := func(option string, value any, isSet bool) {
+		if isSet {
+			parts = append(parts, fmt.Sprint(option, "=", value))
+		}
+	}
+	add(keysOption, d.KeyCount, true)
+	add(topKeyOption, percent(d.TopKey), d.TopKey > 0)
+	add(tenantsOption, d.Tenants.Count, d.Tenants.Count > 0)
+	add(topTenantOption, percent(d.Tenants.Top), d.Tenants.Top > 0)
+	add(recordsOption, d.Records, true)
+	return strings.Join(parts, ",")
 }

@@ -132,7 +132,7 @@ func BenchmarkBinomial(b *testing.B) {
 }
 
 // BenchmarkMultinomial draws the counts of 10 million keys. It also reports the relative times of
-// [KeySpace.Weights] and [KeySpace.Keys].
+// [KeySpace.Weights] and [KeySpace.Traffic].
 func BenchmarkMultinomial(b *testing.B) {
 	const keys = 10_000_000
 	for _, dist := range []Distribution{Uniform{}, Zipf{1.05}, LogNormal{0, 1.5}, Pareto{1.16}} {
@@ -155,7 +155,7 @@ func BenchmarkMultinomial(b *testing.B) {
 						}
 					}},
 					variant{unit: "x-keys", pass: func() {
-						if _, err := d.Keys(1); err != nil {
+						if _, err := d.Traffic(1, EveryKey); err != nil {
 							b.Fatal(err)
 						}
 					}})

@@ -48,7 +48,7 @@ func TestDescribedShares(t *testing.T) {
 		assert.Check(t, within(tenant, space.Tenants.Top, 0.05), "%s: tenant %g", text, tenant)
 		assert.Check(t, tenants == space.Tenants.Count && drawn.Keys.Distinct() == space.KeyCount, text)
 
-		again, err := ParseKeySpace(space.String())
+		again, err := ParseKeySpace(describe(space))
 		assert.Check(t, err == nil && again == space, "%v", space)
 	}
 }

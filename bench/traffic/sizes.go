@@ -10,9 +10,6 @@ import (
 
 // Sizes is a distribution of record sizes: [FixedSize] or [UniformSizes]. Each record's size is drawn independently.
 type Sizes interface {
-	// String returns a short description, such as uniform:100,900.
-	fmt.Stringer
-
 	// validate describes the first invalid parameter. It returns empty strings if all are valid.
 	validate() (parameter, problem, fix string)
 
@@ -33,9 +30,6 @@ func sizeProblem(parameter string, size int) (string, string, string) {
 // FixedSize gives every record the same size, from 0 to [MaxSize] bytes.
 type FixedSize int
 
-// String returns a text such as "fixed:512", in bytes.
-func (f FixedSize) String() string { return fmt.Sprintf("fixed:%d", int(f)) }
-
 func (f FixedSize) validate() (parameter, problem, fix string) { return sizeProblem("fixed", int(f)) }
 
 func (f FixedSize) mean() float64 { return float64(f) }
@@ -50,9 +44,6 @@ func (f FixedSize) fill(column, _ []int32, _ uint64, _ int) {
 
 // UniformSizes draws sizes uniformly from Min to Max bytes, inclusive.
 type UniformSizes struct{ Min, Max int }
-
-// String returns a text such as "uniform:100,900", in bytes.
-func (b UniformSizes) String() string { return fmt.Sprintf("uniform:%d,%d", b.Min, b.Max) }
 
 func (b UniformSizes) validate() (parameter, problem, fix string) {
 	parameter, problem, fix = sizeProblem("min", b.Min)

@@ -18,10 +18,11 @@ func BenchmarkProfile(b *testing.B) {
 	if err != nil {
 		b.Fatal(err)
 	}
-	keys, err := d.Keys(1)
+	drawn, err := d.Traffic(1, traffic.EveryKey)
 	if err != nil {
 		b.Fatal(err)
 	}
+	keys := drawn.Keys
 	p := &profile.Profile{Keys: keys}
 	text := fileOf(b, p, profile.DefaultTopKeys)
 	perKey := func(b *testing.B) {

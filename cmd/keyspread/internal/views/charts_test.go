@@ -116,8 +116,9 @@ func TestChurnChartHasEveryChange(t *testing.T) {
 	java, err := partition.Lookup("java")
 	assert.NilError(t, err)
 	space := traffic.KeySpace{Distribution: traffic.Uniform{}, KeyCount: 2000, Records: 1e6}
-	keys, err := space.Keys(1)
+	drawn, err := space.Traffic(1, traffic.EveryKey)
 	assert.NilError(t, err)
+	keys := drawn.Keys
 	input, topic := &traffic.Traffic{Keys: keys}, partition.Topic{Client: java, Partitions: 12}
 	change := partition.Change{From: topic, To: topic.Resized(40)}
 	changes, err := placement.Churns(t.Context(), input, change, []int{13, 24, 18}, placement.ChurnOptions{})
