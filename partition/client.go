@@ -163,22 +163,6 @@ func (c *Client) Raw(d Digest, n int) string {
 	return strconv.FormatInt(int64(int32(d.Lo)), 10)
 }
 
-// CompatiblePreset looks for another partitioner in c's library that places keys as other does.
-func (c *Client) CompatiblePreset(other *Client) (preset *Client, ok bool) {
-	for i := range registry {
-		r := &registry[i]
-		if r.Source != c.Source || r.preset == c.preset || r.hash.Name != other.hash.Name ||
-			r.reduction.Name != other.reduction.Name {
-			continue
-		}
-		// Prefer a preset that spreads null keys, as default partitioners do.
-		if preset == nil || preset.Null == Hashed || preset.Null == PartitionZero {
-			preset = r
-		}
-	}
-	return preset, preset != nil
-}
-
 // IgnoresKey reports whether the client ignores keys, and so does not preserve per-key ordering.
 func (c *Client) IgnoresKey() bool { return c.Keyed != Hashed }
 

@@ -24,19 +24,19 @@ func flinkHash(hashCode uint32) uint32 {
 	return absolute(murmur3.Sum32(b[:])) & math.MaxInt32 // -2^31 becomes 0
 }
 
-// FlinkKeyGroups returns Flink's default number of key groups (the maximum parallelism). This is
+// flinkKeyGroups returns Flink's default number of key groups (the maximum parallelism). This is
 // 1.5 times the parallelism, rounded up to a power of two and clamped to [128, 32768].
-func FlinkKeyGroups(parallelism int) int {
+func flinkKeyGroups(parallelism int) int {
 	want := uint64(parallelism) + uint64(parallelism)/2
 	return int(min(max(uint64(1)<<bits.Len64(want-1), flinkMinKeyGroups), flinkMaxKeyGroups))
 }
 
 // flinkSubtask reduces a hash to one of n subtasks through its key group.
 var flinkSubtask = func() reduction {
-	group := func(h uint32, n int) int { return int(h % uint32(FlinkKeyGroups(n))) }
+	group := func(h uint32, n int) int { return int(h % uint32(flinkKeyGroups(n))) }
 	r := newReduction32("key-group", "floor((u mod P)·n / P), P = default maximum parallelism",
 		func(h uint32, n int32) int {
-			return int(int64(group(h, int(n))) * int64(n) / int64(FlinkKeyGroups(int(n))))
+			return int(int64(group(h, int(n))) * int64(n) / int64(flinkKeyGroups(int(n))))
 		})
 	r.Intermediate = func(d Digest, n int) int { return group(uint32(d.Lo), n) }
 	return r

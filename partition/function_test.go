@@ -71,9 +71,7 @@ func TestFuncNameSelectsNothing(t *testing.T) {
 		assert.Equal(t, client.ForEncoding(int64s), client)
 		assert.Equal(t, client.KnownImbalance(31), 0.0)
 		assert.Equal(t, client.Library(), partition.Java)
-		assert.Equal(t, partition.DefaultUnkeyed(client), partition.StickyPerBytes())
-		_, compatible := lookup(t, "sarama").CompatiblePreset(client)
-		assert.Check(t, !compatible)
+		assert.Equal(t, partition.DefaultUnkeyed(client), partition.DefaultUnkeyed(lookup(t, "java")))
 		topic := partition.Topic{Client: client, Partitions: 12}
 		for _, other := range []*partition.Client{nil, client, partition.FromFunc(name, func([]byte, int) int { return 0 })} {
 			change := partition.Change{From: partition.Topic{Client: other, Partitions: 6}, To: topic}

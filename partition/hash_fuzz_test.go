@@ -345,7 +345,7 @@ func FuzzFlink(f *testing.F) {
 	f.Fuzz(func(t *testing.T, key []byte, n uint32) {
 		parallelism := anyCount(n)
 		groups := keyGroups(parallelism)
-		if got := FlinkKeyGroups(parallelism); got != groups {
+		if got := flinkKeyGroups(parallelism); got != groups {
 			t.Fatalf("parallelism %d: got %d key groups, want %d", parallelism, got, groups)
 		}
 		if len(key) == 0 || !utf8.Valid(key) {

@@ -311,7 +311,7 @@ func TestFlinkKeyGroups(t *testing.T) {
 		1: 128, 2: 128, 85: 128, 86: 256, 170: 256, 171: 256, 172: 512, 341: 512, 342: 1024,
 		21845: 32768, 21846: 32768, 32768: 32768, MaxPartitions: 32768,
 	} {
-		if got := FlinkKeyGroups(parallelism); got != want {
+		if got := flinkKeyGroups(parallelism); got != want {
 			t.Errorf("parallelism %d: got %d, want %d", parallelism, got, want)
 		}
 	}

@@ -58,7 +58,7 @@ func (c Change) Expected() float64 {
 		case evenRanges.Name:
 			return 1 - commonRanges(min(n, m), max(n, m))
 		case flinkSubtask.Name:
-			return countMoved(from.reduction, max(FlinkKeyGroups(n), FlinkKeyGroups(m)), n, m)
+			return countMoved(from.reduction, max(flinkKeyGroups(n), flinkKeyGroups(m)), n, m)
 		}
 	}
 	if from.Custom != to.Custom {
@@ -199,7 +199,7 @@ func (c Change) CleanSplit() bool {
 	if from := c.From.client(); from.Custom || from.IsFunc() {
 		return few == many
 	}
-	return c.From.client().reduction.Name != flinkSubtask.Name || FlinkKeyGroups(few) == FlinkKeyGroups(many)
+	return c.From.client().reduction.Name != flinkSubtask.Name || flinkKeyGroups(few) == flinkKeyGroups(many)
 }
 
 func gcd(a, b int) int {

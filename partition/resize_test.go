@@ -137,8 +137,8 @@ func TestExpectedOfReductions(t *testing.T) {
 					t.Errorf("%s/%d to %s/%d: %v moved, want %v", pair[0], n, pair[1], m, got, want)
 				}
 				clean := m%n == 0 && !slices.Contains(source, -1)
-				if pair[0] == "flink" && n > 1 && partition.FlinkKeyGroups(n) != partition.FlinkKeyGroups(m) {
-					continue // the number of key groups changes; see CleanSplit
+				if pair[0] == "flink" && n > 1 && m > 85 {
+					continue // the number of key groups changes from 128 to 256; see CleanSplit
 				}
 				if c.CleanSplit() != clean {
 					t.Errorf("%s/%d to %s/%d: clean split %v, want %v (fed by %v)",

@@ -23,7 +23,7 @@ type narrowInt interface{ int8 | int16 | int32 }
 func NewMapping(c *Client, u Unkeyed) Builder {
 	return func(keys *KeyTable, partitions int) (_ Router, err error) {
 		defer Recover(&err)
-		if err := u.Check(); err != nil {
+		if err := u.check(); err != nil {
 			return nil, err
 		}
 		if err := c.Allows(partitions); err != nil {

@@ -205,7 +205,7 @@ func switchPoints(slots []int32) (ends []int) {
 func TestStickyUntilBytes(t *testing.T) {
 	const n, turns = 8, 4000
 	b := keyless(17*turns, 1, time.Millisecond, 1000)
-	slots := route(build(t, NewSticky(StickyPerBytes()), nil, n), b)
+	slots := route(build(t, NewSticky(javaUnkeyed), nil, n), b)
 	ends := switchPoints(slots)
 	for _, end := range ends {
 		if end%17 != 0 {
@@ -246,7 +246,7 @@ func TestStickyUntilBatch(t *testing.T) {
 // Sixteen records of 1024 bytes fill a batch exactly, so both sticky modes keep them together.
 func TestStickyBatchesFillExactly(t *testing.T) {
 	b := keyless(16*200, 1, time.Microsecond, 1024)
-	for _, u := range []Unkeyed{StickyPerBytes(), stickyPerBatch()} {
+	for _, u := range []Unkeyed{javaUnkeyed, stickyPerBatch()} {
 		u.Linger = time.Hour
 		ends := switchPoints(route(build(t, NewSticky(u), nil, 50), b))
 		for _, end := range ends {
@@ -345,7 +345,7 @@ func TestProducersAreIndependent(t *testing.T) {
 func routers(t testing.TB) map[string]Builder {
 	builders := map[string]Builder{
 		"round-robin":      NewRoundRobin(),
-		"sticky per bytes": NewSticky(StickyPerBytes()),
+		"sticky per bytes": NewSticky(javaUnkeyed),
 		"sticky per batch": NewSticky(stickyPerBatch()),
 	}
 	for _, name := range []string{"java", "librdkafka", "sarama", "kafkajs"} {
@@ -427,7 +427,7 @@ func TestBatchPart(t *testing.T) {
 
 // stickyPerBatch returns the defaults of Java 2.4 to 3.2 (KIP-480).
 func stickyPerBatch() Unkeyed {
-	u := StickyPerBytes()
+	u := javaUnkeyed
 	u.Until, u.Linger = UntilBatch, 0
 	return u
 }

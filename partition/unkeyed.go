@@ -58,7 +58,7 @@ const (
 
 // DefaultUnkeyed returns the client's default settings, with a seed of 0.
 func DefaultUnkeyed(c *Client) Unkeyed {
-	u := StickyPerBytes()
+	u := javaUnkeyed
 	switch c.preset {
 	case "franz-go":
 		u.BatchBytes, u.Linger = franzBytes, franzLinger
@@ -70,17 +70,14 @@ func DefaultUnkeyed(c *Client) Unkeyed {
 	return u
 }
 
-// StickyPerBytes returns the defaults of the current Java producer, which switches partition every
-// batch.size bytes (KIP-794).
-func StickyPerBytes() Unkeyed {
-	return Unkeyed{
-		Until: UntilBytes, BatchBytes: javaBatchBytes, Linger: javaLinger,
-		RandomLinger: librdkafkaLinger, RecordBytes: defaultRecordBytes,
-	}
+// javaUnkeyed has the defaults of the current Java producer, which switches partition every batch.size bytes (KIP-794).
+var javaUnkeyed = Unkeyed{
+	Until: UntilBytes, BatchBytes: javaBatchBytes, Linger: javaLinger,
+	RandomLinger: librdkafkaLinger, RecordBytes: defaultRecordBytes,
 }
 
-// Check returns an error for the first field that is out of range.
-func (u Unkeyed) Check() error {
+// check returns an error for the first field that is out of range.
+func (u Unkeyed) check() error {
 	switch {
 	case u.Until > UntilBatch:
 		return fmt.Errorf("sticky until %d is unknown: want bytes or batch", u.Until)
@@ -94,14 +91,6 @@ func (u Unkeyed) Check() error {
 		return fmt.Errorf("record size of %d bytes is out of range: want 1 or more", u.RecordBytes)
 	}
 	return nil
-}
-
-// String returns the name used in scenarios and results.
-func (u StickyUntil) String() string {
-	if u == UntilBatch {
-		return "batch"
-	}
-	return "bytes"
 }
 
 // Stream IDs for [Draw].
@@ -218,7 +207,7 @@ type keylessRouter struct {
 
 // NewRoundRobin returns a Builder for the "round-robin" strategy. Each producer cycles through the
 // partitions from 0 and ignores keys, like Java's RoundRobinPartitioner and kafka-go's default.
-func NewRoundRobin() Builder { return newKeyless(RoundRobin, StickyPerBytes()) }
+func NewRoundRobin() Builder { return newKeyless(RoundRobin, javaUnkeyed) }
 
 // NewSticky returns a Builder for the "sticky" strategy. Each producer stays on a partition for
 // one batch or a number of bytes and ignores keys, like Java with partitioner.ignore.keys=true.
@@ -226,7 +215,7 @@ func NewSticky(u Unkeyed) Builder { return newKeyless(Sticky, u) }
 
 func newKeyless(rule Rule, u Unkeyed) Builder {
 	return func(_ *KeyTable, partitions int) (Router, error) {
-		if err := u.Check(); err != nil {
+		if err := u.check(); err != nil {
 			return nil, err
 		}
 		if err := CheckCount(partitions); err != nil {

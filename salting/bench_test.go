@@ -47,7 +47,7 @@ func BenchmarkRoute(b *testing.B) {
 	java := plain(b, "java")
 	detect := hotkeys.Threshold{Share: .001, Window: 1e8}
 	heads := func(policy salting.HeadPolicy, rates []float64) partition.Builder {
-		return salting.Heads{Client: client(b, "java"), Unkeyed: partition.StickyPerBytes(), Policy: policy,
+		return salting.Heads{Client: client(b, "java"), Unkeyed: javaUnkeyed, Policy: policy,
 			Rates: rates}.Builder()
 	}
 	slots := make([]int32, length)
@@ -64,13 +64,13 @@ func BenchmarkRoute(b *testing.B) {
 		{"overflow", salting.Overflow{KeyRate: 700, PartitionRate: 17_000, Decay: time.Second}.Builder(java)},
 		{"salted/detected", salting.Salted{Detect: detect, Salts: 8}.Builder(java)},
 		{"isolated/detected", salting.SeparateTopic{Detect: detect, Partitions: 8}.Builder(java)},
-		{"two-choices", salting.TwoChoices{Client: client(b, "java"), Unkeyed: partition.StickyPerBytes()}.Builder()},
+		{"two-choices", salting.TwoChoices{Client: client(b, "java"), Unkeyed: javaUnkeyed}.Builder()},
 		{"w-choices/known", heads(salting.WChoices, rates.Base)},
 		{"w-choices/detected", heads(salting.WChoices, nil)},
 		{"d-choices/known", heads(salting.DChoices, rates.Base)},
 		{"d-choices/detected", heads(salting.DChoices, nil)},
 		{"round-robin", partition.NewRoundRobin()},
-		{"sticky", partition.NewSticky(partition.StickyPerBytes())},
+		{"sticky", partition.NewSticky(javaUnkeyed)},
 	} {
 		b.Run(row.name, func(b *testing.B) {
 			before := heap()

@@ -39,7 +39,7 @@ func zipfRates(z float64) []float64 {
 
 func heads(policy salting.HeadPolicy, rates []float64) salting.Heads {
 	return salting.Heads{
-		Client: grouping, Unkeyed: partition.StickyPerBytes(), Policy: policy, Rates: rates, Candidate: candidate,
+		Client: grouping, Unkeyed: javaUnkeyed, Policy: policy, Rates: rates, Candidate: candidate,
 	}
 }
 

@@ -8,7 +8,6 @@ import (
 
 	"pgregory.net/rapid"
 
-	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/salting"
 )
 
@@ -20,7 +19,7 @@ func digit(key []byte, j, _ int) int { return int(key[j] - '0') }
 func TestHeadsByHand(t *testing.T) {
 	keys := table(t, "0123", "1200", "3100")
 	h := salting.Heads{
-		Client: client(t, "java"), Unkeyed: partition.StickyPerBytes(), Share: .2, Rates: []float64{70, 15, 15},
+		Client: client(t, "java"), Unkeyed: javaUnkeyed, Share: .2, Rates: []float64{70, 15, 15},
 		Policy: salting.WChoices, Candidate: digit,
 	}
 	b := batch(0, 0, 1, 0, 0, 0, 2, 0, 0)
@@ -66,7 +65,7 @@ func TestHeadsLowerBound(t *testing.T) {
 }
 
 func TestHeadsErrors(t *testing.T) {
-	good := salting.Heads{Client: client(t, "java"), Unkeyed: partition.StickyPerBytes()}
+	good := salting.Heads{Client: client(t, "java"), Unkeyed: javaUnkeyed}
 	for want, change := range map[string]func(h *salting.Heads){
 		"d-choices: head key share 1 must be":  func(h *salting.Heads) { h.Policy, h.Share = salting.DChoices, 1 },
 		"w-choices: -1 counters":               func(h *salting.Heads) { h.Counters = -1 },

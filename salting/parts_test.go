@@ -15,7 +15,7 @@ func TestParts(t *testing.T) {
 	const n = 12
 	keys := table(t, "user-8831", "user-1", "user-2")
 	java := client(t, "java")
-	plain := partition.NewMapping(java, partition.StickyPerBytes())
+	plain := partition.NewMapping(java, javaUnkeyed)
 	hot := hotkeys.List(0)
 	salted := salting.Salted{Hot: hot, Salts: 8, Choose: salting.ByRoundRobin}
 	placed := salting.Salted{Hot: hot, Salts: 8, Choose: salting.ByRoundRobin, Place: salting.Chosen}
@@ -32,7 +32,7 @@ func TestParts(t *testing.T) {
 		"salted": {salted.Builder(plain), 8, n},
 		"placed": {placed.Builder(plain), 8, n},
 		"two-choices": {
-			salting.TwoChoices{Client: java, Unkeyed: partition.StickyPerBytes(), Seed: 3}.Builder(), 2, n,
+			salting.TwoChoices{Client: java, Unkeyed: javaUnkeyed, Seed: 3}.Builder(), 2, n,
 		},
 		"isolated and salted": {
 			salting.SeparateTopic{Hot: hot, Partitions: 3, Within: salted.Builder(plain)}.Builder(plain), 8, 3,

@@ -211,7 +211,7 @@ func TestReferenceRuns(t *testing.T) {
 			t.Errorf("z=%v: %v records of k1, k2, k3, want %v", run.z, number[:3], run.counts)
 		}
 		for i, n := range counts {
-			unkeyed := partition.StickyPerBytes()
+			unkeyed := javaUnkeyed
 			maximum, state := routeReference(t, partition.NewMapping(grouping, unkeyed), keys, stream, n)
 			if got := (maxState{maximum, state}); got != run.kg[i] {
 				t.Errorf("z=%v, W=%d: key grouping %v, want %v", run.z, n, got, run.kg[i])
@@ -242,7 +242,7 @@ func TestReferenceHash(t *testing.T) {
 		if got, want := referenceHash(13, []byte("k1"), n), []int{3, 8, 48, 48}[i]; got != want {
 			t.Errorf("W=%d: key grouping sends k1 to %d, want %d", n, got, want)
 		}
-		r, err := salting.TwoChoices{Client: grouping, Unkeyed: partition.StickyPerBytes(),
+		r, err := salting.TwoChoices{Client: grouping, Unkeyed: javaUnkeyed,
 			Candidates: pair}.Builder()(referenceKeys(t, 10_000), n)
 		if err != nil {
 			t.Fatal(err)
@@ -308,11 +308,11 @@ func TestLognormalReferenceRuns(t *testing.T) {
 		keys := referenceKeys(t, n)
 		for i, w := range []int{5, 10, 50, 100} {
 			mean := float64(len(stream)) / float64(w)
-			maximum := routeCounting(t, partition.NewMapping(grouping, partition.StickyPerBytes()), keys, stream, w, nil)
+			maximum := routeCounting(t, partition.NewMapping(grouping, javaUnkeyed), keys, stream, w, nil)
 			if got := (float64(maximum) - mean) / float64(len(stream)); math.Abs(got-run.kg[i]) > 5.1e-5 {
 				t.Errorf("%s, W=%d: key grouping I/m = %.5f, want %.4f", run.name, w, got, run.kg[i])
 			}
-			two := salting.TwoChoices{Client: grouping, Unkeyed: partition.StickyPerBytes(), Candidates: pair}
+			two := salting.TwoChoices{Client: grouping, Unkeyed: javaUnkeyed, Candidates: pair}
 			maximum = routeCounting(t, two.Builder(), keys, stream, w, nil)
 			if got := maximum - len(stream)/w; got != run.pkg[i] {
 				t.Errorf("%s, W=%d: two choices I = %d, want %d", run.name, w, got, run.pkg[i])

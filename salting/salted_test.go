@@ -23,6 +23,8 @@ func client(t testing.TB, name string) *partition.Client {
 	return c
 }
 
+var javaUnkeyed = partition.DefaultUnkeyed(partition.Topic{}.WithDefaults().Client)
+
 // plain returns the Builder for a client's default partitioner.
 func plain(t testing.TB, name string) partition.Builder {
 	t.Helper()
@@ -489,12 +491,12 @@ func TestHotKeysChangeWithinBatch(t *testing.T) {
 		b := stream(t)
 		n, k := rapid.IntRange(1, 9).Draw(t, "partitions"), rapid.IntRange(2, 5).Draw(t, "salts")
 		s := salting.Salted{Hot: source, Salts: k, Choose: salting.ByRoundRobin}
-		router, err := s.Builder(partition.NewMapping(java, partition.StickyPerBytes()))(keys, n)
+		router, err := s.Builder(partition.NewMapping(java, javaUnkeyed))(keys, n)
 		if err != nil {
 			t.Fatal(err)
 		}
 		isolated, err := salting.SeparateTopic{Hot: source,
-			Partitions: 2}.Builder(partition.NewMapping(java, partition.StickyPerBytes()))(keys, n)
+			Partitions: 2}.Builder(partition.NewMapping(java, javaUnkeyed))(keys, n)
 		if err != nil {
 			t.Fatal(err)
 		}

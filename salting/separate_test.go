@@ -65,7 +65,7 @@ func TestSaltedWithinSeparateTopic(t *testing.T) {
 // Stateful sub-routers must behave as if each received only its own records.
 func TestSeparateTopicSubRoutersAreIndependent(t *testing.T) {
 	keys := users(t, 40)
-	two := salting.TwoChoices{Client: client(t, "java"), Unkeyed: partition.StickyPerBytes(), Seed: 3}.Builder()
+	two := salting.TwoChoices{Client: client(t, "java"), Unkeyed: javaUnkeyed, Seed: 3}.Builder()
 	key := plain(t, "java")
 	rapid.Check(t, func(t *rapid.T) {
 		source, err := hotkeys.Top(rates(t), 3)

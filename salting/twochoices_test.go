@@ -16,7 +16,7 @@ import (
 func candidates(key []byte, _ int) (first, second int) { return int(key[0] - '0'), int(key[1] - '0') }
 
 func TestTwoChoicesByHand(t *testing.T) {
-	two := salting.TwoChoices{Client: client(t, "java"), Unkeyed: partition.StickyPerBytes(), Candidates: candidates}
+	two := salting.TwoChoices{Client: client(t, "java"), Unkeyed: javaUnkeyed, Candidates: candidates}
 	r := build(t, two.Builder(), table(t, "01", "10", "12", "22"), 3)
 	b := batch(0, 0, 0, 1, 1, 2, 2, 3, 3, 0, 0)
 	b.Source = []int32{0, 0, 0, 0, 0, 0, 0, 0, 0, 9, 9}
@@ -37,7 +37,7 @@ func TestTwoChoicesDefaultCandidates(t *testing.T) {
 	const n, all = 12, 20_000
 	keys := users(t, all)
 	java := client(t, "java")
-	two := salting.TwoChoices{Client: java, Unkeyed: partition.StickyPerBytes(), Seed: 5}
+	two := salting.TwoChoices{Client: java, Unkeyed: javaUnkeyed, Seed: 5}
 	r := build(t, two.Builder(), keys, n)
 	whole := 0
 	for key := range int32(all) {
@@ -64,7 +64,7 @@ func TestTwoChoicesDefaultCandidates(t *testing.T) {
 }
 
 func TestTwoChoicesCountsNullKeys(t *testing.T) {
-	two := salting.TwoChoices{Client: client(t, "kafkajs"), Unkeyed: partition.StickyPerBytes(), Candidates: candidates}
+	two := salting.TwoChoices{Client: client(t, "kafkajs"), Unkeyed: javaUnkeyed, Candidates: candidates}
 	r := build(t, two.Builder(), table(t, "01"), 3)
 	if got, want := route(r, batch(-1, 0, 0, -1, 0)), []int32{0, 1, 0, 1, 0}; !slices.Equal(got, want) {
 		t.Errorf("%v, want %v", got, want)
@@ -78,7 +78,7 @@ func TestTwoChoicesCountsNullKeys(t *testing.T) {
 }
 
 func TestTwoChoicesErrors(t *testing.T) {
-	two := salting.TwoChoices{Client: client(t, "java"), Unkeyed: partition.StickyPerBytes(), Candidates: candidates}
+	two := salting.TwoChoices{Client: client(t, "java"), Unkeyed: javaUnkeyed, Candidates: candidates}
 	if _, err := two.Builder()(table(t, "01", "04"), 3); err == nil || !strings.Contains(err.Error(), `candidates 0 and 4 of key "04": must be from 0 to 2`) {
 		t.Errorf("error %v does not name the candidate", err)
 	}

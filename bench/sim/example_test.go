@@ -46,7 +46,7 @@ func Example() {
 	if err != nil {
 		panic(err)
 	}
-	router, err := partition.NewMapping(java, partition.StickyPerBytes())(stream.Keys(), 12)
+	router, err := partition.NewMapping(java, partition.DefaultUnkeyed(java))(stream.Keys(), 12)
 	if err != nil {
 		panic(err)
 	}

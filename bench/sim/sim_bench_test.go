@@ -24,7 +24,7 @@ func benchRouter(b *testing.B, keys *partition.KeyTable, strategy string) partit
 	if err != nil {
 		b.Fatal(err)
 	}
-	builder := partition.NewMapping(java, partition.StickyPerBytes())
+	builder := partition.NewMapping(java, partition.DefaultUnkeyed(java))
 	switch strategy {
 	case "salted":
 		rates := hotkeys.Rates{Base: make([]float64, keys.Len())}
@@ -37,7 +37,7 @@ func benchRouter(b *testing.B, keys *partition.KeyTable, strategy string) partit
 		}
 		builder = salting.Salted{Hot: top, Salts: 8}.Builder(builder)
 	case "two-choices":
-		builder = salting.TwoChoices{Client: java, Unkeyed: partition.StickyPerBytes()}.Builder()
+		builder = salting.TwoChoices{Client: java, Unkeyed: partition.DefaultUnkeyed(java)}.Builder()
 	}
 	r, err := builder(keys, benchPartitions)
 	if err != nil {

@@ -99,7 +99,7 @@ func (m *Mapper) Agreement() (notes []string) {
 					reference.Name, client.Name, units.FormatCount(a.same), units.Plural(a.total, "key")))
 			}
 		}
-		if preset, ok := client.CompatiblePreset(reference); ok && differ {
+		if preset := compatiblePreset(client, reference); preset != nil && differ {
 			notes = append(notes, fmt.Sprintf("To make %s match %s, use %s (preset %s).",
 				client.Name, reference.Name, preset.Option, preset.Name))
 		}
@@ -121,4 +121,19 @@ func (m *Mapper) Findings() (found []finding.Finding) {
 		}
 	}
 	return found
+}
+
+// compatiblePreset returns another partitioner in the client's library that places keys as the reference does, or nil.
+func compatiblePreset(client, reference *partition.Client) (preset *partition.Client) {
+	for _, c := range partition.Clients() {
+		if c.Source != client.Source || c.Name == client.Name || c.Hash() != reference.Hash() ||
+			c.Reduction() != reference.Reduction() {
+			continue
+		}
+		// Prefer a preset that spreads null keys, as default partitioners do.
+		if preset == nil || preset.Null.Decides() {
+			preset = c
+		}
+	}
+	return preset
 }
