@@ -9,15 +9,15 @@ import (
 
 // A Benchmark is one line in the Go benchmark format (https://go.dev/design/14313-benchmark-format).
 type Benchmark struct {
-	Name   string // without the prefix "Benchmark"
-	Values []BenchmarkValue
+	Name   string           // without the prefix "Benchmark"
+	Values []BenchmarkValue // in the order in which they are printed
 }
 
 // A BenchmarkValue is one metric of a benchmark.
 type BenchmarkValue struct {
-	Unit   string
-	Better string // "lower", "higher" or empty
-	Value  float64
+	Unit   string  // such as "p99-sec"; also names the metric
+	Better string  // "lower", "higher" or empty
+	Value  float64 // in Unit
 }
 
 // Add appends a metric unless its value is nil.

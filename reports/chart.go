@@ -15,16 +15,16 @@ type Chart struct {
 	Name string
 	// Title states the finding. Subtitle says what is shown, and whether it is simulated or measured.
 	Title, Subtitle string
-	X, Y            Axis
+	X, Y            Axis // horizontal and vertical
 
-	Lines   []Line
-	Marks   []Mark
-	Levels  []Mark   // horizontal lines through these points, beside which their names stand
-	Loads   []*Loads // drawn side by side on one scale
-	Bars    []*Bars  // likewise
-	Dots    []Dot
-	HeatMap *HeatMap
-	Table   *BarTable
+	Lines   []Line    // the series of a line chart
+	Marks   []Mark    // the points of a scatter plot, or points that stand out on Lines
+	Levels  []Mark    // horizontal lines through these points, beside which their names stand
+	Loads   []*Loads  // drawn side by side on one scale
+	Bars    []*Bars   // likewise
+	Dots    []Dot     // the rows of a dot plot, from top to bottom
+	HeatMap *HeatMap  // the moves between partitions
+	Table   *BarTable // several metrics for each row, as bars
 	// Limit, if positive, is a value of Loads or Dots, or a utilisation on the Y axis of Lines and Marks,
 	// that is marked with a dashed line.
 	Limit float64
@@ -41,20 +41,20 @@ const MaxRows = 200
 
 // An Axis describes the values along one side of a chart.
 type Axis struct {
-	Label   string
-	Unit    units.Kind
-	Log     bool      // logarithmic scale; all values must be positive
-	TicksAt []float64 // in ascending order; nil selects round numbers
+	Label   string     // names the quantity, without its unit
+	Unit    units.Kind // formats the numbers at the ticks
+	Log     bool       // logarithmic scale; all values must be positive
+	TicksAt []float64  // in ascending order; nil selects round numbers
 }
 
 // A Line is one series of a line chart.
 type Line struct {
-	Name   string
-	Points []Point
+	Name   string  // labels the series
+	Points []Point // the data, which Join connects
 	// Reference marks a limit or an expectation, which is drawn dashed.
 	Reference bool
-	Tone      Tone
-	Join      Join
+	Tone      Tone // colours the line; the zero value leaves the choice to the figure
+	Join      Join // the zero value is Ascending
 }
 
 // A Join says how the points of a line are connected.
@@ -67,64 +67,66 @@ const (
 	Unjoined              // not at all, because the values between them are unknown
 )
 
-// A Point is a position in the units of the axes.
-type Point struct{ X, Y float64 }
+// A Point is a position in a chart.
+type Point struct {
+	X, Y float64 // in the units of the axes
+}
 
 // A Mark is a labelled point.
 type Mark struct {
-	Name string
+	Name string // stands beside the point
 	Point
-	Tone Tone
+	Tone Tone // colours the point
 }
 
 // Loads is a series of utilisations, in which 1 is full capacity. Each bar has the colour of [ToneOf].
 type Loads struct {
-	Name    string // title of a panel, which then also states its highest value
-	First   int    // position of the first value on the X axis
-	Values  []float64
-	Follows Scaling
+	Name    string    // title of a panel, which then also states its highest value
+	First   int       // position of the first value on the X axis
+	Values  []float64 // one per bar
+	Follows Scaling   // how the values change with the controls of a [WhatIf]
 	// Keys marks what a hot key contributes to some bars. X is the position of the bar, and the name may be empty.
 	Keys []Mark
 }
 
 // Bars is the load of each partition, where the capacity is unknown.
 type Bars struct {
-	Name   string // title of a panel
-	Values []float64
+	Name   string    // title of a panel
+	Values []float64 // by partition, in the unit of the Y axis
 	// Even is the value of each bar under an even distribution. If it is nil, the mean is used.
 	Even []float64
 	// Highlight names a part of one bar, such as the top key. It may be empty.
 	Highlight      string
-	HighlightIndex int
-	HighlightValue float64
+	HighlightIndex int     // the index of that bar in Values
+	HighlightValue float64 // the height of that part, in the unit of Values
 }
 
 // A Dot is one row of a dot plot: a value on the X axis, with a line from Low to High.
 type Dot struct {
-	Group            string // heads the consecutive rows that have it; may be empty
-	Name             string
-	Value, Low, High float64
-	Tone             Tone
+	Group            string  // heads the consecutive rows that have it; may be empty
+	Name             string  // labels the row
+	Value, Low, High float64 // in the unit of the X axis
+	Tone             Tone    // colours the dot
 }
 
 // A BarTable is a table in which each column is a panel of horizontal bars. The first column holds utilisations, whose
 // bars have the colour of [ToneOf] for Chart.Limit.
 type BarTable struct {
-	Columns []BarColumn
-	Rows    []BarRow
+	Columns []BarColumn // from left to right
+	Rows    []BarRow    // from top to bottom; see MaxRows
 }
 
 // A BarColumn is one panel of a [BarTable].
 type BarColumn struct {
-	Title string
+	Title string // heads the panel
 	Axis
 	AtLeast float64 // the lowest end of the scale, so that a negligible value does not fill the panel
 }
 
 // A BarRow is one row of a [BarTable].
 type BarRow struct {
-	Group  string // heads the consecutive rows that have it; may be empty
-	Name   string
+	Group  string    // heads the consecutive rows that have it; may be empty
+	Name   string    // stands to the left of the bars
 	Remark string    // goes below the name; may be empty
 	Stated bool      // the title is about this row
 	Values []float64 // by column; NaN if unknown
@@ -132,8 +134,8 @@ type BarRow struct {
 
 // A HeatMap is a sparse matrix of the keys that go from one partition (row) to another (column).
 type HeatMap struct {
-	Rows, Columns int
-	Cells         []HeatCell
+	Rows, Columns int        // the old and the new partition count
+	Cells         []HeatCell // the entries that are not zero
 }
 
 // Validate returns an error if the matrix is empty or a cell lies outside it.
@@ -151,8 +153,8 @@ func (m *HeatMap) Validate() error {
 
 // A HeatCell is one entry of a heat map. Row and Column start at 0.
 type HeatCell struct {
-	Row, Column int
-	Value       float64
+	Row, Column int     // the old and the new partition
+	Value       float64 // what moves between them; decides the colour
 }
 
 // AddPoint appends a point to the named line, which it creates if necessary, and returns the line.

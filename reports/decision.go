@@ -13,21 +13,21 @@ type Decision struct {
 
 // A WhatIf gives an HTML page two controls, which rescale its [Loads] and the cells that have a [Rescale].
 type WhatIf struct {
-	Rate, Throughput Control
+	Rate, Throughput Control // the topic's rate, and what one consumer processes
 	// These are the highest utilisations that fit, of a consumer and of a partition's write throughput.
 	Limit, WriteLimit float64
 }
 
 // A Control is a positive number that the reader can change.
 type Control struct {
-	Label string
-	Value float64
-	Unit  string // follows the number, as in "/s" or "MB/s"
+	Label string  // names the quantity
+	Value float64 // the initial value, in Unit
+	Unit  string  // follows the number, as in "/s" or "MB/s"
 }
 
 // A Rescale says how a cell follows the controls of a [WhatIf].
 type Rescale struct {
-	Shows Figure `json:"shows"`
+	Shows Figure `json:"shows"` // the kind of figure that the cell holds
 	// Consumer is a utilisation that is proportional to the rate divided by the throughput. Write is one that is
 	// proportional to the rate alone, or 0.
 	Consumer float64 `json:"consumer,omitempty"`

@@ -15,11 +15,11 @@ import (
 type Document struct {
 	// Title is the heading in Markdown and in combined reports.
 	Title    string
-	Decision *Decision
-	WhatIf   *WhatIf // precedes the tables
+	Decision *Decision // opens a review
+	WhatIf   *WhatIf   // precedes the tables
 	// Summary gives the answer in one to three sentences.
 	Summary []string
-	Tables  []*Table
+	Tables  []*Table // follow the summary
 	// Notes are sentences that follow the tables.
 	Notes []string
 	// Details are definitions and explanations that only verbose output shows.
@@ -61,14 +61,14 @@ type Document struct {
 
 // A Procedure is a list of steps to follow in order.
 type Procedure struct {
-	Steps []Step `json:"steps,omitempty"`
-	Undo  string `json:"undo,omitempty"` // how to go back, and what cannot be undone
+	Steps []Step `json:"steps,omitempty"` // empty if there is nothing to do
+	Undo  string `json:"undo,omitempty"`  // how to go back, and what cannot be undone
 }
 
 // A Step is one instruction.
 type Step struct {
-	Action     string   `json:"action"` // identifies the step for programs; only JSON has it
-	Text       string   `json:"text"`
+	Action     string   `json:"action"`               // identifies the step for programs; only JSON has it
+	Text       string   `json:"text"`                 // the instruction, in complete sentences
 	Command    string   `json:"command,omitempty"`    // one line for a POSIX shell
 	Properties []string `json:"properties,omitempty"` // settings, each as name=value or as a line of code
 }
@@ -76,9 +76,9 @@ type Step struct {
 // A Check is the outcome of one comparison with a limit.
 type Check struct {
 	Subject string // topic, scenario or policy
-	Rule    string
-	Status  Status
-	Message string
+	Rule    string // such as "maxImbalance"
+	Status  Status // only Failed fails a build
+	Message string // gives the observed value and the limit
 	File    string // file that states the rule; may be empty
 	Line    int    // 1-based line in File
 }

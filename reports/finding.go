@@ -8,9 +8,9 @@ import (
 
 // A Finding is a [finding.Finding] in words.
 type Finding struct {
-	Code     finding.Code
-	Severity finding.Severity
-	Text     string // what could go wrong, and what to do
+	Code     finding.Code     // identifies the finding for programs
+	Severity finding.Severity // decides whether and where the text is shown
+	Text     string           // what could go wrong, and what to do
 }
 
 // AllFindings returns the findings of d and its sections once each, the most severe first.
@@ -50,8 +50,8 @@ type Page struct {
 	Summary   []string // that of the document, after any warning about the coverage
 	Blocked   bool     // Summary holds blockers instead of a verdict
 	Warnings  []string // of this page, unless an earlier one has them
-	Details   []string
-	Sections  []*Page
+	Details   []string // those of the document, and its findings that are notes
+	Sections  []*Page  // the pages of the document's sections
 }
 
 // Page sorts the findings of d into the places where people read them. Notes join the details. Blockers replace the

@@ -13,9 +13,9 @@ import (
 
 // A Gauge is one Prometheus sample. Samples with the same name must have the same help text.
 type Gauge struct {
-	Name, Help string
-	Labels     map[string]string
-	Value      float64
+	Name, Help string            // the metric's name, and its HELP line
+	Labels     map[string]string // values by label name; may be nil
+	Value      float64           // in the unit that Name ends with
 }
 
 func encodePrometheus(w io.Writer, d *Document) error {

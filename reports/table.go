@@ -11,8 +11,8 @@ import (
 // A Table is a list of rows. Its columns are the distinct column names of its cells, in order of
 // first appearance. A column without any value is left out.
 type Table struct {
-	Title string
-	Rows  []Row
+	Title string // stands above the table; may be empty
+	Rows  []Row  // from top to bottom
 	// Stream replaces Rows if the rows are too many to keep in memory.
 	Stream RowSource
 	// Verbose hides the table from the default output.
@@ -33,7 +33,7 @@ type RowSource func(add func(cells ...Cell) bool) error
 
 // A Cell is one value in a table.
 type Cell struct {
-	Column string
+	Column string // the heading of the column that the cell belongs to
 	// Value is a string, bool, int64, float64, [Interval] or [Key]. It is nil if the value is unknown.
 	Value any
 	// Unit selects the formatting of a number.
@@ -48,7 +48,9 @@ type Cell struct {
 }
 
 // An Interval is a median with the range of the values around it.
-type Interval struct{ Median, Low, High float64 }
+type Interval struct {
+	Median, Low, High float64 // in the unit of the cell
+}
 
 // A Key is a string that CSV output does not protect against spreadsheet formulas, so that scripts
 // can join the output with their input.
@@ -112,8 +114,8 @@ func (c Cell) String() string {
 
 // A Column is a visible column of a table.
 type Column struct {
-	Name    string
-	Numeric bool
+	Name    string // the heading, as in [Cell.Column]
+	Numeric bool   // the column holds numbers, and so is aligned to the right
 }
 
 // SplitColumns returns the visible columns of rows, split as in text output into parts that fit a page.
