@@ -51,7 +51,7 @@ func (p placer) movable() func(input.Placed) bool {
 // because they may predate the router.
 func (p placer) recent() []input.Placed {
 	end := p.newest[len(p.newest)-1].Time
-	// Three decay times are a judgement. A shorter period would be dominated by the burst that the router allows, and a
+	// A period under three decay times would be dominated by the burst that the router allows, and a
 	// longer period would be slower to show that a router was deployed or removed.
 	list := p.newest[slices.IndexFunc(p.newest, func(rec input.Placed) bool {
 		return end.Sub(rec.Time).Seconds() <= 3*p.Routing.Overflow.DecaySeconds
@@ -62,9 +62,8 @@ func (p placer) recent() []input.Placed {
 // undiverted looks for a partition that receives far more than the overflow router would let through. A smaller
 // excess can also come from bursts or unequal producers, so it is a finding.
 func (p placer) undiverted(r *RuleResult) string {
-	// The factors are judgements. An excess of up to 5% is taken for noise, and only an excess of over 25% fails the
-	// rule. Lower factors would fail builds because of a burst, and higher factors would miss a producer without the
-	// router.
+	// An excess of up to 5% is taken for noise, and only an excess of over 25% fails the rule. Lower factors would fail
+	// builds because of a burst, and higher factors would miss a producer without the router.
 	const suspicious, tolerance = 1.05, 1.25
 	o := p.overflow()
 	if o == nil {

@@ -217,10 +217,10 @@ func (p placer) unrouted(r *RuleResult) string {
 // unsalted looks for a salted key that has too many records on its hashed partition. That may be one of its planned
 // partitions, so no single record shows a fault.
 func (p placer) unsalted(r *RuleResult) string {
-	// The three values are judgements. With 300 records, the share of a key with two partitions has a standard error of
-	// 3 percentage points, and older records would hide a recent change. The significance is strict because every
-	// salted key is tested in every CI run. The share must also be 10% above the plan, because without times all
-	// records count, and then even a harmless excess is significant.
+	// With 300 records, the share of a key with two partitions has a standard error of 3 percentage points, and older
+	// records would hide a recent change. The significance is strict because every salted key is tested in every CI
+	// run. The share must also be 10% above the plan, because without times all records count, and then even a harmless
+	// excess is significant.
 	const latest, significance, minExcess = 300, 1e-6, 1.1
 	atHome := map[int][]bool{} // by key, in time order
 	for _, rec := range p.newest {
@@ -278,10 +278,10 @@ type tally struct {
 // settled reports whether the wrong records are strays, or have stopped. If a producer still wrote them, the run of
 // correct records at the end would be no longer than the earlier runs.
 func (t tally) settled() bool {
-	// The values are judgements. One record in 200 may be a stray. The last run must be three times the longest earlier
-	// run, because equal runs are common by chance. It must also have 20 records, because the earlier runs are empty if
-	// every record was wrong before a deployment. Higher factors would fail a finished deployment for longer, and lower
-	// factors would pass an unfinished deployment more often.
+	// One record in 200 may be a stray. The last run must be three times the longest earlier run, because equal runs
+	// are common by chance. It must also have 20 records, because the earlier runs are empty if every record was wrong
+	// before a deployment. Higher factors would fail a finished deployment for longer, and lower factors would pass an
+	// unfinished deployment more often.
 	const strayShare, minRun, runFactor = 200, 20, 3
 	return t.wrong <= t.records/strayShare || t.since >= max(minRun, runFactor*t.longest)
 }
@@ -289,8 +289,8 @@ func (t tally) settled() bool {
 // tally counts the latest of the selected records, or all of them if they have no times.
 // It calls selected in time order.
 func (p placer) tally(selected func(input.Placed) bool) (t tally) {
-	// A topic keeps the records from before the plan, so only the latest count. The number is a judgement: it allows 5
-	// strays. With fewer records, a producer with a small share of the traffic could go unseen.
+	// A topic keeps the records from before the plan, so only the latest count. That number allows 5 strays. With fewer
+	// records, a producer with a small share of the traffic could go unseen.
 	const latest = 1000
 	if p.newest == nil {
 		return p.tallyAll(selected)

@@ -31,8 +31,8 @@ const planReason = "the plan moves "
 func ForPlan(name string, today partition.Topic, t *traffic.Traffic, a *plan.Advice) *Planned {
 	best := a.Plans[0]
 	n := best.Partitions
-	// The limit is there to catch a change to a key with few values, such as a country. The number is a judgement: with
-	// 10 keys per partition, hashing leaves a given partition empty with a probability of about e^-10.
+	// The limit is there to catch a change to a key with few values, such as a country. With 10 keys per partition,
+	// hashing leaves a given partition empty with a probability of about e^-10.
 	const keysPerPartition = 10
 	c := &Planned{
 		Topic: name, Client: today.Client.Name, Partitions: n, KeyEncoding: today.Encoding.String(),

@@ -259,8 +259,7 @@ func (in *collector) emitSample(r *row) {
 }
 
 // maxBadLines limits how many bad lines are counted. Beyond it, reading stops and --skip-bad is not suggested, because
-// so many bad lines point to a wrong format. The value is a judgement. A higher one would only delay the error for such
-// a file.
+// so many bad lines point to a wrong format. A higher limit would only delay the error for such a file.
 const maxBadLines = 1000
 
 // run reads the whole input. If more than SkipBad lines are bad, it returns the error for the first unskipped one.
@@ -342,8 +341,7 @@ func (in *collector) finish() (*traffic.Traffic, error) {
 	}
 	// If nearly every row has its own key and some column is ignored, the table may be the result of GROUP BY key, with
 	// a count that was not recognised. Every key would then look equally busy. Up to 2% of the rows may repeat a key,
-	// so that a few duplicates do not silence the warning. That share is a judgement, and a higher share would warn
-	// about more real traces.
+	// so that a few duplicates do not silence the warning. A higher share would warn about more real traces.
 	const rowsPerRepeat = 50
 	unique := keys.Len() >= minRows && int64(keys.Len()) >= in.rows-in.rows/rowsPerRepeat
 	if unique && in.mayHaveCount && !finding.Blocked(in.findings) && in.Times != Replay && !in.Candidate {
@@ -405,7 +403,7 @@ func (in *collector) addWarnings() {
 func (in *collector) warnOfPartitionNumbers(keys *partition.KeyTable) {
 	// Partition numbers that are read as keys would be hashed again, and their collisions would show a skew that the
 	// topic does not have. Few topics have more than maxPartitions, so a longer sequence is more likely to be IDs from
-	// a counter. The limit is a judgement.
+	// a counter.
 	const maxPartitions = 1000
 	records, _ := keys.Total()
 	n := keys.Len()

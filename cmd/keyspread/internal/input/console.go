@@ -282,7 +282,7 @@ func (l consoleLine) endsWithJSON() bool {
 func inferConsole(src *source, in *collector) (consoleLayout, *ReadError) {
 	s := src.sample(sampleSize)
 	// With large values, the usual sample has few records, and findKeyByPartition needs a few dozen different keys. The
-	// sizes are judgements: the large sample has wantedLines records of 20 KiB.
+	// large sample has wantedLines records of 20 KiB.
 	const wantedLines, largeSample = 200, 4 << 20
 	if bytes.Count(s.text, newlineByte) < wantedLines {
 		s = src.sample(largeSample)

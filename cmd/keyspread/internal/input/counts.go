@@ -69,8 +69,8 @@ func (c *rowCounts) addBad(err *ReadError) {
 }
 
 // negligibleOneIn says that 1% of the records may be lost or misread without a blocker. Even on one of 12 partitions,
-// they would add only 12% to its mean load. The value is a judgement, and the same as in traffic.Observed.Stray. It
-// errs towards an answer if the topic has hundreds of partitions.
+// they would add only 12% to its mean load. traffic.Observed.Stray has the same limit, which errs towards an answer if
+// the topic has hundreds of partitions.
 const negligibleOneIn = 100
 
 // negligible reports whether so few records cannot change a result. One record always is, so that a small file can have
@@ -96,8 +96,8 @@ var (
 	maybeTotalLabel = regexp.MustCompile(`(?i)total|\b(sum|all\b)|^[^\pL\pN]*$`)
 )
 
-// fewRows is the size up to which a table often has round shares, so that one key has exactly half by chance. The value
-// is a judgement. A lower value would block typed examples, and a higher value would miss more totals.
+// fewRows is the size up to which a table often has round shares, so that one key has exactly half by chance. A lower
+// value would block typed examples, and a higher value would miss more totals.
 const fewRows = 5
 
 // mayBeTotal reports whether the largest row has two readings: a hot key, or a total that a spreadsheet or GROUP BY

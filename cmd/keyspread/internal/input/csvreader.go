@@ -6,8 +6,8 @@ import (
 	"io"
 )
 
-// maxFields limits the number of columns of a table, and of fields in a line of kafka-console-consumer. The value is a
-// judgement. It is well above the 1,600 columns that PostgreSQL allows.
+// maxFields limits the number of columns of a table, and of fields in a line of kafka-console-consumer. The limit is
+// well above the 1,600 columns that PostgreSQL allows.
 const maxFields = 4096
 
 // maxSeparators limits the fields of any record, because the parser allocates about 40 bytes for each.

@@ -37,6 +37,5 @@
 // # Why there are so many checks
 //
 // Almost any text can be read as one key per line. If each line is really a whole record, every key is distinct, and an
-// overloaded topic looks perfectly balanced. Most misreadings err in that reassuring direction. The thresholds of the
-// checks are judgements, and not measurements, unless a comment derives them.
+// overloaded topic looks perfectly balanced. Most misreadings err in that reassuring direction.
 package input

@@ -108,9 +108,9 @@ func formatNamed(name Format) (format, error) {
 	return format{}, fmt.Errorf("unknown input format %q: want auto|%s", name, FormatNames())
 }
 
-// sampleSize is the number of bytes from which the format and the columns are detected. The size is a judgement: it
-// holds sampleRows rows of 65 bytes. A larger sample would notice more, but every sniff function scans it. Lines after
-// the sample are still checked against the chosen format.
+// sampleSize is the number of bytes from which the format and the columns are detected. The sample holds sampleRows
+// rows of 65 bytes. A larger sample would notice more, but every sniff function scans it. Lines after the sample are
+// still checked against the chosen format.
 const sampleSize = 64 << 10
 
 // A sample is the beginning of an input.

@@ -198,8 +198,8 @@ func (t table) isGroupedWithoutHeader() bool {
 // isRegular reports whether the most frequent keys have equally many rows, and more than one. In a grouped table they
 // have one in every period, whereas five keys of a trace hardly ever tie for the most records.
 func isRegular(keys *partition.KeyTable) bool {
-	// The number is a judgement. Fewer keys would tie by chance in a small trace. More would miss a grouped table in
-	// which only a few keys are active in every period.
+	// Fewer keys would tie by chance in a small trace. More would miss a grouped table in which only a few keys are
+	// active in every period.
 	const tied = 5
 	top := traffic.Largest(tied, keys.Len(), keys.Records)
 	return len(top) == tied && keys.Records(top[0]) > 1 && keys.Records(top[0]) == keys.Records(top[tied-1])

@@ -263,8 +263,8 @@ func prepend(h, old *lag.History, a, b *Input) error {
 		s.Committed[j], s.Start[j], s.End[j] = first.Committed[i], first.Start[i], first.End[i]
 		// An exporter reads the end and the lag at different moments, so their difference wavers by a few arrivals.
 		arrived, consumed := second.End[j]-s.End[j], second.Committed[j]-s.Committed[j]
-		// The committed offset may therefore go back by a tenth of the arrivals. That share is a judgement: a lower
-		// share would call a stuck partition a reset, and a higher share would call a small reset a stuck partition.
+		// The committed offset may therefore go back by a tenth of the arrivals. A lower share would call a stuck
+		// partition a reset, and a higher share would call a small reset a stuck partition.
 		const waverOneIn = 10
 		if b.Format == Prometheus && consumed < 0 && -consumed <= arrived/waverOneIn {
 			s.Committed[j], consumed = second.Committed[j], 0

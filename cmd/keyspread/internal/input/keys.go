@@ -14,10 +14,9 @@ import (
 // This file reads one key per line, which is the last resort of detection. Any text fits that format, so most of the
 // file looks for reasons to refuse it.
 //
-// Each check applies if some percentage of the sampled lines matches. The percentages are judgements. A pattern that
-// real keys hardly ever have needs only a few lines, and a pattern that real keys can have needs most lines. A lower
-// percentage refuses more lists of real keys, which costs the user a flag. A higher percentage reads more records as
-// keys, which hides hot keys.
+// Each check applies if some percentage of the sampled lines matches. A pattern that real keys hardly ever have needs
+// only a few lines, and a pattern that real keys can have needs most lines. A lower percentage refuses more lists of
+// real keys, which costs the user a flag. A higher percentage reads more records as keys, which hides hot keys.
 
 // keysFormat is one key per line. It is only detected if the lines look like keys; see
 // [sample.checkKeys]. When the user selects it, every line is a key.
@@ -40,7 +39,7 @@ const (
 )
 
 // mostlyDistinct is the share of distinct values from which lines count as not repeating. Whole records differ in a
-// time or an ID, except for a few duplicates, whereas the keys of a trace usually repeat. The share is a judgement.
+// time or an ID, except for a few duplicates, whereas the keys of a trace usually repeat.
 const mostlyDistinct = 0.9
 
 func readKeys(src *source, in *collector) error {

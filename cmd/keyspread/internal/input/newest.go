@@ -28,8 +28,8 @@ type Placed struct {
 	Time      time.Time
 }
 
-// minNewest is the number of records of each partition that tell a topic's current partition count. The value is a
-// judgement. More records would reach further back, to before the topic grew, and fewer could miss a small producer.
+// minNewest is the number of records of each partition that tell a topic's current partition count. More records would
+// reach further back, to before the topic grew, and fewer could miss a small producer.
 const minNewest = 100
 
 // keptNewest returns the number of records to keep of each partition.
@@ -144,8 +144,7 @@ func (in *collector) stillWrittenFor(earlier []int, t *traffic.Traffic, f fit) b
 		}
 	}
 	// Producers learn of new partitions at different times (metadata.max.age.ms), and the estimate above is rough. So a
-	// few stale records, or one in 50, prove nothing. Both limits are judgements. Lower limits would block topics that
-	// have simply grown.
+	// few stale records, or one in 50, prove nothing. Lower limits would block topics that have simply grown.
 	const few, recordsPerStale = 3, 50
 	return stale > max(few, seen/recordsPerStale)
 }

@@ -34,8 +34,8 @@ type offsetRange struct {
 func (r offsetRange) length() int64 { return r.last - r.first + 1 }
 
 // maxTracked is the number of partitions whose offsets and newest records are tracked. Both are kept in slices by
-// partition, so a column of other large numbers would allocate gigabytes. The value is a judgement, and far above the
-// partition count of an ordinary topic.
+// partition, so a column of other large numbers would allocate gigabytes. The limit is far above the partition count of
+// an ordinary topic.
 const maxTracked = 100_000
 
 // offsetRanges is indexed by partition.
@@ -99,7 +99,6 @@ func (o offsetRanges) findings() (list []finding.Finding) {
 		jumps += r.jumps
 	}
 	// A consumer that restarts during an export prints some records again, and a handful must not block a small export.
-	// The value is a judgement.
 	const few = 10
 	if repeats > max(few, records/negligibleOneIn) {
 		return []finding.Finding{{Code: MixedExports, Severity: finding.Blocker, Count: repeats, Total: records}}
@@ -124,8 +123,8 @@ func (o offsetRanges) findings() (list []finding.Finding) {
 func (o offsetRanges) capped() (_ finding.Finding, found bool) {
 	// kcat -o -1000 writes such an export: a busy partition covers a minute with its 1,000 records, and a quiet
 	// partition covers an hour. The rule needs more than half of the partitions to have exactly the same count, and
-	// their periods to differ by the factor tolerance. Below minRecords, counts are equal by chance. Both values are
-	// judgements, and lower values would block small exports from round-robin producers.
+	// their periods to differ by the factor tolerance. Below minRecords, counts are equal by chance. Lower values would
+	// block small exports from round-robin producers.
 	const minRecords, tolerance = 10, 1.25
 	most := slices.MaxFunc(o, func(a, b offsetRange) int { return cmp.Compare(a.records, b.records) }).records
 	var periods, ends []float64
@@ -166,7 +165,7 @@ func (o offsetRanges) disagreement() (_ finding.Finding, found bool) {
 	f.Value = float64(f.Total) * float64(len(o)) / offsets
 	f.Limit = mostRecords * float64(len(o)) / records
 	const (
-		tolerance  = 1.1 // a judgement: as in a scan, an error of under 10% in the imbalance is tolerable
+		tolerance  = 1.1 // As in a scan, an error of under 10% in the imbalance is tolerable.
 		minRecords = 10  // per partition; with fewer, the first and last offsets are a matter of chance
 	)
 	if records <= minRecords*float64(len(o)) || f.Value <= tolerance*f.Limit {
@@ -201,8 +200,8 @@ func (o offsetRanges) explicable(records float64) float64 {
 	// In a random sample of one record in step, the distance between two records is geometric, with the variance
 	// step·(step−1). The noise is three standard deviations of the sum of those distances.
 	noise := 3 * math.Sqrt(records*step*(step-1))
-	// Aborted transactions take offsets too. The allowance is a judgement. If it were lower, a producer that aborts
-	// often would get a blocker. If it were higher, more compaction would get only a warning.
+	// Aborted transactions take offsets too. If the allowance were lower, a producer that aborts often would get a
+	// blocker. If it were higher, more compaction would get only a warning.
 	const abortedShare, abortedRecords = 0.2, 20
 	return (1+abortedShare)*(records*step+max(0, records-counts[median])) + abortedRecords + noise
 }

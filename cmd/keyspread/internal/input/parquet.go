@@ -43,7 +43,7 @@ var parquetFormat = format{
 var parquetMagic = []byte("PAR1")
 
 // maxSpool limits the temporary copy of a piped or compressed Parquet file, in bytes, so that an endless pipe cannot
-// fill the disk. The value is a judgement. A regular file is read in place, and has no limit.
+// fill the disk. A regular file is read in place, and has no limit.
 const maxSpool = 16 << 30
 
 // readParquet copies anything but a regular file to a temporary file. The schema of a Parquet file is in its footer, so
@@ -323,8 +323,8 @@ func (p *parquetReader) addBatch(b *parquetBatch) error {
 // parquet-go allocates the sizes that a file declares, so they are checked first. Lengths inside a page are not
 // checked, and a crafted page can still request several gigabytes.
 const (
-	// The limits are judgements, far above what ordinary writers produce. Lower limits would refuse valid files, and
-	// higher limits would let a damaged file exhaust the memory.
+	// The limits are far above what ordinary writers produce. Lower limits would refuse valid files, and higher limits
+	// would let a damaged file exhaust the memory.
 	maxFooter     = 256 << 20 // bytes
 	maxPage       = 128 << 20 // bytes; typical pages have 1 MiB
 	maxPageValues = 64 << 20

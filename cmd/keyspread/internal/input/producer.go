@@ -273,9 +273,8 @@ func earlierCounts(topic partition.Topic, pairs []pair) (counts []int) {
 		best, most := 0, 0
 		for n := 2; n < min(topic.Partitions, maxCount); n++ {
 			matches := len(tried) - len(unexplained(topic.Resized(n), tried))
-			// A count must explain a quarter of the remaining pairs. The share is a judgement. It allows for four
-			// earlier counts with equal traffic, whereas a lower share would more often excuse a custom partitioner as
-			// growth.
+			// A count must explain a quarter of the remaining pairs. That share allows for four earlier counts with
+			// equal traffic, whereas a lower share would more often excuse a custom partitioner as growth.
 			if matches <= most || 4*matches < len(tried) {
 				continue
 			}

@@ -19,12 +19,12 @@ type table struct {
 }
 
 // rowsPerOutlier lets about one row in 10 break a pattern, such as the number of fields. A few damaged rows should be
-// reported with their line numbers, instead of changing how the whole input is read. The value is a judgement. A lower
-// value would find patterns in lists of keys that merely contain commas or digits.
+// reported with their line numbers, instead of changing how the whole input is read. A lower value would find patterns
+// in lists of keys that merely contain commas or digits.
 const rowsPerOutlier = 10
 
-// sampleRows is the most rows that the heuristics look at. The value is a judgement. With fewer rows, a trace with many
-// keys would more often show no repeated key, and so look like the result of GROUP BY.
+// sampleRows is the most rows that the heuristics look at. With fewer rows, a trace with many keys would more often
+// show no repeated key, and so look like the result of GROUP BY.
 const sampleRows = 1000
 
 // excelSeparator matches the line with which Excel names the separator of a CSV file.
@@ -172,8 +172,8 @@ func (t table) suggestColumns() string {
 	return fmt.Sprintf("%s if the first key is %s", c.flags(), quote([]byte(t.first()[key])))
 }
 
-// minRows is the fewest rows from which a heuristic concludes that keys do or do not repeat. The value is a judgement.
-// With a lower value, a short list that someone has typed would be doubted by chance.
+// minRows is the fewest rows from which a heuristic concludes that keys do or do not repeat. With a lower value, a
+// short list that someone has typed would be doubted by chance.
 const minRows = 20
 
 // keyName returns the name of the key column in the header, which may be inferred.

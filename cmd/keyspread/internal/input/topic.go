@@ -315,8 +315,7 @@ func (in *collector) explain(input *Input, f fit) {
 	if missing := o.Partitions - len(o.Loads); missing > 0 {
 		gap := finding.Finding{Code: MissingPartitions, Subject: in.name, Count: int64(missing), Partitions: o.Partitions}
 		// With few keys, hashing leaves partitions empty. With many keys, an empty partition means that the export has
-		// left it out, together with any hot key on it. The probability is a judgement: it blocks at most one complete
-		// export in 10,000.
+		// left it out, together with any hot key on it. This probability blocks at most one complete export in 10,000.
 		const implausible = 1e-4
 		hashed := f.detected && stray && o.GrownFrom == 0
 		if hashed && logChanceOfEmpty(missing, o.Partitions, t.Keys.Len()) < math.Log(implausible) {

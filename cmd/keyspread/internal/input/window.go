@@ -87,8 +87,8 @@ func (w window) endsInTimes(keys *partition.KeyTable) bool {
 // hidesHotKey reports whether the hottest inner key would load one of n partitions much more than any whole key.
 func (w window) hidesHotKey(keys *partition.KeyTable, n int) bool {
 	const (
-		// Both limits are judgements. Below the tolerance, the hidden load is about the spare capacity that a plan
-		// leaves by default. The minimum keeps a few records of a tiny input from causing a blocker.
+		// Below the tolerance, the hidden load is about the spare capacity that a plan leaves by default. The minimum
+		// keeps a few records of a tiny input from causing a blocker.
 		tolerance = 0.2 // of the mean load of a partition
 		minExcess = 10  // records
 	)
@@ -125,8 +125,8 @@ func (in *collector) identifyWindowed(t *traffic.Traffic, pairs []pair) (_ fit, 
 				rest = unexplained(topic.Resized(earlier), rest)
 			}
 			// The inner keys must explain 90% of the partitions, and the whole keys must not, because an ordinary key
-			// can end in a time too. The share is a judgement. A wrong hash explains only about 1/n of the pairs, and
-			// countMisplaced still checks every record afterwards.
+			// can end in a time too. A wrong hash explains only about 1/n of the pairs, and countMisplaced still checks
+			// every record afterwards.
 			const pairsPerMiss = 10
 			if len(rest) <= len(inner)/pairsPerMiss && len(unexplained(topic, pairs)) > len(pairs)/pairsPerMiss {
 				return fit{Topic: topic, detected: true, known: true, window: w}, true

@@ -10,7 +10,7 @@ import (
 	"github.com/keyspread/keyspread/partition"
 )
 
-// describe fills in all that needs no judgement.
+// describe fills in all that the offsets show directly.
 func (d *diagnosis) describe() {
 	g := &Group{
 		Name: d.Name, Samples: len(d.Samples), Saved: d.Saved, NoOffsets: d.NoOffsets,

@@ -80,8 +80,8 @@ func (d *diagnosis) keepsItsDistance(t *track) bool {
 		pace += weight * (d.StartAges[p] - d.Ages[p]).Seconds() / span
 	}
 	overloaded := t.flow.processed / t.flow.arrived // the pace if the traffic has not changed
-	// The pace must be nearer to 1 than to that of an overload, and within 5% of 1. Half of maxError is a judgement: a
-	// wider margin would more often take a slight overload for a deliberate delay.
+	// The pace must be nearer to 1 than to that of an overload, and within 5% of 1. A wider margin would more often
+	// take a slight overload for a deliberate delay.
 	return math.Abs(pace-1) < min(maxError/2, math.Abs(pace-overloaded))
 }
 
@@ -329,7 +329,7 @@ func (d *diagnosis) hasThreads(t *track) bool {
 	for _, s := range t.points[slices.Index(t.points, t.from) : len(t.points)-1] {
 		fetchable += min(float64(d.backlog(s, p)), fetchBytes/max(1, records.Bytes))
 	}
-	// A client that commits a whole poll late can lag by several polls, but not by five. The number is a
-	// judgement, and a lower number would find threads in more consumers that have only one.
+	// A client that commits a whole poll late can lag by several polls, but not by five. A lower number would find
+	// threads in more consumers that have only one.
 	return fetchable > 5*d.flow(t.from, t.to, p).processed
 }

@@ -175,8 +175,8 @@ func (d *diagnosis) compareCommits(t *track) {
 	// A backlog that began during the watch must last for half of the period. It could be a short burst.
 	lasts := t.to.Time.Sub(t.from.Time) >= d.Period/2
 	// A slight overload needs more time to stand out from chance than a clear one. Near the limit, no more will come.
-	// The factor of 1.5 is a judgement. It puts final at three quarters of History.Limit. A lower factor would end the
-	// watch sooner, and miss more slight overloads.
+	// The factor of 1.5 puts final at three quarters of History.Limit. A lower factor would end the watch sooner, and
+	// miss more slight overloads.
 	long, final := d.since(t.from) >= d.Period*3/2, d.since(t.from) >= d.patience()*3/2
 	flat := flatDeviations * t.flow.deviation()
 	step := t.flow.processed / float64(len(run)-1)
@@ -264,8 +264,8 @@ func (t *track) parallel() (partitions []int) {
 			}
 		}
 		// A consumer with one thread changes partitions within at most every second interval of a long backlog. So a
-		// partition must move in two thirds of the intervals, which is clearly more than half. The minimum of three
-		// moves is a judgement, so that one or two intervals cannot decide.
+		// partition must move in two thirds of the intervals, which is clearly more than half. It must also move at
+		// least three times, so that one or two intervals cannot decide.
 		if moves >= 3 && 3*moves >= 2*(len(t.commits)-1) {
 			partitions = append(partitions, p)
 		}

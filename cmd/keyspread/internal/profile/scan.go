@@ -206,7 +206,7 @@ func checkDisjoint(earlier, added []Source) error {
 // partitions could not be compared. The timeline limits the periods to those with records, and may be empty.
 func checkPeriods(sources []Source, t *traffic.Timeline) error {
 	// Scans that run one after another never end at the same second. If the periods differ by this share, steady
-	// traffic gives loads that are off by the same share. The value is a judgement, and errs towards an error.
+	// traffic gives loads that are off by the same share. A higher share would pass a larger error on to a plan.
 	const tolerance = 0.02
 	since, until, now := map[int]int64{}, map[int]int64{}, time.Now().Unix()
 	for _, source := range sources {

@@ -35,12 +35,11 @@ const (
 	ExactTolerance = 0.05
 
 	// Maps, pools and goroutines make the same code allocate a little more or less. Smaller relative rises are noise.
-	// Both shares are judgements. Lower shares would fail unchanged code, and higher shares would pass larger rises.
+	// Lower shares would fail unchanged code, and higher shares would pass larger rises.
 	allocsNoise = 0.01
 	bytesNoise  = 0.05
 	// B/op includes rare allocations, divided by a varying number of iterations. So a rise must reach wordBytes, or
-	// amortisedBytes if the typical operation does not allocate. The first is Go's smallest size class, and the second
-	// is a judgement.
+	// amortisedBytes if the typical operation does not allocate. The first is Go's smallest size class.
 	wordBytes      = 8
 	amortisedBytes = 64
 )

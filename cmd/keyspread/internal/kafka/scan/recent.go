@@ -71,8 +71,8 @@ func (s *scanner) selectRecent(ctx context.Context) error {
 	if !s.result.Assignment.Compacted {
 		peak := x.busiest(span{first, end})
 		lastMinute := span{x.within(first, end, newest.Add(-time.Minute)), end}
-		// The minutes of steady traffic differ a little, and the busiest of them is not worth half of the records. The
-		// factor is a judgement. A peak that it ignores is at most 5% above the last minute.
+		// The minutes of steady traffic differ a little, and the busiest of them is not worth half of the records. A
+		// peak that this factor ignores is at most 5% above the last minute.
 		const noise = 1.05
 		if peak.from.next.Before(spans[0].from.time) && peak.rate() > noise*lastMinute.rate() {
 			last, middle := present(limit/2), peak.from.next.Add(time.Minute/2)

@@ -23,7 +23,6 @@ func (b block) weight(offset int64) int64 {
 // sampleBlocks selects about the given share of a range by stratified sampling: it divides the range evenly, and
 // takes one block at a random position in each part. Blocks suit Kafka, which returns whole batches.
 func sampleBlocks(r profile.Range, share float64) (blocks []block) {
-	// All four values are judgements.
 	const (
 		// A quiet partition's share could be a handful of records, each of which would stand for many.
 		minOffsets = 100
@@ -54,8 +53,8 @@ func sampleBlocks(r profile.Range, share float64) (blocks []block) {
 // The usual formula assumes independent records, and is far too low if the records of a key come in runs.
 //
 // It compares neighbouring blocks, which is the successive difference estimator (Wolter, "Introduction to Variance
-// Estimation", chapter 8). Keys are hashed into classes to bound the memory. The number of classes is a judgement:
-// with fewer, the ups and downs of more keys would be mixed in one class, and the estimate would be noisier.
+// Estimation", chapter 8). Keys are hashed into classes to bound the memory. With fewer classes, the ups and downs of
+// more keys would be mixed in one class, and the estimate would be noisier.
 type sampleVariance struct {
 	block             block
 	blocks            int

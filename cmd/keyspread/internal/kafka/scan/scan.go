@@ -234,9 +234,9 @@ func (s *scanner) count(b batch, add func(*input.Record) error) error {
 
 // minTimestamp is in April 1970. Today's Unix seconds, read as milliseconds, are in January 1970.
 //
-// maxDisorder is a judgement. A day allows for a producer that writes local time as UTC, which is off by up to 14
-// hours. A lower value would drop the times of more late records, and a higher value would let strays stretch the
-// windows further.
+// maxDisorder is a day, which allows for a producer that writes local time as UTC, which is off by up to 14 hours. A
+// lower value would drop the times of more late records, and a higher value would let strays stretch the windows
+// further.
 const (
 	minTimestamp = 1e7       // Unix seconds; a producer that writes seconds instead of milliseconds stays below it
 	maxDisorder  = 24 * 3600 // seconds by which a timestamp may precede its partition's first one, or follow the present

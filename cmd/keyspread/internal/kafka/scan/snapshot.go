@@ -118,8 +118,8 @@ func (s *scanner) snapshot(ctx context.Context) error {
 			s.result.SampleWeight = max(s.result.SampleWeight, b.size/(b.end-b.start))
 		}
 		if c.End < visible.end[s.topic][int32(c.Partition)].Offset && !s.Until.IsZero() {
-			// Look past the end, to notice if one wrong timestamp has ended the range early. The length is a judgement:
-			// a longer run of wrong timestamps goes unnoticed, but every scan with an end pays for these offsets.
+			// Look past the end, to notice if one wrong timestamp has ended the range early. A longer run of wrong
+			// timestamps goes unnoticed, but every scan with an end pays for these offsets.
 			const lookAhead = 100
 			c.blocks = append(c.blocks, block{
 				start: c.End, end: min(c.End+lookAhead, visible.end[s.topic][int32(c.Partition)].Offset),
