@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"testing"
 
+	"gonum.org/v1/gonum/floats/scalar"
 	"gotest.tools/v3/assert"
 )
 
@@ -227,6 +228,6 @@ func TestBacktestChecker(t *testing.T) {
 		var p planFile
 		assert.NilError(t, json.Unmarshal([]byte(`{"partitions": 4, "plans": [{"consumers": 4}], `+routing+"}"), &p))
 		got, _ := p.measure(records, 1, 1)
-		assert.Assert(t, math.Abs(got/want-1) < 0.15, "%s: %v/s, want %v/s", routing, got, want)
+		assert.Assert(t, scalar.EqualWithinAbs(got, want, 0.15*want), "%s: %v/s, want %v/s", routing, got, want)
 	}
 }

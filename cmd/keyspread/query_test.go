@@ -5,13 +5,13 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
-	"math"
 	"math/rand/v2"
 	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
 
+	"gonum.org/v1/gonum/floats/scalar"
 	"gotest.tools/v3/assert"
 
 	"github.com/keyspread/keyspread/bench/servertest"
@@ -104,7 +104,7 @@ func (c queryCase) compare(t *testing.T, trace, grouped string) {
 			want.Today.Utilisation, got.Today.Utilisation)
 		assert.Check(t, exit == wantExit && got.Plans[0] == want.Plans[0], flags)
 		// A window over the trace can start at any second, and one over the grouped result only at a whole minute.
-		assert.Check(t, math.Abs(got.Today.Utilisation-want.Today.Utilisation) <= 0.01*want.Today.Utilisation, flags)
+		assert.Check(t, scalar.EqualWithinAbs(got.Today.Utilisation, want.Today.Utilisation, 0.01*want.Today.Utilisation), flags)
 	}
 }
 

@@ -13,6 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kfake"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
+	"gonum.org/v1/gonum/floats/scalar"
 	"gotest.tools/v3/assert"
 	"gotest.tools/v3/assert/cmp"
 
@@ -89,7 +90,7 @@ func TestPlanForRecentTraffic(t *testing.T) {
 	topic.stream(start, 90, 210)
 
 	p := topic.plan()
-	assert.Check(t, math.Abs(p.Need.Rate-210) < 1, "%+v", p)
+	assert.Check(t, scalar.EqualWithinAbs(p.Need.Rate, 210, 1), "%+v", p)
 	assert.Equal(t, fmt.Sprint(p.Plans[0]), "{6 6}")
 	assert.Equal(t, p.Source.Periods[0].Since, start)
 	assert.Equal(t, p.severity(scan.UnreadPeak), "warning")
@@ -99,7 +100,7 @@ func TestPlanForRecentTraffic(t *testing.T) {
 	// The screen has the flags that plan for the backfill.
 	flags := regexp.MustCompile(`--since\s+2025-03-07\S+Z\s+--until\s+\S+Z`).FindString(screen)
 	p = topic.plan(strings.Fields(flags)...)
-	assert.Check(t, math.Abs(p.Need.Rate-1000) < 1 && p.severity(scan.UnreadPeak) == "", "%+v", p)
+	assert.Check(t, scalar.EqualWithinAbs(p.Need.Rate, 1000, 1) && p.severity(scan.UnreadPeak) == "", "%+v", p)
 }
 
 // A change for a peak that is over says so first, because one day does not show whether the peak will return.
@@ -122,7 +123,7 @@ func TestPlanWithAbortedTransactions(t *testing.T) {
 		assert.NilError(t, topic.producer.EndTransaction(t.Context(), second%10 != 5))
 	}
 	p := topic.plan()
-	assert.Check(t, math.Abs(p.Need.Rate-90) < 1 && p.severity(scan.Aborted) == "warning", "%+v", p)
+	assert.Check(t, scalar.EqualWithinAbs(p.Need.Rate, 90, 1) && p.severity(scan.Aborted) == "warning", "%+v", p)
 	p = topic.plan("-X", "isolation.level=read_uncommitted")
-	assert.Check(t, math.Abs(p.Need.Rate-100) < 1 && p.severity(scan.Aborted) == "", "%+v", p)
+	assert.Check(t, scalar.EqualWithinAbs(p.Need.Rate, 100, 1) && p.severity(scan.Aborted) == "", "%+v", p)
 }

@@ -4,7 +4,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
-	"math"
 	"math/rand/v2"
 	"path/filepath"
 	"regexp"
@@ -13,6 +12,7 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+	"gonum.org/v1/gonum/floats/scalar"
 	"gotest.tools/v3/assert"
 	is "gotest.tools/v3/assert/cmp"
 
@@ -67,9 +67,10 @@ func reviewOf(t *testing.T, format string, args ...any) (file *views.PlanFile) {
 	return file
 }
 
+// assertClose allows only for rounding errors.
 func assertClose(t *testing.T, name string, got, want float64) {
 	t.Helper()
-	assert.Check(t, math.Abs(got-want) <= 1e-9*want, "%s is %g, want %g", name, got, want)
+	assert.Check(t, scalar.EqualWithinRel(got, want, 1e-9), "%s is %g, want %g", name, got, want)
 }
 
 func TestReviewEqualsSingleCommands(t *testing.T) {

@@ -4,10 +4,10 @@ package main
 
 import (
 	"encoding/json"
-	"math"
 	"testing"
 
 	"github.com/twmb/franz-go/pkg/kadm"
+	"gonum.org/v1/gonum/floats/scalar"
 	"gotest.tools/v3/assert"
 
 	"github.com/keyspread/keyspread/bench/servertest"
@@ -33,10 +33,10 @@ func TestKafkaStockProducerWithChosenSalts(t *testing.T) {
 			ends.Each(func(o kadm.ListedOffset) { busiest = max(busiest, o.Offset) })
 			measured := float64(busiest) / float64(len(keys)) * 18_000 / 3000
 			t.Logf("promised %.4f, measured %.4f", file.Plans[0].Utilisation, measured)
-			assert.Check(t, math.Abs(measured-file.Plans[0].Utilisation) < 0.002)
+			assert.Check(t, scalar.EqualWithinAbs(measured, file.Plans[0].Utilisation, 0.002))
 
 			checked := checkedUtilisation(t, 0, "kafka://"+c.Addr+"/"+topic)
-			assert.Check(t, math.Abs(checked-measured) < 0.002, checked)
+			assert.Check(t, scalar.EqualWithinAbs(checked, measured, 0.002), checked)
 		})
 	}
 }

@@ -3,13 +3,13 @@ package main
 import (
 	"encoding/json"
 	"fmt"
-	"math"
 	"os"
 	"slices"
 	"strings"
 	"testing"
 
 	"github.com/twmb/franz-go/pkg/kgo"
+	"gonum.org/v1/gonum/floats/scalar"
 	"gotest.tools/v3/assert"
 
 	"github.com/keyspread/keyspread/partition/deploy"
@@ -96,7 +96,7 @@ func TestSaltedTopicHasItsRealLoad(t *testing.T) {
 	} {
 		export(saltedOrders(t, c.salts))
 		got := checkedUtilisation(t, c.code, "topic.csv")
-		assert.Check(t, math.Abs(got-c.utilisation) < 0.005, "%v: %v", c.salts, got)
+		assert.Check(t, scalar.EqualWithinAbs(got, c.utilisation, 0.005), "%v: %v", c.salts, got)
 	}
 
 	// The topic still has records from before the salts.
@@ -108,6 +108,7 @@ func TestSaltedTopicHasItsRealLoad(t *testing.T) {
 		Today      struct{ Utilisation float64 }
 	}
 	assert.NilError(t, json.Unmarshal([]byte(readText(t, "next.json")), &next))
-	assert.Check(t, next.LargestKey.Key == "user-8831" && math.Abs(next.Today.Utilisation-0.607) < 0.005, "%+v", next)
+	assert.Check(t, next.LargestKey.Key == "user-8831" &&
+		scalar.EqualWithinAbs(next.Today.Utilisation, 0.607, 0.005), "%+v", next)
 	assert.Check(t, !strings.Contains(readText(t, "next.json"), "not-deployed"))
 }

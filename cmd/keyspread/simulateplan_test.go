@@ -2,10 +2,10 @@ package main
 
 import (
 	"encoding/json"
-	"math"
 	"path/filepath"
 	"testing"
 
+	"gonum.org/v1/gonum/floats/scalar"
 	"gotest.tools/v3/assert"
 )
 
@@ -45,7 +45,8 @@ func TestSimulateGivesThePlansFigures(t *testing.T) {
 			got := jsonResult[struct{ Results []figures }](t, dir, "simulate plan.json").Results[0]
 			same := got.LatencyP99Seconds == want.LatencyP99Seconds && got.ReorderedShare == want.ReorderedShare
 			// The plan calculates its utilisation, and the simulation counts random records.
-			assert.Check(t, same && math.Abs(got.Utilisation-want.Utilisation) < 0.03, "got %+v, want %+v", got, want)
+			assert.Check(t, same &&
+				scalar.EqualWithinAbs(got.Utilisation, want.Utilisation, 0.03), "got %+v, want %+v", got, want)
 		})
 	}
 }

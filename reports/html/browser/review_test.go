@@ -6,7 +6,6 @@ import (
 	"encoding/csv"
 	"encoding/json"
 	"fmt"
-	"math"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -15,6 +14,7 @@ import (
 	"testing"
 
 	"github.com/chromedp/chromedp"
+	"gonum.org/v1/gonum/floats/scalar"
 	"gotest.tools/v3/assert"
 	is "gotest.tools/v3/assert/cmp"
 
@@ -103,7 +103,7 @@ func testWhatIf(t *testing.T, chromium context.Context) {
 				assert.Check(t, is.Equal(row["utilisation"], units.FormatPercent(want)))
 				assert.Check(t, is.Equal(row["verdict"], verdicts[reports.ToneOf(want, 0.8)]))
 				assert.Check(t, is.Equal(row["limit reached at"], units.FormatRate(units.Round(0.8*rate/want, 3))))
-				assert.Check(t, math.Abs(b.drawnUtilisation()-want) < 0.01, "drawn: %g, want %g", b.drawnUtilisation(), want)
+				assert.Check(t, scalar.EqualWithinAbs(b.drawnUtilisation(), want, 0.01), "drawn: %g, want %g", b.drawnUtilisation(), want)
 				listed := strings.Contains(value[string](b, `all("output")[0].textContent`), c.choice)
 				assert.Check(t, is.Equal(listed, want <= 0.8))
 				assert.Check(t, is.Equal(row["p99 latency"], "was "+reviewed["p99 latency"]))
@@ -134,5 +134,5 @@ func testWhatIfWrites(t *testing.T, chromium context.Context) {
 	row := b.remedy("today")
 	assert.Check(t, is.Equal(row["verdict"], "write limit"))
 	assert.Check(t, is.Equal(row["limit reached at, per second"], "83 MB/s"))
-	assert.Check(t, math.Abs(b.drawnUtilisation()-1.5*0.511) < 0.01, "drawn: %g", b.drawnUtilisation())
+	assert.Check(t, scalar.EqualWithinAbs(b.drawnUtilisation(), 1.5*0.511, 0.01), "drawn: %g", b.drawnUtilisation())
 }

@@ -6,6 +6,8 @@ import (
 	"strings"
 	"testing"
 
+	"gonum.org/v1/gonum/floats/scalar"
+
 	"pgregory.net/rapid"
 
 	_ "github.com/keyspread/keyspread/bench/testseed"
@@ -65,7 +67,7 @@ func TestChange(t *testing.T) {
 			t.Errorf("%s to %s: %+v", row.before, row.after, r)
 		}
 		if got := v.Change.ExpectedShare; (got == nil) != math.IsNaN(row.expected) ||
-			got != nil && math.Abs(*got-row.expected) > 1e-6 {
+			got != nil && !scalar.EqualWithinAbs(*got, row.expected, 1e-6) {
 			t.Errorf("%s to %s: %v moves, want %v", row.before, row.after, got, row.expected)
 		}
 	}
@@ -87,8 +89,8 @@ func TestChangeMeasured(t *testing.T) {
 	} {
 		c := newContract(t, 18, "")
 		v := c.Check(keys, contract.Options{Baseline: &contract.Baseline{Name: "old.yaml", Contract: parse(t, before)[0]}})
-		if got := v.Change.KeysMovedShare; math.Abs(*got-want) > 0.015 ||
-			math.Abs(*got-*v.Change.ExpectedShare) > 0.015 || int64(v.Change.KeysMoved) != v.Change.RecordsMoved {
+		if got := v.Change.KeysMovedShare; !scalar.EqualWithinAbs(*got, want, 0.015) ||
+			!scalar.EqualWithinAbs(*got, *v.Change.ExpectedShare, 0.015) || int64(v.Change.KeysMoved) != v.Change.RecordsMoved {
 			t.Errorf("%s: %v moved, want %v", before, *got, want)
 		}
 	}

@@ -2,10 +2,11 @@ package contract_test
 
 import (
 	"fmt"
-	"math"
 	"slices"
 	"strings"
 	"testing"
+
+	"gonum.org/v1/gonum/floats/scalar"
 
 	"pgregory.net/rapid"
 
@@ -94,7 +95,8 @@ func TestCountries(t *testing.T) {
 		{"partitions", 48, 12, 3, "The sample has 12 distinct keys for 48 partitions. At least 36 will be idle."},
 	} {
 		got := v.Rules[i]
-		if got.Rule != want.rule || got.Passed || *got.Limit != want.limit || math.Abs(*got.Observed-want.observed) > 1e-12 ||
+		if got.Rule != want.rule || got.Passed || *got.Limit != want.limit ||
+			!scalar.EqualWithinAbs(*got.Observed, want.observed, 1e-12) ||
 			got.Line != want.line || got.Message != want.message {
 			t.Errorf("rule %d is %+v, limit %v, observed %v; want %+v", i, got, *got.Limit, *got.Observed, want)
 		}
@@ -235,7 +237,8 @@ func TestGrowthMetrics(t *testing.T) {
 		expected := map[int]float64{18: 2. / 3, 20: 0.8, 24: 0.5}[got.Partitions]
 		if got.Partitions != want.Partitions || got.Allowed != want.Allowed || got.Proposed != want.Proposed ||
 			got.CleanSplit != want.CleanSplit ||
-			math.Abs(*got.KeysMovedShare-expected) > 0.02 || int64(got.KeysMoved) != got.RecordsMoved || *got.Imbalance < 1 {
+			!scalar.EqualWithinAbs(*got.KeysMovedShare, expected, 0.02) || int64(got.KeysMoved) != got.RecordsMoved ||
+			*got.Imbalance < 1 {
 			t.Errorf("growth %+v, want %+v and %v moved", got, want, expected)
 		}
 	}

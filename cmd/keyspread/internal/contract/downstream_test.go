@@ -2,9 +2,10 @@ package contract_test
 
 import (
 	"fmt"
-	"math"
 	"strings"
 	"testing"
+
+	"gonum.org/v1/gonum/floats/scalar"
 
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/contract"
 )
@@ -125,7 +126,7 @@ func TestOffsetAsVersion(t *testing.T) {
 	} {
 		r := result(t, newContract(t, 12, "offsetAsVersion: true\n"+row.limits).Check(keys, row.o),
 			contract.RuleOffsetAsVersion)
-		if r.Passed != (row.moved == 0) || math.Abs(*r.Observed-row.moved) > 0.02 {
+		if r.Passed != (row.moved == 0) || !scalar.EqualWithinAbs(*r.Observed, row.moved, 0.02) {
 			t.Errorf("%s, %+v: %+v", row.limits, row.o, r)
 		}
 	}

@@ -3,11 +3,12 @@ package contract_test
 import (
 	"errors"
 	"fmt"
-	"math"
 	"slices"
 	"strings"
 	"testing"
 	"unicode/utf8"
+
+	"gonum.org/v1/gonum/floats/scalar"
 
 	"gotest.tools/v3/golden"
 
@@ -311,7 +312,7 @@ func TestPlanFile(t *testing.T) {
 		}
 		v := c.Check(keys, contract.Options{})
 		r := result(t, v, contract.RuleMaxImbalance)
-		if math.Abs(*r.Observed-want) > 0.1 || r.Passed != (want < 1.2) {
+		if !scalar.EqualWithinAbs(*r.Observed, want, 0.05) || r.Passed != (want < 1.2) {
 			t.Errorf("%s: %+v, observed %v, want %v", routing, r, *r.Observed, want)
 		}
 		if placed := strings.Contains(r.Message, "plan's routing"); placed != (routing != "") {

@@ -2,9 +2,10 @@ package contract_test
 
 import (
 	"fmt"
-	"math"
 	"slices"
 	"testing"
+
+	"gonum.org/v1/gonum/floats/scalar"
 
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/contract"
@@ -46,7 +47,7 @@ func TestGrowthFollowsTable(t *testing.T) {
 		t.Fatal(err)
 	}
 	v := withTable(t, "0, 1, 2, 3").Check(keys, contract.Options{Partitions: 8})
-	if got, want := *v.Growth[0].Imbalance, 2500./1500; math.Abs(got-want) > 0.05 {
+	if got, want := *v.Growth[0].Imbalance, 2500./1500; !scalar.EqualWithinAbs(got, want, 0.05) {
 		t.Errorf("imbalance %v, want %v", got, want)
 	}
 }

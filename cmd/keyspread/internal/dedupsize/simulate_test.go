@@ -9,6 +9,8 @@ import (
 	"testing"
 	"time"
 
+	"gonum.org/v1/gonum/floats/scalar"
+
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
@@ -38,7 +40,7 @@ func simulate(t *testing.T, s Scenario, setup Setup) Run {
 
 // binomial reports whether got is within five standard deviations of n·p.
 func binomial(got, n int64, p float64) bool {
-	return near(float64(got), float64(n)*p, 5*math.Sqrt(float64(n)*p*(1-p)))
+	return scalar.EqualWithinAbs(float64(got), float64(n)*p, 5*math.Sqrt(float64(n)*p*(1-p)))
 }
 
 // Deliveries come in order, and the three causes of redelivery change different fields (E2, P8).
@@ -132,7 +134,7 @@ func TestFlush(t *testing.T) {
 func TestLatency(t *testing.T) {
 	// A new message takes a claim and a completion, and a duplicate takes one lookup.
 	for tiers, want := range map[Tiers]float64{HotTier: 1.5 * 200e-9, DurableTier: 1.5e-3, BothTiers: 1e-3 + 2.5*200e-9} {
-		if run := simulate(t, repeating(100, minute), byID(tiers, hour)); !near(run.LatencySeconds, want, 1e-12) {
+		if run := simulate(t, repeating(100, minute), byID(tiers, hour)); !scalar.EqualWithinAbs(run.LatencySeconds, want, 1e-12) {
 			t.Errorf("%s: %g s per delivery, want %g", tiers, run.LatencySeconds, want)
 		}
 	}
@@ -224,7 +226,7 @@ func TestOutage(t *testing.T) {
 	if closed.Once != s.Messages || !binomial(closed.Backlog-inOutage, inOutage, s.Redelivered) {
 		t.Errorf("fail-closed: %+v, want a backlog of about %g", closed, 300_000*scale)
 	}
-	if closed.Drain == nil || !near(closed.Drain.Seconds(), 1200, 12) {
+	if closed.Drain == nil || !scalar.EqualWithinAbs(closed.Drain.Seconds(), 1200, 12) {
 		t.Errorf("fail-closed: drained in %v, want 1,200 s", closed.Drain)
 	}
 }

@@ -10,6 +10,8 @@ import (
 	"testing"
 	"time"
 
+	"gonum.org/v1/gonum/floats/scalar"
+
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
 	"github.com/keyspread/keyspread/bench/consumer/dedup/filter"
 	"github.com/keyspread/keyspread/bench/finding"
@@ -29,8 +31,6 @@ func payments() SizeParameters {
 	return SizeParameters{Rate: 500, TTL: 24 * hour, EntryBytes: 150}
 }
 
-func near(got, want, tolerance float64) bool { return math.Abs(got-want) <= tolerance }
-
 // The store holds rate × TTL keys (P16, P17, P18, W-P1).
 func TestSize(t *testing.T) {
 	for _, row := range []struct {
@@ -44,7 +44,8 @@ func TestSize(t *testing.T) {
 		p := payments()
 		p.TTL = row.ttl
 		r := size(t, p)
-		if r.Keys != row.keys || r.Bytes != row.bytes || !near(r.GB, row.gb, 1e-9) || !near(r.GiB, row.gib, 0.0005) {
+		if r.Keys != row.keys || r.Bytes != row.bytes || !scalar.EqualWithinAbs(r.GB, row.gb, 1e-9) ||
+			!scalar.EqualWithinAbs(r.GiB, row.gib, 0.0005) {
 			t.Errorf("%s: %d keys, %d B, %g GB, %g GiB", row.ttl, r.Keys, r.Bytes, r.GB, r.GiB)
 		}
 	}
@@ -56,7 +57,7 @@ func TestAmbiguousEntry(t *testing.T) {
 	if all.Bytes != r.Bytes || all.EntryBytes != 150 || payload.EntryBytes != 262 {
 		t.Errorf("%+v", r.Estimates)
 	}
-	if !near(payload.GB, 11.318, 0.0005) || !near(payload.GiB, 10.541, 0.0005) {
+	if !scalar.EqualWithinAbs(payload.GB, 11.318, 0.0005) || !scalar.EqualWithinAbs(payload.GiB, 10.541, 0.0005) {
 		t.Errorf("payload plus overhead: %g GB, %g GiB", payload.GB, payload.GiB)
 	}
 	if got := r.Estimates[1].Bytes; got != 11_318_400_000 {
@@ -90,22 +91,24 @@ func TestFilters(t *testing.T) {
 		return FilterSize{}
 	}
 	one, tenth := find("bloom", 0.01), find("bloom", 0.001)
-	if !near(one.BitsPerKey, 9.585, 0.0005) || one.Hashes != 7 || !near(one.MB, 51.76, 0.005) ||
-		!near(one.TwoGenerationsMB, 103.52, 0.005) {
+	if !scalar.EqualWithinAbs(one.BitsPerKey, 9.585, 0.0005) || one.Hashes != 7 ||
+		!scalar.EqualWithinAbs(one.MB, 51.76, 0.005) ||
+		!scalar.EqualWithinAbs(one.TwoGenerationsMB, 103.52, 0.005) {
 		t.Errorf("1 %%: %+v", one)
 	}
-	if !near(one.FalsePositive, 0.01004, 0.000005) {
+	if !scalar.EqualWithinAbs(one.FalsePositive, 0.01004, 0.000005) {
 		t.Errorf("real rate at 7 hashes: %g", one.FalsePositive)
 	}
-	if !near(tenth.BitsPerKey, 14.378, 0.0005) || tenth.Hashes != 10 || !near(tenth.MB, 77.64, 0.005) {
+	if !scalar.EqualWithinAbs(tenth.BitsPerKey, 14.378, 0.0005) || tenth.Hashes != 10 ||
+		!scalar.EqualWithinAbs(tenth.MB, 77.64, 0.005) {
 		t.Errorf("0.1 %%: %+v", tenth)
 	}
 	cuckoo := find("cuckoo", 0.01)
-	if cuckoo.Kind != "cuckoo" || cuckoo.Fingerprint != 12 || !near(cuckoo.BitsPerKey, 12.632, 0.0005) ||
-		!near(cuckoo.MB, 68.21, 0.005) || !near(cuckoo.FalsePositive, 0.00195, 0.00001) {
+	if cuckoo.Kind != "cuckoo" || cuckoo.Fingerprint != 12 || !scalar.EqualWithinAbs(cuckoo.BitsPerKey, 12.632, 0.0005) ||
+		!scalar.EqualWithinAbs(cuckoo.MB, 68.21, 0.005) || !scalar.EqualWithinAbs(cuckoo.FalsePositive, 0.00195, 0.00001) {
 		t.Errorf("%+v", cuckoo)
 	}
-	if !near(one.DroppedPerTTL, 432_000, 1e-6) {
+	if !scalar.EqualWithinAbs(one.DroppedPerTTL, 432_000, 1e-6) {
 		t.Errorf("%g first payments dropped a day, want 432,000", one.DroppedPerTTL)
 	}
 }
@@ -120,7 +123,7 @@ func TestSplitBlockRate(t *testing.T) {
 			logFactorial, _ := math.Lgamma(float64(i) + 1)
 			sum += math.Exp(float64(i)*math.Log(mean)-mean-logFactorial) * math.Pow(1-math.Pow(31.0/32, float64(i)), 8)
 		}
-		if !near(sum, p, p/1000) || !near(f.FalsePositive, p, p/1000) {
+		if !scalar.EqualWithinAbs(sum, p, p/1000) || !scalar.EqualWithinAbs(f.FalsePositive, p, p/1000) {
 			t.Errorf("%g: by Poisson %g, stated %g, at %g bits a key", p, sum, f.FalsePositive, f.BitsPerKey)
 		}
 		if bloom := bloomSize(43_200_000, p); f.BitsPerKey <= bloom.BitsPerKey {
@@ -237,7 +240,7 @@ func TestMitigations(t *testing.T) {
 	}
 	for _, w := range r.Mitigations {
 		if got := [2]int64{w.Keys, w.Bytes}; got != want[w.Name] ||
-			!near(w.Saved, 1-float64(w.Bytes)/float64(r.Bytes), 1e-12) || w.Text == "" {
+			!scalar.EqualWithinAbs(w.Saved, 1-float64(w.Bytes)/float64(r.Bytes), 1e-12) || w.Text == "" {
 			t.Errorf("%+v, want %v", w, want[w.Name])
 		}
 		if w.Name == "two tiers" && w.DurableBytes != r.Bytes {
@@ -261,7 +264,7 @@ func TestLargeWindow(t *testing.T) {
 // Segment reports about 60 billion keys in 1.5 TB for a four-week window.
 func TestSegmentScale(t *testing.T) {
 	r := size(t, SizeParameters{Rate: 60e9 / (28 * 86_400), TTL: 28 * 24 * hour, EntryBytes: 25})
-	if !near(float64(r.Keys), 60e9, 1e3) || !near(r.GB, 1500, 0.001) {
+	if !scalar.EqualWithinAbs(float64(r.Keys), 60e9, 1e3) || !scalar.EqualWithinAbs(r.GB, 1500, 0.001) {
 		t.Errorf("%d keys, %g GB", r.Keys, r.GB)
 	}
 	for _, f := range r.Filters {
@@ -295,7 +298,8 @@ func TestStoreSizes(t *testing.T) {
 			s.Source == "" {
 			t.Errorf("%+v", s)
 		}
-		if s.Store == "redis, keys with empty values" && (!near(s.BytesPerEntry, 87.8, 0.05) || !near(*s.GB, 3.79, 0.005)) {
+		if s.Store == "redis, keys with empty values" && (!scalar.EqualWithinAbs(s.BytesPerEntry, 87.8, 0.05) ||
+			!scalar.EqualWithinAbs(*s.GB, 3.79, 0.005)) {
 			t.Errorf("%+v", s)
 		}
 	}
@@ -347,7 +351,7 @@ func TestStoreLoad(t *testing.T) {
 		}
 	}
 	for _, store := range []string{"bbolt", "redis", "postgres"} {
-		if got := loads[store]; !near(got[0], 2000, 1e-6) || !near(got[1], 2000, 1e-6) {
+		if got := loads[store]; !scalar.EqualWithinAbs(got[0], 2000, 1e-6) || !scalar.EqualWithinAbs(got[1], 2000, 1e-6) {
 			t.Errorf("%s: loads times capacities are %v, want the rate", store, got)
 		}
 	}

@@ -14,6 +14,7 @@ import (
 	"time"
 	"unicode/utf8"
 
+	"gonum.org/v1/gonum/floats/scalar"
 	"gotest.tools/v3/assert"
 
 	"github.com/keyspread/keyspread/bench/finding"
@@ -415,7 +416,7 @@ func TestDiagnose(t *testing.T) {
 						status = lag.Behind
 					}
 					assert.Equal(t, g.Status, cmp.Or(c.status, status))
-					assert.Assert(t, math.Abs(g.ConsumerRate-c.rate) <= 0.1*c.rate, "measured %v", g.ConsumerRate)
+					assert.Assert(t, scalar.EqualWithinAbs(g.ConsumerRate, c.rate, 0.1*c.rate), "measured %v", g.ConsumerRate)
 					assert.Assert(t, g.ConsumerRateAtLeast <= 1.05*slices.Max(c.speeds))
 				}
 			})
@@ -447,7 +448,7 @@ func TestEqualMembers(t *testing.T) {
 		assert.Check(t, g.ConsumerRateAtLeast < 1.1*speed, "at least %v in %+v", g.ConsumerRateAtLeast, w)
 		if g.ConsumerRate > 0 && !finding.Has(g.Findings, lag.RoughRate) {
 			measured++
-			assert.Check(t, math.Abs(g.ConsumerRate/speed-1) < 0.1, "measured %v in %+v", g.ConsumerRate, w)
+			assert.Check(t, scalar.EqualWithinAbs(g.ConsumerRate/speed, 1, 0.1), "measured %v in %+v", g.ConsumerRate, w)
 		}
 	}
 	// Only a member whose lag grows shows a capacity, which is so in a little over half of the worlds.

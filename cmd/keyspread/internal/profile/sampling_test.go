@@ -3,12 +3,12 @@ package profile_test
 import (
 	"encoding/json"
 	"fmt"
-	"math"
 	"math/rand/v2"
 	"slices"
 	"strings"
 	"testing"
 
+	"gonum.org/v1/gonum/floats/scalar"
 	"gotest.tools/v3/assert"
 
 	"github.com/keyspread/keyspread/bench/placement"
@@ -107,8 +107,8 @@ func TestSampling(t *testing.T) {
 				}
 			}
 			got := spread(t, p.Keys, client, 4)
-			assert.Assert(t, math.Abs(float64(got.Keys)/float64(want.Keys)-1) < 0.025, got.Keys)
-			assert.Assert(t, math.Abs(*got.Imbalance-*want.Imbalance) < *got.ImbalanceError)
+			assert.Assert(t, scalar.EqualWithinRel(float64(got.Keys), float64(want.Keys), 0.025), got.Keys)
+			assert.Assert(t, scalar.EqualWithinAbs(*got.Imbalance, *want.Imbalance, *got.ImbalanceError))
 			assert.Equal(t, *got.Verdict, *want.Verdict)
 			assert.DeepEqual(t, got.TopKeys[0], want.TopKeys[0])
 			for i, w := range want.Tenants {

@@ -7,14 +7,15 @@ import (
 	"slices"
 	"testing"
 
+	"gonum.org/v1/gonum/floats/scalar"
 	"gotest.tools/v3/assert"
 )
 
 // Expected values in this file were calculated independently of the implementation.
 
-func checkNear(t *testing.T, what string, got, want, tolerance float64) {
+func checkWithinAbs(t *testing.T, what string, got, want, tolerance float64) {
 	t.Helper()
-	if !(math.Abs(got-want) <= tolerance) {
+	if !scalar.EqualWithinAbs(got, want, tolerance) {
 		t.Errorf("%s is %v, want %v", what, got, want)
 	}
 }
@@ -47,8 +48,8 @@ func rebuildTime(t *testing.T, partitions int, rate, live float64, events ...int
 func TestEventsPerDay(t *testing.T) {
 	for length, want := range map[string]float64{"7y": 15_655.6, "2556.75d": 15_644.9} {
 		got := ledger(t, "history.length="+length).History.eventsPerDay()
-		checkNear(t, "events a day in "+length, got, want, 0.05)
-		checkNear(t, "events a day in "+length, got, 15_600, 156)
+		checkWithinAbs(t, "events a day in "+length, got, want, 0.05)
+		checkWithinAbs(t, "events a day in "+length, got, 15_600, 156)
 	}
 }
 
@@ -58,7 +59,7 @@ func TestLedger(t *testing.T) {
 	assert.Equal(t, r.Backlog, int64(28_571_429))
 	assert.Equal(t, r.Times[0].BusiestEvents, r.Backlog, "one partition has all events")
 	assert.Equal(t, r.Time.Partitions, 12)
-	checkNear(t, "the largest share", r.LargestShare, 1/12.090146, 1e-6) // the harmonic number of 100,000
+	checkWithinAbs(t, "the largest share", r.LargestShare, 1/12.090146, 1e-6) // the harmonic number of 100,000
 	assert.DeepEqual(t, r, estimate(t))
 	assert.Equal(t, ledger(t, "readModels.at=7y").backlog(), int64(40_000_000))
 }
@@ -70,7 +71,7 @@ func TestRebuildTime(t *testing.T) {
 		{1e6 / (12 * 3600), 1_728_000, 1e-6},
 	} {
 		got := rebuildTime(t, 1, row.rate, 0, 40_000_000)
-		checkNear(t, fmt.Sprintf("seconds at %.1f/s", row.rate), got.Seconds, row.seconds, row.tolerance)
+		checkWithinAbs(t, fmt.Sprintf("seconds at %.1f/s", row.rate), got.Seconds, row.seconds, row.tolerance)
 	}
 }
 
@@ -87,10 +88,10 @@ func TestHotEntityLimitsSpeedUp(t *testing.T) {
 	}
 	got := rebuildTime(t, 8, 1000, 2000, events...)
 	assert.Equal(t, got.BusiestEvents, int64(300_000))
-	checkNear(t, "speed-up", got.SpeedUp, 3.333, 0.0005)
-	checkNear(t, "bound", got.SpeedUpBound, 5, 1e-12)
-	checkNear(t, "seconds", got.Seconds, 300, 1e-9)
-	checkNear(t, "seconds with 30% of the live traffic", *got.CatchUpSeconds, 750, 1e-9)
+	checkWithinAbs(t, "speed-up", got.SpeedUp, 3.333, 0.0005)
+	checkWithinAbs(t, "bound", got.SpeedUpBound, 5, 1e-12)
+	checkWithinAbs(t, "seconds", got.Seconds, 300, 1e-9)
+	checkWithinAbs(t, "seconds with 30% of the live traffic", *got.CatchUpSeconds, 750, 1e-9)
 }
 
 // S7, S14, W-S5.
@@ -105,8 +106,8 @@ func TestRetentionWindow(t *testing.T) {
 	} {
 		r := estimate(t, "cdc.retention="+row.retention, "readModels.at="+row.at, "history.entities.count=10")
 		name := row.retention + " of " + row.at
-		checkNear(t, "share in "+name, 100*r.CDC.History, row.percent, 0.000005)
-		checkNear(t, "events in "+name, r.CDC.History*float64(r.Backlog), float64(row.events), 0.5)
+		checkWithinAbs(t, "share in "+name, 100*r.CDC.History, row.percent, 0.000005)
+		checkWithinAbs(t, "events in "+name, r.CDC.History*float64(r.Backlog), float64(row.events), 0.5)
 	}
 }
 
@@ -130,8 +131,8 @@ func TestIntentLoss(t *testing.T) {
 		bits += i.weight() * math.Log2(byChange[i.Change]/i.weight())
 	}
 	assert.Equal(t, len(byChange), 2)
-	checkNear(t, "bits per visible event", bits/w.visible, 1.35098, 0.000005)
-	checkNear(t, "bits per event", bits/w.total, 1.12581, 0.000006)
+	checkWithinAbs(t, "bits per visible event", bits/w.visible, 1.35098, 0.000005)
+	checkWithinAbs(t, "bits per event", bits/w.total, 1.12581, 0.000006)
 
 	intents[1].Weight = new(400.0)
 	assert.Equal(t, weighIntents(intents, false).recovered, 500.0, "the guess is the commonest intent")
@@ -149,8 +150,8 @@ func TestCatchUp(t *testing.T) {
 func TestThreeCoverages(t *testing.T) {
 	with, without := estimate(t).CDC, estimate(t, "cdc.snapshot=false").CDC
 	assert.Equal(t, with.CurrentState, 1.0)
-	checkNear(t, "history", with.History, 30.0/1825, 1e-12)
-	checkNear(t, "intent", with.Intent, 30.0/1825*7.1/15.6, 1e-12)
+	checkWithinAbs(t, "history", with.History, 30.0/1825, 1e-12)
+	checkWithinAbs(t, "intent", with.Intent, 30.0/1825*7.1/15.6, 1e-12)
 	assert.Assert(t, without.CurrentState < 0.9 && without.History == with.History && without.Intent == with.Intent)
 }
 
@@ -176,7 +177,7 @@ func TestCurrentStateWithoutSnapshot(t *testing.T) {
 			}
 		}
 		got := s.coverage(events, intentWeights{total: 4, visible: 3})
-		checkNear(t, "current state", got.CurrentState, known/rows, 0.01)
+		checkWithinAbs(t, "current state", got.CurrentState, known/rows, 0.01)
 	}
 }
 

@@ -196,5 +196,5 @@ func TestStateAsOf(t *testing.T) {
 		}
 	}
 	coverage := s.coverage(nil, weighIntents(s.History.Intents, false))
-	checkNear(t, "history", coverage.History, answered/asked, 1e-12)
+	checkWithinAbs(t, "history", coverage.History, answered/asked, 1e-12)
 }

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"gonum.org/v1/gonum/floats/scalar"
 	"gotest.tools/v3/assert"
 	"gotest.tools/v3/golden"
 
@@ -63,7 +64,7 @@ const (
 
 func (m metric) verdict(simulated span, measured float64) string {
 	switch {
-	case m.absolute > 0 && math.Abs(simulated.value-measured) <= max(m.relative*measured, m.absolute):
+	case m.absolute > 0 && scalar.EqualWithinAbs(simulated.value, measured, max(m.relative*measured, m.absolute)):
 		return withinTolerance
 	case simulated.low <= measured && measured <= simulated.high:
 		return withinRange

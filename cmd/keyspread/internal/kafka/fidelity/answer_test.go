@@ -3,9 +3,10 @@ package fidelity
 import (
 	"cmp"
 	"fmt"
-	"math"
 	"slices"
 	"strings"
+
+	"gonum.org/v1/gonum/floats/scalar"
 )
 
 const (
@@ -66,18 +67,19 @@ func (s situation) judge(a answer) (right bool, err error) {
 	e, capacity := s.want, 1/cmp.Or(s.slowTime, handlerTime).Seconds()
 	lost := false
 	if e.lost > 0 && len(a.Causes) > 0 && a.Causes[0].Deleted > 0 {
-		if c := a.Causes[0]; c.Cause != "records-lost" || !near(float64(c.Deleted), float64(e.lost)) {
+		if c := a.Causes[0]; c.Cause != "records-lost" ||
+			!scalar.EqualWithinAbs(float64(c.Deleted)/float64(e.lost), 1, rateTolerance) {
 			return false, fmt.Errorf("%v: %d records were lost", a, e.lost)
 		}
 		lost, a.Causes = true, a.Causes[1:]
 	}
 	switch {
 	// The growth is the difference of two rates, so its relative error is larger than theirs.
-	case e.growth > 0 && a.Status == "behind" && math.Abs((a.ArrivalRate-a.Rate)/e.growth-1) > 2*rateTolerance:
+	case e.growth > 0 && a.Status == "behind" && !scalar.EqualWithinAbs((a.ArrivalRate-a.Rate)/e.growth, 1, 2*rateTolerance):
 		return false, fmt.Errorf("%v: the lag grows by %.0f/s, and not by %.0f/s", a, e.growth, a.ArrivalRate-a.Rate)
 	case a.ConsumerRate > 0 && !e.capacity:
 		return false, fmt.Errorf("%v: that rate is not a capacity", a)
-	case a.ConsumerRate > 0 && !near(a.ConsumerRate, capacity):
+	case a.ConsumerRate > 0 && !scalar.EqualWithinAbs(a.ConsumerRate/capacity, 1, rateTolerance):
 		return false, fmt.Errorf("%v: the capacity is %.0f/s", a, capacity)
 	case e.cause == "" && a.Status != "keeps-up" && a.Status != "unknown":
 		return false, fmt.Errorf("%v: the group keeps up", a)
@@ -139,5 +141,3 @@ func (s situation) judgeGroups(answers []answer) (right bool, err error) {
 	healthy, err := situation{}.judge(answers[1])
 	return right && healthy, err
 }
-
-func near(measured, want float64) bool { return math.Abs(measured/want-1) <= rateTolerance }

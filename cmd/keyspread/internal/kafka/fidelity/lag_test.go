@@ -14,6 +14,7 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"gonum.org/v1/gonum/floats/scalar"
 	"gotest.tools/v3/assert"
 
 	"github.com/keyspread/keyspread/bench/servertest"
@@ -133,7 +134,7 @@ func (s *liveSituation) checkPlan(t *testing.T, topic string) {
 	default:
 		assert.Check(t, best.Feasible && best.Partitions == s.partitionCount(), "the plan is %+v", best)
 		utilisation := s.rate * (1 - s.abortShare) * handlerTime.Seconds() / float64(s.members)
-		assert.Check(t, near(out.Today.Utilisation, utilisation), "today is %.2f, want %.2f",
+		assert.Check(t, scalar.EqualWithinAbs(out.Today.Utilisation/utilisation, 1, rateTolerance), "today is %.2f, want %.2f",
 			out.Today.Utilisation, utilisation)
 	}
 	if s.backfill > 0 {

@@ -16,6 +16,7 @@ import (
 	"testing"
 	"time"
 
+	"gonum.org/v1/gonum/floats/scalar"
 	"gonum.org/v1/gonum/stat"
 	"gotest.tools/v3/assert"
 
@@ -177,7 +178,7 @@ func (s *system) diagnose() (p planFile) {
 	assert.Check(t, len(g.Causes) == 1 && g.Causes[0].Cause == s.cause, "the causes are %v, want %s", g.Causes, s.cause)
 	handled := 1 / s.processingTime(start).Seconds()
 	t.Logf("the handler's rate is %.1f/s", handled)
-	assert.Check(t, math.Abs(g.ConsumerRate/handled-1) <= 0.1, "measured %.1f/s", g.ConsumerRate)
+	assert.Check(t, scalar.EqualWithinAbs(g.ConsumerRate/handled, 1, 0.1), "measured %.1f/s", g.ConsumerRate)
 	if s.choice == "partitions" { // A measured throughput adds none, but these handlers are known to share no limit.
 		assert.Assert(t, planErr != nil && len(p.Steps) == 1 && p.Steps[0].Action == "plan-again", "%+v", p)
 		_, planErr = s.shell(p.Steps[0].Command + " --observe 0s -o plan.json")

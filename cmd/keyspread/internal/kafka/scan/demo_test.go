@@ -1,10 +1,10 @@
 package scan
 
 import (
-	"math"
 	"testing"
 	"time"
 
+	"gonum.org/v1/gonum/floats/scalar"
 	"gotest.tools/v3/assert"
 )
 
@@ -26,5 +26,5 @@ func TestDemoHasOneStory(t *testing.T) {
 	}
 	assert.Assert(t, rates[0] > 1.3*demoConsumerRate && rates[0] > 2*rates[1], "rates: %v", rates)
 	assert.Assert(t, float64(got["customer-8831"])/seconds > rates[0]/2)
-	assert.Assert(t, math.Abs(lags[0]-seconds*(rates[0]-demoConsumerRate)) < 1 && lags[1] == 0, "lags: %v", lags)
+	assert.Assert(t, scalar.EqualWithinAbs(lags[0], seconds*(rates[0]-demoConsumerRate), 1) && lags[1] == 0, "lags: %v", lags)
 }

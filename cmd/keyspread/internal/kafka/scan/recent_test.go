@@ -2,7 +2,6 @@ package scan
 
 import (
 	"fmt"
-	"math"
 	"slices"
 	"sync/atomic"
 	"testing"
@@ -10,6 +9,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
+	"gonum.org/v1/gonum/floats/scalar"
 	"gotest.tools/v3/assert"
 
 	"github.com/keyspread/keyspread/bench/finding"
@@ -110,7 +110,7 @@ func TestRecentNamesOlderPeak(t *testing.T) {
 			f, found := finding.Find(s.Findings, UnreadPeak)
 			assert.Equal(t, found, c2.backfill == 100, "%+v", f)
 			if found {
-				assert.Assert(t, math.Abs(f.Value-100) < 1 && f.Limit == 20, "%+v", f)
+				assert.Assert(t, scalar.EqualWithinAbs(f.Value, 100, 1) && f.Limit == 20, "%+v", f)
 				got, _ = topic.read(Options{Since: f.Time, Until: f.Time.Add(f.Duration)})
 				assert.Equal(t, got["backfill"], int64(6000))
 			}

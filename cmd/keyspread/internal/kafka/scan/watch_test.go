@@ -3,7 +3,6 @@ package scan
 import (
 	"context"
 	"fmt"
-	"math"
 	"slices"
 	"strings"
 	"testing"
@@ -12,6 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
+	"gonum.org/v1/gonum/floats/scalar"
 	"gotest.tools/v3/assert"
 
 	"github.com/keyspread/keyspread/bench/servertest"
@@ -138,7 +138,7 @@ func (c testCluster) ages(t *testing.T) {
 	first := func(h []*lag.History) { got = h[0].Ages }
 	topic.watch(WatchOptions{Group: "aged", Clock: &fastClock{now: now}, First: first})
 	for p, want := range []time.Duration{900 * time.Hour, time.Hour, 20 * time.Second, 3 * time.Second, 0, 0} {
-		assert.Check(t, math.Abs(float64(got[p]-want)) <= 0.03*float64(want), "partition %d: %v, want %v", p, got[p], want)
+		assert.Check(t, scalar.EqualWithinRel(float64(got[p]), float64(want), 0.03), "partition %d: %v, want %v", p, got[p], want)
 	}
 	early := topic.watch(WatchOptions{Group: "aged", Clock: &fastClock{now: now.Add(-time.Minute)}})
 	assert.Equal(t, early[0].Ages[3], time.Duration(0))
