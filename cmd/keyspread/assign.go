@@ -9,6 +9,7 @@ import (
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/assignment"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/exit"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/views"
@@ -74,10 +75,10 @@ func defineAssign(r *runner) action {
 			}
 		}
 		if consumers == nil {
-			return nil, usagef("--consumers is required, as in --consumers 4")
+			return nil, exit.Usagef("--consumers is required, as in --consumers 4")
 		}
 		if r.isSet("topic") == (len(r.args) > 0) {
-			return nil, usagef("give either INPUT files or --topic flags, for example --topic orders=12")
+			return nil, exit.Usagef("give either INPUT files or --topic flags, for example --topic orders=12")
 		}
 		if err := cmp.Or(r.conflict("topic", "client", "partitions", "by"), addTopics(r, &group, stated, by)); err != nil {
 			return nil, err
@@ -87,12 +88,12 @@ func defineAssign(r *runner) action {
 			partitions += len(t.Load)
 		}
 		if partitions > maxGroupPartitions || len(consumers)*len(assignors) > maxAssignments {
-			return nil, usagef("%d partitions and %d assignments are too many; the limits are %d and %d",
+			return nil, exit.Usagef("%d partitions and %d assignments are too many; the limits are %d and %d",
 				partitions, len(consumers)*len(assignors), maxGroupPartitions, maxAssignments)
 		}
 		result, err := assignment.Compare(r.ctx, group.topics, group.by, assignors, consumers)
 		if err != nil {
-			return nil, usageError(err)
+			return nil, exit.UsageError(err)
 		}
 		return show(r, views.Assign, result), nil
 	}
@@ -151,12 +152,12 @@ func addTopics(r *runner, group *consumerGroup, stated input.Settings, by placem
 		for _, s := range spreads.Results {
 			r.findings = finding.Merge(r.findings, s.Findings)
 			if err := group.add(s, cmp.Or(inputName(path), "stdin")); err != nil {
-				return usageError(err)
+				return exit.UsageError(err)
 			}
 		}
 	}
 	if len(counts) > 1 && len(counts) != withKeys {
-		return usagef("--partitions has %d counts for %s with keys; give one count, or one per input", len(counts),
+		return exit.Usagef("--partitions has %d counts for %s with keys; give one count, or one per input", len(counts),
 			units.Plural(withKeys, "input"))
 	}
 	return nil

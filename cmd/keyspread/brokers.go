@@ -9,6 +9,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench/cluster"
 	"github.com/keyspread/keyspread/bench/placement"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/exit"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/views"
 	"github.com/keyspread/keyspread/reports"
@@ -22,17 +23,17 @@ const maxBrokers = 1000
 func (r *runner) readAssignment(value, topic string, replication int) (*cluster.Assignment, error) {
 	if n, err := strconv.Atoi(value); err == nil {
 		if n < 1 || n > maxBrokers {
-			return nil, usagef("--brokers %q: want a file, or a number from 1 to %d", value, maxBrokers)
+			return nil, exit.Usagef("--brokers %q: want a file, or a number from 1 to %d", value, maxBrokers)
 		}
 		assignment, err := cluster.New(n, replication)
 		if err != nil {
-			return nil, usagef("%w; use --replication %d", err, n)
+			return nil, exit.Usagef("%w; use --replication %d", err, n)
 		}
 		assignment.Topic = topic
 		return assignment, nil
 	}
 	if isTopic(value) {
-		return nil, usagef("--brokers takes a number or a file; scan and plan find the brokers of a topic without it")
+		return nil, exit.Usagef("--brokers takes a number or a file; scan and plan find the brokers of a topic without it")
 	}
 	assignment, err := readFile(r, value, func(file io.Reader, name string) (*cluster.Assignment, error) {
 		in, err := input.Load(file, name, input.Options{Format: input.TopicsDescribe})
@@ -49,7 +50,7 @@ func (r *runner) readAssignment(value, topic string, replication int) (*cluster.
 		return nil, fmt.Errorf("--brokers: %w", err)
 	}
 	if r.isSet("replication") && replication != assignment.Replication() {
-		return nil, usagef("topic %q has replication factor %d; remove --replication",
+		return nil, exit.Usagef("topic %q has replication factor %d; remove --replication",
 			assignment.Topic, assignment.Replication())
 	}
 	return assignment, nil
@@ -59,14 +60,14 @@ func (r *runner) readAssignment(value, topic string, replication int) (*cluster.
 func selectTopic(loads []input.PartitionLoads, name, topic string) ([]input.PartitionLoads, error) {
 	last := loads[len(loads)-1].Topic // Internal topics, such as __consumer_offsets, tend to sort first.
 	if topic == "" && loads[0].Topic != last {
-		return nil, usagef("%s has several topics; select one, such as --topic %q", name, last)
+		return nil, exit.Usagef("%s has several topics; select one, such as --topic %q", name, last)
 	}
 	if topic == "" || last == "" {
 		return loads, nil
 	}
 	loads = slices.DeleteFunc(loads, func(l input.PartitionLoads) bool { return l.Topic != topic })
 	if len(loads) == 0 {
-		return nil, usagef("%s has no topic %q; select one that it has, such as --topic %q", name, topic, last)
+		return nil, exit.Usagef("%s has no topic %q; select one that it has, such as --topic %q", name, topic, last)
 	}
 	return loads, nil
 }
@@ -92,7 +93,7 @@ func (r *runner) spreadBrokerFlags() *spreadBrokers {
 func (b *spreadBrokers) leaders(r *runner, in *input.Input) (_ *reports.Document, err error) {
 	for _, flag := range []string{"partitions", "client", "by", "brokers"} {
 		if r.isSet(flag) {
-			return nil, usagef("%s has leaders and replicas, but no keys or loads; remove --%s", in.Name, flag)
+			return nil, exit.Usagef("%s has leaders and replicas, but no keys or loads; remove --%s", in.Name, flag)
 		}
 	}
 	if b.topic != "" {
@@ -121,7 +122,7 @@ func (b *spreadBrokers) assignment(r *runner, in *input.Input) (_ *cluster.Assig
 	case b.value != "":
 		return r.readAssignment(b.value, b.topic, b.replication)
 	case b.topic != "" && in.Traffic != nil:
-		return nil, usagef("keys cannot be selected by topic; remove --topic")
+		return nil, exit.Usagef("keys cannot be selected by topic; remove --topic")
 	}
 	return nil, nil
 }
@@ -136,14 +137,14 @@ func brokerShares(
 	s := results[0]
 	switch n := len(assignment.Partitions); {
 	case s.Imbalance == nil:
-		return nil, usagef("--brokers needs the records or bytes of each partition; remove --brokers")
+		return nil, exit.Usagef("--brokers needs the records or bytes of each partition; remove --brokers")
 	case len(results) > 1:
-		return nil, usagef("--brokers needs one client and one partition count; give one of each")
+		return nil, exit.Usagef("--brokers needs one client and one partition count; give one of each")
 	case in.Traffic == nil && n > 0 && n != s.Partitions:
 		return nil, fmt.Errorf("topic %q has %d partitions, but %s has %d; give the load of each partition of this topic",
 			assignment.Topic, n, in.Name, s.Partitions)
 	case n > s.Partitions:
-		return nil, usagef("topic %q has %d partitions and cannot shrink; use -p %[2]d", assignment.Topic, n)
+		return nil, exit.Usagef("topic %q has %d partitions and cannot shrink; use -p %[2]d", assignment.Topic, n)
 	}
 	var loads []float64
 	for _, l := range s.Load {

@@ -12,6 +12,7 @@ import (
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/config"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/contract"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/exit"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/views"
@@ -46,7 +47,7 @@ type checkOptions struct {
 
 func defineCheck(r *runner) action {
 	var o checkOptions
-	r.decides = true
+	r.out.Decides = true
 	bind(r, &o.sources.Base, nonEmpty, "base REVISION", "compare with an earlier file or git revision, such as main")
 	bind(r, &o.Partitions, intRange(1, contract.MaxPartitions), "to N", "check a proposed partition count")
 	bind(r, &o.Client, parseClient, "to-client NAME", "check a proposed client")
@@ -64,11 +65,11 @@ func defineCheck(r *runner) action {
 func (o *checkOptions) run(r *runner) (*reports.Document, error) {
 	changes, sample, err := o.readChanges(r)
 	if err != nil {
-		return nil, usageError(err)
+		return nil, exit.UsageError(err)
 	}
 	changes, err = o.prepare(r, changes, sample != "")
 	if err != nil {
-		return nil, usageError(err)
+		return nil, exit.UsageError(err)
 	}
 	var keys *partition.KeyTable
 	var sampled []*contract.Contract
@@ -180,7 +181,7 @@ func (o *checkOptions) readChanges(r *runner) (all []*contract.TopicChange, samp
 			Subject: e.Name, Rule: "contract", Status: reports.Failed, Message: e.Problem + "; " + e.Fix, File: e.Name,
 			Line: e.Line,
 		}
-		err = errors.Join(err, r.reportToGitHub(&reports.Document{Checks: []reports.Check{check}}))
+		err = errors.Join(err, r.out.ReportToGitHub(&reports.Document{Checks: []reports.Check{check}}))
 	}
 	return all, sample, err
 }
@@ -225,16 +226,16 @@ func checkChange(
 		b.Contract.KeyEncoding, _ = r.resolveEncoding(b.Contract.KeyEncoding)
 	}
 	if err := c.Allows(o); err != nil {
-		return nil, usagef("topic %s: %w", c.Topic, err)
+		return nil, exit.Usagef("topic %s: %w", c.Topic, err)
 	}
 	if c.Scenario != "" {
-		bar := r.progress(c.Scenario, 100)
-		defer bar.close()
+		bar := r.console.Progress(c.Scenario, 100)
+		defer bar.Close()
 		var read scenario.Options
 		file, err := readScenario(r, c.ScenarioPath(), &read)
 		if err == nil {
 			run := r.simulator()
-			run.Progress = bar.step
+			run.Progress = bar.Step
 			o.Simulation, err = c.Simulate(r.ctx, file, keys, o, read, run)
 		}
 		if err != nil {

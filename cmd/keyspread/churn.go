@@ -11,7 +11,10 @@ import (
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/console"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/exit"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/output"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/views"
 	"github.com/keyspread/keyspread/partition"
@@ -84,19 +87,19 @@ func (o *churnOptions) validate(r *runner) error {
 	clients := max(1, len(o.current.Clients))
 	switch {
 	case clients > 1 && r.isSet("to-client", "sweep"):
-		return usagef("--to-client and --sweep need a single --client")
+		return exit.Usagef("--to-client and --sweep need a single --client")
 	case clients*len(o.to) > maxResults:
-		return usagef("--client and --to give more than %d combinations; use fewer", maxResults)
-	case o.sweep > 0 && o.to != nil && r.format == reports.CSV:
-		return usagef("--format csv holds one table; remove --to or --sweep")
+		return exit.Usagef("--client and --to give more than %d combinations; use fewer", maxResults)
+	case o.sweep > 0 && o.to != nil && r.out.Format == reports.CSV:
+		return exit.Usagef("--format csv holds one table; remove --to or --sweep")
 	case o.scenario == "":
 		return nil
 	case isScenario(r.args[0]):
-		return usagef("%s is already a scenario; simulate the change with --set 'changes=[{at: 10s, partitions: 24}]'", r.args[0])
-	case o.scenario == "-" || filepath.Clean(o.scenario) == filepath.Clean(r.output):
-		return usagef("--scenario needs its own file, for example --scenario grow.yaml")
+		return exit.Usagef("%s is already a scenario; simulate the change with --set 'changes=[{at: 10s, partitions: 24}]'", r.args[0])
+	case o.scenario == "-" || filepath.Clean(o.scenario) == filepath.Clean(r.out.Path):
+		return exit.Usagef("--scenario needs its own file, for example --scenario grow.yaml")
 	case clients*len(o.to) != 1 || o.effects.Lag == 0:
-		return usagef("--scenario needs one client, one count in --to, and a --lag above zero")
+		return exit.Usagef("--scenario needs one client, one count in --to, and a --lag above zero")
 	}
 	return nil
 }
@@ -111,15 +114,15 @@ func (o *churnOptions) run(r *runner, path string) (*views.ChurnResults, error) 
 		return nil, err
 	}
 	if undecoded(in, stated) && o.toEncoding != nil {
-		return nil, usagef("--to-key-encoding needs the values of the keys; %s", decodeHint(in))
+		return nil, exit.Usagef("--to-key-encoding needs the values of the keys; %s", decodeHint(in))
 	}
 	if hasOwnCount(path, in) {
 		o.from = cmp.Or(o.from, in.Topic.Partitions)
 	}
 	if o.from == 0 {
-		return nil, usagef("give the current partition count, for example -p %d", cmp.Or(in.Topic.Partitions, 12))
+		return nil, exit.Usagef("give the current partition count, for example -p %d", cmp.Or(in.Topic.Partitions, 12))
 	} else if o.sweep > 0 && o.sweep <= o.from {
-		return nil, usagef("--sweep %d must be greater than -p %d", o.sweep, o.from)
+		return nil, exit.Usagef("--sweep %d must be greater than -p %d", o.sweep, o.from)
 	}
 	results := &views.ChurnResults{
 		Compacted: in.Scan != nil && in.Scan.Assignment != nil && in.Scan.Assignment.Compacted,
@@ -130,8 +133,8 @@ func (o *churnOptions) run(r *runner, path string) (*views.ChurnResults, error) 
 		results.Site = new(r.site(topicName(path, in), in))
 	}
 	clients := clientsOrDefault(stated.Clients, in.Topic)
-	bar := r.progress("partition counts", len(clients)*len(o.to)+max(0, o.sweep-o.from))
-	defer bar.close()
+	bar := r.console.Progress("partition counts", len(clients)*len(o.to)+max(0, o.sweep-o.from))
+	defer bar.Close()
 	for _, client := range clients {
 		from := partition.Topic{Client: client, Encoding: in.Topic.Encoding}
 		to := partition.Topic{Client: cmp.Or(o.toClient, client), Encoding: *cmp.Or(o.toEncoding, &from.Encoding)}
@@ -150,21 +153,21 @@ func (o *churnOptions) run(r *runner, path string) (*views.ChurnResults, error) 
 
 // compare appends the changes from one mapping to another to the results.
 func (o *churnOptions) compare(
-	ctx context.Context, in *input.Input, from, to partition.Topic, bar *progress, results *views.ChurnResults,
+	ctx context.Context, in *input.Input, from, to partition.Topic, bar *console.Bar, results *views.ChurnResults,
 ) error {
 	counts := o.to
 	if counts == nil && o.sweep == 0 {
 		if from == to {
-			return usagef("nothing changes; give --to, --to-client, --to-key-encoding or --sweep")
+			return exit.Usagef("nothing changes; give --to, --to-client, --to-key-encoding or --sweep")
 		}
 		counts = []int{o.from}
 	}
 	err := cmp.Or(from.Client.Allows(o.from), to.Client.Allows(slices.Max(append([]int{o.sweep}, counts...))))
 	if err != nil {
-		return usageError(err)
+		return exit.UsageError(err)
 	}
 	change := partition.Change{From: from.Resized(o.from), To: to.Resized(o.sweep)}
-	options := placement.ChurnOptions{Effects: o.effects, Consumer: results.Consumer, Progress: bar.step}
+	options := placement.ChurnOptions{Effects: o.effects, Consumer: results.Consumer, Progress: bar.Step}
 	changes, err := placement.Churns(ctx, in.Traffic, change, counts, options)
 	results.Changes = append(results.Changes, changes...)
 	if err == nil && o.sweep > 0 {
@@ -179,15 +182,15 @@ func (o *churnOptions) compare(
 func saveChurnScenario(r *runner, file string, change *placement.Movement) error {
 	source, err := scenario.RelativeSource(file, r.args[0])
 	if err != nil {
-		return usagef("--scenario: %w", err)
+		return exit.Usagef("--scenario: %w", err)
 	}
 	text, err := scenario.FromChurn(change, source)
 	if err != nil {
-		return usagef("--scenario: %w", err)
+		return exit.Usagef("--scenario: %w", err)
 	}
-	if err := reports.WriteFile(file, copyFrom(strings.NewReader(text))); err != nil {
+	if err := reports.WriteFile(file, output.CopyFrom(strings.NewReader(text))); err != nil {
 		return err
 	}
-	r.note("to simulate this change, run: keyspread simulate " + input.ShellQuote(file) + r.readingFlags())
+	r.console.Note("to simulate this change, run: keyspread simulate " + input.ShellQuote(file) + r.readingFlags())
 	return nil
 }

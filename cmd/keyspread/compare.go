@@ -9,6 +9,8 @@ import (
 	"strings"
 
 	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/console"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/exit"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/regression"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/views"
 	"github.com/keyspread/keyspread/reports"
@@ -61,7 +63,7 @@ func defineCompare(r *runner) action {
 			selection.Packages = r.args
 			return compareRevision(r, revision, selection, o)
 		case slices.ContainsFunc(r.args, isPackagePattern):
-			return nil, usagef("packages need a commit to compare with, as in %s --base main %s", r.path, strings.Join(r.args, " "))
+			return nil, exit.Usagef("packages need a commit to compare with, as in %s --base main %s", r.path, strings.Join(r.args, " "))
 		case len(r.args) == 1:
 			return showBenchmarks(r)
 		}
@@ -85,7 +87,7 @@ func isPackagePattern(arg string) bool {
 func compareRevision(r *runner, revision string, s regression.Selection, o regression.Options) (*reports.Document, error) {
 	base, err := regression.FindBase(r.ctx, ".", revision)
 	if err != nil {
-		return nil, usagef("--base: %w", err)
+		return nil, exit.Usagef("--base: %w", err)
 	}
 	if len(s.Packages) == 0 {
 		s.Packages = []string{"."} // as in go test
@@ -94,16 +96,16 @@ func compareRevision(r *runner, revision string, s regression.Selection, o regre
 		s.Count = regression.MinRuns // Allocations hardly depend on the load of the machine.
 	}
 	handlesInterrupt.Store(true) // Measure removes its copy of the base.
-	r.notef("building %s and the work tree, to run each benchmark %d times", base, s.Count)
-	bar := r.progress("building", 0)
+	r.console.Notef("building %s and the work tree, to run each benchmark %d times", base, s.Count)
+	bar := r.console.Progress("building", 0)
 	before, after, err := base.Measure(r.ctx, s, func(share float64) {
 		if share == 0 { // The time of the builds must not count towards the estimate for the runs.
-			bar.close()
-			bar = r.progress("benchmarks", shareSteps)
+			bar.Close()
+			bar = r.console.Progress("benchmarks", console.ShareSteps)
 		}
-		bar.reach(share)
+		bar.Reach(share)
 	})
-	bar.close()
+	bar.Close()
 	if err != nil {
 		return nil, err
 	}
@@ -119,7 +121,7 @@ func compareRevision(r *runner, revision string, s regression.Selection, o regre
 
 func compareFiles(r *runner, o regression.Options) (*reports.Document, error) {
 	if len(r.args) != 2 || len(r.distinctArguments()) != 2 {
-		return nil, usagef("give --base or two different files, as in %s --base main ./... or %[1]s base.txt head.txt", r.path)
+		return nil, exit.Usagef("give --base or two different files, as in %s --base main ./... or %[1]s base.txt head.txt", r.path)
 	}
 	base, baseErr := readFile(r, r.args[0], regression.Read)
 	head, headErr := readFile(r, r.args[1], regression.Read)
@@ -128,19 +130,19 @@ func compareFiles(r *runner, o regression.Options) (*reports.Document, error) {
 	}
 	c, err := regression.Compare(base, head, o)
 	if err != nil {
-		return nil, usageError(err)
+		return nil, exit.UsageError(err)
 	}
 	return views.Compare(&views.CompareResults{Comparison: c}), nil
 }
 
 // showBenchmarks refuses the flags of a CI gate, which would always pass if a script lost one of its two files.
 func showBenchmarks(r *runner) (*reports.Document, error) {
-	if r.isSet("threshold", "allocs-only", "allow-missing", "warn-only", "github") || r.format == reports.JUnit {
-		return nil, usagef("a check needs two files; usage: %s BASE HEAD [flags]", r.path)
+	if r.isSet("threshold", "allocs-only", "allow-missing", "warn-only", "github") || r.out.Format == reports.JUnit {
+		return nil, exit.Usagef("a check needs two files; usage: %s BASE HEAD [flags]", r.path)
 	}
 	d, err := readFile(r, r.args[0], views.Benchmarks)
 	if err == nil {
-		r.note("showing one file; to check for regressions, give two")
+		r.console.Note("showing one file; to check for regressions, give two")
 	}
 	return d, err
 }

@@ -9,7 +9,9 @@ import (
 
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
 	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/console"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/dedupsize"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/exit"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/views"
 	"github.com/keyspread/keyspread/reports"
 )
@@ -60,7 +62,7 @@ func defineDedupSize(r *runner) action {
 	r.chartFlags()
 	return func() (*reports.Document, error) {
 		if !r.isSet("ttl", "redelivery") {
-			return nil, usagef("--ttl or --redelivery is required, for example --ttl 24h")
+			return nil, exit.Usagef("--ttl or --redelivery is required, for example --ttl 24h")
 		}
 		if benchmark != "" {
 			var err error
@@ -70,7 +72,7 @@ func defineDedupSize(r *runner) action {
 		}
 		result, err := dedupsize.Size(p)
 		if err != nil {
-			return nil, usageError(err)
+			return nil, exit.UsageError(err)
 		}
 		return views.DedupSize(result), nil
 	}
@@ -112,16 +114,16 @@ func defineDedupSimulate(r *runner) action {
 	return func() (*reports.Document, error) {
 		const maxRuns = 64
 		if n := len(keys) * len(tiers) * len(ttls) * len(policies); n > maxRuns {
-			return nil, usagef("the lists give %d combinations, and the limit is %d; use shorter lists", n, maxRuns)
+			return nil, exit.Usagef("the lists give %d combinations, and the limit is %d; use shorter lists", n, maxRuns)
 		}
 		if r.isSet("ttl", "flush") && slices.Equal(tiers, []dedupsize.Tiers{dedupsize.DurableTier}) {
-			return nil, usagef("--ttl and --flush apply to the hot tier; use --tiers hot or --tiers both")
+			return nil, exit.Usagef("--ttl and --flush apply to the hot tier; use --tiers hot or --tiers both")
 		}
-		bar := r.progress("messages", shareSteps)
-		defer bar.close()
-		result, err := dedupsize.Simulate(r.ctx, s, dedupSetups(keys, tiers, ttls, policies), bar.reach)
+		bar := r.console.Progress("messages", console.ShareSteps)
+		defer bar.Close()
+		result, err := dedupsize.Simulate(r.ctx, s, dedupSetups(keys, tiers, ttls, policies), bar.Reach)
 		if err != nil {
-			return nil, usageError(err)
+			return nil, exit.UsageError(err)
 		}
 		return views.DedupSimulate(result), nil
 	}

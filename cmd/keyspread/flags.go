@@ -11,6 +11,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/config"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/exit"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
 )
 
@@ -114,7 +115,7 @@ func (r *runner) commandLine(without ...string) string {
 func (r *runner) conflict(name string, others ...string) error {
 	for _, other := range others {
 		if r.isSet(name) && r.isSet(other) {
-			return usagef("--%s cannot be combined with --%s; remove one of them", name, other)
+			return exit.Usagef("--%s cannot be combined with --%s; remove one of them", name, other)
 		}
 	}
 	return nil
@@ -140,19 +141,19 @@ func (o *option) apply(r *runner) error {
 	var values []string
 	switch set := r.isSet(name); {
 	case set && o.needs != "" && !r.isSet(o.needs):
-		return usagef("--%s also needs --%s; see %s --help", name, o.needs, r.path)
+		return exit.Usagef("--%s also needs --%s; see %s --help", name, o.needs, r.path)
 	case o.repeatable:
 		values = r.cli.StringSlice(name)
 	case set:
 		values = []string{r.cli.String(name)}
 	case o.example != "":
-		return usagef("--%s is required (%s), for example --%[1]s %[3]s", name, o.usage, o.example)
+		return exit.Usagef("--%s is required (%s), for example --%[1]s %[3]s", name, o.usage, o.example)
 	case o.defaultValue != "":
 		values = []string{o.defaultValue}
 	}
 	for _, value := range values {
 		if err := o.set(value); err != nil {
-			return usagef("--%s: %w", name, err)
+			return exit.Usagef("--%s: %w", name, err)
 		}
 	}
 	return nil
@@ -174,7 +175,7 @@ func reorderArguments(c *cli.Command, args []string) ([]string, error) {
 		}
 		sub := c.Command(args[0])
 		if sub == nil {
-			return nil, usagef("unknown command %q; %s", args[0], config.Suggest(args[0], commandNames(c.Subcommands)))
+			return nil, exit.Usagef("unknown command %q; %s", args[0], config.Suggest(args[0], commandNames(c.Subcommands)))
 		}
 		c = sub
 		path = append(path, args[0])
@@ -182,7 +183,7 @@ func reorderArguments(c *cli.Command, args []string) ([]string, error) {
 	}
 	reordered, err := flagsFirst(c, args)
 	if err != nil {
-		return nil, usagef("%w\nRun \"%s --help\" for usage.", err, strings.Join(path, " "))
+		return nil, exit.Usagef("%w\nRun \"%s --help\" for usage.", err, strings.Join(path, " "))
 	}
 	return append(path, reordered...), nil
 }

@@ -14,6 +14,8 @@ import (
 	"github.com/keyspread/keyspread/bench/strategy"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/console"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/exit"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka/verify"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
@@ -46,23 +48,23 @@ func defineGenerate(r *runner) action {
 	bind(r, &partitions, intRange(1, 10000), "partitions,p N", "override the partition count")
 	bind(r, &o.keys.demand.Rate, positive(parseRecordRate), "rate RATE", "peak rate of the topic, such as 1k/s")
 	o.overrideFlags(r)
-	bind(r, &r.output, nonEmpty, "output,o FILE", "write the trace to FILE, which may end in .gz or .zst")
+	bind(r, &r.out.Path, nonEmpty, "output,o FILE", "write the trace to FILE, which may end in .gz or .zst")
 	bind(r, &topic, nonEmpty, "topic TOPIC", "write to this topic, or to kafka://HOST:PORT/TOPIC")
 	bind(r, &address, nonEmpty, "bootstrap-server,b ADDRESS",
 		"brokers as HOST:PORT,... (default: bootstrap.servers)").requires("topic")
 	r.boolFlag(&dryRun, "dry-run", "show what would be written, and check the topic")
 	r.inputFlags()
 	return func() (_ *reports.Document, err error) {
-		if isTopic(r.output) {
-			return nil, usagef("-o names a file; write to a topic with --topic")
+		if isTopic(r.out.Path) {
+			return nil, exit.Usagef("-o names a file; write to a topic with --topic")
 		} else if err := r.conflict("topic", "output"); err != nil {
 			return nil, err
 		}
 		if isTopic(topic) {
 			if address != "" {
-				return nil, usagef("the URL names the brokers; remove -b")
+				return nil, exit.Usagef("the URL names the brokers; remove -b")
 			} else if address, topic = splitTopicURL(topic); topic == "" {
-				return nil, usagef("the URL names no topic; write it like kafka://localhost:9092/orders")
+				return nil, exit.Usagef("the URL names no topic; write it like kafka://localhost:9092/orders")
 			}
 		}
 		if name != "" {
@@ -78,11 +80,11 @@ func defineGenerate(r *runner) action {
 		cases := loaded[0].Cases()
 		first := cases[0]
 		if keys := first.Traffic.Keys; keys != nil && keys.HasRemainder() && first.Topic.Encoding != partition.Raw {
-			return nil, usagef("the unlisted keys get invented names, which are not valid %v keys; "+
+			return nil, exit.Usagef("the unlisted keys get invented names, which are not valid %v keys; "+
 				"add --set topic.keyEncoding=raw, or --coverage 100%% for only the listed keys", first.Topic.Encoding)
 		}
 		if len(cases) > 1 {
-			r.notef("using the first of several choices: %s with %s; select another with --strategy and -p",
+			r.console.Notef("using the first of several choices: %s with %s; select another with --strategy and -p",
 				first.FullLabel(), units.Plural(first.Topic.Partitions, "partition"))
 		}
 		if topic == "" && !dryRun {
@@ -93,7 +95,7 @@ func defineGenerate(r *runner) action {
 			return nil, err
 		}
 		if topic == "" {
-			r.notef("dry run: would write a trace of %s", units.Plural(w.Records, "record"))
+			r.console.Notef("dry run: would write a trace of %s", units.Plural(w.Records, "record"))
 			return nil, nil
 		}
 		return nil, produce(r, w, address, topic, dryRun)
@@ -117,11 +119,11 @@ func (o *simulateOptions) loadWorkload(r *runner, path string) ([]*scenario.Scen
 	rate := o.keys.demand.Rate
 	switch {
 	case err != nil:
-		return nil, usageError(err)
+		return nil, exit.UsageError(err)
 	case r.input.Coverage > 0:
-		return nil, usagef("%s: %w", path, input.ErrNoCounts)
+		return nil, exit.Usagef("%s: %w", path, input.ErrNoCounts)
 	case rate == 0:
-		return nil, usagef("%s has no rate; add one, as in --rate 1k/s", path)
+		return nil, exit.Usagef("%s has no rate; add one, as in --rate 1k/s", path)
 	}
 	t := &traffic.Traffic{
 		Users: space.Users(), Tenants: space.Tenants, Key: traffic.Scope(r.input.Columns.Key),
@@ -139,17 +141,17 @@ func (o *simulateOptions) loadWorkload(r *runner, path string) ([]*scenario.Scen
 }
 
 func writeTrace(r *runner, c scenario.Case) error {
-	name, compression := strings.ToLower(r.output), ""
+	name, compression := strings.ToLower(r.out.Path), ""
 	if ext := filepath.Ext(name); ext == ".gz" || ext == ".zst" {
 		name = strings.TrimSuffix(name, ext)
 		compression = ext
 	}
 	switch filepath.Ext(name) {
 	case ".tsv", ".parquet", ".ndjson", ".jsonl", ".json":
-		return usagef("a trace is CSV; use -o %s", r.output[:len(name)-len(filepath.Ext(name))]+".csv"+compression)
+		return exit.Usagef("a trace is CSV; use -o %s", r.out.Path[:len(name)-len(filepath.Ext(name))]+".csv"+compression)
 	}
 	var records int64
-	err := r.write(func(w io.Writer) (err error) {
+	err := r.out.Write(func(w io.Writer) (err error) {
 		var compressor io.WriteCloser
 		switch compression {
 		case ".gz":
@@ -169,11 +171,11 @@ func writeTrace(r *runner, c scenario.Case) error {
 	if err != nil {
 		return err
 	}
-	if r.writesFile() {
-		r.notef("wrote %s to %s", units.Plural(records, "record"), r.output)
+	if r.out.ToFile() {
+		r.console.Notef("wrote %s to %s", units.Plural(records, "record"), r.out.Path)
 	}
 	if c.Topic.Encoding != partition.Raw {
-		r.notef("the keys are text; read them with --key-encoding %s", c.Topic.Encoding)
+		r.console.Notef("the keys are text; read them with --key-encoding %s", c.Topic.Encoding)
 	}
 	return nil
 }
@@ -190,15 +192,15 @@ func produce(r *runner, w *verify.Workload, address, topic string, dryRun bool) 
 	if dryRun {
 		verb = "dry run: would"
 	}
-	r.notef("%s write %s to topic %q, for %s", verb, describeWorkload(w), topic, units.FormatSeconds(w.Seconds))
+	r.console.Notef("%s write %s to topic %q, for %s", verb, describeWorkload(w), topic, units.FormatSeconds(w.Seconds))
 	if dryRun {
 		return nil
 	}
 	handlesInterrupt.Store(true)
-	bar := r.progress(topic, shareSteps)
-	written, findings, err := w.Produce(r.ctx, *cluster, topic, bar.reach)
-	bar.close()
-	r.notef("the broker acknowledged %s", units.Plural(written, "record"))
+	bar := r.console.Progress(topic, console.ShareSteps)
+	written, findings, err := w.Produce(r.ctx, *cluster, topic, bar.Reach)
+	bar.Close()
+	r.console.Notef("the broker acknowledged %s", units.Plural(written, "record"))
 	r.findings = append(r.findings, findings...)
 	return err
 }

@@ -16,6 +16,7 @@ import (
 	"github.com/keyspread/keyspread/bench/sim"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/exit"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/profile"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
@@ -40,20 +41,20 @@ func (r *runner) describedKeys(spec string, topic partition.Topic) (*input.Input
 	key := traffic.Scope(cmp.Or(r.input.Columns.Key, string(traffic.ByUser)))
 	switch {
 	case err != nil:
-		return nil, usageError(err)
+		return nil, exit.UsageError(err)
 	case r.isSet("tenant", "columns") || key != traffic.ByUser && key != traffic.ByTenant:
-		return nil, usagef("synthetic keys have no columns; remove --tenant and --columns, and use --key user or --key tenant")
+		return nil, exit.Usagef("synthetic keys have no columns; remove --tenant and --columns, and use --key user or --key tenant")
 	case key == traffic.ByTenant && space.Tenants.Count == 0:
-		return nil, usagef("--key tenant needs tenants; add them, as in %s,tenants=400,top-tenant=20%%", spec)
+		return nil, exit.Usagef("--key tenant needs tenants; add them, as in %s,tenants=400,top-tenant=20%%", spec)
 	case topic.Encoding != partition.Raw:
-		return nil, usagef("synthetic keys are strings such as user-0; remove the key encoding %v", topic.Encoding)
+		return nil, exit.Usagef("synthetic keys are strings such as user-0; remove the key encoding %v", topic.Encoding)
 	case space.KeyCount > maxKeys:
-		return nil, usagef("%s has too many keys; use at most keys=%d", spec, maxKeys)
+		return nil, exit.Usagef("%s has too many keys; use at most keys=%d", spec, maxKeys)
 	}
 	if err := r.input.Memory.Fits(int64(space.KeyCount) * bytesPerKey); err != nil {
 		return nil, fmt.Errorf("%s: %w", spec, err)
 	}
-	r.notef("generating %v with seed %d", space, r.seed)
+	r.console.Notef("generating %v with seed %d", space, r.seed)
 	var t *traffic.Traffic
 	if key == traffic.ByUser {
 		t, err = space.Traffic(r.seed, r.detail)
@@ -62,7 +63,7 @@ func (r *runner) describedKeys(spec string, topic partition.Topic) (*input.Input
 		t, err = byTenant.Expected(r.seed, 0, r.detail)
 	}
 	if invalid, ok := errors.AsType[*finding.FieldError](err); ok { // Its field is not what the user has written.
-		return nil, usagef("%s: %s; %s", spec, invalid.Problem, invalid.Fix)
+		return nil, exit.Usagef("%s: %s; %s", spec, invalid.Problem, invalid.Fix)
 	} else if err != nil {
 		return nil, err
 	}
@@ -96,7 +97,7 @@ func (r *runner) scenarioKeys(path string, stated input.Settings) (*input.Input,
 		return nil, err
 	}
 	if defaults.Synthetic && r.isSet("tenant", "columns") {
-		return nil, usagef("the users of %s have no columns; remove --tenant and --columns", path)
+		return nil, exit.Usagef("the users of %s have no columns; remove --tenant and --columns", path)
 	}
 	if key := r.input.Columns.Key; defaults.Synthetic && key != "" {
 		o.Set = append(o.Set, "workload.key="+strconv.Quote(key))
@@ -116,7 +117,7 @@ func (r *runner) scenarioKeys(path string, stated input.Settings) (*input.Input,
 	}
 	t, topic, err := s.Expected(cmp.Or(r.peak(), defaults.Peak), r.detail)
 	if err != nil {
-		return nil, usageError(err)
+		return nil, exit.UsageError(err)
 	}
 	if len(stated.Clients) > 0 {
 		topic.Client = stated.Clients[0]
@@ -124,7 +125,7 @@ func (r *runner) scenarioKeys(path string, stated input.Settings) (*input.Input,
 	if counts := defaults.Partitions; counts != nil {
 		topic.Partitions = counts[0]
 		if len(counts) > 1 && stated.Partitions == nil {
-			r.notef("using the first partition count of %s, %d; select another with -p", path, counts[0])
+			r.console.Notef("using the first partition count of %s, %d; select another with -p", path, counts[0])
 		}
 	}
 	return generatedInput(path, t, topic), nil
@@ -152,7 +153,7 @@ func (o *planOptions) useScenario(r *runner) error {
 	}
 	if d.ConsumerRate == 0 {
 		if cmp.Or(d.By, unit) != unit {
-			return usagef("the consumers of %s have a throughput in %s; give --rate in %[2]s too, or add --consumer-rate",
+			return exit.Usagef("the consumers of %s have a throughput in %s; give --rate in %[2]s too, or add --consumer-rate",
 				r.args[0], unit)
 		}
 		d.By = unit
@@ -160,7 +161,7 @@ func (o *planOptions) useScenario(r *runner) error {
 		d.PerThread = group.Threads > 1
 		// A handler that takes under a millisecond hardly waits, so threads would not help it.
 		if seconds := 1 / d.ConsumerRate; !d.PerThread && unit == placement.Records && seconds >= 0.001 {
-			r.notef("the consumers of %s have no threads; to allow them, add --processing-time %v", r.args[0],
+			r.console.Notef("the consumers of %s have no threads; to allow them, add --processing-time %v", r.args[0],
 				units.Duration(units.Round(seconds*1e9, 3)))
 		}
 	}
@@ -170,7 +171,7 @@ func (o *planOptions) useScenario(r *runner) error {
 		d.MaxThreads = max(d.MaxThreads, group.Threads)
 	}
 	if group.ParallelPartitions {
-		r.notef("the consumers of %s process partitions in parallel, so each partition counts as a consumer", r.args[0])
+		r.console.Notef("the consumers of %s process partitions in parallel, so each partition counts as a consumer", r.args[0])
 	}
 	isNew := d.Partitions == 0 && (r.isSet("partitions") || defaults.Partitions == nil)
 	// A plan never shrinks today's group, so a lower --max-consumers must replace the scenario's.
@@ -219,9 +220,9 @@ func (o *simulateOptions) flagOverrides(r *runner, file *scenario.File) (set []s
 		case err != nil:
 			return nil, err
 		case t.Rate == 0:
-			return nil, usagef("a replay has no rate to replace; change its speed, as in --set workload.replay.speed=10")
+			return nil, exit.Usagef("a replay has no rate to replace; change its speed, as in --set workload.replay.speed=10")
 		case d.By == placement.Bytes:
-			return nil, usagef("the rate of a scenario is in records; write it like --rate 8000/s")
+			return nil, exit.Usagef("the rate of a scenario is in records; write it like --rate 8000/s")
 		}
 		factor *= d.Rate / t.Rate
 	}

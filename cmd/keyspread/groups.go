@@ -8,6 +8,7 @@ import (
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/exit"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka/scan"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/lag"
@@ -30,11 +31,11 @@ func (o *planOptions) watchGroups(r *runner) error {
 	stated := d.ConsumerRate > 0
 	switch live := len(r.args) > 0 && isTopic(r.args[0]); {
 	case !live && r.isSet("group", "observe"):
-		return usagef("--group and --observe apply only to a topic, such as kafka://localhost:9092/orders; remove them")
+		return exit.Usagef("--group and --observe apply only to a topic, such as kafka://localhost:9092/orders; remove them")
 	case !stated && (!live || o.observe == 0):
-		return usagef(giveRate)
+		return exit.Usagef(giveRate)
 	case !stated && d.By == placement.Bytes:
-		return usagef("groups are measured in records; give --rate in records, or add --consumer-rate in bytes")
+		return exit.Usagef("groups are measured in records; give --rate in records, or add --consumer-rate in bytes")
 	case !live:
 		return nil
 	}
@@ -43,7 +44,7 @@ func (o *planOptions) watchGroups(r *runner) error {
 	case err != nil:
 		return err
 	case o.groups == nil && !stated:
-		return usagef("found no consumer group on %s that you may describe; %s", r.args[0], giveRate)
+		return exit.Usagef("found no consumer group on %s that you may describe; %s", r.args[0], giveRate)
 	case o.groups == nil:
 		return nil
 	}
@@ -137,7 +138,7 @@ func (o *planOptions) measuredGroups(r *runner) views.Groups {
 
 // noPlan shows the diagnosis instead of a plan. The demand is set if only the keys are missing.
 func (o *planOptions) noPlan(r *runner, unkeyed *plan.Demand) *reports.Document {
-	report := views.LagReport{Groups: o.measuredGroups(r), Verbose: r.verbose}
+	report := views.LagReport{Groups: o.measuredGroups(r), Verbose: r.out.Verbose}
 	return show(r, views.NoPlan, &views.Unplanned{Topic: o.liveTopic, LagReport: report, Unkeyed: unkeyed})
 }
 

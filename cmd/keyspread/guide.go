@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/config"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/exit"
 	"github.com/keyspread/keyspread/reports"
 )
 
@@ -46,16 +47,16 @@ func printGuide(r *runner) error {
 				return err
 			}
 			if slices.Contains(r.args, name) {
-				return r.print(text)
+				return r.out.Print(text)
 			}
 			names = append(names, name)
 			index += fmt.Sprintf("  %-16s%s\n", name, title)
 		}
 	}
 	if len(r.args) > 0 {
-		return usagef("unknown guide %q; %s", r.args[0], config.Suggest(r.args[0], names))
+		return exit.Usagef("unknown guide %q; %s", r.args[0], config.Suggest(r.args[0], names))
 	}
-	return r.print(index)
+	return r.out.Print(index)
 }
 
 // readGuide returns a page in Markdown, and its first heading.

@@ -8,6 +8,8 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/exit"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/hint"
 	"github.com/keyspread/keyspread/reports"
 )
 
@@ -150,12 +152,12 @@ var completionCommand = command{
 			case "fish":
 				script, err = r.cli.App.ToFishCompletion()
 			default:
-				err = usagef("unknown shell %q; use bash, zsh or fish", r.args[0])
+				err = exit.Usagef("unknown shell %q; use bash, zsh or fish", r.args[0])
 			}
 			if err != nil {
 				return nil, err
 			}
-			return nil, r.print(script)
+			return nil, r.out.Print(script)
 		}
 	},
 }
@@ -181,4 +183,16 @@ func completionCases(path string, c *cli.Command) (cases string) {
 		}
 	}
 	return cases + fmt.Sprintf("    %q*) choices=%q ;;\n", path, strings.Join(commandNames(c.Subcommands), " "))
+}
+
+// outline returns the names and flags of a command and its subcommands.
+func outline(c *cli.Command) *hint.Command {
+	described := &hint.Command{Names: c.Names()}
+	for _, f := range c.Flags {
+		described.Flags = append(described.Flags, f.Names()...)
+	}
+	for _, sub := range c.Subcommands {
+		described.Subcommands = append(described.Subcommands, outline(sub))
+	}
+	return described
 }

@@ -1,7 +1,6 @@
 package main
 
 import (
-	"errors"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -10,14 +9,9 @@ import (
 
 	"gotest.tools/v3/assert"
 	is "gotest.tools/v3/assert/cmp"
-)
 
-func hinterOf(args ...string) hinter {
-	root := rootCommand.build("")
-	h := hinter{root, root}
-	h.command = h.find(args)
-	return h
-}
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/hint"
+)
 
 // wrongHints returns the flags in the output of a command that the user cannot give to it. Every script and every
 // documented command is held to this. The output may repeat what the user has typed.
@@ -26,8 +20,9 @@ func wrongHints(command []string, output string) []string {
 	if at < 0 || slices.ContainsFunc(command, func(arg string) bool { return isHelp(arg) || arg == "help" }) {
 		return nil
 	}
-	h := hinterOf(command[at+1:]...)
-	if h.command.Action == nil || h.command.Name == "guide" || h.command.Name == "completion" {
+	root := outline(rootCommand.build(""))
+	running := root.Find(command[at+1:])
+	if running == nil || running.Subcommands != nil || running.Names[0] == "guide" || running.Names[0] == "completion" {
 		return nil
 	}
 	if strings.HasPrefix(output, "{") || strings.HasPrefix(output, "<") { // Here, quotes do not mark data.
@@ -35,7 +30,7 @@ func wrongHints(command []string, output string) []string {
 	}
 	output = regexp.MustCompile(`(?s)<(style|script).*?</(style|script)>|style=;[^>]*>|var\(--`).ReplaceAllString(output, "")
 	output = regexp.MustCompile(`\s*(\\\n)?\s+`).ReplaceAllString(output, " ")
-	return slices.DeleteFunc(h.missing(output), func(flag string) bool {
+	return slices.DeleteFunc(hint.Fitter{Root: root, Running: running}.Missing(output), func(flag string) bool {
 		return slices.ContainsFunc(command, func(arg string) bool { return strings.HasPrefix(arg, flag) })
 	})
 }
@@ -53,19 +48,6 @@ func TestWrongHints(t *testing.T) {
 	} {
 		assert.Check(t, is.DeepEqual(append([]string(nil), wrongHints([]string{"keyspread", "lag"}, text)...), want), text)
 	}
-}
-
-func TestHintsFitTheCommand(t *testing.T) {
-	unused := usagef("no table; give it with --store-name, or ask with --lookup 'x', or archive without --settled")
-	archive, replay := hinterOf("redrive", "archive").fitError(unused), hinterOf("redrive", "run").fitError(unused)
-	assert.Error(t, archive, "no table; give it with --store-name, or archive without --settled")
-	assert.Error(t, replay, "no table; give it with --store-name, or ask with --lookup 'x'")
-	assert.Equal(t, exitCode(archive), exitUsage)
-	assert.Error(t, hinterOf("lag").fitError(errors.New("bad; use --key 1; fix it")), "bad; fix it")
-
-	const text = "Key --x is 1.5 times too large. Add --rate 1/s, or wait. Use --peak 1s. Try keyspread plan --peak 1s."
-	assert.Equal(t, hinterOf("plan").fitFinding(text), text)
-	assert.Equal(t, hinterOf("check").fitFinding(text), "Key --x is 1.5 times too large. Wait. Try keyspread plan --peak 1s.")
 }
 
 // Every command that reads a file gets inputs that make the shared readers suggest their flags.

@@ -16,6 +16,7 @@ import (
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/config"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/exit"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
 	"github.com/keyspread/keyspread/partition"
@@ -34,7 +35,7 @@ const scenarioHelp = "SCENARIO is a YAML file, - for standard input, or the name
 func (r *runner) inputFlags() {
 	r.group = inputGroup
 	o := &r.input
-	o.Note = r.note
+	o.Note = func(line string) { r.console.Note(line) } // The console does not exist yet.
 	bind(r, &o.Format, input.ParseFormat, "input-format FORMAT",
 		strings.ReplaceAll(input.FormatNames(), "|", ", ")).def(input.Auto)
 	r.flag("columns ROLE=COLUMN,...", "the columns of a file for count, bytes, time and partition, such as count=events",
@@ -146,9 +147,9 @@ func (r *runner) supportedClients(
 		case err == nil:
 			supported = append(supported, client)
 		case r.cli.String("client") != "all" || supported == nil && i == len(clients)-1:
-			return nil, usageError(err)
+			return nil, exit.UsageError(err)
 		default:
-			r.notef("skipping %s: %v", client.Name, err)
+			r.console.Notef("skipping %s: %v", client.Name, err)
 		}
 	}
 	return supported, nil
@@ -166,7 +167,7 @@ func (r *runner) open(path string) (file io.ReadCloser, name string, err error) 
 	if strings.HasPrefix(path, scenario.ExamplePrefix) {
 		content, _, err := scenario.OpenInput(path)
 		if err != nil {
-			return nil, "", usageError(err)
+			return nil, "", exit.UsageError(err)
 		}
 		file, err = input.Open("-", content)
 		return file, path, err
@@ -201,7 +202,7 @@ func (r *runner) protectInput(path string) error {
 	}
 	for _, flag := range []string{"output", "scenario"} {
 		if out, err := os.Stat(r.cli.String(flag)); err == nil && os.SameFile(in, out) {
-			return usagef("--%s %s would overwrite the input; choose another file", flag, r.cli.String(flag))
+			return exit.Usagef("--%s %s would overwrite the input; choose another file", flag, r.cli.String(flag))
 		}
 	}
 	return nil
@@ -230,7 +231,7 @@ func isFile(path string) bool {
 func (r *runner) distinctArguments() (paths []string) {
 	for _, path := range r.args {
 		if slices.ContainsFunc(paths, func(p string) bool { return filepath.Clean(p) == filepath.Clean(path) }) {
-			r.notef("%s is given twice and is read once", path)
+			r.console.Notef("%s is given twice and is read once", path)
 		} else {
 			paths = append(paths, path)
 		}
@@ -242,7 +243,7 @@ func (r *runner) distinctArguments() (paths []string) {
 // an error; see [input.Load].
 func (r *runner) load(path string, stated input.Settings, times input.Times) (*input.Input, error) {
 	if traffic.IsKeySpace(path) && r.input.Coverage > 0 {
-		return nil, usagef("%s: %w", path, input.ErrNoCounts)
+		return nil, exit.Usagef("%s: %w", path, input.ErrNoCounts)
 	}
 	if traffic.IsKeySpace(path) {
 		return r.describedKeys(path, stated.Topic())
@@ -258,9 +259,9 @@ func (r *runner) load(path string, stated input.Settings, times input.Times) (*i
 			options.Note = nil // The format of an example is not in doubt.
 			options.Complete = true
 		}
-		bar := r.progress(name, 100)
-		defer bar.close()
-		options.Progress = bar.step
+		bar := r.console.Progress(name, 100)
+		defer bar.Close()
+		options.Progress = bar.Step
 		return input.Load(file, name, options)
 	})
 }
@@ -287,7 +288,7 @@ func (r *runner) addFindings(in *input.Input, stated input.Settings) {
 		r.findings = finding.Merge(r.findings, in.Traffic.Findings)
 	}
 	if undecoded(in, stated) {
-		r.notef("%s: showing the binary keys in hex; %s", in.Name, r.hinter().fitAlternatives(decodeHint(in)))
+		r.console.Notef("%s: showing the binary keys in hex; %s", in.Name, r.console.Hints.Alternatives(decodeHint(in)))
 	}
 }
 
@@ -312,7 +313,7 @@ func clientsOrDefault(stated []*partition.Client, topic partition.Topic) []*part
 func (r *runner) addEmptyPartitions(loads []input.PartitionLoads, n int) {
 	for i, l := range loads {
 		if next := l.Partitions[len(l.Partitions)-1].Partition + 1; next < n {
-			r.notef("partitions %d to %d are not in the table and count as empty", next, n-1)
+			r.console.Notef("partitions %d to %d are not in the table and count as empty", next, n-1)
 			loads[i].Partitions = append(l.Partitions, input.PartitionLoad{Load: traffic.Load{Partition: n - 1}})
 		}
 	}
@@ -328,18 +329,18 @@ type library struct {
 // the same in every directory.
 func (r *runner) openScenario(builtins library, path string) (io.ReadCloser, string, error) {
 	if path == "" {
-		return nil, "", usagef("missing SCENARIO; give a YAML file or one of %s", joinNames(builtins.names))
+		return nil, "", exit.Usagef("missing SCENARIO; give a YAML file or one of %s", joinNames(builtins.names))
 	}
 	if slices.Contains(builtins.names, path) {
 		if isFile(path) {
-			r.notef("using the built-in scenario %s; for the file, write ./%[1]s", path)
+			r.console.Notef("using the built-in scenario %s; for the file, write ./%[1]s", path)
 		}
 		content, name, err := builtins.open(path)
 		return io.NopCloser(content), name, err
 	}
 	file, name, err := r.open(path)
 	if errors.Is(err, fs.ErrNotExist) && !strings.ContainsAny(path, `/\.`) {
-		err = usagef("%q is neither a file nor a built-in scenario; %s", path, config.Suggest(path, builtins.names))
+		err = exit.Usagef("%q is neither a file nor a built-in scenario; %s", path, config.Suggest(path, builtins.names))
 	}
 	return file, name, err
 }
@@ -359,7 +360,7 @@ func (r *runner) configError(err error) error {
 	if unreadable {
 		return errs.Err()
 	}
-	return usageError(errs.Err())
+	return exit.UsageError(errs.Err())
 }
 
 const partitionsUsage = "partition counts, such as 6,12 or 24..48 (default: detected, or 12)"
@@ -370,7 +371,7 @@ func (r *runner) partitionsOrDefault(stated []int, topic partition.Topic) []int 
 		return stated
 	}
 	if topic.Partitions == 0 {
-		r.notef("assuming %d partitions; set the count with -p", defaultPartitions)
+		r.console.Notef("assuming %d partitions; set the count with -p", defaultPartitions)
 	}
 	return []int{cmp.Or(topic.Partitions, defaultPartitions)}
 }

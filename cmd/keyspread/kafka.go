@@ -10,6 +10,8 @@ import (
 
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/console"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/exit"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka/scan"
@@ -83,7 +85,7 @@ func parseTime(text string, now time.Time) (time.Time, error) {
 func (r *runner) checkRecordFlags() error {
 	for _, o := range r.options {
 		if o.group == recordsGroup && r.isSet(o.names[0]) && !r.kafka.opened {
-			return usagef("--%s applies only to a topic, such as kafka://localhost:9092/orders; remove it", o.names[0])
+			return exit.Usagef("--%s applies only to a topic, such as kafka://localhost:9092/orders; remove it", o.names[0])
 		}
 	}
 	return nil
@@ -95,7 +97,7 @@ func (r *runner) kafkaConfig(overrides ...string) (*kafka.Config, error) {
 	}
 	config, err := kafka.LoadConfig(r.kafka.configFile, slices.Concat(r.kafka.properties, overrides), os.Environ())
 	if err != nil {
-		return nil, usageError(err)
+		return nil, exit.UsageError(err)
 	}
 	return config, nil
 }
@@ -105,7 +107,7 @@ func (r *runner) withCluster(address string, use func(*kafka.Client) error) erro
 	o := &r.kafka
 	o.opened = true
 	if !o.Until.IsZero() && !o.Since.Before(o.Until) {
-		return usagef("--since must be earlier than --until, as in --since 2h --until 1h")
+		return exit.Usagef("--since must be earlier than --until, as in --since 2h --until 1h")
 	}
 	config, err := r.kafkaConfig()
 	if address == demoAddress && err == nil {
@@ -147,9 +149,9 @@ func parseTopicURL(url string) (address, topic string, err error) {
 	address, topic = splitTopicURL(url)
 	switch {
 	case hasCredentials(url): // The message leaves out the URL, which may hold a password.
-		err = usagef("a Kafka address cannot have credentials or options; use --command-config client.properties")
+		err = exit.Usagef("a Kafka address cannot have credentials or options; use --command-config client.properties")
 	case topic == "" || !isTopic(url):
-		err = usagef("%s names no topic; write it like kafka://localhost:9092/orders", url)
+		err = exit.Usagef("%s names no topic; write it like kafka://localhost:9092/orders", url)
 	}
 	return address, topic, err
 }
@@ -159,12 +161,12 @@ func (r *runner) openTopic(url string) (io.ReadCloser, string, error) {
 	address, topic, err := parseTopicURL(url)
 	switch {
 	case r.schemas == nil:
-		return nil, "", usagef("this command reads files, not topics; give a file")
+		return nil, "", exit.Usagef("this command reads files, not topics; give a file")
 	case err != nil:
 		return nil, "", err
 	case r.isSet("input-format", "null-marker", "skip-bad"),
 		r.isSet("columns") && r.cli.String("columns") != "partition=-":
-		return nil, "", usagef("--columns, --input-format, --null-marker and --skip-bad apply only to files; remove them")
+		return nil, "", exit.Usagef("--columns, --input-format, --null-marker and --skip-bad apply only to files; remove them")
 	}
 	keys, values, err := r.schemas()
 	if err != nil {
@@ -179,9 +181,9 @@ func (r *runner) openTopic(url string) (io.ReadCloser, string, error) {
 		return nil, "", err
 	}
 	return input.Records(func(add func(*input.Record) error) (result *profile.Scan, err error) {
-		bar := r.progress(topic, shareSteps)
-		defer bar.close()
-		o.Progress = bar.reach
+		bar := r.console.Progress(topic, console.ShareSteps)
+		defer bar.Close()
+		o.Progress = bar.Reach
 		err = r.withCluster(address, func(c *kafka.Client) error {
 			if o.clock != nil {
 				o.Now = o.clock.Now()
@@ -208,7 +210,7 @@ func selectField(flag, field string, keys, values *serde.Schemas) (serde.Field, 
 	}
 	selector, err := serde.ParseSelector(field)
 	if err != nil {
-		return nil, usagef("--%s: %w", flag, err)
+		return nil, exit.Usagef("--%s: %w", flag, err)
 	}
 	return selector.Bind(keys, values), nil
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/traffic"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/exit"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/views"
 	"github.com/keyspread/keyspread/partition"
@@ -54,7 +55,7 @@ func (o *planOptions) orderedByFlag(r *runner) {
 // chooseKey compares the keys in --key, and checks them against --ordered-by. One key that passes gets a full plan.
 func (o *planOptions) chooseKey(r *runner) (*reports.Document, error) {
 	if len(r.args) == 0 || traffic.IsKeySpace(r.args[0]) || isScenario(r.args[0]) {
-		return nil, usagef("choosing a key needs records with fields; give a file or a topic as INPUT, " +
+		return nil, exit.Usagef("choosing a key needs records with fields; give a file or a topic as INPUT, " +
 			"or compare the user with the tenant in a review, with -o review.html")
 	}
 	if r.keys == nil {
@@ -177,10 +178,10 @@ func (f *field) read(r *runner, n int) (*input.Input, error) {
 		return nil, err
 	}
 	if rows == 0 {
-		return nil, usagef("%s has only the counts of its keys; give the records, or remove --ordered-by", in.Name)
+		return nil, exit.Usagef("%s has only the counts of its keys; give the records, or remove --ordered-by", in.Name)
 	}
 	if !slices.ContainsFunc(f.values, func(v uint64) bool { return v > emptyValue }) {
-		return nil, usagef("no record of %s has a value for %s; check the field's name", in.Name, cmp.Or(f.name, "key"))
+		return nil, exit.Usagef("no record of %s has a value for %s; check the field's name", in.Name, cmp.Or(f.name, "key"))
 	}
 	return in, nil
 }
@@ -247,8 +248,8 @@ func (o planOptions) evaluate(r *runner, f *field, c *views.KeyCandidate, result
 	if err := cmp.Or(o.read(r), r.checkRecordFlags()); err != nil {
 		return err
 	}
-	spinner := r.progress("planning for "+c.Key, 0)
-	defer spinner.close()
+	spinner := r.console.Progress("planning for "+c.Key, 0)
+	defer spinner.Close()
 	advice, err := plan.Advise(r.ctx, o.traffic, o.topic, o.demand)
 	if err != nil {
 		return demandError(r, err)

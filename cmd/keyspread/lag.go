@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/console"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/exit"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka/scan"
@@ -53,19 +55,19 @@ func defineLag(r *runner) action {
 	r.outputFlags()
 	r.redactFlags()
 	return func() (_ *reports.Document, err error) {
-		report := &views.LagReport{Verbose: r.verbose || r.format != reports.Text}
+		report := &views.LagReport{Verbose: r.out.Verbose || r.out.Format != reports.Text}
 		var histories []*lag.History
 		switch live := slices.ContainsFunc(r.args, isTopic); {
 		case live && len(r.args) > 1:
-			err = usagef("a cluster takes no second argument; to select a group, write --group %s", input.ShellQuote(r.args[1]))
+			err = exit.Usagef("a cluster takes no second argument; to select a group, write --group %s", input.ShellQuote(r.args[1]))
 		case !live && hostAndPort.MatchString(r.args[0]) && !isFile(r.args[0]):
-			err = usagef("%s is not a file; for a cluster, write %s%[1]s", r.args[0], topicScheme)
+			err = exit.Usagef("%s is not a file; for a cluster, write %s%[1]s", r.args[0], topicScheme)
 		case r.isSet("interval") && len(r.args) == 1:
-			err = usagef("--interval is the time between two saved tables; give a second file, or remove it")
+			err = exit.Usagef("--interval is the time between two saved tables; give a second file, or remove it")
 		case live:
 			histories, err = o.watchCluster(r, report)
 		case r.isSet("observe"):
-			err = usagef("--observe applies only to a live group; for the time between two tables, use --interval")
+			err = exit.Usagef("--observe applies only to a live group; for the time between two tables, use --interval")
 		default:
 			histories, err = r.savedHistories(r.args, o.group, interval)
 		}
@@ -80,12 +82,12 @@ func defineLag(r *runner) action {
 // savedHistories reads the consumer groups in one or two saved tables; see [input.Histories].
 func (r *runner) savedHistories(paths []string, group string, interval time.Duration) ([]*lag.History, error) {
 	if len(paths) == 2 && paths[0] == paths[1] {
-		return nil, usagef("%s is given twice; give one table, or two that were saved at different times", paths[0])
+		return nil, exit.Usagef("%s is given twice; give one table, or two that were saved at different times", paths[0])
 	}
 	var tables []*input.Input
 	for _, path := range paths {
 		if isScenario(path) {
-			return nil, usagef("%s has no consumer lag; %s", path, input.LagFix)
+			return nil, exit.Usagef("%s has no consumer lag; %s", path, input.LagFix)
 		}
 		in, err := r.load(path, input.Settings{}, input.NoTimes)
 		if err != nil {
@@ -113,8 +115,8 @@ func (o *groupOptions) watchCluster(r *runner, report *views.LagReport) (histori
 	if o.observe > 0 && address != demoAddress { // The demo needs no real time.
 		options.First = func(histories []*lag.History) {
 			// The watch matters more than its preview, so a failed write is left to the final output.
-			_ = reports.Encode(r.cli.App.ErrWriter, reports.Text, show(r, views.FirstFigures, groupViews(diagnose(histories))))
-			fmt.Fprintln(r.cli.App.ErrWriter)
+			_ = reports.Encode(r.console.Stderr, reports.Text, show(r, views.FirstFigures, groupViews(diagnose(histories))))
+			fmt.Fprintln(r.console.Stderr)
 		}
 	}
 	err = r.withCluster(address, func(c *kafka.Client) (err error) {
@@ -130,26 +132,22 @@ func (o *groupOptions) watchCluster(r *runner, report *views.LagReport) (histori
 // watch completes the options from the flags, and shows a progress bar.
 func (o *groupOptions) watch(r *runner, c *kafka.Client, options scan.WatchOptions) ([]*lag.History, error) {
 	options.Group, options.Period, options.Clock = o.group, o.observe, r.kafka.clock
-	newBar := func() *progress {
-		bar := r.progress("watching consumers", shareSteps)
-		bar.note = nil // The time is known, and announced below.
-		return bar
-	}
-	bar := newBar()
-	defer func() { bar.close() }()
+	const label = "watching consumers"
+	bar := r.console.Timer(label)
+	defer func() { bar.Close() }()
 	var extended time.Duration
 	options.Progress = func(elapsed, limit time.Duration) {
 		switch {
 		case options.Clock != nil: // The demo's time passes at once.
 		case elapsed > o.observe+time.Second && extended == 0:
 			extended = limit
-			bar.close()
-			r.notef("the evidence is not clear yet; watching for up to %v in all", units.Duration(limit))
-			bar = newBar()
-		case elapsed > progressDelay && bar.terminal == nil:
-			r.notef("watching the consumer groups for %v", units.Duration(o.observe))
+			bar.Close()
+			r.console.Notef("the evidence is not clear yet; watching for up to %v in all", units.Duration(limit))
+			bar = r.console.Timer(label)
+		case elapsed > console.BarDelay && !bar.Visible():
+			r.console.Notef("watching the consumer groups for %v", units.Duration(o.observe))
 		}
-		bar.reach(min(1, elapsed.Seconds()/cmp.Or(extended, o.observe).Seconds()))
+		bar.Reach(min(1, elapsed.Seconds()/cmp.Or(extended, o.observe).Seconds()))
 	}
 	return scan.Watch(r.ctx, c, options)
 }

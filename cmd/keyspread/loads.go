@@ -12,6 +12,7 @@ import (
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/traffic"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/exit"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/views"
 )
@@ -24,7 +25,7 @@ func measureLoads(in *input.Input, wanted placement.Weight) (*views.SpreadResult
 	hasLoads := slices.ContainsFunc(in.Loads, func(l input.PartitionLoads) bool { return weightOf(l, "") != "" })
 	switch first := in.Loads[0]; {
 	case !hasLoads && in.HasLag():
-		return nil, usagef("%s has only lag, which is not a load; analyse it with %s", in.Name, in.LagCommand())
+		return nil, exit.Usagef("%s has only lag, which is not a load; analyse it with %s", in.Name, in.LagCommand())
 	case !hasLoads:
 		return nil, fmt.Errorf("the input has no loads for topic %q; use the output of kafka-get-offsets or "+
 			"kafka-log-dirs, or run keyspread spread KEYS -p %d",

@@ -17,14 +17,8 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/exit"
 	"github.com/keyspread/keyspread/reports"
-)
-
-const (
-	exitOK          = 0
-	exitFailure     = 1 // unreadable input or failed output
-	exitUsage       = 2 // invalid command line or configuration
-	exitCheckFailed = 3 // a contract, assertion or policy is violated
 )
 
 var rootCommand = command{
@@ -69,7 +63,7 @@ func main() {
 		time.Sleep(300 * time.Millisecond)
 		reports.RemoveUnfinished()
 		fmt.Fprintln(os.Stderr, "keyspread: interrupted")
-		os.Exit(exitFailure)
+		os.Exit(exit.Failure)
 	})
 	os.Exit(run(ctx, os.Args[1:], os.Stdin, os.Stdout, os.Stderr))
 }
@@ -82,7 +76,7 @@ func run(ctx context.Context, args []string, stdin io.Reader, stdout, stderr io.
 func (c command) run(ctx context.Context, args []string, stdin io.Reader, stdout, stderr io.Writer) int {
 	if slices.Equal(args, []string{"help", "input"}) {
 		fmt.Fprint(stdout, inputHelpText())
-		return exitOK
+		return exit.OK
 	}
 	root := c.build("")
 	app := &cli.App{
@@ -102,33 +96,14 @@ func (c command) run(ctx context.Context, args []string, stdin io.Reader, stdout
 		err = app.RunContext(ctx, args)
 	}
 	if err == nil {
-		return exitOK
+		return exit.OK
 	}
 	if errors.Is(err, context.Canceled) {
 		err = errors.New("interrupted")
 	}
 	fmt.Fprintf(stderr, "keyspread: %s\n", reports.EscapeControls(err.Error()))
-	return exitCode(err)
+	return exit.Code(err)
 }
-
-// An exitError is an error with an exit code other than exitFailure.
-type exitError struct {
-	error
-	code int
-}
-
-func (e exitError) Unwrap() error { return e.error }
-
-func exitCode(err error) int {
-	if e, ok := errors.AsType[exitError](err); ok {
-		return e.code
-	}
-	return exitFailure
-}
-
-func usageError(err error) error { return exitError{err, exitUsage} }
-
-func usagef(format string, args ...any) error { return usageError(fmt.Errorf(format, args...)) }
 
 // release is the version that "make dist" sets with the linker.
 var release string

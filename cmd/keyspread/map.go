@@ -9,6 +9,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/detect"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/exit"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/views"
 	"github.com/keyspread/keyspread/partition"
@@ -62,7 +63,7 @@ func defineMap(r *runner) action {
 
 func listClients(r *runner, clients []*partition.Client) (*reports.Document, error) {
 	if len(r.args) > 0 {
-		return nil, usagef("--clients lists presets and takes no argument; to select clients, use --client")
+		return nil, exit.Usagef("--clients lists presets and takes no argument; to select clients, use --client")
 	}
 	if clients == nil {
 		clients = append(partition.Clients(), partition.Jump())
@@ -72,14 +73,14 @@ func listClients(r *runner, clients []*partition.Client) (*reports.Document, err
 
 func detectClients(r *runner, o mapOptions) (*reports.Document, error) {
 	if len(r.args) > 1 {
-		return nil, usagef("--detect takes one file, not %d", len(r.args))
+		return nil, exit.Usagef("--detect takes one file, not %d", len(r.args))
 	}
 	if r.cli.String("client") == "all" {
 		o.clients = nil
 	}
 	for _, c := range o.clients {
 		if c.Custom || c.IgnoresKey() {
-			return nil, usagef("--detect recognises only presets that hash the key; remove %s from --client", c.Name)
+			return nil, exit.Usagef("--detect recognises only presets that hash the key; remove %s from --client", c.Name)
 		}
 	}
 	detector := detect.New(o.clients, o.encodings, o.partitions)
@@ -99,11 +100,11 @@ func detectClients(r *runner, o mapOptions) (*reports.Document, error) {
 func mapKeys(r *runner, o mapOptions) (*reports.Document, error) {
 	switch {
 	case len(o.encodings) > 1:
-		return nil, usagef("a list of key encodings needs --detect; give one encoding")
+		return nil, exit.Usagef("a list of key encodings needs --detect; give one encoding")
 	case r.isSet("coverage"):
-		return nil, usageError(input.ErrNoCounts)
+		return nil, exit.UsageError(input.ErrNoCounts)
 	case r.isSet("key", "tenant", "columns") || r.input.Format != input.Auto && r.input.Format != input.Keys:
-		return nil, usagef("--key, --tenant, --columns and --input-format need --detect; without it, each whole line is one key")
+		return nil, exit.Usagef("--key, --tenant, --columns and --input-format need --detect; without it, each whole line is one key")
 	}
 	m, err := newMapper(r, o)
 	if err != nil {
@@ -112,15 +113,15 @@ func mapKeys(r *runner, o mapOptions) (*reports.Document, error) {
 	return views.Map(m, func(yield func([]views.KeyPlacement) bool) error {
 		err := eachKey(r, m.Encoding, func(text string, key []byte) bool {
 			name := partition.KeyName(text)
-			if r.redact && key != nil && text != "" { // The keys are streamed, so show cannot redact them.
+			if r.out.Redacted && key != nil && text != "" { // The keys are streamed, so show cannot redact them.
 				name = r.names.Name(partition.KeyName(m.Encoding.Text(key)))
 			}
 			return yield(m.Map(name, key))
 		})
-		r.printFindings(views.Findings(m.Findings()))
-		if r.format == reports.CSV && err == nil { // The other formats include these notes.
+		r.out.PrintFindings(views.Findings(m.Findings()))
+		if r.out.Format == reports.CSV && err == nil { // The other formats include these notes.
 			for _, line := range m.Agreement() {
-				r.note(line)
+				r.console.Note(line)
 			}
 		}
 		return err
@@ -132,10 +133,10 @@ func newMapper(r *runner, o mapOptions) (m *views.Mapper, err error) {
 	m = &views.Mapper{
 		Partitions: r.partitionsOrDefault(o.partitions, topic),
 		Encoding:   cmp.Or(o.encodings...),
-		Hashes:     r.format == reports.JSON && !r.redact,
+		Hashes:     r.out.Format == reports.JSON && !r.out.Redacted,
 	}
 	if o.clients == nil {
-		r.notef("assuming --client %s; other clients can choose other partitions", defaultClient)
+		r.console.Notef("assuming --client %s; other clients can choose other partitions", defaultClient)
 	}
 	m.Clients, err = r.supportedClients(clientsOrDefault(o.clients, topic), func(c *partition.Client) error {
 		return c.Allows(slices.Max(m.Partitions))
@@ -166,14 +167,14 @@ func eachKey(r *runner, encoding partition.KeyEncoding, yield func(text string, 
 	}
 	for i, text := range r.args {
 		if isFile(text) {
-			r.notef("argument %d is read as a key; to read the file, use keyspread map < FILE", i+1)
+			r.console.Notef("argument %d is read as a key; to read the file, use keyspread map < FILE", i+1)
 		} else if isTopic(text) {
-			r.note("a kafka:// argument is read as a key; to read the topic, add --detect, or use keyspread scan")
+			r.console.Note("a kafka:// argument is read as a key; to read the topic, add --detect, or use keyspread scan")
 		}
 		key, err := encode(text)
 		if err != nil {
 			err.Name, err.Line = "argument", i+1
-			return usageError(err)
+			return exit.UsageError(err)
 		}
 		if !yield(text, key) {
 			break
@@ -188,7 +189,7 @@ func eachLine(r *runner, encode func(string) ([]byte, *input.ReadError), yield f
 		return err
 	}
 	defer file.Close()
-	lines := input.NewLines(r.input.Memory.Reader(file), name, r.note)
+	lines := input.NewLines(r.input.Memory.Reader(file), name, r.console.Note)
 	empty, skipped := true, 0
 	var head []byte // Lines are printed as they arrive, so their format is checked at the end.
 	for number, line := range lines.All() {
@@ -204,7 +205,7 @@ func eachLine(r *runner, encode func(string) ([]byte, *input.ReadError), yield f
 			return err
 		case err != nil:
 			skipped++
-			r.notef("skipped %v", r.redactError(err))
+			r.console.Notef("skipped %v", r.names.Conceal(err))
 		case !yield(string(line), key):
 			return nil
 		default:
@@ -212,7 +213,7 @@ func eachLine(r *runner, encode func(string) ([]byte, *input.ReadError), yield f
 		}
 	}
 	if err := input.CheckKeys(head, name); err != nil && r.input.Format != input.Keys {
-		r.notef("%v; map has read each whole line as one key", r.redactError(err))
+		r.console.Notef("%v; map has read each whole line as one key", r.names.Conceal(err))
 	}
 	if empty && lines.Err() == nil {
 		return errors.New("standard input has no keys")

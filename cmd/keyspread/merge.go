@@ -6,6 +6,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/traffic"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/exit"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/profile"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/views"
@@ -31,12 +32,12 @@ Examples:
 func defineMerge(r *runner) action {
 	r.inputFlags()
 	r.seedFlag()
-	r.format = reports.JSON
+	r.out.Format = reports.JSON
 	r.outputFlags()
 	r.redactFlags()
 	return func() (*reports.Document, error) {
-		if r.format == reports.CSV {
-			return nil, usagef("--format csv would list only the top keys; use --format json")
+		if r.out.Format == reports.CSV {
+			return nil, exit.Usagef("--format csv would list only the top keys; use --format json")
 		}
 		if err := r.checkProfileOutput(); err != nil {
 			return nil, err
@@ -49,7 +50,7 @@ func defineMerge(r *runner) action {
 		if err != nil {
 			return nil, err
 		}
-		if r.format == reports.JSON {
+		if r.out.Format == reports.JSON {
 			return &reports.Document{Result: file}, nil
 		}
 		summary, err := views.SummarizeProfile(file, partition.Raw)
@@ -62,7 +63,7 @@ func defineMerge(r *runner) action {
 
 func mergeInputs(r *runner) (*profile.Profile, error) {
 	if i := slices.Index(r.args, "-"); i >= 0 && slices.Contains(r.args[i+1:], "-") {
-		return nil, usagef("- is given twice, but standard input can be read only once")
+		return nil, exit.Usagef("- is given twice, but standard input can be read only once")
 	}
 	merger := &profile.Merger{Limit: r.input.Memory.ForKeys()}
 	var piles []finding.Finding // of records without a key
@@ -75,7 +76,7 @@ func mergeInputs(r *runner) (*profile.Profile, error) {
 			return nil, err
 		}
 		if len(r.args) > 1 && finding.Has(in.Traffic.Findings, finding.RelativeWeights) {
-			return nil, usagef("%s has rates or shares, which cannot be added to another input; export counts", in.Name)
+			return nil, exit.Usagef("%s has rates or shares, which cannot be added to another input; export counts", in.Name)
 		}
 		if f, found := finding.Find(in.Traffic.FindingsOn(in.Topic), finding.UnevenNullKeys); found {
 			piles = append(piles, f)

@@ -16,6 +16,7 @@ import (
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/contract"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/exit"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka/scan"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/views"
@@ -57,7 +58,7 @@ type planOptions struct {
 
 func definePlan(r *runner) action {
 	var o planOptions
-	r.decides = true
+	r.out.Decides = true
 	o.flags(r)
 	return func() (*reports.Document, error) { return o.run(r) }
 }
@@ -105,7 +106,7 @@ func (o *planOptions) read(r *runner) error {
 		return err
 	}
 	if o.demand.ConsumerRate == 0 {
-		return usagef(giveRate)
+		return exit.Usagef(giveRate)
 	}
 	if err := o.readCluster(r); err != nil {
 		return err
@@ -115,7 +116,7 @@ func (o *planOptions) read(r *runner) error {
 	}
 	o.demand.Compacted = o.demand.Compacted || o.compacted()
 	if r.isSet("retention") && o.demand.Cluster == nil {
-		return usagef("--retention also needs --brokers; see %s --help", r.path)
+		return exit.Usagef("--retention also needs --brokers; see %s --help", r.path)
 	}
 	return nil
 }
@@ -132,7 +133,7 @@ func (o *planOptions) run(r *runner) (*reports.Document, error) {
 		o.orderedBy = ""
 	}
 	if c := o.demand.Choice; o.orderedBy != "" && c.IgnoresOrder() {
-		return nil, usagef("--choice %s keeps no order, but --ordered-by %s needs it; remove one of them", c, o.orderedBy)
+		return nil, exit.Usagef("--choice %s keeps no order, but --ordered-by %s needs it; remove one of them", c, o.orderedBy)
 	}
 	if o.perTenant {
 		o.demand.Choice = plan.PerTenant
@@ -173,14 +174,14 @@ func (o *planOptions) advise(r *runner) (*reports.Document, error) {
 		return o.noPlan(r, &o.demand), nil
 	}
 	advise := plan.Advise
-	if r.writesReview() || r.writesImage() || r.figures != "" {
+	if r.writesReview() || r.out.IsImage() || r.out.Figures != "" {
 		advise = plan.Review
 	}
-	spinner := r.progress("planning", 0)
+	spinner := r.console.Progress("planning", 0)
 	advice, err := o.adviseBothReadings(r, func(t *traffic.Traffic) (*plan.Advice, error) {
 		return advise(r.ctx, t, o.topic, o.demand)
 	})
-	spinner.close()
+	spinner.Close()
 	if err != nil {
 		return nil, demandError(r, err)
 	}
@@ -197,25 +198,25 @@ func (o *planOptions) advise(r *runner) (*reports.Document, error) {
 // write writes a plan in the format that the user has asked for. If that goes to a file, the terminal still gets its
 // screen, because a plan can take minutes to repeat.
 func (o *planOptions) write(r *runner, file *views.PlanFile) (err error) {
-	screen := &views.PlanScreen{PlanFile: file, WithSteps: o.steps, WithBrokers: o.brokers != "", Verbose: r.verbose}
-	r.showsFindings = r.writesFile()
+	screen := &views.PlanScreen{PlanFile: file, WithSteps: o.steps, WithBrokers: o.brokers != "", Verbose: r.out.Verbose}
+	r.out.ShowsFindings = r.out.ToFile()
 	switch {
 	case r.writesReview():
 		err = o.writeReview(r, file)
-	case r.format == reports.Text:
+	case r.out.Format == reports.Text:
 		d := show(r, views.Screen, screen)
 		d.Charts = show(r, views.Plan, file).Charts
 		err = r.emit(d)
 	default:
 		err = r.emit(show(r, views.Plan, file))
 	}
-	if !r.writesFile() || err != nil && exitCode(err) != exitCheckFailed {
+	if !r.out.ToFile() || err != nil && exit.Code(err) != exit.CheckFailed {
 		return err
 	}
-	screen.SavedIn = r.output
+	screen.SavedIn = r.out.Path
 	d := show(r, views.Screen, screen)
-	d.Verbose = r.verbose
-	return errors.Join(err, reports.Encode(r.cli.App.Writer, reports.Text, d))
+	d.Verbose = r.out.Verbose
+	return errors.Join(err, reports.Encode(r.out.Stdout, reports.Text, d))
 }
 
 // checkBytes warns if a plan in records overlooks that hashing spreads the bytes much less evenly.
@@ -255,7 +256,7 @@ func (o *planOptions) publish(r *runner, a *plan.Advice) (*views.PlanFile, error
 		file.Site = o.site(r, a, false) // A refusal can have the steps to a new topic.
 		return file, nil
 	}
-	if remedy := best.Remedy(); r.redact && remedy.Routes() && remedy != plan.Overflow {
+	if remedy := best.Remedy(); r.out.Redacted && remedy.Routes() && remedy != plan.Overflow {
 		a.Routing = nil // Pseudonyms route no records, and the limits need the routing.
 	} else {
 		file.Plan = a.Routing
@@ -315,9 +316,9 @@ func demandError(r *runner, err error) error {
 	f, known := demandFlags[invalid.Field]
 	switch {
 	case !known:
-		return usageError(err)
+		return exit.UsageError(err)
 	case f.flag == "consumer-rate" && r.isSet("processing-time"):
-		return usagef("--processing-time: %s is out of range; use 100ns to 10000s", r.cli.String("processing-time"))
+		return exit.Usagef("--processing-time: %s is out of range; use 100ns to 10000s", r.cli.String("processing-time"))
 	case f.flag == "rate" && r.isSet("consumer-rate") && strings.Contains(r.cli.String("consumer-rate"), "B"):
 		f.example = "--rate 20MB/s"
 	}
@@ -325,9 +326,9 @@ func demandError(r *runner, err error) error {
 		f.flag += " with --" + other.flag
 	}
 	if f.example != "" && invalid.Other != "base" { // The deployed plan already has the value.
-		return usagef("--%s: %s; %s, as in %s", f.flag, invalid.Problem, invalid.Fix, f.example)
+		return exit.Usagef("--%s: %s; %s, as in %s", f.flag, invalid.Problem, invalid.Fix, f.example)
 	}
-	return usagef("--%s: %s; %s", f.flag, invalid.Problem, invalid.Fix)
+	return exit.Usagef("--%s: %s; %s", f.flag, invalid.Problem, invalid.Fix)
 }
 
 // trafficFlags defines the rates. The first sets the unit of the demand, and the others must match it.
@@ -451,7 +452,7 @@ func (o *planOptions) readCluster(r *runner) (err error) {
 		}
 		d.Cluster.Brokers = assignment.Brokers
 	case r.isSet("partitions") && d.Partitions != n:
-		return usagef("%s has %d partitions, not %d; remove -p", o.brokers, n, d.Partitions)
+		return exit.Usagef("%s has %d partitions, not %d; remove -p", o.brokers, n, d.Partitions)
 	default:
 		d.Partitions = n
 		d.Replication = assignment.Replication()
@@ -471,7 +472,7 @@ func (o *planOptions) readKeys(r *runner) error {
 		o.topic = o.stated.Topic()
 		o.name = cmp.Or(o.name, "topic")
 		if r.isSet("key-encoding", "coverage", "peak", "per-tenant") {
-			return usagef("--key-encoding, --coverage, --peak and --per-tenant need keys; give an INPUT")
+			return exit.Usagef("--key-encoding, --coverage, --peak and --per-tenant need keys; give an INPUT")
 		}
 		return nil
 	}
@@ -490,7 +491,7 @@ func (o *planOptions) readKeys(r *runner) error {
 		return err
 	}
 	if in.Traffic.Timeline == nil && d.Rate > 0 && r.isSet("peak") && !isScenario(path) {
-		return usagef("%s has no timestamps for its keys; remove --peak", in.Name)
+		return exit.Usagef("%s has no timestamps for its keys; remove --peak", in.Name)
 	}
 	o.input = in
 	o.traffic = in.Traffic

@@ -12,6 +12,7 @@ import (
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/contract"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/exit"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
 	"github.com/keyspread/keyspread/partition"
 )
@@ -32,11 +33,11 @@ func (r *runner) readSavedPlan(path string) (*contract.Contract, error) {
 	}
 	saved := contracts[0]
 	if saved.Advice() == nil {
-		return nil, usagef("%s is not a whole plan; make one with keyspread plan -o plan.json", path)
+		return nil, exit.Usagef("%s is not a whole plan; make one with keyspread plan -o plan.json", path)
 	}
 	if r.input.Resolve != nil { // The encoding may need a schema.
 		if saved.KeyEncoding, err = r.input.Resolve(saved.KeyEncoding); err != nil {
-			return nil, usagef("%s: %w", path, err)
+			return nil, exit.Usagef("%s: %w", path, err)
 		}
 	}
 	return saved, nil
@@ -48,10 +49,10 @@ func (o *planOptions) readBase(r *runner) error {
 	case o.basePath == "":
 		return nil
 	case len(r.args) == 0:
-		return usagef("--base needs today's traffic; give an INPUT, as in keyspread plan keys.csv --base %s",
+		return exit.Usagef("--base needs today's traffic; give an INPUT, as in keyspread plan keys.csv --base %s",
 			input.ShellQuote(o.basePath))
 	case len(r.keys) > 1:
-		return usagef("a deployed plan is for one key; give one --key, or remove --base")
+		return exit.Usagef("a deployed plan is for one key; give one --key, or remove --base")
 	}
 	saved, err := r.readSavedPlan(o.basePath)
 	if err != nil {
@@ -62,21 +63,21 @@ func (o *planOptions) readBase(r *runner) error {
 		return fmt.Errorf("%s: %w", o.basePath, err)
 	}
 	if base.Base.Routing.InventedNames && !isGenerated(r.args[0]) {
-		return usagef("--base: %s lists invented keys or tenants, so no producer follows it; remove --base, and give "+
+		return exit.Usagef("--base: %s lists invented keys or tenants, so no producer follows it; remove --base, and give "+
 			"the flags of that plan", o.basePath)
 	}
 	o.base = &basePlan{saved, base}
 
 	d := &o.demand
 	if d.ConsumerRate == 0 && cmp.Or(d.By, base.By) != base.By {
-		return usagef("the consumers of %s have a throughput in %s; give --rate in %[2]s too, or add --consumer-rate",
+		return exit.Usagef("the consumers of %s have a throughput in %s; give --rate in %[2]s too, or add --consumer-rate",
 			o.basePath, base.By)
 	}
 	if e := o.stated.Encoding; e != nil && !e.Equal(saved.KeyEncoding) {
-		return usagef("--key-encoding with --base: the deployed plan is for %v; remove one of them", saved.KeyEncoding)
+		return exit.Usagef("--key-encoding with --base: the deployed plan is for %v; remove one of them", saved.KeyEncoding)
 	}
 	if name := cmp.Or(o.name, saved.Topic); name != saved.Topic {
-		return usagef("--topic with --base: producers apply the deployed plan only to %s; remove one of them", saved.Topic)
+		return exit.Usagef("--topic with --base: producers apply the deployed plan only to %s; remove one of them", saved.Topic)
 	}
 	if err := r.readAsPlanned(o.basePath, r.args[0]); err != nil {
 		return err
@@ -144,7 +145,7 @@ func (r *runner) readAsPlanned(planPath, later string) error {
 			delete(flags, name)
 			continue
 		}
-		r.notef("reading with --%s %s, as for %s", name, input.ShellQuote(flags[name]), planPath)
+		r.console.Notef("reading with --%s %s, as for %s", name, input.ShellQuote(flags[name]), planPath)
 	}
 	return r.setFlags(flags)
 }

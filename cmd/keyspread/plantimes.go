@@ -6,6 +6,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/plan"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/exit"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/views"
 	"github.com/keyspread/keyspread/reports"
 )
@@ -23,8 +24,8 @@ func (o *planOptions) lacksOnlyTime(r *runner) bool {
 
 // compareTimes plans for each typical processing time. People often know their rate before they have a consumer.
 func (o *planOptions) compareTimes(r *runner) (*reports.Document, error) {
-	if r.isSet("steps", "chart", "figures") || r.writesImage() {
-		return nil, usagef("steps and charts are for one plan; " + giveRate)
+	if r.isSet("steps", "chart", "figures") || r.out.IsImage() {
+		return nil, exit.Usagef("steps and charts are for one plan; " + giveRate)
 	}
 	o.demand.PerThread = true
 	o.demand.ConsumerRate = 1 / typicalTimes[0].Seconds()
@@ -32,8 +33,8 @@ func (o *planOptions) compareTimes(r *runner) (*reports.Document, error) {
 		return nil, err
 	}
 	result := &views.TimeComparison{Input: inputName(r.cli.Args().First())}
-	bar := r.progress("planning", len(typicalTimes))
-	defer bar.close()
+	bar := r.console.Progress("planning", len(typicalTimes))
+	defer bar.Close()
 	for _, t := range typicalTimes {
 		o.demand.ConsumerRate = 1 / t.Seconds()
 		advice, err := plan.Advise(r.ctx, o.traffic, o.topic, o.demand)
@@ -42,7 +43,7 @@ func (o *planOptions) compareTimes(r *runner) (*reports.Document, error) {
 		}
 		advice.AddFindings(r.findings...)
 		result.Times = append(result.Times, views.TimedAdvice{ProcessingSeconds: t.Seconds(), Advice: advice})
-		bar.step()
+		bar.Step()
 	}
 	return show(r, views.Times, result), nil
 }

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/output"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/rebuild"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/views"
 	"github.com/keyspread/keyspread/reports"
@@ -36,7 +37,7 @@ func defineRebuild(r *runner) action {
 		}
 		defer file.Close()
 		if show {
-			return nil, r.write(copyFrom(file))
+			return nil, r.out.Write(output.CopyFrom(file))
 		}
 		s, err := rebuild.Read(file, name, overrides)
 		if err != nil {

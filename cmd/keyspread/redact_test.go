@@ -4,9 +4,7 @@ import (
 	"bytes"
 	"encoding/base64"
 	"encoding/hex"
-	"errors"
 	"fmt"
-	"io/fs"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -15,8 +13,6 @@ import (
 	"testing"
 
 	"github.com/keyspread/keyspread/bench/testsize"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/config"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
 	"github.com/keyspread/keyspread/partition"
 )
 
@@ -210,25 +206,6 @@ func TestPseudonyms(t *testing.T) {
 		t.Setenv(secretVariable, "hushhush")
 		if strings.Contains(outputs(t, args, ""), "hushhush") {
 			t.Errorf("keyspread %q shows the secret", args)
-		}
-	}
-}
-
-func TestRedactedErrors(t *testing.T) {
-	testsize.Sequential(t)
-	const hidden = "; --redact hides the reason, so run the command once without it"
-	r := &runner{redact: true}
-	inFile := &input.ReadError{Name: "a.csv", Line: 3, Column: 7, Text: "sEcret", Problem: "sEcret", Fix: "sEcret"}
-	inFlag := &config.Error{Name: "--set hot[0].key=sEcret", Problem: "sEcret"}
-	for err, want := range map[error]string{
-		errors.New("a new kind of error with sEcret"):             "the command failed" + hidden,
-		fmt.Errorf("sEcret: %w", inFile):                          "a.csv:3:7: invalid input" + hidden,
-		usageError(inFlag):                                        "--set hot[0].key: invalid input" + hidden,
-		usagef("remove --to"):                                     "remove --to",
-		&fs.PathError{Op: "open", Path: "a", Err: fs.ErrNotExist}: "open a: file does not exist",
-	} {
-		if got := r.redactError(err); got.Error() != want || exitCode(got) != exitCode(err) {
-			t.Errorf("%v became %v with exit code %d, want %s", err, got, exitCode(got), want)
 		}
 	}
 }

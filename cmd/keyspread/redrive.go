@@ -14,6 +14,8 @@ import (
 	"github.com/keyspread/keyspread/bench/consumer/deadletter"
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
 	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/console"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/exit"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka/redrive"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka/serde"
@@ -139,7 +141,7 @@ func (r *runner) withDeadLetters(o *deadLetterOptions, write bool, use func(*red
 		return err
 	}
 	if !o.filter.Until.IsZero() && !o.filter.Since.Before(o.filter.Until) {
-		return usagef("--since must be earlier than --until, as in --since 2h --until 1h")
+		return exit.Usagef("--since must be earlier than --until, as in --since 2h --until 1h")
 	}
 	o.filter.IDs = r.args[1:]
 	limitHeap(1e9) // A million dead letters fit. More make the garbage collector work harder.
@@ -152,10 +154,10 @@ func (r *runner) withDeadLetters(o *deadLetterOptions, write bool, use func(*red
 			return err
 		}
 		defer queue.Close()
-		bar := r.progress("reading "+name, shareSteps)
-		o.load.Progress = bar.reach
+		bar := r.console.Progress("reading "+name, console.ShareSteps)
+		o.load.Progress = bar.Reach
 		topic, err := redrive.Load(r.ctx, c, name, queue, o.load)
-		bar.close()
+		bar.Close()
 		if err != nil {
 			return err
 		}
@@ -169,9 +171,9 @@ func (r *runner) openJournal(o *deadLetterOptions, write bool) (*deadletter.Queu
 	}
 	if write && isMissing(o.journal) {
 		path, _ := filepath.Abs(o.journal)
-		r.notef("creating the journal %q; if this topic has a journal elsewhere, its decisions do not apply", path)
+		r.console.Notef("creating the journal %q; if this topic has a journal elsewhere, its decisions do not apply", path)
 	}
-	defer r.progress("reading the journal", 0).close()
+	defer r.console.Progress("reading the journal", 0).Close()
 	if write {
 		return deadletter.Open(o.journal, deadletter.IdempotencyFirst)
 	}
@@ -213,8 +215,8 @@ func (o *deadLetterOptions) readJournal(file io.Reader, name string) (queue *dea
 // protectJournal returns an error if --output would replace the journal, which may not exist yet.
 func (r *runner) protectJournal(path string) error {
 	journal, _ := filepath.Abs(path)
-	if output, _ := filepath.Abs(r.output); path != "" && journal == output {
-		return usagef("--output %s would overwrite the journal; choose another file", r.output)
+	if output, _ := filepath.Abs(r.out.Path); path != "" && journal == output {
+		return exit.Usagef("--output %s would overwrite the journal; choose another file", r.out.Path)
 	}
 	return r.protectInput(path)
 }
@@ -277,7 +279,7 @@ func (r *runner) openStore(o redrive.StoreOptions, user string) (*redrive.Store,
 	case r.onDemo() && o.Lookup == "":
 		return redrive.DemoStore(r.ctx)
 	}
-	return nil, usagef("%s needs the consumer's dedup store; "+
+	return nil, exit.Usagef("%s needs the consumer's dedup store; "+
 		"add --store postgres://USER@HOST/DATABASE or --store redis://HOST:6379/0", user)
 }
 
@@ -295,7 +297,7 @@ func defineRedriveStatus(r *runner) action {
 	r.outputFlags(reports.Prometheus)
 	return func() (d *reports.Document, err error) {
 		if isMissing(o.journal) { // Monitoring starts before the first decision.
-			r.notef("the journal %q does not exist yet, so all records count as unresolved", o.journal)
+			r.console.Notef("the journal %q does not exist yet, so all records count as unresolved", o.journal)
 			o.journal = ""
 		}
 		registry, err := r.registry(values.registryURL)
@@ -356,9 +358,9 @@ func defineDecision(r *runner, o *deadLetterOptions, decide decision) action {
 	return func() (*reports.Document, error) {
 		switch {
 		case all == (len(r.args) > 1 || r.isSet(filterFlags...)):
-			return nil, usagef("select records with IDs or with flags such as --class and --since, or else with --all")
+			return nil, exit.Usagef("select records with IDs or with flags such as --class and --since, or else with --all")
 		case o.reason == "":
-			return nil, usagef(`--reason is required, for example --reason "incident 4711"`)
+			return nil, exit.Usagef(`--reason is required, for example --reason "incident 4711"`)
 		}
 		return r.changeDeadLetters(o, true, func(t *redrive.Topic) (*redrive.Result, error) {
 			return decide(t, o.filter, operator(), o.reason)
@@ -386,7 +388,7 @@ func defineRedriveArchive(r *runner) action {
 		})
 	return func() (*reports.Document, error) {
 		if !settled && r.isSet("store", "store-name", "lost-store", "key", "value-schema", "schema-registry") {
-			return nil, usagef("archive uses the store and the dedup key only to use up IDs; add --settled, or remove their flags")
+			return nil, exit.Usagef("archive uses the store and the dedup key only to use up IDs; add --settled, or remove their flags")
 		}
 		if !settled {
 			return archive()
@@ -418,7 +420,7 @@ func defineRedriveApprove(r *runner) action {
 		if err := r.conflict("policy", append(filterFlags, "all", "reason")...); err != nil {
 			return nil, err
 		} else if len(r.args) > 1 {
-			return nil, usagef("--policy cannot be combined with IDs; remove %q", r.args[1])
+			return nil, exit.Usagef("--policy cannot be combined with IDs; remove %q", r.args[1])
 		}
 		policy, err := r.readPolicy(policyFile, unsafe)
 		if err != nil {
@@ -432,7 +434,7 @@ func (r *runner) readPolicy(path string, unsafe bool) (*deadletter.Policy, error
 	return readFile(r, path, func(file io.Reader, name string) (*deadletter.Policy, error) {
 		policy, err := policyfile.Read(file, name, unsafe)
 		if err != nil {
-			return nil, usageError(err)
+			return nil, exit.UsageError(err)
 		}
 		return policy, nil
 	})
@@ -467,17 +469,17 @@ func defineRedriveRun(r *runner) action {
 		switch {
 		case err != nil:
 		case isMissing(o.journal):
-			err = usagef("the journal %q does not exist; check the path, or run keyspread redrive approve first", o.journal)
+			err = exit.Usagef("the journal %q does not exist; check the path, or run keyspread redrive approve first", o.journal)
 		case o.reason != "" && len(r.args) == 1 && !r.isSet(filterFlags...):
-			err = usagef("select the records that --not-applied is about, with IDs or with flags such as --class")
+			err = exit.Usagef("select the records that --not-applied is about, with IDs or with flags such as --class")
 		case store.Lookup != "" && run.TTL == 0:
-			err = usagef("--lookup needs to know how long processed keys are kept; add --ttl 7d or --ttl forever")
+			err = exit.Usagef("--lookup needs to know how long processed keys are kept; add --ttl 7d or --ttl forever")
 		case values.schema != nil:
 			run.Schema = values.schema.Validate
 		case subject == "" && r.onDemo():
 			run.Schema, err = redrive.DemoSchema()
 		case subject == "" || registry == nil:
-			err = usagef("the schema check needs the consumer's schema; " +
+			err = exit.Usagef("the schema check needs the consumer's schema; " +
 				"add --value-schema FILE, or --subject NAME with --schema-registry URL")
 		default:
 			run.Schema, run.SchemaID, err = registry.Validator(r.ctx, subject)
@@ -494,15 +496,17 @@ func defineRedriveRun(r *runner) action {
 		}
 		defer run.Store.Close()
 		return r.changeDeadLetters(&o, run.Execute, func(t *redrive.Topic) (*redrive.Result, error) {
-			bar := r.progress("reading the original topic", 0)
-			defer func() { bar.close() }()
+			bar := r.console.Progress("reading the original topic", 0)
+			defer func() { bar.Close() }()
 			run.Filter = o.filter
+			checking := false
 			run.Progress = func(done float64) {
-				if bar.total == 0 { // The time until now must not enter the estimate.
-					bar.close()
-					bar = r.progress("checking records", shareSteps)
+				if !checking { // The time until now must not enter the estimate.
+					checking = true
+					bar.Close()
+					bar = r.console.Progress("checking records", console.ShareSteps)
 				}
-				bar.reach(done)
+				bar.Reach(done)
 			}
 			return t.Run(r.ctx, run)
 		})

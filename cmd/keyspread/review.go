@@ -9,7 +9,9 @@ import (
 )
 
 // writesReview reports whether the output is a page for the people who approve a plan.
-func (r *runner) writesReview() bool { return r.format == reports.HTML || r.format == reports.Markdown }
+func (r *runner) writesReview() bool {
+	return r.out.Format == reports.HTML || r.out.Format == reports.Markdown
+}
 
 // writeReview writes the review, with the figures that Markdown links to.
 func (o *planOptions) writeReview(r *runner, file *views.PlanFile) error {
@@ -22,13 +24,13 @@ func (o *planOptions) writeReview(r *runner, file *views.PlanFile) error {
 		page.Keys = o.traffic.Keys.Distinct()
 	}
 	view := views.Review
-	if r.format == reports.Markdown {
+	if r.out.Format == reports.Markdown {
 		view = views.ShortReview
 	}
 	d := show(r, view, page)
-	if r.writesFile() && r.format == reports.Markdown && r.figures == "" {
-		dir := strings.TrimSuffix(r.output, filepath.Ext(r.output)) + "-figures"
-		if err := r.saveFigures(d, dir, reports.SVG); err != nil {
+	if r.out.ToFile() && r.out.Format == reports.Markdown && r.out.Figures == "" {
+		dir := strings.TrimSuffix(r.out.Path, filepath.Ext(r.out.Path)) + "-figures"
+		if err := r.out.SaveFigures(d, dir, reports.SVG); err != nil {
 			return err
 		}
 	}

@@ -5,13 +5,14 @@ import (
 	"context"
 	"io"
 	"os"
-	"path/filepath"
 	"slices"
 
 	"github.com/keyspread/keyspread/bench/placement"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/exit"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka/scan"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/output"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/profile"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/views"
 	"github.com/keyspread/keyspread/partition"
@@ -62,7 +63,7 @@ func defineScan(r *runner) action {
 		case !isTopic(r.args[0]):
 			return scanTopic(r, topicScheme+address+"/"+r.args[0], stated, top)
 		case address != "":
-			return nil, usagef("the URL names the brokers; remove -b")
+			return nil, exit.Usagef("the URL names the brokers; remove -b")
 		}
 		if address, topic := splitTopicURL(r.args[0]); topic == "" && !hasCredentials(address) {
 			return rankTopics(r, address)
@@ -74,7 +75,7 @@ func defineScan(r *runner) action {
 func rankTopics(r *runner, address string) (d *reports.Document, err error) {
 	for _, flag := range []string{"group", "only-partitions", "sample", "key", "tenant", "top"} {
 		if r.isSet(flag) {
-			return nil, usagef("--%s needs a topic, as in keyspread scan kafka://localhost:9092/orders", flag)
+			return nil, exit.Usagef("--%s needs a topic, as in keyspread scan kafka://localhost:9092/orders", flag)
 		}
 	}
 	err = r.withCluster(address, func(c *kafka.Client) error {
@@ -88,11 +89,11 @@ func rankTopics(r *runner, address string) (d *reports.Document, err error) {
 }
 
 func scanTopic(r *runner, url string, stated input.Settings, top int) (*reports.Document, error) {
-	if dir := filepath.Dir(r.output); !isDirectory(dir) || isDirectory(r.output) { // Fail before a long scan, not after it.
-		return nil, usagef("cannot write %s; name a file in an existing directory", r.output)
+	if err := r.out.CheckPath(); err != nil {
+		return nil, err
 	}
-	if r.output != "" && !r.isSet("format") && formatOf(r.output) != r.format {
-		r.format = reports.JSON
+	if r.out.Path != "" && !r.isSet("format") && output.FormatOf(r.out.Path) != r.out.Format {
+		r.out.Format = reports.JSON
 	}
 	if err := r.checkProfileOutput(); err != nil {
 		return nil, err
@@ -114,17 +115,17 @@ func scanTopic(r *runner, url string, stated input.Settings, top int) (*reports.
 	if err != nil {
 		return nil, err
 	}
-	if r.format == reports.JSON && r.writesFile() { // Save first, and then print the summary.
-		if old, err := os.Stat(r.output); err == nil && old.Size() > 0 && r.kafka.stopped != nil {
-			r.output += ".partial" // The existing file may be a complete scan.
+	if r.out.Format == reports.JSON && r.out.ToFile() { // Save first, and then print the summary.
+		if old, err := os.Stat(r.out.Path); err == nil && old.Size() > 0 && r.kafka.stopped != nil {
+			r.out.Path += ".partial" // The existing file may be a complete scan.
 		}
 		saved := &reports.Document{Result: file}
-		if err := r.write(func(w io.Writer) error { return reports.Encode(w, r.format, saved) }); err != nil {
+		if err := r.out.Write(func(w io.Writer) error { return reports.Encode(w, r.out.Format, saved) }); err != nil {
 			return nil, err
 		}
-		r.notef("saved the profile to %s", r.output)
-		r.format = reports.Text
-		r.output = ""
+		r.console.Notef("saved the profile to %s", r.out.Path)
+		r.out.Format = reports.Text
+		r.out.Path = ""
 	}
 	if encodingErr != nil {
 		return nil, encodingErr
@@ -141,16 +142,11 @@ func scanTopic(r *runner, url string, stated input.Settings, top int) (*reports.
 		return nil, err
 	}
 	d := show(r, views.Scan, views.ScanResult{ProfileSummary: summary, Balance: balance})
-	if r.format == reports.JSON {
+	if r.out.Format == reports.JSON {
 		d.Result = file
 	}
 	if r.kafka.stopped == nil {
 		return d, nil
 	}
 	return nil, cmp.Or(r.emit(d), r.kafka.stopped)
-}
-
-func isDirectory(path string) bool {
-	info, err := os.Stat(path)
-	return err == nil && info.IsDir()
 }

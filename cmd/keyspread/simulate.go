@@ -15,8 +15,12 @@ import (
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/traffic"
+	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/config"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/console"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/exit"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/output"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/redact"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/views"
@@ -89,27 +93,27 @@ func defineSimulate(r *runner) action {
 		case list:
 			return listSimulations(r)
 		case schema:
-			return nil, r.print(string(scenario.Schema()) + "\n")
+			return nil, r.out.Print(string(scenario.Schema()) + "\n")
 		case len(r.args) > 0 && isPlanFile(r.args[0]):
 			o.isPlan = true
 			if showFile {
-				return nil, usagef("--show needs a scenario or an INPUT; for the scenario of a plan, use --format json")
+				return nil, exit.Usagef("--show needs a scenario or an INPUT; for the scenario of a plan, use --format json")
 			}
 		case len(r.args) > 1:
-			return nil, usagef("give one scenario, not %d", len(r.args))
+			return nil, exit.Usagef("give one scenario, not %d", len(r.args))
 		case showFile && r.names != nil:
-			return nil, usagef("--show prints the file unchanged; remove --show or --redact")
+			return nil, exit.Usagef("--show prints the file unchanged; remove --show or --redact")
 		case showFile && hasKeys(r):
 			return nil, o.show(r)
 		case showFile && setsTraffic(r):
-			return nil, usagef("--show prints the file unchanged; remove --show or the flags for the traffic")
+			return nil, exit.Usagef("--show prints the file unchanged; remove --show or the flags for the traffic")
 		case showFile:
 			file, _, err := r.openScenario(builtIn, r.cli.Args().First())
 			if err != nil {
 				return nil, err
 			}
 			defer file.Close()
-			return nil, r.write(copyFrom(file))
+			return nil, r.out.Write(output.CopyFrom(file))
 		}
 		return o.run(r)
 	}
@@ -138,9 +142,9 @@ func (o *simulateOptions) run(r *runner) (*reports.Document, error) {
 	}
 	work := simulator.Estimate(scenario.Experiments(cases)...)
 	r.printEstimate(work)
-	bar := r.progress(scenarios[0].Name, work.Steps)
-	defer bar.close()
-	simulator.Progress = bar.step
+	bar := r.console.Progress(scenarios[0].Name, work.Steps)
+	defer bar.Close()
+	simulator.Progress = bar.Step
 
 	outcome, err := scenario.Run(r.ctx, simulator, scenarios...)
 	if err != nil {
@@ -149,7 +153,7 @@ func (o *simulateOptions) run(r *runner) (*reports.Document, error) {
 	outcome.NoSuffixes = noSuffixes
 	dropGeneralWarning(r, outcome.Results)
 	view := views.Simulate
-	if r.format == reports.Text && !r.verbose {
+	if r.out.Format == reports.Text && !r.out.Verbose {
 		view = func(outcome *scenario.Outcome) *reports.Document {
 			return views.SimulateScreen(outcome, o.standard, r.inputFindings())
 		}
@@ -199,7 +203,7 @@ func (r *runner) redactSweeps(s *scenario.Scenario) error {
 		return value
 	})
 	if err != nil {
-		return usagef("--redact: %w", err)
+		return exit.Usagef("--redact: %w", err)
 	}
 	return nil
 }
@@ -308,7 +312,7 @@ func setsTraffic(r *runner) bool {
 func (o *simulateOptions) compare(r *runner) (*plan.Comparison, error) {
 	k := &o.keys
 	if len(r.args) != 1 {
-		return nil, usagef("give one INPUT, such as keys.csv or example:airports")
+		return nil, exit.Usagef("give one INPUT, such as keys.csv or example:airports")
 	}
 	k.stated.Partitions = o.Partitions
 	k.demand.Utilisation = 1
@@ -317,8 +321,8 @@ func (o *simulateOptions) compare(r *runner) (*plan.Comparison, error) {
 	}
 	k.demand.Partitions = 0 // The planner only estimates the rates.
 	o.Partitions = r.partitionsOrDefault(o.Partitions, k.input.Topic)
-	spinner := r.progress("finding the peak", 0)
-	defer spinner.close()
+	spinner := r.console.Progress("finding the peak", 0)
+	defer spinner.Close()
 	p, err := plan.New(k.traffic, k.topic, k.demand)
 	if err != nil {
 		return nil, demandError(r, err)
@@ -327,10 +331,10 @@ func (o *simulateOptions) compare(r *runner) (*plan.Comparison, error) {
 	if err != nil {
 		return nil, demandError(r, err)
 	}
-	spinner.close()
+	spinner.Close()
 	r.findings = k.traffic.FindingsOn(k.topic)
 	if c.OneWindow {
-		r.note("some keys have bursts; simulating each row in its own worst time window")
+		r.console.Note("some keys have bursts; simulating each row in its own worst time window")
 	}
 	return c, nil
 }
@@ -344,9 +348,9 @@ func (o *simulateOptions) show(r *runner) error {
 	if err != nil {
 		return err
 	}
-	source, err := scenario.RelativeSource(r.output, r.args[0])
+	source, err := scenario.RelativeSource(r.out.Path, r.args[0])
 	if err != nil {
-		return usagef("--show: %w", err)
+		return exit.Usagef("--show: %w", err)
 	}
 	s := o.describe(c, source)
 	s.Workload.Coverage = config.Share(r.input.Coverage)
@@ -359,10 +363,10 @@ func (o *simulateOptions) show(r *runner) error {
 		text = "# Run this scenario with " + reports.EscapeText(flags[1:]) + "\n" + text
 	}
 	if c.OneWindow {
-		r.note("a scenario file cannot select those windows, so this one is not equivalent")
+		r.console.Note("a scenario file cannot select those windows, so this one is not equivalent")
 		text = "# This scenario has the key shares of the whole input, without its bursts.\n" + text
 	}
-	return r.print(text)
+	return r.out.Print(text)
 }
 
 // readScenario parses a scenario file, and sets the options for reading the files that it names.
@@ -399,15 +403,15 @@ func keysNotScenario(r *runner, path string) error {
 		path = "the topic"
 	}
 	if r.cli.Command.Name == "simulate" {
-		return usagef("%s holds keys, not a scenario; add the rates, as in --rate 10000/s --consumer-rate 2500/s", path)
+		return exit.Usagef("%s holds keys, not a scenario; add the rates, as in --rate 10000/s --consumer-rate 2500/s", path)
 	}
-	return usagef("%s holds keys, not a scenario; make one with keyspread simulate %s%s --rate %s "+
+	return exit.Usagef("%s holds keys, not a scenario; make one with keyspread simulate %s%s --rate %s "+
 		"--consumer-rate 2500/s --show", path, input.ShellQuote(path), r.readingFlags(), cmp.Or(r.cli.String("rate"), "10000/s"))
 }
 
 func listSimulations(r *runner) (*reports.Document, error) {
 	if len(r.args) > 0 {
-		return nil, usagef("--list takes no argument; remove %q", r.args[0])
+		return nil, exit.Usagef("--list takes no argument; remove %q", r.args[0])
 	}
 	var examples, strategies []views.Entry
 	for _, name := range scenario.Examples() {
@@ -425,4 +429,12 @@ func listSimulations(r *runner) (*reports.Document, error) {
 		strategies = append(strategies, views.Entry{Name: s.Name, Text: s.Help})
 	}
 	return views.Catalog(examples, strategies), nil
+}
+
+// printEstimate announces a long simulation before it starts.
+func (r *runner) printEstimate(w bench.Work) {
+	if w.Seconds >= console.LongRun.Seconds() {
+		r.console.Notef("simulating %s million records; estimated time: roughly %s", units.FormatCount(int64(w.Records/1e6)),
+			units.FormatSeconds(w.Seconds))
+	}
 }

@@ -12,6 +12,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/contract"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/exit"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/views"
@@ -45,9 +46,9 @@ func (o *simulateOptions) loadPlan(r *runner) ([]*scenario.Scenario, error) {
 	path := r.args[0]
 	switch {
 	case len(r.args) > 2:
-		return nil, usagef("give a plan and at most one INPUT, not %d", len(r.args)-1)
+		return nil, exit.Usagef("give a plan and at most one INPUT, not %d", len(r.args)-1)
 	case setsTraffic(r):
-		return nil, usagef("%s is a plan, which has its own rates and group; change them with --set, "+
+		return nil, exit.Usagef("%s is a plan, which has its own rates and group; change them with --set, "+
 			"as in --set workload.rate=8000/s --set consumers.count=6", path)
 	}
 	saved, err := r.readSavedPlan(path)
@@ -83,7 +84,7 @@ func (r *runner) readPlannedInput(planPath string, saved *contract.Contract) (pa
 		return "keys", nil, nil
 	default:
 		if path = findSource(planPath, source.Path); path == "" {
-			return "", nil, usagef("%s was made from %s, which cannot be read again; give the input, as in "+
+			return "", nil, exit.Usagef("%s was made from %s, which cannot be read again; give the input, as in "+
 				"keyspread simulate %s keys.csv", planPath, cmp.Or(inputName(source.Path), "standard input"), input.ShellQuote(planPath))
 		}
 	}

@@ -59,7 +59,7 @@ func (r *runner) site(topic string, in *input.Input) views.Site {
 // site adds the files of a plan. The output of this run can be deployed only if it has the real keys.
 func (o *planOptions) site(r *runner, a *plan.Advice, hasRealKeys bool) views.Site {
 	s := r.site(o.name, o.input)
-	s.PlanFile = r.output
+	s.PlanFile = r.out.Path
 	if a.Demand.MeasuredRate {
 		s.Stated = r.commandLine("output", "format", "figures", "chart") + o.measuredFlags()
 	}
@@ -72,7 +72,7 @@ func (o *planOptions) site(r *runner, a *plan.Advice, hasRealKeys bool) views.Si
 		}
 		s.Switches = s.KeyField != "" || r.input.Columns.Partition == "-" && !hashed && o.base == nil
 	}
-	if r.format != reports.JSON || !r.writesFile() || !hasRealKeys {
+	if r.out.Format != reports.JSON || !r.out.ToFile() || !hasRealKeys {
 		s.PlanFile = "plan.json"
 		if s.Switches { // The deployed plan may have that name, and is needed to go back.
 			s.PlanFile = "new-plan.json"
@@ -120,7 +120,7 @@ func (o *planOptions) source(r *runner) *views.Source {
 		return nil
 	}
 	s := &views.Source{Path: r.args[0], Flags: map[string]string{}}
-	if path, err := scenario.RelativeSource(r.output, s.Path); err == nil { // Standard input has no other name.
+	if path, err := scenario.RelativeSource(r.out.Path, s.Path); err == nil { // Standard input has no other name.
 		s.Path = path
 	}
 	for _, flag := range sourceFlags {

@@ -11,6 +11,7 @@ import (
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/traffic"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/exit"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/views"
@@ -59,7 +60,7 @@ func defineSpread(r *runner) action {
 	r.redactFlags()
 	return func() (*reports.Document, error) {
 		if len(stated.Clients)*len(stated.Partitions) > maxResults {
-			return nil, usagef("--client and --partitions give more than %d combinations; use fewer", maxResults)
+			return nil, exit.Usagef("--client and --partitions give more than %d combinations; use fewer", maxResults)
 		}
 		r.input.Topic = brokers.topic
 		times := input.NoTimes
@@ -124,14 +125,14 @@ func addBusiestWindows(r *runner, in *input.Input, stated input.Settings, result
 	repeatable := err == nil && info.Mode().IsRegular() || strings.HasPrefix(path, scenario.ExamplePrefix)
 	tooLarge := t.Keys.Len() > windowRows || unread && in.Rows > windowRows
 	if unread && !repeatable || tooLarge && !r.namesTimes() {
-		r.note("showing only the whole period; if the input has times, plan finds its busiest window")
+		r.console.Note("showing only the whole period; if the input has times, plan finds its busiest window")
 		return nil
 	}
 	if unread {
 		r.input.Note = nil // The first reading has made the same remarks.
 		timed, err := r.load(path, stated, input.Rows)
 		if err != nil {
-			r.note("showing only the whole period, because the times cannot be read; plan says why")
+			r.console.Note("showing only the whole period, because the times cannot be read; plan says why")
 			return r.ctx.Err()
 		}
 		t = timed.Traffic
@@ -164,12 +165,12 @@ func spreadInput(r *runner, in *input.Input, stated input.Settings, by placement
 		}
 		// With several inputs, the flags can be meant for another one.
 		if err == nil && len(r.args) == 1 && (r.isSet("client") || slices.ContainsFunc(results.Results, differs)) {
-			err = usagef("%s has partition loads but no keys to place; remove --client and --partitions", in.Name)
+			err = exit.Usagef("%s has partition loads but no keys to place; remove --client and --partitions", in.Name)
 		}
 		return results, err
 	}
 	if _, bytes := in.Traffic.Keys.Total(); by == placement.Bytes && bytes == 0 {
-		return nil, usagef("--by bytes: %s has no sizes; add a column, as in key,count,bytes", in.Name)
+		return nil, exit.Usagef("--by bytes: %s has no sizes; add a column, as in key,count,bytes", in.Name)
 	}
 	partitions = r.partitionsOrDefault(partitions, in.Topic)
 	clients, err := r.supportedClients(clientsOrDefault(stated.Clients, in.Topic), func(c *partition.Client) error {
@@ -178,10 +179,10 @@ func spreadInput(r *runner, in *input.Input, stated input.Settings, by placement
 	if err != nil {
 		return nil, err
 	}
-	bar := r.progress("partition counts", len(clients)*len(partitions))
-	defer bar.close()
+	bar := r.console.Progress("partition counts", len(clients)*len(partitions))
+	defer bar.Close()
 	results := new(views.SpreadResults)
-	options := placement.Options{By: by, Test: true, Seed: r.seed, Progress: bar.step}
+	options := placement.Options{By: by, Test: true, Seed: r.seed, Progress: bar.Step}
 	for _, client := range clients {
 		topic := partition.Topic{Client: client, Encoding: in.Topic.Encoding}
 		balances, err := placement.Spreads(r.ctx, in.Traffic, topic, partitions, options)

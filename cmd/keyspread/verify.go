@@ -3,10 +3,10 @@ package main
 import (
 	"cmp"
 	"fmt"
-	"path/filepath"
 	"slices"
 
 	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/exit"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka/verify"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/views"
@@ -42,8 +42,8 @@ func defineVerify(r *runner) action {
 	r.outputFlags()
 	r.chartFlags()
 	return func() (*reports.Document, error) {
-		if dir := filepath.Dir(r.output); !isDirectory(dir) || isDirectory(r.output) { // Fail before a long run.
-			return nil, usagef("cannot write %s; name a file in an existing directory", r.output)
+		if err := r.out.CheckPath(); err != nil {
+			return nil, err
 		}
 		loaded, err := o.load(r, r.args[0])
 		if err != nil {
@@ -63,7 +63,7 @@ func defineVerify(r *runner) action {
 		}
 		if !slices.ContainsFunc(report.Comparisons, func(c *verify.Comparison) bool { return c.Measured != nil }) {
 			first := report.Comparisons[0]
-			return nil, usagef("cannot measure %s: %s", first.Label, first.Skipped)
+			return nil, exit.Usagef("cannot measure %s: %s", first.Label, first.Skipped)
 		}
 		return show(r, views.Verify, report), nil
 	}
@@ -83,17 +83,16 @@ func measure(r *runner, report *verify.Report) (err error) {
 	}
 	for _, c := range report.Comparisons {
 		if c.Skipped == "" {
-			r.notef("%s: will write %s to the temporary topic %s on %s, for about %s", c.Label,
+			r.console.Notef("%s: will write %s to the temporary topic %s on %s, for about %s", c.Label,
 				describeWorkload(c.Workload), c.Topic, cmp.Or(report.Broker, "kfake"),
 				units.FormatSeconds(c.ExpectedSeconds))
 		}
 	}
 	handlesInterrupt.Store(true)
 	for _, c := range report.Comparisons {
-		bar := r.progress(c.Label, shareSteps)
-		bar.note = nil // An estimate would include the time in which the group forms.
-		err := c.Measure(r.ctx, cluster, bar.reach)
-		bar.close()
+		bar := r.console.Timer(c.Label) // An estimate would include the time in which the group forms.
+		err := c.Measure(r.ctx, cluster, bar.Reach)
+		bar.Close()
 		if err != nil {
 			return err
 		}

@@ -1,4 +1,4 @@
-package main
+package redact
 
 import (
 	"context"
@@ -9,34 +9,17 @@ import (
 	"syscall"
 
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/config"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/exit"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka"
-	"github.com/keyspread/keyspread/reports"
 )
 
-// secretVariable makes pseudonyms the same in every run. It is not a flag, because other users of the machine can see
-// the command line.
-const secretVariable = "KEYSPREAD_REDACT_SECRET"
-
-func (r *runner) redactFlags() {
-	r.boolFlag(&r.redact, "redact", "replace keys and tenant names with pseudonyms")
-}
-
-// checkProfileOutput refuses to write a profile with --redact. Pseudonyms hash to other partitions than their keys.
-func (r *runner) checkProfileOutput() error {
-	if r.redact && r.format == reports.JSON {
-		return usagef("a JSON profile needs the real keys, so it cannot be redacted; " +
-			"write a redacted report instead, as in --format html -o report.html")
-	}
-	return nil
-}
-
-// redactError returns an error that is safe to print with --redact.
+// Conceal returns an error that is safe to print with --redact.
 //
 // Parsers quote their input in ways that nobody can list. So only errors that cannot hold data from records keep their
 // text. The others keep their place, if they have one, and their exit code.
-func (r *runner) redactError(err error) error {
-	if !r.redact || err == nil {
+func (r *Redactor) Conceal(err error) error {
+	if r == nil || err == nil {
 		return err
 	}
 	place, inInput := placeOf(err)
@@ -45,9 +28,9 @@ func (r *runner) redactError(err error) error {
 	}
 	const hidden = "; --redact hides the reason, so run the command once without it"
 	if inInput {
-		return exitError{errors.New(place + ": invalid input" + hidden), exitCode(err)}
+		return exit.With(errors.New(place+": invalid input"+hidden), exit.Code(err))
 	}
-	return exitError{errors.New("the command failed" + hidden), exitCode(err)}
+	return exit.With(errors.New("the command failed"+hidden), exit.Code(err))
 }
 
 // placeOf returns the position of an error in a data file or a YAML file.
@@ -72,7 +55,7 @@ func placeOf(err error) (place string, found bool) {
 
 // holdsNoData reports whether err is about the command line, a redacted result, the machine or a connection.
 func holdsNoData(err error) bool {
-	return exitCode(err) != exitFailure || errors.Is(err, context.Canceled) || errors.Is(err, input.ErrMemory) ||
+	return exit.Code(err) != exit.Failure || errors.Is(err, context.Canceled) || errors.Is(err, input.ErrMemory) ||
 		wraps[*fs.PathError](err) || wraps[syscall.Errno](err) || kafka.IsExplained(err)
 }
 

@@ -1,0 +1,87 @@
+package console
+
+import (
+	"strings"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"gotest.tools/v3/assert"
+)
+
+func TestProgressBar(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var out strings.Builder
+		p := &Bar{terminal: &out, label: "counts", total: 1000, started: time.Now()}
+		var workers sync.WaitGroup
+		for range 400 {
+			workers.Go(p.Step)
+		}
+		workers.Wait()
+		if out.Len() > 0 {
+			t.Fatalf("the bar appears before the delay: %q", &out)
+		}
+		time.Sleep(BarDelay)
+		p.Step()
+		p.Close()
+		got := out.String()
+		if !strings.Contains(got, " 40% ") || strings.TrimSpace(got[strings.LastIndex(got, "\r"):]) != "" {
+			t.Errorf("got %q, want a bar at 40%% that is erased", got)
+		}
+	})
+}
+
+// A step that reports no progress must not look like a hang.
+func TestSpinner(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var out strings.Builder
+		p := &Bar{terminal: &out, label: "planning", started: time.Now()}
+		p.start()
+		time.Sleep(3 * time.Second)
+		p.Close()
+		got := out.String()
+		time.Sleep(time.Second)
+		if strings.Count(got, "planning") < 2 || out.String() != got ||
+			strings.TrimSpace(got[strings.LastIndex(got, "\r"):]) != "" {
+			t.Errorf("got %q, want a spinner that is redrawn and then erased", &out)
+		}
+	})
+}
+
+func TestTimeLeftWithoutTerminal(t *testing.T) {
+	for total, want := range map[int]string{50: "", 155: "keyspread: x: estimated time left: 2.5 min\n"} {
+		synctest.Test(t, func(t *testing.T) {
+			var stderr strings.Builder
+			p := New(&stderr, "keyspread").Progress("x", total)
+			for range total {
+				time.Sleep(time.Second)
+				p.Step()
+			}
+			if stderr.String() != want {
+				t.Errorf("%d steps: got %q, want %q", total, &stderr, want)
+			}
+		})
+	}
+}
+
+func TestEstimateAfterALargeStep(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var notes []string
+		p := &Bar{note: func(line string) { notes = append(notes, line) }, total: ShareSteps, started: time.Now()}
+		time.Sleep(time.Minute)
+		p.Reach(0.25)
+		if len(notes) != 1 || !strings.HasSuffix(notes[0], " 3 min") {
+			t.Errorf("got %q, want an estimate of 3 min", notes)
+		}
+	})
+}
+
+func TestNoteAppearsOnce(t *testing.T) {
+	var stderr strings.Builder
+	c := New(&stderr, "keyspread map")
+	c.Note("a")
+	c.Note("b")
+	c.Note("a")
+	assert.Equal(t, stderr.String(), "keyspread map: a\nkeyspread map: b\n")
+}

@@ -1,0 +1,96 @@
+package output
+
+import (
+	"cmp"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/exit"
+	"github.com/keyspread/keyspread/reports"
+	"github.com/keyspread/keyspread/reports/figures"
+)
+
+// IsImage reports whether the output is one chart.
+func (o *Writer) IsImage() bool { return figures.IsFormat(o.Format) }
+
+// writeImage writes the selected chart to the output file, and names the others.
+func (o *Writer) writeImage(d *reports.Document) error {
+	charts := d.AllCharts()
+	if d.Blockers() != nil {
+		o.PrintFindings(d.AllFindings())
+		return exit.With(fmt.Errorf("no reliable answer, so %s was not written", o.Path), exit.CheckFailed)
+	}
+	if len(charts) == 0 && d.Checks != nil { // The exit code of a gate must not depend on the format of its output.
+		o.Console.Notef("this result has no chart, so %s was not written", o.Path)
+		return nil
+	}
+	if len(charts) == 0 {
+		return exit.Usagef("this result has no chart; remove -o %s, or use -o result.html", o.Path)
+	}
+	names := figures.Names(charts)
+	i := slices.Index(names, cmp.Or(o.Chart, names[0]))
+	if i < 0 {
+		return exit.Usagef("--chart: this result has no chart %q; use one of %s", o.Chart, strings.Join(names, ", "))
+	}
+	if err := figures.Save(o.Path, charts[i], o.Format); err != nil {
+		return err
+	}
+	o.Console.Notef("wrote the chart %s to %s", names[i], o.Path)
+	if o.Chart == "" && len(names) > 1 {
+		o.Console.Notef("--chart selects another: %s", strings.Join(names[1:], ", "))
+	}
+	return nil
+}
+
+// SaveFigures writes every chart to dir, and lists the files. The charts link to those of the first format.
+func (o *Writer) SaveFigures(d *reports.Document, dir string, formats ...reports.Format) error {
+	charts := d.AllCharts()
+	if d.Blockers() != nil {
+		o.Console.Note("drawing no figures, because the result is not reliable")
+		return nil
+	}
+	if len(charts) == 0 {
+		o.Console.Note("this result has no figures")
+		return nil
+	}
+	err := os.MkdirAll(dir, 0o755)
+	if err != nil {
+		return fmt.Errorf("save figures: %w", err)
+	}
+	for i, name := range figures.Names(charts) {
+		var paths []string
+		for _, format := range formats {
+			path := filepath.Join(dir, name+"."+string(format))
+			if err := figures.Save(path, charts[i], format); err != nil {
+				return err
+			}
+			paths = append(paths, path)
+		}
+		o.Console.Notef("wrote %s", strings.Join(paths, " and "))
+		if charts[i].Link, err = relativePath(o.Path, paths[0]); err != nil {
+			return err
+		}
+	}
+	files, _ := os.ReadDir(dir)
+	if older := len(files) - len(formats)*len(charts); o.Redacted && older > 0 {
+		o.Console.Notef("%s also has %s that may not be redacted; to remove them, delete the directory and run this again",
+			dir, units.Plural(older, "older file"))
+	}
+	return nil
+}
+
+// relativePath returns the path by which a file refers to target, with forward slashes.
+func relativePath(file, target string) (string, error) {
+	dir, err := filepath.Abs(filepath.Dir(file))
+	if err == nil {
+		target, err = filepath.Abs(target)
+	}
+	if relative, err := filepath.Rel(dir, target); err == nil { // It fails across Windows drives.
+		target = relative
+	}
+	return filepath.ToSlash(target), err
+}

@@ -1,0 +1,186 @@
+// Package output writes a document to the terminal, to files and to GitHub, and turns its failed checks into an exit
+// code. Start with [Writer.Emit].
+package output
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/console"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/exit"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/redact"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/views"
+	"github.com/keyspread/keyspread/reports"
+	"github.com/keyspread/keyspread/reports/html"
+)
+
+// A Writer says where the output goes, and in which form.
+type Writer struct {
+	Stdout  io.Writer
+	Console *console.Console
+
+	Format  reports.Format
+	Path    string // of the output file; "" and "-" mean Stdout
+	Figures string // directory for all charts; may be empty
+	Chart   string // the one for an image file; "" means the main one
+
+	Verbose       bool
+	WarnOnly      bool // a failed check is no error
+	GitHub        bool // also write annotations and a job summary
+	Redacted      bool // the documents have pseudonyms
+	ShowsFindings bool // the caller prints the findings of output that goes to a file
+	Decides       bool // people act on the exit code, which a blocker then sets
+}
+
+// Emit writes a document and its figures, and returns an error if it has failed checks.
+func (o *Writer) Emit(d *reports.Document) error {
+	d.Verbose = o.Verbose
+	d.VerboseHint = "Use --verbose for details."
+	o.Console.Hints.Document(d)
+	if o.Format == reports.JSON {
+		// Results of the library bring their own lists, but the view has worded these findings for the one list at the
+		// top. Where a result is embedded at the top, its list would even have the same name.
+		d.Result = redact.WithoutFindings(d.Result)
+	}
+	if o.Figures != "" {
+		if err := o.SaveFigures(d, o.Figures, reports.SVG, reports.PNG); err != nil {
+			return err
+		}
+	}
+	if err := o.encode(d); err != nil {
+		return err
+	}
+	forPeople := o.Format == reports.Text || o.Format == reports.Markdown || o.Format == reports.HTML
+	if !o.ShowsFindings && (!forPeople || o.ToFile() && len(d.Sections) == 0) {
+		o.PrintFindings(d.AllFindings())
+	}
+	var failures []string
+	for i, f := range d.Checks {
+		if f.Status == reports.Failed {
+			failures = append(failures, reports.EscapeText(fmt.Sprintf("%s: %s: %s", f.Subject, f.Rule, f.Message)))
+			if o.WarnOnly {
+				d.Checks[i].Status = reports.Warning
+			}
+		}
+	}
+	if err := o.ReportToGitHub(d); err != nil {
+		return err
+	}
+	blocked := o.Decides && d.Blockers() != nil
+	if failures == nil && !blocked {
+		return nil
+	}
+	message := units.Plural(len(failures), "check") + " failed"
+	if len(d.Checks) == 1 && d.Checks[0].Rule == views.PlanRule {
+		message = "no plan"
+	} else if len(d.Checks) > 0 && d.Checks[0].Rule == views.LagRule {
+		message = units.Plural(len(failures), "group") + " with lag"
+	}
+	if !o.ShowsFindings && (o.Format != reports.Text || o.Path != "") { // Otherwise the failures are on the screen already.
+		message += ":\n  " + strings.Join(failures, "\n  ")
+	}
+	if blocked {
+		message = "no reliable answer"
+	}
+	if o.WarnOnly {
+		o.Console.Note("--warn-only: " + message)
+		return nil
+	}
+	return exit.With(errors.New(message), exit.CheckFailed)
+}
+
+// PrintFindings writes findings to standard error, for output that people do not read.
+func (o *Writer) PrintFindings(findings []reports.Finding) {
+	for _, f := range findings {
+		if f.Severity > finding.Note || o.Verbose {
+			o.Console.Print(fmt.Sprintf("%v: %s", f.Severity, o.Console.Hints.Finding(f.Text)))
+		}
+	}
+}
+
+func (o *Writer) encode(d *reports.Document) error {
+	if o.IsImage() {
+		return o.writeImage(d)
+	}
+	return o.Write(func(w io.Writer) error {
+		if o.Format == reports.HTML {
+			return html.Encode(w, d)
+		}
+		return reports.Encode(w, o.Format, d)
+	})
+}
+
+// Write calls encode with standard output, or with the --output file, which it replaces atomically.
+func (o *Writer) Write(encode func(io.Writer) error) error {
+	if o.IsImage() {
+		return exit.Usagef("this output is text, and not a chart; remove -o %s", o.Path)
+	}
+	if !o.ToFile() {
+		return encode(o.Stdout)
+	}
+	return reports.WriteFile(o.Path, encode)
+}
+
+// CopyFrom returns an encoder that copies its source.
+func CopyFrom(source io.Reader) func(io.Writer) error {
+	return func(w io.Writer) error {
+		_, err := io.Copy(w, source)
+		return err
+	}
+}
+
+// Print writes text as it is.
+func (o *Writer) Print(text string) error { return o.Write(CopyFrom(strings.NewReader(text))) }
+
+// ReportToGitHub writes annotations and appends the document to the job summary.
+func (o *Writer) ReportToGitHub(d *reports.Document) error {
+	if !o.GitHub {
+		return nil
+	}
+	path := os.Getenv("GITHUB_STEP_SUMMARY")
+	if err := reports.Encode(o.Console.Stderr, reports.GitHub, d); err != nil || path == "" {
+		return err
+	}
+	file, err := os.OpenFile(path, os.O_APPEND|os.O_CREATE|os.O_WRONLY, 0o644)
+	if err != nil {
+		return fmt.Errorf("append to $GITHUB_STEP_SUMMARY: %w", err)
+	}
+	for _, c := range d.Charts {
+		c.Link = "" // A job summary cannot show local files.
+	}
+	if err = reports.Encode(file, reports.Markdown, d); err == nil {
+		_, err = fmt.Fprintln(file)
+	}
+	return errors.Join(err, file.Close())
+}
+
+// ToFile reports whether the output goes to a file, and not to standard output.
+func (o *Writer) ToFile() bool { return o.Path != "" && o.Path != "-" }
+
+// FormatOf returns the format that the extension of path stands for, or "" if there is none.
+func FormatOf(path string) reports.Format {
+	return map[string]reports.Format{
+		".txt": reports.Text, ".md": reports.Markdown, ".html": reports.HTML, ".htm": reports.HTML,
+		".csv": reports.CSV, ".json": reports.JSON, ".xml": reports.JUnit, ".prom": reports.Prometheus,
+		".png": reports.PNG, ".svg": reports.SVG, ".pdf": reports.PDF,
+	}[strings.ToLower(filepath.Ext(path))]
+}
+
+// CheckPath returns an error if the file cannot be created, so that a command fails before a long run and not after it.
+func (o *Writer) CheckPath() error {
+	if !isDirectory(filepath.Dir(o.Path)) || isDirectory(o.Path) {
+		return exit.Usagef("cannot write %s; name a file in an existing directory", o.Path)
+	}
+	return nil
+}
+
+func isDirectory(path string) bool {
+	info, err := os.Stat(path)
+	return err == nil && info.IsDir()
+}
