@@ -12,6 +12,7 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/exit"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/source"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/views"
 	"github.com/keyspread/keyspread/partition/assignor"
 	"github.com/keyspread/keyspread/reports"
@@ -62,8 +63,8 @@ func defineAssign(r *runner) action {
 	r.outputFlags()
 	r.redactFlags()
 	return func() (*reports.Document, error) {
-		if path := r.cli.Args().First(); isScenario(path) {
-			_, defaults, err := r.scenarioDefaults(path, new(scenario.Options))
+		if path := r.cli.Args().First(); source.IsScenario(path) {
+			_, defaults, err := r.source.ScenarioDefaults(r.ctx, path, new(scenario.Options))
 			if err != nil {
 				return nil, err
 			}
@@ -138,7 +139,7 @@ func addTopics(r *runner, group *consumerGroup, stated input.Settings, by placem
 		if counts != nil {
 			stated.Partitions = []int{counts[min(withKeys, len(counts)-1)]}
 		}
-		in, err := r.readInput(path, stated, input.NoTimes)
+		in, err := r.source.Read(r.ctx, path, stated, input.NoTimes)
 		if err != nil {
 			return err
 		}
@@ -150,8 +151,8 @@ func addTopics(r *runner, group *consumerGroup, stated input.Settings, by placem
 			return err
 		}
 		for _, s := range spreads.Results {
-			r.findings = finding.Merge(r.findings, s.Findings)
-			if err := group.add(s, cmp.Or(inputName(path), "stdin")); err != nil {
+			r.source.Findings = finding.Merge(r.source.Findings, s.Findings)
+			if err := group.add(s, cmp.Or(source.Name(path), "stdin")); err != nil {
 				return exit.UsageError(err)
 			}
 		}

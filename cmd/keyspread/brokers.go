@@ -3,74 +3,15 @@ package main
 import (
 	"cmp"
 	"fmt"
-	"io"
-	"slices"
-	"strconv"
 
 	"github.com/keyspread/keyspread/bench/cluster"
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/exit"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/source"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/views"
 	"github.com/keyspread/keyspread/reports"
 )
-
-// maxBrokers bounds the time to try the failure of every broker.
-const maxBrokers = 1000
-
-// readAssignment reads the value of --brokers. A number gives an assignment without partitions. Anything else
-// names the output of kafka-topics --describe. The topic may be empty if that file has only one.
-func (r *runner) readAssignment(value, topic string, replication int) (*cluster.Assignment, error) {
-	if n, err := strconv.Atoi(value); err == nil {
-		if n < 1 || n > maxBrokers {
-			return nil, exit.Usagef("--brokers %q: want a file, or a number from 1 to %d", value, maxBrokers)
-		}
-		assignment, err := cluster.New(n, replication)
-		if err != nil {
-			return nil, exit.Usagef("%w; use --replication %d", err, n)
-		}
-		assignment.Topic = topic
-		return assignment, nil
-	}
-	if isTopic(value) {
-		return nil, exit.Usagef("--brokers takes a number or a file; scan and plan find the brokers of a topic without it")
-	}
-	assignment, err := readFile(r, value, func(file io.Reader, name string) (*cluster.Assignment, error) {
-		in, err := input.Load(file, name, input.Options{Format: input.TopicsDescribe})
-		if err != nil {
-			return nil, err
-		}
-		topics, err := selectTopic(in.Loads, name, topic)
-		if err != nil {
-			return nil, err
-		}
-		return topics[0].Assignment, nil
-	})
-	if err != nil {
-		return nil, fmt.Errorf("--brokers: %w", err)
-	}
-	if r.isSet("replication") && replication != assignment.Replication() {
-		return nil, exit.Usagef("topic %q has replication factor %d; remove --replication",
-			assignment.Topic, assignment.Replication())
-	}
-	return assignment, nil
-}
-
-// selectTopic returns the loads of one topic. The topic may be empty if the named input has only one.
-func selectTopic(loads []input.PartitionLoads, name, topic string) ([]input.PartitionLoads, error) {
-	last := loads[len(loads)-1].Topic // Internal topics, such as __consumer_offsets, tend to sort first.
-	if topic == "" && loads[0].Topic != last {
-		return nil, exit.Usagef("%s has several topics; select one, such as --topic %q", name, last)
-	}
-	if topic == "" || last == "" {
-		return loads, nil
-	}
-	loads = slices.DeleteFunc(loads, func(l input.PartitionLoads) bool { return l.Topic != topic })
-	if len(loads) == 0 {
-		return nil, exit.Usagef("%s has no topic %q; select one that it has, such as --topic %q", name, topic, last)
-	}
-	return loads, nil
-}
 
 // spreadBrokers holds the broker flags of spread.
 type spreadBrokers struct {
@@ -97,7 +38,7 @@ func (b *spreadBrokers) leaders(r *runner, in *input.Input) (_ *reports.Document
 		}
 	}
 	if b.topic != "" {
-		if in.Loads, err = selectTopic(in.Loads, in.Name, b.topic); err != nil {
+		if in.Loads, err = source.SelectTopic(in.Loads, in.Name, b.topic); err != nil {
 			return nil, err
 		}
 	}
@@ -113,14 +54,14 @@ func (b *spreadBrokers) leaders(r *runner, in *input.Input) (_ *reports.Document
 // assignment narrows the input to the selected topic and returns its assignment, or nil without --brokers.
 func (b *spreadBrokers) assignment(r *runner, in *input.Input) (_ *cluster.Assignment, err error) {
 	if in.Loads != nil && r.isSet("brokers", "topic") {
-		if in.Loads, err = selectTopic(in.Loads, in.Name, b.topic); err != nil {
+		if in.Loads, err = source.SelectTopic(in.Loads, in.Name, b.topic); err != nil {
 			return nil, err
 		}
 		b.topic = cmp.Or(b.topic, in.Loads[0].Topic)
 	}
 	switch {
 	case b.value != "":
-		return r.readAssignment(b.value, b.topic, b.replication)
+		return r.source.ReadAssignment(r.ctx, b.value, b.topic, b.replication, r.isSet("replication"))
 	case b.topic != "" && in.Traffic != nil:
 		return nil, exit.Usagef("keys cannot be selected by topic; remove --topic")
 	}

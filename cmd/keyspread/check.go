@@ -15,6 +15,7 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/exit"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/source"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/views"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/reports"
@@ -79,16 +80,16 @@ func (o *checkOptions) run(r *runner) (*reports.Document, error) {
 		}
 	}
 	if len(sampled) > 0 {
-		r.input.Newest = true
+		r.source.Files.Newest = true
 		if slices.ContainsFunc(sampled, func(c *contract.Contract) bool { return c.Advice() != nil }) {
-			r.detail = traffic.HeavyKeys // The plan was made for these keys.
+			r.source.Detail = traffic.HeavyKeys // The plan was made for these keys.
 		}
 		if len(sampled) == 1 && sampled[0].Advice() != nil {
 			if err := r.readAsPlanned(sampled[0].Name, sample); err != nil {
 				return nil, err
 			}
 		}
-		in, err := r.readKeys(sample, contract.Settings(sampled), input.Rows)
+		in, err := r.source.ReadKeys(r.ctx, sample, contract.Settings(sampled), input.Rows)
 		if _, ok := errors.AsType[*input.ReadError](err); ok && sampled[0].KeyEncoding != partition.Raw {
 			err = fmt.Errorf("%w (the contract's keyEncoding applies)", err)
 		}
@@ -102,7 +103,7 @@ func (o *checkOptions) run(r *runner) (*reports.Document, error) {
 		}
 		keys = in.Traffic.Keys
 		o.Input = in
-		r.findings = nil // The verdicts have those that apply to their contracts.
+		r.source.Findings = nil // The verdicts have those that apply to their contracts.
 		for _, c := range sampled {
 			c.UseDetected(in)
 		}
@@ -114,7 +115,7 @@ func (o *checkOptions) run(r *runner) (*reports.Document, error) {
 			return nil, err
 		}
 		if t.UsesSample {
-			verdict.Input = inputName(sample)
+			verdict.Input = source.Name(sample)
 		}
 		results.Verdicts = append(results.Verdicts, verdict)
 	}
@@ -133,14 +134,14 @@ func (o *checkOptions) prepare(
 	}
 	for _, t := range all {
 		c := t.Contract()
-		c.KeyEncoding, err = r.resolveEncoding(c.KeyEncoding)
+		c.KeyEncoding, err = r.source.ResolveEncoding(c.KeyEncoding)
 		if err != nil && hasSample && t.HasPartitions() && cmp.Or(o.topic, c.Topic) == c.Topic {
 			return nil, fmt.Errorf("%s:%d: %w", c.Name, c.LineOf("keyEncoding"), err)
 		}
 	}
 	selected, err = contract.Select(all, o.topic, hasSample)
 	// In a directory of manifests, finding and validating them is a check in itself, and the user has set no rule.
-	validates := !slices.ContainsFunc(o.sources.Paths, isFile) &&
+	validates := !slices.ContainsFunc(o.sources.Paths, source.IsFile) &&
 		!slices.ContainsFunc(selected, func(t *contract.TopicChange) bool { return !t.Contract().IsManifest() })
 	if err == nil && !hasSample && o.sources.Base == "" && !o.sources.Terraform && !validates &&
 		!slices.ContainsFunc(selected, func(t *contract.TopicChange) bool { return !t.Contract().NeedsKeys() }) {
@@ -155,7 +156,7 @@ func (o *checkOptions) readChanges(r *runner) (all []*contract.TopicChange, samp
 	if r.args[0] == "-" {
 		return nil, "", errors.New("the contract must be a file; standard input is for the keys")
 	}
-	if err := cmp.Or(r.conflict("base", "to", "to-client"), r.protectInput(o.sources.Base)); err != nil {
+	if err := cmp.Or(r.conflict("base", "to", "to-client"), r.source.Protect(o.sources.Base)); err != nil {
 		return nil, "", err
 	}
 	for i, path := range r.args {
@@ -171,7 +172,7 @@ func (o *checkOptions) readChanges(r *runner) (all []*contract.TopicChange, samp
 		}
 	}
 	o.sources.ReadFile = func(path string) ([]byte, error) {
-		return readFile(r, path, func(file io.Reader, _ string) ([]byte, error) {
+		return source.ReadFile(r.ctx, &r.source, path, func(file io.Reader, _ string) ([]byte, error) {
 			return io.ReadAll(io.LimitReader(file, maxSourceBytes))
 		})
 	}
@@ -188,8 +189,8 @@ func (o *checkOptions) readChanges(r *runner) (all []*contract.TopicChange, samp
 
 // hasWorkload tells a scenario from the contracts and manifests, which are also YAML.
 func hasWorkload(path string) bool {
-	if !isFile(path) {
-		return slices.Contains(builtIn.names, path)
+	if !source.IsFile(path) {
+		return slices.Contains(source.BuiltIn.Names, path)
 	}
 	text, err := os.ReadFile(path)
 	return err == nil && scenario.HasWorkload(text, path)
@@ -223,7 +224,7 @@ func checkChange(
 	c := t.After
 	o.Baseline = t.Baseline()
 	if b := o.Baseline; b != nil && b.Contract != nil { // Without the old schema, a formula gives the keys that move.
-		b.Contract.KeyEncoding, _ = r.resolveEncoding(b.Contract.KeyEncoding)
+		b.Contract.KeyEncoding, _ = r.source.ResolveEncoding(b.Contract.KeyEncoding)
 	}
 	if err := c.Allows(o); err != nil {
 		return nil, exit.Usagef("topic %s: %w", c.Topic, err)
@@ -232,14 +233,14 @@ func checkChange(
 		bar := r.console.Progress(c.Scenario, 100)
 		defer bar.Close()
 		var read scenario.Options
-		file, err := readScenario(r, c.ScenarioPath(), &read)
+		file, err := r.source.ReadScenario(r.ctx, c.ScenarioPath(), &read)
 		if err == nil {
 			run := r.simulator()
 			run.Progress = bar.Step
 			o.Simulation, err = c.Simulate(r.ctx, file, keys, o, read, run)
 		}
 		if err != nil {
-			return nil, fmt.Errorf("%s:%d: scenario: %w", c.Name, c.LineOf("scenario"), r.configError(err))
+			return nil, fmt.Errorf("%s:%d: scenario: %w", c.Name, c.LineOf("scenario"), source.ConfigError(err))
 		}
 	}
 	return t.Check(keys, o), nil

@@ -16,6 +16,7 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/output"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/source"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/views"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/reports"
@@ -58,7 +59,7 @@ func defineChurn(r *runner) action {
 	bind(r, &o.to, partitionCounts, "to N,...", "new partition counts")
 	bind(r, &o.sweep, intRange(2, maxSweep), "sweep MAX", "rank all larger counts up to MAX")
 	bind(r, &o.toClient, parseClient, "to-client NAME", "new client")
-	bind(r, &o.toEncoding, optional(r.parseEncoding), "to-key-encoding NAME", "new key encoding")
+	bind(r, &o.toEncoding, optional(r.source.ParseEncoding), "to-key-encoding NAME", "new key encoding")
 	r.group = "Effects"
 	bind(r, &e.Lag, units.ParseCount, "lag N", "largest partition lag at the time of the change").requires("consumer-rate")
 	bind(r, &e.DrainRate, positiveRate, "consumer-rate RATE", "throughput of one consumer").requires("lag")
@@ -94,7 +95,7 @@ func (o *churnOptions) validate(r *runner) error {
 		return exit.Usagef("--format csv holds one table; remove --to or --sweep")
 	case o.scenario == "":
 		return nil
-	case isScenario(r.args[0]):
+	case source.IsScenario(r.args[0]):
 		return exit.Usagef("%s is already a scenario; simulate the change with --set 'changes=[{at: 10s, partitions: 24}]'", r.args[0])
 	case o.scenario == "-" || filepath.Clean(o.scenario) == filepath.Clean(r.out.Path):
 		return exit.Usagef("--scenario needs its own file, for example --scenario grow.yaml")
@@ -109,14 +110,14 @@ func (o *churnOptions) run(r *runner, path string) (*views.ChurnResults, error) 
 	if o.from > 0 {
 		stated.Partitions = []int{o.from}
 	}
-	in, err := r.readKeys(path, stated, input.NoTimes)
+	in, err := r.source.ReadKeys(r.ctx, path, stated, input.NoTimes)
 	if err != nil {
 		return nil, err
 	}
-	if undecoded(in, stated) && o.toEncoding != nil {
-		return nil, exit.Usagef("--to-key-encoding needs the values of the keys; %s", decodeHint(in))
+	if source.Undecoded(in, stated) && o.toEncoding != nil {
+		return nil, exit.Usagef("--to-key-encoding needs the values of the keys; %s", source.DecodeHint(in))
 	}
-	if hasOwnCount(path, in) {
+	if source.HasOwnCount(path, in) {
 		o.from = cmp.Or(o.from, in.Topic.Partitions)
 	}
 	if o.from == 0 {
@@ -129,10 +130,10 @@ func (o *churnOptions) run(r *runner, path string) (*views.ChurnResults, error) 
 		Joined:    finding.Has(in.Traffic.Findings, input.WindowedKeys),
 		Consumer:  r.consumerLibrary(),
 	}
-	if !finding.Blocked(r.findings) {
-		results.Site = new(r.site(topicName(path, in), in))
+	if !finding.Blocked(r.source.Findings) {
+		results.Site = new(r.source.Site(source.TopicName(path, in), in, r.consumerClient()))
 	}
-	clients := clientsOrDefault(stated.Clients, in.Topic)
+	clients := source.ClientsOrDefault(stated.Clients, in.Topic)
 	bar := r.console.Progress("partition counts", len(clients)*len(o.to)+max(0, o.sweep-o.from))
 	defer bar.Close()
 	for _, client := range clients {
@@ -143,10 +144,10 @@ func (o *churnOptions) run(r *runner, path string) (*views.ChurnResults, error) 
 		}
 	}
 	for _, c := range results.Changes {
-		c.Input = inputName(path)
+		c.Input = source.Name(path)
 	}
 	if results.Sweep != nil {
-		results.Sweep.Input = inputName(path)
+		results.Sweep.Input = source.Name(path)
 	}
 	return results, nil
 }
@@ -180,11 +181,11 @@ func (o *churnOptions) compare(
 }
 
 func saveChurnScenario(r *runner, file string, change *placement.Movement) error {
-	source, err := scenario.RelativeSource(file, r.args[0])
+	path, err := scenario.RelativeSource(file, r.args[0])
 	if err != nil {
 		return exit.Usagef("--scenario: %w", err)
 	}
-	text, err := scenario.FromChurn(change, source)
+	text, err := scenario.FromChurn(change, path)
 	if err != nil {
 		return exit.Usagef("--scenario: %w", err)
 	}

@@ -10,14 +10,12 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"github.com/keyspread/keyspread/bench/finding"
-	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/console"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/exit"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/hint"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka/serde"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/output"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/redact"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/source"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/views"
 	"github.com/keyspread/keyspread/reports"
 )
@@ -51,28 +49,17 @@ type runner struct {
 	console   *console.Console
 	out       output.Writer
 	hasCharts bool
+	names     *redact.Redactor // nil without --redact
 
-	keys         []string              // the list in --key
-	comparesKeys bool                  // that list may have several
-	copies       map[string]*inputCopy // by path
-
-	input   input.Options
-	kafka   kafkaOptions
-	schemas func() (keys, values *serde.Schemas, err error) // set by schemaFlags
-	seed    uint64
-	detail  traffic.Detail   // of generated keys; commands that simulate need only the heavy ones
-	names   *redact.Redactor // nil without --redact
-
-	// findings are those of the inputs. They reach the output even if a result leaves them out.
-	findings []finding.Finding
+	keys         []string // the list in --key
+	comparesKeys bool     // that list may have several
+	readsTopics  bool
+	source       source.Reader
 }
 
 // build converts c and its subcommands for urfave/cli.
 func (c command) build(parent string) *cli.Command {
-	r := &runner{
-		path: strings.TrimSpace(parent + " " + c.name), group: "Options",
-		copies: map[string]*inputCopy{},
-	}
+	r := &runner{path: strings.TrimSpace(parent + " " + c.name), group: "Options"}
 	built := &cli.Command{
 		Name:            c.name,
 		Usage:           c.summary,
@@ -85,13 +72,7 @@ func (c command) build(parent string) *cli.Command {
 	if c.define != nil {
 		act := c.define(r)
 		built.Action = func(ctx *cli.Context) error {
-			r.cli = ctx
-			r.ctx = ctx.Context
-			r.args = ctx.Args().Slice()
-			r.console = console.New(ctx.App.ErrWriter, r.path)
-			r.console.Hints = hint.Fitter{Root: outline(&cli.Command{Subcommands: ctx.App.Commands}), Running: outline(built)}
-			r.out.Stdout = ctx.App.Writer
-			r.out.Console = r.console
+			r.attach(ctx)
 			if err := r.checkArguments(c.args); err != nil {
 				return err
 			}
@@ -106,6 +87,23 @@ func (c command) build(parent string) *cli.Command {
 	}
 	built.CustomHelpTemplate = helpText(c, r)
 	return built
+}
+
+// attach connects the runner to the arguments and streams of one run.
+func (r *runner) attach(c *cli.Context) {
+	r.cli = c
+	r.ctx = c.Context
+	r.args = c.Args().Slice()
+	r.console = console.New(c.App.ErrWriter, r.path)
+	r.console.Hints = hint.Fitter{Root: outline(&cli.Command{Subcommands: c.App.Commands}), Running: outline(c.Command)}
+	r.out.Stdout = c.App.Writer
+	r.out.Console = r.console
+	r.source.Stdin = c.App.Reader
+	r.source.Console = r.console
+	r.source.Outputs = []source.Output{{Flag: "output", Path: c.String("output")}, {Flag: "scenario", Path: c.String("scenario")}}
+	if r.readsTopics {
+		r.source.EnableTopics(r.ctx)
+	}
 }
 
 func (r *runner) checkArguments(spec string) error {
@@ -129,15 +127,16 @@ func (r *runner) run(act action) error {
 			}
 		}
 	}
-	if err := r.input.Check(); err != nil {
+	r.describeInput()
+	if err := r.source.Files.Check(); err != nil {
 		return exit.UsageError(err)
 	}
 	if r.out.Redacted {
 		r.names = redact.New(os.Getenv(secretVariable))
-		r.input.Note = func(string) {} // A reader's remarks quote the header, which may be a record.
+		r.source.Files.Note = func(string) {} // A reader's remarks quote the header, which may be a record.
 	}
 	d, err := act()
-	if err = cmp.Or(err, r.checkRecordFlags()); err == nil && d != nil {
+	if err = cmp.Or(err, r.source.CheckUnused()); err == nil && d != nil {
 		err = r.emit(d)
 	} else if err == nil {
 		r.out.PrintFindings(r.inputFindings())

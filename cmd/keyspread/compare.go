@@ -12,6 +12,7 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/console"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/exit"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/regression"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/source"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/views"
 	"github.com/keyspread/keyspread/reports"
 )
@@ -120,11 +121,11 @@ func compareRevision(r *runner, revision string, s regression.Selection, o regre
 }
 
 func compareFiles(r *runner, o regression.Options) (*reports.Document, error) {
-	if len(r.args) != 2 || len(r.distinctArguments()) != 2 {
+	if len(r.args) != 2 || len(r.source.Distinct(r.args)) != 2 {
 		return nil, exit.Usagef("give --base or two different files, as in %s --base main ./... or %[1]s base.txt head.txt", r.path)
 	}
-	base, baseErr := readFile(r, r.args[0], regression.Read)
-	head, headErr := readFile(r, r.args[1], regression.Read)
+	base, baseErr := source.ReadFile(r.ctx, &r.source, r.args[0], regression.Read)
+	head, headErr := source.ReadFile(r.ctx, &r.source, r.args[1], regression.Read)
 	if err := errors.Join(baseErr, headErr); err != nil {
 		return nil, err
 	}
@@ -140,7 +141,7 @@ func showBenchmarks(r *runner) (*reports.Document, error) {
 	if r.isSet("threshold", "allocs-only", "allow-missing", "warn-only", "github") || r.out.Format == reports.JUnit {
 		return nil, exit.Usagef("a check needs two files; usage: %s BASE HEAD [flags]", r.path)
 	}
-	d, err := readFile(r, r.args[0], views.Benchmarks)
+	d, err := source.ReadFile(r.ctx, &r.source, r.args[0], views.Benchmarks)
 	if err == nil {
 		r.console.Note("showing one file; to check for regressions, give two")
 	}

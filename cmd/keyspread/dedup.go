@@ -12,6 +12,7 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/console"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/dedupsize"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/exit"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/source"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/views"
 	"github.com/keyspread/keyspread/reports"
 )
@@ -66,7 +67,7 @@ func defineDedupSize(r *runner) action {
 		}
 		if benchmark != "" {
 			var err error
-			if p.Benchmarked, err = readFile(r, benchmark, dedupsize.ReadBenchmark); err != nil {
+			if p.Benchmarked, err = source.ReadFile(r.ctx, &r.source, benchmark, dedupsize.ReadBenchmark); err != nil {
 				return nil, err
 			}
 		}

@@ -84,6 +84,7 @@ func (r *runner) setFlags(values map[string]string) error {
 			return err
 		}
 	}
+	r.describeInput()
 	return nil
 }
 

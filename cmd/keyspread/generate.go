@@ -19,6 +19,7 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka/verify"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/source"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/reports"
 )
@@ -55,15 +56,15 @@ func defineGenerate(r *runner) action {
 	r.boolFlag(&dryRun, "dry-run", "show what would be written, and check the topic")
 	r.inputFlags()
 	return func() (_ *reports.Document, err error) {
-		if isTopic(r.out.Path) {
+		if source.IsTopic(r.out.Path) {
 			return nil, exit.Usagef("-o names a file; write to a topic with --topic")
 		} else if err := r.conflict("topic", "output"); err != nil {
 			return nil, err
 		}
-		if isTopic(topic) {
+		if source.IsTopic(topic) {
 			if address != "" {
 				return nil, exit.Usagef("the URL names the brokers; remove -b")
-			} else if address, topic = splitTopicURL(topic); topic == "" {
+			} else if address, topic = source.SplitTopicURL(topic); topic == "" {
 				return nil, exit.Usagef("the URL names no topic; write it like kafka://localhost:9092/orders")
 			}
 		}
@@ -120,20 +121,20 @@ func (o *simulateOptions) loadWorkload(r *runner, path string) ([]*scenario.Scen
 	switch {
 	case err != nil:
 		return nil, exit.UsageError(err)
-	case r.input.Coverage > 0:
+	case r.source.Files.Coverage > 0:
 		return nil, exit.Usagef("%s: %w", path, input.ErrNoCounts)
 	case rate == 0:
 		return nil, exit.Usagef("%s has no rate; add one, as in --rate 1k/s", path)
 	}
 	t := &traffic.Traffic{
-		Users: space.Users(), Tenants: space.Tenants, Key: traffic.Scope(r.input.Columns.Key),
+		Users: space.Users(), Tenants: space.Tenants, Key: traffic.Scope(r.source.Files.Columns.Key),
 		Rate: rate, Duration: time.Minute, // the window in which a plan looks for the peak
 	}
 	if space.Records != traffic.DefaultRecords {
 		t.Duration = time.Duration(float64(space.Records) / rate * float64(time.Second))
 	}
 	topic := input.Settings{}.Topic()
-	topic.Partitions = r.partitionsOrDefault(o.Partitions, topic)[0]
+	topic.Partitions = r.source.PartitionsOrDefault(o.Partitions, topic)[0]
 	e := &bench.Experiment{Traffic: t, Topic: topic, Strategies: []strategy.Strategy{&strategy.KeyHash{}}, Seed: 1}
 	// A scenario needs consumers. Even load fills half of these, so that a strategy treats only keys that stand out.
 	e.Group.Service.Rate = 2 * rate / float64(topic.Partitions)
@@ -201,6 +202,6 @@ func produce(r *runner, w *verify.Workload, address, topic string, dryRun bool) 
 	written, findings, err := w.Produce(r.ctx, *cluster, topic, bar.Reach)
 	bar.Close()
 	r.console.Notef("the broker acknowledged %s", units.Plural(written, "record"))
-	r.findings = append(r.findings, findings...)
+	r.source.Findings = append(r.source.Findings, findings...)
 	return err
 }

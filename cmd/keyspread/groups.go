@@ -12,6 +12,7 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka/scan"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/lag"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/source"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/views"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/reports"
@@ -29,7 +30,7 @@ type liveGroups struct {
 func (o *planOptions) watchGroups(r *runner) error {
 	d := &o.demand
 	stated := d.ConsumerRate > 0
-	switch live := len(r.args) > 0 && isTopic(r.args[0]); {
+	switch live := len(r.args) > 0 && source.IsTopic(r.args[0]); {
 	case !live && r.isSet("group", "observe"):
 		return exit.Usagef("--group and --observe apply only to a topic, such as kafka://localhost:9092/orders; remove them")
 	case !stated && (!live || o.observe == 0):
@@ -67,17 +68,17 @@ func (o *planOptions) watchGroups(r *runner) error {
 
 // diagnoseGroups fills in the groups. It also reports whether any Kafka Streams application reads the topic.
 func (o *planOptions) diagnoseGroups(r *runner, lagOnly bool) (streams bool, err error) {
-	address, topic, err := parseTopicURL(r.args[0])
+	address, topic, err := source.ParseTopicURL(r.args[0])
 	if err != nil {
 		return false, err
 	}
 	o.liveTopic = topic
-	err = r.withCluster(address, func(c *kafka.Client) error {
+	err = r.source.WithCluster(r.ctx, address, func(c *kafka.Client) error {
 		histories, err := o.watch(r, c, scan.WatchOptions{Topic: topic, LagOnly: lagOnly})
 		o.groups = diagnose(histories)
 		if o.group != "" && err == nil {
 			// A user with rights for only one group can still plan for it, so a failure here is no error.
-			others, _ := scan.Watch(r.ctx, c, scan.WatchOptions{Topic: topic, Clock: r.kafka.clock})
+			others, _ := scan.Watch(r.ctx, c, scan.WatchOptions{Topic: topic, Clock: r.source.Clock})
 			histories = append(histories, others...)
 		}
 		streams = slices.ContainsFunc(histories, func(h *lag.History) bool { return h.Streams })

@@ -3,10 +3,8 @@ package main
 import (
 	"cmp"
 	"errors"
-	"fmt"
 	"hash/maphash"
 	"math"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -17,32 +15,11 @@ import (
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/exit"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/source"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/views"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/reports"
 )
-
-// listedKey matches up to the next comma that is neither in a pattern nor, as in "order, id", in a column name.
-var listedKey = regexp.MustCompile(`(?s)([^,]*?key:/.*?/(?:\+[^,]*)?|(?:[^,]|, )*),`)
-
-// setKeys parses the value of --key.
-func (r *runner) setKeys(text string) error {
-	for _, match := range listedKey.FindAllStringSubmatch(text+",", -1) {
-		key, err := nonEmpty(match[1])
-		if err != nil {
-			return err
-		}
-		if slices.Contains(r.keys, key) {
-			return fmt.Errorf("%q is listed twice; list it once", key)
-		}
-		r.keys = append(r.keys, key)
-	}
-	if len(r.keys) > 1 && !r.comparesKeys {
-		return fmt.Errorf("only plan compares several keys; give one, as in --key %s", input.ShellQuote(r.keys[0]))
-	}
-	r.input.Columns.Key = r.keys[0]
-	return nil
-}
 
 // noOrder is the value of --ordered-by for records that need no order.
 const noOrder = "none"
@@ -54,7 +31,7 @@ func (o *planOptions) orderedByFlag(r *runner) {
 
 // chooseKey compares the keys in --key, and checks them against --ordered-by. One key that passes gets a full plan.
 func (o *planOptions) chooseKey(r *runner) (*reports.Document, error) {
-	if len(r.args) == 0 || traffic.IsKeySpace(r.args[0]) || isScenario(r.args[0]) {
+	if len(r.args) == 0 || traffic.IsKeySpace(r.args[0]) || source.IsScenario(r.args[0]) {
 		return nil, exit.Usagef("choosing a key needs records with fields; give a file or a topic as INPUT, " +
 			"or compare the user with the tenant in a review, with -o review.html")
 	}
@@ -63,23 +40,27 @@ func (o *planOptions) chooseKey(r *runner) (*reports.Document, error) {
 	}
 	var fields []*field
 	for _, name := range r.keys {
-		fields = append(fields, &field{name: name})
+		fields = append(fields, &field{Field: source.Field{Name: name, Flag: "key"}})
 	}
 	if o.orderedBy != "" && !slices.Contains(r.keys, o.orderedBy) {
-		fields = append(fields, &field{name: o.orderedBy})
+		fields = append(fields, &field{Field: source.Field{Name: o.orderedBy, Flag: "ordered-by"}})
 	}
-	defer r.removeCopies()
-	if err := cmp.Or(r.copyInput(o.brokers, nil), r.copyInput(r.args[0], fields)); err != nil {
+	var copied []*source.Field
+	for _, f := range fields {
+		copied = append(copied, &f.Field)
+	}
+	defer r.source.RemoveCopies()
+	if err := cmp.Or(r.source.Copy(r.ctx, o.brokers, nil), r.source.Copy(r.ctx, r.args[0], copied)); err != nil {
 		return nil, err
 	}
-	result := &views.KeyChoice{Input: inputName(r.args[0]), OrderedBy: o.orderedBy}
+	result := &views.KeyChoice{Input: source.Name(r.args[0]), OrderedBy: o.orderedBy}
 	if err := o.survey(r, fields, result); err != nil {
 		return nil, err
 	}
 	if first := result.Candidates[0]; len(r.keys) == 1 && first.Order(o.orderedBy).Split == 0 {
-		r.findings = finding.Merge(r.findings, first.OrderFindings(o.orderedBy))
-		if !first.Today && fields[len(fields)-1].today {
-			r.input.Columns.Partition = "-" // The other field has put the records on their partitions.
+		r.source.Findings = finding.Merge(r.source.Findings, first.OrderFindings(o.orderedBy))
+		if !first.Today && fields[len(fields)-1].Today {
+			r.source.Files.Columns.Partition = "-" // The other field has put the records on their partitions.
 		}
 		o.orderedBy = ""
 		return o.advise(r)
@@ -101,9 +82,8 @@ func (o *planOptions) chooseKey(r *runner) (*reports.Document, error) {
 
 // A field is a candidate for the key, or the field whose order matters.
 type field struct {
-	name     string
+	source.Field
 	values   []uint64          // one for each row: a hash or a special value
-	today    bool              // the records were written with this key
 	blockers []finding.Finding // from reading the input with its partitions
 }
 
@@ -127,7 +107,7 @@ func (o *planOptions) survey(r *runner, fields []*field, result *views.KeyChoice
 		}
 		// A field that only sometimes equals the key is detected too.
 		if seen := in.Traffic.Observed; in.Detected && seen != nil && seen.Stray(seen.Misplaced) {
-			f.today = true
+			f.Today = true
 		}
 		f.blockers = slices.DeleteFunc(in.Findings, func(f finding.Finding) bool { return f.Severity != finding.Blocker })
 		if in.Detected && !r.isSet("partitions") {
@@ -138,7 +118,7 @@ func (o *planOptions) survey(r *runner, fields []*field, result *views.KeyChoice
 		}
 	}
 	for _, key := range fields[:len(r.keys)] {
-		c := &views.KeyCandidate{Key: cmp.Or(key.name, "key"), Today: key.today}
+		c := &views.KeyCandidate{Key: cmp.Or(key.Name, "key"), Today: key.Today}
 		for _, f := range fields {
 			c.Orders = append(c.Orders, f.orderUnder(key))
 		}
@@ -149,14 +129,14 @@ func (o *planOptions) survey(r *runner, fields []*field, result *views.KeyChoice
 
 // read sets the values of one of n fields.
 func (f *field) read(r *runner, n int) (*input.Input, error) {
-	defer r.selectKey(f.name)()
+	defer r.source.SelectKey(f.Name)()
 	rowBytes := int64(8*n + 24) // for the values of all fields, and for the map in orderUnder
 	seed := maphash.MakeSeed()
 	var rows int64
 	var full bool
-	r.input.EachKey = func(row int64, key []byte) {
+	r.source.Files.EachKey = func(row int64, key []byte) {
 		rows = row + 1
-		full = full || r.input.Memory.Fits(rows*rowBytes) != nil
+		full = full || r.source.Files.Memory.Fits(rows*rowBytes) != nil
 		if full {
 			return // Keep counting, so that the error names a limit that is high enough.
 		}
@@ -170,40 +150,28 @@ func (f *field) read(r *runner, n int) (*input.Input, error) {
 			f.values[row] = maphash.Bytes(seed, key)
 		}
 	}
-	in, err := r.load(r.args[0], input.Settings{}, input.NoTimes)
+	in, err := r.source.Load(r.ctx, r.args[0], input.Settings{}, input.NoTimes)
 	if err != nil {
 		return nil, err
 	}
-	if err := cmp.Or(in.RequireKeys(), r.input.Memory.Fits(rows*rowBytes)); err != nil {
+	if err := cmp.Or(in.RequireKeys(), r.source.Files.Memory.Fits(rows*rowBytes)); err != nil {
 		return nil, err
 	}
 	if rows == 0 {
 		return nil, exit.Usagef("%s has only the counts of its keys; give the records, or remove --ordered-by", in.Name)
 	}
 	if !slices.ContainsFunc(f.values, func(v uint64) bool { return v > emptyValue }) {
-		return nil, exit.Usagef("no record of %s has a value for %s; check the field's name", in.Name, cmp.Or(f.name, "key"))
+		return nil, exit.Usagef("no record of %s has a value for %s; check the field's name", in.Name, cmp.Or(f.Name, "key"))
 	}
 	return in, nil
-}
-
-// selectKey makes a field the key of the inputs that are read until restore is called.
-func (r *runner) selectKey(name string) (restore func()) {
-	before := r.input
-	r.input.Columns.Key = name
-	r.input.Candidate = true
-	r.input.Note = nil // Each pass would call the other fields unused.
-	if strings.EqualFold(r.input.Columns.Tenant, name) {
-		r.input.Columns.Tenant = "" // A column has only one role.
-	}
-	return func() { r.input = before }
 }
 
 // orderUnder counts the values of f whose records a key would send to several partitions. Records without a value of
 // f have no order to lose, and records without a key can go anywhere.
 func (f *field) orderUnder(key *field) views.KeyOrder {
-	order := views.KeyOrder{Field: cmp.Or(f.name, "key"), Implied: true}
-	for part := range strings.SplitSeq(key.name, "+") {
-		order.Implied = order.Implied && slices.Contains(strings.Split(f.name, "+"), part)
+	order := views.KeyOrder{Field: cmp.Or(f.Name, "key"), Implied: true}
+	for part := range strings.SplitSeq(key.Name, "+") {
+		order.Implied = order.Implied && slices.Contains(strings.Split(f.Name, "+"), part)
 	}
 	type history struct {
 		firstKey        uint64
@@ -241,11 +209,11 @@ func oneIf(condition bool) int {
 
 // evaluate plans for one candidate. It has a copy of the options, because reading changes them.
 func (o planOptions) evaluate(r *runner, f *field, c *views.KeyCandidate, result *views.KeyChoice) error {
-	defer r.selectKey(f.name)()
-	if !f.today {
-		r.input.Columns.Partition = "-" // Another key has put the records on their partitions.
+	defer r.source.SelectKey(f.Name)()
+	if !f.Today {
+		r.source.Files.Columns.Partition = "-" // Another key has put the records on their partitions.
 	}
-	if err := cmp.Or(o.read(r), r.checkRecordFlags()); err != nil {
+	if err := cmp.Or(o.read(r), r.source.CheckUnused()); err != nil {
 		return err
 	}
 	spinner := r.console.Progress("planning for "+c.Key, 0)
@@ -254,13 +222,13 @@ func (o planOptions) evaluate(r *runner, f *field, c *views.KeyCandidate, result
 	if err != nil {
 		return demandError(r, err)
 	}
-	advice.AddFindings(slices.Concat(r.findings, f.blockers, c.OrderFindings(o.orderedBy))...)
-	r.findings = nil // They belong to this candidate alone.
+	advice.AddFindings(slices.Concat(r.source.Findings, f.blockers, c.OrderFindings(o.orderedBy))...)
+	r.source.Findings = nil // They belong to this candidate alone.
 
 	result.Source = o.source(r)
 	result.Demand = advice.Demand
 	result.Compacted = o.demand.Compacted
-	result.Partitions = cmp.Or(advice.Demand.Partitions, defaultPartitions)
+	result.Partitions = cmp.Or(advice.Demand.Partitions, source.DefaultPartitions)
 	balance, err := placement.Spread(r.ctx, o.traffic, o.topic.Resized(result.Partitions),
 		placement.Options{By: advice.Demand.By})
 	if err != nil {

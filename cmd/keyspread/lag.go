@@ -14,6 +14,7 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka/scan"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/lag"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/source"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/views"
 	"github.com/keyspread/keyspread/reports"
 )
@@ -57,11 +58,11 @@ func defineLag(r *runner) action {
 	return func() (_ *reports.Document, err error) {
 		report := &views.LagReport{Verbose: r.out.Verbose || r.out.Format != reports.Text}
 		var histories []*lag.History
-		switch live := slices.ContainsFunc(r.args, isTopic); {
+		switch live := slices.ContainsFunc(r.args, source.IsTopic); {
 		case live && len(r.args) > 1:
 			err = exit.Usagef("a cluster takes no second argument; to select a group, write --group %s", input.ShellQuote(r.args[1]))
-		case !live && hostAndPort.MatchString(r.args[0]) && !isFile(r.args[0]):
-			err = exit.Usagef("%s is not a file; for a cluster, write %s%[1]s", r.args[0], topicScheme)
+		case !live && hostAndPort.MatchString(r.args[0]) && !source.IsFile(r.args[0]):
+			err = exit.Usagef("%s is not a file; for a cluster, write %s%[1]s", r.args[0], source.TopicScheme)
 		case r.isSet("interval") && len(r.args) == 1:
 			err = exit.Usagef("--interval is the time between two saved tables; give a second file, or remove it")
 		case live:
@@ -86,10 +87,10 @@ func (r *runner) savedHistories(paths []string, group string, interval time.Dura
 	}
 	var tables []*input.Input
 	for _, path := range paths {
-		if isScenario(path) {
+		if source.IsScenario(path) {
 			return nil, exit.Usagef("%s has no consumer lag; %s", path, input.LagFix)
 		}
-		in, err := r.load(path, input.Settings{}, input.NoTimes)
+		in, err := r.source.Load(r.ctx, path, input.Settings{}, input.NoTimes)
 		if err != nil {
 			return nil, input.WantLag(err)
 		}
@@ -100,26 +101,26 @@ func (r *runner) savedHistories(paths []string, group string, interval time.Dura
 
 // watchCluster watches the groups that the argument selects, and shows their first figures meanwhile.
 func (o *groupOptions) watchCluster(r *runner, report *views.LagReport) (histories []*lag.History, err error) {
-	address, topic := splitTopicURL(r.args[0])
-	if hasCredentials(r.args[0]) {
-		_, _, err = parseTopicURL(r.args[0])
+	address, topic := source.SplitTopicURL(r.args[0])
+	if source.HasCredentials(r.args[0]) {
+		_, _, err = source.ParseTopicURL(r.args[0])
 		return nil, err
 	}
-	report.Cluster = topicScheme + address
+	report.Cluster = source.TopicScheme + address
 	for _, flag := range []string{"group", "command-config"} {
 		if r.isSet(flag) {
 			report.Flags += fmt.Sprintf(" --%s %s", flag, input.ShellQuote(r.cli.String(flag)))
 		}
 	}
 	options := scan.WatchOptions{Topic: topic, ShareGroups: true}
-	if o.observe > 0 && address != demoAddress { // The demo needs no real time.
+	if o.observe > 0 && address != source.DemoAddress { // The demo needs no real time.
 		options.First = func(histories []*lag.History) {
 			// The watch matters more than its preview, so a failed write is left to the final output.
 			_ = reports.Encode(r.console.Stderr, reports.Text, show(r, views.FirstFigures, groupViews(diagnose(histories))))
 			fmt.Fprintln(r.console.Stderr)
 		}
 	}
-	err = r.withCluster(address, func(c *kafka.Client) (err error) {
+	err = r.source.WithCluster(r.ctx, address, func(c *kafka.Client) (err error) {
 		histories, err = o.watch(r, c, options)
 		return err
 	})
@@ -131,7 +132,7 @@ func (o *groupOptions) watchCluster(r *runner, report *views.LagReport) (histori
 
 // watch completes the options from the flags, and shows a progress bar.
 func (o *groupOptions) watch(r *runner, c *kafka.Client, options scan.WatchOptions) ([]*lag.History, error) {
-	options.Group, options.Period, options.Clock = o.group, o.observe, r.kafka.clock
+	options.Group, options.Period, options.Clock = o.group, o.observe, r.source.Clock
 	const label = "watching consumers"
 	bar := r.console.Timer(label)
 	defer func() { bar.Close() }()

@@ -2,8 +2,6 @@ package main
 
 import (
 	"cmp"
-	"errors"
-	"fmt"
 	"io"
 	"slices"
 
@@ -11,6 +9,7 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/detect"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/exit"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/source"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/views"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/reports"
@@ -42,7 +41,7 @@ func defineMap(r *runner) action {
 	var o mapOptions
 	bind(r, &o.partitions, distinct(countList(partition.MaxPartitions)), "partitions,p N,...", partitionsUsage)
 	bind(r, &o.clients, parseClients, "client,c NAME,...|all", clientUsage)
-	bind(r, &o.encodings, listOf(r.parseEncoding), "key-encoding NAME", encodingUsage)
+	bind(r, &o.encodings, listOf(r.source.ParseEncoding), "key-encoding NAME", encodingUsage)
 	r.boolFlag(&o.list, "clients", "list the client presets")
 	r.boolFlag(&o.detect, "detect", "detect the client, key encoding and partition count")
 	r.inputFlags()
@@ -84,13 +83,13 @@ func detectClients(r *runner, o mapOptions) (*reports.Document, error) {
 		}
 	}
 	detector := detect.New(o.clients, o.encodings, o.partitions)
-	findings, err := readFile(r, cmp.Or(r.cli.Args().First(), "-"),
+	findings, err := source.ReadFile(r.ctx, &r.source, cmp.Or(r.cli.Args().First(), "-"),
 		func(file io.Reader, name string) ([]finding.Finding, error) {
-			return input.Samples(file, name, r.input, func(s input.Sample) error {
+			return input.Samples(file, name, r.source.Files, func(s input.Sample) error {
 				return detector.Add(s.Key, s.Null, s.Partition)
 			})
 		})
-	r.findings = findings
+	r.source.Findings = findings
 	if err != nil {
 		return nil, err
 	}
@@ -103,7 +102,7 @@ func mapKeys(r *runner, o mapOptions) (*reports.Document, error) {
 		return nil, exit.Usagef("a list of key encodings needs --detect; give one encoding")
 	case r.isSet("coverage"):
 		return nil, exit.UsageError(input.ErrNoCounts)
-	case r.isSet("key", "tenant", "columns") || r.input.Format != input.Auto && r.input.Format != input.Keys:
+	case r.isSet("key", "tenant", "columns") || r.source.Files.Format != input.Auto && r.source.Files.Format != input.Keys:
 		return nil, exit.Usagef("--key, --tenant, --columns and --input-format need --detect; without it, each whole line is one key")
 	}
 	m, err := newMapper(r, o)
@@ -111,7 +110,7 @@ func mapKeys(r *runner, o mapOptions) (*reports.Document, error) {
 		return nil, err
 	}
 	return views.Map(m, func(yield func([]views.KeyPlacement) bool) error {
-		err := eachKey(r, m.Encoding, func(text string, key []byte) bool {
+		err := r.source.EachKey(r.ctx, r.args, m.Encoding, r.names, func(text string, key []byte) bool {
 			name := partition.KeyName(text)
 			if r.out.Redacted && key != nil && text != "" { // The keys are streamed, so show cannot redact them.
 				name = r.names.Name(partition.KeyName(m.Encoding.Text(key)))
@@ -131,92 +130,18 @@ func mapKeys(r *runner, o mapOptions) (*reports.Document, error) {
 func newMapper(r *runner, o mapOptions) (m *views.Mapper, err error) {
 	topic := input.Settings{Clients: o.clients}.Topic()
 	m = &views.Mapper{
-		Partitions: r.partitionsOrDefault(o.partitions, topic),
+		Partitions: r.source.PartitionsOrDefault(o.partitions, topic),
 		Encoding:   cmp.Or(o.encodings...),
 		Hashes:     r.out.Format == reports.JSON && !r.out.Redacted,
 	}
 	if o.clients == nil {
 		r.console.Notef("assuming --client %s; other clients can choose other partitions", defaultClient)
 	}
-	m.Clients, err = r.supportedClients(clientsOrDefault(o.clients, topic), func(c *partition.Client) error {
+	m.Clients, err = r.source.SupportedClients(source.ClientsOrDefault(o.clients, topic), func(c *partition.Client) error {
 		return c.Allows(slices.Max(m.Partitions))
 	})
 	for i, client := range m.Clients {
 		m.Clients[i] = client.ForEncoding(m.Encoding)
 	}
 	return m, err
-}
-
-// eachKey yields the text and bytes of each argument or, without arguments, of each input line.
-// The bytes of the null key are nil.
-func eachKey(r *runner, encoding partition.KeyEncoding, yield func(text string, key []byte) bool) error {
-	encode := func(text string) ([]byte, *input.ReadError) {
-		if r.input.HasNullMarker && text == r.input.NullMarker {
-			return nil, nil
-		}
-		key, err := encoding.AppendKey(nil, text)
-		if err != nil {
-			return nil, &input.ReadError{
-				Field: "key", Text: fmt.Sprintf("%.60q", text), Problem: err.Error(), Fix: "check --key-encoding " + encoding.String(),
-			}
-		}
-		return key, nil
-	}
-	if len(r.args) == 0 || slices.Equal(r.args, []string{"-"}) {
-		return eachLine(r, encode, yield)
-	}
-	for i, text := range r.args {
-		if isFile(text) {
-			r.console.Notef("argument %d is read as a key; to read the file, use keyspread map < FILE", i+1)
-		} else if isTopic(text) {
-			r.console.Note("a kafka:// argument is read as a key; to read the topic, add --detect, or use keyspread scan")
-		}
-		key, err := encode(text)
-		if err != nil {
-			err.Name, err.Line = "argument", i+1
-			return exit.UsageError(err)
-		}
-		if !yield(text, key) {
-			break
-		}
-	}
-	return nil
-}
-
-func eachLine(r *runner, encode func(string) ([]byte, *input.ReadError), yield func(string, []byte) bool) error {
-	file, name, err := r.open("-")
-	if err != nil {
-		return err
-	}
-	defer file.Close()
-	lines := input.NewLines(r.input.Memory.Reader(file), name, r.console.Note)
-	empty, skipped := true, 0
-	var head []byte // Lines are printed as they arrive, so their format is checked at the end.
-	for number, line := range lines.All() {
-		if len(head) < 64<<10 {
-			head = append(append(head, line...), '\n')
-		}
-		key, err := encode(string(line))
-		if err != nil {
-			err.Name, err.Line = name, number
-		}
-		switch {
-		case err != nil && skipped == r.input.SkipBad:
-			return err
-		case err != nil:
-			skipped++
-			r.console.Notef("skipped %v", r.names.Conceal(err))
-		case !yield(string(line), key):
-			return nil
-		default:
-			empty = false
-		}
-	}
-	if err := input.CheckKeys(head, name); err != nil && r.input.Format != input.Keys {
-		r.console.Notef("%v; map has read each whole line as one key", r.names.Conceal(err))
-	}
-	if empty && lines.Err() == nil {
-		return errors.New("standard input has no keys")
-	}
-	return lines.Err()
 }

@@ -21,7 +21,7 @@ func show[T any](r *runner, view func(T) *reports.Document, result T) *reports.D
 }
 
 func (r *runner) inputFindings() []reports.Finding {
-	return views.Findings(redact.Copy(r.names, r.findings))
+	return views.Findings(redact.Copy(r.names, r.source.Findings))
 }
 
 // emit writes a document with the findings of the inputs.

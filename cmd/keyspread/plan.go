@@ -19,6 +19,7 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/exit"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka/scan"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/source"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/views"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/partition/assignor"
@@ -126,7 +127,7 @@ func (o *planOptions) run(r *runner) (*reports.Document, error) {
 		return nil, err
 	}
 	if !r.isSet("since", "until", "sample") {
-		r.kafka.Recent = scan.RecentRecords
+		r.source.Scan.Recent = scan.RecentRecords
 	}
 	if o.orderedBy == noOrder {
 		o.demand.Unordered = true
@@ -167,7 +168,7 @@ func (o *planOptions) run(r *runner) (*reports.Document, error) {
 // advise plans for one key.
 func (o *planOptions) advise(r *runner) (*reports.Document, error) {
 	// The runner would check the record flags only after this action has written its files.
-	if err := cmp.Or(o.read(r), r.checkRecordFlags()); err != nil {
+	if err := cmp.Or(o.read(r), r.source.CheckUnused()); err != nil {
 		return nil, err
 	}
 	if o.groups != nil && o.traffic.Keys.Len() == 1 && o.traffic.Keys.HasNull() {
@@ -240,15 +241,15 @@ func (o *planOptions) checkBytes(r *runner, advice *plan.Advice) error {
 
 // publish adds what deploys and checks a feasible plan.
 func (o *planOptions) publish(r *runner, a *plan.Advice) (*views.PlanFile, error) {
-	a.AddFindings(r.findings...) // A doubt from reading the input can block the plan too.
-	r.findings = nil             // The advice has them, in the order of their importance for the plan.
+	a.AddFindings(r.source.Findings...) // A doubt from reading the input can block the plan too.
+	r.source.Findings = nil             // The advice has them, in the order of their importance for the plan.
 	groups, err := o.plannedGroups(r, a)
 	if err != nil {
 		return nil, err
 	}
 	best := a.Plans[0]
 	file := &views.PlanFile{
-		Schema: deploy.Schema, Topic: o.name, Input: inputName(r.cli.Args().First()), Basis: "simulated", Advice: a,
+		Schema: deploy.Schema, Topic: o.name, Input: source.Name(r.cli.Args().First()), Basis: "simulated", Advice: a,
 		Hashing: o.topic, Groups: groups, Source: o.source(r),
 	}
 	file.MarkInvented(o.traffic)
@@ -437,7 +438,7 @@ func (o *planOptions) readCluster(r *runner) (err error) {
 		return nil
 	}
 	d := &o.demand
-	assignment, err := r.readAssignment(o.brokers, o.name, d.Replication)
+	assignment, err := r.source.ReadAssignment(r.ctx, o.brokers, o.name, d.Replication, r.isSet("replication"))
 	if err != nil {
 		return err
 	}
@@ -477,30 +478,30 @@ func (o *planOptions) readKeys(r *runner) error {
 		return nil
 	}
 	path := r.args[0]
-	r.detail = traffic.HeavyKeys
-	r.seed = 1 // Synthetic keys must not change with --seed, or the plan could.
+	r.source.Detail = traffic.HeavyKeys
+	r.source.Seed = 1 // Synthetic keys must not change with --seed, or the plan could.
 	o.stated.WhatIf = r.isSet("partitions") && o.stated.Partitions == nil
 	if d.By != placement.Bytes {
-		r.input.Rate = d.Rate
+		r.source.Files.Rate = d.Rate
 	}
-	in, err := r.readKeys(path, o.stated, input.Rows)
+	in, err := r.source.ReadKeys(r.ctx, path, o.stated, input.Rows)
 	if err == nil && o.base != nil {
 		err = o.base.StripSalts(in)
 	}
 	if err != nil {
 		return err
 	}
-	if in.Traffic.Timeline == nil && d.Rate > 0 && r.isSet("peak") && !isScenario(path) {
+	if in.Traffic.Timeline == nil && d.Rate > 0 && r.isSet("peak") && !source.IsScenario(path) {
 		return exit.Usagef("%s has no timestamps for its keys; remove --peak", in.Name)
 	}
 	o.input = in
 	o.traffic = in.Traffic
 	d.Joined = d.Joined || finding.Has(in.Traffic.Findings, input.WindowedKeys) // Kafka Streams has state by partition.
 	o.topic = in.Topic.Resized(0)                                               // The demand has the count.
-	if !r.isSet("partitions") && hasOwnCount(path, in) {
+	if !r.isSet("partitions") && source.HasOwnCount(path, in) {
 		d.Partitions = cmp.Or(d.Partitions, in.Topic.Partitions)
 	}
-	o.name = cmp.Or(o.name, topicName(path, in))
+	o.name = cmp.Or(o.name, source.TopicName(path, in))
 	if o.base != nil {
 		o.applyBase(r, in)
 	}
@@ -524,7 +525,7 @@ func (o *planOptions) useScan(r *runner, in *input.Input) (err error) {
 		d.Cluster = scan.Assignment
 		return nil
 	}
-	if d.Cluster, err = r.readAssignment(strconv.Itoa(len(scan.Assignment.Brokers)), o.name, d.Replication); err != nil {
+	if d.Cluster, err = r.source.ReadAssignment(r.ctx, strconv.Itoa(len(scan.Assignment.Brokers)), o.name, d.Replication, r.isSet("replication")); err != nil {
 		return err
 	}
 	d.Cluster.Brokers = scan.Assignment.Brokers

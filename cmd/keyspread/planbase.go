@@ -3,17 +3,14 @@ package main
 import (
 	"cmp"
 	"fmt"
-	"maps"
-	"path/filepath"
 	"slices"
-	"strings"
 
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/plan"
-	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/contract"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/exit"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/source"
 	"github.com/keyspread/keyspread/partition"
 )
 
@@ -23,24 +20,6 @@ import (
 type basePlan struct {
 	*contract.Contract
 	demand plan.Demand // from which to plan again
-}
-
-// readSavedPlan reads a file that plan has written. Its Advice is not nil.
-func (r *runner) readSavedPlan(path string) (*contract.Contract, error) {
-	contracts, err := readFile(r, path, contract.Parse)
-	if err != nil {
-		return nil, r.configError(err)
-	}
-	saved := contracts[0]
-	if saved.Advice() == nil {
-		return nil, exit.Usagef("%s is not a whole plan; make one with keyspread plan -o plan.json", path)
-	}
-	if r.input.Resolve != nil { // The encoding may need a schema.
-		if saved.KeyEncoding, err = r.input.Resolve(saved.KeyEncoding); err != nil {
-			return nil, exit.Usagef("%s: %w", path, err)
-		}
-	}
-	return saved, nil
 }
 
 // readBase takes from --base whatever no flag states. The group and the rate come later, because the input can show them.
@@ -54,7 +33,7 @@ func (o *planOptions) readBase(r *runner) error {
 	case len(r.keys) > 1:
 		return exit.Usagef("a deployed plan is for one key; give one --key, or remove --base")
 	}
-	saved, err := r.readSavedPlan(o.basePath)
+	saved, err := r.source.ReadPlan(r.ctx, o.basePath)
 	if err != nil {
 		return err
 	}
@@ -62,7 +41,7 @@ func (o *planOptions) readBase(r *runner) error {
 	if err != nil {
 		return fmt.Errorf("%s: %w", o.basePath, err)
 	}
-	if base.Base.Routing.InventedNames && !isGenerated(r.args[0]) {
+	if base.Base.Routing.InventedNames && !source.IsGenerated(r.args[0]) {
 		return exit.Usagef("--base: %s lists invented keys or tenants, so no producer follows it; remove --base, and give "+
 			"the flags of that plan", o.basePath)
 	}
@@ -82,7 +61,7 @@ func (o *planOptions) readBase(r *runner) error {
 	if err := r.readAsPlanned(o.basePath, r.args[0]); err != nil {
 		return err
 	}
-	r.input.Newest = true // The topic still has the records from before the plan, so only the latest must follow it.
+	r.source.Files.Newest = true // The topic still has the records from before the plan, so only the latest must follow it.
 	o.name = saved.Topic
 	o.stated.Encoding = &saved.KeyEncoding
 	inherit(r, &o.stated.Clients, []*partition.Client{saved.Client}, "client")
@@ -120,38 +99,6 @@ func (o *planOptions) readBase(r *runner) error {
 	return nil
 }
 
-// readAsPlanned selects the fields of a later input that a plan has selected in its own, unless flags say otherwise.
-// A plan for the column customer must not be judged by the column key. An input of another kind has other fields.
-func (r *runner) readAsPlanned(planPath, later string) error {
-	source := readPlanHeader(planPath).Source
-	if source == nil || isTopic(source.Path) != isTopic(later) || isGenerated(source.Path) != isGenerated(later) {
-		return nil
-	}
-	flags := map[string]string{}
-	for _, name := range []string{"key", "tenant", "columns", "null-marker"} {
-		flags[name] = source.Flags[name]
-	}
-	if filepath.Base(later) == filepath.Base(source.Path) { // Another export can list more keys, or all of them.
-		flags["coverage"] = source.Flags["coverage"]
-	}
-	if isTopic(later) { // The steps have made the planned field the key of the records.
-		delete(flags, "key")
-	}
-	// The partitions from before the plan may have been ignored, but the later ones show whether it is deployed.
-	columns := slices.DeleteFunc(strings.Split(flags["columns"], ","), func(c string) bool { return c == "partition=-" })
-	flags["columns"] = strings.Join(columns, ",")
-	for _, name := range slices.Sorted(maps.Keys(flags)) {
-		if flags[name] == "" || r.isSet(name) {
-			delete(flags, name)
-			continue
-		}
-		r.console.Notef("reading with --%s %s, as for %s", name, input.ShellQuote(flags[name]), planPath)
-	}
-	return r.setFlags(flags)
-}
-
-func isGenerated(path string) bool { return traffic.IsKeySpace(path) || isScenario(path) }
-
 // inherit sets a field, unless the user has given one of its flags.
 func inherit[T any](r *runner, field *T, value T, flags ...string) {
 	if !slices.ContainsFunc(flags, r.cli.IsSet) { // Unlike isSet, this counts --joined=false.
@@ -174,15 +121,15 @@ func (o *planOptions) applyBase(r *runner, in *input.Input) {
 	t.Observed = nil
 	t.Findings = contract.WithoutHashingFindings(t.Findings)
 	o.traffic = &t
-	r.findings = contract.WithoutHashingFindings(r.findings)
+	r.source.Findings = contract.WithoutHashingFindings(r.source.Findings)
 	if !followed || !in.Missalted.IsZero() {
 		f := finding.Finding{Code: contract.NotDeployed, Subject: input.ShellQuote(o.basePath)}
 		if followed {
 			f.Name = in.Missalted
-		} else if isTopic(r.args[0]) { // A file may be older than the plan, but a topic shows what runs today.
+		} else if source.IsTopic(r.args[0]) { // A file may be older than the plan, but a topic shows what runs today.
 			f.Severity = finding.Blocker
 		}
-		r.findings = append(r.findings, f)
+		r.source.Findings = append(r.source.Findings, f)
 	}
 
 	if d.Rate == 0 && d.By == base.demand.By {

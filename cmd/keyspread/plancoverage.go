@@ -27,7 +27,7 @@ func (o *planOptions) adviseBothReadings(r *runner, advise func(*traffic.Traffic
 	if err != nil || finding.Blocked(advice.Findings) {
 		return advice, err
 	}
-	r.findings = slices.DeleteFunc(r.findings, isDoubt)
+	r.source.Findings = slices.DeleteFunc(r.source.Findings, isDoubt)
 	// At a stated rate, a remainder only evens out the load. Without one, it adds to the rate, and so to every figure.
 	best := advice.Plans[0]
 	stated := o.demand.Rate > 0

@@ -7,6 +7,7 @@ import (
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/exit"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/source"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/views"
 	"github.com/keyspread/keyspread/reports"
 )
@@ -17,7 +18,7 @@ var typicalTimes = []time.Duration{time.Millisecond, 5 * time.Millisecond, 20 * 
 // lacksOnlyTime reports whether the request would be complete with a processing time.
 func (o *planOptions) lacksOnlyTime(r *runner) bool {
 	d := o.demand
-	live := len(r.args) > 0 && isTopic(r.args[0])
+	live := len(r.args) > 0 && source.IsTopic(r.args[0])
 	return d.ConsumerRate == 0 && d.Rate > 0 && d.By == placement.Records && !live && len(r.keys) < 2 && o.orderedBy == "" &&
 		!r.isSet("group", "observe")
 }
@@ -29,10 +30,10 @@ func (o *planOptions) compareTimes(r *runner) (*reports.Document, error) {
 	}
 	o.demand.PerThread = true
 	o.demand.ConsumerRate = 1 / typicalTimes[0].Seconds()
-	if err := cmp.Or(o.read(r), r.checkRecordFlags()); err != nil {
+	if err := cmp.Or(o.read(r), r.source.CheckUnused()); err != nil {
 		return nil, err
 	}
-	result := &views.TimeComparison{Input: inputName(r.cli.Args().First())}
+	result := &views.TimeComparison{Input: source.Name(r.cli.Args().First())}
 	bar := r.console.Progress("planning", len(typicalTimes))
 	defer bar.Close()
 	for _, t := range typicalTimes {
@@ -41,7 +42,7 @@ func (o *planOptions) compareTimes(r *runner) (*reports.Document, error) {
 		if err != nil {
 			return nil, demandError(r, err)
 		}
-		advice.AddFindings(r.findings...)
+		advice.AddFindings(r.source.Findings...)
 		result.Times = append(result.Times, views.TimedAdvice{ProcessingSeconds: t.Seconds(), Advice: advice})
 		bar.Step()
 	}

@@ -3,6 +3,7 @@ package main
 import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/output"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/rebuild"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/source"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/views"
 	"github.com/keyspread/keyspread/reports"
 )
@@ -31,7 +32,7 @@ func defineRebuild(r *runner) action {
 		if len(r.args) > 0 {
 			path = r.args[0]
 		}
-		file, name, err := r.openScenario(library{rebuild.Names(), rebuild.Embedded}, path)
+		file, name, err := r.source.OpenScenario(r.ctx, source.Library{Names: rebuild.Names(), Open: rebuild.Embedded}, path)
 		if err != nil {
 			return nil, err
 		}
@@ -41,7 +42,7 @@ func defineRebuild(r *runner) action {
 		}
 		s, err := rebuild.Read(file, name, overrides)
 		if err != nil {
-			return nil, r.configError(err)
+			return nil, source.ConfigError(err)
 		}
 		result, err := rebuild.Estimate(s)
 		if err != nil {

@@ -20,6 +20,7 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka/redrive"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka/serde"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/policyfile"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/source"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/views"
 	"github.com/keyspread/keyspread/reports"
 )
@@ -133,7 +134,7 @@ func (r *runner) filterFlags(f *redrive.Filter) {
 
 // withDeadLetters loads the topic that the first argument names. Only a command that writes locks the journal.
 func (r *runner) withDeadLetters(o *deadLetterOptions, write bool, use func(*redrive.Topic) error) error {
-	address, name, err := parseTopicURL(r.args[0])
+	address, name, err := source.ParseTopicURL(r.args[0])
 	if err != nil {
 		return err
 	}
@@ -177,20 +178,20 @@ func (r *runner) openJournal(o *deadLetterOptions, write bool) (*deadletter.Queu
 	if write {
 		return deadletter.Open(o.journal, deadletter.IdempotencyFirst)
 	}
-	return readFile(r, o.journal, o.readJournal)
+	return source.ReadFile(r.ctx, &r.source, o.journal, o.readJournal)
 }
 
 // withDeadLetterCluster is like withCluster, but its demo has the dead-letter topic instead of the traffic.
 func (r *runner) withDeadLetterCluster(address string, use func(*kafka.Client) error) error {
-	if address != demoAddress {
-		return r.withCluster(address, use)
+	if address != source.DemoAddress {
+		return r.source.WithCluster(r.ctx, address, use)
 	}
 	demo, err := redrive.StartDemo(r.ctx)
 	if err != nil {
 		return err
 	}
 	defer demo.Close()
-	client, err := kafka.Connect(r.ctx, new(kafka.Config), demo.ListenAddrs()[0], r.kafka.timeout)
+	client, err := kafka.Connect(r.ctx, new(kafka.Config), demo.ListenAddrs()[0], r.source.Connection.Timeout)
 	if err != nil {
 		return err
 	}
@@ -200,8 +201,8 @@ func (r *runner) withDeadLetterCluster(address string, use func(*kafka.Client) e
 
 // onDemo reports whether the first argument names a topic of the demo.
 func (r *runner) onDemo() bool {
-	address, _ := splitTopicURL(r.args[0])
-	return address == demoAddress
+	address, _ := source.SplitTopicURL(r.args[0])
+	return address == source.DemoAddress
 }
 
 func (o *deadLetterOptions) readJournal(file io.Reader, name string) (queue *deadletter.Queue, err error) {
@@ -218,7 +219,7 @@ func (r *runner) protectJournal(path string) error {
 	if output, _ := filepath.Abs(r.out.Path); path != "" && journal == output {
 		return exit.Usagef("--output %s would overwrite the journal; choose another file", r.out.Path)
 	}
-	return r.protectInput(path)
+	return r.source.Protect(path)
 }
 
 func isMissing(path string) bool {
@@ -272,7 +273,7 @@ func (r *runner) storeURL(o redrive.StoreOptions) string {
 // openStore opens the store that the flags name, or else that of the demo. User names what needs it, for an error.
 func (r *runner) openStore(o redrive.StoreOptions, user string) (*redrive.Store, error) {
 	o.URL = r.storeURL(o)
-	o.Timeout = r.kafka.timeout
+	o.Timeout = r.source.Connection.Timeout
 	switch {
 	case o.URL != "":
 		return redrive.OpenStore(r.ctx, o)
@@ -300,7 +301,7 @@ func defineRedriveStatus(r *runner) action {
 			r.console.Notef("the journal %q does not exist yet, so all records count as unresolved", o.journal)
 			o.journal = ""
 		}
-		registry, err := r.registry(values.registryURL)
+		registry, err := r.source.Registry(r.ctx, values.registryURL)
 		if err := cmp.Or(err, r.conflict("lookup", "store-name")); err != nil {
 			return nil, err
 		}
@@ -393,7 +394,7 @@ func defineRedriveArchive(r *runner) action {
 		if !settled {
 			return archive()
 		}
-		registry, err := r.registry(values.registryURL)
+		registry, err := r.source.Registry(r.ctx, values.registryURL)
 		if err != nil {
 			return nil, err
 		}
@@ -431,7 +432,7 @@ func defineRedriveApprove(r *runner) action {
 }
 
 func (r *runner) readPolicy(path string, unsafe bool) (*deadletter.Policy, error) {
-	return readFile(r, path, func(file io.Reader, name string) (*deadletter.Policy, error) {
+	return source.ReadFile(r.ctx, &r.source, path, func(file io.Reader, name string) (*deadletter.Policy, error) {
 		policy, err := policyfile.Read(file, name, unsafe)
 		if err != nil {
 			return nil, exit.UsageError(err)
@@ -464,7 +465,7 @@ func defineRedriveRun(r *runner) action {
 	r.connectionFlags()
 	r.outputFlags()
 	return func() (*reports.Document, error) {
-		registry, err := r.registry(values.registryURL)
+		registry, err := r.source.Registry(r.ctx, values.registryURL)
 		err = cmp.Or(err, r.conflict("value-schema", "subject"), r.conflict("lookup", "store-name", "lost-store"))
 		switch {
 		case err != nil:

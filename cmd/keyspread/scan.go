@@ -14,6 +14,7 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka/scan"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/output"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/profile"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/source"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/views"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/reports"
@@ -43,8 +44,8 @@ func defineScan(r *runner) action {
 		stated  input.Settings
 	)
 	bind(r, &address, nonEmpty, "bootstrap-server,b ADDRESS", "brokers as HOST:PORT,... (default: bootstrap.servers)")
-	bind(r, &r.kafka.Group, nonEmpty, "group NAME", "also show this consumer group's assignment and lag")
-	bind(r, &r.kafka.Partitions, distinct(intList(0, profile.MaxPartitions)), "only-partitions N,...",
+	bind(r, &r.source.Scan.Group, nonEmpty, "group NAME", "also show this consumer group's assignment and lag")
+	bind(r, &r.source.Scan.Partitions, distinct(intList(0, profile.MaxPartitions)), "only-partitions N,...",
 		"scan only these partitions, such as 0..5; combine the profiles with merge")
 	bind(r, &top, intRange(1, profile.DefaultTopKeys), "top N", "number of hot keys to show").def(5)
 	r.encodingFlag(&stated)
@@ -60,12 +61,12 @@ func defineScan(r *runner) action {
 		switch {
 		case len(r.args) == 0:
 			return rankTopics(r, address)
-		case !isTopic(r.args[0]):
-			return scanTopic(r, topicScheme+address+"/"+r.args[0], stated, top)
+		case !source.IsTopic(r.args[0]):
+			return scanTopic(r, source.TopicScheme+address+"/"+r.args[0], stated, top)
 		case address != "":
 			return nil, exit.Usagef("the URL names the brokers; remove -b")
 		}
-		if address, topic := splitTopicURL(r.args[0]); topic == "" && !hasCredentials(address) {
+		if address, topic := source.SplitTopicURL(r.args[0]); topic == "" && !source.HasCredentials(address) {
 			return rankTopics(r, address)
 		}
 		return scanTopic(r, r.args[0], stated, top)
@@ -78,8 +79,8 @@ func rankTopics(r *runner, address string) (d *reports.Document, err error) {
 			return nil, exit.Usagef("--%s needs a topic, as in keyspread scan kafka://localhost:9092/orders", flag)
 		}
 	}
-	err = r.withCluster(address, func(c *kafka.Client) error {
-		ranking, err := scan.Rank(r.ctx, c, r.kafka.Since, r.kafka.Until)
+	err = r.source.WithCluster(r.ctx, address, func(c *kafka.Client) error {
+		ranking, err := scan.Rank(r.ctx, c, r.source.Scan.Since, r.source.Scan.Until)
 		if err == nil {
 			d = show(r, views.Topics, ranking)
 		}
@@ -99,10 +100,10 @@ func scanTopic(r *runner, url string, stated input.Settings, top int) (*reports.
 		return nil, err
 	}
 	handlesInterrupt.Store(true)
-	slices.Sort(r.kafka.Partitions)
-	r.kafka.keepPartial = true
-	r.seed = 1
-	in, encodingErr := r.load(url, stated, input.Buckets)
+	slices.Sort(r.source.Scan.Partitions)
+	r.source.KeepPartial = true
+	r.source.Seed = 1
+	in, encodingErr := r.source.Load(r.ctx, url, stated, input.Buckets)
 	if in == nil {
 		return nil, encodingErr
 	}
@@ -116,7 +117,7 @@ func scanTopic(r *runner, url string, stated input.Settings, top int) (*reports.
 		return nil, err
 	}
 	if r.out.Format == reports.JSON && r.out.ToFile() { // Save first, and then print the summary.
-		if old, err := os.Stat(r.out.Path); err == nil && old.Size() > 0 && r.kafka.stopped != nil {
+		if old, err := os.Stat(r.out.Path); err == nil && old.Size() > 0 && r.source.Stopped != nil {
 			r.out.Path += ".partial" // The existing file may be a complete scan.
 		}
 		saved := &reports.Document{Result: file}
@@ -130,8 +131,8 @@ func scanTopic(r *runner, url string, stated input.Settings, top int) (*reports.
 	if encodingErr != nil {
 		return nil, encodingErr
 	}
-	r.addFindings(in, stated)
-	options := placement.Options{Top: top, Test: true, Seed: r.seed}
+	r.source.AddFindings(in, stated)
+	options := placement.Options{Top: top, Test: true, Seed: r.source.Seed}
 	balance, err := placement.Spread(r.ctx, in.Traffic, in.Topic, options)
 	if err != nil {
 		return nil, err
@@ -145,8 +146,8 @@ func scanTopic(r *runner, url string, stated input.Settings, top int) (*reports.
 	if r.out.Format == reports.JSON {
 		d.Result = file
 	}
-	if r.kafka.stopped == nil {
+	if r.source.Stopped == nil {
 		return d, nil
 	}
-	return nil, cmp.Or(r.emit(d), r.kafka.stopped)
+	return nil, cmp.Or(r.emit(d), r.source.Stopped)
 }

@@ -87,7 +87,7 @@ func TestScannedKeys(t *testing.T) {
 		{"plan URL/events --key value:region,value:id --ordered-by value:region" + demand, "value:region for 3 values"},
 	} {
 		var out bytes.Buffer
-		run(t.Context(), strings.Fields(strings.Replace(c.line, "URL", topicScheme+cluster.ListenAddrs()[0], 1)), nil,
+		run(t.Context(), strings.Fields(strings.Replace(c.line, "URL", "kafka://"+cluster.ListenAddrs()[0], 1)), nil,
 			&out, &out)
 		assert.Check(t, strings.Contains(out.String(), c.want), "%s: want %q in:\n%s", c.line, c.want, &out)
 	}
@@ -118,7 +118,7 @@ func TestCompactedTopic(t *testing.T) {
 		line string
 		exit int
 	}{
-		{"scan " + topicScheme + cluster.ListenAddrs()[0] + "/state -o state.json", 0},
+		{"scan " + "kafka://" + cluster.ListenAddrs()[0] + "/state -o state.json", 0},
 		{"spread state.json", 0},
 		{"plan state.json" + demand, exitCheckFailed},
 		{"review state.json -o page.html" + demand, exitCheckFailed},

@@ -1,13 +1,9 @@
 package main
 
 import (
-	"cmp"
 	"encoding/hex"
 	"encoding/json"
 	"fmt"
-	"io"
-	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -19,10 +15,10 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/config"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/console"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/exit"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/output"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/redact"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/source"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/views"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/reports"
@@ -49,8 +45,6 @@ Examples:
   keyspread simulate bot-among-users --strategy salted --sweep salts=2,4,8`,
 	define: defineSimulate,
 }
-
-var builtIn = library{scenario.Examples(), scenario.OpenExample}
 
 type simulateOptions struct {
 	scenario.Options
@@ -94,7 +88,7 @@ func defineSimulate(r *runner) action {
 			return listSimulations(r)
 		case schema:
 			return nil, r.out.Print(string(scenario.Schema()) + "\n")
-		case len(r.args) > 0 && isPlanFile(r.args[0]):
+		case len(r.args) > 0 && source.IsPlan(r.args[0]):
 			o.isPlan = true
 			if showFile {
 				return nil, exit.Usagef("--show needs a scenario or an INPUT; for the scenario of a plan, use --format json")
@@ -108,7 +102,7 @@ func defineSimulate(r *runner) action {
 		case showFile && setsTraffic(r):
 			return nil, exit.Usagef("--show prints the file unchanged; remove --show or the flags for the traffic")
 		case showFile:
-			file, _, err := r.openScenario(builtIn, r.cli.Args().First())
+			file, _, err := r.source.OpenScenario(r.ctx, source.BuiltIn, r.cli.Args().First())
 			if err != nil {
 				return nil, err
 			}
@@ -168,7 +162,7 @@ func dropGeneralWarning(r *runner, rows []*scenario.Row) {
 		return
 	}
 	general := func(f finding.Finding) bool { return f.Code == finding.SharedKeys }
-	r.findings = slices.DeleteFunc(slices.Clone(r.findings), general)
+	r.source.Findings = slices.DeleteFunc(slices.Clone(r.source.Findings), general)
 	for _, row := range rows {
 		row.Findings = slices.DeleteFunc(row.Findings, general)
 	}
@@ -177,7 +171,7 @@ func dropGeneralWarning(r *runner, rows []*scenario.Row) {
 // simulator returns a runner that keeps to --memory.
 func (r *runner) simulator() bench.Runner {
 	return bench.Runner{Check: func() error {
-		if err := r.input.Memory.CheckLive(); err != nil {
+		if err := r.source.Files.Memory.CheckLive(); err != nil {
 			return fmt.Errorf("%w; for a large backlog, a scenario with consumers.model=fifo needs far less", err)
 		}
 		return nil
@@ -216,7 +210,7 @@ func (o *simulateOptions) load(r *runner, path string) (scenarios []*scenario.Sc
 	if hasKeys(r) {
 		return o.loadComparison(r)
 	}
-	file, err := readScenario(r, path, &o.Options)
+	file, err := r.source.ReadScenario(r.ctx, path, &o.Options)
 	if err == nil && (setsTraffic(r) || r.isSet("rate")) {
 		var overrides []string
 		overrides, err = o.flagOverrides(r, file)
@@ -229,9 +223,9 @@ func (o *simulateOptions) load(r *runner, path string) (scenarios []*scenario.Sc
 		scenarios, err = file.Sweep(o.Options, o.sweeps)
 	}
 	if err != nil {
-		return nil, r.configError(err)
+		return nil, source.ConfigError(err)
 	}
-	r.findings = append(r.findings, scenarios[0].Findings()...)
+	r.source.Findings = append(r.source.Findings, scenarios[0].Findings()...)
 	return scenarios, nil
 }
 
@@ -271,8 +265,8 @@ func (o *simulateOptions) loadComparison(r *runner) ([]*scenario.Scenario, error
 func (o *simulateOptions) sweep(
 	r *runner, s *scenario.Scenario, options scenario.Options, t *traffic.Traffic,
 ) ([]*scenario.Scenario, error) {
-	options.Files = r.input
-	options.Note = r.input.Note
+	options.Files = r.source.Files
+	options.Note = r.source.Files.Note
 	if t.Replays() {
 		options.Trace = t
 	} else if t.Keys != nil {
@@ -280,14 +274,14 @@ func (o *simulateOptions) sweep(
 	}
 	// Only a file has the paths that --set and --sweep address, and the limits that -p must keep to for a plan.
 	if options.Set == nil && o.sweeps == nil && options.Partitions == nil {
-		return []*scenario.Scenario{s}, r.configError(s.Resolve(options))
+		return []*scenario.Scenario{s}, source.ConfigError(s.Resolve(options))
 	}
 	file, err := s.File()
 	if err != nil {
 		return nil, err
 	}
 	scenarios, err := file.Sweep(options, o.sweeps)
-	return scenarios, r.configError(err)
+	return scenarios, source.ConfigError(err)
 }
 
 // describe returns the scenario of a comparison. A strategy that --strategy names has its defaults, as in any scenario.
@@ -302,7 +296,7 @@ func (o *simulateOptions) describe(c *plan.Comparison, source string) *scenario.
 }
 
 // hasKeys reports whether the argument is an INPUT instead of a scenario.
-func hasKeys(r *runner) bool { return setsTraffic(r) && !isScenario(r.cli.Args().First()) }
+func hasKeys(r *runner) bool { return setsTraffic(r) && !source.IsScenario(r.cli.Args().First()) }
 
 func setsTraffic(r *runner) bool {
 	return slices.ContainsFunc(r.options, func(o *option) bool { return o.group == trafficGroup && r.isSet(o.names[0]) })
@@ -320,7 +314,7 @@ func (o *simulateOptions) compare(r *runner) (*plan.Comparison, error) {
 		return nil, err
 	}
 	k.demand.Partitions = 0 // The planner only estimates the rates.
-	o.Partitions = r.partitionsOrDefault(o.Partitions, k.input.Topic)
+	o.Partitions = r.source.PartitionsOrDefault(o.Partitions, k.input.Topic)
 	spinner := r.console.Progress("finding the peak", 0)
 	defer spinner.Close()
 	p, err := plan.New(k.traffic, k.topic, k.demand)
@@ -332,7 +326,7 @@ func (o *simulateOptions) compare(r *runner) (*plan.Comparison, error) {
 		return nil, demandError(r, err)
 	}
 	spinner.Close()
-	r.findings = k.traffic.FindingsOn(k.topic)
+	r.source.Findings = k.traffic.FindingsOn(k.topic)
 	if c.OneWindow {
 		r.console.Note("some keys have bursts; simulating each row in its own worst time window")
 	}
@@ -353,7 +347,7 @@ func (o *simulateOptions) show(r *runner) error {
 		return exit.Usagef("--show: %w", err)
 	}
 	s := o.describe(c, source)
-	s.Workload.Coverage = config.Share(r.input.Coverage)
+	s.Workload.Coverage = config.Share(r.source.Files.Coverage)
 	file, err := s.File()
 	if err != nil {
 		return err
@@ -367,46 +361,6 @@ func (o *simulateOptions) show(r *runner) error {
 		text = "# This scenario has the key shares of the whole input, without its bursts.\n" + text
 	}
 	return r.out.Print(text)
-}
-
-// readScenario parses a scenario file, and sets the options for reading the files that it names.
-func readScenario(r *runner, path string, o *scenario.Options) (*scenario.File, error) {
-	dir := filepath.Dir(path)
-	o.Files, o.Note = r.input, r.input.Note
-	o.Open = func(name string) (io.ReadCloser, string, error) {
-		if isTopic(name) {
-			return r.openTopic(name)
-		}
-		file, resolved, err := scenario.Opener(dir)(name)
-		if err == nil {
-			if err = r.protectInput(resolved); err != nil {
-				file.Close()
-			}
-		}
-		return file, resolved, err
-	}
-	if isTopic(path) || traffic.IsKeySpace(path) || strings.HasPrefix(path, scenario.ExamplePrefix) || keyFile.MatchString(path) {
-		return nil, keysNotScenario(r, path)
-	}
-	file, name, err := r.openScenario(builtIn, path)
-	if err != nil {
-		return nil, err
-	}
-	defer file.Close()
-	return scenario.ReadFile(file, name)
-}
-
-var keyFile = regexp.MustCompile(`\.(csv|tsv|parquet|ndjson)(\.gz|\.zst)?$`)
-
-func keysNotScenario(r *runner, path string) error {
-	if strings.Contains(path, "@") && isTopic(path) { // The address may hold a password.
-		path = "the topic"
-	}
-	if r.cli.Command.Name == "simulate" {
-		return exit.Usagef("%s holds keys, not a scenario; add the rates, as in --rate 10000/s --consumer-rate 2500/s", path)
-	}
-	return exit.Usagef("%s holds keys, not a scenario; make one with keyspread simulate %s%s --rate %s "+
-		"--consumer-rate 2500/s --show", path, input.ShellQuote(path), r.readingFlags(), cmp.Or(r.cli.String("rate"), "10000/s"))
 }
 
 func listSimulations(r *runner) (*reports.Document, error) {

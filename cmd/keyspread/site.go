@@ -10,55 +10,16 @@ import (
 
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/plan"
-	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/source"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/views"
 	"github.com/keyspread/keyspread/reports"
 )
 
-// topicName returns the name of a scanned topic, or guesses one from the path of an input.
-func topicName(path string, in *input.Input) string {
-	switch {
-	case in.Scan != nil:
-		return in.Scan.Topic
-	case path == "-" || traffic.IsKeySpace(path):
-		return views.UnnamedTopic
-	}
-	return fileStem(path)
-}
-
-// hasOwnCount reports whether the partition count of an input is known, and not only a guess from its highest partition.
-func hasOwnCount(path string, in *input.Input) bool {
-	return in.Detected || in.Scan != nil || isScenario(path)
-}
-
-// site returns what the steps need to address a topic. The input may be nil.
-func (r *runner) site(topic string, in *input.Input) views.Site {
-	s := views.Site{
-		Topic: topic, Bootstrap: "localhost:9092", CommandConfig: r.kafka.configFile,
-		HasProperties: r.kafka.properties != nil, Spring: r.consumerClient() == "spring-kafka",
-	}
-	if in == nil || in.Scan == nil || !isTopic(in.Profile.Sources[0].Name) {
-		return s
-	}
-	address, _ := splitTopicURL(in.Profile.Sources[0].Name)
-	if address == "" {
-		// Only the file is read, because -X and the environment are never printed.
-		if config, err := kafka.LoadConfig(s.CommandConfig, nil, nil); err == nil {
-			address = config.Get("bootstrap.servers")
-		}
-	}
-	if address != "" && address != demoAddress {
-		s.Bootstrap = address
-	}
-	return s
-}
-
 // site adds the files of a plan. The output of this run can be deployed only if it has the real keys.
 func (o *planOptions) site(r *runner, a *plan.Advice, hasRealKeys bool) views.Site {
-	s := r.site(o.name, o.input)
+	s := r.source.Site(o.name, o.input, r.consumerClient())
 	s.PlanFile = r.out.Path
 	if a.Demand.MeasuredRate {
 		s.Stated = r.commandLine("output", "format", "figures", "chart") + o.measuredFlags()
@@ -70,7 +31,7 @@ func (o *planOptions) site(r *runner, a *plan.Advice, hasRealKeys bool) views.Si
 		if in.Scan != nil {
 			s.KeyField = in.Scan.KeyField
 		}
-		s.Switches = s.KeyField != "" || r.input.Columns.Partition == "-" && !hashed && o.base == nil
+		s.Switches = s.KeyField != "" || r.source.Files.Columns.Partition == "-" && !hashed && o.base == nil
 	}
 	if r.out.Format != reports.JSON || !r.out.ToFile() || !hasRealKeys {
 		s.PlanFile = "plan.json"
@@ -89,7 +50,7 @@ func (o *planOptions) site(r *runner, a *plan.Advice, hasRealKeys bool) views.Si
 		}
 		slices.Sort(s.Groups)
 	}
-	s.Live = isTopic(r.cli.Args().First())
+	s.Live = source.IsTopic(r.cli.Args().First())
 	if !s.Live {
 		return s
 	}
@@ -123,12 +84,12 @@ func (o *planOptions) source(r *runner) *views.Source {
 	if path, err := scenario.RelativeSource(r.out.Path, s.Path); err == nil { // Standard input has no other name.
 		s.Path = path
 	}
-	for _, flag := range sourceFlags {
+	for _, flag := range source.SavedFlags {
 		if r.isSet(flag) {
 			s.Flags[flag] = r.cli.String(flag)
 		}
 	}
-	if scan := o.input.Scan; scan != nil && isTopic(s.Path) { // A relative time would mean other records tomorrow.
+	if scan := o.input.Scan; scan != nil && source.IsTopic(s.Path) { // A relative time would mean other records tomorrow.
 		for flag, at := range map[string]time.Time{"since": scan.Since, "until": scan.Until} {
 			if !at.IsZero() {
 				s.Flags[flag] = at.Format(time.RFC3339Nano)
@@ -139,12 +100,6 @@ func (o *planOptions) source(r *runner) *views.Source {
 		s.Compacted = scan.Assignment.Compacted
 	}
 	return s
-}
-
-// sourceFlags select the records of an input and their fields. They hold no secrets, unlike those for a connection.
-var sourceFlags = []string{
-	"input-format", "columns", "key", "tenant", "null-marker", "totals", "coverage", "skip-bad", "key-schema",
-	"value-schema", "since", "until", "sample",
 }
 
 // periodFlags returns the flags that select the same records of a live topic again, each after a space. No flags
@@ -166,7 +121,7 @@ func (o *planOptions) periodFlags() (flags string) {
 // repeatCommand returns a command that makes the same plan again. For a live topic, it states all that was measured.
 func (o *planOptions) repeatCommand(r *runner, a *plan.Advice) string {
 	without := []string{"output", "format", "figures", "chart", "verbose", "redact", "steps"}
-	if !isTopic(r.cli.Args().First()) {
+	if !source.IsTopic(r.cli.Args().First()) {
 		return r.commandLine(without...)
 	}
 	var limit string

@@ -14,6 +14,7 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/exit"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/source"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/views"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/reports"
@@ -62,15 +63,15 @@ func defineSpread(r *runner) action {
 		if len(stated.Clients)*len(stated.Partitions) > maxResults {
 			return nil, exit.Usagef("--client and --partitions give more than %d combinations; use fewer", maxResults)
 		}
-		r.input.Topic = brokers.topic
+		r.source.Files.Topic = brokers.topic
 		times := input.NoTimes
 		switch {
 		case r.namesTimes():
 			times = input.Rows
-		case isTopic(r.args[0]): // The times of a topic need no parsing, and buckets take bounded memory.
+		case source.IsTopic(r.args[0]): // The times of a topic need no parsing, and buckets take bounded memory.
 			times = input.Buckets
 		}
-		in, err := r.readInput(r.args[0], stated, times)
+		in, err := r.source.Read(r.ctx, r.args[0], stated, times)
 		if err != nil {
 			return nil, err
 		}
@@ -88,7 +89,7 @@ func defineSpread(r *runner) action {
 		if err != nil {
 			return nil, err
 		}
-		if in.Traffic != nil && r.input.Columns.Time != "-" {
+		if in.Traffic != nil && r.source.Files.Columns.Time != "-" {
 			if err := addBusiestWindows(r, in, stated, results.Results); err != nil {
 				return nil, err
 			}
@@ -97,13 +98,15 @@ func defineSpread(r *runner) action {
 			return nil, err
 		}
 		for _, s := range results.Results {
-			s.Input = cmp.Or(s.Input, inputName(r.args[0]))
+			s.Input = cmp.Or(s.Input, source.Name(r.args[0]))
 		}
 		return show(r, views.Spread, results), nil
 	}
 }
 
-func (r *runner) namesTimes() bool { return r.input.Columns.Time != "" && r.input.Columns.Time != "-" }
+func (r *runner) namesTimes() bool {
+	return r.source.Files.Columns.Time != "" && r.source.Files.Columns.Time != "-"
+}
 
 // windowRows bounds the work on windows that the user has not asked for. Times make reading several times slower, and
 // take memory for each row. This many rows cost about a second, and a higher limit would cost more in proportion.
@@ -116,7 +119,7 @@ const windowResults = 16
 // their cost nor their faults can affect the result for the whole period.
 func addBusiestWindows(r *runner, in *input.Input, stated input.Settings, results []*placement.Balance) error {
 	path, t := r.args[0], in.Traffic
-	unread := !r.namesTimes() && !isTopic(path) && !isScenario(path) && !traffic.IsKeySpace(path)
+	unread := !r.namesTimes() && !source.IsTopic(path) && !source.IsScenario(path) && !traffic.IsKeySpace(path)
 	untimed := in.Format == input.Keys || in.Format == input.Uniq || !unread && t.Timeline == nil
 	if untimed || len(results) > windowResults {
 		return nil
@@ -129,8 +132,8 @@ func addBusiestWindows(r *runner, in *input.Input, stated input.Settings, result
 		return nil
 	}
 	if unread {
-		r.input.Note = nil // The first reading has made the same remarks.
-		timed, err := r.load(path, stated, input.Rows)
+		r.source.Files.Note = nil // The first reading has made the same remarks.
+		timed, err := r.source.Load(r.ctx, path, stated, input.Rows)
 		if err != nil {
 			r.console.Note("showing only the whole period, because the times cannot be read; plan says why")
 			return r.ctx.Err()
@@ -172,8 +175,8 @@ func spreadInput(r *runner, in *input.Input, stated input.Settings, by placement
 	if _, bytes := in.Traffic.Keys.Total(); by == placement.Bytes && bytes == 0 {
 		return nil, exit.Usagef("--by bytes: %s has no sizes; add a column, as in key,count,bytes", in.Name)
 	}
-	partitions = r.partitionsOrDefault(partitions, in.Topic)
-	clients, err := r.supportedClients(clientsOrDefault(stated.Clients, in.Topic), func(c *partition.Client) error {
+	partitions = r.source.PartitionsOrDefault(partitions, in.Topic)
+	clients, err := r.source.SupportedClients(source.ClientsOrDefault(stated.Clients, in.Topic), func(c *partition.Client) error {
 		return c.Allows(slices.Max(partitions))
 	})
 	if err != nil {
@@ -182,7 +185,7 @@ func spreadInput(r *runner, in *input.Input, stated input.Settings, by placement
 	bar := r.console.Progress("partition counts", len(clients)*len(partitions))
 	defer bar.Close()
 	results := new(views.SpreadResults)
-	options := placement.Options{By: by, Test: true, Seed: r.seed, Progress: bar.Step}
+	options := placement.Options{By: by, Test: true, Seed: r.source.Seed, Progress: bar.Step}
 	for _, client := range clients {
 		topic := partition.Topic{Client: client, Encoding: in.Topic.Encoding}
 		balances, err := placement.Spreads(r.ctx, in.Traffic, topic, partitions, options)

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/partition"
@@ -168,4 +169,16 @@ func parseClient(name string) (*partition.Client, error) {
 		return nil, fmt.Errorf("%w (keyspread map --clients lists all)", err)
 	}
 	return client, nil
+}
+
+func parseTime(text string, now time.Time) (time.Time, error) {
+	if ago, err := units.ParseDuration(text); err == nil {
+		return now.Add(-ago), nil
+	}
+	for _, layout := range []string{time.RFC3339, "2006-01-02T15:04Z07:00", time.DateOnly} {
+		if t, err := time.Parse(layout, text); err == nil {
+			return t, nil
+		}
+	}
+	return now, fmt.Errorf("%q is not a duration, a date or a time with a zone; write it like 1h or 2026-01-05T12:00:00Z", text)
 }

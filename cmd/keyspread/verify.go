@@ -101,8 +101,8 @@ func measure(r *runner, report *verify.Report) (err error) {
 }
 
 func (r *runner) cluster(address string) (*verify.Cluster, error) {
-	config, err := r.kafkaConfig()
-	return &verify.Cluster{Config: config, Address: address, Timeout: r.kafka.timeout}, err
+	config, err := r.source.KafkaConfig()
+	return &verify.Cluster{Config: config, Address: address, Timeout: r.source.Connection.Timeout}, err
 }
 
 func describeWorkload(w *verify.Workload) string {

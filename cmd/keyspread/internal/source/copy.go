@@ -1,9 +1,10 @@
-package main
+package source
 
 import (
 	"bufio"
 	"bytes"
 	"cmp"
+	"context"
 	"encoding/gob"
 	"io"
 	"os"
@@ -15,6 +16,13 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/profile"
 )
 
+// A Field is a part of a record that could be its key.
+type Field struct {
+	Name  string // "" stands for the input's own key
+	Flag  string // the flag that names the field, for messages
+	Today bool   // the records were written with this key; [Reader.Copy] sets this for a topic
+}
+
 // An inputCopy is a temporary file that stands in for an input, so that every pass over it sees the same records.
 type inputCopy struct {
 	file *os.File
@@ -22,7 +30,7 @@ type inputCopy struct {
 
 	// These are set only for a topic.
 	scan   *profile.Scan
-	fields []*field
+	fields []*Field
 }
 
 // A copiedRecord holds the values of all fields. They have a prefix, because gob does not tell nil from empty.
@@ -31,15 +39,15 @@ type copiedRecord struct {
 	Values [][]byte
 }
 
-// copyInput makes standard input, a pipe or the given fields of a topic readable more than once.
-func (r *runner) copyInput(path string, fields []*field) error {
+// Copy makes standard input, a pipe or the given fields of a topic readable more than once.
+func (r *Reader) Copy(ctx context.Context, path string, fields []*Field) error {
 	info, err := os.Stat(path)
 	isPipe := err == nil && !info.Mode().IsRegular()
-	isLive := isTopic(path) && fields != nil
+	isLive := IsTopic(path) && fields != nil
 	if !isPipe && !isLive && path != "-" {
 		return nil
 	}
-	source, name, err := r.open(path)
+	source, name, err := r.Open(ctx, path)
 	if err != nil {
 		return err
 	}
@@ -49,6 +57,9 @@ func (r *runner) copyInput(path string, fields []*field) error {
 		return err
 	}
 	c := &inputCopy{file: file, name: name, fields: fields}
+	if r.copies == nil {
+		r.copies = map[string]*inputCopy{}
+	}
 	r.copies[path] = c
 	if records, ok := source.(input.Records); ok {
 		return c.copyTopic(r, records)
@@ -57,7 +68,8 @@ func (r *runner) copyInput(path string, fields []*field) error {
 	return err
 }
 
-func (r *runner) removeCopies() {
+// RemoveCopies deletes the temporary files of Copy.
+func (r *Reader) RemoveCopies() {
 	for _, c := range r.copies {
 		c.file.Close()
 		os.Remove(c.file.Name())
@@ -65,29 +77,25 @@ func (r *runner) removeCopies() {
 }
 
 // copyTopic scans a topic whose selected key is the first field.
-func (c *inputCopy) copyTopic(r *runner, records input.Records) error {
+func (c *inputCopy) copyTopic(r *Reader, records input.Records) error {
 	keys, values, err := r.schemas()
 	if err != nil {
 		return err
 	}
-	r.kafka.Fields = nil
-	for i, f := range c.fields {
-		flag := "key"
-		if i == len(r.keys) {
-			flag = "ordered-by"
-		}
-		selector, err := selectField(flag, f.name, keys, values)
+	r.Scan.Fields = nil
+	for _, f := range c.fields {
+		selector, err := selectField(f.Flag, f.Name, keys, values)
 		if err != nil {
 			return err
 		}
-		r.kafka.Fields = append(r.kafka.Fields, selector)
-		f.today = true
+		r.Scan.Fields = append(r.Scan.Fields, selector)
+		f.Today = true
 	}
 	copied := copiedRecord{Values: make([][]byte, len(c.fields))}
-	r.kafka.Visit = func(key []byte, tombstone bool, values [][]byte) {
+	r.Scan.Visit = func(key []byte, tombstone bool, values [][]byte) {
 		for i, value := range values {
 			if !tombstone && !bytes.Equal(value, key) { // A tombstone has no fields.
-				c.fields[i].today = false
+				c.fields[i].Today = false
 			}
 			copied.Values[i] = nil
 			if value != nil {
@@ -105,12 +113,12 @@ func (c *inputCopy) copyTopic(r *runner, records input.Records) error {
 	return cmp.Or(err, w.Flush())
 }
 
-// open returns the copy. The key must be one of the fields of a topic.
-func (c *inputCopy) open(key string) (io.ReadCloser, error) {
+// reopen returns the copy. The key must be one of the fields of a topic.
+func (c *inputCopy) reopen(key string) (io.ReadCloser, error) {
 	if c.scan == nil {
 		return input.Open(c.file.Name(), nil)
 	}
-	i := slices.IndexFunc(c.fields, func(f *field) bool { return f.name == key })
+	i := slices.IndexFunc(c.fields, func(f *Field) bool { return f.Name == key })
 	described := *c.scan
 	if i > 0 { // The scan describes the first field.
 		described.KeyField = key

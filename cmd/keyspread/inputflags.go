@@ -1,0 +1,226 @@
+package main
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"math"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka/serde"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/source"
+	"github.com/keyspread/keyspread/partition"
+)
+
+const defaultClient = "java"
+
+const inputHelp = "INPUT is a file, kafka://HOST:PORT/TOPIC, example:airports, a scenario, or keys=5M,top-key=0.3%."
+
+const scenarioHelp = "SCENARIO is a YAML file, - for standard input, or the name of a built-in scenario."
+
+// inputFlags declares the flags that control how key files are read.
+func (r *runner) inputFlags() {
+	r.group = inputGroup
+	o := &r.source.Files
+	o.Note = func(line string) { r.console.Note(line) } // The console does not exist yet.
+	bind(r, &o.Format, input.ParseFormat, "input-format FORMAT",
+		strings.ReplaceAll(input.FormatNames(), "|", ", ")).def(input.Auto)
+	r.flag("columns ROLE=COLUMN,...", "the columns of a file for count, bytes, time and partition, such as count=events",
+		func(text string) (err error) {
+			o.Columns, err = input.ParseColumns(text)
+			return err
+		})
+	r.fieldFlags()
+	r.flag("null-marker TEXT", "text that stands for the null key", func(text string) error {
+		o.NullMarker, o.HasNullMarker = text, true
+		return nil
+	})
+	r.flag("totals KEY,...", "rows of a table that are totals, which are left out; or none", func(text string) error {
+		o.Totals = []string{}
+		if text != "none" {
+			o.Totals = strings.Split(text, ",")
+		}
+		return nil
+	})
+	bind(r, &o.Coverage, positive(units.ParseShare), "coverage SHARE",
+		"share of the traffic that the keys in a table have, such as 30% for a top 100")
+	bind(r, &o.SkipBad, intRange(0, math.MaxInt32), "skip-bad N", "skip up to N invalid lines, with a warning")
+	r.memoryFlag()
+	r.schemaFlags()
+	r.kafkaFlags()
+}
+
+func (r *runner) fieldFlags() {
+	c := &r.source.Files.Columns
+	r.flag("key FIELD", "the field that is the key: a column of a file, by name or position; "+
+		"or in a topic value:PATH, header:NAME, key:PATH or key:/REGEX/. a+b is a composite key, joined with a colon",
+		r.setKeys)
+	bind(r, &c.Tenant, nonEmpty, "tenant FIELD", "the field that is the tenant")
+}
+
+// listedKey matches up to the next comma that is neither in a pattern nor, as in "order, id", in a column name.
+var listedKey = regexp.MustCompile(`(?s)([^,]*?key:/.*?/(?:\+[^,]*)?|(?:[^,]|, )*),`)
+
+// setKeys parses the value of --key.
+func (r *runner) setKeys(text string) error {
+	for _, match := range listedKey.FindAllStringSubmatch(text+",", -1) {
+		key, err := nonEmpty(match[1])
+		if err != nil {
+			return err
+		}
+		if slices.Contains(r.keys, key) {
+			return fmt.Errorf("%q is listed twice; list it once", key)
+		}
+		r.keys = append(r.keys, key)
+	}
+	if len(r.keys) > 1 && !r.comparesKeys {
+		return fmt.Errorf("only plan compares several keys; give one, as in --key %s", input.ShellQuote(r.keys[0]))
+	}
+	r.source.Files.Columns.Key = r.keys[0]
+	return nil
+}
+
+func (r *runner) memoryFlag() {
+	o := &r.source.Files
+	r.flag("memory SIZE", "memory limit, beyond which rare keys are sampled", func(text string) error {
+		size, err := positiveSize(text)
+		o.Memory = input.NewMemoryLimit(size)
+		limitHeap(size)
+		return err
+	}).def("2GiB")
+}
+
+func (r *runner) schemaFlags() {
+	s := &r.source
+	r.readsTopics = true
+	bind(r, &s.RegistryURL, nonEmpty, "schema-registry URL", "Schema Registry; see keyspread guide inputs")
+	bind(r, &s.KeySchemas, serde.Open, "key-schema FILE", "schema of the keys, as .avsc or .proto")
+	bind(r, &s.ValueSchemas, serde.Open, "value-schema FILE", "schema of the values, as .avsc or .proto")
+}
+
+func (r *runner) kafkaFlags() {
+	o, now := &r.source.Scan, time.Now()
+	parseTime := func(text string) (time.Time, error) { return parseTime(text, now) }
+	r.group = recordsGroup
+	bind(r, &o.Since, parseTime, "since TIME", "start at this time, such as 1h (ago) or 2026-01-05T12:00:00Z")
+	bind(r, &o.Until, parseTime, "until TIME", "end before this time")
+	r.flag("sample SHARE|N", "read about this much, such as 1% or 1e6 records, from all partitions",
+		func(text string) (err error) {
+			if strings.HasSuffix(text, "%") {
+				o.SampleShare, err = positive(units.ParseShare)(text)
+			} else if o.SampleRecords, err = positive(units.ParseCount)(text); err != nil {
+				err = fmt.Errorf("%q is not a percentage or a number of records; write it like 1%% or 100000", text)
+			}
+			return err
+		})
+	r.flag("max-rate RATE", "read at most this fast, such as 20MB/s or 50000/s", func(text string) (err error) {
+		if o.MaxRate, err = units.ParseRate(text); err == nil && o.MaxRate.PerSecond < 1 {
+			err = fmt.Errorf("%q is less than 1/s; write it like 20MB/s", text)
+		}
+		return err
+	})
+	r.connectionFlags()
+}
+
+func (r *runner) connectionFlags() {
+	o := &r.source.Connection
+	r.group = connectionGroup
+	bind(r, &o.ConfigFile, nonEmpty, "command-config FILE", "client properties; see keyspread guide connect")
+	bindRepeated(r, &o.Properties, nonEmpty, "X KEY=VALUE", "set a client property")
+	bind(r, &o.Timeout, positiveDuration, "timeout TIME", "fail after this long without progress").def("30s")
+}
+
+func (r *runner) seedFlag() {
+	bind(r, &r.source.Seed, parseSeed, "seed SEED", "seed for synthetic keys and random sampling").def(1)
+}
+
+const (
+	clientUsage     = "producer client; see map --clients (default: detected, or " + defaultClient + ")"
+	partitionsUsage = "partition counts, such as 6,12 or 24..48 (default: detected, or 12)"
+	encodingUsage   = "key serialisation, such as int64 or uuid (default: detected, or raw)"
+)
+
+func (r *runner) encodingFlag(s *input.Settings) {
+	bind(r, &s.Encoding, optional(r.source.ParseEncoding), "key-encoding NAME", encodingUsage)
+}
+
+func (r *runner) clientFlag(s *input.Settings) {
+	r.flag("client,c NAME", clientUsage, func(name string) error {
+		if strings.Contains(name, ",") {
+			return fmt.Errorf("give one client; all producers of a topic must hash alike, as keyspread map --client %s shows", name)
+		}
+		client, err := parseClient(name)
+		s.Clients = []*partition.Client{client}
+		return err
+	})
+}
+
+func (r *runner) consumerClientFlag() {
+	r.flag("consumer-client NAME", "library of the consumers, such as kafka-streams (default: --client)",
+		func(name string) error {
+			_, err := partition.LookupLibrary(name)
+			return err
+		})
+}
+
+// consumerLibrary returns the library that the flags give to the consumers, or nil. It reads the text of --client,
+// because an alias such as kafka-streams says more about the consumers than its partitioner does.
+func (r *runner) consumerLibrary() *partition.Library {
+	library, _ := partition.LookupLibrary(r.consumerClient())
+	return library
+}
+
+func (r *runner) consumerClient() string {
+	return cmp.Or(r.cli.String("consumer-client"), r.cli.String("client"))
+}
+
+// readingFlags returns the flags that another command needs to read the same records, each after a space.
+func (r *runner) readingFlags(except ...string) (flags string) {
+	for _, flag := range []string{
+		"null-marker", "input-format", "columns", "totals", "coverage", "skip-bad",
+		"since", "until", "sample", "max-rate", "key", "tenant", "command-config",
+	} {
+		if r.isSet(flag) && !slices.Contains(except, flag) {
+			flags += fmt.Sprintf(" --%s=%s", flag, input.ShellQuote(r.cli.String(flag)))
+		}
+	}
+	return flags
+}
+
+// describeInput sets those options of the source that follow from several flags, or from the flags of other groups.
+func (r *runner) describeInput() {
+	s := &r.source
+	s.NeedsColumns = r.isSet("tenant", "columns")
+	s.NeedsFile = r.isSet("input-format", "null-marker", "skip-bad") ||
+		r.isSet("columns") && r.cli.String("columns") != "partition=-"
+	s.AllClients = r.cli.String("client") == "all"
+	s.ComparesClients = s.AllClients || strings.Contains(r.cli.String("client"), ",")
+	s.OverridesSeed = r.isSet("seed")
+	s.RecordSize = r.cli.String("record-size")
+	s.Peak, _ = units.ParseDuration(r.cli.String("peak")) // The flag has been checked, unless the command has none.
+	s.ScenarioFix = func(path string) string {
+		if r.cli.Command.Name == "simulate" {
+			return "add the rates, as in --rate 10000/s --consumer-rate 2500/s"
+		}
+		return fmt.Sprintf("make one with keyspread simulate %s%s --rate %s --consumer-rate 2500/s --show",
+			input.ShellQuote(path), r.readingFlags(), cmp.Or(r.cli.String("rate"), "10000/s"))
+	}
+}
+
+// readAsPlanned selects the fields of a later input that a plan has selected in its own, unless flags say otherwise.
+func (r *runner) readAsPlanned(planPath, later string) error {
+	flags := source.PlannedFields(planPath, later)
+	for _, name := range slices.Sorted(maps.Keys(flags)) {
+		if flags[name] == "" || r.isSet(name) {
+			delete(flags, name)
+			continue
+		}
+		r.console.Notef("reading with --%s %s, as for %s", name, input.ShellQuote(flags[name]), planPath)
+	}
+	return r.setFlags(flags)
+}

@@ -1,0 +1,93 @@
+package source
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/exit"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/redact"
+	"github.com/keyspread/keyspread/partition"
+)
+
+// EachKey yields the text and bytes of each argument or, without arguments, of each input line.
+// The bytes of the null key are nil. The redactor applies to the remarks about invalid lines.
+func (r *Reader) EachKey(
+	ctx context.Context, args []string, encoding partition.KeyEncoding, names *redact.Redactor,
+	yield func(text string, key []byte) bool,
+) error {
+	encode := func(text string) ([]byte, *input.ReadError) {
+		if r.Files.HasNullMarker && text == r.Files.NullMarker {
+			return nil, nil
+		}
+		key, err := encoding.AppendKey(nil, text)
+		if err != nil {
+			return nil, &input.ReadError{
+				Field: "key", Text: fmt.Sprintf("%.60q", text), Problem: err.Error(), Fix: "check --key-encoding " + encoding.String(),
+			}
+		}
+		return key, nil
+	}
+	if len(args) == 0 || slices.Equal(args, []string{"-"}) {
+		return r.eachLine(ctx, names, encode, yield)
+	}
+	for i, text := range args {
+		if IsFile(text) {
+			r.Console.Notef("argument %d is read as a key; to read the file, use keyspread map < FILE", i+1)
+		} else if IsTopic(text) {
+			r.Console.Note("a kafka:// argument is read as a key; to read the topic, add --detect, or use keyspread scan")
+		}
+		key, err := encode(text)
+		if err != nil {
+			err.Name, err.Line = "argument", i+1
+			return exit.UsageError(err)
+		}
+		if !yield(text, key) {
+			break
+		}
+	}
+	return nil
+}
+
+func (r *Reader) eachLine(
+	ctx context.Context, names *redact.Redactor,
+	encode func(string) ([]byte, *input.ReadError), yield func(string, []byte) bool,
+) error {
+	file, name, err := r.Open(ctx, "-")
+	if err != nil {
+		return err
+	}
+	defer file.Close()
+	lines := input.NewLines(r.Files.Memory.Reader(file), name, r.Console.Note)
+	empty, skipped := true, 0
+	var head []byte // Lines are printed as they arrive, so their format is checked at the end.
+	for number, line := range lines.All() {
+		if len(head) < 64<<10 {
+			head = append(append(head, line...), '\n')
+		}
+		key, err := encode(string(line))
+		if err != nil {
+			err.Name, err.Line = name, number
+		}
+		switch {
+		case err != nil && skipped == r.Files.SkipBad:
+			return err
+		case err != nil:
+			skipped++
+			r.Console.Notef("skipped %v", names.Conceal(err))
+		case !yield(string(line), key):
+			return nil
+		default:
+			empty = false
+		}
+	}
+	if err := input.CheckKeys(head, name); err != nil && r.Files.Format != input.Keys {
+		r.Console.Notef("%v; map has read each whole line as one key", names.Conceal(err))
+	}
+	if empty && lines.Err() == nil {
+		return errors.New("standard input has no keys")
+	}
+	return lines.Err()
+}

@@ -1,0 +1,278 @@
+package source
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"io"
+	"os"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/console"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/exit"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka/scan"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka/serde"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/profile"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/views"
+	"github.com/keyspread/keyspread/partition"
+)
+
+const (
+	TopicScheme = "kafka://"
+	DemoAddress = "demo" // stands for the in-process cluster
+)
+
+// A Connection says how to reach a cluster.
+type Connection struct {
+	ConfigFile string        // of client properties; may be empty
+	Properties []string      // KEY=VALUE; they override the file
+	Timeout    time.Duration // longest time without progress
+}
+
+// CheckUnused returns an error if an option that selects records has had no topic to apply to.
+func (r *Reader) CheckUnused() error {
+	const unused = "%s applies only to a topic, such as kafka://localhost:9092/orders; remove it"
+	switch o := r.Scan; {
+	case r.connected:
+	case !o.Since.IsZero():
+		return exit.Usagef(unused, "--since")
+	case !o.Until.IsZero():
+		return exit.Usagef(unused, "--until")
+	case o.SampleShare > 0 || o.SampleRecords > 0:
+		return exit.Usagef(unused, "--sample")
+	case o.MaxRate.PerSecond > 0:
+		return exit.Usagef(unused, "--max-rate")
+	}
+	return nil
+}
+
+// KafkaConfig returns the client properties. Overrides have the form KEY=VALUE.
+func (r *Reader) KafkaConfig(overrides ...string) (*kafka.Config, error) {
+	if err := r.Protect(r.Connection.ConfigFile); err != nil {
+		return nil, err
+	}
+	config, err := kafka.LoadConfig(r.Connection.ConfigFile, slices.Concat(r.Connection.Properties, overrides), os.Environ())
+	if err != nil {
+		return nil, exit.UsageError(err)
+	}
+	return config, nil
+}
+
+// WithCluster connects to a cluster for the duration of use.
+func (r *Reader) WithCluster(ctx context.Context, address string, use func(*kafka.Client) error) error {
+	o := &r.Scan
+	r.connected = true
+	if !o.Until.IsZero() && !o.Since.Before(o.Until) {
+		return exit.Usagef("--since must be earlier than --until, as in --since 2h --until 1h")
+	}
+	config, err := r.KafkaConfig()
+	if address == DemoAddress && err == nil {
+		demo, err := scan.StartDemo(ctx)
+		if err != nil {
+			return err
+		}
+		defer demo.Close()
+		r.Clock = demo
+		address = demo.ListenAddrs()[0]
+		config = new(kafka.Config)
+	}
+	if err != nil {
+		return err
+	}
+	o.Uncommitted = config.Get("isolation.level") == "read_uncommitted"
+	client, err := kafka.Connect(ctx, config, address, r.Connection.Timeout)
+	if err != nil {
+		return err
+	}
+	defer client.Close()
+	return use(client)
+}
+
+// IsTopic reports whether an INPUT names a cluster or one of its topics.
+func IsTopic(path string) bool { return strings.HasPrefix(path, TopicScheme) }
+
+// SplitTopicURL splits kafka://ADDRESS/TOPIC. Either part may be empty.
+func SplitTopicURL(url string) (address, topic string) {
+	url = strings.TrimPrefix(url, TopicScheme)
+	i := strings.LastIndexByte(url, '/')
+	if i < 0 {
+		return url, ""
+	}
+	return url[:i], url[i+1:]
+}
+
+// HasCredentials reports whether a URL may hold a password.
+func HasCredentials(url string) bool { return strings.ContainsAny(url, "@?") }
+
+// ParseTopicURL is like SplitTopicURL, but requires a topic and refuses credentials.
+func ParseTopicURL(url string) (address, topic string, err error) {
+	address, topic = SplitTopicURL(url)
+	switch {
+	case HasCredentials(url): // The message leaves out the URL, which may hold a password.
+		err = exit.Usagef("a Kafka address cannot have credentials or options; use --command-config client.properties")
+	case topic == "" || !IsTopic(url):
+		err = exit.Usagef("%s names no topic; write it like kafka://localhost:9092/orders", url)
+	}
+	return address, topic, err
+}
+
+// openTopic returns the records of kafka://ADDRESS/TOPIC. It connects when they are read.
+func (r *Reader) openTopic(ctx context.Context, url string) (io.ReadCloser, string, error) {
+	address, topic, err := ParseTopicURL(url)
+	switch {
+	case r.schemas == nil:
+		return nil, "", exit.Usagef("this command reads files, not topics; give a file")
+	case err != nil:
+		return nil, "", err
+	case r.NeedsFile:
+		return nil, "", exit.Usagef("--columns, --input-format, --null-marker and --skip-bad apply only to files; remove them")
+	}
+	keys, values, err := r.schemas()
+	if err != nil {
+		return nil, "", err
+	}
+	o := &r.Scan
+	o.KeyName = r.Files.Columns.Key
+	if o.Key, err = selectField("key", o.KeyName, keys, values); err != nil {
+		return nil, "", err
+	}
+	if o.Tenant, err = selectField("tenant", r.Files.Columns.Tenant, keys, values); err != nil {
+		return nil, "", err
+	}
+	return input.Records(func(add func(*input.Record) error) (result *profile.Scan, err error) {
+		bar := r.Console.Progress(topic, console.ShareSteps)
+		defer bar.Close()
+		o.Progress = bar.Reach
+		err = r.WithCluster(ctx, address, func(c *kafka.Client) error {
+			if r.Clock != nil {
+				o.Now = r.Clock.Now()
+			}
+			result, err = scan.Read(ctx, c, topic, *o, add)
+			return err
+		})
+		if result != nil && address == DemoAddress {
+			result.TopicID = ""
+			result.Until = o.Until.UTC() // Each run has a new ID and time, but the same records.
+		}
+		if result != nil && r.KeepPartial {
+			r.Stopped = err
+			err = nil
+		}
+		return result, err
+	}), url, nil
+}
+
+// selectField returns the function that reads the value of --key or --tenant from a record, or nil if it is not set.
+func selectField(flag, field string, keys, values *serde.Schemas) (serde.Field, error) {
+	if field == "" {
+		return nil, nil
+	}
+	selector, err := serde.ParseSelector(field)
+	if err != nil {
+		return nil, exit.Usagef("--%s: %w", flag, err)
+	}
+	return selector.Bind(keys, values), nil
+}
+
+// DecodeHint says how to get the values of binary keys.
+func DecodeHint(in *input.Input) string {
+	if finding.Has(in.Traffic.Findings, input.SeveralSchemas) {
+		return "to decode them, select a period with one schema ID with --since and --until"
+	}
+	return "decode them with --schema-registry, --key-schema, or an encoding such as --key-encoding int64"
+}
+
+// Undecoded reports whether the input is a topic with binary keys of an unknown type.
+func Undecoded(in *input.Input, stated input.Settings) bool {
+	return in.Scan != nil && in.Scan.KeyField == "" && stated.Encoding == nil && in.Topic.Encoding == partition.Hex
+}
+
+// Site returns what the steps need to address a topic. The input may be nil.
+func (r *Reader) Site(topic string, in *input.Input, consumerClient string) views.Site {
+	s := views.Site{
+		Topic: topic, Bootstrap: "localhost:9092", CommandConfig: r.Connection.ConfigFile,
+		HasProperties: r.Connection.Properties != nil, Spring: consumerClient == "spring-kafka",
+	}
+	if in == nil || in.Scan == nil || !IsTopic(in.Profile.Sources[0].Name) {
+		return s
+	}
+	address, _ := SplitTopicURL(in.Profile.Sources[0].Name)
+	if address == "" {
+		// Only the file is read, because -X and the environment are never printed.
+		if config, err := kafka.LoadConfig(s.CommandConfig, nil, nil); err == nil {
+			address = config.Get("bootstrap.servers")
+		}
+	}
+	if address != "" && address != DemoAddress {
+		s.Bootstrap = address
+	}
+	return s
+}
+
+// EnableTopics lets the reader open topics, and decode keys with their schemas. The context is for the registry.
+func (r *Reader) EnableTopics(ctx context.Context) {
+	remoteSchemas := sync.OnceValues(func() (*serde.Schemas, error) { return r.Registry(ctx, r.RegistryURL) })
+	r.schemas = func() (_, _ *serde.Schemas, _ error) {
+		remote, err := remoteSchemas()
+		return cmp.Or(r.KeySchemas, remote), cmp.Or(r.ValueSchemas, remote), err
+	}
+	r.Files.Resolve = r.ResolveEncoding
+	r.Files.KeySchema = func(key []byte) (partition.KeyEncoding, error) {
+		schemas, _, err := r.schemas()
+		if err != nil || schemas == nil {
+			return partition.Hex, err
+		}
+		return schemas.Encoding(key)
+	}
+}
+
+// Registry returns nil unless url or the client properties name a Schema Registry.
+func (r *Reader) Registry(ctx context.Context, url string) (*serde.Schemas, error) {
+	var overrides []string
+	if url != "" {
+		overrides = []string{"schema.registry.url=" + url}
+	}
+	config, err := r.KafkaConfig(overrides...)
+	if err != nil {
+		return nil, err
+	}
+	options, err := config.Registry()
+	if err != nil || options == nil {
+		return nil, err
+	}
+	return serde.Registry(ctx, options...)
+}
+
+// ResolveEncoding adds the schema to a key encoding that needs one.
+func (r *Reader) ResolveEncoding(e partition.KeyEncoding) (partition.KeyEncoding, error) {
+	schema, needed := e.Schema()
+	if !needed {
+		return e, nil
+	}
+	keys, _, err := r.schemas()
+	if keys == nil && err == nil {
+		err = fmt.Errorf("key encoding %v needs its schema; add --key-schema FILE or --schema-registry URL", e)
+		if schema.Format == "avro" {
+			err = fmt.Errorf("%w, or use avro-string:%d if the key is a plain string", err, schema.ID)
+		}
+	}
+	if err != nil {
+		return e, err
+	}
+	return keys.Resolve(e)
+}
+
+// ParseEncoding parses the name of a key encoding, and adds its schema.
+func (r *Reader) ParseEncoding(name string) (partition.KeyEncoding, error) {
+	e, err := partition.ParseKeyEncoding(name)
+	if err != nil {
+		return e, err
+	}
+	return r.ResolveEncoding(e)
+}
