@@ -93,9 +93,3 @@ func brokerShares(
 	}
 	return assignment.Grow(s.Partitions).Load(cluster.Traffic{Mean: loads, Bytes: s.By == placement.Bytes}), nil
 }
-
-// compacted reports whether --brokers, a live topic or a profile says that the topic is compacted. Call it after read.
-func (o *planOptions) compacted() bool {
-	says := func(a *cluster.Assignment) bool { return a != nil && a.Compacted }
-	return says(o.demand.Cluster) || o.input != nil && o.input.Scan != nil && says(o.input.Scan.Assignment)
-}

@@ -23,11 +23,14 @@ func readsCompacted(t *testing.T, args string) bool {
 	var o planOptions
 	read := command{name: "plan", args: "[INPUT]", define: func(r *runner) action {
 		o.flags(r)
-		return func() (*reports.Document, error) { return nil, o.read(r) }
+		return func() (*reports.Document, error) {
+			assert.NilError(t, o.prepare(r))
+			return nil, o.Read(r.ctx)
+		}
 	}}
 	app := &cli.App{Commands: []*cli.Command{read.build("")}, ErrWriter: io.Discard}
 	assert.NilError(t, app.RunContext(t.Context(), strings.Fields("keyspread plan --consumer-rate 1/s "+args)))
-	return o.compacted()
+	return o.Demand.Compacted
 }
 
 // No record has been removed from these topics, so only their configuration shows the policy.

@@ -15,6 +15,7 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/exit"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/simulation"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/source"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/views"
 	"github.com/keyspread/keyspread/partition"
@@ -235,7 +236,7 @@ func checkChange(
 		var read scenario.Options
 		file, err := r.source.ReadScenario(r.ctx, c.ScenarioPath(), &read)
 		if err == nil {
-			run := r.simulator()
+			run := simulation.Runner(r.source.Files.Memory)
 			run.Progress = bar.Step
 			o.Simulation, err = c.Simulate(r.ctx, file, keys, o, read, run)
 		}

@@ -12,7 +12,7 @@ import (
 
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/config"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/exit"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/hint"
 )
 
 // An option is a flag with its parser. urfave/cli only collects the text, so that every flag
@@ -88,28 +88,21 @@ func (r *runner) setFlags(values map[string]string) error {
 	return nil
 }
 
-// commandLine returns the command as a shell would take it. It leaves out the given flags, those that can hold
-// secrets, and an output path outside the working directory.
-func (r *runner) commandLine(without ...string) string {
-	words := strings.Fields(r.path)
-	for _, arg := range r.args {
-		words = append(words, input.ShellQuote(arg))
-	}
+// commandLine returns the command for the user to repeat. It leaves out the flags that can hold secrets, and an output
+// path outside the working directory.
+func (r *runner) commandLine() hint.Line {
+	line := hint.Line{Words: append(strings.Fields(r.path), r.args...)}
 	for _, o := range r.options {
-		switch name, value := o.names[0], r.cli.String(o.names[0]); {
-		case !r.cli.IsSet(name), name == "X", name == "schema-registry" && strings.Contains(value, "@"):
-		case slices.Contains(without, name):
-		case !r.isSet(name): // It overrides a default that is true.
-			words = append(words, "--"+name+"=false")
-		case o.placeholder == "":
-			words = append(words, "--"+name)
-		case name == "output" && !filepath.IsLocal(value):
-			words = append(words, "--output", input.ShellQuote("review"+filepath.Ext(value)))
-		default:
-			words = append(words, "--"+name, input.ShellQuote(value))
+		name, value := o.names[0], r.cli.String(o.names[0])
+		if !r.cli.IsSet(name) || name == "X" || name == "schema-registry" && strings.Contains(value, "@") {
+			continue
 		}
+		if name == "output" && !filepath.IsLocal(value) {
+			value = "review" + filepath.Ext(value)
+		}
+		line.Flags = append(line.Flags, hint.Flag{Name: name, Value: value, Boolean: o.placeholder == ""})
 	}
-	return strings.Join(words, " ")
+	return line
 }
 
 // conflict returns an error if a flag is set together with any of the others.

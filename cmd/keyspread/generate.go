@@ -5,20 +5,16 @@ import (
 	"io"
 	"path/filepath"
 	"strings"
-	"time"
 
 	"github.com/klauspost/compress/gzip"
 	"github.com/klauspost/compress/zstd"
 
-	"github.com/keyspread/keyspread/bench"
-	"github.com/keyspread/keyspread/bench/strategy"
-	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/console"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/exit"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka/verify"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/simulation"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/source"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/reports"
@@ -41,14 +37,14 @@ Examples:
 }
 
 func defineGenerate(r *runner) action {
-	var o simulateOptions
+	var o simulation.Request
 	var name, address, topic string
 	var partitions int
 	var dryRun bool
 	bind(r, &name, nonEmpty, "strategy,s NAME", "strategy that selects the partitions (default: the first)")
 	bind(r, &partitions, intRange(1, 10000), "partitions,p N", "override the partition count")
-	bind(r, &o.keys.demand.Rate, positive(parseRecordRate), "rate RATE", "peak rate of the topic, such as 1k/s")
-	o.overrideFlags(r)
+	bind(r, &o.Demand.Rate, positive(parseRecordRate), "rate RATE", "peak rate of the topic, such as 1k/s")
+	r.overrideFlags(&o.Options)
 	bind(r, &r.out.Path, nonEmpty, "output,o FILE", "write the trace to FILE, which may end in .gz or .zst")
 	bind(r, &topic, nonEmpty, "topic TOPIC", "write to this topic, or to kafka://HOST:PORT/TOPIC")
 	bind(r, &address, nonEmpty, "bootstrap-server,b ADDRESS",
@@ -74,7 +70,9 @@ func defineGenerate(r *runner) action {
 		if partitions > 0 {
 			o.Partitions = []int{partitions}
 		}
-		loaded, err := o.loadWorkload(r, r.args[0])
+		o.Source = &r.source
+		o.Path = r.args[0]
+		loaded, err := o.LoadWorkload(r.ctx)
 		if err != nil {
 			return nil, err
 		}
@@ -109,36 +107,6 @@ func parseRecordRate(text string) (float64, error) {
 		err = fmt.Errorf("%q is in bytes; give records, as in 1k/s", text)
 	}
 	return rate.PerSecond, err
-}
-
-// loadWorkload is like load, and also takes a description without any consumers.
-func (o *simulateOptions) loadWorkload(r *runner, path string) ([]*scenario.Scenario, error) {
-	if !traffic.IsKeySpace(path) {
-		return o.load(r, path)
-	}
-	space, err := traffic.ParseKeySpace(path)
-	rate := o.keys.demand.Rate
-	switch {
-	case err != nil:
-		return nil, exit.UsageError(err)
-	case r.source.Files.Coverage > 0:
-		return nil, exit.Usagef("%s: %w", path, input.ErrNoCounts)
-	case rate == 0:
-		return nil, exit.Usagef("%s has no rate; add one, as in --rate 1k/s", path)
-	}
-	t := &traffic.Traffic{
-		Users: space.Users(), Tenants: space.Tenants, Key: traffic.Scope(r.source.Files.Columns.Key),
-		Rate: rate, Duration: time.Minute, // the window in which a plan looks for the peak
-	}
-	if space.Records != traffic.DefaultRecords {
-		t.Duration = time.Duration(float64(space.Records) / rate * float64(time.Second))
-	}
-	topic := input.Settings{}.Topic()
-	topic.Partitions = r.source.PartitionsOrDefault(o.Partitions, topic)[0]
-	e := &bench.Experiment{Traffic: t, Topic: topic, Strategies: []strategy.Strategy{&strategy.KeyHash{}}, Seed: 1}
-	// A scenario needs consumers. Even load fills half of these, so that a strategy treats only keys that stand out.
-	e.Group.Service.Rate = 2 * rate / float64(topic.Partitions)
-	return o.sweep(r, scenario.Describe("generated", path, e), o.Options, t)
 }
 
 func writeTrace(r *runner, c scenario.Case) error {

@@ -10,9 +10,13 @@ import (
 	"strings"
 	"time"
 
+	"github.com/keyspread/keyspread/bench/placement"
+	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/demand"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka/serde"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/source"
 	"github.com/keyspread/keyspread/partition"
 )
@@ -223,4 +227,66 @@ func (r *runner) readAsPlanned(planPath, later string) error {
 		r.console.Notef("reading with --%s %s, as for %s", name, input.ShellQuote(flags[name]), planPath)
 	}
 	return r.setFlags(flags)
+}
+
+// trafficFlags defines the rates. The first sets the unit of the demand, and the others must match it.
+func trafficFlags(r *runner, d *plan.Demand) {
+	rate := positive(func(text string) (float64, error) {
+		rate, err := units.ParseRate(text)
+		by := placement.Records
+		if rate.Bytes {
+			by = placement.Bytes
+		}
+		if d.By = cmp.Or(d.By, by); err == nil && d.By != by {
+			err = fmt.Errorf("%q is in %s, but consumer throughput is in %s; use one unit for all rates", text, by, d.By)
+		}
+		return rate.PerSecond, err
+	})
+	bind(r, &d.ConsumerRate, rate, "consumer-rate RATE", "throughput of one consumer, in records (10k/s) or bytes (20MB/s)")
+	const processingTime = "mean time for a record on one thread, instead of --consumer-rate"
+	r.flag("processing-time TIME", processingTime, func(text string) error {
+		seconds, err := parseSeconds(text)
+		d.By = placement.Records
+		d.ConsumerRate = 1 / seconds
+		d.PerThread = true
+		return err
+	})
+	bind(r, &d.Rate, rate, "rate RATE", "peak rate of the topic (default: from the input's timestamps)")
+	bind(r, &d.WindowSeconds, parseSeconds, "peak TIME",
+		"use the busiest period of this length in a trace (default: 1m)")
+	bind(r, &d.GrowthPerYear, parseGrowth, "growth SHARE/PERIOD",
+		"compound growth, such as 30%/y or 2%/mo").requires("horizon")
+	bind(r, &d.HorizonYears, parseYears, "horizon TIME", "how long the plan must last, such as 2y").requires("growth")
+	r.flag("record-size SIZE", "mean record size, if the input has no sizes", func(text string) error {
+		size, err := positiveSize(text)
+		d.RecordBytes = float64(size)
+		return err
+	})
+}
+
+// describeDraft gives a draft its input, and tells it what the user has stated.
+func (r *runner) describeDraft(d *demand.Draft) error {
+	d.Source = &r.source
+	d.Path = r.cli.Args().First()
+	d.Demand.AssumeEvenLoad = len(r.args) == 0
+	d.Stated = demand.Stated{
+		Partitions:     r.isSet("partitions"),
+		Replication:    r.isSet("replication"),
+		Joined:         r.cli.IsSet("joined"), // Unlike isSet, this counts --joined=false.
+		Rate:           r.isSet("rate"),
+		Peak:           r.isSet("peak"),
+		PerTenant:      r.isSet("per-tenant"),
+		ConsumerClient: r.isSet("consumer-client"),
+		Assignor:       r.isSet("assignor"),
+		MaxThreads:     r.isSet("max-threads"),
+		Watch:          r.isSet("group", "observe"),
+		ConsumerRate:   r.cli.String("consumer-rate"),
+		ProcessingTime: r.cli.String("processing-time"),
+	}
+	return r.conflict("processing-time", "consumer-rate")
+}
+
+func (r *runner) overrideFlags(o *scenario.Options) {
+	bindRepeated(r, &o.Set, nonEmpty, "set PATH=VALUE", "override a field, such as workload.rate=8000/s")
+	bind(r, &o.Seed, optional(parseSeed), "seed SEED", "override the random seed")
 }

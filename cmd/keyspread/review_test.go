@@ -53,11 +53,12 @@ func reviewOf(t *testing.T, format string, args ...any) (file *views.PlanFile) {
 		var o planOptions
 		o.flags(r)
 		return func() (*reports.Document, error) {
-			assert.NilError(t, o.read(r))
-			advice, err := plan.Review(r.ctx, o.traffic, o.topic, o.demand)
+			assert.NilError(t, o.prepare(r))
+			o.Review = true
+			answer, err := o.Run(r.ctx)
 			assert.NilError(t, err)
-			file, err = o.publish(r, advice)
-			return nil, err
+			file = answer.Plan
+			return nil, nil
 		}
 	}
 	root := command{name: "keyspread", subcommands: []command{{name: "plan", args: "[INPUT]", define: define}}}

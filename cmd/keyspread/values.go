@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"math"
 	"slices"
 	"strconv"
 	"strings"
@@ -181,4 +182,32 @@ func parseTime(text string, now time.Time) (time.Time, error) {
 		}
 	}
 	return now, fmt.Errorf("%q is not a duration, a date or a time with a zone; write it like 1h or 2026-01-05T12:00:00Z", text)
+}
+
+func parsePartitionRate(text string) (units.Rate, error) {
+	rate, err := units.ParseRate(text)
+	if err == nil && rate.PerSecond == 0 {
+		err = fmt.Errorf("%q must be above 0", text)
+	}
+	return rate, err
+}
+
+func parseYears(text string) (float64, error) {
+	seconds, err := parseSeconds(text)
+	if err == nil && seconds < units.Day.Seconds() {
+		err = fmt.Errorf("%q is less than a day; write months like 18mo", text)
+	}
+	return seconds / units.Year.Seconds(), err
+}
+
+// parseGrowth returns the growth per year. For example, 2%/mo gives 1.02^12 - 1.
+func parseGrowth(text string) (float64, error) {
+	share, period, _ := strings.Cut(text, "/")
+	growth, err := positive(units.ParseFactor)(share)
+	// "m" means minutes, which is never what the user wants here.
+	if err != nil || !strings.Contains(share, "%") || !slices.Contains([]string{"d", "w", "mo", "y"}, period) {
+		return 0, fmt.Errorf("%q is not a growth rate; write it like 30%%/y or 2%%/mo", text)
+	}
+	years, err := parseYears("1" + period)
+	return math.Pow(1+growth, 1/years) - 1, err
 }

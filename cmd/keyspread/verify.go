@@ -9,6 +9,7 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/exit"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka/verify"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/simulation"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/views"
 	"github.com/keyspread/keyspread/reports"
 )
@@ -29,7 +30,7 @@ Examples:
 }
 
 func defineVerify(r *runner) action {
-	var o simulateOptions
+	var o simulation.Request
 	var address string
 	var dryRun bool
 	bind(r, &address, nonEmpty, "bootstrap-server,b ADDRESS", "brokers as HOST:PORT,... (default: in-process kfake)")
@@ -37,7 +38,7 @@ func defineVerify(r *runner) action {
 	bind(r, &o.Strategies, listOf(nonEmpty), "strategy,s NAME,...|all",
 		"strategies to run in turn (default: those in the scenario)")
 	bind(r, &o.Partitions, partitionCounts, "partitions,p N,...", "override the partition counts")
-	o.overrideFlags(r)
+	r.overrideFlags(&o.Options)
 	r.inputFlags()
 	r.outputFlags()
 	r.chartFlags()
@@ -45,12 +46,15 @@ func defineVerify(r *runner) action {
 		if err := r.out.CheckPath(); err != nil {
 			return nil, err
 		}
-		loaded, err := o.load(r, r.args[0])
+		o.Source = &r.source
+		o.Path = r.args[0]
+		loaded, err := o.Load(r.ctx)
 		if err != nil {
 			return nil, err
 		}
-		r.printEstimate(r.simulator().Estimate(scenario.Experiments(loaded[0].Cases())...))
-		report, err := verify.Prepare(r.ctx, loaded[0], r.simulator())
+		simulator := simulation.Runner(r.source.Files.Memory)
+		simulation.Announce(r.console, simulator.Estimate(scenario.Experiments(loaded[0].Cases())...))
+		report, err := verify.Prepare(r.ctx, loaded[0], simulator)
 		if err != nil {
 			return nil, err
 		}
@@ -67,11 +71,6 @@ func defineVerify(r *runner) action {
 		}
 		return show(r, views.Verify, report), nil
 	}
-}
-
-func (o *simulateOptions) overrideFlags(r *runner) {
-	bindRepeated(r, &o.Set, nonEmpty, "set PATH=VALUE", "override a field, such as workload.rate=8000/s")
-	bind(r, &o.Seed, optional(parseSeed), "seed SEED", "override the random seed")
 }
 
 func measure(r *runner, report *verify.Report) (err error) {

@@ -1,7 +1,8 @@
-package main
+package planning
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"hash/maphash"
 	"math"
@@ -12,61 +13,51 @@ import (
 	"github.com/keyspread/keyspread/bench/metrics"
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/plan"
-	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/exit"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/source"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/views"
 	"github.com/keyspread/keyspread/partition"
-	"github.com/keyspread/keyspread/reports"
 )
 
-// noOrder is the value of --ordered-by for records that need no order.
-const noOrder = "none"
-
-func (o *planOptions) orderedByFlag(r *runner) {
-	r.comparesKeys = true
-	bind(r, &o.orderedBy, nonEmpty, "ordered-by FIELD", "field whose order must be kept, or none; --key A,B compares keys")
-}
-
 // chooseKey compares the keys in --key, and checks them against --ordered-by. One key that passes gets a full plan.
-func (o *planOptions) chooseKey(r *runner) (*reports.Document, error) {
-	if len(r.args) == 0 || traffic.IsKeySpace(r.args[0]) || source.IsScenario(r.args[0]) {
+func (o *Request) chooseKey(ctx context.Context) (*Answer, error) {
+	if o.Demand.AssumeEvenLoad || source.IsGenerated(o.Path) {
 		return nil, exit.Usagef("choosing a key needs records with fields; give a file or a topic as INPUT, " +
 			"or compare the user with the tenant in a review, with -o review.html")
 	}
-	if r.keys == nil {
-		r.keys = []string{""} // the input's own key
+	if o.Keys == nil {
+		o.Keys = []string{""} // the input's own key
 	}
 	var fields []*field
-	for _, name := range r.keys {
+	for _, name := range o.Keys {
 		fields = append(fields, &field{Field: source.Field{Name: name, Flag: "key"}})
 	}
-	if o.orderedBy != "" && !slices.Contains(r.keys, o.orderedBy) {
-		fields = append(fields, &field{Field: source.Field{Name: o.orderedBy, Flag: "ordered-by"}})
+	if o.OrderedBy != "" && !slices.Contains(o.Keys, o.OrderedBy) {
+		fields = append(fields, &field{Field: source.Field{Name: o.OrderedBy, Flag: "ordered-by"}})
 	}
 	var copied []*source.Field
 	for _, f := range fields {
 		copied = append(copied, &f.Field)
 	}
-	defer r.source.RemoveCopies()
-	if err := cmp.Or(r.source.Copy(r.ctx, o.brokers, nil), r.source.Copy(r.ctx, r.args[0], copied)); err != nil {
+	defer o.Source.RemoveCopies()
+	if err := cmp.Or(o.Source.Copy(ctx, o.Brokers, nil), o.Source.Copy(ctx, o.Path, copied)); err != nil {
 		return nil, err
 	}
-	result := &views.KeyChoice{Input: source.Name(r.args[0]), OrderedBy: o.orderedBy}
-	if err := o.survey(r, fields, result); err != nil {
+	result := &views.KeyChoice{Input: source.Name(o.Path), OrderedBy: o.OrderedBy}
+	if err := o.survey(ctx, fields, result); err != nil {
 		return nil, err
 	}
-	if first := result.Candidates[0]; len(r.keys) == 1 && first.Order(o.orderedBy).Split == 0 {
-		r.source.Findings = finding.Merge(r.source.Findings, first.OrderFindings(o.orderedBy))
+	if first := result.Candidates[0]; len(o.Keys) == 1 && first.Order(o.OrderedBy).Split == 0 {
+		o.Source.Findings = finding.Merge(o.Source.Findings, first.OrderFindings(o.OrderedBy))
 		if !first.Today && fields[len(fields)-1].Today {
-			r.source.Files.Columns.Partition = "-" // The other field has put the records on their partitions.
+			o.Source.Files.Columns.Partition = "-" // The other field has put the records on their partitions.
 		}
-		o.orderedBy = ""
-		return o.advise(r)
+		o.OrderedBy = ""
+		return o.advise(ctx)
 	}
 	for i, c := range result.Candidates {
-		if err := o.evaluate(r, fields[i], c, result); err != nil {
+		if err := o.evaluate(ctx, fields[i], c, result); err != nil {
 			return nil, err
 		}
 	}
@@ -77,7 +68,7 @@ func (o *planOptions) chooseKey(r *runner) (*reports.Document, error) {
 	if ranked[0].Works {
 		result.Recommended = ranked[0].Key
 	}
-	return show(r, views.Keys, result), nil
+	return &Answer{Keys: result}, nil
 }
 
 // A field is a candidate for the key, or the field whose order matters.
@@ -96,10 +87,10 @@ const (
 
 // survey reads every field, and adds the candidates to the result with the orders that they keep. If the partitions
 // of the input identify one field as today's key, its topic applies to all candidates.
-func (o *planOptions) survey(r *runner, fields []*field, result *views.KeyChoice) error {
+func (o *Request) survey(ctx context.Context, fields []*field, result *views.KeyChoice) error {
 	for i, f := range fields {
-		in, err := f.read(r, len(fields))
-		if e, ok := errors.AsType[*input.ReadError](err); ok && i == len(r.keys) {
+		in, err := o.readField(ctx, f, len(fields))
+		if e, ok := errors.AsType[*input.ReadError](err); ok && i == len(o.Keys) {
 			e.Fix = strings.NewReplacer("--key ", "--ordered-by ", "the key ", "the ").Replace(e.Fix)
 		}
 		if err != nil {
@@ -110,14 +101,14 @@ func (o *planOptions) survey(r *runner, fields []*field, result *views.KeyChoice
 			f.Today = true
 		}
 		f.blockers = slices.DeleteFunc(in.Findings, func(f finding.Finding) bool { return f.Severity != finding.Blocker })
-		if in.Detected && !r.isSet("partitions") {
-			o.demand.Partitions = in.Topic.Partitions
+		if in.Detected && !o.Stated.Partitions {
+			o.Demand.Partitions = in.Topic.Partitions
 		}
-		if in.Detected && o.stated.Clients == nil {
-			o.stated.Clients = []*partition.Client{in.Topic.Client}
+		if in.Detected && o.Settings.Clients == nil {
+			o.Settings.Clients = []*partition.Client{in.Topic.Client}
 		}
 	}
-	for _, key := range fields[:len(r.keys)] {
+	for _, key := range fields[:len(o.Keys)] {
 		c := &views.KeyCandidate{Key: cmp.Or(key.Name, "key"), Today: key.Today}
 		for _, f := range fields {
 			c.Orders = append(c.Orders, f.orderUnder(key))
@@ -127,16 +118,16 @@ func (o *planOptions) survey(r *runner, fields []*field, result *views.KeyChoice
 	return nil
 }
 
-// read sets the values of one of n fields.
-func (f *field) read(r *runner, n int) (*input.Input, error) {
-	defer r.source.SelectKey(f.Name)()
+// readField sets the values of one of n fields.
+func (o *Request) readField(ctx context.Context, f *field, n int) (*input.Input, error) {
+	defer o.Source.SelectKey(f.Name)()
 	rowBytes := int64(8*n + 24) // for the values of all fields, and for the map in orderUnder
 	seed := maphash.MakeSeed()
 	var rows int64
 	var full bool
-	r.source.Files.EachKey = func(row int64, key []byte) {
+	o.Source.Files.EachKey = func(row int64, key []byte) {
 		rows = row + 1
-		full = full || r.source.Files.Memory.Fits(rows*rowBytes) != nil
+		full = full || o.Source.Files.Memory.Fits(rows*rowBytes) != nil
 		if full {
 			return // Keep counting, so that the error names a limit that is high enough.
 		}
@@ -150,11 +141,11 @@ func (f *field) read(r *runner, n int) (*input.Input, error) {
 			f.values[row] = maphash.Bytes(seed, key)
 		}
 	}
-	in, err := r.source.Load(r.ctx, r.args[0], input.Settings{}, input.NoTimes)
+	in, err := o.Source.Load(ctx, o.Path, input.Settings{}, input.NoTimes)
 	if err != nil {
 		return nil, err
 	}
-	if err := cmp.Or(in.RequireKeys(), r.source.Files.Memory.Fits(rows*rowBytes)); err != nil {
+	if err := cmp.Or(in.RequireKeys(), o.Source.Files.Memory.Fits(rows*rowBytes)); err != nil {
 		return nil, err
 	}
 	if rows == 0 {
@@ -207,29 +198,29 @@ func oneIf(condition bool) int {
 	return 0
 }
 
-// evaluate plans for one candidate. It has a copy of the options, because reading changes them.
-func (o planOptions) evaluate(r *runner, f *field, c *views.KeyCandidate, result *views.KeyChoice) error {
-	defer r.source.SelectKey(f.Name)()
+// evaluate plans for one candidate. It has a copy of the request, because reading changes them.
+func (o Request) evaluate(ctx context.Context, f *field, c *views.KeyCandidate, result *views.KeyChoice) error {
+	defer o.Source.SelectKey(f.Name)()
 	if !f.Today {
-		r.source.Files.Columns.Partition = "-" // Another key has put the records on their partitions.
+		o.Source.Files.Columns.Partition = "-" // Another key has put the records on their partitions.
 	}
-	if err := cmp.Or(o.read(r), r.source.CheckUnused()); err != nil {
+	if err := cmp.Or(o.Read(ctx), o.Source.CheckUnused()); err != nil {
 		return err
 	}
-	spinner := r.console.Progress("planning for "+c.Key, 0)
+	spinner := o.Source.Console.Progress("planning for "+c.Key, 0)
 	defer spinner.Close()
-	advice, err := plan.Advise(r.ctx, o.traffic, o.topic, o.demand)
+	advice, err := plan.Advise(ctx, o.Traffic, o.Topic, o.Demand)
 	if err != nil {
-		return demandError(r, err)
+		return o.Explain(err)
 	}
-	advice.AddFindings(slices.Concat(r.source.Findings, f.blockers, c.OrderFindings(o.orderedBy))...)
-	r.source.Findings = nil // They belong to this candidate alone.
+	advice.AddFindings(slices.Concat(o.Source.Findings, f.blockers, c.OrderFindings(o.OrderedBy))...)
+	o.Source.Findings = nil // They belong to this candidate alone.
 
-	result.Source = o.source(r)
+	result.Source = o.origin()
 	result.Demand = advice.Demand
-	result.Compacted = o.demand.Compacted
+	result.Compacted = o.Demand.Compacted
 	result.Partitions = cmp.Or(advice.Demand.Partitions, source.DefaultPartitions)
-	balance, err := placement.Spread(r.ctx, o.traffic, o.topic.Resized(result.Partitions),
+	balance, err := placement.Spread(ctx, o.Traffic, o.Topic.Resized(result.Partitions),
 		placement.Options{By: advice.Demand.By})
 	if err != nil {
 		return err
@@ -244,8 +235,8 @@ func (o planOptions) evaluate(r *runner, f *field, c *views.KeyCandidate, result
 	c.Oversized = advice.Oversized
 	c.Reorders = !c.Plan.KeepsOrder
 	c.Findings = advice.Findings
-	keepsOrder := !advice.IgnoresKeys && c.Order(o.orderedBy).Split == 0 // A plan reorders only with permission.
-	c.Works = c.Plan.Feasible && (o.orderedBy == "" || keepsOrder)
+	keepsOrder := !advice.IgnoresKeys && c.Order(o.OrderedBy).Split == 0 // A plan reorders only with permission.
+	c.Works = c.Plan.Feasible && (o.OrderedBy == "" || keepsOrder)
 	return nil
 }
 

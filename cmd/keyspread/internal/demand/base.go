@@ -1,0 +1,88 @@
+package demand
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+
+	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/bench/plan"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/contract"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/exit"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/source"
+)
+
+// A Base is a saved plan that is deployed, and so stands for today.
+type Base struct {
+	*contract.Contract
+	Demand plan.Demand // from which to plan again
+}
+
+// ReadBase reads the deployed plan, and takes from it what the user cannot change. The caller takes its defaults
+// for the rest from Base.
+func (o *Draft) ReadBase(ctx context.Context) error {
+	saved, err := o.Source.ReadPlan(ctx, o.BasePath)
+	if err != nil {
+		return err
+	}
+	base, err := saved.Advice().Deployed()
+	if err != nil {
+		return fmt.Errorf("%s: %w", o.BasePath, err)
+	}
+	if base.Base.Routing.InventedNames && !source.IsGenerated(o.Path) {
+		return exit.Usagef("--base: %s lists invented keys or tenants, so no producer follows it; remove --base, and give "+
+			"the flags of that plan", o.BasePath)
+	}
+	o.Base = &Base{saved, base}
+
+	d := &o.Demand
+	if d.ConsumerRate == 0 && cmp.Or(d.By, base.By) != base.By {
+		return exit.Usagef("the consumers of %s have a throughput in %s; give --rate in %[2]s too, or add --consumer-rate",
+			o.BasePath, base.By)
+	}
+	if e := o.Settings.Encoding; e != nil && !e.Equal(saved.KeyEncoding) {
+		return exit.Usagef("--key-encoding with --base: the deployed plan is for %v; remove one of them", saved.KeyEncoding)
+	}
+	if name := cmp.Or(o.Name, saved.Topic); name != saved.Topic {
+		return exit.Usagef("--topic with --base: producers apply the deployed plan only to %s; remove one of them", saved.Topic)
+	}
+	o.Source.Files.Newest = true // The topic still has the records from before the plan, so only the latest must follow it.
+	o.Name = saved.Topic
+	o.Settings.Encoding = &saved.KeyEncoding
+	d.Base = base.Base
+	d.Threads = base.Threads
+	d.ConstantTimes = base.ConstantTimes
+	return nil
+}
+
+// applyBase completes the demand once the input has been read, and compares its partitions with the deployed plan.
+func (o *Draft) applyBase(in *input.Input) {
+	d, base := &o.Demand, o.Base
+	if d.Partitions == base.Partitions {
+		d.Partitions = base.CountIn(in.Traffic)
+	}
+	d.Consumers = cmp.Or(d.Consumers, base.Demand.Consumers)
+	d.Assignor = cmp.Or(d.Assignor, base.Demand.Assignor)
+
+	// The usual findings about partitions assume plain hashing, so the comparison with the plan replaces them.
+	followed := base.FollowedBy(in)
+	t := *in.Traffic
+	t.Observed = nil
+	t.Findings = contract.WithoutHashingFindings(t.Findings)
+	o.Traffic = &t
+	o.Source.Findings = contract.WithoutHashingFindings(o.Source.Findings)
+	if !followed || !in.Missalted.IsZero() {
+		f := finding.Finding{Code: contract.NotDeployed, Subject: input.ShellQuote(o.BasePath)}
+		if followed {
+			f.Name = in.Missalted
+		} else if source.IsTopic(o.Path) { // A file may be older than the plan, but a topic shows what runs today.
+			f.Severity = finding.Blocker
+		}
+		o.Source.Findings = append(o.Source.Findings, f)
+	}
+
+	if d.Rate == 0 && d.By == base.Demand.By {
+		d.Rate = base.Advice().LaterRate(o.Traffic, o.Topic)
+	}
+}

@@ -1,0 +1,295 @@
+// Package demand completes a [plan.Demand] with all that the user has not stated. The facts come from a deployed plan,
+// a scenario, the consumer groups of a live topic, its brokers and its records.
+//
+// Fill in a [Draft], and call ReadBase, UseScenario, WatchGroups and Read in that order. Only Read is required.
+package demand
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"strconv"
+	"strings"
+
+	"github.com/keyspread/keyspread/bench/cluster"
+	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/bench/placement"
+	"github.com/keyspread/keyspread/bench/plan"
+	"github.com/keyspread/keyspread/bench/sim"
+	"github.com/keyspread/keyspread/bench/traffic"
+	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/exit"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/groups"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/lag"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/source"
+	"github.com/keyspread/keyspread/partition"
+)
+
+// A Draft is a demand that its methods complete step by step.
+type Draft struct {
+	Source   *source.Reader
+	Path     string // the INPUT; without one, set Demand.AssumeEvenLoad
+	Demand   plan.Demand
+	Settings input.Settings
+	Stated   Stated
+	Name     string // of the topic; by default it comes from the input
+	Brokers  string // their number, or a file that describes the topic; may be empty
+	BasePath string // of the deployed plan; may be empty
+	Watch    groups.Options
+
+	// The methods set these.
+	Base      *Base            // nil without a BasePath
+	Input     *input.Input     // nil without an INPUT
+	Traffic   *traffic.Traffic // likewise
+	Topic     partition.Topic  // today, without its partition count
+	LiveTopic string           // the topic whose groups were watched
+	Groups    []*lag.Group     // the worst first
+	Planned   *lag.Group       // the group that the plan is for; nil without groups
+}
+
+// Stated says which parts of a draft come from the user, where their values do not show that. For example, 0
+// partitions ask for a new topic if they are stated, and are otherwise replaced by the count of the input.
+type Stated struct {
+	Partitions, Replication, Joined             bool
+	Rate, Peak, PerTenant                       bool
+	ConsumerClient, Assignor, MaxThreads, Watch bool
+
+	ConsumerRate, ProcessingTime string // as the user wrote them, for messages
+}
+
+// MeasuresThroughput reports whether nothing states how fast a consumer is.
+func (o *Draft) MeasuresThroughput() bool {
+	return o.Stated.ConsumerRate == "" && o.Stated.ProcessingTime == "" && o.BasePath == ""
+}
+
+// GiveRate is the fix for a missing throughput.
+const GiveRate = "give the throughput of one consumer, such as --consumer-rate 2500/s or --processing-time 20ms"
+
+// Read reads the input and the cluster.
+func (o *Draft) Read(ctx context.Context) error {
+	if o.Demand.ConsumerRate == 0 {
+		return exit.Usagef(GiveRate)
+	}
+	if err := o.readCluster(ctx); err != nil {
+		return err
+	}
+	if err := o.readKeys(ctx); err != nil {
+		return err
+	}
+	o.Demand.Compacted = o.Demand.Compacted || o.compacted()
+	if o.Demand.RetentionSeconds > 0 && o.Demand.Cluster == nil {
+		return exit.Usagef("--retention also needs --brokers; see keyspread plan --help")
+	}
+	return nil
+}
+
+// readCluster reads --brokers. A described topic also supplies its name, partition count and replication factor.
+func (o *Draft) readCluster(ctx context.Context) (err error) {
+	if o.Brokers == "" {
+		return nil
+	}
+	d := &o.Demand
+	assignment, err := o.Source.ReadAssignment(ctx, o.Brokers, o.Name, d.Replication, o.Stated.Replication)
+	if err != nil {
+		return err
+	}
+	o.Demand.Cluster = assignment
+	switch n := len(assignment.Partitions); {
+	case n == 0:
+	case o.Stated.Partitions && d.Partitions == 0: // A new topic replaces the described one, on the same brokers.
+		d.Compacted = d.Compacted || assignment.Compacted
+		d.Replication = assignment.Replication()
+		if d.Cluster, err = cluster.New(len(assignment.Brokers), d.Replication); err != nil {
+			return err
+		}
+		d.Cluster.Brokers = assignment.Brokers
+	case o.Stated.Partitions && d.Partitions != n:
+		return exit.Usagef("%s has %d partitions, not %d; remove -p", o.Brokers, n, d.Partitions)
+	default:
+		d.Partitions = n
+		d.Replication = assignment.Replication()
+		o.Name = assignment.Topic
+	}
+	return nil
+}
+
+// readKeys fills in the traffic and the topic.
+func (o *Draft) readKeys(ctx context.Context) error {
+	d := &o.Demand
+	if d.Partitions > 0 {
+		o.Settings.Partitions = []int{d.Partitions}
+	}
+	if o.Demand.AssumeEvenLoad {
+		o.Topic = o.Settings.Topic()
+		o.Name = cmp.Or(o.Name, "topic")
+		if o.Settings.Encoding != nil || o.Source.Files.Coverage > 0 || o.Stated.Peak || o.Stated.PerTenant {
+			return exit.Usagef("--key-encoding, --coverage, --peak and --per-tenant need keys; give an INPUT")
+		}
+		return nil
+	}
+	path := o.Path
+	o.Source.Detail = traffic.HeavyKeys
+	o.Source.Seed = 1 // Synthetic keys must not change with --seed, or the plan could.
+	o.Settings.WhatIf = o.Stated.Partitions && o.Settings.Partitions == nil
+	if d.By != placement.Bytes {
+		o.Source.Files.Rate = d.Rate
+	}
+	in, err := o.Source.ReadKeys(ctx, path, o.Settings, input.Rows)
+	if err == nil && o.Base != nil {
+		err = o.Base.StripSalts(in)
+	}
+	if err != nil {
+		return err
+	}
+	if in.Traffic.Timeline == nil && d.Rate > 0 && o.Stated.Peak && !source.IsScenario(path) {
+		return exit.Usagef("%s has no timestamps for its keys; remove --peak", in.Name)
+	}
+	o.Input = in
+	o.Traffic = in.Traffic
+	d.Joined = d.Joined || finding.Has(in.Traffic.Findings, input.WindowedKeys) // Kafka Streams has state by partition.
+	o.Topic = in.Topic.Resized(0)                                               // The demand has the count.
+	if !o.Stated.Partitions && source.HasOwnCount(path, in) {
+		d.Partitions = cmp.Or(d.Partitions, in.Topic.Partitions)
+	}
+	o.Name = cmp.Or(o.Name, source.TopicName(path, in))
+	if o.Base != nil {
+		o.applyBase(in)
+	}
+	if in.Scan != nil {
+		return o.useScan(ctx, in)
+	}
+	return nil
+}
+
+// useScan takes the brokers from a scanned topic, unless flags set them.
+func (o *Draft) useScan(ctx context.Context, in *input.Input) (err error) {
+	d, scan := &o.Demand, in.Scan
+	o.decodeHotKeys()
+	if scan.Assignment == nil || d.Cluster != nil {
+		return nil
+	}
+	if !o.Stated.Replication {
+		d.Replication = scan.Assignment.Replication()
+	}
+	if d.Partitions == scan.Partitions && d.Replication == scan.Assignment.Replication() {
+		d.Cluster = scan.Assignment
+		return nil
+	}
+	brokers := strconv.Itoa(len(scan.Assignment.Brokers))
+	if d.Cluster, err = o.Source.ReadAssignment(ctx, brokers, o.Name, d.Replication, false); err != nil {
+		return err
+	}
+	d.Cluster.Brokers = scan.Assignment.Brokers
+	return nil
+}
+
+// compacted reports whether --brokers, a live topic or a profile says that the topic is compacted.
+func (o *Draft) compacted() bool {
+	says := func(a *cluster.Assignment) bool { return a != nil && a.Compacted }
+	return says(o.Demand.Cluster) || o.Input != nil && o.Input.Scan != nil && says(o.Input.Scan.Assignment)
+}
+
+// UseScenario takes the consumer group from a scenario, as far as no flag describes it.
+func (o *Draft) UseScenario(ctx context.Context) error {
+	if !source.IsScenario(o.Path) || o.Base != nil {
+		return nil
+	}
+	_, defaults, err := o.Source.ScenarioDefaults(ctx, o.Path, new(scenario.Options))
+	if err != nil {
+		return err
+	}
+	d, group := &o.Demand, defaults.Group
+	unit := placement.Records
+	if group.Service.PerByte {
+		unit = placement.Bytes
+	}
+	if d.ConsumerRate == 0 {
+		if cmp.Or(d.By, unit) != unit {
+			return exit.Usagef("the consumers of %s have a throughput in %s; give --rate in %[2]s too, or add --consumer-rate",
+				o.Path, unit)
+		}
+		d.By = unit
+		d.ConsumerRate = cmp.Or(group.Service.Rate, units.Round(1e9/group.Service.Mean(), 6)) // Quantiles have no rate.
+		d.PerThread = group.Threads > 1
+		// A handler that takes under a millisecond hardly waits, so threads would not help it.
+		if seconds := 1 / d.ConsumerRate; !d.PerThread && unit == placement.Records && seconds >= 0.001 {
+			o.Source.Console.Notef("the consumers of %s have no threads; to allow them, add --processing-time %v", o.Path,
+				units.Duration(units.Round(seconds*1e9, 3)))
+		}
+	}
+	d.ConstantTimes = group.Service.Distribution == sim.Constant
+	d.Threads = group.Threads
+	if !o.Stated.MaxThreads {
+		d.MaxThreads = max(d.MaxThreads, group.Threads)
+	}
+	if group.ParallelPartitions {
+		o.Source.Console.Notef("the consumers of %s process partitions in parallel, so each partition counts as a consumer", o.Path)
+	}
+	isNew := d.Partitions == 0 && (o.Stated.Partitions || defaults.Partitions == nil)
+	// A plan never shrinks today's group, so a lower --max-consumers must replace the scenario's.
+	withinLimit := d.MaxConsumers == 0 || group.Consumers <= d.MaxConsumers
+	if !isNew && !group.ParallelPartitions && withinLimit {
+		d.Consumers = cmp.Or(d.Consumers, group.Consumers)
+	}
+	d.Assignor = cmp.Or(d.Assignor, group.Assignor)
+	d.WindowSeconds = cmp.Or(d.WindowSeconds, defaults.Peak.Seconds())
+	return nil
+}
+
+// demandFlags maps the fields that the planner can reject to their flags. An example completes the planner's fix.
+var demandFlags = map[string]struct{ flag, example string }{
+	"rate":              {"rate", "--rate 10000/s"},
+	"consumerRate":      {"consumer-rate", ""},
+	"partitionRate":     {"partition-rate", ""},
+	"utilisation":       {"utilisation", "--utilisation 80%"},
+	"windowSeconds":     {"peak", "--peak 1m"},
+	"growthPerYear":     {"growth", "--growth 30%/y --horizon 2y"},
+	"horizonYears":      {"horizon", "--horizon 2y"},
+	"outageSeconds":     {"recover", "--recover 30m/2h"},
+	"drainSeconds":      {"recover", "--recover 30m/2h"},
+	"latencyP99Seconds": {"latency-p99", "--latency-p99 1s"},
+	"retentionSeconds":  {"retention", "--retention 7d"},
+	"recordBytes":       {"record-size", "--record-size 1kB"},
+	"replication":       {"replication", "--replication 3"},
+	"partitions":        {"partitions", "-p 12"},
+	"to":                {"to", ""},
+	"maxThreads":        {"max-threads", ""},
+	"maxPartitions":     {"max-partitions", ""},
+	"perTenant":         {"per-tenant", "--tenant merchant_id"},
+	"compacted":         {"compacted", ""},
+	"choice":            {"choice", ""},
+	"consumers":         {"consumers", ""},
+	"maxConsumers":      {"max-consumers", ""},
+	"assignor":          {"assignor", ""},
+	"perThread":         {"processing-time", "--processing-time 20ms"},
+	"unordered":         {"ordered-by", ""},
+	"base":              {"base", ""},
+	"client":            {"client", "--client java"},
+	"times":             {"columns", "--columns time=-"},
+}
+
+// Explain turns an invalid field of a demand into a usage error that names its flag.
+func (o *Draft) Explain(err error) error {
+	invalid, ok := errors.AsType[*finding.FieldError](err)
+	if !ok {
+		return err
+	}
+	f, known := demandFlags[invalid.Field]
+	switch {
+	case !known:
+		return exit.UsageError(err)
+	case f.flag == "consumer-rate" && o.Stated.ProcessingTime != "":
+		return exit.Usagef("--processing-time: %s is out of range; use 100ns to 10000s", o.Stated.ProcessingTime)
+	case f.flag == "rate" && strings.Contains(o.Stated.ConsumerRate, "B"):
+		f.example = "--rate 20MB/s"
+	}
+	if other, conflicts := demandFlags[invalid.Other]; conflicts {
+		f.flag += " with --" + other.flag
+	}
+	if f.example != "" && invalid.Other != "base" { // The deployed plan already has the value.
+		return exit.Usagef("--%s: %s; %s, as in %s", f.flag, invalid.Problem, invalid.Fix, f.example)
+	}
+	return exit.Usagef("--%s: %s; %s", f.flag, invalid.Problem, invalid.Fix)
+}

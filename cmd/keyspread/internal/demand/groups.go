@@ -1,0 +1,95 @@
+package demand
+
+import (
+	"cmp"
+	"context"
+	"slices"
+
+	"github.com/keyspread/keyspread/bench/placement"
+	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/exit"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/lag"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/source"
+	"github.com/keyspread/keyspread/partition"
+)
+
+// WatchGroups diagnoses the groups of a live topic, and completes the demand with the slowest. It leaves the throughput
+// at 0 if that is neither stated nor measured, but there is a group to report on.
+func (o *Draft) WatchGroups(ctx context.Context) error {
+	d := &o.Demand
+	stated := d.ConsumerRate > 0
+	switch live := source.IsTopic(o.Path); {
+	case !live && o.Stated.Watch:
+		return exit.Usagef("--group and --observe apply only to a topic, such as kafka://localhost:9092/orders; remove them")
+	case !stated && (!live || o.Watch.Observe == 0):
+		return exit.Usagef(GiveRate)
+	case !stated && d.By == placement.Bytes:
+		return exit.Usagef("groups are measured in records; give --rate in records, or add --consumer-rate in bytes")
+	case !live:
+		return nil
+	}
+	address, topic, err := source.ParseTopicURL(o.Path)
+	if err != nil {
+		return err
+	}
+	found, streams, err := o.Watch.OnTopic(ctx, o.Source, address, topic, stated)
+	o.LiveTopic = topic
+	o.Groups = found
+	switch {
+	case err != nil:
+		return err
+	case o.Groups == nil && !stated:
+		return exit.Usagef("found no consumer group on %s that you may describe; %s", o.Path, GiveRate)
+	case o.Groups == nil:
+		return nil
+	}
+	o.Planned = slices.MinFunc(o.Groups, o.slowestFirst)
+	if newTopic := o.Stated.Partitions && d.Partitions == 0; !newTopic {
+		d.Consumers = cmp.Or(d.Consumers, o.Planned.Readers(o.LiveTopic))
+	}
+	d.Assignor = cmp.Or(d.Assignor, o.Planned.Assignor)
+	if !stated {
+		d.ConsumerRate = units.Round(o.Planned.Capacity(o.LiveTopic), 3)
+		d.MeasuredRate = true
+	}
+	// An application with state does not start again after partitions have been added, whichever group the plan is for.
+	if streams && !o.Stated.Joined {
+		d.Joined = true
+	}
+	if o.Planned.Streams && !o.Stated.ConsumerClient {
+		d.ConsumerClient = partition.KafkaStreams.Name
+	}
+	return nil
+}
+
+// slowestFirst orders the running groups by their capacity. Those without one follow, and then the stopped ones.
+func (o *Draft) slowestFirst(a, b *lag.Group) int {
+	return cmp.Or(
+		falseFirst(a.Readers(o.LiveTopic) == 0, b.Readers(o.LiveTopic) == 0),
+		falseFirst(a.Capacity(o.LiveTopic) == 0, b.Capacity(o.LiveTopic) == 0),
+		cmp.Compare(a.Capacity(o.LiveTopic), b.Capacity(o.LiveTopic)),
+		falseFirst(b.HasOffsets(), a.HasOffsets()), // A console consumer has none.
+		lag.WorstFirst(a, b),
+	)
+}
+
+// decodeHotKeys gives the keys in the causes the same text as the keys of the input.
+func (o *Draft) decodeHotKeys() {
+	for _, g := range o.Groups {
+		for i, c := range g.Causes {
+			if !c.Key.IsZero() && o.Input.Scan.KeyField == "" {
+				g.Causes[i].Key = partition.KeyName(o.Topic.Encoding.Text([]byte(c.Key.Reveal())))
+			}
+		}
+	}
+}
+
+func falseFirst(a, b bool) int {
+	switch {
+	case a == b:
+		return 0
+	case b:
+		return -1
+	}
+	return 1
+}

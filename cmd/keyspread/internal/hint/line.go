@@ -1,0 +1,54 @@
+package hint
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
+)
+
+// A Line is a command line that the output can offer for a later run.
+type Line struct {
+	Words []string // the command and its arguments
+	Flags []Flag
+}
+
+// A Flag is a flag with its value as the user wrote it.
+type Flag struct {
+	Name, Value string
+	Boolean     bool // Value is "true" or "false"
+}
+
+func (f Flag) String() string {
+	switch {
+	case !f.Boolean:
+		return "--" + f.Name + " " + input.ShellQuote(f.Value)
+	case f.Value == "false": // It overrides a default that is true.
+		return "--" + f.Name + "=false"
+	}
+	return "--" + f.Name
+}
+
+// Without returns the line as a shell would take it, but without the named flags.
+func (l Line) Without(names ...string) string {
+	var words []string
+	for _, word := range l.Words {
+		words = append(words, input.ShellQuote(word))
+	}
+	for _, f := range l.Flags {
+		if !slices.Contains(names, f.Name) {
+			words = append(words, f.String())
+		}
+	}
+	return strings.Join(words, " ")
+}
+
+// Only returns those of the named flags that the line has, each after a space.
+func (l Line) Only(names ...string) (flags string) {
+	for _, name := range names {
+		if i := slices.IndexFunc(l.Flags, func(f Flag) bool { return f.Name == name }); i >= 0 {
+			flags += " " + l.Flags[i].String()
+		}
+	}
+	return flags
+}

@@ -1,0 +1,285 @@
+// Package planning answers the plan command. It completes the demand, asks package plan for advice, and adds what is
+// needed to deploy and check that advice. Start with [Request.Run].
+package planning
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"time"
+
+	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/bench/placement"
+	"github.com/keyspread/keyspread/bench/plan"
+	"github.com/keyspread/keyspread/bench/traffic"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/contract"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/demand"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/exit"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/groups"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/hint"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka/scan"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/lag"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/source"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/views"
+	"github.com/keyspread/keyspread/partition/deploy"
+)
+
+// A Request is a question for the planner.
+type Request struct {
+	demand.Draft
+	Keys      []string // the fields to compare as keys; nil means the input's own key
+	OrderedBy string   // the field whose order must be kept; may be empty
+
+	Review   bool // also collect the evidence for a review and its charts
+	OnePlan  bool // the caller needs steps or charts, so a comparison of processing times will not do
+	Redacted bool // the output has pseudonyms, so it cannot route keys
+
+	// The steps of a plan refer to these.
+	Output        string // the output file; may be empty
+	SavesPlan     bool   // that file gets the plan as JSON
+	ConsumerAlias string // the consumers' library as the user named it, such as spring-kafka
+	Command       hint.Line
+}
+
+// An Answer has exactly one field that is not nil.
+type Answer struct {
+	Plan      *views.PlanFile
+	Keys      *views.KeyChoice      // for several keys, or for one that breaks the order
+	Times     *views.TimeComparison // if only the throughput of a consumer is unknown
+	Unplanned *views.Unplanned      // for a live topic that shows no throughput, or has no keys
+}
+
+// Run answers the request. It changes the request, so call it once.
+func (o *Request) Run(ctx context.Context) (*Answer, error) {
+	if err := o.UseScenario(ctx); err != nil {
+		return nil, err
+	}
+	if o.lacksOnlyTime() {
+		return o.compareTimes(ctx)
+	}
+	if err := o.WatchGroups(ctx); err != nil {
+		return nil, err
+	}
+	if o.Demand.ConsumerRate == 0 {
+		return o.noPlan(nil), nil
+	}
+	if len(o.Keys) > 1 || o.OrderedBy != "" {
+		return o.chooseKey(ctx)
+	}
+	return o.advise(ctx)
+}
+
+// advise plans for one key.
+func (o *Request) advise(ctx context.Context) (*Answer, error) {
+	if err := cmp.Or(o.Read(ctx), o.Source.CheckUnused()); err != nil {
+		return nil, err
+	}
+	if o.Groups != nil && o.Traffic.Keys.Len() == 1 && o.Traffic.Keys.HasNull() {
+		return o.noPlan(&o.Demand), nil
+	}
+	advise := plan.Advise
+	if o.Review {
+		advise = plan.Review
+	}
+	spinner := o.Source.Console.Progress("planning", 0)
+	advice, err := o.adviseBothReadings(ctx, func(t *traffic.Traffic) (*plan.Advice, error) {
+		return advise(ctx, t, o.Topic, o.Demand)
+	})
+	spinner.Close()
+	if err != nil {
+		return nil, o.Explain(err)
+	}
+	if err := o.checkBytes(ctx, advice); err != nil {
+		return nil, err
+	}
+	file, err := o.publish(advice)
+	return &Answer{Plan: file}, err
+}
+
+// adviseBothReadings plans for the keys as they are listed. If the table may be only the top of a list, it also plans
+// for that reading, and keeps the doubt only if the advice differs.
+func (o *Request) adviseBothReadings(ctx context.Context, advise func(*traffic.Traffic) (*plan.Advice, error)) (*plan.Advice, error) {
+	if o.Input == nil {
+		return advise(o.Traffic)
+	}
+	isDoubt := func(f finding.Finding) bool { return f.Code == finding.Coverage }
+	listed := *o.Traffic
+	listed.Findings = slices.DeleteFunc(slices.Clone(listed.Findings), isDoubt)
+	doubt, cut, err := o.Input.OpenCoverage(&listed)
+	if err != nil {
+		return nil, err
+	} else if cut == nil {
+		return advise(o.Traffic)
+	}
+	advice, err := advise(&listed)
+	if err != nil || finding.Blocked(advice.Findings) {
+		return advice, err
+	}
+	o.Source.Findings = slices.DeleteFunc(o.Source.Findings, isDoubt)
+	// At a stated rate, a remainder only evens out the load. Without one, it adds to the rate, and so to every figure.
+	best := advice.Plans[0]
+	stated := o.Demand.Rate > 0
+	agree := stated && best.Feasible && best.Choice == plan.Today
+	if !agree && (stated || doubt.Value > 0) {
+		other, err := plan.Advise(ctx, cut, o.Topic, o.Demand)
+		agree = err == nil && sameAdvice(best, other.Plans[0]) // A failure of the other reading is a difference too.
+	}
+	switch {
+	case doubt.Value == 0 && agree:
+		return advice, nil
+	case doubt.Value == 0:
+	case !agree:
+		doubt.Severity = finding.Blocker
+	case best.Feasible:
+		doubt.Severity = finding.Note
+	default: // No plan works either way, but the figures say by how much.
+		doubt.Severity = finding.Warning
+	}
+	advice.AddFindings(doubt)
+	return advice, ctx.Err()
+}
+
+// sameAdvice reports whether two plans ask for the same change, or both fail for the same reason.
+func sameAdvice(a, b *plan.Proposal) bool {
+	sameKey := func(x, y plan.HotKey) bool { return x.Key == y.Key }
+	return a.Obstacle == b.Obstacle && a.Choice == b.Choice && a.Partitions == b.Partitions &&
+		a.Consumers == b.Consumers && a.Threads == b.Threads && slices.EqualFunc(a.HotKeys, b.HotKeys, sameKey)
+}
+
+// checkBytes warns if a plan in records overlooks that hashing spreads the bytes much less evenly.
+func (o *Request) checkBytes(ctx context.Context, advice *plan.Advice) error {
+	partitions := cmp.Or(advice.Plans[0].Partitions, advice.Demand.Partitions)
+	if o.Input == nil || advice.Demand.By != placement.Records || partitions == 0 {
+		return nil
+	}
+	if _, bytes := o.Traffic.Keys.Total(); bytes == 0 {
+		return nil
+	}
+	balance, err := placement.Spread(ctx, o.Traffic, o.Topic.Resized(partitions), placement.Options{})
+	if err != nil {
+		return err
+	}
+	if f, found := finding.Find(balance.Findings, finding.UnevenBytes); found {
+		advice.AddFindings(f)
+	}
+	return nil
+}
+
+// publish adds what deploys and checks a feasible plan.
+func (o *Request) publish(a *plan.Advice) (*views.PlanFile, error) {
+	a.AddFindings(o.Source.Findings...) // A doubt from reading the input can block the plan too.
+	o.Source.Findings = nil             // The advice has them, in the order of their importance for the plan.
+	planned, err := o.plannedGroups(a)
+	if err != nil {
+		return nil, err
+	}
+	best := a.Plans[0]
+	file := &views.PlanFile{
+		Schema: deploy.Schema, Topic: o.Name, Input: source.Name(o.Path), Basis: "simulated", Advice: a,
+		Hashing: o.Topic, Groups: planned, Source: o.origin(),
+	}
+	file.MarkInvented(o.Traffic)
+	if !best.Feasible {
+		file.Site = o.site(a, false) // A refusal can have the steps to a new topic.
+		return file, nil
+	}
+	if remedy := best.Remedy(); o.Redacted && remedy.Routes() && remedy != plan.Overflow {
+		a.Routing = nil // Pseudonyms route no records, and the limits need the routing.
+	} else {
+		file.Plan = a.Routing
+		file.ChooseSalts()
+		file.Contract = contract.ForPlan(o.Name, o.Topic.Resized(a.Demand.Partitions), o.Traffic, a)
+	}
+	for i, f := range a.Findings {
+		if f.Code == scan.UnknownPolicy && best.KeysMovedShare != nil && (*best.KeysMovedShare > 0 || best.Choice.Routes()) {
+			a.Findings[i].Severity = finding.Warning
+		}
+		if f.Code == scan.Aborted && o.MeasuresThroughput() { // Both rates count committed records, so they agree.
+			a.Findings[i].Severity = finding.Note
+		}
+	}
+	file.Site = o.site(a, file.Plan != nil)
+	return file, nil
+}
+
+// plannedGroups returns the groups with the consumers that each needs under the first plan. It adds the doubts that
+// their measurements raise to the advice.
+func (o *Request) plannedGroups(a *plan.Advice) (views.Groups, error) {
+	result := o.measuredGroups()
+	for _, g := range result.All {
+		g.Consumers = g.Readers
+		switch capacity := g.Capacity(o.LiveTopic); {
+		case !a.Plans[0].Feasible:
+			g.Consumers = 0
+		case g.Planned:
+			g.Consumers = a.Plans[0].Consumers
+		case capacity > 0 && a.Demand.By == placement.Records:
+			n, err := a.ConsumersFor(o.Traffic, o.Topic, capacity, g.Readers)
+			if err != nil {
+				return result, err
+			}
+			g.Consumers = n
+			if n == 0 {
+				a.AddFindings(finding.Finding{Code: lag.Unserved, Subject: g.Name, Value: capacity})
+			}
+		}
+	}
+	if o.Planned != nil {
+		a.AddFindings(o.Planned.Doubts(a, o.LiveTopic, result.Measured)...)
+	}
+	return result, nil
+}
+
+// measuredGroups returns the groups for a view.
+func (o *Request) measuredGroups() views.Groups {
+	result := groups.View(o.Groups)
+	result.Measured = o.MeasuresThroughput()
+	for _, g := range result.All {
+		g.Planned = g.Group == o.Planned
+		g.Readers = g.Group.Readers(o.LiveTopic)
+	}
+	return result
+}
+
+// noPlan returns the diagnosis instead of a plan. The demand is set if only the keys are missing.
+func (o *Request) noPlan(unkeyed *plan.Demand) *Answer {
+	report := views.LagReport{Groups: o.measuredGroups()}
+	return &Answer{Unplanned: &views.Unplanned{Topic: o.LiveTopic, LagReport: report, Unkeyed: unkeyed}}
+}
+
+// typicalTimes span what handlers take: work in memory, one database write, several of them, and a remote service.
+var typicalTimes = []time.Duration{time.Millisecond, 5 * time.Millisecond, 20 * time.Millisecond, 100 * time.Millisecond}
+
+// lacksOnlyTime reports whether the request would be complete with a processing time.
+func (o *Request) lacksOnlyTime() bool {
+	d := o.Demand
+	live := source.IsTopic(o.Path)
+	return d.ConsumerRate == 0 && d.Rate > 0 && d.By == placement.Records && !live && len(o.Keys) < 2 && o.OrderedBy == "" &&
+		!o.Stated.Watch
+}
+
+// compareTimes plans for each typical processing time. People often know their rate before they have a consumer.
+func (o *Request) compareTimes(ctx context.Context) (*Answer, error) {
+	if o.OnePlan {
+		return nil, exit.Usagef("steps and charts are for one plan; " + demand.GiveRate)
+	}
+	o.Demand.PerThread = true
+	o.Demand.ConsumerRate = 1 / typicalTimes[0].Seconds()
+	if err := cmp.Or(o.Read(ctx), o.Source.CheckUnused()); err != nil {
+		return nil, err
+	}
+	result := &views.TimeComparison{Input: source.Name(o.Path)}
+	bar := o.Source.Console.Progress("planning", len(typicalTimes))
+	defer bar.Close()
+	for _, t := range typicalTimes {
+		o.Demand.ConsumerRate = 1 / t.Seconds()
+		advice, err := plan.Advise(ctx, o.Traffic, o.Topic, o.Demand)
+		if err != nil {
+			return nil, o.Explain(err)
+		}
+		advice.AddFindings(o.Source.Findings...)
+		result.Times = append(result.Times, views.TimedAdvice{ProcessingSeconds: t.Seconds(), Advice: advice})
+		bar.Step()
+	}
+	return &Answer{Times: result}, nil
+}

@@ -1,0 +1,153 @@
+package planning
+
+import (
+	"fmt"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"time"
+
+	"github.com/keyspread/keyspread/bench/placement"
+	"github.com/keyspread/keyspread/bench/plan"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/source"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/views"
+)
+
+// site adds the files of a plan. The output of this run can be deployed only if it has the real keys.
+func (o *Request) site(a *plan.Advice, hasRealKeys bool) views.Site {
+	s := o.Source.Site(o.Name, o.Input, o.ConsumerAlias)
+	s.PlanFile = o.Output
+	if a.Demand.MeasuredRate {
+		s.Stated = o.Command.Without("output", "format", "figures", "chart") + o.measuredFlags()
+	}
+	s.SavedRate = o.Base != nil && !o.Stated.Rate && o.Traffic.Trace == nil && o.Traffic.Timeline == nil
+	if in := o.Input; in != nil {
+		p := in.Profile.Producer
+		hashed := p != nil && p.Exact && p.Client == o.Topic.Client.Name
+		if in.Scan != nil {
+			s.KeyField = in.Scan.KeyField
+		}
+		s.Switches = s.KeyField != "" || o.Source.Files.Columns.Partition == "-" && !hashed && o.Base == nil
+	}
+	if !o.SavesPlan || !hasRealKeys {
+		s.PlanFile = "plan.json"
+		if s.Switches { // The deployed plan may have that name, and is needed to go back.
+			s.PlanFile = "new-plan.json"
+		} else if o.Base != nil {
+			s.PlanFile = "new-" + filepath.Base(o.BasePath)
+		}
+		s.Save = o.repeatCommand(a) + " -o " + s.PlanFile
+	}
+	if o.Watch.Group == "" { // The steps concern every group, and not only a selected one.
+		for _, g := range o.Groups {
+			if g.HasOffsets() { // Otherwise it has no lag to show.
+				s.Groups = append(s.Groups, g.Name)
+			}
+		}
+		slices.Sort(s.Groups)
+	}
+	s.Live = source.IsTopic(o.Path)
+	if !s.Live {
+		return s
+	}
+	if t := o.Traffic.Timeline; t != nil && !o.Stated.Rate && o.Demand.By != placement.Bytes {
+		// The last bucket is usually incomplete, so the minute ends before it.
+		whole := t.Records[:len(t.Records)-1]
+		minute := whole[max(0, len(whole)-int(max(1, 60/t.Width))):]
+		for _, records := range minute {
+			s.LatestRate += float64(records) / float64(int64(len(minute))*t.Width)
+		}
+	}
+	s.FieldFlags = o.Command.Only("key", "tenant", "key-schema", "value-schema", "schema-registry")
+	if periods := o.Input.Scan.Periods; periods != nil { // check would read all, and judge the plan by an old peak.
+		s.FieldFlags += " --since " + periods[len(periods)-1].Since.Format(time.RFC3339)
+	}
+	return s
+}
+
+// origin returns what simulate needs to read the input of a plan again, or nil without an input.
+func (o *Request) origin() *views.Source {
+	if o.Input == nil {
+		return nil
+	}
+	s := &views.Source{Path: o.Path, Flags: map[string]string{}}
+	if path, err := scenario.RelativeSource(o.Output, s.Path); err == nil { // Standard input has no other name.
+		s.Path = path
+	}
+	for _, flag := range o.Command.Flags {
+		if slices.Contains(source.SavedFlags, flag.Name) {
+			s.Flags[flag.Name] = flag.Value
+		}
+	}
+	if scan := o.Input.Scan; scan != nil && source.IsTopic(s.Path) { // A relative time would mean other records tomorrow.
+		for flag, at := range map[string]time.Time{"since": scan.Since, "until": scan.Until} {
+			if !at.IsZero() {
+				s.Flags[flag] = at.Format(time.RFC3339Nano)
+			}
+		}
+		s.Periods = scan.Periods
+		s.IdleSeconds = scan.Idle.Truncate(time.Minute).Seconds() // Less is normal between two records.
+		s.Compacted = scan.Assignment.Compacted
+	}
+	return s
+}
+
+// periodFlags returns the flags that select the same records of a live topic again, each after a space. No flags
+// select two periods without all the records between them, so a later run must find those periods again.
+func (o *Request) periodFlags() (flags string) {
+	scan := o.Input.Scan
+	if len(scan.Periods) > 1 {
+		return ""
+	}
+	if !scan.Since.IsZero() {
+		flags += " --since " + scan.Since.Format(time.RFC3339Nano)
+	}
+	if !scan.Until.IsZero() {
+		flags += " --until " + scan.Until.Format(time.RFC3339Nano)
+	}
+	return flags
+}
+
+// repeatCommand returns a command that makes the same plan again. For a live topic, it states all that was measured.
+func (o *Request) repeatCommand(a *plan.Advice) string {
+	without := []string{"output", "format", "figures", "chart", "verbose", "redact", "steps"}
+	if !source.IsTopic(o.Path) {
+		return o.Command.Without(without...)
+	}
+	var limit string
+	if a.Demand.LimitsCount() && a.Demand.To == 0 { // The command states the throughput, which alone would allow more.
+		without = append(without, "max-partitions")
+		limit = fmt.Sprint(" --max-partitions ", a.Plans[0].Partitions)
+	}
+	command := o.Command.Without(append(without, "observe", "since", "until")...) + o.periodFlags() + o.measuredFlags() + limit
+	if o.Planned != nil && o.Planned.Assignor != "" && !o.Stated.Assignor {
+		command += " --assignor " + string(o.Planned.Assignor)
+	}
+	return command + " --observe 0s"
+}
+
+// measuredFlags states a measured throughput, and the group that the plan is for. Each flag follows a space.
+func (o *Request) measuredFlags() (flags string) {
+	if o.Demand.MeasuredRate {
+		flags = fmt.Sprintf(" --consumer-rate %s/s", strconv.FormatFloat(o.Demand.ConsumerRate, 'f', -1, 64))
+	}
+	if len(o.Groups) > 1 {
+		flags += " --group " + input.ShellQuote(o.Planned.Name)
+	}
+	return flags
+}
+
+// ReviewPage adds to a plan what its reviewers need to repeat it.
+func (o *Request) ReviewPage(file *views.PlanFile, version string) *views.ReviewPage {
+	page := &views.ReviewPage{PlanFile: file, Command: o.Command.Without(), Version: version}
+	if file.Site.Live {
+		page.Command = o.Command.Without("since", "until") + o.periodFlags()
+	}
+	if o.Input != nil {
+		page.Records, _ = o.Traffic.Keys.Total()
+		page.Keys = o.Traffic.Keys.Distinct()
+	}
+	return page
+}
