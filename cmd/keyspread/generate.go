@@ -2,18 +2,11 @@ package main
 
 import (
 	"fmt"
-	"io"
-	"path/filepath"
-	"strings"
-
-	"github.com/klauspost/compress/gzip"
-	"github.com/klauspost/compress/zstd"
 
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/console"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/exit"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka/verify"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/simulation"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/source"
 	"github.com/keyspread/keyspread/partition"
@@ -87,7 +80,7 @@ func defineGenerate(r *runner) action {
 				first.FullLabel(), units.Plural(first.Topic.Partitions, "partition"))
 		}
 		if topic == "" && !dryRun {
-			return nil, writeTrace(r, first)
+			return nil, simulation.WriteTrace(r.ctx, &r.out, first)
 		}
 		w, err := verify.NewWorkload(r.ctx, first)
 		if err != nil {
@@ -107,46 +100,6 @@ func parseRecordRate(text string) (float64, error) {
 		err = fmt.Errorf("%q is in bytes; give records, as in 1k/s", text)
 	}
 	return rate.PerSecond, err
-}
-
-func writeTrace(r *runner, c scenario.Case) error {
-	name, compression := strings.ToLower(r.out.Path), ""
-	if ext := filepath.Ext(name); ext == ".gz" || ext == ".zst" {
-		name = strings.TrimSuffix(name, ext)
-		compression = ext
-	}
-	switch filepath.Ext(name) {
-	case ".tsv", ".parquet", ".ndjson", ".jsonl", ".json":
-		return exit.Usagef("a trace is CSV; use -o %s", r.out.Path[:len(name)-len(filepath.Ext(name))]+".csv"+compression)
-	}
-	var records int64
-	err := r.out.Write(func(w io.Writer) (err error) {
-		var compressor io.WriteCloser
-		switch compression {
-		case ".gz":
-			compressor = gzip.NewWriter(w)
-		case ".zst":
-			compressor, _ = zstd.NewWriter(w) // Only options can fail.
-		}
-		if compressor != nil {
-			w = compressor
-		}
-		records, err = c.WriteTrace(r.ctx, w)
-		if err == nil && compressor != nil {
-			err = compressor.Close()
-		}
-		return err
-	})
-	if err != nil {
-		return err
-	}
-	if r.out.ToFile() {
-		r.console.Notef("wrote %s to %s", units.Plural(records, "record"), r.out.Path)
-	}
-	if c.Topic.Encoding != partition.Raw {
-		r.console.Notef("the keys are text; read them with --key-encoding %s", c.Topic.Encoding)
-	}
-	return nil
 }
 
 func produce(r *runner, w *verify.Workload, address, topic string, dryRun bool) error {

@@ -172,13 +172,8 @@ func (r *runner) consumerClientFlag() {
 		})
 }
 
-// consumerLibrary returns the library that the flags give to the consumers, or nil. It reads the text of --client,
-// because an alias such as kafka-streams says more about the consumers than its partitioner does.
-func (r *runner) consumerLibrary() *partition.Library {
-	library, _ := partition.LookupLibrary(r.consumerClient())
-	return library
-}
-
+// consumerClient names the library of the consumers. It reads the text of --client, because an alias such as
+// kafka-streams says more about the consumers than its partitioner does.
 func (r *runner) consumerClient() string {
 	return cmp.Or(r.cli.String("consumer-client"), r.cli.String("client"))
 }

@@ -135,7 +135,7 @@ func (o *planOptions) prepare(r *runner) error {
 	if o.Stated.PerTenant {
 		o.Demand.Choice = plan.PerTenant
 	}
-	if consumer := r.consumerLibrary(); consumer != nil {
+	if consumer, _ := partition.LookupLibrary(r.consumerClient()); consumer != nil {
 		o.Demand.ConsumerClient = consumer.Name
 		// Most Streams applications have state, and those do not start again after partitions have been added.
 		inherit(r, &o.Demand.Joined, consumer == partition.KafkaStreams, "joined")

@@ -2,10 +2,8 @@ package main
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 	"io"
-	"io/fs"
 	"os"
 	"os/user"
 	"path/filepath"
@@ -16,7 +14,6 @@ import (
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/console"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/exit"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka/redrive"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka/serde"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/policyfile"
@@ -95,15 +92,13 @@ Examples:
 
 // deadLetterOptions holds the flags that the commands on a dead-letter topic share.
 type deadLetterOptions struct {
-	journal string
-	filter  redrive.Filter
-	reason  string
-	load    redrive.LoadOptions
-	tail    deadletter.Tail // of a journal that was only read
+	source.DeadLetters
+	filter redrive.Filter
+	reason string
 }
 
 func (r *runner) journalFlag(o *deadLetterOptions) *option {
-	return bind(r, &o.journal, nonEmpty, "journal FILE", "the record of all decisions on this topic")
+	return bind(r, &o.Journal, nonEmpty, "journal FILE", "the record of all decisions on this topic")
 }
 
 // operator returns the name that the journal records for a decision. A container often has only a user ID.
@@ -138,7 +133,7 @@ func (r *runner) withDeadLetters(o *deadLetterOptions, write bool, use func(*red
 	if err != nil {
 		return err
 	}
-	if err := r.protectJournal(o.journal); err != nil {
+	if err := r.protectJournal(o.Journal); err != nil {
 		return err
 	}
 	if !o.filter.Until.IsZero() && !o.filter.Since.Before(o.filter.Until) {
@@ -146,71 +141,13 @@ func (r *runner) withDeadLetters(o *deadLetterOptions, write bool, use func(*red
 	}
 	o.filter.IDs = r.args[1:]
 	limitHeap(1e9) // A million dead letters fit. More make the garbage collector work harder.
-	return r.withDeadLetterCluster(address, func(c *kafka.Client) error {
-		if _, err := c.Topic(r.ctx, name); err != nil { // A misspelled topic must not leave a journal behind.
-			return err
-		}
-		queue, err := r.openJournal(o, write)
-		if err != nil {
-			return err
-		}
-		defer queue.Close()
-		bar := r.console.Progress("reading "+name, console.ShareSteps)
-		o.load.Progress = bar.Reach
-		topic, err := redrive.Load(r.ctx, c, name, queue, o.load)
-		bar.Close()
-		if err != nil {
-			return err
-		}
-		return use(topic)
-	})
-}
-
-func (r *runner) openJournal(o *deadLetterOptions, write bool) (*deadletter.Queue, error) {
-	if o.journal == "" {
-		return deadletter.New(deadletter.IdempotencyFirst)
-	}
-	if write && isMissing(o.journal) {
-		path, _ := filepath.Abs(o.journal)
-		r.console.Notef("creating the journal %q; if this topic has a journal elsewhere, its decisions do not apply", path)
-	}
-	defer r.console.Progress("reading the journal", 0).Close()
-	if write {
-		return deadletter.Open(o.journal, deadletter.IdempotencyFirst)
-	}
-	return source.ReadFile(r.ctx, &r.source, o.journal, o.readJournal)
-}
-
-// withDeadLetterCluster is like withCluster, but its demo has the dead-letter topic instead of the traffic.
-func (r *runner) withDeadLetterCluster(address string, use func(*kafka.Client) error) error {
-	if address != source.DemoAddress {
-		return r.source.WithCluster(r.ctx, address, use)
-	}
-	demo, err := redrive.StartDemo(r.ctx)
-	if err != nil {
-		return err
-	}
-	defer demo.Close()
-	client, err := kafka.Connect(r.ctx, new(kafka.Config), demo.ListenAddrs()[0], r.source.Connection.Timeout)
-	if err != nil {
-		return err
-	}
-	defer client.Close()
-	return use(client)
+	return r.source.WithDeadLetters(r.ctx, address, name, &o.DeadLetters, write, use)
 }
 
 // onDemo reports whether the first argument names a topic of the demo.
 func (r *runner) onDemo() bool {
 	address, _ := source.SplitTopicURL(r.args[0])
 	return address == source.DemoAddress
-}
-
-func (o *deadLetterOptions) readJournal(file io.Reader, name string) (queue *deadletter.Queue, err error) {
-	queue, o.tail, err = deadletter.Read(file, name)
-	if err == nil && queue == nil {
-		err = fmt.Errorf("%s: the journal is empty", name)
-	}
-	return queue, err
 }
 
 // protectJournal returns an error if --output would replace the journal, which may not exist yet.
@@ -220,11 +157,6 @@ func (r *runner) protectJournal(path string) error {
 		return exit.Usagef("--output %s would overwrite the journal; choose another file", r.out.Path)
 	}
 	return r.source.Protect(path)
-}
-
-func isMissing(path string) bool {
-	_, err := os.Stat(path)
-	return path != "" && errors.Is(err, fs.ErrNotExist)
 }
 
 // valueOptions holds the flags that say how to read the records in a dead-letter topic.
@@ -285,7 +217,8 @@ func (r *runner) openStore(o redrive.StoreOptions, user string) (*redrive.Store,
 }
 
 func defineRedriveStatus(r *runner) action {
-	o := deadLetterOptions{load: redrive.LoadOptions{Errors: true}}
+	var o deadLetterOptions
+	o.Load.Errors = true
 	var values valueOptions
 	var storeOptions redrive.StoreOptions
 	var ttl time.Duration
@@ -297,9 +230,9 @@ func defineRedriveStatus(r *runner) action {
 	r.connectionFlags()
 	r.outputFlags(reports.Prometheus)
 	return func() (d *reports.Document, err error) {
-		if isMissing(o.journal) { // Monitoring starts before the first decision.
-			r.console.Notef("the journal %q does not exist yet, so all records count as unresolved", o.journal)
-			o.journal = ""
+		if source.IsMissing(o.Journal) { // Monitoring starts before the first decision.
+			r.console.Notef("the journal %q does not exist yet, so all records count as unresolved", o.Journal)
+			o.Journal = ""
 		}
 		registry, err := r.source.Registry(r.ctx, values.registryURL)
 		if err := cmp.Or(err, r.conflict("lookup", "store-name")); err != nil {
@@ -320,9 +253,9 @@ func defineRedriveStatus(r *runner) action {
 					return err
 				}
 			}
-			status.Journal = o.journal
-			status.Chain = o.tail.Chain
-			status.TornBytes = o.tail.Torn
+			status.Journal = o.Journal
+			status.Chain = o.Tail.Chain
+			status.TornBytes = o.Tail.Torn
 			d = views.RedriveStatus(status)
 			return nil
 		})
@@ -469,8 +402,8 @@ func defineRedriveRun(r *runner) action {
 		err = cmp.Or(err, r.conflict("value-schema", "subject"), r.conflict("lookup", "store-name", "lost-store"))
 		switch {
 		case err != nil:
-		case isMissing(o.journal):
-			err = exit.Usagef("the journal %q does not exist; check the path, or run keyspread redrive approve first", o.journal)
+		case source.IsMissing(o.Journal):
+			err = exit.Usagef("the journal %q does not exist; check the path, or run keyspread redrive approve first", o.Journal)
 		case o.reason != "" && len(r.args) == 1 && !r.isSet(filterFlags...):
 			err = exit.Usagef("select the records that --not-applied is about, with IDs or with flags such as --class")
 		case store.Lookup != "" && run.TTL == 0:

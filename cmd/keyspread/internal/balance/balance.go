@@ -1,0 +1,241 @@
+// Package balance finds the load of each partition for the spread and assign commands. It places the keys of an input,
+// or takes the loads that a Kafka tool has measured. Start with [Request.Spread].
+package balance
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"os"
+	"slices"
+	"strings"
+
+	"github.com/keyspread/keyspread/bench/cluster"
+	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/bench/placement"
+	"github.com/keyspread/keyspread/bench/plan"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/exit"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/source"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/views"
+	"github.com/keyspread/keyspread/partition"
+)
+
+// A Request says how to place and weigh the keys of an input.
+type Request struct {
+	Source   *source.Reader
+	Settings input.Settings
+	By       placement.Weight // "" means the first unit that the input has
+
+	// These apply only to Spread.
+	Topic             string // selects one topic from the output of a Kafka tool
+	Brokers           string // their number, or a file that describes the topic; may be empty
+	Replication       int
+	StatedReplication bool // Replication is not a default, so that file must agree with it
+}
+
+// Spread returns the balance of an input for each client and partition count.
+func (o Request) Spread(ctx context.Context, path string) (*views.SpreadResults, error) {
+	o.Source.Files.Topic = o.Topic
+	times := input.NoTimes
+	switch {
+	case o.namesTimes():
+		times = input.Rows
+	case source.IsTopic(path): // The times of a topic need no parsing, and buckets take bounded memory.
+		times = input.Buckets
+	}
+	in, err := o.Source.Read(ctx, path, o.Settings, times)
+	if err != nil {
+		return nil, err
+	}
+	if in.Loads != nil && in.Loads[0].Assignment != nil {
+		return o.leaders(in)
+	}
+	assignment, err := o.assignment(ctx, in)
+	if err != nil {
+		return nil, err
+	}
+	if o.Settings.Partitions == nil && in.Traffic != nil && assignment != nil && len(assignment.Partitions) > 0 {
+		o.Settings.Partitions = []int{len(assignment.Partitions)}
+	}
+	results, err := o.balances(ctx, in, true)
+	if err != nil {
+		return nil, err
+	}
+	if in.Traffic != nil && o.Source.Files.Columns.Time != "-" {
+		if err := o.addBusiestWindows(ctx, path, in, results.Results); err != nil {
+			return nil, err
+		}
+	}
+	if results.Brokers, err = brokerShares(assignment, in, results.Results); err != nil {
+		return nil, err
+	}
+	for _, s := range results.Results {
+		s.Input = cmp.Or(s.Input, source.Name(path))
+	}
+	return results, nil
+}
+
+// balances returns the loads for every client and partition count, or the observed loads if
+// the input has no keys.
+func (o *Request) balances(ctx context.Context, in *input.Input, onlyInput bool) (*views.SpreadResults, error) {
+	partitions := o.Settings.Partitions
+	if in.Traffic == nil {
+		results, err := measureLoads(in, o.By)
+		differs := func(s *placement.Balance) bool {
+			return partitions != nil && !slices.Equal(partitions, []int{s.Partitions})
+		}
+		// With several inputs, the flags can be meant for another one.
+		if err == nil && onlyInput && (o.Settings.Clients != nil || slices.ContainsFunc(results.Results, differs)) {
+			err = exit.Usagef("%s has partition loads but no keys to place; remove --client and --partitions", in.Name)
+		}
+		return results, err
+	}
+	if _, bytes := in.Traffic.Keys.Total(); o.By == placement.Bytes && bytes == 0 {
+		return nil, exit.Usagef("--by bytes: %s has no sizes; add a column, as in key,count,bytes", in.Name)
+	}
+	partitions = o.Source.PartitionsOrDefault(partitions, in.Topic)
+	clients, err := o.Source.SupportedClients(source.ClientsOrDefault(o.Settings.Clients, in.Topic), func(c *partition.Client) error {
+		return c.Allows(slices.Max(partitions))
+	})
+	if err != nil {
+		return nil, err
+	}
+	bar := o.Source.Console.Progress("partition counts", len(clients)*len(partitions))
+	defer bar.Close()
+	results := new(views.SpreadResults)
+	options := placement.Options{By: o.By, Test: true, Seed: o.Source.Seed, Progress: bar.Step}
+	for _, client := range clients {
+		topic := partition.Topic{Client: client, Encoding: in.Topic.Encoding}
+		balances, err := placement.Spreads(ctx, in.Traffic, topic, partitions, options)
+		if err != nil {
+			return nil, err
+		}
+		results.Results = append(results.Results, balances...)
+	}
+	return results, nil
+}
+
+func (o *Request) namesTimes() bool {
+
+	return o.Source.Files.Columns.Time != "" && o.Source.Files.Columns.Time != "-"
+}
+
+// windowRows bounds the work on windows that the user has not asked for. Times make reading several times slower, and
+// take memory for each row. This many rows cost about a second, and a higher limit would cost more in proportion.
+const windowRows = 500_000
+
+// windowResults is the most results that get a window, because each takes several passes over the rows.
+const windowResults = 16
+
+// addBusiestWindows sets the busiest window of each result. A small file is read again for its times, so that neither
+// their cost nor their faults can affect the result for the whole period.
+func (o *Request) addBusiestWindows(ctx context.Context, path string, in *input.Input, results []*placement.Balance) error {
+	t := in.Traffic
+	unread := !o.namesTimes() && !source.IsTopic(path) && !source.IsGenerated(path)
+	untimed := in.Format == input.Keys || in.Format == input.Uniq || !unread && t.Timeline == nil
+	if untimed || len(results) > windowResults {
+		return nil
+	}
+	info, err := os.Stat(path)
+	repeatable := err == nil && info.Mode().IsRegular() || strings.HasPrefix(path, scenario.ExamplePrefix)
+	tooLarge := t.Keys.Len() > windowRows || unread && in.Rows > windowRows
+	if unread && !repeatable || tooLarge && !o.namesTimes() {
+		o.Source.Console.Note("showing only the whole period; if the input has times, plan finds its busiest window")
+		return nil
+	}
+	if unread {
+		o.Source.Files.Note = nil // The first reading has made the same remarks.
+		timed, err := o.Source.Load(ctx, path, o.Settings, input.Rows)
+		if err != nil {
+			o.Source.Console.Note("showing only the whole period, because the times cannot be read; plan says why")
+			return ctx.Err()
+		}
+		t = timed.Traffic
+		t.Observed = in.Traffic.Observed // It knows whether the clients are a what-if.
+	}
+	for _, b := range results {
+		client, err := partition.Lookup(b.Client)
+		if err != nil || t.Timeline == nil || b.Imbalance == nil { // Without a client, the keys do not give the loads.
+			continue
+		}
+		topic := partition.Topic{Client: client, Encoding: in.Topic.Encoding, Partitions: b.Partitions}
+		if finding.Blocked(t.FindingsOn(topic)) {
+			continue
+		}
+		if b.BusiestWindow, err = plan.BusiestWindow(t, topic, b.By); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// leaders reports on an input from kafka-topics --describe. Without --topic, it adds up all topics.
+func (o *Request) leaders(in *input.Input) (_ *views.SpreadResults, err error) {
+	const unused = "%s has leaders and replicas, but no keys or loads; remove %s"
+	switch {
+	case o.Settings.Partitions != nil:
+		return nil, exit.Usagef(unused, in.Name, "--partitions")
+	case o.Settings.Clients != nil:
+		return nil, exit.Usagef(unused, in.Name, "--client")
+	case o.By != "":
+		return nil, exit.Usagef(unused, in.Name, "--by")
+	case o.Brokers != "":
+		return nil, exit.Usagef(unused, in.Name, "--brokers")
+	}
+	if o.Topic != "" {
+		if in.Loads, err = source.SelectTopic(in.Loads, in.Name, o.Topic); err != nil {
+			return nil, err
+		}
+	}
+	all := in.Loads[0].Assignment
+	for _, l := range in.Loads[1:] {
+		all.Topic = ""
+		all.Partitions = append(all.Partitions, l.Assignment.Partitions...)
+	}
+	return &views.SpreadResults{Results: []*placement.Balance{}, Brokers: all.Load(cluster.Traffic{})}, nil
+}
+
+// assignment narrows the input to the selected topic and returns its assignment, or nil without --brokers.
+func (o *Request) assignment(ctx context.Context, in *input.Input) (_ *cluster.Assignment, err error) {
+	if in.Loads != nil && (o.Brokers != "" || o.Topic != "") {
+		if in.Loads, err = source.SelectTopic(in.Loads, in.Name, o.Topic); err != nil {
+			return nil, err
+		}
+		o.Topic = cmp.Or(o.Topic, in.Loads[0].Topic)
+	}
+	switch {
+	case o.Brokers != "":
+		return o.Source.ReadAssignment(ctx, o.Brokers, o.Topic, o.Replication, o.StatedReplication)
+	case o.Topic != "" && in.Traffic != nil:
+		return nil, exit.Usagef("keys cannot be selected by topic; remove --topic")
+	}
+	return nil, nil
+}
+
+// brokerShares puts the partition loads of one result on the brokers. It returns nil without an assignment.
+func brokerShares(
+	assignment *cluster.Assignment, in *input.Input, results []*placement.Balance,
+) (*cluster.Report, error) {
+	if assignment == nil {
+		return nil, nil
+	}
+	s := results[0]
+	switch n := len(assignment.Partitions); {
+	case s.Imbalance == nil:
+		return nil, exit.Usagef("--brokers needs the records or bytes of each partition; remove --brokers")
+	case len(results) > 1:
+		return nil, exit.Usagef("--brokers needs one client and one partition count; give one of each")
+	case in.Traffic == nil && n > 0 && n != s.Partitions:
+		return nil, fmt.Errorf("topic %q has %d partitions, but %s has %d; give the load of each partition of this topic",
+			assignment.Topic, n, in.Name, s.Partitions)
+	case n > s.Partitions:
+		return nil, exit.Usagef("topic %q has %d partitions and cannot shrink; use -p %[2]d", assignment.Topic, n)
+	}
+	var loads []float64
+	for _, l := range s.Load {
+		loads = append(loads, float64(s.Of(l.Records, l.Bytes)))
+	}
+	return assignment.Grow(s.Partitions).Load(cluster.Traffic{Mean: loads, Bytes: s.By == placement.Bytes}), nil
+}

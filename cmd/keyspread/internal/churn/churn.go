@@ -1,0 +1,108 @@
+// Package churn answers the churn command: which keys of an input move if its topic changes. See [Request.Run].
+package churn
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/bench/placement"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/console"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/exit"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/source"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/views"
+	"github.com/keyspread/keyspread/partition"
+)
+
+// A Request describes today's topic, and the changes to compare with it.
+type Request struct {
+	Source         *source.Reader
+	From           int            // today's partition count; 0 takes that of the input
+	Current        input.Settings // today's clients and key encoding
+	ConsumerClient string         // the consumers' library as the user named it; may be empty
+
+	To         []int                  // new partition counts
+	Sweep      int                    // if not 0, also rank all larger counts up to this one
+	ToClient   *partition.Client      // nil keeps the client
+	ToEncoding *partition.KeyEncoding // nil keeps the encoding
+	Effects    placement.EffectParameters
+}
+
+// Run reads an input, and finds the keys that each change moves.
+func (o Request) Run(ctx context.Context, path string) (*views.ChurnResults, error) {
+	stated := o.Current
+	if o.From > 0 {
+		stated.Partitions = []int{o.From}
+	}
+	in, err := o.Source.ReadKeys(ctx, path, stated, input.NoTimes)
+	if err != nil {
+		return nil, err
+	}
+	if source.Undecoded(in, stated) && o.ToEncoding != nil {
+		return nil, exit.Usagef("--to-key-encoding needs the values of the keys; %s", source.DecodeHint(in))
+	}
+	if source.HasOwnCount(path, in) {
+		o.From = cmp.Or(o.From, in.Topic.Partitions)
+	}
+	if o.From == 0 {
+		return nil, exit.Usagef("give the current partition count, for example -p %d", cmp.Or(in.Topic.Partitions, 12))
+	} else if o.Sweep > 0 && o.Sweep <= o.From {
+		return nil, exit.Usagef("--sweep %d must be greater than -p %d", o.Sweep, o.From)
+	}
+	results := &views.ChurnResults{
+		Compacted: in.Scan != nil && in.Scan.Assignment != nil && in.Scan.Assignment.Compacted,
+		Joined:    finding.Has(in.Traffic.Findings, input.WindowedKeys),
+	}
+	results.Consumer, _ = partition.LookupLibrary(o.ConsumerClient) // It is nil if the name is not a library.
+	if !finding.Blocked(o.Source.Findings) {
+		results.Site = new(o.Source.Site(source.TopicName(path, in), in, o.ConsumerClient))
+	}
+	clients := source.ClientsOrDefault(stated.Clients, in.Topic)
+	bar := o.Source.Console.Progress("partition counts", len(clients)*len(o.To)+max(0, o.Sweep-o.From))
+	defer bar.Close()
+	for _, client := range clients {
+		from := partition.Topic{Client: client, Encoding: in.Topic.Encoding}
+		to := partition.Topic{Client: cmp.Or(o.ToClient, client), Encoding: *cmp.Or(o.ToEncoding, &from.Encoding)}
+		if err := o.compare(ctx, in, from, to, bar, results); err != nil {
+			return nil, err
+		}
+	}
+	for _, c := range results.Changes {
+		c.Input = source.Name(path)
+	}
+	if results.Sweep != nil {
+		results.Sweep.Input = source.Name(path)
+	}
+	return results, nil
+}
+
+// compare appends the changes from one mapping to another to the results.
+func (o *Request) compare(
+	ctx context.Context, in *input.Input, from, to partition.Topic, bar *console.Bar, results *views.ChurnResults,
+) error {
+	counts := o.To
+	if counts == nil && o.Sweep == 0 {
+		if from == to {
+			return exit.Usagef("nothing changes; give --to, --to-client, --to-key-encoding or --sweep")
+		}
+		counts = []int{o.From}
+	}
+	err := cmp.Or(from.Client.Allows(o.From), to.Client.Allows(slices.Max(append([]int{o.Sweep}, counts...))))
+	if err != nil {
+		return exit.UsageError(err)
+	}
+	change := partition.Change{From: from.Resized(o.From), To: to.Resized(o.Sweep)}
+	options := placement.ChurnOptions{Effects: o.Effects, Consumer: results.Consumer, Progress: bar.Step}
+	changes, err := placement.Churns(ctx, in.Traffic, change, counts, options)
+	results.Changes = append(results.Changes, changes...)
+	if err == nil && o.Sweep > 0 {
+		results.Sweep, err = placement.SweepChurn(ctx, in.Traffic, change, options)
+	}
+	if err != nil && ctx.Err() == nil {
+		return fmt.Errorf("%s: %w; choose another key encoding", in.Name, err)
+	}
+	return err
+}

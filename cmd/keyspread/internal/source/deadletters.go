@@ -1,0 +1,94 @@
+package source
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+
+	"github.com/keyspread/keyspread/bench/consumer/deadletter"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/console"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka/redrive"
+)
+
+// DeadLetters says how to load a dead-letter topic.
+type DeadLetters struct {
+	Journal string // its file; "" means that there are no decisions
+	Load    redrive.LoadOptions
+	Tail    deadletter.Tail // set for a journal that was only read
+}
+
+// WithDeadLetters loads a dead-letter topic and its journal for the duration of use. With write, it locks the journal.
+func (r *Reader) WithDeadLetters(
+	ctx context.Context, address, name string, o *DeadLetters, write bool, use func(*redrive.Topic) error,
+) error {
+	return r.withDeadLetterCluster(ctx, address, func(c *kafka.Client) error {
+		if _, err := c.Topic(ctx, name); err != nil { // A misspelled topic must not leave a journal behind.
+			return err
+		}
+		queue, err := r.openJournal(ctx, o, write)
+		if err != nil {
+			return err
+		}
+		defer queue.Close()
+		bar := r.Console.Progress("reading "+name, console.ShareSteps)
+		o.Load.Progress = bar.Reach
+		topic, err := redrive.Load(ctx, c, name, queue, o.Load)
+		bar.Close()
+		if err != nil {
+			return err
+		}
+		return use(topic)
+	})
+}
+
+func (r *Reader) openJournal(ctx context.Context, o *DeadLetters, write bool) (*deadletter.Queue, error) {
+	if o.Journal == "" {
+		return deadletter.New(deadletter.IdempotencyFirst)
+	}
+	if write && IsMissing(o.Journal) {
+		path, _ := filepath.Abs(o.Journal)
+		r.Console.Notef("creating the journal %q; if this topic has a journal elsewhere, its decisions do not apply", path)
+	}
+	defer r.Console.Progress("reading the journal", 0).Close()
+	if write {
+		return deadletter.Open(o.Journal, deadletter.IdempotencyFirst)
+	}
+	return ReadFile(ctx, r, o.Journal, o.readJournal)
+}
+
+// withDeadLetterCluster is like WithCluster, but its demo has the dead-letter topic instead of the traffic.
+func (r *Reader) withDeadLetterCluster(ctx context.Context, address string, use func(*kafka.Client) error) error {
+	if address != DemoAddress {
+		return r.WithCluster(ctx, address, use)
+	}
+	demo, err := redrive.StartDemo(ctx)
+	if err != nil {
+		return err
+	}
+	defer demo.Close()
+	client, err := kafka.Connect(ctx, new(kafka.Config), demo.ListenAddrs()[0], r.Connection.Timeout)
+	if err != nil {
+		return err
+	}
+	defer client.Close()
+	return use(client)
+}
+
+func (o *DeadLetters) readJournal(file io.Reader, name string) (queue *deadletter.Queue, err error) {
+	queue, o.Tail, err = deadletter.Read(file, name)
+	if err == nil && queue == nil {
+		err = fmt.Errorf("%s: the journal is empty", name)
+	}
+	return queue, err
+}
+
+// IsMissing reports whether a path is given, and does not exist.
+func IsMissing(path string) bool {
+	_, err := os.Stat(path)
+	return path != "" && errors.Is(err, fs.ErrNotExist)
+}
