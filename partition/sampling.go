@@ -68,10 +68,8 @@ func (t *KeyTable) Extra(i int) Extra {
 
 // Counted returns the records and bytes that are known to belong to key i itself. Use it to rank or show keys.
 func (t *KeyTable) Counted(i int) (records, bytes int64) {
-	if t.sampling == nil {
-		return t.records[i], t.Bytes(i)
-	}
-	return t.records[i] - t.sampling.Extra[i].Records, t.Bytes(i) - t.sampling.Extra[i].Bytes
+	extra := t.Extra(i)
+	return t.records[i] - extra.Records, t.Bytes(i) - extra.Bytes
 }
 
 // IsUnlisted reports whether key i has an invented name and no load of its own, and only stands in for keys that the

@@ -5,8 +5,6 @@ import (
 	"fmt"
 	"math"
 
-	"github.com/twmb/murmur3"
-
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/salting/internal/sketch"
 )
@@ -38,9 +36,8 @@ type Heads struct {
 	Counters int
 	// Seed seeds the hashes that choose a key's second and later candidate partitions.
 	Seed uint64
-	// Candidate, if set, replaces hashing. It returns the j-th candidate partition of a key. Both
-	// j and the result are in [0, n).
-	Candidate func(key []byte, j, n int) int
+
+	replaced func(key []byte, j, n int) int // as in TwoChoices
 }
 
 // A HeadPolicy selects the partition for a record with a head key. Ties go to the first candidate.
@@ -64,31 +61,8 @@ func (w HeadPolicy) String() string {
 	return fmt.Sprintf("HeadPolicy(%d)", uint8(w))
 }
 
-// candidateStream is the [partition.Draw] stream for a key's third and later candidate partitions.
-const candidateStream = 112
-
-func (h Heads) candidate(key []byte, j, n int) int {
-	switch {
-	case h.Candidate != nil:
-		return h.Candidate(key, j, n)
-	case j < 2:
-		first, second := h.tail().Partitions(key, n)
-		return [2]int{first, second}[j]
-	}
-	return int(murmur3.SeedSum64(partition.Draw(h.Seed, candidateStream, 0, j), key) % uint64(n))
-}
-
-// tail returns the strategy for the less frequent keys.
-func (h Heads) tail() TwoChoices {
-	t := TwoChoices{Client: h.Client, Unkeyed: h.Unkeyed, Seed: h.Seed}
-	if h.Candidate != nil {
-		t.Candidates = func(key []byte, n int) (int, int) { return h.Candidate(key, 0, n), h.Candidate(key, 1, n) }
-	}
-	return t
-}
-
-// Builder returns the strategy's Builder, which fails on invalid parameters, redacted keys and
-// errors from [partition.NewMapping].
+// Builder returns the strategy's Builder, which fails on invalid parameters and with the errors of
+// [partition.NewMapping].
 func (h Heads) Builder() partition.Builder {
 	return func(keys *partition.KeyTable, partitions int) (partition.Router, error) {
 		if err := h.check(keys.Len()); err != nil {

@@ -39,8 +39,8 @@ func zipfRates(z float64) []float64 {
 
 func heads(policy salting.HeadPolicy, rates []float64) salting.Heads {
 	return salting.Heads{
-		Client: grouping, Unkeyed: javaUnkeyed, Policy: policy, Rates: rates, Candidate: candidate,
-	}
+		Client: grouping, Unkeyed: javaUnkeyed, Policy: policy, Rates: rates,
+	}.WithCandidates(candidate)
 }
 
 // Every policy must reproduce the reference results exactly when the head keys are known.

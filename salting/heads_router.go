@@ -25,7 +25,7 @@ type headRouter[P narrowInt] struct {
 
 	// These fields are used if head keys are detected at run time.
 	counters int
-	cache    map[uint64]*cachedCandidates // shared by all producers
+	cache    map[uint64][]int32 // the candidates so far of each head key, for all producers
 	producer []producer
 
 	head   []sketch.Estimate
@@ -40,23 +40,16 @@ type producer struct {
 	next    int64               // record count at which d is recomputed
 }
 
-// cachedCandidates holds the candidates computed so far for a detected head key.
-type cachedCandidates struct{ list []int32 }
-
 func newHeads[P narrowInt](h Heads, keys *partition.KeyTable, n int) (partition.Router, error) {
-	base, err := newTwoChoicesRouter[P](h.Policy.String(), h.tail(), keys, n)
+	tail := TwoChoices{Client: h.Client, Unkeyed: h.Unkeyed, Seed: h.Seed, replaced: h.replaced}
+	base, err := newTwoChoicesRouter[P](tail, keys, n)
 	if err != nil {
 		return nil, err
 	}
-	r := &headRouter[P]{twoChoicesRouter: *base, Heads: h, keys: keys, share: h.Share}
+	r := &headRouter[P]{twoChoicesRouter: *base, Heads: h, keys: keys, share: cmp.Or(h.Share, 1/float64(5*n))}
 	r.special = r.place
-	if r.share == 0 {
-		r.share = 1 / float64(5*n)
-	}
 	if h.Rates != nil {
-		if err := r.markHeadKeys(keys); err != nil {
-			return nil, err
-		}
+		r.markHeadKeys()
 		return r, nil
 	}
 	if r.counters = h.Counters; r.counters == 0 {
@@ -67,64 +60,45 @@ func newHeads[P narrowInt](h Heads, keys *partition.KeyTable, n int) (partition.
 		}
 		r.counters = int(c)
 	}
-	r.cache = make(map[uint64]*cachedCandidates)
+	r.cache = make(map[uint64][]int32)
 	return r, nil
 }
 
 // markHeadKeys selects the head keys from Rates and computes their candidates.
-func (r *headRouter[P]) markHeadKeys(keys *partition.KeyTable) error {
+func (r *headRouter[P]) markHeadKeys() {
 	total := 0.0
 	for _, rate := range r.Rates {
 		total += rate
 	}
-	type share struct {
-		key  int32
-		part float64
-	}
-	var head []share
+	var head []int32
+	var shares []float64
 	for k, rate := range r.Rates {
 		// Skip keys that the client does not hash.
 		if p := rate / total; p > r.share && r.choices[k+1].first >= 0 {
-			head = append(head, share{int32(k), p})
+			head = append(head, int32(k))
+			shares = append(shares, p)
+			r.choices[k+1] = choices[P]{headMarker, headMarker}
 		}
 	}
-	slices.SortFunc(head, func(a, b share) int { return cmp.Or(cmp.Compare(b.part, a.part), cmp.Compare(a.key, b.key)) })
-	set, parts := newKeySet(keys.Len()), make([]float64, len(head))
-	for i, s := range head {
-		set.add(s.key)
-		parts[i] = s.part
-		r.choices[s.key+1] = choices[P]{headMarker, headMarker}
-	}
-	r.known = newRankedSet(set)
-	r.knownCandidates = make([][]int32, len(head))
+	r.known = newRankedSet(newKeySet(r.keys.Len(), head...))
 	d := r.n
 	if r.Policy == DChoices {
-		d = minCandidates(parts, r.n)
+		slices.Sort(shares)
+		slices.Reverse(shares)
+		d = minCandidates(shares, r.n)
 	}
-	for _, s := range head {
-		candidates, err := r.candidates(nil, keys.Key(int(s.key)), d)
-		if err != nil {
-			return err
-		}
-		r.knownCandidates[r.known.rank(s.key)] = candidates
+	for _, k := range head {
+		r.knownCandidates = append(r.knownCandidates, r.candidates(nil, r.keys.Key(int(k)), d))
 	}
-	return nil
 }
 
 // candidates extends list to d candidate partitions. It does nothing if the key may use all
 // partitions.
-func (r *headRouter[P]) candidates(list []int32, key []byte, d int) ([]int32, error) {
-	if d >= r.n {
-		return list, nil
+func (r *headRouter[P]) candidates(list []int32, key []byte, d int) []int32 {
+	for d < r.n && len(list) < d {
+		list = append(list, int32(r.candidate(key, len(list), r.n)))
 	}
-	for j := len(list); j < d; j++ {
-		p := r.candidate(key, j, r.n)
-		if outOfRange(p, r.n) {
-			return nil, fmt.Errorf("%s: candidate %d of key %q is %d: must be from 0 to %d", r.Policy, j, key, p, r.n-1)
-		}
-		list = append(list, int32(p))
-	}
-	return list, nil
+	return list
 }
 
 // place routes record i, whose key is either a head key or not hashed by the client.
@@ -213,22 +187,15 @@ func (r *headRouter[P]) detectedCandidates(id uint64, key []byte, d int) []int32
 	if d >= r.n {
 		return nil
 	}
-	f := r.cache[id]
-	if f == nil {
+	list := r.cache[id]
+	if len(list) < d {
 		if len(r.cache) > 4*r.counters { // Bound the cache, which accumulates former head keys.
 			clear(r.cache)
 		}
-		f = new(cachedCandidates)
-		r.cache[id] = f
+		list = r.candidates(list, key, d)
+		r.cache[id] = list
 	}
-	if len(f.list) < d {
-		list, err := r.candidates(f.list, key, d)
-		if err != nil {
-			panic("salting: " + err.Error()) // Heads.Candidate returned an invalid partition.
-		}
-		f.list = list
-	}
-	return f.list[:d]
+	return list[:d]
 }
 
 // unknownKey is the bit that distinguishes hashed key IDs from key table indexes.

@@ -20,8 +20,8 @@ func TestHeadsByHand(t *testing.T) {
 	keys := table(t, "0123", "1200", "3100")
 	h := salting.Heads{
 		Client: client(t, "java"), Unkeyed: javaUnkeyed, Share: .2, Rates: []float64{70, 15, 15},
-		Policy: salting.WChoices, Candidate: digit,
-	}
+		Policy: salting.WChoices,
+	}.WithCandidates(digit)
 	b := batch(0, 0, 1, 0, 0, 0, 2, 0, 0)
 	b.Source = []int32{0, 0, 0, 0, 0, 1, 0, 0, 1}
 	// Producer 0's loads, one digit per partition: 1000, 1100, 1110, 1111, 2111, 2112.
@@ -67,13 +67,12 @@ func TestHeadsLowerBound(t *testing.T) {
 func TestHeadsErrors(t *testing.T) {
 	good := salting.Heads{Client: client(t, "java"), Unkeyed: javaUnkeyed}
 	for want, change := range map[string]func(h *salting.Heads){
-		"d-choices: head key share 1 must be":  func(h *salting.Heads) { h.Policy, h.Share = salting.DChoices, 1 },
-		"w-choices: -1 counters":               func(h *salting.Heads) { h.Counters = -1 },
-		"w-choices: got 1 rates for 2 keys":    func(h *salting.Heads) { h.Rates = []float64{1} },
-		"w-choices: rate of key 1 is NaN":      func(h *salting.Heads) { h.Rates = []float64{1, math.NaN()} },
-		"w-choices: share 1e-09 needs":         func(h *salting.Heads) { h.Share = 1e-9 },
-		"d-choices: candidates 4 and 9 of key": func(h *salting.Heads) { h.Policy, h.Candidate = salting.DChoices, digit },
-		"HeadPolicy(9): unknown head policy":   func(h *salting.Heads) { h.Policy = 9 },
+		"d-choices: head key share 1 must be": func(h *salting.Heads) { h.Policy, h.Share = salting.DChoices, 1 },
+		"w-choices: -1 counters":              func(h *salting.Heads) { h.Counters = -1 },
+		"w-choices: got 1 rates for 2 keys":   func(h *salting.Heads) { h.Rates = []float64{1} },
+		"w-choices: rate of key 1 is NaN":     func(h *salting.Heads) { h.Rates = []float64{1, math.NaN()} },
+		"w-choices: share 1e-09 needs":        func(h *salting.Heads) { h.Share = 1e-9 },
+		"HeadPolicy(9): unknown head policy":  func(h *salting.Heads) { h.Policy = 9 },
 	} {
 		h := good
 		change(&h)

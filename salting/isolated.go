@@ -64,8 +64,8 @@ func neighbour(buffer, key []byte, isolated []bool) (int, []byte) {
 	}
 }
 
-// Partitions reports for each of n partitions whether it is isolated. It fails if Keys breaks one of its rules.
-func (s Isolated) Partitions(n int) ([]bool, error) {
+// partitions reports for each of n partitions whether it is isolated. It fails if Keys breaks one of its rules.
+func (s Isolated) partitions(n int) ([]bool, error) {
 	if len(s.Keys) >= n {
 		return nil, fmt.Errorf("isolated: %d keys leave none of %d partitions for other keys; list at most %d",
 			len(s.Keys), n, n-1)
@@ -88,10 +88,10 @@ func (s Isolated) Partitions(n int) ([]bool, error) {
 }
 
 // Builder returns the Builder for the "isolated" strategy. wrapped routes the keys that are not listed.
-// Building fails with the errors of [Isolated.Partitions] and [Table.Find].
+// Building fails if Keys breaks one of its rules, and with the errors of [Table.Find].
 func (s Isolated) Builder(wrapped partition.Builder) partition.Builder {
 	return func(keys *partition.KeyTable, partitions int) (partition.Router, error) {
-		isolated, err := s.Partitions(partitions)
+		isolated, err := s.partitions(partitions)
 		if err != nil {
 			return nil, err
 		}

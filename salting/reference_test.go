@@ -216,7 +216,7 @@ func TestReferenceRuns(t *testing.T) {
 			if got := (maxState{maximum, state}); got != run.kg[i] {
 				t.Errorf("z=%v, W=%d: key grouping %v, want %v", run.z, n, got, run.kg[i])
 			}
-			two := salting.TwoChoices{Client: grouping, Unkeyed: unkeyed, Candidates: pair}
+			two := salting.TwoChoices{Client: grouping, Unkeyed: unkeyed}.WithCandidates(candidate)
 			maximum, state = routeReference(t, two.Builder(), keys, stream, n)
 			if got := (maxState{maximum, state}); got != run.pkg[i] {
 				t.Errorf("z=%v, W=%d: two choices %v, want %v", run.z, n, got, run.pkg[i])
@@ -242,8 +242,7 @@ func TestReferenceHash(t *testing.T) {
 		if got, want := referenceHash(13, []byte("k1"), n), []int{3, 8, 48, 48}[i]; got != want {
 			t.Errorf("W=%d: key grouping sends k1 to %d, want %d", n, got, want)
 		}
-		r, err := salting.TwoChoices{Client: grouping, Unkeyed: javaUnkeyed,
-			Candidates: pair}.Builder()(referenceKeys(t, 10_000), n)
+		r, err := salting.TwoChoices{Client: grouping, Unkeyed: javaUnkeyed}.WithCandidates(candidate).Builder()(referenceKeys(t, 10_000), n)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -312,7 +311,7 @@ func TestLognormalReferenceRuns(t *testing.T) {
 			if got := (float64(maximum) - mean) / float64(len(stream)); math.Abs(got-run.kg[i]) > 5.1e-5 {
 				t.Errorf("%s, W=%d: key grouping I/m = %.5f, want %.4f", run.name, w, got, run.kg[i])
 			}
-			two := salting.TwoChoices{Client: grouping, Unkeyed: javaUnkeyed, Candidates: pair}
+			two := salting.TwoChoices{Client: grouping, Unkeyed: javaUnkeyed}.WithCandidates(candidate)
 			maximum = routeCounting(t, two.Builder(), keys, stream, w, nil)
 			if got := maximum - len(stream)/w; got != run.pkg[i] {
 				t.Errorf("%s, W=%d: two choices I = %d, want %d", run.name, w, got, run.pkg[i])

@@ -1,7 +1,6 @@
 package salting
 
 import (
-	"fmt"
 	"slices"
 
 	"github.com/twmb/murmur3"
@@ -29,39 +28,41 @@ type TwoChoices struct {
 	Unkeyed partition.Unkeyed
 	// Seed seeds the hash for the second candidate.
 	Seed uint64
-	// Candidates, if set, replaces both hashes. It must return partitions in [0, n).
-	Candidates func(key []byte, n int) (first, second int)
+
+	// replaced lets tests use the hashes of the paper in place of those of the method candidate.
+	replaced func(key []byte, j, n int) int
 }
 
-// Partitions returns the two candidates for a key. The key must be one that the client hashes.
-func (t TwoChoices) Partitions(key []byte, n int) (first, second int) {
-	if t.Candidates != nil {
-		return t.Candidates(key, n)
+// candidateStream is the [partition.Draw] stream for the third and later candidates, which only [Heads] uses.
+const candidateStream = 112
+
+// candidate returns candidate j among n partitions, for a key that the client hashes.
+func (t *TwoChoices) candidate(key []byte, j, n int) int {
+	seed := t.Seed
+	switch {
+	case t.replaced != nil:
+		return t.replaced(key, j, n)
+	case j == 0:
+		return int(t.Client.Place(key, n))
+	case j > 1:
+		seed = partition.Draw(t.Seed, candidateStream, 0, j)
 	}
-	first, _ = t.Client.Place(key, n).Partition()
-	return first, t.second(key, n)
+	return int(murmur3.SeedSum64(seed, key) % uint64(n))
 }
 
-func (t TwoChoices) second(key []byte, n int) int {
-	return int(murmur3.SeedSum64(t.Seed, key) % uint64(n))
-}
-
-// Builder returns the Builder for the "two-choices" strategy, which fails on redacted keys,
-// invalid candidates and errors from [partition.NewMapping].
+// Builder returns the Builder for the "two-choices" strategy, which fails with the errors of
+// [partition.NewMapping].
 func (t TwoChoices) Builder() partition.Builder {
 	return func(keys *partition.KeyTable, partitions int) (partition.Router, error) {
-		const name = "two-choices"
 		switch {
 		case partitions <= 1<<7:
-			return newTwoChoicesRouter[int8](name, t, keys, partitions)
+			return newTwoChoicesRouter[int8](t, keys, partitions)
 		case partitions <= 1<<15:
-			return newTwoChoicesRouter[int16](name, t, keys, partitions)
+			return newTwoChoicesRouter[int16](t, keys, partitions)
 		}
-		return newTwoChoicesRouter[int32](name, t, keys, partitions)
+		return newTwoChoicesRouter[int32](t, keys, partitions)
 	}
 }
-
-func outOfRange(p, n int) bool { return p < 0 || p >= n }
 
 // A narrowInt holds a partition number or a negative marker. Using the smallest type keeps tables
 // in the CPU cache.
@@ -91,10 +92,7 @@ type twoChoicesRouter[P narrowInt] struct {
 	slot  [1]int32        // reused by routeByClient
 }
 
-// newTwoChoicesRouter builds the router. name is the strategy name used in errors.
-func newTwoChoicesRouter[P narrowInt](
-	name string, t TwoChoices, keys *partition.KeyTable, n int,
-) (*twoChoicesRouter[P], error) {
+func newTwoChoicesRouter[P narrowInt](t TwoChoices, keys *partition.KeyTable, n int) (*twoChoicesRouter[P], error) {
 	plain, err := partition.NewMapping(t.Client, t.Unkeyed)(keys, n)
 	if err != nil {
 		return nil, err
@@ -109,17 +107,10 @@ func newTwoChoicesRouter[P narrowInt](
 			r.choices[1+i] = choices[P]{clientMarker, clientMarker}
 			continue
 		}
-		second := 0
-		if t.Candidates == nil {
-			second = t.second(key, n)
-		} else {
-			var one int
-			if one, second = t.Candidates(key, n); outOfRange(one, n) || outOfRange(second, n) {
-				return nil, fmt.Errorf("%s: candidates %d and %d of key %q: must be from 0 to %d", name, one, second, key, n-1)
-			}
-			first = int32(one)
+		if t.replaced != nil {
+			first = int32(t.replaced(key, 0, n))
 		}
-		r.choices[1+i] = choices[P]{P(first), P(second)}
+		r.choices[1+i] = choices[P]{P(first), P(t.candidate(key, 1, n))}
 	}
 	return r, nil
 }
@@ -199,8 +190,7 @@ func (r *twoChoicesRouter[P]) RouteKey(key []byte, b *partition.Batch) int32 {
 // rejects the key.
 func (r *twoChoicesRouter[P]) choicesOf(key []byte, b *partition.Batch) (c choices[P], ok bool) {
 	if r.hashesKey(key) {
-		first, second := r.Partitions(key, r.n)
-		return choices[P]{P(first), P(second)}, true
+		return choices[P]{P(r.candidate(key, 0, r.n)), P(r.candidate(key, 1, r.n))}, true
 	}
 	slot := r.clientRouter.(partition.KeyRouter).RouteKey(key, b)
 	return singleChoice[P](slot), slot >= 0

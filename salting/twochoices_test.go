@@ -3,7 +3,6 @@ package salting_test
 import (
 	"math"
 	"slices"
-	"strings"
 	"testing"
 
 	"github.com/twmb/murmur3"
@@ -12,11 +11,8 @@ import (
 	"github.com/keyspread/keyspread/salting"
 )
 
-// candidates uses the key's first two digits as its candidate partitions.
-func candidates(key []byte, _ int) (first, second int) { return int(key[0] - '0'), int(key[1] - '0') }
-
 func TestTwoChoicesByHand(t *testing.T) {
-	two := salting.TwoChoices{Client: client(t, "java"), Unkeyed: javaUnkeyed, Candidates: candidates}
+	two := salting.TwoChoices{Client: client(t, "java"), Unkeyed: javaUnkeyed}.WithCandidates(digit)
 	r := build(t, two.Builder(), table(t, "01", "10", "12", "22"), 3)
 	b := batch(0, 0, 0, 1, 1, 2, 2, 3, 3, 0, 0)
 	b.Source = []int32{0, 0, 0, 0, 0, 0, 0, 0, 0, 9, 9}
@@ -42,7 +38,8 @@ func TestTwoChoicesDefaultCandidates(t *testing.T) {
 	whole := 0
 	for key := range int32(all) {
 		slots := route(r, batch(repeat(key, 10)...))
-		first, second := two.Partitions(keys.Key(int(key)), n)
+		parts, _ := salting.Parts(r, int(key))
+		first, second := int(parts[0]), int(parts[1])
 		if p, _ := java.Place(keys.Key(int(key)), n).Partition(); p != first {
 			t.Fatalf("the first choice of user-%d is %d, the client's is %d", key, first, p)
 		}
@@ -64,7 +61,7 @@ func TestTwoChoicesDefaultCandidates(t *testing.T) {
 }
 
 func TestTwoChoicesCountsNullKeys(t *testing.T) {
-	two := salting.TwoChoices{Client: client(t, "kafkajs"), Unkeyed: javaUnkeyed, Candidates: candidates}
+	two := salting.TwoChoices{Client: client(t, "kafkajs"), Unkeyed: javaUnkeyed}.WithCandidates(digit)
 	r := build(t, two.Builder(), table(t, "01"), 3)
 	if got, want := route(r, batch(-1, 0, 0, -1, 0)), []int32{0, 1, 0, 1, 0}; !slices.Equal(got, want) {
 		t.Errorf("%v, want %v", got, want)
@@ -78,10 +75,7 @@ func TestTwoChoicesCountsNullKeys(t *testing.T) {
 }
 
 func TestTwoChoicesErrors(t *testing.T) {
-	two := salting.TwoChoices{Client: client(t, "java"), Unkeyed: javaUnkeyed, Candidates: candidates}
-	if _, err := two.Builder()(table(t, "01", "04"), 3); err == nil || !strings.Contains(err.Error(), `candidates 0 and 4 of key "04": must be from 0 to 2`) {
-		t.Errorf("error %v does not name the candidate", err)
-	}
+	two := salting.TwoChoices{Client: client(t, "java"), Unkeyed: javaUnkeyed}.WithCandidates(digit)
 	if _, err := two.Builder()(table(t, "01"), 0); err == nil {
 		t.Error("0 partitions were accepted")
 	}
