@@ -75,17 +75,8 @@ func (c Codec) split(encoded []byte) (key []byte, salt int, ok bool) {
 		return nil, 0, false
 	}
 	digits := encoded[at+1:]
-	if len(digits) == 0 || len(digits) > len("2147483647") || digits[0] == '0' && len(digits) > 1 {
-		return nil, 0, false
-	}
-	number := int64(0)
-	for _, d := range digits {
-		if d < '0' || d > '9' {
-			return nil, 0, false
-		}
-		number = 10*number + int64(d-'0')
-	}
-	if number > maxSalt {
+	number, err := strconv.ParseUint(string(digits), 10, 31)
+	if err != nil || digits[0] == '0' && len(digits) > 1 {
 		return nil, 0, false
 	}
 	return encoded[:at:at], int(number), true

@@ -1,6 +1,9 @@
 package salting
 
-import "math"
+import (
+	"math"
+	"slices"
+)
 
 // A minTracker finds the least loaded partition among counts that never decrease. After a full
 // scan, it checks only the partitions that had the minimum, until they catch up with the others.
@@ -43,10 +46,8 @@ func (v *minTracker) refresh(counts []int64) {
 
 // scan rebuilds the candidates from all partitions and returns the minimum count.
 func (v *minTracker) scan(counts []int64) (minimum int64) {
-	minimum, v.othersMin = math.MaxInt64, math.MaxInt64
-	for _, c := range counts {
-		minimum = min(minimum, c)
-	}
+	minimum = slices.Min(counts)
+	v.othersMin = math.MaxInt64
 	if v.candidates == nil {
 		v.candidates = make([]int32, 0, len(counts))
 		v.tied = make([]int32, 0, len(counts))

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"container/heap"
 	"fmt"
+	"maps"
 	"math"
 	"slices"
 	"sort"
@@ -30,11 +31,8 @@ type phase struct {
 
 // Hot implements [Source]. Negative times use the first phase.
 func (s schedule) Hot(now int64) (keys []int32, until int64) {
-	next := sort.Search(len(s), func(i int) bool { return s[i].from > now })
+	next := max(1, sort.Search(len(s), func(i int) bool { return s[i].from > now }))
 	until = Forever
-	if next == 0 {
-		next = 1
-	}
 	if next < len(s) {
 		until = s[next].from
 	}
@@ -44,58 +42,20 @@ func (s schedule) Hot(now int64) (keys []int32, until int64) {
 // Ever returns the keys that are hot at some time and the keys that are hot at all times, in
 // ascending order. It queries s from time 0 to [Forever].
 func Ever(s Source) (ever, always []int32) {
-	for now := int64(0); ; {
+	phases := 0
+	hotIn := map[int32]int{} // the number of phases, by key
+	for now := int64(0); now != Forever; phases++ {
 		keys, until := s.Hot(now)
-		if now == 0 {
-			ever = slices.Clone(keys)
-			always = slices.Clone(keys)
-		} else {
-			ever = union(ever, keys)
-			always = intersection(always, keys)
-		}
-		if until == Forever {
-			return ever, always
+		for _, key := range keys {
+			hotIn[key]++
 		}
 		if until <= now {
 			panic("hotkeys: Source.Hot returned an expiry time that is not in the future")
 		}
 		now = until
 	}
-}
-
-// union merges two sorted sets.
-func union(a, b []int32) []int32 {
-	if isSubset(b, a) {
-		return a
-	}
-	all := append(slices.Clone(a), b...)
-	slices.Sort(all)
-	return slices.Compact(all)
-}
-
-// isSubset reports whether whole contains part. Both must be sorted.
-func isSubset(part, whole []int32) bool {
-	at := 0
-	for _, k := range part {
-		for at < len(whole) && whole[at] < k {
-			at++
-		}
-		if at == len(whole) || whole[at] != k {
-			return false
-		}
-	}
-	return true
-}
-
-// intersection returns the common elements of two sorted sets.
-func intersection(a, b []int32) []int32 {
-	both := make([]int32, 0, min(len(a), len(b)))
-	for _, k := range a {
-		if _, ok := slices.BinarySearch(b, k); ok {
-			both = append(both, k)
-		}
-	}
-	return both
+	ever = slices.Sorted(maps.Keys(hotIn))
+	return ever, slices.DeleteFunc(slices.Clone(ever), func(key int32) bool { return hotIn[key] < phases })
 }
 
 // Rates holds the known mean rate of each key in records/s: a base rate plus temporary changes.
@@ -116,8 +76,8 @@ type Window struct {
 	Rate     float64 // non-negative records/s; added to the base rate, except in Overrides
 }
 
-// Check reports the first invalid value.
-func (r Rates) Check() error {
+// check reports the first invalid value.
+func (r Rates) check() error {
 	if len(r.Base) > math.MaxInt32 {
 		return fmt.Errorf("%d keys exceed the limit of %d", len(r.Base), math.MaxInt32)
 	}
@@ -217,7 +177,7 @@ func (h *ranking) Pop() any {
 // schedule precomputes the hot keys for the whole run. Whenever a rate changes, it calls isHot for
 // each active key, fastest first, and stops at the first key that is not hot.
 func (r Rates) schedule(isHot func(rank int, rate, total float64) bool) (Source, error) {
-	if err := r.Check(); err != nil {
+	if err := r.check(); err != nil {
 		return nil, err
 	}
 	baseTotal := r.Unkeyed
