@@ -25,7 +25,7 @@ func (q Quotas) Admission() (Admission, error) {
 	return &buckets{Quotas: q, byTenant: map[int32]*Bucket{}}, nil
 }
 
-// buckets creates each tenant's bucket on first use. A nil bucket means unlimited.
+// buckets creates each tenant's bucket on first use.
 type buckets struct {
 	Quotas
 	byTenant map[int32]*Bucket
@@ -33,20 +33,15 @@ type buckets struct {
 
 // Admit implements [Admission].
 func (b *buckets) Admit(tenant int32, now, units int64) (at int64, ok bool) {
-	if tenant < 0 {
+	if tenant < 0 || b.Default == (Quota{}) {
 		return now, true
 	}
 	bucket, seen := b.byTenant[tenant]
 	if !seen {
-		if b.Default != (Quota{}) {
-			bucket = NewBucket(b.Default)
-		}
+		bucket = NewBucket(b.Default)
 		b.byTenant[tenant] = bucket
 	}
-	switch {
-	case bucket == nil:
-		return now, true
-	case b.Reject:
+	if b.Reject {
 		return now, bucket.Take(now, units)
 	}
 	return bucket.Wait(now, units), true

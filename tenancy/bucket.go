@@ -61,13 +61,11 @@ func (b *Bucket) Take(now, units int64) bool {
 func (b *Bucket) Wait(now, units int64) (at int64) {
 	full := b.after(b.fullAt(now), min(units, b.quota.Burst))
 	start := b.minus(full, b.refill)
-	if b.full = b.after(b.fullAt(now), units); b.full.ns > maxTime {
+	b.full = b.after(b.fullAt(now), units)
+	if b.full.ns > maxTime {
 		b.full = exactTime{ns: maxTime}
 	}
-	if start.compare(exactTime{ns: now}) <= 0 {
-		return now
-	}
-	return start.ceiling()
+	return max(now, start.ceiling())
 }
 
 // fullAt returns the time at which the bucket is full, but no earlier than now.

@@ -37,10 +37,7 @@ func (s Ranges) Builder(wrapped partition.Builder) partition.Builder {
 			return nil, err
 		}
 		j := layoutBuilder{keys: keys, build: wrapped}
-		if err := j.add(Range{Partitions: rest}); err != nil {
-			return nil, err
-		}
-		for _, r := range s.Ranges {
+		for _, r := range append([]Range{{Partitions: rest}}, s.Ranges...) {
 			if err := j.add(r); err != nil {
 				return nil, err
 			}
