@@ -55,7 +55,9 @@ func (d *Digests) Sweep(ctx context.Context, t *KeyTable, counts []int, yield fu
 	if d.Len() != t.Len() {
 		panic("partition: the digests belong to a different key table")
 	}
-	if d.narrow == nil || d.client.reduction.Dividend == nil {
+	// A bin holds its keys and its records in one word. For a million keys, that leaves room for 17 trillion records.
+	keyBits := bits.Len(uint(t.Len()))
+	if d.client.reduction.Dividend == nil || keyBits+bits.Len64(uint64(t.totalRecords)) > 64 {
 		return d.sweepEachCount(ctx, t, counts, yield)
 	}
 	multiples := commonMultiples(counts, max(1, min(sweepBins, d.Len())))
@@ -63,7 +65,7 @@ func (d *Digests) Sweep(ctx context.Context, t *KeyTable, counts []int, yield fu
 	workers := runtime.GOMAXPROCS(0)
 	batches := batched(multiples, workers)
 	return runWorkers(ctx, len(batches), func() func(i int) error {
-		s := newSweep(d, t)
+		s := newSweep(d, t, keyBits)
 		return func(i int) error { return s.run(ctx, batches[i], yield) }
 	})
 }
@@ -116,7 +118,7 @@ func runWorkers(ctx context.Context, jobs int, newWorker func() func(job int) er
 // sweepEachCount places every key at every count. It works for any reduction.
 func (d *Digests) sweepEachCount(ctx context.Context, t *KeyTable, counts []int, yield func(Histogram)) error {
 	counts = slices.Compact(slices.Sorted(slices.Values(counts)))
-	hasBytes := t.hasBytes()
+	hasBytes := t.totalBytes > 0
 	return runWorkers(ctx, len(counts), func() func(i int) error {
 		placements := make([]Placement, d.Len())
 		var kept Histogram
@@ -139,42 +141,29 @@ func (d *Digests) sweepEachCount(ctx context.Context, t *KeyTable, counts []int,
 	})
 }
 
-func (t *KeyTable) hasBytes() bool {
-	_, bytes := t.Total()
-	return bytes > 0
-}
-
 // A sweep holds one worker's buffers for counting keys by remainder.
 type sweep struct {
 	digests *Digests
 	table   *KeyTable
 
 	// keyBits is the number of low bits in a bin that count keys; the higher bits count records.
-	// It is 0 if both counts do not fit in 64 bits, and keys then get their own histogram.
 	keyBits int
 
 	zero struct{ records, keys, bytes int64 } // totals for keys with the PartitionZero rule
 
 	dividends []uint32 // hash of each key in the current block, before the modulo
 	weights   []uint64 // amount that each key adds to its bin
-	ones      []uint64 // all ones, for counting keys separately; nil unless keyBits is 0
 	bytes     []uint64 // byte count increments; nil if sizes are unknown
 
-	yielded    Histogram
-	sums, more []uint64 // scratch space for foldBins
+	yielded Histogram
+	sums    []uint64 // scratch space for foldBins
 }
 
-func newSweep(d *Digests, t *KeyTable) *sweep {
-	s := &sweep{digests: d, table: t}
-	var records int64
-	keys := 0
-	for i, r := range t.records {
-		switch {
-		case d.hashes(i):
-			records += r
-			keys++
-		case d.rules[i] == PartitionZero:
-			s.zero.records += r
+func newSweep(d *Digests, t *KeyTable, keyBits int) *sweep {
+	s := &sweep{digests: d, table: t, keyBits: keyBits}
+	for i, rule := range d.rules {
+		if rule == PartitionZero {
+			s.zero.records += t.records[i]
 			s.zero.keys++
 			s.zero.bytes += t.Bytes(i)
 		}
@@ -182,13 +171,7 @@ func newSweep(d *Digests, t *KeyTable) *sweep {
 	block := min(sweepBlock, d.Len())
 	s.dividends = make([]uint32, 0, block)
 	s.weights = make([]uint64, 0, block)
-	if keyBits := bits.Len(uint(keys)); keyBits+bits.Len64(uint64(records)) <= 64 {
-		s.keyBits = keyBits
-	}
-	if s.keyBits == 0 {
-		s.ones = slices.Repeat([]uint64{1}, block)
-	}
-	if t.hasBytes() {
+	if t.totalBytes > 0 {
 		s.bytes = make([]uint64, 0, block)
 	}
 	return s
@@ -197,8 +180,7 @@ func newSweep(d *Digests, t *KeyTable) *sweep {
 // A tally is a histogram of key hashes modulo one divisor.
 type tally struct {
 	divisor
-	bins  []uint64 // record counts, and usually key counts too; see sweep.keyBits
-	keys  []uint64 // key counts; nil if bins already holds them
+	bins  []uint64 // record and key counts; see sweep.keyBits
 	bytes []uint64 // nil if sizes are unknown
 }
 
@@ -207,9 +189,6 @@ func (s *sweep) run(ctx context.Context, multiples []countGroup, yield func(Hist
 	tallies := make([]tally, len(multiples))
 	for i, m := range multiples {
 		tallies[i] = tally{divisor: newDivisor(m.bins), bins: make([]uint64, m.bins)}
-		if s.ones != nil {
-			tallies[i].keys = make([]uint64, m.bins)
-		}
 		if s.bytes != nil {
 			tallies[i].bytes = make([]uint64, m.bins)
 		}
@@ -223,12 +202,9 @@ func (s *sweep) run(ctx context.Context, multiples []countGroup, yield func(Hist
 			a, b := tallies[i], tallies[min(i+1, len(tallies)-1)]
 			if i+1 == len(tallies) {
 				unused := make([]uint64, 1)
-				b = tally{newDivisor(1), unused, unused, unused}
+				b = tally{newDivisor(1), unused, unused}
 			}
 			countPair(a.divisor, b.divisor, a.bins, b.bins, s.dividends, s.weights)
-			if s.ones != nil {
-				countPair(a.divisor, b.divisor, a.keys, b.keys, s.dividends, s.ones)
-			}
 			if s.bytes != nil {
 				countPair(a.divisor, b.divisor, a.bytes, b.bytes, s.dividends, s.bytes)
 			}
@@ -256,11 +232,7 @@ func (s *sweep) load(from, to int) {
 			continue
 		}
 		s.dividends = append(s.dividends, dividend(s.digests.narrow[i]))
-		weight := uint64(s.table.records[i])
-		if s.ones == nil {
-			weight = weight<<s.keyBits | 1
-		}
-		s.weights = append(s.weights, weight)
+		s.weights = append(s.weights, uint64(s.table.records[i])<<s.keyBits|1)
 		if s.bytes != nil {
 			s.bytes = append(s.bytes, uint64(s.table.Bytes(i)))
 		}
@@ -281,21 +253,13 @@ func countPair(a, b divisor, binsOfA, binsOfB []uint64, dividends []uint32, weig
 func (s *sweep) histogram(t tally, n int) Histogram {
 	h := s.yielded.reset(n, t.bytes != nil)
 	s.sums = foldBins(s.sums, t.bins, n)
-	if t.keys == nil {
-		for p, bin := range s.sums {
-			h.Records[p] = int64(bin >> s.keyBits)
-			h.Keys[p] = int64(bin & (1<<s.keyBits - 1))
-		}
-	} else {
-		s.more = foldBins(s.more, t.keys, n)
-		for p, bin := range s.sums {
-			h.Records[p] = int64(bin)
-			h.Keys[p] = int64(s.more[p])
-		}
+	for p, bin := range s.sums {
+		h.Records[p] = int64(bin >> s.keyBits)
+		h.Keys[p] = int64(bin & (1<<s.keyBits - 1))
 	}
 	if t.bytes != nil {
-		s.more = foldBins(s.more, t.bytes, n)
-		for p, bin := range s.more {
+		s.sums = foldBins(s.sums, t.bytes, n)
+		for p, bin := range s.sums {
 			h.Bytes[p] = int64(bin)
 		}
 		h.Bytes[0] += s.zero.bytes

@@ -129,7 +129,7 @@ func weighted(t testing.TB, random *rand.Rand, keys int, records func() int64) *
 	return &table
 }
 
-// TestSweep compares Sweep with Place for packed bins ("light"), unpacked bins ("heavy") and
+// TestSweep compares Sweep with Place for packed bins ("light"), counts that do not fit into those ("heavy") and
 // several blocks ("many").
 func TestSweep(t *testing.T) {
 	testsize.Sequential(t)
