@@ -199,6 +199,7 @@ func parseInt(text string, bits int) (int64, error) {
 // would change the hash, because it escapes more characters and uses lower-case hex digits.
 func appendJSON(dst []byte, text string) []byte {
 	const digits = "0123456789ABCDEF"
+	const controls, letters = "\b\t\n\f\r", "btnfr"
 	dst = append(dst, '"')
 	for i := range len(text) {
 		switch b := text[i]; {
@@ -206,16 +207,8 @@ func appendJSON(dst []byte, text string) []byte {
 			dst = append(dst, '\\', b)
 		case b >= 0x20:
 			dst = append(dst, b)
-		case b == '\b':
-			dst = append(dst, '\\', 'b')
-		case b == '\t':
-			dst = append(dst, '\\', 't')
-		case b == '\n':
-			dst = append(dst, '\\', 'n')
-		case b == '\f':
-			dst = append(dst, '\\', 'f')
-		case b == '\r':
-			dst = append(dst, '\\', 'r')
+		case strings.IndexByte(controls, b) >= 0:
+			dst = append(dst, '\\', letters[strings.IndexByte(controls, b)])
 		default:
 			dst = append(dst, '\\', 'u', '0', '0', digits[b>>4], digits[b&15])
 		}
@@ -278,45 +271,35 @@ func (e KeyEncoding) Text(key []byte) string {
 	return string(key)
 }
 
+// javaClasses describes the Java object behind each encoding whose keys are not strings.
+var javaClasses = map[encodingKind]struct {
+	method   string
+	hashCode func(key []byte) uint32
+	size     int // of a serialised key, in bytes
+}{
+	int32Kind:      {"Integer.hashCode", binary.BigEndian.Uint32, 4},
+	int64Kind:      {"Long.hashCode", javaLongHash, 8},
+	uuidKind:       {"UUID.hashCode", javaUUIDTextHash, 36},
+	uuidBinaryKind: {"UUID.hashCode", javaUUIDHash, 16},
+}
+
 // ForEncoding adapts the client to keys in encoding e. Most clients hash bytes and are returned
 // unchanged.
 //
 // For integer and UUID keys, Spring and Flink use the Java object's hashCode. Pulsar's Java client
 // hashes the Base64 form of binary keys. An adapted client rejects keys of the wrong length.
 func (c *Client) ForEncoding(e KeyEncoding) *Client {
-	var name string
-	var hashCode func([]byte) uint32
-	var size int
-	switch e.kind {
-	case int32Kind:
-		name = "Integer.hashCode"
-		hashCode = javaIntegerHash
-		size = 4
-	case int64Kind:
-		name = "Long.hashCode"
-		hashCode = javaLongHash
-		size = 8
-	case uuidKind:
-		if c.preset == "pulsar-java" { // Pulsar hashes a text UUID as an ordinary string.
-			return c
-		}
-		name = "UUID.hashCode"
-		hashCode = javaUUIDTextHash
-		size = 36
-	case uuidBinaryKind:
-		name = "UUID.hashCode"
-		hashCode = javaUUIDHash
-		size = 16
-	default:
+	class, ok := javaClasses[e.kind]
+	if !ok || e.kind == uuidKind && c.preset == "pulsar-java" { // Pulsar hashes a text UUID as an ordinary string.
 		return c
 	}
 	object := *c
-	object.Text, object.Size = false, size
+	object.Text, object.Size = false, class.size
 	switch c.preset {
 	case "spring-hashcode":
-		object.hash = newHash32(name, 32, hashCode)
+		object.hash = newHash32(class.method, 32, class.hashCode)
 	case "flink":
-		object.hash = newFlinkHash(name, hashCode)
+		object.hash = newFlinkHash(class.method, class.hashCode)
 	case "pulsar-java":
 		object.hash = newHash32("javahash of Base64", 32, func(key []byte) uint32 {
 			return javaStringHash([]byte(base64.StdEncoding.EncodeToString(key)))

@@ -56,9 +56,6 @@ func javaStringHash(key []byte) uint32 {
 	return h
 }
 
-// javaIntegerHash returns Integer.hashCode of a 4-byte big-endian key.
-func javaIntegerHash(key []byte) uint32 { return binary.BigEndian.Uint32(key) }
-
 // javaLongHash returns Long.hashCode of an 8-byte big-endian key.
 func javaLongHash(key []byte) uint32 {
 	return binary.BigEndian.Uint32(key) ^ binary.BigEndian.Uint32(key[4:])

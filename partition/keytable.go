@@ -65,11 +65,7 @@ func NewKeyTable(c KeyColumns) (*KeyTable, error) {
 				i, e, end, len(c.Arena))
 		}
 		end = e
-		var bytes int64
-		if c.Bytes != nil {
-			bytes = c.Bytes[i]
-		}
-		if err := t.addToTotals(c.Records[i], bytes); err != nil {
+		if err := t.addToTotals(c.Records[i], t.Bytes(i)); err != nil {
 			return nil, err
 		}
 	}
@@ -226,8 +222,8 @@ func (t *KeyTable) WithRecords(records []int64) (*KeyTable, error) {
 			return nil, err
 		}
 	}
-	view.arena = view.arena[:len(view.arena):len(view.arena)]
-	view.ends = view.ends[:len(view.ends):len(view.ends)]
+	view.arena = slices.Clip(view.arena)
+	view.ends = slices.Clip(view.ends)
 	return &view, nil
 }
 

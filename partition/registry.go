@@ -224,12 +224,8 @@ func init() {
 	for i := range registry {
 		c := &registry[i]
 		c.preset = c.Name
-		if c.System == "" {
-			c.System = "Kafka"
-		}
-		if c.Unit == "" {
-			c.Unit = "partition"
-		}
+		c.System = cmp.Or(c.System, "Kafka")
+		c.Unit = cmp.Or(c.Unit, "partition")
 	}
 }
 
