@@ -1,10 +1,14 @@
 package partition_test
 
 import (
+	"cmp"
+	"encoding/json"
 	"fmt"
+	"slices"
+	"strings"
 	"testing"
 
-	"strings"
+	"gotest.tools/v3/assert"
 
 	"github.com/keyspread/keyspread/partition"
 )
@@ -88,4 +92,86 @@ func TestSystemLimits(t *testing.T) {
 			t.Errorf("%s with %d: %v, want %q", row.client, row.n, err, row.want)
 		}
 	}
+}
+
+func TestUnplacedReason(t *testing.T) {
+	kinesis := lookup(t, "kinesis")
+	for _, row := range []struct {
+		client *partition.Client
+		key    []byte
+		want   string
+	}{
+		{kinesis, []byte("a"), ""},
+		{lookup(t, "librdkafka-consistent"), nil, ""},
+		{lookup(t, "kafka-go"), []byte("a"), "round robin"},
+		{kinesis, nil, "a null key is not allowed"},
+		{kinesis, []byte{}, "an empty key is not allowed"},
+		{kinesis, []byte{0xff}, "not valid UTF-8"},
+		{kinesis, make([]byte, 257), "longer than 256 characters"},
+		{lookup(t, "flink").ForEncoding(partition.Int64), []byte("abc"), "3 bytes long instead of 8"},
+	} {
+		assert.Equal(t, row.client.UnplacedReason(row.key), row.want)
+	}
+}
+
+// The hashes of "abc" are from Kafka's UtilsTest and from RFC 1321, in decimal.
+func TestRawHash(t *testing.T) {
+	for name, want := range map[string]string{"java": "479470107", "kinesis": "191415658344158766168031473277922803570"} {
+		digest, _ := lookup(t, name).Digest([]byte("abc"))
+		assert.Equal(t, lookup(t, name).Raw(digest, 12), want)
+	}
+}
+
+func TestClientWithoutPartitioner(t *testing.T) {
+	assert.ErrorContains(t, (*partition.Client)(nil).Allows(1), "has no partitioner")
+	assert.ErrorContains(t, new(partition.Client).Allows(1), "has no partitioner")
+	assert.ErrorContains(t, partition.FromFunc("", nil).Allows(1), `"custom" has a nil function`)
+}
+
+// A preset that is named after its library is that library's default.
+func TestPresetProperties(t *testing.T) {
+	defaults := []string{
+		"java", "librdkafka", "franz-go", "sarama", "kafka-go", "kafka-python", "aiokafka", "kafkajs", "ruby-kafka",
+		"pulsar-java", "pulsar-go", "flink", "kinesis",
+	}
+	bits := map[string]int{"flink": 31, "kinesis": 128}
+	for _, c := range partition.Clients() {
+		assert.Equal(t, c.Default, slices.Contains(defaults, c.Name), c.Name)
+		assert.Equal(t, c.Explicit, c.Name == "spring-hashcode", c.Name)
+		assert.Check(t, c.IgnoresKey() || c.HashBits() == cmp.Or(bits[c.Name], 32), c.Name)
+	}
+	assert.Check(t, partition.Jump().Custom && partition.FromFunc("mine", nil).Custom)
+}
+
+func TestLookupSuggests(t *testing.T) {
+	const nothingNear = "the most common are java, librdkafka, sarama, franz-go and kafkajs"
+	for name, want := range map[string]string{
+		"Java":            `names are lower case, want "java"`,
+		"jxvx":            "did you mean java?", // Four letters allow two edits,
+		"jxxx":            nothingNear,          // but not three.
+		"kines":           "did you mean kinesis?",
+		"inesi":           "did you mean kinesis?",
+		"xxflink":         "did you mean flink?",
+		"juma":            "did you mean jump, java?", // The nearer name comes first.
+		"flink-connector": "did you mean flink?",
+		"confluent":       "did you mean confluent-dotnet, confluent-go, confluent-kafka-dotnet, confluent-kafka-go?",
+	} {
+		_, err := partition.Lookup(name)
+		assert.Error(t, err, fmt.Sprintf("unknown client %q: %s", name, want))
+	}
+}
+
+func TestTopicJSON(t *testing.T) {
+	text, err := json.Marshal([]partition.Topic{{}, partition.Topic{Encoding: partition.Int64}.WithDefaults().Resized(6)})
+	assert.NilError(t, err)
+	assert.Equal(t, string(text), `[null,{"client":"java","partitions":6,"keyEncoding":"int64","unit":"partition"}]`)
+}
+
+func TestPlacementIsAPartitionOrARule(t *testing.T) {
+	first := lookup(t, "java").Place([]byte("a"), 1)
+	assert.Equal(t, fmt.Sprint(first, first.Rule()), "0 hashed")
+	null := lookup(t, "java").Place(nil, 1)
+	assert.Equal(t, null.String(), "sticky")
+	assert.Equal(t, fmt.Sprint(null.Partition()), "0 false")
+	assert.Equal(t, partition.Rule(99).String(), "Rule(99)")
 }

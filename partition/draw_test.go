@@ -3,6 +3,8 @@ package partition
 import (
 	"math/bits"
 	"testing"
+
+	"gotest.tools/v3/assert"
 )
 
 // TestMixIsSplitMix64 uses the first outputs of Java's SplittableRandom for seeds 0 and 1.
@@ -55,4 +57,15 @@ func TestDrawAtIsDraw(t *testing.T) {
 			t.Fatalf("index %d: %#x, want %#x", i, got, want)
 		}
 	}
+}
+
+// Each argument selects an output of the SplitMix64 generator that the previous argument has seeded.
+func TestDrawChainsGenerators(t *testing.T) {
+	output := func(state uint64, n int) uint64 {
+		for range n {
+			state += goldenGamma
+		}
+		return mix(state)
+	}
+	assert.Equal(t, Draw(9, 2, 3, 4), output(output(output(output(9, 1), 2), 3), 4))
 }

@@ -5,8 +5,10 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/keyspread/keyspread/partition"
+	"gotest.tools/v3/assert"
 	"pgregory.net/rapid"
+
+	"github.com/keyspread/keyspread/partition"
 )
 
 func encoding(t testing.TB, name string) partition.KeyEncoding {
@@ -35,6 +37,7 @@ func TestKeyEncodings(t *testing.T) {
 		{"int32", "2147483647", "7fffffff"},
 		{"json", "A", hex.EncodeToString([]byte(`"A"`))},
 		{"json", "", "2222"},
+		{"json", " ", "222022"},
 		{"json", "<é\u2028\"\\/\x7f", hex.EncodeToString([]byte("\"<é\u2028\\\"\\\\/\x7f\""))},
 		{"json", "\n\x1b", hex.EncodeToString([]byte(`"\n\u001B"`))},
 		{"json", "\b\t\f\r\v", hex.EncodeToString([]byte(`"\b\t\f\r\u000B"`))},
@@ -81,6 +84,8 @@ func TestBadKeys(t *testing.T) {
 		{"int64", "9223372036854775808", "does not fit in int64"},
 		{"uuid", "fd7af248-ce5c-46a5-93d7", "not a UUID"},
 		{"uuid", "fd7af248_ce5c_46a5_93d7_1c0c9005b99d", "not a UUID"},
+		{"uuid", "fd7af248-ce5c-46a5-93d7_1c0c9005b99d", "not a UUID"},
+		{"uuid", "fd7af248_ce5c-46a5-93d7-1c0c9005b99d", "not a UUID"},
 		{"hex", "abc", "not hexadecimal"},
 		{"hex", "zz", "not hexadecimal"},
 		{"base64", "AP8==", "not base64"},
@@ -199,4 +204,84 @@ func TestPulsarBinaryKeys(t *testing.T) {
 	if got := pulsar.ForEncoding(partition.Int64).Place([]byte("short"), 12); got.Decided() {
 		t.Errorf("5 bytes as a long: partition %v, want refused", got)
 	}
+}
+
+func TestEncodingNames(t *testing.T) {
+	names := []string{"raw", "json", "uuid", "avro-string:7", "avro:7", "avro:8", "protobuf:7", "protobuf:7:shop.Key"}
+	for _, name := range names {
+		text, err := encoding(t, name).MarshalText()
+		assert.NilError(t, err)
+		assert.Equal(t, string(text), name)
+		for _, other := range names {
+			assert.Equal(t, encoding(t, name).Equal(encoding(t, other)), name == other, "%s and %s", name, other)
+		}
+	}
+}
+
+func TestSchemaNeedsACodec(t *testing.T) {
+	bare := encoding(t, "protobuf:7:shop.Key")
+	_, err := bare.AppendKey(nil, "61")
+	assert.Error(t, err, "protobuf:7:shop.Key needs its schema")
+	schema, needed := bare.Schema()
+	assert.Check(t, needed)
+	assert.Equal(t, schema, partition.KeySchema{Format: "protobuf", ID: 7, Message: "shop.Key"})
+
+	complete := schema.WithCodec(partition.Hex)
+	key, err := complete.AppendKey(nil, "61")
+	assert.NilError(t, err)
+	assert.Equal(t, string(key), "a")
+	assert.Equal(t, complete.Text(key), "61")
+	assert.Check(t, complete.Equal(bare))
+}
+
+func TestTextOfSerialisedKeys(t *testing.T) {
+	for _, row := range []struct{ encoding, key, want string }{
+		{"int32", "\xff\xff\xff\xf4", "-12"},
+		{"int64", "\x00\x00\x00\x00\x00\x00\x22\x7f", "8831"},
+		{"uuid-binary", "0123456789abcdef", "30313233-3435-3637-3839-616263646566"},
+		{"hex", "\x00\xff", "00ff"},
+		{"base64", "\x00\xff", "AP8="},
+		{"json", `"a\n"`, "a\n"},
+		{"avro-string:1", "\x00\x00\x00\x00\x01\x04ab", "ab"},
+		{"avro-string:1", "\x00\x00\x00\x00\x01\x00", ""},
+	} {
+		assert.Equal(t, encoding(t, row.encoding).Text([]byte(row.key)), row.want)
+		assert.Equal(t, partition.Raw.Text([]byte(row.key)), row.key)
+	}
+	for _, name := range []string{"int32", "int64", "uuid-binary", "json", "avro-string:1"} {
+		assert.Equal(t, encoding(t, name).Text([]byte("invalid")), "invalid")
+	}
+}
+
+func TestKeyText(t *testing.T) {
+	long := strings.Repeat("é", 64)
+	for text, name := range map[string]string{
+		"a": "a", "": `""`, "null": `"null"`, "a b": `"a b"`, "\xc3(": "0xc328", long: long, long + "x": long + "…",
+	} {
+		assert.Equal(t, partition.TextOf(text).Name(), name)
+		key, err := partition.TextOf(text).Bytes()
+		assert.NilError(t, err)
+		assert.DeepEqual(t, key, []byte(text))
+	}
+	key, err := partition.KeyText{}.Bytes()
+	assert.Check(t, key == nil && err == nil)
+	_, err = partition.KeyText{KeyHex: "zz"}.Bytes()
+	assert.ErrorContains(t, err, `keyHex "zz"`)
+}
+
+func TestJoinKey(t *testing.T) {
+	assert.Equal(t, string(partition.JoinKey([][]byte{[]byte("acme"), {}, []byte("eu")})), "acme::eu")
+	assert.Check(t, partition.JoinKey([][]byte{[]byte("acme"), nil}) == nil)
+}
+
+// The String "a" and the number 97 have the same hash code in Java.
+func TestObjectsWithEqualHashCodes(t *testing.T) {
+	for _, name := range []string{"flink", "spring-hashcode"} {
+		c := lookup(t, name)
+		numbers := c.ForEncoding(partition.Int32)
+		assert.Equal(t, numbers.Place([]byte{0, 0, 0, 97}, 1000), c.Place([]byte("a"), 1000))
+		assert.Equal(t, numbers.HashBits(), c.HashBits())
+	}
+	pulsar := lookup(t, "pulsar-java")
+	assert.Equal(t, pulsar.ForEncoding(partition.UUID), pulsar)
 }

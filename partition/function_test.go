@@ -6,6 +6,7 @@ import (
 	"hash/fnv"
 	"math"
 	"math/rand/v2"
+	"runtime"
 	"strings"
 	"testing"
 
@@ -87,7 +88,7 @@ func TestFuncFaults(t *testing.T) {
 		name, want string
 		f          func(key []byte, n int) int
 	}{
-		{"too high", "partition 12 is out of range", func(_ []byte, n int) int { return n }},
+		{"too high", "partition 12 is out of range: want 0 to 11", func(_ []byte, n int) int { return n }},
 		{"negative", "partition -1 is out of range", func([]byte, int) int { return -1 }},
 		{"panic", "function_test.go:", func(key []byte, _ int) int { panic(string(key)) }},
 		{"index", "index out of range", func(key []byte, _ int) int { return int(key[99]) }},
@@ -109,5 +110,46 @@ func TestFuncFaults(t *testing.T) {
 		assert.Check(t, !strings.Contains(err.Error(), "secret"), err)
 		fault, _ := errors.AsType[*partition.Fault](err)
 		assert.Check(t, strings.HasPrefix(fault.Key.Reveal(), "secret-"))
+	}
+}
+
+func TestRecoverNamesTheLineOfThePanic(t *testing.T) {
+	var site string
+	err := func() (err error) {
+		defer partition.Recover(&err)
+		_, file, line, _ := runtime.Caller(0)
+		site = fmt.Sprintf("%s:%d", file, line+2)
+		site += []string{}[line]
+		return nil
+	}()
+	assert.Check(t, strings.HasPrefix(err.Error(), "panic at "+site+": runtime error: index out of range"), err)
+}
+
+func TestFuncThatChangesItsAnswerLater(t *testing.T) {
+	keys := tableOf(t, nil, []keyRow{{key: "a"}, {key: "b"}})
+	for name, use := range map[string]func(*partition.Client, partition.Router){
+		"a router checks its first record": func(_ *partition.Client, r partition.Router) {
+			r.Route(&partition.Batch{Time: []int64{0}, Key: []int32{0}}, []int32{0})
+		},
+		"a client asks for its first key again": func(c *partition.Client, _ partition.Router) {
+			for range 127 {
+				c.Place([]byte("other"), 2)
+			}
+		},
+	} {
+		shift := 0
+		client := partition.FromFunc("mine", func(key []byte, n int) int { return (int(key[0]) + shift) % n })
+		client.Null = partition.Hashed // No record has the null key, so the function must not get it.
+		assert.Equal(t, partition.NewDigests(keys, client).PlaceKey(1, 1), partition.Placement(0))
+		router, err := partition.NewMapping(client, partition.DefaultUnkeyed(client))(keys, 2)
+		assert.NilError(t, err)
+		try := func() (err error) {
+			defer partition.Recover(&err)
+			use(client, router)
+			return nil
+		}
+		assert.NilError(t, try(), name)
+		shift = 1
+		assert.ErrorContains(t, try(), "partition 1 and then 0", name)
 	}
 }

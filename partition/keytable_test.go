@@ -3,10 +3,13 @@ package partition_test
 import (
 	"fmt"
 	"math"
+	"strings"
 	"testing"
 
-	"github.com/keyspread/keyspread/partition"
+	"gotest.tools/v3/assert"
 	"pgregory.net/rapid"
+
+	"github.com/keyspread/keyspread/partition"
 )
 
 func TestKeyTable(t *testing.T) {
@@ -230,4 +233,49 @@ func TestDigests(t *testing.T) {
 			}
 		}
 	})
+}
+
+func keysIn(table *partition.KeyTable) string {
+	var names []string
+	for i := range table.Len() {
+		names = append(names, table.Text(i, partition.Raw).Name())
+	}
+	return strings.Join(names, " ")
+}
+
+func TestViewsWithOtherKeys(t *testing.T) {
+	table := tableOf(t, nil, []keyRow{{key: "61"}, {key: "null"}, {key: "6263"}, {key: ""}})
+	renamed := table.Renamed(map[int][]byte{0: []byte("a-much-longer-name"), 2: []byte("x")})
+	assert.Equal(t, keysIn(renamed), `a-much-longer-name null x ""`)
+
+	encoded, err := table.Encode(partition.Hex)
+	assert.NilError(t, err)
+	assert.Equal(t, keysIn(encoded), `a null bc ""`)
+	assert.Equal(t, encoded.Name(2, partition.Hex), partition.KeyName("6263"))
+	assert.Check(t, encoded.Name(1, partition.Hex).IsZero())
+
+	decoded, err := encoded.Decode(partition.Hex)
+	assert.NilError(t, err)
+	assert.Equal(t, keysIn(decoded), `61 null 6263 ""`)
+	assert.Equal(t, keysIn(table), `61 null 6263 ""`)
+
+	_, err = renamed.Encode(partition.Hex)
+	assert.ErrorContains(t, err, `key "a-much-longer-name": not hexadecimal`)
+	_, err = table.Decode(partition.Int64)
+	assert.ErrorContains(t, err, `key "61": not serialised as int64`)
+}
+
+func TestNullIndex(t *testing.T) {
+	for want, rows := range map[int][]keyRow{-1: {{key: ""}}, 0: {{key: "null"}}, 1: {{key: "a"}, {key: "null"}}} {
+		table := tableOf(t, nil, rows)
+		assert.Equal(t, table.NullIndex(), want)
+		assert.Equal(t, table.HasNull(), want >= 0)
+	}
+}
+
+func TestSizesMayStartLate(t *testing.T) {
+	table := tableOf(t, nil, append(make([]keyRow, 20), keyRow{"a", 1, 1, 0}))
+	assert.NilError(t, table.Count(3, 1, 1))
+	assert.NilError(t, table.Count(3, 1, 0))
+	assert.DeepEqual(t, []int64{table.Bytes(0), table.Bytes(3), table.Bytes(20)}, []int64{0, 1, 1})
 }

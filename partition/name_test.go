@@ -35,3 +35,15 @@ func TestNameSurvivesJSON(t *testing.T) {
 		assert.Assert(t, got == want, string(text))
 	}
 }
+
+func TestNamesKeepTheirKind(t *testing.T) {
+	for kind, named := range map[string]func(string) partition.Name{
+		"key": partition.KeyName, "tenant": partition.TenantName, "member": partition.MemberName,
+	} {
+		name := named("a")
+		assert.NilError(t, name.UnmarshalText([]byte("b")))
+		assert.Equal(t, name.Kind(), kind)
+		assert.Check(t, name.Equal(named("b")) && !name.Equal(named("a")), kind)
+		assert.Equal(t, named("").IsZero(), kind != "key")
+	}
+}

@@ -5,10 +5,11 @@ import (
 	"fmt"
 	"math"
 	"math/rand/v2"
+	"slices"
+	"strconv"
 	"testing"
 
-	"slices"
-
+	"gonum.org/v1/gonum/floats/scalar"
 	"pgregory.net/rapid"
 )
 
@@ -320,40 +321,40 @@ func TestFlinkKeyGroups(t *testing.T) {
 // TestKnownImbalance measures the imbalances that the warning quotes, and checks that nearby counts
 // are balanced.
 func TestKnownImbalance(t *testing.T) {
-	if testing.Short() {
-		t.Skip("runs in make test-long")
+	var keys KeyTable
+	for i := range int64(100_000) {
+		if _, err := keys.Add(strconv.AppendInt([]byte("user-"), i, 10), 1, 0, 0); err != nil {
+			t.Fatal(err)
+		}
 	}
-	const keys = 100_000
-	imbalance := func(c *Client, format string, n int) float64 {
+	placements := make([]Placement, keys.Len())
+	imbalance := func(d *Digests, n int) float64 {
+		d.Place(placements, n)
 		load := make([]int, n)
-		for i := range keys {
-			p, ok := c.Place(fmt.Appendf(nil, format, i), n).Partition()
-			if !ok {
-				t.Fatalf("%s did not place the key", c.Name)
-			}
+		for _, p := range placements {
 			load[p]++
 		}
-		return float64(slices.Max(load)) * float64(n) / keys
+		return float64(slices.Max(load)*n) / float64(keys.Len())
 	}
 	warned := 0
-	for _, c := range Clients() {
+	for _, name := range []string{"java", "librdkafka", "sarama", "kafkajs-legacy", "spring-hashcode", "pulsar-java", "pulsar-go"} {
+		c := client(t, name)
+		d := NewDigests(&keys, c)
 		if c.KnownImbalance(31) == 0 {
-			if c.hash.Sum32 != nil && c.reduction.Dividend != nil && !c.IgnoresKey() {
-				if got := imbalance(c, "user-%d", 31); got > 1.1 {
-					t.Errorf("%s: imbalance %.2f at 31, and no warning", c.Name, got)
-				}
+			if got := imbalance(d, 31); got > 1.1 {
+				t.Errorf("%s: imbalance %.2f at 31, and no warning", c.Name, got)
 			}
 			continue
 		}
 		warned++
 		for _, n := range []int{30, 31, 32, 60, 62, 64, 93, 124} {
 			want := c.KnownImbalance(n)
-			if got := imbalance(c, "user-%d", n); got < want-0.1 || got > want+0.1 {
+			if got := imbalance(d, n); !scalar.EqualWithinAbs(got, want, 0.1) {
 				t.Errorf("%s at %d: imbalance %.2f, but the warning quotes %v", c.Name, n, got, want)
 			}
 		}
 		for _, n := range []int{12, 24, 29, 33, 36, 48, 61, 63} {
-			if got := imbalance(c, "user-%d", n); c.KnownImbalance(n) != 0 || got > 1.1 {
+			if got := imbalance(d, n); c.KnownImbalance(n) != 0 || got > 1.1 {
 				t.Errorf("%s at %d: imbalance %.2f, known imbalance %v", c.Name, n, got, c.KnownImbalance(n))
 			}
 		}

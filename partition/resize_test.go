@@ -253,6 +253,7 @@ func TestUnmaskedExpectation(t *testing.T) {
 func TestNoExpectation(t *testing.T) {
 	for what, c := range map[string]partition.Change{
 		"ignored keys":      {From: side(t, "kafka-go", 6, "raw"), To: side(t, "java", 6, "raw")},
+		"equal hash codes":  {From: side(t, "flink", 6, "int32"), To: side(t, "flink", 6, "int64")},
 		"correlated hashes": {From: side(t, "spring-hashcode", 6, "int32"), To: side(t, "spring-hashcode", 6, "int64")},
 	} {
 		if share := c.Expected(); !math.IsNaN(share) {

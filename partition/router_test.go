@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"gonum.org/v1/gonum/stat/distuv"
+	"gotest.tools/v3/assert"
 	"pgregory.net/rapid"
 )
 
@@ -448,4 +449,75 @@ func TestLayoutSlots(t *testing.T) {
 		}
 	}()
 	l.At(5)
+}
+
+func TestSlotsInAGrownLayout(t *testing.T) {
+	before, after := Layout{{Partitions: 2}, {Partitions: 2}}, Layout{{Partitions: 5}, {Partitions: 3}}
+	assert.DeepEqual(t, before.SlotsIn(after), []int32{0, 1, 5, 6})
+}
+
+func TestOptionalColumnsOfABatch(t *testing.T) {
+	b := Batch{Time: []int64{1}, Key: []int32{2}}
+	assert.Equal(t, fmt.Sprint(b.SendTimes(), b.Entities()), "[1] [2]")
+	b.Sent, b.Entity = []int64{3}, []int32{4}
+	assert.Equal(t, fmt.Sprint(b.SendTimes(), b.Entities()), "[3] [4]")
+}
+
+func TestRouterWithoutOptionalMethods(t *testing.T) {
+	var r struct{ Router }
+	assert.Equal(t, fmt.Sprint(FixedSlot(r, 0)), "0 false")
+	assert.Check(t, SplitsKey(r, 0))
+	assert.Check(t, IgnoresKey(r, nil) && !IgnoresKey(r, []byte{}))
+	assert.DeepEqual(t, LayoutOf(r, 6), Layout{{Partitions: 6}})
+}
+
+func TestRouteKey(t *testing.T) {
+	for _, row := range []struct {
+		client  string
+		key     []byte
+		slots   [2]int32 // of two records
+		ignored bool
+	}{
+		{"java", []byte("user-1042"), [2]int32{4, 4}, false},
+		{"java", []byte("user-77519"), [2]int32{0, 0}, false},
+		{"kafkajs", nil, [2]int32{0, 1}, true},
+		{"pulsar-go", []byte{}, [2]int32{0, 1}, true},
+		{"kinesis", nil, [2]int32{-1, -1}, false},
+	} {
+		r := build(t, NewMapping(client(t, row.client), javaUnkeyed), noKeys, 6).(KeyRouter)
+		b := keyless(1, 1, 0, 1)
+		assert.Equal(t, [2]int32{r.RouteKey(row.key, b), r.RouteKey(row.key, b)}, row.slots, row.client)
+		assert.Equal(t, IgnoresKey(r, row.key), row.ignored, row.client)
+	}
+}
+
+func TestRoundRobinSplitsKeysOverTwoPartitions(t *testing.T) {
+	assert.Check(t, !SplitsKey(build(t, NewRoundRobin(), noKeys, 1), 0))
+	assert.Check(t, SplitsKey(build(t, NewRoundRobin(), noKeys, 2), 0))
+}
+
+// The values are the documented defaults of Kafka 4.0, librdkafka and franz-go.
+func TestDefaultUnkeyed(t *testing.T) {
+	for name, want := range map[string]Unkeyed{
+		"java":                   {Until: UntilBytes, BatchBytes: 16_384, Linger: 5 * time.Millisecond},
+		"franz-go":               {Until: UntilBytes, BatchBytes: 65_536, Linger: 10 * time.Millisecond},
+		"franz-go-sarama-hasher": {Until: UntilBatch, BatchBytes: 1_000_012, Linger: 10 * time.Millisecond},
+	} {
+		want.RandomLinger, want.RecordBytes = 10*time.Millisecond, 1000
+		assert.Equal(t, DefaultUnkeyed(client(t, name)), want, name)
+	}
+	assert.NilError(t, Unkeyed{BatchBytes: 1, RecordBytes: 1}.check())
+}
+
+// Published results name only their seed, so each rule must keep its random stream. Among 256 partitions, a draw
+// selects the one in its top byte.
+func TestSeedDeterminesUnkeyedPartitions(t *testing.T) {
+	u := Unkeyed{Seed: 7, BatchBytes: 1, RecordBytes: 1} // Every record gets a new partition.
+	b := keyless(5, 1, 0, 1)
+	b.Slice, b.First = 3, 20
+	for name, stream := range map[string]uint64{"sarama": 100, "java": 101, "librdkafka": 102} {
+		for i, slot := range route(build(t, NewMapping(client(t, name), u), noKeys, 256), b) {
+			assert.Equal(t, slot, int32(Draw(7, stream, 3, 20+i)>>56), name)
+		}
+	}
 }
