@@ -1,13 +1,17 @@
 package salting_test
 
 import (
+	"fmt"
 	"math"
 	"slices"
 	"strings"
 	"testing"
 
+	"github.com/twmb/murmur3"
+	"gotest.tools/v3/assert"
 	"pgregory.net/rapid"
 
+	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/salting"
 )
 
@@ -67,12 +71,12 @@ func TestHeadsLowerBound(t *testing.T) {
 func TestHeadsErrors(t *testing.T) {
 	good := salting.Heads{Client: client(t, "java"), Unkeyed: javaUnkeyed}
 	for want, change := range map[string]func(h *salting.Heads){
-		"d-choices: head key share 1 must be": func(h *salting.Heads) { h.Policy, h.Share = salting.DChoices, 1 },
-		"w-choices: -1 counters":              func(h *salting.Heads) { h.Counters = -1 },
-		"w-choices: got 1 rates for 2 keys":   func(h *salting.Heads) { h.Rates = []float64{1} },
-		"w-choices: rate of key 1 is NaN":     func(h *salting.Heads) { h.Rates = []float64{1, math.NaN()} },
-		"w-choices: share 1e-09 needs":        func(h *salting.Heads) { h.Share = 1e-9 },
-		"HeadPolicy(9): unknown head policy":  func(h *salting.Heads) { h.Policy = 9 },
+		"d-choices: head key share 1 must be":       func(h *salting.Heads) { h.Policy, h.Share = salting.DChoices, 1 },
+		"w-choices: -1 counters":                    func(h *salting.Heads) { h.Counters = -1 },
+		"w-choices: got 1 rates for 2 keys":         func(h *salting.Heads) { h.Rates = []float64{1} },
+		"w-choices: rate of key 1 is NaN":           func(h *salting.Heads) { h.Rates = []float64{1, math.NaN()} },
+		"w-choices: share 1e-09 needs 10000000000 ": func(h *salting.Heads) { h.Share = 1e-9 },
+		"HeadPolicy(9): unknown head policy":        func(h *salting.Heads) { h.Policy = 9 },
 	} {
 		h := good
 		change(&h)
@@ -100,4 +104,69 @@ func TestMinTracker(t *testing.T) {
 			counts[rapid.IntRange(0, n-1).Draw(t, "elsewhere")] += int64(rapid.IntRange(0, 3).Draw(t, "more"))
 		}
 	})
+}
+
+// The threshold is 20%, so a producer detects a head key from its fifth record. Key 1 stays below it.
+func TestDetectedHeadsByHand(t *testing.T) {
+	h := salting.Heads{Client: client(t, "java"), Unkeyed: javaUnkeyed, Share: .2}.WithCandidates(digit)
+	r := build(t, h.Builder(), table(t, "00", "31"), 4)
+	assert.Equal(t, fmt.Sprint(salting.Parts(r, 0)), "[0 0] 4")
+	assert.Check(t, partition.SplitsKey(r, 0), "any key may become a head key")
+	b := batch(0, 0, 0, 0, 0, 1, 0, 0)
+	b.Source = repeat(1, b.Len())
+	assert.DeepEqual(t, route(r, b), []int32{0, 0, 0, 0, 1, 3, 2, 1})
+	assert.Equal(t, fmt.Sprint(salting.Parts(r, 0)), "[0 1 2 3] 4")
+	assert.Equal(t, fmt.Sprint(salting.Parts(r, 1)), "[3 1] 4")
+}
+
+// One key has a quarter of the records on 10 partitions. With d candidates, B = 1 − 0.9^d must be at least
+// 0.25 + 0.75·B², or a third. That fails for d = 3, where B is 0.27, and holds for d = 4, where B is 0.34.
+func TestDChoicesByHand(t *testing.T) {
+	java, keys := client(t, "java"), table(t, "a", "b", "c", "d", "e", "f", "user-1042")
+	want := []int32{4} // Java puts user-1042 on partition 24 of 50.
+	for _, seed := range []uint64{7, partition.Draw(7, 112, 0, 2), partition.Draw(7, 112, 0, 3)} {
+		want = append(want, int32(murmur3.SeedSum64(seed, []byte("user-1042"))%10))
+	}
+	for _, rates := range [][]float64{{.1, .1, .1, .1, .1, .1, .2}, nil} {
+		h := salting.Heads{Client: java, Unkeyed: javaUnkeyed, Policy: salting.DChoices, Share: .2, Rates: rates, Seed: 7}
+		r := build(t, h.Builder(), keys, 10)
+		route(r, batch(6, 6, 6, 6, 6, 6, 6, 6)) // Detection must recover from this start.
+		route(r, batch(slices.Repeat([]int32{0, 1, 2, 3, 4, 5}, 4)...))
+		route(r, batch(slices.Repeat([]int32{0, 1, 2, 6, 3, 4, 5, 6}, 10)...))
+		got, _ := salting.Parts(r, 6)
+		assert.DeepEqual(t, got, want)
+	}
+}
+
+func TestHeadKeyWithOnePartitionIsNotSplit(t *testing.T) {
+	keys := table(t, "0000", "0001", "0100", "0000a")
+	h := salting.Heads{Client: client(t, "java"), Unkeyed: javaUnkeyed}.WithCandidates(digit)
+	for _, h.Rates = range [][]float64{nil, {1}} {
+		for _, n := range []int{1, 2} {
+			assert.Equal(t, partition.SplitsKey(build(t, h.Builder(), table(t, "00"), n), 0), n > 1)
+		}
+	}
+	// As in TestDChoicesByHand, a single head key has four candidates.
+	h.Policy, h.Share = salting.DChoices, 0.25
+	for head, want := range []bool{false, true, true} {
+		h.Rates = []float64{100, 100, 100, 100}
+		h.Rates[head]++
+		r := build(t, h.Builder(), keys, 10)
+		assert.Equal(t, partition.SplitsKey(r, head), want)
+		assert.Check(t, !partition.SplitsKey(r, 3))
+	}
+}
+
+// The routers store partitions in the smallest integer type that holds them.
+func TestChoicesReachTheLastPartition(t *testing.T) {
+	fromEnd := func(_ []byte, j, n int) int { return n - 1 - j }
+	java := client(t, "java")
+	for _, builder := range []partition.Builder{
+		salting.TwoChoices{Client: java, Unkeyed: javaUnkeyed}.WithCandidates(fromEnd).Builder(),
+		salting.Heads{Client: java, Unkeyed: javaUnkeyed, Share: .1}.WithCandidates(fromEnd).Builder(),
+	} {
+		for _, n := range []int32{128, 129, 32_768, 32_769} {
+			assert.DeepEqual(t, route(build(t, builder, users(t, 1), int(n)), batch(0, 0)), []int32{n - 1, n - 2})
+		}
+	}
 }

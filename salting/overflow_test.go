@@ -8,6 +8,8 @@ import (
 	"testing"
 	"time"
 
+	"gotest.tools/v3/assert"
+
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/salting"
 )
@@ -238,6 +240,9 @@ func TestOverflowErrors(t *testing.T) {
 		"key rate NaN":      {KeyRate: math.NaN(), Decay: time.Second},
 		"partition rate -1": {KeyRate: 1, PartitionRate: -1, Decay: time.Second},
 		"decay 0s":          {KeyRate: 1},
+		"decay 8761h":       {KeyRate: 1, Decay: 8761 * time.Hour},
+		"key rate 1.5e+15":  {KeyRate: 1.5e15, Decay: time.Second},
+		"not be negative":   {KeyRate: 1, Decay: time.Second, Topic: partition.Destination{Partitions: 1, Consumers: -1}},
 		"one partition":     {KeyRate: 1, Decay: time.Second, Topic: partition.Destination{Name: "overflow"}},
 	} {
 		if _, err := o.Builder(plain(t, "java"))(users(t, 1), 4); err == nil || !strings.Contains(err.Error(), want) {
@@ -267,5 +272,42 @@ func TestOverflowLeavesOrdinaryKeysWhileCatchingUp(t *testing.T) {
 	}
 	if len(moved) > 0 {
 		t.Errorf("%d keys were diverted, want none", len(moved))
+	}
+}
+
+// The router must decide as separate producers do that write to shared logs.
+func TestOverflowRouterIsAFleetOfProducers(t *testing.T) {
+	const n, delay = 4, int64(10 * time.Millisecond)
+	keys, java := users(t, 5), plain(t, "java")
+	b := poisson(keys.Len(), 400, 50, 3, 2)
+	for i := range b.Key {
+		b.Bytes = append(b.Bytes, int32(1+i%3))
+		if i%3 == 0 {
+			b.Key[i] = partition.NullKey
+		}
+	}
+	usual := route(build(t, java, keys, n), b)
+	for _, separate := range []int{0, 3} {
+		o := salting.Overflow{KeyRate: 20, PartitionRate: 200, Decay: time.Second, ByBytes: true, Seed: 5}
+		o.Topic.Partitions = separate
+		slots := route(build(t, o.Builder(java), keys, n), b)
+		assert.Assert(t, !slices.Equal(slots, usual))
+
+		var producers []*salting.OverflowProducer
+		for range 3 {
+			p, err := o.NewProducer(n)
+			assert.NilError(t, err)
+			producers = append(producers, p)
+			o.Seed++
+		}
+		offsets, acked := make([]int64, n+separate), 0
+		for i, now := range b.Time {
+			for ; b.Time[acked]+delay <= now; acked++ {
+				slot := slots[acked]
+				producers[b.Source[acked]].Acknowledge(slot, offsets[slot], b.Time[acked]+delay)
+				offsets[slot]++
+			}
+			assert.Equal(t, slots[i], producers[b.Source[i]].Place(keyOf(keys, b.Key[i]), usual[i], b.Bytes[i], now), "record %d", i)
+		}
 	}
 }

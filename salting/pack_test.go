@@ -28,6 +28,18 @@ func TestPacking(t *testing.T) {
 			salting.Packing{Hashed: loads{{5, 0, 5}, {5, 0, 5}}, Keys: loads{{9, 0}, {0, 9}}, Limits: three},
 			[]int{1, 1},
 		},
+		"a larger limit has more room": { // 5/10 against 8/20
+			salting.Packing{Hashed: loads{{1, 4}}, Keys: loads{{4}}, Limits: append(limits([]int{0}), salting.Limit{Partitions: []int{1}, Load: 20})},
+			[]int{1},
+		},
+		"the worst window decides, unless the key is idle in it": {
+			salting.Packing{Hashed: loads{{0, 3, 4}, {9, 3, 4}, {0, 9, 0}}, Keys: loads{{2, 0.5, 0}}, Limits: three},
+			[]int{1},
+		},
+		"a key without load takes the first partition": {
+			salting.Packing{Hashed: loads{{2, 1}}, Keys: loads{{0}}, Limits: limits([]int{0, 1}, []int{0}, []int{1})},
+			[]int{0},
+		},
 		"a consumer's keys spread over its partitions": {
 			salting.Packing{Hashed: loads{{1, 1}}, Keys: loads{{3}, {2}}, Limits: limits([]int{0, 1}, []int{0}, []int{1})},
 			[]int{0, 1},

@@ -1,9 +1,12 @@
 package salting_test
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
+
+	"gotest.tools/v3/assert"
 
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/salting"
@@ -65,5 +68,43 @@ func TestParts(t *testing.T) {
 		if slots, _ := salting.Parts(r, 1); name != "two-choices" && len(slots) > 0 {
 			t.Errorf("%s: a key that is not hot has parts %v", name, slots)
 		}
+	}
+}
+
+func TestNoPartsWithoutKnownSlots(t *testing.T) {
+	c, hot := client(t, "librdkafka"), hotkeys.List(0)
+	hashed, turns := plain(t, "librdkafka"), partition.NewRoundRobin()
+	for name, builder := range map[string]partition.Builder{
+		"not hot":                salting.Salted{Hot: hotkeys.List(), Salts: 2}.Builder(hashed),
+		"salts in turn":          salting.Salted{Hot: hot, Salts: 2}.Builder(turns),
+		"detected salts in turn": salting.Salted{Detect: hotkeys.Always{}, Salts: 2}.Builder(turns),
+		"pinned":                 firstKeyOn(hashed, 1),
+		"two choices":            salting.TwoChoices{Client: c, Unkeyed: javaUnkeyed}.Builder(),
+		"known heads":            salting.Heads{Client: c, Unkeyed: javaUnkeyed, Rates: []float64{1}}.Builder(),
+	} {
+		r := build(t, builder, table(t, ""), 4) // librdkafka does not hash the empty key.
+		route(r, batch(0, 0))
+		assert.Equal(t, fmt.Sprint(salting.Parts(r, 0)), "[] 0", name)
+		assert.Equal(t, partition.SplitsKey(r, 0), name != "pinned", name)
+	}
+}
+
+// The partitions of user-8831 and its salts are those of TestSaltedKnownPartitions.
+func TestPartsOfASecondHotKey(t *testing.T) {
+	keys, java, hot := table(t, "cold", "user-1042", "user-8831"), plain(t, "java"), hotkeys.List(1, 2)
+	salted := salting.Salted{Hot: hot, Salts: 3}.Builder(java)
+	chosen := salting.Salted{Hot: hot, Salts: 3, Place: salting.Chosen}
+	for _, row := range []struct {
+		builder partition.Builder
+		want    string
+	}{
+		{salted, "[3 4 1] 6"},
+		{chosen.Builder(java), "[3 5 1] 6"},
+		{salting.Table{on("user-8831", 5, 0)}.Builder(java), "[5 0] 6"},
+		{salting.SeparateTopic{Hot: hotkeys.List(0), Partitions: 2}.Builder(salted), "[3 4 1] 6"},
+		{salting.SeparateTopic{Hot: hot, Partitions: 6}.Builder(salted), "[9 10 7] 6"},
+		{chosen.Builder(salting.SeparateTopic{Hot: hot, Partitions: 6}.Builder(java)), "[9 11 7] 6"},
+	} {
+		assert.Equal(t, fmt.Sprint(salting.Parts(build(t, row.builder, keys, 6), 2)), row.want)
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"gotest.tools/v3/assert"
 	"pgregory.net/rapid"
 
 	"github.com/keyspread/keyspread/partition"
@@ -525,4 +526,45 @@ func TestHotKeysChangeWithinBatch(t *testing.T) {
 			}
 		}
 	})
+}
+
+func TestSpaced(t *testing.T) {
+	assert.DeepEqual(t, salting.Spaced(10, 3, 12), []int{2, 6, 10})
+	assert.DeepEqual(t, salting.Spaced(1, 4, 3), []int{0, 1, 1, 2})
+}
+
+// Published results name only their seed, so each choice must keep its random stream. Among 256 salts, a draw selects
+// the one in its top byte. This client's empty key is on partition 0, so chosen salt i is on partition i.
+func TestSeedDeterminesSalts(t *testing.T) {
+	b := batch(repeat(0, 5)...)
+	b.Slice, b.First = 3, 20
+	for choice, draw := range map[salting.Choice]struct{ seed, stream uint64 }{
+		salting.ByRandom: {7, 110}, salting.ByRecord: {0, 111},
+	} {
+		s := salting.Salted{Hot: hotkeys.List(0), Salts: 256, Choose: choice, Place: salting.Chosen, Seed: 7}
+		for i, slot := range route(build(t, s.Builder(plain(t, "ruby-kafka")), table(t, ""), 256), b) {
+			assert.Equal(t, slot, int32(partition.Draw(draw.seed, draw.stream, 3, 20+i)>>56))
+		}
+	}
+}
+
+func TestDetectedKeysGetTheSaltsOfKnownKeys(t *testing.T) {
+	keys, java := table(t, `"a"`, `"b"`), plain(t, "java")
+	b := batch(slices.Repeat([]int32{0, 1, 1, partition.NullKey, 0}, 10)...)
+	b.First, b.Source = 20, slices.Repeat([]int32{0, 1}, 25)
+	for _, choice := range []salting.Choice{salting.ByRandom, salting.ByRoundRobin, salting.ByRecord} {
+		for _, place := range []salting.Place{salting.Hashed, salting.Chosen} {
+			known := salting.Salted{Salts: 8, Choose: choice, Place: place, Encoding: partition.JSON}
+			detected := known
+			known.Hot, detected.Detect = hotkeys.List(0, 1), hotkeys.Always{}
+			assert.DeepEqual(t, route(build(t, detected.Builder(java), keys, 5), b), route(build(t, known.Builder(java), keys, 5), b))
+		}
+	}
+}
+
+// Kinesis allows 256 characters, so this key has no room for a salt.
+func TestDetectedKeyWithoutRoomStaysUnsalted(t *testing.T) {
+	keys, kinesis := table(t, strings.Repeat("a", 256)), plain(t, "kinesis")
+	salted := salting.Salted{Detect: hotkeys.Always{}, Salts: 4}.Builder(kinesis)
+	assert.DeepEqual(t, route(build(t, salted, keys, 50), batch(0, 0)), route(build(t, kinesis, keys, 50), batch(0, 0)))
 }

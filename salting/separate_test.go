@@ -1,11 +1,13 @@
 package salting_test
 
 import (
+	"fmt"
 	"reflect"
 	"slices"
 	"strings"
 	"testing"
 
+	"gotest.tools/v3/assert"
 	"pgregory.net/rapid"
 
 	"github.com/keyspread/keyspread/partition"
@@ -116,4 +118,15 @@ func TestSeparateTopicErrors(t *testing.T) {
 			t.Errorf("error %v, want %q", err, want)
 		}
 	}
+}
+
+// Both routers add a topic of their own. The main topics come first, and then the added ones.
+func TestSeparateTopicsOnBothSides(t *testing.T) {
+	turns := partition.NewRoundRobin()
+	cold := salting.SeparateTopic{Hot: hotkeys.List(2), Partitions: 3, Name: "c"}.Builder(turns)
+	hot := salting.SeparateTopic{Hot: hotkeys.List(3), Partitions: 1, Name: "d"}.Builder(turns)
+	s := salting.SeparateTopic{Hot: hotkeys.List(1, 3), Partitions: 2, Name: "b", Consumers: 5, Within: hot}
+	r := build(t, s.Builder(cold), users(t, 4), 4)
+	assert.Equal(t, fmt.Sprint(partition.LayoutOf(r, 4)), "[{ 4 0} {b 2 5} {c 3 0} {d 1 0}]")
+	assert.DeepEqual(t, route(r, batch(0, 1, 2, 3, 0, 1, 2, 3)), []int32{0, 4, 6, 9, 1, 5, 7, 9})
 }
