@@ -1,6 +1,10 @@
 package tenancy
 
-import "testing"
+import (
+	"testing"
+
+	"gotest.tools/v3/assert"
+)
 
 // TestQuotas covers delay, rejection and records without a tenant.
 func TestQuotas(t *testing.T) {
@@ -34,4 +38,11 @@ func TestQuotas(t *testing.T) {
 	if _, err := q.Admission(); err == nil {
 		t.Error("accepted a negative quota")
 	}
+}
+
+func TestZeroQuotaIsUnlimited(t *testing.T) {
+	a, err := Quotas{Reject: true}.Admission()
+	assert.NilError(t, err)
+	at, ok := a.Admit(0, 7, 1e9)
+	assert.Check(t, ok && at == 7)
 }

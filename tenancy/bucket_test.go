@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"gotest.tools/v3/assert"
 	"pgregory.net/rapid"
 
 	_ "github.com/keyspread/keyspread/bench/testseed"
@@ -112,13 +113,13 @@ func TestBucketWaits(t *testing.T) {
 }
 
 func TestQuotaCheck(t *testing.T) {
-	for _, q := range []Quota{{0, 1}, {1, 0}, {1e12 + 1, 1}, {1, 1e12 + 1}, {1, 1e11}} {
+	for _, q := range []Quota{{0, 1}, {1, 0}, {1e12 + 1, 1}, {1e12, 1e12 + 1}, {2, 2e9 + 2}} {
 		if q.Check() == nil {
 			t.Errorf("accepted invalid quota %v", q)
 		}
 	}
-	if err := (Quota{1e12, 1e12}).Check(); err != nil {
-		t.Error(err)
+	for _, q := range []Quota{{1, 1}, {2, 2e9}, {1e12, 1e12}} {
+		assert.NilError(t, q.Check())
 	}
 }
 
@@ -131,5 +132,15 @@ func TestBucketInDebt(t *testing.T) {
 			t.Fatalf("record %d at %d, after one at %d", i, at, last)
 		}
 		last = at
+	}
+}
+
+// At three tokens a second, the times are rounded up to whole nanoseconds, and the errors do not add up.
+func TestBucketKeepsFractions(t *testing.T) {
+	for _, units := range []int64{1, 333_333_333_333} {
+		b := NewBucket(Quota{Rate: 3 * units, Burst: 2 * units})
+		for _, want := range []int64{0, 0, 333_333_334, 666_666_667, 1_000_000_000, 1_333_333_334} {
+			assert.Equal(t, b.Wait(0, units), want)
+		}
 	}
 }

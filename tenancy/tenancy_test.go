@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"gotest.tools/v3/assert"
 	"pgregory.net/rapid"
 
 	"github.com/keyspread/keyspread/partition"
@@ -124,6 +125,8 @@ func TestRangesRefuses(t *testing.T) {
 			t.Errorf("%v, want %s", err, want)
 		}
 	}
+	_, err := tenancy.Ranges{Ranges: []tenancy.Range{{Partitions: 14}}}.Builder(plain(t))(w.keys, 12)
+	assert.ErrorContains(t, err, "14 of 12 partitions are dedicated, which leaves none for other tenants: dedicate at most 11,")
 }
 
 func TestSaltedWithinRange(t *testing.T) {
@@ -192,4 +195,82 @@ func TestRoutersAgree(t *testing.T) {
 			}
 		}
 	})
+}
+
+func route(r partition.Router, keys, tenants []int32) []int32 {
+	slots := make([]int32, len(keys))
+	r.Route(&partition.Batch{Time: make([]int64, len(keys)), Key: keys, Tenant: tenants}, slots)
+	return slots
+}
+
+func TestUnknownTenantsShareTheRest(t *testing.T) {
+	w := newFixture(t, 1, 1)
+	noOwner := func(int) (int32, bool) { return 0, false }
+	s := tenancy.Ranges{Of: []int32{0}, Ranges: []tenancy.Range{{Partitions: 1}}, Owner: noOwner}
+	r := build(t, s.Builder(plain(t)), w.keys, 2)
+	assert.DeepEqual(t, route(r, []int32{0, 0, 0, 0}, []int32{0, -1, 1, 0}), []int32{1, 0, 0, 1})
+	assert.DeepEqual(t, route(r, []int32{0}, nil), []int32{0})
+	assert.Check(t, partition.SplitsKey(r, 0))
+}
+
+// Each range adds a topic of two partitions for key 1. Those topics follow the main one.
+func TestRangesWithAddedTopics(t *testing.T) {
+	w := newFixture(t, 2, 2)
+	separate := salting.SeparateTopic{Hot: hotkeys.List(1), Partitions: 2, Name: "hot"}.Builder(partition.NewRoundRobin())
+	s := tenancy.Ranges{Of: []int32{tenancy.Shared, 0}, Ranges: []tenancy.Range{{Partitions: 1}}}
+	r := build(t, s.Builder(separate), w.keys, 4)
+	assert.Equal(t, fmt.Sprint(partition.LayoutOf(r, 4)), "[{ 4 0} {hot 2 0} {hot 2 0}]")
+	assert.DeepEqual(t, route(r, []int32{0, 0, 1, 1, 1}, []int32{0, 1, 0, 1, 1}), []int32{0, 3, 4, 6, 7})
+
+	s.Ranges[0].Topic = "vip"
+	_, err := s.Builder(separate)(w.keys, 4)
+	assert.ErrorContains(t, err, "a strategy that adds topics")
+	_, err = tenancy.Shuffle{Partitions: 2}.Builder(separate)(w.keys, 4)
+	assert.ErrorContains(t, err, "a strategy that adds topics")
+}
+
+func TestShardSizes(t *testing.T) {
+	w := newFixture(t, 300, 3)
+	for size := range 6 {
+		r, err := tenancy.Shuffle{Names: w.names(), Partitions: size}.Builder(plain(t))(w.keys, 4)
+		if size == 0 || size == 5 {
+			assert.ErrorContains(t, err, "want 1 to 4")
+			continue
+		}
+		assert.NilError(t, err)
+		for _, used := range w.used(r) {
+			assert.Equal(t, len(used), size)
+		}
+		keys := w.batch().Key
+		assert.Check(t, slices.Equal(route(r, keys, nil), route(build(t, plain(t), w.keys, 4), keys, nil)),
+			"records without a tenant must use the whole topic")
+	}
+}
+
+// An heir rejects every key, and logs the partition counts of the routers that it replaces.
+type heir struct {
+	partition.Router
+	partitions int
+	log        *[]string
+}
+
+func (heir) RouteKey([]byte, *partition.Batch) int32 { return -1 }
+
+func (h heir) Inherit(from partition.Router) {
+	*h.log = append(*h.log, fmt.Sprint(from.(heir).partitions, " to ", h.partitions))
+}
+
+func TestWrappedRoutersInheritOnce(t *testing.T) {
+	var log []string
+	wrapped := func(_ *partition.KeyTable, n int) (partition.Router, error) {
+		return heir{partitions: n, log: &log}, nil
+	}
+	w := newFixture(t, 3, 3)
+	shuffle := tenancy.Shuffle{Names: w.names(), Partitions: 2}.Builder(wrapped)
+	grown := build(t, shuffle, w.keys, 12)
+	partition.TransferState(heir{}, grown)
+	partition.TransferState(build(t, tenancy.Ranges{}.Builder(wrapped), w.keys, 5), grown)
+	partition.TransferState(build(t, shuffle, w.keys, 6), grown)
+	assert.DeepEqual(t, log, []string{"6 to 12", "2 to 2"})
+	assert.Equal(t, grown.(partition.KeyRouter).RouteKey(nil, w.batch()), int32(-1))
 }
