@@ -25,6 +25,7 @@ import (
 type Demo struct {
 	*kfake.Cluster
 	client    *kgo.Client
+	hashing   kgo.TopicPartitioner // agrees with the client, which reveals a partition only after a flush
 	customers *rand.Zipf
 	results   kgo.FirstErrPromise
 	started   map[string]bool // by topic
@@ -95,6 +96,7 @@ func (d *Demo) fill(ctx context.Context) error {
 			}
 		}
 	}
+	d.hashing = kgo.StickyKeyPartitioner(nil).ForTopic("orders")
 	d.started = map[string]bool{}
 	d.now = demoTime(demoOrders)
 	return d.advance(ctx, d.now)
@@ -130,7 +132,7 @@ func (d *Demo) send(ctx context.Context, topic string, customer, order int) {
 		Headers: []kgo.RecordHeader{{Key: "tenant", Value: fmt.Appendf(nil, "shop-%d", customer%5)}},
 	}
 	if topic == "orders" {
-		d.ends[kgo.StickyKeyPartitioner(nil).ForTopic(topic).Partition(r, demoPartitions)]++
+		d.ends[d.hashing.Partition(r, demoPartitions)]++
 	}
 	d.client.Produce(ctx, r, d.results.Promise())
 	if !d.started[topic] { // Wait for the metadata, which could otherwise arrive during the last flush.
