@@ -219,7 +219,10 @@ func Wrap(s string, width int, indent string) string {
 	var b strings.Builder
 	used := 0
 	for i, word := range strings.Split(s, " ") {
-		size := text.StringWidth(word)
+		size := len(word)
+		if strings.ContainsFunc(word, func(r rune) bool { return r < ' ' || r > '~' }) {
+			size = text.StringWidth(word) // This is slow, and printable ASCII does not need it.
+		}
 		if i > 0 && used+1+size > width {
 			b.WriteString("\n" + indent)
 			used = len(indent)
