@@ -111,7 +111,7 @@ func (p *Planner) constantTraffic(w *window, n int) (*traffic.Traffic, error) {
 	// This is the number of consumers that the load can keep busy. Idle consumers need no records.
 	loaded := min(math.Ceil(p.demand.designRate()/p.demand.ConsumerRate), float64(n))
 	records := min(max(min(comparedRecords, comparedSeconds*rate), comparedPerConsumer*loaded), maxComparedRecords)
-	seconds := units.Round(records/rate, readableDigits)
+	seconds := units.Round(p.demand.shortened(records)/rate, readableDigits)
 	if p.bursty && p.measured { // A longer run would exaggerate the backlog of a burst.
 		seconds = min(seconds, float64(p.width)/1e9)
 	}

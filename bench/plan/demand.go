@@ -89,6 +89,10 @@ type Demand struct {
 
 	Cluster *cluster.Assignment `json:"-"`    // brokers and existing partitions; may be nil
 	Seed    uint64              `json:"seed"` // affects only the simulated metrics
+	// MaxSimulatedRecords shortens each simulation of constant traffic, for a test or a first look. Latency and reordering
+	// then have more noise, which can change a plan for LatencyP99Seconds, or make a good plan fail in its simulation. A
+	// value below 1 leaves the length to the planner, which usually simulates 200,000 records.
+	MaxSimulatedRecords int `json:"-"`
 }
 
 // The defaults and limits of a [Demand].

@@ -218,10 +218,18 @@ func (p *Planner) experimentFor(a allocation, seed uint64) (*bench.Experiment, e
 	records := min(max(simulatedPerConsumer*float64(a.members()), minSimulatedRecords), maxSimulatedRecords)
 	// The router must settle within half of a run, which may be twice as long for that.
 	records = max(records, 2*min(a.settling().Seconds()*t.Rate, maxSimulatedRecords))
-	t.Duration = time.Duration(math.Ceil(min(records/t.Rate*1e9, float64(longestRun))))
+	t.Duration = time.Duration(math.Ceil(min(p.demand.shortened(records)/t.Rate*1e9, float64(longestRun))))
 	e := p.experiment(a, t, seed)
 	e.Warmup = min(max(t.Duration/warmupOneIn, a.settling()), t.Duration/2) // At least half of the run counts.
 	return e, nil
+}
+
+// shortened applies MaxSimulatedRecords to the records that a simulation would have.
+func (d *Demand) shortened(records float64) float64 {
+	if d.MaxSimulatedRecords < 1 {
+		return records
+	}
+	return min(records, float64(d.MaxSimulatedRecords))
 }
 
 // settling returns how long the router takes to learn the traffic. A simulated router starts without any history, and

@@ -384,7 +384,7 @@ func (p *Planner) surgeLength(rate float64) time.Duration {
 	seconds := max(delays*bench.DelayFactor*p.demand.processingP99(), fewestSeconds)
 	// With fewer records, small tenants would have none. More would take too long, and too much memory for their backlog.
 	const fewestRecords = 100_000
-	seconds = min(max(seconds, fewestRecords/rate), maxReplayedRecords/rate)
+	seconds = min(max(seconds, fewestRecords/rate), p.demand.shortened(maxReplayedRecords)/rate)
 	return time.Duration(min(units.Round(seconds, readableDigits)*1e9, float64(longestRun)))
 }
 
