@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"gonum.org/v1/gonum/floats/scalar"
 	"pgregory.net/rapid"
 
 	_ "github.com/keyspread/keyspread/bench/testseed"
@@ -52,7 +53,7 @@ func changeOf(from *Client, n int, to *Client, m int) Change {
 
 // TestMovement compares the fraction of moved keys with reference values.
 func TestMovement(t *testing.T) {
-	const near = 0.003 // three standard deviations of a share of 200,000 keys
+	const tolerance = 0.003 // three standard deviations of a share of 200,000 keys
 	for _, row := range []struct {
 		n, m    int
 		optimum float64
@@ -75,10 +76,10 @@ func TestMovement(t *testing.T) {
 				}
 			})
 			got := float64(moved) / manyHashes
-			if math.Abs(got-want.moved) > near {
+			if !scalar.EqualWithinAbs(got, want.moved, tolerance) {
 				t.Errorf("%s, %d to %d: %.4f moved, want %.4f", want.client, row.n, row.m, got, want.moved)
 			}
-			if math.Abs(change.Optimum()-row.optimum) > 1e-4 {
+			if !scalar.EqualWithinAbs(change.Optimum(), row.optimum, 5e-5) {
 				t.Errorf("%d to %d: optimum %v, want %v", row.n, row.m, change.Optimum(), row.optimum)
 			}
 		}
@@ -152,7 +153,7 @@ func TestExpectedOfJump(t *testing.T) {
 						source[b] = -1
 					}
 				})
-				if got := float64(moved) / hashes; math.Abs(got-want) > 0.02 {
+				if got := float64(moved) / hashes; !scalar.EqualWithinAbs(got, want, 0.02) {
 					t.Errorf("%s/%d to %s/%d: %.4f moved, want %.4f", from.Name, count[0], to.Name, count[1], got, want)
 				}
 				if clean := count[1]%count[0] == 0 && !slices.Contains(source, -1); change.CleanSplit() != clean {

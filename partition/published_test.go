@@ -1,12 +1,13 @@
 package partition_test
 
 import (
+	"fmt"
 	"math"
 	"strconv"
+	"strings"
 	"testing"
 
-	"fmt"
-	"strings"
+	"gonum.org/v1/gonum/floats/scalar"
 
 	"github.com/keyspread/keyspread/partition"
 )
@@ -167,7 +168,7 @@ func TestAgreementOfClients(t *testing.T) {
 		{"sarama", "sarama-reference", 50, 0.5281},
 	} {
 		// The reference values are rounded to four decimal places.
-		if got := agreement(t, row.a, row.b, row.n, keys); math.Abs(got-row.want) > .00005+1e-9 {
+		if got := agreement(t, row.a, row.b, row.n, keys); !scalar.EqualWithinAbs(got, row.want, .00005+1e-9) {
 			t.Errorf("%s and %s, n=%d: agree for %.5f of keys, want %.4f", row.a, row.b, row.n, got, row.want)
 		}
 	}

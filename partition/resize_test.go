@@ -6,6 +6,7 @@ import (
 	"slices"
 	"testing"
 
+	"gonum.org/v1/gonum/floats/scalar"
 	"pgregory.net/rapid"
 
 	"github.com/keyspread/keyspread/partition"
@@ -47,15 +48,13 @@ func TestChurnTheory(t *testing.T) {
 		for _, client := range []string{"java", "librdkafka", "sarama", "pulsar-java", "spring-hashcode"} {
 			c := resize(t, client, row.n, row.m)
 			moved := c.Expected()
-			if !near(moved, row.moved) || !near(c.Optimum(), row.optimum) || !near(moved/c.Optimum(), row.excess) {
+			if !scalar.EqualWithinAbs(moved, row.moved, 1e-12) || !scalar.EqualWithinAbs(c.Optimum(), row.optimum, 1e-12) || !scalar.EqualWithinAbs(moved/c.Optimum(), row.excess, 1e-12) {
 				t.Errorf("%s %d to %d: moved %v, optimum %v; want %v, %v, excess %v",
 					client, row.n, row.m, moved, c.Optimum(), row.moved, row.optimum, row.excess)
 			}
 		}
 	}
 }
-
-func near(a, b float64) bool { return math.Abs(a-b) < 1e-12 }
 
 // TestChurnTheoryBruteForce checks Expected and CleanSplit by enumerating all residues.
 func TestChurnTheoryBruteForce(t *testing.T) {
@@ -81,7 +80,7 @@ func TestChurnTheoryBruteForce(t *testing.T) {
 				clean = clean && len(from) == 1 && from[to%n]
 			}
 			c := resize(t, "java", n, m)
-			if share := c.Expected(); !near(share, float64(moved)/float64(residues)) {
+			if share := c.Expected(); !scalar.EqualWithinAbs(share, float64(moved)/float64(residues), 1e-12) {
 				t.Errorf("%d to %d: %v moved, want %d of %d", n, m, share, moved, residues)
 			}
 			if c.CleanSplit() != clean {
@@ -133,7 +132,7 @@ func TestExpectedOfReductions(t *testing.T) {
 						source[to] = -1
 					}
 				}
-				if got := float64(moved) / float64(total); !(math.Abs(got-want) < 0.004) {
+				if got := float64(moved) / float64(total); !scalar.EqualWithinAbs(got, want, 0.004) {
 					t.Errorf("%s/%d to %s/%d: %v moved, want %v", pair[0], n, pair[1], m, got, want)
 				}
 				clean := m%n == 0 && !slices.Contains(source, -1)
@@ -220,9 +219,9 @@ func TestExpectedOfUnrelatedHashes(t *testing.T) {
 						moved++
 					}
 				}
-				off := math.Abs(float64(moved)/keys - naive)
-				wrong = wrong || off > tolerance
-				if row.reason == "" && off > tolerance {
+				off := !scalar.EqualWithinAbs(float64(moved)/keys, naive, tolerance)
+				wrong = wrong || off
+				if row.reason == "" && off {
 					t.Errorf("%s/%d %s to %s/%d %s, %s: %v moved, want %v",
 						row.from, counts[0], row.fromEncoding, row.to, counts[1], row.toEncoding, kind, float64(moved)/keys, want)
 				}
@@ -238,13 +237,13 @@ func TestExpectedOfUnrelatedHashes(t *testing.T) {
 func TestUnmaskedExpectation(t *testing.T) {
 	for n, want := range map[int]float64{12: .5, 16: 0, 6: .5, 1: 0} {
 		c := partition.Change{From: side(t, "java", n, "raw"), To: side(t, "unmasked-murmur2", n, "raw")}
-		if got := c.Expected(); !near(got, want) {
+		if got := c.Expected(); !scalar.EqualWithinAbs(got, want, 1e-12) {
 			t.Errorf("at %d: %v moved, want %v", n, got, want)
 		}
 	}
 	for n, stay := range map[int]float64{6: 4. / 6, 12: 7. / 12, 50: 26. / 50} {
 		c := partition.Change{From: side(t, "sarama", n, "raw"), To: side(t, "sarama-reference", n, "raw")}
-		if got := c.Expected(); !near(got, 1-stay) {
+		if got := c.Expected(); !scalar.EqualWithinAbs(got, 1-stay, 1e-12) {
 			t.Errorf("sarama at %d: %v moved, want %v", n, got, 1-stay)
 		}
 	}
@@ -306,7 +305,7 @@ func TestExpectedBounds(t *testing.T) {
 		back := partition.Change{From: change.To, To: change.From}
 		moved := change.Expected()
 		again := back.Expected()
-		if !near(moved, again) {
+		if !scalar.EqualWithinAbs(moved, again, 1e-12) {
 			rt.Fatalf("%s: %d to %d moves %v, back %v", c.Name, n, m, moved, again)
 		}
 		// Flink's key groups divide unevenly, so they can move less than the optimum.
@@ -320,7 +319,7 @@ func TestExpectedBounds(t *testing.T) {
 			if moved < change.Optimum()-1e-12 {
 				rt.Fatalf("%s: %d to %d moves %v, less than the optimum %v", c.Name, n, m, moved, change.Optimum())
 			}
-			if multiple := max(n, m)%min(n, m) == 0; multiple != near(moved, change.Optimum()) {
+			if multiple := max(n, m)%min(n, m) == 0; multiple != scalar.EqualWithinAbs(moved, change.Optimum(), 1e-12) {
 				rt.Fatalf("%s: %d to %d: multiple %v, moved %v, optimum %v", c.Name, n, m, multiple, moved, change.Optimum())
 			}
 		}

@@ -2,12 +2,12 @@ package partition
 
 import (
 	"fmt"
-	"math"
 	"slices"
 	"strings"
 	"testing"
 	"time"
 
+	"gonum.org/v1/gonum/floats/scalar"
 	"gonum.org/v1/gonum/stat/distuv"
 	"gotest.tools/v3/assert"
 	"pgregory.net/rapid"
@@ -214,7 +214,7 @@ func TestStickyUntilBytes(t *testing.T) {
 		}
 	}
 	// Each trial switches with probability 7/8. The tolerance is six standard deviations.
-	if want := (turns - 1) * (n - 1) / n; math.Abs(float64(len(ends)-want)) > 125 {
+	if want := (turns - 1) * (n - 1) / n; !scalar.EqualWithinAbs(float64(len(ends)), float64(want), 125) {
 		t.Errorf("%d changes of partition, want about %d", len(ends), want)
 	}
 }
@@ -290,7 +290,7 @@ func TestStickyRandomKeepsForLinger(t *testing.T) {
 			t.Fatalf("switched partition after record %d, want a multiple of 11", end)
 		}
 	}
-	if want := (turns - 1) * (n - 1) / n; math.Abs(float64(len(ends)-want)) > 125 {
+	if want := (turns - 1) * (n - 1) / n; !scalar.EqualWithinAbs(float64(len(ends)), float64(want), 125) {
 		t.Errorf("%d changes of partition, want about %d", len(ends), want)
 	}
 	if !SplitsKey(r, 0) {

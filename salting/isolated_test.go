@@ -2,12 +2,12 @@ package salting_test
 
 import (
 	"fmt"
-	"math"
 	"slices"
 	"strings"
 	"testing"
 
 	"github.com/twmb/franz-go/pkg/kgo"
+	"gonum.org/v1/gonum/floats/scalar"
 
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/salting"
@@ -77,7 +77,7 @@ func TestIsolationOfNullAndEmptyKeys(t *testing.T) {
 			}
 			want[home] = 0
 			for p := range n {
-				if math.Abs(shares[p]-want[p]) > want[p]/10 {
+				if !scalar.EqualWithinAbs(shares[p], want[p], want[p]/10) {
 					t.Fatalf("%s, key %#v: shares %.2f, want %.2f", name, key, shares, want)
 				}
 			}

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"gonum.org/v1/gonum/floats/scalar"
 	"gotest.tools/v3/assert"
 
 	"github.com/keyspread/keyspread/partition"
@@ -144,7 +145,7 @@ func TestOverflowHoldsTheBudget(t *testing.T) {
 		if small > 0 && producers <= 5 || small > b.Len()/200 {
 			t.Errorf("%d producers: %d records of small keys moved", producers, small)
 		}
-		if busiest := slices.Max(late[:]); math.Abs(busiest/budget-1) > 0.03 {
+		if busiest := slices.Max(late[:]); !scalar.EqualWithinAbs(busiest, budget, 0.03*budget) {
 			t.Errorf("%d producers: the busiest partition has %.0f/s, want %d/s", producers, busiest, budget)
 		}
 	}

@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"github.com/twmb/murmur3"
+	"gonum.org/v1/gonum/floats/scalar"
 
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/salting"
@@ -301,14 +302,14 @@ func TestLognormalReferenceRuns(t *testing.T) {
 			number[k]++
 		}
 		p1 := float64(slices.Max(number)) / float64(len(stream))
-		if math.Abs(p1-run.p1) > 5e-7 {
+		if !scalar.EqualWithinAbs(p1, run.p1, 5e-7) {
 			t.Errorf("%s: the most frequent key has %.6f of the records, want %.6f", run.name, p1, run.p1)
 		}
 		keys := referenceKeys(t, n)
 		for i, w := range []int{5, 10, 50, 100} {
 			mean := float64(len(stream)) / float64(w)
 			maximum := routeCounting(t, partition.NewMapping(grouping, javaUnkeyed), keys, stream, w, nil)
-			if got := (float64(maximum) - mean) / float64(len(stream)); math.Abs(got-run.kg[i]) > 5.1e-5 {
+			if got := (float64(maximum) - mean) / float64(len(stream)); !scalar.EqualWithinAbs(got, run.kg[i], 5.1e-5) {
 				t.Errorf("%s, W=%d: key grouping I/m = %.5f, want %.4f", run.name, w, got, run.kg[i])
 			}
 			two := salting.TwoChoices{Client: grouping, Unkeyed: javaUnkeyed}.WithCandidates(candidate)

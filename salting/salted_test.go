@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"gonum.org/v1/gonum/floats/scalar"
 	"gotest.tools/v3/assert"
 	"pgregory.net/rapid"
 
@@ -248,14 +249,14 @@ func TestSaltOccupancy(t *testing.T) {
 		for _, part := range []struct {
 			name      string
 			got, want float64
-			near      float64
+			tolerance float64
 		}{
 			{"E[D]", got.mean, row.want.mean, 6e-7}, {"sd D", got.sd, row.want.sd, 6e-7}, {
 				"P(all)", got.all, row.want.all, 6e-7,
 			},
 			{"E[largest share]", got.largest, row.want.largest, 6e-7}, {"p99 share", got.p99, row.want.p99, 6e-5},
 		} {
-			if math.Abs(part.got-part.want) > part.near {
+			if !scalar.EqualWithinAbs(part.got, part.want, part.tolerance) {
 				t.Errorf("N=%d, K=%d: %s = %.6f, want %.6f", row.n, row.k, part.name, part.got, part.want)
 			}
 		}
@@ -278,14 +279,14 @@ func TestSaltOccupancy(t *testing.T) {
 		shareError := math.Sqrt((shareSquares/keys - largest*largest) / keys)
 		// Allow five standard errors (α = 6e-7). The mean's standard error also serves for the
 		// standard deviation.
-		if e := 5 * got.sd / math.Sqrt(keys); math.Abs(mean-got.mean) > e || math.Abs(sd-got.sd) > e {
+		if e := 5 * got.sd / math.Sqrt(keys); !scalar.EqualWithinAbs(mean, got.mean, e) || !scalar.EqualWithinAbs(sd, got.sd, e) {
 			t.Errorf("N=%d, K=%d: %.4f ± %.4f partitions of %d keys, want %.4f ± %.4f", row.n, row.k, mean, sd, keys,
 				got.mean, got.sd)
 		}
-		if e := 5*shareError + 1e-9; math.Abs(largest-got.largest) > e {
+		if e := 5*shareError + 1e-9; !scalar.EqualWithinAbs(largest, got.largest, e) {
 			t.Errorf("N=%d, K=%d: largest share %.5f, want %.5f ± %.5f", row.n, row.k, largest, got.largest, e)
 		}
-		if e := 5*math.Sqrt(got.all*(1-got.all)/keys) + 1e-3; math.Abs(all/keys-got.all) > e {
+		if e := 5*math.Sqrt(got.all*(1-got.all)/keys) + 1e-3; !scalar.EqualWithinAbs(all/keys, got.all, e) {
 			t.Errorf("N=%d, K=%d: %.4f of the keys use all partitions, want %.4f ± %.4f", row.n, row.k, all/keys, got.all, e)
 		}
 

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/twmb/murmur3"
+	"gonum.org/v1/gonum/floats/scalar"
 
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/salting"
@@ -55,7 +56,7 @@ func TestTwoChoicesDefaultCandidates(t *testing.T) {
 			whole++
 		}
 	}
-	if want, sd := all/n, math.Sqrt(all*(n-1))/n; math.Abs(float64(whole-want)) > 5*sd {
+	if want, sd := all/n, math.Sqrt(all*(n-1))/n; !scalar.EqualWithinAbs(float64(whole), float64(want), 5*sd) {
 		t.Errorf("%d of %d keys have identical candidates, want %d ± %.0f", whole, all, want, 5*sd)
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"testing"
 
+	"gonum.org/v1/gonum/floats/scalar"
 	"gonum.org/v1/gonum/stat"
 	"gonum.org/v1/gonum/stat/combin"
 	"gonum.org/v1/gonum/stat/distuv"
@@ -66,7 +67,7 @@ func TestShuffleOverlap(t *testing.T) {
 		}
 		for at, want := range map[int]float64{0: row.none, row.k: row.full} {
 			share := counts[at] / pairs
-			if deviation := math.Sqrt(want * (1 - want) / pairs); math.Abs(share-want) > 5*deviation+1.0/pairs {
+			if deviation := math.Sqrt(want * (1 - want) / pairs); !scalar.EqualWithinAbs(share, want, 5*deviation+1.0/pairs) {
 				t.Errorf("shards of %d of %d: %g of the pairs share %d, want %g", row.k, row.n, share, at, want)
 			}
 		}
@@ -110,7 +111,7 @@ func TestShuffleGrows(t *testing.T) {
 		}
 	}
 	want := float64(k) / (n + 1)
-	if share := float64(entered) / tenants; math.Abs(share-want) > 5*math.Sqrt(want*(1-want)/tenants) {
+	if share := float64(entered) / tenants; !scalar.EqualWithinAbs(share, want, 5*math.Sqrt(want*(1-want)/tenants)) {
 		t.Errorf("the new partition is in %.4f of the shards, want %.4f", share, want)
 	}
 }

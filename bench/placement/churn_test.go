@@ -11,6 +11,7 @@ import (
 	"strings"
 	"testing"
 
+	"gonum.org/v1/gonum/floats/scalar"
 	"gotest.tools/v3/assert"
 	"pgregory.net/rapid"
 
@@ -95,7 +96,7 @@ func TestChurnCounts(t *testing.T) {
 			t.Errorf("%d to %d: %d keys, %d records, %d bytes moved; want %d keys",
 				row.n, row.m, got.KeysMoved, got.RecordsMoved, got.BytesMoved, row.moved)
 		}
-		if math.Abs(*got.KeysMovedShare-*got.ExpectedShare) > 0.005 {
+		if !scalar.EqualWithinAbs(*got.KeysMovedShare, *got.ExpectedShare, 0.005) {
 			t.Errorf("%d to %d: share %v, expected %v", row.n, row.m, *got.KeysMovedShare, *got.ExpectedShare)
 		}
 	}
@@ -127,7 +128,7 @@ func TestChurnOfUUIDs(t *testing.T) {
 	} {
 		for _, name := range []string{"java", "librdkafka", "sarama", "pulsar-java"} {
 			got := churner(t, keys, name, row.n, name).Churn(row.m)
-			if math.Abs(*got.ExpectedShare-row.moved) > 0.00005 || math.Abs(*got.KeysMovedShare-*got.ExpectedShare) > 0.005 {
+			if !scalar.EqualWithinAbs(*got.ExpectedShare, row.moved, 0.00005) || !scalar.EqualWithinAbs(*got.KeysMovedShare, *got.ExpectedShare, 0.005) {
 				t.Errorf("%s %d to %d: %v moved, expected %v, want %v",
 					name, row.n, row.m, *got.KeysMovedShare, *got.ExpectedShare, row.moved)
 			}
@@ -194,7 +195,7 @@ func TestChangeOfMapping(t *testing.T) {
 			}
 			continue
 		}
-		if math.Abs(*got.ExpectedShare-row.expected) > 1e-12 || math.Abs(*got.KeysMovedShare-row.expected) > 0.007 {
+		if !scalar.EqualWithinAbs(*got.ExpectedShare, row.expected, 1e-12) || !scalar.EqualWithinAbs(*got.KeysMovedShare, row.expected, 0.007) {
 			t.Errorf("%s/%d to %s/%d: %v moved, expected %v, want %v",
 				row.from, row.n, row.to, row.m, *got.KeysMovedShare, *got.ExpectedShare, row.expected)
 		}
@@ -272,7 +273,7 @@ func TestEffects(t *testing.T) {
 		t.Errorf("order: %+v", got.Order)
 	}
 	if got.State.Of != "state" || got.State.BytesMoved != 6_654_100_000 || *got.State.SecondsAll != 200 ||
-		math.Abs(*got.State.SecondsMoved-133.082) > 1e-9 {
+		!scalar.EqualWithinAbs(*got.State.SecondsMoved, 133.082, 1e-9) {
 		t.Errorf("state: %+v", got.State)
 	}
 	// Consumers that use offsets as versions lose updates:

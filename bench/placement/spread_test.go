@@ -4,13 +4,13 @@ import (
 	"cmp"
 	"encoding/json"
 	"fmt"
-	"math"
 	"math/rand/v2"
 	"slices"
 	"testing"
 
 	gocmp "github.com/google/go-cmp/cmp"
 	"github.com/google/go-cmp/cmp/cmpopts"
+	"gonum.org/v1/gonum/floats/scalar"
 	"gotest.tools/v3/assert"
 	"pgregory.net/rapid"
 
@@ -96,8 +96,8 @@ func TestHotKey(t *testing.T) {
 	}{{3, 0, .8668, 2.6}, {6, 3, .8344, 5.01}, {12, 3, .8179, 9.81}} {
 		got := s.Spread(row.n)
 		share := float64(got.Load[row.partition].Records) / 10000
-		if *got.TopKeys[0].Partition != row.partition || math.Abs(share-row.share) > 1e-9 ||
-			math.Abs(*got.Imbalance-row.imbalance) > 0.006 {
+		if *got.TopKeys[0].Partition != row.partition || !scalar.EqualWithinAbs(share, row.share, 1e-9) ||
+			!scalar.EqualWithinAbs(*got.Imbalance, row.imbalance, 0.006) {
 			t.Errorf("at %d: partition %d, share %v, imbalance %v; want %v",
 				row.n, *got.TopKeys[0].Partition, share, *got.Imbalance, row)
 		}
@@ -376,8 +376,8 @@ func TestUnevenBytes(t *testing.T) {
 	f, _ := finding.Find(b.Findings, finding.UnevenBytes)
 	assert.Equal(t, f.Name, partition.KeyName("video"))
 	assert.Equal(t, *b.Verdict, placement.Uneven)
-	check(t, "imbalance", b.Imbalance, 1.05, 0.05)
-	check(t, "imbalance in bytes", &f.Value, (6e6+1e6/6)/(7e6/6), 0.01)
+	assert.Check(t, scalar.EqualWithinAbs(*b.Imbalance, 1.05, 0.05), *b.Imbalance)
+	assert.Check(t, scalar.EqualWithinAbs(f.Value, (6e6+1e6/6)/(7e6/6), 0.01), f.Value)
 }
 
 // The producer sends all records to partition 0, which no client would do.

@@ -13,6 +13,7 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+	"gonum.org/v1/gonum/floats/scalar"
 	"gotest.tools/v3/assert"
 
 	"github.com/keyspread/keyspread/bench/internal/stats"
@@ -48,16 +49,6 @@ func keyCounts(r *placement.Balance) []int {
 	return counts
 }
 
-// check fails if a metric is nil or outside the tolerance.
-func check(t *testing.T, what string, got *float64, want, tolerance float64) {
-	t.Helper()
-	if got == nil {
-		t.Errorf("%s: null, want %v", what, want)
-	} else if !(math.Abs(*got-want) <= tolerance) {
-		t.Errorf("%s: %v, want %v ± %v", what, *got, want, tolerance)
-	}
-}
-
 func checkVerdict(t *testing.T, r *placement.Balance, want placement.Verdict) {
 	t.Helper()
 	if r.Verdict == nil || *r.Verdict != want {
@@ -81,9 +72,9 @@ func TestChiSquaredOfUsers(t *testing.T) {
 		{"librdkafka", 100, 99.112, 0, nil},
 	} {
 		r := spreader(t, keys, client(t, row.client), partition.Raw).Spread(row.n)
-		check(t, fmt.Sprintf("%s on %d: chi-squared", row.client, row.n), r.ChiSquared, row.statistic, 0.00051)
+		assert.Check(t, scalar.EqualWithinAbs(*r.ChiSquared, row.statistic, 0.00051), *r.ChiSquared)
 		if row.p > 0 {
-			check(t, fmt.Sprintf("%s on %d: p", row.client, row.n), r.PValue, row.p, 0.00051)
+			assert.Check(t, scalar.EqualWithinAbs(*r.PValue, row.p, 0.00051), *r.PValue)
 		}
 		if row.counts != nil && !slices.Equal(keyCounts(r), row.counts) {
 			t.Errorf("%s on %d: %v, want %v", row.client, row.n, keyCounts(r), row.counts)
@@ -99,23 +90,23 @@ func TestNearlyConsecutiveIDs(t *testing.T) {
 	if want := []int{1, 2, 2, 4, 0, 3, 7, 2, 2, 5, 6, 1, 5, 4, 3, 1, 5, 1, 3, 5}; !slices.Equal(keyCounts(r), want) {
 		t.Fatalf("%v, want %v", keyCounts(r), want)
 	}
-	check(t, "imbalance", r.Imbalance, 2.258, .0005)
-	check(t, "CV", r.CV, .611, .0005)
-	check(t, "chi-squared", r.ChiSquared, 23.16, .005)
-	check(t, "p", r.PValue, .23, .005)
+	assert.Check(t, scalar.EqualWithinAbs(*r.Imbalance, 2.258, .0005), *r.Imbalance)
+	assert.Check(t, scalar.EqualWithinAbs(*r.CV, .611, .0005), *r.CV)
+	assert.Check(t, scalar.EqualWithinAbs(*r.ChiSquared, 23.16, .005), *r.ChiSquared)
+	assert.Check(t, scalar.EqualWithinAbs(*r.PValue, .23, .005), *r.PValue)
 	// With equal weights, the placement test must match the exact occupancy distribution.
 	exact := r.Occupancy.KeysMaxPValue
-	check(t, "p of the imbalance", r.ImbalancePValue, exact, 5*math.Sqrt(exact*(1-exact)/stats.Placements))
+	assert.Check(t, scalar.EqualWithinAbs(*r.ImbalancePValue, exact, 5*math.Sqrt(exact*(1-exact)/stats.Placements)), *r.ImbalancePValue)
 	checkVerdict(t, r, placement.FewKeys)
 }
 
 // The loads of six consumers are from https://github.com/travisdesell/ngafid2.0/pull/307.
 func TestObservedLoads(t *testing.T) {
 	r := placement.Measure(counted(97, 73, 81, 76, 93, 79), placement.Records)
-	check(t, "imbalance", r.Imbalance, 1.166, .0005)
-	check(t, "CV", r.CV, .106, .0005)
-	check(t, "chi-squared", r.ChiSquared, 5.59, .005)
-	check(t, "p", r.PValue, .35, .005)
+	assert.Check(t, scalar.EqualWithinAbs(*r.Imbalance, 1.166, .0005), *r.Imbalance)
+	assert.Check(t, scalar.EqualWithinAbs(*r.CV, .106, .0005), *r.CV)
+	assert.Check(t, scalar.EqualWithinAbs(*r.ChiSquared, 5.59, .005), *r.ChiSquared)
+	assert.Check(t, scalar.EqualWithinAbs(*r.PValue, .35, .005), *r.PValue)
 	checkVerdict(t, r, placement.Fair)
 	if r.Records != 499 || r.Counted != "records" || r.Basis != "measured" || r.Findings != nil || r.HotKey != nil {
 		t.Errorf("%+v", r)
@@ -137,10 +128,10 @@ func TestHotKeyVerdict(t *testing.T) {
 	for n, imbalance := range map[int]float64{3: 2.6, 6: 5.01, 12: 9.81} {
 		r := spread(t, table(t, keys, records), "java", n)
 		checkVerdict(t, r, placement.Hot)
-		check(t, "floor", r.Floor, .8*float64(n), 1e-9)
+		assert.Check(t, scalar.EqualWithinAbs(*r.Floor, .8*float64(n), 1e-9), *r.Floor)
 		without := spread(t, table(t, keys[1:], records[1:]), "java", n)
-		check(t, "excess share", r.HotKey.ExcessShare, (*r.Imbalance-*without.Imbalance)/(*r.Imbalance-1), 1e-9)
-		check(t, "ceiling share", r.CeilingShare, 1/imbalance, .005/imbalance)
+		assert.Check(t, scalar.EqualWithinAbs(*r.HotKey.ExcessShare, (*r.Imbalance-*without.Imbalance)/(*r.Imbalance-1), 1e-9), *r.HotKey.ExcessShare)
+		assert.Check(t, scalar.EqualWithinAbs(1 / *r.CeilingShare, imbalance, .0051), *r.CeilingShare)
 		if r.HotKey.Key.Reveal() != "hot-key" || *r.HotKey.Partition != *r.TopKeys[0].Partition {
 			t.Errorf("hot key %+v", r.HotKey)
 		}
@@ -166,15 +157,15 @@ func TestCountryCodes(t *testing.T) {
 			t.Errorf("%s is not on partition %d", country, p)
 		}
 	}
-	check(t, "imbalance", r.Imbalance, 38.4, 1e-9)
-	if r.Idle != 36 || r.Occupancy == nil || math.Abs(r.Occupancy.IdleExpected-37.28) > .005 {
+	assert.Check(t, scalar.EqualWithinAbs(*r.Imbalance, 38.4, 1e-9), *r.Imbalance)
+	if r.Idle != 36 || r.Occupancy == nil || !scalar.EqualWithinAbs(r.Occupancy.IdleExpected, 37.28, .005) {
 		t.Errorf("idle %d, occupancy %+v", r.Idle, r.Occupancy)
 	}
 	if r.PValue != nil {
 		t.Errorf("12 keys are too few for chi-square on 48 partitions, p = %v", *r.PValue)
 	}
 	checkVerdict(t, r, placement.FewKeys)
-	check(t, "typical key count", &r.Occupancy.KeysMaxExpected, 1.9, .05)
+	assert.Check(t, scalar.EqualWithinAbs(r.Occupancy.KeysMaxExpected, 1.9, .05), r.Occupancy.KeysMaxExpected)
 	assert.Assert(t, r.HasHotKey() && r.HotKey.Key == partition.KeyName("US"))
 }
 
@@ -193,7 +184,7 @@ func TestUUIDs(t *testing.T) {
 	for n, imbalance := range map[int]float64{8: 1.007, 16: 1.02, 24: 1.025} {
 		hashed.Test = n == 24
 		r := hashed.Spread(n)
-		check(t, "imbalance", r.Imbalance, imbalance, .01)
+		assert.Check(t, scalar.EqualWithinAbs(*r.Imbalance, imbalance, .01), *r.Imbalance)
 		checkVerdict(t, r, placement.Fair)
 	}
 	r := spread(t, table(t, keys[:20], slices.Repeat([]int64{1}, 20)), "spring-hashcode", 8)
@@ -204,8 +195,8 @@ func TestUUIDs(t *testing.T) {
 func TestConstantKeyVerdict(t *testing.T) {
 	r := spread(t, table(t, [][]byte{[]byte("ztf")}, []int64{1000}), "rust-rdkafka", 15)
 	checkVerdict(t, r, placement.FewKeys)
-	check(t, "p of the imbalance", r.ImbalancePValue, 1, 0)
-	check(t, "ceiling share", r.CeilingShare, 1./15, 1e-12)
+	assert.Equal(t, *r.ImbalancePValue, 1.0)
+	assert.Check(t, scalar.EqualWithinAbs(*r.CeilingShare, 1./15, 1e-12), *r.CeilingShare)
 }
 
 // String.hashCode multiplies by 31, so with 31 partitions only the last character of a short key
@@ -217,7 +208,7 @@ func TestUnfairHash(t *testing.T) {
 	}
 	r := spread(t, table(t, keys, slices.Repeat([]int64{1}, len(keys))), "spring-hashcode", 31)
 	checkVerdict(t, r, placement.Uneven)
-	check(t, "p of the imbalance", r.ImbalancePValue, 0, .0001)
+	assert.Check(t, scalar.EqualWithinAbs(*r.ImbalancePValue, 1.0/(1+stats.Placements), 1e-12), *r.ImbalancePValue)
 }
 
 // The placement test runs only for up to 16 partition counts.

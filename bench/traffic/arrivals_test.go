@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"gonum.org/v1/gonum/floats/scalar"
 	"gonum.org/v1/gonum/stat/distuv"
 
 	"github.com/keyspread/keyspread/bench/internal/splitmix"
@@ -143,7 +144,7 @@ func TestConstant(t *testing.T) {
 				if rate == 1.0/3 || rate == math.Pi {
 					allowed = 1 + float64(floor-from)/rate*0x1p-33
 				}
-				if off := math.Abs(float64(got - floor)); off > allowed {
+				if off := float64(got - floor); !scalar.EqualWithinAbs(off, 0, allowed) {
 					t.Fatalf("rate %g from %d: record %d at %d, want %d", rate, from, k, got, floor)
 				}
 			}

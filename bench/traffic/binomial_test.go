@@ -7,6 +7,7 @@ import (
 	"math/rand/v2"
 	"testing"
 
+	"gonum.org/v1/gonum/floats/scalar"
 	"gonum.org/v1/gonum/stat/distuv"
 
 	"github.com/keyspread/keyspread/bench/testsize"
@@ -88,7 +89,7 @@ func TestBinomialHuge(t *testing.T) {
 		p float64
 	}{{1e6, 0.5}, {1e9, 0.01}, {1e12, 1e-7}, {1e12, 0.3}, {1e12, 0.9999999}} {
 		x := newExactCDF(c.n, c.p)
-		if math.Abs(x.total-1) > 1e-9 {
+		if !scalar.EqualWithinAbs(x.total, 1, 1e-9) {
 			t.Errorf("n=%d p=%g: probabilities add up to 1 %+g", c.n, c.p, x.total-1)
 		}
 		shift := math.Max(1, x.deviation/20)
@@ -197,7 +198,7 @@ func TestBinomialMoments(t *testing.T) {
 			squares += d * d
 		}
 		stdErr := math.Sqrt(variance / draws)
-		if off := sum / draws; math.Abs(off) > 5*stdErr {
+		if off := sum / draws; !scalar.EqualWithinAbs(off, 0, 5*stdErr) {
 			t.Errorf("n=%d p=%g: mean off by %g, standard error %g", c.n, c.p, off, stdErr)
 		}
 		if 0.01*mean < 5*stdErr {
@@ -205,7 +206,7 @@ func TestBinomialMoments(t *testing.T) {
 		}
 		// The variance of the squares is npq·(1 − 6pq) + 2(npq)².
 		stdErr = math.Sqrt((variance*(1-6*c.p*(1-c.p)) + 2*variance*variance) / draws)
-		if off := squares/draws - variance; math.Abs(off) > 5*stdErr {
+		if off := squares/draws - variance; !scalar.EqualWithinAbs(off, 0, 5*stdErr) {
 			t.Errorf("n=%d p=%g: variance off by %g, standard error %g", c.n, c.p, off, stdErr)
 		}
 	}
@@ -244,7 +245,7 @@ func TestLogBinomial(t *testing.T) {
 		// Allow for the rounding of n·p to 53 bits.
 		mean := n * c.p
 		tolerance := 1e-12*math.Max(1, math.Abs(want)) + mean*0x1p-52*math.Abs(float64(c.to-c.from))/(mean*(1-c.p))
-		if math.Abs(got-want) > tolerance {
+		if !scalar.EqualWithinAbs(got, want, tolerance) {
 			t.Errorf("n=%d p=%g, ln P(%d)/P(%d) = %.15g, want %.15g", c.n, c.p, c.to, c.from, got, want)
 		}
 	}
@@ -276,7 +277,7 @@ func TestAcceptRatio(t *testing.T) {
 
 func TestLog1mp(t *testing.T) {
 	for p := 1e-300; p <= 0.5; p *= 1.37 {
-		if got, want := log1mp(p), math.Log1p(-p); math.Abs(got-want) > 4e-16*math.Abs(want) {
+		if got, want := log1mp(p), math.Log1p(-p); !scalar.EqualWithinRel(got, want, 4e-16) {
 			t.Errorf("ln(1 − %g) = %g, want %g", p, got, want)
 		}
 	}

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+	"gonum.org/v1/gonum/floats/scalar"
 	"gotest.tools/v3/assert"
 
 	"github.com/keyspread/keyspread/bench/testsize"
@@ -176,5 +177,5 @@ func TestSampledKeysOfATenant(t *testing.T) {
 	}
 	const want = keys * (2 - 1.0/tenants) // pairs of a key and a tenant
 	assert.Assert(t, table.Len() < keys/10)
-	assert.Assert(t, math.Abs(float64(got)/want-1) < 0.15, "%d pairs, want %v", got, want)
+	assert.Assert(t, scalar.EqualWithinRel(float64(got), want, 0.15), "%d pairs, want %v", got, want)
 }

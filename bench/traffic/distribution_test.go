@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"gonum.org/v1/gonum/floats/scalar"
 	"pgregory.net/rapid"
 
 	"github.com/keyspread/keyspread/bench/finding"
@@ -201,14 +202,14 @@ func TestZipfWeights(t *testing.T) {
 		{10_000, 1, 9.7876060360}, {2, 0.99, 1.5034777750283594},
 	} {
 		w := zipfWeights(t, c.s, c.n)
-		if got := 1 / w[0]; math.Abs(got-c.harmonic) > 6e-11 {
+		if got := 1 / w[0]; !scalar.EqualWithinAbs(got, c.harmonic, 6e-11) {
 			t.Errorf("n=%d s=%g: H = %.10f, want %.10f", c.n, c.s, got, c.harmonic)
 		}
-		if got := 1 / zipfWeights(t, c.s*1.01, c.n)[0]; math.Abs(got-c.harmonic) < 1e-4 {
+		if got := 1 / zipfWeights(t, c.s*1.01, c.n)[0]; scalar.EqualWithinAbs(got, c.harmonic, 1e-4) {
 			t.Errorf("n=%d: an s off by 1%% is not detected", c.n)
 		}
 	}
-	if p := zipfWeights(t, 0.99, 1000)[0]; math.Abs(p-0.12938363) > 5e-9 {
+	if p := zipfWeights(t, 0.99, 1000)[0]; !scalar.EqualWithinAbs(p, 0.12938363, 5e-9) {
 		t.Errorf("p_1 = %.9f", p)
 	}
 }
@@ -226,7 +227,7 @@ func TestFillPowers(t *testing.T) {
 			w := make([]float64, 5000)
 			fillPowers(w, start, s)
 			for j, got := range w {
-				if want := power(start + float64(j)); math.Abs(got-want) > 2e-15*want {
+				if want := power(start + float64(j)); !scalar.EqualWithinRel(got, want, 2e-15) {
 					t.Fatalf("s=%g: power of %g is %g, off by %g", s, start+float64(j), got, got/want-1)
 				}
 			}
@@ -277,17 +278,17 @@ func TestTopShares(t *testing.T) {
 				t.Fatal(err)
 			}
 			for _, s := range c.shares {
-				if got := topShare(w, s.part); math.Abs(got-s.share) > digits {
+				if got := topShare(w, s.part); !scalar.EqualWithinAbs(got, s.share, digits) {
 					t.Errorf("%v n=%d: top %g have %.6f, want %.5f", c.distribution, n, s.part, got, s.share)
 				}
-				if got := topShare(control, s.part); math.Abs(got-s.share) <= digits {
+				if got := topShare(control, s.part); scalar.EqualWithinAbs(got, s.share, digits) {
 					t.Errorf("%v n=%d: top %g have the same share", c.control, n, s.part)
 				}
 			}
-			if got := gini(w); n > 100_000 && math.Abs(got-c.gini) > digits {
+			if got := gini(w); n > 100_000 && !scalar.EqualWithinAbs(got, c.gini, digits) {
 				t.Errorf("%v n=%d: Gini %.6f, want %.5f", c.distribution, n, got, c.gini)
 			}
-			if got := gini(control); math.Abs(got-c.gini) <= digits {
+			if got := gini(control); scalar.EqualWithinAbs(got, c.gini, digits) {
 				t.Errorf("%v n=%d: the same Gini", c.control, n)
 			}
 		}
@@ -304,7 +305,7 @@ func TestMidpointQuantilesAreInaccurate(t *testing.T) {
 		w[i] = math.Pow((float64(i)+0.5)/n, -1/1.16)
 		total += w[i]
 	}
-	if got := topShare(w, 0.01) / total; math.Abs(got-0.52983) < 0.05 {
+	if got := topShare(w, 0.01) / total; scalar.EqualWithinAbs(got, 0.52983, 0.05) {
 		t.Errorf("top 1%% have %.4f", got)
 	}
 }
@@ -332,7 +333,7 @@ func TestWeights(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if total := pairwiseSum(w); math.Abs(total-1) > 1e-14 {
+			if total := pairwiseSum(w); !scalar.EqualWithinAbs(total, 1, 1e-14) {
 				t.Errorf("%v n=%d: the weights add up to 1 %+g", dist, n, total-1)
 			}
 			sum, lost := 0.0, 0.0
@@ -346,7 +347,7 @@ func TestWeights(t *testing.T) {
 				if share == nil {
 					continue
 				}
-				if want := share(i+1, n); math.Abs(sum-want) > 1e-14 {
+				if want := share(i+1, n); !scalar.EqualWithinAbs(sum, want, 1e-14) {
 					t.Fatalf("%v n=%d: the top %d have %.17g, off by %g", dist, n, i+1, sum, sum-want)
 				}
 			}
@@ -372,7 +373,7 @@ func TestWeightsMany(t *testing.T) {
 			dist.fill(w[:10_000], first, n)
 			dist.fill(w[10_000:], first+10_000, n)
 			for j := range w {
-				if math.Abs(w[j]-sums[j]) > 1e-13*w[j] {
+				if !scalar.EqualWithinRel(w[j], sums[j], 1e-13) {
 					t.Fatalf("%v: weight %d depends on where a block begins: %g and %g", dist, first+j, w[j], sums[j])
 				}
 			}
@@ -394,7 +395,7 @@ func TestHotSet(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if got := pairwiseSum(w[:c.hot]); math.Abs(got-c.records) > 1e-15*float64(c.n) {
+		if got := pairwiseSum(w[:c.hot]); !scalar.EqualWithinAbs(got, c.records, 1e-15*float64(c.n)) {
 			t.Errorf("%v n=%d: the first %d keys have %g, want %g", c.distribution, c.n, c.hot, got, c.records)
 		}
 		for i, x := range w {

@@ -15,7 +15,6 @@ var (
 	CountBy   = countBy
 	FitMean   = fitMean
 	Content   = content
-	Near      = near
 )
 
 func (f *recording) Check(t testing.TB)    { f.check(t) }

@@ -4,6 +4,7 @@ import (
 	"math"
 	"testing"
 
+	"gonum.org/v1/gonum/floats/scalar"
 	"gonum.org/v1/gonum/stat/distuv"
 )
 
@@ -58,16 +59,16 @@ func wantFit(t *testing.T, name string, observed []int64, weights, control []flo
 // TestChiSquareP uses hand-computed values. The first is 2·8²/50 = 2.56 with one degree of
 // freedom.
 func TestChiSquareP(t *testing.T) {
-	if p := chiSquareP([]int64{42, 58}, []float64{1, 1}); math.Abs(p-0.109598583) > 1e-8 {
+	if p := chiSquareP([]int64{42, 58}, []float64{1, 1}); !scalar.EqualWithinAbs(p, 0.109598583, 1e-8) {
 		t.Errorf("p = %.9f", p)
 	}
 	// Cells 100+k, 100, 100−k give chi-square 2k²/100. With two degrees of freedom, p =
 	// exp(−chi-square/2).
-	if p := chiSquareP([]int64{100 + 17, 100, 100 - 17}, []float64{2, 2, 2}); math.Abs(p-math.Exp(-2*17*17/200.)) > 1e-12 {
+	if p := chiSquareP([]int64{100 + 17, 100, 100 - 17}, []float64{2, 2, 2}); !scalar.EqualWithinAbs(p, math.Exp(-2*17*17/200.), 1e-12) {
 		t.Errorf("p = %.9f", p)
 	}
 	// Pooling the last three cells gives an exact 50:50 fit.
-	if p := chiSquareP([]int64{50, 2, 1, 47}, []float64{50, 2, 2, 46}); math.Abs(p-1) > 1e-12 {
+	if p := chiSquareP([]int64{50, 2, 1, 47}, []float64{50, 2, 2, 46}); !scalar.EqualWithinAbs(p, 1, 1e-12) {
 		t.Errorf("p = %.9f", p)
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"gonum.org/v1/gonum/floats/scalar"
 	"gotest.tools/v3/assert"
 
 	"github.com/keyspread/keyspread/bench/finding"
@@ -44,7 +45,7 @@ func TestHotKeyRisesAndFades(t *testing.T) {
 	// These are the areas under a trapezium, up to each time.
 	for until, want := range map[float64]float64{10: 0, 14: 1000, 18: 4000, 28: 14_000, 44: 26_000, 60: 30_000} {
 		got, _ := slices.BinarySearch(times, until)
-		assert.Check(t, math.Abs(float64(got)-want) <= 4*math.Sqrt(want), "%d records in %g s, want %g", got, until, want)
+		assert.Check(t, scalar.EqualWithinAbs(float64(got), want, 4*math.Sqrt(want)), "%d records in %g s, want %g", got, until, want)
 	}
 	assert.Equal(t, tr.Records(), 30_600.0)
 }
@@ -57,12 +58,12 @@ func TestTrends(t *testing.T) {
 	for i := range 5 { // The end of the run may cut off the last key.
 		key := times[fmt.Sprint("trend-", i)]
 		first, last := key[0], key[len(key)-1]
-		assert.Check(t, int(first/10) == i && math.Abs(last-first-6) < 0.2, "key %d lasts from %g to %g", i, first, last)
-		assert.Check(t, math.Abs(float64(len(key))-4000) < 4*math.Sqrt(4000), "key %d has %d records", i, len(key))
+		assert.Check(t, int(first/10) == i && scalar.EqualWithinAbs(last-first, 6, 0.2), "key %d lasts from %g to %g", i, first, last)
+		assert.Check(t, scalar.EqualWithinAbs(float64(len(key)), 4000, 4*math.Sqrt(4000)), "key %d has %d records", i, len(key))
 	}
 	assert.Assert(t, slices.Max(times["trend-5"]) < 60)
 	assert.DeepEqual(t, times, timesByKey(t, tr, 1))
-	assert.Assert(t, math.Abs(times["trend-0"][0]-timesByKey(t, tr, 2)["trend-0"][0]) > 0.2, "the seed has no effect")
+	assert.Assert(t, !scalar.EqualWithinAbs(times["trend-0"][0], timesByKey(t, tr, 2)["trend-0"][0], 0.2), "the seed has no effect")
 }
 
 func TestInvalidChangingKeys(t *testing.T) {

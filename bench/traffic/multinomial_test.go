@@ -7,6 +7,7 @@ import (
 	"slices"
 	"testing"
 
+	"gonum.org/v1/gonum/floats/scalar"
 	"pgregory.net/rapid"
 
 	"github.com/keyspread/keyspread/bench/testsize"
@@ -99,12 +100,12 @@ func TestMultinomialVariance(t *testing.T) {
 			}
 		}
 	}
-	if z := product / math.Sqrt(seeds*(n-blockSize)); math.Abs(z) > 5 {
+	if z := product / math.Sqrt(seeds*(n-blockSize)); !scalar.EqualWithinAbs(z, 0, 5) {
 		t.Errorf("keys of different blocks are correlated, %.1f standard deviations", z)
 	}
 	const df = seeds * (n - 1)
 	z := (sum - df) / math.Sqrt(2*df)
-	if math.Abs(z) > 5 {
+	if !scalar.EqualWithinAbs(z, 0, 5) {
 		t.Errorf("chi-square %.0f at %d degrees of freedom, %.1f standard deviations off", sum, df, z)
 	}
 	if off := 0.01 * df / math.Sqrt(2*df); off < 5 {
@@ -164,7 +165,7 @@ func TestCountInvariants(t *testing.T) {
 				t.Fatalf("key %d of weight %g has %d and %d records", i, w, drawn[i], expected[i])
 			}
 			exact := w / total * float64(records)
-			if math.Abs(float64(expected[i])-exact) > 1+exact*1e-12 {
+			if !scalar.EqualWithinAbs(float64(expected[i]), exact, 1+exact*1e-12) {
 				t.Fatalf("key %d has %d records, want %g", i, expected[i], exact)
 			}
 		}

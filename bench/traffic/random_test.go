@@ -8,6 +8,7 @@ import (
 	"slices"
 	"testing"
 
+	"gonum.org/v1/gonum/floats/scalar"
 	"gonum.org/v1/gonum/stat/distuv"
 
 	"github.com/keyspread/keyspread/partition"
@@ -154,11 +155,11 @@ func TestStreams(t *testing.T) {
 // and the last one ends at the top of the density.
 func TestZigguratAreas(t *testing.T) {
 	z := exponentials
-	if got := exponentialTail*z.y[1] + math.Exp(-exponentialTail); math.Abs(got/exponentialArea-1) > 1e-9 {
+	if got := exponentialTail*z.y[1] + math.Exp(-exponentialTail); !scalar.EqualWithinRel(got, exponentialArea, 1e-9) {
 		t.Errorf("the lowest layer has %g, want %g", got, exponentialArea)
 	}
 	for i := 1; i < layers; i++ {
-		if got := z.x[i] * (z.y[i+1] - z.y[i]); math.Abs(got/exponentialArea-1) > 1e-7 {
+		if got := z.x[i] * (z.y[i+1] - z.y[i]); !scalar.EqualWithinRel(got, exponentialArea, 1e-7) {
 			t.Errorf("layer %d has %g, want %g", i, got, exponentialArea)
 		}
 	}

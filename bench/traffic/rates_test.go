@@ -2,10 +2,11 @@ package traffic
 
 import (
 	"math"
+	"slices"
 	"testing"
 	"time"
 
-	"github.com/google/go-cmp/cmp"
+	"gonum.org/v1/gonum/floats/scalar"
 )
 
 func TestRates(t *testing.T) {
@@ -14,8 +15,9 @@ func TestRates(t *testing.T) {
 		Windows: []Window{{3, 0, 50, 8}, {4, 10, 20, 30}, {4, 20, 40, 15}, {4, 15, 20, 7}},
 	}
 	// Key 4 has 5 + (10·30 + 20·15 + 5·7)/100 = 11.35 on average and 5 + 37 at most.
-	if diff := cmp.Diff([]float64{10, 30, 30, 4, 11.35}, r.Mean(), near); diff != "" {
-		t.Errorf("means differ (-want +got):\n%s", diff)
+	want, got := []float64{10, 30, 30, 4, 11.35}, r.Mean()
+	if !slices.EqualFunc(got, want, func(a, b float64) bool { return scalar.EqualWithinRel(a, b, 1e-12) }) {
+		t.Errorf("rates %v, want %v", got, want)
 	}
 }
 
@@ -45,13 +47,13 @@ func TestStreamRates(t *testing.T) {
 		}
 		if key == BySession {
 			for k, n := range counts {
-				if math.Abs(r.Base[k]*100-float64(n)) > 1e-9 {
+				if !scalar.EqualWithinAbs(r.Base[k]*100, float64(n), 1e-9) {
 					t.Fatalf("session %d has %d records and a rate of %g", k, n, r.Base[k])
 				}
 			}
 			continue
 		}
-		if total := 100*(0.75*2000+100) + 50*500; math.Abs(100*pairwiseSum(r.Mean())-total) > 1e-6 {
+		if total := 100*(0.75*2000+100) + 50*500; !scalar.EqualWithinAbs(100*pairwiseSum(r.Mean()), total, 1e-6) {
 			t.Errorf("%s: %g records, want %g", key, 100*pairwiseSum(r.Mean()), total)
 		}
 		control := r.Mean()
@@ -106,7 +108,7 @@ func TestTenantRates(t *testing.T) {
 	}
 	for tenant, rate := range f.TenantRates() {
 		want := rate * traffic.Duration.Seconds()
-		if math.Abs(counts[tenant]-want) > 5*math.Sqrt(want) {
+		if !scalar.EqualWithinAbs(counts[tenant], want, 5*math.Sqrt(want)) {
 			t.Errorf("tenant %d has %g records, want about %g", tenant, counts[tenant], want)
 		}
 	}
@@ -123,7 +125,7 @@ func TestSharedKeysKeepTheirTenants(t *testing.T) {
 		counts := countBy(f.Tenant, 3)
 		for tenant, share := range []float64{0.4, 0.4, 0.2} {
 			rate := f.TenantRates()[tenant]
-			if !fitMean(int(counts[tenant]), share*traffic.Records()) || math.Abs(rate-share*traffic.rate()) > 1e-6 {
+			if !fitMean(int(counts[tenant]), share*traffic.Records()) || !scalar.EqualWithinAbs(rate, share*traffic.rate(), 1e-6) {
 				t.Errorf("tenant %s has %d records and %g/s", f.Tenants()[tenant], counts[tenant], rate)
 			}
 		}

@@ -10,8 +10,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/google/go-cmp/cmp"
 	"github.com/klauspost/compress/zstd"
+	"gonum.org/v1/gonum/floats/scalar"
 	"gotest.tools/v3/assert"
 
 	"github.com/keyspread/keyspread/bench/traffic"
@@ -100,8 +100,9 @@ func TestReplay(t *testing.T) {
 				counts[k] += 1 / c.wantDuration.Seconds()
 			}
 		}
-		if diff := cmp.Diff(counts, f.Rates().Base, traffic.Near); diff != "" {
-			t.Errorf("%s: rates differ (-want +got):\n%s", c.name, diff)
+		got := f.Rates().Base
+		if !slices.EqualFunc(got, counts, func(a, b float64) bool { return scalar.EqualWithinRel(a, b, 1e-12) }) {
+			t.Errorf("rates %v, want %v", got, counts)
 		}
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"gonum.org/v1/gonum/floats/scalar"
 	"gotest.tools/v3/assert"
 	"pgregory.net/rapid"
 
@@ -27,8 +28,6 @@ func largestShares(keys *partition.KeyTable) (key, tenant float64, tenants int) 
 	return key, tenant, len(byTenant)
 }
 
-func within(got, want, tolerance float64) bool { return math.Abs(got/want-1) <= tolerance }
-
 func TestDescribedShares(t *testing.T) {
 	for _, text := range []string{
 		"keys=5M,top-key=0.3%,tenants=400,top-tenant=20%",
@@ -44,8 +43,8 @@ func TestDescribedShares(t *testing.T) {
 		drawn, err := space.Traffic(1, HeavyKeys)
 		assert.NilError(t, err, text)
 		key, tenant, tenants := largestShares(drawn.Keys)
-		assert.Check(t, within(key, space.TopKey, 0.01), "%s: key %g", text, key)
-		assert.Check(t, within(tenant, space.Tenants.Top, 0.05), "%s: tenant %g", text, tenant)
+		assert.Check(t, scalar.EqualWithinRel(key, space.TopKey, 0.01), "%s: key %g", text, key)
+		assert.Check(t, scalar.EqualWithinRel(tenant, space.Tenants.Top, 0.05), "%s: tenant %g", text, tenant)
 		assert.Check(t, tenants == space.Tenants.Count && drawn.Keys.Distinct() == space.KeyCount, text)
 
 		again, err := ParseKeySpace(describe(space))
@@ -67,7 +66,7 @@ func TestDescribedSharesHoldOrFail(t *testing.T) {
 		}
 		assert.NilError(r, err)
 		key, tenant, _ := largestShares(drawn.Keys)
-		assert.Assert(r, within(key, space.TopKey, 0.01) && within(tenant, space.Tenants.Top, 0.051), "%g, %g", key, tenant)
+		assert.Assert(r, scalar.EqualWithinRel(key, space.TopKey, 0.01) && scalar.EqualWithinRel(tenant, space.Tenants.Top, 0.051), "%g, %g", key, tenant)
 	})
 }
 
@@ -111,7 +110,7 @@ func TestHeavyKeysKeepTheSkew(t *testing.T) {
 	heavy, err := space.Traffic(1, HeavyKeys)
 	assert.NilError(t, err)
 	assert.Check(t, heavy.Keys.Len() < 500_000, heavy.Keys.Len())
-	assert.Check(t, within(squares(heavy.Keys), squares(every.Keys), 0.1))
+	assert.Check(t, scalar.EqualWithinRel(squares(heavy.Keys), squares(every.Keys), 0.1))
 	for i := range 1000 {
 		assert.Assert(t, string(heavy.Keys.Key(i)) == string(every.Keys.Key(i)) && heavy.Keys.Tenant(i) == every.Keys.Tenant(i))
 	}
@@ -146,22 +145,22 @@ func TestExpectedAgreesWithStream(t *testing.T) {
 					total++
 				}
 			}
-			assert.Check(t, within(expected.Rate, slices.Max(bySecond), 0.02), "%g, %v", expected.Rate, bySecond)
+			assert.Check(t, scalar.EqualWithinRel(expected.Rate, slices.Max(bySecond), 0.02), "%g, %v", expected.Rate, bySecond)
 			records, bytes := expected.Keys.Total()
 			assert.Check(t, float64(bytes) == shaped.MeanSize()*float64(records))
 			for i := range expected.Keys.Len() {
 				want := total * float64(expected.Keys.Records(i)) / float64(records)
-				assert.Check(t, math.Abs(byKey[string(expected.Keys.Key(i))]-want) < 5*math.Sqrt(want), "%s", expected.Keys.Key(i))
+				assert.Check(t, scalar.EqualWithinAbs(byKey[string(expected.Keys.Key(i))], want, 5*math.Sqrt(want)), "%s", expected.Keys.Key(i))
 			}
 			assert.Equal(t, expected.Timeline != nil, shaped.Hot != nil || shaped.Trends != Trends{})
 			for second := 0; expected.Timeline != nil && second < 16; second++ {
 				want := total * float64(expected.Timeline.Records[second]) / float64(records)
-				assert.Check(t, math.Abs(bySecond[second]-want) <= 5*math.Sqrt(want), "second %d", second)
+				assert.Check(t, scalar.EqualWithinAbs(bySecond[second], want, 5*math.Sqrt(want)), "second %d", second)
 			}
 
 			averaged, err := shaped.Expected(3, time.Minute, HeavyKeys)
 			assert.NilError(t, err)
-			assert.Check(t, within(averaged.Rate, total/16, 0.01))
+			assert.Check(t, scalar.EqualWithinRel(averaged.Rate, total/16, 0.01))
 		})
 	}
 }

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/google/go-cmp/cmp"
+	"gonum.org/v1/gonum/floats/scalar"
 	"pgregory.net/rapid"
 
 	"github.com/keyspread/keyspread/bench/finding"
@@ -696,12 +697,13 @@ func TestProfileTraffic(t *testing.T) {
 	keyed := 0.7 * 0.5
 	wantFit(t, "keys", counts, []float64{1 - keyed, keyed * 5 / 7, keyed * 2 / 7, 0}, []float64{0.66, 0.24, 0.1, 0})
 	for k, mean := range []float64{100, 10.5} {
-		if got := bytes[k] / users[k]; math.Abs(got-mean) > 5*0.5/math.Sqrt(users[k]) || math.Abs(got-mean*1.01) < 0.05 {
+		if got := bytes[k] / users[k]; !scalar.EqualWithinAbs(got, mean, 5*0.5/math.Sqrt(users[k])) || scalar.EqualWithinAbs(got, mean*1.01, 0.05) {
 			t.Errorf("key %d has %g bytes per record, want %g", k, got, mean)
 		}
 	}
-	if diff := cmp.Diff([]float64{20_000 * keyed * 5 / 7, 20_000 * keyed * 2 / 7, 0}, f.Rates().Base, near); diff != "" {
-		t.Errorf("rates differ (-want +got):\n%s", diff)
+	want, got := []float64{20_000 * keyed * 5 / 7, 20_000 * keyed * 2 / 7, 0}, f.Rates().Base
+	if !slices.EqualFunc(got, want, func(a, b float64) bool { return scalar.EqualWithinRel(a, b, 1e-12) }) {
+		t.Errorf("rates %v, want %v", got, want)
 	}
 	for _, bad := range []func(*partition.KeyTable) error{
 		func(t *partition.KeyTable) error { _, err := t.Add([]byte("a"), 0, 0, 0); return err },
@@ -717,9 +719,6 @@ func TestProfileTraffic(t *testing.T) {
 		}
 	}
 }
-
-// near compares numbers up to rounding.
-var near = cmp.Comparer(func(a, b float64) bool { return math.Abs(a-b) <= 1e-12*math.Max(math.Abs(a), math.Abs(b)) })
 
 func TestSizesStayInRange(t *testing.T) {
 	for _, c := range []struct {

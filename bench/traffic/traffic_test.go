@@ -8,6 +8,8 @@ import (
 	"testing"
 	"time"
 
+	"gonum.org/v1/gonum/floats/scalar"
+
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/partition"
 )
@@ -157,7 +159,7 @@ func TestTrafficExtremes(t *testing.T) {
 		for _, h := range traffic.Hot {
 			expected += h.Rate * traffic.Duration.Seconds()
 		}
-		if name != "rare bursts" && name != "long bursts" && !fitMean(len(f.Time), expected) && math.Abs(float64(len(f.Time))-expected) > 5 {
+		if name != "rare bursts" && name != "long bursts" && !fitMean(len(f.Time), expected) && !scalar.EqualWithinAbs(float64(len(f.Time)), expected, 5) {
 			t.Errorf("%s: %d records, want about %g", name, len(f.Time), expected)
 		}
 	}

@@ -2,9 +2,10 @@ package deploy_test
 
 import (
 	"fmt"
-	"math"
 	"strings"
 	"testing"
+
+	"gonum.org/v1/gonum/floats/scalar"
 
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/partition/deploy"
@@ -71,7 +72,7 @@ func TestLoads(t *testing.T) {
 			t.Fatal(err)
 		}
 		for i := range row.want {
-			if math.Abs(got[i]-row.want[i]) > 1e-6 {
+			if !scalar.EqualWithinAbs(got[i], row.want[i], 1e-6) {
 				t.Errorf("%s: %v, want %v", row.plan, got, row.want)
 				break
 			}

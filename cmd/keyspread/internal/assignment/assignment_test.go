@@ -8,6 +8,8 @@ import (
 	"strings"
 	"testing"
 
+	"gonum.org/v1/gonum/floats/scalar"
+
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/assignment"
 	"github.com/keyspread/keyspread/partition/assignor"
@@ -43,7 +45,7 @@ func TestAssignCases(t *testing.T) {
 	hot := assignment.Topic{Topic: "orgs", Load: slices.Repeat([]int64{1875}, 16)}
 	hot.Load[6] = 71875
 	for _, a := range assign(t, []assignment.Topic{hot}, assignor.All(), 16, 40) {
-		if math.Abs(*a.Speedup-1.39) > 0.005 || a.Heaviest != 71875 || *a.Floor != *a.Imbalance ||
+		if !scalar.EqualWithinAbs(*a.Speedup, 1.39, 0.005) || a.Heaviest != 71875 || *a.Floor != *a.Imbalance ||
 			a.Idle != len(a.Consumers)-16 {
 			t.Errorf("%s with %d members: speed-up %.3f, %d idle", a.Assignor, len(a.Consumers), *a.Speedup, a.Idle)
 		}

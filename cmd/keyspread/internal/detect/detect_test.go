@@ -12,6 +12,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 	"github.com/google/go-cmp/cmp/cmpopts"
+	"gonum.org/v1/gonum/floats/scalar"
 	"gotest.tools/v3/assert"
 	"pgregory.net/rapid"
 
@@ -188,7 +189,7 @@ func TestDetectMixes(t *testing.T) {
 					t.Fatal(pair, percent, n)
 				}
 				// The tolerance is four standard deviations for a 50% share of 2,000 keys.
-				if got := det.Writers[0].Weight; math.Abs(got-float64(percent)/100) > 0.045 || det.Unexplained != 0 {
+				if got := det.Writers[0].Weight; !scalar.EqualWithinAbs(got, float64(percent)/100, 0.045) || det.Unexplained != 0 {
 					t.Errorf("%v %d%% on %d: weight %.3f, %d unexplained", pair, percent, n, got, det.Unexplained)
 				}
 			}
@@ -219,7 +220,7 @@ func TestDetectSameKeysTwice(t *testing.T) {
 			det.Writers[0].Share, det.Writers[1].Share, det.SplitKeyCount, len(det.SplitKeys))
 	}
 	// A key on k of 12 partitions matches a random mapping with probability k/12.
-	if want := float64(det.Pairs) / 500 / 12; math.Abs(det.Scores[0].Chance-want) > 1e-12 {
+	if want := float64(det.Pairs) / 500 / 12; !scalar.EqualWithinAbs(det.Scores[0].Chance, want, 1e-12) {
 		t.Errorf("chance %v, want %v", det.Scores[0].Chance, want)
 	}
 }
@@ -592,7 +593,7 @@ func TestDetectProbability(t *testing.T) {
 					add(t, d, text, p)
 				}
 				got := d.Verdict().Scores[0].Log10P
-				if want := log10Tail(keys, match, n); math.Abs(got-want) > 1e-9*max(1, -want) {
+				if want := log10Tail(keys, match, n); !scalar.EqualWithinAbs(got, want, 1e-9*max(1, -want)) {
 					t.Errorf("P(%d or more of %d at 1/%d): got 1e%v, want 1e%v", match, keys, n, got, want)
 				}
 			}
@@ -671,7 +672,7 @@ func TestDetectManyKeys(t *testing.T) {
 	}
 	det := forward.Verdict()
 	wantOutcome(t, det, detect.OneWriter, "java/12")
-	if math.Abs(float64(det.Keys)-keys/2) > 5*math.Sqrt(keys)/2 || det.Sampled != 2 || det.Samples != keys || det.Writers[0].Share != 1 {
+	if !scalar.EqualWithinAbs(float64(det.Keys), keys/2, 5*math.Sqrt(keys)/2) || det.Sampled != 2 || det.Samples != keys || det.Writers[0].Share != 1 {
 		t.Errorf("%d keys, 1 of %d, %d samples, share %v", det.Keys, det.Sampled, det.Samples, det.Writers[0].Share)
 	}
 	if diff := cmp.Diff(det, backward.Verdict(), cmpopts.EquateComparable(partition.Raw, partition.Name{})); diff != "" {
