@@ -5,8 +5,9 @@ import (
 	"math"
 	"runtime"
 	"strconv"
+	"sync"
+	"sync/atomic"
 
-	"golang.org/x/sync/errgroup"
 	"gonum.org/v1/gonum/mathext"
 )
 
@@ -39,17 +40,21 @@ func blockBounds(b, n int) (start, end int) {
 	return b * blockSize, min((b+1)*blockSize, n)
 }
 
-// parallel calls do for 0 to n-1 on up to GOMAXPROCS goroutines.
+// parallel calls do for 0 to n-1 on up to GOMAXPROCS goroutines. A goroutine for each call would have to grow a new
+// stack for the buffer of each block.
 func parallel(n int, do func(i int)) {
-	var group errgroup.Group
-	group.SetLimit(runtime.GOMAXPROCS(0))
-	for i := range n {
-		group.Go(func() error {
-			do(i)
-			return nil
-		})
+	var next atomic.Int64
+	work := func() {
+		for i := next.Add(1); i <= int64(n); i = next.Add(1) {
+			do(int(i - 1))
+		}
 	}
-	_ = group.Wait() // No call fails.
+	var others sync.WaitGroup
+	for range min(n, runtime.GOMAXPROCS(0)) - 1 {
+		others.Go(work)
+	}
+	work()
+	others.Wait()
 }
 
 // pairwiseSum sums recursively, so the rounding error grows only with the logarithm of len(w).
