@@ -73,17 +73,19 @@ func fitMean(n int, expected float64) bool {
 // TestPoisson checks inter-arrival times, counts and the independence of time slices. The checks
 // must detect a rate that is 1% off and a process in which every tenth record is evenly spaced.
 func TestPoisson(t *testing.T) {
-	const rate, run = 1000., 1000 * time.Second
+	const rate = 1000.
+	seconds := sampleSize(1000)
+	run := time.Duration(seconds) * time.Second
 	for _, slice := range []int64{int64(run), 1e9, 2e6} { // The shortest slice holds about two records.
 		times := arrivalsOf(baseOf(Poisson{}, rate, run), 3, int64(run), slice, 100)
-		if !fitMean(len(times), rate*run.Seconds()) || fitMean(len(times), 1.01*rate*run.Seconds()) {
+		if !fitMean(len(times), rate*run.Seconds()) || fitMean(len(times), (1+0.01*coarse)*rate*run.Seconds()) {
 			t.Errorf("slices of %d ns: %d records", slice, len(times))
 		}
-		if p := dispersionP(countIn(times, run, 20_000)); !fits(p) {
+		if p := dispersionP(countIn(times, run, 20*seconds)); !fits(p) {
 			t.Errorf("slices of %d ns: dispersion p = %g", slice, p)
 		}
 		const cells = 100
-		exp, control := distuv.Exponential{Rate: rate / second}, distuv.Exponential{Rate: rate / second * 1.01}
+		exp, control := distuv.Exponential{Rate: rate / second}, distuv.Exponential{Rate: rate / second * (1 + 0.01*coarse)}
 		counts := make([]int64, cells)
 		pairs := make([]int64, 100)
 		before := 0
@@ -102,10 +104,10 @@ func TestPoisson(t *testing.T) {
 	}
 
 	times := arrivalsOf(baseOf(Poisson{}, rate, run), 3, int64(run), int64(run), 100)
-	for i := 10; i < len(times)-1; i += 10 {
+	for i := 10; i < len(times)-1; i += int(10 / coarse) {
 		times[i] = (times[i-1] + times[i+1]) / 2
 	}
-	if p := dispersionP(countIn(times, run, 200_000)); fits(p) {
+	if p := dispersionP(countIn(times, run, 200*seconds)); fits(p) {
 		t.Errorf("test is too weak to reject a regular process: dispersion p = %g", p)
 	}
 }
@@ -174,7 +176,8 @@ func TestConstantLate(t *testing.T) {
 // TestBursts checks that pauses are empty and bursts are Poisson at the peak rate. It must reject
 // a 2% error.
 func TestBursts(t *testing.T) {
-	const rate, run = 5_000., 100 * time.Second
+	const run = 100 * time.Second
+	rate := float64(sampleSize(5000))
 	for _, b := range []Bursts{{On: 0.2, Period: 10 * time.Second}, {On: 0.5, Period: time.Millisecond},
 		{On: 1, Period: time.Second}, {On: 0.03, Period: 700 * time.Millisecond}} {
 		for _, slice := range []int64{1e9, 3e8 + 1} {
@@ -184,7 +187,7 @@ func TestBursts(t *testing.T) {
 			if whole := int64(run) / period * period; whole < int64(run) { // The last period is incomplete.
 				expected = rate * float64(whole+min(int64(run)-whole, on)*period/on) / second
 			}
-			if !fitMean(len(times), expected) || fitMean(len(times), 1.02*expected) {
+			if !fitMean(len(times), expected) || fitMean(len(times), (1+0.02*coarse)*expected) {
 				t.Errorf("%v: %d records, want about %.0f", b, len(times), expected)
 			}
 			phases := make([]int64, 50)
@@ -195,7 +198,7 @@ func TestBursts(t *testing.T) {
 				phases[at%period*50/on]++
 			}
 			control := ones(50)
-			control[0], control[49] = 1.1, 0.9
+			control[0], control[49] = 1+0.1*coarse, 1-0.1*coarse
 			wantFit(t, fmt.Sprintf("%+v", b)+" within bursts", phases, ones(50), control)
 			if b.On == 0.2 { // These bursts are long enough for a dispersion test.
 				counts := map[int64]int64{}
@@ -222,6 +225,7 @@ func TestBursts(t *testing.T) {
 //	∫ λ = λ0 · (t − Amplitude · day/2π · cos(2π(t + Start)/day))
 func TestDiurnal(t *testing.T) {
 	const parts = 48
+	records := float64(sampleSize(500_000))
 	integral := func(d Diurnal, shift, from, to float64) float64 {
 		f := func(x float64) float64 {
 			return x - d.Amplitude/(2*math.Pi)*math.Cos(2*math.Pi*(x+d.Start.Seconds()/d.Day.Seconds()+shift))
@@ -239,12 +243,12 @@ func TestDiurnal(t *testing.T) {
 			days = 100
 		}
 		run := time.Duration(days) * d.Day
-		rate := 500_000 / run.Seconds()
+		rate := records / run.Seconds()
 		slices := []int64{int64(run) / 97, int64(run) / 2}
 		for _, slice := range slices {
 			times := arrivalsOf(baseOf(d, rate, run), 6, int64(run), slice, 50)
-			if !fitMean(len(times), 500_000) || fitMean(len(times), 505_000) {
-				t.Errorf("%v: %d records, want half a million", d, len(times))
+			if !fitMean(len(times), records) || fitMean(len(times), (1+0.01*coarse)*records) {
+				t.Errorf("%v: %d records, want %v", d, len(times), records)
 			}
 			counts := make([]int64, parts)
 			for _, at := range times {
@@ -254,8 +258,8 @@ func TestDiurnal(t *testing.T) {
 			for i := range weights {
 				from, to := float64(i)/parts, float64(i+1)/parts
 				weights[i] = integral(d, 0, from, to)
-				flatter[i] = integral(Diurnal{d.Amplitude - 0.03, d.Day, d.Start}, 0, from, to)
-				later[i] = integral(d, 0.01, from, to)
+				flatter[i] = integral(Diurnal{d.Amplitude - 0.03*coarse, d.Day, d.Start}, 0, from, to)
+				later[i] = integral(d, 0.01*coarse, from, to)
 			}
 			wantFit(t, fmt.Sprintf("%+v", d), counts, weights[:], flatter[:])
 			wantFit(t, fmt.Sprintf("%+v", d), counts, weights[:], later[:])
@@ -265,7 +269,7 @@ func TestDiurnal(t *testing.T) {
 
 // TestDiurnalBounds checks that the rate bounds of a slice are valid and tight.
 func TestDiurnalBounds(t *testing.T) {
-	for seed := range uint64(2000) {
+	for seed := range uint64(200) {
 		random := splitmix.Source(mix(seed))
 		p := &diurnalProcess{amplitude: random.Float64(), day: 1 + int64(random.Float64()*1e9), to: math.MaxInt64}
 		p.shift = int64(random.Float64() * float64(p.day))

@@ -9,8 +9,6 @@ import (
 
 	"gonum.org/v1/gonum/floats/scalar"
 	"gonum.org/v1/gonum/stat/distuv"
-
-	"github.com/keyspread/keyspread/bench/testsize"
 )
 
 // exactBinomial returns P(X = k) from the definition.
@@ -22,7 +20,6 @@ func exactBinomial(k, n int, p float64) float64 {
 // TestBinomialFits covers both algorithms, their boundary at n·p = 10, and p > ½. It must reject
 // a 1% error in p and a shift by a tenth of the standard deviation.
 func TestBinomialFits(t *testing.T) {
-	testsize.RaceNightly(t)
 	for _, c := range []struct {
 		n int
 		p float64
@@ -38,17 +35,18 @@ func TestBinomialFits(t *testing.T) {
 		// to chi-square, whose standard deviation is √(2·cells).
 		cells := min(float64(c.n), 8*deviation)
 		enough := (80 + 10*math.Sqrt(2*cells)) * 1e4
-		draws := int(max(20_000, enough*(1-small)/(small*float64(c.n))))
-		shift := int(math.Ceil(deviation / 10))
+		draws := sampleSize(max(20_000, enough*(1-small)/(small*float64(c.n))))
+		shift := int(math.Ceil(coarse * deviation / 10))
 		counts := make([]int64, c.n+1)
 		random := rand.NewPCG(uint64(c.n), math.Float64bits(c.p))
 		for range draws {
 			counts[drawBinomial(random, int64(c.n), c.p)]++
 		}
 		weights, control, shifted := make([]float64, c.n+1), make([]float64, c.n+1), make([]float64, c.n+1)
-		for k := range weights {
+		// Higher counts have a negligible probability.
+		for k := range min(c.n+1, int(float64(c.n)*c.p+20*deviation)) {
 			weights[k] = exactBinomial(k, c.n, c.p)
-			control[k] = exactBinomial(k, c.n, c.p+0.01*small)
+			control[k] = exactBinomial(k, c.n, c.p+0.01*coarse*small)
 			shifted[(k+shift)%(c.n+1)] = weights[k]
 		}
 		wantFit(t, name, counts, weights, control)
@@ -60,11 +58,10 @@ func TestBinomialFits(t *testing.T) {
 
 // For tiny p, binomial draws must fit a Poisson distribution, which then differs by only about p.
 func TestBinomialPoisson(t *testing.T) {
-	testsize.RaceNightly(t)
 	for _, mean := range []float64{0.01, 0.2, 0.3, 3, 3.99, 4.01, 9.9, 10.1, 25} {
-		off, draws := 1.01, int(max(30_000, 1.2e6/mean))
+		off, draws := 1+0.01*coarse, sampleSize(max(30_000, 1.2e6/mean))
 		if mean < 0.1 {
-			off, draws = 1.03, 10_000_000
+			off, draws = 1+0.03*coarse, sampleSize(10_000_000)
 		}
 		counts, weights, control := make([]int64, 100), make([]float64, 100), make([]float64, 100)
 		random := rand.NewPCG(1, 5)
@@ -82,8 +79,7 @@ func TestBinomialPoisson(t *testing.T) {
 // TestBinomialHuge compares with the exact CDF. It must reject a shift by a twentieth of the
 // standard deviation.
 func TestBinomialHuge(t *testing.T) {
-	testsize.RaceNightly(t)
-	const cells, draws = 40, 60_000
+	const cells = 40
 	for _, c := range []struct {
 		n int64
 		p float64
@@ -92,7 +88,7 @@ func TestBinomialHuge(t *testing.T) {
 		if !scalar.EqualWithinAbs(x.total, 1, 1e-9) {
 			t.Errorf("n=%d p=%g: probabilities add up to 1 %+g", c.n, c.p, x.total-1)
 		}
-		shift := math.Max(1, x.deviation/20)
+		shift := math.Max(1, coarse*x.deviation/20)
 		edges, weights, control := make([]float64, cells), make([]float64, cells), make([]float64, cells)
 		for i := range edges {
 			// Each cell includes its upper edge.
@@ -105,7 +101,7 @@ func TestBinomialHuge(t *testing.T) {
 		}
 		counts := make([]int64, cells)
 		random := rand.NewPCG(12, 13)
-		for range draws {
+		for range sampleSize(60_000) {
 			k := float64(drawBinomial(random, c.n, c.p))
 			i := 0
 			for k > edges[i] {
@@ -165,7 +161,6 @@ func (x *exactCDF) upTo(k float64) float64 {
 // For the largest n and p = ½, draws must fit a normal distribution, which differs by only about
 // 1/n.
 func TestBinomialNormal(t *testing.T) {
-	testsize.RaceNightly(t)
 	const cells, draws = 50, 100_000
 	counts, weights, control := make([]int64, cells), make([]float64, cells), make([]float64, cells)
 	random := rand.NewPCG(14, 15)
@@ -183,7 +178,6 @@ func TestBinomialNormal(t *testing.T) {
 // TestBinomialMoments compares mean and variance over many draws with np and npq,
 // within five standard errors, and checks that a p off by 1% would be noticed.
 func TestBinomialMoments(t *testing.T) {
-	testsize.RaceNightly(t)
 	const draws = 200_000
 	for _, c := range []struct {
 		n int64
@@ -307,7 +301,6 @@ func TestLogRatioBounds(t *testing.T) {
 }
 
 func TestBinomialEdges(t *testing.T) {
-	testsize.RaceNightly(t)
 	random := rand.NewPCG(1, 2)
 	for _, c := range []struct {
 		n         int64

@@ -4,8 +4,6 @@ import (
 	"math"
 	"slices"
 	"testing"
-
-	"github.com/keyspread/keyspread/bench/testsize"
 )
 
 // bucketCases returns weights that are numerous and regular enough for a bucketFiller.
@@ -59,12 +57,11 @@ func TestBucketShares(t *testing.T) {
 }
 
 func TestBucketDraws(t *testing.T) {
-	testsize.RaceNightly(t)
 	weights := zipfWeights(t, 1, 2*smallAlias)
 	f := bucketsOf(t, weights)
-	column := make([]int32, 10_000_000)
+	column := make([]int32, max(2_000_000, sampleSize(10_000_000)))
 	f.fill(column, nil, 1, 0)
-	wantFit(t, "zipf", countBy(column, len(weights)), weights, zipfWeights(t, 1.01, len(weights)))
+	wantFit(t, "zipf", countBy(column, len(weights)), weights, zipfWeights(t, 1+0.01*coarse, len(weights)))
 
 	part := make([]int32, 1000)
 	if f.fill(part, nil, 1, 777); !slices.Equal(part, column[777:1777]) {

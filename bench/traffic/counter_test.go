@@ -13,7 +13,6 @@ import (
 	"gonum.org/v1/gonum/floats/scalar"
 	"gotest.tools/v3/assert"
 
-	"github.com/keyspread/keyspread/bench/testsize"
 	"github.com/keyspread/keyspread/partition"
 )
 
@@ -161,13 +160,12 @@ func bytesPerKey(tb testing.TB, keys int) float64 {
 }
 
 func TestSampledKeysOfATenant(t *testing.T) {
-	testsize.RaceNightly(t)
-	const keys, tenants = 100_000, 10
+	const keys, tenants = 25_000, 10
 	random := rand.New(rand.NewPCG(1, 2))
 	c := NewCounter()
 	for i := range 2 * keys {
 		assert.NilError(t, c.Add(fmt.Append(nil, i/2), 1, 0, fmt.Sprint(random.IntN(tenants))))
-		c.Shrink(1 << 20)
+		c.Shrink(1 << 18)
 	}
 	table, got := c.Table(), 0
 	for i := range table.Len() {

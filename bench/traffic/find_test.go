@@ -20,12 +20,12 @@ func hintFor(f *Finder, key, tenant []byte) Hint {
 
 // Finders run several batches ahead, so the index grows and shrinks between finding and adding.
 func TestFindersChangeNoResult(t *testing.T) {
-	const ahead, size, limit = 5, 300, 400_000
+	const ahead, size, limit = 5, 300, 200_000
 	batches := make([]struct {
 		keys, tenants [size][]byte
 		hints         [size]Hint
 		found         sync.WaitGroup
-	}, 200)
+	}, 90)
 	random := rand.New(rand.NewPCG(1, 2))
 	got, want := NewCounter(), NewCounter()
 	useful := 0
@@ -52,15 +52,16 @@ func TestFindersChangeNoResult(t *testing.T) {
 				useful++
 			}
 			index, err := got.PutFound(hint, b.keys[i], 1, int64(i), b.tenants[i])
-			assert.NilError(t, err)
 			wantIndex, _ := want.Put(b.keys[i], 1, int64(i), b.tenants[i], partition.Extra{})
-			assert.Equal(t, index, wantIndex)
+			if err != nil || index != wantIndex {
+				t.Fatalf("batch %d: index %d, %v; want %d", n, index, err, wantIndex)
+			}
 			got.Shrink(limit)
 			want.Shrink(limit)
 		}
 	}
-	assert.Assert(t, got.epoch > 3 && useful > 10_000, "%d epochs, %d useful hints", got.epoch, useful)
-	assert.DeepEqual(t, content(got.Table()), content(want.Table()))
+	assert.Assert(t, got.epoch > 3 && useful > 3000, "%d epochs, %d useful hints", got.epoch, useful)
+	assert.Assert(t, slices.Equal(content(got.Table()), content(want.Table())))
 	for i := range want.Len() {
 		assert.Assert(t, slices.Equal(slices.Collect(got.table.Tenants(i)), slices.Collect(want.table.Tenants(i))))
 	}

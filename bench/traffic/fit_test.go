@@ -6,10 +6,23 @@ import (
 
 	"gonum.org/v1/gonum/floats/scalar"
 	"gonum.org/v1/gonum/stat/distuv"
+
+	"github.com/keyspread/keyspread/bench/testsize"
 )
 
 // alpha is the significance level. Tests fail if the fit is either too poor or implausibly good.
 const alpha = 1e-6
+
+// coarse multiplies the errors that the tests of the samplers must detect. Their comments give the nightly errors.
+var coarse = func() float64 {
+	if testsize.Nightly() {
+		return 1
+	}
+	return 3
+}()
+
+// sampleSize reduces a nightly sample. An error that is three times as large needs a ninth of the draws.
+func sampleSize(nightly float64) int { return int(nightly / (coarse * coarse)) }
 
 // chiSquareP returns the p-value of a chi-square goodness-of-fit test. It pools adjacent cells
 // until each expects at least 5 draws.

@@ -3,6 +3,7 @@ package traffic
 import (
 	"fmt"
 	"runtime"
+	"slices"
 	"strings"
 	"testing"
 
@@ -54,11 +55,11 @@ func TestKeysDeterministic(t *testing.T) {
 		want := syntheticKeys(t, text, 7)
 		for _, processors := range []int{2, 8} {
 			runtime.GOMAXPROCS(processors)
-			if diff := cmp.Diff(want, syntheticKeys(t, text, 7)); diff != "" {
-				t.Errorf("%s on %d processors differs (-want +got):\n%s", text, processors, diff)
+			if !slices.Equal(want, syntheticKeys(t, text, 7)) {
+				t.Errorf("%s on %d processors differs", text, processors)
 			}
 		}
-		if cmp.Equal(want, syntheticKeys(t, text, 8)) {
+		if slices.Equal(want, syntheticKeys(t, text, 8)) {
 			t.Errorf("%s: a different seed gives the same result", text)
 		}
 	}

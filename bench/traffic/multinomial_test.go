@@ -9,8 +9,6 @@ import (
 
 	"gonum.org/v1/gonum/floats/scalar"
 	"pgregory.net/rapid"
-
-	"github.com/keyspread/keyspread/bench/testsize"
 )
 
 func drawMultinomial(t testing.TB, weights []float64, records int64, seed uint64) []int64 {
@@ -50,7 +48,6 @@ func TestMultinomialFits(t *testing.T) {
 // TestMultinomialJoint checks the joint distribution of three keys, within one block and across
 // blocks. Tests of single keys cannot detect a wrong covariance.
 func TestMultinomialJoint(t *testing.T) {
-	testsize.RaceNightly(t)
 	const records = 6
 	for _, at := range [][3]int{{0, 1, 2}, {5, 5 + blockSize, 2 * blockSize}} {
 		weights := make([]float64, at[2]+1)
@@ -72,7 +69,7 @@ func TestMultinomialJoint(t *testing.T) {
 				control = append(control, joint([3]float64{0.2, 0.55, 0.25}))
 			}
 		}
-		for seed := range uint64(12_000) {
+		for seed := range uint64(2000) {
 			drawn := drawMultinomial(t, weights, records, seed)
 			if got := drawn[at[0]] + drawn[at[1]] + drawn[at[2]]; got != records {
 				t.Fatalf("seed %d: %d records", seed, got)

@@ -2,11 +2,13 @@ package traffic
 
 import (
 	"errors"
+	"fmt"
 	"math"
 	"slices"
 	"testing"
 	"time"
 
+	"gonum.org/v1/gonum/floats"
 	"gonum.org/v1/gonum/floats/scalar"
 	"gotest.tools/v3/assert"
 	"pgregory.net/rapid"
@@ -30,9 +32,9 @@ func largestShares(keys *partition.KeyTable) (key, tenant float64, tenants int) 
 
 func TestDescribedShares(t *testing.T) {
 	for _, text := range []string{
-		"keys=5M,top-key=0.3%,tenants=400,top-tenant=20%",
-		"keys=100k,top-key=20%,tenants=400,top-tenant=20%", // One user is all of the largest tenant.
-		"keys=100k,top-key=15%,tenants=10,top-tenant=16%",  // A random tenant for each user would give one 25%.
+		"keys=50k,top-key=0.3%,tenants=400,top-tenant=20%",
+		"keys=10k,top-key=20%,tenants=400,top-tenant=20%", // One user is all of the largest tenant.
+		"keys=10k,top-key=15%,tenants=10,top-tenant=16%",  // A random tenant for each user would give one 25%.
 		"keys=400,top-key=20%,tenants=400,top-tenant=20%",
 		"keys=1000,top-key=0.1%,tenants=400,top-tenant=20%", // Most tenants should have less than one key.
 		"keys=50,top-key=90%,tenants=2,top-tenant=95%",
@@ -103,16 +105,22 @@ func TestHeavyKeysKeepTheSkew(t *testing.T) {
 		}
 		return sum
 	}
-	space, err := ParseKeySpace("keys=2M,top-key=0.3%,tenants=400,top-tenant=20%")
+	space, err := ParseKeySpace("keys=1.1M,top-key=0.3%,tenants=400,top-tenant=20%")
 	assert.NilError(t, err)
-	every, err := space.Traffic(1, EveryKey)
+	weights, err := space.Weights()
 	assert.NilError(t, err)
 	heavy, err := space.Traffic(1, HeavyKeys)
 	assert.NilError(t, err)
-	assert.Check(t, heavy.Keys.Len() < 500_000, heavy.Keys.Len())
-	assert.Check(t, scalar.EqualWithinRel(squares(heavy.Keys), squares(every.Keys), 0.1))
+	assert.Check(t, heavy.Keys.Len() < space.KeyCount/3, heavy.Keys.Len())
+	assert.Check(t, scalar.EqualWithinRel(squares(heavy.Keys), floats.Dot(weights, weights), 0.1))
+	key, tenant, tenants := largestShares(heavy.Keys)
+	assert.Check(t, scalar.EqualWithinRel(key, 0.003, 0.01) && scalar.EqualWithinRel(tenant, 0.2, shareTolerance), "%g, %g", key, tenant)
+	assert.Check(t, tenants == 400 && heavy.Keys.Distinct() == space.KeyCount)
+
+	tenantOf, err := assignTenants(space.KeyCount, func() ([]float64, error) { return weights, nil }, space.Tenants, 1)
+	assert.NilError(t, err)
 	for i := range 1000 {
-		assert.Assert(t, string(heavy.Keys.Key(i)) == string(every.Keys.Key(i)) && heavy.Keys.Tenant(i) == every.Keys.Tenant(i))
+		assert.Assert(t, string(heavy.Keys.Key(i)) == fmt.Sprint("user-", i) && heavy.Keys.Tenant(i) == fmt.Sprint("tenant-", tenantOf[i]))
 	}
 }
 
@@ -134,16 +142,17 @@ func TestExpectedAgreesWithStream(t *testing.T) {
 			stream, err := shaped.Open(3)
 			assert.NilError(t, err)
 			bySecond, byKey, total := make([]float64, 16), map[string]float64{}, 0.0
+			counts := make([]float64, 1+stream.Keys().Len()) // The null key comes first.
 			for b := new(partition.Batch); stream.Next(b); {
 				for i, key := range b.Key {
-					var name []byte
-					if key != partition.NullKey {
-						name = stream.Keys().Key(int(key))
-					}
 					bySecond[b.Time[i]/1e9]++
-					byKey[string(name)]++
+					counts[1+key]++
 					total++
 				}
+			}
+			byKey[""] = counts[0]
+			for key, n := range counts[1:] {
+				byKey[string(stream.Keys().Key(key))] = n
 			}
 			assert.Check(t, scalar.EqualWithinRel(expected.Rate, slices.Max(bySecond), 0.02), "%g, %v", expected.Rate, bySecond)
 			records, bytes := expected.Keys.Total()

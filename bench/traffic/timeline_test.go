@@ -62,7 +62,7 @@ func TestTimeline(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		events := drawEvents(t)
 		want := referenceTimeline(events)
-		if diff := cmp.Diff(want, timelineOf(t, events), cmpopts.IgnoreUnexported(Timeline{})); diff != "" {
+		if diff := cmp.Diff(want, timelineOf(t, events), cmpopts.IgnoreUnexported(Timeline{}), cmp.Comparer(slices.Equal[[]int64])); diff != "" {
 			t.Fatalf("added (-want +got):\n%s", diff)
 		}
 		cut := rapid.IntRange(0, len(events)).Draw(t, "cut")
@@ -81,7 +81,7 @@ func TestTimeline(t *testing.T) {
 			"(a b) c": merge(a, b, c), "a (b c)": merge(a, merge(b, c)), "c (b a)": merge(c, merge(b, a)),
 			"merged into an empty timeline": merge(&Timeline{}, c, a, b),
 		} {
-			if diff := cmp.Diff(want, got, cmpopts.IgnoreUnexported(Timeline{})); diff != "" {
+			if diff := cmp.Diff(want, got, cmpopts.IgnoreUnexported(Timeline{}), cmp.Comparer(slices.Equal[[]int64])); diff != "" {
 				t.Fatalf("merged as %s (-want +got):\n%s", name, diff)
 			}
 		}
