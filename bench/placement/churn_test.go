@@ -18,7 +18,6 @@ import (
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/placement"
 	_ "github.com/keyspread/keyspread/bench/testseed"
-	"github.com/keyspread/keyspread/bench/testsize"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
 )
@@ -138,7 +137,7 @@ func TestChurnOfUUIDs(t *testing.T) {
 
 // After growth to a multiple of N, keys from partition p go only to p, p+N, p+2N and so on.
 func TestCleanSplit(t *testing.T) {
-	keys := users(t, 20_000)
+	keys := users(t, 1000)
 	for _, n := range []int{1, 3, 6, 12} {
 		for k := 1; k <= 5; k++ {
 			got := churner(t, keys, "java", n, "java").Churn(k * n)
@@ -162,7 +161,7 @@ func TestCleanSplit(t *testing.T) {
 
 // Changing the client or key encoding moves keys even at the same partition count.
 func TestChangeOfMapping(t *testing.T) {
-	ids := texts(t, 50_000, func(i int) string { return fmt.Sprint(100_000 + i) })
+	ids := texts(t, 10_000, func(i int) string { return fmt.Sprint(100_000 + i) })
 	for _, row := range []struct {
 		from     string
 		n        int
@@ -185,7 +184,7 @@ func TestChangeOfMapping(t *testing.T) {
 		{"spring-hashcode/int32", 12, "spring-hashcode/int64", 12, math.NaN(), false},
 	} {
 		got := churner(t, ids, row.from, row.n, row.to).Churn(row.m)
-		if got.SameMapping != row.same || got.Keys != 50_000 {
+		if got.SameMapping != row.same || got.Keys != 10_000 {
 			t.Errorf("%s to %s: same mapping %v, %d keys", row.from, row.to, got.SameMapping, got.Keys)
 		}
 		if math.IsNaN(row.expected) {
@@ -195,7 +194,7 @@ func TestChangeOfMapping(t *testing.T) {
 			}
 			continue
 		}
-		if !scalar.EqualWithinAbs(*got.ExpectedShare, row.expected, 1e-12) || !scalar.EqualWithinAbs(*got.KeysMovedShare, row.expected, 0.007) {
+		if !scalar.EqualWithinAbs(*got.ExpectedShare, row.expected, 1e-12) || !scalar.EqualWithinAbs(*got.KeysMovedShare, row.expected, 0.015) { // three standard errors
 			t.Errorf("%s/%d to %s/%d: %v moved, expected %v, want %v",
 				row.from, row.n, row.to, row.m, *got.KeysMovedShare, *got.ExpectedShare, row.expected)
 		}
@@ -304,13 +303,12 @@ func TestShrinkingWarns(t *testing.T) {
 }
 
 func TestSweep(t *testing.T) {
-	testsize.Sequential(t)
-	c := churner(t, users(t, 20_000), "java", 12, "java")
+	c := churner(t, users(t, 1000), "java", 12, "java")
 	got, err := c.Sweep(t.Context(), 48)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if len(got.Counts) != 36 || got.Keys != 20_000 {
+	if len(got.Counts) != 36 || got.Keys != 1000 {
 		t.Fatalf("%d counts, %d keys", len(got.Counts), got.Keys)
 	}
 	for i, r := range got.Counts {

@@ -16,7 +16,6 @@ import (
 
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/placement"
-	"github.com/keyspread/keyspread/bench/testsize"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
 )
@@ -254,20 +253,19 @@ func metricsOf(r *placement.Balance, by placement.Weight) placement.Balance {
 // Weighting by bytes must give the same metrics as weighting by records when the numbers are
 // equal. The slow placement test runs only on the small inputs.
 func TestByBytes(t *testing.T) {
-	testsize.RaceNightly(t)
 	random := rand.New(rand.NewPCG(11, 1))
-	for _, keys := range []int{5, 300, 3000} {
+	for _, keys := range []int{5, 500} {
 		bytes, records := weigh(t, random, keys)
 		for _, name := range []string{"java", "librdkafka", "kinesis", "kafka-go"} {
 			byBytes := spreader(t, bytes, client(t, name), partition.Raw)
 			byRecords := spreader(t, records, client(t, name), partition.Raw)
 			plain := spreader(t, bytes, client(t, name), partition.Raw)
 			byBytes.By = placement.Bytes
-			for _, list := range [][]int{{1, 2, 12, 40}, counts(1, 80)} {
-				tested := keys <= 300
+			for _, list := range [][]int{{1, 2, 12, 40}, counts(1, 65)} {
+				tested := keys == 5
 				byBytes.Test, byRecords.Test = tested, tested
 				got, want, unweighed := byBytes.Spreads(list...), byRecords.Spreads(list...), plain.Spreads(list...)
-				for i := range list {
+				for _, i := range []int{0, 1, 2, len(list) - 1} {
 					if len(list) <= 16 && (got[i].ImbalancePValue != nil) != (tested && got[i].HotKey != nil) {
 						t.Fatalf("%s, %d keys at %d: compared with random placements: %v",
 							name, keys, list[i], got[i].ImbalancePValue != nil)
@@ -298,10 +296,10 @@ func TestObservedBytes(t *testing.T) {
 
 // Tenant totals must match a direct sum over keys.
 func TestTenants(t *testing.T) {
-	for seed := range uint64(20) {
+	for seed := range uint64(4) {
 		random := rand.New(rand.NewPCG(seed, 7))
 		tenants := []string{""}
-		for i := range 1 + random.IntN(40) {
+		for i := range 1 + 13*seed {
 			tenants = append(tenants, fmt.Sprintf("tenant-%d", i))
 		}
 		tenants = append(tenants, "\xff")

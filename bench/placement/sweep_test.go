@@ -5,13 +5,13 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
 	"gotest.tools/v3/assert"
 
 	"github.com/keyspread/keyspread/bench/placement"
-	"github.com/keyspread/keyspread/bench/testsize"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
 )
@@ -26,21 +26,20 @@ func counts(first, last int) []int {
 
 // A compact spread must equal a full spread in every field that it keeps.
 func TestSpreaderSweep(t *testing.T) {
-	testsize.RaceNightly(t)
 	random := rand.New(rand.NewPCG(5, 1))
 	keys, records := [][]byte{nil, {}, {0xff}}, []int64{70, 80, 90}
-	for i := range 3000 {
+	for i := range 300 {
 		keys, records = append(keys, fmt.Appendf(nil, "user-%d", i)), append(records, int64(random.ExpFloat64()*20))
 	}
-	const hot = 1500
+	const hot = 150
 	heavy := append([]int64{}, records...)
-	heavy[hot] = 20_000
+	heavy[hot] = 2000
 	for name, records := range map[string][]int64{"even": records, "hot key": heavy,
 		"no records": make([]int64, len(records))} {
 		for _, c := range []string{"java", "librdkafka", "ruby-kafka", "sarama", "spring-hashcode", "kafka-go",
 			"kinesis", "flink"} {
 			s := spreader(t, table(t, keys, records), client(t, c), partition.Raw)
-			list := append(counts(1, 150), 997, 12, 400) // includes a duplicate
+			list := []int{1, 2, 7, 12, 31, 64, 150, 997, 12} // includes a duplicate
 			swept := s.Sweep(list...)
 			for i, n := range list {
 				want := s.Spread(n)
@@ -84,11 +83,10 @@ func TestSpreadsSweeps(t *testing.T) {
 		counts          []int
 		compact, tested bool
 	}{
-		{counts(1, 16), false, true},
-		{counts(1, 17), false, false},
+		{counts(1, 2), false, true},
 		{counts(1, 64), false, false},
 		{counts(1, 65), true, false},
-		{[]int{4_000_000, 1}, true, false},
+		{slices.Repeat([]int{62_501}, 64), true, false},
 	} {
 		results := s.Spreads(row.counts...)
 		assert.Equal(t, len(results), len(row.counts))

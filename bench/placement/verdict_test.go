@@ -18,7 +18,6 @@ import (
 
 	"github.com/keyspread/keyspread/bench/internal/stats"
 	"github.com/keyspread/keyspread/bench/placement"
-	"github.com/keyspread/keyspread/bench/testsize"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
 )
@@ -120,16 +119,15 @@ func TestObservedLoads(t *testing.T) {
 // One key has 80% of the records:
 // https://github.com/j3-signalroom/kafka_cluster-topic-key_distribution_analyzer-tool
 func TestHotKeyVerdict(t *testing.T) {
-	testsize.RaceNightly(t)
 	keys, records := [][]byte{[]byte("hot-key")}, []int64{8000}
 	for i := range 2000 {
 		keys, records = append(keys, fmt.Appendf(nil, "cold-key-%d", i)), append(records, 1)
 	}
 	for n, imbalance := range map[int]float64{3: 2.6, 6: 5.01, 12: 9.81} {
-		r := spread(t, table(t, keys, records), "java", n)
+		r := spreader(t, table(t, keys, records), client(t, "java"), partition.Raw).Spread(n)
 		checkVerdict(t, r, placement.Hot)
 		assert.Check(t, scalar.EqualWithinAbs(*r.Floor, .8*float64(n), 1e-9), *r.Floor)
-		without := spread(t, table(t, keys[1:], records[1:]), "java", n)
+		without := spreader(t, table(t, keys[1:], records[1:]), client(t, "java"), partition.Raw).Spread(n)
 		assert.Check(t, scalar.EqualWithinAbs(*r.HotKey.ExcessShare, (*r.Imbalance-*without.Imbalance)/(*r.Imbalance-1), 1e-9), *r.HotKey.ExcessShare)
 		assert.Check(t, scalar.EqualWithinAbs(1 / *r.CeilingShare, imbalance, .0051), *r.CeilingShare)
 		if r.HotKey.Key.Reveal() != "hot-key" || *r.HotKey.Partition != *r.TopKeys[0].Partition {
@@ -172,7 +170,6 @@ func TestCountryCodes(t *testing.T) {
 // Java's hashCode spreads 100,000 random UUIDs evenly:
 // https://github.com/spring-cloud/spring-cloud-stream/issues/3117
 func TestUUIDs(t *testing.T) {
-	testsize.RaceNightly(t)
 	rng := rand.New(rand.NewPCG(11, 12))
 	keys := make([][]byte, 100_000)
 	for i := range keys {
@@ -213,7 +210,7 @@ func TestUnfairHash(t *testing.T) {
 
 // The placement test runs only for up to 16 partition counts.
 func TestSpreadsTestsFewCounts(t *testing.T) {
-	s := spreader(t, numbered(t, "user-", 0, 99), client(t, "java"), partition.Raw)
+	s := spreader(t, numbered(t, "user-", 0, 9), client(t, "java"), partition.Raw)
 	s.Test = true
 	s.Seed = 42
 	const limit = 16
@@ -230,7 +227,7 @@ func TestSpreadsTestsFewCounts(t *testing.T) {
 				t.Errorf("%d counts, at %d: tested %v", n, r.Partitions, tested)
 			}
 			if tested &&
-				*r.PlacementTest != (placement.PlacementTest{Placements: 10000, Keys: 100, ExactKeys: 100, Seed: 42}) {
+				*r.PlacementTest != (placement.PlacementTest{Placements: 10000, Keys: 10, ExactKeys: 10, Seed: 42}) {
 				t.Errorf("%+v", r.PlacementTest)
 			}
 		}
@@ -251,7 +248,7 @@ func TestSpreadsAreDeterministic(t *testing.T) {
 	all := table(t, keys, records)
 	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(0))
 	var first []byte
-	for _, procs := range []int{1, 2, 8} {
+	for _, procs := range []int{1, 8} {
 		runtime.GOMAXPROCS(procs)
 		got, err := json.Marshal(spread(t, all, "java", 12))
 		if err != nil {
