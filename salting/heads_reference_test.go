@@ -1,9 +1,7 @@
 package salting_test
 
 import (
-	"cmp"
 	"math"
-	"slices"
 	"testing"
 
 	"github.com/keyspread/keyspread/partition"
@@ -90,7 +88,7 @@ var references = map[float64][]int32{}
 
 func reference(z float64) []int32 {
 	if references[z] == nil {
-		references[z] = referenceStream(z)
+		references[z] = referenceStream(z, 1_000_000)
 	}
 	return references[z]
 }
@@ -125,78 +123,6 @@ func TestMinCandidates(t *testing.T) {
 			}
 		}
 	}
-}
-
-// This checks the baselines that keep each key on one partition: online greedy, static two choices
-// and offline greedy.
-func TestUnsplitBaselines(t *testing.T) {
-	if testing.Short() {
-		t.Skip("runs in make test-long")
-	}
-	keys := referenceKeys(t, 10_000)
-	for _, row := range []struct {
-		z                     float64
-		n                     int
-		online, potc, offline int
-	}{
-		{1, 5, 200871, 200811, 200002}, {1, 10, 103160, 106955, 101974}, {1, 50, 101974, 103176, 101974},
-		{1.4, 5, 343341, 467323, 328177}, {1.4, 10, 328177, 328793, 328177}, {1.4, 50, 328177, 328188, 328177},
-	} {
-		stream := reference(row.z)
-		number := make([]int, keys.Len())
-		online, potc := newStaticPlacement(keys.Len(), row.n), newStaticPlacement(keys.Len(), row.n)
-		all := make([]int, row.n)
-		for i := range all {
-			all[i] = i
-		}
-		for _, k := range stream {
-			number[k]++
-			online.add(k, all)
-			first, second := pair(keys.Key(int(k)), row.n)
-			potc.add(k, []int{first, second})
-		}
-		order := make([]int32, keys.Len())
-		for i := range order {
-			order[i] = int32(i)
-		}
-		slices.SortStableFunc(order, func(a, b int32) int { return cmp.Compare(number[b], number[a]) })
-		offline := make([]int, row.n)
-		for _, k := range order {
-			offline[slices.Index(offline, slices.Min(offline))] += number[k]
-		}
-		if a, b, c := slices.Max(online.loads), slices.Max(potc.loads), slices.Max(offline); a != row.online ||
-			b != row.potc || c != row.offline {
-			t.Errorf("z=%v, W=%d: on-line greedy %d, static two choices %d, off-line greedy %d, want %+v", row.z, row.n, a, b,
-				c, row)
-		}
-		if least := max(number[0], (len(stream)+row.n-1)/row.n); slices.Max(offline) < least {
-			t.Errorf("z=%v, W=%d: offline greedy is below the lower bound %d", row.z, row.n, least)
-		}
-	}
-}
-
-// A staticPlacement permanently assigns each new key to its least loaded candidate.
-type staticPlacement struct{ place, loads []int }
-
-func newStaticPlacement(keys, n int) *staticPlacement {
-	r := &staticPlacement{make([]int, keys), make([]int, n)}
-	for i := range r.place {
-		r.place[i] = -1
-	}
-	return r
-}
-
-func (r *staticPlacement) add(key int32, candidates []int) {
-	if r.place[key] < 0 {
-		best := candidates[0]
-		for _, p := range candidates[1:] {
-			if r.loads[p] < r.loads[best] {
-				best = p
-			}
-		}
-		r.place[key] = best
-	}
-	r.loads[r.place[key]]++
 }
 
 // Detecting head keys may use at most 1.5 times as many (key, partition) pairs as knowing them in

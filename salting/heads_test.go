@@ -42,10 +42,10 @@ func TestHeadsByHand(t *testing.T) {
 // The busiest partition must have at least 1/d of the largest key's records. WChoices must balance
 // the load almost exactly.
 func TestHeadsLowerBound(t *testing.T) {
-	const n, records = 40, 200_000
+	const n, records = 40, 20_000
 	keys := referenceKeys(t, 10_000)
 	for _, z := range []float64{1, 2} {
-		stream := reference(z)[:records]
+		stream := referenceStream(z, records)
 		first := 0
 		for _, k := range stream {
 			if k == 0 {

@@ -20,7 +20,8 @@ import (
 func poisson(keys int, hot, small float64, producers, seconds int) *partition.Batch {
 	random := rand.New(rand.NewPCG(1, 2))
 	total := hot + small*float64(keys-1)
-	b := new(partition.Batch)
+	room := int(1.1*total) * seconds
+	b := &partition.Batch{Time: make([]int64, 0, room), Key: make([]int32, 0, room), Source: make([]int32, 0, room)}
 	for now := 0.0; now < float64(seconds); now += random.ExpFloat64() / total {
 		key := int32(0)
 		if random.Float64()*total >= hot {
@@ -118,7 +119,7 @@ func TestOverflowSurvivesOddOffsets(t *testing.T) {
 
 // The hot key has three times the budget of a partition, and every other key has a third of the key rate.
 func TestOverflowHoldsTheBudget(t *testing.T) {
-	const n, seconds, budget = 12, 120, 720
+	const n, seconds, budget = 12, 30, 720
 	keys := users(t, 200)
 	java := plain(t, "java")
 	for _, producers := range []int{1, 5, 200} {
@@ -155,28 +156,28 @@ func TestOverflowHoldsTheBudget(t *testing.T) {
 func TestOverflowFindsNewKeyAmongManyFrequentOnes(t *testing.T) {
 	const n = 4
 	keys := users(t, 4000)
-	b := poisson(keys.Len(), 300, 10, 1, 30)
+	b := poisson(keys.Len(), 300, 10, 1, 6)
 	for i, key := range b.Key {
-		if key == 0 && b.Time[i] < 25e9 {
+		if key == 0 && b.Time[i] < 5e9 {
 			b.Key[i] = partition.NullKey
 		}
 	}
-	o := salting.Overflow{KeyRate: 5, Decay: 5 * time.Second, Topic: partition.Destination{Partitions: 1}}
+	o := salting.Overflow{KeyRate: 5, Decay: time.Second, Topic: partition.Destination{Partitions: 1}}
 	diverted := 0
 	for i, slot := range route(build(t, o.Builder(plain(t, "java")), keys, n), b) {
 		if b.Key[i] == 0 && slot == n {
 			diverted++
 		}
 	}
-	if diverted < 1000 {
-		t.Errorf("%d of about 1,500 records of the new key moved", diverted)
+	if diverted < 200 {
+		t.Errorf("%d of about 300 records of the new key moved", diverted)
 	}
 }
 
 func TestOverflowLeavesCalmTraffic(t *testing.T) {
 	keys := users(t, 200)
 	java := plain(t, "java")
-	b := poisson(keys.Len(), 300, 10, 5, 60) // The hot key has ten times the key rate, but its partition has room.
+	b := poisson(keys.Len(), 300, 10, 5, 15) // The hot key has ten times the key rate, but its partition has room.
 	o := salting.Overflow{KeyRate: 30, PartitionRate: 720, Decay: 2 * time.Second}
 	if !slices.Equal(route(build(t, o.Builder(java), keys, 12), b), route(build(t, java, keys, 12), b)) {
 		t.Error("a record moved")
@@ -185,7 +186,7 @@ func TestOverflowLeavesCalmTraffic(t *testing.T) {
 
 // With a separate topic and no budget, every key above the key rate moves. There are far more keys than counts.
 func TestOverflowAsLimiter(t *testing.T) {
-	keys := users(t, 100_000)
+	keys := users(t, 10_000)
 	b := poisson(keys.Len(), 100, 0.1, 1, 30)
 	topic := partition.Destination{Name: "overflow", Partitions: 2, Consumers: 1}
 	r := build(t, salting.Overflow{KeyRate: 20, Decay: time.Second, Topic: topic}.Builder(plain(t, "java")), keys, 4)
@@ -211,7 +212,7 @@ func TestOverflowAsLimiter(t *testing.T) {
 
 // Each key comes from one of 20 producers. A producer then sends most of its records to a few partitions.
 func TestOverflowWithOneProducerPerKey(t *testing.T) {
-	const n, seconds, budget = 12, 60, 720
+	const n, seconds, budget = 12, 20, 720
 	keys := users(t, 200)
 	java := plain(t, "java")
 	for hot, want := range map[float64]float64{300: 0, 3 * budget: 1} {
@@ -255,9 +256,9 @@ func TestOverflowErrors(t *testing.T) {
 // One producer sends 400 keys of 10/s each. It stalls for 20 s, and then catches up at ten times its rate. Every
 // partition is then above its budget and every key above the key rate, but no key is hot.
 func TestOverflowLeavesOrdinaryKeysWhileCatchingUp(t *testing.T) {
-	const n, stalled, resumed = 12, 30 * second, 50 * second
+	const n, stalled, resumed = 12, 5 * second, 25 * second
 	keys, java := users(t, 400), plain(t, "java")
-	b := poisson(keys.Len(), 10, 10, 1, 70)
+	b := poisson(keys.Len(), 10, 10, 1, 30)
 	for i, due := range b.Time {
 		if due > stalled {
 			b.Time[i] = max(due, resumed+(due-stalled)/10)

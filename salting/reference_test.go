@@ -24,10 +24,10 @@ import (
 // count, I is the maximum load minus the mean, and "state" is the number of distinct (key,
 // partition) pairs.
 
-// referenceStream returns a million Zipf-distributed key indexes with exponent z. Index 0 is key
+// referenceStream returns Zipf-distributed key indexes with exponent z. Index 0 is key
 // k1.
-func referenceStream(z float64) []int32 {
-	const keys, records = 10_000, 1_000_000
+func referenceStream(z float64, records int) []int32 {
+	const keys = 10_000
 	cdf := make([]float64, keys)
 	sum := 0.0
 	for r := range cdf {
@@ -196,7 +196,7 @@ func TestReferenceRuns(t *testing.T) {
 		if testing.Short() && run.z != 1 {
 			continue
 		}
-		stream := referenceStream(run.z)
+		stream := reference(run.z)
 		if got := digest(stream); got != run.sha256 {
 			t.Errorf("z=%v: the stream's SHA-256 is %s, want %s", run.z, got, run.sha256)
 			continue

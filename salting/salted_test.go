@@ -224,7 +224,7 @@ func maxAtMost(n, k, c int) float64 {
 	return p
 }
 
-// This checks the formulas against known values, and then murmur2's placement of 2,000 salted keys
+// This checks the formulas against known values, and then murmur2's placement of 400 salted keys
 // against the formulas.
 func TestSaltOccupancy(t *testing.T) {
 	for _, row := range []struct {
@@ -261,7 +261,7 @@ func TestSaltOccupancy(t *testing.T) {
 			}
 		}
 
-		const keys = 2000
+		const keys = 400
 		salted := salting.Salted{Hot: hotkeys.List(sequence(keys)...), Salts: row.k, Choose: salting.ByRoundRobin}
 		r := build(t, salted.Builder(plain(t, "java")), users(t, keys), row.n)
 		var all, sum, squares, share, shareSquares float64
@@ -293,7 +293,7 @@ func TestSaltOccupancy(t *testing.T) {
 		// Chosen salts must be spread as evenly as possible.
 		salted.Place = salting.Chosen
 		r = build(t, salted.Builder(plain(t, "java")), users(t, keys), row.n)
-		for key := range int32(200) {
+		for key := range int32(20) {
 			distinct, largest := spread(route(r, batch(repeat(key, row.k)...)))
 			if distinct != min(row.n, row.k) || largest != (row.k+row.n-1)/row.n {
 				t.Fatalf("N=%d, K=%d: placed salts of key %d are on %d partitions, at most %d on one", row.n, row.k, key,

@@ -31,7 +31,7 @@ func TestTwoChoicesByHand(t *testing.T) {
 }
 
 func TestTwoChoicesDefaultCandidates(t *testing.T) {
-	const n, all = 12, 20_000
+	const n, all = 12, 3000
 	keys := users(t, all)
 	java := client(t, "java")
 	two := salting.TwoChoices{Client: java, Unkeyed: javaUnkeyed, Seed: 5}

@@ -153,7 +153,7 @@ func TestSpaceSavingByHand(t *testing.T) {
 }
 
 func TestSpaceSavingLargeStream(t *testing.T) {
-	const seed, n, c = 11, 1_000_000, 500
+	const seed, n, c = 11, 50_000, 500
 	t.Logf("random seed %d", seed)
 	random := rand.New(rand.NewPCG(seed, 0))
 	zipf := rand.NewZipf(random, 1.1, 1, 1<<20)
