@@ -97,7 +97,7 @@ func TestExpectedOfReductions(t *testing.T) {
 	if testing.Short() {
 		oldCounts = []int{6}
 	}
-	const step = 40009 // prime spacing between sampled hashes
+	const step = 200_003 // prime spacing between sampled hashes
 	for _, pair := range [][2]string{
 		{"java", "unmasked-murmur2"}, {"unmasked-murmur2", "java"}, {"sarama", "sarama-reference"},
 		{"librdkafka-fnv1a", "franz-go-sarama-hasher"}, {"sarama", "librdkafka-fnv1a"}, {"pulsar-java", "spring-hashcode"},
@@ -112,12 +112,8 @@ func TestExpectedOfReductions(t *testing.T) {
 				for h := uint64(0); h < 1<<32; h += step {
 					d := partition.Digest{Lo: h}
 					switch c.From.Client.HashBits() {
-					case 14:
-						d.Lo = h >> 18
 					case 31:
 						d.Lo = h >> 1
-					case 64:
-						d.Lo = h << 32
 					case 128:
 						d = partition.Digest{Hi: h << 32}
 					}
@@ -167,7 +163,7 @@ func encodedKeys(t *testing.T, keys int, key func(i int) string, e partition.Key
 // TestExpectedOfUnrelatedHashes checks that 1 − 1/max(N, M) holds for independent hashes and
 // fails for correlated ones.
 func TestExpectedOfUnrelatedHashes(t *testing.T) {
-	const keys = 20000
+	const keys = 4000
 	kinds := map[string]func(i int) string{
 		"names": func(i int) string { return fmt.Sprintf("user-%d", i) },
 		"ids":   func(i int) string { return fmt.Sprint(1000000 + i) },

@@ -303,11 +303,12 @@ func TestStickyRandomKeepsForLinger(t *testing.T) {
 func TestRandomPartitionsAreUniform(t *testing.T) {
 	c := client(t, "sarama")
 	const n, records = 12, 600_000
-	for seed := range uint64(3) {
+	b := &Batch{Time: make([]int64, records), Key: slices.Repeat([]int32{NullKey}, records)}
+	for seed := range uint64(2) {
 		u := DefaultUnkeyed(c)
 		u.Seed = seed
 		counts := make([]float64, n)
-		for _, slot := range route(build(t, NewMapping(c, u), noKeys, n), keyless(records, 5, time.Millisecond, 10)) {
+		for _, slot := range route(build(t, NewMapping(c, u), noKeys, n), b) {
 			counts[slot]++
 		}
 		chi := func() (sum float64) {

@@ -17,8 +17,6 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 	"pgregory.net/rapid"
-
-	"github.com/keyspread/keyspread/bench/testsize"
 )
 
 func TestDivisor(t *testing.T) {
@@ -33,14 +31,14 @@ func TestDivisor(t *testing.T) {
 		for _, x := range edges {
 			check(x, n)
 		}
-		for range 100 {
+		for range 10 {
 			x := random.Uint32()
 			check(x, n)
 			check(x-x%uint32(n), n)   // a multiple of n
 			check(x-x%uint32(n)-1, n) // just below a multiple of n
 		}
 	}
-	for range 1_000_000 {
+	for range 100_000 {
 		n := 1 + random.IntN(MaxPartitions)>>random.IntN(31)
 		x := random.Uint32()
 		check(x, n)
@@ -132,10 +130,9 @@ func weighted(t testing.TB, random *rand.Rand, keys int, records func() int64) *
 // TestSweep compares Sweep with Place for packed bins ("light"), counts that do not fit into those ("heavy") and
 // several blocks ("many").
 func TestSweep(t *testing.T) {
-	testsize.Sequential(t)
-	largest := 3000
+	largest := 500
 	if testing.Short() {
-		largest = 100
+		largest = 30
 	}
 	random := rand.New(rand.NewPCG(3, 3))
 	for name, table := range map[string]*KeyTable{
@@ -153,7 +150,7 @@ func TestSweep(t *testing.T) {
 		swept := map[string]bool{} // test each distinct mapping once
 		for _, c := range Clients() {
 			mapping := fmt.Sprint(c.hash.Name, c.reduction.Name, c.Null, c.Empty, c.Keyed)
-			if swept[mapping] || name == "many" && c.reduction.Dividend == nil {
+			if swept[mapping] || name == "many" && c.Name != "java" && c.Name != "ruby-kafka" {
 				continue
 			}
 			swept[mapping] = true

@@ -49,6 +49,7 @@ var withoutVectors = map[string]string{
 
 func TestGoldenVectors(t *testing.T) {
 	golden := readGolden(t)
+	checkVectorsCanFail(t, golden)
 	keys := goldenKeys(t)
 	for _, client := range partition.Clients() {
 		file, ok := golden[client.Name]
@@ -219,9 +220,8 @@ func goldenKeys(t *testing.T) []string {
 	return keys
 }
 
-// TestGoldenVectorsCanFail checks that the vectors distinguish similar presets.
-func TestGoldenVectorsCanFail(t *testing.T) {
-	golden := readGolden(t)
+// checkVectorsCanFail checks that the vectors distinguish similar presets.
+func checkVectorsCanFail(t *testing.T, golden map[string]goldenFile) {
 	for _, swap := range []struct{ vectors, preset string }{
 		{"java", "unmasked-murmur2"},
 		{"sarama", "sarama-reference"},

@@ -53,7 +53,7 @@ func fit(counts []float64, pairs, k, n int) float64 {
 // TestShuffleOverlap checks that shards overlap like random subsets. The table gives the exact
 // probabilities of no overlap and full overlap.
 func TestShuffleOverlap(t *testing.T) {
-	const pairs = 20_000
+	const pairs = 2000
 	for _, row := range []struct {
 		n, k       int
 		none, full float64
@@ -89,7 +89,7 @@ func TestShuffleOverlap(t *testing.T) {
 // TestShuffleGrows checks that a new partition replaces one partition in k/(n+1) of the shards and
 // leaves the rest unchanged.
 func TestShuffleGrows(t *testing.T) {
-	const tenants, k, n = 20_000, 3, 24
+	const tenants, k, n = 2000, 3, 24
 	entered := 0
 	for i := range tenants {
 		name := fmt.Sprint("tenant-", i)

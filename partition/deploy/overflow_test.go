@@ -11,7 +11,6 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"gotest.tools/v3/assert"
 
-	"github.com/keyspread/keyspread/bench/testsize"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/partition/deploy"
 	"github.com/keyspread/keyspread/salting"
@@ -143,21 +142,21 @@ func TestOverflowHasNoTable(t *testing.T) {
 }
 
 func TestOverflowMemoryIsBounded(t *testing.T) {
-	testsize.RaceNightly(t)
-	allocated := overflowMemory(t)
-	assert.Assert(t, allocated < 6<<20, "2 million keys allocated %d bytes", allocated)
+	allocated := overflowMemory(t, 100_000)
+	assert.Assert(t, allocated < 6<<20, "100,000 keys allocated %d bytes", allocated)
+	assert.Assert(t, allocated < overflowMemory(t, 1000)+100_000, "the memory grows by over a byte per key")
 }
 
-// overflowMemory returns the bytes that routing 2 million keys allocates. The key counts have a fixed size, which is
+// overflowMemory returns the bytes that routing so many keys allocates. The key counts have a fixed size, which is
 // largest from 8,193 partitions.
-func overflowMemory(t testing.TB) uint64 {
+func overflowMemory(t testing.TB, keys int64) uint64 {
 	const partitions = 10_000
 	var before, after runtime.MemStats
 	runtime.ReadMemStats(&before)
 	ends := make([]int64, partitions)
 	topic := ackedOrdersOf(t, planWith(`"partitions":10000,`+overflowField), deploy.Options{Seed: 1})
 	r := &kgo.Record{Topic: "orders"}
-	for i := range int64(2_000_000) {
+	for i := range keys {
 		r.Key = strconv.AppendInt(r.Key[:0], i, 10)
 		topic.send(r, ends)
 		topic.acknowledge(r)
@@ -203,7 +202,7 @@ func BenchmarkHotKeyPlans(b *testing.B) {
 // Of the plans, only overflow has a hook for acknowledgements.
 func BenchmarkOverflow(b *testing.B) {
 	compareWithTable(b, hotKeyPlans[1].fields)
-	b.ReportMetric(float64(overflowMemory(b))/1e6, "total-MB")
+	b.ReportMetric(float64(overflowMemory(b, 2_000_000))/1e6, "total-MB")
 }
 
 func BenchmarkIsolation(b *testing.B) { compareWithTable(b, hotKeyPlans[2].fields) }

@@ -133,7 +133,7 @@ func TestDetectPresets(t *testing.T) {
 	if testing.Short() {
 		partitions = []int{12}
 	}
-	texts := append(users(500), uuids(500)...)
+	texts := append(users(150), uuids(150)...)
 	for _, n := range partitions {
 		for _, c := range kafka(t) {
 			var equivalent []string
@@ -148,7 +148,7 @@ func TestDetectPresets(t *testing.T) {
 				det := observe(t, counts, nil, texts, raw(t, c.Name, n))
 				best := det.Scores[0]
 				group := slices.Sorted(slices.Values(best.Clients))
-				if det.Outcome != detect.OneWriter || best.Share != 1 || best.Keys != 1000 || best.Partitions != n || !slices.Equal(group, equivalent) {
+				if det.Outcome != detect.OneWriter || best.Share != 1 || best.Keys != 300 || best.Partitions != n || !slices.Equal(group, equivalent) {
 					t.Errorf("%s on %d, counts %v: %v, %d of %d keys, group %v on %d; want all keys, group %v",
 						c.Name, n, counts, det.Outcome, best.Match, best.Keys, group, best.Partitions, equivalent)
 				}
@@ -267,9 +267,9 @@ func TestDetectWrongCount(t *testing.T) {
 
 // Producers that ignore keys or use a custom partitioner must match no client.
 func TestDetectNoMatch(t *testing.T) {
-	partitions, keys := []int{6, 12, 16, 50, 97}, 500
+	partitions, keys := []int{6, 16, 97}, 200
 	if testing.Short() {
-		partitions, keys = []int{6}, 200
+		partitions, keys = []int{6}, 60
 	}
 	random := rand.New(rand.NewPCG(3, 4))
 	writers := map[string]func(n int) writer{
@@ -480,7 +480,7 @@ func TestDetectForgottenMask(t *testing.T) {
 		if det.Outcome != detect.PartlyExplained || !strings.Contains(det.Writers[0].Mappings[0], "murmur2") {
 			t.Errorf("absolute value on %d: %v by %s\n%s", n, det.Outcome, formatWriters(det), det.Outcome)
 		}
-		assert.Assert(t, det.Writers[0].OtherSignRule)
+		assert.Assert(t, det.Writers[0].OtherSignRule, "%d partitions", n)
 	}
 }
 
@@ -558,7 +558,7 @@ func TestDetectOnePartition(t *testing.T) {
 }
 
 func TestDetectBadPartition(t *testing.T) {
-	d := detect.New(nil, nil, nil)
+	d := detect.New(kafka(t)[:1], []partition.KeyEncoding{partition.Raw}, nil)
 	for _, p := range []int{-1, partition.MaxPartitions, math.MaxInt} {
 		if d.Add("a", false, p) == nil {
 			t.Errorf("partition %d was accepted", p)

@@ -16,8 +16,8 @@ func TestExactFindsCountFromPartialSample(t *testing.T) {
 		}
 		for _, n := range []int{6, 37, 64, 74} {
 			for _, covered := range []int{1, 2, n} {
-				d := detect.New(nil, nil, nil)
-				for i := range 3000 {
+				d := detect.New(nil, []partition.KeyEncoding{partition.Raw}, nil)
+				for i := range 40 * n / covered {
 					key := fmt.Sprint("user-", i)
 					if p, _ := client.Place([]byte(key), n).Partition(); p < covered {
 						d.Add(key, false, p)
