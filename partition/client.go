@@ -65,7 +65,9 @@ const (
 )
 
 // A Digest is a key hash of up to 128 bits. Shorter hashes use the low bits of Lo.
-type Digest struct{ Hi, Lo uint64 }
+type Digest struct {
+	Hi, Lo uint64 // the high and the low 64 bits
+}
 
 // Place returns the placement of key among n partitions. A nil key is Kafka's null key.
 //

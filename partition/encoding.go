@@ -25,7 +25,7 @@ type KeyEncoding struct {
 // A KeySchema names a schema in the Confluent wire format.
 type KeySchema struct {
 	Format  string // avro or protobuf
-	ID      int
+	ID      int    // as the Schema Registry has assigned it, from 0 to 2147483647
 	Message string // full name of a Protobuf message; empty for the first in its file
 }
 

@@ -13,7 +13,7 @@ type Fault struct {
 	Partitioner string // the name of the client or the strategy; if it is empty, the next two fields are unknown
 	Partitions  int    // the partition count
 	Key         Name   // as it is serialised
-	Problem     string
+	Problem     string // what went wrong, without the key
 
 	Panic any    // the value of the panic, if there was one
 	Stack []byte // the stack of that panic

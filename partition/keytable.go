@@ -34,13 +34,13 @@ type KeyTable struct {
 
 // KeyColumns are the columns of a [KeyTable].
 type KeyColumns struct {
-	Arena   []byte  // all keys, concatenated
-	Ends    []int   // end of key i in the arena
-	Records []int64 // number of records with key i
-	Bytes   []int64 // total size of those records; nil if unknown
-	Tenant  []int32 // index into Tenants for key i; nil if all are 0
-	Tenants []string
-	Null    int // index of the null key, or -1
+	Arena   []byte   // all keys, concatenated
+	Ends    []int    // end of key i in the arena
+	Records []int64  // number of records with key i
+	Bytes   []int64  // total size of those records; nil if unknown
+	Tenant  []int32  // index into Tenants for key i; nil if all are 0
+	Tenants []string // the names of the tenants; nil if there are none
+	Null    int      // index of the null key, or -1
 }
 
 // NewKeyTable returns a table that takes ownership of the columns. It fails if the columns are

@@ -27,9 +27,9 @@ type Library struct {
 
 	// Member is what the library's users create to get one consumer of a group, with its article.
 	Member   string
-	Assignor string // the default, as package assignor names it
-	Threads  Threading
-	Poll     Polling
+	Assignor string    // the default, as package assignor names it
+	Threads  Threading // how one consumer runs its handlers
+	Poll     Polling   // the default limits of one poll
 	// RebalanceWait is how long a rebalance waits for a busy handler before it removes the consumer. If it is 0, the
 	// partitions move at once, and the new owner repeats the records that were in progress.
 	RebalanceWait time.Duration
@@ -59,9 +59,9 @@ type Polling struct {
 
 // A ShareConsumer describes a library's consumer for share groups (KIP-932).
 type ShareConsumer struct {
-	API      string // its name in the library
-	SetGroup string // the setting that names the group, with %s for the name
-	Poll     Polling
+	API      string  // its name in the library
+	SetGroup string  // the setting that names the group, with %s for the name
+	Poll     Polling // the default limits of one poll
 }
 
 // Threading says how a library runs the handlers of one consumer.

@@ -7,7 +7,9 @@ import (
 
 // A Change describes a change of partition count, client or key encoding. Its methods predict the
 // effect analytically, without sample keys.
-type Change struct{ From, To Topic }
+type Change struct {
+	From, To Topic // the topic before and after the change
+}
 
 func samePartitioner(a, b *Client) bool {
 	return a.hash.Name == b.hash.Name && a.reduction.Name == b.reduction.Name && a.Keyed == b.Keyed &&

@@ -23,7 +23,9 @@ type Sampling struct {
 }
 
 // An Extra is the load that a sampled key carries for omitted keys. It is zero for a key that was always heavy.
-type Extra struct{ Records, Bytes int64 }
+type Extra struct {
+	Records, Bytes int64 // included in [KeyTable.Records] and [KeyTable.Bytes]
+}
 
 // MarkSampled declares that the table is a sample, or that it is exact if s is nil. Call it after adding all keys.
 func (t *KeyTable) MarkSampled(s *Sampling) {

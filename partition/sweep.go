@@ -12,7 +12,7 @@ import (
 
 // A Histogram holds the load of each partition at one partition count.
 type Histogram struct {
-	Partitions int
+	Partitions int     // the partition count, which is the length of each list
 	Records    []int64 // records per partition
 	Keys       []int64 // distinct keys per partition
 	Bytes      []int64 // bytes per partition; nil if sizes are unknown

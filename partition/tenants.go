@@ -7,8 +7,8 @@ import (
 
 // A TenantLoad is the part of a key's load that belongs to one tenant.
 type TenantLoad struct {
-	Tenant         string
-	Records, Bytes int64
+	Tenant         string // the name, or "" for records without a tenant
+	Records, Bytes int64  // totals for this key and tenant; Bytes is 0 if unknown
 }
 
 type tenantPart struct {

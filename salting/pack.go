@@ -16,7 +16,7 @@ type Packing struct {
 
 // A Limit is the capacity of a set of partitions, such as one partition or all that one consumer reads.
 type Limit struct {
-	Partitions []int
+	Partitions []int   // the members of the set, numbered from 0
 	Load       float64 // above 0
 }
 

@@ -19,6 +19,7 @@ type Table []Route
 // The router knows no key encodings, so it takes [partition.KeyText.Bytes] for the serialised key.
 type Route struct {
 	partition.KeyText
+	// Partitions are numbered from 0. There must be at least one.
 	Partitions []int `json:"partitions" jsonschema:"minItems=1,example=3" help:"Partitions that the key uses in turn. A key with one partition keeps its order."`
 }
 

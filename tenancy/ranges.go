@@ -13,8 +13,8 @@ import (
 // The assignment is static: a tenant that outgrows its range builds up lag even if other
 // partitions are idle.
 type Ranges struct {
-	Of     []int32 // index into Ranges per tenant, or [Shared]
-	Ranges []Range
+	Of     []int32  // index into Ranges per tenant, or [Shared]
+	Ranges []Range  // in the order in which they follow the shared partitions
 	Owner  TenantOf // optional; speeds up routing
 }
 

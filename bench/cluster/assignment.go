@@ -28,7 +28,7 @@ type Partition struct {
 
 // An Assignment lists the brokers that hold the replicas of a topic.
 type Assignment struct {
-	Topic      string      `json:"topic"`
+	Topic      string      `json:"topic"`      // the topic's name; empty if unknown
 	Brokers    []int       `json:"brokers"`    // sorted IDs, including those of all replicas
 	Partitions []Partition `json:"partitions"` // indexed by partition
 	// Compacted is true if the topic's cleanup.policy is known to include compact.

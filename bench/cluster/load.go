@@ -16,8 +16,8 @@ type Traffic struct {
 
 // A Report gives the load on each broker.
 type Report struct {
-	Topic           string   `json:"topic,omitempty"`
-	Partitions      int      `json:"partitions"`
+	Topic           string   `json:"topic,omitempty"` // the topic's name; empty if unknown
+	Partitions      int      `json:"partitions"`      // partition count of the topic
 	Assumed         int      `json:"assumed"`         // partitions whose placement is assumed; see Assignment.Grow
 	Offline         int      `json:"offline"`         // partitions without a leader, which have no network traffic
 	UnderReplicated int      `json:"underReplicated"` // other partitions with a replica outside the ISR
@@ -30,8 +30,8 @@ type Report struct {
 // A Broker is the load on one broker. Each network rate is the maximum over the time windows, and
 // counts only in-sync replicas.
 type Broker struct {
-	ID          int     `json:"id"`
-	Leaders     int     `json:"leaders"`
+	ID          int     `json:"id"`                    // the broker's node.id
+	Leaders     int     `json:"leaders"`               // number of partitions that it leads
 	Replicas    int     `json:"replicas"`              // includes the leaders
 	LeaderShare float64 `json:"leaderShare,omitempty"` // share of Traffic.Mean in the partitions that it leads
 	NetworkIn   float64 `json:"networkIn,omitempty"`   // per second, from producers and leaders
@@ -44,7 +44,7 @@ type Broker struct {
 type Failure struct {
 	Broker  int    `json:"broker"`  // ID of the broker that is down
 	Offline int    `json:"offline"` // partitions that lose their last in-sync replica
-	Busiest Broker `json:"busiest"`
+	Busiest Broker `json:"busiest"` // the remaining broker with the highest load
 }
 
 // Load returns the load on each broker, and the worst case with one broker down.

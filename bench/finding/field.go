@@ -10,7 +10,7 @@ import (
 type FieldError struct {
 	Field   string // path in lower camel case, such as users.count or hot[0].from; empty for the whole value
 	Other   string // a field that Field contradicts; may be empty
-	Problem string
+	Problem string // what is wrong, usually with the value
 	Fix     string // may be empty
 	Err     error  // underlying error, if any
 }

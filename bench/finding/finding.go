@@ -67,18 +67,18 @@ func (s *Severity) UnmarshalJSON(data []byte) error {
 //
 // A function that cannot give any answer returns the reason as an error of this type.
 type Finding struct {
-	Code     Code     `json:"code"`
-	Severity Severity `json:"severity"`
+	Code     Code     `json:"code"`     // the kind of finding, which gives the details their meaning
+	Severity Severity `json:"severity"` // what the finding means for the answer
 
-	Count      int64          `json:"count,omitzero"` // usually records or keys
-	Total      int64          `json:"total,omitzero"` // the whole of which Count is a part
-	Value      float64        `json:"value,omitzero"` // a share, ratio or rate
-	Limit      float64        `json:"limit,omitzero"` // what Value is compared with
-	Partition  int            `json:"partition,omitzero"`
-	Partitions int            `json:"partitions,omitzero"`
-	Duration   time.Duration  `json:"duration,omitzero"`
-	Time       time.Time      `json:"time,omitzero"`
-	Name       partition.Name `json:"name,omitzero"` // a key or a tenant
+	Count      int64          `json:"count,omitzero"`      // usually records or keys
+	Total      int64          `json:"total,omitzero"`      // the whole of which Count is a part
+	Value      float64        `json:"value,omitzero"`      // a share, ratio or rate
+	Limit      float64        `json:"limit,omitzero"`      // what Value is compared with
+	Partition  int            `json:"partition,omitzero"`  // the number of one partition, from 0
+	Partitions int            `json:"partitions,omitzero"` // a number of partitions
+	Duration   time.Duration  `json:"duration,omitzero"`   // a length of time, such as a wait
+	Time       time.Time      `json:"time,omitzero"`       // a moment in recorded traffic
+	Name       partition.Name `json:"name,omitzero"`       // a key or a tenant
 	// Subject and Other identify a topic, client, key encoding or Kafka property. They never hold data from records.
 	Subject string `json:"subject,omitzero"`
 	Other   string `json:"other,omitzero"`

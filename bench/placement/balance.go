@@ -15,16 +15,16 @@ import (
 // A Balance describes how evenly traffic loads the partitions of a topic. Loads are computed from keys, or measured
 // if Basis is "measured". Metrics that do not apply are nil.
 type Balance struct {
-	Input       string `json:"input"`  // a label that the caller may set
-	Client      string `json:"client"` // preset name, or "observed" if no client explains the measured loads
-	Partitions  int    `json:"partitions"`
-	Unit        string `json:"unit"` // partition, shard, node or subtask
-	KeyEncoding string `json:"keyEncoding"`
-	Basis       string `json:"basis"` // simulated or measured
-	By          Weight `json:"by"`    // unit of all load metrics
-	Records     int64  `json:"records"`
-	Keys        int    `json:"keys"`  // distinct keys; 0 if unknown
-	Bytes       int64  `json:"bytes"` // 0 if unknown
+	Input       string `json:"input"`       // a label that the caller may set
+	Client      string `json:"client"`      // preset name, or "observed" if no client explains the measured loads
+	Partitions  int    `json:"partitions"`  // the partition count
+	Unit        string `json:"unit"`        // partition, shard, node or subtask
+	KeyEncoding string `json:"keyEncoding"` // name of the topic's [partition.KeyEncoding]
+	Basis       string `json:"basis"`       // simulated or measured
+	By          Weight `json:"by"`          // unit of all load metrics
+	Records     int64  `json:"records"`     // all records, including those without a key
+	Keys        int    `json:"keys"`        // distinct keys; 0 if unknown
+	Bytes       int64  `json:"bytes"`       // 0 if unknown
 
 	Imbalance      *float64 `json:"imbalance"`      // highest load / mean load, over the whole period
 	BytesImbalance *float64 `json:"bytesImbalance"` // imbalance in bytes, regardless of By
@@ -46,7 +46,7 @@ type Balance struct {
 	PlacementTest   *PlacementTest `json:"placementTest"`   // parameters for ImbalancePValue
 	Occupancy       *Occupancy     `json:"occupancy"`       // set only with few keys per partition
 
-	HotKey      *HotKey        `json:"hotKey"`
+	HotKey      *HotKey        `json:"hotKey"`                // nil unless the keys of the busiest partition are known
 	TopKeys     []TopKey       `json:"topKeys"`               // largest first
 	SplitKeys   int            `json:"splitKeys,omitempty"`   // keys that were measured on several partitions
 	TenantCount int            `json:"tenantCount,omitempty"` // 0 if unknown
@@ -60,7 +60,7 @@ type Balance struct {
 	// ReliableCount is set if the input is a sample of a topic's records. Smaller counts may be sampling noise.
 	ReliableCount int64 `json:"reliableCount,omitempty"`
 
-	Findings []finding.Finding `json:"findings,omitempty"`
+	Findings []finding.Finding `json:"findings,omitempty"` // doubts about the traffic and about this result
 }
 
 // A Window is the period in which one partition has the highest load of any partition at any time.
@@ -91,21 +91,21 @@ type PlacementTest struct {
 	Placements int    `json:"placements"` // number of random placements
 	Keys       int    `json:"keys"`       // number of keys placed
 	ExactKeys  int    `json:"exactKeys"`  // largest keys, placed individually; the rest are approximated
-	Seed       uint64 `json:"seed"`
+	Seed       uint64 `json:"seed"`       // from Options.Seed
 }
 
 // An Occupancy compares the number of keys per partition with uniform random placement.
 type Occupancy struct {
-	KeysMax         int     `json:"keysMax"` // most keys on one partition
-	KeysMaxExpected float64 `json:"keysMaxExpected"`
-	KeysMaxPValue   float64 `json:"keysMaxPValue"` // probability of KeysMax or more
-	IdleExpected    float64 `json:"idleExpected"`  // expected number of empty partitions
+	KeysMax         int     `json:"keysMax"`         // most keys on one partition
+	KeysMaxExpected float64 `json:"keysMaxExpected"` // mean of KeysMax under random placement
+	KeysMaxPValue   float64 `json:"keysMaxPValue"`   // probability of KeysMax or more
+	IdleExpected    float64 `json:"idleExpected"`    // expected number of empty partitions
 }
 
 // A TopKey is one of the largest keys. Its numbers cover all partitions that it is on.
 type TopKey struct {
-	Key       partition.Name `json:"key"`
-	Records   int64          `json:"records"`
+	Key       partition.Name `json:"key"`       // as text, before the key encoding; zero for the null key
+	Records   int64          `json:"records"`   // number of records with this key
 	Bytes     int64          `json:"bytes"`     // 0 if unknown
 	Share     float64        `json:"share"`     // share of the total load
 	Partition *int           `json:"partition"` // nil unless the key has exactly one partition
@@ -122,10 +122,10 @@ type HotKey struct {
 // Undecided counts records that the client rejects or places without using the key. Rejected records are not in
 // the loads. The others load all partitions equally, as they do over time with every client's rule.
 type Undecided struct {
-	Rule    string `json:"rule"` // the client's behaviour, such as sticky or random
-	Records int64  `json:"records"`
-	Bytes   int64  `json:"bytes"`
-	Keys    int    `json:"keys"`
+	Rule    string `json:"rule"`    // the client's behaviour, such as sticky or random
+	Records int64  `json:"records"` // number of records under this rule
+	Bytes   int64  `json:"bytes"`   // their total size; 0 if unknown
+	Keys    int    `json:"keys"`    // their distinct keys, of which null counts as one
 }
 
 // totals holds one number per partition. Load is in the unit of the balance, and bytes is nil if sizes are unknown.

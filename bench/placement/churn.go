@@ -14,81 +14,81 @@ import (
 // A Movement describes which keys move when the partition count, client or key encoding changes. Keys that have no
 // fixed partition before or after the change, such as null keys, are counted only in Undecided.
 type Movement struct {
-	Input             string          `json:"input"` // a label that the caller may set
-	From              partition.Topic `json:"from"`
-	To                partition.Topic `json:"to"`
-	Basis             string          `json:"basis"` // always "simulated"
-	Keys              int             `json:"keys"`
-	KeysMoved         int             `json:"keysMoved"`
-	KeysMovedShare    *float64        `json:"keysMovedShare"` // nil without keys
-	ExpectedShare     *float64        `json:"expectedShare"`  // KeysMovedShare for a uniform hash; nil if unknown
-	OptimumShare      float64         `json:"optimumShare"`   // smallest share that must move to stay balanced
-	Records           int64           `json:"records"`
-	RecordsMoved      int64           `json:"recordsMoved"` // records that belong to moved keys
-	RecordsMovedShare *float64        `json:"recordsMovedShare"`
-	Bytes             int64           `json:"bytes"` // 0 if unknown
-	BytesMoved        int64           `json:"bytesMoved"`
-	Tenants           int             `json:"tenants"`        // 0 if unknown
-	TenantsTouched    int             `json:"tenantsTouched"` // tenants with at least one moved key
-	CleanSplit        bool            `json:"cleanSplit"`     // see partition.Change.CleanSplit
-	SameMapping       bool            `json:"sameMapping"`    // client and encoding are equivalent on both sides
-	TopMoved          []MovedKey      `json:"topMoved"`       // heaviest first
-	Flow              []Flow          `json:"flow"`           // non-empty flows, sorted by From and To
-	Undecided         []UndecidedFlow `json:"undecided"`
-	Effects           *Effects        `json:"effects"` // nil for systems without topics
+	Input             string          `json:"input"`             // a label that the caller may set
+	From              partition.Topic `json:"from"`              // the topic before the change
+	To                partition.Topic `json:"to"`                // the topic after the change
+	Basis             string          `json:"basis"`             // always "simulated"
+	Keys              int             `json:"keys"`              // distinct keys with a partition before and after
+	KeysMoved         int             `json:"keysMoved"`         // those whose partition changes
+	KeysMovedShare    *float64        `json:"keysMovedShare"`    // nil without keys
+	ExpectedShare     *float64        `json:"expectedShare"`     // KeysMovedShare for a uniform hash; nil if unknown
+	OptimumShare      float64         `json:"optimumShare"`      // smallest share that must move to stay balanced
+	Records           int64           `json:"records"`           // records that belong to Keys
+	RecordsMoved      int64           `json:"recordsMoved"`      // records that belong to moved keys
+	RecordsMovedShare *float64        `json:"recordsMovedShare"` // RecordsMoved / Records; nil without records
+	Bytes             int64           `json:"bytes"`             // 0 if unknown
+	BytesMoved        int64           `json:"bytesMoved"`        // bytes that belong to moved keys
+	Tenants           int             `json:"tenants"`           // 0 if unknown
+	TenantsTouched    int             `json:"tenantsTouched"`    // tenants with at least one moved key
+	CleanSplit        bool            `json:"cleanSplit"`        // see partition.Change.CleanSplit
+	SameMapping       bool            `json:"sameMapping"`       // client and encoding are equivalent on both sides
+	TopMoved          []MovedKey      `json:"topMoved"`          // heaviest first
+	Flow              []Flow          `json:"flow"`              // non-empty flows, sorted by From and To
+	Undecided         []UndecidedFlow `json:"undecided"`         // keys without a fixed partition, by rule
+	Effects           *Effects        `json:"effects"`           // nil for systems without topics
 
-	Findings []finding.Finding `json:"findings,omitempty"`
+	Findings []finding.Finding `json:"findings,omitempty"` // doubts about the traffic, and risks of the change
 }
 
 // A Flow counts the keys and records with a given old and new partition.
 type Flow struct {
-	From    int   `json:"from"`
-	To      int   `json:"to"`
-	Keys    int   `json:"keys"`
-	Records int64 `json:"records"`
+	From    int   `json:"from"`    // partition before the change
+	To      int   `json:"to"`      // partition after the change; may equal From
+	Keys    int   `json:"keys"`    // number of distinct keys
+	Records int64 `json:"records"` // records of those keys
 }
 
 // A MovedKey is a key that changes partition.
 type MovedKey struct {
-	Key     partition.Name `json:"key"`
-	Records int64          `json:"records"`
-	Share   float64        `json:"share"` // fraction of Movement.Records
-	From    int            `json:"from"`
-	To      int            `json:"to"`
+	Key     partition.Name `json:"key"`     // as text, before the key encoding
+	Records int64          `json:"records"` // number of records with this key
+	Share   float64        `json:"share"`   // fraction of Movement.Records
+	From    int            `json:"from"`    // partition before the change
+	To      int            `json:"to"`      // partition after the change
 }
 
 // An UndecidedFlow counts keys that the old or the new client does not hash, such as null keys.
 // From and To name how each client places them, for example "sticky".
 type UndecidedFlow struct {
-	From    string `json:"from"`
-	To      string `json:"to"`
-	Keys    int    `json:"keys"`
-	Records int64  `json:"records"`
+	From    string `json:"from"`    // the old client's [partition.Rule]
+	To      string `json:"to"`      // the new client's rule
+	Keys    int    `json:"keys"`    // distinct keys, of which null counts as one
+	Records int64  `json:"records"` // records of those keys
 }
 
 // A ChurnSweep compares key movement over a range of larger partition counts.
 type ChurnSweep struct {
-	Input   string          `json:"input"` // a label that the caller may set
-	From    partition.Topic `json:"from"`
-	To      partition.Topic `json:"to"`    // with the largest count
-	Basis   string          `json:"basis"` // always "simulated"
-	Keys    int             `json:"keys"`
-	Records int64           `json:"records"`
-	Counts  []SweepPoint    `json:"counts"` // least movement first
+	Input   string          `json:"input"`   // a label that the caller may set
+	From    partition.Topic `json:"from"`    // the topic today
+	To      partition.Topic `json:"to"`      // with the largest count
+	Basis   string          `json:"basis"`   // always "simulated"
+	Keys    int             `json:"keys"`    // distinct keys with a partition before and after
+	Records int64           `json:"records"` // records of those keys
+	Counts  []SweepPoint    `json:"counts"`  // least movement first
 
-	Findings []finding.Finding `json:"findings,omitempty"`
+	Findings []finding.Finding `json:"findings,omitempty"` // doubts about the traffic, and risks of the largest change
 }
 
 // A SweepPoint summarises the [Movement] for one target count.
 type SweepPoint struct {
-	Partitions        int      `json:"partitions"`
-	ExpectedShare     *float64 `json:"expectedShare"`
-	OptimumShare      float64  `json:"optimumShare"`
-	KeysMoved         int      `json:"keysMoved"`
-	KeysMovedShare    *float64 `json:"keysMovedShare"`
-	RecordsMoved      int64    `json:"recordsMoved"`
-	RecordsMovedShare *float64 `json:"recordsMovedShare"`
-	CleanSplit        bool     `json:"cleanSplit"`
+	Partitions        int      `json:"partitions"`        // the new partition count
+	ExpectedShare     *float64 `json:"expectedShare"`     // KeysMovedShare for a uniform hash; nil if unknown
+	OptimumShare      float64  `json:"optimumShare"`      // smallest share that must move to stay balanced
+	KeysMoved         int      `json:"keysMoved"`         // distinct keys whose partition changes
+	KeysMovedShare    *float64 `json:"keysMovedShare"`    // fraction of ChurnSweep.Keys; nil without keys
+	RecordsMoved      int64    `json:"recordsMoved"`      // records that belong to moved keys
+	RecordsMovedShare *float64 `json:"recordsMovedShare"` // fraction of ChurnSweep.Records; nil without records
+	CleanSplit        bool     `json:"cleanSplit"`        // see partition.Change.CleanSplit
 }
 
 // ChurnOptions configures [Churns] and [SweepChurn]. The zero value is valid.

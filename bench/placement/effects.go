@@ -6,10 +6,10 @@ import (
 
 // Effects estimates how a change affects ordering, compaction and state stores.
 type Effects struct {
-	Order      OrderRisk        `json:"order"`
-	Compaction Compaction       `json:"compaction"`
-	State      StateMove        `json:"state"`
-	Parameters EffectParameters `json:"parameters"`
+	Order      OrderRisk        `json:"order"`      // which keys can be reordered, and for how long
+	Compaction Compaction       `json:"compaction"` // applies only if the topic is compacted
+	State      StateMove        `json:"state"`      // applies only if consumers keep state by key
+	Parameters EffectParameters `json:"parameters"` // the inputs of these estimates
 }
 
 // EffectParameters holds the inputs for [Effects] that cannot be derived from keys. Zero means unknown.
@@ -31,14 +31,14 @@ const RestoreRate = 50e6
 //
 // Partitions are FIFO, so later arrivals do not extend the window.
 type OrderRisk struct {
-	Keys          int      `json:"keys"`
+	Keys          int      `json:"keys"`          // number of moved keys, all of which are at risk
 	WindowSeconds *float64 `json:"windowSeconds"` // nil unless Lag and DrainRate are set
 }
 
 // Compaction describes the effect on a compacted topic. Compaction works per partition, so a moved
 // key's last value stays on its old partition until it is deleted there.
 type Compaction struct {
-	KeysLeftBehind int `json:"keysLeftBehind"`
+	KeysLeftBehind int `json:"keysLeftBehind"` // moved keys, each of which leaves a stale value
 	// OffsetAsVersion is "fail" if any key moves, and otherwise "pass". A moved key can get lower
 	// offsets, so consumers that use offsets as versions discard its updates.
 	OffsetAsVersion string `json:"offsetAsVersion"`
@@ -53,11 +53,11 @@ type Compaction struct {
 // Kafka Streams rebuilds all state. Its internal topics keep the old partition count, so the
 // application must be reset (see InternalTopicManager.java).
 type StateMove struct {
-	Bytes        int64    `json:"bytes"`
-	BytesMoved   int64    `json:"bytesMoved"`
+	Bytes        int64    `json:"bytes"`        // size of all state; 0 if unknown
+	BytesMoved   int64    `json:"bytesMoved"`   // the part that belongs to moved keys
 	Of           string   `json:"of"`           // source of Bytes: state, records or unknown
 	SecondsMoved *float64 `json:"secondsMoved"` // nil if Bytes is unknown
-	SecondsAll   *float64 `json:"secondsAll"`
+	SecondsAll   *float64 `json:"secondsAll"`   // time to restore all state; nil if Bytes is unknown
 }
 
 func effects(r *Movement, p EffectParameters) *Effects {

@@ -14,8 +14,8 @@ const topTenants = 20
 
 // A Tenant describes one tenant's load and partition use.
 type Tenant struct {
-	Name       partition.Name `json:"tenant"`
-	Records    int64          `json:"records"`
+	Name       partition.Name `json:"tenant"`     // never zero, because keys without a tenant are left out
+	Records    int64          `json:"records"`    // summed over its keys
 	Bytes      int64          `json:"bytes"`      // 0 if unknown
 	Keys       int            `json:"keys"`       // distinct keys
 	Partitions int            `json:"partitions"` // partitions with at least one of its keys

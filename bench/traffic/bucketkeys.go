@@ -126,9 +126,9 @@ func (t *Timeline) Renumber(index func(i int) int) *Timeline {
 
 // A BucketKey is one of the heaviest keys of a time bucket. Records and Bytes are lower bounds.
 type BucketKey struct {
-	Bucket         int // index in Timeline.Records
-	Key            int // index in the key table
-	Records, Bytes int64
+	Bucket         int   // index in Timeline.Records
+	Key            int   // index in the key table
+	Records, Bytes int64 // the key's load within the bucket
 }
 
 // AddHotKey restores a result of [Timeline.HotKeys]. The bucket must exist, and its totals do not change.

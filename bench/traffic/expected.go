@@ -21,7 +21,7 @@ import (
 // An Origin is the synthetic traffic from which keys were drawn.
 type Origin struct {
 	Traffic Traffic // has no Rate and no Duration if it stands for a [KeySpace]
-	Seed    uint64
+	Seed    uint64  // with which the keys were drawn
 
 	named []int // the positions of Traffic.Hot in the table of keys
 }

@@ -15,8 +15,8 @@ import (
 
 // A Load is the traffic on one partition.
 type Load struct {
-	Partition int   `json:"partition"`
-	Records   int64 `json:"records"`
+	Partition int   `json:"partition"`     // numbered from 0
+	Records   int64 `json:"records"`       // number of records in the whole period
 	Keys      int   `json:"keys,omitzero"` // distinct keys; 0 if they were not counted
 	Bytes     int64 `json:"bytes"`         // 0 if unknown
 }

@@ -29,7 +29,7 @@ type Rates struct {
 // A Window is an interval in which a key has extra traffic. The rates of overlapping windows add
 // up. It converts to hotkeys.Window.
 type Window struct {
-	Key      int32
+	Key      int32   // index in the stream's key table
 	From, To int64   // ns since the start of the run
 	Rate     float64 // additional records/s
 }

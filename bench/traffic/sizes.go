@@ -43,7 +43,9 @@ func (f FixedSize) fill(column, _ []int32, _ uint64, _ int) {
 }
 
 // UniformSizes draws sizes uniformly from Min to Max bytes, inclusive.
-type UniformSizes struct{ Min, Max int }
+type UniformSizes struct {
+	Min, Max int // in bytes, from 0 to [MaxSize]
+}
 
 func (b UniformSizes) validate() (parameter, problem, fix string) {
 	parameter, problem, fix = sizeProblem("min", b.Min)

@@ -36,11 +36,11 @@ type Traffic struct {
 	Order    Scope    // ByUser, ByTenant or ByKey; default ByKey, or ByUser for session keys
 	Sessions Sessions // required if Key is BySession
 
-	Hot       []HotKey
-	Trends    Trends
-	NullShare float64 // share of base records with a null key, 0 to 1
-	Producers int     // each record comes from a random producer; default 1
-	Sizes     Sizes   // default: the sizes of Keys or Trace, if any
+	Hot       []HotKey // extra records for single keys, on top of Rate
+	Trends    Trends   // a series of short-lived hot keys; the zero value adds none
+	NullShare float64  // share of base records with a null key, 0 to 1
+	Producers int      // each record comes from a random producer; default 1
+	Sizes     Sizes    // default: the sizes of Keys or Trace, if any
 
 	// Findings are the doubts about this traffic. Every result that is computed from it repeats them.
 	Findings []finding.Finding
@@ -67,7 +67,7 @@ const (
 
 // A Population is a number of users, tenants or groups with a distribution of their weights.
 type Population struct {
-	Count        int
+	Count        int          // number of members, from 1 to [partition.MaxKeys]
 	Distribution Distribution // default [Uniform]; for tenants and groups, it divides the users
 
 	// Top is the share of the base records that the largest user or tenant has, from 1/Count to 1. It replaces
@@ -102,14 +102,16 @@ const (
 
 // Sessions sets the length of a session. A user's next record after a session ends starts a new
 // one.
-type Sessions struct{ Records int }
+type Sessions struct {
+	Records int // number of records in one session, 1 or more
+}
 
 // A HotKey adds traffic to one key for an interval.
 //
 // Key names an existing key or user, or else creates a new one. If the key covers several users,
 // as a tenant does, they share the extra records by weight.
 type HotKey struct {
-	Key  string
+	Key  string        // the text of the key, such as user-8831
 	Rate float64       // additional records/s, from MinRate to MaxRate
 	From time.Duration // since the start of the run
 	To   time.Duration // 0 means the end of the run

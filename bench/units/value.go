@@ -57,8 +57,8 @@ func (s Size) MarshalText() ([]byte, error) { return []byte(s.String()), nil }
 
 // A Rate is a throughput in records or bytes, such as 5000/s or 20MB/s.
 type Rate struct {
-	PerSecond float64
-	Bytes     bool // PerSecond counts bytes instead of records
+	PerSecond float64 // records or bytes per second, 0 or more
+	Bytes     bool    // PerSecond counts bytes instead of records
 }
 
 // String returns the exact value, such as "5000/s" or "20MB/s".

@@ -64,7 +64,7 @@ func OfProtocol(name string, serverSide bool) Assignor {
 
 // A Topic describes a topic that the group consumes.
 type Topic struct {
-	Partitions int
+	Partitions int     // the partition count
 	Load       []int64 // load per partition, used only by ByLoad; nil means equal loads
 }
 

@@ -15,9 +15,9 @@ import (
 // Overflow diverts records from an overloaded partition, and may reorder any of its keys. See
 // [salting.Overflow] for the parameters.
 type Overflow struct {
-	KeyRate       float64 `json:"keyRate"`       // per second, for all producers together
-	PartitionRate float64 `json:"partitionRate"` // per second, for all producers together
-	DecaySeconds  float64 `json:"decaySeconds"`
+	KeyRate       float64 `json:"keyRate"`           // per second, for all producers together
+	PartitionRate float64 `json:"partitionRate"`     // per second, for all producers together
+	DecaySeconds  float64 `json:"decaySeconds"`      // the time over which a partition's rate is measured
 	ByBytes       bool    `json:"byBytes,omitempty"` // the rates count the bytes of keys, values and headers
 }
 

@@ -33,16 +33,16 @@ const Schema = "keyspread/plan/v1"
 // A listed key is matched by its serialised bytes, so a partitioner needs no key encodings. These are in "keyHex",
 // unless the encoding is raw and they are the text in "key". See [KeyOf].
 type Plan struct {
-	Schema      string        `json:"schema"`
+	Schema      string        `json:"schema"`                // the version of the format; must be [Schema]
 	Topic       string        `json:"topic,omitempty"`       // if empty, the plan applies to all topics
 	Client      string        `json:"client"`                // Kafka client preset for unlisted keys
 	KeyEncoding string        `json:"keyEncoding,omitempty"` // defaults to raw
 	Partitions  int           `json:"partitions"`            // planned partition count
-	Table       salting.Table `json:"table,omitempty"`
-	Isolated    IsolatedKeys  `json:"isolated,omitempty"`
-	Overflow    *Overflow     `json:"overflow,omitempty"`
+	Table       salting.Table `json:"table,omitempty"`       // pinned and salted keys
+	Isolated    IsolatedKeys  `json:"isolated,omitempty"`    // keys that have a partition to themselves
+	Overflow    *Overflow     `json:"overflow,omitempty"`    // nil unless overloaded partitions divert records
 
-	Tenants map[string]TenantPlan `json:"tenants,omitempty"`
+	Tenants map[string]TenantPlan `json:"tenants,omitempty"`      // dedicated partitions and quotas, by tenant name
 	Others  *TenantPlan           `json:"otherTenants,omitempty"` // quota for each unlisted tenant
 	QuotaBy string                `json:"quotaBy,omitempty"`      // quota unit: records or bytes
 

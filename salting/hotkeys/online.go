@@ -59,10 +59,10 @@ type Threshold struct {
 
 // A Transition records that a key became hot or cold for a producer.
 type Transition struct {
-	Key    uint64
-	Source int
-	At     int64 // ns since the start of the run
-	Hot    bool
+	Key    uint64 // as it was passed to [Detector.Hot]
+	Source int    // index of the producer
+	At     int64  // ns since the start of the run
+	Hot    bool   // true if the key became hot, and false if it became cold
 }
 
 // coolRatio is the fraction of the limit below which a hot key becomes cold.

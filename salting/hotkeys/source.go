@@ -61,8 +61,8 @@ func Ever(s Source) (ever, always []int32) {
 // Rates holds the known mean rate of each key in records/s: a base rate plus temporary changes.
 type Rates struct {
 	Base    []float64 // non-negative rates, indexed like the key table
-	Windows []Window
-	Unkeyed float64 // rate of the records with the null key, which count in the total of [AboveShare]
+	Windows []Window  // temporary additions to the base rates; they may overlap
+	Unkeyed float64   // rate of the records with the null key, which count in the total of [AboveShare]
 
 	// Overrides temporarily replace a key's base rate and must not overlap for the same key. They
 	// do not change the total used by [AboveShare].
