@@ -46,8 +46,8 @@ func (w Weight) Of(records, bytes int64) int64 {
 	return records
 }
 
-// MaxPartitions is the largest partition count for which per-partition loads are reported. It is a judgement that
-// bounds the size of a result, which has one entry per partition.
+// MaxPartitions is the largest partition count for which per-partition loads are reported. It bounds the size of a
+// result, which has one entry per partition.
 const MaxPartitions = 1_000_000
 
 // check returns an error unless the topic is valid.

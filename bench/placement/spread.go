@@ -28,11 +28,11 @@ type Options struct {
 const (
 	// topKeys is the default length of the lists of keys. It affects no metric.
 	topKeys = 10
-	// testedCounts is the most partition counts that get the placement test, which then takes under two seconds. It is
-	// a judgement. Without the test, a verdict can be Fair where the test would have made it Uneven.
+	// testedCounts is the most partition counts that get the placement test, which then takes under two seconds.
+	// Without the test, a verdict can be Fair where the test would have made it Uneven.
 	testedCounts = 16
 	// Beyond either of these limits, results are compact. A complete result takes several passes over the keys, and 32
-	// bytes per partition, or 128 MB at the limit. Both limits are judgements.
+	// bytes per partition, or 128 MB at the limit.
 	listedCounts     = 64
 	listedPartitions = 4_000_000
 )

@@ -27,14 +27,14 @@ const Significance = 0.01
 
 const (
 	// fewKeysPerPartition is the mean below which the number of keys is the problem. Under a perfect hash, a partition
-	// that expects k keys gets k ± √k, so even 10 equal keys per partition vary by 32%. The limit is a judgement, and a
-	// higher one would hide more hot keys behind the verdict FewKeys.
+	// that expects k keys gets k ± √k, so even 10 equal keys per partition vary by 32%. A higher one would hide more
+	// hot keys behind the verdict FewKeys.
 	fewKeysPerPartition = 10
 	// hotKeyExcess is the lowest HotKey.ExcessShare of a key that causes the imbalance. At one half, the key matters as
 	// much as all other causes together. A lower value would blame a key whose removal leaves most of the problem.
 	hotKeyExcess = 0.5
-	// unevenBytesRatio is how many times the imbalance in bytes may be that in records. It is a judgement: sizes always
-	// vary a little, and a lower ratio would report differences that change no decision.
+	// unevenBytesRatio is how many times the imbalance in bytes may be that in records. Sizes always vary a little, and
+	// a lower ratio would report differences that change no decision.
 	unevenBytesRatio = 1.25
 )
 

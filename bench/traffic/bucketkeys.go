@@ -11,15 +11,15 @@ import (
 // This file remembers the heaviest keys of each bucket of a [Timeline]. The totals of a key table hide a key that is
 // hot for one minute of a day, and a count of every key in every bucket would need too much memory.
 
-// MaxHotKeys is the most keys that [Timeline.HotKeys] lists for one bucket. The limit is a judgement. It bounds the
-// size of a saved timeline; a bucket with more unusual keys loses the lightest.
+// MaxHotKeys is the most keys that [Timeline.HotKeys] lists for one bucket. The limit bounds the size of a saved
+// timeline; a bucket with more unusual keys loses the lightest.
 const MaxHotKeys = 16
 
 const (
 	// maxHotBuckets is the most buckets that have hot keys. A week has 10,080 minutes and fits, in 45 MB.
 	maxHotBuckets = 11_000
 	// minHotKeys is the number of keys per bucket that are listed even if they have their usual share. A key that is
-	// always hot is never unusual, and would otherwise be missing. The number is a judgement.
+	// always hot is never unusual, and would otherwise be missing.
 	minHotKeys = 3
 	// hotDeviance is the log-likelihood ratio above which a key's share is unusual. A count that is z standard
 	// deviations high has a ratio of about z²/2, so 5 is about three standard deviations. A lower value would list more
@@ -39,8 +39,8 @@ type hotTable [32]struct {
 	records, bytes [4]int64 // since the key entered
 }
 
-// hotScore counts each KiB as one more record, so that one table also finds keys with few but large records. The rate
-// of exchange is a judgement: records below 1 KiB are ranked mostly by their number, and larger ones by their bytes.
+// hotScore counts each KiB as one more record, so that one table also finds keys with few but large records. Records
+// below 1 KiB are ranked mostly by their number, and larger ones by their bytes.
 func hotScore(records, bytes int64) int64 {
 	const kibShift = 10
 	return records + bytes>>kibShift

@@ -15,7 +15,7 @@ const (
 	// buckets would only add a second draw.
 	smallAlias = 1 << 16
 	// bucketSpread is the lowest ratio of two weights in a bucket, so at most 1% of the draws need the large table of
-	// remainders. It is a judgement: a ratio closer to 1 gives fewer such draws, but more buckets.
+	// remainders. A ratio closer to 1 gives fewer such draws, but more buckets.
 	bucketSpread = 0.99
 	// maxWeightBuckets keeps the buckets and their alias table, at 24 bytes per bucket, well within that cache.
 	maxWeightBuckets = smallAlias / 8

@@ -59,8 +59,8 @@ func parallel(n int, do func(i int)) {
 
 // pairwiseSum sums recursively, so the rounding error grows only with the logarithm of len(w).
 func pairwiseSum(w []float64) float64 {
-	// Short lists are summed in a loop, because recursion would cost more than the additions. The length is a
-	// judgement. Another length changes the last bits of the sums, and with them the results for a seed.
+	// Short lists are summed in a loop, because recursion would cost more than the additions. Another length changes
+	// the last bits of the sums, and with them the results for a seed.
 	const plain = 64
 	if len(w) > plain {
 		half := len(w) / 2

@@ -325,8 +325,8 @@ type weightedKeys struct {
 	index map[int32]int
 }
 
-// exactKeys is the most keys that [HeavyKeys] lists in full. A plan for so many takes a few seconds and 400 MB. The
-// number is a judgement. A higher one would be exact for more inputs, at a cost in time and memory.
+// exactKeys is the most keys that [HeavyKeys] lists in full. A plan for so many takes a few seconds and 400 MB. A
+// higher limit would be exact for more inputs, at a cost in time and memory.
 const exactKeys = 1_000_000
 
 // A standIn is a key in a table, with the light keys that were merged into it.
@@ -350,8 +350,7 @@ func (k weightedKeys) standIns() (list []standIn) {
 		// looks more uneven than the real keys are.
 		varianceParts = 10
 		// One huge key dominates the sum of squares, and would allow large stand-ins. A plan that isolates that key
-		// must still see the others as even, so no stand-in has more than 1/minStandIns of the load. This is a
-		// judgement.
+		// must still see the others as even, so no stand-in has more than 1/minStandIns of the load.
 		minStandIns = exactKeys / 10
 		// Equal keys can add up to exactly the limit. Floating-point error must not decide whether the last one fits.
 		rounding = 1e-9

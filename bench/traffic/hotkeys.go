@@ -38,9 +38,9 @@ func (t Traffic) hotKeys(seed uint64) []HotKey {
 	return keys
 }
 
-// rampSteps is the number of constant rates in a rise or a fade. It is a judgement: with eight, the rate differs from a
-// straight line by at most 1/16 of the key's top rate. More steps would be smoother, but each step is a component with
-// a buffer of its own.
+// rampSteps is the number of constant rates in a rise or a fade. With eight, the rate differs from a straight line by
+// at most 1/16 of the key's top rate. More steps would be smoother, but each step is a component with a buffer of its
+// own.
 const rampSteps = 8
 
 // steps returns the consecutive periods within the run in which the key has a constant rate. They have no Key yet.

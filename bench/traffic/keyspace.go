@@ -26,7 +26,7 @@ func (d KeySpace) Users() Population {
 
 // Defaults for [ParseKeySpace].
 const (
-	// defaultKeyCount is a judgement. It is the most keys that [HeavyKeys] lists in full.
+	// defaultKeyCount is the most keys that [HeavyKeys] lists in full.
 	defaultKeyCount = 1_000_000
 	// DefaultRecords is so large that drawn counts are close to the expected shares: each of a million equal keys gets
 	// 1,000 records, give or take 3%. More records take no more time to draw.

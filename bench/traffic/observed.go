@@ -185,8 +185,8 @@ func (t *Traffic) AsRecords(bytes int64) int64 {
 
 // Stray reports whether so few of the observed records are misplaced that they cannot change an answer.
 func (o *Observed) Stray(misplaced int64) bool {
-	// A few records from elsewhere, such as those that someone sent by hand, must not block every answer. The limits
-	// are judgements. Higher ones would overlook a small producer with another partitioner.
+	// A few records from elsewhere, such as those that someone sent by hand, must not block every answer. Higher limits
+	// would overlook a small producer with another partitioner.
 	const (
 		oneIn = 100 // 1% of the records may be misplaced.
 		// In a small sample, one record is more than 1%. A few are then allowed, as long as they are at most 5%.
@@ -248,7 +248,7 @@ func (t *Traffic) disagreement(topic partition.Topic) (_ finding.Finding, differ
 
 	// Records without a key, or a few misplaced ones, matter if they make the busiest partition busier.
 	const (
-		// All four numbers are judgements, and raising any of them gives fewer findings.
+		// Raising any of these four numbers gives fewer findings.
 		//
 		// The busiest partition may exceed the model by this factor, which is half of the 20% above the mean that still
 		// counts as an even load.

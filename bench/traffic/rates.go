@@ -118,8 +118,8 @@ func (p *userSet) rates(s *Stream) []float64 {
 	return rates
 }
 
-// minWindow is the shortest period over which a rate is averaged, in ns. It is a judgement. Over a much shorter time,
-// two records that arrive close together would look like a high rate. A longer window would average short bursts away.
+// minWindow is the shortest period over which a rate is averaged, in ns. Over a much shorter time, two records that
+// arrive close together would look like a high rate. A longer window would average short bursts away.
 const minWindow = int64(time.Second)
 
 // maxWindows limits the number of rate windows. A run that needs more gets longer windows, each with the highest rate
@@ -182,7 +182,7 @@ func (r *Rates) RateWindows(threshold float64) []Window {
 		}
 	}
 	// The keys share maxWindows. Counting at least this many keys limits a run to about a thousand steps. So the steps
-	// do not depend on the threshold, unless it selects more keys than that. The number is a judgement.
+	// do not depend on the threshold, unless it selects more keys than that.
 	const minSharingKeys = 1000
 	steps := max(1, maxWindows/max(len(keys), minSharingKeys))
 	length := max(minWindow, r.Duration/int64(steps)+1)
@@ -372,13 +372,13 @@ func (s segment) logLikelihood() float64 {
 
 const (
 	// significant is the log-likelihood ratio at which two rates differ by six standard deviations. A difference of z
-	// standard deviations has a ratio of about z²/2. Six is a judgement. It is strict because every second of every key
-	// is a test, and a usual level would find many bursts in steady traffic. A higher value would average weak bursts
-	// into their surroundings.
+	// standard deviations has a ratio of about z²/2. Six is strict because every second of every key is a test, and a
+	// usual level would find many bursts in steady traffic. A higher value would average weak bursts into their
+	// surroundings.
 	significant = 18
 	// minBurst is the fewest records that count as a burst. Smaller clusters are normal for any user. Without this
-	// limit, a few records of a rare key within one second could be significant. It is a judgement, and a higher value
-	// ignores more short bursts.
+	// limit, a few records of a rare key within one second could be significant. A higher value ignores more short
+	// bursts.
 	minBurst = 10
 )
 
@@ -402,8 +402,8 @@ func (c *counts) segments(bins []bin, per exposure) (list []segment) {
 	add(c.end, 0)
 	// Each pass merges the neighbours whose log-likelihood ratio is within a limit, and the limit doubles from pass to
 	// pass. With the final limit at once, the seconds of a weak burst would each be absorbed by the quiet time before
-	// them, although together they are significant. The first limit, about 0.75 standard deviations, is a judgement. It
-	// must be significant divided by a power of two, so that the last pass uses exactly significant.
+	// them, although together they are significant. The first limit, about 0.75 standard deviations, must be
+	// significant divided by a power of two, so that the last pass uses exactly significant.
 	const firstLimit = significant / 64.0
 	for limit := firstLimit; limit <= significant; limit *= 2 {
 		merged := list[:0]

@@ -19,11 +19,11 @@ const (
 	// entryBytes is an estimate of the memory for a key or tenant, without its text. Memory is accounted and not
 	// measured, so that the same input and limit always give the same sample. A higher value shrinks the table sooner.
 	entryBytes = 48
-	// minKeys is the size of a table that never shrinks, however low the limit is. It is a judgement: such a table
-	// needs little memory, and a smaller sample would say little about the partitions.
+	// minKeys is the size of a table that never shrinks, however low the limit is. Such a table needs little memory,
+	// and a smaller sample would say little about the partitions.
 	minKeys = 2048
-	// strata is the number of tenants whose totals stay exact. Further tenants share their groups with earlier ones. It
-	// is a judgement. Each stratum keeps at least one key, so the number must be well below minKeys.
+	// strata is the number of tenants whose totals stay exact. Further tenants share their groups with earlier ones.
+	// Each stratum keeps at least one key, so the number must be well below minKeys.
 	strata = 256
 )
 
@@ -115,8 +115,8 @@ func (c *Counter) draw() []int32 {
 	// conversion around the product forbids a fused multiply-add, which would round differently on some CPUs.
 	weight := func(i int) float64 { return float64(max(1, t.Records(i))) + float64(float64(t.Bytes(i))*perByte) }
 	// A key at or above the threshold stays as it is, and lighter keys form groups of about that weight. Each pass
-	// lowers the threshold towards the one that keeps half of the keys. The number of passes is a judgement: stopping
-	// early leaves the threshold too high, which omits more keys than necessary but causes no bias.
+	// lowers the threshold towards the one that keeps half of the keys. Stopping after fewer passes leaves the
+	// threshold too high, which omits more keys than necessary but causes no bias.
 	const passes = 4
 	threshold := math.Inf(1)
 	for range passes {
@@ -132,7 +132,7 @@ func (c *Counter) draw() []int32 {
 	}
 	// Each combination of a stratum and a remainder of the hash ends with an unfinished group, which keeps a key
 	// however light it is. The modulus is the largest for which those groups keep at most one key in keysPerOpenGroup.
-	// That is a judgement: a lower value would make more partition counts exact, but free less memory.
+	// A lower value would make more partition counts exact, but free less memory.
 	const keysPerOpenGroup = 16
 	tenants, modulus := min(len(c.names), strata), 1
 	for _, m := range moduli {

@@ -118,8 +118,8 @@ func percent(share float64) string {
 }
 
 // shareTolerance is how far the generated share of the largest tenant may be from the stated one, relative to that.
-// Whole keys cannot add up to every share, and nobody knows a share more precisely. The value is a judgement. A lower
-// one would reject more descriptions that have few keys.
+// Whole keys cannot add up to every share, and nobody knows a share more precisely. A lower value would reject more
+// descriptions that have few keys.
 const shareTolerance = 0.05
 
 // assignByLoad gives each user a tenant, so that the tenants have their shares of the records. With [assign], one heavy

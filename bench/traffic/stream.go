@@ -83,8 +83,8 @@ func trafficError(err error) error {
 // most 100,000 records. The rate excludes hot keys, so adding one leaves other records unchanged.
 func sliceLength(rate float64) int64 {
 	const (
-		// sliceRecords is a judgement. A batch ends with its slice, so short slices would give small batches, and each
-		// slice visits every component. Any value gives the same distribution, but other records for a seed.
+		// A batch ends with its slice, so short slices would give small batches, and each slice visits every component.
+		// Any value gives the same distribution, but other records for a seed.
 		sliceRecords = 1e5
 		maxPower     = 18 // 10^18 is the largest power of ten in an int64.
 	)

@@ -14,8 +14,8 @@ import (
 // maxBuckets is the usual limit on the buckets of a [Timeline]. The width is the smallest of 1s, 5s, 15s, 1m, 5m and
 // so on that keeps to it.
 //
-// The limit is a judgement. It keeps the seconds of half an hour and the minutes of a day. Wider buckets average a
-// short peak away, so a lower limit would understate peaks, and a higher one would need more memory for hot keys.
+// The limit keeps the seconds of half an hour and the minutes of a day. Wider buckets average a short peak away, so a
+// lower limit would understate peaks, and a higher one would need more memory for hot keys.
 const maxBuckets = 2_000
 
 // A Timeline counts records and bytes in consecutive time buckets. Buckets are aligned to the Unix

@@ -129,7 +129,7 @@ type Trends struct {
 }
 
 // maxTrends bounds the memory and time of a stream. A trend has up to 17 steps, and each step is a component with its
-// own buffer. The number is a judgement.
+// own buffer.
 const maxTrends = 500
 
 // Validate returns a [*finding.FieldError] if a field is invalid. Only [Traffic.Open] checks the counts
