@@ -80,7 +80,7 @@ test: ## run the quick tests, which start no server
 
 test-random: ## run the quick tests with random seeds; repeat a failure with RAPID_SEED=N
 	RAPID_SEED=0 $(GO_TEST) -short -count 1 ./...
-	RAPID_SEED=0 $(GO_TEST) -count 1 -run 'TestReplaySafety' ./bench/consumer/deadletter -rapid.checks 2000
+	RAPID_SEED=0 $(GO_TEST) -count 1 -run 'TestReplaySafety' ./cmd/keyspread/internal/journal -rapid.checks 2000
 
 test-long: ## run the tests that make test skips or makes smaller; needs git, Python and the servers of .ci/services
 	$(GO) test -C .ci/tools -vet=off ./...

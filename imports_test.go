@@ -49,12 +49,11 @@ var (
 	}
 	// allowedDependencies restricts which packages of this module a package may depend on, even indirectly.
 	allowedDependencies = map[string]string{
-		`reports(/.*)?`:             `reports.*|partition|bench/(units|finding)`,
-		`bench/finding`:             `partition`,
-		`bench/traffic`:             `partition.*|salting.*|bench/(units|finding|internal/.*)`,
-		`bench/consumer.*`:          `bench/(consumer.*|units|testseed|internal/.*)`,
-		`bench/consumer/dedup.*`:    `bench/(consumer/dedup.*|units|testseed|internal/.*)`,
-		`bench/consumer/deadletter`: `bench/(consumer/dedup|units)`,
+		`reports(/.*)?`:          `reports.*|partition|bench/(units|finding)`,
+		`bench/finding`:          `partition`,
+		`bench/traffic`:          `partition.*|salting.*|bench/(units|finding|internal/.*)`,
+		`bench/consumer.*`:       `bench/(consumer.*|units|testseed|internal/.*)`,
+		`bench/consumer/dedup.*`: `bench/(consumer/dedup.*|units|testseed|internal/.*)`,
 	}
 	// Only tests, examples and other programs may link an embedded database or a test server.
 	neverImported = `bench/consumer/dedup/bolt|bench/servertest|bench/testsize`

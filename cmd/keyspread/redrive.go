@@ -9,11 +9,11 @@ import (
 	"path/filepath"
 	"time"
 
-	"github.com/keyspread/keyspread/bench/consumer/deadletter"
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/console"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/exit"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/journal"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka/redrive"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka/serde"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/policyfile"
@@ -364,8 +364,8 @@ func defineRedriveApprove(r *runner) action {
 	}
 }
 
-func (r *runner) readPolicy(path string, unsafe bool) (*deadletter.Policy, error) {
-	return source.ReadFile(r.ctx, &r.source, path, func(file io.Reader, name string) (*deadletter.Policy, error) {
+func (r *runner) readPolicy(path string, unsafe bool) (*journal.Policy, error) {
+	return source.ReadFile(r.ctx, &r.source, path, func(file io.Reader, name string) (*journal.Policy, error) {
 		policy, err := policyfile.Read(file, name, unsafe)
 		if err != nil {
 			return nil, exit.UsageError(err)
@@ -422,7 +422,7 @@ func defineRedriveRun(r *runner) action {
 			return nil, err
 		}
 		if o.reason != "" {
-			run.NotApplied = &deadletter.Decision{By: operator(), Reason: o.reason}
+			run.NotApplied = &journal.Decision{By: operator(), Reason: o.reason}
 		}
 		run.Key = values.dedupKey(registry)
 		if run.Store, err = r.openStore(store, "the idempotency check"); err != nil {

@@ -21,7 +21,6 @@ import (
 	"crypto/sha256"
 	"fmt"
 
-	"github.com/keyspread/keyspread/bench/consumer/deadletter"
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
 )
 
@@ -36,7 +35,7 @@ const (
 
 // An Outcome is the end of one round of an event.
 type Outcome struct {
-	Kind Kind
+	Kind Kind // None while the round lasts
 	// Error is the cause of an [Unknown] outcome, so that another member can publish the dead letter after a crash.
 	Error string
 }
@@ -50,6 +49,9 @@ func Key(key dedup.Key, round int) dedup.Key {
 	return fmt.Appendf(nil, "replay/%d/%x", round, sha256.Sum256(key))
 }
 
+// unknownPrefix begins the stored result of an [Unknown] outcome.
+const unknownPrefix = "keyspread:unknown:"
+
 // maxErrorBytes limits the size of an entry. A dead letter has no more of the error either.
 const maxErrorBytes = 1 << 10
 
@@ -58,13 +60,13 @@ func (o Outcome) Result() []byte {
 	if o.Kind != Unknown {
 		return nil
 	}
-	return []byte(deadletter.OutcomePrefix + o.Error[:min(len(o.Error), maxErrorBytes)])
+	return []byte(unknownPrefix + o.Error[:min(len(o.Error), maxErrorBytes)])
 }
 
 // Of returns the outcome in a record of a store. A store in memory remembers only that there was a result. Of takes
 // that for an unknown outcome.
 func Of(r dedup.Record) Outcome {
-	cause, isUnknown := bytes.CutPrefix(r.Result, []byte(deadletter.OutcomePrefix))
+	cause, isUnknown := bytes.CutPrefix(r.Result, []byte(unknownPrefix))
 	switch {
 	case r.Outcome != dedup.Done:
 		return Outcome{}

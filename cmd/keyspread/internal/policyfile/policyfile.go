@@ -1,5 +1,4 @@
-// Package policyfile reads replay policies from YAML. It is separate from package deadletter so
-// that consumers do not link a YAML parser.
+// Package policyfile reads replay policies from YAML.
 //
 // A file has one policy:
 //
@@ -16,20 +15,20 @@ import (
 	"errors"
 	"io"
 
-	"github.com/keyspread/keyspread/bench/consumer/deadletter"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/config"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/journal"
 )
 
 // Read parses and validates the policy of a file. name is the file name for errors, and unsafe
 // allows a policy that selects by age. An invalid policy gives a [*config.Error] that wraps
-// [deadletter.ErrBroad].
-func Read(r io.Reader, name string, unsafe bool) (*deadletter.Policy, error) {
-	p, doc, err := config.Load(r, name, deadletter.Policy{})
+// [journal.ErrBroad].
+func Read(r io.Reader, name string, unsafe bool) (*journal.Policy, error) {
+	p, doc, err := config.Load(r, name, journal.Policy{})
 	if err != nil {
 		return nil, err
 	}
 	p.Unsafe = unsafe
-	if invalid, ok := errors.AsType[*deadletter.PolicyError](p.Validate()); ok {
+	if invalid, ok := errors.AsType[*journal.PolicyError](p.Validate()); ok {
 		e := doc.ErrorAt(invalid.Field, invalid.Problem, invalid.Fix)
 		if p.OlderThan > 0 && !unsafe && invalid.Field == "olderThan" {
 			e.Fix += " with --unsafe"

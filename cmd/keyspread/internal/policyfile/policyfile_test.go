@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/keyspread/keyspread/bench/consumer/deadletter"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/journal"
 )
 
 const byAge = "name: old\napprovedBy: alice\nolderThan: 1d12h\n"
@@ -16,7 +16,7 @@ func TestRead(t *testing.T) {
 	if err != nil || time.Duration(got.OlderThan) != 36*time.Hour {
 		t.Fatalf("got %+v, %v", got, err)
 	}
-	if _, err := Read(strings.NewReader(byAge), "p.yaml", false); !errors.Is(err, deadletter.ErrBroad) {
+	if _, err := Read(strings.NewReader(byAge), "p.yaml", false); !errors.Is(err, journal.ErrBroad) {
 		t.Errorf("without unsafe: got %v, want ErrBroad", err)
 	}
 }

@@ -9,8 +9,8 @@ import (
 	"os"
 	"path/filepath"
 
-	"github.com/keyspread/keyspread/bench/consumer/deadletter"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/console"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/journal"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka/redrive"
 )
@@ -19,7 +19,7 @@ import (
 type DeadLetters struct {
 	Journal string // its file; "" means that there are no decisions
 	Load    redrive.LoadOptions
-	Tail    deadletter.Tail // set for a journal that was only read
+	Tail    journal.Tail // set for a journal that was only read
 }
 
 // WithDeadLetters loads a dead-letter topic and its journal for the duration of use. With write, it locks the journal.
@@ -46,9 +46,9 @@ func (r *Reader) WithDeadLetters(
 	})
 }
 
-func (r *Reader) openJournal(ctx context.Context, o *DeadLetters, write bool) (*deadletter.Queue, error) {
+func (r *Reader) openJournal(ctx context.Context, o *DeadLetters, write bool) (*journal.Queue, error) {
 	if o.Journal == "" {
-		return deadletter.New(deadletter.IdempotencyFirst)
+		return journal.New(journal.IdempotencyFirst)
 	}
 	if write && IsMissing(o.Journal) {
 		path, _ := filepath.Abs(o.Journal)
@@ -56,7 +56,7 @@ func (r *Reader) openJournal(ctx context.Context, o *DeadLetters, write bool) (*
 	}
 	defer r.Console.Progress("reading the journal", 0).Close()
 	if write {
-		return deadletter.Open(o.Journal, deadletter.IdempotencyFirst)
+		return journal.Open(o.Journal, journal.IdempotencyFirst)
 	}
 	return ReadFile(ctx, r, o.Journal, o.readJournal)
 }
@@ -79,8 +79,8 @@ func (r *Reader) withDeadLetterCluster(ctx context.Context, address string, use 
 	return use(client)
 }
 
-func (o *DeadLetters) readJournal(file io.Reader, name string) (queue *deadletter.Queue, err error) {
-	queue, o.Tail, err = deadletter.Read(file, name)
+func (o *DeadLetters) readJournal(file io.Reader, name string) (queue *journal.Queue, err error) {
+	queue, o.Tail, err = journal.Read(file, name)
 	if err == nil && queue == nil {
 		err = fmt.Errorf("%s: the journal is empty", name)
 	}

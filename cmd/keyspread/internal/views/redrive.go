@@ -11,8 +11,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/keyspread/keyspread/bench/consumer/deadletter"
 	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/journal"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka/redrive"
 	"github.com/keyspread/keyspread/reports"
 )
@@ -89,8 +89,8 @@ func RedriveStatus(s *redrive.Status) *reports.Document {
 		describeUnsafe(d, s.Records)
 		describeJournal(d, s)
 	}
-	bounced := s.States[deadletter.Bounced.String()]
-	if sent := bounced + s.States[redrive.Replayed] + s.States[deadletter.Transformed.String()]; sent > 0 {
+	bounced := s.States[journal.Bounced.String()]
+	if sent := bounced + s.States[redrive.Replayed] + s.States[journal.Transformed.String()]; sent > 0 {
 		d.Note("So far, %s of %s failed again.", units.FormatCount(bounced), units.Plural(sent, "replayed record"))
 		if success, known := describeReplays(d, s.Replays, sent); known {
 			gauge("replay_success_ratio", "Share of the checked replays that were applied. It does not reveal duplicates.",
@@ -137,7 +137,7 @@ func describeUnsafe(d *reports.Document, records []*redrive.Pending) {
 	table := d.Table("")
 	var unsafe, keyless int
 	for _, p := range records {
-		if p.State != deadletter.Unsafe.String() {
+		if p.State != journal.Unsafe.String() {
 			continue
 		}
 		unsafe++
@@ -246,7 +246,7 @@ var unresolvedAdvice = map[string]string{
 		"or archive them.",
 	redrive.Incompatible: "Incompatible records stay unresolved. Correct the schema, add --transform, or archive them.",
 	redrive.Blocked:      "Blocked records stay unresolved.",
-	deadletter.Unsafe.String(): "Ask the receiver whether an unsafe record was applied. After --execute, " +
+	journal.Unsafe.String(): "Ask the receiver whether an unsafe record was applied. After --execute, " +
 		"redrive status lists the keys. If it was applied, archive it. If not, run it with its ID and --not-applied.",
 }
 
@@ -257,7 +257,7 @@ func describeRedrive(d *reports.Document, r *redrive.Result) {
 	for _, same := range states {
 		state := same[0].State
 		term := strings.ReplaceAll(state, "-", " ")
-		if state == deadletter.Transformed.String() {
+		if state == journal.Transformed.String() {
 			term = redrive.Replayed
 		}
 		counts[term] += int64(len(same))

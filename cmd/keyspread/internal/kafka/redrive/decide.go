@@ -7,6 +7,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench/consumer/deadletter"
 	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/journal"
 )
 
 // A Filter selects the records that match all of its fields. The zero value selects every record.
@@ -21,7 +22,7 @@ type Filter struct {
 
 // find returns the records that match f and are eligible. It returns an error if f has an ID that is unknown or not
 // eligible, or a name that no record has, because a misspelling would look like finished work.
-func (t *Topic) find(f Filter, eligible func(deadletter.Record) bool) (found []*letter, _ error) {
+func (t *Topic) find(f Filter, eligible func(journal.Record) bool) (found []*letter, _ error) {
 	ids := map[string]bool{}
 	for _, id := range f.IDs {
 		switch r, known := t.queue.Get(id); {
@@ -57,7 +58,7 @@ func (t *Topic) find(f Filter, eligible func(deadletter.Record) bool) (found []*
 }
 
 // nextStep returns the end of an error about a record in the wrong state.
-func nextStep(r deadletter.Record) string {
+func nextStep(r journal.Record) string {
 	switch {
 	case r.AwaitsApproval(), r.Reopenable():
 		return "; approve it by its ID first"
@@ -102,7 +103,7 @@ type Outcome struct {
 	Topic string           `json:"topic,omitempty"` // the original topic
 	Group string           `json:"group,omitempty"`
 	Class deadletter.Class `json:"class"`
-	// State is [Incompatible], [NotChecked], [Blocked] or the [deadletter.Record.Status].
+	// State is [Incompatible], [NotChecked], [Blocked] or the [journal.Record.Status].
 	State  string `json:"state"`
 	Reason string `json:"reason"`
 	// Key is the dedup key of an unsafe record, so that the operator can ask the receiver about it.
@@ -143,10 +144,10 @@ func idsOf(letters []*letter) (ids []string) {
 }
 
 // Approve approves the quarantined records that match f. Records that arrive later are not approved.
-// Records that are [deadletter.Record.Reopenable] must be named by their IDs.
+// Records that are [journal.Record.Reopenable] must be named by their IDs.
 // The journal records the person and the reason, which are both required.
 func (t *Topic) Approve(f Filter, by, reason string) (*Result, error) {
-	found, err := t.find(f, func(r deadletter.Record) bool {
+	found, err := t.find(f, func(r journal.Record) bool {
 		return r.AwaitsApproval() || r.Reopenable() && len(f.IDs) > 0
 	})
 	if err == nil {
@@ -159,8 +160,8 @@ func (t *Topic) Approve(f Filter, by, reason string) (*Result, error) {
 }
 
 // ApproveBy approves the records that the policy selects. It approves none if they exceed its maximum.
-func (t *Topic) ApproveBy(p *deadletter.Policy) (*Result, error) {
-	candidates, _ := t.find(Filter{}, deadletter.Record.AwaitsApproval)
+func (t *Topic) ApproveBy(p *journal.Policy) (*Result, error) {
+	candidates, _ := t.find(Filter{}, journal.Record.AwaitsApproval)
 	if _, err := t.queue.ApproveBy(p, t.Now()); err != nil {
 		return nil, err
 	}
@@ -174,9 +175,9 @@ func (t *Topic) ApproveBy(p *deadletter.Policy) (*Result, error) {
 // The consumer still handles their IDs; see [Topic.Settle]. The journal records the person and the reason, which are
 // both required.
 func (t *Topic) Archive(f Filter, by, reason string) (*Result, error) {
-	found, err := t.find(f, deadletter.Record.Unresolved)
+	found, err := t.find(f, journal.Record.Unresolved)
 	if err == nil {
-		err = t.queue.Archive(idsOf(found), deadletter.Refused, by, reason, t.Now())
+		err = t.queue.Archive(idsOf(found), journal.Refused, by, reason, t.Now())
 	}
 	if err != nil {
 		return nil, err

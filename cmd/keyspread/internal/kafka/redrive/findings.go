@@ -8,8 +8,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/keyspread/keyspread/bench/consumer/deadletter"
 	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/journal"
 )
 
 // Findings about a dead-letter topic.
@@ -46,7 +46,7 @@ const longWindow = 24 * time.Hour
 
 // policyFindings returns the risks of a valid policy. They include a service or class that no record has, because a
 // misspelled name would otherwise look like a finished redrive.
-func policyFindings(q *deadletter.Queue, p *deadletter.Policy) (list []finding.Finding) {
+func policyFindings(q *journal.Queue, p *journal.Policy) (list []finding.Finding) {
 	if p.OlderThan > 0 {
 		return []finding.Finding{{Code: BroadPolicy}}
 	}

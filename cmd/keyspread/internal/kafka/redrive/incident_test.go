@@ -24,6 +24,7 @@ import (
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
 	"github.com/keyspread/keyspread/bench/testsize"
 	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/journal"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka/redrive"
 )
@@ -108,14 +109,14 @@ func (f *fixture) incident(old ...int) (charges map[string]int) {
 }
 
 // inMemory loads the topic into a queue that has no journal.
-func (f *fixture) inMemory(queue *deadletter.Queue) *redrive.Topic {
+func (f *fixture) inMemory(queue *journal.Queue) *redrive.Topic {
 	topic, err := redrive.Load(f.Context(), f.client, dlt, queue, redrive.LoadOptions{Errors: true})
 	assert.NilError(f, err)
 	return topic
 }
 
-func newQueue(t *testing.T, order deadletter.Order) *deadletter.Queue {
-	queue, err := deadletter.New(order)
+func newQueue(t *testing.T, order journal.Order) *journal.Queue {
+	queue, err := journal.New(order)
 	assert.NilError(t, err)
 	return queue
 }
@@ -157,7 +158,7 @@ func TestAblation(t *testing.T) {
 				f.store = newStore(t)
 				f.options.Store = redrive.NewStore(f.store)
 			}
-			queue := newQueue(t, deadletter.IdempotencyFirst)
+			queue := newQueue(t, journal.IdempotencyFirst)
 			f.replay(f.inMemory(queue), redrive.Filter{})
 
 			var got outcome
@@ -193,7 +194,7 @@ func TestAblation(t *testing.T) {
 // Each step has a new cluster, as each command has.
 func TestDemo(t *testing.T) {
 	t.Parallel()
-	queue := newQueue(t, deadletter.IdempotencyFirst)
+	queue := newQueue(t, journal.IdempotencyFirst)
 	start := func() *fixture {
 		f := &fixture{T: t}
 		var err error
@@ -205,9 +206,9 @@ func TestDemo(t *testing.T) {
 		t.Cleanup(f.client.Close)
 		return f
 	}
-	_, err := start().inMemory(queue).ApproveBy(&deadletter.Policy{
+	_, err := start().inMemory(queue).ApproveBy(&journal.Policy{
 		Name: "bank-down", ApprovedBy: "operator", Service: "ledger", Class: deadletter.DependencyDown,
-		From: 1, To: deadletter.Timestamp(redrive.DemoNow()), Max: 200,
+		From: 1, To: journal.Timestamp(redrive.DemoNow()), Max: 200,
 	})
 	assert.NilError(t, err)
 
@@ -225,11 +226,11 @@ func TestDemo(t *testing.T) {
 	assert.Equal(t, status.Basis, "simulated")
 	assert.Equal(t, f.states(f.inMemory(queue).Archive(redrive.Filter{}, "operator", "paid by hand")),
 		"refused refused refused")
-	states := map[deadletter.State]int{}
+	states := map[journal.State]int{}
 	for r := range queue.All() {
 		states[r.State]++
 	}
-	assert.DeepEqual(t, states, map[deadletter.State]int{deadletter.Replayed: 185, deadletter.Archived: 15})
+	assert.DeepEqual(t, states, map[journal.State]int{journal.Replayed: 185, journal.Archived: 15})
 }
 
 // Even an exact copy of the demo's topic must not accept its journal, or the reverse.
@@ -245,7 +246,7 @@ func TestJournalOfTheDemo(t *testing.T) {
 		copied.produce(&kgo.Record{Topic: dlt, Key: r.Key, Value: r.Value, Headers: r.Headers, Timestamp: r.Timestamp})
 	}
 	for writer, reader := range map[*fixture]*fixture{demo: copied, copied: demo} {
-		queue := newQueue(t, deadletter.IdempotencyFirst)
+		queue := newQueue(t, journal.IdempotencyFirst)
 		writer.inMemory(queue)
 		_, err := redrive.Load(t.Context(), reader.client, dlt, queue, redrive.LoadOptions{Errors: true})
 		assert.ErrorContains(t, err, "the journal belongs to the cluster")
@@ -256,9 +257,9 @@ func TestJournalOfTheDemo(t *testing.T) {
 func TestOverlap(t *testing.T) {
 	f := newFixture(t)
 	f.incident(0, 12, 13)
-	for order, want := range map[deadletter.Order]map[string]int64{
-		deadletter.SchemaFirst:      {"approved": 3, "already-done": 11, "replayed": 186},
-		deadletter.IdempotencyFirst: {"approved": 2, "already-done": 12, "replayed": 186},
+	for order, want := range map[journal.Order]map[string]int64{
+		journal.SchemaFirst:      {"approved": 3, "already-done": 11, "replayed": 186},
+		journal.IdempotencyFirst: {"approved": 2, "already-done": 12, "replayed": 186},
 	} {
 		topic := f.inMemory(newQueue(t, order))
 		f.replay(topic, redrive.Filter{})
@@ -338,7 +339,7 @@ func TestBounceOfOneVersionDoesNotBlockAnother(t *testing.T) {
 	assert.Equal(t, len(consume("99")), 0)
 	f.states(f.archive(id(2)))
 	assert.Equal(t, f.states(f.run()), "unsafe") // An archived record may have been booked by hand.
-	f.options.NotApplied = &deadletter.Decision{By: "operator", Reason: "nobody has booked it"}
+	f.options.NotApplied = &journal.Decision{By: "operator", Reason: "nobody has booked it"}
 	assert.Equal(t, f.states(f.run()), "replayed")
 	assert.DeepEqual(t, consume(""), []string{`{"id":"p","cents":9900}`})
 }
@@ -350,10 +351,10 @@ func TestBroadPolicy(t *testing.T) {
 	bankDown := func(string, []byte) error { return errBank }
 	f.pay("a")
 	f.consume(f.store, bankDown)
-	policy := &deadletter.Policy{Name: "old", ApprovedBy: "operator", OlderThan: units.Duration(time.Nanosecond)}
+	policy := &journal.Policy{Name: "old", ApprovedBy: "operator", OlderThan: units.Duration(time.Nanosecond)}
 	approve := func(t *redrive.Topic) (*redrive.Result, error) { return t.ApproveBy(policy) }
 	_, err := f.command(approve)
-	assert.ErrorIs(t, err, deadletter.ErrBroad)
+	assert.ErrorIs(t, err, journal.ErrBroad)
 
 	policy.Unsafe = true
 	assert.Equal(t, f.states(f.command(approve)), "approved")
@@ -372,7 +373,7 @@ func TestSlowLeak(t *testing.T) {
 	for name, newestFirst := range map[string]bool{"LIFO": true, "FIFO": false} {
 		t.Run(name, func(t *testing.T) {
 			f := newFixture(t)
-			queue, start := newQueue(t, deadletter.IdempotencyFirst), time.Now().Truncate(time.Second).Add(-time.Hour)
+			queue, start := newQueue(t, journal.IdempotencyFirst), time.Now().Truncate(time.Second).Add(-time.Hour)
 			arrive := func(n int, at time.Time) {
 				var letters []*kgo.Record
 				for range n {

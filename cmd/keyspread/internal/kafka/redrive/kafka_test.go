@@ -30,6 +30,7 @@ import (
 	"github.com/keyspread/keyspread/bench/consumer/deadletter/headers"
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
 	"github.com/keyspread/keyspread/bench/servertest"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/journal"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka/redrive"
 )
@@ -214,7 +215,7 @@ func testTransactions(t *testing.T, cluster *servertest.Cluster) {
 		assert.NilError(t, producer.EndTransaction(t.Context(), end))
 	}
 	(&bank{T: t, cluster: cluster}).awaitEnd("accounts", 6) // The markers follow later.
-	queue := newQueue(t, deadletter.IdempotencyFirst)
+	queue := newQueue(t, journal.IdempotencyFirst)
 	topic, err := redrive.Load(t.Context(), client, "accounts.dlt", queue, redrive.LoadOptions{})
 	assert.NilError(t, err)
 	f.states(topic.Approve(redrive.Filter{}, "operator", "fixed"))

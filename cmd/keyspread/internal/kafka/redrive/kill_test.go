@@ -11,6 +11,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench/consumer/deadletter"
 	"github.com/keyspread/keyspread/bench/consumer/deadletter/headers"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/journal"
 )
 
 // A kill leaves a prefix of the journal, and the replays that were sent until then. This test restores every such
@@ -33,7 +34,7 @@ func TestKillAtEveryPoint(t *testing.T) {
 			f.approveAll()
 			if name == "not applied" {
 				f.states(f.run())
-				f.options.NotApplied = &deadletter.Decision{By: "operator", Reason: "the bank has no charge"}
+				f.options.NotApplied = &journal.Decision{By: "operator", Reason: "the bank has no charge"}
 			}
 			f.complete("done")
 			size := len(f.readJournal())

@@ -18,6 +18,7 @@ import (
 	"github.com/keyspread/keyspread/bench/consumer/outcome"
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/servertest"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/journal"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka/redrive"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka/serde"
 )
@@ -211,7 +212,7 @@ func TestDecisionOfSecondJournalWithLookup(t *testing.T) {
 		assert.Equal(t, f.states(f.run()), "unsafe unsafe")
 	}
 	assert.Equal(t, f.status(time.Now()).Records[1].Key.Reveal(), "a")
-	f.options.NotApplied = &deadletter.Decision{By: "operator", Reason: "the bank has no charge"}
+	f.options.NotApplied = &journal.Decision{By: "operator", Reason: "the bank has no charge"}
 	assert.Equal(t, f.states(f.run()), "replayed blocked")
 
 	f.journal = strings.TrimSuffix(f.journal, "+")

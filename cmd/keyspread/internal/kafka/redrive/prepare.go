@@ -11,28 +11,28 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/keyspread/keyspread/bench/consumer/deadletter"
 	"github.com/keyspread/keyspread/bench/consumer/deadletter/headers"
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
 	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/journal"
 )
 
 // selectLetters returns the records of the run in the order of their replay. It skips the IDs of finished records,
 // so that an interrupted command can be repeated, unless that leaves none.
 func (r *run) selectLetters() ([]*letter, error) {
-	ready := deadletter.Record.Approved
+	ready := journal.Record.Approved
 	if r.NotApplied != nil {
-		ready = deadletter.Record.InDoubt
+		ready = journal.Record.InDoubt
 	}
-	letters, err := r.find(r.Filter, func(record deadletter.Record) bool {
-		return ready(record) || record.State == deadletter.Archived || record.State == deadletter.Replayed
+	letters, err := r.find(r.Filter, func(record journal.Record) bool {
+		return ready(record) || record.State == journal.Archived || record.State == journal.Replayed
 	})
 	letters = slices.DeleteFunc(letters, func(l *letter) bool { return !ready(r.state(l.id)) })
 	if len(letters) == 0 {
 		_, err = r.find(r.Filter, ready)
 	}
 	if len(letters) == 0 && err == nil && r.NotApplied != nil {
-		if approved, _ := r.find(r.Filter, deadletter.Record.Approved); len(approved) > 0 {
+		if approved, _ := r.find(r.Filter, journal.Record.Approved); len(approved) > 0 {
 			return nil, errors.New("the selected records have not been checked; " +
 				"run them with --execute and without --not-applied first, which marks the unsafe ones")
 		}
@@ -234,7 +234,7 @@ func (r *run) findDuplicates(ctx context.Context, consumer *writer) (err error) 
 		if l.bounced() {
 			r.bounces[l.effect] = append(r.bounces[l.effect], l)
 		}
-		if r.unconsumed[l.id] && r.state(l.id).State != deadletter.Replayed {
+		if r.unconsumed[l.id] && r.state(l.id).State != journal.Replayed {
 			r.waiting[l.effect] = l
 		}
 	}
@@ -272,11 +272,11 @@ func (r *run) findLateBounces(ctx context.Context) error {
 // indexFor returns the map in which a dead letter belongs, or nil.
 func (r *run) indexFor(l *letter) map[digest]*letter {
 	switch record := r.state(l.id); {
-	case record.Disposition == deadletter.Bounced && r.NotApplied == nil:
+	case record.Disposition == journal.Bounced && r.NotApplied == nil:
 		return nil // It matters to a decision only, which may be older than this attempt.
-	case record.State == deadletter.Replayed:
+	case record.State == journal.Replayed:
 		return r.replayed
-	case record.Disposition == deadletter.Refused, l.inDoubt:
+	case record.Disposition == journal.Refused, l.inDoubt:
 		return r.maybeApplied
 	}
 	return nil

@@ -24,6 +24,7 @@ import (
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
 	"github.com/keyspread/keyspread/bench/consumer/outcome"
 	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/journal"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka/redrive"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka/scan"
@@ -124,7 +125,7 @@ func (f *fixture) end(payment string, rounds ...outcome.Outcome) {
 
 // command does what one command does: it opens the journal, loads the topic, and closes the journal.
 func (f *fixture) command(use func(*redrive.Topic) (*redrive.Result, error)) (*redrive.Result, error) {
-	queue, err := deadletter.Open(f.journal, deadletter.IdempotencyFirst)
+	queue, err := journal.Open(f.journal, journal.IdempotencyFirst)
 	assert.NilError(f, err)
 	defer queue.Close()
 	topic, err := redrive.Load(f.Context(), f.client, dlt, queue, redrive.LoadOptions{Errors: true})
@@ -143,7 +144,7 @@ func (f *fixture) run() (*redrive.Result, error) {
 }
 
 func (f *fixture) dryRun() (*redrive.Result, error) {
-	queue, _, err := deadletter.Read(bytes.NewReader(f.readJournal()), "journal")
+	queue, _, err := journal.Read(bytes.NewReader(f.readJournal()), "journal")
 	assert.NilError(f, err)
 	options := f.options
 	options.Execute = false
@@ -496,7 +497,7 @@ func TestUnsafeRecordsNeedADecision(t *testing.T) {
 		return t.Archive(redrive.Filter{IDs: []string{id(0)}}, "operator", "the bank has the charge")
 	})), "refused")
 	f.complete("b")
-	f.options.NotApplied = &deadletter.Decision{By: "operator", Reason: "the bank has no charge"}
+	f.options.NotApplied = &journal.Decision{By: "operator", Reason: "the bank has no charge"}
 	assert.Equal(t, f.states(f.run()), "already-done replayed")
 	assert.Equal(t, len(f.replayed()), 1)
 	assert.Equal(t, len(f.status(time.Now()).Records), 0)
@@ -519,7 +520,7 @@ func TestDuplicateOfUnsafeOrRefusedRecordIsUnsafe(t *testing.T) {
 func TestDecisionDoesNotOutliveItsReplay(t *testing.T) {
 	f := newFixture(t)
 	unknown := func(_ *kgo.Record, l *headers.Letter) { l.Class = deadletter.UnknownOutcome }
-	decision := &deadletter.Decision{By: "operator", Reason: "the bank has no charge"}
+	decision := &journal.Decision{By: "operator", Reason: "the bank has no charge"}
 	f.fail("a", unknown)
 	f.fail("a", unknown)
 	f.approveAll()
@@ -598,18 +599,18 @@ func TestSelection(t *testing.T) {
 	_, err := f.approve(redrive.Filter{IDs: []string{id(1)}})
 	assert.ErrorContains(t, err, "is approved")
 
-	policy := func(group string) *deadletter.Policy {
-		return &deadletter.Policy{
+	policy := func(group string) *journal.Policy {
+		return &journal.Policy{
 			Name: group, ApprovedBy: "operator", Service: group, Class: deadletter.DependencyDown,
-			From: 1, To: deadletter.Timestamp(dedup.Now()), Max: 1,
+			From: 1, To: journal.Timestamp(dedup.Now()), Max: 1,
 		}
 	}
-	approveBy := func(p *deadletter.Policy) (*redrive.Result, error) {
+	approveBy := func(p *journal.Policy) (*redrive.Result, error) {
 		return f.command(func(t *redrive.Topic) (*redrive.Result, error) { return t.ApproveBy(p) })
 	}
 	f.fail("d")
 	_, err = approveBy(policy("ledger"))
-	assert.ErrorIs(t, err, deadletter.ErrBroad)
+	assert.ErrorIs(t, err, journal.ErrBroad)
 	assert.Equal(t, f.states(approveBy(policy("audit"))), "approved")
 
 	_, err = f.run()
@@ -642,7 +643,7 @@ func TestDeletedRecords(t *testing.T) {
 	assert.DeepEqual(t, s.States, map[string]int64{"past-retention": 2, "quarantined": 1})
 	assert.Equal(t, s.Archived[1], redrive.Archived{
 		ID: id(1), State: "past-retention", By: "keyspread redrive", Reason: "deleted from the dead-letter topic",
-		Produced: deadletter.Timestamp(produced.UnixNano()),
+		Produced: journal.Timestamp(produced.UnixNano()),
 	})
 	assert.Equal(t, s.Expired, int64(3))
 	assert.DeepEqual(t, s.Findings, []finding.Finding{{Code: redrive.DeletedLetters, Count: 3}})
@@ -669,8 +670,8 @@ func TestJournalOfAnotherTopic(t *testing.T) {
 	f := newFixture(t)
 	f.fail("a")
 	f.approveAll()
-	journal := f.readJournal()
-	queue, _, err := deadletter.Read(bytes.NewReader(journal), "journal")
+	written := f.readJournal()
+	queue, _, err := journal.Read(bytes.NewReader(written), "journal")
 	assert.NilError(t, err)
 	_, err = redrive.Load(t.Context(), f.client, "other", queue, redrive.LoadOptions{Errors: true})
 	assert.ErrorContains(t, err, `not of topic "other"`)
@@ -682,5 +683,5 @@ func TestJournalOfAnotherTopic(t *testing.T) {
 	f.fail("z")
 	_, err = f.run()
 	assert.ErrorContains(t, err, "differs from the topic")
-	assert.DeepEqual(t, f.readJournal(), journal)
+	assert.DeepEqual(t, f.readJournal(), written)
 }

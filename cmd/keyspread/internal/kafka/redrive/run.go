@@ -13,11 +13,11 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"golang.org/x/time/rate"
 
-	"github.com/keyspread/keyspread/bench/consumer/deadletter"
 	"github.com/keyspread/keyspread/bench/consumer/deadletter/headers"
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
 	"github.com/keyspread/keyspread/bench/consumer/outcome"
 	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/journal"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka/serde"
 	"github.com/keyspread/keyspread/partition"
 )
@@ -45,7 +45,7 @@ type RunOptions struct {
 
 	// NotApplied, if set, selects the unsafe records instead of the approved ones. It says who has confirmed
 	// that their effects were not applied.
-	NotApplied *deadletter.Decision
+	NotApplied *journal.Decision
 
 	Progress func(done float64) // if set, receives the finished share of the records
 }
@@ -85,7 +85,7 @@ const maxExamples = 3
 // connection. It can be repeated after an error or a crash, and then looks for the interrupted record in its topic.
 func (t *Topic) Run(ctx context.Context, o RunOptions) (*Result, error) {
 	if !o.Execute && t.queue.Journaled() {
-		return nil, errors.New("a dry run would journal records as replayed; load the queue with deadletter.Read")
+		return nil, errors.New("a dry run would journal records as replayed; load the queue with journal.Read")
 	}
 	r := &run{
 		Topic: t, RunOptions: o, result: t.result(DryRun, nil), started: time.Now(),
@@ -130,7 +130,7 @@ func (t *Topic) Run(ctx context.Context, o RunOptions) (*Result, error) {
 func (r *run) doubtStore(letters []*letter) {
 	done := 0
 	for _, l := range letters {
-		if r.state(l.id).Disposition == deadletter.AlreadyDone {
+		if r.state(l.id).Disposition == journal.AlreadyDone {
 			done++
 		}
 	}
@@ -160,7 +160,7 @@ func (r *run) report(p *payload, err error) error {
 	case record.InDoubt():
 		key, _ := r.dedupKey(p)
 		o.Key = partition.Raw.Text(key)
-	case record.State == deadletter.Replayed && r.firstKey == nil:
+	case record.State == journal.Replayed && r.firstKey == nil:
 		r.firstKey, _ = r.dedupKey(p)
 	}
 	if cause, ok := errors.AsType[notChecked](err); ok {
@@ -210,9 +210,9 @@ func (r *run) replay(ctx context.Context, p *payload) error {
 		message.MaybeApplied = "the dedup store has an attempt that ended without a result"
 	}
 	message.Veto = func() error { return r.veto(ctx, p) }
-	replayer, err := deadletter.NewReplayer(r.queue, r.store, deadletter.ReplayerOptions{
+	replayer, err := journal.NewReplayer(r.queue, r.store, journal.ReplayerOptions{
 		Actor: actor, Clock: r.Now, Retention: r.TTL,
-		Schema: func([]byte) (deadletter.SchemaResult, error) { return r.checkSchema(ctx, p) },
+		Schema: func([]byte) (journal.SchemaResult, error) { return r.checkSchema(ctx, p) },
 	})
 	if err != nil {
 		return err
@@ -251,7 +251,7 @@ func (r *run) checkNewest(l *letter, f fate) error {
 }
 
 // message completes a payload with its effect and its partition, and returns what the checks need.
-func (r *run) message(p *payload) (m deadletter.Message, err error) {
+func (r *run) message(p *payload) (m journal.Message, err error) {
 	if m.Key, err = r.dedupKey(p); err != nil {
 		return m, err
 	}
@@ -344,11 +344,11 @@ func (r *run) veto(ctx context.Context, p *payload) error {
 func (r *run) isOver(replayed, l *letter) bool {
 	record := r.state(replayed.id)
 	otherVersion := l.keyed && l.value != replayed.value
-	return otherVersion && record.Disposition == deadletter.Bounced || r.isBounce(l, record)
+	return otherVersion && record.Disposition == journal.Bounced || r.isBounce(l, record)
 }
 
 // isBounce reports whether a dead letter stems from the replay of another one with the same effect.
-func (r *run) isBounce(l *letter, replayed deadletter.Record) bool {
+func (r *run) isBounce(l *letter, replayed journal.Record) bool {
 	record := r.state(l.id)
 	if l.from.known() || l.replayOf != "" {
 		return record.Replays > replayed.Replays

@@ -7,10 +7,10 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/keyspread/keyspread/bench/consumer/deadletter"
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
 	"github.com/keyspread/keyspread/bench/consumer/outcome"
 	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/journal"
 )
 
 const (
@@ -41,9 +41,9 @@ func (t *Topic) Settle(ctx context.Context, store *Store, keyOf keyFunc, f Filte
 		}
 	}
 	ids := slices.DeleteFunc(idsOf(letters), func(id string) bool {
-		return t.isSettled(id) || t.state(id).State == deadletter.Replayed
+		return t.isSettled(id) || t.state(id).State == journal.Replayed
 	})
-	if err := t.queue.Archive(ids, deadletter.Refused, by, settledReason+reason, t.Now()); err != nil {
+	if err := t.queue.Archive(ids, journal.Refused, by, settledReason+reason, t.Now()); err != nil {
 		return nil, err
 	}
 	result := t.result(Settle, letters)
@@ -60,14 +60,14 @@ func (t *Topic) Settle(ctx context.Context, store *Store, keyOf keyFunc, f Filte
 // isSettled reports whether the journal shows a record as settled by hand.
 func (t *Topic) isSettled(id string) bool {
 	r := t.state(id)
-	return r.Disposition == deadletter.Refused && strings.HasPrefix(r.Reason, settledReason)
+	return r.Disposition == journal.Refused && strings.HasPrefix(r.Reason, settledReason)
 }
 
 // findToSettle returns the records that match f and can be settled.
 func (t *Topic) findToSettle(f Filter) ([]*letter, error) {
-	letters, err := t.find(f, func(r deadletter.Record) bool {
+	letters, err := t.find(f, func(r journal.Record) bool {
 		// The handler may have skipped a replay, or may not have received it yet.
-		return r.Unresolved() || r.Disposition == deadletter.Refused || r.State == deadletter.Replayed && len(f.IDs) > 0
+		return r.Unresolved() || r.Disposition == journal.Refused || r.State == journal.Replayed && len(f.IDs) > 0
 	})
 	if err != nil {
 		return nil, err

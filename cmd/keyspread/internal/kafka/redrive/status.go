@@ -14,6 +14,7 @@ import (
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
 	"github.com/keyspread/keyspread/bench/consumer/outcome"
 	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/journal"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/profile"
 	"github.com/keyspread/keyspread/partition"
 )
@@ -23,18 +24,18 @@ const StatusSchema = "keyspread/redrive-status/v1"
 
 // A Status summarises a dead-letter topic and its journal.
 type Status struct {
-	Schema string               `json:"schema"`
-	Basis  string               `json:"basis"` // "measured", or "simulated" for the demo
-	Topic  string               `json:"topic"`
-	Time   deadletter.Timestamp `json:"time"`
+	Schema string            `json:"schema"`
+	Basis  string            `json:"basis"` // "measured", or "simulated" for the demo
+	Topic  string            `json:"topic"`
+	Time   journal.Timestamp `json:"time"`
 
-	// The caller sets the journal's file name, and these fields of its [deadletter.Tail]. Without a journal,
+	// The caller sets the journal's file name, and these fields of its [journal.Tail]. Without a journal,
 	// every record is quarantined.
 	Journal   string `json:"journal,omitempty"`
 	Chain     string `json:"chain,omitempty"`
 	TornBytes int64  `json:"tornBytes,omitempty"`
 
-	// States counts the records by [deadletter.Record.Status].
+	// States counts the records by [journal.Record.Status].
 	States map[string]int64 `json:"states"`
 	// Records are those that still need an operator: the quarantined, approved and unsafe ones.
 	// Their number is the depth.
@@ -78,9 +79,9 @@ type Pending struct {
 	Error string           `json:"error,omitempty"` // see [LoadOptions]
 	// Failed is when the record was first dead-lettered, and Produced is when it was first produced. A failed
 	// replay changes neither. They are zero if unknown.
-	Failed   deadletter.Timestamp `json:"failed,omitzero"`
-	Produced deadletter.Timestamp `json:"produced,omitzero"`
-	Replays  int                  `json:"replays"`
+	Failed   journal.Timestamp `json:"failed,omitzero"`
+	Produced journal.Timestamp `json:"produced,omitzero"`
+	Replays  int               `json:"replays"`
 	// Key is the dedup key of an unsafe record, if [Topic.FindKeys] has found it.
 	Key partition.Name `json:"key,omitzero"`
 }
@@ -92,7 +93,7 @@ type Archived struct {
 	By     string `json:"by"`
 	Reason string `json:"reason"`
 	// Produced is when the record was first produced, or zero if that is unknown.
-	Produced deadletter.Timestamp `json:"produced,omitzero"`
+	Produced journal.Timestamp `json:"produced,omitzero"`
 	// Original is zero if the topic no longer has the dead letter, or if its headers do not have the position.
 	Original Original `json:"original,omitzero"`
 	// Key is the dedup key of a refused record, if [Topic.FindKeys] has found it.
@@ -110,18 +111,18 @@ type Original struct {
 // the time of their first failure.
 func (t *Topic) Status(now dedup.Time, window time.Duration) *Status {
 	s := &Status{
-		Schema: StatusSchema, Basis: t.basis(), Topic: t.name, Time: deadletter.Timestamp(now),
+		Schema: StatusSchema, Basis: t.basis(), Topic: t.name, Time: journal.Timestamp(now),
 		States: map[string]int64{}, Records: []*Pending{}, Expired: t.expired,
 		WindowSeconds: window.Seconds(), Findings: slices.Clone(t.findings),
 	}
 	archivedAt := map[string]int{} // by ID, the index in s.Archived
 	for r := range t.queue.All() {
 		s.States[r.Status()]++
-		if r.State == deadletter.Archived && !r.Unresolved() {
+		if r.State == journal.Archived && !r.Unresolved() {
 			archivedAt[r.ID] = len(s.Archived)
 			s.Archived = append(s.Archived, Archived{
 				ID: r.ID, State: r.Status(), By: r.Actor, Reason: cmp.Or(r.Note, r.Reason),
-				Produced: deadletter.Timestamp(r.Failure.Origin),
+				Produced: journal.Timestamp(r.Failure.Origin),
 			})
 		}
 	}
@@ -142,7 +143,7 @@ func (t *Topic) Status(now dedup.Time, window time.Duration) *Status {
 			}
 			s.Records = append(s.Records, &Pending{
 				ID: l.id, State: r.Status(), Topic: l.topic, Group: r.Failure.Service, Class: r.Failure.Class, Error: l.error,
-				Failed: deadletter.Timestamp(r.Quarantined), Produced: deadletter.Timestamp(r.Failure.Origin), Replays: r.Replays,
+				Failed: journal.Timestamp(r.Quarantined), Produced: journal.Timestamp(r.Failure.Origin), Replays: r.Replays,
 			})
 		}
 	}
@@ -191,7 +192,7 @@ func (t *Topic) readKeys(ctx context.Context, letters []*letter, keyOf keyFunc) 
 func (t *Topic) FindKeys(ctx context.Context, s *Status, keyOf keyFunc) error {
 	letters := slices.DeleteFunc(slices.Clone(t.letters), func(l *letter) bool {
 		d := t.state(l.id).Disposition
-		return d != deadletter.Unsafe && d != deadletter.Refused
+		return d != journal.Unsafe && d != journal.Refused
 	})
 	keys, err := t.readKeys(ctx, letters, headerOr(keyOf))
 	for _, p := range s.Records {
@@ -224,7 +225,7 @@ func (t *Topic) CheckReplays(ctx context.Context, store *Store, keyOf keyFunc, t
 			kept = cmp.Or(ttl, dedup.Forever)
 		}
 		age := time.Duration(t.Now() - r.Since)
-		if r.State == deadletter.Replayed && age <= min(kept, history) && store.checkOwner(l.writer) == nil {
+		if r.State == journal.Replayed && age <= min(kept, history) && store.checkOwner(l.writer) == nil {
 			letters = append(letters, l)
 		}
 	}
@@ -238,7 +239,7 @@ func (t *Topic) CheckReplays(ctx context.Context, store *Store, keyOf keyFunc, t
 	replays := &Replays{Checked: int64(len(keys))}
 	for _, l := range letters {
 		key := keys[l.id]
-		if key == nil || t.state(l.id).Disposition == deadletter.Bounced {
+		if key == nil || t.state(l.id).Disposition == journal.Bounced {
 			continue
 		}
 		if store.Lookup == "" {
@@ -260,7 +261,7 @@ func (t *Topic) CheckReplays(ctx context.Context, store *Store, keyOf keyFunc, t
 // Oldest returns the seconds since the first of the records failed, and since the first was produced. Either is nil
 // if no record has that time.
 func (s *Status) Oldest(records []*Pending) (failed, produced *float64) {
-	older := func(age *float64, at deadletter.Timestamp) *float64 {
+	older := func(age *float64, at journal.Timestamp) *float64 {
 		seconds := time.Duration(max(0, s.Time-at)).Seconds()
 		if at == 0 || age != nil && *age >= seconds {
 			return age

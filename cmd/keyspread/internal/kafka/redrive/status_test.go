@@ -8,10 +8,10 @@ import (
 	"gotest.tools/v3/assert"
 
 	"github.com/keyspread/keyspread/bench/consumer"
-	"github.com/keyspread/keyspread/bench/consumer/deadletter"
 	"github.com/keyspread/keyspread/bench/consumer/deadletter/headers"
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
 	"github.com/keyspread/keyspread/bench/servertest"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/journal"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka/redrive"
 	"github.com/keyspread/keyspread/partition"
 )
@@ -25,7 +25,7 @@ func (f *fixture) archive(ids ...string) (*redrive.Result, error) {
 func TestExpiredRecords(t *testing.T) {
 	f := newFixture(t)
 	withoutJournal := func() int64 {
-		return f.inMemory(newQueue(t, deadletter.IdempotencyFirst)).Status(dedup.Now(), time.Hour).Expired
+		return f.inMemory(newQueue(t, journal.IdempotencyFirst)).Status(dedup.Now(), time.Hour).Expired
 	}
 	f.fail("unseen")
 	f.fail("also unseen")
@@ -61,7 +61,7 @@ func TestArchivedRecordsHaveTheirOriginals(t *testing.T) {
 	f.fail("archived", producedAt(produced))
 	f.states(f.archive(id(1)))
 	assert.DeepEqual(t, f.status(time.Now()).Archived, []redrive.Archived{{
-		ID: id(1), State: "refused", By: "operator", Reason: "refused", Produced: deadletter.Timestamp(produced.UnixNano()),
+		ID: id(1), State: "refused", By: "operator", Reason: "refused", Produced: journal.Timestamp(produced.UnixNano()),
 		Original: redrive.Original{Topic: source, Partition: 3, Offset: 41},
 		Key:      partition.KeyName("archived"),
 	}})
@@ -119,7 +119,7 @@ func TestReplaysThatCannotBeChecked(t *testing.T) {
 	f.selectKey("value:id")
 	f.options.Store.Lost = "postgres:1f"
 	f.states(f.run())
-	f.options.NotApplied = &deadletter.Decision{By: "operator", Reason: "the bank lists no charge"}
+	f.options.NotApplied = &journal.Decision{By: "operator", Reason: "the bank lists no charge"}
 	f.states(f.run())
 	assert.Equal(t, len(f.replayed()), 5)
 	f.complete("applied")

@@ -16,6 +16,7 @@ import (
 	"github.com/keyspread/keyspread/bench/consumer/dedup/redis"
 	"github.com/keyspread/keyspread/bench/consumer/outcome"
 	"github.com/keyspread/keyspread/bench/servertest"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/journal"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka/redrive"
 )
 
@@ -187,7 +188,7 @@ func TestDecisionBeforeTheCheckIsAnError(t *testing.T) {
 	f := newFixture(t)
 	f.fail("a", func(_ *kgo.Record, l *headers.Letter) { l.Class = deadletter.UnknownOutcome })
 	f.approveAll()
-	f.options.NotApplied = &deadletter.Decision{By: "operator", Reason: "the bank lists no charge"}
+	f.options.NotApplied = &journal.Decision{By: "operator", Reason: "the bank lists no charge"}
 	_, err := f.run()
 	assert.ErrorContains(t, err, "without --not-applied")
 }

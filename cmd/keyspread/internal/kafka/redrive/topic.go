@@ -1,6 +1,6 @@
 // Package redrive inspects and replays a Kafka dead-letter topic while its consumers run.
 //
-// Consumers write only to the topic. [Load] adds its records to the operator's [deadletter.Queue], whose journal
+// Consumers write only to the topic. [Load] adds its records to the operator's [journal.Queue], whose journal
 // holds every decision. [Topic.Status] summarises the records, [Topic.Approve] and [Topic.Archive] decide on them,
 // and [Topic.Run] replays the approved records that pass the schema check and the idempotency check.
 //
@@ -26,6 +26,7 @@ import (
 	"github.com/keyspread/keyspread/bench/consumer/deadletter/headers"
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
 	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/journal"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka/scan"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/profile"
@@ -47,7 +48,7 @@ type Topic struct {
 	name    string
 	log     scan.Log
 	ranges  []profile.Range // the offsets that letters covers
-	queue   *deadletter.Queue
+	queue   *journal.Queue
 	letters []*letter // by partition and offset
 	expired int64     // see [Status]
 
@@ -116,7 +117,7 @@ const (
 // as bounced if its record has come back, and archives unresolved records that the topic no longer has.
 //
 // It returns an error if the queue belongs to another cluster or topic, or to an earlier topic of the same name.
-func Load(ctx context.Context, c *kafka.Client, name string, queue *deadletter.Queue, o LoadOptions) (*Topic, error) {
+func Load(ctx context.Context, c *kafka.Client, name string, queue *journal.Queue, o LoadOptions) (*Topic, error) {
 	metadata, err := c.Topic(ctx, name)
 	if err != nil {
 		return nil, err
@@ -146,13 +147,13 @@ func Load(ctx context.Context, c *kafka.Client, name string, queue *deadletter.Q
 		}
 	}
 	deleted = slices.DeleteFunc(deleted, func(id string) bool { return !t.state(id).Unresolved() })
-	err = queue.Archive(deleted, deadletter.PastRetention, actor, "deleted from the dead-letter topic", t.Now())
+	err = queue.Archive(deleted, journal.PastRetention, actor, "deleted from the dead-letter topic", t.Now())
 	if err != nil {
 		return nil, err
 	}
 	t.expired = unseen
 	for r := range queue.All() {
-		if r.Disposition == deadletter.PastRetention {
+		if r.Disposition == journal.PastRetention {
 			t.expired++
 		}
 	}
@@ -315,7 +316,7 @@ func (t *Topic) warn(f finding.Finding) { t.findings = append(t.findings, f) }
 // quarantine adds those of the records that the queue does not have. It leaves out their error
 // messages, which can quote payloads, because nothing can be deleted from a journal.
 func (t *Topic) quarantine(letters []*letter) error {
-	var entries []deadletter.Entry
+	var entries []journal.Entry
 	for _, l := range letters {
 		if _, known := t.queue.Get(l.id); known {
 			continue
@@ -330,20 +331,20 @@ func (t *Topic) quarantine(letters []*letter) error {
 				return err
 			}
 		}
-		failure := deadletter.Failure{
+		failure := journal.Failure{
 			Class: l.class, Service: l.group, Scope: l.scope, Cluster: t.cluster,
 			Origin: l.produced, Retention: l.ttl,
 		}
-		if t.state(parent).State == deadletter.Replayed {
+		if t.state(parent).State == journal.Replayed {
 			failure.Parent = parent
 		}
-		entries = append(entries, deadletter.Arrival(l.id, l.timestamp, actor, failure))
+		entries = append(entries, journal.Arrival(l.id, l.timestamp, actor, failure))
 	}
 	return t.queue.Move(entries...)
 }
 
 // state returns the zero Record if the queue does not have the ID.
-func (t *Topic) state(id string) deadletter.Record {
+func (t *Topic) state(id string) journal.Record {
 	r, _ := t.queue.Get(id)
 	return r
 }

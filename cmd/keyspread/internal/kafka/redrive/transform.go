@@ -13,7 +13,7 @@ import (
 	"github.com/itchyny/gojq"
 	"github.com/twmb/franz-go/pkg/sr"
 
-	"github.com/keyspread/keyspread/bench/consumer/deadletter"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/journal"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka/serde"
 )
 
@@ -35,8 +35,8 @@ const transformTimeout = 5 * time.Second
 
 // ParseTransform compiles a jq program. It fails if that is invalid, or too long for the journal.
 func ParseTransform(program string) (*Transform, error) {
-	if len(program) > deadletter.MaxTransformBytes {
-		return nil, fmt.Errorf("the program has %d bytes; shorten it to %d", len(program), deadletter.MaxTransformBytes)
+	if len(program) > journal.MaxTransformBytes {
+		return nil, fmt.Errorf("the program has %d bytes; shorten it to %d", len(program), journal.MaxTransformBytes)
 	}
 	t := &Transform{program: program}
 	query, err := gojq.Parse(program)
@@ -83,13 +83,13 @@ func jsonOf(value []byte) []byte {
 
 // checkSchema is the schema check. A value that fails is an error, so that its record stays unresolved: the
 // fault may be in the schema or in the transform, and then every record of the topic has it.
-func (r *run) checkSchema(ctx context.Context, p *payload) (result deadletter.SchemaResult, err error) {
+func (r *run) checkSchema(ctx context.Context, p *payload) (result journal.SchemaResult, err error) {
 	value := p.record.Value
 	finding, err := r.Schema(value)
 	header := schemaIDHeader(p)
 	switch {
 	case err == nil:
-		return deadletter.SchemaResult{Compatible: true, Finding: finding}, nil
+		return journal.SchemaResult{Compatible: true, Finding: finding}, nil
 	case header != "":
 		return result, notChecked{fmt.Errorf("a schema ID in the header %q is not supported", header)}
 	case !errors.Is(err, serde.ErrIncompatible):
@@ -113,7 +113,7 @@ func schemaIDHeader(p *payload) string {
 	return ""
 }
 
-func (r *run) transform(ctx context.Context, p *payload) (result deadletter.SchemaResult, _ error) {
+func (r *run) transform(ctx context.Context, p *payload) (result journal.SchemaResult, _ error) {
 	text := jsonOf(p.record.Value)
 	decoder := json.NewDecoder(bytes.NewReader(text))
 	decoder.UseNumber() // Large IDs and decimals keep their digits.
@@ -143,7 +143,7 @@ func (r *run) transform(ctx context.Context, p *payload) (result deadletter.Sche
 	if err := r.checkKeyKept(p, value, before, after); err != nil {
 		return result, notChecked{err}
 	}
-	return deadletter.SchemaResult{
+	return journal.SchemaResult{
 		Compatible: true, Finding: finding, Transformed: value, Transform: r.Transform.program,
 	}, nil
 }

@@ -1,30 +1,29 @@
-package deadletter_test
+package journal_test
 
 import (
 	"bytes"
-	"errors"
 	"testing"
 	"time"
 
 	"github.com/keyspread/keyspread/bench/consumer/deadletter"
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/journal"
 )
 
 var (
-	errProvider  = errors.New("provider unavailable")
-	providerDown = deadletter.Failure{Class: deadletter.DependencyDown, Service: "payments", Retention: dedup.Forever}
+	providerDown = journal.Failure{Class: deadletter.DependencyDown, Service: "payments", Retention: dedup.Forever}
 )
 
-func newQueue(t testing.TB, order deadletter.Order) *deadletter.Queue {
+func newQueue(t testing.TB, order journal.Order) *journal.Queue {
 	t.Helper()
-	queue, err := deadletter.New(order)
+	queue, err := journal.New(order)
 	if err != nil {
 		t.Fatal(err)
 	}
 	return queue
 }
 
-func move(t testing.TB, queue *deadletter.Queue, entries ...deadletter.Entry) {
+func move(t testing.TB, queue *journal.Queue, entries ...journal.Entry) {
 	t.Helper()
 	if err := queue.Move(entries...); err != nil {
 		t.Fatal(err)
@@ -46,13 +45,13 @@ type durable struct{ dedup.Store }
 func (durable) Retention() time.Duration { return dedup.Forever }
 
 // checkCents accepts amounts in cents, and converts whole euros.
-func checkCents(payload []byte) (deadletter.SchemaResult, error) {
+func checkCents(payload []byte) (journal.SchemaResult, error) {
 	if euros, ok := bytes.CutSuffix(payload, []byte(" euros")); ok {
 		cents := []byte(string(euros) + "00 cents")
-		return deadletter.SchemaResult{Compatible: true, Finding: "converted from euros", Transformed: cents}, nil
+		return journal.SchemaResult{Compatible: true, Finding: "converted from euros", Transformed: cents}, nil
 	}
 	if !bytes.HasSuffix(payload, []byte(" cents")) {
-		return deadletter.SchemaResult{Finding: "the amount has no unit"}, nil
+		return journal.SchemaResult{Finding: "the amount has no unit"}, nil
 	}
-	return deadletter.SchemaResult{Compatible: true, Finding: "in cents"}, nil
+	return journal.SchemaResult{Compatible: true, Finding: "in cents"}, nil
 }

@@ -1,10 +1,11 @@
-package deadletter
+package journal
 
 import (
 	"errors"
 	"fmt"
 	"time"
 
+	"github.com/keyspread/keyspread/bench/consumer/deadletter"
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
 )
 
@@ -33,11 +34,11 @@ type Entry struct {
 
 // A Failure describes why a message was dead-lettered.
 type Failure struct {
-	Class   Class  `json:"class"`             // required
-	Service string `json:"service,omitempty"` // the failed service, e.g. payments
-	Scope   string `json:"scope,omitempty"`   // scope of its dedup keys, which outlives a change of its name
-	Cluster string `json:"cluster,omitempty"` // ID of the cluster that has the dead letter
-	Parent  string `json:"parent,omitempty"`  // ID of the record whose replay failed, if any
+	Class   deadletter.Class `json:"class"`             // required
+	Service string           `json:"service,omitempty"` // the failed service, e.g. payments
+	Scope   string           `json:"scope,omitempty"`   // scope of its dedup keys, which outlives a change of its name
+	Cluster string           `json:"cluster,omitempty"` // ID of the cluster that has the dead letter
+	Parent  string           `json:"parent,omitempty"`  // ID of the record whose replay failed, if any
 
 	// Origin is the earliest time at which the effect could have been applied: when the first message
 	// with this dedup key was produced. Use the creation time of the event, minus any clock skew, and not
@@ -141,38 +142,3 @@ func (e *TransitionError) Error() string {
 func (e *TransitionError) Unwrap() error { return e.Err }
 
 func (e *Entry) refused(cause error) error { return &TransitionError{e.ID, e.From, e.To, cause} }
-
-// A Class categorises the failure that sent a message to the queue. Use the same names as in the
-// consumer's metrics and alerts.
-type Class string
-
-// Common failure classes.
-const (
-	DependencyDown Class = "dependency-down" // a required service was unavailable
-	Undecodable    Class = "undecodable"     // the payload cannot be decoded
-	Rejected       Class = "rejected"        // a business rule rejected the message
-	Defect         Class = "defect"          // the consumer has a bug
-	// UnknownOutcome means that an attempt may have applied the effect, as after a timeout.
-	UnknownOutcome Class = "unknown-outcome"
-	// Unclassified is the class of errors that match no rule. A policy cannot name it.
-	Unclassified Class = "unclassified"
-)
-
-// A Classifier maps errors to classes. The first matching rule wins.
-type Classifier []Rule
-
-// A Rule assigns Class to errors that match Err, as reported by [errors.Is].
-type Rule struct {
-	Err   error
-	Class Class
-}
-
-// Classify returns the class of err, or [Unclassified] if no rule matches.
-func (c Classifier) Classify(err error) Class {
-	for _, rule := range c {
-		if errors.Is(err, rule.Err) {
-			return rule.Class
-		}
-	}
-	return Unclassified
-}

@@ -1,10 +1,10 @@
-// Package deadletter tracks dead-lettered messages in a journaled state machine. A message is
+// Package journal tracks dead-lettered messages in a journaled state machine. A message is
 // replayed only after two checks: it is compatible with the current schema, and its effect has not
 // been applied yet.
 //
-//	queue, err := deadletter.Open("orders.journal", deadletter.IdempotencyFirst)
-//	replayer, err := deadletter.NewReplayer(queue, store, deadletter.ReplayerOptions{…})
-//	err = queue.Move(deadletter.Arrival(id, now, "operator", failure))
+//	queue, err := journal.Open("orders.journal", journal.IdempotencyFirst)
+//	replayer, err := journal.NewReplayer(queue, store, journal.ReplayerOptions{…})
+//	err = queue.Move(journal.Arrival(id, now, "operator", failure))
 //	approved, err := queue.ApproveBy(policy, now)
 //	disposition, err := replayer.Replay(ctx, approved[0], message, send)
 //
@@ -39,4 +39,4 @@
 //
 // The journal holds no payloads or keys, because it could never delete them. They stay in the
 // dead-letter topic, and a record is archived as [PastRetention] when that topic deletes it.
-package deadletter
+package journal

@@ -1,4 +1,4 @@
-package deadletter
+package journal
 
 // States returns the six states that a record can be in.
 func States() []State {

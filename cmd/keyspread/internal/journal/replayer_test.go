@@ -1,4 +1,4 @@
-package deadletter_test
+package journal_test
 
 import (
 	"context"
@@ -7,27 +7,27 @@ import (
 
 	"gotest.tools/v3/assert"
 
-	"github.com/keyspread/keyspread/bench/consumer/deadletter"
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
 	"github.com/keyspread/keyspread/bench/consumer/outcome"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/journal"
 )
 
 // A fixture is a queue, a replayer, the consumer's dedup store and the original topic.
 type fixture struct {
 	*testing.T
-	queue    *deadletter.Queue
+	queue    *journal.Queue
 	claims   dedup.Store
-	replayer *deadletter.Replayer
-	now      deadletter.Time
+	replayer *journal.Replayer
+	now      journal.Time
 	topic    []string
 	sendErr  error
 }
 
-func newFixture(t *testing.T, order deadletter.Order) *fixture {
+func newFixture(t *testing.T, order journal.Order) *fixture {
 	f := &fixture{T: t, queue: newQueue(t, order), claims: newStore(t), now: 100}
 	var err error
-	f.replayer, err = deadletter.NewReplayer(f.queue, f.claims, deadletter.ReplayerOptions{
-		Actor: "redrive", Schema: checkCents, Clock: func() deadletter.Time { return f.now },
+	f.replayer, err = journal.NewReplayer(f.queue, f.claims, journal.ReplayerOptions{
+		Actor: "redrive", Schema: checkCents, Clock: func() journal.Time { return f.now },
 	})
 	assert.NilError(t, err)
 	return f
@@ -35,12 +35,12 @@ func newFixture(t *testing.T, order deadletter.Order) *fixture {
 
 // arrive quarantines and approves a record.
 func (f *fixture) arrive(id string) {
-	move(f, f.queue, deadletter.Arrival(id, f.now, "consumer", providerDown))
+	move(f, f.queue, journal.Arrival(id, f.now, "consumer", providerDown))
 	assert.NilError(f, f.queue.Approve([]string{id}, "on-call", "the provider is back", f.now))
 }
 
-func (f *fixture) replay(id, payload string) (deadletter.Disposition, error) {
-	m := deadletter.Message{Key: dedup.Key(id), Payload: []byte(payload)}
+func (f *fixture) replay(id, payload string) (journal.Disposition, error) {
+	m := journal.Message{Key: dedup.Key(id), Payload: []byte(payload)}
 	return f.replayer.Replay(f.Context(), id, m, func(_ context.Context, payload []byte) error {
 		if f.sendErr == nil {
 			f.topic = append(f.topic, string(payload))
@@ -49,7 +49,7 @@ func (f *fixture) replay(id, payload string) (deadletter.Disposition, error) {
 	})
 }
 
-func (f *fixture) wantReplay(id, payload string, want deadletter.Disposition) {
+func (f *fixture) wantReplay(id, payload string, want journal.Disposition) {
 	f.Helper()
 	got, err := f.replay(id, payload)
 	assert.NilError(f, err)
@@ -57,7 +57,7 @@ func (f *fixture) wantReplay(id, payload string, want deadletter.Disposition) {
 	assert.Equal(f, f.record(id).Disposition, want)
 }
 
-func (f *fixture) record(id string) deadletter.Record {
+func (f *fixture) record(id string) journal.Record {
 	r, _ := f.queue.Get(id)
 	return r
 }
@@ -77,19 +77,19 @@ func (f *fixture) complete(id string, token dedup.Token) {
 
 // D16: a record waits for a person.
 func TestWithoutApproval(t *testing.T) {
-	f := newFixture(t, deadletter.SchemaFirst)
-	advanceTo(t, f.queue, "a", deadletter.UnderReview)
+	f := newFixture(t, journal.SchemaFirst)
+	advanceTo(t, f.queue, "a", journal.UnderReview)
 	_, err := f.replay("a", "5 cents")
-	assert.ErrorIs(t, err, deadletter.ErrNotApproved)
-	assert.Equal(t, f.record("a").State, deadletter.UnderReview)
+	assert.ErrorIs(t, err, journal.ErrNotApproved)
+	assert.Equal(t, f.record("a").State, journal.UnderReview)
 	_, err = f.replay("b", "5 cents")
-	assert.ErrorIs(t, err, deadletter.ErrNotFound)
+	assert.ErrorIs(t, err, journal.ErrNotFound)
 	assert.Equal(t, len(f.topic), 0)
 }
 
 // D6, D7: the replayer sees the consumer's claims and completions, and leaves the key of a replay to the consumer.
 func TestSameStore(t *testing.T) {
-	for _, order := range deadletter.Orders() {
+	for _, order := range journal.Orders() {
 		f := newFixture(t, order)
 		f.arrive("a")
 		token := f.claim("a")
@@ -97,26 +97,26 @@ func TestSameStore(t *testing.T) {
 		assert.ErrorIs(t, err, dedup.ErrInProgress)
 		assert.Assert(t, f.record("a").Approved())
 		f.complete("a", token)
-		f.wantReplay("a", "5 cents", deadletter.AlreadyDone)
+		f.wantReplay("a", "5 cents", journal.AlreadyDone)
 		assert.Equal(t, len(f.topic), 0)
 
 		f.arrive("b")
-		f.wantReplay("b", "5 cents", deadletter.Reprocessed)
+		f.wantReplay("b", "5 cents", journal.Reprocessed)
 		f.claim("b")
 	}
 }
 
 // D2: a failed replay is a new record that names its parent. It keeps its age and needs manual approval.
 func TestBounce(t *testing.T) {
-	f := newFixture(t, deadletter.IdempotencyFirst)
+	f := newFixture(t, journal.IdempotencyFirst)
 	f.arrive("a")
-	f.wantReplay("a", "5 cents", deadletter.Reprocessed)
+	f.wantReplay("a", "5 cents", journal.Reprocessed)
 	failure := providerDown
 	failure.Parent = "a"
-	move(t, f.queue, deadletter.Arrival("b", 120, "consumer", failure))
-	assert.Equal(t, f.record("a").Disposition, deadletter.Bounced)
+	move(t, f.queue, journal.Arrival("b", 120, "consumer", failure))
+	assert.Equal(t, f.record("a").Disposition, journal.Bounced)
 	next := f.record("b")
-	assert.Assert(t, next.State == deadletter.Quarantined && next.Quarantined == 100 && next.Replays == 1, "%+v", next)
+	assert.Assert(t, next.State == journal.Quarantined && next.Quarantined == 100 && next.Replays == 1, "%+v", next)
 	policy := outage()
 	ids, err := f.queue.Select(&policy, 200)
 	assert.NilError(t, err)
@@ -125,14 +125,14 @@ func TestBounce(t *testing.T) {
 
 // D10: a compatible payload is replayed, one with a safe mapping is transformed, and others are archived with a note.
 func TestTransform(t *testing.T) {
-	for _, order := range deadletter.Orders() {
+	for _, order := range journal.Orders() {
 		f := newFixture(t, order)
 		for _, id := range []string{"a", "b", "c"} {
 			f.arrive(id)
 		}
-		f.wantReplay("a", "5 cents", deadletter.Reprocessed)
-		f.wantReplay("b", "12 euros", deadletter.Transformed)
-		f.wantReplay("c", "12", deadletter.Incompatible)
+		f.wantReplay("a", "5 cents", journal.Reprocessed)
+		f.wantReplay("b", "12 euros", journal.Transformed)
+		f.wantReplay("c", "12", journal.Incompatible)
 		assert.DeepEqual(t, f.topic, []string{"5 cents", "1200 cents"})
 		assert.Equal(t, f.record("c").Note, "needs manual handling: the amount has no unit")
 		f.claim("c")
@@ -142,20 +142,20 @@ func TestTransform(t *testing.T) {
 // A failed send may have reached the broker. The next attempt runs both checks again.
 func TestResume(t *testing.T) {
 	for _, row := range []struct {
-		order   deadletter.Order
+		order   journal.Order
 		applied bool
 		payload string
-		want    deadletter.Disposition
+		want    journal.Disposition
 		sends   int
 	}{
-		{deadletter.SchemaFirst, false, "5 cents", deadletter.Reprocessed, 1},
-		{deadletter.SchemaFirst, true, "5 cents", deadletter.Reprocessed, 0},
-		{deadletter.SchemaFirst, false, "5", deadletter.Incompatible, 0},
-		{deadletter.SchemaFirst, true, "5", deadletter.Incompatible, 0},
-		{deadletter.IdempotencyFirst, false, "5 cents", deadletter.Reprocessed, 1},
-		{deadletter.IdempotencyFirst, true, "5 cents", deadletter.Reprocessed, 0},
-		{deadletter.IdempotencyFirst, false, "5", deadletter.Incompatible, 0},
-		{deadletter.IdempotencyFirst, true, "5", deadletter.Reprocessed, 0},
+		{journal.SchemaFirst, false, "5 cents", journal.Reprocessed, 1},
+		{journal.SchemaFirst, true, "5 cents", journal.Reprocessed, 0},
+		{journal.SchemaFirst, false, "5", journal.Incompatible, 0},
+		{journal.SchemaFirst, true, "5", journal.Incompatible, 0},
+		{journal.IdempotencyFirst, false, "5 cents", journal.Reprocessed, 1},
+		{journal.IdempotencyFirst, true, "5 cents", journal.Reprocessed, 0},
+		{journal.IdempotencyFirst, false, "5", journal.Incompatible, 0},
+		{journal.IdempotencyFirst, true, "5", journal.Reprocessed, 0},
 	} {
 		f := newFixture(t, row.order)
 		f.arrive("a")
@@ -174,11 +174,11 @@ func TestResume(t *testing.T) {
 
 // The consumer loop has completed the key after a timeout. That must not archive the record as done.
 func TestUnknownOutcomeIsNotASuccess(t *testing.T) {
-	f := newFixture(t, deadletter.IdempotencyFirst)
+	f := newFixture(t, journal.IdempotencyFirst)
 	f.arrive("a")
 	result := outcome.Outcome{Kind: outcome.Unknown}.Result()
 	assert.NilError(t, f.claims.Complete(t.Context(), dedup.Key("a"), f.claim("a"), result, f.now))
 	_, err := f.replay("a", "{}")
 	assert.ErrorContains(t, err, "keyspread redrive")
-	assert.Equal(t, f.record("a").Disposition, deadletter.Disposition(0))
+	assert.Equal(t, f.record("a").Disposition, journal.Disposition(0))
 }

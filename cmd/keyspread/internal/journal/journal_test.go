@@ -1,4 +1,4 @@
-package deadletter_test
+package journal_test
 
 import (
 	"bytes"
@@ -14,18 +14,19 @@ import (
 	"gotest.tools/v3/golden"
 
 	"github.com/keyspread/keyspread/bench/consumer/deadletter"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/journal"
 )
 
 // written returns a journal with single-line and multi-line batches. after maps the file size
 // after each batch to the records at that point.
-func written(t testing.TB) (text []byte, after map[int][]deadletter.Record) {
+func written(t testing.TB) (text []byte, after map[int][]journal.Record) {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), "journal")
-	queue, err := deadletter.Open(path, deadletter.SchemaFirst)
+	queue, err := journal.Open(path, journal.SchemaFirst)
 	if err != nil {
 		t.Fatal(err)
 	}
-	after = map[int][]deadletter.Record{}
+	after = map[int][]journal.Record{}
 	note := func() {
 		if text, err = os.ReadFile(path); err != nil {
 			t.Fatal(err)
@@ -33,9 +34,9 @@ func written(t testing.TB) (text []byte, after map[int][]deadletter.Record) {
 		after[len(text)] = slices.Collect(queue.All())
 	}
 	note()
-	for _, e := range []deadletter.Entry{
-		step("a", deadletter.Start, deadletter.Quarantined, deadletter.SchemaFirst),
-		step("b \xe2\x80\xa8<\"\\n", deadletter.Start, deadletter.Quarantined, deadletter.SchemaFirst),
+	for _, e := range []journal.Entry{
+		step("a", journal.Start, journal.Quarantined, journal.SchemaFirst),
+		step("b \xe2\x80\xa8<\"\\n", journal.Start, journal.Quarantined, journal.SchemaFirst),
 	} {
 		e.Failure.Service = "not UTF-8: \xff" + strings.Repeat("é", 10)
 		move(t, queue, e)
@@ -45,7 +46,7 @@ func written(t testing.TB) (text []byte, after map[int][]deadletter.Record) {
 		t.Fatal(err)
 	}
 	note()
-	move(t, queue, step("a", deadletter.SchemaCheck, deadletter.Archived, deadletter.SchemaFirst))
+	move(t, queue, step("a", journal.SchemaCheck, journal.Archived, journal.SchemaFirst))
 	note()
 	if err := queue.Close(); err != nil {
 		t.Fatal(err)
@@ -61,7 +62,7 @@ func TestTornJournal(t *testing.T) {
 		if _, ok := after[size]; ok {
 			whole = size
 		}
-		queue, tail, err := deadletter.Read(bytes.NewReader(text[:size]), "torn")
+		queue, tail, err := journal.Read(bytes.NewReader(text[:size]), "torn")
 		if err != nil || tail.Bytes != int64(whole) || tail.Torn != int64(size-whole) {
 			t.Fatalf("after %d bytes: %+v, %v", size, tail, err)
 		}
@@ -75,20 +76,20 @@ func TestTornJournal(t *testing.T) {
 }
 
 // continueTorn opens a truncated journal and appends an entry.
-func continueTorn(t *testing.T, text []byte, want []deadletter.Record) {
+func continueTorn(t *testing.T, text []byte, want []journal.Record) {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), "torn")
 	if err := os.WriteFile(path, text, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	queue, err := deadletter.Open(path, deadletter.SchemaFirst)
+	queue, err := journal.Open(path, journal.SchemaFirst)
 	if err != nil {
 		t.Fatalf("after %d bytes: %v", len(text), err)
 	}
 	if got := slices.Collect(queue.All()); !slices.Equal(got, want) {
 		t.Fatalf("after %d bytes: %+v\nwant %+v", len(text), got, want)
 	}
-	move(t, queue, step("next", deadletter.Start, deadletter.Quarantined, deadletter.SchemaFirst))
+	move(t, queue, step("next", journal.Start, journal.Quarantined, journal.SchemaFirst))
 	if err := queue.Close(); err != nil {
 		t.Fatal(err)
 	}
@@ -96,7 +97,7 @@ func continueTorn(t *testing.T, text []byte, want []deadletter.Record) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, tail, err := deadletter.Read(bytes.NewReader(again), path); err != nil || tail.Torn != 0 ||
+	if _, tail, err := journal.Read(bytes.NewReader(again), path); err != nil || tail.Torn != 0 ||
 		tail.Bytes != int64(len(again)) {
 		t.Fatalf("after %d bytes and one more step: %+v, %v", len(text), tail, err)
 	}
@@ -108,10 +109,10 @@ func TestChangedJournal(t *testing.T) {
 	for at := range len(text) - 1 { // Skip the final newline: changing it looks like a truncated write.
 		changed := slices.Clone(text)
 		changed[at] ^= 1
-		_, _, err := deadletter.Read(bytes.NewReader(changed), "orders.journal")
-		var journalErr *deadletter.JournalError
+		_, _, err := journal.Read(bytes.NewReader(changed), "orders.journal")
+		var journalErr *journal.JournalError
 		line := 1 + bytes.Count(text[:at], []byte("\n"))
-		if !errors.As(err, &journalErr) || journalErr.Line != line || line > 1 && !errors.Is(err, deadletter.ErrChain) {
+		if !errors.As(err, &journalErr) || journalErr.Line != line || line > 1 && !errors.Is(err, journal.ErrChain) {
 			t.Fatalf("byte %d changed in line %d: %v", at, line, err)
 		}
 	}
@@ -126,8 +127,8 @@ func TestMissingLines(t *testing.T) {
 		swapped := slices.Clone(lines)
 		swapped[at], swapped[at+1] = swapped[at+1], swapped[at]
 		for _, changed := range [][][]byte{without, swapped} {
-			_, _, err := deadletter.Read(bytes.NewReader(bytes.Join(changed, nil)), "orders.journal")
-			if journalErr := (*deadletter.JournalError)(nil); !errors.As(err, &journalErr) || journalErr.Line != at+1 {
+			_, _, err := journal.Read(bytes.NewReader(bytes.Join(changed, nil)), "orders.journal")
+			if journalErr := (*journal.JournalError)(nil); !errors.As(err, &journalErr) || journalErr.Line != at+1 {
 				t.Errorf("line %d: %v", at+1, err)
 			}
 		}
@@ -137,19 +138,19 @@ func TestMissingLines(t *testing.T) {
 // Both a second Open and an external write must be detected.
 func TestSecondWriter(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "journal")
-	queue, err := deadletter.Open(path, deadletter.SchemaFirst)
+	queue, err := journal.Open(path, journal.SchemaFirst)
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer queue.Close()
-	if _, err := deadletter.Open(path, deadletter.SchemaFirst); err == nil {
+	if _, err := journal.Open(path, journal.SchemaFirst); err == nil {
 		t.Error("second Open succeeded, want a lock error")
 	}
 	if err := os.WriteFile(path, nil, 0o600); err != nil {
 		t.Fatal(err)
 	}
 	for range 2 {
-		if err := queue.Move(step("a", deadletter.Start, deadletter.Quarantined, deadletter.SchemaFirst)); err == nil {
+		if err := queue.Move(step("a", journal.Start, journal.Quarantined, journal.SchemaFirst)); err == nil {
 			t.Error("write to a modified journal succeeded, want an error")
 		}
 	}
@@ -159,7 +160,7 @@ func TestSecondWriter(t *testing.T) {
 	if err := queue.Close(); err != nil {
 		t.Error(err)
 	}
-	if err := queue.Move(step("a", deadletter.Start, deadletter.Quarantined, deadletter.SchemaFirst)); !errors.Is(err,
+	if err := queue.Move(step("a", journal.Start, journal.Quarantined, journal.SchemaFirst)); !errors.Is(err,
 		os.ErrClosed) {
 		t.Errorf("transition on a closed queue: %v", err)
 	}
@@ -168,9 +169,9 @@ func TestSecondWriter(t *testing.T) {
 // A journal cannot be reopened with a different check order.
 func TestJournalCheckOrder(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "journal")
-	for i, order := range []deadletter.Order{deadletter.SchemaFirst, deadletter.IdempotencyFirst, deadletter.SchemaFirst,
+	for i, order := range []journal.Order{journal.SchemaFirst, journal.IdempotencyFirst, journal.SchemaFirst,
 		0} {
-		queue, err := deadletter.Open(path, order)
+		queue, err := journal.Open(path, order)
 		if (err == nil) != (i%2 == 0) {
 			t.Errorf("%s: %v", order, err)
 		}
@@ -217,7 +218,7 @@ func FuzzRead(f *testing.F) {
 	f.Add([]byte("{\"schema\":\"keyspread/journal/v1\",\"order\":\"idempotency-first\"\n{}"))
 	f.Fuzz(func(t *testing.T, text []byte) {
 		for _, text := range [][]byte{text, rechain(bytes.Split(text, []byte("\n")))} {
-			queue, tail, err := deadletter.Read(bytes.NewReader(text), "fuzz")
+			queue, tail, err := journal.Read(bytes.NewReader(text), "fuzz")
 			if err != nil {
 				continue
 			}
@@ -228,7 +229,7 @@ func FuzzRead(f *testing.F) {
 				continue
 			}
 			for r := range queue.All() {
-				if r.State == deadletter.Replayed && (!r.Passed(deadletter.SchemaCheck) || !r.Passed(deadletter.IdempotencyCheck)) {
+				if r.State == journal.Replayed && (!r.Passed(journal.SchemaCheck) || !r.Passed(journal.IdempotencyCheck)) {
 					t.Errorf("%+v was replayed unchecked", r)
 				}
 			}
@@ -239,29 +240,29 @@ func FuzzRead(f *testing.F) {
 // Entries with the longest possible strings must fit in a line.
 func TestLongStrings(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "journal")
-	queue, err := deadletter.Open(path, deadletter.SchemaFirst)
+	queue, err := journal.Open(path, journal.SchemaFirst)
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer queue.Close()
 	id := strings.Repeat("\x01", 2<<10)
 	long := strings.Repeat("\x01", 1<<20)
-	move(t, queue, step("parent", deadletter.Start, deadletter.Quarantined, deadletter.SchemaFirst))
-	move(t, queue, deadletter.Entry{
-		ID: id, To: deadletter.Quarantined, Actor: long, Reason: long, Note: long,
-		Failure: &deadletter.Failure{Class: deadletter.Class(long), Service: long},
+	move(t, queue, step("parent", journal.Start, journal.Quarantined, journal.SchemaFirst))
+	move(t, queue, journal.Entry{
+		ID: id, To: journal.Quarantined, Actor: long, Reason: long, Note: long,
+		Failure: &journal.Failure{Class: deadletter.Class(long), Service: long},
 	})
-	if err := queue.Move(step(id+"a", deadletter.Start, deadletter.Quarantined, deadletter.SchemaFirst)); err == nil {
+	if err := queue.Move(step(id+"a", journal.Start, journal.Quarantined, journal.SchemaFirst)); err == nil {
 		t.Error("accepted an oversized ID")
 	}
-	if err := queue.Move(step("\xff", deadletter.Start, deadletter.Quarantined, deadletter.SchemaFirst)); err == nil {
+	if err := queue.Move(step("\xff", journal.Start, journal.Quarantined, journal.SchemaFirst)); err == nil {
 		t.Error("accepted an ID with invalid UTF-8")
 	}
 	text, err := os.ReadFile(path)
 	if err != nil {
 		t.Fatal(err)
 	}
-	again, _, err := deadletter.Read(bytes.NewReader(text), path)
+	again, _, err := journal.Read(bytes.NewReader(text), path)
 	if err != nil || !slices.Equal(slices.Collect(again.All()), slices.Collect(queue.All())) {
 		t.Errorf("read again: %v", err)
 	}
@@ -275,7 +276,7 @@ func TestNotAJournal(t *testing.T) {
 		if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		if _, err := deadletter.Open(path, deadletter.SchemaFirst); err == nil {
+		if _, err := journal.Open(path, journal.SchemaFirst); err == nil {
 			t.Errorf("%q was opened", text)
 		}
 		if after, err := os.ReadFile(path); err != nil || string(after) != text {
@@ -288,12 +289,12 @@ func TestNotAJournal(t *testing.T) {
 func TestConvertedJournal(t *testing.T) {
 	text, _ := written(t)
 	converted := bytes.ReplaceAll(text, []byte("\n"), []byte("\r\n"))
-	_, _, err := deadletter.Read(bytes.NewReader(converted), "journal")
-	if journalErr := (*deadletter.JournalError)(nil); !errors.As(err, &journalErr) || journalErr.Line != 1 ||
+	_, _, err := journal.Read(bytes.NewReader(converted), "journal")
+	if journalErr := (*journal.JournalError)(nil); !errors.As(err, &journalErr) || journalErr.Line != 1 ||
 		!strings.Contains(err.Error(), "CRLF") {
 		t.Errorf("error %v", err)
 	}
-	if _, _, err := deadletter.Read(strings.NewReader("something else\r\n"), "text"); err == nil ||
+	if _, _, err := journal.Read(strings.NewReader("something else\r\n"), "text"); err == nil ||
 		strings.Contains(err.Error(), "CRLF") {
 		t.Errorf("error %v", err)
 	}

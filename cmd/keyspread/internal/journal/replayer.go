@@ -1,14 +1,15 @@
-package deadletter
+package journal
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"time"
 
+	"github.com/keyspread/keyspread/bench/consumer/deadletter"
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
+	"github.com/keyspread/keyspread/bench/consumer/outcome"
 )
 
 // A Message is the content of a record, read from the dead-letter topic.
@@ -204,10 +205,6 @@ func (a *attempt) send(ctx context.Context, send Sender) (Disposition, error) {
 	return a.finish(last)
 }
 
-// OutcomePrefix begins the result with which package outcome completes the key of an event whose outcome is unknown.
-// A [Replayer] returns an error for such a key, because only a replay that names the next round passes it.
-const OutcomePrefix = "keyspread:unknown:"
-
 // errFree makes the guard release its claim, so that the consumer can take it.
 var errFree = fmt.Errorf("the key is free: %w", dedup.ErrNotApplied)
 
@@ -232,7 +229,8 @@ func (a *attempt) lookUp(ctx context.Context) (done bool, err error) {
 	if errors.Is(err, errFree) {
 		return false, doubt
 	}
-	if bytes.HasPrefix(result, []byte(OutcomePrefix)) {
+	// Only a replay that names the next round passes such a key.
+	if outcome.Of(dedup.Record{Outcome: dedup.Done, Result: result}).Kind == outcome.Unknown {
 		return false, errors.New("package consumer has stored an unknown outcome: use keyspread redrive")
 	}
 	return verdict == dedup.Skipped, err
@@ -251,7 +249,7 @@ func (a *attempt) doubt(origin Time) error {
 	case age > retention:
 		cause = fmt.Sprintf("the message is %s old and dedup entries were kept for %s",
 			age.Round(time.Millisecond), retention)
-	case a.record.Failure.Class == UnknownOutcome:
+	case a.record.Failure.Class == deadletter.UnknownOutcome:
 		cause = "an attempt of the consumer ended without a result"
 	case a.message.MaybeApplied != "":
 		cause = a.message.MaybeApplied

@@ -1,4 +1,4 @@
-package deadletter_test
+package journal_test
 
 import (
 	"bufio"
@@ -15,6 +15,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench/consumer/deadletter"
 	"github.com/keyspread/keyspread/bench/testseed"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/journal"
 )
 
 // killedJournal is the environment variable that passes the journal path to the child process.
@@ -36,7 +37,7 @@ func TestKilledWriter(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		_, tail, err := deadletter.Read(file, path)
+		_, tail, err := journal.Read(file, path)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -44,7 +45,7 @@ func TestKilledWriter(t *testing.T) {
 		if tail.Torn > 0 {
 			torn++
 		}
-		queue, err := deadletter.Open(path, deadletter.SchemaFirst)
+		queue, err := journal.Open(path, journal.SchemaFirst)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -117,7 +118,7 @@ func TestWriterProcess(t *testing.T) {
 	if path == "" {
 		return
 	}
-	queue, err := deadletter.Open(path, deadletter.SchemaFirst)
+	queue, err := journal.Open(path, journal.SchemaFirst)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -125,9 +126,9 @@ func TestWriterProcess(t *testing.T) {
 	rng := rand.New(rand.NewPCG(testseed.Get(t), uint64(next)))
 	for until := time.Now().Add(10 * time.Second); time.Now().Before(until); {
 		last := next + rng.IntN(2)*rng.IntN(5_000)
-		var entries []deadletter.Entry
+		var entries []journal.Entry
 		for ; next <= last; next++ {
-			entries = append(entries, deadletter.Arrival(strconv.Itoa(next), 1, "writer", deadletter.Failure{
+			entries = append(entries, journal.Arrival(strconv.Itoa(next), 1, "writer", journal.Failure{
 				Class: deadletter.DependencyDown, Service: strconv.Itoa(last), // marks the end of the batch
 			}))
 		}

@@ -1,4 +1,4 @@
-package deadletter
+package journal
 
 import "fmt"
 

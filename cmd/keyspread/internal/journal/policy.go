@@ -1,10 +1,11 @@
-package deadletter
+package journal
 
 import (
 	"errors"
 	"fmt"
 	"unicode/utf8"
 
+	"github.com/keyspread/keyspread/bench/consumer/deadletter"
 	"github.com/keyspread/keyspread/bench/units"
 )
 
@@ -14,11 +15,11 @@ type Policy struct {
 	Name       string `json:"name,omitempty"`       // journaled as the approver
 	ApprovedBy string `json:"approvedBy,omitempty"` // the person responsible for the policy
 
-	Service string    `json:"service,omitempty"` // the failed service
-	Class   Class     `json:"class,omitempty"`   // must not be [Unclassified]
-	From    Timestamp `json:"from,omitzero"`     // earliest quarantine time
-	To      Timestamp `json:"to,omitzero"`       // latest quarantine time, inclusive
-	Max     int       `json:"max,omitempty"`     // total approvals over all uses of the policy
+	Service string           `json:"service,omitempty"` // the failed service
+	Class   deadletter.Class `json:"class,omitempty"`   // must not be [deadletter.Unclassified]
+	From    Timestamp        `json:"from,omitzero"`     // earliest quarantine time
+	To      Timestamp        `json:"to,omitzero"`       // latest quarantine time, inclusive
+	Max     int              `json:"max,omitempty"`     // total approvals over all uses of the policy
 
 	// OlderThan selects records by age alone, and replaces Service, Class, From, To and Max. It
 	// requires Unsafe, because it also replays messages whose cause has not been fixed.
@@ -64,8 +65,8 @@ func (p *Policy) Validate() error {
 	case p.Service == "":
 		return invalid("service", "is missing", "name the failed service")
 	case p.Class == "":
-		return invalid("class", "is missing", "set the failure class, e.g. "+string(DependencyDown))
-	case p.Class == Unclassified:
+		return invalid("class", "is missing", "set the failure class, e.g. "+string(deadletter.DependencyDown))
+	case p.Class == deadletter.Unclassified:
 		return invalid("class", "must not be unclassified", "review unclassified failures manually")
 	case p.From <= 0:
 		return invalid("from", "is missing", "set the start of the incident")

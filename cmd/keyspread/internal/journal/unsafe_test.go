@@ -1,4 +1,4 @@
-package deadletter_test
+package journal_test
 
 import (
 	"context"
@@ -18,6 +18,7 @@ import (
 	"github.com/keyspread/keyspread/bench/consumer/deadletter"
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
 	"github.com/keyspread/keyspread/bench/consumer/dedup/bolt"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/journal"
 )
 
 const day = 24 * time.Hour
@@ -40,7 +41,7 @@ const (
 var (
 	errCrash = errors.New("crash")
 	errDown  = fmt.Errorf("the payment provider refuses connections: %w", dedup.ErrNotApplied)
-	alice    = deadletter.Decision{By: "alice", Reason: "checked the provider's ledger"}
+	alice    = journal.Decision{By: "alice", Reason: "checked the provider's ledger"}
 	key      = dedup.Key("p")
 )
 
@@ -50,14 +51,14 @@ type system struct {
 	t   rapid.TB
 	dir string
 	ttl time.Duration
-	now deadletter.Time
+	now journal.Time
 
 	store    *bolt.Store
 	guard    *dedup.Guard
-	queue    *deadletter.Queue
-	replayer *deadletter.Replayer
+	queue    *journal.Queue
+	replayer *journal.Replayer
 
-	created deadletter.Time // of the payment
+	created journal.Time // of the payment
 	amount  string
 	topic   []string // for each copy that is not committed yet, the record that it replays or ""
 	letters int
@@ -65,13 +66,13 @@ type system struct {
 }
 
 func newSystem(t rapid.TB, dir string, ttl time.Duration) *system {
-	start := deadletter.Time(1000 * day)
+	start := journal.Time(1000 * day)
 	s := &system{t: t, dir: dir, ttl: ttl, now: start, created: start, amount: "5 cents"}
 	s.open()
 	return s
 }
 
-func (s *system) clock() deadletter.Time { return s.now }
+func (s *system) clock() journal.Time { return s.now }
 
 func (s *system) must(err error) {
 	s.t.Helper()
@@ -85,7 +86,7 @@ func (s *system) open() {
 	options := bolt.Options{Lifetimes: dedup.Lifetimes{Lease: time.Minute, TTL: s.ttl}}
 	s.store, err = bolt.Open(filepath.Join(s.dir, "claims"), options)
 	s.must(err)
-	s.queue, err = deadletter.Open(filepath.Join(s.dir, "journal"), deadletter.IdempotencyFirst)
+	s.queue, err = journal.Open(filepath.Join(s.dir, "journal"), journal.IdempotencyFirst)
 	s.must(err)
 	s.use(s.store)
 }
@@ -94,8 +95,8 @@ func (s *system) use(store dedup.Store) {
 	var err error
 	s.guard, err = dedup.NewGuard(store, dedup.FailClosed, s.clock)
 	s.must(err)
-	s.replayer, err = deadletter.NewReplayer(s.queue, store,
-		deadletter.ReplayerOptions{Actor: "redrive", Schema: checkCents, Clock: s.clock})
+	s.replayer, err = journal.NewReplayer(s.queue, store,
+		journal.ReplayerOptions{Actor: "redrive", Schema: checkCents, Clock: s.clock})
 	s.must(err)
 }
 
@@ -145,15 +146,15 @@ func (s *system) deliver(parent string, f fault) (commit bool) {
 	if verdict.Acknowledge() || errors.Is(err, dedup.ErrInProgress) {
 		return verdict.Acknowledge()
 	}
-	failure := deadletter.Failure{Class: deadletter.DependencyDown, Origin: s.created, Retention: s.guard.Retention()}
+	failure := journal.Failure{Class: deadletter.DependencyDown, Origin: s.created, Retention: s.guard.Retention()}
 	if dedup.MaybeApplied(err) || errors.Is(err, dedup.ErrUnknownOutcome) {
 		failure.Class = deadletter.UnknownOutcome
 	}
-	if r, _ := s.queue.Get(parent); r.State == deadletter.Replayed {
+	if r, _ := s.queue.Get(parent); r.State == journal.Replayed {
 		failure.Parent = parent
 	}
 	s.letters++
-	s.must(s.queue.Move(deadletter.Arrival(s.last(), s.now, "consumer", failure)))
+	s.must(s.queue.Move(journal.Arrival(s.last(), s.now, "consumer", failure)))
 	return true
 }
 
@@ -167,15 +168,15 @@ func (s *system) consume(f fault, commit bool) {
 // last returns the ID of the newest record.
 func (s *system) last() string { return fmt.Sprint("dlt/0/", s.letters) }
 
-func (s *system) record(id string) deadletter.Record {
+func (s *system) record(id string) journal.Record {
 	r, _ := s.queue.Get(id)
 	return r
 }
 
 // replay approves a record if necessary, and replays it. With a decision, the record must be unsafe.
 // sendErr is returned by a send that reaches the topic.
-func (s *system) replay(id string, d *deadletter.Decision, sendErr error) (deadletter.Disposition, error) {
-	m := deadletter.Message{Key: key, Payload: []byte(s.amount)}
+func (s *system) replay(id string, d *journal.Decision, sendErr error) (journal.Disposition, error) {
+	m := journal.Message{Key: key, Payload: []byte(s.amount)}
 	send := func(context.Context, []byte) error {
 		s.topic = append(s.topic, id)
 		return sendErr
@@ -183,14 +184,14 @@ func (s *system) replay(id string, d *deadletter.Decision, sendErr error) (deadl
 	if d != nil {
 		return s.replayer.ReplayUnsafe(context.Background(), id, *d, m, send)
 	}
-	if s.record(id).State == deadletter.Quarantined {
+	if s.record(id).State == journal.Quarantined {
 		s.must(s.queue.Approve([]string{id}, "bob", "the provider is back", s.now))
 	}
 	return s.replayer.Replay(context.Background(), id, m, send)
 }
 
 // want replays the newest record, and checks the result and the number of copies that it sent.
-func (s *system) want(d *deadletter.Decision, wantErr error, want deadletter.Disposition, copies int) {
+func (s *system) want(d *journal.Decision, wantErr error, want journal.Disposition, copies int) {
 	s.t.Helper()
 	before := len(s.topic)
 	_, err := s.replay(s.last(), d, nil)
@@ -200,19 +201,19 @@ func (s *system) want(d *deadletter.Decision, wantErr error, want deadletter.Dis
 }
 
 func TestReplayNeedsProof(t *testing.T) {
-	const unsafe, reprocessed = deadletter.Unsafe, deadletter.Reprocessed
+	const unsafe, reprocessed = journal.Unsafe, journal.Reprocessed
 	for name, row := range map[string]struct {
 		ttl        time.Duration
 		deliveries []fault
 		pause      time.Duration // before the replay
-		want       deadletter.Disposition
+		want       journal.Disposition
 		copies     int
 	}{
 		"at the end of the TTL":     {day, []fault{refuses}, day, reprocessed, 1},
 		"after the TTL":             {day, []fault{refuses}, day + 1, unsafe, 0},
 		"no TTL":                    {0, []fault{refuses}, 900 * day, reprocessed, 1},
 		"applied after quarantine":  {day, []fault{refuses, succeeds}, 3 * day, unsafe, 0},
-		"applied and remembered":    {day, []fault{refuses, succeeds}, day, deadletter.AlreadyDone, 0},
+		"applied and remembered":    {day, []fault{refuses, succeeds}, day, journal.AlreadyDone, 0},
 		"maybe applied":             {day, []fault{losesResponse}, 2 * time.Hour, unsafe, 0},
 		"maybe applied, no TTL":     {0, []fault{losesResponse}, 900 * day, unsafe, 0},
 		"timeout":                   {day, []fault{timesOutAfterCharge}, time.Hour, unsafe, 0},
@@ -287,7 +288,7 @@ func TestUnsafeReasons(t *testing.T) {
 		"quarantined again with a new timestamp": {func(s *system) {
 			s.sweepAfter(day)
 			s.deliver("", refuses)
-			s.want(nil, nil, deadletter.Reprocessed, 1)
+			s.want(nil, nil, journal.Reprocessed, 1)
 			s.sweepAfter(time.Hour)
 			s.created = s.now
 			s.consume(refuses, true)
@@ -297,7 +298,7 @@ func TestUnsafeReasons(t *testing.T) {
 			s := newSystem(t, t.TempDir(), day)
 			defer s.close()
 			row.prepare(s)
-			s.want(nil, nil, deadletter.Unsafe, 0)
+			s.want(nil, nil, journal.Unsafe, 0)
 			if got := s.record(s.last()).Reason; !strings.Contains(got, row.reason) {
 				t.Errorf("reason %q, want %q", got, row.reason)
 			}
@@ -311,9 +312,9 @@ func TestWrongDecisionRepeatsTheEffect(t *testing.T) {
 	defer s.close()
 	s.deliver("", losesResponse)
 	s.sweepAfter(2 * time.Minute)
-	s.want(nil, nil, deadletter.Unsafe, 0)
+	s.want(nil, nil, journal.Unsafe, 0)
 	s.sweepAfter(2 * time.Minute)
-	s.want(&alice, nil, deadletter.Reprocessed, 1)
+	s.want(&alice, nil, journal.Reprocessed, 1)
 	s.sweepAfter(2 * time.Minute)
 	s.consume(succeeds, false)
 	assert.Equal(t, s.charges, 1)
@@ -326,21 +327,21 @@ func TestWrongDecisionRepeatsTheEffect(t *testing.T) {
 func TestDecision(t *testing.T) {
 	for name, decide := range map[string]func(*system){
 		"replay": func(s *system) {
-			s.want(&alice, nil, deadletter.Reprocessed, 1)
-			s.want(&alice, deadletter.ErrStateChanged, deadletter.Reprocessed, 0)
+			s.want(&alice, nil, journal.Reprocessed, 1)
+			s.want(&alice, journal.ErrStateChanged, journal.Reprocessed, 0)
 		},
 		"archive": func(s *system) {
-			s.must(s.queue.Archive([]string{s.last()}, deadletter.Refused, alice.By, alice.Reason, s.now))
-			s.want(&alice, deadletter.ErrStateChanged, deadletter.Refused, 0)
+			s.must(s.queue.Archive([]string{s.last()}, journal.Refused, alice.By, alice.Reason, s.now))
+			s.want(&alice, journal.ErrStateChanged, journal.Refused, 0)
 		},
 		"applied meanwhile by an at-least-once consumer": func(s *system) {
 			_, _, err := s.guard.Do(t.Context(), key, s.charge(succeeds))
 			s.must(err)
-			s.want(&alice, nil, deadletter.AlreadyDone, 0)
+			s.want(&alice, nil, journal.AlreadyDone, 0)
 		},
 		"incompatible": func(s *system) {
 			s.amount = "5"
-			s.want(&alice, nil, deadletter.Incompatible, 0)
+			s.want(&alice, nil, journal.Incompatible, 0)
 		},
 		"covers one attempt": func(s *system) {
 			_, err := s.replay(s.last(), &alice, errCrash)
@@ -348,8 +349,8 @@ func TestDecision(t *testing.T) {
 			if !errors.Is(err, errCrash) {
 				s.t.Fatal(err)
 			}
-			s.want(&alice, deadletter.ErrStateChanged, 0, 0)
-			s.want(nil, nil, deadletter.Unsafe, 0)
+			s.want(&alice, journal.ErrStateChanged, 0, 0)
+			s.want(nil, nil, journal.Unsafe, 0)
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -357,11 +358,11 @@ func TestDecision(t *testing.T) {
 			defer s.close()
 			s.deliver("", losesRequest)
 			s.sweepAfter(time.Hour)
-			s.want(nil, nil, deadletter.Unsafe, 0)
-			s.want(&alice, dedup.ErrInProgress, deadletter.Unsafe, 0) // The check has renewed the expired claim.
+			s.want(nil, nil, journal.Unsafe, 0)
+			s.want(&alice, dedup.ErrInProgress, journal.Unsafe, 0) // The check has renewed the expired claim.
 			s.sweepAfter(2 * time.Minute)
-			s.want(nil, deadletter.ErrStateChanged, deadletter.Unsafe, 0)
-			s.want(&deadletter.Decision{}, deadletter.ErrEvidence, deadletter.Unsafe, 0)
+			s.want(nil, journal.ErrStateChanged, journal.Unsafe, 0)
+			s.want(&journal.Decision{}, journal.ErrEvidence, journal.Unsafe, 0)
 			decide(s)
 			s.restart()
 			journal, err := os.ReadFile(filepath.Join(s.dir, "journal"))
@@ -394,10 +395,10 @@ func (s *system) unresolved() (ids []string) {
 
 // redrive acts as an operator who can see the provider's ledger, and returns what happened.
 func (s *system) redrive(id string, sendErr error) string {
-	call, decision := "Replay", (*deadletter.Decision)(nil)
-	if s.record(id).Disposition == deadletter.Unsafe {
+	call, decision := "Replay", (*journal.Decision)(nil)
+	if s.record(id).Disposition == journal.Unsafe {
 		if s.charges > 0 {
-			s.must(s.queue.Archive([]string{id}, deadletter.Refused, alice.By, alice.Reason, s.now))
+			s.must(s.queue.Archive([]string{id}, journal.Refused, alice.By, alice.Reason, s.now))
 			return "Archive"
 		}
 		call, decision = "ReplayUnsafe", &alice
@@ -444,7 +445,7 @@ func (s *system) play(history []event) (outcomes []string) {
 	for range 2 { // A replay of the first round can come back as a new record.
 		for _, id := range s.unresolved() {
 			s.now = s.now.Add(2 * time.Minute)
-			if s.record(id).Disposition != deadletter.Unsafe {
+			if s.record(id).Disposition != journal.Unsafe {
 				s.redrive(id, nil)
 			}
 		}
@@ -453,7 +454,7 @@ func (s *system) play(history []event) (outcomes []string) {
 			s.consume(succeeds, true)
 		}
 	}
-	isUnsafe := func(id string) bool { return s.record(id).Disposition == deadletter.Unsafe }
+	isUnsafe := func(id string) bool { return s.record(id).Disposition == journal.Unsafe }
 	held := slices.ContainsFunc(s.unresolved(), isUnsafe)
 	if s.charges > 1 || s.charges == 0 && !held || len(s.topic) > 0 {
 		s.t.Fatalf("%d charges, unconsumed copies %q, unresolved records %q", s.charges, s.topic, s.unresolved())

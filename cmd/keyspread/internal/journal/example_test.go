@@ -1,4 +1,4 @@
-package deadletter_test
+package journal_test
 
 import (
 	"context"
@@ -11,6 +11,7 @@ import (
 	"github.com/keyspread/keyspread/bench/consumer/deadletter"
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
 	"github.com/keyspread/keyspread/bench/consumer/dedup/bolt"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/journal"
 )
 
 // This example approves the dead letters of an outage with a policy, and replays those that pass both checks.
@@ -30,32 +31,32 @@ func Example() {
 	// payments.dlt/0/3: transformed
 }
 
-func paymentsOutage(journal string) error {
+func paymentsOutage(path string) error {
 	ctx := context.Background()
-	down := deadletter.Time(time.Date(2026, 3, 1, 10, 0, 0, 0, time.UTC).UnixNano())
+	down := journal.Time(time.Date(2026, 3, 1, 10, 0, 0, 0, time.UTC).UnixNano())
 	now := down.Add(time.Hour)
-	clock := func() deadletter.Time { return now } // dedup.Now in production
+	clock := func() journal.Time { return now } // dedup.Now in production
 	lifetimes := dedup.Lifetimes{Lease: time.Minute, TTL: 24 * time.Hour}
-	claims, err := bolt.Open(filepath.Join(filepath.Dir(journal), "claims.db"), bolt.Options{Lifetimes: lifetimes})
+	claims, err := bolt.Open(filepath.Join(filepath.Dir(path), "claims.db"), bolt.Options{Lifetimes: lifetimes})
 	if err != nil {
 		return err
 	}
 	defer claims.Close()
-	queue, err := deadletter.Open(journal, deadletter.IdempotencyFirst)
+	queue, err := journal.Open(path, journal.IdempotencyFirst)
 	if err != nil {
 		return err
 	}
 	defer queue.Close()
 
 	// Four payments fail.
-	messages := map[string]deadletter.Message{}
+	messages := map[string]journal.Message{}
 	for i, amount := range []string{"1200 cents", "700 cents", "30", "5 euros"} {
 		id := fmt.Sprint("payments.dlt/0/", i)
-		messages[id] = deadletter.Message{Key: fmt.Append(nil, "p-", i), Payload: []byte(amount)}
-		failure := deadletter.Failure{
+		messages[id] = journal.Message{Key: fmt.Append(nil, "p-", i), Payload: []byte(amount)}
+		failure := journal.Failure{
 			Class: deadletter.DependencyDown, Service: "payments", Origin: down, Retention: lifetimes.TTL,
 		}
-		if err := queue.Move(deadletter.Arrival(id, down.Add(time.Minute), "operator", failure)); err != nil {
+		if err := queue.Move(journal.Arrival(id, down.Add(time.Minute), "operator", failure)); err != nil {
 			return err
 		}
 	}
@@ -70,15 +71,15 @@ func paymentsOutage(journal string) error {
 		return err
 	}
 
-	approved, err := queue.ApproveBy(&deadletter.Policy{
+	approved, err := queue.ApproveBy(&journal.Policy{
 		Name: "payments-down", ApprovedBy: "on-call lead", Service: "payments", Class: deadletter.DependencyDown,
-		From: deadletter.Timestamp(down), To: deadletter.Timestamp(down.Add(30 * time.Minute)), Max: 500,
+		From: journal.Timestamp(down), To: journal.Timestamp(down.Add(30 * time.Minute)), Max: 500,
 	}, now)
 	if err != nil {
 		return err
 	}
-	replayer, err := deadletter.NewReplayer(queue, claims,
-		deadletter.ReplayerOptions{Actor: "redrive", Schema: checkCents, Clock: clock})
+	replayer, err := journal.NewReplayer(queue, claims,
+		journal.ReplayerOptions{Actor: "redrive", Schema: checkCents, Clock: clock})
 	if err != nil {
 		return err
 	}
