@@ -402,8 +402,10 @@ func (tr *trials) busiest(rates []float64, w trialWindow, trial int) (highest fl
 	}
 	noise := w.noise[tr.hashes[trial][1]%draws:]
 	for consumer, rate := range rates {
-		// This consumer cannot become the busiest, which saves a square root.
-		if rate <= 0 || rate <= highest && noise[consumer] <= 0 {
+		// Most consumers cannot become the busiest. The variance is at most dispersion × rate, so comparing squares shows
+		// that without a square root.
+		gap, z := highest-rate, noise[consumer]
+		if gap >= 0 && gap*gap > w.dispersion*rate*z*math.Abs(z) || rate <= 0 {
 			continue
 		}
 		// Independent arrivals give a rate the variance dispersion × rate. But the total rate is given, so only the
@@ -413,7 +415,7 @@ func (tr *trials) busiest(rates []float64, w trialWindow, trial int) (highest fl
 		if !tr.measured {
 			deviation = min(deviation, weights.maxSamplingError*rate)
 		}
-		highest = max(highest, rate+deviation*noise[consumer])
+		highest = max(highest, rate+deviation*z)
 	}
 	return highest
 }
