@@ -27,7 +27,7 @@ const Significance = 0.01
 
 const (
 	// fewKeysPerPartition is the mean below which the number of keys is the problem. Under a perfect hash, a partition
-	// that expects k keys gets k ± √k, so even 10 equal keys per partition vary by 32%. A higher one would hide more
+	// that expects k keys gets k ± √k, so even 10 equal keys per partition vary by 32%. A higher limit would hide more
 	// hot keys behind the verdict FewKeys.
 	fewKeysPerPartition = 10
 	// hotKeyExcess is the lowest HotKey.ExcessShare of a key that causes the imbalance. At one half, the key matters as
