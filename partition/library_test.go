@@ -68,6 +68,7 @@ func TestLibraryDefaults(t *testing.T) {
 		assert.Equal(t, l.Overflow, l == partition.Java || l == partition.KafkaStreams || l == partition.FranzGo, l.Name)
 	}
 	assert.Equal(t, partition.KafkaStreams.CommitInterval.Milliseconds(), int64(30_000))
+	assert.Equal(t, partition.FranzGo.Share.Poll.Records, int64(500))
 }
 
 func TestLibrariesOutsideTheTable(t *testing.T) {

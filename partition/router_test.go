@@ -522,3 +522,8 @@ func TestSeedDeterminesUnkeyedPartitions(t *testing.T) {
 		}
 	}
 }
+
+func TestRejectedKeyIsShortened(t *testing.T) {
+	_, err := NewMapping(client(t, "kinesis"), javaUnkeyed)(table(t, strings.Repeat("a", 300)), 3)
+	assert.ErrorContains(t, err, fmt.Sprintf("key 0, %q: longer than", strings.Repeat("a", 80)))
+}

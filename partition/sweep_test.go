@@ -3,6 +3,7 @@ package partition
 import (
 	"context"
 	"errors"
+	"flag"
 	"fmt"
 	"math"
 	"math/rand/v2"
@@ -11,11 +12,10 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
-
-	"flag"
 	"time"
 
 	"github.com/google/go-cmp/cmp"
+	"gotest.tools/v3/assert"
 	"pgregory.net/rapid"
 )
 
@@ -215,9 +215,10 @@ func TestSweepCounts(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, keys := range []int{0, 1, 3, 5000} {
+	for _, keys := range []int{0, 1, 2, 3, 5000} {
 		table := weighted(t, random, keys, func() int64 { return random.Int64N(10) })
 		checkSweep(t, table, java, []int{1})
+		checkSweep(t, table, Jump(), []int{3})
 		checkSweep(t, table, java, []int{7, 13, 40_000, 80_000, huge})
 		var calls atomic.Int64
 		if err := NewDigests(table, java).Sweep(context.Background(), table, []int{6, 12, 6}, func(Histogram) { calls.Add(1) }); err != nil || calls.Load() != 2 {
@@ -303,4 +304,18 @@ func BenchmarkSweep(b *testing.B) {
 	b.ReportMetric(float64(modulo)/float64(sweep), "x-modulo")
 	b.ReportMetric(float64(recordsOnly)/float64(sweep), "x-modulo-records")
 	b.ReportMetric(0, "ns/op")
+}
+
+// A worker holds all histograms of a batch at once, so the batches bound the memory.
+func TestBatchesDivideTheBins(t *testing.T) {
+	for _, row := range []struct {
+		bins, workers int
+		want          []int // histograms per batch
+	}{{10, 1, []int{6}}, {10, 2, []int{3, 3}}, {1 << 19, 1, []int{4, 2}}, {1 << 22, 1, []int{1, 1, 1, 1, 1, 1}}} {
+		var got []int
+		for _, batch := range batched(slices.Repeat([]countGroup{{bins: row.bins}}, 6), row.workers) {
+			got = append(got, len(batch))
+		}
+		assert.DeepEqual(t, got, row.want)
+	}
 }
