@@ -6,6 +6,8 @@ import (
 	"slices"
 	"testing"
 
+	"gotest.tools/v3/assert"
+
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/salting"
 )
@@ -76,4 +78,10 @@ func TestChooseSalts(t *testing.T) {
 			t.Errorf("%s: got %v, want an error", name, salts)
 		}
 	}
+}
+
+func TestChooseSaltsGivesUp(t *testing.T) {
+	constant := partition.FromFunc("constant", func([]byte, int) int { return 0 })
+	_, err := salting.ChooseSalts(partition.Topic{Client: constant, Partitions: 3}, []byte("a"), []int{0, 2})
+	assert.ErrorContains(t, err, "the first 300 salts miss 1 of the partitions")
 }

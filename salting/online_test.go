@@ -5,6 +5,8 @@ import (
 	"strings"
 	"testing"
 
+	"gotest.tools/v3/assert"
+
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/salting"
 	"github.com/keyspread/keyspread/salting/hotkeys"
@@ -147,4 +149,22 @@ func TestDetectionErrors(t *testing.T) {
 			t.Errorf("error %v, want %q", err, want)
 		}
 	}
+}
+
+// A keySpy also remembers the batches of RouteKey.
+type keySpy struct{ spy }
+
+func (s *keySpy) RouteKey(_ []byte, b *partition.Batch) int32 {
+	s.Route(b, nil)
+	return 0
+}
+
+func TestDetectedKeysKeepTheirRecord(t *testing.T) {
+	s := new(keySpy)
+	wrapped := func(*partition.KeyTable, int) (partition.Router, error) { return s, nil }
+	r := build(t, salting.Salted{Detect: hotkeys.Always{}, Salts: 2}.Builder(wrapped), users(t, 3), 5)
+	route(r, batch(1, 2))
+	assert.DeepEqual(t, s.last, partition.Batch{First: 1, Time: []int64{1}, Key: []int32{2}, Entity: []int32{2}})
+	r.(partition.KeyRouter).RouteKey([]byte("other"), batch(7))
+	assert.DeepEqual(t, s.last.Entity, []int32{7})
 }
