@@ -65,8 +65,8 @@ type Balance struct {
 
 // A Window is the period in which one partition has the highest load of any partition at any time.
 type Window struct {
-	Imbalance float64   `json:"imbalance"` // that load / the mean load of a partition at the topic's peak
-	Partition int       `json:"partition"`
+	Imbalance float64   `json:"imbalance"`        // that load / the mean load of a partition at the topic's peak
+	Partition int       `json:"partition"`        // the one with that load, numbered from 0
 	Start     time.Time `json:"start,omitzero"`   // zero for generated traffic
 	Seconds   float64   `json:"seconds,omitzero"` // likewise
 }
