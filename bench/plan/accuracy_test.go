@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"gonum.org/v1/gonum/floats/scalar"
 	"gonum.org/v1/gonum/stat/distuv"
 	"gotest.tools/v3/assert"
 	"gotest.tools/v3/golden"
@@ -140,7 +141,7 @@ func (g *generator) checkPromises(t *testing.T, a *plan.Advice, s *traffic.Traff
 		asPlanned = g.utilisation(t, a.Routing, 5, p.Consumers, s)
 	}
 	// The planner divides the bytes of a salted key exactly, but a partitioner divides its records.
-	if alone > min(limit, p.Utilisation+0.03) || math.Abs(asPlanned-p.Utilisation) > 0.03+miss {
+	if alone > min(limit, p.Utilisation+0.03) || !scalar.EqualWithinAbs(asPlanned, p.Utilisation, 0.03+miss) {
 		t.Errorf("%s: the deployed plan has a utilisation of %.3f, and %.3f with one producer; promised %.3f",
 			p.Choice, asPlanned, alone, p.Utilisation)
 	}

@@ -4,11 +4,11 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"math"
 	"slices"
 	"testing"
 	"time"
 
+	"gonum.org/v1/gonum/floats/scalar"
 	"gotest.tools/v3/assert"
 
 	"github.com/keyspread/keyspread/bench/finding"
@@ -21,7 +21,7 @@ func assertFitsOwnInput(t *testing.T, a *plan.Advice, input *traffic.Traffic) {
 	t.Helper()
 	load, err := a.Apply(input, java(t))
 	assert.NilError(t, err)
-	assert.Check(t, load.Fits && math.Abs(load.Utilisation-a.Plans[0].Utilisation) < 1e-6,
+	assert.Check(t, load.Fits && scalar.EqualWithinAbs(load.Utilisation, a.Plans[0].Utilisation, 1e-6),
 		"got %+v, planned a utilisation of %g", load, a.Plans[0].Utilisation)
 }
 
@@ -49,7 +49,7 @@ func TestApply(t *testing.T) {
 		assert.Equal(t, a.Plans[0].Consumers, 1)
 		load, err := a.Apply(c.later, java(t))
 		assert.NilError(t, err)
-		assert.Check(t, math.Abs(load.Utilisation-c.want) < 0.002 && load.Fits == (c.want < 0.8), "%s: %+v", name, load)
+		assert.Check(t, scalar.EqualWithinAbs(load.Utilisation, c.want, 0.002) && load.Fits == (c.want < 0.8), "%s: %+v", name, load)
 		f, _ := finding.Find(load.Findings, finding.HiddenBursts)
 		assert.Check(t, (f.Total > 0 && f.Count == f.Total) == (name == "no times"), name)
 	}
@@ -73,7 +73,7 @@ func TestApplyToEachKindOfConsumer(t *testing.T) {
 		if choice == plan.Overflow {
 			want = busiestConsumer(t, a.Routing, 1, p.Consumers, later, placement.Records, time.Minute) / 60 / 20
 		}
-		assert.Check(t, !load.Fits && near(load.Utilisation, want, 0.02), "%s: %+v, want %g", choice, load, want)
+		assert.Check(t, !load.Fits && scalar.EqualWithinRel(load.Utilisation, want, 0.02), "%s: %+v, want %g", choice, load, want)
 	}
 }
 
@@ -84,7 +84,7 @@ func TestApplyGivesAKeyOneThread(t *testing.T) {
 	assert.Assert(t, a.Plans[0].Threads > 5, summary(a))
 	load, err := a.Apply(trace(t, 0, stream{"u", 500, 0, 120, 0.05, 1}, stream{"bot", 1, 0, 120, 1.0 / 30, 1}), java(t))
 	assert.NilError(t, err)
-	assert.Check(t, !load.Fits && near(load.Utilisation, 1.5, 0.02), "%+v", load)
+	assert.Check(t, !load.Fits && scalar.EqualWithinRel(load.Utilisation, 1.5, 0.02), "%+v", load)
 }
 
 // A load above the limit fits only if the sample is too small to be sure of it.
@@ -111,9 +111,9 @@ func TestBursts(t *testing.T) {
 		key, partition, doubts, err := plan.Bursts(trace(t, 0, c.streams...), java(t).Resized(4), nil, placement.Records)
 		assert.NilError(t, err)
 		assert.Check(t, doubts == nil, name)
-		assert.Check(t, math.Abs(key.Share-c.want) < 0.02, "%s: %+v", name, key)
+		assert.Check(t, scalar.EqualWithinAbs(key.Share, c.want, 0.02), "%s: %+v", name, key)
 		if c.want > 0 { // The key's partition also has a quarter of the other half.
-			assert.Check(t, key.Key.Reveal() == "bot0" && math.Abs(partition.Share-0.625) < 0.03, "%s: %+v", name, partition)
+			assert.Check(t, key.Key.Reveal() == "bot0" && scalar.EqualWithinAbs(partition.Share, 0.625, 0.03), "%s: %+v", name, partition)
 		}
 	}
 }
@@ -150,24 +150,20 @@ func TestSimulationFieldsAreNotIgnored(t *testing.T) {
 		assert.NilError(t, err)
 		return a.Demand.Rate, b
 	}
-	about := func(got, want float64) {
-		t.Helper()
-		assert.Check(t, got > 0.95*want && got < 1.05*want, "got %v, want %v", got, want)
-	}
 	rate, b := shaped(func(s *traffic.Traffic) { s.Hot = []traffic.HotKey{{Key: "bot", Rate: 500}} })
-	about(rate, 1000)
-	about(b.TopKeys[0].Share, 0.5)
+	assert.Check(t, scalar.EqualWithinRel(rate, 1000, 0.03), rate)
+	assert.Check(t, scalar.EqualWithinRel(b.TopKeys[0].Share, 0.5, 0.03), b.TopKeys[0].Share)
 	rate, _ = shaped(func(s *traffic.Traffic) { s.Speed = 3 })
-	about(rate, 1500)
+	assert.Check(t, scalar.EqualWithinRel(rate, 1500, 0.03), rate)
 	_, b = shaped(func(s *traffic.Traffic) { s.NullShare = 0.5 })
-	about(float64(b.Undecided[0].Records), 15_000)
+	assert.Check(t, scalar.EqualWithinRel(float64(b.Undecided[0].Records), 15_000, 0.03), float64(b.Undecided[0].Records))
 	_, b = shaped(func(s *traffic.Traffic) { s.Key, s.Tenants.Count = traffic.ByTenant, 3 })
 	assert.Equal(t, b.Keys, 3)
 	assert.Equal(t, b.TenantCount, 3)
 	_, b = shaped(func(s *traffic.Traffic) { s.Sizes = traffic.FixedSize(100) })
 	assert.Equal(t, b.Bytes, 100*b.Records)
 	_, b = shaped(func(s *traffic.Traffic) { s.Duration = 30 * time.Second })
-	about(float64(b.Records), 15_000)
+	assert.Check(t, scalar.EqualWithinRel(float64(b.Records), 15_000, 0.03), float64(b.Records))
 }
 
 func TestCoarseTimesHideBursts(t *testing.T) {
@@ -213,7 +209,7 @@ func TestBurstOfManyKeys(t *testing.T) {
 	assert.NilError(t, err)
 	key, partition, _, err := plan.Bursts(recorded, topic, nil, placement.Records)
 	assert.NilError(t, err)
-	assert.Check(t, key.Share == 0 && partition.Partition == 2 && math.Abs(partition.Share-0.625) < 0.03, "%+v", partition)
+	assert.Check(t, key.Share == 0 && partition.Partition == 2 && scalar.EqualWithinAbs(partition.Share, 0.625, 0.03), "%+v", partition)
 }
 
 // The topic has 1,000/s, evenly on 12 partitions. The limit of a consumer is 80% of its throughput.

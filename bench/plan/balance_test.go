@@ -2,11 +2,11 @@ package plan_test
 
 import (
 	"fmt"
-	"math"
 	"slices"
 	"testing"
 	"time"
 
+	"gonum.org/v1/gonum/floats/scalar"
 	"gotest.tools/v3/assert"
 
 	"github.com/keyspread/keyspread/bench"
@@ -41,26 +41,22 @@ func TestNullKeysCountInEveryWindow(t *testing.T) {
 	}
 	recorded, err := traffic.FromRecords(slices.Values(records))
 	assert.NilError(t, err)
-	check := func(name string, got, want float64) {
-		t.Helper()
-		assert.Check(t, math.Abs(got-want) < 0.01, "%s: got %v, want %v", name, got, want)
-	}
 
 	window, err := plan.BusiestWindow(recorded, topic, placement.Records)
 	assert.NilError(t, err)
-	check("busiest window", window.Imbalance, 2.5)
+	assert.Check(t, scalar.EqualWithinAbs(window.Imbalance, 2.5, 0.01), window.Imbalance)
 	assert.Check(t, window.Start.Unix() == 120 && window.Seconds == 60, "%+v", window)
 
 	ofKey, ofPartition, _, err := plan.Bursts(recorded, topic, nil, placement.Records)
 	assert.NilError(t, err)
-	check("burst of the key", ofKey.Share, 0.5)
-	check("burst of the partition", ofPartition.Share, 0.625)
+	assert.Check(t, scalar.EqualWithinAbs(ofKey.Share, 0.5, 0.01), ofKey.Share)
+	assert.Check(t, scalar.EqualWithinAbs(ofPartition.Share, 0.625, 0.01), ofPartition.Share)
 
 	results, err := bench.Run(t.Context(), &bench.Experiment{
 		Traffic: recorded, Topic: topic, Group: bench.Group{Service: sim.Service{Rate: 1000}},
 	})
 	assert.NilError(t, err)
-	check("simulated share", results[0].HeavyKeys[0].PeakShare, 0.5)
+	assert.Check(t, scalar.EqualWithinAbs(results[0].HeavyKeys[0].PeakShare, 0.5, 0.01), results[0].HeavyKeys[0].PeakShare)
 
 	table := salting.Table{{KeyText: partition.TextOf("bot"), Partitions: []int{0, 3}}}
 	routing := &deploy.Plan{Schema: deploy.Schema, Client: "java", Partitions: 4, Table: table}

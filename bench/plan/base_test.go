@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"testing"
 
+	"gonum.org/v1/gonum/floats/scalar"
 	"gotest.tools/v3/assert"
 
 	"github.com/keyspread/keyspread/bench/finding"
@@ -33,8 +34,8 @@ func TestDeployedPlanIsToday(t *testing.T) {
 			assert.Equal(t, today.Remedy(), before.Remedy())
 			assert.Equal(t, today.Consumers, before.Consumers)
 			assert.Equal(t, today.KeepsOrder, before.KeepsOrder)
-			assert.Check(t, near(today.Utilisation, before.Utilisation, 1e-6), summary(again))
-			assert.Check(t, near(today.Cost, before.Cost-before.Costs.Effort, 1e-6), "%+v %+v", today.Costs, before.Costs)
+			assert.Check(t, scalar.EqualWithinRel(today.Utilisation, before.Utilisation, 1e-6), summary(again))
+			assert.Check(t, scalar.EqualWithinRel(today.Cost, before.Cost-before.Costs.Effort, 1e-6), "%+v %+v", today.Costs, before.Costs)
 			assert.Equal(t, *today.KeysMovedShare, 0.0)
 			before.Simulation.KeysMovedShare = today.Simulation.KeysMovedShare // The count of today has changed.
 			assert.DeepEqual(t, today.Simulation.Summary, before.Simulation.Summary)
@@ -42,7 +43,7 @@ func TestDeployedPlanIsToday(t *testing.T) {
 
 			load, err := again.Apply(keys, java(t))
 			assert.NilError(t, err)
-			assert.Check(t, load.Fits && near(load.Utilisation, before.Utilisation, 1e-6), "%+v", load)
+			assert.Check(t, load.Fits && scalar.EqualWithinRel(load.Utilisation, before.Utilisation, 1e-6), "%+v", load)
 		})
 	}
 }
@@ -77,8 +78,8 @@ func TestSecondHotKeyMovesOnlyItsNeighbours(t *testing.T) {
 	assert.Assert(t, p.Feasible && a.Today.Utilisation > 1, summary(a))
 	want := deploy.IsolatedKeys{{KeyText: partition.TextOf(second), Partitions: []int{today(second)}}, isolated[0]}
 	assert.DeepEqual(t, a.Routing.Isolated, want)
-	assert.Check(t, near(*p.KeysMovedShare, neighbours/8002, 1e-9), *p.KeysMovedShare)
-	assert.Check(t, near(*p.RecordsMovedShare, 10*neighbours/92_500, 1e-9), *p.RecordsMovedShare)
+	assert.Check(t, scalar.EqualWithinRel(*p.KeysMovedShare, neighbours/8002, 1e-9), *p.KeysMovedShare)
+	assert.Check(t, scalar.EqualWithinRel(*p.RecordsMovedShare, 10*neighbours/92_500, 1e-9), *p.RecordsMovedShare)
 }
 
 // More consumers need no change to the producers, but more partitions make the routing invalid.
@@ -109,7 +110,7 @@ func TestRoutedKeyHasGone(t *testing.T) {
 		again, err := plan.Review(t.Context(), later, java(t), d)
 		assert.NilError(t, err)
 		today := again.Find(plan.Today)
-		assert.Check(t, near(today.Simulation.MeanUtilisation, today.Utilisation, 0.03), summary(again))
+		assert.Check(t, scalar.EqualWithinRel(today.Simulation.MeanUtilisation, today.Utilisation, 0.03), summary(again))
 		assert.Equal(t, today.Utilisation > 0.57, choice == plan.Isolated, "the reserved partition takes no other key")
 	}
 }
@@ -122,7 +123,7 @@ func TestIsolatedKeysAreSimulatedInPlace(t *testing.T) {
 	d := plan.Demand{Rate: 3000, ConsumerRate: 1000, Partitions: 12, Consumers: 6, MaxConsumers: 6, Choice: plan.Isolated}
 	p := advise(t, weighted(t, records), d).Plans[0]
 	assert.Equal(t, len(p.HotKeys), 3)
-	assert.Check(t, near(p.Simulation.MeanUtilisation, p.Utilisation, 0.02), p.Simulation.MeanUtilisation)
+	assert.Check(t, scalar.EqualWithinRel(p.Simulation.MeanUtilisation, p.Utilisation, 0.02), p.Simulation.MeanUtilisation)
 }
 
 func TestDedicatedTenantHasGone(t *testing.T) {
@@ -143,7 +144,7 @@ func TestHorizonStays(t *testing.T) {
 	for rate, want := range map[float64]float64{1000: 4000, 4000: 8000, 9000: 9000} {
 		d.Rate = rate
 		again := advise(t, keys, d)
-		assert.Check(t, near(again.Need.Rate, want, 1e-6), "at %v: %v", rate, again.Need.Rate)
+		assert.Check(t, scalar.EqualWithinRel(again.Need.Rate, want, 1e-6), "at %v: %v", rate, again.Need.Rate)
 		assert.Equal(t, again.Plans[0].Partitions, first.Plans[0].Partitions)
 	}
 }

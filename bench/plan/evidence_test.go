@@ -2,10 +2,10 @@ package plan_test
 
 import (
 	"fmt"
-	"math"
 	"slices"
 	"testing"
 
+	"gonum.org/v1/gonum/floats/scalar"
 	"gotest.tools/v3/assert"
 
 	"github.com/keyspread/keyspread/bench/plan"
@@ -34,7 +34,7 @@ func TestResizesFollowTheory(t *testing.T) {
 			gcd, rest = rest, gcd%rest
 		}
 		want := 1 - float64(gcd)/float64(r.Partitions)
-		assert.Check(t, math.Abs(r.KeysMovedShare-want) < 0.015, "got %+v, want %.3f", r, want)
+		assert.Check(t, scalar.EqualWithinAbs(r.KeysMovedShare, want, 0.015), "got %+v, want %.3f", r, want)
 	}
 	assert.Equal(t, e.Formula.Consumers, 75) // 60,000/s at 80% of 1,000/s each
 	assert.Check(t, e.Ordering.Salting == nil, "no key is hot")
@@ -43,11 +43,11 @@ func TestResizesFollowTheory(t *testing.T) {
 // The busiest of n partitions has the whale's 5%, and about 1/n of the rest.
 func TestCapacityFollowsTheory(t *testing.T) {
 	e := review(t, withWhale(t, 30_000, 0.05), plan.Demand{Rate: 300, ConsumerRate: 100}).Evidence
-	assert.Check(t, near(e.KeyCeiling, 80/0.05, 0.001), e.KeyCeiling)
+	assert.Check(t, scalar.EqualWithinRel(e.KeyCeiling, 80/0.05, 0.001), e.KeyCeiling)
 	assert.Assert(t, len(e.Capacity) > 3)
 	for _, c := range e.Capacity {
 		n := float64(c.Partitions)
-		assert.Check(t, near(c.Formula, 80*n, 1e-9) && near(c.Hashing, 80/(0.05+0.95/n), 0.03), "%+v", c)
+		assert.Check(t, scalar.EqualWithinRel(c.Formula, 80*n, 1e-9) && scalar.EqualWithinRel(c.Hashing, 80/(0.05+0.95/n), 0.03), "%+v", c)
 	}
 }
 
@@ -62,7 +62,7 @@ func TestOrderingOfOneHotKey(t *testing.T) {
 			assert.Equal(t, o.Hashing, plan.Trade{Choice: plan.Partitions, Utilisation: a.Today.Utilisation})
 			assert.Equal(t, loads[0].Utilisation, a.Today.Utilisation)
 			assert.Equal(t, loads[0].Key.Reveal(), "whale")
-			assert.Check(t, near(loads[0].KeyUtilisation, whale, 1e-6), "%+v", loads[0])
+			assert.Check(t, scalar.EqualWithinRel(loads[0].KeyUtilisation, whale, 1e-6), "%+v", loads[0])
 			assert.Equal(t, loads[1].KeyUtilisation, 0.0)
 
 			var salts []int
@@ -76,19 +76,19 @@ func TestOrderingOfOneHotKey(t *testing.T) {
 					}
 					onPartition[at]++
 				}
-				assert.Check(t, near(s.Utilisation, others+whale*slices.Max(onPartition)/float64(s.Salts), 0.05), "%+v", s)
+				assert.Check(t, scalar.EqualWithinRel(s.Utilisation, others+whale*slices.Max(onPartition)/float64(s.Salts), 0.05), "%+v", s)
 				// Only the whale loses its order.
 				assert.Check(t, s.ReorderedShare > 0.1 && s.ReorderedShare < 1.0/3, "%+v", s)
 			}
 			assert.DeepEqual(t, salts, []int{2, 4, 8, 12, 12})
 			// The plan salts the whale over all partitions too, and is simulated with every key.
 			salted, last := a.Find(plan.Salted), o.Salting[len(o.Salting)-1]
-			assert.Check(t, near(last.ReorderedShare, *salted.ReorderedShare, 0.03), "%+v", last)
+			assert.Check(t, scalar.EqualWithinRel(last.ReorderedShare, *salted.ReorderedShare, 0.03), "%+v", last)
 
 			wants := map[plan.Choice]float64{plan.Isolated: whale, plan.Overflow: 0.72, plan.NoKey: 0.5}
 			for choice, want := range wants {
 				got := o.Others[slices.IndexFunc(o.Others, func(t plan.Trade) bool { return t.Choice == choice })]
-				assert.Check(t, near(got.Utilisation, want, 0.01), "%+v", got)
+				assert.Check(t, scalar.EqualWithinRel(got.Utilisation, want, 0.01), "%+v", got)
 				assert.Equal(t, got.ReorderedShare > 0, choice.Reorders())
 			}
 		})

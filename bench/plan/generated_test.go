@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"gonum.org/v1/gonum/floats/scalar"
 	"gotest.tools/v3/assert"
 
 	"github.com/keyspread/keyspread/bench/plan"
@@ -31,13 +32,13 @@ func TestKeyMargin(t *testing.T) {
 			a, err := plan.Advise(t.Context(), described(t, "keys=50k,top-key=0.3%"), java(t), d)
 			assert.NilError(t, err)
 			m := a.KeyMargin
-			assert.Assert(t, near(m.Assumed, 0.003, 0.01) && m.Assumed < m.Limit && m.Limit < m.Overload, "%+v", m)
+			assert.Assert(t, scalar.EqualWithinRel(m.Assumed, 0.003, 0.01) && m.Assumed < m.Limit && m.Limit < m.Overload, "%+v", m)
 			for share, want := range map[float64]float64{m.Limit: 0.8, m.Overload: 1} {
 				later, err := traffic.KeySpace{KeyCount: keys, TopKey: share, Records: 1e9}.Traffic(2, traffic.EveryKey)
 				assert.NilError(t, err)
 				load, err := a.Apply(later, java(t))
 				assert.NilError(t, err)
-				assert.Check(t, near(load.Utilisation, want, 0.02), "a key of %g gives %g", share, load.Utilisation)
+				assert.Check(t, scalar.EqualWithinRel(load.Utilisation, want, 0.02), "a key of %g gives %g", share, load.Utilisation)
 			}
 		})
 	}
@@ -56,8 +57,8 @@ func TestPlanSeesEveryBurstOfAScenario(t *testing.T) {
 	assert.NilError(t, err)
 	a, err := plan.Review(t.Context(), expected, java(t), plan.Demand{ConsumerRate: 1000, Partitions: 12})
 	assert.NilError(t, err)
-	assert.Check(t, near(a.Need.Rate, 5000, 0.001), a.Need.Rate)
-	assert.Check(t, a.Oversized.Key.Reveal() == "late" && near(a.Oversized.Utilisation, 1.5, 0.001), "%+v", a.Oversized)
+	assert.Check(t, scalar.EqualWithinRel(a.Need.Rate, 5000, 0.001), a.Need.Rate)
+	assert.Check(t, a.Oversized.Key.Reveal() == "late" && scalar.EqualWithinRel(a.Oversized.Utilisation, 1.5, 0.001), "%+v", a.Oversized)
 
 	// Generated traffic has no dates, and is no evidence about itself.
 	assert.Check(t, a.Window == nil && a.Evidence.Timeline == nil)
@@ -86,7 +87,7 @@ func TestTodayCanHaveThreads(t *testing.T) {
 	assert.NilError(t, err)
 	today := a.Plans[0]
 	assert.Check(t, today.Choice == plan.Today && today.Threads == 8 && today.Costs.Effort == 0, summary(a))
-	assert.Check(t, near(today.Utilisation, today.Simulation.MeanUtilisation, 0.03) && today.Utilisation < 0.8)
+	assert.Check(t, scalar.EqualWithinRel(today.Utilisation, today.Simulation.MeanUtilisation, 0.03) && today.Utilisation < 0.8)
 
 	d.Rate *= 1.5
 	a, err = plan.Advise(t.Context(), input, java(t), d)

@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"gonum.org/v1/gonum/floats/scalar"
 	"gotest.tools/v3/assert"
 
 	"github.com/keyspread/keyspread/bench/finding"
@@ -31,7 +32,7 @@ func TestOverflowLatencyOfAShortTrace(t *testing.T) {
 		return *a.Plans[0].LatencyP99Seconds
 	}
 	short, long := p99(90), p99(1200)
-	assert.Assert(t, near(short, long, 0.15), "%g s and %g s", short, long)
+	assert.Assert(t, scalar.EqualWithinRel(short, long, 0.15), "%g s and %g s", short, long)
 }
 
 // Rows with several records cannot go through the router, so their load is estimated. It must agree with the router.
@@ -55,7 +56,7 @@ func TestOverflowEstimateAgreesWithRouter(t *testing.T) {
 		want := busiestConsumer(t, a.Routing, 1, a.Plans[0].Consumers, records, placement.Records, time.Minute) / 60 / 100
 		load, err := a.Apply(withKey(c.rate, c.from, c.to, 5), java(t))
 		assert.NilError(t, err)
-		assert.Check(t, near(load.Utilisation, want, 0.05), "%s: estimated %.3f, routed %.3f", name, load.Utilisation, want)
+		assert.Check(t, scalar.EqualWithinRel(load.Utilisation, want, 0.05), "%s: estimated %.3f, routed %.3f", name, load.Utilisation, want)
 	}
 }
 

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
+	"gonum.org/v1/gonum/floats/scalar"
 	"gotest.tools/v3/assert"
 
 	"github.com/keyspread/keyspread/bench"
@@ -108,9 +109,6 @@ func summary(a *plan.Advice) (text string) {
 	return text
 }
 
-// near reports whether got is within a fraction of want.
-func near(got, want, tolerance float64) bool { return math.Abs(got-want) <= tolerance*want }
-
 func bytesPerSecond(rate float64) units.Rate { return units.Rate{PerSecond: rate, Bytes: true} }
 
 // The expected count is max(T/P, T/C) for topic rate T, partition throughput P and consumer throughput C.
@@ -162,14 +160,14 @@ func TestHotKey(t *testing.T) {
 		t.Errorf("the formula gives %d, want 4", a.Need.Partitions)
 	}
 	if p := a.Plans[0]; !p.Feasible || p.Partitions != 4 || len(p.HotKeys[0].Partitions) != 4 ||
-		math.Abs(p.HottestRate-25e6) > 1 {
+		!scalar.EqualWithinAbs(p.HottestRate, 25e6, 1) {
 		t.Errorf("got %+v, want 4 partitions, 4 salts and 25 MB/s", p)
 	}
 	for _, choice := range []plan.Choice{plan.Today, plan.Partitions, plan.Pinned, plan.Isolated} {
 		assert.Equal(t, planFor(t, a, choice).Obstacle, plan.KeyTooLarge, choice)
 	}
-	assert.Check(t, near(planFor(t, a, plan.Today).HottestRate, 70e6, 1e-9))
-	assert.Check(t, a.Oversized.Key.Reveal() == "whale" && near(a.Oversized.Rate, 60e6, 1e-9), "%+v", a.Oversized)
+	assert.Check(t, scalar.EqualWithinRel(planFor(t, a, plan.Today).HottestRate, 70e6, 1e-9))
+	assert.Check(t, a.Oversized.Key.Reveal() == "whale" && scalar.EqualWithinRel(a.Oversized.Rate, 60e6, 1e-9), "%+v", a.Oversized)
 }
 
 // Consumers must drain an outage's backlog while new records arrive.
@@ -234,7 +232,7 @@ func TestTopicNeverShrinks(t *testing.T) {
 		if p.Choice == plan.Isolated { // The neighbours of the whale move too.
 			want += (1 - want) / float64(p.Partitions)
 		}
-		if p.Partitions < 12 || p.KeysMovedShare == nil || math.Abs(*p.KeysMovedShare-want) > 0.03 {
+		if p.Partitions < 12 || p.KeysMovedShare == nil || !scalar.EqualWithinAbs(*p.KeysMovedShare, want, 0.03) {
 			t.Errorf("%s on %d partitions: %+v, want a moved key share of %.2f", p.Choice, p.Partitions, p, want)
 		}
 	}
@@ -289,7 +287,7 @@ func TestPlansMeetGoals(t *testing.T) {
 			if p.Choice == plan.Overflow { // The router starts without any history.
 				tolerance += p.Utilisation * a.Routing.Overflow.DecaySeconds / 30
 			}
-			if math.Abs(r.MeanUtilisation-p.Utilisation) > tolerance || math.Abs(*r.Imbalance-p.Imbalance) > 0.05*p.Imbalance {
+			if !scalar.EqualWithinAbs(r.MeanUtilisation, p.Utilisation, tolerance) || !scalar.EqualWithinRel(*r.Imbalance, p.Imbalance, 0.05) {
 				t.Errorf("%s, %s over %d: utilisation %.3f and imbalance %.3f, planned %.3f and %.3f",
 					want, p.Choice, p.Partitions, r.MeanUtilisation, *r.Imbalance, p.Utilisation, p.Imbalance)
 			}
@@ -329,7 +327,7 @@ func TestPlanIsDeployed(t *testing.T) {
 	if best.Choice != plan.Salted || loaded.Partitions != best.Partitions {
 		t.Fatalf("planned %s over %d, loaded %d partitions", best.Choice, best.Partitions, loaded.Partitions)
 	}
-	if heaviest := slices.Max(load) / total * 10_000; math.Abs(heaviest-best.HottestRate) > 0.03*best.HottestRate {
+	if heaviest := slices.Max(load) / total * 10_000; !scalar.EqualWithinRel(heaviest, best.HottestRate, 0.03) {
 		t.Errorf("the busiest partition receives %.0f/s, planned %.0f/s", heaviest, best.HottestRate)
 	}
 }
@@ -366,7 +364,7 @@ func TestAssignorOfTheGroup(t *testing.T) {
 		a, err := plan.Advise(t.Context(), &traffic.Traffic{Keys: weighted(t, records)}, partition.Topic{Client: client}, d)
 		assert.NilError(t, err)
 		today := a.Find(plan.Today)
-		assert.Check(t, near(today.Utilisation, c.want, 0.03) && near(today.Simulation.Utilisation, c.want, 0.03),
+		assert.Check(t, scalar.EqualWithinRel(today.Utilisation, c.want, 0.03) && scalar.EqualWithinRel(today.Simulation.Utilisation, c.want, 0.03),
 			"%+v: calculated %.3f, simulated %.3f", c, today.Utilisation, today.Simulation.Utilisation)
 	}
 }
@@ -381,7 +379,7 @@ func TestIsolatedPartition(t *testing.T) {
 		a := advise(t, keys, plan.Demand{Rate: 9900, ConsumerRate: 950, Partitions: today, Choice: plan.Isolated, Utilisation: 0.95})
 		p := a.Plans[0]
 		assert.Check(t, len(p.HotKeys) == 1 && p.Partitions == want, summary(a))
-		assert.Check(t, (math.Abs(*p.KeysMovedShare-1.0/16) < 0.01) == (want == today), *p.KeysMovedShare)
+		assert.Check(t, (scalar.EqualWithinAbs(*p.KeysMovedShare, 1.0/16, 0.01)) == (want == today), *p.KeysMovedShare)
 		assertFitsOwnInput(t, a, &traffic.Traffic{Keys: keys})
 	}
 }
@@ -394,7 +392,7 @@ func TestLatencyTarget(t *testing.T) {
 	}
 	d.LatencyP99Seconds = 0.4
 	a := advise(t, keys, d)
-	if p := a.Plans[0]; p.Obstacle != plan.TooSlow || math.Abs(a.Need.ProcessingP99Seconds-0.46) > 0.01 {
+	if p := a.Plans[0]; p.Obstacle != plan.TooSlow || !scalar.EqualWithinAbs(a.Need.ProcessingP99Seconds, 0.46, 0.01) {
 		t.Errorf("got %+v, want an infeasible plan that names the processing time", p)
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"testing"
 
+	"gonum.org/v1/gonum/floats/scalar"
 	"gotest.tools/v3/assert"
 
 	"github.com/keyspread/keyspread/bench/plan"
@@ -130,7 +131,7 @@ func TestPlanningAgainChangesNothing(t *testing.T) {
 		again := r.planner(func(d *plan.Demand) { *d = deployed }).Cheapest(r.Context())
 		assert.Assert(r, again != nil, "%+v", before)
 		same := again.Partitions == before.Partitions && again.Consumers == before.Consumers && again.Threads == before.Threads
-		kept := again.Choice == plan.Today && near(again.Utilisation, before.Utilisation, 1e-6)
+		kept := again.Choice == plan.Today && scalar.EqualWithinRel(again.Utilisation, before.Utilisation, 1e-6)
 		knownMiss := again.Choice == plan.Overflow && again.Consumers == r.demand.MaxConsumers &&
 			again.Partitions > again.Consumers*again.Threads && again.Partitions != r.demand.Partitions
 		assert.Check(r, same && (kept || knownMiss), "%+v, and then %+v", before, again)
@@ -183,11 +184,11 @@ func TestSearchFindsTheCheapest(t *testing.T) {
 func TestCostTerms(t *testing.T) {
 	d := plan.Demand{Rate: 5000, ConsumerRate: 1000, Partitions: 4, Consumers: 2, Choice: plan.Isolated}
 	p := advise(t, withWhale(t, 20_000, 0.18), d).Plans[0]
-	assert.Assert(t, p.Feasible && p.Partitions > 4 && near(p.Utilisation, 0.9, 0.001), "%+v", p)
+	assert.Assert(t, p.Feasible && p.Partitions > 4 && scalar.EqualWithinRel(p.Utilisation, 0.9, 0.001), "%+v", p)
 	n, consumers := float64(p.Partitions), float64(p.Consumers)
-	assert.Check(t, near(p.Costs.Running, consumers+n/10+consumers/32, 1e-9), "%+v", p.Costs)
+	assert.Check(t, scalar.EqualWithinRel(p.Costs.Running, consumers+n/10+consumers/32, 1e-9), "%+v", p.Costs)
 	assert.Check(t, p.Costs.Effort == 1+10+10 && p.Costs.Reordering == 0, "%+v", p.Costs)
-	assert.Check(t, near(p.Costs.Excess, 25*0.5, 0.01) && near(p.Costs.Risk, 25*p.Risk, 1e-9), "%+v", p.Costs)
+	assert.Check(t, scalar.EqualWithinRel(p.Costs.Excess, 25*0.5, 0.01) && scalar.EqualWithinRel(p.Costs.Risk, 25*p.Risk, 1e-9), "%+v", p.Costs)
 	assert.Equal(t, p.Cost, p.Costs.Total())
 }
 
@@ -220,7 +221,7 @@ func TestRiskAgreesWithRenamedKeys(t *testing.T) {
 		assert.NilError(t, err)
 		today := p.Cheapest(t.Context())
 		assert.Assert(t, today != nil, "%+v", c)
-		assert.Check(t, want > 0.02 && math.Abs(today.Risk-want) < 0.06, "%+v: the risk is %.3f, want %.3f", c, today.Risk, want)
+		assert.Check(t, want > 0.02 && scalar.EqualWithinAbs(today.Risk, want, 0.06), "%+v: the risk is %.3f, want %.3f", c, today.Risk, want)
 	}
 }
 
@@ -241,7 +242,7 @@ func TestRiskOfATable(t *testing.T) {
 		p, err := plan.New(c.traffic, java(t), plan.Demand{Rate: 60, ConsumerRate: 20, Partitions: 12, Choice: plan.Salted})
 		assert.NilError(t, err)
 		risk := p.Cheapest(t.Context()).Risk
-		assert.Check(t, math.Abs(risk-c.risk) < 0.05, "%s: the risk is %.2f", name, risk)
+		assert.Check(t, scalar.EqualWithinAbs(risk, c.risk, 0.05), "%s: the risk is %.2f", name, risk)
 	}
 }
 

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"gonum.org/v1/gonum/floats/scalar"
 	"gotest.tools/v3/assert"
 
 	"github.com/keyspread/keyspread/bench/finding"
@@ -60,7 +61,7 @@ func TestNoKeyFreesTheThreads(t *testing.T) {
 	a := advise(t, withWhale(t, 2000, 0.25), d)
 	p := a.Plans[0]
 	assert.Assert(t, p.Choice == plan.NoKey && p.Feasible && p.Partitions == 3, summary(a))
-	assert.Check(t, near(p.Simulation.MeanUtilisation, p.Utilisation, 0.05), p.Simulation.MeanUtilisation)
+	assert.Check(t, scalar.EqualWithinRel(p.Simulation.MeanUtilisation, p.Utilisation, 0.05), p.Simulation.MeanUtilisation)
 	assert.Check(t, *p.LatencyP99Seconds < 1, *p.LatencyP99Seconds)
 }
 
@@ -84,13 +85,13 @@ func TestFaster(t *testing.T) {
 	factor := advise(t, keys, d).Faster.Factor
 	d.ConsumerRate *= factor
 	a := advise(t, keys, d)
-	assert.Check(t, a.Plans[0].Choice == plan.Today && near(a.Today.Utilisation, 0.8, 1e-6) && a.Faster == nil, summary(a))
+	assert.Check(t, a.Plans[0].Choice == plan.Today && scalar.EqualWithinRel(a.Today.Utilisation, 0.8, 1e-6) && a.Faster == nil, summary(a))
 
 	d.ConsumerRate = 500
 	d.PerThread = true
 	assert.Equal(t, advise(t, keys, d).Faster.Threads, int(math.Ceil(factor)))
 	hot := advise(t, withWhale(t, 5000, 0.1), d).Faster
-	assert.Check(t, hot.Threads == 0 && near(hot.KeyUtilisation, 1.8, 0.001), "%+v", hot)
+	assert.Check(t, hot.Threads == 0 && scalar.EqualWithinRel(hot.KeyUtilisation, 1.8, 0.001), "%+v", hot)
 }
 
 // Each limit is the only reason for a refusal, or for added partitions.
@@ -156,7 +157,7 @@ func TestThreads(t *testing.T) {
 
 	a = advise(t, withWhale(t, 20_000, 60.0/2000), d)
 	assert.Equal(t, planFor(t, a, plan.Threads).Obstacle, plan.KeyTooLarge)
-	assert.Check(t, !a.Plans[0].Feasible && near(a.Oversized.Utilisation, 1.2, 0.001), summary(a))
+	assert.Check(t, !a.Plans[0].Feasible && scalar.EqualWithinRel(a.Oversized.Utilisation, 1.2, 0.001), summary(a))
 
 	d.PerThread = false
 	assert.Equal(t, advise(t, keys, d).Find(plan.Threads).Choice, plan.Choice(""))
@@ -198,7 +199,7 @@ func TestOrderOutweighsTheLimit(t *testing.T) {
 	p := a.Plans[0]
 	assert.Assert(t, p.Feasible && p.KeepsOrder && p.Utilisation > 0.879 && p.Utilisation < 1, summary(a))
 	warning, _ := finding.Find(a.Findings, finding.AboveLimit)
-	assert.Check(t, near(warning.Value, p.Utilisation, 1e-9) && warning.Limit == 0.8, "%+v", warning)
+	assert.Check(t, scalar.EqualWithinRel(warning.Value, p.Utilisation, 1e-9) && warning.Limit == 0.8, "%+v", warning)
 	assert.Check(t, a.Oversized == nil)
 	assertFitsOwnInput(t, a, &traffic.Traffic{Keys: keys})
 
@@ -260,7 +261,7 @@ func TestHeadroom(t *testing.T) {
 		assert.Assert(t, p.Choice == choice && p.Feasible, summary(a))
 		h := p.Headroom
 		grown := simulate(t, a, p, steady(keys, h.Rate, 200_000))
-		assert.Check(t, near(grown.MeanUtilisation, 0.8, 0.03), "%s: %.3f at %.0f/s", choice, grown.MeanUtilisation, h.Rate)
+		assert.Check(t, scalar.EqualWithinRel(grown.MeanUtilisation, 0.8, 0.03), "%s: %.3f at %.0f/s", choice, grown.MeanUtilisation, h.Rate)
 
 		// Ten records of the sample stand for 1/s.
 		busiest := func(records map[string]int64) float64 {
@@ -279,10 +280,10 @@ func TestHeadroom(t *testing.T) {
 			more[keyOn(t, "new", i, p.Partitions)] = int64(10 * h.NewKeyRate)
 			worst = max(worst, busiest(more)/capacity)
 		}
-		assert.Check(t, near(worst, 1, 0.001), "%s: %.3f with a new key of %.0f/s", choice, worst, h.NewKeyRate)
+		assert.Check(t, scalar.EqualWithinRel(worst, 1, 0.001), "%s: %.3f with a new key of %.0f/s", choice, worst, h.NewKeyRate)
 
 		arrived := busiest(records) * (3600 + *h.CatchUpSeconds)
-		assert.Check(t, near(capacity**h.CatchUpSeconds, arrived, 0.001), "%s: %.0f s", choice, *h.CatchUpSeconds)
+		assert.Check(t, scalar.EqualWithinRel(capacity**h.CatchUpSeconds, arrived, 0.001), "%s: %.0f s", choice, *h.CatchUpSeconds)
 	}
 }
 
@@ -292,15 +293,15 @@ func TestOversizedKeyWaits(t *testing.T) {
 	keys := withWhale(t, 5000, 0.6)
 	a := advise(t, keys, plan.Demand{Rate: 2500, ConsumerRate: 1000, Partitions: 4})
 	o := a.Oversized
-	assert.Check(t, o.PeakSeconds == 60 && near(o.WaitSeconds, 45, 0.03) && near(o.AloneSeconds, 30, 1e-6), "%+v", o)
-	assert.Check(t, near(o.NeighbourShare, 0.25, 0.1), "%+v", o)
+	assert.Check(t, o.PeakSeconds == 60 && scalar.EqualWithinRel(o.WaitSeconds, 45, 0.03) && scalar.EqualWithinRel(o.AloneSeconds, 30, 1e-6), "%+v", o)
+	assert.Check(t, scalar.EqualWithinRel(o.NeighbourShare, 0.25, 0.1), "%+v", o)
 
 	for want, sent := range map[float64]*traffic.Traffic{
 		o.WaitSeconds:  {Keys: keys, Rate: 2500, Duration: time.Minute},
 		o.AloneSeconds: {Keys: weighted(t, map[string]int64{"whale": 1}), Rate: 1500, Duration: time.Minute},
 	} {
 		longest := *simulate(t, a, planFor(t, a, plan.Today), sent).LatencyMaxSeconds
-		assert.Check(t, near(longest, want, 0.05), "the last record waits %.1f s, want %.1f s", longest, want)
+		assert.Check(t, scalar.EqualWithinRel(longest, want, 0.05), "the last record waits %.1f s, want %.1f s", longest, want)
 	}
 }
 
@@ -325,7 +326,7 @@ func TestPartitionLimitCountsRealBytes(t *testing.T) {
 	a := advise(t, keys, plan.Demand{Partitions: 6, Rate: 30e6 / 1980, ConsumerRate: 10_000})
 	assert.Equal(t, a.Plans[0].Obstacle, plan.KeyTooLarge)
 	assert.Equal(t, a.Oversized.Limit, plan.PartitionLimit)
-	assert.Assert(t, near(a.Oversized.Utilisation, 1.5, 0.01), a.Oversized.Utilisation)
+	assert.Assert(t, scalar.EqualWithinRel(a.Oversized.Utilisation, 1.5, 0.01), a.Oversized.Utilisation)
 }
 
 // Salting with threads fits today's topic, and overflow would need a partition for each thread.

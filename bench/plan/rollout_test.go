@@ -3,6 +3,7 @@ package plan_test
 import (
 	"testing"
 
+	"gonum.org/v1/gonum/floats/scalar"
 	"gotest.tools/v3/assert"
 
 	"github.com/keyspread/keyspread/bench"
@@ -19,7 +20,7 @@ func TestGroupForToday(t *testing.T) {
 	// The same topic and group, planned without growth, are within the limit, and reach it at the stated rate.
 	now := advise(t, keys, plan.Demand{Rate: 5000, ConsumerRate: 1000, Partitions: p.Partitions, Consumers: p.ConsumersToday})
 	assert.Check(t, now.Plans[0].Choice == plan.Today && now.Today.Utilisation <= 0.8, summary(now))
-	assert.Check(t, near(now.Plans[0].Headroom.Rate, p.Headroom.TodayRate, 1), p.Headroom)
+	assert.Check(t, scalar.EqualWithinRel(now.Plans[0].Headroom.Rate, p.Headroom.TodayRate, 1e-9), p.Headroom)
 
 	d.Partitions, d.Consumers = p.Partitions, 12
 	assert.Equal(t, advise(t, keys, d).Plans[0].ConsumersToday, 12, "today's group does not shrink")
@@ -36,18 +37,18 @@ func TestDrain(t *testing.T) {
 	results, err := new(bench.Runner).Run(t.Context(), &e)
 	assert.NilError(t, err)
 	want := a.Drain.SecondsPerHour * e.Traffic.Duration.Hours()
-	assert.Check(t, near(*results[0].LatencyMaxSeconds, want, 0.15*want), "%v s, want %v", *results[0].LatencyMaxSeconds, want)
+	assert.Check(t, scalar.EqualWithinRel(*results[0].LatencyMaxSeconds, want, 0.15), "%v s, want %v", *results[0].LatencyMaxSeconds, want)
 
 	// Three consumers leave more than half of the records, which six then take longer to clear than their own backlog.
 	fewer := advise(t, keys, plan.Demand{Rate: 8000, ConsumerRate: 1000, Partitions: 6, Consumers: 3, To: 12})
-	assert.Check(t, near(fewer.Drain.SecondsPerHour, (8000-3000)/6000.0*3600, 200), fewer.Drain)
+	assert.Check(t, scalar.EqualWithinAbs(fewer.Drain.SecondsPerHour, (8000-3000)/6000.0*3600, 200), fewer.Drain)
 
 	// Two consumers fall behind, but the six that can start before the pause do not.
 	a = advise(t, keys, plan.Demand{Rate: 5000, ConsumerRate: 1000, Partitions: 6, Consumers: 2, To: 12})
-	assert.Check(t, a.Today.Utilisation > 2 && a.Drain.SecondsPerHour == 0 && near(a.Drain.Seconds, 5, 0.1), a.Drain)
+	assert.Check(t, a.Today.Utilisation > 2 && a.Drain.SecondsPerHour == 0 && scalar.EqualWithinAbs(a.Drain.Seconds, 5, 0.1), a.Drain)
 
 	a = advise(t, keys, plan.Demand{Rate: 3000, ConsumerRate: 1000, Partitions: 6, To: 12, ConsumerClient: "kafka-streams"})
-	assert.Check(t, near(a.Drain.Seconds, 30, 0.1), "Kafka Streams commits every 30 s, but the drain is %v", a.Drain)
+	assert.Check(t, scalar.EqualWithinAbs(a.Drain.Seconds, 30, 0.1), "Kafka Streams commits every 30 s, but the drain is %v", a.Drain)
 }
 
 // The way out of a topic that cannot grow is the plan that a new topic would get.

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"gonum.org/v1/gonum/floats/scalar"
 	"gotest.tools/v3/assert"
 
 	"github.com/keyspread/keyspread/bench"
@@ -24,13 +25,13 @@ func TestSurgeOfTheLargestTenant(t *testing.T) {
 	// Each of 12 consumers is at 60%, and a quarter of that is one tenant's. So it fills them at 1 + 40/15 times its rate.
 	input := described(t, "keys=200k,tenants=40,top-tenant=25%")
 	a, r := reviewTenants(t, input, plan.Demand{Rate: 3600, ConsumerRate: 500, Partitions: 12})
-	assert.Check(t, r.Tenants == 40 && r.Largest.Key.Reveal() == "tenant-0" && near(r.Largest.Rate, 900, 0.01))
+	assert.Check(t, r.Tenants == 40 && r.Largest.Key.Reveal() == "tenant-0" && scalar.EqualWithinRel(r.Largest.Rate, 900, 0.01))
 	assert.Check(t, r.ByUser.Planned && r.ByUser.Plan == a.Plans[0])
 	assert.Check(t, r.ByTenant.Plan == nil && r.ByTenant.Keys == 40, "900/s do not fit one consumer")
 
 	s := r.Surge
-	assert.Check(t, near(s.OverloadFactor, 1+40.0/15, 0.05), s.OverloadFactor)
-	assert.Check(t, near(s.Unprotected.MeanUtilisation, 1.5, 0.05), s.Unprotected.MeanUtilisation)
+	assert.Check(t, scalar.EqualWithinRel(s.OverloadFactor, 1+40.0/15, 0.05), s.OverloadFactor)
+	assert.Check(t, scalar.EqualWithinRel(s.Unprotected.MeanUtilisation, 1.5, 0.05), s.Unprotected.MeanUtilisation)
 	assert.Check(t, *s.Unprotected.Victims == 39, "every tenant has users on every partition")
 	assert.Assert(t, len(s.Protections) == 5 && !s.OthersOverload)
 	quota, dedicated, shuffle := s.Protections[0], s.Protections[2], s.Protections[3]
@@ -38,7 +39,7 @@ func TestSurgeOfTheLargestTenant(t *testing.T) {
 	assert.Check(t, *quota.Victims == 0 && quota.Strategy.(*strategy.Quota).Rate.PerSecond > 900)
 	assert.Check(t, *dedicated.Victims == 0 && dedicated.Strategy.(*strategy.Dedicated).Consumers == 3)
 	// Two shards of 3 among 12 partitions overlap with the probability 1 − C(9,3)/C(12,3), which is 62%.
-	assert.Check(t, near(float64(*shuffle.Victims), 0.62*39, 0.3), *shuffle.Victims)
+	assert.Check(t, scalar.EqualWithinRel(float64(*shuffle.Victims), 0.62*39, 0.3), *shuffle.Victims)
 }
 
 func TestReviewAndComparisonHaveTheSameProtections(t *testing.T) {
@@ -96,8 +97,8 @@ func TestTenantBurstOfManyUsers(t *testing.T) {
 	assert.NilError(t, err)
 	a, r := reviewTenants(t, input, plan.Demand{ConsumerRate: 5, Partitions: 6})
 	assert.Check(t, a.Plans[0].Feasible)
-	assert.Check(t, r.ByTenant.Plan == nil && near(r.ByTenant.Largest.Rate, 10, 0.01), "%+v", r.ByTenant)
-	assert.Check(t, r.Largest.Key.Reveal() == "campaign" && near(r.Largest.Rate, 10, 0.05), "%+v", r.Largest)
+	assert.Check(t, r.ByTenant.Plan == nil && scalar.EqualWithinRel(r.ByTenant.Largest.Rate, 10, 0.01), "%+v", r.ByTenant)
+	assert.Check(t, r.Largest.Key.Reveal() == "campaign" && scalar.EqualWithinRel(r.Largest.Rate, 10, 0.05), "%+v", r.Largest)
 }
 
 func TestOtherTenantsCanOverloadByThemselves(t *testing.T) {
@@ -112,5 +113,5 @@ func TestRecordsWithoutATenant(t *testing.T) {
 		assert.NilError(t, counter.Add(fmt.Append(nil, "k", i), 1000, 0, []string{"", "", "", "a", "b"}[i%5]))
 	}
 	_, r := reviewTenants(t, &traffic.Traffic{Keys: counter.Table()}, plan.Demand{Rate: 1000, ConsumerRate: 1000})
-	assert.Check(t, r.Tenants == 2 && near(r.NoTenantShare, 0.6, 1e-6), "%+v", r)
+	assert.Check(t, r.Tenants == 2 && scalar.EqualWithinRel(r.NoTenantShare, 0.6, 1e-6), "%+v", r)
 }

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"gonum.org/v1/gonum/floats/scalar"
 	"gotest.tools/v3/assert"
 
 	"github.com/keyspread/keyspread/bench/finding"
@@ -59,7 +60,7 @@ func TestPeakRate(t *testing.T) {
 		"counts per five minutes with jitter": {time.Second, []stream{{"u", 1, 0, 3600, 300, 30_000}}},
 	} {
 		a := adviseTrace(t, plan.Demand{ConsumerRate: 200}, test.jitter, test.streams...)
-		if math.Abs(a.Need.Rate-100) > 1 {
+		if !scalar.EqualWithinAbs(a.Need.Rate, 100, 1) {
 			t.Errorf("%s: the peak rate is %.1f/s, want 100/s", name, a.Need.Rate)
 		}
 	}
@@ -71,7 +72,7 @@ func TestBurstInQuietPeriod(t *testing.T) {
 		p := adviseTrace(t, plan.Demand{Rate: rate, ConsumerRate: 2, Choice: plan.Salted}, 0,
 			stream{"u", 500, 0, 1800, 0.2, 1}, stream{"u", 500, 1800, 3600, 2, 1}, stream{"bot", 1, 3000, 3060, 0.25, 1},
 		).Plans[0]
-		if p.Choice != plan.Salted || p.HotKeys[0].Key.Reveal() != "bot0" || math.Abs(p.HotKeys[0].Rate-4) > 0.01 {
+		if p.Choice != plan.Salted || p.HotKeys[0].Key.Reveal() != "bot0" || !scalar.EqualWithinAbs(p.HotKeys[0].Rate, 4, 0.01) {
 			t.Errorf("rate %g: got %+v, want bot0 salted at 4/s", rate, p)
 		}
 	}
@@ -112,7 +113,7 @@ func TestTimelineAgreesWithTrace(t *testing.T) {
 		assert.NilError(t, err)
 		got, err := plan.Advise(t.Context(), &traffic.Traffic{Keys: counter.Table(), Timeline: timeline}, franz, d)
 		assert.NilError(t, err)
-		assert.Assert(t, math.Abs(got.Need.Rate-1000) < 1 && got.Plans[0].Feasible)
+		assert.Assert(t, scalar.EqualWithinAbs(got.Need.Rate, 1000, 1) && got.Plans[0].Feasible)
 		assert.Equal(t, got.Plans[0].Partitions, want.Plans[0].Partitions, "%d seconds", seconds)
 	}
 }
@@ -169,5 +170,5 @@ func TestTimestampZero(t *testing.T) {
 	a := adviseTrace(t, plan.Demand{ConsumerRate: 100}, 0,
 		stream{"unset", 1, 0, 1, 1, 1}, stream{"u", 500, now, now + 120, 0.125, 1})
 	assert.Check(t, a.Plans[0].Feasible && !a.Window.Replayed)
-	assert.Check(t, math.Abs(a.Need.Rate-8) < 0.1, "rate %g", a.Need.Rate)
+	assert.Check(t, scalar.EqualWithinAbs(a.Need.Rate, 8, 0.1), "rate %g", a.Need.Rate)
 }

@@ -2,12 +2,12 @@ package plan_test
 
 import (
 	"fmt"
-	"math"
 	"slices"
 	"strconv"
 	"testing"
 	"time"
 
+	"gonum.org/v1/gonum/floats/scalar"
 	"gotest.tools/v3/assert"
 
 	"github.com/keyspread/keyspread/bench/finding"
@@ -60,7 +60,7 @@ func TestFunctionsThatAreNotUniform(t *testing.T) {
 							loads[owners[c.f(recorded.Keys.Key(key), p.Partitions)]] += rate / float64(c.users) / consumerRate
 						}
 						want := slices.Max(loads)
-						assert.Check(t, math.Abs(p.Utilisation/want-1) < 0.002, "%s: got %v, want %v", p.Choice, p.Utilisation, want)
+						assert.Check(t, scalar.EqualWithinRel(p.Utilisation, want, 0.002), "%s: got %v, want %v", p.Choice, p.Utilisation, want)
 						if c.name == "hash of the number" && load == recorded {
 							continue // This hash is uniform, so the trials hash the small keys anew, as for a preset.
 						}
@@ -84,7 +84,7 @@ func TestRoutingKeepsTheFunction(t *testing.T) {
 	assert.NilError(t, err)
 	applied, err := a.Apply(load, topic)
 	assert.NilError(t, err)
-	assert.Check(t, math.Abs(applied.Utilisation-0.75) < 0.001, applied.Utilisation) // The bot is alone.
+	assert.Check(t, scalar.EqualWithinAbs(applied.Utilisation, 0.75, 0.001), applied.Utilisation) // The bot is alone.
 	again, err := a.Deployed()
 	assert.NilError(t, err)
 	_, err = plan.New(load, topic, again)
@@ -109,7 +109,7 @@ func TestKeysThatAFunctionSinglesOutKeepTheirNames(t *testing.T) {
 	assert.NilError(t, err)
 	// The three keys send 18.4%, and share their partition with a twelfth of the others: 126%. Murmur2 gives 86%.
 	today := a.Find(plan.Today).Utilisation
-	assert.Check(t, math.Abs(today-1.26) < 0.05, today)
+	assert.Check(t, scalar.EqualWithinAbs(today, 1.26, 0.05), today)
 }
 
 // The last digit reaches ten partitions, so no count does better than 12.
@@ -120,7 +120,7 @@ func TestNoPartitionsThatAFunctionCannotReach(t *testing.T) {
 		a, err := plan.Advise(t.Context(), load, partition.Topic{Client: lastDigit, Partitions: today}, plan.Demand{ConsumerRate: 100})
 		assert.NilError(t, err)
 		got := a.Plans[0]
-		assert.Check(t, got.Feasible && got.Partitions == max(12, today) && math.Abs(got.Utilisation-0.7) < 0.001, summary(a))
+		assert.Check(t, got.Feasible && got.Partitions == max(12, today) && scalar.EqualWithinAbs(got.Utilisation, 0.7, 0.001), summary(a))
 		assert.Check(t, today < 24 || finding.Has(a.Findings, finding.WeakHash), a.Findings)
 	}
 }
