@@ -232,7 +232,7 @@ func TestAccuracyOfPlans(t *testing.T) {
 	outcomes := make([][]outcome, 40)
 	t.Run("workloads", func(t *testing.T) {
 		for i := range outcomes {
-			if !testsize.Nightly() && i != 17 && i != 18 { // a quick trace in records, and a list in bytes
+			if !testsize.Nightly() && i != 18 && (i != 17 || testing.Short()) { // a list in bytes, and a trace in records
 				continue
 			}
 			t.Run(fmt.Sprint(i), func(t *testing.T) {
@@ -242,7 +242,7 @@ func TestAccuracyOfPlans(t *testing.T) {
 		}
 	})
 	if !testsize.Nightly() {
-		t.Skip("runs in make test-long")
+		t.Skip("runs in make test-nightly")
 	}
 	table := "| Method | Median consumers / lower bound | Refused | Within 80% | 80% to 100% | Overloaded |\n" +
 		"|---|---:|---:|---:|---:|---:|\n"

@@ -25,12 +25,16 @@ func assertFitsOwnInput(t *testing.T, a *plan.Advice, input *traffic.Traffic) {
 		"got %+v, planned a utilisation of %g", load, a.Plans[0].Utilisation)
 }
 
-// One consumer handles 100/s. Calm traffic has 50/s, and a burst adds 100/s for one minute of ten.
+// One consumer handles 100/s. Calm traffic has 50/s, and a burst adds 100/s for one minute of three.
 func TestApply(t *testing.T) {
-	calm, burst := stream{"u", 500, 0, 600, 0.02, 1}, stream{"bot", 1, 300, 360, 0.01, 1}
-	sparse := stream{"u", 500, 0, 600, 0.2, 1}
+	calm, burst := stream{"u", 500, 0, 180, 0.02, 1}, stream{"bot", 1, 60, 120, 0.01, 1}
+	sparse := stream{"u", 500, 0, 180, 0.2, 1}
 	untimed := trace(t, 0, calm, burst)
 	untimed.Trace = nil
+	plans := map[float64]*plan.Advice{}
+	for _, rate := range []float64{0, 40, 70} {
+		plans[rate] = adviseTrace(t, plan.Demand{Rate: rate, ConsumerRate: 100, Consumers: 1}, 0, calm)
+	}
 	for name, c := range map[string]struct {
 		rate  float64 // stated in the plan
 		later *traffic.Traffic
@@ -45,7 +49,7 @@ func TestApply(t *testing.T) {
 		"a trace that was slowed":   {40, trace(t, 0, calm), 0.4},
 		"a burst in a slowed trace": {40, trace(t, 0, calm, burst), 1.2},
 	} {
-		a := adviseTrace(t, plan.Demand{Rate: c.rate, ConsumerRate: 100, Consumers: 1}, 0, calm)
+		a := plans[c.rate]
 		assert.Equal(t, a.Plans[0].Consumers, 1)
 		load, err := a.Apply(c.later, java(t))
 		assert.NilError(t, err)
@@ -57,11 +61,11 @@ func TestApply(t *testing.T) {
 
 // These plans fit a key of 15/s among 40/s of others, but not four times that traffic.
 func TestApplyToEachKindOfConsumer(t *testing.T) {
-	input := trace(t, 0, stream{"u", 500, 0, 180, 0.025, 1}, stream{"bot", 1, 0, 180, 1.0 / 15, 1})
-	later := trace(t, 0, stream{"u", 500, 0, 180, 0.025 / 4, 1}, stream{"bot", 1, 0, 180, 1.0 / 60, 1})
+	input := trace(t, 0, stream{"u", 500, 0, 120, 0.025, 1}, stream{"bot", 1, 0, 120, 1.0 / 15, 1})
+	later := trace(t, 0, stream{"u", 500, 0, 120, 0.025 / 4, 1}, stream{"bot", 1, 0, 120, 1.0 / 60, 1})
 	for _, choice := range []plan.Choice{plan.Threads, plan.Overflow, plan.ShareGroup} {
-		d := plan.Demand{ConsumerRate: 20, PerThread: choice == plan.Threads, Partitions: 4, Choice: choice}
-		a, err := plan.Advise(t.Context(), input, java(t), d)
+		d := plan.Demand{ConsumerRate: 20, PerThread: choice == plan.Threads, Partitions: 4, MaxPartitions: 8, Choice: choice}
+		a, err := adviseBriefly(t.Context(), input, java(t), d)
 		assert.NilError(t, err)
 		p := a.Plans[0]
 		assert.Assert(t, p.Feasible && p.Choice == choice, summary(a))
@@ -144,7 +148,7 @@ func TestSimulationFieldsAreNotIgnored(t *testing.T) {
 	shaped := func(set func(*traffic.Traffic)) (rate float64, b *placement.Balance) {
 		s := trace(t, 0, stream{"u", 50, 0, 60, 0.002, 1})
 		set(s)
-		a, err := plan.Advise(t.Context(), s, java(t), plan.Demand{ConsumerRate: 2000})
+		a, err := adviseBriefly(t.Context(), s, java(t), plan.Demand{ConsumerRate: 2000, Partitions: 1, MaxPartitions: 1})
 		assert.NilError(t, err)
 		b, err = placement.Spread(t.Context(), s, java(t).Resized(4), placement.Options{})
 		assert.NilError(t, err)
@@ -214,8 +218,8 @@ func TestBurstOfManyKeys(t *testing.T) {
 
 // The topic has 1,000/s, evenly on 12 partitions. The limit of a consumer is 80% of its throughput.
 func TestConsumersFor(t *testing.T) {
-	even := stream{"u", 60_000, 0, 60, 0.001, 1}
-	a := adviseTrace(t, plan.Demand{Partitions: 12, ConsumerRate: 120}, 0, even)
+	even := weighted(t, users(12_000))
+	a := advise(t, even, plan.Demand{Rate: 1000, Partitions: 12, ConsumerRate: 120})
 	assert.Equal(t, a.Plans[0].Partitions, 12)
 	for _, c := range []struct {
 		rate        float64
@@ -227,7 +231,7 @@ func TestConsumersFor(t *testing.T) {
 		{rate: 280, today: 1, want: 6}, // Five would suffice for the total, but two of them get three partitions.
 		{rate: 90, today: 1, want: 0},
 	} {
-		got, err := a.ConsumersFor(trace(t, 0, even), java(t), c.rate, c.today)
+		got, err := a.ConsumersFor(&traffic.Traffic{Keys: even}, java(t), c.rate, c.today)
 		assert.NilError(t, err)
 		assert.Check(t, got == c.want, "got %d for %+v", got, c)
 	}

@@ -7,7 +7,6 @@ import (
 	"gonum.org/v1/gonum/floats/scalar"
 	"gotest.tools/v3/assert"
 
-	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
@@ -16,18 +15,18 @@ import (
 
 // Whatever a plan has put in place, it is today afterwards: with the same figures, the same routing and no churn.
 func TestDeployedPlanIsToday(t *testing.T) {
-	keys := &traffic.Traffic{Keys: withWhale(t, 2000, 0.18)}
+	keys := &traffic.Traffic{Keys: withWhale(t, 200, 0.18)}
 	for _, choice := range []plan.Choice{
 		plan.Partitions, plan.Pinned, plan.Isolated, plan.Salted, plan.Overflow, plan.NoKey, plan.ShareGroup,
 	} {
 		t.Run(string(choice), func(t *testing.T) {
 			t.Parallel()
-			first := advise(t, keys.Keys, plan.Demand{Rate: 4000, ConsumerRate: 1000, Partitions: 4, Choice: choice})
+			first := advise(t, keys.Keys, plan.Demand{Rate: 4000, ConsumerRate: 1000, Partitions: 4, MaxPartitions: 24, Choice: choice})
 			before := first.Plans[0]
 			d, err := first.Deployed()
 			assert.NilError(t, err)
 			d.Choice = plan.Today
-			again, err := plan.Review(t.Context(), keys, java(t), d)
+			again, err := reviewBriefly(t.Context(), keys, java(t), d)
 			assert.NilError(t, err)
 			today := again.Plans[0]
 			assert.Assert(t, today.Feasible, summary(again))
@@ -107,10 +106,11 @@ func TestRoutedKeyHasGone(t *testing.T) {
 		first := advise(t, withWhale(t, 2000, 0.18), plan.Demand{Rate: 4000, ConsumerRate: 1000, Partitions: 8, Choice: choice})
 		d, err := first.Deployed()
 		assert.NilError(t, err)
-		again, err := plan.Review(t.Context(), later, java(t), d)
+		again, err := reviewBriefly(t.Context(), later, java(t), d)
 		assert.NilError(t, err)
 		today := again.Find(plan.Today)
-		assert.Check(t, scalar.EqualWithinRel(today.Simulation.MeanUtilisation, today.Utilisation, 0.03), summary(again))
+		simulated := rerun(t, today)
+		assert.Check(t, scalar.EqualWithinRel(simulated.MeanUtilisation, today.Utilisation, 0.03), summary(again))
 		assert.Equal(t, today.Utilisation > 0.57, choice == plan.Isolated, "the reserved partition takes no other key")
 	}
 }
@@ -123,7 +123,8 @@ func TestIsolatedKeysAreSimulatedInPlace(t *testing.T) {
 	d := plan.Demand{Rate: 3000, ConsumerRate: 1000, Partitions: 12, Consumers: 6, MaxConsumers: 6, Choice: plan.Isolated}
 	p := advise(t, weighted(t, records), d).Plans[0]
 	assert.Equal(t, len(p.HotKeys), 3)
-	assert.Check(t, scalar.EqualWithinRel(p.Simulation.MeanUtilisation, p.Utilisation, 0.02), p.Simulation.MeanUtilisation)
+	simulated := rerun(t, p)
+	assert.Check(t, scalar.EqualWithinRel(simulated.MeanUtilisation, p.Utilisation, 0.02), simulated.MeanUtilisation)
 }
 
 func TestDedicatedTenantHasGone(t *testing.T) {
@@ -146,22 +147,5 @@ func TestHorizonStays(t *testing.T) {
 		again := advise(t, keys, d)
 		assert.Check(t, scalar.EqualWithinRel(again.Need.Rate, want, 1e-6), "at %v: %v", rate, again.Need.Rate)
 		assert.Equal(t, again.Plans[0].Partitions, first.Plans[0].Partitions)
-	}
-}
-
-// No plan leads back from a null key or a share group, so the request is refused instead of being ignored.
-func TestNoWayBackToOrder(t *testing.T) {
-	keys := &traffic.Traffic{Keys: withWhale(t, 2000, 0.18)}
-	for _, choice := range []plan.Choice{plan.NoKey, plan.ShareGroup} {
-		first := advise(t, keys.Keys, plan.Demand{Rate: 4000, ConsumerRate: 1000, Partitions: 6, Choice: choice})
-		d, err := first.Deployed()
-		assert.NilError(t, err)
-		isolated, ordered := d, d
-		isolated.Choice = plan.Isolated
-		ordered.Unordered = false
-		for _, d := range []plan.Demand{isolated, ordered} {
-			_, err = plan.Advise(t.Context(), keys, java(t), d)
-			assert.ErrorType(t, err, new(finding.FieldError))
-		}
 	}
 }

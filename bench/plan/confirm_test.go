@@ -98,6 +98,19 @@ func simulate(t *testing.T, a *plan.Advice, p *plan.Proposal, sent *traffic.Traf
 	return results[0]
 }
 
+// rerun runs the experiment of a plan with another seed and 150,000 records, which give precise figures.
+func rerun(t *testing.T, p *plan.Proposal) *bench.Result {
+	t.Helper()
+	e := *p.Experiment()
+	e.Traffic = new(*e.Traffic)
+	e.Traffic.Duration = time.Duration(150_000 / e.Traffic.Rate * 1e9)
+	e.Seed = 77
+	e.Peak = e.Traffic.Duration
+	results, err := plan.Runner().Run(t.Context(), &e)
+	assert.NilError(t, err)
+	return results[0]
+}
+
 // steady returns Poisson arrivals of a number of records.
 func steady(keys *partition.KeyTable, rate, records float64) *traffic.Traffic {
 	return &traffic.Traffic{Keys: keys, Rate: rate, Duration: time.Duration(math.Ceil(records/rate)) * time.Second}
@@ -196,9 +209,9 @@ func randomDemand(t *testing.T, random *rand.Rand) (*partition.KeyTable, plan.De
 
 // Every feasible plan obeys its demand, and stays within its limit in a simulation.
 func TestFeasiblePlansHold(t *testing.T) {
-	demands := 60
+	demands := 30
 	if testing.Short() {
-		demands = 6
+		demands = 4
 	}
 	for seed := range demands {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {

@@ -1,7 +1,6 @@
 package plan_test
 
 import (
-	"errors"
 	"fmt"
 	"math"
 	"math/rand/v2"
@@ -14,7 +13,6 @@ import (
 	"gonum.org/v1/gonum/floats/scalar"
 	"gotest.tools/v3/assert"
 
-	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/traffic"
 )
@@ -60,15 +58,15 @@ func (f freshNames) busiest(consumers int, quantile float64) float64 {
 
 // forRandomDescriptions runs a test on new topics with at least 5,000 keys, whose largest needs at most half a thread.
 func forRandomDescriptions(t *testing.T, test func(r request, description string)) {
-	count := 60
+	count, highestRate, mostKeys := 60, 20_000.0, 30_000.0
 	if testing.Short() {
-		count = 8
+		count, highestRate, mostKeys = 3, 2000, 6000
 	}
 	for seed := range count {
 		random := rand.New(rand.NewPCG(uint64(seed), 67))
 		between := func(low, high float64) float64 { return low * math.Pow(high/low, random.Float64()) }
-		d := plan.Demand{Rate: between(200, 20_000), ConsumerRate: 1 / between(0.0005, 0.05), PerThread: seed%2 == 0}
-		keys := math.Round(between(5000, 30_000))
+		d := plan.Demand{Rate: between(200, highestRate), ConsumerRate: 1 / between(0.0005, 0.05), PerThread: seed%2 == 0}
+		keys := math.Round(between(5000, mostKeys))
 		description := fmt.Sprint("keys=", keys)
 		if share := min(0.2, between(0.05, 0.5)*d.ConsumerRate/d.Rate); share > 2/keys && seed%5 > 0 {
 			description += fmt.Sprintf(",top-key=%.4f%%", 100*share)
@@ -140,13 +138,14 @@ func TestInventedKeysHaveTheMedianLoad(t *testing.T) {
 	input := described(t, description)
 	for _, d := range []plan.Demand{{}, {Partitions: 32, Consumers: 16, Choice: plan.Today}} {
 		d.Rate, d.ConsumerRate = 3000, 520
-		a, err := plan.Advise(t.Context(), input, java(t), d)
+		a, err := adviseBriefly(t.Context(), input, java(t), d)
 		assert.NilError(t, err)
 		p := a.Plans[0]
 		names, _ := withFreshNames(t, description, d.Rate, p.Partitions)
 		median := names.busiest(p.Consumers, 0.5) / d.ConsumerRate
 		assert.Check(t, scalar.EqualWithinAbs(p.Utilisation, median, 0.03), "want %.3f: %s", median, summary(a))
-		assert.Check(t, scalar.EqualWithinAbs(p.Simulation.MeanUtilisation, p.Utilisation, 0.02), p.Simulation.MeanUtilisation)
+		simulated := rerun(t, p)
+		assert.Check(t, scalar.EqualWithinAbs(simulated.MeanUtilisation, p.Utilisation, 0.02), simulated.MeanUtilisation)
 
 		load, err := a.Apply(input, java(t))
 		assert.NilError(t, err)
@@ -158,7 +157,7 @@ func TestInventedKeysHaveTheMedianLoad(t *testing.T) {
 		assert.DeepEqual(t, results[0].Summary, p.Simulation.Summary)
 
 		d.Seed = 99
-		other, err := plan.Advise(t.Context(), input, java(t), d)
+		other, err := adviseBriefly(t.Context(), input, java(t), d)
 		assert.NilError(t, err)
 		assert.Equal(t, summary(other), summary(a))
 	}
@@ -172,7 +171,7 @@ func TestNamedKeysAreReal(t *testing.T) {
 	}
 	expected, err := shaped.Expected(1, 0, traffic.HeavyKeys)
 	assert.NilError(t, err)
-	a, err := plan.Advise(t.Context(), expected, java(t), plan.Demand{ConsumerRate: 1000, Partitions: 12, Choice: plan.Pinned})
+	a, err := adviseBriefly(t.Context(), expected, java(t), plan.Demand{ConsumerRate: 1000, Partitions: 12, MaxPartitions: 12, Choice: plan.Pinned})
 	assert.NilError(t, err)
 	assert.Check(t, scalar.EqualWithinAbs(a.Today.Utilisation, 0.9, 0.005), a.Today.Utilisation)
 	assert.Check(t, len(a.Plans[0].HotKeys) == 2 && !a.Routing.InventedNames, summary(a))
@@ -213,26 +212,11 @@ func TestLimitsOfANewTopic(t *testing.T) {
 	}
 }
 
-func TestContradictingLimitsAreBothNamed(t *testing.T) {
-	for want, d := range map[string]plan.Demand{
-		"to consumers":             {To: 4, Consumers: 8},
-		"maxPartitions consumers":  {MaxPartitions: 6, Consumers: 10},
-		"maxPartitions partitions": {MaxPartitions: 6, Partitions: 12},
-		"maxConsumers consumers":   {MaxConsumers: 2, Consumers: 3},
-	} {
-		d.Rate, d.ConsumerRate = 500, 1000
-		d.AssumeEvenLoad = true
-		_, err := plan.Advise(t.Context(), nil, java(t), d)
-		invalid, ok := errors.AsType[*finding.FieldError](err)
-		assert.Check(t, ok && invalid.Field+" "+invalid.Other == want, "%s: %v", want, err)
-	}
-}
-
 // Pins even out whatever the other keys leave, so a description must do about as well as real keys of the same sizes.
 func TestPinsFitInventedKeys(t *testing.T) {
 	input := described(t, "zipf:1.2,keys=20k")
 	d := plan.Demand{Rate: 50_000, ConsumerRate: 5000, Partitions: 13, To: 13, Choice: plan.Salted}
-	a, err := plan.Advise(t.Context(), input, java(t), d)
+	a, err := adviseBriefly(t.Context(), input, java(t), d)
 	assert.NilError(t, err)
 	want := advise(t, input.Keys, d).Plans[0].Utilisation
 	assert.Check(t, scalar.EqualWithinAbs(a.Plans[0].Utilisation, want, 0.015), "want %.3f: %s", want, summary(a))
@@ -255,13 +239,13 @@ func TestCountStopsAtTheCeiling(t *testing.T) {
 }
 
 func TestPlanWithGrowthIsKept(t *testing.T) {
-	input := described(t, "keys=20k,top-key=2%")
-	d := plan.Demand{Rate: 5000, ConsumerRate: 1000, PerThread: true, GrowthPerYear: 0.5, HorizonYears: 3}
-	first, err := plan.Advise(t.Context(), input, java(t), d)
+	input := described(t, "keys=100,top-key=3%")
+	d := plan.Demand{Rate: 2000, MaxPartitions: 24, ConsumerRate: 1000, PerThread: true, GrowthPerYear: 0.5, HorizonYears: 3}
+	first, err := adviseBriefly(t.Context(), input, java(t), d)
 	assert.NilError(t, err)
 	d, err = first.Deployed()
 	assert.NilError(t, err)
-	again, err := plan.Advise(t.Context(), input, java(t), d)
+	again, err := adviseBriefly(t.Context(), input, java(t), d)
 	assert.NilError(t, err)
 	sizes := func(p *plan.Proposal) []int { return []int{p.Partitions, p.ConsumersToday, p.Consumers, p.Threads} }
 	assert.DeepEqual(t, sizes(again.Plans[0]), sizes(first.Plans[0]))

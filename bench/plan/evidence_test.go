@@ -15,7 +15,7 @@ import (
 
 func review(t *testing.T, keys *partition.KeyTable, d plan.Demand) *plan.Advice {
 	t.Helper()
-	a, err := plan.Review(t.Context(), &traffic.Traffic{Keys: keys}, java(t), d)
+	a, err := reviewBriefly(t.Context(), &traffic.Traffic{Keys: keys}, java(t), d)
 	assert.NilError(t, err)
 	return a
 }
@@ -54,9 +54,9 @@ func TestCapacityFollowsTheory(t *testing.T) {
 // The whale needs 200% of a consumer, and the other keys need a third of each of the 12 consumers.
 func TestOrderingOfOneHotKey(t *testing.T) {
 	const whale, others = 2.0, 1.0 / 3
-	for name, keys := range map[string]int{"few keys": 20_000, "so many keys that they are folded": 120_000} {
+	for name, keys := range map[string]int{"few keys": 10_000, "so many keys that they are folded": 100_000} {
 		t.Run(name, func(t *testing.T) {
-			a := review(t, withWhale(t, keys, 1.0/3), plan.Demand{Rate: 6000, ConsumerRate: 1000, Partitions: 12})
+			a := review(t, withWhale(t, keys, 1.0/3), plan.Demand{Rate: 6000, ConsumerRate: 1000, Partitions: 12, MaxPartitions: 12})
 			assert.Assert(t, !a.Plans[0].Feasible)
 			o, loads := a.Evidence.Ordering, a.Find(plan.Today).Loads
 			assert.Equal(t, o.Hashing, plan.Trade{Choice: plan.Partitions, Utilisation: a.Today.Utilisation})
@@ -93,20 +93,4 @@ func TestOrderingOfOneHotKey(t *testing.T) {
 			}
 		})
 	}
-}
-
-func TestFoldingKeepsEveryPartitionsLoad(t *testing.T) {
-	keys, topic := withWhale(t, 200_000, 0.1), java(t)
-	p, err := plan.New(&traffic.Traffic{Keys: keys}, topic, plan.Demand{Rate: 6000, ConsumerRate: 1000})
-	assert.NilError(t, err)
-	folded, err := p.FoldSmallKeys(7)
-	assert.NilError(t, err)
-	loads := func(keys *partition.KeyTable) (records [7]int64) {
-		for key := range keys.Len() {
-			records[topic.Client.Place(keys.Key(key), 7)] += keys.Records(key)
-		}
-		return records
-	}
-	assert.Equal(t, loads(folded), loads(keys))
-	assert.Check(t, folded.Len() < keys.Len()/3, "%d keys remain", folded.Len())
 }

@@ -2,8 +2,6 @@ package plan
 
 import (
 	"context"
-
-	"github.com/keyspread/keyspread/partition"
 )
 
 // Cheapest returns the candidate that the ranking recommends, without simulating it, or nil. That is quick enough to
@@ -53,9 +51,8 @@ func (p *Planner) CheapestOfAll() (cost float64, found bool) {
 	return cost, found
 }
 
-// FoldSmallKeys returns the folded table of the planner's keys for n partitions.
-func (p *Planner) FoldSmallKeys(n int) (*partition.KeyTable, error) {
-	return p.foldSmallKeys(p.source.Keys, keyHash(n))
-}
-
 const TypicalFleet = typicalFleet
+
+// BriefRun is the Demand.MaxSimulatedRecords of a test that reads no simulated figure precisely. Simulations take most of
+// the time of a plan, and affect its size only through a latency target.
+const BriefRun = 5000

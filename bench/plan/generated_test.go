@@ -23,13 +23,13 @@ func described(t testing.TB, description string) *traffic.Traffic {
 // The margin is calculated from a few keys. Here it is checked with whole new traffic that has the larger key.
 func TestKeyMargin(t *testing.T) {
 	for name, d := range map[string]plan.Demand{
-		"threads":   {Rate: 20_000, ConsumerRate: 125, PerThread: true},
+		"threads":   {Rate: 20_000, ConsumerRate: 125, PerThread: true, MaxPartitions: 24},
 		"consumers": {Rate: 20_000, ConsumerRate: 2000},
 		"few":       {Rate: 6000, ConsumerRate: 2500, Partitions: 12, Consumers: 4},
 	} {
 		t.Run(name, func(t *testing.T) {
-			const keys = 50_000
-			a, err := plan.Advise(t.Context(), described(t, "keys=50k,top-key=0.3%"), java(t), d)
+			const keys = 10_000
+			a, err := adviseBriefly(t.Context(), described(t, "keys=10k,top-key=0.3%"), java(t), d)
 			assert.NilError(t, err)
 			m := a.KeyMargin
 			assert.Assert(t, scalar.EqualWithinRel(m.Assumed, 0.003, 0.01) && m.Assumed < m.Limit && m.Limit < m.Overload, "%+v", m)
@@ -48,14 +48,14 @@ func TestKeyMargin(t *testing.T) {
 
 func TestPlanSeesEveryBurstOfAScenario(t *testing.T) {
 	// The topic is busiest in the first burst, but the largest key comes later.
-	shaped := traffic.Traffic{Duration: time.Minute, Rate: 3000, Users: traffic.Population{Count: 5000}}
+	shaped := traffic.Traffic{Duration: time.Minute, Rate: 3000, Users: traffic.Population{Count: 100}}
 	for _, key := range []string{"a", "b", "c", "d"} {
 		shaped.Hot = append(shaped.Hot, traffic.HotKey{Key: key, Rate: 500, From: 5 * time.Second, To: 10 * time.Second})
 	}
 	shaped.Hot = append(shaped.Hot, traffic.HotKey{Key: "late", Rate: 1500, From: 50 * time.Second, To: 53 * time.Second})
 	expected, err := shaped.Expected(1, 0, traffic.HeavyKeys)
 	assert.NilError(t, err)
-	a, err := plan.Review(t.Context(), expected, java(t), plan.Demand{ConsumerRate: 1000, Partitions: 12})
+	a, err := reviewBriefly(t.Context(), expected, java(t), plan.Demand{ConsumerRate: 1000, Partitions: 12, MaxPartitions: 12})
 	assert.NilError(t, err)
 	assert.Check(t, scalar.EqualWithinRel(a.Need.Rate, 5000, 0.001), a.Need.Rate)
 	assert.Check(t, a.Oversized.Key.Reveal() == "late" && scalar.EqualWithinRel(a.Oversized.Utilisation, 1.5, 0.001), "%+v", a.Oversized)
@@ -67,30 +67,18 @@ func TestPlanSeesEveryBurstOfAScenario(t *testing.T) {
 	}
 }
 
-func TestFallbackWithoutThreads(t *testing.T) {
-	d := plan.Demand{Rate: 8000, ConsumerRate: 100, PerThread: true}
-	input := described(t, "keys=50k,top-key=0.3%")
-	withThreads, err := plan.Advise(t.Context(), input, java(t), d)
-	assert.NilError(t, err)
-	d.MaxThreads = 1
-	without, err := plan.Advise(t.Context(), input, java(t), d)
-	assert.NilError(t, err)
-	got, want := withThreads.Find(plan.Partitions), without.Find(plan.Partitions)
-	assert.Equal(t, withThreads.Plans[0].Choice, plan.Threads)
-	assert.Check(t, got.Partitions == want.Partitions && got.Consumers == want.Consumers, summary(withThreads))
-}
-
 func TestTodayCanHaveThreads(t *testing.T) {
 	input := described(t, "keys=20k,top-key=2%")
-	d := plan.Demand{Rate: 4000, ConsumerRate: 200, PerThread: true, Partitions: 12, Consumers: 4, Threads: 8}
-	a, err := plan.Advise(t.Context(), input, java(t), d)
+	d := plan.Demand{Rate: 4000, ConsumerRate: 200, PerThread: true, Partitions: 12, MaxPartitions: 12, Consumers: 4, Threads: 8}
+	a, err := adviseBriefly(t.Context(), input, java(t), d)
 	assert.NilError(t, err)
 	today := a.Plans[0]
 	assert.Check(t, today.Choice == plan.Today && today.Threads == 8 && today.Costs.Effort == 0, summary(a))
-	assert.Check(t, scalar.EqualWithinRel(today.Utilisation, today.Simulation.MeanUtilisation, 0.03) && today.Utilisation < 0.8)
+	simulated := rerun(t, today)
+	assert.Check(t, scalar.EqualWithinRel(today.Utilisation, simulated.MeanUtilisation, 0.03) && today.Utilisation < 0.8)
 
 	d.Rate *= 1.5
-	a, err = plan.Advise(t.Context(), input, java(t), d)
+	a, err = adviseBriefly(t.Context(), input, java(t), d)
 	assert.NilError(t, err)
 	assert.Check(t, a.Faster.Threads == 11 && a.Plans[0].Threads >= 8, summary(a))
 }

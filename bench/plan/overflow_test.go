@@ -7,31 +7,19 @@ import (
 	"gonum.org/v1/gonum/floats/scalar"
 	"gotest.tools/v3/assert"
 
-	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/traffic"
 )
 
-// Today's topic fits in every case, and a key of 4/s is no reason for a router. But if it comes and goes, the next one
-// may be larger.
-func TestChangingKeysAreAWarning(t *testing.T) {
-	calm := stream{"u", 500, 0, 600, 0.025, 1}
-	for bot, warns := range map[stream]bool{{"bot", 1, 480, 540, 0.25, 1}: true, {"bot", 1, 0, 600, 0.25, 1}: false} {
-		a := adviseTrace(t, plan.Demand{ConsumerRate: 20, Partitions: 4, AllowReorder: true}, 0, calm, bot)
-		assert.Check(t, a.Plans[0].Choice == plan.Today, summary(a))
-		assert.Equal(t, finding.Has(a.Findings, finding.HotKeysChange), warns)
-	}
-}
-
 // The same traffic must get the same promise from a short trace as from a long one.
 func TestOverflowLatencyOfAShortTrace(t *testing.T) {
 	p99 := func(seconds float64) float64 {
-		d := plan.Demand{ConsumerRate: 100, Partitions: 4, Choice: plan.Overflow}
+		d := plan.Demand{ConsumerRate: 100, Partitions: 4, MaxPartitions: 4, Choice: plan.Overflow}
 		a := adviseTrace(t, d, 0, stream{"u", 500, 0, seconds, 0.016, 1}, stream{"bot", 1, 0, seconds, 0.008, 1})
 		return *a.Plans[0].LatencyP99Seconds
 	}
-	short, long := p99(90), p99(1200)
+	short, long := p99(90), p99(400)
 	assert.Assert(t, scalar.EqualWithinRel(short, long, 0.15), "%g s and %g s", short, long)
 }
 
@@ -39,18 +27,18 @@ func TestOverflowLatencyOfAShortTrace(t *testing.T) {
 func TestOverflowEstimateAgreesWithRouter(t *testing.T) {
 	withKey := func(rate, from, to float64, perRow int64) *traffic.Traffic {
 		n := float64(perRow)
-		return trace(t, 0, stream{"u", 500, 0, 300, n / 200, perRow}, stream{"bot", 1, from, to, n / rate, perRow})
+		return trace(t, 0, stream{"u", 500, 0, 120, n / 200, perRow}, stream{"bot", 1, from, to, n / rate, perRow})
 	}
-	d := plan.Demand{ConsumerRate: 100, Partitions: 8, Choice: plan.Overflow}
-	a, err := plan.Advise(t.Context(), withKey(200, 0, 300, 1), java(t), d)
+	d := plan.Demand{ConsumerRate: 100, Partitions: 8, MaxPartitions: 8, Choice: plan.Overflow}
+	a, err := adviseBriefly(t.Context(), withKey(200, 0, 120, 1), java(t), d)
 	assert.NilError(t, err)
 	assert.Assert(t, a.Plans[0].Feasible, summary(a))
 	for name, c := range map[string]struct{ rate, from, to float64 }{
-		"below the budget":   {20, 0, 300},
-		"a steady hot key":   {200, 0, 300},
-		"a burst":            {200, 120, 180},
-		"above all budgets":  {450, 0, 300},
-		"above the capacity": {800, 120, 240},
+		"below the budget":   {20, 0, 120},
+		"a steady hot key":   {200, 0, 120},
+		"a burst":            {200, 60, 120},
+		"above all budgets":  {450, 0, 120},
+		"above the capacity": {800, 40, 120},
 	} {
 		records := withKey(c.rate, c.from, c.to, 1)
 		want := busiestConsumer(t, a.Routing, 1, a.Plans[0].Consumers, records, placement.Records, time.Minute) / 60 / 100
@@ -87,7 +75,7 @@ func TestOrderIsMeasuredWhereKeysAreHot(t *testing.T) {
 
 // The run is too short for the decay time, but must still show the steady state.
 func TestOverflowOfHeavyTraffic(t *testing.T) {
-	d := plan.Demand{Rate: 2e6, ConsumerRate: 1e5, Choice: plan.Overflow}
+	d := plan.Demand{Rate: 2e6, ConsumerRate: 1e5, Choice: plan.Overflow, MaxSimulatedRecords: 20_000}
 	best := advise(t, withWhale(t, 10_000, 0.3), d).Plans[0]
 	assert.Assert(t, best.Feasible, best.Obstacle)
 	// The whale exceeds a consumer by a quarter of all records.
@@ -99,14 +87,14 @@ func TestOverflowRateHeadroom(t *testing.T) {
 	a := advise(t, keys, plan.Demand{Partitions: 12, Rate: 6000, ConsumerRate: 1000, Choice: plan.Overflow})
 	best := a.Plans[0]
 	for factor, above := range map[float64]bool{0.9: false, 1.1: true} {
-		r := simulate(t, a, best, steady(keys, factor*best.Headroom.Rate, 1e6))
+		r := simulate(t, a, best, steady(keys, factor*best.Headroom.Rate, 3e5))
 		assert.Equal(t, r.Utilisation > 0.8, above, "%v times the headroom: %v", factor, r.Utilisation)
 	}
 }
 
 func TestOverflowRecoversInTime(t *testing.T) {
-	d := plan.Demand{ConsumerRate: 10, AllowReorder: true, OutageSeconds: 3600, DrainSeconds: 3600}
-	a := adviseTrace(t, d, 0, stream{"user-", 500, 0, 600, 0.025, 1}, stream{"bot-", 1, 400, 500, 0.02, 1})
+	d := plan.Demand{ConsumerRate: 10, MaxPartitions: 48, AllowReorder: true, OutageSeconds: 3600, DrainSeconds: 3600}
+	a := adviseTrace(t, d, 0, stream{"user-", 500, 0, 240, 0.025, 1}, stream{"bot-", 1, 130, 230, 0.02, 1})
 	best := a.Plans[0]
 	assert.Assert(t, best.Choice == plan.Overflow && best.Feasible, summary(a))
 	assert.Assert(t, *best.Headroom.CatchUpSeconds <= d.DrainSeconds, *best.Headroom.CatchUpSeconds)

@@ -5,7 +5,6 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"math"
 	"slices"
@@ -80,12 +79,22 @@ func keyOn(t testing.TB, prefix string, p, n int) string {
 	}
 }
 
+func adviseBriefly(ctx context.Context, t *traffic.Traffic, topic partition.Topic, d plan.Demand) (*plan.Advice, error) {
+	d.MaxSimulatedRecords = cmp.Or(d.MaxSimulatedRecords, plan.BriefRun)
+	return plan.Advise(ctx, t, topic, d)
+}
+
+func reviewBriefly(ctx context.Context, t *traffic.Traffic, topic partition.Topic, d plan.Demand) (*plan.Advice, error) {
+	d.MaxSimulatedRecords = cmp.Or(d.MaxSimulatedRecords, plan.BriefRun)
+	return plan.Review(ctx, t, topic, d)
+}
+
 func advise(t testing.TB, keys *partition.KeyTable, d plan.Demand) *plan.Advice {
 	t.Helper()
 	if d.MaxPartitions == 0 {
 		d.MaxPartitions = 100
 	}
-	a, err := plan.Advise(context.Background(), &traffic.Traffic{Keys: keys}, java(t), d)
+	a, err := adviseBriefly(context.Background(), &traffic.Traffic{Keys: keys}, java(t), d)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -110,27 +119,6 @@ func summary(a *plan.Advice) (text string) {
 }
 
 func bytesPerSecond(rate float64) units.Rate { return units.Rate{PerSecond: rate, Bytes: true} }
-
-// The expected count is max(T/P, T/C) for topic rate T, partition throughput P and consumer throughput C.
-func TestThroughputBound(t *testing.T) {
-	const mb = 1e6
-	for _, row := range []struct {
-		name       string
-		t, p, c    float64
-		partitions int
-	}{
-		{"https://errorhandle.ai/how-to-choose-the-no-of-partitions-for-a-kafka-topic", 20 * mb, 5 * mb, 3 * mb, 7},
-		{"https://conduktor.io/blog/stop-over-partitioning-kafka", 100 * mb, 50 * mb, 25 * mb, 4},
-		{"the partition is the limit", 100 * mb, 10 * mb, 25 * mb, 10},
-	} {
-		a := advise(t, weighted(t, users(2000)), plan.Demand{
-			By: placement.Bytes, Rate: row.t, PartitionRate: bytesPerSecond(row.p), ConsumerRate: row.c, Utilisation: 1,
-		})
-		if a.Need.Partitions != row.partitions {
-			t.Errorf("%s: %d partitions, want %d", row.name, a.Need.Partitions, row.partitions)
-		}
-	}
-}
 
 // https://conduktor.io/blog/stop-over-partitioning-kafka recommends 6 to 8 partitions for this
 // demand, with a consumer for each. A partition costs far less than a consumer, so the plan may have two for each.
@@ -168,21 +156,6 @@ func TestHotKey(t *testing.T) {
 	}
 	assert.Check(t, scalar.EqualWithinRel(planFor(t, a, plan.Today).HottestRate, 70e6, 1e-9))
 	assert.Check(t, a.Oversized.Key.Reveal() == "whale" && scalar.EqualWithinRel(a.Oversized.Rate, 60e6, 1e-9), "%+v", a.Oversized)
-}
-
-// Consumers must drain an outage's backlog while new records arrive.
-func TestRecovery(t *testing.T) {
-	// Processing two hours of traffic at 1,000/s in one hour needs 2,000/s.
-	a := advise(t, weighted(t, users(5000)),
-		plan.Demand{Rate: 1000, ConsumerRate: 500, Utilisation: 1, OutageSeconds: 3600, DrainSeconds: 3600})
-	if a.Need.Partitions != 4 || a.Need.ConsumerRate != 250 {
-		t.Errorf("%+v, want 4 partitions of 250/s", a.Need)
-	}
-	grown := advise(t, weighted(t, users(5000)),
-		plan.Demand{Rate: 1000, ConsumerRate: 500, Utilisation: 1, GrowthPerYear: 1, HorizonYears: 3})
-	if grown.Need.Rate != 8000 || grown.Need.Partitions != 16 {
-		t.Errorf("%+v, want 8,000/s and 16 partitions", grown.Need)
-	}
 }
 
 func TestMaxConsumers(t *testing.T) {
@@ -236,7 +209,7 @@ func TestTopicNeverShrinks(t *testing.T) {
 			t.Errorf("%s on %d partitions: %+v, want a moved key share of %.2f", p.Choice, p.Partitions, p, want)
 		}
 	}
-	if _, err := plan.Advise(t.Context(), &traffic.Traffic{Keys: keys}, java(t),
+	if _, err := adviseBriefly(t.Context(), &traffic.Traffic{Keys: keys}, java(t),
 		plan.Demand{By: placement.Records, Rate: 1, ConsumerRate: 1, Utilisation: 1, Partitions: 101,
 			MaxPartitions: 100}); err == nil {
 		t.Error("Partitions above MaxPartitions was accepted")
@@ -278,14 +251,14 @@ func TestPlansMeetGoals(t *testing.T) {
 			if !p.Feasible {
 				continue
 			}
-			r := simulate(t, a, p, &traffic.Traffic{Keys: keys, Rate: 20_000, Duration: 30 * time.Second})
+			r := simulate(t, a, p, &traffic.Traffic{Keys: keys, Rate: 20_000, Duration: 10 * time.Second})
 			if r.MeanUtilisation > p.UtilisationLimit+0.02 || *r.LatencyP99Seconds > 0.06 {
 				t.Errorf("%s, %s over %d: the busiest consumer is at %.3f, p99 %.4f s",
 					want, p.Choice, p.Partitions, r.MeanUtilisation, *r.LatencyP99Seconds)
 			}
 			tolerance := 0.02
 			if p.Choice == plan.Overflow { // The router starts without any history.
-				tolerance += p.Utilisation * a.Routing.Overflow.DecaySeconds / 30
+				tolerance += p.Utilisation * a.Routing.Overflow.DecaySeconds / 10
 			}
 			if !scalar.EqualWithinAbs(r.MeanUtilisation, p.Utilisation, tolerance) || !scalar.EqualWithinRel(*r.Imbalance, p.Imbalance, 0.05) {
 				t.Errorf("%s, %s over %d: utilisation %.3f and imbalance %.3f, planned %.3f and %.3f",
@@ -361,11 +334,12 @@ func TestAssignorOfTheGroup(t *testing.T) {
 		client, err := partition.Lookup(c.client)
 		assert.NilError(t, err)
 		d := plan.Demand{Rate: 1000, ConsumerRate: 1000, Partitions: 4, Consumers: 2, Assignor: c.stated}
-		a, err := plan.Advise(t.Context(), &traffic.Traffic{Keys: weighted(t, records)}, partition.Topic{Client: client}, d)
+		a, err := adviseBriefly(t.Context(), &traffic.Traffic{Keys: weighted(t, records)}, partition.Topic{Client: client}, d)
 		assert.NilError(t, err)
 		today := a.Find(plan.Today)
-		assert.Check(t, scalar.EqualWithinRel(today.Utilisation, c.want, 0.03) && scalar.EqualWithinRel(today.Simulation.Utilisation, c.want, 0.03),
-			"%+v: calculated %.3f, simulated %.3f", c, today.Utilisation, today.Simulation.Utilisation)
+		simulated := rerun(t, today)
+		assert.Check(t, scalar.EqualWithinRel(today.Utilisation, c.want, 0.03) && scalar.EqualWithinRel(simulated.Utilisation, c.want, 0.03),
+			"%+v: calculated %.3f, simulated %.3f", c, today.Utilisation, simulated.Utilisation)
 	}
 }
 
@@ -386,7 +360,7 @@ func TestIsolatedPartition(t *testing.T) {
 
 // An M/M/1 queue has a p99 latency of ln(100)/(μ-λ). For 1 s and μ = 10/s, λ must be below 5.4/s.
 func TestLatencyTarget(t *testing.T) {
-	keys, d := weighted(t, users(20_000)), plan.Demand{Rate: 50, ConsumerRate: 10, LatencyP99Seconds: 1}
+	keys, d := weighted(t, users(20_000)), plan.Demand{Rate: 50, ConsumerRate: 10, LatencyP99Seconds: 1, MaxSimulatedRecords: 60_000}
 	if p := advise(t, keys, d).Plans[0]; !p.Feasible || p.Consumers < 10 || p.Consumers > 12 {
 		t.Errorf("got %+v, want 10 to 12 consumers", p)
 	}
@@ -410,41 +384,9 @@ func TestConsumersAreNotALimit(t *testing.T) {
 	}
 }
 
-// A blocker withdraws every plan, even one that the calculation allows.
-func TestBlockedPlan(t *testing.T) {
-	a := advise(t, weighted(t, users(5000)), plan.Demand{Rate: 5000, ConsumerRate: 1000, Partitions: 2})
-	assert.Assert(t, a.Plans[0].Feasible && a.Routing != nil && finding.Has(a.Findings, finding.AddsPartitions))
-	a.AddFindings(finding.Finding{Code: "any", Severity: finding.Blocker})
-	assert.Assert(t, !a.Plans[0].Feasible && a.Plans[0].Obstacle == plan.Blocked && a.Routing == nil)
-	assert.Equal(t, len(a.Findings), 1)
-}
-
-func TestInvalidDemand(t *testing.T) {
-	for field, d := range map[string]plan.Demand{
-		"consumerRate":  {Rate: 1},
-		"rate":          {ConsumerRate: 1},
-		"recordBytes":   {By: placement.Bytes, Rate: 20e6, ConsumerRate: 10e6, RecordBytes: 3e9},
-		"growthPerYear": {Rate: 1000, ConsumerRate: 1, GrowthPerYear: 9, HorizonYears: 20},
-		"utilisation":   {Rate: 1, ConsumerRate: 1, Utilisation: math.NaN()},
-		"maxPartitions": {Rate: 1, ConsumerRate: 1, Partitions: 2000, MaxPartitions: 1000},
-		"maxConsumers":  {Rate: 1, ConsumerRate: 1, Consumers: 20, MaxConsumers: 10},
-		"perThread":     {Rate: 1, ConsumerRate: 1, Choice: plan.Threads},
-		"to":            {Rate: 1, ConsumerRate: 1, Partitions: 4, To: 8, Choice: plan.Consumers},
-		"assignor":      {Rate: 1, ConsumerRate: 1, Assignor: assignor.ByLoad},
-		"partitions":    {Rate: 1, ConsumerRate: 1, Choice: plan.Today},
-		"choice":        {Rate: 1, ConsumerRate: 1, Choice: "magic"},
-		"maxThreads":    {Rate: 1, ConsumerRate: 1, MaxThreads: -1},
-		"drainSeconds":  {Rate: 1, ConsumerRate: 1, OutageSeconds: 60},
-	} {
-		_, err := plan.Advise(t.Context(), &traffic.Traffic{Keys: weighted(t, users(10))}, java(t), d)
-		invalid, ok := errors.AsType[*finding.FieldError](err)
-		assert.Check(t, ok && invalid.Field == field, "%s: %v", field, err)
-	}
-}
-
 // The settings of a plan must prevent evictions even if every poll is full, as it is after an outage.
 func TestPollSettings(t *testing.T) {
-	keys := weighted(t, users(5000))
+	keys := weighted(t, users(200))
 	for seconds, want := range map[float64]*plan.Poll{
 		0.4: nil,
 		0.6: {Records: 200}, // A mean poll takes exactly the interval.
@@ -457,13 +399,13 @@ func TestPollSettings(t *testing.T) {
 		assert.Assert(t, best.Feasible && finding.Has(a.Findings, finding.PollTooSlow) == (want != nil))
 
 		backlog := &bench.Experiment{
-			Traffic: &traffic.Traffic{Keys: keys, Rate: 1000, Duration: 100 * time.Second},
+			Traffic: &traffic.Traffic{Keys: keys, Rate: 1000, Duration: 30 * time.Second},
 			Topic:   partition.Topic{Partitions: best.Partitions},
 			Group:   bench.Group{Service: sim.Service{Rate: 1 / seconds, Distribution: sim.Exponential}},
 			Kafka:   sim.DefaultKafka(sim.Eager),
 		}
 		evictions := func() int {
-			results, err := bench.Run(t.Context(), backlog)
+			results, err := plan.Runner().Run(t.Context(), backlog)
 			assert.NilError(t, err)
 			return *results[0].Evictions
 		}

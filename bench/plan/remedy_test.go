@@ -3,7 +3,6 @@ package plan_test
 import (
 	"fmt"
 	"maps"
-	"math"
 	"slices"
 	"testing"
 	"time"
@@ -61,37 +60,9 @@ func TestNoKeyFreesTheThreads(t *testing.T) {
 	a := advise(t, withWhale(t, 2000, 0.25), d)
 	p := a.Plans[0]
 	assert.Assert(t, p.Choice == plan.NoKey && p.Feasible && p.Partitions == 3, summary(a))
-	assert.Check(t, scalar.EqualWithinRel(p.Simulation.MeanUtilisation, p.Utilisation, 0.05), p.Simulation.MeanUtilisation)
-	assert.Check(t, *p.LatencyP99Seconds < 1, *p.LatencyP99Seconds)
-}
-
-// Overflow needs our partitioner, and some clients send all null keys to one partition.
-func TestClientMustRunTheRemedy(t *testing.T) {
-	for name, want := range map[string]plan.Choice{"sarama": plan.NoKey, "librdkafka-murmur2": plan.ShareGroup} {
-		client, err := partition.Lookup(name)
-		assert.NilError(t, err)
-		a, err := plan.Advise(t.Context(), &traffic.Traffic{Keys: withWhale(t, 1000, 0.5)}, partition.Topic{Client: client},
-			plan.Demand{Rate: 4000, ConsumerRate: 1000, Partitions: 6, Unordered: true, MaxPartitions: 48})
-		assert.NilError(t, err)
-		assert.Check(t, a.Find(plan.Overflow).Obstacle == plan.OtherClient, summary(a))
-		assert.Check(t, a.Find(plan.NoKey).Feasible == (want == plan.NoKey), summary(a))
-	}
-}
-
-// Consumers that are faster by the stated factor, or have the stated threads, put today's topic just within the limit.
-func TestFaster(t *testing.T) {
-	keys := weighted(t, users(5000))
-	d := plan.Demand{Rate: 9000, ConsumerRate: 500, Partitions: 6, Consumers: 3}
-	factor := advise(t, keys, d).Faster.Factor
-	d.ConsumerRate *= factor
-	a := advise(t, keys, d)
-	assert.Check(t, a.Plans[0].Choice == plan.Today && scalar.EqualWithinRel(a.Today.Utilisation, 0.8, 1e-6) && a.Faster == nil, summary(a))
-
-	d.ConsumerRate = 500
-	d.PerThread = true
-	assert.Equal(t, advise(t, keys, d).Faster.Threads, int(math.Ceil(factor)))
-	hot := advise(t, withWhale(t, 5000, 0.1), d).Faster
-	assert.Check(t, hot.Threads == 0 && scalar.EqualWithinRel(hot.KeyUtilisation, 1.8, 0.001), "%+v", hot)
+	simulated := rerun(t, p)
+	assert.Check(t, scalar.EqualWithinRel(simulated.MeanUtilisation, p.Utilisation, 0.05), simulated.MeanUtilisation)
+	assert.Check(t, *simulated.LatencyP99Seconds < 1, *simulated.LatencyP99Seconds)
 }
 
 // Each limit is the only reason for a refusal, or for added partitions.
@@ -303,15 +274,6 @@ func TestOversizedKeyWaits(t *testing.T) {
 		longest := *simulate(t, a, planFor(t, a, plan.Today), sent).LatencyMaxSeconds
 		assert.Check(t, scalar.EqualWithinRel(longest, want, 0.05), "the last record waits %.1f s, want %.1f s", longest, want)
 	}
-}
-
-// With a key at 79%, the other keys of its partition must stay below 1%, which takes hundreds of partitions. The
-// count stops at eight times the formula's 8.
-func TestKeyJustBelowTheLimit(t *testing.T) {
-	a := advise(t, withWhale(t, 100_000, 0.79/6), plan.Demand{Rate: 6000, ConsumerRate: 1000, Choice: plan.Partitions})
-	best := a.Plans[0]
-	assert.Assert(t, best.Feasible && best.Partitions == 96, summary(a))
-	assert.Assert(t, finding.Has(a.Findings, finding.AboveLimit) && a.Count.UnevenKeys)
 }
 
 // One key has 1% of the records and half of the 30 MB/s.

@@ -6,7 +6,6 @@ import (
 	"gonum.org/v1/gonum/floats/scalar"
 	"gotest.tools/v3/assert"
 
-	"github.com/keyspread/keyspread/bench"
 	"github.com/keyspread/keyspread/bench/plan"
 )
 
@@ -31,13 +30,11 @@ func TestGroupForToday(t *testing.T) {
 // The estimate is compared with a simulation, which ends when the consumers have finished their backlog.
 func TestDrain(t *testing.T) {
 	keys := weighted(t, users(5000))
-	a := advise(t, keys, plan.Demand{Rate: 8000, ConsumerRate: 1000, Partitions: 6})
-	e := *a.Find(plan.Today).Experiment()
-	e.Warmup = 0
-	results, err := new(bench.Runner).Run(t.Context(), &e)
-	assert.NilError(t, err)
-	want := a.Drain.SecondsPerHour * e.Traffic.Duration.Hours()
-	assert.Check(t, scalar.EqualWithinRel(*results[0].LatencyMaxSeconds, want, 0.15), "%v s, want %v", *results[0].LatencyMaxSeconds, want)
+	a := advise(t, keys, plan.Demand{Rate: 8000, ConsumerRate: 1000, Partitions: 6, ConstantTimes: true})
+	r := rerun(t, a.Find(plan.Today))
+	want := a.Drain.SecondsPerHour * r.DurationSeconds / 3600
+	// The work of a consumer has a standard error of 0.6%, and its backlog of 2.3%.
+	assert.Check(t, scalar.EqualWithinRel(*r.LatencyMaxSeconds, want, 0.1), "%v s, want %v", *r.LatencyMaxSeconds, want)
 
 	// Three consumers leave more than half of the records, which six then take longer to clear than their own backlog.
 	fewer := advise(t, keys, plan.Demand{Rate: 8000, ConsumerRate: 1000, Partitions: 6, Consumers: 3, To: 12})

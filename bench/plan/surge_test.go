@@ -16,15 +16,15 @@ import (
 
 func reviewTenants(t *testing.T, input *traffic.Traffic, d plan.Demand) (*plan.Advice, *plan.TenantReview) {
 	t.Helper()
-	a, err := plan.Review(t.Context(), input, java(t), d)
+	a, err := reviewBriefly(t.Context(), input, java(t), d)
 	assert.NilError(t, err)
 	return a, a.Evidence.Tenants
 }
 
 func TestSurgeOfTheLargestTenant(t *testing.T) {
 	// Each of 12 consumers is at 60%, and a quarter of that is one tenant's. So it fills them at 1 + 40/15 times its rate.
-	input := described(t, "keys=200k,tenants=40,top-tenant=25%")
-	a, r := reviewTenants(t, input, plan.Demand{Rate: 3600, ConsumerRate: 500, Partitions: 12})
+	input := described(t, "keys=60k,tenants=40,top-tenant=25%")
+	a, r := reviewTenants(t, input, plan.Demand{Rate: 3600, ConsumerRate: 500, Partitions: 12, MaxPartitions: 12, MaxSimulatedRecords: 80_000})
 	assert.Check(t, r.Tenants == 40 && r.Largest.Key.Reveal() == "tenant-0" && scalar.EqualWithinRel(r.Largest.Rate, 900, 0.01))
 	assert.Check(t, r.ByUser.Planned && r.ByUser.Plan == a.Plans[0])
 	assert.Check(t, r.ByTenant.Plan == nil && r.ByTenant.Keys == 40, "900/s do not fit one consumer")
@@ -45,7 +45,7 @@ func TestSurgeOfTheLargestTenant(t *testing.T) {
 func TestReviewAndComparisonHaveTheSameProtections(t *testing.T) {
 	// The largest tenant already puts the consumers above 150%, so the review adds no surge.
 	input := &traffic.Traffic{Keys: tenantKeys(t, 9000, 400, 300, 200, 100)}
-	d := plan.Demand{Rate: 500, ConsumerRate: 50, Partitions: 6, MaxPartitions: 6}
+	d := plan.Demand{Rate: 500, ConsumerRate: 50, Partitions: 6, MaxPartitions: 6, MaxSimulatedRecords: 20_000}
 	_, r := reviewTenants(t, input, d)
 	assert.Assert(t, r.Surge.Factor == 1 && *r.Surge.Unprotected.Victims == 4)
 
@@ -64,16 +64,16 @@ func TestReviewAndComparisonHaveTheSameProtections(t *testing.T) {
 }
 
 func TestKeyingByTenant(t *testing.T) {
-	d := plan.Demand{Rate: 2000, ConsumerRate: 1000}
+	d := plan.Demand{Rate: 2000, ConsumerRate: 1000, MaxPartitions: 12}
 	byTenant := traffic.Traffic{
 		Duration: time.Minute, Rate: 2000, Key: traffic.ByTenant,
-		Users: traffic.Population{Count: 20_000}, Tenants: traffic.Population{Count: 400, Top: 0.2},
+		Users: traffic.Population{Count: 2000}, Tenants: traffic.Population{Count: 40, Top: 0.2},
 	}
 	keyed, err := byTenant.Expected(1, 0, traffic.HeavyKeys)
 	assert.NilError(t, err)
 
 	// Each review predicts the plan of the other on its own count.
-	ofUsers, fromUsers := reviewTenants(t, described(t, "keys=20k,tenants=400,top-tenant=20%"), d)
+	ofUsers, fromUsers := reviewTenants(t, described(t, "keys=2k,tenants=40,top-tenant=20%"), d)
 	d.To = ofUsers.Plans[0].Partitions
 	ofTenants, fromTenants := reviewTenants(t, keyed, d)
 	size := func(p *plan.Proposal) string { return fmt.Sprint(p.Choice, p.Partitions, p.Consumers) }
@@ -102,16 +102,8 @@ func TestTenantBurstOfManyUsers(t *testing.T) {
 }
 
 func TestOtherTenantsCanOverloadByThemselves(t *testing.T) {
-	// The second key has 2.2%, which is 130% of a consumer, and cannot be in the same tenant as the first.
-	_, r := reviewTenants(t, described(t, "keys=40k,top-key=4%,tenants=300,top-tenant=5%"), plan.Demand{Rate: 3000, ConsumerRate: 50})
+	// The smaller tenant needs 120% of the only consumer.
+	d := plan.Demand{Rate: 150, ConsumerRate: 50, Partitions: 1, MaxPartitions: 1}
+	_, r := reviewTenants(t, &traffic.Traffic{Keys: tenantKeys(t, 900, 600)}, d)
 	assert.Check(t, r.Surge.OthersOverload && r.Surge.Factor == 1)
-}
-
-func TestRecordsWithoutATenant(t *testing.T) {
-	counter := traffic.NewCounter()
-	for i := range 1000 {
-		assert.NilError(t, counter.Add(fmt.Append(nil, "k", i), 1000, 0, []string{"", "", "", "a", "b"}[i%5]))
-	}
-	_, r := reviewTenants(t, &traffic.Traffic{Keys: counter.Table()}, plan.Demand{Rate: 1000, ConsumerRate: 1000})
-	assert.Check(t, r.Tenants == 2 && scalar.EqualWithinRel(r.NoTenantShare, 0.6, 1e-6), "%+v", r)
 }

@@ -57,7 +57,7 @@ func TestAdviseTenants(t *testing.T) {
 		d := plan.Demand{By: placement.Records, Rate: float64(total), ConsumerRate: 2500, Utilisation: 0.8,
 			MaxPartitions: 500, Choice: plan.PerTenant}
 		d.Partitions = int(seed % 2 * 7)
-		a, err := plan.Advise(context.Background(), &traffic.Traffic{Keys: keys}, java(t), d)
+		a, err := adviseBriefly(context.Background(), &traffic.Traffic{Keys: keys}, java(t), d)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -108,7 +108,7 @@ func TestAdviseTenants(t *testing.T) {
 func TestAdviseTenantsErrors(t *testing.T) {
 	d := plan.Demand{By: placement.Records, Rate: 10_000, ConsumerRate: 2500, Utilisation: 0.8, MaxPartitions: 500,
 		Choice: plan.PerTenant}
-	_, err := plan.Advise(context.Background(), &traffic.Traffic{Keys: weighted(t, users(100))}, java(t), d)
+	_, err := adviseBriefly(context.Background(), &traffic.Traffic{Keys: weighted(t, users(100))}, java(t), d)
 	if err == nil || !strings.Contains(err.Error(), "the keys have no tenants") {
 		t.Errorf("error %v", err)
 	}
@@ -116,7 +116,7 @@ func TestAdviseTenantsErrors(t *testing.T) {
 	if _, err := whale.Add([]byte("whale"), 5000, 0, 2); err != nil {
 		t.Fatal(err)
 	}
-	a, err := plan.Advise(context.Background(), &traffic.Traffic{Keys: whale}, java(t), d)
+	a, err := adviseBriefly(context.Background(), &traffic.Traffic{Keys: whale}, java(t), d)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -1,6 +1,7 @@
 package plan_test
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"math"
@@ -43,8 +44,8 @@ func trace(t *testing.T, jitter time.Duration, streams ...stream) *traffic.Traff
 
 func adviseTrace(t *testing.T, d plan.Demand, jitter time.Duration, streams ...stream) *plan.Advice {
 	t.Helper()
-	d.MaxPartitions = 200
-	a, err := plan.Advise(t.Context(), trace(t, jitter, streams...), java(t), d)
+	d.MaxPartitions = cmp.Or(d.MaxPartitions, 24)
+	a, err := adviseBriefly(t.Context(), trace(t, jitter, streams...), java(t), d)
 	assert.NilError(t, err)
 	return a
 }
@@ -80,10 +81,10 @@ func TestBurstInQuietPeriod(t *testing.T) {
 
 // A table passes only if the keys that it lists stay hot. A key of 40/s needs two consumers. A failure is a warning.
 func TestBacktest(t *testing.T) {
-	calm := stream{"u", 500, 0, 600, 0.05, 1}
+	calm := stream{"u", 500, 0, 360, 0.05, 1}
 	hot := func(name string, from, to float64) stream { return stream{name, 1, from, to, 0.025, 1} }
 	for later, passes := range map[string]bool{"bot": true, "other": false} {
-		streams := []stream{calm, hot("bot", 60, 120), hot(later, 480, 540)}
+		streams := []stream{calm, hot("bot", 60, 120), hot(later, 240, 300)}
 		a := adviseTrace(t, plan.Demand{ConsumerRate: 20, Choice: plan.Salted}, 0, streams...)
 		p := a.Plans[0]
 		assert.Check(t, p.Feasible && p.Backtest.Passed == passes && p.Backtest.Utilisation > 2 != passes, "%+v", p.Backtest)
@@ -100,20 +101,20 @@ func TestTimelineAgreesWithTrace(t *testing.T) {
 	for _, seconds := range []int{2, 90} {
 		counter, timeline := traffic.NewCounter(), new(traffic.Timeline)
 		var rows []traffic.Row
-		for i := range 1000 * seconds {
+		for i := range 200 * seconds {
 			tenant := fmt.Append(nil, max(19, i%40)) // One tenant has half of the records.
-			key, err := counter.Put(fmt.Append(nil, i%1000), 1, 0, tenant, partition.Extra{})
+			key, err := counter.Put(fmt.Append(nil, i%200), 1, 0, tenant, partition.Extra{})
 			assert.NilError(t, err)
-			assert.NilError(t, timeline.AddKey(int64(i/1000), key, 1, 0))
-			rows = append(rows, traffic.Row{Time: int64(i) * 1e6, Key: int32(key), Records: 1})
+			assert.NilError(t, timeline.AddKey(int64(i/200), key, 1, 0))
+			rows = append(rows, traffic.Row{Time: int64(i) * 5e6, Key: int32(key), Records: 1})
 		}
-		d := plan.Demand{ConsumerRate: 300, MaxPartitions: 50, Choice: plan.PerTenant}
+		d := plan.Demand{ConsumerRate: 60, MaxPartitions: 50, Choice: plan.PerTenant}
 		franz := topicOf(t, "franz-go")
-		want, err := plan.Advise(t.Context(), &traffic.Traffic{Keys: counter.Table(), Trace: rows}, franz, d)
+		want, err := adviseBriefly(t.Context(), &traffic.Traffic{Keys: counter.Table(), Trace: rows}, franz, d)
 		assert.NilError(t, err)
-		got, err := plan.Advise(t.Context(), &traffic.Traffic{Keys: counter.Table(), Timeline: timeline}, franz, d)
+		got, err := adviseBriefly(t.Context(), &traffic.Traffic{Keys: counter.Table(), Timeline: timeline}, franz, d)
 		assert.NilError(t, err)
-		assert.Assert(t, scalar.EqualWithinAbs(got.Need.Rate, 1000, 1) && got.Plans[0].Feasible)
+		assert.Assert(t, scalar.EqualWithinAbs(got.Need.Rate, 200, 0.2) && got.Plans[0].Feasible)
 		assert.Equal(t, got.Plans[0].Partitions, want.Plans[0].Partitions, "%d seconds", seconds)
 	}
 }
@@ -126,7 +127,7 @@ func adviseTimeline(t *testing.T, records [][2]int) (*plan.Advice, error) {
 		assert.NilError(t, err)
 		assert.NilError(t, timeline.AddKey(int64(r[0]), key, 1, 0))
 	}
-	return plan.Advise(t.Context(), &traffic.Traffic{Keys: counter.Table(), Timeline: timeline}, java(t),
+	return adviseBriefly(t.Context(), &traffic.Traffic{Keys: counter.Table(), Timeline: timeline}, java(t),
 		plan.Demand{By: placement.Records, ConsumerRate: 1000, Utilisation: 0.8, MaxPartitions: 50})
 }
 

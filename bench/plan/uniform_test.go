@@ -31,9 +31,9 @@ func TestFunctionsThatAreNotUniform(t *testing.T) {
 		feasible bool
 		f        func(key []byte, n int) int
 	}{
-		{"zero", 5000, false, func([]byte, int) int { return 0 }},
+		{"zero", 500, false, func([]byte, int) int { return 0 }},
 		{"zero with few keys", 5, false, func([]byte, int) int { return 0 }},
-		{"last byte", 5000, true, func(key []byte, n int) int { return int(key[len(key)-1]) % n }},
+		{"last byte", 2000, true, func(key []byte, n int) int { return int(key[len(key)-1]) % n }},
 		{"in turn", 60, true, func(key []byte, n int) int { return id(key) % n }},
 		{"hash of the number", 500, true, func(key []byte, n int) int { return int(partition.Draw(1, 1, 1, id(key)) % uint64(n)) }},
 	} {
@@ -47,7 +47,7 @@ func TestFunctionsThatAreNotUniform(t *testing.T) {
 			for _, today := range []int{0, 6} {
 				t.Run(fmt.Sprintf("%s/described=%t/today=%d", c.name, load == described, today), func(t *testing.T) {
 					topic := partition.Topic{Client: partition.FromFunc("java", c.f), Partitions: today}
-					a, err := plan.Advise(t.Context(), load, topic, plan.Demand{Rate: rate, ConsumerRate: consumerRate, MaxPartitions: 48})
+					a, err := adviseBriefly(t.Context(), load, topic, plan.Demand{Rate: rate, ConsumerRate: consumerRate, MaxPartitions: 24})
 					assert.NilError(t, err)
 					assert.Equal(t, a.Find(plan.Partitions).Feasible, c.feasible)
 					for _, p := range a.Plans {
@@ -80,7 +80,7 @@ func TestRoutingKeepsTheFunction(t *testing.T) {
 	load := &traffic.Traffic{
 		Duration: time.Minute, Rate: 500, Users: traffic.Population{Count: 5000}, Hot: []traffic.HotKey{{Key: "bot", Rate: 75}},
 	}
-	a, err := plan.Review(t.Context(), load, topic, plan.Demand{ConsumerRate: 100, Choice: plan.Isolated, MaxPartitions: 48})
+	a, err := reviewBriefly(t.Context(), load, topic, plan.Demand{ConsumerRate: 100, Choice: plan.Isolated, MaxPartitions: 48})
 	assert.NilError(t, err)
 	applied, err := a.Apply(load, topic)
 	assert.NilError(t, err)
@@ -105,7 +105,7 @@ func TestKeysThatAFunctionSinglesOutKeepTheirNames(t *testing.T) {
 	}
 	load := &traffic.Traffic{Rate: 5000, Users: traffic.Population{Count: 10_000, Top: 0.1}}
 	topic := partition.Topic{Client: partition.FromFunc("vips", vips), Partitions: 12}
-	a, err := plan.Advise(t.Context(), load, topic, plan.Demand{ConsumerRate: 1000})
+	a, err := adviseBriefly(t.Context(), load, topic, plan.Demand{ConsumerRate: 1000, MaxPartitions: 12})
 	assert.NilError(t, err)
 	// The three keys send 18.4%, and share their partition with a twelfth of the others: 126%. Murmur2 gives 86%.
 	today := a.Find(plan.Today).Utilisation
@@ -117,7 +117,7 @@ func TestNoPartitionsThatAFunctionCannotReach(t *testing.T) {
 	lastDigit := partition.FromFunc("last digit", func(key []byte, n int) int { return int(key[len(key)-1]-'0') % n })
 	load := &traffic.Traffic{Rate: 700, Users: traffic.Population{Count: 10_000}}
 	for _, today := range []int{0, 6, 24} {
-		a, err := plan.Advise(t.Context(), load, partition.Topic{Client: lastDigit, Partitions: today}, plan.Demand{ConsumerRate: 100})
+		a, err := adviseBriefly(t.Context(), load, partition.Topic{Client: lastDigit, Partitions: today}, plan.Demand{ConsumerRate: 100})
 		assert.NilError(t, err)
 		got := a.Plans[0]
 		assert.Check(t, got.Feasible && got.Partitions == max(12, today) && scalar.EqualWithinAbs(got.Utilisation, 0.7, 0.001), summary(a))
@@ -134,6 +134,6 @@ func TestReviewOfAFunctionThatRefusesSuffixes(t *testing.T) {
 		return number % n
 	})
 	load := &traffic.Traffic{Rate: 500, Users: traffic.Population{Count: 1000, Top: 0.1}}
-	_, err := plan.Review(t.Context(), load, partition.Topic{Client: byNumber, Partitions: 12}, plan.Demand{ConsumerRate: 100})
+	_, err := reviewBriefly(t.Context(), load, partition.Topic{Client: byNumber, Partitions: 12}, plan.Demand{ConsumerRate: 100, MaxPartitions: 12})
 	assert.NilError(t, err)
 }

@@ -1,0 +1,114 @@
+package plan
+
+import (
+	"slices"
+	"testing"
+	"time"
+
+	"gonum.org/v1/gonum/floats/scalar"
+	"gotest.tools/v3/assert"
+
+	"github.com/keyspread/keyspread/bench/placement"
+	"github.com/keyspread/keyspread/bench/traffic"
+	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/deploy"
+)
+
+func TestSamplingErrorOfALoad(t *testing.T) {
+	// Two samples of 1,000 records differ in a share of 60% with a variance of 2 × 0.6 × 0.4 / 1,000.
+	input := listOf(t, entry{key: keyAt(0), records: 400}, entry{key: keyAt(1), records: 600})
+	assert.DeepEqual(t, plannerOf(t, Demand{Rate: 100}, input).busiestVariance(keyHash(2), owners{0, 1}), 4.8, rounding)
+	fits := func(rate float64, a allocation) bool { return plannerOf(t, Demand{Rate: rate}, input).withinError(a) }
+	assert.Check(t, fits(149, keyHash(2)) && !fits(150, keyHash(2)))         // 80 / (0.6 − 3 × 0.0219)
+	assert.Check(t, fits(161, setup(2, 1, 4)) && !fits(162, setup(2, 1, 4))) // 80 / (0.6 − 3 × √1200 / 1000)
+	assert.Check(t, fits(79, withGroup(2, 1)) && !fits(81, withGroup(2, 1)))
+
+	input = listOf(t, entry{key: keyAt(0), records: 4}, entry{key: keyAt(1), records: 6})
+	assert.Check(t, fits(165, keyHash(2)) && !fits(166, keyHash(2))) // 80 × (1 + 3 × 8%) / 0.6
+}
+
+// saved returns an advice as a plan file has it, for plain hashing.
+func saved(d Demand, partitions int, plan Proposal) *Advice {
+	return &Advice{Demand: d, Plans: []*Proposal{&plan}, Routing: deployedTable("", partitions).Routing}
+}
+
+func TestLoadUnderASavedPlan(t *testing.T) {
+	a := saved(Demand{Rate: 5, ConsumerRate: 10, GrowthPerYear: 1, HorizonYears: 1}, 3, Proposal{Consumers: 1, Threads: 2, UtilisationLimit: 0.9})
+	apply := func(input *traffic.Traffic) *Load {
+		l, err := a.Apply(input, partition.Topic{})
+		assert.NilError(t, err)
+		return l
+	}
+	assert.Check(t, apply(withBurst(t)).Scaled)
+	assert.DeepEqual(t, apply(withBurst(t)).Rate, 10.0, rounding) // The planned growth covers 9/s.
+	assert.DeepEqual(t, apply(byMinute(t, []float64{12}, []float64{12})).Rate, 12.0, rounding)
+	assert.DeepEqual(t, []float64{a.LaterRate(withBurst(t), partition.Topic{}), a.LaterRate(keysWith(t, 1), partition.Topic{})},
+		[]float64{9, 5}, rounding)
+	assert.Check(t, !apply(keysWith(t, 1, 1, 1)).OneKey)
+
+	a.Window = new(Window)
+	assert.DeepEqual(t, a.LaterRate(withBurst(t), partition.Topic{}), 0.0, rounding)
+	want := &Load{
+		Utilisation: 0.6, OneKey: true, Limit: 0.9, Fits: true, HottestRate: 6, PartitionLimit: 18, Rate: 9,
+		Start: time.Unix(60, 0), Window: time.Minute,
+	}
+	assert.DeepEqual(t, apply(withBurst(t)), want, rounding)
+	assert.Check(t, !apply(byMinute(t, []float64{10.1}, []float64{10.1})).Fits, "chance never excuses an overload")
+
+	a = saved(Demand{Rate: 12, ConsumerRate: 10}, 3, Proposal{Choice: NoKey, Consumers: 4})
+	assert.DeepEqual(t, []float64{apply(keysWith(t, 1)).Utilisation, apply(listOf(t, entry{records: 99})).Utilisation},
+		[]float64{0.4, 0.4}, rounding)
+	a = saved(Demand{Rate: 12, ConsumerRate: 10}, 3, Proposal{Choice: ShareGroup, Consumers: 6})
+	assert.DeepEqual(t, apply(keysWith(t, 1)).Utilisation, 0.6, rounding)
+}
+
+func TestBurstsNeedEnoughRecords(t *testing.T) {
+	bursts := func(burst ...float64) (ofKey, ofPartition Burst) {
+		input := byMinute(t, append(slices.Repeat([][]float64{{5, 5, 5, 5}}, 20), burst)...)
+		ofKey, ofPartition, _, err := Bursts(input, partition.Topic{Partitions: 4}, nil, placement.Records)
+		assert.NilError(t, err)
+		return ofKey, ofPartition
+	}
+	ofKey, ofPartition := bursts(1, 2, 0, 0, 0, 7)
+	assert.DeepEqual(t, ofKey, Burst{Share: 0.7, Key: nameAt(5), Start: time.Unix(1200, 0), Window: time.Minute}, rounding)
+	assert.DeepEqual(t, []any{ofPartition.Share, ofPartition.Partition, ofPartition.Start}, []any{0.9, 1, ofKey.Start}, rounding)
+	for _, harmless := range [][]float64{{0, 0, 0, 0, 0, 8}, {0, 0, 0, 0, 4.9, 4.9}} { // under 500 records, and under the mean load
+		ofKey, ofPartition = bursts(harmless...)
+		assert.DeepEqual(t, []float64{ofKey.Share, ofPartition.Share}, []float64{0.25, 0.25}, rounding)
+	}
+
+	topic := topicWith(t, "java").Resized(4)
+	_, ofPartition, _, err := Bursts(bucketed(t, 60), topic, nil, placement.Records)
+	assert.NilError(t, err)
+	assert.DeepEqual(t, []any{ofPartition.Partition, ofPartition.Start},
+		[]any{int(topic.Client.Place([]byte("0"), 4)), time.Unix(180, 0)}, rounding)
+	assert.Check(t, scalar.EqualWithinAbs(ofPartition.Share, 0.75, 0.04), ofPartition.Share) // The key has two thirds, and its neighbours about a quarter of the rest.
+}
+
+func TestBusiestWindowOfAPartition(t *testing.T) {
+	busiest := func(input *traffic.Traffic) *placement.Window {
+		w, err := BusiestWindow(input, partition.Topic{Partitions: 2}, placement.Records)
+		assert.NilError(t, err)
+		return w
+	}
+	want := &placement.Window{Imbalance: 1.5, Partition: 1, Start: time.Unix(60, 0), Seconds: 60}
+	assert.DeepEqual(t, busiest(byMinute(t, []float64{20, 20}, []float64{1, 30}, []float64{20, 20})), want, rounding)
+	assert.Check(t, busiest(keysWith(t, 1)) == nil && busiest(byMinute(t, []float64{9}, []float64{9})) == nil)
+
+	// No key stands out in the second minute, but the 50 keys of partition 1 do.
+	calm := slices.Repeat([]float64{0.2}, 100)
+	assert.DeepEqual(t, busiest(byMinute(t, calm, slices.Repeat([]float64{0.05, 0.3}, 50), calm, calm)), want, rounding)
+}
+
+func TestLoadsWithoutRates(t *testing.T) {
+	routing := deployedTable(Overflow, 2).Routing
+	routing.Overflow = &deploy.Overflow{KeyRate: 1, PartitionRate: 10, DecaySeconds: 5}
+	keys := keysWith(t, 1).Keys
+	_, err := Loads(keys, partition.Topic{Partitions: 2}, routing, placement.Records)
+	assert.Equal(t, fieldOf(err), "routing")
+	_, err = Loads(keys, partition.Topic{Partitions: 8001}, nil, placement.Records)
+	assert.Equal(t, fieldOf(err), "partitions")
+	_, burst, _, err := Bursts(byMinute(t, []float64{20, 20}, []float64{0, 40}), partition.Topic{Partitions: 2}, routing, placement.Records)
+	assert.NilError(t, err)
+	assert.Check(t, scalar.EqualWithinAbs(burst.Share, 1, 1e-9), burst.Share) // The burst is what the router has to handle.
+}

@@ -1,0 +1,106 @@
+package plan
+
+import (
+	"fmt"
+	"testing"
+
+	"gonum.org/v1/gonum/floats/scalar"
+	"gotest.tools/v3/assert"
+
+	"github.com/keyspread/keyspread/bench/traffic"
+	"github.com/keyspread/keyspread/partition"
+)
+
+func TestCountsOfTheCapacityChart(t *testing.T) {
+	for _, c := range []struct {
+		d       Demand
+		planned int
+		want    []int
+	}{
+		{Demand{Rate: 100}, 20, []int{6, 12, 20, 24, 48}},
+		{Demand{Rate: 100}, 144, []int{6, 12, 24, 48, 96, 144, 192, 240}},
+		{Demand{Rate: 960}, 144, []int{12, 24, 48, 96, 144, 192, 240}},
+		{Demand{Rate: 8000}, 144, []int{24, 48, 96, 144, 192, 240}},
+		{Demand{Rate: 8000, Partitions: 1}, 16, []int{1, 2, 4, 8, 16, 24, 32}},
+	} {
+		p, e := evenLoad(t, c.d), new(Evidence)
+		p.addCapacity(t.Context(), e, remedyWith(p, Threads, setup(c.planned, 2, 2)))
+		var counts []int
+		for _, capacity := range e.Capacity {
+			counts = append(counts, capacity.Partitions)
+			assert.DeepEqual(t, capacity.Formula, 80*float64(capacity.Partitions), rounding)
+			assert.Check(t, scalar.EqualWithinRel(capacity.Hashing, capacity.Formula, 1e-4), capacity.Hashing)
+			assert.Check(t, scalar.EqualWithinRel(capacity.Planned, 2*capacity.Formula, 1e-4), capacity.Planned)
+		}
+		assert.DeepEqual(t, counts, c.want)
+	}
+}
+
+func TestResizesOfFourKeys(t *testing.T) {
+	var e Evidence
+	withRates(t, Demand{Partitions: 1}, 1, 1, 1, 1).addResizes(&e, 1)
+	assert.DeepEqual(t, e.Resizes, []Resize{{2, 0.5}, {3, 0.5}, {4, 0.75}}, rounding)
+}
+
+func TestSetupOnWhichOrderIsTraded(t *testing.T) {
+	salted, threads := costing(Salted, 0, ""), costing(Threads, 0, "")
+	salted.allocation, threads.allocation = keyHash(8), setup(12, 2, 3)
+	shared := &remedy{choice: ShareGroup, candidate: &candidate{allocation: shareGroup(5, 2)}}
+	for _, c := range []struct {
+		d        Demand
+		proposal *remedy
+		want     string
+	}{
+		{Demand{}, nil, "4 / 4 × 1"},
+		{Demand{}, threads, "12 / 2 × 3"},
+		{Demand{}, shared, "5 / 5 × 1"},
+		{Demand{Partitions: 3}, threads, "3 / 3 × 1"},
+		{Demand{Partitions: 3}, shared, "3 / 3 × 1"},
+		{Demand{Partitions: 3}, salted, "8 / 8 × 1"},
+		{Demand{Partitions: 1}, threads, "12 / 2 × 3"},
+		{Demand{Partitions: 6, Consumers: 2}, nil, "6 / 6 × 1"},
+		{Demand{Partitions: 3, PartitionRate: perSecond(50)}, nil, "7 / 7 × 1"},
+	} {
+		assert.Equal(t, sizeOf(&candidate{allocation: withRates(t, c.d, 270).orderingSetup(c.proposal)}), c.want)
+	}
+}
+
+func TestFoldingKeepsEveryPartitionsLoad(t *testing.T) {
+	keys := new(partition.KeyTable)
+	for i := range 3000 {
+		records := int64(1)
+		if i == 0 {
+			records = 450_000 // A merged key then gets 10 records.
+		}
+		_, err := keys.Add(fmt.Append(nil, i), records, 3*records, 0)
+		assert.NilError(t, err)
+	}
+	p, a := plannerOf(t, Demand{Rate: 10}, &traffic.Traffic{Keys: keys}), keyHash(7)
+	a.renamed = map[int]int{1: 0}
+	folded, err := p.foldSmallKeys(keys, a)
+	assert.NilError(t, err)
+	loads := func(keys *partition.KeyTable) (sums [7][2]int64) {
+		for key := range keys.Len() {
+			at := p.source.Client.Place(keys.Key(key), 7)
+			sums[at][0] += keys.Records(key)
+			sums[at][1] += keys.Bytes(key)
+		}
+		return sums
+	}
+	assert.DeepEqual(t, loads(folded), loads(keys))
+	assert.DeepEqual(t, []int64{folded.Records(0), folded.Records(1), folded.Records(2)}, []int64{450_000, 1, 10})
+}
+
+func TestRunsBeforeAndAfter(t *testing.T) {
+	input := singly(withBurst(t))
+	input.Trace[0].Time = -1e14
+	p, e := plannerOf(t, Demand{Partitions: 2}, input), new(Evidence)
+	assert.NilError(t, p.addRuns(t.Context(), e, keyHash(2), new(keyHash(4))))
+	assert.Check(t, p.replays() && !e.Replayed, "a stray time would squeeze the chart")
+	assert.Check(t, e.Before.Records == e.After.Records && e.Before.Partitions == 2 && e.After.Partitions == 4)
+
+	// Today's consumers have the default poll, which takes them 1,000 s. Those of the plan have a smaller one.
+	p = withRates(t, Demand{Partitions: 1, ConsumerRate: 0.5}, 2)
+	assert.NilError(t, p.addRuns(t.Context(), e, keyHash(1), new(keyHash(1))))
+	assert.Check(t, *e.Before.Evictions > 0 && *e.After.Evictions == 0)
+}

@@ -1,0 +1,67 @@
+package plan
+
+import (
+	"slices"
+	"testing"
+
+	"gotest.tools/v3/assert"
+)
+
+func TestSizesOfAGroup(t *testing.T) {
+	for _, c := range []struct {
+		a    allocation
+		want []int // members, members with one down, threads each, partitions each
+	}{
+		{setup(7, 3, 2), []int{3, 2, 2, 3}},
+		{setup(6, 7, 1), []int{7, 6, 1, 1}},
+		{setup(6, 1, 1), []int{1, 1, 1, 6}},
+		{shareGroup(4, 2), []int{8, 4, 1, 1}},
+		{shareGroup(4, 1), []int{4, 3, 1, 1}},
+	} {
+		down := c.a.oneDown()
+		assert.DeepEqual(t, []int{c.a.members(), down.members(), c.a.threadsEach(), c.a.partitionsPerConsumer()}, c.want)
+	}
+}
+
+func TestUtilisationOfConsumers(t *testing.T) {
+	p := withRates(t, Demand{}, 60, 30, 20, 6)
+	assert.DeepEqual(t, p.consumerLoads(setup(4, 2, 1)), []float64{0.9, 0.26}, rounding)
+	assert.DeepEqual(t, p.consumerLoads(setup(4, 2, 2)), []float64{0.6, 0.2}, rounding) // Each key has only one thread.
+	assert.DeepEqual(t, p.consumerLoads(shareGroup(2, 2)), []float64{0.4, 0.18}, rounding)
+	assert.DeepEqual(t, p.largestKeyRates(setup(2, 2, 1, route{0, []int{0, 1}})), []float64{30, 30}, rounding)
+	assert.DeepEqual(t, p.busiestKey(withoutKeys(2))+p.busiestKey(shareGroup(2, 2)), 0.0, rounding)
+	assert.DeepEqual(t, p.writeUtilisation(keyHash(4)), 0.0, rounding)
+
+	assert.DeepEqual(t, *p.utilisationOneDown(setup(4, 2, 1)), 1.16, rounding)
+	assert.DeepEqual(t, *p.utilisationOneDown(setup(4, 5, 1)), 0.6, rounding)
+	assert.Check(t, p.utilisationOneDown(setup(4, 1, 1)) == nil)
+	assert.Check(t, p.survives(keyHash(4)) && !p.survives(keyHash(2)) && !p.survives(keyHash(1)))
+	for consumers, want := range map[int][]float64{4: {4, 0.9}, 5: {5, 0.6}, 6: {4, 0.6}} {
+		today := p.with(func(d *Demand) { d.Consumers = consumers })
+		assert.DeepEqual(t, []float64{float64(today.groupSize(keyHash(4))), *today.utilisationOneDown(keyHash(4))}, want, rounding)
+		assert.Equal(t, today.groupSize(setup(4, 2, 1)), 2)
+	}
+}
+
+func TestLoadsNameTheirLargestKey(t *testing.T) {
+	p := withRates(t, Demand{}, 90, 20, 5, 4)
+	salted := route{0, []int{0, 1, 3}}
+	assert.DeepEqual(t, p.describeLoads(setup(4, 2, 1)), []ConsumerLoad{{1.1, nameAt(0), 0.9}, {Utilisation: 0.09}}, rounding)
+	assert.DeepEqual(t, p.describeLoads(setup(4, 2, 1, salted)), []ConsumerLoad{{0.8, nameAt(0), 0.6}, {0.39, nameAt(0), 0.3}}, rounding)
+	assert.DeepEqual(t, p.describeLoads(setup(4, 2, 2, salted))[0], ConsumerLoad{0.4, nameAt(0), 0.3}, rounding)
+	assert.DeepEqual(t, p.describeLoads(setup(1, 2, 1)), []ConsumerLoad{{1.19, nameAt(0), 0.9}, {}}, rounding)
+	assert.DeepEqual(t, p.describeLoads(shareGroup(1, 2)), []ConsumerLoad{{Utilisation: 0.595}, {Utilisation: 0.595}}, rounding)
+	assert.DeepEqual(t, p.describeLoads(withoutKeys(1)), []ConsumerLoad{{Utilisation: 1.19}}, rounding)
+}
+
+func TestHashedNullKeyCanBeTheLargest(t *testing.T) {
+	input := listOf(t, entry{records: 15e9}, entry{key: keyAt(0), records: 5e9})
+	p := plannerOn(t, topicWith(t, "librdkafka-murmur2"), Demand{Rate: 200}, input)
+	key, rate := p.largestKey()
+	assert.DeepEqual(t, []any{key, rate}, []any{p.null, 150.0}, rounding)
+	assert.DeepEqual(t, []Obstacle{p.whyNoSize(Salted), p.whyNoSize(ShareGroup)}, []Obstacle{KeyTooLarge, Overloaded})
+	assert.DeepEqual(t, p.trials().windows[0].keys, []trialKey{{1, 0, 150}, {0, 1, 50}}, rounding)
+	assert.Check(t, !slices.Contains(p.trials().keepsName[1], false))
+	_, rate = plannerOf(t, Demand{Rate: 200}, input).largestKey()
+	assert.DeepEqual(t, rate, 50.0, rounding)
+}

@@ -1,0 +1,28 @@
+package plan
+
+import (
+	"testing"
+
+	"gonum.org/v1/gonum/floats/scalar"
+	"gotest.tools/v3/assert"
+)
+
+// With a consumer for each of 48 partitions, two keys rarely meet, so the largest key decides alone.
+func TestMarginOfTwoKeys(t *testing.T) {
+	p := inventedKeys(t, Demand{Rate: 120}, 2)
+	m := p.keyMargin(p.judge(Partitions, keyHash(48)))
+	assert.Check(t, scalar.EqualWithinRel(m.Assumed, 0.5, 0.002), m.Assumed)
+	assert.Check(t, scalar.EqualWithinRel(m.Limit, 80.0/120, 0.002), m.Limit)
+	assert.Check(t, scalar.EqualWithinRel(m.Overload, 100.0/120, 0.002), m.Overload)
+	salted := setup(2, 2, 1, route{0, []int{0, 1}}, route{1, []int{0, 1}})
+	for _, a := range []allocation{withoutKeys(4), shareGroup(4, 1), p.withOverflow(keyHash(4)), salted} {
+		assert.Check(t, p.keyMargin(&candidate{allocation: a}) == nil)
+	}
+
+	p = inventedKeys(t, Demand{Rate: 120, PartitionRate: perSecond(200)}, 1000)
+	for threads, want := range map[int]float64{1: 1.2, 10: 0.3} {
+		_, withLargest := p.growingKeys(setup(1, 1, threads))
+		consumer, written := withLargest(0.25)
+		assert.DeepEqual(t, []float64{consumer, written}, []float64{want, 0.6}, rounding)
+	}
+}

@@ -1,0 +1,77 @@
+package plan
+
+import (
+	"slices"
+	"testing"
+	"time"
+
+	"gonum.org/v1/gonum/floats/scalar"
+	"gotest.tools/v3/assert"
+
+	"github.com/keyspread/keyspread/bench/placement"
+	"github.com/keyspread/keyspread/salting"
+)
+
+func TestDivertingFillsTheEmptiestPartitions(t *testing.T) {
+	router := &salting.Overflow{PartitionRate: 70, Decay: 6 * time.Second}
+	for _, c := range []struct {
+		rate, movable float64
+		sudden        bool
+		shed          float64
+		want          []float64
+	}{
+		{60, 50, false, 0, []float64{20, 60, 10}},
+		{71, 50, false, 1, []float64{20, 70, 11}},
+		{100, 50, false, 30, []float64{30, 70, 30}},
+		{100, 20, false, 20, []float64{25, 80, 25}},
+		{100, 9, false, 0, []float64{20, 100, 10}}, // The key has under a tenth of its partition.
+		{100, 50, true, 28, []float64{29, 72, 29}},
+		{270, 250, false, 200, []float64{100, 100, 100}},
+	} {
+		l := newSplitLoads(3)
+		copy(l.rates, []float64{20, c.rate, 10})
+		l.markMovable(1, c.movable, c.sudden)
+		assert.DeepEqual(t, l.divert(router, 60e9), c.shed, rounding)
+		assert.DeepEqual(t, l.rates, c.want, rounding)
+	}
+}
+
+func TestBudgetOfOverflow(t *testing.T) {
+	router := func(d Demand, a allocation) *salting.Overflow { return withRates(t, d, 100).withOverflow(a).overflow }
+	assert.DeepEqual(t, router(Demand{}, setup(6, 6, 2)),
+		&salting.Overflow{KeyRate: 3.2, PartitionRate: 72, Decay: 5 * time.Second}, rounding)
+	assert.DeepEqual(t, router(Demand{}, setup(6, 2, 2)).PartitionRate, 48.0, rounding)
+	assert.DeepEqual(t, router(Demand{PartitionRate: perSecond(50)}, keyHash(6)).PartitionRate, 36.0, rounding)
+	assert.DeepEqual(t, router(Demand{Utilisation: 0.4}, keyHash(6)).PartitionRate, 36.0, rounding)
+	assert.DeepEqual(t, router(Demand{Utilisation: 1}, keyHash(6)).PartitionRate, 72.0, rounding)
+	assert.Equal(t, router(Demand{WindowSeconds: 6}, keyHash(6)).Decay, 2*time.Second)
+	assert.Check(t, router(Demand{By: placement.Bytes, ConsumerRate: 1e5}, keyHash(6)).ByBytes)
+}
+
+func TestFiguresOfOverflow(t *testing.T) {
+	p := oneKey(t, Demand{Rate: 200, Partitions: 4}, 160)
+	a := p.withOverflow(keyHash(4))
+	c := p.judge(Overflow, a)
+	assert.DeepEqual(t, []float64{c.utilisation, c.risk, c.reordered}, []float64{0.72, 0, (170 - 72) / 200.0}, rounding)
+	assert.DeepEqual(t, a.afterGrowth(2).overflow, &salting.Overflow{KeyRate: 1.6, PartitionRate: 36, Decay: 5 * time.Second}, rounding)
+	assert.DeepEqual(t, []float64{p.overflowFullness(a, 1.2), p.overflowFullness(a, 2)}, []float64{0.9, 1.25}, rounding)
+	assert.DeepEqual(t, p.roomForNewKey(a), float64(4*72-200), rounding)
+	// Even load reaches the limit at 320/s, and six halvings come within 1/64 of their range.
+	assert.DeepEqual(t, []float64{p.limitRate(c), p.carried(a)}, []float64{320 - 120.0/64, 320 - 320.0/64}, rounding)
+
+	c = p.judge(Overflow, p.withOverflow(setup(1, 1, 4)))
+	assert.DeepEqual(t, []float64{c.utilisation, c.risk}, []float64{2, 1}, rounding) // The key still has only one thread.
+}
+
+func TestTraceGoesThroughTheRouter(t *testing.T) {
+	input := singly(byMinute(t, []float64{20, 1}, []float64{20, 1}))
+	p := plannerOf(t, Demand{ConsumerRate: 20, GrowthPerYear: 1, HorizonYears: 1}, input)
+	for _, n := range []int{4, 6} {
+		a := p.withOverflow(keyHash(n))
+		assert.Check(t, p.hasExactRates(a))
+		rates := p.highestRates(a, a.eachPartition())
+		assert.Check(t, scalar.EqualWithinRel(rates[0], 14.4, 0.1), rates[0]) // The router holds the budget, apart from its noise.
+		assert.Check(t, slices.Min(rates) > 3, rates)
+	}
+	assert.Equal(t, plannerOf(t, Demand{}, withBurst(t)).hasExactRates(p.withOverflow(keyHash(4))), false)
+}

@@ -1,0 +1,112 @@
+package plan
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	"gonum.org/v1/gonum/floats/scalar"
+	"gotest.tools/v3/assert"
+
+	"github.com/keyspread/keyspread/bench/cluster"
+	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/bench/placement"
+	"github.com/keyspread/keyspread/bench/traffic"
+	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/deploy"
+)
+
+func TestTrafficThatCannotBePlanned(t *testing.T) {
+	with := func(f finding.Finding) *traffic.Traffic {
+		input := withBurst(t)
+		input.Findings = []finding.Finding{f}
+		return input
+	}
+	timed := func(untimed int64, s sample) *traffic.Traffic {
+		_, sum := s.totals()
+		return &traffic.Traffic{Keys: listOf(t, entry{key: keyAt(0), records: int64(sum.rate) + untimed}).Keys, Trace: s.rows}
+	}
+	inBytes := Demand{By: placement.Bytes}
+	for _, c := range []struct {
+		d     Demand
+		input *traffic.Traffic
+		want  string
+	}{
+		{Demand{}, with(finding.Finding{Code: finding.PartialScan}), "a partial scan"},
+		{Demand{}, with(finding.Finding{Code: finding.PartialScan, Count: 1}), ""},
+		{Demand{}, with(finding.Finding{Code: finding.SampledRecords}), "a sampled scan"},
+		{Demand{}, with(finding.Finding{Code: finding.RelativeWeights}), "only the proportions"},
+		{Demand{Rate: 5}, with(finding.Finding{Code: finding.RelativeWeights}), ""},
+		{Demand{}, timed(2, atTimes(49, 0, 60)), "2 of 100 records have no time"},
+		{Demand{}, timed(2, atTimes(99, 0, 60)), ""},
+		{Demand{}, timed(0, atTimes(1, 0, 0.4)), "covers only 800ms"},
+		{Demand{Rate: 5}, timed(5, atTimes(0, 0, 60)), "have no load"},
+		{Demand{}, keysWith(t, 1), "no timestamps"},
+		{inBytes, withBurst(t), "has no sizes"},
+		{inBytes, &traffic.Traffic{Rate: 5, Users: traffic.Population{Count: 3}}, "the demand is in bytes"},
+		{Demand{Rate: 5}, listOf(t, entry{key: keyAt(0)}), "no records"},
+		{Demand{Rate: 5}, listOf(t, entry{records: 5}), "no record has a key"},
+		{Demand{Rate: 5, Choice: NoKey}, listOf(t, entry{records: 5}), ""},
+		{Demand{Rate: 5}, listOf(t, entry{keyAt(0), 1, 1<<20 + 1, ""}), "no record count"},
+		{Demand{Rate: 5}, listOf(t, entry{keyAt(0), 1, 1 << 20, ""}), ""},
+		{Demand{Rate: 5, Utilisation: 2}, keysWith(t, 1), "2 is out of range"},
+		{Demand{Rate: 1e14}, keysWith(t, 1), "out of range"},
+	} {
+		c.d.ConsumerRate = 1000
+		_, err := New(c.input, partition.Topic{}, c.d)
+		assert.Check(t, (err == nil) == (c.want == "") && strings.Contains(fmt.Sprint(err), c.want), "got %v, want %q", err, c.want)
+	}
+
+	p := plannerOf(t, Demand{Rate: 5}, timed(2, atTimes(49, 0, 60)))
+	assert.Check(t, !p.timed() && slices.Contains(p.source.Findings, finding.Finding{Code: finding.HiddenBursts, Count: 2, Total: 100}))
+	scan := bucketed(t, 60)
+	scan.Findings = []finding.Finding{{Code: finding.PartialScan}}
+	assert.Check(t, !plannerOf(t, Demand{Rate: 5}, scan).timed())
+	_, err := evenLoad(t, Demand{Rate: 5, Choice: Salted}).advise(t.Context(), false)
+	assert.Equal(t, fieldOf(err), "choice")
+}
+
+func TestRateAndSizesComeFromTheTraffic(t *testing.T) {
+	sized := &traffic.Traffic{Rate: 50, Users: traffic.Population{Count: 3}, Sizes: traffic.FixedSize(200)}
+	d := plannerOf(t, Demand{By: placement.Bytes, ConsumerRate: 1e4}, sized).demand
+	assert.DeepEqual(t, []float64{d.Rate, d.RecordBytes}, []float64{10_000, 200}, rounding)
+
+	totals := listOf(t, entry{keyAt(0), 1, 5e6, ""}, entry{keyAt(1), 1, 10, ""})
+	keys := plannerOf(t, Demand{Rate: 5, RecordBytes: 500}, totals).source.Keys
+	assert.DeepEqual(t, []int64{keys.Records(0), keys.Records(1)}, []int64{10_000, 1})
+}
+
+func TestEvenLoadIsAssumedOnRequest(t *testing.T) {
+	d := Demand{ConsumerRate: 100, Partitions: 1, MaxPartitions: 1, AssumeEvenLoad: true, MaxSimulatedRecords: BriefRun}
+	_, err := Advise(t.Context(), nil, partition.Topic{}, d)
+	assert.Equal(t, fieldOf(err), "rate")
+	d.Rate = 50
+	a, err := Advise(t.Context(), nil, partition.Topic{}, d)
+	assert.NilError(t, err)
+	assert.Check(t, a.AssumedKeys && a.Evidence == nil && a.Generated.Users.Count == 1e6)
+	assert.Check(t, scalar.EqualWithinAbs(a.Today.Utilisation, 0.5, 1e-9), a.Today.Utilisation)
+}
+
+func TestCancelledPlan(t *testing.T) {
+	ctx, cancel := context.WithCancel(t.Context())
+	cancel()
+	for _, d := range []Demand{{}, {Partitions: 2}, {LatencyP99Seconds: 1}} {
+		_, err := withRates(t, d, 10, 20).advise(ctx, true)
+		assert.ErrorIs(t, err, context.Canceled)
+	}
+}
+
+func TestBlockerWithdrawsEveryPlan(t *testing.T) {
+	kept, blocker := finding.Finding{Code: finding.ShortTrace}, finding.Finding{Code: finding.NoisyPlan, Severity: finding.Blocker}
+	a := &Advice{
+		Plans: []*Proposal{{Feasible: true}}, Routing: new(deploy.Plan), Evidence: new(Evidence), Brokers: new(cluster.Report),
+		Count: new(Count), Faster: new(Faster), Binding: new(Binding), Drain: new(Drain), Oversized: new(Oversized),
+		KeyMargin: new(KeyMargin),
+	}
+	a.AddFindings(kept, finding.Finding{Code: finding.AddsPartitions}, finding.Finding{Code: finding.NoisyPlan})
+	assert.Check(t, a.Plans[0].Feasible && len(a.Findings) == 3)
+	a.AddFindings(blocker)
+	assert.DeepEqual(t, a, &Advice{Plans: []*Proposal{{Obstacle: Blocked}}, Findings: []finding.Finding{kept, blocker}}, rounding)
+}

@@ -1,0 +1,45 @@
+package plan
+
+import (
+	"math"
+	"testing"
+	"time"
+
+	"gonum.org/v1/gonum/floats/scalar"
+	"gotest.tools/v3/assert"
+
+	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/bench/placement"
+	"github.com/keyspread/keyspread/bench/sim"
+	"github.com/keyspread/keyspread/partition/assignor"
+)
+
+// One sum of n exponential times in a billion exceeds so many times the mean of one: 20.7 for n = 1, 23.9 for 2, 31.5 for
+// 5, 41.7 for 10, 59.3 for 20, 105 for 50, 172 for 100, 297 for 200 and 646 for 500. Java allows 300 s.
+func TestLargestSafePoll(t *testing.T) {
+	for seconds, want := range map[float64]int64{0.46: 500, 0.47: 200, 1.1: 100, 2: 50, 3: 20, 6: 10, 8: 5, 10: 2, 14: 1} {
+		p := withRates(t, Demand{ConsumerRate: 1 / seconds}, 1)
+		k := p.kafka(keyHash(1))
+		assert.DeepEqual(t, []int64{k.MaxPollRecords, k.MaxPollInterval}, []int64{want, 300e9})
+		assert.Check(t, p.safePoll(setup(1, 1, 2)) == nil)
+	}
+	p := withRates(t, Demand{ConsumerRate: 1.0 / 30, Assignor: assignor.Uniform}, 1)
+	assert.Check(t, scalar.EqualWithinRel(p.longestPoll(1), 30*math.Log(1e9), 1e-6))
+	k := p.kafka(keyHash(1))
+	assert.Check(t, k.MaxPollInterval == 900e9 && k.Protocol == sim.ServerSide)
+	want := finding.Finding{Code: finding.PollTooSlow, Subject: "java", Value: 500 * 30, Limit: 300, Count: 1, Duration: 900 * time.Second}
+	assert.DeepEqual(t, p.pollFinding(keyHash(1), p.safePoll(keyHash(1))), want, rounding)
+
+	p = withRates(t, Demand{ConsumerRate: 1}, 1)
+	want = finding.Finding{Code: finding.PollTooSlow, Subject: "java", Other: "share-group", Value: 500, Limit: 30, Count: 2}
+	assert.DeepEqual(t, p.pollFinding(shareGroup(1, 2), p.safePoll(shareGroup(1, 2))), want, rounding)
+	assert.Equal(t, withRates(t, Demand{ConsumerClient: "librdkafka"}, 1).kafka(keyHash(1)).MaxPollRecords, int64(500))
+}
+
+func TestPollOfLargeRecords(t *testing.T) {
+	p := plannerOf(t, Demand{By: placement.Bytes, Rate: 1000, ConsumerRate: 1000}, withLargeRecords(t))
+	for limit, want := range map[int64]float64{500: 500, 10_000: 7490} { // 50 MiB / 7,000 bytes
+		records, seconds := p.fullPoll(limit)
+		assert.DeepEqual(t, []float64{records, seconds}, []float64{want, 7}, rounding)
+	}
+}

@@ -1,0 +1,46 @@
+package plan
+
+import (
+	"math"
+	"testing"
+
+	"gotest.tools/v3/assert"
+)
+
+func TestTimeToDrain(t *testing.T) {
+	p := evenLoad(t, Demand{Rate: 300, Partitions: 6})
+	p99 := math.Log(100) / 100
+	assert.DeepEqual(t, p.drain(withGroup(6, 1), keyHash(6)), &Drain{Seconds: 5 + p99/0.5}, rounding)
+	// One consumer leaves 200/s, which two clear in the same time.
+	assert.DeepEqual(t, p.drain(withGroup(6, 1), withGroup(6, 2)), &Drain{Seconds: 5 + 20*p99, SecondsPerHour: 3600}, rounding)
+}
+
+func TestGroupToStartWith(t *testing.T) {
+	for _, c := range []struct {
+		d    Demand
+		a    allocation
+		want int
+	}{
+		{Demand{Partitions: 12, Consumers: 1}, keyHash(12), 2},
+		{Demand{Partitions: 12, Consumers: 5}, keyHash(12), 5},
+		{Demand{Partitions: 12, Consumers: 1, LatencyP99Seconds: 2}, keyHash(12), 6}, // No busier than the plan's 25%.
+		{Demand{Partitions: 12, Consumers: 1, PerThread: true}, setup(12, 12, 2), 1},
+		{Demand{Partitions: 1}, shareGroup(1, 4), 2},
+		{Demand{}, setup(12, 13, 1), 3},
+		{Demand{Consumers: 2}, withGroup(12, 4), 3},
+		{Demand{Partitions: 12}, keyHash(12), 0},
+	} {
+		c.d.Rate, c.d.GrowthPerYear, c.d.HorizonYears = 150, 1, 1
+		p, plan := evenLoad(t, c.d), &Proposal{Headroom: new(Headroom)}
+		a := &Advice{Plans: []*Proposal{plan}}
+		p.addRollout(t.Context(), a, remedyWith(p, Consumers, c.a))
+		assert.Equal(t, plan.ConsumersToday, c.want)
+		assert.Equal(t, a.Drain == nil, p.isNew)
+		if c.want == 3 {
+			assert.DeepEqual(t, plan.Headroom, &Headroom{TodayRate: 240, TodayUtilisation: 0.5, TodayUtilisationOneDown: new(0.75)}, rounding)
+		}
+		if c.want == 1 {
+			assert.DeepEqual(t, a.Drain, &Drain{Seconds: 5 + math.Log(100)/100/0.25}, rounding)
+		}
+	}
+}

@@ -1,0 +1,166 @@
+package plan
+
+import (
+	"testing"
+	"time"
+
+	"gonum.org/v1/gonum/floats/scalar"
+	"gotest.tools/v3/assert"
+
+	"github.com/keyspread/keyspread/bench"
+	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/bench/placement"
+	"github.com/keyspread/keyspread/bench/sim"
+	"github.com/keyspread/keyspread/bench/strategy"
+	"github.com/keyspread/keyspread/bench/traffic"
+	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/assignor"
+	"github.com/keyspread/keyspread/partition/deploy"
+	"github.com/keyspread/keyspread/salting"
+)
+
+func TestContradictionAllowsForChance(t *testing.T) {
+	p := withRates(t, Demand{}, 100)
+	for _, c := range []struct {
+		a                   allocation
+		calculated, highest float64
+	}{
+		{keyHash(1), 0.5, 1},
+		{keyHash(1), 0.99, 0.99 * (1 + 3*0.01)}, // √(2/20,000) is 0.01.
+		{keyHash(100), 1, 1 + (1+3.03485)*0.1},  // √(2 ln 100)
+		{withoutKeys(1), 1, 1 + 3*0.03},         // A batch has 16 records.
+		{p.withOverflow(keyHash(1)), 1, 1.03 + 5.0/50},
+	} {
+		for _, excess := range []float64{-1e-5, 1e-5} {
+			r := new(bench.Result)
+			r.Records, r.Bytes, r.DurationSeconds = 20_000, 20_000*1024, 50
+			r.MeanUtilisation = c.highest + excess
+			assert.Equal(t, p.contradicts(r, &candidate{allocation: c.a, utilisation: c.calculated}), excess > 0)
+		}
+	}
+	r := &bench.Result{Findings: []finding.Finding{{Code: finding.LocksExpire, Count: 7}}}
+	assert.Check(t, p.contradicts(r, &candidate{allocation: keyHash(1)}))
+	assert.DeepEqual(t, contradiction(r, 0.5), finding.Finding{Code: finding.LocksExpire, Severity: finding.Blocker, Count: 7}, rounding)
+	r.Findings[0].Code = finding.SmallFetches
+	r.MeanUtilisation = 1.5
+	want := finding.Finding{Code: finding.PlanContradicted, Severity: finding.Blocker, Value: 1.5, Limit: 0.5, Subject: "max.partition.fetch.bytes"}
+	assert.DeepEqual(t, p.risks(&remedy{obstacle: Contradicted, simulated: r}, &Proposal{Utilisation: 0.5}),
+		[]finding.Finding{want}, rounding)
+}
+
+func experimentOf(t *testing.T, p *Planner, a allocation) *bench.Experiment {
+	t.Helper()
+	p.demand.MaxSimulatedRecords = 0
+	e, err := p.experimentFor(a, 7)
+	assert.NilError(t, err)
+	return e
+}
+
+func TestLengthOfASimulation(t *testing.T) {
+	overflow := withRates(t, Demand{}, 1).withOverflow(keyHash(4)) // It settles in 15 s.
+	for _, c := range []struct {
+		rate            float64
+		a               allocation
+		seconds, warmup float64
+	}{
+		{1000, keyHash(4), 200, 20},
+		{1000, keyHash(100), 500, 50},
+		{1000, keyHash(300), 1000, 100},
+		{2000, overflow, 100, 15},
+		{10_000, overflow, 30, 15},
+		{1e6, overflow, 2, 1},
+	} {
+		e := experimentOf(t, withRates(t, Demand{}, c.rate), c.a)
+		assert.DeepEqual(t, []float64{e.Traffic.Rate, e.Traffic.Duration.Seconds(), e.Peak.Seconds(), e.Warmup.Seconds()},
+			[]float64{c.rate, c.seconds, c.seconds, c.warmup}, rounding)
+		if s, diverts := e.Strategies[0].(*strategy.Overflow); diverts {
+			assert.DeepEqual(t, []float64{s.Decay.Seconds(), float64(e.Traffic.Producers)}, []float64{c.warmup / 3, 5}, rounding)
+		}
+	}
+	assert.Equal(t, experimentOf(t, withRates(t, Demand{}, traffic.MinRate), keyHash(300)).Traffic.Duration,
+		traffic.MaxDuration/2)
+	assert.DeepEqual(t, Runner(), bench.Runner{SkipBaselines: true, MaxTimings: 1}, rounding)
+}
+
+func TestOnlyWholeTracesAreReplayed(t *testing.T) {
+	records := singly(withBurst(t))
+	grown := func(growth float64) *Planner {
+		return plannerOf(t, Demand{GrowthPerYear: growth, HorizonYears: 1}, records)
+	}
+	assert.Check(t, grown(-0.49).replays() && !grown(-0.51).replays())
+	assert.Check(t, !plannerOf(t, Demand{Rate: 9}, records).replays() && !plannerOf(t, Demand{}, withBurst(t)).replays())
+	p := grown(1)
+	e := experimentOf(t, p, keyHash(2))
+	assert.DeepEqual(t, []any{e.Traffic.Speed, e.Peak, e.Warmup}, []any{2.0, 30 * time.Second, time.Duration(0)}, rounding)
+	assert.Equal(t, experimentOf(t, p, p.withOverflow(keyHash(2))).Warmup, 15*time.Second)
+	e = experimentOf(t, grown(9), p.withOverflow(keyHash(2)))
+	assert.Check(t, scalar.EqualWithinAbs(e.Warmup.Seconds(), 6, 0.01))
+}
+
+// ratesIn returns the rate of each key of constant traffic, to three decimals.
+func ratesIn(sent *traffic.Traffic) (rates []float64) {
+	total, _ := sent.Keys.Total()
+	for key := range sent.Keys.Len() {
+		rates = append(rates, scalar.Round(sent.Rate*float64(sent.Keys.Records(key))/float64(total), 3))
+	}
+	return rates
+}
+
+func TestSimulationHasTheDecidingWindow(t *testing.T) {
+	burst, doubled := []float64{1, 3, 5}, []float64{2, 6, 0}
+	for _, d := range []Demand{{}, {By: placement.Bytes, Rate: 1800, RecordBytes: 200, ConsumerRate: 1e4}} {
+		p := plannerOf(t, d, withBurst(t))
+		rates := func(a allocation) []float64 { return ratesIn(experimentOf(t, p, a).Traffic) }
+		assert.DeepEqual(t, rates(keyHash(1)), burst, rounding)
+		assert.DeepEqual(t, rates(keyHash(3)), doubled, rounding)
+		assert.DeepEqual(t, rates(setup(1, 1, 2)), doubled, rounding) // The thread of the largest key decides.
+		assert.DeepEqual(t, rates(withoutKeys(3)), doubled, rounding) // 8/3 + 6 is more than 9/3 + 5.
+		assert.DeepEqual(t, rates(setup(3, 3, 1, route{1, []int{0, 1}})), doubled, rounding)
+		assert.DeepEqual(t, rates(setup(3, 3, 1, route{1, []int{2}})), burst, rounding)
+	}
+	e := experimentOf(t, withRates(t, Demand{By: placement.Bytes, RecordBytes: 200, ConsumerRate: 1e4}, 1000), setup(4, 2, 3))
+	assert.DeepEqual(t, []any{e.Traffic.Rate, e.Traffic.Sizes}, []any{5.0, traffic.FixedSize(200)}, rounding)
+	assert.DeepEqual(t, e.Group,
+		bench.Group{Consumers: 2, Threads: 3, Assignor: assignor.Range, Service: sim.Service{Rate: 1e4, PerByte: true}}, rounding)
+
+	sized := experimentOf(t, plannerOf(t, Demand{By: placement.Bytes, ConsumerRate: 1e4}, bucketed(t, 60)), keyHash(2)).Traffic
+	assert.Check(t, scalar.EqualWithinRel(sized.Rate, 30, 1e-6), sized.Rate)
+	assert.Check(t, scalar.EqualWithinRel(sized.MeanSize(), 10, 1e-6))
+	assert.DeepEqual(t, []string{sized.Keys.Tenant(0), sized.Keys.Tenant(1)}, []string{"t0", "t1"})
+}
+
+func TestStrategyOfAnAllocation(t *testing.T) {
+	p := withRates(t, Demand{}, 60, 30)
+	of := func(a allocation) strategy.Strategy { return experimentOf(t, p, a).Strategies[0] }
+	table := func(partitions ...int) salting.Table { return deployedTable("", 4, partitions...).Routing.Table }
+	suffixed := keyHash(4)
+	suffixed.suffixes = 1
+	got := []strategy.Strategy{
+		of(keyHash(4)), of(shareGroup(4, 2)), of(withoutKeys(4)), of(suffixed), of(p.isolate(keyHash(4), 1)),
+		of(setup(4, 4, 1, route{0, []int{3}})), of(setup(4, 4, 1, route{0, []int{2, 3}})),
+	}
+	want := []strategy.Strategy{
+		&strategy.KeyHash{}, &strategy.ShareGroup{Consumers: 8}, &strategy.NoKey{}, &strategy.Salted{Salts: 1},
+		&strategy.Isolated{Table: table(0)}, &strategy.Pinned{Table: table(3)}, &strategy.Salted{Chosen: true, Table: table(2, 3)},
+	}
+	assert.DeepEqual(t, got, want, rounding)
+	assert.Check(t, experimentOf(t, p, suffixed).SizedFor == p.largest)
+	p = plannerOn(t, topicWith(t, "librdkafka-murmur2"), Demand{Rate: 1}, keysWith(t, 1))
+	assert.Equal(t, strategy.Name(of(withoutKeys(4))), "round-robin")
+
+	var topic partition.Topic
+	binary := tableIn(&topic, salting.Table{{KeyText: partition.TextOf("\xff")}})
+	assert.Check(t, topic.Encoding == partition.Hex && *binary[0].Key == "ff")
+}
+
+func TestQuietKeysAndTenantsOfARoutingAreAdded(t *testing.T) {
+	routing := deployedTable(Pinned, 4, 1).Routing
+	present := keysWith(t, 1, 2)
+	assert.Check(t, withRouted(present, routing) == present)
+	routing.Tenants = map[string]deploy.TenantPlan{"a": {}, "x": {}, "y": {}}
+	keys := withRouted(listOf(t, entry{keyAt(1), 5, 50, "a"}), routing).Keys
+	records, size := keys.Total()
+	assert.DeepEqual(t, []int64{int64(keys.Len()), records, size}, []int64{4, 5, 50})
+	assert.DeepEqual(t, []string{keys.Tenant(0), string(keys.Key(1)), keys.Tenant(2), keys.Tenant(3)},
+		[]string{"a", string(keyAt(0)), "x", "y"})
+}

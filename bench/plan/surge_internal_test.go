@@ -1,0 +1,77 @@
+package plan
+
+import (
+	"slices"
+	"testing"
+	"time"
+
+	"gonum.org/v1/gonum/floats/scalar"
+	"gotest.tools/v3/assert"
+
+	"github.com/keyspread/keyspread/bench/strategy"
+	"github.com/keyspread/keyspread/bench/traffic"
+)
+
+func TestFactorsOfASurge(t *testing.T) {
+	p := plannerOf(t, Demand{Rate: 100, MaxSimulatedRecords: -1}, withTenants(t))
+	peak := p.largestTenant()
+	assert.DeepEqual(t, peak,
+		&tenantPeak{tenant: "big", rate: 80, window: p.windows[0], rates: map[string]float64{"big": 80, "a": 10, "b": 5}}, rounding)
+	factorFor, others := p.surgeFactors(keyHash(2), peak)
+	assert.Check(t, scalar.EqualWithinRel(factorFor(1.5), (150-15)/40.0, 1e-6))
+	assert.Check(t, scalar.EqualWithinRel(others, 0.15, 1e-6), others)
+	_, others = p.surgeFactors(setup(2, 2, 4), peak)
+	assert.DeepEqual(t, others, 0.1, rounding)
+
+	surging, err := p.surgeTraffic(peak, 1.5, 2)
+	assert.NilError(t, err)
+	assert.DeepEqual(t, ratesIn(surging), []float64{60, 60, 10, 5, 5}, rounding)
+	assert.Equal(t, surging.Duration, 710*time.Second) // 100,000 records
+	surging, err = p.surgeTraffic(peak, traffic.MaxRate, 2)
+	assert.Check(t, surging == nil && err == nil)
+	ordinary, err := p.tenantTraffic(peak, 2)
+	assert.NilError(t, err)
+	assert.DeepEqual(t, ratesIn(ordinary), []float64{40, 40, 10, 5, 5}, rounding)
+
+	assert.DeepEqual(t, []float64{p.surgeLength(1e5).Seconds(), p.surgeLength(2e6).Seconds()}, []float64{4.6, 1}, rounding)
+	assert.Equal(t, withRates(t, Demand{ConsumerRate: 1000, MaxSimulatedRecords: -1}, 1).surgeLength(1e5), 2*time.Second)
+}
+
+func TestTenantsThatShareAKey(t *testing.T) {
+	// Tenant "b" has a fifth of key 1, and the whole burst.
+	input := withBurst(t)
+	input.Keys = listOf(t, entry{keyAt(0), 660, 0, "a"}, entry{keyAt(1), 1584, 0, "c"}, entry{keyAt(1), 396, 0, "b"}, entry{keyAt(2), 300, 0, "b"}).Keys
+	for i, row := range input.Trace {
+		input.Trace[i].Tenant = int32(slices.Index(input.Keys.TenantNames(), input.Keys.Tenant(int(row.Key))))
+	}
+	p := plannerOf(t, Demand{}, input)
+	assert.DeepEqual(t, p.tenantRates()[:2], []map[string]float64{{"a": 1, "b": 5.6, "c": 2.4}, {"a": 2, "b": 1.2, "c": 4.8}}, rounding)
+	keys, _, err := p.sharedKeysOf(p.windows[0])
+	assert.NilError(t, err)
+	assert.Check(t, scalar.EqualWithinRel(float64(ofOtherTenants(keys, 1))/float64(keys.Records(2)), 0.6/5, 1e-6))
+
+	// The rows give all of key 1 to tenant "c", and a protection runs at that peak.
+	c, err := p.Compare(1)
+	assert.NilError(t, err)
+	c.Strategies = []strategy.Strategy{&strategy.Quota{}}
+	list, err := c.Focus(c.Experiment)
+	assert.NilError(t, err)
+	assert.DeepEqual(t, ratesIn(list[0].Traffic), []float64{2, 6 + 1.2, 0}, rounding)
+	factorFor, _ := p.surgeFactors(keyHash(1), p.largestTenant())
+	assert.Check(t, scalar.EqualWithinRel(factorFor(1), (100-3.2)/6, 1e-6))
+}
+
+func TestTenantAsTheKey(t *testing.T) {
+	p := plannerOf(t, Demand{Rate: 100}, withTenants(t))
+	keyed, err := p.keyedByTenant(p.windows[0])
+	assert.NilError(t, err)
+	keyed.Rate = 100
+	assert.DeepEqual(t, ratesIn(keyed), []float64{80, 10, 5, 5}, rounding)
+	assert.Check(t, keyed.Keys.NullIndex() == 3 && keyed.Origin == nil && !p.tenantIsKey())
+
+	p = plannerOf(t, Demand{Rate: 100}, listOf(t, entry{nil, 10, 0, "a"}, entry{keyAt(0), 60, 0, "a"}, entry{keyAt(1), 30, 0, "b"}))
+	var r TenantReview
+	assert.NilError(t, p.compareKeys(t.Context(), &r, new(Proposal), p.windows[0]))
+	assert.Check(t, r.ByUser == nil && r.ByTenant.Planned && r.ByTenant.Plan == nil && p.largestTenant().tenant == "a")
+	assert.Check(t, plannerOf(t, Demand{Rate: 1}, listOf(t, entry{keyAt(0), 9, 0, "a"}, entry{keyAt(1), 9, 0, ""})).largestTenant() == nil)
+}

@@ -1,0 +1,111 @@
+package plan
+
+import (
+	"math"
+	"math/rand/v2"
+	"slices"
+	"testing"
+
+	"gonum.org/v1/gonum/floats/scalar"
+	"gonum.org/v1/gonum/stat"
+	"gotest.tools/v3/assert"
+
+	"github.com/keyspread/keyspread/bench/traffic"
+	"github.com/keyspread/keyspread/partition"
+)
+
+func TestDrawsOfTheHighestNormal(t *testing.T) {
+	random := rand.New(rand.NewPCG(1, 1))
+	one := highestOfNormals(random, 1)
+	assert.Check(t, len(one) == 2*4096 && !slices.IsSorted(one[:draws]))
+	assert.DeepEqual(t, stat.Mean(one, nil), 0.0, rounding)
+	assert.Check(t, scalar.EqualWithinAbs(stat.StdDev(one, nil), 1, 0.001))
+	assert.Check(t, scalar.EqualWithinAbs(stat.Mean(highestOfNormals(random, 2), nil), 1/math.SqrtPi, 0.001))
+}
+
+func TestKeysKeepTheirNames(t *testing.T) {
+	kept := func(trials []bool) (share float64) {
+		for _, keeps := range trials {
+			if keeps {
+				share += 1.0 / 200
+			}
+		}
+		return share
+	}
+	assert.DeepEqual(t, kept(withRates(t, Demand{}, 1).trials().keepsName[0]), 0.5, rounding)
+	tr := plannerOf(t, Demand{}, withBurst(t)).trials()
+	assert.DeepEqual(t, tr.stable, []bool{true, false, true})
+	assert.Check(t, scalar.EqualWithinAbs(kept(tr.keepsName[0]), 0.9, 0.05)) // The standard error is 0.02.
+	assert.DeepEqual(t, kept(tr.keepsName[1]), 0.0, rounding)
+
+	stable := func(calm, busy []float64) []bool {
+		return plannerOf(t, Demand{}, byMinute(t, calm, calm, busy, busy, calm, calm)).stableKeys()
+	}
+	assert.DeepEqual(t, stable([]float64{80, 10, 10}, []float64{60, 21, 19}), []bool{true, false, true})
+	assert.DeepEqual(t, stable([]float64{8, 2}, []float64{40, 10}), []bool{true, true}) // All traffic rises alike.
+}
+
+func TestTrialPlacesOnlyTheLargestKeys(t *testing.T) {
+	p := withRates(t, Demand{}, slices.Repeat([]float64{2}, 300)...)
+	w := p.trials().windows[0]
+	assert.DeepEqual(t, []float64{float64(len(w.keys)), w.total, w.rest, w.squares, w.cubes},
+		[]float64{200, 600, 200, 100 * 4, 0}, rounding)
+	assert.Equal(t, len(inventedKeys(t, Demand{Rate: 600}, 300).trials().windows[0].keys), 300)
+
+	w = inventedKeys(t, Demand{Rate: 4000}, 2000).trials().windows[0]
+	assert.Check(t, scalar.EqualWithinRel(w.squares, 4*1800, 0.01), w.squares)
+	assert.Check(t, scalar.EqualWithinRel(w.cubes, 8*1800, 0.01), w.cubes)
+
+	// The one key of this table stands for four keys of 2/s.
+	sampled := keysWith(t, 4)
+	sampled.Origin = new(traffic.Origin)
+	sampled.Keys.MarkSampled(&partition.Sampling{Keys: 4, Extra: []partition.Extra{{Records: 3e9}}})
+	w = plannerOf(t, Demand{Rate: 8}, sampled).trials().windows[0]
+	assert.DeepEqual(t, []float64{w.squares, w.cubes}, []float64{4 * 4, 4 * 8}, rounding)
+
+	// Nine records give an unbiased estimate of 9 × 8 for their square. The burst is placed by itself.
+	w = plannerOf(t, Demand{Rate: 9}, listOf(t, entry{key: keyAt(0), records: 9})).trials().windows[0]
+	assert.DeepEqual(t, []float64{w.squares, w.dispersion}, []float64{72, 2}, rounding)
+	p = plannerOf(t, Demand{}, withBurst(t))
+	w = p.newTrialWindow(p.windows[0], 11*660*660, 0)
+	assert.DeepEqual(t, w.keys, []trialKey{{1, 2, 5}, {0, 1, 3}, {2, 0, 1}}, rounding)
+	assert.DeepEqual(t, w.squares, float64(11-3*3-1), rounding)
+	assert.Equal(t, len(p.trials().windows[1].keys), 2)
+}
+
+func TestSmallKeysAreNearlyNormal(t *testing.T) {
+	tr := withRates(t, Demand{}, 1).trials()
+	p := tr.newPlacement(keyHash(5), trialWindow{rest: 100, squares: 25, cubes: 50}, owners{0, 1, 1, 1, 1}, []float64{0.2, 0.8}, anyKey)
+	assert.DeepEqual(t, [][]float64{p.even, p.deviations, p.skews}, [][]float64{{20, 80}, {2, 2}, {0.2, -0.2}}, rounding)
+	tr.hashes[0][0] = 1
+	tr.normal = []float64{0, 3, -2}
+	loads := newSplitLoads(2)
+	p.place(loads, 0)
+	assert.DeepEqual(t, loads.rates, []float64{20 + 6 + 0.2*8, 80 - 4 - 0.2*3}, rounding)
+}
+
+func TestNoiseOfAnotherSample(t *testing.T) {
+	tr := &trials{estimate: new(estimate), hashes: [][]uint32{{0, 1}}}
+	w := trialWindow{total: 1, dispersion: 0.25, noise: []float64{9, -1, 4}}
+	assert.DeepEqual(t, tr.busiest([]float64{0.8, 0.2}, w, 0), 0.8*(1-0.08), rounding)
+	tr.measured = true // Both rates have a deviation of √(0.25 × 0.8 × 0.2) = 0.2.
+	assert.DeepEqual(t, tr.busiest([]float64{0.8, 0.2}, w, 0), 0.2+4*0.2, rounding)
+}
+
+// Without times, half of the 200 trials rename the keys. A risk then has a standard error of up to 0.025.
+func TestRiskOfTwoKeys(t *testing.T) {
+	p := withRates(t, Demand{Partitions: 4}, 60, 60)
+	assert.Check(t, scalar.EqualWithinAbs(p.judge(Today, keyHash(4)).risk, 0.5/4, 0.05))
+	assert.Check(t, scalar.EqualWithinAbs(p.judge(Today, withGroup(4, 2)).risk, 0.5+0.5/2, 0.05))
+	assert.DeepEqual(t, p.judge(NoKey, withoutKeys(2)).risk, 0.0, rounding)
+	assert.DeepEqual(t, p.judge(Threads, setup(4, 1, 2)).risk, 0.0, rounding)
+	assert.DeepEqual(t, withRates(t, Demand{}, 60, 60).judge(Partitions, keyHash(2)).risk, 1.0, rounding) // A new topic has one consumer down.
+	assert.Check(t, scalar.EqualWithinRel(p.unluckyRate(keyHash(2)), 120, 1e-4))
+	assert.Check(t, scalar.EqualWithinRel(p.unluckyRate(keyHash(48)), 60, 1e-4))
+	assert.Check(t, scalar.EqualWithinRel(p.unluckyRate(p.pinned(keyHash(2))), 60, 1e-4))
+
+	p = withRates(t, Demand{Partitions: 4}, 240)
+	assert.DeepEqual(t, p.judge(Salted, setup(4, 4, 8, route{0, []int{0, 1, 2}})).risk, 0.5, rounding)
+	assert.DeepEqual(t, p.judge(Salted, setup(4, 4, 8, route{0, []int{0, 1}})).risk, 1.0, rounding)
+	assert.DeepEqual(t, p.judge(ShareGroup, shareGroup(4, 3)).risk, 0.0, rounding)
+}
