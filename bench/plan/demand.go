@@ -116,8 +116,10 @@ func (d *Demand) setDefaults() {
 	d.By = cmp.Or(d.By, placement.Records)
 	d.Utilisation = cmp.Or(d.Utilisation, metrics.UtilisationLimit)
 	d.Replication = cmp.Or(d.Replication, DefaultReplication)
-	// A proposed count is meant, so a lower maximum must not rule it out.
-	d.MaxPartitions = max(cmp.Or(d.MaxPartitions, MaxPartitions), d.To)
+	d.MaxPartitions = cmp.Or(d.MaxPartitions, MaxPartitions)
+	if d.MaxPartitions > 0 { // A proposed count is meant, so a lower maximum must not rule it out.
+		d.MaxPartitions = max(d.MaxPartitions, d.To)
+	}
 	d.MaxThreads = cmp.Or(d.MaxThreads, DefaultMaxThreads)
 }
 
