@@ -52,7 +52,7 @@ func WriteTrace(ctx context.Context, out *output.Writer, c scenario.Case) error 
 		out.Console.Notef("wrote %s to %s", units.Plural(records, "record"), out.Path)
 	}
 	if c.Topic.Encoding != partition.Raw {
-		out.Console.Notef("the keys are text; read them with --key-encoding %s", c.Topic.Encoding)
+		out.Console.Notef("the keys are text; read them as in keyspread spread FILE --key-encoding %s", c.Topic.Encoding)
 	}
 	return nil
 }
