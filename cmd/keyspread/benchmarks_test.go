@@ -31,9 +31,19 @@ var measuredValue = regexp.MustCompile(`\s+\S+ (ns|B|allocs)/op`)
 // benchmarks, and the measured half from the files that make speed has saved.
 func TestResultsPage(t *testing.T) {
 	t.Parallel()
-	fresh := shell(t, "../..", "go test -vet=off -run '^$' -bench . -benchtime 1x ./bench")
+	pattern := "."
+	if testing.Short() {
+		pattern = "Strategy/workload=hot-user"
+	}
+	fresh := shell(t, "../..", "go test -vet=off -run '^$' -benchtime 1x ./bench -bench "+pattern)
 	fresh = measuredValue.ReplaceAllString(fresh, "")
-	t.Run("metrics equal those of simulate", func(t *testing.T) { checkAgainstSimulate(t, fresh) })
+	byWorkload := checkAgainstSimulate(t, fresh)
+	if testing.Short() {
+		assert.Equal(t, len(byWorkload), 1)
+		t.Skip("the page needs all workloads; make test-long compares it")
+	}
+	assert.Equal(t, len(byWorkload), 6)
+	assert.Equal(t, len(byWorkload["tenants"]), len(strategytest.Builtin()))
 
 	notes := readText(t, resultsDirectory+"notes.txt")
 	simulated, err := views.Benchmarks(strings.NewReader(notes+fresh), "the output")
@@ -139,15 +149,14 @@ func peerTables(t *testing.T) (ratios, memory string) {
 	return ratios + fmt.Sprintf("\nMeasured on %s, with %s.\n", results[0].GetConfig("cpu"), results[0].GetConfig("versions")), memory + "\n"
 }
 
-// checkAgainstSimulate runs each workload through the command, from its scenario file, and compares all metrics.
-func checkAgainstSimulate(t *testing.T, output string) {
+// checkAgainstSimulate runs each workload through the command, from its scenario file, and compares all metrics. It
+// returns the results of the benchmarks by workload.
+func checkAgainstSimulate(t *testing.T, output string) map[string][]*benchfmt.Result {
 	byWorkload := map[string][]*benchfmt.Result{}
 	for _, r := range readResults(t, output) {
 		workload := strings.TrimPrefix(strings.Split(r.Name.String(), "/")[1], "workload=")
 		byWorkload[workload] = append(byWorkload[workload], r)
 	}
-	assert.Equal(t, len(byWorkload), 6)
-	assert.Equal(t, len(byWorkload["tenants"]), len(strategytest.Builtin()))
 	for workload, results := range byWorkload {
 		command := "keyspread simulate workloads/" + workload + ".yaml --format bench"
 		simulated := readResults(t, shell(t, resultsDirectory, command))
@@ -162,6 +171,7 @@ func checkAgainstSimulate(t *testing.T, output string) {
 			}
 		}
 	}
+	return byWorkload
 }
 
 var (
