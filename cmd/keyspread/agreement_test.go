@@ -161,7 +161,7 @@ consumers: {service: {rate: 3000/s}}`, n, client.Name))
 
 func TestComparisonFitsOneScreen(t *testing.T) {
 	for _, input := range []string{"testdata/faults/orders.csv", "example:wikipedia"} {
-		output := shell(t, ".", "keyspread simulate -p 12 --rate 6k/s --consumer-rate 1k/s "+input)
+		output := quickShell(t, ".", "keyspread simulate -p 12 --rate 6k/s --consumer-rate 1k/s "+input)
 		checkWidth(t, output)
 		assert.Check(t, strings.Count(output, "\n") <= 24, output)
 	}

@@ -59,7 +59,7 @@ func TestCheckExitCodes(t *testing.T) {
 		"spread - --format junit":                 exitUsage,
 	} {
 		var stderr bytes.Buffer
-		got := run(t.Context(), strings.Fields(replacer.Replace(line)), strings.NewReader("a\nb\nc\nd\n"), io.Discard, &stderr)
+		got := runQuickly(t.Context(), strings.Fields(replacer.Replace(line)), strings.NewReader("a\nb\nc\nd\n"), io.Discard, &stderr)
 		if got != want {
 			t.Errorf("keyspread %s: exit code %d, want %d (%s)", line, got, want, stderr.String())
 		}
@@ -79,7 +79,7 @@ func TestBaseWithoutGit(t *testing.T) {
 	writeFile(t, "orders.yaml", "topic: orders\nclient: java\npartitions: 2\n")
 	for base, want := range map[string]string{"main": "keyspread: --base main: no such file, and git is not installed\n", "orders.yaml": ""} {
 		var stderr bytes.Buffer
-		code := run(t.Context(), []string{"check", "--base", base, "orders.yaml"}, nil, io.Discard, &stderr)
+		code := runQuickly(t.Context(), []string{"check", "--base", base, "orders.yaml"}, nil, io.Discard, &stderr)
 		if (code == exitOK) != (want == "") || stderr.String() != want {
 			t.Errorf("--base %s: exit code %d: %s", base, code, stderr.String())
 		}
@@ -96,7 +96,7 @@ func TestJobSummary(t *testing.T) {
 	var stdout, stderr bytes.Buffer
 	for range 2 {
 		args := []string{"check", contract, "-", "--github", "--format", "csv"}
-		if code := run(t.Context(), args, strings.NewReader("a\nb\nc\n"), &stdout, &stderr); code != exitCheckFailed {
+		if code := runQuickly(t.Context(), args, strings.NewReader("a\nb\nc\n"), &stdout, &stderr); code != exitCheckFailed {
 			t.Errorf("exit code %d: %s", code, stderr.String())
 		}
 	}

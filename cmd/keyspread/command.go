@@ -55,6 +55,9 @@ type runner struct {
 	comparesKeys bool     // that list may have several
 	readsTopics  bool
 	source       source.Reader
+
+	// Only tests set these, to shorten the simulations. See plan.Demand.MaxSimulatedRecords and bench.Runner.MaxTimings.
+	maxRecords, maxTimings int
 }
 
 // build converts c and its subcommands for urfave/cli.

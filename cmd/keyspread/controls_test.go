@@ -46,7 +46,7 @@ func TestNoControlCharacters(t *testing.T) {
 		for format := range strings.FieldsSeq("text markdown html csv json " + c.formats) {
 			var out bytes.Buffer
 			args := append(strings.Fields(c.command), "--format", format)
-			exit := run(t.Context(), args, strings.NewReader(""), &out, &out)
+			exit := shortened(rootCommand, fewestRecords).run(t.Context(), args, strings.NewReader(""), &out, &out)
 			if exit != c.exit || bytes.ContainsAny(out.Bytes(), controls) {
 				t.Errorf("%q: exit code %d, output %q", args, exit, &out)
 			}

@@ -41,7 +41,7 @@ func TestExitCodes(t *testing.T) {
 		"simulate flights-replay --set workload.replay.trace=example:none":    exitFailure,
 	} {
 		var stderr bytes.Buffer
-		got := run(t.Context(), strings.Fields(line), strings.NewReader("x\n"), io.Discard, &stderr)
+		got := runQuickly(t.Context(), strings.Fields(line), strings.NewReader("x\n"), io.Discard, &stderr)
 		if got != want {
 			t.Errorf("keyspread %s: exit code %d, want %d (%s)", line, got, want, stderr.String())
 		}
@@ -52,7 +52,7 @@ func TestExitCodes(t *testing.T) {
 }
 
 func TestWriteError(t *testing.T) {
-	if code := run(t.Context(), []string{"map", "a"}, nil, brokenWriter{}, io.Discard); code != exitFailure {
+	if code := runQuickly(t.Context(), []string{"map", "a"}, nil, brokenWriter{}, io.Discard); code != exitFailure {
 		t.Errorf("exit code %d after a write error, want %d", code, exitFailure)
 	}
 }

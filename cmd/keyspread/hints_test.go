@@ -5,6 +5,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 
 	"gotest.tools/v3/assert"
@@ -13,14 +14,22 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/hint"
 )
 
+var (
+	styleOrScript = regexp.MustCompile(`(?s)<(style|script).*?</(style|script)>|style=;[^>]*>|var\(--`)
+	allFlags      = sync.OnceValue(func() *hint.Command { return outline(rootCommand.build("")) })
+)
+
 // wrongHints returns the flags in the output of a command that the user cannot give to it. Every script and every
 // documented command is held to this. The output may repeat what the user has typed.
 func wrongHints(command []string, output string) []string {
 	at := slices.Index(command, "keyspread")
-	if at < 0 || slices.ContainsFunc(command, func(arg string) bool { return isHelp(arg) || arg == "help" }) {
+	if at < 0 || !strings.Contains(output, "--") {
 		return nil
 	}
-	root := outline(rootCommand.build(""))
+	if slices.ContainsFunc(command, func(arg string) bool { return isHelp(arg) || arg == "help" }) {
+		return nil
+	}
+	root := allFlags()
 	running := root.Find(command[at+1:])
 	if running == nil || running.Subcommands != nil || running.Names[0] == "guide" || running.Names[0] == "completion" {
 		return nil
@@ -28,8 +37,8 @@ func wrongHints(command []string, output string) []string {
 	if strings.HasPrefix(output, "{") || strings.HasPrefix(output, "<") { // Here, quotes do not mark data.
 		output = strings.NewReplacer(`\"`, `"`, `"`, "; ").Replace(output)
 	}
-	output = regexp.MustCompile(`(?s)<(style|script).*?</(style|script)>|style=;[^>]*>|var\(--`).ReplaceAllString(output, "")
-	output = regexp.MustCompile(`\s*(\\\n)?\s+`).ReplaceAllString(output, " ")
+	output = styleOrScript.ReplaceAllString(output, "")
+	output = strings.Join(strings.Fields(strings.ReplaceAll(output, "\\\n", " ")), " ")
 	return slices.DeleteFunc(hint.Fitter{Root: root, Running: running}.Missing(output), func(flag string) bool {
 		return slices.ContainsFunc(command, func(arg string) bool { return strings.HasPrefix(arg, flag) })
 	})
@@ -72,7 +81,7 @@ func TestHintsForBadInputs(t *testing.T) {
 		}
 		for _, args := range lines {
 			var output strings.Builder
-			run(t.Context(), args, nil, &output, &output)
+			runQuickly(t.Context(), args, nil, &output, &output)
 			wrong := wrongHints(append([]string{"keyspread"}, args...), output.String())
 			assert.Check(t, len(wrong) == 0, "%s with %q names %s:\n%s", args, text, wrong, &output)
 			if args[0] == "lag" && len(args) == 2 {

@@ -70,7 +70,7 @@ func TestPlacement(t *testing.T) {
 		writeFile(t, "orders.csv", switchedTo(t, routing, c.partitions, c.producers, time.Duration(c.seconds)*time.Second))
 
 		var out, remarks strings.Builder
-		run(t.Context(), strings.Fields("check plan.json orders.csv --format json"), nil, &out, &remarks)
+		runQuickly(t.Context(), strings.Fields("check plan.json orders.csv --format json"), nil, &out, &remarks)
 		var got struct {
 			Passed   bool
 			Verdicts []struct{ Rules []contract.RuleResult }
@@ -91,7 +91,7 @@ func TestOverflowOnAGrownTopic(t *testing.T) {
 	keyspread := func(status int, args string) string {
 		t.Helper()
 		var out, remarks strings.Builder
-		assert.Equal(t, run(t.Context(), strings.Fields(args), nil, &out, &remarks), status, "%s%s", &out, &remarks)
+		assert.Equal(t, runQuickly(t.Context(), strings.Fields(args), nil, &out, &remarks), status, "%s%s", &out, &remarks)
 		return out.String()
 	}
 	load := func(text string) *deploy.Plan {

@@ -37,11 +37,11 @@ func hashedBy(t *testing.T, partitions int, clients ...string) func(int, string,
 	}
 }
 
-// runHere runs a command in this process, and returns all its output.
+// runHere runs a command as [runQuickly] does, and returns all its output.
 func runHere(t *testing.T, want int, line string) string {
 	t.Helper()
 	var out strings.Builder
-	code := run(t.Context(), strings.Fields(line), nil, &out, &out)
+	code := runQuickly(t.Context(), strings.Fields(line), nil, &out, &out)
 	assert.Check(t, code == want, "keyspread %s: exit code %d, want %d:\n%.2000s", line, code, want, &out)
 	return out.String()
 }

@@ -57,7 +57,7 @@ func (t liveTopic) stream(start time.Time, seconds, perSecond int) {
 func (t liveTopic) screen(flags ...string) string {
 	var out strings.Builder
 	args := strings.Fields("plan kafka://" + t.address + "/orders --consumer-rate 50/s --consumers 3 --observe 0s")
-	assert.Equal(t, run(t.Context(), append(args, flags...), nil, &out, io.Discard), exitOK, out.String())
+	assert.Equal(t, runQuickly(t.Context(), append(args, flags...), nil, &out, io.Discard), exitOK, out.String())
 	return out.String()
 }
 

@@ -87,7 +87,8 @@ assert: ["imbalance <= 1"]`,
 	if testing.Short() {
 		formats = formats[2:] // The first two formats draw figures, which is slow.
 	}
-	unredacted := map[string]int{}
+	// So many runs of each command must show a secret without --redact.
+	controls := map[string]int{"map": 25, "merge": 2, "spread": 25, "churn": 12, "plan": 11, "check": 5, "simulate": 6}
 	for _, line := range []string{
 		"map -c java,kinesis -p 12", "map -c java -p 12", "map -c java,pulsar -p 3,12",
 		"map -c java -p 12 --key-encoding int64",
@@ -111,11 +112,12 @@ assert: ["imbalance <= 1"]`,
 		"churn list.csv -p 3 --to-key-encoding int64",
 		"merge trace.csv list.csv",
 		"churn bad.csv -p 1 --to 2",
-		"plan list.csv --rate 100/s --consumer-rate 50/s --max-partitions 12 --choice salted",
+		"plan list.csv --coverage 100% --rate 100/s --consumer-rate 50/s --max-partitions 12 --choice salted",
 		"plan trace.csv --rate 100/s --consumer-rate 80/s --max-partitions 12 --per-tenant",
-		"plan trace.csv -p 3 --consumer-rate 30/s", "plan list.csv -p 3 --rate 100/s --consumer-rate 50/s",
+		"plan trace.csv -p 3 --consumer-rate 35/s",
+		"plan list.csv --coverage 100% -p 3 --rate 100/s --consumer-rate 50/s",
 		"plan list.csv -p 3 --rate 100/s --consumer-rate 30/s",
-		"plan list.csv -p 3 --rate 100/s --consumer-rate 50/s --choice overflow",
+		"plan list.csv --coverage 100% -p 3 --rate 100/s --consumer-rate 50/s --choice overflow",
 		"simulate list.csv -p 3 --rate 100/s --consumer-rate 50/s",
 		"check contract.yaml list.csv --github", "simulate tenants.yaml", "assign list.csv -p 3 --consumers 2 --assignor range",
 	} {
@@ -124,17 +126,17 @@ assert: ["imbalance <= 1"]`,
 			if format == "text" && !slices.Contains([]string{"map", "merge", "check", "assign"}, args[0]) {
 				args = append(args, "--figures", "figures")
 			}
-			if leak.MatchString(outputs(t, args, bare.String())) {
-				unredacted[args[0]]++
+			if controls[args[0]] > 0 && leak.MatchString(outputs(t, args, bare.String())) {
+				controls[args[0]]--
 			}
 			if out := outputs(t, append(args, "--redact"), bare.String()); leak.MatchString(out) {
 				t.Errorf("keyspread %s --redact shows %q:\n%s", strings.Join(args, " "), leak.FindString(out), out)
 			}
 		}
 	}
-	for command, want := range map[string]int{"map": 25, "merge": 2, "spread": 25, "churn": 12, "plan": 11, "check": 5, "simulate": 6} {
-		if got := unredacted[command]; got < want {
-			t.Errorf("%d runs of %s show a secret without --redact, want at least %d", got, command, want)
+	for command, missing := range controls {
+		if missing > 0 {
+			t.Errorf("%d more runs of %s must show a secret without --redact", missing, command)
 		}
 	}
 }
@@ -143,7 +145,7 @@ assert: ["imbalance <= 1"]`,
 func outputs(t *testing.T, args []string, stdin string) string {
 	t.Helper()
 	var out bytes.Buffer
-	run(t.Context(), args, strings.NewReader(stdin), &out, &out)
+	shortened(rootCommand, fewestRecords).run(t.Context(), args, strings.NewReader(stdin), &out, &out)
 	paths, err := filepath.Glob("figures/*.svg")
 	if err != nil {
 		t.Fatal(err)

@@ -27,8 +27,19 @@ import (
 // jsonResult runs a command in dir and decodes its JSON output.
 func jsonResult[T any](t *testing.T, dir, format string, args ...any) *T {
 	t.Helper()
+	return decode[T](t, shell(t, dir, "keyspread "+fmt.Sprintf(format, args...)+" --format json"))
+}
+
+// quickResult is like jsonResult, with the short simulations of [runQuickly].
+func quickResult[T any](t *testing.T, dir, format string, args ...any) *T {
+	t.Helper()
+	return decode[T](t, quickShell(t, dir, "keyspread "+fmt.Sprintf(format, args...)+" --format json"))
+}
+
+func decode[T any](t *testing.T, text string) *T {
+	t.Helper()
 	result := new(T)
-	assert.NilError(t, json.Unmarshal([]byte(shell(t, dir, "keyspread "+fmt.Sprintf(format, args...)+" --format json")), result))
+	assert.NilError(t, json.Unmarshal([]byte(text), result))
 	return result
 }
 
@@ -46,8 +57,18 @@ func assertSameJSON(t *testing.T, name string, got, want any) {
 	}
 }
 
-// reviewOf returns the plan behind the page that the command writes. It runs in this process.
-func reviewOf(t *testing.T, format string, args ...any) (file *views.PlanFile) {
+// reviewOf returns the plan behind the page that the command writes. It runs in this process, with the short
+// simulations of [runQuickly].
+func reviewOf(t *testing.T, format string, args ...any) *views.PlanFile {
+	t.Helper()
+	return reviewWith(t, quickRecords, format, args...)
+}
+
+// fullLength leaves the length of a simulation to the planner.
+const fullLength = 0
+
+// reviewWith is like reviewOf, for simulations of at most so many records.
+func reviewWith(t *testing.T, records int, format string, args ...any) (file *views.PlanFile) {
 	t.Helper()
 	define := func(r *runner) action {
 		var o planOptions
@@ -63,7 +84,7 @@ func reviewOf(t *testing.T, format string, args ...any) (file *views.PlanFile) {
 	}
 	root := command{name: "keyspread", subcommands: []command{{name: "plan", args: "[INPUT]", define: define}}}
 	var stderr strings.Builder
-	code := root.run(t.Context(), strings.Fields("plan "+fmt.Sprintf(format, args...)), nil, io.Discard, &stderr)
+	code := shortened(root, records).run(t.Context(), strings.Fields("plan "+fmt.Sprintf(format, args...)), nil, io.Discard, &stderr)
 	assert.Equal(t, code, exitOK, &stderr)
 	return file
 }
@@ -96,12 +117,12 @@ func TestReviewEqualsSingleCommands(t *testing.T) {
 			c.input = strings.Replace(c.input, "DIR", dir, 1)
 			a := reviewOf(t, "%s -p 12 %s", c.input, c.rates).Advice
 			e := a.Evidence
-			plain := jsonResult[plan.Advice](t, dir, "plan %s -p 12 %s", c.input, c.rates)
+			plain := quickResult[plan.Advice](t, dir, "plan %s -p 12 %s", c.input, c.rates)
 			assertSameJSON(t, "plan", withoutExtras(a, plain), plain)
 			type churn struct {
 				Changes []struct{ KeysMovedShare float64 }
 			}
-			for i, moved := range jsonResult[churn](t, dir, "churn %s -p 12 --to 13..48", c.input).Changes {
+			for i, moved := range quickResult[churn](t, dir, "churn %s -p 12 --to 13..48", c.input).Changes {
 				assertClose(t, "churn", e.Resizes[i].KeysMovedShare, moved.KeysMovedShare)
 			}
 			if name == "live topic" {
@@ -116,7 +137,7 @@ func TestReviewEqualsSingleCommands(t *testing.T) {
 				assertClose(t, "the load of the group", sum, total)
 				return
 			}
-			today := jsonResult[views.SpreadResults](t, dir, "spread %s -p 12 %s", c.input, c.by).Results[0]
+			today := quickResult[views.SpreadResults](t, dir, "spread %s -p 12 %s", c.input, c.by).Results[0]
 			var shares []float64
 			for _, l := range today.Load {
 				shares = append(shares, float64(today.Of(l.Records, l.Bytes))/float64(today.Of(today.Records, today.Bytes)))
@@ -160,7 +181,7 @@ func TestReviewSimulatesThePlannedTraffic(t *testing.T) {
 		"example:airports -p 12 --rate 3000/s --consumer-rate 250/s",
 		profile + " --consumer-rate 40/s --allow-reorder", // One key has a burst.
 	} {
-		a := reviewOf(t, "%s", input)
+		a := reviewWith(t, fullLength, "%s", input)
 		best := a.Plans[0]
 		type comparison struct {
 			name               string
@@ -174,7 +195,7 @@ func TestReviewSimulatesThePlannedTraffic(t *testing.T) {
 			// The plan allows for the start of the burst, before the router acts. Only a replay of the records has that
 			// start, while constant traffic stays at the router's budget.
 			comparisons[1].planned = a.Advice.Routing.Overflow.PartitionRate / a.Demand.ConsumerRate
-			replay := reviewOf(t, "kafka://demo/orders --observe 0s --consumers 12 --consumer-rate 40/s --choice overflow")
+			replay := reviewWith(t, fullLength, "kafka://demo/orders --observe 0s --consumers 12 --consumer-rate 40/s --choice overflow")
 			comparisons = append(comparisons, comparison{"the replay", replay.Plans[0].Simulation.Utilisation, best.Utilisation})
 		}
 		for _, c := range comparisons {
@@ -296,7 +317,7 @@ func TestWhatIfNeedsAPlanThatScales(t *testing.T) {
 
 func TestReviewJustAboveTheLimit(t *testing.T) {
 	t.Parallel()
-	page := shell(t, "", "keyspread plan keys=100 -p 1 --to 1 --rate 80.02/s --consumer-rate 100/s --format html")
+	page := quickShell(t, "", "keyspread plan keys=100 -p 1 --to 1 --rate 80.02/s --consumer-rate 100/s --format html")
 	assert.Check(t, strings.Contains(page, "gets 80.02% of the work") && strings.Contains(page, "80.02%, above the limit"))
 	assert.Check(t, !strings.Contains(page, "80.0%, above"))
 }
@@ -396,10 +417,10 @@ func TestShownScenarioIsEquivalent(t *testing.T) {
 		"zipf:1.2,keys=1000 --rate 1MB/s --consumer-rate 200kB/s -c sarama":   "",
 		"'$a b.csv' --rate 100/s --processing-time 20ms --key-encoding int32": "--key id --columns count=n",
 	} {
-		shell(t, dir, fmt.Sprintf("mkdir -p sub; keyspread simulate %s %s -p 6 --show -o sub/s.yaml", input, reading))
+		quickShell(t, dir, fmt.Sprintf("mkdir -p sub; keyspread simulate %s %s -p 6 --show -o sub/s.yaml", input, reading))
 		_, hint, _ := strings.Cut(strings.Split(readText(t, filepath.Join(dir, "sub/s.yaml")), "\n")[0], "Run this scenario with")
-		assertSameJSON(t, input, jsonResult[struct{ Results []any }](t, dir, "simulate sub/s.yaml %s", hint).Results,
-			jsonResult[struct{ Results []any }](t, dir, "simulate %s %s -p 6", input, reading).Results)
+		assertSameJSON(t, input, quickResult[struct{ Results []any }](t, dir, "simulate sub/s.yaml %s", hint).Results,
+			quickResult[struct{ Results []any }](t, dir, "simulate %s %s -p 6", input, reading).Results)
 	}
 }
 
@@ -410,8 +431,8 @@ func TestOverrideOfInputChangesOnlyItsField(t *testing.T) {
 	writeFile(t, filepath.Join(dir, "tenants.csv"), "key,count,tenant\na,900,x\nb,50,y\nc,50,z\n")
 	for _, flags := range []string{"", "--seed 7 --strategy two-choices,salted", "--strategy all"} {
 		const command = "simulate tenants.csv -p 3 --rate 20/s --processing-time 70ms %s %s"
-		assertSameJSON(t, flags, jsonResult[map[string]any](t, dir, command, flags, "--set workload.producers=1"),
-			jsonResult[map[string]any](t, dir, command, flags, ""))
+		assertSameJSON(t, flags, quickResult[map[string]any](t, dir, command, flags, "--set workload.producers=1"),
+			quickResult[map[string]any](t, dir, command, flags, ""))
 	}
 }
 
@@ -420,12 +441,12 @@ func TestReviewCommandReproducesIt(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	writeFile(t, filepath.Join(dir, "my keys.csv"), "it's,n\na,9000\nb,500\nc,500\n")
-	page := shell(t, dir, `keyspread plan 'my keys.csv' --key "it's" --columns count=n -p 2 --rate 100/s `+
+	page := quickShell(t, dir, `keyspread plan 'my keys.csv' --key "it's" --columns count=n -p 2 --rate 100/s `+
 		"--consumer-rate 200/s --allow-reorder --per-tenant=false --seed 7 --format markdown")
 	command := regexp.MustCompile(`(?m)^ *keyspread plan (.*\\\n)*.*`)
-	assert.Equal(t, shell(t, dir, command.FindString(page)), page)
+	assert.Equal(t, quickShell(t, dir, command.FindString(page)), page)
 
-	page = shell(t, dir, "keyspread plan 'my keys.csv' --key 1 --columns count=2 --rate 9/s --consumer-rate 200/s "+
+	page = quickShell(t, dir, "keyspread plan 'my keys.csv' --key 1 --columns count=2 --rate 9/s --consumer-rate 200/s "+
 		"-X sasl.password=sEcret --schema-registry http://me:sEcret@localhost:1 --format markdown")
 	assert.Check(t, command.MatchString(page) && !strings.Contains(page, "sEcret"), page)
 }

@@ -87,7 +87,7 @@ func TestScannedKeys(t *testing.T) {
 		{"plan URL/events --key value:region,value:id --ordered-by value:region" + demand, "value:region for 3 values"},
 	} {
 		var out bytes.Buffer
-		run(t.Context(), strings.Fields(strings.Replace(c.line, "URL", "kafka://"+cluster.ListenAddrs()[0], 1)), nil,
+		runQuickly(t.Context(), strings.Fields(strings.Replace(c.line, "URL", "kafka://"+cluster.ListenAddrs()[0], 1)), nil,
 			&out, &out)
 		assert.Check(t, strings.Contains(out.String(), c.want), "%s: want %q in:\n%s", c.line, c.want, &out)
 	}
@@ -125,7 +125,7 @@ func TestCompactedTopic(t *testing.T) {
 		{"check contract.yaml state.json", exitCheckFailed},
 	} {
 		var stdout, stderr bytes.Buffer
-		exit := run(t.Context(), strings.Fields(c.line), nil, &stdout, &stderr)
+		exit := runQuickly(t.Context(), strings.Fields(c.line), nil, &stdout, &stderr)
 		assert.Check(t, exit == c.exit && strings.HasPrefix(stdout.String(), "No reliable answer: The imbalance is 2.48× by offsets"),
 			"%s: exit code %d\n%s%s", c.line, exit, &stdout, &stderr)
 	}

@@ -1,9 +1,12 @@
 package main
 
 import (
+	"context"
+	"io"
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -17,7 +20,48 @@ import (
 )
 
 // TestMain puts the command on the PATH of all tests.
-func TestMain(m *testing.M) { testscript.Main(m, map[string]func(){"keyspread": main}) }
+func TestMain(m *testing.M) {
+	testscript.Main(m, map[string]func(){
+		"keyspread":         main,
+		"keyspread-quickly": func() { os.Exit(runQuickly(context.Background(), os.Args[1:], os.Stdin, os.Stdout, os.Stderr)) },
+	})
+}
+
+// quickShell is like shell, but keyspread runs as in [runQuickly].
+func quickShell(t *testing.T, dir, script string) string {
+	t.Helper()
+	return shell(t, dir, `keyspread() { keyspread-quickly "$@"; }; `+script)
+}
+
+// runQuickly is like run, with short simulations. It suits a test of flags, formats or wording. The documentation and
+// the long scripts check the figures of the real program.
+func runQuickly(ctx context.Context, args []string, stdin io.Reader, stdout, stderr io.Writer) int {
+	return shortened(rootCommand, quickRecords).run(ctx, args, stdin, stdout, stderr)
+}
+
+// quickRecords is a twentieth of the planner's usual simulation. Each of 12 consumers then gets about 800 records, which
+// shows its utilisation to within 4%.
+const quickRecords = 10_000
+
+// fewestRecords is for a test that runs a command in many formats, and looks at no figure.
+const fewestRecords = 1000
+
+// shortened returns a command whose simulations have one timing and, unless the input gives their length, at most so
+// many records.
+func shortened(c command, records int) command {
+	if define := c.define; define != nil {
+		c.define = func(r *runner) action {
+			r.maxRecords = records
+			r.maxTimings = 1
+			return define(r)
+		}
+	}
+	c.subcommands = slices.Clone(c.subcommands)
+	for i, sub := range c.subcommands {
+		c.subcommands[i] = shortened(sub, records)
+	}
+	return c
+}
 
 // checkGolden fails the test if got differs from the contents of the file.
 func checkGolden(t *testing.T, path, got string) {
@@ -57,7 +101,7 @@ func absolute(t *testing.T, path string) string {
 
 func TestScripts(t *testing.T) {
 	testsize.Sequential(t)
-	runScripts(t, "testdata/script")
+	runScripts(t, "testdata/script", true)
 }
 
 // These scripts take the input formats and special cases through several commands.
@@ -65,7 +109,7 @@ func TestLongScripts(t *testing.T) {
 	if testing.Short() {
 		t.Skip("runs in make test-long")
 	}
-	runScripts(t, "testdata/script/long")
+	runScripts(t, "testdata/script/long", false)
 }
 
 // fixtures are the directories that a script reaches through variables, such as $INPUTS.
@@ -81,26 +125,29 @@ var fixtures = map[string]string{
 }
 
 // runScripts runs the scripts in a directory. See [session] for the commands that they have in addition to testscript's.
-func runScripts(t *testing.T, dir string) {
+// The caller must not be a parallel test, because quick scripts change the working directory.
+func runScripts(t *testing.T, dir string, quick bool) {
+	home := absolute(t, ".")
 	codes := findingCodes(t)
 	testscript.Run(t, testscript.Params{
-		Dir:             dir,
+		Dir:             filepath.Join(home, dir),
 		ContinueOnError: true,
 		Cmds:            sessionCommands,
 		Setup: func(env *testscript.Env) error {
 			// The paths are relative, so that the lines of the output break at the same words in every checkout.
 			for name, path := range fixtures {
 				env.Setenv(name, name)
-				if err := os.Symlink(absolute(t, path), filepath.Join(env.WorkDir, name)); err != nil {
+				if err := os.Symlink(filepath.Join(home, path), filepath.Join(env.WorkDir, name)); err != nil {
 					return err
 				}
 			}
-			s := &session{codes: codes}
+			s := &session{quick: quick, codes: codes}
 			env.Values[sessionKey{}] = s
 			env.Defer(func() {
 				name := strings.TrimPrefix(filepath.Base(env.WorkDir), "script-")
 				if s.transcript.Len() > 0 {
-					checkGolden(t, "testdata/golden/"+name+".txt", strings.ReplaceAll(s.transcript.String(), env.WorkDir, "$WORK"))
+					path := filepath.Join(home, "testdata/golden", name+".txt")
+					checkGolden(t, path, strings.ReplaceAll(s.transcript.String(), env.WorkDir, "$WORK"))
 				}
 			})
 			return nil

@@ -1,17 +1,20 @@
 package main
 
 import (
+	"context"
 	_ "embed"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io/fs"
+	"os"
 	"os/exec"
 	"path/filepath"
 	"regexp"
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"testing"
 
 	"github.com/itchyny/gojq"
@@ -40,14 +43,20 @@ import (
 //
 // The result is the JSON on standard output, or in the file of "-o NAME.json". If the last command wrote neither, it
 // runs again with --format json. That needs a command that exits or golden has run, and that reads no standard input.
+//
+// In a quick script, exits and golden run keyspread in the process of the test, with the short simulations of
+// [runQuickly]. For the real program, write "exec keyspread", alone or after those. Standard input needs that, and so
+// does a precise figure from a simulation. A long script always runs the real program.
 type session struct {
+	quick      bool
 	codes      map[string]bool // of all findings
 	transcript strings.Builder
 
-	command []string // the last one that exits or golden has run
-	code    int      // its exit code
-	output  string   // its standard output and standard error
-	result  []byte   // its JSON; nil until it is needed
+	command        []string // the last one that exits or golden has run
+	code           int      // its exit code
+	inProcess      bool
+	stdout, stderr string
+	result         []byte // its JSON; nil until it is needed
 }
 
 type sessionKey struct{}
@@ -84,7 +93,7 @@ func scriptCommand(method func(*session, *testscript.TestScript, []string)) func
 func (s *session) exits(ts *testscript.TestScript, args []string) {
 	want := s.run(ts, args[0], args[1:])
 	if want == exitFailure || want == exitUsage {
-		s.record(ts, false)
+		s.record(false)
 	}
 }
 
@@ -97,58 +106,90 @@ func (s *session) golden(ts *testscript.TestScript, args []string) {
 		args = append([]string{"exits", "0"}, args...)
 	}
 	s.run(ts, args[1], args[2:])
-	s.record(ts, withStdout)
+	s.record(withStdout)
 }
 
 // run runs a command, and fails unless it has the exit code, which it returns as a number.
 func (s *session) run(ts *testscript.TestScript, code string, command []string) int {
 	want, err := strconv.Atoi(code)
 	ts.Check(err)
+	s.inProcess = s.quick && command[0] == "keyspread"
+	if command[0] == "exec" {
+		command = command[1:]
+	}
 	s.command = command
 	s.result = nil
-	s.code = 0
-	err = ts.Exec(command[0], command[1:]...)
-	if exit, ok := errors.AsType[*exec.ExitError](err); ok {
-		s.code = exit.ExitCode()
+	if s.inProcess {
+		s.code, s.stdout, s.stderr = runInProcess(ts, command[1:])
+		fmt.Fprint(ts.Stdout(), s.stdout)
+		fmt.Fprint(ts.Stderr(), s.stderr)
 	} else {
-		ts.Check(err)
+		s.code = exitCodeOf(ts, ts.Exec(command[0], command[1:]...))
+		s.stdout, s.stderr = ts.ReadFile("stdout"), ts.ReadFile("stderr")
 	}
-	s.output = ts.ReadFile("stdout") + ts.ReadFile("stderr")
 	if s.code != want {
 		ts.Fatalf("got exit code %d, want %d", s.code, want)
 	}
-	checkOneScreen(ts, command)
-	for _, stream := range []string{"stdout", "stderr"} {
-		if flags := wrongHints(command, ts.ReadFile(stream)); len(flags) > 0 {
-			ts.Fatalf("%s names %s, which the command lacks", stream, flags)
+	checkOneScreen(ts, command, s.stdout)
+	for _, output := range []string{s.stdout, s.stderr} {
+		if flags := wrongHints(command, output); len(flags) > 0 {
+			ts.Fatalf("the output names %s, which the command lacks", flags)
 		}
 	}
 	return want
 }
 
+func exitCodeOf(ts *testscript.TestScript, err error) int {
+	if exit, ok := errors.AsType[*exec.ExitError](err); ok {
+		return exit.ExitCode()
+	}
+	ts.Check(err)
+	return exitOK
+}
+
+// processState guards the working directory and the environment, which the scripts share.
+var processState sync.Mutex
+
+// runInProcess runs keyspread in the directory and the environment of a script. Starting a process would take longer
+// than most commands do.
+func runInProcess(ts *testscript.TestScript, args []string) (code int, stdout, stderr string) {
+	processState.Lock()
+	defer processState.Unlock()
+	home, err := os.Getwd()
+	ts.Check(err)
+	ts.Check(os.Chdir(ts.MkAbs(".")))
+	defer os.Chdir(home)
+	for _, name := range []string{"PWD", "GITHUB_STEP_SUMMARY", secretVariable, storeVariable} {
+		defer os.Setenv(name, os.Getenv(name))
+		ts.Check(os.Setenv(name, ts.Getenv(name)))
+	}
+	var output, remarks strings.Builder
+	code = runQuickly(context.Background(), args, strings.NewReader(""), &output, &remarks)
+	return code, output.String(), remarks.String()
+}
+
 // checkOneScreen holds every plan in every script to the limits of the default output.
-func checkOneScreen(ts *testscript.TestScript, command []string) {
+func checkOneScreen(ts *testscript.TestScript, command []string, screen string) {
 	asksForMore := func(arg string) bool {
 		return slices.Contains([]string{"--verbose", "--steps", "--brokers", "--format"}, arg)
 	}
 	if len(command) < 2 || command[1] != "plan" || slices.ContainsFunc(command, asksForMore) {
 		return
 	}
-	screen := ts.ReadFile("stdout")
 	if lines, warnings := strings.Count(screen, "\n"), strings.Count(screen, "\nWarning: "); lines > 24 || warnings > 2 {
 		ts.Fatalf("the plan has %d lines and %d warnings", lines, warnings)
 	}
 }
 
-func (s *session) record(ts *testscript.TestScript, withStdout bool) {
+func (s *session) record(withStdout bool) {
 	fmt.Fprintf(&s.transcript, "$ %s\n", strings.Join(s.command, " "))
-	for line := range strings.Lines(ts.ReadFile("stderr")) {
+	for line := range strings.Lines(s.stderr) {
 		if !strings.Contains(line, "estimated time left") { // Only a busy machine prints this progress line.
 			s.transcript.WriteString("! " + line)
 		}
 	}
 	if withStdout {
-		s.transcript.WriteString(ts.ReadFile("stdout"))
+		s.transcript.WriteString(s.stdout)
 	}
 	if s.code != 0 {
 		fmt.Fprintf(&s.transcript, "[exit status %d]\n", s.code)
@@ -190,7 +231,7 @@ func (s *session) lastResult(ts *testscript.TestScript) []byte {
 	if strings.HasPrefix(stdout, "{") {
 		return []byte(stdout)
 	}
-	if s.command == nil || s.output != stdout+ts.ReadFile("stderr") {
+	if s.command == nil || s.stdout != stdout || s.stderr != ts.ReadFile("stderr") {
 		ts.Fatalf("the last command printed no JSON; run it with exits or golden instead of exec")
 	}
 	if i := slices.Index(s.command, "-o"); i >= 0 && filepath.Ext(s.command[i+1]) == ".json" {
@@ -209,14 +250,24 @@ func (s *session) repeatAsJSON(ts *testscript.TestScript) []byte {
 			args = slices.Delete(args, i, i+2)
 		}
 	}
-	cmd := exec.Command(s.command[0], append(args, "--format", "json")...)
+	code, stdout := s.repeat(ts, append(args, "--format", "json"))
+	if code != s.code {
+		ts.Fatalf("with --format json, the exit code is %d instead of %d", code, s.code)
+	}
+	return []byte(stdout)
+}
+
+// repeat runs the last program in the same way, but with other arguments.
+func (s *session) repeat(ts *testscript.TestScript, args []string) (code int, stdout string) {
+	if s.inProcess {
+		code, stdout, _ = runInProcess(ts, args)
+		return code, stdout
+	}
+	cmd := exec.Command(s.command[0], args...)
 	cmd.Dir = ts.MkAbs(".")
 	cmd.Env = append(cmd.Environ(), secretVariable+"="+ts.Getenv(secretVariable))
-	stdout, err := cmd.Output()
-	if code := cmd.ProcessState.ExitCode(); code != s.code {
-		ts.Fatalf("with --format json, the exit code is %d instead of %d: %v", code, s.code, err)
-	}
-	return stdout
+	output, err := cmd.Output()
+	return exitCodeOf(ts, err), string(output)
 }
 
 // findingCodes returns the codes that the source code of the module declares.

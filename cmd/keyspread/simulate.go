@@ -40,7 +40,7 @@ Examples:
 }
 
 func defineSimulate(r *runner) action {
-	var o simulation.Request
+	o := simulation.Request{MaxTimings: r.maxTimings}
 	var list, showFile, schema bool
 	bind(r, &o.Strategies, listOf(nonEmpty), "strategy,s NAME,...|all",
 		"strategies to compare (default: the scenario's, or the usual ones)")

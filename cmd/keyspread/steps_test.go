@@ -22,8 +22,8 @@ func procedureOf(t *testing.T, text string) (p reports.Procedure) {
 func TestStepsForAddingPartitionsAgree(t *testing.T) {
 	t.Parallel()
 	const change = " example:flights -p 12 --to 24 --format json"
-	churn := procedureOf(t, shell(t, "", "keyspread churn"+change))
-	plan := procedureOf(t, shell(t, "", "keyspread plan --rate 1000/s --consumer-rate 1000/s"+change))
+	churn := procedureOf(t, quickShell(t, "", "keyspread churn"+change))
+	plan := procedureOf(t, quickShell(t, "", "keyspread plan --rate 1000/s --consumer-rate 1000/s"+change))
 	assert.Equal(t, len(churn.Steps), 7)
 	plan.Steps = slices.DeleteFunc(plan.Steps, func(s reports.Step) bool { return s.Action == "run-consumers" })
 	pause := slices.IndexFunc(plan.Steps, func(s reports.Step) bool { return s.Action == "pause-producers" })
@@ -44,12 +44,12 @@ func TestStepsSaveThePlan(t *testing.T) {
 	writeFile(t, filepath.Join(dir, "my client.properties"), "")
 	const plan = "keyspread plan example:airports -p 12 --rate 20000/s --consumer-rate 2500/s --choice pinned " +
 		"--command-config 'my client.properties' -X sasl.password=hunter2"
-	redacted := shell(t, dir, plan+" --redact -o shared.json >/dev/null; cat shared.json")
+	redacted := quickShell(t, dir, plan+" --redact -o shared.json >/dev/null; cat shared.json")
 	assert.Check(t, !strings.Contains(redacted, "hunter2") && !strings.Contains(redacted, "ORD"))
 
 	steps := procedureOf(t, redacted).Steps
 	assert.Equal(t, steps[0].Action, "save-plan")
-	saved := shell(t, dir, steps[0].Command+" >/dev/null; cat plan.json")
+	saved := quickShell(t, dir, steps[0].Command+" >/dev/null; cat plan.json")
 	assert.Check(t, strings.Contains(saved, `"key": "ORD"`))
 	assert.DeepEqual(t, procedureOf(t, saved).Steps, steps[1:])
 	assert.Equal(t, steps[len(steps)-2].Command,

@@ -36,10 +36,11 @@ import (
 type Request struct {
 	demand.Draft // its Path may also be a scenario or a plan
 	scenario.Options
-	HasKeys   bool     // Path is an INPUT, and Demand has its rates
-	Overrides []string // like Set, which takes precedence; they apply only to a scenario
-	Sweeps    []scenario.Sweep
-	Runs      int // each with its own seed
+	HasKeys    bool     // Path is an INPUT, and Demand has its rates
+	Overrides  []string // like Set, which takes precedence; they apply only to a scenario
+	Sweeps     []scenario.Sweep
+	Runs       int // each with its own seed
+	MaxTimings int // as in [bench.Runner]
 
 	// Loading sets these.
 	Standard bool // nobody has named the strategies, so they are those of [scenario.Standard]
@@ -202,6 +203,7 @@ func (o *Request) LoadPlan(ctx context.Context, saved *contract.Contract, inputs
 	if err != nil {
 		return nil, err
 	}
+	advice.Demand.MaxSimulatedRecords = o.Demand.MaxSimulatedRecords
 	e, err := advice.Experiment(t, topic)
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", o.Path, err)
@@ -277,6 +279,7 @@ func (o *Request) Equivalent(ctx context.Context, output, flags string) (string,
 func (o *Request) Run(ctx context.Context, scenarios []*scenario.Scenario, names *redact.Redactor) (*scenario.Outcome, error) {
 	simulator := Runner(o.Source.Files.Memory)
 	simulator.Runs = o.Runs
+	simulator.MaxTimings = o.MaxTimings
 	if o.isPlan && o.Set == nil && o.Sweeps == nil { // A median of several timings would differ a little from the plan.
 		simulator.MaxTimings = plan.Runner().MaxTimings
 	}
