@@ -1,0 +1,43 @@
+package churn
+
+import (
+	"io"
+	"testing"
+
+	"gotest.tools/v3/assert"
+
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/console"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/exit"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/source"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/views"
+	"github.com/keyspread/keyspread/partition"
+)
+
+func run(t *testing.T, o Request) (*views.ChurnResults, error) {
+	o.Source = &source.Reader{Console: console.New(io.Discard, "")}
+	return o.Run(t.Context(), "uniform,keys=20")
+}
+
+func TestEachCountIsAChange(t *testing.T) {
+	got, err := run(t, Request{From: 4, To: []int{6, 8}})
+	assert.NilError(t, err)
+	assert.Equal(t, len(got.Changes), 2)
+	assert.Assert(t, !got.Changes[0].CleanSplit && got.Changes[1].CleanSplit)
+}
+
+func TestNewClientKeepsTheCount(t *testing.T) {
+	client, err := partition.Lookup("librdkafka")
+	assert.NilError(t, err)
+	got, err := run(t, Request{From: 4, ToClient: client})
+	assert.NilError(t, err)
+	assert.Equal(t, got.Changes[0].To.Partitions, 4)
+	assert.Assert(t, got.Changes[0].KeysMoved > 0)
+}
+
+func TestIncompleteRequests(t *testing.T) {
+	for fix, o := range map[string]Request{"-p 12": {To: []int{8}}, "--to,": {From: 4}, "--sweep 4": {From: 4, Sweep: 4}} {
+		_, err := run(t, o)
+		assert.ErrorContains(t, err, fix)
+		assert.Equal(t, exit.Code(err), exit.Usage)
+	}
+}

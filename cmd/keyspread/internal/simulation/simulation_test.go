@@ -1,0 +1,66 @@
+package simulation
+
+import (
+	"io"
+	"strings"
+	"testing"
+	"time"
+
+	"gonum.org/v1/gonum/floats/scalar"
+	"gotest.tools/v3/assert"
+
+	"github.com/keyspread/keyspread/bench/plan"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/console"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/demand"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/source"
+)
+
+func newRequest(path, stdin string) *Request {
+	r := &source.Reader{Stdin: strings.NewReader(stdin), Console: console.New(io.Discard, "")}
+	return &Request{Draft: demand.Draft{Source: r, Path: path}}
+}
+
+const tenPerSecond = "{name: s, workload: {duration: 1s, rate: 10/s, users: {count: 3}}, consumers: {service: {rate: 50/s}}}"
+
+func TestRateOfAScenario(t *testing.T) {
+	for _, c := range []struct {
+		demand         plan.Demand
+		overrides, set []string
+		want           float64
+	}{
+		{want: 10},
+		{demand: plan.Demand{Rate: 30}, want: 30},
+		{demand: plan.Demand{GrowthPerYear: 1, HorizonYears: 2}, want: 40},
+		{overrides: []string{"workload.rate=50/s"}, want: 50},
+		{overrides: []string{"workload.rate=50/s"}, set: []string{"workload.rate=60/s"}, want: 60},
+	} {
+		o := newRequest("-", tenPerSecond)
+		o.Demand = c.demand
+		o.Overrides = c.overrides
+		o.Set = c.set
+		loaded, err := o.Load(t.Context())
+		assert.NilError(t, err)
+		got := loaded[0].Cases()[0].Traffic.Rate
+		assert.Check(t, scalar.EqualWithinRel(got, c.want, 1e-12), "%+v: got %g", c, got)
+	}
+}
+
+func TestKeysGetTheStandardStrategies(t *testing.T) {
+	o := newRequest("-", "key,count\na,30\nb,20\nc,10\n")
+	o.HasKeys = true
+	o.Demand = plan.Demand{Rate: 10, ConsumerRate: 50}
+	loaded, err := o.Load(t.Context())
+	assert.NilError(t, err)
+	assert.Assert(t, o.Standard && len(loaded[0].Strategies) > 1)
+	assert.DeepEqual(t, o.Partitions, []int{source.DefaultPartitions})
+}
+
+func TestDurationOfADescription(t *testing.T) {
+	for path, want := range map[string]time.Duration{"uniform,keys=3": time.Minute, "uniform,keys=3,records=50": 5 * time.Second} {
+		o := newRequest(path, "")
+		o.Demand.Rate = 10
+		loaded, err := o.LoadWorkload(t.Context())
+		assert.NilError(t, err)
+		assert.Equal(t, loaded[0].Cases()[0].Traffic.Duration, want)
+	}
+}
