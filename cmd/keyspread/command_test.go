@@ -1,5 +1,17 @@
 package main
 
+import (
+	"io"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"gotest.tools/v3/assert"
+
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
+	"github.com/keyspread/keyspread/reports"
+)
+
 // The exit codes that the help promises.
 const (
 	exitOK          = 0
@@ -7,3 +19,20 @@ const (
 	exitUsage       = 2
 	exitCheckFailed = 3
 )
+
+func TestKeyFlagSurvivesTheColumnsOfAPlan(t *testing.T) {
+	path := filepath.Join(t.TempDir(), "plan.json")
+	writeFile(t, path, `{"source": {"path": "a.csv", "flags": {"key": "shop", "columns": "count=n"}}}`)
+	var got input.Columns
+	read := command{name: "read", define: func(r *runner) action {
+		r.inputFlags()
+		return func() (*reports.Document, error) {
+			err := r.readAsPlanned(path, "b.csv")
+			got = r.source.Files.Columns
+			return nil, err
+		}
+	}}
+	root := command{name: "keyspread", subcommands: []command{read}}
+	assert.Equal(t, root.run(t.Context(), strings.Fields("read --key user --tenant city"), nil, io.Discard, io.Discard), exitOK)
+	assert.Equal(t, got, input.Columns{Key: "user", Tenant: "city", Count: "n"})
+}

@@ -35,8 +35,11 @@ func (r *runner) inputFlags() {
 	bind(r, &o.Format, input.ParseFormat, "input-format FORMAT",
 		strings.ReplaceAll(input.FormatNames(), "|", ", ")).def(input.Auto)
 	r.flag("columns ROLE=COLUMN,...", "the columns of a file for count, bytes, time and partition, such as count=events",
-		func(text string) (err error) {
-			o.Columns, err = input.ParseColumns(text)
+		func(text string) error {
+			columns, err := input.ParseColumns(text)
+			// The columns of a saved plan are applied after --key and --tenant, and must not replace them.
+			columns.Key, columns.Tenant = o.Columns.Key, o.Columns.Tenant
+			o.Columns = columns
 			return err
 		})
 	r.fieldFlags()
