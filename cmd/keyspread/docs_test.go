@@ -188,6 +188,8 @@ func generate(t *testing.T, section string) (text string) {
 		return excerpt(t, "bench/example_test.go", "func Example() {", "\t// Output:")
 	case "partitioner":
 		return "```go\n" + readText(t, "../../bench/example_jump_test.go") + "```\n"
+	case "email":
+		return excerpt(t, "bench/consumer/dedup/example_test.go", "return err == nil && found\n\t}\n", "}\n\n// A payment")
 	case "quota":
 		return excerpt(t, "tenancy/example_test.go", "func ExampleBucket_Wait() {", "\tthrottle()")
 	case "payments":

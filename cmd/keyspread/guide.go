@@ -22,8 +22,9 @@ var guideSections = []struct {
 }{
 	{"How-to guides", "", []string{"new-topic", "hot-key", "noisy-tenant", "lag", "ci", "consume"}},
 	{"Reference", "reference", []string{
-		"glossary", "inputs", "large-inputs", "scan", "connect", "clients", "plan", "add-partitions", "deploy",
-		"lag-causes", "contracts", "benchmarks", "scenarios", "metrics", "kafka-model", "dedup-sizing", "redrive", "rebuild",
+		"glossary", "worked-examples", "inputs", "large-inputs", "scan", "connect", "clients", "plan", "add-partitions",
+		"deploy", "lag-causes", "contracts", "benchmarks", "scenarios", "metrics", "kafka-model", "dedup-sizing",
+		"redrive", "rebuild",
 	}},
 }
 
