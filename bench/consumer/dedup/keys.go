@@ -60,42 +60,33 @@ func unprintable(r rune) bool { return r <= ' ' || r == 0x7f || r == '!' || r ==
 // String returns the names as they were written.
 func (f Fields) String() string { return strings.Join(f.written, "+") }
 
-// Names returns the sorted field names.
-func (f Fields) Names() []string { return slices.Clone(f.names) }
-
 // Key builds a message's key. value looks up a field. A missing, empty or oversized field is an
 // error.
-func (f Fields) Key(value func(name string) (text string, ok bool)) (Key, error) {
-	key, err := f.AppendKey(nil, value)
-	return key, err
-}
-
-// AppendKey is like [Fields.Key] but appends to dst. On error it returns dst unchanged.
 //
 // The key consists of the values in name order, each prefixed with its length as a varint. Values
 // are compared as bytes. Names are not included, so use a separate store, table or prefix for each
 // kind of effect.
-func (f Fields) AppendKey(dst []byte, value func(name string) (text string, ok bool)) ([]byte, error) {
+func (f Fields) Key(value func(name string) (text string, ok bool)) (Key, error) {
 	if len(f.names) == 0 {
-		return dst, errors.New("no key fields: use ParseFields")
+		return nil, errors.New("no key fields: use ParseFields")
 	}
-	key := dst
+	var key Key
 	for _, name := range f.names {
 		text, ok := value(name)
 		switch {
 		case !ok:
-			return dst, fmt.Errorf("the message has no field %s, which the dedup key requires", name)
+			return nil, fmt.Errorf("the message has no field %s, which the dedup key requires", name)
 		case text == "":
-			return dst, fmt.Errorf("field %s is empty, but the dedup key requires it", name)
+			return nil, fmt.Errorf("field %s is empty, but the dedup key requires it", name)
 		case len(text) > MaxKeyBytes:
-			return dst, fmt.Errorf("field %s of %d bytes exceeds the key limit of %d: use an identifier",
+			return nil, fmt.Errorf("field %s of %d bytes exceeds the key limit of %d: use an identifier",
 				name, len(text), MaxKeyBytes)
 		}
 		key = binary.AppendUvarint(key, uint64(len(text)))
 		key = append(key, text...)
 	}
-	if err := CheckKey(key[len(dst):]); err != nil {
-		return dst, fmt.Errorf("key fields %s: %w", f, err)
+	if err := CheckKey(key); err != nil {
+		return nil, fmt.Errorf("key fields %s: %w", f, err)
 	}
 	return key, nil
 }

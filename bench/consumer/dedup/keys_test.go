@@ -72,13 +72,12 @@ func TestParseFields(t *testing.T) {
 	if got := f.String(); got != "email_id+recipient" {
 		t.Errorf("String: %q", got)
 	}
-	if got := fields(t, "recipient+email_id").Names(); !slices.Equal(got, []string{"email_id", "recipient"}) {
-		t.Errorf("Names: %q", got)
-	}
 	forced, err := dedup.ParseFields("message_id!+recipient")
-	if err != nil || forced.String() != "message_id!+recipient" ||
-		!slices.Equal(forced.Names(), []string{"message_id", "recipient"}) {
-		t.Errorf("forced: %q, %q, %v", forced, forced.Names(), err)
+	if err != nil || forced.String() != "message_id!+recipient" {
+		t.Errorf("forced: %q, %v", forced, err)
+	}
+	if key := keyOf(t, forced, map[string]string{"message_id": "m", "recipient": "r"}); string(key) != "\x01m\x01r" {
+		t.Errorf("forced: key %q", key)
 	}
 	for _, row := range []struct{ text, wantText string }{
 		{"", "name the fields"}, {"  ", "name the fields"}, {"a+", "missing"}, {"+a", "missing"}, {"a++b", "missing"},
@@ -149,9 +148,8 @@ func TestNaturalKey(t *testing.T) {
 	} {
 		changed := map[string]string{"email_id": "welcome-e100", "recipient": "a@example.com"}
 		row.change(changed)
-		dst := []byte("before")
-		got, err := fields(t, "email_id+recipient").AppendKey(dst, values(changed))
-		if err == nil || string(got) != "before" {
+		got, err := fields(t, "email_id+recipient").Key(values(changed))
+		if err == nil || got != nil {
 			t.Fatalf("%v: key %q, error %v", changed, got, err)
 		}
 		for _, wantText := range row.wantText {
@@ -162,19 +160,6 @@ func TestNaturalKey(t *testing.T) {
 	}
 	if _, err := (dedup.Fields{}).Key(values(message)); err == nil {
 		t.Error("an empty field list produced a key")
-	}
-}
-
-func TestAppendKeyAllocations(t *testing.T) {
-	f := fields(t, "email_id+recipient")
-	value := func(name string) (string, bool) { return name, true }
-	dst := make([]byte, 0, 64)
-	if n := testing.AllocsPerRun(100, func() {
-		if _, err := f.AppendKey(dst, value); err != nil {
-			t.Fatal(err)
-		}
-	}); n != 0 {
-		t.Errorf("%v allocations per key", n)
 	}
 }
 

@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"maps"
 	"math"
 	"sync"
 )
@@ -34,13 +35,7 @@ func NewReference(lifetimes Lifetimes) (*Reference, error) {
 
 // Claim implements [Store].
 func (r *Reference) Claim(ctx context.Context, key Key, now Time) (Claim, error) {
-	if err := ctx.Err(); err != nil {
-		return Claim{}, err
-	}
-	if err := CheckKey(key); err != nil {
-		return Claim{}, err
-	}
-	if err := CheckTime(now); err != nil {
+	if err := cmp.Or(ctx.Err(), CheckKey(key), CheckTime(now)); err != nil {
 		return Claim{}, err
 	}
 	r.mu.Lock()
@@ -51,13 +46,7 @@ func (r *Reference) Claim(ctx context.Context, key Key, now Time) (Claim, error)
 // ClaimBatch implements [BatchStore].
 func (r *Reference) ClaimBatch(ctx context.Context, keys []Key, now Time, claims []Claim) (err error) {
 	clear(claims)
-	if err := ctx.Err(); err != nil {
-		return err
-	}
-	if err := CheckBatch(keys, claims); err != nil {
-		return err
-	}
-	if err := CheckTime(now); err != nil {
+	if err := cmp.Or(ctx.Err(), CheckBatch(keys, claims), CheckTime(now)); err != nil {
 		return err
 	}
 	r.mu.Lock()
@@ -144,10 +133,7 @@ func (r *Reference) Release(ctx context.Context, key Key, token Token, now Time)
 
 // Peek implements [Store].
 func (r *Reference) Peek(ctx context.Context, key Key, now Time) (Record, bool, error) {
-	if err := ctx.Err(); err != nil {
-		return Record{}, false, err
-	}
-	if err := CheckTime(now); err != nil {
+	if err := cmp.Or(ctx.Err(), CheckTime(now)); err != nil {
 		return Record{}, false, err
 	}
 	r.mu.Lock()
@@ -200,11 +186,7 @@ func (r *Reference) Sweep(_ context.Context, now Time) (deleted int, err error) 
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	before := len(r.records)
-	for key, record := range r.records {
-		if r.lifetimes.Sweepable(record, now) {
-			delete(r.records, key)
-		}
-	}
+	maps.DeleteFunc(r.records, func(_ string, record Record) bool { return r.lifetimes.Sweepable(record, now) })
 	return before - len(r.records), nil
 }
 

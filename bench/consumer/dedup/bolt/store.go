@@ -210,14 +210,5 @@ func (s *Store) Len() (n int) {
 	return n
 }
 
-// Bytes returns the size of the database, including free pages. It returns 0 after Close.
-func (s *Store) Bytes() (size int64) {
-	_ = s.view(func(records *bbolt.Bucket) error {
-		size = records.Tx().Size()
-		return nil
-	})
-	return size
-}
-
 // Local marks the store for [dedup.IsLocal].
 func (*Store) Local() {}

@@ -237,10 +237,5 @@ func (c *Cuckoo) Delete(key dedup.Key) bool {
 // Len returns the number of stored fingerprints.
 func (c *Cuckoo) Len() int { return int(c.keys.Load()) }
 
-// Load returns the share of slots that are filled.
-func (c *Cuckoo) Load() float64 {
-	return float64(c.keys.Load()) / float64(c.buckets*bucketSlots)
-}
-
 // Bytes returns the size of the slot array.
 func (c *Cuckoo) Bytes() int64 { return int64(len(c.words)) * 8 }

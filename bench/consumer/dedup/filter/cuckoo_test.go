@@ -2,11 +2,10 @@ package filter
 
 import (
 	"errors"
+	"math"
 	"math/rand/v2"
 	"sync"
 	"testing"
-
-	"math"
 
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
 	"github.com/keyspread/keyspread/bench/testseed"
@@ -29,7 +28,7 @@ func TestCuckooCapacity(t *testing.T) {
 				c := newCuckoo(t, keys, bits, r)
 				for i := range uint64(keys) {
 					if err := c.Add(numbered(i)); err != nil {
-						t.Fatalf("%d keys of %d bits, seed %d: key %d at load %.3f: %v", keys, bits, r, i, c.Load(), err)
+						t.Fatalf("%d keys of %d bits, seed %d: key %d at load %.3f: %v", keys, bits, r, i, filledShare(c), err)
 					}
 				}
 				if c.Len() != keys {
@@ -70,7 +69,7 @@ func TestCuckooFull(t *testing.T) {
 				t.Fatal("Add never returned ErrFull")
 			}
 		}
-		if load := c.Load(); load < CuckooLoad || c.Len() != len(in) {
+		if load := filledShare(c); load < CuckooLoad || c.Len() != len(in) {
 			t.Errorf("%d bits: full at load %.3f, %d keys of %d", bits, load, c.Len(), len(in))
 		}
 		for _, i := range in {
@@ -279,3 +278,5 @@ func TestFind(t *testing.T) {
 func CuckooRate(fingerprintBits int, load float64) float64 {
 	return 2 * bucketSlots * load / math.Pow(2, float64(fingerprintBits))
 }
+
+func filledShare(c *Cuckoo) float64 { return float64(c.Len()) / float64(c.buckets*bucketSlots) }
