@@ -110,7 +110,7 @@ func Kafka(tb testing.TB, o KafkaOptions) *Cluster {
 	c.Addr = c.Listeners["PLAINTEXT"]
 	c.connect(tb)
 	for i, seed := range c.Client.SeedBrokers() {
-		c.nodes[i+1].Await(func() error {
+		c.nodes[i+1].awaitReady(func() error {
 			m, err := kmsg.NewPtrMetadataRequest().RequestWith(tb.Context(), seed)
 			if err == nil && len(m.Brokers) < brokers {
 				return fmt.Errorf("only %d brokers are registered", len(m.Brokers))

@@ -21,7 +21,7 @@ func NewPostgres(tb testing.TB, _ ...string) *Server { return unsupported(tb) }
 func NewPgBouncer(tb testing.TB, _ string, _ ...string) *Server { return unsupported(tb) }
 
 func Launch(tb testing.TB, _, _ string, _ ...string) *Server { return unsupported(tb) }
-func (*Server) Await(func() error)                           {}
+func (*Server) awaitReady(func() error)                      {}
 
 func lock(testing.TB, string) (unlock func()) { return func() {} }
 

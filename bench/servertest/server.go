@@ -49,7 +49,7 @@ type program struct {
 }
 
 // Launch runs a shell script in a temporary directory, with args as its parameters. The script must exec
-// the server. Launch does not wait, so that the nodes of a cluster can start together: call [Server.Await].
+// the server. Launch does not wait, so that the nodes of a cluster can start together.
 func Launch(tb testing.TB, name, script string, args ...string) *Server {
 	tb.Helper()
 	s := &Server{program: program{
@@ -66,8 +66,8 @@ func Launch(tb testing.TB, name, script string, args ...string) *Server {
 	return s
 }
 
-// Await polls until ready returns nil. It fails the test if the server exits first.
-func (s *Server) Await(ready func() error) {
+// awaitReady polls until ready returns nil. It fails the test if the server exits first.
+func (s *Server) awaitReady(ready func() error) {
 	s.tb.Helper()
 	s.program.ready = ready
 	if _, err := s.await(time.Now().Add(startTimeout)); err != nil {
