@@ -17,8 +17,8 @@ import (
 
 // Config configures [Run]. The first five fields are required.
 type Config struct {
-	Group  string
-	Topics []string
+	Group  string   // the group.id of the consumer group
+	Topics []string // the names of the topics to consume
 	// DeadLetterTopic must exist and must not be compacted. If a record is too large for it, its dead letter
 	// only refers to the record; see [headers.Reference].
 	DeadLetterTopic string
@@ -34,7 +34,8 @@ type Config struct {
 	// as temporary even without the mark: a timeout, a failed connection or HTTP request, and an [sr.ResponseError]
 	// other than an unknown schema.
 	DedupKey func(context.Context, *kgo.Record) (dedup.Key, error)
-	Handler  Handler
+	// Handler processes a record. Make one with [AtLeastOnce], [AtMostOnce], [ExactlyOnce] or [ExactlyOnceBatch].
+	Handler Handler
 
 	// Scope separates the dedup keys of this consumer from those of others in the same store. The default is
 	// Group. When you rename a group, set Scope to its old name. It then keeps its dedup keys, and on its

@@ -14,6 +14,7 @@ type Hook interface {
 
 // An Event is a step in the processing of one record.
 type Event struct {
+	// Kind says what has happened, and so whether Class and Err are set.
 	Kind Kind
 	// Record has no DedupKey if Config.DedupKey returned an error, or was not called.
 	Record Record

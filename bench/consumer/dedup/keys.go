@@ -158,6 +158,7 @@ func normalize(name string) string {
 
 // A FieldRisk is a field that is allowed in a key, but likely to miss duplicates or to merge different effects.
 type FieldRisk struct {
+	// Field is the name as [ParseFields] got it, without a trailing "!".
 	Field string
 	// Shared is true if different effects have the same value, so that all but the first would be skipped. Otherwise
 	// a retry may have another value, as with a timestamp or a hash of the payload.

@@ -123,8 +123,8 @@ func IsLocal(store Store) bool {
 // A Risk is a server setting that can lose records.
 type Risk struct {
 	Server  string // address
-	Setting string
-	Value   string
+	Setting string // its name on the server, such as maxmemory-policy
+	Value   string // the unsafe value that the server has
 	Advice  string // consequence and fix
 }
 

@@ -68,6 +68,7 @@ func (o Outcome) String() string {
 
 // A Claim is the response of [Store.Claim].
 type Claim struct {
+	// Outcome tells the caller whether to apply the effect, to wait or to skip.
 	Outcome Outcome
 	// Token belongs to the consumer that holds or completed the key.
 	Token Token
@@ -89,14 +90,14 @@ type Claim struct {
 	TookOver bool
 }
 
-// A Record is the stored state of a key. See [Claim] for its fields.
+// A Record is the stored state of a key.
 type Record struct {
 	Outcome   Outcome // InProgress or Done
-	Token     Token
-	Expires   Time
-	Written   Time // time of the claim or completion, if recorded
-	Result    []byte
-	HasResult bool
+	Token     Token   // of the consumer that holds or completed the key
+	Expires   Time    // last instant of the lease or TTL
+	Written   Time    // time of the claim or completion, if recorded
+	Result    []byte  // nil if the result was empty, or the store keeps no results
+	HasResult bool    // the completion had a non-empty result
 }
 
 // Lifetimes sets how long claims and completions last. They are separate because a lease should be

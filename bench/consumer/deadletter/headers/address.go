@@ -29,6 +29,7 @@ const (
 // Applications often copy the headers of their input to their output. So an address applies only to the topic, key
 // and value that its first header names.
 type Address struct {
+	// Group is the consumer group that failed to process the record, and Scope is that of its dedup keys.
 	Group, Scope string
 	// Round is the round in which the replay runs; see package outcome. It is that of the dead letter, or the next one
 	// if the dead letter has an unknown outcome and an operator has confirmed that the effect was not applied.
