@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"golang.org/x/perf/benchfmt"
+	"gonum.org/v1/gonum/floats/scalar"
 	"gotest.tools/v3/assert"
 	"gotest.tools/v3/assert/cmp"
 
@@ -115,9 +116,10 @@ func TestBenchmarkSavedReads(t *testing.T) {
 		name := "Filter/store=bbolt/filter=" + c.filter
 		reads := metric(t, results[name+"/claims=new"], "reads/op")
 		deviation := math.Sqrt(c.reads * (1 - c.reads) / messages)
-		assert.Check(t, math.Abs(reads-c.reads) <= 3*deviation, "%s: %g reads, want %g", name, reads, c.reads)
+		assert.Check(t, scalar.EqualWithinAbs(reads, c.reads, 3*deviation), "%s: %g reads, want %g", name, reads, c.reads)
 		bits := 8 * metric(t, results[name+"/claims=new"], "B/entry")
-		assert.Check(t, math.Abs(bits-c.bits) < 0.1, "%s: %g bits, want %g", name, bits, c.bits)
+		// The table has one decimal, and a filter has whole blocks or buckets.
+		assert.Check(t, scalar.EqualWithinAbs(bits, c.bits, 0.1), "%s: %g bits, want %g", name, bits, c.bits)
 		assert.Equal(t, metric(t, results[name+"/claims=redelivered"], "reads/op"), 1.0, name)
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"sync"
 	"testing"
 
+	"gonum.org/v1/gonum/floats/scalar"
 	"gonum.org/v1/gonum/stat"
 	"gonum.org/v1/gonum/stat/distuv"
 	"pgregory.net/rapid"
@@ -147,18 +148,18 @@ func TestFalsePositives(t *testing.T) {
 		}
 		mean, bound := falsePositives(bloomOf(false), row.keys, 15_000)
 		t.Logf("bloom, %d keys: measured %.4g ± %.1g, want %.4g", row.keys, mean, bound, want)
-		if math.Abs(mean-want) > bound {
+		if !scalar.EqualWithinAbs(mean, want, bound) {
 			t.Errorf("bloom, %d keys: measured %g, want %g ± %g", row.keys, mean, want, bound)
 		}
 		if row.rate != 0.01 {
 			continue
 		}
 		classic := math.Pow(1-math.Exp(-8*float64(row.keys)/float64(256*blocks)), 8)
-		if math.Abs(mean-classic) <= bound {
+		if scalar.EqualWithinAbs(mean, classic, bound) {
 			t.Errorf("bloom, %d keys: test is too weak to reject the classic formula (%g)", row.keys, classic)
 		}
 		faulty, bound := falsePositives(bloomOf(true), row.keys, 15_000)
-		if math.Abs(faulty-want) <= bound {
+		if scalar.EqualWithinAbs(faulty, want, bound) {
 			t.Errorf("bloom, %d keys: test is too weak to reject a seven-lane filter (%g ± %g)", row.keys, faulty, bound)
 		}
 	}
@@ -175,7 +176,7 @@ func TestFalsePositives(t *testing.T) {
 		// Each of the 8 slots, if filled, has one of 2^bits − 1 fingerprints.
 		want := -math.Expm1(2 * bucketSlots * load * math.Log1p(-1/(math.Pow(2, float64(bits))-1)))
 		t.Logf("cuckoo, %d bits: measured %.4g ± %.1g, want %.4g", bits, mean, bound, want)
-		if math.Abs(mean-want) > bound {
+		if !scalar.EqualWithinAbs(mean, want, bound) {
 			t.Errorf("cuckoo, %d bits: measured %g, want %g ± %g", bits, mean, want, bound)
 		}
 		if limit := CuckooRate(bits, 1); mean > limit+bound {
@@ -213,12 +214,13 @@ func TestBloomRate(t *testing.T) {
 		if row.blocks == 1 {
 			sum = math.Pow(1-math.Pow(31.0/32, float64(row.keys)), 8)
 		}
-		if got := BloomRate(row.keys, row.blocks); math.Abs(got-sum) > 1e-9+1e-6*sum {
+		// The terms of the closed form cancel, which leaves an absolute error. One key gives a rate of only 9e-13.
+		if got := BloomRate(row.keys, row.blocks); !scalar.EqualWithinAbsOrRel(got, sum, 5e-14, 1e-7) {
 			t.Errorf("%d keys in %d blocks: %g, summed %g", row.keys, row.blocks, got, sum)
 		}
 	}
 	for _, row := range []struct{ rate, bits float64 }{{0.01, 10.529}, {0.001, 16.890}} {
-		if got := BloomBits(43_200_000, row.rate); math.Abs(got-row.bits) > 0.0005 {
+		if got := BloomBits(43_200_000, row.rate); !scalar.EqualWithinAbs(got, row.bits, 0.0005) {
 			t.Errorf("%g: %.4f bits a key, want %.3f", row.rate, got, row.bits)
 		}
 	}

@@ -9,6 +9,8 @@ import (
 	"sync"
 	"testing"
 
+	"gonum.org/v1/gonum/floats/scalar"
+
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
 	"github.com/keyspread/keyspread/bench/testseed"
 )
@@ -128,7 +130,7 @@ func TestNoFalseNegativesWhileWarm(t *testing.T) {
 	for i := range keys {
 		want += BloomRate(i, blocks)
 	}
-	if got := float64(certain.dropped); math.Abs(got-want) > 5*math.Sqrt(want) || want < 20 {
+	if got := float64(certain.dropped); !scalar.EqualWithinAbs(got, want, 5*math.Sqrt(want)) || want < 20 {
 		t.Errorf("%g first deliveries dropped, expected %.1f", got, want)
 	}
 }
@@ -196,17 +198,14 @@ func TestWipeDoesNotChangeOutcomes(t *testing.T) {
 // store (P10, W-E8).
 func TestPrefilterReads(t *testing.T) {
 	const keys, fresh = 40_000, 99_000
-	if want := 0.01 + 0.99*0.01; math.Abs(want-0.0199) > 1e-15 {
-		t.Fatal(want)
-	}
 	rate := BloomRate(keys, BloomBlocks(keys, 0.01))
-	if math.Abs(rate-0.01) > 5e-5 {
+	if !scalar.EqualWithinAbs(rate, 0.01, 5e-5) { // A filter has whole blocks.
 		t.Fatalf("false-positive rate = %g, want about 1%%", rate)
 	}
 	// Keys are looked up but not added, so each filter stays at its nominal capacity.
 	mean, bound := falsePositives(func(r int) Set { return newBloom(t, keys, 0.01, r) }, keys, 30_000)
 	reads := 0.01 + 0.99*mean
-	if math.Abs(reads-0.0199) > 0.99*bound+5e-5 {
+	if !scalar.EqualWithinAbs(reads, 0.0199, 0.99*bound+5e-5) {
 		t.Errorf("reads %.4f %% of deliveries, want 1.99 %% ± %.4f", 100*reads, 99*bound)
 	}
 	// Also count one run in which every 100th delivery is a duplicate.
@@ -223,7 +222,8 @@ func TestPrefilterReads(t *testing.T) {
 			count++ // every duplicate matches, because the filter has no false negatives
 		}
 	}
-	if share := float64(count) / (fresh + fresh/99); math.Abs(share-0.0199) > 0.002 {
+	// The lookups alone have a standard error of 0.0003, and one filter differs from the mean of many.
+	if share := float64(count) / (fresh + fresh/99); !scalar.EqualWithinAbs(share, 0.0199, 0.002) {
 		t.Errorf("%.3f %% of deliveries were looked up, want 1.99 %%", 100*share)
 	}
 }

@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"gonum.org/v1/gonum/floats/scalar"
 	"pgregory.net/rapid"
 
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
@@ -555,7 +556,7 @@ func TestBytesPerEntry(t *testing.T) {
 		if perEntry > 36 {
 			t.Errorf("round %d: %.1f B per record, want at most 36", round, perEntry)
 		}
-		if math.Abs(own-perEntry) > 0.04*perEntry {
+		if !scalar.EqualWithinRel(own, perEntry, 0.04) { // The allocator rounds sizes up.
 			t.Errorf("turn %d: Bytes reports %.2f B per record, the runtime %.2f", round, own, perEntry)
 		}
 	}

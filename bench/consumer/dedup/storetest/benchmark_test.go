@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"golang.org/x/perf/benchfmt"
+	"gonum.org/v1/gonum/floats/scalar"
 
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
 	"github.com/keyspread/keyspread/bench/consumer/dedup/storetest"
@@ -170,8 +171,8 @@ func TestBenchmark(t *testing.T) {
 		entries, _ := r.Value("entries")
 		// A map entry has a key of 48 bytes, a string header and a Record of 64 bytes, at a load above 7/16.
 		bytes, _ := r.Value("B/entry")
-		product := seconds * rate
-		if product < 0.99 || product > 1.01 || entries != 10_000 || bytes < 128 || bytes > 250 {
+		// Benchmarks print four digits.
+		if !scalar.EqualWithinRel(seconds*rate, 1, 0.01) || entries != 10_000 || bytes < 128 || bytes > 250 {
 			t.Errorf("%s: %v", claims, r.Values)
 		}
 	}
