@@ -28,6 +28,7 @@ func TestKills(t *testing.T) {
 	const kills = 125
 	for _, store := range []string{"bolt", "postgres", "postgres-tx", "redis"} {
 		t.Run(store, func(t *testing.T) {
+			t.Parallel() // Most of the time passes between the start of a process and its kill.
 			seed := testseed.Get(t)
 			var address string
 			switch store {

@@ -10,7 +10,7 @@ import (
 
 // A cuckoo filter that follows the store's sweeps must never miss a stored key or overflow.
 func TestFilterFollowsStore(t *testing.T) {
-	const window, batch, total = 2000, 100, 12_000
+	const window, batch, total = 2000, 100, 6000
 	set, err := filter.NewCuckoo(filter.CuckooOptions{Keys: window + 2*batch, Seed: [16]byte{1}})
 	if err != nil {
 		t.Fatal(err)

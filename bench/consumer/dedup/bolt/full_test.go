@@ -20,7 +20,7 @@ import (
 // fullDirEnv is the environment variable that passes a directory to the child process.
 const fullDirEnv = "KEYSPREAD_BOLT_FULL"
 
-// With a file size limit of 512 KiB, writes must fail cleanly and existing records must stay
+// With a file size limit of 256 KiB, writes must fail cleanly and existing records must stay
 // readable. Writes must resume when the limit is lifted.
 func TestFullDisk(t *testing.T) {
 	testsize.RaceNightly(t)
@@ -36,7 +36,7 @@ func TestFullDisk(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		fillDisk(t, filepath.Join(dir, "claims"), func() { limit(512 << 10) }, func() { limit(1 << 40) })
+		fillDisk(t, filepath.Join(dir, "claims"), func() { limit(256 << 10) }, func() { limit(1 << 40) })
 		return
 	}
 	child := exec.Command(os.Args[0], "-test.run", "^TestFullDisk$", "-test.v")
@@ -48,11 +48,11 @@ func TestFullDisk(t *testing.T) {
 	t.Logf("%s", out)
 }
 
-// This repeats TestFullDisk on a real 512 KiB file system. It needs permission to mount.
+// This repeats TestFullDisk on a real 256 KiB file system. It needs permission to mount.
 func TestFullFileSystem(t *testing.T) {
 	testsize.RaceNightly(t)
 	dir := t.TempDir()
-	if err := syscall.Mount("tmpfs", dir, "tmpfs", 0, "size=512k"); err != nil {
+	if err := syscall.Mount("tmpfs", dir, "tmpfs", 0, "size=256k"); err != nil {
 		t.Skipf("this process may not mount a small file system: %v", err)
 	}
 	t.Cleanup(func() { _ = syscall.Unmount(dir, syscall.MNT_DETACH) })

@@ -390,7 +390,11 @@ func TestSlowLeak(t *testing.T) {
 			}
 			arrive(5, start)
 			ageAlert := 0
-			for i := 1; i <= 100; i++ {
+			ticks := 100
+			if !newestFirst {
+				ticks = maxAge + 1 // Every tick is alike, so the control stops where a leak would have raised the alert.
+			}
+			for i := 1; i <= ticks; i++ {
 				at := start.Add(time.Duration(i) * tick)
 				now := dedup.Time(at.UnixNano())
 				arrive(10, at)
