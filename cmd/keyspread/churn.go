@@ -87,7 +87,8 @@ func (o *churnOptions) validate(r *runner) error {
 	case o.scenario == "":
 		return nil
 	case source.IsScenario(r.args[0]):
-		return exit.Usagef("%s is already a scenario; simulate the change with --set 'changes=[{at: 10s, partitions: 24}]'", r.args[0])
+		return exit.Usagef("%s is already a scenario; simulate the change with --set 'changes=[{at: 10s, partitions: 24}]'",
+			r.args[0])
 	case o.scenario == "-" || filepath.Clean(o.scenario) == filepath.Clean(r.out.Path):
 		return exit.Usagef("--scenario needs its own file, for example --scenario grow.yaml")
 	case clients*len(o.To) != 1 || o.Effects.Lag == 0:

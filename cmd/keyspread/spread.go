@@ -45,7 +45,8 @@ func defineSpread(r *runner) action {
 	r.seedFlag()
 	r.group = "Brokers"
 	bind(r, &o.Brokers, nonEmpty, "brokers N|FILE", "number of brokers, or the output of kafka-topics --describe")
-	replication := bind(r, &o.Replication, partitionCount, "replication,replication-factor N", "replication factor for --brokers N")
+	replication := bind(r, &o.Replication, partitionCount, "replication,replication-factor N",
+		"replication factor for --brokers N")
 	replication.def(3)
 	replication.requires("brokers")
 	bind(r, &o.Topic, nonEmpty, "topic NAME", "topic to select from partition loads or kafka-topics --describe")

@@ -96,9 +96,8 @@ func (o *Request) balances(ctx context.Context, in *input.Input, onlyInput bool)
 		return nil, exit.Usagef("--by bytes: %s has no sizes; add a column, as in key,count,bytes", in.Name)
 	}
 	partitions = o.Source.PartitionsOrDefault(partitions, in.Topic)
-	clients, err := o.Source.SupportedClients(source.ClientsOrDefault(o.Settings.Clients, in.Topic), func(c *partition.Client) error {
-		return c.Allows(slices.Max(partitions))
-	})
+	clients, err := o.Source.SupportedClients(source.ClientsOrDefault(o.Settings.Clients, in.Topic),
+		func(c *partition.Client) error { return c.Allows(slices.Max(partitions)) })
 	if err != nil {
 		return nil, err
 	}

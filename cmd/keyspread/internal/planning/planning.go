@@ -98,7 +98,9 @@ func (o *Request) advise(ctx context.Context) (*Answer, error) {
 
 // adviseBothReadings plans for the keys as they are listed. If the table may be only the top of a list, it also plans
 // for that reading, and keeps the doubt only if the advice differs.
-func (o *Request) adviseBothReadings(ctx context.Context, advise func(*traffic.Traffic) (*plan.Advice, error)) (*plan.Advice, error) {
+func (o *Request) adviseBothReadings(
+	ctx context.Context, advise func(*traffic.Traffic) (*plan.Advice, error),
+) (*plan.Advice, error) {
 	if o.Input == nil {
 		return advise(o.Traffic)
 	}

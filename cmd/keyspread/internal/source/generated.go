@@ -109,7 +109,9 @@ func ConfigError(err error) error {
 }
 
 // ScenarioDefaults reads the file of a scenario that is given as an INPUT.
-func (r *Reader) ScenarioDefaults(ctx context.Context, path string, o *scenario.Options) (*scenario.File, *scenario.Defaults, error) {
+func (r *Reader) ScenarioDefaults(
+	ctx context.Context, path string, o *scenario.Options,
+) (*scenario.File, *scenario.Defaults, error) {
 	file, err := r.ReadScenario(ctx, path, o)
 	if err != nil {
 		return nil, nil, ConfigError(err)

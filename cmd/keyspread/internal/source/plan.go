@@ -116,7 +116,8 @@ func (r *Reader) ReadPlanned(
 	r.Detail = traffic.HeavyKeys
 	r.Seed = 1                      // The plan has drawn synthetic keys with this seed.
 	r.Files.Columns.Partition = "-" // The plan says where records go, whatever partitions they are on now.
-	in, err := r.ReadKeys(ctx, path, input.Settings{Clients: []*partition.Client{saved.Client}, Encoding: &saved.KeyEncoding}, input.Rows)
+	stated := input.Settings{Clients: []*partition.Client{saved.Client}, Encoding: &saved.KeyEncoding}
+	in, err := r.ReadKeys(ctx, path, stated, input.Rows)
 	if err != nil {
 		return "", nil, err
 	}

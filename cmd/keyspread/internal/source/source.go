@@ -101,7 +101,9 @@ func (r *Reader) Open(ctx context.Context, path string) (file io.ReadCloser, nam
 }
 
 // ReadFile opens a path, and passes its content and name to read.
-func ReadFile[T any](ctx context.Context, r *Reader, path string, read func(io.Reader, string) (T, error)) (result T, err error) {
+func ReadFile[T any](
+	ctx context.Context, r *Reader, path string, read func(io.Reader, string) (T, error),
+) (result T, err error) {
 	file, name, err := r.Open(ctx, path)
 	if err != nil {
 		return result, err
