@@ -1,0 +1,118 @@
+package strategy
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+
+	"gotest.tools/v3/assert"
+
+	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/salting"
+	"github.com/keyspread/keyspread/salting/hotkeys"
+)
+
+func TestRoutersWithoutSizes(t *testing.T) {
+	info := streamWith(t, 8, 600, 200, 100, 40, 30, 20, 10)
+	client, hash := info.Topic.Client, info.ClientBuilder()
+	heads := func(policy salting.HeadPolicy, share float64, counters int, rates []float64) partition.Builder {
+		return salting.Heads{Client: client, Unkeyed: info.Unkeyed, Policy: policy, Seed: 7, Share: share, Counters: counters, Rates: rates}.Builder()
+	}
+	for s, want := range map[Strategy]partition.Builder{
+		&KeyHash{}: hash, &Threads{}: hash, &ShareGroup{}: hash, &Quota{}: hash, &FairQueue{}: hash, Partitioner{}: hash,
+		&NoKey{}:                 partition.NewSticky(info.Unkeyed),
+		&Sticky{}:                partition.NewSticky(info.Unkeyed),
+		&RoundRobin{}:            partition.NewRoundRobin(),
+		&TwoChoices{}:            salting.TwoChoices{Client: client, Unkeyed: info.Unkeyed, Seed: 7}.Builder(),
+		&WChoices{}:              heads(salting.WChoices, 1.0/40, 7, nil),
+		&DChoices{Head: "known"}: heads(salting.DChoices, 0, 0, info.Rates.Base),
+	} {
+		assertRoutesAs(t, s, info, want)
+	}
+	var err error
+	info.Topic.Client, err = partition.Lookup("kafka-go")
+	assert.NilError(t, err)
+	assertRoutesAs(t, &NoKey{}, info, partition.NewRoundRobin())
+	info.Topic.Client, err = partition.Lookup("librdkafka-murmur2")
+	assert.NilError(t, err)
+	assert.ErrorContains(t, failure(&NoKey{}, info), "does not spread")
+}
+
+func TestSlotsOfListedKeys(t *testing.T) {
+	// Keys 0, 1 and 2 are hot, and key 4 shares the partition of key 0.
+	info := streamWith(t, 4, 45, 30, 14, 2, 9)
+	for _, c := range []struct {
+		s            Strategy
+		slots, label string
+		hot          int
+		byPeaks      bool
+	}{
+		{&Pinned{}, "[[0] [1] [2] [3] [3]]", "pinned, 4 keys", 0, true},
+		{&Pinned{Top: 1}, "[[3] [1] [2] [3] [0]]", "pinned, 1 key", 0, true},
+		{&Pinned{Table: tableOf(1, 3)}, "[[0] [3] [2] [3] [0]]", "pinned, 1 key", 0, false},
+		{&Salted{Table: append(tableOf(1, 0, 2, 3), tableOf(9, 0, 1)...)}, "[[0] [0 2 3] [2] [3] [0]]", "salted, 3 chosen salts", 0, false},
+		{&Salted{Chosen: true}, "[[0 1 2 3] [0 1 2 3] [0 1 2 3] [3] [0]]", "salted, 4 chosen salts", 3, true},
+		{&Salted{Chosen: true, Salts: 9, HotSelection: named(2)}, "[[0] [1] [0 1 2 3] [3] [0]]", "salted, 4 chosen salts", 1, false},
+		{&Salted{Chosen: true, HotSelection: above(99)}, "[[0] [1] [2] [3] [0]]", "salted, 4 chosen salts", 0, false},
+		{&Salted{Chosen: true, Salts: 1}, "[[0] [1] [2] [3] [0]]", "salted, 1 chosen salt", 3, true},
+		{&Isolated{Partitions: 3}, "[[0] [1] [2] [3] [3]]", "isolated, 3 keys", 3, true},
+		{&Isolated{HotSelection: HotSelection{Top: 3}}, "[[0] [1] [2] [3] [3]]", "isolated, 3 keys", 3, false},
+		{&Isolated{HotSelection: named(1, 2)}, "[[0] [1] [2] [3] [0]]", "isolated, 2 keys", 2, false},
+		{&Isolated{Table: append(tableOf(1, 2), tableOf(2, 1)...)}, "[[0] [2] [1] [3] [0]]", "isolated, 2 keys", 0, false},
+		{&Isolated{Topic: "hot"}, "[[4] [5] [6] [3] [0]]", "isolated, separate topic", 3, true},
+		{&Isolated{Topic: "hot", Partitions: 2, TopicSalts: 1, HotSelection: named(0, 2, 4)}, "[[4] [1] [5] [3] [4]]", "isolated, separate topic", 3, false},
+	} {
+		hot := 0
+		info.OnHotKeys = func(n int) { hot = n }
+		slots := fmt.Sprint(reached(t, c.s, info))
+		assert.DeepEqual(t, []any{slots, Label(sizedFor(t, c.s.(Sizer), info)), hot, ListsByPeaks(c.s)},
+			[]any{c.slots, c.label, c.hot, c.byPeaks}, rounding)
+	}
+	assert.Check(t, !ListsByPeaks(&Overflow{}))
+	assert.Equal(t, Label(sizedFor(t, &Isolated{}, info)), "isolated, 1 key")
+	assert.Equal(t, Label(sizedFor(t, &Salted{}, info)), "salted, 8 salts")
+	assert.Equal(t, sizedFor(t, &Isolated{Topic: "hot", HotSelection: above(99)}, info).(*Isolated).Consumers, 1)
+	assert.Equal(t, streamWith(t, 48, slices.Repeat([]float64{1}, 70)...).Peaks().Hot(48), 64)
+	assert.DeepEqual(t, []int{mostIsolated(4), mostIsolated(5)}, []int{1, 2})
+}
+
+func TestPinsBalanceConsumersAndThenPartitions(t *testing.T) {
+	peaks, key := &Peaks{Total: 100}, []Peak{{Rates: []float64{10}}}
+	assert.DeepEqual(t, peaks.Pin(key, [][]float64{{0, 50, 20, 10}}, []int{0, 0, 1, 1}), []int{3})
+}
+
+func TestSaltsFollowTheSizeOfAKey(t *testing.T) {
+	info := streamWith(t, 48, 200, 100, 50, 650)
+	slots := reached(t, &Salted{Chosen: true}, info)
+	assert.DeepEqual(t, []int{len(slots[0]), len(slots[1]), len(slots[2]), len(slots[3])}, []int{39, 20, 10, 48})
+	assert.Equal(t, Label(sizedFor(t, &Salted{Chosen: true, HotSelection: named(1, 2)}, info)), "salted, 20 chosen salts")
+	assert.DeepEqual(t, info.Peaks().rateOf(keyAt(9)), 0.0, rounding)
+
+	hot := hotkeys.List(0, 3)
+	for s, want := range map[*Salted]salting.Salted{
+		{HotSelection: above(150)}:                                  {Salts: 8, Choose: salting.ByRandom},
+		{HotSelection: above(150), Chosen: true}:                    {Salts: 48, Choose: salting.ByRoundRobin, Place: salting.Chosen},
+		{HotSelection: named(0, 3), Chosen: true, Choose: "record"}: {Salts: 48, Choose: salting.ByRecord, Place: salting.Chosen},
+	} {
+		want.Hot, want.Seed = hot, 7
+		assertRoutesAs(t, s, info, want.Builder(info.ClientBuilder()))
+	}
+	separate := &Isolated{HotSelection: above(150), Topic: "hot", Partitions: 48, TopicSalts: 2}
+	assert.Equal(t, len(reached(t, separate, info)[3]), 2)
+	separate.Detect = "online"
+	assert.Equal(t, len(reached(t, separate, info)[3]), 3) // The key is at home until it is detected.
+}
+
+func TestTableListsTextOrSerialisedKeys(t *testing.T) {
+	info := streamWith(t, 4, 5)
+	for want, table := range map[string]salting.Table{
+		"no record has any": tableOf(9, 0), "partition 4 is out of range": tableOf(0, 4), "listed twice": append(tableOf(0, 1), tableOf(0, 2)...),
+	} {
+		assert.ErrorContains(t, failure(&Pinned{Table: table}, info), want)
+	}
+	info.Topic.Encoding = partition.Hex
+	text := fmt.Sprintf("%x", keyAt(0))
+	for _, key := range []partition.KeyText{partition.TextOf(text), {Key: new("other"), KeyHex: text}} {
+		assert.DeepEqual(t, reached(t, &Pinned{Table: salting.Table{{KeyText: key, Partitions: []int{3}}}}, info), [][]int32{{3}})
+	}
+}
