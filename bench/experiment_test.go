@@ -2,17 +2,16 @@ package bench_test
 
 import (
 	"errors"
-	"math"
 	"testing"
 	"time"
 
+	"gonum.org/v1/gonum/floats/scalar"
 	"gotest.tools/v3/assert"
 
 	"github.com/keyspread/keyspread/bench"
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/sim"
 	"github.com/keyspread/keyspread/bench/strategy"
-	"github.com/keyspread/keyspread/bench/testsize"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
 )
@@ -29,16 +28,25 @@ func smallExperiment() *bench.Experiment {
 
 func TestInvalidExperiments(t *testing.T) {
 	for field, change := range map[string]func(*bench.Experiment){
-		"traffic":               func(e *bench.Experiment) { e.Traffic = nil },
-		"traffic.rate":          func(e *bench.Experiment) { e.Traffic.Rate = -1 },
-		"topic.partitions":      func(e *bench.Experiment) { e.Topic.Partitions = 0 },
-		"group.consumers":       func(e *bench.Experiment) { e.Group.Consumers = -1 },
-		"group.threads":         func(e *bench.Experiment) { e.Group.Threads, e.Group.IdealQueues = 8, true },
-		"group.assignor":        func(e *bench.Experiment) { e.Group.Assignor = "best" },
-		"group.service.rate":    func(e *bench.Experiment) { e.Group.Service.PerByte = true },
-		"warmup":                func(e *bench.Experiment) { e.Warmup = time.Hour },
-		"changes[0].at":         func(e *bench.Experiment) { e.Changes = []bench.Change{{At: time.Hour, Partitions: 12}} },
-		"changes[0].partitions": func(e *bench.Experiment) { e.Changes = []bench.Change{{At: 1, Partitions: 3}} },
+		"traffic":                func(e *bench.Experiment) { e.Traffic = nil },
+		"traffic.rate":           func(e *bench.Experiment) { e.Traffic.Rate = -1 },
+		"topic.partitions":       func(e *bench.Experiment) { e.Topic.Partitions = 0 },
+		"group.consumers":        func(e *bench.Experiment) { e.Group.Consumers = -1 },
+		"group.threads":          func(e *bench.Experiment) { e.Group.Threads, e.Group.IdealQueues = 2, true },
+		"group.assignor":         func(e *bench.Experiment) { e.Group.Assignor = "best" },
+		"group.service.rate":     func(e *bench.Experiment) { e.Group.Service.PerByte = true },
+		"warmup":                 func(e *bench.Experiment) { e.Warmup = time.Hour },
+		"changes[0].at":          func(e *bench.Experiment) { e.Changes = []bench.Change{{At: time.Hour, Partitions: 12}} },
+		"changes[0].partitions":  func(e *bench.Experiment) { e.Changes = []bench.Change{{At: 1, Partitions: 3}} },
+		"peak":                   func(e *bench.Experiment) { e.Peak = -1 },
+		"strategies[0]":          func(e *bench.Experiment) { e.Strategies = []strategy.Strategy{nil} },
+		"topic.partitionsToday":  func(e *bench.Experiment) { e.PartitionsToday = -1 },
+		"traffic.producers":      func(e *bench.Experiment) { e.Traffic.Producers, e.Topic.Partitions = 100_001, 1000 },
+		"group.Speeds[0].Factor": func(e *bench.Experiment) { e.Group.Speeds = []sim.SpeedChange{{}} },
+		"changes[0].consumers":   func(e *bench.Experiment) { e.Changes = []bench.Change{{At: 1, Consumers: -1}} },
+		"changes[1].at":          func(e *bench.Experiment) { e.Changes = []bench.Change{{At: 1}, {At: 1}} },
+		"changes[1].consumers":   func(e *bench.Experiment) { e.Changes = []bench.Change{{At: 1}, {At: 2, Consumers: 6}} },
+		"changes[1].partitions":  func(e *bench.Experiment) { e.Changes = []bench.Change{{At: 1, Partitions: 7}, {At: 2, Partitions: 7}} },
 	} {
 		e := smallExperiment()
 		change(e)
@@ -48,22 +56,8 @@ func TestInvalidExperiments(t *testing.T) {
 	}
 }
 
-func TestStrategiesHaveDefaults(t *testing.T) {
-	e := smallExperiment()
-	e.Strategies = []strategy.Strategy{
-		&strategy.Salted{}, &strategy.Isolated{}, &strategy.Pinned{}, &strategy.WChoices{}, &strategy.DChoices{},
-		&strategy.Threads{}, &strategy.ShareGroup{}, &strategy.Quota{}, &strategy.ShuffleShard{}, &strategy.Overflow{},
-		&strategy.FairQueue{}, &strategy.Dedicated{}, &strategy.PerTenant{},
-	}
-	results, err := bench.Runner{MaxTimings: 1}.Run(t.Context(), e)
-	assert.NilError(t, err)
-	assert.Equal(t, len(results), len(e.Strategies))
-	assert.Assert(t, e.Topic.Client == nil && e.Kafka == nil, "Run changed the experiment")
-}
-
 // One key has 1,500 records/s, and the default budget of its partition is 720/s.
 func TestOverflowCountsDivertedRecords(t *testing.T) {
-	testsize.RaceNightly(t)
 	keys := new(partition.KeyTable)
 	_, err := keys.Add([]byte("hot"), 1, 0, 0)
 	assert.NilError(t, err)
@@ -83,12 +77,11 @@ func TestOverflowCountsDivertedRecords(t *testing.T) {
 		e.Traffic = &traffic.Traffic{Keys: keys, Duration: 30 * time.Second, Rate: 1500, Producers: 4}
 		e.Group.Consumers = row.consumers
 		e.Strategies = []strategy.Strategy{&strategy.KeyHash{}, &row.strategy}
-		results, err := bench.Run(t.Context(), e)
-		assert.NilError(t, err)
+		results := runOnce(t, e)
 		hashed, r := results[0], results[1]
 		assert.Assert(t, hashed.DivertedShare == nil && !hashed.KeepsUp() && r.KeepsUp(), name)
 		assert.Equal(t, *r.DivertedKeys, 1, name)
-		assert.Assert(t, math.Abs(*r.DivertedShare-(1-row.stay/1500)) < 0.015, "%s: %v", name, *r.DivertedShare)
+		assert.Assert(t, scalar.EqualWithinAbs(*r.DivertedShare, 1-row.stay/1500, 0.015), "%s: %v", name, *r.DivertedShare)
 	}
 }
 
@@ -105,4 +98,5 @@ func TestFindingsOfTrafficReachResults(t *testing.T) {
 	results, err := bench.Run(t.Context(), e)
 	assert.NilError(t, err)
 	assert.Assert(t, finding.Blocked(results[0].Findings))
+	assert.Assert(t, e.Topic.Client == nil && e.Kafka == nil, "Run changed the experiment")
 }

@@ -5,13 +5,13 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"math"
 	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
+	"gonum.org/v1/gonum/floats/scalar"
 	"gotest.tools/v3/assert"
 
 	"github.com/keyspread/keyspread/bench"
@@ -58,7 +58,8 @@ func allCalls(ctx context.Context, t *testing.T, load *traffic.Traffic, client *
 	}
 	add(churn, err)
 	for _, today := range []int{0, 12} {
-		add(plan.Advise(ctx, load, e.Topic.Resized(today), plan.Demand{ConsumerRate: 140, MaxPartitions: 48, Consumers: 24 - today}))
+		d := plan.Demand{ConsumerRate: 140, MaxPartitions: 24, MaxSimulatedRecords: 2000, Consumers: 24 - today}
+		add(plan.Advise(ctx, load, e.Topic.Resized(today), d))
 	}
 	return texts, errs
 }
@@ -68,6 +69,8 @@ func TestWrappedMurmur2EqualsJava(t *testing.T) {
 	franz, err := deploy.FromKgo("java", kgo.StickyKeyPartitioner(nil), "orders")
 	assert.NilError(t, err)
 	synthetic := withBot()
+	synthetic.Users.Count = 100
+	synthetic.Duration = 6 * time.Second
 	synthetic.Tenants.Count = 5
 	synthetic.NullShare = 0.1
 	recorded, err := traffic.FromRecords(func(yield func(traffic.Record) bool) {
@@ -153,7 +156,7 @@ func TestFuncAgainstPlainLoop(t *testing.T) {
 					loads[lastByte([]byte(key), n)] += rate
 				}
 				want := slices.Max(loads) / 400 * float64(n)
-				assert.Check(t, math.Abs(*balances[i].Imbalance/want-1) < 0.001, "%d: got %v, want %v", n, *balances[i].Imbalance, want)
+				assert.Check(t, scalar.EqualWithinRel(*balances[i].Imbalance, want, 0.001), "%d: got %v, want %v", n, *balances[i].Imbalance, want)
 			}
 		}
 	}
@@ -192,7 +195,7 @@ func TestNilArgumentsAreErrors(t *testing.T) {
 		assert.Error(t, err, "context: is missing")
 	}
 	// With a rate, a plan for even load would be possible. It would be too small for the keys that the caller meant.
-	demand := plan.Demand{Rate: 400, ConsumerRate: 140}
+	demand := plan.Demand{Rate: 400, ConsumerRate: 140, MaxPartitions: 6, MaxSimulatedRecords: 1000}
 	_, err := plan.Advise(t.Context(), nil, partition.Topic{}, demand)
 	assert.Error(t, err, "traffic: is missing")
 	advice, err := plan.Advise(t.Context(), withBot(), partition.Topic{}, demand)

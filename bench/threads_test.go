@@ -1,10 +1,10 @@
 package bench_test
 
 import (
-	"math"
 	"testing"
 	"time"
 
+	"gonum.org/v1/gonum/floats/scalar"
 	"gotest.tools/v3/assert"
 
 	"github.com/keyspread/keyspread/bench"
@@ -15,7 +15,8 @@ import (
 	"github.com/keyspread/keyspread/partition"
 )
 
-// threadedExperiment has a key with 200 records/s, and threads that process 100 records/s each.
+// threadedExperiment has a key with 200 records/s, and threads that process 100 records/s each. Every figure below
+// rests on at least 3,000 records, so 5% are about three standard errors.
 func threadedExperiment(consumers int, strategies ...strategy.Strategy) *bench.Experiment {
 	return &bench.Experiment{
 		Traffic: &traffic.Traffic{
@@ -35,25 +36,20 @@ func runOnce(t *testing.T, e *bench.Experiment) []*bench.Result {
 	return results
 }
 
-func assertNear(t *testing.T, got, want float64) {
-	t.Helper()
-	assert.Assert(t, math.Abs(got/want-1) < 0.1, "got %g, want %g", got, want)
-}
-
 func TestSaltedKeyHasAThreadOnEachPartition(t *testing.T) {
 	for _, consumers := range []int{1, 2, 8} {
 		salted := &strategy.Salted{Salts: 4, Chosen: true, Choose: "random"}
 		results := runOnce(t, threadedExperiment(consumers, &strategy.KeyHash{}, salted))
 
 		r := results[0]
-		assertNear(t, r.MeanUtilisation, 2)
+		assert.Check(t, scalar.EqualWithinRel(r.MeanUtilisation, 2, 0.05), r.MeanUtilisation)
 		assert.Assert(t, finding.Has(r.Findings, finding.KeyExceedsThread))
-		assertNear(t, *r.LatencyMaxSeconds, 60) // Two minutes of work arrive in one.
+		assert.Check(t, scalar.EqualWithinRel(*r.LatencyMaxSeconds, 60, 0.05), *r.LatencyMaxSeconds) // Two minutes of work arrive in one.
 		assert.Equal(t, r.ReorderedRecords, int64(0))
 
 		r = results[1]
-		assertNear(t, r.MeanUtilisation, 0.5)
-		assertNear(t, r.Utilisation, 0.5)
+		assert.Check(t, scalar.EqualWithinRel(r.MeanUtilisation, 0.5, 0.05), r.MeanUtilisation)
+		assert.Check(t, scalar.EqualWithinRel(r.Utilisation, 0.5, 0.05), r.Utilisation)
 		assert.Assert(t, len(r.Findings) == 0, "%v", r.Findings)
 		assert.Assert(t, *r.LatencyP99Seconds < 0.1, *r.LatencyP99Seconds)
 		assert.Assert(t, r.ReorderedRecords > 0 && r.KeysReordered == 1)
@@ -66,8 +62,8 @@ func TestBurstOfAKeyExceedsItsThread(t *testing.T) {
 	e.Traffic.Hot[0].To = 32 * time.Second
 	e.Peak = 16 * time.Second
 	r := runOnce(t, e)[0]
-	assertNear(t, r.MeanUtilisation, 2*16.0/60)
-	assertNear(t, r.Utilisation, 2)
+	assert.Check(t, scalar.EqualWithinRel(r.MeanUtilisation, 2*16.0/60, 0.05), r.MeanUtilisation)
+	assert.Check(t, scalar.EqualWithinRel(r.Utilisation, 2, 0.05), r.Utilisation)
 	assert.Assert(t, finding.Has(r.Findings, finding.KeyExceedsThread))
 }
 
@@ -76,7 +72,7 @@ func TestStrategiesOverrideThreads(t *testing.T) {
 	e.Traffic.Hot = nil
 	for i, r := range runOnce(t, e) {
 		threads := []float64{16, 4, 1}[i]
-		assertNear(t, r.MeanUtilisation, 2/threads)
+		assert.Check(t, scalar.EqualWithinRel(r.MeanUtilisation, 2/threads, 0.05), r.MeanUtilisation)
 	}
 }
 

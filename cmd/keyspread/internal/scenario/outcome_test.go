@@ -49,3 +49,15 @@ strategies: [key-hash, salted: {keys: ["$HOME"]}]
 		t.Errorf("first  %s\nsecond %s", a, b)
 	}
 }
+
+func TestBenchmarkNames(t *testing.T) {
+	names := scenario.NewBenchmarkNames("a b/c")
+	for _, want := range []string{
+		"Strategy/scenario=a_b_c/strategy=salted(above_500_s,_salts_4)/partitions=6",
+		"Strategy/scenario=a_b_c/strategy=salted(above_500_s,_salts_4)/partitions=6#01",
+	} {
+		if got := names.Row("salted(above=500/s, salts=4)", 6); got != want {
+			t.Errorf("got %s, want %s", got, want)
+		}
+	}
+}

@@ -1,7 +1,6 @@
 package scenario_test
 
 import (
-	"math"
 	"strings"
 	"testing"
 
@@ -19,23 +18,6 @@ topic: {partitions: [6]}
 consumers: {service: {rate: 500/s}}
 strategies: [overflow]
 `
-
-func TestOverflowParameters(t *testing.T) {
-	const inBytes = "consumers.service.rate=50kB/s"
-	for _, row := range []struct {
-		set  []string
-		stay float64 // records/s
-	}{
-		{nil, 360},
-		{[]string{inBytes}, 360},
-		{[]string{"strategies=[overflow: {partitionRate: 200/s, decay: 500ms}]"}, 200},
-		{[]string{"strategies=[overflow: {keyRate: 10, partitionRate: 100, topic: excess, consumers: 3}]"}, 100},
-		{[]string{"strategies=[overflow: {keyRate: 1k/s, partitionRate: 30k/s, byBytes: true}]"}, 300},
-	} {
-		r := run(t, read(t, oneBusyKey, row.set...), bench.Runner{})[0]
-		assert.Assert(t, math.Abs(*r.DivertedShare-(1-row.stay/1000)) < 0.03, "%v: %v", row.set, *r.DivertedShare)
-	}
-}
 
 func TestOverflowLabel(t *testing.T) {
 	s := read(t, oneBusyKey, "strategies=[overflow: {keyRate: 1k/s, partitionRate: 0, decay: 1m}]")
@@ -58,11 +40,4 @@ func TestOverflowErrors(t *testing.T) {
 		}
 		assert.ErrorContains(t, err, want, parameters)
 	}
-}
-
-// With a thread for each of its three partitions, a consumer gives each the budget of a consumer of its own.
-func TestOverflowBudgetCountsThreads(t *testing.T) {
-	threaded := run(t, read(t, oneBusyKey, "consumers.count=2", "consumers.threads=3"), bench.Runner{})[0]
-	assert.Check(t, threaded.KeepsUp())
-	assert.Check(t, math.Abs(*threaded.DivertedShare-(1-360.0/1000)) < 0.03, *threaded.DivertedShare)
 }

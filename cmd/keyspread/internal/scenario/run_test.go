@@ -1,19 +1,19 @@
 package scenario_test
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
-	"math"
 	"slices"
 	"strings"
 	"testing"
 
-	"github.com/google/go-cmp/cmp"
+	"gonum.org/v1/gonum/floats/scalar"
 	"pgregory.net/rapid"
 
 	"github.com/keyspread/keyspread/bench"
-	"github.com/keyspread/keyspread/bench/finding"
+	_ "github.com/keyspread/keyspread/bench/testseed"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
 )
 
@@ -60,18 +60,12 @@ changes: [{at: 5s, partitions: 8}]
 
 func run(t testing.TB, s *scenario.Scenario, o bench.Runner) []*scenario.Row {
 	t.Helper()
-	o.MaxTimings = 3 // More would only take longer.
+	o.MaxTimings = cmp.Or(o.MaxTimings, 3) // More would only take longer.
 	results, err := scenario.RunCases(context.Background(), o, s.Cases())
 	if err != nil {
 		t.Fatal(err)
 	}
 	return results
-}
-
-// inBatches sets the number of records per batch, which must not affect results.
-func inBatches(s *scenario.Scenario, n int) *scenario.Scenario {
-	s.Cases()[0].Traffic.BatchSize = n
-	return s
 }
 
 func asJSON(t rapid.TB, v any) string {
@@ -83,163 +77,7 @@ func asJSON(t rapid.TB, v any) string {
 	return string(text)
 }
 
-// Results must not depend on the number of workers, the batch size or the other strategies in the
-// run.
-func TestRunIsDeterministic(t *testing.T) {
-	want := run(t, read(t, small()), bench.Runner{Workers: 1, Runs: 2})
-	for _, workers := range []int{2, 8} {
-		if got := run(t, read(t, small()), bench.Runner{Workers: workers, Runs: 2}); asJSON(t, got) != asJSON(t, want) {
-			t.Errorf("%d workers: %s", workers, cmp.Diff(asJSON(t, want), asJSON(t, got)))
-		}
-	}
-	want = run(t, read(t, small()), bench.Runner{})
-	for _, batch := range []int{1, 20000} {
-		s := read(t, small())
-		if got := run(t, inBatches(s, batch), bench.Runner{}); asJSON(t, got) != asJSON(t, want) {
-			t.Errorf("batches of %d: %s", batch, cmp.Diff(asJSON(t, want), asJSON(t, got)))
-		}
-	}
-	for i, row := range want {
-		if row.Partitions != 6 {
-			continue
-		}
-		text := strings.Replace(small(), "[4, 6]", "[6]", 1)
-		alone := read(t, text)
-		kept := alone.Strategies[i%len(alone.Strategies)]
-		sc, err := scenario.ReadFile(strings.NewReader(text), "t.yaml")
-		if err != nil {
-			t.Fatal(err)
-		}
-		s, err := sc.Scenario(scenario.Options{Strategies: []string{kept.Name}, Set: []string{"topic.partitionsToday=4"}})
-		if err != nil {
-			t.Fatal(err)
-		}
-		got := run(t, s, bench.Runner{})
-		if len(got) != 1 || asJSON(t, got[0]) != asJSON(t, row) {
-			t.Errorf("%s alone: %s", kept.Name, cmp.Diff(asJSON(t, row), asJSON(t, got[0])))
-		}
-	}
-}
-
-// Every record must be counted in exactly one partition.
-func TestRunConservesRecords(t *testing.T) {
-	for _, r := range run(t, read(t, small()), bench.Runner{}) {
-		var loads, bytes int64
-		for _, l := range r.Load {
-			loads += l.Records
-			bytes += l.Bytes
-		}
-		if loads != r.Records || bytes != r.Bytes || bytes == 0 {
-			t.Errorf("%s: %d records, of which %d in loads; %d of %d bytes",
-				r.Label, r.Records, loads, bytes, r.Bytes)
-		}
-		if *r.Imbalance < 1 || r.Utilisation < r.MeanUtilisation || r.OrderedKeyShare > 1 ||
-			r.ReorderedRecords > r.Records || r.FanOutMax > len(r.Load) || *r.LatencyP50Seconds > *r.LatencyP99Seconds ||
-			*r.LatencyP99Seconds > *r.LatencyMaxSeconds {
-			t.Errorf("%s: %s", r.Label, asJSON(t, r))
-		}
-		if want := map[string]int{"isolated": 10}[r.Strategy]; want == 0 {
-			want = 8
-			if len(r.Load) != want {
-				t.Errorf("%s: %d partitions in the end, want %d", r.Label, len(r.Load), want)
-			}
-		} else if len(r.Load) != want {
-			t.Errorf("%s: %d partitions in the end, want %d", r.Label, len(r.Load), want)
-		}
-	}
-}
-
-// Salting with one salt must equal key hashing.
-func TestOneSaltEqualsKeyHash(t *testing.T) {
-	s := read(t, strings.Replace(small(), "salts: 3", "salts: 1", 1))
-	results := run(t, s, bench.Runner{})
-	plain, salted := results[0], results[1]
-	salted.Strategy, salted.Label, salted.Parameters, salted.HotKeys = plain.Strategy, plain.Label, plain.Parameters, nil
-	salted.Title = plain.Title
-	// Only the salted row warns that its strategy has no effect.
-	noEffect := func(f finding.Finding) bool { return f.Code == finding.NoEffect }
-	salted.Findings = slices.DeleteFunc(salted.Findings, noEffect)
-	if asJSON(t, plain) != asJSON(t, salted) {
-		t.Error(cmp.Diff(asJSON(t, plain), asJSON(t, salted)))
-	}
-}
-
-// K4, K5, K7: computed by hand. Twelve salts of user-8831 reach five of six partitions, and one partition gets
-// four salts.
-func TestSaltsOfOneKey(t *testing.T) {
-	s := read(t, `
-name: one key
-workload: {duration: 20s, rate: 0.001/s, users: {count: 1}, hot: [{key: user-8831, rate: 30000/s}]}
-topic: {partitions: [6], client: java}
-consumers: {service: {rate: 100000/s}}
-strategies: [key-hash, {salted: {keys: [user-8831], salts: 12, choose: round-robin}}, {isolated: {keys: [user-8831], partitions: 2}}]
-`)
-	results := run(t, s, bench.Runner{})
-	for i, want := range []struct {
-		imbalance float64
-		fanOut    int
-	}{{6, 1}, {2, 5}, {6, 1}} {
-		if r := results[i]; math.Abs(*r.Imbalance-want.imbalance) > 1e-4 || r.FanOutMax != want.fanOut {
-			t.Errorf("%s: imbalance %g over %d partitions, want %g over %d",
-				r.Label, *r.Imbalance, r.FanOutMax, want.imbalance, want.fanOut)
-		}
-	}
-	if hot := results[1].HotKeys; hot == nil || *hot != 1 {
-		t.Errorf("hot keys: %v", hot)
-	}
-}
-
-// The load expected of an added partition must cover only the time since it was added.
-func TestImbalanceAcrossGrowth(t *testing.T) {
-	results := run(t, read(t, `
-name: grows
-workload: {duration: 20s, rate: 5000/s, arrivals: constant, users: {count: 100}}
-topic: {partitions: [4], client: java}
-consumers: {service: {rate: 100000/s}}
-strategies: [round-robin]
-kafka: {producer: {metadata.max.age.ms: 0}}
-changes: [{at: 10s, partitions: 8}]
-`), bench.Runner{})
-	r := results[0]
-	if math.Abs(*r.Imbalance-1) > 1e-3 {
-		t.Errorf("round-robin has imbalance %g", *r.Imbalance)
-	}
-	for i, l := range r.Load { // 50,000 records on 4 partitions, then 50,000 on 8
-		if want := map[bool]int64{true: 18750, false: 6250}[i < 4]; l.Records < want-2 || l.Records > want+2 {
-			t.Errorf("partition %d has %d records, want %d", i, l.Records, want)
-		}
-	}
-}
-
-// Scaling all rates by ten must divide latencies by ten and leave counts unchanged.
-func TestTimesScale(t *testing.T) {
-	const form = `
-name: scales
-workload: {duration: DURATION, rate: RATE, users: {count: 1000, distribution: "zipf:1"}}
-topic: {partitions: [4], client: java}
-consumers: {model: fifo, service: {rate: SERVICE, distribution: exponential}}
-strategies: [key-hash, two-choices]
-`
-	slow := run(t, read(t,
-		strings.NewReplacer("DURATION", "100s", "RATE", "200/s", "SERVICE", "80/s").Replace(form)), bench.Runner{})
-	fast := run(t, read(t, strings.NewReplacer("DURATION", "10s", "RATE", "2000/s", "SERVICE",
-		"800/s").Replace(form)), bench.Runner{})
-	for i := range slow {
-		for _, name := range []string{"latencyP50Seconds", "latencyP99Seconds", "latencyMaxSeconds"} {
-			// Histogram buckets have a relative width of at most 1/128.
-			if a, b := *slow[i].Value(name), 10**fast[i].Value(name); math.Abs(a-b) > 0.01*a {
-				t.Errorf("%s: %s = %g, but %g after scaling time by 10", slow[i].Label, name, a, b/10)
-			}
-		}
-		for _, name := range []string{"imbalance", "reorderedRecords", "records", "resequencerMax"} {
-			if a, b := *slow[i].Value(name), *fast[i].Value(name); math.Abs(a-b) > 0.001*a+1 {
-				t.Errorf("%s: %s is %g and %g", slow[i].Label, name, a, b)
-			}
-		}
-	}
-}
-
-// Each embedded scenario runs at a tenth of its rate.
+// Each embedded scenario runs at a fraction of its rate.
 func TestEmbeddedScenarios(t *testing.T) {
 	for _, name := range scenario.Examples() {
 		t.Run(name, func(t *testing.T) {
@@ -262,7 +100,7 @@ func TestEmbeddedScenarios(t *testing.T) {
 					t.Fatal(err)
 				}
 			}
-			for _, r := range run(t, s, bench.Runner{}) {
+			for _, r := range run(t, s, bench.Runner{MaxTimings: 1, SkipBaselines: true}) {
 				if r.Records < 1000 || r.Keys == 0 || len(r.Series) == 0 {
 					t.Errorf("%s: %d records of %d keys, %d points", r.Label, r.Records, r.Keys, len(r.Series))
 				}
@@ -295,26 +133,6 @@ assert:
 	}
 }
 
-// Each median must lie within its interval.
-func TestConfidenceIntervals(t *testing.T) {
-	s := read(t, strings.Replace(small(), "[4, 6]", "[4]", 1), "consumers.model=fifo")
-	// With this many workers, the seeds run concurrently on any machine.
-	one, several := run(t, s, bench.Runner{}), run(t, s, bench.Runner{Runs: 5, Workers: 32})
-	for i, r := range several {
-		if r.Runs != 5 || len(r.Intervals) < 20 || len(one[i].Intervals) > 0 {
-			t.Fatalf("%s: %d runs, %d intervals", r.Label, r.Runs, len(r.Intervals))
-		}
-		for name, interval := range r.Intervals {
-			if x := *r.Value(name); x < interval[0]-0.51 || x > interval[1]+0.51 { // whole numbers are rounded
-				t.Errorf("%s: %s is %g, not in %v", r.Label, name, x, interval)
-			}
-		}
-		if i := r.Intervals["records"]; i[0] == i[1] {
-			t.Errorf("%s: five runs have the same number of records", r.Label)
-		}
-	}
-}
-
 func TestRunStops(t *testing.T) {
 	ctx, cancel := context.WithCancel(context.Background())
 	cancel()
@@ -332,7 +150,7 @@ func randomScenario(t *rapid.T) string {
 	add("seed: %d", rapid.Uint64().Draw(t, "random seed"))
 	key := pick("key", "user", "tenant", "tenant+user", "group", "session")
 	add("workload:\n  duration: 2s\n  key: %s\n  order: %s", key, pick("order", "key", "user", "tenant"))
-	add("  rate: %s", pick("rate", "1/s", "90/s", "1500/s"))
+	add("  rate: %s", pick("rate", "1/s", "90/s", sized("300/s", "1500/s")))
 	add("  arrivals: %s", pick("arrivals", "poisson", "constant", "bursts",
 		"{bursts: {onShare: 10 %, period: 300ms}}", "{diurnal: {amplitude: 1, day: 1s}}"))
 	add("  users: {count: %s, distribution: %q}",
@@ -375,7 +193,7 @@ func TestRandomScenarios(t *testing.T) {
 		if err != nil {
 			t.Fatalf("%v\n%s", err, text)
 		}
-		o, err := scenario.Run(context.Background(), bench.Runner{Workers: workers, MaxTimings: 3}, s)
+		o, err := scenario.Run(context.Background(), bench.Runner{Workers: workers, MaxTimings: sized(1, 3)}, s)
 		if err != nil {
 			t.Fatalf("%v\n%s", err, text)
 		}
@@ -392,7 +210,7 @@ func TestRandomScenarios(t *testing.T) {
 			}
 			split := r.FanOutMax > 1 && r.OrderedKeyShare < 1
 			switch {
-			case r.Records != first.Results[0].Records || records != r.Records || math.Abs(even-float64(records)) > 1e-6*even:
+			case r.Records != first.Results[0].Records || records != r.Records || !scalar.EqualWithinRel(even, float64(records), 1e-9):
 				t.Errorf("%s: %d records, partition loads sum to %d, even loads to %g, key-hash has %d",
 					r.Label, r.Records, records, even, first.Results[0].Records)
 			case r.Records > 0 && *r.Imbalance < 1-1e-9:

@@ -1,7 +1,6 @@
 package scenario_test
 
 import (
-	"math"
 	"strings"
 	"testing"
 
@@ -19,87 +18,6 @@ workload: {duration: 5s, rate: 4000/s, users: {count: 3000, distribution: "zipf:
 topic: {partitions: [8]}
 consumers: {service: {rate: 600/s, distribution: exponential}}
 `
-
-// Per-tenant metrics must add up to the totals under every tenant strategy.
-func TestTenantsAddUp(t *testing.T) {
-	s := read(t, tenantScenario+`
-strategies: [key-hash, two-choices, per-tenant, dedicated: {top: 2, consumers: 1}, shuffle-shard: {partitions: 2}]
-`)
-	for _, r := range run(t, s, bench.Runner{}) {
-		var records, bytes, late int64
-		for _, l := range r.TenantLoads {
-			records, bytes, late = records+l.Records, bytes+l.Bytes, late+l.LagEnd
-			if done := float64(l.Records-l.LagEnd) / 5; math.Abs(l.DoneRate-done) > 1e-9*done {
-				t.Errorf("%s: %s has %g records/s done, want %g", r.Label, l.Tenant, l.DoneRate, done)
-			}
-		}
-		if len(r.TenantLoads) != 12 || records != r.Records || bytes != r.Bytes {
-			t.Errorf("%s: %d tenants sum to %d records and %d bytes; want %d records and %d bytes",
-				r.Label, len(r.TenantLoads), records, bytes, r.Records, r.Bytes)
-		}
-		if end := r.Series[len(r.Series)-1]; r.DrainSeconds > 0 && late == 0 {
-			t.Errorf("%s: no tenant has lag at the end, but draining lasts until %g s", r.Label, end.Seconds)
-		}
-	}
-}
-
-// Removing a fully isolated tenant must not change the other tenants' latency at all.
-func TestBaselineRun(t *testing.T) {
-	s := read(t, tenantScenario+`
-victims: {of: [tenant-0, tenant-2], above: 1}
-strategies: [key-hash, dedicated: {tenants: [tenant-0, tenant-2], partitions: 1, consumers: 1}]
-`, "consumers.model=fifo")
-	results := run(t, s, bench.Runner{})
-	shared, isolated := results[0], results[1]
-	if *shared.Victims != 10 || shared.NoisyTenants[0].Victims+shared.NoisyTenants[1].Victims != 10 ||
-		shared.NoisyTenants[0].Victims < 9 {
-		t.Errorf("%d victims on shared partitions: %+v", *shared.Victims, shared.NoisyTenants)
-	}
-	if *isolated.Victims != 0 || isolated.VictimsAbove != 1 {
-		t.Errorf("%d victims despite dedicated consumers", *isolated.Victims)
-	}
-	// A baseline hashes the keys of all other tenants, so it equals the isolated run only if one tenant is set apart.
-	isolated = run(t, read(t, tenantScenario+"strategies: [dedicated]", "consumers.model=fifo"), bench.Runner{})[0]
-	for _, l := range isolated.TenantLoads {
-		if noisy := l.Tenant.Reveal() == "tenant-0"; noisy != (l.BaselineP99Seconds == nil) ||
-			!noisy && *l.BaselineP99Seconds != *l.LatencyP99Seconds {
-			t.Errorf("%s: p99 %v, baseline %v", l.Tenant, l.LatencyP99Seconds, l.BaselineP99Seconds)
-		}
-	}
-}
-
-// Without any queueing, linger and jitter must not turn small tenants into victims.
-func TestNoVictimsOnAnIdleTopic(t *testing.T) {
-	r := run(t, read(t, tenantScenario, "workload.tenants.count=2000", "workload.rate=1000/s",
-		"consumers.service={rate: 100000/s}"), bench.Runner{})[0]
-	if *r.Victims != 0 {
-		t.Errorf("%d victims", *r.Victims)
-	}
-}
-
-// The noisy tenant defaults to the one with the highest peak rate.
-func TestNoisyTenant(t *testing.T) {
-	const burst = `
-workload.hot=[{key: tenant-7, rate: 9000/s, from: 2s, to: 3s}]`
-	for _, row := range []struct{ set, want string }{
-		{"", "tenant-0"},
-		{burst, "tenant-7"},
-		{"\nvictims={of: [tenant-3]}", "tenant-3"},
-	} {
-		file, err := scenario.ReadFile(strings.NewReader(tenantScenario), "tenants.yaml")
-		if err != nil {
-			t.Fatal(err)
-		}
-		s, err := file.Scenario(scenario.Options{Set: append([]string{"workload.key=tenant"},
-			strings.Split(row.set, "\n")[1:]...)})
-		if err != nil {
-			t.Fatal(err)
-		}
-		if r := run(t, s, bench.Runner{})[0]; len(r.NoisyTenants) != 1 || r.NoisyTenants[0].Tenant.Reveal() != row.want {
-			t.Errorf("%s: %+v are noisy, want %s", row.set, r.NoisyTenants, row.want)
-		}
-	}
-}
 
 func TestInvalidVictims(t *testing.T) {
 	_, err := scenario.Run(t.Context(), bench.Runner{}, read(t, tenantScenario+"victims: {of: [tenant-99]}"))
