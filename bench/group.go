@@ -256,8 +256,8 @@ func (c groupCollector) fillDelivery(r *Result, stats *sim.KafkaStats) {
 		r.add(finding.Finding{Code: finding.KeyExceedsThread, Value: peak.Utilisation})
 	}
 
-	// A burst can take all locks for a moment without harm. One record in 100 is a judgement: it is the share from
-	// which the waiting can show in the p99 latency.
+	// A burst can take all locks for a moment without harm. One record in 100 is the share from which the waiting can
+	// show in the p99 latency.
 	const lockLimitedOneIn = 100
 	if stats.LockLimited > r.Records/lockLimitedOneIn {
 		r.add(finding.Finding{Code: finding.FewLocks})

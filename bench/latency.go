@@ -57,9 +57,9 @@ func maxLatency(h interface {
 
 // lagThreshold returns the lag at which an episode begins: one second of work, but more than a short random queue.
 func (c *latencyCollector) lagThreshold(r *Result) int64 {
-	// Both values are judgements. A second of work scales with the consumer, where a fixed count would not. But for a
-	// slow consumer it is only a few records, which queue up by chance. An M/M/1 queue at 90% utilisation exceeds 100
-	// records for 0.9¹⁰¹ of the time, or 0.002%. A higher minimum would hide real backlogs of slow consumers.
+	// A second of work scales with the consumer, where a fixed count would not. But for a slow consumer it is only a
+	// few records, which queue up by chance. An M/M/1 queue at 90% utilisation exceeds 100 records for 0.9¹⁰¹ of the
+	// time, or 0.002%. A higher minimum would hide real backlogs of slow consumers.
 	const minimum = 100
 	perSecond := 1e9 / c.config.Service.Mean()
 	// Lag counts records, so convert bytes/s by the mean record size.

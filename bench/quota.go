@@ -57,7 +57,7 @@ func (t *trial) applyTenantPolicy() error {
 func quantum(s sim.Service) int64 {
 	ns := s.Mean()
 	if s.PerByte {
-		// The size is a judgement, because record sizes are not known here. It equals the default batch.size.
+		// Record sizes are not known here, so the quantum is the default batch.size.
 		const quantumBytes = 16 << 10
 		ns *= quantumBytes
 	}

@@ -151,8 +151,8 @@ func (o Runner) newBatch(first int, experiments []*Experiment) (b batch) {
 	return b
 }
 
-// Limits for the number of timings. The budgets are in records per strategy. All but changeTimings are judgements that
-// trade running time for coverage: with fewer timings, a real run falls outside the reported range more often.
+// Limits for the number of timings. The budgets are in records per strategy. All but changeTimings trade running time
+// for coverage: with fewer timings, a real run falls outside the reported range more often.
 const (
 	// maxTimings samples a commit interval of 5 s about every 0.16 s.
 	maxTimings = 31

@@ -145,8 +145,8 @@ func (c *tenantCollector) compareWithBaselines(s *tenantShare) {
 func (c *tenantCollector) latencyNoise() float64 {
 	if k := c.config.Kafka; k != nil {
 		// A record waits for anything up to the whole linger, depending on the other records in its request. It may
-		// also just miss a fetch, which costs a round trip of two delays. Allowing twice that, for jitter, is a
-		// judgement that errs towards fewer victims. With the defaults, the sum is 13 ms.
+		// also just miss a fetch, which costs a round trip of two delays. Allowing twice that, for jitter, errs towards
+		// fewer victims. With the defaults, the sum is 13 ms.
 		const delays = 4
 		return float64(k.Linger + delays*k.Delay)
 	}

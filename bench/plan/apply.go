@@ -349,8 +349,8 @@ func Bursts(
 	defer partition.Recover(&err)
 	n := topic.Partitions
 	// A share from few records is high by chance, so the windows are widened until the busiest has enough of them.
-	// Others count if they have half as many: a burst need not come at the peak. The half is a judgement, and a lower
-	// part would report more chance bursts.
+	// Others count if they have half as many: a burst need not come at the peak. A lower part would report more chance
+	// bursts.
 	const perPartition = 50 // records, so that the share of a partition has an error of under 15%
 	enough := max(weights.windowRecords, float64(perPartition*n))
 	t, doubts, err := inWindows(recorded, topic, by, enough)

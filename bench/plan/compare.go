@@ -48,8 +48,7 @@ type Comparison struct {
 	planned *allocation // that of a saved plan; may be nil
 }
 
-// These constants set the length of a comparison. They are judgements: more records give steadier latencies, and make
-// the user wait longer.
+// These constants set the length of a comparison. More records give steadier latencies, and make the user wait longer.
 const (
 	comparedRecords     = 400_000 // the aim for constant traffic
 	comparedSeconds     = 60      // the length if the aim would take longer

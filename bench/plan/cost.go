@@ -6,8 +6,8 @@ import "github.com/keyspread/keyspread/bench/strategy"
 // these, a constraint or the trials, and run the back-test again. Do not add a rule: an earlier planner chose by
 // thresholds and exceptions, and its advice jumped between remedies as the rate changed.
 //
-// The unit of cost is one consumer. The costs are judgements of what a team would trade, and not measurements. Only
-// turnover and overflowImbalance were chosen with the traces of README.md in view.
+// The unit of cost is one consumer. The costs say what a team would trade, and were not measured. Only turnover and
+// overflowImbalance were chosen with the traces of README.md in view.
 var weights = struct {
 	partition, thread                           float64
 	resize, consumerCode, dropKey, grow, router float64
@@ -133,8 +133,8 @@ var weights = struct {
 	// table could fill every consumer at no risk, and leave no room for a newcomer.
 	turnover: 0.1,
 	// This caps the standard deviation of a load, as a share of that load or of its limit. A very small sample would
-	// otherwise rule out every plan, and it gets a warning instead. The value is a judgement: three such deviations
-	// take a load from the usual limit of 80% to just under 100%.
+	// otherwise rule out every plan, and it gets a warning instead. Three such deviations take a load from the usual
+	// limit of 80% to just under 100%.
 	maxSamplingError: 0.08,
 
 	// The estimator.

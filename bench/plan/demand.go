@@ -99,8 +99,8 @@ type Demand struct {
 const (
 	DefaultReplication = 3  // With min.insync.replicas=2, the topic still accepts writes while one broker is down.
 	DefaultMaxThreads  = 32 // More would exceed the usual pools of database connections.
-	// A shorter overload only builds a brief backlog, and a longer window would hide one that users notice. A minute is
-	// a judgement between the two. A shorter window gives higher peaks, and so larger plans.
+	// A shorter overload only builds a brief backlog, and a longer window would hide one that users notice. A shorter
+	// window gives higher peaks, and so larger plans.
 	defaultWindow = time.Minute
 
 	// MaxPartitions is the default and the upper limit of Demand.MaxPartitions. It is the usual limit for a whole broker.

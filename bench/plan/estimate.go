@@ -169,7 +169,7 @@ func (t *estimate) discountRareKeys(limit float64) (sum load) {
 	// true sum of squares is that of the sample minus its variance. All rare keys are shrunk by the one factor that
 	// gives this sum, and the trials treat what they lose as even load.
 	const (
-		// A key near the limit is never rare, because a table must be able to list it. The value is a judgement.
+		// A key near the limit is never rare, because a table must be able to list it.
 		nearLimit = 0.75
 		// The counts may be exact and not a sample, so a key keeps at least half its rate, which is a quarter of its
 		// square. This errs towards more skew.
@@ -484,8 +484,8 @@ func (t *estimate) written(a allocation) float64 { return slices.Max(t.writeRate
 func (t *estimate) writeRates(a allocation) []float64 {
 	w := cmp.Or(t.inBytes, t)
 	// The router counts records, so it would overlook a key with few but large ones. If the largest key in bytes has
-	// records far above the mean size, the write limit must therefore hold without the router. The factor is a
-	// judgement: a lower one would deny the router its effect for ordinary differences in size.
+	// records far above the mean size, the write limit must therefore hold without the router. A lower factor would
+	// deny the router its effect for ordinary differences in size.
 	const largeRecords = 2
 	if w != t && len(w.top) > 0 && w.top[0].peak > largeRecords*slices.Max(t.rates(w.top[0].key)) {
 		a.overflow = nil

@@ -51,7 +51,7 @@ func (p *Planner) risks(r *remedy, plan *Proposal) (list []finding.Finding) {
 		add(burst)
 	}
 	// Records with the same rounded time arrive at once in a replay, and queue behind each other. That takes more than
-	// one row for each step. Half a second is a judgement of when the added wait is worth a warning.
+	// one row for each step. A smaller step would warn of waits that few users notice.
 	const noticeableStep = time.Second / 2
 	step := p.resolution()
 	if p.replays() && float64(step)/p.speed() >= float64(noticeableStep) && len(p.rows) > int(p.length()/step) {

@@ -101,8 +101,8 @@ func newSource(t *traffic.Traffic, topic partition.Topic, peak time.Duration) (s
 }
 
 // negligibleOneIn is the number of records of which one may be an exception, such as a record without a time or with a
-// stray one. Real exports often have a few, and 1% of the load is small beside the margin below the limit. The value is
-// a judgement: a higher one would reject more inputs for faults that hardly change the plan.
+// stray one. Real exports often have a few, and 1% of the load is small beside the margin below the limit. A higher
+// value would reject more inputs for faults that hardly change the plan.
 const negligibleOneIn = 100
 
 // recordedInTime reports whether the traffic has real times. Generated traffic can also change over time, but its
@@ -340,8 +340,8 @@ func plannerFor(source source, s sample, digests *partition.Digests, d Demand) *
 	t.overflow = overflowReplay{keys: source.Keys, client: source.Client.ForEncoding(source.Encoding)}
 	// Consumers may be limited in records while partitions are limited in bytes. A key with few but large records then
 	// matters only for the write limit, which takes a second estimate to see. That estimate is left out if the whole
-	// topic would fit into one partition even with records of largerRecords times the mean size. The factor is a
-	// judgement: a higher one only costs time, and a lower one could miss a peak of large records.
+	// topic would fit into one partition even with records of largerRecords times the mean size. A higher factor only
+	// costs time, and a lower one could miss a peak of large records.
 	const largerRecords = 2
 	if _, size := source.Keys.Total(); size > 0 && s.by == placement.Records && d.limitsBytes() &&
 		largerRecords*d.designRate() > d.writeLimit() {

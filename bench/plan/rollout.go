@@ -101,8 +101,8 @@ const startingSizes = 100
 // clears it, and may already be the plan's larger one.
 func (r ranker) drain(today, draining allocation) *Drain {
 	// The formula below grows without limit towards 100%, which a real queue would take very long to follow. So a
-	// fuller queue is counted as at 95%, or 20 times the processing time, and as a backlog only above 100%. The value
-	// is a judgement, and can understate the wait after a long time just below 100%.
+	// fuller queue is counted as at 95%, or 20 times the processing time, and as a backlog only above 100%. That can
+	// understate the wait after a long time just below 100%.
 	const busiestQueue = 0.95
 	u := r.utilisation(draining)
 	// In an M/M/1 queue, the time until a record is done is exponential too, and 1/(1-u) times the processing time.

@@ -89,7 +89,7 @@ func newSample(source source, d *Demand) sample {
 }
 
 // sampleFactor is the factor by which a trace can be scaled up before it counts as a sample, whose windows are widened.
-// It is a judgement. A lower one would average away real bursts, and a higher one would scale up chance.
+// A lower one would average away real bursts, and a higher one would scale up chance.
 const sampleFactor = 2
 
 // useTimeline replaces one row per key with rows per bucket.
@@ -140,8 +140,8 @@ func (s *sample) widen(enough float64) {
 // hasOutliers reports whether outlying timestamps have made the buckets so wide that one holds much of the load.
 func (s sample) hasOutliers() bool {
 	// A timeline has a limited number of buckets. One record from last year widens them until the real traffic is in
-	// one or two, whose mean hides the peak. The sign is a long timeline with much of its load in one window. Both
-	// numbers are judgements. They are far apart, so that an ordinary daily peak does not look like that.
+	// one or two, whose mean hides the peak. The sign is a long timeline with much of its load in one window. The two
+	// numbers are far apart, so that an ordinary daily peak does not look like that.
 	const (
 		manyBuckets = 100 // Even traffic would have at most 1% in each.
 		muchOneIn   = 3   // Traffic that falls into two buckets has at least half in one of them.
@@ -160,7 +160,7 @@ func (s sample) coarseness(window int64) int64 {
 	// the day's mean upwards. A "pile" is the records that share one time. A single record before a long gap is no
 	// pile, because a quiet topic has those too.
 	//
-	// The factor is a judgement. It lets counts per five minutes pass for a window of a minute, and stops hourly ones.
+	// The factor lets counts per five minutes pass for a window of a minute, and stops hourly ones.
 	const coarseWindows = 10
 	var total, piled, records, gap int64
 	step := int64(math.MaxInt64)
@@ -211,8 +211,7 @@ func (s sample) aggregated() bool {
 // one interval could hold two counts of the same key.
 func (s sample) removeJitter() {
 	// For example, scrapes at 0 s, 60.2 s and 119.9 s put two counts into one minute, which doubles the peak. But to
-	// align times that are really irregular would invent a pattern. So these judgements err towards leaving times
-	// alone.
+	// align times that are really irregular would invent a pattern. So these limits err towards leaving times alone.
 	const (
 		jitterOneIn   = 10  // A gap is regular if it is within a tenth of the median.
 		regularFifths = 4   // So many fifths of the gaps must be regular. The rest can be missed scrapes.

@@ -29,8 +29,8 @@ import (
 // This file turns an allocation into an experiment of package bench. The planner has no model of latency or reordering
 // of its own, so a saved plan gives the same figures when it is simulated again.
 
-// These constants set the number of records in a simulation of constant traffic. They are judgements between noise and
-// the time that the user waits, since every row of the table is simulated.
+// These constants set the number of records in a simulation of constant traffic. More records would lower the noise,
+// but make the user wait longer, since every row of the table is simulated.
 const (
 	simulatedPerConsumer = 5000      // The utilisation of a consumer then has an error of √(2/5000), or 2%.
 	minSimulatedRecords  = 200_000   // About 2,000 records are then above the p99.
@@ -38,7 +38,7 @@ const (
 )
 
 // warmupOneIn makes the first tenth of a run its warm-up, which does not count. Queues start empty, so the first
-// records have too low a latency. The value is a judgement: a longer warm-up leaves fewer records to measure.
+// records have too low a latency. A longer warm-up leaves fewer records to measure.
 const warmupOneIn = 10
 
 // longestRun keeps a run of very slow traffic well within the longest duration that the simulator accepts.
@@ -126,8 +126,7 @@ func (p *Planner) unit() float64 {
 // it is possible, because it has the real bursts.
 func (p *Planner) replays() bool {
 	// A sample is not replayed, because its bursts would shrink as it is sped up to the stated rate. Aggregated rows
-	// have no arrival times. Slowing a trace down much would turn the producer's batches into bursts; half its speed is
-	// a judgement of how much.
+	// have no arrival times. Slowing a trace down much would turn the producer's batches into bursts.
 	const slowest = 0.5
 	if !p.measured || !p.timed() || p.speed() < slowest || p.aggregated() {
 		return false

@@ -16,9 +16,9 @@ import (
 
 // tick is the time resolution of group coordination, 10 ms. It also stands for the round trips of a rebalance step.
 //
-// The value is a judgement. It is a few round trips at the default delay of 2 ms, and far below the seconds that a
-// rebalance waits for heartbeats and slow polls. A longer tick would lengthen every rebalance, and a shorter one would
-// visit all members more often.
+// A tick is a few round trips at the default delay of 2 ms, and far below the seconds that a rebalance waits for
+// heartbeats and slow polls. A longer tick would lengthen every rebalance, and a shorter one would visit all members
+// more often.
 const tick = second / 100
 
 // Sizes in Kafka's record batch format, version 2. They count towards batch.size and the limits of a fetch, so they
@@ -268,7 +268,7 @@ func (k *kafkaModel) sendEarly(t int64, end int) {
 // Message delays vary by an exponential amount. Under a backlog, a millisecond decides which records a fetch just
 // misses, and that changes the size of all later fetches. A constant delay would show only one of these outcomes.
 const (
-	// meanJitter is a judgement: half of the default delay, and enough to tell the outcomes apart.
+	// meanJitter is half of the default delay, and enough to tell the outcomes apart.
 	meanJitter = second / 1000
 	// delayBits sets the size of the table of delays, which saves a logarithm for every message. A larger table would
 	// reach further into the tail, and need a higher maxJitter.
@@ -359,8 +359,8 @@ func (k *kafkaModel) advance(now int64) {
 //
 // If every poll takes longer than max.poll.interval.ms, a member is evicted before it can commit, and the next owner
 // polls the same records again. The simulation would never end. A few evictions in a row prove nothing, because a later
-// poll may be shorter. Ten is a judgement: a lower value could give up on a group that recovers, and a higher one
-// simulates more futile rounds, which count as duplicates.
+// poll may be shorter. A lower value could give up on a group that recovers, and a higher one simulates more futile
+// rounds, which count as duplicates.
 const maxStalled = 10
 
 // finish runs until the groups have committed all records.
@@ -395,8 +395,8 @@ func (k *kafkaModel) livelocked() bool {
 // fetchWaitDivisor makes a member count as limited by its fetches if it waits for over a tenth of its busy time.
 //
 // Any member with a backlog waits a little. One that is simply too slow would be told to fetch more, which would not
-// help. With a wait below a tenth, larger fetches could raise its throughput by at most 11%. The value is a judgement.
-// It errs towards blaming the processing: a member at 95% utilisation can fall behind through a shorter wait.
+// help. With a wait below a tenth, larger fetches could raise its throughput by at most 11%. The value errs towards
+// blaming the processing: a member at 95% utilisation can fall behind through a shorter wait.
 const fetchWaitDivisor = 10
 
 // findFetchBound sets [KafkaStats.FetchBoundMax].

@@ -137,7 +137,7 @@ func (s Service) checkQuantiles() error {
 		// The sampler divides by the difference of two shares.
 		case i > 0 && q.Share <= before.Share:
 			return configErrorf(field+".Share", "%g must be above the previous share, %g", q.Share, before.Share)
-		// An hour is a judgement: twelve times the default max.poll.interval.ms, so more is probably a wrong unit.
+		// An hour is twelve times the default max.poll.interval.ms, so more is probably a wrong unit.
 		case q.Time < before.Time || q.Time > 3600*second:
 			return configErrorf(field+".Time", "%d ns must be between the previous time, %d ns, and one hour", q.Time,
 				before.Time)

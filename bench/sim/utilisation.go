@@ -126,9 +126,9 @@ type Peak struct {
 // noiseMargin is six standard deviations. The square root of a Poisson count has a deviation of about 0.5, whatever its
 // mean, so one margin serves windows of all lengths.
 //
-// Six is a judgement. A run tests every server in every second, which can be millions of windows. Three deviations
-// would be exceeded by chance in one window of 740, and six in about one of a billion. The price is that a real
-// overload of few records goes unreported: 100 records count as only (10 - 3)² = 49.
+// A run tests every server in every second, which can be millions of windows. Three deviations would be exceeded by
+// chance in one window of 740, and six in about one of a billion. The price is that a real overload of few records goes
+// unreported: 100 records count as only (10 - 3)² = 49.
 const noiseMargin = 3
 
 // A tally sums the sizes of records and their squares. A size is 1, or bytes if the

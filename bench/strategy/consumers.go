@@ -9,9 +9,9 @@ type Threads struct {
 	Buffer int `json:"buffer,omitempty" jsonschema:"minimum=1,maximum=100000000,example=10000" help:"Unfinished records at which a consumer stops fetching. Default 10000."`
 }
 
-// The defaults of [Threads]. Both are judgements, and not Kafka settings. The buffer holds 20 polls of the default
-// size, so that threads find other keys behind a run of one hot key. A smaller buffer lets that key stall the consumer
-// sooner, and a larger one leaves more records to repeat after a crash.
+// The defaults of [Threads]. Neither is a Kafka setting. The buffer holds 20 polls of the default size, so that threads
+// find other keys behind a run of one hot key. A smaller buffer lets that key stall the consumer sooner, and a larger
+// one leaves more records to repeat after a crash.
 const (
 	DefaultThreads = 16
 	DefaultBuffer  = 10_000

@@ -93,8 +93,8 @@ func (h HotSelection) source(s StreamInfo) (hotkeys.Source, hotkeys.Online, erro
 	return source, nil, nil
 }
 
-// defaultWindow is ten seconds, which is a judgement. A shorter window notices a hot key sooner, but a producer sees
-// fewer of its records, so only higher rates can be told from chance; see detect.
+// defaultWindow is ten seconds. A shorter window notices a hot key sooner, but a producer sees fewer of its records, so
+// only higher rates can be told from chance; see detect.
 const defaultWindow = units.Duration(10e9)
 
 // detect configures online detection, in which each producer counts only its own records.

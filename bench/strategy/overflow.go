@@ -117,8 +117,8 @@ func (s *Overflow) Builder(info StreamInfo) (partition.Builder, error) {
 	if consumer.Bytes {
 		recordBytes = info.RecordBytes
 	}
-	// In a short run, a slow router would still be learning the traffic when the run ends.
-	// A tenth is a judgement: it leaves most of the run to show the settled router, at the price of noisier rates.
+	// In a short run, a slow router would still be learning the traffic when the run ends. A tenth leaves most of the
+	// run to show the settled router, at the price of noisier rates.
 	const decaysPerRun = 10
 	longestDecay := max(time.Duration(info.Rates.Duration)/decaysPerRun, time.Millisecond)
 	return func(keys *partition.KeyTable, partitions int) (partition.Router, error) {

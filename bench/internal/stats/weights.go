@@ -90,8 +90,8 @@ const (
 	// error would take four times as long.
 	Placements = 10_000
 	// PlacementKeys is how many of the busiest keys each get a random partition. The other keys then each have less
-	// than 1/4096 of the load, and are approximated. The number is a judgement: more keys would be more exact, and each
-	// of them costs time in every placement.
+	// than 1/4096 of the load, and are approximated. More keys would be more exact, and each of them costs time in
+	// every placement.
 	PlacementKeys = 4096
 	// PlacementPartitionsMax is the largest partition count tested. More would take seconds.
 	PlacementPartitionsMax = 10_000
