@@ -22,7 +22,7 @@ type Experiment struct {
 	// Traffic has either synthetic users, or recorded keys that are already in Topic.Encoding.
 	Traffic *traffic.Traffic
 	Topic   partition.Topic // a nil Client means the Java client
-	Group   Group
+	Group   Group           // the consumers that read the topic
 	// PartitionsToday is the count from which keys move: today, the client hashes every key to one of so many partitions.
 	// The default is Topic.Partitions.
 	PartitionsToday int
@@ -44,7 +44,7 @@ type Experiment struct {
 	// Unkeyed places records without a key. The default is [partition.DefaultUnkeyed].
 	Unkeyed *partition.Unkeyed
 
-	Victims Victims
+	Victims Victims       // applies only to traffic with tenants
 	Warmup  time.Duration // records that are sent earlier do not count for latency or utilisation
 	// Peak is the window over which utilisation is averaged, in whole seconds. The default is a minute, or the
 	// [traffic.Traffic.ShortestPeak], so that a simulation sees the same peak as a plan.

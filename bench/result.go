@@ -42,7 +42,7 @@ type Result struct {
 	HotKeys *int `json:"hotKeys"`
 
 	VictimsAbove float64       `json:"victimsAbove,omitempty"` // p99 slowdown that makes a tenant a victim
-	NoisyTenants []NoisyTenant `json:"noisyTenants,omitempty"`
+	NoisyTenants []NoisyTenant `json:"noisyTenants,omitempty"` // nil with fewer than two tenants, and with Runner.SkipVictims
 	TenantLoads  []TenantLoad  `json:"tenantLoads,omitempty"`  // largest, noisy and most affected tenants
 	TenantDelays []TenantDelay `json:"tenantDelays,omitempty"` // most throttled tenants
 
@@ -55,7 +55,7 @@ type Result struct {
 	Heaviest  *Heaviest      `json:"heaviest"`          // nil without records
 	HeavyKeys []HeavyKey     `json:"heavyKeys"`         // largest first
 	Load      []SlotLoad     `json:"load"`              // one entry per partition
-	Series    []SeriesPoint  `json:"series"`
+	Series    []SeriesPoint  `json:"series"`            // the lag until the backlog has drained; at most 600 points
 
 	// MostLagged is the partition with the highest lag. It is nil if that is Heaviest, or if there is no lag episode.
 	MostLagged *Heaviest `json:"mostLagged,omitempty"`
@@ -90,11 +90,11 @@ func (r *Result) Highest(metric string) float64 {
 
 // A ReorderedKey holds the ordering metrics of one key, user or tenant.
 type ReorderedKey struct {
-	Key            partition.Name `json:"key"`
-	Records        int64          `json:"records"`
-	Reordered      int64          `json:"reordered"`
-	ResequencerMax int64          `json:"resequencerMax"`
-	FanOut         int            `json:"fanOut"`
+	Key            partition.Name `json:"key"`            // the key, user or tenant, as Traffic.Order selects
+	Records        int64          `json:"records"`        // over the whole run
+	Reordered      int64          `json:"reordered"`      // records that were done after a later one
+	ResequencerMax int64          `json:"resequencerMax"` // most records that a buffer holds at once to restore the order
+	FanOut         int            `json:"fanOut"`         // partitions that have its records
 }
 
 // A SlotLoad is the load on one partition.
@@ -113,9 +113,9 @@ type SeriesPoint struct {
 
 // A ChangeCost describes the effect of one change to the topic or consumer group.
 type ChangeCost struct {
-	AtSeconds  float64 `json:"atSeconds"`
+	AtSeconds  float64 `json:"atSeconds"`            // since the start of the run
 	Partitions int     `json:"partitions,omitempty"` // new count; 0 if unchanged
-	Consumers  int     `json:"consumers,omitempty"`
+	Consumers  int     `json:"consumers,omitempty"`  // new size of the group; 0 if unchanged
 
 	// EffectiveSeconds is the time to which the costs refer. For added partitions, it is when producers see them.
 	EffectiveSeconds float64 `json:"effectiveSeconds"`
@@ -129,25 +129,25 @@ type ChangeCost struct {
 
 // A NoisyTenant is a tenant whose effect on the others was measured.
 type NoisyTenant struct {
-	Tenant  partition.Name `json:"tenant"`
+	Tenant  partition.Name `json:"tenant"`  // one of Victims.Of, or the tenant with the highest peak rate
 	Victims int            `json:"victims"` // number of victims for which this tenant is the main cause
 }
 
 // A TenantLoad holds the metrics of one tenant.
 type TenantLoad struct {
-	Tenant            partition.Name `json:"tenant"`
-	Records           int64          `json:"records"`
+	Tenant            partition.Name `json:"tenant"`            // never zero, because records without a tenant are not listed
+	Records           int64          `json:"records"`           // that have reached the topic during the run
 	Bytes             int64          `json:"bytes"`             // 0 if sizes are unknown
 	DoneRate          float64        `json:"doneRate"`          // records processed per second during the run
 	EntitledRate      float64        `json:"entitledRate"`      // max-min fair throughput, in records per second
 	Partitions        int            `json:"partitions"`        // number of partitions used
 	LagEnd            int64          `json:"lagEnd"`            // records pending when the traffic ends
 	LatencyP99Seconds *float64       `json:"latencyP99Seconds"` // nil without samples, or if infinite because of rejections
-	LatencyMaxSeconds *float64       `json:"latencyMaxSeconds"`
+	LatencyMaxSeconds *float64       `json:"latencyMaxSeconds"` // nil without samples, or if a record was rejected
 
 	Noisy              partition.Name `json:"noisy,omitzero"` // the noisy tenant that affects this one most
 	BaselineP99Seconds *float64       `json:"calmP99Seconds"` // p99 latency without that noisy tenant
-	Victim             bool           `json:"victim"`
+	Victim             bool           `json:"victim"`         // the noisy tenant delays this one, as [Victims] defines
 }
 
 // Slowdown returns the p99 latency relative to the baseline, or 0 if either is unknown.
@@ -160,7 +160,7 @@ func (t *TenantLoad) Slowdown() float64 {
 
 // A TenantDelay describes how a quota affected one tenant.
 type TenantDelay struct {
-	Tenant   partition.Name `json:"tenant"`
+	Tenant   partition.Name `json:"tenant"`   // never zero, because records without a tenant have no quota
 	Delayed  int64          `json:"delayed"`  // records admitted late, but within the run
 	Rejected int64          `json:"rejected"` // records never admitted
 	Held     int64          `json:"held"`     // records still waiting when the run ends
@@ -175,13 +175,13 @@ type Heaviest struct {
 
 // A KeyLoad is the number of records that a key has on one partition.
 type KeyLoad struct {
-	Key     partition.Name `json:"key"`
-	Records int64          `json:"records"`
+	Key     partition.Name `json:"key"`     // as text in the topic's key encoding
+	Records int64          `json:"records"` // over the whole run
 }
 
 // A HeavyKey is a key that reaches at least half the mean partition load at some time.
 type HeavyKey struct {
-	Key       partition.Name `json:"key"`
+	Key       partition.Name `json:"key"`       // as text in the topic's key encoding
 	PeakShare float64        `json:"peakShare"` // highest share of all records
 	Salting   []KeySalting   `json:"salting"`   // one per partition count; empty if the key is not salted
 }

@@ -69,9 +69,9 @@ type Runner struct {
 
 // A StrategyError reports that a strategy does not suit an experiment, or that simulated time overflowed.
 type StrategyError struct {
-	Experiment int // index in the arguments of [Runner.Run]
-	Strategy   int // index in [Experiment.Strategies]
-	Err        error
+	Experiment int   // index in the arguments of [Runner.Run]
+	Strategy   int   // index in [Experiment.Strategies]
+	Err        error // the cause, which may be a [*partition.Fault]
 }
 
 // Error returns "strategies[index]: cause".

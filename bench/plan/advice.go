@@ -18,8 +18,8 @@ import (
 // Advice holds the plans for a topic. Rates are per second at the planning horizon, in the unit Demand.By.
 type Advice struct {
 	Demand Demand      `json:"parameters"` // with its defaults, and with the rate and record size of the traffic
-	Need   Need        `json:"need"`
-	Plans  []*Proposal `json:"plans"` // the recommendation, and then the others in the order of Choices
+	Need   Need        `json:"need"`       // what the usual formula gives
+	Plans  []*Proposal `json:"plans"`      // the recommendation, and then the others in the order of Choices
 
 	// Routing configures producers for the first plan, and holds real keys. It is nil if that plan is infeasible.
 	Routing *deploy.Plan `json:"-"`
@@ -114,7 +114,7 @@ type Generated struct {
 
 // A Baseline is the load of a topic as it is.
 type Baseline struct {
-	Partitions  int     `json:"partitions"`
+	Partitions  int     `json:"partitions"`       // the same as Demand.Partitions
 	Consumers   int     `json:"consumers"`        // Demand.Consumers, but at most one per partition
 	Threads     int     `json:"threads"`          // in each consumer
 	Remedy      Choice  `json:"remedy,omitempty"` // that of Demand.Base
@@ -143,14 +143,14 @@ type Count struct {
 
 // A Size is a topic with a group of plain consumers.
 type Size struct {
-	Partitions  int     `json:"partitions"`
-	Consumers   int     `json:"consumers"`
+	Partitions  int     `json:"partitions"`  // of the whole topic
+	Consumers   int     `json:"consumers"`   // each with one thread, including any spare
 	Utilisation float64 `json:"utilisation"` // of the busiest consumer
 }
 
 // A Need is the lower bound: the capacity required if load were perfectly even.
 type Need struct {
-	Rate          float64 `json:"rate"`
+	Rate          float64 `json:"rate"`          // of the topic at its peak, after any growth
 	ConsumerRate  float64 `json:"consumerRate"`  // usable throughput of one consumer
 	PartitionRate float64 `json:"partitionRate"` // usable throughput of one partition
 	Partitions    int     `json:"partitions"`    // Rate / PartitionRate, rounded up
@@ -162,7 +162,7 @@ type Need struct {
 	// No plan's p99 latency is below these: that of the processing time, and that of the clients and the network with
 	// consumers that take no time. The second is simulated, and only for a latency target.
 	ProcessingP99Seconds float64 `json:"processingP99Seconds"`
-	IdleP99Seconds       float64 `json:"idleP99Seconds,omitempty"`
+	IdleP99Seconds       float64 `json:"idleP99Seconds,omitempty"` // 0 without a latency target
 }
 
 // Faster says how fast today's consumers must become to be within the limit, on today's topic. Only their owners know
@@ -178,19 +178,19 @@ type Faster struct {
 
 // A Binding is a limit of the demand without which there would be a plan, or a plan that adds no partitions.
 type Binding struct {
-	Limit Limit     `json:"limit"`
-	Plan  *Proposal `json:"plan"` // the cheapest without that limit
+	Limit Limit     `json:"limit"` // the part of the demand to lift
+	Plan  *Proposal `json:"plan"`  // the cheapest without that limit
 }
 
 // A Proposal is the cheapest plan of one choice. If the choice has no size, Consumers is 0 and Partitions is the
 // lower bound.
 type Proposal struct {
-	Choice   Choice   `json:"choice"`
+	Choice   Choice   `json:"choice"`             // the remedy that the plan brings
 	Keeps    Choice   `json:"keeps,omitempty"`    // the remedy of Demand.Base, if it stays in force
 	Feasible bool     `json:"feasible"`           // the plan fits, and nothing rules it out
 	Obstacle Obstacle `json:"obstacle,omitempty"` // empty if the plan is feasible
 
-	Partitions int `json:"partitions"`
+	Partitions int `json:"partitions"` // of the topic, once the plan is carried out
 	// CarriedRate is the highest rate at which the count is within its limits in nine trials of ten, if each partition has
 	// a consumer of its own with Threads threads. A share group keeps its members for each partition instead.
 	CarriedRate float64 `json:"carriedRate"`
@@ -213,24 +213,24 @@ type Proposal struct {
 	UtilisationLimit float64 `json:"utilisationLimit"`
 	// WriteUtilisation is that of the busiest partition, relative to Demand.PartitionRate. It is nil without that limit.
 	WriteUtilisation *float64  `json:"writeUtilisation,omitempty"`
-	WriteLoads       []float64 `json:"-"`           // the same for every partition, busiest first
-	HottestRate      float64   `json:"hottestRate"` // of the busiest partition, in its worst window
-	Imbalance        float64   `json:"imbalance"`   // HottestRate / mean partition rate at the peak
-	DecidedBy        Limit     `json:"decidedBy,omitempty"`
+	WriteLoads       []float64 `json:"-"`                   // the same for every partition, busiest first
+	HottestRate      float64   `json:"hottestRate"`         // of the busiest partition, in its worst window
+	Imbalance        float64   `json:"imbalance"`           // HottestRate / mean partition rate at the peak
+	DecidedBy        Limit     `json:"decidedBy,omitempty"` // the limit that the plan comes closest to
 
 	// Risk is the share of trials in which a consumer, or the one thread of a key, exceeds 100%. In a trial,
 	// other keys are as hot as today's, and the group of a new topic has one consumer down.
 	Risk  float64 `json:"risk"`
-	Cost  float64 `json:"cost"` // the sum of Costs
-	Costs Costs   `json:"costs,omitzero"`
+	Cost  float64 `json:"cost"`           // the sum of Costs
+	Costs Costs   `json:"costs,omitzero"` // zero for a plan without a size
 
 	KeepsOrder bool `json:"keepsOrder"` // of every key, apart from the switch to the plan
 	// These are simulated with the Kafka model. They are nil for a plan without a size, and for one that is ruled out
 	// and costs more than the recommendation.
 	LatencyP99Seconds *float64      `json:"latencyP99Seconds"`
-	ReorderedShare    *float64      `json:"reorderedShare"`
+	ReorderedShare    *float64      `json:"reorderedShare"`          // of the records, from 0 to 1
 	DivertedShare     *float64      `json:"divertedShare,omitempty"` // of the records; only for Overflow
-	Simulation        *bench.Result `json:"-"`
+	Simulation        *bench.Result `json:"-"`                       // the run that has given these figures
 
 	// KeysMovedShare is the share of keys that move from today's partitions. It is nil for a new topic, and for
 	// Overflow without a simulation.
@@ -253,9 +253,9 @@ func (p *Proposal) ListsInventedKeys() bool {
 
 // A ConsumerLoad is the utilisation of one consumer, with what its largest hot key needs of one thread.
 type ConsumerLoad struct {
-	Utilisation    float64
-	Key            partition.Name
-	KeyUtilisation float64 // 0 without a hot key, and if the routing gives no key a fixed part of a consumer
+	Utilisation    float64        // in the consumer's own worst window; 1 is full
+	Key            partition.Name // the largest hot key; zero if KeyUtilisation is 0
+	KeyUtilisation float64        // 0 without a hot key, and if the routing gives no key a fixed part of a consumer
 }
 
 // Experiment returns the experiment of which Simulation is the result, or nil if there is none. The caller
@@ -288,7 +288,7 @@ type Headroom struct {
 	TodayRate float64 `json:"todayRate,omitempty"`
 	// These are the utilisations of that group at today's peak, as in a [Proposal].
 	TodayUtilisation        float64  `json:"todayUtilisation,omitempty"`
-	TodayUtilisationOneDown *float64 `json:"todayUtilisationOneDown,omitempty"`
+	TodayUtilisationOneDown *float64 `json:"todayUtilisationOneDown,omitempty"` // nil for a group of one
 	// ActRate is where another plan becomes cheaper, or else where a consumer is full. It is set only if the
 	// recommendation is to change nothing, although today is above the limit.
 	ActRate    float64 `json:"actRate,omitempty"`
@@ -317,10 +317,10 @@ type Oversized struct {
 
 // A HotKey is one of the largest keys.
 type HotKey struct {
-	Key        partition.Name `json:"key"`
-	Rate       float64        `json:"rate"`  // in the key's busiest window
-	Share      float64        `json:"share"` // Rate / the topic's peak rate
-	Partitions []int          `json:"partitions,omitempty"`
+	Key        partition.Name `json:"key"`                  // as text in the topic's key encoding
+	Rate       float64        `json:"rate"`                 // in the key's busiest window
+	Share      float64        `json:"share"`                // Rate / the topic's peak rate
+	Partitions []int          `json:"partitions,omitempty"` // where a plan sends the key; only in Proposal.HotKeys
 	// Invented is true if the traffic was described, so that Key only stands for the real key of the same rank.
 	Invented bool `json:"invented,omitempty"`
 }
@@ -328,16 +328,16 @@ type HotKey struct {
 // A Pool is a range of partitions for one large tenant, or for all small ones.
 type Pool struct {
 	Tenant     partition.Name `json:"tenant,omitzero"` // zero for the shared pool
-	Tenants    int            `json:"tenants"`
-	Partitions int            `json:"partitions"`
-	Rate       float64        `json:"rate"`  // peak of the largest tenant
-	Quota      float64        `json:"quota"` // for each tenant
+	Tenants    int            `json:"tenants"`         // number of tenants that use the pool
+	Partitions int            `json:"partitions"`      // length of the range; each partition has its own consumer
+	Rate       float64        `json:"rate"`            // peak of the largest tenant
+	Quota      float64        `json:"quota"`           // for each tenant
 }
 
 // A Window is the busiest period of a trace.
 type Window struct {
-	Start    time.Time `json:"start"` // time of its first record
-	Seconds  float64   `json:"seconds"`
+	Start    time.Time `json:"start"`    // time of its first record
+	Seconds  float64   `json:"seconds"`  // length of the window, in the trace's own time
 	Rate     float64   `json:"rate"`     // of the trace itself, before any scaling
 	Widened  bool      `json:"widened"`  // the requested window had too few records to be scaled
 	Scaled   bool      `json:"scaled"`   // the trace was scaled to a stated rate

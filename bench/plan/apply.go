@@ -36,7 +36,7 @@ type Load struct {
 	Start  time.Time     // of the worst window; zero if the traffic has no times
 	Window time.Duration // 0 if the traffic has no times
 
-	Findings []finding.Finding `json:"findings,omitempty"`
+	Findings []finding.Finding `json:"findings,omitempty"` // reasons to doubt these rates
 }
 
 // Apply calculates the load of the first plan under other traffic, in the way in which it was planned. It uses only
@@ -328,11 +328,11 @@ func (t *estimate) startOf(w *window) time.Time { return time.Unix(0, t.rows[w.f
 
 // A Burst is the share that a key or a partition has of all load in one time window.
 type Burst struct {
-	Share     float64 // 0 if there is no burst
-	Key       partition.Name
-	Partition int
-	Start     time.Time
-	Window    time.Duration
+	Share     float64        // 0 if there is no burst
+	Key       partition.Name // only for the burst of a key
+	Partition int            // only for the burst of a partition
+	Start     time.Time      // time of the window's first record
+	Window    time.Duration  // length of the window
 
 	amount float64 // records or bytes
 }

@@ -10,8 +10,8 @@ import (
 //
 // It does not affect the recommendation, because one outcome is weaker evidence than the trials. A failure is a warning.
 type Backtest struct {
-	Partitions  int     `json:"partitions"`
-	Consumers   int     `json:"consumers"`
+	Partitions  int     `json:"partitions"`  // of the plan for the first half
+	Consumers   int     `json:"consumers"`   // size of the group in that plan
 	Utilisation float64 `json:"utilisation"` // of the busiest consumer in the worst window of the second half
 	// Passed is true up to 100%. If the trace is a sample that was scaled up, sampling error may explain an excess.
 	Passed bool `json:"passed"`

@@ -63,11 +63,11 @@ type Demand struct {
 
 	// Keys must stay on their partitions if the topic is compacted, or is joined with another by partition.
 	Compacted bool `json:"compacted,omitempty"`
-	Joined    bool `json:"joined,omitempty"`
+	Joined    bool `json:"joined,omitempty"` // also rules out a share group, whose members do not have a key's state
 
-	Replication      int     `json:"replication,omitempty"` // replication factor; default 3
-	RetentionSeconds float64 `json:"retentionSeconds,omitempty"`
-	RecordBytes      float64 `json:"recordBytes,omitempty"` // mean record size
+	Replication      int     `json:"replication,omitempty"`      // replication factor; default 3
+	RetentionSeconds float64 `json:"retentionSeconds,omitempty"` // for the disk space in Advice.Brokers; 0 if unknown
+	RecordBytes      float64 `json:"recordBytes,omitempty"`      // mean record size
 
 	Partitions int `json:"partitions,omitempty"` // partition count today; default: that of the topic
 	Consumers  int `json:"consumers,omitempty"`  // size of the group today; default: one per partition, up to MaxConsumers

@@ -21,7 +21,7 @@ type Evidence struct {
 	Hashing *Proposal
 	// Formula is plain hashing on the count for even load, Need.Partitions. It is nil for an existing topic.
 	Formula  *Proposal
-	Ordering *Ordering
+	Ordering *Ordering // what giving up order would gain
 
 	Keys     []HotKey  // the largest, in order; only those that are hot
 	Timeline *Timeline // nil unless the traffic covers several windows
@@ -49,7 +49,7 @@ type Evidence struct {
 
 // A Capacity holds the rates that one partition count carries, as in Proposal.CarriedRate.
 type Capacity struct {
-	Partitions int
+	Partitions int     // of the whole topic
 	Formula    float64 // what the usual formula promises, which assumes even load
 	Hashing    float64 // with plain hashing and plain consumers
 	// Planned is for the routing and the threads of the first plan, or of the way out of a refusal. It is 0 if those are
@@ -60,8 +60,8 @@ type Capacity struct {
 // A Resize is the share of the keys that move if a topic grows, with unchanged producers. For a large table, it comes
 // from a sample of the keys, except at the plan's count and at the first three multiples.
 type Resize struct {
-	Partitions     int
-	KeysMovedShare float64
+	Partitions     int     // the count after growing from Evidence.ResizedFrom
+	KeysMovedShare float64 // of the keys that the client hashes, from 0 to 1
 }
 
 // shownKeys is the highest length of Evidence.Keys. It only keeps the charts readable.

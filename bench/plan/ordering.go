@@ -15,9 +15,9 @@ import (
 
 // An Ordering shows what giving up order buys. It applies several routings to one topic and one group.
 type Ordering struct {
-	Partitions, Consumers, Threads int
+	Partitions, Consumers, Threads int // the setup that all routings share; the threads are per consumer
 
-	Hashing Trade
+	Hashing Trade // unchanged producers, with which the others are compared
 	// Salting has the salted strategies of [strategy.ForHotKeys]: first fixed suffixes, if the keys can take them, and
 	// then chosen salts. All treat the same SaltedKeys keys. It is nil if no key is hot.
 	Salting    []Trade
@@ -30,12 +30,12 @@ type Ordering struct {
 // A Trade holds what one routing gains and what it costs. The fields mean what they do in a [Proposal], and have the
 // same values as in a proposal with the same routing and size.
 type Trade struct {
-	Choice Choice
-	Salts  int  // of the largest key; only in Ordering.Salting
-	Chosen bool // those salts are chosen, and not #0, #1 and so on
-	Pins   bool // the routing pins some keys, also if its choice is to salt others
+	Choice Choice // [Partitions] stands for plain hashing
+	Salts  int    // of the largest key; only in Ordering.Salting
+	Chosen bool   // those salts are chosen, and not #0, #1 and so on
+	Pins   bool   // the routing pins some keys, also if its choice is to salt others
 
-	Utilisation, WriteUtilisation, ReorderedShare float64
+	Utilisation, WriteUtilisation, ReorderedShare float64 // 1 is 100%; WriteUtilisation is 0 without a write limit
 
 	pending *simulation // will give ReorderedShare; see Ordering.wait
 }

@@ -25,7 +25,7 @@ import (
 // A TenantReview answers the two questions that tenants raise: whether the tenant should be the key, and what happens
 // to the others when the largest tenant sends more than usual.
 type TenantReview struct {
-	Tenants int
+	Tenants int    // number of distinct tenants
 	Largest HotKey // the tenant with the highest rate in any window
 	// NoTenantShare is the share of the load that has no tenant. Keyed by tenant, those records have no key.
 	NoTenantShare float64
@@ -38,9 +38,9 @@ type TenantReview struct {
 
 // A Keying is the cheapest plan for one choice of the key. If there is a recommendation, both keys have its count.
 type Keying struct {
-	Planned bool // this is the key of the traffic
-	Keys    int
-	Largest HotKey
+	Planned bool      // this is the key of the traffic
+	Keys    int       // number of distinct keys
+	Largest HotKey    // the key with the highest rate in any window
 	Plan    *Proposal // nil if none is feasible
 }
 
@@ -57,7 +57,7 @@ type Surge struct {
 	// OthersOverload is true if the other tenants overload a consumer by themselves, which no protection changes.
 	OthersOverload bool
 
-	Unprotected *bench.Result
+	Unprotected *bench.Result // the surge with plain hashing
 	// Protections has a result for each of [strategy.Protections], which is sized for the traffic before the surge.
 	Protections []*bench.Result
 }

@@ -10,15 +10,15 @@ import (
 // A Timeline is the traffic as the planner sees it: averaged over a sliding window, and scaled to the planned rate.
 // Each rate is the highest of the windows that end in one step, so no peak is lost.
 type Timeline struct {
-	Start         time.Time
+	Start         time.Time  // time of the first record, apart from stray timestamps
 	Steps         []TimeStep // at most 240
-	HotKeysChange bool
+	HotKeysChange bool       // some hot key is hot for only part of the time
 }
 
 // A TimeStep holds rates per second, in the unit Demand.By.
 type TimeStep struct {
-	Seconds float64 // since Timeline.Start
-	Total   float64
+	Seconds float64   // since Timeline.Start
+	Total   float64   // of the whole topic
 	Keys    []float64 // for each of Evidence.Keys
 }
 

@@ -16,10 +16,10 @@ type Config struct {
 	Layout   partition.Layout // initial topics; Layout[0].Consumers is ignored
 	Members  int              // consumers in the main group, which reads every topic without a dedicated group
 	Assignor Assignor         // nil means [RoundRobin]
-	Service  Service
-	Speeds   []SpeedChange
-	Stops    []Stop
-	Resizes  []Resize // in time order
+	Service  Service          // processing time of a record on one thread
+	Speeds   []SpeedChange    // members that slow down or speed up
+	Stops    []Stop           // members that pause, crash or leave
+	Resizes  []Resize         // in time order
 
 	// ParallelPartitions gives each partition a thread of its own. Otherwise one thread reads all partitions of a
 	// consumer.
@@ -50,8 +50,8 @@ type Assignor func(layout partition.Layout, members int, present []bool) []int32
 
 // A SpeedChange sets a member's processing speed until its next SpeedChange.
 type SpeedChange struct {
-	Member int
-	At     int64
+	Member int     // counted from 0, as for an [Assignor]
+	At     int64   // ns since the start of the run
 	Factor float64 // multiple of the normal speed, from 0.000001 to 1000, rounded to six decimals
 }
 
@@ -62,9 +62,9 @@ type SpeedChange struct {
 // model, the member crashes, and the new owner starts at the committed offset. If SessionTimeout is
 // 0, the member shuts down cleanly instead.
 type Stop struct {
-	Member         int
+	Member         int   // counted from 0, as for an [Assignor]
 	From, To       int64 // To is 0 if the member never returns, which requires Rebalance
-	Rebalance      bool
+	Rebalance      bool  // other members take over the partitions, which otherwise wait
 	SessionTimeout int64 // a stop no longer than this causes no rebalance, except with Restart
 
 	// Restart makes the member return with a new member ID. The rebalance that it starts cannot end
@@ -75,9 +75,9 @@ type Stop struct {
 // A Resize adds partitions. Layout must have the same topics as before, none with fewer
 // partitions. Existing records stay in their partitions.
 type Resize struct {
-	At        int64 // must be positive
-	Layout    partition.Layout
-	Migration Migration
+	At        int64            // must be positive
+	Layout    partition.Layout // all topics, with their new partition counts
+	Migration Migration        // how clients switch to the new layout
 }
 
 func configErrorf(field, problem string, values ...any) error {

@@ -13,17 +13,17 @@ type Kafka struct {
 	BatchBytes          int64 // batch.size
 	ProducerMetadataAge int64 // the producer's metadata.max.age.ms
 
-	ConsumerMetadataAge int64 // the consumer's metadata.max.age.ms
-	MaxPollRecords      int64 // max.poll.records
-	MaxPollInterval     int64 // max.poll.interval.ms
-	PartitionFetchBytes int64 // max.partition.fetch.bytes
-	FetchBytes          int64 // fetch.max.bytes
-	FetchMinBytes       int64 // fetch.min.bytes
-	FetchWait           int64 // fetch.max.wait.ms
-	CommitInterval      int64 // auto.commit.interval.ms; 0 commits after every poll
-	Heartbeat           int64 // heartbeat.interval.ms, or group.consumer.heartbeat.interval.ms
-	ResetLatest         bool  // auto.offset.reset is latest, not earliest
-	Protocol            Protocol
+	ConsumerMetadataAge int64    // the consumer's metadata.max.age.ms
+	MaxPollRecords      int64    // max.poll.records
+	MaxPollInterval     int64    // max.poll.interval.ms
+	PartitionFetchBytes int64    // max.partition.fetch.bytes
+	FetchBytes          int64    // fetch.max.bytes
+	FetchMinBytes       int64    // fetch.min.bytes
+	FetchWait           int64    // fetch.max.wait.ms
+	CommitInterval      int64    // auto.commit.interval.ms; 0 commits after every poll
+	Heartbeat           int64    // heartbeat.interval.ms, or group.consumer.heartbeat.interval.ms
+	ResetLatest         bool     // auto.offset.reset is latest, not earliest
+	Protocol            Protocol // follows from group.protocol and partition.assignment.strategy
 
 	// Concurrency, if positive, is the number of threads per member that process different keys and
 	// partitions in parallel. A member stops fetching while it holds Buffer or more unfinished records.
@@ -38,7 +38,7 @@ type Kafka struct {
 	RecordLocks  int64 // group.share.partition.max.record.locks
 	LockDuration int64 // group.share.record.lock.duration.ms
 
-	Timing Timing
+	Timing Timing // the phases of the clients' timers; 0 is the typical case
 }
 
 // DefaultKafka returns the defaults of Kafka 4.4 for a protocol, with a delay of 2 ms.

@@ -8,7 +8,7 @@ import (
 
 // A Kind is a built-in strategy under the one name that it has in plans, flags, scenarios and results.
 type Kind struct {
-	Name string
+	Name string // such as "key-hash"
 	// Default has the defaults that do not depend on the traffic. It runs exactly as the zero value of its type does.
 	Default Strategy
 	Help    string // what the strategy does, in one sentence

@@ -14,7 +14,7 @@ import (
 
 // TenantInfo describes the tenants of a stream. Names and Rates are indexed by tenant.
 type TenantInfo struct {
-	Names []string
+	Names []string         // the empty name stands for the records without a tenant
 	Rates []float64        // mean records per second
 	Owner tenancy.TenantOf // maps a key to its tenant
 	Noisy []int32          // the tenants from which the others need protection; none if there is only one tenant
