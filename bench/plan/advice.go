@@ -241,8 +241,6 @@ type Proposal struct {
 	Backtest *Backtest `json:"backtest,omitempty"` // nil without times; only [Review] has it for every plan
 	HotKeys  []HotKey  `json:"hotKeys"`            // largest first
 	Pools    []Pool    `json:"pools,omitempty"`    // only for PerTenant; the shared pool is first
-
-	experiment *bench.Experiment // It is not a public field, because it holds the real keys.
 }
 
 // ListsInventedKeys reports whether the routing lists keys whose real names are unknown. Such a plan shows what a list
@@ -257,10 +255,6 @@ type ConsumerLoad struct {
 	Key            partition.Name // the largest hot key; zero if KeyUtilisation is 0
 	KeyUtilisation float64        // 0 without a hot key, and if the routing gives no key a fixed part of a consumer
 }
-
-// Experiment returns the experiment of which Simulation is the result, or nil if there is none. The caller
-// may change a copy of it, and run that.
-func (p *Proposal) Experiment() *bench.Experiment { return p.experiment }
 
 // A Limit is a part of a [Demand] that can decide the size of a plan.
 type Limit string

@@ -136,7 +136,7 @@ func (a *allocation) pins() bool {
 
 // partitionNumbers holds 0, 1, 2, …, so that a range of partitions needs no allocation. It is read-only.
 var partitionNumbers = func() []int {
-	numbers := make([]int, 2*MaxPartitions) // Planner.Compare takes twice as many as a plan.
+	numbers := make([]int, 2*MaxPartitions) // Compare takes twice as many as a plan.
 	for i := range numbers {
 		numbers[i] = i
 	}

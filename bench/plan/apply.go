@@ -110,8 +110,8 @@ func (a *Advice) ConsumersFor(t *traffic.Traffic, topic partition.Topic, consume
 	return 0, nil
 }
 
-// Experiment returns the experiment of the first plan for some traffic. For the traffic that was planned for, it is that
-// of [Proposal.Experiment], which an Advice loses in JSON. The traffic may be nil only if a.AssumedKeys is set.
+// Experiment returns the experiment of the first plan for some traffic. For the traffic that was planned for, its result
+// under [Runner] is Proposal.Simulation. The traffic may be nil only if a.AssumedKeys is set.
 // Experiment otherwise uses the same fields as [Advice.Apply], and has the same errors.
 //
 // A salted plan is simulated while its keys are hot, but can have its utilisation from another window. The result then
@@ -130,7 +130,7 @@ func (a *Advice) Experiment(t *traffic.Traffic, topic partition.Topic) (_ *Compa
 	if t == nil && a.AssumedKeys {
 		t = assumedTraffic()
 	}
-	p, err := New(t, topic.Resized(0), d)
+	p, err := newPlanner(t, topic.Resized(0), d)
 	if err != nil {
 		return nil, err
 	}
@@ -170,7 +170,7 @@ func (a *Advice) checkDeployable() error {
 }
 
 // deploy returns a planner for other traffic, and the allocation that the first plan gives it.
-func (a *Advice) deploy(t *traffic.Traffic, topic partition.Topic) (p *Planner, alloc allocation, err error) {
+func (a *Advice) deploy(t *traffic.Traffic, topic partition.Topic) (p *planner, alloc allocation, err error) {
 	if err := a.checkDeployable(); err != nil {
 		return nil, alloc, err
 	}
@@ -184,7 +184,7 @@ func (a *Advice) deploy(t *traffic.Traffic, topic partition.Topic) (p *Planner, 
 
 // allocation returns what the first plan does with the keys of a planner. It starts from the saved routing, which names keys by
 // their bytes, because the same key has another index in each input.
-func (a *Advice) allocation(p *Planner) (allocation, error) {
+func (a *Advice) allocation(p *planner) (allocation, error) {
 	// The loads would mix two partitioners, and a topic without a client would silently get those of murmur2.
 	if client := p.source.Client; (a.Routing.Custom != nil || client.IsFunc()) && !a.Routing.HasClient(client) {
 		return allocation{}, finding.Invalid("client", "pass the client that was planned for", "the plan is for %s", a.Routing.Client)
@@ -208,7 +208,7 @@ func (a *Advice) allocation(p *Planner) (allocation, error) {
 func (a *Advice) measured() bool { return a.Window != nil && !a.Window.Scaled }
 
 // plannerForLater selects the rate at which later traffic is judged.
-func (a *Advice) plannerForLater(t *traffic.Traffic, topic partition.Topic) (*Planner, error) {
+func (a *Advice) plannerForLater(t *traffic.Traffic, topic partition.Topic) (*planner, error) {
 	recorded, rate := a.laterRate(t, topic)
 	if recorded != nil {
 		return recorded, nil
@@ -217,16 +217,16 @@ func (a *Advice) plannerForLater(t *traffic.Traffic, topic partition.Topic) (*Pl
 	if rate > stated.designRate() { // Up to there, the growth that was planned for covers the rise.
 		stated.Rate, stated.GrowthPerYear = rate, 0
 	}
-	return New(t, topic, stated)
+	return newPlanner(t, topic, stated)
 }
 
 // laterRate returns a planner for the traffic's own rate if the plan also took its rate from times. Otherwise it
 // returns the stated rate, raised in proportion if the traffic is busier than both that rate and the planned trace.
-func (a *Advice) laterRate(t *traffic.Traffic, topic partition.Topic) (recorded *Planner, rate float64) {
+func (a *Advice) laterRate(t *traffic.Traffic, topic partition.Topic) (recorded *planner, rate float64) {
 	// Later traffic may be a sample, and a quiet sample would hide an overload. So a stated rate is never lowered.
 	stated, own := a.Demand.Rate, a.savedDemand()
 	own.Rate, own.GrowthPerYear = 0, 0
-	p, err := New(t, topic, own)
+	p, err := newPlanner(t, topic, own)
 	switch {
 	case err != nil: // The traffic has no rate of its own. Any other error recurs with the stated rate.
 		return nil, stated

@@ -18,7 +18,7 @@ type Backtest struct {
 }
 
 // prepareBacktest sets the planners for the two halves, if the traffic was recorded with usable times.
-func (p *Planner) prepareBacktest() {
+func (p *planner) prepareBacktest() {
 	halves := p.split(2)
 	if halves == nil || !p.recordedInTime() {
 		return
@@ -39,7 +39,7 @@ func (p *Planner) prepareBacktest() {
 }
 
 // backtest returns nil without a trace, or if the remedy has no size for the first half.
-func (p *Planner) backtest(ctx context.Context, whole *remedy) *Backtest {
+func (p *planner) backtest(ctx context.Context, whole *remedy) *Backtest {
 	switch {
 	case p.before == nil, whole.candidate == nil, whole.choice.treatsHotKeys() && len(p.before.top) == 0:
 		return nil
@@ -59,7 +59,7 @@ func (p *Planner) backtest(ctx context.Context, whole *remedy) *Backtest {
 }
 
 // testLater applies an allocation to the second half.
-func (p *Planner) testLater(a allocation) *Backtest {
+func (p *planner) testLater(a allocation) *Backtest {
 	b := &Backtest{Partitions: a.partitions, Consumers: a.members(), Utilisation: p.after.utilisation(a)}
 	// The margin below the limit exists for traffic that changes. To use it up is no failure, and only an overload is.
 	full := p.after.with(func(d *Demand) {

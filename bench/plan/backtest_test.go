@@ -7,13 +7,13 @@ import (
 )
 
 func TestBacktestSizesForTheFirstHalf(t *testing.T) {
-	halves := func(d Demand, first, second []float64) *Planner {
+	halves := func(d Demand, first, second []float64) *planner {
 		p := plannerOf(t, d, byMinute(t, first, first, second, second))
 		p.prepareBacktest()
 		return p
 	}
 	d := Demand{Partitions: 2, Consumers: 1, OutageSeconds: 1, DrainSeconds: 4}
-	backtest := func(p *Planner, choice Choice) *Backtest {
+	backtest := func(p *planner, choice Choice) *Backtest {
 		return p.backtest(t.Context(), remedyWith(p, choice, p.today()))
 	}
 	p := halves(d, []float64{60, 60}, []float64{90, 5})

@@ -169,7 +169,7 @@ func layoutToday(d *Demand, s source) (allocation, error) {
 }
 
 // today returns the allocation of an existing topic as it is.
-func (p *Planner) today() allocation {
+func (p *planner) today() allocation {
 	d, a := p.demand, p.layoutToday
 	a.consumers = d.groupToday()
 	a.threads = d.threadsToday()

@@ -55,7 +55,7 @@ func TestBaseMustSuitTheTopic(t *testing.T) {
 		"perTenant":       {Base: pools},
 	} {
 		d.Rate, d.ConsumerRate = 1, 1
-		_, err := New(keysWith(t, 1), partition.Topic{Partitions: 4}, d)
+		_, err := newPlanner(keysWith(t, 1), partition.Topic{Partitions: 4}, d)
 		assert.Equal(t, fieldOf(err), want)
 	}
 }

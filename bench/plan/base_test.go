@@ -109,7 +109,7 @@ func TestRoutedKeyHasGone(t *testing.T) {
 		again, err := reviewBriefly(t.Context(), later, java(t), d)
 		assert.NilError(t, err)
 		today := again.Find(plan.Today)
-		simulated := rerun(t, today)
+		simulated := rerun(t, again, later)
 		assert.Check(t, scalar.EqualWithinRel(simulated.MeanUtilisation, today.Utilisation, 0.03), summary(again))
 		assert.Equal(t, today.Utilisation > 0.57, choice == plan.Isolated, "the reserved partition takes no other key")
 	}
@@ -121,9 +121,11 @@ func TestIsolatedKeysAreSimulatedInPlace(t *testing.T) {
 	records := users(2000)
 	records["a"], records["b"], records["c"] = 1500, 2500, 6000
 	d := plan.Demand{Rate: 3000, ConsumerRate: 1000, Partitions: 12, Consumers: 6, MaxConsumers: 6, Choice: plan.Isolated}
-	p := advise(t, weighted(t, records), d).Plans[0]
+	keys := weighted(t, records)
+	a := advise(t, keys, d)
+	p := a.Plans[0]
 	assert.Equal(t, len(p.HotKeys), 3)
-	simulated := rerun(t, p)
+	simulated := rerun(t, a, &traffic.Traffic{Keys: keys})
 	assert.Check(t, scalar.EqualWithinRel(simulated.MeanUtilisation, p.Utilisation, 0.02), simulated.MeanUtilisation)
 }
 

@@ -22,7 +22,7 @@ import (
 // here is ranked or sized: each strategy sizes itself, as it does in any other experiment.
 
 // unchanged returns plain hashing on n partitions, with today's group.
-func (p *Planner) unchanged(n int) allocation {
+func (p *planner) unchanged(n int) allocation {
 	a := withGroup(n, min(n, cmp.Or(p.demand.Consumers, p.demand.groupToday(), n)))
 	a.threads = p.demand.threadsToday()
 	return a
@@ -30,7 +30,7 @@ func (p *Planner) unchanged(n int) allocation {
 
 // baseline returns today's topic or, if there is none, plain hashing on the count for even load. A new topic has no
 // present, and that count is what its team would get from the usual formula.
-func (p *Planner) baseline() allocation {
+func (p *planner) baseline() allocation {
 	if p.demand.Partitions > 0 {
 		return p.today()
 	}
@@ -44,7 +44,7 @@ type Comparison struct {
 	// only the window that is worst for hashing, and [Comparison.Focus] selects that of another strategy or count.
 	OneWindow bool
 
-	planner *Planner
+	planner *planner
 	planned *allocation // that of a saved plan; may be nil
 }
 
@@ -66,8 +66,18 @@ const readableDigits = 2
 
 // Compare returns an experiment on the first of some partition counts, whose traffic is long enough for all of them.
 // It replays a trace that has all records of the topic, and otherwise sends the peak traffic at a constant rate.
-func (p *Planner) Compare(counts ...int) (_ *Comparison, err error) {
+//
+// There must be at least one count. The other arguments and the errors are those of [Advise], but the traffic is required.
+func Compare(t *traffic.Traffic, topic partition.Topic, d Demand, counts ...int) (_ *Comparison, err error) {
 	defer partition.Recover(&err)
+	p, err := newPlanner(t, topic, d)
+	if err != nil {
+		return nil, err
+	}
+	return p.compare(counts...)
+}
+
+func (p *planner) compare(counts ...int) (*Comparison, error) {
 	most := slices.Max(counts)
 	if most > 2*MaxPartitions {
 		return nil, finding.Invalid("partitions", fmt.Sprintf("use at most %d", 2*MaxPartitions), "%d is too many", most)
@@ -94,7 +104,7 @@ func (p *Planner) Compare(counts ...int) (_ *Comparison, err error) {
 // comparedTraffic returns the trace if it has all records, and otherwise the window that is worst for an allocation.
 // A replay shows real bursts, but the records of a sample are too sparse to queue as the topic's do. The worst window
 // at a constant rate errs on the safe side.
-func (p *Planner) comparedTraffic(a allocation, partitions int) (*traffic.Traffic, error) {
+func (p *planner) comparedTraffic(a allocation, partitions int) (*traffic.Traffic, error) {
 	if p.replays() && len(p.rows) <= maxReplayedRecords {
 		return &traffic.Traffic{Keys: p.source.Keys, Trace: p.rows, Speed: units.Round(p.speed(), rateDigits)}, nil
 	}
@@ -102,7 +112,7 @@ func (p *Planner) comparedTraffic(a allocation, partitions int) (*traffic.Traffi
 }
 
 // constantTraffic returns the key rates of a window, for long enough to compare strategies on n partitions.
-func (p *Planner) constantTraffic(w *window, n int) (*traffic.Traffic, error) {
+func (p *planner) constantTraffic(w *window, n int) (*traffic.Traffic, error) {
 	keys, rate, err := p.sharedKeysOf(w)
 	if err != nil {
 		return nil, err
@@ -119,7 +129,7 @@ func (p *Planner) constantTraffic(w *window, n int) (*traffic.Traffic, error) {
 }
 
 // sharedKeysOf is like keysOf, and also keeps the tenants of keys that have several.
-func (p *Planner) sharedKeysOf(w *window) (keys *partition.KeyTable, rate float64, err error) {
+func (p *planner) sharedKeysOf(w *window) (keys *partition.KeyTable, rate float64, err error) {
 	// The table of keysOf gives all records of a key to one tenant. Here the original table is scaled to the same
 	// counts instead, key by key, which keeps the proportions of the tenants.
 	source := p.source.Keys
@@ -244,7 +254,7 @@ func (c *Comparison) windowsFor(e *bench.Experiment) ([]*window, error) {
 
 // routedBy adds to plain hashing the routes that a strategy gives the top keys, if the strategy has a fixed list. It also
 // returns the highest rate of any partition outside the topic, by window.
-func (p *Planner) routedBy(s strategy.Strategy, a allocation) (_ allocation, elsewhere []float64, err error) {
+func (p *planner) routedBy(s strategy.Strategy, a allocation) (_ allocation, elsewhere []float64, err error) {
 	elsewhere = make([]float64, len(p.windows))
 	if !strategy.ListsByPeaks(s) {
 		return a, elsewhere, nil

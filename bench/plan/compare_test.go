@@ -24,19 +24,19 @@ func TestLengthOfAComparison(t *testing.T) {
 		{10, 4, 2, 400},
 		{1000, 1, 8000, 1000}, // a million records
 	} {
-		e, err := withRates(t, Demand{ConsumerRate: c.consumerRate, MaxSimulatedRecords: -1}, c.rate).Compare(1, c.partitions)
+		e, err := withRates(t, Demand{ConsumerRate: c.consumerRate, MaxSimulatedRecords: -1}, c.rate).compare(1, c.partitions)
 		assert.NilError(t, err)
 		assert.DeepEqual(t, []float64{e.Traffic.Rate, e.Traffic.Duration.Seconds(), e.Warmup.Seconds()},
 			[]float64{c.rate, c.seconds, c.seconds / 10}, rounding)
 		assert.Check(t, e.Topic.Partitions == 1 && e.Seed == 1 && e.Group.Consumers == 0 && e.Kafka == nil && e.Strategies == nil && !e.OneWindow)
 	}
-	_, err := withRates(t, Demand{}, 1).Compare(8001)
+	_, err := withRates(t, Demand{}, 1).compare(8001)
 	assert.ErrorContains(t, err, "use at most 8000")
-	e, err := inventedKeys(t, Demand{Rate: 1.0 / 3, Partitions: 2, PerThread: true, Threads: 3}, 7).Compare(4)
+	e, err := inventedKeys(t, Demand{Rate: 1.0 / 3, Partitions: 2, PerThread: true, Threads: 3}, 7).compare(4)
 	assert.NilError(t, err)
 	assert.Check(t, e.Traffic.Keys == nil && e.Traffic.Users.Count == 7 && e.Group.Threads == 3)
 	assert.DeepEqual(t, e.Traffic.Rate, 0.333333, rounding)
-	e, err = plannerOf(t, Demand{}, singly(withBurst(t))).Compare(4)
+	e, err = plannerOf(t, Demand{}, singly(withBurst(t))).compare(4)
 	assert.NilError(t, err)
 	assert.Check(t, e.Traffic.Replays() && !e.OneWindow && e.Warmup == 0)
 }
@@ -44,7 +44,7 @@ func TestLengthOfAComparison(t *testing.T) {
 func TestFocusFindsTheWorstWindows(t *testing.T) {
 	// Key 0 has 60/s in one minute. In the other, two keys of partition 1 have 45/s each.
 	first, second := []float64{60, 5, 0, 0}, []float64{10, 45, 0, 45}
-	c, err := plannerOf(t, Demand{MaxSimulatedRecords: -1}, byMinute(t, first, second)).Compare(2)
+	c, err := plannerOf(t, Demand{MaxSimulatedRecords: -1}, byMinute(t, first, second)).compare(2)
 	assert.NilError(t, err)
 	assert.DeepEqual(t, []any{c.OneWindow, c.Traffic.Duration, ratesIn(c.Traffic)}, []any{true, time.Minute, second}, rounding)
 	focus := func(change func(*bench.Experiment)) (rates [][]float64) {
@@ -77,7 +77,7 @@ func TestFocusFindsTheWorstWindows(t *testing.T) {
 func TestFocusAddsTheWindowOfASaltedKey(t *testing.T) {
 	burst, busy := []float64{90, 1, 1, 1, 1, 1}, []float64{0, 20, 20, 20, 20, 20}
 	input := byMinute(t, burst, busy)
-	compared, err := plannerOf(t, Demand{}, input).Compare(2)
+	compared, err := plannerOf(t, Demand{}, input).compare(2)
 	assert.NilError(t, err)
 	compared.Strategies = []strategy.Strategy{&strategy.Salted{Chosen: true}}
 	a := saved(Demand{Rate: 1, ConsumerRate: 100}, 2, Proposal{Choice: Salted, Consumers: 2})

@@ -50,7 +50,7 @@ func deployed(routing *deploy.Plan) strategy.Strategy {
 			ByBytes: o.ByBytes,
 		}
 	}
-	return strategy.Func(func(stream strategy.StreamInfo) (partition.Builder, error) {
+	return strategyFunc(func(stream strategy.StreamInfo) (partition.Builder, error) {
 		routes, err := routing.PartitionsOf(stream.Keys)
 		table := salting.Table{}
 		for key, partitions := range routes {
@@ -98,15 +98,15 @@ func simulate(t *testing.T, a *plan.Advice, p *plan.Proposal, sent *traffic.Traf
 	return results[0]
 }
 
-// rerun runs the experiment of a plan with another seed and 150,000 records, which give precise figures.
-func rerun(t *testing.T, p *plan.Proposal) *bench.Result {
+// rerun runs the experiment of the first plan with another seed and 150,000 records, which give precise figures.
+func rerun(t *testing.T, a *plan.Advice, input *traffic.Traffic) *bench.Result {
 	t.Helper()
-	e := *p.Experiment()
-	e.Traffic = new(*e.Traffic)
+	e, err := a.Experiment(input, java(t))
+	assert.NilError(t, err)
 	e.Traffic.Duration = time.Duration(150_000 / e.Traffic.Rate * 1e9)
 	e.Seed = 77
 	e.Peak = e.Traffic.Duration
-	results, err := plan.Runner().Run(t.Context(), &e)
+	results, err := plan.Runner().Run(t.Context(), e.Experiment)
 	assert.NilError(t, err)
 	return results[0]
 }
@@ -250,3 +250,8 @@ func TestFeasiblePlansHold(t *testing.T) {
 		})
 	}
 }
+
+// A strategyFunc is a strategy without parameters.
+type strategyFunc func(strategy.StreamInfo) (partition.Builder, error)
+
+func (f strategyFunc) Builder(info strategy.StreamInfo) (partition.Builder, error) { return f(info) }

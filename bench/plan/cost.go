@@ -184,8 +184,7 @@ type Costs struct {
 	Reordering float64 `json:"reordering"` // for the calculated share of records out of order
 }
 
-// Total returns the sum of the terms.
-func (c Costs) Total() float64 { return c.Running + c.Effort + c.Risk + c.Excess + c.Reordering }
+func (c Costs) total() float64 { return c.Running + c.Effort + c.Risk + c.Excess + c.Reordering }
 
 // costs returns the costs of a candidate. They never fall if one of its figures rises, so the costs of a candidate
 // whose figures are not all known yet are a lower bound.

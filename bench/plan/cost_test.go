@@ -12,7 +12,7 @@ func TestTermsOfTheCost(t *testing.T) {
 	costs := func(d Demand) Costs { return withRates(t, d, 800).costs(c) }
 	assert.DeepEqual(t, costs(Demand{Partitions: 10}),
 		Costs{Running: 8 + 2 + 1, Effort: 1 + 10 + 3 + 10, Risk: 4, Excess: 20, Reordering: 12}, rounding)
-	assert.DeepEqual(t, costs(Demand{Partitions: 10}).Total(), 71.0, rounding)
+	assert.DeepEqual(t, costs(Demand{Partitions: 10}).total(), 71.0, rounding)
 	assert.DeepEqual(t, costs(Demand{Unordered: true}), Costs{Running: 11, Effort: 3 + 10, Risk: 4, Excess: 20 + 10}, rounding)
 	assert.DeepEqual(t, costs(Demand{PerThread: true, MaxThreads: 5}).Risk, 0.8, rounding)
 	assert.DeepEqual(t, costs(Demand{PerThread: true}).Risk, 0.4, rounding)

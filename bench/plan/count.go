@@ -285,7 +285,7 @@ func (r ranker) capacityOf(c *candidate, n int) (highest float64) {
 }
 
 // explainCount returns the reasons for the count of a new topic.
-func (p *Planner) explainCount(ctx context.Context, c *candidate) (*Count, error) {
+func (p *planner) explainCount(ctx context.Context, c *candidate) (*Count, error) {
 	d := p.demand
 	count := &Count{RequiredRate: p.requiredRate(c.choice)}
 	if ceiling := p.keyCeiling(c.choice); weights.keyPart*ceiling < weights.carriedPeaks*d.Rate {

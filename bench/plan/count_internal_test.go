@@ -41,7 +41,7 @@ func TestFirstCountCarriesTwiceThePeak(t *testing.T) {
 }
 
 func TestUnlistedCountsAreTheLastResort(t *testing.T) {
-	for p, want := range map[*Planner][][]int{
+	for p, want := range map[*planner][][]int{
 		evenLoad(t, Demand{Rate: 100}):                         {{10, 12, 15, 16, 18}, {8, 6}},
 		evenLoad(t, Demand{Rate: 100, To: 1}):                  {nil, nil},
 		inventedKeys(t, Demand{Rate: 100}, 4):                  {nil, nil},
@@ -53,7 +53,7 @@ func TestUnlistedCountsAreTheLastResort(t *testing.T) {
 }
 
 func TestReasonsForACount(t *testing.T) {
-	explain := func(p *Planner, choice Choice, a allocation) *Count {
+	explain := func(p *planner, choice Choice, a allocation) *Count {
 		count, err := p.explainCount(t.Context(), p.judge(choice, a))
 		assert.NilError(t, err)
 		count.SmallerRate = math.Round(count.SmallerRate)

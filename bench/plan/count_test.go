@@ -144,7 +144,7 @@ func TestInventedKeysHaveTheMedianLoad(t *testing.T) {
 		names, _ := withFreshNames(t, description, d.Rate, p.Partitions)
 		median := names.busiest(p.Consumers, 0.5) / d.ConsumerRate
 		assert.Check(t, scalar.EqualWithinAbs(p.Utilisation, median, 0.03), "want %.3f: %s", median, summary(a))
-		simulated := rerun(t, p)
+		simulated := rerun(t, a, input)
 		assert.Check(t, scalar.EqualWithinAbs(simulated.MeanUtilisation, p.Utilisation, 0.02), simulated.MeanUtilisation)
 
 		load, err := a.Apply(input, java(t))

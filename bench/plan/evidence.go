@@ -69,7 +69,7 @@ const shownKeys = 6
 
 // evidence computes what the charts of a review show, by comparing the best remedy with a baseline. It is separate from
 // the advice, because its further simulations take time that only a review needs. The advice must not be blocked.
-func (p *Planner) evidence(ctx context.Context, a *Advice, best *remedy, remedies []*remedy) (e *Evidence, err error) {
+func (p *planner) evidence(ctx context.Context, a *Advice, best *remedy, remedies []*remedy) (e *Evidence, err error) {
 	e = new(Evidence)
 	baseline := p.unchanged(cmp.Or(p.demand.Partitions, min(p.demand.throughputBound(), p.demand.MaxPartitions)))
 	baseline = p.typical(baseline)
@@ -82,11 +82,11 @@ func (p *Planner) evidence(ctx context.Context, a *Advice, best *remedy, remedie
 		e.Hashing = a.Find(Today)
 		baseline = p.today()
 	case hashed >= 0 && best.obstacle == "":
-		e.Formula, err = p.proposal(p.formula(baseline))
+		e.Formula = p.proposal(p.formula(baseline))
 		e.Hashing = e.Formula
 	case hashed >= 0:
 		e.Hashing = a.Find(Partitions)
-		e.Formula, err = p.proposal(p.formula(baseline))
+		e.Formula = p.proposal(p.formula(baseline))
 		baseline = remedies[hashed].allocation
 	default: // The table of remedies shows the formula's count instead, so it needs all figures.
 		r := p.formula(baseline)
@@ -96,12 +96,10 @@ func (p *Planner) evidence(ctx context.Context, a *Advice, best *remedy, remedie
 		if p.before != nil {
 			r.backtest = p.testLater(baseline)
 		}
-		e.Formula, err = p.proposal(r)
+		e.Formula = p.proposal(r)
 		e.Hashing = e.Formula
 	}
-	if err != nil {
-		return nil, err
-	}
+
 	hot := p.top[:min(shownKeys, p.hotKeys())]
 	for _, k := range hot {
 		e.Keys = append(e.Keys, p.hotKey(k.key, k.peak, nil))
@@ -140,12 +138,12 @@ func (p *Planner) evidence(ctx context.Context, a *Advice, best *remedy, remedie
 }
 
 // formula describes plain hashing on the count for even load, whether or not that fits. It is never feasible.
-func (p *Planner) formula(a allocation) *remedy {
+func (p *planner) formula(a allocation) *remedy {
 	return &remedy{choice: Partitions, candidate: p.judge(Partitions, a), ceiling: p.ceiling, obstacle: Overloaded}
 }
 
 // addCapacity sets Evidence.Capacity. The proposal may be nil.
-func (p *Planner) addCapacity(ctx context.Context, e *Evidence, proposal *remedy) {
+func (p *planner) addCapacity(ctx context.Context, e *Evidence, proposal *remedy) {
 	d := p.demand
 	planned := p.evenCount()
 	if proposal != nil {
@@ -183,7 +181,7 @@ const (
 )
 
 // addResizes covers the counts up to four times the planned one.
-func (p *Planner) addResizes(e *Evidence, planned int) {
+func (p *planner) addResizes(e *Evidence, planned int) {
 	// With hash modulo count, doubling moves half of the keys, and most other counts move far more. Up to four times
 	// the count, the chart has three multiples, which is enough to show that pattern.
 	const multiples = 4
@@ -224,7 +222,7 @@ func (p *Planner) addResizes(e *Evidence, planned int) {
 }
 
 // addRuns simulates the baseline, and the plan unless that is nil.
-func (p *Planner) addRuns(ctx context.Context, e *Evidence, baseline allocation, planned *allocation) error {
+func (p *planner) addRuns(ctx context.Context, e *Evidence, baseline allocation, planned *allocation) error {
 	t, err := p.comparedTraffic(baseline, baseline.partitions)
 	// These runs are drawn over time, and one stray timestamp would squeeze the whole replay into a corner.
 	if err == nil && t.Replays() && p.hasStrayTimes() {
@@ -249,7 +247,7 @@ func (p *Planner) addRuns(ctx context.Context, e *Evidence, baseline allocation,
 }
 
 // runOn simulates a plan with the given traffic. As in the plan's own figures, the router has time to settle.
-func (p *Planner) runOn(ctx context.Context, a allocation, t *traffic.Traffic) (*bench.Result, error) {
+func (p *planner) runOn(ctx context.Context, a allocation, t *traffic.Traffic) (*bench.Result, error) {
 	if t.Replays() {
 		return p.simulate(ctx, a, p.demand.Seed).result()
 	}

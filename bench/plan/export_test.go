@@ -6,7 +6,7 @@ import (
 
 // Cheapest returns the candidate that the ranking recommends, without simulating it, or nil. That is quick enough to
 // test the properties of the ranking on many demands.
-func (p *Planner) Cheapest(ctx context.Context) *Proposal {
+func (p *planner) Cheapest(ctx context.Context) *Proposal {
 	if a := p.CheapestAdvice(ctx); a != nil {
 		return a.Plans[0]
 	}
@@ -14,7 +14,7 @@ func (p *Planner) Cheapest(ctx context.Context) *Proposal {
 }
 
 // CheapestAdvice is like Cheapest, and adds the demand and the routing.
-func (p *Planner) CheapestAdvice(ctx context.Context) *Advice {
+func (p *planner) CheapestAdvice(ctx context.Context) *Advice {
 	c := p.cheapestOf(ctx, p.allowed())
 	if c == nil {
 		return nil
@@ -28,7 +28,7 @@ func (p *Planner) CheapestAdvice(ctx context.Context) *Advice {
 }
 
 // CheapestOfAll is like Cheapest, but judges every candidate in full, without the bounds that shorten the search.
-func (p *Planner) CheapestOfAll() (cost float64, found bool) {
+func (p *planner) CheapestOfAll() (cost float64, found bool) {
 	for _, choice := range p.allowed() {
 		for _, n := range p.counts(choice) {
 			for _, layout := range p.layouts(choice, n) {
@@ -56,3 +56,7 @@ const TypicalFleet = typicalFleet
 // BriefRun is the Demand.MaxSimulatedRecords of a test that reads no simulated figure precisely. Simulations take most of
 // the time of a plan, and affect its size only through a latency target.
 const BriefRun = 5000
+
+type Planner = planner
+
+var New = newPlanner

@@ -17,7 +17,7 @@ import (
 // the rates from which it was calculated.
 
 // risks lists the weaknesses of the first plan, the most important first.
-func (p *Planner) risks(r *remedy, plan *Proposal) (list []finding.Finding) {
+func (p *planner) risks(r *remedy, plan *Proposal) (list []finding.Finding) {
 	if r.obstacle == Contradicted {
 		return []finding.Finding{contradiction(r.simulated, plan.Utilisation)}
 	}
@@ -68,7 +68,7 @@ func (p *Planner) risks(r *remedy, plan *Proposal) (list []finding.Finding) {
 }
 
 // keyRisks says what the trials cannot show about the hot keys of a remedy.
-func (p *Planner) keyRisks(r *remedy) (list []finding.Finding) {
+func (p *planner) keyRisks(r *remedy) (list []finding.Finding) {
 	d := p.demand
 	if r.backtest != nil && !r.backtest.Passed {
 		list = append(list, finding.Finding{Code: finding.BacktestFailed, Value: r.backtest.Utilisation})
@@ -88,7 +88,7 @@ func (p *Planner) keyRisks(r *remedy) (list []finding.Finding) {
 
 // surgingKey returns the largest hot key that is hot for only part of the trace, or nil. The trials repeat such a burst
 // under other names, but the next one can be larger.
-func (p *Planner) surgingKey() *topKey {
+func (p *planner) surgingKey() *topKey {
 	stable := p.trials().stable
 	for id := range min(p.hotKeys(), len(stable)) {
 		if k := &p.top[id]; p.isBursty(k.key) && !stable[id] {
@@ -100,7 +100,7 @@ func (p *Planner) surgingKey() *topKey {
 
 // keyMistakes returns a finding if the largest key is empty or nearly all the traffic, and is hot.
 // Such a key is usually a default value that was never meant to keep anything in order.
-func (p *Planner) keyMistakes() []finding.Finding {
+func (p *planner) keyMistakes() []finding.Finding {
 	if p.hotKeys() == 0 || p.layoutToday.keyless {
 		return nil
 	}
@@ -135,7 +135,7 @@ func contradiction(simulated *bench.Result, calculated float64) finding.Finding 
 }
 
 // doubts lists the reasons to doubt the estimated rates.
-func (p *Planner) doubts() (list []finding.Finding) {
+func (p *planner) doubts() (list []finding.Finding) {
 	add := func(f finding.Finding) { list = append(list, f) }
 	d := p.demand
 	for _, code := range []finding.Code{finding.SparseRecords, finding.UnusedCount} { // These put the rate in doubt.
@@ -175,7 +175,7 @@ func (p *Planner) doubts() (list []finding.Finding) {
 }
 
 // inputFindings returns the findings of the traffic, and the blockers that follow from them for a plan.
-func (p *Planner) inputFindings(plan *Proposal) []finding.Finding {
+func (p *planner) inputFindings(plan *Proposal) []finding.Finding {
 	n := plan.Partitions
 	list := slices.Clone(p.source.Findings)
 	total, _ := p.source.Keys.Total()
@@ -208,7 +208,7 @@ func (p *Planner) inputFindings(plan *Proposal) []finding.Finding {
 }
 
 // tenantFindings returns a blocker if keys have several tenants. The pools are sized as if each key had one.
-func (p *Planner) tenantFindings() []finding.Finding {
+func (p *planner) tenantFindings() []finding.Finding {
 	keys := p.source.Keys
 	total, _ := keys.Total()
 	shared, found := finding.Find(traffic.KeyFindings(keys), finding.SharedKeys)

@@ -13,7 +13,7 @@ import (
 )
 
 func TestRisksOfAPlan(t *testing.T) {
-	risks := func(p *Planner, a allocation, plan Proposal) []finding.Finding {
+	risks := func(p *planner, a allocation, plan Proposal) []finding.Finding {
 		return p.risks(remedyWith(p, Today, a), &plan)
 	}
 	p := withRates(t, Demand{Partitions: 2, Consumers: 5}, 90, 10)

@@ -112,42 +112,42 @@ func topicWith(t *testing.T, client string) partition.Topic {
 }
 
 // plannerOn returns a planner with brief simulations. By default, its consumers process 100/s.
-func plannerOn(t *testing.T, topic partition.Topic, d Demand, input *traffic.Traffic) *Planner {
+func plannerOn(t *testing.T, topic partition.Topic, d Demand, input *traffic.Traffic) *planner {
 	t.Helper()
 	d.ConsumerRate = cmp.Or(d.ConsumerRate, 100)
 	d.MaxSimulatedRecords = cmp.Or(d.MaxSimulatedRecords, BriefRun)
-	p, err := New(input, topic, d)
+	p, err := newPlanner(input, topic, d)
 	assert.NilError(t, err)
 	return p
 }
 
 // plannerOf is like plannerOn for the Java client.
-func plannerOf(t *testing.T, d Demand, input *traffic.Traffic) *Planner {
+func plannerOf(t *testing.T, d Demand, input *traffic.Traffic) *planner {
 	t.Helper()
 	return plannerOn(t, partition.Topic{}, d, input)
 }
 
 // withRates returns a planner for keys that have these rates, and take the partitions in turn.
-func withRates(t *testing.T, d Demand, rates ...float64) *Planner {
+func withRates(t *testing.T, d Demand, rates ...float64) *planner {
 	t.Helper()
 	d.Rate = floats.Sum(rates)
 	return plannerOf(t, d, keysWith(t, rates...))
 }
 
 // evenLoad returns a planner for perfectly even load: all records but one have no key.
-func evenLoad(t *testing.T, d Demand) *Planner {
+func evenLoad(t *testing.T, d Demand) *planner {
 	t.Helper()
 	return plannerOf(t, d, listOf(t, entry{records: 1e14}, entry{key: keyAt(0), records: 1}))
 }
 
 // oneKey returns a planner for one key on partition 0. The rest of d.Rate is perfectly even.
-func oneKey(t *testing.T, d Demand, rate float64) *Planner {
+func oneKey(t *testing.T, d Demand, rate float64) *planner {
 	t.Helper()
 	return plannerOf(t, d, listOf(t, entry{key: keyAt(0), records: int64(rate * 1e9)}, entry{records: int64((d.Rate - rate) * 1e9)}))
 }
 
 // inventedKeys returns a planner for a description of equally busy keys.
-func inventedKeys(t *testing.T, d Demand, keys int) *Planner {
+func inventedKeys(t *testing.T, d Demand, keys int) *planner {
 	t.Helper()
 	return plannerOf(t, d, &traffic.Traffic{Users: traffic.Population{Count: keys}})
 }
@@ -189,11 +189,11 @@ func sizeOf(c *candidate) string {
 	return fmt.Sprintf("%d / %d × %d", c.partitions, c.members(), c.threadsEach())
 }
 
-func remedyWith(p *Planner, choice Choice, a allocation) *remedy {
+func remedyWith(p *planner, choice Choice, a allocation) *remedy {
 	return &remedy{choice: choice, candidate: p.judge(choice, a), ceiling: p.ceiling, simulated: new(bench.Result)}
 }
 
-func adviceOf(t *testing.T, p *Planner) *Advice {
+func adviceOf(t *testing.T, p *planner) *Advice {
 	t.Helper()
 	a, err := p.advise(t.Context(), false)
 	assert.NilError(t, err)

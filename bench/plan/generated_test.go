@@ -74,7 +74,7 @@ func TestTodayCanHaveThreads(t *testing.T) {
 	assert.NilError(t, err)
 	today := a.Plans[0]
 	assert.Check(t, today.Choice == plan.Today && today.Threads == 8 && today.Costs.Effort == 0, summary(a))
-	simulated := rerun(t, today)
+	simulated := rerun(t, a, input)
 	assert.Check(t, scalar.EqualWithinRel(today.Utilisation, simulated.MeanUtilisation, 0.03) && today.Utilisation < 0.8)
 
 	d.Rate *= 1.5

@@ -91,7 +91,7 @@ func (r ranker) consumerLoads(a allocation) []float64 {
 }
 
 // describeLoads returns the load of each member of the group, busiest first.
-func (p *Planner) describeLoads(a allocation) []ConsumerLoad {
+func (p *planner) describeLoads(a allocation) []ConsumerLoad {
 	var loads []ConsumerLoad
 	for _, utilisation := range p.consumerLoads(a) {
 		loads = append(loads, ConsumerLoad{Utilisation: utilisation})

@@ -23,7 +23,7 @@ type KeyMargin struct {
 }
 
 // keyMargin returns nil for recorded traffic, and for a plan that no size of a key can overload.
-func (p *Planner) keyMargin(c *candidate) *KeyMargin {
+func (p *planner) keyMargin(c *candidate) *KeyMargin {
 	// Overflow spreads a key of any size, and the other two ignore keys.
 	if p.source.Origin == nil || c.overflow != nil || c.keyless || c.shared || p.source.Client.IgnoresKey() {
 		return nil
@@ -58,7 +58,7 @@ func (p *Planner) keyMargin(c *candidate) *KeyMargin {
 //
 // Only the largest keys are placed again, and all others shrink alike. That takes a millisecond, whereas new traffic
 // would take a second for each share.
-func (p *Planner) growingKeys(a allocation) (assumed float64, withLargest func(share float64) (consumer, written float64)) {
+func (p *planner) growingKeys(a allocation) (assumed float64, withLargest func(share float64) (consumer, written float64)) {
 	at := slices.Index(p.windows, p.decidingWindow(a))
 	w := p.windows[at]
 	rateOf := func(key int) float64 {

@@ -20,7 +20,7 @@ func (d *Demand) LimitsCount() bool {
 
 // justifiedCount returns the highest count that does not depend on the throughput of a consumer. That is today's, the
 // proposed one, or the one that the write limit would call for even with the fastest consumers.
-func (p *Planner) justifiedCount(ctx context.Context) int {
+func (p *planner) justifiedCount(ctx context.Context) int {
 	count := max(p.demand.Partitions, p.demand.To)
 	fast := *p
 	fast.ranker = p.with(func(d *Demand) {
@@ -37,7 +37,7 @@ func (p *Planner) justifiedCount(ctx context.Context) int {
 
 // sharedLimit returns a warning if a measured throughput decides the answer: a stated one would give more partitions,
 // or the plan has those that the user has asked for.
-func (p *Planner) sharedLimit(ctx context.Context, a *Advice, best *remedy, remedies []*remedy) []finding.Finding {
+func (p *planner) sharedLimit(ctx context.Context, a *Advice, best *remedy, remedies []*remedy) []finding.Finding {
 	d := p.demand
 	f := finding.Finding{
 		Code: finding.SharedLimit, Value: d.ConsumerRate, Count: int64(d.groupToday()), Total: int64(d.Partitions),

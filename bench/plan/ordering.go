@@ -65,7 +65,7 @@ func (a allocation) withPlainHashing() allocation {
 }
 
 // orderingSetup returns plain hashing on the topic and group on which the routings are compared.
-func (p *Planner) orderingSetup(proposal *remedy) allocation {
+func (p *planner) orderingSetup(proposal *remedy) allocation {
 	// The natural setup is the one that people start from: today's topic, or the plan for a new one. There are two
 	// exceptions. If that setup is too small even for even load, every routing is overloaded, and the comparison shows
 	// nothing. And a proposal that gives up order must be among the points, so its own size is used.
@@ -85,7 +85,7 @@ func (p *Planner) orderingSetup(proposal *remedy) allocation {
 }
 
 // startOrdering begins to compare the routings. The proposal may be nil.
-func (p *Planner) startOrdering(ctx context.Context, proposal *remedy, remedies []*remedy) (_ *Ordering, err error) {
+func (p *planner) startOrdering(ctx context.Context, proposal *remedy, remedies []*remedy) (_ *Ordering, err error) {
 	setup := p.orderingSetup(proposal)
 	o := &Ordering{Partitions: setup.partitions, Consumers: setup.consumers, Threads: setup.threads}
 	if o.Hashing, err = p.trade(ctx, Partitions, setup); err != nil {
@@ -150,7 +150,7 @@ func (o *Ordering) wait() error {
 }
 
 // addSalting adds the salted strategies that a simulation compares by default.
-func (p *Planner) addSalting(ctx context.Context, o *Ordering, setup allocation) error {
+func (p *planner) addSalting(ctx context.Context, o *Ordering, setup allocation) error {
 	refusesSuffix := func(k strategy.Peak) bool { return !salting.TakesSuffix(k.Key, p.source.Encoding) }
 	for _, s := range strategy.ForHotKeys() {
 		salted, ok := s.(*strategy.Salted)
@@ -179,7 +179,7 @@ func (p *Planner) addSalting(ctx context.Context, o *Ordering, setup allocation)
 
 // trade returns the figures of one routing. Only the reordering takes a simulation, so a routing that keeps order needs
 // none.
-func (p *Planner) trade(ctx context.Context, c Choice, a allocation) (Trade, error) {
+func (p *planner) trade(ctx context.Context, c Choice, a allocation) (Trade, error) {
 	a = p.typical(a)
 	trade := Trade{Choice: c, Pins: a.pins(), Utilisation: p.utilisation(a), WriteUtilisation: p.writeUtilisation(a)}
 	if p.keepsOrder(c) {
@@ -191,7 +191,7 @@ func (p *Planner) trade(ctx context.Context, c Choice, a allocation) (Trade, err
 }
 
 // simulateHotKeys is like simulate, but quicker for a large table of which only the hot keys can lose their order.
-func (p *Planner) simulateHotKeys(ctx context.Context, c Choice, a allocation) (*simulation, error) {
+func (p *planner) simulateHotKeys(ctx context.Context, c Choice, a allocation) (*simulation, error) {
 	onlyHotKeys := c == Salted || c == Overflow
 	// Merged keys would count false reordering if every key can lose its order. A replay refers to the original keys.
 	// And a result that the table already shows must be reused, so that the two agree.

@@ -107,7 +107,7 @@ const negligibleOneIn = 100
 
 // recordedInTime reports whether the traffic has real times. Generated traffic can also change over time, but its
 // second half is no evidence about its first, and its times are not dates.
-func (p *Planner) recordedInTime() bool { return p.timed() && p.source.Origin == nil }
+func (p *planner) recordedInTime() bool { return p.timed() && p.source.Origin == nil }
 
 // needsRate returns the error for traffic whose peak rate is unknown.
 func needsRate(problem string, args ...any) error {
@@ -150,7 +150,7 @@ func advise(ctx context.Context, t *traffic.Traffic, topic partition.Topic, d De
 		t = assumedTraffic()
 	}
 
-	p, err := New(t, topic, d)
+	p, err := newPlanner(t, topic, d)
 	if err != nil {
 		return nil, err
 	}
@@ -170,7 +170,7 @@ func assumedTraffic() *traffic.Traffic {
 	return t
 }
 
-func (p *Planner) advise(ctx context.Context, review bool) (*Advice, error) {
+func (p *planner) advise(ctx context.Context, review bool) (*Advice, error) {
 	// A router for hot keys needs at least one key to list. Without any, the selected remedy would have no row.
 	if c := p.demand.Choice; c.treatsHotKeys() && len(p.top) == 0 {
 		return nil, finding.Invalid("choice", "remove it", "%s has no effect, because the client hashes no frequent key", c)
@@ -215,12 +215,12 @@ func (p *Planner) advise(ctx context.Context, review bool) (*Advice, error) {
 	return a, ordering.wait()
 }
 
-// A Planner holds the estimated rate of every key, for several questions about the same traffic.
+// A planner holds the estimated rate of every key, for several questions about the same traffic.
 // It is not safe for concurrent use.
-type Planner struct {
+type planner struct {
 	ranker
 	source        source
-	before, after *Planner // for the halves of a trace; nil without usable times
+	before, after *planner // for the halves of a trace; nil without usable times
 
 	background *background
 	simulated  map[string]*simulation       // by allocation and seed
@@ -228,9 +228,9 @@ type Planner struct {
 	idleP99    float64                      // see Need.IdleP99Seconds
 }
 
-// New returns a planner for traffic that is not nil. It takes the rate and the record size from the traffic where
+// newPlanner returns a planner for traffic that is not nil. It takes the rate and the record size from the traffic where
 // possible. Invalid parameters yield a [*finding.FieldError].
-func New(t *traffic.Traffic, topic partition.Topic, d Demand) (_ *Planner, err error) {
+func newPlanner(t *traffic.Traffic, topic partition.Topic, d Demand) (_ *planner, err error) {
 	defer partition.Recover(&err)
 	// The demand is completed in two stages. What does not depend on the traffic is checked first, so that a typing
 	// error is reported before the passes over a large input.
@@ -335,7 +335,7 @@ func withRecordCounts(s source, recordBytes float64) (*partition.KeyTable, error
 
 // plannerFor returns a planner for a sample, which it scales so that its busiest window has the rate to plan for. The
 // demand must be complete and valid.
-func plannerFor(source source, s sample, digests *partition.Digests, d Demand) *Planner {
+func plannerFor(source source, s sample, digests *partition.Digests, d Demand) *planner {
 	t := newEstimate(s, digests, d.designRate()/s.peak(), d.partitionLimit())
 	t.overflow = overflowReplay{keys: source.Keys, client: source.Client.ForEncoding(source.Encoding)}
 	// Consumers may be limited in records while partitions are limited in bytes. A key with few but large records then
@@ -352,7 +352,7 @@ func plannerFor(source source, s sample, digests *partition.Digests, d Demand) *
 	r := newRanker(t, &d)
 	r.keyTable = source.Keys
 	r.layoutToday = source.layoutToday
-	return &Planner{
+	return &planner{
 		ranker: r, source: source, background: &background{slots: make(chan struct{}, concurrentRuns)},
 		simulated: map[string]*simulation{}, constant: map[*window]*traffic.Traffic{},
 	}

@@ -55,7 +55,7 @@ func TestTrafficThatCannotBePlanned(t *testing.T) {
 		{Demand{Rate: 1e14}, keysWith(t, 1), "out of range"},
 	} {
 		c.d.ConsumerRate = 1000
-		_, err := New(c.input, partition.Topic{}, c.d)
+		_, err := newPlanner(c.input, partition.Topic{}, c.d)
 		assert.Check(t, (err == nil) == (c.want == "") && strings.Contains(fmt.Sprint(err), c.want), "got %v, want %q", err, c.want)
 	}
 

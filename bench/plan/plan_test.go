@@ -337,7 +337,7 @@ func TestAssignorOfTheGroup(t *testing.T) {
 		a, err := adviseBriefly(t.Context(), &traffic.Traffic{Keys: weighted(t, records)}, partition.Topic{Client: client}, d)
 		assert.NilError(t, err)
 		today := a.Find(plan.Today)
-		simulated := rerun(t, today)
+		simulated := rerun(t, a, &traffic.Traffic{Keys: weighted(t, records)})
 		assert.Check(t, scalar.EqualWithinRel(today.Utilisation, c.want, 0.03) && scalar.EqualWithinRel(simulated.Utilisation, c.want, 0.03),
 			"%+v: calculated %.3f, simulated %.3f", c, today.Utilisation, simulated.Utilisation)
 	}

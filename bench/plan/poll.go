@@ -28,7 +28,7 @@ type Poll struct {
 var defaults = sim.DefaultKafka(sim.Eager)
 
 // polling returns how the consumers of an allocation poll, and the seconds that a poll may take, or 0 without a limit.
-func (p *Planner) polling(a allocation) (polling partition.Polling, deadline float64) {
+func (p *planner) polling(a allocation) (polling partition.Polling, deadline float64) {
 	consumer := p.demand.Consumer()
 	switch {
 	case a.shared: // The records of a poll go to another consumer when their locks expire.
@@ -41,7 +41,7 @@ func (p *Planner) polling(a allocation) (polling partition.Polling, deadline flo
 }
 
 // kafka returns the settings with which an allocation is simulated.
-func (p *Planner) kafka(a allocation) *sim.Kafka {
+func (p *planner) kafka(a allocation) *sim.Kafka {
 	k := sim.DefaultKafka(sim.Eager)
 	if p.demand.Assignor.ServerSide() {
 		k = sim.DefaultKafka(sim.ServerSide)
@@ -65,7 +65,7 @@ func (p *Planner) kafka(a allocation) *sim.Kafka {
 
 // safePoll returns the changes that prevent evictions, or nil if the defaults do. It assumes full polls, because
 // any outage builds the backlog for them. A consumer with threads polls while they work, and needs none.
-func (p *Planner) safePoll(a allocation) *Poll {
+func (p *planner) safePoll(a allocation) *Poll {
 	polling, deadline := p.polling(a)
 	if a.hasThreads() || deadline == 0 || p.longestPoll(polling.Records) <= deadline {
 		return nil
@@ -93,14 +93,14 @@ func (p *Planner) safePoll(a allocation) *Poll {
 
 // longestPoll returns the seconds that a poll of so many records exceeds with the probability weights.evictionRisk.
 // A sum of exponential processing times has a gamma distribution.
-func (p *Planner) longestPoll(records int64) float64 {
+func (p *planner) longestPoll(records int64) float64 {
 	// The mean would not do: a poll whose mean time just meets the deadline misses it about half the time.
 	n, each := p.fullPoll(records)
 	return each * distuv.Gamma{Alpha: n, Beta: 1}.Quantile(1-weights.evictionRisk)
 }
 
 // fullPoll returns the number of records in the slowest kind of poll, and their mean processing time in seconds.
-func (p *Planner) fullPoll(limit int64) (records, seconds float64) {
+func (p *planner) fullPoll(limit int64) (records, seconds float64) {
 	d, keys := p.demand, p.source.Keys
 	if d.By != placement.Bytes {
 		return float64(limit), 1 / d.ConsumerRate
@@ -115,7 +115,7 @@ func (p *Planner) fullPoll(limit int64) (records, seconds float64) {
 
 // pollFinding reports that a plan depends on its settings. Its details describe the library's default poll, which is
 // what happens if nobody applies those settings.
-func (p *Planner) pollFinding(a allocation, poll *Poll) finding.Finding {
+func (p *planner) pollFinding(a allocation, poll *Poll) finding.Finding {
 	polling, deadline := p.polling(a)
 	records, seconds := p.fullPoll(polling.Records)
 	f := finding.Finding{

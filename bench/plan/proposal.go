@@ -20,15 +20,12 @@ import (
 // affects the ranking.
 
 // advice describes the remedies, with the best one first.
-func (p *Planner) advice(ctx context.Context, requested Demand, best *remedy, remedies []*remedy) (*Advice, error) {
+func (p *planner) advice(ctx context.Context, requested Demand, best *remedy, remedies []*remedy) (*Advice, error) {
 	d := p.demand
 	a := &Advice{Demand: requested, Need: d.need(), Oversized: p.oversized()}
 	a.Need.IdleP99Seconds = p.idleP99
 	for _, r := range remedies {
-		proposal, err := p.proposal(r)
-		if err != nil {
-			return nil, err
-		}
+		proposal := p.proposal(r)
 		if r == best {
 			a.Plans = slices.Insert(a.Plans, 0, proposal)
 		} else {
@@ -66,7 +63,7 @@ func (p *Planner) advice(ctx context.Context, requested Demand, best *remedy, re
 }
 
 // describeTraffic sets the fields that do not depend on a plan.
-func (p *Planner) describeTraffic(a *Advice) {
+func (p *planner) describeTraffic(a *Advice) {
 	d, busiest := p.demand, p.windows[0]
 	if d.Partitions > 0 {
 		today := p.today()
@@ -104,10 +101,10 @@ func (p *Planner) describeTraffic(a *Advice) {
 }
 
 // recordedRate returns the rate in the busiest window of a trace, before any scaling.
-func (p *Planner) recordedRate() float64 { return p.peak() * p.unit() / float64(p.width) * 1e9 }
+func (p *planner) recordedRate() float64 { return p.peak() * p.unit() / float64(p.width) * 1e9 }
 
 // proposal describes a remedy that has been confirmed.
-func (p *Planner) proposal(r *remedy) (_ *Proposal, err error) {
+func (p *planner) proposal(r *remedy) *Proposal {
 	d := p.demand
 	out := &Proposal{
 		Choice: r.choice, Keeps: d.keeps(r.choice),
@@ -115,21 +112,18 @@ func (p *Planner) proposal(r *remedy) (_ *Proposal, err error) {
 		KeepsOrder: p.keepsOrder(r.choice), Backtest: r.backtest, Simulation: r.simulated, HotKeys: []HotKey{},
 	}
 	if r.candidate == nil {
-		return out, nil
+		return out
 	}
 	a := r.allocation
 	if r.simulated != nil {
 		out.LatencyP99Seconds = r.simulated.LatencyP99Seconds
 		out.ReorderedShare = &r.simulated.ReorderedShare
 		out.DivertedShare = r.simulated.DivertedShare
-		if out.experiment, err = p.experimentFor(a, d.Seed); err != nil {
-			return nil, err
-		}
 	}
 	out.Headroom = p.headroom(r.candidate)
 	out.Risk = r.risk
 	out.Costs = p.costs(r.candidate)
-	out.Cost = out.Costs.Total()
+	out.Cost = out.Costs.total()
 	out.Partitions = a.partitions
 	out.CarriedRate = out.Headroom.Rate // The pools of tenants already have a consumer for each partition.
 	if !a.hasPools() {
@@ -169,17 +163,17 @@ func (p *Planner) proposal(r *remedy) (_ *Proposal, err error) {
 	if a.tenants != nil {
 		out.Pools = a.tenants.describe()
 	}
-	return out, nil
+	return out
 }
 
 // evenCount returns the partition count for even load, within what the topic allows.
-func (p *Planner) evenCount() int {
+func (p *planner) evenCount() int {
 	d := p.demand
 	return cmp.Or(d.To, min(max(d.throughputBound(), d.Partitions), d.MaxPartitions))
 }
 
 // decidedBy returns the limit that a remedy comes closest to.
-func (p *Planner) decidedBy(r *remedy) Limit {
+func (p *planner) decidedBy(r *remedy) Limit {
 	d := p.demand
 	switch {
 	case r.ceiling < p.ceiling: // Only meetLatency lowers the ceiling of a single remedy.
@@ -193,7 +187,7 @@ func (p *Planner) decidedBy(r *remedy) Limit {
 }
 
 // headroom returns what a candidate survives: more traffic, a new key and an outage.
-func (p *Planner) headroom(c *candidate) *Headroom {
+func (p *planner) headroom(c *candidate) *Headroom {
 	const outage = time.Hour // The time to catch up is proportional to the outage, so an hour is easy to scale.
 	h := &Headroom{Rate: p.limitRate(c), NewKeyRate: p.roomForNewKey(c.allocation)}
 	if u := c.utilisation; u < 1 {
@@ -234,7 +228,7 @@ func highestWith(low, high float64, has func(float64) bool) float64 {
 }
 
 // roomForNewKey returns the highest rate of a new key that overloads nothing, wherever it lands.
-func (p *Planner) roomForNewKey(a allocation) float64 {
+func (p *planner) roomForNewKey(a allocation) float64 {
 	d := p.demand
 	if a.overflow != nil { // The key can use what all partitions have left below their budgets.
 		return max(0, float64(a.partitions)*a.overflow.PartitionRate-p.peakRate())
@@ -256,7 +250,7 @@ func (p *Planner) roomForNewKey(a allocation) float64 {
 // largestKeyLoad returns the key that fills the largest part of one thread or one partition, and which of them it is.
 // These can be two keys: one with many small records fills a thread, and one with a few large records fills a
 // partition.
-func (p *Planner) largestKeyLoad() (key int, utilisation float64, of Limit) {
+func (p *planner) largestKeyLoad() (key int, utilisation float64, of Limit) {
 	key, rate := p.largestKey()
 	writer, written := cmp.Or(p.inBytes, p.estimate).largestKey()
 	if d := p.demand; written/d.writeRate() > rate/d.ConsumerRate {
@@ -266,7 +260,7 @@ func (p *Planner) largestKeyLoad() (key int, utilisation float64, of Limit) {
 }
 
 // oversized returns the largest key if it cannot be kept in order.
-func (p *Planner) oversized() *Oversized {
+func (p *planner) oversized() *Oversized {
 	d := p.demand
 	key, utilisation, limit := p.largestKeyLoad()
 	if utilisation <= 1 {
@@ -301,13 +295,13 @@ func (p *Planner) oversized() *Oversized {
 	return o
 }
 
-func (p *Planner) hotKey(key int, peak float64, partitions []int) HotKey {
+func (p *planner) hotKey(key int, peak float64, partitions []int) HotKey {
 	name := p.source.Keys.Name(key, p.source.Encoding)
 	return HotKey{Key: name, Rate: peak, Share: peak / p.peakRate(), Partitions: partitions, Invented: p.isInvented(key)}
 }
 
 // churn returns the shares of the hashed keys, and of their records, that an allocation moves from today's partitions.
-func (p *Planner) churn(to allocation) (ofKeys, ofRecords *float64) {
+func (p *planner) churn(to allocation) (ofKeys, ofRecords *float64) {
 	var keys, records, keysMoved, recordsMoved float64
 	from := p.layoutToday
 	to.renamed = nil // A key must have the same name before and after.
@@ -346,7 +340,7 @@ func (p *Planner) churn(to allocation) (ofKeys, ofRecords *float64) {
 }
 
 // deployable returns the configuration for producers.
-func (p *Planner) deployable(o allocation) *deploy.Plan {
+func (p *planner) deployable(o allocation) *deploy.Plan {
 	if o.deployed != nil {
 		return new(*o.deployed)
 	}
@@ -387,7 +381,7 @@ func (p *Planner) deployable(o allocation) *deploy.Plan {
 }
 
 // brokers returns the load on each broker, in bytes if record sizes are known.
-func (p *Planner) brokers(a allocation) *cluster.Report {
+func (p *planner) brokers(a allocation) *cluster.Report {
 	if p.demand.Cluster == nil {
 		return nil
 	}

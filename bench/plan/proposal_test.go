@@ -15,8 +15,7 @@ import (
 
 func TestFiguresOfAProposal(t *testing.T) {
 	p := withRates(t, Demand{Partitions: 2, PartitionRate: perSecond(200)}, 50.05, 30, 15, 4.95)
-	got, err := p.proposal(remedyWith(p, Pinned, setup(4, 2, 1, route{0, []int{1}})))
-	assert.NilError(t, err)
+	got := p.proposal(remedyWith(p, Pinned, setup(4, 2, 1, route{0, []int{1}})))
 	assert.DeepEqual(t, []float64{got.Utilisation, got.UtilisationLimit, *got.UtilisationOneDown}, []float64{0.8005, 0.801, 1}, rounding)
 	assert.DeepEqual(t, []float64{got.HottestRate, got.Imbalance, *got.WriteUtilisation}, []float64{80.05, 3.202, 0.40025}, rounding)
 	assert.DeepEqual(t, got.WriteLoads, []float64{0.40025, 0.075, 0.02475, 0}, rounding)
@@ -28,13 +27,11 @@ func TestFiguresOfAProposal(t *testing.T) {
 
 	r := remedyWith(p, Overflow, p.withOverflow(keyHash(4)))
 	r.simulated.KeysMovedShare, r.simulated.DivertedShare = new(0.6), new(0.3)
-	got, err = p.proposal(r)
-	assert.NilError(t, err)
+	got = p.proposal(r)
 	assert.DeepEqual(t, []float64{*got.KeysMovedShare, *got.RecordsMovedShare}, []float64{0.6, 0.3}, rounding)
 	r.simulated = nil
-	got, err = p.proposal(r)
-	assert.NilError(t, err)
-	assert.Check(t, got.KeysMovedShare == nil && got.Experiment() == nil)
+	got = p.proposal(r)
+	assert.Check(t, got.KeysMovedShare == nil)
 }
 
 func TestDecidingLimit(t *testing.T) {
@@ -83,7 +80,7 @@ func TestWaitBehindAnOversizedKey(t *testing.T) {
 }
 
 func TestChurnFromTodaysRouting(t *testing.T) {
-	churn := func(p *Planner, a allocation) []float64 {
+	churn := func(p *planner, a allocation) []float64 {
 		keys, records := p.churn(a)
 		return []float64{*keys, *records}
 	}

@@ -13,7 +13,7 @@ import (
 )
 
 // A ranker finds the cheapest candidate of a remedy that meets the constraints of a demand. It only calculates, and
-// leaves the simulation to the [Planner].
+// leaves the simulation to the planner.
 type ranker struct {
 	*estimate
 	demand   *Demand
@@ -154,7 +154,7 @@ type search struct {
 // admits reports whether the figures of a candidate are within the constraints, and would make it the cheapest. It sets
 // the cost. A candidate that fails with lower bounds for its figures also fails with the true ones.
 func (s *search) admits(c *candidate) bool {
-	c.cost = s.costs(c).Total()
+	c.cost = s.costs(c).total()
 	return s.fits(c) && c.cost < s.bound
 }
 
@@ -329,7 +329,7 @@ func (f *figures) complete(c *candidate) {
 		c.risk = 1
 	}
 	c.reordered = f.reordered()
-	c.cost = f.costs(c).Total()
+	c.cost = f.costs(c).total()
 }
 
 // judge returns an allocation as a candidate, whether or not it meets the constraints.

@@ -32,7 +32,7 @@ func TestCheapestSizeForEvenLoad(t *testing.T) {
 }
 
 func TestLargerTopicLeavesRoom(t *testing.T) {
-	fewest := func(p *Planner, shape func(n int) allocation) int {
+	fewest := func(p *planner, shape func(n int) allocation) int {
 		return 2 + slices.IndexFunc(partitionNumbers[2:99], func(n int) bool {
 			return p.leavesRoom(shape(n), p.figures(Partitions, shape(n)))
 		})

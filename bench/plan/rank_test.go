@@ -157,7 +157,7 @@ func TestExperimentGivesThePlansFigures(t *testing.T) {
 			// The plan also allows for the start of a burst, before the router acts. Constant traffic has no such start.
 			lowest -= 0.08
 		}
-		simulated := rerun(r.T, best).Utilisation
+		simulated := rerun(r.T, a, r.traffic).Utilisation
 		assert.Check(r, lowest < simulated && simulated < highest, "%.3f: %s", simulated, summary(a))
 	})
 }

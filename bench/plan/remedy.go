@@ -79,7 +79,7 @@ type remedy struct {
 }
 
 // choices lists the remedies that have any candidate for this topic and traffic.
-func (p *Planner) choices() []Choice {
+func (p *planner) choices() []Choice {
 	// A remedy is left out if it could change nothing, such as more consumers when every partition already has its own.
 	// A remedy that could help but is forbidden stays, so that the advice can say why. PerTenant is about protection
 	// and not about capacity, so it competes only if the user asks for it.
@@ -108,7 +108,7 @@ func (p *Planner) choices() []Choice {
 
 // forbids returns the constraint that rules out every candidate of a remedy, or "". To select a remedy is to accept
 // what it does to the order of records.
-func (p *Planner) forbids(c Choice) Obstacle {
+func (p *planner) forbids(c Choice) Obstacle {
 	d := p.demand
 	allowsReordering := d.Unordered || c == d.Choice || d.AllowReorder && !c.IgnoresOrder()
 	// Compaction keeps the latest record of a key within one partition, and a join pairs partitions of the same number.
@@ -150,14 +150,14 @@ func (c Choice) RunsOn(producer *partition.Client, consumer *partition.Library) 
 }
 
 // allowed lists the remedies among which the cost decides.
-func (p *Planner) allowed() []Choice {
+func (p *planner) allowed() []Choice {
 	return slices.DeleteFunc(p.choices(), func(c Choice) bool { return p.forbids(c) != "" || !p.demand.selects(c) })
 }
 
 // remedies returns the cheapest candidate of every choice, in the order of [Choices]. The remedies that the demand
 // forbids have a size too, which shows what a permission would gain. They are simulated only if it would gain
 // something, or for the charts of a review.
-func (p *Planner) remedies(ctx context.Context, review bool) (list []*remedy, err error) {
+func (p *planner) remedies(ctx context.Context, review bool) (list []*remedy, err error) {
 	// Simulations take most of the time. Today is always simulated, because every plan is compared with it.
 	shown := func(r *remedy) bool {
 		return r.candidate != nil && (r.obstacle == "" || r.choice == Today || review && r.choice.treatsHotKeys())
@@ -193,7 +193,7 @@ func (p *Planner) remedies(ctx context.Context, review bool) (list []*remedy, er
 }
 
 // feasible returns the candidates of the remedies that could be recommended, as far as is known yet.
-func (p *Planner) feasible(list []*remedy) (candidates []*candidate) {
+func (p *planner) feasible(list []*remedy) (candidates []*candidate) {
 	for _, r := range list {
 		if r.obstacle == "" && p.demand.selects(r.choice) {
 			candidates = append(candidates, r.candidate)
@@ -209,7 +209,7 @@ func cheaperFirst(a, b *remedy) int {
 }
 
 // size finds the cheapest candidate of a remedy.
-func (p *Planner) size(ctx context.Context, choice Choice) *remedy {
+func (p *planner) size(ctx context.Context, choice Choice) *remedy {
 	d := p.demand
 	r := &remedy{choice: choice, ceiling: p.ceiling, obstacle: p.forbids(choice)}
 	r.candidate = p.cheapest(ctx, choice, math.Inf(1))
@@ -231,7 +231,7 @@ func (p *Planner) size(ctx context.Context, choice Choice) *remedy {
 
 // whyNoSize returns the obstacle of a remedy that has no candidate. The two obstacles lead to different actions: more
 // capacity helps an overload, but no number of consumers helps a key that is too large for one.
-func (p *Planner) whyNoSize(choice Choice) Obstacle {
+func (p *planner) whyNoSize(choice Choice) Obstacle {
 	key, utilisation, _ := p.largestKeyLoad()
 	remedy := p.demand.remedyOf(choice)
 	// Salting and overflow never move records without a key, even if the client sends them all to one partition.
@@ -245,7 +245,7 @@ func (p *Planner) whyNoSize(choice Choice) Obstacle {
 // withoutIdleRouters leaves out the routers for hot keys if no key is hot, unless one is cheapest or selected. Such a
 // row would be plain hashing at a higher cost, and takes time to simulate. For a new topic that is sound with plain
 // hashing, the same goes for a router that saves less than one consumer.
-func (p *Planner) withoutIdleRouters(list []*remedy) []*remedy {
+func (p *planner) withoutIdleRouters(list []*remedy) []*remedy {
 	best := p.recommend(list)
 	// With a latency target, the simulation may yet enlarge the best plan, or reject it.
 	sound := p.isNew && best.obstacle == "" && !best.choice.Routes() && p.withinLimit(best.candidate) &&
@@ -257,11 +257,11 @@ func (p *Planner) withoutIdleRouters(list []*remedy) []*remedy {
 }
 
 // hotKeys counts the keys that need a noticeable part of a consumer or a partition.
-func (p *Planner) hotKeys() int { return p.keysAbove(weights.hotKey * p.demand.partitionLimit()) }
+func (p *planner) hotKeys() int { return p.keysAbove(weights.hotKey * p.demand.partitionLimit()) }
 
 // confirm simulates a remedy. If it misses the latency target at a cost below the bound, a larger
 // candidate takes its place.
-func (p *Planner) confirm(ctx context.Context, r *remedy, bound float64) (err error) {
+func (p *planner) confirm(ctx context.Context, r *remedy, bound float64) (err error) {
 	if r.candidate == nil {
 		return nil
 	}
@@ -287,7 +287,7 @@ func (p *Planner) confirm(ctx context.Context, r *remedy, bound float64) (err er
 
 // meetLatency reports whether a remedy meets the latency target. Queues shorten as the utilisation falls, so a
 // bisection finds the highest utilisation at which the cheapest candidate does.
-func (p *Planner) meetLatency(ctx context.Context, r *remedy, bound float64) (bool, error) {
+func (p *planner) meetLatency(ctx context.Context, r *remedy, bound float64) (bool, error) {
 	met, err := p.meetsLatency(ctx, r.allocation)
 	if err != nil || met || r.cost >= bound {
 		return met, err
@@ -324,7 +324,7 @@ func (p *Planner) meetLatency(ctx context.Context, r *remedy, bound float64) (bo
 }
 
 // keepsOrder reports whether the records of every key stay in order.
-func (p *Planner) keepsOrder(c Choice) bool {
+func (p *planner) keepsOrder(c Choice) bool {
 	// Pools are selected by tenant, so a key that two tenants use is on two partitions. A client that ignores keys has
 	// never kept their order.
 	sharedKeys := c == PerTenant && finding.Has(p.tenantFindings(), finding.SharedKeys)
@@ -334,7 +334,7 @@ func (p *Planner) keepsOrder(c Choice) bool {
 // recommend returns the cheapest feasible remedy that the demand selects, and that need not give way to another. If
 // none is feasible, it returns the one that best explains why: the cheapest that failed in its simulation, or else the
 // topic as the user has described it.
-func (p *Planner) recommend(list []*remedy) *remedy {
+func (p *planner) recommend(list []*remedy) *remedy {
 	list = slices.DeleteFunc(slices.Clone(list), func(r *remedy) bool { return !p.demand.selects(r.choice) })
 	for _, obstacle := range []Obstacle{"", TooSlow, Contradicted} {
 		matching := slices.DeleteFunc(slices.Clone(list), func(r *remedy) bool {

@@ -112,7 +112,7 @@ func TestSizesThatWereAskedAboutAreShown(t *testing.T) {
 }
 
 // assumeResult makes the simulations of an allocation give a result, for the seeds 0 to 3.
-func assumeResult(p *Planner, a allocation, p99 float64) (bySeed []*bench.Result) {
+func assumeResult(p *planner, a allocation, p99 float64) (bySeed []*bench.Result) {
 	for seed := range uint64(4) {
 		r := new(bench.Result)
 		r.LatencyP99Seconds = new(p99)

@@ -57,10 +57,11 @@ func TestRecommendation(t *testing.T) {
 // Without a key, any thread can take any record. So the simulation must not queue the records of the former hot key.
 func TestNoKeyFreesTheThreads(t *testing.T) {
 	d := plan.Demand{Rate: 2000, ConsumerRate: 50, PerThread: true, Partitions: 3, Unordered: true}
-	a := advise(t, withWhale(t, 2000, 0.25), d)
+	keys := withWhale(t, 2000, 0.25)
+	a := advise(t, keys, d)
 	p := a.Plans[0]
 	assert.Assert(t, p.Choice == plan.NoKey && p.Feasible && p.Partitions == 3, summary(a))
-	simulated := rerun(t, p)
+	simulated := rerun(t, a, &traffic.Traffic{Keys: keys})
 	assert.Check(t, scalar.EqualWithinRel(simulated.MeanUtilisation, p.Utilisation, 0.05), simulated.MeanUtilisation)
 	assert.Check(t, *simulated.LatencyP99Seconds < 1, *simulated.LatencyP99Seconds)
 }

@@ -24,7 +24,7 @@ type Drain struct {
 const usualCommitInterval = 5 * time.Second
 
 // beforeGrowth returns a ranker for today's rate.
-func (p *Planner) beforeGrowth() ranker {
+func (p *planner) beforeGrowth() ranker {
 	// The rates are part of the estimate, so this takes a new estimate, and not only a changed demand.
 	if p.demand.growth() == 1 {
 		return p.ranker
@@ -35,7 +35,7 @@ func (p *Planner) beforeGrowth() ranker {
 }
 
 // addRollout sets the group to start with, and the time to drain today's topic.
-func (p *Planner) addRollout(ctx context.Context, a *Advice, best *remedy) {
+func (p *planner) addRollout(ctx context.Context, a *Advice, best *remedy) {
 	now, draining := p.beforeGrowth(), p.today()
 	if best.obstacle == "" {
 		first := p.startingGroup(ctx, now, best)
@@ -57,7 +57,7 @@ func (p *Planner) addRollout(ctx context.Context, a *Advice, best *remedy) {
 
 // startingGroup returns the plan with the cheapest group for today's rate. Partitions are hard to add later, but
 // consumers are not. The group is within the limit, or else no busier than the plan's own group will be.
-func (p *Planner) startingGroup(ctx context.Context, now ranker, plan *remedy) *candidate {
+func (p *planner) startingGroup(ctx context.Context, now ranker, plan *remedy) *candidate {
 	d, best := p.demand, plan.candidate
 	if d.growth() <= 1 || plan.tenants != nil { // A tenant's partitions protect it only with their own consumers.
 		return best

@@ -30,8 +30,8 @@ func TestGroupForToday(t *testing.T) {
 // The estimate is compared with a simulation, which ends when the consumers have finished their backlog.
 func TestDrain(t *testing.T) {
 	keys := weighted(t, users(5000))
-	a := advise(t, keys, plan.Demand{Rate: 8000, ConsumerRate: 1000, Partitions: 6, ConstantTimes: true})
-	r := rerun(t, a.Find(plan.Today))
+	a := advise(t, keys, plan.Demand{Rate: 8000, ConsumerRate: 1000, Partitions: 6, ConstantTimes: true, MaxSimulatedRecords: 150_000})
+	r := a.Find(plan.Today).Simulation
 	want := a.Drain.SecondsPerHour * r.DurationSeconds / 3600
 	// The work of a consumer has a standard error of 0.6%, and its backlog of 2.3%.
 	assert.Check(t, scalar.EqualWithinRel(*r.LatencyMaxSeconds, want, 0.1), "%v s, want %v", *r.LatencyMaxSeconds, want)

@@ -45,7 +45,7 @@ const warmupOneIn = 10
 const longestRun = traffic.MaxDuration / 2
 
 // meetsLatency reports whether an allocation meets the latency target with a margin for the noise of a simulation.
-func (p *Planner) meetsLatency(ctx context.Context, a allocation) (bool, error) {
+func (p *planner) meetsLatency(ctx context.Context, a allocation) (bool, error) {
 	if p.demand.LatencyP99Seconds == 0 {
 		return true, nil
 	}
@@ -66,7 +66,7 @@ func (p *Planner) meetsLatency(ctx context.Context, a allocation) (bool, error) 
 }
 
 // findIdleLatency simulates consumers that take no time, if there is a latency target. No remedy can beat them.
-func (p *Planner) findIdleLatency(ctx context.Context) error {
+func (p *planner) findIdleLatency(ctx context.Context) error {
 	if p.demand.LatencyP99Seconds == 0 {
 		return nil
 	}
@@ -85,7 +85,7 @@ func (p *Planner) findIdleLatency(ctx context.Context) error {
 }
 
 // contradicts reports whether a candidate fails in its simulation.
-func (p *Planner) contradicts(r *bench.Result, c *candidate) bool {
+func (p *planner) contradicts(r *bench.Result, c *candidate) bool {
 	// A short run can exceed the calculated value by chance. Arrivals and processing times each add the variance of a
 	// Poisson count. Records without a key arrive in whole batches, each of which counts as one large arrival.
 	variance := 2.0
@@ -111,11 +111,11 @@ func (p *Planner) contradicts(r *bench.Result, c *candidate) bool {
 func p99(r *bench.Result) float64 { return *cmp.Or(r.LatencyP99Seconds, new(0.0)) }
 
 // speed returns the factor by which a replay must be faster than the trace.
-func (p *Planner) speed() float64 { return p.scale * float64(p.width) / 1e9 / p.unit() }
+func (p *planner) speed() float64 { return p.scale * float64(p.width) / 1e9 / p.unit() }
 
 // unit converts the amounts of the sample to the unit of the demand. The units differ if the demand is in bytes, but
 // the input has no sizes, so that its records were counted instead.
-func (p *Planner) unit() float64 {
+func (p *planner) unit() float64 {
 	if p.by != p.demand.By {
 		return p.demand.recordBytes()
 	}
@@ -124,7 +124,7 @@ func (p *Planner) unit() float64 {
 
 // replays reports whether a simulation sends the recorded records, and not constant traffic. A replay is better where
 // it is possible, because it has the real bursts.
-func (p *Planner) replays() bool {
+func (p *planner) replays() bool {
 	// A sample is not replayed, because its bursts would shrink as it is sped up to the stated rate. Aggregated rows
 	// have no arrival times. Slowing a trace down much would turn the producer's batches into bursts.
 	const slowest = 0.5
@@ -182,12 +182,12 @@ func (b *background) start(ctx context.Context, runner bench.Runner, e *bench.Ex
 }
 
 // run returns the result of an experiment.
-func (p *Planner) run(ctx context.Context, e *bench.Experiment) (*bench.Result, error) {
+func (p *planner) run(ctx context.Context, e *bench.Experiment) (*bench.Result, error) {
 	return p.background.start(ctx, Runner(), e).result()
 }
 
 // simulate starts the experiment of an allocation.
-func (p *Planner) simulate(ctx context.Context, a allocation, seed uint64) *simulation {
+func (p *planner) simulate(ctx context.Context, a allocation, seed uint64) *simulation {
 	// The latency search, the table and a review often ask for the same run.
 	id := a.id(seed)
 	if p.simulated[id] == nil {
@@ -202,7 +202,7 @@ func (p *Planner) simulate(ctx context.Context, a allocation, seed uint64) *simu
 
 // experimentFor returns the experiment that gives the simulated figures of a plan: a replay of a measured trace, or else
 // Poisson arrivals at the key rates of the plan's worst window.
-func (p *Planner) experimentFor(a allocation, seed uint64) (*bench.Experiment, error) {
+func (p *planner) experimentFor(a allocation, seed uint64) (*bench.Experiment, error) {
 	if p.replays() {
 		speed := math.Round(p.speed()*1e6) / 1e6 // Rounding error must not turn a speed of 1 into 0.9999999.
 		e := p.experiment(a, &traffic.Traffic{Keys: p.source.Keys, Trace: p.rows, Speed: speed}, seed)
@@ -241,7 +241,7 @@ func (a allocation) settling() time.Duration {
 }
 
 // decidingWindow returns the window that gives an allocation its utilisation.
-func (p *Planner) decidingWindow(a allocation) *window {
+func (p *planner) decidingWindow(a allocation) *window {
 	if len(p.windows) == 1 {
 		return p.windows[0]
 	}
@@ -271,14 +271,14 @@ func (p *Planner) decidingWindow(a allocation) *window {
 }
 
 // worstWindow returns the window in which the busiest partition of an allocation is busiest.
-func (p *Planner) worstWindow(a allocation) *window {
+func (p *planner) worstWindow(a allocation) *window {
 	rates := p.partitionRates(a)
 	return p.windows[traffic.Largest(1, len(rates), func(i int) float64 { return slices.Max(rates[i]) })[0]]
 }
 
 // trafficOf returns constant traffic with the key rates of a window, and without a duration. The plans share its table
 // of keys, which can be large.
-func (p *Planner) trafficOf(w *window) (*traffic.Traffic, error) {
+func (p *planner) trafficOf(w *window) (*traffic.Traffic, error) {
 	if p.constant[w] == nil {
 		keys, rate, err := p.keysOf(w)
 		if err != nil {
@@ -290,7 +290,7 @@ func (p *Planner) trafficOf(w *window) (*traffic.Traffic, error) {
 }
 
 // keysOf returns a table with the key shares of a window, and the window's rate in records per second.
-func (p *Planner) keysOf(w *window) (_ *partition.KeyTable, rate float64, err error) {
+func (p *planner) keysOf(w *window) (_ *partition.KeyTable, rate float64, err error) {
 	keys := p.source.Keys
 	records, size := keys.Total()
 	// Every window has the same shares, so the input's own table serves, and only the rate differs.
@@ -321,7 +321,7 @@ func (p *Planner) keysOf(w *window) (_ *partition.KeyTable, rate float64, err er
 }
 
 // experiment sends traffic through an allocation.
-func (p *Planner) experiment(a allocation, t *traffic.Traffic, seed uint64) *bench.Experiment {
+func (p *planner) experiment(a allocation, t *traffic.Traffic, seed uint64) *bench.Experiment {
 	d := p.demand
 	if p.by != d.By {
 		t.Sizes = traffic.FixedSize(math.Round(d.recordBytes()))
@@ -357,7 +357,7 @@ func (p *Planner) experiment(a allocation, t *traffic.Traffic, seed uint64) *ben
 	return e
 }
 
-// Runner simulates an experiment once, as the planner does. With it, [Proposal.Experiment] gives the plan's own
+// Runner simulates an experiment once, as the planner does. With it, [Advice.Experiment] gives the plan's own
 // figures. It leaves out the further timings and the baselines for tenants, each of which would be another run for
 // every row.
 func Runner() bench.Runner { return bench.Runner{SkipBaselines: true, MaxTimings: 1} }
@@ -368,7 +368,7 @@ const manyKeys = 100_000
 
 // setStrategy gives an experiment the built-in strategy that routes as an allocation does. A scenario can name such a
 // strategy, and change its parameters.
-func (p *Planner) setStrategy(e *bench.Experiment, a allocation) {
+func (p *planner) setStrategy(e *bench.Experiment, a allocation) {
 	var s strategy.Strategy = &strategy.KeyHash{}
 	routing := p.deployable(a)
 	switch o := a.overflow; {

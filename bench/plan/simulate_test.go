@@ -48,7 +48,7 @@ func TestContradictionAllowsForChance(t *testing.T) {
 		[]finding.Finding{want}, rounding)
 }
 
-func experimentOf(t *testing.T, p *Planner, a allocation) *bench.Experiment {
+func experimentOf(t *testing.T, p *planner, a allocation) *bench.Experiment {
 	t.Helper()
 	p.demand.MaxSimulatedRecords = 0
 	e, err := p.experimentFor(a, 7)
@@ -84,7 +84,7 @@ func TestLengthOfASimulation(t *testing.T) {
 
 func TestOnlyWholeTracesAreReplayed(t *testing.T) {
 	records := singly(withBurst(t))
-	grown := func(growth float64) *Planner {
+	grown := func(growth float64) *planner {
 		return plannerOf(t, Demand{GrowthPerYear: growth, HorizonYears: 1}, records)
 	}
 	assert.Check(t, grown(-0.49).replays() && !grown(-0.51).replays())

@@ -67,7 +67,7 @@ type Surge struct {
 const surgeUtilisation = 1.5
 
 // reviewTenants returns nil with fewer than two tenants.
-func (p *Planner) reviewTenants(ctx context.Context, a *Advice, hashed allocation) (r *TenantReview, err error) {
+func (p *planner) reviewTenants(ctx context.Context, a *Advice, hashed allocation) (r *TenantReview, err error) {
 	if !p.source.Keys.HasTenants() {
 		return nil, nil
 	}
@@ -90,7 +90,7 @@ func (p *Planner) reviewTenants(ctx context.Context, a *Advice, hashed allocatio
 
 // tenantShares yields the tenants of a key, with their shares of its load. Several tenants can use one key, and a surge
 // of one tenant must raise only that tenant's part.
-func (p *Planner) tenantShares(key int) iter.Seq2[string, float64] {
+func (p *planner) tenantShares(key int) iter.Seq2[string, float64] {
 	keys := p.source.Keys
 	return func(yield func(string, float64) bool) {
 		total := float64(max(1, p.by.Of(keys.Records(key), keys.Bytes(key))))
@@ -111,7 +111,7 @@ type tenantPeak struct {
 }
 
 // largestTenant returns nil with fewer than two tenants.
-func (p *Planner) largestTenant() *tenantPeak {
+func (p *planner) largestTenant() *tenantPeak {
 	byWindow, highest := p.tenantRates(), map[string]float64{}
 	for _, rates := range byWindow {
 		for tenant, rate := range rates {
@@ -141,7 +141,7 @@ func (p *Planner) largestTenant() *tenantPeak {
 }
 
 // tenantRates returns the rate of every tenant in each window. It leaves out the records that have no tenant.
-func (p *Planner) tenantRates() (byWindow []map[string]float64) {
+func (p *planner) tenantRates() (byWindow []map[string]float64) {
 	// The steady keys have the same proportions in every window, so one pass over them serves all windows.
 	steady := map[string]float64{}
 	for key, l := range p.steady {
@@ -166,7 +166,7 @@ func (p *Planner) tenantRates() (byWindow []map[string]float64) {
 }
 
 // compareKeys sets the plans for both keys. The window is that of the largest tenant.
-func (p *Planner) compareKeys(ctx context.Context, r *TenantReview, best *Proposal, w *window) (err error) {
+func (p *planner) compareKeys(ctx context.Context, r *TenantReview, best *Proposal, w *window) (err error) {
 	planned := p.keying()
 	planned.Planned = true
 	if best.Feasible {
@@ -197,7 +197,7 @@ func (p *Planner) compareKeys(ctx context.Context, r *TenantReview, best *Propos
 }
 
 // tenantIsKey reports whether each tenant has only one key, whatever that is called.
-func (p *Planner) tenantIsKey() bool {
+func (p *planner) tenantIsKey() bool {
 	// The names cannot be compared, because the key may be an ID while the tenant is a name. The null key is left out,
 	// because any tenant can have records without a key.
 	keys := p.source.Keys
@@ -213,14 +213,14 @@ func (p *Planner) tenantIsKey() bool {
 	return true
 }
 
-func (p *Planner) keying() *Keying {
+func (p *planner) keying() *Keying {
 	key, rate := p.largestKey()
 	return &Keying{Keys: p.source.Keys.Distinct(), Largest: p.hotKey(key, rate, nil)}
 }
 
 // keyedByTenant returns the traffic with the tenant as its key. A trace keeps its times, because the users of a tenant
 // can have a burst together that none of them has alone. Other traffic has the rates of one window.
-func (p *Planner) keyedByTenant(w *window) (_ *traffic.Traffic, err error) {
+func (p *planner) keyedByTenant(w *window) (_ *traffic.Traffic, err error) {
 	keys := p.source.Keys
 	if p.source.Trace == nil {
 		if keys, _, err = p.sharedKeysOf(w); err != nil {
@@ -254,14 +254,14 @@ func (p *Planner) keyedByTenant(w *window) (_ *traffic.Traffic, err error) {
 }
 
 // planFor returns the cheapest plan for the same demand with other keys, on the count of best if that is feasible.
-func (p *Planner) planFor(ctx context.Context, t *traffic.Traffic, best *Proposal) (*Keying, error) {
+func (p *planner) planFor(ctx context.Context, t *traffic.Traffic, best *Proposal) (*Keying, error) {
 	d := *p.demand
 	d.Base = nil // A deployed routing is for the other key.
 	d.Choice = ""
 	if p.measured && t.Trace != nil {
 		d.Rate = 0
 	}
-	other, err := New(t, partition.Topic{Client: p.source.Client}, d)
+	other, err := newPlanner(t, partition.Topic{Client: p.source.Client}, d)
 	if err != nil {
 		return nil, err
 	}
@@ -278,12 +278,12 @@ func (p *Planner) planFor(ctx context.Context, t *traffic.Traffic, best *Proposa
 	if err := other.confirm(ctx, r, math.Inf(1)); err != nil || r.obstacle != "" {
 		return k, err
 	}
-	k.Plan, err = other.proposal(r)
-	return k, err
+	k.Plan = other.proposal(r)
+	return k, nil
 }
 
 // surge simulates a surge of the largest tenant with plain hashing, and with each protection.
-func (p *Planner) surge(ctx context.Context, a allocation, peak *tenantPeak) (*Surge, error) {
+func (p *planner) surge(ctx context.Context, a allocation, peak *tenantPeak) (*Surge, error) {
 	factorFor, others := p.surgeFactors(a, peak)
 	s := &Surge{
 		Partitions: a.partitions, Consumers: a.consumers, Threads: a.threads,
@@ -330,8 +330,8 @@ func (p *Planner) surge(ctx context.Context, a allocation, peak *tenantPeak) (*S
 
 // tenantTraffic returns the traffic for which a review and a comparison size the protections on n partitions: a replay
 // or a description as it is compared, and otherwise the peak of the largest tenant.
-func (p *Planner) tenantTraffic(peak *tenantPeak, n int) (*traffic.Traffic, error) {
-	c, err := p.Compare(n)
+func (p *planner) tenantTraffic(peak *tenantPeak, n int) (*traffic.Traffic, error) {
+	c, err := p.compare(n)
 	if err != nil {
 		return nil, err
 	}
@@ -346,7 +346,7 @@ func (p *Planner) tenantTraffic(peak *tenantPeak, n int) (*traffic.Traffic, erro
 
 // surgeTraffic returns constant traffic in which a tenant sends factor times its peak rate. It returns nil if the topic
 // would exceed [traffic.MaxRate].
-func (p *Planner) surgeTraffic(peak *tenantPeak, factor float64, n int) (*traffic.Traffic, error) {
+func (p *planner) surgeTraffic(peak *tenantPeak, factor float64, n int) (*traffic.Traffic, error) {
 	t, err := p.constantTraffic(peak.window, n)
 	inWindow := peak.rates[peak.tenant]
 	growth := units.Round(factor*peak.rate/inWindow, rateDigits)
@@ -374,7 +374,7 @@ func (p *Planner) surgeTraffic(peak *tenantPeak, factor float64, n int) (*traffi
 }
 
 // surgeLength returns how long a surge with a rate in records per second is simulated.
-func (p *Planner) surgeLength(rate float64) time.Duration {
+func (p *planner) surgeLength(rate float64) time.Duration {
 	// At 150%, a record waits half as long as the surge has lasted. That must be well above the latency at which a tenant
 	// counts as delayed, also where the 12 ms of the clients and the network decide that.
 	const (
@@ -390,7 +390,7 @@ func (p *Planner) surgeLength(rate float64) time.Duration {
 
 // surgeFactors returns a function that answers: by what factor must the tenant's peak rate rise until a consumer has
 // this utilisation? It also returns the highest utilisation that the other tenants cause by themselves.
-func (p *Planner) surgeFactors(a allocation, peak *tenantPeak) (factorFor func(float64) float64, others float64) {
+func (p *planner) surgeFactors(a allocation, peak *tenantPeak) (factorFor func(float64) float64, others float64) {
 	// A key of the tenant that overloads only its own thread does not count, because the other threads still serve the
 	// other tenants.
 	tenant, w := peak.tenant, peak.window

@@ -51,7 +51,7 @@ func TestTenantsThatShareAKey(t *testing.T) {
 	assert.Check(t, scalar.EqualWithinRel(float64(ofOtherTenants(keys, 1))/float64(keys.Records(2)), 0.6/5, 1e-6))
 
 	// The rows give all of key 1 to tenant "c", and a protection runs at that peak.
-	c, err := p.Compare(1)
+	c, err := p.compare(1)
 	assert.NilError(t, err)
 	c.Strategies = []strategy.Strategy{&strategy.Quota{}}
 	list, err := c.Focus(c.Experiment)

@@ -49,9 +49,7 @@ func TestReviewAndComparisonHaveTheSameProtections(t *testing.T) {
 	_, r := reviewTenants(t, input, d)
 	assert.Assert(t, r.Surge.Factor == 1 && *r.Surge.Unprotected.Victims == 4)
 
-	planner, err := plan.New(input, java(t), d)
-	assert.NilError(t, err)
-	c, err := planner.Compare(6)
+	c, err := plan.Compare(input, java(t), d, 6)
 	assert.NilError(t, err)
 	c.Strategies = strategy.Protections(6, 1)
 	results, err := bench.Runner{MaxTimings: 1}.Run(t.Context(), c.Experiment)

@@ -27,7 +27,7 @@ type TimeStep struct {
 const timelineSteps = 240
 
 // timeline returns nil if the traffic is too short to show a change.
-func (p *Planner) timeline(keys []topKey) *Timeline {
+func (p *planner) timeline(keys []topKey) *Timeline {
 	if !p.recordedInTime() || p.covered() < 2*p.width {
 		return nil
 	}

@@ -170,7 +170,7 @@ func (t *estimate) lists(a allocation) func(key int) bool {
 
 // withNames returns traffic whose keys the real partitioner sends where the allocation has them. For example, user-3
 // becomes user-3-17, if that is the first such name on its partition.
-func (p *Planner) withNames(t *traffic.Traffic, a allocation) *traffic.Traffic {
+func (p *planner) withNames(t *traffic.Traffic, a allocation) *traffic.Traffic {
 	if len(a.renamed) == 0 || t.Keys == nil {
 		return t
 	}

@@ -10,7 +10,7 @@ import (
 // This file explains a recommendation by ranking again with one thing changed. None of it affects the recommendation.
 
 // faster returns how fast today's consumers must become, or nil if that is not what today's topic lacks.
-func (p *Planner) faster() *Faster {
+func (p *planner) faster() *Faster {
 	// Teams often cure lag by making the consumer faster, which unlike added partitions can be undone. So the advice
 	// always gives that a size. It is no help if a partition is over its write limit.
 	d := p.demand
@@ -87,7 +87,7 @@ var relaxations = []relaxation{
 
 // binding returns the first limit without which there would be a plan. If the recommendation adds partitions that the
 // user has not asked for, it returns the first default without which the cheapest plan would not. It may return nil.
-func (p *Planner) binding(ctx context.Context, best *remedy) (*Binding, error) {
+func (p *planner) binding(ctx context.Context, best *remedy) (*Binding, error) {
 	// "No plan fits" is of little use without the limit to change. The limits interact, so the only sure way to find
 	// that one is to lift each in turn, and rank again.
 	d := p.demand
@@ -117,8 +117,7 @@ func (p *Planner) binding(ctx context.Context, best *remedy) (*Binding, error) {
 			return nil, err
 		}
 		if r.obstacle == "" && (refused || !grows(r.candidate)) {
-			proposal, err := relaxed.proposal(r)
-			return &Binding{Limit: relax.limit, Plan: proposal}, err
+			return &Binding{Limit: relax.limit, Plan: relaxed.proposal(r)}, nil
 		}
 	}
 	return nil, nil
@@ -126,7 +125,7 @@ func (p *Planner) binding(ctx context.Context, best *remedy) (*Binding, error) {
 
 // evenConsumers returns the group of the cheapest plan for evenly spread keys, if the best candidate needs several
 // times as many. Otherwise it returns 0.
-func (p *Planner) evenConsumers(ctx context.Context, best *candidate) int {
+func (p *planner) evenConsumers(ctx context.Context, best *candidate) int {
 	// A plan can fit and still be absurd, with hundreds of consumers that mostly idle so that the largest keys stay
 	// apart. A finer key is then the better cure. The comparison is with a ranked plan and not with the formula, so
 	// that today's group and the user's limits count on both sides.
@@ -142,7 +141,7 @@ func (p *Planner) evenConsumers(ctx context.Context, best *candidate) int {
 
 // actRate returns the highest rate at which today's setup, which is above the limit, is still the recommendation.
 // It returns 0 for a setup within the limit.
-func (p *Planner) actRate(ctx context.Context, today *candidate) float64 {
+func (p *planner) actRate(ctx context.Context, today *candidate) float64 {
 	if p.costs(today).Excess == 0 {
 		return 0
 	}
@@ -162,7 +161,7 @@ func (p *Planner) actRate(ctx context.Context, today *candidate) float64 {
 }
 
 // fewestConsumers returns the cheapest group for today's topic if it could shrink, or 0 if that is not smaller.
-func (p *Planner) fewestConsumers(ctx context.Context, today *candidate) int {
+func (p *planner) fewestConsumers(ctx context.Context, today *candidate) int {
 	// A plan never shrinks a group, but it can mention that a smaller one would do. With a latency target or a share
 	// group, only a simulation could tell.
 	if p.demand.LatencyP99Seconds > 0 || today.shared {

@@ -145,11 +145,7 @@ func (o *Request) compare(ctx context.Context) (*plan.Comparison, error) {
 	o.Partitions = o.Source.PartitionsOrDefault(o.Partitions, o.Input.Topic)
 	spinner := o.Source.Console.Progress("finding the peak", 0)
 	defer spinner.Close()
-	p, err := plan.New(o.Traffic, o.Draft.Topic, o.Demand)
-	if err != nil {
-		return nil, o.Explain(err)
-	}
-	c, err := p.Compare(o.Partitions...)
+	c, err := plan.Compare(o.Traffic, o.Draft.Topic, o.Demand, o.Partitions...)
 	if err != nil {
 		return nil, o.Explain(err)
 	}
