@@ -56,13 +56,6 @@ func (w *Weights) Add(records int64) {
 	w.tail.cubes += x * x * x
 }
 
-// Clone returns a copy.
-func (w *Weights) Clone() *Weights {
-	c := *w
-	c.head.Items = slices.Clone(w.head.Items)
-	return &c
-}
-
 // Records returns the total record count.
 func (w *Weights) Records() int64 { return w.records }
 
