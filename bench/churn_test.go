@@ -17,7 +17,7 @@ import (
 // partitions.
 func TestKeysMovedCountsEveryKey(t *testing.T) {
 	// This router hides that it is plain hashing, as a user's own would.
-	opaque := strategy.Func(func(s strategy.StreamInfo) (partition.Builder, error) {
+	opaque := strategyFunc(func(s strategy.StreamInfo) (partition.Builder, error) {
 		return func(keys *partition.KeyTable, n int) (partition.Router, error) {
 			router, err := s.ClientBuilder()(keys, n)
 			return struct{ partition.Router }{router}, err

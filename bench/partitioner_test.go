@@ -216,12 +216,12 @@ type routerFunc func(slots []int32)
 func (f routerFunc) Route(_ *partition.Batch, slots []int32) { f(slots) }
 
 func TestBadStrategiesAreErrors(t *testing.T) {
-	routed := func(r partition.Router) strategy.Func {
+	routed := func(r partition.Router) strategyFunc {
 		return func(strategy.StreamInfo) (partition.Builder, error) {
 			return func(*partition.KeyTable, int) (partition.Router, error) { return r, nil }, nil
 		}
 	}
-	routerOf := func(f routerFunc) strategy.Func { return routed(f) }
+	routerOf := func(f routerFunc) strategyFunc { return routed(f) }
 	asked := 0
 	drifting := partition.FromFunc("drifting", func(key []byte, n int) int {
 		if string(key) != "bot" {
@@ -231,8 +231,8 @@ func TestBadStrategiesAreErrors(t *testing.T) {
 		return asked / 5 % n
 	})
 	for want, list := range map[string][]strategy.Strategy{
-		"is nil":      {nil, (*strategy.Salted)(nil), strategy.Func(nil)},
-		"nil Builder": {strategy.Func(func(strategy.StreamInfo) (partition.Builder, error) { return nil, nil })},
+		"is nil":      {nil, (*strategy.Salted)(nil), strategyFunc(nil)},
+		"nil Builder": {strategyFunc(func(strategy.StreamInfo) (partition.Builder, error) { return nil, nil })},
 		"nil Router":  {routed(nil), routerOf(nil)},
 		"and then":    {strategy.Partitioner{Client: drifting}},
 
@@ -240,7 +240,7 @@ func TestBadStrategiesAreErrors(t *testing.T) {
 		"partition -1 is out of range":                     {routerOf(func([]int32) {})},
 		"partitioner_test.go:": {
 			routerOf(func([]int32) { panic("no") }),
-			strategy.Func(func(strategy.StreamInfo) (partition.Builder, error) { panic("no") }),
+			strategyFunc(func(strategy.StreamInfo) (partition.Builder, error) { panic("no") }),
 		},
 	} {
 		for _, s := range list {
@@ -262,3 +262,8 @@ func TestResultNamesItsStrategy(t *testing.T) {
 		assert.Check(t, strings.HasPrefix(fmt.Sprint(results[i]), want+": imbalance"))
 	}
 }
+
+// A strategyFunc is a strategy without parameters.
+type strategyFunc func(strategy.StreamInfo) (partition.Builder, error)
+
+func (f strategyFunc) Builder(info strategy.StreamInfo) (partition.Builder, error) { return f(info) }

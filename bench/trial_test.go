@@ -136,9 +136,14 @@ func TestKeysWithoutRecordsAreRoutedWithTheirTenant(t *testing.T) {
 	// Only a0 and b0 have a record in the run. The keys b0, c0 and d1 move.
 	e := scripted(t, 2, burst{0, "a0", "x", 1, 0}, burst{1, "b0", "y", 1, 0}, burst{2, "b0", "x", 5, 0},
 		burst{20, "c0", "y", 1, 0}, burst{20, "d1", "x", 1, 0}, burst{20, "e0", "x", 1, 0})
-	e.Strategies = []strategy.Strategy{strategy.Func(func(info strategy.StreamInfo) (partition.Builder, error) {
+	e.Strategies = []strategy.Strategy{strategyFunc(func(info strategy.StreamInfo) (partition.Builder, error) {
 		router := byTenant(slices.Index(info.Tenants.Names, "y"))
 		return func(*partition.KeyTable, int) (partition.Router, error) { return router, nil }, nil
 	})}
 	assert.DeepEqual(t, *result(t, e).KeysMovedShare, 0.6, rounding)
 }
+
+// A strategyFunc is a strategy without parameters.
+type strategyFunc func(strategy.StreamInfo) (partition.Builder, error)
+
+func (f strategyFunc) Builder(info strategy.StreamInfo) (partition.Builder, error) { return f(info) }

@@ -10,12 +10,12 @@ import (
 
 // WChoices spreads frequent keys over all partitions, and other keys over two. See [salting.Heads].
 type WChoices struct {
-	Head HeadDetection `json:"head,omitempty" help:"Frequent keys are detected by each producer (default) or known in advance."`
+	Head string `json:"head,omitempty" enum:"detected,known" help:"Frequent keys are detected by each producer (default) or known in advance."`
 }
 
 // Builder implements Strategy.
 func (s *WChoices) Builder(info StreamInfo) (partition.Builder, error) {
-	return s.Head.builder(salting.WChoices, info), nil
+	return headBuilder(s.Head, salting.WChoices, info), nil
 }
 
 // DChoices is like [WChoices], but gives frequent keys only as many partitions as they need.
@@ -23,24 +23,13 @@ type DChoices WChoices
 
 // Builder implements Strategy.
 func (s *DChoices) Builder(info StreamInfo) (partition.Builder, error) {
-	return s.Head.builder(salting.DChoices, info), nil
+	return headBuilder(s.Head, salting.DChoices, info), nil
 }
 
-// HeadDetection selects how frequent keys are identified.
-type HeadDetection string
-
-const (
-	headDetected HeadDetection = "detected"
-	headKnown    HeadDetection = "known"
-)
-
-// Names returns the valid values.
-func (HeadDetection) Names() []string { return []string{string(headDetected), string(headKnown)} }
-
-// builder returns the routers of W-Choices or D-Choices. The head is the set of frequent keys.
-func (h HeadDetection) builder(policy salting.HeadPolicy, info StreamInfo) partition.Builder {
+// headBuilder returns the routers of W-Choices or D-Choices. The head is the set of frequent keys.
+func headBuilder(head string, policy salting.HeadPolicy, info StreamInfo) partition.Builder {
 	heads := salting.Heads{Client: info.Topic.Client, Unkeyed: info.Unkeyed, Policy: policy, Seed: info.Seed}
-	if h == headKnown {
+	if head == "known" {
 		heads.Rates = info.Rates.Mean()
 		return heads.Builder()
 	}

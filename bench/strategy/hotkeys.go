@@ -25,22 +25,11 @@ type HotSelection struct {
 	Top   int              `json:"top,omitempty" jsonschema:"minimum=1,example=10" help:"Treat this many of the busiest keys as hot."`
 	Keys  []partition.Name `json:"keys,omitempty" jsonschema:"minItems=1,example=user-8831" help:"Treat these keys as hot."`
 
-	Detect HotDetection    `json:"detect,omitempty" help:"Rates are known in advance (default), or each producer estimates them online from its own records."`
+	Detect string          `json:"detect,omitempty" enum:"known,online" help:"Rates are known in advance (default), or each producer estimates them online from its own records."`
 	Window *units.Duration `json:"window,omitempty" positive:"true" jsonschema:"example=10s" help:"Window for online detection. Default 10s."`
 }
 
-// HotDetection selects whether hot keys are known in advance or detected by producers.
-type HotDetection string
-
-const (
-	hotKnown  HotDetection = "known"
-	hotOnline HotDetection = "online"
-)
-
-// Names returns the valid values.
-func (HotDetection) Names() []string { return []string{string(hotKnown), string(hotOnline)} }
-
-func (h HotSelection) online() bool { return h.Detect == hotOnline }
+func (h HotSelection) online() bool { return h.Detect == "online" }
 
 func (h HotSelection) isDefault() bool {
 	return h.Above == nil && h.Top == 0 && h.Keys == nil && !h.online()
@@ -63,7 +52,7 @@ func (h HotSelection) Check() error {
 	case h.Above != nil && h.online() && *h.Above == Threshold{}:
 		return finding.Invalid("above", fix, "every key is above %s", h.Above)
 	}
-	return checkEnum("detect", h.Detect)
+	return checkEnum("detect", h.Detect, "known", "online")
 }
 
 // threshold returns the rate or share above which a key is hot. The default is half the mean

@@ -66,11 +66,11 @@ const custom = "custom"
 // Label returns the name of a strategy with its main size, such as "salted, 12 chosen salts". A label holds no key or
 // tenant. A size that depends on the traffic is known only for the result of [Sizer.Sized].
 //
-// The label of any other strategy is the result of its String method, or else the name of its type. A [Func] is "custom".
+// The label of any other strategy is the result of its String method, or else the name of its type.
 func Label(s Strategy) string {
 	label := Name(s)
 	value := reflect.Indirect(reflect.ValueOf(s))
-	if _, isFunc := s.(Func); isFunc || !value.IsValid() {
+	if !value.IsValid() {
 		return label
 	}
 	if label == custom {

@@ -38,7 +38,7 @@ func TestLabels(t *testing.T) {
 		"shuffle-shard, 3 each":        &ShuffleShard{},
 		"java":                         Partitioner{},
 		"unnamed":                      &unnamed{},
-		"custom":                       Func(nil),
+		"custom":                       &struct{ KeyHash }{},
 	} {
 		assert.Equal(t, Label(s), want)
 	}

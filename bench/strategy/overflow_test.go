@@ -53,7 +53,7 @@ func TestParametersOfOverflow(t *testing.T) {
 	info.Producers = 65_537
 	assert.ErrorContains(t, failure(&Overflow{}, info), "use at most 65536")
 
-	text, err := json.Marshal([]Strategy{&Overflow{KeyRate: 5, Decay: time.Minute}, Func(nil)})
+	text, err := json.Marshal(&Overflow{KeyRate: 5, Decay: time.Minute})
 	assert.NilError(t, err)
-	assert.Equal(t, string(text), `[{"keyRate":5,"decay":"1m"},{}]`)
+	assert.Equal(t, string(text), `{"keyRate":5,"decay":"1m"}`)
 }

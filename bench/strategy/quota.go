@@ -20,8 +20,8 @@ type TenantPolicy interface{ Policy() Sharing }
 type Quota struct {
 	Rate  units.Rate     `json:"rate,omitzero" positive:"true" jsonschema:"example=500/s" help:"Sustained rate per tenant, such as 500/s or 10MB/s. Default: what the consumers have room for."`
 	Burst units.Duration `json:"burst,omitempty" positive:"true" jsonschema:"example=2s" help:"Token bucket size, as time at the sustained rate. Default 100ms."`
-	Over  OverQuota      `json:"over,omitempty" help:"Action for excess records: delay (default) or reject."`
-	At    QuotaPlace     `json:"at,omitempty" help:"Enforce at producers (default) or consumers. Without fair queuing, a throttled tenant blocks its consumer."`
+	Over  string         `json:"over,omitempty" enum:"delay,reject" help:"Action for excess records: delay (default) or reject."`
+	At    string         `json:"at,omitempty" enum:"producers,consumers" help:"Enforce at producers (default) or consumers. Without fair queuing, a throttled tenant blocks its consumer."`
 }
 
 // Sized implements Sizer.
@@ -43,30 +43,11 @@ func (q *Quota) detail() string {
 	return q.Rate.Format()
 }
 
-// OverQuota selects the action for records that exceed a quota.
-type OverQuota string
-
-const (
-	overDelay  OverQuota = "delay"
-	overReject OverQuota = "reject"
-)
-
-// Names returns the valid values.
-func (OverQuota) Names() []string {
-	return []string{string(overDelay), string(overReject)}
-}
-
-// QuotaPlace selects where a quota is enforced.
-type QuotaPlace string
-
 // The places for a quota.
 const (
-	AtProducers QuotaPlace = "producers"
-	AtConsumers QuotaPlace = "consumers"
+	AtProducers = "producers"
+	AtConsumers = "consumers"
 )
-
-// Names returns the valid values.
-func (QuotaPlace) Names() []string { return []string{string(AtProducers), string(AtConsumers)} }
 
 // defaultBurst is a tenth of a second, so that a quota of 500/s lets 50 records through at once. A smaller bucket would
 // delay the random bunching of a tenant that is within its rate. A whole second would let a backlog through that delays
@@ -75,7 +56,7 @@ const defaultBurst = units.Duration(1e8)
 
 // Check returns a [*finding.FieldError] if the parameters contradict each other.
 func (q *Quota) Check() error {
-	if q.Over == overReject && q.At == AtConsumers {
+	if q.Over == "reject" && q.At == AtConsumers {
 		return finding.Invalid("over", "set over: delay or at: producers", "consumers cannot reject records")
 	}
 	if q.Rate.PerSecond == 0 && q.At == AtConsumers { // The default is for the whole topic, and not for each consumer.
@@ -85,7 +66,7 @@ func (q *Quota) Check() error {
 		return finding.Invalid("rate", "use a value such as 5/s",
 			"%s must be a whole number per second, at most 1e12", q.Rate)
 	}
-	return cmp.Or(checkEnum("over", q.Over), checkEnum("at", q.At))
+	return cmp.Or(checkEnum("over", q.Over, "delay", "reject"), checkEnum("at", q.At, AtProducers, AtConsumers))
 }
 
 // Limiter returns a new rate limiter, which counts in the unit of q.Rate. It fails if q is invalid.
@@ -96,5 +77,5 @@ func (q *Quota) Limiter() (tenancy.Admission, error) {
 	const maxBurst = 1e18 // prevents int64 overflow
 	burst := min(maxBurst, q.Rate.PerSecond*(float64(cmp.Or(q.Burst, defaultBurst))/1e9))
 	quota := tenancy.Quota{Rate: int64(q.Rate.PerSecond), Burst: max(1, int64(burst))}
-	return tenancy.Quotas{Default: quota, Reject: q.Over == overReject}.Admission()
+	return tenancy.Quotas{Default: quota, Reject: q.Over == "reject"}.Admission()
 }

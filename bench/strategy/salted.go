@@ -20,7 +20,7 @@ type Salted struct {
 	HotSelection
 	Salts  int    `json:"salts,omitempty" jsonschema:"minimum=1,maximum=65536,example=8" help:"Salts per hot key. Default 8. Chosen salts are more for a large key, and at most one per partition."`
 	Chosen bool   `json:"chosen,omitempty" help:"Choose salts that land on different partitions, as a plan does, instead of #0, #1 and so on."`
-	Choose SaltBy `json:"choose,omitempty" help:"How a record gets its salt: random, round-robin or record (hash of the record ID). Default random, or round-robin for chosen salts."`
+	Choose string `json:"choose,omitempty" enum:"random,round-robin,record" help:"How a record gets its salt: random, round-robin or record (hash of the record ID). Default random, or round-robin for chosen salts."`
 
 	Table salting.Table `json:"table,omitempty" jsonschema:"minItems=1" help:"The partitions of each key's chosen salts, as in a file from keyspread plan."`
 
@@ -31,22 +31,16 @@ type Salted struct {
 // more thinly, but whoever needs the key's order or its total has more parts to merge.
 const DefaultSalts = 8
 
-// SaltBy selects how a record's salt is chosen.
-type SaltBy string
-
-var saltChoices = map[SaltBy]salting.Choice{
+var saltChoices = map[string]salting.Choice{
 	"random": salting.ByRandom, "round-robin": salting.ByRoundRobin, "record": salting.ByRecord,
 }
-
-// Names returns the valid values.
-func (SaltBy) Names() []string { return []string{"random", "round-robin", "record"} }
 
 // Check returns a [*finding.FieldError] if the parameters contradict each other.
 func (s *Salted) Check() error {
 	if s.Table != nil && (!s.isDefault() || s.Salts > 0 || s.Choose != "") {
 		return finding.Invalid("table", "remove the table, or the other fields", "already has the keys and their salts")
 	}
-	return cmp.Or(checkEnum("choose", s.Choose), s.HotSelection.Check())
+	return cmp.Or(checkEnum("choose", s.Choose, "random", "round-robin", "record"), s.HotSelection.Check())
 }
 
 // Sized implements [Sizer].

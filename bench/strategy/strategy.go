@@ -35,15 +35,6 @@ type Sizer interface {
 	Sized(StreamInfo) (Strategy, error)
 }
 
-// Func adapts a function to a Strategy without parameters.
-type Func func(StreamInfo) (partition.Builder, error)
-
-// Builder implements Strategy.
-func (f Func) Builder(s StreamInfo) (partition.Builder, error) { return f(s) }
-
-// MarshalJSON encodes an empty set of parameters.
-func (Func) MarshalJSON() ([]byte, error) { return []byte("{}"), nil }
-
 // StreamInfo describes the stream that a strategy routes.
 type StreamInfo struct {
 	Topic   partition.Topic     // with the largest partition count of the run
@@ -144,12 +135,9 @@ func (*Sticky) Builder(s StreamInfo) (partition.Builder, error) {
 }
 
 // checkEnum accepts the valid values of an enumerated field, and the empty string for its default.
-func checkEnum[E interface {
-	~string
-	Names() []string
-}](field string, value E) error {
-	if value == "" || slices.Contains(value.Names(), string(value)) {
+func checkEnum(field, value string, valid ...string) error {
+	if value == "" || slices.Contains(valid, value) {
 		return nil
 	}
-	return finding.Invalid(field, "choose from "+strings.Join(value.Names(), ", "), "unknown value %q", value)
+	return finding.Invalid(field, "choose from "+strings.Join(valid, ", "), "unknown value %q", value)
 }

@@ -38,7 +38,7 @@ func TestReplayRoutesAsTheSimulationDoes(t *testing.T) {
 		}
 
 		got := make([]int64, partitions)
-		counted := strategy.Func(func(info strategy.StreamInfo) (partition.Builder, error) {
+		counted := strategyFunc(func(info strategy.StreamInfo) (partition.Builder, error) {
 			build, err := results[0].Strategy.Builder(info)
 			return func(keys *partition.KeyTable, n int) (partition.Router, error) {
 				router, err := build(keys, n)
@@ -53,3 +53,8 @@ func TestReplayRoutesAsTheSimulationDoes(t *testing.T) {
 		assert.Check(t, slices.Equal(got, want), "%s: got %v, want %v", w.name, got, want)
 	}
 }
+
+// A strategyFunc is a strategy without parameters.
+type strategyFunc func(strategy.StreamInfo) (partition.Builder, error)
+
+func (f strategyFunc) Builder(info strategy.StreamInfo) (partition.Builder, error) { return f(info) }

@@ -127,6 +127,14 @@ func fieldsOf(t reflect.Type) (fields []structField) {
 	return fields
 }
 
+// enum returns the valid values of a plain string that has a tag such as enum:"delay,reject", or nil without that tag.
+func (f structField) enum() []string {
+	if names, ok := f.Tag.Lookup("enum"); ok {
+		return strings.Split(names, ",")
+	}
+	return nil
+}
+
 // exampleFix suggests the example from the field's jsonschema tag, if it has one.
 func (f structField) exampleFix() string {
 	example, found := f.keywords()["example"]
@@ -195,6 +203,9 @@ func (d *Document) object(n *Node, path string, v reflect.Value) error {
 func (d *Document) checkedField(n *Node, path string, f structField, v reflect.Value) error {
 	if err := d.field(n, path, f, v); err != nil {
 		return err
+	}
+	if names := f.enum(); names != nil && !slices.Contains(names, n.Text) {
+		return d.errorAtNode(n, path, "unknown value "+Quote(n.Text), Suggest(n.Text, names))
 	}
 	return d.validate(n, path, f, v)
 }

@@ -66,6 +66,9 @@ func generateSchema(root reflect.Type) *jsonschema.Schema {
 		if unit, ok := numberUnits[f.Tag.Get("unit")]; ok {
 			property.Pattern = unit.pattern
 		}
+		if names := f.enum(); names != nil {
+			property.Enum = EnumSchema(names).Enum
+		}
 		if f.Tag.Get("positive") == "true" {
 			property.ExclusiveMinimum = "0"
 		}

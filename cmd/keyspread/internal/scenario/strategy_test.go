@@ -126,7 +126,8 @@ func TestDetectionValidation(t *testing.T) {
 	for parameters, want := range map[string]string{
 		"top: 3, detect: online":                    "detect: online detection needs a threshold",
 		"above: 300/s, window: 6s":                  "window: applies only to online",
-		"above: 300/s, detect: offline":             `"offline"`,
+		"above: 300/s, detect: offline":             `unknown value "offline"`,
+		"above: 300/s, detect: onlin":               "did you mean online?",
 		"above: 0/s, detect: online":                "every key is above 0/s",
 		"above: 300/s, detect: online, window: 0s":  "window",
 		"above: 300/s, detect: online, windows: 3s": "did you mean window?",
