@@ -5,13 +5,13 @@ import (
 	"slices"
 	"testing"
 
+	"gonum.org/v1/gonum/floats/scalar"
 	"pgregory.net/rapid"
 
 	"github.com/keyspread/keyspread/bench/internal/collect"
 	"github.com/keyspread/keyspread/bench/internal/orderref"
-	"github.com/keyspread/keyspread/partition"
-
 	_ "github.com/keyspread/keyspread/bench/testseed"
+	"github.com/keyspread/keyspread/partition"
 )
 
 // Each collector must match a direct computation on the reference simulator's records.
@@ -81,7 +81,7 @@ func checkOrder(t *rapid.T, s *scenario, got *collect.Order) {
 	if have != want {
 		t.Fatalf("order %+v, want %+v", have, want)
 	}
-	if mean := delay / float64(max(want.records, 1)); math.Abs(got.DelayMean()-mean) > 1e-9*mean {
+	if mean := delay / float64(max(want.records, 1)); !scalar.EqualWithinRel(got.DelayMean(), mean, 1e-9) {
 		t.Fatalf("mean delay %g, want %g", got.DelayMean(), mean)
 	}
 	slices.SortStableFunc(worst, func(a, b collect.EntityOrder) int { return int(b.Reordered - a.Reordered) })
@@ -239,7 +239,7 @@ func checkHistogram(t *rapid.T, h *collect.Histogram, values []int64) {
 	}
 	for _, q := range []float64{0.001, 0.5, 0.9, 0.99, 0.999, 1} {
 		want := float64(values[int(math.Ceil(q*float64(len(values))))-1])
-		if got := h.Quantile(q); math.Abs(got-want) > 0.005*want {
+		if got := h.Quantile(q); !scalar.EqualWithinRel(got, want, 0.005) {
 			t.Fatalf("quantile %g is %g, want %g", q, got, want)
 		}
 	}

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"testing"
 
+	"gonum.org/v1/gonum/floats/scalar"
 	"gonum.org/v1/gonum/stat"
 
 	"github.com/keyspread/keyspread/partition"
@@ -30,7 +31,7 @@ func TestExponential(t *testing.T) {
 			want = 63 * math.Ln2 // the largest possible value
 		}
 		x := exponential(draw)
-		if math.Abs(x-want) > 1e-11+2/float64(max(draw, 1)) { // the lowest bit is not used
+		if !scalar.EqualWithinAbs(x, want, 1e-11+2/float64(max(draw, 1))) { // the lowest bit is not used
 			t.Fatalf("draw %#x: %.17g, want %.17g", draw, x, want)
 		}
 		if x > before+1e-11 {
@@ -91,7 +92,7 @@ func TestServiceTimes(t *testing.T) {
 			values[i] = float64(x)
 		}
 		mean := row.service.Mean() * float64(max(row.bytes, 1))
-		if got, s := stat.MeanStdDev(values, nil); math.Abs(got-mean) > 5*s/math.Sqrt(n) {
+		if got, s := stat.MeanStdDev(values, nil); !scalar.EqualWithinAbs(got, mean, 5*s/math.Sqrt(n)) {
 			t.Errorf("%s: mean %g, want %g", row.name, got, mean)
 		}
 		slices.Sort(values)

@@ -6,6 +6,9 @@ import (
 	"slices"
 	"testing"
 
+	"gonum.org/v1/gonum/floats/scalar"
+	"gotest.tools/v3/assert"
+
 	"github.com/keyspread/keyspread/bench/internal/collect"
 	"github.com/keyspread/keyspread/bench/sim"
 	"github.com/keyspread/keyspread/bench/testsize"
@@ -51,13 +54,6 @@ func poissonBatches(seed uint64, records, slots int, rate float64, f func(*parti
 // warmup excludes the initial period, in which queues are shorter than in the steady state.
 const warmup = 2000 * unit
 
-func near(t *testing.T, what string, got, want, tolerance float64) {
-	t.Helper()
-	if !(math.Abs(got-want) <= tolerance*want) {
-		t.Errorf("%s is %.4f, want %.4f ± %.1f%%", what, got, want, tolerance*100)
-	}
-}
-
 // runQueue simulates one server at utilisation rho and pools the latencies of all replications.
 func runQueue(t *testing.T, service sim.Service, rho float64, records int) latencies {
 	t.Helper()
@@ -89,10 +85,10 @@ func TestMM1(t *testing.T) {
 		}
 		l := runQueue(t, sim.Service{Rate: 1e9 / unit, Distribution: sim.Exponential}, row.rho, recordsEach(100_000))
 		name := fmt.Sprintf("M/M/1 at %g: ", row.rho)
-		near(t, name+"mean wait", l.wait.Total.Mean()/unit, row.wait, .03)
-		near(t, name+"mean latency", l.Total.Mean()/unit, row.wait+1, .03)
-		near(t, name+"p99 latency", l.Total.Quantile(.99)/unit, row.p99, .03)
-		near(t, name+"p99 wait", l.wait.Total.Quantile(.99)/unit, row.waitP99, .03)
+		assert.Check(t, scalar.EqualWithinRel(l.wait.Total.Mean()/unit, row.wait, .03), name+"mean wait")
+		assert.Check(t, scalar.EqualWithinRel(l.Total.Mean()/unit, row.wait+1, .03), name+"mean latency")
+		assert.Check(t, scalar.EqualWithinRel(l.Total.Quantile(.99)/unit, row.p99, .03), name+"p99 latency")
+		assert.Check(t, scalar.EqualWithinRel(l.wait.Total.Quantile(.99)/unit, row.waitP99, .03), name+"p99 wait")
 	}
 }
 
@@ -105,8 +101,8 @@ func TestMD1(t *testing.T) {
 		}
 		l := runQueue(t, sim.Service{Rate: 1e9 / unit, Distribution: sim.Constant}, row.rho, recordsEach(100_000))
 		name := fmt.Sprintf("M/D/1 at %g: ", row.rho)
-		near(t, name+"mean wait", l.wait.Total.Mean()/unit, row.wait, .03)
-		near(t, name+"p99 wait", l.wait.Total.Quantile(.99)/unit, row.p99, .03)
+		assert.Check(t, scalar.EqualWithinRel(l.wait.Total.Mean()/unit, row.wait, .03), name+"mean wait")
+		assert.Check(t, scalar.EqualWithinRel(l.wait.Total.Quantile(.99)/unit, row.p99, .03), name+"p99 wait")
 	}
 }
 
@@ -129,13 +125,13 @@ func TestMG1(t *testing.T) {
 	service := sim.Service{Distribution: sim.FromQuantiles, Quantiles: []sim.Quantile{
 		{Share: 0, Time: 0}, {Share: 1 - from, Time: low * unit}, {Share: 1, Time: int64(highest(from) * unit)},
 	}}
-	near(t, "mean service", service.Mean(), unit, 1e-6)
+	assert.Check(t, scalar.EqualWithinRel(service.Mean(), unit, 1e-6), "mean service")
 	for _, row := range []struct{ rho, wait float64 }{{.5, 2.5}, {.6, 3.75}, {.7, 5.833333}, {.8, 10}} {
 		if !testsize.Nightly() && row.rho != .5 {
 			continue
 		}
 		l := runQueue(t, service, row.rho, recordsEach(200_000))
-		near(t, fmt.Sprintf("M/G/1 at %g: mean wait", row.rho), l.wait.Total.Mean()/unit, row.wait, .03)
+		assert.Check(t, scalar.EqualWithinRel(l.wait.Total.Mean()/unit, row.wait, .03), "M/G/1 at %g: mean wait", row.rho)
 	}
 }
 
@@ -210,12 +206,12 @@ func TestResequencing(t *testing.T) {
 		}
 		held, _, mean, times := runParallel(t, row.k, row.rho*float64(row.k), recordsEach(30_000*row.k))
 		name := fmt.Sprintf("%d queues at %g: ", row.k, row.rho)
-		if math.Abs(held-row.held) > .003 {
+		if !scalar.EqualWithinAbs(held, row.held, .003) {
 			t.Errorf("%sheld share %.4f, want %.4f", name, held, row.held)
 		}
-		near(t, name+"mean with resequencing", mean, row.mean, .04)
-		near(t, name+"mean until release", times.Mean()/unit, row.mean, .04)
-		near(t, name+"p99 until release", times.Quantile(.99)/unit, row.p99, .04)
+		assert.Check(t, scalar.EqualWithinRel(mean, row.mean, .04), name+"mean with resequencing")
+		assert.Check(t, scalar.EqualWithinRel(times.Mean()/unit, row.mean, .04), name+"mean until release")
+		assert.Check(t, scalar.EqualWithinRel(times.Quantile(.99)/unit, row.p99, .04), name+"p99 until release")
 		theta := 1 - row.rho
 		for _, at := range []float64{2, 5, 10} {
 			want := (1 - math.Exp(-theta*at)) * math.Pow(1-row.rho*math.Exp(-theta*at), float64(row.k-1))
@@ -234,10 +230,11 @@ func TestUnlimitedHandlers(t *testing.T) {
 		if !testsize.Nightly() && row.r != 2 {
 			continue
 		}
-		held, reordered, mean, _ := runParallel(t, 16384, row.r, recordsEach(20_000))
+		// With so many servers, only one record in 1,600 finds its server busy.
+		held, reordered, mean, _ := runParallel(t, int(1600*row.r), row.r, recordsEach(20_000))
 		name := fmt.Sprintf("M/M/∞ at %g: ", row.r)
-		near(t, name+"mean until release", mean, row.mean, .015)
-		if math.Abs(1-held-row.free) > .005 || math.Abs(reordered-row.reordered) > .005 {
+		assert.Check(t, scalar.EqualWithinRel(mean, row.mean, .015), name+"mean until release")
+		if !scalar.EqualWithinAbs(1-held, row.free, .005) || !scalar.EqualWithinAbs(reordered, row.reordered, .005) {
 			t.Errorf("%snot held %.4f, reordered %.4f, want %.4f and %.4f", name, 1-held, reordered, row.free, row.reordered)
 		}
 	}
@@ -271,7 +268,7 @@ func TestLagArithmetic(t *testing.T) {
 		t.Errorf("largest lag %+v, want 120001 just before 600 s", p)
 	}
 	// The last records of the overload wait longest.
-	if age := latency.Total.Max(); math.Abs(float64(age)-120*second) > second/700 {
+	if age := latency.Total.Max(); !scalar.EqualWithinAbs(float64(age), 120*second, second/700.0) {
 		t.Errorf("largest age %d ns, want 120 s", age)
 	}
 	first := slices.IndexFunc(lag.Samples(), func(s collect.LagSample) bool { return s.Time > 600*second && s.Worst <= 1 })

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"testing"
 
+	"gonum.org/v1/gonum/floats/scalar"
 	"pgregory.net/rapid"
 
 	_ "github.com/keyspread/keyspread/bench/testseed"
@@ -44,7 +45,7 @@ func TestHistogram(t *testing.T) {
 		slices.Sort(values)
 		for _, q := range []float64{1e-9, .25, .5, .9, .999, 1} {
 			want := float64(values[int(math.Ceil(q*float64(len(values))))-1])
-			if got := one.Quantile(q); math.Abs(got-want) > .004*want || got != many.Quantile(q) {
+			if got := one.Quantile(q); !scalar.EqualWithinRel(got, want, .004) || got != many.Quantile(q) {
 				t.Fatalf("quantile %g: %g and %g, want %g", q, got, many.Quantile(q), want)
 			}
 		}
@@ -52,7 +53,7 @@ func TestHistogram(t *testing.T) {
 		for _, v := range values {
 			mean += float64(v) / float64(len(values))
 		}
-		if math.Abs(one.Mean()-mean) > 1e-12*mean || one.Mean() != many.Mean() || one.Max() != values[len(values)-1] ||
+		if !scalar.EqualWithinRel(one.Mean(), mean, 1e-12) || one.Mean() != many.Mean() || one.Max() != values[len(values)-1] ||
 			one.Max() != many.Max() {
 			t.Fatalf("means %g and %g, want %g; largest %d and %d", one.Mean(), many.Mean(), mean, one.Max(), many.Max())
 		}
@@ -74,7 +75,7 @@ func TestCompactHistogram(t *testing.T) {
 		}
 		for _, q := range []float64{0.01, 0.5, 0.99, 1} {
 			got, want := compact.Quantile(q), fine.Quantile(q)
-			if math.Abs(got-want) > 0.037*want+1e-9 { // the combined error of both histograms
+			if !scalar.EqualWithinAbs(got, want, 0.037*want+1e-9) { // the combined error of both histograms
 				r.Fatalf("quantile %g: %g, want %g", q, got, want)
 			}
 		}

@@ -4,10 +4,10 @@ import (
 	"math"
 	"math/rand/v2"
 	"runtime"
+	"slices"
 	"testing"
 
-	"slices"
-
+	"gonum.org/v1/gonum/floats/scalar"
 	"pgregory.net/rapid"
 
 	"github.com/keyspread/keyspread/partition"
@@ -81,7 +81,7 @@ func TestJain(t *testing.T) {
 		{[]float64{5, 0, 5, 1, 1, 0}, .461538}, {[]float64{100, 1, 1, 1, 1, 1}, .183658}, {[]float64{90, 10}, .609756},
 		{[]float64{0, 0}, 1}, {nil, 1}, {[]float64{1e300, 1e300}, 1},
 	} {
-		if got := Jain(row.x); math.Abs(got-row.want) > 1e-6 {
+		if got := Jain(row.x); !scalar.EqualWithinAbs(got, row.want, 1e-6) {
 			t.Errorf("%v: %g, want %g", row.x, got, row.want)
 		}
 	}
@@ -100,7 +100,7 @@ func TestJainProperties(t *testing.T) {
 		for i := range scaled {
 			scaled[i] *= scale
 		}
-		if other := Jain(scaled); math.Abs(other-j) > 1e-9 {
+		if other := Jain(scaled); !scalar.EqualWithinAbs(other, j, 1e-9) {
 			r.Fatalf("index changed from %g to %g after scaling and reversing", j, other)
 		}
 	})
@@ -119,7 +119,7 @@ func TestMaxMin(t *testing.T) {
 	} {
 		got := MaxMin(row.demands, row.capacity)
 		for i, want := range row.want {
-			if math.Abs(got[i]-want) > 1e-9 {
+			if !scalar.EqualWithinAbs(got[i], want, 1e-9) {
 				t.Errorf("demands %v, capacity %g: %v, want %v", row.demands, row.capacity, got, row.want)
 				break
 			}
@@ -147,7 +147,7 @@ func TestMaxMinProperties(t *testing.T) {
 				}
 			}
 		}
-		if want := min(capacity, wanted); math.Abs(given-want) > 1e-6 {
+		if want := min(capacity, wanted); !scalar.EqualWithinAbs(given, want, 1e-6) {
 			r.Fatalf("allocated %g, want %g", given, want)
 		}
 	})

@@ -3,36 +3,30 @@ package stats_test
 import (
 	"math"
 	"math/rand/v2"
+	"slices"
 	"testing"
 
-	"slices"
-
+	"gonum.org/v1/gonum/floats/scalar"
+	"gotest.tools/v3/assert"
 	"pgregory.net/rapid"
 
 	"github.com/keyspread/keyspread/bench/internal/stats"
 	"github.com/keyspread/keyspread/bench/metrics"
-
 	_ "github.com/keyspread/keyspread/bench/testseed"
 )
-
-func near(t *testing.T, what string, got, want, tolerance float64) {
-	t.Helper()
-	if !(math.Abs(got-want) <= tolerance) {
-		t.Errorf("%s: got %v, want %v ± %v", what, got, want, tolerance)
-	}
-}
 
 // The loads were reported in https://github.com/travisdesell/ngafid2.0/pull/307.
 func TestUploadConsumers(t *testing.T) {
 	loads := []int64{97, 73, 81, 76, 93, 79}
-	near(t, "imbalance", metrics.Imbalance(loads), 1.166, 0.0005)
-	near(t, "CV", stats.CV(loads), 0.106, 0.0005) // The sample standard deviation would give 0.116.
+	assert.Check(t, scalar.EqualWithinAbs(metrics.Imbalance(loads), 1.166, 0.0005), "imbalance")
+	assert.Check(t, scalar.EqualWithinAbs(stats.CV(loads), 0.106, 0.0005), "CV") // The sample standard deviation would give 0.116.
 }
 
 func TestBounds(t *testing.T) {
-	near(t, "imbalance of equal loads", metrics.Imbalance([]int64{7, 7, 7}), 1, 0)
-	near(t, "imbalance of one busy partition of 15", metrics.Imbalance(append(make([]int64, 14), 9)), 15, 1e-12)
-	near(t, "CV of equal loads", stats.CV([]int64{7, 7, 7}), 0, 0)
+	assert.Check(t, scalar.EqualWithinAbs(metrics.Imbalance([]int64{7, 7, 7}), 1, 0), "imbalance of equal loads")
+	assert.Check(t, scalar.EqualWithinAbs(metrics.Imbalance(append(make([]int64, 14), 9)), 15, 1e-12),
+		"imbalance of one busy partition of 15")
+	assert.Check(t, scalar.EqualWithinAbs(stats.CV([]int64{7, 7, 7}), 0, 0), "CV of equal loads")
 	if got := stats.Idle([]int64{0, 3, 0}); got != 2 {
 		t.Errorf("idle: got %d, want 2", got)
 	}
@@ -66,9 +60,9 @@ func TestExpectedCVOfZipf(t *testing.T) {
 		for i := 1; i <= row.keys; i++ {
 			c.Add(int64(math.Round(1e15 * math.Pow(float64(i), -row.s))))
 		}
-		near(t, "S2", c.S2(), row.s2, 1e-6*row.s2)
+		assert.Check(t, scalar.EqualWithinRel(c.S2(), row.s2, 1e-6), "S2")
 		for n, want := range map[int]float64{6: row.cv6, 12: row.cv12, 50: row.cv50, 100: row.cv100} {
-			near(t, "expected CV", stats.ExpectedCV(n, c.S2()), want, 0.00005001)
+			assert.Check(t, scalar.EqualWithinAbs(stats.ExpectedCV(n, c.S2()), want, 0.00005001), "expected CV")
 		}
 	}
 }
@@ -96,8 +90,8 @@ func TestExpectedCVIsTheMean(t *testing.T) {
 	}
 	sigma := math.Sqrt(m2 / rounds / rounds)
 	want := math.Pow(stats.ExpectedCV(partitions, c.S2()), 2)
-	near(t, "mean CV²", mean, want, 5*sigma) // Five standard errors fail by chance with p < 1e-6.
-	if wrong := math.Pow(stats.ExpectedCV(partitions+1, c.S2()), 2); math.Abs(mean-wrong) <= 5*sigma {
+	assert.Check(t, scalar.EqualWithinAbs(mean, want, 5*sigma), "mean CV²") // Five standard errors fail by chance with p < 1e-6.
+	if wrong := math.Pow(stats.ExpectedCV(partitions+1, c.S2()), 2); scalar.EqualWithinAbs(mean, wrong, 5*sigma) {
 		t.Errorf("the test cannot distinguish %d partitions from %d", partitions, partitions+1)
 	}
 }
@@ -120,8 +114,8 @@ func TestInequality(t *testing.T) {
 		if row.loads[0] == 97 {
 			tolerance = 5.1e-5
 		}
-		near(t, "CV", stats.CV(row.loads), row.cv, tolerance)
-		near(t, "imbalance", metrics.Imbalance(row.loads), row.maxOverMean, tolerance)
+		assert.Check(t, scalar.EqualWithinAbs(stats.CV(row.loads), row.cv, tolerance), "CV")
+		assert.Check(t, scalar.EqualWithinAbs(metrics.Imbalance(row.loads), row.maxOverMean, tolerance), "imbalance")
 	}
 }
 
@@ -140,7 +134,7 @@ func TestInequalityProperties(t *testing.T) {
 			other[i] *= 1000
 		}
 		for what, f := range map[string]func([]int64) float64{"imbalance": metrics.Imbalance[int64], "CV": stats.CV[int64]} {
-			if a, b := f(loads), f(other); math.Abs(a-b) > 1e-12*max(1, a) {
+			if a, b := f(loads), f(other); !scalar.EqualWithinAbs(a, b, 1e-12*max(1, a)) {
 				rt.Fatalf("%s changed from %v to %v after scaling and shuffling", what, a, b)
 			}
 		}

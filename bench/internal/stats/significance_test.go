@@ -3,12 +3,14 @@ package stats_test
 import (
 	"fmt"
 	"math"
+	"math/big"
 	"testing"
 
-	"math/big"
+	"gonum.org/v1/gonum/floats/scalar"
+	"gotest.tools/v3/assert"
+	"pgregory.net/rapid"
 
 	"github.com/keyspread/keyspread/bench/internal/stats"
-	"pgregory.net/rapid"
 )
 
 // The critical values come from a chi-square table. Moving two counts by ±d from the mean e gives
@@ -28,9 +30,9 @@ func TestChiSquareCriticalValues(t *testing.T) {
 			counts[0] += d
 			counts[1] -= d
 			got := stats.KeyCounts(counts)
-			near(t, "statistic", got.Statistic, critical, 1e-6*critical)
+			assert.Check(t, scalar.EqualWithinRel(got.Statistic, critical, 1e-6), "statistic")
 			// The tolerance allows for the table's three decimals.
-			near(t, fmt.Sprintf("P of %v at df %d", critical, row.df), got.P, p, p*0.0006)
+			assert.Check(t, scalar.EqualWithinRel(got.P, p, 0.0006), "P of %v at df %d", critical, row.df)
 			if got.DF != row.df {
 				t.Errorf("df %d, want %d", got.DF, row.df)
 			}
@@ -52,8 +54,8 @@ func TestChiSquarePublishedCases(t *testing.T) {
 			[]int64{0, 1, 1, 1, 4, 4, 6, 3}, 12, .10},
 	} {
 		got := stats.KeyCounts(row.counts)
-		near(t, row.url+": statistic", got.Statistic, row.statistic, .0051)
-		near(t, row.url+": p", got.P, row.p, .0051)
+		assert.Check(t, scalar.EqualWithinAbs(got.Statistic, row.statistic, .0051), row.url+": statistic")
+		assert.Check(t, scalar.EqualWithinAbs(got.P, row.p, .0051), row.url+": p")
 	}
 }
 
@@ -68,7 +70,7 @@ func TestChiSquareUndefined(t *testing.T) {
 	// 1e-8.
 	collision := make([]int64, 100)
 	collision[3] = 2
-	if got := stats.KeyCounts(collision); !math.IsNaN(got.P) || math.Abs(got.Statistic-198) > 1e-9 {
+	if got := stats.KeyCounts(collision); !math.IsNaN(got.P) || !scalar.EqualWithinAbs(got.Statistic, 198, 1e-9) {
 		t.Errorf("two keys on 100 partitions: %+v", got)
 	}
 	if got := stats.KeyCounts([]int64{9, 0}); !math.IsNaN(got.P) {
@@ -105,12 +107,12 @@ func TestOccupancy(t *testing.T) {
 		{100, 100, 4.232595, 4, 6}, {1000, 100, 18.761660, 19, 24},
 	} {
 		o := stats.NewOccupancy(row.keys, row.partitions)
-		near(t, fmt.Sprintf("E[max] of %d on %d", row.keys, row.partitions), o.Mean(), row.mean, 5.1e-7)
+		assert.Check(t, scalar.EqualWithinAbs(o.Mean(), row.mean, 5.1e-7), "E[max] of %d on %d", row.keys, row.partitions)
 		if median, p99 := o.Quantile(.5), o.Quantile(.99); median != row.median || p99 != row.p99 {
 			t.Errorf("%d on %d: median %d, p99 %d; want %d, %d", row.keys, row.partitions, median, p99, row.median, row.p99)
 		}
 	}
-	near(t, "P(max = 1) of 6 on 6", stats.NewOccupancy(6, 6).AtMost(1), 5./324, 1e-12)
+	assert.Check(t, scalar.EqualWithinAbs(stats.NewOccupancy(6, 6).AtMost(1), 5./324, 1e-12), "P(max = 1) of 6 on 6")
 }
 
 // The reference counts W(m, N), the placements of m keys on N partitions with at most c keys each.
@@ -125,14 +127,14 @@ func TestOccupancyMatchesExactCount(t *testing.T) {
 			for c := 0; c <= keys+1; c++ {
 				want := atMost(keys, partitions, c)
 				worst = max(worst, math.Abs(o.AtMost(c)-want))
-				near(t, fmt.Sprintf("P(max ≤ %d) of %d on %d", c, keys, partitions), o.AtMost(c), want, 1e-11)
+				assert.Check(t, scalar.EqualWithinAbs(o.AtMost(c), want, 1e-11), "P(max ≤ %d) of %d on %d", c, keys, partitions)
 			}
 		}
 	}
 	for _, row := range [][3]int{{600, 60, 20}, {600, 60, 17}, {1500, 150, 22}, {900, 3, 330}} {
 		got, want := stats.NewOccupancy(row[0], row[1]).AtMost(row[2]), atMost(row[0], row[1], row[2])
 		worst = max(worst, math.Abs(got-want))
-		near(t, fmt.Sprintf("P(max ≤ %d) of %d on %d", row[2], row[0], row[1]), got, want, 1e-11)
+		assert.Check(t, scalar.EqualWithinAbs(got, want, 1e-11), "P(max ≤ %d) of %d on %d", row[2], row[0], row[1])
 	}
 	t.Logf("largest error: %.2g", worst)
 }
@@ -198,10 +200,10 @@ func TestOccupancyIsADistribution(t *testing.T) {
 // The case of 12 country codes on 48 partitions comes from
 // https://www.michal-drozd.com/en/blog/kafka-partition-skew-contracts/.
 func TestExpectedIdle(t *testing.T) {
-	near(t, "idle", stats.ExpectedIdle(12, 48), 37.28, 0.005)
-	near(t, "idle without keys", stats.ExpectedIdle(0, 1), 1, 0)
-	near(t, "idle of one partition", stats.ExpectedIdle(1, 1), 0, 0)
-	near(t, "idle of two", stats.ExpectedIdle(2, 2), .5, 1e-15)
+	assert.Check(t, scalar.EqualWithinAbs(stats.ExpectedIdle(12, 48), 37.28, 0.005), "idle")
+	assert.Check(t, scalar.EqualWithinAbs(stats.ExpectedIdle(0, 1), 1, 0), "idle without keys")
+	assert.Check(t, scalar.EqualWithinAbs(stats.ExpectedIdle(1, 1), 0, 0), "idle of one partition")
+	assert.Check(t, scalar.EqualWithinAbs(stats.ExpectedIdle(2, 2), .5, 1e-15), "idle of two")
 }
 
 func BenchmarkOccupancy(b *testing.B) {
