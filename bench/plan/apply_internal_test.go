@@ -112,3 +112,40 @@ func TestLoadsWithoutRates(t *testing.T) {
 	assert.NilError(t, err)
 	assert.Check(t, scalar.EqualWithinAbs(burst.Share, 1, 1e-9), burst.Share) // The burst is what the router has to handle.
 }
+
+func TestExperimentOfASavedPlan(t *testing.T) {
+	a := saved(Demand{Rate: 5, ConsumerRate: 10}, 3, Proposal{Consumers: 2})
+	for _, a.Window = range []*Window{nil, {}, {Scaled: true}} {
+		c, err := a.Experiment(singly(withBurst(t)), partition.Topic{Partitions: 7})
+		assert.NilError(t, err)
+		assert.Check(t, c.Traffic.Replays() == (a.Window != nil && !a.Window.Scaled) && !c.OneWindow)
+		assert.DeepEqual(t, []int{c.Topic.Partitions, c.PartitionsToday, c.Group.Consumers}, []int{3, 0, 2})
+	}
+}
+
+func TestOtherGroupHasPlainConsumers(t *testing.T) {
+	// The plan runs at 90%, so the other group may do the same.
+	a := saved(Demand{Rate: 180, ConsumerRate: 100}, 4, Proposal{Choice: ShareGroup, Consumers: 8, Utilisation: 0.9})
+	for rate, want := range map[float64]int{200: 1, 199: 2, 50: 4, 49: 0} {
+		got, err := a.ConsumersFor(keysWith(t, 1, 1, 1, 1), partition.Topic{}, rate, 1)
+		assert.NilError(t, err)
+		assert.Equal(t, got, want)
+	}
+	loads, err := Loads(listOf(t, entry{key: keyAt(1), records: 1}).Keys, partition.Topic{Partitions: 2}, nil, placement.Records)
+	assert.NilError(t, err)
+	assert.DeepEqual(t, loads, []float64{0, 1}, rounding)
+}
+
+func TestBurstOfAPartitionIncludesSaltedKeys(t *testing.T) {
+	// In the last minute, partition 1 has 1,800 records of its own, and half of the 600 of a salted key.
+	input := byMinute(t, []float64{10, 5, 25}, []float64{10, 5, 25}, []float64{10, 30, 0})
+	p, salted := plannerOf(t, Demand{}, input), setup(2, 2, 1, route{0, []int{0, 1}})
+	assert.DeepEqual(t, p.partitionBurst(salted, 2400, 2100),
+		Burst{Share: 0.875, Partition: 1, Start: time.Unix(120, 0), Window: time.Minute, amount: 2100}, rounding)
+	assert.DeepEqual(t, []Burst{p.partitionBurst(salted, 2401, 0), p.partitionBurst(salted, 0, 2101)}, []Burst{{}, {}}, rounding)
+	for partitions, want := range map[int]time.Duration{48: time.Minute, 49: 2 * time.Minute} { // 50 records for each
+		_, burst, _, err := Bursts(input, partition.Topic{Partitions: partitions}, nil, placement.Records)
+		assert.NilError(t, err)
+		assert.Equal(t, burst.Window, want)
+	}
+}

@@ -82,3 +82,9 @@ func TestNewTopicUsesThreadsOnlyForALargeCount(t *testing.T) {
 	plain := p.newTopic(t.Context(), Partitions)
 	assert.Check(t, sizeOf(plain) == "144 / 72 × 1" && !plain.needsNoThreads, sizeOf(plain))
 }
+
+func TestNewTopicKeepsTheCeiling(t *testing.T) {
+	r := evenLoad(t, Demand{Rate: 450}).ranker
+	r.ceiling = 0.5
+	assert.Equal(t, sizeOf(r.newTopic(t.Context(), Partitions)), "12 / 12 × 1")
+}

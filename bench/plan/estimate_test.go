@@ -109,3 +109,29 @@ func TestWriteLimitCountsBytes(t *testing.T) {
 	assert.Check(t, plannerOf(t, Demand{Rate: 4001}, withLargeRecords(t)).inBytes != nil)
 	assert.Check(t, plannerOf(t, Demand{Rate: 4001, PartitionRate: perSecond(10)}, withLargeRecords(t)).inBytes == nil)
 }
+
+func TestNumberOfWindowsIsLimited(t *testing.T) {
+	input := keysWith(t, slices.Repeat([]float64{1}, 300)...)
+	for key := range int32(300) {
+		input.Trace = append(input.Trace, traffic.Row{Time: int64(key) * 60e9, Key: key, Records: 1e9})
+	}
+	p := plannerOf(t, Demand{Rate: 50}, input)
+	assert.DeepEqual(t, []int{len(p.windows), len(p.trials().windows)}, []int{256, 16})
+	assert.DeepEqual(t, p.trials().windows[0].squares, 0.0, rounding)
+}
+
+func TestWindowWithNearlyAllOfABurstIsEnough(t *testing.T) {
+	for rate, windows := range map[float64]int{19.9: 8, 19.7: 9} {
+		input := byMinute(t, append(slices.Repeat([][]float64{{30}}, 40), []float64{30, rate}, []float64{1, 20})...)
+		assert.Equal(t, len(plannerOf(t, Demand{}, input).windows), windows)
+	}
+}
+
+func TestRouterSeesRecordsOfOrdinarySize(t *testing.T) {
+	// The first key has 40% of the records.
+	for size, diverts := range map[int64]bool{79: true, 81: false} {
+		input := listOf(t, entry{keyAt(0), 4e9, size * 1e11, ""}, entry{keyAt(1), 6e9, (100 - size) * 1e11, ""})
+		p := plannerOf(t, Demand{Rate: 10_000, ConsumerRate: 20_000}, input)
+		assert.Equal(t, p.written(p.withOverflow(keyHash(4))) < 7500, diverts)
+	}
+}

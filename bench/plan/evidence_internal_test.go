@@ -2,6 +2,7 @@ package plan
 
 import (
 	"fmt"
+	"strconv"
 	"testing"
 
 	"gonum.org/v1/gonum/floats/scalar"
@@ -103,4 +104,70 @@ func TestRunsBeforeAndAfter(t *testing.T) {
 	p = withRates(t, Demand{Partitions: 1, ConsumerRate: 0.5}, 2)
 	assert.NilError(t, p.addRuns(t.Context(), e, keyHash(1), new(keyHash(1))))
 	assert.Check(t, *e.Before.Evictions > 0 && *e.After.Evictions == 0)
+}
+
+func reviewOf(t *testing.T, d Demand, input *traffic.Traffic) *Evidence {
+	t.Helper()
+	d.MaxSimulatedRecords = 1000
+	a, err := plannerOf(t, d, input).advise(t.Context(), true)
+	assert.NilError(t, err)
+	return a.Evidence
+}
+
+func TestTopicThatTheSurgeHits(t *testing.T) {
+	for d, want := range map[Demand][]int{
+		{Rate: 100, Partitions: 1, PerThread: true}:                {1, 1, 2},
+		{Rate: 100, Partitions: 2, To: 5, Choice: NoKey}:           {5, 2, 1},
+		{Rate: 300, Partitions: 2, MaxPartitions: 8}:               {2, 2, 1}, // A key is too large.
+		{Rate: 300, To: 7, Consumers: 7}:                           {7, 7, 1}, // the way out that reorders
+		{Rate: 100, Consumers: 3, To: 3, LatencyP99Seconds: 0.001}: {3, 3, 1}, // the size of plain hashing
+	} {
+		s := reviewOf(t, d, withTenants(t)).Tenants.Surge
+		assert.DeepEqual(t, []int{s.Partitions, s.Consumers, s.Threads}, want)
+	}
+}
+
+func TestRunsAreShownUnlessTheTopicIsHealthy(t *testing.T) {
+	for d, shown := range map[Demand]bool{{Rate: 79}: false, {Rate: 81}: true, {Rate: 0.5, ConsumerRate: 1}: true} { // The last needs a smaller poll.
+		d.Partitions, d.MaxPartitions = 1, 1
+		e := reviewOf(t, d, keysWith(t, 1))
+		assert.Check(t, (e.After != nil) == shown && e.Ordering.Salting == nil, d.Rate)
+	}
+}
+
+func TestOrderingHasTheRoutingsOfTheTable(t *testing.T) {
+	p := withRates(t, Demand{Partitions: 2, PerThread: true, Threads: 2}, 60, 5, 6)
+	others := func(a allocation) (list []string) {
+		pinned := remedyWith(p, Pinned, a)
+		o, err := p.startOrdering(t.Context(), pinned, []*remedy{pinned})
+		assert.NilError(t, err)
+		assert.NilError(t, o.wait())
+		for _, trade := range o.Others {
+			list = append(list, fmt.Sprintf("%s %t", trade.Choice, trade.Pins))
+		}
+		return list
+	}
+	pin := route{0, []int{1}}
+	assert.DeepEqual(t, others(setup(2, 2, 2, pin)), []string{"pinned true", "isolated false", "no-key false"})
+	for _, a := range []allocation{setup(4, 2, 2, pin), setup(2, 1, 2, pin), setup(2, 2, 3, pin)} {
+		assert.DeepEqual(t, others(a), []string{"isolated false", "no-key false"})
+	}
+}
+
+func TestOnlyRoutersOfHotKeysRunOnAFoldedTable(t *testing.T) {
+	keys := new(partition.KeyTable)
+	for i := range 100_000 {
+		_, err := keys.Add(strconv.AppendInt(nil, int64(i), 36), 1, 0, 0)
+		assert.NilError(t, err)
+	}
+	p := plannerOf(t, Demand{Rate: 10, MaxSimulatedRecords: 10}, &traffic.Traffic{Keys: keys})
+	for _, c := range []struct {
+		choice Choice
+		folded bool
+	}{{Salted, true}, {Overflow, true}, {NoKey, false}, {Salted, false}} { // The last finds the run of the one before.
+		s, err := p.simulateHotKeys(t.Context(), c.choice, keyHash(2))
+		assert.NilError(t, err)
+		_, err = s.result()
+		assert.Check(t, err == nil && (s != p.simulated[keyHash(2).id(0)]) == c.folded, c)
+	}
 }

@@ -2,7 +2,9 @@ package plan
 
 import (
 	"fmt"
+	"math"
 	"reflect"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -12,6 +14,7 @@ import (
 	"gotest.tools/v3/golden"
 
 	"github.com/keyspread/keyspread/bench"
+	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/partition"
@@ -96,11 +99,7 @@ func abridge(a *Advice) {
 
 // The other tests show that each step is right. These files show how a change affects whole answers.
 func TestWholeAdvice(t *testing.T) {
-	var weights []float64
-	for rank := range 40 {
-		weights = append(weights, 1/(float64(rank)+1.37))
-	}
-	skewed := keysWith(t, weights...) // The largest key has 19%.
+	skewed := zipfKeys(t, 40) // The largest key has 19%.
 	calm := []float64{1.1, 1.3, 0.7, 0.9, 0.5}
 	recorded := singly(byMinute(t, calm, calm, append(calm, 6.1), calm, calm, calm))
 	described := &traffic.Traffic{Users: traffic.Population{Count: 30, Top: 0.13}}
@@ -128,4 +127,86 @@ func TestWholeAdvice(t *testing.T) {
 			golden.Assert(t, name+outline(reflect.ValueOf(a), "")+"\n", name+".golden")
 		})
 	}
+}
+
+// figuresOf returns the ranking of every remedy, with all rates relative to the peak.
+func figuresOf(t *testing.T, p *planner) (text string) {
+	for _, choice := range p.choices() {
+		if c := p.cheapest(t.Context(), choice, math.Inf(1)); c != nil {
+			figures := []float64{c.utilisation, c.written, c.risk, c.cost, p.carried(c.allocation) / p.peakRate()}
+			text += fmt.Sprintf("  %-11s %-14s %s\n", choice, sizeOf(c), outline(reflect.ValueOf(figures), ""))
+		}
+	}
+	return text
+}
+
+// zipfKeys returns keys with the weights 1/1.37, 1/2.37 and so on.
+func zipfKeys(t *testing.T, keys int) *traffic.Traffic {
+	var weights []float64
+	for rank := range keys {
+		weights = append(weights, 1/(float64(rank)+1.37))
+	}
+	return keysWith(t, weights...)
+}
+
+func TestRankingUnderLimits(t *testing.T) {
+	text, input := "partitions / consumers × threads [utilisation; of the write limit; risk; cost; carried rate / peak]\n", zipfKeys(t, 25)
+	for _, d := range []Demand{
+		{Rate: 130},
+		{Rate: 130, Consumers: 1},
+		{Rate: 70, MaxConsumers: 1},
+		{Rate: 290, Consumers: 5},
+		{Rate: 290, MaxConsumers: 4, MaxPartitions: 60},
+		{Rate: 330, MaxConsumers: 4, MaxPartitions: 60},
+		{Rate: 330, MaxConsumers: 30},
+		{Rate: 410, PerThread: true, MaxThreads: 5},
+		{Rate: 410, PerThread: true, To: 5},
+		{Rate: 170, OutageSeconds: 3, DrainSeconds: 4},
+		{Rate: 4300, PerThread: true, MaxPartitions: 200},
+		{Rate: 290, PartitionRate: perSecond(83)},
+		{Rate: 290, Partitions: 1, MaxPartitions: 20, PerThread: true},
+		{Rate: 410, Partitions: 5, Consumers: 2, MaxPartitions: 40, PerThread: true, Threads: 2, MaxThreads: 3},
+		{Rate: 730, Partitions: 6, MaxPartitions: 48, PartitionRate: perSecond(83)},
+		{Rate: 290, Partitions: 6, Consumers: 2, MaxPartitions: 24, PerThread: true, Threads: 2, Base: deployedTable(Salted, 6, 0, 3)},
+	} {
+		shown := d
+		if d.Base != nil {
+			shown.Base = &Deployment{Remedy: d.Base.Remedy}
+		}
+		text += "\n" + strings.Join(strings.Fields(outline(reflect.ValueOf(shown), "")), " ") + "\n" + figuresOf(t, plannerOf(t, d, input))
+	}
+	golden.Assert(t, text, "ranking.golden")
+}
+
+// Only the ratio of the traffic to the capacity matters, also for rates far below 1/s, and in bytes.
+func TestRankingHasNoUnit(t *testing.T) {
+	described := &traffic.Traffic{Users: traffic.Population{Count: 1200, Top: 0.1}}
+	for input, d := range map[*traffic.Traffic]Demand{
+		zipfKeys(t, 230): {Partitions: 2, MaxPartitions: 24, PerThread: true, MaxThreads: 2}, described: {Partitions: 5, MaxPartitions: 5},
+	} {
+		figures := func(by placement.Weight, unit float64) string {
+			d.By, d.Rate, d.ConsumerRate = by, 370*unit, 100*unit
+			d.PartitionRate = units.Rate{PerSecond: 170 * unit, Bytes: by == placement.Bytes}
+			return figuresOf(t, plannerOf(t, d, input))
+		}
+		want := figures(placement.Records, 1)
+		assert.Equal(t, figures(placement.Bytes, 1000), want)
+		// The overflow router has a lower budget for so few records.
+		overflow := regexp.MustCompile("overflow.*")
+		assert.Equal(t, overflow.ReplaceAllString(figures(placement.Records, 1e-4), ""), overflow.ReplaceAllString(want, ""))
+	}
+}
+
+func TestDateOfATraceDoesNotMatter(t *testing.T) {
+	review := func(start time.Duration) string {
+		input := singly(byMinute(t, []float64{1, 2}, []float64{1, 2, 4}, []float64{1, 2}))
+		for i := range input.Trace {
+			input.Trace[i].Time += int64(start)
+		}
+		a, err := plannerOf(t, Demand{ConsumerRate: 3, Partitions: 4, MaxPartitions: 4, AllowReorder: true}, input).advise(t.Context(), true)
+		assert.NilError(t, err)
+		abridge(a)
+		return outline(reflect.ValueOf(a), "")
+	}
+	assert.Equal(t, review(60_000*24*time.Hour), review(0))
 }

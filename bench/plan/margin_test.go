@@ -26,3 +26,18 @@ func TestMarginOfTwoKeys(t *testing.T) {
 		assert.DeepEqual(t, []float64{consumer, written}, []float64{want, 0.6}, rounding)
 	}
 }
+
+func TestNextKeysGrowWithTheLargest(t *testing.T) {
+	// With 6/11 for the first of three keys, Zipf's law gives the others 3/11 and 2/11.
+	p := withRates(t, Demand{PartitionRate: perSecond(200)}, 40, 36, 34)
+	assumed, withLargest := p.growingKeys(setup(2, 2, 1, route{0, []int{0, 1}}))
+	consumer, written := withLargest(6.0 / 11)
+	assert.DeepEqual(t, assumed, 4.0/11, rounding)
+	assert.Check(t, scalar.EqualWithinRel(consumer, (30+30)/100.0, 1e-4), consumer)
+	assert.Check(t, scalar.EqualWithinRel(written, (30+30)/200.0, 1e-4), written)
+
+	// Records without a key shrink to what the one key leaves, and stay even.
+	_, withLargest = oneKey(t, Demand{Rate: 1}, 0.2).growingKeys(keyHash(2))
+	consumer, _ = withLargest(1)
+	assert.DeepEqual(t, consumer, 0.01, rounding)
+}

@@ -9,6 +9,7 @@ import (
 	"gotest.tools/v3/assert"
 
 	"github.com/keyspread/keyspread/bench/placement"
+	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/salting"
 )
 
@@ -74,4 +75,34 @@ func TestTraceGoesThroughTheRouter(t *testing.T) {
 		assert.Check(t, slices.Min(rates) > 3, rates)
 	}
 	assert.Equal(t, plannerOf(t, Demand{}, withBurst(t)).hasExactRates(p.withOverflow(keyHash(4))), false)
+}
+
+func TestRouterGetsSizesAndNullKeys(t *testing.T) {
+	// For two minutes, a key sends 3,000 bytes/s, and records without a key add 10.
+	input, err := traffic.FromRecords(func(yield func(traffic.Record) bool) {
+		for i := range int64(3600) {
+			yield(traffic.Record{Key: []byte("hot"), Bytes: 100, Time: time.Unix(1, i*1e9/30)})
+			if i%30 == 0 {
+				yield(traffic.Record{Bytes: 10, Time: time.Unix(1, i*1e9/30)})
+			}
+		}
+	})
+	assert.NilError(t, err)
+	p := plannerOf(t, Demand{By: placement.Bytes, ConsumerRate: 2000}, input)
+	assert.Check(t, scalar.EqualWithinRel(p.utilisation(p.withOverflow(keyHash(4))), 0.72, 0.1))
+	assert.Check(t, scalar.EqualWithinRel(p.utilisation(p.withOverflow(setup(4, 2, 1)).resized(4)), 0.38, 0.1)) // All partitions are above their budgets.
+}
+
+func TestTrialsOfOverflow(t *testing.T) {
+	// The key exceeds the budget of 72/s. A burst keeps 5 s of that budget more, averaged over a minute.
+	peaks := func(input *traffic.Traffic, renames renaming) []float64 {
+		p := plannerOf(t, Demand{}, input)
+		a := p.withOverflow(keyHash(4))
+		list := p.trials().allPeaks(a, a.eachPartition(), renames, 50)
+		return []float64{slices.Min(list), slices.Max(list)}
+	}
+	burst := byMinute(t, []float64{0, 150}, []float64{20}, []float64{20})
+	assert.DeepEqual(t, peaks(byMinute(t, []float64{0, 150}, []float64{0, 150}), anyKey), []float64{72, 72}, rounding)
+	assert.DeepEqual(t, peaks(burst, anyKey), []float64{78, 78}, rounding)
+	assert.DeepEqual(t, peaks(burst, unlistedKeys), []float64{72, 72}, rounding)
 }

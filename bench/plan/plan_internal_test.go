@@ -110,3 +110,14 @@ func TestBlockerWithdrawsEveryPlan(t *testing.T) {
 	a.AddFindings(blocker)
 	assert.DeepEqual(t, a, &Advice{Plans: []*Proposal{{Obstacle: Blocked}}, Findings: []finding.Finding{kept, blocker}}, rounding)
 }
+
+func TestClientThatIgnoresKeys(t *testing.T) {
+	topic := topicWith(t, "kafka-go")
+	a := adviceOf(t, plannerOn(t, topic, Demand{Rate: 100, Partitions: 2}, &traffic.Traffic{Users: traffic.Population{Count: 1}}))
+	assert.Check(t, a.IgnoresKeys && !a.Plans[0].KeepsOrder && a.KeyMargin == nil && a.Find(NoKey).Choice == "")
+	assert.DeepEqual(t, []float64{a.Today.Utilisation, a.UnkeyedShare, *a.Plans[0].KeysMovedShare}, []float64{0.5, 1, 0}, rounding)
+	assert.DeepEqual(t, plannerOn(t, topic, Demand{Rate: 100, Choice: NoKey}, keysWith(t, 1)).allowed(), []Choice{NoKey})
+
+	_, err := newPlanner(keysWith(t, 1), topicWith(t, "pulsar-java"), Demand{Rate: 1, ConsumerRate: 1, ConsumerClient: "java"})
+	assert.Equal(t, fieldOf(err), "client")
+}

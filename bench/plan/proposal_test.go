@@ -2,6 +2,7 @@ package plan
 
 import (
 	"bytes"
+	"cmp"
 	"testing"
 	"time"
 
@@ -89,7 +90,9 @@ func TestChurnFromTodaysRouting(t *testing.T) {
 	assert.DeepEqual(t, churn(p, p.isolate(keyHash(2), 1)), []float64{0.25, 0.15}, rounding)
 	assert.DeepEqual(t, churn(p, withoutKeys(2)), []float64{1, 1}, rounding)
 	p = withRates(t, Demand{Partitions: 2, Base: deployedTable(Pinned, 2, 1)}, 50, 30, 15, 5)
-	assert.DeepEqual(t, churn(p, keyHash(2)), []float64{0.25, 0.5}, rounding)
+	renamed := keyHash(2)
+	renamed.renamed = map[int]int{1: 0} // Another name is no move.
+	assert.DeepEqual(t, churn(p, renamed), []float64{0.25, 0.5}, rounding)
 	assert.DeepEqual(t, churn(p, p.today()), []float64{0, 0}, rounding)
 	assert.DeepEqual(t, churn(oneKey(t, Demand{Rate: 100, Partitions: 2}, 10), setup(2, 2, 1, route{0, []int{1}})),
 		[]float64{1, 1}, rounding)
@@ -131,4 +134,19 @@ func TestRoutingNeedsNoSchema(t *testing.T) {
 	key, err := routing.Table[0].Bytes()
 	assert.NilError(t, err)
 	assert.Check(t, routing.KeyEncoding == "hex" && bytes.Equal(key, keyAt(0)), routing)
+}
+
+// By default, each second of a scenario stands for a whole window.
+func TestPeakOfAScenario(t *testing.T) {
+	input := &traffic.Traffic{
+		Duration: 20 * time.Second, Rate: 10, Users: traffic.Population{Count: 5},
+		Hot: []traffic.HotKey{{Key: "bot", Rate: 30, From: 4 * time.Second, To: 8 * time.Second}},
+	}
+	for _, window := range []float64{0, 4} {
+		var a Advice
+		p := plannerOf(t, Demand{WindowSeconds: window}, input)
+		p.describeTraffic(&a)
+		assert.DeepEqual(t, []any{a.Generated.PeakSeconds, p.width}, []any{cmp.Or(window, 1), int64(cmp.Or(window, 60) * 1e9)}, rounding)
+		assert.Check(t, p.doubts() == nil)
+	}
 }

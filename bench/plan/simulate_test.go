@@ -164,3 +164,27 @@ func TestQuietKeysAndTenantsOfARoutingAreAdded(t *testing.T) {
 	assert.DeepEqual(t, []string{keys.Tenant(0), string(keys.Key(1)), keys.Tenant(2), keys.Tenant(3)},
 		[]string{"a", string(keyAt(0)), "x", "y"})
 }
+
+func TestWindowOfThreadsAndSalts(t *testing.T) {
+	// The first minute has the most records, and the second the largest key.
+	p := plannerOf(t, Demand{}, byMinute(t, []float64{0, 24, 24, 24, 24}, []float64{60}))
+	salted := route{0, []int{0, 1}}
+	for i, c := range []struct {
+		a    allocation
+		want int
+	}{
+		{setup(1, 1, 2), 1},
+		{shareGroup(1, 2), 0},
+		{allocation{partitions: 1, consumers: 1, threads: 8, keyless: true}, 0},
+		{p.withOverflow(setup(1, 1, 8)), 0},
+		{setup(2, 1, 2, salted), 0}, // 96/2 + 48/2 against 30 + 60/2
+		{setup(2, 1, 4, salted), 1},
+		{setup(6, 3, 1, route{0, []int{0, 2, 4}}), 1}, // 48 + 24 against 20 + 60
+		{setup(6, 3, 1, route{0, []int{0}}, route{1, []int{2}}), 0},
+	} {
+		assert.Check(t, p.decidingWindow(c.a) == p.windows[c.want], "case %d", i)
+	}
+	keys, _, err := p.keysOf(p.windows[0])
+	assert.NilError(t, err)
+	assert.Check(t, scalar.EqualWithinRel(float64(keys.Records(1)), 1e9/4, 1e-6)) // The counts do not depend on the rate, and so cannot overflow.
+}

@@ -75,3 +75,37 @@ func TestTenantAsTheKey(t *testing.T) {
 	assert.Check(t, r.ByUser == nil && r.ByTenant.Planned && r.ByTenant.Plan == nil && p.largestTenant().tenant == "a")
 	assert.Check(t, plannerOf(t, Demand{Rate: 1}, listOf(t, entry{keyAt(0), 9, 0, "a"}, entry{keyAt(1), 9, 0, ""})).largestTenant() == nil)
 }
+
+func TestPlanForTheOtherKey(t *testing.T) {
+	p := plannerOf(t, Demand{Partitions: 2, Choice: Salted, Base: deployedTable(Pinned, 2, 1)}, withBurst(t))
+	k, err := p.planFor(t.Context(), byMinute(t, []float64{40, 30}, []float64{40, 30}), new(Proposal))
+	assert.NilError(t, err)
+	assert.DeepEqual(t, []any{k.Keys, k.Largest.Rate, k.Plan.Choice, k.Plan.Utilisation}, []any{2, 40.0, Today, 0.4}, rounding)
+	k, err = p.planFor(t.Context(), keysWith(t, 2, 1), &Proposal{Feasible: true, Partitions: 3})
+	assert.NilError(t, err)
+	assert.DeepEqual(t, []any{k.Largest.Rate, k.Plan.Partitions}, []any{6.0, 3}, rounding)
+	p.demand.LatencyP99Seconds = 0.001
+	k, err = p.planFor(t.Context(), keysWith(t, 1), new(Proposal))
+	assert.Check(t, err == nil && k.Plan == nil)
+}
+
+func TestTenantsOfATimelineAndOfADescription(t *testing.T) {
+	p := plannerOf(t, Demand{}, bucketed(t, 60))
+	keyed, err := p.keyedByTenant(p.windows[0])
+	assert.NilError(t, err)
+	assert.Check(t, scalar.EqualWithinRel(float64(keyed.Keys.Records(0))/float64(keyed.Keys.Records(1)), 25/5, 0.01))
+
+	p = plannerOf(t, Demand{Rate: 1}, &traffic.Traffic{Users: traffic.Population{Count: 8}, Tenants: traffic.Population{Count: 2}})
+	keyed, err = p.keyedByTenant(p.windows[0])
+	assert.Check(t, err == nil && keyed.Origin.InventsKeys())
+	ordinary, err := p.tenantTraffic(p.largestTenant(), 2)
+	assert.Check(t, err == nil && ordinary.Users.Count == 8)
+	factorFor, _ := p.surgeFactors(keyHash(1), p.largestTenant())
+	assert.Check(t, scalar.EqualWithinRel(factorFor(1), 199, 0.001))
+
+	// A few records can be scaled by a factor that is not whole.
+	p = plannerOf(t, Demand{Rate: 4}, listOf(t, entry{keyAt(0), 3, 0, "a"}, entry{keyAt(1), 1, 0, "b"}))
+	surging, err := p.surgeTraffic(p.largestTenant(), 1.5, 2)
+	assert.NilError(t, err)
+	assert.DeepEqual(t, ratesIn(surging), []float64{4.5, 1}, rounding)
+}

@@ -63,3 +63,18 @@ func TestPoolsFromATimeline(t *testing.T) {
 	c = plannerOf(t, Demand{Rate: 50, Partitions: 1}, listOf(t, entry{keyAt(0), 1e6, 0, "only"})).perTenant(t.Context())
 	assert.DeepEqual(t, c.tenants.describe()[0], Pool{Partitions: 1, Quota: 80}, rounding)
 }
+
+func TestSharedPoolRoundsTheCountUp(t *testing.T) {
+	// Each key fills a partition, and 8 of them take 8. The shared pool needs one more.
+	var entries []entry
+	for key := range 8 {
+		entries = append(entries, entry{keyAt(key), 1e9, 0, "big"})
+	}
+	for today, want := range map[int]int{3: 9, 4: 12, 7: 14} {
+		p := plannerOf(t, Demand{Rate: 8 * 34, Partitions: today, MaxPartitions: want, PartitionRate: perSecond(68), ConsumerRate: 1000}, listOf(t, entries...))
+		c := p.perTenant(t.Context())
+		assert.DeepEqual(t, []any{c.partitions, len(c.tenants.pools[1].partitions), c.written}, []any{want, 8, 0.5}, rounding)
+		p.ceiling = 0.04
+		assert.Check(t, p.perTenant(t.Context()) == nil)
+	}
+}

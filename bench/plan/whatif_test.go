@@ -1,6 +1,7 @@
 package plan
 
 import (
+	"fmt"
 	"testing"
 
 	"gonum.org/v1/gonum/floats/scalar"
@@ -55,4 +56,46 @@ func TestMeasuredRateWithAnOversizedKey(t *testing.T) {
 		a := adviceOf(t, withRates(t, Demand{Partitions: partitions, MeasuredRate: true}, 250))
 		assert.Equal(t, finding.Has(a.Findings, finding.SharedLimit), warns)
 	}
+}
+
+func TestLimitThatBinds(t *testing.T) {
+	for _, c := range []struct {
+		d    Demand
+		want string
+	}{
+		{Demand{Partitions: 1, PerThread: true, MaxThreads: 2}, "max-threads: 1 / 1 × 6"},
+		{Demand{Partitions: 1, PartitionRate: perSecond(300), ConsumerRate: 1000}, "partition-rate: 1 / 1 × 1"},
+		{Demand{Partitions: 12, MaxConsumers: 1}, "max-consumers: 12 / 6 × 1"},
+		{Demand{Partitions: 1, To: 1}, "to: 12 / 6 × 1"},
+		{Demand{Partitions: 6, To: 6, Compacted: true, OutageSeconds: 1, DrainSeconds: 1}, "recovery: 6 / 6 × 1"},
+		{Demand{Partitions: 1, Compacted: true, Base: deployedTable(Pinned, 1, 0)}, "keys-must-stay: 12 / 7 × 1"},
+		// The user has asked for the partitions, or has chosen the limit that calls for them.
+		{Demand{Partitions: 1, To: 4, PerThread: true, MaxThreads: 2}, ""},
+		{Demand{Partitions: 6, OutageSeconds: 1, DrainSeconds: 1}, ""},
+		{Demand{Partitions: 1, PartitionRate: perSecond(300)}, ""},
+		{Demand{Partitions: 2, PerThread: true}, ""},
+		{Demand{PerThread: true}, ""},
+	} {
+		c.d.Rate = 450
+		got := ""
+		if b := adviceOf(t, evenLoad(t, c.d)).Binding; b != nil {
+			got = fmt.Sprintf("%s: %d / %d × %d", b.Limit, b.Plan.Partitions, b.Plan.Consumers, b.Plan.Threads)
+		}
+		assert.Equal(t, got, c.want)
+	}
+	for obstacle, binds := range map[Obstacle]bool{Overloaded: true, TooSlow: false, Contradicted: false} {
+		b, err := evenLoad(t, Demand{Rate: 50, Partitions: 1, PerThread: true}).binding(t.Context(), costing(Today, 0, obstacle))
+		assert.Check(t, err == nil && (b != nil) == binds, obstacle)
+	}
+}
+
+// The write limit calls for 8 partitions, whatever else the demand says.
+func TestCountThatAMeasuredRateJustifies(t *testing.T) {
+	for d, want := range map[Demand]int{
+		{}: 8, {Compacted: true}: 8, {Joined: true}: 8, {Choice: Today}: 8, {To: 3}: 8, {To: 20}: 20, {MaxPartitions: 3}: 2,
+	} {
+		d.Rate, d.Partitions, d.ConsumerRate, d.PartitionRate = 450, 2, 1, perSecond(100)
+		assert.Equal(t, evenLoad(t, d).justifiedCount(t.Context()), want)
+	}
+	assert.Check(t, (&Demand{MeasuredRate: true, Partitions: 1, To: 1, Choice: Partitions}).LimitsCount())
 }
