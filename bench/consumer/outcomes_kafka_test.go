@@ -29,6 +29,7 @@ import (
 
 // TestKafkaOutcomes repeats the tests of outcomes and of waiting on Apache Kafka, Postgres and Redis.
 func TestKafkaOutcomes(t *testing.T) {
+	t.Parallel()
 	kafka := servertest.SharedKafka(t)
 	for name, test := range map[string]func(*testing.T, *cluster, newHandler){
 		"finished":  testFinishedRecordsStayFinished,

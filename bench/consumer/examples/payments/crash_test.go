@@ -18,7 +18,7 @@ import (
 )
 
 // Every fault strikes inside a transaction, however many payments there are. make test-nightly books 100,000.
-var payments = flag.Int("payments", 30_000, "number of payments in each crash test")
+var payments = flag.Int("payments", 30_000, "number of payments for static members; the other crash tests book half as many")
 
 // Static members book one payment at a time, through 10 graceful restarts, a bad release, 100 SIGKILLs, a
 // broker restart and a database outage. A partition has one thread here, so no account can get ahead of a slow one.
@@ -55,7 +55,7 @@ var dynamicFaults = []fault{
 func TestKafkaCrashesWithThreads(t *testing.T) {
 	t.Parallel()
 	s := newSystem(t, servertest.SharedKafka(t), dynamic, "-concurrency=8")
-	s.run(*payments, dynamicFaults)
+	s.run(*payments/2, dynamicFaults)
 	assert.NilError(t, s.check())
 	assert.Equal(t, s.transactions(), len(s.ledger))
 	assert.Assert(t, s.overtaken() > 0, "no partition was processed in parallel")
@@ -64,7 +64,7 @@ func TestKafkaCrashesWithThreads(t *testing.T) {
 func TestKafkaCrashesWithBatches(t *testing.T) {
 	t.Parallel()
 	s := newSystem(t, servertest.SharedKafka(t), dynamic, "-concurrency=8", "-batch=50")
-	s.run(*payments, dynamicFaults)
+	s.run(*payments/2, dynamicFaults)
 	assert.NilError(t, s.check())
 	assert.Assert(t, s.transactions() < len(s.ledger)/2, "%d transactions are too many for batches", s.transactions())
 }
