@@ -313,7 +313,8 @@ func testHandlerHangs(t *testing.T, c *cluster) {
 // Redis is killed while the consumers are idle, and one of them stops during the outage.
 func testRedisOutageAndRebalances(t *testing.T, c *cluster) {
 	const partitions, step = faultPartitions, 250
-	server := servertest.NewRedis(t, "--appendonly", "yes")
+	// With everysec, Redis holds back acknowledged writes while a slow disk syncs, and the kill would lose them.
+	server := servertest.NewRedis(t, "--appendonly", "yes", "--appendfsync", "no")
 	store := newRedis(t, server.Address(), longLease)
 
 	var calls [2]atomic.Int32
