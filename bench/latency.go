@@ -2,6 +2,7 @@ package bench
 
 import (
 	"math"
+	"slices"
 	"sort"
 	"time"
 
@@ -97,9 +98,9 @@ func downsample(samples []collect.LagSample, maxPoints int) (list []SeriesPoint)
 // flatten the spikes that a reader looks for.
 func mergeSamples(samples []collect.LagSample, maxPoints int) (list []SeriesPoint) {
 	each := max(1, (len(samples)+maxPoints-1)/max(maxPoints, 1))
-	for from := 0; from < len(samples); from += each {
+	for neighbours := range slices.Chunk(samples, each) {
 		var p SeriesPoint
-		for _, s := range samples[from:min(from+each, len(samples))] {
+		for _, s := range neighbours {
 			p.Seconds = seconds(s.Time)
 			p.LagMax = max(p.LagMax, s.Peak)
 			p.LagTotal = max(p.LagTotal, s.Total)

@@ -84,8 +84,5 @@ func quantileOf(sorted []float64, q float64) float64 {
 
 // p99 returns the p99 latency in seconds, or infinity if the result has none.
 func (r *Result) p99() float64 {
-	if r.LatencyP99Seconds == nil {
-		return math.Inf(1)
-	}
-	return *r.LatencyP99Seconds
+	return *cmp.Or(r.LatencyP99Seconds, new(math.Inf(1)))
 }

@@ -1,7 +1,6 @@
 package bench
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"sync"
@@ -90,15 +89,8 @@ func watchKeys(rates *traffic.Rates, partitions int) *collect.KeyWatch {
 	n := min(collect.MaxWatchedKeys, max(minWatchedKeys, watchedCounters/partitions))
 	mean := rates.Mean()
 	var list []int32 // highest rate first
-	before := func(a, b int32) int { return cmp.Or(cmp.Compare(mean[b], mean[a]), cmp.Compare(a, b)) }
-	// There can be millions of keys. Most fail the first comparison, which is cheaper than sorting them all.
-	for k := range int32(len(mean)) {
-		if len(list) == n && before(k, list[n-1]) > 0 {
-			continue
-		}
-		at, _ := slices.BinarySearchFunc(list, k, before)
-		list = slices.Insert(list, at, k)
-		list = list[:min(len(list), n)]
+	for _, key := range traffic.Largest(n, len(mean), func(key int) float64 { return mean[key] }) {
+		list = append(list, int32(key))
 	}
 	return collect.NewKeyWatch(list)
 }

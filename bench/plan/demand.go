@@ -415,12 +415,7 @@ func ceil(x float64) int { return int(math.Ceil(min(x*(1-roundingSlack), 1<<53))
 const assumedRecordBytes = 1000
 
 // recordBytes returns the mean record size. A simulation processes records, so a rate in bytes needs some size.
-func (d *Demand) recordBytes() float64 {
-	if d.RecordBytes == 0 {
-		return assumedRecordBytes
-	}
-	return d.RecordBytes
-}
+func (d *Demand) recordBytes() float64 { return cmp.Or(d.RecordBytes, assumedRecordBytes) }
 
 // recordRate returns designRate in records per second.
 func (d *Demand) recordRate() float64 {

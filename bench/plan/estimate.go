@@ -183,8 +183,8 @@ func (t *estimate) discountRareKeys(limit float64) (sum load) {
 	var squares, variance float64
 	for _, l := range t.steady {
 		if rare(l) {
-			squares = squares + l.rate*l.rate
-			variance = variance + l.variance
+			squares += l.rate * l.rate
+			variance += l.variance
 		}
 	}
 	for key, l := range t.steady {

@@ -1,6 +1,7 @@
 package plan
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -70,10 +71,7 @@ func (p *planner) orderingSetup(proposal *remedy) allocation {
 	// exceptions. If that setup is too small even for even load, every routing is overloaded, and the comparison shows
 	// nothing. And a proposal that gives up order must be among the points, so its own size is used.
 	d := p.demand
-	start := p.unchanged(p.evenCount())
-	if d.Partitions > 0 {
-		start = p.unchanged(d.Partitions)
-	}
+	start := p.unchanged(cmp.Or(d.Partitions, p.evenCount()))
 	tooSmall := p.evenRate(start) > d.ConsumerRate || p.peakRate()/float64(start.partitions) > d.writeRate()
 	switch {
 	case proposal != nil && (p.isNew || tooSmall || proposal.choice.Reorders() && !proposal.shared):
