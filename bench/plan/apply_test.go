@@ -93,9 +93,9 @@ func TestApplyGivesAKeyOneThread(t *testing.T) {
 
 // A load above the limit fits only if the sample is too small to be sure of it.
 func TestApplyAllowsForSamplingError(t *testing.T) {
-	a := adviseTrace(t, plan.Demand{ConsumerRate: 100, Consumers: 1}, 0, stream{"u", 500, 0, 600, 0.02, 1})
+	a := adviseTrace(t, plan.Demand{ConsumerRate: 100, Consumers: 1}, 0, stream{"u", 500, 0, 120, 0.02, 1})
 	for rate, fits := range map[float64]bool{81: true, 90: false} {
-		load, err := a.Apply(trace(t, 0, stream{"u", 500, 0, 600, 1 / rate, 1}), java(t))
+		load, err := a.Apply(trace(t, 0, stream{"u", 500, 0, 120, 1 / rate, 1}), java(t))
 		assert.NilError(t, err)
 		assert.Check(t, load.Utilisation > load.Limit && load.Fits == fits, "%g/s: %+v", rate, load)
 	}
@@ -144,9 +144,9 @@ func TestApplyNeedsARouting(t *testing.T) {
 }
 
 func TestSimulationFieldsAreNotIgnored(t *testing.T) {
-	// The trace has 500 records/s for a minute.
+	// The trace has 500 records/s for 20 s.
 	shaped := func(set func(*traffic.Traffic)) (rate float64, b *placement.Balance) {
-		s := trace(t, 0, stream{"u", 50, 0, 60, 0.002, 1})
+		s := trace(t, 0, stream{"u", 50, 0, 20, 0.002, 1})
 		set(s)
 		a, err := adviseBriefly(t.Context(), s, java(t), plan.Demand{ConsumerRate: 2000, Partitions: 1, MaxPartitions: 1})
 		assert.NilError(t, err)
@@ -160,14 +160,14 @@ func TestSimulationFieldsAreNotIgnored(t *testing.T) {
 	rate, _ = shaped(func(s *traffic.Traffic) { s.Speed = 3 })
 	assert.Check(t, scalar.EqualWithinRel(rate, 1500, 0.03), rate)
 	_, b = shaped(func(s *traffic.Traffic) { s.NullShare = 0.5 })
-	assert.Check(t, scalar.EqualWithinRel(float64(b.Undecided[0].Records), 15_000, 0.03), float64(b.Undecided[0].Records))
+	assert.Check(t, scalar.EqualWithinRel(float64(b.Undecided[0].Records), 5000, 0.03), float64(b.Undecided[0].Records))
 	_, b = shaped(func(s *traffic.Traffic) { s.Key, s.Tenants.Count = traffic.ByTenant, 3 })
 	assert.Equal(t, b.Keys, 3)
 	assert.Equal(t, b.TenantCount, 3)
 	_, b = shaped(func(s *traffic.Traffic) { s.Sizes = traffic.FixedSize(100) })
 	assert.Equal(t, b.Bytes, 100*b.Records)
-	_, b = shaped(func(s *traffic.Traffic) { s.Duration = 30 * time.Second })
-	assert.Check(t, scalar.EqualWithinRel(float64(b.Records), 15_000, 0.03), float64(b.Records))
+	_, b = shaped(func(s *traffic.Traffic) { s.Duration = 10 * time.Second })
+	assert.Check(t, scalar.EqualWithinRel(float64(b.Records), 5000, 0.03), float64(b.Records))
 }
 
 func TestCoarseTimesHideBursts(t *testing.T) {

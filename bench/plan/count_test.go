@@ -239,7 +239,7 @@ func TestCountStopsAtTheCeiling(t *testing.T) {
 }
 
 func TestPlanWithGrowthIsKept(t *testing.T) {
-	input := described(t, "keys=100,top-key=3%")
+	input := described(t, "keys=40,top-key=4%")
 	d := plan.Demand{Rate: 2000, MaxPartitions: 24, ConsumerRate: 1000, PerThread: true, GrowthPerYear: 0.5, HorizonYears: 3}
 	first, err := adviseBriefly(t.Context(), input, java(t), d)
 	assert.NilError(t, err)

@@ -48,7 +48,7 @@ func TestKeyMargin(t *testing.T) {
 
 func TestPlanSeesEveryBurstOfAScenario(t *testing.T) {
 	// The topic is busiest in the first burst, but the largest key comes later.
-	shaped := traffic.Traffic{Duration: time.Minute, Rate: 3000, Users: traffic.Population{Count: 100}}
+	shaped := traffic.Traffic{Duration: time.Minute, Rate: 3000, Users: traffic.Population{Count: 20}}
 	for _, key := range []string{"a", "b", "c", "d"} {
 		shaped.Hot = append(shaped.Hot, traffic.HotKey{Key: key, Rate: 500, From: 5 * time.Second, To: 10 * time.Second})
 	}

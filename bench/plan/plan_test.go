@@ -244,7 +244,7 @@ func TestPlansMeetGoals(t *testing.T) {
 	} {
 		keys := weighted(t, records)
 		a := advise(t, keys, plan.Demand{
-			Rate: 20_000, ConsumerRate: 4000, LatencyP99Seconds: 0.05, AllowReorder: true, Choice: plan.Overflow,
+			Rate: 20_000, ConsumerRate: 4000, LatencyP99Seconds: 0.05, AllowReorder: true, Choice: plan.Overflow, MaxPartitions: 48,
 		})
 		assert.Check(t, planFor(t, a, want).Feasible, "%s: %s", want, summary(a))
 		for _, p := range a.Plans {

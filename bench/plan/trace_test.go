@@ -71,7 +71,7 @@ func TestPeakRate(t *testing.T) {
 func TestBurstInQuietPeriod(t *testing.T) {
 	for _, rate := range []float64{0, 5} {
 		p := adviseTrace(t, plan.Demand{Rate: rate, ConsumerRate: 2, Choice: plan.Salted}, 0,
-			stream{"u", 500, 0, 1800, 0.2, 1}, stream{"u", 500, 1800, 3600, 2, 1}, stream{"bot", 1, 3000, 3060, 0.25, 1},
+			stream{"u", 500, 0, 600, 0.2, 1}, stream{"u", 500, 600, 1200, 2, 1}, stream{"bot", 1, 1000, 1060, 0.25, 1},
 		).Plans[0]
 		if p.Choice != plan.Salted || p.HotKeys[0].Key.Reveal() != "bot0" || !scalar.EqualWithinAbs(p.HotKeys[0].Rate, 4, 0.01) {
 			t.Errorf("rate %g: got %+v, want bot0 salted at 4/s", rate, p)

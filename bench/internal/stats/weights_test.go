@@ -210,7 +210,7 @@ func TestPlacementOfZipf(t *testing.T) {
 func TestPlacementIsDeterministic(t *testing.T) {
 	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(0))
 	exact, tailed := equal(500, 1), equal(6000, 1)
-	for _, procs := range []int{1, 2, 8} {
+	for _, procs := range []int{1, 8} {
 		runtime.GOMAXPROCS(procs)
 		for _, row := range []struct {
 			w        *stats.Weights

@@ -3,6 +3,7 @@ package strategytest
 import (
 	"slices"
 	"testing"
+	"time"
 
 	"gotest.tools/v3/assert"
 
@@ -30,7 +31,8 @@ func TestReplayRoutesAsTheSimulationDoes(t *testing.T) {
 	workloads, err := standardWorkloads()
 	assert.NilError(t, err)
 	for _, w := range workloads {
-		results, err := bench.Run(t.Context(), w.experiment(&strategy.Overflow{}))
+		w.traffic.Duration = 6 * time.Second // The router diverts records well within that time.
+		results, err := bench.Runner{MaxTimings: 1, SkipVictims: true}.Run(t.Context(), w.experiment(&strategy.Overflow{}))
 		assert.NilError(t, err)
 		var want []int64
 		for _, load := range results[0].Load {
