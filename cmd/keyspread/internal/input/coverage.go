@@ -67,9 +67,14 @@ var decimals = regexp.MustCompile(`\.(\d+)`)
 func (t table) shares(column int) (s shareColumn, values []float64, ok bool) {
 	s.name = t.first()[column]
 	ok, s.isPercent = isShareName(s.name)
+	cellOf := func(row []string) string { return strings.TrimSpace(row[min(column, len(row)-1)]) }
+	s.signed = slices.ContainsFunc(t.rows[1:], func(row []string) bool { return strings.HasSuffix(cellOf(row), "%") })
+	if !ok && !s.signed {
+		return s, nil, false
+	}
 	s.step = 1
 	for _, row := range t.rows[1:] {
-		cell := strings.TrimSpace(row[min(column, len(row)-1)])
+		cell := cellOf(row)
 		if !isCount(cell) || strings.Count(cell, ",") == 1 {
 			cell = strings.Replace(cell, ",", ".", 1) // No share has thousands, so this is a decimal comma.
 		}
@@ -82,13 +87,12 @@ func (t table) shares(column int) (s shareColumn, values []float64, ok bool) {
 		if m := decimals.FindStringSubmatch(cell); m != nil {
 			s.step = min(s.step, math.Pow10(-len(m[1])))
 		}
-		s.signed = s.signed || strings.HasSuffix(cell, "%")
 		values = append(values, x)
 	}
 	if s.signed {
 		s.step /= 100
 	}
-	return s, values, ok || s.signed
+	return s, values, true
 }
 
 // shareColumn finds the shares of all records in the first rows: the count column itself, or a column that is

@@ -82,6 +82,9 @@ var magnitudes = map[string]float64{"": 1, "k": 1e3, "K": 1e3, "M": 1e6, "G": 1e
 // parseWeight parses a count, a share or a rate, which it converts to one per second. It reports whether the text has
 // the unit of a share or a rate.
 func parseWeight(text string) (x float64, hasUnit, ok bool) {
+	if n, ok := parseUint([]byte(text)); ok { // Most cells have only digits, and the regular expressions are slow.
+		return float64(n), false, true
+	}
 	m := weightText.FindStringSubmatch(strings.TrimSpace(text))
 	if m == nil {
 		return 0, false, false
