@@ -71,6 +71,7 @@ func (t Traffic) WithRemainder(coverage float64, sumRow int) (*Traffic, error) {
 // addRemainder adds stand-ins with so many records in all, which it divides among tenants in the proportions of parts.
 func (c *Counter) addRemainder(records float64, parts []partition.TenantLoad) error {
 	c.Include(&partition.Sampling{AtLeast: true}, false)
+	var name []byte
 	var whole int64
 	for _, part := range parts {
 		whole += part.Records
@@ -82,7 +83,7 @@ func (c *Counter) addRemainder(records float64, parts []partition.TenantLoad) er
 		for keys := min(left, int64(math.Ceil(remainderKeys*share))); keys > 0; keys-- {
 			load := partition.Extra{Records: left / keys}
 			load.Bytes = int64(math.Round(size * float64(load.Records)))
-			name := fmt.Appendf(nil, "(unlisted %d)", c.Len())
+			name = fmt.Appendf(name[:0], "(unlisted %d)", c.Len())
 			if _, err := c.Put(name, load.Records, load.Bytes, []byte(part.Tenant), load); err != nil {
 				return err
 			}

@@ -433,20 +433,20 @@ func restRowOf(keys *partition.KeyTable, f finding.Finding, e partition.KeyEncod
 	return -1
 }
 
-// OpenCoverage returns the [finding.Coverage] for which the table has a second reading, and that reading of t, which
-// has the keys of the input. The reading is nil if the coverage is settled.
-func (in *Input) OpenCoverage(t *traffic.Traffic) (f finding.Finding, other *traffic.Traffic, err error) {
-	// This stands for the unknown coverage of a list that shows nothing. It is typical of a top 20, and low enough that
-	// any advice which rests on the listed keys changes.
-	const someCoverage = 0.1
+// OpenCoverage returns the [finding.Coverage] of a table, and reports whether the table has a second reading.
+func (in *Input) OpenCoverage() (f finding.Finding, isOpen bool) {
 	f, found := finding.Find(in.Traffic.Findings, finding.Coverage)
 	if in.Assumption != nil {
 		f, found = *in.Assumption, true
 	}
-	isOpen := f.Value == 0 || f.Limit == 1 && f.Other != byUser
-	if !found || !isOpen || len(in.Profile.Sources) > 1 {
-		return f, nil, nil
-	}
-	other, err = t.WithRemainder(cmp.Or(f.Value, someCoverage), restRowOf(t.Keys, f, in.Topic.Encoding))
-	return f, other, err
+	isOpen = f.Value == 0 || f.Limit == 1 && f.Other != byUser
+	return f, found && isOpen && len(in.Profile.Sources) <= 1
+}
+
+// SecondReading adds the remainder of an open coverage to t, which has the keys of the input.
+func (in *Input) SecondReading(t *traffic.Traffic, open finding.Finding) (*traffic.Traffic, error) {
+	// This stands for the unknown coverage of a list that shows nothing. It is typical of a top 20, and low enough that
+	// any advice which rests on the listed keys changes.
+	const someCoverage = 0.1
+	return t.WithRemainder(cmp.Or(open.Value, someCoverage), restRowOf(t.Keys, open, in.Topic.Encoding))
 }

@@ -107,10 +107,8 @@ func (o *Request) adviseBothReadings(
 	isDoubt := func(f finding.Finding) bool { return f.Code == finding.Coverage }
 	listed := *o.Traffic
 	listed.Findings = slices.DeleteFunc(slices.Clone(listed.Findings), isDoubt)
-	doubt, cut, err := o.Input.OpenCoverage(&listed)
-	if err != nil {
-		return nil, err
-	} else if cut == nil {
+	doubt, isOpen := o.Input.OpenCoverage()
+	if !isOpen {
 		return advise(o.Traffic)
 	}
 	advice, err := advise(&listed)
@@ -123,6 +121,10 @@ func (o *Request) adviseBothReadings(
 	stated := o.Demand.Rate > 0
 	agree := stated && best.Feasible && best.Choice == plan.Today
 	if !agree && (stated || doubt.Value > 0) {
+		cut, err := o.Input.SecondReading(&listed, doubt)
+		if err != nil {
+			return nil, err
+		}
 		other, err := plan.Advise(ctx, cut, o.Topic, o.Demand)
 		agree = err == nil && sameAdvice(best, other.Plans[0]) // A failure of the other reading is a difference too.
 	}
