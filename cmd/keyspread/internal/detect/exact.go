@@ -40,8 +40,12 @@ func (d *Detector) Exact() (best partition.Topic, found bool) {
 			if keys == nil || hashesObjects(client) {
 				continue
 			}
+			first, rule := client.Digest(keys[0])
 			for i := range min(unseenPartitions, partition.MaxPartitions-d.highest) {
 				n := d.highest + 1 + i
+				if rule == partition.Hashed && client.Reduce(first, n) != int(d.seen[0]) {
+					continue // One hash of one key rules out nearly every count.
+				}
 				if evidence := float64(len(keys)) * math.Log(float64(n)); evidence > required && d.placesAll(client, keys, n) {
 					best, found = partition.Topic{Client: client, Encoding: encoding, Partitions: n}, true
 					required = evidence - math.Log(Alpha) // A divisor of the real count may fit too, so keep looking.
