@@ -16,7 +16,7 @@ import (
 )
 
 var (
-	histories = flag.Int("histories", 1200, "number of groups in TestGeneratedHistories")
+	histories = flag.Int("histories", 1200, "number of groups in TestGeneratedHistories; -short takes an eighth")
 	firstSeed = flag.Uint64("seed", 0, "seed of the first of those groups")
 )
 
@@ -232,8 +232,12 @@ func (r *run) judge(g *lag.Group, backlog time.Duration) string {
 // are among those, because some partitions are then committed and others are not. Each diagnosed sample also makes a pair
 // of saved tables with the first, with and without their times.
 func TestGeneratedHistories(t *testing.T) {
+	groups := *histories
+	if testing.Short() {
+		groups /= 8
+	}
 	var rich, definite, diagnoses int
-	for seed := *firstSeed; seed < *firstSeed+uint64(*histories); seed++ {
+	for seed := *firstSeed; seed < *firstSeed+uint64(groups); seed++ {
 		random := rand.New(rand.NewPCG(seed, 5))
 		r := randomModel(random).start(random)
 		h := &lag.History{Name: "g", Period: r.Period, Partitions: partitions(len(r.end), 1), Standalone: !r.Joins}
@@ -271,5 +275,5 @@ func TestGeneratedHistories(t *testing.T) {
 		}
 	}
 	t.Logf("%d diagnoses; of %d histories with enough commits and records, %d got a definite verdict", diagnoses, rich, definite)
-	assert.Check(t, rich >= *histories/4 && definite >= rich*9/10)
+	assert.Check(t, rich >= groups/4 && definite >= rich*9/10)
 }

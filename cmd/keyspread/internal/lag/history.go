@@ -220,15 +220,19 @@ type flow struct {
 }
 
 func (d *diagnosis) flow(from, to *Sample, partitions ...int) flow {
-	f := flow{span: to.Time.Sub(from.Time).Seconds()}
-	if f.span == 0 {
-		f.span = 1
-	}
+	f := flow{arrived: arrivals(from, to, partitions), span: cmp.Or(to.Time.Sub(from.Time).Seconds(), 1)}
 	for _, p := range partitions {
-		f.arrived += float64(to.End[p] - from.End[p])
 		f.processed += float64(max(0, d.position(to, p)-d.position(from, p)-d.passedOver(from, to, p)))
 	}
 	return f
+}
+
+// arrivals returns the offsets that partitions have received between two samples.
+func arrivals(from, to *Sample, partitions []int) (offsets float64) {
+	for _, p := range partitions {
+		offsets += float64(to.End[p] - from.End[p])
+	}
+	return offsets
 }
 
 func (f flow) growth() float64 { return f.arrived - f.processed }

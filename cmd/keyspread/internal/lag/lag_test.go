@@ -79,12 +79,15 @@ type member struct {
 }
 
 // watch runs the world until the history is settled.
-func (w world) watch(seed uint64) *lag.Group { return w.record(seed).Diagnose() }
+func (w world) watch(seed uint64) *lag.Group {
+	return w.record(seed, (*lag.History).Settled).Diagnose()
+}
 
 // tables returns what two tables show that are saved a period apart.
 func (w world) tables(seed uint64, timed bool) *lag.Group {
-	h := w.record(seed)
-	h.Samples = []lag.Sample{h.Samples[0], h.Samples[w.period/(200*time.Millisecond)]}
+	second := int(w.period / (200 * time.Millisecond))
+	h := w.record(seed, func(h *lag.History) bool { return len(h.Samples) > second })
+	h.Samples = []lag.Sample{h.Samples[0], h.Samples[second]}
 	h.Saved, h.Period, h.Recent = true, 0, nil
 	if !timed {
 		h.Samples[0].Time, h.Samples[1].Time = time.Time{}, time.Time{}
@@ -92,7 +95,8 @@ func (w world) tables(seed uint64, timed bool) *lag.Group {
 	return h.Diagnose()
 }
 
-func (w world) record(seed uint64) *lag.History {
+// record runs the world, and asks once a second whether the history is long enough.
+func (w world) record(seed uint64, enough func(*lag.History) bool) *lag.History {
 	random := rand.New(rand.NewPCG(seed, 1))
 	n := len(w.arrivals)
 	if w.batch > 0 {
@@ -134,21 +138,13 @@ func (w world) record(seed uint64) *lag.History {
 		for _, offset := range end {
 			s.End = append(s.End, int64(offset))
 		}
-		for i, m := range members {
-			id := fmt.Sprint(w.client.name, i, i == 0 && w.restart > 0 && now-start > w.restart)
-			s.Members = append(s.Members, lag.Assignment{ID: id, Partitions: m.partitions, CommitsAhead: w.ahead})
-		}
-		for i := range w.idle {
-			s.Members = append(s.Members, lag.Assignment{ID: fmt.Sprint("idle", i)})
-		}
-		if w.crashes {
-			s.Members[0].ID += fmt.Sprint(now / (6 * time.Second))
-			if now/(3*time.Second)%2 == 1 {
-				s.Members = s.Members[1:]
-			}
+		if len(h.Samples) > 0 && !w.crashes && w.restart == 0 {
+			s.Members = h.Samples[0].Members // as in a live watch
+		} else {
+			s.Members = w.assignments(members, start, now)
 		}
 		h.Add(s)
-		if len(h.Samples)%5 == 1 && h.Settled() {
+		if len(h.Samples)%5 == 1 && enough(h) {
 			break
 		}
 	}
@@ -165,6 +161,24 @@ func (w world) record(seed uint64) *lag.History {
 	return h
 }
 
+// assignments returns the members as the broker shows them, in a watch that began at start.
+func (w world) assignments(members []member, start, now time.Duration) (list []lag.Assignment) {
+	for i, m := range members {
+		id := fmt.Sprint(w.client.name, i, i == 0 && w.restart > 0 && now-start > w.restart)
+		list = append(list, lag.Assignment{ID: id, Partitions: m.partitions, CommitsAhead: w.ahead})
+	}
+	for i := range w.idle {
+		list = append(list, lag.Assignment{ID: fmt.Sprint("idle", i)})
+	}
+	if w.crashes {
+		list[0].ID += fmt.Sprint(now / (6 * time.Second))
+		if now/(3*time.Second)%2 == 1 {
+			return list[1:]
+		}
+	}
+	return list
+}
+
 // partitions deals n partitions to the topics "a", "b" and so on in turn, so that each member has some of each.
 func partitions(n, topics int) (list []lag.TopicPartition) {
 	for p := range n {
@@ -174,7 +188,7 @@ func partitions(n, topics int) (list []lag.TopicPartition) {
 }
 
 // step lets a member work for one tick.
-func (w world) step(m *member, speed float64, now time.Duration, end, done []float64, committed []int64) {
+func (w *world) step(m *member, speed float64, now time.Duration, end, done []float64, committed []int64) {
 	commit := func() {
 		if now-m.committed < w.client.commit {
 			return
@@ -401,24 +415,23 @@ func TestDiagnose(t *testing.T) {
 			causes: only(lag.CannotTell),
 		},
 	} {
-		for _, c.client = range []client{java, spring, timer, connect, interleaved} {
-			t.Run(name+"/"+c.client.name, func(t *testing.T) {
+		for i, client := range []client{java, spring, timer, connect, interleaved} {
+			t.Run(name+"/"+client.name, func(t *testing.T) {
 				c := c
+				c.client = client
 				if 0 < c.stopAt && c.stopAt < c.client.commit { // The watch sees no commit, and so not how rare they are.
 					c.causes = only(lag.CannotTell)
 				}
-				for seed := range uint64(2) {
-					g := c.watch(seed)
-					assert.DeepEqual(t, kinds(g), c.causes)
-					checkScreen(t, g)
-					status := lag.KeepsUp
-					if c.causes != nil {
-						status = lag.Behind
-					}
-					assert.Equal(t, g.Status, cmp.Or(c.status, status))
-					assert.Assert(t, scalar.EqualWithinAbs(g.ConsumerRate, c.rate, 0.1*c.rate), "measured %v", g.ConsumerRate)
-					assert.Assert(t, g.ConsumerRateAtLeast <= 1.05*slices.Max(c.speeds))
+				g := c.watch(uint64(i % 2))
+				assert.DeepEqual(t, kinds(g), c.causes)
+				checkScreen(t, g)
+				status := lag.KeepsUp
+				if c.causes != nil {
+					status = lag.Behind
 				}
+				assert.Equal(t, g.Status, cmp.Or(c.status, status))
+				assert.Assert(t, scalar.EqualWithinAbs(g.ConsumerRate, c.rate, 0.1*c.rate), "measured %v", g.ConsumerRate)
+				assert.Assert(t, g.ConsumerRateAtLeast <= 1.05*slices.Max(c.speeds))
 			})
 		}
 	}

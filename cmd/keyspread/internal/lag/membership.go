@@ -32,9 +32,7 @@ func (h *History) membership() membership {
 	var empty *Sample // the latest without members
 	for i := 1; i < len(h.Samples); i++ {
 		before, s := &h.Samples[i-1], &h.Samples[i]
-		changed := !slices.EqualFunc(before.Members, s.Members, func(a, b Assignment) bool {
-			return a.ID == b.ID && slices.Equal(a.Partitions, b.Partitions)
-		})
+		changed := !sameMembers(before.Members, s.Members)
 		if len(before.Members) == 0 {
 			empty = before
 		}
@@ -67,6 +65,13 @@ func (h *History) membership() membership {
 		m.calm = h.Samples
 	}
 	return m
+}
+
+func sameMembers(a, b []Assignment) bool {
+	if len(a) > 0 && len(a) == len(b) && &a[0] == &b[0] { // The samples of a stable group share one list.
+		return true
+	}
+	return slices.EqualFunc(a, b, func(a, b Assignment) bool { return a.ID == b.ID && slices.Equal(a.Partitions, b.Partitions) })
 }
 
 // newcomerLeft reports whether a newcomer left between two samples, and adds those that joined.

@@ -40,7 +40,7 @@ func (d *diagnosis) allowance(partitions []int) float64 {
 	if d.isSnapshot() {
 		return markers + minBacklog
 	}
-	rate := d.flow(d.first(), d.last(), partitions...).arrived / d.length().Seconds()
+	rate := arrivals(d.first(), d.last(), partitions) / d.length().Seconds()
 	chance := min(minBacklog, maxWaitSeconds*rate)
 	return markers + max(chance, minBacklogSeconds*rate)
 }
@@ -208,8 +208,7 @@ func (d *diagnosis) noise(t *track, commits []*Sample) float64 {
 	var most, least float64
 	for i := range d.calm {
 		if s := &d.calm[i]; s.Time.After(commits[0].Time) && s.Time.Before(commits[len(commits)-1].Time) {
-			part := d.flow(commits[0], s, t.working...)
-			ahead := part.arrived - f.arrivalRate()*part.span
+			ahead := arrivals(commits[0], s, t.working) - f.arrivalRate()*s.Time.Sub(commits[0].Time).Seconds()
 			most, least = max(most, ahead), min(least, ahead)
 		}
 	}
