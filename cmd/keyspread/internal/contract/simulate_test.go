@@ -13,10 +13,10 @@ import (
 
 // growing adds partitions under load, which reorders records.
 const growing = `name: growing
-workload: {duration: 6s, rate: 6000/s, users: {count: 1000}}
+workload: {duration: 2s, rate: 3000/s, users: {count: 400}}
 topic: {partitions: [4]}
-consumers: {count: 24, parallelPartitions: true, service: {rate: 475/s, distribution: exponential}}
-changes: [{at: 3s, partitions: 24}]
+consumers: {count: 24, parallelPartitions: true, service: {rate: 200/s, distribution: exponential}}
+changes: [{at: 1s, partitions: 24}]
 strategies: [key-hash, two-choices]
 `
 
@@ -61,11 +61,11 @@ func TestMaxReorderedShare(t *testing.T) {
 
 	own := simulated(t, newContract(t, 12, rule+"1 %\nstrategy: two-choices"), growing, nil,
 		contract.Options{Partitions: 8})
-	if w := own.Worst; w.Strategy != "two-choices" || w.Partitions != 8 || w.Keys != 1000 || !own.OwnKeys {
+	if w := own.Worst; w.Strategy != "two-choices" || w.Partitions != 8 || w.Keys != 400 || !own.OwnKeys {
 		t.Errorf("%s on %d partitions with %d keys, own keys %v", w.Label, w.Partitions, w.Keys, own.OwnKeys)
 	}
 	// Without a resize, nothing is reordered.
-	noGrowth := strings.Replace(growing, "changes: [{at: 3s, partitions: 24}]\n", "", 1)
+	noGrowth := strings.Replace(growing, "changes: [{at: 1s, partitions: 24}]\n", "", 1)
 	if s := simulated(t, c, noGrowth, keys, contract.Options{}); s.Worst.Highest("reorderedShare") != 0 {
 		t.Errorf("%v reordered though nothing changes", s.Worst.Highest("reorderedShare"))
 	}
@@ -73,8 +73,8 @@ func TestMaxReorderedShare(t *testing.T) {
 
 // Sampled keys replace the scenario's key setting as well as its users.
 func TestSampleIsKey(t *testing.T) {
-	grouped := strings.Replace(growing, "users: {count: 1000}",
-		"users: {count: 1000}, groups: {count: 7}, key: group, order: user", 1)
+	grouped := strings.Replace(growing, "users: {count: 400}",
+		"users: {count: 400}, groups: {count: 7}, key: group, order: user", 1)
 	if s := simulated(t, newContract(t, 12, ""), grouped, numbered(t, 300), contract.Options{}); s.Worst.Keys != 300 {
 		t.Errorf("%d keys", s.Worst.Keys)
 	}

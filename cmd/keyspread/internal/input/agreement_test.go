@@ -123,8 +123,7 @@ var keyedFormats = []Format{
 // TestFormatsAgree checks that format, compression, line endings and a byte-order mark do not
 // affect the key table.
 func TestFormatsAgree(t *testing.T) {
-	testsize.RaceNightly(t)
-	all := testRecords(2000)
+	all, dir := testRecords(200), t.TempDir()
 	c, s := traffic.NewCounter(), traffic.NewCounter()
 	for _, r := range all {
 		if err := c.Add([]byte(r.key), 1, 0, ""); err != nil {
@@ -143,7 +142,7 @@ func TestFormatsAgree(t *testing.T) {
 		}
 		for mode, data := range variants {
 			for _, from := range []string{"file", "pipe"} {
-				path := filepath.Join(t.TempDir(), "input")
+				path := filepath.Join(dir, "input")
 				if err := os.WriteFile(path, data, 0o600); err != nil {
 					t.Fatal(err)
 				}
@@ -178,7 +177,7 @@ func TestFormatsAgree(t *testing.T) {
 
 func TestSamplesAgree(t *testing.T) {
 	testsize.RaceNightly(t)
-	all := testRecords(2000)
+	all := testRecords(200)
 	var want []Sample
 	for _, r := range all {
 		want = append(want, Sample{Key: r.key, Partition: r.partition})

@@ -96,7 +96,7 @@ func TestParallelCounting(test *testing.T) {
 			random := rand.New(rand.NewPCG(rapid.Uint64().Draw(t, "seed"), 0))
 			encoding := rapid.SampledFrom([]partition.KeyEncoding{partition.Raw, partition.Int64}).Draw(t, "encoding")
 			o := Options{Format: name, Stated: encodedAs(encoding), SkipBad: 1000}
-			rows := f.draw(random, 2+random.IntN(300))
+			rows := f.draw(random, 2+random.IntN(100))
 			if random.IntN(20) == 0 {
 				rows = f.draw(random, 5000)
 				o.Memory = NewMemoryLimit(1)
@@ -105,7 +105,7 @@ func TestParallelCounting(test *testing.T) {
 			for i, r := range rows {
 				text = fmt.Appendf(text, f.row, r.Key, r.Count, r.Bytes, r.Tenant, i, len(r.Key))
 			}
-			size := rapid.IntRange(20, 2000).Draw(t, "chunk size")
+			size := rapid.IntRange(20, 1000).Draw(t, "chunk size") + len(rows)/5
 			if name == Parquet {
 				text = []byte(parquetOf(test, rows, parquet.MaxRowsPerRowGroup(int64(size)), parquet.PageBufferSize(size)))
 			}

@@ -8,8 +8,6 @@ import (
 	"testing/iotest"
 
 	"github.com/google/go-cmp/cmp"
-
-	"github.com/keyspread/keyspread/bench/testsize"
 )
 
 // kcatOutput has partition, offset, key and size. Its keys are numeric, so detection must use the
@@ -232,16 +230,17 @@ func TestParseFormat(t *testing.T) {
 
 // TestLongJSON reads objects at the size limit and one byte over it.
 func TestLongJSON(t *testing.T) {
-	testsize.Sequential(t)
+	defer func(limit int) { maxLine = limit }(maxLine)
+	maxLine = 1 << 20
 	for _, over := range []int{0, 1} {
 		object := `{"key":"a","x":"` + strings.Repeat("x", maxLine-len(`{"key":"a","x":""}`)+over) + `"}`
 		table, _, err := loadKeys(strings.NewReader(object+"\n"+`{"key":"b"}`), "x", Options{})
-		if over == 0 && (err != nil || table.Len() != 2) || over == 1 && (err == nil || !strings.Contains(err.Error(), "longer than 16 MiB")) {
+		if over == 0 && (err != nil || table.Len() != 2) || over == 1 && (err == nil || !strings.Contains(err.Error(), "longer than 1 MiB")) {
 			t.Errorf("%d bytes: %.200v", len(object), err)
 		}
 	}
 	endless := io.MultiReader(strings.NewReader(`{"key":"`), neverEnding('x'))
-	if _, _, err := loadKeys(endless, "x", Options{}); err == nil || !strings.Contains(err.Error(), "longer than 16 MiB") {
+	if _, _, err := loadKeys(endless, "x", Options{}); err == nil || !strings.Contains(err.Error(), "longer than 1 MiB") {
 		t.Errorf("endless string: %.200v", err)
 	}
 }

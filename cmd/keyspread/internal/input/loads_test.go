@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"runtime"
 	"slices"
 	"strings"
 	"testing"
@@ -181,9 +182,10 @@ func TestReadLoadsErrors(t *testing.T) {
 			}
 		})
 	}
+	runtime.GC() // The limit would otherwise grow by the garbage of earlier tests.
 	endless := io.MultiReader(strings.NewReader(`{"partitions":[{"partition":"`), neverEnding('x'))
 	if _, _, _, err := keysOrLoads(endless, "x",
-		Options{Format: LogDirs, Memory: NewMemoryLimit(8 << 20)}); !errors.Is(err, ErrMemory) {
+		Options{Format: LogDirs, Memory: NewMemoryLimit(1 << 20)}); !errors.Is(err, ErrMemory) {
 		t.Errorf("endless string: %.200v", err)
 	}
 }

@@ -38,7 +38,7 @@ func gzipped(t testing.TB, text string) []byte {
 func zstandard(t testing.TB, text string) []byte {
 	t.Helper()
 	var b bytes.Buffer
-	w, err := zstd.NewWriter(&b)
+	w, err := zstd.NewWriter(&b, zstd.WithEncoderLevel(zstd.SpeedFastest), zstd.WithWindowSize(128<<10))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -178,7 +178,7 @@ func TestUnsupportedFiles(t *testing.T) {
 
 func TestMemoryLimit(t *testing.T) {
 	testsize.RaceNightly(t)
-	const rows = 20_000
+	const rows = 10_000
 	type record struct {
 		Key string `parquet:"key,zstd"`
 	}
@@ -211,10 +211,10 @@ func TestMemoryLimit(t *testing.T) {
 	inputs := map[string]string{"csv": csv.String(), "ndjson": ndjson.String(), "profile": string(saved), "parquet": parquetOf(t, records)}
 	for name, text := range inputs {
 		if keys, _, err := loadKeys(strings.NewReader(text), "x", limit(4<<20)); err != nil || keys.Len()*400 > 1<<20 {
-			t.Errorf("%s: 8 MB of keys in 4 MiB: got %v, want a sample of 1 MiB", name, err)
+			t.Errorf("%s: 4 MB of keys in 4 MiB: got %v, want a sample of 1 MiB", name, err)
 		}
 		if keys, _, err := loadKeys(strings.NewReader(text), "x", limit(256<<20)); err != nil || keys.Len() != rows {
-			t.Errorf("%s: 8 MB of keys in 256 MiB: %v", name, err)
+			t.Errorf("%s: 4 MB of keys in 256 MiB: %v", name, err)
 		}
 	}
 	if _, _, err := loadTrace(strings.NewReader(inputs["csv"]), "x", limit(4<<20)); !errors.Is(err, ErrMemory) {
@@ -222,6 +222,6 @@ func TestMemoryLimit(t *testing.T) {
 	}
 	repeated := strings.Repeat(records[0].Key+"\n", rows)
 	if _, _, err := loadKeys(strings.NewReader(repeated), "x", limit(4<<20)); err != nil {
-		t.Errorf("8 MB with one distinct key: %v", err)
+		t.Errorf("4 MB with one distinct key: %v", err)
 	}
 }

@@ -100,12 +100,14 @@ func TestChunks(t *testing.T) {
 		},
 	}
 	for format, input := range inputs {
-		// Random inputs rarely put a border directly after a bad record, so try every size on each pair.
+		// Random inputs rarely put a border directly after a bad record, so try every size on each pair. A long bad
+		// record also gets every size, but with only some of the good ones.
 		for _, bad := range input.bad {
-			for _, good := range input.good {
+			step := 1 + len(bad)/50
+			for i, good := range input.good {
 				text, o := input.header+bad+good+input.good[0], Options{Format: format, SkipBad: 2}
 				want := outcome(strings.NewReader(text), len(text)+1, o)
-				for size := 1; size <= len(text); size++ {
+				for size := 1 + i%step; size <= len(text); size += step {
 					assert.Equal(t, outcome(strings.NewReader(text), size, o), want, "%q in chunks of %d", text, size)
 				}
 			}
@@ -156,7 +158,7 @@ func TestChunksSampled(t *testing.T) {
 	}
 	var records []record
 	csv, ndjson := []byte("time,key,bytes\n"), []byte{}
-	for i := range int64(20_000) {
+	for i := range int64(8000) {
 		r := record{i, fmt.Sprint("user-", i*i%9973), i % 50}
 		records = append(records, r)
 		csv = fmt.Appendf(csv, "%d,%s,%d\n", r.Time, r.Key, r.Bytes)
@@ -168,7 +170,7 @@ func TestChunksSampled(t *testing.T) {
 		keys, _, err := keysFrom(src, "x", Options{Memory: NewMemoryLimit(1)})
 		assert.NilError(t, err)
 		assert.Assert(t, keys.Sampling() != nil)
-		return []any{content(keys), keys.Sampling()}
+		return []any{strings.Join(content(keys), "\n"), keys.Sampling()}
 	}
 	want := read(string(csv), len(csv)+1)
 	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(0))

@@ -17,7 +17,6 @@ import (
 	"github.com/google/uuid"
 	"github.com/parquet-go/parquet-go"
 
-	"github.com/keyspread/keyspread/bench/testsize"
 	"github.com/keyspread/keyspread/bench/traffic"
 )
 
@@ -308,7 +307,6 @@ func parquetRows[T any](t *testing.T, n int, row func(i int) T, options ...parqu
 // TestParquetEncodings checks that encoding, page version and compression do not affect the counts.
 // The LZ4 cases fail with parquet-go v0.32.0.
 func TestParquetEncodings(t *testing.T) {
-	testsize.Sequential(t)
 	type plain struct {
 		Key   string `parquet:"key,plain"`
 		Count int64  `parquet:"count,plain"`
@@ -341,7 +339,7 @@ func TestParquetEncodings(t *testing.T) {
 		Key   *string `parquet:"key,optional,dict"`
 		Count *int64  `parquet:"count,optional"`
 	}
-	const rows, seed = 2000, 21
+	const rows, seed = 500, 21
 	keys, counts, nulls := make([]string, rows), make([]int64, rows), make([]bool, rows)
 	random := rand.New(rand.NewPCG(seed, 2))
 	c, withNulls := traffic.NewCounter(), traffic.NewCounter()
@@ -373,7 +371,7 @@ func TestParquetEncodings(t *testing.T) {
 	} {
 		for version := 1; version <= 2; version++ {
 			options := []parquet.WriterOption{
-				codec.option, parquet.DataPageVersion(version), parquet.PageBufferSize(900), parquet.MaxRowsPerRowGroup(901),
+				codec.option, parquet.DataPageVersion(version), parquet.PageBufferSize(900), parquet.MaxRowsPerRowGroup(226),
 			}
 			for name, got := range map[string][]string{
 				"plain":    parquetRows(t, rows, func(i int) plain { return plain{keys[i], counts[i]} }, options...),

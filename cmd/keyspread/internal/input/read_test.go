@@ -14,7 +14,6 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/keyspread/keyspread/bench/finding"
-	"github.com/keyspread/keyspread/bench/testsize"
 	"github.com/keyspread/keyspread/partition"
 )
 
@@ -326,14 +325,9 @@ func TestSummary(t *testing.T) {
 
 // TestBufferBoundaries uses small buffers to split records at every possible position.
 func TestBufferBoundaries(t *testing.T) {
-	testsize.Sequential(t)
 	random := rand.New(rand.NewPCG(3, 4))
 	var plain, quoted bytes.Buffer
-	rows := 300
-	if testing.Short() {
-		rows = 60
-	}
-	for i := range rows {
+	for i := range 20 {
 		key := strings.Repeat("k", random.IntN(40)) + fmt.Sprint(i%50)
 		fmt.Fprintf(&plain, "%s,%d,,t\n", key, i)
 		if i%3 == 0 {

@@ -17,8 +17,8 @@ import (
 
 // maxLine is the maximum length of a line or multi-line record, in bytes. Without a limit, a file that has no line
 // feeds would be buffered whole. The value is that of the largest key that a profile can hold, and far above the 1 MiB
-// that a broker accepts by default (message.max.bytes).
-const maxLine = profile.MaxKeySize
+// that a broker accepts by default (message.max.bytes). Tests lower it.
+var maxLine = profile.MaxKeySize
 
 // bufferSize is the initial buffer size in bytes. The buffer grows to fit long lines.
 const bufferSize = 256 << 10

@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"reflect"
 	"strings"
 	"testing"
 	"time"
@@ -63,14 +64,17 @@ func loadEveryWay(t *testing.T, record func(i int) Record, stated Settings) map[
 		"file": func() io.Reader { return strings.NewReader(file.String()) },
 		"scan": func() io.Reader { return topic },
 	} {
-		in, err := Load(open(), "x", Options{})
+		in, err := Load(open(), "x", Options{Times: Rows})
 		assert.NilError(t, err)
 		saved, err := in.Profile.File(0)
 		assert.NilError(t, err)
 		text, err := json.Marshal(saved)
 		assert.NilError(t, err)
-		inputs[name], err = Load(open(), "x", Options{Stated: stated, Times: Rows})
-		assert.NilError(t, err)
+		inputs[name] = in
+		if !reflect.ValueOf(stated).IsZero() {
+			inputs[name], err = Load(open(), "x", Options{Stated: stated, Times: Rows})
+			assert.NilError(t, err)
+		}
 		inputs["profile of a "+name], err = Load(bytes.NewReader(text), "x", Options{Stated: stated})
 		assert.NilError(t, err)
 	}

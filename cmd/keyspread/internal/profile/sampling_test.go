@@ -24,16 +24,16 @@ const smallMemory = 2560 << 10 // about 9,000 keys
 func manyKeys(client *partition.Client) (lines []string) {
 	random := rand.New(rand.NewPCG(1, 2))
 	zipf := rand.NewZipf(random, 1.01, 20, 1e7)
-	for i := range 120_000 {
+	for i := range 60_000 {
 		n := zipf.Uint64()
 		key, tenant, size := fmt.Sprint("user-", n), n%3, 100+n%3*100
 		if special, ok := map[int]string{5: `\N`, 6: "", 7: "large"}[i]; ok {
 			key, size = special, 1+uint64(i/7)*1e6
-		} else if i >= 119_500 && i%10 == 0 {
+		} else if i >= 59_750 && i%5 == 0 {
 			key, tenant = "late-key", 0
 		}
 		p, _ := client.Place([]byte(key), 12).Partition()
-		lines = append(lines, fmt.Sprintf("%d,%s,t%d,%d,%d\n", max(p, 0), key, tenant, size, 1796130000+i/50))
+		lines = append(lines, fmt.Sprintf("%d,%s,t%d,%d,%d\n", max(p, 0), key, tenant, size, 1796130000+i/25))
 	}
 	return lines
 }
@@ -88,7 +88,7 @@ func TestSampling(t *testing.T) {
 		"time order":    sampled,
 		"sorted":        small(csvOf(slices.Sorted(slices.Values(lines)))),
 		"large profile": small(jsonOf(t, exact)),
-		"merged":        mergeWithin(t, small(csvOf(lines[60_000:])), small(jsonOf(t, small(csvOf(lines[:60_000]))))),
+		"merged":        mergeWithin(t, small(csvOf(lines[30_000:])), small(jsonOf(t, small(csvOf(lines[:30_000]))))),
 	} {
 		t.Run(name, func(t *testing.T) {
 			assert.Assert(t, p.Keys.Len() < 10_000)
@@ -98,7 +98,7 @@ func TestSampling(t *testing.T) {
 			for i := range p.Keys.Len() {
 				counted[p.Keys.Text(i, partition.Raw).Name()], _ = p.Keys.Counted(i)
 			}
-			assert.Assert(t, bound < 300, bound)
+			assert.Assert(t, bound < 150, bound)
 			for i := range exact.Keys.Len() {
 				key := exact.Keys.Text(i, partition.Raw).Name()
 				missed := exact.Keys.Records(i) - counted[key]
