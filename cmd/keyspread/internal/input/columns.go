@@ -1,10 +1,10 @@
 package input
 
 import (
-	"bytes"
 	"cmp"
 	"errors"
 	"fmt"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -68,9 +68,8 @@ func (in *collector) ignoreStalePartitions(header []string) {
 	// For example, --key region asks what would happen with another key. No client explains today's partitions from
 	// that key, so the column would cause a false blocker about a custom partitioner.
 	c := &in.Columns
-	_, hasPartition := c.find(header, partitionRole)
-	replacesKey := c.Key != "" && columnName([]byte(c.Key)) != keyColumn && findColumn(header, keyColumn) >= 0
-	if hasPartition && c.Partition == "" && in.onSample == nil && (replacesKey || c.keyParts(header) != nil) {
+	replacesKey := c.Key != "" && columnName(c.Key) != keyColumn && findColumn(header, keyColumn) >= 0
+	if c.has(header, partitionRole) && c.Partition == "" && in.onSample == nil && (replacesKey || c.keyParts(header) != nil) {
 		c.Partition = noColumn
 	}
 }
@@ -95,16 +94,17 @@ func (c Columns) roles() (list []role) {
 // named returns the role that the user gave to a normalised column name, or unused.
 func (c *Columns) named(name string) role {
 	for _, r := range c.roles() {
-		if columnName([]byte(*c.field(r))) == name {
+		if columnName(*c.field(r)) == name {
 			return r
 		}
 	}
 	return unused
 }
 
-// role returns the role of a normalised column name. The rank orders the standard time names: if a
+// role returns the role of a column name. The rank orders the standard time names: if a
 // header has several, the one with the lowest rank is used.
 func (c *Columns) role(name string) (r role, rank int) {
+	name = columnName(name)
 	// The user's choice comes first. With --key tenant, the column named tenant is the key and nothing else.
 	if r := c.named(name); r != unused {
 		return r, 0
@@ -117,10 +117,8 @@ func (c *Columns) role(name string) (r role, rank int) {
 	if c.Partition == "" && slices.Contains(partitionNames, name) {
 		return partitionRole, 0
 	}
-	for rank, standard := range timeNames {
-		if standard == name && c.Time == "" {
-			return timeRole, rank
-		}
+	if rank := slices.Index(timeNames[:], name); rank >= 0 && c.Time == "" {
+		return timeRole, rank
 	}
 	return unused, 0
 }
@@ -132,8 +130,7 @@ func ParseColumns(text string) (Columns, error) {
 	for rest := text; ; {
 		word, after, ok := strings.Cut(rest, "=")
 		if !ok || strings.Contains(word, ",") {
-			return Columns{}, fmt.Errorf("%s: want ROLE=NAME[,ROLE=NAME…], as in count=events,time=created_at",
-				quote([]byte(rest)))
+			return Columns{}, fmt.Errorf("%s: want ROLE=NAME[,ROLE=NAME…], as in count=events,time=created_at", quote(rest))
 		}
 		name, more, err := cutName(after)
 		if err == nil {
@@ -160,30 +157,25 @@ func cutName(text string) (name, rest string, err error) {
 	inside, end := unquote([]byte(text))
 	if end == 0 || end < len(text) && text[end] != ',' {
 		return "", "", fmt.Errorf(`%s: want a name in double quotes, as in count="events, total"; double any inner quote`,
-			quote([]byte(text)))
+			quote(text))
 	}
 	return string(inside), text[end:], nil
 }
 
 func (c *Columns) set(word, name string) error {
-	for r := keyRole; r <= timeRole; r++ {
-		if roleNames[r] != columnName([]byte(word)) {
-			continue
-		}
-		switch {
-		case r == keyRole || r == tenantRole:
-			return fmt.Errorf("the %s has its own flag; use --%[1]s %s", roleNames[r], ShellQuote(cmp.Or(name, "NAME")))
-		case strings.TrimSpace(name) == "":
-			return fmt.Errorf("%s= needs a column name, as in %[1]s=events", roleNames[r])
-		case *c.field(r) != "":
-			return fmt.Errorf("%s is given twice, as %s and %s: give it once", roleNames[r], quote([]byte(*c.field(r))),
-				quote([]byte(name)))
-		}
-		*c.field(r) = strings.TrimSpace(name)
-		return nil
+	r := role(max(0, slices.Index(roleNames[:], columnName(word))))
+	switch {
+	case r == unused:
+		return fmt.Errorf("%s is not a column role: want count, bytes, time or partition before the =", quote(word))
+	case r == keyRole || r == tenantRole:
+		return fmt.Errorf("the %s has its own flag; use --%[1]s %s", roleNames[r], ShellQuote(cmp.Or(name, "NAME")))
+	case strings.TrimSpace(name) == "":
+		return fmt.Errorf("%s= needs a column name, as in %[1]s=events", roleNames[r])
+	case *c.field(r) != "":
+		return fmt.Errorf("%s is given twice, as %s and %s: give it once", roleNames[r], quote(*c.field(r)), quote(name))
 	}
-	return fmt.Errorf("%s is not a column role: want count, bytes, time or partition before the =",
-		quote([]byte(word)))
+	*c.field(r) = strings.TrimSpace(name)
+	return nil
 }
 
 // check returns an error if a position is invalid or a column has two roles.
@@ -193,8 +185,8 @@ func (c Columns) check() error {
 		if name == "0" {
 			return fmt.Errorf("the %s is column 0, but positions start at 1", roleNames[r])
 		}
-		if first := c.named(columnName([]byte(name))); first != r {
-			return fmt.Errorf("column %s is given for %s and for %s: a column can have only one role", quote([]byte(name)),
+		if first := c.named(columnName(name)); first != r {
+			return fmt.Errorf("column %s is given for %s and for %s: a column can have only one role", quote(name),
 				roleNames[first], roleNames[r])
 		}
 	}
@@ -226,10 +218,8 @@ func (o Options) Check() error {
 	if !o.Columns.isSet() {
 		return nil
 	}
-	if o.Format != Auto && o.Format != "" {
-		if f, err := formatNamed(o.Format); err == nil && !f.columns {
-			return errors.New(o.Columns.noColumns(string(f.name)))
-		}
+	if f, err := formatNamed(o.Format); err == nil && !f.columns {
+		return errors.New(o.Columns.noColumns(string(f.name)))
 	}
 	return o.Columns.check()
 }
@@ -269,9 +259,7 @@ const (
 const headerlessWidth = 4
 
 // columnName normalises a column name for comparison.
-func columnName(text []byte) string {
-	return strings.ToLower(string(bytes.TrimSpace(text)))
-}
+func columnName(name string) string { return strings.ToLower(strings.TrimSpace(name)) }
 
 // roleOrder is the order in which fields are parsed and described.
 var roleOrder = []role{keyRole, countRole, bytesRole, tenantRole, timeRole, partitionRole}
@@ -291,12 +279,12 @@ func newColumnIndex(roles ...role) (c columnIndex) {
 func (c Columns) index(header []string, withTime bool) (columnIndex, *ReadError) {
 	index, timeRank := newColumnIndex(), c.timeRank(header)
 	for i, name := range header {
-		r, rank := c.role(columnName([]byte(name)))
+		r, rank := c.role(name)
 		if r == unused || r == timeRole && (!withTime || rank != timeRank) {
 			continue
 		}
 		if index[r] >= 0 {
-			return index, &ReadError{Problem: "duplicate column " + quote([]byte(name)), Fix: "rename one of them"}
+			return index, &ReadError{Problem: "duplicate column " + quote(name), Fix: "rename one of them"}
 		}
 		index[r] = i
 	}
@@ -313,7 +301,7 @@ func (c Columns) index(header []string, withTime bool) (columnIndex, *ReadError)
 func (c Columns) timeRank(header []string) int {
 	lowest := len(timeNames)
 	for _, name := range header {
-		if r, rank := c.role(columnName([]byte(name))); r == timeRole {
+		if r, rank := c.role(name); r == timeRole {
 			lowest = min(lowest, rank)
 		}
 	}
@@ -328,7 +316,7 @@ func (in *collector) describe(index columnIndex, header []string) string {
 	var names []string
 	for _, r := range roleOrder {
 		name := roleNames[r]
-		if given := []byte(*in.Columns.field(r)); len(given) > 0 && columnName(given) != name {
+		if given := *in.Columns.field(r); given != "" && columnName(given) != name {
 			name = quote(given) + " as " + name
 		}
 		if index[r] >= 0 {
@@ -347,10 +335,10 @@ func (in *collector) describe(index columnIndex, header []string) string {
 			continue
 		}
 		if s := in.reading.shares; s.perRecord > 0 && s.name == name {
-			text += ", " + quote([]byte(name)) + " as share"
+			text += ", " + quote(name) + " as share"
 			continue
 		}
-		if r, rank := in.Columns.role(columnName([]byte(name))); r == timeRole && rank == 0 {
+		if r, rank := in.Columns.role(name); r == timeRole && rank == 0 {
 			continue // Many commands ignore times, so do not report the column.
 		}
 		unused = append(unused, name)
@@ -371,7 +359,7 @@ func quoteList(names []string, shown int) string {
 			list = append(list, fmt.Sprintf("and %d more", len(names)-shown))
 			break
 		}
-		list = append(list, quote([]byte(name)))
+		list = append(list, quote(name))
 	}
 	return strings.Join(list, ", ")
 }
@@ -392,7 +380,7 @@ const shownColumns = 40
 // missing returns an error if the user named a column that a header does not have.
 func (c Columns) missing(header []string) *ReadError {
 	for _, r := range c.roles() {
-		if _, ok := c.find(header, r); !ok {
+		if !c.has(header, r) {
 			return c.missingColumnError(r, header)
 		}
 	}
@@ -407,7 +395,7 @@ func (c Columns) missingColumnError(r role, header []string) *ReadError {
 		name = missingPart(header, name)
 	}
 	return &ReadError{
-		Field: "header", Problem: fmt.Sprintf("no column is named %s, the columns are %s", quote([]byte(name)),
+		Field: "header", Problem: fmt.Sprintf("no column is named %s, the columns are %s", quote(name),
 			quoteList(header, shownColumns)),
 		Fix: fmt.Sprintf("choose the %s column, as in %s", roleNames[r], c.suggest(header, r)),
 	}
@@ -422,10 +410,7 @@ func (c Columns) noKeyError(header []string) *ReadError {
 
 // noPairError reports that the key or partition column is missing where both are required.
 func (c Columns) noPairError(header []string) *ReadError {
-	missing := slices.DeleteFunc([]role{keyRole, partitionRole}, func(r role) bool {
-		_, ok := c.find(header, r)
-		return ok
-	})
+	missing := slices.DeleteFunc([]role{keyRole, partitionRole}, func(r role) bool { return c.has(header, r) })
 	return &ReadError{
 		Field: "header", Problem: "both a key and a partition column are needed, but the columns are " + quoteList(header,
 			shownColumns),
@@ -437,26 +422,26 @@ func (c Columns) noPairError(header []string) *ReadError {
 func (c Columns) suggest(header []string, roles ...role) string {
 	for _, r := range roles {
 		name := c.likely(header, r)
-		if name == "" {
-			name, _ = c.find(header, r) // Fall back to the standard name.
+		if i := c.find(header, r); name == "" && i >= 0 {
+			name = header[i] // Fall back to the standard name.
 		}
 		*c.field(r) = cmp.Or(name, "NAME")
 	}
 	return c.flags()
 }
 
-// find returns the name of the first column in header that has the wanted role.
-func (c Columns) find(header []string, want role) (name string, ok bool) {
+// find returns the index of the first column in header that has the wanted role, or -1.
+func (c Columns) find(header []string, want role) int {
 	if parts := c.keyParts(header); want == keyRole && parts != nil {
-		return header[parts[0]], true
+		return parts[0]
 	}
-	for _, name := range header {
-		if r, _ := c.role(columnName([]byte(name))); r == want {
-			return name, true
-		}
-	}
-	return "", false
+	return slices.IndexFunc(header, func(name string) bool {
+		r, _ := c.role(name)
+		return r == want
+	})
 }
+
+func (c Columns) has(header []string, r role) bool { return c.find(header, r) >= 0 }
 
 // likely guesses the column for a role from its name. It returns "" if no name fits.
 func (c Columns) likely(header []string, r role) string {
@@ -474,10 +459,10 @@ func (c Columns) likely(header []string, r role) string {
 	}[r]
 	for _, fit := range fits {
 		for _, name := range header {
-			plain := columnName([]byte(name))
+			plain := columnName(name)
 			role, _ := c.role(plain)
 			// A name that quote would escape or shorten could not be pasted into a command.
-			if role == unused && plain != "" && quote([]byte(name)) == `"`+name+`"` && fit(plain) {
+			if role == unused && plain != "" && quote(name) == `"`+name+`"` && fit(plain) {
 				return strings.TrimSpace(name)
 			}
 		}
@@ -485,12 +470,11 @@ func (c Columns) likely(header []string, r role) string {
 	return ""
 }
 
+var plainWord = regexp.MustCompile(`^[\w=,.:/+@%-]+$`)
+
 // ShellQuote quotes a word for a POSIX shell if necessary.
 func ShellQuote(word string) string {
-	plain := func(c rune) bool {
-		return c >= 'a' && c <= 'z' || c >= 'A' && c <= 'Z' || c >= '0' && c <= '9' || strings.ContainsRune("_-=,.:/+@%", c)
-	}
-	if word != "" && strings.TrimFunc(word, plain) == "" {
+	if plainWord.MatchString(word) {
 		return word
 	}
 	return "'" + strings.ReplaceAll(word, "'", `'\''`) + "'"

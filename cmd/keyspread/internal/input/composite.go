@@ -40,7 +40,7 @@ func findColumn(header []string, name string) int {
 	if n := columnNumber(name); n > 0 && n <= len(header) && !strings.Contains(name, "+") {
 		return n - 1
 	}
-	return slices.IndexFunc(header, func(h string) bool { return columnName([]byte(h)) == columnName([]byte(name)) })
+	return slices.IndexFunc(header, func(h string) bool { return columnName(h) == columnName(name) })
 }
 
 // A compositeKey collects the parts of one row's key. A reader reads each part as if it were the whole key.

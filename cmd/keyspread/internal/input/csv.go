@@ -65,11 +65,7 @@ func sniffCSV(s sample) (reason string, ok bool) {
 // is a table. Otherwise it uses the given separator, because a line such as a|7 may be a single key.
 func (s sample) tableOr(separator byte) table {
 	t, ok := s.table()
-	if !ok {
-		return s.split(separator)
-	}
-	if _, named := t.keyName(s.names); named && t.hasHeader() || s.names.isSet() ||
-		excelSeparator.Match(s.text) {
+	if ok && (s.names.isSet() || excelSeparator.Match(s.text) || t.hasHeader() && t.findKey(s.names) >= 0) {
 		return t
 	}
 	return s.split(separator)
@@ -79,8 +75,8 @@ func (s sample) tableOr(separator byte) table {
 // that they are reported as errors instead of making the whole input look like bare keys.
 func sniffDelimited(s sample, separator byte) (reason string, ok bool) {
 	t := s.split(separator)
-	if name, ok := t.keyName(s.names); ok {
-		return "because the first line names a column " + quote([]byte(name)), true
+	if key := t.findKey(s.names); key >= 0 {
+		return "because the first line names a column " + quote(t.first()[key]), true
 	}
 	if s.names.isSet() || len(t.first()) < 2 {
 		return "", false
@@ -90,12 +86,7 @@ func sniffDelimited(s sample, separator byte) (reason string, ok bool) {
 	if isTraceRow(t.first()) {
 		fits, reason = isTraceRow, "because the lines start with a time"
 	}
-	bad := 0
-	for _, row := range t.rows {
-		if len(row) != len(t.first()) || !fits(row) {
-			bad++
-		}
-	}
+	bad := countFunc(t.rows, func(row []string) bool { return len(row) != len(t.first()) || !fits(row) })
 	if bad*rowsPerOutlier > len(t.rows) {
 		return "", false
 	}
@@ -119,7 +110,7 @@ type tableReader struct {
 	columns  columnIndex
 	roles    []role // those that have a column
 	keyParts []int  // columns of a composite key
-	offset   int    // 1 + the column of the offsets, or 0
+	offset   int    // the column of the offsets, or -1
 	topic    int    // likewise for the topics
 	width    int    // fields per record
 }
@@ -137,19 +128,19 @@ func readDelimited(src *source, in *collector) error {
 	if in.reason == "" && t.separator != separator {
 		found := t.separator
 		if t = s.split(separator); len(t.first()) == 1 {
-			problem := fmt.Sprintf("separated by %ss, not by %ss", separatorName(found), separatorName(separator))
+			problem := fmt.Sprintf("separated by %ss, not by %ss", separatorNames[found], separatorNames[separator])
 			return src.sampleError(s.errorAt(s.firstLine(), problem, "remove --input-format"))
 		}
 	}
 	// A .csv or .tsv extension does not prove that a single unquoted column holds keys, so check the content.
-	if _, named := in.Columns.find(t.first(), keyRole); in.reason != "" && len(t.first()) == 1 && !named &&
+	if in.reason != "" && len(t.first()) == 1 && !in.Columns.has(t.first(), keyRole) &&
 		!in.Columns.isSet() && s.text[0] != '"' {
 		if readErr := s.checkKeys(); readErr != nil {
 			return src.sampleError(readErr)
 		}
 	}
 	src.skipExcelSeparator()
-	d := &tableReader{in: in, sample: t}
+	d := &tableReader{in: in, sample: t, offset: -1, topic: -1}
 	if err := d.readHeader(src); err != nil {
 		return err
 	}
@@ -232,8 +223,7 @@ func (d *tableReader) addBatch(src *source, b *tableBatch) error {
 func (d *tableReader) start(first *csvRecord, line int) error {
 	in := d.in
 	d.width = len(first.fields)
-	readErr := d.findColumns(first.texts())
-	if readErr != nil {
+	if readErr := d.findColumns(first.texts()); readErr != nil {
 		readErr.Name, readErr.Line = d.in.name, line
 		return readErr
 	}
@@ -261,19 +251,17 @@ func (d *tableReader) findColumns(header []string) (readErr *ReadError) {
 	isData := in.Columns.byPosition() && !t.hasHeader()
 	if isData {
 		header = columnNumbers(len(header))
-	}
-	in.Columns = in.Columns.resolve(header)
-	in.ignoreStalePartitions(header)
-	if isData {
 		// The methods of a table expect a header, so the numbers of the columns serve as one.
 		t.rows = slices.Concat([][]string{header}, t.rows)
 	}
+	in.Columns = in.Columns.resolve(header)
+	in.ignoreStalePartitions(header)
 	// The first row may be data, and the sample can end within a very long header.
-	if _, named := t.keyName(in.Columns); named && slices.Equal(t.first(), header) {
+	if t.findKey(in.Columns) >= 0 && slices.Equal(t.first(), header) {
 		in.infer(t)
 	}
-	_, hasKey := in.Columns.find(header, keyRole)
-	if _, ok := in.Columns.find(header, partitionRole); in.onSample != nil && !(ok && hasKey) {
+	hasKey := in.Columns.has(header, keyRole)
+	if in.onSample != nil && !(hasKey && in.Columns.has(header, partitionRole)) {
 		return cmp.Or(in.Columns.missing(header), in.Columns.noPairError(header))
 	}
 	if !hasKey && !isData {
@@ -284,7 +272,7 @@ func (d *tableReader) findColumns(header []string) (readErr *ReadError) {
 	}
 	in.header = !isData
 	if in.Columns.named(topicMember) == unused {
-		d.topic = 1 + findColumn(header, topicMember)
+		d.topic = findColumn(header, topicMember)
 	}
 	if d.width > maxFields {
 		return &ReadError{
@@ -295,7 +283,7 @@ func (d *tableReader) findColumns(header []string) (readErr *ReadError) {
 		return readErr
 	}
 	d.keyParts = in.Columns.keyParts(header)
-	d.offset = 1 + findColumn(header, offsetColumn)
+	d.offset = findColumn(header, offsetColumn)
 	// A file that is written as "120, user-7" has a space before every key. The space changes the hash, but trimming it
 	// would be wrong if the producer really sends it. So the keys stay as they are, with a warning.
 	padded := func(cell string) bool { return cell != strings.TrimSpace(cell) }
@@ -352,12 +340,12 @@ func (d *tableReader) setRow(b *batch, r *row, record *csvRecord) *ReadError {
 	}
 	// The topic and the offset have no role in the counts. They only show whether the export is complete and from one
 	// topic.
-	if d.topic > 0 {
-		text, _ := record.field(d.topic - 1)
+	if d.topic >= 0 {
+		text, _ := record.field(d.topic)
 		b.noteTopic(text)
 	}
-	if d.offset > 0 {
-		text, _ := record.field(d.offset - 1)
+	if d.offset >= 0 {
+		text, _ := record.field(d.offset)
 		r.setOffset(text)
 	}
 	if d.keyParts != nil {
@@ -403,10 +391,10 @@ func (d *tableReader) widthError(record *csvRecord) *ReadError {
 	}
 	var fix []string
 	if len(record.fields) > d.width {
-		fix = append(fix, "put a field that contains a "+separatorName(d.sample.separator)+" in double quotes")
+		fix = append(fix, "put a field that contains a "+separatorNames[d.sample.separator]+" in double quotes")
 	}
 	if d.in.guessed && !d.in.header {
-		fix = append(fix, "read whole lines as keys with --input-format keys")
+		fix = append(fix, wholeLinesFix)
 	}
 	line, _, _ := bytes.Cut(record.raw, newlineByte)
 	return &ReadError{
@@ -418,16 +406,4 @@ func (d *tableReader) widthError(record *csvRecord) *ReadError {
 	}
 }
 
-func separatorName(separator byte) string {
-	switch separator {
-	case '\t':
-		return "tab"
-	case '|':
-		return "vertical bar"
-	case ' ':
-		return "space"
-	case ';':
-		return "semicolon"
-	}
-	return "comma"
-}
+var separatorNames = map[byte]string{',': "comma", '\t': "tab", '|': "vertical bar", ' ': "space", ';': "semicolon"}

@@ -110,7 +110,7 @@ func readTopicsDescribe(src *source, in *collector) error {
 		if got, want := len(topics[topic]), counts[topic]; got != want {
 			return &ReadError{
 				Name: src.name, Fix: unfilteredFix,
-				Problem: fmt.Sprintf("topic %s has %d of its %d partitions", quote([]byte(topic)), got, want),
+				Problem: fmt.Sprintf("topic %s has %d of its %d partitions", quote(topic), got, want),
 			}
 		}
 	}

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"strconv"
 	"strings"
-	"unicode/utf8"
 )
 
 // A ReadError describes invalid input, with its position and a suggested fix.
@@ -56,19 +55,12 @@ const shownRunes = 60
 // quote shortens, escapes and quotes untrusted text for a message.
 //
 // A key can hold any bytes, including escape sequences that a terminal would obey.
-func quote(text []byte) string {
-	end := 0
-	for range shownRunes {
-		if end == len(text) {
-			break
-		}
-		_, size := utf8.DecodeRune(text[end:])
-		end += size
+func quote[T string | []byte](text T) string {
+	shown := fmt.Sprintf("%.*s", shownRunes, text)
+	if len(shown) < len(text) {
+		shown += "…"
 	}
-	if end == len(text) {
-		return strconv.Quote(string(text))
-	}
-	return strconv.Quote(string(text[:end]) + "…")
+	return strconv.Quote(shown)
 }
 
 func displayName(name string) string {
@@ -96,6 +88,6 @@ func (e *ReadError) at(line, part []byte) *ReadError {
 
 // escaped is like quote without the quotation marks.
 func escaped(text string) string {
-	q := quote([]byte(text))
+	q := quote(text)
 	return q[1 : len(q)-1]
 }

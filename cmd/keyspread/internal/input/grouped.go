@@ -62,7 +62,7 @@ var (
 
 func meaningOf(name string) meaning {
 	switch letters := strings.Join(words(strings.ReplaceAll(name, "%", "pct")), ""); {
-	case countName.MatchString(letters) || unnamedAggregate.MatchString(columnName([]byte(name))):
+	case countName.MatchString(letters) || unnamedAggregate.MatchString(columnName(name)):
 		return recordCount
 	case proportionName.MatchString(letters):
 		return proportion
@@ -99,7 +99,7 @@ func (t table) read(c Columns) reading {
 	// Sort the columns without a role into periods, possible counts and the rest. One column of exact times is enough
 	// to show that the rows may be single records.
 	for i, name := range header {
-		role, _ := c.role(columnName([]byte(name)))
+		role, _ := c.role(name)
 		isFree := role == unused && !slices.Contains(c.keyParts(header), i) && findColumn(header, name) == i
 		switch isTime := role == timeRole || t.mostCells(i, looksLikeTime); {
 		case isTime && (isFree || role == timeRole) && !t.isBucket(i):
@@ -114,9 +114,8 @@ func (t table) read(c Columns) reading {
 			others = append(others, i)
 		}
 	}
-	_, keyed := c.find(header, keyRole)
-	_, counted := c.find(header, countRole)
-	seeksCount := !counted && c.Count == ""
+	keyed := c.has(header, keyRole)
+	seeksCount := !c.has(header, countRole) && c.Count == ""
 	// No name suggests a count, but the structure does, as in hour,key,size. pandas writes that header for
 	// groupby().size(). The sample is too short to be sure, so isRegular checks the whole table later.
 	if last := t.measurePerPeriod(c); seeksCount && numbers == nil && !perRecordTimes && last >= 0 {
@@ -138,12 +137,12 @@ func (t table) read(c Columns) reading {
 		}
 		others = append(others, slices.DeleteFunc(numbers, func(i int) bool { return i == count })...)
 	}
-	name, counted := r.find(header, countRole)
-	if !counted || r.doubted {
+	count := r.find(header, countRole)
+	if count < 0 || r.doubted {
 		return r
 	}
+	name := header[count]
 	isProportion := meaningOf(name) == proportion || hasWord(name, proportionWords) // The user can select any name.
-	count := slices.Index(header, name)
 	r.scale = scaleFor(t.column(count)[1:], isProportion)
 	r.shares = t.shareColumn(count, r.scale)
 	hasUnit := t.mostCells(count, isRate)
@@ -154,7 +153,7 @@ func (t table) read(c Columns) reading {
 	})
 	// The table has counts, so its other columns are what it was grouped by. A role is inferred only if exactly one
 	// column is left for it.
-	if _, timed := c.find(header, timeRole); !timed && c.Time == "" && len(times) == 1 {
+	if !c.has(header, timeRole) && c.Time == "" && len(times) == 1 {
 		r.Time = header[times[0]]
 		r.inferredTime = true
 	}
@@ -179,7 +178,7 @@ func (t table) measurePerPeriod(c Columns) int {
 	for i := range last {
 		hasPeriod = hasPeriod || t.mostCells(i, looksLikeTime) && t.isBucket(i)
 	}
-	role, _ := c.role(columnName([]byte(header[last])))
+	role, _ := c.role(header[last])
 	if !hasPeriod || role != unused && role != bytesRole || c.Bytes != "" ||
 		!t.mostCells(last, numeric.MatchString) || !t.isUnique(func(i int) bool { return i != last && t.canGroupBy(c, i) }) {
 		return -1
@@ -219,7 +218,7 @@ func (t table) mostCells(column int, f func(cell string) bool) bool {
 	cells := slices.DeleteFunc(t.column(column)[1:], func(cell string) bool {
 		return cell == "" || cell == nullText || cell == "null"
 	})
-	return len(slices.DeleteFunc(slices.Clone(cells), f))*rowsPerOutlier < len(cells)
+	return (len(cells)-countFunc(cells, f))*rowsPerOutlier < len(cells)
 }
 
 // repeats reports whether the values of a column occur at least twice on average.
@@ -239,26 +238,21 @@ func (t table) isBucket(column int) bool {
 // rows unique whether or not they are groups.
 func (t table) canGroupBy(c Columns, column int) bool {
 	header := t.first()
-	role, _ := c.role(columnName([]byte(header[column])))
+	role, _ := c.role(header[column])
 	return role == keyRole || role == tenantRole || slices.Contains(c.keyParts(header), column) ||
 		t.repeats(column) || t.mostCells(column, looksLikeTime)
 }
 
 // isUnique reports whether no two rows agree in the selected columns, as in the result of GROUP BY.
 func (t table) isUnique(selected func(column int) bool) bool {
-	var columns []int
+	groups := make([]string, len(t.rows)-1)
 	for column := range t.first() {
-		if selected(column) {
-			columns = append(columns, column)
+		if !selected(column) {
+			continue
 		}
-	}
-	var groups []string
-	for _, row := range t.rows[1:] {
-		var cells []string
-		for _, column := range columns {
-			cells = append(cells, row[min(column, len(row)-1)]) // A short row is an error later.
+		for i, row := range t.rows[1:] {
+			groups[i] += row[min(column, len(row)-1)] + "\x00" // A short row is an error later.
 		}
-		groups = append(groups, strings.Join(cells, "\x00"))
 	}
 	return distinct(groups) == len(groups)
 }
@@ -294,8 +288,7 @@ func (in *collector) infer(t table) {
 	}
 	in.reading = t.read(in.Columns)
 	in.Columns = in.reading.Columns
-	_, timed := in.Columns.find(t.first(), timeRole)
-	in.reading.hasTimes = timed || in.Columns.Time != ""
+	in.reading.hasTimes = in.Columns.has(t.first(), timeRole) || in.Columns.Time != ""
 	// Rates and shares give the proportions of the keys, but the number of records is made up; see scaleFor.
 	if in.reading.scale > 0 {
 		in.Columns.Bytes = noColumn // Without a number of records, their size is unknown.

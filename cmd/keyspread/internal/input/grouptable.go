@@ -121,12 +121,7 @@ func readGroups(src *source, in *collector) error {
 
 // isChatter reports whether a line is something else that the terminal showed, and no row or part of one.
 func (r *groupReader) isChatter(fields []string) bool {
-	numbers := 0
-	for _, field := range fields {
-		if isInteger([]byte(field)) {
-			numbers++
-		}
-	}
+	numbers := countFunc(fields, func(field string) bool { return isInteger([]byte(field)) })
 	if r.columns == nil {
 		return numbers < 2 // A row has at least a partition and an offset. Here, its header would have been cut off.
 	}
@@ -192,7 +187,7 @@ func (r *groupReader) row(line string, fields []string) (readErr *ReadError) {
 		g.addMember(l.member, cells["HOST"], cells["CLIENT-ID"])
 	}
 	if cut {
-		r.damaged(r.src, fmt.Sprintf("the row %s is incomplete", quote([]byte(strings.Join(fields, " ")))))
+		r.damaged(r.src, fmt.Sprintf("the row %s is incomplete", quote(strings.Join(fields, " "))))
 	}
 	if cells["PARTITION"] == "" {
 		return nil // This row is a group member with no assigned partitions.
@@ -204,7 +199,7 @@ func (r *groupReader) row(line string, fields []string) (readErr *ReadError) {
 	}
 	for name, q := range map[string]*int64{"CURRENT-OFFSET": &l.committed, "LOG-START-OFFSET": &l.start} {
 		if offset, ok := parseUint([]byte(cells[name])); ok {
-			*q = int64(offset)
+			*q = offset
 		}
 	}
 	if text := cells["LOG-END-OFFSET"]; text != "" {

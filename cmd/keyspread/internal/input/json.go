@@ -80,7 +80,7 @@ func (s sample) firstObject() (has func(name string) bool) {
 	// The first object can be longer than the sample. The members up to that point still identify the format.
 	valid := err == nil || err == io.ErrUnexpectedEOF && !s.whole
 	return func(name string) bool {
-		matches := func(m jsonMember) bool { return columnName(m.name) == columnName([]byte(name)) }
+		matches := func(m jsonMember) bool { return columnName(string(m.name)) == columnName(name) }
 		return valid && slices.ContainsFunc(scanner.members, matches)
 	}
 }
@@ -352,7 +352,7 @@ func (b *jsonBatch) findLayout() jsonLayout {
 	l := jsonLayout{index: newColumnIndex(), topic: -1, offset: -1, duplicate: -1}
 	for i, m := range b.members {
 		if i == len(b.roles) || b.roles[i].name != string(m.name) {
-			r, rank := b.columns.role(columnName(m.name))
+			r, rank := b.columns.role(string(m.name))
 			b.roles = append(b.roles[:i], memberRole{string(m.name), r, rank})
 		}
 		r, rank := b.roles[i].role, b.roles[i].rank
@@ -482,7 +482,7 @@ func (b *jsonBatch) setMember(r *row, column role, m *jsonMember) *ReadError {
 
 func (b *jsonBatch) missingKey(object []byte) *ReadError {
 	names, members := *b.columns, b.members
-	key := quote([]byte(cmp.Or(missingPart(jsonNames(members), names.Key), keyColumn)))
+	key := quote(cmp.Or(missingPart(jsonNames(members), names.Key), keyColumn))
 	fix := "write " + key + ":null for the null key"
 	names.Key = ""
 	if b.format == NDJSON && names.likely(jsonNames(members), keyRole) != "" {

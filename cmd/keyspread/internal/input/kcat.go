@@ -39,7 +39,7 @@ func sniffKcatPK(s sample) (reason string, ok bool) {
 func (in *collector) parseKcatPK(line []byte, r *row) (bool, *ReadError) {
 	digits, key := cutNumber(line)
 	if len(key) == 0 || key[0] != ' ' {
-		return false, &ReadError{Column: 1, Problem: "want a partition, a space and a key", Fix: kcatFix}
+		return false, &ReadError{Column: 1, Problem: "want a partition, a space and a key", Fix: wholeLinesFix}
 	}
 	if readErr := r.setPartition(line, digits); readErr != nil {
 		return false, readErr
@@ -93,7 +93,7 @@ func cutKcatPOKS(line []byte) (p kcatPOKS, readErr *ReadError) {
 	offsetText, rest, ok := bytes.Cut(rest, tabByte)
 	last := bytes.LastIndexByte(rest, '\t')
 	if !ok || last < 0 {
-		return p, &ReadError{Column: 1, Problem: "want partition, offset, key and size, separated by tabs", Fix: kcatFix}
+		return p, &ReadError{Column: 1, Problem: "want partition, offset, key and size, separated by tabs", Fix: wholeLinesFix}
 	}
 	p.partition, p.key = partition, rest[:last]
 	if _, readErr := parsePartition(partition); readErr != nil {
@@ -169,7 +169,7 @@ func kcatKeyName(separator string) string { return string(KcatKey) + separator }
 
 var tabByte = []byte{'\t'}
 
-const kcatFix = "read whole lines as keys with --input-format keys"
+const wholeLinesFix = "read whole lines as keys with --input-format keys"
 
 // readKcat reads rows and warns about empty keys, which may be null keys.
 func readKcat(src *source, in *collector, parse lineParser) error {
@@ -236,7 +236,7 @@ func (in *collector) parseUniq(line []byte, r *row) (bool, *ReadError) {
 	if len(digits) == 0 || len(key) == 0 || key[0] != ' ' {
 		return false, &ReadError{
 			Column: offset(line, text) + 1, Problem: "want a count, a space and a key",
-			Fix: "read whole lines as keys with --input-format keys",
+			Fix: wholeLinesFix,
 		}
 	}
 	count, readErr := parseCount(digits, countColumn, "records")

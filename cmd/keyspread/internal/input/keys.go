@@ -119,32 +119,17 @@ func isToolMessage(line []byte) bool {
 
 // hasControl reports whether text has a control character that text files do not use.
 func hasControl(text []byte) bool {
-	return slices.ContainsFunc(text, func(c byte) bool {
-		return c < ' ' &&
-			!strings.ContainsRune("\t\n\r\a\x1b", rune(c))
-	})
+	return slices.ContainsFunc(text, func(c byte) bool { return c < ' ' && strings.IndexByte("\t\n\r\a\x1b", c) < 0 })
 }
 
 // find returns the first line that matches, if at least the given percentage of the
 // non-empty lines do.
-func (s sample) find(percent int, match func(line []byte) bool) (first []byte) {
-	lines, matches := 0, 0
-	for line := range s.lines() {
-		if len(line) == 0 {
-			continue
-		}
-		lines++
-		if match(line) {
-			matches++
-			if first == nil {
-				first = line
-			}
-		}
-	}
-	if matches*100 < lines*percent {
+func (s sample) find(percent int, match func(line []byte) bool) []byte {
+	lines := slices.DeleteFunc(slices.Collect(s.lines()), func(line []byte) bool { return len(line) == 0 })
+	if matches := countFunc(lines, match); matches == 0 || matches*100 < len(lines)*percent {
 		return nil
 	}
-	return first
+	return lines[slices.IndexFunc(lines, match)]
 }
 
 // errorAt returns an error about a line of the sample, without the input's name.
@@ -163,7 +148,7 @@ func (s sample) checkText() *ReadError {
 	t, _ := s.table()
 	// Binary data, such as a log segment, would give random keys. A header with a key column shows that the file is a
 	// table, whatever its fields contain.
-	if _, named := s.names.find(t.first(), keyRole); !named {
+	if !s.names.has(t.first(), keyRole) {
 		if line := s.find(someLines, hasControl); line != nil {
 			return s.errorAt(line, "this is binary data", "export the keys as text, for example with kcat -C -e -J")
 		}

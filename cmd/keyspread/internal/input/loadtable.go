@@ -34,10 +34,15 @@ type loadColumns struct {
 }
 
 func findLoadColumns(t table, names Columns) (c loadColumns, ok bool) {
-	header, names, isData := t.header(names)
+	header, isData := t.first(), names.byPosition() && !t.hasHeader()
+	if isData {
+		header = columnNumbers(len(header))
+	} else {
+		names = names.resolve(header)
+	}
 	withRole := func(r role, fallback int) int {
-		if name, ok := names.find(header, r); ok {
-			return slices.Index(header, name)
+		if i := names.find(header, r); i >= 0 {
+			return i
 		}
 		return fallback
 	}
@@ -66,9 +71,8 @@ func findLoadColumns(t table, names Columns) (c loadColumns, ok bool) {
 	}
 	// A table with a key column has more to offer, and is read as CSV. Without this format, partition,count would have
 	// its partition numbers taken for keys and hashed again.
-	hasKey := withRole(keyRole, -1) >= 0
 	hasLoad := max(c.count, c.bytes, c.lag, c.end) >= 0
-	return c, !hasKey && names.missing(header) == nil && c.partition >= 0 && hasLoad
+	return c, !names.has(header, keyRole) && names.missing(header) == nil && c.partition >= 0 && hasLoad
 }
 
 func readLoadTable(src *source, in *collector) error {

@@ -386,7 +386,7 @@ type parquetColumn struct {
 
 // newParquetColumn checks that a column can be read in its role.
 func newParquetColumn(c *parquet.Column, r role) (*parquetColumn, *ReadError) {
-	column := &parquetColumn{name: columnName([]byte(c.Name())), role: r}
+	column := &parquetColumn{name: columnName(c.Name()), role: r}
 	if r == timeRole {
 		return column.initTime(c)
 	}

@@ -66,7 +66,7 @@ func (s sample) table() (table, bool) {
 		if (separator == '|' || separator == ' ') && slices.ContainsFunc(t.first(), padded) {
 			continue
 		}
-		_, named := s.names.find(t.first(), keyRole)
+		named := s.names.has(t.first(), keyRole)
 		// A header with a key column is proof enough, except with spaces: "key" can be a word in any sentence.
 		if named && separator != ' ' || t.mostRows(func(row []string) bool { return len(row) == len(t.first()) }) {
 			return t, true
@@ -84,13 +84,18 @@ func (t table) first() []string {
 
 // mostRows reports whether f is true for at least 90% of the rows after the first.
 func (t table) mostRows(f func(row []string) bool) bool {
-	failed := 0
-	for _, row := range t.rows[1:] {
-		if !f(row) {
-			failed++
+	failed := len(t.rows[1:]) - countFunc(t.rows[1:], f)
+	return failed*rowsPerOutlier < len(t.rows)
+}
+
+// countFunc returns the number of elements that satisfy f.
+func countFunc[T any](list []T, f func(T) bool) (n int) {
+	for _, v := range list {
+		if f(v) {
+			n++
 		}
 	}
-	return failed*rowsPerOutlier < len(t.rows)
+	return n
 }
 
 func (t table) column(i int) (cells []string) {
@@ -106,8 +111,13 @@ func distinct(cells []string) int { return len(slices.Compact(slices.Sorted(slic
 
 func isNumberOrTime(cell string) bool {
 	_, err := strconv.ParseFloat(strings.TrimSpace(cell), 64)
+	return err == nil || isWeight(cell) || isDateTime([]byte(cell))
+}
+
+// isWeight matches a whole number, a rate or a share.
+func isWeight(cell string) bool {
 	_, hasUnit, _ := parseWeight(cell)
-	return err == nil || hasUnit || isCount(cell) || isDateTime([]byte(cell))
+	return hasUnit || isCount(cell)
 }
 
 // hasHeader guesses whether the first row names the columns. A header contains no number or time,
@@ -119,7 +129,7 @@ func (t table) hasHeader() bool {
 		return false
 	}
 	for i, cell := range t.first() {
-		name := columnName([]byte(cell))
+		name := columnName(cell)
 		if r, _ := new(Columns).role(name); r != unused || name == "id" || strings.HasSuffix(name, "_id") {
 			return true
 		}
@@ -129,15 +139,6 @@ func (t table) hasHeader() bool {
 		}
 	}
 	return false
-}
-
-// header returns the column names, and c with its positions replaced by those names. If
-// c has only positions and the first row is data, the names are "1", "2" and so on.
-func (t table) header(c Columns) (names []string, resolved Columns, isData bool) {
-	if !c.byPosition() || t.hasHeader() {
-		return t.first(), c.resolve(t.first()), false
-	}
-	return columnNumbers(len(t.first())), c, true
 }
 
 func columnNumbers(n int) (names []string) {
@@ -162,24 +163,20 @@ func (t table) suggestColumns() string {
 	c := Columns{Key: strconv.Itoa(key + 1)}
 	// Distinct keys that are followed by whole numbers, rates or shares look like key,count. The fix must then name the count too, or
 	// each key would count once.
-	isWeight := func(cell string) bool {
-		_, hasUnit, _ := parseWeight(cell)
-		return hasUnit || isCount(cell)
-	}
 	if len(t.first()) == 2 && key == 0 && every(t.column(1), isWeight) && distinct(t.column(0)) == len(t.rows) {
 		c.Count = "2"
 	}
-	return fmt.Sprintf("%s if the first key is %s", c.flags(), quote([]byte(t.first()[key])))
+	return fmt.Sprintf("%s if the first key is %s", c.flags(), quote(t.first()[key]))
 }
 
 // minRows is the fewest rows from which a heuristic concludes that keys do or do not repeat. With a lower value, a
 // short list that someone has typed would be doubted by chance.
 const minRows = 20
 
-// keyName returns the name of the key column in the header, which may be inferred.
-func (t table) keyName(c Columns) (name string, ok bool) {
-	if name, ok = c.find(t.first(), keyRole); ok || !t.hasHeader() {
-		return name, ok
+// findKey returns the index of the key column in the header, which may be inferred, or -1.
+func (t table) findKey(c Columns) int {
+	if key := c.find(t.first(), keyRole); key >= 0 || !t.hasHeader() {
+		return key
 	}
 	return t.read(c).find(t.first(), keyRole)
 }
