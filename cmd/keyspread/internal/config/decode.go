@@ -97,7 +97,7 @@ func (d *Document) decode(n *Node, path string, v reflect.Value) error {
 
 // valueError adds the position of n to a parse error.
 func (d *Document) valueError(n *Node, path string, err error) error {
-	if p := (*Problem)(nil); errors.As(err, &p) {
+	if p, ok := errors.AsType[*Problem](err); ok {
 		return d.errorAtNode(n, path, p.Text, p.Fix)
 	}
 	if e, ok := errors.AsType[*finding.FieldError](err); ok {

@@ -55,9 +55,9 @@ const maxErrors = 10
 
 // Add appends an [*Error] or [Errors]. It ignores nil and other error types.
 func (e *Errors) Add(err error) {
-	if several := (Errors)(nil); errors.As(err, &several) {
+	if several, ok := errors.AsType[Errors](err); ok {
 		*e = append(*e, several...)
-	} else if one := (*Error)(nil); errors.As(err, &one) {
+	} else if one, ok := errors.AsType[*Error](err); ok {
 		*e = append(*e, one)
 	}
 }

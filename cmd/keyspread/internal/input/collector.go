@@ -89,9 +89,7 @@ func newCollector(name string, o Options) *collector {
 }
 
 // keepKeys counts the keys as they are, whatever encoding is stated.
-func (in *collector) keepKeys() {
-	in.encoding = partition.Raw
-}
+func (in *collector) keepKeys() { in.encoding = partition.Raw }
 
 func (in *collector) note(line string) {
 	if in.Note != nil {
@@ -182,9 +180,10 @@ func (in *collector) add(r *row, key []byte, hint traffic.Hint) *ReadError {
 	return nil
 }
 
+const rowBytes = 32 // the size of a traffic.Row
+
 // noteTime adds a row to the timeline, and to the trace at a time in nanoseconds.
 func (in *collector) noteTime(key int, at int64, r *row) {
-	const rowBytes = 32 // the size of a traffic.Row
 	if r.counted {
 		// The SQL query in the guide on inputs counts by minute, and a plan should keep those minutes for up to a week.
 		// A profile keeps wider buckets, so that merging the parts of an input gives the same profile as reading all of

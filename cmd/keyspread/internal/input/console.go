@@ -75,11 +75,12 @@ func (l *consoleLine) split(line, separator []byte) {
 			continue
 		}
 		l.labelled++
-		if label == "Partition:" {
+		switch label {
+		case "Partition:":
 			l.partition = value
-		} else if label == "Offset:" {
+		case "Offset:":
 			l.offset = value
-		} else if strings.HasSuffix(label, "Time:") {
+		case "CreateTime:", "LogAppendTime:":
 			l.time = value
 		}
 		if len(rest) == 0 {
@@ -337,10 +338,7 @@ func inferConsole(src *source, in *collector) (consoleLayout, *ReadError) {
 }
 
 func hasNoHeaders(lines []consoleLine) bool {
-	return slices.ContainsFunc(lines, func(l consoleLine) bool {
-		return len(l.fields) > 0 &&
-			string(l.fields[0]) == noHeaders
-	})
+	return slices.ContainsFunc(lines, func(l consoleLine) bool { return len(l.fields) > 0 && string(l.fields[0]) == noHeaders })
 }
 
 // findKeyByShape locates the key from the number and form of the fields. It reports false unless
@@ -427,7 +425,7 @@ func readDumpLog(src *source, in *collector) error {
 	var segment row // holds the partition of the current segment
 	err := readRows(src, in, func(line []byte, r *row) (bool, *ReadError) {
 		if m := dumpSegment.FindSubmatch(line); m != nil {
-			segment = (row{})
+			segment = row{}
 			if m[1] == nil {
 				return false, nil
 			}

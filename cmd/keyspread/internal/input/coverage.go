@@ -198,12 +198,7 @@ func (l listing) mayBeCut() bool {
 
 // shownCoverage returns the finding for what a table shows of its coverage, and the index of its row of the rest, or -1.
 func (in *collector) shownCoverage(t *traffic.Traffic) (f finding.Finding, restRow int) {
-	restRow = -1
-	for i := 0; i < t.Keys.Len() && in.restKey != nil; i++ {
-		if bytes.Equal(t.Keys.Key(i), in.restKey) {
-			restRow = i
-		}
-	}
+	restRow = indexOfKey(t.Keys, in.restKey)
 	l := newListing(t.Keys, restRow)
 	if l.records == 0 {
 		restRow = -1

@@ -26,17 +26,12 @@ var topicsDescribeFormat = format{
 }
 
 func sniffTopicsDescribe(s sample) (reason string, ok bool) {
-	for line := range s.lines() {
-		if len(line) == 0 {
-			continue
-		}
-		_, hasTopic := topicsField(line, "Topic:")
-		_, count := topicsField(line, "PartitionCount:")
-		_, partition := topicsField(line, "Partition:")
-		_, leader := topicsField(line, "Leader:")
-		return "because the first line describes a topic", hasTopic && (count || partition && leader)
-	}
-	return "", false
+	line := s.firstLine()
+	_, hasTopic := topicsField(line, "Topic:")
+	_, count := topicsField(line, "PartitionCount:")
+	_, partition := topicsField(line, "Partition:")
+	_, leader := topicsField(line, "Leader:")
+	return "because the first line describes a topic", hasTopic && (count || partition && leader)
 }
 
 // topicsField returns the value after a label. Old versions of the tool omit the space between
@@ -66,6 +61,7 @@ func readTopicsDescribe(src *source, in *collector) error {
 	counts := map[string]int{}
 	compacted := map[string]bool{}
 	topics := map[string][]cluster.Partition{}
+	brokers := map[int]bool{}
 	err := forEachLine(src, in, func(line []byte) *ReadError {
 		if len(bytes.TrimSpace(line)) == 0 {
 			return nil
@@ -100,6 +96,9 @@ func readTopicsDescribe(src *source, in *collector) error {
 		}
 		if readErr = in.addLoad(loadKey{topic: topic}, n, noLoad); readErr == nil {
 			topics[topic] = append(topics[topic], p)
+			for _, id := range p.Replicas {
+				brokers[id] = true
+			}
 		}
 		return readErr
 	})
@@ -114,28 +113,15 @@ func readTopicsDescribe(src *source, in *collector) error {
 			}
 		}
 	}
-	in.loads.assignments = assignmentsOf(topics)
-	for topic, a := range in.loads.assignments {
-		a.Compacted = compacted[topic]
-	}
-	return nil
-}
-
-// assignmentsOf gives every topic the brokers of all topics, because the tool does not list brokers.
-func assignmentsOf(topics map[string][]cluster.Partition) map[string]*cluster.Assignment {
-	seen := map[int]bool{}
-	for _, partitions := range topics {
-		for _, p := range partitions {
-			for _, id := range p.Replicas {
-				seen[id] = true
-			}
+	// The tool does not list brokers, so every topic gets those of all topics.
+	ids := slices.Sorted(maps.Keys(brokers))
+	in.loads.assignments = map[string]*cluster.Assignment{}
+	for topic, partitions := range topics {
+		in.loads.assignments[topic] = &cluster.Assignment{
+			Topic: topic, Brokers: ids, Partitions: partitions, Compacted: compacted[topic],
 		}
 	}
-	brokers, assignments := slices.Sorted(maps.Keys(seen)), map[string]*cluster.Assignment{}
-	for topic, partitions := range topics {
-		assignments[topic] = &cluster.Assignment{Topic: topic, Brokers: brokers, Partitions: partitions}
-	}
-	return assignments
+	return nil
 }
 
 // replicaFields matches the brokers of a partition. Old versions print -1 instead of none.
@@ -170,5 +156,5 @@ func parseReplicas(line string) (p cluster.Partition, ok bool) {
 }
 
 func isSubset(part, whole []int) bool {
-	return !slices.ContainsFunc(part, func(id int) bool { return !slices.Contains(whole, id) })
+	return every(part, func(id int) bool { return slices.Contains(whole, id) })
 }

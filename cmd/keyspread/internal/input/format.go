@@ -170,7 +170,7 @@ func detectFormat(s sample, ext string) (f format, reason string, readErr *ReadE
 		if (f.name == Keys || f.name == LoadTable && s.needsPartitions) && ext == ".json" {
 			return ndjsonFormat, byName, nil
 		}
-		if f.hasExtension(ext) {
+		if slices.Contains(f.extensions, ext) {
 			return f, byName, nil
 		}
 		reason, ok := f.sniff(s)
@@ -186,8 +186,6 @@ func detectFormat(s sample, ext string) (f format, reason string, readErr *ReadE
 	}
 	return keysFormat, "", nil // not reached: bare keys come last and always match
 }
-
-func (f format) hasExtension(ext string) bool { return ext != "" && slices.Contains(f.extensions, ext) }
 
 // displayName returns the layout without its list of fields.
 func (f format) displayName() string {

@@ -206,7 +206,7 @@ func (r *groupReader) row(line string, fields []string) (readErr *ReadError) {
 		l.end, readErr = parseCount([]byte(text), "log-end-offset", "records")
 	}
 	if text := cells["LAG"]; text != "" && readErr == nil {
-		l.lag, readErr = r.loads.parseLag([]byte(text))
+		l.lag, readErr = parseLag([]byte(text))
 	}
 	if readErr != nil {
 		return readErr

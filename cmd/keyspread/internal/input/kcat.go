@@ -61,21 +61,17 @@ var kcatPOKSFormat = format{
 // non-numeric third column, or repeated partitions with increasing offsets.
 func sniffKcatPOKS(s sample) (reason string, ok bool) {
 	lines, keys, growing := 0, false, true
-	offsets := map[string]int64{} // last offset of each partition
+	offsets := map[int]int64{} // last offset of each partition
 	for line := range s.lines() {
-		p, readErr := cutKcatPOKS(line)
-		if readErr != nil {
+		var r row
+		if r.setKcatPOKS(line) != nil {
 			return "", false
 		}
 		lines++
 		// In key,count,bytes,tenant, the third column is a size, and so always a number.
-		if len(p.key) > 0 && !isInteger(p.key) {
-			keys = true
-		}
-		if last, again := offsets[string(p.partition)]; again && p.offset <= last {
-			growing = false
-		}
-		offsets[string(p.partition)] = p.offset
+		keys = keys || len(r.key) > 0 && !isInteger(r.key)
+		growing = growing && r.offset > offsets[r.observed]
+		offsets[r.observed] = r.offset
 	}
 	// In a key list, the first column does not repeat, so "increasing" would hold without any evidence. Hence the
 	// demand for two lines per partition on average. A wrong match would take the sizes for the keys.
@@ -83,45 +79,33 @@ func sniffKcatPOKS(s sample) (reason string, ok bool) {
 	return "because the lines have a partition, an offset, a key and a size", lines > 0 && (keys || grown)
 }
 
-type kcatPOKS struct {
-	partition, key []byte
-	offset, size   int64
-}
-
-func cutKcatPOKS(line []byte) (p kcatPOKS, readErr *ReadError) {
+func (r *row) setKcatPOKS(line []byte) *ReadError {
 	partition, rest, _ := bytes.Cut(line, tabByte)
 	offsetText, rest, ok := bytes.Cut(rest, tabByte)
 	last := bytes.LastIndexByte(rest, '\t')
 	if !ok || last < 0 {
-		return p, &ReadError{Column: 1, Problem: "want partition, offset, key and size, separated by tabs", Fix: wholeLinesFix}
+		return &ReadError{Column: 1, Problem: "want partition, offset, key and size, separated by tabs", Fix: wholeLinesFix}
 	}
-	p.partition, p.key = partition, rest[:last]
-	if _, readErr := parsePartition(partition); readErr != nil {
-		readErr.Column = 1
-		return p, readErr
+	if readErr := r.setPartition(line, partition); readErr != nil {
+		return readErr
 	}
-	if p.offset, readErr = parseCount(offsetText, "offset", "records"); readErr != nil {
-		return p, readErr.at(line, offsetText)
+	offset, readErr := parseCount(offsetText, "offset", "records")
+	if readErr != nil {
+		return readErr.at(line, offsetText)
 	}
+	r.key, r.offset = rest[:last], offset+1
 	size := rest[last+1:]
-	if string(size) == "-1" { // a tombstone
-		return p, nil
+	if string(size) != "-1" { // A tombstone has no size.
+		r.bytes, readErr = parseCount(size, bytesColumn, "bytes")
 	}
-	p.size, readErr = parseCount(size, bytesColumn, "bytes")
-	return p, readErr.at(line, size)
+	return readErr.at(line, size)
 }
 
 func (in *collector) parseKcatPOKS(line []byte, r *row) (bool, *ReadError) {
-	p, readErr := cutKcatPOKS(line)
-	if readErr != nil {
+	if readErr := r.setKcatPOKS(line); readErr != nil {
 		return false, readErr
 	}
-	if readErr := r.setPartition(line, p.partition); readErr != nil {
-		return false, readErr
-	}
-	in.kcatKey(r, p.key)
-	r.bytes = p.size
-	r.offset = p.offset + 1
+	in.kcatKey(r, r.key)
 	return true, nil
 }
 
@@ -143,8 +127,8 @@ func kcatKeyFormat(name Format, separator string) (format, error) {
 	case strings.ContainsAny(separator, "\r\n"):
 		return format{}, errors.New("the separator of input format kcat-key must not contain a line break")
 	}
-	parse := func(in *collector) lineParser {
-		return func(line []byte, r *row) (bool, *ReadError) {
+	read := func(src *source, in *collector) error {
+		return readKcat(src, in, func(line []byte, r *row) (bool, *ReadError) {
 			skip := jsonLength(line) // A JSON key may contain the separator.
 			key, _, ok := bytes.Cut(line[skip:], []byte(separator))
 			key = line[:skip+len(key)]
@@ -156,13 +140,9 @@ func kcatKeyFormat(name Format, separator string) (format, error) {
 			}
 			in.kcatKey(r, key)
 			return true, nil
-		}
+		})
 	}
-	return format{
-		name:   name,
-		layout: fmt.Sprintf("lines of kcat: key, %q, value", separator),
-		read:   func(src *source, in *collector) error { return readKcat(src, in, parse(in)) },
-	}, nil
+	return format{name: name, layout: fmt.Sprintf("lines of kcat: key, %q, value", separator), read: read}, nil
 }
 
 func kcatKeyName(separator string) string { return string(KcatKey) + separator }

@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"maps"
 	"math"
 	"regexp"
 	"slices"
@@ -79,31 +80,26 @@ func (l *load) at(q quantity) *int64 {
 
 // finish returns the loads, sorted by topic and group.
 func (t *loadTable) finish(in *collector) ([]PartitionLoads, error) {
-	var all []PartitionLoads
-	for key, byNumber := range t.topics {
-		p := PartitionLoads{Topic: key.topic, Group: key.group, Assignment: t.assignments[key.topic]}
-		for _, l := range byNumber {
-			p.HasRecords = p.HasRecords || l.end >= 0
-			p.HasBytes = p.HasBytes || l.bytes >= 0
-			p.HasLag = p.HasLag || l.lag >= 0
-		}
-		for number, l := range byNumber {
-			// An unknown start counts as 0. The start and the end are read at different moments, so the start can be
-			// later.
-			end := max(l.end, 0)
-			load := traffic.Load{Partition: number, Records: end - min(max(l.start, 0), end), Bytes: max(l.bytes, 0)}
-			p.Partitions = append(p.Partitions, PartitionLoad{Load: load, Lag: max(l.lag, 0)})
-		}
-		slices.SortFunc(p.Partitions, func(a, b PartitionLoad) int { return cmp.Compare(a.Partition, b.Partition) })
-		all = append(all, p)
-	}
-	slices.SortFunc(all, func(a, b PartitionLoads) int {
-		return cmp.Or(cmp.Compare(a.Topic, b.Topic), cmp.Compare(a.Group, b.Group))
-	})
 	// The metrics of one broker lack partitions of every topic. A few examples say so, and thousands would hide the result.
 	const examples = 5
 	enough := len(in.findings) + examples
-	for _, p := range all {
+	byName := func(a, b loadKey) int { return cmp.Or(cmp.Compare(a.topic, b.topic), cmp.Compare(a.group, b.group)) }
+	var all []PartitionLoads
+	lacksStart := false
+	for _, key := range slices.SortedFunc(maps.Keys(t.topics), byName) {
+		p := PartitionLoads{Topic: key.topic, Group: key.group, Assignment: t.assignments[key.topic]}
+		for _, number := range slices.Sorted(maps.Keys(t.topics[key])) {
+			l := t.topics[key][number]
+			p.HasRecords = p.HasRecords || l.end >= 0
+			p.HasBytes = p.HasBytes || l.bytes >= 0
+			p.HasLag = p.HasLag || l.lag >= 0
+			lacksStart = lacksStart || l.end > 0 && l.start < 0
+			// An unknown start counts as 0. The start and the end are read at different moments, so the start can be
+			// later.
+			load := traffic.Load{Partition: number, Records: max(0, l.end-max(l.start, 0)), Bytes: max(l.bytes, 0)}
+			p.Partitions = append(p.Partitions, PartitionLoad{Load: load, Lag: max(l.lag, 0)})
+		}
+		all = append(all, p)
 		selected := in.Topic == "" || p.Topic == "" || p.Topic == in.Topic
 		if selected && len(in.findings) < enough {
 			t.warnIncomplete(in, p)
@@ -111,7 +107,7 @@ func (t *loadTable) finish(in *collector) ([]PartitionLoads, error) {
 	}
 	// An end offset counts every record since the partition was created, including those that retention has deleted. A
 	// partition that was added later then looks cold.
-	if t.lacksStartOffsets() {
+	if lacksStart {
 		in.warn(finding.Finding{Code: EndOffsets})
 	}
 	in.addWarnings()
@@ -121,38 +117,20 @@ func (t *loadTable) finish(in *collector) ([]PartitionLoads, error) {
 	return all, nil
 }
 
-func (t *loadTable) lacksStartOffsets() bool {
-	for _, byNumber := range t.topics {
-		for _, l := range byNumber {
-			if l.end > 0 && l.start < 0 {
-				return true
-			}
-		}
-	}
-	return false
-}
-
 func (t *loadTable) warnIncomplete(in *collector, p PartitionLoads) {
 	last := p.Partitions[len(p.Partitions)-1].Partition
 	if missing := last + 1 - len(p.Partitions); missing > 0 {
 		in.warn(finding.Finding{Code: MissingPartitions, Count: int64(missing), Partitions: last + 1, Other: escaped(p.Topic)})
 	}
-	// These count the partitions that lack each quantity: subtracting unknownLoad, which is -1, adds one.
-	var end, bytes, lag int64
-	for _, l := range t.topics[loadKey{p.Topic, p.Group}] {
-		end -= min(l.end, 0)
-		bytes -= min(l.bytes, 0)
-		lag -= min(l.lag, 0)
-	}
-	for _, u := range []struct {
-		has   bool
-		n     int64
-		label string
-	}{{p.HasRecords, end, "end offset"}, {p.HasBytes, bytes, "size"}, {p.HasLag, lag, "lag"}} {
-		if u.has {
-			in.warnOfRows(MissingValues, int(u.n), u.label)
+	loads := slices.Collect(maps.Values(t.topics[loadKey{p.Topic, p.Group}]))
+	warnOfUnknown := func(q quantity, label string) {
+		if n := countFunc(loads, func(l *load) bool { return *l.at(q) == unknownLoad }); n < len(loads) {
+			in.warnOfRows(MissingValues, n, label)
 		}
 	}
+	warnOfUnknown(endOffset, "end offset")
+	warnOfUnknown(sizeBytes, "size")
+	warnOfUnknown(consumerLag, "lag")
 }
 
 // forEachLine calls parse for each line, skipping blank lines and status messages. It adds
@@ -167,9 +145,7 @@ func forEachLine(src *source, in *collector, parse func(line []byte) *ReadError)
 		readErr := parse(line)
 		if readErr != nil {
 			readErr.Name, readErr.Line = src.name, number
-			if readErr.Text == "" {
-				readErr.Text = quote(line)
-			}
+			readErr.Text = cmp.Or(readErr.Text, quote(line))
 		}
 		if err := in.tolerate(readErr); err != nil {
 			return err
@@ -180,23 +156,19 @@ func forEachLine(src *source, in *collector, parse func(line []byte) *ReadError)
 
 // parseLag parses a lag. Tools report a negative one when the committed offset is
 // ahead of the end offset that they fetched. It counts as 0.
-func (t *loadTable) parseLag(text []byte) (int64, *ReadError) {
+func parseLag(text []byte) (int64, *ReadError) {
 	if isInteger(text) && text[0] == '-' {
 		return 0, nil
 	}
 	return parseCount(text, "lag", "records")
 }
 
+var topicCharacters = regexp.MustCompile(`^[\w.-]+$`)
+
 // isTopic reports whether text is a valid topic name.
 func isTopic(text []byte) bool {
 	const longest = 249 // bytes, org.apache.kafka.common.internals.Topic
-	for _, c := range text {
-		// Bytes are unsigned, so one comparison tests a range. Setting the bit 0x20 makes a letter lower case.
-		if c-'0' > 9 && c|0x20-'a' > 'z'-'a' && c != '.' && c != '_' && c != '-' {
-			return false
-		}
-	}
-	return len(text) > 0 && len(text) <= longest
+	return len(text) <= longest && topicCharacters.Match(text)
 }
 
 // noLoad has no known quantities.

@@ -133,7 +133,7 @@ func (c loadColumns) add(src *source, in *collector, cells []string) *ReadError 
 	// the committed offset to the end.
 	if text := cell(c.lag); text != "" {
 		var err *ReadError
-		row.lag, err = in.loads.parseLag([]byte(text))
+		row.lag, err = parseLag([]byte(text))
 		readErr = cmp.Or(readErr, err)
 		if committed, err := parseCount([]byte(cell(c.committed)), "offset", "records"); err == nil {
 			row.committed = committed

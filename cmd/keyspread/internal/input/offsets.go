@@ -50,7 +50,7 @@ func (r *row) setOffset(text []byte) {
 
 // add notes the offset of a row, if the row is one record from a known place.
 func (o *offsetRanges) add(r *row) {
-	if r.offset <= 0 || r.records != 1 || r.observed == 0 || r.observed > maxTracked {
+	if r.offset <= 0 || r.records != 1 || r.observed > maxTracked {
 		return
 	}
 	for len(*o) < r.observed {

@@ -23,14 +23,14 @@ import (
 // A compression is a supported file compression format.
 type compression struct {
 	name      string
-	extension string   // lower case
-	magic     []string // possible file signatures
+	extension string // lower case
+	magic     string // the file signature
 	open      func(io.Reader) (io.ReadCloser, error)
 }
 
 var compressions = []compression{
-	{name: "gzip", extension: ".gz", magic: []string{"\x1F\x8B\x08"}, open: openGzip},
-	{name: "zstd", extension: ".zst", magic: []string{"\x28\xB5\x2F\xFD"}, open: openZstd},
+	{name: "gzip", extension: ".gz", magic: "\x1F\x8B\x08", open: openGzip},
+	{name: "zstd", extension: ".zst", magic: "\x28\xB5\x2F\xFD", open: openZstd},
 }
 
 // longestMagic is the length of the longest file signature, in bytes.
@@ -66,9 +66,8 @@ func Open(path string, stdin io.Reader) (io.ReadCloser, error) {
 	r, err := decompress(file, path)
 	if err != nil {
 		file.Close()
-		return nil, err
 	}
-	return r, nil
+	return r, err
 }
 
 func decompress(file io.ReadCloser, path string) (io.ReadCloser, error) {
@@ -104,14 +103,7 @@ func decompress(file io.ReadCloser, path string) (io.ReadCloser, error) {
 	return &plainFile{buffered, file}, nil
 }
 
-func (c compression) matches(start []byte) bool {
-	for _, magic := range c.magic {
-		if bytes.HasPrefix(start, []byte(magic)) {
-			return true
-		}
-	}
-	return false
-}
+func (c compression) matches(start []byte) bool { return bytes.HasPrefix(start, []byte(c.magic)) }
 
 func openGzip(r io.Reader) (io.ReadCloser, error) { return gzip.NewReader(r) }
 
@@ -283,7 +275,6 @@ func (l limitedReader) Read(p []byte) (int, error) {
 // checkMemory checks the size of a trace in formats that decompress their own data. It is called
 // with the approximate size of each row or batch.
 func (in *collector) checkMemory(bytes int) error {
-	const rowBytes = 32 // the size of a traffic.Row
 	if in.Times != Replay {
 		return nil
 	}

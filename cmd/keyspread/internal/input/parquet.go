@@ -16,7 +16,6 @@ import (
 
 	"github.com/google/uuid"
 	"github.com/parquet-go/parquet-go"
-	"github.com/parquet-go/parquet-go/deprecated"
 	"github.com/parquet-go/parquet-go/encoding"
 	"github.com/parquet-go/parquet-go/encoding/thrift"
 	parquetformat "github.com/parquet-go/parquet-go/format"
@@ -283,9 +282,8 @@ func (p *parquetReader) start(b *parquetBatch) (work func()) {
 func (p *parquetReader) fill(b *parquetBatch, rows int) (err error) {
 	defer recoverParquet(p.in.name, &err)
 	b.reset(p.in.reading.weighting)
-	b.rows = append(b.rows, make([]row, rows)...)
-	for i := range b.rows {
-		b.rows[i].records = 1
+	for range rows {
+		b.newRow()
 	}
 	var keys []compositeKey
 	if p.composite {
@@ -386,51 +384,72 @@ type parquetColumn struct {
 
 // newParquetColumn checks that a column can be read in its role.
 func newParquetColumn(c *parquet.Column, r role) (*parquetColumn, *ReadError) {
-	column := &parquetColumn{name: columnName(c.Name()), role: r}
-	if r == timeRole {
-		return column.initTime(c)
+	column := &parquetColumn{name: columnName(c.Name()), role: r, index: c.Index()}
+	var problem string
+	switch {
+	case !c.Leaf() || c.Repeated():
+		problem = "repeated or nested"
+	case r == timeRole && !column.setTimeType(c.Type()):
+		problem = "a " + escaped(c.Type().String()) + ", not a time"
+	case r != timeRole && !column.setType(c.Type()):
+		problem = "a " + escaped(c.Type().String())
+	default:
+		return column, nil
 	}
-	readErr := &ReadError{Problem: fmt.Sprintf("column %s is repeated or nested", column.name)}
-	isText := r == keyRole || r == tenantRole
-	readErr.Fix = fmt.Sprintf("cast it to a %s when exporting",
-		map[bool]string{true: "string or an integer", false: "BIGINT"}[isText])
-	if r == countRole {
-		readErr.Fix = "cast it to a BIGINT or a DOUBLE when exporting"
+	fix := "cast it to a BIGINT when exporting"
+	switch r {
+	case keyRole, tenantRole:
+		fix = "cast it to a string or an integer when exporting"
+	case countRole:
+		fix = "cast it to a BIGINT or a DOUBLE when exporting"
+	case timeRole:
+		fix = "cast it to a TIMESTAMP when exporting, or omit it"
 	}
-	if !c.Leaf() || c.Repeated() {
-		return nil, readErr
-	}
-	readErr.Problem = fmt.Sprintf("column %s is a %s", column.name, escaped(c.Type().String()))
-	column.index = c.Index()
-	column.kind = c.Type().Kind()
+	return nil, &ReadError{Problem: fmt.Sprintf("column %s is %s", column.name, problem), Fix: fix}
+}
+
+// setType prepares c to read values of a type, and reports whether those suit its role.
+func (c *parquetColumn) setType(t parquet.Type) bool {
+	c.kind = t.Kind()
 	whole, decimal := true, false // Dates, times and decimals may also be stored as integers.
-	if l := c.Type().LogicalType(); l != nil {
-		switch l := l.Value.(type) {
-		case *parquetformat.UUIDType:
-			column.uuid = true
-		case *parquetformat.IntType:
-			column.unsigned = !l.IsSigned
-		case *parquetformat.DecimalType:
-			whole, decimal = l.Scale == 0, true
-		case *parquetformat.DateType, *parquetformat.TimeType, *parquetformat.TimestampType, *parquetformat.Float16Type:
-			whole = false
-		}
+	switch l := cmp.Or(t.LogicalType(), new(parquetformat.LogicalType)).Value.(type) {
+	case *parquetformat.UUIDType:
+		c.uuid = true
+	case *parquetformat.IntType:
+		c.unsigned = !l.IsSigned
+	case *parquetformat.DecimalType:
+		whole, decimal = l.Scale == 0, true
+	case *parquetformat.DateType, *parquetformat.TimeType, *parquetformat.TimestampType, *parquetformat.Float16Type:
+		whole = false
 	}
-	switch column.kind {
+	isText := c.role == keyRole || c.role == tenantRole
+	switch c.kind {
 	case parquet.ByteArray, parquet.FixedLenByteArray:
-		if (isText || r == countRole) && whole && !decimal { // A count can be text such as 12.5%.
-			return column, nil
-		}
-	case parquet.Int32, parquet.Int64:
-		if whole {
-			return column, nil
-		}
+		return (isText || c.role == countRole) && whole && !decimal // A count can be text such as 12.5%.
 	case parquet.Double, parquet.Float:
-		if !isText { // DuckDB writes sum() as a double.
-			return column, nil
+		return !isText // DuckDB writes sum() as a double.
+	}
+	return c.integer() && whole
+}
+
+// setTimeType is like setType for a time column, which may hold timestamps, dates, strings or integers.
+func (c *parquetColumn) setTimeType(t parquet.Type) bool {
+	c.kind = t.Kind()
+	if l := t.LogicalType(); l != nil { // parquet-go also derives one from the converted type of an older writer.
+		switch l := l.Value.(type) {
+		case *parquetformat.TimestampType:
+			if l.Unit.Value == nil {
+				return false
+			}
+			c.unit = int64(time.Second / l.Unit.Value.Duration())
+		case *parquetformat.DateType:
+			c.unit = perDay
+		case *parquetformat.StringType, *parquetformat.IntType:
+		default:
+			return false
 		}
 	}
-	return nil, readErr
+	return c.integer() || c.kind == parquet.ByteArray
 }
 
 func (c *parquetColumn) integer() bool { return c.kind == parquet.Int32 || c.kind == parquet.Int64 }
@@ -548,57 +567,5 @@ func (c *parquetColumn) digits(b *batch, n int64) []byte {
 	return b.keep(strconv.AppendInt(buffer[:0], n, 10))
 }
 
-// initTime prepares c to read a time column, which may hold timestamps, dates, strings or integers.
-func (c *parquetColumn) initTime(in *parquet.Column) (*parquetColumn, *ReadError) {
-	readErr := &ReadError{
-		Problem: fmt.Sprintf("column %s is repeated or nested", c.name),
-		Fix:     "cast it to a TIMESTAMP when exporting, or omit it",
-	}
-	if !in.Leaf() || in.Repeated() {
-		return nil, readErr
-	}
-	readErr.Problem = fmt.Sprintf("column %s is a %s, not a time", c.name, escaped(in.Type().String()))
-	c.index = in.Index()
-	c.kind = in.Type().Kind()
-	fits := c.kind == parquet.Int64 || c.kind == parquet.Int32 || c.kind == parquet.ByteArray
-	// Older writers give the unit only as a converted type. A logical type, if there is one, overrides it below.
-	if converted := in.Type().ConvertedType(); converted != nil {
-		switch *converted {
-		case deprecated.TimestampMillis:
-			c.unit = 1e3
-		case deprecated.TimestampMicros:
-			c.unit = 1e6
-		}
-	}
-	if l := in.Type().LogicalType(); l != nil {
-		switch l := l.Value.(type) {
-		case *parquetformat.TimestampType:
-			c.unit = perSecond(l.Unit)
-			fits = fits && c.unit > 0
-		case *parquetformat.DateType:
-			c.unit = perDay
-		case *parquetformat.StringType, *parquetformat.IntType:
-		default:
-			fits = false
-		}
-	}
-	if !fits {
-		return nil, readErr
-	}
-	return c, nil
-}
-
 // perDay is the value of parquetColumn.unit for date columns. It is the number of seconds per day, negated.
 const perDay = -86400
-
-func perSecond(unit parquetformat.TimeUnit) int64 {
-	switch unit.Value.(type) {
-	case *parquetformat.MilliSeconds:
-		return 1e3
-	case *parquetformat.MicroSeconds:
-		return 1e6
-	case *parquetformat.NanoSeconds:
-		return 1e9
-	}
-	return 0
-}

@@ -1,6 +1,7 @@
 package input
 
 import (
+	"bytes"
 	"hash/crc32"
 	"slices"
 
@@ -92,11 +93,8 @@ func (in *collector) identify(t *traffic.Traffic) fit {
 
 // emptyKeyIsElsewhere reports whether a good part of the records with the empty key are not where f hashes it.
 func (in *collector) emptyKeyIsElsewhere(t *traffic.Traffic, f fit, counts []int) bool {
-	i := 0
-	for i < t.Keys.Len() && !isEmpty(t.Keys.Key(i)) {
-		i++
-	}
-	if i == t.Keys.Len() {
+	i := indexOfKey(t.Keys, []byte{})
+	if i < 0 {
 		return false
 	}
 	places := in.placer(t, f, counts)
@@ -111,7 +109,15 @@ func (in *collector) emptyKeyIsElsewhere(t *traffic.Traffic, f fit, counts []int
 	return 4*elsewhere > t.Keys.Records(i)
 }
 
-func isEmpty(key []byte) bool { return key != nil && len(key) == 0 }
+// indexOfKey returns the index of a key that is not null, or -1.
+func indexOfKey(keys *partition.KeyTable, key []byte) int {
+	for i := 0; i < keys.Len() && key != nil; i++ {
+		if other := keys.Key(i); other != nil && bytes.Equal(other, key) {
+			return i
+		}
+	}
+	return -1
+}
 
 // identifyFromTotals handles a profile. It has a producer, unless its input was too small to identify one.
 func (in *collector) identifyFromTotals(t *traffic.Traffic) fit {
@@ -280,12 +286,8 @@ func earlierCounts(topic partition.Topic, pairs []pair) (counts []int) {
 			}
 			// If n is unrelated to the pairs, each pair on a partition below n still matches with probability 1/n. Up
 			// to topic.Partitions counts are tried, so alpha is divided by that number (the Bonferroni correction).
-			byChance := distuv.Binomial{P: 1 / float64(n)}
-			for _, p := range tried {
-				if p.partition < n {
-					byChance.N++
-				}
-			}
+			below := countFunc(tried, func(p pair) bool { return p.partition < n })
+			byChance := distuv.Binomial{N: float64(below), P: 1 / float64(n)}
 			if byChance.Survival(float64(matches-1)) < alpha/float64(topic.Partitions) {
 				best = n
 				most = matches

@@ -61,33 +61,25 @@ func sniffProfile(s sample) (reason string, ok bool) {
 	if len(text) == 0 || text[0] != '{' {
 		return "because of its members", hasProfileLine(text)
 	}
-	members := map[string]bool{}
 	var scanner jsonScanner
 	length, err := scanner.scan(text)
 	for _, m := range scanner.members {
-		members[string(m.name)] = true
-		ok = ok || string(m.name) == "schema" && bytes.HasPrefix(m.value, []byte(`"keyspread/`))
-	}
-	if ok {
-		return bySchema, true
-	}
-	// An object with a key is a record, whatever its other members are called.
-	if members[keyColumn] {
-		return "", false
-	}
-	own := 0 // number of profile-specific members
-	for _, name := range profileMembers {
-		if members[name] {
-			own++
+		if string(m.name) == "schema" && bytes.HasPrefix(m.value, []byte(`"keyspread/`)) {
+			return bySchema, true
 		}
 	}
-	switch {
+	names := jsonNames(scanner.members)
+	has := func(name string) bool { return slices.Contains(names, name) }
+	// An object with a key is a record, whatever its other members are called.
+	if has(keyColumn) {
+		return "", false
+	}
 	// The schema is missing. One member such as "block" can be a coincidence, so more evidence is needed: a second
 	// member, or JSON that breaks off.
-	case own > 1, own > 0 && err != nil, hasProfileLine(text):
+	if own := countFunc(profileMembers, has); own > 1 || own > 0 && err != nil || hasProfileLine(text) {
 		return "because of its members", true
 	}
-	return "because it has a schema", s.whole && length == len(text) && members["schema"]
+	return "because it has a schema", s.whole && length == len(text) && has("schema")
 }
 
 // profileMembers lists JSON members that are specific to profiles.
@@ -95,17 +87,11 @@ var profileMembers = []string{"recordsError", "topKeys", "topTenants", "blockByt
 
 // hasProfileLine reports whether a line starts with one of profileMembers.
 func hasProfileLine(text []byte) bool {
-	for _, name := range profileMembers {
-		for rest := text; ; {
-			at := bytes.Index(rest, []byte(`"`+name+`":`))
-			if at < 0 {
-				break
-			}
-			before := bytes.TrimRight(rest[:at], " \t")
-			if len(before) == 0 || before[len(before)-1] == '\n' {
-				return true
-			}
-			rest = rest[at+len(name):]
+	for line := range bytes.Lines(text) {
+		rest, quoted := bytes.CutPrefix(bytes.TrimLeft(line, " \t"), []byte(`"`))
+		name, _, isMember := bytes.Cut(rest, []byte(`":`))
+		if quoted && isMember && slices.Contains(profileMembers, string(name)) {
+			return true
 		}
 	}
 	return false
@@ -117,7 +103,7 @@ func damagedProfile(name string, text []byte, err error) error {
 		Name: name, Problem: err.Error(), Err: err, Fix: "the file was changed or damaged: recreate it with keyspread merge",
 	}
 	at := int64(-1)
-	if syntax := (*json.SyntaxError)(nil); errors.As(err, &syntax) {
+	if syntax, ok := errors.AsType[*json.SyntaxError](err); ok {
 		at = syntax.Offset - 1
 		e.Problem = "not JSON: " + err.Error()
 		var value json.RawMessage
@@ -130,10 +116,10 @@ func damagedProfile(name string, text []byte, err error) error {
 		case io.ErrUnexpectedEOF:
 			e.Problem, e.Fix = "the JSON ends in the middle", "the file is truncated: recreate it with keyspread merge"
 		}
-	} else if wrongType := (*json.UnmarshalTypeError)(nil); errors.As(err, &wrongType) {
+	} else if wrongType, ok := errors.AsType[*json.UnmarshalTypeError](err); ok {
 		at = wrongType.Offset - 1
 		e.Problem = fmt.Sprintf("%s is a %s, which is the wrong type", wrongType.Field, escaped(wrongType.Value))
-	} else if schemaErr := (*profile.SchemaError)(nil); errors.As(err, &schemaErr) {
+	} else if schemaErr, ok := errors.AsType[*profile.SchemaError](err); ok {
 		e.Problem, e.Fix = schemaErr.Problem, schemaErr.Fix
 	}
 	if at >= 0 {

@@ -176,7 +176,9 @@ func (in *collector) load(src *source, f format) (_ *Input, err error) {
 		return nil, err
 	}
 	if !f.loadsOnly {
-		err = in.resolve(input)
+		if err = in.resolve(input); err != nil {
+			err = fmt.Errorf("%s: %w", in.name, err)
+		}
 	}
 	input.Findings = in.findings
 	return input, err
@@ -235,7 +237,7 @@ func begin(src *source, name string, o Options, use func(Sample) error) (*collec
 	src.skipBOM()
 	// Windows PowerShell 5 redirects output as UTF-16. Read as bytes, each key would be full of zeros, and would hash
 	// to another partition than the real key.
-	if isUTF16(src.sample(len(utf16LittleEndian)).text) {
+	if start := string(src.sample(len(utf16LittleEndian)).text); start == utf16LittleEndian || start == utf16BigEndian {
 		return nil, format{}, &ReadError{Name: src.name, Line: 1, Problem: "this is UTF-16 text", Fix: utf16Fix}
 	}
 	var f format
@@ -263,10 +265,6 @@ const (
 	utf16LittleEndian = "\xFF\xFE"
 	utf16BigEndian    = "\xFE\xFF"
 )
-
-func isUTF16(start []byte) bool {
-	return string(start) == utf16LittleEndian || string(start) == utf16BigEndian
-}
 
 const traceFix = "a trace has the columns time,key[,tenant][,bytes]; name them in a header, or with --key, --tenant and --columns"
 

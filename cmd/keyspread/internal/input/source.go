@@ -56,38 +56,16 @@ func (s *source) consume(n int) {
 	s.pos += n
 }
 
-// fill reads until the buffer is full, so that a long record is not rescanned after every short
-// read.
-func (s *source) fill() {
-	s.makeRoom()
-	for s.err == nil && s.end < len(s.buf) {
-		s.read()
-	}
-}
-
-// extend reads only once, so that interactive input does not block.
+// extend buffers at least one more byte or sets s.err, which must be nil. It reads only once, so that interactive input
+// does not block. The buffer doubles only if the unread bytes fill it, so the memory follows the longest record and not
+// the size of the input.
 func (s *source) extend() {
-	s.makeRoom()
-	if s.err == nil {
-		s.read()
-	}
-}
-
-// makeRoom moves the unread bytes to the front of the buffer. It doubles the buffer only if they fill it, so the memory
-// follows the longest record and not the size of the input.
-func (s *source) makeRoom() {
-	switch {
-	case s.err != nil:
-	case s.pos > 0:
+	if s.pos > 0 {
 		s.end = copy(s.buf, s.window())
 		s.pos = 0
-	case s.end == len(s.buf):
+	} else if s.end == len(s.buf) {
 		s.buf = append(s.buf, make([]byte, len(s.buf))...)
 	}
-}
-
-// read buffers at least one more byte or sets s.err.
-func (s *source) read() {
 	const emptyReads = 100 // the same limit as in bufio
 	if s.onRead != nil {
 		defer s.onRead()
@@ -137,8 +115,7 @@ func (s *source) failure() error {
 		return nil
 	}
 	e := &ReadError{Name: s.name, Line: s.line, Problem: s.err.Error(), Err: s.err}
-	var damaged *compressionError
-	if errors.As(s.err, &damaged) {
+	if _, damaged := errors.AsType[*compressionError](s.err); damaged {
 		e.Fix = "copy or export the file again"
 	}
 	return e
@@ -166,16 +143,11 @@ func (s *source) sampleError(readErr *ReadError) error {
 }
 
 // skipExcelSeparator consumes a first line such as "sep=;". The source must have been sampled.
-func (s *source) skipExcelSeparator() {
-	if line := excelSeparator.Find(s.window()); line != nil {
-		s.pos += len(line)
-		s.line++
-	}
-}
+func (s *source) skipExcelSeparator() { s.consume(len(excelSeparator.Find(s.window()))) }
 
 // copyTo copies the unread input to w. If the input exceeds limit bytes, the error suggests fix.
 func (s *source) copyTo(w io.Writer, limit int64, fix string) (size int64, err error) {
-	for ; ; s.fill() {
+	for ; ; s.extend() {
 		n, err := w.Write(s.window())
 		s.pos += n
 		size += int64(n)

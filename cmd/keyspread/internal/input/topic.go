@@ -50,28 +50,27 @@ func (in *collector) resolve(input *Input) error {
 	}
 	if f.emptyIsNull {
 		if err := in.emptyToNull(t); err != nil {
-			return fmt.Errorf("%s: %w", in.name, err)
+			return err
 		}
 	}
 	if err := in.removeWindows(t, cmp.Or(f.window, in.window)); err != nil {
-		return fmt.Errorf("%s: %w", in.name, err)
+		return err
 	}
 	if t.Observed != nil { // A remainder has no observed partitions, but the topic keeps its count.
 		input.Topic.Partitions = t.Observed.Partitions
 	}
 	if err := in.cover(input); err != nil {
-		return fmt.Errorf("%s: %w", in.name, err)
+		return err
 	}
 	t.Findings = append(in.savedFindings(), t.Findings...)
 	// The profile is made before the keys are encoded. If the encoding then fails, a long scan can still be saved.
 	input.Profile = in.toProfile(t, f)
 	input.Detected = f.detected
-	err := in.selectTopic(input, f)
-	if err == nil {
-		err = in.encode(input)
+	if err := in.selectTopic(input, f); err != nil {
+		return err
 	}
-	if err != nil {
-		return fmt.Errorf("%s: %w", in.name, err)
+	if err := in.encode(input); err != nil {
+		return err
 	}
 	if in.Columns.Partition == noColumn {
 		t.Observed = nil
@@ -95,7 +94,7 @@ func (in *collector) emptyToNull(t *traffic.Traffic) error {
 	counter.Include(t.Keys.Sampling(), true)
 	return in.replaceKeys(t, counter, func(i int) (int, error) {
 		key := t.Keys.Key(i)
-		if isEmpty(key) {
+		if len(key) == 0 {
 			key = nil
 		}
 		return counter.PutFrom(key, t.Keys, i)
@@ -203,13 +202,9 @@ func (in *collector) serialization(t *traffic.Traffic) (partition.KeyEncoding, e
 	if _, needsSchema := saved.Schema(); err == nil && !needsSchema && saved != partition.Hex {
 		return saved, nil
 	}
-	sample, binary := sampleKeys(t.Keys), 0
-	for _, i := range sample {
-		// The Confluent wire format and small big-endian integers start with a zero byte, and can still be valid UTF-8.
-		if key := t.Keys.Key(i); !utf8.Valid(key) || key[0] == 0 {
-			binary++
-		}
-	}
+	sample := sampleKeys(t.Keys)
+	// The Confluent wire format and small big-endian integers start with a zero byte, and can still be valid UTF-8.
+	binary := countFunc(sample, func(i int) bool { return !utf8.Valid(t.Keys.Key(i)) || t.Keys.Key(i)[0] == 0 })
 	// The majority decides, so that a few damaged keys do not turn all text into hex. The bytes that are hashed stay
 	// the same either way.
 	if 2*binary <= len(sample) && saved != partition.Hex {
@@ -257,14 +252,6 @@ func (in *collector) encode(input *Input) error {
 		return fmt.Errorf("%w; choose another key encoding than %v", err, encoding)
 	}
 	return fmt.Errorf("most keys match key encoding %v, but %w; remove such keys from the input", encoding, err)
-}
-
-// KeyTexts returns the keys without their encoding. The input must have keys.
-func (in *Input) KeyTexts() (*partition.KeyTable, error) {
-	if in.Topic.Encoding == partition.Raw || in.Profile.Keys != in.Traffic.Keys {
-		return in.Profile.Keys, nil
-	}
-	return in.Traffic.Keys.Decode(in.Topic.Encoding)
 }
 
 // explain completes Observed, so that [traffic.Traffic.FindingsOn] can compare any topic with it, and adds the

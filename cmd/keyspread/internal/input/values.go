@@ -70,22 +70,17 @@ func withoutSeparators(text []byte) []byte {
 
 // explainBadCount returns the problem and fix for text that parseUint rejected.
 func explainBadCount(text []byte, unit string) (problem, fix string) {
-	s := strings.Trim(string(text), " ")
-	problem = "not a whole number of " + unit
-	if s == "" {
+	switch s := strings.Trim(string(text), " "); {
+	case s == "":
 		return "missing number of " + unit, "write 0 instead"
-	}
-	if isInteger(withoutSeparators(text)) {
-		if s[0] == '-' {
-			return "negative number of " + unit, ""
-		}
+	case s[0] == '-' && isInteger(text):
+		return "negative number of " + unit, ""
+	case isCount(s):
 		return fmt.Sprintf("larger than %d", int64(math.MaxInt64)), ""
+	case oneDot.MatchString(s):
+		return "the dot can be a decimal point or a thousands separator", "remove the separators from all numbers, or round them"
 	}
-	if oneDot.MatchString(s) {
-		return "the dot can be a decimal point or a thousands separator",
-			"remove the separators from all numbers, or round them"
-	}
-	return problem, "write digits only"
+	return "not a whole number of " + unit, "write digits only"
 }
 
 // parseCount parses a non-negative integer, which may be written like 20,000, 1000.0 or 1.2M. The field name and unit
@@ -135,14 +130,13 @@ func parseTime(text []byte) (timestamp, error) {
 		return timestamp{}, nil
 	}
 	if n, ok := parseUint(text); ok {
-		if t, ok := parseCompactDate(text); ok && len(text) >= len(compactDate) {
+		t, isDate := parseCompactDate(text)
+		if isDate && len(text) >= len(compactDate) {
 			return newTimestamp(t.Unix(), int64(nanos(text[len(compactDate):])))
-		} else if ok {
-			m, err := fromUnix(n, unitsPerSecond(n))
-			m.ambiguous = true
-			return m, err
 		}
-		return fromUnix(n, unitsPerSecond(n))
+		m, err := fromUnix(n, unitsPerSecond(n))
+		m.ambiguous = isDate
+		return m, err
 	}
 	if whole, fraction, ok := bytes.Cut(text, []byte{'.'}); ok && isDigits(fraction) {
 		if t, ok := parseCompactDate(whole); ok && len(whole) == len(compactDate) {

@@ -1,6 +1,7 @@
 package input
 
 import (
+	"cmp"
 	"math"
 	"regexp"
 	"strings"
@@ -56,15 +57,12 @@ func scaleFor(cells []string, isProportion bool) float64 {
 		// The dot in 1.234 can be a thousands separator, unless other cells show that the column has fractions.
 		isProportion = isProportion || hasUnit || x != math.Trunc(x) && !oneDot.MatchString(strings.TrimSpace(cell))
 	}
-	switch {
-	case !isProportion:
+	if !isProportion {
 		return 0
-	case sum == 0:
-		sum = 1
 	}
 	// The factor is the smallest power of ten that brings the sum to DefaultRecords. A power of ten keeps the digits of
 	// the input: 12.5% can become 125,000,000 records.
-	return math.Pow(10, math.Ceil(math.Log10(traffic.DefaultRecords/sum)))
+	return math.Pow(10, math.Ceil(math.Log10(traffic.DefaultRecords/cmp.Or(sum, 1))))
 }
 
 // weightText matches a number as dashboards show it: 1.2M, 12.5%, 3.4k/s or 3.4 K req/s.

@@ -141,11 +141,10 @@ func (in *collector) removeWindows(t *traffic.Traffic, w window) error {
 	if w.size == 0 {
 		return nil
 	}
-	found := []finding.Finding{{Code: WindowedKeys, Count: int64(w.size)}}
+	in.findings = append(in.findings, finding.Finding{Code: WindowedKeys, Count: int64(w.size)})
 	if f, sampled := finding.Find(traffic.KeyFindings(t.Keys), finding.SampledKeys); sampled {
-		found = append(found, f)
+		in.findings = append(in.findings, f)
 	}
-	in.findings = append(in.findings, found...)
 	counter := traffic.NewCounter()
 	return in.replaceKeys(t, counter, func(i int) (index int, err error) {
 		key := t.Keys.Key(i)
