@@ -166,13 +166,13 @@ func (d *Detector) downsample() {
 	}
 }
 
-// sightings appends the partitions on which key i was seen to dst. It appends nothing if the key
-// was seen on more than maxSightings partitions.
-func (d *Detector) sightings(dst []int32, i int) []int32 {
+// sightings returns the partitions on which key i was seen, or nil if there are more than maxSightings. The caller must
+// not change them.
+func (d *Detector) sightings(i int) []int32 {
 	if at := d.seen[i]; at < 0 {
-		return append(dst, d.several[^at]...)
+		return d.several[^at]
 	}
-	return append(dst, d.seen[i])
+	return d.seen[i : i+1]
 }
 
 // A Detection is the result of [Detector.Verdict].
@@ -259,6 +259,12 @@ type SplitKey struct {
 	Partitions []int          `json:"partitions"` // sorted; empty if the key was seen on more than 16
 }
 
+// defaultsFirst returns the clients in the order in which they are preferred.
+func (d *Detector) defaultsFirst() []*partition.Client {
+	defaults := slices.DeleteFunc(slices.Clone(d.clients), func(c *partition.Client) bool { return !c.Default })
+	return unique(append(defaults, d.clients...))
+}
+
 // insert adds p to a sorted set.
 func insert(set []int32, p int32) []int32 {
 	at, found := slices.BinarySearch(set, p)
@@ -283,26 +289,18 @@ func unique[T comparable](list []T) []T {
 func (d *Detector) splitKeys() (int, []SplitKey) {
 	all := []SplitKey{}
 	for i, at := range d.seen {
-		if at < 0 {
-			all = append(all, SplitKey{Key: partition.KeyName(d.keys[i]), Partitions: ints(d.several[^at])})
+		if at >= 0 {
+			continue
 		}
-	}
-	size := func(s SplitKey) int {
-		if s.Partitions == nil {
-			return maxSightings + 1
+		key := SplitKey{Key: partition.KeyName(d.keys[i])}
+		for _, p := range d.sightings(i) {
+			key.Partitions = append(key.Partitions, int(p))
 		}
-		return len(s.Partitions)
+		all = append(all, key)
 	}
+	size := func(s SplitKey) int { return cmp.Or(len(s.Partitions), maxSightings+1) }
 	slices.SortFunc(all, func(a, b SplitKey) int {
 		return cmp.Or(cmp.Compare(size(b), size(a)), strings.Compare(a.Key.Reveal(), b.Key.Reveal()))
 	})
 	return len(all), slices.Clone(all[:min(len(all), maxSplitKeys)])
-}
-
-func ints(list []int32) []int {
-	var out []int
-	for _, v := range list {
-		out = append(out, int(v))
-	}
-	return out
 }

@@ -24,19 +24,11 @@ func (d *Detector) Exact() (best partition.Topic, found bool) {
 	if d.anyEncoding {
 		encodings = slices.Concat(encodings, otherEncodings)
 	}
-	var defaults, others []*partition.Client
-	for _, c := range d.clients {
-		if c.Default {
-			defaults = append(defaults, c)
-		} else {
-			others = append(others, c)
-		}
-	}
 	// A wrong mapping to n partitions fits k keys with probability n^-k.
 	required := math.Log(float64(len(d.clients)*len(encodings)) * unseenPartitions / Alpha)
 	for _, encoding := range encodings {
 		keys := d.encode(encoding)
-		for _, client := range slices.Concat(defaults, others) {
+		for _, client := range d.defaultsFirst() {
 			if keys == nil || hashesObjects(client) {
 				continue
 			}

@@ -20,7 +20,7 @@ func (s *search) report() Detection {
 		WrongCounts:  s.wrongCounts,
 		Outliers:     s.outliers,
 		Sampled:      1 << s.level,
-		Pairs:        s.countPairs(),
+		Pairs:        s.pairsFrom(0),
 		Unexplained:  unexplained,
 		Writers:      s.weightedWriters(),
 		Scores:       s.scores(),
@@ -31,12 +31,10 @@ func (s *search) report() Detection {
 		}
 	}
 	det.SplitKeyCount, det.SplitKeys = s.splitKeys()
-	switch {
-	case len(det.Writers) > 0:
-		for _, w := range det.Writers {
-			det.Partitions = max(det.Partitions, w.Partitions)
-		}
-	case len(det.Scores) > 0:
+	for _, w := range det.Writers {
+		det.Partitions = max(det.Partitions, w.Partitions)
+	}
+	if len(det.Writers) == 0 && len(det.Scores) > 0 {
 		det.Partitions = det.Scores[0].Partitions
 	}
 	if len(det.Writers) == 1 && len(s.counts) > 0 && !slices.Contains(s.counts, det.Partitions) {
@@ -67,20 +65,11 @@ func (s *search) outcome(det *Detection) Outcome {
 	return NoMatch
 }
 
-func (s *search) countPairs() int {
-	baseline := search{Detector: s.Detector}
-	_, pairs := baseline.remaining()
-	return pairs
-}
-
 // scores ranks the results of the first search round together with any writers found later.
 func (s *search) scores() []Score {
 	results := slices.Clone(s.first)
 	for _, w := range s.writers {
-		known := slices.ContainsFunc(results, func(r result) bool {
-			return r.encoding == w.encoding && r.partitions == w.partitions && slices.Contains(r.clients, w.firstClient())
-		})
-		if !known {
+		if !slices.ContainsFunc(results, func(r result) bool { return r.includes(w) }) {
 			results = append(results, s.rescore(w.result))
 		}
 	}
@@ -92,7 +81,10 @@ func (s *search) scores() []Score {
 	return scores
 }
 
-func (r *result) firstClient() *partition.Client { return r.clients[0] }
+// includes reports whether a writer is one of the hypotheses that r combines.
+func (r result) includes(w writer) bool {
+	return r.encoding == w.encoding && r.partitions == w.partitions && slices.Contains(r.clients, w.clients[0])
+}
 
 // rescore evaluates r against all keys, including those that other writers explain.
 func (s *search) rescore(r result) result {
@@ -117,9 +109,9 @@ func (s *search) score(r result) Score {
 	for _, c := range r.clients {
 		score.Clients = append(score.Clients, c.Name)
 	}
-	for _, group := range r.byMapping() {
-		score.Mappings = append(score.Mappings, group[0].Hash()+", "+group[0].Reduction())
-		score.Examples = append(score.Examples, group[0].Name)
+	for _, c := range r.byMapping() {
+		score.Mappings = append(score.Mappings, c.Hash()+", "+c.Reduction())
+		score.Examples = append(score.Examples, c.Name)
 	}
 	if score.Keys > 0 {
 		score.Share = float64(score.Match) / float64(score.Keys)
@@ -152,10 +144,8 @@ func (s *search) weightedWriters() []Writer {
 func (s *search) weights() []float64 {
 	var patterns [1 << maxWriters]int // pair counts, indexed by a bit mask of the matching writers
 	partitions := 1
-	var seen []int32
 	for i := range s.keys {
-		seen = s.sightings(seen[:0], i)
-		for _, p := range seen {
+		for _, p := range s.sightings(i) {
 			set := 0
 			for w := range s.writers {
 				if s.writers[w].predictions[i] == p {
@@ -171,10 +161,7 @@ func (s *search) weights() []float64 {
 
 	const steps = 200
 	unknown := len(s.writers)
-	weights := make([]float64, unknown+1)
-	for i := range weights {
-		weights[i] = 1 / float64(len(weights))
-	}
+	weights := slices.Repeat([]float64{1 / float64(unknown+1)}, unknown+1)
 	for range steps {
 		next := make([]float64, len(weights))
 		pairs := 0
@@ -203,28 +190,21 @@ func (s *search) weights() []float64 {
 	return weights[:unknown]
 }
 
-// byMapping groups the result's clients by equivalent hash and reduction.
-func (r *result) byMapping() [][]*partition.Client {
-	var groups [][]*partition.Client
+// byMapping returns the first of the result's clients for each hash and equivalent reduction.
+func (r *result) byMapping() (examples []*partition.Client) {
 	for _, c := range r.clients {
 		c = c.ForEncoding(r.encoding)
-		at := slices.IndexFunc(groups, func(g []*partition.Client) bool { return sameMapping(g[0], c) })
-		if at < 0 {
-			groups = append(groups, nil)
-			at = len(groups) - 1
+		if !slices.ContainsFunc(examples, func(example *partition.Client) bool { return sameMapping(example, c) }) {
+			examples = append(examples, c)
 		}
-		groups[at] = append(groups[at], c)
 	}
-	return groups
+	return examples
 }
 
 // rivals scores the results that tie with w, unless they are writers themselves.
 func (s *search) rivals(w *writer) (scores []Score) {
 	for _, r := range w.rivals {
-		isWriter := slices.ContainsFunc(s.writers, func(o writer) bool {
-			return o.encoding == r.encoding && o.partitions == r.partitions && slices.Contains(r.clients, o.firstClient())
-		})
-		if !isWriter {
+		if !slices.ContainsFunc(s.writers, r.includes) {
 			scores = append(scores, s.score(r))
 		}
 	}
@@ -233,10 +213,9 @@ func (s *search) rivals(w *writer) (scores []Score) {
 
 // nextDifference computes [Writer.DifferAt].
 func (r *result) nextDifference() int {
-	groups := r.byMapping()
-	one := groups[0][0]
-	for _, group := range groups[1:] {
-		other, n := group[0], r.partitions
+	examples := r.byMapping()
+	one, n := examples[0], r.partitions
+	for _, other := range examples[1:] {
 		if one.Hash() != other.Hash() || differAt(one, other, n) {
 			continue // Only this sample cannot tell them apart.
 		}

@@ -5,6 +5,8 @@ import (
 	"math"
 	"slices"
 
+	"gonum.org/v1/gonum/stat/combin"
+
 	"github.com/keyspread/keyspread/partition"
 )
 
@@ -158,15 +160,8 @@ func logBinomialTail(n, x int, p float64) float64 {
 		term *= float64(n-j) / float64(j+1) * odds
 		sum += term
 	}
-	first := logChoose(n, x) + float64(x)*math.Log(p) + float64(n-x)*math.Log1p(-p)
+	first := combin.LogGeneralizedBinomial(float64(n), float64(x)) + float64(x)*math.Log(p) + float64(n-x)*math.Log1p(-p)
 	return min(0, first+math.Log(sum))
-}
-
-func logChoose(n, k int) float64 {
-	a, _ := math.Lgamma(float64(n + 1))
-	b, _ := math.Lgamma(float64(k + 1))
-	c, _ := math.Lgamma(float64(n - k + 1))
-	return a - b - c
 }
 
 // A result is a scored hypothesis, with all clients that make identical predictions.

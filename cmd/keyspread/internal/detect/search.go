@@ -95,8 +95,8 @@ func (s *search) candidates() (given, all []int) {
 	limit := max(24, 2*(s.highest+1))
 	for _, n := range s.counts {
 		if n <= s.highest {
-			beyond, pairs := s.beyond(n)
-			if beyond*outlierRatio > pairs {
+			beyond := s.pairsFrom(n)
+			if beyond*outlierRatio > s.pairsFrom(0) {
 				s.wrongCounts = append(s.wrongCounts, n)
 				continue
 			}
@@ -119,19 +119,12 @@ func (s *search) candidates() (given, all []int) {
 	return given, all
 }
 
-// beyond returns the number of pairs on partition n or above, and the total number of pairs.
-func (s *search) beyond(n int) (beyond, pairs int) {
-	var seen []int32
+// pairsFrom returns the number of pairs on partition n or above.
+func (s *search) pairsFrom(n int) (pairs int) {
 	for i := range s.keys {
-		seen = s.sightings(seen[:0], i)
-		pairs += len(seen)
-		for _, p := range seen {
-			if int(p) >= n {
-				beyond++
-			}
-		}
+		pairs += len(s.sightings(i)) - below(s.sightings(i), n)
 	}
-	return beyond, pairs
+	return pairs
 }
 
 // findWriters tries the given partition counts first, and then all candidate counts.
@@ -266,12 +259,13 @@ func (s *search) rank(hypotheses []hypothesis, all bool) (ranked []result, pairs
 	}
 	tallies := s.evaluate(hypotheses, keys)
 	if s.tested == len(hypotheses) {
-		s.tested = countPredicting(tallies)
+		for _, t := range tallies {
+			if t.decided == 0 { // Without a prediction, it cannot match by chance, and needs no Bonferroni correction.
+				s.tested--
+			}
+		}
 	}
 	ranked = s.merge(hypotheses, tallies, pairs)
-	for i := range ranked {
-		ranked[i].significant = ranked[i].logP <= threshold(s.tested)
-	}
 	if !all {
 		ranked = slices.DeleteFunc(ranked, func(r result) bool { return !r.significant })
 	}
@@ -285,18 +279,6 @@ func requiredKeys(n, hypotheses int) int {
 		return 0
 	}
 	return int(math.Ceil(-threshold(hypotheses) / math.Log(float64(n))))
-}
-
-// countPredicting counts the tallies with at least one prediction. The others cannot match by
-// chance, so they need no Bonferroni correction.
-func countPredicting(tallies []tally) int {
-	n := 0
-	for i := range tallies {
-		if tallies[i].decided > 0 {
-			n++
-		}
-	}
-	return n
 }
 
 // screen keeps the hypotheses that score best on a subsample of keys, in their original order.
@@ -318,33 +300,26 @@ func (s *search) screen(hypotheses []hypothesis, keys []int32, part int) []hypot
 		likelihood[j] = tallies[j].logLikelihood(pairs, max(h.partitions, s.highest+1))
 	}
 	slices.SortStableFunc(order, func(a, b int) int { return cmp.Compare(likelihood[b], likelihood[a]) })
-	best := order[:screened]
-	slices.Sort(best)
-	kept := make([]hypothesis, len(best))
-	for i, j := range best {
-		kept[i] = hypotheses[j]
+	var kept []hypothesis
+	for _, j := range slices.Sorted(slices.Values(order[:screened])) {
+		kept = append(kept, hypotheses[j])
 	}
 	return kept
 }
 
 // sample returns the n keys with the smallest sampleHash, regardless of input order.
 func (s *search) sample(keys []int32, n int) []int32 {
-	type hashedKey struct {
-		token uint64
-		key   int32
+	hashes := make([]uint64, len(s.keys))
+	for _, i := range keys {
+		hashes[i] = sampleHash(s.keys[i])
 	}
-	hashed := make([]hashedKey, len(keys))
-	for i, key := range keys {
-		hashed[i] = hashedKey{sampleHash(s.keys[key]), key}
+	byHash := func(a, b int32) int {
+		if hashes[a] == hashes[b] {
+			return cmp.Compare(s.keys[a], s.keys[b])
+		}
+		return cmp.Compare(hashes[a], hashes[b])
 	}
-	slices.SortFunc(hashed, func(a, b hashedKey) int {
-		return cmp.Or(cmp.Compare(a.token, b.token), cmp.Compare(s.keys[a.key], s.keys[b.key]))
-	})
-	drawn := make([]int32, n)
-	for i := range drawn {
-		drawn[i] = hashed[i].key
-	}
-	return drawn
+	return slices.SortedFunc(slices.Values(keys), byHash)[:n]
 }
 
 // merge converts tallies to results. It combines hypotheses with the same encoding, count and
@@ -368,12 +343,14 @@ func (s *search) merge(hypotheses []hypothesis, tallies []tally, pairs int) []re
 			continue
 		}
 		known[id] = len(merged)
+		logP := t.logP(h.partitions)
 		merged = append(merged, result{
-			hypothesis: h,
-			clients:    slices.Clone(h.clients),
-			tally:      t,
-			likelihood: t.logLikelihood(pairs, max(h.partitions, s.highest+1)),
-			logP:       t.logP(h.partitions),
+			hypothesis:  h,
+			clients:     slices.Clone(h.clients),
+			tally:       t,
+			likelihood:  t.logLikelihood(pairs, max(h.partitions, s.highest+1)),
+			logP:        logP,
+			significant: logP <= threshold(s.tested),
 		})
 	}
 	return merged
@@ -383,11 +360,8 @@ func (s *search) merge(hypotheses []hypothesis, tallies []tally, pairs int) []re
 // Within each result, default partitioners come first.
 func (s *search) sort(results []result) {
 	place := make(map[*partition.Client]int)
-	for i, c := range s.clients {
+	for i, c := range s.defaultsFirst() {
 		place[c] = i
-		if !c.Default {
-			place[c] += len(s.clients)
-		}
 	}
 	order := make(map[int]int, len(s.all))
 	for i, n := range s.all {
@@ -428,9 +402,10 @@ func (s *search) splitSightings(left, claimed []int32, i int32) (l, c []int32) {
 			claimed = append(claimed, p)
 		}
 	}
-	left = s.sightings(left, int(i))
-	if len(claimed) > 0 {
-		left = slices.DeleteFunc(left, func(p int32) bool { return slices.Contains(claimed, p) })
+	for _, p := range s.sightings(int(i)) {
+		if !slices.Contains(claimed, p) {
+			left = append(left, p)
+		}
 	}
 	return left, claimed
 }
@@ -458,7 +433,6 @@ func (s *search) evaluateEncoding(hypotheses []hypothesis, tallies []tally, keys
 			for j := range tallies {
 				tallies[j].skip()
 			}
-			key = key[:0]
 			continue
 		}
 		left, claimed = s.splitSightings(left[:0], claimed[:0], i)
@@ -467,7 +441,10 @@ func (s *search) evaluateEncoding(hypotheses []hypothesis, tallies []tally, keys
 		var rule partition.Rule
 		for j, h := range hypotheses {
 			if h.mapping != m {
-				d, rule = h.digest(key, m, d, rule)
+				// Consecutive mappings often have the same digest.
+				if m == nil || m.client.Hash() != h.client.Hash() || h.client.RuleOf(key) != rule {
+					d, rule = h.client.Digest(key)
+				}
 				m = h.mapping
 			}
 			if rule != partition.Hashed {
@@ -477,16 +454,6 @@ func (s *search) evaluateEncoding(hypotheses []hypothesis, tallies []tally, keys
 			tallies[j].add(m.client.Reduce(d, h.partitions), h.partitions, left, claimed)
 		}
 	}
-}
-
-// digest hashes a key, reusing the previous mapping's digest if possible.
-func (m *mapping) digest(
-	key []byte, previous *mapping, d partition.Digest, rule partition.Rule,
-) (partition.Digest, partition.Rule) {
-	if previous != nil && previous.client.Hash() == m.client.Hash() && m.client.RuleOf(key) == rule {
-		return d, rule
-	}
-	return m.client.Digest(key)
 }
 
 // predict returns the predicted partition of every key, or -1 for keys that are not hashed.
