@@ -63,11 +63,11 @@ type Change struct {
 }
 
 func (k *checker) change() *Change {
-	c := &Change{Since: k.baseline.Name, New: k.baseline.Contract == nil}
+	c := &Change{Since: k.baseline.Name, New: k.earlier() == nil}
 	if c.New {
 		return c
 	}
-	change := partition.Change{From: k.topicOf(k.baseline.Contract), To: k.checked}
+	change := partition.Change{From: k.topicOf(k.earlier()), To: k.checked}
 	c.From, c.To = change.From, change.To
 	c.ExpectedShare = expected(change)
 	c.CleanSplit = change.CleanSplit()
@@ -81,7 +81,7 @@ func (k *checker) change() *Change {
 
 // countRoutedMoves replaces the counts of plain hashing if either version is a plan that gives keys fixed partitions.
 func (k *checker) countRoutedMoves(c *Change) {
-	old := k.baseline.Contract
+	old := k.earlier()
 	if old.Routing == nil && k.Routing == nil || c.KeysMovedShare == nil || !c.From.Encoding.Equal(c.To.Encoding) {
 		return
 	}
@@ -135,19 +135,16 @@ const rerouted = "rerouted"
 // steps lists the fields that differ. A step is risky if on its own it mixes keys from different partitions, or moves
 // keys that must stay.
 func steps(from, to partition.Topic, mustStay bool) (list []step) {
-	add := func(field, before, after string, change func(*partition.Topic)) {
-		if before != after {
-			alone := from
-			change(&alone)
-			c := partition.Change{From: from, To: alone}
+	add := func(field, before, after string, alone partition.Topic) {
+		if c := (partition.Change{From: from, To: alone}); before != after {
 			list = append(list, step{field, before, after, !c.CleanSplit() || mustStay && movesKeys(c)})
 		}
 	}
-	add(RulePartitions, fmt.Sprint(from.Partitions), fmt.Sprint(to.Partitions),
-		func(s *partition.Topic) { s.Partitions = to.Partitions })
-	add(clientField, from.Client.Name, to.Client.Name, func(s *partition.Topic) { s.Client = to.Client })
-	add(keyEncodingField, from.Encoding.String(), to.Encoding.String(),
-		func(s *partition.Topic) { s.Encoding = to.Encoding })
+	newClient, newEncoding := from, from
+	newClient.Client, newEncoding.Encoding = to.Client, to.Encoding
+	add(RulePartitions, fmt.Sprint(from.Partitions), fmt.Sprint(to.Partitions), from.Resized(to.Partitions))
+	add(clientField, from.Client.Name, to.Client.Name, newClient)
+	add(keyEncodingField, from.Encoding.String(), to.Encoding.String(), newEncoding)
 	return list
 }
 
@@ -167,11 +164,11 @@ func (k *checker) changeRule() *RuleResult {
 		}
 		return r
 	}
-	from, to := k.topicOf(k.baseline.Contract), k.checked
+	from, to := k.topicOf(k.earlier()), k.checked
 	why := k.whyKeysMustStay()
 	mustStay := why != ""
 	list := steps(from, to, mustStay)
-	reroutes := k.reroutes(k.baseline.Contract)
+	reroutes := k.reroutes(k.earlier())
 	if mustStay && reroutes {
 		list = append(list, step{"the routing", fmt.Sprint(from.Partitions), rerouted, true})
 	}
@@ -184,7 +181,7 @@ func (k *checker) changeRule() *RuleResult {
 	}
 	r.Line = k.LineOf(list[0].field)
 	r.Observed = cmp.Or(c.KeysMovedShare, c.ExpectedShare)
-	allowed := k.baseline.Contract.AllowedGrowth
+	allowed := k.earlier().AllowedGrowth
 	listed := allowed == nil || from.Partitions == to.Partitions || slices.Contains(allowed, to.Partitions)
 	r.Message = fmt.Sprintf("Changing %s moves %s.",
 		joinSteps(list), describeMove(c.KeysMovedShare, c.ExpectedShare, c.CleanSplit))
@@ -211,7 +208,7 @@ func (k *checker) changeRule() *RuleResult {
 	if !listed {
 		source := c.Since
 		if k.address != "" {
-			source = k.baseline.Contract.Name
+			source = k.earlier().Name
 		}
 		advice = fmt.Sprintf("Follow the contract in %s (%s)", source, describeGrowth(allowed))
 	}
@@ -373,12 +370,8 @@ func (k *checker) topicOf(other *Contract) partition.Topic {
 func (k *checker) churn(from, to partition.Topic) *placement.Movement {
 	keys := k.keys
 	if from.Encoding != k.KeyEncoding {
-		texts := k.texts()
-		if texts == nil {
-			return nil
-		}
 		var err error
-		if keys, err = texts.Encode(from.Encoding); err != nil {
+		if keys, err = k.encodedAs(from.Encoding); err != nil {
 			return nil
 		}
 	}
@@ -386,8 +379,8 @@ func (k *checker) churn(from, to partition.Topic) *placement.Movement {
 	return churn
 }
 
-// texts returns the sampled keys as text, as they were before key encoding.
-func (k *checker) texts() *partition.KeyTable {
+// encodedAs returns the sampled keys in another key encoding.
+func (k *checker) encodedAs(encoding partition.KeyEncoding) (*partition.KeyTable, error) {
 	table := new(partition.KeyTable)
 	for i := range k.keys.Len() {
 		key := k.keys.Key(i)
@@ -395,10 +388,10 @@ func (k *checker) texts() *partition.KeyTable {
 			key = []byte(k.KeyEncoding.Text(key))
 		}
 		if _, err := table.Add(key, k.keys.Records(i), 0, 0); err != nil {
-			return nil
+			return nil, err
 		}
 	}
-	return table
+	return table.Encode(encoding)
 }
 
 // movedShare returns the share of keys that change partition, and a matching formatter. It uses
@@ -407,8 +400,7 @@ func (k *checker) movedShare(from, to partition.Topic) (moved *float64, format f
 	if churn := k.churn(from, to); churn != nil && churn.KeysMovedShare != nil {
 		return churn.KeysMovedShare, sampleShareText
 	}
-	moved = expected(partition.Change{From: from, To: to})
-	return moved, expectedShareText
+	return expected(partition.Change{From: from, To: to}), expectedShareText
 }
 
 func sampleShareText(share float64) string { return units.FormatPercent(share) + " of the keys" }

@@ -88,10 +88,7 @@ type checker struct {
 }
 
 func newChecker(c *Contract, keys *partition.KeyTable, o Options) *checker {
-	k := &checker{Contract: c, keys: keys, baseline: o.Baseline, simulation: o.Simulation}
-	if keys == nil {
-		k.keys = new(partition.KeyTable)
-	}
+	k := &checker{Contract: c, keys: cmp.Or(keys, new(partition.KeyTable)), baseline: o.Baseline, simulation: o.Simulation}
 	k.traffic = &traffic.Traffic{Keys: k.keys}
 	if o.Input != nil {
 		k.traffic = o.Input.Traffic
@@ -105,6 +102,14 @@ func newChecker(c *Contract, keys *partition.KeyTable, o Options) *checker {
 	}
 	k.sample = newSample(k.keys, k.checked.Client.ForEncoding(c.KeyEncoding), c.By)
 	return k
+}
+
+// earlier returns the contract of the baseline, or nil if there is none.
+func (k *checker) earlier() *Contract { return cmp.Or(k.baseline, new(Baseline)).Contract }
+
+// without returns the findings that have none of the codes.
+func without(list []finding.Finding, codes ...finding.Code) []finding.Finding {
+	return slices.DeleteFunc(slices.Clone(list), func(f finding.Finding) bool { return slices.Contains(codes, f.Code) })
 }
 
 // spreadOn returns the loads of the checked client on n partitions.
@@ -183,7 +188,7 @@ func (k *checker) settleCoverage() {
 	if !k.verdict.Passed || k.keys.HasRemainder() || k.advice != nil && k.traffic.Timeline != nil {
 		return
 	}
-	k.verdict.Findings = slices.DeleteFunc(k.verdict.Findings, func(f finding.Finding) bool { return f.Code == finding.Coverage })
+	k.verdict.Findings = without(k.verdict.Findings, finding.Coverage)
 }
 
 // evaluate runs rules and records their results. A rule returns nil if it does not apply.
@@ -292,26 +297,22 @@ func (k *checker) compareClients() []ClientResult {
 
 // compare compares another client with the contract's client at n partitions.
 func (k *checker) compare(other *partition.Client, n int) ClientResult {
-	ownPlacements, otherPlacements := make([]partition.Placement, k.keys.Len()), make([]partition.Placement, k.keys.Len())
-	partition.NewDigests(k.keys, k.Client.ForEncoding(k.KeyEncoding)).Place(ownPlacements, n)
-	partition.NewDigests(k.keys, other.ForEncoding(k.KeyEncoding)).Place(otherPlacements, n)
+	ownClient, otherClient := k.Client.ForEncoding(k.KeyEncoding), other.ForEncoding(k.KeyEncoding)
 	r := ClientResult{Client: other.Name}
-	for i := range ownPlacements {
+	for i := range k.keys.Len() {
+		ours, theirs := ownClient.Place(k.keys.Key(i), n), otherClient.Place(k.keys.Key(i), n)
 		switch {
-		case !ownPlacements[i].Decided() && !otherPlacements[i].Decided():
+		case !ours.Decided() && !theirs.Decided():
 			continue
-		case ownPlacements[i] == otherPlacements[i]:
+		case ours == theirs:
 			r.Matching += k.keys.Represents(i)
 		case r.First == nil:
-			r.First = &Difference{
-				Key: k.keys.Name(i, k.KeyEncoding), Present: ownPlacements[i].String(), Other: otherPlacements[i].String(),
-			}
+			r.First = &Difference{Key: k.keys.Name(i, k.KeyEncoding), Present: ours.String(), Other: theirs.String()}
 		}
 		r.Keys += k.keys.Represents(i)
 	}
 	if r.Keys > 0 {
-		share := float64(r.Matching) / float64(r.Keys)
-		r.Share = &share
+		r.Share = new(float64(r.Matching) / float64(r.Keys))
 	}
 	return r
 }
@@ -321,8 +322,8 @@ func (k *checker) compare(other *partition.Client, n int) ClientResult {
 func (k *checker) measurable() *traffic.Traffic {
 	t := *k.traffic
 	changes := k.checked.Client != k.Client
-	if k.baseline != nil && k.baseline.Contract != nil {
-		changes = changes || k.topicOf(k.baseline.Contract).Resized(k.checked.Partitions) != k.checked
+	if k.earlier() != nil {
+		changes = changes || k.topicOf(k.earlier()).Resized(k.checked.Partitions) != k.checked
 	}
 	grown := t.Observed != nil && t.Observed.GrownFrom > 0
 	if k.Routing != nil || grown || changes && !t.Explains(k.checked) {
@@ -339,8 +340,8 @@ func (k *checker) sampleFindings() []finding.Finding {
 		return t.FindingsOn(topic)
 	}
 	accepted := slices.Concat([]*partition.Client{k.Client}, k.AllowedClients)
-	if k.baseline != nil && k.baseline.Contract != nil {
-		accepted = append(accepted, k.baseline.Contract.Client)
+	if k.earlier() != nil {
+		accepted = append(accepted, k.earlier().Client)
 	}
 	for _, client := range accepted {
 		found := t.FindingsOn(partition.Topic{Client: client, Encoding: k.KeyEncoding})

@@ -104,10 +104,7 @@ func (k *checker) scansTopic() bool { return k.scan != nil && k.scan.Topic == k.
 
 // whyKeysMustStay applies the planner's rule to all that is known of the topic. It returns "" if keys may move.
 func (k *checker) whyKeysMustStay() string {
-	versions := &TopicChange{After: k.Contract}
-	if k.baseline != nil {
-		versions.Before = k.baseline.Contract
-	}
+	versions := &TopicChange{Before: k.earlier(), After: k.Contract}
 	policy := versions.cleanup()
 	if k.scansTopic() && k.scan.Assignment != nil && k.scan.Assignment.Compacted {
 		policy = compacts

@@ -166,12 +166,7 @@ func (c *Contract) declared() partition.Topic {
 
 // LineOf returns the line of a top-level field, or the contract's first line if the field is not
 // set.
-func (c *Contract) LineOf(field string) int {
-	if line := c.lines[field]; line > 0 {
-		return line
-	}
-	return c.Line
-}
+func (c *Contract) LineOf(field string) int { return cmp.Or(c.lines[field], c.Line) }
 
 // AssumeClient assigns client, if it is not nil, to the contracts that name none. It returns an error if a contract
 // names another one.

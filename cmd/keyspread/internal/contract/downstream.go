@@ -14,11 +14,7 @@ func (k *checker) coPartitionedWith() *RuleResult {
 	if len(k.CoPartitionedWith) == 0 {
 		return nil
 	}
-	r := k.result(RuleCoPartitionedWith, Share)
-	all := 1.0
-	r.Limit = &all
-	r.Observed = &all
-	r.Passed = true
+	r := k.measured(RuleCoPartitionedWith, Share, 1, 1, true)
 	var problems, compared []string
 	for _, topic := range k.CoPartitionedWith {
 		other := k.other(topic)
@@ -32,8 +28,7 @@ func (k *checker) coPartitionedWith() *RuleResult {
 		}
 		compared = append(compared, topic)
 		if !tablesAgree(k.Contract, other) {
-			problem := fmt.Sprintf("A plan puts keys on other partitions than in %s.", topic)
-			problems = append(problems, problem)
+			problems = append(problems, fmt.Sprintf("A plan puts keys on other partitions than in %s.", topic))
 			r.Observed = nil
 			continue
 		}
@@ -97,18 +92,15 @@ func (k *checker) offsetAsVersion() *RuleResult {
 		return r
 	}
 	from, to := k.declared(), k.checked
-	if k.baseline != nil && k.baseline.Contract != nil {
-		from = k.topicOf(k.baseline.Contract)
+	if k.earlier() != nil {
+		from = k.topicOf(k.earlier())
 	}
 	change := "change"
 	if from == to && len(k.AllowedGrowth) > 0 && slices.Max(k.AllowedGrowth) > from.Partitions {
 		to.Partitions = slices.Max(k.AllowedGrowth)
 		change = "allowed growth"
 	}
-	none := 0.0
-	r.Limit = &none
-	r.Observed = &none
-	r.Passed = true
+	r = k.measured(RuleOffsetAsVersion, Share, 0, 0, true)
 	if from == to {
 		r.Message = "The partition count is fixed, so offsets are valid versions."
 		return r

@@ -31,9 +31,7 @@ func (k *checker) placement() *RuleResult {
 		return r
 	}
 	if other, differs := finding.Find(k.traffic.Findings, input.OtherCount); differs && other.Partitions != k.Partitions {
-		r.Unit = Partitions
-		r.Observed = new(float64(other.Partitions))
-		r.Limit = new(float64(k.Partitions))
+		r = k.measured(RulePlacement, Partitions, float64(other.Partitions), float64(k.Partitions), false)
 		r.Message = fmt.Sprintf("The topic has %s, but the plan is for %s.", units.Plural(other.Partitions, "partition"),
 			count(k.Partitions))
 		switch {
@@ -101,9 +99,7 @@ var hashingCodes = []finding.Code{finding.Unexplained, input.SplitKeys, input.To
 
 // WithoutHashingFindings returns a list without the findings that [Contract.FollowedBy] replaces.
 func WithoutHashingFindings(list []finding.Finding) []finding.Finding {
-	return slices.DeleteFunc(slices.Clone(list), func(f finding.Finding) bool {
-		return slices.Contains(hashingCodes, f.Code) || f.Code == input.OtherCount
-	})
+	return without(without(list, hashingCodes...), input.OtherCount)
 }
 
 // inForce reports whether the input has partitions that should follow a plan. They need not if the check is about a
@@ -130,15 +126,12 @@ func (k *checker) placementFindings(placed *RuleResult) {
 	if placed == nil && k.Routing == nil || k.traffic.Observed == nil {
 		return
 	}
-	replaced := slices.Clone(hashingCodes)
+	k.verdict.Findings = without(k.verdict.Findings, hashingCodes...)
 	if placed != nil {
-		replaced = append(replaced, input.OtherCount)
+		k.verdict.Findings = without(k.verdict.Findings, input.OtherCount)
 	} else if k.inForce() {
 		k.warn(finding.Finding{Code: RulesSkipped, Subject: RulePlacement})
 	}
-	k.verdict.Findings = slices.DeleteFunc(k.verdict.Findings, func(f finding.Finding) bool {
-		return slices.Contains(replaced, f.Code)
-	})
 }
 
 // A placer looks for records that contradict a plan. Its methods describe a fault, or return "".

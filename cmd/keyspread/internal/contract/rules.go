@@ -29,18 +29,25 @@ func (k *checker) result(rule string, unit Unit) *RuleResult {
 	return &RuleResult{Rule: rule, Unit: unit, Line: line}
 }
 
+// measured returns a result with its figures, but without a message.
+func (k *checker) measured(rule string, unit Unit, observed, limit float64, passed bool) *RuleResult {
+	r := k.result(rule, unit)
+	r.Observed, r.Limit, r.Passed = &observed, &limit, passed
+	return r
+}
+
 // unmeasured explains why a metric has no value.
 func (k *checker) unmeasured() string {
-	if records, _ := k.keys.Total(); records == 0 {
+	client := k.checked.Client
+	switch records, _ := k.keys.Total(); {
+	case records == 0:
 		return "the sample has no records"
-	}
-	if k.sample.records > 0 && k.sample.load == 0 {
+	case k.sample.records > 0 && k.sample.load == 0:
 		return "the contract is in bytes and the sample has no bytes column"
+	case client.IgnoresKey():
+		return fmt.Sprintf("%s ignores the key (%s)", client.Name, client.Keyed)
 	}
-	if k.checked.Client.IgnoresKey() {
-		return fmt.Sprintf("%s ignores the key (%s)", k.checked.Client.Name, k.checked.Client.Keyed)
-	}
-	return fmt.Sprintf("%s partitions no records by key", k.checked.Client.Name)
+	return client.Name + " partitions no records by key"
 }
 
 // limitResult compares a ratio or share with its limit. The message starts with subject.
@@ -221,12 +228,8 @@ func (k *checker) acceptsIdle() bool {
 
 // countKeys evaluates a rule that requires a minimum number of distinct keys.
 func (k *checker) countKeys(rule string, lower int) *RuleResult {
-	r := k.result(rule, Keys)
 	keys := min(k.sample.keys, k.keys.Distinct()) // The keys of a remainder were not counted.
-	limit, observed := float64(lower), float64(keys)
-	r.Limit = &limit
-	r.Observed = &observed
-	r.Passed = keys >= lower
+	r := k.measured(rule, Keys, float64(keys), float64(lower), keys >= lower)
 	r.Message = "The sample has " + units.Plural(keys, "distinct key")
 	return r
 }
@@ -246,14 +249,9 @@ func (k *checker) realTopic() *RuleResult {
 	} else if !differs {
 		return nil
 	}
-	k.verdict.Findings = slices.DeleteFunc(k.verdict.Findings, func(f finding.Finding) bool {
-		return f.Code == input.OtherCount // This rule replaces it.
-	})
-	r := k.result(RuleTopic, Partitions)
+	k.verdict.Findings = without(k.verdict.Findings, input.OtherCount) // This rule replaces it.
 	limit, observed := float64(k.Contract.Partitions), float64(partitions)
-	r.Limit = &limit
-	r.Observed = &observed
-	r.Passed = observed <= limit || k.newTopic
+	r := k.measured(RuleTopic, Partitions, observed, limit, observed <= limit || k.newTopic)
 	r.Message = fmt.Sprintf("%s has %s", name, units.Plural(partitions, "partition"))
 	if observed != limit {
 		r.Message += ", but the contract says " + count(k.Contract.Partitions)
@@ -278,8 +276,7 @@ func (k *checker) allowedGrowth() *RuleResult {
 		return nil
 	}
 	r := k.result(RuleAllowedGrowth, Partitions)
-	observed := float64(n)
-	r.Observed = &observed
+	r.Observed = new(float64(n))
 	r.Passed = n == present || k.mayGrowTo(n)
 	for _, allowed := range k.AllowedGrowth {
 		r.Allowed = append(r.Allowed, strconv.Itoa(allowed))
@@ -303,11 +300,7 @@ func (k *checker) allowedClients() *RuleResult {
 	if k.AllowedClients == nil && k.checked.Client == k.Client {
 		return nil
 	}
-	r := k.result(RuleAllowedClients, Share)
-	all := 1.0
-	r.Limit = &all
-	r.Observed = &all
-	r.Passed = true
+	r := k.measured(RuleAllowedClients, Share, 1, 1, true)
 	for _, client := range k.AllowedClients {
 		r.Allowed = append(r.Allowed, client.Name)
 	}

@@ -33,10 +33,10 @@ func changedRoutes(a, b *Contract) (changed int) {
 }
 
 func (k *checker) warnTableChange() {
-	if k.baseline.Contract == nil {
+	if k.earlier() == nil {
 		return
 	}
-	if n := changedRoutes(k.baseline.Contract, k.Contract); n > 0 {
+	if n := changedRoutes(k.earlier(), k.Contract); n > 0 {
 		k.warn(finding.Finding{Code: TableChanged, Subject: k.baseline.Name, Count: int64(n)})
 	}
 }
