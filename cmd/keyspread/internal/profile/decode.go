@@ -25,7 +25,12 @@ func Decode(text []byte, limit int64) (*Profile, *File, error) {
 	}
 	p := &Profile{Partitions: f.Partitions, Producer: f.Producer, Sources: f.Sources}
 	if f.Timeline != nil {
-		p.Timeline, _ = f.Timeline.Timeline() // parseHead has validated the timeline.
+		if p.Timeline, err = f.Timeline.Timeline(); err != nil {
+			return nil, nil, err
+		}
+		if err := p.Timeline.Validate(f.Records, f.Bytes); err != nil {
+			return nil, nil, fmt.Errorf("timeline.%w", err)
+		}
 	}
 	shrunk, err := f.readKeys(p, limit)
 	if err != nil {
@@ -99,25 +104,24 @@ func (f *File) verify(p *Profile, shrunk bool) error {
 	return nil
 }
 
-// parseHead parses and validates everything except the block.
+// parseHead parses and validates everything except the timeline and the block.
 func parseHead(text []byte) (*File, error) {
 	f := &File{}
 	err := json.Unmarshal(text, f)
-	if syntax := (*json.SyntaxError)(nil); errors.As(err, &syntax) {
+	if _, ok := errors.AsType[*json.SyntaxError](err); ok {
 		return nil, err
 	}
 	// Check the schema before reporting type errors, because another version may use other types.
-	if wrongType := (*json.UnmarshalTypeError)(nil); f.Schema == "" && errors.As(err, &wrongType) &&
-		wrongType.Field == "schema" {
+	if wrongType, ok := errors.AsType[*json.UnmarshalTypeError](err); ok && f.Schema == "" && wrongType.Field == "schema" {
 		return nil, &SchemaError{fmt.Sprintf("schema is a %s, not a string", wrongType.Value), schemaFix}
 	}
-	if err := checkSchema(f.Schema); err != nil {
+	if err := cmp.Or(checkSchema(f.Schema), err); err != nil {
 		return nil, err
 	}
-	if err != nil {
-		return nil, err
+	if f.Keys < 1 {
+		return nil, fmt.Errorf("keys is %d: want 1 or more", f.Keys)
 	}
-	return f, f.check()
+	return f, f.CheckPartitions()
 }
 
 // A SchemaError reports JSON that is not a profile of a supported version.
@@ -142,25 +146,6 @@ func checkSchema(schema string) error {
 	case n > profileVersion:
 		return &SchemaError{fmt.Sprintf("schema %.60q is newer than this keyspread, which reads up to v%d", schema,
 			profileVersion), "upgrade keyspread"}
-	}
-	return nil
-}
-
-func (f *File) check() error {
-	if f.Keys < 1 {
-		return fmt.Errorf("keys is %d: want 1 or more", f.Keys)
-	}
-	if err := f.CheckPartitions(); err != nil {
-		return err
-	}
-	if f.Timeline != nil {
-		t, err := f.Timeline.Timeline()
-		if err != nil {
-			return err
-		}
-		if err := t.Validate(f.Records, f.Bytes); err != nil {
-			return fmt.Errorf("timeline.%w", err)
-		}
 	}
 	return nil
 }

@@ -146,12 +146,11 @@ func (m *Merger) Profile() (*Profile, []finding.Finding, error) {
 		return nil, nil, err
 	}
 	m.counter.MarkMerged()
-	p := &Profile{Keys: m.counter.Table(), Sources: m.sources}
+	p := &Profile{
+		Keys: m.counter.Table(), Encoding: m.encoding, Partitions: m.totals.Sorted(), Producer: m.producer, Sources: m.sources,
+	}
 	if len(m.timeline.Records) > 0 {
 		p.Timeline = m.timeline
 	}
-	p.Encoding = m.encoding
-	p.Partitions = m.totals.Sorted()
-	p.Producer = m.producer
 	return p, findings, nil
 }

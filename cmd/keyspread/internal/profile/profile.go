@@ -5,8 +5,8 @@
 package profile
 
 import (
-	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 
 	"github.com/keyspread/keyspread/bench/finding"
@@ -54,8 +54,6 @@ func Findings(sources []Source) (list []finding.Finding) {
 	return list
 }
 
-func byPartition(a, b traffic.Load) int { return cmp.Compare(a.Partition, b.Partition) }
-
 // A Producer is the known configuration that comes closest to the partitions of a topic.
 type Producer struct {
 	Client      string `json:"client"` // name of a preset
@@ -100,10 +98,9 @@ func (p Totals) Add(t traffic.Load) error {
 
 // Sorted returns the totals in partition order.
 func (p Totals) Sorted() (loads []traffic.Load) {
-	for _, sum := range p {
-		loads = append(loads, *sum)
+	for _, number := range slices.Sorted(maps.Keys(p)) {
+		loads = append(loads, *p[number])
 	}
-	slices.SortFunc(loads, byPartition)
 	return loads
 }
 

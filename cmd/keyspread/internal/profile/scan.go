@@ -231,13 +231,12 @@ func checkPeriods(sources []Source, t *traffic.Timeline) error {
 	if common, whole := ends[0]-starts[last], ends[last]-starts[0]; float64(common) >= (1-tolerance)*float64(whole) {
 		return nil
 	}
-	format := func(second int64) string { return time.Unix(second, 0).UTC().Format(time.RFC3339) }
 	from, to := starts[last], ends[0]
 	if from >= to {
 		from = starts[0]
 	}
 	return fmt.Errorf("the scans cover different periods, so their partitions cannot be compared; "+
-		"scan all partitions with --since %s --until %s", format(from), format(to))
+		"scan all partitions with --since %s --until %s", timeText(from), timeText(to))
 }
 
 // missingOffsets returns the number of offsets between the scans of each partition, which must not overlap.
