@@ -2,6 +2,7 @@ package config
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -50,7 +51,8 @@ func ParseDocuments(r io.Reader, name string) ([]*Document, error) {
 		if err != nil {
 			return nil, err
 		}
-		if isEmpty(body) {
+		switch body.(type) {
+		case nil, *ast.NullNode, *ast.CommentGroupNode:
 			continue
 		}
 		if d.Root, err = d.convert(body, ""); err != nil {
@@ -116,18 +118,9 @@ func (d *Document) parse(tokens token.Tokens) (ast.Node, error) {
 	return file.Docs[0].Body, nil
 }
 
-func isEmpty(body ast.Node) bool {
-	switch body.(type) {
-	case nil, *ast.NullNode, *ast.CommentGroupNode:
-		return true
-	}
-	return false
-}
-
 // syntaxError converts an error from the YAML library to an [Error] with a position and a fix.
 func (d *Document) syntaxError(err error) *Error {
-	var syntax yaml.Error
-	if errors.As(err, &syntax) {
+	if syntax, ok := errors.AsType[yaml.Error](err); ok {
 		at := &Node{}
 		if t := syntax.GetToken(); t != nil && t.Position != nil {
 			at.Line, at.Column = t.Position.Line, t.Position.Column
@@ -207,11 +200,8 @@ func (d *Document) find(path string) (at *Node, exact bool) {
 }
 
 func (d *Document) errorAtNode(at *Node, field, problem, fix string) *Error {
-	if at.Origin != "" {
-		return &Error{Name: at.Origin, Field: field, Problem: problem, Fix: fix}
-	}
-	e := &Error{Name: d.Name, Field: field, Problem: problem, Fix: fix}
-	if at.Line > 0 {
+	e := &Error{Name: cmp.Or(at.Origin, d.Name), Field: field, Problem: problem, Fix: fix}
+	if at.Origin == "" && at.Line > 0 {
 		e.Line, e.Column = at.Line, at.Column
 		e.Excerpt = excerpt(d.text, e.Line, e.Column)
 	}

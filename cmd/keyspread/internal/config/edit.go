@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"regexp"
 	"strconv"
-	"strings"
 )
 
 // A step selects a field by name, or a list item by index if name is empty.
@@ -45,8 +44,7 @@ func (d *Document) Set(path, value, origin string) error {
 	}
 	body, err := (&Document{Name: origin}).parse(tokens[0])
 	if err != nil {
-		e := err.(*Error)
-		return fail(e.Problem, "put quotes around it")
+		return fail(err.(*Error).Problem, "put quotes around it")
 	}
 	if body != nil {
 		if set, err = d.convert(body, origin); err != nil {
@@ -61,19 +59,22 @@ func (d *Document) Set(path, value, origin string) error {
 		s, list = n.nextStep(list)
 		switch {
 		case s.name == "":
-			walked += fmt.Sprintf("[%d]", s.index)
+			walked = Item(walked, s.index)
 			if n.Kind == Null {
 				n.Kind, n.Origin = List, origin
 			}
-			if n.Kind != List || s.index > len(n.Items) {
-				return fail(fmt.Sprintf("cannot set %s: %s", walked, describeLength(n)), "")
+			if n.Kind != List {
+				return fail(fmt.Sprintf("cannot set %s: its parent is %s", walked, n.describe()), "")
+			}
+			if s.index > len(n.Items) {
+				return fail(fmt.Sprintf("cannot set %s: the list has length %d, and indexes start at 0", walked, len(n.Items)), "")
 			}
 			if s.index == len(n.Items) {
 				n.Items = append(n.Items, &Node{Origin: origin})
 			}
 			at = &n.Items[s.index]
 		default:
-			walked = strings.TrimPrefix(walked+"."+s.name, ".")
+			walked = Join(walked, s.name)
 			if n.Kind == String && n.Text == s.name { // Expand "salted" to {salted: null}.
 				*n = Node{Kind: Map, Line: n.Line, Column: n.Column, Origin: n.Origin, Fields: []Field{{
 					Name: s.name, Line: n.Line, Column: n.Column, Value: &Node{Line: n.Line, Column: n.Column, Origin: n.Origin},
@@ -115,13 +116,6 @@ func (n *Node) nextStep(steps []step) (step, []step) {
 	return steps[0], steps[1:]
 }
 
-func describeLength(n *Node) string {
-	if n.Kind != List {
-		return "its parent is " + n.describe()
-	}
-	return fmt.Sprintf("the list has length %d, and indexes start at 0", len(n.Items))
-}
-
 // At returns the node at a path, or nil.
 func (d *Document) At(path string) *Node {
 	if at, exact := d.find(path); exact {
@@ -156,9 +150,7 @@ func (d *Document) Select(path string, names []string, origin string) {
 	list := &Node{Kind: List, Origin: origin}
 	before, exact := d.find(path)
 	if exact && before.Kind == List {
-		list.Line = before.Line
-		list.Column = before.Column
-		list.Origin = before.Origin
+		list = &Node{Kind: List, Line: before.Line, Column: before.Column, Origin: before.Origin}
 	}
 	for _, name := range names {
 		items := d.Choices(path, name)

@@ -73,13 +73,7 @@ func (e Errors) Err() error {
 	return e[:min(len(e), maxErrors)]
 }
 
-func (e Errors) Error() string {
-	var texts []string
-	for _, one := range e {
-		texts = append(texts, one.Error())
-	}
-	return strings.Join(texts, "\n")
-}
+func (e Errors) Error() string { return errors.Join(e.Unwrap()...).Error() }
 
 // Unwrap lets errors.As find the first [*Error].
 func (e Errors) Unwrap() (list []error) {
@@ -154,11 +148,8 @@ func printable(text string) string {
 }
 
 func truncate(text string, runes int) string {
-	for at := range text {
-		runes--
-		if runes < 0 {
-			return text[:at] + "…"
-		}
+	if start := fmt.Sprintf("%.*s", runes, text); start != text {
+		return start + "…"
 	}
 	return text
 }

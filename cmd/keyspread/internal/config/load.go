@@ -85,10 +85,7 @@ type Library struct{ Files fs.FS }
 
 // Names returns the file names without extensions, in alphabetical order.
 func (l Library) Names() []string {
-	files, err := fs.Glob(l.Files, "*.yaml")
-	if err != nil {
-		panic(err)
-	}
+	files, _ := fs.Glob(l.Files, "*.yaml") // It fails only for a malformed pattern.
 	for i := range files {
 		files[i] = strings.TrimSuffix(files[i], ".yaml")
 	}

@@ -78,13 +78,8 @@ func (d *Document) convert(v ast.Node, origin string) (*Node, error) {
 		n.Kind = Null
 	case *ast.BoolNode:
 		n.Kind, n.Text = Bool, v.Token.Value
-	case *ast.IntegerNode:
-		n.Kind, n.Text = Number, v.Token.Value
-	case *ast.FloatNode:
-		n.Kind, n.Text = Number, v.Token.Value
-	case *ast.InfinityNode, *ast.NanNode:
-		n.Kind = Number
-		n.Text = v.GetToken().Value
+	case *ast.IntegerNode, *ast.FloatNode, *ast.InfinityNode, *ast.NanNode:
+		n.Kind, n.Text = Number, v.GetToken().Value
 	case *ast.StringNode:
 		n.Kind, n.Text = String, v.Value
 		quoted := v.Token.Type == token.SingleQuoteType || v.Token.Type == token.DoubleQuoteType

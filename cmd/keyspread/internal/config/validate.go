@@ -70,13 +70,8 @@ func number(v reflect.Value) (x float64, ok bool) {
 	if rate, ok := v.Interface().(units.Rate); ok {
 		return rate.PerSecond, true
 	}
-	switch {
-	case v.CanInt():
-		return float64(v.Int()), true
-	case v.CanUint():
-		return float64(v.Uint()), true
-	case v.CanFloat():
-		return v.Float(), true
+	if float := reflect.TypeFor[float64](); v.CanConvert(float) {
+		return v.Convert(float).Float(), true
 	}
 	return 0, false
 }
