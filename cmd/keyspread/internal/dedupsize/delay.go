@@ -88,9 +88,7 @@ func (d Delay) String() string {
 		texts[i] = s.String()
 	}
 	switch d.Kind {
-	case "":
-		return ""
-	case "fixed":
+	case "", "fixed":
 		return strings.Join(texts, ",")
 	case "uniform":
 		return d.Kind + ":" + strings.Join(texts, "..")

@@ -22,7 +22,7 @@ func bloomSize(n int64, p float64) FilterSize {
 		Kind: "bloom", Target: p, BitsPerKey: bits, Hashes: k,
 		FalsePositive: math.Pow(-math.Expm1(-float64(k)/bits), float64(k)),
 		Formula:       "b = −ln p / ln²2 bits/key, k = round(b·ln 2), rate (1 − e^(−k/b))ᵏ",
-	}.sized(n, 2)
+	}.sized(n, 1, 2)
 }
 
 // blockBits is the length of a block of the split-block filter.
@@ -38,13 +38,8 @@ func splitBlockSize(n int64, p float64) FilterSize {
 		BitsPerKey: filter.BloomBits(keys, p), FalsePositive: filter.BloomRate(keys, blocks),
 		Constructor: "NewBloom",
 		Formula:     "Σⱼ C(8,j) (−1)ʲ (1 − (1 − (31/32)ʲ)/blocks)ᵏᵉʸˢ",
-	}.sized(n, 2)
-	const block = blockBits / 8
-	f.Bytes = (f.Bytes + block - 1) / block * block
-	f.TwoGenerationsBytes = 2 * f.Bytes
-	f.MB = mb(f.Bytes)
-	f.TwoGenerationsMB = mb(f.TwoGenerationsBytes)
-	return f
+	}
+	return f.sized(n, blockBits/8, 2)
 }
 
 // splitBlockLanes is the number of bits set per key.
@@ -61,13 +56,15 @@ func cuckooSize(n int64, target float64, fingerprint int) FilterSize {
 		Constructor: "NewCuckoo",
 		Formula:     fmt.Sprintf("f/%g bits/key, rate ≤ 2·%d/2ᶠ", filter.CuckooLoad, cuckooBucket),
 	}
-	f = f.sized(n, 1)
+	f = f.sized(n, 1, 1)
 	f.DroppedPerTTL = float64(n) * min(f.FalsePositive, target)
 	return f
 }
 
-func (f FilterSize) sized(n int64, generations int64) FilterSize {
-	f.Bytes = int64(math.Ceil(float64(n) * f.BitsPerKey / 8))
+// sized completes a filter for n keys, whose size is a multiple of blockBytes.
+func (f FilterSize) sized(n, blockBytes, generations int64) FilterSize {
+	bytes := int64(math.Ceil(float64(n) * f.BitsPerKey / 8))
+	f.Bytes = (bytes + blockBytes - 1) / blockBytes * blockBytes
 	f.TwoGenerationsBytes = generations * f.Bytes
 	f.MB = mb(f.Bytes)
 	f.TwoGenerationsMB = mb(f.TwoGenerationsBytes)

@@ -164,10 +164,7 @@ func Size(p SizeParameters) (*SizeResult, error) {
 	if err := p.complete(); err != nil {
 		return nil, fmt.Errorf("dedup size: %w", err)
 	}
-	r := &SizeResult{
-		Schema: SizeSchema, Basis: "simulated", Parameters: p,
-		Stores: []StoreSize{}, Filters: []FilterSize{}, Mitigations: []Mitigation{},
-	}
+	r := &SizeResult{Schema: SizeSchema, Basis: "simulated", Parameters: p}
 	for _, part := range []func() error{r.count, r.stores, r.sweep} {
 		if err := part(); err != nil {
 			return nil, fmt.Errorf("dedup size: %w", err)
@@ -216,8 +213,8 @@ func (r *SizeResult) count() error {
 		{Name: "all included", Formula: "keys · entry", EntryBytes: p.EntryBytes},
 		{Name: "payload plus overhead", Formula: "keys · (entry + overhead)", EntryBytes: p.EntryBytes + OverheadBytes},
 	} {
-		if estimate.Bytes, err = toInt64("bytes = "+estimate.Formula,
-			times(big.NewInt(r.Keys), estimate.EntryBytes)); err != nil {
+		bytes := new(big.Int).Mul(big.NewInt(r.Keys), big.NewInt(estimate.EntryBytes))
+		if estimate.Bytes, err = toInt64("bytes = "+estimate.Formula, bytes); err != nil {
 			return err
 		}
 		estimate.GB = gb(estimate.Bytes)
@@ -245,10 +242,7 @@ func (r *SizeResult) stores() error {
 			if err != nil {
 				return err
 			}
-			inGB, inGiB := gb(bytes), gib(bytes)
-			s.Bytes = &bytes
-			s.GB = &inGB
-			s.GiB = &inGiB
+			s.Bytes, s.GB, s.GiB = &bytes, new(gb(bytes)), new(gib(bytes))
 		}
 		load := func(capacity float64) *float64 {
 			if capacity == 0 {
@@ -307,19 +301,13 @@ func ceilRat(r *big.Rat) *big.Int {
 	return n.Div(n, r.Denom())
 }
 
-func times(n *big.Int, factor int64) *big.Int { return new(big.Int).Mul(n, big.NewInt(factor)) }
-
 // toInt64 converts n, or returns an overflow error that names the quantity.
 func toInt64(what string, n *big.Int) (int64, error) {
 	if !n.IsInt64() {
-		return 0, fmt.Errorf("%s: %.3g is more than 2⁶³: check the units", what, approx(n))
+		x, _ := n.Float64()
+		return 0, fmt.Errorf("%s: %.3g is more than 2⁶³: check the units", what, x)
 	}
 	return n.Int64(), nil
-}
-
-func approx(n *big.Int) float64 {
-	x, _ := new(big.Float).SetInt(n).Float64()
-	return x
 }
 
 func gb(bytes int64) float64  { return float64(bytes) / 1e9 }

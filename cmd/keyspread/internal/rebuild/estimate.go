@@ -30,17 +30,13 @@ type Result struct {
 	IntentLost float64  `json:"intentLost"` // share of events whose intent CDC loses at any retention
 }
 
-// Estimate evaluates a scenario that [Read] has returned. It fails only if the entities do not fit
-// into a key table.
+// Estimate evaluates a scenario that [Read] has returned. It fails only if the distribution of the entities is invalid.
 func Estimate(s *Scenario) (*Result, error) {
 	events, err := s.eventsPerEntity(s.backlog())
 	if err != nil {
 		return nil, err
 	}
-	log, err := newEventLog(events)
-	if err != nil {
-		return nil, err
-	}
+	log := newEventLog(events)
 	allEvents, err := s.eventsPerEntity(s.History.eventsIn(s.ReadModels.At))
 	if err != nil {
 		return nil, err

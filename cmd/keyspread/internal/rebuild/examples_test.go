@@ -39,9 +39,7 @@ func estimate(t *testing.T, set ...string) *Result {
 
 func rebuildTime(t *testing.T, partitions int, rate, live float64, events ...int64) Time {
 	t.Helper()
-	log, err := newEventLog(events)
-	assert.NilError(t, err)
-	return log.rebuildTime(partitions, rate, live)
+	return newEventLog(events).rebuildTime(partitions, rate, live)
 }
 
 // S13, W-S1, T25.

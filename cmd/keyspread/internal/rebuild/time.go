@@ -19,24 +19,21 @@ type Time struct {
 
 // An eventLog places the events of a backlog on partitions.
 type eventLog struct {
-	keys         *partition.KeyTable
-	digests      *partition.Digests
+	byEntity     []int64
+	digests      []partition.Digest // by entity
 	events       int64
 	largestShare float64
 }
 
 // newEventLog takes the number of events of each entity. At least one must be positive.
-func newEventLog(events []int64) (*eventLog, error) {
-	keys := new(partition.KeyTable)
-	var total int64
+func newEventLog(events []int64) *eventLog {
+	l := &eventLog{byEntity: events, digests: make([]partition.Digest, len(events))}
 	for entity, n := range events {
-		if _, err := keys.Add(entityKey(entity), n, 0, 0); err != nil {
-			return nil, err
-		}
-		total += n
+		l.digests[entity], _ = client.Digest(entityKey(entity))
+		l.events += n
 	}
-	largestShare := float64(slices.Max(events)) / float64(total)
-	return &eventLog{keys: keys, digests: partition.NewDigests(keys, client), events: total, largestShare: largestShare}, nil
+	l.largestShare = float64(slices.Max(events)) / float64(l.events)
+	return l
 }
 
 // rebuildTime returns the time on n partitions. rate is that of one worker and live that of the
@@ -44,10 +41,8 @@ func newEventLog(events []int64) (*eventLog, error) {
 func (l *eventLog) rebuildTime(n int, rate, live float64) Time {
 	t := Time{Partitions: n, SpeedUpBound: min(float64(n), 1/l.largestShare)}
 	events := make([]int64, n)
-	for i := range l.keys.Len() {
-		if p, ok := l.digests.PlaceKey(i, n).Partition(); ok {
-			events[p] += l.keys.Records(i)
-		}
+	for entity, digest := range l.digests {
+		events[client.Reduce(digest, n)] += l.byEntity[entity]
 	}
 	t.BusiestEvents = slices.Max(events)
 	backlog := float64(t.BusiestEvents)

@@ -90,12 +90,6 @@ func (b *Base) Measure(ctx context.Context, s Selection, progress func(float64))
 	return sides[baseSide].results, sides[headSide].results, nil
 }
 
-// A side is the base or the work tree, with its measurements.
-type side struct {
-	tree
-	results *Results
-}
-
 // The work tree is built first, so that a mistake in the arguments is not blamed on the base.
 const (
 	headSide = iota
@@ -103,7 +97,7 @@ const (
 )
 
 // checkOut copies the base commit into temp.
-func (b *Base) checkOut(ctx context.Context, temp string) (sides [2]*side, err error) {
+func (b *Base) checkOut(ctx context.Context, temp string) (sides [2]*tree, err error) {
 	temp, err = filepath.Abs(temp)
 	if err != nil {
 		return sides, err
@@ -116,11 +110,11 @@ func (b *Base) checkOut(ctx context.Context, temp string) (sides [2]*side, err e
 	if err := os.MkdirAll(filepath.Join(copied, b.prefix), 0o755); err != nil {
 		return sides, err
 	}
-	sides[headSide], err = newSide("the work tree", b.root, b.prefix, temp)
+	sides[headSide], err = newTree("the work tree", b.root, b.prefix, temp)
 	if err != nil {
 		return sides, err
 	}
-	sides[baseSide], err = newSide("the base "+b.String(), copied, b.prefix, temp)
+	sides[baseSide], err = newTree("the base "+b.String(), copied, b.prefix, temp)
 	return sides, err
 }
 
@@ -131,7 +125,7 @@ func padPath(path string, length int) string {
 	return path + strings.Repeat("_", min(max(length-len(path), 0), maxPadding))
 }
 
-func newSide(name, root, prefix, temp string) (*side, error) {
+func newTree(name, root, prefix, temp string) (*tree, error) {
 	root, err := filepath.EvalSymlinks(root)
 	if err != nil {
 		return nil, err
@@ -140,13 +134,10 @@ func newSide(name, root, prefix, temp string) (*side, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &side{
-		tree:    tree{name: name, root: root, dir: filepath.Join(root, prefix), temp: temp},
-		results: newResults(name),
-	}, nil
+	return &tree{name: name, root: root, dir: filepath.Join(root, prefix), temp: temp, results: newResults(name)}, nil
 }
 
-func buildSides(ctx context.Context, sides [2]*side, patterns []string) error {
+func buildSides(ctx context.Context, sides [2]*tree, patterns []string) error {
 	if i := slices.IndexFunc(patterns, filepath.IsAbs); i >= 0 {
 		return fmt.Errorf("the absolute path %s does not exist in the base; use ./... or another relative path", patterns[i])
 	}
@@ -167,15 +158,15 @@ func buildSides(ctx context.Context, sides [2]*side, patterns []string) error {
 			return err
 		}
 	}
-	return sides[baseSide].checkIndependent(ctx, &sides[headSide].tree)
+	return sides[baseSide].checkIndependent(ctx, sides[headSide])
 }
 
-func (s *side) buildAll(ctx context.Context, patterns []string, lenient, align bool) error {
-	if err := s.list(ctx, patterns, lenient); err != nil {
+func (t *tree) buildAll(ctx context.Context, patterns []string, lenient, align bool) error {
+	if err := t.list(ctx, patterns, lenient); err != nil {
 		return err
 	}
-	for _, p := range s.packages {
-		if err := s.build(ctx, p, align); err != nil {
+	for _, p := range t.packages {
+		if err := t.build(ctx, p, align); err != nil {
 			return err
 		}
 	}
@@ -185,7 +176,7 @@ func (s *side) buildAll(ctx context.Context, patterns []string, lenient, align b
 // alternate runs the benchmarks count times on each side. The sides take turns for each package, and a round takes
 // every package in turn, so that a disturbance of the machine spoils one run of many benchmarks, and not many runs of
 // one. A package runs as a whole, as in go test, because a benchmark such as "Get" often reads what "Put" has written.
-func alternate(ctx context.Context, sides [2]*side, s Selection, progress func(float64)) error {
+func alternate(ctx context.Context, sides [2]*tree, s Selection, progress func(float64)) error {
 	progress(0)
 	var paths []string
 	for _, side := range sides {
@@ -220,21 +211,21 @@ func alternate(ctx context.Context, sides [2]*side, s Selection, progress func(f
 var gluedResult = regexp.MustCompile(`Benchmark\S*[ ]*\t *\d+\t`)
 
 // sample adds one run of a package's benchmarks to the results, if this side has the package.
-func (s *side) sample(ctx context.Context, path, pattern string) error {
-	i := slices.IndexFunc(s.packages, func(p *testPackage) bool { return p.ImportPath == path })
+func (t *tree) sample(ctx context.Context, path, pattern string) error {
+	i := slices.IndexFunc(t.packages, func(p *testPackage) bool { return p.ImportPath == path })
 	if i < 0 {
 		return nil
 	}
-	output, err := s.run(ctx, s.packages[i], pattern)
+	output, err := t.run(ctx, t.packages[i], pattern)
 	if err != nil {
 		return err
 	}
 	output = gluedResult.ReplaceAll(output, []byte("\n$0"))
-	return s.results.read(bytes.NewReader(output), "the output of "+path+" in "+s.name)
+	return t.results.read(bytes.NewReader(output), "the output of "+path+" in "+t.name)
 }
 
 // shareBenchmarks reports whether both sides have results for some benchmark of a package.
-func shareBenchmarks(sides [2]*side, path string) bool {
+func shareBenchmarks(sides [2]*tree, path string) bool {
 	return slices.ContainsFunc(sides[headSide].results.benchmarks, func(b benchmark) bool {
 		return b.pkg == path && sides[baseSide].results.samples[b] != nil
 	})

@@ -23,6 +23,7 @@ type tree struct {
 	temp string // holds the test binaries, and the temporary files of the go command
 
 	packages []*testPackage // only those that have benchmarks
+	results  *Results
 }
 
 // A testPackage has the fields of "go list -json" that are needed to build and run the benchmarks of a package.
