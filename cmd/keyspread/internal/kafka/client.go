@@ -22,6 +22,7 @@ import (
 // A Client is connected to a cluster. It never creates topics.
 type Client struct {
 	*kgo.Client
+	Admin   *kadm.Client
 	Timeout time.Duration // the limit for one operation, including retries
 
 	seed                 string // the bootstrap address that answered
@@ -63,6 +64,7 @@ func Connect(ctx context.Context, c *Config, bootstrap string, timeout time.Dura
 	if client.Client, err = kgo.NewClient(append(all, opts...)...); err != nil {
 		return nil, err
 	}
+	client.Admin = kadm.NewClient(client.Client)
 	if err := client.bootstrap(ctx, seeds); err != nil {
 		client.Close()
 		return nil, err
@@ -134,11 +136,10 @@ func (c *Client) bootstrap(ctx context.Context, seeds []string) error {
 func (c *Client) Topic(ctx context.Context, name string) (kadm.Metadata, error) {
 	ctx, cancel := context.WithTimeout(kadm.WithAuthorizedOps(ctx), c.Timeout) // This option bypasses the cache.
 	defer cancel()
-	admin := kadm.NewClient(c.Client)
-	m, err := admin.Metadata(ctx, name)
+	m, err := c.Admin.Metadata(ctx, name)
 	err = cmp.Or(err, m.Topics[name].Err)
 	if errors.Is(err, kerr.UnknownTopicOrPartition) || errors.Is(err, kerr.InvalidTopicException) {
-		topics, _ := admin.ListTopics(ctx) // The suggestion is optional.
+		topics, _ := c.Admin.ListTopics(ctx) // The suggestion is optional.
 		hint := suggest(name, topics.Names(), "keyspread scan without a topic lists the topics")
 		if match, ok := strings.CutPrefix(hint, "did you mean "); ok {
 			hint = fmt.Sprintf("did you mean %q?", strings.TrimSuffix(match, "?"))

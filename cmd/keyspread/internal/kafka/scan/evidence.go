@@ -162,13 +162,13 @@ func (w *watcher) readTransactions(ctx context.Context, h *lag.History) {
 	stable := h.Samples[len(h.Samples)-1].Stable
 	for _, i := range h.Held() {
 		p := h.Partitions[i]
-		described, _ := w.admin().DescribeProducers(ctx, kadm.TopicsSet{p.Topic: {int32(p.Partition): {}}})
+		described, _ := w.client.Admin.DescribeProducers(ctx, kadm.TopicsSet{p.Topic: {int32(p.Partition): {}}})
 		for id, producer := range described[p.Topic].Partitions[int32(p.Partition)].ActiveProducers {
 			if producer.CurrentTxnStartOffset != stable[i] {
 				continue
 			}
 			t := lag.Transaction{ProducerID: id, Offset: stable[i]}
-			listed, _ := w.admin().ListTransactions(ctx, []int64{id}, nil)
+			listed, _ := w.client.Admin.ListTransactions(ctx, []int64{id}, nil)
 			for name := range listed { // A producer has one transactional ID.
 				t.ID = name
 			}

@@ -10,7 +10,6 @@ import (
 	"sync"
 	"time"
 
-	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -88,8 +87,8 @@ func (s *scanner) round(ctx context.Context) (fetched []batch, failure error) {
 	}
 	var bytes, memory float64
 	for _, b := range s.fetchFromLeaders(ctx) {
-		bytes = bytes + float64(b.bytes)
-		memory = memory + float64(b.memory)
+		bytes += float64(b.bytes)
+		memory += float64(b.memory)
 		c := b.cursor
 		if errors.Is(b.err, kerr.OffsetOutOfRange) {
 			b.next, b.err = s.skipDeleted(ctx, c)
@@ -113,7 +112,7 @@ var errTruncated = errors.New("the brokers no longer have offsets that they repo
 
 // skipDeleted returns the new start of a partition after retention has passed the cursor.
 func (s *scanner) skipDeleted(ctx context.Context, c *cursor) (int64, error) {
-	starts, err := kadm.NewClient(s.client.Client).ListStartOffsets(ctx, s.topic)
+	starts, err := s.client.Admin.ListStartOffsets(ctx, s.topic)
 	start, _ := starts.Lookup(s.topic, int32(c.Partition))
 	if start.Offset <= c.next {
 		return 0, cmp.Or(err, start.Err, errTruncated)

@@ -78,7 +78,7 @@ func describeGroup(ctx context.Context, c *kafka.Client, name, topic string, n i
 func (w *watcher) selectGroups(ctx context.Context) error {
 	names := []string{w.Group}
 	if w.Group == "" {
-		listed, err := w.admin().ListGroups(ctx)
+		listed, err := w.client.Admin.ListGroups(ctx)
 		if err != nil {
 			return err
 		}
@@ -87,7 +87,7 @@ func (w *watcher) selectGroups(ctx context.Context) error {
 			return !slices.Contains([]string{"", "consumer", "streams", "share"}, listed[name].ProtocolType)
 		})
 		// A user who may describe the cluster sees the names of all groups.
-		commits := w.admin().FetchManyOffsets(ctx, names...)
+		commits := w.client.Admin.FetchManyOffsets(ctx, names...)
 		names = slices.DeleteFunc(names, func(name string) bool {
 			return errors.Is(commits[name].Err, kerr.GroupAuthorizationFailed)
 		})
@@ -171,7 +171,7 @@ func (w *watcher) describe(ctx context.Context) error {
 	for _, g := range committing {
 		names = append(names, g.Name)
 	}
-	commits := w.admin().FetchManyOffsets(ctx, names...)
+	commits := w.client.Admin.FetchManyOffsets(ctx, names...)
 	for _, g := range committing {
 		g.commits = commits[g.Name].Fetched
 		if err := cmp.Or(commits[g.Name].Err, g.commits.Error()); err != nil && !errors.Is(err, kerr.GroupIDNotFound) {
@@ -191,7 +191,7 @@ func (w *watcher) describe(ctx context.Context) error {
 }
 
 func (w *watcher) describeClassic(ctx context.Context, groups map[string]*group) error {
-	described, err := w.admin().DescribeGroups(ctx, slices.Sorted(maps.Keys(groups))...)
+	described, err := w.client.Admin.DescribeGroups(ctx, slices.Sorted(maps.Keys(groups))...)
 	for name, d := range described {
 		if errors.Is(d.Err, kerr.GroupIDNotFound) || d.Err == nil && d.State == "Dead" {
 			continue
@@ -246,7 +246,7 @@ func (w *watcher) describeModern(ctx context.Context, groups map[string]*group) 
 // describeStreams describes the groups with group.protocol=streams (KIP-1071), whose members are assigned tasks.
 // A task reads the same partition of each source topic of its subtopology.
 func (w *watcher) describeStreams(ctx context.Context, groups map[string]*group) error {
-	for name, coordinator := range w.admin().FindGroupCoordinators(ctx, slices.Sorted(maps.Keys(groups))...) {
+	for name, coordinator := range w.client.Admin.FindGroupCoordinators(ctx, slices.Sorted(maps.Keys(groups))...) {
 		request := &kmsg.StreamsGroupDescribeRequest{Groups: []string{name}}
 		response, err := request.RequestWith(ctx, w.client.Broker(int(coordinator.NodeID)))
 		if err != nil || len(response.Groups) == 0 {
@@ -281,7 +281,7 @@ func (w *watcher) describeStreams(ctx context.Context, groups map[string]*group)
 
 // describeShare describes the share groups (KIP-932), and reads their lag.
 func (w *watcher) describeShare(ctx context.Context, groups map[string]*group) error {
-	described, _ := w.admin().DescribeShareGroups(ctx, slices.Sorted(maps.Keys(groups))...)
+	described, _ := w.client.Admin.DescribeShareGroups(ctx, slices.Sorted(maps.Keys(groups))...)
 	for name, d := range described {
 		g := groups[name]
 		if d.Err != nil || g == nil || !g.accept(0, d.GroupState) {
@@ -291,7 +291,7 @@ func (w *watcher) describeShare(ctx context.Context, groups map[string]*group) e
 		for _, topic := range d.SubscribedTopics() {
 			g.reads(topic, false)
 		}
-		offsets, _ := w.admin().DescribeShareGroupOffsets(ctx, name) // Without an answer, the lag is unknown.
+		offsets, _ := w.client.Admin.DescribeShareGroupOffsets(ctx, name) // Without an answer, the lag is unknown.
 		g.shares = offsets[name].Offsets
 		g.shares.Each(func(o kadm.ShareOffset) { g.reads(o.Topic, false) })
 	}
@@ -342,8 +342,8 @@ func (w *watcher) findStreams(ctx context.Context) {
 	}
 	ctx, cancel := context.WithTimeout(ctx, w.client.Timeout)
 	defer cancel()
-	topics, _ := w.admin().ListTopics(ctx)
-	listed, _ := w.admin().ListGroups(ctx)
+	topics, _ := w.client.Admin.ListTopics(ctx)
+	listed, _ := w.client.Admin.ListGroups(ctx)
 	owners := map[string]bool{}
 	for topic := range topics {
 		if !strings.HasSuffix(topic, "-changelog") && !strings.HasSuffix(topic, "-repartition") {

@@ -38,12 +38,11 @@ func (l Log) Partitions() int { return len(l.detail.Partitions) }
 // Ranges returns the current offsets by partition, from the first record at or after since, which may be zero.
 // It also returns the number of later offsets that open transactions hide.
 func (l Log) Ranges(ctx context.Context, since time.Time) (ranges []profile.Range, hidden int64, _ error) {
-	admin := kadm.NewClient(l.client.Client)
 	err := retry(ctx, l.client, func(ctx context.Context) error {
-		all, err := listBounds(ctx, admin, since, time.Time{}, l.topic)
+		all, err := listBounds(ctx, l.client.Admin, since, time.Time{}, l.topic)
 		visible := all
 		if err == nil && !l.Uncommitted {
-			visible.end, err = admin.ListCommittedOffsets(ctx, l.topic)
+			visible.end, err = l.client.Admin.ListCommittedOffsets(ctx, l.topic)
 		}
 		ranges = make([]profile.Range, l.Partitions())
 		hidden = 0

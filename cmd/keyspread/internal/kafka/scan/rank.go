@@ -48,18 +48,17 @@ func (t TopicLoad) Small() bool { return t.Offsets < 100*int64(t.Partitions) }
 func Rank(parent context.Context, c *kafka.Client, since, until time.Time) (*Ranking, error) {
 	ctx, cancel := context.WithTimeout(parent, c.Timeout)
 	defer cancel()
-	admin := kadm.NewClient(c.Client)
-	topics, err := admin.ListTopics(ctx)
+	topics, err := c.Admin.ListTopics(ctx)
 	if err != nil {
 		return nil, c.Explain(err, "")
 	} else if len(topics) == 0 {
 		return nil, errors.New("the cluster has no topics, or this user lacks the Describe ACL for all of them")
 	}
 	r := &Ranking{TimeRange: !since.IsZero() || !until.IsZero()}
-	b, listErr := listBounds(ctx, admin, since, until, topics.Names()...)
+	b, listErr := listBounds(ctx, c.Admin, since, until, topics.Names()...)
 	var dirs kadm.DescribedAllLogDirs
 	if !r.TimeRange {
-		if dirs, err = admin.DescribeAllLogDirs(ctx, nil); err != nil {
+		if dirs, err = c.Admin.DescribeAllLogDirs(ctx, nil); err != nil {
 			r.Findings = append(r.Findings, finding.Finding{Code: UnrankedTopic})
 		}
 	}
@@ -109,8 +108,5 @@ func topicLoad(topic kadm.TopicDetail, b bounds, dirs kadm.DescribedAllLogDirs) 
 }
 
 func balance(loads []int64) (total int64, imbalance float64) {
-	for _, n := range loads {
-		total += n
-	}
-	return total, metrics.OverMean(slices.Max(loads), max(1, total), len(loads))
+	return sum(loads), metrics.OverMean(slices.Max(loads), max(1, sum(loads)), len(loads))
 }

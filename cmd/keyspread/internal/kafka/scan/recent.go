@@ -200,7 +200,7 @@ func (x *timeIndex) at(t time.Time) mark {
 	var listed kadm.ListedOffsets
 	if x.err == nil {
 		x.err = retry(x.ctx, x.client, func(ctx context.Context) (err error) {
-			listed, err = kadm.NewClient(x.client.Client).ListOffsetsAfterMilli(ctx, t.UnixMilli(), x.topic)
+			listed, err = x.client.Admin.ListOffsetsAfterMilli(ctx, t.UnixMilli(), x.topic)
 			return cmp.Or(err, listed.Error())
 		})
 	}

@@ -66,9 +66,8 @@ type scanner struct {
 	topic  string
 	result profile.Scan
 
-	offsets  int64 // in the snapshot
-	unstable int64 // offsets after the start of an open transaction
-	latest   int64 // the present or Until, whichever is later, in Unix seconds
+	offsets int64 // in the snapshot
+	latest  int64 // the present or Until, whichever is later, in Unix seconds
 
 	gap time.Duration // between the two periods of a scan of recent traffic
 
@@ -357,7 +356,8 @@ func (s *scanner) finish() error {
 	switch s.records {
 	case 0:
 		parts := []string{"found no records in topic " + s.topic}
-		if s.unstable > 0 || s.gaps.aborted && !s.Uncommitted {
+		hides := slices.ContainsFunc(s.cursors, func(c *cursor) bool { return c.hidden > 0 })
+		if hides || s.gaps.aborted && !s.Uncommitted {
 			parts = append(parts, "include open and aborted transactions with -X isolation.level=read_uncommitted")
 		}
 		if s.Recent == 0 && (!s.Since.IsZero() || !s.Until.IsZero()) {

@@ -83,20 +83,18 @@ func (b bounds) of(topic string, p int) (profile.Range, error) {
 
 // snapshot fixes the offsets to read. Records that arrive later are not counted.
 func (s *scanner) snapshot(ctx context.Context) error {
-	admin := kadm.NewClient(s.client.Client)
-	b, err := listBounds(ctx, admin, s.Since, s.Until, s.topic)
+	b, err := listBounds(ctx, s.client.Admin, s.Since, s.Until, s.topic)
 	if err != nil {
 		return err
 	}
 	visible := b
 	if !s.Uncommitted {
-		if visible.end, err = admin.ListCommittedOffsets(ctx, s.topic); err != nil {
+		if visible.end, err = s.client.Admin.ListCommittedOffsets(ctx, s.topic); err != nil {
 			return err
 		}
 	}
 	s.cursors = nil
 	s.offsets = 0
-	s.unstable = 0
 	for _, p := range s.Partitions {
 		r, err := visible.of(s.topic, p)
 		if err != nil {
@@ -109,7 +107,6 @@ func (s *scanner) snapshot(ctx context.Context) error {
 		hidden := max(0, all.End-max(all.Start, r.End))
 		s.cursors = append(s.cursors, &cursor{Range: r, hidden: hidden})
 		s.offsets += r.End - r.Start
-		s.unstable += hidden
 	}
 	share := cmp.Or(s.SampleShare, float64(s.SampleRecords)/float64(max(1, s.offsets)), 1)
 	for _, c := range s.cursors {
@@ -127,20 +124,20 @@ func (s *scanner) snapshot(ctx context.Context) error {
 		}
 		c.seek(c.Start)
 	}
-	first, err := admin.ListOffsetsAfterMilli(ctx, 0, s.topic)
+	first, err := s.client.Admin.ListOffsetsAfterMilli(ctx, 0, s.topic)
 	if err = cmp.Or(err, first.Error()); err != nil {
 		return err
 	}
-	return cmp.Or(s.checkStart(ctx, admin, first), s.checkRetention(ctx, admin, first))
+	return cmp.Or(s.checkStart(ctx, first), s.checkRetention(ctx, first))
 }
 
 // checkStart finds the partitions whose oldest remaining record is in the selected period, but not at the start of
 // the log. The time index leads past the offsets before it, although their records can belong to the period.
-func (s *scanner) checkStart(ctx context.Context, admin *kadm.Client, first kadm.ListedOffsets) error {
+func (s *scanner) checkStart(ctx context.Context, first kadm.ListedOffsets) error {
 	if s.Since.IsZero() {
 		return nil
 	}
-	starts, err := admin.ListStartOffsets(ctx, s.topic)
+	starts, err := s.client.Admin.ListStartOffsets(ctx, s.topic)
 	if err = cmp.Or(err, starts.Error()); err != nil {
 		return err
 	}
@@ -154,7 +151,7 @@ func (s *scanner) checkStart(ctx context.Context, admin *kadm.Client, first kadm
 
 // checkRetention sets CommonStart if over a tenth of the scan is older than the first record of a busy partition
 // whose start was deleted. retention.bytes does that to a hot partition, and so makes all partitions look alike.
-func (s *scanner) checkRetention(ctx context.Context, admin *kadm.Client, first kadm.ListedOffsets) error {
+func (s *scanner) checkRetention(ctx context.Context, first kadm.ListedOffsets) error {
 	var start, older int64
 	for _, c := range s.cursors {
 		// A partition is busy if it has at least half of the mean offsets. A quiet partition can start late merely
@@ -168,7 +165,7 @@ func (s *scanner) checkRetention(ctx context.Context, admin *kadm.Client, first 
 		return nil
 	}
 	common := time.Unix(start/1000, 0).UTC()
-	after, err := admin.ListOffsetsAfterMilli(ctx, common.UnixMilli(), s.topic)
+	after, err := s.client.Admin.ListOffsetsAfterMilli(ctx, common.UnixMilli(), s.topic)
 	for _, c := range s.cursors {
 		older += max(0, min(c.End, after[s.topic][int32(c.Partition)].Offset)-c.Start)
 	}
@@ -184,7 +181,7 @@ func (s *scanner) checkRetention(ctx context.Context, admin *kadm.Client, first 
 // isCompacted reports whether a topic's cleanup.policy includes compact. A user who may not read the configuration
 // can still scan, so that is not an error.
 func isCompacted(ctx context.Context, c *kafka.Client, topic string) (compacted, known bool) {
-	topics, _ := kadm.NewClient(c.Client).DescribeTopicConfigs(ctx, topic)
+	topics, _ := c.Admin.DescribeTopicConfigs(ctx, topic)
 	described, _ := topics.On(topic, nil)
 	return slices.ContainsFunc(described.Configs, func(config kadm.Config) bool {
 		return config.Key == "cleanup.policy" && cluster.Compacts(config.MaybeValue())

@@ -10,7 +10,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -62,8 +61,6 @@ type watcher struct {
 	oneTopic bool // leave out the other topics of the groups
 	groups   []*group
 }
-
-func (w *watcher) admin() *kadm.Client { return kadm.NewClient(w.client.Client) }
 
 // Watch returns the histories of the selected groups, in the order of their names. Each history covers all topics of
 // its group, and has at least one partition. It starts again if the group gains or loses a partition.

@@ -28,8 +28,7 @@ type Schemas struct {
 	fetch  func(id int) (schema, error)
 	client *sr.Client // nil for a file, for which fetch returns the same schema for every ID
 
-	mu   sync.Mutex
-	byID map[int]func() (schema, error)
+	byID sync.Map // from an ID to a func() (schema, error) that fetches only once
 }
 
 // A schema has one field set, or none for JSON Schema.
@@ -138,17 +137,11 @@ func withReferences(ctx context.Context, client *sr.Client, root sr.Schema) ([]s
 }
 
 func (s *Schemas) schema(id int) (schema, error) {
-	s.mu.Lock()
-	if s.byID == nil {
-		s.byID = map[int]func() (schema, error){}
+	get, known := s.byID.Load(id)
+	if !known {
+		get, _ = s.byID.LoadOrStore(id, sync.OnceValues(func() (schema, error) { return s.fetch(id) }))
 	}
-	get := s.byID[id]
-	if get == nil {
-		get = sync.OnceValues(func() (schema, error) { return s.fetch(id) })
-		s.byID[id] = get
-	}
-	s.mu.Unlock()
-	return get()
+	return get.(func() (schema, error))()
 }
 
 // Resolve adds the codec to an encoding such as avro:7. It returns e unchanged if e needs no schema or s is

@@ -31,6 +31,7 @@ import (
 type run struct {
 	*Comparison
 	cluster  Cluster
+	control  *kafka.Client // creates and deletes the topics and groups
 	kafka    *sim.Kafka
 	producer producer
 	groups   []*group
@@ -92,13 +93,13 @@ func newRun(c *Comparison) *run {
 			name = fmt.Sprint(name, "-", i)
 			size = t.Consumers
 		}
+		var g *group
 		if size > 0 {
-			r.groups = append(r.groups, &group{name: name, first: members, size: size})
+			g = &group{name: name, first: members, size: size}
+			r.groups = append(r.groups, g)
 			members += size
-		}
-		g := r.groups[0]
-		if size > 0 {
-			g = r.groups[len(r.groups)-1]
+		} else {
+			g = r.groups[0]
 		}
 		g.topics = append(g.topics, name)
 		r.producer.topics = append(r.producer.topics, name)
@@ -149,16 +150,16 @@ func (r *run) startFake() (*kfake.Cluster, error) {
 		kfake.GroupMinSessionTimeout(time.Millisecond))
 }
 
-func (r *run) checkBroker(ctx context.Context, admin *kadm.Client) error {
+func (r *run) checkBroker(ctx context.Context) error {
 	settings := r.brokerSettings()
 	if settings == nil {
 		return nil
 	}
-	brokers, err := admin.ListBrokers(ctx)
+	brokers, err := r.control.Admin.ListBrokers(ctx)
 	if err != nil {
 		return err
 	}
-	configs, err := admin.DescribeBrokerConfigs(ctx, brokers[0].NodeID)
+	configs, err := r.control.Admin.DescribeBrokerConfigs(ctx, brokers[0].NodeID)
 	if err != nil || configs[0].Err != nil {
 		r.caveats = append(r.caveats, finding.Finding{Code: UnknownGroupSettings})
 		return ctx.Err()
@@ -175,11 +176,11 @@ func (r *run) checkBroker(ctx context.Context, admin *kadm.Client) error {
 }
 
 // createTopics also commits offset 0, because the simulated group is running before the first record is sent.
-func (r *run) createTopics(ctx context.Context, admin *kadm.Client) error {
+func (r *run) createTopics(ctx context.Context) error {
 	for i, name := range r.producer.topics {
 		// An interrupted request could create the topic after the attempt to delete it.
 		request, cancel := context.WithTimeout(context.WithoutCancel(ctx), r.cluster.Timeout)
-		_, err := admin.CreateTopic(request, int32(r.layouts[0][i].Partitions), -1, nil, name)
+		_, err := r.control.Admin.CreateTopic(request, int32(r.layouts[0][i].Partitions), -1, nil, name)
 		cancel()
 		if refused, ok := errors.AsType[*kerr.Error](err); !ok || refused.Retriable {
 			r.created = append(r.created, name)
@@ -197,7 +198,7 @@ func (r *run) createTopics(ctx context.Context, admin *kadm.Client) error {
 		}
 		g.created = true
 		if err := r.retry(ctx, func(ctx context.Context) error {
-			return admin.CommitAllOffsets(ctx, g.name, offsets)
+			return r.control.Admin.CommitAllOffsets(ctx, g.name, offsets)
 		}); err != nil {
 			return fmt.Errorf("create group %s: %w", g.name, err)
 		}
@@ -220,12 +221,11 @@ func (r *run) retry(ctx context.Context, request func(context.Context) error) er
 }
 
 // measure returns when all clients have stopped.
-func (r *run) measure(ctx context.Context, client *kafka.Client, progress func(float64)) error {
-	admin := kadm.NewClient(client.Client)
-	if err := r.checkBroker(ctx, admin); err != nil {
+func (r *run) measure(ctx context.Context, progress func(float64)) error {
+	if err := r.checkBroker(ctx); err != nil {
 		return err
 	}
-	if err := r.createTopics(ctx, admin); err != nil {
+	if err := r.createTopics(ctx); err != nil {
 		return err
 	}
 	tasks, ctx := errgroup.WithContext(ctx)
@@ -235,7 +235,7 @@ func (r *run) measure(ctx context.Context, client *kafka.Client, progress func(f
 			tasks.Go(func() error { return r.runMember(background, g, g.first+i) })
 		}
 	}
-	tasks.Go(func() error { return r.addPartitions(background, admin) })
+	tasks.Go(func() error { return r.addPartitions(background) })
 	tasks.Go(func() error {
 		for progress != nil && sleep(background, checkInterval) {
 			r.mu.Lock()
@@ -344,13 +344,13 @@ func (r *run) waitUntil(ctx context.Context, ns int64) bool {
 	}
 }
 
-func (r *run) addPartitions(ctx context.Context, admin *kadm.Client) error {
+func (r *run) addPartitions(ctx context.Context) error {
 	for i, resize := range r.config.Resizes {
 		for t, topic := range resize.Layout {
 			if topic.Partitions == r.layouts[i][t].Partitions || !r.waitUntil(ctx, resize.At) {
 				continue
 			}
-			responses, err := admin.UpdatePartitions(ctx, topic.Partitions, r.producer.topics[t])
+			responses, err := r.control.Admin.UpdatePartitions(ctx, topic.Partitions, r.producer.topics[t])
 			if err = cmp.Or(err, responses.Error()); err != nil && ctx.Err() == nil {
 				return fmt.Errorf("add partitions to topic %s: %w", r.producer.topics[t], err)
 			}
@@ -371,8 +371,7 @@ func (r *run) findings() []finding.Finding {
 }
 
 // cleanUp deletes the run's topics and groups. It returns those that remain with the reason, or "".
-func (r *run) cleanUp(ctx context.Context, client *kafka.Client) string {
-	admin := kadm.NewClient(client.Client)
+func (r *run) cleanUp(ctx context.Context) string {
 	left := map[string]error{}
 	var mu sync.Mutex
 	var tasks sync.WaitGroup
@@ -393,15 +392,15 @@ func (r *run) cleanUp(ctx context.Context, client *kafka.Client) string {
 	}
 	for _, name := range r.created {
 		remove("topic "+name, kerr.UnknownTopicOrPartition, func(ctx context.Context) error {
-			_, err := admin.DeleteTopic(ctx, name)
+			_, err := r.control.Admin.DeleteTopic(ctx, name)
 			return err
 		})
 	}
 	for _, g := range r.groups {
 		if g.created {
 			remove("group "+g.name, kerr.GroupIDNotFound, func(ctx context.Context) error {
-				r.removeMembers(ctx, client, g.name)
-				_, err := admin.DeleteGroup(ctx, g.name)
+				r.removeMembers(ctx, g.name)
+				_, err := r.control.Admin.DeleteGroup(ctx, g.name)
 				return err
 			})
 		}
@@ -416,22 +415,21 @@ func (r *run) cleanUp(ctx context.Context, client *kafka.Client) string {
 
 // removeMembers empties a group, whose crashed or interrupted members would otherwise stay until their sessions time
 // out. It ignores errors, because the attempt to delete the group reports them.
-func (r *run) removeMembers(ctx context.Context, client *kafka.Client, group string) {
-	admin := kadm.NewClient(client.Client)
+func (r *run) removeMembers(ctx context.Context, group string) {
 	if r.kafka.Protocol == sim.ServerSide {
-		described, _ := admin.DescribeConsumerGroups(ctx, group)
+		described, _ := r.control.Admin.DescribeConsumerGroups(ctx, group)
 		for _, m := range described[group].Members {
 			leave := kmsg.NewPtrConsumerGroupHeartbeatRequest()
 			leave.Group = group
 			leave.MemberID = m.MemberID
 			leave.MemberEpoch = -1
-			client.Request(ctx, leave)
+			r.control.Request(ctx, leave)
 		}
 		return
 	}
-	described, _ := admin.DescribeGroups(ctx, group)
+	described, _ := r.control.Admin.DescribeGroups(ctx, group)
 	for _, m := range described[group].Members {
-		client.Request(ctx, &kmsg.LeaveGroupRequest{
+		r.control.Request(ctx, &kmsg.LeaveGroupRequest{
 			Group: group, MemberID: m.MemberID, Members: []kmsg.LeaveGroupRequestMember{{MemberID: m.MemberID}},
 		})
 	}

@@ -157,14 +157,15 @@ func (c *Comparison) Measure(ctx context.Context, cluster *Cluster, progress fun
 		return err
 	}
 	defer admin.Close()
-	err = explain(admin, r.measure(ctx, admin, progress),
+	r.control = admin
+	err = explain(admin, r.measure(ctx, progress),
 		fmt.Sprintf("All on topics and groups with the prefix %q", Prefix))
-	left := r.cleanUp(context.WithoutCancel(ctx), admin)
+	left := r.cleanUp(context.WithoutCancel(ctx))
 	if err != nil && left == "" {
 		// An interrupted member does not wait for its last request, which can create the group again after its deletion.
 		const inFlight = 200 * time.Millisecond // This leaves time to stop within a second of Ctrl-C.
 		time.Sleep(inFlight)
-		left = r.cleanUp(context.WithoutCancel(ctx), admin)
+		left = r.cleanUp(context.WithoutCancel(ctx))
 	}
 	reason, skipped := errors.AsType[skipError](err)
 	switch {
