@@ -1,8 +1,6 @@
 package reports
 
 import (
-	"errors"
-	"fmt"
 	"slices"
 
 	"github.com/keyspread/keyspread/bench/units"
@@ -136,19 +134,6 @@ type BarRow struct {
 type HeatMap struct {
 	Rows, Columns int        // the old and the new partition count
 	Cells         []HeatCell // the entries that are not zero
-}
-
-// Validate returns an error if the matrix is empty or a cell lies outside it.
-func (m *HeatMap) Validate() error {
-	if m.Rows < 1 || m.Columns < 1 {
-		return errors.New("the matrix is empty")
-	}
-	for _, c := range m.Cells {
-		if c.Row < 0 || c.Row >= m.Rows || c.Column < 0 || c.Column >= m.Columns {
-			return fmt.Errorf("cell (%d, %d) is outside the %d × %d matrix", c.Row, c.Column, m.Rows, m.Columns)
-		}
-	}
-	return nil
 }
 
 // A HeatCell is one entry of a heat map. Row and Column start at 0.

@@ -2,6 +2,7 @@ package reports
 
 import (
 	"fmt"
+	"regexp"
 	"strconv"
 	"strings"
 	"unicode"
@@ -86,17 +87,5 @@ func visible(r rune) bool {
 		!unicode.Is(unicode.Variation_Selector, r)
 }
 
-// looksEscaped reports whether s, the text after a backslash, would be read as
-// the rest of an escape.
-func looksEscaped(s string) bool {
-	digits := map[byte]int{'x': 2, 'u': 4, 'U': 8}[s[0]]
-	if digits == 0 || len(s) <= digits {
-		return false
-	}
-	for _, c := range []byte(s[1 : 1+digits]) {
-		if !('0' <= c && c <= '9' || 'a' <= c && c <= 'f' || 'A' <= c && c <= 'F') {
-			return false
-		}
-	}
-	return true
-}
+// looksEscaped reports whether the text after a backslash would be read as the rest of an escape.
+var looksEscaped = regexp.MustCompile(`^(x[[:xdigit:]]{2}|u[[:xdigit:]]{4}|U[[:xdigit:]]{8})`).MatchString

@@ -19,14 +19,21 @@ import (
 // A new file has mode 0644 before the umask, and an existing file keeps its mode. Symbolic links
 // are followed. Devices and pipes, such as /dev/null, are written directly.
 func WriteFile(path string, write func(io.Writer) error) error {
+	if err := writeFile(path, write); err != nil {
+		return fmt.Errorf("write %s: %w", path, err)
+	}
+	return nil
+}
+
+func writeFile(path string, write func(io.Writer) error) error {
 	target, mode := path, fs.FileMode(0)
 	switch info, err := os.Stat(path); {
 	case err != nil && !errors.Is(err, fs.ErrNotExist):
-		return fmt.Errorf("write %s: %w", path, withoutPath(err))
+		return withoutPath(err)
 	case err != nil:
 		target = linkTarget(path)
 	case info.IsDir():
-		return fmt.Errorf("write %s: is a directory; give a file name", path)
+		return errors.New("is a directory; give a file name")
 	case !info.Mode().IsRegular():
 		return writeDirect(path, write)
 	default:
@@ -36,38 +43,33 @@ func WriteFile(path string, write func(io.Writer) error) error {
 		}
 	}
 
-	temp, err := createTemp(filepath.Dir(target))
+	name := filepath.Join(filepath.Dir(target), fmt.Sprintf(".keyspread-%016x.tmp", rand.Uint64()))
+	temp, err := os.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o644) // os.CreateTemp would use 0600.
 	if errors.Is(err, fs.ErrNotExist) {
-		return fmt.Errorf("write %s: directory %s does not exist; create it first", path, filepath.Dir(target))
+		return fmt.Errorf("directory %s does not exist; create it first", filepath.Dir(target))
 	}
 	if err != nil {
-		return fmt.Errorf("write %s: cannot create a file in %s: %w", path, filepath.Dir(target), withoutPath(err))
+		return fmt.Errorf("cannot create a file in %s: %w", filepath.Dir(target), withoutPath(err))
 	}
 	unfinished.Store(temp.Name(), true)
 	defer unfinished.Delete(temp.Name())
-	done := false
-	defer func() {
-		if !done {
-			temp.Close()
-			os.Remove(temp.Name())
-		}
-	}()
+	defer os.Remove(temp.Name()) // After the rename, there is nothing to remove.
+	defer temp.Close()
 	if mode != 0 {
 		if err := temp.Chmod(mode); err != nil {
-			return fmt.Errorf("write %s: cannot keep its permissions: %w", path, withoutPath(err))
+			return fmt.Errorf("cannot keep its permissions: %w", withoutPath(err))
 		}
 	}
 	if err := writeBuffered(temp, write); err != nil {
-		return fmt.Errorf("write %s: %w", path, err)
+		return err
 	}
 	// Without the sync a crash after the rename could leave an empty file.
 	if err := errors.Join(temp.Sync(), temp.Close()); err != nil {
-		return fmt.Errorf("write %s: %w", path, withoutPath(err))
+		return withoutPath(err)
 	}
 	if err := os.Rename(temp.Name(), target); err != nil {
-		return fmt.Errorf("write %s: cannot replace it: %w", path, withoutPath(err))
+		return fmt.Errorf("cannot replace it: %w", withoutPath(err))
 	}
-	done = true
 	return nil
 }
 
@@ -96,21 +98,8 @@ var unfinished sync.Map
 // RemoveUnfinished removes the temporary files of all running [WriteFile] calls. Call it before an
 // interrupted process exits.
 func RemoveUnfinished() {
-	unfinished.Range(func(name, _ any) bool {
+	for name := range unfinished.Range {
 		os.Remove(name.(string))
-		return true
-	})
-}
-
-// createTemp creates a temporary file in dir. Unlike os.CreateTemp, it uses mode 0644.
-func createTemp(dir string) (*os.File, error) {
-	for {
-		name := filepath.Join(dir, fmt.Sprintf(".keyspread-%08x.tmp", rand.Uint32()))
-		f, err := os.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o644)
-		if errors.Is(err, fs.ErrExist) {
-			continue
-		}
-		return f, err
 	}
 }
 
@@ -126,23 +115,18 @@ func writeBuffered(f *os.File, write func(io.Writer) error) error {
 func writeDirect(path string, write func(io.Writer) error) error {
 	f, err := os.OpenFile(path, os.O_WRONLY, 0)
 	if err != nil {
-		return fmt.Errorf("write %s: %w", path, withoutPath(err))
+		return withoutPath(err)
 	}
-	if err := errors.Join(writeBuffered(f, write), f.Close()); err != nil {
-		return fmt.Errorf("write %s: %w", path, err)
-	}
-	return nil
+	return errors.Join(writeBuffered(f, write), f.Close())
 }
 
 // withoutPath removes the temporary file's name from an error, because the user never chose it.
 func withoutPath(err error) error {
-	var p *fs.PathError
-	if errors.As(err, &p) {
-		return p.Err
+	if e, ok := errors.AsType[*fs.PathError](err); ok {
+		return e.Err
 	}
-	var l *os.LinkError
-	if errors.As(err, &l) {
-		return l.Err
+	if e, ok := errors.AsType[*os.LinkError](err); ok {
+		return e.Err
 	}
 	return err
 }

@@ -10,13 +10,10 @@ import (
 	"strings"
 )
 
-type markdownWriter struct {
-	blockWriter
-	verbose bool
-}
+type markdownWriter struct{ blockWriter }
 
 func encodeMarkdown(w io.Writer, d *Document) error {
-	m := markdownWriter{blockWriter{w: w}, d.Verbose}
+	m := markdownWriter{blockWriter{w: w, verbose: d.Verbose}}
 	page := d.Page()
 	if page.Blocked { // The blockers come before the heading.
 		m.lines("", page.Summary...)
@@ -66,9 +63,7 @@ func (m *markdownWriter) document(d *Page, heading string) error {
 		m.lines(number, step.Text)
 		m.block(step.code(strings.Repeat(" ", len(number)) + codeIndent)...)
 	}
-	if d.Undo != "" {
-		m.lines("**Undo:** ", d.Undo)
-	}
+	m.lines("**Undo:** ", d.Undo)
 	m.lines("", d.Basis)
 	for _, section := range d.Sections {
 		if err := m.document(section, "#"+heading); err != nil {

@@ -22,6 +22,7 @@ const (
 // A blockWriter separates blocks of lines with an empty line.
 type blockWriter struct {
 	w       io.Writer
+	verbose bool
 	started bool
 }
 
@@ -36,13 +37,10 @@ func (b *blockWriter) block(lines ...string) {
 	fmt.Fprintln(b.w, strings.Join(lines, "\n"))
 }
 
-type textWriter struct {
-	blockWriter
-	verbose bool
-}
+type textWriter struct{ blockWriter }
 
 func encodeText(w io.Writer, d *Document) error {
-	t := textWriter{blockWriter{w: w}, d.Verbose}
+	t := textWriter{blockWriter{w: w, verbose: d.Verbose}}
 	page := d.Page()
 	if len(d.Sections) > 0 && d.Title != "" && !page.Blocked {
 		t.heading(d.Title, "=")
@@ -73,9 +71,7 @@ func (t *textWriter) document(d *Page) error {
 	}
 	t.sentences("Warning: ", d.Warnings...)
 	t.steps(d.Steps)
-	if d.Undo != "" {
-		t.sentences("Undo: ", d.Undo)
-	}
+	t.sentences("Undo: ", d.Undo)
 	t.block(commandLines(d.Command, codeIndent)...)
 	t.sentences("", d.Basis)
 	for _, section := range d.Sections {

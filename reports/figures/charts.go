@@ -73,34 +73,30 @@ func (c *canvas) lines(chart *reports.Chart) error {
 		paths = append(paths, points)
 	}
 	for _, m := range marks {
-		if err := checkValues(chart.X, m.X); err != nil {
-			return err
-		}
-		if err := checkValues(chart.Y, m.Y); err != nil {
+		if err := cmp.Or(checkValues(chart.X, m.X), checkValues(chart.Y, m.Y)); err != nil {
 			return err
 		}
 		p.Add(markers(plotter.XYs{plotter.XY(m.Point)}, toneColours[m.Tone], markRadius))
 	}
 	extend(&p.X, chart.X.Log, 1.03)
+	rule := func(y float64, style draw.LineStyle) {
+		ends := plotter.XYs{{X: p.X.Min, Y: y}, {X: p.X.Max, Y: y}}
+		p.Add(&plotter.Line{XYs: ends, LineStyle: style})
+		paths = append(paths, ends)
+	}
 	for _, level := range chart.Levels {
 		if err := cmp.Or(checkValues(chart.X, level.X), checkValues(chart.Y, level.Y)); err != nil {
 			return err
 		}
-		ends := plotter.XYs{{X: p.X.Min, Y: level.Y}, {X: p.X.Max, Y: level.Y}}
-		p.Add(&plotter.Line{XYs: ends, LineStyle: levelLine})
-		paths = append(paths, ends)
+		rule(level.Y, levelLine)
 	}
 	if chart.Limit > 0 {
-		rule := func(y float64, label string, style draw.LineStyle) {
-			ends := plotter.XYs{{X: p.X.Min, Y: y}, {X: p.X.Max, Y: y}}
-			p.Add(&plotter.Line{XYs: ends, LineStyle: style})
-			legend = append(legend, legendEntry{format(chart.Y, y) + label, style})
-			paths = append(paths, ends)
-		}
-		rule(1, " full", capacityLine)
-		if chart.Limit < 1 {
-			rule(chart.Limit, " limit", referenceLine)
-		}
+		rule(1, capacityLine)
+		legend = append(legend, legendEntry{format(chart.Y, 1) + " full", capacityLine})
+	}
+	if 0 < chart.Limit && chart.Limit < 1 {
+		rule(chart.Limit, referenceLine)
+		legend = append(legend, legendEntry{format(chart.Y, chart.Limit) + " limit", referenceLine})
 	}
 	if chart.Y.Unit == units.KindShare && p.Y.Max <= 1 { // The room for labels must not suggest a share above 100%.
 		p.Y.Tick.Marker = plot.TickerFunc(func(low, high float64) []plot.Tick {

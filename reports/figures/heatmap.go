@@ -1,6 +1,7 @@
 package figures
 
 import (
+	"errors"
 	"fmt"
 	"image/color"
 	"math"
@@ -91,10 +92,13 @@ func (h heatPlot) bounds(g heatGrid, i, j, end int) vg.Rectangle {
 
 func (c *canvas) heatMap(chart *reports.Chart) error {
 	m := chart.HeatMap
-	if err := m.Validate(); err != nil {
-		return err
+	if m.Rows < 1 || m.Columns < 1 {
+		return errors.New("the matrix is empty")
 	}
 	for _, cell := range m.Cells {
+		if cell.Row < 0 || cell.Row >= m.Rows || cell.Column < 0 || cell.Column >= m.Columns {
+			return fmt.Errorf("cell (%d, %d) is outside the %d × %d matrix", cell.Row, cell.Column, m.Rows, m.Columns)
+		}
 		if err := checkValues(reports.Axis{Label: "colour"}, cell.Value); err != nil {
 			return err
 		}

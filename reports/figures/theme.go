@@ -6,6 +6,7 @@ import (
 	"image/color"
 	"math"
 	"slices"
+	"sort"
 	"strconv"
 	"strings"
 
@@ -85,15 +86,8 @@ func fit(s string, sty text.Style, width vg.Length) string {
 		return s
 	}
 	runes := []rune(s)
-	low, high := 0, len(runes) // the longest part that fits is in [low, high)
-	for low+1 < high {
-		if mid := (low + high) / 2; sty.Width(string(runes[:mid])+"…") <= width {
-			low = mid
-		} else {
-			high = mid
-		}
-	}
-	return strings.TrimRight(string(runes[:low]), " ") + "…"
+	fitting := sort.Search(len(runes)-1, func(n int) bool { return sty.Width(string(runes[:n+1])+"…") > width })
+	return strings.TrimRight(string(runes[:fitting]), " ") + "…"
 }
 
 // wrap breaks s into lines of the given width, at spaces where possible. It truncates the eighth line.
