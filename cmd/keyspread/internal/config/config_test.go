@@ -9,6 +9,7 @@ import (
 
 	"gotest.tools/v3/golden"
 
+	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/config"
 )
 
@@ -37,7 +38,7 @@ type size string
 
 func (s *size) UnmarshalText(text []byte) error {
 	if !strings.HasSuffix(string(text), "kg") {
-		return config.Problemf("use 5kg", "%s has no unit", config.Quote(string(text)))
+		return finding.Invalid("", "use 5kg", "%s has no unit", config.Quote(string(text)))
 	}
 	*s = size(text)
 	return nil

@@ -26,16 +26,11 @@ type Entries interface {
 }
 
 // A Checker is a struct with constraints that its tags cannot express. Check runs if all fields are valid. It
-// returns the invalid field ("" for the whole struct) and its problem, which is nil if the struct is valid.
-type Checker interface {
-	Check() (field string, problem *Problem)
-}
+// returns nil or a [*finding.FieldError], whose field is "" for the whole struct.
+type Checker interface{ Check() error }
 
 // A Shorthand is a struct that can also be written as the value of one field, as in tenants: 400.
 type Shorthand interface{ ShorthandField() string }
-
-// A libraryChecker is like a Checker, for a struct of the library. It returns a *finding.FieldError.
-type libraryChecker interface{ Check() error }
 
 // Join appends a field name to a path. Either may be empty.
 func Join(path, field string) string {
@@ -97,9 +92,6 @@ func (d *Document) decode(n *Node, path string, v reflect.Value) error {
 
 // valueError adds the position of n to a parse error.
 func (d *Document) valueError(n *Node, path string, err error) error {
-	if p, ok := errors.AsType[*Problem](err); ok {
-		return d.errorAtNode(n, path, p.Text, p.Fix)
-	}
 	if e, ok := errors.AsType[*finding.FieldError](err); ok {
 		return d.errorAtNode(n, path, e.Problem, e.Fix)
 	}
@@ -187,12 +179,7 @@ func (d *Document) object(n *Node, path string, v reflect.Value) error {
 	if len(errs) > 0 {
 		return errs.Err()
 	}
-	if c, ok := v.Addr().Interface().(Checker); ok {
-		if field, problem := c.Check(); problem != nil {
-			return d.ErrorAt(Join(path, field), problem.Text, problem.Fix)
-		}
-	}
-	if s, ok := v.Addr().Interface().(libraryChecker); ok {
+	if s, ok := v.Addr().Interface().(Checker); ok {
 		if invalid, ok := errors.AsType[*finding.FieldError](s.Check()); ok {
 			return d.ErrorAt(Join(path, invalid.Field), invalid.Problem, invalid.Fix)
 		}

@@ -85,24 +85,6 @@ func (e Errors) Unwrap() (list []error) {
 
 func (e *Error) Unwrap() error { return e.Err }
 
-// A Problem is a validation error without a position. The decoder turns it into an [Error].
-type Problem struct {
-	Text string
-	Fix  string // suggested correction; may be empty
-}
-
-func (p *Problem) Error() string {
-	if p.Fix == "" {
-		return p.Text
-	}
-	return p.Text + "; " + p.Fix
-}
-
-// Problemf returns a Problem with the given fix and formatted text.
-func Problemf(fix, text string, values ...any) *Problem {
-	return &Problem{fmt.Sprintf(text, values...), fix}
-}
-
 // Maximum lengths of the source lines and values that an error quotes.
 const (
 	excerptRunes = 100

@@ -37,12 +37,12 @@ type Acknowledgement struct {
 }
 
 // Check implements config.Checker. It refuses the placeholder that a failed rule suggests, and others like it.
-func (a *Acknowledgement) Check() (string, *config.Problem) {
+func (a *Acknowledgement) Check() error {
 	if !strings.ContainsFunc(a.Because, unicode.IsLetter) {
-		return "because", config.Problemf("say why the change is safe, as in 'consumers are drained first'",
+		return finding.Invalid("because", "say why the change is safe, as in 'consumers are drained first'",
 			"%s is not a reason", config.Quote(a.Because))
 	}
-	return "", nil
+	return nil
 }
 
 // A Change describes the difference from a [Baseline].

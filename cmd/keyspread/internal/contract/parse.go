@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/config"
@@ -40,24 +41,24 @@ type contractFile struct {
 }
 
 // Check implements config.Checker. It also resolves the client and encoding names.
-func (f *contractFile) Check() (string, *config.Problem) {
+func (f *contractFile) Check() error {
 	switch {
 	case f.MaxReorderedShare != 0 && f.Scenario == "":
-		return RuleMaxReorderedShare, config.Problemf("add scenario: FILE", "needs a scenario")
+		return finding.Invalid(RuleMaxReorderedShare, "add scenario: FILE", "needs a scenario")
 	case f.MaxReorderedShare == 0 && f.Scenario != "":
-		return "scenario", config.Problemf("add maxReorderedShare: 0.1%", "needs a limit")
+		return finding.Invalid("scenario", "add maxReorderedShare: 0.1%", "needs a limit")
 	case f.Strategy != "" && f.Scenario == "":
-		return "strategy", config.Problemf("add scenario: FILE", "needs a scenario")
+		return finding.Invalid("strategy", "add scenario: FILE", "needs a scenario")
 	}
 	if f.Compacted {
 		f.cleanup = compacts
 	}
 	var err error
 	if f.Client, err = partition.Lookup(f.ClientName); err != nil {
-		return clientField, config.Problemf("", "%v", err)
+		return finding.Invalid(clientField, "", "%v", err)
 	}
 	if f.KeyEncoding, err = partition.ParseKeyEncoding(cmp.Or(f.EncodingName, "raw")); err != nil {
-		return keyEncodingField, config.Problemf("", "%v", err)
+		return finding.Invalid(keyEncodingField, "", "%v", err)
 	}
 	if f.AllowedClientNames != nil {
 		f.AllowedClients = []*partition.Client{}
@@ -68,21 +69,21 @@ func (f *contractFile) Check() (string, *config.Problem) {
 			err = fmt.Errorf("%q is listed twice; remove one", name)
 		}
 		if err != nil {
-			return config.Item(RuleAllowedClients, i), config.Problemf("", "%v", err)
+			return finding.Invalid(config.Item(RuleAllowedClients, i), "", "%v", err)
 		}
 		f.AllowedClients = append(f.AllowedClients, client)
 	}
 	switch strategies := scenario.Strategies().Names(); {
 	case f.By != "" && f.By != placement.Records && f.By != placement.Bytes:
-		return "by", config.Problemf("use records or bytes", "unknown unit %s", config.Quote(string(f.By)))
+		return finding.Invalid("by", "use records or bytes", "unknown unit %s", config.Quote(string(f.By)))
 	case f.Strategy != "" && !slices.Contains(strategies, f.Strategy):
 		fix := config.Suggest(f.Strategy, strategies)
-		return "strategy", config.Problemf(fix, "unknown strategy %s", config.Quote(f.Strategy))
+		return finding.Invalid("strategy", fix, "unknown strategy %s", config.Quote(f.Strategy))
 	case slices.Contains(f.CoPartitionedWith, f.Topic):
 		const fix = "name another topic"
-		return RuleCoPartitionedWith, config.Problemf(fix, "%s is the topic itself", config.Quote(f.Topic))
+		return finding.Invalid(RuleCoPartitionedWith, fix, "%s is the topic itself", config.Quote(f.Topic))
 	}
-	return "", nil
+	return nil
 }
 
 // Parse reads one contract from each YAML document in a file. The name appears in messages.

@@ -42,14 +42,14 @@ func (a *Assertion) UnmarshalText(text []byte) error {
 }
 
 // parseLimit parses an assertion. It does not check that the strategy exists.
-func parseLimit(text string) (limit, *config.Problem) {
+func parseLimit(text string) (limit, *finding.FieldError) {
 	parts := limitRE.FindStringSubmatch(strings.TrimSpace(text))
 	if parts == nil {
-		return limit{}, config.Problemf(limitFix, "%s is not an assertion", config.Quote(text))
+		return limit{}, finding.Invalid("", limitFix, "%s is not an assertion", config.Quote(text))
 	}
 	l := limit{Text: text, Strategy: parts[1], Metric: parts[2], Operator: parts[3]}
 	if l.Operator[0] == '=' {
-		return l, config.Problemf("use <, <=, > or >=", "%s compares for equality", config.Quote(text))
+		return l, finding.Invalid("", "use <, <=, > or >=", "%s compares for equality", config.Quote(text))
 	}
 	metric, ok := metrics.Lookup(l.Metric)
 	if !ok {
@@ -57,12 +57,12 @@ func parseLimit(text string) (limit, *config.Problem) {
 		if !strings.HasPrefix(fix, "did you mean") {
 			fix = "see keyspread guide metrics for the names"
 		}
-		return l, config.Problemf(fix, "unknown metric %s", config.Quote(l.Metric))
+		return l, finding.Invalid("", fix, "unknown metric %s", config.Quote(l.Metric))
 	}
 	var err error
 	l.Value, err = parseLimitValue(parts[4], metric.Unit)
 	if e, ok := errors.AsType[*units.Error](err); ok {
-		return l, config.Problemf(e.Fix, "%s: %s", l.Metric, e.Problem)
+		return l, finding.Invalid("", e.Fix, "%s: %s", l.Metric, e.Problem)
 	}
 	return l, nil
 }
@@ -86,7 +86,7 @@ func parseLimitValue(text string, unit units.Kind) (float64, error) {
 // checkAsserts sets s.limits and resolves their strategies. It drops assertions about strategies
 // that --strategy excludes. In a sweep, a label may name parameter values that are not in the
 // file.
-func (s *Scenario) checkAsserts(o Options, swept bool) (string, *config.Problem) {
+func (s *Scenario) checkAsserts(o Options, swept bool) *finding.FieldError {
 	labels := map[string]string{} // maps each way to name a strategy to its limit.label
 	for _, spec := range s.Strategies {
 		full := spec.Label(spec.Differences(s.Strategies)...)
@@ -111,11 +111,11 @@ func (s *Scenario) checkAsserts(o Options, swept bool) (string, *config.Problem)
 			continue
 		default:
 			fix := config.Suggest(l.Strategy, slices.Sorted(maps.Keys(labels)))
-			return config.Item("assert", i), config.Problemf(fix, "the scenario has no strategy %s", config.Quote(l.Strategy))
+			return finding.Invalid(config.Item("assert", i), fix, "the scenario has no strategy %s", config.Quote(l.Strategy))
 		}
 		s.limits = append(s.limits, l)
 	}
-	return "", nil
+	return nil
 }
 
 // appliesTo reports whether the limit covers a variant.

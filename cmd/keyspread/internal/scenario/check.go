@@ -21,13 +21,13 @@ import (
 // section.
 func (s *Scenario) check(d *config.Document, o Options, swept bool) error {
 	var errs config.Errors
-	for _, check := range []func() (path string, problem *config.Problem){
+	for _, check := range []func() *finding.FieldError{
 		s.checkNames, s.checkConsumerChanges, s.checkExperiments, s.checkListedKeys,
-		func() (string, *config.Problem) { return s.checkStrategies(swept) },
-		func() (string, *config.Problem) { return s.checkAsserts(o, swept) },
+		func() *finding.FieldError { return s.checkStrategies(swept) },
+		func() *finding.FieldError { return s.checkAsserts(o, swept) },
 	} {
-		if path, problem := check(); problem != nil {
-			errs.Add(d.ErrorAt(path, problem.Text, problem.Fix))
+		if problem := check(); problem != nil {
+			errs.Add(d.ErrorAt(problem.Field, problem.Problem, problem.Fix))
 		}
 	}
 	return errs.Err()
@@ -42,25 +42,25 @@ var fixes = map[string]string{
 	"group.service.rate": "add workload.sizes: {fixed: 1kB}, or use a record rate",
 }
 
-func (s *Scenario) checkExperiments() (string, *config.Problem) {
+func (s *Scenario) checkExperiments() *finding.FieldError {
 	if s.Workload.Users == nil && s.topic.Encoding != partition.Raw && s.Workload.Key != KeyScope(traffic.ByUser) {
-		return "topic.keyEncoding", config.Problemf("use raw, or set key: user",
+		return finding.Invalid("topic.keyEncoding", "use raw, or set key: user",
 			"keys derived from an input file support only the raw encoding")
 	}
 	grows := slices.ContainsFunc(s.Changes, func(c TopicChange) bool { return c.Partitions > 0 })
 	if len(s.Migrations) > 0 && !grows {
-		return "migrations", config.Problemf("add changes: [{at: 5m, partitions: 24}]", "no change adds partitions")
+		return finding.Invalid("migrations", "add changes: [{at: 5m, partitions: 24}]", "no change adds partitions")
 	}
 	for _, n := range s.Topic.Partitions {
 		err := s.experiment(n).Validate()
 		if invalid, ok := errors.AsType[*finding.FieldError](err); ok {
-			return s.pathOf(invalid.Field), &config.Problem{Text: invalid.Problem, Fix: cmp.Or(fixes[invalid.Field], invalid.Fix)}
+			return finding.Invalid(s.pathOf(invalid.Field), cmp.Or(fixes[invalid.Field], invalid.Fix), "%s", invalid.Problem)
 		}
 		if err != nil {
-			return "", config.Problemf("", "%v", err)
+			return finding.Invalid("", "", "%v", err)
 		}
 	}
-	return "", nil
+	return nil
 }
 
 // trafficPath converts a field name in a workload error to a scenario path.
@@ -92,9 +92,9 @@ func (s *Scenario) trafficPath(field string) string {
 
 const addTenants = "add workload.tenants: {count: 200}"
 
-func (s *Scenario) checkStrategies(swept bool) (string, *config.Problem) {
+func (s *Scenario) checkStrategies(swept bool) *finding.FieldError {
 	if s.Victims != nil && !s.traffic.HasTenants() {
-		return "victims", config.Problemf(addTenants, "the workload has no tenants")
+		return finding.Invalid("victims", addTenants, "the workload has no tenants")
 	}
 	for i, spec := range s.Strategies {
 		path := config.Item("strategies", i)
@@ -104,52 +104,52 @@ func (s *Scenario) checkStrategies(swept bool) (string, *config.Problem) {
 				if lowest > 1 {
 					fix = fmt.Sprintf("use at most %d, or ", lowest-1) + fix
 				}
-				return config.Join(path, "isolated.partitions"), config.Problemf(fix,
+				return finding.Invalid(config.Join(path, "isolated.partitions"), fix,
 					"reserving %d of %d partitions leaves none for other keys", isolated.Partitions, lowest)
 			}
 		}
 		switch spec.Value.(type) {
 		case strategy.TenantPolicy:
 			if !s.traffic.HasTenants() {
-				return path, config.Problemf(addTenants, "the workload has no tenants")
+				return finding.Invalid(path, addTenants, "the workload has no tenants")
 			}
 		case *strategy.Threads, *strategy.ShareGroup:
 			if s.Consumers.Model == FIFO {
-				return path, config.Problemf("set consumers.model: kafka", "%s needs the Kafka model", spec.Name)
+				return finding.Invalid(path, "set consumers.model: kafka", "%s needs the Kafka model", spec.Name)
 			}
 		}
 		for _, other := range s.Strategies[:i] {
 			if other.Equal(spec) && !swept {
-				return path, config.Problemf("remove one", "%s is listed twice", spec.Label())
+				return finding.Invalid(path, "remove one", "%s is listed twice", spec.Label())
 			}
 		}
 	}
-	return "", nil
+	return nil
 }
 
 // checkConsumerChanges reports mistakes in terms of the file, which the simulator would describe in nanoseconds.
-func (s *Scenario) checkConsumerChanges() (string, *config.Problem) {
+func (s *Scenario) checkConsumerChanges() *finding.FieldError {
 	if s.traffic.Validate() != nil {
-		return "", nil // checkExperiments reports this.
+		return nil // checkExperiments reports this.
 	}
 	c, run := s.Consumers, units.Duration(s.traffic.Length())
 	for i, m := range c.Changes {
 		path := config.Item("consumers.changes", i)
 		switch {
 		case c.Model == FIFO && m.Stop && m.Until == nil && m.SessionTimeout == nil:
-			return path + ".until", config.Problemf("add until: 2m or sessionTimeout: 10s",
+			return finding.Invalid(path+".until", "add until: 2m or sessionTimeout: 10s",
 				"the consumer's partitions would never be read again")
 		case m.At >= run:
-			return path + ".at", config.Problemf("use a time before "+run.String(),
+			return finding.Invalid(path+".at", "use a time before "+run.String(),
 				"%s is outside the run, which lasts %s", m.At, run)
 		case m.Until != nil && *m.Until > run:
-			return path + ".until", config.Problemf("use at most "+run.String()+", or remove the field",
+			return finding.Invalid(path+".until", "use at most "+run.String()+", or remove the field",
 				"%s is after the run, which lasts %s", *m.Until, run)
 		case m.Until != nil && *m.Until <= m.At:
-			return path + ".until", config.Problemf("use a later time", "%s is not after %s", *m.Until, m.At)
+			return finding.Invalid(path+".until", "use a later time", "%s is not after %s", *m.Until, m.At)
 		}
 	}
-	return "", nil
+	return nil
 }
 
 // populations maps each prefix of synthetic names, such as "user-", to the population size. It
@@ -196,17 +196,17 @@ func correctTypo(name string, populations map[string]int) string {
 }
 
 // checkNames rejects misspelled hot keys, and workloads with more tenants or groups than users.
-func (s *Scenario) checkNames() (string, *config.Problem) {
+func (s *Scenario) checkNames() *finding.FieldError {
 	w := s.Workload
 	if w.Users == nil {
-		return "", nil
+		return nil
 	}
 	for _, p := range []struct {
 		field string
 		*Population
 	}{{"tenants", w.Tenants}, {"groups", w.Groups.population()}} {
 		if p.Population != nil && p.Count > w.Users.Count {
-			return "workload." + p.field + ".count", config.Problemf(fmt.Sprintf("use at most %d", w.Users.Count),
+			return finding.Invalid("workload."+p.field+".count", fmt.Sprintf("use at most %d", w.Users.Count),
 				"cannot fill %d %s with %d users", p.Count, p.field, w.Users.Count)
 		}
 	}
@@ -214,14 +214,14 @@ func (s *Scenario) checkNames() (string, *config.Problem) {
 	for i, h := range w.Hot {
 		path, key := config.Item("workload.hot", i)+".key", h.Key
 		if matched := correctTypo(key.Reveal(), populations); matched != "" && !isSynthetic(key.Reveal(), populations) {
-			return path, config.Problemf("did you mean "+matched+"?", "unknown user %s", config.Quote(key.Reveal()))
+			return finding.Invalid(path, "did you mean "+matched+"?", "unknown user %s", config.Quote(key.Reveal()))
 		}
 	}
-	return "", nil
+	return nil
 }
 
 // checkListedKeys verifies that records have the keys that strategies list.
-func (s *Scenario) checkListedKeys() (string, *config.Problem) {
+func (s *Scenario) checkListedKeys() *finding.FieldError {
 	var keys *partition.KeyTable
 	for path, name := range s.listedKeys {
 		if s.Workload.Key == KeyScope(traffic.ByUser) && isSynthetic(name.Reveal(), s.populations()) {
@@ -230,7 +230,7 @@ func (s *Scenario) checkListedKeys() (string, *config.Problem) {
 		if keys == nil {
 			stream, err := s.traffic.Open(uint64(s.Seed))
 			if err != nil {
-				return "", nil // checkExperiments reports this.
+				return nil // checkExperiments reports this.
 			}
 			keys = stream.Keys()
 		}
@@ -241,9 +241,9 @@ func (s *Scenario) checkListedKeys() (string, *config.Problem) {
 		if s.Workload.Users != nil {
 			fix += ", which is keyed by " + string(s.Workload.Key)
 		}
-		return path, config.Problemf(fix, "no record has the key %s", config.Quote(name.Reveal()))
+		return finding.Invalid(path, fix, "no record has the key %s", config.Quote(name.Reveal()))
 	}
-	return "", nil
+	return nil
 }
 
 // hasKey reports whether the keys of a stream include the one with the given text.

@@ -134,7 +134,7 @@ func (k *Kafka) number(path string) int64 {
 func (k *Kafka) duration(path string) int64 { return k.number(path) * int64(time.Millisecond) }
 
 // resolveKafka validates the kafka section and selects the assignor.
-func (s *Scenario) resolveKafka() (string, *config.Problem) {
+func (s *Scenario) resolveKafka() *finding.FieldError {
 	k := &s.Kafka
 	if s.Consumers.Model == FIFO && len(k.Producer)+len(k.Consumer)+len(k.Broker)+int(k.TransportDelay) > 0 {
 		s.add(finding.Finding{Code: PropertyIgnored, Subject: "kafka.*", Other: string(FIFO)})
@@ -147,20 +147,21 @@ func (s *Scenario) resolveKafka() (string, *config.Problem) {
 				ignored = append(ignored, "kafka."+path)
 				delete(k.section(section), name)
 			} else if problem := k.checkProperty(section, name); problem != nil {
-				return "kafka." + path, problem
+				problem.Field = "kafka." + path
+				return problem
 			}
 		}
 	}
 	if len(ignored) > 0 {
 		s.add(finding.Finding{Code: PropertyIgnored, Subject: strings.Join(ignored, ", ")})
 	}
-	if path, problem := s.resolveAssignor(); problem != nil {
-		return path, problem
+	if problem := s.resolveAssignor(); problem != nil {
+		return problem
 	}
 	return s.checkGroupProtocol()
 }
 
-func (k *Kafka) checkProperty(section, name string) *config.Problem {
+func (k *Kafka) checkProperty(section, name string) *finding.FieldError {
 	path := section + "." + name
 	p, ok := simulated[path]
 	if !ok {
@@ -169,18 +170,18 @@ func (k *Kafka) checkProperty(section, name string) *config.Problem {
 	value := k.text(path)
 	switch n, err := strconv.ParseInt(value, 10, 32); {
 	case name == "auto.offset.reset" && strings.HasPrefix(value, "by_duration:"):
-		return config.Problemf("use earliest, which behaves the same if the duration exceeds metadata.max.age.ms",
+		return finding.Invalid("", "use earliest, which behaves the same if the duration exceeds metadata.max.age.ms",
 			"by_duration is not simulated")
 	case p.choices != nil && !slices.Contains(p.choices, value):
-		return config.Problemf(config.Suggest(value, p.choices), "unsupported value %s", config.Quote(value))
+		return finding.Invalid("", config.Suggest(value, p.choices), "unsupported value %s", config.Quote(value))
 	case p.choices == nil && (err != nil || n < p.min):
-		return config.Problemf("use a value such as "+p.standard, "%s is not a whole number from %d to %d",
+		return finding.Invalid("", "use a value such as "+p.standard, "%s is not a whole number from %d to %d",
 			config.Quote(value), p.min, math.MaxInt32)
 	}
 	return nil
 }
 
-func unknownProperty(section, name string) *config.Problem {
+func unknownProperty(section, name string) *finding.FieldError {
 	fix := config.Suggest(name, knownProperties(section))
 	if !strings.HasPrefix(fix, "did you mean") {
 		fix = "see keyspread guide kafka-model for the simulated properties"
@@ -190,11 +191,11 @@ func unknownProperty(section, name string) *config.Problem {
 			fix = "move it to kafka." + other
 		}
 	}
-	return config.Problemf(fix, "Kafka has no %s property %s", section, config.Quote(name))
+	return finding.Invalid("", fix, "Kafka has no %s property %s", section, config.Quote(name))
 }
 
 // resolveAssignor combines consumers.assignor with the properties that also select an assignor.
-func (s *Scenario) resolveAssignor() (string, *config.Problem) {
+func (s *Scenario) resolveAssignor() *finding.FieldError {
 	k, named := &s.Kafka, assignor.Assignor(s.Consumers.Assignor)
 	selected, property := assignorClasses[k.text("consumer.partition.assignment.strategy")], "partition.assignment.strategy"
 	serverSide := k.text("consumer.group.protocol") == "consumer" || named.ServerSide() && !k.isSet("consumer.group.protocol")
@@ -211,21 +212,21 @@ func (s *Scenario) resolveAssignor() (string, *config.Problem) {
 	case named == "":
 		named = selected
 	case named.ServerSide() != serverSide:
-		return "consumers.assignor", config.Problemf("remove the assignor or kafka.consumer.group.protocol",
+		return finding.Invalid("consumers.assignor", "remove the assignor or kafka.consumer.group.protocol",
 			"%s does not work with group.protocol=%s", named, k.text("consumer.group.protocol"))
 	case named != selected && k.isSet("consumer."+property):
-		return "consumers.assignor", config.Problemf("remove one", "kafka.consumer.%s selects %s", property, selected)
+		return finding.Invalid("consumers.assignor", "remove one", "kafka.consumer.%s selects %s", property, selected)
 	}
 	s.Consumers.Assignor = Assignor(named)
-	return "", nil
+	return nil
 }
 
 // checkGroupProtocol rejects the combinations with which the Java consumer refuses to start.
-func (s *Scenario) checkGroupProtocol() (string, *config.Problem) {
+func (s *Scenario) checkGroupProtocol() *finding.FieldError {
 	k := &s.Kafka
 	if !s.serverSide() {
 		if k.isSet("consumer.group.remote.assignor") {
-			return "kafka.consumer.group.remote.assignor", config.Problemf("add group.protocol: consumer",
+			return finding.Invalid("kafka.consumer.group.remote.assignor", "add group.protocol: consumer",
 				"does not apply to the classic group protocol")
 		}
 	} else {
@@ -235,16 +236,16 @@ func (s *Scenario) checkGroupProtocol() (string, *config.Problem) {
 			{"partition.assignment.strategy", "group.remote.assignor"},
 		} {
 			if k.isSet("consumer." + p[0]) {
-				return "kafka.consumer." + p[0], config.Problemf("replace it with "+p[1], "does not apply with group.protocol=consumer")
+				return finding.Invalid("kafka.consumer."+p[0], "replace it with "+p[1], "does not apply with group.protocol=consumer")
 			}
 		}
 	}
 	heartbeat, timeout := s.groupProperty("heartbeat.interval.ms"), s.groupProperty("session.timeout.ms")
 	if k.number(heartbeat) >= k.number(timeout) {
-		return "kafka." + timeout, config.Problemf(fmt.Sprintf("set kafka.%s to %d", heartbeat, max(1, k.number(timeout)/3)),
+		return finding.Invalid("kafka."+timeout, fmt.Sprintf("set kafka.%s to %d", heartbeat, max(1, k.number(timeout)/3)),
 			"%s ms is not longer than the heartbeat interval of %s ms", k.text(timeout), k.text(heartbeat))
 	}
-	return "", nil
+	return nil
 }
 
 // groupProperty returns the path of a consumer property that KIP-848 moves to the broker.

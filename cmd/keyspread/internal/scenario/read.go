@@ -13,6 +13,7 @@ import (
 	"strings"
 
 	"github.com/keyspread/keyspread/bench"
+	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/strategy"
 	"github.com/keyspread/keyspread/bench/traffic"
@@ -153,9 +154,9 @@ func (s *Scenario) resolve(d *config.Document, o Options, swept bool) error {
 	if err := s.loadInputs(d, o); err != nil {
 		return err
 	}
-	for _, resolve := range []func() (string, *config.Problem){s.resolveTraffic, s.resolveKafka} {
-		if path, problem := resolve(); problem != nil {
-			return d.ErrorAt(path, problem.Text, problem.Fix)
+	for _, resolve := range []func() *finding.FieldError{s.resolveTraffic, s.resolveKafka} {
+		if problem := resolve(); problem != nil {
+			return d.ErrorAt(problem.Field, problem.Problem, problem.Fix)
 		}
 	}
 	if err := s.check(d, o, swept); err != nil {

@@ -89,26 +89,26 @@ type Workload struct {
 }
 
 // Check implements config.Checker.
-func (w *Workload) Check() (string, *config.Problem) {
+func (w *Workload) Check() error {
 	switch {
 	case w.Keys > 0 && w.Users != nil:
-		return "keys", config.Problemf("remove one", "cannot be combined with users")
+		return finding.Invalid("keys", "remove one", "cannot be combined with users")
 	case w.TopKey > 0 && w.Keys == 0 && w.Users == nil:
-		return "topKey", config.Problemf("add keys: 1M", "applies only to synthetic users")
+		return finding.Invalid("topKey", "add keys: 1M", "applies only to synthetic users")
 	case w.Coverage > 0 && w.Profile == "":
-		return "coverage", config.Problemf("remove it", "applies only to a profile")
+		return finding.Invalid("coverage", "remove it", "applies only to a profile")
 	case w.TopTenant > 0 && w.Tenants == nil:
-		return "topTenant", config.Problemf("add tenants: 400", "needs the number of tenants")
+		return finding.Invalid("topTenant", "add tenants: 400", "needs the number of tenants")
 	case w.Replay != nil && w.Rate != 0 && w.Users == nil: // With users, the traffic has a better error.
-		return "rate", config.Problemf("remove it, or set speed: 10", "cannot be combined with a trace")
+		return finding.Invalid("rate", "remove it, or set speed: 10", "cannot be combined with a trace")
 	case w.Replay != nil && w.Profile != "":
-		return "profile", config.Problemf("remove one", "cannot be combined with a trace")
+		return finding.Invalid("profile", "remove one", "cannot be combined with a trace")
 	case w.Replay == nil && w.Duration == 0:
-		return "duration", config.Problemf("use a value such as 10m", "is missing")
+		return finding.Invalid("duration", "use a value such as 10m", "is missing")
 	case w.Replay == nil && w.Rate == 0:
-		return "rate", config.Problemf("use a value such as 50000/s", "is missing")
+		return finding.Invalid("rate", "use a value such as 50000/s", "is missing")
 	}
-	return "", nil
+	return nil
 }
 
 // A Population is a number of users or tenants with a popularity distribution. Each user or tenant
@@ -184,14 +184,14 @@ type Service struct {
 }
 
 // Check implements config.Checker.
-func (s *Service) Check() (string, *config.Problem) {
+func (s *Service) Check() error {
 	switch {
 	case s.Rate == nil && s.Quantiles == nil:
-		return "rate", config.Problemf("use a value such as 6000/s", "is missing")
+		return finding.Invalid("rate", "use a value such as 6000/s", "is missing")
 	case s.Rate != nil && s.Quantiles != nil:
-		return "quantiles", config.Problemf("remove one", "cannot be combined with rate")
+		return finding.Invalid("quantiles", "remove one", "cannot be combined with rate")
 	}
-	return "", nil
+	return nil
 }
 
 // A ConsumerChange changes the speed of one consumer or stops it.
@@ -206,20 +206,20 @@ type ConsumerChange struct {
 }
 
 // Check implements config.Checker.
-func (c *ConsumerChange) Check() (string, *config.Problem) {
+func (c *ConsumerChange) Check() error {
 	switch {
 	case c.Stop && c.Speed != nil:
-		return "", config.Problemf("remove one", "stop cannot be combined with speed")
+		return finding.Invalid("", "remove one", "stop cannot be combined with speed")
 	case !c.Stop && c.Speed == nil:
-		return "", config.Problemf("add stop: true or speed: 0.5", "the change is empty")
+		return finding.Invalid("", "add stop: true or speed: 0.5", "the change is empty")
 	case !c.Stop && c.SessionTimeout != nil:
-		return "sessionTimeout", config.Problemf("add stop: true", "applies only to a stopped consumer")
+		return finding.Invalid("sessionTimeout", "add stop: true", "applies only to a stopped consumer")
 	case !c.Stop && c.Restart != nil:
-		return "restart", config.Problemf("add stop: true", "applies only to a stopped consumer")
+		return finding.Invalid("restart", "add stop: true", "applies only to a stopped consumer")
 	case c.Restart != nil && c.Until == nil:
-		return "restart", config.Problemf("add until: 2m", "needs the time of the restart")
+		return finding.Invalid("restart", "add until: 2m", "needs the time of the restart")
 	}
-	return "", nil
+	return nil
 }
 
 // A TopicChange adds partitions or resizes the consumer group. A departing
@@ -231,11 +231,11 @@ type TopicChange struct {
 }
 
 // Check implements config.Checker.
-func (c *TopicChange) Check() (string, *config.Problem) {
+func (c *TopicChange) Check() error {
 	if c.Partitions == 0 && c.Consumers == 0 {
-		return "", config.Problemf("add partitions or consumers", "the change is empty")
+		return finding.Invalid("", "add partitions or consumers", "the change is empty")
 	}
-	return "", nil
+	return nil
 }
 
 func defaultScenario() *Scenario {

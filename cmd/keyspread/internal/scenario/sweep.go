@@ -27,7 +27,7 @@ func ParseSweep(text string) (Sweep, error) {
 	path, list, found := strings.Cut(text, "=")
 	path = strings.TrimSpace(path)
 	if !found || path == "" {
-		return Sweep{}, config.Problemf(fix, "%s is not NAME=VALUES", config.Quote(text))
+		return Sweep{}, finding.Invalid("", fix, "%s is not NAME=VALUES", config.Quote(text))
 	}
 	s := Sweep{Path: path}
 	for _, v := range joinDistributions(splitValues(list)) {
@@ -39,10 +39,10 @@ func ParseSweep(text string) (Sweep, error) {
 	}
 	for i, v := range s.Values {
 		if v == "" {
-			return Sweep{}, config.Problemf(fix, "%s has an empty value", config.Quote(text))
+			return Sweep{}, finding.Invalid("", fix, "%s has an empty value", config.Quote(text))
 		}
 		if slices.Contains(s.Values[:i], v) {
-			return Sweep{}, config.Problemf("remove one", "%s has %s twice", config.Quote(text), v)
+			return Sweep{}, finding.Invalid("", "remove one", "%s has %s twice", config.Quote(text), v)
 		}
 	}
 	return s, nil
@@ -67,9 +67,9 @@ func expandRange(value string) ([]string, error) {
 	from, to := whole(m[2]), whole(m[4])
 	switch {
 	case to < from:
-		return nil, config.Problemf("use "+m[1]+m[4]+".."+m[2]+m[6], "%s is a descending range", config.Quote(value))
+		return nil, finding.Invalid("", "use "+m[1]+m[4]+".."+m[2]+m[6], "%s is a descending range", config.Quote(value))
 	case to-from >= maxSweep:
-		return nil, config.Problemf("sweep fewer values", "%s has more than %d values", config.Quote(value), maxSweep)
+		return nil, finding.Invalid("", "sweep fewer values", "%s has more than %d values", config.Quote(value), maxSweep)
 	}
 	var list []string
 	for i := from; i <= to; i++ {

@@ -17,7 +17,7 @@ import (
 )
 
 // resolveTraffic adds the workload section to s.traffic, which holds what was read from an input.
-func (s *Scenario) resolveTraffic() (string, *config.Problem) {
+func (s *Scenario) resolveTraffic() *finding.FieldError {
 	w, t := s.Workload, s.traffic
 	t.Duration = time.Duration(w.Duration)
 	t.Rate = float64(w.Rate)
@@ -45,7 +45,7 @@ func (s *Scenario) resolveTraffic() (string, *config.Problem) {
 	}
 	if w.Trends != nil {
 		if t.Keys != nil && s.topic.Encoding != partition.Raw {
-			return "workload.trends", config.Problemf("list keys with a rise and a fade in workload.hot",
+			return finding.Invalid("workload.trends", "list keys with a rise and a fade in workload.hot",
 				"cannot invent keys for an input with the key encoding %s", s.topic.Encoding)
 		}
 		t.Trends = traffic.Trends{
@@ -60,13 +60,13 @@ func (s *Scenario) resolveTraffic() (string, *config.Problem) {
 		if t.Keys != nil { // Recorded keys are already encoded, while synthetic ones are encoded later.
 			encoded, err := s.topic.Encoding.AppendKey(nil, hot.Key)
 			if err != nil {
-				return config.Item("workload.hot", i) + ".key", config.Problemf("", "%v", err)
+				return finding.Invalid(config.Item("workload.hot", i)+".key", "", "%v", err)
 			}
 			hot.Key = string(encoded)
 		}
 		t.Hot = append(t.Hot, hot)
 	}
-	return "", nil
+	return nil
 }
 
 // model converts a population, whose largest member has the share top of the records unless that is 0.
@@ -204,7 +204,7 @@ type Distribution string
 func (l *Distribution) UnmarshalText(text []byte) error {
 	_, err := traffic.ParseDistribution(string(text))
 	if invalid := (*finding.FieldError)(nil); errors.As(err, &invalid) {
-		return config.Problemf(invalid.Fix, "%s", strings.TrimPrefix(invalid.Problem, "distribution "))
+		return finding.Invalid("", invalid.Fix, "%s", strings.TrimPrefix(invalid.Problem, "distribution "))
 	}
 	*l = Distribution(text)
 	return err
@@ -220,7 +220,7 @@ func (q *Quantiles) SetEntry(name, text string) error {
 		return err
 	}
 	if _, exists := (*q)[share]; exists {
-		return config.Problemf("remove one", "quantile %g is listed twice", share)
+		return finding.Invalid("", "remove one", "quantile %g is listed twice", share)
 	}
 	if *q == nil {
 		*q = Quantiles{}
