@@ -22,10 +22,6 @@ var getOffsetsFormat = format{
 	loadsOnly: true,
 }
 
-// maxBadOffsetPercent is the percentage of malformed lines that sniffGetOffsets tolerates. Such lines are then
-// reported as errors, instead of causing the whole input to be read as one key per line.
-const maxBadOffsetPercent = 100 / rowsPerOutlier
-
 // sniffGetOffsets requires each topic to list partitions 0 to n-1 exactly once, which rules out keys such as
 // user:17:3. At least one topic must have two partitions. One partition may be missing for each malformed line.
 func sniffGetOffsets(s sample) (reason string, ok bool) {
@@ -54,7 +50,7 @@ func sniffGetOffsets(s sample) (reason string, ok bool) {
 		ok = ok || len(partitions) > 1
 	}
 	switch {
-	case malformed*100 > lines*maxBadOffsetPercent || gaps > int64(malformed):
+	case malformed*rowsPerOutlier > lines || gaps > int64(malformed):
 		return "", false
 	case malformed > 0:
 		return "because nearly every line is topic:partition:offset", ok
@@ -147,19 +143,13 @@ func readLogDirs(src *source, in *collector) error {
 		if err == io.ErrUnexpectedEOF {
 			readErr = truncatedJSON()
 		}
-		readErr.Name = src.name
-		readErr.Line = line + 1
 		readErr.Err = err
-		return readErr
+		return readErr.onLine(src.name, line+1)
 	}
 	for _, broker := range cluster.Brokers {
 		for _, dir := range broker.LogDirs {
 			for _, r := range dir.Partitions {
-				readErr := in.addReplica(r)
-				if readErr != nil {
-					readErr.Name, readErr.Line = src.name, line+1
-				}
-				if err := in.tolerate(readErr); err != nil {
+				if err := in.tolerate(in.addReplica(r).onLine(src.name, line+1)); err != nil {
 					return err
 				}
 			}

@@ -210,9 +210,7 @@ func (d *tableReader) addBatch(src *source, b *tableBatch) error {
 		return err
 	}
 	if readErr := b.scanner.err; readErr != nil {
-		readErr.Name = src.name
-		readErr.Line += src.line
-		return readErr
+		return readErr.onLine(src.name, src.line+readErr.Line)
 	}
 	src.pos = b.scanner.length
 	src.line += b.scanner.lines
@@ -224,8 +222,7 @@ func (d *tableReader) start(first *csvRecord, line int) error {
 	in := d.in
 	d.width = len(first.fields)
 	if readErr := d.findColumns(first.texts()); readErr != nil {
-		readErr.Name, readErr.Line = d.in.name, line
-		return readErr
+		return readErr.onLine(in.name, line)
 	}
 	with, header := "without", []string(nil)
 	if in.header {

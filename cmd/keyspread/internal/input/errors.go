@@ -86,6 +86,14 @@ func (e *ReadError) at(line, part []byte) *ReadError {
 	return e
 }
 
+// onLine sets the name of the input and the line. It returns nil if e is nil.
+func (e *ReadError) onLine(name string, line int) *ReadError {
+	if e != nil {
+		e.Name, e.Line = name, line
+	}
+	return e
+}
+
 // escaped is like quote without the quotation marks.
 func escaped(text string) string {
 	q := quote(text)

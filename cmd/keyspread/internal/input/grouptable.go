@@ -41,8 +41,9 @@ var (
 	rpkStart   = regexp.MustCompile(`(?m)^ *(GROUP .*\n\s*COORDINATOR|TOPIC +PARTITION .* LAG +MEMBER-ID)`)
 	rpkSummary = regexp.MustCompile(`^\s*(GROUP|COORDINATOR[A-Z-]*|STATE|BALANCER|MEMBERS|TOTAL-LAG|ERROR)\b\s*(.*?)\s*$`)
 	// modernID matches the ID of a member with group.protocol=consumer, which is a UUID in base64.
-	modernID    = regexp.MustCompile(`^[\w-]{22}$`)
-	rebalancing = regexp.MustCompile(`^Warning: Consumer group '(.*)' is rebalancing`)
+	modernID     = regexp.MustCompile(`^[\w-]{22}$`)
+	groupMessage = regexp.MustCompile(`^(Consumer group '|Warning: |Error: |Note: )`)
+	rebalancing  = regexp.MustCompile(`^Warning: Consumer group '(.*)' is rebalancing`)
 )
 
 // hasGroups allows for whatever a terminal shows above the table, such as a prompt or the messages of kubectl.
@@ -64,12 +65,7 @@ func hasGroups(s sample) bool {
 
 // isGroupMessage reports whether a line is blank or a status message.
 func isGroupMessage(line []byte) bool {
-	for _, start := range []string{"Consumer group '", "Warning: ", "Error: ", "Note: "} {
-		if bytes.HasPrefix(line, []byte(start)) {
-			return true
-		}
-	}
-	return len(bytes.TrimSpace(line)) == 0
+	return len(bytes.TrimSpace(line)) == 0 || groupMessage.Match(line)
 }
 
 func isGroupHeader(fields []string) bool {

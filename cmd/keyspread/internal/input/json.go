@@ -121,8 +121,8 @@ type jsonReader struct {
 	firstNames []string // members of the first object
 	seen       roleSet
 
-	skipping, lineStart bool // see skipBadObject
-	formatReported      bool
+	skipping, lineStart bool   // see skipBadObject
+	reportFormat        func() // does so only once
 }
 
 // A roleSet has one bit for each role that some member has had.
@@ -130,7 +130,7 @@ type roleSet uint
 
 // readJSON reads objects with the given columns, or with the user's if they are nil.
 func readJSON(src *source, in *collector, columns *Columns) error {
-	j := &jsonReader{src: src, in: in}
+	j := &jsonReader{src: src, in: in, reportFormat: sync.OnceFunc(in.reportFormat)}
 	j.columns.Store(columns)
 	if columns == nil {
 		in.infer(src.sample(sampleSize).objects())
@@ -293,13 +293,6 @@ func (j *jsonReader) next() (complete bool, err error) {
 	return true, j.in.tolerate(j.syntaxError(w[n:], err))
 }
 
-func (j *jsonReader) reportFormat() {
-	if !j.formatReported {
-		j.formatReported = true
-		j.in.reportFormat()
-	}
-}
-
 // errorAt sets the position of err to the start of part, which must point into the unread input.
 func (j *jsonReader) errorAt(part []byte, err *ReadError) *ReadError {
 	w := j.src.window()
@@ -307,10 +300,8 @@ func (j *jsonReader) errorAt(part []byte, err *ReadError) *ReadError {
 	if line == 0 {
 		column += j.column
 	}
-	err.Name = j.src.name
-	err.Line = j.src.line + line
 	err.Column = column
-	return err
+	return err.onLine(j.src.name, j.src.line+line)
 }
 
 func (j *jsonReader) syntaxError(rest []byte, err error) *ReadError {

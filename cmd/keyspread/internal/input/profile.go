@@ -171,12 +171,9 @@ func (in *collector) addProfile(p *profile.Profile) error {
 
 	in.counter.Include(keys.Sampling(), in.encoding == partition.Raw)
 	for i := range keys.Len() {
-		key := keys.Key(i)
-		readErr := in.addFrom(keys, i)
+		readErr := in.addFrom(keys, i).onLine(in.name, i+1)
 		if readErr != nil {
-			readErr.Name = in.name
-			readErr.Line = i + 1
-			readErr.Text = quote(key)
+			readErr.Text = quote(keys.Key(i))
 		}
 		if err := in.tolerate(readErr); err != nil {
 			return err

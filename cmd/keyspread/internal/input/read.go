@@ -164,18 +164,18 @@ func (in *collector) load(src *source, f format) (_ *Input, err error) {
 		return nil, err
 	}
 	input := &Input{Name: in.name, Format: f.name, Rows: in.rows, Scan: in.scan, Topic: in.Stated.Topic()}
-	if f.loadsOnly && in.Coverage > 0 {
-		err = fmt.Errorf("%s: %w", in.name, ErrNoCounts)
-	} else if f.loadsOnly {
+	switch {
+	case f.loadsOnly && in.Coverage > 0:
+		return nil, fmt.Errorf("%s: %w", in.name, ErrNoCounts)
+	case f.loadsOnly:
 		input.table = &in.loads
-		input.Loads, err = in.loads.finish(in)
-	} else {
-		input.Traffic, err = in.finish()
-	}
-	if err != nil {
-		return nil, err
-	}
-	if !f.loadsOnly {
+		if input.Loads, err = in.loads.finish(in); err != nil {
+			return nil, err
+		}
+	default:
+		if input.Traffic, err = in.finish(); err != nil {
+			return nil, err
+		}
 		if err = in.resolve(input); err != nil {
 			err = fmt.Errorf("%s: %w", in.name, err)
 		}

@@ -121,11 +121,7 @@ func (s *source) failure() error {
 	return e
 }
 
-func (s *source) tooLong() error {
-	err := lineTooLong(s.window())
-	err.Name, err.Line = s.name, s.line
-	return err
-}
+func (s *source) tooLong() error { return lineTooLong(s.window()).onLine(s.name, s.line) }
 
 func lineTooLong(text []byte) *ReadError {
 	return &ReadError{
@@ -264,12 +260,7 @@ func (l *Lines) take(line []byte, end int) ([]byte, bool) {
 	return text, true
 }
 
-func dropCR(line []byte) []byte {
-	if n := len(line); n > 0 && line[n-1] == '\r' {
-		return line[:n-1]
-	}
-	return line
-}
+func dropCR(line []byte) []byte { return bytes.TrimSuffix(line, []byte("\r")) }
 
 // A lineParser parses a line into r, whose count is preset to 1. It returns false for a valid line
 // that is not a record. The caller adds the name and line number to an error.
