@@ -76,11 +76,7 @@ func sameMembers(a, b []Assignment) bool {
 
 // newcomerLeft reports whether a newcomer left between two samples, and adds those that joined.
 func newcomerLeft(before, after *Sample, newcomers map[string]bool) (left bool) {
-	for _, a := range before.Members {
-		if newcomers[a.ID] && !after.has(a.ID) {
-			left = true
-		}
-	}
+	left = slices.ContainsFunc(before.Members, func(a Assignment) bool { return newcomers[a.ID] && !after.has(a.ID) })
 	for _, a := range after.Members {
 		if !before.has(a.ID) {
 			newcomers[a.ID] = true
