@@ -47,19 +47,24 @@ func (a *Acknowledgement) Check() error {
 
 // A Change describes the difference from a [Baseline].
 type Change struct {
-	Since             string          `json:"since"`               // file or git revision
-	New               bool            `json:"new"`                 // the topic is new, and the other fields are empty
-	Removed           bool            `json:"removed,omitempty"`   // the topic is removed, and From and To are empty
-	Unchanged         bool            `json:"unchanged,omitempty"` // the count, client, key encoding and routing are the same
-	From              partition.Topic `json:"from"`
-	To                partition.Topic `json:"to"`
-	ExpectedShare     *float64        `json:"expectedShare"`  // KeysMovedShare for a uniform hash; nil if unknown
-	KeysMoved         int             `json:"keysMoved"`      // counted in the sample
-	KeysMovedShare    *float64        `json:"keysMovedShare"` // nil without keys
-	RecordsMoved      int64           `json:"recordsMoved"`
-	RecordsMovedShare *float64        `json:"recordsMovedShare"`
-	CleanSplit        bool            `json:"cleanSplit"` // see partition.Change.CleanSplit
-	Acknowledged      []string        `json:"acknowledged,omitempty"`
+	Since     string          `json:"since"`               // file or git revision
+	New       bool            `json:"new"`                 // the topic is new, and the other fields are empty
+	Removed   bool            `json:"removed,omitempty"`   // the topic is removed, and From and To are empty
+	Unchanged bool            `json:"unchanged,omitempty"` // the count, client, key encoding and routing are the same
+	From      partition.Topic `json:"from"`
+	To        partition.Topic `json:"to"`
+	Moves
+	Acknowledged []string `json:"acknowledged,omitempty"`
+}
+
+// Moves says how many keys and records a change of a topic moves to other partitions.
+type Moves struct {
+	ExpectedShare     *float64 `json:"expectedShare"`  // KeysMovedShare for a uniform hash; nil if unknown
+	KeysMoved         int      `json:"keysMoved"`      // counted in the sample
+	KeysMovedShare    *float64 `json:"keysMovedShare"` // nil without keys
+	RecordsMoved      int64    `json:"recordsMoved"`
+	RecordsMovedShare *float64 `json:"recordsMovedShare"`
+	CleanSplit        bool     `json:"cleanSplit"` // see partition.Change.CleanSplit
 }
 
 func (k *checker) change() *Change {
@@ -67,14 +72,8 @@ func (k *checker) change() *Change {
 	if c.New {
 		return c
 	}
-	change := partition.Change{From: k.topicOf(k.earlier()), To: k.checked}
-	c.From, c.To = change.From, change.To
-	c.ExpectedShare = expected(change)
-	c.CleanSplit = change.CleanSplit()
-	if churn := k.churn(change.From, change.To); churn != nil {
-		c.KeysMoved, c.KeysMovedShare = churn.KeysMoved, churn.KeysMovedShare
-		c.RecordsMoved, c.RecordsMovedShare = churn.RecordsMoved, churn.RecordsMovedShare
-	}
+	c.From, c.To = k.topicOf(k.earlier()), k.checked
+	c.Moves = k.moves(c.From, c.To)
 	k.countRoutedMoves(c)
 	return c
 }
@@ -106,14 +105,6 @@ func (k *checker) countRoutedMoves(c *Change) {
 	}
 	c.KeysMovedShare = new(float64(c.KeysMoved) / float64(max(1, keys)))
 	c.RecordsMovedShare = new(float64(c.RecordsMoved) / float64(max(1, records)))
-}
-
-// expected returns the share of keys that move under a uniform hash, or nil if unknown.
-func expected(c partition.Change) *float64 {
-	if share := c.Expected(); !math.IsNaN(share) {
-		return &share
-	}
-	return nil
 }
 
 // A step is a change to one field.
@@ -180,11 +171,10 @@ func (k *checker) changeRule() *RuleResult {
 		return r
 	}
 	r.Line = k.LineOf(list[0].field)
-	r.Observed = cmp.Or(c.KeysMovedShare, c.ExpectedShare)
+	r.Observed = c.share()
 	allowed := k.earlier().AllowedGrowth
 	listed := allowed == nil || from.Partitions == to.Partitions || slices.Contains(allowed, to.Partitions)
-	r.Message = fmt.Sprintf("Changing %s moves %s.",
-		joinSteps(list), describeMove(c.KeysMovedShare, c.ExpectedShare, c.CleanSplit))
+	r.Message = fmt.Sprintf("Changing %s moves %s.", joinSteps(list), c.describe())
 	switch {
 	case to.Partitions < from.Partitions:
 		r.Passed = false
@@ -307,18 +297,25 @@ func (k *checker) unacknowledged(list []step) (missing []step) {
 	return missing
 }
 
-// describeMove describes the share of keys that move. It uses the expected share only if sampled is nil.
-func describeMove(sampled, expected *float64, cleanSplit bool) string {
-	text := "keys"
-	if sampled != nil {
-		text = sampleShareText(*sampled)
-	} else if expected != nil {
-		text = expectedShareText(*expected)
+// share returns the share of the keys that move, from the sample or else for a uniform hash. It is nil if neither is known.
+func (m Moves) share() *float64 { return cmp.Or(m.KeysMovedShare, m.ExpectedShare) }
+
+// describeShare words a share of the keys, which is approximate without a sample. The share may be nil.
+func (m Moves) describeShare(share *float64) string {
+	switch {
+	case share == nil:
+		return "keys"
+	case m.KeysMovedShare == nil:
+		return "about " + units.FormatPercent(*share) + " of keys"
 	}
-	if cleanSplit {
-		return text + " in a clean split"
+	return units.FormatPercent(*share) + " of the keys"
+}
+
+func (m Moves) describe() string {
+	if m.CleanSplit {
+		return m.describeShare(m.share()) + " in a clean split"
 	}
-	return text + " and mixes keys from different partitions"
+	return m.describeShare(m.share()) + " and mixes keys from different partitions"
 }
 
 func describeGrowth(allowed []int) string {
@@ -366,21 +363,29 @@ func (k *checker) topicOf(other *Contract) partition.Topic {
 	return topic
 }
 
-// churn counts the sampled keys that change partition. It returns nil if a key cannot be encoded.
-func (k *checker) churn(from, to partition.Topic) *placement.Movement {
-	keys := k.keys
-	if from.Encoding != k.KeyEncoding {
-		var err error
-		if keys, err = k.encodedAs(from.Encoding); err != nil {
-			return nil
-		}
+// moves counts the sampled keys that change partition. It counts none if a key cannot be encoded.
+func (k *checker) moves(from, to partition.Topic) Moves {
+	change := partition.Change{From: from, To: to}
+	m := Moves{CleanSplit: change.CleanSplit()}
+	if share := change.Expected(); !math.IsNaN(share) {
+		m.ExpectedShare = &share
 	}
-	churn, _ := placement.Churn(context.Background(), &traffic.Traffic{Keys: keys}, partition.Change{From: from, To: to})
-	return churn
+	keys, err := k.encodedAs(from.Encoding)
+	if err != nil {
+		return m
+	}
+	if churn, err := placement.Churn(context.Background(), &traffic.Traffic{Keys: keys}, change); err == nil {
+		m.KeysMoved, m.KeysMovedShare = churn.KeysMoved, churn.KeysMovedShare
+		m.RecordsMoved, m.RecordsMovedShare = churn.RecordsMoved, churn.RecordsMovedShare
+	}
+	return m
 }
 
-// encodedAs returns the sampled keys in another key encoding.
+// encodedAs returns the sampled keys in a key encoding.
 func (k *checker) encodedAs(encoding partition.KeyEncoding) (*partition.KeyTable, error) {
+	if encoding == k.KeyEncoding {
+		return k.keys, nil
+	}
 	table := new(partition.KeyTable)
 	for i := range k.keys.Len() {
 		key := k.keys.Key(i)
@@ -392,18 +397,4 @@ func (k *checker) encodedAs(encoding partition.KeyEncoding) (*partition.KeyTable
 		}
 	}
 	return table.Encode(encoding)
-}
-
-// movedShare returns the share of keys that change partition, and a matching formatter. It uses
-// the sample, or else the formula for uniform hashes. The share is nil if neither is available.
-func (k *checker) movedShare(from, to partition.Topic) (moved *float64, format func(float64) string) {
-	if churn := k.churn(from, to); churn != nil && churn.KeysMovedShare != nil {
-		return churn.KeysMovedShare, sampleShareText
-	}
-	return expected(partition.Change{From: from, To: to}), expectedShareText
-}
-
-func sampleShareText(share float64) string { return units.FormatPercent(share) + " of the keys" }
-func expectedShareText(share float64) string {
-	return "about " + units.FormatPercent(share) + " of keys"
 }

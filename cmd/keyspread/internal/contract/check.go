@@ -258,10 +258,7 @@ func (k *checker) growth() []Growth {
 	for i := range list {
 		g := &list[i]
 		g.Proposed = g.Partitions == k.checked.Partitions
-		churn := k.churn(k.declared(), k.checked.Resized(g.Partitions))
-		g.KeysMoved, g.KeysMovedShare = churn.KeysMoved, churn.KeysMovedShare
-		g.RecordsMoved, g.RecordsMovedShare = churn.RecordsMoved, churn.RecordsMovedShare
-		g.CleanSplit, g.ExpectedShare = churn.CleanSplit, churn.ExpectedShare
+		g.Moves = k.moves(k.declared(), k.checked.Resized(g.Partitions))
 		g.Imbalance = k.spreadOn(g.Partitions).Imbalance
 		if loads, err := k.plannedLoads(g.Partitions); err != nil { // maxImbalance reports it.
 			g.Imbalance = nil

@@ -231,7 +231,7 @@ func TestGrowthMetrics(t *testing.T) {
 		t.Fatalf("growth %+v", v.Growth)
 	}
 	for i, want := range []contract.Growth{
-		{Partitions: 18, Allowed: true}, {Partitions: 20, Proposed: true}, {Partitions: 24, Allowed: true, CleanSplit: true},
+		{Partitions: 18, Allowed: true}, {Partitions: 20, Proposed: true}, {Partitions: 24, Allowed: true, Moves: contract.Moves{CleanSplit: true}},
 	} {
 		got := v.Growth[i]
 		expected := map[int]float64{18: 2. / 3, 20: 0.8, 24: 0.5}[got.Partitions]

@@ -37,11 +37,11 @@ func (k *checker) coPartitionedWith() *RuleResult {
 			continue
 		}
 		problem := fmt.Sprintf("Topic %s has %s", topic, differences(to, from))
-		moved, format := k.movedShare(from, to)
-		if moved == nil {
+		moves := k.moves(from, to)
+		if moved := moves.share(); moved == nil {
 			r.Observed = nil
 		} else {
-			problem += fmt.Sprintf(", so %s are co-located", format(1-*moved))
+			problem += fmt.Sprintf(", so %s are co-located", moves.describeShare(new(1-*moved)))
 			if r.Observed != nil {
 				r.Observed = new(min(1-*moved, *r.Observed))
 			}
@@ -105,18 +105,14 @@ func (k *checker) offsetAsVersion() *RuleResult {
 		r.Message = "The partition count is fixed, so offsets are valid versions."
 		return r
 	}
-	share, format := k.movedShare(from, to)
-	r.Observed = share
-	if share != nil && *share == 0 {
+	moves := k.moves(from, to)
+	r.Observed = moves.share()
+	if r.Observed != nil && *r.Observed == 0 {
 		r.Message = "No keys move, so offsets are valid versions."
 		return r
 	}
 	r.Passed = false
-	moved := "keys"
-	if share != nil {
-		moved = format(*share)
-	}
 	r.Message = fmt.Sprintf("The %s from %s to %s moves %s, so their updates can be lost. Store a version in the record.",
-		change, count(from.Partitions), count(to.Partitions), moved)
+		change, count(from.Partitions), count(to.Partitions), moves.describeShare(r.Observed))
 	return r
 }

@@ -284,8 +284,7 @@ func (k *checker) allowedGrowth() *RuleResult {
 	r.Message = "The topic has " + units.Plural(present, k.spread.Unit) + "."
 	for _, g := range k.verdict.Growth {
 		if g.Proposed {
-			r.Message = fmt.Sprintf("Growing from %s to %s moves %s.",
-				count(present), count(n), describeMove(g.KeysMovedShare, g.ExpectedShare, g.CleanSplit))
+			r.Message = fmt.Sprintf("Growing from %s to %s moves %s.", count(present), count(n), g.describe())
 		}
 	}
 	if n < present {

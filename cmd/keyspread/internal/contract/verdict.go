@@ -92,16 +92,11 @@ const (
 
 // A Growth describes the topic at an allowed or proposed partition count.
 type Growth struct {
-	Partitions        int      `json:"partitions"`
-	Allowed           bool     `json:"allowed"`        // listed in the contract
-	Proposed          bool     `json:"proposed"`       // requested in Options
-	ExpectedShare     *float64 `json:"expectedShare"`  // KeysMovedShare for a uniform hash; nil if unknown
-	KeysMoved         int      `json:"keysMoved"`      // relative to the declared client and count
-	KeysMovedShare    *float64 `json:"keysMovedShare"` // nil without keys
-	RecordsMoved      int64    `json:"recordsMoved"`
-	RecordsMovedShare *float64 `json:"recordsMovedShare"`
-	CleanSplit        bool     `json:"cleanSplit"` // see partition.Change.CleanSplit
-	Imbalance         *float64 `json:"imbalance"`  // at this count; nil without load
+	Partitions int      `json:"partitions"`
+	Allowed    bool     `json:"allowed"`  // listed in the contract
+	Proposed   bool     `json:"proposed"` // requested in Options
+	Moves               // relative to the declared client and count
+	Imbalance  *float64 `json:"imbalance"` // at this count; nil without load
 }
 
 // A ClientResult compares another client's key placement with the contract's client. It ignores
