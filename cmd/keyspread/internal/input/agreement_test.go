@@ -7,6 +7,7 @@ import (
 	"math/rand/v2"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -164,8 +165,8 @@ func TestFormatsAgree(t *testing.T) {
 				if withBytes[f] {
 					want = s.Table()
 				}
-				if diff := cmp.Diff(content(want), content(table)); diff != "" {
-					t.Errorf("%s, %s, %s (-want +got):\n%s", f, mode, from, diff)
+				if !slices.Equal(content(want), content(table)) {
+					t.Errorf("%s, %s, %s (-want +got):\n%s", f, mode, from, cmp.Diff(content(want), content(table)))
 				}
 				if sum.Rows != int64(len(all)) {
 					t.Errorf("%s, %s, %s: summary %+v", f, mode, from, sum)

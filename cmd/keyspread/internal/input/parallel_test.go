@@ -150,7 +150,6 @@ func TestParquetBatches(t *testing.T) {
 
 // TestChunksSampled checks that formats, chunks and cores do not change the sample under a memory limit.
 func TestChunksSampled(t *testing.T) {
-	testsize.RaceNightly(t)
 	type record struct {
 		Time  int64  `parquet:"time"`
 		Key   string `parquet:"key"`

@@ -349,8 +349,8 @@ func TestBufferBoundaries(t *testing.T) {
 				}
 				if want == nil {
 					want = content(table)
-				} else if diff := cmp.Diff(want, content(table)); diff != "" {
-					t.Fatalf("buffer of %d, %s (-want +got):\n%s", size, mode, diff)
+				} else if !slices.Equal(want, content(table)) {
+					t.Fatalf("buffer of %d, %s (-want +got):\n%s", size, mode, cmp.Diff(want, content(table)))
 				}
 			}
 		}

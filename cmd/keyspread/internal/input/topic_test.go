@@ -38,7 +38,7 @@ func loadEveryWay(t *testing.T, record func(i int) Record, stated Settings) map[
 	file.WriteString("key,partition\n")
 	for i := range 6000 {
 		r := record(i)
-		r.Weight, r.Time = 1, time.Unix(1796130000+int64(i), 0)
+		r.Weight, r.Time = 1, time.UnixMilli(1796130000000+10*int64(i))
 		records = append(records, r)
 		switch {
 		case r.Key == nil:
@@ -234,7 +234,6 @@ func TestMissingPartitions(t *testing.T) {
 }
 
 func TestWindowedKeys(t *testing.T) {
-	testsize.RaceNightly(t)
 	for _, size := range []int{8, 12, 16} {
 		record := func(i int) Record {
 			r := written("java", user(i%2*i%200), 12) // user-0 has half of the records.
@@ -263,11 +262,11 @@ func TestWindowedKeys(t *testing.T) {
 
 		// Without partitions, there is no answer if the windows hide a hot key. Only the even records have one.
 		for first, want := range []string{"blocker: maybe-windowed", "warning: maybe-windowed"} {
-			text := "key\n"
+			text := []byte("key\n")
 			for i := first; i < 2000; i += 1 + first {
-				text += fmt.Sprintf("%x\n", record(i).Key)
+				text = fmt.Appendf(text, "%x\n", record(i).Key)
 			}
-			in, err := Load(strings.NewReader(text), "x", Options{})
+			in, err := Load(bytes.NewReader(text), "x", Options{})
 			assert.NilError(t, err)
 			f, _ := finding.Find(in.Traffic.Findings, MaybeWindowed)
 			assert.Equal(t, brief(f)[0].Error(), want)
