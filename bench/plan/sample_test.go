@@ -48,6 +48,7 @@ func TestSlidingWindows(t *testing.T) {
 
 	for enough, want := range map[float64]int64{50: 20e9, 51: 40e9, 1000: 70e9} {
 		wider := s
+		wider.by = placement.Bytes // The noise still depends on the records.
 		wider.widen(enough)
 		assert.Equal(t, wider.width, want)
 		assert.Equal(t, wider.widened, enough > 50)
