@@ -96,7 +96,7 @@ func (v planView) keyMargin() string {
 	if v.Demand.LatencyP99Seconds > 0 || roundDown(m.Limit) <= m.Assumed || roundDown(m.Limit) == roundDown(m.Overload) {
 		return fmt.Sprintf("The plan is overloaded if the share of one key exceeds %s.", overload)
 	}
-	return fmt.Sprintf("The plan holds until one key sends %s of the traffic, and is overloaded from %s.",
+	return fmt.Sprintf("The plan holds until one key sends %s of the traffic. A key with %s overloads it.",
 		shareAtMost(m.Limit), overload)
 }
 
@@ -432,7 +432,7 @@ func (v planView) order() string {
 	case p.Keeps == plan.Salted:
 		return "The salted keys still lose their order."
 	case p.Remedy() == plan.Overflow:
-		return fmt.Sprintf("The router diverts %s of the records %s. %s",
+		return fmt.Sprintf("Overflow sends %s of the records to other partitions %s. %s",
 			units.FormatPercent(value(p.DivertedShare)), v.simulatedPeriod(), overflowOrder+"--choice salted.")
 	case p.Choice == plan.Salted:
 		return fmt.Sprintf("The records of %s lose their order.", keyNames(saltedKeys(p)...))

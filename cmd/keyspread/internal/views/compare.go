@@ -109,7 +109,7 @@ func Compare(s *CompareResults) *reports.Document {
 			units.FormatPercent(regression.ExactTolerance))
 	}
 	if slices.ContainsFunc(s.Benchmarks, func(b regression.Change) bool { return b.Time != nil && b.Time.Paired }) {
-		d.Note("The times are medians. The ratio compares each run with the base's run beside it.")
+		d.Note("The times are medians. Base and head ran in turns, and the ratio comes from those pairs of runs.")
 	}
 	// A chart has a limited number of rows, so the slowest come first.
 	slices.SortStableFunc(chart.Dots, func(a, b reports.Dot) int { return cmp.Compare(b.Value, a.Value) })

@@ -128,7 +128,7 @@ func (g *Group) basis() string {
 	case g.NoOffsets:
 		return "Measured from two tables, which have the lag but no offsets."
 	case !g.Saved:
-		return fmt.Sprintf("Measured for %s, from the committed offsets. Age is that of the oldest waiting record.", period)
+		return fmt.Sprintf("Measured for %s, from the committed offsets. Age is how long the oldest record has waited.", period)
 	case g.WatchedSeconds == 0:
 		return "Measured from two tables. For rates and times, add --interval with the time between them."
 	}
@@ -191,9 +191,9 @@ func (g *Group) partitionTable(rows int) *reports.Table {
 		facts := p.Facts
 		behind := func(m *lag.Member) bool { return m.ID == p.Member && m.Trend == lag.Grows }
 		if p.Waiting {
-			facts.Trend = "waits its turn"
+			facts.Trend = "waiting"
 		} else if p.Trend == lag.Shrinks && slices.ContainsFunc(g.Members, behind) { // The relief will not last.
-			facts.Trend = "has its turn"
+			facts.Trend = "being read"
 		}
 		cells := g.factCells(facts)
 		cells[0] = cells[0].If(!p.LagIsUnknown)

@@ -292,7 +292,7 @@ func describeRedrive(d *reports.Document, r *redrive.Result) {
 		d.Note("The replays go to topic %s, after any newer records with the same key.", t.Topic)
 	}
 	if sends && len(r.Target.OtherGroups) == 0 {
-		d.Note("No other consumer group that you may describe reads it.")
+		d.Note("No other consumer group reads that topic, as far as your ACLs show.")
 	}
 }
 

@@ -97,6 +97,6 @@ func (v planView) fleetLimit() string {
 	if v.Overflow.ByBytes {
 		records /= v.Demand.RecordBytes
 	}
-	return fmt.Sprintf("With more than about %s, overflow would divert too little.",
+	return fmt.Sprintf("Overflow works for up to about %s.",
 		units.Plural(int64(max(1, units.Round(records, 2))), "producer"))
 }

@@ -98,7 +98,14 @@ func showScan(d *reports.Document, p *ProfileSummary) {
 	}
 	known := p.loadsKnown()
 	if known && s.Assignment != nil && len(s.Assignment.Brokers) > 1 {
-		addBrokers(d, s.Assignment.Load(cluster.Traffic{Mean: shares}))
+		// A scan is about keys, so the brokers are a detail. Their warnings are always shown.
+		var brokers reports.Document
+		addBrokers(&brokers, s.Assignment.Load(cluster.Traffic{Mean: shares}))
+		for _, t := range brokers.Tables {
+			d.VerboseTable(t.Title).Rows = t.Rows
+		}
+		d.Details = slices.Concat(d.Details, brokers.Notes, brokers.Details)
+		d.Findings = append(d.Findings, brokers.Findings...)
 	}
 	if p.Group != nil {
 		groupTable(d, p.Group, shares, known)

@@ -38,7 +38,7 @@ var summarisedCodes = []finding.Code{
 // fit on one screen. It has a failed check if the first plan is not feasible.
 func Screen(s *PlanScreen) *reports.Document {
 	v := s.view()
-	all := screenParts{plans: v.sized(), notes: v.remarks(), warnings: len(v.Findings)}
+	all := screenParts{plans: v.sized(), notes: v.remarks(v.tenantVerdicts()), warnings: len(v.Findings)}
 	shown := all
 	if !s.Verbose {
 		shown = s.fit(all)
@@ -71,6 +71,11 @@ func (s *PlanScreen) fit(parts screenParts) screenParts {
 	parts.plans = slices.DeleteFunc(parts.plans, func(p *plan.Proposal) bool {
 		return v.best.Feasible && !p.Feasible && p.Choice != plan.Today && p.Cost >= v.best.Cost
 	})
+	parts.plans = slices.DeleteFunc(parts.plans, v.onlyAddsRouter)
+	// An existing topic has its key, so the comparison with the tenant is news only if that key does not work.
+	if r := v.tenants(); v.Today != nil && r != nil && r.ByUser != nil && r.ByUser.Plan != nil {
+		parts.notes = v.remarks([]string{v.surgeVerdict()})
+	}
 	dropRow := func(feasible bool) bool {
 		others := slices.DeleteFunc(slices.Clone(parts.plans), func(p *plan.Proposal) bool {
 			return p.Feasible != feasible || p.Choice == plan.Today || p.Choice == v.best.Choice
@@ -101,6 +106,15 @@ func (s *PlanScreen) fit(parts screenParts) screenParts {
 	return parts
 }
 
+// onlyAddsRouter reports whether a plan is the recommendation plus a router, with no lower utilisation or risk.
+func (v planView) onlyAddsRouter(p *plan.Proposal) bool {
+	const unseen = 0.001 // The table rounds to this.
+	best := v.best
+	sameSize := p.Partitions == best.Partitions && p.Consumers == best.Consumers && p.Threads == best.Threads
+	gains := p.Utilisation < best.Utilisation-unseen || p.Risk < best.Risk
+	return best.Feasible && !best.Remedy().Routes() && p.Choice.Routes() && sameSize && !gains
+}
+
 func lineCount(d *reports.Document) int {
 	var text bytes.Buffer
 	_ = reports.Encode(&text, reports.Text, d) // A buffer cannot fail, and no table is streamed.
@@ -110,7 +124,7 @@ func lineCount(d *reports.Document) int {
 const threadsMeaning = "N × T means N consumers with T threads each. Threads assume a handler that mostly waits."
 
 // remarks are the sentences below the table, the most important first.
-func (v planView) remarks() []string {
+func (v planView) remarks(aboutTenants []string) []string {
 	var threads string
 	if slices.ContainsFunc(v.Plans, func(p *plan.Proposal) bool { return p.Threads > 1 }) {
 		threads = threadsMeaning
@@ -118,7 +132,7 @@ func (v planView) remarks() []string {
 	var live reports.Document
 	v.addEvidence(&live)
 	return nonEmpty(slices.Concat([]string{v.fleetLimit(), v.otherSpeeds(true), v.largestKey()}, live.Notes,
-		[]string{v.oversizedWait(), threads}, v.tenantVerdicts()))
+		[]string{v.oversizedWait(), threads}, aboutTenants))
 }
 
 // largestKey names the key behind the skew, unless no key is hot or the decision names it.

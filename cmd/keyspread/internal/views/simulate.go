@@ -362,12 +362,12 @@ func (v simulation) explainSalts(o *scenario.Outcome) {
 	if !has(true) || !has(false) {
 		return
 	}
-	collide := "can collide"
+	collide := "can hash to the same partition"
 	if o.Scenario.Workload.Users != nil && o.Scenario.Workload.Hot == nil {
-		collide = "collide differently for your real keys"
+		collide = "will hash to other partitions for your real keys"
 	}
-	v.Note("Plain salts are the suffixes #0, #1 and so on, which %s. Chosen salts do not collide. "+
-		"keyspread plan --choice salted sizes them anew, and lists them.", collide)
+	v.Note("Salts are the key suffixes #0, #1 and so on, which %s. Chosen salts each reach a different partition. "+
+		"To get yours, use keyspread plan --choice salted.", collide)
 }
 
 // sizeCells shows what a row has to work with, so that no row wins unnoticed by having more.
@@ -450,7 +450,7 @@ func (v *simulation) overview(s *scenario.Scenario) {
 		}
 	}
 	if v.severalCounts || s.Topic.PartitionsToday > 0 {
-		v.Note("Keys move relative to hashing on %s.", units.Plural(v.today, "partition"))
+		v.Note(`"Keys moved" compares each row with key-hash on %s.`, units.Plural(v.today, "partition"))
 	}
 }
 

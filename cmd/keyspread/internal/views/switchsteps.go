@@ -16,24 +16,29 @@ import (
 // drainTime is an adverbial for how long the consumers take to finish once the producers have stopped. It is empty if
 // the rates are unknown.
 func (c change) drainTime() string {
-	about := func(seconds float64) string {
-		return "about " + units.FormatSeconds(units.Round(math.Ceil(seconds), 2))
-	}
 	switch measured := c.groups.drainSeconds(); {
 	case c.drainEstimate == nil:
 		return ""
 	case c.drainEstimate.SecondsPerHour == 0: // The pause can wait until any backlog is gone.
-		return about(c.drainEstimate.Seconds)
+		return aboutSeconds(c.drainEstimate.Seconds)
 	case measured > 0:
-		return about(c.drainEstimate.Seconds+measured) + " at today's lag"
+		return aboutSeconds(c.drainEstimate.Seconds+measured) + " at today's lag"
 	}
-	return about(c.drainEstimate.SecondsPerHour) + " per hour that the peak has lasted"
+	return aboutSeconds(c.drainEstimate.SecondsPerHour) + " for each hour of peak traffic"
+}
+
+func aboutSeconds(seconds float64) string {
+	return "about " + units.FormatSeconds(units.Round(math.Ceil(seconds), 2))
 }
 
 // pauseLength is a sentence. The caller has checked that the producers must stop.
 func (c change) pauseLength() string {
 	if c.drainTime() == "" {
 		return "The producers must stop once, until the backlog is cleared."
+	}
+	if perHour := c.drainEstimate.SecondsPerHour; perHour > 0 && c.groups.drainSeconds() == 0 {
+		return fmt.Sprintf("Switch outside the peak: each hour of it leaves %s of backlog, for which the producers must stop.",
+			aboutSeconds(perHour))
 	}
 	return fmt.Sprintf("The producers must stop for %s, plus their restart.", c.drainTime())
 }

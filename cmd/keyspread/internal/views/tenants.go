@@ -99,6 +99,9 @@ func (v planView) surgeVerdict() string {
 	switch {
 	case s.Factor == 1:
 		cause = "The present peak of " + name
+	case s.OverloadFactor > 1 && roundDown(s.OverloadFactor) == 1:
+		cause = fmt.Sprintf("Almost any growth of %s overloads a consumer. A surge to %s times its peak",
+			name, units.FormatNumber(s.Factor))
 	case s.OverloadFactor > 1:
 		cause = fmt.Sprintf("Beyond %s times its peak, %s overloads a consumer. A surge to %s times",
 			units.FormatNumber(roundDown(s.OverloadFactor)), name, units.FormatNumber(s.Factor))
