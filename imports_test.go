@@ -6,6 +6,7 @@ import (
 	"go/parser"
 	"go/token"
 	"io/fs"
+	"os"
 	"os/exec"
 	"path/filepath"
 	"regexp"
@@ -154,6 +155,35 @@ func TestLibraryLeavesTextToTheCommand(t *testing.T) {
 		})
 		if err != nil {
 			t.Fatal(err)
+		}
+	}
+}
+
+// A map of the packages goes stale without notice, so each must name the folders that it covers.
+func TestMapsNameEveryPackage(t *testing.T) {
+	for _, m := range []struct{ page, folders, prefix string }{
+		{"ARCHITECTURE.md", internal + "*", internal},
+		{"ARCHITECTURE.md", internal + "kafka/*", internal},
+		{"ARCHITECTURE.md", "partition/*", ""},
+		{"ARCHITECTURE.md", "salting/*", ""},
+		{"ARCHITECTURE.md", "tenancy/*", ""},
+		{"ARCHITECTURE.md", "reports/*", ""},
+		{"bench/README.md", "bench/*", "bench/"},
+		{"bench/README.md", "bench/consumer/*", "bench/"},
+	} {
+		text, err := os.ReadFile(m.page)
+		if err != nil {
+			t.Fatal(err)
+		}
+		files, _ := filepath.Glob(m.folders + "/*.go")
+		if files == nil {
+			t.Errorf("%s matches no package", m.folders)
+		}
+		for _, file := range files {
+			name := strings.TrimPrefix(filepath.ToSlash(filepath.Dir(file)), m.prefix)
+			if !strings.Contains(string(text), "`"+name+"`") {
+				t.Fatalf("%s does not name package %s", m.page, name)
+			}
 		}
 	}
 }

@@ -40,7 +40,7 @@ func documents() []string {
 	reference, _ := filepath.Glob("guides/reference/*.md")
 	paths = append(paths, reference...)
 	for _, path := range []string{
-		"README.md", ".github/ARCHITECTURE.md", ".github/CONTRIBUTING.md", "bench/README.md", "bench/consumer/README.md",
+		"README.md", "ARCHITECTURE.md", ".github/CONTRIBUTING.md", "bench/README.md", "bench/consumer/README.md",
 	} {
 		paths = append(paths, "../../"+path)
 	}
