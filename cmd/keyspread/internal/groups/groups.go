@@ -58,12 +58,10 @@ func (o Options) OnTopic(
 	err = r.WithCluster(ctx, address, func(c *kafka.Client) error {
 		histories, err := o.watch(ctx, r, c, scan.WatchOptions{Topic: topic, LagOnly: lagOnly})
 		groups = diagnose(histories)
-		if o.Group != "" && err == nil {
-			// A user with rights for only one group can still plan for it, so a failure here is no error.
-			others, _ := scan.Watch(ctx, c, scan.WatchOptions{Topic: topic, Clock: r.Clock})
-			histories = append(histories, others...)
-		}
 		streams = slices.ContainsFunc(histories, func(h *lag.History) bool { return h.Streams })
+		if err == nil && o.Group != "" && !streams { // Added partitions would also break another group's application.
+			streams, err = scan.ReadByStreams(ctx, c, topic)
+		}
 		return err
 	})
 	return groups, streams, err

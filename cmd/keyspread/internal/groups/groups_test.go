@@ -4,8 +4,15 @@ import (
 	"io"
 	"strings"
 	"testing"
+	"time"
 
 	"gotest.tools/v3/assert"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kfake"
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/console"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/exit"
@@ -33,4 +40,36 @@ func TestTablesThatCannotShowLag(t *testing.T) {
 		_, err := Options{}.InTables(t.Context(), new(source.Reader), paths, 0)
 		assert.Equal(t, exit.Code(err), exit.Usage, paths)
 	}
+}
+
+// The plan is for the group billing, but the stopped Streams application counts reads the topic too.
+func TestStreamsInAnotherGroup(t *testing.T) {
+	look := func(listing *kerr.Error) (bool, error) {
+		cluster := kfake.MustCluster(kfake.NumBrokers(1), kfake.SeedTopics(1, "orders", "counts-store-changelog"))
+		defer cluster.Close()
+		client, err := kgo.NewClient(kgo.SeedBrokers(cluster.ListenAddrs()...))
+		assert.NilError(t, err)
+		defer client.Close()
+		var start kadm.Offsets
+		start.AddOffset("orders", 0, 0, -1)
+		for _, group := range []string{"billing", "counts"} {
+			assert.NilError(t, kadm.NewClient(client).CommitAllOffsets(t.Context(), group, start))
+		}
+		if listing != nil {
+			cluster.ControlKey(int16(kmsg.ListGroups), func(request kmsg.Request) (kmsg.Response, error, bool) {
+				cluster.KeepControl()
+				return &kmsg.ListGroupsResponse{Version: request.GetVersion(), ErrorCode: listing.Code}, nil, true
+			})
+		}
+		r := &source.Reader{Console: console.New(io.Discard, "")}
+		r.Connection.Timeout = 5 * time.Second
+		_, streams, err := Options{Group: "billing"}.OnTopic(t.Context(), r, cluster.ListenAddrs()[0], "orders", true)
+		return streams, err
+	}
+	streams, err := look(nil)
+	assert.Check(t, streams && err == nil, err)
+	streams, err = look(kerr.ClusterAuthorizationFailed)
+	assert.Check(t, !streams && err == nil, err)
+	_, err = look(kerr.UnknownServerError)
+	assert.ErrorContains(t, err, "Kafka Streams")
 }

@@ -50,6 +50,21 @@ func groupsOnTopic(ctx context.Context, c *kafka.Client, topic, name string) ([]
 	return w.groups, nil
 }
 
+// ReadByStreams reports whether a Kafka Streams application reads a topic. It sees only the groups that the user may
+// describe, so that a user with rights for one group can still plan for that group. Any other failure is an error.
+func ReadByStreams(ctx context.Context, c *kafka.Client, topic string) (bool, error) {
+	groups, err := groupsOnTopic(ctx, c, topic, "")
+	if errors.Is(err, kerr.ClusterAuthorizationFailed) || errors.Is(err, kerr.GroupAuthorizationFailed) {
+		return false, nil
+	}
+	if err != nil {
+		return false, fmt.Errorf("look for Kafka Streams applications on %q: %w", topic, err)
+	}
+	w := watcher{client: c, groups: groups}
+	w.findStreams(ctx)
+	return slices.ContainsFunc(groups, func(g *group) bool { return g.Streams }), nil
+}
+
 // describeGroup returns the assignment and lag of a group on a topic with n partitions.
 func describeGroup(ctx context.Context, c *kafka.Client, name, topic string, n int) (*profile.Group, error) {
 	groups, err := groupsOnTopic(ctx, c, topic, name)
