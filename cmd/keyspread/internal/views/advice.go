@@ -362,6 +362,9 @@ func (v planView) lasts() string {
 	if v.Today == nil && p.DecidedBy != plan.PartitionLimit { // The count lasts longer.
 		subject = "group"
 	}
+	if units.Round(p.Headroom.Rate, 3) == units.Round(v.Need.Rate, 3) {
+		return fmt.Sprintf("The %s has no room to grow within %s.", subject, limit)
+	}
 	return fmt.Sprintf("The %s reaches %s at %s.", subject, limit, v.rate(units.Round(p.Headroom.Rate, 3)))
 }
 

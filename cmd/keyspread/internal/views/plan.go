@@ -63,9 +63,9 @@ func (s *Source) periodsRead() string {
 	period := func(p profile.Period) string {
 		return units.FormatSeconds(p.Until.Sub(p.Since).Seconds()) + " from " + p.Since.Format(time.RFC3339)
 	}
-	text := fmt.Sprintf("Read the newest %s.", period(s.Periods[len(s.Periods)-1]))
+	text := fmt.Sprintf("The sample is the newest %s.", period(s.Periods[len(s.Periods)-1]))
 	if len(s.Periods) > 1 {
-		text = fmt.Sprintf("Read the day's busiest %s, joined to the newest %s.", period(s.Periods[0]), period(s.Periods[1]))
+		text = fmt.Sprintf("The sample is the day's busiest %s, and the newest %s.", period(s.Periods[0]), period(s.Periods[1]))
 	}
 	if s.IdleSeconds > 0 {
 		text += fmt.Sprintf(" The topic has had no record for %s.", units.FormatSeconds(s.IdleSeconds))

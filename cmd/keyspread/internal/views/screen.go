@@ -67,15 +67,12 @@ type screenParts struct {
 func (s *PlanScreen) fit(parts screenParts) screenParts {
 	v := s.view()
 	parts.warnings = screenWarnings
+	parts.notes = v.remarks(v.tenantNews())
 	// A remedy that is not allowed is worth a row only if it would be better than the recommendation.
 	parts.plans = slices.DeleteFunc(parts.plans, func(p *plan.Proposal) bool {
 		return v.best.Feasible && !p.Feasible && p.Choice != plan.Today && p.Cost >= v.best.Cost
 	})
 	parts.plans = slices.DeleteFunc(parts.plans, v.onlyAddsRouter)
-	// An existing topic has its key, so the comparison with the tenant is news only if that key does not work.
-	if r := v.tenants(); v.Today != nil && r != nil && r.ByUser != nil && r.ByUser.Plan != nil {
-		parts.notes = v.remarks([]string{v.surgeVerdict()})
-	}
 	dropRow := func(feasible bool) bool {
 		others := slices.DeleteFunc(slices.Clone(parts.plans), func(p *plan.Proposal) bool {
 			return p.Feasible != feasible || p.Choice == plan.Today || p.Choice == v.best.Choice

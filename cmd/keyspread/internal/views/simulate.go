@@ -364,7 +364,7 @@ func (v simulation) explainSalts(o *scenario.Outcome) {
 	}
 	collide := "can hash to the same partition"
 	if o.Scenario.Workload.Users != nil && o.Scenario.Workload.Hot == nil {
-		collide = "will hash to other partitions for your real keys"
+		collide = "will land differently for your real keys"
 	}
 	v.Note("Salts are the key suffixes #0, #1 and so on, which %s. Chosen salts each reach a different partition. "+
 		"To get yours, use keyspread plan --choice salted.", collide)

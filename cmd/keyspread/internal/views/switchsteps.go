@@ -37,8 +37,7 @@ func (c change) pauseLength() string {
 		return "The producers must stop once, until the backlog is cleared."
 	}
 	if perHour := c.drainEstimate.SecondsPerHour; perHour > 0 && c.groups.drainSeconds() == 0 {
-		return fmt.Sprintf("Switch outside the peak: each hour of it leaves %s of backlog, for which the producers must stop.",
-			aboutSeconds(perHour))
+		return fmt.Sprintf("Switch outside the peak: each hour of it adds %s to the producers' pause.", aboutSeconds(perHour))
 	}
 	return fmt.Sprintf("The producers must stop for %s, plus their restart.", c.drainTime())
 }

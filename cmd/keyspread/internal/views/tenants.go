@@ -29,6 +29,23 @@ func (v planView) tenantVerdicts() []string {
 	return nonEmpty([]string{join(" ", choice, reason), v.surgeVerdict()})
 }
 
+// tenantNews returns those of the tenantVerdicts that bear on the recommendation. The review has them all.
+func (v planView) tenantNews() (news []string) {
+	r := v.tenants()
+	if r == nil {
+		return nil
+	}
+	// An existing topic has its key, so the comparison with the tenant matters only if that key does not work.
+	if v.Today == nil || r.ByUser == nil || r.ByUser.Plan == nil {
+		choice, reason := v.keyChoice()
+		news = append(news, join(" ", choice, reason))
+	}
+	if r.Surge != nil && v.surgesOnPlan() {
+		news = append(news, v.surgeVerdict())
+	}
+	return news
+}
+
 // tenantSummary is like tenantVerdicts in two lines, so that the first screen of a review keeps its chart.
 func (v planView) tenantSummary() string {
 	r := v.tenants()
