@@ -221,7 +221,8 @@ func TestActionBuildsWithoutARelease(t *testing.T) {
 	t.Parallel()
 	step := actionStep{
 		workspace: topicsWorkspace(t), with: with{"files": "my orders.yaml", "base": "orders.yaml"},
-		env: []string{"GOFLAGS=-mod=vendor " + os.Getenv("GOFLAGS"), "GOOS=plan9"}, // for the job's own code
+		// These are for the job's own code. Other compiler flags than those of this test would rebuild every dependency.
+		env: []string{"GOFLAGS=-mod=vendor " + strings.TrimSpace(shell(t, "", "go env GOFLAGS")), "GOOS=plan9"},
 	}
 	for _, step.ref = range []string{"main", "v9.9.9"} {
 		output, _ := step.execute(t, exitCheckFailed)

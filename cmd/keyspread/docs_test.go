@@ -278,6 +278,7 @@ func TestHelp(t *testing.T) {
 				if testing.Short() {
 					t.Skip("runs in make test-long")
 				}
+				t.Parallel()
 				shell(t, t.TempDir(), "kcat() { echo 3 user-8831; }\n"+examples)
 			})
 		}

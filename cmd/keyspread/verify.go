@@ -25,7 +25,7 @@ See "keyspread guide kafka-model".
 
 Examples:
   keyspread verify bot-among-users -b localhost:9092 --dry-run
-  keyspread verify quiet-baseline --set workload.duration=3s -o lag.png`,
+  keyspread verify quiet-baseline -s key-hash --set workload.duration=3s -o lag.png`,
 	define: defineVerify,
 }
 
