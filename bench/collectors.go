@@ -6,7 +6,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/internal/collect"
-	"github.com/keyspread/keyspread/bench/sim"
+	"github.com/keyspread/keyspread/bench/internal/engine"
 )
 
 // The collectors of a trial observe the processed records. Each fills its own metrics of a [Result].
@@ -42,7 +42,7 @@ func newCollectors(t *trial) collectors {
 	return c
 }
 
-func (c collectors) observers() (list []sim.Observer) {
+func (c collectors) observers() (list []engine.Observer) {
 	if c.tenants != nil {
 		list = append(list, c.tenants.loads)
 	}
@@ -57,7 +57,7 @@ func (c collectors) observers() (list []sim.Observer) {
 }
 
 // fill sets the metrics that both a simulation and a measurement have.
-func (c collectors) fill(r *Result, s *sim.Sim) {
+func (c collectors) fill(r *Result, s *engine.Sim) {
 	c.balance.fill(r, s.Layout())
 	c.latency.fill(r)
 	c.order.fill(r)

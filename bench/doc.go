@@ -7,11 +7,11 @@
 //
 //	traffic    keys and their rates over time, synthetic or recorded
 //	strategy   routers that assign records to partitions
-//	sim        Kafka clients, or ideal queues, that process the records
+//	sim        the settings of the clients that process the records
 //	metrics    the definitions of the results
 //
 // Brokers are never a bottleneck in a simulation. [Generate] and [Evaluate] let real clients take the place of
-// package sim.
+// the simulator.
 //
 // Inside the package, a trial (trial.go) is one simulation: one strategy with one seed and one [sim.Timing]. A pass
 // generates the traffic once (stream.go) and feeds it to several trials (feed.go), so strategies are compared on the

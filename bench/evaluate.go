@@ -7,7 +7,7 @@ import (
 	"math"
 	"slices"
 
-	"github.com/keyspread/keyspread/bench/sim"
+	"github.com/keyspread/keyspread/bench/internal/engine"
 	"github.com/keyspread/keyspread/partition"
 )
 
@@ -51,7 +51,7 @@ func Evaluate(ctx context.Context, e *Experiment, m *Measurement) (_ *Result, er
 
 	replay := newReplay(m, c)
 	// A measurement has only times and slots. Generating the traffic again supplies each record's key and tenant.
-	works := t.config.Service.Times(e.Seed)
+	works := engine.ServiceTimes(t.config.Service, e.Seed)
 	err = t.drain(ctx, func(b *partition.Batch, _ []int32) error {
 		for i, work := range works(b) {
 			replay.next(b.Part(i, i+1), work)
@@ -81,7 +81,7 @@ func Evaluate(ctx context.Context, e *Experiment, m *Measurement) (_ *Result, er
 // A replay shows measured records to collectors, in the place of the simulator.
 type replay struct {
 	measurement        *Measurement
-	ofAll, ofProcessed []sim.Observer // a lost record reaches only the first kind
+	ofAll, ofProcessed []engine.Observer // a lost record reaches only the first kind
 	records, lost      int
 
 	sent, begun, done [1]int64 // of the current record
@@ -90,8 +90,8 @@ type replay struct {
 func newReplay(m *Measurement, c *collectors) *replay {
 	r := &replay{
 		measurement: m,
-		ofAll:       []sim.Observer{c.balance.loads, c.balance.keyLoads},
-		ofProcessed: []sim.Observer{c.latency.latency, c.latency.lag, c.order.order},
+		ofAll:       []engine.Observer{c.balance.loads, c.balance.keyLoads},
+		ofProcessed: []engine.Observer{c.latency.latency, c.latency.lag, c.order.order},
 	}
 	if c.tenants != nil {
 		r.ofProcessed = append(r.ofProcessed, c.tenants.loads)

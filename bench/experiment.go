@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/bench/internal/engine"
 	"github.com/keyspread/keyspread/bench/sim"
 	"github.com/keyspread/keyspread/bench/strategy"
 	"github.com/keyspread/keyspread/bench/traffic"
@@ -94,7 +95,7 @@ const DelayFactor = 10
 // withDefaults returns a copy of e in which no optional field is missing.
 func (e Experiment) withDefaults() *Experiment {
 	e.Topic.Client = e.Topic.WithDefaults().Client.ForEncoding(e.Topic.Encoding)
-	e.Peak = cmp.Or(e.Peak, e.Traffic.ShortestPeak(sim.DefaultWindow))
+	e.Peak = cmp.Or(e.Peak, e.Traffic.ShortestPeak(engine.DefaultWindow))
 	e.PartitionsToday = cmp.Or(e.PartitionsToday, e.Topic.Partitions)
 	e.Group.Consumers = cmp.Or(e.Group.Consumers, e.Topic.Partitions)
 	// Range comes first in the Java consumer's default partition.assignment.strategy.
@@ -246,6 +247,6 @@ func (e *Experiment) checkGroup() error {
 	// The simulator has the rules for service times, speeds and stops. Building one applies them without a second copy.
 	config := e.simConfig(0, 0, int64(e.Traffic.Length()))
 	config.Layout = partition.Layout{{Partitions: e.Topic.Partitions}}
-	_, err := sim.New(config)
+	_, err := engine.New(config)
 	return finding.Within("group", err)
 }

@@ -3,6 +3,7 @@ package bench
 import (
 	"context"
 
+	"github.com/keyspread/keyspread/bench/internal/engine"
 	"github.com/keyspread/keyspread/bench/sim"
 	"github.com/keyspread/keyspread/partition"
 )
@@ -15,18 +16,39 @@ type Record struct {
 	Bytes  int            // 0 if unknown
 	Work   int64          // processing time in ns, the same as in the simulation
 
-	// Slots holds the record's slot under each of [sim.Config.Layouts], numbered as in the last one.
+	// Slots holds the record's slot under each of [Setup.Layouts], numbered as in the last one.
 	// A producer picks the one for the partition count that its metadata shows.
 	Slots []int32
 }
 
-// SimConfig returns the settings with which the first strategy of e is simulated. Its errors are those of [Run].
-func SimConfig(e *Experiment) (sim.Config, error) {
+// A Setup holds what real clients need to repeat a simulation. Times are in ns since the start of the run.
+type Setup struct {
+	Duration int64              // length of the traffic
+	Layouts  []partition.Layout // the topics at the start, and after each of the Resizes
+	Resizes  []sim.Resize       // in time order
+	Members  int                // consumers in the main group, including those that join later
+	Stops    []sim.Stop         // the periods in which members are paused or absent
+	Kafka    *sim.Kafka         // the properties of the clients; nil with ideal queues
+
+	ParallelPartitions bool // each partition has a thread of its own
+	SchedulesTenants   bool // the consumers apply fair queuing or a quota
+
+	// Completion returns a function that gives the time at which a member finishes work that is ready at start, given
+	// its speed changes and pauses. That time is math.MaxInt64 if the member never finishes.
+	Completion func(member int) func(start, work int64) int64
+}
+
+// SetupOf returns the settings with which the first strategy of e is simulated. Its errors are those of [Run].
+func SetupOf(e *Experiment) (Setup, error) {
 	t, err := openTrial(e)
 	if err != nil {
-		return sim.Config{}, err
+		return Setup{}, err
 	}
-	return t.config, nil
+	c := t.config
+	return Setup{
+		Duration: c.Duration, Layouts: c.Layouts(), Resizes: c.Resizes, Members: c.Members, Stops: c.Stops, Kafka: c.Kafka,
+		ParallelPartitions: c.ParallelPartitions, SchedulesTenants: c.Fair != nil || c.Quota != nil, Completion: c.Completion,
+	}, nil
 }
 
 // Generate calls emit for each record that the simulation of the first strategy of e would send, in time order. The
@@ -43,7 +65,7 @@ func Generate(ctx context.Context, e *Experiment, emit func(*Record) error) (err
 	if err != nil {
 		return err
 	}
-	works := t.config.Service.Times(e.Seed)
+	works := engine.ServiceTimes(t.config.Service, e.Seed)
 	r := Record{Slots: make([]int32, len(t.producers.phases))}
 	return t.drain(ctx, func(b *partition.Batch, current []int32) error {
 		slots := routing.route(b, t.producers.phase, current)

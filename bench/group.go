@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/bench/internal/engine"
 	"github.com/keyspread/keyspread/bench/metrics"
 	"github.com/keyspread/keyspread/bench/sim"
 	"github.com/keyspread/keyspread/bench/strategy"
@@ -16,11 +17,11 @@ import (
 )
 
 // simConfig returns the settings of the simulator for a duration in nanoseconds, without the layout and the resizes.
-func (e *Experiment) simConfig(seed uint64, timing sim.Timing, duration int64) sim.Config {
+func (e *Experiment) simConfig(seed uint64, timing sim.Timing, duration int64) engine.Config {
 	g := e.Group
 	members, absences := g.membership(e.Changes)
 	// The timing also seeds the assignor, because the order in which real members join is a matter of luck too.
-	config := sim.Config{
+	config := engine.Config{
 		Members:            members,
 		Assignor:           ownersFunc(g.Assignor, assignor.NewGroup(seed+uint64(timing))),
 		Service:            g.Service,
@@ -100,7 +101,7 @@ func (g Group) membership(changes []Change) (largest int, absences []sim.Stop) {
 // round-robin assignment.
 //
 // g remembers the previous assignment, which the sticky assignors need, so each trial must have its own.
-func ownersFunc(a assignor.Assignor, g *assignor.Group) sim.Assignor {
+func ownersFunc(a assignor.Assignor, g *assignor.Group) engine.Assignor {
 	return func(l partition.Layout, group int, present []bool) []int32 {
 		var members []int32
 		for m := range group {
@@ -109,7 +110,7 @@ func ownersFunc(a assignor.Assignor, g *assignor.Group) sim.Assignor {
 			}
 		}
 		topics, slots := sharedTopics(l)
-		all := sim.RoundRobin(l, group, present)
+		all := engine.RoundRobin(l, group, present)
 		for t, owners := range g.Rebalance(a, topics, members) {
 			copy(all[slots[t]:], owners)
 		}
@@ -134,7 +135,7 @@ func sharedTopics(l partition.Layout) (topics []assignor.Topic, slots []int) {
 // configureGroup applies what a strategy changes for the consumers.
 //
 // Most strategies only route records. Threads and share groups instead change how the records are read.
-func configureGroup(c *sim.Config, s strategy.Strategy) error {
+func configureGroup(c *engine.Config, s strategy.Strategy) error {
 	if c.Kafka != nil {
 		c.Kafka.NullKeys = dropsKeys(s)
 	}
@@ -175,11 +176,11 @@ func changesOnlyConsumers(s strategy.Strategy) bool {
 
 // A groupCollector reports what the simulator itself counts: utilisation, duplicates, lost records and evictions.
 type groupCollector struct {
-	config     *sim.Config
+	config     *engine.Config
 	partitions int // at the start of the run
 }
 
-func (c groupCollector) fill(r *Result, s *sim.Sim) {
+func (c groupCollector) fill(r *Result, s *engine.Sim) {
 	c.fillUtilisation(r, s.Servers())
 	resizes := c.config.Resizes
 	growsAtOnce := len(resizes) > 0 && resizes[0].Migration == sim.AtOnce
@@ -198,7 +199,7 @@ func (c groupCollector) fill(r *Result, s *sim.Sim) {
 
 // fillUtilisation reports the busiest thread, because idle threads cannot take over its partitions. A mean above 1
 // means that the lag grows for as long as the traffic lasts. A peak above 1 means only a backlog that drains again.
-func (c groupCollector) fillUtilisation(r *Result, threads []sim.ServerLoad) {
+func (c groupCollector) fillUtilisation(r *Result, threads []engine.ServerLoad) {
 	var capacity float64 // of the busiest thread, relative to one that never slows or stops
 	peak := threads[0].Peak
 	for _, thread := range threads {
@@ -229,7 +230,7 @@ func (c groupCollector) raiseToMean(r *Result) {
 	}
 }
 
-func (c groupCollector) fillDelivery(r *Result, stats *sim.KafkaStats) {
+func (c groupCollector) fillDelivery(r *Result, stats *engine.KafkaStats) {
 	r.DuplicateRecords = new(int(stats.Duplicates))
 	r.LostRecords = new(int(stats.Lost))
 	if !c.config.Kafka.Share {

@@ -10,6 +10,7 @@ import (
 	"gotest.tools/v3/assert"
 
 	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/bench/internal/engine"
 	"github.com/keyspread/keyspread/bench/sim"
 	"github.com/keyspread/keyspread/bench/strategy"
 	"github.com/keyspread/keyspread/bench/traffic"
@@ -125,11 +126,11 @@ func TestSettingsOfTheClients(t *testing.T) {
 	} {
 		e := healthy(s)
 		e.Group.Threads = 2
-		c, err := SimConfig(e)
+		c, err := SetupOf(e)
 		assert.NilError(t, err)
 		assert.DeepEqual(t, []any{c.Kafka.Concurrency, c.Kafka.Buffer, c.Kafka.NullKeys, c.Kafka.Share}, want, rounding)
 	}
-	assert.ErrorContains(t, configureGroup(new(sim.Config), &strategy.Threads{}), "need the Kafka model")
+	assert.ErrorContains(t, configureGroup(new(engine.Config), &strategy.Threads{}), "need the Kafka model")
 }
 
 // Each consumer receives 5 s of work. Its capacity is the sum of speed × time.
@@ -187,18 +188,18 @@ func TestPeakUtilisation(t *testing.T) {
 }
 
 func TestFindingsOfTheKafkaModel(t *testing.T) {
-	fill := func(share bool, members int, stats sim.KafkaStats) *Result {
+	fill := func(share bool, members int, stats engine.KafkaStats) *Result {
 		r := new(Result)
 		r.Records = 1000
-		groupCollector{&sim.Config{Kafka: &sim.Kafka{Share: share}, Members: members, Duration: 100}, 4}.fillDelivery(r, &stats)
+		groupCollector{&engine.Config{Kafka: &sim.Kafka{Share: share}, Members: members, Duration: 100}, 4}.fillDelivery(r, &stats)
 		return r
 	}
-	r := fill(false, 4, sim.KafkaStats{Duplicates: 1, Lost: 2, CommittedLagMax: 3, Evictions: 4, FetchBoundMax: 90, LockLimited: 10})
+	r := fill(false, 4, engine.KafkaStats{Duplicates: 1, Lost: 2, CommittedLagMax: 3, Evictions: 4, FetchBoundMax: 90, LockLimited: 10})
 	assert.DeepEqual(t, []int{*r.DuplicateRecords, *r.LostRecords, *r.CommittedLagMax, *r.Evictions, len(r.Findings)},
 		[]int{1, 2, 3, 4, 0})
 	assert.DeepEqual(t, r.Utilisation, 0.9, rounding)
-	peak := sim.Peak{Utilisation: 3, LowerBound: 1.1}
-	for stats, want := range map[sim.KafkaStats]finding.Finding{
+	peak := engine.Peak{Utilisation: 3, LowerBound: 1.1}
+	for stats, want := range map[engine.KafkaStats]finding.Finding{
 		{KeyWorkMax: 150, KeyPeak: peak}: {Code: finding.KeyExceedsThread, Value: 1.5},
 		{KeyPeak: peak}:                  {Code: finding.KeyExceedsThread, Value: 3},
 		{FetchBoundMax: 110}:             {Code: finding.SmallFetches, Value: 1.1},
@@ -209,9 +210,9 @@ func TestFindingsOfTheKafkaModel(t *testing.T) {
 		assert.DeepEqual(t, r.Findings, []finding.Finding{want}, rounding)
 		assert.Check(t, r.Evictions == nil && (r.DuplicateRecords == nil) == (stats.ExpiredLocks > 0))
 	}
-	assert.DeepEqual(t, fill(true, 4, sim.KafkaStats{}).Findings,
+	assert.DeepEqual(t, fill(true, 4, engine.KafkaStats{}).Findings,
 		[]finding.Finding{{Code: finding.NoEffect, Subject: "share group"}}, rounding)
-	r = fill(false, 4, sim.KafkaStats{Livelock: true})
+	r = fill(false, 4, engine.KafkaStats{Livelock: true})
 	assert.Check(t, !r.KeepsUp())
 	assert.DeepEqual(t, r.IncompleteLatencies,
 		[]string{"latencyP50Seconds", "latencyP99Seconds", "latencyMaxSeconds", "tenantP99MaxSeconds"})

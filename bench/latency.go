@@ -7,17 +7,17 @@ import (
 	"time"
 
 	"github.com/keyspread/keyspread/bench/internal/collect"
-	"github.com/keyspread/keyspread/bench/sim"
+	"github.com/keyspread/keyspread/bench/internal/engine"
 )
 
 // A latencyCollector measures latency and consumer lag.
 type latencyCollector struct {
-	config  *sim.Config
+	config  *engine.Config
 	latency *collect.Latency
 	lag     *collect.Lag
 }
 
-func newLatencyCollector(config *sim.Config, slots int, warmup time.Duration) *latencyCollector {
+func newLatencyCollector(config *engine.Config, slots int, warmup time.Duration) *latencyCollector {
 	duration := config.Duration
 	lag := collect.NewLag(slots, collect.LagStep(duration), duration).LastArrival(duration)
 	// The cheap way to count lag assumes that a partition's records complete in order.

@@ -9,6 +9,7 @@ import (
 	"gotest.tools/v3/assert"
 
 	"github.com/keyspread/keyspread/bench/internal/collect"
+	"github.com/keyspread/keyspread/bench/internal/engine"
 	"github.com/keyspread/keyspread/bench/sim"
 	"github.com/keyspread/keyspread/partition"
 )
@@ -35,7 +36,7 @@ func TestEpisodeBeginsAtOneSecondOfWork(t *testing.T) {
 	r := new(Result)
 	r.Records, r.Bytes = 2, 100
 	for want, service := range map[int64]sim.Service{100: {Rate: 5}, 500: {Rate: 500.4}, 501: {Rate: 500.6}, 200: {Rate: 10_000, PerByte: true}} {
-		assert.Equal(t, (&latencyCollector{config: &sim.Config{Service: service}}).lagThreshold(r), want)
+		assert.Equal(t, (&latencyCollector{config: &engine.Config{Service: service}}).lagThreshold(r), want)
 	}
 }
 

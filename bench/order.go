@@ -4,6 +4,7 @@ import (
 	"cmp"
 
 	"github.com/keyspread/keyspread/bench/internal/collect"
+	"github.com/keyspread/keyspread/bench/internal/engine"
 	"github.com/keyspread/keyspread/bench/sim"
 	"github.com/keyspread/keyspread/partition"
 )
@@ -86,7 +87,7 @@ type changeCollector struct {
 	stats      []*collect.MigrationStats // one per change
 }
 
-func newChangeCollector(config *sim.Config, e *Experiment) *changeCollector {
+func newChangeCollector(config *engine.Config, e *Experiment) *changeCollector {
 	c := &changeCollector{experiment: e}
 	resize := 0
 	for _, change := range e.Changes {

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/keyspread/keyspread/bench/internal/collect"
+	"github.com/keyspread/keyspread/bench/internal/engine"
 	"github.com/keyspread/keyspread/bench/internal/minheap"
 	"github.com/keyspread/keyspread/bench/sim"
 	"github.com/keyspread/keyspread/bench/strategy"
@@ -42,7 +43,7 @@ func (t *trial) applyTenantPolicy() error {
 		return nil
 	}
 	// Consumers share no state, so each has a limiter of its own. A tenant on four consumers gets four times the rate.
-	t.config.Quota = &sim.ConsumerQuota{Bytes: quota.Rate.Bytes, New: func() tenancy.Admission {
+	t.config.Quota = &engine.ConsumerQuota{Bytes: quota.Rate.Bytes, New: func() tenancy.Admission {
 		own, _ := quota.Limiter() // The same call succeeded above.
 		return &consumerQuota{own, t.throttled}
 	}}

@@ -11,6 +11,7 @@ import (
 	"gonum.org/v1/gonum/floats/scalar"
 	"gotest.tools/v3/assert"
 
+	"github.com/keyspread/keyspread/bench/internal/engine"
 	"github.com/keyspread/keyspread/bench/sim"
 	"github.com/keyspread/keyspread/bench/strategy"
 	"github.com/keyspread/keyspread/bench/traffic"
@@ -52,7 +53,7 @@ func TestFurtherRunsHaveTheirOwnSeedsAndTimings(t *testing.T) {
 		alone := *e
 		alone.Seed = seed
 		for i, r := range list {
-			config := sim.Config{Kafka: new(*e.Kafka), Resizes: []sim.Resize{{At: 1e9}}}
+			config := engine.Config{Kafka: new(*e.Kafka), Resizes: []sim.Resize{{At: 1e9}}}
 			config.Kafka.Timing = sim.Timing(3*run + i)
 			assert.DeepEqual(t, r.Changes[0].EffectiveSeconds, seconds(config.ProducersSee(0)), rounding)
 			assert.Equal(t, r.Records, result(t, &alone).Records)

@@ -6,13 +6,13 @@ import (
 	"slices"
 
 	"github.com/keyspread/keyspread/bench/internal/collect"
-	"github.com/keyspread/keyspread/bench/sim"
+	"github.com/keyspread/keyspread/bench/internal/engine"
 )
 
 // A tenantCollector measures fairness, and finds the victims of noisy tenants.
 type tenantCollector struct {
 	stream    *sharedStream
-	config    *sim.Config
+	config    *engine.Config
 	loads     *collect.Tenants
 	warmup    int64
 	threshold float64            // see Victims.Above
@@ -24,7 +24,7 @@ type tenantCollector struct {
 func newTenantCollector(t *trial, slots int) *tenantCollector {
 	warmup := int64(t.spec.Warmup)
 	loads := collect.NewTenants(len(t.stream.tenants.Names), slots, warmup, t.stream.Duration())
-	processing := t.config.Service.P99()
+	processing := engine.ServiceP99(t.config.Service)
 	if t.config.Service.PerByte {
 		processing *= t.spec.Traffic.MeanSize()
 	}
@@ -49,7 +49,7 @@ type tenantShare struct {
 	victim   bool
 }
 
-func (c *tenantCollector) fill(r *Result, threads []sim.ServerLoad) {
+func (c *tenantCollector) fill(r *Result, threads []engine.ServerLoad) {
 	shares := c.shares(threads)
 	if len(shares) == 0 {
 		return
@@ -68,7 +68,7 @@ func (c *tenantCollector) fill(r *Result, threads []sim.ServerLoad) {
 }
 
 // shares computes the max-min fair share of every named tenant that has traffic.
-func (c *tenantCollector) shares(threads []sim.ServerLoad) (list []tenantShare) {
+func (c *tenantCollector) shares(threads []engine.ServerLoad) (list []tenantShare) {
 	var demands []float64
 	for tenant, l := range c.loads.Loads() {
 		demand := float64(l.Records)

@@ -8,6 +8,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/internal/collect"
+	"github.com/keyspread/keyspread/bench/internal/engine"
 	"github.com/keyspread/keyspread/bench/sim"
 	"github.com/keyspread/keyspread/bench/strategy"
 	"github.com/keyspread/keyspread/bench/traffic"
@@ -74,7 +75,7 @@ func TestSelectionOfNoisyTenants(t *testing.T) {
 
 func TestVictimNeedsARealDelay(t *testing.T) {
 	withP99 := func(ms int64) *tenantCollector {
-		c := &tenantCollector{loads: collect.NewTenants(1, 1, 0, 1), threshold: 10, config: &sim.Config{Kafka: sim.DefaultKafka(sim.Eager)}}
+		c := &tenantCollector{loads: collect.NewTenants(1, 1, 0, 1), threshold: 10, config: &engine.Config{Kafka: sim.DefaultKafka(sim.Eager)}}
 		c.loads.Loads()[0].Latency.Add(ms * 1e6)
 		return c
 	}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/internal/collect"
+	"github.com/keyspread/keyspread/bench/internal/engine"
 	"github.com/keyspread/keyspread/bench/sim"
 	"github.com/keyspread/keyspread/bench/strategy"
 	"github.com/keyspread/keyspread/bench/units"
@@ -34,10 +35,10 @@ type trial struct {
 	spec      trialSpec
 	stream    *sharedStream
 	strategy  strategy.Strategy // with its sizes
-	config    sim.Config
+	config    engine.Config
 	producers *producers
 	throttled *quotaStats // nil without a quota
-	sim       *sim.Sim
+	sim       *engine.Sim
 
 	collectors collectors
 	baselines  []*trial        // copies of this trial, each without one noisy tenant
@@ -129,7 +130,7 @@ func (t *trial) connect() (err error) {
 		return err
 	}
 	t.collectors = newCollectors(t)
-	if t.sim, err = sim.New(t.config, t.collectors.observers()...); err != nil {
+	if t.sim, err = engine.New(t.config, t.collectors.observers()...); err != nil {
 		return err
 	}
 	t.producers.sink = t.sim.Push

@@ -21,7 +21,7 @@ type source interface {
 // A scheduler decides which records run when, and which offsets may be committed.
 //
 // A free thread takes the oldest record whose key is not in progress. That is also the rule of the
-// simulator's threads, in package sim.
+// simulator's threads, in package bench/internal/engine.
 type scheduler struct {
 	source    source
 	process   func(*job) // returns when the job's records are finished, or the job is stopped

@@ -12,6 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"gotest.tools/v3/assert"
 
+	"github.com/keyspread/keyspread/bench/internal/engine"
 	"github.com/keyspread/keyspread/bench/sim"
 	"github.com/keyspread/keyspread/partition"
 )
@@ -82,7 +83,7 @@ func TestThreadsMatchTheSimulator(t *testing.T) {
 			}
 
 			const hour = int64(time.Hour)
-			config := sim.Config{
+			config := engine.Config{
 				Layout: partition.Layout{{Partitions: partitions}}, Members: 1, Seed: 1, Duration: int64(now) + 1,
 				Service: sim.Service{Rate: perThread, Distribution: sim.Exponential},
 				Kafka: &sim.Kafka{
@@ -93,11 +94,11 @@ func TestThreadsMatchTheSimulator(t *testing.T) {
 				},
 			}
 			var predicted completions
-			simulator, err := sim.New(config, &predicted)
+			simulator, err := engine.New(config, &predicted)
 			assert.NilError(t, err)
 			simulator.Push(&batch, slots)
 			assert.NilError(t, simulator.Finish())
-			work := slices.Clone(config.Service.Times(config.Seed)(&batch))
+			work := slices.Clone(engine.ServiceTimes(config.Service, config.Seed)(&batch))
 
 			synctest.Test(t, func(t *testing.T) {
 				began := time.Now()

@@ -10,6 +10,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench/cluster"
 	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/bench/internal/engine"
 	"github.com/keyspread/keyspread/bench/metrics"
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/sim"
@@ -438,5 +439,5 @@ func (d *Demand) Distribution() sim.Distribution {
 
 // processingP99 returns the 99th percentile of the processing times, in seconds.
 func (d *Demand) processingP99() float64 {
-	return sim.Service{Rate: d.serviceRate(), Distribution: d.Distribution()}.P99() / 1e9
+	return engine.ServiceP99(sim.Service{Rate: d.serviceRate(), Distribution: d.Distribution()}) / 1e9
 }

@@ -5,6 +5,7 @@ import (
 	"math"
 	"time"
 
+	"github.com/keyspread/keyspread/bench/internal/engine"
 	"github.com/keyspread/keyspread/bench/sim"
 )
 
@@ -107,7 +108,7 @@ func (r ranker) drain(today, draining allocation) *Drain {
 	u := r.utilisation(draining)
 	// In an M/M/1 queue, the time until a record is done is exponential too, and 1/(1-u) times the processing time.
 	// Constant times give a shorter queue, so the estimate is safe for them too.
-	queue := sim.Service{Rate: r.demand.serviceRate()}.P99() / 1e9 / (1 - min(u, busiestQueue))
+	queue := engine.ServiceP99(sim.Service{Rate: r.demand.serviceRate()}) / 1e9 / (1 - min(u, busiestQueue))
 	commit := max(usualCommitInterval, r.demand.Consumer().CommitInterval)
 	d := &Drain{Seconds: commit.Seconds() + queue}
 	if u > 1 { // Otherwise the backlog is gone before the pause.

@@ -70,6 +70,6 @@ run bench/speed 'Description$' 1x
 describe 'simulate, for 8 strategies, 3 counts and 1 M keys' 'x-single-runs=24 single runs' 'peak-MB=at the peak'
 run bench/speed 'Comparison$' 1x
 describe 'one simulated strategy, without the workload' 'B/key=per key'
-run bench/sim 'Memory/strategy=(key-hash|two-choices)' 1x
+run bench/internal/engine 'Memory/strategy=(key-hash|two-choices)' 1x
 describe 'counting keys of 23 bytes' 'B/key=per key'
 run bench/traffic 'CounterMemory/1000000$' 1x

@@ -1,6 +1,6 @@
 // Package collect measures load, lag, latency, ordering and fairness while a simulation runs.
 //
-// Collectors such as [Loads], [Lag], [Latency], [Order] and [Tenants] implement sim.Observer and
+// Collectors such as [Loads], [Lag], [Latency], [Order] and [Tenants] implement engine.Observer and
 // process records as a stream. Read their results after the simulation has finished.
 //
 // A slot is a partition, numbered consecutively across all topics. An entity is a key, user or

@@ -121,7 +121,7 @@ func (l *Lag) raisePeak(slot int32, now int64) {
 	}
 }
 
-// Arrive implements sim.Observer.
+// Arrive implements engine.Observer.
 func (l *Lag) Arrive(b *partition.Batch, slots []int32, _, done []int64) {
 	times := b.Time
 	if times[len(times)-1] <= l.next {
@@ -193,7 +193,7 @@ func (l *Lag) addHead(s *slotLag, done int64) {
 	s.nextSample = (done + l.step - 1) / l.step * l.step
 }
 
-// Resolve implements sim.Observer.
+// Resolve implements engine.Observer.
 func (l *Lag) Resolve(b *partition.Batch, slots []int32, _, done []int64) {
 	for i, slot := range slots {
 		s := &l.slots[slot]
@@ -218,7 +218,7 @@ func (l *Lag) Resolve(b *partition.Batch, slots []int32, _, done []int64) {
 	}
 }
 
-// Finish implements sim.Observer.
+// Finish implements engine.Observer.
 func (l *Lag) Finish() {
 	for l.next <= l.end {
 		l.sample()

@@ -18,7 +18,7 @@ type Latency struct {
 // NewLatency returns a collector that ignores records sent before warmup.
 func NewLatency(warmup int64) *Latency { return &Latency{warmup: warmup} }
 
-// Arrive implements sim.Observer.
+// Arrive implements engine.Observer.
 func (l *Latency) Arrive(b *partition.Batch, _ []int32, begun, done []int64) {
 	times := b.SendTimes()
 	for i := slices.Index(begun, lost); i >= 0; i = slices.Index(begun, lost) {
@@ -30,12 +30,12 @@ func (l *Latency) Arrive(b *partition.Batch, _ []int32, begun, done []int64) {
 	l.add(times, done)
 }
 
-// Resolve implements sim.Observer.
+// Resolve implements engine.Observer.
 func (l *Latency) Resolve(b *partition.Batch, slots []int32, begun, done []int64) {
 	l.Arrive(b, slots, begun, done)
 }
 
-// Finish implements sim.Observer.
+// Finish implements engine.Observer.
 func (l *Latency) Finish() {}
 
 // add counts latencies, except for records that were sent during the warm-up or have no completion
@@ -55,8 +55,8 @@ func (l *Latency) add(times, done []int64) {
 }
 
 const (
-	unknown = math.MaxInt64 // equals sim.Unknown, the completion time of a deferred record
-	lost    = -1            // equals sim.Lost, the start time of a record that is never delivered
+	unknown = math.MaxInt64 // equals engine.Unknown, the completion time of a deferred record
+	lost    = -1            // equals engine.Lost, the start time of a record that is never delivered
 )
 
 // A Histogram counts non-negative integers. Quantiles are accurate to 0.4%; the mean and maximum

@@ -12,7 +12,7 @@ type Loads struct{ records, bytes []int64 }
 // NewLoads returns a collector.
 func NewLoads(slots int) *Loads { return &Loads{make([]int64, slots), make([]int64, slots)} }
 
-// Arrive implements sim.Observer.
+// Arrive implements engine.Observer.
 func (l *Loads) Arrive(b *partition.Batch, slots []int32, _, _ []int64) {
 	records := l.records
 	for _, slot := range slots {
@@ -23,10 +23,10 @@ func (l *Loads) Arrive(b *partition.Batch, slots []int32, _, _ []int64) {
 	}
 }
 
-// Resolve implements sim.Observer.
+// Resolve implements engine.Observer.
 func (l *Loads) Resolve(*partition.Batch, []int32, []int64, []int64) {}
 
-// Finish implements sim.Observer.
+// Finish implements engine.Observer.
 func (l *Loads) Finish() {}
 
 // Records returns the total number of records written to each slot.
@@ -71,7 +71,7 @@ func NewKeyLoads(w *KeyWatch, slots int) *KeyLoads {
 	return &KeyLoads{w, slots, make([]int64, (1+len(w.keys))*slots)}
 }
 
-// Arrive implements sim.Observer.
+// Arrive implements engine.Observer.
 func (l *KeyLoads) Arrive(b *partition.Batch, slots []int32, _, _ []int64) {
 	keys, row, counts, width := b.Key, l.row, l.counts, l.slots
 	slots = slots[:len(keys)]
@@ -83,10 +83,10 @@ func (l *KeyLoads) Arrive(b *partition.Batch, slots []int32, _, _ []int64) {
 	}
 }
 
-// Resolve implements sim.Observer.
+// Resolve implements engine.Observer.
 func (l *KeyLoads) Resolve(*partition.Batch, []int32, []int64, []int64) {}
 
-// Finish implements sim.Observer.
+// Finish implements engine.Observer.
 func (l *KeyLoads) Finish() {}
 
 // Heaviest returns the record count of the largest watched key and the number of slots it uses.

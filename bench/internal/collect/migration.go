@@ -34,7 +34,7 @@ func NewMigrationStats(at int64) *MigrationStats {
 	return &MigrationStats{at: at, drained: at, entities: map[int32]*entityBacklog{}}
 }
 
-// Arrive implements sim.Observer.
+// Arrive implements engine.Observer.
 func (c *MigrationStats) Arrive(b *partition.Batch, _ []int32, _, done []int64) {
 	// Once the backlog has drained, no new record can wait for it or overtake it.
 	if b.Time[0] >= c.at && b.Time[0] >= c.drained && c.unresolved == 0 {
@@ -85,7 +85,7 @@ func (c *MigrationStats) addToBacklog(entity int32, done int64) {
 	c.backlog = append(c.backlog, backlogRecord{entity, done})
 }
 
-// Resolve implements sim.Observer.
+// Resolve implements engine.Observer.
 func (c *MigrationStats) Resolve(b *partition.Batch, _ []int32, _, done []int64) {
 	entities := b.Entities()
 	for i, end := range done {
@@ -102,7 +102,7 @@ func (c *MigrationStats) Resolve(b *partition.Batch, _ []int32, _, done []int64)
 	}
 }
 
-// Finish implements sim.Observer.
+// Finish implements engine.Observer.
 func (c *MigrationStats) Finish() {}
 
 // At returns the time of the change.

@@ -63,7 +63,7 @@ func NewOrder(entities, slots int, split func(entity int) bool) *Order {
 	return o
 }
 
-// Arrive implements sim.Observer.
+// Arrive implements engine.Observer.
 func (o *Order) Arrive(b *partition.Batch, slots []int32, _, done []int64) {
 	entities := b.Entities()
 	if o.watched.n == 0 {
@@ -159,7 +159,7 @@ func (o *Order) arrive(e int32, v *entityOrder, now, done int64) {
 	}
 }
 
-// Resolve implements sim.Observer.
+// Resolve implements engine.Observer.
 func (o *Order) Resolve(b *partition.Batch, _ []int32, _, done []int64) {
 	// The simulator reports deferred records in arrival order, so they match o.deferred by position.
 	from, kept := 0, 0
@@ -183,7 +183,7 @@ func (o *Order) Resolve(b *partition.Batch, _ []int32, _, done []int64) {
 	}
 }
 
-// Finish implements sim.Observer.
+// Finish implements engine.Observer.
 func (o *Order) Finish() { o.sweep(unknown) }
 
 // sweep releases all records that have completed by now.

@@ -36,7 +36,7 @@ func NewTenants(tenants, slots int, warmup, duration int64) *Tenants {
 	}
 }
 
-// Arrive implements sim.Observer.
+// Arrive implements engine.Observer.
 func (t *Tenants) Arrive(b *partition.Batch, slots []int32, begun, done []int64) {
 	for i, tenant := range b.Tenant {
 		l := &t.all[tenant]
@@ -62,7 +62,7 @@ func (t *Tenants) add(l *TenantLoad, sent, begun, done int64) {
 	}
 }
 
-// Resolve implements sim.Observer.
+// Resolve implements engine.Observer.
 func (t *Tenants) Resolve(b *partition.Batch, _ []int32, begun, done []int64) {
 	for i, tenant := range b.Tenant {
 		l := &t.all[tenant]
@@ -73,7 +73,7 @@ func (t *Tenants) Resolve(b *partition.Batch, _ []int32, begun, done []int64) {
 	}
 }
 
-// Finish implements sim.Observer.
+// Finish implements engine.Observer.
 func (t *Tenants) Finish() {}
 
 // Loads returns the metrics indexed by tenant.

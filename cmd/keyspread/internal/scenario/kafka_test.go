@@ -53,7 +53,7 @@ func TestAssignorFromProperties(t *testing.T) {
 	} {
 		s := read(t, plain, strings.Fields(row.set)...)
 		assert.Equal(t, s.Consumers.Assignor, row.assignor, row.set)
-		config, err := bench.SimConfig(s.Cases()[0].Experiment)
+		config, err := bench.SetupOf(s.Cases()[0].Experiment)
 		assert.NilError(t, err)
 		assert.DeepEqual(t, config.Kafka, sim.DefaultKafka(row.protocol))
 	}

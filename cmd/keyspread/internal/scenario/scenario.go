@@ -288,7 +288,7 @@ func (OrderScope) Names() []string {
 	return []string{string(traffic.ByKey), string(traffic.ByUser), string(traffic.ByTenant)}
 }
 
-// The models of package sim.
+// The models of the simulator.
 const (
 	KafkaClients Model = "kafka"
 	FIFO         Model = "fifo"

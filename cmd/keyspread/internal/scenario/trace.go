@@ -17,11 +17,11 @@ import (
 // is the text for the scenario's key encoding, and the null key is \N. The topic column appears only if the strategy
 // uses several topics. Added partitions are used from the time of their creation.
 func (c Case) WriteTrace(ctx context.Context, w io.Writer) (records int64, err error) {
-	config, err := bench.SimConfig(c.Experiment)
+	config, err := bench.SetupOf(c.Experiment)
 	if err != nil {
 		return 0, err
 	}
-	layout := config.Layouts()[len(config.Resizes)]
+	layout := config.Layouts[len(config.Resizes)]
 	tenants, sizes, topics := c.Traffic.HasTenants(), c.Traffic.HasSizes(), len(layout) > 1
 	out := bufio.NewWriter(w)
 	optional := func(present bool, field any) {

@@ -31,20 +31,20 @@ type Workload struct {
 	Seconds    float64 `json:"seconds"` // time that the producer needs
 
 	experiment *bench.Experiment
-	config     sim.Config
+	config     bench.Setup
 	layouts    []partition.Layout
 	largest    int // record size in bytes
 }
 
 // NewWorkload counts the records that a strategy would send. Its errors are those of [bench.Generate].
 func NewWorkload(ctx context.Context, c scenario.Case) (*Workload, error) {
-	config, err := bench.SimConfig(c.Experiment)
+	config, err := bench.SetupOf(c.Experiment)
 	if err != nil {
 		return nil, err
 	}
 	w := &Workload{
 		Label: c.FullLabel(), Partitions: c.Topic.Partitions, Seconds: time.Duration(config.Duration).Seconds(),
-		experiment: c.Experiment, config: config, layouts: config.Layouts(),
+		experiment: c.Experiment, config: config, layouts: config.Layouts,
 	}
 	return w, bench.Generate(ctx, c.Experiment, func(r *bench.Record) error {
 		w.Records++

@@ -109,7 +109,7 @@ func (c *Comparison) unsupported() string {
 		return "each real consumer has one thread; add --set consumers.parallelPartitions=false"
 	case c.config.Kafka.Share || c.config.Kafka.Concurrency > 0:
 		return "share groups and threads are only simulated"
-	case c.config.Fair != nil || c.config.Quota != nil:
+	case c.config.SchedulesTenants:
 		return "fair queuing and consumer quotas are only simulated"
 	case c.experiment.Migration != sim.AtOnce:
 		return "migrations other than at-once are only simulated"

@@ -1,4 +1,4 @@
-package sim
+package engine
 
 import (
 	"cmp"
@@ -7,6 +7,8 @@ import (
 	"math/bits"
 	"slices"
 	"sort"
+
+	"github.com/keyspread/keyspread/bench/sim"
 )
 
 // A member's speed changes and pauses are known in advance, so they become a list of intervals of constant speed. A
@@ -123,7 +125,7 @@ func (c *Config) speedsOf(member int) []speedInterval {
 // poll of a member that shuts down cleanly.
 func (c *Config) runningSpeeds(member int) []speedInterval {
 	pauses := *c
-	pauses.Stops = slices.DeleteFunc(slices.Clone(c.Stops), Stop.LeavesGroup)
+	pauses.Stops = slices.DeleteFunc(slices.Clone(c.Stops), sim.Stop.LeavesGroup)
 	return pauses.speedsOf(member)
 }
 

@@ -1,4 +1,4 @@
-package sim
+package engine
 
 // Advance runs the simulation up to now, so that observers are up to date. It must not change any
 // result. Records pushed afterwards must not be earlier than now.

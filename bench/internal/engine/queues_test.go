@@ -1,4 +1,4 @@
-package sim_test
+package engine_test
 
 import (
 	"cmp"
@@ -10,6 +10,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/internal/collect"
+	"github.com/keyspread/keyspread/bench/internal/engine"
 	"github.com/keyspread/keyspread/bench/sim"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/tenancy"
@@ -35,10 +36,10 @@ func drawSteady(t *rapid.T, tenants int32) *scenario {
 }
 
 // runFair is like run, with optional fair queuing and random calls to Advance.
-func (s *scenario) runFair(t *rapid.T, batch int, fair *fairqueue.Options, observers ...sim.Observer) *sim.Sim {
+func (s *scenario) runFair(t *rapid.T, batch int, fair *fairqueue.Options, observers ...engine.Observer) *engine.Sim {
 	s.config.Fair = fair
 	defer func() { s.config.Fair = nil }()
-	run, err := sim.New(s.config, observers...)
+	run, err := engine.New(s.config, observers...)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -138,7 +139,7 @@ func TestCollectorsWithFairQueuing(t *testing.T) {
 // Tenant 1's record arrives behind three waiting records of tenant 0 and overtakes two of them.
 func TestFairInterleavesTenants(t *testing.T) {
 	got := &recorder{}
-	s, err := sim.New(sim.Config{
+	s, err := engine.New(engine.Config{
 		Layout: partition.Layout{{Partitions: 1}}, Members: 1, Service: sim.Service{Rate: 1e7, Distribution: sim.Constant}, Duration: 1000,
 		Fair: &fairqueue.Options{Quantum: 100},
 	}, got)
@@ -156,7 +157,7 @@ func TestFairInterleavesTenants(t *testing.T) {
 }
 
 func TestFairRejectsResize(t *testing.T) {
-	_, err := sim.New(sim.Config{
+	_, err := engine.New(engine.Config{
 		Layout: partition.Layout{{Partitions: 1}}, Members: 1, Service: sim.Service{Rate: 1e7, Distribution: sim.Constant}, Duration: 1000,
 		Fair:    &fairqueue.Options{Quantum: 100},
 		Resizes: []sim.Resize{{At: 150, Layout: partition.Layout{{Partitions: 2}}}},
@@ -167,8 +168,8 @@ func TestFairRejectsResize(t *testing.T) {
 }
 
 // quotas gives each tenant a token bucket.
-func quotas(q tenancy.Quota) *sim.ConsumerQuota {
-	return &sim.ConsumerQuota{New: func() tenancy.Admission {
+func quotas(q tenancy.Quota) *engine.ConsumerQuota {
+	return &engine.ConsumerQuota{New: func() tenancy.Admission {
 		a, err := tenancy.Quotas{Default: q}.Admission()
 		if err != nil {
 			panic(err)
@@ -188,7 +189,7 @@ func TestQuota(t *testing.T) {
 		{&fairqueue.Options{Quantum: 10}, []int64{10, 110, 210, 310, 20}},
 	} {
 		got := &recorder{}
-		s, err := sim.New(sim.Config{
+		s, err := engine.New(engine.Config{
 			Layout: partition.Layout{{Partitions: 1}}, Members: 1, Duration: 1000, Fair: row.fair,
 			Quota: quotas(tenancy.Quota{Rate: 1e7, Burst: 1}),
 			Service: sim.Service{

@@ -1,15 +1,16 @@
-package sim_test
+package engine_test
 
 import (
 	"fmt"
 	"time"
 
+	"github.com/keyspread/keyspread/bench/internal/engine"
 	"github.com/keyspread/keyspread/bench/sim"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
 )
 
-// slowest is a [sim.Observer] that finds the record with the highest latency.
+// slowest is a [engine.Observer] that finds the record with the highest latency.
 type slowest struct {
 	slot          int32
 	sent, latency time.Duration
@@ -18,7 +19,7 @@ type slowest struct {
 func (s *slowest) Arrive(b *partition.Batch, slots []int32, _, done []int64) {
 	for i, sent := range b.Time {
 		latency := time.Duration(done[i] - sent)
-		if done[i] != sim.Unknown && latency > s.latency {
+		if done[i] != engine.Unknown && latency > s.latency {
 			*s = slowest{slot: slots[i], sent: time.Duration(sent), latency: latency}
 		}
 	}
@@ -51,12 +52,12 @@ func Example() {
 		panic(err)
 	}
 
-	config := sim.Config{
+	config := engine.Config{
 		Layout: partition.LayoutOf(router, 12), Members: 12,
 		Service: sim.Service{Rate: 1_000, Distribution: sim.Constant}, Seed: 42, Duration: stream.Duration(),
 	}
 	var worst slowest
-	s, err := sim.New(config, &worst)
+	s, err := engine.New(config, &worst)
 	if err != nil {
 		panic(err)
 	}

@@ -1,17 +1,18 @@
-package sim_test
+package engine_test
 
 import (
 	"testing"
 
 	"pgregory.net/rapid"
 
+	"github.com/keyspread/keyspread/bench/internal/engine"
 	"github.com/keyspread/keyspread/bench/sim"
 	"github.com/keyspread/keyspread/partition"
 )
 
 // A scenario is a small random configuration with its records.
 type scenario struct {
-	config  sim.Config
+	config  engine.Config
 	last    partition.Layout
 	batch   partition.Batch // all records, seven per time slice
 	slots   []int32         // each record's slot, numbered as in the layout when it arrives
@@ -42,8 +43,8 @@ func drawScenario(t *rapid.T) *scenario {
 		{Rate: 1e7, Distribution: sim.Exponential},
 		{Rate: 1e8, PerByte: true, Distribution: sim.Constant},
 		{Rate: 1e8, PerByte: true, Distribution: sim.Exponential},
-		{Distribution: sim.FromQuantiles, Quantiles: []sim.Quantile{{0, 1}, {0.5, 20}, {0.9, 200}, {1, 900}}},
-		{Distribution: sim.FromQuantiles, Quantiles: []sim.Quantile{{1, 30}}},
+		{Distribution: sim.FromQuantiles, Quantiles: []sim.Quantile{{Share: 0, Time: 1}, {Share: 0.5, Time: 20}, {Share: 0.9, Time: 200}, {Share: 1, Time: 900}}},
+		{Distribution: sim.FromQuantiles, Quantiles: []sim.Quantile{{Share: 1, Time: 30}}},
 	}).Draw(t, "service")
 	drawChanges(t, c, members)
 	s.last = c.Layout
@@ -54,7 +55,7 @@ func drawScenario(t *rapid.T) *scenario {
 	return s
 }
 
-func drawChanges(t *rapid.T, c *sim.Config, members int) {
+func drawChanges(t *rapid.T, c *engine.Config, members int) {
 	time := rapid.Int64Range(1, longest)
 	for range rapid.IntRange(0, 2).Draw(t, "speeds") {
 		c.Speeds = append(c.Speeds, sim.SpeedChange{
@@ -107,7 +108,7 @@ func drawChanges(t *rapid.T, c *sim.Config, members int) {
 // reversed reverses the first topic's round-robin assignment if the slot count is even, so that
 // resizes change owners.
 func reversed(l partition.Layout, n int, present []bool) []int32 {
-	owners := sim.RoundRobin(l, n, present)
+	owners := engine.RoundRobin(l, n, present)
 	if l.Slots()%2 == 0 {
 		for i, j := 0, l[0].Partitions-1; i < j; i, j = i+1, j-1 {
 			owners[i], owners[j] = owners[j], owners[i]
@@ -121,7 +122,7 @@ func (s *scenario) serviceTimes() []int64 {
 	works := make([]int64, s.batch.Len())
 	for i := range works {
 		probe := &recorder{}
-		alone, err := sim.New(sim.Config{Layout: partition.Layout{{Partitions: 1}}, Members: 1, Service: s.config.Service,
+		alone, err := engine.New(engine.Config{Layout: partition.Layout{{Partitions: 1}}, Members: 1, Service: s.config.Service,
 			Seed: s.config.Seed, Duration: 1 << 40}, probe)
 		if err != nil {
 			panic(err)
@@ -176,8 +177,8 @@ func (s *scenario) drawRecords(t *rapid.T) {
 }
 
 // run simulates the scenario with the given maximum batch size.
-func (s *scenario) run(t rapid.TB, batch int, observers ...sim.Observer) *sim.Sim {
-	run, err := sim.New(s.config, observers...)
+func (s *scenario) run(t rapid.TB, batch int, observers ...engine.Observer) *engine.Sim {
+	run, err := engine.New(s.config, observers...)
 	if err != nil {
 		t.Fatalf("%+v: %v", s.config, err)
 	}
@@ -205,7 +206,7 @@ type recorder struct {
 
 func (e *recorder) Arrive(b *partition.Batch, slots []int32, begun, done []int64) {
 	for i := range b.Time {
-		if done[i] == sim.Unknown {
+		if done[i] == engine.Unknown {
 			e.open = append(e.open, len(e.done))
 		}
 		e.slots, e.begun, e.done = append(e.slots, slots[i]), append(e.begun, begun[i]), append(e.done, done[i])
@@ -219,7 +220,7 @@ func (e *recorder) Resolve(b *partition.Batch, slots []int32, begun, done []int6
 			panic("Resolve reported records out of arrival order")
 		}
 		e.begun[at], e.done[at] = begun[i], done[i]
-		if done[i] == sim.Unknown {
+		if done[i] == engine.Unknown {
 			open = append(open, at)
 		}
 	}

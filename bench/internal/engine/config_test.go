@@ -1,4 +1,4 @@
-package sim
+package engine
 
 import (
 	"errors"
@@ -7,12 +7,13 @@ import (
 	"testing"
 
 	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/bench/sim"
 	"github.com/keyspread/keyspread/partition"
 )
 
 func TestConfigErrors(t *testing.T) {
 	valid := func() Config {
-		return Config{Layout: partition.Layout{{Partitions: 4}}, Members: 2, Service: Service{Rate: 1000}, Duration: 1000}
+		return Config{Layout: partition.Layout{{Partitions: 4}}, Members: 2, Service: sim.Service{Rate: 1000}, Duration: 1000}
 	}
 	if c := valid(); c.check() != nil {
 		t.Fatal(c.check())
@@ -30,45 +31,47 @@ func TestConfigErrors(t *testing.T) {
 			c.Layout = append(c.Layout, partition.Destination{Partitions: 1, Consumers: maxMembers / 2},
 				partition.Destination{Partitions: 1, Consumers: maxMembers / 2})
 		}},
-		{"Resizes[0].At", func(c *Config) { c.Resizes = []Resize{{At: 0, Layout: c.Layout}} }},
-		{"shrinks from 4 to 3", func(c *Config) { c.Resizes = []Resize{{At: 5, Layout: partition.Layout{{Partitions: 3}}}} }},
-		{"topics cannot change (0, was 1)", func(c *Config) { c.Resizes = []Resize{{At: 5}} }},
+		{"Resizes[0].At", func(c *Config) { c.Resizes = []sim.Resize{{At: 0, Layout: c.Layout}} }},
+		{"shrinks from 4 to 3", func(c *Config) { c.Resizes = []sim.Resize{{At: 5, Layout: partition.Layout{{Partitions: 3}}}} }},
+		{"topics cannot change (0, was 1)", func(c *Config) { c.Resizes = []sim.Resize{{At: 5}} }},
 		{"consumer count of topic 0 cannot change (1, was 0)", func(c *Config) {
-			c.Resizes = []Resize{{At: 5, Layout: partition.Layout{{Partitions: 4, Consumers: 1}}}}
+			c.Resizes = []sim.Resize{{At: 5, Layout: partition.Layout{{Partitions: 4, Consumers: 1}}}}
 		}},
-		{"Speeds[0].Member: 2", func(c *Config) { c.Speeds = []SpeedChange{{Member: 2, Factor: 1}} }},
-		{"Speeds[0].Factor: 0", func(c *Config) { c.Speeds = []SpeedChange{{}} }},
-		{"Speeds[0].Factor: NaN", func(c *Config) { c.Speeds = []SpeedChange{{Factor: math.NaN()}} }},
-		{"Speeds[0].At", func(c *Config) { c.Speeds = []SpeedChange{{At: -1, Factor: 1}} }},
-		{"Stops[0].Member: -1", func(c *Config) { c.Stops = []Stop{{Member: -1, To: 1}} }},
-		{"never restarts", func(c *Config) { c.Stops = []Stop{{From: 5}} }},
-		{"Stops[0].To: 4 ns must be after 5", func(c *Config) { c.Stops = []Stop{{From: 5, To: 4}} }},
-		{"Stops[0].SessionTimeout", func(c *Config) { c.Stops = []Stop{{From: 5, To: 6, SessionTimeout: -1}} }},
-		{"already stopped", func(c *Config) { c.Stops = []Stop{{From: 5, To: 8}, {From: 8, To: 9}} }},
+		{"Speeds[0].Member: 2", func(c *Config) { c.Speeds = []sim.SpeedChange{{Member: 2, Factor: 1}} }},
+		{"Speeds[0].Factor: 0", func(c *Config) { c.Speeds = []sim.SpeedChange{{}} }},
+		{"Speeds[0].Factor: NaN", func(c *Config) { c.Speeds = []sim.SpeedChange{{Factor: math.NaN()}} }},
+		{"Speeds[0].At", func(c *Config) { c.Speeds = []sim.SpeedChange{{At: -1, Factor: 1}} }},
+		{"Stops[0].Member: -1", func(c *Config) { c.Stops = []sim.Stop{{Member: -1, To: 1}} }},
+		{"never restarts", func(c *Config) { c.Stops = []sim.Stop{{From: 5}} }},
+		{"Stops[0].To: 4 ns must be after 5", func(c *Config) { c.Stops = []sim.Stop{{From: 5, To: 4}} }},
+		{"Stops[0].SessionTimeout", func(c *Config) { c.Stops = []sim.Stop{{From: 5, To: 6, SessionTimeout: -1}} }},
+		{"already stopped", func(c *Config) { c.Stops = []sim.Stop{{From: 5, To: 8}, {From: 8, To: 9}} }},
 		{"Service.Rate: 0", func(c *Config) { c.Service.Rate = 0 }},
 		{"Service.Rate: NaN", func(c *Config) { c.Service.Rate = math.NaN() }},
 		{"exceeds the limit of 1e7", func(c *Config) { c.Service.Rate = 2e7 }},
-		{"minimum of 1000", func(c *Config) { c.Service = Service{Rate: 10, PerByte: true} }},
+		{"minimum of 1000", func(c *Config) { c.Service = sim.Service{Rate: 10, PerByte: true} }},
 		{"Service.Distribution: 7", func(c *Config) { c.Service.Distribution = 7 }},
-		{"require the FromQuantiles distribution", func(c *Config) { c.Service.Quantiles = []Quantile{{1, 1}} }},
-		{"remove the rate", func(c *Config) { c.Service.Distribution = FromQuantiles }},
-		{"Quantiles: at least one", func(c *Config) { c.Service = Service{Distribution: FromQuantiles} }},
+		{"require the FromQuantiles distribution", func(c *Config) { c.Service.Quantiles = []sim.Quantile{{Share: 1, Time: 1}} }},
+		{"remove the rate", func(c *Config) { c.Service.Distribution = sim.FromQuantiles }},
+		{"Quantiles: at least one", func(c *Config) { c.Service = sim.Service{Distribution: sim.FromQuantiles} }},
 		{
 			"the last share is 0.5", func(c *Config) {
-				c.Service = Service{Distribution: FromQuantiles, Quantiles: []Quantile{{.5, 9}}}
+				c.Service = sim.Service{Distribution: sim.FromQuantiles, Quantiles: []sim.Quantile{{Share: .5, Time: 9}}}
 			},
 		},
 		{"above the previous share, 0.5", func(c *Config) {
-			c.Service = Service{Distribution: FromQuantiles, Quantiles: []Quantile{{.5, 9}, {.5, 10}, {1, 20}}}
+			c.Service = sim.Service{Distribution: sim.FromQuantiles, Quantiles: []sim.Quantile{{Share: .5, Time: 9}, {Share: .5, Time: 10}, {Share: 1, Time: 20}}}
 		}},
 		{"Quantiles[1].Time: 8 ns", func(c *Config) {
-			c.Service = Service{Distribution: FromQuantiles, Quantiles: []Quantile{{.5, 9}, {1, 8}}}
+			c.Service = sim.Service{Distribution: sim.FromQuantiles, Quantiles: []sim.Quantile{{Share: .5, Time: 9}, {Share: 1, Time: 8}}}
 		}},
 		{
-			"at least 1 ns", func(c *Config) { c.Service = Service{Distribution: FromQuantiles, Quantiles: []Quantile{{1, 0}}} },
+			"at least 1 ns", func(c *Config) {
+				c.Service = sim.Service{Distribution: sim.FromQuantiles, Quantiles: []sim.Quantile{{Share: 1, Time: 0}}}
+			},
 		},
 		{"no consumer is left", func(c *Config) {
-			c.Stops = []Stop{{Member: 0, From: 1, Rebalance: true}, {Member: 1, From: 1, Rebalance: true}}
+			c.Stops = []sim.Stop{{Member: 0, From: 1, Rebalance: true}, {Member: 1, From: 1, Rebalance: true}}
 		}},
 		{"returned 1 owners", func(c *Config) {
 			c.Assignor = func(partition.Layout, int, []bool) []int32 { return []int32{0} }
@@ -88,9 +91,9 @@ func TestConfigErrors(t *testing.T) {
 }
 
 func TestTimeOverflow(t *testing.T) {
-	s, err := New(Config{Layout: partition.Layout{{Partitions: 1}}, Members: 1, Service: Service{Rate: 1e-4, Distribution: Constant},
+	s, err := New(Config{Layout: partition.Layout{{Partitions: 1}}, Members: 1, Service: sim.Service{Rate: 1e-4, Distribution: sim.Constant},
 		Duration: 1000,
-		Speeds:   []SpeedChange{{Factor: 1e-6}}})
+		Speeds:   []sim.SpeedChange{{Factor: 1e-6}}})
 	if err != nil {
 		t.Fatal(err)
 	}

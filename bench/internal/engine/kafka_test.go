@@ -1,4 +1,4 @@
-package sim_test
+package engine_test
 
 import (
 	"reflect"
@@ -10,6 +10,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/keyspread/keyspread/bench/internal/collect"
+	"github.com/keyspread/keyspread/bench/internal/engine"
 	"github.com/keyspread/keyspread/bench/sim"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/tenancy/fairqueue"
@@ -30,8 +31,8 @@ func instant() *sim.Kafka {
 }
 
 // kafkaConfig returns a group whose members need 10 ms per record.
-func kafkaConfig(partitions, members int) sim.Config {
-	return sim.Config{
+func kafkaConfig(partitions, members int) engine.Config {
+	return engine.Config{
 		Layout: partition.Layout{{Partitions: partitions}}, Members: members, Kafka: instant(),
 		Service: sim.Service{Rate: 100, Distribution: sim.Constant}, Duration: 100_000 * milli,
 	}
@@ -50,19 +51,19 @@ func every(step, from, to int64, slot int32) (records []sent) {
 	return records
 }
 
-// runKafka returns each record's completion time in ms, or sim.Lost.
-func runKafka(t *testing.T, c sim.Config, records []sent) (done []int64, stats sim.KafkaStats) {
+// runKafka returns each record's completion time in ms, or engine.Lost.
+func runKafka(t *testing.T, c engine.Config, records []sent) (done []int64, stats engine.KafkaStats) {
 	t.Helper()
 	got := &recorder{}
-	s, err := sim.New(c, got)
+	s, err := engine.New(c, got)
 	assert.NilError(t, err)
 	for _, r := range records {
 		s.Push(&partition.Batch{Time: []int64{r.ms * milli}, Key: []int32{r.key}}, []int32{r.slot})
 	}
 	assert.NilError(t, s.Finish())
 	for i, ns := range got.done {
-		if done = append(done, (ns+milli/2)/milli); got.begun[i] == sim.Lost {
-			done[i] = sim.Lost
+		if done = append(done, (ns+milli/2)/milli); got.begun[i] == engine.Lost {
+			done[i] = engine.Lost
 		}
 	}
 	return done, *s.KafkaStats()
@@ -138,12 +139,12 @@ func TestCrash(t *testing.T) {
 	c := kafkaConfig(2, 2)
 	records := every(100, 50, 20_000, 1)
 	_, stats := runKafka(t, c, records)
-	assert.Equal(t, stats, sim.KafkaStats{CommittedLagMax: 50})
+	assert.Equal(t, stats, engine.KafkaStats{CommittedLagMax: 50})
 
 	// The session expires at 7.5 s + 45 s. The other member has a heartbeat at the same time.
 	c.Stops = []sim.Stop{{Member: 1, From: 10_000 * milli, Rebalance: true, SessionTimeout: 45_000 * milli}}
 	done, stats := runKafka(t, c, records)
-	assert.Equal(t, stats, sim.KafkaStats{CommittedLagMax: 200 - 75, Duplicates: 25})
+	assert.Equal(t, stats, engine.KafkaStats{CommittedLagMax: 200 - 75, Duplicates: 25})
 	assert.Equal(t, done[100], int64(52_500+20+26*10))
 
 	// After a quick restart, the healthy member also waits for the old session.
@@ -166,7 +167,7 @@ func TestLossOnNewPartitions(t *testing.T) {
 	records := every(100, 1050, 20_000, 1)
 	done, stats := runKafka(t, c, records)
 	assert.Equal(t, stats.Lost, int64(100))
-	assert.DeepEqual(t, done[99:101], []int64{sim.Lost, 11_060})
+	assert.DeepEqual(t, done[99:101], []int64{engine.Lost, 11_060})
 
 	c.Kafka.Protocol = sim.ServerSide // The worst case is one heartbeat of 3 s.
 	_, stats = runKafka(t, c, records)
@@ -215,7 +216,7 @@ func TestEviction(t *testing.T) {
 
 	c.Kafka.MaxPollRecords = 300
 	done, stats := runKafka(t, c, records)
-	assert.Equal(t, stats, sim.KafkaStats{CommittedLagMax: 1000})
+	assert.Equal(t, stats, engine.KafkaStats{CommittedLagMax: 1000})
 	assert.Equal(t, done[999], int64(10_001))
 }
 
@@ -268,8 +269,8 @@ func drawKafkaScenario(t *rapid.T) *scenario {
 }
 
 // runReporting pushes one record at a time, and makes the simulator report after each.
-func (s *scenario) runReporting(t *rapid.T, observers ...sim.Observer) *sim.Sim {
-	run, err := sim.New(s.config, observers...)
+func (s *scenario) runReporting(t *rapid.T, observers ...engine.Observer) *engine.Sim {
+	run, err := engine.New(s.config, observers...)
 	assert.NilError(t, err)
 	for i, time := range s.batch.Time {
 		one := s.batch.Part(i, i+1)
@@ -285,7 +286,7 @@ func (s *scenario) runReporting(t *rapid.T, observers ...sim.Observer) *sim.Sim 
 func TestKafkaModelIsDeterministic(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		s := drawKafkaScenario(t)
-		observe := func(run func(...sim.Observer) *sim.Sim) []any {
+		observe := func(run func(...engine.Observer) *engine.Sim) []any {
 			got, latency := &recorder{}, collect.NewLatency(0)
 			lag := collect.NewLag(s.last.Slots(), 1000*milli, s.config.Duration)
 			if k := s.config.Kafka; k.Share || k.Concurrency > 0 || s.config.Fair != nil {
@@ -298,8 +299,8 @@ func TestKafkaModelIsDeterministic(t *testing.T) {
 				order.Reordered(), order.Held(), order.DelayMean(),
 			}
 		}
-		once := observe(func(o ...sim.Observer) *sim.Sim { return s.run(t, 7, o...) })
-		often := observe(func(o ...sim.Observer) *sim.Sim { return s.runReporting(t, o...) })
+		once := observe(func(o ...engine.Observer) *engine.Sim { return s.run(t, 7, o...) })
+		often := observe(func(o ...engine.Observer) *engine.Sim { return s.runReporting(t, o...) })
 		for i := range once {
 			if !reflect.DeepEqual(once[i], often[i]) {
 				t.Fatalf("result %d differs:\n%+v\n%+v\n%+v\n%+v", i, once[i], often[i], s.config, *s.config.Kafka)
@@ -318,7 +319,7 @@ func TestKafkaModelGuarantees(t *testing.T) {
 
 		lost, last := int64(0), map[[2]int32]int64{}
 		for i, done := range got.done {
-			if got.begun[i] == sim.Lost {
+			if got.begun[i] == engine.Lost {
 				lost++
 				continue
 			}
@@ -346,7 +347,7 @@ func TestKafkaModelGuarantees(t *testing.T) {
 				for j := i + 1; j < len(got.done) && time < r.At && r.Migration != sim.AtOnce && !stats.Livelock; j++ {
 					entity := s.batch.Entities()[i]
 					waits := r.Migration == sim.DrainFirst || entity >= 0 && entity == s.batch.Entities()[j]
-					if waits && s.batch.Time[j] >= r.At && got.begun[j] != sim.Lost {
+					if waits && s.batch.Time[j] >= r.At && got.begun[j] != engine.Lost {
 						assert.Assert(t, got.done[j] > got.done[i], "record %d does not wait for %d", j, i)
 					}
 				}
@@ -359,7 +360,7 @@ func TestKafkaModelGuarantees(t *testing.T) {
 func TestKafkaModelMemory(t *testing.T) {
 	c := kafkaConfig(8, 4)
 	c.Service.Rate, c.Duration = 5000, 1_000_000*milli
-	s, err := sim.New(c, collect.NewLatency(0), collect.NewOrder(1000, 8, nil))
+	s, err := engine.New(c, collect.NewLatency(0), collect.NewOrder(1000, 8, nil))
 	assert.NilError(t, err)
 	b, slots := partition.Batch{Time: make([]int64, 1000), Key: make([]int32, 1000)}, make([]int32, 1000)
 	var heap []uint64

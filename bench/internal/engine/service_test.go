@@ -1,4 +1,4 @@
-package sim
+package engine
 
 import (
 	"math"
@@ -8,6 +8,7 @@ import (
 	"gonum.org/v1/gonum/floats/scalar"
 	"gonum.org/v1/gonum/stat"
 
+	"github.com/keyspread/keyspread/bench/sim"
 	"github.com/keyspread/keyspread/partition"
 )
 
@@ -46,7 +47,7 @@ func TestExponential(t *testing.T) {
 func TestServiceTimes(t *testing.T) {
 	const n = 200_000
 	limit := 2.69 / math.Sqrt(n)
-	quantiles := []Quantile{{0.1, 1000}, {0.5, 20_000}, {0.9, 100_000}, {1, 1_000_000}}
+	quantiles := []sim.Quantile{{Share: 0.1, Time: 1000}, {Share: 0.5, Time: 20_000}, {Share: 0.9, Time: 100_000}, {Share: 1, Time: 1_000_000}}
 	piecewise := func(x float64) float64 {
 		share, time := 0.0, 0.0
 		for _, q := range quantiles {
@@ -59,24 +60,24 @@ func TestServiceTimes(t *testing.T) {
 	}
 	for _, row := range []struct {
 		name    string
-		service Service
+		service sim.Service
 		bytes   int32
 		cdf     func(x float64) float64
 	}{
 		{
-			"exponential", Service{Rate: 1000, Distribution: Exponential}, 0,
+			"exponential", sim.Service{Rate: 1000, Distribution: sim.Exponential}, 0,
 			func(x float64) float64 { return 1 - math.Exp(-x/1e6) },
 		},
 		{
-			"exponential by bytes", Service{Rate: 1e6, PerByte: true, Distribution: Exponential}, 250,
+			"exponential by bytes", sim.Service{Rate: 1e6, PerByte: true, Distribution: sim.Exponential}, 250,
 			func(x float64) float64 { return 1 - math.Exp(-x/2.5e5) },
 		},
-		{"quantiles", Service{Distribution: FromQuantiles, Quantiles: quantiles}, 0, piecewise},
+		{"quantiles", sim.Service{Distribution: sim.FromQuantiles, Quantiles: quantiles}, 0, piecewise},
 		{
-			"slowest exponential", Service{Rate: 1e-4, Distribution: Exponential}, 0,
+			"slowest exponential", sim.Service{Rate: 1e-4, Distribution: sim.Exponential}, 0,
 			func(x float64) float64 { return 1 - math.Exp(-x/1e13) },
 		},
-		{"slowest exponential by bytes", Service{Rate: 1000, PerByte: true, Distribution: Exponential}, math.MaxInt32,
+		{"slowest exponential by bytes", sim.Service{Rate: 1000, PerByte: true, Distribution: sim.Exponential}, math.MaxInt32,
 			func(x float64) float64 {
 				return 1 - math.Exp(-x/1e6/math.MaxInt32)
 			}},
@@ -109,31 +110,31 @@ func TestServiceTimes(t *testing.T) {
 			t.Errorf("%s: the test does not detect a 3%% error", row.name)
 		}
 	}
-	if times := newTestTimes(Service{Rate: 3e6, PerByte: true, Distribution: Constant}, []int32{0, 1, 3, 3000}); !slices.Equal(times,
+	if times := newTestTimes(sim.Service{Rate: 3e6, PerByte: true, Distribution: sim.Constant}, []int32{0, 1, 3, 3000}); !slices.Equal(times,
 		[]int64{1, 333, 1000, 1_000_000}) {
 		t.Errorf("constant times by bytes: %v", times)
 	}
-	if times := newTestTimes(Service{Rate: 6000, Distribution: Constant}, []int32{0, 9}); !slices.Equal(times, []int64{166_667, 166_667}) {
+	if times := newTestTimes(sim.Service{Rate: 6000, Distribution: sim.Constant}, []int32{0, 9}); !slices.Equal(times, []int64{166_667, 166_667}) {
 		t.Errorf("constant times: %v", times)
 	}
-	if times := newTestTimes(Service{Rate: 1000, PerByte: true, Distribution: Constant}, []int32{math.MaxInt32}); !slices.Equal(times,
+	if times := newTestTimes(sim.Service{Rate: 1000, PerByte: true, Distribution: sim.Constant}, []int32{math.MaxInt32}); !slices.Equal(times,
 		[]int64{math.MaxInt32 * 1_000_000}) {
 		t.Errorf("the largest record at the slowest rate: %v", times)
 	}
-	hour := []Quantile{{0.5, 3600 * second}, {1, 3600 * second}}
-	if times := newTestTimes(Service{Distribution: FromQuantiles, Quantiles: hour},
+	hour := []sim.Quantile{{Share: 0.5, Time: 3600 * second}, {Share: 1, Time: 3600 * second}}
+	if times := newTestTimes(sim.Service{Distribution: sim.FromQuantiles, Quantiles: hour},
 		make([]int32, 1000)); slices.Max(times) != 3600*second {
 		t.Errorf("longest service time is %d ns, want one hour", slices.Max(times))
 	}
 }
 
-func newTestTimes(s Service, bytes []int32) []int64 {
+func newTestTimes(s sim.Service, bytes []int32) []int64 {
 	c := newServiceSampler(s, 1)
 	return c.times(&partition.Batch{Time: make([]int64, len(bytes)), Bytes: bytes})
 }
 
 func TestServiceTimesIgnoreBatching(t *testing.T) {
-	c := newServiceSampler(Service{Rate: 1000, Distribution: Exponential}, 7)
+	c := newServiceSampler(sim.Service{Rate: 1000, Distribution: sim.Exponential}, 7)
 	whole := partition.Batch{Slice: 3, Time: make([]int64, 100), Key: make([]int32, 100)}
 	want := slices.Clone(c.times(&whole))
 	for from := 0; from < 100; from += 9 {
@@ -150,12 +151,12 @@ func TestServiceTimesIgnoreBatching(t *testing.T) {
 }
 
 func TestServiceP99(t *testing.T) {
-	for want, s := range map[float64]Service{
+	for want, s := range map[float64]sim.Service{
 		4_605_170: {Rate: 1000}, // The default is exponential, and ln(100) is 4.60517.
-		1_000_000: {Rate: 1000, Distribution: Constant},
-		1900:      {Distribution: FromQuantiles, Quantiles: []Quantile{{0.9, 1000}, {1, 2000}}},
+		1_000_000: {Rate: 1000, Distribution: sim.Constant},
+		1900:      {Distribution: sim.FromQuantiles, Quantiles: []sim.Quantile{{Share: 0.9, Time: 1000}, {Share: 1, Time: 2000}}},
 	} {
-		if got := math.Round(s.P99()); got != want {
+		if got := math.Round(ServiceP99(s)); got != want {
 			t.Errorf("%v: got %g ns, want %g", s.Distribution, got, want)
 		}
 	}

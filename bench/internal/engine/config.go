@@ -1,4 +1,4 @@
-package sim
+package engine
 
 import (
 	"cmp"
@@ -6,6 +6,7 @@ import (
 	"math"
 
 	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/bench/sim"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/tenancy/fairqueue"
 )
@@ -13,13 +14,13 @@ import (
 // A Config describes the topics and their consumers. Times are in nanoseconds since the start of
 // the run.
 type Config struct {
-	Layout   partition.Layout // initial topics; Layout[0].Consumers is ignored
-	Members  int              // consumers in the main group, which reads every topic without a dedicated group
-	Assignor Assignor         // nil means [RoundRobin]
-	Service  Service          // processing time of a record on one thread
-	Speeds   []SpeedChange    // members that slow down or speed up
-	Stops    []Stop           // members that pause, crash or leave
-	Resizes  []Resize         // in time order
+	Layout   partition.Layout  // initial topics; Layout[0].Consumers is ignored
+	Members  int               // consumers in the main group, which reads every topic without a dedicated group
+	Assignor Assignor          // nil means [RoundRobin]
+	Service  sim.Service       // processing time of a record on one thread
+	Speeds   []sim.SpeedChange // members that slow down or speed up
+	Stops    []sim.Stop        // members that pause, crash or leave
+	Resizes  []sim.Resize      // in time order
 
 	// ParallelPartitions gives each partition a thread of its own. Otherwise one thread reads all partitions of a
 	// consumer.
@@ -33,7 +34,7 @@ type Config struct {
 	Quota *ConsumerQuota
 
 	// Kafka selects the Kafka client model. If it is nil, each consumer thread is an ideal FIFO queue.
-	Kafka *Kafka
+	Kafka *sim.Kafka
 
 	// Window is the period in ns over which [ServerLoad.Utilisation] is averaged. It is rounded up to whole seconds,
 	// and 0 means [DefaultWindow]. Records that arrive during the first Warmup ns do not count.
@@ -47,38 +48,6 @@ type Config struct {
 // group. Members are numbered from 0: the main group first, then each topic's own group. An owner
 // must be present and belong to the group that reads the topic.
 type Assignor func(layout partition.Layout, members int, present []bool) []int32
-
-// A SpeedChange sets a member's processing speed until its next SpeedChange.
-type SpeedChange struct {
-	Member int     // counted from 0, as for an [Assignor]
-	At     int64   // ns since the start of the run
-	Factor float64 // multiple of the normal speed, from 0.000001 to 1000, rounded to six decimals
-}
-
-// A Stop pauses a member of the consumer group, even in the middle of a record.
-//
-// With Rebalance, the member's partitions are reassigned after SessionTimeout, and the new owner
-// restarts the interrupted record. The group rebalances again when the member returns. In the Kafka
-// model, the member crashes, and the new owner starts at the committed offset. If SessionTimeout is
-// 0, the member shuts down cleanly instead.
-type Stop struct {
-	Member         int   // counted from 0, as for an [Assignor]
-	From, To       int64 // To is 0 if the member never returns, which requires Rebalance
-	Rebalance      bool  // other members take over the partitions, which otherwise wait
-	SessionTimeout int64 // a stop no longer than this causes no rebalance, except with Restart
-
-	// Restart makes the member return with a new member ID. The rebalance that it starts cannot end
-	// before its old session has expired.
-	Restart bool
-}
-
-// A Resize adds partitions. Layout must have the same topics as before, none with fewer
-// partitions. Existing records stay in their partitions.
-type Resize struct {
-	At        int64            // must be positive
-	Layout    partition.Layout // all topics, with their new partition counts
-	Migration Migration        // how clients switch to the new layout
-}
 
 func configErrorf(field, problem string, values ...any) error {
 	return finding.Invalid(field, "", problem, values...)
@@ -108,7 +77,7 @@ func (c *Config) check() error {
 	if err := c.checkLayouts(); err != nil {
 		return err
 	}
-	return cmp.Or(c.Service.check(), c.checkKafka(), c.checkChanges())
+	return cmp.Or(checkService(c.Service), c.checkKafka(), c.checkChanges())
 }
 
 // checkLayouts checks the topics and their resizes.
@@ -133,7 +102,7 @@ func (c *Config) checkLayouts() error {
 		if g.At <= at {
 			return configErrorf(field+".At", "%d ns must be after %d", g.At, at)
 		}
-		if g.Migration < AtOnce || g.Migration > NewTopic {
+		if g.Migration < sim.AtOnce || g.Migration > sim.NewTopic {
 			return configErrorf(field+".Migration", "%d is unknown", int(g.Migration))
 		}
 		if len(g.Layout) != len(before) {

@@ -1,4 +1,4 @@
-package sim_test
+package engine_test
 
 import (
 	"cmp"
@@ -6,6 +6,7 @@ import (
 	"math"
 	"slices"
 
+	"github.com/keyspread/keyspread/bench/internal/engine"
 	"github.com/keyspread/keyspread/bench/sim"
 	"github.com/keyspread/keyspread/partition"
 )
@@ -23,7 +24,7 @@ type record struct {
 // reference is an independent discrete-event implementation of the model, with an event heap and a
 // queue per partition.
 type reference struct {
-	config  sim.Config
+	config  engine.Config
 	last    partition.Layout
 	records []*record
 	events  events
@@ -76,7 +77,7 @@ func (e *events) Pop() any {
 }
 
 // runReference fills in the start and completion times of records.
-func runReference(c sim.Config, last partition.Layout, records []*record) {
+func runReference(c engine.Config, last partition.Layout, records []*record) {
 	r := &reference{config: c, last: last, records: records, queues: make([][]*record, last.Slots())}
 	r.members = c.Members
 	for _, t := range c.Layout[1:] {
@@ -203,8 +204,8 @@ func (r *reference) leave(member int, now int64) {
 	}
 }
 
-func (r *reference) assign(layout partition.Layout, owners sim.Assignor) {
-	owned := sim.RoundRobin(layout, r.config.Members, r.present)
+func (r *reference) assign(layout partition.Layout, owners engine.Assignor) {
+	owned := engine.RoundRobin(layout, r.config.Members, r.present)
 	if owners != nil {
 		owned = owners(layout, r.config.Members, r.present)
 	}

@@ -1,6 +1,10 @@
-package sim
+package engine
 
-import "slices"
+import (
+	"slices"
+
+	"github.com/keyspread/keyspread/bench/sim"
+)
 
 // This file is the state machine of a rebalance; see [group] and [step]. The coordinator acts in step, and a member
 // in takePart.
@@ -22,7 +26,7 @@ func (k *kafkaModel) rebalance(g *group, t int64) {
 		// The previous round is void for a member that has not received its assignment.
 		m.outdated = m.step == joined || m.step == syncing && !g.assigned
 	}
-	if k.Protocol == ServerSide { // The coordinator does not wait for anybody.
+	if k.Protocol == sim.ServerSide { // The coordinator does not wait for anybody.
 		k.assign(g, t)
 	} else {
 		g.joining = true
@@ -40,7 +44,7 @@ func (k *kafkaModel) step(g *group) {
 			// A crashed member does nothing, but the group still waits for it until its session expires.
 			continue
 		}
-		if k.Protocol == ServerSide && m.inGroup() && m.noticeAt <= k.now {
+		if k.Protocol == sim.ServerSide && m.inGroup() && m.noticeAt <= k.now {
 			k.answerHeartbeat(m)
 		}
 		if m.polling { // A member that is waiting for records reacts at once.
@@ -105,7 +109,7 @@ func (k *kafkaModel) takePart(m *member) {
 	if m.step == syncing && g.assigned && !m.outdated {
 		k.finishSync(m)
 	}
-	if k.Protocol != ServerSide {
+	if k.Protocol != sim.ServerSide {
 		k.sendNextRequest(m)
 	}
 }
@@ -115,7 +119,7 @@ func (k *kafkaModel) rejoin(m *member) {
 	k.rebalance(m.group, m.now)
 	// A classic member knows of the rebalance that it started. With KIP-848, the assignment is computed in the
 	// background and comes with a later heartbeat.
-	if k.Protocol != ServerSide {
+	if k.Protocol != sim.ServerSide {
 		m.noticeAt = m.now
 	}
 }
@@ -127,10 +131,10 @@ func (k *kafkaModel) finishSync(m *member) {
 	// With the cooperative protocol, auto-commit does not commit the partitions that it revokes, so their new owners
 	// repeat what was processed since JoinGroup. An application that commits by itself, as one with worker threads
 	// must, is assumed to commit in onPartitionsRevoked.
-	commit := k.Protocol != Cooperative || k.CommitInterval == 0 || m.pools != nil
+	commit := k.Protocol != sim.Cooperative || k.CommitInterval == 0 || m.pools != nil
 	revoked := k.apply(m, m.granted, commit)
 	m.step = working
-	if k.Protocol == ServerSide {
+	if k.Protocol == sim.ServerSide {
 		return
 	}
 	// The end of a classic round restarts the member's timers.
@@ -184,7 +188,7 @@ func (k *kafkaModel) sendNextRequest(m *member) {
 // This is ConsumerCoordinator.onJoinPrepare, where the two classic protocols part. An eager member stops reading, so
 // the whole group is idle until its slowest member joins. A cooperative member keeps its partitions (KIP-429).
 func (k *kafkaModel) prepareToJoin(m *member) {
-	if k.Protocol == Eager { // It commits, gives up all partitions and waits.
+	if k.Protocol == sim.Eager { // It commits, gives up all partitions and waits.
 		k.apply(m, nil, true)
 		m.step = joined
 		return
@@ -221,9 +225,9 @@ func (k *kafkaModel) nextMove(m *member) int64 {
 	switch {
 	case m.step == outside || m.killedAt <= k.now:
 		return Unknown
-	case k.Protocol == ServerSide && m.step == working && !m.leaving: // It needs a heartbeat.
+	case k.Protocol == sim.ServerSide && m.step == working && !m.leaving: // It needs a heartbeat.
 		return m.noticeAt
-	case k.Protocol == ServerSide && m.step == syncing: // It needs a poll, but a heartbeat may change the assignment.
+	case k.Protocol == sim.ServerSide && m.step == syncing: // It needs a poll, but a heartbeat may change the assignment.
 		return min(m.noticeAt, m.now)
 	case m.needsOnlyPoll():
 		return m.now

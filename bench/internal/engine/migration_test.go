@@ -1,4 +1,4 @@
-package sim_test
+package engine_test
 
 import (
 	"slices"
@@ -7,6 +7,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/keyspread/keyspread/bench/internal/collect"
+	"github.com/keyspread/keyspread/bench/internal/engine"
 	"github.com/keyspread/keyspread/bench/sim"
 	"github.com/keyspread/keyspread/partition"
 )
@@ -25,7 +26,7 @@ func TestMigrations(t *testing.T) {
 	} {
 		t.Run(c.migration.String(), func(t *testing.T) {
 			got, change := &recorder{}, collect.NewMigrationStats(150)
-			s, err := sim.New(sim.Config{
+			s, err := engine.New(engine.Config{
 				Layout: partition.Layout{{Partitions: 1}}, Members: 2, ParallelPartitions: true,
 				Service: sim.Service{Rate: 1e7, Distribution: sim.Constant}, Duration: 1000,
 				Resizes: []sim.Resize{{At: 150, Layout: partition.Layout{{Partitions: 2}}, Migration: c.migration}},

@@ -1,4 +1,4 @@
-package sim_test
+package engine_test
 
 import (
 	"fmt"
@@ -10,6 +10,7 @@ import (
 	"gotest.tools/v3/assert"
 
 	"github.com/keyspread/keyspread/bench/internal/collect"
+	"github.com/keyspread/keyspread/bench/internal/engine"
 	"github.com/keyspread/keyspread/bench/sim"
 	"github.com/keyspread/keyspread/bench/testsize"
 	"github.com/keyspread/keyspread/partition"
@@ -59,11 +60,11 @@ func runQueue(t *testing.T, service sim.Service, rho float64, records int) laten
 	t.Helper()
 	all := newLatencies(warmup)
 	for seed := range uint64(replications) {
-		config := sim.Config{
+		config := engine.Config{
 			Layout: partition.Layout{{Partitions: 1}}, Members: 1, Service: service,
 			Seed: seed, Duration: 1 << 50,
 		}
-		s, err := sim.New(config, all)
+		s, err := engine.New(config, all)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -167,11 +168,11 @@ func runParallel(
 	for seed := range uint64(replications) {
 		order := collect.NewOrder(1, servers, nil)
 		total := collect.NewLatency(0)
-		config := sim.Config{
+		config := engine.Config{
 			Layout: partition.Layout{{Partitions: servers}}, Members: 1, ParallelPartitions: true,
 			Service: sim.Service{Rate: 1e9 / unit, Distribution: sim.Exponential}, Seed: seed, Duration: 1 << 50,
 		}
-		s, err := sim.New(config, order, total, r)
+		s, err := engine.New(config, order, total, r)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -245,7 +246,7 @@ func TestUnlimitedHandlers(t *testing.T) {
 func TestLagArithmetic(t *testing.T) {
 	const second = 1_000_000_000
 	lag, latency := collect.NewLag(1, second, 1100*second), collect.NewLatency(0)
-	s, err := sim.New(sim.Config{
+	s, err := engine.New(engine.Config{
 		Layout: partition.Layout{{Partitions: 1}}, Members: 1, Service: sim.Service{Rate: 1000, Distribution: sim.Constant}, Duration: 1100 * second,
 	}, lag, latency)
 	if err != nil {

@@ -1,9 +1,11 @@
-package sim
+package engine
 
 import (
 	"cmp"
 	"math"
 	"slices"
+
+	"github.com/keyspread/keyspread/bench/sim"
 )
 
 // This file has the coordinator's side of a consumer group: who is a member, when ticks happen, and how partitions
@@ -119,8 +121,8 @@ func (k *kafkaModel) addGroup(first, count int) *group {
 func (k *kafkaModel) addedAtOnce(topic, n int) bool {
 	c := &k.sim.config
 	// The other migrations restart the clients, and the model assumes that such a planned step loses nothing.
-	resize := slices.IndexFunc(c.Resizes, func(r Resize) bool { return n < r.Layout[topic].Partitions })
-	return n >= c.Layout[topic].Partitions && c.Resizes[resize].Migration == AtOnce
+	resize := slices.IndexFunc(c.Resizes, func(r sim.Resize) bool { return n < r.Layout[topic].Partitions })
+	return n >= c.Layout[topic].Partitions && c.Resizes[resize].Migration == sim.AtOnce
 }
 
 // scheduleChanges turns the changes in the configuration into events.
@@ -148,7 +150,7 @@ func (k *kafkaModel) noticeResize(i int) {
 	for _, g := range k.groups {
 		g.resizes = max(g.resizes, i+1)
 		switch {
-		case k.Protocol == ServerSide: // The coordinator sees the partitions itself.
+		case k.Protocol == sim.ServerSide: // The coordinator sees the partitions itself.
 			k.rebalance(g, k.now)
 		case slices.ContainsFunc(g.logs, unassigned): // The leader asks for a rebalance in its next poll.
 			g.stale = true
@@ -158,8 +160,8 @@ func (k *kafkaModel) noticeResize(i int) {
 }
 
 // scheduleStop schedules how a member leaves and returns. A pause within the session timeout goes unnoticed.
-func (k *kafkaModel) scheduleStop(stop Stop) {
-	_, back, away := stop.absence()
+func (k *kafkaModel) scheduleStop(stop sim.Stop) {
+	_, back, away := absence(stop)
 	if !away {
 		return
 	}

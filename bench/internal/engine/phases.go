@@ -1,9 +1,10 @@
-package sim
+package engine
 
 import (
 	"math"
 	"slices"
 
+	"github.com/keyspread/keyspread/bench/sim"
 	"github.com/keyspread/keyspread/partition"
 )
 
@@ -56,7 +57,7 @@ func (c *Config) phaseStarts() []int64 {
 		times = append(times, g.At)
 	}
 	for _, s := range c.Stops {
-		if leave, back, away := s.absence(); away {
+		if leave, back, away := absence(s); away {
 			times = append(times, leave)
 			if back != math.MaxInt64 {
 				times = append(times, back)
@@ -68,17 +69,11 @@ func (c *Config) phaseStarts() []int64 {
 	return slices.Compact(times)
 }
 
-// LeavesGroup reports whether the stop causes a rebalance. Otherwise it only pauses the member.
-func (s Stop) LeavesGroup() bool {
-	_, _, away := s.absence()
-	return away
-}
-
 // absence returns the period in which a stopped member is out of the group.
 //
 // The coordinator cannot tell a stopped member from a slow network, so it keeps the member until the session timeout. A
 // member that is back by then never leaves, and away is false. back is math.MaxInt64 if it never returns.
-func (s Stop) absence() (leave, back int64, away bool) {
+func absence(s sim.Stop) (leave, back int64, away bool) {
 	leave = s.From + s.SessionTimeout
 	back = s.To
 	if back == 0 {
@@ -87,15 +82,15 @@ func (s Stop) absence() (leave, back int64, away bool) {
 		// One ns of absence is enough to make the old member leave before the new one joins.
 		back = max(back, leave+1)
 	}
-	return leave, back, s.Rebalance && leave < back
+	return leave, back, s.LeavesGroup()
 }
 
 // presentAt reports whether a member is in its group at time t.
 //
 // That is the coordinator's view: a crashed member is present, and keeps its partitions, until its session expires.
 func (c *Config) presentAt(member int, t int64) bool {
-	return !slices.ContainsFunc(c.Stops, func(s Stop) bool {
-		leave, back, away := s.absence()
+	return !slices.ContainsFunc(c.Stops, func(s sim.Stop) bool {
+		leave, back, away := absence(s)
 		return s.Member == member && away && leave <= t && t < back
 	})
 }
@@ -204,7 +199,7 @@ func (c *Config) firstUse(topic, n int) int64 {
 	if n < c.Layout[topic].Partitions {
 		return 0
 	}
-	return c.ProducersSee(slices.IndexFunc(c.Resizes, func(r Resize) bool { return n < r.Layout[topic].Partitions }))
+	return c.ProducersSee(slices.IndexFunc(c.Resizes, func(r sim.Resize) bool { return n < r.Layout[topic].Partitions }))
 }
 
 // totalMembers returns the size of all groups together, given the size of the main group.

@@ -1,4 +1,4 @@
-package sim_test
+package engine_test
 
 import (
 	"runtime"
@@ -8,6 +8,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/keyspread/keyspread/bench/internal/collect"
+	"github.com/keyspread/keyspread/bench/internal/engine"
 	"github.com/keyspread/keyspread/bench/sim"
 	"github.com/keyspread/keyspread/partition"
 )
@@ -77,7 +78,7 @@ func TestPartitionsKeepTheirOrder(t *testing.T) {
 		}
 		last := make([]int64, s.last.Slots())
 		for i, slot := range got.slots {
-			if got.begun[i] < max(s.batch.Time[i], last[slot]) || got.done[i] <= got.begun[i] || got.done[i] == sim.Unknown {
+			if got.begun[i] < max(s.batch.Time[i], last[slot]) || got.done[i] <= got.begun[i] || got.done[i] == engine.Unknown {
 				t.Fatalf("record %d on slot %d arrives at %d and runs from %d to %d; its predecessor ends at %d",
 					i, slot, s.batch.Time[i], got.begun[i], got.done[i], last[slot])
 			}
@@ -100,7 +101,7 @@ func TestServersDoNotIdle(t *testing.T) {
 		got := &recorder{}
 		run := s.run(t, 5, got)
 		present := slices.Repeat([]bool{true}, 10)
-		owners := sim.RoundRobin(c.Layout, c.Members, present)
+		owners := engine.RoundRobin(c.Layout, c.Members, present)
 		if c.Assignor != nil {
 			owners = c.Assignor(c.Layout, c.Members, present)
 		}
@@ -153,7 +154,7 @@ func TestFasterIsNeverLater(t *testing.T) {
 // Pending records stay in their partition, even if its owner changes.
 func TestResize(t *testing.T) {
 	got := &recorder{}
-	s, err := sim.New(sim.Config{
+	s, err := engine.New(engine.Config{
 		Layout: partition.Layout{{Partitions: 1}, {Name: "hot", Partitions: 1}}, Members: 3,
 		Service: sim.Service{Rate: 1e7, Distribution: sim.Constant}, Duration: 1000,
 		Resizes: []sim.Resize{{At: 150, Layout: partition.Layout{{Partitions: 2}, {Name: "hot", Partitions: 1}}}},
@@ -176,7 +177,7 @@ func TestResize(t *testing.T) {
 	if want := []int64{100, 200, 100, 249, 300, 349, 349}; !slices.Equal(got.done, want) {
 		t.Errorf("done %v, want %v", got.done, want)
 	}
-	if want := []int64{0, 150, 0}; !slices.Equal((&sim.Config{
+	if want := []int64{0, 150, 0}; !slices.Equal((&engine.Config{
 		Layout:  partition.Layout{{Partitions: 1}, {Partitions: 1}},
 		Resizes: []sim.Resize{{At: 150, Layout: partition.Layout{{Partitions: 2}, {Partitions: 1}}}},
 	}).SlotStartTimes(), want) {

@@ -1,9 +1,11 @@
-package sim
+package engine
 
 import (
 	"math"
 	"slices"
 	"sort"
+
+	"github.com/keyspread/keyspread/bench/sim"
 )
 
 // A member is a Java consumer in a poll loop: it calls poll, processes the records, and calls poll again.
@@ -62,8 +64,8 @@ func (k *kafkaModel) addMembers() {
 	for i := range k.members {
 		m := &k.members[i]
 		*m = member{id: int32(i), speeds: c.runningSpeeds(i), evictedAt: Unknown}
-		// √3 gives commits a phase that is independent of the other timers; see [Timing.phase].
-		m.commits = timer{first: k.Timing.groupTimer(commitInterval, math.Sqrt(3)).next(0), period: commitInterval}
+		// √3 gives commits a phase that is independent of the other timers; see [timerPhase].
+		m.commits = timer{first: groupTimer(k.Timing, commitInterval, math.Sqrt(3)).next(0), period: commitInterval}
 		m.heartbeats = k.newHeartbeats()
 		m.killedAt = c.nextKill(i, 0)
 		if pooled && !c.ParallelPartitions {
@@ -80,15 +82,15 @@ func (k *kafkaModel) addMembers() {
 
 // newHeartbeats returns the heartbeat timer of one member.
 func (k *kafkaModel) newHeartbeats() timer {
-	if k.Protocol != ServerSide { // A classic rebalance restarts the timers of all members together.
-		return k.Timing.groupTimer(k.Heartbeat, math.Sqrt(7))
+	if k.Protocol != sim.ServerSide { // A classic rebalance restarts the timers of all members together.
+		return groupTimer(k.Timing, k.Heartbeat, math.Sqrt(7))
 	}
 	// KIP-848 has no step that all members take together, and the logs of real consumers show staggered heartbeats.
 	heartbeats := newTimer(-k.Heartbeat, k.Heartbeat, k.random.Float64())
 	resizes := k.sim.config.Resizes
 	if len(resizes) > 0 && (k.Timing == mostLoss || k.Timing == leastLoss) {
 		// A member learns of new partitions from a heartbeat, so the extreme cases fix its distance from the resize.
-		_, phase := k.Timing.metadataPhases()
+		_, phase := metadataPhases(k.Timing)
 		// The phase is 0 or 1. A whole interval would put the previous heartbeat exactly on the resize, hence the -1.
 		noticed := resizes[0].At + int64(phase*float64(k.Heartbeat-1))
 		heartbeats.first = noticed%k.Heartbeat - k.Heartbeat
@@ -366,7 +368,7 @@ func (k *kafkaModel) commitWhileWaiting(m *member, until int64) {
 func (k *kafkaModel) commit(m *member, t int64) {
 	// Between JoinGroup and the new assignment, a classic member's commits fail with RebalanceInProgressException. A
 	// cooperative member keeps processing in that time, so its uncommitted work grows.
-	if m.step > preparing && k.Protocol != ServerSide {
+	if m.step > preparing && k.Protocol != sim.ServerSide {
 		return
 	}
 	for _, pool := range m.pools {

@@ -1,46 +1,15 @@
-package sim
+package engine
 
 import (
-	"fmt"
 	"slices"
 
+	"github.com/keyspread/keyspread/bench/sim"
 	"github.com/keyspread/keyspread/partition"
 )
 
 // Adding partitions moves keys. A key's new records can then be processed on an idle new partition, while its older
 // records still wait in the backlog of the old one. A migration prevents that by holding the new records back. The FIFO
 // model does so with a barrier, and the Kafka model with a logGate.
-
-// A Migration determines whether records sent after a [Resize] wait for older records. It does not
-// affect their placement.
-type Migration int
-
-const (
-	// AtOnce adds partitions without waiting, which can reorder the records of keys that move.
-	AtOnce Migration = iota
-
-	// DrainFirst pauses the producers until all older records have completed, which preserves
-	// order. Records buffered by a producer count as lag on their target partition.
-	DrainFirst
-
-	// NewTopic switches the producers to a new, larger topic at once. One consumer reads partition
-	// n of both topics, old records first. It blocks on a new record until all old records of the
-	// same entity have completed.
-	NewTopic
-)
-
-// String returns "at-once", "drain-first" or "new-topic".
-func (m Migration) String() string {
-	switch m {
-	case AtOnce:
-		return "at-once"
-	case DrainFirst:
-		return "drain-first"
-	case NewTopic:
-		return "new-topic"
-	}
-	return fmt.Sprintf("Migration(%d)", int(m))
-}
 
 // allEntities is the map key under which a DrainFirst barrier tracks all pending records together.
 const allEntities = 0
@@ -68,8 +37,8 @@ type backlog struct {
 // which is why it reorders.
 func (c *Config) barriers() (list []*barrier) {
 	for _, g := range c.Resizes {
-		if g.Migration != AtOnce {
-			list = append(list, &barrier{at: g.At, perEntity: g.Migration == NewTopic, backlogs: map[int32]backlog{}})
+		if g.Migration != sim.AtOnce {
+			list = append(list, &barrier{at: g.At, perEntity: g.Migration == sim.NewTopic, backlogs: map[int32]backlog{}})
 		}
 	}
 	return list
@@ -214,8 +183,8 @@ type logGate struct {
 
 // newLogGate returns the gate for a resize. It must be called before any newer record is written, because it takes
 // everything in the logs as old.
-func newLogGate(logs []partitionLog, r Resize, now int64) *logGate {
-	g := &logGate{barrier: barrier{at: r.At, perEntity: r.Migration == NewTopic}, pending: map[int32]int{}}
+func newLogGate(logs []partitionLog, r sim.Resize, now int64) *logGate {
+	g := &logGate{barrier: barrier{at: r.At, perEntity: r.Migration == sim.NewTopic}, pending: map[int32]int{}}
 	for i := range logs {
 		p := &logs[i]
 		// Records before p.reported are known to be complete. Count all others, and let update remove the finished

@@ -1,4 +1,4 @@
-package sim_test
+package engine_test
 
 import (
 	"runtime"
@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/keyspread/keyspread/bench/internal/collect"
+	"github.com/keyspread/keyspread/bench/internal/engine"
 	"github.com/keyspread/keyspread/bench/sim"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
@@ -127,7 +128,7 @@ func liveHeap() float64 {
 func startEvents(
 	b *testing.B, stream *traffic.Stream, router partition.Router, kafka *sim.Kafka,
 ) (push func() int, order *collect.Order) {
-	config := sim.Config{
+	config := engine.Config{
 		Layout: partition.Layout{{Partitions: benchPartitions}}, Members: benchPartitions,
 		Service: sim.Service{Distribution: sim.Exponential, Rate: 15_000}, // No consumer is overloaded.
 		Kafka:   kafka, Seed: 1, Duration: stream.Duration(),
@@ -137,7 +138,7 @@ func startEvents(
 	latency := collect.NewLatency(0)
 	loads := collect.NewLoads(config.Layout.Slots())
 	lag := collect.NewLag(benchPartitions, collect.LagStep(1000_000_000_000), stream.Duration())
-	s, err := sim.New(config, order, latency, loads, lag)
+	s, err := engine.New(config, order, latency, loads, lag)
 	if err != nil {
 		b.Fatal(err)
 	}
