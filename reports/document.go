@@ -145,9 +145,6 @@ const (
 	PDF Format = "pdf"
 )
 
-// CommonFormats returns the formats that every result supports.
-func CommonFormats() []Format { return []Format{Text, Markdown, HTML, CSV, JSON} }
-
 var encoders = map[Format]func(io.Writer, *Document) error{
 	Text:     encodeText,
 	Markdown: encodeMarkdown,

@@ -106,7 +106,7 @@ func saveChurnScenario(r *runner, file string, change *placement.Movement) error
 	if err != nil {
 		return exit.Usagef("--scenario: %w", err)
 	}
-	if err := reports.WriteFile(file, output.CopyFrom(strings.NewReader(text))); err != nil {
+	if err := output.WriteFile(file, output.CopyFrom(strings.NewReader(text))); err != nil {
 		return err
 	}
 	r.console.Note("to simulate this change, run: keyspread simulate " + input.ShellQuote(file) + r.readingFlags())

@@ -18,6 +18,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/exit"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/output"
 	"github.com/keyspread/keyspread/reports"
 )
 
@@ -61,7 +62,7 @@ func main() {
 		}
 		// A command that is blocked on a pipe cannot notice the cancellation.
 		time.Sleep(300 * time.Millisecond)
-		reports.RemoveUnfinished()
+		output.RemoveUnfinished()
 		fmt.Fprintln(os.Stderr, "keyspread: interrupted")
 		os.Exit(exit.Failure)
 	})

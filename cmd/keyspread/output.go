@@ -33,7 +33,7 @@ func (r *runner) emit(d *reports.Document) error {
 // outputFlags declares the output flags. Every command has text, Markdown, HTML, CSV and JSON.
 func (r *runner) outputFlags(more ...reports.Format) {
 	r.group = "Output"
-	formats := append(reports.CommonFormats(), more...)
+	formats := append([]reports.Format{reports.Text, reports.Markdown, reports.HTML, reports.CSV, reports.JSON}, more...)
 	parse := func(s string) (reports.Format, error) {
 		if s == "md" {
 			return reports.Markdown, nil

@@ -1,6 +1,6 @@
 // Package figures draws the charts of a document as SVG, PNG or PDF, with gonum/plot.
 //
-// Start with [Save], which writes a file. [Render] returns one image. The same chart always produces the same bytes.
+// Start with [Render], which returns one image. The same chart always produces the same bytes.
 package figures
 
 import (
@@ -8,10 +8,8 @@ import (
 	"errors"
 	"fmt"
 	"image/color"
-	"io"
 	"math"
 	"regexp"
-	"slices"
 	"strconv"
 	"strings"
 
@@ -88,40 +86,7 @@ func Render(chart *reports.Chart, format reports.Format) ([]byte, error) {
 	return b.Bytes(), nil
 }
 
-var (
-	pdfDate    = regexp.MustCompile(`Date \(D:[0-9]{14}\)`)
-	unsafeName = regexp.MustCompile(`[^A-Za-z0-9._-]+`)
-)
-
-// IsFormat reports whether [Render] supports a format.
-func IsFormat(f reports.Format) bool { return f == reports.SVG || f == reports.PNG || f == reports.PDF }
-
-// Save draws a chart as [Render] does, and replaces the file at path atomically.
-func Save(path string, chart *reports.Chart, format reports.Format) error {
-	image, err := Render(chart, format)
-	if err != nil {
-		return err
-	}
-	return reports.WriteFile(path, func(w io.Writer) error {
-		_, err := w.Write(image)
-		return err
-	})
-}
-
-// Names returns a safe file name without an extension for each chart. Equal names get a numeric suffix.
-func Names(charts []*reports.Chart) (names []string) {
-	for _, chart := range charts {
-		base := strings.Trim(unsafeName.ReplaceAllString(chart.Name, "-"), "-.")
-		base = base[:min(len(base), 100)]
-		name := base
-		// Some file systems ignore case.
-		for n := 2; slices.ContainsFunc(names, func(s string) bool { return strings.EqualFold(s, name) }); n++ {
-			name = fmt.Sprintf("%s-%d", base, n)
-		}
-		names = append(names, name)
-	}
-	return names
-}
+var pdfDate = regexp.MustCompile(`Date \(D:[0-9]{14}\)`)
 
 // A canvas is the free area of a figure. Titles, legends and plots take space from its top. It has no bottom.
 type canvas struct {

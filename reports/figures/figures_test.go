@@ -224,10 +224,6 @@ func TestHeatMapColours(t *testing.T) {
 	}
 }
 
-func TestNamesAreSafeAndDistinct(t *testing.T) {
-	assert.DeepEqual(t, Names([]*reports.Chart{{Name: "../a/b"}, {Name: "A b"}}), []string{"a-b", "A-b-2"})
-}
-
 // Uneven load has no colour of its own. Only the limit and the capacity decide.
 func TestColourMeansOverload(t *testing.T) {
 	values := make([]float64, 500)

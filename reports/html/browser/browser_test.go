@@ -9,7 +9,6 @@ import (
 	"encoding/xml"
 	"flag"
 	"fmt"
-	"io"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -262,7 +261,9 @@ func openTab(t *testing.T, chromium context.Context, path string, scripts bool) 
 
 func openDocument(t *testing.T, chromium context.Context, d *reports.Document) tab {
 	path := filepath.Join(t.TempDir(), "page.html")
-	assert.NilError(t, reports.WriteFile(path, func(w io.Writer) error { return html.Encode(w, d) }))
+	var markup bytes.Buffer
+	assert.NilError(t, html.Encode(&markup, d))
+	assert.NilError(t, os.WriteFile(path, markup.Bytes(), 0o644))
 	return openTab(t, chromium, path, true)
 }
 

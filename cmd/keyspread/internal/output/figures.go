@@ -3,8 +3,10 @@ package output
 import (
 	"cmp"
 	"fmt"
+	"io"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -15,7 +17,9 @@ import (
 )
 
 // IsImage reports whether the output is one chart.
-func (o *Writer) IsImage() bool { return figures.IsFormat(o.Format) }
+func (o *Writer) IsImage() bool {
+	return o.Format == reports.SVG || o.Format == reports.PNG || o.Format == reports.PDF
+}
 
 // writeImage writes the selected chart to the output file, and names the others.
 func (o *Writer) writeImage(d *reports.Document) error {
@@ -31,12 +35,12 @@ func (o *Writer) writeImage(d *reports.Document) error {
 	if len(charts) == 0 {
 		return exit.Usagef("this result has no chart; remove -o %s, or use -o result.html", o.Path)
 	}
-	names := figures.Names(charts)
+	names := FigureNames(charts)
 	i := slices.Index(names, cmp.Or(o.Chart, names[0]))
 	if i < 0 {
 		return exit.Usagef("--chart: this result has no chart %q; use one of %s", o.Chart, strings.Join(names, ", "))
 	}
-	if err := figures.Save(o.Path, charts[i], o.Format); err != nil {
+	if err := saveFigure(o.Path, charts[i], o.Format); err != nil {
 		return err
 	}
 	o.Console.Notef("wrote the chart %s to %s", names[i], o.Path)
@@ -61,11 +65,11 @@ func (o *Writer) SaveFigures(d *reports.Document, dir string, formats ...reports
 	if err != nil {
 		return fmt.Errorf("save figures: %w", err)
 	}
-	for i, name := range figures.Names(charts) {
+	for i, name := range FigureNames(charts) {
 		var paths []string
 		for _, format := range formats {
 			path := filepath.Join(dir, name+"."+string(format))
-			if err := figures.Save(path, charts[i], format); err != nil {
+			if err := saveFigure(path, charts[i], format); err != nil {
 				return err
 			}
 			paths = append(paths, path)
@@ -93,4 +97,33 @@ func relativePath(file, target string) (string, error) {
 		target = relative
 	}
 	return filepath.ToSlash(target), err
+}
+
+// saveFigure draws a chart as [figures.Render] does, and replaces the file at path atomically.
+func saveFigure(path string, chart *reports.Chart, format reports.Format) error {
+	image, err := figures.Render(chart, format)
+	if err != nil {
+		return err
+	}
+	return WriteFile(path, func(w io.Writer) error {
+		_, err := w.Write(image)
+		return err
+	})
+}
+
+var unsafeName = regexp.MustCompile(`[^A-Za-z0-9._-]+`)
+
+// FigureNames returns a safe file name without an extension for each chart. Equal names get a numeric suffix.
+func FigureNames(charts []*reports.Chart) (names []string) {
+	for _, chart := range charts {
+		base := strings.Trim(unsafeName.ReplaceAllString(chart.Name, "-"), "-.")
+		base = base[:min(len(base), 100)]
+		name := base
+		// Some file systems ignore case.
+		for n := 2; slices.ContainsFunc(names, func(s string) bool { return strings.EqualFold(s, name) }); n++ {
+			name = fmt.Sprintf("%s-%d", base, n)
+		}
+		names = append(names, name)
+	}
+	return names
 }

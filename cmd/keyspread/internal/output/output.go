@@ -124,7 +124,7 @@ func (o *Writer) Write(encode func(io.Writer) error) error {
 	if !o.ToFile() {
 		return encode(o.Stdout)
 	}
-	return reports.WriteFile(o.Path, encode)
+	return WriteFile(o.Path, encode)
 }
 
 // CopyFrom returns an encoder that copies its source.

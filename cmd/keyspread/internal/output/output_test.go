@@ -62,3 +62,7 @@ func TestCheckPath(t *testing.T) {
 		assert.Equal(t, o.CheckPath() == nil, want, path)
 	}
 }
+
+func TestNamesAreSafeAndDistinct(t *testing.T) {
+	assert.DeepEqual(t, FigureNames([]*reports.Chart{{Name: "../a/b"}, {Name: "A b"}}), []string{"a-b", "A-b-2"})
+}

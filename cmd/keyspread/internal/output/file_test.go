@@ -1,4 +1,4 @@
-package reports
+package output
 
 import (
 	"errors"
@@ -10,6 +10,8 @@ import (
 	"strings"
 	"testing"
 )
+
+var errFull = errors.New("disk full")
 
 func write(s string) func(io.Writer) error {
 	return func(w io.Writer) error {
