@@ -6,8 +6,8 @@ import (
 	"slices"
 
 	"github.com/keyspread/keyspread/bench/internal/collect"
+	"github.com/keyspread/keyspread/bench/internal/sizing"
 	"github.com/keyspread/keyspread/bench/metrics"
-	"github.com/keyspread/keyspread/bench/strategy"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/salting"
@@ -122,7 +122,7 @@ func (c *balanceCollector) describe(slot int) *Heaviest {
 // heavyKeys lists the dominant keys and how the strategy salts them.
 func (c *balanceCollector) heavyKeys() []HeavyKey {
 	phases := c.producers.phases
-	halfMeanLoad := strategy.HotLoad / float64(phases[len(phases)-1].partitions)
+	halfMeanLoad := sizing.HotLoad / float64(phases[len(phases)-1].partitions)
 	list := []HeavyKey{}
 	for _, k := range peaks(c.stream.rates, halfMeanLoad) {
 		h := HeavyKey{Key: c.stream.keyName(int(k.key)), PeakShare: k.share, Salting: []KeySalting{}}

@@ -14,6 +14,7 @@ import (
 	"github.com/keyspread/keyspread/bench/strategy"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/salting/hotkeys"
 )
 
 func TestBalanceOfThreePartitions(t *testing.T) {
@@ -75,7 +76,7 @@ func TestSaltsOfOneKey(t *testing.T) {
 
 func TestPeakSharesOfKeys(t *testing.T) {
 	// The total is 0.5/s at first, then 1/s, and 0.8/s from time 6.
-	rates := &traffic.Rates{Base: []float64{0.05, 0.2, 0.01, 0}, Unkeyed: 0.24, Duration: 10, Windows: []traffic.Window{
+	rates := &traffic.Rates{Base: []float64{0.05, 0.2, 0.01, 0}, Unkeyed: 0.24, Duration: 10, Windows: []hotkeys.Window{
 		{Key: 2, From: 4, To: 6, Rate: 0.2}, {Key: 3, From: 4, To: 10, Rate: 0.3},
 	}}
 	assert.DeepEqual(t, peaks(rates, 0.15), []peak{{1, 0.4}, {3, 0.375}, {2, 0.21}}, rounding)

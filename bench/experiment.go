@@ -2,9 +2,11 @@ package bench
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"reflect"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/keyspread/keyspread/bench/finding"
@@ -32,7 +34,7 @@ type Experiment struct {
 	Strategies []strategy.Strategy
 	// SizedFor is set if Traffic is only one window of longer traffic with the same keys. The strategies then list the
 	// hot keys of all windows, as deployed ones would have to. By default they size themselves for Traffic.
-	SizedFor *strategy.Peaks
+	SizedFor *traffic.Peaks
 	// OfPeak is the rate of that window as a share of the peak rate; 0 means 1. The imbalance compares the busiest
 	// partition with the mean at the peak, as in a plan.
 	OfPeak float64
@@ -135,7 +137,7 @@ func (e *Experiment) Validate() error {
 		return finding.Invalid("traffic", "", "is missing")
 	}
 	if err := e.Traffic.Validate(); err != nil {
-		return finding.Within("traffic", err)
+		return withinField("traffic", err)
 	}
 	e = e.withDefaults()
 	for _, check := range []func() error{e.checkTopic, e.checkChanges, e.checkGroup} {
@@ -174,7 +176,7 @@ func (e *Experiment) checkTopic() error {
 	if err := client.Allows(e.PartitionsToday); err != nil {
 		return finding.Invalid("topic.partitionsToday", "", "%v", err)
 	}
-	if client.Null == partition.Refused && e.Traffic.HasNullKeys() {
+	if client.Null == partition.Refused && hasNullKeys(e.Traffic) {
 		return finding.Invalid("traffic.nullShare", "use another client, or remove the null keys",
 			"client %s cannot send records without a key", client.Name)
 	}
@@ -190,7 +192,7 @@ func (e *Experiment) checkChanges() error {
 	now := Change{Partitions: e.Topic.Partitions, Consumers: e.Group.Consumers}
 	for i, c := range e.Changes {
 		if err := e.checkChange(now, c); err != nil {
-			return finding.Within(fmt.Sprintf("changes[%d]", i), err)
+			return withinField(fmt.Sprintf("changes[%d]", i), err)
 		}
 		now = Change{
 			At:         c.At,
@@ -248,5 +250,16 @@ func (e *Experiment) checkGroup() error {
 	config := e.simConfig(0, 0, int64(e.Traffic.Length()))
 	config.Layout = partition.Layout{{Partitions: e.Topic.Partitions}}
 	_, err := engine.New(config)
-	return finding.Within("group", err)
+	return withinField("group", err)
+}
+
+// withinField prefixes the field of a [*finding.FieldError] with the name of its parent. Other errors are unchanged.
+func withinField(parent string, err error) error {
+	invalid, ok := errors.AsType[*finding.FieldError](err)
+	if !ok {
+		return err
+	}
+	nested := *invalid
+	nested.Field = strings.TrimSuffix(parent+"."+invalid.Field, ".")
+	return &nested
 }

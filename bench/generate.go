@@ -47,7 +47,8 @@ func SetupOf(e *Experiment) (Setup, error) {
 	c := t.config
 	return Setup{
 		Duration: c.Duration, Layouts: c.Layouts(), Resizes: c.Resizes, Members: c.Members, Stops: c.Stops, Kafka: c.Kafka,
-		ParallelPartitions: c.ParallelPartitions, SchedulesTenants: c.Fair != nil || c.Quota != nil, Completion: c.Completion,
+		ParallelPartitions: c.ParallelPartitions, SchedulesTenants: c.Fair != nil || c.Quota != nil,
+		Completion: c.Completion,
 	}, nil
 }
 

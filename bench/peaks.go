@@ -7,9 +7,9 @@ import (
 
 	"gonum.org/v1/gonum/floats"
 
-	"github.com/keyspread/keyspread/bench/strategy"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/salting/hotkeys"
 )
 
 const (
@@ -20,7 +20,7 @@ const (
 )
 
 // peaks finds the largest keys of the stream, in the unit that limits the consumers of e.
-func (s *sharedStream) peaks(e *Experiment) *strategy.Peaks {
+func (s *sharedStream) peaks(e *Experiment) *traffic.Peaks {
 	client := e.Topic.Client
 	size, nullSize := s.recordSizes(e)
 	largest, busiest := s.rates.Peaks(peakKeys, e.Peak, func(key int) float64 {
@@ -29,16 +29,16 @@ func (s *sharedStream) peaks(e *Experiment) *strategy.Peaks {
 		}
 		return size(key)
 	})
-	p := new(strategy.Peaks)
-	windows := []traffic.Window{busiest}
+	p := new(traffic.Peaks)
+	windows := []hotkeys.Window{busiest}
 	for _, w := range largest {
-		p.Keys = append(p.Keys, strategy.Peak{Key: s.keys.Key(int(w.Key)), Rate: w.Rate})
-		known := slices.ContainsFunc(windows, func(other traffic.Window) bool { return other.From == w.From })
+		p.Keys = append(p.Keys, traffic.Peak{Key: s.keys.Key(int(w.Key)), Rate: w.Rate})
+		known := slices.ContainsFunc(windows, func(other hotkeys.Window) bool { return other.From == w.From })
 		if !known && len(windows) < peakWindows {
 			windows = append(windows, w)
 		}
 	}
-	ratesIn := func(w traffic.Window) []float64 {
+	ratesIn := func(w hotkeys.Window) []float64 {
 		rates := s.rates.Between(w.From, w.To)
 		for key := range rates {
 			rates[key] *= size(key)

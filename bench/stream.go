@@ -148,3 +148,8 @@ func noisiest(f *strategy.TenantInfo, rates *traffic.Rates) int32 {
 	}
 	return int32(slices.Index(peak, slices.Max(peak)))
 }
+
+// hasNullKeys reports whether some records have no key.
+func hasNullKeys(t *traffic.Traffic) bool {
+	return t.NullShare > 0 || t.Keys != nil && t.Keys.HasNull()
+}

@@ -13,6 +13,7 @@ import (
 	"github.com/keyspread/keyspread/bench/strategy"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/salting/hotkeys"
 )
 
 // Two consumers can process 200 records in the run. Tenant "loud" sends 300 to one of them, and "near" waits behind those.
@@ -66,7 +67,7 @@ func TestSelectionOfNoisyTenants(t *testing.T) {
 
 	// The mean of 30/s includes a burst that lasts a fifth of the run. So a burst of 100/s gives a peak of 110/s.
 	tenants := &strategy.TenantInfo{Names: []string{"", "steady", "bursty"}, Owner: func(int) (int32, bool) { return 2, true }}
-	rates := &traffic.Rates{Duration: 10, Windows: []traffic.Window{{From: 3, To: 5, Rate: 100}}}
+	rates := &traffic.Rates{Duration: 10, Windows: []hotkeys.Window{{From: 3, To: 5, Rate: 100}}}
 	for steady, want := range map[float64]int32{109: 2, 111: 1} {
 		tenants.Rates = []float64{500, steady, 30}
 		assert.Equal(t, noisiest(tenants, rates), want)

@@ -10,6 +10,7 @@ import (
 	"github.com/keyspread/keyspread/bench/internal/engine"
 	"github.com/keyspread/keyspread/bench/sim"
 	"github.com/keyspread/keyspread/bench/strategy"
+	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/partition"
 )
@@ -84,12 +85,12 @@ func (t *trial) streamInfo() strategy.StreamInfo {
 	}
 	info.ThreadsEach = e.Group.Threads
 	info.Owners = func(n int) []int { return e.Group.Assignor.Owners(n, e.Group.Consumers) }
-	info.Peaks = func() *strategy.Peaks {
+	info.Peaks = func() *traffic.Peaks {
 		if e.SizedFor != nil {
 			return e.SizedFor
 		}
 		key := [3]any{e.Topic.Client, e.Peak, e.Group.Service.PerByte}
-		return once(t.stream, key, func() *strategy.Peaks { return t.stream.peaks(e) })
+		return once(t.stream, key, func() *traffic.Peaks { return t.stream.peaks(e) })
 	}
 	if !e.Group.ParallelPartitions {
 		info.Threads = e.Group.Consumers * max(1, e.Group.Threads)

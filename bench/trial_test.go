@@ -66,7 +66,7 @@ func infoOf(t *testing.T, e *Experiment) strategy.StreamInfo {
 
 func TestWhatAStrategyKnows(t *testing.T) {
 	e := crowded()
-	e.Seed, e.Group.Consumers, e.Group.Threads, e.SizedFor = 9, 2, 3, new(strategy.Peaks)
+	e.Seed, e.Group.Consumers, e.Group.Threads, e.SizedFor = 9, 2, 3, new(traffic.Peaks)
 	e.Changes = []Change{{At: time.Second, Partitions: 8}}
 	info := infoOf(t, e)
 	assert.DeepEqual(t, []int{info.Topic.Partitions, info.Threads, info.ThreadsEach, info.Producers, int(info.Unkeyed.Seed)},
@@ -89,7 +89,7 @@ func TestPeaksOfAStream(t *testing.T) {
 	e.Traffic.Hot = []traffic.HotKey{{Key: "c1", Rate: 20, From: 2 * time.Second, To: 4 * time.Second}}
 	p := infoOf(t, e).Peaks()
 	assert.DeepEqual(t, []any{p.Total, p.Keys[0], p.Keys[1].Rate},
-		[]any{30.0, strategy.Peak{Key: []byte("c1"), Rate: 20, Rates: []float64{0, 20}}, 5.0}, rounding)
+		[]any{30.0, traffic.Peak{Key: []byte("c1"), Rate: 20, Rates: []float64{0, 20}}, 5.0}, rounding)
 	assert.DeepEqual(t, p.Hashed(2), [][]float64{{5 + 2, 1 + 2}, {5 + 2, 21 + 2}}, rounding)
 	e.Group.Service = sim.Service{Rate: 1000, PerByte: true}
 	assert.DeepEqual(t, infoOf(t, e).Peaks().Hashed(2)[1], []float64{50 + 2*22, 90 + 22*22}, rounding)

@@ -2,7 +2,7 @@
 //
 //   - [Salted] spreads a hot key over several keys, such as user-8831#0 to #7.
 //   - [Isolated] leaves each hot key alone on its partition, and [SeparateTopic] moves hot keys to another topic.
-//   - [Table] pins or salts the largest keys on given partitions, which a [Packing] can choose by load.
+//   - [Table] pins or salts the largest keys on given partitions.
 //   - [Overflow] diverts records from an overloaded partition, and may reorder any of its keys.
 //   - [TwoChoices] sends each record to the less loaded of two partitions.
 //   - [Heads] extends TwoChoices with more partitions for frequent keys.

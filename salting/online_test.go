@@ -107,7 +107,7 @@ func TestDetectionSurvivesResize(t *testing.T) {
 	salted := salting.Salted{Salts: 4, Choose: salting.ByRoundRobin, Place: salting.Chosen, Detect: detect}
 	isolated := salting.SeparateTopic{Partitions: 3, Detect: detect}
 	within := isolated
-	within.Within = salting.Salted{Salts: 4, Place: salting.Chosen, Detect: hotkeys.Always{}}.Builder(java)
+	within.Within = salting.Salted{Salts: 4, Place: salting.Chosen, Detect: hotkeys.Always()}.Builder(java)
 	for name, builder := range map[string]partition.Builder{
 		"salted": salted.Builder(java), "isolated": isolated.Builder(java), "salted within": within.Builder(java),
 	} {
@@ -162,7 +162,7 @@ func (s *keySpy) RouteKey(_ []byte, b *partition.Batch) int32 {
 func TestDetectedKeysKeepTheirRecord(t *testing.T) {
 	s := new(keySpy)
 	wrapped := func(*partition.KeyTable, int) (partition.Router, error) { return s, nil }
-	r := build(t, salting.Salted{Detect: hotkeys.Always{}, Salts: 2}.Builder(wrapped), users(t, 3), 5)
+	r := build(t, salting.Salted{Detect: hotkeys.Always(), Salts: 2}.Builder(wrapped), users(t, 3), 5)
 	route(r, batch(1, 2))
 	assert.DeepEqual(t, s.last, partition.Batch{First: 1, Time: []int64{1}, Key: []int32{2}, Entity: []int32{2}})
 	r.(partition.KeyRouter).RouteKey([]byte("other"), batch(7))

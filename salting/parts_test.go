@@ -26,7 +26,7 @@ func TestParts(t *testing.T) {
 	online := salting.Salted{Detect: detect, Salts: 8, Choose: salting.ByRoundRobin}
 	onlinePlaced := online
 	onlinePlaced.Place = salting.Chosen
-	always := salting.Salted{Detect: hotkeys.Always{}, Salts: 8, Choose: salting.ByRoundRobin}
+	always := salting.Salted{Detect: hotkeys.Always(), Salts: 8, Choose: salting.ByRoundRobin}
 	for name, row := range map[string]struct {
 		builder   partition.Builder
 		parts     int // expected for user-8831
@@ -77,7 +77,7 @@ func TestNoPartsWithoutKnownSlots(t *testing.T) {
 	for name, builder := range map[string]partition.Builder{
 		"not hot":                salting.Salted{Hot: hotkeys.List(), Salts: 2}.Builder(hashed),
 		"salts in turn":          salting.Salted{Hot: hot, Salts: 2}.Builder(turns),
-		"detected salts in turn": salting.Salted{Detect: hotkeys.Always{}, Salts: 2}.Builder(turns),
+		"detected salts in turn": salting.Salted{Detect: hotkeys.Always(), Salts: 2}.Builder(turns),
 		"pinned":                 firstKeyOn(hashed, 1),
 		"two choices":            salting.TwoChoices{Client: c, Unkeyed: javaUnkeyed}.Builder(),
 		"known heads":            salting.Heads{Client: c, Unkeyed: javaUnkeyed, Rates: []float64{1}}.Builder(),

@@ -35,7 +35,7 @@ func compositions(c *partition.Client, hot hotkeys.Source) map[string]partition.
 	}
 	dedicated := salting.SeparateTopic{Detect: detect, Partitions: 2}
 	both := dedicated
-	both.Within = salting.Salted{Detect: hotkeys.Always{}, Salts: 4, Place: salting.Chosen}.Builder(key)
+	both.Within = salting.Salted{Detect: hotkeys.Always(), Salts: 4, Place: salting.Chosen}.Builder(key)
 	within := isolated
 	within.Within = nextSalt.Builder(key)
 	overflow := salting.Overflow{KeyRate: 1e-3, PartitionRate: 1e-2, Decay: time.Second}

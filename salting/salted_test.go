@@ -557,7 +557,7 @@ func TestDetectedKeysGetTheSaltsOfKnownKeys(t *testing.T) {
 		for _, place := range []salting.Place{salting.Hashed, salting.Chosen} {
 			known := salting.Salted{Salts: 8, Choose: choice, Place: place, Encoding: partition.JSON}
 			detected := known
-			known.Hot, detected.Detect = hotkeys.List(0, 1), hotkeys.Always{}
+			known.Hot, detected.Detect = hotkeys.List(0, 1), hotkeys.Always()
 			assert.DeepEqual(t, route(build(t, detected.Builder(java), keys, 5), b), route(build(t, known.Builder(java), keys, 5), b))
 		}
 	}
@@ -566,6 +566,6 @@ func TestDetectedKeysGetTheSaltsOfKnownKeys(t *testing.T) {
 // Kinesis allows 256 characters, so this key has no room for a salt.
 func TestDetectedKeyWithoutRoomStaysUnsalted(t *testing.T) {
 	keys, kinesis := table(t, strings.Repeat("a", 256)), plain(t, "kinesis")
-	salted := salting.Salted{Detect: hotkeys.Always{}, Salts: 4}.Builder(kinesis)
+	salted := salting.Salted{Detect: hotkeys.Always(), Salts: 4}.Builder(kinesis)
 	assert.DeepEqual(t, route(build(t, salted, keys, 50), batch(0, 0)), route(build(t, kinesis, keys, 50), batch(0, 0)))
 }

@@ -9,8 +9,7 @@ import (
 	"github.com/keyspread/keyspread/partition"
 )
 
-// A Table is a routing table. Plan files, scenarios and the router all use this type. A [Packing] can choose the
-// partitions.
+// A Table is a routing table. Plan files, scenarios and the router all use this type.
 type Table []Route
 
 // A Route lists the partitions of one key. A key with one partition is pinned and keeps its order. A key with several

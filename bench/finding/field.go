@@ -1,9 +1,7 @@
 package finding
 
 import (
-	"errors"
 	"fmt"
-	"strings"
 )
 
 // A FieldError reports an invalid field of a value that was passed to the library.
@@ -43,14 +41,3 @@ func (e *FieldError) Error() string {
 
 // Unwrap returns e.Err.
 func (e *FieldError) Unwrap() error { return e.Err }
-
-// Within prefixes the field of a [*FieldError] with the name of its parent. It returns other errors unchanged.
-func Within(parent string, err error) error {
-	invalid, ok := errors.AsType[*FieldError](err)
-	if !ok {
-		return err
-	}
-	nested := *invalid
-	nested.Field = strings.TrimSuffix(parent+"."+invalid.Field, ".")
-	return &nested
-}

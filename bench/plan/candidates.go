@@ -6,6 +6,7 @@ import (
 	"math/bits"
 	"slices"
 
+	"github.com/keyspread/keyspread/bench/internal/sizing"
 	"github.com/keyspread/keyspread/salting"
 )
 
@@ -228,7 +229,7 @@ func (r ranker) overflows(a allocation) (list []allocation) {
 
 // isolations give each of the largest keys a partition to itself.
 func (r ranker) isolations(n int) []allocation {
-	keys := r.largest.Isolated(n)
+	keys := sizing.Isolated(r.largest, n)
 	if keys == 0 {
 		return nil
 	}
@@ -267,12 +268,12 @@ func (r ranker) saltings(n int) (list []allocation) {
 	}
 	var lengths []int
 	for _, share := range weights.saltedShares {
-		lengths = append(lengths, r.largest.Above(share, n))
+		lengths = append(lengths, sizing.Above(r.largest, share, n))
 	}
 	for _, keys := range slices.Compact(lengths) {
 		a := keyHash(n)
 		for _, k := range r.top[:keys] {
-			salts := r.largest.ChosenSalts(k.peak, n, threads)
+			salts := sizing.ChosenSalts(r.largest, k.peak, n, threads)
 			a.table = append(a.table, route{k.key, salting.Spaced(a.home(r.digests, k.key)[0], salts, n)})
 		}
 		list = append(list, a)
@@ -283,13 +284,13 @@ func (r ranker) saltings(n int) (list []allocation) {
 // pinned gives each of the largest keys that has no route yet the partition that keeps the load most even.
 func (r ranker) pinned(a allocation) allocation {
 	routed := len(a.table)
-	listed := max(routed, r.largest.Pinned(a.partitions))
+	listed := max(routed, sizing.Pinned(r.largest, a.partitions))
 	a.table = slices.Clone(a.table)
 	for _, k := range r.top[routed:listed] {
 		a.table = append(a.table, route{key: k.key}) // Without partitions, the key adds no load yet.
 	}
 	a = r.typical(a)
-	for i, at := range r.largest.Pin(r.largest.Keys[routed:listed], r.partitionRates(a), r.owners(a)) {
+	for i, at := range sizing.Pin(r.largest, r.largest.Keys[routed:listed], r.partitionRates(a), r.owners(a)) {
 		a.table[routed+i].partitions = []int{at}
 	}
 	return a

@@ -11,6 +11,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench"
 	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/bench/internal/sizing"
 	"github.com/keyspread/keyspread/bench/strategy"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/bench/units"
@@ -260,7 +261,7 @@ func (p *planner) routedBy(s strategy.Strategy, a allocation) (_ allocation, els
 		return a, elsewhere, nil
 	}
 	if s, ok := s.(*strategy.Isolated); ok && s.Topic == "" && s.Partitions == 0 { // This also moves small keys.
-		return p.isolate(a, p.largest.Isolated(a.partitions)), elsewhere, nil
+		return p.isolate(a, sizing.Isolated(p.largest, a.partitions)), elsewhere, nil
 	}
 	keys := new(partition.KeyTable)
 	for _, k := range p.largest.Keys {
@@ -272,7 +273,7 @@ func (p *planner) routedBy(s strategy.Strategy, a allocation) (_ allocation, els
 	build, err := s.Builder(strategy.StreamInfo{
 		Topic:   partition.Topic{Client: client, Encoding: p.source.Encoding, Partitions: a.partitions},
 		Unkeyed: partition.DefaultUnkeyed(client), Keys: keys, ThreadsEach: a.threads,
-		Peaks: func() *strategy.Peaks { return p.largest }, Owners: func(int) []int { return p.owners(a) },
+		Peaks: func() *traffic.Peaks { return p.largest }, Owners: func(int) []int { return p.owners(a) },
 	})
 	if err != nil {
 		return a, nil, err

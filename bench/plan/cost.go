@@ -1,6 +1,8 @@
 package plan
 
-import "github.com/keyspread/keyspread/bench/strategy"
+import (
+	"github.com/keyspread/keyspread/bench/internal/sizing"
+)
 
 // weights holds the numbers by which the planner ranks and estimates. If a recommendation is wrong, change one of
 // these, a constraint or the trials, and run the back-test again. Do not add a rule: an earlier planner chose by
@@ -118,7 +120,7 @@ var weights = struct {
 	// Package strategy sizes the routers. But salting costs order, so several lists compete, each with the keys above
 	// one of these multiples of the mean partition. The short lists suit plain consumers. With threads, a far smaller key
 	// can be too large for its one thread.
-	saltedShares: []float64{1, strategy.HotLoad, 1.0 / 4, 1.0 / 16, 1.0 / 64},
+	saltedShares: []float64{1, sizing.HotLoad, 1.0 / 4, 1.0 / 16, 1.0 / 64},
 
 	// The trials.
 

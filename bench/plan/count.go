@@ -6,7 +6,7 @@ import (
 	"math"
 	"slices"
 
-	"github.com/keyspread/keyspread/bench/strategy"
+	"github.com/keyspread/keyspread/bench/internal/sizing"
 )
 
 // This file sizes a new topic in two steps. A partition count lasts for years, and a group can change every day, so the
@@ -192,7 +192,7 @@ func (r ranker) carrying(choice Choice, n int) []allocation {
 // order is worth more. Only with threads can such a key be too large.
 func (r ranker) countedLayouts(choice Choice, n, threads int) []allocation {
 	return slices.DeleteFunc(r.layouts(choice, n), func(a allocation) bool {
-		return threads == 1 && len(a.table) > r.largest.Hot(n)
+		return threads == 1 && len(a.table) > sizing.Hot(r.largest, n)
 	})
 }
 
@@ -222,7 +222,7 @@ func (r ranker) keyCeiling(choice Choice) float64 {
 	limit := d.consumerLimit()
 	switch choice {
 	case Salted:
-		split = strategy.MaxListed
+		split = sizing.MaxListed
 	case Overflow:
 		split = weights.topKeys
 	case ShareGroup:

@@ -10,7 +10,6 @@ import (
 
 	"gonum.org/v1/gonum/floats"
 
-	"github.com/keyspread/keyspread/bench/strategy"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
 )
@@ -48,13 +47,13 @@ type estimate struct {
 	scale   float64 // converts an amount in one window to a rate
 	sum     load    // amount of the whole sample
 
-	bursty  bool            // some key has bursts
-	steady  []load          // amount of each steady key in the whole sample; zero for bursty keys
-	windows []*window       // the busiest is first
-	top     []topKey        // largest first
-	largest *strategy.Peaks // the same keys, in the form by which strategies are sized
-	trials  func() *trials  // draws them on the first call
-	uniform sync.Map        // caches isUniform, by partition count
+	bursty  bool           // some key has bursts
+	steady  []load         // amount of each steady key in the whole sample; zero for bursty keys
+	windows []*window      // the busiest is first
+	top     []topKey       // largest first
+	largest *traffic.Peaks // the same keys, in the form by which strategies are sized
+	trials  func() *trials // draws them on the first call
+	uniform sync.Map       // caches isUniform, by partition count
 
 	findSingledOut sync.Once
 	singledOut     map[int]bool // caches isSingledOut
@@ -137,14 +136,14 @@ func newEstimate(s sample, digests *partition.Digests, scale, limit float64) *es
 			addWindow(at, 1)
 		}
 	}
-	t.largest = &strategy.Peaks{Total: t.peakRate(), Hashed: func(n int) [][]float64 {
+	t.largest = &traffic.Peaks{Total: t.peakRate(), Hashed: func(n int) [][]float64 {
 		t.caches.Lock()
 		defer t.caches.Unlock()
 		return t.partitionRates(keyHash(n))
 	}}
 	for i, k := range t.top {
 		t.top[i].rates = t.rates(k.key)
-		t.largest.Keys = append(t.largest.Keys, strategy.Peak{Key: s.table.Key(k.key), Rate: k.peak, Rates: t.top[i].rates})
+		t.largest.Keys = append(t.largest.Keys, traffic.Peak{Key: s.table.Key(k.key), Rate: k.peak, Rates: t.top[i].rates})
 	}
 	return t
 }

@@ -6,7 +6,9 @@ import (
 	"errors"
 	"slices"
 
+	"github.com/keyspread/keyspread/bench/internal/sizing"
 	"github.com/keyspread/keyspread/bench/strategy"
+	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/salting"
 )
@@ -96,7 +98,7 @@ func (p *planner) startOrdering(ctx context.Context, proposal *remedy, remedies 
 	routings := map[Choice]allocation{NoKey: keyless}
 	treatable := p.hotKeys() > 0 && setup.partitions > 1
 	if treatable {
-		routings[Isolated] = p.isolate(setup, p.largest.Isolated(setup.partitions))
+		routings[Isolated] = p.isolate(setup, sizing.Isolated(p.largest, setup.partitions))
 		// The router's budget gives each partition one thread, so it says nothing about a group with more.
 		if a := p.withOverflow(setup); !a.hasThreads() {
 			routings[Overflow] = a
@@ -121,7 +123,7 @@ func (p *planner) startOrdering(ctx context.Context, proposal *remedy, remedies 
 	if !treatable {
 		return o, nil
 	}
-	o.SaltedKeys = p.largest.Hot(setup.partitions)
+	o.SaltedKeys = sizing.Hot(p.largest, setup.partitions)
 	return o, p.addSalting(ctx, o, setup)
 }
 
@@ -149,7 +151,7 @@ func (o *Ordering) wait() error {
 
 // addSalting adds the salted strategies that a simulation compares by default.
 func (p *planner) addSalting(ctx context.Context, o *Ordering, setup allocation) error {
-	refusesSuffix := func(k strategy.Peak) bool { return !salting.TakesSuffix(k.Key, p.source.Encoding) }
+	refusesSuffix := func(k traffic.Peak) bool { return !salting.TakesSuffix(k.Key, p.source.Encoding) }
 	for _, s := range strategy.ForHotKeys() {
 		salted, ok := s.(*strategy.Salted)
 		if !ok || !salted.Chosen && slices.ContainsFunc(p.largest.Keys[:o.SaltedKeys], refusesSuffix) {

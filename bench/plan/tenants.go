@@ -8,6 +8,7 @@ import (
 	"math"
 	"slices"
 
+	"github.com/keyspread/keyspread/bench/internal/sizing"
 	"github.com/keyspread/keyspread/bench/strategy"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
@@ -54,7 +55,7 @@ func (r ranker) tenantPools(limit float64) *poolSet {
 			continue
 		}
 		i := indexes[name]
-		if strategy.NeedsPool(peaks[i]*r.scale*(1+roundingSlack), limit) {
+		if sizing.NeedsPool(peaks[i]*r.scale*(1+roundingSlack), limit) {
 			byTenant[i] = &pool{tenant: name}
 			t.pools = append(t.pools, byTenant[i])
 		}

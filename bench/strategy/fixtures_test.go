@@ -56,7 +56,7 @@ func streamWith(t *testing.T, n int, rates ...float64) StreamInfo {
 		Owners: func(n int) []int { return assignor.Range.Owners(n, n) },
 	}
 	info.Unkeyed = partition.DefaultUnkeyed(info.Topic.Client)
-	peaks := &Peaks{Total: floats.Sum(rates), Hashed: func(n int) [][]float64 {
+	peaks := &traffic.Peaks{Total: floats.Sum(rates), Hashed: func(n int) [][]float64 {
 		loads := make([]float64, n)
 		for i, rate := range rates {
 			loads[i%n] += rate
@@ -66,10 +66,10 @@ func streamWith(t *testing.T, n int, rates ...float64) StreamInfo {
 	for i, rate := range rates {
 		_, err := info.Keys.Add(keyAt(i), 1, 0, 0)
 		assert.NilError(t, err)
-		peaks.Keys = append(peaks.Keys, Peak{Key: keyAt(i), Rate: rate, Rates: []float64{rate}})
+		peaks.Keys = append(peaks.Keys, traffic.Peak{Key: keyAt(i), Rate: rate, Rates: []float64{rate}})
 	}
-	slices.SortStableFunc(peaks.Keys, func(a, b Peak) int { return cmp.Compare(b.Rate, a.Rate) })
-	info.Peaks = func() *Peaks { return peaks }
+	slices.SortStableFunc(peaks.Keys, func(a, b traffic.Peak) int { return cmp.Compare(b.Rate, a.Rate) })
+	info.Peaks = func() *traffic.Peaks { return peaks }
 	return info
 }
 

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/bench/internal/sizing"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/partition"
@@ -18,8 +19,8 @@ import (
 
 // A HotSelection selects hot keys by threshold, rank or name. Set at most one of Above, Top and Keys.
 //
-// With Above, a key is treated only while it is hot. The zero value gives a fixed list, as a plan has: see
-// [Peaks.Hot].
+// With Above, a key is treated only while it is hot. The zero value gives a fixed list, as a plan has: the largest
+// key, and all that exceed half the mean load of a partition, up to [MaxListed].
 type HotSelection struct {
 	Above *Threshold       `json:"above,omitempty" help:"Treat a key only while it is above this, such as 500/s or 1%. Default: always treat the largest key, and all that ever reach half the mean partition load."`
 	Top   int              `json:"top,omitempty" jsonschema:"minimum=1,example=10" help:"Treat this many of the busiest keys as hot."`
@@ -61,7 +62,7 @@ func (h HotSelection) threshold(s StreamInfo) Threshold {
 	if h.Above != nil {
 		return *h.Above
 	}
-	return Threshold{Share: HotLoad / float64(max(1, s.Topic.Partitions))}
+	return Threshold{Share: sizing.HotLoad / float64(max(1, s.Topic.Partitions))}
 }
 
 // source returns either the schedule of known hot keys or an online detector.
@@ -176,16 +177,13 @@ func peakRate(r *traffic.Rates) float64 {
 // find returns the hot keys according to the true rates. No real producer knows those, so this shows the best that a
 // strategy can do, apart from the errors of detection.
 func (h HotSelection) find(s StreamInfo) (hotkeys.Source, error) {
-	known := func(overrides []traffic.Window) hotkeys.Rates {
-		r := hotkeys.Rates{Base: s.Rates.Base, Unkeyed: s.Rates.Unkeyed}
-		for _, w := range s.Rates.Windows {
-			r.Windows = append(r.Windows, hotkeys.Window(w))
-		}
+	known := func(overrides []hotkeys.Window) hotkeys.Rates {
+		r := hotkeys.Rates{Base: s.Rates.Base, Windows: s.Rates.Windows, Unkeyed: s.Rates.Unkeyed}
 		for _, w := range overrides {
 			if w.To >= s.Rates.Duration { // Keep the last rate for records that are delayed past the end.
 				w.To = hotkeys.Forever
 			}
-			r.Overrides = append(r.Overrides, hotkeys.Window(w))
+			r.Overrides = append(r.Overrides, w)
 		}
 		return r
 	}
@@ -217,7 +215,7 @@ func (h HotSelection) find(s StreamInfo) (hotkeys.Source, error) {
 func (h HotSelection) list(s StreamInfo) (keys [][]byte, err error) {
 	peaks := s.Peaks()
 	if h.isDefault() || h.Top > 0 {
-		for _, k := range peaks.Keys[:min(len(peaks.Keys), cmp.Or(h.Top, peaks.Hot(s.Topic.Partitions)))] {
+		for _, k := range peaks.Keys[:min(len(peaks.Keys), cmp.Or(h.Top, sizing.Hot(peaks, s.Topic.Partitions)))] {
 			keys = append(keys, k.Key)
 		}
 		return keys, nil
@@ -302,8 +300,25 @@ func (t Threshold) String() string {
 		// Rounding to 12 decimals prints 0.07 as 7%, and not as 7.000000000000001%.
 		return strconv.FormatFloat(math.Round(t.Share*1e14)/1e12, 'f', -1, 64) + "%"
 	}
-	return units.RecordRate(t.Rate).String()
+	return units.Rate{PerSecond: t.Rate}.String()
 }
 
 // Pattern returns a regular expression for the text of a threshold.
 func (Threshold) Pattern() string { return units.RecordRatePattern + "|" + units.SharePattern }
+
+// MaxListed is the largest number of keys that a strategy lists by default.
+const MaxListed = sizing.MaxListed
+
+// ListsByPeaks reports whether a strategy gives fixed partitions to a list of keys that it takes from the peaks. Such a
+// strategy needs no [StreamInfo.Rates], so its loads can be calculated without a simulation.
+func ListsByPeaks(s Strategy) bool {
+	switch s := s.(type) {
+	case *Pinned:
+		return s.Table == nil
+	case *Isolated:
+		return s.Table == nil && s.isDefault()
+	case *Salted:
+		return s.Table == nil && s.isDefault()
+	}
+	return false
+}

@@ -20,7 +20,7 @@ import (
 func TestSelectionOfHotKeys(t *testing.T) {
 	// Half the mean of four partitions is 12.5/s. Key 3 adds 100/s for a while, and is then the largest.
 	info := streamWith(t, 4, 13, 70, 12, 5)
-	info.Rates.Windows = []traffic.Window{{Key: 3, From: 10e9, To: 20e9, Rate: 100}}
+	info.Rates.Windows = []hotkeys.Window{{Key: 3, From: 10e9, To: 20e9, Rate: 100}}
 	for _, c := range []struct {
 		h               HotSelection
 		usually, listed []int32
@@ -137,7 +137,7 @@ func TestHotKeysPerWindow(t *testing.T) {
 func TestParametersOfOnlineDetection(t *testing.T) {
 	// The total peaks at 200 + 30 + 70 per second.
 	info := streamWith(t, 4, slices.Repeat([]float64{1}, 200)...)
-	info.Rates.Windows = []traffic.Window{{From: 0, To: 5e9, Rate: 30}, {From: 4e9, To: 6e9, Rate: 70}, {From: 6e9, To: 9e9, Rate: 80}}
+	info.Rates.Windows = []hotkeys.Window{{From: 0, To: 5e9, Rate: 30}, {From: 4e9, To: 6e9, Rate: 70}, {From: 6e9, To: 9e9, Rate: 80}}
 	for _, c := range []struct {
 		h         HotSelection
 		producers int

@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/bench/internal/sizing"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/salting"
@@ -56,7 +57,7 @@ func (s *Isolated) Sized(info StreamInfo) (Strategy, error) {
 		sized.Partitions = len(hot)
 		return &sized, err
 	}
-	sized.Partitions = cmp.Or(s.Partitions, min(len(hot), MaxListed), 1)
+	sized.Partitions = cmp.Or(s.Partitions, min(len(hot), sizing.MaxListed), 1)
 	sized.Consumers = cmp.Or(s.Consumers, sized.Partitions)
 	return &sized, err
 }
@@ -67,7 +68,7 @@ func (s *Isolated) keys(info StreamInfo) ([][]byte, error) {
 	if s.Topic != "" || s.Top > 0 || s.Keys != nil {
 		return hot, err
 	}
-	return hot[:min(len(hot), cmp.Or(s.Partitions, mostIsolated(info.Topic.Partitions)))], err
+	return hot[:min(len(hot), cmp.Or(s.Partitions, sizing.MostIsolated(info.Topic.Partitions)))], err
 }
 
 func (s *Isolated) detail() string {
@@ -122,7 +123,7 @@ func (s *Isolated) separate(info StreamInfo, listed [][]byte) (partition.Builder
 		within := salting.Salted{Hot: hot, Salts: s.TopicSalts, Encoding: info.Topic.Encoding, Seed: info.Seed}
 		if online != nil {
 			// Only keys that were detected as hot reach this router, so it needs no second detector.
-			within.Detect = hotkeys.Always{}
+			within.Detect = hotkeys.Always()
 		}
 		topic.Within = within.Builder(info.ClientBuilder())
 	} else if online == nil {

@@ -16,6 +16,7 @@ import (
 
 // Overflow diverts records from an overloaded partition, and may reorder any of its keys. See [salting.Overflow].
 type Overflow struct {
+	// KeyRate and PartitionRate are in records/s, or in bytes/s with ByBytes.
 	KeyRate       float64       `json:"keyRate,omitempty" unit:"rate" positive:"true" jsonschema:"example=30" help:"A key below this rate, such as 30/s, never moves. Default: 3.2% of a consumer's throughput, divided by its partitions."`
 	PartitionRate *float64      `json:"partitionRate,omitempty" unit:"rate" jsonschema:"minimum=0,example=720" help:"Rate above which a partition sheds hot keys; 0 means always. Default: 72% of the same, or 66% if that is under 5 records/s."`
 	Decay         time.Duration `json:"decay,omitempty" positive:"true" jsonschema:"example=20s" help:"Time over which a partition's load is counted. Default: 5s, or from 2s to 20s so that a full partition gets 100 to 500 records; at most a tenth of the run."`

@@ -7,6 +7,8 @@ import (
 	"slices"
 
 	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/bench/internal/sizing"
+	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/salting"
@@ -38,9 +40,9 @@ func (s *Pinned) Sized(info StreamInfo) (Strategy, error) {
 	return &Pinned{Top: len(s.keys(info))}, nil
 }
 
-func (s *Pinned) keys(info StreamInfo) []Peak {
+func (s *Pinned) keys(info StreamInfo) []traffic.Peak {
 	peaks := info.Peaks()
-	return peaks.Keys[:min(len(peaks.Keys), cmp.Or(s.Top, peaks.Pinned(info.Topic.Partitions)))]
+	return peaks.Keys[:min(len(peaks.Keys), cmp.Or(s.Top, sizing.Pinned(peaks, info.Topic.Partitions)))]
 }
 
 func (s *Pinned) detail() string {
@@ -68,7 +70,7 @@ func (s *Pinned) Builder(info StreamInfo) (partition.Builder, error) {
 			}
 		}
 		var table salting.Table
-		for i, at := range peaks.Pin(pinned, rest, info.Owners(n)) {
+		for i, at := range sizing.Pin(peaks, pinned, rest, info.Owners(n)) {
 			table = append(table, routeOf(pinned[i].Key, at))
 		}
 		return table.Builder(info.ClientBuilder())(keys, n)

@@ -8,6 +8,7 @@ import (
 
 	"gonum.org/v1/gonum/floats"
 
+	"github.com/keyspread/keyspread/bench/internal/sizing"
 	"github.com/keyspread/keyspread/bench/metrics"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
@@ -38,13 +39,6 @@ const (
 	// leave the tenant no room. From 90%, the other tenants count as delayed.
 	quotaUtilisation = 0.85
 )
-
-// NeedsPool reports whether [PerTenant] gives a tenant partitions of its own. The tenant's peak rate and the limit for
-// one consumer have the same unit.
-func NeedsPool(peak, limit float64) bool {
-	const share = 0.5 // A smaller tenant would leave most of its consumer unused. A larger one would crowd a shared one.
-	return peak >= share*limit
-}
 
 // TenantPeaks describes the tenants of a stream at their busiest, which is what the protections are sized for.
 type TenantPeaks struct {
@@ -228,7 +222,7 @@ func (p *TenantPeaks) pools(info StreamInfo) []Pool {
 	free, shared := p.consumers, p.total
 	for _, tenant := range traffic.Largest(p.consumers, len(p.rates), func(i int) float64 { return p.rates[i] }) {
 		name := partition.TenantName(info.Tenants.Names[tenant])
-		if name.IsZero() || !NeedsPool(p.rates[tenant], metrics.UtilisationLimit*p.capacity) {
+		if name.IsZero() || !sizing.NeedsPool(p.rates[tenant], metrics.UtilisationLimit*p.capacity) {
 			continue
 		}
 		rest := shared - p.atTotal[int32(tenant)]

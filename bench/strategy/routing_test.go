@@ -7,6 +7,7 @@ import (
 
 	"gotest.tools/v3/assert"
 
+	"github.com/keyspread/keyspread/bench/internal/sizing"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/salting"
 	"github.com/keyspread/keyspread/salting/hotkeys"
@@ -72,13 +73,8 @@ func TestSlotsOfListedKeys(t *testing.T) {
 	assert.Equal(t, Label(sizedFor(t, &Isolated{}, info)), "isolated, 1 key")
 	assert.Equal(t, Label(sizedFor(t, &Salted{}, info)), "salted, 8 salts")
 	assert.Equal(t, sizedFor(t, &Isolated{Topic: "hot", HotSelection: above(99)}, info).(*Isolated).Consumers, 1)
-	assert.Equal(t, streamWith(t, 48, slices.Repeat([]float64{1}, 70)...).Peaks().Hot(48), 64)
-	assert.DeepEqual(t, []int{mostIsolated(4), mostIsolated(5)}, []int{1, 2})
-}
-
-func TestPinsBalanceConsumersAndThenPartitions(t *testing.T) {
-	peaks, key := &Peaks{Total: 100}, []Peak{{Rates: []float64{10}}}
-	assert.DeepEqual(t, peaks.Pin(key, [][]float64{{0, 50, 20, 10}}, []int{0, 0, 1, 1}), []int{3})
+	assert.Equal(t, sizing.Hot(streamWith(t, 48, slices.Repeat([]float64{1}, 70)...).Peaks(), 48), 64)
+	assert.DeepEqual(t, []int{sizing.MostIsolated(4), sizing.MostIsolated(5)}, []int{1, 2})
 }
 
 func TestSaltsFollowTheSizeOfAKey(t *testing.T) {
@@ -86,7 +82,7 @@ func TestSaltsFollowTheSizeOfAKey(t *testing.T) {
 	slots := reached(t, &Salted{Chosen: true}, info)
 	assert.DeepEqual(t, []int{len(slots[0]), len(slots[1]), len(slots[2]), len(slots[3])}, []int{39, 20, 10, 48})
 	assert.Equal(t, Label(sizedFor(t, &Salted{Chosen: true, HotSelection: named(1, 2)}, info)), "salted, 20 chosen salts")
-	assert.DeepEqual(t, info.Peaks().rateOf(keyAt(9)), 0.0, rounding)
+	assert.DeepEqual(t, sizing.RateOf(info.Peaks(), keyAt(9)), 0.0, rounding)
 
 	hot := hotkeys.List(0, 3)
 	for s, want := range map[*Salted]salting.Salted{

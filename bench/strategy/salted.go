@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/bench/internal/sizing"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/salting"
@@ -29,7 +30,7 @@ type Salted struct {
 
 // DefaultSalts is the default number of salts, and the fewest that a key gets of chosen ones. More would spread a key
 // more thinly, but whoever needs the key's order or its total has more parts to merge.
-const DefaultSalts = 8
+const DefaultSalts = sizing.FewestSalts
 
 var saltChoices = map[string]salting.Choice{
 	"random": salting.ByRandom, "round-robin": salting.ByRoundRobin, "record": salting.ByRecord,
@@ -67,7 +68,7 @@ func (s *Salted) mostChosen(info StreamInfo, n int) int {
 	if len(hot) == 0 {
 		return min(n, DefaultSalts)
 	}
-	return info.Peaks().ChosenSalts(info.Peaks().rateOf(hot[0]), n, info.ThreadsEach)
+	return sizing.ChosenSalts(info.Peaks(), sizing.RateOf(info.Peaks(), hot[0]), n, info.ThreadsEach)
 }
 
 func (s *Salted) detail() string {
@@ -122,7 +123,7 @@ func (s *Salted) saltEachBySize(info StreamInfo) (partition.Builder, error) {
 	return func(keys *partition.KeyTable, n int) (partition.Router, error) {
 		var table salting.Table
 		for _, key := range hot {
-			salts := peaks.ChosenSalts(peaks.rateOf(key), n, info.ThreadsEach)
+			salts := sizing.ChosenSalts(peaks, sizing.RateOf(peaks, key), n, info.ThreadsEach)
 			table = append(table, routeOf(key, salting.Spaced(info.home(key, n), salts, n)...))
 		}
 		return table.Builder(info.ClientBuilder())(keys, n)

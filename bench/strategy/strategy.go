@@ -37,12 +37,12 @@ type Sizer interface {
 
 // StreamInfo describes the stream that a strategy routes.
 type StreamInfo struct {
-	Topic   partition.Topic     // with the largest partition count of the run
-	Unkeyed partition.Unkeyed   // placement of records without a key
-	Keys    *partition.KeyTable // the table that the builder will receive
-	Rates   *traffic.Rates      // true rate of each key
-	Peaks   func() *Peaks       // the largest keys, by which strategies size themselves
-	Seed    uint64              // random seed for the router
+	Topic   partition.Topic       // with the largest partition count of the run
+	Unkeyed partition.Unkeyed     // placement of records without a key
+	Keys    *partition.KeyTable   // the table that the builder will receive
+	Rates   *traffic.Rates        // true rate of each key
+	Peaks   func() *traffic.Peaks // the largest keys, by which strategies size themselves
+	Seed    uint64                // random seed for the router
 
 	OnHotKeys func(keys int)        // if set, receives the number of keys that are ever hot, or detected as hot so far
 	OnFinding func(finding.Finding) // if set, receives doubts about the strategy

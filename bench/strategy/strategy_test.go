@@ -109,18 +109,6 @@ func TestEveryDefaultRunsAsItsZeroValue(t *testing.T) {
 	}
 }
 
-func TestSizes(t *testing.T) {
-	peaks := &strategy.Peaks{Total: 1200}
-	for _, rate := range []float64{300, 60, 55, 51, 50, 11, 10} {
-		peaks.Keys = append(peaks.Keys, strategy.Peak{Rate: rate})
-	}
-	// The mean of 12 partitions is 100, and that of 2 is 600.
-	assert.Equal(t, [3]int{peaks.Hot(12), peaks.Isolated(12), peaks.Pinned(12)}, [3]int{4, 3, 6})
-	assert.Equal(t, [3]int{peaks.Hot(2), peaks.Isolated(2), peaks.Isolated(1)}, [3]int{1, 1, 0})
-	salts := [4]int{peaks.ChosenSalts(300, 48, 1), peaks.ChosenSalts(60, 48, 1), peaks.ChosenSalts(60, 48, 2), peaks.ChosenSalts(10, 48, 1)}
-	assert.Equal(t, salts, [4]int{48, 10, 20, 8})
-}
-
 // The hot key is the one with the most work in a window, and not the one with the most records in the run.
 func TestHotKeyFollowsBytesAndBursts(t *testing.T) {
 	sized := new(partition.KeyTable)

@@ -161,7 +161,7 @@ func (f *TenantInfo) noRanges() tenancy.Ranges {
 
 // PerTenant reserves the last partitions of the topic for large tenants. All other tenants share the first partitions.
 type PerTenant struct {
-	// If Pools is nil, each tenant for which [NeedsPool] holds gets a pool, as far as the topic has consumers to spare.
+	// If Pools is nil, each tenant that needs 40% of a consumer gets a pool, as far as the topic has consumers to spare.
 	Pools []Pool `json:"pools,omitempty" jsonschema:"minItems=1" help:"Reserved partitions. Default: a pool for each tenant that needs 40% of a consumer, as far as they fit."`
 	Sharing
 }

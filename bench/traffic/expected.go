@@ -12,6 +12,7 @@ import (
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/salting/hotkeys"
 )
 
 // This file lets a calculation read traffic that was described for a simulation. The packages placement and plan read a
@@ -223,7 +224,7 @@ func (s *Stream) record() (*Traffic, error) {
 
 // sharesChange reports whether any key's share of the traffic depends on the time.
 func (r *Rates) sharesChange() bool {
-	return slices.ContainsFunc(r.Windows, func(w Window) bool {
+	return slices.ContainsFunc(r.Windows, func(w hotkeys.Window) bool {
 		// Hot keys do not follow bursts or daily cycles. Even a hot key that lasts the whole run therefore has a
 		// changing share if the base rate varies.
 		return r.arrivals != nil || w.From > 0 || w.To < r.Duration
@@ -234,7 +235,7 @@ func (r *Rates) sharesChange() bool {
 type rateSteps struct {
 	width int64               // of a bucket, in seconds
 	total []float64           // by bucket
-	keys  map[int32][]float64 // for each key that has a [Window], by bucket
+	keys  map[int32][]float64 // for each key that has a [hotkeys.Window], by bucket
 }
 
 // steps averages the rates over the buckets that a [Timeline] of this length would have, so that described and recorded

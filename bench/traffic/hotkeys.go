@@ -9,6 +9,7 @@ import (
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/internal/splitmix"
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/salting/hotkeys"
 )
 
 // This file turns each [HotKey] and [Trends] into steps with a constant rate, and finds the users who send their
@@ -16,7 +17,7 @@ import (
 
 // A resolvedHotKey is a step of a [HotKey] whose name has been looked up.
 type resolvedHotKey struct {
-	Window
+	hotkeys.Window
 	userFiller filler
 }
 
@@ -44,12 +45,12 @@ func (t Traffic) hotKeys(seed uint64) []HotKey {
 const rampSteps = 8
 
 // steps returns the consecutive periods within the run in which the key has a constant rate. They have no Key yet.
-func (h HotKey) steps(run time.Duration) (steps []Window) {
+func (h HotKey) steps(run time.Duration) (steps []hotkeys.Window) {
 	add := func(from, to time.Duration, level float64) {
 		// This drops the empty steps of a key without a rise or a fade, and the steps of a trend that come after the
 		// run.
 		if end := min(to, run); from < end {
-			steps = append(steps, Window{Key: -1, From: int64(from), To: int64(end), Rate: level * h.Rate})
+			steps = append(steps, hotkeys.Window{Key: -1, From: int64(from), To: int64(end), Rate: level * h.Rate})
 		}
 	}
 	// Each step has the rate that a straight line has in its middle, so both send the same number of records.

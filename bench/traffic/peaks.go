@@ -5,6 +5,8 @@ import (
 	"math"
 	"sort"
 	"time"
+
+	"github.com/keyspread/keyspread/salting/hotkeys"
 )
 
 // This file averages [Rates] over a window, such as the minute by which utilisation is judged. Times are in ns since the
@@ -18,13 +20,13 @@ func (r *Rates) Between(from, to int64) []float64 {
 		rates[key] = r.base(key, from, to) * factor
 	}
 	for _, w := range r.Windows {
-		rates[w.Key] += w.between(from, to)
+		rates[w.Key] += extraBetween(w, from, to)
 	}
 	return rates
 }
 
-// between returns what a window adds to the mean rate between two times.
-func (w Window) between(from, to int64) float64 {
+// extraBetween returns what a window adds to the mean rate between two times.
+func extraBetween(w hotkeys.Window, from, to int64) float64 {
 	return w.Rate * float64(max(0, min(to, w.To)-max(from, w.From))) / float64(to-from)
 }
 
@@ -55,11 +57,13 @@ func (r *Rates) base(key int, from, to int64) float64 {
 // Peaks returns the busiest window of the given width for each of the n keys with the highest rates in any such window,
 // largest first. The Rate of a window is the key's whole rate times its weight, and keys for which that is 0 are left
 // out. Peaks also returns the window in which the base traffic of all keys is busiest, which has only its times.
-func (r *Rates) Peaks(n int, width time.Duration, weight func(key int) float64) (keys []Window, busiest Window) {
+func (r *Rates) Peaks(n int, width time.Duration, weight func(key int) float64) (
+	keys []hotkeys.Window, busiest hotkeys.Window,
+) {
 	length := min(max(int64(width), minWindow), r.Duration)
-	at := func(key int32, start int64) Window {
+	at := func(key int32, start int64) hotkeys.Window {
 		start = max(0, min(start, r.Duration-length))
-		return Window{Key: key, From: start, To: start + length}
+		return hotkeys.Window{Key: key, From: start, To: start + length}
 	}
 	busiest = at(0, r.busiestStart(length))
 	factor := r.factor(busiest.From, busiest.To)
@@ -67,11 +71,11 @@ func (r *Rates) Peaks(n int, width time.Duration, weight func(key int) float64) 
 		from, to := uint32(busiest.From/minWindow), min(uint32(busiest.To/minWindow), r.counts.end)
 		factor = max(1, r.counts.records(from, max(from, to))*second/float64(length)/mean)
 	}
-	extra := map[int32][]Window{}
+	extra := map[int32][]hotkeys.Window{}
 	for _, w := range r.Windows {
 		extra[w.Key] = append(extra[w.Key], w)
 	}
-	peakOf := func(key int) Window {
+	peakOf := func(key int) hotkeys.Window {
 		peak := at(int32(key), busiest.From)
 		peak.Rate = r.Base[key] * factor
 		if r.counts != nil {
@@ -83,10 +87,10 @@ func (r *Rates) Peaks(n int, width time.Duration, weight func(key int) float64) 
 		}
 		// The sum of a key's windows is highest in a period that starts or ends with one of them.
 		for _, w := range extra[peak.Key] {
-			for _, other := range []Window{at(w.Key, w.From), at(w.Key, w.To-length)} {
+			for _, other := range []hotkeys.Window{at(w.Key, w.From), at(w.Key, w.To-length)} {
 				other.Rate = r.base(key, other.From, other.To) * r.factor(other.From, other.To)
 				for _, part := range extra[w.Key] {
-					other.Rate += part.between(other.From, other.To)
+					other.Rate += extraBetween(part, other.From, other.To)
 				}
 				if other.Rate > peak.Rate {
 					peak = other
@@ -162,4 +166,20 @@ func (t *Traffic) ShortestPeak(limit time.Duration) time.Duration {
 		limit = min(limit, a.Day/24) // The busiest hour is within 0.3% of the peak.
 	}
 	return max(limit.Truncate(time.Second), time.Second)
+}
+
+// Peaks describes the largest keys of some traffic in its busiest windows. Rates are per second, in records or in
+// bytes, whichever limits the consumers.
+type Peaks struct {
+	Total float64 // of all records, including those without a key, in the busiest window
+	Keys  []Peak  // largest first; only keys that the client hashes
+	// Hashed returns the rate of each of n partitions in each window, with plain hashing. The caller may change the result.
+	Hashed func(n int) [][]float64
+}
+
+// A Peak is one of the largest keys.
+type Peak struct {
+	Key   []byte    // serialised
+	Rate  float64   // in the key's own busiest window
+	Rates []float64 // in each window of [Peaks.Hashed]
 }

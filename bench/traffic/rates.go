@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/salting/hotkeys"
 )
 
 // This file tells strategies the true rate of each key, so that a simulation can treat a key as hot without running a
@@ -17,21 +18,13 @@ import (
 // Rates holds the expected rate of each key in a stream. [Rates.RateWindows] and
 // [Rates.ShareWindows] describe how the base rates vary over time.
 type Rates struct {
-	Base     []float64 // mean records/s by key, without hot-key traffic
-	Windows  []Window  // the steps of Traffic.Hot and Traffic.Trends
-	Unkeyed  float64   // mean records/s without a key
-	Duration int64     // length of the run, ns
+	Base     []float64        // mean records/s by key, without hot-key traffic
+	Windows  []hotkeys.Window // the steps of Traffic.Hot and Traffic.Trends
+	Unkeyed  float64          // mean records/s without a key
+	Duration int64            // length of the run, ns
 
 	arrivals varying // nil unless the arrival process changes its rate
 	counts   *counts // nil unless keys come from a trace or are sessions
-}
-
-// A Window is an interval in which a key has extra traffic. The rates of overlapping windows add
-// up. It converts to hotkeys.Window.
-type Window struct {
-	Key      int32   // index in the stream's key table
-	From, To int64   // ns since the start of the run
-	Rate     float64 // additional records/s
 }
 
 // Steady reports whether every key is known to have one rate for the whole run.
@@ -167,7 +160,7 @@ func (d Diurnal) peak(from, to int64) float64 {
 // RateWindows describes how each key's base rate changes over time. Within a window, Rate replaces
 // the key's mean rate. Windows last at least a second and do not overlap for one key. Keys with a
 // steady rate have no windows, and keys that never exceed threshold records/s may be omitted.
-func (r *Rates) RateWindows(threshold float64) []Window {
+func (r *Rates) RateWindows(threshold float64) []hotkeys.Window {
 	switch {
 	case r.counts != nil:
 		return r.countedWindows(r.counts.seconds, threshold)
@@ -186,7 +179,7 @@ func (r *Rates) RateWindows(threshold float64) []Window {
 	const minSharingKeys = 1000
 	steps := max(1, maxWindows/max(len(keys), minSharingKeys))
 	length := max(minWindow, r.Duration/int64(steps)+1)
-	var list []Window
+	var list []hotkeys.Window
 	for from := int64(0); from < r.Duration; {
 		to := from + length
 		factor := r.arrivals.peak(from, to)
@@ -195,7 +188,7 @@ func (r *Rates) RateWindows(threshold float64) []Window {
 			to += length
 		}
 		for _, key := range keys {
-			list = append(list, Window{key, from, to, r.Base[key] * factor})
+			list = append(list, hotkeys.Window{Key: key, From: from, To: to, Rate: r.Base[key] * factor})
 		}
 		from = to
 	}
@@ -205,7 +198,7 @@ func (r *Rates) RateWindows(threshold float64) []Window {
 // ShareWindows is like [Rates.RateWindows], but follows each key's share of the base traffic, so
 // it ignores bursts that affect all keys equally. A window's Rate is the share multiplied by the
 // mean total rate. The threshold is a share from 0 to 1.
-func (r *Rates) ShareWindows(threshold float64) []Window {
+func (r *Rates) ShareWindows(threshold float64) []hotkeys.Window {
 	// Synthetic arrivals scale all base rates by the same factor, so no share changes.
 	if r.counts == nil {
 		return nil
@@ -250,10 +243,10 @@ func (r *Rates) hotKeys() map[int]bool {
 
 // countedWindows returns the segments of each counted key as windows. per decides whether their values, and the
 // threshold, are rates or shares.
-func (r *Rates) countedWindows(per exposure, threshold float64) []Window {
+func (r *Rates) countedWindows(per exposure, threshold float64) []hotkeys.Window {
 	c, hot := r.counts, r.hotKeys()
 	exceeds := func(b bin) bool { return float64(b.records) > threshold*per(b.second, b.second+1) }
-	var windows []Window
+	var windows []hotkeys.Window
 	for key, bins := range c.keys {
 		// A segment is a mean of its seconds, so it cannot exceed the threshold unless one of them does. That rules out
 		// most keys cheaply. A hot key is kept, because its extra rate may lift it over the threshold.
@@ -268,7 +261,7 @@ func (r *Rates) countedWindows(per exposure, threshold float64) []Window {
 		from := int64(0)
 		for _, s := range segments {
 			if from < r.Duration {
-				windows = append(windows, Window{int32(key), from, c.time(s.end), s.rate()})
+				windows = append(windows, hotkeys.Window{Key: int32(key), From: from, To: c.time(s.end), Rate: s.rate()})
 			}
 			from = c.time(s.end)
 		}

@@ -7,12 +7,17 @@ import (
 	"time"
 
 	"gonum.org/v1/gonum/floats/scalar"
+
+	"github.com/keyspread/keyspread/salting/hotkeys"
 )
 
 func TestRates(t *testing.T) {
 	r := &Rates{
 		Base: []float64{10, 30, 30, 0, 5}, Duration: 100,
-		Windows: []Window{{3, 0, 50, 8}, {4, 10, 20, 30}, {4, 20, 40, 15}, {4, 15, 20, 7}},
+		Windows: []hotkeys.Window{
+			{Key: 3, To: 50, Rate: 8}, {Key: 4, From: 10, To: 20, Rate: 30},
+			{Key: 4, From: 20, To: 40, Rate: 15}, {Key: 4, From: 15, To: 20, Rate: 7},
+		},
 	}
 	// Key 4 has 5 + (10·30 + 20·15 + 5·7)/100 = 11.35 on average and 5 + 37 at most.
 	want, got := []float64{10, 30, 30, 4, 11.35}, r.Mean()

@@ -323,9 +323,6 @@ func (t Traffic) MeanSize() float64 {
 	return float64(bytes) / float64(max(1, records))
 }
 
-// HasNullKeys reports whether some records have no key.
-func (t Traffic) HasNullKeys() bool { return t.NullShare > 0 || t.Keys != nil && t.Keys.HasNull() }
-
 // HasTenants reports whether any record has a tenant.
 func (t Traffic) HasTenants() bool {
 	return t.Tenants.Count > 0 || t.Keys != nil && t.Keys.HasTenants()

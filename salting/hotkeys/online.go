@@ -27,16 +27,13 @@ type Detector interface {
 
 // Always treats every key as hot. Use it inside a router that has already selected the hot
 // records.
-type Always struct{}
+func Always() Online { return allHot{} }
 
-// Check implements [Online].
-func (Always) Check() error { return nil }
+type allHot struct{}
 
-// Detector implements [Online].
-func (a Always) Detector() Detector { return a }
-
-// Hot implements [Detector].
-func (Always) Hot(uint64, int, int64) bool { return true }
+func (allHot) Check() error                { return nil }
+func (a allHot) Detector() Detector        { return a }
+func (allHot) Hot(uint64, int, int64) bool { return true }
 
 // Threshold detects keys whose rate or share exceeds a limit in a sliding window. It uses
 // hysteresis: a key becomes hot when the lower bound of its count exceeds the limit, and cold when

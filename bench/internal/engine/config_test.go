@@ -51,7 +51,11 @@ func TestConfigErrors(t *testing.T) {
 		{"exceeds the limit of 1e7", func(c *Config) { c.Service.Rate = 2e7 }},
 		{"minimum of 1000", func(c *Config) { c.Service = sim.Service{Rate: 10, PerByte: true} }},
 		{"Service.Distribution: 7", func(c *Config) { c.Service.Distribution = 7 }},
-		{"require the FromQuantiles distribution", func(c *Config) { c.Service.Quantiles = []sim.Quantile{{Share: 1, Time: 1}} }},
+		{"require the FromQuantiles distribution", func(c *Config) {
+			c.Service.Quantiles = []sim.Quantile{
+				{Share: 1, Time: 1},
+			}
+		}},
 		{"remove the rate", func(c *Config) { c.Service.Distribution = sim.FromQuantiles }},
 		{"Quantiles: at least one", func(c *Config) { c.Service = sim.Service{Distribution: sim.FromQuantiles} }},
 		{
@@ -60,10 +64,14 @@ func TestConfigErrors(t *testing.T) {
 			},
 		},
 		{"above the previous share, 0.5", func(c *Config) {
-			c.Service = sim.Service{Distribution: sim.FromQuantiles, Quantiles: []sim.Quantile{{Share: .5, Time: 9}, {Share: .5, Time: 10}, {Share: 1, Time: 20}}}
+			c.Service = sim.Service{Distribution: sim.FromQuantiles, Quantiles: []sim.Quantile{
+				{Share: .5, Time: 9}, {Share: .5, Time: 10}, {Share: 1, Time: 20},
+			}}
 		}},
 		{"Quantiles[1].Time: 8 ns", func(c *Config) {
-			c.Service = sim.Service{Distribution: sim.FromQuantiles, Quantiles: []sim.Quantile{{Share: .5, Time: 9}, {Share: 1, Time: 8}}}
+			c.Service = sim.Service{Distribution: sim.FromQuantiles, Quantiles: []sim.Quantile{
+				{Share: .5, Time: 9}, {Share: 1, Time: 8},
+			}}
 		}},
 		{
 			"at least 1 ns", func(c *Config) {

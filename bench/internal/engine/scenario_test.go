@@ -43,7 +43,9 @@ func drawScenario(t *rapid.T) *scenario {
 		{Rate: 1e7, Distribution: sim.Exponential},
 		{Rate: 1e8, PerByte: true, Distribution: sim.Constant},
 		{Rate: 1e8, PerByte: true, Distribution: sim.Exponential},
-		{Distribution: sim.FromQuantiles, Quantiles: []sim.Quantile{{Share: 0, Time: 1}, {Share: 0.5, Time: 20}, {Share: 0.9, Time: 200}, {Share: 1, Time: 900}}},
+		{Distribution: sim.FromQuantiles, Quantiles: []sim.Quantile{
+			{Share: 0, Time: 1}, {Share: 0.5, Time: 20}, {Share: 0.9, Time: 200}, {Share: 1, Time: 900},
+		}},
 		{Distribution: sim.FromQuantiles, Quantiles: []sim.Quantile{{Share: 1, Time: 30}}},
 	}).Draw(t, "service")
 	drawChanges(t, c, members)

@@ -47,7 +47,9 @@ func TestExponential(t *testing.T) {
 func TestServiceTimes(t *testing.T) {
 	const n = 200_000
 	limit := 2.69 / math.Sqrt(n)
-	quantiles := []sim.Quantile{{Share: 0.1, Time: 1000}, {Share: 0.5, Time: 20_000}, {Share: 0.9, Time: 100_000}, {Share: 1, Time: 1_000_000}}
+	quantiles := []sim.Quantile{
+		{Share: 0.1, Time: 1000}, {Share: 0.5, Time: 20_000}, {Share: 0.9, Time: 100_000}, {Share: 1, Time: 1_000_000},
+	}
 	piecewise := func(x float64) float64 {
 		share, time := 0.0, 0.0
 		for _, q := range quantiles {
@@ -154,7 +156,9 @@ func TestServiceP99(t *testing.T) {
 	for want, s := range map[float64]sim.Service{
 		4_605_170: {Rate: 1000}, // The default is exponential, and ln(100) is 4.60517.
 		1_000_000: {Rate: 1000, Distribution: sim.Constant},
-		1900:      {Distribution: sim.FromQuantiles, Quantiles: []sim.Quantile{{Share: 0.9, Time: 1000}, {Share: 1, Time: 2000}}},
+		1900: {Distribution: sim.FromQuantiles, Quantiles: []sim.Quantile{
+			{Share: 0.9, Time: 1000}, {Share: 1, Time: 2000},
+		}},
 	} {
 		if got := math.Round(ServiceP99(s)); got != want {
 			t.Errorf("%v: got %g ns, want %g", s.Distribution, got, want)

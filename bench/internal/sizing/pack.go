@@ -1,4 +1,4 @@
-package salting
+package sizing
 
 import (
 	"cmp"

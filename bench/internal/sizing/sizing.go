@@ -1,4 +1,9 @@
-package strategy
+// Package sizing sizes the strategies: how many keys or tenants each lists, and which partitions those get. The planner
+// and the simulator both call it, so a name means the same in a plan and in a simulation.
+//
+// For hot keys, sizes follow from the shares of the keys, and not from the rate or the speed of a consumer. A sweep over
+// the rate thus compares one routing, and a higher rate never gives the planner a cheaper candidate.
+package sizing
 
 import (
 	"bytes"
@@ -6,15 +11,9 @@ import (
 	"slices"
 	"sort"
 
+	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/bench/units"
-	"github.com/keyspread/keyspread/salting"
 )
-
-// This file sizes the strategies for hot keys: how many keys each lists, and which partitions those get. The planner and
-// the simulator both call it, so a name means the same in a plan and in a simulation.
-//
-// Sizes follow from the shares of the keys, and not from the rate or the speed of a consumer. A sweep over the rate thus
-// compares one routing, and a higher rate never gives the planner a cheaper candidate.
 
 // The keys that a strategy lists, by their peak rate relative to the mean partition.
 const (
@@ -31,41 +30,13 @@ const (
 	isolatedOneIn = 4
 	// saltsPerLoad makes each part of a key at most a quarter of a mean partition, which fits beside the hashed keys.
 	saltsPerLoad = 4
+	// FewestSalts is the number of chosen salts for a small hot key.
+	FewestSalts = 8
 )
 
-// Peaks describes the largest keys of some traffic in its busiest windows. Rates are per second, in records or in
-// bytes, whichever limits the consumers.
-type Peaks struct {
-	Total float64 // of all records, including those without a key, in the busiest window
-	Keys  []Peak  // largest first; only keys that the client hashes
-	// Hashed returns the rate of each of n partitions in each window, with plain hashing. The caller may change the result.
-	Hashed func(n int) [][]float64
-}
-
-// A Peak is one of the largest keys.
-type Peak struct {
-	Key   []byte    // serialised
-	Rate  float64   // in the key's own busiest window
-	Rates []float64 // in each window of [Peaks.Hashed]
-}
-
-// ListsByPeaks reports whether a strategy gives fixed partitions to a list of keys that it takes from [Peaks]. Such a
-// strategy needs no [StreamInfo.Rates], so its loads can be calculated without a simulation.
-func ListsByPeaks(s Strategy) bool {
-	switch s := s.(type) {
-	case *Pinned:
-		return s.Table == nil
-	case *Isolated:
-		return s.Table == nil && s.isDefault()
-	case *Salted:
-		return s.Table == nil && s.isDefault()
-	}
-	return false
-}
-
-// rateOf returns the peak rate of a serialised key, or 0 if the key is not among the largest.
-func (p *Peaks) rateOf(key []byte) float64 {
-	if i := slices.IndexFunc(p.Keys, func(k Peak) bool { return bytes.Equal(k.Key, key) }); i >= 0 {
+// RateOf returns the peak rate of a serialised key, or 0 if the key is not among the largest.
+func RateOf(p *traffic.Peaks, key []byte) float64 {
+	if i := slices.IndexFunc(p.Keys, func(k traffic.Peak) bool { return bytes.Equal(k.Key, key) }); i >= 0 {
 		return p.Keys[i].Rate
 	}
 	return 0
@@ -73,50 +44,58 @@ func (p *Peaks) rateOf(key []byte) float64 {
 
 // Above counts the keys that exceed load times the mean rate of n partitions, up to [MaxListed]. The largest key counts
 // in any case, so that a strategy shows what it would do even where no key is hot.
-func (p *Peaks) Above(load float64, n int) int {
+func Above(p *traffic.Peaks, load float64, n int) int {
 	const slack = 1 + 1e-9 // A key at exactly the threshold must not be listed by a rounding error.
 	above := sort.Search(len(p.Keys), func(i int) bool { return p.Keys[i].Rate <= slack*load*p.Total/float64(n) })
 	return min(max(1, above), MaxListed, len(p.Keys))
 }
 
 // Hot returns the number of keys that are salted, or sent to a separate topic, if the topic has n partitions.
-func (p *Peaks) Hot(n int) int { return p.Above(HotLoad, n) }
+func Hot(p *traffic.Peaks, n int) int { return Above(p, HotLoad, n) }
 
 // Isolated returns the number of keys that each get one of n partitions to themselves.
-func (p *Peaks) Isolated(n int) int { return min(p.Hot(n), mostIsolated(n)) }
+func Isolated(p *traffic.Peaks, n int) int { return min(Hot(p, n), MostIsolated(n)) }
 
-func mostIsolated(n int) int { return min(n-1, (n+isolatedOneIn-1)/isolatedOneIn) }
+// MostIsolated returns the largest number of n partitions that keys may have to themselves.
+func MostIsolated(n int) int { return min(n-1, (n+isolatedOneIn-1)/isolatedOneIn) }
 
 // Pinned returns the number of keys that are pinned on n partitions.
-func (p *Peaks) Pinned(n int) int { return p.Above(pinnedLoad, n) }
+func Pinned(p *traffic.Peaks, n int) int { return Above(p, pinnedLoad, n) }
 
 // ChosenSalts returns the number of chosen salts for a key with the given rate, on n partitions whose consumers have so
 // many threads each. With one thread and 48 partitions, a key of 25% gets 48 salts, and a key of 5% gets 10.
 //
 // With one number for all keys, either the parts of the largest would be too large, or small keys would be scattered
 // for nothing. With threads, a part must be small beside one thread, and not only beside its partition.
-func (p *Peaks) ChosenSalts(rate float64, n, threads int) int {
+func ChosenSalts(p *traffic.Peaks, rate float64, n, threads int) int {
 	parts := saltsPerLoad * float64(n*max(1, threads)) * rate / p.Total
 	const digits = 9 // 12.000000000001 parts are 12.
-	return min(n, max(DefaultSalts, int(math.Ceil(units.Round(parts, digits)))))
+	return min(n, max(FewestSalts, int(math.Ceil(units.Round(parts, digits)))))
 }
 
 // Pin returns one partition for each of some of p.Keys, which keeps the load of the consumers most even. The rest is the
 // load of all other keys by window and partition, and owners has the consumer of each partition.
-func (p *Peaks) Pin(keys []Peak, rest [][]float64, owners []int) []int {
+func Pin(p *traffic.Peaks, keys []traffic.Peak, rest [][]float64, owners []int) []int {
 	// The packing sees each key's rate in every window. Two keys that are hot at different times can then share a consumer.
-	packing := salting.Packing{Hashed: rest}
+	packing := Packing{Hashed: rest}
 	for _, k := range keys {
 		packing.Keys = append(packing.Keys, k.Rates)
 	}
 	// Only the proportions matter, so every consumer gets the same limit.
-	packing.Limits = slices.Repeat([]salting.Limit{{Load: p.Total}}, slices.Max(owners)+1)
+	packing.Limits = slices.Repeat([]Limit{{Load: p.Total}}, slices.Max(owners)+1)
 	for at, consumer := range owners {
 		packing.Limits[consumer].Partitions = append(packing.Limits[consumer].Partitions, at)
 	}
 	// Among the partitions of one consumer, a key takes the emptiest. That keeps the table good for a larger group.
 	for at := range owners {
-		packing.Limits = append(packing.Limits, salting.Limit{Partitions: []int{at}, Load: p.Total})
+		packing.Limits = append(packing.Limits, Limit{Partitions: []int{at}, Load: p.Total})
 	}
 	return packing.Place()
+}
+
+// NeedsPool reports whether per-tenant routing gives a tenant partitions of its own. The tenant's peak rate and the limit for
+// one consumer have the same unit.
+func NeedsPool(peak, limit float64) bool {
+	const share = 0.5 // A smaller tenant would leave most of its consumer unused. A larger one would crowd a shared one.
+	return peak >= share*limit
 }
