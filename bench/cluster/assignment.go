@@ -10,7 +10,6 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"slices"
-	"strings"
 
 	"github.com/keyspread/keyspread/bench/units"
 )
@@ -37,9 +36,6 @@ type Assignment struct {
 	replication int // applies while there are no partitions
 	assumed     int // partitions that Grow placed
 }
-
-// Compacts reports whether a value of cleanup.policy, such as "delete, compact", includes compaction.
-func Compacts(policy string) bool { return strings.Contains(strings.ToLower(policy), "compact") }
 
 // New returns an assignment without partitions, with broker IDs from 1. It returns an error unless the
 // replication factor is between 1 and the number of brokers.

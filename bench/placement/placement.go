@@ -11,7 +11,6 @@ package placement
 
 import (
 	"cmp"
-	"fmt"
 	"math"
 
 	"github.com/keyspread/keyspread/partition"
@@ -27,16 +26,6 @@ const (
 
 	Partitions Weight = "partitions" // each partition counts as 1; only for the load of consumers
 )
-
-// ParseWeight parses "records" or "bytes".
-func ParseWeight(name string) (Weight, error) {
-	for _, w := range []Weight{Records, Bytes} {
-		if name == string(w) {
-			return w, nil
-		}
-	}
-	return "", fmt.Errorf("unknown unit %q; use %s or %s", name, Records, Bytes)
-}
 
 // Of returns bytes if w is Bytes, and otherwise records.
 func (w Weight) Of(records, bytes int64) int64 {

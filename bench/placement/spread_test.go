@@ -281,9 +281,6 @@ func TestByBytes(t *testing.T) {
 			}
 		}
 	}
-	if _, err := placement.ParseWeight("messages"); err == nil {
-		t.Error("ParseWeight accepted an unknown unit")
-	}
 }
 
 // Measured bytes are classified by imbalance alone, without a statistical test.

@@ -29,7 +29,7 @@ type Observed struct {
 
 	// Producer is the client and key encoding that come closest to the partitions of the keys, and Misplaced is the
 	// number of records that it would not have put where they are. If they are few but large, it is their
-	// bytes; see [Traffic.AsRecords]. Without a Producer, only totals are compared.
+	// bytes, in records of the mean size. Without a Producer, only totals are compared.
 	Producer  *partition.Topic
 	Misplaced int64
 	// GrownFrom is the partition count for which the oldest records were written, or 0 if the topic has not grown.
@@ -172,15 +172,6 @@ func (o *Observed) records() (sum int64) {
 		sum += l.Records
 	}
 	return sum
-}
-
-// AsRecords returns the number of records of the mean size that hold the given bytes, or 0 if sizes are unknown.
-// Keys must not be nil.
-//
-// It lets [Observed.Stray] judge bytes too: less than 1% of the records can hold most of the bytes.
-func (t *Traffic) AsRecords(bytes int64) int64 {
-	records, total := t.Keys.Total()
-	return int64(float64(bytes) / float64(max(1, total)) * float64(records))
 }
 
 // Stray reports whether so few of the observed records are misplaced that they cannot change an answer.

@@ -23,11 +23,8 @@ func TestParse(t *testing.T) {
 			"1d12h": "36h", "1.5d": "36h", "90s": "1m30s", "5min": "5m", "2 h 30 min": "2h30m", "7µs": "7us",
 			"0": "0s", "1y": "8760h", "6mo": "4380h", "2w": "336h", "1_000ms": "1s", "100y1ns": "876000h0m0.000000001s",
 		}, []string{"5", "-1s", "1x", "200y", "1e999s", "h"}},
-		{new(Size), map[string]string{"512B": "512B", "2.5GiB": "2560MiB", "2 MB": "2MB", "1KB": "1kB", "0": "0B"},
-			[]string{"512", "0.5B", "-1B", "1mb", "1e30B"}},
 		{new(Rate), map[string]string{"300/min": "5/s", "5000": "5000/s", "1e6/s": "1000000/s", "20MB": "20MB/s"},
 			[]string{"5/", "0/x", "-5/s", "1e308PB/s"}},
-		{new(RecordRate), map[string]string{"7200 /h": "2/s", "2,500/s": "2500/s"}, []string{"20MB/s"}},
 	} {
 		for input, want := range test.valid {
 			if err := test.value.UnmarshalText([]byte(input)); err != nil || test.value.String() != want {
@@ -124,6 +121,28 @@ func TestParseShareAndFactor(t *testing.T) {
 	for _, text := range []string{"-1", "-1%", "", "NaN", "Inf"} {
 		if got, err := ParseFactor(text); err == nil {
 			t.Errorf("%s: got %v, want an error", text, got)
+		}
+	}
+}
+
+func TestParseSize(t *testing.T) {
+	for input, want := range map[string]string{"512B": "512B", "2.5GiB": "2560MiB", "2 MB": "2MB", "1KB": "1kB", "0": "0B"} {
+		if n, err := ParseSize(input); err != nil || ExactSize(n) != want {
+			t.Errorf("ParseSize(%q) = %d, %v; want %s", input, n, err, want)
+		}
+	}
+	for _, input := range []string{"512", "0.5B", "-1B", "1mb", "1e30B", "", "NaN", "Inf"} {
+		_, err := ParseSize(input)
+		if e, ok := errors.AsType[*Error](err); !ok || !strings.Contains(e.Problem, input) {
+			t.Errorf("ParseSize(%q) = %v, want an error that quotes the input", input, err)
+		}
+	}
+}
+
+func TestParseRecordRate(t *testing.T) {
+	for input, want := range map[string]float64{"7200 /h": 2, "2,500/s": 2500, "20MB/s": 0, "": 0, "NaN": 0, "Inf": 0} {
+		if got, err := ParseRecordRate(input); got != want || (err != nil) != (want == 0) {
+			t.Errorf("ParseRecordRate(%q) = %v, %v; want %v", input, got, err, want)
 		}
 	}
 }

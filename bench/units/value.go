@@ -32,28 +32,15 @@ func (d *Duration) UnmarshalText(text []byte) error {
 // MarshalText implements encoding.TextMarshaler.
 func (d Duration) MarshalText() ([]byte, error) { return []byte(d.String()), nil }
 
-// A Size is a number of bytes that is written with a unit, such as 512B or 2MiB.
-type Size int64
-
-// String returns the exact value, such as "512B" or "2MiB".
-func (s Size) String() string {
+// ExactSize formats a number of bytes so that [ParseSize] can read it again, such as "512B" or "2MiB".
+func ExactSize(n int64) string {
 	for _, unit := range []string{"GiB", "MiB", "KiB", "GB", "MB", "kB"} {
-		if scale := sizeUnits[unit]; s > 0 && int64(s)%scale == 0 {
-			return fmt.Sprintf("%d%s", int64(s)/scale, unit)
+		if scale := sizeUnits[unit]; n > 0 && n%scale == 0 {
+			return fmt.Sprintf("%d%s", n/scale, unit)
 		}
 	}
-	return fmt.Sprintf("%dB", int64(s))
+	return fmt.Sprintf("%dB", n)
 }
-
-// UnmarshalText implements encoding.TextUnmarshaler using [ParseSize].
-func (s *Size) UnmarshalText(text []byte) error {
-	value, err := ParseSize(string(text))
-	*s = Size(value)
-	return err
-}
-
-// MarshalText implements encoding.TextMarshaler.
-func (s Size) MarshalText() ([]byte, error) { return []byte(s.String()), nil }
 
 // A Rate is a throughput in records or bytes, such as 5000/s or 20MB/s.
 type Rate struct {
@@ -63,9 +50,9 @@ type Rate struct {
 
 // String returns the exact value, such as "5000/s" or "20MB/s".
 func (r Rate) String() string {
-	switch size := Size(r.PerSecond); {
+	switch size := int64(r.PerSecond); {
 	case r.Bytes && float64(size) == r.PerSecond:
-		return size.String() + "/s"
+		return ExactSize(size) + "/s"
 	case r.Bytes:
 		return decimal(r.PerSecond) + "B/s"
 	}
@@ -89,22 +76,6 @@ func (r *Rate) UnmarshalText(text []byte) error {
 
 // MarshalText implements encoding.TextMarshaler.
 func (r Rate) MarshalText() ([]byte, error) { return []byte(r.String()), nil }
-
-// A RecordRate is a throughput in records per second, for settings that cannot be in bytes.
-type RecordRate float64
-
-// String returns the exact value, such as "5000/s".
-func (r RecordRate) String() string { return decimal(float64(r)) + "/s" }
-
-// UnmarshalText implements encoding.TextUnmarshaler using [ParseRecordRate].
-func (r *RecordRate) UnmarshalText(text []byte) error {
-	value, err := ParseRecordRate(string(text))
-	*r = RecordRate(value)
-	return err
-}
-
-// MarshalText implements encoding.TextMarshaler.
-func (r RecordRate) MarshalText() ([]byte, error) { return []byte(r.String()), nil }
 
 // decimal formats x exactly and without an exponent.
 func decimal(x float64) string { return strconv.FormatFloat(x, 'f', -1, 64) }

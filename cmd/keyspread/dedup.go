@@ -9,6 +9,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
 	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/config"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/console"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/dedupsize"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/exit"
@@ -87,7 +88,7 @@ func defineDedupSimulate(r *runner) action {
 	}
 	r.group = "Traffic"
 	bind(r, &s.Messages, positiveCount, "messages N", "number of messages")
-	bind(r, &s.Rate, positiveRate, "rate RATE", "rate of new messages").def(units.RecordRate(s.Rate))
+	bind(r, &s.Rate, positiveRate, "rate RATE", "rate of new messages").def(config.RecordRate(s.Rate))
 	bind(r, &s.Redelivered, units.ParseShare, "redelivered SHARE", "share of messages that are delivered twice").def("1%")
 	bind(r, &s.Delay, dedupsize.ParseDelay, "delay DELAY", "until the redelivery: 6h, uniform:1h..24h or list:1h,2h")
 	bind(r, &s.Seed, parseSeed, "seed SEED", "random seed")
@@ -105,7 +106,7 @@ func defineDedupSimulate(r *runner) action {
 	bind(r, &s.Flushes, listOf(dedupDuration), "flush TIMES", "when the hot tier loses its data, such as 2h,9h")
 	bind(r, &s.Outage, parseOutage, "outage FROM..UNTIL", "when all tiers are down, such as 6h..7h").requires("failure-policy")
 	r.flag("failure-policy NAME,...", "fail-open or fail-closed", func(text string) (err error) {
-		policies, err = distinct(listOf(dedup.ParseFailurePolicy))(text)
+		policies, err = distinct(listOf(dedupsize.ParseFailurePolicy))(text)
 		return err
 	}).requires("outage")
 	bind(r, &s.ConsumerRate, positiveRate, "consumer-rate RATE",

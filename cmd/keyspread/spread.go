@@ -2,6 +2,7 @@ package main
 
 import (
 	"errors"
+	"fmt"
 
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/balance"
@@ -31,7 +32,10 @@ func (r *runner) byFlag(by *placement.Weight) {
 		if name == "lag" {
 			return "", errors.New("lag is not a load; analyse it with keyspread lag FILE")
 		}
-		return placement.ParseWeight(name)
+		if w := placement.Weight(name); w == placement.Records || w == placement.Bytes {
+			return w, nil
+		}
+		return "", fmt.Errorf("unknown unit %q; use records or bytes", name)
 	}
 	bind(r, by, parse, "by UNIT", "unit of load: records or bytes (default: the first that the input has)")
 }

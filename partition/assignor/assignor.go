@@ -50,18 +50,6 @@ func Parse(name string) (Assignor, error) {
 	return "", fmt.Errorf("unknown assignor %q: use one of %s", name, strings.Join(known, ", "))
 }
 
-// OfProtocol returns the assignor that a broker reports for a group: the protocol of a classic group, or the assignor
-// name of a group with group.protocol=consumer. It returns "" for an assignor that this package does not have.
-func OfProtocol(name string, serverSide bool) Assignor {
-	if serverSide {
-		return map[string]Assignor{"uniform": Uniform, "range": ServerRange}[name]
-	}
-	return map[string]Assignor{
-		"range": Range, "roundrobin": RoundRobin, "sticky": Sticky, "cooperative-sticky": CooperativeSticky,
-		"RoundRobinAssigner": RoundRobin, // KafkaJS
-	}[name]
-}
-
 // A Topic describes a topic that the group consumes.
 type Topic struct {
 	Partitions int     // the partition count

@@ -5,9 +5,8 @@
 // consumer claims the key in a [Store], applies the effect and completes the claim. A [Guard] runs
 // these steps:
 //
-//	fields, err := dedup.ParseFields("payment_id")
 //	guard, err := dedup.NewGuard(store, dedup.FailClosed, dedup.Now)
-//	key, err := fields.Key(message.Get)
+//	key := dedup.Key(payment.ID)
 //	verdict, receipt, err := guard.DoAtMostOnce(ctx, key, payment.Created, charge) // Do is at-least-once.
 //
 // Package consumer runs a guard on a Kafka topic, with commits, retries and a dead-letter topic.

@@ -116,17 +116,3 @@ func ExampleGuard_Do() {
 	// p1: skipped, acknowledge true, "receipt 1", error <nil>
 	// p2: applied, acknowledge true, "receipt 2", error <nil>
 }
-
-// Business fields can form a key. Transport metadata is rejected.
-func ExampleParseFields() {
-	_, err := dedup.ParseFields("payment_id+delivery_id")
-	fmt.Println(err)
-	fields, err := dedup.ParseFields("payment_id")
-	fmt.Println(fields, err)
-	fields, err = dedup.ParseFields("message_id!")
-	fmt.Println(fields, err)
-	// Output:
-	// key fields "payment_id+delivery_id": delivery_id changes with each delivery: use a business ID, or write delivery_id! to override
-	// payment_id <nil>
-	// message_id! <nil>
-}

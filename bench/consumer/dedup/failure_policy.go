@@ -18,16 +18,6 @@ const (
 	FailClosed
 )
 
-// ParseFailurePolicy parses fail-open or fail-closed.
-func ParseFailurePolicy(text string) (FailurePolicy, error) {
-	for _, policy := range []FailurePolicy{FailOpen, FailClosed} {
-		if policy.String() == text {
-			return policy, nil
-		}
-	}
-	return 0, fmt.Errorf("failure policy %q: choose fail-open or fail-closed", text)
-}
-
 // Validate returns an error if the policy is unset or unknown.
 func (p FailurePolicy) Validate() error {
 	switch p {
@@ -39,7 +29,7 @@ func (p FailurePolicy) Validate() error {
 	return fmt.Errorf("failure policy %d: choose fail-open or fail-closed", uint8(p))
 }
 
-// String returns the name accepted by [ParseFailurePolicy].
+// String returns "fail-open" or "fail-closed".
 func (p FailurePolicy) String() string {
 	switch p {
 	case FailOpen:

@@ -87,14 +87,8 @@ func TestFailurePolicyIsRequired(t *testing.T) {
 	if _, err := dedup.NewGuard(store, unset, dedup.Now); err == nil {
 		t.Error("NewGuard accepted a missing failure policy")
 	}
-	for _, text := range []string{"", "Fail-Open", "open", "fail-open "} {
-		if policy, err := dedup.ParseFailurePolicy(text); err == nil {
-			t.Errorf("%q is %s", text, policy)
-		}
-	}
-	for _, text := range []string{"fail-open", "fail-closed"} {
-		policy, err := dedup.ParseFailurePolicy(text)
-		if err != nil || policy.String() != text || policy.Validate() != nil {
+	for text, policy := range map[string]dedup.FailurePolicy{"fail-open": dedup.FailOpen, "fail-closed": dedup.FailClosed} {
+		if err := policy.Validate(); err != nil || policy.String() != text {
 			t.Errorf("%q is %s, %v", text, policy, err)
 		}
 		if out, err := policy.MarshalText(); err != nil || string(out) != text {

@@ -7,8 +7,8 @@ import (
 	"time"
 )
 
-// A Key identifies one effect, such as a payment. It has 1 to [MaxKeyBytes] bytes. [Fields] builds
-// keys from message fields.
+// A Key identifies one effect, such as a payment. It has 1 to [MaxKeyBytes] bytes. Use a business ID,
+// and nothing that changes between deliveries, such as an offset.
 type Key []byte
 
 // MaxKeyBytes is the maximum key length. It fits in a Postgres index entry (2,704 bytes).

@@ -22,13 +22,13 @@ func Schema[T any]() *jsonschema.Schema {
 }
 
 var unitPatterns = map[reflect.Type]string{
-	reflect.TypeFor[time.Duration]():    units.DurationPattern,
-	reflect.TypeFor[units.Duration]():   units.DurationPattern,
-	reflect.TypeFor[units.Size]():       units.SizePattern,
-	reflect.TypeFor[units.Rate]():       units.RatePattern,
-	reflect.TypeFor[units.RecordRate](): units.RecordRatePattern,
-	reflect.TypeFor[Share]():            units.SharePattern,
-	reflect.TypeFor[Factor]():           units.SharePattern,
+	reflect.TypeFor[time.Duration]():  units.DurationPattern,
+	reflect.TypeFor[units.Duration](): units.DurationPattern,
+	reflect.TypeFor[Size]():           units.SizePattern,
+	reflect.TypeFor[units.Rate]():     units.RatePattern,
+	reflect.TypeFor[RecordRate]():     units.RecordRatePattern,
+	reflect.TypeFor[Share]():          units.SharePattern,
+	reflect.TypeFor[Factor]():         units.SharePattern,
 }
 
 // generateSchema returns the schema of a type. It describes values with units as plain numbers.

@@ -4,9 +4,9 @@ import (
 	"encoding/json"
 	"strings"
 
-	kafkacluster "github.com/keyspread/keyspread/bench/cluster"
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/config"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
 	"github.com/keyspread/keyspread/partition"
 )
 
@@ -22,7 +22,7 @@ const (
 
 func cleanupOf(policy string) cleanup {
 	switch {
-	case kafkacluster.Compacts(policy):
+	case input.Compacts(policy):
 		return compacts
 	case strings.Trim(strings.ReplaceAll(strings.ToLower(policy), "delete", ""), "[], \n") != "":
 		return mayCompact

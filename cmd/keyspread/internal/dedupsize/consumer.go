@@ -15,7 +15,7 @@ import (
 // A consumer handles deliveries in order with a real guard, and counts what the guard lets through.
 type consumer struct {
 	scenario Scenario
-	fields   dedup.Fields
+	fields   Fields
 	guard    *dedup.Guard
 	table    *hot.Table
 

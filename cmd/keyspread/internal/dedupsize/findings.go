@@ -1,7 +1,6 @@
 package dedupsize
 
 import (
-	"github.com/keyspread/keyspread/bench/consumer/dedup"
 	"github.com/keyspread/keyspread/bench/finding"
 )
 
@@ -41,7 +40,7 @@ func (r Run) Findings() (list []finding.Finding) {
 	}
 
 	// A run can be too small to show that a key is unsafe.
-	fields, err := dedup.ParseFields(r.Setup.Key)
+	fields, err := ParseFields(r.Setup.Key)
 	if err != nil || r.Lost+r.Causes.KeyChanged > 0 {
 		return list
 	}

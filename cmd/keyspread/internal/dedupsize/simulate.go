@@ -207,3 +207,13 @@ func (s Setup) validate(in Scenario) error {
 	}
 	return nil
 }
+
+// ParseFailurePolicy parses fail-open or fail-closed.
+func ParseFailurePolicy(text string) (dedup.FailurePolicy, error) {
+	for _, policy := range []dedup.FailurePolicy{dedup.FailOpen, dedup.FailClosed} {
+		if policy.String() == text {
+			return policy, nil
+		}
+	}
+	return 0, fmt.Errorf("failure policy %q: choose fail-open or fail-closed", text)
+}

@@ -296,3 +296,13 @@ func TestSimulateErrors(t *testing.T) {
 		t.Errorf("after cancellation: %v", err)
 	}
 }
+
+func TestParseFailurePolicy(t *testing.T) {
+	for text, want := range map[string]dedup.FailurePolicy{
+		"fail-open": dedup.FailOpen, "fail-closed": dedup.FailClosed, "": 0, "Fail-Open": 0, "open": 0, "fail-open ": 0,
+	} {
+		if got, err := ParseFailurePolicy(text); got != want || (err != nil) != (want == 0) {
+			t.Errorf("%q is %s, %v", text, got, err)
+		}
+	}
+}

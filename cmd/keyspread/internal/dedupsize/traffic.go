@@ -10,8 +10,6 @@ import (
 	"strconv"
 	"strings"
 	"time"
-
-	"github.com/keyspread/keyspread/bench/consumer/dedup"
 )
 
 // A delivery is one arrival of a payment at the consumer.
@@ -51,18 +49,18 @@ func KeyFields() []string {
 }
 
 // parseKey parses names from [KeyFields] that are joined by "+".
-func parseKey(text string) (dedup.Fields, error) {
+func parseKey(text string) (Fields, error) {
 	var forced []string
 	for name := range strings.SplitSeq(text, "+") {
 		if !slices.Contains(KeyFields(), name) {
-			return dedup.Fields{}, fmt.Errorf("key %q: unknown field %q: use %s", text, name, strings.Join(KeyFields(), ", "))
+			return Fields{}, fmt.Errorf("key %q: unknown field %q: use %s", text, name, strings.Join(KeyFields(), ", "))
 		}
 		if slices.Contains(forced, name+"!") {
-			return dedup.Fields{}, fmt.Errorf("key %q: %s is listed twice", text, name)
+			return Fields{}, fmt.Errorf("key %q: %s is listed twice", text, name)
 		}
 		forced = append(forced, name+"!") // Bad keys are allowed, because the simulation shows their harm.
 	}
-	return dedup.ParseFields(strings.Join(forced, "+"))
+	return ParseFields(strings.Join(forced, "+"))
 }
 
 func (d delivery) field(name string) (text string, ok bool) {

@@ -411,7 +411,7 @@ func (in *collector) excessError(f finding.Finding) error {
 }
 
 func addRemainder(t *traffic.Traffic, coverage float64, restRow int) error {
-	whole, err := t.WithRemainder(coverage, restRow)
+	whole, err := withRemainder(*t, coverage, restRow)
 	if err == nil {
 		*t = *whole
 	}
@@ -443,5 +443,5 @@ func (in *Input) SecondReading(t *traffic.Traffic, open finding.Finding) (*traff
 	// This stands for the unknown coverage of a list that shows nothing. It is typical of a top 20, and low enough that
 	// any advice which rests on the listed keys changes.
 	const someCoverage = 0.1
-	return t.WithRemainder(cmp.Or(open.Value, someCoverage), restRowOf(t.Keys, open, in.Topic.Encoding))
+	return withRemainder(*t, cmp.Or(open.Value, someCoverage), restRowOf(t.Keys, open, in.Topic.Encoding))
 }

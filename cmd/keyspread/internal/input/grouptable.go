@@ -138,7 +138,7 @@ func (r *groupReader) summary(name, value string) {
 		// Classic groups have PreparingRebalance and CompletingRebalance. The other two states are those of KIP-848.
 		g.rebalancing = strings.HasSuffix(value, "Rebalance") || value == "Reconciling" || value == "Assigning"
 	case "BALANCER":
-		g.assignor = assignor.OfProtocol(value, false)
+		g.assignor = AssignorOf(value, false)
 		g.streams = value == "stream"
 	case "MEMBERS":
 		g.size, _ = strconv.Atoi(value) // A summary that is cut here has no table.
@@ -223,4 +223,17 @@ func (r *groupReader) isCut(fields []string, cells map[string]string, member str
 	inClient := strings.HasPrefix(member, client) && !strings.HasPrefix(member+"-", client+"-")
 	return len(fields) <= max(r.column("CONSUMER-ID"), r.column("HOST")) ||
 		r.src.cut && r.column("CLIENT-ID") >= 0 && (len(fields) < len(r.columns) || client != "" && inClient)
+}
+
+// AssignorOf returns the assignor that a broker reports for a group: the protocol of a classic group, or the assignor
+// name of a group with group.protocol=consumer. It returns "" for an assignor that keyspread does not model.
+func AssignorOf(name string, serverSide bool) assignor.Assignor {
+	if serverSide {
+		return map[string]assignor.Assignor{"uniform": assignor.Uniform, "range": assignor.ServerRange}[name]
+	}
+	return map[string]assignor.Assignor{
+		"range": assignor.Range, "roundrobin": assignor.RoundRobin, "sticky": assignor.Sticky,
+		"cooperative-sticky": assignor.CooperativeSticky,
+		"RoundRobinAssigner": assignor.RoundRobin, // KafkaJS
+	}[name]
 }

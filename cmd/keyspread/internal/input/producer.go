@@ -342,8 +342,17 @@ func (in *collector) countMisplaced(t *traffic.Traffic, f fit, counts []int) int
 	}
 	// Less than 1% of the records can hold most of the bytes. The result is then the number of average records with
 	// those bytes, so that the caller sees that they matter.
-	if byBytes := t.AsRecords(bytes); t.Observed.Stray(records) && !t.Observed.Stray(byBytes) {
+	if byBytes := asRecords(t, bytes); t.Observed.Stray(records) && !t.Observed.Stray(byBytes) {
 		return byBytes
 	}
 	return records
+}
+
+// asRecords returns the number of records of the mean size that hold the given bytes, or 0 if sizes are unknown.
+// Keys must not be nil.
+//
+// It lets [traffic.Observed.Stray] judge bytes too: less than 1% of the records can hold most of the bytes.
+func asRecords(t *traffic.Traffic, bytes int64) int64 {
+	records, total := t.Keys.Total()
+	return int64(float64(bytes) / float64(max(1, total)) * float64(records))
 }

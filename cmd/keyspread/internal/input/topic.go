@@ -376,3 +376,6 @@ func (in *collector) assumptions(input *Input, f fit) (list []finding.Finding) {
 	}
 	return list
 }
+
+// Compacts reports whether a value of cleanup.policy, such as "delete, compact", includes compaction.
+func Compacts(policy string) bool { return strings.Contains(strings.ToLower(policy), "compact") }

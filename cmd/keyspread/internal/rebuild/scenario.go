@@ -23,9 +23,9 @@ type Scenario struct {
 	History    History    `json:"history"`
 	CDC        CDC        `json:"cdc"`
 
-	Partitions int              `json:"partitions,omitempty"` // of the event log; each has one worker
-	Rate       units.RecordRate `json:"rate,omitempty"`       // events that one worker applies
-	Live       units.RecordRate `json:"live,omitempty"`       // new events during the rebuild; defaults to the mean
+	Partitions int               `json:"partitions,omitempty"` // of the event log; each has one worker
+	Rate       config.RecordRate `json:"rate,omitempty"`       // events that one worker applies
+	Live       config.RecordRate `json:"live,omitempty"`       // new events during the rebuild; defaults to the mean
 
 	// CanRunEventStore is false if the team lacks the engineering time for it. The default is true.
 	CanRunEventStore bool `json:"canRunEventStore,omitempty"`
@@ -106,7 +106,7 @@ func Read(r io.Reader, name string, set []string) (*Scenario, error) {
 	if err := s.validate(d); err != nil {
 		return nil, err
 	}
-	s.Live = cmp.Or(s.Live, units.RecordRate(s.History.eventsPerDay()/units.Day.Seconds()))
+	s.Live = cmp.Or(s.Live, config.RecordRate(s.History.eventsPerDay()/units.Day.Seconds()))
 	return s, nil
 }
 

@@ -79,7 +79,7 @@ func churnScenario(r *placement.Movement, source string) (*Scenario, error) {
 		Question: fmt.Sprintf("What does it cost to grow from %d to %d partitions with a lag of %s?", from, to, waiting),
 		Seed:     defaultScenario().Seed,
 		// The warm-up leaves the pause out of the latency.
-		Workload: Workload{Duration: 3 * at, Warmup: at, Rate: units.RecordRate(units.Round(rate, 4))},
+		Workload: Workload{Duration: 3 * at, Warmup: at, Rate: config.RecordRate(units.Round(rate, 4))},
 		Topic: TopicSpec{
 			Partitions: []int{from}, Client: ClientName(r.From.Client.Name), KeyEncoding: r.From.Encoding.String(),
 		},

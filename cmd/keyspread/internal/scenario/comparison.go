@@ -53,7 +53,7 @@ func Describe(name, source string, e *bench.Experiment) *Scenario {
 		}
 	}
 
-	s.Workload = Workload{Rate: units.RecordRate(t.Rate), Duration: units.Duration(t.Duration)}
+	s.Workload = Workload{Rate: config.RecordRate(t.Rate), Duration: units.Duration(t.Duration)}
 	s.Workload.Peak = units.Duration(e.Peak)
 	s.Workload.Warmup = units.Duration(e.Warmup)
 	s.Workload.Producers = t.Producers
@@ -69,7 +69,7 @@ func Describe(name, source string, e *bench.Experiment) *Scenario {
 	}
 	if size, ok := t.Sizes.(traffic.FixedSize); ok {
 		s.Workload.Sizes = new(Sizes)
-		s.Workload.Sizes.Choose("fixed").(*fixedSize).Size = units.Size(size)
+		s.Workload.Sizes.Choose("fixed").(*fixedSize).Size = config.Size(size)
 	}
 	return s
 }

@@ -64,28 +64,28 @@ func (Seed) IsZero() bool { return false }
 
 // A Workload describes the traffic of a [Scenario]. See [traffic.Traffic] for details.
 type Workload struct {
-	Duration  units.Duration   `json:"duration,omitempty" positive:"true" jsonschema:"example=10m" help:"Length of the run. With replay, defaults to the length of the trace."`
-	Rate      units.RecordRate `json:"rate,omitempty" positive:"true" jsonschema:"example=50000/s" help:"Mean record rate, excluding hot keys. Not allowed with replay."`
-	Arrivals  *Arrivals        `json:"arrivals,omitempty" help:"Arrival process. Default poisson."`
-	Keys      int              `json:"keys,omitempty" unit:"count" jsonschema:"minimum=1,maximum=20000000,example=1000000" help:"Number of synthetic users, such as 5M. Short for users: {count: N}."`
-	TopKey    config.Share     `json:"topKey,omitempty" positive:"true" jsonschema:"maximum=1,example=0.003" help:"Share of the records that the most active user has, such as 0.3%. Replaces the users' distribution."`
-	Users     *Population      `json:"users,omitempty" help:"Synthetic users; user-0 is the most active."`
-	Profile   string           `json:"profile,omitempty" help:"Key list or profile file to use instead of users."`
-	Coverage  config.Share     `json:"coverage,omitempty" positive:"true" jsonschema:"maximum=1,example=0.3" help:"Share of the traffic that the keys in profile have, if it lists only the largest. Default: what the file shows, or 100%."`
-	Replay    *ReplaySpec      `json:"replay,omitempty" help:"Trace to replay instead of users."`
-	Tenants   *Population      `json:"tenants,omitempty" help:"Tenants, or their number. The distribution sets each tenant's share of the users."`
-	TopTenant config.Share     `json:"topTenant,omitempty" positive:"true" jsonschema:"maximum=1,example=0.2" help:"Share of the records that the largest tenant has, such as 20%. Replaces the tenants' distribution."`
-	Groups    *Groups          `json:"groups,omitempty" help:"Another grouping of users, such as country."`
-	Key       KeyScope         `json:"key,omitempty" help:"Attribute used as the record key. Default user."`
-	Order     OrderScope       `json:"order,omitempty" help:"Scope in which ordering is measured. Default key, or user with session keys."`
-	Sessions  *Sessions        `json:"sessions,omitempty" help:"Session length. Applies only to key: session."`
-	Hot       []HotKeySpec     `json:"hot,omitempty" help:"Extra traffic for individual keys."`
-	Trends    *Trends          `json:"trends,omitempty" help:"A series of new hot keys, trend-0, trend-1 and so on, which appear, peak and fade."`
-	Producers int              `json:"producers,omitempty" jsonschema:"minimum=1,maximum=1048576,example=5" help:"Number of independent producers. Default 1."`
-	Sizes     *Sizes           `json:"sizes,omitempty" help:"Record sizes, if the trace or profile has none."`
-	NullShare config.Share     `json:"nullShare,omitempty" jsonschema:"minimum=0,maximum=1,example=0.1" help:"Share of records without a key."`
-	Warmup    units.Duration   `json:"warmup,omitempty" help:"Initial period to exclude from latency and utilisation."`
-	Peak      units.Duration   `json:"peak,omitempty" positive:"true" jsonschema:"example=1m" help:"Window over which utilisation is averaged, in whole seconds. Default: 1m, or the length of the shortest burst that the workload describes."`
+	Duration  units.Duration    `json:"duration,omitempty" positive:"true" jsonschema:"example=10m" help:"Length of the run. With replay, defaults to the length of the trace."`
+	Rate      config.RecordRate `json:"rate,omitempty" positive:"true" jsonschema:"example=50000/s" help:"Mean record rate, excluding hot keys. Not allowed with replay."`
+	Arrivals  *Arrivals         `json:"arrivals,omitempty" help:"Arrival process. Default poisson."`
+	Keys      int               `json:"keys,omitempty" unit:"count" jsonschema:"minimum=1,maximum=20000000,example=1000000" help:"Number of synthetic users, such as 5M. Short for users: {count: N}."`
+	TopKey    config.Share      `json:"topKey,omitempty" positive:"true" jsonschema:"maximum=1,example=0.003" help:"Share of the records that the most active user has, such as 0.3%. Replaces the users' distribution."`
+	Users     *Population       `json:"users,omitempty" help:"Synthetic users; user-0 is the most active."`
+	Profile   string            `json:"profile,omitempty" help:"Key list or profile file to use instead of users."`
+	Coverage  config.Share      `json:"coverage,omitempty" positive:"true" jsonschema:"maximum=1,example=0.3" help:"Share of the traffic that the keys in profile have, if it lists only the largest. Default: what the file shows, or 100%."`
+	Replay    *ReplaySpec       `json:"replay,omitempty" help:"Trace to replay instead of users."`
+	Tenants   *Population       `json:"tenants,omitempty" help:"Tenants, or their number. The distribution sets each tenant's share of the users."`
+	TopTenant config.Share      `json:"topTenant,omitempty" positive:"true" jsonschema:"maximum=1,example=0.2" help:"Share of the records that the largest tenant has, such as 20%. Replaces the tenants' distribution."`
+	Groups    *Groups           `json:"groups,omitempty" help:"Another grouping of users, such as country."`
+	Key       KeyScope          `json:"key,omitempty" help:"Attribute used as the record key. Default user."`
+	Order     OrderScope        `json:"order,omitempty" help:"Scope in which ordering is measured. Default key, or user with session keys."`
+	Sessions  *Sessions         `json:"sessions,omitempty" help:"Session length. Applies only to key: session."`
+	Hot       []HotKeySpec      `json:"hot,omitempty" help:"Extra traffic for individual keys."`
+	Trends    *Trends           `json:"trends,omitempty" help:"A series of new hot keys, trend-0, trend-1 and so on, which appear, peak and fade."`
+	Producers int               `json:"producers,omitempty" jsonschema:"minimum=1,maximum=1048576,example=5" help:"Number of independent producers. Default 1."`
+	Sizes     *Sizes            `json:"sizes,omitempty" help:"Record sizes, if the trace or profile has none."`
+	NullShare config.Share      `json:"nullShare,omitempty" jsonschema:"minimum=0,maximum=1,example=0.1" help:"Share of records without a key."`
+	Warmup    units.Duration    `json:"warmup,omitempty" help:"Initial period to exclude from latency and utilisation."`
+	Peak      units.Duration    `json:"peak,omitempty" positive:"true" jsonschema:"example=1m" help:"Window over which utilisation is averaged, in whole seconds. Default: 1m, or the length of the shortest burst that the workload describes."`
 }
 
 // Check implements config.Checker.
@@ -135,19 +135,19 @@ type Sessions struct {
 
 // A HotKeySpec adds traffic for one key during part of the run.
 type HotKeySpec struct {
-	Key  partition.Name   `json:"key" jsonschema:"minLength=1,example=user-8831" help:"An existing key or user. Any other name adds a new key."`
-	Rate units.RecordRate `json:"rate" positive:"true" jsonschema:"example=5000/s"`
-	From units.Duration   `json:"from,omitempty"`
-	To   units.Duration   `json:"to,omitempty" positive:"true" jsonschema:"example=4m" help:"End time. Default: the end of the run."`
-	Rise units.Duration   `json:"rise,omitempty" jsonschema:"example=30s" help:"Time after from in which the rate grows from zero. Default: at once."`
-	Fade units.Duration   `json:"fade,omitempty" jsonschema:"example=1m" help:"Time before to in which the rate returns to zero. Default: at once."`
+	Key  partition.Name    `json:"key" jsonschema:"minLength=1,example=user-8831" help:"An existing key or user. Any other name adds a new key."`
+	Rate config.RecordRate `json:"rate" positive:"true" jsonschema:"example=5000/s"`
+	From units.Duration    `json:"from,omitempty"`
+	To   units.Duration    `json:"to,omitempty" positive:"true" jsonschema:"example=4m" help:"End time. Default: the end of the run."`
+	Rise units.Duration    `json:"rise,omitempty" jsonschema:"example=30s" help:"Time after from in which the rate grows from zero. Default: at once."`
+	Fade units.Duration    `json:"fade,omitempty" jsonschema:"example=1m" help:"Time before to in which the rate returns to zero. Default: at once."`
 }
 
 // Trends describes a series of new hot keys. See [traffic.Trends].
 type Trends struct {
-	Every    units.Duration   `json:"every" positive:"true" jsonschema:"example=20s" help:"One key appears in each such period, at a random time."`
-	Duration units.Duration   `json:"duration" positive:"true" jsonschema:"example=30s" help:"Lifetime of a key. It rises, peaks and fades for a third each."`
-	Rate     units.RecordRate `json:"rate" positive:"true" jsonschema:"example=5000/s" help:"Rate of a key at its peak."`
+	Every    units.Duration    `json:"every" positive:"true" jsonschema:"example=20s" help:"One key appears in each such period, at a random time."`
+	Duration units.Duration    `json:"duration" positive:"true" jsonschema:"example=30s" help:"Lifetime of a key. It rises, peaks and fades for a third each."`
+	Rate     config.RecordRate `json:"rate" positive:"true" jsonschema:"example=5000/s" help:"Rate of a key at its peak."`
 }
 
 // A ReplaySpec selects a recorded trace as the workload.

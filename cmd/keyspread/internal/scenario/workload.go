@@ -182,10 +182,10 @@ func (s *Sizes) Names() []string { return sizesOptions.Names() }
 func (s *Sizes) Choose(name string) any { return s.Select(sizesOptions, name) }
 
 type (
-	fixedSize    struct{ units.Size }
+	fixedSize    struct{ config.Size }
 	uniformSizes struct {
-		Min units.Size `json:"min"`
-		Max units.Size `json:"max"`
+		Min config.Size `json:"min"`
+		Max config.Size `json:"max"`
 	}
 )
 

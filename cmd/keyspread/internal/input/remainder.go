@@ -1,4 +1,4 @@
-package traffic
+package input
 
 import (
 	"fmt"
@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
 )
 
@@ -14,7 +15,7 @@ import (
 // would cost time and memory.
 const remainderKeys = 100_000
 
-// WithRemainder returns recorded traffic whose keys have only the share coverage of all records, which is above 0 and
+// withRemainder returns recorded traffic whose keys have only the share coverage of all records, which is above 0 and
 // at most 1. For example, the 20 largest customers may send 12% of a topic. Small keys with invented names send the
 // rest; see [partition.KeyTable.IsUnlisted]. They have no tenant, and their records have the mean size.
 //
@@ -23,7 +24,7 @@ const remainderKeys = 100_000
 //
 // The listed keys keep their counts, so Rate and the Timeline grow with the total. The result has no Trace and no
 // Observed, because those need every key. An invalid coverage yields a [*finding.FieldError].
-func (t Traffic) WithRemainder(coverage float64, sumRow int) (*Traffic, error) {
+func withRemainder(t traffic.Traffic, coverage float64, sumRow int) (*traffic.Traffic, error) {
 	keys := t.Keys
 	before, bytesBefore := keys.Total()
 	listed := before
@@ -40,7 +41,7 @@ func (t Traffic) WithRemainder(coverage float64, sumRow int) (*Traffic, error) {
 		return nil, finding.Invalid("coverage", "give a share such as 30%", "%g is out of range", coverage)
 	}
 
-	counter := NewCounter()
+	counter := traffic.NewCounter()
 	counter.Include(keys.Sampling(), true)
 	index := slices.Repeat([]int{-1}, keys.Len())
 	for i := range index {
@@ -52,7 +53,7 @@ func (t Traffic) WithRemainder(coverage float64, sumRow int) (*Traffic, error) {
 			return nil, err
 		}
 	}
-	if err := counter.addRemainder(math.Round(total)-float64(listed), parts); err != nil {
+	if err := addStandIns(counter, math.Round(total)-float64(listed), parts); err != nil {
 		return nil, err
 	}
 	t.Keys, t.Trace, t.Observed = counter.Table(), nil, nil
@@ -68,8 +69,8 @@ func (t Traffic) WithRemainder(coverage float64, sumRow int) (*Traffic, error) {
 	return &t, nil
 }
 
-// addRemainder adds stand-ins with so many records in all, which it divides among tenants in the proportions of parts.
-func (c *Counter) addRemainder(records float64, parts []partition.TenantLoad) error {
+// addStandIns adds stand-ins with so many records in all, which it divides among tenants in the proportions of parts.
+func addStandIns(c *traffic.Counter, records float64, parts []partition.TenantLoad) error {
 	c.Include(&partition.Sampling{AtLeast: true}, false)
 	var name []byte
 	var whole int64
