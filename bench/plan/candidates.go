@@ -32,10 +32,7 @@ func (r ranker) counts(choice Choice) (list []int) {
 	}
 	// Trying every count would take long, and would find one that fits only by a lucky hash. So the list has only
 	// regular numbers, and their multiples of today's count or of the stated group.
-	for factor := 1; factor <= d.MaxPartitions; factor++ {
-		if !isRegular(factor) {
-			continue
-		}
+	for _, factor := range regularNumbers(d.MaxPartitions) {
 		if d.Partitions > 0 { // In a multiple, each new partition takes its keys from only one old partition.
 			list = append(list, factor*d.Partitions)
 		} else {
@@ -59,14 +56,17 @@ func (r ranker) mostRouted() int {
 	return weights.formulaFactor * max(d.throughputBound(), cmp.Or(d.Partitions, max(d.Consumers, weights.counts[0])))
 }
 
-// isRegular reports whether n has no prime factor above 5. Such counts divide evenly among many group sizes.
-func isRegular(n int) bool {
-	for _, prime := range []int{2, 3, 5} {
-		for n%prime == 0 {
-			n /= prime
+// regularNumbers returns the numbers from 1 to most that have no prime factor above 5, in no particular order. Such
+// counts divide evenly among many group sizes.
+func regularNumbers(most int) (list []int) {
+	for twos := 1; twos <= most; twos *= 2 {
+		for threes := twos; threes <= most; threes *= 3 {
+			for n := threes; n <= most; n *= 5 {
+				list = append(list, n)
+			}
 		}
 	}
-	return n == 1
+	return list
 }
 
 // within returns the distinct numbers from lowest to highest, in ascending order. It reuses the list.

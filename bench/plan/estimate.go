@@ -467,8 +467,11 @@ func (t *estimate) highestRates(a allocation, o owners) []float64 {
 		}
 		partitions := known[key]
 		for _, p := range partitions {
-			now[o[p]] += amount / float64(len(partitions))
-			highest[o[p]] = max(highest[o[p]], now[o[p]])
+			owner := o[p]
+			now[owner] += amount / float64(len(partitions))
+			if now[owner] > highest[owner] {
+				highest[owner] = now[owner]
+			}
 		}
 	}) {
 	}

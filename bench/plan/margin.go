@@ -78,18 +78,15 @@ func (p *planner) growingKeys(a allocation) (assumed float64, withLargest func(s
 	}
 
 	// As a key grows, its place matters more. So the utilisations are again medians over the places of invented keys.
-	placements := [][][]int{nil} // by trial and rank
+	placements := 1
 	if p.dependsOnLuck(a) {
-		placements = make([][][]int, weights.medianTrials)
+		placements = weights.medianTrials
 	}
 	lists := p.lists(a)
+	fixed := make([][]int, len(keys)) // the partitions by rank; nil for a key that moves
 	for rank, key := range keys {
-		partitions, moves := partitionsOf(key), p.dependsOnLuck(a) && p.isInvented(key) && !lists(key)
-		for trial := range placements {
-			if moves {
-				partitions = partitionNumbers[pick(a.hashed, p.trials().hashes[trial][rank]):][:1]
-			}
-			placements[trial] = append(placements[trial], partitions)
+		if !p.dependsOnLuck(a) || !p.isInvented(key) || lists(key) {
+			fixed[rank] = partitionsOf(key)
 		}
 	}
 
@@ -113,15 +110,19 @@ func (p *planner) growingKeys(a allocation) (assumed float64, withLargest func(s
 		}
 		var byConsumer, byPartition []float64
 		loads, sums, others := make([]float64, a.partitions), make([]float64, a.consumers), ratesOf(rest)
-		for _, placement := range placements {
+		consumers := p.owners(a)
+		for _, hashes := range p.trials().hashes[:placements] {
 			floats.ScaleTo(loads, left/max(restRate, roundingSlack), others)
-			for rank, partitions := range placement {
+			for rank, partitions := range fixed {
+				if partitions == nil {
+					loads[pick(a.hashed, hashes[rank])] += rates[rank]
+				}
 				for _, at := range partitions {
 					loads[at] += rates[rank] / float64(len(partitions))
 				}
 			}
-			byConsumer = append(byConsumer, slices.Max(p.owners(a).sumRates(sums, loads)))
-			byPartition = append(byPartition, slices.Max(loads))
+			byConsumer = append(byConsumer, floats.Max(consumers.sumRates(sums, loads)))
+			byPartition = append(byPartition, floats.Max(loads))
 		}
 		return p.utilisationOf(a, median(byConsumer), largestPart), median(byPartition) / p.demand.writeRate()
 	}

@@ -278,9 +278,11 @@ func (s sample) resolution() (step int64) {
 	// Euclid's algorithm.
 	step = s.bucket
 	for _, r := range s.rows {
-		for rest := r.Time - s.rows[0].Time; rest != 0; {
-			step, rest = rest, step%rest
+		divisor := r.Time - s.rows[0].Time
+		for rest := step; rest != 0; {
+			divisor, rest = rest, divisor%rest
 		}
+		step = divisor
 	}
 	return max(1, step)
 }
@@ -291,7 +293,7 @@ func (s sample) length() int64 { return s.rows[len(s.rows)-1].Time - s.rows[0].T
 
 // amount returns the records or bytes of a row. The row of otherKeys counts only with the fraction of it that belongs
 // to this sample.
-func (s sample) amount(r traffic.Row) float64 {
+func (s *sample) amount(r traffic.Row) float64 {
 	if r.Key == otherKeys {
 		return s.part * float64(s.by.Of(r.Records, r.Bytes))
 	}
@@ -299,7 +301,7 @@ func (s sample) amount(r traffic.Row) float64 {
 }
 
 // load returns the amount of a row, and its variance if records arrive independently.
-func (s sample) load(r traffic.Row) load {
+func (s *sample) load(r traffic.Row) load {
 	x := s.amount(r)
 	// A count of n independent records has the variance n (Poisson). If each has the size x/n, their sum has the
 	// variance n × (x/n)² = x²/n.

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"math"
 	"slices"
+	"strconv"
 	"testing"
 	"time"
 
@@ -32,8 +33,10 @@ func trace(t *testing.T, jitter time.Duration, streams ...stream) *traffic.Traff
 	s, counter := new(traffic.Traffic), traffic.NewCounter()
 	for _, st := range streams {
 		for i := range int(math.Round((st.to - st.from) / st.interval)) {
-			key := fmt.Append(nil, st.prefix, i%st.keys)
-			assert.NilError(t, counter.Add(key, st.records, 0, ""))
+			key := strconv.AppendInt([]byte(st.prefix), int64(i%st.keys), 10)
+			if err := counter.Add(key, st.records, 0, ""); err != nil {
+				t.Fatal(err)
+			}
 			at := int64(math.Round((st.from+float64(i)*st.interval)*1e9)) + int64(i%3)*int64(jitter)
 			s.Trace = append(s.Trace, traffic.Row{Time: at, Key: int32(counter.Index(key)), Records: st.records})
 		}
@@ -124,8 +127,9 @@ func adviseTimeline(t *testing.T, records [][2]int) (*plan.Advice, error) {
 	counter, timeline := traffic.NewCounter(), new(traffic.Timeline)
 	for _, r := range records {
 		key, err := counter.Put(fmt.Append(nil, r[1]), 1, 0, nil, partition.Extra{})
-		assert.NilError(t, err)
-		assert.NilError(t, timeline.AddKey(int64(r[0]), key, 1, 0))
+		if err := cmp.Or(err, timeline.AddKey(int64(r[0]), key, 1, 0)); err != nil {
+			t.Fatal(err)
+		}
 	}
 	return adviseBriefly(t.Context(), &traffic.Traffic{Keys: counter.Table(), Timeline: timeline}, java(t),
 		plan.Demand{By: placement.Records, ConsumerRate: 1000, Utilisation: 0.8, MaxPartitions: 50})

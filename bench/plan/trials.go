@@ -5,6 +5,7 @@ import (
 	"math"
 	"math/rand/v2"
 	"slices"
+	"sync"
 
 	"gonum.org/v1/gonum/floats"
 	"gonum.org/v1/gonum/stat"
@@ -28,11 +29,10 @@ const searchSeed = 1
 // No key is larger in a trial than in the input. A key that outgrows all earlier ones is a known miss; see README.md.
 type trials struct {
 	*estimate
+	luck
 	windows   []trialWindow
-	stable    []bool     // by trialKey.id, whether the key is hot throughout; nil without usable times
-	keepsName [][]bool   // by trialKey.id and trial
-	hashes    [][]uint32 // of the new names, by trial and trialKey.id
-	normal    []float64  // draws from the standard normal distribution
+	stable    []bool   // by trialKey.id, whether the key is hot throughout; nil without usable times
+	keepsName [][]bool // by trialKey.id and trial
 }
 
 // A trialWindow is a window of the estimate, reduced to what a trial needs.
@@ -57,37 +57,56 @@ type trialKey struct {
 // a different value for every partition. Any number from MaxPartitions up would do, and this one is 4,096.
 const draws = MaxPartitions + 96
 
-// newTrials draws everything that is random, once. If each candidate had its own draws, the cheapest of thousands would
-// be the luckiest. In simulation this is known as common random numbers.
-func (t *estimate) newTrials() *trials {
-	random := rand.New(rand.NewPCG(searchSeed, 0))
-	tr := &trials{estimate: t, normal: highestOfNormals(random, 1)}
-	tr.stable = t.stableKeys()
-	tr.keepsName = make([][]bool, weights.topKeys+1)
-	count := weights.trials
-	if t.origin.InventsKeys() {
-		count = weights.medianTrials
-	}
-	for trial := range count {
-		// The fixed length gives the keys the same luck in every estimate, however many there are.
-		hashes := make([]uint32, weights.topKeys+1)
+// luck holds the random numbers of the trials that do not depend on the traffic. It is read-only.
+type luck struct {
+	hashes [][]uint32 // of the new names, by trial and trialKey.id
+	lasts  [][]bool   // by trialKey.id and trial, whether a stable key escapes the turnover
+	normal []float64  // draws from the standard normal distribution
+	source rand.PCG   // the generator after these draws
+}
+
+// One plan has many estimates, which all share the same luck.
+var (
+	luckOfRealKeys     = sync.OnceValue(func() luck { return drawLuck(weights.trials) })
+	luckOfInventedKeys = sync.OnceValue(func() luck { return drawLuck(weights.medianTrials) })
+)
+
+func drawLuck(trials int) luck {
+	source := rand.NewPCG(searchSeed, 0)
+	random := rand.New(source)
+	l := luck{normal: highestOfNormals(random, 1), lasts: make([][]bool, weights.topKeys+1)}
+	for range trials {
+		hashes := make([]uint32, len(l.lasts))
 		for id := range hashes {
 			hashes[id] = random.Uint32()
-			replaced := random.Float64() < weights.turnover
-			var keepsName bool
-			switch {
-			case id >= len(t.top): // The null key has no name to change.
-				keepsName = true
-			case tr.stable == nil:
-				// Nothing shows whether the hot keys last, so both readings count equally. A table that works only for
-				// today's names then has a risk of 50%.
-				keepsName = trial%2 == 0
-			default:
-				keepsName = tr.stable[id] && !replaced
-			}
-			tr.keepsName[id] = append(tr.keepsName[id], keepsName)
+			l.lasts[id] = append(l.lasts[id], random.Float64() >= weights.turnover)
 		}
-		tr.hashes = append(tr.hashes, hashes)
+		l.hashes = append(l.hashes, hashes)
+	}
+	l.source = *source
+	return l
+}
+
+// newTrials fixes everything that is random. If each candidate had its own draws, the cheapest of thousands would be the
+// luckiest. In simulation this is known as common random numbers.
+func (t *estimate) newTrials() *trials {
+	draw := luckOfRealKeys
+	if t.origin.InventsKeys() {
+		draw = luckOfInventedKeys
+	}
+	tr := &trials{estimate: t, luck: draw(), stable: t.stableKeys()}
+	for id, lasts := range tr.lasts {
+		switch {
+		case id >= len(t.top): // The null key has no name to change.
+			lasts = inAllTrials
+		case tr.stable == nil:
+			// Nothing shows whether the hot keys last, so both readings count equally. A table that works only for
+			// today's names then has a risk of 50%.
+			lasts = inEvenTrials
+		case !tr.stable[id]:
+			lasts = inNoTrial
+		}
+		tr.keepsName = append(tr.keepsName, lasts[:len(tr.hashes)])
 	}
 
 	// How unevenly hashing spreads small keys follows from the sum of their squared rates; see newPlacement. Records
@@ -106,6 +125,7 @@ func (t *estimate) newTrials() *trials {
 			steadyCubes += cube(l.rate - l.unseen)
 		}
 	}
+	random := rand.New(new(tr.source))
 	for _, w := range t.windows[:min(len(t.windows), weights.trialWindows)] {
 		tw := t.newTrialWindow(w, steadySquares, steadyCubes)
 		tw.noise = highestOfNormals(random, w.repeats)
@@ -119,7 +139,9 @@ func cube(x float64) float64   { return x * x * x }
 
 // quantile returns the lowest of some values that a share of them does not exceed.
 func quantile(share float64, values []float64) float64 {
-	return stat.Quantile(share, stat.Empirical, slices.Sorted(slices.Values(values)), nil)
+	sorted := slices.Clone(values)
+	slices.Sort(sorted)
+	return stat.Quantile(share, stat.Empirical, sorted, nil)
 }
 
 func median(values []float64) float64 { return quantile(0.5, values) }
@@ -224,7 +246,11 @@ const (
 )
 
 // These say for each trial whether a key keeps its name. They are read-only.
-var inAllTrials, inNoTrial = slices.Repeat([]bool{true}, weights.medianTrials), make([]bool, weights.medianTrials)
+var (
+	inAllTrials  = slices.Repeat([]bool{true}, weights.medianTrials)
+	inEvenTrials = slices.Repeat([]bool{true, false}, weights.medianTrials/2)
+	inNoTrial    = make([]bool, weights.medianTrials)
+)
 
 // allPeaks is like peaks, and ends no trial early.
 func (tr *trials) allPeaks(a allocation, consumers owners, renames renaming, count int) []float64 {
@@ -295,9 +321,10 @@ type trialPlacement struct {
 
 type placedKey struct {
 	trialKey
-	partitions []int  // under its present name
-	keepsName  []bool // by trial
-	sudden     bool   // the key has a burst
+	partitions []int   // under its present name
+	part       float64 // the rate on each of those partitions
+	keepsName  []bool  // by trial
+	sudden     bool    // the key has a burst
 }
 
 // newPlacement calculates what all trials of a window have in common. shares holds each bin's share of the hashed
@@ -313,8 +340,10 @@ func (tr *trials) newPlacement(a allocation, w trialWindow, bins owners, shares 
 	}
 	partitionsOf, lists := a.router(tr.digests), tr.lists(a)
 	uniform := tr.isUniform(a.partitions)
+	p.keys = make([]placedKey, 0, len(w.keys))
 	for _, k := range w.keys {
 		placed := placedKey{trialKey: k, partitions: partitionsOf(k.key), keepsName: tr.keepsName[k.id]}
+		placed.part = k.rate / float64(len(placed.partitions))
 		switch listed := lists(k.key); {
 		case tr.isInvented(k.key) && !listed && uniform:
 			placed.keepsName = inNoTrial
@@ -356,16 +385,7 @@ func (p *trialPlacement) place(loads splitLoads, trial int) {
 	}
 	clear(loads.movable)
 	clear(loads.sudden)
-	for i := range p.keys {
-		k := &p.keys[i]
-		if !k.keepsName[trial] {
-			loads.rates[pick(p.hashedBins, hashes[k.id])] += k.rate
-			continue
-		}
-		for _, partition := range k.partitions {
-			loads.rates[p.bins[partition]] += k.rate / float64(len(k.partitions))
-		}
-	}
+	p.addKeys(loads.rates, trial)
 	for i := range p.large {
 		k := &p.large[i]
 		bin := p.bins[k.partitions[0]]
@@ -373,6 +393,21 @@ func (p *trialPlacement) place(loads splitLoads, trial int) {
 			bin = pick(p.hashedBins, hashes[k.id])
 		}
 		loads.markMovable(bin, k.rate, k.sudden)
+	}
+}
+
+// addKeys adds the largest keys to the rates of their bins. The search spends most of its time here.
+func (p *trialPlacement) addKeys(rates []float64, trial int) {
+	keys, hashes, hashedBins := p.keys, p.hashes[trial], p.hashedBins
+	for i := range keys {
+		k := &keys[i]
+		if !k.keepsName[trial] {
+			rates[pick(hashedBins, hashes[k.id])] += k.rate
+			continue
+		}
+		for _, partition := range k.partitions {
+			rates[p.bins[partition]] += k.part
+		}
 	}
 }
 

@@ -77,7 +77,7 @@ func TestSmallKeysAreNearlyNormal(t *testing.T) {
 	tr := withRates(t, Demand{}, 1).trials()
 	p := tr.newPlacement(keyHash(5), trialWindow{rest: 100, squares: 25, cubes: 50}, owners{0, 1, 1, 1, 1}, []float64{0.2, 0.8}, anyKey)
 	assert.DeepEqual(t, [][]float64{p.even, p.deviations, p.skews}, [][]float64{{20, 80}, {2, 2}, {0.2, -0.2}}, rounding)
-	tr.hashes[0][0] = 1
+	tr.hashes = [][]uint32{{1}}
 	tr.normal = []float64{0, 3, -2}
 	loads := newSplitLoads(2)
 	p.place(loads, 0)
@@ -85,7 +85,7 @@ func TestSmallKeysAreNearlyNormal(t *testing.T) {
 }
 
 func TestNoiseOfAnotherSample(t *testing.T) {
-	tr := &trials{estimate: new(estimate), hashes: [][]uint32{{0, 1}}}
+	tr := &trials{estimate: new(estimate), luck: luck{hashes: [][]uint32{{0, 1}}}}
 	w := trialWindow{total: 1, dispersion: 0.25, noise: []float64{9, -1, 4}}
 	assert.DeepEqual(t, tr.busiest([]float64{0.8, 0.2}, w, 0), 0.8*(1-0.08), rounding)
 	tr.measured = true // Both rates have a deviation of √(0.25 × 0.8 × 0.2) = 0.2.
