@@ -30,7 +30,9 @@ var rpkGroupFormat = format{
 	name:   RpkGroup,
 	layout: "tables of rpk group describe: topic, partition, offsets, lag",
 	sniff: func(s sample) (string, bool) {
-		return "because it has the headings of rpk", rpkStart.Match(s.text)
+		// The pattern is slow on the many inputs that have neither word.
+		possible := bytes.Contains(s.text, []byte("COORDINATOR")) || bytes.Contains(s.text, []byte("MEMBER-ID"))
+		return "because it has the headings of rpk", possible && rpkStart.Match(s.text)
 	},
 	read:      readGroups,
 	loadsOnly: true,

@@ -57,6 +57,9 @@ func (s sample) table() (table, bool) {
 	// The tab comes first, because it hardly ever occurs inside a field, and the space comes last, because it often
 	// does. Excel uses the semicolon where the comma is the decimal mark, and sqlite3 uses the vertical bar.
 	for _, separator := range []byte("\t,;| ") {
+		if bytes.IndexByte(s.text, separator) < 0 {
+			continue
+		}
 		t := s.split(separator)
 		if len(t.first()) < 2 {
 			continue
