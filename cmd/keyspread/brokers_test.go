@@ -28,7 +28,8 @@ func readsCompacted(t *testing.T, args string) bool {
 			return nil, o.Read(r.ctx)
 		}
 	}}
-	app := &cli.App{Commands: []*cli.Command{read.build("")}, ErrWriter: io.Discard}
+	built, _ := read.buildRoot()
+	app := &cli.App{Commands: []*cli.Command{built}, ErrWriter: io.Discard}
 	assert.NilError(t, app.RunContext(t.Context(), strings.Fields("keyspread plan --consumer-rate 1/s "+args)))
 	return o.Demand.Compacted
 }

@@ -60,9 +60,9 @@ type runner struct {
 	maxRecords, maxTimings int
 }
 
-// build converts c and its subcommands for urfave/cli.
-func (c command) build(parent string) *cli.Command {
-	r := &runner{path: strings.TrimSpace(parent + " " + c.name), group: "Options"}
+// build converts c and its subcommands for urfave/cli. It adds their names and flags to hints.Running.
+func (c command) build(parent string, hints hint.Fitter) *cli.Command {
+	r := c.newRunner(parent)
 	built := &cli.Command{
 		Name:            c.name,
 		Usage:           c.summary,
@@ -75,30 +75,44 @@ func (c command) build(parent string) *cli.Command {
 	if c.define != nil {
 		act := c.define(r)
 		built.Action = func(ctx *cli.Context) error {
-			r.attach(ctx)
+			r.attach(ctx, hints)
 			if err := r.checkArguments(c.args); err != nil {
 				return err
 			}
 			return r.console.Hints.FitError(r.run(act))
 		}
 	}
+	outline := hints.Running
+	outline.Names = built.Names()
 	for _, o := range r.options {
 		built.Flags = append(built.Flags, o.flag())
+		outline.Flags = append(outline.Flags, o.names...)
 	}
 	for _, sub := range c.subcommands {
-		built.Subcommands = append(built.Subcommands, sub.build(r.path))
+		below := hint.Fitter{Root: hints.Root, Running: new(hint.Command)}
+		outline.Subcommands = append(outline.Subcommands, below.Running)
+		built.Subcommands = append(built.Subcommands, sub.build(r.path, below))
 	}
-	built.CustomHelpTemplate = helpText(c, r)
 	return built
 }
 
+// buildRoot is like build for the top command, and also returns the names and flags.
+func (c command) buildRoot() (*cli.Command, *hint.Command) {
+	outline := new(hint.Command)
+	return c.build("", hint.Fitter{Root: outline, Running: outline}), outline
+}
+
+func (c command) newRunner(parent string) *runner {
+	return &runner{path: strings.TrimSpace(parent + " " + c.name), group: "Options"}
+}
+
 // attach connects the runner to the arguments and streams of one run.
-func (r *runner) attach(c *cli.Context) {
+func (r *runner) attach(c *cli.Context, hints hint.Fitter) {
 	r.cli = c
 	r.ctx = c.Context
 	r.args = c.Args().Slice()
 	r.console = console.New(c.App.ErrWriter, r.path)
-	r.console.Hints = hint.Fitter{Root: outline(&cli.Command{Subcommands: c.App.Commands}), Running: outline(c.Command)}
+	r.console.Hints = hints
 	r.out.Stdout = c.App.Writer
 	r.out.Console = r.console
 	r.source.Stdin = c.App.Reader

@@ -66,9 +66,13 @@ func (r *runner) boolFlag(target *bool, spec, usage string) *option {
 func (r *runner) isSet(names ...string) bool {
 	return slices.ContainsFunc(names, func(name string) bool {
 		on, isBool := r.cli.Value(name).(bool)
-		return r.cli.IsSet(name) && (on || !isBool)
+		return r.isGiven(name) && (on || !isBool)
 	})
 }
+
+// isGiven is like isSet for one flag, but also counts a Boolean flag that is false. The method IsSet of urfave/cli gives
+// the same answer, but runs a regular expression on the name of every other flag.
+func (r *runner) isGiven(name string) bool { return slices.Contains(r.cli.LocalFlagNames(), name) }
 
 // setFlags applies values as if the user had given them.
 func (r *runner) setFlags(values map[string]string) error {
@@ -94,7 +98,7 @@ func (r *runner) commandLine() hint.Line {
 	line := hint.Line{Words: append(strings.Fields(r.path), r.args...)}
 	for _, o := range r.options {
 		name, value := o.names[0], r.cli.String(o.names[0])
-		if !r.cli.IsSet(name) || name == "X" || name == "schema-registry" && strings.Contains(value, "@") {
+		if !r.isGiven(name) || name == "X" || name == "schema-registry" && strings.Contains(value, "@") {
 			continue
 		}
 		if name == "output" && !filepath.IsLocal(value) {

@@ -9,7 +9,6 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/exit"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/hint"
 	"github.com/keyspread/keyspread/reports"
 )
 
@@ -29,6 +28,20 @@ func under(heading string, commands ...command) []command {
 		commands[i].heading = heading
 	}
 	return commands
+}
+
+// helpFor returns the help of the deepest subcommand that words start with.
+func (c command) helpFor(parent string, words []string) string {
+	r := c.newRunner(parent)
+	for _, sub := range c.subcommands {
+		if len(words) > 0 && (words[0] == sub.name || words[0] == sub.alias) {
+			return sub.helpFor(r.path, words[1:])
+		}
+	}
+	if c.define != nil {
+		c.define(r)
+	}
+	return helpText(c, r)
 }
 
 func helpText(c command, r *runner) string {
@@ -183,16 +196,4 @@ func completionCases(path string, c *cli.Command) (cases string) {
 		}
 	}
 	return cases + fmt.Sprintf("    %q*) choices=%q ;;\n", path, strings.Join(commandNames(c.Subcommands), " "))
-}
-
-// outline returns the names and flags of a command and its subcommands.
-func outline(c *cli.Command) *hint.Command {
-	described := &hint.Command{Names: c.Names()}
-	for _, f := range c.Flags {
-		described.Flags = append(described.Flags, f.Names()...)
-	}
-	for _, sub := range c.Subcommands {
-		described.Subcommands = append(described.Subcommands, outline(sub))
-	}
-	return described
 }

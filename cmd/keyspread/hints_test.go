@@ -16,7 +16,7 @@ import (
 
 var (
 	styleOrScript = regexp.MustCompile(`(?s)<(style|script).*?</(style|script)>|style=;[^>]*>|var\(--`)
-	allFlags      = sync.OnceValue(func() *hint.Command { return outline(rootCommand.build("")) })
+	allFlags      = sync.OnceValues(rootCommand.buildRoot)
 )
 
 // wrongHints returns the flags in the output of a command that the user cannot give to it. Every script and every
@@ -29,7 +29,7 @@ func wrongHints(command []string, output string) []string {
 	if slices.ContainsFunc(command, func(arg string) bool { return isHelp(arg) || arg == "help" }) {
 		return nil
 	}
-	root := allFlags()
+	_, root := allFlags()
 	running := root.Find(command[at+1:])
 	if running == nil || running.Subcommands != nil || running.Names[0] == "guide" || running.Names[0] == "completion" {
 		return nil

@@ -271,7 +271,7 @@ func (r *runner) describeDraft(d *demand.Draft) error {
 	d.Stated = demand.Stated{
 		Partitions:     r.isSet("partitions"),
 		Replication:    r.isSet("replication"),
-		Joined:         r.cli.IsSet("joined"), // Unlike isSet, this counts --joined=false.
+		Joined:         r.isGiven("joined"), // Unlike isSet, this counts --joined=false.
 		Rate:           r.isSet("rate"),
 		Peak:           r.isSet("peak"),
 		PerTenant:      r.isSet("per-tenant"),

@@ -79,12 +79,11 @@ func (c command) run(ctx context.Context, args []string, stdin io.Reader, stdout
 		fmt.Fprint(stdout, inputHelpText())
 		return exit.OK
 	}
-	root := c.build("")
+	root, _ := c.buildRoot()
 	app := &cli.App{
 		Name:                      root.Name,
 		Version:                   version(),
 		Commands:                  root.Subcommands,
-		CustomAppHelpTemplate:     root.CustomHelpTemplate,
 		Reader:                    stdin,
 		Writer:                    stdout,
 		ErrWriter:                 stderr,
@@ -93,6 +92,10 @@ func (c command) run(ctx context.Context, args []string, stdin io.Reader, stdout
 		ExitErrHandler:            func(*cli.Context, error) {},
 	}
 	args, err := reorderArguments(root, args)
+	if slices.Contains(args, "--help") && !slices.Contains(args, "--") { // Any other command line now has "--".
+		fmt.Fprint(stdout, c.helpFor("", args[1:]))
+		return exit.OK
+	}
 	if err == nil {
 		err = app.RunContext(ctx, args)
 	}

@@ -206,7 +206,7 @@ func (o *planOptions) readBase(r *runner) error {
 
 // inherit sets a field, unless the user has given one of its flags.
 func inherit[T any](r *runner, field *T, value T, flags ...string) {
-	if !slices.ContainsFunc(flags, r.cli.IsSet) { // Unlike isSet, this counts --joined=false.
+	if !slices.ContainsFunc(flags, r.isGiven) { // Unlike isSet, this counts --joined=false.
 		*field = value
 	}
 }

@@ -49,6 +49,9 @@ var (
 // Missing returns the flags in a text that their command lacks. A flag belongs to the command line in its clause, as in
 // "run keyspread plan --rate 1/s", and otherwise to h.Running. The flags of other tools are not checked.
 func (h Fitter) Missing(text string) (flags []string) {
+	if !strings.Contains(text, "--") { // Most texts name no flag, and the pattern is slow.
+		return nil
+	}
 	owner := h.Running
 	for _, token := range hintToken.FindAllString(text, -1) {
 		words := strings.Fields(strings.TrimPrefix(token, `"`))
