@@ -190,7 +190,11 @@ func TestDocumentedBenchmarksRun(t *testing.T) {
 	commands := map[string]string{} // the values are the files
 	assert.NilError(t, filepath.WalkDir("../..", func(path string, _ fs.DirEntry, err error) error {
 		if extension := filepath.Ext(path); extension == ".md" || extension == ".go" {
-			for _, match := range goTestCommand.FindAllStringSubmatch(readText(t, path), -1) {
+			text := readText(t, path)
+			if !strings.Contains(text, " -bench") {
+				return err
+			}
+			for _, match := range goTestCommand.FindAllStringSubmatch(text, -1) {
 				// Without a package, a command is meant for the reader's own code.
 				if benchFlag.MatchString(match[1]) && packageArgument.MatchString(match[1]) {
 					commands[strings.TrimSpace(match[1])] = path

@@ -13,20 +13,20 @@ import (
 
 const (
 	slowRates = " --rate 60/s --consumer-rate 10/s"
-	oneHotKey = "keys=5000,top-key=12.5% -p 12"
-	bigTenant = "keys=5000,tenants=30,top-tenant=30% -p 12 --per-tenant"
+	oneHotKey = "keys=500,top-key=12.5% -p 12"
+	bigTenant = "keys=500,tenants=30,top-tenant=30% -p 12 --per-tenant"
 )
 
 func TestInventedKeysHaveNoNames(t *testing.T) {
 	t.Parallel()
-	invented := regexp.MustCompile(`.{0,60}(user|tenant)-\d.{0,60}`)
+	invented := regexp.MustCompile(`(user|tenant)-\d.{0,60}`)
 	for _, c := range []struct {
 		args, want string
 		status     int
 	}{
 		{oneHotKey + " --choice isolated", "until the real keys are known", exitOK},
-		{"keys=5000,top-key=30% -p 12 --choice salted", "largest key", exitOK},
-		{"keys=5000,top-key=99% -p 12", "The largest key has 99", exitCheckFailed},
+		{"keys=500,top-key=30% -p 12 --choice salted", "largest key", exitOK},
+		{"keys=500,top-key=99% -p 12", "The largest key has 99", exitCheckFailed},
 		{bigTenant, "until the real tenants are known", exitOK},
 	} {
 		for _, format := range []string{" --steps --verbose", " --format html"} {
@@ -70,11 +70,11 @@ func TestInventedNamesCannotBeDeployed(t *testing.T) {
 func TestDescribedPlansWithoutInventedNamesCanBeDeployed(t *testing.T) {
 	t.Chdir(t.TempDir())
 	writeFile(t, "named.yaml", "name: named\nconsumers: {service: {rate: 10/s}}\n"+
-		"workload: {keys: 50k, rate: 40/s, duration: 10m, hot: [{key: whale, rate: 20/s}]}")
+		"workload: {keys: 500, rate: 40/s, duration: 10m, hot: [{key: whale, rate: 20/s}]}")
 	for args, want := range map[string]string{
-		"keys=5000 --to 12 --choice partitions": "12 partitions",
-		oneHotKey + " --choice overflow":        "overflow partitioner",
-		"named.yaml -p 12 --choice salted":      "Key whale: #",
+		"keys=500 --to 12 --choice partitions": "12 partitions",
+		oneHotKey + " --choice overflow":       "overflow partitioner",
+		"named.yaml -p 12 --choice salted":     "Key whale: #",
 	} {
 		out := runHere(t, exitOK, "plan --steps -o plan.json "+args+slowRates)
 		assert.Check(t, is.Contains(strings.Join(strings.Fields(out), " "), want))
