@@ -6,7 +6,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/units"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/churn"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/balance"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/exit"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/output"
@@ -30,7 +30,7 @@ Examples:
 }
 
 type churnOptions struct {
-	churn.Request
+	balance.Churn
 	scenario string
 }
 

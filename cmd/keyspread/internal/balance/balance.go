@@ -1,5 +1,6 @@
 // Package balance finds the load of each partition for the spread and assign commands. It places the keys of an input,
-// or takes the loads that a Kafka tool has measured. Start with [Request.Spread].
+// or takes the loads that a Kafka tool has measured. Start with [Request.Spread]. For the churn command, [Churn.Run] finds
+// the keys that move if the topic changes.
 package balance
 
 import (

@@ -1,5 +1,4 @@
-// Package churn answers the churn command: which keys of an input move if its topic changes. See [Request.Run].
-package churn
+package balance
 
 import (
 	"cmp"
@@ -17,8 +16,8 @@ import (
 	"github.com/keyspread/keyspread/partition"
 )
 
-// A Request describes today's topic, and the changes to compare with it.
-type Request struct {
+// A Churn describes today's topic, and the changes to compare with it.
+type Churn struct {
 	Source         *source.Reader
 	From           int            // today's partition count; 0 takes that of the input
 	Current        input.Settings // today's clients and key encoding
@@ -32,7 +31,7 @@ type Request struct {
 }
 
 // Run reads an input, and finds the keys that each change moves.
-func (o Request) Run(ctx context.Context, path string) (*views.ChurnResults, error) {
+func (o Churn) Run(ctx context.Context, path string) (*views.ChurnResults, error) {
 	stated := o.Current
 	if o.From > 0 {
 		stated.Partitions = []int{o.From}
@@ -80,7 +79,7 @@ func (o Request) Run(ctx context.Context, path string) (*views.ChurnResults, err
 }
 
 // compare appends the changes from one mapping to another to the results.
-func (o *Request) compare(
+func (o *Churn) compare(
 	ctx context.Context, in *input.Input, from, to partition.Topic, bar *console.Bar, results *views.ChurnResults,
 ) error {
 	counts := o.To
