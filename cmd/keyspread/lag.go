@@ -8,7 +8,6 @@ import (
 
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/exit"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/groups"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/lag"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/source"
@@ -33,13 +32,13 @@ Examples:
 
 var hostAndPort = regexp.MustCompile(`^[\w.-]+:\d+$`)
 
-func (r *runner) groupFlags(o *groups.Options, groupUsage string) {
+func (r *runner) groupFlags(o *source.Groups, groupUsage string) {
 	bind(r, &o.Group, nonEmpty, "group NAME", groupUsage)
 	bind(r, &o.Observe, units.ParseDuration, "observe TIME", "shortest time to watch live groups; 0s skips it").def("30s")
 }
 
 func defineLag(r *runner) action {
-	var o groups.Options
+	var o source.Groups
 	var interval time.Duration
 	r.groupFlags(&o, "consumer group (default: all)")
 	bind(r, &interval, positiveDuration, "interval TIME", "time between two saved tables, which gives rates and times")
@@ -62,7 +61,7 @@ func defineLag(r *runner) action {
 			report.Flags = r.commandLine().Only("group", "command-config")
 			found, err = o.OnCluster(r.ctx, &r.source, r.args[0], func(first []*lag.Group) {
 				// The watch matters more than its preview, so a failed write is left to the final output.
-				_ = reports.Encode(r.console.Stderr, reports.Text, show(r, views.FirstFigures, groups.View(first)))
+				_ = reports.Encode(r.console.Stderr, reports.Text, show(r, views.FirstFigures, source.GroupsView(first)))
 				fmt.Fprintln(r.console.Stderr)
 			})
 		case r.isSet("observe"):
@@ -73,7 +72,7 @@ func defineLag(r *runner) action {
 		if err != nil {
 			return nil, err
 		}
-		report.Groups = groups.View(found)
+		report.Groups = source.GroupsView(found)
 		return show(r, views.Lag, report), nil
 	}
 }

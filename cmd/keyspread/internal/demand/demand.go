@@ -19,7 +19,6 @@ import (
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/exit"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/groups"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/lag"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
@@ -37,7 +36,7 @@ type Draft struct {
 	Name     string // of the topic; by default it comes from the input
 	Brokers  string // their number, or a file that describes the topic; may be empty
 	BasePath string // of the deployed plan; may be empty
-	Watch    groups.Options
+	Watch    source.Groups
 
 	// The methods set these.
 	Base      *Base            // nil without a BasePath

@@ -15,7 +15,6 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/contract"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/demand"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/exit"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/groups"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/hint"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka/scan"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/lag"
@@ -236,7 +235,7 @@ func (o *Request) plannedGroups(a *plan.Advice) (views.Groups, error) {
 
 // measuredGroups returns the groups for a view.
 func (o *Request) measuredGroups() views.Groups {
-	result := groups.View(o.Groups)
+	result := source.GroupsView(o.Groups)
 	result.Measured = o.MeasuresThroughput()
 	for _, g := range result.All {
 		g.Planned = g.Group == o.Planned

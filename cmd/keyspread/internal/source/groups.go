@@ -1,6 +1,4 @@
-// Package groups collects the offsets of consumer groups from a cluster or from saved tables, and has package lag
-// diagnose them. Every list of groups has the worst first.
-package groups
+package source
 
 import (
 	"cmp"
@@ -16,27 +14,27 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka/scan"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/lag"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/source"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/views"
 )
 
-// Options select consumer groups, and say how long to watch them.
-type Options struct {
+// Groups selects consumer groups, and says how long to watch them. Its methods collect their offsets from a cluster or
+// from saved tables, and have package lag diagnose them. Every list of groups has the worst first.
+type Groups struct {
 	Group   string        // "" selects all
 	Observe time.Duration // the shortest watch; 0 takes one reading
 }
 
 // OnCluster diagnoses the groups of a cluster, or of one topic. Meanwhile, preview gets their first figures.
-func (o Options) OnCluster(
-	ctx context.Context, r *source.Reader, url string, preview func([]*lag.Group),
+func (o Groups) OnCluster(
+	ctx context.Context, r *Reader, url string, preview func([]*lag.Group),
 ) (groups []*lag.Group, err error) {
-	address, topic := source.SplitTopicURL(url)
-	if source.HasCredentials(url) {
-		_, _, err = source.ParseTopicURL(url)
+	address, topic := SplitTopicURL(url)
+	if HasCredentials(url) {
+		_, _, err = ParseTopicURL(url)
 		return nil, err
 	}
 	options := scan.WatchOptions{Topic: topic, ShareGroups: true}
-	if o.Observe > 0 && address != source.DemoAddress { // The demo needs no real time.
+	if o.Observe > 0 && address != DemoAddress { // The demo needs no real time.
 		options.First = func(histories []*lag.History) { preview(diagnose(histories)) }
 	}
 	err = r.WithCluster(ctx, address, func(c *kafka.Client) error {
@@ -52,8 +50,8 @@ func (o Options) OnCluster(
 
 // OnTopic diagnoses the groups of a topic for a plan. It also reports whether any Kafka Streams application reads the
 // topic. With lagOnly, it does not wait for their throughput.
-func (o Options) OnTopic(
-	ctx context.Context, r *source.Reader, address, topic string, lagOnly bool,
+func (o Groups) OnTopic(
+	ctx context.Context, r *Reader, address, topic string, lagOnly bool,
 ) (groups []*lag.Group, streams bool, err error) {
 	err = r.WithCluster(ctx, address, func(c *kafka.Client) error {
 		histories, err := o.watch(ctx, r, c, scan.WatchOptions{Topic: topic, LagOnly: lagOnly})
@@ -68,8 +66,8 @@ func (o Options) OnTopic(
 }
 
 // watch completes the options, and shows a progress bar.
-func (o Options) watch(
-	ctx context.Context, r *source.Reader, c *kafka.Client, options scan.WatchOptions,
+func (o Groups) watch(
+	ctx context.Context, r *Reader, c *kafka.Client, options scan.WatchOptions,
 ) ([]*lag.History, error) {
 	options.Group, options.Period, options.Clock = o.Group, o.Observe, r.Clock
 	const label = "watching consumers"
@@ -93,13 +91,13 @@ func (o Options) watch(
 }
 
 // InTables diagnoses the consumer groups in one or two saved tables; see [input.Histories].
-func (o Options) InTables(ctx context.Context, r *source.Reader, paths []string, interval time.Duration) ([]*lag.Group, error) {
+func (o Groups) InTables(ctx context.Context, r *Reader, paths []string, interval time.Duration) ([]*lag.Group, error) {
 	if len(paths) == 2 && paths[0] == paths[1] {
 		return nil, exit.Usagef("%s is given twice; give one table, or two that were saved at different times", paths[0])
 	}
 	var tables []*input.Input
 	for _, path := range paths {
-		if source.IsScenario(path) {
+		if IsScenario(path) {
 			return nil, exit.Usagef("%s has no consumer lag; %s", path, input.LagFix)
 		}
 		in, err := r.Load(ctx, path, input.Settings{}, input.NoTimes)
@@ -124,8 +122,8 @@ func diagnose(histories []*lag.History) (groups []*lag.Group) {
 	return groups
 }
 
-// View returns groups in the form that the views take.
-func View(groups []*lag.Group) (list views.Groups) {
+// GroupsView returns groups in the form that the views take.
+func GroupsView(groups []*lag.Group) (list views.Groups) {
 	for _, g := range groups {
 		list.All = append(list.All, &views.Group{Group: g})
 	}

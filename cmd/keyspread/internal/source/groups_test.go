@@ -1,4 +1,4 @@
-package groups
+package source
 
 import (
 	"io"
@@ -16,7 +16,6 @@ import (
 
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/console"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/exit"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/source"
 )
 
 func TestSavedTable(t *testing.T) {
@@ -24,8 +23,8 @@ func TestSavedTable(t *testing.T) {
 		"audit orders 0 90000 90000 0 a /192.0.2.1 a\n" +
 		"billing orders 0 10000 90000 80000 b /192.0.2.2 b\n"
 	for selected, want := range map[string][]string{"": {"billing", "audit"}, "audit": {"audit"}} {
-		r := &source.Reader{Stdin: strings.NewReader(stdin), Console: console.New(io.Discard, "")}
-		found, err := Options{Group: selected}.InTables(t.Context(), r, []string{"-"}, 0)
+		r := &Reader{Stdin: strings.NewReader(stdin), Console: console.New(io.Discard, "")}
+		found, err := Groups{Group: selected}.InTables(t.Context(), r, []string{"-"}, 0)
 		assert.NilError(t, err)
 		var names []string
 		for _, g := range found {
@@ -37,7 +36,7 @@ func TestSavedTable(t *testing.T) {
 
 func TestTablesThatCannotShowLag(t *testing.T) {
 	for _, paths := range [][]string{{"a.txt", "a.txt"}, {"scenario.yaml"}} {
-		_, err := Options{}.InTables(t.Context(), new(source.Reader), paths, 0)
+		_, err := Groups{}.InTables(t.Context(), new(Reader), paths, 0)
 		assert.Equal(t, exit.Code(err), exit.Usage, paths)
 	}
 }
@@ -61,9 +60,9 @@ func TestStreamsInAnotherGroup(t *testing.T) {
 				return &kmsg.ListGroupsResponse{Version: request.GetVersion(), ErrorCode: listing.Code}, nil, true
 			})
 		}
-		r := &source.Reader{Console: console.New(io.Discard, "")}
+		r := &Reader{Console: console.New(io.Discard, "")}
 		r.Connection.Timeout = 5 * time.Second
-		_, streams, err := Options{Group: "billing"}.OnTopic(t.Context(), r, cluster.ListenAddrs()[0], "orders", true)
+		_, streams, err := Groups{Group: "billing"}.OnTopic(t.Context(), r, cluster.ListenAddrs()[0], "orders", true)
 		return streams, err
 	}
 	streams, err := look(nil)
