@@ -13,9 +13,9 @@ import (
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/units"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/demand"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka/serde"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/planning"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/source"
 	"github.com/keyspread/keyspread/partition"
@@ -264,11 +264,11 @@ func trafficFlags(r *runner, d *plan.Demand) {
 }
 
 // describeDraft gives a draft its input, and tells it what the user has stated.
-func (r *runner) describeDraft(d *demand.Draft) error {
+func (r *runner) describeDraft(d *planning.Draft) error {
 	d.Source = &r.source
 	d.Path = r.cli.Args().First()
 	d.Demand.AssumeEvenLoad = len(r.args) == 0
-	d.Stated = demand.Stated{
+	d.Stated = planning.Stated{
 		Partitions:     r.isSet("partitions"),
 		Replication:    r.isSet("replication"),
 		Joined:         r.isGiven("joined"), // Unlike isSet, this counts --joined=false.

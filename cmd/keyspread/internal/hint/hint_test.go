@@ -34,12 +34,3 @@ func TestHintsFitTheCommand(t *testing.T) {
 	assert.Equal(t, fitterOf("plan").Finding(text), text)
 	assert.Equal(t, fitterOf("check").Finding(text), "Key --x is 1.5 times too large. Wait. Try keyspread plan --peak 1s.")
 }
-
-func TestLine(t *testing.T) {
-	line := Line{
-		Words: []string{"keyspread", "plan", "my keys.csv"},
-		Flags: []Flag{{"key", "a b", false}, {"steps", "true", true}, {"joined", "false", true}, {"to", "24", false}},
-	}
-	assert.Equal(t, line.Without("to"), "keyspread plan 'my keys.csv' --key 'a b' --steps --joined=false")
-	assert.Equal(t, line.Only("to", "rate", "key"), " --to 24 --key 'a b'")
-}

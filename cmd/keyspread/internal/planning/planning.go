@@ -13,9 +13,7 @@ import (
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/contract"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/demand"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/exit"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/hint"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka/scan"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/lag"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/source"
@@ -25,7 +23,7 @@ import (
 
 // A Request is a question for the planner.
 type Request struct {
-	demand.Draft
+	Draft
 	Keys      []string // the fields to compare as keys; nil means the input's own key
 	OrderedBy string   // the field whose order must be kept; may be empty
 
@@ -37,7 +35,7 @@ type Request struct {
 	Output        string // the output file; may be empty
 	SavesPlan     bool   // that file gets the plan as JSON
 	ConsumerAlias string // the consumers' library as the user named it, such as spring-kafka
-	Command       hint.Line
+	Command       Line
 }
 
 // An Answer has exactly one field that is not nil.
@@ -264,7 +262,7 @@ func (o *Request) lacksOnlyTime() bool {
 // compareTimes plans for each typical processing time. People often know their rate before they have a consumer.
 func (o *Request) compareTimes(ctx context.Context) (*Answer, error) {
 	if o.OnePlan {
-		return nil, exit.Usagef("steps and charts are for one plan; " + demand.GiveRate)
+		return nil, exit.Usagef("steps and charts are for one plan; " + GiveRate)
 	}
 	o.Demand.PerThread = true
 	o.Demand.ConsumerRate = 1 / typicalTimes[0].Seconds()

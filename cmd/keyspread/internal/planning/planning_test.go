@@ -9,8 +9,6 @@ import (
 
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/plan"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/demand"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/hint"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/lag"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/profile"
@@ -55,9 +53,9 @@ func TestRankingOfKeys(t *testing.T) {
 func TestRepeatedCommandStatesWhatWasMeasured(t *testing.T) {
 	var o Request
 	o.Path = "kafka://host/orders"
-	o.Command = hint.Line{
+	o.Command = Line{
 		Words: []string{"plan", o.Path},
-		Flags: []hint.Flag{{Name: "to", Value: "24"}, {Name: "since", Value: "1h"}, {Name: "output", Value: "a.html"}},
+		Flags: []Flag{{Name: "to", Value: "24"}, {Name: "since", Value: "1h"}, {Name: "output", Value: "a.html"}},
 	}
 	o.Input = &input.Input{Scan: &profile.Scan{Since: time.Date(2026, 1, 5, 12, 0, 0, 0, time.UTC)}}
 	o.Demand = plan.Demand{MeasuredRate: true, ConsumerRate: 70, To: 24}
@@ -71,5 +69,14 @@ func TestOnePlanNeedsAThroughput(t *testing.T) {
 	o := Request{OnePlan: true}
 	o.Demand = plan.Demand{AssumeEvenLoad: true, By: placement.Records, Rate: 100}
 	_, err := o.Run(t.Context())
-	assert.ErrorContains(t, err, demand.GiveRate)
+	assert.ErrorContains(t, err, GiveRate)
+}
+
+func TestLine(t *testing.T) {
+	line := Line{
+		Words: []string{"keyspread", "plan", "my keys.csv"},
+		Flags: []Flag{{"key", "a b", false}, {"steps", "true", true}, {"joined", "false", true}, {"to", "24", false}},
+	}
+	assert.Equal(t, line.Without("to"), "keyspread plan 'my keys.csv' --key 'a b' --steps --joined=false")
+	assert.Equal(t, line.Only("to", "rate", "key"), " --to 24 --key 'a b'")
 }

@@ -22,9 +22,9 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/config"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/console"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/contract"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/demand"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/exit"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/planning"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/redact"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/source"
@@ -34,7 +34,7 @@ import (
 
 // A Request says what to simulate.
 type Request struct {
-	demand.Draft // its Path may also be a scenario or a plan
+	planning.Draft // its Path may also be a scenario or a plan
 	scenario.Options
 	HasKeys    bool     // Path is an INPUT, and Demand has its rates
 	Overrides  []string // like Set, which takes precedence; they apply only to a scenario

@@ -11,13 +11,13 @@ import (
 
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/console"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/demand"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/planning"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/source"
 )
 
 func newRequest(path, stdin string) *Request {
 	r := &source.Reader{Stdin: strings.NewReader(stdin), Console: console.New(io.Discard, "")}
-	return &Request{Draft: demand.Draft{Source: r, Path: path}}
+	return &Request{Draft: planning.Draft{Source: r, Path: path}}
 }
 
 const tenPerSecond = "{name: s, workload: {duration: 1s, rate: 10/s, users: {count: 3}}, consumers: {service: {rate: 50/s}}}"

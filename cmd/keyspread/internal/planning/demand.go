@@ -1,8 +1,4 @@
-// Package demand completes a [plan.Demand] with all that the user has not stated. The facts come from a deployed plan,
-// a scenario, the consumer groups of a live topic, its brokers and its records.
-//
-// Fill in a [Draft], and call ReadBase, UseScenario, WatchGroups and Read in that order. Only Read is required.
-package demand
+package planning
 
 import (
 	"cmp"
@@ -25,6 +21,11 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/source"
 	"github.com/keyspread/keyspread/partition"
 )
+
+// This file completes a [plan.Demand] with all that the user has not stated. The facts come from a deployed plan,
+// a scenario, the consumer groups of a live topic, its brokers and its records.
+//
+// Fill in a [Draft], and call ReadBase, UseScenario, WatchGroups and Read in that order. Only Read is required.
 
 // A Draft is a demand that its methods complete step by step.
 type Draft struct {

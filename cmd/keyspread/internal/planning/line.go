@@ -1,4 +1,4 @@
-package hint
+package planning
 
 import (
 	"slices"
