@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"slices"
+	"strconv"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
@@ -127,9 +128,9 @@ func (d *Demo) advance(ctx context.Context, until time.Time) error {
 
 func (d *Demo) send(ctx context.Context, topic string, customer, order int) {
 	r := &kgo.Record{
-		Topic: topic, Key: fmt.Appendf(nil, "customer-%d", customer), Timestamp: demoTime(d.orders),
-		Value:   fmt.Appendf(nil, `{"order":"o-%d"}`, order),
-		Headers: []kgo.RecordHeader{{Key: "tenant", Value: fmt.Appendf(nil, "shop-%d", customer%5)}},
+		Topic: topic, Key: numbered("customer-", customer), Timestamp: demoTime(d.orders),
+		Value:   append(numbered(`{"order":"o-`, order), `"}`...),
+		Headers: []kgo.RecordHeader{{Key: "tenant", Value: numbered("shop-", customer%5)}},
 	}
 	if topic == "orders" {
 		d.ends[d.hashing.Partition(r, demoPartitions)]++
@@ -138,6 +139,12 @@ func (d *Demo) send(ctx context.Context, topic string, customer, order int) {
 	if !d.started[topic] { // Wait for the metadata, which could otherwise arrive during the last flush.
 		d.started[topic] = d.client.Flush(ctx) == nil
 	}
+}
+
+// numbered returns a prefix and a number. Package fmt would take much of the time in which the demo starts.
+func numbered(prefix string, n int) []byte {
+	const room = 8 // for the digits, so that appending them does not allocate again
+	return strconv.AppendInt(append(make([]byte, 0, len(prefix)+room), prefix...), int64(n), 10)
 }
 
 func (d *Demo) commit(ctx context.Context) error {
