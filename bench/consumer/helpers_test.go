@@ -83,7 +83,7 @@ func connect(tb testing.TB, brokers ...string) *cluster {
 }
 
 func (c *cluster) newClient(options ...kgo.Opt) *kgo.Client {
-	client, err := kgo.NewClient(append(options, c.seeds)...)
+	client, err := kgo.NewClient(append(options, c.seeds, kgo.DisableClientMetrics())...)
 	assert.NilError(c, err)
 	c.Cleanup(client.Close)
 	return client
@@ -214,7 +214,7 @@ func (c *cluster) await(what string, done func() bool) {
 			return poll.Success()
 		}
 		return poll.Continue("waiting for %s", what)
-	}, poll.WithTimeout(patience), poll.WithDelay(2*time.Millisecond))
+	}, poll.WithTimeout(patience), poll.WithDelay(10*time.Millisecond))
 }
 
 func (c *cluster) awaitLog(text string, times int) {
