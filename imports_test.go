@@ -60,8 +60,13 @@ var (
 	neverImported = `bench/consumer/dedup/bolt|bench/servertest|bench/testsize`
 )
 
+var compiled = map[string]*regexp.Regexp{} // by pattern
+
 func matches(pattern, path string) bool {
-	return regexp.MustCompile("^(" + pattern + ")$").MatchString(strings.TrimPrefix(path, module))
+	if compiled[pattern] == nil {
+		compiled[pattern] = regexp.MustCompile("^(" + pattern + ")$")
+	}
+	return compiled[pattern].MatchString(strings.TrimPrefix(path, module))
 }
 
 func TestImports(t *testing.T) {
@@ -139,7 +144,7 @@ func TestLibraryLeavesTextToTheCommand(t *testing.T) {
 			if err != nil || !matches(`.*\.go`, path) || matches(`.*(_test\.go|/(testdata|examples|servertest)/.*)`, path) {
 				return err
 			}
-			file, err := parser.ParseFile(token.NewFileSet(), path, nil, 0)
+			file, err := parser.ParseFile(token.NewFileSet(), path, nil, parser.SkipObjectResolution)
 			if err != nil {
 				return err
 			}

@@ -31,13 +31,14 @@ var measuredValue = regexp.MustCompile(`\s+\S+ (ns|B|allocs)/op`)
 // benchmarks, and the measured half from the files that make speed has saved.
 func TestResultsPage(t *testing.T) {
 	t.Parallel()
-	pattern := "."
+	pattern, flags := ".", ""
 	if testing.Short() {
-		pattern = "Strategy/workload=hot-user"
+		pattern = "'Strategy/workload=hot-user/strategy=(key-hash|overflow)'"
+		flags = " --strategy key-hash,overflow"
 	}
 	fresh := shell(t, "../..", "go test -vet=off -run '^$' -benchtime 1x ./bench -bench "+pattern)
 	fresh = measuredValue.ReplaceAllString(fresh, "")
-	byWorkload := checkAgainstSimulate(t, fresh)
+	byWorkload := checkAgainstSimulate(t, fresh, flags)
 	if testing.Short() {
 		assert.Equal(t, len(byWorkload), 1)
 		t.Skip("the page needs all workloads; make test-long compares it")
@@ -151,14 +152,14 @@ func peerTables(t *testing.T) (ratios, memory string) {
 
 // checkAgainstSimulate runs each workload through the command, from its scenario file, and compares all metrics. It
 // returns the results of the benchmarks by workload.
-func checkAgainstSimulate(t *testing.T, output string) map[string][]*benchfmt.Result {
+func checkAgainstSimulate(t *testing.T, output, flags string) map[string][]*benchfmt.Result {
 	byWorkload := map[string][]*benchfmt.Result{}
 	for _, r := range readResults(t, output) {
 		workload := strings.TrimPrefix(strings.Split(r.Name.String(), "/")[1], "workload=")
 		byWorkload[workload] = append(byWorkload[workload], r)
 	}
 	for workload, results := range byWorkload {
-		command := "keyspread simulate workloads/" + workload + ".yaml --format bench"
+		command := "keyspread simulate workloads/" + workload + ".yaml --format bench" + flags
 		simulated := readResults(t, shell(t, resultsDirectory, command))
 		assert.Equal(t, len(simulated), len(results))
 		for i, r := range results {

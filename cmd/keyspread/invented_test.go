@@ -30,12 +30,12 @@ func TestInventedKeysHaveNoNames(t *testing.T) {
 		{bigTenant, "until the real tenants are known", exitOK},
 	} {
 		for _, format := range []string{" --steps --verbose", " --format html"} {
-			out := runHere(t, c.status, "plan "+c.args+slowRates+format)
+			out := runHere(t, c.status, "plan "+c.args+slowRates+" --max-partitions 24"+format)
 			assert.Check(t, strings.Contains(out, c.want), c.args+format)
 			assert.Check(t, is.Equal(invented.FindString(out), ""), c.args+format)
 		}
 	}
-	assert.Check(t, is.Contains(runHere(t, exitOK, "plan "+oneHotKey+" --rate 600/s"), "the largest key alone"))
+	assert.Check(t, is.Contains(runHere(t, exitOK, "plan "+oneHotKey+" --rate 600/s --max-partitions 24"), "the largest key alone"))
 }
 
 func TestInventedNamesCannotBeDeployed(t *testing.T) {

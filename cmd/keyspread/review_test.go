@@ -430,9 +430,14 @@ func TestOverrideOfInputChangesOnlyItsField(t *testing.T) {
 	dir := t.TempDir()
 	writeFile(t, filepath.Join(dir, "tenants.csv"), "key,count,tenant\na,900,x\nb,50,y\nc,50,z\n")
 	for _, flags := range []string{"", "--seed 7 --strategy two-choices,salted", "--strategy all"} {
-		const command = "simulate tenants.csv -p 3 --rate 20/s --processing-time 70ms %s %s"
-		assertSameJSON(t, flags, quickResult[map[string]any](t, dir, command, flags, "--set workload.producers=1"),
-			quickResult[map[string]any](t, dir, command, flags, ""))
+		simulate := func(override string) *map[string]any {
+			args := strings.Fields("-p 3 --rate 20/s --processing-time 70ms --format json " + flags + override)
+			args = append([]string{"simulate", filepath.Join(dir, "tenants.csv")}, args...)
+			var out, remarks strings.Builder
+			assert.Equal(t, runQuickly(t.Context(), args, nil, &out, &remarks), exitOK, &remarks)
+			return decode[map[string]any](t, out.String())
+		}
+		assertSameJSON(t, flags, simulate(" --set workload.producers=1"), simulate(""))
 	}
 }
 

@@ -58,8 +58,8 @@ func TestStepsSaveThePlan(t *testing.T) {
 
 func TestGroupInTheTermsOfTheTeam(t *testing.T) {
 	t.Parallel()
-	const plain = "--rate 1000/s --processing-time 20ms -p 96 --consumers 32 --choice today"
-	const threads = "--rate 9000/s --processing-time 20ms -p 12 --choice threads" // 180 threads would be at 100%.
+	const plain = "--rate 1000/s --processing-time 20ms -p 96 --max-partitions 96 --consumers 32 --choice today"
+	const threads = "--rate 9000/s --processing-time 20ms -p 12 --max-partitions 12 --choice threads" // 180 threads would be at 100%.
 	for flags, want := range map[string][3]bool{
 		plain:                            {},
 		plain + " --client spring-kafka": {true, false, false},

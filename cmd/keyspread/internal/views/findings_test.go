@@ -35,7 +35,7 @@ func declaredCodes(t *testing.T) (names map[finding.Code]string, warns map[strin
 		if strings.TrimSpace(path) == "" {
 			continue
 		}
-		file, err := parser.ParseFile(token.NewFileSet(), strings.TrimSpace(path), nil, 0)
+		file, err := parser.ParseFile(token.NewFileSet(), strings.TrimSpace(path), nil, parser.SkipObjectResolution)
 		assert.NilError(t, err)
 		for node := range ast.Preorder(file) {
 			switch n := node.(type) {
