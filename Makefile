@@ -26,8 +26,8 @@ packages_with = $$($(GO) list -f '{{.Dir}}' ./... | while read -r dir; do \
 # Tests, the linker and the linter make much garbage, so this saves up to a quarter of their time.
 test test-random test-long test-nightly race race-build golden lint: export GOGC ?= 400
 
-# The race detector runs only on packages that use synchronisation. The planner starts no goroutine, and uses
-# sync.OnceValue only to delay calculations.
+# The race detector runs only on packages that use synchronisation. The planner's tests are mostly arithmetic, and
+# those of the command run its background simulations.
 CONCURRENT = $$($(GO) list -f '{{.ImportPath}} {{.Imports}} {{.TestImports}} {{.XTestImports}}' ./... | \
 	sed -nE 's/ .*[[ /]sync[] /].*//p' | grep -v '/bench/plan$$')
 
