@@ -6,6 +6,7 @@ import (
 	"math"
 	"math/rand/v2"
 	"slices"
+	"strconv"
 	"testing"
 
 	"gonum.org/v1/gonum/floats/scalar"
@@ -200,7 +201,8 @@ func TestRiskAgreesWithRenamedKeys(t *testing.T) {
 		const trials = 400
 		want := overloads(keys.Key) / 2
 		for trial := range trials {
-			want += overloads(func(key int) []byte { return fmt.Appendf(nil, "%d-%d", trial, key) }) / trials / 2
+			prefix := fmt.Append(nil, trial, "-")
+			want += overloads(func(key int) []byte { return strconv.AppendInt(prefix, int64(key), 10) }) / trials / 2
 		}
 		p, err := plan.New(&traffic.Traffic{Keys: keys}, java(t),
 			plan.Demand{Rate: rate, ConsumerRate: c.consumerRate, Partitions: c.partitions, Choice: plan.Today})

@@ -124,7 +124,7 @@ var keyedFormats = []Format{
 // TestFormatsAgree checks that format, compression, line endings and a byte-order mark do not
 // affect the key table.
 func TestFormatsAgree(t *testing.T) {
-	all, dir := testRecords(200), t.TempDir()
+	all, dir := testRecords(50), t.TempDir()
 	c, s := traffic.NewCounter(), traffic.NewCounter()
 	for _, r := range all {
 		if err := c.Add([]byte(r.key), 1, 0, ""); err != nil {

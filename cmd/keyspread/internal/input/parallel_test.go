@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"reflect"
 	"runtime"
 	"strings"
 	"sync/atomic"
@@ -177,7 +178,7 @@ func TestChunksSampled(t *testing.T) {
 	for _, text := range []string{string(csv), string(ndjson), columnar} {
 		for cores, size := range map[int]int{1: chunkSize, 8: 1000} {
 			runtime.GOMAXPROCS(cores)
-			assert.DeepEqual(t, read(text, size), want)
+			assert.Assert(t, reflect.DeepEqual(read(text, size), want), "%.20q on %d cores", text, cores)
 		}
 	}
 }
