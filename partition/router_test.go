@@ -96,7 +96,7 @@ func TestMappingMatchesPlace(t *testing.T) {
 		if c.Empty == Refused {
 			keys = table(t, "a", "b", "c")
 		}
-		for _, n := range []int{1, 2, 7, 12, 100, 128, 129, 1 << 15, 1<<15 + 1} {
+		for _, n := range []int{1, 2, 7, 12, 100, 128, 129, 1 << 15, 1<<15 + 1, 1 << 16} {
 			if c.Allows(n) != nil {
 				continue
 			}

@@ -417,3 +417,22 @@ func TestPollSettings(t *testing.T) {
 		}
 	}
 }
+
+// At 6 partitions, librdkafka puts user-8831 on partition 4, and Java puts it on partition 3.
+func TestAnotherClientThanTheObservedOneBlocksThePlan(t *testing.T) {
+	librdkafka, err := partition.Lookup("librdkafka")
+	assert.NilError(t, err)
+	keys := new(partition.KeyTable)
+	_, err = keys.Add([]byte("user-8831"), 1000, 0, 0)
+	assert.NilError(t, err)
+	producer := partition.Topic{Client: librdkafka, Partitions: 6}
+	recorded := &traffic.Traffic{Keys: keys, Observed: &traffic.Observed{
+		Partitions: 6, Loads: []traffic.Load{{Partition: 4, Records: 1000}}, Producer: &producer,
+	}}
+	for topic, blocked := range map[partition.Topic]bool{producer: false, {Partitions: 6}: true} {
+		a, err := adviseBriefly(t.Context(), recorded, topic, plan.Demand{Rate: 10, ConsumerRate: 100, MaxPartitions: 6})
+		assert.NilError(t, err)
+		assert.Equal(t, finding.Has(a.Findings, finding.WrongClient), blocked)
+		assert.Equal(t, a.Plans[0].Feasible, !blocked)
+	}
+}
