@@ -42,11 +42,12 @@ func (v planView) whyCount() string {
 	if v.writesLimitCount(p) {
 		each = "a write limit of " + v.partitionRate()
 	}
-	text := fmt.Sprintf("With %s per partition, the topic can carry %s.", each, v.countCarries())
+	text := fmt.Sprintf("The topic can carry %s with %s per partition", v.countCarries(), each)
 	if c.Smaller > 0 {
-		text += fmt.Sprintf(" With %s, it could carry %s%s.",
+		text += fmt.Sprintf("; %s could carry %s%s",
 			units.Plural(c.Smaller, "partition"), v.carriedRate(c.SmallerRate), v.whyNotSmaller())
 	}
+	text += "."
 	switch { // These say why the count itself leaves less room than usual.
 	case c.UnevenKeys:
 		text += " The keys are too few or too uneven for more partitions to help much."
@@ -56,7 +57,7 @@ func (v planView) whyCount() string {
 	case p.CarriedRate < c.RequiredRate && (v.Demand.To > 0 || p.Partitions == v.Demand.MaxPartitions):
 		text += " Your limit on partitions leaves no room for twice the peak."
 	case c.KeyCeiling > 0:
-		text += fmt.Sprintf(" The largest key limits the topic to %s on any count.", v.carriedRate(c.KeyCeiling))
+		text += fmt.Sprintf(" The largest key limits any count to %s.", v.carriedRate(c.KeyCeiling))
 	}
 	return text
 }
@@ -77,7 +78,7 @@ func (v planView) whyNotSmaller() string {
 	case c.UnevenKeys:
 		return ""
 	case c.SmallerRate < d.Rate:
-		return ", which is less than the peak"
+		return ", which is under the peak"
 	case c.SmallerRate < v.Need.Rate:
 		return ", which is too little for the growth"
 	case d.To > 0:
@@ -85,7 +86,7 @@ func (v planView) whyNotSmaller() string {
 	case c.SmallerRate < c.RequiredRate && v.best.CarriedRate < 2*d.Rate:
 		return ", which leaves too little room to grow"
 	case c.SmallerRate < c.RequiredRate:
-		return ", which is less than twice the peak"
+		return ", which is under twice the peak"
 	case v.best.Choice == plan.Overflow:
 		return ", but would leave the router too little room"
 	case v.best.Threads > 1:
