@@ -145,11 +145,11 @@ func TestDistributionRoundTrip(t *testing.T) {
 			KeyCount:     rapid.IntRange(1, partition.MaxKeys).Draw(t, "n"),
 			Records:      rapid.Int64Range(0, maxRecords).Draw(t, "m"),
 		}
-		got, err := ParseKeySpace(describe(want))
+		got, err := ParseKeySpace(want.String())
 		if err != nil || got != want {
 			t.Errorf("%s: got %v, %v", want, got, err)
 		}
-		if _, err := ParseDistribution(want.Distribution.String()); err != nil || !IsKeySpace(describe(want)) {
+		if _, err := ParseDistribution(want.Distribution.String()); err != nil || !IsKeySpace(want.String()) {
 			t.Errorf("%s: not recognised, %v", want, err)
 		}
 	})
@@ -172,7 +172,7 @@ func FuzzParseDistribution(f *testing.F) {
 			}
 			return
 		}
-		if again, err := ParseKeySpace(describe(d)); err != nil || again != d || d.validate() != nil {
+		if again, err := ParseKeySpace(d.String()); err != nil || again != d || d.validate() != nil {
 			t.Errorf("%q: %v is read back as %v, %v", text, d, again, err)
 		}
 	})

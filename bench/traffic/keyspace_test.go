@@ -100,22 +100,3 @@ func content(t *partition.KeyTable) []string {
 	}
 	return lines
 }
-
-// describe returns the syntax of [ParseKeySpace], such as zipf:1.05,keys=1000000,records=1000000000.
-func describe(d KeySpace) string {
-	var parts []string
-	if d.Distribution != nil {
-		parts = append(parts, d.Distribution.String())
-	}
-	add := func(option string, value any, isSet bool) {
-		if isSet {
-			parts = append(parts, fmt.Sprint(option, "=", value))
-		}
-	}
-	add(keysOption, d.KeyCount, true)
-	add(topKeyOption, percent(d.TopKey), d.TopKey > 0)
-	add(tenantsOption, d.Tenants.Count, d.Tenants.Count > 0)
-	add(topTenantOption, percent(d.Tenants.Top), d.Tenants.Top > 0)
-	add(recordsOption, d.Records, true)
-	return strings.Join(parts, ",")
-}

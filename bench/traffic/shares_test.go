@@ -49,7 +49,7 @@ func TestDescribedShares(t *testing.T) {
 		assert.Check(t, scalar.EqualWithinRel(tenant, space.Tenants.Top, 0.05), "%s: tenant %g", text, tenant)
 		assert.Check(t, tenants == space.Tenants.Count && drawn.Keys.Distinct() == space.KeyCount, text)
 
-		again, err := ParseKeySpace(describe(space))
+		again, err := ParseKeySpace(space.String())
 		assert.Check(t, err == nil && again == space, "%v", space)
 	}
 }
