@@ -280,6 +280,6 @@ func TestAccuracyOfPlans(t *testing.T) {
 	}
 	path, err := filepath.Abs("README.md")
 	assert.NilError(t, err)
-	golden.Assert(t, regexp.MustCompile(`\| Method.*\n(\|.*\n)*`).ReplaceAllString(string(golden.Get(t, path)), table),
+	golden.Assert(t, regexp.MustCompile(`(?m)^\| Method.*\n(\|.*\n)*`).ReplaceAllString(string(golden.Get(t, path)), table),
 		path)
 }
