@@ -93,10 +93,10 @@ type Bars struct {
 	Values []float64 // by partition, in the unit of the Y axis
 	// Even is the value of each bar under an even distribution. If it is nil, the mean is used.
 	Even []float64
-	// Highlight names a part of one bar, such as the top key. It may be empty.
-	Highlight      string
-	HighlightIndex int     // the index of that bar in Values
-	HighlightValue float64 // the height of that part, in the unit of Values
+	// Highlight names a part of the load, such as the largest key. Panels with the same name share a legend entry.
+	Highlight string
+	// Highlighted is the height of that part in each bar, in the unit of Values. It is nil if there is no such part.
+	Highlighted []float64
 }
 
 // A Dot is one row of a dot plot: a value on the X axis, with a line from Low to High.

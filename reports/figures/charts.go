@@ -213,13 +213,18 @@ func (c *canvas) bars(chart *reports.Chart) error {
 	legend := []legendEntry{{"even share", referenceLine}}
 	for _, b := range panels {
 		values := slices.Concat(b.Values, evenShares(b))
-		if err := cmp.Or(checkValues(chart.Y, values...), checkValues(chart.Y, b.HighlightValue)); err != nil {
+		if err := checkValues(chart.Y, slices.Concat(values, b.Highlighted)...); err != nil {
 			return err
+		}
+		if b.Highlighted != nil && len(b.Highlighted) != len(b.Values) {
+			return fmt.Errorf("a panel has %d highlighted parts for %d bars", len(b.Highlighted), len(b.Values))
 		}
 		n = max(n, len(b.Values))
 		top = max(top, slices.Max(values))
-		if b.Highlight != "" {
-			legend = append(legend, swatch(shorten(b.Highlight, 50), purple))
+		entry := swatch(shorten(b.Highlight, 50), purple)
+		listed := slices.ContainsFunc(legend, func(e legendEntry) bool { return e.label == entry.label })
+		if b.Highlighted != nil && !listed {
+			legend = append(legend, entry)
 		}
 	}
 	c.legend(legend...)
@@ -273,12 +278,12 @@ func ceilDiv(a, b int) int { return (a-1)/b + 1 }
 func (c *canvas) barPanel(f frame, chart *reports.Chart, b *reports.Bars, limit int) {
 	even := evenShares(b)
 	var reference []vg.Point
-	for _, at := range columnsOf(f, b.Values, 0, limit) {
+	parts := columnsOf(f, b.Highlighted, 0, limit)
+	for n, at := range columnsOf(f, b.Values, 0, limit) {
 		i := at.position
 		c.bar(f, at, silver)
-		if x := f.x(float64(b.HighlightIndex)); b.Highlight != "" && at.left < x && x < at.right {
-			at.value = b.HighlightValue
-			c.bar(f, at, purple)
+		if parts != nil && parts[n].value > 0 {
+			c.bar(f, parts[n], purple)
 		}
 		y := f.y(even[i])
 		if last := len(reference) - 1; last > 0 && reference[last].Y == y {

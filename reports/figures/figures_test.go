@@ -24,7 +24,7 @@ func charts(s string, x float64) []*reports.Chart {
 	axis := reports.Axis{Label: s, Unit: units.KindCount}
 	all := []*reports.Chart{
 		{Name: "lines", Lines: []reports.Line{{Name: s, Points: []reports.Point{{X: 1, Y: x}, {X: 5, Y: x / 2}}}}},
-		{Name: "bars", Bars: []*reports.Bars{{Values: []float64{x, x / 4, 0}, Highlight: s, HighlightValue: x / 2}}},
+		{Name: "bars", Bars: []*reports.Bars{{Values: []float64{x, x / 4, 0}, Highlight: s, Highlighted: []float64{x / 2, 0, 0}}}},
 		{Name: "dots", Dots: []reports.Dot{{Name: s, Value: x, Low: x / 2, High: x}}},
 		{
 			Name: "heatmap", HeatMap: &reports.HeatMap{
@@ -194,6 +194,22 @@ func TestPanelsShareTheirScale(t *testing.T) {
 	if len(heights) != 2 || heights[0] != heights[1] {
 		t.Errorf("the tick 800 is at %v, want the same height in both panels", heights)
 	}
+}
+
+// A salted key has a part on several partitions, and the same key is in every panel.
+func TestHighlightCoversSeveralBars(t *testing.T) {
+	c := &reports.Chart{Bars: []*reports.Bars{
+		{Values: []float64{9, 1, 2}, Highlight: "the largest key", Highlighted: []float64{6, 0, 0}},
+		{Values: []float64{4, 5, 3}, Highlight: "the largest key", Highlighted: []float64{3, 3, 0}},
+		{Values: []float64{4, 4, 4}},
+	}}
+	svg := render(t, c, "svg")
+	assert.Equal(t, bytes.Count(svg, []byte(">the largest key<")), 1)
+	assert.Equal(t, bytes.Count(svg, []byte("fill:#6F42A8")), 3)
+
+	c.Bars[0].Highlighted = []float64{6}
+	_, err := Render(c, "svg")
+	assert.ErrorContains(t, err, "1 highlighted parts for 3 bars")
 }
 
 func TestLargeHeatMapKeepsItsTotal(t *testing.T) {

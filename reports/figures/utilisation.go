@@ -170,7 +170,7 @@ type column struct {
 
 // columnsOf divides values, whose positions start at first, into at most limit columns. No peak is lost.
 func columnsOf(f frame, values []float64, first, limit int) (columns []column) {
-	for group := range slices.Chunk(values, ceilDiv(len(values), limit)) {
+	for group := range slices.Chunk(values, max(1, ceilDiv(len(values), limit))) {
 		i := floats.MaxIdx(group)
 		start := float64(first) - 0.5
 		columns = append(columns, column{f.x(start), f.x(start + float64(len(group))), first + i, group[i]})

@@ -431,8 +431,8 @@ func spreadChart(r *placement.Balance) *reports.Chart {
 		if k.Partition != nil {
 			bars.Highlight = fmt.Sprintf("key %s (%s)", inCell(k.Key),
 				units.FormatPercent(k.Share))
-			bars.HighlightIndex = *k.Partition
-			bars.HighlightValue = float64(r.Of(k.Records, k.Bytes))
+			bars.Highlighted = make([]float64, len(bars.Values))
+			bars.Highlighted[*k.Partition] = float64(r.Of(k.Records, k.Bytes))
 			break
 		}
 	}
