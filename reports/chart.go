@@ -108,7 +108,8 @@ type Dot struct {
 }
 
 // A BarTable is a table in which each column is a panel of horizontal bars. The first column holds utilisations, whose
-// bars have the colour of [ToneOf] for Chart.Limit.
+// bars have the colour of [ToneOf] for Chart.Limit. As a file, a table of four columns fits a 16:9 slide with two groups
+// of eight rows, or with one group of 17.
 type BarTable struct {
 	Columns []BarColumn // from left to right
 	Rows    []BarRow    // from top to bottom; see MaxRows
@@ -119,15 +120,26 @@ type BarColumn struct {
 	Title string // heads the panel
 	Axis
 	AtLeast float64 // the lowest end of the scale, so that a negligible value does not fill the panel
+	Bound   string  // names the lines of this column's bounds in the legend; if empty, the bound's row does
 }
 
 // A BarRow is one row of a [BarTable].
 type BarRow struct {
-	Group  string    // heads the consecutive rows that have it; may be empty
-	Name   string    // stands to the left of the bars
-	Remark string    // goes below the name; may be empty
-	Stated bool      // the title is about this row
-	Values []float64 // by column; NaN if unknown
+	Group  string // heads the consecutive rows that have it; may be empty
+	Name   string // stands to the left of the bars
+	Remark string // follows the name, and gets parentheses; may be empty
+	Stated bool   // the title is about this row
+	// Bound marks what a strategy can reach at best. Each positive value is also a line through the rows of the group.
+	Bound bool
+	Cells []BarCell // by column
+}
+
+// A BarCell is one bar of a [BarTable] with its text, such as "180% (166–226)" or "46%* 25% reordered".
+type BarCell struct {
+	Value     float64 // in the unit of the column; NaN if unknown or not applicable
+	Low, High float64 // a range in the same unit, which is drawn as a whisker; both are 0 if there is none
+	Suffix    string  // directly follows the value, such as "*"; may be empty
+	Note      string  // a secondary figure, such as "25% reordered"; may be empty
 }
 
 // A HeatMap is a sparse matrix of the keys that go from one partition (row) to another (column).

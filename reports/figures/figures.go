@@ -26,6 +26,7 @@ import (
 // Lengths are in points, which are CSS pixels in SVG.
 const (
 	fileWidth          = 720
+	slideShape         = 9.0 / 16 // the height of a slide divided by its width
 	minWidth, maxWidth = 340, 960
 	lineHeight         = 1.25 // times the font size
 	captionGap         = 5
@@ -55,25 +56,29 @@ func Inline(chart *reports.Chart, width int) ([]byte, error) {
 
 // Render draws a chart as SVG, PNG or PDF. It fails in the same cases as [Inline].
 func Render(chart *reports.Chart, format reports.Format) ([]byte, error) {
+	width := vg.Length(fileWidth)
+	if chart.Table != nil { // These have too much text for a narrower slide.
+		width = maxWidth
+	}
 	if format == reports.SVG {
-		return Inline(chart, fileWidth)
+		return Inline(chart, int(width))
 	}
 	// The other formats need the height in advance.
-	height, err := new(canvas).draw(newSVGCanvas(), chart, fileWidth)
+	height, err := new(canvas).draw(newSVGCanvas(), chart, width)
 	if err != nil {
 		return nil, err
 	}
 	var target vg.CanvasWriterTo
 	switch format {
 	case reports.PNG:
-		target = vgimg.PngCanvas{Canvas: vgimg.NewWith(vgimg.UseWH(fileWidth, height), vgimg.UseDPI(dpi))}
+		target = vgimg.PngCanvas{Canvas: vgimg.NewWith(vgimg.UseWH(width, height), vgimg.UseDPI(dpi))}
 	case reports.PDF:
-		target = outlinedPDF{vgpdf.New(fileWidth, height)}
+		target = outlinedPDF{vgpdf.New(width, height)}
 	default:
 		return nil, fmt.Errorf("unknown figure format %q; use svg, png or pdf", format)
 	}
 	target.Translate(vg.Point{Y: height})
-	if _, err := new(canvas).draw(target, chart, fileWidth); err != nil {
+	if _, err := new(canvas).draw(target, chart, width); err != nil {
 		return nil, err
 	}
 	var b bytes.Buffer
@@ -92,6 +97,8 @@ var pdfDate = regexp.MustCompile(`Date \(D:[0-9]{14}\)`)
 type canvas struct {
 	draw.Canvas
 	svg *svgCanvas // nil for other formats, which have no hover regions and only the glyphs of our font
+	// slideEnd is the lowest Y at which the content can end if the figure is to fit a slide.
+	slideEnd vg.Length
 }
 
 // draw draws the chart downwards from the origin of target, and returns its height.
@@ -100,6 +107,7 @@ func (c *canvas) draw(target vg.Canvas, chart *reports.Chart, width vg.Length) (
 	c.Canvas.Canvas = target
 	c.Min.X = margin
 	c.Max = vg.Point{X: width - margin, Y: -margin}
+	c.slideEnd = margin - vg.Length(math.Floor(float64(width*slideShape))) + 1 // The height is rounded up.
 	c.group(`class="title"`, func() { c.caption(chart.Title, titleStyle) })
 	c.caption(chart.Subtitle, subtitleStyle)
 	switch {

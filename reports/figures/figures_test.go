@@ -37,6 +37,13 @@ func charts(s string, x float64) []*reports.Chart {
 			{Name: s, Values: []float64{x, 0.9}, Keys: []reports.Mark{{Name: s, Point: reports.Point{Y: x / 2}}}},
 			{Name: s, Values: []float64{0.5}},
 		}},
+		{Name: "table", Limit: 0.8, Table: &reports.BarTable{
+			Columns: []reports.BarColumn{{Title: s, Axis: shares(s), Bound: s}, {Title: s, Axis: axis}},
+			Rows: []reports.BarRow{
+				{Group: s, Name: s, Remark: s, Cells: []reports.BarCell{{Value: 1, High: 2}, {Value: 2, High: x, Suffix: s, Note: s}}},
+				{Group: s, Name: s, Bound: true, Cells: []reports.BarCell{{Value: 0.9}, {Value: x}}},
+			},
+		}},
 	}
 	for _, c := range all {
 		c.Title, c.Subtitle, c.X, c.Y = s, s, axis, axis
@@ -105,8 +112,9 @@ func TestManyPartitionsKeepThePeak(t *testing.T) {
 
 // An image is a parsed SVG element.
 type image struct {
-	Width float64 `xml:"width,attr"`
-	Texts []struct {
+	Width  float64 `xml:"width,attr"`
+	Height float64 `xml:"height,attr"`
+	Texts  []struct {
 		X      float64 `xml:"x,attr"`
 		Y      float64 `xml:"y,attr"`
 		Length float64 `xml:"textLength,attr"`

@@ -75,6 +75,7 @@ var (
 	legendStyle   = style(12, ink, xfont.WeightNormal)
 	axisStyle     = style(12, muted, xfont.WeightNormal)
 	tickStyle     = style(11.5, muted, xfont.WeightNormal)
+	remarkStyle   = style(11, muted, xfont.WeightNormal)
 	noteStyle     = style(12.5, ink, xfont.WeightBold)
 	panelStyle    = style(14, ink, xfont.WeightBold)
 	peakStyle     = style(19, ink, xfont.WeightBold)
@@ -167,6 +168,8 @@ var (
 	levelLine     = draw.LineStyle{Color: purple, Width: 1}
 	leaderLine    = draw.LineStyle{Color: muted, Width: 0.6}
 	gridLine      = draw.LineStyle{Color: grid, Width: 0.8}
+	// boundLines show what a strategy can reach at best, and must not look like the limit.
+	boundLines = []draw.LineStyle{{Color: purple, Width: 1.4}, {Color: purple, Width: 1.4, Dashes: []vg.Length{2, 1.5}}}
 )
 
 // newPlot returns an empty plot with horizontal grid lines. The axes have no labels, because [canvas.caption]

@@ -200,11 +200,13 @@ func (f family) comparisonChart(rows []familyRow) *reports.Chart {
 		fewest = min(fewest, r.median("consumers"))
 	}
 	for _, r := range rows {
-		values := []float64{r.median("utilisation"), r.median("reordered-share"), r.median("keys-moved-share")}
-		if math.IsNaN(values[0]) || math.IsNaN(values[1]) {
+		cells := []reports.BarCell{
+			{Value: r.median("utilisation")}, {Value: r.median("reordered-share")}, {Value: r.median("keys-moved-share")},
+		}
+		if math.IsNaN(cells[0].Value) || math.IsNaN(cells[1].Value) {
 			return nil
 		}
-		row := reports.BarRow{Group: r.group, Name: r.chartLabel, Values: values}
+		row := reports.BarRow{Group: r.group, Name: r.chartLabel, Cells: cells}
 		// The remark gives the whole group, because a file may have no row without added consumers.
 		if consumers := r.median("consumers"); consumers > fewest {
 			row.Remark = units.Plural(int(consumers), "consumer")

@@ -65,11 +65,11 @@ strategies: [key-hash, round-robin]
 	for i, r := range o.Results {
 		wantChart(t, d, "load", fmt.Sprintf("partition %d: %s, %s the even share",
 			r.Heaviest.Slot, units.Plural(r.Load[r.Heaviest.Slot].Records, "record"), units.FormatRatio(*r.Imbalance)))
-		want := []float64{r.Utilisation, r.ReorderedShare, *r.KeysMovedShare}
-		for _, value := range want {
-			wantChart(t, d, "comparison", r.Title+": "+units.FormatPercent(value))
+		want := []reports.BarCell{{Value: r.Utilisation}, {Value: r.ReorderedShare}, {Value: *r.KeysMovedShare}}
+		for _, cell := range want {
+			wantChart(t, d, "comparison", r.Title+": "+units.FormatPercent(cell.Value))
 		}
-		assert.DeepEqual(t, d.Charts[0].Table.Rows[i].Values, want)
+		assert.DeepEqual(t, d.Charts[0].Table.Rows[i].Cells, want)
 		var peak int64
 		for _, p := range r.Series {
 			if p.Seconds <= 10 {

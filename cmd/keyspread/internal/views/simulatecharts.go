@@ -92,7 +92,7 @@ func (v simulation) comparisonChart() *reports.Chart {
 		row := reports.BarRow{
 			Group: units.Plural(r.Partitions, "partition") + ", " + groupOf(&plan.Proposal{Consumers: r.Consumers, Threads: r.Threads}),
 			Name:  r.Title, Stated: slices.Contains(v.stated(), r),
-			Values: []float64{r.Utilisation, r.ReorderedShare, value(r.KeysMovedShare)},
+			Cells: []reports.BarCell{{Value: r.Utilisation}, {Value: r.ReorderedShare}, {Value: value(r.KeysMovedShare)}},
 		}
 		if r.ExtraPartitions > 0 {
 			row.Remark = "+" + units.Plural(r.ExtraPartitions, "partition") + ", +" + units.Plural(r.ExtraConsumers, "consumer")
