@@ -6,8 +6,8 @@ import (
 	"github.com/keyspread/keyspread/bench/units"
 )
 
-// A Chart is the data of a figure. Set exactly one of Lines, Marks, Loads, Bars, Dots, HeatMap and Table. Lines can
-// also have Marks and Levels.
+// A Chart is the data of a figure. Set exactly one of Lines, Marks, Loads, Bars, Dots, HeatMap, Table and Panels.
+// Lines can also have Marks and Levels.
 type Chart struct {
 	// Name identifies the chart, and is the base of its file name, such as "spread-java-12".
 	Name string
@@ -23,6 +23,11 @@ type Chart struct {
 	Dots    []Dot     // the rows of a dot plot, from top to bottom
 	HeatMap *HeatMap  // the moves between partitions
 	Table   *BarTable // several metrics for each row, as bars
+	// Panels are line charts side by side, of which up to four fit a 16:9 slide. Each has a Title, X, Y, Lines and
+	// optionally a Limit. Lines of the same name share their look and one legend entry. The Y axes start at zero.
+	// X should have a few distinct values, such as partition counts. Each of them and of X.TicksAt gets a stripe of the
+	// same width, whatever X.Log says. Within a stripe, the points stand side by side.
+	Panels []*Chart
 	// Limit, if positive, is a value of Loads or Dots, or a utilisation on the Y axis of Lines and Marks,
 	// that is marked with a dashed line.
 	Limit float64
@@ -49,7 +54,9 @@ type Axis struct {
 type Line struct {
 	Name   string  // labels the series
 	Points []Point // the data, which Join connects
-	// Reference marks a limit or an expectation, which is drawn dashed.
+	// Ranges has the low and the high Y for each point, or two zeros. It may be nil. Only Chart.Panels draw ranges.
+	Ranges [][2]float64
+	// Reference marks a limit, a bound or an expectation, which is drawn dashed, or in Chart.Panels as a pale band.
 	Reference bool
 	Tone      Tone // colours the line; the zero value leaves the choice to the figure
 	Join      Join // the zero value is Ascending
@@ -171,7 +178,8 @@ func (d *Document) AddChart(c *Chart) {
 	if c == nil {
 		return
 	}
-	if len(c.Lines)+len(c.Marks)+len(c.Loads)+len(c.Bars)+len(c.Dots) > 0 || c.HeatMap != nil || c.Table != nil {
+	if len(c.Lines)+len(c.Marks)+len(c.Loads)+len(c.Bars)+len(c.Dots)+len(c.Panels) > 0 ||
+		c.HeatMap != nil || c.Table != nil {
 		d.Charts = append(d.Charts, c)
 	}
 }

@@ -47,13 +47,7 @@ func (c *canvas) lines(chart *reports.Chart) error {
 		if series.Join == reports.Ascending {
 			slices.SortStableFunc(points, func(a, b plotter.XY) int { return cmp.Compare(a.X, b.X) })
 		}
-		style := draw.LineStyle{Color: lineColours[i%len(lineColours)], Width: 1.8, Dashes: lineDashes[i%len(lineDashes)]}
-		if series.Tone != "" {
-			style.Color = toneColours[series.Tone]
-		}
-		if series.Tone == reports.Recommended { // The width tells this line from the others without colour.
-			style.Width, style.Dashes = 2.8, nil
-		}
+		style := seriesLine(i, series.Tone)
 		if series.Join == reports.Unjoined || len(points) == 1 && !series.Reference {
 			p.Add(markers(points, style.Color, markRadius-vg.Length(min(2, len(points)/10))))
 			legend = append(legend, swatch(series.Name, style.Color))
@@ -69,7 +63,7 @@ func (c *canvas) lines(chart *reports.Chart) error {
 			style.Width, style.Dashes = 0.8, nil
 		}
 		p.Add(&plotter.Line{XYs: points, LineStyle: style})
-		legend = append(legend, legendEntry{series.Name, style})
+		legend = append(legend, legendEntry{label: series.Name, line: style})
 		paths = append(paths, points)
 	}
 	for _, m := range marks {
@@ -92,11 +86,11 @@ func (c *canvas) lines(chart *reports.Chart) error {
 	}
 	if chart.Limit > 0 {
 		rule(1, capacityLine)
-		legend = append(legend, legendEntry{format(chart.Y, 1) + " full", capacityLine})
+		legend = append(legend, legendEntry{label: format(chart.Y, 1) + " full", line: capacityLine})
 	}
 	if 0 < chart.Limit && chart.Limit < 1 {
 		rule(chart.Limit, referenceLine)
-		legend = append(legend, legendEntry{format(chart.Y, chart.Limit) + " limit", referenceLine})
+		legend = append(legend, legendEntry{label: format(chart.Y, chart.Limit) + " limit", line: referenceLine})
 	}
 	if chart.Y.Unit == units.KindShare && p.Y.Max <= 1 { // The room for labels must not suggest a share above 100%.
 		p.Y.Tick.Marker = plot.TickerFunc(func(low, high float64) []plot.Tick {
@@ -118,6 +112,18 @@ func (c *canvas) lines(chart *reports.Chart) error {
 	c.hoverLines(f, chart, lines)
 	c.labelMarks(f, chart, marks, paths)
 	return nil
+}
+
+// seriesLine returns the style of the series with index i.
+func seriesLine(i int, tone reports.Tone) draw.LineStyle {
+	style := draw.LineStyle{Color: lineColours[i%len(lineColours)], Width: 1.8, Dashes: lineDashes[i%len(lineDashes)]}
+	if tone != "" {
+		style.Color = toneColours[tone]
+	}
+	if tone == reports.Recommended { // The width tells this line from the others without colour.
+		style.Width, style.Dashes = 2.8, nil
+	}
+	return style
 }
 
 const markRadius = 5
@@ -210,7 +216,7 @@ func evenShares(b *reports.Bars) []float64 {
 func (c *canvas) bars(chart *reports.Chart) error {
 	panels := truncate(c, chart.Bars, maxLines)
 	top, n := 0.0, 0
-	legend := []legendEntry{{"even share", referenceLine}}
+	legend := []legendEntry{{label: "even share", line: referenceLine}}
 	for _, b := range panels {
 		values := slices.Concat(b.Values, evenShares(b))
 		if err := checkValues(chart.Y, slices.Concat(values, b.Highlighted)...); err != nil {
@@ -246,9 +252,11 @@ func (c *canvas) bars(chart *reports.Chart) error {
 	return nil
 }
 
+const minPanelWidth = 220
+
 // panels lays out n plots in a grid. Their headings can differ in height, but the plots of a row are level.
 func (c *canvas) panels(n int, heading func(c *canvas, i int), body func(c *canvas, i int, height vg.Length)) {
-	const minPanelWidth, gap = 220, 24
+	const gap = 24
 	rows := ceilDiv(n, int(c.Size().X/minPanelWidth))
 	columns := ceilDiv(n, rows)
 	width, height := (c.Size().X+gap)/vg.Length(columns)-gap, c.plotHeight()

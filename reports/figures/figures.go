@@ -57,7 +57,7 @@ func Inline(chart *reports.Chart, width int) ([]byte, error) {
 // Render draws a chart as SVG, PNG or PDF. It fails in the same cases as [Inline].
 func Render(chart *reports.Chart, format reports.Format) ([]byte, error) {
 	width := vg.Length(fileWidth)
-	if chart.Table != nil { // These have too much text for a narrower slide.
+	if chart.Table != nil || len(chart.Panels) > 0 { // These have too much text for a narrower slide.
 		width = maxWidth
 	}
 	if format == reports.SVG {
@@ -121,6 +121,8 @@ func (c *canvas) draw(target vg.Canvas, chart *reports.Chart, width vg.Length) (
 		err = c.bars(chart)
 	case chart.Table != nil:
 		err = c.barTable(chart)
+	case len(chart.Panels) > 0:
+		err = c.linePanels(chart.Panels)
 	case chart.HeatMap != nil:
 		err = c.heatMap(chart)
 	default:
@@ -142,6 +144,15 @@ func (c *canvas) caption(s string, style text.Style) {
 		c.Max.Y -= lineHeight * style.Font.Size
 	}
 	c.Max.Y -= captionGap
+}
+
+// heading writes the title of a panel, and directly below the title what the panel shows.
+func (c *canvas) heading(title, label string) {
+	if title != "" {
+		c.caption(title, panelStyle)
+		c.Max.Y += captionGap
+	}
+	c.caption(label, axisStyle)
 }
 
 // plotHeight is the usual height of a plot with its axes.
@@ -196,14 +207,15 @@ func (c *canvas) hover(r vg.Rectangle, lines ...string) {
 }
 
 type legendEntry struct {
-	label string
-	line  draw.LineStyle
+	label  string
+	line   draw.LineStyle
+	marker draw.GlyphStyle // may be zero
 }
 
 const swatchSize = 11
 
 func swatch(label string, fill color.Color) legendEntry {
-	return legendEntry{label, draw.LineStyle{Color: fill, Width: swatchSize}}
+	return legendEntry{label: label, line: draw.LineStyle{Color: fill, Width: swatchSize}}
 }
 
 // legend lays out entries in rows above the plot. The legend of gonum/plot would cover the data.
@@ -217,6 +229,8 @@ func (c *canvas) legend(entries ...legendEntry) {
 		sample := vg.Length(22)
 		if e.line.Width == swatchSize {
 			sample = swatchSize
+		} else if e.marker.Shape != nil { // The dashes must show on both sides of the marker.
+			sample = 32
 		}
 		label := fit(c.escape(e.label), legendStyle, c.Size().X-sample-gap-1)
 		size := sample + gap + legendStyle.Width(label)
@@ -224,6 +238,7 @@ func (c *canvas) legend(entries ...legendEntry) {
 			x, c.Max.Y = c.Min.X, c.Max.Y-rowHeight
 		}
 		c.StrokeLine2(e.line, x, c.Max.Y-8, x+sample, c.Max.Y-8)
+		c.DrawGlyphNoClip(e.marker, vg.Point{X: x + sample/2, Y: c.Max.Y - 8})
 		c.FillText(legendStyle, vg.Point{X: x + sample + gap, Y: c.Max.Y}, label)
 		x += size + 3*gap
 	}

@@ -37,6 +37,9 @@ func charts(s string, x float64) []*reports.Chart {
 			{Name: s, Values: []float64{x, 0.9}, Keys: []reports.Mark{{Name: s, Point: reports.Point{Y: x / 2}}}},
 			{Name: s, Values: []float64{0.5}},
 		}},
+		{Name: "line-panels", Panels: []*reports.Chart{{Title: s, X: axis, Y: axis, Limit: 0.8, Lines: []reports.Line{
+			{Name: s, Points: []reports.Point{{X: 1, Y: x}, {X: 5, Y: x / 2}}, Ranges: [][2]float64{{x / 2, x}, {}}},
+		}}}},
 		{Name: "table", Limit: 0.8, Table: &reports.BarTable{
 			Columns: []reports.BarColumn{{Title: s, Axis: shares(s), Bound: s}, {Title: s, Axis: axis}},
 			Rows: []reports.BarRow{

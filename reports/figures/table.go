@@ -138,7 +138,7 @@ func (c *canvas) barTable(chart *reports.Chart) error {
 		names = max(names, c.nameWidth(row), min(noteStyle.Width(c.escape(row.Group)), 1.2*minNames))
 	}
 	columns[0].limit = chart.Limit
-	legend := append(toneLegend(), legendEntry{format(chart.Table.Columns[0].Axis, chart.Limit) + " limit", referenceLine})
+	legend := append(toneLegend(), legendEntry{label: format(chart.Table.Columns[0].Axis, chart.Limit) + " limit", line: referenceLine})
 	spare := c.Size().X // what the columns leave for the names if they stand side by side
 	for i := range columns {
 		col := &columns[i]
@@ -148,7 +148,7 @@ func (c *canvas) barTable(chart *reports.Chart) error {
 		}
 		spare -= columnGap + col.textWidth() + minBars*col.weight()
 		if first := slices.IndexFunc(rows, col.hasBound); first >= 0 {
-			legend = append(legend, legendEntry{cmp.Or(col.Bound, rows[first].Name), col.boundLine()})
+			legend = append(legend, legendEntry{label: cmp.Or(col.Bound, rows[first].Name), line: col.boundLine()})
 		}
 	}
 	c.legend(legend...)
@@ -241,18 +241,16 @@ func (c *canvas) tableHeadings(columns []tableColumn, names vg.Length) {
 		bars -= columnGap + col.textWidth()
 		weights += col.weight()
 	}
-	heading := *c
-	heading.Max.X = c.Min.X + names
+	above := *c
+	above.Max.X = c.Min.X + names
 	top := c.Max.Y - 2
 	for i := range columns {
 		col := &columns[i]
-		col.left = heading.Max.X + columnGap
+		col.left = above.Max.X + columnGap
 		col.right = col.left + col.textWidth() + bars*col.weight()/weights
-		heading.Min.X, heading.Max = col.left, vg.Point{X: col.right, Y: top}
-		heading.caption(col.Title, panelStyle)
-		heading.Max.Y += captionGap
-		heading.caption(col.Label, axisStyle)
-		c.Max.Y = min(c.Max.Y, heading.Max.Y)
+		above.Min.X, above.Max = col.left, vg.Point{X: col.right, Y: top}
+		above.heading(col.Title, col.Label)
+		c.Max.Y = min(c.Max.Y, above.Max.Y)
 	}
 }
 

@@ -47,12 +47,14 @@ var (
 	slate  = color.NRGBA{0x66, 0x72, 0x80, 0xff}
 	silver = color.NRGBA{0xa9, 0xb4, 0xc0, 0xff} // bars without a capacity
 	purple = color.NRGBA{0x6f, 0x42, 0xa8, 0xff} // keys
+	lilac  = color.NRGBA{0xdd, 0xd0, 0xf0, 0xff} // bounds behind lines
 	// keyColour is for keys that are drawn on a tone, and so is darker than all of them.
 	keyColour = color.NRGBA{0x2e, 0x16, 0x55, 0xff}
 
 	ink   = color.NRGBA{0x1f, 0x23, 0x28, 0xff} // titles and reference lines
 	muted = color.NRGBA{0x57, 0x60, 0x6a, 0xff} // axes and labels; contrast 6:1 on white
 	pale  = color.NRGBA{0xf3, 0xf5, 0xf7, 0xff} // empty cells
+	shade = color.NRGBA{0x66, 0x72, 0x80, 0x12} // stripes through which the grid shows
 	grid  = color.NRGBA{0xe4, 0xe7, 0xea, 0xff}
 )
 
@@ -158,7 +160,10 @@ func drawable(face font.Face, r rune) bool {
 }
 
 var (
-	lineColours = []color.NRGBA{slate, purple, {0xcc, 0x79, 0xa7, 0xff}, {0x8c, 0x6d, 0x54, 0xff}, ink, silver}
+	lineColours = []color.NRGBA{
+		slate, purple, {0xcc, 0x79, 0xa7, 0xff}, {0x8c, 0x6d, 0x54, 0xff}, ink, silver,
+		{0x8e, 0x24, 0x7a, 0xff}, {0x9d, 0x86, 0xd8, 0xff},
+	}
 	// Dashes keep overlapping lines visible.
 	lineDashes      = [][]vg.Length{nil, {7, 2}, {2, 2}, {7, 2, 2, 2}, {14, 3}}
 	referenceDashes = [][]vg.Length{{5, 4}, {1.5, 3}}
@@ -170,6 +175,8 @@ var (
 	gridLine      = draw.LineStyle{Color: grid, Width: 0.8}
 	// boundLines show what a strategy can reach at best, and must not look like the limit.
 	boundLines = []draw.LineStyle{{Color: purple, Width: 1.4}, {Color: purple, Width: 1.4, Dashes: []vg.Length{2, 1.5}}}
+	// boundBands replace them among other lines. A band stays visible around a line that reaches the bound.
+	boundBands = []draw.LineStyle{{Color: lilac, Width: 7}, {Color: lilac, Width: 7, Dashes: []vg.Length{4, 2}}}
 )
 
 // newPlot returns an empty plot with horizontal grid lines. The axes have no labels, because [canvas.caption]
