@@ -56,7 +56,8 @@ type Line struct {
 	Points []Point // the data, which Join connects
 	// Ranges has the low and the high Y for each point, or two zeros. It may be nil. Only Chart.Panels draw ranges.
 	Ranges [][2]float64
-	// Reference marks a limit, a bound or an expectation, which is drawn dashed, or in Chart.Panels as a pale band.
+	// Reference marks a limit, a bound or an expectation, which is drawn dashed. In a chart with a Limit, the line is
+	// dotted instead, and in Chart.Panels a pale band.
 	Reference bool
 	Tone      Tone // colours the line; the zero value leaves the choice to the figure
 	Join      Join // the zero value is Ascending

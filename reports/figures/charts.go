@@ -54,7 +54,9 @@ func (c *canvas) lines(chart *reports.Chart) error {
 			paths = append(paths, slices.Collect(slices.Chunk(points, 1))...)
 			continue
 		}
-		if series.Reference {
+		if series.Reference && chart.Limit > 0 { // The usual dashes are those of the limit.
+			style = boundLines[1]
+		} else if series.Reference {
 			style = referenceLine
 			style.Dashes = referenceDashes[i%len(referenceDashes)]
 		} else if len(points) <= 25 && (len(marks) == 0 || chart.X.TicksAt != nil) {
