@@ -38,6 +38,9 @@ type Cell struct {
 	Value any
 	// Unit selects the formatting of a number.
 	Unit units.Kind
+	// Limit is the fraction against which a share is judged, such as 0.8, or 0 if there is none. The share keeps the
+	// digits that show on which side of the limit it is. Other units ignore the limit.
+	Limit float64
 
 	// Only HTML output uses these, and Markdown the gloss.
 	Tone    Tone     // Recommended marks the whole row
@@ -100,16 +103,23 @@ func (c Cell) String() string {
 		if c.Unit == units.KindCount { // A float64 would round large counts.
 			return units.FormatCount(v)
 		}
-		return c.Unit.Format(float64(v))
+		return c.format(float64(v))
 	case float64:
-		return c.Unit.Format(v)
+		return c.format(v)
 	case Interval:
-		if c.Unit.Format(v.Low) == c.Unit.Format(v.High) {
-			return c.Unit.Format(v.Median)
+		if c.format(v.Low) == c.format(v.High) {
+			return c.format(v.Median)
 		}
-		return fmt.Sprintf("%s [%s, %s]", c.Unit.Format(v.Median), c.Unit.Format(v.Low), c.Unit.Format(v.High))
+		return fmt.Sprintf("%s [%s, %s]", c.format(v.Median), c.format(v.Low), c.format(v.High))
 	}
 	return fmt.Sprint(c.Value)
+}
+
+func (c Cell) format(x float64) string {
+	if c.Unit == units.KindShare {
+		return units.FormatUtilisation(x, c.Limit)
+	}
+	return c.Unit.Format(x)
 }
 
 // A Column is a visible column of a table.

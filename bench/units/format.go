@@ -64,33 +64,69 @@ func FormatNumber(x float64) string { return significant(x, 3) }
 // FormatRate formats a rate per second: "2,500/s".
 func FormatRate(perSecond float64) string { return withUnit(FormatNumber(perSecond), "/s") }
 
-// FormatPercent formats a fraction as a percentage: "7.1%". Values just above 0 or just
-// below 1 become "<0.1%" and ">99.9%", so that they are not mistaken for none or all.
-func FormatPercent(share float64) string {
-	text := fixed(100*share, 1)
-	switch {
-	case share > 0 && text == "0.0":
+// FormatPercent formats a fraction as a percentage, with one decimal below 10% and as a whole number from there:
+// "7.1%", "42%". Only 0 and 1 become "0%" and "100%". Values near them keep their digits, as in "99.7%" and "100.3%",
+// or become "<0.1%" and ">99.9%", so that they are not mistaken for none or all. It returns "n/a" for NaN.
+func FormatPercent(share float64) string { return FormatUtilisation(share, 0) }
+
+// FormatUtilisation is like [FormatPercent], but adds the digits that keep a share on its side of a limit, as
+// [FormatLimit] prints that limit. Both are fractions, and a limit of 0 means none. With a limit of 0.8, the share
+// 0.804 is "80.4%", and 0.796 is "80%". With a limit of 0.667, the share 0.666 is "66.6%". An excess of up to 10⁻⁹
+// counts as a rounding error.
+func FormatUtilisation(share, limit float64) string {
+	// The script reports/html/whatif.js has the same rules, and must change together with this function.
+	const rounding = 1e-9
+	const maxDecimals = 12 // Further digits of a percentage would be floating-point error.
+	tenths := roundPercent(share, 1)
+	switch { // A bound would not show the side of a limit that lies within that bound.
+	case share > 0 && tenths == 0 && !(0 < limit && limit < 0.001):
 		return "<0.1%"
-	case share < 1 && text == "100.0":
+	case share < 1 && tenths == 100 && !(0.999 < limit && limit < 1):
 		return ">99.9%"
+	case share <= 0 && tenths == 0:
+		return "0%"
 	}
-	return withUnit(text, "%")
+	decimals := 0
+	if math.Abs(tenths) < 10 {
+		decimals = 1
+	}
+	isAbove, isFull := share > limit+rounding, math.Abs(share-1) <= rounding
+	shownLimit := limitPercent(limit)
+	if !isAbove { // Rounding error must not show as an excess.
+		share = min(share, limit)
+	}
+	for ; decimals <= maxDecimals; decimals++ {
+		shown := roundPercent(share, decimals)
+		if (shown > shownLimit) == isAbove && (shown == 100) == isFull && shown != 0 {
+			return withUnit(fixed(shown, decimals), "%")
+		}
+	}
+	if isAbove { // The limit was rounded up beyond the share, so the share must be rounded up further.
+		return fixed(shownLimit+0.01, 2) + "%"
+	}
+	return FormatPercent(share)
 }
 
-// FormatUtilisation is like [FormatPercent], but adds the digits that show a share to be above a limit or above 1.
-// With a limit of 0.8, the share 0.8004 is "80.04%". An excess below 10⁻⁹ counts as a rounding error.
-func FormatUtilisation(share, limit float64) string {
-	if share > 1 {
-		limit = 1
+// roundPercent returns a share in percent. A half is rounded up, as readers expect, whereas strconv would round 62.5
+// to 62. The first rounding removes floating-point error, which would otherwise decide a half.
+func roundPercent(share float64, decimals int) float64 {
+	scale := math.Pow10(decimals)
+	return math.Round(Round(100*share*scale, 12)) / scale
+}
+
+// FormatLimit formats a fraction that a user may have typed as an exact percentage: "80%", "82.5%", "0.01%". A fraction
+// with more than ten significant digits counts as calculated, and is rounded to three, unless that gives "100%":
+// 2/3 is "66.7%".
+func FormatLimit(limit float64) string { return decimal(limitPercent(limit)) + "%" }
+
+// limitPercent returns the number that [FormatLimit] prints.
+func limitPercent(limit float64) float64 {
+	exact, short := Round(100*limit, 10), Round(100*limit, 3)
+	isTyped := exact == Round(100*limit, 14) // Later digits are floating-point error.
+	if isTyped || short == 100 {
+		return exact
 	}
-	decimals := 1
-	for share > limit+1e-9 && fixed(100*share, decimals) == fixed(100*limit, decimals) {
-		decimals++
-	}
-	if decimals == 1 {
-		return FormatPercent(share)
-	}
-	return withUnit(fixed(100*share, decimals), "%")
+	return short
 }
 
 // FormatRatio formats a multiplier: "2.10×", "12.0×", "1,200×".

@@ -223,14 +223,14 @@ func TestReviewDecides(t *testing.T) {
 			"balance ordering churn traffic capacity lag"},
 		"healthy": {airports + "9000/s", reports.Fine, `Keep the 12 partitions.*Nothing`,
 			"balance ordering churn traffic capacity"},
-		"uneven": {airports + "20000/s", reports.Overloaded, `125.0%.*uneven.*pinned.*adds about 15 min`,
+		"uneven": {airports + "20000/s", reports.Overloaded, `125%.*uneven.*pinned.*adds about 15 min`,
 			"balance ordering churn traffic capacity lag"},
 		"growth": {airports + "20000/s --choice partitions", reports.Overloaded,
 			`times faster.*If you cannot, grow.*cannot be removed.*adds about 15 min`,
 			"balance ordering churn traffic capacity lag"},
-		"above the limit": {airports + "15000/s", reports.AtRisk, `93.8%.*above the limit`,
+		"above the limit": {airports + "15000/s", reports.AtRisk, `94%.*above the limit`,
 			"balance ordering churn traffic capacity lag"},
-		"only after growth": {airports + "10000/s --growth 100%/y --horizon 1y", reports.AtRisk, `After growth.*125.0%`,
+		"only after growth": {airports + "10000/s --growth 100%/y --horizon 1y", reports.AtRisk, `After growth.*125%`,
 			"balance ordering churn traffic capacity lag"},
 		"compacted": {airports + "20000/s --compacted", reports.Overloaded, `must not move`,
 			"balance ordering churn traffic capacity lag"},
@@ -319,7 +319,25 @@ func TestReviewJustAboveTheLimit(t *testing.T) {
 	t.Parallel()
 	page := quickShell(t, "", "keyspread plan keys=100 -p 1 --to 1 --rate 80.02/s --consumer-rate 100/s --format html")
 	assert.Check(t, strings.Contains(page, "gets 80.02% of the work") && strings.Contains(page, "80.02%, above the limit"))
-	assert.Check(t, !strings.Contains(page, "80.0%, above"))
+	assert.Check(t, !strings.Contains(page, "80%, above"))
+}
+
+// The screen and the review compare the same two numbers, in sentences and in tables.
+func TestPlanNearALimitThatIsNotWhole(t *testing.T) {
+	t.Parallel()
+	for flags, want := range map[string][2]string{
+		"--rate 82.4/s --utilisation 82.25%": {"82.4%", "limit of 82.25%"},
+		"--rate 66.6/s --utilisation 66.7%":  {"66.6%", "limit of 66.7%"},
+		"--rate 66.6/s --recover 1h/2h":      {"66.6%", "limit of 66.7%"},
+	} {
+		for _, format := range []string{"text", "markdown"} {
+			out := quickShell(t, "", "keyspread plan keys=100 -p 1 --to 1 --consumer-rate 100/s "+flags+" --format "+format)
+			out = strings.Join(strings.Fields(out), " ")
+			assert.Check(t, is.Contains(out, want[0]), flags)
+			assert.Check(t, is.Contains(out, want[1]), flags)
+			assert.Check(t, !strings.Contains(out, " 82%") && !strings.Contains(out, " 67%"), "%s: %s", flags, out)
+		}
+	}
 }
 
 // checkChartsAgree compares the charts of a review with its sentences and with the plans in its table.
@@ -328,14 +346,14 @@ func checkChartsAgree(t *testing.T, d *reports.Document, a *plan.Advice) {
 	balance := d.Charts[len(d.Charts)-1]
 	panels := balance.Loads
 	for _, panel := range panels {
-		assert.Check(t, is.Contains(balance.Title, units.FormatPercent(slices.Max(panel.Values))))
+		assert.Check(t, is.Contains(balance.Title, units.FormatUtilisation(slices.Max(panel.Values), balance.Limit)))
 	}
 	judged := panels[0]
 	if a.Today == nil {
 		judged = panels[1]
 		assert.Check(t, is.Len(panels[0].Values, a.Need.Partitions))
 	}
-	assert.Check(t, is.Contains(d.Decision.Problem, units.FormatPercent(slices.Max(judged.Values))))
+	assert.Check(t, is.Contains(d.Decision.Problem, units.FormatUtilisation(slices.Max(judged.Values), balance.Limit)))
 	if a.Today != nil {
 		assert.Check(t, is.Len(panels[0].Values, a.Today.Consumers))
 		assertClose(t, "today's highest bar", slices.Max(panels[0].Values), a.Today.Utilisation)
@@ -391,9 +409,9 @@ func checkOrderingChart(t *testing.T, c *reports.Chart, a *plan.Advice) {
 			assert.Check(t, slices.ContainsFunc(c.Marks, func(m reports.Mark) bool { return m.Point == point }), choice)
 		}
 	}
-	known := []string{units.FormatPercent(best.Utilisation)}
+	known := []string{units.FormatUtilisation(best.Utilisation, c.Limit)}
 	for _, m := range c.Marks {
-		known = append(known, units.FormatPercent(m.X), units.FormatPercent(m.Y))
+		known = append(known, units.FormatPercent(m.X), units.FormatUtilisation(m.Y, c.Limit))
 	}
 	stated := regexp.MustCompile(`[\d.,]*\d%`).FindAllString(c.Title, -1)
 	assert.Check(t, stated != nil, c.Title)
@@ -401,7 +419,7 @@ func checkOrderingChart(t *testing.T, c *reports.Chart, a *plan.Advice) {
 		assert.Check(t, is.Contains(known, figure))
 	}
 	if best.Feasible && best.Choice != plan.ShareGroup && o.Hashing.Utilisation > a.Demand.Utilisation {
-		assert.Check(t, is.Contains(stated, units.FormatPercent(best.Utilisation)))
+		assert.Check(t, is.Contains(stated, units.FormatUtilisation(best.Utilisation, c.Limit)))
 	}
 }
 
@@ -492,14 +510,14 @@ func TestReviewFindsOverloads(t *testing.T) {
 		},
 		"peak without the hot key": { // 700/s exceed the 660/s of 12 consumers.
 			twoPeaks, "plan trace.csv -p 12 --consumer-rate 55/s --allow-reorder --format markdown",
-			`equal shares, each would get 106\.1%`,
+			`equal shares, each would get 106%`,
 		},
 		"scaled peak without the hot key": {
-			twoPeaks, "simulate trace.csv -p 12 --rate 700/s --consumer-rate 55/s -s salted", `(?s)its lag grows.*grows +[1-9]\d\.\d%`,
+			twoPeaks, "simulate trace.csv -p 12 --rate 700/s --consumer-rate 55/s -s salted", `(?s)its lag grows.*grows +[1-9]\d%`,
 		},
 		"overload in another window than that of hashing": { // Key hashing and isolation are worst in the first minute.
 			burstTrace(burst{"bot", 0, 60, 200}, burst{"", 120, 180, 600}),
-			"simulate trace.csv -p 12 --rate 700/s --consumer-rate 55/s -s salted", `runs at 1[2-4]\d\.\d%`,
+			"simulate trace.csv -p 12 --rate 700/s --consumer-rate 55/s -s salted", `runs at 1[2-4]\d%`,
 		},
 		"hot keys in turn": { // Salting only one of them is not enough.
 			burstTrace(burst{"a", 0, 60, 60}, burst{"b", 60, 120, 60}, burst{"c", 120, 180, 60}),
@@ -513,11 +531,11 @@ func TestReviewFindsOverloads(t *testing.T) {
 		"small group": {
 			command: "keyspread plan example:airports -p 24 --consumers 16 --max-consumers 16 --rate 2000/s --consumer-rate 250/s " +
 				"--choice salted --format json > p.json; keyspread simulate p.json",
-			want: `runs at [1-7]\d\.\d%`,
+			want: `runs at [1-7]\d%`,
 		},
 		"barely overloaded": {
 			command: "plan example:airports -p 12 --rate 16.2/s --consumer-rate 2.5/s --format markdown",
-			want:    `overloaded \| 101\.3% .* grows`,
+			want:    `overloaded \| 101% .* grows`,
 		},
 		"hopeless": {
 			command: "plan example:npm -p 12 --rate 50000/s --processing-time 100ms --memory 200MB --format markdown || test $? = 3",
@@ -525,12 +543,12 @@ func TestReviewFindsOverloads(t *testing.T) {
 		},
 		"write limit": { // The consumers are at 47.6%, so their bars would be green.
 			command: "plan example:airports -p 24 --rate 20000/s --consumer-rate 5000/s --partition-rate 2000/s --format html",
-			want:    `(?s)>Overloaded<.*The busiest partition runs at 119\.0% today.*today&#39;s count: 1\d,\d00/s on 24`,
+			want:    `(?s)>Overloaded<.*The busiest partition runs at 119% today.*today&#39;s count: 1\d,\d00/s on 24`,
 		},
 		"write limit and growth": {
 			command: "plan example:airports -p 24 --rate 20000/s --consumer-rate 2500/s --partition-rate 2000/s " +
 				"--growth 10%/y --horizon 1y --format markdown",
-			want: `Overloaded.*One partition receives 130\.9%`,
+			want: `Overloaded.*One partition receives 131%`,
 		},
 		"too few consumers allowed": { // Plain hashing needs 36.
 			command: "plan example:airports -p 12 --rate 20000/s --consumer-rate 2500/s --max-consumers 8 " +

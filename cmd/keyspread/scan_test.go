@@ -76,7 +76,7 @@ func TestScannedKeys(t *testing.T) {
 		{"scan URL/versions --key-schema key.avsc", "The keys have 2 encodings"},
 		{"churn URL/versions --key-schema key.avsc --to-key-encoding avro:9", "a period with one schema ID"},
 		{"plan URL/custom" + demand, "No reliable answer: The input matches neither"},
-		{"scan URL/nulls", "\n50.0% of the records have no key"},
+		{"scan URL/nulls", "\n50% of the records have no key"},
 		{"plan URL/nulls" + demand, "No reliable answer: Records without a key pile up on partition 3"},
 		{"plan URL/nulls --columns partition=- -p 12" + demand, "Keep 12 partitions"},
 		{"plan URL/custom --columns partition=- --allow-reorder --steps" + demand, "stop every producer."},

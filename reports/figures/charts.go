@@ -7,6 +7,7 @@ import (
 	"maps"
 	"math"
 	"slices"
+	"strings"
 
 	"gonum.org/v1/gonum/stat"
 	"gonum.org/v1/plot"
@@ -158,8 +159,12 @@ func (c *canvas) hoverLines(f frame, chart *reports.Chart, lines []reports.Line)
 	}
 }
 
-func describePoint(chart *reports.Chart, name string, p reports.Point) string {
-	return fmt.Sprintf("%s: %s at %s", shorten(name, 80), quantity(chart.Y, p.Y), quantity(chart.X, p.X))
+func describePoint(chart *reports.Chart, label string, p reports.Point) string {
+	y := quantity(chart.Y, p.Y)
+	if chart.Limit > 0 && chart.Y.Unit == units.KindShare {
+		y = strings.TrimSpace(name(chart.Y) + " " + units.FormatUtilisation(p.Y, chart.Limit))
+	}
+	return fmt.Sprintf("%s: %s at %s", shorten(label, 80), y, quantity(chart.X, p.X))
 }
 
 // labelMarks writes the names of levels and marks, and keeps them off the paths.
@@ -388,7 +393,7 @@ func (c *canvas) dots(chart *reports.Chart) error {
 		}
 		text := shorten(dot.Name, 80) + ": " + quantity(chart.X, dot.Value)
 		if 0 < dot.Low && dot.Low < dot.High {
-			text += fmt.Sprintf(", line from %s to %s", format(chart.X, dot.Low), format(chart.X, dot.High))
+			text += fmt.Sprintf(", line from %s to %s", chart.X.Unit.Format(dot.Low), chart.X.Unit.Format(dot.High))
 		}
 		c.hover(rectangle(c.Min.X, f.y(rows[i]-0.5), c.Max.X, f.y(rows[i]+0.5)), text)
 	}

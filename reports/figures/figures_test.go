@@ -270,6 +270,20 @@ func TestColourMeansOverload(t *testing.T) {
 	assert.Equal(t, fills(&reports.Chart{Bars: []*reports.Bars{{Values: values}}}), [3]int{})
 }
 
+func TestUtilisationsStayOnTheirSideOfTheLimit(t *testing.T) {
+	for _, c := range []*reports.Chart{
+		{Loads: []*reports.Loads{{Values: []float64{0.8248, 0.5012}}}},
+		{Marks: []reports.Mark{{Point: reports.Point{Y: 0.8248}}, {Point: reports.Point{X: 1, Y: 0.5012}}}},
+	} {
+		c.Limit, c.Y.Unit = 0.82125, units.KindShare
+		svg, err := Inline(c, 900)
+		assert.NilError(t, err)
+		for _, want := range []string{"82.125% limit", " 82.5%", " 50%"} {
+			assert.Check(t, strings.Contains(string(svg), want), want)
+		}
+	}
+}
+
 // The points crowd around the limit, as those of a good plan do.
 func TestLabelsAvoidMarksAndLimits(t *testing.T) {
 	c := &reports.Chart{Limit: 0.8, Marks: []reports.Mark{{Name: "label", Point: reports.Point{Y: 2.5}}}}

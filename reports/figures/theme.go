@@ -106,10 +106,10 @@ func wrap(s string, sty text.Style, width vg.Length) (lines []string) {
 	return append(lines, fit(s, sty, width))
 }
 
-// format is like [units.Kind.Format], but gives shares three significant digits, to keep small ones apart.
+// format labels a tick or a limit. Unlike [units.Kind.Format], it gives a share exactly, because a line is drawn there.
 func format(a reports.Axis, x float64) string {
 	if a.Unit == units.KindShare {
-		return strconv.FormatFloat(units.Round(100*x, 3), 'f', -1, 64) + "%"
+		return units.FormatLimit(x)
 	}
 	return a.Unit.Format(x)
 }
@@ -126,11 +126,11 @@ func quantity(a reports.Axis, x float64) string {
 		if x == 1 {
 			return "1 " + noun
 		}
-		return format(a, x) + " " + name(a)
+		return a.Unit.Format(x) + " " + name(a)
 	} else if a.Label == "bytes" {
-		return format(a, x)
+		return a.Unit.Format(x)
 	}
-	return strings.TrimSpace(name(a) + " " + format(a, x))
+	return strings.TrimSpace(name(a) + " " + a.Unit.Format(x))
 }
 
 // span names the indexes from first up to but excluding end, such as "partition 3" or "partitions 0 to 9".

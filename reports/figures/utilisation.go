@@ -108,7 +108,7 @@ func (c *canvas) loadPanel(chart *reports.Chart, l *reports.Loads, top float64, 
 		line(chart.Limit, referenceLine, " limit", draw.YTop)
 	}
 	for _, column := range columnsOf(f, l.Values, l.First, maxColumns) {
-		text := fmt.Sprintf("%s %d: %s", name(chart.X), column.position, units.FormatPercent(column.value))
+		text := fmt.Sprintf("%s %d: %s", name(chart.X), column.position, units.FormatUtilisation(column.value, chart.Limit))
 		c.hover(rectangle(column.left, f.Min.Y, column.right, f.Max.Y), text)
 	}
 }

@@ -13,11 +13,28 @@ function addWhatIf(form) {
   const verdicts = { "fine": "fits", "at-risk": "above limit", "overloaded": "overloaded" };
   const rounding = 1e-9;
   const toneOf = (x, highest = limit) => x > 1 + rounding ? "overloaded" : x > highest + rounding ? "at-risk" : "fine";
-  // Like units.FormatUtilisation, this adds the digits that show a utilisation to be above its limit.
-  function percent(x, highest = limit, digits = 1) {
-    const { format } = new Intl.NumberFormat("en", { style: "percent", minimumFractionDigits: digits });
-    const bound = x > 1 ? 1 : highest;
-    return x > bound + rounding && format(x) === format(bound) ? percent(x, highest, digits + 1) : format(x);
+  const round = (x, digits) => Number(x.toPrecision(digits));
+  const roundPercent = (x, decimals) => Math.round(round(100 * x * 10 ** decimals, 12)) / 10 ** decimals;
+  function limitPercent(x) {
+    const [exact, short] = [round(100 * x, 10), round(100 * x, 3)];
+    return exact === round(100 * x, 14) || short === 100 ? exact : short;
+  }
+  // This is units.FormatUtilisation for a utilisation that is not negative. That function explains the rules.
+  function percent(x, highest = limit) {
+    const fixed = (shown, decimals) =>
+      shown.toLocaleString("en", { minimumFractionDigits: decimals, maximumFractionDigits: decimals }) + "%";
+    const tenths = roundPercent(x, 1);
+    if (x > 0 && tenths === 0 && !(0 < highest && highest < 0.001)) return "<0.1%";
+    if (x < 1 && tenths === 100 && !(0.999 < highest && highest < 1)) return ">99.9%";
+    if (x === 0) return "0%";
+    const isAbove = x > highest + rounding;
+    const isFull = Math.abs(x - 1) <= rounding;
+    const shownLimit = limitPercent(highest);
+    for (let decimals = tenths < 10 ? 1 : 0; decimals <= 12; decimals++) {
+      const shown = roundPercent(isAbove ? x : Math.min(x, highest), decimals);
+      if ((shown > shownLimit) === isAbove && (shown === 100) === isFull && shown !== 0) return fixed(shown, decimals);
+    }
+    return isAbove ? fixed(shownLimit + 0.01, 2) : percent(x, 0);
   }
   const unit = rate.dataset.unit.replace(/^\w/, " $&");
   const inUnit = (x, digits) => x.toLocaleString("en", { maximumSignificantDigits: digits }) + unit;

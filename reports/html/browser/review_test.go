@@ -100,7 +100,7 @@ func testWhatIf(t *testing.T, chromium context.Context) {
 				want := engineUtilisation(t, c.input, rate, throughput)
 				b.enter(rate, throughput)
 				row := b.remedy(c.choice)
-				assert.Check(t, is.Equal(row["utilisation"], units.FormatPercent(want)))
+				assert.Check(t, is.Equal(row["utilisation"], units.FormatUtilisation(want, 0.8)))
 				assert.Check(t, is.Equal(row["verdict"], verdicts[reports.ToneOf(want, 0.8)]))
 				assert.Check(t, is.Equal(row["limit reached at"], units.FormatRate(units.Round(0.8*rate/want, 3))))
 				assert.Check(t, scalar.EqualWithinAbs(b.drawnUtilisation(), want, 0.01), "drawn: %g, want %g", b.drawnUtilisation(), want)
@@ -122,6 +122,28 @@ func testWhatIf(t *testing.T, chromium context.Context) {
 			b.eval(`all(".what-if button")[0].click()`)
 			assert.Check(t, value[string](b, `all("main")[0].innerHTML`) == original, "Reset does not restore the page")
 		})
+	}
+}
+
+// The script has its own copy of the rules for percentages.
+func testWhatIfPercentages(t *testing.T, chromium context.Context) {
+	for _, limit := range []float64{0.8, 0.834, 0.667, 2.0 / 3, 6.0 / 13, 0.0001, 0.9998, 1 - 1.0/3000, 1} {
+		control := reports.Control{Label: "rate", Value: 1, Unit: "/s"}
+		d := reports.Document{WhatIf: &reports.WhatIf{Rate: control, Throughput: control, Limit: limit, WriteLimit: limit}}
+		table := d.Table("")
+		var want []string
+		for _, x := range []float64{
+			0, 0.0002, 0.0625, 0.0996, 0.285, 0.625, 0.997, 0.9997, 1, 1.0002, 1.003, 15.626,
+			0.996 * limit, 0.9999 * limit, limit, limit + 1e-10, limit + 1e-8, limit + 1e-4, limit + 0.004,
+		} {
+			half := &reports.Rescale{Shows: reports.Utilisation, Consumer: x / 2}
+			table.Add(reports.Cell{Column: "remedy", Value: "any"}, reports.Cell{Column: "load", Value: x / 2, Rescale: half})
+			want = append(want, units.FormatUtilisation(x, limit))
+		}
+		b := openDocument(t, chromium, &d)
+		b.enter(2, 1)
+		got := value[[]string](b, `all("[data-rescale]").map(cell => cell.textContent)`)
+		assert.Check(t, is.DeepEqual(got, want), "limit %v", limit)
 	}
 }
 

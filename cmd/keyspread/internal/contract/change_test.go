@@ -34,9 +34,9 @@ func TestChange(t *testing.T) {
 	}{
 		{topic("java", 12, ""), topic("java", 12, ", maxKeyShare: 0.5"), true, 0,
 			"12 partitions and client java, as in main"},
-		{topic("java", 12, ""), topic("java", 24, ""), true, 0.5, "12 to 24 moves about 50.0% of keys in a clean split"},
+		{topic("java", 12, ""), topic("java", 24, ""), true, 0.5, "12 to 24 moves about 50% of keys in a clean split"},
 		{topic("java", 12, ""), topic("java", 18, ""), false, 2. / 3,
-			"66.7% of keys and mixes keys from different partitions. Grow to 24, or add acknowledged: {from: 12, to: 18"},
+			"67% of keys and mixes keys from different partitions. Grow to 24, or add acknowledged: {from: 12, to: 18"},
 		{topic("java", 12, ""), topic("java", 18, acknowledged), true, 2. / 3, "acknowledged: it is drained first"},
 		{topic("java", 12, ""), topic("java", 20, acknowledged), false, 0.8, "12 to 20"},
 		{topic("java", 12, ""), topic("java", 6, ", acknowledged: {from: 12, to: 6, because: I want it}"), false, 0.5,
@@ -102,7 +102,7 @@ func TestAssumedClient(t *testing.T) {
 	for _, row := range [][2]string{{kafkaTopic, stated},
 		{strings.Replace(stated, "24", "12", 1), strings.Replace(kafkaTopic, "12", "24", 1)}} {
 		if r := result(t, since(t, row[0], row[1]), contract.RuleChange); !r.Passed ||
-			!strings.HasPrefix(r.Message, "Changing partitions from 12 to 24 moves about 50.0%") {
+			!strings.HasPrefix(r.Message, "Changing partitions from 12 to 24 moves about 50%") {
 			t.Errorf("%+v", r)
 		}
 	}

@@ -88,9 +88,9 @@ func TestCountries(t *testing.T) {
 	}{
 		{"maxImbalance",
 			1.5, 38.4, 4,
-			"Imbalance is 38.4×, above the limit of 1.5×. 80.0% of the records go to partition 8, and key <key> alone has 80.0%."},
+			"Imbalance is 38.4×, above the limit of 1.5×. 80% of the records go to partition 8, and key <key> alone has 80%."},
 		{"maxKeyShare",
-			0.2, 0.8, 5, "The largest key's share is 80.0%, above the limit of 20%. Key <key> has 880 of 1,100 records."},
+			0.2, 0.8, 5, "The largest key's share is 80%, above the limit of 20%. Key <key> has 880 of 1,100 records."},
 		{"minDistinctKeys", 480, 12, 6, "The sample has 12 distinct keys, and the minimum is 480."},
 		{"partitions", 48, 12, 3, "The sample has 12 distinct keys for 48 partitions. At least 36 will be idle."},
 	} {
@@ -150,19 +150,25 @@ func TestLimits(t *testing.T) {
 func TestRoundingNearLimit(t *testing.T) {
 	keys := table(t, []string{"a", "b"}, 2000100, 7999900)
 	for limit, want := range map[string]string{
-		"80 %": "79.999%, within the limit of 80%", "0.79999": "79.999%, within the limit of 79.999%",
-		"0.79998": "80.0%, above the limit of 79.998%", "0.799991": "79.999%, within the limit of 79.9991%",
-		"0.7": "80.0%, above the limit of 70%",
+		"80 %": "80%, within the limit of 80%", "0.79999": "79.999%, within the limit of 79.999%",
+		"0.79998": "80%, above the limit of 79.998%", "0.799991": "79.999%, within the limit of 79.9991%",
+		"0.7": "80%, above the limit of 70%", "82.125%": "80%, within the limit of 82.125%",
+		"0.7999899999": "79.99899999%, within the limit of 79.99899999%", // The excess is a rounding error.
 	} {
 		got := result(t, newContract(t, 1, "maxKeyShare: "+limit).Check(keys, contract.Options{}), "maxKeyShare").Message
 		if !strings.Contains(got, want) {
 			t.Errorf("limit %s: %s, want %s", limit, got, want)
 		}
 	}
-	const smallShare = "The largest key's share is 0.02%" // not 0.0%
-	if got := result(t, newContract(t, 1, "maxKeyShare: 50 %").Check(numbered(t, 5000), contract.Options{}),
-		"maxKeyShare").Message; !strings.HasPrefix(got, smallShare) {
-		t.Errorf("%s, want %s", got, smallShare)
+	keys = numbered(t, 5000)
+	for limit, want := range map[string]string{
+		"50 %": "is <0.1%, within the limit of 50%", "0.03%": "is 0.02%, within the limit of 0.03%",
+		"0.019%": "is 0.02%, above the limit of 0.019%",
+	} {
+		got := result(t, newContract(t, 1, "maxKeyShare: "+limit).Check(keys, contract.Options{}), "maxKeyShare").Message
+		if !strings.Contains(got, want) {
+			t.Errorf("limit %s: %s, want %s", limit, got, want)
+		}
 	}
 }
 
@@ -177,8 +183,8 @@ func TestProposals(t *testing.T) {
 	}{
 		{0, "", "", "allows growth to 6, 12, 24 or 48"},
 		{12, "java", "", "has 12 partitions"},
-		{24, "", "", "12 to 24 moves 48.9% of the keys in a clean split"},
-		{18, "", "allowedGrowth", "12 to 18 moves 67.1% of the keys and mixes keys from different partitions"},
+		{24, "", "", "12 to 24 moves 49% of the keys in a clean split"},
+		{18, "", "allowedGrowth", "12 to 18 moves 67% of the keys and mixes keys from different partitions"},
 		{6, "", "allowedGrowth", "cannot shrink from 12 to 6"},
 		{0, "franz-go", "", "place the keys as java does"},
 		{0, "kafka-streams", "", "place the keys as java does"}, // an alias of java

@@ -56,7 +56,7 @@ func TestCoPartitioning(t *testing.T) {
 	list := parse(t, "topic: s1\nclient: java\npartitions: 6\ncoPartitionedWith: [t1, t2, t3]\n"+
 		fmt.Sprintf(table+table+table, "t1", 6, "t2", 1, "t3", 6))
 	r := result(t, list[0].Check(nil, contract.Options{}), contract.RuleCoPartitionedWith)
-	if want := "Topic t2 has 1 partition instead of 6, so about 16.7% of keys are co-located. Joins need the same count, client and key encoding."; r.Passed || r.Message != want || r.Line != 4 {
+	if want := "Topic t2 has 1 partition instead of 6, so about 17% of keys are co-located. Joins need the same count, client and key encoding."; r.Passed || r.Message != want || r.Line != 4 {
 		t.Errorf("%+v, want %s", r, want)
 	}
 	for _, topic := range []string{"t1", "t3"} {

@@ -78,7 +78,8 @@ func (k *checker) utilisation() *RuleResult {
 	if load.OneKey {
 		subject = "The utilisation of the one thread that the largest key can use"
 	}
-	r = k.limitResult(RuleUtilisation, Share, subject, &load.Utilisation, units.Round(load.Limit, 4))
+	limit := units.Round(load.Limit, 15) // The limit is a quotient, whose last digit is floating-point error.
+	r = k.limitResult(RuleUtilisation, Share, subject, &load.Utilisation, limit)
 	if finding.Blocked(load.Findings) {
 		return r
 	}

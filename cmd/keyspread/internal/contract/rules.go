@@ -50,6 +50,10 @@ func (k *checker) unmeasured() string {
 	return client.Name + " partitions no records by key"
 }
 
+// rounding is the excess over a limit that counts as floating-point error, as in [units.FormatUtilisation]. With less,
+// a rule could fail with a message that shows two equal numbers.
+const rounding = 1e-9
+
 // limitResult compares a ratio or share with its limit. The message starts with subject.
 func (k *checker) limitResult(rule string, unit Unit, subject string, observed *float64, limit float64) *RuleResult {
 	r := k.result(rule, unit)
@@ -59,13 +63,13 @@ func (k *checker) limitResult(rule string, unit Unit, subject string, observed *
 		return r
 	}
 	relation := "above"
-	r.Passed = *observed <= limit
+	r.Passed = *observed <= limit+rounding
 	if r.Passed {
 		relation = "within"
 	}
-	value, bound := formatAgainstLimit(*observed, limit, 1, "×")
+	value, bound := formatRatios(*observed, limit)
 	if unit == Share {
-		value, bound = formatAgainstLimit(*observed, limit, 100, "%")
+		value, bound = units.FormatUtilisation(*observed, limit), units.FormatLimit(limit)
 	}
 	r.Message = fmt.Sprintf("%s is %s, %s the limit of %s.", subject, value, relation, bound)
 	return r

@@ -118,23 +118,22 @@ type Difference struct {
 	Other   string         `json:"other"`   // where the other client sends the key
 }
 
-// formatAgainstLimit formats a value and its limit, both multiplied by factor. It uses enough
-// decimals to show which is larger, and never rounds a positive value to zero.
-func formatAgainstLimit(observed, limit, factor float64, unit string) (string, string) {
-	written := strconv.FormatFloat(limit*factor, 'g', 12, 64)
-	limit, _ = strconv.ParseFloat(written, 64)
-	observed *= factor
-	if math.Abs(observed-limit) <= 1e-11*limit {
+// formatRatios formats a ratio and its limit. It uses enough decimals to show which is larger.
+func formatRatios(observed, limit float64) (string, string) {
+	const unit = "×"
+	written := strconv.FormatFloat(limit, 'g', 12, 64)
+	if math.Abs(observed-limit) <= rounding {
 		return written + unit, written + unit
 	}
+	limit = units.Round(limit, 12)
 	decimals := 1
-	if factor == 1 && observed < 9.995 {
+	if observed < 9.995 {
 		decimals = 2
 	}
 	for ; ; decimals++ {
 		text := strconv.FormatFloat(observed, 'f', decimals, 64)
-		if shown, _ := strconv.ParseFloat(text, 64); cmp.Compare(shown, limit) == cmp.Compare(observed, limit) &&
-			(shown > 0 || observed <= 0) || decimals == 15 {
+		shown, _ := strconv.ParseFloat(text, 64)
+		if cmp.Compare(shown, limit) == cmp.Compare(observed, limit) || decimals == 15 {
 			return text + unit, written + unit
 		}
 	}

@@ -51,7 +51,7 @@ func TestCoverage(t *testing.T) {
 		{"key,pct | k1,49.9 | k2,30 | k3,20", Options{}, "50%"},
 		{"key,pct | k1,0.10 | k2,0.06 | k3,0.04", Options{}, "10% blocker 0.002/0.2"},
 		{"key,pct | k1,10 | k2,6 | k3,4", Options{Coverage: 0.4}, "20% warning 0.4/0.2"},
-		{"key,pct" + top, Options{}, "x: its percentages add up to 200.0%"},
+		{"key,pct" + top, Options{}, "x: its percentages add up to 200%"},
 		{"key,pct" + top, Options{Coverage: 1}, "50%"},
 
 		{"key,count" + top + " | Other,800", Options{}, shown},
@@ -70,7 +70,7 @@ func TestCoverage(t *testing.T) {
 
 		{"key,count" + top + " | Total,1000", Options{Totals: []string{"Total"}}, shown},
 		{"key,count" + top + " | Total,200", Options{Totals: []string{"Total"}}, "50%"},
-		{"key,count" + top + " | Total,160", Options{Totals: []string{"Total"}}, "x: its keys add up to 125.0% of its total"},
+		{"key,count" + top + " | Total,160", Options{Totals: []string{"Total"}}, "x: its keys add up to 125% of its total"},
 
 		{"user,load | k1,100/s | k2,100/s", Options{Rate: 1000}, "50% blocker 0.2/1"},
 		{"user,load | k1,100/s | k2,100/s", Options{Rate: 201}, "50%"},

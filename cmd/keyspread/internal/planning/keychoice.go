@@ -232,6 +232,7 @@ func (o Request) evaluate(ctx context.Context, f *field, c *views.KeyCandidate, 
 	}
 	c.UnkeyedShare = advice.UnkeyedShare
 	c.Plan = advice.Plans[0]
+	c.Limit = views.ConsumerLimit(advice)
 	c.Oversized = advice.Oversized
 	c.Reorders = !c.Plan.KeepsOrder
 	c.Findings = advice.Findings

@@ -319,15 +319,15 @@ func (v planView) effect() string {
 	if p.ConsumersToday > 0 {
 		busiest = "the busiest of " + units.Plural(p.Consumers, "consumer")
 	}
-	text := fmt.Sprintf("At %s, %s runs at %s", at, busiest, v.utilisation(p))
-	if today := v.Today; today != nil && units.FormatPercent(today.Utilisation) != units.FormatPercent(p.Utilisation) {
+	text := fmt.Sprintf("At %s, %s runs at %s", at, busiest, v.utilisation(p.Utilisation))
+	if today := v.Today; today != nil && v.utilisation(today.Utilisation) != v.utilisation(p.Utilisation) {
 		if v.Need.Rate != d.Rate { // That load is still to come.
-			text += fmt.Sprintf(" instead of %s without a change", units.FormatPercent(today.Utilisation))
+			text += fmt.Sprintf(" instead of %s without a change", v.utilisation(today.Utilisation))
 		} else {
-			text += " instead of today's " + units.FormatPercent(today.Utilisation)
+			text += " instead of today's " + v.utilisation(today.Utilisation)
 		}
 	}
-	text += oneDown(p.UtilisationOneDown)
+	text += v.oneDown(p.UtilisationOneDown)
 	switch p.DecidedBy {
 	case plan.PartitionLimit:
 		text += fmt.Sprintf(". The busiest partition receives %s of %s",
@@ -345,9 +345,9 @@ func (v planView) effect() string {
 // lasts says up to which rate the plan is within its limit, or that it is not.
 func (v planView) lasts() string {
 	p := v.best
-	limit := "the limit of " + units.FormatPercent(v.limit())
+	limit := "the limit of " + units.FormatLimit(v.limit())
 	if p.DecidedBy == plan.PartitionLimit {
-		limit = "the limit of " + units.FormatPercent(v.Demand.Utilisation)
+		limit = "the limit of " + units.FormatLimit(v.Demand.Utilisation)
 	} else if p.DecidedBy == plan.RecoveryLimit {
 		limit += " (to recover in time)"
 	}
@@ -494,7 +494,7 @@ func (v planView) refusal() []string {
 	}
 	if v.moves() {
 		lift = fmt.Sprintf("move to a new topic with %s, of which the busiest would run at %s", sizeOf(v.Binding.Plan),
-			units.FormatPercent(v.Binding.Plan.Utilisation))
+			v.utilisation(v.Binding.Plan.Utilisation))
 	} else if b := v.Binding; b != nil {
 		lift = fmt.Sprintf("use %s for %s", v.liftingFlag(), sizeOf(b.Plan))
 		if v.grows(b.Plan) {
@@ -552,7 +552,7 @@ func (v planView) bindingLimit() string {
 		plan.MaxPartitionsLimit: fmt.Sprint("--max-partitions ", d.MaxPartitions),
 		plan.CountLimit:         fmt.Sprint("--to ", d.To),
 		plan.PartitionLimit:     "the write limit of " + v.partitionRate() + " per partition",
-		plan.RecoveryLimit:      "the utilisation of " + units.FormatPercent(v.limit()) + " that --recover allows",
+		plan.RecoveryLimit:      "the utilisation of " + units.FormatLimit(v.limit()) + " that --recover allows",
 	}[v.Binding.Limit]
 }
 
@@ -622,12 +622,12 @@ func (v planView) cheapest(matches func(*plan.Proposal) bool) (best *plan.Propos
 
 func (v planView) oversizedKey() string {
 	k := v.Oversized
-	unit := v.worker()
+	unit, limit := v.worker(), v.limit()
 	if k.Limit == plan.PartitionLimit {
-		unit = "partition"
+		unit, limit = "partition", v.Demand.Utilisation
 	}
 	text := fmt.Sprintf("%s alone needs %s of a %s, so no plan keeps its order.",
-		capitalise(keyNames(k.HotKey)), units.FormatPercent(k.Utilisation), unit)
+		capitalise(keyNames(k.HotKey)), units.FormatUtilisation(k.Utilisation, limit), unit)
 	if v.keysMustStay() {
 		text += " " + v.whyKeysMustStay()
 	}

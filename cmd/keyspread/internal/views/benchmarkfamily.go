@@ -241,6 +241,8 @@ func (b benchmarkSummary) identifyMetrics() {
 func (v benchmarkValue) cell() reports.Cell {
 	c := number(v.Unit, v.Median)
 	switch m := v.simulated; {
+	case m != nil && m.Name == "utilisation":
+		c = utilisation(m.Label, v.Median, metrics.UtilisationLimit)
 	case m != nil:
 		c = cell(m.Label, m.Unit, v.Median)
 	case strings.Contains(v.Unit, "sec/") || strings.HasSuffix(v.Unit, "-sec"):

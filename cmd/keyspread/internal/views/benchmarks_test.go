@@ -75,7 +75,7 @@ func TestOnlyTheSimulatorsMetricsAreCalledSimulated(t *testing.T) {
 	d := showBenchmarks(t, "BenchmarkServer 1 9 ns/op 2 p99-sec 3 imbalance\nBenchmarkStrategy 1 9 ns/op 2 p99-sec 0 reordered-share\n")
 	server, strategy := d.Sections[0].Tables[0], d.Sections[1].Tables[0]
 	assert.Check(t, is.Len(server.Rows, 0))
-	assert.Equal(t, fmt.Sprint(strategy.Title, strategy.Rows), "simulated[[Strategy 2 s 0.0%]]")
+	assert.Equal(t, fmt.Sprint(strategy.Title, strategy.Rows), "simulated[[Strategy 2 s 0%]]")
 }
 
 func TestTwoStrategiesStandSideBySide(t *testing.T) {

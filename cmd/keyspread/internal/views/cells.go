@@ -35,6 +35,13 @@ func seconds[T numeric](name string, x T) reports.Cell { return cell(name, units
 func size[T numeric](name string, x T) reports.Cell    { return cell(name, units.KindBytes, x) }
 func rate[T numeric](name string, x T) reports.Cell    { return cell(name, units.KindRate, x) }
 
+// utilisation returns a share that keeps the digits which show on which side of the limit it is.
+func utilisation[T numeric](name string, x T, limit float64) reports.Cell {
+	c := share(name, x)
+	c.Limit = limit
+	return c
+}
+
 func boolean(name string, b bool) reports.Cell { return reports.Cell{Column: name, Value: b} }
 
 // text returns a string cell. An empty string is an unknown value.

@@ -100,13 +100,13 @@ func Compare(s *CompareResults) *reports.Document {
 	}
 	if s.HasTimes() {
 		d.Note("A benchmark fails if it allocates more, or if it is over %s slower with p < %g.",
-			units.FormatPercent(s.Threshold), regression.Alpha)
+			units.FormatLimit(s.Threshold), regression.Alpha)
 	} else {
 		d.Note("Times were not compared.")
 	}
 	if slices.ContainsFunc(s.Benchmarks, func(b regression.Change) bool { return b.Exact != nil }) {
 		d.Note("A benchmark fails if an exact metric, such as a simulated one, worsens by over %s.",
-			units.FormatPercent(regression.ExactTolerance))
+			units.FormatLimit(regression.ExactTolerance))
 	}
 	if slices.ContainsFunc(s.Benchmarks, func(b regression.Change) bool { return b.Time != nil && b.Time.Paired }) {
 		d.Note("The times are medians. Base and head ran in turns, and the ratio comes from those pairs of runs.")

@@ -96,11 +96,11 @@ func (v planView) whyNotSmaller() string {
 }
 
 // oneDown continues a sentence about a utilisation with the same figure for one consumer less, which may be nil.
-func oneDown(utilisation *float64) string {
+func (v planView) oneDown(utilisation *float64) string {
 	if utilisation == nil {
 		return ", and nothing runs while that consumer is down"
 	}
-	return fmt.Sprintf(", and at %s with one consumer down", units.FormatPercent(*utilisation))
+	return fmt.Sprintf(", and at %s with one consumer down", v.utilisation(*utilisation))
 }
 
 // todaysLoad gives the utilisation of the group that starts a plan with growth. It is empty without such a group.
@@ -110,7 +110,7 @@ func (v planView) todaysLoad() string {
 		return ""
 	}
 	return fmt.Sprintf("At today's %s, the busiest consumer runs at %s%s.",
-		v.rate(v.Demand.Rate), units.FormatPercent(p.Headroom.TodayUtilisation), oneDown(p.Headroom.TodayUtilisationOneDown))
+		v.rate(v.Demand.Rate), v.utilisation(p.Headroom.TodayUtilisation), v.oneDown(p.Headroom.TodayUtilisationOneDown))
 }
 
 // threadsTrade says what a new topic with threads would take without them, or that threads would save most of its
@@ -130,7 +130,7 @@ func (v planView) threadsTrade() string {
 		if plain.Partitions == p.Partitions {
 			size = units.Plural(plain.Consumers, "consumer") + " on the same count"
 		}
-		return fmt.Sprintf("Without threads, the plan would take %s%s, at %s.", size, when, units.FormatPercent(plain.Utilisation))
+		return fmt.Sprintf("Without threads, the plan would take %s%s, at %s.", size, when, v.utilisation(plain.Utilisation))
 	case p.Threads > 1:
 		return "Without threads, no such plan fits."
 	case threads.Feasible && 2*threads.Consumers < p.Consumers && threads.Partitions <= p.Partitions:

@@ -44,17 +44,18 @@ func (v planView) withOneDown() string {
 	case down == nil:
 		return "Nothing runs while that consumer is down."
 	default:
-		return join(" ", "With one consumer down, it is "+units.FormatPercent(*down)+".", v.todaysLoad())
+		return join(" ", "With one consumer down, it is "+v.utilisation(*down)+".", v.todaysLoad())
 	}
 }
 
-// utilisation formats the utilisation of a plan for a sentence that compares it with the limit.
-func (v planView) utilisation(p *plan.Proposal) string {
-	return units.FormatUtilisation(p.Utilisation, v.limit())
-}
+// utilisation formats the utilisation of a consumer, so that a reader can compare it with the limit.
+func (v planView) utilisation(x float64) string { return units.FormatUtilisation(x, v.limit()) }
 
 // limit returns the highest utilisation that a consumer should have.
-func (v planView) limit() float64 { return v.Need.ConsumerRate / v.Demand.ConsumerRate }
+func (v planView) limit() float64 { return ConsumerLimit(v.Advice) }
+
+// ConsumerLimit returns the highest utilisation, as a fraction, that the advice allows a consumer.
+func ConsumerLimit(a *plan.Advice) float64 { return a.Need.ConsumerRate / a.Demand.ConsumerRate }
 
 func (v planView) toneOf(p *plan.Proposal) reports.Tone {
 	return reports.ToneOf(p.Utilisation, v.limit())
@@ -90,7 +91,7 @@ func (v planView) status() (reports.Tone, string) {
 	}
 	load := v.peakLoad(p)
 	growth := v.Need.Rate / v.Demand.Rate
-	limit := units.FormatPercent(v.limit())
+	limit := units.FormatLimit(v.limit())
 	// An overload that only growth brings has not happened yet.
 	overload := func(utilisation float64) reports.Tone { return reports.ToneOf(utilisation/max(1, growth), 0) }
 
@@ -143,7 +144,7 @@ func (v planView) peakLoad(p *plan.Proposal) string {
 		peak, verb = "This is a new topic. "+peak, "would get"
 	}
 	return fmt.Sprintf("%s%s, the busiest consumer %s %s of the work that it can do",
-		peak, rate, verb, v.utilisation(p))
+		peak, rate, verb, v.utilisation(p.Utilisation))
 }
 
 // whyBusy names a key only if that key alone is above the limit.
@@ -156,14 +157,14 @@ func (v planView) whyBusy(p *plan.Proposal) string {
 	}
 	var causes []string
 	if mean > v.limit() {
-		causes = append(causes, fmt.Sprintf("Even with equal shares, each would get %s.", units.FormatPercent(mean)))
+		causes = append(causes, fmt.Sprintf("Even with equal shares, each would get %s.", v.utilisation(mean)))
 	}
 	if len(keys) > 0 && keys[0].Rate/throughput > v.limit() && p.KeepsOrder {
 		causes = append(causes, fmt.Sprintf("One hot key%s alone needs %s of a %s.",
-			aside(keys[0]), units.FormatPercent(keys[0].Rate/throughput), v.worker()))
+			aside(keys[0]), v.utilisation(keys[0].Rate/throughput), v.worker()))
 	}
 	return cmp.Or(join(" ", causes...),
-		fmt.Sprintf("The work is uneven: the average consumer gets only %s.", units.FormatPercent(mean)))
+		fmt.Sprintf("The work is uneven: the average consumer gets only %s.", v.utilisation(mean)))
 }
 
 // caution states the doubts that could change the answer.

@@ -18,7 +18,7 @@ func DedupSimulate(r *dedupsize.SimulateResult) *reports.Document {
 	d := &reports.Document{
 		Title: "Dedup simulation", Result: r, Rows: csv.Each,
 		Basis: fmt.Sprintf("Simulated: %s at %s, %s redelivered (--delay %s), seed %d.", units.Plural(s.Messages, "message"),
-			units.FormatRate(s.Rate), units.FormatPercent(s.Redelivered), s.Delay, s.Seed),
+			units.FormatRate(s.Rate), units.FormatLimit(s.Redelivered), s.Delay, s.Seed),
 	}
 	summarizeDedupRuns(d, r)
 

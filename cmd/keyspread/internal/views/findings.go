@@ -28,6 +28,7 @@ var wordingFuncs = template.FuncMap{
 	"plural":   func(n any, noun string) string { return units.Plural(reflect.ValueOf(n).Int(), noun) },
 	"percent":  units.FormatPercent,
 	"against":  units.FormatUtilisation,
+	"limit":    units.FormatLimit,
 	"ratio":    units.FormatRatio,
 	"rate":     units.FormatRate,
 	"bytes":    units.FormatBytes,

@@ -38,6 +38,7 @@ type KeyCandidate struct {
 	Orders       []KeyOrder        `json:"orders"`   // with key hashing
 	Reorders     bool              `json:"reorders"` // the plan does not keep the order of each key
 	Plan         *plan.Proposal    `json:"plan"`
+	Limit        float64           `json:"-"` // see ConsumerLimit
 	Oversized    *plan.Oversized   `json:"oversizedKey,omitempty"`
 	Findings     []finding.Finding `json:"-"`
 }
@@ -78,13 +79,14 @@ func (c *KeyCandidate) OrderFindings(field string) []finding.Finding {
 	return []finding.Finding{{Code: input.UntestedOrder, Subject: field, Other: c.Key}}
 }
 
-// planWords describes a feasible plan in a few words.
-func planWords(p *plan.Proposal) string {
+// planWords describes a feasible plan in a few words. The limit is that of a consumer's utilisation.
+func planWords(p *plan.Proposal, limit float64) string {
 	group := units.Plural(p.Consumers, "consumer")
 	if p.Threads > 1 {
 		group = fmt.Sprintf("%d × %d threads", p.Consumers, p.Threads)
 	}
-	size := fmt.Sprintf("%s, %s at %s", units.Plural(p.Partitions, "partition"), group, units.FormatPercent(p.Utilisation))
+	size := fmt.Sprintf("%s, %s at %s", units.Plural(p.Partitions, "partition"), group,
+		units.FormatUtilisation(p.Utilisation, limit))
 	if p.Choice.Routes() || p.Choice.IgnoresOrder() {
 		return size + ", " + string(p.Choice)
 	}
@@ -104,7 +106,7 @@ func Keys(k *KeyChoice) *reports.Document {
 	for _, c := range k.Candidates {
 		needs := "none fits"
 		if c.Plan.Feasible {
-			needs = planWords(c.Plan)
+			needs = planWords(c.Plan, c.Limit)
 		}
 		kept := strings.Join(c.KeptOrders(), ", ")
 		t.Add(text("key", c.Key), count("keys", c.Keys), share("top share", c.TopShare), ratio("imbalance", c.Imbalance),
@@ -152,7 +154,7 @@ func (k *KeyChoice) refuse(d *reports.Document) {
 func (k *KeyChoice) recommend(d *reports.Document, best *KeyCandidate) {
 	d.Findings = Findings(best.Findings)
 	answer := fmt.Sprintf("%s as the key. Of the keys that work, it has the cheapest plan: %s.",
-		best.Key, planWords(best.Plan))
+		best.Key, planWords(best.Plan, best.Limit))
 	switch {
 	case k.OrderedBy == "" && (best.Reorders || best.Order(best.Key).Repeated == 0):
 		d.Summarize("If no order matters, use %s", answer)

@@ -175,6 +175,10 @@ func latencyCell(column string, p *plan.Proposal) reports.Cell {
 	return c
 }
 
+func (v planView) backtestCell(p *plan.Proposal) reports.Cell {
+	return utilisation("back-test", cmp.Or(p.Backtest, new(plan.Backtest)).Utilisation, v.limit()).If(p.Backtest != nil)
+}
+
 var obstacleVerdicts = map[plan.Obstacle]string{
 	plan.KeyTooLarge: "one key is too large", plan.Overloaded: "overloaded", plan.OtherCount: "not the proposed count",
 	plan.KeysMustStay: "keys must not move", plan.OtherClient: "not with this client", plan.BreaksOrder: "order is required",
@@ -345,10 +349,10 @@ func (v planView) addCalculation(d *reports.Document) {
 		d.Explain("Future rate T: %s × %.4g^%.4g = %s",
 			v.rate(demand.Rate), 1+demand.GrowthPerYear, demand.HorizonYears, v.rate(need.Rate))
 	}
-	usable := units.FormatPercent(demand.Utilisation)
+	usable := units.FormatLimit(demand.Utilisation)
 	if outage, drain := demand.OutageSeconds, demand.DrainSeconds; outage > 0 {
 		usable = fmt.Sprintf("min(%s, 1 / (1 + %s / %s) = %s)",
-			usable, units.FormatSeconds(outage), units.FormatSeconds(drain), units.FormatPercent(drain/(drain+outage)))
+			usable, units.FormatSeconds(outage), units.FormatSeconds(drain), units.FormatLimit(drain/(drain+outage)))
 	}
 	d.Explain("Limit C of one %s: %s × %s = %s",
 		v.worker(), v.rate(demand.ConsumerRate), usable, v.rate(need.ConsumerRate))

@@ -133,9 +133,9 @@ func chance(r *placement.Balance) string {
 		return ""
 	case math.IsNaN(p) || value(r.PValue) < placement.Significance:
 	case p >= placement.Significance && *r.Imbalance > metrics.UnevenImbalance:
-		return fmt.Sprintf("Another hash function is no remedy: %.0f%% would be at least this uneven.", 100*p)
+		return fmt.Sprintf("Another hash function is no remedy: %s would be at least this uneven.", units.FormatPercent(p))
 	case p >= placement.Significance:
-		return fmt.Sprintf("This is normal: %.0f%% of hash functions would be at least this uneven.", 100*p)
+		return fmt.Sprintf("This is normal: %s of hash functions would be at least this uneven.", units.FormatPercent(p))
 	default:
 		return fmt.Sprintf("This is unusually uneven for hashing these keys (%s).", pValue(p))
 	}

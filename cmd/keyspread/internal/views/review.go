@@ -186,12 +186,9 @@ func (v planView) figures(p *plan.Proposal) reports.Row {
 		c.Rescale = rescale(p, figure)
 		return c
 	}
-	utilisation := share("utilisation", p.Utilisation)
-	utilisation.Tone = v.toneOf(p)
-	if precise := v.utilisation(p); precise != units.FormatPercent(p.Utilisation) {
-		utilisation.Gloss = precise
-	}
-	backtest := share("back-test", cmp.Or(p.Backtest, new(plan.Backtest)).Utilisation).If(p.Backtest != nil)
+	busiest := utilisation("utilisation", p.Utilisation, v.limit())
+	busiest.Tone = v.toneOf(p)
+	backtest := v.backtestCell(p)
 	if p.Backtest != nil {
 		backtest.Tone = reports.ToneOf(p.Backtest.Utilisation, v.limit())
 	}
@@ -200,7 +197,7 @@ func (v planView) figures(p *plan.Proposal) reports.Row {
 		lasts.Column, lasts.Unit = "limit reached at, per second", units.KindBytes
 	}
 	size := topicAndGroup(p.Partitions, p, v.Today != nil && v.Window != nil) // Keys moved and the back-test need the room.
-	return slices.Concat(reports.Row{follows(reports.Utilisation, utilisation)}, size, reports.Row{
+	return slices.Concat(reports.Row{follows(reports.Utilisation, busiest)}, size, reports.Row{
 		follows(reports.HighestRate, lasts), follows(reports.NeedsRun, share("risk", p.Risk)),
 		follows(reports.NeedsRun, latencyCell("p99 latency", p)),
 		follows(reports.NeedsRun, share("reordered", p.ReorderedShare)), share("keys moved", p.KeysMovedShare),

@@ -228,7 +228,7 @@ func (v planView) keysChart() *reports.Chart {
 	}
 	c := &reports.Chart{
 		Name: "traffic", X: v.rateAxis(), Limit: throughput,
-		Title: fmt.Sprintf("The largest key needs %s of a %s", units.FormatPercent(keys[0].Rate/throughput), v.worker()),
+		Title: fmt.Sprintf("The largest key needs %s of a %s", v.utilisation(keys[0].Rate/throughput), v.worker()),
 		Subtitle: fmt.Sprintf("A key stays in order only on one %s, which can do %s (dashed). Calculated for the peak.",
 			v.worker(), v.rate(throughput)),
 	}
@@ -397,7 +397,7 @@ func (v planView) orderingTitle(subject string, limit float64) string {
 		ordered = o.Others[i]
 	}
 	from, to, kept := v.tradePoint(o.Hashing), v.tradePoint(stated), v.tradePoint(ordered).Y
-	before, after := units.FormatPercent(from.Y), units.FormatPercent(to.Y)
+	before, after := units.FormatUtilisation(from.Y, limit), units.FormatUtilisation(to.Y, limit)
 	switch {
 	case v.IgnoresKeys:
 		return "The producers ignore the key, so there is no order to give up"
@@ -408,10 +408,10 @@ func (v planView) orderingTitle(subject string, limit float64) string {
 			verdict = "There is no need to give up order"
 		}
 		return fmt.Sprintf("%s: with %s, the busiest %s runs at %s",
-			verdict, tradeName(ordered), subject, units.FormatPercent(kept))
+			verdict, tradeName(ordered), subject, units.FormatUtilisation(kept, limit))
 	case v.best.Feasible && v.best.KeepsOrder:
 		return fmt.Sprintf("The plan keeps every key in order at %s. With %s instead, the busiest %s would run at %s",
-			units.FormatPercent(v.plannedPoint().Y), tradeName(stated), subject, after)
+			units.FormatUtilisation(v.plannedPoint().Y, limit), tradeName(stated), subject, after)
 	case before == after:
 		return fmt.Sprintf("Giving up order buys nothing: the busiest %s stays at %s", subject, before)
 	}

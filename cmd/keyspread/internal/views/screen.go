@@ -139,7 +139,7 @@ func (v planView) largestKey() string {
 		return ""
 	}
 	return fmt.Sprintf("The largest key%s has %s of the traffic, and alone needs %s of a %s.",
-		aside(*k), units.FormatPercent(k.Share), units.FormatPercent(k.Rate/v.Demand.ConsumerRate), v.worker())
+		aside(*k), units.FormatPercent(k.Share), v.utilisation(k.Rate/v.Demand.ConsumerRate), v.worker())
 }
 
 func nonEmpty(lines []string) []string {
@@ -222,7 +222,7 @@ func (v planView) remedyRows(plans []*plan.Proposal, narrow bool) *reports.Table
 		}
 		size := topicAndGroup(p.Partitions, p, narrow)
 		t.Add(slices.Concat(reports.Row{remedyCell(p)}, size, reports.Row{
-			share("utilisation", p.Utilisation), share("risk", p.Risk), latencyCell("p99", p),
+			utilisation("utilisation", p.Utilisation, v.limit()), share("risk", p.Risk), latencyCell("p99", p),
 			share("reordered", p.ReorderedShare), share("keys moved", p.KeysMovedShare), text("verdict", verdict),
 		})...)
 	}
@@ -234,10 +234,7 @@ func (v planView) addDetails(d *reports.Document) {
 	d.Tables = append(d.Tables, v.costTable())
 	more := d.Table("")
 	for _, p := range v.sized() {
-		more.Add(
-			text("remedy", p.Choice), ratio("imbalance", p.Imbalance),
-			share("back-test", cmp.Or(p.Backtest, new(plan.Backtest)).Utilisation).If(p.Backtest != nil),
-		)
+		more.Add(text("remedy", p.Choice), ratio("imbalance", p.Imbalance), v.backtestCell(p))
 	}
 	if g := v.planned(); g != nil {
 		d.Tables = append(d.Tables, g.memberTable(len(g.Members)))

@@ -93,13 +93,14 @@ func (v planView) keyChoice() (choice, reason string) {
 		return byUser + ".", fmt.Sprintf("Keying by tenant does not work, because %s.", needs)
 	case user == nil:
 		return "Only the tenant works as the key.", ""
-	case r.NoTenantShare >= 0.001: // Less would be shown as 0.0%, and can be a rounding error.
+	case r.NoTenantShare >= 0.001: // Less would be shown as <0.1%, and can be a rounding error.
 		return byUser + ".", fmt.Sprintf("Keyed by tenant, the %s of the traffic that has no tenant would lose its order.",
 			units.FormatPercent(r.NoTenantShare))
 	case tenant.Choice.Reorders():
 		return byUser + ".", fmt.Sprintf("Keying by tenant would not keep a large tenant in order, because %s.", needs)
 	case tenant.Cost > user.Cost+1: // Less than a consumer is no reason to prefer a key.
-		return byUser + ", unless a tenant's records must stay in order.", "Keying by tenant takes " + planWords(tenant) + "."
+		return byUser + ", unless a tenant's records must stay in order.",
+			"Keying by tenant takes " + planWords(tenant, v.limit()) + "."
 	}
 	return "Keying by tenant costs no more on this count.", "It also keeps each tenant's records in order."
 }
@@ -235,7 +236,7 @@ func (v planView) keyingRow(key string, k *plan.Keying) reports.Row {
 	}
 	needs.Tone = reports.Overloaded
 	if k.Plan != nil {
-		needs = text("plan", planWords(k.Plan))
+		needs = text("plan", planWords(k.Plan, v.limit()))
 		order = "each " + key
 	}
 	if k.Plan != nil && !k.Plan.KeepsOrder {
@@ -243,7 +244,8 @@ func (v planView) keyingRow(key string, k *plan.Keying) reports.Row {
 	}
 	return reports.Row{
 		name, count("keys", k.Keys), share("largest key", k.Largest.Share),
-		share("its load on a "+v.worker(), k.Largest.Rate/v.Demand.ConsumerRate), needs, text("keeps the order of", order),
+		utilisation("its load on a "+v.worker(), k.Largest.Rate/v.Demand.ConsumerRate, v.limit()),
+		needs, text("keeps the order of", order),
 	}
 }
 

@@ -70,7 +70,7 @@ func timeRow(a TimedAdvice) reports.Row {
 	row := reports.Row{
 		text("processing time", units.FormatSeconds(a.ProcessingSeconds)), text("remedy", remedy),
 		count("partitions", best.Partitions).If(best.Feasible), groupCell(best).If(best.Feasible),
-		share("utilisation", best.Utilisation).If(best.Feasible),
+		utilisation("utilisation", best.Utilisation, ConsumerLimit(a.Advice)).If(best.Feasible),
 	}
 	if a.Today != nil || !a.Demand.PerThread { // Every remedy for an existing topic may use threads, if there are any.
 		return row

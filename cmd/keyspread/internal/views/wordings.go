@@ -185,8 +185,9 @@ var wordings = map[finding.Code]wording{
 			`{{else if eq .Other "rates"}}The rates in {{.Subject}} add up to {{percent .Value}} of the topic's rate.` +
 			`{{else}}The shares in {{.Subject}} are either percentages or fractions.{{end}}` +
 			`{{if ne .Severity 1}} The figures are for a complete list.{{end}}` +
-			`{{else}}The {{plural .Count "listed key"}} {{if eq .Count 1}}has{{else}}have{{end}} {{percent .Value}} of the traffic, ` +
-			`{{if eq .Other "stated"}}as stated{{if .Limit}}, although {{.Subject}} shows {{percent .Limit}}{{end}}` +
+			`{{else}}The {{plural .Count "listed key"}} {{if eq .Count 1}}has{{else}}have{{end}} ` +
+			`{{if eq .Other "stated"}}{{limit .Value}}{{else}}{{percent .Value}}{{end}} of the traffic, ` +
+			`{{if eq .Other "stated"}}as stated{{if .Limit}}, although {{.Subject}} shows {{against .Limit .Value}}{{end}}` +
 			`{{else if eq .Other "row"}}by the row {{name .Name}}{{else}}by the {{.Other}} in the file{{end}}. ` +
 			`The rest counts as many small keys{{if .Total}}, but any of them could have {{share 1 .Total}}, so the load may be ` +
 			`far less even. List more keys before you act{{end}}.{{end}}`,
@@ -506,7 +507,7 @@ var wordings = map[finding.Code]wording{
 		sharedLimitCheck,
 	},
 	finding.AboveLimit: {
-		"The plan runs at {{against .Value .Limit}}, above the limit of {{percent .Limit}}, so it has little room " +
+		"The plan runs at {{against .Value .Limit}}, above the limit of {{limit .Limit}}, so it has little room " +
 			"for growth or to catch up after an outage.",
 		"Watch the lag. For more room, use a faster handler or a finer key.",
 	},

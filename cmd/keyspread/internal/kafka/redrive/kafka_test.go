@@ -177,7 +177,7 @@ func testFates(t *testing.T, cluster *servertest.Cluster, binary string, open fu
 	redrive("approve", "--all", "--reason", "the bank is up")
 	redrive("run", "--execute", "--store", storeURL, "--value-schema", schemaFile)
 	b.awaitConsumer()
-	assert.Check(t, is.Contains(redrive("status", "--store", storeURL), "Replay success is 0.0%"))
+	assert.Check(t, is.Contains(redrive("status", "--store", storeURL), "Replay success is 0%"))
 
 	fail(3)
 	ends, err := cluster.Admin.ListEndOffsets(t.Context(), name+".dlt")
