@@ -75,10 +75,10 @@ func (col *tableColumn) texts(cell reports.BarCell) (value, remark string) {
 	default:
 		value = col.Unit.Format(cell.Value)
 	}
-	low, high := col.Unit.Format(cell.Low), col.Unit.Format(cell.High)
-	if col.Unit == units.KindShare {
-		low, high = units.KindCount.Format(100*cell.Low), units.KindCount.Format(100*cell.High)
+	end := func(x float64) string {
+		return strings.TrimSuffix(reports.Cell{Value: x, Unit: col.Unit, Limit: col.limit}.String(), "%")
 	}
+	low, high := end(cell.Low), end(cell.High)
 	if low == high {
 		return value, cell.Note
 	}
