@@ -13,13 +13,29 @@ type Router interface {
 	Route(b *Batch, slots []int32)
 }
 
-// A Splitter is a Router that reports which keys it may send to several slots. Only those keys
-// need to be checked for reordering.
+// A Splitter is a Router that reports which keys it may send to several slots. Those keys have no order any more, and
+// a router that does not say counts as splitting every key.
 type Splitter interface {
 	Router
 
-	// Splits reports whether records of the key may go to several slots.
+	// Splits reports whether records of the key may go to several slots. A simulation fails if the router then sends
+	// a key for which it has returned false to a second slot.
 	Splits(key int) bool
+}
+
+// An AdaptiveRouter is a Router that decides at run time which keys it splits, as one that detects hot keys does. A
+// simulation counts the keys that it has split in the run, and says that any key may be among them.
+type AdaptiveRouter interface {
+	Router
+
+	// Adapts reports whether the router decides at run time.
+	Adapts() bool
+}
+
+// Adapts calls r.Adapts if r is an [AdaptiveRouter], and reports false otherwise.
+func Adapts(r Router) bool {
+	a, ok := r.(AdaptiveRouter)
+	return ok && a.Adapts()
 }
 
 // A KeyRouter is a Router that can also route keys that are not in its table. All routers in this

@@ -123,3 +123,6 @@ func (f *overflowFleet) producer(source int) *OverflowProducer {
 }
 
 func (f *overflowFleet) Layout() partition.Layout { return f.layout }
+
+// Adapts implements [partition.AdaptiveRouter].
+func (f *overflowFleet) Adapts() bool { return true }

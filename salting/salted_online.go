@@ -138,6 +138,9 @@ func (r *onlineRouter) RouteKey(key []byte, b *partition.Batch) int32 {
 // Splits implements [partition.Splitter]. Any key may become hot.
 func (r *onlineRouter) Splits(int) bool { return true }
 
+// Adapts implements [partition.AdaptiveRouter].
+func (r *onlineRouter) Adapts() bool { return true }
+
 // Layout implements [partition.LayoutRouter].
 func (r *onlineRouter) Layout() partition.Layout { return r.layout }
 
