@@ -14,6 +14,7 @@ type Name struct {
 	text    string
 	kind    nameKind
 	present bool
+	rank    int32 // see Name.Invented
 }
 
 type nameKind uint8
@@ -25,14 +26,14 @@ const (
 )
 
 // KeyName returns the name of a key that is not null. The text is the key before any [KeyEncoding].
-func KeyName(text string) Name { return Name{text, keyKind, true} }
+func KeyName(text string) Name { return Name{text: text, kind: keyKind, present: true} }
 
 // TenantName returns the name of a tenant. The empty text stands for no tenant, and gives the zero Name.
 func TenantName(text string) Name {
 	if text == "" {
 		return Name{}
 	}
-	return Name{text, tenantKind, true}
+	return Name{text: text, kind: tenantKind, present: true}
 }
 
 // MemberName returns the name of a member of a consumer group. The empty text gives the zero Name.
@@ -40,14 +41,14 @@ func MemberName(id string) Name {
 	if id == "" {
 		return Name{}
 	}
-	return Name{id, memberKind, true}
+	return Name{text: id, kind: memberKind, present: true}
 }
 
 // IsZero reports whether n is the null key, or stands for no tenant or member.
 func (n Name) IsZero() bool { return !n.present }
 
 // Equal reports whether n and other have the same kind and text.
-func (n Name) Equal(other Name) bool { return n == other }
+func (n Name) Equal(other Name) bool { return n.Invented(0) == other.Invented(0) }
 
 // Kind returns "key", "tenant" or "member".
 func (n Name) Kind() string { return [...]string{"key", "tenant", "member"}[n.kind] }
@@ -56,7 +57,17 @@ func (n Name) Kind() string { return [...]string{"key", "tenant", "member"}[n.ki
 func (n Name) Reveal() string { return n.text }
 
 // Replace returns a name of the same kind with another text, such as a pseudonym.
-func (n Name) Replace(text string) Name { return Name{text, n.kind, true} }
+func (n Name) Replace(text string) Name { return Name{text, n.kind, true, n.rank} }
+
+// Invented returns n as the name of a key or tenant that a generator has made up. A reader would look for such a name
+// in vain, so output gives the rank instead, which is 1 for the largest.
+func (n Name) Invented(rank int) Name {
+	n.rank = int32(rank)
+	return n
+}
+
+// Rank returns the rank of a name from [Name.Invented], and 0 for a real name.
+func (n Name) Rank() int { return int(n.rank) }
 
 // String returns the kind in angle brackets, and not the text.
 func (n Name) String() string { return "<" + n.Kind() + ">" }
