@@ -3,7 +3,6 @@ package partition
 import (
 	"errors"
 	"fmt"
-	"maps"
 	"math"
 	"slices"
 )
@@ -227,24 +226,16 @@ func (t *KeyTable) WithRecords(records []int64) (*KeyTable, error) {
 	return &view, nil
 }
 
-// Renamed returns a read-only view of the table in which some keys have other bytes, which are given by index. The
-// caller is responsible for avoiding duplicate keys, and must not rename the null key.
-func (t *KeyTable) Renamed(names map[int][]byte) *KeyTable {
-	size := len(t.arena)
-	for _, name := range names {
-		size += len(name)
-	}
+// Renamed returns a read-only view of the table in which the keys have other bytes. appendName appends those of key i
+// to dst. The null key stays as it is. The caller is responsible for avoiding duplicate keys.
+func (t *KeyTable) Renamed(appendName func(dst []byte, i int) []byte) *KeyTable {
 	view := *t
-	view.arena = make([]byte, 0, size)
+	view.arena = make([]byte, 0, len(t.arena))
 	view.ends = make([]int, t.Len())
-	pending := slices.Sorted(maps.Keys(names)) // A lookup for each of a million keys would take most of the time.
 	for i := range view.ends {
-		key := t.Key(i)
-		if len(pending) > 0 && pending[0] == i {
-			key = names[i]
-			pending = pending[1:]
+		if i != t.NullIndex() {
+			view.arena = appendName(grown(view.arena, len(t.Key(i))), i)
 		}
-		view.arena = append(view.arena, key...)
 		view.ends[i] = len(view.arena)
 	}
 	return &view

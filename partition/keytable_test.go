@@ -245,7 +245,9 @@ func keysIn(table *partition.KeyTable) string {
 
 func TestViewsWithOtherKeys(t *testing.T) {
 	table := tableOf(t, nil, []keyRow{{key: "61"}, {key: "null"}, {key: "6263"}, {key: ""}})
-	renamed := table.Renamed(map[int][]byte{0: []byte("a-much-longer-name"), 2: []byte("x")})
+	renamed := table.Renamed(func(dst []byte, i int) []byte {
+		return append(dst, map[int]string{0: "a-much-longer-name", 2: "x"}[i]...)
+	})
 	assert.Equal(t, keysIn(renamed), `a-much-longer-name null x ""`)
 
 	encoded, err := table.Encode(partition.Hex)

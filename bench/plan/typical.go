@@ -187,6 +187,11 @@ func (p *planner) withNames(t *traffic.Traffic, a allocation) *traffic.Traffic {
 		names[key] = name
 	}
 	renamed := *t
-	renamed.Keys = t.Keys.Renamed(names)
+	renamed.Keys = t.Keys.Renamed(func(dst []byte, key int) []byte {
+		if name, found := names[key]; found {
+			return append(dst, name...)
+		}
+		return append(dst, t.Keys.Key(key)...)
+	})
 	return &renamed
 }
