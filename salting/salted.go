@@ -83,7 +83,7 @@ func (s Salted) Builder(wrapped partition.Builder) partition.Builder {
 		if s.Detect != nil {
 			return s.online(wrapped, keys, partitions)
 		}
-		hot, _, err := knownHotKeys(s.Hot, keys.Len())
+		hot, always, err := knownHotKeys(s.Hot, keys.Len())
 		if err != nil {
 			return nil, err
 		}
@@ -92,6 +92,7 @@ func (s Salted) Builder(wrapped partition.Builder) partition.Builder {
 			classifier: newScheduledClassifier(s.Hot, keys.Len()),
 			everHot:    newRankedSet(newKeySet(keys.Len(), hot...)),
 			hot:        len(hot),
+			always:     always,
 			first:      int32(keys.Len()),
 		}
 		table := keys
@@ -130,11 +131,20 @@ func (s Salted) extend(keys *partition.KeyTable, hot []int32) (*partition.KeyTab
 	if len(hot)*s.Salts > partition.MaxKeys-keys.Len() {
 		return nil, fmt.Errorf("%d salts for each of %d hot keys exceed the key table limit", s.Salts, len(hot))
 	}
-	table := new(partition.KeyTable)
+	// A simulation builds this table a thousand times for invented keys, so its columns get their size at once.
+	size, length := keys.Len()+len(hot)*s.Salts, 0
 	for i := range keys.Len() {
-		if _, err := table.Add(keys.Key(i), 0, 0, 0); err != nil {
-			return nil, err
-		}
+		length += len(keys.Key(i))
+	}
+	table := partition.KeyColumns{
+		Arena: make([]byte, 0, length+length/4), Ends: make([]int, 0, size), Records: make([]int64, size), Null: keys.NullIndex(),
+	}
+	add := func(key []byte) {
+		table.Arena = append(table.Arena, key...)
+		table.Ends = append(table.Ends, len(table.Arena))
+	}
+	for i := range keys.Len() {
+		add(keys.Key(i))
 	}
 	for _, k := range hot {
 		for salt := range s.Salts {
@@ -142,12 +152,10 @@ func (s Salted) extend(keys *partition.KeyTable, hot []int32) (*partition.KeyTab
 			if err != nil {
 				return nil, err
 			}
-			if _, err := table.Add(salted, 0, 0, 0); err != nil {
-				return nil, err
-			}
+			add(salted)
 		}
 	}
-	return table, nil
+	return partition.NewKeyTable(table)
 }
 
 func (s Salted) salted(key []byte, salt int) ([]byte, error) {
@@ -174,6 +182,7 @@ type saltedRouter struct {
 	classifier hotKeyClassifier
 	everHot    rankedSet // keys that are hot at some time
 	hot        int       // size of everHot
+	always     []int32   // those of them that are hot throughout
 	first      int32     // index of the first salted key in the wrapped router's table
 
 	nextSalt []uint16 // round-robin position by producer and hot key
