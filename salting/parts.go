@@ -1,6 +1,10 @@
 package salting
 
-import "github.com/keyspread/keyspread/partition"
+import (
+	"slices"
+
+	"github.com/keyspread/keyspread/partition"
+)
 
 // A partsRouter is a router that supports [Parts].
 type partsRouter interface {
@@ -15,6 +19,29 @@ func Parts(r partition.Router, key int) (slots []int32, available int) {
 		return p.parts(key)
 	}
 	return nil, 0
+}
+
+// An equalRouter is a router that supports [EqualParts].
+type equalRouter interface {
+	// dividesEqually reports whether each of the key's parts gets the same share of its records at all times.
+	dividesEqually(key int) bool
+}
+
+// EqualParts is like [Parts] for a key whose slots each get the same share of its records, whatever the time and the
+// load. The load of such a key can be calculated without routing its records. The list is empty for any other key.
+func EqualParts(r partition.Router, key int) (slots []int32) {
+	if e, ok := r.(equalRouter); ok && e.dividesEqually(key) {
+		slots, _ = Parts(r, key)
+	}
+	return slots
+}
+
+func (r *saltedRouter) dividesEqually(key int) bool { return slices.Contains(r.always, int32(key)) }
+
+func (r *tableRouter) dividesEqually(int) bool { return true }
+
+func (r *separateRouter) dividesEqually(key int) bool {
+	return r.alwaysHot.has(int32(key)) != 0 && EqualParts(r.hot.router, key) != nil
 }
 
 func (r *saltedRouter) parts(key int) (slots []int32, available int) {

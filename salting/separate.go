@@ -228,6 +228,9 @@ func (r *separateRouter) Splits(key int) bool {
 	return partition.SplitsKey(r.cold.router, key)
 }
 
+// Adapts implements [partition.AdaptiveRouter].
+func (r *separateRouter) Adapts() bool { return r.online }
+
 func (r *separateRouter) Fixed(key int) (slot int32, ok bool) {
 	if r.online {
 		return 0, false

@@ -2,6 +2,7 @@ package tenancy
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/keyspread/keyspread/partition"
 )
@@ -118,6 +119,11 @@ func (r *pooledRouter) Splits(key int) bool {
 	}
 	p, ok := r.poolOfKey(key)
 	return !ok || partition.SplitsKey(p.router, key)
+}
+
+// Adapts implements [partition.AdaptiveRouter].
+func (r *pooledRouter) Adapts() bool {
+	return slices.ContainsFunc(r.pools, func(p pool) bool { return partition.Adapts(p.router) })
 }
 
 func (r *pooledRouter) Fixed(key int) (slot int32, ok bool) {
