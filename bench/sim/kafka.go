@@ -41,6 +41,11 @@ type Kafka struct {
 	Timing Timing // the phases of the clients' timers; 0 is the typical case
 }
 
+// Transit returns the mean time that a record spends in the clients and on the network, while its consumer keeps up.
+// That is half of the producer's linger, the way to the broker, and the way to the consumer after half of a fetch's
+// round trip.
+func (k *Kafka) Transit() time.Duration { return time.Duration(k.Linger/2 + 3*k.Delay) }
+
 // DefaultKafka returns the defaults of Kafka 4.4 for a protocol, with a delay of 2 ms.
 //
 // The delay is not a Kafka setting. It suits a cluster in the same data centre.

@@ -25,6 +25,20 @@ func (r *Rates) Between(from, to int64) []float64 {
 	return rates
 }
 
+// Of is like [Rates.Between] for one key.
+func (r *Rates) Of(key int, from, to int64) float64 {
+	rate := r.base(key, from, to) * r.factor(from, to)
+	for _, w := range r.Windows {
+		if int(w.Key) == key {
+			rate += extraBetween(w, from, to)
+		}
+	}
+	return rate
+}
+
+// UnkeyedBetween is like [Rates.Between] for the records without a key. In a trace, they have their mean rate.
+func (r *Rates) UnkeyedBetween(from, to int64) float64 { return r.Unkeyed * r.factor(from, to) }
+
 // extraBetween returns what a window adds to the mean rate between two times.
 func extraBetween(w hotkeys.Window, from, to int64) float64 {
 	return w.Rate * float64(max(0, min(to, w.To)-max(from, w.From))) / float64(to-from)
@@ -171,8 +185,9 @@ func (t *Traffic) ShortestPeak(limit time.Duration) time.Duration {
 // Peaks describes the largest keys of some traffic in its busiest windows. Rates are per second, in records or in
 // bytes, whichever limits the consumers.
 type Peaks struct {
-	Total float64 // of all records, including those without a key, in the busiest window
-	Keys  []Peak  // largest first; only keys that the client hashes
+	Total  float64   // of all records, including those without a key, in the busiest window
+	Totals []float64 // the same in each window
+	Keys   []Peak    // largest first; only keys that the client hashes
 	// Hashed returns the rate of each of n partitions in each window, with plain hashing. The caller may change the result.
 	Hashed func(n int) [][]float64
 }

@@ -39,6 +39,32 @@ func (r *Rates) Mean() []float64 {
 	return mean
 }
 
+// Select returns the rates for a table of n keys, which starts with the given ones. Its further keys have no records.
+// The keys that are left out count as Unkeyed, so every selected key keeps its share.
+func (r *Rates) Select(keys []int, n int) *Rates {
+	selected := &Rates{Base: make([]float64, n), Duration: r.Duration, arrivals: r.arrivals}
+	if r.counts != nil {
+		selected.counts = new(*r.counts)
+		selected.counts.keys = make([][]bin, n)
+	}
+	position := map[int32]int32{}
+	for i, key := range keys {
+		position[int32(key)] = int32(i)
+		selected.Base[i] = r.Base[key]
+		if r.counts != nil {
+			selected.counts.keys[i] = r.counts.keys[key]
+		}
+	}
+	for _, w := range r.Windows {
+		if i, ok := position[w.Key]; ok {
+			w.Key = i
+			selected.Windows = append(selected.Windows, w)
+		}
+	}
+	selected.Unkeyed = r.Unkeyed + max(0, pairwiseSum(r.Base)-pairwiseSum(selected.Base))
+	return selected
+}
+
 // Rates returns the expected rates of the keys. For session keys it counts the actual records,
 // including those of hot keys, and returns no windows.
 func (s *Stream) Rates() *Rates {

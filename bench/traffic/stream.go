@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"math"
+	"slices"
 
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/internal/splitmix"
@@ -259,6 +260,37 @@ func (s *Stream) Duration() int64 { return s.duration }
 // Keys returns all keys that may occur, without counts. See [Stream.Rates] for their expected
 // rates.
 func (s *Stream) Keys() *partition.KeyTable { return s.keys }
+
+// Invented returns a function that reports whether the generator has named a key, as user-7 or trend-2. It returns nil
+// if the keys are recorded ones. The keys of Traffic.Hot are real.
+func (s *Stream) Invented() func(key int) bool {
+	t := s.traffic
+	if t.Keys != nil && !t.Origin.InventsKeys() {
+		return nil
+	}
+	named := map[int]bool{}
+	if t.Keys != nil && t.key() == ByUser {
+		for _, key := range t.Origin.named {
+			named[key] = true
+		}
+	}
+	steps := s.hot // Those of Traffic.Hot come before those of the trends.
+	for _, h := range t.Hot {
+		n := len(h.steps(t.Length()))
+		for _, step := range steps[:n] {
+			named[int(step.Key)] = t.key() != BySession // A hot user has many session keys, which are all invented.
+		}
+		steps = steps[n:]
+	}
+	return func(key int) bool { return !named[key] }
+}
+
+// InventsTenant reports whether the generator has named a tenant, as tenant-2. A tenant in Traffic.Hot is real.
+func (s *Stream) InventsTenant(tenant int) bool {
+	t := s.traffic
+	generated := t.Tenants.Count > 0 || t.Origin != nil && t.Origin.Traffic.Tenants.Count > 0
+	return generated && !slices.ContainsFunc(t.Hot, func(h HotKey) bool { return h.Key == s.users.tenants[tenant] })
+}
 
 // Tenants returns the tenant names, or nil if the traffic has no tenants.
 func (s *Stream) Tenants() []string { return s.users.tenants }

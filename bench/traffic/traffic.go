@@ -26,7 +26,7 @@ type Traffic struct {
 	Timeline *Timeline           // the records of Keys by time bucket, for planning without a Trace
 	Observed *Observed           // the partitions that the records of Keys were read from
 
-	Origin *Origin // set if Keys were generated, and not recorded
+	Origin *Origin // set if Keys were generated, and not recorded; their names then count as invented
 
 	Tenants Population // divides the users into tenant-0, …; overrides the tenants of Keys
 	Groups  Population // a second, independent division of the users
