@@ -1,0 +1,428 @@
+package keyload
+
+import (
+	"iter"
+	"math"
+	"slices"
+	"time"
+
+	"gonum.org/v1/gonum/floats"
+
+	"github.com/keyspread/keyspread/bench/metrics"
+)
+
+// This file has the cost of a switch from one routing to another. Records that wait at that moment stay on their
+// partitions. If their key moves, newer records can overtake them. For example, a consumer that gets 2,320/s and
+// processes 1,000/s is 79,200 records behind after a minute. If 2,000/s of that load move, so do 68,300 of those records.
+
+// Moves says which keys have a record on another slot after a switch.
+type Moves struct {
+	Large []bool    // by position
+	Small []float64 // by today's slot, the share of its small keys' load that moves
+
+	SmallKeys, SmallRecords float64 // the shares of all small keys, and of their records, that move
+}
+
+// Differs reports whether a key moves: whether it has a slot later that it has not today, or the other way round. The
+// slots of other topics follow those of the main topic, which later has so many partitions. Such a slot can have the
+// number of today's partition if today's topic is larger.
+func Differs(today, later []int, partitions int) bool {
+	if len(today) > 1 && len(today) != len(later) {
+		return true
+	}
+	return slices.ContainsFunc(later, func(slot int) bool { return slot >= partitions || !slices.Contains(today, slot) })
+}
+
+// Moves returns the moves of all hashed keys, in one pass. today gives the slots of a key among so many.
+func (t *Traffic) Moves(today func(key int) []int, slots int, moves func(key int) bool) Moves {
+	m := Moves{Small: make([]float64, slots)}
+	for _, key := range t.Large {
+		m.Large = append(m.Large, moves(key))
+	}
+	all := make([]float64, slots)
+	var keys, records float64
+	for key := range t.Small() {
+		moved := moves(key)
+		if moved {
+			keys += float64(t.Represents(key))
+			records += t.Records(key)
+		}
+		homes := today(key)
+		for _, slot := range homes {
+			rate := t.Rate(key) / float64(len(homes))
+			all[slot] += rate
+			if moved {
+				m.Small[slot] += rate
+			}
+		}
+	}
+	for slot := range all {
+		m.Small[slot] = ratio(m.Small[slot], all[slot])
+	}
+	m.SmallKeys, m.SmallRecords = ratio(keys, t.smallKeys), ratio(records, t.records.Small)
+	return m
+}
+
+// KeysMoved returns the share of the hashed keys that move.
+func (t *Traffic) KeysMoved(m Moves) float64 {
+	moved := m.SmallKeys * t.smallKeys
+	for _, moves := range m.Large {
+		if moves {
+			moved++
+		}
+	}
+	return share(moved, t.smallKeys+float64(len(t.Large)))
+}
+
+// A Setup is a routing with its consumers.
+type Setup struct {
+	*Routing
+	Group
+}
+
+// A Change is a switch from today's setup to another.
+type Change struct {
+	From, To Setup
+	Moves    Moves
+
+	// Utilisation stands in for a To.Routing of nil, whose loads only its records can show. Such a router evens out the
+	// load, so every consumer is taken to be as busy as the busiest.
+	Utilisation float64
+	// Transit is the mean time in seconds that a record spends in the clients and on the network.
+	Transit float64
+	// Lag is the measured lag of each of today's slots, in records. If only the highest is known, LagMax has that, and
+	// each slot is taken to lag in proportion to its load. Without either, the backlog is calculated.
+	Lag    []float64
+	LagMax float64
+}
+
+// Times holds the fields of [metrics.Switch] in seconds. Recovery is infinite without spare capacity.
+type Times struct{ Pause, AtRisk, Recovery float64 }
+
+// A Cost is what a [Change] costs.
+type Cost struct {
+	KeysMoved, RecordsMoved float64 // shares of the hashed keys, and of all records
+	Overtaken               float64 // records
+
+	Backlog metrics.Backlog
+	Times   Times // for that backlog
+	PerHour Times // for each hour of overload; Pause is 0 without an overload, and if the lag is measured
+}
+
+// Switch returns the times as results have them.
+func (c Cost) Switch() *metrics.Switch {
+	s := &metrics.Switch{Backlog: c.Backlog, PerHour: c.PerHour.Pause > 0}
+	times := c.Times
+	if s.PerHour {
+		times = c.PerHour
+	}
+	s.PauseSeconds, s.AtRiskSeconds = times.Pause, times.AtRisk
+	if !math.IsInf(times.Recovery, 1) {
+		s.RecoverySeconds = &times.Recovery
+	}
+	return s
+}
+
+// From returns the cost with the backlog of another, which starts from the same setup. Each of its times keeps its ratio
+// to the pause.
+//
+// Near 100%, the median backlog differs much between two samples of key names. Without this, today's pause would seem to
+// depend on what follows it.
+func (c Cost) From(today Cost) Cost {
+	known := c.PerHour
+	if known.Pause == 0 {
+		known = c.Times
+	}
+	if known.Pause == 0 {
+		return c
+	}
+	scaled := func(pause float64) Times {
+		if pause == 0 {
+			return Times{}
+		}
+		return Times{Pause: pause, AtRisk: pause * known.AtRisk / known.Pause, Recovery: pause * known.Recovery / known.Pause}
+	}
+	c.Backlog, c.Times, c.PerHour = today.Backlog, scaled(today.Times.Pause), scaled(today.PerHour.Pause)
+	return c
+}
+
+// overloadTime is how long an overload has lasted at the switch. It is the window in which utilisation is judged. Real
+// overloads last longer, so the times are also given per hour.
+const overloadTime = time.Minute
+
+// A lane is the records of one of today's slots. With threads, each large key of that slot has a lane of its own.
+type lane struct {
+	slot     int
+	position int     // of the key, or -1 for the other records
+	rate     float64 // today
+	moved    float64 // the part of that rate whose key moves
+}
+
+// Switch returns the cost of a change, in the window that is worst for today's setup.
+func (t *Traffic) Switch(c Change) Cost {
+	cost := Cost{KeysMoved: t.KeysMoved(c.Moves), RecordsMoved: c.Moves.SmallRecords * t.records.Small}
+	for position, moves := range c.Moves.Large {
+		if moves {
+			cost.RecordsMoved += t.records.Large[position]
+		}
+	}
+	cost.RecordsMoved = share(cost.RecordsMoved, t.records.Total())
+
+	w := t.worstWindow(c.From)
+	lanes := c.lanes(w)
+	cost.Backlog = metrics.MeasuredLag
+	var waiting []float64 // by lane, in the unit of the rates
+	if c.Lag != nil || c.LagMax > 0 {
+		waiting = t.measured(lanes, c)
+	} else {
+		var growth []float64
+		waiting, growth = t.queues(lanes, c)
+		cost.Backlog = metrics.MeanLag
+		if floats.Sum(growth) > 0 {
+			cost.Backlog = metrics.MinuteAtPeak
+			floats.Scale(time.Hour.Seconds(), growth)
+			cost.PerHour = c.times(lanes, growth, w)
+		}
+	}
+	for i, l := range lanes {
+		cost.Overtaken += waiting[i] * ratio(l.moved, l.rate) / t.RecordSize
+	}
+	cost.Times = c.times(lanes, waiting, w)
+	return cost
+}
+
+func (t *Traffic) worstWindow(s Setup) Window {
+	if len(t.Windows) == 1 {
+		return t.Windows[0]
+	}
+	utilisations := make([]float64, len(t.Windows))
+	for i, w := range t.Windows {
+		utilisations[i] = s.load(w).utilisation(s.Group)
+	}
+	return t.Windows[floats.MaxIdx(utilisations)]
+}
+
+// lanes returns the lanes of the slots in their order, and then those of the large keys.
+func (c Change) lanes(w Window) []lane {
+	from, total := c.From.Routing, w.Total()
+	lanes := make([]lane, len(from.Unkeyed))
+	for slot, unkeyed := range from.Unkeyed {
+		l := lane{slot: slot, position: -1, rate: unkeyed * total}
+		if !from.Keyless {
+			small := from.Small[slot] * w.Small
+			l.rate = small + unkeyed*w.Unkeyed
+			l.moved = small * c.Moves.Small[slot]
+		}
+		lanes[slot] = l
+	}
+	byKey := c.From.limitsKeys() || c.To.limitsKeys()
+	if byKey {
+		lanes = slices.Grow(lanes, len(from.Parts))
+	}
+	for _, p := range from.Parts {
+		l := lane{slot: p.Slot, position: p.Position, rate: p.Share * w.Large[p.Position]}
+		if c.Moves.Large[p.Position] {
+			l.moved = l.rate
+		}
+		if byKey {
+			lanes = append(lanes, l)
+		} else {
+			lanes[l.slot].rate += l.rate
+			lanes[l.slot].moved += l.moved
+		}
+	}
+	return lanes
+}
+
+// measured divides the lag of each slot among its lanes, in proportion to their rates.
+func (t *Traffic) measured(lanes []lane, c Change) (waiting []float64) {
+	rates := make([]float64, len(c.From.Owners))
+	for _, l := range lanes {
+		rates[l.slot] += l.rate
+	}
+	lag := c.Lag
+	if lag == nil {
+		lag = floats.ScaleTo(make([]float64, len(rates)), ratio(c.LagMax, floats.Max(rates)), rates)
+	}
+	for _, l := range lanes {
+		share := ratio(l.rate, rates[l.slot])
+		if rates[l.slot] == 0 && l.position < 0 { // The input has none of these records, but they take their time too.
+			share = 1
+		}
+		waiting = append(waiting, share*lag[l.slot]*t.RecordSize)
+	}
+	return waiting
+}
+
+// queues returns what waits in each lane at the switch, and by how much that grows each second.
+func (t *Traffic) queues(lanes []lane, c Change) (waiting, growth []float64) {
+	g := c.From.Group
+	// A key that exceeds its one thread falls behind by itself, and gives its consumer only one thread's work.
+	offered := func(l lane) float64 {
+		if l.position >= 0 && g.limitsKeys() && l.rate > g.Rate*(1+roundingSlack) {
+			return g.Rate
+		}
+		return l.rate
+	}
+	utilisations := make([]float64, g.consumers())
+	for _, l := range lanes {
+		utilisations[g.Owners[l.slot]] += offered(l) / g.capacity()
+	}
+	stays := make([]float64, len(utilisations))
+	for consumer, u := range utilisations {
+		stays[consumer] = c.Transit + meanStay(u, g.Threads, t.RecordSize/g.Rate)
+	}
+	waiting, growth = make([]float64, len(lanes)), make([]float64, len(lanes))
+	for i, l := range lanes {
+		consumer := g.Owners[l.slot]
+		growth[i] = l.rate - offered(l)
+		if u := utilisations[consumer]; u > 1+roundingSlack { // A queue holds its keys in proportion to their rates.
+			growth[i] += offered(l) * (1 - 1/u)
+		}
+		waiting[i] = max(growth[i]*overloadTime.Seconds(), l.rate*stays[consumer])
+	}
+	return waiting, growth
+}
+
+// meanStay returns the mean time that a record spends at a consumer, in the unit of the processing time, which is
+// seconds. By Little's law, the rate times that time is the mean lag.
+//
+// Source: Sakasegawa's approximation for the M/M/c queue, in "An approximation formula Lq = α·ρ^β/(1−ρ)", 1977. It is
+// exact for one thread.
+func meanStay(utilisation float64, threads int, processing float64) float64 {
+	c := float64(threads)
+	// Towards 100%, the formula has no limit. But a queue that starts empty only wanders, by the square root of the
+	// records that it processes.
+	wait := math.Sqrt(overloadTime.Seconds() * processing / c)
+	if utilisation < 1 {
+		wait = min(wait, processing*math.Pow(utilisation, math.Sqrt(2*(c+1))-1)/(c*(1-utilisation)))
+	}
+	return processing + wait
+}
+
+// times returns how long a backlog takes, which is given by lane.
+func (c Change) times(lanes []lane, backlog []float64, w Window) Times {
+	today, later := c.From.Group, c.To.Group
+	owned, inherited := make([]float64, today.consumers()), make([]float64, later.consumers())
+	var times Times
+	for i, l := range lanes {
+		owned[today.Owners[l.slot]] += backlog[i]
+		// Kafka cannot remove partitions. For a smaller count, the consumers are taken to divide the old ones evenly.
+		inherited[later.Owners[l.slot%len(later.Owners)]] += backlog[i]
+		if l.position >= 0 && today.limitsKeys() {
+			times.Pause = max(times.Pause, backlog[i]/today.Rate)
+		}
+		if l.position >= 0 && later.limitsKeys() {
+			times.AtRisk = max(times.AtRisk, backlog[i]/later.Rate)
+		}
+	}
+	times.Pause = max(times.Pause, floats.Max(owned)/today.capacity())
+	times.AtRisk = max(times.AtRisk, floats.Max(inherited)/later.capacity())
+	times.Recovery = c.recovery(lanes, backlog, inherited, w)
+	return times
+}
+
+// recovery returns the time in which the spare capacity clears a backlog, which is given by lane and by new consumer.
+func (c Change) recovery(lanes []lane, backlog, inherited []float64, w Window) (longest float64) {
+	g := c.To.Group
+	if c.To.Routing == nil {
+		// The old partition of a large key is taken to keep its thread as busy as the busiest consumer is.
+		longest = floats.Max(inherited) / g.capacity()
+		for i, l := range lanes {
+			if l.position >= 0 && g.limitsKeys() {
+				longest = max(longest, backlog[i]/g.Rate)
+			}
+		}
+		return drainTime(longest, 1-c.Utilisation)
+	}
+	load := c.To.load(w)
+	for consumer, rate := range g.sum(load.Slots) {
+		longest = max(longest, drainTime(inherited[consumer]/g.capacity(), 1-rate/g.capacity()))
+	}
+	if !g.limitsKeys() {
+		return longest
+	}
+	// One key's backlog drains on one thread, which also has what that key still sends to the same slot.
+	stays := map[[2]int]float64{}
+	for _, p := range c.To.Parts {
+		stays[[2]int{p.Position, p.Slot}] = p.Share * w.Large[p.Position]
+	}
+	for i, l := range lanes {
+		if l.position >= 0 {
+			longest = max(longest, drainTime(backlog[i]/g.Rate, 1-stays[[2]int{l.position, l.slot}]/g.Rate))
+		}
+	}
+	return max(longest, drainTime(0, 1-load.LargestKey/g.Rate))
+}
+
+// drainTime returns the time for so many seconds of work, if a share of the capacity is spare.
+func drainTime(work, spare float64) float64 {
+	if spare <= roundingSlack {
+		return math.Inf(1)
+	}
+	return work / spare
+}
+
+// An Arrival is one record of a replay under today's routing.
+type Arrival struct {
+	Seconds   float64 // since any fixed moment
+	Key, Slot int     // the key is negative for a record without one
+	Size      float64 // 1, or the bytes if rates are in bytes
+}
+
+// Waiting counts the records of a backlog.
+type Waiting struct {
+	ByKey  map[int]float64
+	BySlot []float64
+}
+
+// Highest returns the records that wait at the moment at which a consumer is furthest behind. It reads the arrivals
+// twice, which must be in time order.
+//
+// Source: Lindley's recursion, with constant processing times. Random ones hardly change a backlog that matters.
+func Highest(arrivals iter.Seq[Arrival], g Group) Waiting {
+	queue := func(visit func(a Arrival, done float64)) {
+		consumers := make([]float64, g.consumers()) // when each has finished its records
+		floats.AddConst(math.Inf(-1), consumers)
+		threads := map[[2]int]float64{} // the same by key and slot
+		for a := range arrivals {
+			free := &consumers[g.Owners[a.Slot]]
+			*free = max(*free, a.Seconds) + a.Size/g.capacity()
+			done := *free
+			if a.Key >= 0 && g.limitsKeys() {
+				at := [2]int{a.Key, a.Slot}
+				threads[at] = max(threads[at], a.Seconds) + a.Size/g.Rate
+				done = max(done, threads[at])
+			}
+			visit(a, done)
+		}
+	}
+	var moment, longest float64
+	queue(func(a Arrival, done float64) {
+		if done-a.Seconds > longest {
+			moment, longest = a.Seconds, done-a.Seconds
+		}
+	})
+	waiting := Waiting{ByKey: map[int]float64{}, BySlot: make([]float64, len(g.Owners))}
+	queue(func(a Arrival, done float64) {
+		if a.Seconds <= moment && done > moment {
+			waiting.ByKey[a.Key]++
+			waiting.BySlot[a.Slot]++
+		}
+	})
+	return waiting
+}
+
+// Replayed is like [Traffic.Switch], with the highest backlog of a replay. The function reports whether a key moves.
+func (t *Traffic) Replayed(c Change, w Waiting, moves func(key int) bool) Cost {
+	perHour := t.Switch(c).PerHour
+	c.Lag = w.BySlot
+	cost := t.Switch(c)
+	cost.Backlog, cost.PerHour, cost.Overtaken = metrics.HighestLag, perHour, 0
+	for key, records := range w.ByKey { // The counts are whole numbers, so their sum does not depend on the order.
+		if key >= 0 && moves(key) {
+			cost.Overtaken += records
+		}
+	}
+	return cost
+}
