@@ -1,0 +1,112 @@
+package naming
+
+import (
+	"fmt"
+	"math"
+	"slices"
+	"testing"
+
+	"gonum.org/v1/gonum/floats"
+	"gonum.org/v1/gonum/floats/scalar"
+	"gotest.tools/v3/assert"
+
+	"github.com/keyspread/keyspread/bench/internal/keyload"
+	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/assignor"
+)
+
+// zipf returns the namings of so many keys, of which the given number are large. Key 1 is real.
+func zipf(t *testing.T, keys, large int, exponent float64, encoding partition.KeyEncoding) *Namings {
+	t.Helper()
+	table, rates := new(partition.KeyTable), make([]float64, keys)
+	s := keyload.Source{
+		Keys: keys, Hashed: func(int) bool { return true }, Represents: table.Represents, RecordSize: 1,
+		Rate: func(key int) float64 { return rates[key] }, Largest: map[int][]float64{},
+	}
+	for key := range keys {
+		name, err := encoding.AppendKey(nil, fmt.Sprint("user-", key))
+		assert.NilError(t, err)
+		_, err = table.Add(name, 1, 0, 0)
+		assert.NilError(t, err)
+		rates[key] = math.Pow(float64(1+key), -exponent)
+		if key < large {
+			s.Largest[key] = rates[key : key+1]
+		}
+	}
+	s.Records, s.Totals = s.Rate, []float64{floats.Sum(rates)}
+	return New(keyload.New(s), table, encoding, func(key int) bool { return key != 1 })
+}
+
+func eachAlone(n int) keyload.Group {
+	return keyload.Group{Owners: assignor.Range.Owners(n, n), Threads: 1, Rate: 1}
+}
+
+func TestNamesKeepTheirFormAndDiffer(t *testing.T) {
+	json, err := partition.ParseKeyEncoding("json")
+	assert.NilError(t, err)
+	n := zipf(t, 50_000, 3, 1, json)
+	all, seen := n.All(7, true), map[string]bool{}
+	for key := range all.Len() {
+		name := string(all.Key(key))
+		var number int32 // A partitioner may parse the number as a Java int.
+		_, err := fmt.Sscanf(name, `"user-%d"`, &number)
+		assert.Assert(t, err == nil && !seen[name], name)
+		seen[name] = true
+	}
+	assert.Equal(t, string(all.Key(1)), `"user-1"`)
+	assert.Equal(t, string(all.Key(2)), string(n.Table(7).Key(2)))
+	assert.Check(t, string(all.Key(2)) != string(n.Table(8).Key(2)))
+	assert.Equal(t, string(n.All(7, false).Key(3)), `"user-3"`)
+}
+
+// The small keys are drawn instead of hashed. With only two large keys, they decide the result.
+func TestDrawnSmallKeysLandAsHashedOnesDo(t *testing.T) {
+	client := partition.Topic{}.WithDefaults().Client
+	for _, c := range []struct {
+		keys, partitions int
+		exponent         float64
+	}{{1000, 6, 0}, {300, 24, 0.2}, {1500, 12, 0.6}} {
+		n := zipf(t, c.keys, 2, c.exponent, partition.Raw)
+		small := n.SmallKeysOn(partition.NewDigests(n.table, client), c.partitions)
+		var drawn, hashed []float64
+		for naming := range Most {
+			drawn = append(drawn, floats.Max(n.Loads(n.Hashing(naming, client, small, make([]float64, c.partitions))).Mean.Slots))
+			keys, loads := n.All(naming, true), make([]float64, c.partitions)
+			for key := range keys.Len() {
+				loads[client.Place(keys.Key(key), c.partitions)] += n.Rate(key)
+			}
+			hashed = append(hashed, slices.Max(loads))
+		}
+		got, want := RangeOf(drawn), RangeOf(hashed)
+		assert.Check(t, floats.EqualApprox([]float64{got.Median / want.Median, got.Low / want.Low, got.High / want.High},
+			[]float64{1, 1, 1}, 0.015), "%+v: got %+v, want %+v", c, got, want)
+	}
+}
+
+func TestBiasedFunctionKeepsItsBias(t *testing.T) {
+	n := zipf(t, 5000, 2, 0, partition.Raw)
+	lastDigit := partition.FromFunc("last digit", func(key []byte, n int) int { return int(key[len(key)-1]-'0') % n })
+	small := n.SmallKeysOn(partition.NewDigests(n.table, lastDigit), 12)
+	assert.Check(t, floats.EqualApprox(n.Small(3, small), append(slices.Repeat([]float64{0.1}, 10), 0, 0), 1e-3))
+}
+
+// From 12 to 24 partitions, each key moves in half of the namings. So does half of the traffic, although the largest key
+// alone has most of it.
+func TestCostIsAMeanOverNames(t *testing.T) {
+	n := zipf(t, 500, 1, 2, partition.Raw)
+	digests := partition.NewDigests(n.table, partition.Topic{}.WithDefaults().Client)
+	c, err := n.Compare(n.Hashed(digests, eachAlone(12)), n.Hashed(digests, eachAlone(24)), keyload.Change{}, Most)
+	assert.NilError(t, err)
+	assert.Check(t, scalar.EqualWithinAbs(c.Cost.RecordsMoved, 0.5, 0.03), c.Cost.RecordsMoved)
+	assert.Check(t, scalar.EqualWithinAbs(c.Cost.KeysMoved, 0.5, 0.01), c.Cost.KeysMoved)
+}
+
+func TestSummary(t *testing.T) {
+	var balances []keyload.Balance
+	for _, u := range []float64{9, 1, 5, 4, 7, 3, 2, 8, 6, 11, 10} {
+		balances = append(balances, keyload.Balance{Utilisation: u})
+	}
+	s := Summarise(balances)
+	assert.Equal(t, s.Utilisation, Range{Median: 6, Low: 2, High: 10})
+	assert.Equal(t, s.Nearest[0], 8)
+}

@@ -1,0 +1,112 @@
+package naming
+
+import (
+	"cmp"
+	"math"
+	"slices"
+
+	"gonum.org/v1/gonum/stat"
+
+	"github.com/keyspread/keyspread/bench/internal/keyload"
+	"github.com/keyspread/keyspread/bench/metrics"
+)
+
+// A Range is the median of a figure over namings, with its 10th and 90th percentile.
+type Range struct{ Median, Low, High float64 }
+
+// RangeOf returns the range of a figure that is given by naming.
+func RangeOf(values []float64) Range {
+	sorted := slices.Sorted(slices.Values(values))
+	at := func(share float64) float64 { return stat.Quantile(share, stat.Empirical, sorted, nil) }
+	return Range{Median: at(0.5), Low: at(0.1), High: at(0.9)}
+}
+
+func rangeOf[T any](list []T, figure func(T) float64) Range {
+	values := make([]float64, len(list))
+	for i, item := range list {
+		values[i] = figure(item)
+	}
+	return RangeOf(values)
+}
+
+// A Summary holds the balance over namings.
+type Summary struct {
+	Utilisation, MeanUtilisation, Imbalance Range
+	// Nearest lists the namings. The first has the median utilisation, and the others follow by their distance.
+	Nearest []int
+}
+
+// Summarise returns the summary of balances that are given by naming. There must be at least one.
+func Summarise(balances []keyload.Balance) Summary {
+	s := Summary{
+		Utilisation:     rangeOf(balances, func(b keyload.Balance) float64 { return b.Utilisation }),
+		MeanUtilisation: rangeOf(balances, func(b keyload.Balance) float64 { return b.MeanUtilisation }),
+		Imbalance:       rangeOf(balances, func(b keyload.Balance) float64 { return b.Imbalance }),
+	}
+	for naming := range balances {
+		s.Nearest = append(s.Nearest, naming)
+	}
+	// If one key on its thread decides the utilisation, all namings have the same one, and the imbalance selects among them.
+	slices.SortStableFunc(s.Nearest, func(a, b int) int {
+		return cmp.Or(
+			cmp.Compare(s.Distance(balances[a]), s.Distance(balances[b])),
+			cmp.Compare(math.Abs(balances[a].Imbalance-s.Imbalance.Median), math.Abs(balances[b].Imbalance-s.Imbalance.Median)),
+		)
+	})
+	return s
+}
+
+// Distance returns the relative difference from the median utilisation.
+func (s Summary) Distance(b keyload.Balance) float64 {
+	return math.Abs(b.Utilisation/cmp.Or(s.Utilisation.Median, 1) - 1)
+}
+
+// MeanCost returns the cost of a switch over namings, of which there must be at least one.
+//
+// What moves is a mean, because a hot key moves or does not: from 12 to 24 partitions, the median would be either
+// case by chance. The times are medians, because a recovery can be infinite.
+func MeanCost(costs []keyload.Cost) keyload.Cost {
+	mean := keyload.Cost{Backlog: costs[0].Backlog}
+	for _, c := range costs {
+		mean.KeysMoved += c.KeysMoved
+		mean.RecordsMoved += c.RecordsMoved
+		mean.Overtaken += c.Overtaken
+		if c.Backlog == metrics.MinuteAtPeak { // One overload in a hundred namings outweighs the mean lag of the others.
+			mean.Backlog = c.Backlog
+		}
+	}
+	mean.KeysMoved /= float64(len(costs))
+	mean.RecordsMoved /= float64(len(costs))
+	mean.Overtaken /= float64(len(costs))
+	medians := func(of func(keyload.Cost) keyload.Times) keyload.Times {
+		return keyload.Times{
+			Pause:    rangeOf(costs, func(c keyload.Cost) float64 { return of(c).Pause }).Median,
+			AtRisk:   rangeOf(costs, func(c keyload.Cost) float64 { return of(c).AtRisk }).Median,
+			Recovery: rangeOf(costs, func(c keyload.Cost) float64 { return of(c).Recovery }).Median,
+		}
+	}
+	mean.Times = medians(func(c keyload.Cost) keyload.Times { return c.Times })
+	mean.PerHour = medians(func(c keyload.Cost) keyload.Times { return c.PerHour })
+	return mean
+}
+
+// Typical returns a naming for a simulation. The function gives the balance under a naming, with the small keys as
+// generated, and the result is the one that comes nearest to the median utilisation.
+func (s Summary) Typical(generated func(naming int) keyload.Balance) (best int) {
+	const (
+		// near is about the noise of a simulation, so a nearer naming would not change its figures.
+		near = 0.005
+		// mostTries reach about 2.5 standard deviations of the large keys' luck, to make up for that of the small ones.
+		mostTries = 200
+	)
+	nearest := math.Inf(1)
+	for _, naming := range s.Nearest[:min(mostTries, len(s.Nearest))] {
+		if distance := s.Distance(generated(naming)); distance < nearest {
+			best, nearest = naming, distance
+		}
+		if nearest <= near {
+			break
+		}
+	}
+	return best
+}
