@@ -61,10 +61,11 @@ type Bar struct {
 	total    int // 0 if unknown, which shows a spinner
 	started  time.Time
 
-	mutex sync.Mutex
-	done  int
-	bar   *progressbar.ProgressBar
-	timer *time.Timer // redraws the bar during long steps; nil after close
+	mutex    sync.Mutex
+	done     int
+	prepared bool // a step has been recorded
+	bar      *progressbar.ProgressBar
+	timer    *time.Timer // redraws the bar during long steps; nil after close
 }
 
 // Progress starts a bar of total steps, or a spinner if total is 0. The caller must close it.
@@ -111,6 +112,14 @@ func (p *Bar) Step() { p.advance(1) }
 func (p *Bar) advance(steps int) {
 	p.mutex.Lock()
 	defer p.mutex.Unlock()
+	// The first step of many includes the preparation, which says nothing about the others. So the estimate starts after it.
+	if p.terminal == nil && !p.prepared && steps == 1 {
+		p.prepared = true
+		p.started = time.Now()
+		p.total--
+		return
+	}
+	p.prepared = true
 	p.done += steps
 	elapsed := time.Since(p.started)
 	if p.terminal == nil {

@@ -54,6 +54,7 @@ func TestTimeLeftWithoutTerminal(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			var stderr strings.Builder
 			p := New(&stderr, "keyspread").Progress("x", total)
+			time.Sleep(time.Minute) // A long preparation does not count.
 			for range total {
 				time.Sleep(time.Second)
 				p.Step()
