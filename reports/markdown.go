@@ -81,6 +81,7 @@ func withGlosses(t *Table) *Table {
 		for i, c := range row {
 			if c.Gloss != "" {
 				row[i].Value = fmt.Sprintf("%s (%s)", c, c.Gloss)
+				row[i].Mark = ""
 			}
 		}
 		glossed.Add(row...)
@@ -102,6 +103,9 @@ func (m *markdownWriter) table(columns []column) {
 	lines, separator := slices.Repeat([]string{"|"}, len(columns[0].cells)), "|"
 	for _, c := range columns {
 		for i, cell := range c.cells {
+			if slices.Contains(c.headings, i) {
+				cell = "**" + cell + "**"
+			}
 			lines[i] += " " + cell + " |"
 		}
 		if c.numeric {

@@ -41,14 +41,24 @@ type Cell struct {
 	// Limit is the fraction against which a share is judged, such as 0.8, or 0 if there is none. The share keeps the
 	// digits that show on which side of the limit it is. Other units ignore the limit.
 	Limit float64
+	// Mark follows the value, and refers to a note below the table: "*". CSV output leaves it out.
+	Mark string
 
 	// Only HTML output uses these, and Markdown the gloss.
 	Tone    Tone     // Recommended marks the whole row
 	Gloss   string   // explains the value
 	Rescale *Rescale // nil if the value does not depend on the rates
 
-	verbose bool
+	verbose, heading bool
 }
+
+// Heading returns the only cell of a row that names the rows below it. The text stands in the first column.
+func Heading(firstColumn, text string) Cell {
+	return Cell{Column: firstColumn, Value: text, heading: true}
+}
+
+// IsHeading reports whether the row consists of a [Heading].
+func (r Row) IsHeading() bool { return len(r) == 1 && r[0].heading }
 
 // An Interval is a median with the range of the values around it.
 type Interval struct {
@@ -91,9 +101,14 @@ func (c Cell) If(condition bool) Cell {
 
 // String formats the value for a reader. The result is not escaped.
 func (c Cell) String() string {
-	switch v := c.Value.(type) {
-	case nil:
+	if c.Value == nil {
 		return "-"
+	}
+	return c.unmarked() + c.Mark
+}
+
+func (c Cell) unmarked() string {
+	switch v := c.Value.(type) {
 	case bool:
 		if v {
 			return "yes"
@@ -151,6 +166,13 @@ func (t *Table) SplitColumns(rows []Row, verbose bool) (parts [][]Column) {
 	return parts
 }
 
+// Fits reports whether the default text output has room for all columns side by side, with a line for each row.
+func (t *Table) Fits() bool {
+	columns := columnsOf(t.Rows, false, EscapeText)
+	wrapHeaders(columns)
+	return tableWidth(columns) <= lineWidth
+}
+
 var longWord = regexp.MustCompile(`\S{24}`)
 
 // A column holds formatted and escaped cells. The first one is the header.
@@ -158,6 +180,8 @@ type column struct {
 	name    string
 	cells   []string
 	numeric bool
+
+	headings []int // the indices of the cells that are a [Heading]
 }
 
 // pageRows bounds the memory that a streamed table needs.
@@ -206,7 +230,17 @@ func columnsOf(rows []Row, verbose bool, escape func(string) string) []column {
 			}
 		}
 	}
-	return slices.DeleteFunc(columns, func(c column) bool { return c.cells == nil })
+	columns = slices.DeleteFunc(columns, func(c column) bool { return c.cells == nil })
+	for i, row := range rows {
+		if !row.IsHeading() {
+			continue
+		}
+		columns[0].headings = append(columns[0].headings, 1+i)
+		for _, c := range columns[1:] {
+			c.cells[1+i] = ""
+		}
+	}
+	return columns
 }
 
 func (t *Table) visible(verbose bool) bool {

@@ -154,12 +154,7 @@ func splitColumns(columns []column, write func([]column)) {
 // wrapColumns narrows a table that is too wide. It wraps the headers first, and then the text
 // columns from right to left.
 func wrapColumns(columns []column) {
-	if tableWidth(columns) <= lineWidth {
-		return
-	}
-	for _, c := range columns {
-		c.cells[0] = Wrap(c.cells[0], max(maxWidth(c.cells[1:]), len(c.cells[0])*2/3), "")
-	}
+	wrapHeaders(columns)
 	for _, c := range slices.Backward(columns) {
 		excess := tableWidth(columns) - lineWidth
 		if c.numeric || excess <= 0 {
@@ -169,6 +164,16 @@ func wrapColumns(columns []column) {
 		for i := 1; i < len(c.cells); i++ {
 			c.cells[i] = Wrap(c.cells[i], width, " ")
 		}
+	}
+}
+
+// wrapHeaders does nothing if the table fits as it is.
+func wrapHeaders(columns []column) {
+	if tableWidth(columns) <= lineWidth {
+		return
+	}
+	for _, c := range columns {
+		c.cells[0] = Wrap(c.cells[0], max(maxWidth(c.cells[1:]), len(c.cells[0])*2/3), "")
 	}
 }
 

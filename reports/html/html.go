@@ -115,6 +115,12 @@ type table struct {
 	Title   string
 	Omitted string // says which rows are missing
 	Columns []reports.Column
+	Groups  []rowGroup
+}
+
+// A rowGroup is the rows below one heading, which are sorted among themselves.
+type rowGroup struct {
+	Heading string // may be empty
 	Rows    [][]cell
 }
 
@@ -163,11 +169,19 @@ func newTables(title string, rows []reports.Row, parts [][]reports.Column) (tabl
 	for _, columns := range parts {
 		t := table{Title: title, Columns: columns}
 		for _, row := range rows {
+			if row.IsHeading() {
+				t.Groups = append(t.Groups, rowGroup{Heading: row[0].String()})
+				continue
+			}
+			if t.Groups == nil {
+				t.Groups = make([]rowGroup, 1)
+			}
 			cells := make([]cell, len(columns))
 			for i, column := range columns {
 				cells[i] = newCell(row, column)
 			}
-			t.Rows = append(t.Rows, cells)
+			last := &t.Groups[len(t.Groups)-1]
+			last.Rows = append(last.Rows, cells)
 		}
 		tables = append(tables, t)
 		title = ""

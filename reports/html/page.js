@@ -19,15 +19,17 @@ function sortBy(header) {
   const sign = header.getAttribute("aria-sort") === "ascending" ? -1 : 1;
   all("th", table).forEach(th => th.removeAttribute("aria-sort"));
   header.setAttribute("aria-sort", sign > 0 ? "ascending" : "descending");
-  const rows = all("tbody tr", table).map(row => {
-    const cell = row.cells[header.cellIndex];
-    return { row, text: cell.textContent, value: Number(cell.dataset.value?.replace("Inf", "Infinity")) };
-  });
-  rows.sort((a, b) => (a.text === "-") - (b.text === "-") || sign * ascending(a, b));
-  table.tBodies[0].append(...rows.map(r => r.row));
+  for (const group of table.tBodies) {
+    const rows = all("tr:has(td)", group).map(row => {
+      const cell = row.cells[header.cellIndex];
+      return { row, text: cell.textContent, value: Number(cell.dataset.value?.replace("Inf", "Infinity")) };
+    });
+    rows.sort((a, b) => (a.text === "-") - (b.text === "-") || sign * ascending(a, b));
+    group.append(...rows.map(r => r.row));
+  }
 }
 
-for (const header of all("table:has(tbody tr + tr) th")) {
+for (const header of all("table:has(tbody tr + tr) thead th")) {
   const name = header.textContent;
   header.textContent = "";
   if (name) addButton(header, name, () => sortBy(header), "");
