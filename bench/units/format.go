@@ -81,7 +81,7 @@ func FormatUtilisation(share, limit float64) string {
 	switch { // A bound would not show the side of a limit that lies within that bound.
 	case share > 0 && tenths == 0 && !(0 < limit && limit < 0.001):
 		return "<0.1%"
-	case share < 1 && tenths == 100 && !(0.999 < limit && limit < 1):
+	case share < 1-rounding && tenths == 100 && !(0.999 < limit && limit < 1):
 		return ">99.9%"
 	case share <= 0 && tenths == 0:
 		return "0%"

@@ -25,7 +25,7 @@ function addWhatIf(form) {
       shown.toLocaleString("en", { minimumFractionDigits: decimals, maximumFractionDigits: decimals }) + "%";
     const tenths = roundPercent(x, 1);
     if (x > 0 && tenths === 0 && !(0 < highest && highest < 0.001)) return "<0.1%";
-    if (x < 1 && tenths === 100 && !(0.999 < highest && highest < 1)) return ">99.9%";
+    if (x < 1 - rounding && tenths === 100 && !(0.999 < highest && highest < 1)) return ">99.9%";
     if (x === 0) return "0%";
     const isAbove = x > highest + rounding;
     const isFull = Math.abs(x - 1) <= rounding;
