@@ -18,7 +18,7 @@ type balanceCollector struct {
 	stream    *sharedStream
 	producers *producers
 	createdAt []int64 // creation time of each slot, which is a partition of any topic
-	ofPeak    float64 // see Experiment.OfPeak
+	ofPeak    float64 // see Excerpt.OfPeak
 	loads     *collect.Loads
 	keyLoads  *collect.KeyLoads
 }
@@ -125,7 +125,7 @@ func (c *balanceCollector) heavyKeys() []HeavyKey {
 	halfMeanLoad := sizing.HotLoad / float64(phases[len(phases)-1].partitions)
 	list := []HeavyKey{}
 	for _, k := range peaks(c.stream.rates, halfMeanLoad) {
-		h := HeavyKey{Key: c.stream.keyName(int(k.key)), PeakShare: k.share, Salting: []KeySalting{}}
+		h := HeavyKey{Key: c.stream.keyName(int(k.key)), PeakShare: k.share, Records: c.keyLoads.Of(k.key), Salting: []KeySalting{}}
 		for _, p := range phases {
 			slots, available := salting.Parts(p.router, int(k.key))
 			if len(slots) == 0 {

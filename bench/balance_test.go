@@ -32,7 +32,7 @@ func TestBalanceOfThreePartitions(t *testing.T) {
 		[]float64{2, 1.5, 2.5, 10}, rounding)
 	assert.DeepEqual(t, r.Heaviest, &Heaviest{Slot: 1, TopKey: &KeyLoad{partition.KeyName("a1"), 6}}, rounding)
 	assert.Check(t, r.MostLagged == nil && r.Intervals == nil && r.Findings == nil, r.Findings)
-	e.OfPeak = 0.5
+	e.Excerpt = &Excerpt{Keys: e.Traffic.Keys, Peaks: infoOf(t, e).Peaks(), OfPeak: 0.5}
 	r = result(t, e)
 	assert.DeepEqual(t, []float64{*r.Imbalance, *r.ImbalanceFloor, *r.BytesImbalance}, []float64{1, 1, 1.25}, rounding)
 }
@@ -70,7 +70,7 @@ func TestSaltsOfOneKey(t *testing.T) {
 	plain, salted := list[0], list[1]
 	assert.DeepEqual(t, []float64{*plain.Imbalance, *salted.Imbalance, *salted.ImbalanceFloor}, []float64{6, 2, 1.2}, rounding)
 	assert.DeepEqual(t, []int{plain.FanOutMax, salted.FanOutMax, *salted.HotKeys}, []int{1, 5, 1})
-	assert.DeepEqual(t, plain.HeavyKeys, []HeavyKey{{partition.KeyName("user-8831"), 1, []KeySalting{}}}, rounding)
+	assert.DeepEqual(t, plain.HeavyKeys, []HeavyKey{{Key: partition.KeyName("user-8831"), PeakShare: 1, Records: []int64{0, 0, 0, 24, 0, 0}, Salting: []KeySalting{}}}, rounding)
 	assert.DeepEqual(t, salted.HeavyKeys[0].Salting, []KeySalting{{Partitions: 6, Parts: 12, Possible: 6, Reached: 5}}, rounding)
 }
 
@@ -108,7 +108,7 @@ func TestBurstInATrace(t *testing.T) {
 }
 
 func TestBusiestKeysAreWatched(t *testing.T) {
-	rates := &traffic.Rates{Base: floats.Span(make([]float64, 300), 1, 300), Duration: 1}
+	rates := floats.Span(make([]float64, 300), 1, 300)
 	for partitions, watched := range map[int]int32{1: 255, 32: 128, 1000: 64} {
 		var want []int32
 		for rank := range watched {

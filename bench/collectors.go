@@ -1,6 +1,7 @@
 package bench
 
 import (
+	"cmp"
 	"math"
 	"slices"
 
@@ -30,11 +31,11 @@ func newCollectors(t *trial) collectors {
 		c.tenants = newTenantCollector(t, slots)
 	}
 	if t.spec.excluded == noTenant {
-		c.balance = newBalanceCollector(t.stream, t.producers, createdAt, t.spec.OfPeak)
+		c.balance = newBalanceCollector(t.stream, t.producers, createdAt, cmp.Or(t.spec.Excerpt, new(Excerpt)).OfPeak)
 		c.latency = newLatencyCollector(&t.config, slots, t.spec.Warmup)
 		c.order = newOrderCollector(t.stream, slots, t.mayReorder())
 		c.changes = newChangeCollector(&t.config, t.spec.Experiment)
-		t.producers.churn = newChurnCollector(t)
+		t.producers.keys = newKeyTracker(t)
 	}
 	if t.producers.quota != nil {
 		t.producers.quota.onUnadmitted = c.addUnadmitted

@@ -17,4 +17,7 @@
 // generates the traffic once (stream.go) and feeds it to several trials (feed.go), so strategies are compared on the
 // same records. In each trial, producers (producers.go, quota.go) route the records to the simulator, and collectors
 // (collectors.go) turn its output into a Result. median.go combines the trials of a strategy.
+//
+// Some figures follow from the rates of the keys, and need no simulation: the bounds, the cost of a switch, and the
+// balance of a router without state (calculate.go, moves.go). For invented keys, names.go takes those over many names.
 package bench

@@ -52,7 +52,7 @@ func Evaluate(ctx context.Context, e *Experiment, m *Measurement) (_ *Result, er
 	replay := newReplay(m, c)
 	// A measurement has only times and slots. Generating the traffic again supplies each record's key and tenant.
 	works := engine.ServiceTimes(t.config.Service, e.Seed)
-	err = t.drain(ctx, func(b *partition.Batch, _ []int32) error {
+	err = t.drain(ctx, t.stream.Stream, func(b *partition.Batch, _ []int32) error {
 		for i, work := range works(b) {
 			replay.next(b.Part(i, i+1), work)
 		}

@@ -36,5 +36,5 @@ func Example_jumpHash() {
 	}
 	// Output:
 	// java: imbalance 1.02, 92.3% of the keys move
-	// jump: imbalance 1.01, 7.8% of the keys move
+	// jump: imbalance 1.02, 7.8% of the keys move
 }

@@ -33,8 +33,8 @@ func Example() {
 		fmt.Println(r, r.Findings)
 	}
 	// Output:
-	// key-hash: imbalance 3.53, utilisation 147%, reordered 0% [warning: falls-behind (value=1)]
-	// salted, 6 chosen salts: imbalance 1.01, utilisation 42%, reordered 28.1% []
+	// key-hash: imbalance 3.50, utilisation 146%, split 0% [warning: falls-behind (value=1)]
+	// salted, 6 chosen salts: imbalance 1.01, utilisation 42%, split 50% []
 }
 
 // lastForHot sends one key to the last partition and leaves other keys to the wrapped router.
@@ -97,6 +97,6 @@ func Example_customStrategy() {
 		fmt.Printf("%s: imbalance %.1f, the last partition has %.0f%%\n", r.Label, *r.Imbalance, 100*last)
 	}
 	// Output:
-	// key-hash: imbalance 3.5, the last partition has 9%
-	// LastForHot: imbalance 3.5, the last partition has 59%
+	// key-hash: imbalance 3.5, the last partition has 8%
+	// LastForHot: imbalance 3.5, the last partition has 58%
 }

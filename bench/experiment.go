@@ -32,12 +32,8 @@ type Experiment struct {
 
 	// Strategies each give one [Result]. The default is [strategy.KeyHash].
 	Strategies []strategy.Strategy
-	// SizedFor is set if Traffic is only one window of longer traffic with the same keys. The strategies then list the
-	// hot keys of all windows, as deployed ones would have to. By default they size themselves for Traffic.
-	SizedFor *traffic.Peaks
-	// OfPeak is the rate of that window as a share of the peak rate; 0 means 1. The imbalance compares the busiest
-	// partition with the mean at the peak, as in a plan.
-	OfPeak float64
+	// Excerpt is set if Traffic is only one window of longer traffic.
+	Excerpt *Excerpt
 
 	Changes   []Change      // in time order
 	Migration sim.Migration // how Changes add partitions
@@ -53,6 +49,19 @@ type Experiment struct {
 	// [traffic.Traffic.ShortestPeak], so that a simulation sees the same peak as a plan.
 	Peak time.Duration
 	Seed uint64 // determines all random choices
+
+	consumersToday int // Group.Consumers, or one for each of today's partitions; set by withDefaults
+}
+
+// An Excerpt relates one window of recorded traffic to the whole. The strategies then list the hot keys of all windows,
+// as deployed ones would have to. The bound, the split traffic and the cost of the switch are for the whole too.
+type Excerpt struct {
+	Keys  *partition.KeyTable // the counts of the whole, with the keys in the order of Traffic.Keys
+	Peaks *traffic.Peaks      // the largest keys of the whole
+	Scale float64             // the factor by which the experiment's rates exceed those of Peaks; 0 means 1
+	// OfPeak is the rate of the window as a share of the peak rate; 0 means 1. The imbalance compares the busiest
+	// partition with the mean at the peak, as in a plan.
+	OfPeak float64
 }
 
 // A Group is a consumer group.
@@ -99,6 +108,7 @@ func (e Experiment) withDefaults() *Experiment {
 	e.Topic.Client = e.Topic.WithDefaults().Client.ForEncoding(e.Topic.Encoding)
 	e.Peak = cmp.Or(e.Peak, e.Traffic.ShortestPeak(engine.DefaultWindow))
 	e.PartitionsToday = cmp.Or(e.PartitionsToday, e.Topic.Partitions)
+	e.consumersToday = cmp.Or(e.consumersToday, e.Group.Consumers, e.PartitionsToday)
 	e.Group.Consumers = cmp.Or(e.Group.Consumers, e.Topic.Partitions)
 	// Range comes first in the Java consumer's default partition.assignment.strategy.
 	e.Group.Assignor = cmp.Or(e.Group.Assignor, assignor.Range)

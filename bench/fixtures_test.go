@@ -86,9 +86,10 @@ func crowded(strategies ...strategy.Strategy) *Experiment {
 	return e
 }
 
+// results runs under the generated names, so that a test can tell where a key is. names_test.go has the medians.
 func results(t *testing.T, experiments ...*Experiment) []*Result {
 	t.Helper()
-	list, err := Runner{MaxTimings: 1}.Run(t.Context(), experiments...)
+	list, err := Runner{MaxTimings: 1, KeepNames: true}.Run(t.Context(), experiments...)
 	assert.NilError(t, err)
 	return list
 }

@@ -5,6 +5,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench/internal/engine"
 	"github.com/keyspread/keyspread/bench/sim"
+	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
 )
 
@@ -53,7 +54,8 @@ func SetupOf(e *Experiment) (Setup, error) {
 }
 
 // Generate calls emit for each record that the simulation of the first strategy of e would send, in time order. The
-// record is valid only during the call. Its errors are those of [Run] and of emit.
+// record is valid only during the call. Invented keys have their generated names, as with [Runner.KeepNames].
+// Its errors are those of [Run] and of emit.
 func Generate(ctx context.Context, e *Experiment, emit func(*Record) error) (err error) {
 	defer partition.Recover(&err)
 	t, err := openTrial(e)
@@ -68,7 +70,7 @@ func Generate(ctx context.Context, e *Experiment, emit func(*Record) error) (err
 	}
 	works := engine.ServiceTimes(t.config.Service, e.Seed)
 	r := Record{Slots: make([]int32, len(t.producers.phases))}
-	return t.drain(ctx, func(b *partition.Batch, current []int32) error {
+	return t.drain(ctx, t.stream.Stream, func(b *partition.Batch, current []int32) error {
 		slots := routing.route(b, t.producers.phase, current)
 		for i, work := range works(b) {
 			r = Record{Time: b.Time[i], Work: work, Slots: r.Slots}
@@ -76,7 +78,7 @@ func Generate(ctx context.Context, e *Experiment, emit func(*Record) error) (err
 				r.Key = t.stream.keys.Key(int(b.Key[i]))
 			}
 			if b.Tenant != nil {
-				r.Tenant = t.stream.tenantName(int(b.Tenant[i]))
+				r.Tenant = partition.TenantName(t.stream.tenants.Names[b.Tenant[i]])
 			}
 			if b.Bytes != nil {
 				r.Bytes = int(b.Bytes[i])
@@ -110,7 +112,7 @@ func newAllLayouts(t *trial) (*allLayouts, error) {
 	}
 	// Routers have state, such as counts of load. Routing extra records through the trial's own would change its
 	// choices.
-	second, err := guarded(t.spec, t.stream.newTrial)
+	second, err := guarded(t.spec, t.stream.asGenerated)
 	if err != nil {
 		return nil, err
 	}
@@ -128,7 +130,7 @@ func (a *allLayouts) route(b *partition.Batch, phase int, current []int32) [][]i
 	return a.slots
 }
 
-// openTrial prepares the trial that [Run] would use for the first strategy and the experiment's own seed.
+// openTrial prepares the trial that [Runner.KeepNames] would use for the first strategy and the experiment's own seed.
 func openTrial(e *Experiment) (*trial, error) {
 	if err := e.Validate(); err != nil {
 		return nil, err
@@ -140,11 +142,14 @@ func openTrial(e *Experiment) (*trial, error) {
 	}
 	// Without noisy tenants, newTrial builds no baselines. A real run has none to compare with.
 	stream.noisy = nil
-	return guarded(trialSpec{Experiment: e, excluded: noTenant}, stream.newTrial)
+	return guarded(trialSpec{Experiment: e, excluded: noTenant, keepNames: true}, stream.asGenerated)
 }
 
-// drain passes the whole stream through the trial's producers to sink, instead of the simulator.
-func (t *trial) drain(ctx context.Context, sink func(b *partition.Batch, slots []int32) error) error {
+// asGenerated returns a trial whose keys have their generated names.
+func (s *sharedStream) asGenerated(spec trialSpec) (*trial, error) { return s.newTrial(spec, nil) }
+
+// drain passes a whole stream through the trial's producers to sink, instead of the simulator.
+func (t *trial) drain(ctx context.Context, stream *traffic.Stream, sink func(b *partition.Batch, slots []int32) error) error {
 	var failure error
 	t.producers.sink = func(b *partition.Batch, slots []int32) {
 		if failure == nil {
@@ -152,7 +157,7 @@ func (t *trial) drain(ctx context.Context, sink func(b *partition.Batch, slots [
 		}
 	}
 	var b partition.Batch
-	for failure == nil && t.stream.Next(&b) {
+	for failure == nil && stream.Next(&b) {
 		if err := ctx.Err(); err != nil {
 			return err
 		}

@@ -2,6 +2,7 @@ package bench
 
 import (
 	"cmp"
+	"maps"
 	"math"
 	"slices"
 
@@ -24,6 +25,10 @@ func median(runs []*Result, timings int) *Result {
 	if len(runs) > 1 {
 		m.combine(runs)
 	}
+	if m.Intervals == nil && m.overNames != nil {
+		m.Intervals = map[string][2]float64{}
+	}
+	maps.Copy(m.Intervals, m.overNames)
 
 	// These findings apply if any run has their cause.
 	if m.Livelock {

@@ -5,6 +5,8 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
+	"math"
 	"slices"
 	"strings"
 	"testing"
@@ -50,7 +52,7 @@ func allCalls(ctx context.Context, t *testing.T, load *traffic.Traffic, client *
 	}
 	e := onTwelve(load, client, append(strategy.ForHotKeys(), &strategy.Overflow{}, &strategy.TwoChoices{})...)
 	e.Changes = []bench.Change{{At: 5 * time.Second, Partitions: 24}}
-	add(bench.Run(ctx, e))
+	add(bench.Runner{MaxNamings: 11}.Run(ctx, e))
 	add(placement.Spread(ctx, load, e.Topic.Resized(24), placement.Options{}))
 	churn, err := placement.Churn(ctx, load, partition.Change{From: e.Topic, To: e.Topic.Resized(24)})
 	if err == nil { // Only a preset has a theory.
@@ -58,7 +60,7 @@ func allCalls(ctx context.Context, t *testing.T, load *traffic.Traffic, client *
 	}
 	add(churn, err)
 	for _, today := range []int{0, 12} {
-		d := plan.Demand{ConsumerRate: 140, MaxPartitions: 24, MaxSimulatedRecords: 2000, Consumers: 24 - today}
+		d := plan.Demand{ConsumerRate: 140, MaxPartitions: 24, MaxSimulatedRecords: 2000, MaxNamings: 11, Consumers: 24 - today}
 		add(plan.Advise(ctx, load, e.Topic.Resized(today), d))
 	}
 	return texts, errs
@@ -121,7 +123,7 @@ func TestFuncAgainstPlainLoop(t *testing.T) {
 	for _, client := range []*partition.Client{partition.FromFunc("java", lastByte), franz} {
 		own, growing := onTwelve(withBot(), client), onTwelve(withBot(), client)
 		growing.Changes = []bench.Change{{At: time.Second, Partitions: 18}}
-		results, err := bench.Runner{}.Run(t.Context(), own, onTwelve(withBot(), nil, strategy.Partitioner{Client: client}), growing,
+		results, err := bench.Runner{KeepNames: true}.Run(t.Context(), own, onTwelve(withBot(), nil, strategy.Partitioner{Client: client}), growing,
 			onTwelve(withBot(), client, &strategy.Salted{Salts: 2}, &strategy.Isolated{}, &strategy.Pinned{}, &strategy.Overflow{}))
 		assert.NilError(t, err)
 		for p, want := range records {
@@ -147,8 +149,13 @@ func TestFuncAgainstPlainLoop(t *testing.T) {
 		for n := range 70 {
 			sweep = append(sweep, n+1)
 		}
+		recorded := &traffic.Traffic{Keys: new(partition.KeyTable)} // These keys are real, and so keep their names.
+		for _, key := range slices.Sorted(maps.Keys(rates)) {
+			_, err := recorded.Keys.Add([]byte(key), int64(math.Round(10*rates[key])), 0, 0)
+			assert.NilError(t, err)
+		}
 		for _, counts := range [][]int{{12}, sweep} {
-			balances, err := placement.Spreads(t.Context(), withBot(), own.Topic, counts, placement.Options{})
+			balances, err := placement.Spreads(t.Context(), recorded, own.Topic, counts, placement.Options{})
 			assert.NilError(t, err)
 			for i, n := range counts {
 				loads := make([]float64, n)

@@ -22,7 +22,7 @@ type producers struct {
 	hotKeys  *int              // number of keys that the strategy has treated as hot; nil if it ignores hot keys
 	rerouted bool              // a record was placed differently than the client would
 	diverted *diversions       // nil unless the strategy is overflow
-	churn    *churnCollector   // nil in a baseline
+	keys     *keyTracker       // nil in a baseline
 	findings []finding.Finding // of the strategy
 
 	slots, clientSlots []int32 // scratch space
@@ -56,6 +56,8 @@ type phase struct {
 	slots int    // in the router's layout
 	label string // of the strategy
 	keys  *partition.KeyTable
+
+	scratch []int // for slotsOf
 }
 
 // route calls the router, which may be the caller's own, and checks its slots.
@@ -72,13 +74,12 @@ func (p *phase) route(b *partition.Batch, slots []int32) {
 // check panics with a fault if the router's slot for a key does not exist; see guarded.
 func (p *phase) check(key, slot int32) {
 	if uint(slot) >= uint(p.slots) {
-		panic(p.fault(key, slot))
+		panic(p.fault(key, fmt.Sprintf("partition %d is out of range: give every record one from 0 to %d", slot, p.slots-1)))
 	}
 }
 
-func (p *phase) fault(key, slot int32) *partition.Fault {
-	f := &partition.Fault{Partitioner: p.label, Partitions: p.partitions}
-	f.Problem = fmt.Sprintf("partition %d is out of range: give every record one from 0 to %d", slot, p.slots-1)
+func (p *phase) fault(key int32, problem string) *partition.Fault {
+	f := &partition.Fault{Partitioner: p.label, Partitions: p.partitions, Problem: problem}
 	if key != partition.NullKey {
 		f.Key = p.keys.Name(int(key), partition.Raw)
 	}
@@ -122,6 +123,8 @@ func (p *producers) buildRouters(s strategy.Strategy, info strategy.StreamInfo, 
 	return nil
 }
 
+func (p *producers) last() *phase { return &p.phases[len(p.phases)-1] }
+
 func (p *producers) layout(phase int) partition.Layout {
 	return partition.LayoutOf(p.phases[phase].router, p.phases[phase].partitions)
 }
@@ -136,6 +139,9 @@ func (p *producers) enterPhase(next int) {
 		if to.clientRouter != nil {
 			partition.TransferState(from.clientRouter, to.clientRouter)
 		}
+	}
+	if next > 0 && p.keys != nil {
+		p.keys.enterPhase()
 	}
 	p.phase = next
 	p.phaseEnd = math.MaxInt64
@@ -187,8 +193,8 @@ func (p *producers) routeInPhase(b *partition.Batch) {
 			p.diverted.add(b.Key, p.slots, p.clientSlots)
 		}
 	}
-	if p.churn != nil {
-		p.churn.add(phase, b.Key, p.slots)
+	if p.keys != nil {
+		p.keys.add(phase, b, p.slots)
 	}
 	phase.records += int64(b.Len())
 	for _, bytes := range b.Bytes {

@@ -56,8 +56,11 @@ func TestLatencyIncludesThrottling(t *testing.T) {
 }
 
 func TestMostThrottledTenantsComeFirst(t *testing.T) {
+	stream, err := openStream(scripted(t, 1, burst{0, "a0", "", 1, 0}).withDefaults(), 1, 1)
+	assert.NilError(t, err)
+	stream.tenants = &strategy.TenantInfo{Names: []string{"a", "b", "c", "d"}}
 	stats := quotaStats{
-		stream:  &sharedStream{tenants: &strategy.TenantInfo{Names: []string{"a", "b", "c", "d"}}},
+		stream:  stream,
 		tenants: []collect.ThrottleStats{{Delayed: 1}, {Rejected: 2}, {}, {Held: 3}},
 	}
 	var r Result
@@ -84,7 +87,7 @@ func TestQuotaIsEnforced(t *testing.T) {
 		e.Traffic.Order, e.Traffic.Duration = traffic.ByTenant, time.Minute
 		trial, err := openTrial(e)
 		assert.NilError(t, err)
-		assert.NilError(t, trial.drain(t.Context(), func(b *partition.Batch, _ []int32) error {
+		assert.NilError(t, trial.drain(t.Context(), trial.stream.Stream, func(b *partition.Batch, _ []int32) error {
 			for i, at := range b.Time {
 				each(at, record{b.SendTimes()[i], b.Slice, b.First + i, b.Key[i], b.Entity[i], b.Tenant[i], b.Bytes[i], b.Source[i]})
 			}

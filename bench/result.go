@@ -35,6 +35,18 @@ type Result struct {
 
 	metrics.Summary
 
+	// Namings is the number of sets of names over which invented keys were judged, or 0 for real keys. The utilisation and
+	// the imbalance are then medians, and what moves at the switch is a mean. For a router without state, there are about
+	// a thousand, and Intervals has their range.
+	Namings int `json:"namings,omitempty"`
+	// SplitsAnyKey is true if the router decides at run time. SplitShare then has the keys that it has split in this run,
+	// and any key may be among them in another.
+	SplitsAnyKey bool `json:"splitsAnyKey,omitempty"`
+	// Switch has the times of the switch from today's routing. It is nil if today's client gives no key a partition.
+	Switch *metrics.Switch `json:"switch,omitempty"`
+	// Bound is what no routing can beat with the experiment's own group. It does not depend on the strategy.
+	Bound metrics.Bound `json:"-"`
+
 	// IncompleteLatencies names the latency metrics that are unreliable because, in at least one run, a quota kept
 	// records out of the topic. These metrics fail every assertion of an upper limit.
 	IncompleteLatencies []string `json:"incompleteLatencies,omitempty"`
@@ -47,8 +59,9 @@ type Result struct {
 	TenantDelays []TenantDelay `json:"tenantDelays,omitempty"` // most throttled tenants
 
 	// Intervals holds each metric's range: from the lowest to the highest value if there are several timings, and
-	// otherwise from the 2.5th to the 97.5th percentile over the seeds.
+	// otherwise from the 2.5th to the 97.5th percentile over the seeds. But see [Result.RangesOverNames].
 	Intervals map[string][2]float64 `json:"intervals,omitempty"`
+	overNames map[string][2]float64
 
 	Changes   []ChangeCost   `json:"changes,omitempty"` // in time order
 	WorstKeys []ReorderedKey `json:"worstKeys"`         // most reordered keys
@@ -64,19 +77,25 @@ type Result struct {
 	Livelock bool `json:"livelock,omitempty"`
 }
 
-// String returns the label with the main metrics, such as "key-hash: imbalance 3.52, utilisation 147%, reordered 0%".
+// String returns the label with the main metrics, such as "key-hash: imbalance 3.52, utilisation 147%, split 0%".
 func (r *Result) String() string {
 	if r.Imbalance == nil {
 		return r.Label
 	}
-	return fmt.Sprintf("%s: imbalance %.2f, utilisation %.0f%%, reordered %.3g%%",
-		r.Label, *r.Imbalance, 100*r.Utilisation, 100*r.ReorderedShare)
+	return fmt.Sprintf("%s: imbalance %.2f, utilisation %.0f%%, split %.3g%%",
+		r.Label, *r.Imbalance, 100*r.Utilisation, 100*r.SplitShare)
 }
 
 func (r *Result) add(f finding.Finding) { r.Findings = append(r.Findings, f) }
 
 // KeepsUp reports whether no consumer is overloaded over the whole run, and the group recovers from evictions.
 func (r *Result) KeepsUp() bool { return r.MeanUtilisation <= 1 && !r.Livelock }
+
+// RangesOverNames reports whether the interval of a metric is from the 10th to the 90th percentile over key names.
+func (r *Result) RangesOverNames(metric string) bool {
+	_, ranges := r.overNames[metric]
+	return ranges
+}
 
 // Highest returns the upper end of a metric's range over all runs, or 0 if it has no value.
 func (r *Result) Highest(metric string) float64 {
@@ -184,6 +203,7 @@ type HeavyKey struct {
 	Key       partition.Name `json:"key"`       // as text in the topic's key encoding
 	PeakShare float64        `json:"peakShare"` // highest share of all records
 	Salting   []KeySalting   `json:"salting"`   // one per partition count; empty if the key is not salted
+	Records   []int64        `json:"-"`         // by index of Result.Load; nil if the key is small over the whole run
 }
 
 // A KeySalting describes how a strategy spreads one key.

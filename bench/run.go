@@ -11,6 +11,8 @@ import (
 
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/internal/collect"
+	"github.com/keyspread/keyspread/bench/internal/sizing"
+	"github.com/keyspread/keyspread/bench/metrics"
 	"github.com/keyspread/keyspread/bench/sim"
 	"github.com/keyspread/keyspread/bench/strategy"
 	"github.com/keyspread/keyspread/partition"
@@ -18,6 +20,9 @@ import (
 
 // Run simulates each strategy of an experiment, and returns the results in the same order. They depend only on the
 // experiment.
+//
+// The generator's keys, such as user-0, stand for real keys whose names are unknown. So their utilisation and imbalance
+// are medians over other names, and the simulation has names near that median; see [Result.Namings].
 //
 // It returns a [*finding.FieldError] if the experiment is invalid, a [*StrategyError] if a strategy cannot be
 // simulated, and the error of ctx if that ends. If a partitioner or a router panics, or gives a partition out of range,
@@ -39,13 +44,28 @@ func Sized(e *Experiment) (_ []strategy.Strategy, err error) {
 	t := trial{spec: trialSpec{Experiment: e}, stream: stream}
 	list := slices.Clone(e.Strategies)
 	for i, s := range list {
-		if sizer, ok := s.(strategy.Sizer); ok {
-			if list[i], err = sizer.Sized(t.streamInfo()); err != nil {
-				return nil, &StrategyError{Strategy: i, Err: err}
-			}
+		if list[i], err = sized(s, t.streamInfo()); err != nil {
+			return nil, &StrategyError{Strategy: i, Err: err}
 		}
 	}
 	return list, nil
+}
+
+// HasHotKey reports whether the traffic of an experiment has a key that salting or isolation should treat: one that
+// reaches half the mean load of a partition, or that exceeds the limit of its thread. The errors are those of [Run].
+func HasHotKey(e *Experiment) (_ bool, err error) {
+	defer partition.Recover(&err)
+	if err := e.Validate(); err != nil {
+		return false, err
+	}
+	e = e.withDefaults()
+	stream, err := openStream(e, e.Seed, e.maxPartitions())
+	if err != nil {
+		return false, err
+	}
+	b := stream.busiest(e)
+	hot := sizing.HotLoad * slices.Max(b.totals) / float64(e.maxPartitions())
+	return len(b.peaks) > 0 && b.peaks[0].Rate > min(hot, metrics.UtilisationLimit*e.groupToday().Rate), nil
 }
 
 // A Runner controls how experiments are run. The zero value is what [Run] uses.
@@ -56,10 +76,17 @@ type Runner struct {
 	// MaxTimings limits the values of [sim.Timing] that are simulated per seed. It is rounded up to an odd number,
 	// and 0 means 31. Large experiments use fewer.
 	MaxTimings int
+	// MaxNamings limits the sets of names over which invented keys get their medians, for a test or a first look.
+	// 0 means 1,001.
+	MaxNamings int
 	// SkipVictims leaves out the simulations that identify the victims of noisy tenants.
 	SkipVictims bool
 	// SkipBaselines leaves them out too, but still tells the noisy tenants from the others in the latencies.
 	SkipBaselines bool
+
+	// KeepNames runs invented keys under their generated names, and takes the balance from the records of the run. That
+	// is for a comparison with real clients, which get those very records from [Generate].
+	KeepNames bool
 
 	// Progress, if set, is called [Work].Steps times, possibly concurrently.
 	Progress func()
@@ -144,6 +171,7 @@ func (o Runner) newBatch(first int, experiments []*Experiment) (b batch) {
 		for s := range e.Strategies {
 			for timing := range sim.Timing(b.timings) {
 				spec := trialSpec{Experiment: e, index: first + i, strategy: s, timing: timing, excluded: noTenant}
+				spec.keepNames = o.KeepNames
 				b.specs = append(b.specs, spec)
 			}
 		}
@@ -266,7 +294,14 @@ func (o Runner) runPass(ctx context.Context, stream *sharedStream, specs []trial
 		stream.noisy = nil
 	}
 	stream.skipBaselines = o.SkipBaselines
-	trials, err := parallelMap(o.Workers, specs, stream.newTrial)
+	stream.maxNamings = o.MaxNamings
+	trials, err := parallelMap(o.Workers, specs, func(spec trialSpec) (*trial, error) {
+		m, err := stream.mediansFor(ctx, spec)
+		if err != nil {
+			return nil, err
+		}
+		return stream.newTrial(spec, m)
+	})
 	if err != nil {
 		return nil, err
 	}

@@ -1,11 +1,13 @@
 package bench
 
 import (
+	"bytes"
 	"fmt"
 	"slices"
 	"sync"
 
 	"github.com/keyspread/keyspread/bench/internal/collect"
+	"github.com/keyspread/keyspread/bench/internal/naming"
 	"github.com/keyspread/keyspread/bench/strategy"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
@@ -24,9 +26,42 @@ type sharedStream struct {
 	tenants *strategy.TenantInfo // nil if the traffic has no tenants
 	noisy   []int32              // tenants whose effect on others is measured
 
-	skipBaselines bool // see Runner.SkipBaselines
+	statedTenants []partition.Name // Victims.Of; a user knows these by their names
 
-	shared sync.Map // see once
+	skipBaselines bool // see Runner.SkipBaselines
+	maxNamings    int  // see Runner.MaxNamings
+
+	invented  func(key int) bool // nil if all keys are real
+	generated *sharedStream      // the same stream under the generated names; see named
+
+	shared *sync.Map // see once
+}
+
+// named returns the same stream, with its keys and tenants under a naming.
+func (s *sharedStream) named(name int, keys *partition.KeyTable) *sharedStream {
+	named := *s
+	named.keys = keys
+	named.shared = new(sync.Map)
+	if s.tenants != nil {
+		named.tenants = new(*s.tenants)
+		named.tenants.Alias = func(tenant int) string {
+			if !s.InventsTenant(tenant) {
+				return s.tenants.Names[tenant]
+			}
+			return string(naming.Rename(nil, []byte(s.tenants.Names[tenant]), name, tenant))
+		}
+	}
+	return &named
+}
+
+// namings returns the namings of the stream, in which some keys keep their names.
+func (s *sharedStream) namings(e *Experiment, named []int) *naming.Namings {
+	load := s.load(e, named)
+	return once(s, load, func() *naming.Namings {
+		n := naming.New(load, s.keys, s.encoding, func(key int) bool { return s.invented(key) && !slices.Contains(named, key) })
+		n.Limit = max(0, s.maxNamings)
+		return n
+	})
 }
 
 // once returns what calculate has returned for an equal key. Trials start concurrently, and each would otherwise pass
@@ -34,6 +69,17 @@ type sharedStream struct {
 func once[T any](s *sharedStream, key any, calculate func() T) T {
 	result, _ := s.shared.LoadOrStore(key, sync.OnceValue(calculate))
 	return result.(func() T)()
+}
+
+// onceOrError is like once for a calculation that can fail.
+func onceOrError[T any](s *sharedStream, key any, calculate func() (T, error)) (T, error) {
+	result, _ := s.shared.LoadOrStore(key, sync.OnceValues(calculate))
+	return result.(func() (T, error))()
+}
+
+// digests returns a client's hashes of the keys.
+func (s *sharedStream) digests(client *partition.Client) *partition.Digests {
+	return once(s, client, func() *partition.Digests { return partition.NewDigests(s.keys, client) })
 }
 
 // placements returns where a client puts each key on n partitions.
@@ -47,6 +93,9 @@ func (s *sharedStream) placements(client *partition.Client, n int) []partition.P
 	})
 }
 
+// mean returns the mean rate of each key.
+func (s *sharedStream) mean() []float64 { return once(s.generated, "mean", s.rates.Mean) }
+
 // openStream starts the traffic of e, for trials with up to the given number of partitions.
 func openStream(e *Experiment, seed uint64, partitions int) (*sharedStream, error) {
 	stream, err := e.Traffic.Open(seed)
@@ -54,7 +103,8 @@ func openStream(e *Experiment, seed uint64, partitions int) (*sharedStream, erro
 		return nil, err
 	}
 	s := &sharedStream{Stream: stream, seed: seed, keys: stream.Keys(), encoding: e.Topic.Encoding, rates: stream.Rates()}
-	s.watch = watchKeys(s.rates, partitions)
+	s.invented, s.generated, s.shared = stream.Invented(), s, new(sync.Map)
+	s.watch = watchKeys(s.mean(), partitions)
 	// The partition depends on a key's bytes. Recorded keys have theirs already, but synthetic ones must be serialised.
 	synthetic := e.Traffic.Users.Count > 0
 	if synthetic && s.encoding != partition.Raw {
@@ -71,10 +121,33 @@ func openStream(e *Experiment, seed uint64, partitions int) (*sharedStream, erro
 	return s, nil
 }
 
-func (s *sharedStream) keyName(key int) partition.Name { return s.keys.Name(key, s.encoding) }
+// keyName returns the name of a key for a result. An invented key has its rank by the mean rate.
+func (s *sharedStream) keyName(key int) partition.Name {
+	name := s.keys.Name(key, s.encoding)
+	statedByStrategy := s != s.generated && bytes.Equal(s.keys.Key(key), s.generated.keys.Key(key))
+	if s.invented == nil || !s.invented(key) || statedByStrategy {
+		return name
+	}
+	return name.Invented(rankOf(key, s.mean()))
+}
 
+// tenantName is like keyName for a tenant.
 func (s *sharedStream) tenantName(tenant int) partition.Name {
-	return partition.TenantName(s.tenants.Names[tenant])
+	name := partition.TenantName(s.tenants.Names[tenant])
+	if name.IsZero() || !s.InventsTenant(tenant) || slices.ContainsFunc(s.statedTenants, name.Equal) {
+		return name
+	}
+	return name.Invented(rankOf(tenant, s.tenants.Rates))
+}
+
+// rankOf returns the rank of one of some rates, which is 1 for the highest. Ties go to the lower index.
+func rankOf(i int, rates []float64) (rank int) {
+	for j, rate := range rates {
+		if rate > rates[i] || rate == rates[i] && j <= i {
+			rank++
+		}
+	}
+	return rank
 }
 
 // Every record increments one counter of a table of keys × partitions. At 4,096 counters, it takes 32 kB and fits in a
@@ -85,9 +158,8 @@ const (
 )
 
 // watchKeys selects the busiest keys for per-partition counting.
-func watchKeys(rates *traffic.Rates, partitions int) *collect.KeyWatch {
+func watchKeys(mean []float64, partitions int) *collect.KeyWatch {
 	n := min(collect.MaxWatchedKeys, max(minWatchedKeys, watchedCounters/partitions))
-	mean := rates.Mean()
 	var list []int32 // highest rate first
 	for _, key := range traffic.Largest(n, len(mean), func(key int) float64 { return mean[key] }) {
 		list = append(list, int32(key))
@@ -98,6 +170,7 @@ func watchKeys(rates *traffic.Rates, partitions int) *collect.KeyWatch {
 // watchTenants selects the noisy tenants.
 func (s *sharedStream) watchTenants(noisy []partition.Name) error {
 	s.tenants = &strategy.TenantInfo{Names: s.Tenants(), Rates: s.TenantRates(), Owner: s.TenantOf}
+	s.statedTenants = noisy
 	switch {
 	case len(s.tenants.Names) < 2: // A single tenant has no neighbours.
 	case noisy == nil:
@@ -125,8 +198,7 @@ func (s *sharedStream) tenantPeaks(e *Experiment, info strategy.StreamInfo) (*st
 		}
 		return strategy.MeasureTenants(info, s.Again(), e.Peak, owners)
 	}
-	shared, _ := s.shared.LoadOrStore([2]any{"tenants", e}, sync.OnceValues(measure))
-	return shared.(func() (*strategy.TenantPeaks, error))()
+	return onceOrError(s, [2]any{"tenants", e}, measure)
 }
 
 // noisiest returns the tenant with the highest peak rate.

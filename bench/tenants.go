@@ -75,7 +75,7 @@ func (c *tenantCollector) shares(threads []engine.ServerLoad) (list []tenantShar
 		if c.config.Service.PerByte {
 			demand = float64(l.Bytes)
 		}
-		if demand == 0 || c.stream.tenantName(tenant).IsZero() {
+		if demand == 0 || c.stream.tenants.Names[tenant] == "" {
 			continue
 		}
 		done := float64(l.Records-l.Late) / float64(l.Records)

@@ -22,6 +22,8 @@ type trialSpec struct {
 	strategy int // index in Strategies
 	timing   sim.Timing
 	excluded int32 // the tenant whose records are left out, or noTenant
+
+	keepNames bool // see Runner.KeepNames
 }
 
 // noTenant marks a trial that includes every tenant.
@@ -40,6 +42,7 @@ type trial struct {
 	producers *producers
 	throttled *quotaStats // nil without a quota
 	sim       *engine.Sim
+	medians   *medians // nil if the keys keep their names
 
 	collectors collectors
 	baselines  []*trial        // copies of this trial, each without one noisy tenant
@@ -48,9 +51,12 @@ type trial struct {
 
 func (t *trial) fail(err error) error { return t.spec.fail(err) }
 
-// newTrial returns a trial with its baselines.
-func (s *sharedStream) newTrial(spec trialSpec) (*trial, error) {
-	t := &trial{spec: spec, stream: s}
+// newTrial returns a trial with its baselines, under the names of the medians. Those may be nil.
+func (s *sharedStream) newTrial(spec trialSpec, m *medians) (*trial, error) {
+	t := &trial{spec: spec, stream: s, medians: m}
+	if m != nil {
+		t.stream = m.stream
+	}
 	if err := t.connect(); err != nil {
 		return nil, err
 	}
@@ -59,7 +65,7 @@ func (s *sharedStream) newTrial(spec trialSpec) (*trial, error) {
 	}
 	for _, tenant := range s.noisy {
 		spec.excluded = tenant
-		baseline, err := s.newTrial(spec)
+		baseline, err := s.newTrial(spec, m)
 		if err != nil {
 			return nil, err
 		}
@@ -86,11 +92,10 @@ func (t *trial) streamInfo() strategy.StreamInfo {
 	info.ThreadsEach = e.Group.Threads
 	info.Owners = func(n int) []int { return e.Group.Assignor.Owners(n, e.Group.Consumers) }
 	info.Peaks = func() *traffic.Peaks {
-		if e.SizedFor != nil {
-			return e.SizedFor
+		if e.Excerpt != nil {
+			return e.Excerpt.Peaks
 		}
-		key := [3]any{e.Topic.Client, e.Peak, e.Group.Service.PerByte}
-		return once(t.stream, key, func() *traffic.Peaks { return t.stream.peaks(e) })
+		return once(t.stream, e.unitKey("peaks"), func() *traffic.Peaks { return t.stream.peaks(e) })
 	}
 	if !e.Group.ParallelPartitions {
 		info.Threads = e.Group.Consumers * max(1, e.Group.Threads)
@@ -105,29 +110,7 @@ func (t *trial) streamInfo() strategy.StreamInfo {
 // The order matters. The routers decide the layout, the collectors are sized by the layout, and the simulator needs
 // both.
 func (t *trial) connect() (err error) {
-	info := t.streamInfo()
-	t.strategy = t.spec.Strategies[t.spec.strategy]
-	// Without the noisy tenant, nobody would need a protection. A baseline that kept the protection would hide the delay
-	// that the protection itself causes, as when it leaves the other tenants too few partitions.
-	if _, protects := t.strategy.(strategy.TenantPolicy); protects && t.spec.excluded != noTenant {
-		t.strategy = &strategy.KeyHash{}
-	}
-	if sizer, ok := t.strategy.(strategy.Sizer); ok {
-		if t.strategy, err = sizer.Sized(info); err != nil {
-			return err
-		}
-		if isNil(t.strategy) {
-			return fmt.Errorf("%T.Sized returned a nil strategy and no error", sizer)
-		}
-	}
-	t.config = t.spec.simConfig(t.stream.seed, t.spec.timing, t.stream.Duration())
-	if err := configureGroup(&t.config, t.strategy); err != nil {
-		return err
-	}
-	if err := t.startProducers(info); err != nil {
-		return err
-	}
-	if err := t.applyTenantPolicy(); err != nil {
+	if err := t.prepare(t.streamInfo()); err != nil {
 		return err
 	}
 	t.collectors = newCollectors(t)
@@ -136,6 +119,43 @@ func (t *trial) connect() (err error) {
 	}
 	t.producers.sink = t.sim.Push
 	return nil
+}
+
+// prepare sizes the strategy, and builds the producers and the settings of the consumers.
+func (t *trial) prepare(info strategy.StreamInfo) (err error) {
+	t.strategy = t.spec.Strategies[t.spec.strategy]
+	if t.medians != nil && t.medians.strategy != nil {
+		t.strategy = t.medians.strategy
+	}
+	// Without the noisy tenant, nobody would need a protection. A baseline that kept the protection would hide the delay
+	// that the protection itself causes, as when it leaves the other tenants too few partitions.
+	if _, protects := t.strategy.(strategy.TenantPolicy); protects && t.spec.excluded != noTenant {
+		t.strategy = &strategy.KeyHash{}
+	}
+	if t.strategy, err = sized(t.strategy, info); err != nil {
+		return err
+	}
+	t.config = t.spec.simConfig(t.stream.seed, t.spec.timing, t.stream.Duration())
+	if err := configureGroup(&t.config, t.strategy); err != nil {
+		return err
+	}
+	if err := t.startProducers(info); err != nil {
+		return err
+	}
+	return t.applyTenantPolicy()
+}
+
+// sized returns a strategy with the sizes that follow from the traffic.
+func sized(s strategy.Strategy, info strategy.StreamInfo) (strategy.Strategy, error) {
+	sizer, ok := s.(strategy.Sizer)
+	if !ok {
+		return s, nil
+	}
+	s, err := sizer.Sized(info)
+	if err == nil && isNil(s) {
+		return nil, fmt.Errorf("%T.Sized returned a nil strategy and no error", sizer)
+	}
+	return s, err
 }
 
 // startProducers builds a router for each partition count of the run, and tells the simulator their layouts.
@@ -209,8 +229,7 @@ func (t *trial) result() (*Result, error) {
 	groupCollector{&t.config, t.spec.Topic.Partitions}.fill(r, t.sim)
 	t.checkEffect(r)
 	t.checkSharedKeys(r)
-	phases := t.producers.phases
-	r.KeysMovedShare = t.producers.churn.share(&phases[len(phases)-1], dropsKeys(t.strategy))
+	t.fillCalculated(r)
 	return r, nil
 }
 
@@ -223,10 +242,8 @@ func (t *trial) newResult(basis string) *Result {
 	if group, shares := t.strategy.(*strategy.ShareGroup); shares {
 		r.Consumers = cmp.Or(group.Consumers, r.Consumers)
 	}
-	for _, topic := range t.config.Layout[1:] {
-		r.ExtraPartitions += topic.Partitions
-		r.ExtraConsumers += topic.Consumers
-	}
+	r.ExtraPartitions = t.config.Layout.Slots() - t.config.Layout[0].Partitions
+	r.ExtraConsumers = separateConsumers(t.config.Layout)
 	r.Tenants = len(t.stream.Tenants())
 	if d := t.producers.diverted; d != nil {
 		r.DivertedShare = new(float64(d.records) / float64(max(d.total, 1)))

@@ -66,14 +66,14 @@ func infoOf(t *testing.T, e *Experiment) strategy.StreamInfo {
 
 func TestWhatAStrategyKnows(t *testing.T) {
 	e := crowded()
-	e.Seed, e.Group.Consumers, e.Group.Threads, e.SizedFor = 9, 2, 3, new(traffic.Peaks)
+	e.Seed, e.Group.Consumers, e.Group.Threads, e.Excerpt = 9, 2, 3, &Excerpt{Peaks: new(traffic.Peaks)}
 	e.Changes = []Change{{At: time.Second, Partitions: 8}}
 	info := infoOf(t, e)
 	assert.DeepEqual(t, []int{info.Topic.Partitions, info.Threads, info.ThreadsEach, info.Producers, int(info.Unkeyed.Seed)},
 		[]int{8, 6, 3, 3, 9})
 	assert.DeepEqual(t, []any{info.Throughput, info.RecordBytes, info.Owners(4)},
 		[]any{perSecond(40), 1005.0, []int{0, 0, 1, 1}}, rounding)
-	assert.Check(t, info.Peaks() == e.SizedFor)
+	assert.Check(t, info.Peaks() == e.Excerpt.Peaks)
 
 	// A thread for each partition counts like a consumer for each.
 	e = crowded(&strategy.PerTenant{})
@@ -116,8 +116,13 @@ func TestOnlySyntheticKeysAreEncoded(t *testing.T) {
 
 func TestFaultNamesTheKey(t *testing.T) {
 	p := phase{slots: 3, keys: scripted(t, 1, burst{0, "a0", "", 1, 0}).Traffic.Keys}
-	assert.Check(t, p.fault(0, 3).Key.Reveal() == "a0" && p.fault(partition.NullKey, 3).Key.IsZero())
-	assert.ErrorContains(t, p.fault(0, 3), "from 0 to 2")
+	assert.Check(t, p.fault(0, "").Key.Reveal() == "a0" && p.fault(partition.NullKey, "").Key.IsZero())
+	check := func() (err error) {
+		defer partition.Recover(&err)
+		p.check(0, 3)
+		return nil
+	}
+	assert.ErrorContains(t, check(), "from 0 to 2")
 }
 
 // byTenant sends the records of one tenant to partition 1, and all others to partition 0.

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"regexp"
 	"slices"
+	"strings"
 
 	"github.com/keyspread/keyspread/bench/units"
 )
@@ -125,9 +126,15 @@ func (c Cell) unmarked() string {
 		if c.format(v.Low) == c.format(v.High) {
 			return c.format(v.Median)
 		}
-		return fmt.Sprintf("%s [%s, %s]", c.format(v.Median), c.format(v.Low), c.format(v.High))
+		return c.formatInterval(v)
 	}
 	return fmt.Sprint(c.Value)
+}
+
+// formatInterval states the sign of a share or a ratio only once: "180% (166-226)", but "19 ms (17 ms-1.2 s)".
+func (c Cell) formatInterval(v Interval) string {
+	end := func(x float64) string { return strings.TrimRight(c.format(x), "%×") }
+	return fmt.Sprintf("%s (%s-%s)", c.format(v.Median), end(v.Low), end(v.High))
 }
 
 func (c Cell) format(x float64) string {

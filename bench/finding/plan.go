@@ -25,7 +25,7 @@ const (
 	// SuspectKey means that the hot key Name, with the share Value of the traffic, is empty or is nearly all of the
 	// traffic. Subject, if set, is a remedy that needs no key.
 	SuspectKey Code = "suspect-key"
-	// PlanMovesKeys means that the share Value of the keys changes partition.
+	// PlanMovesKeys means that keys with the share Value of the records change partition.
 	PlanMovesKeys Code = "plan-moves-keys"
 
 	// NoisyPlan means that a sample of Count records is too small. Total records would be enough, or all if Total is 0.

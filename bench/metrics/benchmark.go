@@ -8,6 +8,7 @@ var benchmarkUnits = map[string]string{
 	"latencyP50Seconds": "p50-sec", "latencyP99Seconds": "p99-sec", "reorderedShare": "reordered-share",
 	"resequencerMax": "resequencer-records", "fanOutMax": "fan-out", "orderedKeyShare": "ordered-key-share",
 	"keysMovedShare": "keys-moved-share", "victims": "delayed-tenants", "consumers": "consumers",
+	"splitShare": "split-share", "recordsMovedShare": "records-moved-share", "overtakenRecords": "overtaken-records",
 }
 
 // Consumers is no field of [Summary]. Benchmarks report it, because a strategy that adds consumers would otherwise look free.

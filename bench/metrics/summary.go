@@ -48,9 +48,13 @@ type Summary struct {
 	DivertedShare *float64 `json:"divertedShare"` // fraction of the records that leave their key's partition
 	DivertedKeys  *int     `json:"divertedKeys"`  // keys with at least one such record
 
+	SplitShare float64 `json:"splitShare"` // fraction of all records whose keys have no order any more
 	OrderingSummary
 
-	KeysMovedShare *float64 `json:"keysMovedShare"` // fraction of the keys with a record on another partition than today
+	// These are nil if today's client gives no key a partition.
+	KeysMovedShare    *float64 `json:"keysMovedShare"`    // fraction of the keys with a record on another partition than today
+	RecordsMovedShare *float64 `json:"recordsMovedShare"` // fraction of all records that those keys have
+	OvertakenRecords  *int     `json:"overtakenRecords"`  // records of those keys that wait at the switch
 
 	FanOutMax       int     `json:"fanOutMax"`       // most partitions that one key uses
 	FanOutMean      float64 `json:"fanOutMean"`      // mean number of partitions per key
@@ -153,6 +157,8 @@ var Table = []Metric{
 	{"divertedKeys", "diverted keys", units.KindCount, LowerIsBetter,
 		"Keys with at least one diverted record."},
 
+	{"splitShare", "split", units.KindShare, LowerIsBetter,
+		"Share of all records whose keys have no order any more, because they may use several partitions or a share group."},
 	{"reorderedShare", "reordered", units.KindShare, LowerIsBetter,
 		"Share of keyed records processed after a later record with the same key (RFC 4737)."},
 	{"reorderedRecords", "reordered records", units.KindCount, LowerIsBetter,
@@ -168,6 +174,10 @@ var Table = []Metric{
 
 	{"keysMovedShare", "keys moved", units.KindShare, LowerIsBetter,
 		"Share of the keys with a record on another partition than hashing gives them at today's count."},
+	{"recordsMovedShare", "traffic moved", units.KindShare, LowerIsBetter,
+		"Share of all records that the moved keys have."},
+	{"overtakenRecords", "overtaken", units.KindCount, LowerIsBetter,
+		"Records that wait under today's routing at the switch, and whose key moves. Newer records can overtake them."},
 	{"fanOutMax", "max fan-out", units.KindCount, LowerIsBetter,
 		"Most partitions used by one key."},
 	{"fanOutMean", "mean fan-out", units.KindRatio, LowerIsBetter,

@@ -4,15 +4,21 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"math"
 	"slices"
+	"sync"
 
 	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/bench/internal/keyload"
+	"github.com/keyspread/keyspread/bench/internal/naming"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
 )
 
 // A Movement describes which keys move when the partition count, client or key encoding changes. Keys that have no
 // fixed partition before or after the change, such as null keys, are counted only in Undecided.
+//
+// For invented keys, the records and bytes that move are means over key names, because a hot key moves or does not.
 type Movement struct {
 	Input             string          `json:"input"`             // a label that the caller may set
 	From              partition.Topic `json:"from"`              // the topic before the change
@@ -25,7 +31,7 @@ type Movement struct {
 	OptimumShare      float64         `json:"optimumShare"`      // smallest share that must move to stay balanced
 	Records           int64           `json:"records"`           // records that belong to Keys
 	RecordsMoved      int64           `json:"recordsMoved"`      // records that belong to moved keys
-	RecordsMovedShare *float64        `json:"recordsMovedShare"` // RecordsMoved / Records; nil without records
+	RecordsMovedShare *float64        `json:"recordsMovedShare"` // of all records, also those without a key; nil without Records
 	Bytes             int64           `json:"bytes"`             // 0 if unknown
 	BytesMoved        int64           `json:"bytesMoved"`        // bytes that belong to moved keys
 	Tenants           int             `json:"tenants"`           // 0 if unknown
@@ -87,7 +93,7 @@ type SweepPoint struct {
 	KeysMoved         int      `json:"keysMoved"`         // distinct keys whose partition changes
 	KeysMovedShare    *float64 `json:"keysMovedShare"`    // fraction of ChurnSweep.Keys; nil without keys
 	RecordsMoved      int64    `json:"recordsMoved"`      // records that belong to moved keys
-	RecordsMovedShare *float64 `json:"recordsMovedShare"` // fraction of ChurnSweep.Records; nil without records
+	RecordsMovedShare *float64 `json:"recordsMovedShare"` // of all records; nil without ChurnSweep.Records
 	CleanSplit        bool     `json:"cleanSplit"`        // see partition.Change.CleanSplit
 }
 
@@ -143,10 +149,15 @@ type churner struct {
 	ChurnOptions
 	from, to partition.Topic
 	keys     *partition.KeyTable
+	origin   *traffic.Origin       // nil for recorded keys
 	findings []finding.Finding     // of the traffic
+	today    *partition.Digests    // hashes under the old mapping
 	digests  *partition.Digests    // hashes under the new mapping
 	before   []partition.Placement // old partition of each key
 	after    []partition.Placement // new partition of each key, for the latest count
+
+	load    func() *keyload.Traffic // at Effects.Rate; it is calculated on the first call
+	namings *naming.Namings         // nil for real keys
 }
 
 func newChurner(t *traffic.Traffic, change partition.Change, o ChurnOptions) (*churner, error) {
@@ -173,12 +184,15 @@ func newChurner(t *traffic.Traffic, change partition.Change, o ChurnOptions) (*c
 		o.Progress = func() {}
 	}
 	c := &churner{
-		ChurnOptions: o, from: from, to: to, keys: t.Keys, findings: t.FindingsOn(from),
+		ChurnOptions: o, from: from, to: to, keys: t.Keys, origin: t.Origin, findings: t.FindingsOn(from),
 		digests: partition.NewDigests(converted, to.Client.ForEncoding(to.Encoding)),
 		before:  make([]partition.Placement, t.Keys.Len()),
 		after:   make([]partition.Placement, t.Keys.Len()),
 	}
-	partition.NewDigests(t.Keys, from.Client.ForEncoding(from.Encoding)).Place(c.before, from.Partitions)
+	c.today = partition.NewDigests(t.Keys, from.Client.ForEncoding(from.Encoding))
+	c.today.Place(c.before, from.Partitions)
+	c.load = sync.OnceValue(func() *keyload.Traffic { return keyLoad(t.Keys, c.today, Records, cmp.Or(o.Effects.Rate, 1)) })
+	c.namings = namingsOf(t, from.Encoding, c.load)
 	return c, nil
 }
 
@@ -236,13 +250,14 @@ func (c *churner) churn(m int) *Movement {
 		}
 	}
 	r.KeysMovedShare = share(int64(r.KeysMoved), int64(r.Keys))
-	r.RecordsMovedShare = share(r.RecordsMoved, r.Records)
+	r.RecordsMovedShare = c.shareOfAll(r.RecordsMoved, r.Records)
 	r.Flow = flowList(flows)
 	r.Undecided = undecidedList(undecided)
 	r.TopMoved = c.topMoved(r.Records)
 	if hasTopics(c.from.Client) && hasTopics(c.to.Client) {
 		r.Effects = effects(r, c.Effects)
 	}
+	c.addSwitch(r)
 	r.Findings = c.findingsOf(change, r.Records)
 	return r
 }
@@ -304,8 +319,11 @@ func SweepChurn(
 				count.RecordsMoved += c.keys.Records(i)
 			}
 		}
+		if c.namings != nil && r.Keys > 0 {
+			count.RecordsMoved = c.meanMoved(count)
+		}
 		count.KeysMovedShare = share(int64(count.KeysMoved), int64(r.Keys))
-		count.RecordsMovedShare = share(count.RecordsMoved, r.Records)
+		count.RecordsMovedShare = c.shareOfAll(count.RecordsMoved, r.Records)
 		r.Counts = append(r.Counts, count)
 		c.Progress()
 	}
@@ -318,6 +336,34 @@ func SweepChurn(
 		return cmp.Compare(a.KeysMoved, b.KeysMoved)
 	})
 	return r, nil
+}
+
+// meanMoved is a quick form of the mean over names, for the many counts of a sweep. Under a uniform hash, the records of an
+// invented key move with the expected share. The keys must have been placed on the count.
+func (c *churner) meanMoved(count SweepPoint) int64 {
+	if count.ExpectedShare == nil {
+		return count.RecordsMoved
+	}
+	var moved float64
+	for key, before := range c.before {
+		switch records := float64(c.keys.Records(key)); {
+		case !before.Decided() || !c.after[key].Decided():
+		case c.origin.Invents(key) && key != c.keys.NullIndex():
+			moved += records * *count.ExpectedShare
+		case before != c.after[key]:
+			moved += records
+		}
+	}
+	return int64(math.Round(moved))
+}
+
+// shareOfAll returns moved records as a share of all records, or nil if none has a partition on both sides.
+func (c *churner) shareOfAll(moved, placed int64) *float64 {
+	if placed == 0 {
+		return nil
+	}
+	all, _ := c.keys.Total()
+	return share(moved, all)
 }
 
 // share returns part / all, or nil if all is 0.

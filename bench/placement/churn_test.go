@@ -266,11 +266,13 @@ func TestTenantsTouched(t *testing.T) {
 
 func TestEffects(t *testing.T) {
 	c := churner(t, users(t, 100_000), "java", 12, "java")
-	c.Effects = placement.EffectParameters{Lag: 120_000, DrainRate: 2_000, StateBytes: 10e9}
+	c.Effects = placement.EffectParameters{Lag: 120_000, ConsumerRate: 2_000, StateBytes: 10e9}
 	got := c.Churn(18).Effects
-	if got.Order.Keys != 66_541 || *got.Order.WindowSeconds != 60 {
-		t.Errorf("order: %+v", got.Order)
-	}
+	// Each of the 12 partitions lags by about 120,000 records, of which two thirds move. On 18 partitions, the first of the
+	// 12 consumers has two of the old ones.
+	assert.Check(t, scalar.EqualWithinRel(float64(*got.OvertakenRecords), 12*120_000*2/3, 0.03), *got.OvertakenRecords)
+	assert.Check(t, scalar.EqualWithinRel(got.Switch.PauseSeconds, 60, 1e-9), got.Switch.PauseSeconds)
+	assert.Check(t, scalar.EqualWithinRel(got.Switch.AtRiskSeconds, 120, 0.02), got.Switch.AtRiskSeconds)
 	if got.State.Of != "state" || got.State.BytesMoved != 6_654_100_000 || *got.State.SecondsAll != 200 ||
 		!scalar.EqualWithinAbs(*got.State.SecondsMoved, 133.082, 1e-9) {
 		t.Errorf("state: %+v", got.State)
@@ -286,7 +288,7 @@ func TestEffects(t *testing.T) {
 
 	c.Effects = placement.EffectParameters{}
 	got = c.Churn(18).Effects
-	if got.Order.WindowSeconds != nil || got.State.Of != "records" ||
+	if got.Switch != nil || got.OvertakenRecords != nil || got.State.Of != "records" ||
 		got.State.BytesMoved != 665_410 {
 		t.Errorf("without parameters: %+v", got)
 	}

@@ -2,11 +2,16 @@ package placement
 
 import (
 	"math"
+
+	"github.com/keyspread/keyspread/bench/metrics"
 )
 
 // Effects estimates how a change affects ordering, compaction and state stores.
 type Effects struct {
-	Order      OrderRisk        `json:"order"`      // which keys can be reordered, and for how long
+	// OvertakenRecords and Switch are as in a simulation. They need the ConsumerRate, and the Lag or the Rate.
+	OvertakenRecords *int            `json:"overtakenRecords"`
+	Switch           *metrics.Switch `json:"switch"`
+
 	Compaction Compaction       `json:"compaction"` // applies only if the topic is compacted
 	State      StateMove        `json:"state"`      // applies only if consumers keep state by key
 	Parameters EffectParameters `json:"parameters"` // the inputs of these estimates
@@ -14,26 +19,19 @@ type Effects struct {
 
 // EffectParameters holds the inputs for [Effects] that cannot be derived from keys. Zero means unknown.
 type EffectParameters struct {
-	Lag        int64   `json:"lag"`        // records pending on the worst partition at the change
-	DrainRate  float64 `json:"drainRate"`  // consumer throughput per partition, in records/s
-	StateBytes int64   `json:"stateBytes"` // total size of keyed state
+	// Lag is the number of records that wait on the worst partition at the change. The others are taken to lag in
+	// proportion to their loads. Without it, the backlog follows from the Rate.
+	Lag          int64   `json:"lag"`
+	Rate         float64 `json:"rate"`         // of the topic at its peak, in records/s
+	Consumers    int     `json:"consumers"`    // before and after the change; the default is one for each of today's partitions
+	ConsumerRate float64 `json:"consumerRate"` // throughput of one consumer, in records/s
+	StateBytes   int64   `json:"stateBytes"`   // total size of keyed state
 }
 
 // RestoreRate is the assumed state restore throughput, in bytes per second. It is a round figure and not a measurement.
 // The real rate depends on the brokers, the network and the state store, and the estimated times are inversely
 // proportional to it.
 const RestoreRate = 50e6
-
-// An OrderRisk describes the period in which a moved key's new records can overtake those pending
-// on its old partition:
-//
-//	windowSeconds = lag / drainRate
-//
-// Partitions are FIFO, so later arrivals do not extend the window.
-type OrderRisk struct {
-	Keys          int      `json:"keys"`          // number of moved keys, all of which are at risk
-	WindowSeconds *float64 `json:"windowSeconds"` // nil unless Lag and DrainRate are set
-}
 
 // Compaction describes the effect on a compacted topic. Compaction works per partition, so a moved
 // key's last value stays on its old partition until it is deleted there.
@@ -62,13 +60,9 @@ type StateMove struct {
 
 func effects(r *Movement, p EffectParameters) *Effects {
 	e := &Effects{
-		Order:      OrderRisk{Keys: r.KeysMoved},
 		Compaction: Compaction{KeysLeftBehind: r.KeysMoved, OffsetAsVersion: "pass"},
 		State:      stateMove(r, p),
 		Parameters: p,
-	}
-	if p.Lag > 0 && p.DrainRate > 0 {
-		e.Order.WindowSeconds = finite(float64(p.Lag) / p.DrainRate)
 	}
 	if r.KeysMoved > 0 {
 		e.Compaction.OffsetAsVersion = "fail"

@@ -7,6 +7,8 @@ import (
 	"slices"
 
 	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/bench/internal/keyload"
+	"github.com/keyspread/keyspread/bench/internal/naming"
 	"github.com/keyspread/keyspread/bench/internal/stats"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
@@ -38,7 +40,8 @@ const (
 )
 
 // Spread places the keys of t on the topic's partitions. Recorded keys must be serialised in the topic's encoding. If t was
-// read from this topic, the loads are the measured ones; see [traffic.Traffic.Measures].
+// read from this topic, the loads are the measured ones; see [traffic.Traffic.Measures]. For invented keys, the imbalance is
+// the median over key names, and the other figures are for names near that median.
 //
 // It fails if t is nil or invalid, the client does not allow the partition count or has a [*partition.Fault], or ctx ends.
 func Spread(ctx context.Context, t *traffic.Traffic, topic partition.Topic, o Options) (*Balance, error) {
@@ -78,6 +81,8 @@ func Spreads(
 	if len(counts) > listedCounts || partitions > listedPartitions {
 		return s.sweep(ctx, counts)
 	}
+	s.placements = make([]partition.Placement, s.keys.Len())
+	s.tenants = newTenantIndex(s.keys, s.By)
 	var balances []*Balance
 	for _, n := range counts {
 		if err := ctx.Err(); err != nil {
@@ -96,6 +101,7 @@ type spreader struct {
 	keys    *partition.KeyTable
 	topic   partition.Topic
 	digests *partition.Digests
+	namings *naming.Namings // nil for real keys
 
 	findings  []finding.Finding // of a simulated result
 	top       []int             // indexes of the largest keys
@@ -105,8 +111,9 @@ type spreader struct {
 	undecided []Undecided       // keys that the client does not hash
 	even      traffic.Load      // the part of undecided that the client spreads over all partitions
 
-	// Compact results do not need these fields, so they are set on first use.
+	// Compact results do not need these fields, so only the others set them.
 	placements []partition.Placement // at the latest partition count
+	largeNames *partition.KeyTable   // the names of the large invented keys for those placements; may be nil
 	tenants    *tenantIndex
 }
 
@@ -119,6 +126,7 @@ func newSpreader(t *traffic.Traffic, topic partition.Topic, o Options) *spreader
 		Options: o, traffic: t, keys: t.Keys, topic: topic,
 		digests: partition.NewDigests(t.Keys, topic.Client.ForEncoding(topic.Encoding)),
 	}
+	s.namings = namingsOf(t, topic.Encoding, func() *keyload.Traffic { return keyLoad(t.Keys, s.digests, o.By, 1) })
 	s.top = traffic.Largest(cmp.Or(o.Top, topKeys), s.keys.Len(), s.weightOf)
 	s.top = slices.DeleteFunc(s.top, s.keys.IsUnlisted)
 	s.bulkiest = traffic.Largest(1, s.keys.Len(), func(i int) int64 { return Bytes.Of(s.keys.Counted(i)) })
@@ -181,11 +189,12 @@ func keysIgnored(client *partition.Client) finding.Finding {
 // spread returns the complete balance on n partitions.
 func (s *spreader) spread(n int) *Balance {
 	b := s.newBalance(n)
-	if s.placements == nil {
-		s.placements = make([]partition.Placement, s.keys.Len())
-		s.tenants = newTenantIndex(s.keys, s.By)
-	}
 	s.digests.Place(s.placements, n)
+	median := s.overNames(n, naming.Most)
+	s.largeNames = nil
+	if median != nil {
+		s.rename(median, n)
+	}
 	b.Load = make([]traffic.Load, n)
 	for p := range b.Load {
 		b.Load[p].Partition = p
@@ -202,6 +211,7 @@ func (s *spreader) spread(n int) *Balance {
 	}
 	b.TenantCount = s.tenants.count
 	b.Tenants = s.tenants.spread(s.placements, n)
+	median.apply(b)
 	s.test(b, t)
 	s.conclude(b, t)
 	return b
@@ -335,10 +345,10 @@ func (s *spreader) hotKey(b *Balance, i int, t totals) *HotKey {
 }
 
 func (s *spreader) topKey(b *Balance, i int) TopKey {
-	k := TopKey{Key: s.keys.Name(i, s.topic.Encoding)}
+	k := TopKey{Key: s.nameOf(i)}
 	k.Records, k.Bytes = s.keys.Counted(i)
 	k.Share = b.Share(k.Records, k.Bytes)
-	if p, ok := s.digests.PlaceKey(i, b.Partitions).Partition(); ok {
+	if p, ok := s.placementOf(i, b.Partitions).Partition(); ok {
 		k.Partition = &p
 	}
 	return k

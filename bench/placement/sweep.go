@@ -4,6 +4,7 @@ import (
 	"context"
 	"sync"
 
+	"github.com/keyspread/keyspread/bench/internal/keyload"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
 )
@@ -15,11 +16,18 @@ const sweepHeaviest = 1 << 16
 // sweep returns one compact balance per partition count. It is fast enough for thousands of counts.
 func (s *spreader) sweep(ctx context.Context, counts []int) ([]*Balance, error) {
 	largest := traffic.Largest(sweepHeaviest, s.keys.Len(), s.weightOf)
+	// Invented keys get fewer namings in a long sweep, so that all together take a few seconds at most.
+	const additions, fewest = 200_000_000, 9
+	work := 0
+	for _, n := range counts {
+		work += keyload.LargeKeys + n
+	}
+	namings := max(fewest, additions/work) | 1
 	// The histograms arrive from several goroutines in any order, so they are collected by partition count.
 	swept := make(map[int]*Balance, len(counts))
 	var mu sync.Mutex
 	err := s.digests.Sweep(ctx, s.keys, counts, func(h partition.Histogram) {
-		b := s.compact(h, largest)
+		b := s.compact(h, largest, s.overNames(h.Partitions, namings))
 		mu.Lock()
 		defer mu.Unlock()
 		swept[h.Partitions] = b
@@ -36,7 +44,7 @@ func (s *spreader) sweep(ctx context.Context, counts []int) ([]*Balance, error) 
 }
 
 // compact builds a balance from a histogram. It is safe for concurrent use.
-func (s *spreader) compact(h partition.Histogram, largest []int) *Balance {
+func (s *spreader) compact(h partition.Histogram, largest []int, median *overNames) *Balance {
 	b := s.newBalance(h.Partitions)
 	t := s.addEven(totals{load: h.Records, keys: h.Keys, bytes: h.Bytes})
 	if s.By == Bytes {
@@ -50,6 +58,7 @@ func (s *spreader) compact(h partition.Histogram, largest []int) *Balance {
 	if sum(t.load) > 0 {
 		b.HotKey = s.hotKey(b, s.heaviestKey(heaviest(t.load), h.Partitions, largest), t)
 	}
+	median.apply(b)
 	s.conclude(b, t)
 	return b
 }

@@ -7,6 +7,7 @@ import (
 	"github.com/keyspread/keyspread/bench"
 	"github.com/keyspread/keyspread/bench/cluster"
 	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/bench/metrics"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/partition/deploy"
@@ -225,6 +226,10 @@ type Proposal struct {
 	Costs Costs   `json:"costs,omitzero"` // zero for a plan without a size
 
 	KeepsOrder bool `json:"keepsOrder"` // of every key, apart from the switch to the plan
+	// SplitShare is the share of all records whose keys have no order any more. It is nil for a plan without a size. With
+	// SplitsAnyKey, it has the keys that the overflow router splits in the simulation, and is nil without one.
+	SplitShare   *float64 `json:"splitShare"`
+	SplitsAnyKey bool     `json:"splitsAnyKey,omitempty"`
 	// These are simulated with the Kafka model. They are nil for a plan without a size, and for one that is ruled out
 	// and costs more than the recommendation.
 	LatencyP99Seconds *float64      `json:"latencyP99Seconds"`
@@ -232,10 +237,11 @@ type Proposal struct {
 	DivertedShare     *float64      `json:"divertedShare,omitempty"` // of the records; only for Overflow
 	Simulation        *bench.Result `json:"-"`                       // the run that has given these figures
 
-	// KeysMovedShare is the share of keys that move from today's partitions. It is nil for a new topic, and for
-	// Overflow without a simulation.
-	KeysMovedShare    *float64 `json:"keysMovedShare,omitempty"`
-	RecordsMovedShare *float64 `json:"recordsMovedShare,omitempty"` // share of the records that those keys have
+	// These describe the switch from today's topic, as in a [bench.Result]. They are nil for a new topic.
+	KeysMovedShare    *float64        `json:"keysMovedShare,omitempty"`
+	RecordsMovedShare *float64        `json:"recordsMovedShare,omitempty"`
+	OvertakenRecords  *int            `json:"overtakenRecords,omitempty"`
+	Switch            *metrics.Switch `json:"switch,omitempty"`
 
 	Headroom *Headroom `json:"headroom,omitempty"` // nil for a plan without a size
 	Backtest *Backtest `json:"backtest,omitempty"` // nil without times; only [Review] has it for every plan

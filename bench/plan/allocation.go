@@ -27,7 +27,7 @@ type allocation struct {
 	tenants    *poolSet          // nil unless tenants have dedicated partitions
 	fixed      [][]int           // by key, its partitions under a deployed routing; nil while planning
 	deployed   *deploy.Plan      // that routing
-	renamed    map[int]int       // by key, the partition of an invented key under another name; see ranker.typical
+	named      *named            // nil unless invented keys have other names; see ranker.typical
 }
 
 // A route divides the records of a key equally among partitions.
@@ -123,6 +123,14 @@ func (s *isolation) avoid(key, p int) int {
 	return s.neighbour(key)
 }
 
+// avoidName is like avoid for a serialised key that need not be in the table.
+func (s *isolation) avoidName(key []byte, p int) int {
+	if s == nil || !s.isolated[p] {
+		return p
+	}
+	return salting.Neighbour(key, s.isolated)
+}
+
 // neighbour is a function of its own, so that the compiler inlines avoid into the passes over all keys.
 func (s *isolation) neighbour(key int) int { return salting.Neighbour(s.keys.Key(key), s.isolated) }
 
@@ -147,8 +155,10 @@ var partitionNumbers = func() []int {
 func (a *allocation) home(digests *partition.Digests, key int) []int {
 	// The result is a slice of partitionNumbers, because this runs for every key of every candidate and must not
 	// allocate memory. The caller must not change the result.
-	if p, renamed := a.renamed[key]; renamed {
-		return partitionNumbers[p : p+1]
+	if a.named != nil {
+		if position, large := a.named.positions[key]; large {
+			return a.named.partitions[position]
+		}
 	}
 	if a.fixed != nil && a.fixed[key] != nil {
 		return a.fixed[key]

@@ -138,6 +138,7 @@ func (a *Advice) Experiment(t *traffic.Traffic, topic partition.Topic) (_ *Compa
 	if err != nil {
 		return nil, err
 	}
+	alloc = p.forSimulation(alloc) // Focus needs the same names.
 	e, err := p.experimentFor(alloc, d.Seed)
 	if err != nil {
 		return nil, err

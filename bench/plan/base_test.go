@@ -36,7 +36,8 @@ func TestDeployedPlanIsToday(t *testing.T) {
 			assert.Check(t, scalar.EqualWithinRel(today.Utilisation, before.Utilisation, 1e-6), summary(again))
 			assert.Check(t, scalar.EqualWithinRel(today.Cost, before.Cost-before.Costs.Effort, 1e-6), "%+v %+v", today.Costs, before.Costs)
 			assert.Equal(t, *today.KeysMovedShare, 0.0)
-			before.Simulation.KeysMovedShare = today.Simulation.KeysMovedShare // The count of today has changed.
+			was, is := before.Simulation, today.Simulation // The count of today has changed.
+			was.KeysMovedShare, was.RecordsMovedShare, was.OvertakenRecords = is.KeysMovedShare, is.RecordsMovedShare, is.OvertakenRecords
 			assert.DeepEqual(t, today.Simulation.Summary, before.Simulation.Summary)
 			assert.DeepEqual(t, again.Routing, first.Routing)
 

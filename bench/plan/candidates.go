@@ -289,7 +289,9 @@ func (r ranker) pinned(a allocation) allocation {
 	for _, k := range r.top[routed:listed] {
 		a.table = append(a.table, route{key: k.key}) // Without partitions, the key adds no load yet.
 	}
-	a = r.typical(a)
+	if r.dependsOnLuck(a) { // Pins even out most luck, so the search takes any naming. A candidate that passes gets the median.
+		return r.under(a, r.owners(a), 0)
+	}
 	for i, at := range sizing.Pin(r.largest, r.largest.Keys[routed:listed], r.partitionRates(a), r.owners(a)) {
 		a.table[routed+i].partitions = []int{at}
 	}

@@ -88,9 +88,12 @@ func (p *planner) compare(counts ...int) (*Comparison, error) {
 	if err != nil {
 		return nil, err
 	}
-	if origin := p.source.Origin; origin != nil && origin.IsPlain() { // A scenario can then name the distribution.
+	// A scenario can name the distribution. But a table with stand-ins is much quicker to simulate than all its keys.
+	if origin := p.source.Origin; origin != nil && origin.IsPlain() && t.Keys.Sampling() == nil {
 		t.Keys = nil
 		t.Users, t.Tenants, t.Key = origin.Traffic.Users, origin.Traffic.Tenants, origin.Traffic.Key
+	} else if !p.bursty {
+		t.Origin = origin
 	}
 	e := p.experiment(hashed, t, cmp.Or(p.demand.Seed, 1))
 	e.Strategies = nil
@@ -194,7 +197,7 @@ func (c *Comparison) Focus(e *bench.Experiment) (list []*bench.Experiment, err e
 		if c.planned != nil {
 			focused.Traffic = p.withNames(focused.Traffic, *c.planned)
 		}
-		focused.SizedFor = p.largest
+		focused.Excerpt = &bench.Excerpt{Keys: p.source.Keys, Peaks: p.largest, Scale: t.Rate / c.Traffic.Rate}
 		return &focused
 	}
 	if _, protects := e.Strategies[0].(strategy.TenantPolicy); protects {
@@ -216,7 +219,7 @@ func (c *Comparison) Focus(e *bench.Experiment) (list []*bench.Experiment, err e
 			return nil, err
 		}
 		focused := focus(keys, rate)
-		focused.OfPeak = w.total.rate / p.peakRate()
+		focused.Excerpt.OfPeak = w.total.rate / p.peakRate()
 		list = append(list, focused)
 	}
 	return list, nil

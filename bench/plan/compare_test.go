@@ -55,8 +55,8 @@ func TestFocusFindsTheWorstWindows(t *testing.T) {
 		assert.NilError(t, err)
 		for _, focused := range list {
 			if focused != &e {
-				assert.Check(t, focused.SizedFor == c.planner.largest)
-				assert.DeepEqual(t, focused.OfPeak, focused.Traffic.Rate/e.Traffic.Rate, rounding)
+				assert.Check(t, focused.Excerpt.Peaks == c.planner.largest)
+				assert.DeepEqual(t, focused.Excerpt.OfPeak, focused.Traffic.Rate/e.Traffic.Rate, rounding)
 				rates = append(rates, ratesIn(focused.Traffic))
 			}
 		}

@@ -29,7 +29,6 @@ var weights = struct {
 	saltedShares []float64
 
 	trials, trialKeys, trialWindows int
-	medianTrials                    int
 	stableFactor, turnover          float64
 	maxSamplingError                float64
 
@@ -124,10 +123,9 @@ var weights = struct {
 
 	// The trials.
 
-	trials:       200,  // A risk of 10% then has a standard error of 2 points.
-	medianTrials: 1000, // With 50 keys, the median of 200 trials can be off by over 2 points. Each more adds time.
-	trialKeys:    200,  // Any other key has under 0.5% of the load, so their sum is nearly normal.
-	trialWindows: 16,   // These are the busiest windows, and the bursts of the largest keys. Each more adds time.
+	trials:       200, // A risk of 10% then has a standard error of 2 points.
+	trialKeys:    200, // Any other key has under 0.5% of the load, so their sum is nearly normal.
+	trialWindows: 16,  // These are the busiest windows, and the bursts of the largest keys. Each more adds time.
 	// A key is hot throughout if its peaks in the thirds of a trace differ by at most this factor. A higher factor
 	// would trust tables for keys that come and go. A lower one would take ordinary variation for a new key.
 	stableFactor: 2,

@@ -137,7 +137,7 @@ func TestInventedKeysHaveTheMedianLoad(t *testing.T) {
 	const description = "keys=50,top-key=10%"
 	input := described(t, description)
 	for _, d := range []plan.Demand{{}, {Partitions: 32, Consumers: 16, Choice: plan.Today}} {
-		d.Rate, d.ConsumerRate = 3000, 520
+		d.Rate, d.ConsumerRate, d.MaxNamings = 3000, 520, allNamings
 		a, err := adviseBriefly(t.Context(), input, java(t), d)
 		assert.NilError(t, err)
 		p := a.Plans[0]
@@ -218,7 +218,12 @@ func TestPinsFitInventedKeys(t *testing.T) {
 	d := plan.Demand{Rate: 50_000, ConsumerRate: 5000, Partitions: 13, To: 13, Choice: plan.Salted}
 	a, err := adviseBriefly(t.Context(), input, java(t), d)
 	assert.NilError(t, err)
-	want := advise(t, input.Keys, d).Plans[0].Utilisation
+	var real []float64
+	for naming := range 9 {
+		keys := input.Keys.Renamed(func(dst []byte, key int) []byte { return fmt.Appendf(dst, "customer-%d-%d", naming, key) })
+		real = append(real, advise(t, keys, d).Plans[0].Utilisation)
+	}
+	want := slices.Sorted(slices.Values(real))[len(real)/2]
 	assert.Check(t, scalar.EqualWithinAbs(a.Plans[0].Utilisation, want, 0.015), "want %.3f: %s", want, summary(a))
 	load, err := a.Apply(input, java(t))
 	assert.NilError(t, err)

@@ -75,6 +75,8 @@ type Demand struct {
 	Threads    int `json:"threads,omitempty"`    // in each consumer today; default 1; applies only with PerThread
 	// Base is what an earlier plan has put in place; see [Advice.Deployed]. Without it, producers hash their keys.
 	Base *Deployment `json:"-"`
+	// Lag changes only the cost of the switch, which otherwise starts from a calculated backlog.
+	Lag *Lag `json:"-"`
 	// ConsumerClient names the library of the consumers, as for [partition.LookupLibrary]. The default is the library of
 	// the producers. With Kafka Streams, a consumer is a stream thread, and PerThread does not apply.
 	ConsumerClient string `json:"consumerClient"`
@@ -94,6 +96,8 @@ type Demand struct {
 	// then have more noise, which can change a plan for LatencyP99Seconds, or make a good plan fail in its simulation. A
 	// value below 1 leaves the length to the planner, which usually simulates 200,000 records.
 	MaxSimulatedRecords int `json:"-"`
+	// MaxNamings is for the same purpose, as in [bench.Runner].
+	MaxNamings int `json:"-"`
 }
 
 // The defaults and limits of a [Demand].
@@ -440,4 +444,9 @@ func (d *Demand) Distribution() sim.Distribution {
 // processingP99 returns the 99th percentile of the processing times, in seconds.
 func (d *Demand) processingP99() float64 {
 	return engine.ServiceP99(sim.Service{Rate: d.serviceRate(), Distribution: d.Distribution()}) / 1e9
+}
+
+// A Lag is the measured lag of today's group.
+type Lag struct {
+	Records map[int]int64 // by partition; a missing one has no lag
 }

@@ -10,6 +10,7 @@ import (
 
 	"gonum.org/v1/gonum/floats"
 
+	"github.com/keyspread/keyspread/bench/internal/keyload"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
 )
@@ -55,8 +56,9 @@ type estimate struct {
 	trials  func() *trials // draws them on the first call
 	uniform sync.Map       // caches isUniform, by partition count
 
-	findSingledOut sync.Once
-	singledOut     map[int]bool // caches isSingledOut
+	// These calculate their results on the first call.
+	keyLoad func() *keyload.Traffic
+	namings func() *namingCache
 
 	caches     sync.Mutex            // guards the next two for simulations, which size their strategies concurrently
 	steadySums map[hashing][]load    // caches steady, summed by partition
@@ -99,6 +101,8 @@ type topKey struct {
 func newEstimate(s sample, digests *partition.Digests, scale, limit float64) *estimate {
 	t := &estimate{sample: s, digests: digests, scale: scale, steadySums: map[hashing][]load{}}
 	t.trials = sync.OnceValue(t.newTrials)
+	t.keyLoad = sync.OnceValue(t.newKeyLoad)
+	t.namings = sync.OnceValue(t.newNamingCache)
 	t.steady, t.sum = s.totals()
 	bursts := s.bursts(t.steady, t.sum)
 	t.bursty = len(bursts) > 0
@@ -141,6 +145,9 @@ func newEstimate(s sample, digests *partition.Digests, scale, limit float64) *es
 		defer t.caches.Unlock()
 		return t.partitionRates(keyHash(n))
 	}}
+	for _, w := range t.windows {
+		t.largest.Totals = append(t.largest.Totals, w.total.rate)
+	}
 	for i, k := range t.top {
 		t.top[i].rates = t.rates(k.key)
 		t.largest.Keys = append(t.largest.Keys, traffic.Peak{Key: s.table.Key(k.key), Rate: k.peak, Rates: t.top[i].rates})
@@ -252,7 +259,7 @@ func (t *estimate) routable(key int) bool {
 
 // isInvented reports whether the partition of a key follows from a name that no real producer sends.
 func (t *estimate) isInvented(key int) bool {
-	return t.origin.Invents(key) && t.routable(key) && !t.isSingledOut(key)
+	return t.origin.Invents(key) && t.routable(key)
 }
 
 // peakRate returns the total rate in the busiest window.
@@ -323,18 +330,12 @@ func (t *estimate) loads(a allocation) [][]load {
 
 // hashSteadyKeys sums the steady keys by partition, as if there were no table. It dominates the time of a search.
 func (t *estimate) hashSteadyKeys(a allocation) []load {
+	if a.named != nil {
+		return t.namedSteadyKeys(a)
+	}
 	// The cache is by partition count and isolated partitions, and these two place keys by more than that.
 	if a.tenants != nil || a.fixed != nil {
 		return t.byPartition(a, t.steady)
-	}
-	if renamed := a.renamed; renamed != nil {
-		a.renamed = nil
-		sums := slices.Clone(t.hashSteadyKeys(a))
-		for _, key := range slices.Sorted(maps.Keys(renamed)) { // The order of a map would change the last bits.
-			divide(sums, a.home(t.digests, key), t.steady[key], -1)
-			sums[renamed[key]].add(t.steady[key], 1)
-		}
-		return sums
 	}
 	id := hashing{a.partitions, cmp.Or(a.isolation, new(isolation)).id}
 	if sums := t.steadySums[id]; sums != nil {
@@ -425,23 +426,27 @@ func (t *estimate) hasExactRates(a allocation) bool {
 	return t.measured && t.bucket == 0 && !a.keyless && (a.overflow == nil || !t.aggregated())
 }
 
-// expectedRate estimates the highest rate of any owner. For invented keys without a place, that is the median of the trials.
+// expectedRate estimates the highest rate of any owner. For invented keys without a naming, that is the median.
 func (t *estimate) expectedRate(a allocation, o owners) float64 {
-	if t.dependsOnLuck(a) && a.renamed == nil {
-		return median(t.trials().allPeaks(a, o, onlyInvented, weights.trials))
+	if t.dependsOnLuck(a) && a.named == nil {
+		a = t.typicalFor(a, o)
 	}
 	return slices.Max(t.estimatedRates(a, o))
 }
 
-// rateAtLeast returns a lower bound for highestRate, without a pass over all records.
+// rateAtLeast returns a lower bound for highestRate, without a pass over all records or all namings.
 func (t *estimate) rateAtLeast(a allocation, o owners) float64 {
-	if t.dependsOnLuck(a) && a.renamed == nil {
-		// The lowest quarter of 64 trials is above the median once in 80,000 cases. A placement of whole keys can be a
-		// little below that median.
-		const few, quarter, wholeKeys = 64, 0.25, 0.99
-		return wholeKeys * quantile(quarter, t.trials().allPeaks(a, o, onlyInvented, few))
+	if t.dependsOnLuck(a) && a.named == nil && a.overflow == nil {
+		// The lowest quarter of 64 namings is above the median once in 80,000 cases.
+		const few, quarter = 64, 0.25
+		return quantile(quarter, t.ratesByNaming(a, o, o, few))
 	}
 	rate := t.expectedRate(a, o)
+	if a.named != nil && t.hasPins(a) {
+		// The pins are for one naming. They leave so little to luck that the median is rarely 3% lower.
+		const luck = 0.97
+		return luck * rate
+	}
 	if t.hasExactRates(a) { // The exact rate can be below the estimate, and a bound must not exceed it.
 		return rate / weights.estimateError
 	}
@@ -492,5 +497,5 @@ func (t *estimate) writeRates(a allocation) []float64 {
 	if w != t && len(w.top) > 0 && w.top[0].peak > largeRecords*slices.Max(t.rates(w.top[0].key)) {
 		a.overflow = nil
 	}
-	return w.highestRates(a, a.eachPartition())
+	return w.highestRates(a.forPartitions(), a.eachPartition())
 }

@@ -78,9 +78,6 @@ func TestRatesOfPartitions(t *testing.T) {
 	assert.DeepEqual(t, rates(keyHash(4)), []float64{65, 30, 20, 10}, rounding)
 	assert.DeepEqual(t, rates(setup(4, 4, 1, route{0, []int{2, 3}})), []float64{5, 30, 50, 40}, rounding)
 	assert.DeepEqual(t, rates(p.isolate(keyHash(2), 1)), []float64{60, 65}, rounding)
-	renamed := keyHash(2)
-	renamed.renamed = map[int]int{1: 0}
-	assert.DeepEqual(t, rates(renamed), []float64{115, 10}, rounding)
 	assert.DeepEqual(t, rates(keyHash(2)), []float64{85, 40}, rounding)
 
 	p = oneKey(t, Demand{Rate: 110}, 50)

@@ -2,14 +2,12 @@ package plan
 
 import (
 	"fmt"
-	"strconv"
 	"testing"
 
 	"gonum.org/v1/gonum/floats/scalar"
 	"gotest.tools/v3/assert"
 
 	"github.com/keyspread/keyspread/bench/traffic"
-	"github.com/keyspread/keyspread/partition"
 )
 
 func TestCountsOfTheCapacityChart(t *testing.T) {
@@ -64,32 +62,6 @@ func TestSetupOnWhichOrderIsTraded(t *testing.T) {
 	} {
 		assert.Equal(t, sizeOf(&candidate{allocation: withRates(t, c.d, 270).orderingSetup(c.proposal)}), c.want)
 	}
-}
-
-func TestFoldingKeepsEveryPartitionsLoad(t *testing.T) {
-	keys := new(partition.KeyTable)
-	for i := range 3000 {
-		records := int64(1)
-		if i == 0 {
-			records = 450_000 // A merged key then gets 10 records.
-		}
-		_, err := keys.Add(fmt.Append(nil, i), records, 3*records, 0)
-		assert.NilError(t, err)
-	}
-	p, a := plannerOf(t, Demand{Rate: 10}, &traffic.Traffic{Keys: keys}), keyHash(7)
-	a.renamed = map[int]int{1: 0}
-	folded, err := p.foldSmallKeys(keys, a)
-	assert.NilError(t, err)
-	loads := func(keys *partition.KeyTable) (sums [7][2]int64) {
-		for key := range keys.Len() {
-			at := p.source.Client.Place(keys.Key(key), 7)
-			sums[at][0] += keys.Records(key)
-			sums[at][1] += keys.Bytes(key)
-		}
-		return sums
-	}
-	assert.DeepEqual(t, loads(folded), loads(keys))
-	assert.DeepEqual(t, []int64{folded.Records(0), folded.Records(1), folded.Records(2)}, []int64{450_000, 1, 10})
 }
 
 func TestRunsBeforeAndAfter(t *testing.T) {
@@ -151,23 +123,5 @@ func TestOrderingHasTheRoutingsOfTheTable(t *testing.T) {
 	assert.DeepEqual(t, others(setup(2, 2, 2, pin)), []string{"pinned true", "isolated false", "no-key false"})
 	for _, a := range []allocation{setup(4, 2, 2, pin), setup(2, 1, 2, pin), setup(2, 2, 3, pin)} {
 		assert.DeepEqual(t, others(a), []string{"isolated false", "no-key false"})
-	}
-}
-
-func TestOnlyRoutersOfHotKeysRunOnAFoldedTable(t *testing.T) {
-	keys := new(partition.KeyTable)
-	for i := range 100_000 {
-		_, err := keys.Add(strconv.AppendInt(nil, int64(i), 36), 1, 0, 0)
-		assert.NilError(t, err)
-	}
-	p := plannerOf(t, Demand{Rate: 10, MaxSimulatedRecords: 10}, &traffic.Traffic{Keys: keys})
-	for _, c := range []struct {
-		choice Choice
-		folded bool
-	}{{Salted, true}, {Overflow, true}, {NoKey, false}, {Salted, false}} { // The last finds the run of the one before.
-		s, err := p.simulateHotKeys(t.Context(), c.choice, keyHash(2))
-		assert.NilError(t, err)
-		_, err = s.result()
-		assert.Check(t, err == nil && (s != p.simulated[keyHash(2).id(0)]) == c.folded, c)
 	}
 }

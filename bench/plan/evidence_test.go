@@ -54,12 +54,14 @@ func TestCapacityFollowsTheory(t *testing.T) {
 // The whale needs 200% of a consumer, and the other keys need a third of each of the 12 consumers.
 func TestOrderingOfOneHotKey(t *testing.T) {
 	const whale, others = 2.0, 1.0 / 3
-	for name, keys := range map[string]int{"few keys": 10_000, "so many keys that they are folded": 100_000} {
+	for name, keys := range map[string]int{"few keys": 10_000, "many keys": 100_000} {
 		t.Run(name, func(t *testing.T) {
 			a := review(t, withWhale(t, keys, 1.0/3), plan.Demand{Rate: 6000, ConsumerRate: 1000, Partitions: 12, MaxPartitions: 12})
 			assert.Assert(t, !a.Plans[0].Feasible)
 			o, loads := a.Evidence.Ordering, a.Find(plan.Today).Loads
 			assert.Equal(t, o.Hashing, plan.Trade{Choice: plan.Partitions, Utilisation: a.Today.Utilisation})
+			assert.Check(t, scalar.EqualWithinRel(o.Bound.Utilisation, whale, 1e-6), "%+v", o.Bound)
+			assert.Check(t, scalar.EqualWithinRel(o.Bound.SplitShare, 1.0/3, 1e-3), "%+v", o.Bound)
 			assert.Equal(t, loads[0].Utilisation, a.Today.Utilisation)
 			assert.Equal(t, loads[0].Key.Reveal(), "whale")
 			assert.Check(t, scalar.EqualWithinRel(loads[0].KeyUtilisation, whale, 1e-6), "%+v", loads[0])
@@ -78,18 +80,18 @@ func TestOrderingOfOneHotKey(t *testing.T) {
 				}
 				assert.Check(t, scalar.EqualWithinRel(s.Utilisation, others+whale*slices.Max(onPartition)/float64(s.Salts), 0.05), "%+v", s)
 				// Only the whale loses its order.
-				assert.Check(t, s.ReorderedShare > 0.1 && s.ReorderedShare < 1.0/3, "%+v", s)
+				assert.Check(t, scalar.EqualWithinRel(s.SplitShare, 1.0/3, 1e-3), "%+v", s)
 			}
-			assert.DeepEqual(t, salts, []int{2, 4, 8, 12, 12})
-			// The plan salts the whale over all partitions too, and is simulated with every key.
+			assert.DeepEqual(t, salts, []int{4, 8, 12})
+			// The plan salts the whale over all partitions too. Its simulation splits the same traffic.
 			salted, last := a.Find(plan.Salted), o.Salting[len(o.Salting)-1]
-			assert.Check(t, scalar.EqualWithinRel(last.ReorderedShare, *salted.ReorderedShare, 0.03), "%+v", last)
+			assert.Check(t, scalar.EqualWithinRel(last.SplitShare, salted.Simulation.SplitShare, 1e-3), "%+v", last)
 
 			wants := map[plan.Choice]float64{plan.Isolated: whale, plan.Overflow: 0.72, plan.NoKey: 0.5}
 			for choice, want := range wants {
 				got := o.Others[slices.IndexFunc(o.Others, func(t plan.Trade) bool { return t.Choice == choice })]
 				assert.Check(t, scalar.EqualWithinRel(got.Utilisation, want, 0.01), "%+v", got)
-				assert.Equal(t, got.ReorderedShare > 0, choice.Reorders())
+				assert.Equal(t, got.SplitShare > 0, choice.Reorders())
 			}
 		})
 	}

@@ -60,8 +60,12 @@ func (p *planner) risks(r *remedy, plan *Proposal) (list []finding.Finding) {
 	if d.Partitions > 0 {
 		list = append(list, placement.GrowthFindings(p.source.Client, d.Consumer(), d.Partitions, a.partitions)...)
 		// The switch to overflow moves no key by itself, although the plan counts those that the router diverts later.
-		if moved, _ := p.churn(a); *moved > 0 && !d.Unordered && !a.keyless {
-			add(finding.Finding{Code: finding.PlanMovesKeys, Value: *moved})
+		moved := *plan.RecordsMovedShare
+		if a.overflow != nil {
+			moved = p.switchCost(a.withPlainHashing(), nil).RecordsMoved
+		}
+		if moved > 0 && !d.Unordered && !a.keyless {
+			add(finding.Finding{Code: finding.PlanMovesKeys, Value: moved})
 		}
 	}
 	return list

@@ -14,6 +14,9 @@ import (
 
 func TestRisksOfAPlan(t *testing.T) {
 	risks := func(p *planner, a allocation, plan Proposal) []finding.Finding {
+		if p.demand.Partitions > 0 {
+			p.addSwitch(&plan, a)
+		}
 		return p.risks(remedyWith(p, Today, a), &plan)
 	}
 	p := withRates(t, Demand{Partitions: 2, Consumers: 5}, 90, 10)
@@ -26,7 +29,7 @@ func TestRisksOfAPlan(t *testing.T) {
 	assert.DeepEqual(t, risks(p, keyHash(2), Proposal{Costs: Costs{Excess: 0.5}}),
 		[]finding.Finding{{Code: finding.AboveLimit, Value: 0.9, Limit: 0.8}}, rounding)
 	moved := setup(2, 2, 1, route{0, []int{1}})
-	assert.DeepEqual(t, risks(p, moved, Proposal{}), []finding.Finding{{Code: finding.PlanMovesKeys, Value: 0.5}}, rounding)
+	assert.DeepEqual(t, risks(p, moved, Proposal{}), []finding.Finding{{Code: finding.PlanMovesKeys, Value: 0.9}}, rounding)
 	assert.Check(t, risks(p, withoutKeys(2), Proposal{}) == nil)
 	assert.Check(t, finding.Has(risks(withRates(t, Demand{Partitions: 1}, 90), keyHash(4), Proposal{}), finding.AddsPartitions))
 	assert.Check(t, risks(withRates(t, Demand{Partitions: 2, Unordered: true, RecordBytes: 1}, 90), moved, Proposal{HottestRate: 1e5}) == nil)

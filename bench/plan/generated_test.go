@@ -29,6 +29,7 @@ func TestKeyMargin(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			const keys = 10_000
+			d.MaxNamings = allNamings
 			a, err := adviseBriefly(t.Context(), described(t, "keys=10k,top-key=0.3%"), java(t), d)
 			assert.NilError(t, err)
 			m := a.KeyMargin

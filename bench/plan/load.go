@@ -51,11 +51,11 @@ func (r ranker) utilisationOneDown(a allocation) *float64 {
 	if a.members() == 1 {
 		return nil
 	}
-	if _, pins := r.withoutPins(a); pins { // The pins are for this placement.
+	if r.hasPins(a) { // The pins are for the whole group, and stay as they are.
 		return new(r.utilisation(a.oneDown()))
 	}
 	utilisation := r.utilisation(r.typical(a.oneDown()))
-	if r.dependsOnLuck(a) { // A smaller group has no lower median, but its placement can come out a key lower.
+	if r.dependsOnLuck(a) { // A smaller group has no lower median, but that of the namings can come out a little lower.
 		utilisation = max(utilisation, r.utilisation(a))
 	}
 	return &utilisation

@@ -6,6 +6,7 @@ import (
 
 	"gonum.org/v1/gonum/floats"
 
+	"github.com/keyspread/keyspread/bench/internal/naming"
 	"github.com/keyspread/keyspread/bench/traffic"
 )
 
@@ -78,15 +79,17 @@ func (p *planner) growingKeys(a allocation) (assumed float64, withLargest func(s
 	}
 
 	// As a key grows, its place matters more. So the utilisations are again medians over the places of invented keys.
-	placements := 1
-	if p.dependsOnLuck(a) {
-		placements = weights.medianTrials
-	}
-	lists := p.lists(a)
-	fixed := make([][]int, len(keys)) // the partitions by rank; nil for a key that moves
+	placements := [][][]int{make([][]int, len(keys))} // by naming and rank
 	for rank, key := range keys {
-		if !p.dependsOnLuck(a) || !p.isInvented(key) || lists(key) {
-			fixed[rank] = partitionsOf(key)
+		placements[0][rank] = partitionsOf(key)
+	}
+	if a.named != nil && !p.hasPins(a) { // Pins are for one size of the keys, and for their one naming.
+		placements = make([][][]int, naming.Most)
+		for name := range placements {
+			b := p.under(a, p.owners(a), name)
+			for _, key := range keys {
+				placements[name] = append(placements[name], b.home(p.digests, key))
+			}
 		}
 	}
 
@@ -111,12 +114,9 @@ func (p *planner) growingKeys(a allocation) (assumed float64, withLargest func(s
 		var byConsumer, byPartition []float64
 		loads, sums, others := make([]float64, a.partitions), make([]float64, a.consumers), ratesOf(rest)
 		consumers := p.owners(a)
-		for _, hashes := range p.trials().hashes[:placements] {
+		for _, placement := range placements {
 			floats.ScaleTo(loads, left/max(restRate, roundingSlack), others)
-			for rank, partitions := range fixed {
-				if partitions == nil {
-					loads[pick(a.hashed, hashes[rank])] += rates[rank]
-				}
+			for rank, partitions := range placement {
 				for _, at := range partitions {
 					loads[at] += rates[rank] / float64(len(partitions))
 				}
@@ -124,6 +124,7 @@ func (p *planner) growingKeys(a allocation) (assumed float64, withLargest func(s
 			byConsumer = append(byConsumer, floats.Max(consumers.sumRates(sums, loads)))
 			byPartition = append(byPartition, floats.Max(loads))
 		}
-		return p.utilisationOf(a, median(byConsumer), largestPart), median(byPartition) / p.demand.writeRate()
+		busiest, hottest := naming.RangeOf(byConsumer).Median, naming.RangeOf(byPartition).Median
+		return p.utilisationOf(a, busiest, largestPart), hottest / p.demand.writeRate()
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/keyspread/keyspread/bench/internal/sizing"
+	"github.com/keyspread/keyspread/bench/metrics"
 	"github.com/keyspread/keyspread/bench/strategy"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
@@ -20,7 +21,8 @@ import (
 type Ordering struct {
 	Partitions, Consumers, Threads int // the setup that all routings share; the threads are per consumer
 
-	Hashing Trade // unchanged producers, with which the others are compared
+	Bound   metrics.Bound // what no routing can beat on that setup
+	Hashing Trade         // unchanged producers, with which the others are compared
 	// Salting has the salted strategies of [strategy.ForHotKeys]: first fixed suffixes, if the keys can take them, and
 	// then chosen salts. All treat the same SaltedKeys keys. It is nil if no key is hot.
 	Salting    []Trade
@@ -38,9 +40,9 @@ type Trade struct {
 	Chosen bool   // those salts are chosen, and not #0, #1 and so on
 	Pins   bool   // the routing pins some keys, also if its choice is to salt others
 
-	Utilisation, WriteUtilisation, ReorderedShare float64 // 1 is 100%; WriteUtilisation is 0 without a write limit
+	Utilisation, WriteUtilisation, SplitShare float64 // 1 is 100%; WriteUtilisation is 0 without a write limit
 
-	pending *simulation // will give ReorderedShare; see Ordering.wait
+	pending *simulation // will give SplitShare; see Ordering.wait
 }
 
 // proposed returns the best remedy or, if that is infeasible, the cheapest that only the order of hot keys rules out.
@@ -85,12 +87,11 @@ func (p *planner) orderingSetup(proposal *remedy) allocation {
 }
 
 // startOrdering begins to compare the routings. The proposal may be nil.
-func (p *planner) startOrdering(ctx context.Context, proposal *remedy, remedies []*remedy) (_ *Ordering, err error) {
+func (p *planner) startOrdering(ctx context.Context, proposal *remedy, remedies []*remedy) (*Ordering, error) {
 	setup := p.orderingSetup(proposal)
 	o := &Ordering{Partitions: setup.partitions, Consumers: setup.consumers, Threads: setup.threads}
-	if o.Hashing, err = p.trade(ctx, Partitions, setup); err != nil {
-		return nil, err
-	}
+	o.Hashing = p.trade(ctx, Partitions, setup)
+	o.Bound = p.keyLoad().Bound(p.group(setup), p.demand.consumerLimit()/p.demand.ConsumerRate)
 
 	// Null keys are the far end of the trade: even load, and no order at all.
 	keyless := setup
@@ -113,11 +114,7 @@ func (p *planner) startOrdering(ctx context.Context, proposal *remedy, remedies 
 	for _, c := range Choices() {
 		a, possible := routings[c]
 		if possible && (c == Isolated || c == Overflow || c == NoKey || proposal != nil && c == proposal.choice) {
-			trade, err := p.trade(ctx, c, a)
-			if err != nil {
-				return nil, err
-			}
-			o.Others = append(o.Others, trade)
+			o.Others = append(o.Others, p.trade(ctx, c, a))
 		}
 	}
 	if !treatable {
@@ -129,13 +126,7 @@ func (p *planner) startOrdering(ctx context.Context, proposal *remedy, remedies 
 
 // wait completes the trades, once their simulations have ended.
 func (o *Ordering) wait() error {
-	trades := []*Trade{&o.Hashing}
-	for _, list := range [][]Trade{o.Salting, o.Others} {
-		for i := range list {
-			trades = append(trades, &list[i])
-		}
-	}
-	for _, t := range trades {
+	for i, t := range o.Others {
 		if t.pending == nil {
 			continue
 		}
@@ -143,8 +134,8 @@ func (o *Ordering) wait() error {
 		if err != nil {
 			return err
 		}
-		t.ReorderedShare = r.ReorderedShare
-		t.pending = nil
+		o.Others[i].SplitShare = r.SplitShare
+		o.Others[i].pending = nil
 	}
 	return nil
 }
@@ -166,10 +157,7 @@ func (p *planner) addSalting(ctx context.Context, o *Ordering, setup allocation)
 		}
 		a.table = a.table[:o.SaltedKeys] // The other keys stay at home.
 		a.suffixes = salted.Salts
-		trade, err := p.trade(ctx, Salted, a)
-		if err != nil {
-			return err
-		}
+		trade := p.trade(ctx, Salted, a)
 		trade.Salts = len(a.table[0].partitions)
 		trade.Chosen = salted.Chosen
 		o.Salting = append(o.Salting, trade)
@@ -177,77 +165,14 @@ func (p *planner) addSalting(ctx context.Context, o *Ordering, setup allocation)
 	return nil
 }
 
-// trade returns the figures of one routing. Only the reordering takes a simulation, so a routing that keeps order needs
-// none.
-func (p *planner) trade(ctx context.Context, c Choice, a allocation) (Trade, error) {
+// trade returns the figures of one routing. Only the overflow router takes a simulation.
+func (p *planner) trade(ctx context.Context, c Choice, a allocation) Trade {
 	a = p.typical(a)
 	trade := Trade{Choice: c, Pins: a.pins(), Utilisation: p.utilisation(a), WriteUtilisation: p.writeUtilisation(a)}
-	if p.keepsOrder(c) {
-		return trade, nil
+	if a.overflow != nil {
+		trade.pending = p.simulate(ctx, a, p.demand.Seed)
+	} else {
+		trade.SplitShare = p.splitShare(a)
 	}
-	var err error
-	trade.pending, err = p.simulateHotKeys(ctx, c, a)
-	return trade, err
-}
-
-// simulateHotKeys is like simulate, but quicker for a large table of which only the hot keys can lose their order.
-func (p *planner) simulateHotKeys(ctx context.Context, c Choice, a allocation) (*simulation, error) {
-	onlyHotKeys := c == Salted || c == Overflow
-	// Merged keys would count false reordering if every key can lose its order. A replay refers to the original keys.
-	// And a result that the table already shows must be reused, so that the two agree.
-	if !onlyHotKeys || p.keys < manyKeys || p.replays() || p.simulated[a.id(p.demand.Seed)] != nil {
-		return p.simulate(ctx, a, p.demand.Seed), nil
-	}
-	e, err := p.experimentFor(a, p.demand.Seed)
-	if err != nil {
-		return nil, err
-	}
-	if e.Traffic.Keys, err = p.foldSmallKeys(e.Traffic.Keys, a); err != nil {
-		return nil, err
-	}
-	return p.background.start(ctx, Runner(), e), nil
-}
-
-// foldedKeys is about the size of a folded table. A merged key then has 0.002% of the traffic, which is 2% of the mean
-// load among 1,000 partitions. With fewer keys, the overflow router would sooner take a merged key for a hot one. With
-// more, the simulation would take longer to set up.
-const foldedKeys = 50_000
-
-// foldSmallKeys merges small keys that are hashed to the same partition. Every partition keeps its load.
-func (t *estimate) foldSmallKeys(keys *partition.KeyTable, a allocation) (*partition.KeyTable, error) {
-	type group struct {
-		key            int // gives the group its name, and so its partition
-		records, bytes int64
-	}
-	total, _ := keys.Total()
-	listed := make([]bool, keys.Len())
-	for _, k := range t.top {
-		listed[k.key] = true
-	}
-	for key := range a.renamed {
-		listed[key] = true
-	}
-	var groups []group
-	// Each partition has one open group, which collects small keys until it is full. The group takes the name of one of
-	// them, so it is hashed to the same partition.
-	open := make([]group, a.partitions)
-	for key, placement := range t.place(a.partitions) {
-		p, hashed := placement.Partition()
-		if !hashed || listed[key] {
-			groups = append(groups, group{key, keys.Records(key), keys.Bytes(key)})
-			continue
-		}
-		open[p] = group{key, open[p].records + keys.Records(key), open[p].bytes + keys.Bytes(key)}
-		if open[p].records > total/foldedKeys {
-			groups = append(groups, open[p])
-			open[p] = group{}
-		}
-	}
-	folded := new(partition.KeyTable)
-	for _, g := range append(groups, slices.DeleteFunc(open, func(g group) bool { return g.records == 0 })...) {
-		if _, err := folded.Add(keys.Key(g.key), g.records, g.bytes, 0); err != nil {
-			return nil, err
-		}
-	}
-	return folded, nil
+	return trade
 }

@@ -17,11 +17,12 @@
 //  3. It removes the candidates that break a constraint, and finds the cheapest of the others (rank.go). The cost adds
 //     up what a candidate takes to run, the effort to get there, and what may go wrong (cost.go). Its risk comes from
 //     trials, in which the hot keys have other names (trials.go). A new topic gets its count first, and the cost selects
-//     only its group (count.go). Invented keys are placed as in the median trial (typical.go), unless a caller's
-//     partitioner is not uniform (uniform.go). A throughput that was only measured limits the count (measured.go).
+//     only its group (count.go). Invented keys get the names that have the median load (names.go), also under a
+//     partitioner that is not uniform (uniform.go). A throughput that was only measured limits the count (measured.go).
 //  4. It simulates the cheapest candidate of each choice with the Kafka model of package bench (simulate.go, poll.go),
 //     and recommends the cheapest feasible plan (remedy.go).
-//  5. It describes the result (proposal.go, findings.go, whatif.go, margin.go, rollout.go), and tests on the second
+//  5. It describes the result (proposal.go, findings.go, whatif.go, margin.go, switch.go, rollout.go), and
+//     tests on the second
 //     half of a trace what the first half would have given (backtest.go). None of this changes the ranking.
 //
 // The other files ask further questions of the same estimate: what a review shows (evidence.go, ordering.go,
@@ -42,6 +43,7 @@ import (
 	"time"
 
 	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/bench/internal/keyload"
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/bench/units"
@@ -124,8 +126,7 @@ func needsRate(problem string, args ...any) error {
 // result is the default rate in records. Invalid parameters yield a [*finding.FieldError].
 //
 // The client can come from [partition.FromFunc], and its failure on any count that the planner tries is a
-// [*partition.Fault]. If the function cannot be told from a uniform hash, synthetic keys load the partitions as in the
-// median of many sets of names, as with a preset. Otherwise they count where the function puts them.
+// [*partition.Fault]. Synthetic keys load the partitions as in the median of many sets of names, as in [bench.Run].
 func Advise(ctx context.Context, t *traffic.Traffic, topic partition.Topic, d Demand) (*Advice, error) {
 	return advise(ctx, t, topic, d, false)
 }
@@ -222,10 +223,13 @@ type planner struct {
 	source        source
 	before, after *planner // for the halves of a trace; nil without usable times
 
-	background *background
-	simulated  map[string]*simulation       // by allocation and seed
-	constant   map[*window]*traffic.Traffic // the key shares and the rate of each window that was simulated
-	idleP99    float64                      // see Need.IdleP99Seconds
+	background    *background
+	simulated     map[string]*simulation       // by allocation and seed
+	constant      map[*window]*traffic.Traffic // the key shares and the rate of each window that was simulated
+	now           *ranker                      // caches beforeGrowth
+	waiting       keyload.Waiting              // at the worst moment of a replay today; nil until it is needed
+	unchangedCost *keyload.Cost                // of a switch from today to today
+	idleP99       float64                      // see Need.IdleP99Seconds
 }
 
 // newPlanner returns a planner for traffic that is not nil. It takes the rate and the record size from the traffic where

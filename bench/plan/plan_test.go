@@ -81,11 +81,13 @@ func keyOn(t testing.TB, prefix string, p, n int) string {
 
 func adviseBriefly(ctx context.Context, t *traffic.Traffic, topic partition.Topic, d plan.Demand) (*plan.Advice, error) {
 	d.MaxSimulatedRecords = cmp.Or(d.MaxSimulatedRecords, plan.BriefRun)
+	d.MaxNamings = cmp.Or(d.MaxNamings, briefNamings)
 	return plan.Advise(ctx, t, topic, d)
 }
 
 func reviewBriefly(ctx context.Context, t *traffic.Traffic, topic partition.Topic, d plan.Demand) (*plan.Advice, error) {
 	d.MaxSimulatedRecords = cmp.Or(d.MaxSimulatedRecords, plan.BriefRun)
+	d.MaxNamings = cmp.Or(d.MaxNamings, briefNamings)
 	return plan.Review(ctx, t, topic, d)
 }
 
@@ -188,12 +190,6 @@ func TestTopicNeverShrinks(t *testing.T) {
 			continue
 		}
 		if p.Choice == plan.NoKey {
-			continue
-		}
-		if p.Choice == plan.Overflow && p.Simulation == nil { // Only a run shows which keys the router diverts.
-			if p.Partitions < 12 || p.KeysMovedShare != nil {
-				t.Errorf("overflow without a simulation: %+v, want 12 partitions or more, and no moved key share", p)
-			}
 			continue
 		}
 		hashed := p.Partitions
@@ -436,3 +432,6 @@ func TestAnotherClientThanTheObservedOneBlocksThePlan(t *testing.T) {
 		assert.Equal(t, a.Plans[0].Feasible, !blocked)
 	}
 }
+
+// briefNamings give a median over key names to within about 3 points. A test of the median itself takes allNamings.
+const briefNamings, allNamings = 101, 1001

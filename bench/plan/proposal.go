@@ -120,6 +120,11 @@ func (p *planner) proposal(r *remedy) *Proposal {
 		out.ReorderedShare = &r.simulated.ReorderedShare
 		out.DivertedShare = r.simulated.DivertedShare
 	}
+	if out.SplitsAnyKey = a.overflow != nil; !out.SplitsAnyKey {
+		out.SplitShare = new(p.splitShare(a))
+	} else if r.simulated != nil {
+		out.SplitShare = &r.simulated.SplitShare
+	}
 	out.Headroom = p.headroom(r.candidate)
 	out.Risk = r.risk
 	out.Costs = p.costs(r.candidate)
@@ -143,19 +148,12 @@ func (p *planner) proposal(r *remedy) *Proposal {
 	out.Utilisation = out.Loads[0].Utilisation
 	out.UtilisationOneDown = p.utilisationOneDown(a)
 	// The limit is rounded up, so that a plan above Demand.Utilisation passes a check on its own traffic.
-	const shown = 1000 // Utilisations are shown to 0.1%, so a finer limit could not be told from the plan's own figure.
+	const shown = 1000 // Near a limit, utilisations are shown to 0.1%, so a finer limit could not be told from the plan's own figure.
 	out.UtilisationLimit = max(d.Utilisation, float64(ceil(shown*max(out.Utilisation, r.written)))/shown)
-	out.HottestRate = p.highestRate(a, a.eachPartition())
+	out.HottestRate = p.highestRate(a.forPartitions(), a.eachPartition())
 	out.Imbalance = p.imbalance(a, out.HottestRate)
 	if d.Partitions > 0 {
-		out.KeysMovedShare, out.RecordsMovedShare = p.churn(a)
-		// Only a run shows which keys the router diverts.
-		if s := r.simulated; r.choice == Overflow && s == nil {
-			out.KeysMovedShare, out.RecordsMovedShare = nil, nil
-		} else if r.choice == Overflow && s.KeysMovedShare != nil {
-			*out.KeysMovedShare = max(*out.KeysMovedShare, *s.KeysMovedShare)
-			*out.RecordsMovedShare = max(*out.RecordsMovedShare, *s.DivertedShare)
-		}
+		p.addSwitch(out, a)
 	}
 	for i, route := range a.table {
 		out.HotKeys = append(out.HotKeys, p.hotKey(route.key, p.top[i].peak, route.partitions))
@@ -298,45 +296,6 @@ func (p *planner) oversized() *Oversized {
 func (p *planner) hotKey(key int, peak float64, partitions []int) HotKey {
 	name := p.source.Keys.Name(key, p.source.Encoding)
 	return HotKey{Key: name, Rate: peak, Share: peak / p.peakRate(), Partitions: partitions, Invented: p.isInvented(key)}
-}
-
-// churn returns the shares of the hashed keys, and of their records, that an allocation moves from today's partitions.
-func (p *planner) churn(to allocation) (ofKeys, ofRecords *float64) {
-	var keys, records, keysMoved, recordsMoved float64
-	from := p.layoutToday
-	to.renamed = nil // A key must have the same name before and after.
-	// Without keys today, no key has a partition to leave. A deployed routing that stays moves nothing either.
-	if from.keyless || to.deployed != nil {
-		return new(0.0), new(0.0)
-	}
-	if to.keyless {
-		return new(1.0), new(1.0)
-	}
-	// Hashing all keys at once is much quicker than routing each, and only tenants and listed keys need the latter.
-	before := slices.Clone(p.place(from.partitions))
-	after := p.place(to.partitions)
-	routed := slices.Repeat([]bool{to.tenants != nil || from.fixed != nil}, p.keys)
-	for _, r := range to.table {
-		routed[r.key] = true
-	}
-	partitionsOf := to.router(p.digests)
-	for key, placement := range before {
-		if !placement.Decided() {
-			continue
-		}
-		n := float64(p.source.Keys.Records(key))
-		keys++
-		records += n
-		moved := to.isolation.avoid(key, int(after[key])) != int(placement)
-		if routed[key] {
-			moved = !slices.Equal(partitionsOf(key), from.home(p.digests, key))
-		}
-		if moved {
-			keysMoved++
-			recordsMoved += n
-		}
-	}
-	return new(keysMoved / max(1, keys)), new(recordsMoved / max(1, records))
 }
 
 // deployable returns the configuration for producers.

@@ -27,12 +27,12 @@ func TestFiguresOfAProposal(t *testing.T) {
 	assert.Check(t, !got.ListsInventedKeys())
 
 	r := remedyWith(p, Overflow, p.withOverflow(keyHash(4)))
-	r.simulated.KeysMovedShare, r.simulated.DivertedShare = new(0.6), new(0.3)
+	r.simulated.KeysMovedShare, r.simulated.SplitShare = new(0.6), 0.3
 	got = p.proposal(r)
 	assert.DeepEqual(t, []float64{*got.KeysMovedShare, *got.RecordsMovedShare}, []float64{0.6, 0.3}, rounding)
 	r.simulated = nil
 	got = p.proposal(r)
-	assert.Check(t, got.KeysMovedShare == nil)
+	assert.Check(t, got.SplitShare == nil && got.SplitsAnyKey && *got.KeysMovedShare == 0.5)
 }
 
 func TestDecidingLimit(t *testing.T) {
@@ -82,20 +82,18 @@ func TestWaitBehindAnOversizedKey(t *testing.T) {
 
 func TestChurnFromTodaysRouting(t *testing.T) {
 	churn := func(p *planner, a allocation) []float64 {
-		keys, records := p.churn(a)
-		return []float64{*keys, *records}
+		cost := p.switchCost(a, nil)
+		return []float64{cost.KeysMoved, cost.RecordsMoved}
 	}
 	p := withRates(t, Demand{Partitions: 2}, 50, 30, 15, 5)
 	assert.DeepEqual(t, churn(p, keyHash(4)), []float64{0.5, 0.2}, rounding)
 	assert.DeepEqual(t, churn(p, p.isolate(keyHash(2), 1)), []float64{0.25, 0.15}, rounding)
 	assert.DeepEqual(t, churn(p, withoutKeys(2)), []float64{1, 1}, rounding)
 	p = withRates(t, Demand{Partitions: 2, Base: deployedTable(Pinned, 2, 1)}, 50, 30, 15, 5)
-	renamed := keyHash(2)
-	renamed.renamed = map[int]int{1: 0} // Another name is no move.
-	assert.DeepEqual(t, churn(p, renamed), []float64{0.25, 0.5}, rounding)
+	assert.DeepEqual(t, churn(p, keyHash(2)), []float64{0.25, 0.5}, rounding)
 	assert.DeepEqual(t, churn(p, p.today()), []float64{0, 0}, rounding)
 	assert.DeepEqual(t, churn(oneKey(t, Demand{Rate: 100, Partitions: 2}, 10), setup(2, 2, 1, route{0, []int{1}})),
-		[]float64{1, 1}, rounding)
+		[]float64{1, 0.1}, rounding)
 }
 
 func TestBrokersCarryThePeakAndStoreTheMean(t *testing.T) {

@@ -270,7 +270,7 @@ func (r ranker) figures(choice Choice, a allocation) *figures {
 	// A trial ends early above some capacity. That must be the highest one that risk will be asked about.
 	_, mostThreads := r.threadRange(choice, a)
 	mostThreads = max(mostThreads, a.threads)
-	if a.fixed != nil { // Pins that are fitted to one placement can do better than any trial, which is then no bound.
+	if a.fixed != nil { // Pins that are fitted to one placement can do better than any other, which is then no bound.
 		a = r.typical(a)
 	}
 	placed := sync.OnceValue(func() allocation { return r.typical(a) })
@@ -316,7 +316,8 @@ func (r ranker) capacity(threads int) float64 {
 
 // complete sets all figures of a candidate to their true values.
 func (f *figures) complete(c *candidate) {
-	c.renamed = f.placed().renamed
+	placed := f.placed()
+	c.named, c.table, c.isolation, c.hashed = placed.named, placed.table, placed.isolation, placed.hashed
 	key := f.largestKey
 	// A key that the router leaves on a partition still has only one thread there, however many the consumer has.
 	if c.overflow != nil && c.hasThreads() {

@@ -30,9 +30,12 @@ func (p *planner) beforeGrowth() ranker {
 	if p.demand.growth() == 1 {
 		return p.ranker
 	}
-	d := *p.demand
-	d.GrowthPerYear = 0
-	return plannerFor(p.source, p.sample, p.digests, d).ranker
+	if p.now == nil {
+		d := *p.demand
+		d.GrowthPerYear = 0
+		p.now = &plannerFor(p.source, p.sample, p.digests, d).ranker
+	}
+	return *p.now
 }
 
 // addRollout sets the group to start with, and the time to drain today's topic.
@@ -45,6 +48,9 @@ func (p *planner) addRollout(ctx context.Context, a *Advice, best *remedy) {
 			a.Plans[0].Headroom.TodayRate = now.limitRate(first)
 			a.Plans[0].Headroom.TodayUtilisation = first.utilisation
 			a.Plans[0].Headroom.TodayUtilisationOneDown = now.utilisationOneDown(first.allocation)
+			if p.demand.Partitions > 0 {
+				p.addSwitch(a.Plans[0], first.allocation)
+			}
 		}
 		if !first.shared { // A larger group can start before the pause, and then shortens it.
 			draining.consumers = min(first.consumers, draining.partitions)
@@ -52,7 +58,7 @@ func (p *planner) addRollout(ctx context.Context, a *Advice, best *remedy) {
 		}
 	}
 	if p.demand.Partitions > 0 {
-		a.Drain = now.drain(p.today(), draining)
+		a.Drain = p.drain(draining)
 	}
 }
 
@@ -98,23 +104,22 @@ func (p *planner) startingGroup(ctx context.Context, now ranker, plan *remedy) *
 // startingSizes limits the groups that startingGroup tries. Two neighbours then differ by at most 1% of the plan's group.
 const startingSizes = 100
 
-// drain estimates how long today's topic takes to empty. The group today has built the backlog. The group draining
+// drain estimates how long today's topic takes to empty. Today's group has built the backlog. The group of the allocation
 // clears it, and may already be the plan's larger one.
-func (r ranker) drain(today, draining allocation) *Drain {
+func (p *planner) drain(draining allocation) *Drain {
+	r := p.beforeGrowth()
 	// The formula below grows without limit towards 100%, which a real queue would take very long to follow. So a
 	// fuller queue is counted as at 95%, or 20 times the processing time, and as a backlog only above 100%. That can
 	// understate the wait after a long time just below 100%.
 	const busiestQueue = 0.95
-	u := r.utilisation(draining)
+	u := r.utilisation(r.typical(draining))
 	// In an M/M/1 queue, the time until a record is done is exponential too, and 1/(1-u) times the processing time.
 	// Constant times give a shorter queue, so the estimate is safe for them too.
 	queue := engine.ServiceP99(sim.Service{Rate: r.demand.serviceRate()}) / 1e9 / (1 - min(u, busiestQueue))
 	commit := max(usualCommitInterval, r.demand.Consumer().CommitInterval)
 	d := &Drain{Seconds: commit.Seconds() + queue}
 	if u > 1 { // Otherwise the backlog is gone before the pause.
-		// Today's busiest consumer leaves this share of its records, and the draining one gets u hours of them per hour.
-		left := 1 - 1/r.utilisation(today)
-		d.SecondsPerHour = max(0, left) * u * time.Hour.Seconds()
+		d.SecondsPerHour = p.switchCost(draining, nil).PerHour.AtRisk
 	}
 	return d
 }

@@ -8,11 +8,11 @@ import (
 )
 
 func TestTimeToDrain(t *testing.T) {
-	p := evenLoad(t, Demand{Rate: 300, Partitions: 6})
+	p := evenLoad(t, Demand{Rate: 300, Partitions: 6, Consumers: 1})
 	p99 := math.Log(100) / 100
-	assert.DeepEqual(t, p.drain(withGroup(6, 1), keyHash(6)), &Drain{Seconds: 5 + p99/0.5}, rounding)
+	assert.DeepEqual(t, p.drain(keyHash(6)), &Drain{Seconds: 5 + p99/0.5}, rounding)
 	// One consumer leaves 200/s, which two clear in the same time.
-	assert.DeepEqual(t, p.drain(withGroup(6, 1), withGroup(6, 2)), &Drain{Seconds: 5 + 20*p99, SecondsPerHour: 3600}, rounding)
+	assert.DeepEqual(t, p.drain(withGroup(6, 2)), &Drain{Seconds: 5 + 20*p99, SecondsPerHour: 3600}, rounding)
 }
 
 func TestGroupToStartWith(t *testing.T) {

@@ -22,14 +22,17 @@ import (
 
 // A sample is recorded traffic in time order. Input without timestamps has one row per key, all at time 0.
 type sample struct {
-	rows    traffic.Trace
-	table   *partition.KeyTable
-	origin  *traffic.Origin  // nil for recorded traffic
-	keys    int              // upper bound of the key indexes
-	null    int              // index of the null key, or -1
-	by      placement.Weight // the unit of the amounts; records if the input has no sizes
-	width   int64            // length of a window, in ns
-	widened bool             // the requested window had too few records
+	rows       traffic.Trace
+	table      *partition.KeyTable
+	origin     *traffic.Origin       // nil for recorded traffic
+	encoding   partition.KeyEncoding // of the table
+	recordSize float64               // the work of an average record in the unit of the demand: 1, or its bytes
+	maxNamings int                   // see Demand.MaxNamings
+	keys       int                   // upper bound of the key indexes
+	null       int                   // index of the null key, or -1
+	by         placement.Weight      // the unit of the amounts; records if the input has no sizes
+	width      int64                 // length of a window, in ns
+	widened    bool                  // the requested window had too few records
 	// measured is true if the rows are all of the topic's records. Otherwise they are scaled to a stated rate.
 	measured bool
 	sampled  *partition.Sampling // set if each row is a key of a sampled table
@@ -47,7 +50,10 @@ const otherKeys = -1
 func newSample(source source, d *Demand) sample {
 	s := sample{
 		rows: source.Trace, table: source.Keys, origin: source.Origin, keys: source.Keys.Len(), null: source.Keys.NullIndex(),
-		by: d.By, measured: d.Rate == 0,
+		by: d.By, measured: d.Rate == 0, encoding: source.Encoding, recordSize: 1, maxNamings: max(0, d.MaxNamings),
+	}
+	if d.By == placement.Bytes {
+		s.recordSize = d.recordBytes()
 	}
 	if _, size := source.Keys.Total(); size == 0 {
 		s.by = placement.Records // Assume equal record sizes.

@@ -111,13 +111,13 @@ func (p *planner) contradicts(r *bench.Result, c *candidate) bool {
 func p99(r *bench.Result) float64 { return *cmp.Or(r.LatencyP99Seconds, new(0.0)) }
 
 // speed returns the factor by which a replay must be faster than the trace.
-func (p *planner) speed() float64 { return p.scale * float64(p.width) / 1e9 / p.unit() }
+func (r ranker) speed() float64 { return r.scale * float64(r.width) / 1e9 / r.unit() }
 
 // unit converts the amounts of the sample to the unit of the demand. The units differ if the demand is in bytes, but
 // the input has no sizes, so that its records were counted instead.
-func (p *planner) unit() float64 {
-	if p.by != p.demand.By {
-		return p.demand.recordBytes()
+func (r ranker) unit() float64 {
+	if r.by != r.demand.By {
+		return r.demand.recordBytes()
 	}
 	return 1
 }
@@ -145,8 +145,9 @@ func (a allocation) id(seed uint64) string {
 	for _, pool := range cmp.Or(a.tenants, new(poolSet)).pools {
 		pools = append(pools, fmt.Sprintf("%q %d", pool.tenant, len(pool.partitions)))
 	}
+	name := cmp.Or(a.named, &named{index: -1}).index
 	return fmt.Sprint(a.partitions, a.consumers, a.threads, a.shared, a.keyless, a.isolates(), a.table, a.overflow,
-		a.suffixes, a.deployed != nil, pools, a.renamed, seed)
+		a.suffixes, a.deployed != nil, pools, name, seed)
 }
 
 // A background runs simulations while the planner goes on. They share only the traffic, which none of them changes, so
@@ -218,7 +219,7 @@ func (p *planner) experimentFor(a allocation, seed uint64) (*bench.Experiment, e
 	// The router must settle within half of a run, which may be twice as long for that.
 	records = max(records, 2*min(a.settling().Seconds()*t.Rate, maxSimulatedRecords))
 	t.Duration = time.Duration(math.Ceil(min(p.demand.shortened(records)/t.Rate*1e9, float64(longestRun))))
-	e := p.experiment(a, t, seed)
+	e := p.experiment(p.forSimulation(a), t, seed)
 	e.Warmup = min(max(t.Duration/warmupOneIn, a.settling()), t.Duration/2) // At least half of the run counts.
 	return e, nil
 }
@@ -363,7 +364,7 @@ func (p *planner) experiment(a allocation, t *traffic.Traffic, seed uint64) *ben
 func Runner() bench.Runner { return bench.Runner{SkipBaselines: true, MaxTimings: 1} }
 
 // manyKeys is the size from which setting up the keys of a simulation takes more time and memory than its records. It
-// is rough. From this size, the planner collects garbage between runs, and a review merges small keys.
+// is rough. From this size, the planner collects garbage between runs.
 const manyKeys = 100_000
 
 // setStrategy gives an experiment the built-in strategy that routes as an allocation does. A scenario can name such a
@@ -378,9 +379,6 @@ func (p *planner) setStrategy(e *bench.Experiment, a allocation) {
 		s = &strategy.NoKey{}
 	case a.keyless: // The row shows what another client would gain.
 		s = &strategy.RoundRobin{}
-	case a.suffixes > 0:
-		s = &strategy.Salted{Salts: a.suffixes}
-		e.SizedFor = p.largest
 	case o != nil:
 		decay := o.Decay
 		if !e.Traffic.Replays() { // A run of heavy traffic is too short to settle in. The steady state is the same.

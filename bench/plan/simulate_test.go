@@ -133,18 +133,15 @@ func TestStrategyOfAnAllocation(t *testing.T) {
 	p := withRates(t, Demand{}, 60, 30)
 	of := func(a allocation) strategy.Strategy { return experimentOf(t, p, a).Strategies[0] }
 	table := func(partitions ...int) salting.Table { return deployedTable("", 4, partitions...).Routing.Table }
-	suffixed := keyHash(4)
-	suffixed.suffixes = 1
 	got := []strategy.Strategy{
-		of(keyHash(4)), of(shareGroup(4, 2)), of(withoutKeys(4)), of(suffixed), of(p.isolate(keyHash(4), 1)),
+		of(keyHash(4)), of(shareGroup(4, 2)), of(withoutKeys(4)), of(p.isolate(keyHash(4), 1)),
 		of(setup(4, 4, 1, route{0, []int{3}})), of(setup(4, 4, 1, route{0, []int{2, 3}})),
 	}
 	want := []strategy.Strategy{
-		&strategy.KeyHash{}, &strategy.ShareGroup{Consumers: 8}, &strategy.NoKey{}, &strategy.Salted{Salts: 1},
+		&strategy.KeyHash{}, &strategy.ShareGroup{Consumers: 8}, &strategy.NoKey{},
 		&strategy.Isolated{Table: table(0)}, &strategy.Pinned{Table: table(3)}, &strategy.Salted{Chosen: true, Table: table(2, 3)},
 	}
 	assert.DeepEqual(t, got, want, rounding)
-	assert.Check(t, experimentOf(t, p, suffixed).SizedFor == p.largest)
 	p = plannerOn(t, topicWith(t, "librdkafka-murmur2"), Demand{Rate: 1}, keysWith(t, 1))
 	assert.Equal(t, strategy.Name(of(withoutKeys(4))), "round-robin")
 

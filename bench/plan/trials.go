@@ -66,16 +66,13 @@ type luck struct {
 }
 
 // One plan has many estimates, which all share the same luck.
-var (
-	luckOfRealKeys     = sync.OnceValue(func() luck { return drawLuck(weights.trials) })
-	luckOfInventedKeys = sync.OnceValue(func() luck { return drawLuck(weights.medianTrials) })
-)
+var sharedLuck = sync.OnceValue(drawLuck)
 
-func drawLuck(trials int) luck {
+func drawLuck() luck {
 	source := rand.NewPCG(searchSeed, 0)
 	random := rand.New(source)
 	l := luck{normal: highestOfNormals(random, 1), lasts: make([][]bool, weights.topKeys+1)}
-	for range trials {
+	for range weights.trials {
 		hashes := make([]uint32, len(l.lasts))
 		for id := range hashes {
 			hashes[id] = random.Uint32()
@@ -90,11 +87,7 @@ func drawLuck(trials int) luck {
 // newTrials fixes everything that is random. If each candidate had its own draws, the cheapest of thousands would be the
 // luckiest. In simulation this is known as common random numbers.
 func (t *estimate) newTrials() *trials {
-	draw := luckOfRealKeys
-	if t.origin.InventsKeys() {
-		draw = luckOfInventedKeys
-	}
-	tr := &trials{estimate: t, luck: draw(), stable: t.stableKeys()}
+	tr := &trials{estimate: t, luck: sharedLuck(), stable: t.stableKeys()}
 	for id, lasts := range tr.lasts {
 		switch {
 		case id >= len(t.top): // The null key has no name to change.
@@ -106,7 +99,7 @@ func (t *estimate) newTrials() *trials {
 		case !tr.stable[id]:
 			lasts = inNoTrial
 		}
-		tr.keepsName = append(tr.keepsName, lasts[:len(tr.hashes)])
+		tr.keepsName = append(tr.keepsName, lasts)
 	}
 
 	// How unevenly hashing spreads small keys follows from the sum of their squared rates; see newPlacement. Records
@@ -143,8 +136,6 @@ func quantile(share float64, values []float64) float64 {
 	slices.Sort(sorted)
 	return stat.Quantile(share, stat.Empirical, sorted, nil)
 }
-
-func median(values []float64) float64 { return quantile(0.5, values) }
 
 // highestOfNormals returns draws of the maximum of n standard normal variables, whose distribution function is Φⁿ.
 func highestOfNormals(random *rand.Rand, n int) []float64 {
@@ -183,8 +174,8 @@ func (t *estimate) newTrialWindow(w *window, steadySquares, steadyCubes float64)
 	// Each window selects its own largest keys, because a key that is large in a burst may be absent from the others.
 	tw.keys = slices.DeleteFunc(tw.keys, func(k trialKey) bool { return k.rate == 0 })
 	slices.SortStableFunc(tw.keys, func(a, b trialKey) int { return cmp.Compare(b.rate, a.rate) })
-	// For invented keys, the trials give the utilisation itself, and must be more exact than for a risk. So if all keys
-	// are at hand, all are placed.
+	// A description can have a few hundred equal keys, whose whole numbers on a partition decide what a count carries. So if
+	// all invented keys are at hand, all are placed.
 	if !t.origin.InventsKeys() || t.keys > weights.topKeys {
 		tw.keys = tw.keys[:min(len(tw.keys), weights.trialKeys)]
 	}
@@ -242,14 +233,13 @@ type renaming int
 const (
 	anyKey       renaming = iota // as [trials] describes; for the risk
 	unlistedKeys                 // the same, but not the keys that a routing lists; for the rate that a count carries
-	onlyInvented                 // the invented keys that no routing lists; for the utilisation
 )
 
 // These say for each trial whether a key keeps its name. They are read-only.
 var (
-	inAllTrials  = slices.Repeat([]bool{true}, weights.medianTrials)
-	inEvenTrials = slices.Repeat([]bool{true, false}, weights.medianTrials/2)
-	inNoTrial    = make([]bool, weights.medianTrials)
+	inAllTrials  = slices.Repeat([]bool{true}, weights.trials)
+	inEvenTrials = slices.Repeat([]bool{true, false}, weights.trials/2)
+	inNoTrial    = make([]bool, weights.trials)
 )
 
 // allPeaks is like peaks, and ends no trial early.
@@ -276,9 +266,6 @@ func (tr *trials) peaks(a allocation, consumers owners, renames renaming, count 
 	byConsumer, staying := make([]float64, slices.Max(consumers)+1), make([]float64, len(shares))
 	biased := tr.bias(a)
 	for i, w := range tr.windows {
-		if renames == onlyInvented { // A utilisation is for this sample, and has no noise of another.
-			w.dispersion = 0
-		}
 		p := tr.newPlacement(a, w, bins, shares, renames)
 		if biased != nil {
 			biased.apply(&p, i)
@@ -347,7 +334,7 @@ func (tr *trials) newPlacement(a allocation, w trialWindow, bins owners, shares 
 		switch listed := lists(k.key); {
 		case tr.isInvented(k.key) && !listed && uniform:
 			placed.keepsName = inNoTrial
-		case renames == onlyInvented, renames == unlistedKeys && listed:
+		case renames == unlistedKeys && listed:
 			placed.keepsName = inAllTrials
 		}
 		if a.overflow != nil && k.key != tr.null && k.rate > a.overflow.KeyRate {

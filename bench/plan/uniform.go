@@ -1,11 +1,11 @@
 package plan
 
 import (
-	"fmt"
 	"math"
 	"slices"
 
 	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/bench/internal/naming"
 	"github.com/keyspread/keyspread/bench/internal/stats"
 	"github.com/keyspread/keyspread/bench/metrics"
 	"github.com/keyspread/keyspread/partition"
@@ -57,35 +57,6 @@ func (t *estimate) weakHash(n int) []finding.Finding {
 	return nil
 }
 
-// isSingledOut reports whether a function knows one of the top keys by its name, as when it sends user-0 to partition 0.
-// The other keys may look uniform, but another name would not stand for this key.
-func (t *estimate) isSingledOut(key int) bool {
-	if !t.digests.Client().IsFunc() {
-		return false
-	}
-	t.findSingledOut.Do(func() {
-		t.singledOut = map[int]bool{}
-		for _, k := range t.top {
-			// No topic need have the probed counts, so a function that fails on them is not at fault.
-			t.singledOut[k.key], _ = t.keepsPartition(k.key)
-		}
-	})
-	return t.singledOut[key]
-}
-
-// keepsPartition reports whether a key has the same partition on three unrelated counts, from the start or from the end.
-// A hash modulo the count does that to one key in 100,000. A consistent hash does that to 3%, which then keep their names.
-func (t *estimate) keepsPartition(key int) (_ bool, err error) {
-	defer partition.Recover(&err)
-	var fromStart, fromEnd []int
-	for _, n := range []int{29, 211, 997} {
-		at := int(t.digests.PlaceKey(key, n))
-		fromStart = append(fromStart, at)
-		fromEnd = append(fromEnd, n-at)
-	}
-	return len(slices.Compact(fromStart)) == 1 || len(slices.Compact(fromEnd)) == 1, nil
-}
-
 // inseparable returns the rate of the keys that a function keeps on one partition however far the topic may grow, or 0
 // for a uniform hash. For example, the last digit keeps a tenth of the keys together. They limit a topic as one key does.
 func (r ranker) inseparable() float64 {
@@ -97,7 +68,7 @@ func (r ranker) inseparable() float64 {
 	return r.highestRate(a, a.eachPartition())
 }
 
-// countRenamed counts by partition the names that withNames would try for a key. They also show the bias of a function
+// countRenamed counts other names for a key by partition. They also show the bias of a function
 // if the traffic has too few keys for that.
 func (t *estimate) countRenamed(key, n int) (counts []int64, err error) {
 	defer partition.Recover(&err)
@@ -105,7 +76,7 @@ func (t *estimate) countRenamed(key, n int) (counts []int64, err error) {
 	counts = make([]int64, n)
 	var name []byte
 	for i := range perPartition * n {
-		name = fmt.Appendf(name[:0], "%s-%d", t.table.Key(key), i)
+		name = naming.Rename(name[:0], t.table.Key(key), 0, i)
 		counts[t.digests.Client().Place(name, n)]++
 	}
 	return counts, nil

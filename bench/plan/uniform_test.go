@@ -2,6 +2,7 @@ package plan_test
 
 import (
 	"fmt"
+	"math/rand/v2"
 	"slices"
 	"strconv"
 	"testing"
@@ -28,14 +29,15 @@ func TestFunctionsThatAreNotUniform(t *testing.T) {
 	for _, c := range []struct {
 		name     string
 		users    int
+		renamed  int // in a description; under a biased function, only the largest keys get other names
 		feasible bool
 		f        func(key []byte, n int) int
 	}{
-		{"zero", 500, false, func([]byte, int) int { return 0 }},
-		{"zero with few keys", 5, false, func([]byte, int) int { return 0 }},
-		{"last byte", 2000, true, func(key []byte, n int) int { return int(key[len(key)-1]) % n }},
-		{"in turn", 60, true, func(key []byte, n int) int { return id(key) % n }},
-		{"hash of the number", 500, true, func(key []byte, n int) int { return int(partition.Draw(1, 1, 1, id(key)) % uint64(n)) }},
+		{"zero", 500, 0, false, func([]byte, int) int { return 0 }},
+		{"zero with few keys", 5, 0, false, func([]byte, int) int { return 0 }},
+		{"last byte", 2000, 128, true, func(key []byte, n int) int { return int(key[len(key)-1]) % n }},
+		{"in turn", 60, 60, true, func(key []byte, n int) int { return id(key) % n }},
+		{"hash of the number", 500, 500, true, func(key []byte, n int) int { return int(partition.Draw(1, 1, 1, id(key)) % uint64(n)) }},
 	} {
 		described := &traffic.Traffic{Users: traffic.Population{Count: c.users}}
 		recorded := &traffic.Traffic{Keys: new(partition.KeyTable)}
@@ -54,13 +56,28 @@ func TestFunctionsThatAreNotUniform(t *testing.T) {
 						if p.Choice != plan.Today && p.Choice != plan.Partitions || p.Consumers == 0 {
 							continue
 						}
-						loads := make([]float64, p.Consumers)
 						owners := a.Demand.Assignor.Owners(p.Partitions, p.Consumers)
-						for key := range c.users {
-							loads[owners[c.f(recorded.Keys.Key(key), p.Partitions)]] += rate / float64(c.users) / consumerRate
+						random := rand.New(rand.NewPCG(1, 2))
+						utilisation := func(renamed int) float64 {
+							loads := make([]float64, p.Consumers)
+							for key := range c.users {
+								name := recorded.Keys.Key(key)
+								if key < renamed {
+									name = fmt.Append(nil, "user-", random.IntN(1e9))
+								}
+								loads[owners[c.f(name, p.Partitions)]] += rate / float64(c.users) / consumerRate
+							}
+							return slices.Max(loads)
 						}
-						want := slices.Max(loads)
-						assert.Check(t, scalar.EqualWithinRel(p.Utilisation, want, 0.002), "%s: got %v, want %v", p.Choice, p.Utilisation, want)
+						want, tolerance := utilisation(0), 0.002
+						if load == described {
+							var namings []float64
+							for range 101 {
+								namings = append(namings, utilisation(c.renamed))
+							}
+							want, tolerance = slices.Sorted(slices.Values(namings))[50], 0.025 // That is about one key.
+						}
+						assert.Check(t, scalar.EqualWithinRel(p.Utilisation, want, tolerance), "%s: got %v, want %v", p.Choice, p.Utilisation, want)
 						if c.name == "hash of the number" && load == recorded {
 							continue // This hash is uniform, so the trials hash the small keys anew, as for a preset.
 						}
@@ -96,23 +113,26 @@ func TestRoutingKeepsTheFunction(t *testing.T) {
 	assert.Equal(t, invalidField(err), "client")
 }
 
-func TestKeysThatAFunctionSinglesOutKeepTheirNames(t *testing.T) {
+func TestStatedKeysKeepTheirNames(t *testing.T) {
 	vips := func(key []byte, n int) int {
-		if slices.Contains([]string{"user-0", "user-1", "user-2"}, string(key)) {
+		if slices.Contains([]string{"gold", "silver"}, string(key)) {
 			return n - 1
 		}
 		return int(partition.Murmur2(key) % uint32(n))
 	}
-	load := &traffic.Traffic{Rate: 5000, Users: traffic.Population{Count: 10_000, Top: 0.1}}
+	load := &traffic.Traffic{
+		Duration: time.Minute, Rate: 3600, Users: traffic.Population{Count: 100_000},
+		Hot: []traffic.HotKey{{Key: "gold", Rate: 600}, {Key: "silver", Rate: 400}},
+	}
 	topic := partition.Topic{Client: partition.FromFunc("vips", vips), Partitions: 12}
 	a, err := adviseBriefly(t.Context(), load, topic, plan.Demand{ConsumerRate: 1000, MaxPartitions: 12})
 	assert.NilError(t, err)
-	// The three keys send 18.4%, and share their partition with a twelfth of the others: 126%. Murmur2 gives 86%.
+	// The two keys share their partition with a twelfth of the others.
 	today := a.Find(plan.Today).Utilisation
-	assert.Check(t, scalar.EqualWithinAbs(today, 1.26, 0.05), today)
+	assert.Check(t, scalar.EqualWithinAbs(today, 1.3, 0.03), today)
 }
 
-// The last digit reaches ten partitions, so no count does better than 12.
+// The last digit reaches ten partitions, so no count does better than 12. Each has 70%, and a little luck of the names.
 func TestNoPartitionsThatAFunctionCannotReach(t *testing.T) {
 	lastDigit := partition.FromFunc("last digit", func(key []byte, n int) int { return int(key[len(key)-1]-'0') % n })
 	load := &traffic.Traffic{Rate: 700, Users: traffic.Population{Count: 10_000}}
@@ -120,7 +140,7 @@ func TestNoPartitionsThatAFunctionCannotReach(t *testing.T) {
 		a, err := adviseBriefly(t.Context(), load, partition.Topic{Client: lastDigit, Partitions: today}, plan.Demand{ConsumerRate: 100})
 		assert.NilError(t, err)
 		got := a.Plans[0]
-		assert.Check(t, got.Feasible && got.Partitions == max(12, today) && scalar.EqualWithinAbs(got.Utilisation, 0.7, 0.001), summary(a))
+		assert.Check(t, got.Feasible && got.Partitions == max(12, today) && got.Utilisation >= 0.7 && got.Utilisation < 0.71, summary(a))
 		assert.Check(t, today < 24 || finding.Has(a.Findings, finding.WeakHash), a.Findings)
 	}
 }

@@ -248,7 +248,9 @@ func findKeys(s StreamInfo, names []partition.Name) (_ []int32, err error) {
 			return nil, fmt.Errorf("listed key %d is not valid in the key encoding %v", i+1, s.Topic.Encoding)
 		}
 	}
-	return indexesOf(s.Keys, keys), nil
+	indexes := indexesOf(s.Keys, keys)
+	s.reportNamed(indexes)
+	return indexes, nil
 }
 
 // indexesOf is like findKeys for serialised keys.

@@ -40,13 +40,13 @@ func Kinds() []Kind {
 	}
 }
 
-// ForHotKeys returns the usual comparison: hashing, salting at a few sizes, chosen salts, isolation, and isolation in a
+// ForHotKeys returns the usual comparison: hashing, salting at two sizes, chosen salts, isolation, and isolation in a
 // separate topic. Salts that are not chosen need keys that can take a suffix; see [salting.TakesSuffix].
 func ForHotKeys() []Strategy {
 	return []Strategy{
 		&KeyHash{},
-		// Most of the gain is in the first few salts. Twelve is the number that teams try on the usual 12 partitions.
-		&Salted{Salts: 2}, &Salted{Salts: 4}, &Salted{Salts: DefaultSalts}, &Salted{Salts: 12},
+		// Most of the gain is in the first few salts, and further rows would make the table too long to read.
+		&Salted{Salts: 4}, &Salted{Salts: DefaultSalts},
 		&Salted{Chosen: true}, &Isolated{}, &Isolated{Topic: "hot"},
 	}
 }

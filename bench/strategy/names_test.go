@@ -51,8 +51,7 @@ func TestUsualComparisons(t *testing.T) {
 		}
 		return text
 	}
-	want := "key-hash; salted, 2 salts; salted, 4 salts; salted, 8 salts; salted, 12 salts; salted, chosen salts; " +
-		"isolated; isolated, separate topic; "
+	want := "key-hash; salted, 4 salts; salted, 8 salts; salted, chosen salts; isolated; isolated, separate topic; "
 	assert.Equal(t, labels(ForHotKeys()), want)
 	assert.Equal(t, labels(Protections(4, 1)), "quota; fair-queue; dedicated; shuffle-shard, 3 each; per-tenant; ")
 	assert.Equal(t, labels(Protections(2, 2)), "quota; dedicated; per-tenant; ")

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 
 	"github.com/keyspread/keyspread/bench/finding"
@@ -96,6 +97,7 @@ func serialised(listed salting.Table, info StreamInfo) (salting.Table, error) {
 		table[i] = routeOf(key, route.Partitions...)
 	}
 	found, err := table.Find(info.Keys)
+	info.reportNamed(slices.Collect(maps.Keys(found)))
 	if err == nil && len(found) == 0 { // The run would be plain hashing under another name.
 		return nil, errors.New("table: no record has any of the listed keys; remove table to compute one")
 	}

@@ -21,8 +21,11 @@ import (
 
 // A Strategy assigns records to partitions. The tags of the built-in ones give the range and purpose of each field.
 //
-// To count the keys that move, a run ends by routing one more record of each key that had none, unless the router is a
-// [partition.FixedRouter] that knows the key.
+// To count the keys that move, a run ends by routing further records of each key that had fewer than two, unless the
+// router is a [partition.FixedRouter] that knows the key.
+//
+// For invented keys, a strategy is built many times, for keys with other numbers in their names. If its router gives every
+// key a fixed slot, most of those tables have only the largest keys and a sample of the others.
 type Strategy interface {
 	// Builder returns a router builder for the stream, or an error if the strategy does not apply
 	// to it.
@@ -46,6 +49,9 @@ type StreamInfo struct {
 
 	OnHotKeys func(keys int)        // if set, receives the number of keys that are ever hot, or detected as hot so far
 	OnFinding func(finding.Finding) // if set, receives doubts about the strategy
+	// OnNamedKey, if set, receives the index of each key that the strategy knows by its name. Such a key counts as real,
+	// and keeps that name while the other invented keys get new ones.
+	OnNamedKey func(key int)
 
 	// TenantPeaks returns the result of [MeasureTenants] for the start of the run. It needs Tenants.
 	TenantPeaks func() (*TenantPeaks, error)
@@ -70,6 +76,15 @@ func (s StreamInfo) home(key []byte, n int) int {
 func (s StreamInfo) reportHotKeys(keys int) {
 	if s.OnHotKeys != nil {
 		s.OnHotKeys(keys)
+	}
+}
+
+// reportNamed passes keys to OnNamedKey, apart from those that the stream does not have.
+func (s StreamInfo) reportNamed(keys []int32) {
+	for _, key := range keys {
+		if s.OnNamedKey != nil && key >= 0 {
+			s.OnNamedKey(int(key))
+		}
 	}
 }
 

@@ -18,6 +18,9 @@ type TenantInfo struct {
 	Rates []float64        // mean records per second
 	Owner tenancy.TenantOf // maps a key to its tenant
 	Noisy []int32          // the tenants from which the others need protection; none if there is only one tenant
+
+	// Alias, if set, returns the name by which to hash a tenant. Invented tenants get other names in turn, as keys do.
+	Alias func(tenant int) string
 }
 
 // Find returns the index of a tenant. If no record has it, the error is a [finding.Finding].
@@ -239,7 +242,11 @@ func (s *ShuffleShard) Builder(info StreamInfo) (partition.Builder, error) {
 		return nil, ErrNoTenants
 	}
 	size := cmp.Or(s.Partitions, DefaultShardSize)
-	return s.wrap(info, tenancy.Shuffle{Names: info.Tenants.Names, Partitions: size, Owner: info.Tenants.Owner}.Builder)
+	names := slices.Clone(info.Tenants.Names)
+	for tenant := 0; tenant < len(names) && info.Tenants.Alias != nil; tenant++ {
+		names[tenant] = info.Tenants.Alias(tenant)
+	}
+	return s.wrap(info, tenancy.Shuffle{Names: names, Partitions: size, Owner: info.Tenants.Owner}.Builder)
 }
 
 // Sized implements Sizer.

@@ -58,9 +58,10 @@ func TestEveryWayGivesTheSameFigures(t *testing.T) {
 
 // agreed holds the figures that a row of plan and a row of simulate both have.
 type agreed struct {
-	Choice, Title                                                             string
-	Utilisation, Imbalance, LatencyP99Seconds, ReorderedShare, KeysMovedShare float64
-	HotKeys                                                                   any // a list in a plan, and a count in a simulation
+	Choice, Title                                             string
+	Utilisation, Imbalance, LatencyP99Seconds, ReorderedShare float64
+	SplitShare, KeysMovedShare, RecordsMovedShare             float64
+	HotKeys                                                   any // a list in a plan, and a count in a simulation
 }
 
 // check allows for sampling noise. Null keys are noisier than others, because they arrive in batches.
@@ -70,6 +71,8 @@ func (got agreed) check(t *testing.T, name string, want agreed) {
 		scalar.EqualWithinRel(got.Imbalance, want.Imbalance, 0.06) &&
 		scalar.EqualWithinRel(got.LatencyP99Seconds, want.LatencyP99Seconds, 0.15) &&
 		scalar.EqualWithinAbs(got.ReorderedShare, want.ReorderedShare, 0.01) &&
+		scalar.EqualWithinAbs(got.SplitShare, want.SplitShare, 1e-4) &&
+		scalar.EqualWithinAbs(got.RecordsMovedShare, want.RecordsMovedShare, 1e-4) &&
 		got.KeysMovedShare == want.KeysMovedShare, "%s: got %+v, want %+v", name, got, want)
 }
 
@@ -105,7 +108,8 @@ consumers: {service: {rate: 3000/s}}`, n, client.Name))
 	var library []agreed
 	for _, r := range results {
 		library = append(library, agreed{
-			"", strategy.Label(r.Strategy), r.Utilisation, *r.Imbalance, *r.LatencyP99Seconds, r.ReorderedShare, *r.KeysMovedShare, nil,
+			"", strategy.Label(r.Strategy), r.Utilisation, *r.Imbalance, *r.LatencyP99Seconds, r.ReorderedShare,
+			r.SplitShare, *r.KeysMovedShare, *r.RecordsMovedShare, nil,
 		})
 	}
 	for _, args := range []string{flags, "s.yaml"} {
@@ -118,7 +122,7 @@ consumers: {service: {rate: 3000/s}}`, n, client.Name))
 		}
 	}
 
-	for choice, row := range map[string]int{"today": 0, "salted": 9, "isolated": 6, "pinned": 8} {
+	for choice, row := range map[string]int{"today": 0, "salted": 7, "isolated": 4, "pinned": 6} {
 		planned(choice).check(t, choice, library[row])
 	}
 

@@ -71,6 +71,18 @@ func TestResultsPage(t *testing.T) {
 	checkGolden(t, resultsDirectory+"README.md", page)
 }
 
+// Round robin has the lowest utilisation there, but gives up all order.
+func TestFigureOfTheTenantsNamesSalting(t *testing.T) {
+	if testing.Short() {
+		t.Skip("simulates sixteen strategies; runs in make test-long")
+	}
+	t.Parallel()
+	figure := filepath.Join(t.TempDir(), "comparison.svg")
+	shell(t, resultsDirectory, "keyspread simulate workloads/tenants.yaml -o "+figure)
+	image := readText(t, figure)
+	assert.Check(t, strings.Contains(image, `aria-label="With salted (`) && strings.Contains(image, "delayed"))
+}
+
 func TestThePageOfAFunctionSaysWhatItsTimeIncludes(t *testing.T) {
 	if testing.Short() {
 		t.Skip("builds the benchmarks of another package; runs in make test-long")
@@ -163,7 +175,10 @@ func checkAgainstSimulate(t *testing.T, output, flags string) map[string][]*benc
 		simulated := readResults(t, shell(t, resultsDirectory, command))
 		assert.Equal(t, len(simulated), len(results))
 		for i, r := range results {
-			for _, unit := range []string{"imbalance", "reordered-share", "keys-moved-share", "utilisation", "p99-sec", "delayed-tenants"} {
+			for _, unit := range []string{
+				"imbalance", "utilisation", "p99-sec", "split-share", "reordered-share", "keys-moved-share", "records-moved-share",
+				"delayed-tenants",
+			} {
 				got, reported := r.Value(unit)
 				want, exists := simulated[i].Value(unit)
 				// Package testing prints four digits, and at most seven decimals.

@@ -1,17 +1,9 @@
 package main
 
 import (
-	"path/filepath"
-	"strings"
-
-	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/balance"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/exit"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/output"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/source"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/views"
 	"github.com/keyspread/keyspread/reports"
 )
@@ -25,18 +17,14 @@ var churnCommand = command{
 Examples:
   keyspread churn example:flights -p 12 --to 18,24
   keyspread churn example:flights -p 12 --to 13 --client java,jump
-  keyspread churn example:flights -p 12 --client kafkajs-legacy --to-client kafkajs`,
+  keyspread churn example:flights -p 12 --client kafkajs-legacy --to-client kafkajs
+  keyspread churn example:flights -p 6 --to 12 --lag 3200 --consumer-rate 100/s --consumers 6`,
 	define: defineChurn,
-}
-
-type churnOptions struct {
-	balance.Churn
-	scenario string
 }
 
 func defineChurn(r *runner) action {
 	const maxSweep = 10_000 // Each count takes one pass over the keys.
-	var o churnOptions
+	var o balance.Churn
 	e := &o.Effects
 	r.group = "Today"
 	bind(r, &o.From, partitionCount, "partitions,p N", "partition count (default: detected)")
@@ -51,15 +39,17 @@ func defineChurn(r *runner) action {
 	bind(r, &o.ToEncoding, optional(r.source.ParseEncoding), "to-key-encoding NAME", "new key encoding")
 	r.group = "Effects"
 	bind(r, &e.Lag, units.ParseCount, "lag N", "largest partition lag at the time of the change").requires("consumer-rate")
-	bind(r, &e.DrainRate, positiveRate, "consumer-rate RATE", "throughput of one consumer").requires("lag")
+	bind(r, &e.Rate, positiveRate, "rate RATE", "peak rate of the topic, which gives the recovery").requires("consumer-rate")
+	bind(r, &e.ConsumerRate, positiveRate, "consumer-rate RATE", "throughput of one consumer")
+	bind(r, &e.Consumers, consumerCount, "consumers N", "size of the consumer group (default: one per partition today)").
+		requires("consumer-rate")
 	bind(r, &e.StateBytes, positiveSize, "state-bytes SIZE", "total size of the state that is stored by key")
-	bind(r, &o.scenario, nonEmpty, "scenario FILE", "save the change as a scenario for simulate").requires("lag")
 	r.inputFlags()
 	r.outputFlags(reports.Bench)
 	r.chartFlags()
 	r.redactFlags()
 	return func() (*reports.Document, error) {
-		if err := o.validate(r); err != nil {
+		if err := validateChurn(r, &o); err != nil {
 			return nil, err
 		}
 		o.Source = &r.source
@@ -68,14 +58,11 @@ func defineChurn(r *runner) action {
 		if err != nil {
 			return nil, err
 		}
-		if o.scenario != "" {
-			err = saveChurnScenario(r, o.scenario, results.Changes[0])
-		}
-		return show(r, views.Churn, results), err
+		return show(r, views.Churn, results), nil
 	}
 }
 
-func (o *churnOptions) validate(r *runner) error {
+func validateChurn(r *runner, o *balance.Churn) error {
 	clients := max(1, len(o.Current.Clients))
 	switch {
 	case clients > 1 && r.isSet("to-client", "sweep"):
@@ -84,31 +71,8 @@ func (o *churnOptions) validate(r *runner) error {
 		return exit.Usagef("--client and --to give more than %d combinations; use fewer", maxResults)
 	case o.Sweep > 0 && o.To != nil && r.out.Format == reports.CSV:
 		return exit.Usagef("--format csv holds one table; remove --to or --sweep")
-	case o.scenario == "":
-		return nil
-	case source.IsScenario(r.args[0]):
-		return exit.Usagef("%s is already a scenario; simulate the change with --set 'changes=[{at: 10s, partitions: 24}]'",
-			r.args[0])
-	case o.scenario == "-" || filepath.Clean(o.scenario) == filepath.Clean(r.out.Path):
-		return exit.Usagef("--scenario needs its own file, for example --scenario grow.yaml")
-	case clients*len(o.To) != 1 || o.Effects.Lag == 0:
-		return exit.Usagef("--scenario needs one client, one count in --to, and a --lag above zero")
+	case r.isSet("consumer-rate") && !r.isSet("lag", "rate"):
+		return exit.Usagef("--consumer-rate needs a backlog; add --lag, or the peak rate as in --rate 6k/s")
 	}
-	return nil
-}
-
-func saveChurnScenario(r *runner, file string, change *placement.Movement) error {
-	path, err := scenario.RelativeSource(file, r.args[0])
-	if err != nil {
-		return exit.Usagef("--scenario: %w", err)
-	}
-	text, err := scenario.FromChurn(change, path)
-	if err != nil {
-		return exit.Usagef("--scenario: %w", err)
-	}
-	if err := output.WriteFile(file, output.CopyFrom(strings.NewReader(text))); err != nil {
-		return err
-	}
-	r.console.Note("to simulate this change, run: keyspread simulate " + input.ShellQuote(file) + r.readingFlags())
 	return nil
 }

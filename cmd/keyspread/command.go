@@ -56,8 +56,8 @@ type runner struct {
 	readsTopics  bool
 	source       source.Reader
 
-	// Only tests set these, to shorten the simulations. See plan.Demand.MaxSimulatedRecords and bench.Runner.MaxTimings.
-	maxRecords, maxTimings int
+	// Only tests set these, to shorten the simulations. See plan.Demand.MaxSimulatedRecords and bench.Runner.
+	maxRecords, maxTimings, maxNamings int
 }
 
 // build converts c and its subcommands for urfave/cli. It adds their names and flags to hints.Running.

@@ -229,7 +229,7 @@ func (r *runner) readAsPlanned(planPath, later string) error {
 
 // trafficFlags defines the rates. The first sets the unit of the demand, and the others must match it.
 func trafficFlags(r *runner, d *plan.Demand) {
-	d.MaxSimulatedRecords = r.maxRecords
+	d.MaxSimulatedRecords, d.MaxNamings = r.maxRecords, r.maxNamings
 	rate := positive(func(text string) (float64, error) {
 		rate, err := units.ParseRate(text)
 		by := placement.Records

@@ -160,8 +160,8 @@ func withoutExtras(review, plain *plan.Advice) *plan.Advice {
 		p.Backtest = nil
 		if !p.Feasible && plain.Plans[i].ReorderedShare == nil {
 			p.LatencyP99Seconds, p.ReorderedShare, p.DivertedShare = nil, nil, nil
-			if p.Choice == plan.Overflow {
-				p.KeysMovedShare, p.RecordsMovedShare = nil, nil
+			if p.Choice == plan.Overflow { // Its run diverts further keys.
+				p.KeysMovedShare, p.RecordsMovedShare, p.SplitShare = plain.Plans[i].KeysMovedShare, plain.Plans[i].RecordsMovedShare, nil
 			}
 		}
 		a.Plans[i] = &p
@@ -405,7 +405,7 @@ func checkOrderingChart(t *testing.T, c *reports.Chart, a *plan.Advice) {
 	for _, choice := range []plan.Choice{plan.Today, plan.Isolated, plan.Overflow, plan.NoKey} {
 		p := a.Find(choice)
 		if p.Partitions == o.Partitions && p.Consumers == o.Consumers && p.Threads == o.Threads && p.Simulation != nil {
-			point := reports.Point{X: *p.ReorderedShare, Y: p.Utilisation}
+			point := reports.Point{X: *p.SplitShare, Y: p.Utilisation}
 			assert.Check(t, slices.ContainsFunc(c.Marks, func(m reports.Mark) bool { return m.Point == point }), choice)
 		}
 	}
@@ -513,7 +513,7 @@ func TestReviewFindsOverloads(t *testing.T) {
 			`equal shares, each would get 106%`,
 		},
 		"scaled peak without the hot key": {
-			twoPeaks, "simulate trace.csv -p 12 --rate 700/s --consumer-rate 55/s -s salted", `(?s)its lag grows.*grows +[1-9]\d%`,
+			twoPeaks, "simulate trace.csv -p 12 --rate 700/s --consumer-rate 55/s -s salted", `(?s)its lag grows.* 7.2% +[1-9]\d%`,
 		},
 		"overload in another window than that of hashing": { // Key hashing and isolation are worst in the first minute.
 			burstTrace(burst{"bot", 0, 60, 200}, burst{"", 120, 180, 600}),

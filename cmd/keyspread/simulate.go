@@ -40,7 +40,7 @@ Examples:
 }
 
 func defineSimulate(r *runner) action {
-	o := simulation.Request{MaxTimings: r.maxTimings}
+	o := simulation.Request{MaxTimings: r.maxTimings, MaxNamings: r.maxNamings}
 	var list, showFile, schema bool
 	bind(r, &o.Strategies, listOf(nonEmpty), "strategy,s NAME,...|all",
 		"strategies to compare (default: the scenario's, or the usual ones)")

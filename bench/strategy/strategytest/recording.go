@@ -21,8 +21,8 @@ type recording struct {
 // record simulates the workload once, with a recording as the strategy.
 func (w workload) record(ctx context.Context) (*recording, error) {
 	r := new(recording)
-	// Further timings, or the runs without the noisy tenant, would add the records again.
-	_, err := bench.Runner{MaxTimings: 1, SkipVictims: true}.Run(ctx, w.experiment(r))
+	// Further timings or names, or the runs without the noisy tenant, would add the records again.
+	_, err := bench.Runner{MaxTimings: 1, SkipVictims: true, KeepNames: true}.Run(ctx, w.experiment(r))
 	return r, err
 }
 

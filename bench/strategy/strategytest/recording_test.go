@@ -32,7 +32,7 @@ func TestReplayRoutesAsTheSimulationDoes(t *testing.T) {
 	assert.NilError(t, err)
 	for _, w := range workloads {
 		w.traffic.Duration = 6 * time.Second // The router diverts records well within that time.
-		results, err := bench.Runner{MaxTimings: 1, SkipVictims: true}.Run(t.Context(), w.experiment(&strategy.Overflow{}))
+		results, err := bench.Runner{MaxTimings: 1, SkipVictims: true, KeepNames: true}.Run(t.Context(), w.experiment(&strategy.Overflow{}))
 		assert.NilError(t, err)
 		var want []int64
 		for _, load := range results[0].Load {

@@ -50,8 +50,7 @@ func (s Subject) isFunc() bool {
 }
 
 const functionNote = "The time and the allocations of a function or a franz-go partitioner include keyspread's checks of " +
-	"its answers, so compare them only with others of their kind. Equally good hashes differ on skewed workloads, " +
-	"because different hot keys happen to collide. Judge a hash by the even workload."
+	"its answers, so compare them only with others of their kind."
 
 // Builtin returns key hashing, the usual ways to place hot keys, and the protections against a noisy tenant. Each has its
 // default sizes. Threads and share groups are left out, because they change the consumers and not the placement.
@@ -77,7 +76,10 @@ func Builtin() []Subject {
 
 // reported are the metrics of each result.
 var reported = slices.DeleteFunc(slices.Clone(metrics.Table), func(m metrics.Metric) bool {
-	names := []string{"imbalance", "utilisation", "latencyP99Seconds", "reorderedShare", "keysMovedShare", "victims"}
+	names := []string{
+		"imbalance", "utilisation", "latencyP99Seconds", "splitShare", "reorderedShare", "keysMovedShare", "recordsMovedShare",
+		"victims",
+	}
 	return !slices.Contains(names, m.Name)
 })
 
@@ -88,15 +90,18 @@ var reported = slices.DeleteFunc(slices.Clone(metrics.Table), func(m metrics.Met
 // workload. A router hashes each distinct key once, whereas a producer hashes the key of every record. For a function
 // from [partition.FromFunc], both figures include our checks of its answers, so compare them only with another function's.
 //
-// The other metrics come from one simulation with a fixed seed, so they do not depend on b.N or on the machine's speed:
+// The other metrics come from [bench.Run] with a fixed seed, so they do not depend on b.N or on the machine's speed. For
+// invented keys, the first two are medians over key names:
 //
-//	imbalance         the records on the busiest partition, divided by the mean
-//	utilisation       the busiest consumer's work divided by its capacity, in its worst 5 s
-//	p99-sec           the 99th percentile of the latency; while a lag grows, a longer run would give more
-//	reordered-share   the share of the records that are processed after a later record of their key
-//	keys-moved-share  the share of the keys with a record on another partition than under key hashing
-//	delayed-tenants   the tenants that the largest tenant delays, if the workload has tenants
-//	consumers         the size of the group, with the consumers that the strategy adds
+//	imbalance            the records on the busiest partition, divided by the mean
+//	utilisation          the busiest consumer's work divided by its capacity, in its worst 5 s
+//	p99-sec              the 99th percentile of the latency; while a lag grows, a longer run would give more
+//	split-share          the share of the records whose keys have no order any more
+//	reordered-share      the share of the records that are processed after a later record of their key
+//	keys-moved-share     the share of the keys with a record on another partition than under key hashing
+//	records-moved-share  the share of the records that those keys have
+//	delayed-tenants      the tenants that the largest tenant delays, if the workload has tenants
+//	consumers            the size of the group, with the consumers that the strategy adds
 func Benchmark(b *testing.B, subjects ...Subject) {
 	if len(subjects) == 0 {
 		b.Fatal("there is no strategy to benchmark; pass a Subject, or strategytest.Builtin()...")

@@ -107,7 +107,7 @@ func testWhatIf(t *testing.T, chromium context.Context) {
 				listed := strings.Contains(value[string](b, `all("output")[0].textContent`), c.choice)
 				assert.Check(t, is.Equal(listed, want <= 0.8))
 				assert.Check(t, is.Equal(row["p99 latency"], "was "+reviewed["p99 latency"]))
-				assert.Check(t, is.Equal(row["reordered"], "was "+reviewed["reordered"]))
+				assert.Check(t, is.Equal(row["split"], "was "+reviewed["split"]))
 				assert.Check(t, is.Regexp("^was ", b.remedy("overflow")["utilisation"]))
 				assert.Check(t, is.Equal(b.remedy("overflow")["verdict"], "needs a new run"))
 			}

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/keyspread/keyspread/bench/placement"
+	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/exit"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/lag"
@@ -46,6 +47,7 @@ func (o *Draft) WatchGroups(ctx context.Context) error {
 	o.Planned = slices.MinFunc(o.Groups, o.slowestFirst)
 	if newTopic := o.Stated.Partitions && d.Partitions == 0; !newTopic {
 		d.Consumers = cmp.Or(d.Consumers, o.Planned.Readers(o.LiveTopic))
+		d.Lag = lagOn(o.Planned, o.LiveTopic)
 	}
 	d.Assignor = cmp.Or(d.Assignor, o.Planned.Assignor)
 	if !stated {
@@ -60,6 +62,20 @@ func (o *Draft) WatchGroups(ctx context.Context) error {
 		d.ConsumerClient = partition.KafkaStreams.Name
 	}
 	return nil
+}
+
+// lagOn returns the lag of a group by partition, or nil unless all of it is known.
+func lagOn(g *lag.Group, topic string) *plan.Lag {
+	if g.LagIsPartial || !g.HasOffsets() {
+		return nil
+	}
+	byPartition := map[int]int64{}
+	for _, p := range g.Partitions {
+		if p.Topic == topic {
+			byPartition[p.Partition] = p.Lag
+		}
+	}
+	return &plan.Lag{Records: byPartition}
 }
 
 // slowestFirst orders the running groups by their capacity. Those without one follow, and then the stopped ones.

@@ -3,6 +3,9 @@ package scenario
 import (
 	"cmp"
 	"fmt"
+	"path/filepath"
+	"slices"
+	"strings"
 	"time"
 
 	"github.com/keyspread/keyspread/bench"
@@ -140,3 +143,18 @@ func (s *Scenario) File() (*File, error) {
 
 // String returns the text of the file.
 func (f *File) String() string { return string(f.text) }
+
+// RelativeSource returns the name by which a scenario saved in file refers to a key source.
+func RelativeSource(file, source string) (string, error) {
+	switch {
+	case source == "-":
+		return "", errStdin
+	case strings.HasPrefix(source, ExamplePrefix), traffic.IsKeySpace(source), filepath.IsAbs(source),
+		strings.Contains(source, "://"), slices.Contains(Examples(), source):
+		return source, nil
+	}
+	if named, err := filepath.Rel(filepath.Dir(file), source); err == nil {
+		return filepath.ToSlash(named), nil
+	}
+	return filepath.Abs(source)
+}

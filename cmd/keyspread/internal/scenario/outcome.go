@@ -8,7 +8,6 @@ import (
 	"math"
 	"reflect"
 	"slices"
-	"sort"
 	"strings"
 	"unicode"
 
@@ -17,6 +16,7 @@ import (
 	"github.com/keyspread/keyspread/bench/metrics"
 	"github.com/keyspread/keyspread/bench/strategy"
 	"github.com/keyspread/keyspread/bench/traffic"
+	"github.com/keyspread/keyspread/bench/units"
 )
 
 // An Outcome holds a scenario, its results and any failed assertions.
@@ -25,10 +25,17 @@ type Outcome struct {
 	Scenario   *Scenario   `json:"scenario"` // includes defaults and can be run again
 	Seed       uint64      `json:"seed"`
 	Results    []*Row      `json:"results"`
+	Bounds     []Bound     `json:"bounds"` // one for each partition count, and for each swept value that changes it
 	Violations []Violation `json:"breaches"`
 
 	// NoSuffixes is set if the rows with fixed salts are left out, because the keys cannot take a suffix.
 	NoSuffixes bool `json:"noSuffixes,omitempty"`
+}
+
+// A Bound holds what no routing can beat, for the rows with its partition count and its swept values.
+type Bound struct {
+	metrics.Bound
+	Sweep []Setting `json:"sweep,omitempty"`
 }
 
 // A Row is the result of a [Case], with the names that identify it.
@@ -86,10 +93,25 @@ func Run(ctx context.Context, runner bench.Runner, scenarios ...*Scenario) (*Out
 				r.Title = r.Label
 			}
 		}
+		for ofCount := range slices.Chunk(rows, len(s.Variants)) {
+			o.addBound(ofCount, s.Variants[0].scenarioSweep)
+		}
 		o.Results = append(o.Results, rows...)
 		o.Violations = append(o.Violations, s.Violations(rows)...)
 	}
 	return o, nil
+}
+
+// addBound lists the bound of the rows of one partition count, unless it is listed already.
+func (o *Outcome) addBound(rows []*Row, sweep []Setting) {
+	// In a long trace, each row is simulated in its own worst window. The bound of any of those holds for the whole trace.
+	highest := slices.MaxFunc(rows, func(a, b *Row) int { return cmp.Compare(a.Bound.Utilisation, b.Bound.Utilisation) }).Bound
+	if !slices.ContainsFunc(o.Bounds, func(b Bound) bool { return b.Bound == highest }) {
+		o.Bounds = append(o.Bounds, Bound{highest, sweep})
+	}
+	for _, r := range rows {
+		r.Bound = highest
+	}
 }
 
 func (s *Scenario) run(ctx context.Context, runner bench.Runner) (rows []*Row, err error) {
@@ -123,6 +145,7 @@ func (r *Row) takeWorseOrder(other *bench.Result) {
 	if other.ReorderedShare <= r.ReorderedShare {
 		return
 	}
+	r.SplitShare = max(r.SplitShare, other.SplitShare)
 	r.OrderingSummary = other.OrderingSummary
 	r.WorstKeys = other.WorstKeys
 	r.HeavyKeys = other.HeavyKeys
@@ -169,7 +192,8 @@ func (s *Scenario) Violations(rows []*Row) (list []Violation) {
 	return list
 }
 
-// check compares a row with the limit, which must hold for every timing. A metric without a value violates it.
+// check compares a row with the limit, which must hold for every timing, and for the median over key names.
+// A metric without a value violates it.
 func (l limit) check(r *Row) (v Violation, violated bool) {
 	v = Violation{
 		Assertion: l.Text, Label: r.Label, Partitions: r.Partitions,
@@ -180,7 +204,7 @@ func (l limit) check(r *Row) (v Violation, violated bool) {
 		return v, true
 	}
 	for _, end := range r.Intervals[l.Metric] {
-		if r.Timings > 1 && !l.allows(end) {
+		if r.Timings > 1 && !r.RangesOverNames(l.Metric) && !l.allows(end) {
 			v.Value = &end
 			v.WorstTiming = true
 			return v, true
@@ -227,9 +251,18 @@ func (r *Row) Protects() bool {
 	return forTenants
 }
 
-// KeepsOrder reports whether the row has shown no way to reorder a record.
-func (r *Row) KeepsOrder() bool {
-	return r.ReorderedRecords == 0 && r.OrderedKeyShare == 1 && !finding.Has(r.Findings, finding.ReordersSharedKeys)
+// HoldsBack returns the records that a quota keeps from the consumers until the run is over, or for ever.
+func (r *Row) HoldsBack() int {
+	if r.QuotaHeld == nil {
+		return 0
+	}
+	return *r.QuotaHeld + *r.QuotaRejected
+}
+
+// WithinLimit reports whether the consumers process all of the traffic within the usual limit on utilisation.
+func (r *Row) WithinLimit() bool {
+	const rounding = 1e-9 // A load of exactly the limit is within it.
+	return r.Utilisation <= metrics.UtilisationLimit+rounding && r.KeepsUp() && r.HoldsBack() == 0
 }
 
 // AboutTenants reports whether the latency of the other tenants decides between the rows. Beside strategies for hot keys,
@@ -247,43 +280,59 @@ func (o *Outcome) LatencyMetric() string {
 	return "latencyP99Seconds"
 }
 
-// Faster returns the alternatives that have a lower [Outcome.LatencyMetric] than the first row, the best one first.
-//
-// No row wins by having more. The rows within the usual limit on utilisation come first, and of those the ones with the
-// fewest partitions and consumers. Only then does the latency decide, which counts twice for a row that gives up order.
-func (o *Outcome) Faster() []*Row {
-	base, metric, ofTenants := o.Results[0], o.LatencyMetric(), o.AboutTenants()
-	// A noisy tenant is meant to fall behind, so the utilisation says nothing about a protection.
-	trouble := func(r *Row) int {
-		if ofTenants {
-			return *cmp.Or(r.Victims, new(0))
+// Options returns the rows between which the reader can choose: those with the workload of the first row, and with no
+// fewer partitions, because Kafka cannot remove any. The first row is among them.
+func (o *Outcome) Options() []*Row {
+	return slices.DeleteFunc(o.alternatives(), func(r *Row) bool { return r.Partitions < o.Results[0].Partitions })
+}
+
+// cheaperFirst orders rows by what they give up: the split traffic, then the consumers, and then the traffic moved.
+func cheaperFirst(a, b *Row) int {
+	// Two rows that treat the same keys must tie, although they add up their shares in other orders.
+	const digits = 6
+	split := func(r *Row) float64 {
+		if r.SplitsAnyKey {
+			return 1
 		}
-		burst, _ := finding.Find(r.Findings, finding.TemporaryOverload)
-		return sort.SearchFloat64s([]float64{metrics.UtilisationLimit, 1}, max(r.Utilisation, burst.Value)) // the limits that it exceeds
+		return units.Round(r.SplitShare, digits)
 	}
-	// A gain of 10% is the noise of one run. Where there is no trouble, a change is worthwhile only if it gains half.
-	gain := 0.9
-	if trouble(base) == 0 {
-		gain = 0.5
+	moved := func(r *Row) float64 { return units.Round(*cmp.Or(r.RecordsMovedShare, new(0.0)), digits) }
+	return cmp.Or(
+		cmp.Compare(split(a), split(b)),
+		cmp.Compare(a.Consumers+a.ExtraConsumers, b.Consumers+b.ExtraConsumers),
+		cmp.Compare(moved(a), moved(b)),
+	)
+}
+
+// LeastSplit returns the option within the limit that gives up the least, or nil if none is within the limit. Of equal
+// ones, it returns today's, or else the least busy.
+func (o *Outcome) LeastSplit() *Row {
+	within := slices.DeleteFunc(o.Options(), func(r *Row) bool { return !r.WithinLimit() })
+	if len(within) == 0 {
+		return nil
 	}
-	limit := gain * *cmp.Or(base.Value(metric), new(math.Inf(1)))
-	faster := slices.DeleteFunc(o.alternatives()[1:], func(r *Row) bool {
-		overloaded := !ofTenants && !r.KeepsUp() // A short run can hide an overload from the p99 latency.
-		incomplete := r.Value(metric) == nil || slices.Contains(r.IncompleteLatencies, metric)
-		shrinks := r.Partitions < base.Partitions // Kafka cannot remove partitions.
-		return overloaded || shrinks || incomplete || *r.Value(metric) >= limit
+	best := slices.MinFunc(within, func(a, b *Row) int {
+		return cmp.Or(cheaperFirst(a, b), cmp.Compare(a.Utilisation, b.Utilisation))
 	})
-	size := func(r *Row) int { return r.Partitions + r.ExtraPartitions + r.Consumers + r.ExtraConsumers }
-	cost := func(r *Row) float64 {
-		if r.KeepsOrder() {
-			return *r.Value(metric)
-		}
-		return 2 * *r.Value(metric)
+	if base := o.Results[0]; base.WithinLimit() && cheaperFirst(base, best) == 0 {
+		return base
 	}
-	slices.SortStableFunc(faster, func(a, b *Row) int {
-		return cmp.Or(trouble(a)-trouble(b), size(a)-size(b), cmp.Compare(cost(a), cost(b)))
+	return best
+}
+
+// FewestDelayed returns the option under which a noisy tenant delays the fewest others, or nil if none delays fewer than the
+// first row does. Of equal ones, it returns the one that gives up the least, and then the one with the lowest latency for
+// those others.
+func (o *Outcome) FewestDelayed() *Row {
+	delayed := func(r *Row) int { return *cmp.Or(r.Victims, new(0)) }
+	latency := func(r *Row) float64 { return *cmp.Or(r.TenantP99MaxSeconds, new(math.Inf(1))) }
+	best := slices.MinFunc(o.Options(), func(a, b *Row) int {
+		return cmp.Or(delayed(a)-delayed(b), cheaperFirst(a, b), a.HoldsBack()-b.HoldsBack(), cmp.Compare(latency(a), latency(b)))
 	})
-	return faster
+	if delayed(best) == delayed(o.Results[0]) {
+		return nil
+	}
+	return best
 }
 
 // BenchmarkNames names results as Go names sub-benchmarks, so that benchstat can compare them.

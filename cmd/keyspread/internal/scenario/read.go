@@ -296,7 +296,7 @@ func (s *Scenario) loadInputs(d *config.Document, o Options) error {
 
 // use takes over what was recorded, but not how it is sent.
 func (s *Scenario) use(t *traffic.Traffic) {
-	s.traffic = &traffic.Traffic{Keys: t.Keys, Trace: t.Trace, Observed: t.Observed, Findings: slices.Clone(t.Findings)}
+	s.traffic = &traffic.Traffic{Keys: t.Keys, Trace: t.Trace, Observed: t.Observed, Origin: t.Origin, Findings: slices.Clone(t.Findings)}
 }
 
 // readInput reads the trace or profile that the field at path names.

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"slices"
 
+	"github.com/keyspread/keyspread/bench"
 	"github.com/keyspread/keyspread/bench/strategy"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/config"
@@ -11,17 +12,35 @@ import (
 	"github.com/keyspread/keyspread/salting"
 )
 
-// Standard returns the strategies that are compared if the user names none: those for hot keys and, if the traffic has
-// tenants, the protections.
-func Standard(t *traffic.Traffic, counts []int, threads int) (list []Spec) {
-	strategies := strategy.ForHotKeys()
-	if t.Tenants.Count > 1 || t.Keys != nil && len(t.Keys.TenantNames()) > 1 { // A single tenant has no neighbours.
-		strategies = append(strategies, strategy.Protections(slices.Min(counts), threads)...)
+// standardRows is the most strategies that are compared by default. With the bound, a count then has seven rows.
+const standardRows = 6
+
+// Standard returns the strategies that are compared if the user names none. Those are hashing, the strategies for hot keys
+// if a key is hot on any of the counts, and the protections if the traffic has tenants. The errors are those of [bench.Run].
+func Standard(e *bench.Experiment, counts []int) (list []Spec, err error) {
+	largest := *e
+	largest.Topic.Partitions = slices.Max(counts)
+	largest.Strategies = nil
+	hot, err := bench.HasHotKey(&largest)
+	if err != nil {
+		return nil, err
 	}
-	for _, s := range strategies {
+	strategies := []strategy.Strategy{&strategy.KeyHash{}}
+	t := e.Traffic
+	hasTenants := t.Tenants.Count > 1 || t.Keys != nil && len(t.Keys.TenantNames()) > 1 // A single tenant has no neighbours.
+	switch {
+	case hot && hasTenants: // One kind of salting and one of isolation leave room for the protections.
+		strategies = append(strategies, &strategy.Salted{Chosen: true}, &strategy.Isolated{})
+	case hot:
+		strategies = strategy.ForHotKeys()
+	}
+	if hasTenants {
+		strategies = append(strategies, strategy.Protections(slices.Min(counts), e.Group.Threads)...)
+	}
+	for _, s := range strategies[:min(len(strategies), standardRows)] {
 		list = append(list, SpecOf(s))
 	}
-	return list
+	return list, nil
 }
 
 // DropSuffixes leaves out the variants that append #0, #1 and so on, if the largest keys cannot take a suffix, and

@@ -80,7 +80,7 @@ strategies: [key-hash, two-choices, d-choices, w-choices]
 			sum += math.Pow(float64(k+1), -z)
 		}
 		p := 1 / sum
-		for _, r := range run(t, s, bench.Runner{}) {
+		for _, r := range run(t, s, bench.Runner{KeepNames: true}) {
 			d := map[string]float64{"key-hash": 1, "two-choices": 2}[r.Strategy]
 			if *r.Imbalance < *r.ImbalanceFloor*(1-1e-12) {
 				t.Errorf("z=%.1f, %s: imbalance %v is below the lower bound %v", z, r.Strategy, *r.Imbalance, *r.ImbalanceFloor)

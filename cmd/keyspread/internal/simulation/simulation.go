@@ -36,15 +36,16 @@ import (
 type Request struct {
 	planning.Draft // its Path may also be a scenario or a plan
 	scenario.Options
-	HasKeys    bool     // Path is an INPUT, and Demand has its rates
-	Overrides  []string // like Set, which takes precedence; they apply only to a scenario
-	Sweeps     []scenario.Sweep
-	Runs       int // each with its own seed
-	MaxTimings int // as in [bench.Runner]
+	HasKeys                bool     // Path is an INPUT, and Demand has its rates
+	Overrides              []string // like Set, which takes precedence; they apply only to a scenario
+	Sweeps                 []scenario.Sweep
+	Runs                   int // each with its own seed
+	MaxTimings, MaxNamings int // as in [bench.Runner]
 
 	// Loading sets these.
-	Standard bool // nobody has named the strategies, so they are those of [scenario.Standard]
-	isPlan   bool
+	Standard  bool // nobody has named the strategies, so they are those of [scenario.Standard]
+	isPlan    bool
+	keepNames bool // as in [bench.Runner]
 }
 
 // Load returns one scenario for each combination of swept values.
@@ -107,14 +108,18 @@ func (o *Request) setStandard(file *scenario.File) error {
 	if err != nil {
 		return err
 	}
-	list, err := json.Marshal(o.standardFor(s.Cases()[0].Experiment, s.Topic.Partitions))
+	standard, err := o.standardFor(s.Cases()[0].Experiment, s.Topic.Partitions)
+	if err != nil {
+		return err
+	}
+	list, err := json.Marshal(standard)
 	o.Set = append(o.Set, "strategies="+string(list))
 	return err
 }
 
-func (o *Request) standardFor(e *bench.Experiment, counts []int) []scenario.Spec {
+func (o *Request) standardFor(e *bench.Experiment, counts []int) ([]scenario.Spec, error) {
 	o.Standard = true
-	return scenario.Standard(e.Traffic, counts, e.Group.Threads)
+	return scenario.Standard(e, counts)
 }
 
 // loadComparison returns the comparison for an INPUT as scenarios.
@@ -128,7 +133,11 @@ func (o *Request) loadComparison(ctx context.Context) ([]*scenario.Scenario, err
 	if c.OneWindow {
 		options.Focus = c.Focus
 	}
-	return o.sweep(o.describe(c, o.Path), options, c.Traffic)
+	s, err := o.describe(c, o.Path)
+	if err != nil {
+		return nil, err
+	}
+	return o.sweep(s, options, c.Traffic)
 }
 
 // compare reads the INPUT, and completes o.Partitions.
@@ -158,14 +167,14 @@ func (o *Request) compare(ctx context.Context) (*plan.Comparison, error) {
 }
 
 // describe returns the scenario of a comparison. A strategy that --strategy names has its defaults, as in any scenario.
-func (o *Request) describe(c *plan.Comparison, path string) *scenario.Scenario {
+func (o *Request) describe(c *plan.Comparison, path string) (_ *scenario.Scenario, err error) {
 	s := scenario.Describe(o.Name, path, c.Experiment)
 	s.Topic.Partitions = o.Partitions
 	s.Consumers.Count = c.Group.Consumers // A stated group stays the same at every count.
 	if o.Strategies == nil {
-		s.Strategies = o.standardFor(c.Experiment, o.Partitions)
+		s.Strategies, err = o.standardFor(c.Experiment, o.Partitions)
 	}
-	return s
+	return s, err
 }
 
 // sweep applies the options and the sweeps to a scenario that describes an experiment with the given traffic.
@@ -199,12 +208,16 @@ func (o *Request) LoadPlan(ctx context.Context, saved *contract.Contract, inputs
 	if err != nil {
 		return nil, err
 	}
-	advice.Demand.MaxSimulatedRecords = o.Demand.MaxSimulatedRecords
+	advice.Demand.MaxSimulatedRecords, advice.Demand.MaxNamings = o.Demand.MaxSimulatedRecords, o.Demand.MaxNamings
 	e, err := advice.Experiment(t, topic)
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", o.Path, err)
 	}
 	s := scenario.Describe(saved.Topic, path, e.Experiment)
+	if t != nil && t.Origin.InventsKeys() { // The keys have typical names already, but the output must not show those.
+		e.Traffic.Origin = t.Origin
+		o.keepNames = true
+	}
 	if e.OneWindow {
 		o.Focus = e.Focus
 	}
@@ -254,7 +267,10 @@ func (o *Request) Equivalent(ctx context.Context, output, flags string) (string,
 	if err != nil {
 		return "", exit.Usagef("--show: %w", err)
 	}
-	s := o.describe(c, path)
+	s, err := o.describe(c, path)
+	if err != nil {
+		return "", err
+	}
 	s.Workload.Coverage = config.Share(o.Source.Files.Coverage)
 	file, err := s.File()
 	if err != nil {
@@ -275,7 +291,8 @@ func (o *Request) Equivalent(ctx context.Context, output, flags string) (string,
 func (o *Request) Run(ctx context.Context, scenarios []*scenario.Scenario, names *redact.Redactor) (*scenario.Outcome, error) {
 	simulator := Runner(o.Source.Files.Memory)
 	simulator.Runs = o.Runs
-	simulator.MaxTimings = o.MaxTimings
+	simulator.MaxTimings, simulator.MaxNamings = o.MaxTimings, o.MaxNamings
+	simulator.KeepNames = simulator.KeepNames || o.keepNames
 	if o.isPlan && o.Set == nil && o.Sweeps == nil { // A median of several timings would differ a little from the plan.
 		simulator.MaxTimings = plan.Runner().MaxTimings
 	}

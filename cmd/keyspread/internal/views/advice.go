@@ -51,7 +51,7 @@ func (v planView) decisionLines() []string {
 		join(" ", v.undeployable(), v.suspectKey(), v.coarseKey(), v.assumedInput(), fragile, action),
 		v.whyCount(),
 		join(" ", v.todaysLoad(), v.effect(), v.overloadRisk(), v.order()), join(" ", v.threadsTrade(), v.plainFlags()),
-		v.springGroup(), v.batches(), v.briefSalts(), v.migrationRisk(), join(" ", assumed, v.keyMargin()))
+		v.springGroup(), v.batches(), v.briefSalts(), join(" ", v.migrationRisk(), v.changeTo(v.best).recovery()), join(" ", assumed, v.keyMargin()))
 }
 
 // assumedInput states what the request has left to a default, if that could change the answer. It is usually empty.
@@ -405,8 +405,8 @@ func (v planView) migrationRisk() string {
 		return "The switch can lose records unless you follow the steps."
 	case c.pauses():
 		moved := "keys"
-		if share := value(v.best.KeysMovedShare); share > 0 && !v.Site.Switches { // Otherwise today's partitions are unknown.
-			moved = units.FormatPercent(share) + " of the keys"
+		if share := value(v.best.RecordsMovedShare); share > 0 && !v.Site.Switches { // Otherwise today's partitions are unknown.
+			moved = "keys with " + units.FormatPercent(share) + " of the traffic"
 		}
 		return "The switch moves " + moved + ", and can reorder their records unless you follow the steps. " + c.pauseLength()
 	}
@@ -438,7 +438,8 @@ func (v planView) order() string {
 		return fmt.Sprintf("Overflow sends %s of the records to other partitions %s. %s",
 			units.FormatPercent(value(p.DivertedShare)), v.simulatedPeriod(), overflowOrder+"--choice salted.")
 	case p.Choice == plan.Salted:
-		return fmt.Sprintf("The records of %s lose their order.", keyNames(saltedKeys(p)...))
+		return fmt.Sprintf("The records of %s lose their order, which are %s of the traffic.", keyNames(saltedKeys(p)...),
+			units.FormatPercent(value(p.SplitShare)))
 	case finding.Has(v.Findings, input.SplitKeys):
 		return "The plan assumes one partition for each key, but some keys of the input are on several."
 	case v.changeTo(p).pauses():

@@ -193,7 +193,7 @@ func (f family) dotChart(rows []familyRow, measured string) *reports.Chart {
 func (f family) comparisonChart(rows []familyRow) *reports.Chart {
 	c := &reports.Chart{
 		Name: "comparison-" + strings.ToLower(f.name), Title: "What each strategy gains in balance, and what it costs",
-		Subtitle: "Simulated", Limit: metrics.UtilisationLimit, Table: comparisonTable("keys moved from hashing"), Wide: true,
+		Subtitle: "Simulated", Limit: metrics.UtilisationLimit, Table: &reports.BarTable{Columns: comparisonColumns("hashing")}, Wide: true,
 	}
 	fewest := math.Inf(1)
 	for _, r := range f.rows {
@@ -201,11 +201,12 @@ func (f family) comparisonChart(rows []familyRow) *reports.Chart {
 	}
 	for _, r := range rows {
 		cells := []reports.BarCell{
-			{Value: r.median("utilisation")}, {Value: r.median("reordered-share")}, {Value: r.median("keys-moved-share")},
+			{Value: r.median("utilisation")}, {Value: r.median("split-share")}, {Value: r.median("records-moved-share")},
 		}
 		if math.IsNaN(cells[0].Value) || math.IsNaN(cells[1].Value) {
 			return nil
 		}
+		cells[1].Note = reorderedNote(r.median("reordered-share"))
 		row := reports.BarRow{Group: r.group, Name: r.chartLabel, Cells: cells}
 		// The remark gives the whole group, because a file may have no row without added consumers.
 		if consumers := r.median("consumers"); consumers > fewest {

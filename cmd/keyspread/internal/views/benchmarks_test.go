@@ -124,7 +124,7 @@ func TestASingleStoreDoesNotNameTheRows(t *testing.T) {
 }
 
 func TestAStrategysRowStatesItsGroupAndDelayedTenants(t *testing.T) {
-	const result = "BenchmarkA/strategy=%s 1 1 utilisation 0 reordered-share 0 keys-moved-share %d consumers %d delayed-tenants\n"
+	const result = "BenchmarkA/strategy=%s 1 1 utilisation 0 split-share 0 records-moved-share %d consumers %d delayed-tenants\n"
 	output := fmt.Sprintf(result, "isolated", 13, 2) + fmt.Sprintf(result, "dedicated", 18, 0) + fmt.Sprintf(result, "quota", 12, 0)
 	var remarks []string
 	for _, row := range showBenchmarks(t, output).AllCharts()[0].Table.Rows {

@@ -49,6 +49,14 @@ func text[S ~string](name string, s S) reports.Cell {
 	return reports.Cell{Column: name, Value: string(s)}.If(s != "")
 }
 
+// withRange returns a cell whose number has a range, unless both ends are equal.
+func withRange(c reports.Cell, ends [2]float64) reports.Cell {
+	if median, known := c.Value.(float64); known && ends[0] != ends[1] {
+		c.Value = reports.Interval{Median: median, Low: ends[0], High: ends[1]}
+	}
+	return c
+}
+
 // value returns *x, or NaN if x is nil. The formatters print NaN as "n/a".
 func value(x *float64) float64 {
 	if x == nil {

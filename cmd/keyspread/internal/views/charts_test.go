@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/google/go-cmp/cmp/cmpopts"
 	"gotest.tools/v3/assert"
 
 	"github.com/keyspread/keyspread/bench"
@@ -63,13 +64,18 @@ strategies: [key-hash, round-robin]
 	d := Simulate(o)
 	assert.Equal(t, d.Charts[0].Name, "comparison")
 	for i, r := range o.Results {
+		heaviest := r.Load[r.Heaviest.Slot]
 		wantChart(t, d, "load", fmt.Sprintf("partition %d: %s, %s the even share",
-			r.Heaviest.Slot, units.Plural(r.Load[r.Heaviest.Slot].Records, "record"), units.FormatRatio(*r.Imbalance)))
-		want := []reports.BarCell{{Value: r.Utilisation}, {Value: r.ReorderedShare}, {Value: *r.KeysMovedShare}}
+			r.Heaviest.Slot, units.Plural(heaviest.Records, "record"), units.FormatRatio(float64(heaviest.Records)/heaviest.Even)))
+		ends := r.Intervals["utilisation"]
+		want := []reports.BarCell{{Value: r.Utilisation, Low: ends[0], High: ends[1]}, {Value: r.SplitShare}, {Value: *r.RecordsMovedShare}}
 		for _, cell := range want {
 			wantChart(t, d, "comparison", r.Title+": "+units.FormatPercent(cell.Value))
 		}
-		assert.DeepEqual(t, d.Charts[0].Table.Rows[i].Cells, want)
+		row := d.Charts[0].Table.Rows[i+i/2] // Each count ends with its bounds.
+		assert.DeepEqual(t, row.Cells, want, cmpopts.IgnoreFields(reports.BarCell{}, "Note"))
+		bounds := d.Charts[0].Table.Rows[3*(i/2)+2]
+		assert.Check(t, bounds.Bound && bounds.Cells[0].Value == r.Bound.Utilisation)
 		var peak int64
 		for _, p := range r.Series {
 			if p.Seconds <= 10 {

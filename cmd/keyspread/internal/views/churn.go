@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/bench/metrics"
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/units"
@@ -103,7 +104,7 @@ func churnChanges(d *reports.Document, changes []*placement.Movement) {
 	if least.KeysMovedShare == nil {
 		d.Summarize("Going from %s, no key has a fixed partition on both sides.", changeName(least))
 	} else {
-		d.Summarize("Going from %s %s %s of the keys and %s of the records.", changeName(least), verb,
+		d.Summarize("Going from %s %s %s of the keys and %s of the traffic.", changeName(least), verb,
 			units.FormatPercent(value(least.KeysMovedShare)), units.FormatPercent(value(least.RecordsMovedShare)))
 	}
 	if slices.ContainsFunc(changes, func(r *placement.Movement) bool { return r.KeysMoved > 0 }) {
@@ -122,8 +123,9 @@ func churnChanges(d *reports.Document, changes []*placement.Movement) {
 		t.Add(
 			text("from", sideName(r.From)), text("to", sideName(r.To)),
 			count("keys moved", r.KeysMoved).If(!hasRemainder(r.Findings)),
-			share("of keys", r.KeysMovedShare), share("of records", r.RecordsMovedShare),
-			share("of bytes", fraction(r.BytesMoved, r.Bytes)), share("expected", r.ExpectedShare),
+			share("of keys", r.KeysMovedShare), share("of traffic", r.RecordsMovedShare),
+			share("of bytes", fraction(r.BytesMoved, r.Bytes)),
+			overtakenCell(cmp.Or(r.Effects, new(placement.Effects)).OvertakenRecords), share("expected", r.ExpectedShare),
 			share("ideal", r.OptimumShare), count("tenants affected", r.TenantsTouched).If(r.Tenants > 0).Verbose(),
 		)
 		d.Explain("%s: %s", changeName(r), describeSplit(r))
@@ -166,9 +168,8 @@ func describeSplit(r *placement.Movement) string {
 
 func churnEffects(d *reports.Document, r *placement.Movement) {
 	e, name := r.Effects, changeName(r)
-	if window := e.Order.WindowSeconds; window != nil && r.KeysMoved > 0 {
-		d.Note("%s: ordering is at risk for %s (a lag of %s at %s).", name, units.FormatSeconds(*window),
-			units.Plural(e.Parameters.Lag, "record"), units.FormatRate(e.Parameters.DrainRate))
+	if s := e.Switch; s != nil && r.KeysMoved > 0 {
+		d.Note("%s: %s", name, switchTimes(s, e.Parameters, r.From.Partitions))
 	}
 	if s := e.State; s.SecondsMoved != nil && r.KeysMoved > 0 {
 		report, assumption := d.Note, ""
@@ -179,6 +180,24 @@ func churnEffects(d *reports.Document, r *placement.Movement) {
 			name, units.FormatBytes(float64(s.BytesMoved)), assumption, units.FormatBytes(placement.RestoreRate),
 			units.FormatSeconds(*s.SecondsMoved), units.FormatSeconds(value(s.SecondsAll)))
 	}
+}
+
+// switchTimes says how long order is at risk, how long a pause would take, and when the lag is gone.
+func switchTimes(s *metrics.Switch, p placement.EffectParameters, partitions int) string {
+	each := ""
+	if s.PerHour {
+		each = " for each hour of overload"
+	}
+	text := fmt.Sprintf("with %s, order is at risk for at least %s%s, unless the producers first pause for %s.",
+		units.Plural(cmp.Or(p.Consumers, partitions), "consumer"), units.FormatSeconds(s.AtRiskSeconds), each,
+		units.FormatSeconds(s.PauseSeconds))
+	if p.Rate > 0 {
+		text += " Without a pause, the lag " + recoveryOf(s) + "."
+	}
+	if s.Backlog == metrics.MeasuredLag {
+		return text + " This assumes that each partition lags in proportion to its load."
+	}
+	return text + " Overtaken is the moved keys' backlog " + backlogs[s.Backlog] + "."
 }
 
 func churnSweep(d *reports.Document, s *placement.ChurnSweep) {
@@ -192,7 +211,7 @@ func churnSweep(d *reports.Document, s *placement.ChurnSweep) {
 		if i < shown {
 			t.Add(count("partitions", r.Partitions), count("keys moved", r.KeysMoved).If(!hasRemainder(s.Findings)),
 				share("of keys", r.KeysMovedShare),
-				share("of records", r.RecordsMovedShare), share("expected", r.ExpectedShare),
+				share("of traffic", r.RecordsMovedShare), share("expected", r.ExpectedShare),
 				share("ideal", r.OptimumShare), boolean("clean split", r.CleanSplit))
 		}
 		csv.Add(count("partitions", r.Partitions), share("expectedShare", r.ExpectedShare),

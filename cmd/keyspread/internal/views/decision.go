@@ -307,6 +307,7 @@ func (v planView) cost(subject string, p *plan.Proposal) string {
 	if c.pauses() || v.moves() {
 		text += " " + c.pauseLength()
 	}
+	text = join(" ", text, c.recovery())
 	if v.IgnoresKeys {
 		return text + " " + v.order()
 	}
@@ -314,8 +315,8 @@ func (v planView) cost(subject string, p *plan.Proposal) string {
 		text += " " + overflowOrder + "salting."
 	}
 	if !p.KeepsOrder {
-		return fmt.Sprintf("%s %s, %s of the records are processed out of order.",
-			text, capitalise(v.simulatedPeriod()), units.FormatPercent(value(p.ReorderedShare)))
+		return fmt.Sprintf("%s Keys with %s of the traffic lose their order, and %s, %s of the records are processed out of order.",
+			text, units.FormatPercent(value(p.SplitShare)), v.simulatedPeriod(), units.FormatPercent(value(p.ReorderedShare)))
 	}
 	return text + " Every key keeps its order."
 }

@@ -152,7 +152,18 @@ func inSentence(n partition.Name) string {
 	if n.IsZero() {
 		return "null"
 	}
+	if n.Rank() > 0 {
+		return "the " + byRank(n.Rank(), n.Kind())
+	}
 	return partition.TextOf(n.Reveal()).Name()
+}
+
+// theKey is like inSentence with the noun, as in "key bot-1" or "the largest key".
+func theKey(n partition.Name) string {
+	if n.Rank() > 0 {
+		return inSentence(n)
+	}
+	return "key " + inSentence(n)
 }
 
 // inCell formats a name for a table. It spells out the null key and the empty key, and quotes keys that could be
@@ -162,6 +173,8 @@ func inCell(n partition.Name) string {
 	switch unquoted := strings.Trim(text, `"`); {
 	case n.IsZero():
 		return "(null)"
+	case n.Rank() > 0:
+		return byRank(n.Rank(), n.Kind())
 	case text == "":
 		return "(empty)"
 	case unquoted == "(null)" || unquoted == "(empty)":

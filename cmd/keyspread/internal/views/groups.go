@@ -150,20 +150,20 @@ func (g *Group) needsRepair() bool {
 
 func (groups Groups) needsRepair() bool { return slices.ContainsFunc(groups.All, (*Group).needsRepair) }
 
-// drainSeconds returns the time in which today's members would clear their lag without new records, or 0 if that is
-// unknown.
-func (groups Groups) drainSeconds() (longest float64) {
+// drainSeconds returns the time in which the groups that the plan is not for would clear their lag without new records. It
+// returns false if that is unknown for any group.
+func (groups Groups) drainSeconds() (longest float64, known bool) {
 	for _, g := range groups.All {
 		if g.Readers > 0 && g.LagIsPartial || g.needsRepair() {
-			return 0
+			return 0, false
 		}
 		for _, m := range g.Members {
-			if m.Busy && m.Rate > 0 {
+			if !g.Planned && m.Busy && m.Rate > 0 {
 				longest = max(longest, float64(m.Lag)/m.Rate)
 			}
 		}
 	}
-	return longest
+	return longest, true
 }
 
 // growing returns the other groups that need more consumers.

@@ -166,3 +166,11 @@ func (c change) untilNamesAreKnown() (p reports.Procedure) {
 	p.Steps = slices.Insert(p.Steps, 0, reports.Step{Action: "plan-again", Text: text})
 	return p
 }
+
+// namesMeaning explains figures that are taken over the names of invented keys. The clause says which those are.
+func namesMeaning(clause string, withRange bool) string {
+	if withRange {
+		return clause + " over key names, with the 10th and the 90th percentile."
+	}
+	return clause + " over key names."
+}

@@ -265,6 +265,8 @@ func (v planView) csv() *reports.Table {
 			count("pollRecords", poll.Records).If(poll.Records > 0),
 			count("pollIntervalMs", poll.IntervalMS).If(poll.IntervalMS > 0),
 			number("carriedRate", p.CarriedRate).If(sized), share("utilisationOneDown", p.UtilisationOneDown),
+			share("splitShare", p.SplitShare), share("recordsMovedShare", p.RecordsMovedShare),
+			count("overtakenRecords", p.OvertakenRecords),
 		)
 	}
 	return t

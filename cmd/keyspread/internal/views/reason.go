@@ -68,7 +68,7 @@ func keysReason(r *placement.Balance) string {
 	}
 	if i := slices.IndexFunc(r.TopKeys, func(k placement.TopKey) bool { return !k.Key.IsZero() }); r.SplitKeys > 0 &&
 		i >= 0 && r.TopKeys[i].Partition == nil {
-		return fmt.Sprintf("Key %s has %s, and is on several partitions.", inSentence(r.TopKeys[i].Key), shareOfLoad(r, top))
+		return fmt.Sprintf("%s has %s, and is on several partitions.", capitalise(theKey(r.TopKeys[i].Key)), shareOfLoad(r, top))
 	}
 	keys := 0
 	for _, l := range r.Load {
@@ -92,7 +92,7 @@ func shareOfLoad(r *placement.Balance, share float64) string {
 // hotKeyReason takes the shares of the hot key and of the largest key, which can be on another partition.
 func hotKeyReason(r *placement.Balance, hot, top float64) string {
 	n := float64(r.Partitions)
-	cause := fmt.Sprintf("Key %s has %s", inSentence(r.HotKey.Key), shareOfLoad(r, hot))
+	cause := fmt.Sprintf("%s has %s", capitalise(theKey(r.HotKey.Key)), shareOfLoad(r, hot))
 	if hot > metrics.UnevenImbalance/n+1e-12 { // A share of exactly 20% on 6 partitions must not count.
 		cause += ", so hashing cannot balance the load."
 	} else {
@@ -112,7 +112,7 @@ func fewKeysReason(r *placement.Balance, keys int, hot float64) string {
 	}
 	// Blame a single key only if it is clearly larger than the average key.
 	if r.HasHotKey() && hot*float64(keys) > metrics.UnevenImbalance {
-		cause = fmt.Sprintf("Key %s, one of only %s, has %s.", inSentence(r.HotKey.Key), counted, shareOfLoad(r, hot))
+		cause = fmt.Sprintf("%s, one of only %s, has %s.", capitalise(theKey(r.HotKey.Key)), counted, shareOfLoad(r, hot))
 	}
 	o := r.Occupancy
 	if o == nil {

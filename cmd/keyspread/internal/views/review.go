@@ -105,8 +105,11 @@ func (v planView) remedySection() *reports.Document {
 		s.Summarize("%s", v.lasts())
 	}
 	s.Notes = nonEmpty([]string{v.springGroup(), v.batches(), v.fleetLimit(), v.otherSpeeds(false)})
-	s.Basis = fmt.Sprintf("Utilisation is that of the busiest consumer. Latency and reordering are simulated %s. %s",
+	s.Basis = fmt.Sprintf("Utilisation is that of the busiest consumer. Split traffic has no order. Latency is simulated %s. %s",
 		v.simulatedPeriod(), riskMeaning)
+	if slices.ContainsFunc(v.Plans, func(p *plan.Proposal) bool { return p.SplitsAnyKey && p.SplitShare != nil }) {
+		s.Basis += " " + anyKeyMeaning
+	}
 	if cmp.Or(v.best.Backtest, v.Evidence.Hashing.Backtest) != nil {
 		s.Basis += " " + backtestMeaning
 	}
@@ -196,11 +199,11 @@ func (v planView) figures(p *plan.Proposal) reports.Row {
 	if v.Demand.By == placement.Bytes {
 		lasts.Column, lasts.Unit = "limit reached at, per second", units.KindBytes
 	}
-	size := topicAndGroup(p.Partitions, p, v.Today != nil && v.Window != nil) // Keys moved and the back-test need the room.
+	size := topicAndGroup(p.Partitions, p, v.Today != nil && v.Window != nil) // The churn and the back-test need the room.
 	return slices.Concat(reports.Row{follows(reports.Utilisation, busiest)}, size, reports.Row{
 		follows(reports.HighestRate, lasts), follows(reports.NeedsRun, share("risk", p.Risk)),
 		follows(reports.NeedsRun, latencyCell("p99 latency", p)),
-		follows(reports.NeedsRun, share("reordered", p.ReorderedShare)), share("keys moved", p.KeysMovedShare),
+		follows(reports.NeedsRun, splitCell(p.SplitShare, p.SplitsAnyKey)), share("traffic moved", p.RecordsMovedShare),
 		follows(reports.NeedsRun, backtest),
 	})
 }

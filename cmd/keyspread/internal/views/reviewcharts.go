@@ -306,7 +306,7 @@ var tradeNames = map[plan.Choice]string{
 func (v planView) orderingChart() *reports.Chart {
 	c, subject := v.utilisationChart("ordering")
 	o := v.Evidence.Ordering
-	c.X = axis("records processed out of order", units.KindShare)
+	c.X = splitAxis
 	c.Y.Label = "utilisation of the busiest " + subject
 	for _, t := range slices.Concat([]plan.Trade{o.Hashing}, o.Others, o.Salting) {
 		m := reports.Mark{Name: tradeName(t), Point: v.tradePoint(t)}
@@ -319,14 +319,6 @@ func (v planView) orderingChart() *reports.Chart {
 		}
 		c.Marks = append(c.Marks, m)
 	}
-	if fixed := len(o.Salting) - 1; fixed > 0 { // The last point has chosen salts.
-		name := "appending #0, #1, … to " + units.Plural(o.SaltedKeys, "hot key")
-		curve := reports.Line{Name: name, Join: reports.InOrder, Points: []reports.Point{v.tradePoint(o.Hashing)}}
-		for _, t := range o.Salting[:fixed] {
-			curve.Points = append(curve.Points, v.tradePoint(t))
-		}
-		c.Lines = []reports.Line{curve}
-	}
 	c.Title = v.orderingTitle(subject, c.Limit)
 	setup := fmt.Sprintf("%s and %s", v.countName(o.Partitions),
 		groupOf(&plan.Proposal{Consumers: o.Consumers, Threads: o.Threads}))
@@ -337,10 +329,15 @@ func (v planView) orderingChart() *reports.Chart {
 			units.Plural(p.Partitions, "partition"), groupOf(p), setup)
 	}
 	c.Subtitle += fmt.Sprintf(" Simulated %s.", v.simulatedPeriod())
+	if !v.writesAreCharted() {
+		addBounds(c, o.Bound)
+	}
 	hasOverflow := slices.ContainsFunc(o.Others, func(t plan.Trade) bool { return t.Choice == plan.Overflow })
 	if v.Evidence.Keys == nil {
 		c.Subtitle += " No key is hot, so there is nothing to salt, isolate or divert."
-	} else if o.Threads > 1 && !hasOverflow {
+	} else if hasOverflow {
+		c.Subtitle += " Overflow may split any key."
+	} else if o.Threads > 1 {
 		c.Subtitle += " Overflow is left out, because it needs a partition for each thread."
 	}
 	return c
@@ -361,14 +358,14 @@ func tradeName(t plan.Trade) string {
 
 func (v planView) tradePoint(t plan.Trade) reports.Point {
 	if v.writesAreCharted() {
-		return reports.Point{X: t.ReorderedShare, Y: t.WriteUtilisation}
+		return reports.Point{X: t.SplitShare, Y: t.WriteUtilisation}
 	}
-	return reports.Point{X: t.ReorderedShare, Y: t.Utilisation}
+	return reports.Point{X: t.SplitShare, Y: t.Utilisation}
 }
 
 func (v planView) plannedPoint() reports.Point {
 	p := v.best
-	return v.tradePoint(plan.Trade{Utilisation: p.Utilisation, WriteUtilisation: written(p), ReorderedShare: value(p.ReorderedShare)})
+	return v.tradePoint(plan.Trade{Utilisation: p.Utilisation, WriteUtilisation: written(p), SplitShare: value(p.SplitShare)})
 }
 
 // proposes reports whether a point of the ordering chart is the plan or, without one, the alternative.
@@ -380,15 +377,21 @@ func (v planView) proposes(t plan.Trade) bool {
 	return t.Choice == p.Choice || t == o.Hashing && p.Remedy() == ""
 }
 
-// orderingTitle is about the proposal if that gives up order. Otherwise it is about the least reordering that is
+// orderingTitle is about the proposal if that gives up order. Otherwise it is about the least split traffic that is
 // within the limit or, failing that, about the lowest utilisation.
 func (v planView) orderingTitle(subject string, limit float64) string {
 	o := v.Evidence.Ordering
 	trades := slices.Concat(o.Others, o.Salting)
 	trades = slices.DeleteFunc(trades, func(t plan.Trade) bool { return !t.Choice.Reorders() })
+	atStake := func(t plan.Trade) float64 {
+		if t.Choice == plan.Overflow { // It may split any key.
+			return 1
+		}
+		return t.SplitShare
+	}
 	stated := slices.MinFunc(trades, func(a, b plan.Trade) int {
 		p, q := v.tradePoint(a), v.tradePoint(b)
-		return cmp.Or(cmp.Compare(max(limit, p.Y), max(limit, q.Y)), cmp.Compare(p.X, q.X))
+		return cmp.Or(cmp.Compare(max(limit, p.Y), max(limit, q.Y)), cmp.Compare(atStake(a), atStake(b)), cmp.Compare(p.Y, q.Y))
 	})
 	ordered := o.Hashing
 	if i := slices.IndexFunc(o.Others, v.proposes); i >= 0 && o.Others[i].Choice.Reorders() {
@@ -415,7 +418,7 @@ func (v planView) orderingTitle(subject string, limit float64) string {
 	case before == after:
 		return fmt.Sprintf("Giving up order buys nothing: the busiest %s stays at %s", subject, before)
 	}
-	return fmt.Sprintf("With %s, the busiest %s goes from %s to %s, and %s of the records lose their order",
+	return fmt.Sprintf("With %s, the busiest %s goes from %s to %s, and %s of the traffic is split",
 		tradeName(stated), subject, before, after, units.FormatPercent(to.X))
 }
 
@@ -453,7 +456,7 @@ func (v planView) churnChart() *reports.Chart {
 		c.Marks = slices.DeleteFunc(c.Marks, func(m reports.Mark) bool { return m.Point == at })
 		planned := reports.Mark{Name: "the plan: " + moved, Point: at, Tone: reports.Recommended}
 		c.Marks = slices.Insert(c.Marks, 0, planned)
-		c.Title = fmt.Sprintf("The plan, with %s, moves %s of the keys and %s of the records",
+		c.Title = fmt.Sprintf("The plan, with %s, moves %s of the keys and %s of the traffic",
 			units.Plural(p.Partitions, "partition"), moved, units.FormatPercent(*p.RecordsMovedShare))
 	}
 	c.Marks = slices.Insert(c.Marks, 0, start)

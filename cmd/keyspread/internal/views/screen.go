@@ -156,6 +156,9 @@ func (s *PlanScreen) document(parts screenParts) *reports.Document {
 		d.Summary = nonEmpty(v.decisionLines())
 		d.Tables = []*reports.Table{v.remedyTable(parts.plans)}
 		d.Notes = parts.notes
+		if slices.ContainsFunc(parts.plans, func(p *plan.Proposal) bool { return p.SplitsAnyKey && p.SplitShare != nil }) {
+			d.Notes = slices.Concat([]string{anyKeyMeaning}, d.Notes)
+		}
 		d.Steps = v.planAgain()
 		if s.Verbose {
 			v.addDetails(d)
@@ -198,7 +201,7 @@ func (s *PlanScreen) next(hiddenWarnings int) string {
 
 // remedyTable has a row for each of the plans.
 func (v planView) remedyTable(plans []*plan.Proposal) *reports.Table {
-	t := v.remedyRows(plans, v.Today != nil) // An existing topic needs room for the keys moved.
+	t := v.remedyRows(plans, v.Today != nil) // An existing topic needs room for the traffic moved.
 	// A table that is too wide would be printed in two parts, with the verdicts apart from their figures.
 	const headerLines = 2
 	splits := func() bool { return lineCount(&reports.Document{Tables: []*reports.Table{t}}) > len(plans)+headerLines }
@@ -223,7 +226,7 @@ func (v planView) remedyRows(plans []*plan.Proposal, narrow bool) *reports.Table
 		size := topicAndGroup(p.Partitions, p, narrow)
 		t.Add(slices.Concat(reports.Row{remedyCell(p)}, size, reports.Row{
 			utilisation("utilisation", p.Utilisation, v.limit()), share("risk", p.Risk), latencyCell("p99", p),
-			share("reordered", p.ReorderedShare), share("keys moved", p.KeysMovedShare), text("verdict", verdict),
+			splitCell(p.SplitShare, p.SplitsAnyKey), share("traffic moved", p.RecordsMovedShare), text("verdict", verdict),
 		})...)
 	}
 	return t
@@ -234,7 +237,11 @@ func (v planView) addDetails(d *reports.Document) {
 	d.Tables = append(d.Tables, v.costTable())
 	more := d.Table("")
 	for _, p := range v.sized() {
-		more.Add(text("remedy", p.Choice), ratio("imbalance", p.Imbalance), v.backtestCell(p))
+		more.Add(
+			text("remedy", p.Choice), ratio("imbalance", p.Imbalance), share("reordered", p.ReorderedShare),
+			share("keys moved", p.KeysMovedShare), overtakenCell(p.OvertakenRecords), recoveryCell(p.Switch),
+			v.backtestCell(p),
+		)
 	}
 	if g := v.planned(); g != nil {
 		d.Tables = append(d.Tables, g.memberTable(len(g.Members)))

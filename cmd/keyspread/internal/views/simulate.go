@@ -30,7 +30,7 @@ func newSimulation(o *scenario.Outcome) simulation {
 	v := simulation{
 		Document: &reports.Document{Title: join(": ", "Simulation", name), Result: o}, results: o.Results,
 		entity: o.Scenario.Entity(), ofTenants: o.AboutTenants(), withTenants: o.ComparesTenants(),
-		today: o.Scenario.PartitionsToday(),
+		today: o.Scenario.PartitionsToday(), changing: o.Scenario.Changes != nil,
 	}
 	v.latency, _ = metrics.Lookup(o.LatencyMetric())
 	v.severalCounts = len(groupBy(o.Results, func(r *scenario.Row) int { return r.Partitions })) > 1
@@ -61,7 +61,8 @@ func newSimulation(o *scenario.Outcome) simulation {
 		v.Summarize("Assertion failed: %s", sentence(describeViolation(violation)))
 	}
 	v.summarize(o)
-	v.overview(o.Scenario)
+	v.overview()
+	v.explainTable()
 	if o.NoSuffixes {
 		v.Note("Plain salts are left out, because these keys are not text and cannot take a suffix such as #0. " +
 			"For chosen salts, the producers then need the keyspread partitioner, which leaves the key unchanged.")
@@ -77,13 +78,13 @@ func newSimulation(o *scenario.Outcome) simulation {
 		if v.showsRanges || r.Runs > 1 {
 			report = v.Note
 		}
-		report("Values are medians of %d repetitions with different client timings. Brackets show the range.",
+		report("Values are medians of %d repetitions with different client timings. Parentheses show the range.",
 			r.Runs*r.Timings)
 	} else if r.Runs > 1 {
-		v.Note("Values are medians of %d runs. The brackets contain 95%% of the runs.", r.Runs)
+		v.Note("Values are medians of %d runs. The ranges contain 95%% of the runs.", r.Runs)
 	}
 	if r.Runs > 1 {
-		v.Note("All runs use the same key names. Named keys, tenants and charts come from the first run.")
+		v.Note("Named keys, tenants and charts come from the first run.")
 	}
 	v.Explain(`"keyspread guide metrics" defines every metric.`)
 	return v
@@ -105,8 +106,12 @@ func SimulateScreen(o *scenario.Outcome, standard bool, ofInput []reports.Findin
 	if !standard {
 		return d
 	}
+	if !slices.ContainsFunc(o.Results, func(r *scenario.Row) bool { return r.HotKeys != nil }) {
+		d.Summarize("No key is hot, so there is nothing to salt or isolate.")
+	}
 	// Each further count or swept value lengthens the table, and takes no room from the rest.
-	limit := screenLines + max(0, len(o.Results)-len(o.Scenario.Strategies))
+	const linesPerBound = 2 // its row, and the heading of its count
+	limit := screenLines + max(0, len(o.Results)-len(o.Scenario.Strategies)) + linesPerBound*(len(o.Bounds)-1)
 	const next = "Next: add -o comparison.png for the figure, or --verbose for %s."
 	d.Next = fmt.Sprintf(next, "details")
 	hidden := 0
@@ -133,6 +138,8 @@ type simulation struct {
 	ofTenants     bool           // it is the latency of the other tenants
 	withTenants   bool           // the table counts the tenants that are delayed
 	best          *scenario.Row  // the alternative that the summary and the charts state; may be nil
+	protection    *scenario.Row  // the one that delays the fewest tenants; may be nil
+	changing      bool           // the scenario has changes, and so simulates a switch itself
 	today         int            // the partition count from which keys move
 	inBytes       bool           // the consumers are limited in bytes
 	severalCounts bool
@@ -173,13 +180,16 @@ func (v *simulation) summarize(o *scenario.Outcome) {
 	switch {
 	case base.Livelock:
 		v.Summarize("With %s, the group never recovers from evictions. Lower max.poll.records.", v.name(base))
+	case v.ofTenants && !base.KeepsUp():
+		v.Summarize("With %s, the lag grows, and the worst p99 latency of the other tenants is %s in this run.", v.name(base),
+			p99(base, v.latency.Name))
 	case v.ofTenants:
 		v.Summarize("With %s, the worst p99 latency of the other tenants is %s.", v.name(base), p99(base, v.latency.Name))
 	case !base.KeepsUp():
-		v.Summarize("With %s, the busiest consumer runs at %s, so its lag grows.", v.name(base), units.FormatPercent(base.Utilisation))
+		v.Summarize("With %s, the busiest consumer runs at %s, so its lag grows.", v.name(base), utilisationOf(base))
 	default:
 		v.Summarize("With %s, the busiest consumer runs at %s, and the p99 latency is %s.", v.name(base),
-			units.FormatPercent(base.Utilisation), p99(base, v.latency.Name))
+			utilisationOf(base), p99(base, v.latency.Name))
 	}
 	if v.withTenants || base.Victims != nil && *base.Victims > 0 && len(o.ByMigration()) == 1 {
 		v.countVictims(base)
@@ -201,22 +211,13 @@ func (v *simulation) summarize(o *scenario.Outcome) {
 	} else if h != nil && h.TopKey != nil && value(base.Imbalance) > metrics.UnevenImbalance &&
 		h.TopKey.Records > base.Load[h.Slot].Records/notableOneIn {
 		load := base.Load[h.Slot]
-		v.Summarize("Key %s sends %s of the records on the %s (%s).", inCell(h.TopKey.Key),
-			units.FormatPercent(fraction(h.TopKey.Records, load.Records)), which,
-			join("-", load.Topic.Reveal(), strconv.Itoa(load.Partition)))
+		if h.TopKey.Key.Rank() == 0 { // The number of an invented key's partition is luck.
+			which += " (" + join("-", load.Topic.Reveal(), strconv.Itoa(load.Partition)) + ")"
+		}
+		v.Summarize("%s sends %s of the records on the %s.", capitalise(theKey(h.TopKey.Key)),
+			units.FormatPercent(fraction(h.TopKey.Records, load.Records)), which)
 	}
 	v.compare(o)
-	if v.treatsColdKeys(o) {
-		v.Summarize("No key is hot, so salting and isolation gain little.")
-	}
-}
-
-// treatsColdKeys reports whether there are rows for hot keys, but no such key. HeavyKeys counts records, and so cannot
-// tell for consumers that are limited in bytes, or in which one key can overload its thread.
-func (v simulation) treatsColdKeys(o *scenario.Outcome) bool {
-	return !v.inBytes && o.Scenario.Consumers.Threads <= 1 && (v.best == nil || v.best.HotKeys == nil) &&
-		slices.ContainsFunc(v.results, func(r *scenario.Row) bool { return r.HotKeys != nil }) &&
-		!slices.ContainsFunc(v.results, func(r *scenario.Row) bool { return len(r.HeavyKeys) > 0 })
 }
 
 // p99 formats a latency metric, which may be only a lower bound.
@@ -252,66 +253,95 @@ func (v *simulation) compare(o *scenario.Outcome) {
 		}
 		return
 	}
-	faster := o.Faster()
-	if len(faster) > 0 {
-		v.best = faster[0]
+	if len(v.results) == 1 {
+		if base.SplitShare > 0 {
+			v.Summarize("That %s.", v.price(base))
+		}
+		return
 	}
-	switch best := v.best; {
-	case v.ofTenants && best != nil:
-		v.Summarize("With %s, their p99 latency is %s. %s", v.name(best), p99(best, v.latency.Name), v.price(best))
-	case v.ofTenants && len(v.results) > 1:
-		v.Summarize("No other strategy lowers their latency much.")
-	case best != nil:
-		v.Summarize("With %s, the busiest consumer runs at %s, and the p99 is %s. %s", v.name(best),
-			units.FormatPercent(best.Utilisation), p99(best, v.latency.Name), join(" ", v.price(best), v.inOrder(faster)))
-	case base.ReorderedRecords > 0:
-		v.Summarize("%s of the records are processed out of order.", units.FormatPercent(base.ReorderedShare))
-	case len(v.results) > 1 && !slices.ContainsFunc(v.results, func(r *scenario.Row) bool { return r.KeepsUp() }):
-		v.Summarize("No row keeps up. To find the partitions and consumers that would, use keyspread plan.")
-	case len(v.results) > 1 && base.Utilisation <= metrics.UtilisationLimit && base.Sweep == nil:
-		v.Summarize("The utilisation is within the usual limit of %s, and no other row halves the latency.",
-			units.FormatPercent(metrics.UtilisationLimit))
+	limit := units.FormatLimit(metrics.UtilisationLimit)
+	switch least := o.LeastSplit(); {
+	case least == base:
+		v.Summarize("That is within the limit of %s, and no other row within it gives up less.", limit)
+	case least != nil:
+		v.best = least
+		v.Summarize("Of the rows within the limit of %s, %s gives up the least, and runs at %s. It %s.",
+			limit, v.name(least), utilisationOf(least), v.price(least))
+	case v.ofTenants: // A protection leaves the noisy tenant's consumer overloaded.
+	default:
+		v.Summarize("No row is within the limit of %s. %s", limit, v.wayOut(o.Options()))
 	}
+	if !v.withTenants || *base.Victims == 0 {
+		return
+	}
+	if v.protection = o.FewestDelayed(); v.protection == nil {
+		v.Summarize("No other row delays fewer tenants.")
+		return
+	}
+	if v.ofTenants && v.best == nil {
+		v.best = v.protection
+	}
+	delayed := fmt.Sprintf("the fewest other tenants are delayed: %d", *v.protection.Victims)
+	if *v.protection.Victims == 0 {
+		delayed = "no other tenant is delayed"
+	}
+	price := ""
+	if v.best == v.protection || v.protection.HoldsBack() > 0 { // Otherwise the lines above have stated a price, and the table has this one.
+		price = fmt.Sprintf(" That row %s.", v.price(v.protection))
+	}
+	v.Summarize("With %s, %s.%s", v.name(v.protection), delayed, price)
 }
 
-// price says what a row costs in order, in churn and in capacity.
+// wayOut follows the news that no row is within the limit.
+func (v simulation) wayOut(options []*scenario.Row) string {
+	const next = "To size the topic and the group, use keyspread plan."
+	options = slices.DeleteFunc(options, func(r *scenario.Row) bool { return r.HoldsBack() > 0 })
+	if len(options) == 0 {
+		return next
+	}
+	lowest := slices.MinFunc(options, func(a, b *scenario.Row) int { return cmp.Compare(a.Utilisation, b.Utilisation) })
+	if even := lowest.Bound.EvenUtilisation; even > metrics.UtilisationLimit {
+		return fmt.Sprintf("Perfectly even load would be %s. %s", units.FormatUtilisation(even, metrics.UtilisationLimit), next)
+	}
+	return fmt.Sprintf("The lowest is %s, at %s. %s", v.name(lowest), utilisationOf(lowest), next)
+}
+
+func utilisationOf(r *scenario.Row) string {
+	return units.FormatUtilisation(r.Utilisation, metrics.UtilisationLimit)
+}
+
+// price is a predicate that says what a row costs in order, in churn and in capacity.
 func (v simulation) price(r *scenario.Row) string {
 	var costs clauses
+	salts, salted := r.Parameters.(*strategy.Salted)
+	salted = salted && salts.Table == nil // A table can also pin keys.
+	split, moved := units.FormatPercent(r.SplitShare), value(r.RecordsMovedShare)
 	switch {
-	case r.ReorderedRecords > 0:
-		costs.add(true, "reorders %s of the records (%s)", units.FormatPercent(r.ReorderedShare),
-			units.Plural(max(r.KeysReordered, *cmp.Or(r.HotKeys, new(0))), v.entity))
-	case finding.Has(r.Findings, finding.ReordersSharedKeys):
-		costs.add(true, "can reorder the keys that belong to several tenants")
-	case r.OrderedKeyShare < 1:
-		costs.add(true, "can reorder the %ss that use several partitions", v.entity)
-	case value(r.KeysMovedShare) > 0:
+	case r.SplitsAnyKey:
+		costs.add(true, "may split any %s (%s of the traffic in this run)", v.entity, split)
+	case r.SplitShare > 0 && salted && r.HotKeys != nil && v.entity == "key":
+		costs.add(true, "splits %s with %s of the traffic", units.Plural(*r.HotKeys, "key"), split)
+	case r.SplitShare > 0:
+		costs.add(true, "splits %s of the traffic", split)
+	case moved > 0:
 		costs.add(true, "keeps every %s in order after the switch", v.entity)
 	default:
 		costs.add(true, "keeps every %s in order", v.entity)
 	}
-	costs.add(value(r.KeysMovedShare) > 0, "moves %s of the keys", units.FormatPercent(value(r.KeysMovedShare)))
-	costs.add(r.ExtraConsumers > 0, "takes %s", units.Plural(r.ExtraConsumers, "more consumer"))
-	return "That " + costs.String() + "."
-}
-
-// inOrder names the best of the faster rows that keeps order, unless that is the best of all.
-func (v simulation) inOrder(faster []*scenario.Row) string {
-	i := slices.IndexFunc(faster, (*scenario.Row).KeepsOrder)
-	if i <= 0 || faster[i].Utilisation > 1 {
-		return ""
-	}
-	return fmt.Sprintf("The best row that keeps order is %s, at %s and %s.", v.name(faster[i]),
-		units.FormatPercent(faster[i].Utilisation), p99(faster[i], v.latency.Name))
+	costs.add(moved > 0 && r.SplitShare > 0, "moves %s", units.FormatPercent(moved))
+	costs.add(moved > 0 && r.SplitShare == 0, "moves %s of the traffic", units.FormatPercent(moved))
+	added := r.Consumers + r.ExtraConsumers - v.results[0].Consumers
+	costs.add(added > 0, "takes %s", units.Plural(added, "more consumer"))
+	costs.add(r.HoldsBack() > 0, "holds back %s", units.Plural(r.HoldsBack(), "record"))
+	return costs.String()
 }
 
 func metricCell(column string, m metrics.Metric, r *scenario.Row) reports.Cell {
-	median := r.Value(m.Name)
-	c := cell(column, m.Unit, median)
-	if i, ok := r.Intervals[m.Name]; ok && median != nil && i[0] != i[1] {
-		c.Value = reports.Interval{Median: *median, Low: i[0], High: i[1]}
+	c := cell(column, m.Unit, r.Value(m.Name))
+	if m.Name == "utilisation" || m.Name == "meanUtilisation" {
+		c.Limit = metrics.UtilisationLimit
 	}
-	return c
+	return withRange(c, r.Intervals[m.Name])
 }
 
 // withinAccuracy reports whether x is within 10%, 25 ms, 15 records or one percentage point of the
@@ -324,9 +354,10 @@ func withinAccuracy(unit units.Kind, x, reference float64) bool {
 // briefCell leaves out a range over timings that is within the accuracy of the model.
 func (v *simulation) briefCell(m metrics.Metric, r *scenario.Row) reports.Cell {
 	c := metricCell(m.Label, m, r)
-	if i, ok := c.Value.(reports.Interval); ok && r.Runs == 1 {
+	if i, ok := c.Value.(reports.Interval); ok && r.Runs == 1 && !r.RangesOverNames(m.Name) {
 		if withinAccuracy(m.Unit, i.Low, i.Median) && withinAccuracy(m.Unit, i.High, i.Median) && i.Median > 0 {
-			return cell(m.Label, m.Unit, &i.Median)
+			c.Value = i.Median
+			return c
 		}
 		v.showsRanges = true
 	}
@@ -362,18 +393,8 @@ func (v simulation) explainSalts(o *scenario.Outcome) {
 	if !has(true) || !has(false) {
 		return
 	}
-	collide := "can hash to the same partition"
-	if o.Scenario.Workload.Users != nil && o.Scenario.Workload.Hot == nil {
-		collide = "will land differently for your real keys"
-	}
-	v.Note("Salts are the key suffixes #0, #1 and so on, which %s. Chosen salts each reach a different partition. "+
-		"To get yours, use keyspread plan --choice salted.", collide)
-}
-
-// sizeCells shows what a row has to work with, so that no row wins unnoticed by having more.
-func sizeCells(r *scenario.Row, narrow bool) reports.Row {
-	group := &plan.Proposal{Consumers: r.Consumers + r.ExtraConsumers, Threads: r.Threads}
-	return topicAndGroup(r.Partitions+r.ExtraPartitions, group, narrow)
+	v.Note("Salts are the key suffixes #0, #1 and so on, which can hash to the same partition. Chosen salts each reach a " +
+		"different partition. To get yours, use keyspread plan --choice salted.")
 }
 
 // topicAndGroup returns two cells, or one such as "12 / 6" for a table that has no room for two.
@@ -383,75 +404,6 @@ func topicAndGroup(partitions int, group *plan.Proposal, narrow bool) reports.Ro
 		return reports.Row{text("partitions, consumers", cells[0].String()+" / "+cells[1].String())}
 	}
 	return cells
-}
-
-// hasBursts reports whether the busiest window, which gives the utilisation, is unlike the whole run, which gives the
-// imbalance.
-func (v simulation) hasBursts() bool {
-	const noise = 1.1 // The busiest minute of steady traffic stays below this multiple of the mean.
-	return v.results[0].Utilisation > noise*v.results[0].MeanUtilisation
-}
-
-// overview writes the main table: balance, ordering loss and churn.
-func (v *simulation) overview(s *scenario.Scenario) {
-	imbalance := "imbalance"
-	if v.inBytes { // The utilisation beside it is in bytes too.
-		imbalance = "bytesImbalance"
-	}
-	cells := func(r *scenario.Row, names ...string) (row reports.Row) {
-		for _, name := range names {
-			m, _ := metrics.Lookup(name)
-			m.Label = strings.TrimSuffix(m.Label, " latency") // The table must fit 100 columns.
-			if name == imbalance && v.hasBursts() {
-				m.Label = "overall " + m.Label
-			}
-			if name == "latencyP99Seconds" && !r.KeepsUp() { // As in a plan, a number would only reflect the length of the run.
-				row = append(row, text(m.Label, "grows"))
-				continue
-			}
-			row = append(row, v.briefCell(m, r))
-		}
-		return row
-	}
-	tenants, t := v.Table(""), v.Table("")
-	oneTable := v.withTenants && !v.ofTenants
-	var figures []reports.Row
-	for _, r := range v.results {
-		figures = append(figures, cells(r, "utilisation", imbalance, "latencyP99Seconds", "reorderedShare", "keysMovedShare"))
-	}
-	narrow := oneTable || v.showsRanges || v.results[0].Runs > 1
-	for i, r := range v.results {
-		name, row := reports.Row{text("strategy", r.Title)}, figures[i]
-		row[0].Tone = reports.ToneOf(r.Utilisation, metrics.UtilisationLimit)
-		if oneTable {
-			row = append(row, cells(r, "victims")...)
-		}
-		t.Add(slices.Concat(name, sizeCells(r, narrow), row)...)
-		if v.ofTenants {
-			name = append(name, count("partitions", r.Partitions).If(v.severalCounts))
-			tenants.Add(slices.Concat(name, cells(r, "victims", v.latency.Name, "lagMax"))...)
-		}
-		if r.QuotaRejected != nil && *r.QuotaRejected+*r.QuotaDelayed+*r.QuotaHeld > 0 {
-			affected := ""
-			if len(r.TenantDelays) > 0 {
-				affected = " It affects " + inSentence(r.TenantDelays[0].Tenant) + " most."
-			}
-			report := v.Note
-			if oneTable { // The screen is full.
-				report = v.Explain
-			}
-			report("%s: the quota delays %s and rejects %s.%s", v.name(r), units.Plural(*r.QuotaDelayed+*r.QuotaHeld, "record"),
-				units.FormatCount(int64(*r.QuotaRejected)), affected)
-		}
-		if r.DivertedKeys != nil && *r.DivertedKeys > 0 {
-			records := int64(math.Round(*r.DivertedShare * float64(r.Records)))
-			v.Note("%s diverts %s (%s), from %s.", v.name(r), units.Plural(records, "record"),
-				units.FormatPercent(*r.DivertedShare), units.Plural(*r.DivertedKeys, "key"))
-		}
-	}
-	if v.severalCounts || s.Topic.PartitionsToday > 0 {
-		v.Note(`"Keys moved" compares each row with key-hash on %s.`, units.Plural(v.today, "partition"))
-	}
 }
 
 // allMetrics derives the verbose table, the CSV rows and the benchmark lines from the metric table.
@@ -517,8 +469,8 @@ func (v simulation) keys() {
 				if s.Reached == 1 { // The strategy has no effect on this key, which the reader must see.
 					report = v.Note
 				}
-				if s.Reached < s.Possible {
-					report("%s: the %d parts of key %s hash to only %d of %d partitions.", v.name(r), s.Parts, inCell(k.Key),
+				if s.Reached < s.Possible && k.Key.Rank() == 0 { // For an invented key, that is the luck of one name.
+					report("%s: the %d parts of %s hash to only %d of %d partitions.", v.name(r), s.Parts, theKey(k.Key),
 						s.Reached, s.Partitions)
 				}
 			}
@@ -539,7 +491,7 @@ func (v simulation) tenants() {
 		slices.SortStableFunc(victims, func(a, b bench.TenantLoad) int { return cmp.Compare(b.Slowdown(), a.Slowdown()) })
 		t := v.VerboseTable(v.name(r) + ": largest and most affected tenants")
 		for _, l := range slices.Concat(first(noisy, 3), first(victims, 3)) {
-			t.Add(text("tenant", l.Tenant.Reveal()), rate("throughput", l.DoneRate), rate("fair share", l.EntitledRate),
+			t.Add(text("tenant", inCell(l.Tenant)), rate("throughput", l.DoneRate), rate("fair share", l.EntitledRate),
 				count("partitions", l.Partitions),
 				seconds("p99 latency", l.LatencyP99Seconds), seconds("without the noisy tenant", l.BaselineP99Seconds).If(l.Victim))
 		}

@@ -9,9 +9,7 @@ import (
 	"strings"
 
 	"github.com/keyspread/keyspread/bench"
-	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/metrics"
-	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
 	"github.com/keyspread/keyspread/reports"
@@ -46,6 +44,7 @@ func (v simulation) charts() {
 	if v.ofTenants { // A protection leaves the noisy tenant's consumer overloaded, so balance is not the answer.
 		slices.Reverse(v.Charts)
 	}
+	v.AddChart(v.orderingChart())
 	// More panels or lines than these could not be told apart. The charts then keep the rows that the summary states.
 	const legible = 4
 	rows := v.results
@@ -60,10 +59,8 @@ func (v simulation) charts() {
 
 // stated returns the rows that the summary is about. The titles of the charts are about the same ones.
 func (v simulation) stated() []*scenario.Row {
-	if v.best == nil {
-		return v.results[:1]
-	}
-	return []*scenario.Row{v.results[0], v.best}
+	rows := slices.Compact([]*scenario.Row{v.results[0], v.best, v.protection})
+	return slices.DeleteFunc(rows, func(r *scenario.Row) bool { return r == nil })
 }
 
 // contrast gives a figure for each of the stated rows.
@@ -75,54 +72,11 @@ func (v simulation) contrast(subject string, figure func(*scenario.Row) string) 
 	return subject + " " + strings.Join(parts, ", and ")
 }
 
-// comparisonChart draws the main table.
-func (v simulation) comparisonChart() *reports.Chart {
-	base := v.results[0]
-	title := fmt.Sprintf("With %s, the busiest consumer runs at %s", v.name(base), units.FormatPercent(base.Utilisation))
-	if best := v.best; best != nil {
-		title = fmt.Sprintf("With %s, the busiest consumer goes from %s to %s. %s", v.name(best),
-			units.FormatPercent(base.Utilisation), units.FormatPercent(best.Utilisation), strings.TrimSuffix(v.price(best), "."))
-	} else if base.Utilisation <= metrics.UtilisationLimit {
-		title += ", which is within the limit"
-	}
-	c := &reports.Chart{Name: "comparison", Title: title, Subtitle: v.subtitle, Limit: metrics.UtilisationLimit}
-	moved := "keys moved from hashing on " + units.Plural(v.today, "partition")
-	c.Table = comparisonTable(moved)
-	for _, r := range v.results {
-		row := reports.BarRow{
-			Group: units.Plural(r.Partitions, "partition") + ", " + groupOf(&plan.Proposal{Consumers: r.Consumers, Threads: r.Threads}),
-			Name:  r.Title, Stated: slices.Contains(v.stated(), r),
-			Cells: []reports.BarCell{{Value: r.Utilisation}, {Value: r.ReorderedShare}, {Value: value(r.KeysMovedShare)}},
-		}
-		if r.ExtraPartitions > 0 {
-			row.Remark = "+" + units.Plural(r.ExtraPartitions, "partition") + ", +" + units.Plural(r.ExtraConsumers, "consumer")
-		}
-		if r.QuotaHeld != nil && *r.QuotaHeld+*r.QuotaRejected > 0 { // Otherwise a quota would seem to balance at no cost.
-			row.Remark = join(", ", row.Remark, "holds back "+units.Plural(*r.QuotaHeld+*r.QuotaRejected, "record"))
-		}
-		if burst, has := finding.Find(r.Findings, finding.TemporaryOverload); has && r.Utilisation <= 1 {
-			row.Remark = join(", ", row.Remark, "briefly at "+units.FormatPercent(burst.Value))
-		}
-		c.Table.Rows = append(c.Table.Rows, row)
-	}
-	return c
-}
-
-// comparisonTable has columns for the utilisation, the reordered records and the moved keys. The scales reach at least
-// full capacity, and a quarter of the records or keys.
-func comparisonTable(movedLabel string) *reports.BarTable {
-	return &reports.BarTable{Columns: []reports.BarColumn{
-		{Title: "Balance", Axis: axis("utilisation of the busiest consumer", units.KindShare), AtLeast: 1},
-		{Title: "Ordering loss", Axis: axis("records processed out of order", units.KindShare), AtLeast: 0.25},
-		{Title: "Churn", Axis: axis(movedLabel, units.KindShare), AtLeast: 0.25},
-	}}
-}
-
 // partitionAxis explains the numbers of the partitions if a strategy has a second topic.
 func partitionAxis(results ...*scenario.Row) reports.Axis {
 	for _, r := range results {
 		if n := len(r.Load); n > 0 && !r.Load[n-1].Topic.IsZero() {
-			return axis("partition, with topic "+r.Load[n-1].Topic.Reveal()+" last", units.KindCount)
+			return axis("partition, with the separate topic last", units.KindCount)
 		}
 	}
 	return axis("partition", units.KindCount)
@@ -131,11 +85,20 @@ func partitionAxis(results ...*scenario.Row) reports.Axis {
 func (v simulation) loadChart(results []*scenario.Row) *reports.Chart {
 	title := v.contrast("The imbalance is", func(r *scenario.Row) string { return units.FormatRatio(value(r.Imbalance)) })
 	c := v.chart("load", title, partitionAxis(results...), axis("records", units.KindCount))
+	if results[0].Namings > 0 {
+		c.Subtitle += " The bars are for key names near the median."
+	}
 	for _, r := range results {
 		bars := &reports.Bars{Name: v.name(r)}
 		for _, l := range r.Load {
 			bars.Values = append(bars.Values, float64(l.Records))
 			bars.Even = append(bars.Even, l.Even)
+		}
+		for _, k := range first(r.HeavyKeys, 1) {
+			for _, records := range k.Records {
+				bars.Highlight = theKey(k.Key)
+				bars.Highlighted = append(bars.Highlighted, float64(records))
+			}
 		}
 		c.Bars = append(c.Bars, bars)
 	}
@@ -151,7 +114,7 @@ func (v simulation) tenantChart() *reports.Chart {
 		if slices.Contains(r.IncompleteLatencies, metric) {
 			name += " (at least)"
 		}
-		if r.Partitions == v.results[0].Partitions || r == v.best {
+		if r.Partitions == v.results[0].Partitions || slices.Contains(v.stated(), r) {
 			addTenantLatency(c, name, r.Result, "")
 		}
 	}

@@ -74,6 +74,9 @@ func Spread(s *SpreadResults) *reports.Document {
 			d.AddChart(spreadChart(r))
 		}
 	}
+	if results[0].Intervals != nil {
+		d.Note("%s", namesMeaning("The imbalance is the median", !s.LoadsOmitted))
+	}
 	d.Explain("Imbalance is the load of the busiest partition divided by the mean load.")
 	d.Explain("The lower bound is the imbalance that the top key causes on its own.")
 	return d
@@ -204,7 +207,7 @@ func summarizeBytes(d *reports.Document, results []*placement.Balance) {
 	*last = fmt.Sprintf("%s in records, but %s%s in bytes.", strings.TrimSuffix(*last, "."), bound,
 		units.FormatRatio(f.Value))
 	if share := fraction(f.Count, f.Total); share*float64(f.Partitions) > 1 && !f.Name.IsZero() {
-		d.Summarize("Key %s has %s of the bytes.", inSentence(f.Name), units.FormatPercent(share))
+		d.Summarize("%s has %s of the bytes.", capitalise(theKey(f.Name)), units.FormatPercent(share))
 	}
 }
 
@@ -288,11 +291,11 @@ func balanceTable(d *reports.Document, results []*placement.Balance) {
 		top := topShare(r)
 		t.Add(
 			text("client", r.Client).If(r.Keys > 0), text("topic", r.Input).If(r.Keys == 0),
-			count("partitions", r.Partitions), ratio("imbalance", r.Imbalance),
+			count("partitions", r.Partitions), withRange(ratio("imbalance", r.Imbalance), r.Intervals["imbalance"]),
 			ratio("busiest window", cmp.Or(r.BusiestWindow, new(placement.Window)).Imbalance).
 				If(r.BusiestWindow != nil && len(results) > 1),
 			ratio("byte imbalance", r.BytesImbalance).If(r.By != placement.Bytes),
-			count(busiestColumn, busiest).If(known), share("top key", top),
+			count(busiestColumn, busiest).If(known && r.Intervals == nil), share("top key", top),
 			count("empty", r.Idle).If(known), verdict(r),
 			ratio("lower bound", r.Floor).Verbose(), number("CV", r.CV).Verbose(),
 			number("expected CV", r.CVExpected).Verbose(), number("p-value", r.ImbalancePValue).Verbose(),
@@ -429,8 +432,7 @@ func spreadChart(r *placement.Balance) *reports.Chart {
 	}
 	for _, k := range keys {
 		if k.Partition != nil {
-			bars.Highlight = fmt.Sprintf("key %s (%s)", inCell(k.Key),
-				units.FormatPercent(k.Share))
+			bars.Highlight = fmt.Sprintf("%s (%s)", theKey(k.Key), units.FormatPercent(k.Share))
 			bars.Highlighted = make([]float64, len(bars.Values))
 			bars.Highlighted[*k.Partition] = float64(r.Of(k.Records, k.Bytes))
 			break

@@ -52,6 +52,7 @@ type change struct {
 	instead string
 	// drainEstimate is nil if the rates are unknown.
 	drainEstimate *plan.Drain
+	overloaded    bool // a consumer is above 100% today
 	// later says when the group must grow further. It may be empty.
 	later     string
 	forReview bool // the reader does not run this command
@@ -102,6 +103,7 @@ func (v planView) changeTo(p *plan.Proposal) change {
 	}
 	if v.Today != nil {
 		c.today.Consumers = v.Today.Consumers
+		c.overloaded = v.Today.Utilisation > 1
 	}
 	return c
 }
@@ -430,6 +432,9 @@ func (c change) resumeProducers() reports.Step {
 
 func (c change) checkLag() reports.Step {
 	text := "Check that the lag falls and stays low."
+	if !c.pauses() { // A pause leaves no lag.
+		text = join(" ", text, c.recovery())
+	}
 	switch {
 	case c.to.Remedy() == plan.ShareGroup:
 		arguments := "--describe --group " + input.ShellQuote(c.shareGroup())

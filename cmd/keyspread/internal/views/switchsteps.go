@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math"
 
+	"github.com/keyspread/keyspread/bench/metrics"
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
@@ -16,7 +17,7 @@ import (
 // drainTime is an adverbial for how long the consumers take to finish once the producers have stopped. It is empty if
 // the rates are unknown.
 func (c change) drainTime() string {
-	switch measured := c.groups.drainSeconds(); {
+	switch measured := c.measuredDrain(); {
 	case c.drainEstimate == nil:
 		return ""
 	case c.drainEstimate.SecondsPerHour == 0: // The pause can wait until any backlog is gone.
@@ -25,6 +26,42 @@ func (c change) drainTime() string {
 		return aboutSeconds(c.drainEstimate.Seconds+measured) + " at today's lag"
 	}
 	return aboutSeconds(c.drainEstimate.SecondsPerHour) + " for each hour of peak traffic"
+}
+
+// measuredDrain returns the time in which every group clears its measured lag, or 0 if that is unknown.
+func (c change) measuredDrain() float64 {
+	others, known := c.groups.drainSeconds()
+	if s := c.to.Switch; known && s != nil && s.Backlog == metrics.MeasuredLag {
+		return max(others, s.PauseSeconds)
+	}
+	return 0
+}
+
+// recovery is a sentence on how long the lag outlasts the change. It is empty unless the plan starts from an overload.
+func (c change) recovery() string {
+	s := c.to.Switch
+	if s == nil || c.isEmpty() || !s.PerHour && !(s.Backlog == metrics.MeasuredLag && c.overloaded) {
+		return ""
+	}
+	text := "today's lag " + recoveryOf(s)
+	if s.PerHour {
+		text = "the lag " + recoveryOf(s)
+	}
+	if c.pauses() {
+		return "Without a pause, " + text + "."
+	}
+	return "After the change, " + text + "."
+}
+
+// recoveryOf is a predicate for the lag after a switch, such as "takes about 3.4 h to clear for each hour of overload".
+func recoveryOf(s *metrics.Switch) string {
+	switch {
+	case s.RecoverySeconds == nil:
+		return "never clears at the peak"
+	case s.PerHour:
+		return "takes " + aboutSeconds(*s.RecoverySeconds) + " to clear for each hour of overload"
+	}
+	return "takes " + aboutSeconds(*s.RecoverySeconds) + " to clear"
 }
 
 func aboutSeconds(seconds float64) string {
@@ -36,7 +73,7 @@ func (c change) pauseLength() string {
 	if c.drainTime() == "" {
 		return "The producers must stop once, until the backlog is cleared."
 	}
-	if perHour := c.drainEstimate.SecondsPerHour; perHour > 0 && c.groups.drainSeconds() == 0 {
+	if perHour := c.drainEstimate.SecondsPerHour; perHour > 0 && c.measuredDrain() == 0 {
 		return fmt.Sprintf("Switch outside the peak: each hour of it adds %s to the producers' pause.", aboutSeconds(perHour))
 	}
 	return fmt.Sprintf("The producers must stop for %s, plus their restart.", c.drainTime())
@@ -50,10 +87,10 @@ func (c change) pauseProducers() reports.Step {
 			"consumer, divided by its throughput. " + rest}
 	case d.SecondsPerHour == 0:
 		return reports.Step{Text: fmt.Sprintf("Wait until the lag is low, and stop every producer. The drain then takes "+
-			"%s (calculated). %s", c.drainTime(), rest)}
+			"%s (calculated). %s", c.drainTime(), join(" ", rest, c.recovery()))}
 	}
 	return reports.Step{Text: fmt.Sprintf("Stop every producer, at a quiet time if you can. The consumers fall behind "+
-		"at the peak, so the drain takes %s (calculated). %s", c.drainTime(), rest)}
+		"at the peak, so the drain takes %s (calculated). %s", c.drainTime(), join(" ", rest, c.recovery()))}
 }
 
 // groupID names the group that the plan is for, or is a placeholder if the input has not shown any.

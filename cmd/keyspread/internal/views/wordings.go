@@ -525,7 +525,8 @@ var wordings = map[finding.Code]wording{
 			"{{if not (or .Name.IsZero .Name.Reveal)}} If it means null in a file, add --null-marker ''.{{end}}",
 	},
 	finding.PlanMovesKeys: {
-		"The change moves {{percent .Value}} of the keys, which can reorder their records and affects compaction and joins.",
+		"The change moves keys with {{percent .Value}} of the traffic, which can reorder their records and affects " +
+			"compaction and joins.",
 		"Follow the steps in order. If the topic is compacted or joined, add --compacted or --joined.",
 	},
 	finding.NoisyPlan: {

@@ -17,12 +17,7 @@ import (
 // partitions.
 func TestKeysMovedCountsEveryKey(t *testing.T) {
 	// This router hides that it is plain hashing, as a user's own would.
-	opaque := strategyFunc(func(s strategy.StreamInfo) (partition.Builder, error) {
-		return func(keys *partition.KeyTable, n int) (partition.Router, error) {
-			router, err := s.ClientBuilder()(keys, n)
-			return struct{ partition.Router }{router}, err
-		}, nil
-	})
+	hidden := onlyRoute(&strategy.KeyHash{}, opaque)
 	for name, change := range map[string]func(*bench.Experiment){
 		"another count today": func(e *bench.Experiment) { e.PartitionsToday = 12 },
 		"growth during the run": func(e *bench.Experiment) {
@@ -32,11 +27,11 @@ func TestKeysMovedCountsEveryKey(t *testing.T) {
 		e := smallExperiment()
 		e.Traffic.Users.Count = 100_000
 		e.Group.IdealQueues = true
-		e.Strategies = []strategy.Strategy{&strategy.KeyHash{}, opaque, &strategy.NoKey{}}
+		e.Strategies = []strategy.Strategy{&strategy.KeyHash{}, hidden, &strategy.NoKey{}}
 		change(e)
-		results, err := bench.Run(t.Context(), e)
+		results, err := bench.Runner{KeepNames: len(e.Changes) > 0}.Run(t.Context(), e) // A change counts the moves of its own run.
 		assert.NilError(t, err)
-		assert.Equal(t, *results[0].KeysMovedShare, 0.50086, name)
+		assert.Check(t, scalar.EqualWithinAbs(*results[0].KeysMovedShare, 0.50086, 1e-12), name)
 		// Half of the 500 keys that send only before the growth have no record that moves.
 		assert.Check(t, scalar.EqualWithinAbs(*results[1].KeysMovedShare, 0.50086, 0.003), name)
 		assert.Equal(t, *results[2].KeysMovedShare, 1.0, name)

@@ -1,0 +1,330 @@
+package bench
+
+import (
+	"math"
+	"slices"
+	"time"
+
+	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/bench/internal/keyload"
+	"github.com/keyspread/keyspread/bench/metrics"
+	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/assignor"
+)
+
+// This file describes a trial to package keyload, for the figures that follow from the rates of the keys: the balance of
+// a router without state, the bounds, and the cost of the switch from today's routing.
+
+// groupOn returns the experiment's consumers for a layout, of which the main group has so many.
+func (e *Experiment) groupOn(l partition.Layout, consumers int) keyload.Group {
+	g := keyload.Group{Threads: max(1, e.Group.Threads), Rate: 1e9 / e.Group.Service.Mean()}
+	switch {
+	case e.Group.ParallelPartitions:
+		g.Owners = assignor.Range.Owners(l.Slots(), l.Slots())
+	case len(l) == 1:
+		g.Owners = e.Group.Assignor.Owners(l.Slots(), consumers)
+	default:
+		present := slices.Repeat([]bool{true}, consumers+separateConsumers(l))
+		// The consumers without a partition get no number, because there can be very many.
+		owners := ownersFunc(e.Group.Assignor, assignor.NewGroup(1))(l, consumers, present)
+		busy := slices.Compact(slices.Sorted(slices.Values(owners)))
+		for _, owner := range owners {
+			number, _ := slices.BinarySearch(busy, owner)
+			g.Owners = append(g.Owners, number)
+		}
+	}
+	return g
+}
+
+// separateConsumers counts the consumers of the topics that have a group of their own.
+func separateConsumers(l partition.Layout) (consumers int) {
+	for _, topic := range l[1:] {
+		consumers += topic.Consumers
+	}
+	return consumers
+}
+
+// groupToday returns the consumers that have built the backlog at the switch.
+func (e *Experiment) groupToday() keyload.Group {
+	return e.groupOn(partition.Layout{{Partitions: e.PartitionsToday}}, e.consumersToday)
+}
+
+// group returns the consumers of one of the trial's phases, with what the strategy changes for them.
+func (t *trial) group(phase int) keyload.Group {
+	e, layout := t.spec.Experiment, t.producers.layout(phase)
+	consumers := e.Group.Consumers
+	for _, c := range e.Changes {
+		if phase > 0 && c.Consumers > 0 {
+			consumers = c.Consumers
+		}
+	}
+	k := t.config.Kafka
+	if k != nil && k.Share { // Each partition has this many members, and its records can use all of them.
+		n := layout.Slots()
+		g := e.groupOn(layout, min(n, t.config.Members))
+		g.Threads = max(1, t.config.Members/n)
+		g.Unordered = true
+		return g
+	}
+	g := e.groupOn(layout, consumers)
+	if k != nil {
+		g.Threads = max(1, k.Concurrency)
+	}
+	g.Unordered = dropsKeys(t.strategy)
+	return g
+}
+
+// hasStableGroup reports whether the group of the trial is that of [trial.group] throughout, so that its utilisation
+// follows from the loads.
+func (t *trial) hasStableGroup() bool {
+	e, k := t.spec.Experiment, t.config.Kafka
+	// Otherwise chance decides which members of a share group read two partitions.
+	n := e.Topic.Partitions
+	whole := k == nil || !k.Share || t.config.Members <= n || t.config.Members%n == 0
+	return whole && len(e.Changes) == 0 && len(e.Group.Stops) == 0 && len(e.Group.Speeds) == 0
+}
+
+// isStateless reports whether the loads of a phase follow from the rates of the keys.
+func (t *trial) isStateless(p *phase) bool {
+	if t.producers.quota != nil {
+		return false
+	}
+	for key := range t.stream.keys.Len() {
+		if p.slotsOf(key) == nil && t.stream.hashes(t.spec.Topic.Client, key) {
+			return false
+		}
+	}
+	return true
+}
+
+// unkeyed returns keyload.Routing.Unkeyed for the router of a phase. It routes records, and so changes the router's state.
+func (t *trial) unkeyed(p *phase, load *keyload.Traffic) []float64 {
+	if load.Mean.Unkeyed == 0 || !hasNullKeys(t.spec.Traffic) {
+		return keyload.Keyless(p.slots).Unkeyed
+	}
+	// Each record fills a batch, so that a sticky client moves on. It then misses a partition once in 160,000 cases.
+	const recordsPerSlot, fullBatch = 12, 1 << 30
+	b := t.stream.probes(slices.Repeat([]int32{partition.NullKey}, recordsPerSlot*p.slots), 0)
+	b.Bytes = slices.Repeat([]int32{int32(min(t.spec.Unkeyed.BatchBytes, fullBatch))}, b.Len())
+	for i := range b.Time { // Other sticky clients move on after some time.
+		b.Time[i] += int64(i) * int64(time.Minute)
+	}
+	slots := make([]int32, b.Len())
+	p.route(&b, slots)
+	slices.Sort(slots)
+	var reached []int
+	for _, slot := range slices.Compact(slots) {
+		reached = append(reached, int(slot))
+	}
+	return keyload.Even(p.slots, reached)
+}
+
+// routing returns where a phase sends the keys, or nil if only the records can show that.
+func (t *trial) routing(p *phase, load *keyload.Traffic) *keyload.Routing {
+	switch {
+	case dropsKeys(t.strategy):
+		return keyload.Keyless(p.slots)
+	case !t.isStateless(p):
+		return nil
+	}
+	return load.Route(p.slotsOf, t.unkeyed(p, load))
+}
+
+// change returns the parts of a switch that do not depend on the keys.
+func (t *trial) change() keyload.Change {
+	if t.config.Kafka == nil {
+		return keyload.Change{}
+	}
+	return keyload.Change{Transit: t.config.Kafka.Transit().Seconds()}
+}
+
+// switchCost returns the cost of a switch from today's routing, once the run is over. The utilisation is that of the run,
+// and applies only without a routing.
+func (t *trial) switchCost(load *keyload.Traffic, routing *keyload.Routing, utilisation float64) keyload.Cost {
+	e, keys := t.spec.Experiment, t.producers.keys
+	keys.probe()
+	home := make([]int, 1)
+	today := func(key int) []int {
+		home[0] = int(keys.today[key])
+		return home
+	}
+	from := once(t.stream, todayKey{load, e.Topic.Client, e.PartitionsToday}, func() *keyload.Routing {
+		return load.Route(today, load.Unhashed(e.Topic.Client, e.PartitionsToday))
+	})
+	c := t.change()
+	c.From = keyload.Setup{Routing: from, Group: e.groupToday()}
+	c.To = keyload.Setup{Routing: routing, Group: t.group(len(t.producers.phases) - 1)}
+	c.Moves = keyload.Moves{Large: make([]bool, len(load.Large)), Small: make([]float64, e.PartitionsToday)}
+	if keys.keys != nil || dropsKeys(t.strategy) || e.Topic.Partitions != e.PartitionsToday { // Otherwise this saves a pass.
+		c.Moves = load.Moves(today, e.PartitionsToday, keys.moves)
+	}
+	c.Utilisation = utilisation
+	if !e.Traffic.Replays() {
+		return load.Switch(c)
+	}
+	key := backlogKey{todayKey{load, e.Topic.Client, e.PartitionsToday}, e.consumersToday, c.From.Threads, c.From.Rate, e.Group.Assignor}
+	waiting := once(t.stream, key, func() keyload.Waiting { return keyload.Highest(t.arrivalsToday, c.From.Group) })
+	return load.Replayed(c, waiting, keys.moves)
+}
+
+// These are keys for [once]. All strategies of a comparison start from the same routing and the same backlog.
+type (
+	todayKey struct {
+		load       *keyload.Traffic
+		client     *partition.Client
+		partitions int
+	}
+	backlogKey struct {
+		todayKey
+		consumers, threads int
+		rate               float64
+		assignor           assignor.Assignor
+	}
+)
+
+// arrivalsToday yields the records of the stream under today's routing.
+func (t *trial) arrivalsToday(yield func(keyload.Arrival) bool) {
+	e, today := t.spec.Experiment, t.producers.keys.today
+	null := partition.Placement(-1)
+	if hasNullKeys(e.Traffic) {
+		null = e.Topic.Client.Place(nil, e.PartitionsToday)
+	}
+	turn := 0
+	stream := t.stream.Again()
+	for b := new(partition.Batch); stream.Next(b); {
+		for i, key := range b.Key {
+			a := keyload.Arrival{Seconds: seconds(b.Time[i]), Key: int(key), Size: 1}
+			placement := null
+			if key != partition.NullKey {
+				placement = today[key]
+			}
+			var hashed bool
+			if a.Slot, hashed = placement.Partition(); !hashed {
+				a.Slot = turn % e.PartitionsToday
+				turn++
+			}
+			if e.Group.Service.PerByte {
+				a.Size = float64(b.Bytes[i])
+			}
+			if !yield(a) {
+				return
+			}
+		}
+	}
+}
+
+// fillCalculated sets the figures that follow from the rates, once the simulation has set its own.
+func (t *trial) fillCalculated(r *Result) {
+	e, load := t.spec.Experiment, t.stream.load(t.spec.Experiment, nil)
+	r.Bound = t.bound(load)
+	r.SplitShare = t.producers.keys.splitShare(load)
+	r.SplitsAnyKey = t.producers.keys.adapts()
+
+	var cost keyload.Cost
+	if m := t.medians; m != nil && m.cost != nil {
+		cost = *m.cost
+	} else {
+		routing := t.routing(t.producers.last(), load)
+		cost = t.switchCost(load, routing, r.Utilisation)
+		// The noise of a run would set a row apart from a plan with the same routing, and could take it below the bound.
+		steady := t.stream.rates.Steady() && e.Excerpt == nil && t.hasStableGroup()
+		if routing != nil && !routing.Keyless && load.Mean.Unkeyed < load.Mean.Total() && steady && !t.spec.keepNames {
+			t.setBalance(r, load.Loads(routing).Balance(t.group(0)))
+		}
+	}
+	t.medians.fill(t, r)
+	t.raiseToBound(r)
+	if len(load.Large) > 0 {
+		r.KeysMovedShare, r.RecordsMovedShare = &cost.KeysMoved, &cost.RecordsMoved
+		r.OvertakenRecords = new(int(math.Round(cost.Overtaken)))
+		r.Switch = cost.Switch()
+	}
+}
+
+// raiseToBound corrects a simulated balance that is below the bound, although the bound applies. Only the noise of a run
+// can do that: a key of 212% may send a little less, or its records may happen to take less time.
+func (t *trial) raiseToBound(r *Result) {
+	e, g := t.spec.Experiment, t.group(0)
+	sameGroup := t.hasStableGroup() && r.ExtraPartitions == 0 && g.Threads == max(1, e.Group.Threads) && !g.Unordered
+	if !sameGroup || r.SplitShare > 0 || r.SplitsAnyKey || t.producers.quota != nil || t.spec.keepNames || r.Imbalance == nil {
+		return
+	}
+	raised := func(simulated, bound float64) float64 {
+		const noise = 1.1 // A wider gap would be a fault, and must stay visible.
+		if bound > noise*simulated {
+			return simulated
+		}
+		return max(simulated, bound)
+	}
+	r.Utilisation = raised(r.Utilisation, r.Bound.Utilisation)
+	if !t.config.Service.PerByte {
+		r.Imbalance = new(raised(*r.Imbalance, r.Bound.Imbalance))
+	}
+}
+
+// bound returns what no strategy can beat with the experiment's own group.
+func (t *trial) bound(load *keyload.Traffic) metrics.Bound {
+	e, keys := t.spec.Experiment, t.producers.keys
+	g := e.groupOn(partition.Layout{{Partitions: e.Topic.Partitions}}, e.Group.Consumers)
+	fastest := 1.0
+	for _, s := range e.Group.Speeds { // The bound must hold whichever consumer gets the largest key.
+		fastest = max(fastest, s.Factor)
+	}
+	g.Rate *= fastest
+	b := load.Bound(g, metrics.UtilisationLimit)
+	if e.Excerpt != nil { // The imbalance of a window is relative to the mean at the peak.
+		b.Imbalance = load.ImbalanceAtPeak(e.Topic.Partitions)
+	}
+	// If a user or a tenant has several keys, all of its records must share a thread to stay in order.
+	var split int64
+	for _, records := range keys.byEntity {
+		share := float64(records) / float64(keys.records)
+		utilisation := share * load.Mean.Total() / g.Rate
+		b.Utilisation = max(b.Utilisation, utilisation)
+		b.Imbalance = max(b.Imbalance, share*float64(e.Topic.Partitions))
+		if utilisation > metrics.UtilisationLimit {
+			split += records
+		}
+	}
+	b.SplitShare = max(b.SplitShare, float64(split)/float64(max(1, keys.records)))
+	return b
+}
+
+// setBalance replaces the balance of the run by a calculated one, and lets the findings about overload follow.
+func (t *trial) setBalance(r *Result, b keyload.Balance) {
+	r.Utilisation, r.MeanUtilisation = b.Utilisation, b.MeanUtilisation
+	if t.config.Kafka != nil { // Only the simulation knows of fetches that are too small.
+		r.MeanUtilisation = max(r.MeanUtilisation, float64(t.sim.KafkaStats().FetchBoundMax)/float64(t.config.Duration))
+	}
+	r.Utilisation = max(r.Utilisation, r.MeanUtilisation)
+	t.setImbalance(r, b.Imbalance)
+
+	explained := slices.ContainsFunc(r.Findings, func(f finding.Finding) bool {
+		return f.Code == finding.FallsBehind || f.Code == finding.KeyExceedsThread || f.Code == finding.SmallFetches
+	})
+	if r.KeepsUp() {
+		r.Findings = slices.DeleteFunc(r.Findings, func(f finding.Finding) bool {
+			return f.Code == finding.FallsBehind || f.Code == finding.KeyExceedsThread && r.Utilisation <= 1
+		})
+	} else if !explained && !r.Livelock {
+		r.add(finding.Finding{Code: finding.FallsBehind, Value: 1})
+	}
+}
+
+// setImbalance sets the imbalance in the unit of the consumers, and in the other unit if all keys have the same sizes.
+func (t *trial) setImbalance(r *Result, imbalance float64) {
+	if r.Imbalance == nil { // The run had no records.
+		return
+	}
+	sameSizes := t.spec.Traffic.Sizes != nil || t.stream.invented != nil
+	inBytes := t.config.Service.PerByte
+	if r.BytesImbalance != nil && (inBytes || sameSizes) {
+		r.BytesImbalance = &imbalance
+	}
+	if !inBytes || sameSizes {
+		r.Imbalance = &imbalance
+	}
+	if r.ImbalanceFloor != nil {
+		r.ImbalanceFloor = new(min(*r.ImbalanceFloor, *r.Imbalance))
+	}
+}

@@ -1,0 +1,241 @@
+package bench
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/keyspread/keyspread/bench/internal/keyload"
+	"github.com/keyspread/keyspread/bench/strategy"
+	"github.com/keyspread/keyspread/bench/traffic"
+	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/salting"
+)
+
+// A keyTracker finds the keys that a strategy moves from today's partitions, and those that it splits.
+//
+// A run of a minute has records of only a few of a million keys, and mostly of the large ones. So the tracker also
+// asks the router where the other keys would go. The shares are then those of all keys, as in a plan.
+type keyTracker struct {
+	trial *trial
+	today []partition.Placement // by key
+
+	keys     []keyState // nil for plain hashing on one count, whose records show nothing new
+	entities []keyState // nil unless order matters for users or tenants that are not the key
+	byEntity []int64    // their records that have a key
+	firstKey []int32    // by entity, the key of its first record; nil unless consumers have threads
+	records  int64      // all of the run
+}
+
+// A keyState holds what the records of a key, or of a user or tenant, have done.
+type keyState struct {
+	slot         int32 // 1 + the slot of its first record under the present router; 0 without one
+	records      uint8 // up to probedRecords
+	moved, split bool
+}
+
+// probedRecords is the fewest records from which a key is judged. With one, round robin would leave a key in place
+// whenever that record reaches its partition by chance. More would make a router that detects hot keys take it for one.
+const probedRecords = 2
+
+func newKeyTracker(t *trial) *keyTracker {
+	k := &keyTracker{trial: t, today: t.stream.placements(t.spec.Topic.Client, t.spec.PartitionsToday)}
+	if t.shouldDiffer() || len(t.producers.phases) > 1 {
+		k.keys = make([]keyState, len(k.today))
+	}
+	if n := t.stream.Entities(); n > 0 {
+		k.entities = make([]keyState, n)
+		k.byEntity = make([]int64, n)
+		if t.group(0).Threads > 1 {
+			k.firstKey = make([]int32, n)
+		}
+	}
+	return k
+}
+
+// enterPhase forgets the slots. A key that follows added partitions has moved, but is not split.
+func (k *keyTracker) enterPhase() {
+	for _, states := range [][]keyState{k.keys, k.entities} {
+		for i := range states {
+			states[i].slot = 0
+		}
+	}
+}
+
+// add observes records that were routed during a phase.
+func (k *keyTracker) add(p *phase, b *partition.Batch, slots []int32) {
+	k.records += int64(b.Len())
+	k.addKeys(p, b.Key, slots)
+	if k.entities == nil {
+		return
+	}
+	for i, entity := range b.Entity {
+		if key := b.Key[i]; key != partition.NullKey && entity >= 0 {
+			s := &k.entities[entity]
+			s.split = s.split || s.slot != 0 && s.slot != 1+slots[i] || k.splits(int(key))
+			s.slot = 1 + slots[i]
+			if k.firstKey != nil { // Threads keep only each key in order, even on one partition.
+				if k.byEntity[entity] == 0 {
+					k.firstKey[entity] = key
+				}
+				s.split = s.split || key != k.firstKey[entity]
+			}
+			k.byEntity[entity]++
+		}
+	}
+}
+
+// addKeys panics with a fault if a router splits a key after promising not to; see guarded.
+func (k *keyTracker) addKeys(p *phase, keys, slots []int32) {
+	if k.keys == nil {
+		return
+	}
+	for i, key := range keys {
+		if key == partition.NullKey {
+			continue
+		}
+		s, slot := &k.keys[key], slots[i]
+		s.records = min(s.records+1, probedRecords)
+		if s.slot == 1+slot || s.split && s.moved && s.slot != 0 {
+			continue
+		}
+		s.moved = s.moved || k.differs(p, int(key), []int{int(slot)})
+		if s.slot == 0 {
+			s.slot = 1 + slot
+			continue
+		}
+		if _, fixed := partition.FixedSlot(p.router, int(key)); fixed || !partition.SplitsKey(p.router, int(key)) {
+			const problem = "the key goes to partitions %d and %d, although the router has promised not to split it: " +
+				"let Splits return true for such a key, and Fixed false"
+			panic(p.fault(key, fmt.Sprintf(problem, s.slot-1, slot)))
+		}
+		s.split = true
+	}
+}
+
+// differs reports whether slots are another place than a key has today.
+func (k *keyTracker) differs(p *phase, key int, slots []int) bool {
+	home, hashed := k.today[key].Partition()
+	return hashed && keyload.Differs([]int{home}, slots, p.partitions)
+}
+
+// probe routes further records of the keys that have had too few. It changes the state of the last router, so the run
+// must be over.
+func (k *keyTracker) probe() {
+	stream, p := k.trial.stream, k.trial.producers.last()
+	if k.keys == nil || dropsKeys(k.trial.strategy) {
+		return
+	}
+	var keys []int32
+	var first int
+	flush := func() {
+		b := stream.probes(keys, first)
+		slots := make([]int32, len(keys))
+		p.route(&b, slots)
+		// These records are not part of the run, so they show only where a key can go.
+		for i, key := range keys {
+			k.keys[key].moved = k.keys[key].moved || k.differs(p, int(key), []int{int(slots[i])})
+		}
+		first += len(keys)
+		keys = keys[:0]
+	}
+	for key, s := range k.keys {
+		if s.moved || s.records == probedRecords || !k.today[key].Decided() || p.slotsOf(key) != nil {
+			continue
+		}
+		for range probedRecords - s.records {
+			keys = append(keys, int32(key))
+		}
+		if len(keys) >= traffic.DefaultBatchSize {
+			flush()
+		}
+	}
+	if len(keys) > 0 {
+		flush()
+	}
+}
+
+// probes returns a batch with a record for each of some keys, at the end of the run.
+func (s *sharedStream) probes(keys []int32, first int) partition.Batch {
+	n := len(keys)
+	b := partition.Batch{
+		First: first, Key: keys, Time: slices.Repeat([]int64{s.Duration()}, n),
+		Bytes: slices.Repeat([]int32{1}, n), Source: make([]int32, n),
+	}
+	if s.tenants == nil {
+		return b
+	}
+	b.Tenant = make([]int32, n)
+	for i, key := range keys {
+		b.Tenant[i] = int32(i % len(s.tenants.Names)) // A record without a key can have any tenant.
+		if key != partition.NullKey {
+			b.Tenant[i], _ = s.tenants.Owner(int(key))
+		}
+	}
+	return b
+}
+
+// moves reports whether a key has a record on another partition than today. The keys must have been probed.
+func (k *keyTracker) moves(key int) bool {
+	p := k.trial.producers.last()
+	switch {
+	case !k.today[key].Decided():
+		return false
+	case dropsKeys(k.trial.strategy): // Without its key, a record reaches the key's partition only by chance.
+		return true
+	}
+	return k.keys != nil && k.keys[key].moved || k.differs(p, key, p.slotsOf(key))
+}
+
+// splits reports whether the records of a key have no order any more.
+func (k *keyTracker) splits(key int) bool {
+	t := k.trial
+	if t.config.Kafka != nil && t.config.Kafka.Share {
+		return true
+	}
+	// Quotas and fair queues treat the tenants of a key separately. With entities, order matters only within one of them.
+	if _, byTenant := t.strategy.(strategy.TenantPolicy); byTenant && k.entities == nil {
+		if _, oneTenant := t.stream.tenants.Owner(key); !oneTenant {
+			return true
+		}
+	}
+	if k.adapts() {
+		return k.keys[key].split
+	}
+	return slices.ContainsFunc(t.producers.phases, func(p phase) bool { return partition.SplitsKey(p.router, key) })
+}
+
+func (k *keyTracker) adapts() bool { return partition.Adapts(k.trial.producers.phases[0].router) }
+
+// splitShare returns the share of all records whose key, user or tenant has no order any more.
+func (k *keyTracker) splitShare(t *keyload.Traffic) float64 {
+	if k.entities == nil {
+		return t.Share(k.splits)
+	}
+	// A user with one session in the run has another one later, which can land anywhere.
+	anywhere := k.trial.spec.Traffic.Key == traffic.BySession && (k.trial.producers.last().slots > 1 || k.firstKey != nil)
+	var split int64
+	for entity, s := range k.entities {
+		if s.split || anywhere {
+			split += k.byEntity[entity]
+		}
+	}
+	return float64(split) / float64(max(1, k.records))
+}
+
+// slotsOf returns the slots among which the router divides a key equally, or nil if they depend on its state. The result is
+// valid until the next call.
+func (p *phase) slotsOf(key int) []int {
+	p.scratch = p.scratch[:0]
+	if slot, fixed := partition.FixedSlot(p.router, key); fixed {
+		p.check(int32(key), slot)
+		p.scratch = append(p.scratch, int(slot))
+		return p.scratch
+	}
+	for _, slot := range salting.EqualParts(p.router, key) {
+		p.scratch = append(p.scratch, int(slot))
+	}
+	if len(p.scratch) == 0 {
+		return nil
+	}
+	return p.scratch
+}

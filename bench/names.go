@@ -1,0 +1,386 @@
+package bench
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"slices"
+	"sync"
+
+	"gonum.org/v1/gonum/floats"
+	"gonum.org/v1/gonum/stat"
+
+	"github.com/keyspread/keyspread/bench/internal/keyload"
+	"github.com/keyspread/keyspread/bench/internal/naming"
+	"github.com/keyspread/keyspread/bench/strategy"
+	"github.com/keyspread/keyspread/bench/traffic"
+	"github.com/keyspread/keyspread/partition"
+)
+
+// This file takes a strategy through the namings of invented keys; see package naming. A router without state is built
+// for the large keys of each naming, and its loads are calculated. Any other routes the records of a few namings. Either
+// way, the trial then runs under names near the median.
+
+// medians holds what a strategy does over the namings.
+type medians struct {
+	stream   *sharedStream     // under names near the median
+	strategy strategy.Strategy // to run in place of the experiment's; see study.sized
+	namings  int
+
+	balance   *naming.Summary // nil if the run gives the utilisation
+	imbalance *float64        // for such a run; nil if it gives the imbalance too
+	cost      *keyload.Cost   // nil if partitions are added, because the run then shows its own switch
+	split     *float64        // nil unless the router decides at run time which keys it splits
+}
+
+// fill sets the balance of a result. m may be nil.
+func (m *medians) fill(t *trial, r *Result) {
+	if m == nil {
+		return
+	}
+	r.Namings = m.namings
+	if m.split != nil {
+		r.SplitShare = *m.split
+	}
+	if m.imbalance != nil {
+		t.setImbalance(r, *m.imbalance)
+	}
+	if s := m.balance; s != nil {
+		t.setBalance(r, keyload.Balance{
+			Utilisation: s.Utilisation.Median, MeanUtilisation: s.MeanUtilisation.Median, Imbalance: s.Imbalance.Median,
+		})
+		// Small fetches can raise the median above its range.
+		ends := func(x naming.Range, median float64) [2]float64 { return [2]float64{x.Low, max(x.High, median)} }
+		r.overNames = map[string][2]float64{
+			"utilisation":     ends(s.Utilisation, r.Utilisation),
+			"meanUtilisation": ends(s.MeanUtilisation, r.MeanUtilisation),
+			"imbalance":       ends(s.Imbalance, s.Imbalance.Median),
+		}
+	}
+}
+
+// mediansFor returns the medians of a trial's strategy, or nil if the keys keep their names. The timings share them.
+func (s *sharedStream) mediansFor(ctx context.Context, spec trialSpec) (*medians, error) {
+	if s.invented == nil || spec.keepNames || spec.Excerpt != nil {
+		return nil, nil
+	}
+	type key struct {
+		*Experiment
+		strategy int
+	}
+	return onceOrError(s, key{spec.Experiment, spec.strategy}, func() (*medians, error) {
+		st, err := newStudy(s, spec)
+		if err != nil || len(st.Large) == 0 { // Without a hashed key, no name matters.
+			return nil, err
+		}
+		m, err := st.run(ctx)
+		if err == nil && m.cost != nil {
+			err = st.startFromToday(m.cost)
+		}
+		// A function may accept only the numbers that the description has. Its true faults recur in the run.
+		if _, refused := errors.AsType[*partition.Fault](err); refused {
+			return nil, nil
+		}
+		return m, err
+	})
+}
+
+// A study follows one strategy through the namings.
+type study struct {
+	*naming.Namings
+	generated *trial // under the generated names; it is prepared, but never runs
+	spec      trialSpec
+
+	// sized is set for a strategy that measures the tenants to find its size. That takes a pass over all records, so it
+	// keeps the size that it has under the generated names, unless its records are routed anyway.
+	sized       strategy.Strategy
+	hashesNames bool // the strategy hashes the names of tenants
+
+	rates map[int]*traffic.Rates   // of the large keys and their probes, by the length of that table
+	small map[int]naming.SmallKeys // under plain hashing, by partition count
+
+	asGenerated bool // the medians are known, and the small keys now keep their names; see naming.Summary.Typical
+
+	peaks     traffic.Peaks // see peaksUnder
+	positions []int         // of its keys
+}
+
+func newStudy(s *sharedStream, spec trialSpec) (*study, error) {
+	st := &study{spec: spec, rates: map[int]*traffic.Rates{}, small: map[int]naming.SmallKeys{}}
+	var named []int
+	measures := false
+	st.generated = &trial{spec: spec, stream: s}
+	info := st.generated.streamInfo()
+	info.OnNamedKey = func(key int) { named = append(named, key) }
+	measure := info.TenantPeaks
+	info.TenantPeaks = func() (*strategy.TenantPeaks, error) {
+		measures = true
+		return measure()
+	}
+	if info.Tenants != nil {
+		info.Tenants = new(*info.Tenants)
+		info.Tenants.Alias = func(tenant int) string {
+			st.hashesNames = true
+			return s.tenants.Names[tenant]
+		}
+	}
+	if err := st.generated.prepare(info); err != nil {
+		return nil, err
+	}
+	if measures {
+		st.sized = st.generated.strategy
+	}
+	slices.Sort(named)
+	st.Namings = s.namings(spec.Experiment, slices.Compact(named))
+	return st, nil
+}
+
+func (st *study) run(ctx context.Context) (m *medians, err error) {
+	defer partition.Recover(&err)
+	t := st.generated
+	treatsSmallKeys := t.producers.hotKeys != nil && *t.producers.hotKeys > len(st.Large)
+	if dropsKeys(t.strategy) || t.isStateless(&t.producers.phases[0]) && !st.hashesNames && !treatsSmallKeys {
+		if m, err = st.calculate(ctx); !errors.Is(err, naming.ErrNeedsRecords) {
+			return m, err
+		}
+	}
+	return st.route(ctx)
+}
+
+// startFromToday gives a cost the backlog that all strategies start from.
+func (st *study) startFromToday(cost *keyload.Cost) error {
+	e, change := st.spec.Experiment, st.generated.change()
+	g := e.groupToday()
+	key := backlogKey{todayKey{st.Traffic, e.Topic.Client, e.PartitionsToday}, e.consumersToday, g.Threads, g.Rate, e.Group.Assignor}
+	today, err := onceOrError(st.generated.stream, [2]any{key, change.Transit}, func() (_ *naming.Comparison, err error) {
+		defer partition.Recover(&err)
+		return st.Compare(st.hashed(g), st.hashed(g), change, naming.Most)
+	})
+	if err == nil {
+		*cost = cost.From(today.Cost)
+	}
+	return err
+}
+
+// hashed returns the setup of the client's own partitioner.
+func (st *study) hashed(g keyload.Group) naming.Setup {
+	return st.Hashed(st.generated.stream.digests(st.spec.Topic.Client), g)
+}
+
+// calculate returns the medians of a router without state.
+func (st *study) calculate(ctx context.Context) (*medians, error) {
+	t := st.generated
+	first, group := &t.producers.phases[0], t.group(0)
+	setup := naming.Setup{
+		Group: group, Partitions: first.partitions, Keyless: dropsKeys(t.strategy),
+		Generated: func(key int) int { return first.slotsOf(key)[0] },
+		Route: func(name int, keys *partition.KeyTable, probes []int) (naming.Placer, error) {
+			p, err := st.build(st.reducedInfo(name, keys, probes))
+			if err = cmp.Or(err, ctx.Err()); err != nil {
+				return naming.Placer{}, err
+			}
+			return naming.Placer{Slots: p.slotsOf, Unkeyed: t.unkeyed(p, st.Traffic)}, nil
+		},
+	}
+	most := naming.Most
+	if _, pins := t.strategy.(*strategy.Pinned); pins { // A plan takes as many, and so has the same median.
+		most = naming.Fewest
+	}
+	c, err := st.Compare(st.hashed(st.spec.groupToday()), setup, t.change(), most)
+	if err != nil {
+		return nil, err
+	}
+	m := &medians{stream: t.stream, strategy: st.sized}
+	if len(t.producers.phases) == 1 {
+		m.cost = &c.Cost
+	}
+	if setup.Keyless { // The names have mattered only for today's backlog.
+		return m, nil
+	}
+
+	clear(st.small)
+	st.asGenerated = true
+	name, err := c.Typical()
+	if err != nil {
+		return nil, err
+	}
+	m.stream = t.stream.named(name, st.All(name, false))
+	if err := st.confirm(m.stream, c.Summary); err != nil {
+		return nil, err
+	}
+	m.namings = len(c.Nearest)
+	if t.hasStableGroup() {
+		m.balance = &c.Summary
+	}
+	return m, nil
+}
+
+// confirm returns [naming.ErrNeedsRecords] unless the router for all keys of a typical stream is near the medians. A strategy
+// that fits every key into the gaps of the others does not do for the whole table what it does for a part.
+func (st *study) confirm(typical *sharedStream, s naming.Summary) error {
+	t := trial{spec: st.spec, stream: typical, producers: new(producers)}
+	p, err := st.build(t.streamInfo())
+	if err != nil {
+		return err
+	}
+	if !t.isStateless(p) {
+		return naming.ErrNeedsRecords
+	}
+	// The small keys can be unlucky under their generated names, but hardly by this much beyond the range of all namings.
+	const slack = 1.1
+	u := st.Loads(st.Route(p.slotsOf, st.generated.unkeyed(p, st.Traffic))).Utilisation(st.generated.group(0))
+	if u < s.Utilisation.Low/slack || u > s.Utilisation.High*slack {
+		return naming.ErrNeedsRecords
+	}
+	return nil
+}
+
+// build returns the first router of the strategy for a stream.
+func (st *study) build(info strategy.StreamInfo) (*phase, error) {
+	s, err := sized(cmp.Or(st.sized, st.spec.Strategies[st.spec.strategy]), info)
+	if err != nil {
+		return nil, err
+	}
+	p := producers{phases: []phase{{partitions: st.spec.Topic.Partitions}}}
+	if err := p.buildRouters(s, info, false); err != nil {
+		return nil, err
+	}
+	if !slices.Equal(p.layout(0), st.generated.producers.layout(0)) { // The group would differ from naming to naming.
+		return nil, naming.ErrNeedsRecords
+	}
+	return &p.phases[0], nil
+}
+
+// reducedInfo describes a stream that has only the large keys of a naming, and some probes without records.
+func (st *study) reducedInfo(name int, keys *partition.KeyTable, probes []int) strategy.StreamInfo {
+	stream := st.generated.stream
+	info := st.generated.streamInfo()
+	info.Keys = keys
+	if st.rates[keys.Len()] == nil {
+		st.rates[keys.Len()] = stream.rates.Select(st.Large, keys.Len())
+	}
+	info.Rates = st.rates[keys.Len()]
+	if info.Tenants != nil {
+		info.Tenants = new(*info.Tenants)
+		info.Tenants.Owner = func(i int) (int32, bool) {
+			if i < len(st.Large) {
+				return stream.tenants.Owner(st.Large[i])
+			}
+			return stream.tenants.Owner(probes[i-len(st.Large)])
+		}
+	}
+	info.Peaks = sync.OnceValue(func() *traffic.Peaks { return st.peaksUnder(name, keys) })
+	return info
+}
+
+// peaksUnder returns the peaks of a table from reducedInfo. They are valid until the next call.
+func (st *study) peaksUnder(name int, keys *partition.KeyTable) *traffic.Peaks {
+	stream, client := st.generated.stream, st.spec.Topic.Client
+	p := &st.peaks
+	if p.Keys == nil { // Only the names differ from naming to naming.
+		b := stream.busiest(st.spec.Experiment)
+		p.Total, p.Totals = slices.Max(b.totals), b.totals
+		p.Keys = slices.Clone(b.peaks[:min(len(b.peaks), keyload.LargeKeys)])
+		for i := range p.Keys {
+			position, _ := slices.BinarySearch(st.Large, b.keys[i])
+			st.positions = append(st.positions, position)
+		}
+	}
+	for i, position := range st.positions {
+		p.Keys[i].Key = keys.Key(position)
+	}
+	p.Hashed = func(n int) (byWindow [][]float64) {
+		if _, known := st.small[n]; !known {
+			st.small[n] = st.smallKeysOn(n)
+		}
+		for _, w := range st.Loads(st.Hashing(name, client, st.small[n], st.Unhashed(client, n))).Windows {
+			byWindow = append(byWindow, w.Slots)
+		}
+		return byWindow
+	}
+	return p
+}
+
+// smallKeysOn returns what plain hashing does with the small keys on n partitions.
+func (st *study) smallKeysOn(n int) naming.SmallKeys {
+	digests := st.generated.stream.digests(st.spec.Topic.Client)
+	small := st.SmallKeysOn(digests, n)
+	if !st.asGenerated {
+		return small
+	}
+	return small.AsGenerated(st.SmallLoads(n, func(key int) int { return int(digests.PlaceKey(key, n)) }))
+}
+
+const (
+	// routedNamings is the number of namings whose records are routed. Each takes about a third of a simulation.
+	routedNamings = 9
+	// routedStep is the fewest namings that a routed one stands for. It matters only under Runner.MaxNamings.
+	routedStep = 11
+	// routedRecords limits the records of those namings together, which then take about a second. A longer run gets fewer.
+	routedRecords = 20_000_000
+)
+
+// route returns the medians of any router, from the records of a few namings.
+func (st *study) route(ctx context.Context) (*medians, error) {
+	t, e := st.generated, st.spec.Experiment
+	// Most routers start from the client's partitioner, and share its luck. So the namings are spread evenly over the
+	// ranking under plain hashing, and their median is far nearer to the true one than that of random namings.
+	client, n := e.Topic.Client, e.Topic.Partitions
+	small, unkeyed := st.smallKeysOn(n), st.Unhashed(client, n)
+	group := e.groupOn(partition.Layout{{Partitions: n}}, e.Group.Consumers)
+	hashed := make([]float64, st.Count(small, len(st.Large)))
+	for name := range hashed {
+		hashed[name] = st.Loads(st.Hashing(name, client, small, unkeyed)).Utilisation(group)
+	}
+	ranking := make([]int, len(hashed))
+	floats.ArgsortStable(hashed, ranking)
+
+	count := int(min(routedRecords/max(1, e.Traffic.Records()), routedNamings))
+	count = min(count, (len(ranking)+routedStep-1)/routedStep) | 1
+	names := make([]int, count)
+	balances, costs, splits := make([]keyload.Balance, count), make([]keyload.Cost, count), make([]float64, count)
+	under := func(name int) *sharedStream { return t.stream.named(name, st.All(name, small.Shares == nil)) }
+	for i := range names {
+		names[i] = ranking[(2*i+1)*len(ranking)/(2*count)]
+		routed, balance, err := st.routeUnder(ctx, under(names[i]))
+		if err != nil {
+			return nil, err
+		}
+		balances[i] = balance
+		splits[i] = routed.producers.keys.splitShare(st.Traffic)
+		costs[i] = routed.switchCost(st.Traffic, routed.routing(routed.producers.last(), st.Traffic), balance.Utilisation)
+	}
+	summary := naming.Summarise(balances)
+	m := &medians{stream: under(names[summary.Nearest[0]]), namings: count}
+	if len(t.producers.phases) == 1 {
+		m.imbalance = &summary.Imbalance.Median
+		m.cost = new(naming.MeanCost(costs))
+	}
+	if partition.Adapts(t.producers.phases[0].router) { // It splits the keys that it moves, and those are a mean too.
+		m.split = new(stat.Mean(splits, nil))
+	}
+	return m, nil
+}
+
+// routeUnder passes the records through the producers, and meters their slots instead of simulating the consumers.
+func (st *study) routeUnder(ctx context.Context, stream *sharedStream) (*trial, keyload.Balance, error) {
+	t := &trial{spec: st.spec, stream: stream}
+	if err := t.prepare(t.streamInfo()); err != nil {
+		return nil, keyload.Balance{}, err
+	}
+	t.producers.keys = newKeyTracker(t)
+	if t.producers.quota != nil {
+		t.producers.quota.onUnadmitted = func(int32, int64, int64) {}
+	}
+	m := newMeter(t)
+	err := t.drain(ctx, stream.Again(), func(b *partition.Batch, slots []int32) error {
+		if t.producers.phase == 0 { // The names are to be typical of the setup at the start.
+			m.add(b, slots)
+		}
+		return nil
+	})
+	if err != nil {
+		return nil, keyload.Balance{}, err
+	}
+	return t, m.balance(), nil
+}

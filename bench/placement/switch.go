@@ -1,0 +1,93 @@
+package placement
+
+import (
+	"cmp"
+	"math"
+
+	"github.com/keyspread/keyspread/bench/internal/keyload"
+	"github.com/keyspread/keyspread/bench/internal/naming"
+	"github.com/keyspread/keyspread/bench/sim"
+	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/assignor"
+)
+
+// switchCost returns what a change to m partitions costs; see package keyload. The keys must have been placed on those.
+// For invented keys, the result is over many names.
+func (c *churner) switchCost(m int) keyload.Cost {
+	p, n := c.Effects, c.from.Partitions
+	// Added partitions bring no consumers, so some of today's then have the backlog of several partitions.
+	group := func(partitions int) keyload.Group {
+		owners := c.assignor().Owners(partitions, cmp.Or(p.Consumers, n))
+		return keyload.Group{Owners: owners, Threads: 1, Rate: cmp.Or(p.ConsumerRate, 1)}
+	}
+	change := keyload.Change{LagMax: float64(p.Lag), Transit: sim.DefaultKafka(sim.Eager).Transit().Seconds()}
+	load := c.load()
+	if c.namings != nil && c.from.Encoding == c.to.Encoding && c.hashesAlike() {
+		compared, err := c.compareNames(group(n), group(m), change)
+		if err == nil { // A function may accept only the numbers that the description has.
+			return compared.Cost
+		}
+	}
+	slots := func(placements []partition.Placement) func(key int) []int {
+		slot := make([]int, 1)
+		return func(key int) []int {
+			slot[0] = int(placements[key])
+			return slot
+		}
+	}
+	change.From = keyload.Setup{Routing: load.Route(slots(c.before), load.Unhashed(c.today.Client(), n)), Group: group(n)}
+	change.To = keyload.Setup{Routing: keyload.Keyless(m), Group: group(m)}
+	if c.hashesAlike() {
+		change.To.Routing = load.Route(slots(c.after), load.Unhashed(c.digests.Client(), m))
+	}
+	change.Moves = load.Moves(slots(c.before), n, func(key int) bool { return c.after[key].Decided() && c.after[key] != c.before[key] })
+	return load.Switch(change)
+}
+
+func (c *churner) compareNames(from, to keyload.Group, change keyload.Change) (_ *naming.Comparison, err error) {
+	defer partition.Recover(&err)
+	return c.namings.Compare(c.namings.Hashed(c.today, from), c.namings.Hashed(c.digests, to), change, naming.Most)
+}
+
+// hashesAlike reports whether the new client hashes every key that today's does.
+func (c *churner) hashesAlike() bool {
+	for key, before := range c.before {
+		if key != c.keys.NullIndex() && before.Decided() && !c.after[key].Decided() {
+			return false
+		}
+	}
+	return true
+}
+
+// assignor returns the default of the consumers' library.
+func (c *churner) assignor() assignor.Assignor {
+	return cmp.Or(assignor.Assignor(cmp.Or(c.Consumer, c.from.Client.Library()).Assignor), assignor.Range)
+}
+
+// addSwitch sets the figures of a movement that depend on the consumers, or on the names of invented keys.
+func (c *churner) addSwitch(r *Movement) {
+	p := c.Effects
+	timed := r.Effects != nil && p.ConsumerRate > 0 && (p.Lag > 0 || p.Rate > 0)
+	if r.Keys == 0 || !timed && c.namings == nil {
+		return
+	}
+	cost := c.switchCost(r.To.Partitions)
+	if c.namings != nil {
+		all, _ := c.keys.Total()
+		r.RecordsMovedShare = &cost.RecordsMoved // The count of keys stays, because no single key can sway it.
+		r.RecordsMoved = int64(math.Round(cost.RecordsMoved * float64(all)))
+		r.BytesMoved = int64(math.Round(float64(r.Bytes) * float64(r.RecordsMoved) / float64(max(1, r.Records))))
+		r.TopMoved = []MovedKey{} // Which of the largest keys move is luck.
+		if r.Effects != nil {
+			r.Effects = effects(r, p)
+		}
+	}
+	if !timed {
+		return
+	}
+	r.Effects.OvertakenRecords = new(int(math.Round(cost.Overtaken)))
+	r.Effects.Switch = cost.Switch()
+	if p.Rate == 0 { // The spare capacity is unknown.
+		r.Effects.Switch.RecoverySeconds = nil
+	}
+}

@@ -1,0 +1,425 @@
+package plan
+
+import (
+	"encoding/binary"
+	"slices"
+	"sync"
+
+	"gonum.org/v1/gonum/floats"
+
+	"github.com/keyspread/keyspread/bench/internal/keyload"
+	"github.com/keyspread/keyspread/bench/internal/naming"
+	"github.com/keyspread/keyspread/bench/internal/sizing"
+	"github.com/keyspread/keyspread/bench/strategy"
+	"github.com/keyspread/keyspread/bench/traffic"
+	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/deploy"
+	"github.com/keyspread/keyspread/salting"
+)
+
+// This file gives invented keys the names of package naming. The keys user-0 to user-49 can load the busiest consumer to
+// 60%, where half of all other names give over 97%. The real keys have other names, so a plan must state that median.
+// An allocation therefore takes the naming that has the median, and all its figures and charts are for that naming.
+
+// A named holds where an allocation has the keys under one naming.
+type named struct {
+	index      int
+	positions  map[int]int // of the large keys, by key
+	partitions [][]int     // of the large keys, by position
+	small      []float64   // by partition, its share of the small keys' load
+
+	// byPartition returns the allocation under the naming in which the busiest partition, and not the busiest consumer,
+	// has its median. It may be nil.
+	byPartition func() allocation
+}
+
+// namingCache holds what the search would otherwise calculate again for each group of a layout.
+type namingCache struct {
+	*naming.Namings
+	positions      map[int]int
+	small, unkeyed load // the amounts of the steady keys that are not large; without a null key that the client hashes
+
+	accepts map[int]bool             // by partition count, whether the client can place the new names
+	spreads map[int]naming.SmallKeys // by partition count
+	layout  layoutID                 // of loads
+	loads   []keyload.Loads          // under the first namings
+	medians map[medianID]int         // the namings
+}
+
+// A layoutID identifies the routing of an allocation, apart from the names of the keys and from its group.
+type layoutID struct {
+	partitions, suffixes int
+	isolates             bool
+	salts                string // the number of partitions of each listed key
+	deployed             *deploy.Plan
+}
+
+type medianID struct {
+	layoutID
+	owners, pinnedFor int // the sizes of two groups
+}
+
+func (a allocation) layoutID() layoutID {
+	var salts []byte
+	for _, r := range a.table {
+		salts = binary.AppendUvarint(salts, uint64(len(r.partitions)))
+	}
+	return layoutID{a.partitions, a.suffixes, a.isolation != nil, string(salts), a.deployed}
+}
+
+// newKeyLoad returns the estimate as package keyload takes it.
+func (t *estimate) newKeyLoad() *keyload.Traffic {
+	windows := len(t.windows)
+	if t.origin.InventsKeys() { // Each window is calculated for every naming.
+		windows = min(windows, weights.trialWindows)
+	}
+	s := keyload.Source{
+		Keys: t.keys, Largest: map[int][]float64{}, NullIsKey: t.hashesNull(), RecordSize: t.recordSize,
+		Hashed:     func(key int) bool { return key != t.null && t.digests.Rule(key).Decides() },
+		Rate:       func(key int) float64 { return t.loadOf(key, t.windows[0]).rate },
+		Records:    func(key int) float64 { return float64(t.table.Records(key)) },
+		Represents: t.table.Represents,
+	}
+	for _, k := range t.top[:min(len(t.top), keyload.LargeKeys)] {
+		s.Largest[k.key] = k.rates[:windows]
+	}
+	for _, w := range t.windows[:windows] {
+		s.Totals = append(s.Totals, w.total.rate)
+	}
+	return keyload.New(s)
+}
+
+func (t *estimate) newNamingCache() *namingCache {
+	c := &namingCache{
+		Namings:   naming.New(t.keyLoad(), t.table, t.encoding, t.isInvented),
+		positions: map[int]int{}, accepts: map[int]bool{}, spreads: map[int]naming.SmallKeys{}, medians: map[medianID]int{},
+	}
+	c.Limit = t.maxNamings
+	for position, key := range c.Large {
+		c.positions[key] = position
+	}
+	for key := range c.Traffic.Small() {
+		c.small.add(t.steady[key], 1)
+	}
+	for key, amount := range t.steady {
+		if !t.digests.Rule(key).Decides() {
+			c.unkeyed.add(amount, 1)
+		}
+	}
+	return c
+}
+
+// dependsOnLuck reports whether invented names decide the loads of an allocation. Pools of tenants are sized for the
+// generated names and keep those, so only their risk covers other names.
+func (t *estimate) dependsOnLuck(a allocation) bool {
+	return t.origin.InventsKeys() && a.partitions > 0 && !a.keyless && !a.hasPools() && len(t.top) > 0 && t.acceptsNames(a.partitions)
+}
+
+// acceptsNames reports whether the client can place other names. A function may accept only the numbers that the
+// description has, which is no fault, because no producer sends others.
+func (t *estimate) acceptsNames(partitions int) bool {
+	if !t.digests.Client().IsFunc() {
+		return true
+	}
+	c := t.namings()
+	if _, known := c.accepts[partitions]; !known {
+		c.accepts[partitions] = func() (err error) {
+			defer partition.Recover(&err)
+			c.Homes(0, t.digests.Client(), partitions)
+			return nil
+		}() == nil
+	}
+	return c.accepts[partitions]
+}
+
+// typical returns an allocation under the naming in which the busiest consumer has its median. The result depends neither on
+// the threads nor on the naming that the allocation has had.
+func (r ranker) typical(a allocation) allocation {
+	if !r.dependsOnLuck(a) {
+		a.named = nil
+		return a
+	}
+	return r.typicalFor(a, r.owners(a))
+}
+
+// typicalFor is like typical for the given consumers. The allocation must depend on luck.
+func (t *estimate) typicalFor(a allocation, consumers owners) allocation {
+	typical := t.under(a, consumers, t.medianNaming(a, consumers, consumers))
+	typical.named.byPartition = sync.OnceValue(func() allocation {
+		return t.under(a, consumers, t.medianNaming(a, consumers, a.eachPartition()))
+	})
+	return typical
+}
+
+// forPartitions returns the allocation under the naming that is typical of its busiest partition.
+func (a allocation) forPartitions() allocation {
+	if a.named == nil || a.named.byPartition == nil {
+		return a
+	}
+	b := a.named.byPartition()
+	a.named, a.table, a.isolation, a.hashed = b.named, b.table, b.isolation, b.hashed
+	return a
+}
+
+// medianNaming returns the naming in which the busiest owner has its median. Any pins are chosen for the consumers. The
+// overflow router leaves a topic as it is or levels it, so it has its median where plain hashing does.
+func (t *estimate) medianNaming(a allocation, consumers, o owners) int {
+	c := t.namings()
+	id := medianID{layoutID: a.layoutID(), owners: slices.Max(o)}
+	count := c.Count(t.smallKeys(a), len(c.Large)+a.saltedParts())
+	if t.hasPins(a) {
+		id.pinnedFor = slices.Max(consumers)
+		count = min(count, naming.Fewest)
+	}
+	if _, known := c.medians[id]; !known {
+		var balances []keyload.Balance
+		for _, rate := range t.ratesByNaming(a, consumers, o, count) {
+			balances = append(balances, keyload.Balance{Utilisation: rate})
+		}
+		c.medians[id] = naming.Summarise(balances).Nearest[0]
+	}
+	return c.medians[id]
+}
+
+// saltedParts returns the number of partitions that the listed keys have beyond one each.
+func (a allocation) saltedParts() (parts int) {
+	for _, r := range a.table {
+		parts += max(1, len(r.partitions)) - 1
+	}
+	return parts
+}
+
+// ratesByNaming returns the highest rate of any owner under each of the first namings, before any overflow.
+func (t *estimate) ratesByNaming(a allocation, consumers, o owners, count int) []float64 {
+	c := t.namings()
+	if id := a.layoutID(); id != c.layout || t.hasPins(a) {
+		c.layout, c.loads = id, nil
+	}
+	a.overflow = nil
+	for name := len(c.loads); name < count; name++ {
+		c.loads = append(c.loads, c.Loads(t.namedRouting(t.under(a, consumers, name))))
+	}
+	rates, sums := make([]float64, count), make([]float64, slices.Max(o)+1)
+	for name := range rates {
+		for _, w := range c.loads[name].Windows {
+			rates[name] = max(rates[name], floats.Max(o.sumRates(sums, w.Slots)))
+		}
+	}
+	return rates
+}
+
+// namedRouting returns the routing of an allocation that has a naming.
+func (t *estimate) namedRouting(a allocation) *keyload.Routing {
+	r := &keyload.Routing{Parts: make([]keyload.Part, 0, len(a.named.partitions)), Small: a.named.small, Unkeyed: t.unkeyed(a)}
+	for position, partitions := range a.named.partitions {
+		r.Add(position, partitions...)
+	}
+	return r
+}
+
+// unkeyed returns keyload.Routing.Unkeyed for an allocation.
+func (t *estimate) unkeyed(a allocation) []float64 {
+	if t.hashesNull() {
+		return keyload.Even(a.partitions, a.home(t.digests, t.null))
+	}
+	return keyload.Even(a.partitions, a.hashed)
+}
+
+// smallKeys returns how an allocation places the small keys.
+func (t *estimate) smallKeys(a allocation) naming.SmallKeys {
+	c := t.namings()
+	s, known := c.spreads[a.partitions]
+	if !known {
+		s = c.SmallKeysOn(t.digests, a.partitions)
+		c.spreads[a.partitions] = s
+	}
+	s.Open = a.hashed
+	if s.Shares != nil && a.isolation != nil {
+		return s.AsGenerated(s.Shares)
+	}
+	return s
+}
+
+// listing returns the routes of an allocation that are made afresh for each naming. Those are its own table, or a deployed
+// one that lists an invented key, and so stands for the list that the real keys would get.
+func (t *estimate) listing(a allocation) []route {
+	if a.deployed == nil {
+		return a.table
+	}
+	var routes []route
+	lists := t.lists(a)
+	for _, k := range t.top[:min(len(t.top), strategy.MaxListed)] {
+		if lists(k.key) {
+			routes = append(routes, route{k.key, a.fixed[k.key]})
+		}
+	}
+	if !slices.ContainsFunc(routes, func(r route) bool { return t.isInvented(r.key) }) {
+		return nil
+	}
+	return routes
+}
+
+// hasPins reports whether the listing of an allocation fits keys into the gaps that the others leave.
+func (t *estimate) hasPins(a allocation) bool {
+	return a.isolation == nil && slices.ContainsFunc(t.listing(a), func(r route) bool { return len(r.partitions) <= 1 })
+}
+
+// under returns an allocation under one naming. Each listed key keeps its number of partitions, but gets them as it would
+// under its new name. Any pins are chosen for the consumers.
+func (t *estimate) under(a allocation, consumers owners, name int) allocation {
+	return t.underWith(a, consumers, name, nil)
+}
+
+// underWith is like under, but the small keys have the given loads under plain hashing, unless those are nil.
+func (t *estimate) underWith(a allocation, consumers owners, name int, smallLoads []float64) allocation {
+	c := t.namings()
+	names, homes := c.Table(name), c.Homes(name, t.digests.Client(), a.partitions)
+	routes := slices.Clone(t.listing(a))
+	var pins []traffic.Peak
+	var serialised [][]byte
+	var listedHomes []int
+	for i, r := range routes {
+		position := c.positions[r.key]
+		serialised = append(serialised, names.Key(position))
+		listedHomes = append(listedHomes, int(homes[position]))
+		switch {
+		case a.isolation != nil:
+		case a.suffixes > 0:
+			routes[i].partitions = t.suffixed(names.Key(position), a)
+		case len(r.partitions) > 1:
+			routes[i].partitions = salting.Spaced(listedHomes[i], len(r.partitions), a.partitions)
+		default: // Without partitions, the key adds no load yet.
+			routes[i].partitions = partitionNumbers[:0]
+			pins = append(pins, t.largest.Keys[slices.IndexFunc(t.top, func(k topKey) bool { return k.key == r.key })])
+		}
+	}
+	if a.isolation != nil && routes != nil {
+		own := salting.Isolate(serialised, listedHomes, a.partitions)
+		for i := range routes {
+			routes[i].partitions = own[i : i+1]
+		}
+		a.hashed = partitionNumbers[:a.partitions]
+		a.reserve(t.table, own)
+	}
+
+	small := t.smallKeys(a)
+	if smallLoads != nil {
+		small = small.AsGenerated(smallLoads)
+	}
+	n := &named{index: name, positions: c.positions, partitions: make([][]int, len(homes)), small: c.Small(name, small)}
+	for position, key := range c.Large {
+		p := a.isolation.avoidName(names.Key(position), int(homes[position]))
+		n.partitions[position] = partitionNumbers[p : p+1]
+		if a.fixed != nil && routes == nil && !t.isInvented(key) {
+			n.partitions[position] = a.fixed[key]
+		}
+	}
+	place := func() {
+		for _, r := range routes {
+			n.partitions[c.positions[r.key]] = r.partitions
+		}
+		if a.table != nil {
+			a.table = routes
+		}
+	}
+	a.named = n
+	place()
+	if pins != nil { // A plan for the real keys would pin its keys into the gaps that the others leave.
+		pinned := sizing.Pin(t.largest, pins, t.partitionRates(a), consumers)
+		for i, r := range routes {
+			if len(r.partitions) == 0 {
+				routes[i].partitions, pinned = pinned[:1], pinned[1:]
+			}
+		}
+		place()
+	}
+	return a
+}
+
+// suffixed returns the partitions of a serialised key with the salts #0, #1 and so on.
+func (t *estimate) suffixed(key []byte, a allocation) (partitions []int) {
+	text := []byte(t.encoding.Text(key))
+	for salt := range a.suffixes {
+		// The same key has taken these salts under its generated name.
+		salted, _ := t.encoding.AppendKey(nil, string(salting.Codec{}.Append(nil, text, salt)))
+		partitions = append(partitions, int(t.digests.Client().Place(salted, a.partitions)))
+	}
+	return partitions
+}
+
+// namedSteadyKeys is like hashSteadyKeys for an allocation that has a naming.
+func (t *estimate) namedSteadyKeys(a allocation) []load {
+	c, sums := t.namings(), make([]load, a.partitions)
+	for _, key := range c.Large {
+		divide(sums, a.home(t.digests, key), t.steady[key], 1)
+	}
+	for p, share := range a.named.small {
+		sums[p].add(c.small, share)
+	}
+	divide(sums, a.hashed, c.unkeyed, 1)
+	if t.hashesNull() {
+		divide(sums, a.home(t.digests, t.null), t.steady[t.null], 1)
+	}
+	return sums
+}
+
+// lists returns a function that reports whether the routing of an allocation names a key.
+func (t *estimate) lists(a allocation) func(key int) bool {
+	listed := map[string]bool{}
+	for _, r := range a.table {
+		listed[string(t.table.Key(r.key))] = true
+	}
+	if a.deployed != nil {
+		for _, r := range slices.Concat(a.deployed.Table, salting.Table(a.deployed.Isolated)) {
+			key, _ := r.Bytes() // deploy.Plan.Check has read it.
+			listed[string(key)] = true
+		}
+	}
+	return func(key int) bool { return listed[string(t.table.Key(key))] }
+}
+
+// forSimulation returns an allocation under a naming that gives the same utilisation with the small keys as generated. A
+// simulation has those, whereas the medians have drawn their loads.
+func (r ranker) forSimulation(a allocation) allocation {
+	if a.named == nil {
+		return a
+	}
+	if routes := r.listing(a); a.deployed != nil && routes != nil { // The deployed partitions suit only one naming.
+		a.table, a.deployed, a.fixed = routes, nil, nil
+	}
+	c, consumers, hashed := r.namings(), r.owners(a), a
+	hashed.overflow = nil
+	loads := c.SmallLoads(a.partitions, func(key int) int { return int(r.digests.PlaceKey(key, a.partitions)) })
+	utilisation := func(b allocation) float64 { return c.Loads(r.namedRouting(b)).Utilisation(r.group(a)) }
+	median := naming.Summary{Utilisation: naming.Range{Median: utilisation(hashed)}, Nearest: []int{a.named.index}}
+	for name := range naming.Most {
+		median.Nearest = append(median.Nearest, name)
+	}
+	name := median.Typical(func(name int) keyload.Balance {
+		return keyload.Balance{Utilisation: utilisation(r.underWith(hashed, consumers, name, loads))}
+	})
+	return r.underWith(a, consumers, name, loads)
+}
+
+// withNames returns traffic whose large keys have the names of an allocation's naming. The keys that its routing lists keep
+// their names, by which the routing finds them.
+func (p *planner) withNames(t *traffic.Traffic, a allocation) *traffic.Traffic {
+	if a.named == nil || t.Keys == nil {
+		return t
+	}
+	names, lists := p.namings().Table(a.named.index), p.lists(a)
+	large := p.namings().Large
+	renamed := *t
+	position := 0
+	renamed.Keys = t.Keys.Renamed(func(dst []byte, key int) []byte {
+		if position == len(large) || large[position] != key {
+			return append(dst, t.Keys.Key(key)...)
+		}
+		position++
+		if lists(key) {
+			return append(dst, t.Keys.Key(key)...)
+		}
+		return append(dst, names.Key(position-1)...)
+	})
+	return &renamed
+}

@@ -1,0 +1,60 @@
+package plan_test
+
+import (
+	"fmt"
+	"math"
+	"math/rand/v2"
+	"testing"
+	"time"
+
+	"gonum.org/v1/gonum/floats/scalar"
+	"gotest.tools/v3/assert"
+
+	"github.com/keyspread/keyspread/bench"
+	"github.com/keyspread/keyspread/bench/plan"
+	"github.com/keyspread/keyspread/bench/sim"
+	"github.com/keyspread/keyspread/bench/strategy"
+	"github.com/keyspread/keyspread/partition"
+)
+
+func TestPlanAndSimulationHaveTheSameMedians(t *testing.T) {
+	descriptions := uint64(15)
+	if testing.Short() {
+		descriptions = 1
+	}
+	for seed := range descriptions {
+		random := rand.New(rand.NewPCG(seed, 3))
+		description := fmt.Sprintf("zipf:%.2f,keys=%d", 0.6+0.5*random.Float64(), int(math.Pow(10, 2+2*random.Float64())))
+		input, n := described(t, description), 6+random.IntN(12)
+		topic := partition.Topic{Client: java(t).Client, Partitions: n}
+		d := plan.Demand{Rate: 55 * float64(n), ConsumerRate: 100, Partitions: n, MaxPartitions: 2 * n, MaxNamings: allNamings}
+		a, err := adviseBriefly(t.Context(), input, topic, d)
+		assert.NilError(t, err)
+
+		load := *input
+		load.Rate, load.Duration = d.Rate, time.Second
+		for _, p := range a.Plans {
+			s, tolerance := strategy.Strategy(&strategy.KeyHash{}), 1e-6
+			switch {
+			case p.Consumers == 0:
+				continue
+			case p.Choice == plan.Isolated:
+				s = &strategy.Isolated{HotSelection: strategy.HotSelection{Top: len(p.HotKeys)}}
+			case p.Choice == plan.Pinned:
+				s = &strategy.Pinned{Top: len(p.HotKeys)}
+			case p.Choice != plan.Today && p.Choice != plan.Partitions:
+				continue
+			}
+			results, err := plan.Runner().Run(t.Context(), &bench.Experiment{
+				Traffic: &load, Topic: topic.Resized(p.Partitions), PartitionsToday: n, Strategies: []strategy.Strategy{s},
+				Group: bench.Group{Consumers: p.Consumers, Service: sim.Service{Rate: 100}},
+			})
+			assert.NilError(t, err)
+			r, name := results[0], fmt.Sprintf("%s on %d, %s", description, n, p.Choice)
+			assert.Check(t, scalar.EqualWithinRel(p.Utilisation, r.Utilisation, tolerance), "%s: %v, but %s", name, p.Utilisation, r)
+			assert.Check(t, scalar.EqualWithinAbs(*p.RecordsMovedShare, *r.RecordsMovedShare, tolerance),
+				"%s: %v of the traffic moves, but %v", name, *p.RecordsMovedShare, *r.RecordsMovedShare)
+			assert.Equal(t, *p.SplitShare, r.SplitShare)
+		}
+	}
+}

@@ -1,0 +1,196 @@
+package plan
+
+import (
+	"iter"
+	"math"
+
+	"github.com/keyspread/keyspread/bench/internal/keyload"
+	"github.com/keyspread/keyspread/bench/internal/naming"
+	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/salting"
+)
+
+// This file says what a plan gives up, and what the switch to it costs. Package keyload has the arithmetic, which a
+// simulation and the churn of package placement use too.
+
+// splitShare returns the share of all records whose keys have no order under an allocation. For the overflow router,
+// only a simulation can show that.
+func (t *estimate) splitShare(a allocation) float64 {
+	partitionsOf := a.router(t.digests)
+	listed := a.table != nil || a.fixed != nil
+	return t.keyLoad().Share(func(key int) bool {
+		switch {
+		case key == t.null:
+			return false
+		case a.shared:
+			return true
+		case a.keyless || !t.digests.Rule(key).Decides():
+			return a.partitions > 1
+		case a.hasPools() && t.hasSeveralTenants(key):
+			return true
+		}
+		return listed && len(partitionsOf(key)) > 1
+	})
+}
+
+func (t *estimate) hasSeveralTenants(key int) bool {
+	tenants := 0
+	for range t.table.Tenants(key) {
+		tenants++
+	}
+	return tenants > 1
+}
+
+// group returns the consumers of an allocation.
+func (r ranker) group(a allocation) keyload.Group {
+	return keyload.Group{Owners: r.owners(a), Threads: a.threads, Rate: r.demand.ConsumerRate, Unordered: a.shared || a.keyless}
+}
+
+// switchCost returns the cost of a switch from today's topic to an allocation, at today's rate. The lag may be nil.
+func (p *planner) switchCost(to allocation, lag []float64) keyload.Cost {
+	cost := p.costFromToday(to, lag)
+	if lag != nil || !p.origin.InventsKeys() {
+		return cost
+	}
+	if p.unchangedCost == nil {
+		p.unchangedCost = new(p.costFromToday(p.today(), nil))
+	}
+	return cost.From(*p.unchangedCost)
+}
+
+// costFromToday is like switchCost, but for invented keys, its backlog depends on how many namings the allocation gets.
+func (p *planner) costFromToday(to allocation, lag []float64) keyload.Cost {
+	r, from := p.beforeGrowth(), p.today()
+	change := keyload.Change{Transit: p.kafka(from).Transit().Seconds(), Lag: lag}
+	named := func(a allocation) bool { return a.keyless || r.dependsOnLuck(a) && a.overflow == nil }
+	if r.origin.InventsKeys() && named(from) && named(to) {
+		count := naming.Most
+		if r.hasPins(from) || r.hasPins(to) {
+			count = naming.Fewest
+		}
+		// The error is only for a function with a bias beneath isolated keys, which is then judged under one naming.
+		if c, err := r.namings().Compare(r.setup(from), r.setup(to), change, count); err == nil {
+			return c.Cost
+		}
+	}
+
+	// A key must have the same name before and after.
+	to.named = nil
+	if from.named != nil && r.dependsOnLuck(to) {
+		to = r.under(to, r.owners(to), from.named.index)
+	} else {
+		from.named = nil
+	}
+	today := from.router(r.digests)
+	moves := r.moves(from, to)
+	change.From = keyload.Setup{Routing: r.routing(from), Group: r.group(from)}
+	change.To = keyload.Setup{Routing: r.routing(to), Group: r.group(to)}
+	change.Moves = r.keyLoad().Moves(today, from.partitions, moves)
+	if from.overflow != nil { // Today's router levels the partitions.
+		change.From.Routing = keyload.Keyless(from.partitions)
+	}
+	if to.overflow != nil {
+		change.To.Routing = nil
+		change.Utilisation = r.utilisation(r.typical(to))
+	}
+	if lag != nil || !p.replays() || from.overflow != nil {
+		return r.keyLoad().Switch(change)
+	}
+	if p.waiting.ByKey == nil {
+		p.waiting = keyload.Highest(r.arrivals(from), change.From.Group)
+	}
+	return r.keyLoad().Replayed(change, p.waiting, moves)
+}
+
+// setup returns an allocation for [naming.Namings.Compare].
+func (r ranker) setup(a allocation) naming.Setup {
+	generated := a
+	generated.named = nil
+	return naming.Setup{
+		Group: r.group(a), Partitions: a.partitions, Keyless: a.keyless, Unbiased: !a.keyless && r.smallKeys(a).Shares == nil,
+		Generated: func(key int) int { return generated.home(r.digests, key)[0] },
+		Route: func(name int, keys *partition.KeyTable, _ []int) (naming.Placer, error) {
+			b := r.under(a, r.owners(a), name)
+			return naming.Placer{Unkeyed: r.unkeyed(b), Slots: func(i int) []int {
+				if i < len(b.named.partitions) {
+					return b.named.partitions[i]
+				}
+				p := b.isolation.avoidName(keys.Key(i), int(r.digests.Client().Place(keys.Key(i), b.partitions)))
+				return partitionNumbers[p : p+1]
+			}}, nil
+		},
+	}
+}
+
+// routing returns where an allocation sends the keys, before any overflow.
+func (t *estimate) routing(a allocation) *keyload.Routing {
+	if a.keyless {
+		return keyload.Keyless(a.partitions)
+	}
+	return t.keyLoad().Route(a.router(t.digests), t.unkeyed(a))
+}
+
+// moves returns a function that reports whether a key has a record on another partition after a switch.
+func (t *estimate) moves(from, to allocation) func(key int) bool {
+	// The router diverts the large keys of the partitions that would exceed their budget.
+	diverted := map[int]bool{}
+	if o := to.overflow; o != nil && to.deployed == nil {
+		hashed := to
+		hashed.overflow = nil
+		for window, rates := range t.partitionRates(hashed) {
+			for _, k := range t.top {
+				rate, all := k.rates[window], rates[to.home(t.digests, k.key)[0]]
+				if rate > o.KeyRate && all > o.PartitionRate && rate >= salting.OverflowMinShare*all {
+					diverted[k.key] = true
+				}
+			}
+		}
+	}
+	before, after := from.router(t.digests), to.router(t.digests)
+	return func(key int) bool {
+		switch {
+		case from.keyless || !t.keyLoad().Hashed(key): // Without keys today, no key has a partition to leave.
+			return false
+		case to.keyless || diverted[key]:
+			return true
+		}
+		return keyload.Differs(before(key), after(key), to.partitions)
+	}
+}
+
+// arrivals yields the records of a trace under an allocation, at the rate of the estimate.
+func (r ranker) arrivals(a allocation) iter.Seq[keyload.Arrival] {
+	partitionsOf := a.router(r.digests)
+	speed, unit := r.speed(), r.unit()
+	return func(yield func(keyload.Arrival) bool) {
+		for i, row := range r.rows {
+			partitions := partitionsOf(int(row.Key))
+			arrival := keyload.Arrival{
+				Seconds: float64(row.Time-r.rows[0].Time) / 1e9 / speed,
+				Key:     int(row.Key), Slot: partitions[i%len(partitions)], Size: r.amount(row) * unit,
+			}
+			if arrival.Key == r.null {
+				arrival.Key = -1
+			}
+			if !yield(arrival) {
+				return
+			}
+		}
+	}
+}
+
+// addSwitch sets what the switch from today's topic costs. The allocation has the group that the plan starts with.
+func (p *planner) addSwitch(out *Proposal, a allocation) {
+	var lag []float64
+	for at := 0; at < p.demand.Partitions && p.demand.Lag != nil; at++ {
+		lag = append(lag, float64(p.demand.Lag.Records[at]))
+	}
+	cost := p.switchCost(a, lag)
+	if s := out.Simulation; out.Choice == Overflow && s != nil && s.KeysMovedShare != nil { // A run diverts further keys.
+		cost.KeysMoved = max(cost.KeysMoved, *s.KeysMovedShare)
+		cost.RecordsMoved = max(cost.RecordsMoved, s.SplitShare)
+	}
+	out.KeysMovedShare, out.RecordsMovedShare = &cost.KeysMoved, &cost.RecordsMoved
+	out.OvertakenRecords = new(int(math.Round(cost.Overtaken)))
+	out.Switch = cost.Switch()
+}

@@ -1,0 +1,543 @@
+package views
+
+import (
+	"cmp"
+	"fmt"
+	"math"
+	"slices"
+	"strings"
+
+	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/bench/metrics"
+	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
+	"github.com/keyspread/keyspread/reports"
+)
+
+// This file has the central table of a simulation, and its figures: balance, ordering loss and churn for each strategy.
+
+// boundName labels the row of the bound.
+const boundName = "best with order kept"
+
+// anyKeyMeaning explains the mark of a router that decides at run time.
+const anyKeyMeaning = "* That much was split in this run, but any key may be."
+
+// backlogs are adverbials for the moment of a switch.
+var backlogs = map[metrics.Backlog]string{
+	metrics.MeanLag:      "at the mean lag",
+	metrics.MinuteAtPeak: "after a minute at the peak",
+	metrics.HighestLag:   "at the highest lag",
+	metrics.MeasuredLag:  "at the measured lag",
+}
+
+func splitCell(split *float64, anyKey bool) reports.Cell {
+	c := share("split", split)
+	if anyKey && split != nil {
+		c.Mark = "*"
+	}
+	return c
+}
+
+// overtaken rounds to three digits, because the backlog is an estimate.
+func overtaken(records int) int64 { return int64(units.Round(float64(records), 3)) }
+
+func overtakenCell(records *int) reports.Cell {
+	if records == nil {
+		return text("overtaken", "")
+	}
+	return count("overtaken", overtaken(*records))
+}
+
+// recoveryCell is empty unless a consumer is overloaded today, or its lag was measured. s may be nil.
+func recoveryCell(s *metrics.Switch) reports.Cell {
+	column := "recovery"
+	if s == nil || !s.PerHour && s.Backlog != metrics.MeasuredLag {
+		return text(column, "")
+	}
+	if s.PerHour {
+		column = "recovery per hour"
+	}
+	if s.RecoverySeconds == nil {
+		return text(column, "never")
+	}
+	return seconds(column, s.RecoverySeconds)
+}
+
+// setups groups the rows that share a partition count, a consumer group and a bound.
+func (v simulation) setups() [][]*scenario.Row {
+	return groupBy(v.results, func(r *scenario.Row) metrics.Bound { return r.Bound })
+}
+
+// setupName names what some rows share. The first has the group, unless its strategy changes that.
+func setupName(rows []*scenario.Row) string {
+	r := slices.MinFunc(rows, func(a, b *scenario.Row) int { return cmp.Or(a.Threads-b.Threads, a.Consumers-b.Consumers) })
+	group := units.Plural(r.Consumers, "consumer")
+	if r.Threads > 1 {
+		group = fmt.Sprintf("%d × %d threads", r.Consumers, r.Threads)
+	}
+	return units.Plural(r.Partitions, "partition") + ", " + group
+}
+
+// added returns the consumers, or else the threads in each, that a row has beyond those of its setup. No row must win
+// unnoticed by having more.
+func added(r *scenario.Row, setup []*scenario.Row) (consumers, threads int) {
+	consumers, threads = r.Consumers+r.ExtraConsumers, r.Threads
+	fewest := slices.MinFunc(setup, func(a, b *scenario.Row) int { return a.Consumers - b.Consumers })
+	plainest := slices.MinFunc(setup, func(a, b *scenario.Row) int { return a.Threads - b.Threads })
+	return consumers - fewest.Consumers, threads - plainest.Threads
+}
+
+// hasBursts reports whether the busiest window, which gives the utilisation, is unlike the whole run, which gives the
+// imbalance.
+func (v simulation) hasBursts() bool {
+	const noise = 1.1 // The busiest minute of steady traffic stays below this multiple of the mean.
+	return v.results[0].Utilisation > noise*v.results[0].MeanUtilisation
+}
+
+// switches reports whether the table shows the cost of a switch.
+func (v simulation) switches() bool {
+	return slices.ContainsFunc(v.results, func(r *scenario.Row) bool { return value(r.KeysMovedShare) > 0 })
+}
+
+// showsBound reports whether there are routings to compare with the bound, for the group that the bound is for.
+func (v simulation) showsBound() bool { return !v.changing && v.results[0].KeysMovedShare != nil }
+
+func (v *simulation) cells(r *scenario.Row, names ...string) (row reports.Row) {
+	for _, name := range names {
+		m, _ := metrics.Lookup(name)
+		m.Label = strings.TrimSuffix(m.Label, " latency") // The table must fit 100 columns.
+		if name == "latencyP99Seconds" && !r.KeepsUp() {  // As in a plan, a number would only reflect the length of the run.
+			row = append(row, text(m.Label, "grows"))
+		} else {
+			row = append(row, v.briefCell(m, r))
+		}
+	}
+	return row
+}
+
+// figures returns the cells of one row of the main table, apart from its name.
+func (v *simulation) figures(r *scenario.Row) reports.Row {
+	row := v.cells(r, "utilisation")
+	row[0].Tone = reports.ToneOf(r.Utilisation, metrics.UtilisationLimit)
+	imbalance := ratio(v.imbalanceColumn(), r.Imbalance)
+	if v.inBytes { // The utilisation beside it is in bytes too.
+		imbalance = ratio(v.imbalanceColumn(), r.BytesImbalance)
+	}
+	if !r.RangesOverNames("imbalance") && r.Runs > 1 && !v.inBytes {
+		imbalance = withRange(imbalance, r.Intervals["imbalance"])
+	}
+	row = slices.Concat(row, reports.Row{imbalance}, v.cells(r, "latencyP99Seconds"),
+		reports.Row{splitCell(&r.SplitShare, r.SplitsAnyKey)}, v.cells(r, "reorderedShare"))
+	moves := value(r.KeysMovedShare) > 0
+	row = append(row, share("keys moved", r.KeysMovedShare).If(moves), share("traffic moved", r.RecordsMovedShare).If(moves),
+		overtakenCell(r.OvertakenRecords).If(moves && !v.changing))
+	if v.withTenants && !v.ofTenants {
+		row = append(row, v.cells(r, "victims")...)
+	}
+	return row
+}
+
+func (v simulation) imbalanceColumn() string {
+	column := "imbalance"
+	if v.inBytes {
+		column = "byte imbalance"
+	}
+	if v.hasBursts() {
+		return "overall " + column
+	}
+	return column
+}
+
+// overview writes the main table.
+func (v *simulation) overview() {
+	if v.ofTenants {
+		tenants := v.Table("")
+		for _, r := range v.results {
+			name := reports.Row{text("strategy", r.Title), count("partitions", r.Partitions).If(v.severalCounts)}
+			tenants.Add(slices.Concat(name, v.cells(r, "victims", v.latency.Name, "lagMax"))...)
+		}
+	}
+	t, setups := v.Table(""), v.setups()
+	for _, setup := range setups {
+		if len(setups) == len(v.results) {
+			v.addAlone(t, setup[0])
+		} else {
+			v.addSetup(t, setup)
+		}
+	}
+	// A table that is too wide would be printed in two parts. So these columns give way in turn, and stay for --verbose.
+	for _, column := range []string{"p99", "keys moved", v.imbalanceColumn()} {
+		if t.Fits() {
+			break
+		}
+		for _, row := range t.Rows {
+			if i := slices.IndexFunc(row, func(c reports.Cell) bool { return c.Column == column }); i >= 0 {
+				row[i].Value = nil
+			}
+		}
+	}
+	v.quotasAndDiversions()
+	v.switchTable()
+}
+
+// addSetup adds the rows of one setup to the main table, between a heading and their bound.
+func (v *simulation) addSetup(t *reports.Table, setup []*scenario.Row) {
+	heading := setupName(setup)
+	if v.changing {
+		heading = "from " + heading
+	}
+	t.Add(reports.Heading("strategy", heading))
+	for _, r := range setup {
+		name := r.Title
+		if consumers, threads := added(r, setup); consumers > 0 {
+			name += fmt.Sprintf(" +%d", consumers)
+		} else if threads > 0 {
+			name += fmt.Sprintf(" ×%d", r.Threads)
+		}
+		t.Add(append(reports.Row{text("strategy", name)}, v.figures(r)...)...)
+	}
+	if b := setup[0].Bound; v.showsBound() {
+		lowest := utilisation("utilisation", b.Utilisation, metrics.UtilisationLimit)
+		t.Add(text("strategy", boundName), lowest, ratio(v.imbalanceColumn(), b.Imbalance), share("split", 0.0))
+	}
+}
+
+// addAlone is like addSetup for a table in which no two rows share a setup. The setup and the bound are then columns, or
+// each result would take three lines.
+func (v *simulation) addAlone(t *reports.Table, r *scenario.Row) {
+	name := reports.Row{text("strategy", r.Title), count("partitions", r.Partitions), count("consumers", r.Consumers+r.ExtraConsumers)}
+	bound := utilisation("bound", r.Bound.Utilisation, metrics.UtilisationLimit).If(v.showsBound())
+	t.Add(slices.Concat(name, slices.Insert(v.figures(r), 1, bound))...)
+}
+
+func (v simulation) quotasAndDiversions() {
+	for _, r := range v.results {
+		if r.QuotaRejected != nil && *r.QuotaRejected+*r.QuotaDelayed+*r.QuotaHeld > 0 {
+			affected := ""
+			if len(r.TenantDelays) > 0 {
+				affected = " It affects " + inSentence(r.TenantDelays[0].Tenant) + " most."
+			}
+			report := v.Note
+			if v.withTenants && !v.ofTenants { // The screen is full.
+				report = v.Explain
+			}
+			report("%s: the quota delays %s and rejects %s.%s", v.name(r), units.Plural(*r.QuotaDelayed+*r.QuotaHeld, "record"),
+				units.FormatCount(int64(*r.QuotaRejected)), affected)
+		}
+		if r.DivertedKeys != nil && *r.DivertedKeys > 0 {
+			records := int64(math.Round(*r.DivertedShare * float64(r.Records)))
+			v.Note("%s diverts %s (%s), from %s.", v.name(r), units.Plural(records, "record"),
+				units.FormatPercent(*r.DivertedShare), units.Plural(*r.DivertedKeys, "key"))
+		}
+	}
+}
+
+// switchTable gives the recovery of every row, which the main table has no room for.
+func (v simulation) switchTable() {
+	t := v.VerboseTable("The lag after a switch without a pause")
+	for _, r := range v.results {
+		if recovery := recoveryCell(r.Switch); recovery.Value != nil && !v.changing {
+			t.Add(text("strategy", v.name(r)), recovery)
+		}
+	}
+}
+
+// explainTable says what the marks and the ranges of the main table mean, and which backlog it assumes.
+func (v simulation) explainTable() {
+	var marks []string
+	if r := slices.IndexFunc(v.results, func(r *scenario.Row) bool { return r.Namings > 0 }); r >= 0 {
+		ranged := slices.ContainsFunc(v.results, func(r *scenario.Row) bool { return r.RangesOverNames("utilisation") })
+		meaning := namesMeaning("Utilisation is the median", ranged)
+		if v.changing {
+			meaning = "The keys have names that are typical of the setup at the start."
+		}
+		marks = append(marks, meaning)
+	}
+	setups := v.setups()
+	alone := len(setups) == len(v.results)
+	if alone && v.showsBound() {
+		marks = append(marks, "The bound is the lowest utilisation that is possible with every key in order.")
+	}
+	for _, setup := range setups {
+		for _, r := range setup {
+			if consumers, threads := added(r, setup); consumers > 0 && !alone {
+				marks = append(marks, "+N adds N consumers.")
+			} else if threads > 0 {
+				marks = append(marks, "×N has N threads in each consumer.")
+			}
+			if r.SplitsAnyKey {
+				marks = append(marks, anyKeyMeaning)
+			}
+		}
+	}
+	var distinct []string
+	for _, same := range groupBy(marks, func(s string) string { return s }) {
+		distinct = append(distinct, same[0])
+	}
+	if v.switches() && !v.changing {
+		distinct = append(distinct, v.switchNote())
+	}
+	if distinct != nil {
+		v.Notes = slices.Insert(v.Notes, 0, strings.Join(distinct, " "))
+	}
+	v.Explain("Split traffic has keys that may use several partitions or a share group, and so have no order any more. " +
+		"Reordered records are those that were overtaken in this run, on healthy consumers. If each row is simulated in its " +
+		"worst time window, the split traffic is still that of the whole input.")
+	if b := v.results[0].Bound; v.showsBound() && b.SplitShare > 0 {
+		v.Explain("To be within the limit, a routing must split at least %s of the traffic.", units.FormatPercent(b.SplitShare))
+	}
+}
+
+// switchNote says which records are overtaken, and how long the switch to the stated row takes with a pause and without one.
+func (v simulation) switchNote() string {
+	s := v.results[0].Switch // The backlog and the pause are those of today's routing, whatever follows.
+	text := fmt.Sprintf("Overtaken is the moved keys' backlog under key-hash on %s, %s.", units.Plural(v.today, "partition"),
+		backlogs[s.Backlog])
+	if !s.PerHour {
+		return fmt.Sprintf("%s It takes a pause of %s to drain.", text, units.FormatSeconds(s.PauseSeconds))
+	}
+	text += fmt.Sprintf(" Each hour of overload takes a pause of %s to drain", units.FormatSeconds(s.PauseSeconds))
+	switch {
+	case v.best == nil:
+		return text + "."
+	case v.best.Switch.RecoverySeconds == nil:
+		return fmt.Sprintf("%s, and never drains under %s.", text, v.name(v.best))
+	}
+	return fmt.Sprintf("%s, or %s under %s.", text, units.FormatSeconds(*v.best.Switch.RecoverySeconds), v.name(v.best))
+}
+
+var splitAxis = axis("split traffic, whose keys have no order", units.KindShare)
+
+// comparisonColumns has the utilisation, the split traffic and the traffic moved. The scales reach at least full capacity,
+// and a quarter of the traffic.
+func comparisonColumns(today string) []reports.BarColumn {
+	return []reports.BarColumn{
+		{Title: "Balance", Axis: axis("utilisation of the busiest consumer", units.KindShare), AtLeast: 1, Bound: boundName},
+		{Title: "Ordering loss", Axis: splitAxis, AtLeast: 0.25, Bound: leastSplitName},
+		{Title: "Churn", Axis: axis("traffic moved from "+today, units.KindShare), AtLeast: 0.25},
+	}
+}
+
+// leastSplitName labels the bound on the split traffic.
+const leastSplitName = "least split within the limit"
+
+// reorderedNote is empty if nothing was reordered.
+func reorderedNote(share float64) string {
+	if !(share > 0) {
+		return ""
+	}
+	return units.FormatPercent(share) + " reordered"
+}
+
+// comparisonTitle states the finding of the main figure.
+func (v simulation) comparisonTitle() string {
+	base := v.results[0]
+	title := fmt.Sprintf("With %s, the busiest consumer runs at %s", v.name(base), utilisationOf(base))
+	switch best := v.best; {
+	case best != nil && !best.WithinLimit(): // This is a protection.
+		return fmt.Sprintf("With %s, the tenants that are delayed go from %d to %d. That %s",
+			v.name(best), *base.Victims, *best.Victims, v.price(best))
+	case best != nil:
+		return fmt.Sprintf("With %s, the busiest consumer goes from %s to %s. That %s",
+			v.name(best), utilisationOf(base), utilisationOf(best), v.price(best))
+	case base.WithinLimit():
+		return title + ", which is within the limit"
+	case len(v.results) > 1:
+		return title + ", and no row is within the limit"
+	}
+	return title
+}
+
+// comparisonChart draws the main table: as bars for one or two counts, and otherwise as lines against the count.
+func (v simulation) comparisonChart() *reports.Chart {
+	c := &reports.Chart{Name: "comparison", Title: v.comparisonTitle(), Subtitle: v.subtitle, Limit: metrics.UtilisationLimit, Wide: true}
+	if slices.ContainsFunc(v.results, func(r *scenario.Row) bool { return r.RangesOverNames("utilisation") }) {
+		c.Subtitle += " " + namesMeaning("Utilisation is the median", true)
+	}
+	columns := comparisonColumns("hashing on " + units.Plural(v.today, "partition"))
+	if v.withTenants {
+		columns = append(columns, reports.BarColumn{Title: "Tenants", Axis: axis("others delayed", units.KindCount), AtLeast: 1})
+	}
+	const mostBarCounts = 2 // A slide has no room for the rows of a third.
+	setups := v.setups()
+	counts := groupBy(v.results, func(r *scenario.Row) int { return r.Partitions })
+	if len(counts) > mostBarCounts && len(counts) == len(setups) {
+		v.addPanels(c, columns)
+		return c
+	}
+
+	c.Table = &reports.BarTable{Columns: columns}
+	for _, setup := range setups {
+		for _, r := range setup {
+			row := reports.BarRow{Group: setupName(setup), Name: r.Title, Stated: slices.Contains(v.stated(), r)}
+			row.Cells = v.barCells(r)[:len(columns)]
+			row.Remark = remarkOn(r, setup)
+			c.Table.Rows = append(c.Table.Rows, row)
+		}
+		if v.showsBound() {
+			c.Table.Rows = append(c.Table.Rows, reports.BarRow{
+				Group: setupName(setup), Name: "bounds", Bound: true, Cells: boundCells(setup[0].Bound)[:len(columns)],
+			})
+		}
+	}
+	if v.switches() && !v.changing {
+		i := slices.IndexFunc(v.results, func(r *scenario.Row) bool { return r.Switch != nil })
+		c.Subtitle += " Overtaken is the moved keys' backlog " + backlogs[v.results[i].Switch.Backlog] + "."
+	}
+	if slices.ContainsFunc(v.results, func(r *scenario.Row) bool { return r.SplitsAnyKey }) {
+		c.Subtitle += " " + anyKeyMeaning
+	}
+	return c
+}
+
+// barCells returns the figures of a row, for the columns of comparisonColumns and for the tenants.
+func (v simulation) barCells(r *scenario.Row) []reports.BarCell {
+	balance := reports.BarCell{Value: r.Utilisation}
+	if r.RangesOverNames("utilisation") {
+		balance.Low, balance.High = r.Intervals["utilisation"][0], r.Intervals["utilisation"][1]
+	}
+	split := reports.BarCell{Value: r.SplitShare, Note: reorderedNote(r.ReorderedShare)}
+	split.Suffix = splitCell(&r.SplitShare, r.SplitsAnyKey).Mark
+	churn := reports.BarCell{Value: value(r.RecordsMovedShare)}
+	if churn.Value > 0 && !v.changing {
+		churn.Note = units.FormatCount(overtaken(*r.OvertakenRecords)) + " overtaken"
+	}
+	return []reports.BarCell{balance, split, churn, {Value: value(r.Value("victims"))}}
+}
+
+// boundCells is like barCells for the bounds. No split traffic is enough if even load exceeds the limit.
+func boundCells(b metrics.Bound) []reports.BarCell {
+	cells := []reports.BarCell{
+		{Value: b.Utilisation, Note: "with order kept"}, {Value: math.NaN()}, {Value: math.NaN()}, {Value: math.NaN()},
+	}
+	if b.EvenUtilisation <= metrics.UtilisationLimit {
+		cells[1] = reports.BarCell{Value: b.SplitShare, Note: "at least"}
+	}
+	return cells
+}
+
+// remarkOn names the costs of a row that its bars do not show.
+func remarkOn(r *scenario.Row, setup []*scenario.Row) string {
+	var remarks []string
+	if consumers, threads := added(r, setup); consumers > 0 {
+		remarks = append(remarks, "+"+units.Plural(consumers, "consumer"))
+	} else if threads > 0 {
+		remarks = append(remarks, units.Plural(r.Threads, "thread")+" each")
+	}
+	if r.HoldsBack() > 0 { // Otherwise a quota would seem to balance at no cost.
+		remarks = append(remarks, "holds back "+units.Plural(r.HoldsBack(), "record"))
+	}
+	if burst, has := finding.Find(r.Findings, finding.TemporaryOverload); has && r.Utilisation <= 1 {
+		remarks = append(remarks, "briefly at "+units.FormatPercent(burst.Value))
+	}
+	return strings.Join(remarks, ", ")
+}
+
+// addPanels gives a chart one panel for each column, with a line for each strategy against the partition count.
+func (v simulation) addPanels(c *reports.Chart, columns []reports.BarColumn) {
+	for i, column := range columns {
+		panel := &reports.Chart{Title: column.Title, X: axis("partitions", units.KindCount), Y: column.Axis}
+		add := func(name string, partitions int, cell reports.BarCell) *reports.Line {
+			if math.IsNaN(cell.Value) {
+				return new(reports.Line)
+			}
+			line := panel.AddPoint(name, float64(partitions), cell.Value)
+			line.Ranges = append(line.Ranges, [2]float64{cell.Low, cell.High})
+			return line
+		}
+		for _, setup := range v.setups() {
+			for j, r := range setup {
+				add(v.lineName(j), r.Partitions, v.barCells(r)[i])
+			}
+		}
+		for _, setup := range v.setups() {
+			if v.showsBound() {
+				add(column.Bound, setup[0].Partitions, boundCells(setup[0].Bound)[i]).Reference = true
+			}
+		}
+		if panel.Lines != nil {
+			c.Panels = append(c.Panels, panel)
+		}
+	}
+	c.Panels[0].Limit = c.Limit
+	if setups := v.setups(); setups[0][0].Consumers != setups[1][0].Consumers {
+		c.Subtitle += " Each partition has a consumer."
+	} else {
+		c.Subtitle += " The group has " + units.Plural(setups[0][0].Consumers, "consumer") + "."
+	}
+}
+
+// lineName names the strategy that is the i-th of each count, by what stays the same from count to count.
+func (v simulation) lineName(i int) string {
+	var rows []*scenario.Row
+	for _, setup := range v.setups() {
+		rows = append(rows, setup[i])
+	}
+	r := rows[0]
+	name := r.Title
+	if slices.ContainsFunc(rows, func(other *scenario.Row) bool { return other.Title != r.Title }) {
+		name = r.Curve
+		twin := func(other *scenario.Row) bool { return other != r && other.Curve == r.Curve }
+		if slices.ContainsFunc(v.setups()[0], twin) {
+			name = r.Label
+		}
+	}
+	switch {
+	case r.SplitsAnyKey:
+		return name + " (may split any key)"
+	case r.ExtraConsumers > 0:
+		return name + " (adds consumers)"
+	case slices.ContainsFunc(rows, func(r *scenario.Row) bool { return r.HoldsBack() > 0 }):
+		return name + " (holds back records)"
+	}
+	return name
+}
+
+// orderingChart shows what giving up order buys, on the count of the row that the summary states.
+func (v simulation) orderingChart() *reports.Chart {
+	stated, setups := cmp.Or(v.best, v.results[0]), v.setups()
+	setup := setups[slices.IndexFunc(setups, func(rows []*scenario.Row) bool { return slices.Contains(rows, stated) })]
+	splits := slices.ContainsFunc(setup, func(r *scenario.Row) bool { return r.SplitShare > 0 })
+	if len(setup) == 1 || !splits || !v.showsBound() {
+		return nil
+	}
+	b := stated.Bound
+	title := "With every key in order, no routing gets the busiest consumer below " +
+		units.FormatUtilisation(b.Utilisation, metrics.UtilisationLimit)
+	if v.best != nil && v.best.WithinLimit() && v.best.SplitShare > 0 {
+		title += fmt.Sprintf(". With %s, it runs at %s, and %s of the traffic is split",
+			v.name(stated), utilisationOf(stated), units.FormatPercent(stated.SplitShare))
+	}
+	c := v.chart("ordering", title, splitAxis, axis("utilisation of the busiest consumer", units.KindShare))
+	c.Subtitle = setupName(setup) + ". " + c.Subtitle
+	c.Limit = metrics.UtilisationLimit
+	for _, r := range setup {
+		m := reports.Mark{Name: r.Title, Point: reports.Point{X: r.SplitShare, Y: r.Utilisation}, Tone: reports.ToneOf(r.Utilisation, c.Limit)}
+		remark := remarkOn(r, setup)
+		if r.SplitsAnyKey {
+			remark = join(", ", "may split any key", remark)
+		}
+		if remark != "" {
+			m.Name += " (" + remark + ")"
+		}
+		c.Marks = append(c.Marks, m)
+	}
+	addBounds(c, b)
+	return c
+}
+
+// addBounds draws the bounds into a chart of the utilisation against the split traffic, which has its marks.
+func addBounds(c *reports.Chart, b metrics.Bound) {
+	low, high, right := min(b.Utilisation, c.Limit), b.Utilisation, 0.0
+	for _, m := range c.Marks {
+		low, high, right = min(low, m.Y), max(high, m.Y), max(right, m.X)
+	}
+	name := boundName + ": " + units.FormatUtilisation(b.Utilisation, c.Limit)
+	c.Levels = append(c.Levels, reports.Mark{Name: name, Point: reports.Point{X: 0.75 * right, Y: b.Utilisation}})
+	if b.SplitShare > 0 && b.EvenUtilisation <= c.Limit {
+		c.Lines = append(c.Lines, reports.Line{
+			Name: leastSplitName + ": " + units.FormatPercent(b.SplitShare), Reference: true, Join: reports.InOrder,
+			Points: []reports.Point{{X: b.SplitShare, Y: low}, {X: b.SplitShare, Y: high}},
+		})
+	}
+}
