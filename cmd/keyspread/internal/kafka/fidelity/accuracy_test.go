@@ -213,6 +213,15 @@ It also assumes spare CPU. With six cases at once, which saturated two cores, al
 | case | metric | promised | measured | difference | result |
 |---|---|--:|--:|--:|---|
 %s
+## Switch
+
+In this [test](recovery_test.go) one key loads one of six Go consumers to about 155%% for 12 s. The producer then
+switches to the six salts of a plan, without a pause. In three runs on a busy machine, 199 to 203 records were
+overtaken. The plan predicted 194 from its calculated backlog, scaled to 12 s, and 197 to 199 from the measured lag.
+The lag was back to five records after 17.5 to 18.1 s, where the plan predicted 18.0 s and 18.2 to 18.5 s. The
+tolerance is 25%%. Arrivals are evenly spaced, processing times are constant, and the lag counts unprocessed records,
+not uncommitted ones. Expect larger differences with random traffic, or with a lag from committed offsets.
+
 ## Lag
 
 In these [situations](situations_test.go) we know why a real group lags, because we caused it. Topics have 6 partitions,

@@ -13,6 +13,9 @@
 //
 //	make fidelity CASES='^plan-'
 //
+// TestKafkaRecovery switches an overloaded topic to salts without a pause, and compares the overtaken records and the
+// recovery with the plan's figures. README.md quotes its log, so update the text in accuracy_test.go if those change.
+//
 // TestKafkaLag causes fourteen kinds of lag, and checks what the commands lag and plan say about them. TestLag needs
 // only Go, because it replays their histories from testdata/recorded. After changing a situation, or what a history
 // holds, run

@@ -21,7 +21,8 @@ import (
 )
 
 // TestKafkaLag runs the situations, and asks the commands lag and plan about each. It runs beside
-// TestKafkaSwitches, but after TestKafkaLoop: together they fill two cores, and the handlers in that test slow down.
+// TestKafkaSwitches and TestKafkaRecovery, but after TestKafkaLoop: together they fill two cores, and the handlers in
+// that test slow down.
 func TestKafkaLag(t *testing.T) {
 	t.Parallel()
 	var open atomic.Int64
