@@ -47,18 +47,18 @@ var (
 		`github.com/itchyny/gojq`:               internal + `kafka/redrive`,
 		`bench/consumer/dedup/(redis|postgres)`: internal + `kafka/redrive`,
 		`go.etcd.io/bbolt.*`:                    `bench/consumer/dedup/bolt`,
-		`bench/testseed`:                        `bench/consumer/dedup/storetest`,
+		`bench/testmode`:                        `bench/consumer/dedup/storetest`,
 	}
 	// allowedDependencies restricts which packages of this module a package may depend on, even indirectly.
 	allowedDependencies = map[string]string{
 		`reports(/.*)?`:          `reports.*|partition|bench/(units|finding)`,
 		`bench/finding`:          `partition`,
 		`bench/traffic`:          `partition.*|salting.*|bench/(units|finding|internal/.*)`,
-		`bench/consumer.*`:       `bench/(consumer.*|units|testseed|internal/.*)`,
-		`bench/consumer/dedup.*`: `bench/(consumer/dedup.*|units|testseed|internal/.*)`,
+		`bench/consumer.*`:       `bench/(consumer.*|units|testmode|internal/.*)`,
+		`bench/consumer/dedup.*`: `bench/(consumer/dedup.*|units|testmode|internal/.*)`,
 	}
 	// Only tests, examples and other programs may link an embedded database or a test server.
-	neverImported = `bench/consumer/dedup/bolt|bench/servertest|bench/testsize`
+	neverImported = `bench/consumer/dedup/bolt|bench/servertest`
 )
 
 var compiled = map[string]*regexp.Regexp{} // by pattern
@@ -110,7 +110,7 @@ func TestImports(t *testing.T) {
 	}
 }
 
-// Without package testseed, rapid draws a new seed in every run.
+// Without package testmode, rapid draws a new seed in every run.
 func TestSeedsAreFixed(t *testing.T) {
 	out, err := exec.Command("go", "list", "-f", `{{.ImportPath}} {{.TestImports}} {{.XTestImports}}`, "./...").Output()
 	if err != nil {
@@ -118,8 +118,8 @@ func TestSeedsAreFixed(t *testing.T) {
 	}
 	for line := range strings.Lines(string(out)) {
 		pkg, imports, _ := strings.Cut(line, " ")
-		if strings.Contains(imports, "pgregory.net/rapid") && !strings.Contains(imports, module+"bench/testseed") {
-			t.Errorf("the tests of %s must import bench/testseed", pkg)
+		if strings.Contains(imports, "pgregory.net/rapid") && !strings.Contains(imports, module+"bench/testmode") {
+			t.Errorf("the tests of %s must import bench/testmode", pkg)
 		}
 	}
 }

@@ -15,8 +15,7 @@ import (
 	"github.com/keyspread/keyspread/bench/metrics"
 	"github.com/keyspread/keyspread/bench/sim"
 	"github.com/keyspread/keyspread/bench/strategy"
-	"github.com/keyspread/keyspread/bench/testseed"
-	"github.com/keyspread/keyspread/bench/testsize"
+	"github.com/keyspread/keyspread/bench/testmode"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/partition/assignor"
@@ -231,12 +230,12 @@ func (c *score) add(s *skewed, routes [][]int, drifted, strongly [][]float64) {
 }
 
 func TestChosenSaltsAreNearTheBound(t *testing.T) {
-	testsize.Sequential(t)
+	testmode.Sequential(t)
 	topics := 100
 	if testing.Short() {
 		topics = 20
 	}
-	random := rand.New(rand.NewPCG(testseed.Get(t), 0))
+	random := rand.New(rand.NewPCG(testmode.Seed(t), 0))
 	var chosenOverloads, spacedOverloads int
 	for _, has := range []shape{
 		{}, {fewerConsumers: true}, {fewerConsumers: true, threads: true}, {bursts: true}, {bursts: true, fewerConsumers: true},

@@ -10,7 +10,7 @@ import (
 	"gonum.org/v1/gonum/floats/scalar"
 	"pgregory.net/rapid"
 
-	_ "github.com/keyspread/keyspread/bench/testseed"
+	_ "github.com/keyspread/keyspread/bench/testmode"
 )
 
 // TestJumpVectors uses values from an independent implementation of the published algorithm.

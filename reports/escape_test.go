@@ -9,7 +9,7 @@ import (
 
 	"pgregory.net/rapid"
 
-	_ "github.com/keyspread/keyspread/bench/testseed"
+	_ "github.com/keyspread/keyspread/bench/testmode"
 )
 
 func TestEscapeText(t *testing.T) {

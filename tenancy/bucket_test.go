@@ -8,7 +8,7 @@ import (
 	"gotest.tools/v3/assert"
 	"pgregory.net/rapid"
 
-	_ "github.com/keyspread/keyspread/bench/testseed"
+	_ "github.com/keyspread/keyspread/bench/testmode"
 )
 
 // TestBucket checks reference decisions (1 means admitted) for steady and bursty arrivals.

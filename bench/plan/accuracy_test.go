@@ -19,7 +19,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/plan"
-	"github.com/keyspread/keyspread/bench/testsize"
+	"github.com/keyspread/keyspread/bench/testmode"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition/deploy"
 )
@@ -232,7 +232,7 @@ func TestAccuracyOfPlans(t *testing.T) {
 	outcomes := make([][]outcome, 40)
 	t.Run("workloads", func(t *testing.T) {
 		for i := range outcomes {
-			if !testsize.Nightly() && i != 18 && (i != 17 || testing.Short()) { // a list in bytes, and a trace in records
+			if !testmode.Nightly() && i != 18 && (i != 17 || testing.Short()) { // a list in bytes, and a trace in records
 				continue
 			}
 			t.Run(fmt.Sprint(i), func(t *testing.T) {
@@ -241,7 +241,7 @@ func TestAccuracyOfPlans(t *testing.T) {
 			})
 		}
 	})
-	if !testsize.Nightly() {
+	if !testmode.Nightly() {
 		t.Skip("runs in make test-nightly")
 	}
 	table := "| Method | Median consumers / lower bound | Refused | Within 80% | 80% to 100% | Overloaded |\n" +

@@ -7,7 +7,7 @@ import (
 	"gonum.org/v1/gonum/floats/scalar"
 	"gonum.org/v1/gonum/stat/distuv"
 
-	"github.com/keyspread/keyspread/bench/testsize"
+	"github.com/keyspread/keyspread/bench/testmode"
 )
 
 // alpha is the significance level. Tests fail if the fit is either too poor or implausibly good.
@@ -15,7 +15,7 @@ const alpha = 1e-6
 
 // coarse multiplies the errors that the tests of the samplers must detect. Their comments give the nightly errors.
 var coarse = func() float64 {
-	if testsize.Nightly() {
+	if testmode.Nightly() {
 		return 1
 	}
 	return 3

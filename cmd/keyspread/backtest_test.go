@@ -23,7 +23,7 @@ import (
 	"github.com/klauspost/compress/zstd"
 	"gotest.tools/v3/assert"
 
-	"github.com/keyspread/keyspread/bench/testsize"
+	"github.com/keyspread/keyspread/bench/testmode"
 )
 
 // TestBacktest plans on the first half of a trace, and measures the plan on the second. With -v it prints the scores.
@@ -51,7 +51,7 @@ func TestBacktest(t *testing.T) {
 		})
 	}
 	t.Run("large", func(t *testing.T) {
-		if !testsize.Nightly() {
+		if !testmode.Nightly() {
 			t.Skip("only adds scale; runs in make test-nightly")
 		}
 		c := backtestCase{T: t, halves: split(t, "50,000/s", largeTraffic()), even: 24, scores: scores}

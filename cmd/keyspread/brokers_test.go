@@ -13,7 +13,7 @@ import (
 	"github.com/urfave/cli/v2"
 	"gotest.tools/v3/assert"
 
-	"github.com/keyspread/keyspread/bench/testsize"
+	"github.com/keyspread/keyspread/bench/testmode"
 	"github.com/keyspread/keyspread/reports"
 )
 
@@ -36,7 +36,7 @@ func readsCompacted(t *testing.T, args string) bool {
 
 // No record has been removed from these topics, so only their configuration shows the policy.
 func TestCompacted(t *testing.T) {
-	testsize.RaceNightly(t)
+	testmode.RaceNightly(t)
 	t.Chdir(t.TempDir())
 	brokers := kfake.MustCluster(kfake.NumBrokers(1))
 	defer brokers.Close()

@@ -6,12 +6,12 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/keyspread/keyspread/bench/testsize"
+	"github.com/keyspread/keyspread/bench/testmode"
 )
 
 // No command prints control characters from its input, in any format or on standard error.
 func TestNoControlCharacters(t *testing.T) {
-	testsize.Sequential(t)
+	testmode.Sequential(t)
 	const controls = "\x1b\a\u009b\u202e"
 	t.Chdir(t.TempDir())
 	t.Setenv("GITHUB_STEP_SUMMARY", "")

@@ -19,7 +19,7 @@ import (
 	"gotest.tools/v3/assert/cmp"
 
 	"github.com/keyspread/keyspread/bench/metrics"
-	"github.com/keyspread/keyspread/bench/testsize"
+	"github.com/keyspread/keyspread/bench/testmode"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
 )
 
@@ -50,7 +50,7 @@ func documents() []string {
 // TestDocumentation runs the commands in the README and the guides, and checks their output,
 // figures, generated sections, links and make targets.
 func TestDocumentation(t *testing.T) {
-	testsize.Sequential(t)
+	testmode.Sequential(t)
 	for _, path := range documents() {
 		t.Run(filepath.Base(path), func(t *testing.T) {
 			t.Parallel()
@@ -265,7 +265,7 @@ func fieldList(s *jsonschema.Schema, indent string, seen map[string]bool) (text 
 
 // TestHelp records the help of every command and runs its examples.
 func TestHelp(t *testing.T) {
-	testsize.Sequential(t)
+	testmode.Sequential(t)
 	const maxLines = 55
 	var all string
 	var visit func(path string, c command)

@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"github.com/keyspread/keyspread/bench/placement"
-	"github.com/keyspread/keyspread/bench/testsize"
+	"github.com/keyspread/keyspread/bench/testmode"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/views"
 )
 
@@ -37,7 +37,7 @@ func spreadOf(t *testing.T, stdin, args string) (summary, stderr string) {
 }
 
 func TestToolOutput(t *testing.T) {
-	testsize.RaceNightly(t)
+	testmode.RaceNightly(t)
 	const orders = "3000 records, 260 keys, java/6 measured 1.82 hot-key"
 	for _, c := range []struct{ args, want, stderr string }{
 		{"console-property-flag.txt.gz -p 6", orders, ""},

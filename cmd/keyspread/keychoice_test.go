@@ -9,13 +9,13 @@ import (
 	"github.com/parquet-go/parquet-go"
 	"gotest.tools/v3/assert"
 
-	"github.com/keyspread/keyspread/bench/testsize"
+	"github.com/keyspread/keyspread/bench/testmode"
 	"github.com/keyspread/keyspread/partition/deploy"
 )
 
 // The customer is today's key, and librdkafka has placed the records. The numeric fields are not counts.
 func TestKeysOfAPartitionedExport(t *testing.T) {
-	testsize.RaceNightly(t)
+	testmode.RaceNightly(t)
 	t.Chdir(t.TempDir())
 	type row struct {
 		Order     int `parquet:"order"`

@@ -8,7 +8,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"gotest.tools/v3/assert"
 
-	"github.com/keyspread/keyspread/bench/testsize"
+	"github.com/keyspread/keyspread/bench/testmode"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/contract"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/partition/deploy"
@@ -48,7 +48,7 @@ func runHere(t *testing.T, want int, line string) string {
 
 // Hashing does not explain a topic that a plan routes, but that plan does.
 func TestCheckAcceptsTheRoutedTopic(t *testing.T) {
-	testsize.RaceNightly(t)
+	testmode.RaceNightly(t)
 	t.Chdir(t.TempDir())
 	for flags, hot := range map[string]int{
 		"--rate 10000/s --consumer-rate 2500/s --choice salted": 6000,
@@ -86,7 +86,7 @@ func TestCheckAcceptsTheRoutedTopic(t *testing.T) {
 
 // Two clients that disagree wrote this topic, so no calculation for one of them holds.
 func TestBlockerWithdrawsEveryVerdict(t *testing.T) {
-	testsize.RaceNightly(t)
+	testmode.RaceNightly(t)
 	t.Chdir(t.TempDir())
 	t.Setenv("GITHUB_STEP_SUMMARY", "")
 	writeFile(t, "mixed.csv", writtenBy(0, hashedBy(t, 6, "java", "librdkafka")))

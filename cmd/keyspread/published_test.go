@@ -11,7 +11,7 @@ import (
 	"gonum.org/v1/gonum/floats/scalar"
 	"gotest.tools/v3/assert"
 
-	"github.com/keyspread/keyspread/bench/testsize"
+	"github.com/keyspread/keyspread/bench/testmode"
 	"github.com/keyspread/keyspread/bench/units"
 )
 
@@ -81,7 +81,7 @@ func TestPublishedResults(t *testing.T) {
 	if testing.Short() {
 		t.Skip("simulates millions of keys; runs in make test-long")
 	}
-	testsize.Sequential(t)
+	testmode.Sequential(t)
 	t.Parallel()
 	table := publishedTable{results: map[rune][]reproduced{}}
 	var commands string

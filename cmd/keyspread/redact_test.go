@@ -12,7 +12,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/keyspread/keyspread/bench/testsize"
+	"github.com/keyspread/keyspread/bench/testmode"
 	"github.com/keyspread/keyspread/partition"
 )
 
@@ -41,7 +41,7 @@ func leakPattern(t *testing.T) *regexp.Regexp {
 // With --redact, no output, error or figure contains a key or tenant name.
 // Each command also runs without --redact, to prove that the test can detect a leak.
 func TestRedactedOutput(t *testing.T) {
-	testsize.Sequential(t)
+	testmode.Sequential(t)
 	leak := leakPattern(t)
 	t.Chdir(t.TempDir())
 	t.Setenv("GITHUB_STEP_SUMMARY", "")

@@ -17,7 +17,7 @@ import (
 	is "gotest.tools/v3/assert/cmp"
 
 	"github.com/keyspread/keyspread/bench/plan"
-	"github.com/keyspread/keyspread/bench/testsize"
+	"github.com/keyspread/keyspread/bench/testmode"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/output"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/views"
@@ -96,7 +96,7 @@ func assertClose(t *testing.T, name string, got, want float64) {
 }
 
 func TestReviewEqualsSingleCommands(t *testing.T) {
-	testsize.Sequential(t)
+	testmode.Sequential(t)
 	for name, c := range map[string]struct{ setup, input, rates, by string }{
 		"key counts":   {input: "example:airports", rates: "--rate 2000/s --consumer-rate 250/s"},
 		"distribution": {input: "zipf:1.1,keys=5000", rates: "--rate 2000/s --processing-time 2ms --consumers 16"},
@@ -209,7 +209,7 @@ func TestReviewSimulatesThePlannedTraffic(t *testing.T) {
 const demo = "example:wikipedia -p 12 --rate 6000/s --consumer-rate 1000/s"
 
 func TestReviewDecides(t *testing.T) {
-	testsize.RaceNightly(t)
+	testmode.RaceNightly(t)
 	const airports = "example:airports -p 12 --consumer-rate 2500/s --rate "
 	for name, c := range map[string]struct {
 		args   string
@@ -424,7 +424,7 @@ func checkOrderingChart(t *testing.T, c *reports.Chart, a *plan.Advice) {
 }
 
 func TestShownScenarioIsEquivalent(t *testing.T) {
-	testsize.Sequential(t)
+	testmode.Sequential(t)
 	t.Parallel()
 	dir := t.TempDir()
 	writeFile(t, filepath.Join(dir, "$a b.csv"), "id,n\n1,900\n2,50\n3,50\n")
@@ -463,7 +463,7 @@ func TestOverrideOfInputChangesOnlyItsField(t *testing.T) {
 }
 
 func TestReviewCommandReproducesIt(t *testing.T) {
-	testsize.RaceNightly(t)
+	testmode.RaceNightly(t)
 	t.Parallel()
 	dir := t.TempDir()
 	writeFile(t, filepath.Join(dir, "my keys.csv"), "it's,n\na,9000\nb,500\nc,500\n")

@@ -12,14 +12,14 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"gotest.tools/v3/assert"
 
-	"github.com/keyspread/keyspread/bench/testsize"
+	"github.com/keyspread/keyspread/bench/testmode"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/redact"
 	"github.com/keyspread/keyspread/partition"
 )
 
 // TestScannedKeys covers topics that the demo cluster lacks.
 func TestScannedKeys(t *testing.T) {
-	testsize.RaceNightly(t)
+	testmode.RaceNightly(t)
 	cluster := kfake.MustCluster(
 		kfake.SeedTopics(12, "longs", "avro", "versions", "custom", "few", "nulls", "unkeyed", "events"))
 	defer cluster.Close()
@@ -96,7 +96,7 @@ func TestScannedKeys(t *testing.T) {
 
 // Compaction hides that one key has half of the records. No command may give a verdict on the rest.
 func TestCompactedTopic(t *testing.T) {
-	testsize.RaceNightly(t)
+	testmode.RaceNightly(t)
 	cluster := kfake.MustCluster()
 	defer cluster.Close()
 	assert.NilError(t, cluster.CreateTopic("state", 4, map[string]string{"cleanup.policy": "compact"}))

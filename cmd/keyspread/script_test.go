@@ -18,7 +18,7 @@ import (
 	"gotest.tools/v3/assert"
 	"gotest.tools/v3/golden"
 
-	"github.com/keyspread/keyspread/bench/testsize"
+	"github.com/keyspread/keyspread/bench/testmode"
 )
 
 // TestMain puts the command on the PATH of all tests.
@@ -114,7 +114,7 @@ func absolute(t *testing.T, path string) string {
 }
 
 func TestScripts(t *testing.T) {
-	testsize.Sequential(t)
+	testmode.Sequential(t)
 	runScripts(t, "testdata/script", true)
 }
 

@@ -9,7 +9,7 @@ import (
 
 	"gotest.tools/v3/assert"
 
-	"github.com/keyspread/keyspread/bench/testsize"
+	"github.com/keyspread/keyspread/bench/testmode"
 	"github.com/keyspread/keyspread/reports"
 )
 
@@ -38,7 +38,7 @@ func TestStepsForAddingPartitionsAgree(t *testing.T) {
 
 // The first step saves the same plan with its real keys, and no step shows a property from the command line.
 func TestStepsSaveThePlan(t *testing.T) {
-	testsize.RaceNightly(t)
+	testmode.RaceNightly(t)
 	t.Parallel()
 	dir := t.TempDir()
 	writeFile(t, filepath.Join(dir, "my client.properties"), "")

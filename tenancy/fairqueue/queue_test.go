@@ -9,7 +9,7 @@ import (
 
 	"github.com/keyspread/keyspread/tenancy/fairqueue"
 
-	_ "github.com/keyspread/keyspread/bench/testseed"
+	_ "github.com/keyspread/keyspread/bench/testmode"
 )
 
 func Example() {

@@ -13,7 +13,7 @@ import (
 	"github.com/keyspread/keyspread/bench/consumer/dedup/filter"
 	"github.com/keyspread/keyspread/bench/consumer/dedup/hot"
 	"github.com/keyspread/keyspread/bench/servertest"
-	"github.com/keyspread/keyspread/bench/testseed"
+	"github.com/keyspread/keyspread/bench/testmode"
 )
 
 // during runs a consumer while fault executes, then drains the queue. It adds the consumer's
@@ -58,7 +58,7 @@ func TestOutage(t *testing.T) {
 	const outages = 4
 	for _, store := range []string{"redis", "postgres"} {
 		t.Run(store, func(t *testing.T) {
-			seed := testseed.Get(t)
+			seed := testmode.Seed(t)
 			var server *servertest.Server
 			if store == "redis" {
 				server = servertest.NewRedis(t, "--appendonly", "yes", "--appendfsync", "always")
@@ -121,7 +121,7 @@ func newHot(t *testing.T) *hot.Table {
 
 // Flushing the hot tier under load must not cause duplicates.
 func TestHotFlush(t *testing.T) {
-	seed := testseed.Get(t)
+	seed := testmode.Seed(t)
 	table := newHot(t)
 	store, err := dedup.NewTwoTier(table, openBolt(t, filepath.Join(t.TempDir(), "claims")), dedup.TwoTierOptions{
 		Claims: dedup.ClaimsDurable, HotTTL: longLease,
@@ -142,7 +142,7 @@ func TestHotFlush(t *testing.T) {
 // With ClaimsHot, completions must survive losing the hot tier and the filter, whether or not the
 // filter has been rebuilt.
 func TestHotOwnerRestart(t *testing.T) {
-	seed := testseed.Get(t)
+	seed := testmode.Seed(t)
 	durable := openBolt(t, filepath.Join(t.TempDir(), "claims"))
 	r := newRecord(longLease)
 	next, restarts := 0, 6
@@ -226,7 +226,7 @@ func TestClockBackwards(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			seed := testseed.Get(t)
+			seed := testmode.Seed(t)
 			r := newRecord(longLease)
 			store := &setBackStore{Store: open(t)}
 			c := &consumer{store: store, now: wallClock}

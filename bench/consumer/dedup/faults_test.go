@@ -18,7 +18,7 @@ import (
 	"github.com/keyspread/keyspread/bench/consumer/dedup/bolt"
 	"github.com/keyspread/keyspread/bench/consumer/dedup/postgres"
 	"github.com/keyspread/keyspread/bench/servertest"
-	"github.com/keyspread/keyspread/bench/testseed"
+	"github.com/keyspread/keyspread/bench/testmode"
 )
 
 // This kills 500 consumer processes at random times. No completion may be lost, and no effect may
@@ -29,7 +29,7 @@ func TestKills(t *testing.T) {
 	for _, store := range []string{"bolt", "postgres", "postgres-tx", "redis"} {
 		t.Run(store, func(t *testing.T) {
 			t.Parallel() // Most of the time passes between the start of a process and its kill.
-			seed := testseed.Get(t)
+			seed := testmode.Seed(t)
 			var address string
 			switch store {
 			case "bolt":

@@ -17,7 +17,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
 	"github.com/keyspread/keyspread/bench/consumer/dedup/bolt"
-	"github.com/keyspread/keyspread/bench/testseed"
+	"github.com/keyspread/keyspread/bench/testmode"
 )
 
 // A watchedGuard is a guard with a manual clock.
@@ -78,7 +78,7 @@ func forbiddenEffect(t testing.TB) dedup.Effect {
 
 // Each message is applied once, whatever causes its redeliveries (E1, E2).
 func TestRedeliveries(t *testing.T) {
-	seed := testseed.Get(t)
+	seed := testmode.Seed(t)
 	random := rand.New(rand.NewPCG(seed, 0))
 	guard := newGuard(t, newReference(t, dedup.Lifetimes{Lease: 3, TTL: 1 << 20}), dedup.FailClosed)
 	causes := map[string]int{}

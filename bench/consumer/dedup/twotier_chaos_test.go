@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
-	"github.com/keyspread/keyspread/bench/testseed"
+	"github.com/keyspread/keyspread/bench/testmode"
 )
 
 // The chaos test fails tier calls at random, before or after they take effect, and switches
@@ -316,7 +316,7 @@ func runChaos(t testing.TB, of chaosCase, seed uint64, injectBug func(dedup.Cach
 }
 
 func TestTwoTierChaos(t *testing.T) {
-	first, runs := testseed.Get(t), 60
+	first, runs := testmode.Seed(t), 60
 	if !testing.Short() {
 		runs = 2000
 	}

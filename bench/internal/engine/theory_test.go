@@ -12,7 +12,7 @@ import (
 	"github.com/keyspread/keyspread/bench/internal/collect"
 	"github.com/keyspread/keyspread/bench/internal/engine"
 	"github.com/keyspread/keyspread/bench/sim"
-	"github.com/keyspread/keyspread/bench/testsize"
+	"github.com/keyspread/keyspread/bench/testmode"
 	"github.com/keyspread/keyspread/partition"
 )
 
@@ -26,7 +26,7 @@ const (
 
 // recordsEach returns the number of records per replication.
 func recordsEach(short int) int {
-	if testsize.Nightly() {
+	if testmode.Nightly() {
 		return 10_000_000 / replications
 	}
 	return short
@@ -81,7 +81,7 @@ func TestMM1(t *testing.T) {
 		{.5, 1, 9.210340, 7.824046}, {.6, 1.5, 11.512925, 10.235861}, {.7, 2.333333, 15.350567, 14.161651},
 		{.8, 4, 23.025851, 21.910133},
 	} {
-		if !testsize.Nightly() && row.rho != .5 && row.rho != .8 {
+		if !testmode.Nightly() && row.rho != .5 && row.rho != .8 {
 			continue
 		}
 		l := runQueue(t, sim.Service{Rate: 1e9 / unit, Distribution: sim.Exponential}, row.rho, recordsEach(100_000))
@@ -97,7 +97,7 @@ func TestMD1(t *testing.T) {
 	for _, row := range []struct{ rho, wait, p99 float64 }{
 		{.5, .5, 3.336256}, {.6, .75, 4.529613}, {.7, 1.166667, 6.485499}, {.8, 2, 10.355887},
 	} {
-		if !testsize.Nightly() && row.rho != .5 && row.rho != .8 {
+		if !testmode.Nightly() && row.rho != .5 && row.rho != .8 {
 			continue
 		}
 		l := runQueue(t, sim.Service{Rate: 1e9 / unit, Distribution: sim.Constant}, row.rho, recordsEach(100_000))
@@ -128,7 +128,7 @@ func TestMG1(t *testing.T) {
 	}}
 	assert.Check(t, scalar.EqualWithinRel(service.Mean(), unit, 1e-6), "mean service")
 	for _, row := range []struct{ rho, wait float64 }{{.5, 2.5}, {.6, 3.75}, {.7, 5.833333}, {.8, 10}} {
-		if !testsize.Nightly() && row.rho != .5 {
+		if !testmode.Nightly() && row.rho != .5 {
 			continue
 		}
 		l := runQueue(t, service, row.rho, recordsEach(200_000))
@@ -202,7 +202,7 @@ func TestResequencing(t *testing.T) {
 		},
 		{2, .8, 7, 25.952393, .4}, {4, .8, 9.613333, 29.125969, .688}, {8, .8, 12.629818, 32.439255, .84375},
 	} {
-		if !testsize.Nightly() && row.k != 2 {
+		if !testmode.Nightly() && row.k != 2 {
 			continue
 		}
 		held, _, mean, times := runParallel(t, row.k, row.rho*float64(row.k), recordsEach(30_000*row.k))
@@ -228,7 +228,7 @@ func TestUnlimitedHandlers(t *testing.T) {
 	for _, row := range []struct{ r, mean, free, reordered float64 }{
 		{.5, 1.230781, .786939, .178628}, {2, 1.751596, .432332, .402736}, {10, 2.979800, .099995, .666725},
 	} {
-		if !testsize.Nightly() && row.r != 2 {
+		if !testmode.Nightly() && row.r != 2 {
 			continue
 		}
 		// With so many servers, only one record in 1,600 finds its server busy.

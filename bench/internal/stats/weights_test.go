@@ -14,7 +14,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/keyspread/keyspread/bench/internal/stats"
-	"github.com/keyspread/keyspread/bench/testsize"
+	"github.com/keyspread/keyspread/bench/testmode"
 )
 
 func weights(records ...int64) *stats.Weights {
@@ -44,7 +44,7 @@ func plausible(count int, exact float64) bool {
 // With equal keys, PlacementTest must match the exact distribution of the busiest partition's
 // load.
 func TestPlacementOfEqualKeys(t *testing.T) {
-	testsize.RaceNightly(t)
+	testmode.RaceNightly(t)
 	for _, size := range [][2]int{{6, 6}, {60, 6}, {61, 7}, {100, 100}, {500, 50}, {3, 1000}} {
 		o := stats.NewOccupancy(size[0], size[1])
 		w := equal(size[0], 7)
@@ -62,7 +62,7 @@ func TestPlacementOfEqualKeys(t *testing.T) {
 
 // With a few unequal keys, PlacementTest must match an enumeration of all placements.
 func TestPlacementOfWeights(t *testing.T) {
-	testsize.RaceNightly(t)
+	testmode.RaceNightly(t)
 	for _, row := range []struct {
 		n       int
 		records []int64
@@ -144,7 +144,7 @@ func simulate(keys, load int, pick func(rng *rand.Rand, key int) int) int {
 // PlacementTest approximates the load of small keys. Its result must be within 10% of the exact
 // probability, plus sampling error. A plain normal approximation must fail the same check.
 func TestPlacementWithTail(t *testing.T) {
-	testsize.RaceNightly(t)
+	testmode.RaceNightly(t)
 	for _, size := range [][2]int{{5000, 12}, {20_000, 500}} {
 		keys, n := size[0], size[1]
 		o := stats.NewOccupancy(keys, n)
@@ -180,7 +180,7 @@ func TestPlacementWithTail(t *testing.T) {
 
 // The expected value comes from placing every key individually, without approximating small keys.
 func TestPlacementOfZipf(t *testing.T) {
-	testsize.RaceNightly(t)
+	testmode.RaceNightly(t)
 	const keys, n, placements = 9000, 40, 4000
 	records := make([]int64, keys)
 	total := 0.0
@@ -259,7 +259,7 @@ func TestPlacementProperties(t *testing.T) {
 }
 
 func TestPlacementOfTailIgnoresOrder(t *testing.T) {
-	testsize.RaceNightly(t)
+	testmode.RaceNightly(t)
 	ascending, descending := make([]int64, 5000), make([]int64, 5000)
 	for i := range ascending {
 		ascending[i], descending[i] = int64(i), int64(4*(4999-i))

@@ -15,7 +15,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
 	"github.com/keyspread/keyspread/bench/consumer/dedup/bolt"
-	"github.com/keyspread/keyspread/bench/testseed"
+	"github.com/keyspread/keyspread/bench/testmode"
 )
 
 // A corrupt record fails only its own key and adjacent missing keys.
@@ -136,7 +136,7 @@ func TestDamagedKey(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	seed := testseed.Get(t)
+	seed := testmode.Seed(t)
 	rng := rand.New(rand.NewPCG(seed, 1))
 	missed, reported := 0, 0
 	for range 40 {

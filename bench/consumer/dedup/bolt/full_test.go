@@ -14,7 +14,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
 	"github.com/keyspread/keyspread/bench/consumer/dedup/bolt"
-	"github.com/keyspread/keyspread/bench/testsize"
+	"github.com/keyspread/keyspread/bench/testmode"
 )
 
 // fullDirEnv is the environment variable that passes a directory to the child process.
@@ -23,7 +23,7 @@ const fullDirEnv = "KEYSPREAD_BOLT_FULL"
 // With a file size limit of 256 KiB, writes must fail cleanly and existing records must stay
 // readable. Writes must resume when the limit is lifted.
 func TestFullDisk(t *testing.T) {
-	testsize.RaceNightly(t)
+	testmode.RaceNightly(t)
 	if dir := os.Getenv(fullDirEnv); dir != "" {
 		signal.Ignore(syscall.SIGXFSZ)
 		limit := func(bytes uint64) {
@@ -50,7 +50,7 @@ func TestFullDisk(t *testing.T) {
 
 // This repeats TestFullDisk on a real 256 KiB file system. It needs permission to mount.
 func TestFullFileSystem(t *testing.T) {
-	testsize.RaceNightly(t)
+	testmode.RaceNightly(t)
 	dir := t.TempDir()
 	if err := syscall.Mount("tmpfs", dir, "tmpfs", 0, "size=256k"); err != nil {
 		t.Skipf("this process may not mount a small file system: %v", err)

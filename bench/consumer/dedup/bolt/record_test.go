@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
-	"github.com/keyspread/keyspread/bench/testseed"
+	"github.com/keyspread/keyspread/bench/testmode"
 )
 
 // FuzzRecord checks that every accepted value encodes back to the same bytes.
@@ -84,7 +84,7 @@ func TestRecordChecksum(t *testing.T) {
 			}
 		}
 	}
-	seed := testseed.Get(t)
+	seed := testmode.Seed(t)
 	rng := rand.New(rand.NewPCG(seed, 1))
 	for range 100_000 {
 		noise := make([]byte, rng.IntN(60))

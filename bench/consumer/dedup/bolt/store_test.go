@@ -17,7 +17,7 @@ import (
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
 	"github.com/keyspread/keyspread/bench/consumer/dedup/bolt"
 	"github.com/keyspread/keyspread/bench/consumer/dedup/storetest"
-	"github.com/keyspread/keyspread/bench/testseed"
+	"github.com/keyspread/keyspread/bench/testmode"
 )
 
 func TestStore(t *testing.T) {
@@ -73,7 +73,7 @@ var (
 func TestAgainstReference(t *testing.T) {
 	for _, lifetimes := range []dedup.Lifetimes{short, {Lease: 10}, {Lease: 10, TTL: 30}} {
 		t.Run(fmt.Sprintf("%+v", lifetimes), func(t *testing.T) {
-			seed := testseed.Get(t)
+			seed := testmode.Seed(t)
 			rng := rand.New(rand.NewPCG(seed, 1))
 			store, path := create(t, bolt.Options{Lifetimes: lifetimes})
 			want, err := dedup.NewReference(lifetimes)

@@ -14,8 +14,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
 	"github.com/keyspread/keyspread/bench/consumer/dedup/bolt"
-	"github.com/keyspread/keyspread/bench/testseed"
-	"github.com/keyspread/keyspread/bench/testsize"
+	"github.com/keyspread/keyspread/bench/testmode"
 )
 
 // fill completes one key per tick, starting at 0.
@@ -63,7 +62,7 @@ func ids(n int) []dedup.Key {
 
 // A sweep of several transactions must delete exactly the expired records.
 func TestSweep(t *testing.T) {
-	testsize.Sequential(t)
+	testmode.Sequential(t)
 	var reported []string
 	store, _ := create(t, bolt.Options{
 		Lifetimes: dedup.Lifetimes{Lease: 1 << 40, TTL: 1000},
@@ -107,7 +106,7 @@ func TestSweepDuringClaims(t *testing.T) {
 	if err := store.ClaimBatch(ctx, keys, 0, claims); err != nil {
 		t.Fatal(err)
 	}
-	seed := testseed.Get(t)
+	seed := testmode.Seed(t)
 	rng := rand.New(rand.NewPCG(seed, 1))
 	again := rng.Perm(len(keys))[:1000]
 	var wg sync.WaitGroup

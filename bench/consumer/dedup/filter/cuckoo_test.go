@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
-	"github.com/keyspread/keyspread/bench/testseed"
+	"github.com/keyspread/keyspread/bench/testmode"
 )
 
 func newCuckoo(t testing.TB, keys, bits, seed int) *Cuckoo {
@@ -248,7 +248,7 @@ func FuzzCuckoo(f *testing.F) {
 
 // This compares the bit-parallel search with a simple loop.
 func TestFind(t *testing.T) {
-	seed := testseed.Get(t)
+	seed := testmode.Seed(t)
 	rng := rand.New(rand.NewPCG(seed, 1))
 	for _, bits := range []int{12, 16} {
 		c := newCuckoo(t, 10, bits, 1)

@@ -13,7 +13,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
-	"github.com/keyspread/keyspread/bench/testsize"
+	"github.com/keyspread/keyspread/bench/testmode"
 )
 
 // numbered returns a distinct 16-byte key for each number.
@@ -124,7 +124,7 @@ func falsePositives(build func(replication int) Set, keys, queries int) (mean, b
 // TestFalsePositives compares measured rates with the formulas, and shows that the
 // comparison can fail.
 func TestFalsePositives(t *testing.T) {
-	testsize.RaceNightly(t)
+	testmode.RaceNightly(t)
 	for _, row := range []struct {
 		keys int
 		rate float64

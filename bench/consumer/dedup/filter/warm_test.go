@@ -12,7 +12,7 @@ import (
 	"gonum.org/v1/gonum/floats/scalar"
 
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
-	"github.com/keyspread/keyspread/bench/testseed"
+	"github.com/keyspread/keyspread/bench/testmode"
 )
 
 // A tier is a store behind a filter. It counts store reads and applied effects. The filter may
@@ -138,7 +138,7 @@ func TestNoFalseNegativesWhileWarm(t *testing.T) {
 // Wiping a Warm only adds reads. As a control, wiping an always-trusted filter causes duplicates (P12).
 func TestWipeDoesNotChangeOutcomes(t *testing.T) {
 	const keys, wipes = 6000, 5
-	seed := testseed.Get(t)
+	seed := testmode.Seed(t)
 	run := func(wipe func(d *tier), rebuild func(d *tier), filter interface {
 		MayContain(dedup.Key) bool
 		Add(dedup.Key)

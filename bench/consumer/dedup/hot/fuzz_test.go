@@ -9,7 +9,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
 	"github.com/keyspread/keyspread/bench/consumer/dedup/hot"
-	"github.com/keyspread/keyspread/bench/testseed"
+	"github.com/keyspread/keyspread/bench/testmode"
 )
 
 // A pair applies the same operations to a table and the reference store.
@@ -159,7 +159,7 @@ func TestMatchesReference(t *testing.T) {
 
 // With skewed clocks, a record may be missing only if it had expired for some caller.
 func TestSkewedClocks(t *testing.T) {
-	seed := testseed.Get(t)
+	seed := testmode.Seed(t)
 	random := rand.New(rand.NewPCG(seed, 0))
 	table := open(t, hot.Options{Lifetimes: dedup.Lifetimes{Lease: 40, TTL: 40}, Resolution: 1, Shards: 1})
 	ends := map[int]dedup.Time{}

@@ -19,8 +19,7 @@ import (
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
 	"github.com/keyspread/keyspread/bench/consumer/dedup/hot"
 	"github.com/keyspread/keyspread/bench/consumer/dedup/storetest"
-	"github.com/keyspread/keyspread/bench/testseed"
-	"github.com/keyspread/keyspread/bench/testsize"
+	"github.com/keyspread/keyspread/bench/testmode"
 )
 
 func TestStore(t *testing.T) {
@@ -115,10 +114,10 @@ func TestOneWinnerWhileGrowing(t *testing.T) {
 	table := open(t, hot.Options{Lifetimes: ticks, Resolution: 1, Shards: 1})
 	const goroutines = 64
 	keys := 20_000
-	if testsize.Race() {
+	if testmode.Race() {
 		keys = 4_000
 	}
-	seed := testseed.Get(t)
+	seed := testmode.Seed(t)
 	wins := make([]atomic.Int32, keys)
 	tokens := make([]atomic.Uint64, keys)
 	var working, sweeping sync.WaitGroup
@@ -244,7 +243,7 @@ func TestNoFalseMatches(t *testing.T) {
 	mustClaim(t, table, dedup.Key("welcome-e100"), 1, dedup.Done)
 	mustClaim(t, table, dedup.Key("welcome-e101"), 1, dedup.Claimed)
 	keys := 500_000
-	if testsize.Race() || testing.Short() {
+	if testmode.Race() || testing.Short() {
 		keys /= 10
 	}
 	for n := range keys {
@@ -526,7 +525,7 @@ func TestBatch(t *testing.T) {
 
 // This measures heap use for a million records, after loading and after two TTLs.
 func TestBytesPerEntry(t *testing.T) {
-	testsize.Sequential(t)
+	testmode.Sequential(t)
 	n := 1_000_000
 	if testing.Short() {
 		n = 200_000

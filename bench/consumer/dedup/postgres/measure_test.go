@@ -13,7 +13,7 @@ import (
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
 	"github.com/keyspread/keyspread/bench/consumer/dedup/postgres"
 	"github.com/keyspread/keyspread/bench/servertest"
-	"github.com/keyspread/keyspread/bench/testsize"
+	"github.com/keyspread/keyspread/bench/testmode"
 )
 
 // This measures disk use per completed 36-byte ID, for rows written once and for rows claimed and
@@ -22,7 +22,7 @@ import (
 // The minimum is 92 B per row (24 header, 40 key, 24 other columns, 4 pointer), plus index entries
 // of 52 B and 20 B.
 func TestBytesPerEntry(t *testing.T) {
-	testsize.Sequential(t)
+	testmode.Sequential(t)
 	n := 20_000
 	if os.Getenv("KEYSPREAD_MEASURE") == "1" {
 		n = 1_000_000

@@ -16,7 +16,7 @@ import (
 	"github.com/keyspread/keyspread/bench/consumer/dedup/postgres"
 	"github.com/keyspread/keyspread/bench/consumer/dedup/storetest"
 	"github.com/keyspread/keyspread/bench/servertest"
-	"github.com/keyspread/keyspread/bench/testseed"
+	"github.com/keyspread/keyspread/bench/testmode"
 )
 
 func TestStore(t *testing.T) {
@@ -104,7 +104,7 @@ func TestBatchesDoNotDeadlock(t *testing.T) {
 	store, _ := open(t, dedup.Lifetimes{Lease: 1, TTL: 1})
 	const workers, keys, rounds = 6, 40, 15
 	wins := make([][]int, rounds)
-	rng := rand.New(rand.NewPCG(testseed.Get(t), 0))
+	rng := rand.New(rand.NewPCG(testmode.Seed(t), 0))
 	var lock sync.Mutex
 	for round := range rounds {
 		wins[round] = make([]int, keys)

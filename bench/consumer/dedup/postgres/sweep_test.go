@@ -7,11 +7,11 @@ import (
 
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
 	"github.com/keyspread/keyspread/bench/consumer/dedup/postgres"
-	"github.com/keyspread/keyspread/bench/testsize"
+	"github.com/keyspread/keyspread/bench/testmode"
 )
 
 func TestSweep(t *testing.T) {
-	testsize.Sequential(t)
+	testmode.Sequential(t)
 	ctx := t.Context()
 	store, pool := open(t, dedup.Lifetimes{Lease: 1, TTL: 10})
 	const rows = 25_000 // 2.5 sweep batches

@@ -21,7 +21,7 @@ import (
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
 	"github.com/keyspread/keyspread/bench/consumer/dedup/postgres"
 	"github.com/keyspread/keyspread/bench/servertest"
-	"github.com/keyspread/keyspread/bench/testseed"
+	"github.com/keyspread/keyspread/bench/testmode"
 )
 
 // long has a lease that no test exceeds. Transact measures the lease in real time.
@@ -469,7 +469,7 @@ func TestTransactConcurrently(t *testing.T) {
 	store, pool := open(t, long)
 	newLedger(t, pool)
 	const payments = 200
-	rng := rand.New(rand.NewPCG(testseed.Get(t), 0))
+	rng := rand.New(rand.NewPCG(testmode.Seed(t), 0))
 	var group sync.WaitGroup
 	for range 4 {
 		order := keys(rng.Perm(payments)...)

@@ -12,7 +12,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
 	"github.com/keyspread/keyspread/bench/servertest"
-	"github.com/keyspread/keyspread/bench/testsize"
+	"github.com/keyspread/keyspread/bench/testmode"
 )
 
 // This measures used_memory per completed 36-byte ID, with and without a TTL. The bounds are half
@@ -21,7 +21,7 @@ import (
 //
 // Redis doubles its hash tables, so sizes just below and above a doubling are measured.
 func TestBytesPerEntry(t *testing.T) {
-	testsize.Sequential(t)
+	testmode.Sequential(t)
 	sizes := []int{16_000, 32_000}
 	if os.Getenv("KEYSPREAD_MEASURE") == "1" {
 		sizes = []int{260_000, 500_000, 530_000, 1_000_000}

@@ -15,7 +15,7 @@ import (
 	"github.com/anishathalye/porcupine"
 
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
-	"github.com/keyspread/keyspread/bench/testseed"
+	"github.com/keyspread/keyspread/bench/testmode"
 )
 
 const (
@@ -34,7 +34,7 @@ func linearizable(t *testing.T, subject Subject) {
 		phases = 2
 	}
 	s := start(t, subject, lease, ttl)
-	seed := testseed.Get(t)
+	seed := testmode.Seed(t)
 	random := rand.New(rand.NewPCG(seed, 0))
 	model := model{subject, dedup.Lifetimes{Lease: subject.units(lease), TTL: subject.units(ttl)}}
 	checked := porcupine.Model{Init: func() any { return keyState{} }, Step: model.step}

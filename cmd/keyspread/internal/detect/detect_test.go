@@ -16,7 +16,7 @@ import (
 	"gotest.tools/v3/assert"
 	"pgregory.net/rapid"
 
-	_ "github.com/keyspread/keyspread/bench/testseed"
+	_ "github.com/keyspread/keyspread/bench/testmode"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/detect"
 	"github.com/keyspread/keyspread/partition"
 )

@@ -14,7 +14,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"github.com/parquet-go/parquet-go"
 
-	"github.com/keyspread/keyspread/bench/testsize"
+	"github.com/keyspread/keyspread/bench/testmode"
 	"github.com/keyspread/keyspread/bench/traffic"
 )
 
@@ -177,7 +177,7 @@ func TestFormatsAgree(t *testing.T) {
 }
 
 func TestSamplesAgree(t *testing.T) {
-	testsize.RaceNightly(t)
+	testmode.RaceNightly(t)
 	all := testRecords(200)
 	var want []Sample
 	for _, r := range all {

@@ -8,13 +8,13 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/keyspread/keyspread/bench/testsize"
+	"github.com/keyspread/keyspread/bench/testmode"
 )
 
 // TestConsoleOptions reads what Kafka's own formatter printed with many options and
 // separators. Every output must give exactly the topic's keys or be refused.
 func TestConsoleOptions(t *testing.T) {
-	testsize.Sequential(t)
+	testmode.Sequential(t)
 	file, err := Open("testdata/kafka/captured/formatter.ndjson.zst", nil)
 	if err != nil {
 		t.Fatal(err)

@@ -17,7 +17,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"github.com/klauspost/compress/zstd"
 
-	"github.com/keyspread/keyspread/bench/testsize"
+	"github.com/keyspread/keyspread/bench/testmode"
 )
 
 const openInput = "key,count,tenant\nuser-7,812,acme\n\"user,8\",1,umbrella\nuser-7,3,acme\n"
@@ -177,7 +177,7 @@ func TestUnsupportedFiles(t *testing.T) {
 }
 
 func TestMemoryLimit(t *testing.T) {
-	testsize.RaceNightly(t)
+	testmode.RaceNightly(t)
 	const rows = 10_000
 	type record struct {
 		Key string `parquet:"key,zstd"`

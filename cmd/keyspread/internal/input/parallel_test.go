@@ -17,7 +17,7 @@ import (
 	"gotest.tools/v3/assert"
 	"pgregory.net/rapid"
 
-	"github.com/keyspread/keyspread/bench/testsize"
+	"github.com/keyspread/keyspread/bench/testmode"
 )
 
 // TestInOrder runs in a bubble, which fails if a goroutine is left blocked.
@@ -74,7 +74,7 @@ func outcome(r io.Reader, size int, o Options) string {
 
 // TestChunks checks that chunks change neither results nor errors. A single chunk is read sequentially.
 func TestChunks(t *testing.T) {
-	testsize.RaceNightly(t)
+	testmode.RaceNightly(t)
 	inputs := map[Format]struct {
 		header    string
 		good, bad []string

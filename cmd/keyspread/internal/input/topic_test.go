@@ -14,7 +14,7 @@ import (
 	"gotest.tools/v3/assert"
 
 	"github.com/keyspread/keyspread/bench/finding"
-	"github.com/keyspread/keyspread/bench/testsize"
+	"github.com/keyspread/keyspread/bench/testmode"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/profile"
 	"github.com/keyspread/keyspread/partition"
 )
@@ -82,7 +82,7 @@ func loadEveryWay(t *testing.T, record func(i int) Record, stated Settings) map[
 }
 
 func TestModelAgainstMeasurement(t *testing.T) {
-	testsize.RaceNightly(t)
+	testmode.RaceNightly(t)
 	byJava := func(i int) Record { return written("java", user(i), 12) }
 	unless := func(other func(i int) bool, record func(i int) Record) func(int) Record {
 		return func(i int) Record {

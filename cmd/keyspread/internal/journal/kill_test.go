@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"github.com/keyspread/keyspread/bench/consumer/deadletter"
-	"github.com/keyspread/keyspread/bench/testseed"
+	"github.com/keyspread/keyspread/bench/testmode"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/journal"
 )
 
@@ -29,7 +29,7 @@ func TestKilledWriter(t *testing.T) {
 	}
 	const killsPerJournal = 4
 	dir, torn, records := t.TempDir(), 0, 0
-	rng := rand.New(rand.NewPCG(testseed.Get(t), 0))
+	rng := rand.New(rand.NewPCG(testmode.Seed(t), 0))
 	for kill := range kills {
 		path := filepath.Join(dir, fmt.Sprint("journal-", kill/killsPerJournal))
 		acknowledged := killWriter(t, path, time.Duration(rng.IntN(5000))*time.Microsecond)
@@ -123,7 +123,7 @@ func TestWriterProcess(t *testing.T) {
 		t.Fatal(err)
 	}
 	next := 1 + len(slices.Collect(queue.All()))
-	rng := rand.New(rand.NewPCG(testseed.Get(t), uint64(next)))
+	rng := rand.New(rand.NewPCG(testmode.Seed(t), uint64(next)))
 	for until := time.Now().Add(10 * time.Second); time.Now().Before(until); {
 		last := next + rng.IntN(2)*rng.IntN(5_000)
 		var entries []journal.Entry

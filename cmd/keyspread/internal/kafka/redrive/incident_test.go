@@ -22,7 +22,7 @@ import (
 	"github.com/keyspread/keyspread/bench/consumer/deadletter"
 	"github.com/keyspread/keyspread/bench/consumer/deadletter/headers"
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
-	"github.com/keyspread/keyspread/bench/testsize"
+	"github.com/keyspread/keyspread/bench/testmode"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/journal"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka"
@@ -368,7 +368,7 @@ func TestBroadPolicy(t *testing.T) {
 // D17, D18, W-D6: ten records arrive in each tick, and ten are replayed. If those are the newest, the first five stay.
 // An alert on the depth never fires, but one on the age does.
 func TestSlowLeak(t *testing.T) {
-	testsize.RaceNightly(t)
+	testmode.RaceNightly(t)
 	const tick, maxAge = time.Second, 50
 	for name, newestFirst := range map[string]bool{"LIFO": true, "FIFO": false} {
 		t.Run(name, func(t *testing.T) {

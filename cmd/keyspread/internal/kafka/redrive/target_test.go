@@ -15,7 +15,7 @@ import (
 	is "gotest.tools/v3/assert/cmp"
 
 	"github.com/keyspread/keyspread/bench/finding"
-	"github.com/keyspread/keyspread/bench/testsize"
+	"github.com/keyspread/keyspread/bench/testmode"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka/redrive"
 	"github.com/keyspread/keyspread/partition"
 )
@@ -62,7 +62,7 @@ func TestOriginalIsPreferredToACopy(t *testing.T) {
 }
 
 func TestCompactedSource(t *testing.T) {
-	testsize.RaceNightly(t)
+	testmode.RaceNightly(t)
 	tombstone := func(r *kgo.Record) *kgo.Record { return &kgo.Record{Topic: source, Key: r.Key} }
 	for name, row := range map[string]struct {
 		later func(*fixture, *kgo.Record)

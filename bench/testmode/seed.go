@@ -1,8 +1,4 @@
-// Package testseed gives randomised tests a fixed seed, so that plain "go test" is repeatable.
-//
-// Importing it makes 1 the default seed of pgregory.net/rapid. Tests that do not use rapid call [Get].
-// The environment variable RAPID_SEED overrides the seed for both, and the value 0 selects a random one.
-package testseed
+package testmode
 
 import (
 	"cmp"
@@ -23,8 +19,8 @@ func init() {
 	}
 }
 
-// Get logs and returns the seed.
-func Get(t testing.TB) uint64 {
+// Seed logs and returns the seed.
+func Seed(t testing.TB) uint64 {
 	t.Helper()
 	seed := flag.Lookup(seedFlag).Value.(flag.Getter).Get().(uint64)
 	if seed == 0 {

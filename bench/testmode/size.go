@@ -1,8 +1,4 @@
-// Package testsize lets a test of this module say how slow it is, so that the Makefile needs no list of test names.
-//
-// There are three sizes. "make test" runs the quick tests, with the flag -short. "make test-long" also runs what
-// [testing.Short] skips or makes smaller. "make test-nightly" sets KEYSPREAD_NIGHTLY=1, which adds the tests of scale.
-package testsize
+package testmode
 
 import (
 	"os"
