@@ -6,8 +6,8 @@ import (
 
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/config"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/contract"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/exit"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/gate"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/views"
 	"github.com/keyspread/keyspread/reports"
 )

@@ -10,12 +10,11 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"github.com/keyspread/keyspread/bench/finding"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/console"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/exit"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/hint"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/output"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/redact"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/source"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/redact"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/views"
 	"github.com/keyspread/keyspread/reports"
 )
@@ -46,8 +45,8 @@ type runner struct {
 	options []*option
 	group   string // help heading of the flags that are declared next
 
-	console   *console.Console
-	out       output.Writer
+	console   *ui.Console
+	out       ui.Writer
 	hasCharts bool
 	names     *redact.Redactor // nil without --redact
 
@@ -111,7 +110,7 @@ func (r *runner) attach(c *cli.Context, hints hint.Fitter) {
 	r.cli = c
 	r.ctx = c.Context
 	r.args = c.Args().Slice()
-	r.console = console.New(c.App.ErrWriter, r.path)
+	r.console = ui.NewConsole(c.App.ErrWriter, r.path)
 	r.console.Hints = hints
 	r.out.Stdout = c.App.Writer
 	r.out.Console = r.console

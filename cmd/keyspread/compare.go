@@ -9,10 +9,10 @@ import (
 	"strings"
 
 	"github.com/keyspread/keyspread/bench/units"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/console"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/exit"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/regression"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/source"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/views"
 	"github.com/keyspread/keyspread/reports"
 )
@@ -102,7 +102,7 @@ func compareRevision(r *runner, revision string, s regression.Selection, o regre
 	before, after, err := base.Measure(r.ctx, s, func(share float64) {
 		if share == 0 { // The time of the builds must not count towards the estimate for the runs.
 			bar.Close()
-			bar = r.console.Progress("benchmarks", console.ShareSteps)
+			bar = r.console.Progress("benchmarks", ui.ShareSteps)
 		}
 		bar.Reach(share)
 	})

@@ -10,10 +10,10 @@ import (
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/config"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/console"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/dedupsize"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/exit"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/source"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/views"
 	"github.com/keyspread/keyspread/reports"
 )
@@ -121,7 +121,7 @@ func defineDedupSimulate(r *runner) action {
 		if r.isSet("ttl", "flush") && slices.Equal(tiers, []dedupsize.Tiers{dedupsize.DurableTier}) {
 			return nil, exit.Usagef("--ttl and --flush apply to the hot tier; use --tiers hot or --tiers both")
 		}
-		bar := r.console.Progress("messages", console.ShareSteps)
+		bar := r.console.Progress("messages", ui.ShareSteps)
 		defer bar.Close()
 		result, err := dedupsize.Simulate(r.ctx, s, dedupSetups(keys, tiers, ttls, policies), bar.Reach)
 		if err != nil {

@@ -11,8 +11,8 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/config"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/exit"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/planning"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
 )
 
 // An option is a flag with its parser. urfave/cli only collects the text, so that every flag

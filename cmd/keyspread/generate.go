@@ -4,11 +4,11 @@ import (
 	"fmt"
 
 	"github.com/keyspread/keyspread/bench/units"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/console"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/exit"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka/verify"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/simulation"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/source"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/reports"
 )
@@ -119,7 +119,7 @@ func produce(r *runner, w *verify.Workload, address, topic string, dryRun bool) 
 		return nil
 	}
 	handlesInterrupt.Store(true)
-	bar := r.console.Progress(topic, console.ShareSteps)
+	bar := r.console.Progress(topic, ui.ShareSteps)
 	written, findings, err := w.Produce(r.ctx, *cluster, topic, bar.Reach)
 	bar.Close()
 	r.console.Notef("the broker acknowledged %s", units.Plural(written, "record"))

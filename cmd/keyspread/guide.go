@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/config"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/exit"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
 	"github.com/keyspread/keyspread/reports"
 )
 

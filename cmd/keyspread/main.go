@@ -17,8 +17,8 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/exit"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/output"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
 	"github.com/keyspread/keyspread/reports"
 )
 
@@ -62,7 +62,7 @@ func main() {
 		}
 		// A command that is blocked on a pipe cannot notice the cancellation.
 		time.Sleep(300 * time.Millisecond)
-		output.RemoveUnfinished()
+		ui.RemoveUnfinished()
 		fmt.Fprintln(os.Stderr, "keyspread: interrupted")
 		os.Exit(exit.Failure)
 	})

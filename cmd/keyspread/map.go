@@ -7,9 +7,9 @@ import (
 
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/detect"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/exit"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/source"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/views"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/reports"

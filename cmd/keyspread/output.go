@@ -8,9 +8,9 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/exit"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/output"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/redact"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/redact"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/views"
 	"github.com/keyspread/keyspread/reports"
 )
@@ -55,7 +55,7 @@ func (r *runner) outputFlags(more ...reports.Format) {
 // promises content that the command cannot write.
 func (r *runner) useExtension(path string, formats []reports.Format) error {
 	extension := strings.ToLower(filepath.Ext(path))
-	format := output.FormatOf(path)
+	format := ui.FormatOf(path)
 	var impossible bool
 	switch extension {
 	case ".png", ".svg", ".pdf":

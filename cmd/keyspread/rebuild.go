@@ -1,9 +1,9 @@
 package main
 
 import (
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/output"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/rebuild"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/source"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/views"
 	"github.com/keyspread/keyspread/reports"
 )
@@ -38,7 +38,7 @@ func defineRebuild(r *runner) action {
 		}
 		defer file.Close()
 		if show {
-			return nil, r.out.Write(output.CopyFrom(file))
+			return nil, r.out.Write(ui.CopyFrom(file))
 		}
 		s, err := rebuild.Read(file, name, overrides)
 		if err != nil {

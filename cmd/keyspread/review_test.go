@@ -19,7 +19,7 @@ import (
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/testmode"
 	"github.com/keyspread/keyspread/bench/units"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/output"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/views"
 	"github.com/keyspread/keyspread/reports"
 )
@@ -250,7 +250,7 @@ func TestReviewDecides(t *testing.T) {
 			d := views.Review(page)
 			assert.Check(t, is.Equal(d.Decision.Status, c.status))
 			assert.Check(t, is.Regexp(c.says, d.Decision.Problem+d.Decision.Action+d.Decision.Cost))
-			assert.Check(t, is.Equal(strings.Join(output.FigureNames(d.AllCharts()), " "), c.charts))
+			assert.Check(t, is.Equal(strings.Join(ui.FigureNames(d.AllCharts()), " "), c.charts))
 			checkChartsAgree(t, d, page.Advice)
 
 			var text strings.Builder
@@ -290,7 +290,7 @@ func TestReviewKeepsToOneCount(t *testing.T) {
 			if name == "trace" {
 				counts = append(counts, len(e.After.Load))
 				assert.Check(t, is.Len(e.Before.Load, a.Need.Partitions))
-				lag := d.AllCharts()[slices.Index(output.FigureNames(d.AllCharts()), "lag")]
+				lag := d.AllCharts()[slices.Index(ui.FigureNames(d.AllCharts()), "lag")]
 				assert.Check(t, is.Contains(lag.Lines[0].Name, "formula"))
 			} else {
 				counts = append(counts, e.Tenants.Surge.Partitions)

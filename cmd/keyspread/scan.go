@@ -8,13 +8,13 @@ import (
 	"slices"
 
 	"github.com/keyspread/keyspread/bench/placement"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/exit"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka/scan"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/output"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/profile"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/source"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/views"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/reports"
@@ -93,7 +93,7 @@ func scanTopic(r *runner, url string, stated input.Settings, top int) (*reports.
 	if err := r.out.CheckPath(); err != nil {
 		return nil, err
 	}
-	if r.out.Path != "" && !r.isSet("format") && output.FormatOf(r.out.Path) != r.out.Format {
+	if r.out.Path != "" && !r.isSet("format") && ui.FormatOf(r.out.Path) != r.out.Format {
 		r.out.Format = reports.JSON
 	}
 	if err := r.checkProfileOutput(); err != nil {

@@ -8,11 +8,11 @@ import (
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/units"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/exit"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/output"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/simulation"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/source"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/views"
 	"github.com/keyspread/keyspread/reports"
 )
@@ -95,7 +95,7 @@ func defineSimulate(r *runner) action {
 				return nil, err
 			}
 			defer file.Close()
-			return nil, r.out.Write(output.CopyFrom(file))
+			return nil, r.out.Write(ui.CopyFrom(file))
 		default:
 			scenarios, err = o.Load(r.ctx)
 		}

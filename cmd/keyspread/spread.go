@@ -6,7 +6,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/balance"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/exit"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/views"
 	"github.com/keyspread/keyspread/reports"
 )

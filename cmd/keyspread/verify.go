@@ -6,10 +6,10 @@ import (
 	"slices"
 
 	"github.com/keyspread/keyspread/bench/units"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/exit"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka/verify"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/simulation"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/views"
 	"github.com/keyspread/keyspread/reports"
 )

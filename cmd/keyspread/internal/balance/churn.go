@@ -8,10 +8,10 @@ import (
 
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/placement"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/console"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/exit"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/source"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/views"
 	"github.com/keyspread/keyspread/partition"
 )
@@ -80,7 +80,7 @@ func (o Churn) Run(ctx context.Context, path string) (*views.ChurnResults, error
 
 // compare appends the changes from one mapping to another to the results.
 func (o *Churn) compare(
-	ctx context.Context, in *input.Input, from, to partition.Topic, bar *console.Bar, results *views.ChurnResults,
+	ctx context.Context, in *input.Input, from, to partition.Topic, bar *ui.Bar, results *views.ChurnResults,
 ) error {
 	counts := o.To
 	if counts == nil && o.Sweep == 0 {

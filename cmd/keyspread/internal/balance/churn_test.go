@@ -6,15 +6,15 @@ import (
 
 	"gotest.tools/v3/assert"
 
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/console"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/exit"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/source"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/views"
 	"github.com/keyspread/keyspread/partition"
 )
 
 func runChurn(t *testing.T, o Churn) (*views.ChurnResults, error) {
-	o.Source = &source.Reader{Console: console.New(io.Discard, "")}
+	o.Source = &source.Reader{Console: ui.NewConsole(io.Discard, "")}
 	return o.Run(t.Context(), "uniform,keys=20")
 }
 

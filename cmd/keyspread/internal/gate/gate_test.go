@@ -9,8 +9,8 @@ import (
 
 	"gotest.tools/v3/assert"
 
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/console"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/source"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui"
 )
 
 func tempFile(t *testing.T, name, text string) string {
@@ -22,7 +22,7 @@ func tempFile(t *testing.T, name, text string) string {
 const balanced = "{topic: orders, client: java, partitions: 2, maxImbalance: 1.5}"
 
 func newRequest(stdin string) *Request {
-	return &Request{Source: &source.Reader{Stdin: strings.NewReader(stdin), Console: console.New(io.Discard, "")}}
+	return &Request{Source: &source.Reader{Stdin: strings.NewReader(stdin), Console: ui.NewConsole(io.Discard, "")}}
 }
 
 func TestScenarioIsASample(t *testing.T) {

@@ -8,9 +8,9 @@ import (
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/contract"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/exit"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/source"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
 )
 
 // A Base is a saved plan that is deployed, and so stands for today.

@@ -12,14 +12,14 @@ import (
 
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/plan"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/console"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/exit"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/lag"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/source"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
 )
 
 func newDraft(stdin string) *Draft {
-	return &Draft{Source: &source.Reader{Stdin: strings.NewReader(stdin), Console: console.New(io.Discard, "")}}
+	return &Draft{Source: &source.Reader{Stdin: strings.NewReader(stdin), Console: ui.NewConsole(io.Discard, "")}}
 }
 
 // The demo's group has two members that each process 70 records/s, on 12 partitions and 3 brokers.

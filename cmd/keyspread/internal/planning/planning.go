@@ -13,10 +13,10 @@ import (
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/contract"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/exit"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka/scan"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/lag"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/source"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/views"
 	"github.com/keyspread/keyspread/partition/deploy"
 )

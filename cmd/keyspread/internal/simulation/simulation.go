@@ -20,14 +20,14 @@ import (
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/config"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/console"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/contract"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/exit"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/planning"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/redact"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/source"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/redact"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/reports"
 )
@@ -376,8 +376,8 @@ func Runner(memory *input.MemoryLimit) bench.Runner {
 }
 
 // Announce estimates the time of a long simulation before it starts.
-func Announce(c *console.Console, w bench.Work) {
-	if w.Seconds >= console.LongRun.Seconds() {
+func Announce(c *ui.Console, w bench.Work) {
+	if w.Seconds >= ui.LongRun.Seconds() {
 		c.Notef("simulating %s million records; estimated time: roughly %s", units.FormatCount(int64(w.Records/1e6)),
 			units.FormatSeconds(w.Seconds))
 	}

@@ -10,13 +10,13 @@ import (
 	"gotest.tools/v3/assert"
 
 	"github.com/keyspread/keyspread/bench/plan"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/console"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/planning"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/source"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui"
 )
 
 func newRequest(path, stdin string) *Request {
-	r := &source.Reader{Stdin: strings.NewReader(stdin), Console: console.New(io.Discard, "")}
+	r := &source.Reader{Stdin: strings.NewReader(stdin), Console: ui.NewConsole(io.Discard, "")}
 	return &Request{Draft: planning.Draft{Source: r, Path: path}}
 }
 

@@ -10,14 +10,14 @@ import (
 	"github.com/klauspost/compress/zstd"
 
 	"github.com/keyspread/keyspread/bench/units"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/exit"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/output"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
 	"github.com/keyspread/keyspread/partition"
 )
 
 // WriteTrace writes the records of a case as CSV. An output file that ends in .gz or .zst is compressed.
-func WriteTrace(ctx context.Context, out *output.Writer, c scenario.Case) error {
+func WriteTrace(ctx context.Context, out *ui.Writer, c scenario.Case) error {
 	name, compression := strings.ToLower(out.Path), ""
 	if ext := filepath.Ext(name); ext == ".gz" || ext == ".zst" {
 		name = strings.TrimSuffix(name, ext)

@@ -8,8 +8,8 @@ import (
 	"strconv"
 
 	"github.com/keyspread/keyspread/bench/cluster"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/exit"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
 )
 
 // maxBrokers bounds the time to try the failure of every broker.

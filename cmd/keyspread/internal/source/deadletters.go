@@ -9,10 +9,10 @@ import (
 	"os"
 	"path/filepath"
 
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/console"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/journal"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka/redrive"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui"
 )
 
 // DeadLetters says how to load a dead-letter topic.
@@ -35,7 +35,7 @@ func (r *Reader) WithDeadLetters(
 			return err
 		}
 		defer queue.Close()
-		bar := r.Console.Progress("reading "+name, console.ShareSteps)
+		bar := r.Console.Progress("reading "+name, ui.ShareSteps)
 		o.Load.Progress = bar.Reach
 		topic, err := redrive.Load(ctx, c, name, queue, o.Load)
 		bar.Close()

@@ -8,12 +8,12 @@ import (
 	"time"
 
 	"github.com/keyspread/keyspread/bench/units"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/console"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/exit"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka/scan"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/lag"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/views"
 )
 
@@ -82,7 +82,7 @@ func (o Groups) watch(
 			bar.Close()
 			r.Console.Notef("the evidence is not clear yet; watching for up to %v in all", units.Duration(limit))
 			bar = r.Console.Timer(label)
-		case elapsed > console.BarDelay && !bar.Visible():
+		case elapsed > ui.BarDelay && !bar.Visible():
 			r.Console.Notef("watching the consumer groups for %v", units.Duration(o.Observe))
 		}
 		bar.Reach(min(1, elapsed.Seconds()/cmp.Or(extended, o.Observe).Seconds()))

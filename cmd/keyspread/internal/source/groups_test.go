@@ -6,16 +6,15 @@ import (
 	"testing"
 	"time"
 
-	"gotest.tools/v3/assert"
-
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kfake"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
+	"gotest.tools/v3/assert"
 
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/console"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/exit"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
 )
 
 func TestSavedTable(t *testing.T) {
@@ -23,7 +22,7 @@ func TestSavedTable(t *testing.T) {
 		"audit orders 0 90000 90000 0 a /192.0.2.1 a\n" +
 		"billing orders 0 10000 90000 80000 b /192.0.2.2 b\n"
 	for selected, want := range map[string][]string{"": {"billing", "audit"}, "audit": {"audit"}} {
-		r := &Reader{Stdin: strings.NewReader(stdin), Console: console.New(io.Discard, "")}
+		r := &Reader{Stdin: strings.NewReader(stdin), Console: ui.NewConsole(io.Discard, "")}
 		found, err := Groups{Group: selected}.InTables(t.Context(), r, []string{"-"}, 0)
 		assert.NilError(t, err)
 		var names []string
@@ -60,7 +59,7 @@ func TestStreamsInAnotherGroup(t *testing.T) {
 				return &kmsg.ListGroupsResponse{Version: request.GetVersion(), ErrorCode: listing.Code}, nil, true
 			})
 		}
-		r := &Reader{Console: console.New(io.Discard, "")}
+		r := &Reader{Console: ui.NewConsole(io.Discard, "")}
 		r.Connection.Timeout = 5 * time.Second
 		_, streams, err := Groups{Group: "billing"}.OnTopic(t.Context(), r, cluster.ListenAddrs()[0], "orders", true)
 		return streams, err

@@ -6,9 +6,9 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/exit"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/redact"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/redact"
 	"github.com/keyspread/keyspread/partition"
 )
 

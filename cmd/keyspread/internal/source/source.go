@@ -19,13 +19,13 @@ import (
 
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/traffic"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/console"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/exit"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka/scan"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka/serde"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/profile"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/views"
 	"github.com/keyspread/keyspread/partition"
 )
@@ -36,7 +36,7 @@ const DefaultPartitions = 12
 // A Reader reads inputs, and collects their findings. It needs a Console.
 type Reader struct {
 	Stdin   io.Reader
-	Console *console.Console
+	Console *ui.Console
 	Outputs []Output // none of them may be an input
 
 	Files           input.Options

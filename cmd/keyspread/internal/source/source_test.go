@@ -13,16 +13,16 @@ import (
 	"gotest.tools/v3/assert"
 
 	"github.com/keyspread/keyspread/bench/units"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/console"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/exit"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka/scan"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
 )
 
 const orders = "key,shop,count\na,x,3\nb,x,2\nc,y,1\n"
 
 func newReader(stdin string) *Reader {
-	return &Reader{Stdin: strings.NewReader(stdin), Console: console.New(io.Discard, "")}
+	return &Reader{Stdin: strings.NewReader(stdin), Console: ui.NewConsole(io.Discard, "")}
 }
 
 func tempFile(t *testing.T, name, text string) string {

@@ -12,13 +12,13 @@ import (
 	"time"
 
 	"github.com/keyspread/keyspread/bench/finding"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/console"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/exit"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka/scan"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka/serde"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/profile"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/views"
 	"github.com/keyspread/keyspread/partition"
 )
@@ -146,7 +146,7 @@ func (r *Reader) openTopic(ctx context.Context, url string) (io.ReadCloser, stri
 		return nil, "", err
 	}
 	return input.Records(func(add func(*input.Record) error) (result *profile.Scan, err error) {
-		bar := r.Console.Progress(topic, console.ShareSteps)
+		bar := r.Console.Progress(topic, ui.ShareSteps)
 		defer bar.Close()
 		o.Progress = bar.Reach
 		err = r.WithCluster(ctx, address, func(c *kafka.Client) error {

@@ -1,5 +1,4 @@
-// Package console writes remarks and progress bars to standard error.
-package console
+package ui
 
 import (
 	"cmp"
@@ -25,8 +24,8 @@ type Console struct {
 	noted  map[string]bool
 }
 
-// New returns a console whose lines start with a prefix, such as "keyspread plan".
-func New(stderr io.Writer, prefix string) *Console {
+// NewConsole returns a console whose lines start with a prefix, such as "keyspread plan".
+func NewConsole(stderr io.Writer, prefix string) *Console {
 	return &Console{Stderr: stderr, Hints: hint.Fitter{Root: new(hint.Command)}, prefix: prefix, noted: map[string]bool{}}
 }
 

@@ -1,4 +1,4 @@
-package console
+package ui
 
 import (
 	"strings"
@@ -53,7 +53,7 @@ func TestTimeLeftWithoutTerminal(t *testing.T) {
 	for total, want := range map[int]string{50: "", 155: "keyspread: x: estimated time left: 2.5 min\n"} {
 		synctest.Test(t, func(t *testing.T) {
 			var stderr strings.Builder
-			p := New(&stderr, "keyspread").Progress("x", total)
+			p := NewConsole(&stderr, "keyspread").Progress("x", total)
 			time.Sleep(time.Minute) // A long preparation does not count.
 			for range total {
 				time.Sleep(time.Second)
@@ -80,7 +80,7 @@ func TestEstimateAfterALargeStep(t *testing.T) {
 
 func TestNoteAppearsOnce(t *testing.T) {
 	var stderr strings.Builder
-	c := New(&stderr, "keyspread map")
+	c := NewConsole(&stderr, "keyspread map")
 	c.Note("a")
 	c.Note("b")
 	c.Note("a")

@@ -1,4 +1,4 @@
-package output
+package ui
 
 import (
 	"cmp"
@@ -11,7 +11,7 @@ import (
 	"strings"
 
 	"github.com/keyspread/keyspread/bench/units"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/exit"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
 	"github.com/keyspread/keyspread/reports"
 	"github.com/keyspread/keyspread/reports/figures"
 )

@@ -1,4 +1,4 @@
-package output
+package ui
 
 import (
 	"io"
@@ -9,15 +9,14 @@ import (
 	"gotest.tools/v3/assert"
 
 	"github.com/keyspread/keyspread/bench/finding"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/console"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/exit"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
 	"github.com/keyspread/keyspread/reports"
 )
 
 func emit(o Writer, d reports.Document) (stderr string, err error) {
 	var b strings.Builder
 	o.Stdout = io.Discard
-	o.Console = console.New(&b, "keyspread")
+	o.Console = NewConsole(&b, "keyspread")
 	err = o.Emit(&d)
 	return b.String(), err
 }

@@ -1,6 +1,4 @@
-// Package output writes a document to the terminal, to files and to GitHub, and turns its failed checks into an exit
-// code. Start with [Writer.Emit].
-package output
+package ui
 
 import (
 	"errors"
@@ -12,9 +10,8 @@ import (
 
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/units"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/console"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/exit"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/redact"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/redact"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/views"
 	"github.com/keyspread/keyspread/reports"
 	"github.com/keyspread/keyspread/reports/html"
@@ -23,7 +20,7 @@ import (
 // A Writer says where the output goes, and in which form.
 type Writer struct {
 	Stdout  io.Writer
-	Console *console.Console
+	Console *Console
 
 	Format  reports.Format
 	Path    string // of the output file; "" and "-" mean Stdout

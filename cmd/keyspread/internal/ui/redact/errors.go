@@ -9,9 +9,9 @@ import (
 	"syscall"
 
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/config"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/exit"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
 )
 
 // Conceal returns an error that is safe to print with --redact.

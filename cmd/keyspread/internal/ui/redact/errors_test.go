@@ -7,8 +7,8 @@ import (
 	"testing"
 
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/config"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/exit"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
 )
 
 func TestRedactedErrors(t *testing.T) {
