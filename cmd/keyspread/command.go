@@ -15,7 +15,7 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/redact"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/views"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/reports"
 )
 
@@ -158,7 +158,7 @@ func (r *runner) run(act action) error {
 		r.out.PrintFindings(r.inputFindings())
 	}
 	if f, ok := errors.AsType[finding.Finding](err); ok {
-		return exit.With(errors.New(r.console.Hints.Finding(views.Sentence(redact.Copy(r.names, f)))), exit.Usage)
+		return exit.With(errors.New(r.console.Hints.Finding(words.Sentence(redact.Copy(r.names, f)))), exit.Usage)
 	}
 	return r.names.Conceal(err)
 }

@@ -18,6 +18,7 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/planning"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/source"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/partition"
 )
 
@@ -86,7 +87,7 @@ func (r *runner) setKeys(text string) error {
 		r.keys = append(r.keys, key)
 	}
 	if len(r.keys) > 1 && !r.comparesKeys {
-		return fmt.Errorf("only plan compares several keys; give one, as in --key %s", input.ShellQuote(r.keys[0]))
+		return fmt.Errorf("only plan compares several keys; give one, as in --key %s", words.ShellQuote(r.keys[0]))
 	}
 	r.source.Files.Columns.Key = r.keys[0]
 	return nil
@@ -188,7 +189,7 @@ func (r *runner) readingFlags(except ...string) (flags string) {
 		"since", "until", "sample", "max-rate", "key", "tenant", "command-config",
 	} {
 		if r.isSet(flag) && !slices.Contains(except, flag) {
-			flags += fmt.Sprintf(" --%s=%s", flag, input.ShellQuote(r.cli.String(flag)))
+			flags += fmt.Sprintf(" --%s=%s", flag, words.ShellQuote(r.cli.String(flag)))
 		}
 	}
 	return flags
@@ -210,7 +211,7 @@ func (r *runner) describeInput() {
 			return "add the rates, as in --rate 10000/s --consumer-rate 2500/s"
 		}
 		return fmt.Sprintf("make one with keyspread simulate %s%s --rate %s --consumer-rate 2500/s --show",
-			input.ShellQuote(path), r.readingFlags(), cmp.Or(r.cli.String("rate"), "10000/s"))
+			words.ShellQuote(path), r.readingFlags(), cmp.Or(r.cli.String("rate"), "10000/s"))
 	}
 }
 
@@ -222,7 +223,7 @@ func (r *runner) readAsPlanned(planPath, later string) error {
 			delete(flags, name)
 			continue
 		}
-		r.console.Notef("reading with --%s %s, as for %s", name, input.ShellQuote(flags[name]), planPath)
+		r.console.Notef("reading with --%s %s, as for %s", name, words.ShellQuote(flags[name]), planPath)
 	}
 	return r.setFlags(flags)
 }

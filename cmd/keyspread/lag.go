@@ -7,10 +7,10 @@ import (
 	"time"
 
 	"github.com/keyspread/keyspread/bench/units"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/lag"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/source"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/views"
 	"github.com/keyspread/keyspread/reports"
 )
@@ -50,7 +50,7 @@ func defineLag(r *runner) action {
 		var found []*lag.Group
 		switch live := slices.ContainsFunc(r.args, source.IsTopic); {
 		case live && len(r.args) > 1:
-			err = exit.Usagef("a cluster takes no second argument; to select a group, write --group %s", input.ShellQuote(r.args[1]))
+			err = exit.Usagef("a cluster takes no second argument; to select a group, write --group %s", words.ShellQuote(r.args[1]))
 		case !live && hostAndPort.MatchString(r.args[0]) && !source.IsFile(r.args[0]):
 			err = exit.Usagef("%s is not a file; for a cluster, write %s%[1]s", r.args[0], source.TopicScheme)
 		case r.isSet("interval") && len(r.args) == 1:

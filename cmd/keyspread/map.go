@@ -10,6 +10,7 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/source"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/views"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/reports"
@@ -117,7 +118,7 @@ func mapKeys(r *runner, o mapOptions) (*reports.Document, error) {
 			}
 			return yield(m.Map(name, key))
 		})
-		r.out.PrintFindings(views.Findings(m.Findings()))
+		r.out.PrintFindings(words.Findings(m.Findings()))
 		if r.out.Format == reports.CSV && err == nil { // The other formats include these notes.
 			for _, line := range m.Agreement() {
 				r.console.Note(line)

@@ -11,7 +11,7 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/redact"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/views"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/reports"
 )
 
@@ -21,7 +21,7 @@ func show[T any](r *runner, view func(T) *reports.Document, result T) *reports.D
 }
 
 func (r *runner) inputFindings() []reports.Finding {
-	return views.Findings(redact.Copy(r.names, r.source.Findings))
+	return words.Findings(redact.Copy(r.names, r.source.Findings))
 }
 
 // emit writes a document with the findings of the inputs.

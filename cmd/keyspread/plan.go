@@ -11,10 +11,10 @@ import (
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/units"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka/scan"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/planning"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/views"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/partition/assignor"
@@ -162,7 +162,7 @@ func (o *planOptions) readBase(r *runner) error {
 		return nil
 	case len(r.args) == 0:
 		return exit.Usagef("--base needs today's traffic; give an INPUT, as in keyspread plan keys.csv --base %s",
-			input.ShellQuote(o.BasePath))
+			words.ShellQuote(o.BasePath))
 	case len(r.keys) > 1:
 		return exit.Usagef("a deployed plan is for one key; give one --key, or remove --base")
 	}

@@ -10,6 +10,7 @@ import (
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 )
 
 const (
@@ -27,7 +28,7 @@ func (k *checker) placement() *RuleResult {
 	r := k.result(RulePlacement, Share)
 	if k.Routing != nil && k.Routing.Topic != "" && k.scan != nil && k.scan.Topic != k.Routing.Topic {
 		r.Message = fmt.Sprintf("The plan is for topic %s, so producers do not apply it to %s. Plan again with --topic %s.",
-			k.Routing.Topic, k.scan.Topic, input.ShellQuote(k.scan.Topic))
+			k.Routing.Topic, k.scan.Topic, words.ShellQuote(k.scan.Topic))
 		return r
 	}
 	if other, differs := finding.Find(k.traffic.Findings, input.OtherCount); differs && other.Partitions != k.Partitions {
@@ -39,7 +40,7 @@ func (k *checker) placement() *RuleResult {
 			r.Message += " Follow the plan's steps to add partitions."
 		case k.CountIn(k.traffic) == other.Partitions:
 			r.Message += fmt.Sprintf(" Overflow goes on, but the group may need another size. "+
-				"Plan again with this traffic and --base %s.", input.ShellQuote(k.Name))
+				"Plan again with this traffic and --base %s.", words.ShellQuote(k.Name))
 		default:
 			r.Message += " Plan again with this traffic, and without --base."
 		}

@@ -10,7 +10,7 @@ import (
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/bench/units"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/partition"
 )
 
@@ -112,7 +112,7 @@ func (k *checker) utilisation() *RuleResult {
 		r.Message += fmt.Sprintf(" Key %s has suffixes, but not the chosen salts in turn. Append those under "+
 			"chosenSalts in the plan.", r.mention(k.missalted))
 	} else if !r.Passed {
-		r.Message += fmt.Sprintf(" Plan again with this traffic and --base %s.", input.ShellQuote(k.Name))
+		r.Message += fmt.Sprintf(" Plan again with this traffic and --base %s.", words.ShellQuote(k.Name))
 	}
 	return r
 }

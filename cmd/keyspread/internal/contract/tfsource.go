@@ -10,7 +10,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/config"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 )
 
 // A tfSource is a file in Terraform's own language. Only Terraform can evaluate it, so the user needs to pass a plan.
@@ -72,7 +72,7 @@ func (s *Sources) planCommand(path string) string {
 	root := slices.MinFunc(s.tfSources, func(a, b tfSource) int { return cmp.Compare(rank(a), rank(b)) })
 	terraform := "terraform"
 	if dir := nearestDir(filepath.Dir(root.path)); dir != "." {
-		terraform += " -chdir=" + input.ShellQuote(dir)
+		terraform += " -chdir=" + words.ShellQuote(dir)
 	}
 	return fmt.Sprintf("%s plan -out=tfplan && %[1]s show -json tfplan > tfplan.json && keyspread check tfplan.json", terraform)
 }

@@ -4,10 +4,11 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 )
 
 // This file gives the columns of a table their roles by name. CSV, TSV, JSON and Parquet share these rules, so that the
@@ -168,7 +169,7 @@ func (c *Columns) set(word, name string) error {
 	case r == unused:
 		return fmt.Errorf("%s is not a column role: want count, bytes, time or partition before the =", quote(word))
 	case r == keyRole || r == tenantRole:
-		return fmt.Errorf("the %s has its own flag; use --%[1]s %s", roleNames[r], ShellQuote(cmp.Or(name, "NAME")))
+		return fmt.Errorf("the %s has its own flag; use --%[1]s %s", roleNames[r], words.ShellQuote(cmp.Or(name, "NAME")))
 	case strings.TrimSpace(name) == "":
 		return fmt.Errorf("%s= needs a column name, as in %[1]s=events", roleNames[r])
 	case *c.field(r) != "":
@@ -200,7 +201,7 @@ func (c Columns) flags() string {
 		switch name := *c.field(r); {
 		case name == "":
 		case r == keyRole || r == tenantRole:
-			flags = append(flags, "--"+roleNames[r], ShellQuote(name))
+			flags = append(flags, "--"+roleNames[r], words.ShellQuote(name))
 		case strings.Contains(name, ",") || strings.HasPrefix(name, `"`):
 			others = append(others, roleNames[r]+`="`+strings.ReplaceAll(name, `"`, `""`)+`"`)
 		default:
@@ -208,7 +209,7 @@ func (c Columns) flags() string {
 		}
 	}
 	if others != nil {
-		flags = append(flags, "--columns", ShellQuote(strings.Join(others, ",")))
+		flags = append(flags, "--columns", words.ShellQuote(strings.Join(others, ",")))
 	}
 	return strings.Join(flags, " ")
 }
@@ -369,8 +370,8 @@ func looksLikeCount(name string) bool {
 	return meaningOf(name) == recordCount || hasWord(name, []string{countColumn, "cnt", "total", "num"})
 }
 
-// words splits a column name into runs of lower-case letters.
-func words(name string) []string {
+// wordsOf splits a column name into runs of lower-case letters.
+func wordsOf(name string) []string {
 	return strings.FieldsFunc(strings.ToLower(name), func(c rune) bool { return c < 'a' || c > 'z' })
 }
 
@@ -468,14 +469,4 @@ func (c Columns) likely(header []string, r role) string {
 		}
 	}
 	return ""
-}
-
-var plainWord = regexp.MustCompile(`^[\w=,.:/+@%-]+$`)
-
-// ShellQuote quotes a word for a POSIX shell if necessary.
-func ShellQuote(word string) string {
-	if plainWord.MatchString(word) {
-		return word
-	}
-	return "'" + strings.ReplaceAll(word, "'", `'\''`) + "'"
 }

@@ -5,6 +5,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 )
 
 // selected parses ROLE=NAME,... for any role.
@@ -219,7 +221,7 @@ func TestShellQuote(t *testing.T) {
 	for word, want := range map[string]string{
 		"key=order_id": "key=order_id", "count=count(*)": "'count=count(*)'", `key="a, b"`: `'key="a, b"'`, "it's": `'it'\''s'`, "": "''",
 	} {
-		if got := ShellQuote(word); got != want {
+		if got := words.ShellQuote(word); got != want {
 			t.Errorf("%s: %s, want %s", word, got, want)
 		}
 	}

@@ -61,7 +61,7 @@ var (
 )
 
 func meaningOf(name string) meaning {
-	switch letters := strings.Join(words(strings.ReplaceAll(name, "%", "pct")), ""); {
+	switch letters := strings.Join(wordsOf(strings.ReplaceAll(name, "%", "pct")), ""); {
 	case countName.MatchString(letters) || unnamedAggregate.MatchString(columnName(name)):
 		return recordCount
 	case proportionName.MatchString(letters):
@@ -73,7 +73,7 @@ func meaningOf(name string) meaning {
 }
 
 func hasWord(name string, list []string) bool {
-	return slices.ContainsFunc(words(name), func(word string) bool { return slices.Contains(list, word) })
+	return slices.ContainsFunc(wordsOf(name), func(word string) bool { return slices.Contains(list, word) })
 }
 
 // A reading says how the rows of a table become records.
@@ -146,7 +146,7 @@ func (t table) read(c Columns) reading {
 	r.scale = scaleFor(t.column(count)[1:], isProportion)
 	r.shares = t.shareColumn(count, r.scale)
 	hasUnit := t.mostCells(count, isRate)
-	r.areRates = r.scale > 0 && (hasUnit || perSecondName.MatchString(strings.Join(words(name), "")))
+	r.areRates = r.scale > 0 && (hasUnit || perSecondName.MatchString(strings.Join(wordsOf(name), "")))
 	others = slices.DeleteFunc(others, func(i int) bool {
 		_, _, isShare := t.shares(i)
 		return isShare && t.mostCells(i, numeric.MatchString)

@@ -12,6 +12,7 @@ import (
 
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/lag"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/profile"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/partition/assignor"
 )
 
@@ -281,7 +282,7 @@ func prepend(h, old *lag.History, a, b *Input) error {
 	// rate between the tables would be valid.
 	if backwards != "" && !forwards {
 		return fmt.Errorf("%s, and no offset advances; give the older table first: %s %s", backwards,
-			ShellQuote(b.Name), ShellQuote(a.Name))
+			words.ShellQuote(b.Name), words.ShellQuote(a.Name))
 	} else if backwards != "" {
 		return fmt.Errorf("%s in %s; the group was reset or the topic was recreated, so save two new tables",
 			backwards, b.Name)

@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"strconv"
 	"strings"
+
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 )
 
 // This file reads the line formats of kcat and of uniq -c. kcat prints whatever its -f or -K option says, without a
@@ -120,10 +122,10 @@ func kcatKeyFormat(name Format, separator string) (format, error) {
 	switch {
 	case separator == "":
 		return format{}, fmt.Errorf("input format %s needs kcat's separator appended, as in %s for kcat -K: or %s for tabs",
-			KcatKey, kcatKeyName(":"), ShellQuote(kcatKeyName(`\t`)))
+			KcatKey, kcatKeyName(":"), words.ShellQuote(kcatKeyName(`\t`)))
 	case separator == "t": // The user meant a tab, but the shell removed the backslash.
 		return format{}, fmt.Errorf("input format %s would split at the letter t; for tabs use --input-format %s", name,
-			ShellQuote(kcatKeyName(`\t`)))
+			words.ShellQuote(kcatKeyName(`\t`)))
 	case strings.ContainsAny(separator, "\r\n"):
 		return format{}, errors.New("the separator of input format kcat-key must not contain a line break")
 	}
@@ -156,7 +158,7 @@ func readKcat(src *source, in *collector, parse lineParser) error {
 	if err := readRows(src, in, parse); err != nil {
 		return err
 	}
-	in.warnOfRows(MaybeNull, in.emptyKeys, ShellQuote(""))
+	in.warnOfRows(MaybeNull, in.emptyKeys, words.ShellQuote(""))
 	return nil
 }
 

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 )
 
 // This file reads one key per line, which is the last resort of detection. Any text fits that format, so most of the
@@ -79,7 +80,7 @@ func readKeys(src *source, in *collector) error {
 		in.warn(finding.Finding{Code: NoRepeats})
 	}
 	for _, text := range slices.Sorted(maps.Keys(nullTexts)) {
-		in.warnOfRows(MaybeNull, nullTexts[text], ShellQuote(text))
+		in.warnOfRows(MaybeNull, nullTexts[text], words.ShellQuote(text))
 	}
 	return nil
 }

@@ -49,7 +49,7 @@ func findLoadColumns(t table, names Columns) (c loadColumns, ok bool) {
 	// Tools spell a name in many ways, such as "End offset", END-OFFSET and endOffset.
 	called := func(list ...string) int {
 		return slices.IndexFunc(header, func(name string) bool {
-			return slices.Contains(list, strings.Join(words(name), ""))
+			return slices.Contains(list, strings.Join(wordsOf(name), ""))
 		})
 	}
 	c = loadColumns{

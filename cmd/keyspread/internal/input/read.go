@@ -10,6 +10,7 @@ import (
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/profile"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/partition"
 )
 
@@ -202,7 +203,7 @@ func (in *Input) LagCommand() string {
 	if in.Name == displayName("-") {
 		return "keyspread lag -"
 	}
-	return "keyspread lag " + ShellQuote(in.Name)
+	return "keyspread lag " + words.ShellQuote(in.Name)
 }
 
 // begin selects the format and returns a collector for it. If use is not nil, the collector passes

@@ -14,6 +14,7 @@ import (
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/profile"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/partition"
 )
 
@@ -88,7 +89,7 @@ func (in *collector) resolve(input *Input) error {
 // emptyToNull counts the records with the empty key as records without a key.
 func (in *collector) emptyToNull(t *traffic.Traffic) error {
 	in.findings = slices.DeleteFunc(in.findings, func(f finding.Finding) bool {
-		return f.Code == MaybeNull && f.Other == ShellQuote("")
+		return f.Code == MaybeNull && f.Other == words.ShellQuote("")
 	})
 	counter := traffic.NewCounter()
 	counter.Include(t.Keys.Sampling(), true)

@@ -11,6 +11,7 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/source"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 )
 
 // A Base is a saved plan that is deployed, and so stands for today.
@@ -73,7 +74,7 @@ func (o *Draft) applyBase(in *input.Input) {
 	o.Traffic = &t
 	o.Source.Findings = contract.WithoutHashingFindings(o.Source.Findings)
 	if !followed || !in.Missalted.IsZero() {
-		f := finding.Finding{Code: contract.NotDeployed, Subject: input.ShellQuote(o.BasePath)}
+		f := finding.Finding{Code: contract.NotDeployed, Subject: words.ShellQuote(o.BasePath)}
 		if followed {
 			f.Name = in.Missalted
 		} else if source.IsTopic(o.Path) { // A file may be older than the plan, but a topic shows what runs today.

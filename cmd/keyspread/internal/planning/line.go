@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 )
 
 // A Line is a command line that the output can offer for a later run.
@@ -22,7 +22,7 @@ type Flag struct {
 func (f Flag) String() string {
 	switch {
 	case !f.Boolean:
-		return "--" + f.Name + " " + input.ShellQuote(f.Value)
+		return "--" + f.Name + " " + words.ShellQuote(f.Value)
 	case f.Value == "false": // It overrides a default that is true.
 		return "--" + f.Name + "=false"
 	}
@@ -31,16 +31,16 @@ func (f Flag) String() string {
 
 // Without returns the line as a shell would take it, but without the named flags.
 func (l Line) Without(names ...string) string {
-	var words []string
+	var parts []string
 	for _, word := range l.Words {
-		words = append(words, input.ShellQuote(word))
+		parts = append(parts, words.ShellQuote(word))
 	}
 	for _, f := range l.Flags {
 		if !slices.Contains(names, f.Name) {
-			words = append(words, f.String())
+			parts = append(parts, f.String())
 		}
 	}
-	return strings.Join(words, " ")
+	return strings.Join(parts, " ")
 }
 
 // Only returns those of the named flags that the line has, each after a space.

@@ -9,9 +9,9 @@ import (
 
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/plan"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/source"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/views"
 )
 
@@ -134,7 +134,7 @@ func (o *Request) measuredFlags() (flags string) {
 		flags = fmt.Sprintf(" --consumer-rate %s/s", strconv.FormatFloat(o.Demand.ConsumerRate, 'f', -1, 64))
 	}
 	if len(o.Groups) > 1 {
-		flags += " --group " + input.ShellQuote(o.Planned.Name)
+		flags += " --group " + words.ShellQuote(o.Planned.Name)
 	}
 	return flags
 }

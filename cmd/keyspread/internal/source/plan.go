@@ -15,6 +15,7 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/views"
 	"github.com/keyspread/keyspread/partition"
 )
@@ -110,7 +111,7 @@ func (r *Reader) ReadPlanned(
 	default:
 		if path = findSource(planPath, source.Path); path == "" {
 			return "", nil, exit.Usagef("%s was made from %s, which cannot be read again; give the input, as in "+
-				"keyspread simulate %s keys.csv", planPath, cmp.Or(Name(source.Path), "standard input"), input.ShellQuote(planPath))
+				"keyspread simulate %s keys.csv", planPath, cmp.Or(Name(source.Path), "standard input"), words.ShellQuote(planPath))
 		}
 	}
 	r.Detail = traffic.HeavyKeys

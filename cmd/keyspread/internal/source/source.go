@@ -26,7 +26,7 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/views"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/partition"
 )
 
@@ -277,7 +277,7 @@ func TopicName(path string, in *input.Input) string {
 	case in.Scan != nil:
 		return in.Scan.Topic
 	case path == "-" || traffic.IsKeySpace(path):
-		return views.UnnamedTopic
+		return words.UnnamedTopic
 	}
 	return fileStem(path)
 }

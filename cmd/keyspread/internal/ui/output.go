@@ -11,8 +11,8 @@ import (
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/layout"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/redact"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/views"
 	"github.com/keyspread/keyspread/reports"
 	"github.com/keyspread/keyspread/reports/html"
 )
@@ -74,9 +74,9 @@ func (o *Writer) Emit(d *reports.Document) error {
 		return nil
 	}
 	message := units.Plural(len(failures), "check") + " failed"
-	if len(d.Checks) == 1 && d.Checks[0].Rule == views.PlanRule {
+	if len(d.Checks) == 1 && d.Checks[0].Rule == layout.PlanRule {
 		message = "no plan"
-	} else if len(d.Checks) > 0 && d.Checks[0].Rule == views.LagRule {
+	} else if len(d.Checks) > 0 && d.Checks[0].Rule == layout.LagRule {
 		message = units.Plural(len(failures), "group") + " with lag"
 	}
 	if !o.ShowsFindings && (o.Format != reports.Text || o.Path != "") { // Otherwise the failures are on the screen already.

@@ -13,6 +13,8 @@ import (
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/lag"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/cell"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/partition"
 )
 
@@ -22,7 +24,7 @@ func (v planView) decisionLines() []string {
 	if !v.best.Feasible {
 		return slices.Concat(v.diagnosis(), []string{v.sharedLimit()}, v.refusal(), []string{v.keyMargin()})
 	}
-	action := join(" ", v.action(), v.moreConsumers(), v.sizes())
+	action := words.Join(" ", v.action(), v.moreConsumers(), v.sizes())
 	if finding.Has(v.Findings, lag.ParallelPartitions) {
 		action = "This plan is wrong if a consumer processes several records at once, and that seems to be so. " +
 			"In that case, add --processing-time. Otherwise: " + action
@@ -48,10 +50,10 @@ func (v planView) decisionLines() []string {
 		assumed = assumesEvenKeys
 	}
 	return append(v.diagnosis(), v.sharedLimit(),
-		join(" ", v.undeployable(), v.suspectKey(), v.coarseKey(), v.assumedInput(), fragile, action),
+		words.Join(" ", v.undeployable(), v.suspectKey(), v.coarseKey(), v.assumedInput(), fragile, action),
 		v.whyCount(),
-		join(" ", v.todaysLoad(), v.effect(), v.overloadRisk(), v.order()), join(" ", v.threadsTrade(), v.plainFlags()),
-		v.springGroup(), v.batches(), v.briefSalts(), join(" ", v.migrationRisk(), v.changeTo(v.best).recovery()), join(" ", assumed, v.keyMargin()))
+		words.Join(" ", v.todaysLoad(), v.effect(), v.overloadRisk(), v.order()), words.Join(" ", v.threadsTrade(), v.plainFlags()),
+		v.springGroup(), v.batches(), v.briefSalts(), words.Join(" ", v.migrationRisk(), v.changeTo(v.best).recovery()), words.Join(" ", assumed, v.keyMargin()))
 }
 
 // assumedInput states what the request has left to a default, if that could change the answer. It is usually empty.
@@ -67,7 +69,7 @@ func (v planView) assumedInput() string {
 	if past := v.pastPeak(); past != "" {
 		rate = fmt.Sprintf("%s If that peak will not return, add --rate %.0f/s.", past, math.Ceil(v.Site.LatestRate))
 	}
-	return join(" ", hashing, rate)
+	return words.Join(" ", hashing, rate)
 }
 
 // pastPeak says that a change is for a peak that is over. One day cannot show whether that was a burst or a daily cycle.
@@ -118,9 +120,9 @@ func (v planView) suspectKey() string {
 		return ""
 	}
 	if v.best.Feasible && v.Demand.Unordered || v.best.Choice == plan.NoKey { // The table already has no-key.
-		return wording{risk: wordings[f.Code].risk}.of(f)
+		return words.Risk(f)
 	}
-	return Sentence(f)
+	return words.Sentence(f)
 }
 
 // coarseKey says that the key, and not the traffic, is why the plan is so large. It is usually empty.
@@ -155,8 +157,8 @@ func (v planView) action() string {
 	}
 	var poll string
 	if f, slow := finding.Find(v.Findings, finding.PollTooSlow); slow {
-		poll = fmt.Sprintf("Set %s, or consumers can be evicted.", pollRemedy(f))
-		if l := describedLibrary(f.Subject); !l.Known() {
+		poll = fmt.Sprintf("Set %s, or consumers can be evicted.", words.PollRemedy(f))
+		if l := words.Library(f.Subject); !l.Known() {
 			poll += fmt.Sprintf(" That assumes that %s polls as Java does.", l.Title)
 		}
 	}
@@ -164,7 +166,7 @@ func (v planView) action() string {
 	if v.changeTo(p).switches() && !p.Choice.Routes() {
 		hashing = fmt.Sprintf("make every producer hash %s with the stock partitioner", cmp.Or(v.Site.KeyField, "the key"))
 	}
-	return join(" ", poll, orElse(v.insteadOfGrowth(true), hashing, routingOf(p), size), v.laterGroup(v.best), v.canWait())
+	return words.Join(" ", poll, orElse(v.insteadOfGrowth(true), hashing, routingOf(p), size), v.laterGroup(v.best), v.canWait())
 }
 
 func (v planView) addsThreads(p *plan.Proposal) bool {
@@ -184,7 +186,7 @@ func (v planView) insteadOfGrowth(withFlags bool) string {
 	case b == nil:
 		return v.faster(withFlags)
 	case b.Limit == plan.MaxThreadsLimit:
-		run := join(" and ", routingOf(b.Plan), "run "+groupOf(b.Plan))
+		run := words.Join(" and ", routingOf(b.Plan), "run "+groupOf(b.Plan))
 		if withFlags {
 			run += ", as planned with " + v.liftingFlag()
 		}
@@ -339,7 +341,7 @@ func (v planView) effect() string {
 	if d.Base != nil && p.Choice == plan.Today && p.Costs.Excess > 0 { // Otherwise check would ask for a plan for ever.
 		accept = "If you accept that, save this plan, and check it instead of the old one."
 	}
-	return join(" ", text+".", v.lasts(), accept)
+	return words.Join(" ", text+".", v.lasts(), accept)
 }
 
 // lasts says up to which rate the plan is within its limit, or that it is not.
@@ -375,7 +377,7 @@ func (v planView) overloadRisk() string {
 	if v.best.Risk < notableRisk {
 		return ""
 	}
-	return capitalise(v.riskClause(v.best)) + "."
+	return words.Capitalise(v.riskClause(v.best)) + "."
 }
 
 // riskClause says what the trials of a plan have assumed, and how many of them have failed.
@@ -405,7 +407,7 @@ func (v planView) migrationRisk() string {
 		return "The switch can lose records unless you follow the steps."
 	case c.pauses():
 		moved := "keys"
-		if share := value(v.best.RecordsMovedShare); share > 0 && !v.Site.Switches { // Otherwise today's partitions are unknown.
+		if share := cell.OrNaN(v.best.RecordsMovedShare); share > 0 && !v.Site.Switches { // Otherwise today's partitions are unknown.
 			moved = "keys with " + units.FormatPercent(share) + " of the traffic"
 		}
 		return "The switch moves " + moved + ", and can reorder their records unless you follow the steps. " + c.pauseLength()
@@ -436,10 +438,10 @@ func (v planView) order() string {
 		return "The salted keys still lose their order."
 	case p.Remedy() == plan.Overflow:
 		return fmt.Sprintf("Overflow sends %s of the records to other partitions %s. %s",
-			units.FormatPercent(value(p.DivertedShare)), v.simulatedPeriod(), overflowOrder+"--choice salted.")
+			units.FormatPercent(cell.OrNaN(p.DivertedShare)), v.simulatedPeriod(), overflowOrder+"--choice salted.")
 	case p.Choice == plan.Salted:
 		return fmt.Sprintf("The records of %s lose their order, which are %s of the traffic.", keyNames(saltedKeys(p)...),
-			units.FormatPercent(value(p.SplitShare)))
+			units.FormatPercent(cell.OrNaN(p.SplitShare)))
 	case finding.Has(v.Findings, input.SplitKeys):
 		return "The plan assumes one partition for each key, but some keys of the input are on several."
 	case v.changeTo(p).pauses():
@@ -482,16 +484,16 @@ func (v planView) refusal() []string {
 	if v.best.Obstacle == plan.OtherClient { // No faster consumer or higher limit would change that.
 		return []string{v.whyNoPlan(), v.permissions()}
 	}
-	var first clauses
+	var first words.Clauses
 	if k := v.Oversized; v.best.Obstacle == plan.KeyTooLarge && v.suspectKey() == "" {
-		first.add(k.Key.IsZero(), "give these records distinct keys")
-		first.add(!k.Key.IsZero(), "use a finer key")
+		first.Add(k.Key.IsZero(), "give these records distinct keys")
+		first.Add(!k.Key.IsZero(), "use a finer key")
 	}
 	faster := v.faster(true)
-	first.add(faster != "" && v.best.Obstacle != plan.TooSlow, "%s", faster)
+	first.Add(faster != "" && v.best.Obstacle != plan.TooSlow, "%s", faster)
 	var preferred, lift, lasting string
 	if first != nil {
-		preferred = first.either()
+		preferred = first.Either()
 	}
 	if v.moves() {
 		lift = fmt.Sprintf("move to a new topic with %s, of which the busiest would run at %s", sizeOf(v.Binding.Plan),
@@ -502,8 +504,8 @@ func (v planView) refusal() []string {
 			lasting = "added partitions cannot be removed"
 		}
 	}
-	ways := join(" ", orElse(preferred, lift, lasting), v.moreConsumers())
-	return []string{v.suspectKey(), join(" ", v.whyNoPlan(), ways), v.permissions()}
+	ways := words.Join(" ", orElse(preferred, lift, lasting), v.moreConsumers())
+	return []string{v.suspectKey(), words.Join(" ", v.whyNoPlan(), ways), v.permissions()}
 }
 
 func sizeOf(p *plan.Proposal) string {
@@ -628,7 +630,7 @@ func (v planView) oversizedKey() string {
 		unit, limit = "partition", v.Demand.Utilisation
 	}
 	text := fmt.Sprintf("%s alone needs %s of a %s, so no plan keeps its order.",
-		capitalise(keyNames(k.HotKey)), units.FormatUtilisation(k.Utilisation, limit), unit)
+		words.Capitalise(keyNames(k.HotKey)), units.FormatUtilisation(k.Utilisation, limit), unit)
 	if v.keysMustStay() {
 		text += " " + v.whyKeysMustStay()
 	}

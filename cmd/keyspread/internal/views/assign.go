@@ -7,6 +7,9 @@ import (
 
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/assignment"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/cell"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/layout"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/partition/assignor"
 	"github.com/keyspread/keyspread/reports"
 )
@@ -24,14 +27,14 @@ func Assign(r *assignment.Comparison) *reports.Document {
 		partitions += len(t.Load)
 	}
 	d := &reports.Document{
-		Title: "Consumer assignment: " + list(topics, 4),
+		Title: "Consumer assignment: " + words.List(topics, 4),
 		Basis: fmt.Sprintf("Simulated with the assignors of Apache Kafka 4.4: %s.",
-			join(", client ", units.Plural(partitions, "partition"), client)),
+			words.Join(", client ", units.Plural(partitions, "partition"), client)),
 		Rows: assignRows(r, loads),
 		Result: struct {
 			Schema string `json:"schema"`
 			*assignment.Comparison
-		}{schema("assign"), r},
+		}{layout.Schema("assign"), r},
 	}
 	a, role := r.Assignments[0], ""
 	if a.Assignor == string(assignor.Range) {
@@ -39,17 +42,17 @@ func Assign(r *assignment.Comparison) *reports.Document {
 	}
 	d.Summarize("With %s and the %s assignor%s, the busiest has %s the mean load.",
 		units.Plural(len(a.Consumers), "consumer"), a.Assignor, role,
-		cmp.Or(imbalanceRange(a, " to "), units.FormatRatio(value(a.Imbalance))))
-	d.Summarize("The lower bound for any assignment of whole partitions is %s.", units.FormatRatio(value(a.Floor)))
+		cmp.Or(imbalanceRange(a, " to "), units.FormatRatio(cell.OrNaN(a.Imbalance))))
+	d.Summarize("The lower bound for any assignment of whole partitions is %s.", units.FormatRatio(cell.OrNaN(a.Floor)))
 	best := a
 	for _, other := range r.Assignments {
 		if len(other.Consumers) == len(a.Consumers) && other.Assignor != string(assignor.ByLoad) &&
-			value(other.Imbalance) < value(best.Imbalance)-0.005 {
+			cell.OrNaN(other.Imbalance) < cell.OrNaN(best.Imbalance)-0.005 {
 			best = other
 		}
 	}
 	if best != a {
-		d.Summarize("%s balances best, with %s.", best.Assignor, units.FormatRatio(value(best.Imbalance)))
+		d.Summarize("%s balances best, with %s.", best.Assignor, units.FormatRatio(cell.OrNaN(best.Imbalance)))
 	}
 	if a.Imbalance == nil {
 		d.Summary = []string{"The balance is unknown, because no partition has a known load."}
@@ -62,11 +65,11 @@ func Assign(r *assignment.Comparison) *reports.Document {
 		}
 		varies = varies || imbalances+moves != ""
 		t.Add(
-			text("assignor", a.Assignor), count("consumers", len(a.Consumers)),
-			cell("max "+string(r.By), loadUnit(r.By), a.Heaviest), ratio("imbalance", a.Imbalance),
-			text("min–max", imbalances), ratio("speed-up", a.Speedup), count("idle", a.Idle),
-			count("moved", a.Moved).If(a.ConsumersBefore > 0), text("moved min–max", moves),
-			ratio("lower bound", a.Floor).Verbose(), count("useful consumers", a.UsefulConsumers).Verbose(),
+			cell.Text("assignor", a.Assignor), cell.Count("consumers", len(a.Consumers)),
+			cell.Of("max "+string(r.By), loadUnit(r.By), a.Heaviest), cell.Ratio("imbalance", a.Imbalance),
+			cell.Text("min–max", imbalances), cell.Ratio("speed-up", a.Speedup), cell.Count("idle", a.Idle),
+			cell.Count("moved", a.Moved).If(a.ConsumersBefore > 0), cell.Text("moved min–max", moves),
+			cell.Ratio("lower bound", a.Floor).Verbose(), cell.Count("useful consumers", a.UsefulConsumers).Verbose(),
 		)
 		consumerLoads(d, r, a)
 	}
@@ -84,7 +87,7 @@ func Assign(r *assignment.Comparison) *reports.Document {
 
 // imbalanceRange returns the lowest and the highest imbalance, or "" if they look the same.
 func imbalanceRange(a *assignment.Group, separator string) string {
-	low, high := units.FormatRatio(value(a.ImbalanceMin)), units.FormatRatio(value(a.ImbalanceMax))
+	low, high := units.FormatRatio(cell.OrNaN(a.ImbalanceMin)), units.FormatRatio(cell.OrNaN(a.ImbalanceMax))
 	if low == high {
 		return ""
 	}
@@ -102,8 +105,8 @@ func consumerLoads(d *reports.Document, r *assignment.Comparison, a *assignment.
 			}
 			names = append(names, name)
 		}
-		t.Add(count("consumer", m.Consumer), cell("load", loadUnit(r.By), m.Load), share("share", fraction(m.Load, r.Load)),
-			text("partitions", list(names, 12)))
+		t.Add(cell.Count("consumer", m.Consumer), cell.Of("load", loadUnit(r.By), m.Load), cell.Share("share", words.Fraction(m.Load, r.Load)),
+			cell.Text("partitions", words.List(names, 12)))
 	}
 }
 
@@ -112,8 +115,8 @@ func assignRows(r *assignment.Comparison, loads map[string][]int64) reports.RowS
 		for _, a := range r.Assignments {
 			for _, m := range a.Consumers {
 				row := func(topic string, partition *int, load int64) {
-					add(count("consumers", len(a.Consumers)), text("assignor", a.Assignor), count("consumer", m.Consumer),
-						text("topic", topic), count("partition", partition), count("load", load), text("by", r.By))
+					add(cell.Count("consumers", len(a.Consumers)), cell.Text("assignor", a.Assignor), cell.Count("consumer", m.Consumer),
+						cell.Text("topic", topic), cell.Count("partition", partition), cell.Count("load", load), cell.Text("by", r.By))
 				}
 				if len(m.Partitions) == 0 {
 					row("", nil, 0)

@@ -9,6 +9,8 @@ import (
 
 	"github.com/keyspread/keyspread/bench/metrics"
 	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/layout"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 )
 
 // This file words what benchmarks show. Every name and number in a conclusion comes from the file, and a conclusion is
@@ -69,7 +71,7 @@ func (s suite) onHotKeys() [][]entry {
 			all = append(all, where(c.entries, func(e entry) bool { return e.strategy != baseline })...)
 		}
 	}
-	return groupBy(all, func(e entry) string { return e.strategy })
+	return layout.GroupBy(all, func(e entry) string { return e.strategy })
 }
 
 func (s suite) hashingFinding() string {
@@ -194,7 +196,7 @@ func (c contest) tenantFinding() string {
 	}
 	slices.SortStableFunc(entries, func(a, b entry) int { return cmp.Compare(delayed(b), delayed(a)) })
 	var parts []string
-	for _, same := range groupBy(entries, delayed) {
+	for _, same := range layout.GroupBy(entries, delayed) {
 		number := "none"
 		if n := int(delayed(same[0])); parts == nil {
 			number = units.Plural(n, "other tenant")
@@ -244,7 +246,7 @@ func worstOf(record []entry) string {
 
 func strategiesOf(entries []entry) string {
 	var names []string
-	for _, same := range groupBy(entries, func(e entry) string { return e.strategy }) {
+	for _, same := range layout.GroupBy(entries, func(e entry) string { return e.strategy }) {
 		names = append(names, same[0].strategy)
 	}
 	return enumerate(names, "or")
@@ -408,7 +410,7 @@ func rangeText(unit units.Kind, low, high float64) string {
 // enumerate joins names as a sentence does: "a, b and c".
 func enumerate(names []string, conjunction string) string {
 	last := len(names) - 1
-	return join(" "+conjunction+" ", strings.Join(names[:last], ", "), names[last])
+	return words.Join(" "+conjunction+" ", strings.Join(names[:last], ", "), names[last])
 }
 
 // where returns the items that pass a test, or nil if none does.

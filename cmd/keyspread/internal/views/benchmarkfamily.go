@@ -11,13 +11,16 @@ import (
 
 	"github.com/keyspread/keyspread/bench/metrics"
 	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/cell"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/layout"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/reports"
 )
 
 // A parameter is one part of a benchmark's name, such as "store=redis". A part without "=" has only a value.
 type parameter struct{ name, value string }
 
-func (p parameter) String() string { return join("=", p.name, p.value) }
+func (p parameter) String() string { return words.Join("=", p.name, p.value) }
 
 func parametersOf(benchmark string) (parameters []parameter) {
 	for _, part := range strings.Split(benchmark, "/")[1:] {
@@ -52,7 +55,7 @@ func (b benchmarkSummary) isSimulated() bool {
 }
 
 func (b benchmarkSummary) splitMark() string {
-	return splitCell(new(0.0), b.median(metrics.SplitsAnyKeyUnit) > 0).Mark
+	return layout.SplitCell(new(0.0), b.median(metrics.SplitsAnyKeyUnit) > 0).Mark
 }
 
 // median returns NaN if the benchmark does not report the unit.
@@ -110,9 +113,9 @@ func newFamily(results []benchmarkSummary) family {
 		row := familyRow{benchmarkSummary: b}
 		for _, p := range b.parameters {
 			if p.name == f.compared {
-				row.label = join("/", row.label, p.value)
+				row.label = words.Join("/", row.label, p.value)
 			} else {
-				row.group = join(", ", row.group, p.String())
+				row.group = words.Join(", ", row.group, p.String())
 			}
 		}
 		row.chartLabel = row.label
@@ -124,7 +127,7 @@ func newFamily(results []benchmarkSummary) family {
 		row.chartLabel = cmp.Or(row.chartLabel, f.name)
 		f.rows = append(f.rows, row)
 	}
-	f.rows = slices.Concat(groupBy(f.rows, func(r familyRow) string { return r.group })...)
+	f.rows = slices.Concat(layout.GroupBy(f.rows, func(r familyRow) string { return r.group })...)
 	return f
 }
 
@@ -153,25 +156,25 @@ func (f family) figures(overview *reports.Document, measured string) *reports.Do
 	heading := f.compared
 	isMetric := func(r familyRow) bool { return !math.IsNaN(r.median(heading)) }
 	if heading == "" || heading == "runs" || slices.ContainsFunc(f.rows, isMetric) {
-		heading = join(": ", "benchmark", heading)
+		heading = words.Join(": ", "benchmark", heading)
 	}
 	const unfoldedRows = 20 // More would push the next chart a whole screen down.
 	runsDiffer := slices.ContainsFunc(f.rows, func(r familyRow) bool { return r.Runs != f.rows[0].Runs })
 	if !runsDiffer {
 		d.Basis = "Each benchmark has " + units.Plural(f.rows[0].Runs, "run") + "."
 	}
-	for _, group := range groupBy(f.rows, func(r familyRow) string { return r.group }) {
+	for _, group := range layout.GroupBy(f.rows, func(r familyRow) string { return r.group }) {
 		// Both kinds of metrics would not fit one table, and a reader should not mistake one for the other.
-		simulatedTable := d.Table(join(", ", group[0].group, "simulated"))
+		simulatedTable := d.Table(words.Join(", ", group[0].group, "simulated"))
 		measuredTable := d.Table(group[0].group)
 		for _, r := range group {
-			label := text(heading, r.label)
+			label := cell.Text(heading, r.label)
 			simulatedCells, measuredCells := r.cells()
 			if simulatedCells != nil {
 				simulatedTable.Add(slices.Insert(simulatedCells, 0, label)...)
 			}
 			if measuredCells != nil {
-				measuredTable.Add(slices.Insert(measuredCells, 0, label, count("runs", r.Runs).If(runsDiffer))...)
+				measuredTable.Add(slices.Insert(measuredCells, 0, label, cell.Count("runs", r.Runs).If(runsDiffer))...)
 			}
 		}
 	}
@@ -183,7 +186,7 @@ func (f family) figures(overview *reports.Document, measured string) *reports.Do
 		d.AddChart(f.comparisonChart(rows))
 		rows = where(rows, func(r familyRow) bool { return !r.isBound() })
 		// The first metric is the time, unless a benchmark reports none.
-		for _, alike := range groupBy(rows, func(r familyRow) string { return r.Values[0].Unit }) {
+		for _, alike := range layout.GroupBy(rows, func(r familyRow) string { return r.Values[0].Unit }) {
 			d.AddChart(f.dotChart(alike, measured))
 		}
 	}
@@ -232,9 +235,9 @@ func (f family) dotChart(rows []familyRow, measured string) *reports.Chart {
 		metric.Column = "time per operation"
 		c.Subtitle += ", " + measured
 	}
-	c.X = axis(metric.Column, metric.Unit)
+	c.X = layout.Axis(metric.Column, metric.Unit)
 	if slices.Min(lows) > 0 { // Benchmarks often differ by orders of magnitude.
-		c.X = logAxis(metric.Column, metric.Unit)
+		c.X = layout.LogAxis(metric.Column, metric.Unit)
 	}
 	c.Title = fmt.Sprintf("%s: the %s is %s", f.name, metric.Column, rangeText(metric.Unit, slices.Min(medians), slices.Max(medians)))
 	return c
@@ -244,7 +247,7 @@ func (f family) dotChart(rows []familyRow, measured string) *reports.Chart {
 func (f family) comparisonChart(rows []familyRow) *reports.Chart {
 	c := &reports.Chart{
 		Name: "comparison-" + strings.ToLower(f.name), Title: "What each strategy gains in balance, and what it costs",
-		Subtitle: "Simulated", Limit: metrics.UtilisationLimit, Table: &reports.BarTable{Columns: comparisonColumns("hashing")}, Wide: true,
+		Subtitle: "Simulated", Limit: metrics.UtilisationLimit, Table: &reports.BarTable{Columns: layout.ComparisonColumns("hashing")}, Wide: true,
 	}
 	fewest := math.Inf(1)
 	for _, r := range f.rows {
@@ -258,15 +261,15 @@ func (f family) comparisonChart(rows []familyRow) *reports.Chart {
 			return nil
 		}
 		cells[1].Suffix = r.splitMark()
-		cells[1].Note = reorderedNote(r.median("reordered-share"))
+		cells[1].Note = layout.ReorderedNote(r.median("reordered-share"))
 		row := reports.BarRow{Group: r.group, Name: r.chartLabel, Remark: f.needs(r.parameter("strategy")), Bound: r.isBound(), Cells: cells}
 		// The remark gives the whole group, because a file may have no row without added consumers.
 		if consumers := r.median("consumers"); consumers > fewest {
-			row.Remark = join(", ", row.Remark, units.Plural(int(consumers), "consumer"))
+			row.Remark = words.Join(", ", row.Remark, units.Plural(int(consumers), "consumer"))
 		}
 		// Without this, a protection for tenants would seem to gain nothing over hashing.
 		if delayed := r.median("delayed-tenants"); delayed > 0 {
-			row.Remark = join(", ", row.Remark, units.Plural(int(delayed), "delayed tenant"))
+			row.Remark = words.Join(", ", row.Remark, units.Plural(int(delayed), "delayed tenant"))
 		}
 		c.Table.Rows = append(c.Table.Rows, row)
 	}
@@ -291,12 +294,12 @@ func (b benchmarkSummary) identifyMetrics() {
 }
 
 func (v benchmarkValue) cell() reports.Cell {
-	c := number(v.Unit, v.Median)
+	c := cell.Number(v.Unit, v.Median)
 	switch m := v.simulated; {
 	case m != nil && m.Name == "utilisation":
-		c = utilisation(m.Label, v.Median, metrics.UtilisationLimit)
+		c = cell.Utilisation(m.Label, v.Median, metrics.UtilisationLimit)
 	case m != nil:
-		c = cell(m.Label, m.Unit, v.Median)
+		c = cell.Of(m.Label, m.Unit, v.Median)
 	case strings.Contains(v.Unit, "sec/") || strings.HasSuffix(v.Unit, "-sec"):
 		c.Unit = units.KindSeconds
 	case strings.HasSuffix(v.Unit, "-B") || v.Unit == "B/op":

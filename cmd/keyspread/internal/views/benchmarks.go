@@ -15,6 +15,9 @@ import (
 
 	"github.com/keyspread/keyspread/bench/metrics"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/benchfile"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/cell"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/layout"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/reports"
 )
 
@@ -52,7 +55,7 @@ type benchmarkValue struct {
 // median and range of each metric. For strategies and dedup stores, that section has conclusions instead, and the tables
 // follow in a later section. The method comes last. Errors start with the name of the file.
 func Benchmarks(file io.Reader, name string) (*reports.Document, error) {
-	s := &benchmarkResults{Schema: schema("benchmark"), Basis: "measured"}
+	s := &benchmarkResults{Schema: layout.Schema("benchmark"), Basis: "measured"}
 	var runs []*benchfmt.Result
 	var content strings.Builder
 	_, err := benchfile.Read(io.TeeReader(file, &content), name, func(run *benchfmt.Result) error {
@@ -70,12 +73,12 @@ func Benchmarks(file io.Reader, name string) (*reports.Document, error) {
 	if len(runs) == 0 {
 		return nil, fmt.Errorf("%s has no benchmark results; give the output of go test -bench", name)
 	}
-	for _, function := range groupBy(runs, func(r *benchfmt.Result) string { return string(r.Name.Base()) }) {
+	for _, function := range layout.GroupBy(runs, func(r *benchfmt.Result) string { return string(r.Name.Base()) }) {
 		names, err := distinctNames(function)
 		if err != nil {
 			return nil, err
 		}
-		for _, same := range groupBy(function, func(r *benchfmt.Result) string { return names[r] }) {
+		for _, same := range layout.GroupBy(function, func(r *benchfmt.Result) string { return names[r] }) {
 			summary, err := summarizeRuns(names[same[0]], same)
 			if _, line := same[0].Pos(); err != nil {
 				return nil, fmt.Errorf("%s:%d: %w", name, line, err)
@@ -115,7 +118,7 @@ func distinctNames(runs []*benchfmt.Result) (map[*benchfmt.Result]string, error)
 			if f.Name == "/gomaxprocs" {
 				names[r] += "/gomaxprocs=" + cmp.Or(keys[i].Get(f), "1")
 			} else {
-				names[r] += "/" + benchName(f.Name) + "=" + benchName(keys[i].Get(f))
+				names[r] += "/" + layout.BenchName(f.Name) + "=" + layout.BenchName(keys[i].Get(f))
 			}
 		}
 	}
@@ -132,7 +135,7 @@ func withoutCores(r *benchfmt.Result) string { return coreSuffix.ReplaceAllStrin
 // of a function with the same core counts.
 func endInCoreCounts(runs []*benchfmt.Result) bool {
 	var first map[string]bool
-	for _, same := range groupBy(runs, withoutCores) {
+	for _, same := range layout.GroupBy(runs, withoutCores) {
 		suffixes := map[string]bool{}
 		for _, r := range same {
 			suffixes[coreSuffix.FindString(r.Name.String())] = true
@@ -153,7 +156,7 @@ func summarizeRuns(name string, runs []*benchfmt.Result) (s benchmarkSummary, er
 	for _, r := range runs {
 		all = append(all, r.Values...)
 	}
-	for _, group := range groupBy(all, func(v benchfmt.Value) string { return v.Unit }) {
+	for _, group := range layout.GroupBy(all, func(v benchfmt.Value) string { return v.Unit }) {
 		var values []float64
 		for _, v := range group {
 			if math.IsNaN(v.Value) || math.IsInf(v.Value, 0) {
@@ -172,8 +175,8 @@ func benchmarks(s *benchmarkResults, content string) *reports.Document {
 	var csv reports.Table
 	for _, b := range s.Results {
 		for _, v := range b.Values {
-			csv.Add(text("benchmark", b.Name), count("runs", b.Runs), text("unit", v.Unit), number("median", v.Median),
-				number("low", v.Low), number("high", v.High))
+			csv.Add(cell.Text("benchmark", b.Name), cell.Count("runs", b.Runs), cell.Text("unit", v.Unit), cell.Number("median", v.Median),
+				cell.Number("low", v.Low), cell.Number("high", v.High))
 		}
 	}
 	var machine []string
@@ -182,14 +185,14 @@ func benchmarks(s *benchmarkResults, content string) *reports.Document {
 			machine = append(machine, c.Value)
 		}
 	}
-	measured := join(" on ", "measured", list(machine, 6))
+	measured := words.Join(" on ", "measured", words.List(machine, 6))
 	d := &reports.Document{Title: "Benchmarks", Result: s, Rows: csv.Each}
 	d.Basis = "Times are " + measured + ". Values are medians, with the range of the runs in brackets."
 	if slices.ContainsFunc(s.Results, benchmarkSummary.isSimulated) {
 		d.Basis = "Balance, ordering loss and churn are simulated. " + d.Basis
 	}
 	rest := &reports.Document{Title: "All figures"}
-	for _, results := range groupBy(s.Results, benchmarkSummary.function) {
+	for _, results := range layout.GroupBy(s.Results, benchmarkSummary.function) {
 		f := newFamily(results)
 		f.about = describedIn(content, f.name)
 		overview := f.overview(measured)

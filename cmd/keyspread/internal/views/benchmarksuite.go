@@ -9,6 +9,8 @@ import (
 
 	"github.com/keyspread/keyspread/bench/metrics"
 	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/layout"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/reports"
 )
 
@@ -58,7 +60,7 @@ func newSuite(f family) (s suite, ok bool) {
 		}
 		all = append(all, e)
 	}
-	for _, entries := range groupBy(all, func(e entry) string { return e.workload }) {
+	for _, entries := range layout.GroupBy(all, func(e entry) string { return e.workload }) {
 		s.workloads = append(s.workloads, s.newContest(entries))
 	}
 	return s, true
@@ -116,7 +118,7 @@ func (f family) needs(strategy string) string {
 	about := f.about[parameter{"strategy", strategy}]
 	list := map[string]string{"true": "a list", "false": "no list"}
 	partitioner := map[string]string{"true": "own partitioner", "false": "stock partitioner"}
-	return join(", ", list[about["list"]], partitioner[about["partitioner"]])
+	return words.Join(", ", list[about["list"]], partitioner[about["partitioner"]])
 }
 
 // chart draws the strategies against the workloads.
@@ -130,7 +132,7 @@ func (s suite) chart() *reports.Chart {
 	legend := []string{fmt.Sprintf("Simulated: the utilisation of the busiest consumer in its worst window, with a limit of %s. "+
 		"Split traffic has keys without an order.", units.FormatLimit(c.Limit))}
 	if slices.ContainsFunc(s.rows, func(r familyRow) bool { return r.median(metrics.SplitsAnyKeyUnit) > 0 }) {
-		legend = append(legend, anyKeyMeaning)
+		legend = append(legend, layout.AnyKeyMeaning)
 	}
 	if slices.ContainsFunc(s.strategies(), func(name string) bool { return s.needs(name) != "" }) {
 		legend = append(legend, "Each strategy needs a list of the hot keys or tenants in advance, or none, and the stock partitioner or its own.")
@@ -147,14 +149,14 @@ var furtherColumns = map[string]struct {
 	unit string
 	reports.Axis
 }{
-	growthProblem: {"keys-moved-share", axis("keys moved", units.KindShare)},
-	tenantProblem: {"delayed-tenants", axis("others delayed", units.KindCount)},
+	growthProblem: {"keys-moved-share", layout.Axis("keys moved", units.KindShare)},
+	tenantProblem: {"delayed-tenants", layout.Axis("others delayed", units.KindCount)},
 }
 
 func (s suite) grid() *reports.Grid {
 	g := new(reports.Grid)
 	for _, c := range s.workloads {
-		g.Columns = append(g.Columns, reports.GridColumn{Title: c.name, Axis: axis("utilisation", units.KindShare), Utilisations: true})
+		g.Columns = append(g.Columns, reports.GridColumn{Title: c.name, Axis: layout.Axis("utilisation", units.KindShare), Utilisations: true})
 		if further, has := furtherColumns[c.problem]; has {
 			g.Columns = append(g.Columns, reports.GridColumn{Title: c.name, Axis: further.Axis})
 		}
@@ -179,7 +181,7 @@ func (s suite) grid() *reports.Grid {
 	if !slices.ContainsFunc(s.rows, familyRow.isBound) {
 		return g
 	}
-	add(reports.GridRow{Name: metrics.BoundBenchmark, Remark: boundName, Bound: true}, func(c contest) (benchmarkSummary, []string) {
+	add(reports.GridRow{Name: metrics.BoundBenchmark, Remark: layout.BoundName, Bound: true}, func(c contest) (benchmarkSummary, []string) {
 		if split := c.bound.median("split-share"); split > 0 {
 			return c.bound, []string{"or " + units.FormatPercent(split) + " split"}
 		}

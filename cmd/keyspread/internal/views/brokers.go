@@ -8,6 +8,9 @@ import (
 	"github.com/keyspread/keyspread/bench/cluster"
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/cell"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/layout"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/reports"
 )
 
@@ -18,7 +21,7 @@ const degradedCluster finding.Code = "degraded-cluster"
 func leaderBalance(s *SpreadResults) *reports.Document {
 	r, csv := s.Brokers, new(reports.Table)
 	d := &reports.Document{
-		Title: join(": ", "Leader balance", r.Topic), Result: s, Rows: csv.Each,
+		Title: words.Join(": ", "Leader balance", r.Topic), Result: s, Rows: csv.Each,
 		Basis: "Measured leaders and replicas. Failures are simulated.",
 	}
 	if b := r.Brokers[0]; b.Leaders == 0 {
@@ -34,9 +37,9 @@ func leaderBalance(s *SpreadResults) *reports.Document {
 	}
 	d.Note("To weigh the partitions by load, run keyspread spread KEYS --brokers FILE.")
 	for _, b := range r.Brokers {
-		csv.Add(count("broker", b.ID), count("leaders", b.Leaders), count("replicas", b.Replicas))
+		csv.Add(cell.Count("broker", b.ID), cell.Count("leaders", b.Leaders), cell.Count("replicas", b.Replicas))
 	}
-	line := reports.Benchmark{Name: join("/topic=", "Leaders", benchName(r.Topic))}
+	line := reports.Benchmark{Name: words.Join("/topic=", "Leaders", layout.BenchName(r.Topic))}
 	line.Add("leader-imbalance", "lower", &r.LeaderImbalance)
 	if f := r.WorstFailure; f != nil {
 		line.Add("leaders-after-failure", "lower", new(float64(f.Busiest.Leaders)))
@@ -70,7 +73,7 @@ func addBrokers(d *reports.Document, r *cluster.Report) {
 		{Code: degradedCluster, Subject: "under-replicated", Count: int64(r.UnderReplicated)},
 	} {
 		if f.Count > 0 {
-			d.Findings = append(d.Findings, Findings([]finding.Finding{f})...)
+			d.Findings = append(d.Findings, words.Findings([]finding.Finding{f})...)
 		}
 	}
 	if r.Brokers[0].LeaderShare > 0 {
@@ -87,16 +90,16 @@ func brokerRows(r *cluster.Report) (rows []reports.Row) {
 	hasShare, hasNetwork := r.Brokers[0].LeaderShare > 0, r.Brokers[0].NetworkOut > 0
 	hasDisk := slices.ContainsFunc(r.Brokers, func(b cluster.Broker) bool { return b.Disk > 0 })
 	for _, b := range r.Brokers {
-		in, out := rate("records in", b.NetworkIn), rate("records out", b.NetworkOut)
-		disk := number("records on disk", b.Disk)
+		in, out := cell.Rate("records in", b.NetworkIn), cell.Rate("records out", b.NetworkOut)
+		disk := cell.Number("records on disk", b.Disk)
 		if r.Bytes {
-			in = size("network in/s", b.NetworkIn)
-			out = size("network out/s", b.NetworkOut)
-			disk = size("disk", b.Disk)
+			in = cell.Size("network in/s", b.NetworkIn)
+			out = cell.Size("network out/s", b.NetworkOut)
+			disk = cell.Size("disk", b.Disk)
 		}
 		rows = append(rows, reports.Row{
-			text("broker", strconv.Itoa(b.ID)), count("leaders", b.Leaders), count("replicas", b.Replicas),
-			share("leader load", b.LeaderShare).If(hasShare), in.If(hasNetwork), out.If(hasNetwork), disk.If(hasDisk),
+			cell.Text("broker", strconv.Itoa(b.ID)), cell.Count("leaders", b.Leaders), cell.Count("replicas", b.Replicas),
+			cell.Share("leader load", b.LeaderShare).If(hasShare), in.If(hasNetwork), out.If(hasNetwork), disk.If(hasDisk),
 		})
 	}
 	return rows

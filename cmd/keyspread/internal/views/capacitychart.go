@@ -7,6 +7,8 @@ import (
 
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/layout"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/reports"
 )
 
@@ -17,7 +19,7 @@ func (v planView) capacityChart() *reports.Chart {
 		return nil
 	}
 	c := &reports.Chart{
-		Name: "capacity", Title: v.capacityTitle(), X: axis("partitions", units.KindCount), Y: v.rateAxis(),
+		Name: "capacity", Title: v.capacityTitle(), X: layout.Axis("partitions", units.KindCount), Y: v.rateAxis(),
 		Subtitle: "The highest rate within the limit, with one consumer per partition, in nine of ten simulated placements of the keys.",
 	}
 	c.X.Log, c.Y.Log = true, true // The counts double.
@@ -100,7 +102,7 @@ func (v planView) plannedSetup() string {
 	if p.Remedy() == plan.ShareGroup {
 		setup = "a share group of " + eachPartition(p) + " per partition"
 	} else if p.Threads > 1 {
-		setup = join(" and ", setup, fmt.Sprint(p.Threads, " threads per consumer"))
+		setup = words.Join(" and ", setup, fmt.Sprint(p.Threads, " threads per consumer"))
 	}
 	if setup == "" {
 		return ""
@@ -113,7 +115,7 @@ func (v planView) capacityMarks() (marks []reports.Mark) {
 	mark := func(name string, n int, rate float64, tone reports.Tone) {
 		at := reports.Point{X: float64(n), Y: rate}
 		if rate > 0 && (marks == nil || marks[0].Point != at) {
-			name = join(": ", name, v.carriedRate(rate)+" on "+units.FormatCount(int64(n)))
+			name = words.Join(": ", name, v.carriedRate(rate)+" on "+units.FormatCount(int64(n)))
 			marks = append(marks, reports.Mark{Name: name, Point: at, Tone: tone})
 		}
 	}
@@ -140,7 +142,7 @@ func (v planView) capacityMarks() (marks []reports.Mark) {
 func (v planView) capacityTitle() string {
 	p, e, peak := v.best, v.Evidence, "the peak of "+v.designRate()
 	if p.Feasible {
-		carries := join(" ", "A count of", units.FormatCount(int64(p.Partitions)), "carries", v.countCarries(), v.plannedSetup())
+		carries := words.Join(" ", "A count of", units.FormatCount(int64(p.Partitions)), "carries", v.countCarries(), v.plannedSetup())
 		factor := roundDown(units.Round(p.CarriedRate, 3) / v.Need.Rate)
 		switch {
 		case factor < 1:

@@ -7,6 +7,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/lag"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 )
 
 // backlog gives the lag in records, and in time if that is known.
@@ -30,16 +31,16 @@ func (g *Group) verdict() string {
 		return g.facts()
 	}
 	if g.Causes[0].Deleted > 0 {
-		return join(" ", g.evidence(g.Causes[0]), g.facts())
+		return words.Join(" ", g.evidence(g.Causes[0]), g.facts())
 	}
-	return join(" ", g.facts(), g.evidence(g.Causes[0]))
+	return words.Join(" ", g.facts(), g.evidence(g.Causes[0]))
 }
 
 // summary gives the facts about a group, and each cause with its remedy. Lost records come before all else.
 func (g *Group) summary() []string {
 	lines := []string{g.facts()}
 	for _, c := range g.Causes {
-		line := join(" ", g.evidence(c), g.remedy(c))
+		line := words.Join(" ", g.evidence(c), g.remedy(c))
 		if c.Deleted > 0 {
 			lines = slices.Insert(lines, 0, line)
 		} else {
@@ -70,7 +71,7 @@ func (g *Group) facts() string {
 	case g.Saved && (g.Trend == lag.Grows || g.Trend == lag.Shrinks):
 		doubt = "That assumes several commits between the tables."
 	}
-	return join(" ", g.heading(), doubt)
+	return words.Join(" ", g.heading(), doubt)
 }
 
 // withoutLag is a clause that says why the lag of some partitions is unknown.
@@ -117,10 +118,10 @@ func (g *Group) heading() string {
 
 // slowestRecovery returns the time until every member has caught up, as a multiple of the time between two tables.
 func (g *Group) slowestRecovery() float64 {
-	longest := fraction(g.Lag, -g.Growth)
+	longest := words.Fraction(g.Lag, -g.Growth)
 	for _, m := range g.Members {
 		if m.Trend == lag.Shrinks && m.Growth < 0 {
-			longest = max(longest, fraction(m.Lag, -m.Growth))
+			longest = max(longest, words.Fraction(m.Lag, -m.Growth))
 		}
 	}
 	return longest
@@ -188,18 +189,18 @@ func (g *Group) evidence(c lag.Cause) string {
 		if c.Members > 1 {
 			text += fmt.Sprintf(" In all, %d members are like that.", c.Members)
 		}
-		return join(" ", text, topKey(c))
+		return words.Join(" ", text, topKey(c))
 	case lag.IdleMembers:
 		return fmt.Sprintf("The assignor leaves %s idle, while %s.", units.Plural(c.Members, "member"), g.overload(c))
 	case lag.HotKey:
 		return fmt.Sprintf("Key %s on %s is hot: %s, and the key has %s of those records.",
-			inSentence(c.Key), partitionName(c.Partitions[0]), g.overload(c), units.FormatPercent(c.KeyShare))
+			words.Name(c.Key), partitionName(c.Partitions[0]), g.overload(c), units.FormatPercent(c.KeyShare))
 	case lag.HotPartition:
 		load := "most other partitions receive nothing"
 		if c.Times > 0 {
 			load = fmt.Sprintf("it receives %s the usual load", multiple(c.Times))
 		}
-		return join(" ", fmt.Sprintf("Partition %s is hot: %s, and %s.", partitionName(c.Partitions[0]), load, g.overload(c)),
+		return words.Join(" ", fmt.Sprintf("Partition %s is hot: %s, and %s.", partitionName(c.Partitions[0]), load, g.overload(c)),
 			topKey(c))
 	case lag.TooFewConsumers:
 		spread := "Load is even, and"
@@ -254,7 +255,7 @@ func (g *Group) doubt(c lag.Cause) string {
 	case len(c.Partitions) > 0:
 		seen = fmt.Sprintf("Partition %s.%s", standstill(c), also("Likewise", c.Partitions))
 	case c.Ratio > 0 && c.Member != nil:
-		seen = join(" ", fmt.Sprintf("The lag grows because %s.", g.overload(c)), topKey(c))
+		seen = words.Join(" ", fmt.Sprintf("The lag grows because %s.", g.overload(c)), topKey(c))
 	case c.Ratio > 0:
 		seen = fmt.Sprintf("Records arrive %s as fast as they are processed.", multiple(c.Ratio))
 	case c.Member != nil && c.Check == lag.ReadLog:
@@ -265,11 +266,11 @@ func (g *Group) doubt(c lag.Cause) string {
 		seen = fmt.Sprintf("The lag of member %s changed by %s, which the timing of commits could explain.",
 			memberName(c.Member), units.FormatCount(c.Member.Growth))
 	}
-	var candidates clauses
+	var candidates words.Clauses
 	for _, kind := range c.Candidates {
-		candidates.add(true, "%s", causeNames[kind])
+		candidates.Add(true, "%s", causeNames[kind])
 	}
-	return join(" ", seen, fmt.Sprintf("Cannot tell the cause: it could be %s.", candidates.either()))
+	return words.Join(" ", seen, fmt.Sprintf("Cannot tell the cause: it could be %s.", candidates.Either()))
 }
 
 // remedy says what to do now about a cause.
@@ -405,7 +406,7 @@ func topKey(c lag.Cause) string {
 	if c.KeyShare < 0.02 { // Among a few hundred records, some key has that much by chance.
 		return ""
 	}
-	return fmt.Sprintf("Its top key, %s, has %s of its records.", inSentence(c.Key), units.FormatPercent(c.KeyShare))
+	return fmt.Sprintf("Its top key, %s, has %s of its records.", words.Name(c.Key), units.FormatPercent(c.KeyShare))
 }
 
 func transactionName(t *lag.Transaction) string {

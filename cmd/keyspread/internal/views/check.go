@@ -10,6 +10,9 @@ import (
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/contract"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/cell"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/layout"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/reports"
 )
 
@@ -29,7 +32,7 @@ var skipCodes = []finding.Code{
 // Check shows whether topics satisfy their contracts. Each rule becomes a check.
 func Check(s *CheckResults) *reports.Document {
 	var csv reports.Table
-	s.Schema = schema("check")
+	s.Schema = layout.Schema("check")
 	s.Passed = true
 	d := &reports.Document{Title: "Contract check", Result: s, Rows: csv.Each}
 	if s.Verdicts != nil && len(s.Verdicts) == 0 { // Only an incomplete result has no list.
@@ -69,21 +72,21 @@ func Check(s *CheckResults) *reports.Document {
 			if slices.Contains(unchanged, v) && (v.NoKeys || r.Rule == contract.RuleChange) && r.Passed {
 				table = rest
 			}
-			table.Add(text("topic", v.Topic).If(len(s.Verdicts) > 1), text("rule", r.Rule), text("result", result),
-				text("details", r.Message))
+			table.Add(cell.Text("topic", v.Topic).If(len(s.Verdicts) > 1), cell.Text("rule", r.Rule), cell.Text("result", result),
+				cell.Text("details", r.Message))
 			csv.Add(
-				text("topic", v.Topic), text("client", v.Client), count("partitions", v.Partitions), text("rule", r.Rule),
-				number("limit", r.Limit), number("observed", r.Observed), text("unit", r.Unit),
-				text("allowed", strings.Join(r.Allowed, " ")), boolean("passed", r.Passed), text("message", r.Message),
-				text("contract", v.Contract), count("line", r.Line),
+				cell.Text("topic", v.Topic), cell.Text("client", v.Client), cell.Count("partitions", v.Partitions), cell.Text("rule", r.Rule),
+				cell.Number("limit", r.Limit), cell.Number("observed", r.Observed), cell.Text("unit", r.Unit),
+				cell.Text("allowed", strings.Join(r.Allowed, " ")), cell.Bool("passed", r.Passed), cell.Text("message", r.Message),
+				cell.Text("contract", v.Contract), cell.Count("line", r.Line),
 			)
 		}
 		s.Passed = s.Passed && v.Passed
 		if len(failed) > 0 {
 			d.Summarize("Topic %s fails %d of %s: %s.", names[v], len(failed), units.Plural(len(v.Rules), "check"),
-				list(failed, 8))
+				words.List(failed, 8))
 		}
-		for _, f := range Findings(v.Findings) {
+		for _, f := range words.Findings(v.Findings) {
 			status := reports.Warning
 			if slices.Contains(skipCodes, f.Code) {
 				status = reports.Skipped
@@ -104,19 +107,19 @@ func Check(s *CheckResults) *reports.Document {
 	noteAssumedClients(d, slices.DeleteFunc(slices.Clone(s.Verdicts), func(v *contract.Verdict) bool {
 		return v.NoKeys && slices.Contains(unchanged, v) // Nothing depends on the client.
 	}))
-	d.Findings = rowFindings(s.Verdicts, func(v *contract.Verdict) (string, []finding.Finding) {
+	d.Findings = words.RowFindings(s.Verdicts, func(v *contract.Verdict) (string, []finding.Finding) {
 		return cmp.Or(v.Resource, names[v]), v.Findings
 	})
 	if s.Passed && checked != nil {
-		d.Summarize("%s passed for %s.", units.Plural(len(csv.Rows), "check"), list(slices.Compact(checked), 4))
+		d.Summarize("%s passed for %s.", units.Plural(len(csv.Rows), "check"), words.List(slices.Compact(checked), 4))
 	}
 	switch v := s.Verdicts[0]; {
 	case checked == nil && v.NoKeys && v.Change == nil && len(d.Checks) == 0:
 		d.Basis = ""
 		d.Summarize("Only the definition of %s was checked, and it is valid. To check a change, add --base; to check the keys, "+
-			"add a file of them.", list(unchecked, 4))
+			"add a file of them.", words.List(unchecked, 4))
 	case unchecked != nil:
-		d.Summarize("No rule was checked for %s.", list(unchecked, 4))
+		d.Summarize("No rule was checked for %s.", words.List(unchecked, 4))
 	}
 	if unchanged != nil {
 		d.Summarize("Partitions and client are unchanged for %s since %s.", units.Plural(len(unchanged), "topic"),
@@ -131,9 +134,9 @@ func Check(s *CheckResults) *reports.Document {
 		}
 	}
 	if len(d.Summary) > 0 { // A blocker replaces the summary.
-		mentionSkipped(d)
+		layout.MentionSkipped(d)
 	}
-	if len(groupBy(s.Verdicts, checkBasis)) > 1 {
+	if len(layout.GroupBy(s.Verdicts, checkBasis)) > 1 {
 		d.Basis = ""
 		for _, v := range s.Verdicts {
 			d.Note("%s: %s", cmp.Or(v.Resource, v.Topic), checkBasis(v))
@@ -162,7 +165,7 @@ func noteAssumedClients(d *reports.Document, verdicts []*contract.Verdict) {
 		}
 	}
 	for _, client := range slices.Sorted(maps.Keys(topics)) {
-		d.Note("%s: the file names no client, so %s is assumed.", list(topics[client], 4), client)
+		d.Note("%s: the file names no client, so %s is assumed.", words.List(topics[client], 4), client)
 	}
 }
 
@@ -187,24 +190,11 @@ func topicNames(verdicts []*contract.Verdict) map[*contract.Verdict]string {
 	return names
 }
 
-// mentionSkipped adds the number of skipped checks to the first line.
-func mentionSkipped(d *reports.Document) {
-	skipped := 0
-	for _, c := range d.Checks {
-		if c.Status == reports.Skipped {
-			skipped++
-		}
-	}
-	if skipped > 0 {
-		d.Summary[0] += " " + units.Plural(skipped, "check") + " could not be made."
-	}
-}
-
 // ruleMessage fills in the keys that a rule mentions.
 func ruleMessage(r contract.RuleResult) string {
 	parts := strings.SplitN(r.Message, contract.KeyMark, len(r.Keys)+1)
 	for i := range parts[1:] {
-		parts[i] += inSentence(r.Keys[i])
+		parts[i] += words.Name(r.Keys[i])
 	}
 	return strings.Join(parts, "")
 }
@@ -222,8 +212,8 @@ func checkBasis(v *contract.Verdict) string {
 	case v.Sampled:
 		basis += " of a sample"
 	}
-	return fmt.Sprintf("%s: %s, %s, %s, client %s.", basis, recordsRead(v.Records, v.Findings),
-		keysRead(v.Keys, v.Findings), units.Plural(v.Partitions, v.Unit), v.Client)
+	return fmt.Sprintf("%s: %s, %s, %s, client %s.", basis, words.RecordsRead(v.Records, v.Findings),
+		words.KeysRead(v.Keys, v.Findings), units.Plural(v.Partitions, v.Unit), v.Client)
 }
 
 func checkDetails(d *reports.Document, v *contract.Verdict) {
@@ -236,22 +226,22 @@ func checkDetails(d *reports.Document, v *contract.Verdict) {
 	}
 	if c := v.Change; c != nil && c.From != c.To {
 		d.VerboseTable(v.Topic+": change since "+c.Since).Add(
-			text("from", sideName(c.From)), text("to", sideName(c.To)), share("keys moved", c.KeysMovedShare),
-			share("records moved", c.RecordsMovedShare), share("expected", c.ExpectedShare),
-			boolean("clean split", c.CleanSplit))
+			cell.Text("from", words.TopicName(c.From)), cell.Text("to", words.TopicName(c.To)), cell.Share("keys moved", c.KeysMovedShare),
+			cell.Share("records moved", c.RecordsMovedShare), cell.Share("expected", c.ExpectedShare),
+			cell.Bool("clean split", c.CleanSplit))
 	}
 	t := d.VerboseTable(v.Topic + ": other partition counts")
 	for _, g := range v.Growth {
-		t.Add(count(v.Unit+"s", g.Partitions), boolean("allowed", g.Allowed), share("keys moved", g.KeysMovedShare),
-			share("records moved", g.RecordsMovedShare), boolean("clean split", g.CleanSplit), ratio("imbalance", g.Imbalance))
+		t.Add(cell.Count(v.Unit+"s", g.Partitions), cell.Bool("allowed", g.Allowed), cell.Share("keys moved", g.KeysMovedShare),
+			cell.Share("records moved", g.RecordsMovedShare), cell.Bool("clean split", g.CleanSplit), cell.Ratio("imbalance", g.Imbalance))
 	}
 	t = d.VerboseTable(v.Topic + ": agreement with " + v.Present.Client.Name)
 	for _, c := range v.Clients {
 		example := ""
 		if k := c.First; k != nil {
-			example = fmt.Sprintf("%s: %s instead of %s", inCell(k.Key), k.Other, k.Present)
+			example = fmt.Sprintf("%s: %s instead of %s", words.NameInCell(k.Key), k.Other, k.Present)
 		}
-		t.Add(text("client", c.Client), boolean("allowed", c.Allowed), share("same partition", c.Share),
-			text("first difference", example))
+		t.Add(cell.Text("client", c.Client), cell.Bool("allowed", c.Allowed), cell.Share("same partition", c.Share),
+			cell.Text("first difference", example))
 	}
 }

@@ -10,6 +10,9 @@ import (
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/cell"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/layout"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/reports"
 )
@@ -30,11 +33,11 @@ type ChurnResults struct {
 
 // Churn shows which keys move when the partition count, client or key encoding changes.
 func Churn(s *ChurnResults) *reports.Document {
-	s.Schema = schema("churn")
+	s.Schema = layout.Schema("churn")
 	d := &reports.Document{Result: s}
 	describe := func(input string, records int64, keys int, findings []finding.Finding) {
-		d.Title = join(": ", "Key movement", input)
-		d.Basis = fmt.Sprintf("Simulated placement of %s, %s.", recordsRead(records, findings), keysRead(keys, findings))
+		d.Title = words.Join(": ", "Key movement", input)
+		d.Basis = fmt.Sprintf("Simulated placement of %s, %s.", words.RecordsRead(records, findings), words.KeysRead(keys, findings))
 	}
 	if len(s.Changes) > 0 {
 		describe(s.Changes[0].Input, s.Changes[0].Records, s.Changes[0].Keys, s.Changes[0].Findings)
@@ -65,7 +68,7 @@ func (s *ChurnResults) addSteps(d *reports.Document) {
 	m := s.Changes[0]
 	switch {
 	case !finding.Has(m.Findings, finding.AddsPartitions), finding.Blocked(m.Findings):
-	case sideName(m.From.Resized(m.To.Partitions)) != sideName(m.To):
+	case words.TopicName(m.From.Resized(m.To.Partitions)) != words.TopicName(m.To):
 	default:
 		c := change{Site: *s.Site, client: m.From.Client, to: &plan.Proposal{Partitions: m.To.Partitions}}
 		c.consumer = cmp.Or(s.Consumer, c.client.Library())
@@ -80,19 +83,11 @@ func (s *ChurnResults) addSteps(d *reports.Document) {
 	}
 }
 
-func sideName(s partition.Topic) string {
-	name := fmt.Sprintf("%s/%d", s.Client.Name, s.Partitions)
-	if s.Encoding != partition.Raw {
-		name += " " + s.Encoding.String()
-	}
-	return name
-}
-
 func changeName(r *placement.Movement) string {
 	if r.From.Client.Name == r.To.Client.Name && r.From.Encoding.String() == r.To.Encoding.String() {
 		return fmt.Sprintf("%d to %s (%s)", r.From.Partitions, units.Plural(r.To.Partitions, r.To.Client.Unit), r.To.Client.Name)
 	}
-	return sideName(r.From) + " to " + sideName(r.To)
+	return words.TopicName(r.From) + " to " + words.TopicName(r.To)
 }
 
 func churnChanges(d *reports.Document, changes []*placement.Movement) {
@@ -105,7 +100,7 @@ func churnChanges(d *reports.Document, changes []*placement.Movement) {
 		d.Summarize("Going from %s, no key has a fixed partition on both sides.", changeName(least))
 	} else {
 		d.Summarize("Going from %s %s %s of the keys and %s of the traffic.", changeName(least), verb,
-			units.FormatPercent(value(least.KeysMovedShare)), units.FormatPercent(value(least.RecordsMovedShare)))
+			units.FormatPercent(cell.OrNaN(least.KeysMovedShare)), units.FormatPercent(cell.OrNaN(least.RecordsMovedShare)))
 	}
 	if slices.ContainsFunc(changes, func(r *placement.Movement) bool { return r.KeysMoved > 0 }) {
 		d.Summarize("Records of a moved key can be processed out of order until the old partition is drained.")
@@ -114,25 +109,25 @@ func churnChanges(d *reports.Document, changes []*placement.Movement) {
 			"until the new offsets pass the old ones.")
 		d.Explain("A Kafka Streams application must be reset and must rebuild its state.")
 	}
-	d.Findings = rowFindings(changes, func(r *placement.Movement) (string, []finding.Finding) {
+	d.Findings = words.RowFindings(changes, func(r *placement.Movement) (string, []finding.Finding) {
 		return changeName(r), r.Findings
 	})
 	d.Rows = flowRows(changes)
 	t := d.Table("")
 	for _, r := range changes {
 		t.Add(
-			text("from", sideName(r.From)), text("to", sideName(r.To)),
-			count("keys moved", r.KeysMoved).If(!hasRemainder(r.Findings)),
-			share("of keys", r.KeysMovedShare), share("of traffic", r.RecordsMovedShare),
-			share("of bytes", fraction(r.BytesMoved, r.Bytes)),
-			overtakenCell(cmp.Or(r.Effects, new(placement.Effects)).OvertakenRecords), share("expected", r.ExpectedShare),
-			share("ideal", r.OptimumShare), count("tenants affected", r.TenantsTouched).If(r.Tenants > 0).Verbose(),
+			cell.Text("from", words.TopicName(r.From)), cell.Text("to", words.TopicName(r.To)),
+			cell.Count("keys moved", r.KeysMoved).If(!words.HasRemainder(r.Findings)),
+			cell.Share("of keys", r.KeysMovedShare), cell.Share("of traffic", r.RecordsMovedShare),
+			cell.Share("of bytes", words.Fraction(r.BytesMoved, r.Bytes)),
+			layout.OvertakenCell(cmp.Or(r.Effects, new(placement.Effects)).OvertakenRecords), cell.Share("expected", r.ExpectedShare),
+			cell.Share("ideal", r.OptimumShare), cell.Count("tenants affected", r.TenantsTouched).If(r.Tenants > 0).Verbose(),
 		)
 		d.Explain("%s: %s", changeName(r), describeSplit(r))
 		moved := d.VerboseTable(changeName(r) + ": largest moved keys")
 		for _, k := range r.TopMoved {
-			moved.Add(text("key", inCell(k.Key)), count("records", k.Records), share("share", k.Share),
-				count("from", k.From), count("to", k.To))
+			moved.Add(cell.Text("key", words.NameInCell(k.Key)), cell.Count("records", k.Records), cell.Share("share", k.Share),
+				cell.Count("from", k.From), cell.Count("to", k.To))
 		}
 		if r.Effects != nil {
 			churnEffects(d, r)
@@ -178,7 +173,7 @@ func churnEffects(d *reports.Document, r *placement.Movement) {
 		}
 		report("%s: %s of state moves%s. At an assumed %s/s, that takes %s, and a full rebuild takes %s.",
 			name, units.FormatBytes(float64(s.BytesMoved)), assumption, units.FormatBytes(placement.RestoreRate),
-			units.FormatSeconds(*s.SecondsMoved), units.FormatSeconds(value(s.SecondsAll)))
+			units.FormatSeconds(*s.SecondsMoved), units.FormatSeconds(cell.OrNaN(s.SecondsAll)))
 	}
 }
 
@@ -197,27 +192,27 @@ func switchTimes(s *metrics.Switch, p placement.EffectParameters, partitions int
 	if s.Backlog == metrics.MeasuredLag {
 		return text + " This assumes that each partition lags in proportion to its load."
 	}
-	return text + " Overtaken is the moved keys' backlog " + backlogs[s.Backlog] + "."
+	return text + " Overtaken is the moved keys' backlog " + layout.Backlogs[s.Backlog] + "."
 }
 
 func churnSweep(d *reports.Document, s *placement.ChurnSweep) {
 	const shown = 15
 	d.Summarize("Up to %s, the best count to grow %s to is %d. It moves %s of the keys.",
-		units.Plural(s.To.Partitions, "partition"), sideName(s.From), s.Counts[0].Partitions,
-		units.FormatPercent(value(s.Counts[0].KeysMovedShare)))
-	d.Findings = append(d.Findings, Findings(s.Findings)...)
+		units.Plural(s.To.Partitions, "partition"), words.TopicName(s.From), s.Counts[0].Partitions,
+		units.FormatPercent(cell.OrNaN(s.Counts[0].KeysMovedShare)))
+	d.Findings = append(d.Findings, words.Findings(s.Findings)...)
 	t, csv := d.Table(""), new(reports.Table)
 	for i, r := range s.Counts {
 		if i < shown {
-			t.Add(count("partitions", r.Partitions), count("keys moved", r.KeysMoved).If(!hasRemainder(s.Findings)),
-				share("of keys", r.KeysMovedShare),
-				share("of traffic", r.RecordsMovedShare), share("expected", r.ExpectedShare),
-				share("ideal", r.OptimumShare), boolean("clean split", r.CleanSplit))
+			t.Add(cell.Count("partitions", r.Partitions), cell.Count("keys moved", r.KeysMoved).If(!words.HasRemainder(s.Findings)),
+				cell.Share("of keys", r.KeysMovedShare),
+				cell.Share("of traffic", r.RecordsMovedShare), cell.Share("expected", r.ExpectedShare),
+				cell.Share("ideal", r.OptimumShare), cell.Bool("clean split", r.CleanSplit))
 		}
-		csv.Add(count("partitions", r.Partitions), share("expectedShare", r.ExpectedShare),
-			share("optimumShare", r.OptimumShare),
-			count("keysMoved", r.KeysMoved), share("keysMovedShare", r.KeysMovedShare), count("recordsMoved", r.RecordsMoved),
-			share("recordsMovedShare", r.RecordsMovedShare), boolean("cleanSplit", r.CleanSplit))
+		csv.Add(cell.Count("partitions", r.Partitions), cell.Share("expectedShare", r.ExpectedShare),
+			cell.Share("optimumShare", r.OptimumShare),
+			cell.Count("keysMoved", r.KeysMoved), cell.Share("keysMovedShare", r.KeysMovedShare), cell.Count("recordsMoved", r.RecordsMoved),
+			cell.Share("recordsMovedShare", r.RecordsMovedShare), cell.Bool("cleanSplit", r.CleanSplit))
 		d.Benchmarks = append(d.Benchmarks, churnBenchmark(s.From, s.To.Resized(r.Partitions), r))
 	}
 	if len(s.Counts) > shown {
@@ -232,42 +227,22 @@ func flowRows(changes []*placement.Movement) reports.RowSource {
 	return func(add func(...reports.Cell) bool) error {
 		for _, r := range changes {
 			for _, f := range r.Flow {
-				add(text("fromClient", r.From.Client.Name), count("fromPartitions", r.From.Partitions),
-					text("fromKeyEncoding", r.From.Encoding.String()),
-					text("toClient", r.To.Client.Name), count("toPartitions", r.To.Partitions),
-					text("toKeyEncoding", r.To.Encoding.String()),
-					count("from", f.From), count("to", f.To), count("keys", f.Keys), count("records", f.Records))
+				add(cell.Text("fromClient", r.From.Client.Name), cell.Count("fromPartitions", r.From.Partitions),
+					cell.Text("fromKeyEncoding", r.From.Encoding.String()),
+					cell.Text("toClient", r.To.Client.Name), cell.Count("toPartitions", r.To.Partitions),
+					cell.Text("toKeyEncoding", r.To.Encoding.String()),
+					cell.Count("from", f.From), cell.Count("to", f.To), cell.Count("keys", f.Keys), cell.Count("records", f.Records))
 			}
 		}
 		return nil
 	}
 }
 
-// newChurnChart draws the share of the keys that move, against every count above from. It marks the multiples.
-func newChurnChart(from int, points []reports.Point) *reports.Chart {
-	c := &reports.Chart{
-		Name: "churn", Lines: []reports.Line{{Name: fmt.Sprintf("from %d to any count", from), Points: points}},
-		X: axis("new partition count", units.KindCount), Y: axis("keys that change their partition", units.KindShare),
-	}
-	for _, p := range points {
-		if int(p.X)%from != 0 {
-			continue
-		}
-		multiples := c.AddPoint(fmt.Sprintf("to a multiple of %d", from), p.X, p.Y)
-		multiples.Join, multiples.Tone = reports.Unjoined, reports.Fine
-		if int(p.X) <= 4*from { // Further multiples differ little, and their labels would hide the curve.
-			name := fmt.Sprintf("%.0f: %s", p.X, units.FormatPercent(p.Y))
-			c.Marks = append(c.Marks, reports.Mark{Name: name, Point: p, Tone: reports.Fine})
-		}
-	}
-	return c
-}
-
 // comparisonChart shows all changes and the whole sweep together. It returns nil for a single change.
 func (s *ChurnResults) comparisonChart() *reports.Chart {
 	const mostRows = 20 // that a figure has room for
 	changes := slices.DeleteFunc(slices.Clone(s.Changes), func(m *placement.Movement) bool { return m.Keys == 0 })
-	c := &reports.Chart{Name: "churn", X: axis("keys that change their partition", units.KindShare)}
+	c := &reports.Chart{Name: "churn", X: layout.Axis("keys that change their partition", units.KindShare)}
 	var all []reports.Dot
 	for _, m := range changes {
 		all = append(all, reports.Dot{Name: changeName(m), Value: *m.KeysMovedShare, High: *m.KeysMovedShare})
@@ -280,7 +255,7 @@ func (s *ChurnResults) comparisonChart() *reports.Chart {
 			name := changeName(&placement.Movement{From: s.Sweep.From, To: s.Sweep.To.Resized(r.Partitions)})
 			all = append(all, reports.Dot{Name: name, Value: *r.KeysMovedShare})
 		}
-		c = newChurnChart(s.Sweep.From.Partitions, points)
+		c = layout.NewChurnChart(s.Sweep.From.Partitions, points)
 		for _, m := range changes {
 			c.AddPoint("to a listed count", float64(m.To.Partitions), *m.KeysMovedShare).Join = reports.Unjoined
 		}
@@ -289,7 +264,7 @@ func (s *ChurnResults) comparisonChart() *reports.Chart {
 	case len(changes) <= mostRows:
 		c.Dots = all
 	default:
-		c.X, c.Y = axis("new partition count", units.KindCount), c.X
+		c.X, c.Y = layout.Axis("new partition count", units.KindCount), c.X
 		for _, m := range changes {
 			c.AddPoint(m.From.Client.Name, float64(m.To.Partitions), *m.KeysMovedShare).Join = reports.Unjoined
 		}
@@ -305,25 +280,25 @@ func flowChart(r *placement.Movement) *reports.Chart {
 		m.Cells = append(m.Cells, reports.HeatCell{Row: f.From, Column: f.To, Value: float64(f.Keys)})
 	}
 	return &reports.Chart{
-		Name:     "churn-" + sideName(r.From) + "-to-" + sideName(r.To),
-		Title:    fmt.Sprintf("%s: %s of the keys move", changeName(r), units.FormatPercent(value(r.KeysMovedShare))),
-		Subtitle: join(". ", r.Input, "Simulated: "+keysRead(r.Keys, r.Findings)+"."),
-		X:        axis("new "+r.To.Client.Unit, units.KindCount),
-		Y:        axis("old "+r.From.Client.Unit, units.KindCount),
+		Name:     "churn-" + words.TopicName(r.From) + "-to-" + words.TopicName(r.To),
+		Title:    fmt.Sprintf("%s: %s of the keys move", changeName(r), units.FormatPercent(cell.OrNaN(r.KeysMovedShare))),
+		Subtitle: words.Join(". ", r.Input, "Simulated: "+words.KeysRead(r.Keys, r.Findings)+"."),
+		X:        layout.Axis("new "+r.To.Client.Unit, units.KindCount),
+		Y:        layout.Axis("old "+r.From.Client.Unit, units.KindCount),
 		HeatMap:  m,
 	}
 }
 
 func churnBenchmark(from, to partition.Topic, r placement.SweepPoint) reports.Benchmark {
-	b := reports.Benchmark{Name: "Churn/client=" + benchName(from.Client.Name)}
+	b := reports.Benchmark{Name: "Churn/client=" + layout.BenchName(from.Client.Name)}
 	if from.Client.Name != to.Client.Name {
-		b.Name = "Churn/fromClient=" + benchName(from.Client.Name) + "/toClient=" + benchName(to.Client.Name)
+		b.Name = "Churn/fromClient=" + layout.BenchName(from.Client.Name) + "/toClient=" + layout.BenchName(to.Client.Name)
 	}
 	if from.Encoding.String() != to.Encoding.String() {
-		b.Name += "/fromKeyEncoding=" + benchName(from.Encoding.String()) +
-			"/toKeyEncoding=" + benchName(to.Encoding.String())
+		b.Name += "/fromKeyEncoding=" + layout.BenchName(from.Encoding.String()) +
+			"/toKeyEncoding=" + layout.BenchName(to.Encoding.String())
 	} else if from.Encoding.String() != "raw" {
-		b.Name += "/keyEncoding=" + benchName(from.Encoding.String())
+		b.Name += "/keyEncoding=" + layout.BenchName(from.Encoding.String())
 	}
 	b.Name += fmt.Sprintf("/from=%d/to=%d", from.Partitions, to.Partitions)
 	b.Add("keys-moved", "lower", new(float64(r.KeysMoved)))

@@ -4,6 +4,9 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/cell"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/layout"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/reports"
 )
@@ -35,7 +38,7 @@ type clientEntry struct {
 
 // Clients describes client presets.
 func Clients(presets []*partition.Client) *reports.Document {
-	l := &clientList{Schema: schema("clients")}
+	l := &clientList{Schema: layout.Schema("clients")}
 	for _, c := range presets {
 		l.Clients = append(l.Clients, clientEntry{
 			Name: c.Name, Aliases: nonNil(c.Aliases), System: c.System, Unit: c.Unit,
@@ -53,13 +56,13 @@ func clients(l *clientList) *reports.Document {
 	d := &reports.Document{Title: "Client presets", Result: l, Rows: csv.Each}
 	t := d.Table("")
 	for _, c := range l.Clients {
-		t.Add(text("client", c.Name), text("hash", c.Hash), text("null key", c.NullKey), text("verified", c.Checked),
-			text("empty key", c.EmptyKey).Verbose(), text("aliases", strings.Join(c.Aliases, ", ")).Verbose())
-		csv.Add(text("client", c.Name), text("system", c.System), text("hash", c.Hash), text("reduction", c.Reduction),
-			text("nullKey", c.NullKey), text("emptyKey", c.EmptyKey), text("option", c.Option), text("checked", c.Checked),
-			boolean("default", c.Default), text("aliases", strings.Join(c.Aliases, " ")), text("version", c.Version),
-			text("source", c.Source))
-		d.Explain("%s: %s. Source: %s", c.Name, join(". Setting: ", c.Formula, c.Option), c.Source)
+		t.Add(cell.Text("client", c.Name), cell.Text("hash", c.Hash), cell.Text("null key", c.NullKey), cell.Text("verified", c.Checked),
+			cell.Text("empty key", c.EmptyKey).Verbose(), cell.Text("aliases", strings.Join(c.Aliases, ", ")).Verbose())
+		csv.Add(cell.Text("client", c.Name), cell.Text("system", c.System), cell.Text("hash", c.Hash), cell.Text("reduction", c.Reduction),
+			cell.Text("nullKey", c.NullKey), cell.Text("emptyKey", c.EmptyKey), cell.Text("option", c.Option), cell.Text("checked", c.Checked),
+			cell.Bool("default", c.Default), cell.Text("aliases", strings.Join(c.Aliases, " ")), cell.Text("version", c.Version),
+			cell.Text("source", c.Source))
+		d.Explain("%s: %s. Source: %s", c.Name, words.Join(". Setting: ", c.Formula, c.Option), c.Source)
 		for _, note := range slices.Concat(c.Caveats, c.Notes) {
 			d.Explain("%s: %s", c.Name, note)
 		}
@@ -67,13 +70,4 @@ func clients(l *clientList) *reports.Document {
 	d.Explain("In the formulas, n is the partition count, u is the unsigned hash, and i is the signed hash.")
 	d.Note(`"run" presets are tested against the real client. "doc" presets follow its manual.`)
 	return d
-}
-
-// clientCaveats returns the caveats of a preset as one text.
-func clientCaveats(name string) string {
-	client, err := partition.Lookup(name)
-	if err != nil {
-		return ""
-	}
-	return strings.Join(client.Caveats, " ")
 }

@@ -9,6 +9,9 @@ import (
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/regression"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/cell"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/layout"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/reports"
 )
 
@@ -24,11 +27,11 @@ type CompareResults struct {
 // Compare shows how benchmarks have changed. Each time, allocation count, byte count and exact metric becomes a check.
 func Compare(s *CompareResults) *reports.Document {
 	var csv reports.Table
-	s.Schema = schema("compare")
+	s.Schema = layout.Schema("compare")
 	s.Basis = "measured"
 	d := &reports.Document{
-		Title: "Benchmark comparison", Result: s, Rows: csv.Each, Findings: Findings(s.Findings),
-		Basis: join(" on ", "Measured", s.Machine) + ".",
+		Title: "Benchmark comparison", Result: s, Rows: csv.Each, Findings: words.Findings(s.Findings),
+		Basis: words.Join(" on ", "Measured", s.Machine) + ".",
 	}
 	isMeasured := func(b regression.Change) bool { return b.Time != nil || b.Allocs != nil }
 	if s.Base == nil && !slices.ContainsFunc(s.Benchmarks, isMeasured) { // as in two outputs of simulate --format bench
@@ -39,7 +42,7 @@ func Compare(s *CompareResults) *reports.Document {
 		d.Basis = fmt.Sprintf("Measured against %s on %s.", s.Base, s.Machine)
 	}
 	chart := &reports.Chart{
-		Name: "compare", X: axis("time relative to the base", units.KindRatio),
+		Name: "compare", X: layout.Axis("time relative to the base", units.KindRatio),
 		Subtitle: "Measured: the ratio, the middle half of the runs, and the limit (dashed)", Limit: 1 + s.Threshold,
 	}
 	table, names := d.Table(""), changeNames(s.Benchmarks)
@@ -48,7 +51,7 @@ func Compare(s *CompareResults) *reports.Document {
 		result, checks := judgeChange(names[i], b)
 		if t := b.Time; t != nil && t.Verdict == regression.Inconclusive {
 			noisy := finding.Finding{Code: regression.NoisyBenchmark, Subject: names[i], Value: t.Ratio, Limit: t.P}
-			d.Findings = append(d.Findings, Findings([]finding.Finding{noisy})...)
+			d.Findings = append(d.Findings, words.Findings([]finding.Finding{noisy})...)
 		}
 		if slices.ContainsFunc(checks, func(f reports.Check) bool { return f.Status == reports.Skipped }) {
 			inconclusive++
@@ -60,17 +63,17 @@ func Compare(s *CompareResults) *reports.Document {
 		timed, counted := b.Time != nil, b.Allocs != nil
 		t, a := cmp.Or(b.Time, new(regression.Time)), cmp.Or(b.Allocs, new(regression.Allocs))
 		sized, size := b.Bytes != nil, cmp.Or(b.Bytes, new(regression.Allocs))
-		table.Add(text("benchmark", names[i]), seconds("base", t.BaseSeconds).If(timed),
-			seconds("head", t.HeadSeconds).If(timed), ratio("ratio", t.Ratio).If(timed),
-			number("p", t.P).If(timed).Verbose(), count("runs", t.Runs).If(timed).Verbose(),
-			text("allocs", allocsText(a)).If(counted), text("bytes", allocsText(size)).If(sized).Verbose(),
-			text("result", result))
-		csv.Add(text("package", b.Package), text("benchmark", b.Name), number("baseSeconds", t.BaseSeconds).If(timed),
-			number("headSeconds", t.HeadSeconds).If(timed), number("ratio", t.Ratio).If(timed),
-			number("p", t.P).If(timed), text("verdict", t.Verdict),
-			number("baseAllocs", a.Base).If(counted), number("headAllocs", a.Head).If(counted),
-			boolean("allocsIncreased", a.Increased).If(counted), number("baseBytes", size.Base).If(sized),
-			number("headBytes", size.Head).If(sized), boolean("bytesIncreased", size.Increased).If(sized))
+		table.Add(cell.Text("benchmark", names[i]), cell.Seconds("base", t.BaseSeconds).If(timed),
+			cell.Seconds("head", t.HeadSeconds).If(timed), cell.Ratio("ratio", t.Ratio).If(timed),
+			cell.Number("p", t.P).If(timed).Verbose(), cell.Count("runs", t.Runs).If(timed).Verbose(),
+			cell.Text("allocs", allocsText(a)).If(counted), cell.Text("bytes", allocsText(size)).If(sized).Verbose(),
+			cell.Text("result", result))
+		csv.Add(cell.Text("package", b.Package), cell.Text("benchmark", b.Name), cell.Number("baseSeconds", t.BaseSeconds).If(timed),
+			cell.Number("headSeconds", t.HeadSeconds).If(timed), cell.Number("ratio", t.Ratio).If(timed),
+			cell.Number("p", t.P).If(timed), cell.Text("verdict", t.Verdict),
+			cell.Number("baseAllocs", a.Base).If(counted), cell.Number("headAllocs", a.Head).If(counted),
+			cell.Bool("allocsIncreased", a.Increased).If(counted), cell.Number("baseBytes", size.Base).If(sized),
+			cell.Number("headBytes", size.Head).If(sized), cell.Bool("bytesIncreased", size.Increased).If(sized))
 		if timed {
 			dot := reports.Dot{Name: names[i], Value: t.Ratio, Low: t.LowRatio, High: t.HighRatio}
 			chart.Dots = append(chart.Dots, dot)
@@ -86,11 +89,11 @@ func Compare(s *CompareResults) *reports.Document {
 	default:
 		d.Summarize("No regression was found in %s.", all)
 	}
-	for _, f := range Findings(s.Findings) {
+	for _, f := range words.Findings(s.Findings) {
 		skipped := reports.Check{Subject: "benchmarks", Rule: string(f.Code), Status: reports.Skipped, Message: f.Text}
 		d.Checks = append(d.Checks, skipped)
 	}
-	mentionSkipped(d)
+	layout.MentionSkipped(d)
 	for _, f := range d.Checks {
 		// An inconclusive time has a warning of its own.
 		inconclusiveMemory := f.Status == reports.Skipped && (f.Rule == "allocs" || f.Rule == "bytes")
@@ -113,7 +116,7 @@ func Compare(s *CompareResults) *reports.Document {
 	}
 	// A chart has a limited number of rows, so the slowest come first.
 	slices.SortStableFunc(chart.Dots, func(a, b reports.Dot) int { return cmp.Compare(b.Value, a.Value) })
-	chart.Title = headline(d)
+	chart.Title = layout.Headline(d)
 	d.AddChart(chart)
 	return d
 }

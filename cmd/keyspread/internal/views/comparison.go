@@ -11,61 +11,15 @@ import (
 	"github.com/keyspread/keyspread/bench/metrics"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/cell"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/layout"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/reports"
 )
 
-// This file has the central table of a simulation, and its figures: balance, ordering loss and churn for each strategy.
-
-// boundName labels the row of the bound.
-const boundName = "best with order kept"
-
-// anyKeyMeaning explains the mark of a router that decides at run time.
-const anyKeyMeaning = "* That much was split in this run, but any key may be."
-
-// backlogs are adverbials for the moment of a switch.
-var backlogs = map[metrics.Backlog]string{
-	metrics.MeanLag:      "at the mean lag",
-	metrics.MinuteAtPeak: "after a minute at the peak",
-	metrics.HighestLag:   "at the highest lag",
-	metrics.MeasuredLag:  "at the measured lag",
-}
-
-func splitCell(split *float64, anyKey bool) reports.Cell {
-	c := share("split", split)
-	if anyKey && split != nil {
-		c.Mark = "*"
-	}
-	return c
-}
-
-// overtaken rounds to three digits, because the backlog is an estimate.
-func overtaken(records int) int64 { return int64(units.Round(float64(records), 3)) }
-
-func overtakenCell(records *int) reports.Cell {
-	if records == nil {
-		return text("overtaken", "")
-	}
-	return count("overtaken", overtaken(*records))
-}
-
-// recoveryCell is empty unless a consumer is overloaded today, or its lag was measured. s may be nil.
-func recoveryCell(s *metrics.Switch) reports.Cell {
-	column := "recovery"
-	if s == nil || !s.PerHour && s.Backlog != metrics.MeasuredLag {
-		return text(column, "")
-	}
-	if s.PerHour {
-		column = "recovery per hour"
-	}
-	if s.RecoverySeconds == nil {
-		return text(column, "never")
-	}
-	return seconds(column, s.RecoverySeconds)
-}
-
 // setups groups the rows that share a partition count, a consumer group and a bound.
 func (v simulation) setups() [][]*scenario.Row {
-	return groupBy(v.results, func(r *scenario.Row) metrics.Bound { return r.Bound })
+	return layout.GroupBy(v.results, func(r *scenario.Row) metrics.Bound { return r.Bound })
 }
 
 // setupName names what some rows share. The first has the group, unless its strategy changes that.
@@ -96,7 +50,7 @@ func (v simulation) hasBursts() bool {
 
 // switches reports whether the table shows the cost of a switch.
 func (v simulation) switches() bool {
-	return slices.ContainsFunc(v.results, func(r *scenario.Row) bool { return value(r.KeysMovedShare) > 0 })
+	return slices.ContainsFunc(v.results, func(r *scenario.Row) bool { return cell.OrNaN(r.KeysMovedShare) > 0 })
 }
 
 // showsBound reports whether there are routings to compare with the bound, for the group that the bound is for.
@@ -107,7 +61,7 @@ func (v *simulation) cells(r *scenario.Row, names ...string) (row reports.Row) {
 		m, _ := metrics.Lookup(name)
 		m.Label = strings.TrimSuffix(m.Label, " latency") // The table must fit 100 columns.
 		if name == "latencyP99Seconds" && !r.KeepsUp() {  // As in a plan, a number would only reflect the length of the run.
-			row = append(row, text(m.Label, "grows"))
+			row = append(row, cell.Text(m.Label, "grows"))
 		} else {
 			row = append(row, v.briefCell(m, r))
 		}
@@ -119,18 +73,18 @@ func (v *simulation) cells(r *scenario.Row, names ...string) (row reports.Row) {
 func (v *simulation) figures(r *scenario.Row) reports.Row {
 	row := v.cells(r, "utilisation")
 	row[0].Tone = reports.ToneOf(r.Utilisation, metrics.UtilisationLimit)
-	imbalance := ratio(v.imbalanceColumn(), r.Imbalance)
+	imbalance := cell.Ratio(v.imbalanceColumn(), r.Imbalance)
 	if v.inBytes { // The utilisation beside it is in bytes too.
-		imbalance = ratio(v.imbalanceColumn(), r.BytesImbalance)
+		imbalance = cell.Ratio(v.imbalanceColumn(), r.BytesImbalance)
 	}
 	if !r.RangesOverNames("imbalance") && r.Runs > 1 && !v.inBytes {
-		imbalance = withRange(imbalance, r.Intervals["imbalance"])
+		imbalance = cell.WithRange(imbalance, r.Intervals["imbalance"])
 	}
 	row = slices.Concat(row, reports.Row{imbalance}, v.cells(r, "latencyP99Seconds"),
-		reports.Row{splitCell(&r.SplitShare, r.SplitsAnyKey)}, v.cells(r, "reorderedShare"))
-	moves := value(r.KeysMovedShare) > 0
-	row = append(row, share("keys moved", r.KeysMovedShare).If(moves), share("traffic moved", r.RecordsMovedShare).If(moves),
-		overtakenCell(r.OvertakenRecords).If(moves && !v.changing))
+		reports.Row{layout.SplitCell(&r.SplitShare, r.SplitsAnyKey)}, v.cells(r, "reorderedShare"))
+	moves := cell.OrNaN(r.KeysMovedShare) > 0
+	row = append(row, cell.Share("keys moved", r.KeysMovedShare).If(moves), cell.Share("traffic moved", r.RecordsMovedShare).If(moves),
+		layout.OvertakenCell(r.OvertakenRecords).If(moves && !v.changing))
 	if v.withTenants && !v.ofTenants {
 		row = append(row, v.cells(r, "victims")...)
 	}
@@ -153,7 +107,7 @@ func (v *simulation) overview() {
 	if v.ofTenants {
 		tenants := v.Table("")
 		for _, r := range v.results {
-			name := reports.Row{text("strategy", r.Title), count("partitions", r.Partitions).If(v.severalCounts)}
+			name := reports.Row{cell.Text("strategy", r.Title), cell.Count("partitions", r.Partitions).If(v.severalCounts)}
 			tenants.Add(slices.Concat(name, v.cells(r, "victims", v.latency.Name, "lagMax"))...)
 		}
 	}
@@ -194,19 +148,19 @@ func (v *simulation) addSetup(t *reports.Table, setup []*scenario.Row) {
 		} else if threads > 0 {
 			name += fmt.Sprintf(" ×%d", r.Threads)
 		}
-		t.Add(append(reports.Row{text("strategy", name)}, v.figures(r)...)...)
+		t.Add(append(reports.Row{cell.Text("strategy", name)}, v.figures(r)...)...)
 	}
 	if b := setup[0].Bound; v.showsBound() {
-		lowest := utilisation("utilisation", b.Utilisation, metrics.UtilisationLimit)
-		t.Add(text("strategy", boundName), lowest, ratio(v.imbalanceColumn(), b.Imbalance), share("split", 0.0))
+		lowest := cell.Utilisation("utilisation", b.Utilisation, metrics.UtilisationLimit)
+		t.Add(cell.Text("strategy", layout.BoundName), lowest, cell.Ratio(v.imbalanceColumn(), b.Imbalance), cell.Share("split", 0.0))
 	}
 }
 
 // addAlone is like addSetup for a table in which no two rows share a setup. The setup and the bound are then columns, or
 // each result would take three lines.
 func (v *simulation) addAlone(t *reports.Table, r *scenario.Row) {
-	name := reports.Row{text("strategy", r.Title), count("partitions", r.Partitions), count("consumers", r.Consumers+r.ExtraConsumers)}
-	bound := utilisation("bound", r.Bound.Utilisation, metrics.UtilisationLimit).If(v.showsBound())
+	name := reports.Row{cell.Text("strategy", r.Title), cell.Count("partitions", r.Partitions), cell.Count("consumers", r.Consumers+r.ExtraConsumers)}
+	bound := cell.Utilisation("bound", r.Bound.Utilisation, metrics.UtilisationLimit).If(v.showsBound())
 	t.Add(slices.Concat(name, slices.Insert(v.figures(r), 1, bound))...)
 }
 
@@ -215,7 +169,7 @@ func (v simulation) quotasAndDiversions() {
 		if r.QuotaRejected != nil && *r.QuotaRejected+*r.QuotaDelayed+*r.QuotaHeld > 0 {
 			affected := ""
 			if len(r.TenantDelays) > 0 {
-				affected = " It affects " + inSentence(r.TenantDelays[0].Tenant) + " most."
+				affected = " It affects " + words.Name(r.TenantDelays[0].Tenant) + " most."
 			}
 			report := v.Note
 			if v.withTenants && !v.ofTenants { // The screen is full.
@@ -236,8 +190,8 @@ func (v simulation) quotasAndDiversions() {
 func (v simulation) switchTable() {
 	t := v.VerboseTable("The lag after a switch without a pause")
 	for _, r := range v.results {
-		if recovery := recoveryCell(r.Switch); recovery.Value != nil && !v.changing {
-			t.Add(text("strategy", v.name(r)), recovery)
+		if recovery := layout.RecoveryCell(r.Switch); recovery.Value != nil && !v.changing {
+			t.Add(cell.Text("strategy", v.name(r)), recovery)
 		}
 	}
 }
@@ -247,7 +201,7 @@ func (v simulation) explainTable() {
 	var marks []string
 	if r := slices.IndexFunc(v.results, func(r *scenario.Row) bool { return r.Namings > 0 }); r >= 0 {
 		ranged := slices.ContainsFunc(v.results, func(r *scenario.Row) bool { return r.RangesOverNames("utilisation") })
-		meaning := namesMeaning("Utilisation is the median", ranged)
+		meaning := words.NamesMeaning("Utilisation is the median", ranged)
 		if v.changing {
 			meaning = "The keys have names that are typical of the setup at the start."
 		}
@@ -266,12 +220,12 @@ func (v simulation) explainTable() {
 				marks = append(marks, "×N has N threads in each consumer.")
 			}
 			if r.SplitsAnyKey {
-				marks = append(marks, anyKeyMeaning)
+				marks = append(marks, layout.AnyKeyMeaning)
 			}
 		}
 	}
 	var distinct []string
-	for _, same := range groupBy(marks, func(s string) string { return s }) {
+	for _, same := range layout.GroupBy(marks, func(s string) string { return s }) {
 		distinct = append(distinct, same[0])
 	}
 	if v.switches() && !v.changing {
@@ -292,7 +246,7 @@ func (v simulation) explainTable() {
 func (v simulation) switchNote() string {
 	s := v.results[0].Switch // The backlog and the pause are those of today's routing, whatever follows.
 	text := fmt.Sprintf("Overtaken is the moved keys' backlog under key-hash on %s, %s.", units.Plural(v.today, "partition"),
-		backlogs[s.Backlog])
+		layout.Backlogs[s.Backlog])
 	if !s.PerHour {
 		return fmt.Sprintf("%s It takes a pause of %s to drain.", text, units.FormatSeconds(s.PauseSeconds))
 	}
@@ -304,29 +258,6 @@ func (v simulation) switchNote() string {
 		return fmt.Sprintf("%s, and never drains under %s.", text, v.name(v.best))
 	}
 	return fmt.Sprintf("%s, or %s without one under %s.", text, units.FormatSeconds(*v.best.Switch.RecoverySeconds), v.name(v.best))
-}
-
-var splitAxis = axis("split traffic, whose keys have no order", units.KindShare)
-
-// comparisonColumns has the utilisation, the split traffic and the traffic moved. The scales reach at least full capacity,
-// and a quarter of the traffic.
-func comparisonColumns(today string) []reports.BarColumn {
-	return []reports.BarColumn{
-		{Title: "Balance", Axis: axis("utilisation of the busiest consumer", units.KindShare), AtLeast: 1, Bound: boundName},
-		{Title: "Ordering loss", Axis: splitAxis, AtLeast: 0.25, Bound: leastSplitName},
-		{Title: "Churn", Axis: axis("traffic moved from "+today, units.KindShare), AtLeast: 0.25},
-	}
-}
-
-// leastSplitName labels the bound on the split traffic.
-const leastSplitName = "least split within the limit"
-
-// reorderedNote is empty if nothing was reordered.
-func reorderedNote(share float64) string {
-	if !(share > 0) {
-		return ""
-	}
-	return units.FormatPercent(share) + " reordered"
 }
 
 // comparisonTitle states the finding of the main figure.
@@ -352,15 +283,15 @@ func (v simulation) comparisonTitle() string {
 func (v simulation) comparisonChart() *reports.Chart {
 	c := &reports.Chart{Name: "comparison", Title: v.comparisonTitle(), Subtitle: v.subtitle, Limit: metrics.UtilisationLimit, Wide: true}
 	if slices.ContainsFunc(v.results, func(r *scenario.Row) bool { return r.RangesOverNames("utilisation") }) {
-		c.Subtitle += " " + namesMeaning("Utilisation is the median", true)
+		c.Subtitle += " " + words.NamesMeaning("Utilisation is the median", true)
 	}
-	columns := comparisonColumns("hashing on " + units.Plural(v.today, "partition"))
+	columns := layout.ComparisonColumns("hashing on " + units.Plural(v.today, "partition"))
 	if v.withTenants {
-		columns = append(columns, reports.BarColumn{Title: "Tenants", Axis: axis("others delayed", units.KindCount), AtLeast: 1})
+		columns = append(columns, reports.BarColumn{Title: "Tenants", Axis: layout.Axis("others delayed", units.KindCount), AtLeast: 1})
 	}
 	const mostBarCounts = 2 // A slide has no room for the rows of a third.
 	setups := v.setups()
-	counts := groupBy(v.results, func(r *scenario.Row) int { return r.Partitions })
+	counts := layout.GroupBy(v.results, func(r *scenario.Row) int { return r.Partitions })
 	if len(counts) > mostBarCounts && len(counts) == len(setups) {
 		v.addPanels(c, columns)
 		return c
@@ -382,10 +313,10 @@ func (v simulation) comparisonChart() *reports.Chart {
 	}
 	if v.switches() && !v.changing {
 		i := slices.IndexFunc(v.results, func(r *scenario.Row) bool { return r.Switch != nil })
-		c.Subtitle += " Overtaken is the moved keys' backlog " + backlogs[v.results[i].Switch.Backlog] + "."
+		c.Subtitle += " Overtaken is the moved keys' backlog " + layout.Backlogs[v.results[i].Switch.Backlog] + "."
 	}
 	if slices.ContainsFunc(v.results, func(r *scenario.Row) bool { return r.SplitsAnyKey }) {
-		c.Subtitle += " " + anyKeyMeaning
+		c.Subtitle += " " + layout.AnyKeyMeaning
 	}
 	return c
 }
@@ -396,13 +327,13 @@ func (v simulation) barCells(r *scenario.Row) []reports.BarCell {
 	if r.RangesOverNames("utilisation") {
 		balance.Low, balance.High = r.Intervals["utilisation"][0], r.Intervals["utilisation"][1]
 	}
-	split := reports.BarCell{Value: r.SplitShare, Note: reorderedNote(r.ReorderedShare)}
-	split.Suffix = splitCell(&r.SplitShare, r.SplitsAnyKey).Mark
-	churn := reports.BarCell{Value: value(r.RecordsMovedShare)}
+	split := reports.BarCell{Value: r.SplitShare, Note: layout.ReorderedNote(r.ReorderedShare)}
+	split.Suffix = layout.SplitCell(&r.SplitShare, r.SplitsAnyKey).Mark
+	churn := reports.BarCell{Value: cell.OrNaN(r.RecordsMovedShare)}
 	if churn.Value > 0 && !v.changing {
-		churn.Note = units.FormatCount(overtaken(*r.OvertakenRecords)) + " overtaken"
+		churn.Note = units.FormatCount(layout.Overtaken(*r.OvertakenRecords)) + " overtaken"
 	}
-	return []reports.BarCell{balance, split, churn, {Value: value(r.Value("victims"))}}
+	return []reports.BarCell{balance, split, churn, {Value: cell.OrNaN(r.Value("victims"))}}
 }
 
 // boundCells is like barCells for the bounds. No split traffic is enough if even load exceeds the limit.
@@ -436,7 +367,7 @@ func remarkOn(r *scenario.Row, setup []*scenario.Row) string {
 // addPanels gives a chart one panel for each column, with a line for each strategy against the partition count.
 func (v simulation) addPanels(c *reports.Chart, columns []reports.BarColumn) {
 	for i, column := range columns {
-		panel := &reports.Chart{Title: column.Title, X: axis("partitions", units.KindCount), Y: column.Axis}
+		panel := &reports.Chart{Title: column.Title, X: layout.Axis("partitions", units.KindCount), Y: column.Axis}
 		add := func(name string, partitions int, cell reports.BarCell) *reports.Line {
 			if math.IsNaN(cell.Value) {
 				return new(reports.Line)
@@ -508,36 +439,20 @@ func (v simulation) orderingChart() *reports.Chart {
 		title += fmt.Sprintf(". With %s, it runs at %s, and %s of the traffic is split",
 			v.name(stated), utilisationOf(stated), units.FormatPercent(stated.SplitShare))
 	}
-	c := v.chart("ordering", title, splitAxis, axis("utilisation of the busiest consumer", units.KindShare))
+	c := v.chart("ordering", title, layout.SplitAxis, layout.Axis("utilisation of the busiest consumer", units.KindShare))
 	c.Subtitle = setupName(setup) + ". " + c.Subtitle
 	c.Limit = metrics.UtilisationLimit
 	for _, r := range setup {
 		m := reports.Mark{Name: r.Title, Point: reports.Point{X: r.SplitShare, Y: r.Utilisation}, Tone: reports.ToneOf(r.Utilisation, c.Limit)}
 		remark := remarkOn(r, setup)
 		if r.SplitsAnyKey {
-			remark = join(", ", "may split any key", remark)
+			remark = words.Join(", ", "may split any key", remark)
 		}
 		if remark != "" {
 			m.Name += " (" + remark + ")"
 		}
 		c.Marks = append(c.Marks, m)
 	}
-	addBounds(c, b)
+	layout.AddBounds(c, b)
 	return c
-}
-
-// addBounds draws the bounds into a chart of the utilisation against the split traffic, which has its marks.
-func addBounds(c *reports.Chart, b metrics.Bound) {
-	low, high, right := min(b.Utilisation, c.Limit), b.Utilisation, 0.0
-	for _, m := range c.Marks {
-		low, high, right = min(low, m.Y), max(high, m.Y), max(right, m.X)
-	}
-	name := boundName + ": " + units.FormatUtilisation(b.Utilisation, c.Limit)
-	c.Levels = append(c.Levels, reports.Mark{Name: name, Point: reports.Point{X: 0.75 * right, Y: b.Utilisation}})
-	if b.SplitShare > 0 && b.EvenUtilisation <= c.Limit {
-		c.Lines = append(c.Lines, reports.Line{
-			Name: leastSplitName + ": " + units.FormatPercent(b.SplitShare), Reference: true, Join: reports.InOrder,
-			Points: []reports.Point{{X: b.SplitShare, Y: low}, {X: b.SplitShare, Y: high}},
-		})
-	}
 }

@@ -4,13 +4,14 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/lag"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/cell"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/reports"
 )
 
@@ -18,19 +19,19 @@ import (
 func (v planView) decision() *reports.Decision {
 	d := &reports.Decision{Caution: v.caution(), Risk: v.risk(), Tenants: v.tenantSummary()}
 	d.Status, d.Problem = v.status()
-	d.Problem = join(" ", d.Problem, v.withOneDown())
+	d.Problem = words.Join(" ", d.Problem, v.withOneDown())
 	other := v.alternative()
 	switch {
 	case v.best.Feasible:
 		now := orElse(v.insteadOfGrowth(false), v.instruction(startingPlan(v.best)))
-		d.Action = join(" ", now, v.laterGroup(v.best), v.canWait())
+		d.Action = words.Join(" ", now, v.laterGroup(v.best), v.canWait())
 		d.Count = v.whyCount()
-		d.Cost = join(" ", v.cost("It", v.best), v.threadsTrade())
+		d.Cost = words.Join(" ", v.cost("It", v.best), v.threadsTrade())
 	case other != nil:
 		d.Action = v.noPlan(other)
 		d.Cost = v.cost("The remedy "+string(other.Choice), other)
 	default:
-		d.Action = join(" ", v.noPlan(nil), v.moreConsumers())
+		d.Action = words.Join(" ", v.noPlan(nil), v.moreConsumers())
 		d.Cost = "This review cannot put a cost on that change."
 	}
 	return d
@@ -44,7 +45,7 @@ func (v planView) withOneDown() string {
 	case down == nil:
 		return "Nothing runs while that consumer is down."
 	default:
-		return join(" ", "With one consumer down, it is "+v.utilisation(*down)+".", v.todaysLoad())
+		return words.Join(" ", "With one consumer down, it is "+v.utilisation(*down)+".", v.todaysLoad())
 	}
 }
 
@@ -100,11 +101,11 @@ func (v planView) status() (reports.Tone, string) {
 		return overload(written(p)), fmt.Sprintf("%s. One partition receives %s of the %s that it can take.",
 			load, units.FormatUtilisation(written(p), v.Demand.Utilisation), v.partitionRate())
 	case v.toneOf(p) == reports.Overloaded:
-		return overload(p.Utilisation), join(" ", v.backlogs(), load+", so records pile up.", v.whyBusy(p))
+		return overload(p.Utilisation), words.Join(" ", v.backlogs(), load+", so records pile up.", v.whyBusy(p))
 	case v.toneOf(p) == reports.AtRisk:
-		return reports.AtRisk, join(" ", v.backlogs(), load+", which is above the limit of "+limit+".", v.whyBusy(p))
+		return reports.AtRisk, words.Join(" ", v.backlogs(), load+", which is above the limit of "+limit+".", v.whyBusy(p))
 	case v.backlogs() != "":
-		return reports.AtRisk, join(" ", v.backlogs(), load+".")
+		return reports.AtRisk, words.Join(" ", v.backlogs(), load+".")
 	case v.Today != nil && p.Poll != nil:
 		return reports.AtRisk, load + ". But records take so long that, with its default settings, Kafka can evict consumers."
 	case v.missesLatency(p):
@@ -163,7 +164,7 @@ func (v planView) whyBusy(p *plan.Proposal) string {
 		causes = append(causes, fmt.Sprintf("One hot key%s alone needs %s of a %s.",
 			aside(keys[0]), v.utilisation(keys[0].Rate/throughput), v.worker()))
 	}
-	return cmp.Or(join(" ", causes...),
+	return cmp.Or(words.Join(" ", causes...),
 		fmt.Sprintf("The work is uneven: the average consumer gets only %s.", v.utilisation(mean)))
 }
 
@@ -171,7 +172,7 @@ func (v planView) whyBusy(p *plan.Proposal) string {
 func (v planView) caution() string {
 	doubts := []string{v.sharedLimit(), v.undeployable(), v.coarseKey(), v.pastPeak()}
 	if f, suspect := finding.Find(v.Findings, finding.SuspectKey); suspect {
-		doubts = append(doubts, wording{risk: wordings[f.Code].risk}.of(f))
+		doubts = append(doubts, words.Risk(f))
 	}
 	if finding.Has(v.Findings, lag.ParallelPartitions) {
 		doubts = append(doubts, "This plan is wrong if a consumer processes several records at once, and that seems to be so.")
@@ -195,7 +196,7 @@ func (v planView) caution() string {
 	if v.Site.Switches && v.Today != nil {
 		doubts = append(doubts, "Today's load is that of plain hashing, which the producers may not use.")
 	}
-	return join(" ", doubts...)
+	return words.Join(" ", doubts...)
 }
 
 // risk gives the first warning that the decision does not cover otherwise.
@@ -212,49 +213,49 @@ func (v planView) risk() string {
 		text = ""
 	}
 	if len(risks) > 0 {
-		text = join(" ", text, wording{risk: wordings[risks[0].Code].risk}.of(risks[0]))
+		text = words.Join(" ", text, words.Risk(risks[0]))
 	}
 	if len(risks) > 1 {
 		return text + " More warnings follow below."
 	}
 	switch {
 	case v.alternative() != nil && !v.moves():
-		return join(" ", text, "The alternative needs a review of its own.")
+		return words.Join(" ", text, "The alternative needs a review of its own.")
 	case v.moves() || v.best.Feasible && v.changeTo(v.best).pauses():
-		return join(" ", text, "Unless the steps are followed in order, the switch can lose or reorder records.")
+		return words.Join(" ", text, "Unless the steps are followed in order, the switch can lose or reorder records.")
 	case v.best.Feasible && v.addsThreads(v.best):
-		return join(" ", text, "Threads process several keys at once, which helps only if a consumer mostly waits.")
+		return words.Join(" ", text, "Threads process several keys at once, which helps only if a consumer mostly waits.")
 	}
 	return text
 }
 
 // instruction is a clause that says what to do.
 func (v planView) instruction(p *plan.Proposal) string {
-	var do clauses
-	do.add(v.needsRepair(), "repair the consumer group")
+	var do words.Clauses
+	do.Add(v.needsRepair(), "repair the consumer group")
 	if f, slow := finding.Find(v.Findings, finding.PollTooSlow); slow {
-		do.add(true, "keep consumers from being evicted (%s)", pollRemedy(f))
+		do.Add(true, "keep consumers from being evicted (%s)", words.PollRemedy(f))
 	}
-	do.add(v.changeTo(p).switches() && !p.Choice.Routes(), "make every producer hash %s",
+	do.Add(v.changeTo(p).switches() && !p.Choice.Routes(), "make every producer hash %s",
 		cmp.Or(v.Site.KeyField, "the key"))
 	if v.Today == nil {
-		do.add(true, "create %s", units.Plural(p.Partitions, "partition"))
+		do.Add(true, "create %s", units.Plural(p.Partitions, "partition"))
 	} else if v.moves() {
-		do.add(true, "move to a new topic with %s", units.Plural(p.Partitions, "partition"))
+		do.Add(true, "move to a new topic with %s", units.Plural(p.Partitions, "partition"))
 	} else {
-		do.add(p.Partitions > v.Today.Partitions, "grow the topic from %d to %d partitions", v.Today.Partitions, p.Partitions)
+		do.Add(p.Partitions > v.Today.Partitions, "grow the topic from %d to %d partitions", v.Today.Partitions, p.Partitions)
 	}
-	do.add(p.Choice.Routes(), "%s", routingClause(p))
-	do.add(p.Choice == plan.NoKey, "let the producers send records without a key (no-key)")
-	do.add(v.Today == nil || p.Consumers != v.Today.Consumers || v.addsThreads(p) || v.changeTo(p).shares(),
+	do.Add(p.Choice.Routes(), "%s", routingClause(p))
+	do.Add(p.Choice == plan.NoKey, "let the producers send records without a key (no-key)")
+	do.Add(v.Today == nil || p.Consumers != v.Today.Consumers || v.addsThreads(p) || v.changeTo(p).shares(),
 		"run %s", groupOf(p))
 	for _, g := range v.growing() {
-		do.add(true, "run %d in group %s", g.Consumers, g.Name)
+		do.Add(true, "run %d in group %s", g.Consumers, g.Name)
 	}
 	if do == nil {
-		do.add(true, "keep the %s and %s", units.Plural(p.Partitions, "partition"), groupOf(p))
+		do.Add(true, "keep the %s and %s", units.Plural(p.Partitions, "partition"), groupOf(p))
 		status, _ := v.status()
-		do.add(status != reports.Fine, "set an alert on their backlog")
+		do.Add(status != reports.Fine, "set an alert on their backlog")
 	}
 	return do.String()
 }
@@ -284,14 +285,14 @@ func (v planView) cost(subject string, p *plan.Proposal) string {
 	for _, g := range v.growing() {
 		consumers += g.Consumers - len(g.Members)
 	}
-	var takes clauses
-	takes.add(c.isNew(), "%s on %s", units.Plural(c.to.Consumers, "consumer"), units.Plural(p.Partitions, "partition"))
-	takes.add(!c.isNew() && consumers > 0, "%s", units.Plural(consumers, "more consumer"))
-	takes.add(v.moves(), "a copy of the topic")
-	takes.add(c.grows() && !v.moves(), "%s that cannot be removed", units.Plural(p.Partitions-c.today.Partitions, "more partition"))
-	takes.add(v.addsThreads(p) || c.shares(), "a change to the consumer's code")
-	takes.add(c.routes() || c.switches() || c.dropsKey() || v.moves(), "a change to every producer")
-	takes.add(!c.isNew() && (p.Poll != nil || v.needsRepair()), "a restart of consumers")
+	var takes words.Clauses
+	takes.Add(c.isNew(), "%s on %s", units.Plural(c.to.Consumers, "consumer"), units.Plural(p.Partitions, "partition"))
+	takes.Add(!c.isNew() && consumers > 0, "%s", units.Plural(consumers, "more consumer"))
+	takes.Add(v.moves(), "a copy of the topic")
+	takes.Add(c.grows() && !v.moves(), "%s that cannot be removed", units.Plural(p.Partitions-c.today.Partitions, "more partition"))
+	takes.Add(v.addsThreads(p) || c.shares(), "a change to the consumer's code")
+	takes.Add(c.routes() || c.switches() || c.dropsKey() || v.moves(), "a change to every producer")
+	takes.Add(!c.isNew() && (p.Poll != nil || v.needsRepair()), "a restart of consumers")
 	var growth string
 	if p.ConsumersToday > 0 {
 		growth = fmt.Sprintf("Growth takes another %s.", units.Plural(p.Consumers-p.ConsumersToday, "consumer"))
@@ -303,11 +304,11 @@ func (v planView) cost(subject string, p *plan.Proposal) string {
 	if !c.isNew() && consumers <= 0 && p.ConsumersToday == 0 {
 		text += ", but no more consumers"
 	}
-	text = join(" ", text+".", growth)
+	text = words.Join(" ", text+".", growth)
 	if c.pauses() || v.moves() {
 		text += " " + c.pauseLength()
 	}
-	text = join(" ", text, c.recovery())
+	text = words.Join(" ", text, c.recovery())
 	if v.IgnoresKeys {
 		return text + " " + v.order()
 	}
@@ -316,7 +317,7 @@ func (v planView) cost(subject string, p *plan.Proposal) string {
 	}
 	if !p.KeepsOrder {
 		return fmt.Sprintf("%s Keys with %s of the traffic lose their order, and %s, %s of the records are processed out of order.",
-			text, units.FormatPercent(value(p.SplitShare)), v.simulatedPeriod(), units.FormatPercent(value(p.ReorderedShare)))
+			text, units.FormatPercent(cell.OrNaN(p.SplitShare)), v.simulatedPeriod(), units.FormatPercent(cell.OrNaN(p.ReorderedShare)))
 	}
 	return text + " Every key keeps its order."
 }
@@ -365,11 +366,11 @@ func (v planView) noPlan(other *plan.Proposal) string {
 			plan.KeysLimit:          "today's topic, whose keys must not move",
 		}[v.Binding.Limit]
 	case v.best.Obstacle == plan.KeyTooLarge:
-		why, way = "No plan keeps every key in order", join(", or ", way, "use a finer key")
+		why, way = "No plan keeps every key in order", words.Join(", or ", way, "use a finer key")
 	case v.withheldAbove() > 0:
 		why = "No plan fits " + units.Plural(v.withheldAbove(), "partition")
 	case v.keysMustStay():
-		why, way = "The keys of this topic must not move", join(", or ", way, "migrate to a new topic")
+		why, way = "The keys of this topic must not move", words.Join(", or ", way, "migrate to a new topic")
 	case d.Choice != "":
 		why = "The proposed remedy does not work"
 	}
@@ -377,46 +378,26 @@ func (v planView) noPlan(other *plan.Proposal) string {
 	case other == nil:
 		return fmt.Sprintf("%s: %s.", why, cmp.Or(way, "use faster consumers or several topics"))
 	case other.Obstacle == plan.BreaksOrder:
-		return fmt.Sprintf("%s: %s.", why, join(", or ", way, fmt.Sprintf("accept some records out of order (%s)", other.Choice)))
+		return fmt.Sprintf("%s: %s.", why, words.Join(", or ", way, fmt.Sprintf("accept some records out of order (%s)", other.Choice)))
 	case way == "":
 		return why + ". " + sentences(v.instruction(other))
 	}
 	return fmt.Sprintf("%s: %s. If you cannot, %s.", why, way, v.instruction(other))
 }
 
-// clauses are the parts of an enumeration.
-type clauses []string
-
-func (c *clauses) add(applies bool, format string, args ...any) {
-	if applies {
-		*c = append(*c, fmt.Sprintf(format, args...))
-	}
-}
-
-func (c clauses) String() string { return c.joinedBy("and") }
-func (c clauses) either() string { return c.joinedBy("or") }
-
-func (c clauses) joinedBy(conjunction string) string {
-	last := len(c) - 1
-	return join(", "+conjunction+" ", strings.Join(c[:last], ", "), c[last])
-}
-
-// capitalise needs a text that starts with an ASCII character.
-func capitalise(s string) string { return strings.ToUpper(s[:1]) + s[1:] }
-
 // sentences makes a sentence of each clause that is not empty.
 func sentences(list ...string) (text string) {
-	for _, clause := range nonEmpty(list) {
-		text = join(" ", text, capitalise(clause)+".")
+	for _, clause := range words.NonEmpty(list) {
+		text = words.Join(" ", text, words.Capitalise(clause)+".")
 	}
 	return text
 }
 
 // orElse makes sentences of a preferred clause and of its fallback. Either may be empty.
 func orElse(preferred string, fallback ...string) string {
-	fallback = nonEmpty(fallback)
+	fallback = words.NonEmpty(fallback)
 	if preferred != "" && len(fallback) > 0 {
 		fallback[0] = "if you cannot, " + fallback[0]
 	}
-	return join(" ", sentences(preferred), sentences(fallback...))
+	return words.Join(" ", sentences(preferred), sentences(fallback...))
 }

@@ -8,6 +8,9 @@ import (
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/dedupsize"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/cell"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/layout"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/reports"
 )
 
@@ -24,19 +27,19 @@ func DedupSimulate(r *dedupsize.SimulateResult) *reports.Document {
 
 	runs, tiers := d.Table(""), d.VerboseTable("The hot tier lowers latency, and the durable tier prevents duplicates")
 	for _, run := range r.Runs {
-		name := text("run", dedupRunName(r, run.Setup))
-		row := reports.Row{name, count("once", run.Once), count("duplicated", run.Duplicated), count("lost", run.Lost)}
+		name := cell.Text("run", dedupRunName(r, run.Setup))
+		row := reports.Row{name, cell.Count("once", run.Once), cell.Count("duplicated", run.Duplicated), cell.Count("lost", run.Lost)}
 		if s.Outage == nil {
-			row = append(row, share("redelivered after the TTL", lateShare(run)).If(run.Setup.Tiers != dedupsize.DurableTier))
+			row = append(row, cell.Share("redelivered after the TTL", lateShare(run)).If(run.Setup.Tiers != dedupsize.DurableTier))
 		} else {
-			row = append(row, count("backlog", run.Backlog), drainTime("drain time", run))
+			row = append(row, cell.Count("backlog", run.Backlog), drainTime("drain time", run))
 		}
 		runs.Add(row...)
-		tiers.Add(name, count("skipped by hot", run.Hot.Skipped), count("skipped by durable", run.Durable.Skipped),
-			seconds("mean store latency", run.LatencySeconds))
+		tiers.Add(name, cell.Count("skipped by hot", run.Hot.Skipped), cell.Count("skipped by durable", run.Durable.Skipped),
+			cell.Seconds("mean store latency", run.LatencySeconds))
 		csv.Add(dedupRunRow(run)...)
 	}
-	d.Findings = rowFindings(r.Runs, func(run dedupsize.Run) (string, []finding.Finding) {
+	d.Findings = words.RowFindings(r.Runs, func(run dedupsize.Run) (string, []finding.Finding) {
 		return dedupRunName(r, run.Setup), run.Findings()
 	})
 	if slices.ContainsFunc(r.Runs, func(run dedupsize.Run) bool { return run.Backlog > 0 && run.Drain == nil }) {
@@ -61,7 +64,7 @@ func DedupSimulate(r *dedupsize.SimulateResult) *reports.Document {
 
 func summarizeDedupRuns(d *reports.Document, r *dedupsize.SimulateResult) {
 	best := slices.MaxFunc(r.Runs, func(a, b dedupsize.Run) int { return cmp.Compare(a.Once, b.Once) })
-	outcomes := groupBy(r.Runs, func(run dedupsize.Run) [2]int64 { return [2]int64{run.Duplicated, run.Lost} })
+	outcomes := layout.GroupBy(r.Runs, func(run dedupsize.Run) [2]int64 { return [2]int64{run.Duplicated, run.Lost} })
 	prefix := "Of"
 	if len(outcomes) > 1 {
 		prefix = "The best run is " + dedupRunName(r, best.Setup) + ". Of"
@@ -88,12 +91,12 @@ func dedupRunName(r *dedupsize.SimulateResult, s dedupsize.Setup) string {
 			parts = append(parts, setting(s))
 		}
 	}
-	return cmp.Or(join(" ", parts...), "tiers="+string(s.Tiers))
+	return cmp.Or(words.Join(" ", parts...), "tiers="+string(s.Tiers))
 }
 
 // addDedupChart adds the chart. With several TTLs, it has a line for each choice of the other settings.
 func addDedupChart(d *reports.Document, r *dedupsize.SimulateResult) {
-	lines := groupBy(r.Runs, func(run dedupsize.Run) dedupsize.Setup {
+	lines := layout.GroupBy(r.Runs, func(run dedupsize.Run) dedupsize.Setup {
 		run.Setup.TTL = 0
 		return run.Setup
 	})
@@ -102,8 +105,8 @@ func addDedupChart(d *reports.Document, r *dedupsize.SimulateResult) {
 		return
 	}
 	c := &reports.Chart{
-		Name: "dedup-ttl", Title: headline(d), Subtitle: d.Basis,
-		X: axis("TTL of the hot tier", units.KindSeconds), Y: axis("share of redeliveries", units.KindShare),
+		Name: "dedup-ttl", Title: layout.Headline(d), Subtitle: d.Basis,
+		X: layout.Axis("TTL of the hot tier", units.KindSeconds), Y: layout.Axis("share of redeliveries", units.KindShare),
 	}
 	oneTTL := new(dedupsize.SimulateResult) // names the lines without the TTL
 	for _, line := range lines {
@@ -113,7 +116,7 @@ func addDedupChart(d *reports.Document, r *dedupsize.SimulateResult) {
 	for _, line := range lines {
 		for _, run := range line {
 			c.AddPoint("duplicated, "+dedupRunName(oneTTL, line[0].Setup), run.Setup.TTL.Seconds(),
-				fraction(run.Duplicated, max(1, run.Redeliveries)))
+				words.Fraction(run.Duplicated, max(1, run.Redeliveries)))
 		}
 	}
 	for _, run := range lines[0] {
@@ -123,7 +126,7 @@ func addDedupChart(d *reports.Document, r *dedupsize.SimulateResult) {
 }
 
 func faultChart(d *reports.Document, r *dedupsize.SimulateResult) *reports.Chart {
-	c := &reports.Chart{Name: "dedup-faults", Title: headline(d), Subtitle: d.Basis, X: axis("messages", units.KindCount)}
+	c := &reports.Chart{Name: "dedup-faults", Title: layout.Headline(d), Subtitle: d.Basis, X: layout.Axis("messages", units.KindCount)}
 	for _, run := range r.Runs {
 		name, duplicated, lost := dedupRunName(r, run.Setup), float64(run.Duplicated), float64(run.Lost)
 		c.Dots = append(c.Dots,
@@ -133,24 +136,24 @@ func faultChart(d *reports.Document, r *dedupsize.SimulateResult) *reports.Chart
 	return c
 }
 
-func lateShare(run dedupsize.Run) float64 { return fraction(run.Late, max(1, run.Redeliveries)) }
+func lateShare(run dedupsize.Run) float64 { return words.Fraction(run.Late, max(1, run.Redeliveries)) }
 
 func drainTime(column string, run dedupsize.Run) reports.Cell {
 	if run.Drain == nil {
 		return reports.Cell{Column: column}
 	}
-	return seconds(column, run.Drain.Seconds())
+	return cell.Seconds(column, run.Drain.Seconds())
 }
 
 func dedupRunRow(run dedupsize.Run) reports.Row {
 	s, c := run.Setup, run.Causes
 	return reports.Row{
-		text("key", s.Key), text("tiers", s.Tiers), seconds("ttlSeconds", s.TTL.Seconds()),
-		text("failurePolicy", s.FailurePolicy.String()).If(s.FailurePolicy != 0),
-		count("once", run.Once), count("duplicated", run.Duplicated), count("lost", run.Lost),
-		count("keyChanged", c.KeyChanged), count("duringOutage", c.DuringOutage), count("afterOutage", c.AfterOutage),
-		count("expired", c.Expired), count("flushed", c.Flushed),
-		count("redeliveries", run.Redeliveries), count("lateRedeliveries", run.Late),
-		seconds("latencySeconds", run.LatencySeconds), count("backlog", run.Backlog), drainTime("drainSeconds", run),
+		cell.Text("key", s.Key), cell.Text("tiers", s.Tiers), cell.Seconds("ttlSeconds", s.TTL.Seconds()),
+		cell.Text("failurePolicy", s.FailurePolicy.String()).If(s.FailurePolicy != 0),
+		cell.Count("once", run.Once), cell.Count("duplicated", run.Duplicated), cell.Count("lost", run.Lost),
+		cell.Count("keyChanged", c.KeyChanged), cell.Count("duringOutage", c.DuringOutage), cell.Count("afterOutage", c.AfterOutage),
+		cell.Count("expired", c.Expired), cell.Count("flushed", c.Flushed),
+		cell.Count("redeliveries", run.Redeliveries), cell.Count("lateRedeliveries", run.Late),
+		cell.Seconds("latencySeconds", run.LatencySeconds), cell.Count("backlog", run.Backlog), drainTime("drainSeconds", run),
 	}
 }

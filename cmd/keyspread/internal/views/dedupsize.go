@@ -7,6 +7,9 @@ import (
 
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/dedupsize"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/cell"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/layout"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/reports"
 )
 
@@ -14,7 +17,7 @@ import (
 func DedupSize(r *dedupsize.SizeResult) *reports.Document {
 	p := r.Parameters
 	d := &reports.Document{
-		Title: "Dedup store size", Result: r, Rows: sizeRows(r).Each, Findings: Findings(r.Findings),
+		Title: "Dedup store size", Result: r, Rows: sizeRows(r).Each, Findings: words.Findings(r.Findings),
 		Basis: "Calculated as rate × TTL × entry size. The basis column gives the source of each entry size.",
 	}
 	d.Summarize("At %s with a TTL of %s, the store holds %s.", units.FormatRate(p.Rate), p.TTL,
@@ -40,11 +43,11 @@ func DedupSize(r *dedupsize.SizeResult) *reports.Document {
 	}
 	t := d.Table("")
 	for _, s := range r.Stores {
-		t.Add(text("store", s.Store), number("bytes/entry", s.BytesPerEntry).If(s.Bytes != nil), size("size", s.Bytes),
-			share("throughput used", s.Load), share("if batched", s.BatchLoad), text("basis", s.Basis))
-		about := join(" ", sentence(s.Source), sentence(s.ClaimsSource))
+		t.Add(cell.Text("store", s.Store), cell.Number("bytes/entry", s.BytesPerEntry).If(s.Bytes != nil), cell.Size("size", s.Bytes),
+			cell.Share("throughput used", s.Load), cell.Share("if batched", s.BatchLoad), cell.Text("basis", s.Basis))
+		about := words.Join(" ", words.WithFullStop(s.Source), words.WithFullStop(s.ClaimsSource))
 		if s.Expires != "" {
-			about += " Expiry: " + sentence(s.Expires)
+			about += " Expiry: " + words.WithFullStop(s.Expires)
 		}
 		d.Explain("%s: %s", s.Store, about)
 	}
@@ -64,22 +67,22 @@ func DedupSize(r *dedupsize.SizeResult) *reports.Document {
 func sizeDetails(d *reports.Document, r *dedupsize.SizeResult) {
 	t := d.VerboseTable("Ways to use less memory")
 	for _, m := range r.Mitigations {
-		t.Add(text("option", m.Name), count("keys", m.Keys), size("memory", m.Bytes), share("saved", m.Saved),
-			size("disk", m.DurableBytes).If(m.DurableBytes > 0))
-		d.Explain("%s: %s", m.Name, sentence(m.Text))
+		t.Add(cell.Text("option", m.Name), cell.Count("keys", m.Keys), cell.Size("memory", m.Bytes), cell.Share("saved", m.Saved),
+			cell.Size("disk", m.DurableBytes).If(m.DurableBytes > 0))
+		d.Explain("%s: %s", m.Name, words.WithFullStop(m.Text))
 	}
 	t = d.VerboseTable("Filters in front of the durable tier")
 	for _, f := range r.Filters {
-		t.Add(text("filter", f.Kind), number("false positives, %", 100*f.FalsePositive), number("bits/key", f.BitsPerKey),
-			size("size", f.Bytes), size("two generations", f.TwoGenerationsBytes), boolean("can delete", f.CanDelete),
-			count("false positives per TTL", math.Round(f.DroppedPerTTL)))
+		t.Add(cell.Text("filter", f.Kind), cell.Number("false positives, %", 100*f.FalsePositive), cell.Number("bits/key", f.BitsPerKey),
+			cell.Size("size", f.Bytes), cell.Size("two generations", f.TwoGenerationsBytes), cell.Bool("can delete", f.CanDelete),
+			cell.Count("false positives per TTL", math.Round(f.DroppedPerTTL)))
 	}
 	d.Explain("A consumer that trusts a filter without checking the store loses one message per false positive.")
 	s := r.Sweep
 	d.VerboseTable(fmt.Sprintf("A database table that is cleaned every %s, %s at a time", dedupsize.SweepInterval,
 		units.Plural(dedupsize.SweepBatch, "row"))).Add(
-		count("rows needed", s.Rows), count("peak rows", s.PeakRows),
-		count("rows per cleanup", s.RowsPerSweep), count("delete statements", s.Batches))
+		cell.Count("rows needed", s.Rows), cell.Count("peak rows", s.PeakRows),
+		cell.Count("rows per cleanup", s.RowsPerSweep), cell.Count("delete statements", s.Batches))
 }
 
 // storeRange gives the smallest and the largest size in the table of stores.
@@ -96,7 +99,7 @@ func storeRange(r *dedupsize.SizeResult) string {
 
 func sizeChart(r *dedupsize.SizeResult, keys string) *reports.Chart {
 	c := &reports.Chart{
-		Name: "dedup-memory", Title: storeRange(r), Subtitle: "Calculated. " + keys, X: axis("size", units.KindBytes),
+		Name: "dedup-memory", Title: storeRange(r), Subtitle: "Calculated. " + keys, X: layout.Axis("size", units.KindBytes),
 	}
 	for _, s := range r.Stores {
 		if s.Bytes != nil {
@@ -109,8 +112,8 @@ func sizeChart(r *dedupsize.SizeResult, keys string) *reports.Chart {
 func sizeRows(r *dedupsize.SizeResult) *reports.Table {
 	t, entry := new(reports.Table), float64(r.Parameters.EntryBytes)
 	add := func(part, name string, perEntry float64, keys int64, bytes *int64) {
-		t.Add(text("part", part), text("name", name), number("bytesPerEntry", perEntry).If(perEntry > 0),
-			count("keys", keys), size("bytes", bytes))
+		t.Add(cell.Text("part", part), cell.Text("name", name), cell.Number("bytesPerEntry", perEntry).If(perEntry > 0),
+			cell.Count("keys", keys), cell.Size("bytes", bytes))
 	}
 	for _, e := range r.Estimates {
 		add("estimate", e.Name, float64(e.EntryBytes), r.Keys, &e.Bytes)

@@ -10,6 +10,9 @@ import (
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/detect"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/cell"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/layout"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/reports"
 )
@@ -30,34 +33,34 @@ func Detect(r detect.Detection) *reports.Document {
 	d := &reports.Document{
 		Title:    "Client detection",
 		Summary:  []string{conclusion(r)},
-		Findings: Findings(detectionFindings(r)),
+		Findings: words.Findings(detectionFindings(r)),
 		Rows:     csv.Each,
 		Basis:    fmt.Sprintf("Measured: %s, %s.", units.Plural(r.Samples, "record"), units.Plural(r.Keys, "key")),
 		Result: struct {
 			Schema string `json:"schema"`
 			detect.Detection
-		}{schema("detect"), r},
+		}{layout.Schema("detect"), r},
 	}
 	t := d.Table("")
 	for _, s := range r.Scores {
 		encoding := s.Encoding.String()
-		t.Add(text("clients", list(s.Clients, 2)), text("key encoding", encoding), count("partitions", s.Partitions),
-			share("keys matched", s.Share), share("random match", s.Chance))
-		csv.Add(text("clients", strings.Join(s.Clients, " ")), text("mapping", strings.Join(s.Mappings, " or ")),
-			text("keyEncoding", encoding), count("partitions", s.Partitions), count("match", s.Match),
-			count("keys", s.Keys), share("share", s.Share), share("chance", s.Chance))
+		t.Add(cell.Text("clients", words.List(s.Clients, 2)), cell.Text("key encoding", encoding), cell.Count("partitions", s.Partitions),
+			cell.Share("keys matched", s.Share), cell.Share("random match", s.Chance))
+		csv.Add(cell.Text("clients", strings.Join(s.Clients, " ")), cell.Text("mapping", strings.Join(s.Mappings, " or ")),
+			cell.Text("keyEncoding", encoding), cell.Count("partitions", s.Partitions), cell.Count("match", s.Match),
+			cell.Count("keys", s.Keys), cell.Share("share", s.Share), cell.Share("chance", s.Chance))
 	}
-	t.Rows = first(t.Rows, 5)
+	t.Rows = layout.First(t.Rows, 5)
 	if r.Sampled > 1 {
 		d.Note("Only one in %d distinct keys was scored, because the input is large.", r.Sampled)
 	}
-	for _, k := range first(r.SplitKeys, 1) {
+	for _, k := range layout.First(r.SplitKeys, 1) {
 		d.Note("Found %s on more than one partition, such as %s (%s).", units.Plural(r.SplitKeyCount, "key"),
-			inCell(k.Key), cmp.Or(list(k.Partitions, 8), "many"))
+			words.NameInCell(k.Key), cmp.Or(words.List(k.Partitions, 8), "many"))
 	}
 	for _, w := range r.Writers {
 		if w.RuledOut != nil {
-			d.Note("The partitions of the null or empty keys rule out %s.", list(w.RuledOut, 6))
+			d.Note("The partitions of the null or empty keys rule out %s.", words.List(w.RuledOut, 6))
 		}
 	}
 	return d
@@ -97,7 +100,7 @@ func noMatch(r detect.Detection) string {
 	if r.RepeatedKeys >= 10 && r.SplitKeyCount == 0 {
 		cause = "Each key stays on one partition, which suggests a custom partitioner or another encoding."
 	}
-	return fmt.Sprintf("No known client matches (key encodings tried: %s). %s", list(r.Encodings, 10), cause)
+	return fmt.Sprintf("No known client matches (key encodings tried: %s). %s", words.List(r.Encodings, 10), cause)
 }
 
 func ambiguity(r detect.Detection) string {
@@ -109,7 +112,7 @@ func ambiguity(r detect.Detection) string {
 		if len(names) == 2 {
 			return names[0] + " and " + names[1]
 		}
-		return list(names, 3)
+		return words.List(names, 3)
 	}
 	if len(r.Writers) > 0 {
 		w := r.Writers[0]
@@ -138,7 +141,7 @@ func mixOfWriters(a, b detect.Writer) string {
 
 // hypothesis returns a phrase such as "java on 12 partitions". Of equivalent clients, it names only one.
 func hypothesis(s detect.Score) string {
-	text := strings.Join(first(s.Examples, 4), " or ") + " on " + units.Plural(s.Partitions, "partition")
+	text := strings.Join(layout.First(s.Examples, 4), " or ") + " on " + units.Plural(s.Partitions, "partition")
 	if s.Encoding != partition.Raw {
 		text += " with " + s.Encoding.String() + " keys"
 	}

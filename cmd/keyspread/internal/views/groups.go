@@ -9,8 +9,9 @@ import (
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/units"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/lag"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/layout"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/reports"
 )
 
@@ -39,17 +40,17 @@ type Unplanned struct {
 
 // NoPlan gives the diagnosis, and asks for what a plan needs. It has a failed check.
 func NoPlan(u *Unplanned) *reports.Document {
-	u.Schema = schema("lag")
+	u.Schema = layout.Schema("lag")
 	request := u.request()
 	d := u.fit(func(d *reports.Document) {
 		worst := u.All[0]
 		d.Summary = []string{worst.verdict(), request}
 		if len(worst.Causes) > 0 {
-			d.Summary = []string{join(" ", worst.verdict(), worst.remedy(worst.Causes[0])), request}
+			d.Summary = []string{words.Join(" ", worst.verdict(), worst.remedy(worst.Causes[0])), request}
 		}
 	})
 	d.Title, d.Result, d.Rows = "Consumer lag: "+u.Topic, u, u.csv().Each
-	d.Checks = []reports.Check{{Subject: u.Topic, Rule: PlanRule, Status: reports.Failed, Message: request}}
+	d.Checks = []reports.Check{{Subject: u.Topic, Rule: layout.PlanRule, Status: reports.Failed, Message: request}}
 	return d
 }
 
@@ -68,21 +69,21 @@ func (u *Unplanned) request() string {
 				Code: finding.SharedLimit, Value: d.ConsumerRate, Partitions: d.Partitions,
 				Count: int64(d.Consumers), Total: int64(d.Partitions),
 			}
-			doubt = Sentence(f) + " If the consumers are simply too few, raise --max-partitions. "
+			doubt = words.Sentence(f) + " If the consumers are simply too few, raise --max-partitions. "
 		}
 		return fmt.Sprintf("No record has a key. %sTo plan for even load, put the peak rate into: keyspread plan --topic %s "+
-			"-p %d --consumers %d --rate %.0f/s %s", doubt, input.ShellQuote(u.Topic), d.Partitions,
+			"-p %d --consumers %d --rate %.0f/s %s", doubt, words.ShellQuote(u.Topic), d.Partitions,
 			max(1, d.Consumers), cmp.Or(d.Rate, max(1, g.TopicRate(u.Topic))), throughput)
 	}
 	var reason string
 	switch {
 	case len(g.Topics()) > 1 && g.Status != lag.KeepsUp:
-		reason = fmt.Sprintf("Group %s reads %s, and offsets do not show how its time is divided.", g.Name, list(g.Topics(), 3))
+		reason = fmt.Sprintf("Group %s reads %s, and offsets do not show how its time is divided.", g.Name, words.List(g.Topics(), 3))
 	case g.ConsumerRateAtLeast > 0:
 		reason = fmt.Sprintf("A member of group %s can process at least %s, but that is only a lower bound.",
 			g.Name, roughRate(g.ConsumerRateAtLeast))
 	}
-	return join(" ", reason, "For a plan, give the throughput of one consumer with --consumer-rate, or the time for one "+
+	return words.Join(" ", reason, "For a plan, give the throughput of one consumer with --consumer-rate, or the time for one "+
 		"record with --processing-time.")
 }
 
@@ -107,7 +108,7 @@ func (groups Groups) diagnosis() (lines []string) {
 		case g.Samples == 1 && len(g.Members) > 0: // The user has skipped the watch.
 			lines = append(lines, g.facts())
 		case g.needsRepair():
-			lines = append(lines, join(" ", g.verdict(), g.remedy(g.Causes[0])))
+			lines = append(lines, words.Join(" ", g.verdict(), g.remedy(g.Causes[0])))
 		default:
 			lines = append(lines, g.verdict())
 		}
@@ -136,7 +137,7 @@ func (groups Groups) backlogs() string {
 	}
 	cause := causeNames[g.Causes[0].Kind]
 	if g.Causes[0].Kind == lag.HotKey {
-		cause = "the hot key " + inSentence(g.Causes[0].Key)
+		cause = "the hot key " + words.Name(g.Causes[0].Key)
 	}
 	return fmt.Sprintf("Group %s is %s behind, because of %s (measured).", g.Name, units.Plural(g.Lag, "record"), cause)
 }
@@ -188,7 +189,7 @@ func (groups Groups) sizes() string {
 	}
 	text := fmt.Sprintf("These consumers are for group %s.", groups.planned().Name)
 	if others != nil {
-		text += fmt.Sprintf(" Of the other groups, %s.", list(others, 8))
+		text += fmt.Sprintf(" Of the other groups, %s.", words.List(others, 8))
 	}
 	return text
 }
@@ -211,13 +212,13 @@ func (groups Groups) addEvidence(d *reports.Document) {
 			members := g.memberTable(len(g.Members))
 			members.Verbose = true
 			d.Tables = append(d.Tables, members)
-			d.Notes = nonEmpty(append(d.Notes, g.waitingNote()))
+			d.Notes = words.NonEmpty(append(d.Notes, g.waitingNote()))
 		} else if g.Readers == 0 {
 			stopped = append(stopped, g.Name)
 		}
 	}
 	if stopped != nil {
 		d.Note("These groups have no members on the topic, and were not sized: %s. Unless they are abandoned, "+
-			"any steps apply to them too.", list(stopped, 8))
+			"any steps apply to them too.", words.List(stopped, 8))
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/reports"
 )
@@ -62,11 +63,11 @@ func keyNames(keys ...plan.HotKey) string {
 	case len(named) == 0:
 		return "the " + units.Plural(len(keys), "largest key")
 	case len(keys) == 1:
-		return "key " + inSentence(keys[0].Key)
+		return "key " + words.Name(keys[0].Key)
 	case len(keys) == 2 && len(named) == 2:
-		return inSentence(keys[0].Key) + " and " + inSentence(keys[1].Key)
+		return words.Name(keys[0].Key) + " and " + words.Name(keys[1].Key)
 	}
-	return inSentence(named[0].Key) + " and " + units.Plural(len(keys)-1, "other key")
+	return words.Name(named[0].Key) + " and " + units.Plural(len(keys)-1, "other key")
 }
 
 // keyCount is like keyNames, but only counts real keys.
@@ -82,25 +83,25 @@ func aside(k plan.HotKey) string {
 	if k.Invented {
 		return ""
 	}
-	return ", " + inSentence(k.Key) + ","
+	return ", " + words.Name(k.Key) + ","
 }
 
 func largestTenant(r *plan.TenantReview) string {
 	if r.Largest.Invented {
 		return "the largest tenant"
 	}
-	return inSentence(r.Largest.Key)
+	return words.Name(r.Largest.Key)
 }
 
 // keyLabel names a key in a table or a chart. The ranking has the largest keys, in order.
 func keyLabel(key partition.Name, ranking []plan.HotKey) string {
 	switch i := slices.IndexFunc(ranking, func(k plan.HotKey) bool { return k.Key == key }); {
 	case i >= 0 && ranking[i].Invented:
-		return byRank(i+1, "key")
+		return words.ByRank(i+1, "key")
 	case i < 0 && slices.ContainsFunc(ranking, func(k plan.HotKey) bool { return k.Invented }):
 		return "a hot key"
 	}
-	return inCell(key)
+	return words.NameInCell(key)
 }
 
 // poolLabel names the tenants of the i-th pool of the best plan.
@@ -118,14 +119,7 @@ func (v planView) poolLabel(i int) string {
 			rank++
 		}
 	}
-	return byRank(rank, "tenant")
-}
-
-func byRank(rank int, noun string) string {
-	if rank == 1 {
-		return "largest " + noun
-	}
-	return fmt.Sprintf("%s of rank %d", noun, rank)
+	return words.ByRank(rank, "tenant")
 }
 
 // listed says what the routing of a plan lists.
@@ -165,12 +159,4 @@ func (c change) untilNamesAreKnown() (p reports.Procedure) {
 	}
 	p.Steps = slices.Insert(p.Steps, 0, reports.Step{Action: "plan-again", Text: text})
 	return p
-}
-
-// namesMeaning explains figures that are taken over the names of invented keys. The clause says which those are.
-func namesMeaning(clause string, withRange bool) string {
-	if withRange {
-		return clause + " over key names, with the 10th and the 90th percentile."
-	}
-	return clause + " over key names."
 }

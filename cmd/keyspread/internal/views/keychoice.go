@@ -10,6 +10,9 @@ import (
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/cell"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/layout"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/reports"
 )
 
@@ -95,12 +98,12 @@ func planWords(p *plan.Proposal, limit float64) string {
 
 // Keys shows which key to use. It has a failed check if none works.
 func Keys(k *KeyChoice) *reports.Document {
-	k.Schema = schema("keys")
+	k.Schema = layout.Schema("keys")
 	var csv reports.Table
 	d := &reports.Document{Title: "Choice of key: " + cmp.Or(k.Input, "standard input"), Result: k, Rows: csv.Each}
 	d.Basis = fmt.Sprintf("Simulated: imbalance with key hashing on %s; consumers at their peak utilisation.",
 		units.Plural(k.Partitions, "partition"))
-	d.Basis = join(" ", d.Basis, k.Source.periodsRead())
+	d.Basis = words.Join(" ", d.Basis, k.Source.periodsRead())
 	t := d.Table("")
 	var best *KeyCandidate
 	for _, c := range k.Candidates {
@@ -109,13 +112,13 @@ func Keys(k *KeyChoice) *reports.Document {
 			needs = planWords(c.Plan, c.Limit)
 		}
 		kept := strings.Join(c.KeptOrders(), ", ")
-		t.Add(text("key", c.Key), count("keys", c.Keys), share("top share", c.TopShare), ratio("imbalance", c.Imbalance),
-			text("plan", needs), text("keeps order of", cmp.Or(kept, "none")))
-		csv.Add(text("key", c.Key), boolean("recommended", c.Key == k.Recommended), boolean("works", c.Works),
-			count("keys", c.Keys), share("topShare", c.TopShare), ratio("imbalance", c.Imbalance),
-			text("choice", c.Plan.Choice), boolean("feasible", c.Plan.Feasible), count("partitions", c.Plan.Partitions),
-			count("consumers", c.Plan.Consumers), count("threads", c.Plan.Threads),
-			share("utilisation", c.Plan.Utilisation), text("keepsOrderOf", kept))
+		t.Add(cell.Text("key", c.Key), cell.Count("keys", c.Keys), cell.Share("top share", c.TopShare), cell.Ratio("imbalance", c.Imbalance),
+			cell.Text("plan", needs), cell.Text("keeps order of", cmp.Or(kept, "none")))
+		csv.Add(cell.Text("key", c.Key), cell.Bool("recommended", c.Key == k.Recommended), cell.Bool("works", c.Works),
+			cell.Count("keys", c.Keys), cell.Share("topShare", c.TopShare), cell.Ratio("imbalance", c.Imbalance),
+			cell.Text("choice", c.Plan.Choice), cell.Bool("feasible", c.Plan.Feasible), cell.Count("partitions", c.Plan.Partitions),
+			cell.Count("consumers", c.Plan.Consumers), cell.Count("threads", c.Plan.Threads),
+			cell.Share("utilisation", c.Plan.Utilisation), cell.Text("keepsOrderOf", kept))
 		if c.Key == k.Recommended {
 			best = c
 		}
@@ -129,7 +132,7 @@ func Keys(k *KeyChoice) *reports.Document {
 }
 
 func (k *KeyChoice) refuse(d *reports.Document) {
-	d.Findings = rowFindings(k.Candidates, func(c *KeyCandidate) (string, []finding.Finding) {
+	d.Findings = words.RowFindings(k.Candidates, func(c *KeyCandidate) (string, []finding.Finding) {
 		return c.Key, slices.DeleteFunc(slices.Clone(c.Findings), func(f finding.Finding) bool {
 			return f.Severity != finding.Blocker
 		})
@@ -143,7 +146,7 @@ func (k *KeyChoice) refuse(d *reports.Document) {
 		d.Summary = append(d.Summary, k.objection(c))
 	}
 	if k.OrderedBy != "" && !slices.ContainsFunc(k.Candidates, func(c *KeyCandidate) bool { return c.Key == k.OrderedBy }) {
-		d.Summarize("Try --key %s.", input.ShellQuote(k.OrderedBy))
+		d.Summarize("Try --key %s.", words.ShellQuote(k.OrderedBy))
 	}
 	if d.Findings == nil {
 		message := strings.Join(d.Summary[1:], " ")
@@ -152,7 +155,7 @@ func (k *KeyChoice) refuse(d *reports.Document) {
 }
 
 func (k *KeyChoice) recommend(d *reports.Document, best *KeyCandidate) {
-	d.Findings = Findings(best.Findings)
+	d.Findings = words.Findings(best.Findings)
 	answer := fmt.Sprintf("%s as the key. Of the keys that work, it has the cheapest plan: %s.",
 		best.Key, planWords(best.Plan, best.Limit))
 	switch {
@@ -169,7 +172,7 @@ func (k *KeyChoice) recommend(d *reports.Document, best *KeyCandidate) {
 	}
 	if k.OrderedBy == "" {
 		d.Summarize("The choice depends on whose order matters. Name that field, as in --ordered-by %s.",
-			input.ShellQuote(best.Key))
+			words.ShellQuote(best.Key))
 	}
 	for _, c := range k.Candidates {
 		if !c.Works {
@@ -197,20 +200,20 @@ func (k *KeyChoice) recommend(d *reports.Document, best *KeyCandidate) {
 	if k.Compacted {
 		d.Note("The topic is compacted, so its key also decides which records are deleted. Use a new topic for a new key.")
 	}
-	d.Note("For the full plan, run this again with --key %s.", input.ShellQuote(best.Key))
+	d.Note("For the full plan, run this again with --key %s.", words.ShellQuote(best.Key))
 }
 
 // objection says why a candidate does not work.
 func (k *KeyChoice) objection(c *KeyCandidate) string {
-	reason := fmt.Sprintf("no plan meets your limits. For the reason, plan with --key %s alone.", input.ShellQuote(c.Key))
+	reason := fmt.Sprintf("no plan meets your limits. For the reason, plan with --key %s alone.", words.ShellQuote(c.Key))
 	blocker := slices.IndexFunc(c.Findings, func(f finding.Finding) bool { return f.Severity == finding.Blocker })
 	switch o := c.Order(k.OrderedBy); {
 	case o.Split > 0:
 		reason = fmt.Sprintf("it breaks the order of %s for %s.", o.Field, units.Plural(o.Split, "value"))
 	case blocker >= 0:
-		return fmt.Sprintf("%s has no reliable plan. %s", c.Key, Sentence(c.Findings[blocker]))
+		return fmt.Sprintf("%s has no reliable plan. %s", c.Key, words.Sentence(c.Findings[blocker]))
 	case c.Oversized != nil:
-		reason = fmt.Sprintf("its value %s alone is too much for one consumer thread.", inSentence(c.Oversized.Key))
+		reason = fmt.Sprintf("its value %s alone is too much for one consumer thread.", words.Name(c.Oversized.Key))
 	case c.Reorders:
 		reason = "the client ignores keys."
 	}

@@ -7,6 +7,9 @@ import (
 
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/lag"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/cell"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/layout"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/reports"
 )
@@ -21,15 +24,12 @@ type LagReport struct {
 	Cluster, Flags string `json:"-"`
 }
 
-// LagRule names the check that fails unless a group keeps up.
-const LagRule = "lag"
-
 // Lag gives the facts and the causes for each group, the worst first. It has a check for each group.
 func Lag(r *LagReport) *reports.Document {
-	r.Schema = schema("lag")
+	r.Schema = layout.Schema("lag")
 	var checks []reports.Check
 	for _, g := range r.All {
-		check := reports.Check{Subject: g.Name, Rule: LagRule, Status: reports.Passed, Message: g.brief()}
+		check := reports.Check{Subject: g.Name, Rule: layout.LagRule, Status: reports.Passed, Message: g.brief()}
 		if g.Status != lag.KeepsUp {
 			check.Status = reports.Failed
 		}
@@ -39,7 +39,7 @@ func Lag(r *LagReport) *reports.Document {
 		d.Summary = r.All[0].summary()
 		d.Next = r.next()
 	})
-	d.Title, d.Result, d.Rows, d.Checks = join(" on ", "Consumer lag", r.Cluster), r, r.csv().Each, checks
+	d.Title, d.Result, d.Rows, d.Checks = words.Join(" on ", "Consumer lag", r.Cluster), r, r.csv().Each, checks
 	return d
 }
 
@@ -59,7 +59,7 @@ func FirstFigures(groups Groups) *reports.Document {
 func (r *LagReport) fit(summarise func(*reports.Document)) (d *reports.Document) {
 	const fewest = 2 // One row has nothing to be compared with.
 	worst := r.All[0]
-	for rows := screenLines; rows >= fewest; rows-- {
+	for rows := layout.ScreenLines; rows >= fewest; rows-- {
 		d = &reports.Document{Basis: worst.basis()}
 		summarise(d)
 		if r.Verbose {
@@ -75,9 +75,9 @@ func (r *LagReport) fit(summarise func(*reports.Document)) (d *reports.Document)
 		}
 		// While a member's lag is explained anyway, the order in which it takes its partitions is a detail.
 		if len(worst.Causes) == 0 {
-			d.Notes = nonEmpty([]string{worst.waitingNote()})
+			d.Notes = words.NonEmpty([]string{worst.waitingNote()})
 		}
-		if lineCount(d) <= screenLines {
+		if layout.LineCount(d) <= layout.ScreenLines {
 			break
 		}
 	}
@@ -96,23 +96,23 @@ func (r *LagReport) addAllFacts(d *reports.Document) {
 		if i > 0 && g.Status != lag.KeepsUp {
 			d.Notes = append(d.Notes, g.verdict())
 		}
-		d.Notes = nonEmpty(append(d.Notes, g.waitingNote()))
+		d.Notes = words.NonEmpty(append(d.Notes, g.waitingNote()))
 	}
 }
 
 // next says what to run next. Only a lack of capacity calls for a plan.
 func (r *LagReport) next() string {
 	worst := r.All[0]
-	var flags clauses
-	flags.add(len(r.All) > 1, "--group NAME for another group")
-	flags.add(!r.Verbose, "--verbose for every member and partition")
+	var flags words.Clauses
+	flags.Add(len(r.All) > 1, "--group NAME for another group")
+	flags.Add(!r.Verbose, "--verbose for every member and partition")
 	switch {
 	case worst.ConsumerRate > 0 && r.Cluster != "" && !slices.ContainsFunc(worst.Causes, isFault):
 		return fmt.Sprintf("Next: keyspread plan %s/%s%s", r.Cluster, worst.ConsumerTopic, r.Flags)
 	case flags == nil:
 		return ""
 	}
-	return "Next: add " + flags.either() + "."
+	return "Next: add " + flags.Either() + "."
 }
 
 func isFault(c lag.Cause) bool { return c.Kind.IsFault() }
@@ -146,26 +146,26 @@ func (g *Group) waitingNote() string {
 
 // factCells returns the columns that the source of a group can fill.
 func (g *Group) factCells(f lag.Facts) []reports.Cell {
-	cells := []reports.Cell{count("lag", f.Lag)}
+	cells := []reports.Cell{cell.Count("lag", f.Lag)}
 	if g.LagSeconds > 0 {
-		cells = append(cells, seconds("age", units.Round(f.LagSeconds, 2)).If(f.LagSeconds > 0))
+		cells = append(cells, cell.Seconds("age", units.Round(f.LagSeconds, 2)).If(f.LagSeconds > 0))
 	}
 	switch {
 	case g.Samples == 1:
 		return cells
 	case g.NoOffsets:
-		return append(cells, count("change", f.Growth))
+		return append(cells, cell.Count("change", f.Growth))
 	case g.WatchedSeconds == 0:
-		cells = append(cells, count("change", f.Growth), ratio("arrived/processed", f.Ratio).If(f.Ratio > 0))
+		cells = append(cells, cell.Count("change", f.Growth), cell.Ratio("arrived/processed", f.Ratio).If(f.Ratio > 0))
 	default:
-		cells = append(cells, rate("receives", units.Round(f.ArrivalRate, 3)),
-			rate("processes", units.Round(f.Rate, 3)).If(f.Rate > 0 || f.Trend != lag.Unclear))
+		cells = append(cells, cell.Rate("receives", units.Round(f.ArrivalRate, 3)),
+			cell.Rate("processes", units.Round(f.Rate, 3)).If(f.Rate > 0 || f.Trend != lag.Unclear))
 	}
 	trend := string(f.Trend)
 	if f.GoneSeconds > 0 {
 		trend = "gone in " + roughTime(f.GoneSeconds)
 	}
-	return append(cells, text("trend", trend))
+	return append(cells, cell.Text("trend", trend))
 }
 
 // withRest says how many rows a table leaves out.
@@ -178,16 +178,16 @@ func withRest(t *reports.Table, noun string, shown, all int) *reports.Table {
 
 func (g *Group) memberTable(rows int) *reports.Table {
 	t := new(reports.Table)
-	for _, m := range first(g.Members, rows) {
+	for _, m := range layout.First(g.Members, rows) {
 		t.Add(slices.Concat(
-			[]reports.Cell{text("member", shortID(m.ID)), count("partitions", len(m.Partitions))}, g.factCells(m.Facts))...)
+			[]reports.Cell{cell.Text("member", shortID(m.ID)), cell.Count("partitions", len(m.Partitions))}, g.factCells(m.Facts))...)
 	}
 	return withRest(t, "member", rows, len(g.Members))
 }
 
 func (g *Group) partitionTable(rows int) *reports.Table {
 	t := new(reports.Table)
-	for _, p := range first(g.Partitions, rows) {
+	for _, p := range layout.First(g.Partitions, rows) {
 		facts := p.Facts
 		behind := func(m *lag.Member) bool { return m.ID == p.Member && m.Trend == lag.Grows }
 		if p.Waiting {
@@ -198,7 +198,7 @@ func (g *Group) partitionTable(rows int) *reports.Table {
 		cells := g.factCells(facts)
 		cells[0] = cells[0].If(!p.LagIsUnknown)
 		t.Add(slices.Concat([]reports.Cell{
-			text("partition", partitionName(p)), count("offset", p.Offset).If(p.Offset >= 0 && !g.NoOffsets),
+			cell.Text("partition", partitionName(p)), cell.Count("offset", p.Offset).If(p.Offset >= 0 && !g.NoOffsets),
 		}, cells)...)
 	}
 	return withRest(t, "partition", rows, len(g.Partitions))
@@ -222,9 +222,9 @@ func (groups Groups) groupTable(rows int) *reports.Table {
 		for _, c := range g.Causes {
 			kinds = append(kinds, c.Kind)
 		}
-		t.Add(text("group", g.Name), count("members", len(g.Members)).If(!g.Share), count("lag", g.Lag).If(g.Lag > 0 || !g.LagIsPartial),
-			seconds("age", units.Round(g.LagSeconds, 2)).If(g.LagSeconds > 0), text("status", g.Status),
-			text("cause", list(kinds, 1)))
+		t.Add(cell.Text("group", g.Name), cell.Count("members", len(g.Members)).If(!g.Share), cell.Count("lag", g.Lag).If(g.Lag > 0 || !g.LagIsPartial),
+			cell.Seconds("age", units.Round(g.LagSeconds, 2)).If(g.LagSeconds > 0), cell.Text("status", g.Status),
+			cell.Text("cause", words.List(kinds, 1)))
 	}
 	if withRest(t, "group", shown, len(groups.All)); t.Title != "" && inactive > fewInactive {
 		t.Title += fmt.Sprintf(", of which %d have no members", inactive)
@@ -238,11 +238,11 @@ func (groups Groups) csv() *reports.Table {
 	for _, g := range groups.All {
 		timed := g.WatchedSeconds > 0 && !g.NoOffsets
 		for _, p := range g.Partitions {
-			t.Add(text("group", g.Name), text("status", g.Status), text("topic", p.Topic), count("partition", p.Partition),
-				text("member", p.Member.Reveal()), count("offset", p.Offset).If(p.Offset >= 0 && !g.NoOffsets),
-				count("lag", p.Lag).If(!p.LagIsUnknown), seconds("lagSeconds", p.LagSeconds).If(p.LagSeconds > 0),
-				count("growth", p.Growth).If(g.Samples > 1), rate("arrivalRate", p.ArrivalRate).If(timed),
-				rate("rate", p.Rate).If(timed), text("trend", p.Trend))
+			t.Add(cell.Text("group", g.Name), cell.Text("status", g.Status), cell.Text("topic", p.Topic), cell.Count("partition", p.Partition),
+				cell.Text("member", p.Member.Reveal()), cell.Count("offset", p.Offset).If(p.Offset >= 0 && !g.NoOffsets),
+				cell.Count("lag", p.Lag).If(!p.LagIsUnknown), cell.Seconds("lagSeconds", p.LagSeconds).If(p.LagSeconds > 0),
+				cell.Count("growth", p.Growth).If(g.Samples > 1), cell.Rate("arrivalRate", p.ArrivalRate).If(timed),
+				cell.Rate("rate", p.Rate).If(timed), cell.Text("trend", p.Trend))
 		}
 	}
 	return t
@@ -271,7 +271,7 @@ func memberName(m *lag.Member) string {
 
 // partitionName spells a partition as Kafka's logs do.
 func partitionName(p *lag.Partition) string {
-	return join("-", p.Topic, fmt.Sprint(p.Partition))
+	return words.Join("-", p.Topic, fmt.Sprint(p.Partition))
 }
 
 func partitionNames(partitions []*lag.Partition) string {
@@ -279,7 +279,7 @@ func partitionNames(partitions []*lag.Partition) string {
 	for _, p := range partitions {
 		names = append(names, partitionName(p))
 	}
-	return list(names, 3)
+	return words.List(names, 3)
 }
 
 func roughRate(perSecond float64) string { return units.FormatRate(units.Round(perSecond, 3)) }

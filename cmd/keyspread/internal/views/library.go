@@ -1,41 +1,17 @@
 package views
 
 import (
-	"cmp"
 	"fmt"
 	"strings"
-	"time"
 
-	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/plan"
-	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/reports"
 )
 
-// This file words what depends on the client library. The facts are in the table of partition.Libraries.
-
-// describedLibrary returns the named library. One that is not in the table gets descriptions in place of settings.
-func describedLibrary(name string) *partition.Library {
-	l, err := partition.LookupLibrary(name)
-	if err != nil { // A file from a later version can name more libraries.
-		l = &partition.Library{Title: name}
-	}
-	if l.Known() {
-		return l
-	}
-	return &partition.Library{
-		Title:         cmp.Or(l.Title, "your library"),
-		Member:        "a member of the group with a thread or process of its own",
-		Earliest:      "a start at the earliest offset",
-		Latest:        "a start at the latest offset",
-		FastDiscovery: "a metadata refresh every 5 seconds",
-		Poll:          partition.Polling{SetRecords: "a poll size of %d", SetDeadline: "a limit of %d ms between polls"},
-	}
-}
-
 // settings returns the library whose settings the steps give to the consumers.
-func (c change) settings() *partition.Library { return describedLibrary(c.consumer.Name) }
+func (c change) settings() *partition.Library { return words.Library(c.consumer.Name) }
 
 // withSettings adds settings to a step. Descriptions go into its text, because nobody can paste them.
 func (c change) withSettings(s reports.Step, settings ...string) reports.Step {
@@ -52,39 +28,10 @@ func (c change) withSettings(s reports.Step, settings ...string) reports.Step {
 	return s
 }
 
-// pollSettings returns the settings that give a library's consumer, or its share consumer, the limits of a plan.
-func pollSettings(l *partition.Library, shared bool, p *plan.Poll) (settings []string) {
-	polling := l.Poll
-	if shared && l.Share != nil {
-		polling = l.Share.Poll
-	}
-	if p != nil && p.Records > 0 {
-		settings = append(settings, fmt.Sprintf(polling.SetRecords, p.Records))
-	}
-	if p != nil && p.IntervalMS > 0 {
-		settings = append(settings, fmt.Sprintf(polling.SetDeadline, p.IntervalMS))
-	}
-	return settings
-}
-
-// pollRemedy lists the settings of a [finding.PollTooSlow].
-func pollRemedy(f finding.Finding) string {
-	poll := &plan.Poll{Records: f.Count, IntervalMS: f.Duration.Milliseconds()}
-	return strings.Join(pollSettings(describedLibrary(f.Subject), f.Other == string(plan.ShareGroup), poll), " and ")
-}
-
-// inWords spells out a whole number of minutes or seconds.
-func inWords(d time.Duration) string {
-	if d%time.Minute == 0 {
-		return units.Plural(int(d.Minutes()), "minute")
-	}
-	return units.Plural(int(d.Seconds()), "second")
-}
-
 // untilRefresh says how long the producers can go on using the old partition count.
 func (c change) untilRefresh() string {
 	if l := c.client.Library(); l.Known() {
-		return "for up to " + inWords(l.MetadataAge)
+		return "for up to " + words.InWords(l.MetadataAge)
 	}
 	return "until they refresh their metadata"
 }

@@ -7,6 +7,8 @@ import (
 	"io"
 	"strconv"
 
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/cell"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/layout"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/reports"
 )
@@ -24,7 +26,7 @@ type KeySource func(yield func([]KeyPlacement) bool) error
 // Map shows the partition of each key. The keys are streamed, so the document can be encoded only
 // once. Its notes are complete after that.
 func Map(m *Mapper, source KeySource) *reports.Document {
-	header := mapHeader{Schema: schema("map"), KeyEncoding: m.Encoding.String(), Partitions: m.Partitions}
+	header := mapHeader{Schema: layout.Schema("map"), KeyEncoding: m.Encoding.String(), Partitions: m.Partitions}
 	for _, c := range m.Clients {
 		header.Clients = append(header.Clients, c.Name)
 	}
@@ -45,7 +47,7 @@ func Map(m *Mapper, source KeySource) *reports.Document {
 				if p.Unit != "partition" {
 					column += " (" + p.Unit + ")"
 				}
-				row = append(row, text(column, p.String()))
+				row = append(row, cell.Text(column, p.String()))
 			}
 			return add(row...)
 		})
@@ -53,8 +55,8 @@ func Map(m *Mapper, source KeySource) *reports.Document {
 	d.Rows = func(add func(...reports.Cell) bool) error {
 		return keys(func(placements []KeyPlacement) (ok bool) {
 			for _, p := range placements {
-				ok = add(keyCell(p.KeyText), text("client", p.Client), count("partitions", p.Partitions),
-					count("partition", p.Partition))
+				ok = add(keyCell(p.KeyText), cell.Text("client", p.Client), cell.Count("partitions", p.Partitions),
+					cell.Count("partition", p.Partition))
 			}
 			return ok
 		})

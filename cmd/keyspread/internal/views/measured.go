@@ -5,6 +5,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/plan"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/reports"
 )
 
@@ -13,7 +14,7 @@ import (
 // sharedLimit says that the consumers may share a limit, if that decides the answer. It is usually empty.
 func (v planView) sharedLimit() string {
 	if f, found := finding.Find(v.Findings, finding.SharedLimit); found {
-		return wording{risk: wordings[f.Code].risk}.of(f)
+		return words.Risk(f)
 	}
 	return ""
 }
@@ -24,20 +25,13 @@ func (v planView) withheldAbove() int {
 	return f.Partitions
 }
 
-// sharedLimitCheck tells too few consumers from a limit that they share. Without a further partition, one more consumer
-// would be idle. A database that has slowed down can serve more consumers just as slowly, so the handler's time counts too.
-const sharedLimitCheck = "To check for a shared limit, " +
-	"{{if lt .Count .Total}}add one consumer, and see whether the others slow down. Also " +
-	"{{else if ne .Count 1}}stop one consumer, and see whether the others speed up. Also {{end}}" +
-	"compare the handler's time with what it was, and look at fetch-throttle-time-avg."
-
 // planAgain is the step that leads to the withheld partitions. It returns nil if none are withheld.
 func (v planView) planAgain() []reports.Step {
 	f, _ := finding.Find(v.Findings, finding.SharedLimit)
 	if f.Partitions == 0 {
 		return nil
 	}
-	text := wording{risk: sharedLimitCheck}.of(f) + " If the consumers are simply too few, plan with their throughput"
+	text := words.SharedLimitCheck(f) + " If the consumers are simply too few, plan with their throughput"
 	if v.Site.HasProperties {
 		text += ", and add your -X properties"
 	}

@@ -13,6 +13,9 @@ import (
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/contract"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/profile"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/cell"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/layout"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/partition/deploy"
 	"github.com/keyspread/keyspread/reports"
@@ -76,14 +79,11 @@ func (s *Source) periodsRead() string {
 	return text
 }
 
-// PlanRule names the check that fails if there is no plan.
-const PlanRule = "plan"
-
 // Plan is the result of the plan command for programs and for charts. It has a failed check if the first plan is not
 // feasible.
 func Plan(f *PlanFile) *reports.Document {
 	v := f.view()
-	d := &reports.Document{Findings: Findings(f.Findings), Result: f, Rows: v.csv().Each, Checks: v.checks()}
+	d := &reports.Document{Findings: words.Findings(f.Findings), Result: f, Rows: v.csv().Each, Checks: v.checks()}
 	if finding.Blocked(f.Findings) {
 		d.Findings = append(d.Findings, f.causes()...)
 		return d
@@ -130,20 +130,20 @@ func (v planView) basis() string {
 	if seconds := v.windowSeconds(); seconds > 0 && v.Generated != nil { // People would expect the minute of simulate.
 		window = "busiest " + units.FormatSeconds(seconds) + " (see --peak)"
 	}
-	facts := join(", ", window, v.rate(v.Demand.ConsumerRate)+" per "+v.worker(),
+	facts := words.Join(", ", window, v.rate(v.Demand.ConsumerRate)+" per "+v.worker(),
 		v.Demand.Distribution().String()+" processing times", "client "+v.Hashing.Client.Name, consumer, encoding, assignor)
 	var today string
 	if v.Today != nil && v.Today.Remedy != "" {
 		today = fmt.Sprintf("Today is the deployed plan (%s).", v.Today.Remedy)
 	}
-	return join(" ", "Simulated: "+facts+".", today, v.measurement(), v.Source.periodsRead())
+	return words.Join(" ", "Simulated: "+facts+".", today, v.measurement(), v.Source.periodsRead())
 }
 
 func (v planView) checks() []reports.Check {
 	if v.best.Feasible || v.best.Obstacle == plan.Blocked {
 		return nil
 	}
-	return []reports.Check{{Subject: v.Topic, Rule: PlanRule, Status: reports.Failed, Message: v.whyNoPlan()}}
+	return []reports.Check{{Subject: v.Topic, Rule: layout.PlanRule, Status: reports.Failed, Message: v.whyNoPlan()}}
 }
 
 // sized returns the plans that have a size, in the order of [plan.Choices].
@@ -160,7 +160,7 @@ func (v planView) sized() (list []*plan.Proposal) {
 }
 
 func groupCell(p *plan.Proposal) reports.Cell {
-	c := count("consumers", p.Consumers).If(p.Consumers > 0)
+	c := cell.Count("consumers", p.Consumers).If(p.Consumers > 0)
 	if p.Threads > 1 {
 		c.Value = fmt.Sprintf("%d × %d", p.Consumers, p.Threads)
 	}
@@ -168,7 +168,7 @@ func groupCell(p *plan.Proposal) reports.Cell {
 }
 
 func latencyCell(column string, p *plan.Proposal) reports.Cell {
-	c := seconds(column, p.LatencyP99Seconds)
+	c := cell.Seconds(column, p.LatencyP99Seconds)
 	if p.Utilisation > 1 { // A number would only reflect the length of the run.
 		c.Value = "grows"
 	}
@@ -176,7 +176,7 @@ func latencyCell(column string, p *plan.Proposal) reports.Cell {
 }
 
 func (v planView) backtestCell(p *plan.Proposal) reports.Cell {
-	return utilisation("back-test", cmp.Or(p.Backtest, new(plan.Backtest)).Utilisation, v.limit()).If(p.Backtest != nil)
+	return cell.Utilisation("back-test", cmp.Or(p.Backtest, new(plan.Backtest)).Utilisation, v.limit()).If(p.Backtest != nil)
 }
 
 var obstacleVerdicts = map[plan.Obstacle]string{
@@ -254,19 +254,19 @@ func (v planView) csv() *reports.Table {
 		sized := p.Consumers > 0
 		poll := cmp.Or(p.Poll, new(plan.Poll))
 		t.Add(
-			text("choice", p.Choice), boolean("feasible", p.Feasible), text("obstacle", p.Obstacle),
-			count("partitions", p.Partitions).If(sized), count("consumers", p.Consumers).If(sized),
-			count("threads", p.Threads).If(sized), count("routedKeys", len(p.HotKeys)),
-			share("utilisation", p.Utilisation).If(sized), share("risk", p.Risk).If(sized), number("cost", p.Cost).If(sized),
-			seconds("latencyP99Seconds", p.LatencyP99Seconds),
-			boolean("keepsOrder", p.KeepsOrder), share("reorderedShare", p.ReorderedShare),
-			share("keysMovedShare", p.KeysMovedShare),
-			share("backtestUtilisation", cmp.Or(p.Backtest, new(plan.Backtest)).Utilisation).If(p.Backtest != nil),
-			count("pollRecords", poll.Records).If(poll.Records > 0),
-			count("pollIntervalMs", poll.IntervalMS).If(poll.IntervalMS > 0),
-			number("carriedRate", p.CarriedRate).If(sized), share("utilisationOneDown", p.UtilisationOneDown),
-			share("splitShare", p.SplitShare), share("recordsMovedShare", p.RecordsMovedShare),
-			count("overtakenRecords", p.OvertakenRecords),
+			cell.Text("choice", p.Choice), cell.Bool("feasible", p.Feasible), cell.Text("obstacle", p.Obstacle),
+			cell.Count("partitions", p.Partitions).If(sized), cell.Count("consumers", p.Consumers).If(sized),
+			cell.Count("threads", p.Threads).If(sized), cell.Count("routedKeys", len(p.HotKeys)),
+			cell.Share("utilisation", p.Utilisation).If(sized), cell.Share("risk", p.Risk).If(sized), cell.Number("cost", p.Cost).If(sized),
+			cell.Seconds("latencyP99Seconds", p.LatencyP99Seconds),
+			cell.Bool("keepsOrder", p.KeepsOrder), cell.Share("reorderedShare", p.ReorderedShare),
+			cell.Share("keysMovedShare", p.KeysMovedShare),
+			cell.Share("backtestUtilisation", cmp.Or(p.Backtest, new(plan.Backtest)).Utilisation).If(p.Backtest != nil),
+			cell.Count("pollRecords", poll.Records).If(poll.Records > 0),
+			cell.Count("pollIntervalMs", poll.IntervalMS).If(poll.IntervalMS > 0),
+			cell.Number("carriedRate", p.CarriedRate).If(sized), cell.Share("utilisationOneDown", p.UtilisationOneDown),
+			cell.Share("splitShare", p.SplitShare), cell.Share("recordsMovedShare", p.RecordsMovedShare),
+			cell.Count("overtakenRecords", p.OvertakenRecords),
 		)
 	}
 	return t
@@ -275,11 +275,11 @@ func (v planView) csv() *reports.Table {
 // costTable shows the terms of every plan's cost.
 func (v planView) costTable() *reports.Table {
 	t := &reports.Table{Title: "The cost of each remedy, in consumers. If a cheaper one lost, its verdict says why."}
-	term := func(name string, x float64) reports.Cell { return number(name, math.Round(10*x)/10) }
+	term := func(name string, x float64) reports.Cell { return cell.Number(name, math.Round(10*x)/10) }
 	for _, p := range v.sized() {
 		c := p.Costs
 		t.Add(
-			text("remedy", p.Choice), term("to run", c.Running), term("effort", c.Effort), term("risk", c.Risk),
+			cell.Text("remedy", p.Choice), term("to run", c.Running), term("effort", c.Effort), term("risk", c.Risk),
 			term("above the limit", c.Excess), term("reordering", c.Reordering), term("cost", p.Cost),
 		)
 	}
@@ -326,14 +326,14 @@ func (v planView) addRouting(d *reports.Document, listKeys bool) {
 	keys := d.Table("Routed keys")
 	keys.Verbose = !listKeys
 	for _, k := range v.best.HotKeys {
-		keys.Add(text("key", keyLabel(k.Key, v.best.HotKeys)), text("peak rate", v.rate(k.Rate)),
-			text("partitions", list(k.Partitions, 12)))
+		keys.Add(cell.Text("key", keyLabel(k.Key, v.best.HotKeys)), cell.Text("peak rate", v.rate(k.Rate)),
+			cell.Text("partitions", words.List(k.Partitions, 12)))
 	}
 	pools := d.Table("")
 	for i, p := range v.best.Pools {
 		pools.Add(
-			text("tenant", v.poolLabel(i)),
-			count("partitions", p.Partitions), text("peak rate", v.rate(p.Rate)), text("quota per tenant", v.rate(p.Quota)),
+			cell.Text("tenant", v.poolLabel(i)),
+			cell.Count("partitions", p.Partitions), cell.Text("peak rate", v.rate(p.Rate)), cell.Text("quota per tenant", v.rate(p.Quota)),
 		)
 	}
 	if v.Plan != nil && v.Overflow != nil {

@@ -8,6 +8,9 @@ import (
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/profile"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/cell"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/layout"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/reports"
 )
@@ -100,21 +103,21 @@ func SummarizeProfile(p *profile.File, e partition.KeyEncoding) (_ *ProfileSumma
 func Profile(p *ProfileSummary) *reports.Document {
 	var csv reports.Table
 	d := &reports.Document{
-		Title: "Key profile", Result: p, Rows: csv.Each, Basis: join(" from ", "Counted", list(p.Sources, 4)) + ".",
+		Title: "Key profile", Result: p, Rows: csv.Each, Basis: words.Join(" from ", "Counted", words.List(p.Sources, 4)) + ".",
 	}
 	d.Summarize("The profile has %s and %s.", units.Plural(p.Records, "record"), units.Plural(p.Keys, "key"))
 	if p.Scan != nil {
 		summarizeSavedScan(d, p)
 	}
 	for _, k := range p.TopKeys {
-		csv.Add(text("key", inCell(k.Key)), count("count", k.Records), share("share", fraction(k.Records, p.Records)),
-			size("bytes", k.Bytes).If(p.Bytes > 0), text("tenant", k.Tenant.Reveal()))
+		csv.Add(cell.Text("key", words.NameInCell(k.Key)), cell.Count("count", k.Records), cell.Share("share", words.Fraction(k.Records, p.Records)),
+			cell.Size("bytes", k.Bytes).If(p.Bytes > 0), cell.Text("tenant", k.Tenant.Reveal()))
 	}
-	d.Table("").Rows = first(csv.Rows, 10)
+	d.Table("").Rows = layout.First(csv.Rows, 10)
 	tenantTable(d.VerboseTable(""), p, 10)
 	t := d.VerboseTable("Partitions in the input")
 	for _, n := range p.Partitions {
-		t.Add(count("partition", n.Partition), count("records", n.Records))
+		t.Add(cell.Count("partition", n.Partition), cell.Count("records", n.Records))
 	}
 	profileDetails(d, p)
 	return d
@@ -122,9 +125,9 @@ func Profile(p *ProfileSummary) *reports.Document {
 
 func tenantTable(t *reports.Table, p *ProfileSummary, rows int) {
 	t.Title = "Largest of " + units.Plural(p.Tenants, "tenant")
-	for _, n := range first(p.TopTenants, rows) {
-		t.Add(text("tenant", cmp.Or(n.Tenant.Reveal(), "(none)")), count("keys", n.Keys), count("records", n.Records),
-			share("share", fraction(n.Records, p.Records)))
+	for _, n := range layout.First(p.TopTenants, rows) {
+		t.Add(cell.Text("tenant", cmp.Or(n.Tenant.Reveal(), "(none)")), cell.Count("keys", n.Keys), cell.Count("records", n.Records),
+			cell.Share("share", words.Fraction(n.Records, p.Records)))
 	}
 }
 
@@ -160,8 +163,8 @@ func showPeaks(d *reports.Document, t *traffic.Timeline, peaks []keyPeak) {
 	for _, k := range peaks {
 		if !shown[k.Key] && len(shown) < 3 {
 			shown[k.Key] = true
-			table.Add(text("key", inCell(k.Key)), text("window", t.Start(k.Bucket).Format(time.RFC3339)),
-				rate("rate", float64(k.Records)/float64(t.Width)), share("share", fraction(k.Records, t.Records[k.Bucket])))
+			table.Add(cell.Text("key", words.NameInCell(k.Key)), cell.Text("window", t.Start(k.Bucket).Format(time.RFC3339)),
+				cell.Rate("rate", float64(k.Records)/float64(t.Width)), cell.Share("share", words.Fraction(k.Records, t.Records[k.Bucket])))
 		}
 	}
 }

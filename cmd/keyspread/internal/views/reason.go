@@ -10,6 +10,8 @@ import (
 	"github.com/keyspread/keyspread/bench/metrics"
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/cell"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 )
 
 // reason gives the cause of an imbalance, and says whether chance explains it. It follows a sentence that states the
@@ -19,7 +21,7 @@ func reason(r *placement.Balance) string {
 	switch {
 	case r.Imbalance == nil || r.Compact() || finding.Blocked(r.Findings):
 		return ""
-	case r.Verdict == nil && hasRemainder(r.Findings):
+	case r.Verdict == nil && words.HasRemainder(r.Findings):
 		why = "A verdict would depend on the unlisted keys."
 	case r.Verdict == nil:
 		why = "The sample is too small for a verdict."
@@ -32,7 +34,7 @@ func reason(r *placement.Balance) string {
 	default:
 		why = keysReason(r)
 	}
-	if e := value(r.ImbalanceError); e > 0 && !hasRemainder(r.Findings) {
+	if e := cell.OrNaN(r.ImbalanceError); e > 0 && !words.HasRemainder(r.Findings) {
 		why += fmt.Sprintf(" Sampling can change the imbalance by up to %.2f.", max(e, 0.01))
 	}
 	return why
@@ -49,7 +51,7 @@ func loadsReason(r *placement.Balance) string {
 		return "Byte totals alone cannot show the cause."
 	}
 	var chance, few string
-	if p := value(r.PValue); p < placement.Significance {
+	if p := cell.OrNaN(r.PValue); p < placement.Significance {
 		chance = fmt.Sprintf("This is too uneven for unique keys (%s), but repeated keys could explain it.", pValue(p))
 	} else if !math.IsNaN(p) && !finding.Has(r.Findings, finding.UnevenBytes) {
 		chance = fmt.Sprintf("This is normal for hashing %s (%s).", units.Plural(r.Records, "record"), pValue(p))
@@ -57,7 +59,7 @@ func loadsReason(r *placement.Balance) string {
 	if *r.Verdict == placement.FewKeys {
 		few = "The input has too few records to ensure an even spread."
 	}
-	return join(" ", chance, few)
+	return words.Join(" ", chance, few)
 }
 
 func keysReason(r *placement.Balance) string {
@@ -68,7 +70,7 @@ func keysReason(r *placement.Balance) string {
 	}
 	if i := slices.IndexFunc(r.TopKeys, func(k placement.TopKey) bool { return !k.Key.IsZero() }); r.SplitKeys > 0 &&
 		i >= 0 && r.TopKeys[i].Partition == nil {
-		return fmt.Sprintf("%s has %s, and is on several partitions.", capitalise(theKey(r.TopKeys[i].Key)), shareOfLoad(r, top))
+		return fmt.Sprintf("%s has %s, and is on several partitions.", words.Capitalise(words.TheKey(r.TopKeys[i].Key)), shareOfLoad(r, top))
 	}
 	keys := 0
 	for _, l := range r.Load {
@@ -82,7 +84,7 @@ func keysReason(r *placement.Balance) string {
 	case *r.Verdict == placement.Hot:
 		return hotKeyReason(r, hotShare, top)
 	}
-	return join(" ", chance(r), "The largest key has "+shareOfLoad(r, top)+".")
+	return words.Join(" ", chance(r), "The largest key has "+shareOfLoad(r, top)+".")
 }
 
 func shareOfLoad(r *placement.Balance, share float64) string {
@@ -92,7 +94,7 @@ func shareOfLoad(r *placement.Balance, share float64) string {
 // hotKeyReason takes the shares of the hot key and of the largest key, which can be on another partition.
 func hotKeyReason(r *placement.Balance, hot, top float64) string {
 	n := float64(r.Partitions)
-	cause := fmt.Sprintf("%s has %s", capitalise(theKey(r.HotKey.Key)), shareOfLoad(r, hot))
+	cause := fmt.Sprintf("%s has %s", words.Capitalise(words.TheKey(r.HotKey.Key)), shareOfLoad(r, hot))
 	if hot > metrics.UnevenImbalance/n+1e-12 { // A share of exactly 20% on 6 partitions must not count.
 		cause += ", so hashing cannot balance the load."
 	} else {
@@ -101,7 +103,7 @@ func hotKeyReason(r *placement.Balance, hot, top float64) string {
 	if top*n > 1 {
 		return cause + " The lowest possible imbalance is " + units.FormatRatio(top*n) + "."
 	}
-	return join(" ", cause, chance(r))
+	return words.Join(" ", cause, chance(r))
 }
 
 func fewKeysReason(r *placement.Balance, keys int, hot float64) string {
@@ -112,7 +114,7 @@ func fewKeysReason(r *placement.Balance, keys int, hot float64) string {
 	}
 	// Blame a single key only if it is clearly larger than the average key.
 	if r.HasHotKey() && hot*float64(keys) > metrics.UnevenImbalance {
-		cause = fmt.Sprintf("%s, one of only %s, has %s.", capitalise(theKey(r.HotKey.Key)), counted, shareOfLoad(r, hot))
+		cause = fmt.Sprintf("%s, one of only %s, has %s.", words.Capitalise(words.TheKey(r.HotKey.Key)), counted, shareOfLoad(r, hot))
 	}
 	o := r.Occupancy
 	if o == nil {
@@ -128,10 +130,10 @@ func fewKeysReason(r *placement.Balance, keys int, hot float64) string {
 
 // chance returns a sentence on whether chance explains the imbalance, or "" if that is unknown or would mislead.
 func chance(r *placement.Balance) string {
-	switch p := value(r.ImbalancePValue); {
+	switch p := cell.OrNaN(r.ImbalancePValue); {
 	case finding.Has(r.Findings, finding.UnevenBytes):
 		return ""
-	case math.IsNaN(p) || value(r.PValue) < placement.Significance:
+	case math.IsNaN(p) || cell.OrNaN(r.PValue) < placement.Significance:
 	case p >= placement.Significance && *r.Imbalance > metrics.UnevenImbalance:
 		return fmt.Sprintf("Another hash function is no remedy: %s would be at least this uneven.", units.FormatPercent(p))
 	case p >= placement.Significance:

@@ -7,6 +7,9 @@ import (
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/rebuild"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/cell"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/layout"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/reports"
 )
 
@@ -79,7 +82,7 @@ func rebuildTime(d *reports.Document, s *rebuild.Scenario, r *rebuild.Result) {
 		units.FormatCount(r.Backlog), idle, units.Plural(t.Partitions, "partition"))
 	live := units.FormatRate(float64(s.Live))
 	if t.CatchUpSeconds == nil {
-		d.Findings = append(d.Findings, Findings([]finding.Finding{{Code: rebuild.NeverCatchesUp, Value: float64(s.Live)}})...)
+		d.Findings = append(d.Findings, words.Findings([]finding.Finding{{Code: rebuild.NeverCatchesUp, Value: float64(s.Live)}})...)
 	} else if busy := units.FormatSeconds(*t.CatchUpSeconds); busy != idle {
 		d.Summarize("Catching up with live traffic of %s takes %s.", live, busy)
 	}
@@ -91,7 +94,7 @@ func rebuildTime(d *reports.Document, s *rebuild.Scenario, r *rebuild.Result) {
 func rebuildComparison(d *reports.Document, s *rebuild.Scenario, cdc rebuild.Coverage) {
 	t := d.Table("")
 	add := func(aspect, events, rows string) {
-		t.Add(text("aspect", aspect), text("event sourcing", events), text("CDC kept for "+s.CDC.Retention.String(), rows))
+		t.Add(cell.Text("aspect", aspect), cell.Text("event sourcing", events), cell.Text("CDC kept for "+s.CDC.Retention.String(), rows))
 	}
 	all := units.FormatPercent(1)
 	add("current state", all, units.FormatPercent(cdc.CurrentState))
@@ -115,14 +118,14 @@ func rebuildTimes(d *reports.Document, r *rebuild.Result) {
 		Name: "rebuild-time", Subtitle: d.Basis,
 		Title: fmt.Sprintf("A rebuild takes %s on %s, and %s on %d", units.FormatSeconds(fewest.Seconds),
 			units.Plural(fewest.Partitions, "partition"), units.FormatSeconds(most.Seconds), most.Partitions),
-		X: axis("partitions", units.KindCount), Y: axis("rebuild time", units.KindSeconds),
+		X: layout.Axis("partitions", units.KindCount), Y: layout.Axis("rebuild time", units.KindSeconds),
 	}
 	for _, x := range r.Times {
-		t.Add(count("partitions", x.Partitions), seconds("rebuild time", x.Seconds), ratio("speed-up", x.SpeedUp),
-			count("events in the busiest partition", x.BusiestEvents))
-		csv.Add(count("partitions", x.Partitions), seconds("seconds", x.Seconds),
-			seconds("catchUpSeconds", x.CatchUpSeconds), ratio("speedUp", x.SpeedUp),
-			ratio("speedUpBound", x.SpeedUpBound), count("busiestEvents", x.BusiestEvents))
+		t.Add(cell.Count("partitions", x.Partitions), cell.Seconds("rebuild time", x.Seconds), cell.Ratio("speed-up", x.SpeedUp),
+			cell.Count("events in the busiest partition", x.BusiestEvents))
+		csv.Add(cell.Count("partitions", x.Partitions), cell.Seconds("seconds", x.Seconds),
+			cell.Seconds("catchUpSeconds", x.CatchUpSeconds), cell.Ratio("speedUp", x.SpeedUp),
+			cell.Ratio("speedUpBound", x.SpeedUpBound), cell.Count("busiestEvents", x.BusiestEvents))
 		n, serial := float64(x.Partitions), x.Seconds*x.SpeedUp
 		c.AddPoint("these entities", n, x.Seconds)
 		c.AddPoint("even partitions", n, serial/n).Reference = true

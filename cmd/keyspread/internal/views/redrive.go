@@ -14,6 +14,9 @@ import (
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/journal"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka/redrive"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/cell"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/layout"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/reports"
 )
 
@@ -22,7 +25,7 @@ func RedriveStatus(s *redrive.Status) *reports.Document {
 	head := *s
 	head.Records = nil
 	d := &reports.Document{
-		Title: "Dead letters: " + s.Topic, Result: streamRecords(head, s.Records), Findings: Findings(s.Findings),
+		Title: "Dead letters: " + s.Topic, Result: streamRecords(head, s.Records), Findings: words.Findings(s.Findings),
 		Basis: redriveBasis(s.Basis, s.Topic, s.Journal),
 	}
 	gauge := func(name, help string, value float64, labels ...string) {
@@ -55,26 +58,26 @@ func RedriveStatus(s *redrive.Status) *reports.Document {
 
 	classes := d.Table("")
 	byClass := func(p *redrive.Pending) string { return p.Group + "\x00" + string(p.Class) }
-	for _, same := range groupBy(s.Records, byClass) {
+	for _, same := range layout.GroupBy(s.Records, byClass) {
 		last := same[len(same)-1]
 		failed, produced := s.Oldest(same)
-		classes.Add(text("group", last.Group), text("class", last.Class), count("records", len(same)),
-			seconds("oldest", failed),
-			seconds("since produced", produced).Verbose(), text("last error", firstLine(last.Error)))
+		classes.Add(cell.Text("group", last.Group), cell.Text("class", last.Class), cell.Count("records", len(same)),
+			cell.Seconds("oldest", failed),
+			cell.Seconds("since produced", produced).Verbose(), cell.Text("last error", firstLine(last.Error)))
 		gauge("class_depth", "Unresolved records by consumer group and failure class.", float64(len(same)),
 			"group", last.Group, "class", string(last.Class))
 	}
 	streamTable(d, "Unresolved records", s.Records, func(p *redrive.Pending) reports.Row {
 		return reports.Row{
-			text("id", p.ID), text("state", p.State), text("class", p.Class), text("key", p.Key.Reveal()),
-			text("error", firstLine(p.Error)),
+			cell.Text("id", p.ID), cell.Text("state", p.State), cell.Text("class", p.Class), cell.Text("key", p.Key.Reveal()),
+			cell.Text("error", firstLine(p.Error)),
 		}
 	})
 	d.Rows = streamRows(s.Records, func(p *redrive.Pending) reports.Row {
 		return reports.Row{
-			text("id", p.ID), text("state", p.State), text("topic", p.Topic), text("group", p.Group),
-			text("class", p.Class), text("error", p.Error), text("failed", p.Failed.String()).If(p.Failed != 0),
-			text("produced", p.Produced.String()).If(p.Produced != 0), count("replays", p.Replays), text("key", p.Key.Reveal()),
+			cell.Text("id", p.ID), cell.Text("state", p.State), cell.Text("topic", p.Topic), cell.Text("group", p.Group),
+			cell.Text("class", p.Class), cell.Text("error", p.Error), cell.Text("failed", p.Failed.String()).If(p.Failed != 0),
+			cell.Text("produced", p.Produced.String()).If(p.Produced != 0), cell.Count("replays", p.Replays), cell.Text("key", p.Key.Reveal()),
 		}
 	})
 
@@ -83,7 +86,7 @@ func RedriveStatus(s *redrive.Status) *reports.Document {
 	} else {
 		states := d.Table("")
 		for _, state := range slices.Sorted(maps.Keys(s.States)) {
-			states.Add(text("state", state), count("records", s.States[state]))
+			states.Add(cell.Text("state", state), cell.Count("records", s.States[state]))
 			gauge("records", "Records by state.", float64(s.States[state]), "state", state)
 		}
 		describeUnsafe(d, s.Records)
@@ -109,7 +112,7 @@ func describeReplays(d *reports.Document, r *redrive.Replays, sent int64) (succe
 		return 0, false
 	}
 	if r.Checked > 0 {
-		success = fraction(r.Applied, r.Checked)
+		success = words.Fraction(r.Applied, r.Checked)
 		d.Note("Replay success is %s: the store shows %s of %s as applied. This figure does not reveal duplicates.",
 			units.FormatPercent(success), units.FormatCount(r.Applied), units.Plural(r.Checked, "replay"))
 	}
@@ -128,7 +131,7 @@ func redriveBasis(basis, topic, journal string) string {
 	if basis == "simulated" {
 		return fmt.Sprintf("Simulated: the demo topic %s has synthetic records.", topic)
 	}
-	return fmt.Sprintf("Measured in %s.", join(" and ", "topic "+topic, journal))
+	return fmt.Sprintf("Measured in %s.", words.Join(" and ", "topic "+topic, journal))
 }
 
 // describeUnsafe lists the oldest unsafe records with their dedup keys.
@@ -145,7 +148,7 @@ func describeUnsafe(d *reports.Document, records []*redrive.Pending) {
 			keyless++
 		}
 		if unsafe <= maxRows {
-			table.Add(text("unsafe record", p.ID), text("dedup key", p.Key.Reveal()))
+			table.Add(cell.Text("unsafe record", p.ID), cell.Text("dedup key", p.Key.Reveal()))
 		}
 	}
 	switch {
@@ -161,9 +164,9 @@ func describeJournal(d *reports.Document, s *redrive.Status) {
 	streamTable(d, "Records that were not replayed", s.Archived, func(a redrive.Archived) reports.Row {
 		original := fmt.Sprintf("%s/%d/%d", a.Original.Topic, a.Original.Partition, a.Original.Offset)
 		return reports.Row{
-			text("id", a.ID), text("state", a.State), text("produced", a.Produced.String()).If(a.Produced != 0),
-			text("original", original).If(a.Original.Topic != ""), text("key", a.Key.Reveal()).If(!a.Key.IsZero()),
-			text("by", a.By), text("reason", a.Reason),
+			cell.Text("id", a.ID), cell.Text("state", a.State), cell.Text("produced", a.Produced.String()).If(a.Produced != 0),
+			cell.Text("original", original).If(a.Original.Topic != ""), cell.Text("key", a.Key.Reveal()).If(!a.Key.IsZero()),
+			cell.Text("by", a.By), cell.Text("reason", a.Reason),
 		}
 	})
 	d.Note("The journal is intact.")
@@ -188,7 +191,7 @@ func RedriveResult(r *redrive.Result) *reports.Document {
 	head := *r
 	head.Records = nil
 	d := &reports.Document{
-		Title: "Redrive: " + r.Topic, Result: streamRecords(head, r.Records), Findings: Findings(r.Findings),
+		Title: "Redrive: " + r.Topic, Result: streamRecords(head, r.Records), Findings: words.Findings(r.Findings),
 		Basis: redriveBasis(r.Basis, r.Topic, ""),
 	}
 	switch {
@@ -196,8 +199,8 @@ func RedriveResult(r *redrive.Result) *reports.Document {
 		summarizeDecision(d, r)
 		summary := d.Table("")
 		byClass := func(o *redrive.Outcome) string { return o.Group + "\x00" + string(o.Class) }
-		for _, same := range groupBy(r.Records, byClass) {
-			summary.Add(text("group", same[0].Group), text("class", same[0].Class), count("records", len(same)))
+		for _, same := range layout.GroupBy(r.Records, byClass) {
+			summary.Add(cell.Text("group", same[0].Group), cell.Text("class", same[0].Class), cell.Count("records", len(same)))
 		}
 	case len(r.Records) == 0:
 		d.Summarize("No record is ready for a replay. See keyspread redrive status and approve.")
@@ -206,13 +209,13 @@ func RedriveResult(r *redrive.Result) *reports.Document {
 	}
 	streamTable(d, "Records", r.Records, func(o *redrive.Outcome) reports.Row {
 		return reports.Row{
-			text("id", o.ID), text("state", o.State), text("key", o.Key).If(o.Key != ""), text("reason", o.Reason),
+			cell.Text("id", o.ID), cell.Text("state", o.State), cell.Text("key", o.Key).If(o.Key != ""), cell.Text("reason", o.Reason),
 		}
 	})
 	d.Rows = streamRows(r.Records, func(o *redrive.Outcome) reports.Row {
 		return reports.Row{
-			text("id", o.ID), text("state", o.State), text("topic", o.Topic), text("group", o.Group),
-			text("class", o.Class), text("reason", o.Reason), text("key", o.Key),
+			cell.Text("id", o.ID), cell.Text("state", o.State), cell.Text("topic", o.Topic), cell.Text("group", o.Group),
+			cell.Text("class", o.Class), cell.Text("reason", o.Reason), cell.Text("key", o.Key),
 		}
 	})
 	return d
@@ -235,7 +238,7 @@ func summarizeDecision(d *reports.Document, r *redrive.Result) {
 		d.Summarize("The consumer had already applied %s, so check for a double booking.", units.Plural(len(applied), "record"))
 		table := d.Table("")
 		for _, o := range applied {
-			table.Add(text("already applied", o.ID))
+			table.Add(cell.Text("already applied", o.ID))
 		}
 	}
 }
@@ -251,7 +254,7 @@ var unresolvedAdvice = map[string]string{
 }
 
 func describeRedrive(d *reports.Document, r *redrive.Result) {
-	states := groupBy(r.Records, func(o *redrive.Outcome) string { return o.State })
+	states := layout.GroupBy(r.Records, func(o *redrive.Outcome) string { return o.State })
 	slices.SortFunc(states, func(a, b []*redrive.Outcome) int { return cmp.Compare(a[0].State, b[0].State) })
 	reasons, counts := d.Table(""), map[string]int64{}
 	for _, same := range states {
@@ -282,8 +285,8 @@ func describeRedrive(d *reports.Document, r *redrive.Result) {
 	}
 	examples := d.Table("Examples of the transform")
 	for _, e := range r.Examples {
-		examples.Add(text("id", e.ID), text("version", "before"), text("value", string(e.Before)))
-		examples.Add(text("id", e.ID), text("version", "after"), text("value", string(e.After)))
+		examples.Add(cell.Text("id", e.ID), cell.Text("version", "before"), cell.Text("value", string(e.Before)))
+		examples.Add(cell.Text("id", e.ID), cell.Text("version", "after"), cell.Text("value", string(e.After)))
 	}
 	switch t := r.Target; {
 	case t != nil && t.Compacted:
@@ -307,9 +310,9 @@ func addReasons(table *reports.Table, outcomes []*redrive.Outcome) {
 		shown[o.Reason] = true
 		return o.Reason
 	}
-	for _, same := range groupBy(outcomes, reasonOf) {
+	for _, same := range layout.GroupBy(outcomes, reasonOf) {
 		o := same[0]
-		table.Add(text("state", o.State), count("records", len(same)), text("first ID", o.ID), text("reason", reasonOf(o)))
+		table.Add(cell.Text("state", o.State), cell.Count("records", len(same)), cell.Text("first ID", o.ID), cell.Text("reason", reasonOf(o)))
 	}
 }
 

@@ -10,6 +10,9 @@ import (
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/cell"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/layout"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/reports"
 )
 
@@ -40,7 +43,7 @@ func ShortReview(page *ReviewPage) *reports.Document {
 	v := page.view()
 	d := v.opening()
 	if d.Decision != nil {
-		d.Decision.Tenants = join(" ", v.tenantVerdicts()...) // There is no section about them.
+		d.Decision.Tenants = words.Join(" ", v.tenantVerdicts()...) // There is no section about them.
 		remedies := v.remedySection()
 		// Of the evidence, one chart shows the cause, and one why the plan answers it.
 		cause, reason := v.trafficChart(), v.capacityChart()
@@ -85,7 +88,7 @@ func (v planView) planFindings() []finding.Finding {
 func (v planView) opening() *reports.Document {
 	d := &reports.Document{Title: "Partitioning review: " + v.Topic, Checks: v.checks()}
 	if finding.Blocked(v.Findings) {
-		d.Findings = append(Findings(v.Findings), v.causes()...)
+		d.Findings = append(words.Findings(v.Findings), v.causes()...)
 		return d
 	}
 	d.Decision = v.decision()
@@ -99,16 +102,16 @@ func (v planView) opening() *reports.Document {
 func (v planView) remedySection() *reports.Document {
 	s := &reports.Document{
 		Title: "Remedies", WhatIf: v.whatIf(), Tables: []*reports.Table{v.reviewTable()},
-		Findings: findingsWithoutFlags(v.planFindings()),
+		Findings: words.FindingsWithoutFlags(v.planFindings()),
 	}
 	if v.best.Feasible {
 		s.Summarize("%s", v.lasts())
 	}
-	s.Notes = nonEmpty([]string{v.springGroup(), v.batches(), v.fleetLimit(), v.otherSpeeds(false)})
+	s.Notes = words.NonEmpty([]string{v.springGroup(), v.batches(), v.fleetLimit(), v.otherSpeeds(false)})
 	s.Basis = fmt.Sprintf("Utilisation is that of the busiest consumer. Split traffic has no order. Latency is simulated %s. %s",
 		v.simulatedPeriod(), riskMeaning)
 	if slices.ContainsFunc(v.Plans, func(p *plan.Proposal) bool { return p.SplitsAnyKey && p.SplitShare != nil }) {
-		s.Basis += " " + anyKeyMeaning
+		s.Basis += " " + layout.AnyKeyMeaning
 	}
 	if cmp.Or(v.best.Backtest, v.Evidence.Hashing.Backtest) != nil {
 		s.Basis += " " + backtestMeaning
@@ -148,7 +151,7 @@ func (v planView) reviewTable() *reports.Table {
 		plans = slices.Insert(plans, 0, v.Evidence.Hashing)
 	}
 	for _, p := range plans {
-		remedy := text("remedy", p.Choice)
+		remedy := cell.Text("remedy", p.Choice)
 		remedy.Gloss = remedyGlosses[p.Choice]
 		t.Add(slices.Concat(reports.Row{remedy, v.verdictCell(p)}, v.figures(p))...)
 	}
@@ -156,7 +159,7 @@ func (v planView) reviewTable() *reports.Table {
 }
 
 func (v planView) verdictCell(p *plan.Proposal) reports.Cell {
-	c := text("verdict", v.verdict(p))
+	c := cell.Text("verdict", v.verdict(p))
 	c.Rescale = rescale(p, reports.Verdict)
 	c.Rescale.Unconfirmed = v.Demand.LatencyP99Seconds > 0 || p.Obstacle == plan.Contradicted ||
 		p.Backtest != nil && !p.Backtest.Passed
@@ -189,21 +192,21 @@ func (v planView) figures(p *plan.Proposal) reports.Row {
 		c.Rescale = rescale(p, figure)
 		return c
 	}
-	busiest := utilisation("utilisation", p.Utilisation, v.limit())
+	busiest := cell.Utilisation("utilisation", p.Utilisation, v.limit())
 	busiest.Tone = v.toneOf(p)
 	backtest := v.backtestCell(p)
 	if p.Backtest != nil {
 		backtest.Tone = reports.ToneOf(p.Backtest.Utilisation, v.limit())
 	}
-	lasts := rate("limit reached at", units.Round(p.Headroom.Rate, 3))
+	lasts := cell.Rate("limit reached at", units.Round(p.Headroom.Rate, 3))
 	if v.Demand.By == placement.Bytes {
 		lasts.Column, lasts.Unit = "limit reached at, per second", units.KindBytes
 	}
 	size := topicAndGroup(p.Partitions, p, v.Today != nil && v.Window != nil) // The churn and the back-test need the room.
 	return slices.Concat(reports.Row{follows(reports.Utilisation, busiest)}, size, reports.Row{
-		follows(reports.HighestRate, lasts), follows(reports.NeedsRun, share("risk", p.Risk)),
+		follows(reports.HighestRate, lasts), follows(reports.NeedsRun, cell.Share("risk", p.Risk)),
 		follows(reports.NeedsRun, latencyCell("p99 latency", p)),
-		follows(reports.NeedsRun, splitCell(p.SplitShare, p.SplitsAnyKey)), share("traffic moved", p.RecordsMovedShare),
+		follows(reports.NeedsRun, layout.SplitCell(p.SplitShare, p.SplitsAnyKey)), cell.Share("traffic moved", p.RecordsMovedShare),
 		follows(reports.NeedsRun, backtest),
 	})
 }
@@ -214,7 +217,7 @@ func (v planView) evidenceSection() *reports.Document {
 		s.Basis = "A salted key is spread over several partitions, and an isolated key has one of its own. " +
 			"With overflow, any key may leave its partition while that is too busy."
 	}
-	s.Findings = findingsWithoutFlags(without(v.Findings, migrationCodes))
+	s.Findings = words.FindingsWithoutFlags(without(v.Findings, migrationCodes))
 	s.Notes = v.diagnosis()
 	v.addEvidence(s)
 	addBrokers(s, v.Brokers)
@@ -230,25 +233,25 @@ func (v planView) stepSection() *reports.Document {
 	}
 	s := &reports.Document{Title: "Steps", Procedure: v.stepsFor(true)}
 	// A page shows only the findings that it has not shown yet.
-	s.Findings = findingsWithoutFlags(without(v.Findings, []finding.Code{finding.SharedKeys}))
+	s.Findings = words.FindingsWithoutFlags(without(v.Findings, []finding.Code{finding.SharedKeys}))
 	v.addRouting(s, len(v.best.HotKeys) <= 5)
 	return s
 }
 
 func (v planView) assumptionSection(page *ReviewPage) *reports.Document {
 	s := &reports.Document{Title: "Assumptions", Command: page.Command}
-	s.Basis = join(" ", "This command reproduces the review. Made with keyspread", page.Version) + "."
+	s.Basis = words.Join(" ", "This command reproduces the review. Made with keyspread", page.Version) + "."
 	d := v.Demand
 	if v.Generated != nil && !v.AssumedKeys {
 		s.Note("%s", v.generatedTraffic())
 	} else if !v.AssumedKeys {
 		s.Note("Future traffic is like %s, which has %s and %s.",
-			cmp.Or(v.Input, "standard input"), recordsRead(page.Records, v.Findings), keysRead(page.Keys, v.Findings))
+			cmp.Or(v.Input, "standard input"), words.RecordsRead(page.Records, v.Findings), words.KeysRead(page.Keys, v.Findings))
 	}
-	s.Notes = nonEmpty(append(s.Notes, v.Source.periodsRead()))
+	s.Notes = words.NonEmpty(append(s.Notes, v.Source.periodsRead()))
 	s.Note("Producers use the partitioner of the %s client, with the key encoding %s.",
 		v.Hashing.Client.Name, v.Hashing.Encoding)
-	s.Note("%s", join(" ", fmt.Sprintf("The peak rate is %s. One %s processes %s, with %s processing times.",
+	s.Note("%s", words.Join(" ", fmt.Sprintf("The peak rate is %s. One %s processes %s, with %s processing times.",
 		v.designRate(), v.worker(), v.rate(d.ConsumerRate), d.Distribution()), v.measurement()))
 	if d.Consumers == 0 && v.Today != nil && v.Today.Consumers == v.Today.Partitions {
 		s.Note("The topic has one consumer per partition today.")

@@ -9,6 +9,9 @@ import (
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/cell"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/layout"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/reports"
 )
 
@@ -76,7 +79,7 @@ func (v planView) writesAreCharted() bool {
 
 // utilisationChart returns an empty chart of utilisations, and what they are the utilisations of.
 func (v planView) utilisationChart(name string) (_ *reports.Chart, subject string) {
-	c := &reports.Chart{Name: name, Limit: v.limit(), Y: axis("utilisation", units.KindShare)}
+	c := &reports.Chart{Name: name, Limit: v.limit(), Y: layout.Axis("utilisation", units.KindShare)}
 	if v.writesAreCharted() {
 		c.Limit = v.Demand.Utilisation
 		return c, "partition"
@@ -91,7 +94,7 @@ func (v planView) balanceChart() *reports.Chart {
 	if v.writesAreCharted() {
 		meaning = "what it receives, as a share of " + v.partitionRate()
 	}
-	var peaks clauses
+	var peaks words.Clauses
 	add := func(name string, p *plan.Proposal) {
 		l := consumerBars(p, e.Keys)
 		if v.writesAreCharted() {
@@ -105,9 +108,9 @@ func (v planView) balanceChart() *reports.Chart {
 		if p.Remedy() == plan.Overflow {
 			l.Follows = ""
 		}
-		l.Name = capitalise(name) + ": " + l.Name
+		l.Name = words.Capitalise(name) + ": " + l.Name
 		c.Loads = append(c.Loads, l)
-		peaks.add(true, "at %s %s", units.FormatUtilisation(l.Values[0], c.Limit), name)
+		peaks.Add(true, "at %s %s", units.FormatUtilisation(l.Values[0], c.Limit), name)
 	}
 	if v.Today == nil {
 		add("with the formula's count", e.Formula)
@@ -132,7 +135,7 @@ func (v planView) balanceChart() *reports.Chart {
 	if p := v.proposed(); p != nil && p.Threads > 1 && e.Keys != nil && !v.writesAreCharted() {
 		c.Subtitle += " A key has one thread, and a bar shows that thread if it is busier."
 	}
-	c.X = axis(subject+", busiest first", units.KindCount)
+	c.X = layout.Axis(subject+", busiest first", units.KindCount)
 	return v.ofTopic(c)
 }
 
@@ -159,12 +162,9 @@ func consumerBars(p *plan.Proposal, ranking []plan.HotKey) *reports.Loads {
 	return l
 }
 
-// UnnamedTopic stands in for the name of a topic whose input suggests none.
-const UnnamedTopic = "topic"
-
 // ofTopic names the topic, because a chart can stand alone. The chart may be nil.
 func (v planView) ofTopic(c *reports.Chart) *reports.Chart {
-	if c != nil && v.Input != "" && v.Topic != UnnamedTopic {
+	if c != nil && v.Input != "" && v.Topic != words.UnnamedTopic {
 		c.Subtitle = "Topic " + v.Topic + ". " + c.Subtitle
 	}
 	return c
@@ -172,21 +172,21 @@ func (v planView) ofTopic(c *reports.Chart) *reports.Chart {
 
 func (v planView) rateAxis() reports.Axis {
 	if v.Demand.By == placement.Bytes {
-		return axis("bytes per second", units.KindBytes)
+		return layout.Axis("bytes per second", units.KindBytes)
 	}
-	return axis("rate", units.KindRate)
+	return layout.Axis("rate", units.KindRate)
 }
 
 // trafficChart shows the hot keys over time or, without times, by size.
 func (v planView) trafficChart() *reports.Chart {
-	t, keys := v.Evidence.Timeline, first(v.Evidence.Keys, 3)
+	t, keys := v.Evidence.Timeline, layout.First(v.Evidence.Keys, 3)
 	if t == nil {
 		return v.keysChart()
 	}
 	c := &reports.Chart{
 		Name: "traffic", Title: "Traffic peaks at " + v.rate(v.Need.Rate),
 		Subtitle: fmt.Sprintf("Measured in windows of %s.", units.FormatSeconds(v.Window.Seconds)),
-		X:        axis("time, since "+t.Start.Format("2006-01-02 15:04 MST"), units.KindSeconds), Y: v.rateAxis(),
+		X:        layout.Axis("time, since "+t.Start.Format("2006-01-02 15:04 MST"), units.KindSeconds), Y: v.rateAxis(),
 	}
 	switch {
 	case len(keys) == 0:
@@ -266,7 +266,7 @@ func (v planView) lagChart() *reports.Chart {
 	if v.needsNoRemedy() && !e.Replayed && v.best.Poll == nil || v.Today == nil && v.best.Feasible && !e.Replayed {
 		return nil // It would show only the noise of short queues.
 	}
-	c := newLagChart("", v.runBasis())
+	c := layout.NewLagChart("", v.runBasis())
 	run := v.runLength()
 	if v.Site.Live { // The page also has the measured lag, which can be of any size.
 		run += " (simulated, without the measured backlog)"
@@ -278,10 +278,10 @@ func (v planView) lagChart() *reports.Chart {
 	if v.toneOf(e.Hashing) == reports.Overloaded {
 		tone = reports.Overloaded
 	}
-	addLag(c, v.baselineName(), e.Before, tone)
+	layout.AddLag(c, v.baselineName(), e.Before, tone)
 	if e.After != nil && (!v.isBaseline(v.best) || v.best.Poll != nil) {
 		c.Title += fmt.Sprintf(", and %s with the plan", units.FormatCount(e.After.LagMax))
-		addLag(c, "with the plan", e.After, reports.Recommended)
+		layout.AddLag(c, "with the plan", e.After, reports.Recommended)
 	}
 	if !e.Replayed && e.Hashing.Utilisation > 1 {
 		c.Subtitle += " With overload, the lag grows for as long as that traffic lasts."
@@ -306,7 +306,7 @@ var tradeNames = map[plan.Choice]string{
 func (v planView) orderingChart() *reports.Chart {
 	c, subject := v.utilisationChart("ordering")
 	o := v.Evidence.Ordering
-	c.X = splitAxis
+	c.X = layout.SplitAxis
 	c.Y.Label = "utilisation of the busiest " + subject
 	for _, t := range slices.Concat([]plan.Trade{o.Hashing}, o.Others, o.Salting) {
 		m := reports.Mark{Name: tradeName(t), Point: v.tradePoint(t)}
@@ -330,7 +330,7 @@ func (v planView) orderingChart() *reports.Chart {
 	}
 	c.Subtitle += fmt.Sprintf(" Simulated %s.", v.simulatedPeriod())
 	if !v.writesAreCharted() {
-		addBounds(c, o.Bound)
+		layout.AddBounds(c, o.Bound)
 	}
 	hasOverflow := slices.ContainsFunc(o.Others, func(t plan.Trade) bool { return t.Choice == plan.Overflow })
 	if v.Evidence.Keys == nil {
@@ -365,7 +365,7 @@ func (v planView) tradePoint(t plan.Trade) reports.Point {
 
 func (v planView) plannedPoint() reports.Point {
 	p := v.best
-	return v.tradePoint(plan.Trade{Utilisation: p.Utilisation, WriteUtilisation: written(p), SplitShare: value(p.SplitShare)})
+	return v.tradePoint(plan.Trade{Utilisation: p.Utilisation, WriteUtilisation: written(p), SplitShare: cell.OrNaN(p.SplitShare)})
 }
 
 // proposes reports whether a point of the ordering chart is the plan or, without one, the alternative.
@@ -436,7 +436,7 @@ func (v planView) churnChart() *reports.Chart {
 		shares = append(shares, r.KeysMovedShare)
 	}
 	from := e.ResizedFrom
-	c := newChurnChart(from, points)
+	c := layout.NewChurnChart(from, points)
 	c.Subtitle = "Simulated with plain hashing. A key that moves can overtake its own older records."
 	slices.Sort(shares)
 	most := math.Floor(100 * shares[len(shares)/3]) // Two thirds of the counts move at least this percentage.

@@ -5,6 +5,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/reports"
 )
@@ -21,7 +22,7 @@ func (c change) prepareProducers() reports.Step {
 	case c.usesJar():
 		how = "Add the keyspread-partitioner jar."
 	case library == partition.Librdkafka:
-		how = join(" ", c.routingRule(), "For Python, the guide has this rule as a module, keyspread.py.")
+		how = words.Join(" ", c.routingRule(), "For Python, the guide has this rule as a module, keyspread.py.")
 	default:
 		how = c.routingRule()
 	}
@@ -36,7 +37,7 @@ func (c change) prepareProducers() reports.Step {
 	}
 	const build = "Build and test producers that follow the plan, but do not deploy them yet. Stop here if the " +
 		"topic is compacted or joined."
-	return reports.Step{Text: join(" ", build, how, c.dropOldSalts(), quotas, limits, c.fleetLimit, `See "keyspread guide deploy".`)}
+	return reports.Step{Text: words.Join(" ", build, how, c.dropOldSalts(), quotas, limits, c.fleetLimit, `See "keyspread guide deploy".`)}
 }
 
 // usesJar reports whether our Java partitioner runs the plan. It cannot see a record's tenant, and Kafka

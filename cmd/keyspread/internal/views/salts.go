@@ -6,6 +6,8 @@ import (
 
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/cell"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/reports"
 	"github.com/keyspread/keyspread/salting"
@@ -48,7 +50,7 @@ func (s *ChosenSalts) validity() string {
 
 func (k KeySalts) suffixes() (text string) {
 	for _, salt := range k.Salts {
-		text = join(" ", text, fmt.Sprint("#", salt))
+		text = words.Join(" ", text, fmt.Sprint("#", salt))
 	}
 	return text
 }
@@ -58,11 +60,11 @@ func (k KeySalts) suffixes() (text string) {
 func remedyCell(p *plan.Proposal) reports.Cell {
 	switch {
 	case p.Choice != plan.Salted:
-		return text("remedy", p.Choice)
+		return cell.Text("remedy", p.Choice)
 	case len(saltedKeys(p)) < len(p.HotKeys):
-		return text("remedy", "salted, pinned")
+		return cell.Text("remedy", "salted, pinned")
 	}
-	return text("remedy", "salted, chosen")
+	return cell.Text("remedy", "salted, chosen")
 }
 
 // briefSalts gives the salts of a salted recommendation, or says why it has none.
@@ -88,7 +90,7 @@ func (c change) stripSalts() reports.Step {
 		"partitioner, producers append the following salts, which hold %s. First deploy consumers that strip the "+
 		"salts from these keys, in every group.", c.salts.validity())}
 	for _, k := range c.salts.Keys {
-		s.Text += fmt.Sprintf(" Key %s: %s.", inSentence(k.Key), k.suffixes())
+		s.Text += fmt.Sprintf(" Key %s: %s.", words.Name(k.Key), k.suffixes())
 	}
 	s.Text += fmt.Sprintf(" The salts are also under chosenSalts in %s.", c.PlanFile)
 	if slices.ContainsFunc(c.salts.Keys, func(k KeySalts) bool { return len(k.Salts) == 1 }) {

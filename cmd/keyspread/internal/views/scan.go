@@ -12,6 +12,9 @@ import (
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka/scan"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/profile"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/cell"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/layout"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/reports"
 )
@@ -44,8 +47,8 @@ func Scan(result ScanResult) *reports.Document {
 		if k.Records < r.ReliableCount {
 			break
 		}
-		t.Add(text("key", inCell(k.Key)), count("records", k.Records), share("share", fraction(k.Records, p.Records)),
-			size("bytes", k.Bytes), count("partition", k.Partition))
+		t.Add(cell.Text("key", words.NameInCell(k.Key)), cell.Count("records", k.Records), cell.Share("share", words.Fraction(k.Records, p.Records)),
+			cell.Size("bytes", k.Bytes), cell.Count("partition", k.Partition))
 	}
 	tenantTable(d.Table(""), p, max(5, len(r.TopKeys)))
 	profileDetails(d, p)
@@ -62,7 +65,7 @@ func summarizeSavedScan(d *reports.Document, p *ProfileSummary) {
 	if n := p.Scan.Partitions; p.loadsKnown() {
 		top := slices.MaxFunc(p.Partitions, func(a, b traffic.Load) int { return cmp.Compare(a.Records, b.Records) })
 		d.Summarize("The busiest of %s is %d, with %s the mean load.", units.Plural(n, "partition"),
-			top.Partition, units.FormatRatio(fraction(top.Records, p.Records)*float64(n)))
+			top.Partition, units.FormatRatio(words.Fraction(top.Records, p.Records)*float64(n)))
 	}
 	summarizeProducer(d, p)
 }
@@ -86,7 +89,7 @@ func showScan(d *reports.Document, p *ProfileSummary) {
 	s := p.Scan
 	note := func(n int64, kind string) {
 		if n > 0 {
-			d.Note("%s: %s (%s).", kind, units.Plural(n, "record"), units.FormatPercent(fraction(n, p.Records)))
+			d.Note("%s: %s (%s).", kind, units.Plural(n, "record"), units.FormatPercent(words.Fraction(n, p.Records)))
 		}
 	}
 	note(s.NullKeys, "Null keys")
@@ -94,7 +97,7 @@ func showScan(d *reports.Document, p *ProfileSummary) {
 	note(s.Tombstones, "Tombstones")
 	shares := make([]float64, s.Partitions)
 	for _, t := range p.Partitions {
-		shares[t.Partition] = fraction(t.Records, p.Records)
+		shares[t.Partition] = words.Fraction(t.Records, p.Records)
 	}
 	known := p.loadsKnown()
 	if known && s.Assignment != nil && len(s.Assignment.Brokers) > 1 {
@@ -151,7 +154,7 @@ func groupTable(d *reports.Document, g *scanGroup, shares []float64, sharesKnown
 			}
 			assigned = append(assigned, p)
 			load += shares[p]
-			partitions.Add(count("partition", p), name, count("lag", g.Lags[p]))
+			partitions.Add(cell.Count("partition", p), name, cell.Count("lag", g.Lags[p]))
 			if g.Lags[p] == nil {
 				uncommitted++
 			} else {
@@ -159,7 +162,7 @@ func groupTable(d *reports.Document, g *scanGroup, shares []float64, sharesKnown
 			}
 		}
 		if !member.IsZero() || assigned != nil {
-			members.Add(name, text("partitions", list(assigned, 4)), share("load", load).If(sharesKnown), count("lag", lag))
+			members.Add(name, cell.Text("partitions", words.List(assigned, 4)), cell.Share("load", load).If(sharesKnown), cell.Count("lag", lag))
 		}
 	}
 	if uncommitted > 0 {
@@ -171,10 +174,10 @@ func groupTable(d *reports.Document, g *scanGroup, shares []float64, sharesKnown
 // Topics shows the topics of a cluster, most skewed first.
 func Topics(r *scan.Ranking) *reports.Document {
 	const shown = 20
-	r.Schema = schema("topics")
+	r.Schema = layout.Schema("topics")
 	var all reports.Table
 	d := &reports.Document{
-		Title: "Topics by skew", Result: r, Rows: all.Each, Findings: Findings(r.Findings),
+		Title: "Topics by skew", Result: r, Rows: all.Each, Findings: words.Findings(r.Findings),
 		Basis: "Measured from offsets and log sizes.",
 	}
 	if top := r.Topics[0]; top.Small() {
@@ -184,11 +187,11 @@ func Topics(r *scan.Ranking) *reports.Document {
 		d.Note("To see a topic's hot keys, add its name to this command.")
 	}
 	for _, t := range r.Topics {
-		all.Add(text("topic", t.Topic), count("partitions", t.Partitions), count("offsets", t.Offsets),
-			ratio("imbalance", t.Imbalance).If(t.Offsets > 0), count("busiest partition", t.Busiest).If(t.Offsets > 0),
-			size("size", t.Bytes).If(t.Bytes > 0), ratio("size imbalance", t.BytesImbalance).If(t.Bytes > 0))
+		all.Add(cell.Text("topic", t.Topic), cell.Count("partitions", t.Partitions), cell.Count("offsets", t.Offsets),
+			cell.Ratio("imbalance", t.Imbalance).If(t.Offsets > 0), cell.Count("busiest partition", t.Busiest).If(t.Offsets > 0),
+			cell.Size("size", t.Bytes).If(t.Bytes > 0), cell.Ratio("size imbalance", t.BytesImbalance).If(t.Bytes > 0))
 	}
-	d.Table("").Rows = first(all.Rows, shown)
+	d.Table("").Rows = layout.First(all.Rows, shown)
 	d.VerboseTable("The other topics").Rows = all.Rows[min(shown, len(all.Rows)):]
 	if slices.ContainsFunc(r.Topics, scan.TopicLoad.Small) {
 		d.Note("Topics with fewer than 100 offsets per partition come last, because chance can skew them.")

@@ -1,7 +1,6 @@
 package views
 
 import (
-	"bytes"
 	"cmp"
 	"fmt"
 	"slices"
@@ -10,6 +9,9 @@ import (
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka/scan"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/cell"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/layout"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/reports"
 )
 
@@ -20,12 +22,6 @@ type PlanScreen struct {
 	WithSteps, WithBrokers, Verbose bool
 	SavedIn                         string // the file that the command has written; may be empty
 }
-
-// The limits of the default output. The classic terminal has 24 lines, and people read two warnings, but not five.
-const (
-	screenLines    = 24
-	screenWarnings = 2
-)
 
 // summarisedCodes are the findings that the decision states in its own words. Keys that several tenants share matter
 // only to a per-tenant plan, which they block.
@@ -66,7 +62,7 @@ type screenParts struct {
 // fit leaves out the least important parts, until the screen is short enough.
 func (s *PlanScreen) fit(parts screenParts) screenParts {
 	v := s.view()
-	parts.warnings = screenWarnings
+	parts.warnings = layout.ScreenWarnings
 	parts.notes = v.remarks(v.tenantNews())
 	// A remedy that is not allowed is worth a row only if it would be better than the recommendation.
 	parts.plans = slices.DeleteFunc(parts.plans, func(p *plan.Proposal) bool {
@@ -84,7 +80,7 @@ func (s *PlanScreen) fit(parts screenParts) screenParts {
 		parts.plans = slices.DeleteFunc(parts.plans, func(p *plan.Proposal) bool { return p == costliest })
 		return true
 	}
-	for lineCount(s.document(parts)) > screenLines {
+	for layout.LineCount(s.document(parts)) > layout.ScreenLines {
 		switch {
 		case len(parts.notes) > 1:
 			parts.notes = parts.notes[:len(parts.notes)-1]
@@ -112,12 +108,6 @@ func (v planView) onlyAddsRouter(p *plan.Proposal) bool {
 	return best.Feasible && !best.Remedy().Routes() && p.Choice.Routes() && sameSize && !gains
 }
 
-func lineCount(d *reports.Document) int {
-	var text bytes.Buffer
-	_ = reports.Encode(&text, reports.Text, d) // A buffer cannot fail, and no table is streamed.
-	return bytes.Count(text.Bytes(), []byte("\n"))
-}
-
 const threadsMeaning = "N × T means N consumers with T threads each. Threads assume a handler that mostly waits."
 
 // remarks are the sentences below the table, the most important first.
@@ -128,7 +118,7 @@ func (v planView) remarks(aboutTenants []string) []string {
 	}
 	var live reports.Document
 	v.addEvidence(&live)
-	return nonEmpty(slices.Concat([]string{v.fleetLimit(), v.otherSpeeds(true), v.largestKey()}, live.Notes,
+	return words.NonEmpty(slices.Concat([]string{v.fleetLimit(), v.otherSpeeds(true), v.largestKey()}, live.Notes,
 		[]string{v.oversizedWait(), threads}, aboutTenants))
 }
 
@@ -142,28 +132,24 @@ func (v planView) largestKey() string {
 		aside(*k), units.FormatPercent(k.Share), v.utilisation(k.Rate/v.Demand.ConsumerRate), v.worker())
 }
 
-func nonEmpty(lines []string) []string {
-	return slices.DeleteFunc(lines, func(line string) bool { return line == "" })
-}
-
 func (s *PlanScreen) document(parts screenParts) *reports.Document {
 	v := s.view()
 	d := &reports.Document{Basis: v.basis(), Checks: v.checks()}
-	findings := Findings(v.Findings)
+	findings := words.Findings(v.Findings)
 	if finding.Blocked(v.Findings) {
 		findings = append(v.causes(), findings...)
 	} else {
-		d.Summary = nonEmpty(v.decisionLines())
+		d.Summary = words.NonEmpty(v.decisionLines())
 		d.Tables = []*reports.Table{v.remedyTable(parts.plans)}
 		d.Notes = parts.notes
 		if slices.ContainsFunc(parts.plans, func(p *plan.Proposal) bool { return p.SplitsAnyKey && p.SplitShare != nil }) {
-			d.Notes = slices.Concat([]string{anyKeyMeaning}, d.Notes)
+			d.Notes = slices.Concat([]string{layout.AnyKeyMeaning}, d.Notes)
 		}
 		d.Steps = v.planAgain()
 		if s.Verbose {
 			v.addDetails(d)
 		} else {
-			findings = Findings(without(v.Findings, summarisedCodes))
+			findings = words.Findings(without(v.Findings, summarisedCodes))
 		}
 	}
 	warnings := 0
@@ -184,19 +170,19 @@ func (s *PlanScreen) document(parts screenParts) *reports.Document {
 // next says what to run next, in one line.
 func (s *PlanScreen) next(hiddenWarnings int) string {
 	v := s.view()
-	var flags clauses
-	flags.add(!s.WithSteps && v.hasSteps(), "--steps for the steps")
-	flags.add(s.SavedIn == "" && !finding.Blocked(v.Findings), "-o review.html for a review")
-	flags.add(!s.Verbose && hiddenWarnings <= 0, "--verbose for details")
-	flags.add(!s.Verbose && hiddenWarnings > 0, "--verbose for %s", units.Plural(hiddenWarnings, "more warning"))
+	var flags words.Clauses
+	flags.Add(!s.WithSteps && v.hasSteps(), "--steps for the steps")
+	flags.Add(s.SavedIn == "" && !finding.Blocked(v.Findings), "-o review.html for a review")
+	flags.Add(!s.Verbose && hiddenWarnings <= 0, "--verbose for details")
+	flags.Add(!s.Verbose && hiddenWarnings > 0, "--verbose for %s", units.Plural(hiddenWarnings, "more warning"))
 	var saved, add string
 	if s.SavedIn != "" {
 		saved = "Wrote " + s.SavedIn + "."
 	}
 	if flags != nil {
-		add = "Next: add " + flags.either() + "."
+		add = "Next: add " + flags.Either() + "."
 	}
-	return join(" ", saved, add)
+	return words.Join(" ", saved, add)
 }
 
 // remedyTable has a row for each of the plans.
@@ -204,7 +190,9 @@ func (v planView) remedyTable(plans []*plan.Proposal) *reports.Table {
 	t := v.remedyRows(plans, v.Today != nil) // An existing topic needs room for the traffic moved.
 	// A table that is too wide would be printed in two parts, with the verdicts apart from their figures.
 	const headerLines = 2
-	splits := func() bool { return lineCount(&reports.Document{Tables: []*reports.Table{t}}) > len(plans)+headerLines }
+	splits := func() bool {
+		return layout.LineCount(&reports.Document{Tables: []*reports.Table{t}}) > len(plans)+headerLines
+	}
 	if splits() {
 		t = v.remedyRows(plans, true)
 	}
@@ -225,8 +213,8 @@ func (v planView) remedyRows(plans []*plan.Proposal, narrow bool) *reports.Table
 		}
 		size := topicAndGroup(p.Partitions, p, narrow)
 		t.Add(slices.Concat(reports.Row{remedyCell(p)}, size, reports.Row{
-			utilisation("utilisation", p.Utilisation, v.limit()), share("risk", p.Risk), latencyCell("p99", p),
-			splitCell(p.SplitShare, p.SplitsAnyKey), share("traffic moved", p.RecordsMovedShare), text("verdict", verdict),
+			cell.Utilisation("utilisation", p.Utilisation, v.limit()), cell.Share("risk", p.Risk), latencyCell("p99", p),
+			layout.SplitCell(p.SplitShare, p.SplitsAnyKey), cell.Share("traffic moved", p.RecordsMovedShare), cell.Text("verdict", verdict),
 		})...)
 	}
 	return t
@@ -238,8 +226,8 @@ func (v planView) addDetails(d *reports.Document) {
 	more := d.Table("")
 	for _, p := range v.sized() {
 		more.Add(
-			text("remedy", p.Choice), ratio("imbalance", p.Imbalance), share("reordered", p.ReorderedShare),
-			share("keys moved", p.KeysMovedShare), overtakenCell(p.OvertakenRecords), recoveryCell(p.Switch),
+			cell.Text("remedy", p.Choice), cell.Ratio("imbalance", p.Imbalance), cell.Share("reordered", p.ReorderedShare),
+			cell.Share("keys moved", p.KeysMovedShare), layout.OvertakenCell(p.OvertakenRecords), layout.RecoveryCell(p.Switch),
 			v.backtestCell(p),
 		)
 	}

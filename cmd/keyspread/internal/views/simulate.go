@@ -15,6 +15,9 @@ import (
 	"github.com/keyspread/keyspread/bench/strategy"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/cell"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/layout"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/reports"
 )
 
@@ -28,12 +31,12 @@ func Simulate(o *scenario.Outcome) *reports.Document {
 func newSimulation(o *scenario.Outcome) simulation {
 	name, r := o.Scenario.Name, o.Results[0]
 	v := simulation{
-		Document: &reports.Document{Title: join(": ", "Simulation", name), Result: o}, results: o.Results,
+		Document: &reports.Document{Title: words.Join(": ", "Simulation", name), Result: o}, results: o.Results,
 		entity: o.Scenario.Entity(), ofTenants: o.AboutTenants(), withTenants: o.ComparesTenants(),
 		today: o.Scenario.PartitionsToday(), changing: o.Scenario.Changes != nil,
 	}
 	v.latency, _ = metrics.Lookup(o.LatencyMetric())
-	v.severalCounts = len(groupBy(o.Results, func(r *scenario.Row) int { return r.Partitions })) > 1
+	v.severalCounts = len(layout.GroupBy(o.Results, func(r *scenario.Row) int { return r.Partitions })) > 1
 	service := o.Scenario.Consumers.Service.Model()
 	v.inBytes = service.PerByte
 	processing := service.Distribution.String() + " processing times"
@@ -45,20 +48,20 @@ func newSimulation(o *scenario.Outcome) simulation {
 	if r.LostRecords == nil {
 		facts = append(facts, "ideal queues")
 	}
-	v.Basis = "Simulated: " + join(", ", facts...) + "."
-	v.subtitle = join(". ", name, v.Basis)
+	v.Basis = "Simulated: " + words.Join(", ", facts...) + "."
+	v.subtitle = words.Join(". ", name, v.Basis)
 	if r.Sweep == nil && service.Rate > 0 { // A slide must say for which load it holds.
 		v.subtitle = fmt.Sprintf("Simulated for %s at about %s, with %s per consumer thread and %s.",
 			units.FormatSeconds(r.DurationSeconds),
 			units.KindRate.Format(units.Round(float64(r.Records)/r.DurationSeconds, 2)),
 			o.Scenario.Consumers.Service.Rate.Format(), processing)
 	}
-	v.Findings = rowFindings(o.Results, func(r *scenario.Row) (string, []finding.Finding) { return v.name(r), r.Findings })
+	v.Findings = words.RowFindings(o.Results, func(r *scenario.Row) (string, []finding.Finding) { return v.name(r), r.Findings })
 	for _, violation := range o.Violations {
 		v.Checks = append(v.Checks, reports.Check{
 			Subject: name, Rule: violation.Assertion, Status: reports.Failed, Message: describeViolation(violation),
 		})
-		v.Summarize("Assertion failed: %s", sentence(describeViolation(violation)))
+		v.Summarize("Assertion failed: %s", words.WithFullStop(describeViolation(violation)))
 	}
 	v.summarize(o)
 	v.overview()
@@ -97,7 +100,7 @@ func newSimulation(o *scenario.Outcome) simulation {
 func SimulateScreen(o *scenario.Outcome, standard bool, ofInput []reports.Finding) *reports.Document {
 	v := newSimulation(o)
 	d := v.Document
-	d.Findings = rowFindings(o.Results, func(r *scenario.Row) (string, []finding.Finding) {
+	d.Findings = words.RowFindings(o.Results, func(r *scenario.Row) (string, []finding.Finding) {
 		return v.name(r), slices.DeleteFunc(slices.Clone(r.Findings), func(f finding.Finding) bool {
 			overload := f.Code == finding.FallsBehind || f.Code == finding.TemporaryOverload
 			return overload && r.Utilisation > 1 || standard && f.Code == finding.NoEffect
@@ -111,19 +114,19 @@ func SimulateScreen(o *scenario.Outcome, standard bool, ofInput []reports.Findin
 	}
 	// Each further count or swept value lengthens the table, and takes no room from the rest.
 	const linesPerBound = 2 // its row, and the heading of its count
-	limit := screenLines + max(0, len(o.Results)-len(o.Scenario.Strategies)) + linesPerBound*(len(o.Bounds)-1)
+	limit := layout.ScreenLines + max(0, len(o.Results)-len(o.Scenario.Strategies)) + linesPerBound*(len(o.Bounds)-1)
 	const next = "Next: add -o comparison.png for the figure, or --verbose for %s."
 	d.Next = fmt.Sprintf(next, "details")
 	hidden := 0
 	for i, f := range slices.Backward(d.Findings) {
-		if f.Severity == finding.Warning && !slices.Contains(ofInput, f) && lineCount(d) > limit {
+		if f.Severity == finding.Warning && !slices.Contains(ofInput, f) && layout.LineCount(d) > limit {
 			d.Findings = slices.Delete(d.Findings, i, i+1)
 			hidden++
 			d.Next = fmt.Sprintf(next, units.Plural(hidden, "more warning"))
 		}
 	}
 	const saltsLines = 3 // with the blank line above the note
-	if hidden == 0 && lineCount(d)+saltsLines <= limit {
+	if hidden == 0 && layout.LineCount(d)+saltsLines <= limit {
 		v.explainSalts(o)
 	}
 	return d
@@ -208,21 +211,21 @@ func (v *simulation) summarize(o *scenario.Outcome) {
 	const notableOneIn = 10 // A smaller key is not the cause of its partition's load.
 	if base.KeysMovedShare == nil {
 		v.Summarize("Client %s places no record by its key, so no key has a partition or an order today.", o.Scenario.Topic.Client)
-	} else if h != nil && h.TopKey != nil && value(base.Imbalance) > metrics.UnevenImbalance &&
+	} else if h != nil && h.TopKey != nil && cell.OrNaN(base.Imbalance) > metrics.UnevenImbalance &&
 		h.TopKey.Records > base.Load[h.Slot].Records/notableOneIn {
 		load := base.Load[h.Slot]
 		if h.TopKey.Key.Rank() == 0 { // The number of an invented key's partition is luck.
-			which += " (" + join("-", load.Topic.Reveal(), strconv.Itoa(load.Partition)) + ")"
+			which += " (" + words.Join("-", load.Topic.Reveal(), strconv.Itoa(load.Partition)) + ")"
 		}
-		v.Summarize("%s sends %s of the records on the %s.", capitalise(theKey(h.TopKey.Key)),
-			units.FormatPercent(fraction(h.TopKey.Records, load.Records)), which)
+		v.Summarize("%s sends %s of the records on the %s.", words.Capitalise(words.TheKey(h.TopKey.Key)),
+			units.FormatPercent(words.Fraction(h.TopKey.Records, load.Records)), which)
 	}
 	v.compare(o)
 }
 
 // p99 formats a latency metric, which may be only a lower bound.
 func p99(r *scenario.Row, metric string) string {
-	latency := units.FormatSeconds(value(r.Value(metric)))
+	latency := units.FormatSeconds(cell.OrNaN(r.Value(metric)))
 	if r.Value(metric) != nil && slices.Contains(r.IncompleteLatencies, metric) {
 		return "at least " + latency
 	}
@@ -232,7 +235,7 @@ func p99(r *scenario.Row, metric string) string {
 func (v simulation) countVictims(r *scenario.Row) {
 	noisy, victims := units.Plural(len(r.NoisyTenants), "noisy tenant"), units.Plural(*r.Victims, "other tenant")
 	if len(r.NoisyTenants) == 1 {
-		noisy = inSentence(r.NoisyTenants[0].Tenant)
+		noisy = words.Name(r.NoisyTenants[0].Tenant)
 	}
 	if *r.Victims == 0 {
 		victims = "no other tenant"
@@ -312,36 +315,36 @@ func utilisationOf(r *scenario.Row) string {
 
 // price is a predicate that says what a row costs in order, in churn and in capacity.
 func (v simulation) price(r *scenario.Row) string {
-	var costs clauses
+	var costs words.Clauses
 	salts, salted := r.Parameters.(*strategy.Salted)
 	salted = salted && salts.Table == nil // A table can also pin keys.
-	split, moved := units.FormatPercent(r.SplitShare), value(r.RecordsMovedShare)
+	split, moved := units.FormatPercent(r.SplitShare), cell.OrNaN(r.RecordsMovedShare)
 	switch {
 	case r.SplitsAnyKey:
-		costs.add(true, "may split any %s (%s of the traffic in this run)", v.entity, split)
+		costs.Add(true, "may split any %s (%s of the traffic in this run)", v.entity, split)
 	case r.SplitShare > 0 && salted && r.HotKeys != nil && v.entity == "key":
-		costs.add(true, "splits %s with %s of the traffic", units.Plural(*r.HotKeys, "key"), split)
+		costs.Add(true, "splits %s with %s of the traffic", units.Plural(*r.HotKeys, "key"), split)
 	case r.SplitShare > 0:
-		costs.add(true, "splits %s of the traffic", split)
+		costs.Add(true, "splits %s of the traffic", split)
 	case moved > 0:
-		costs.add(true, "keeps every %s in order after the switch", v.entity)
+		costs.Add(true, "keeps every %s in order after the switch", v.entity)
 	default:
-		costs.add(true, "keeps every %s in order", v.entity)
+		costs.Add(true, "keeps every %s in order", v.entity)
 	}
-	costs.add(moved > 0 && r.SplitShare > 0, "moves %s", units.FormatPercent(moved))
-	costs.add(moved > 0 && r.SplitShare == 0, "moves %s of the traffic", units.FormatPercent(moved))
+	costs.Add(moved > 0 && r.SplitShare > 0, "moves %s", units.FormatPercent(moved))
+	costs.Add(moved > 0 && r.SplitShare == 0, "moves %s of the traffic", units.FormatPercent(moved))
 	added := r.Consumers + r.ExtraConsumers - v.results[0].Consumers
-	costs.add(added > 0, "takes %s", units.Plural(added, "more consumer"))
-	costs.add(r.HoldsBack() > 0, "holds back %s", units.Plural(r.HoldsBack(), "record"))
+	costs.Add(added > 0, "takes %s", units.Plural(added, "more consumer"))
+	costs.Add(r.HoldsBack() > 0, "holds back %s", units.Plural(r.HoldsBack(), "record"))
 	return costs.String()
 }
 
 func metricCell(column string, m metrics.Metric, r *scenario.Row) reports.Cell {
-	c := cell(column, m.Unit, r.Value(m.Name))
+	c := cell.Of(column, m.Unit, r.Value(m.Name))
 	if m.Name == "utilisation" || m.Name == "meanUtilisation" {
 		c.Limit = metrics.UtilisationLimit
 	}
-	return withRange(c, r.Intervals[m.Name])
+	return cell.WithRange(c, r.Intervals[m.Name])
 }
 
 // withinAccuracy reports whether x is within 10%, 25 ms, 15 records or one percentage point of the
@@ -373,7 +376,7 @@ func (v *simulation) delivery() {
 	}
 	t := v.Table("")
 	for _, r := range v.results {
-		row := reports.Row{text("strategy", v.name(r))}
+		row := reports.Row{cell.Text("strategy", v.name(r))}
 		for _, name := range []string{"committedLagMax", "duplicateRecords", "lostRecords"} {
 			m, _ := metrics.Lookup(name)
 			row = append(row, v.briefCell(m, r))
@@ -399,9 +402,9 @@ func (v simulation) explainSalts(o *scenario.Outcome) {
 
 // topicAndGroup returns two cells, or one such as "12 / 6" for a table that has no room for two.
 func topicAndGroup(partitions int, group *plan.Proposal, narrow bool) reports.Row {
-	cells := reports.Row{count("partitions", partitions), groupCell(group)}
+	cells := reports.Row{cell.Count("partitions", partitions), groupCell(group)}
 	if narrow {
-		return reports.Row{text("partitions, consumers", cells[0].String()+" / "+cells[1].String())}
+		return reports.Row{cell.Text("partitions, consumers", cells[0].String()+" / "+cells[1].String())}
 	}
 	return cells
 }
@@ -410,7 +413,7 @@ func topicAndGroup(partitions int, group *plan.Proposal, narrow bool) reports.Ro
 func (v simulation) allMetrics(name string) {
 	t, csv, names := v.VerboseTable(""), new(reports.Table), scenario.NewBenchmarkNames(name)
 	for _, m := range metrics.Table {
-		row := reports.Row{text("metric", m.Label)}
+		row := reports.Row{cell.Text("metric", m.Label)}
 		for i, r := range v.results {
 			row = append(row, metricCell(fmt.Sprintf("%d. %s", i+1, r.Strategy), m, r))
 		}
@@ -420,9 +423,9 @@ func (v simulation) allMetrics(name string) {
 	}
 	for _, r := range v.results {
 		row := reports.Row{
-			text("strategy", r.Strategy), text("label", r.Label), count("partitions", r.Partitions), count("runs", r.Runs),
-			text("basis", r.Basis), count("consumers", r.Consumers),
-			count("extraPartitions", r.ExtraPartitions), count("extraConsumers", r.ExtraConsumers),
+			cell.Text("strategy", r.Strategy), cell.Text("label", r.Label), cell.Count("partitions", r.Partitions), cell.Count("runs", r.Runs),
+			cell.Text("basis", r.Basis), cell.Count("consumers", r.Consumers),
+			cell.Count("extraPartitions", r.ExtraPartitions), cell.Count("extraConsumers", r.ExtraConsumers),
 		}
 		b := reports.Benchmark{Name: names.Row(r.Label, r.Partitions)}
 		for _, m := range metrics.Table {
@@ -445,12 +448,12 @@ func (v simulation) changes() {
 	t := v.Table(title)
 	for _, r := range v.results {
 		for _, c := range r.Changes {
-			t.Add(text("strategy", v.name(r)), seconds("at", c.AtSeconds),
-				seconds("producers switch", c.EffectiveSeconds).If(c.EffectiveSeconds > c.AtSeconds),
-				count("partitions", c.Partitions).If(c.Partitions > 0),
-				count("consumers", c.Consumers).If(c.Consumers > 0), count("backlog", c.Backlog),
-				seconds("backlog time", c.BacklogSeconds), count("reordered", c.Reordered),
-				count("held back", c.Held).Verbose(), seconds("pause", c.PauseSeconds))
+			t.Add(cell.Text("strategy", v.name(r)), cell.Seconds("at", c.AtSeconds),
+				cell.Seconds("producers switch", c.EffectiveSeconds).If(c.EffectiveSeconds > c.AtSeconds),
+				cell.Count("partitions", c.Partitions).If(c.Partitions > 0),
+				cell.Count("consumers", c.Consumers).If(c.Consumers > 0), cell.Count("backlog", c.Backlog),
+				cell.Seconds("backlog time", c.BacklogSeconds), cell.Count("reordered", c.Reordered),
+				cell.Count("held back", c.Held).Verbose(), cell.Seconds("pause", c.PauseSeconds))
 		}
 	}
 }
@@ -458,10 +461,10 @@ func (v simulation) changes() {
 func (v simulation) keys() {
 	t := v.VerboseTable("The most reordered " + v.entity + " of each strategy")
 	for _, r := range v.results {
-		for _, k := range first(r.WorstKeys, 1) {
-			t.Add(text("strategy", v.name(r)), text(v.entity, inCell(k.Key)),
-				share("reordered", fraction(k.Reordered, k.Records)),
-				count("partitions", k.FanOut), count("resequencer buffer", k.ResequencerMax))
+		for _, k := range layout.First(r.WorstKeys, 1) {
+			t.Add(cell.Text("strategy", v.name(r)), cell.Text(v.entity, words.NameInCell(k.Key)),
+				cell.Share("reordered", words.Fraction(k.Reordered, k.Records)),
+				cell.Count("partitions", k.FanOut), cell.Count("resequencer buffer", k.ResequencerMax))
 		}
 		for _, k := range r.HeavyKeys {
 			for _, s := range k.Salting {
@@ -470,7 +473,7 @@ func (v simulation) keys() {
 					report = v.Note
 				}
 				if s.Reached < s.Possible && k.Key.Rank() == 0 { // For an invented key, that is the luck of one name.
-					report("%s: the %d parts of %s hash to only %d of %d partitions.", v.name(r), s.Parts, theKey(k.Key),
+					report("%s: the %d parts of %s hash to only %d of %d partitions.", v.name(r), s.Parts, words.TheKey(k.Key),
 						s.Reached, s.Partitions)
 				}
 			}
@@ -490,10 +493,10 @@ func (v simulation) tenants() {
 		}
 		slices.SortStableFunc(victims, func(a, b bench.TenantLoad) int { return cmp.Compare(b.Slowdown(), a.Slowdown()) })
 		t := v.VerboseTable(v.name(r) + ": largest and most affected tenants")
-		for _, l := range slices.Concat(first(noisy, 3), first(victims, 3)) {
-			t.Add(text("tenant", inCell(l.Tenant)), rate("throughput", l.DoneRate), rate("fair share", l.EntitledRate),
-				count("partitions", l.Partitions),
-				seconds("p99 latency", l.LatencyP99Seconds), seconds("without the noisy tenant", l.BaselineP99Seconds).If(l.Victim))
+		for _, l := range slices.Concat(layout.First(noisy, 3), layout.First(victims, 3)) {
+			t.Add(cell.Text("tenant", words.NameInCell(l.Tenant)), cell.Rate("throughput", l.DoneRate), cell.Rate("fair share", l.EntitledRate),
+				cell.Count("partitions", l.Partitions),
+				cell.Seconds("p99 latency", l.LatencyP99Seconds), cell.Seconds("without the noisy tenant", l.BaselineP99Seconds).If(l.Victim))
 		}
 		if len(victims) > 0 && r.Strategy == "per-tenant" {
 			v.Explain("%s: reserved partitions do not isolate a tenant if its consumers also read other partitions.", v.name(r))

@@ -8,10 +8,12 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/keyspread/keyspread/bench"
 	"github.com/keyspread/keyspread/bench/metrics"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/cell"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/layout"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/reports"
 )
 
@@ -25,9 +27,9 @@ func (v simulation) charts() {
 		settings = append(settings, r.Sweep...)
 	}
 	// The parameter with the most values comes first, because its charts need the fewest lines.
-	sweeps := groupBy(settings, func(s scenario.Setting) string { return s.Path })
+	sweeps := layout.GroupBy(settings, func(s scenario.Setting) string { return s.Path })
 	values := func(same []scenario.Setting) int {
-		return len(groupBy(same, func(s scenario.Setting) string { return s.Value }))
+		return len(layout.GroupBy(same, func(s scenario.Setting) string { return s.Value }))
 	}
 	slices.SortStableFunc(sweeps, func(a, b []scenario.Setting) int { return values(b) - values(a) })
 	for _, same := range sweeps {
@@ -76,15 +78,15 @@ func (v simulation) contrast(subject string, figure func(*scenario.Row) string) 
 func partitionAxis(results ...*scenario.Row) reports.Axis {
 	for _, r := range results {
 		if n := len(r.Load); n > 0 && !r.Load[n-1].Topic.IsZero() {
-			return axis("partition, with the separate topic last", units.KindCount)
+			return layout.Axis("partition, with the separate topic last", units.KindCount)
 		}
 	}
-	return axis("partition", units.KindCount)
+	return layout.Axis("partition", units.KindCount)
 }
 
 func (v simulation) loadChart(results []*scenario.Row) *reports.Chart {
-	title := v.contrast("The imbalance is", func(r *scenario.Row) string { return units.FormatRatio(value(r.Imbalance)) })
-	c := v.chart("load", title, partitionAxis(results...), axis("records", units.KindCount))
+	title := v.contrast("The imbalance is", func(r *scenario.Row) string { return units.FormatRatio(cell.OrNaN(r.Imbalance)) })
+	c := v.chart("load", title, partitionAxis(results...), layout.Axis("records", units.KindCount))
 	if results[0].Namings > 0 {
 		c.Subtitle += " The bars are for key names near the median."
 	}
@@ -94,9 +96,9 @@ func (v simulation) loadChart(results []*scenario.Row) *reports.Chart {
 			bars.Values = append(bars.Values, float64(l.Records))
 			bars.Even = append(bars.Even, l.Even)
 		}
-		for _, k := range first(r.HeavyKeys, 1) {
+		for _, k := range layout.First(r.HeavyKeys, 1) {
 			for _, records := range k.Records {
-				bars.Highlight = theKey(k.Key)
+				bars.Highlight = words.TheKey(k.Key)
 				bars.Highlighted = append(bars.Highlighted, float64(records))
 			}
 		}
@@ -108,24 +110,24 @@ func (v simulation) loadChart(results []*scenario.Row) *reports.Chart {
 // tenantChart is for the first count, because a row for each strategy at each count would be too many.
 func (v simulation) tenantChart() *reports.Chart {
 	const metric = "tenantP99MaxSeconds"
-	c := newTenantChart(v.contrast("The other tenants wait", func(r *scenario.Row) string { return p99(r, metric) }), v.subtitle)
+	c := layout.NewTenantChart(v.contrast("The other tenants wait", func(r *scenario.Row) string { return p99(r, metric) }), v.subtitle)
 	for _, r := range v.results {
 		name := v.name(r)
 		if slices.Contains(r.IncompleteLatencies, metric) {
 			name += " (at least)"
 		}
 		if r.Partitions == v.results[0].Partitions || slices.Contains(v.stated(), r) {
-			addTenantLatency(c, name, r.Result, "")
+			layout.AddTenantLatency(c, name, r.Result, "")
 		}
 	}
 	return c
 }
 
 func (v simulation) lagChart(results []*scenario.Row) *reports.Chart {
-	c := newLagChart("", v.subtitle)
+	c := layout.NewLagChart("", v.subtitle)
 	peaks := map[*scenario.Row]int64{}
 	for _, r := range results {
-		peaks[r] = addLag(c, v.name(r), r.Result, "")
+		peaks[r] = layout.AddLag(c, v.name(r), r.Result, "")
 	}
 	c.Title = v.contrast("The lag reaches", func(r *scenario.Row) string { return units.Plural(peaks[r], "record") })
 	if results[0].Runs > 1 || results[0].Timings > 1 {
@@ -134,46 +136,11 @@ func (v simulation) lagChart(results []*scenario.Row) *reports.Chart {
 	return c
 }
 
-// The review has the next two charts too.
-
-func newTenantChart(title, subtitle string) *reports.Chart {
-	x := logAxis("worst p99 of other tenants", units.KindSeconds)
-	return &reports.Chart{Name: "tenants", Title: title, Subtitle: subtitle, X: x}
-}
-
-func addTenantLatency(c *reports.Chart, name string, r *bench.Result, tone reports.Tone) {
-	if x := value(r.TenantP99MaxSeconds); x > 0 {
-		c.Dots = append(c.Dots, reports.Dot{Name: name, Value: x, Low: x, High: x, Tone: tone})
-	} else {
-		c.Subtitle += " There is no p99 latency for " + name + "."
-	}
-}
-
-func newLagChart(title, subtitle string) *reports.Chart {
-	return &reports.Chart{
-		Name: "lag", Title: title, Subtitle: subtitle,
-		X: axis("time", units.KindSeconds), Y: axis("records, waiting on the worst partition", units.KindCount),
-	}
-}
-
-// addLag ends its line with the traffic. After that, lag falls only because the producers have stopped. It returns the
-// highest lag of the line, which is from one run, whereas r.LagMax can be the median of several.
-func addLag(c *reports.Chart, name string, r *bench.Result, tone reports.Tone) (highest int64) {
-	for _, p := range r.Series {
-		c.AddPoint(name, min(p.Seconds, r.DurationSeconds), float64(p.LagMax)).Tone = tone
-		highest = max(highest, p.LagMax)
-		if p.Seconds >= r.DurationSeconds {
-			break
-		}
-	}
-	return highest
-}
-
 func lastField(path string) string { return path[strings.LastIndexByte(path, '.')+1:] }
 
 // sweptName names the line of a row: by its strategy and its swept values, apart from that of one path.
 func (v simulation) sweptName(r *scenario.Row, except string) string {
-	name := join(", ", r.Curve, string(r.Migration))
+	name := words.Join(", ", r.Curve, string(r.Migration))
 	twins := slices.DeleteFunc(slices.Clone(v.results), func(other *scenario.Row) bool {
 		return !slices.Equal(other.Sweep, r.Sweep) || other.Partitions != r.Partitions ||
 			other.Migration != r.Migration || other.Curve != r.Curve
@@ -213,7 +180,7 @@ func (v simulation) sweepTitle(m metrics.Metric) string {
 // sweepCharts plots every row against one swept parameter, if that is numeric. The first chart has the latency that
 // decides between the rows.
 func (v simulation) sweepCharts(path string) {
-	name, x := lastField(path), axis(path, units.KindNumber)
+	name, x := lastField(path), layout.Axis(path, units.KindNumber)
 	if name == "distribution" {
 		name, x.Label = "skew", "Zipf exponent of "+path
 	}
@@ -231,9 +198,9 @@ func (v simulation) sweepCharts(path string) {
 	reordered.Label = "share of reordered records"
 	suffixes := []string{"latency", "imbalance", "reordered"}
 	for i, m := range []metrics.Metric{v.latency, imbalance, reordered} {
-		c := v.chart("sweep-"+name+"-"+suffixes[i], v.sweepTitle(m), x, axis(m.Label, m.Unit))
+		c := v.chart("sweep-"+name+"-"+suffixes[i], v.sweepTitle(m), x, layout.Axis(m.Label, m.Unit))
 		if m == v.latency {
-			c.Y = logAxis(m.Label, m.Unit)
+			c.Y = layout.LogAxis(m.Label, m.Unit)
 		}
 		for _, r := range v.results {
 			y := r.Value(m.Name)

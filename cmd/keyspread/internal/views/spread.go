@@ -15,6 +15,9 @@ import (
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/cell"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/layout"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/reports"
 )
@@ -38,14 +41,14 @@ const chartedCounts = 16
 // it shows the balance of leaders.
 func Spread(s *SpreadResults) *reports.Document {
 	results := s.Results
-	s.Schema = schema("spread")
+	s.Schema = layout.Schema("spread")
 	s.LoadsOmitted = slices.ContainsFunc(results, (*placement.Balance).Compact)
 	if len(results) == 0 && s.Brokers != nil {
 		return leaderBalance(s)
 	}
 	d := &reports.Document{Title: "Partition balance", Result: s, Rows: spreadRows(s), Basis: spreadBasis(results)}
 	if oneInput(results) {
-		d.Title = join(": ", d.Title, results[0].Input)
+		d.Title = words.Join(": ", d.Title, results[0].Input)
 	}
 	d.Findings = spreadFindings(results)
 	summarizeSpreads(d, results)
@@ -53,7 +56,7 @@ func Spread(s *SpreadResults) *reports.Document {
 		sweepTable(d, results)
 	} else {
 		balanceTable(d, results)
-		topKeyTables(d, first(results, 12))
+		topKeyTables(d, layout.First(results, 12))
 	}
 	if s.Brokers != nil {
 		b := s.Brokers.Brokers
@@ -62,10 +65,10 @@ func Spread(s *SpreadResults) *reports.Document {
 			units.Plural(len(b), "broker"))
 		addBrokers(d, s.Brokers)
 	}
-	counts := groupBy(results, func(r *placement.Balance) int { return r.Partitions })
+	counts := layout.GroupBy(results, func(r *placement.Balance) int { return r.Partitions })
 	manyCounts := s.LoadsOmitted || len(counts) > chartedCounts
 	if manyCounts {
-		d.AddChart(imbalanceChart(results, headline(d)))
+		d.AddChart(imbalanceChart(results, layout.Headline(d)))
 	}
 	for _, r := range results {
 		d.Benchmarks = append(d.Benchmarks, spreadBenchmark(r))
@@ -75,7 +78,7 @@ func Spread(s *SpreadResults) *reports.Document {
 		}
 	}
 	if results[0].Intervals != nil {
-		d.Note("%s", namesMeaning("The imbalance is the median", !s.LoadsOmitted))
+		d.Note("%s", words.NamesMeaning("The imbalance is the median", !s.LoadsOmitted))
 	}
 	d.Explain("Imbalance is the load of the busiest partition divided by the mean load.")
 	d.Explain("The lower bound is the imbalance that the top key causes on its own.")
@@ -86,7 +89,7 @@ func spreadName(r *placement.Balance) string { return fmt.Sprintf("%s/%d", r.Cli
 
 // byClient groups results by client in order of appearance, and sorts each group by partition count.
 func byClient(results []*placement.Balance) [][]*placement.Balance {
-	clients := groupBy(results, func(r *placement.Balance) string { return r.Client })
+	clients := layout.GroupBy(results, func(r *placement.Balance) string { return r.Client })
 	for _, c := range clients {
 		slices.SortStableFunc(c, func(a, b *placement.Balance) int { return cmp.Compare(a.Partitions, b.Partitions) })
 	}
@@ -121,20 +124,20 @@ func spreadFindings(results []*placement.Balance) []reports.Finding {
 		name = func(r *placement.Balance) string { return r.Client }
 		results = slices.CompactFunc(slices.Clone(results), func(a, b *placement.Balance) bool { return a.Client == b.Client })
 	}
-	worded := rowFindings(results, func(r *placement.Balance) (string, []finding.Finding) {
+	worded := words.RowFindings(results, func(r *placement.Balance) (string, []finding.Finding) {
 		return name(r), slices.DeleteFunc(slices.Clone(r.Findings), func(f finding.Finding) bool {
 			return f.Code == finding.UnevenBytes || f.Code == finding.WeakHash
 		})
 	})
-	return append(worded, Findings(perCount)...)
+	return append(worded, words.Findings(perCount)...)
 }
 
 func oneInput(results []*placement.Balance) bool {
-	return len(groupBy(results, func(r *placement.Balance) string { return r.Input })) == 1
+	return len(layout.GroupBy(results, func(r *placement.Balance) string { return r.Input })) == 1
 }
 
 func byImbalance(a, b *placement.Balance) int {
-	return cmp.Compare(value(a.Imbalance), value(b.Imbalance))
+	return cmp.Compare(cell.OrNaN(a.Imbalance), cell.OrNaN(b.Imbalance))
 }
 
 func summarizeSpreads(d *reports.Document, results []*placement.Balance) {
@@ -164,7 +167,7 @@ func summarizeSpreads(d *reports.Document, results []*placement.Balance) {
 	summarizeWindow(d, placed)
 	if why := reason(worst); why != "" {
 		d.Summarize("With %s: %s", name(worst), why)
-	} else if value(worst.Floor) > metrics.UnevenImbalance {
+	} else if cell.OrNaN(worst.Floor) > metrics.UnevenImbalance {
 		top := *worst.Floor / float64(worst.Partitions)
 		d.Summarize("The top key has %s of the %s.", units.FormatPercent(top), worst.By)
 		d.Summarize("No count is faster than %s evenly loaded partitions.", units.FormatNumber(1/top))
@@ -206,8 +209,8 @@ func summarizeBytes(d *reports.Document, results []*placement.Balance) {
 	}
 	*last = fmt.Sprintf("%s in records, but %s%s in bytes.", strings.TrimSuffix(*last, "."), bound,
 		units.FormatRatio(f.Value))
-	if share := fraction(f.Count, f.Total); share*float64(f.Partitions) > 1 && !f.Name.IsZero() {
-		d.Summarize("%s has %s of the bytes.", capitalise(theKey(f.Name)), units.FormatPercent(share))
+	if share := words.Fraction(f.Count, f.Total); share*float64(f.Partitions) > 1 && !f.Name.IsZero() {
+		d.Summarize("%s has %s of the bytes.", words.Capitalise(words.TheKey(f.Name)), units.FormatPercent(share))
 	}
 }
 
@@ -227,12 +230,12 @@ func loadUnit(by placement.Weight) units.Kind {
 
 func spreadBasis(results []*placement.Balance) string {
 	r := results[0]
-	input := recordsRead(r.Records, r.Findings)
+	input := words.RecordsRead(r.Records, r.Findings)
 	if r.By == placement.Bytes {
 		input = units.FormatBytes(float64(r.Bytes))
 	}
 	if r.Keys > 0 {
-		input += ", " + keysRead(r.Keys, r.Findings)
+		input += ", " + words.KeysRead(r.Keys, r.Findings)
 	}
 	var measured []string
 	for _, r := range results {
@@ -248,7 +251,7 @@ func spreadBasis(results []*placement.Balance) string {
 	case len(measured) == 0:
 		return "Simulated placement of " + input + "."
 	case len(measured) < len(results):
-		return fmt.Sprintf("Measured for %s, otherwise simulated: %s.", list(measured, 4), input)
+		return fmt.Sprintf("Measured for %s, otherwise simulated: %s.", words.List(measured, 4), input)
 	case !oneInput(results):
 		return "Measured."
 	}
@@ -274,9 +277,9 @@ func busiestFirst(r *placement.Balance) []traffic.Load {
 
 func verdict(r *placement.Balance) reports.Cell {
 	if r.Verdict == nil {
-		return text("verdict", "")
+		return cell.Text("verdict", "")
 	}
-	return text("verdict", *r.Verdict)
+	return cell.Text("verdict", *r.Verdict)
 }
 
 func balanceTable(d *reports.Document, results []*placement.Balance) {
@@ -290,15 +293,15 @@ func balanceTable(d *reports.Document, results []*placement.Balance) {
 		busiest := busiestFirst(r)[0].Partition
 		top := topShare(r)
 		t.Add(
-			text("client", r.Client).If(r.Keys > 0), text("topic", r.Input).If(r.Keys == 0),
-			count("partitions", r.Partitions), withRange(ratio("imbalance", r.Imbalance), r.Intervals["imbalance"]),
-			ratio("busiest window", cmp.Or(r.BusiestWindow, new(placement.Window)).Imbalance).
+			cell.Text("client", r.Client).If(r.Keys > 0), cell.Text("topic", r.Input).If(r.Keys == 0),
+			cell.Count("partitions", r.Partitions), cell.WithRange(cell.Ratio("imbalance", r.Imbalance), r.Intervals["imbalance"]),
+			cell.Ratio("busiest window", cmp.Or(r.BusiestWindow, new(placement.Window)).Imbalance).
 				If(r.BusiestWindow != nil && len(results) > 1),
-			ratio("byte imbalance", r.BytesImbalance).If(r.By != placement.Bytes),
-			count(busiestColumn, busiest).If(known && r.Intervals == nil), share("top key", top),
-			count("empty", r.Idle).If(known), verdict(r),
-			ratio("lower bound", r.Floor).Verbose(), number("CV", r.CV).Verbose(),
-			number("expected CV", r.CVExpected).Verbose(), number("p-value", r.ImbalancePValue).Verbose(),
+			cell.Ratio("byte imbalance", r.BytesImbalance).If(r.By != placement.Bytes),
+			cell.Count(busiestColumn, busiest).If(known && r.Intervals == nil), cell.Share("top key", top),
+			cell.Count("empty", r.Idle).If(known), verdict(r),
+			cell.Ratio("lower bound", r.Floor).Verbose(), cell.Number("CV", r.CV).Verbose(),
+			cell.Number("expected CV", r.CVExpected).Verbose(), cell.Number("p-value", r.ImbalancePValue).Verbose(),
 		)
 		if why := reason(r); len(results) > 1 && why != "" {
 			d.Explain("%s: %s", spreadName(r), why)
@@ -312,14 +315,14 @@ func balanceTable(d *reports.Document, results []*placement.Balance) {
 func sweepTable(d *reports.Document, results []*placement.Balance) {
 	t := d.Table("")
 	for _, client := range byClient(results) {
-		for _, group := range groupBy(client, func(r *placement.Balance) int { return bits.Len(uint(r.Partitions)) }) {
+		for _, group := range layout.GroupBy(client, func(r *placement.Balance) int { return bits.Len(uint(r.Partitions)) }) {
 			best, worst := slices.MinFunc(group, byImbalance), slices.MaxFunc(group, byImbalance)
 			t.Add(
-				text("client", best.Client), text("partitions",
+				cell.Text("client", best.Client), cell.Text("partitions",
 					fmt.Sprintf("%d..%d", group[0].Partitions, group[len(group)-1].Partitions)),
-				count("best count", best.Partitions).If(best.Imbalance != nil), ratio("imbalance", best.Imbalance),
-				ratio("lower bound", best.Floor), verdict(best),
-				count("worst count", worst.Partitions).If(worst.Imbalance != nil), ratio("worst imbalance", worst.Imbalance),
+				cell.Count("best count", best.Partitions).If(best.Imbalance != nil), cell.Ratio("imbalance", best.Imbalance),
+				cell.Ratio("lower bound", best.Floor), verdict(best),
+				cell.Count("worst count", worst.Partitions).If(worst.Imbalance != nil), cell.Ratio("worst imbalance", worst.Imbalance),
 			)
 		}
 	}
@@ -332,23 +335,23 @@ func topKeyTables(d *reports.Document, results []*placement.Balance) {
 	keys := d.VerboseTable("Top keys and their partitions")
 	for i, k := range r.TopKeys {
 		row := reports.Row{
-			text("key", inCell(k.Key)), cell(string(r.By), loadUnit(r.By), r.Of(k.Records, k.Bytes)),
-			share("share", k.Share),
+			cell.Text("key", words.NameInCell(k.Key)), cell.Of(string(r.By), loadUnit(r.By), r.Of(k.Records, k.Bytes)),
+			cell.Share("share", k.Share),
 		}
 		for _, r := range results {
-			row = append(row, count(spreadName(r), r.TopKeys[i].Partition))
+			row = append(row, cell.Count(spreadName(r), r.TopKeys[i].Partition))
 		}
 		keys.Add(row...)
 	}
 	tenants := d.VerboseTable(fmt.Sprintf("Largest of %s, and the number of partitions they use",
 		units.Plural(r.TenantCount, "tenant")))
-	for i, t := range first(r.Tenants, 10) {
+	for i, t := range layout.First(r.Tenants, 10) {
 		row := reports.Row{
-			text("tenant", t.Name.Reveal()), cell(string(r.By), loadUnit(r.By), r.Of(t.Records, t.Bytes)),
-			share("share", t.Share), count("keys", t.Keys),
+			cell.Text("tenant", t.Name.Reveal()), cell.Of(string(r.By), loadUnit(r.By), r.Of(t.Records, t.Bytes)),
+			cell.Share("share", t.Share), cell.Count("keys", t.Keys),
 		}
 		for _, r := range results {
-			row = append(row, count(spreadName(r), r.Tenants[i].Partitions))
+			row = append(row, cell.Count(spreadName(r), r.Tenants[i].Partitions))
 		}
 		tenants.Add(row...)
 	}
@@ -358,36 +361,36 @@ func loadTables(d *reports.Document, r *placement.Balance) {
 	t, loads := d.VerboseTable(spreadName(r)+": all "+r.Unit+"s"), r.Load
 	if len(loads) > 24 {
 		t.Title = spreadName(r) + ": the 10 busiest " + r.Unit + "s"
-		loads = first(busiestFirst(r), 10)
+		loads = layout.First(busiestFirst(r), 10)
 	}
 	for _, l := range loads {
 		t.Add(
-			count(r.Unit, l.Partition), share("share", r.Share(l.Records, l.Bytes)),
-			count("records", l.Records).If(r.Records > 0),
-			size("bytes", l.Bytes).If(r.Bytes > 0), count("keys", l.Keys).If(r.Keys > 0),
+			cell.Count(r.Unit, l.Partition), cell.Share("share", r.Share(l.Records, l.Bytes)),
+			cell.Count("records", l.Records).If(r.Records > 0),
+			cell.Size("bytes", l.Bytes).If(r.Bytes > 0), cell.Count("keys", l.Keys).If(r.Keys > 0),
 		)
 	}
 }
 
 func memberCell(column string, member partition.Name) reports.Cell {
-	return text(column, cmp.Or(member.Reveal(), "(unassigned)"))
+	return cell.Text(column, cmp.Or(member.Reveal(), "(unassigned)"))
 }
 
 func spreadRows(s *SpreadResults) reports.RowSource {
 	return func(add func(...reports.Cell) bool) error {
 		for _, r := range s.Results {
-			client, partitions, by := text("client", r.Client), count("partitions", r.Partitions), text("by", r.By)
+			client, partitions, by := cell.Text("client", r.Client), cell.Count("partitions", r.Partitions), cell.Text("by", r.By)
 			if s.LoadsOmitted {
-				add(client, partitions, ratio("imbalance", r.Imbalance), ratio("floor", r.Floor),
-					share("ceilingShare", r.CeilingShare), number("cv", r.CV), number("cvExpected", r.CVExpected),
-					count("idle", r.Idle),
-					number("chiSquared", r.ChiSquared), number("pValue", r.PValue), verdict(r), by,
-					ratio("bytesImbalance", r.BytesImbalance))
+				add(client, partitions, cell.Ratio("imbalance", r.Imbalance), cell.Ratio("floor", r.Floor),
+					cell.Share("ceilingShare", r.CeilingShare), cell.Number("cv", r.CV), cell.Number("cvExpected", r.CVExpected),
+					cell.Count("idle", r.Idle),
+					cell.Number("chiSquared", r.ChiSquared), cell.Number("pValue", r.PValue), verdict(r), by,
+					cell.Ratio("bytesImbalance", r.BytesImbalance))
 				continue
 			}
 			for _, l := range r.Load {
-				add(client, partitions, count("partition", l.Partition), count("records", l.Records),
-					share("share", r.Share(l.Records, l.Bytes)), count("keys", l.Keys), size("bytes", l.Bytes), by)
+				add(client, partitions, cell.Count("partition", l.Partition), cell.Count("records", l.Records),
+					cell.Share("share", r.Share(l.Records, l.Bytes)), cell.Count("keys", l.Keys), cell.Size("bytes", l.Bytes), by)
 			}
 		}
 		return nil
@@ -395,14 +398,14 @@ func spreadRows(s *SpreadResults) reports.RowSource {
 }
 
 func spreadBenchmark(r *placement.Balance) reports.Benchmark {
-	b := reports.Benchmark{Name: "Spread/client=" + benchName(r.Client)}
+	b := reports.Benchmark{Name: "Spread/client=" + layout.BenchName(r.Client)}
 	if r.KeyEncoding != "" && r.KeyEncoding != "raw" {
-		b.Name += "/keyEncoding=" + benchName(r.KeyEncoding)
+		b.Name += "/keyEncoding=" + layout.BenchName(r.KeyEncoding)
 	}
 	if r.By == placement.Bytes {
 		b.Name += "/by=bytes"
 	}
-	b.Name += fmt.Sprintf("/%ss=%d", benchName(r.Unit), r.Partitions)
+	b.Name += fmt.Sprintf("/%ss=%d", layout.BenchName(r.Unit), r.Partitions)
 	b.Add("imbalance", "lower", r.Imbalance)
 	b.Add("bytes-imbalance", "lower", r.BytesImbalance)
 	b.Add("cv", "lower", r.CV)
@@ -432,7 +435,7 @@ func spreadChart(r *placement.Balance) *reports.Chart {
 	}
 	for _, k := range keys {
 		if k.Partition != nil {
-			bars.Highlight = fmt.Sprintf("%s (%s)", theKey(k.Key), units.FormatPercent(k.Share))
+			bars.Highlight = fmt.Sprintf("%s (%s)", words.TheKey(k.Key), units.FormatPercent(k.Share))
 			bars.Highlighted = make([]float64, len(bars.Values))
 			bars.Highlighted[*k.Partition] = float64(r.Of(k.Records, k.Bytes))
 			break
@@ -442,9 +445,9 @@ func spreadChart(r *placement.Balance) *reports.Chart {
 		Name: "spread-" + spreadName(r) + weightSuffix(r.By),
 		Title: fmt.Sprintf("The busiest of %s has %s the mean %s (%s)", units.Plural(r.Partitions, r.Unit),
 			units.FormatRatio(*r.Imbalance), loadName(r.By), r.Client),
-		Subtitle: join(". ", r.Input, spreadBasis([]*placement.Balance{r})),
-		X:        axis(r.Unit, units.KindCount),
-		Y:        axis(string(r.By), loadUnit(r.By)),
+		Subtitle: words.Join(". ", r.Input, spreadBasis([]*placement.Balance{r})),
+		X:        layout.Axis(r.Unit, units.KindCount),
+		Y:        layout.Axis(string(r.By), loadUnit(r.By)),
 		Bars:     []*reports.Bars{bars},
 	}
 }
@@ -453,9 +456,9 @@ func imbalanceChart(results []*placement.Balance, title string) *reports.Chart {
 	c := &reports.Chart{
 		Name:     "imbalance" + weightSuffix(results[0].By),
 		Title:    title,
-		Subtitle: join(". ", results[0].Input, spreadBasis(results)),
-		X:        logAxis(results[0].Unit+"s", units.KindCount),
-		Y:        logAxis("imbalance in "+string(results[0].By), units.KindRatio),
+		Subtitle: words.Join(". ", results[0].Input, spreadBasis(results)),
+		X:        layout.LogAxis(results[0].Unit+"s", units.KindCount),
+		Y:        layout.LogAxis("imbalance in "+string(results[0].By), units.KindRatio),
 	}
 	for _, r := range results {
 		if r.Imbalance != nil {

@@ -8,8 +8,8 @@ import (
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/units"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/lag"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/reports"
 )
@@ -173,7 +173,7 @@ func (c change) runsEarly() bool {
 func (c change) procedure() reports.Procedure {
 	if c.isEmpty() {
 		text := "The topic, its producers and the size of the group need no change."
-		return reports.Procedure{Steps: []reports.Step{{Action: "verify", Text: join(" ", text, c.later)}}}
+		return reports.Procedure{Steps: []reports.Step{{Action: "verify", Text: words.Join(" ", text, c.later)}}}
 	}
 	// The assignor matters wherever the load of partitions changes and consumers share them.
 	runs := c.changesGroup() || (c.grows() || c.routes()) && c.sharesPartitions()
@@ -211,7 +211,7 @@ func (c change) procedure() reports.Procedure {
 	hasFile := c.PlanFile != "" && (c.Save == "" || c.routes())
 	add(hasFile && !c.shares() && (c.Live || c.to.Pools == nil), "check-plan", c.checkPlan)
 	add(true, "verify", c.checkLag)
-	steps[len(steps)-1].Text = join(" ", steps[len(steps)-1].Text, c.later)
+	steps[len(steps)-1].Text = words.Join(" ", steps[len(steps)-1].Text, c.later)
 	if c.HasProperties {
 		steps[0].Text += " (The commands leave out your -X properties. Put them in a file for --command-config.)"
 	}
@@ -226,18 +226,18 @@ func (s Site) configFlag() string {
 	if s.CommandConfig == "" {
 		return ""
 	}
-	return " --command-config " + input.ShellQuote(s.CommandConfig)
+	return " --command-config " + words.ShellQuote(s.CommandConfig)
 }
 
 // tool returns a call of one of Kafka's scripts.
 func (s Site) tool(name, arguments string) string {
-	return fmt.Sprintf("%s --bootstrap-server %s%s %s", name, input.ShellQuote(s.Bootstrap), s.configFlag(), arguments)
+	return fmt.Sprintf("%s --bootstrap-server %s%s %s", name, words.ShellQuote(s.Bootstrap), s.configFlag(), arguments)
 }
 
 func (s Site) describeGroups() string {
 	arguments := "--describe"
 	for _, group := range s.Groups {
-		arguments += " --group " + input.ShellQuote(group)
+		arguments += " --group " + words.ShellQuote(group)
 	}
 	if len(s.Groups) == 0 {
 		arguments += " --all-groups"
@@ -249,7 +249,7 @@ func (s Site) describeGroups() string {
 func (s Site) shareGroup() string { return s.Topic + "-share" }
 
 func (c change) topicCommand(verb string) string {
-	arguments := fmt.Sprintf("--%s --topic %s --partitions %d", verb, input.ShellQuote(c.Topic), c.to.Partitions)
+	arguments := fmt.Sprintf("--%s --topic %s --partitions %d", verb, words.ShellQuote(c.Topic), c.to.Partitions)
 	return c.tool("kafka-topics.sh", arguments)
 }
 
@@ -278,9 +278,9 @@ func (c change) confirmConsumers() reports.Step {
 			c.hint(", and plan with --processing-time"))
 	}
 	if f, found := finding.Find(c.findings, finding.SharedLimit); found && f.Partitions == 0 {
-		shared = wording{risk: sharedLimitCheck}.of(f) + " If there is such a limit, stop here."
+		shared = words.SharedLimitCheck(f) + " If there is such a limit, stop here."
 	}
-	return reports.Step{Text: join(" ", instead, confirm, shared, state)}
+	return reports.Step{Text: words.Join(" ", instead, confirm, shared, state)}
 }
 
 func (c change) dropKey() reports.Step {
@@ -327,13 +327,13 @@ func (c change) configureConsumers() reports.Step {
 		settings = []string{library.Earliest, library.FastDiscovery}
 	}
 	if c.to.Remedy() != plan.ShareGroup {
-		settings = append(settings, pollSettings(library, false, c.to.Poll)...)
+		settings = append(settings, words.PollSettings(library, false, c.to.Poll)...)
 	}
 	if c.to.Keeps == plan.ShareGroup {
 		s.Text = "Let the share group start new partitions at their beginning, with this command. Its members reject " +
 			"the following settings, so restart only the consumers of any other group with them."
 		s.Command = c.tool("kafka-configs.sh", "--alter --entity-type groups --entity-name "+
-			input.ShellQuote(c.shareGroup())+" --add-config share.auto.offset.reset=earliest")
+			words.ShellQuote(c.shareGroup())+" --add-config share.auto.offset.reset=earliest")
 	}
 	return c.withSettings(s, settings...)
 }
@@ -361,7 +361,7 @@ func (c change) runConsumers() reports.Step {
 	}
 	if c.isNew() {
 		library := c.settings()
-		s = c.withSettings(s, append([]string{library.Earliest}, pollSettings(library, false, c.to.Poll)...)...)
+		s = c.withSettings(s, append([]string{library.Earliest}, words.PollSettings(library, false, c.to.Poll)...)...)
 	}
 	if c.to.Threads > 1 {
 		s = c.withThreads(s)
@@ -384,7 +384,7 @@ func (c change) runShareGroup() reports.Step {
 		text += fmt.Sprintf(" The brokers need group.share.max.size=%d.", c.to.Consumers)
 	}
 	group := fmt.Sprintf(c.consumer.Share.SetGroup, c.shareGroup())
-	properties := append([]string{group}, pollSettings(c.consumer, true, c.to.Poll)...)
+	properties := append([]string{group}, words.PollSettings(c.consumer, true, c.to.Poll)...)
 	return reports.Step{Text: text, Properties: properties}
 }
 
@@ -416,7 +416,7 @@ func (c change) switchProducers() reports.Step {
 		text += fmt.Sprintf(" Make %s the key of their records.", c.KeyField)
 	}
 	if !c.routes() {
-		text = join(" ", text, fmt.Sprintf("They must hash keys as the %s client does.", c.client.Name), c.dropOldSalts())
+		text = words.Join(" ", text, fmt.Sprintf("They must hash keys as the %s client does.", c.client.Name), c.dropOldSalts())
 	}
 	return reports.Step{Text: text}
 }
@@ -433,11 +433,11 @@ func (c change) resumeProducers() reports.Step {
 func (c change) checkLag() reports.Step {
 	text := "Check that the lag falls and stays low."
 	if !c.pauses() { // A pause leaves no lag.
-		text = join(" ", text, c.recovery())
+		text = words.Join(" ", text, c.recovery())
 	}
 	switch {
 	case c.to.Remedy() == plan.ShareGroup:
-		arguments := "--describe --group " + input.ShellQuote(c.shareGroup())
+		arguments := "--describe --group " + words.ShellQuote(c.shareGroup())
 		return reports.Step{Text: text, Command: c.tool("kafka-share-groups.sh", arguments)}
 	case c.isNew():
 		text = "Once the producers run, check that the lag stays low."
@@ -446,10 +446,10 @@ func (c change) checkLag() reports.Step {
 }
 
 func (c change) checkPlan() reports.Step {
-	url := input.ShellQuote("kafka://" + c.Bootstrap + "/" + c.Topic)
+	url := words.ShellQuote("kafka://" + c.Bootstrap + "/" + c.Topic)
 	return reports.Step{
 		Text:    "After some minutes of traffic, check that the producers follow the plan, and that it still fits.",
-		Command: fmt.Sprintf("keyspread check %s %s%s%s", input.ShellQuote(c.PlanFile), url, c.FieldFlags, c.configFlag()),
+		Command: fmt.Sprintf("keyspread check %s %s%s%s", words.ShellQuote(c.PlanFile), url, c.FieldFlags, c.configFlag()),
 	}
 }
 

@@ -8,7 +8,7 @@ import (
 	"github.com/keyspread/keyspread/bench/metrics"
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/units"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/reports"
 )
 
@@ -87,10 +87,10 @@ func (c change) pauseProducers() reports.Step {
 			"consumer, divided by its throughput. " + rest}
 	case d.SecondsPerHour == 0:
 		return reports.Step{Text: fmt.Sprintf("Wait until the lag is low, and stop every producer. The drain then takes "+
-			"%s (calculated). %s", c.drainTime(), join(" ", rest, c.recovery()))}
+			"%s (calculated). %s", c.drainTime(), words.Join(" ", rest, c.recovery()))}
 	}
 	return reports.Step{Text: fmt.Sprintf("Stop every producer, at a quiet time if you can. The consumers fall behind "+
-		"at the peak, so the drain takes %s (calculated). %s", c.drainTime(), join(" ", rest, c.recovery()))}
+		"at the peak, so the drain takes %s (calculated). %s", c.drainTime(), words.Join(" ", rest, c.recovery()))}
 }
 
 // groupID names the group that the plan is for, or is a placeholder if the input has not shown any.
@@ -101,13 +101,13 @@ func (c change) groupID() string {
 	return "GROUP"
 }
 
-func (c change) groupArgument() string { return "--group " + input.ShellQuote(c.groupID()) }
+func (c change) groupArgument() string { return "--group " + words.ShellQuote(c.groupID()) }
 
 // exportOffsets and importOffsets start a share group where today's group has stopped, so that the producers can go
 // on. By itself, a share group would start at the end of the topic, and skip the backlog.
 func (c change) exportOffsets() reports.Step {
 	arguments := fmt.Sprintf("--reset-offsets --to-current --dry-run --export %s --topic %s > offsets.csv",
-		c.groupArgument(), input.ShellQuote(c.Topic))
+		c.groupArgument(), words.ShellQuote(c.Topic))
 	return reports.Step{
 		Text: "Wait until today's group has a CURRENT-OFFSET for every partition with records, or the share group would " +
 			"skip that partition. Then shut down the consumers, so that they commit, and save their offsets.",
@@ -116,7 +116,7 @@ func (c change) exportOffsets() reports.Step {
 }
 
 func (c change) importOffsets() reports.Step {
-	arguments := "--reset-offsets --from-file offsets.csv --execute --group " + input.ShellQuote(c.shareGroup())
+	arguments := "--reset-offsets --from-file offsets.csv --execute --group " + words.ShellQuote(c.shareGroup())
 	return reports.Step{
 		Text: "Give those offsets to the share group, which would otherwise skip the backlog. This needs the tools of " +
 			"Kafka 4.4. With older ones, stop the producers instead, and let today's group finish first.",
@@ -171,18 +171,18 @@ func (c change) newTopicProcedure() reports.Procedure {
 	add(true, "set-offsets", reports.Step{
 		Text: "Start " + groups + " at the end of the new topic, because it has already processed the copied records.",
 		Command: c.tool("kafka-consumer-groups.sh", fmt.Sprintf("--reset-offsets --to-latest --execute %s --topic %s",
-			c.groupArgument(), input.ShellQuote(next.Topic))),
+			c.groupArgument(), words.ShellQuote(next.Topic))),
 	})
 	run := reports.Step{Text: "Run the consumers."}
 	if c.to.Consumers > 0 {
 		// Unlike the group of any other new topic, this one must not start at the beginning if it has no offsets.
 		next.today.Partitions = c.to.Partitions
 		run = next.runConsumers()
-		if poll := pollSettings(c.settings(), false, c.to.Poll); poll != nil {
+		if poll := words.PollSettings(c.settings(), false, c.to.Poll); poll != nil {
 			run = c.withSettings(run, poll...)
 		}
 	}
-	run.Text = join(" ", takeOver, run.Text)
+	run.Text = words.Join(" ", takeOver, run.Text)
 	add(true, "run-consumers", run)
 	add(true, "resume-producers", reports.Step{Text: fmt.Sprintf("Start the producers, writing to %s.", next.Topic)})
 	add(true, "verify", c.checkLag())

@@ -9,6 +9,9 @@ import (
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/strategy"
 	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/cell"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/layout"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/reports"
 )
 
@@ -26,7 +29,7 @@ func (v planView) tenantVerdicts() []string {
 		return nil
 	}
 	choice, reason := v.keyChoice()
-	return nonEmpty([]string{join(" ", choice, reason), v.surgeVerdict()})
+	return words.NonEmpty([]string{words.Join(" ", choice, reason), v.surgeVerdict()})
 }
 
 // tenantNews returns those of the tenantVerdicts that bear on the recommendation. The review has them all.
@@ -38,7 +41,7 @@ func (v planView) tenantNews() (news []string) {
 	// An existing topic has its key, so the comparison with the tenant matters only if that key does not work.
 	if v.Today == nil || r.ByUser == nil || r.ByUser.Plan == nil {
 		choice, reason := v.keyChoice()
-		news = append(news, join(" ", choice, reason))
+		news = append(news, words.Join(" ", choice, reason))
 	}
 	if r.Surge != nil && v.surgesOnPlan() {
 		news = append(news, v.surgeVerdict())
@@ -62,13 +65,13 @@ func (v planView) tenantSummary() string {
 		surge = "with plain hashing, " + surge
 	}
 	if victims(s.Unprotected) == 0 {
-		return join(" ", key, sentences(surge+" would delay no other tenant"))
+		return words.Join(" ", key, sentences(surge+" would delay no other tenant"))
 	}
 	surge += " would delay " + v.delayedTenants(s.Unprotected)
 	if i := slices.IndexFunc(s.Protections, func(p *bench.Result) bool { return victims(p) == 0 }); i >= 0 {
 		surge += ", but not with " + protectionName(s.Protections[i].Strategy) // The section has the others.
 	}
-	return join(" ", key, sentences(surge))
+	return words.Join(" ", key, sentences(surge))
 }
 
 // keyChoice compares keying by user with keying by tenant. Both sentences can be empty.
@@ -132,12 +135,12 @@ func (v planView) surgeVerdict() string {
 		anyway = "Other tenants also overload a consumer by themselves."
 	}
 	if victims(s.Unprotected) == 0 {
-		return join(" ", cause+" would delay no other tenant.", anyway)
+		return words.Join(" ", cause+" would delay no other tenant.", anyway)
 	}
-	var containing, failing clauses
+	var containing, failing words.Clauses
 	for _, p := range s.Protections {
-		containing.add(victims(p) == 0, "%s", protectionName(p.Strategy))
-		failing.add(victims(p) > 0, "%s", protectionName(p.Strategy))
+		containing.Add(victims(p) == 0, "%s", protectionName(p.Strategy))
+		failing.Add(victims(p) > 0, "%s", protectionName(p.Strategy))
 	}
 	contain, fail := "no protection would contain that on this topic", ""
 	if containing != nil {
@@ -149,7 +152,7 @@ func (v planView) surgeVerdict() string {
 	if containing != nil && failing != nil {
 		fail = failing.String() + " would not"
 	}
-	return join(" ", sentences(fmt.Sprintf("%s would delay %s", cause, v.delayedTenants(s.Unprotected)), contain, fail), anyway)
+	return words.Join(" ", sentences(fmt.Sprintf("%s would delay %s", cause, v.delayedTenants(s.Unprotected)), contain, fail), anyway)
 }
 
 func surgedGroup(s *plan.Surge) string {
@@ -198,7 +201,7 @@ func (v planView) tenantSection() *reports.Document {
 	s := &reports.Document{Title: "Tenants"}
 	s.Summarize("The largest of %s%s has %s of the traffic at its peak.",
 		units.Plural(r.Tenants, "tenant"), aside(r.Largest), units.FormatPercent(r.Largest.Share))
-	s.Summary = append(s.Summary, join(" ", v.tenantVerdicts()...))
+	s.Summary = append(s.Summary, words.Join(" ", v.tenantVerdicts()...))
 	if r.ByUser != nil {
 		keys := s.Table("")
 		finer := "user"
@@ -230,30 +233,30 @@ func (v planView) tenantSection() *reports.Document {
 }
 
 func (v planView) keyingRow(key string, k *plan.Keying) reports.Row {
-	name, needs, order := text("key", key), text("plan", "none fits"), "none"
+	name, needs, order := cell.Text("key", key), cell.Text("plan", "none fits"), "none"
 	if k.Planned {
 		name.Gloss = "as reviewed"
 	}
 	needs.Tone = reports.Overloaded
 	if k.Plan != nil {
-		needs = text("plan", planWords(k.Plan, v.limit()))
+		needs = cell.Text("plan", planWords(k.Plan, v.limit()))
 		order = "each " + key
 	}
 	if k.Plan != nil && !k.Plan.KeepsOrder {
 		order = "not the hot keys"
 	}
 	return reports.Row{
-		name, count("keys", k.Keys), share("largest key", k.Largest.Share),
-		utilisation("its load on a "+v.worker(), k.Largest.Rate/v.Demand.ConsumerRate, v.limit()),
-		needs, text("keeps the order of", order),
+		name, cell.Count("keys", k.Keys), cell.Share("largest key", k.Largest.Share),
+		cell.Utilisation("its load on a "+v.worker(), k.Largest.Rate/v.Demand.ConsumerRate, v.limit()),
+		needs, cell.Text("keeps the order of", order),
 	}
 }
 
 func (v planView) protectionRow(name string, r *bench.Result) reports.Row {
-	verdict := text("verdict", "others are delayed")
+	verdict := cell.Text("verdict", "others are delayed")
 	verdict.Tone = reports.Overloaded
 	if victims(r) == 0 {
-		verdict = text("verdict", "contained")
+		verdict = cell.Text("verdict", "contained")
 		verdict.Tone = reports.Fine
 	}
 	var own *float64
@@ -261,8 +264,8 @@ func (v planView) protectionRow(name string, r *bench.Result) reports.Row {
 		own = r.TenantLoads[i].LatencyP99Seconds
 	}
 	return reports.Row{
-		text("protection", name), verdict, count("delayed tenants", victims(r)),
-		seconds("their worst p99", r.TenantP99MaxSeconds), seconds("p99 of the largest", own),
+		cell.Text("protection", name), verdict, cell.Count("delayed tenants", victims(r)),
+		cell.Seconds("their worst p99", r.TenantP99MaxSeconds), cell.Seconds("p99 of the largest", own),
 	}
 }
 
@@ -275,11 +278,11 @@ func (v planView) surgeBasis() string {
 
 func (v planView) tenantChart() *reports.Chart {
 	r := v.tenants()
-	if r == nil || r.Surge == nil || !(value(r.Surge.Unprotected.TenantP99MaxSeconds) > 0) {
+	if r == nil || r.Surge == nil || !(cell.OrNaN(r.Surge.Unprotected.TenantP99MaxSeconds) > 0) {
 		return nil
 	}
-	c := newTenantChart("", v.surgeBasis()+" An overloaded consumer falls further behind for as long as that lasts.")
-	addTenantLatency(c, "no protection", r.Surge.Unprotected, "")
+	c := layout.NewTenantChart("", v.surgeBasis()+" An overloaded consumer falls further behind for as long as that lasts.")
+	layout.AddTenantLatency(c, "no protection", r.Surge.Unprotected, "")
 	c.Title = fmt.Sprintf("After %s at %s times its peak, the largest tenant makes the others wait up to %s",
 		units.FormatSeconds(r.Surge.Unprotected.DurationSeconds), units.FormatNumber(r.Surge.Factor),
 		units.FormatSeconds(c.Dots[0].Value))
@@ -297,10 +300,10 @@ func (v planView) tenantChart() *reports.Chart {
 			tone = reports.Fine
 			best = cmp.Or(best, p)
 		}
-		addTenantLatency(c, strategy.Label(p.Strategy), p, tone)
+		layout.AddTenantLatency(c, strategy.Label(p.Strategy), p, tone)
 	}
 	if best != nil && victims(r.Surge.Unprotected) > 0 {
-		c.Title += fmt.Sprintf(", or %s with %s", units.FormatSeconds(value(best.TenantP99MaxSeconds)), protectionName(best.Strategy))
+		c.Title += fmt.Sprintf(", or %s with %s", units.FormatSeconds(cell.OrNaN(best.TenantP99MaxSeconds)), protectionName(best.Strategy))
 	}
 	return c
 }

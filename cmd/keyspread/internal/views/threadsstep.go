@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"github.com/keyspread/keyspread/bench/strategy"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/reports"
 )
@@ -36,7 +37,7 @@ func (c change) withThreads(s reports.Step) reports.Step {
 	default:
 		how = "Each consumer needs one pool, in which any free thread takes the next record. " + commitRule
 	}
-	s.Text = join(" ", s.Text, how, `See "keyspread guide deploy".`)
+	s.Text = words.Join(" ", s.Text, how, `See "keyspread guide deploy".`)
 	return s
 }
 

@@ -6,6 +6,9 @@ import (
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/cell"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/layout"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/reports"
 )
 
@@ -29,12 +32,12 @@ func (a TimedAdvice) grows() bool {
 // Times shows the recommendation for each processing time. Threads are not for every consumer, so for a new topic it
 // also shows the count that consumers without them need.
 func Times(c *TimeComparison) *reports.Document {
-	c.Schema = schema("times")
+	c.Schema = layout.Schema("times")
 	t := new(reports.Table)
 	d := &reports.Document{Title: "Plans by processing time", Result: c, Rows: t.Each}
 	first := c.Times[0]
 	if finding.Blocked(first.Findings) {
-		d.Findings = Findings(first.Findings)
+		d.Findings = words.Findings(first.Findings)
 		return d
 	}
 	d.Summarize("The plan for %s depends on how long one record takes. Choose the row that is closest to your consumer.",
@@ -68,9 +71,9 @@ func timeRow(a TimedAdvice) reports.Row {
 		remedy = "none fits"
 	}
 	row := reports.Row{
-		text("processing time", units.FormatSeconds(a.ProcessingSeconds)), text("remedy", remedy),
-		count("partitions", best.Partitions).If(best.Feasible), groupCell(best).If(best.Feasible),
-		utilisation("utilisation", best.Utilisation, ConsumerLimit(a.Advice)).If(best.Feasible),
+		cell.Text("processing time", units.FormatSeconds(a.ProcessingSeconds)), cell.Text("remedy", remedy),
+		cell.Count("partitions", best.Partitions).If(best.Feasible), groupCell(best).If(best.Feasible),
+		cell.Utilisation("utilisation", best.Utilisation, ConsumerLimit(a.Advice)).If(best.Feasible),
 	}
 	if a.Today != nil || !a.Demand.PerThread { // Every remedy for an existing topic may use threads, if there are any.
 		return row
@@ -79,5 +82,5 @@ func timeRow(a TimedAdvice) reports.Row {
 	if p := a.Find(plan.Partitions); p.Feasible {
 		plain = units.Plural(p.Partitions, "partition") + ", " + units.Plural(p.Consumers, "consumer")
 	}
-	return append(row, text("without threads", plain))
+	return append(row, cell.Text("without threads", plain))
 }

@@ -8,6 +8,9 @@ import (
 	"github.com/keyspread/keyspread/bench/metrics"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka/verify"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/cell"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/layout"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/reports"
 )
 
@@ -19,7 +22,7 @@ var verifiedMetrics = []string{"latencyP50Seconds", "latencyP99Seconds", "lagMax
 func Verify(v *verify.Report) *reports.Document {
 	var csv reports.Table
 	d := &reports.Document{Title: "Simulation and measurement of " + v.Scenario, Result: v, Rows: csv.Each}
-	severalCounts := len(groupBy(v.Comparisons, func(c *verify.Comparison) int { return c.Partitions })) > 1
+	severalCounts := len(layout.GroupBy(v.Comparisons, func(c *verify.Comparison) int { return c.Partitions })) > 1
 	name := func(c *verify.Comparison) string {
 		if severalCounts {
 			return c.Label + " on " + units.Plural(c.Partitions, "partition")
@@ -30,14 +33,14 @@ func Verify(v *verify.Report) *reports.Document {
 	var measured []*verify.Comparison
 	for i, c := range v.Comparisons {
 		if c.Measured == nil {
-			d.Note("Skipped %s: %s", name(c), sentence(c.Skipped))
+			d.Note("Skipped %s: %s", name(c), words.WithFullStop(c.Skipped))
 			continue
 		}
 		measured = append(measured, c)
 		if len(measured) <= 3 {
 			d.Summarize("With %s, p99 latency is %s simulated and %s measured.", name(c),
-				units.FormatSeconds(value(c.Simulated.LatencyP99Seconds)),
-				units.FormatSeconds(value(c.Measured.LatencyP99Seconds)))
+				units.FormatSeconds(cell.OrNaN(c.Simulated.LatencyP99Seconds)),
+				units.FormatSeconds(cell.OrNaN(c.Measured.LatencyP99Seconds)))
 		}
 		if lost := *c.Measured.LostRecords; lost > 0 {
 			d.Summarize("With %s, the consumers lost %s.", name(c), units.Plural(lost, "acknowledged record"))
@@ -46,24 +49,24 @@ func Verify(v *verify.Report) *reports.Document {
 		for _, metric := range verifiedMetrics {
 			m, _ := metrics.Lookup(metric)
 			simulated, ranged := c.Simulated.Intervals[metric]
-			x := value(c.Measured.Value(metric))
-			exact, median := metric == "duplicateRecords" || metric == "lostRecords", value(c.Simulated.Value(metric))
+			x := cell.OrNaN(c.Measured.Value(metric))
+			exact, median := metric == "duplicateRecords" || metric == "lostRecords", cell.OrNaN(c.Simulated.Value(metric))
 			agrees := x == median || ranged && simulated[0] <= x && x <= simulated[1] ||
 				!exact && withinAccuracy(m.Unit, median, x)
-			table.Add(text("metric", m.Label), metricCell("simulated", m, c.Simulated),
-				metricCell("measured", m, c.Measured), boolean("agrees", agrees))
-			csv.Add(text("strategy", c.Label), count("partitions", c.Partitions), text("metric", metric),
-				number("simulated", c.Simulated.Value(metric)), number("simulatedLow", simulated[0]).If(ranged),
-				number("simulatedHigh", simulated[1]).If(ranged), number("measured", c.Measured.Value(metric)))
+			table.Add(cell.Text("metric", m.Label), metricCell("simulated", m, c.Simulated),
+				metricCell("measured", m, c.Measured), cell.Bool("agrees", agrees))
+			csv.Add(cell.Text("strategy", c.Label), cell.Count("partitions", c.Partitions), cell.Text("metric", metric),
+				cell.Number("simulated", c.Simulated.Value(metric)), cell.Number("simulatedLow", simulated[0]).If(ranged),
+				cell.Number("simulatedHigh", simulated[1]).If(ranged), cell.Number("measured", c.Measured.Value(metric)))
 			if len(measured) == 1 {
 				d.Explain("%s: %s", m.Label, m.Help)
 			}
 		}
-		lag := newLagChart("", fmt.Sprintf("%s, %s. Simulated Java clients and measured franz-go clients on %s.",
+		lag := layout.NewLagChart("", fmt.Sprintf("%s, %s. Simulated Java clients and measured franz-go clients on %s.",
 			v.Scenario, units.Plural(c.Partitions, "partition"), broker))
 		lag.Name = fmt.Sprintf("verify-lag-%d-%s-%d", i+1, c.Simulated.Strategy, c.Partitions)
-		measuredLag := addLag(lag, "measured", c.Measured.Result, "")
-		simulatedLag := addLag(lag, "simulated", c.Simulated.Result, "")
+		measuredLag := layout.AddLag(lag, "measured", c.Measured.Result, "")
+		simulatedLag := layout.AddLag(lag, "simulated", c.Simulated.Result, "")
 		lag.Title = fmt.Sprintf("With %s, the lag reaches %s, against %s in a simulated run",
 			c.Simulated.Title, units.Plural(measuredLag, "record"), units.FormatCount(simulatedLag))
 		d.AddChart(lag)
@@ -73,7 +76,7 @@ func Verify(v *verify.Report) *reports.Document {
 		return d
 	}
 	d.Note("Values agree if they are within the simulated range, 10%%, 25 ms, a lag of 15 or one percentage point.")
-	d.Findings = rowFindings(measured, func(c *verify.Comparison) (string, []finding.Finding) {
+	d.Findings = words.RowFindings(measured, func(c *verify.Comparison) (string, []finding.Finding) {
 		return name(c), c.Measured.Findings
 	})
 	d.Basis = fmt.Sprintf("Simulated: Java clients, seed %d. Measured: franz-go clients on %s.", v.Seed, broker)
@@ -88,12 +91,12 @@ func VerifyPlan(v *verify.Report) *reports.Document {
 	total := 0.0
 	for _, c := range v.Comparisons {
 		if c.Skipped != "" {
-			d.Note("Would skip %s on %s: %s", c.Label, units.Plural(c.Partitions, "partition"), sentence(c.Skipped))
+			d.Note("Would skip %s on %s: %s", c.Label, units.Plural(c.Partitions, "partition"), words.WithFullStop(c.Skipped))
 			continue
 		}
 		total += c.ExpectedSeconds
-		table.Add(text("strategy", c.Label), count("partitions", c.Partitions), count("records", c.Records),
-			size("bytes", c.Bytes), seconds("duration", c.ExpectedSeconds))
+		table.Add(cell.Text("strategy", c.Label), cell.Count("partitions", c.Partitions), cell.Count("records", c.Records),
+			cell.Size("bytes", c.Bytes), cell.Seconds("duration", c.ExpectedSeconds))
 	}
 	d.Result = map[string]any{"comparisons": v.Comparisons}
 	d.Summarize("Dry run: nothing was written. The measurement on %s would take about %s.", cmp.Or(v.Broker, "kfake"),

@@ -4,10 +4,9 @@
 package views
 
 import (
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/cell"
 	"github.com/keyspread/keyspread/reports"
 )
-
-func schema(kind string) string { return "keyspread/" + kind + "/v1" }
 
 // An Entry describes a built-in scenario or strategy.
 type Entry struct {
@@ -22,8 +21,8 @@ func Catalog(scenarios, strategies []Entry) *reports.Document {
 	add := func(kind string, entries []Entry) {
 		t := d.Table("")
 		for _, e := range entries {
-			t.Add(text(kind, e.Name), text("description", e.Text))
-			csv.Add(text("kind", kind), text("name", e.Name), text("about", e.Text))
+			t.Add(cell.Text(kind, e.Name), cell.Text("description", e.Text))
+			csv.Add(cell.Text("kind", kind), cell.Text("name", e.Name), cell.Text("about", e.Text))
 		}
 	}
 	add("scenario", scenarios)

@@ -7,6 +7,7 @@ import (
 	"gotest.tools/v3/assert"
 	"gotest.tools/v3/golden"
 
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/reports"
 )
@@ -58,11 +59,11 @@ func TestKeyName(t *testing.T) {
 		"": "(empty)", "a": "a", `"a"`: `"a"`, "\xc3(": "\xc3(",
 		"(null)": `"(null)"`, `"(null)"`: `""(null)""`, "(empty)": `"(empty)"`,
 	} {
-		if got := inCell(partition.KeyName(key)); got != want {
+		if got := words.NameInCell(partition.KeyName(key)); got != want {
 			t.Errorf("inCell(%q) = %q, want %q", key, got, want)
 		}
 	}
-	if got := inCell(partition.Name{}); got != "(null)" {
+	if got := words.NameInCell(partition.Name{}); got != "(null)" {
 		t.Errorf("the null key is named %q", got)
 	}
 }

@@ -1,4 +1,4 @@
-package views
+package main
 
 import (
 	"go/ast"
@@ -16,6 +16,7 @@ import (
 	"gotest.tools/v3/assert"
 
 	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/partition"
 )
 
@@ -63,6 +64,7 @@ func declaredCodes(t *testing.T) (names map[finding.Code]string, warns map[strin
 
 func TestEveryCodeHasASentence(t *testing.T) {
 	names, warns := declaredCodes(t)
+	wordings := maps.Collect(words.All())
 	assert.DeepEqual(t, slices.Sorted(maps.Keys(wordings)), slices.Sorted(maps.Keys(names)))
 	for code, name := range names {
 		full := finding.Finding{
@@ -70,11 +72,11 @@ func TestEveryCodeHasASentence(t *testing.T) {
 			Time: time.Unix(1e9, 0), Name: partition.KeyName("a"), Subject: "b", Other: "c",
 		}
 		for _, f := range []finding.Finding{full, {Code: code}} {
-			text := Sentence(f)
+			text := words.Sentence(f)
 			assert.Check(t, text != "" && !strings.Contains(text, "%!") && !strings.Contains(text, "<key>"), "%s: %q", code, text)
 		}
 		if warned, inLiteral := warns[name]; warned || !inLiteral {
-			assert.Check(t, wordings[code].remedy != "", "%s does not say what to do", code)
+			assert.Check(t, wordings[code].Remedy != "", "%s does not say what to do", code)
 		}
 	}
 }

@@ -1,0 +1,69 @@
+package cell
+
+import (
+	"math"
+	"reflect"
+
+	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/reports"
+)
+
+// numeric lists the types of result fields that can be cells. A nil pointer is an unknown value.
+type numeric interface {
+	int | int64 | float64 | *int | *int64 | *float64
+}
+
+func Of[T numeric](column string, unit units.Kind, x T) reports.Cell {
+	c := reports.Cell{Column: column, Unit: unit}
+	switch v := reflect.Indirect(reflect.ValueOf(x)); {
+	case v.CanInt():
+		c.Value = v.Int()
+	case v.CanFloat() && !math.IsNaN(v.Float()):
+		c.Value = v.Float()
+	}
+	return c
+}
+
+func Count[T numeric](name string, x T) reports.Cell { return Of(name, units.KindCount, x) }
+
+func Number[T numeric](name string, x T) reports.Cell { return Of(name, units.KindNumber, x) }
+
+func Share[T numeric](name string, x T) reports.Cell { return Of(name, units.KindShare, x) }
+
+func Ratio[T numeric](name string, x T) reports.Cell { return Of(name, units.KindRatio, x) }
+
+func Seconds[T numeric](name string, x T) reports.Cell { return Of(name, units.KindSeconds, x) }
+
+func Size[T numeric](name string, x T) reports.Cell { return Of(name, units.KindBytes, x) }
+
+func Rate[T numeric](name string, x T) reports.Cell { return Of(name, units.KindRate, x) }
+
+// Utilisation returns a share that keeps the digits which show on which side of the limit it is.
+func Utilisation[T numeric](name string, x T, limit float64) reports.Cell {
+	c := Share(name, x)
+	c.Limit = limit
+	return c
+}
+
+func Bool(name string, b bool) reports.Cell { return reports.Cell{Column: name, Value: b} }
+
+// Text returns a string cell. An empty string is an unknown value.
+func Text[S ~string](name string, s S) reports.Cell {
+	return reports.Cell{Column: name, Value: string(s)}.If(s != "")
+}
+
+// WithRange returns a cell whose number has a range, unless both ends are equal.
+func WithRange(c reports.Cell, ends [2]float64) reports.Cell {
+	if median, known := c.Value.(float64); known && ends[0] != ends[1] {
+		c.Value = reports.Interval{Median: median, Low: ends[0], High: ends[1]}
+	}
+	return c
+}
+
+// OrNaN returns *x, or NaN if x is nil. The formatters print NaN as "n/a".
+func OrNaN(x *float64) float64 {
+	if x == nil {
+		return math.NaN()
+	}
+	return *x
+}

@@ -1,0 +1,75 @@
+package layout
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/keyspread/keyspread/bench"
+	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/cell"
+	"github.com/keyspread/keyspread/reports"
+)
+
+func Axis(label string, unit units.Kind) reports.Axis { return reports.Axis{Label: label, Unit: unit} }
+
+func LogAxis(label string, unit units.Kind) reports.Axis {
+	return reports.Axis{Label: label + ", log scale", Unit: unit, Log: true}
+}
+
+// Headline returns the answer of a document as the title of its main chart.
+func Headline(d *reports.Document) string { return strings.TrimSuffix(d.Summary[0], ".") }
+
+// NewChurnChart draws the share of the keys that move, against every count above from. It marks the multiples.
+func NewChurnChart(from int, points []reports.Point) *reports.Chart {
+	c := &reports.Chart{
+		Name: "churn", Lines: []reports.Line{{Name: fmt.Sprintf("from %d to any count", from), Points: points}},
+		X: Axis("new partition count", units.KindCount), Y: Axis("keys that change their partition", units.KindShare),
+	}
+	for _, p := range points {
+		if int(p.X)%from != 0 {
+			continue
+		}
+		multiples := c.AddPoint(fmt.Sprintf("to a multiple of %d", from), p.X, p.Y)
+		multiples.Join, multiples.Tone = reports.Unjoined, reports.Fine
+		if int(p.X) <= 4*from { // Further multiples differ little, and their labels would hide the curve.
+			name := fmt.Sprintf("%.0f: %s", p.X, units.FormatPercent(p.Y))
+			c.Marks = append(c.Marks, reports.Mark{Name: name, Point: p, Tone: reports.Fine})
+		}
+	}
+	return c
+}
+
+// The review has the next two charts too.
+
+func NewTenantChart(title, subtitle string) *reports.Chart {
+	x := LogAxis("worst p99 of other tenants", units.KindSeconds)
+	return &reports.Chart{Name: "tenants", Title: title, Subtitle: subtitle, X: x}
+}
+
+func AddTenantLatency(c *reports.Chart, name string, r *bench.Result, tone reports.Tone) {
+	if x := cell.OrNaN(r.TenantP99MaxSeconds); x > 0 {
+		c.Dots = append(c.Dots, reports.Dot{Name: name, Value: x, Low: x, High: x, Tone: tone})
+	} else {
+		c.Subtitle += " There is no p99 latency for " + name + "."
+	}
+}
+
+func NewLagChart(title, subtitle string) *reports.Chart {
+	return &reports.Chart{
+		Name: "lag", Title: title, Subtitle: subtitle,
+		X: Axis("time", units.KindSeconds), Y: Axis("records, waiting on the worst partition", units.KindCount),
+	}
+}
+
+// AddLag ends its line with the traffic. After that, lag falls only because the producers have stopped. It returns the
+// highest lag of the line, which is from one run, whereas r.LagMax can be the median of several.
+func AddLag(c *reports.Chart, name string, r *bench.Result, tone reports.Tone) (highest int64) {
+	for _, p := range r.Series {
+		c.AddPoint(name, min(p.Seconds, r.DurationSeconds), float64(p.LagMax)).Tone = tone
+		highest = max(highest, p.LagMax)
+		if p.Seconds >= r.DurationSeconds {
+			break
+		}
+	}
+	return highest
+}

@@ -1,0 +1,96 @@
+package layout
+
+import (
+	"github.com/keyspread/keyspread/bench/metrics"
+	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/cell"
+	"github.com/keyspread/keyspread/reports"
+)
+
+// This file has the central table of a simulation, and its figures: balance, ordering loss and churn for each strategy.
+
+// BoundName labels the row of the bound.
+const BoundName = "best with order kept"
+
+// AnyKeyMeaning explains the mark of a router that decides at run time.
+const AnyKeyMeaning = "* That much was split in this run, but any key may be."
+
+// Backlogs are adverbials for the moment of a switch.
+var Backlogs = map[metrics.Backlog]string{
+	metrics.MeanLag:      "at the mean lag",
+	metrics.MinuteAtPeak: "after a minute at the peak",
+	metrics.HighestLag:   "at the highest lag",
+	metrics.MeasuredLag:  "at the measured lag",
+}
+
+func SplitCell(split *float64, anyKey bool) reports.Cell {
+	c := cell.Share("split", split)
+	if anyKey && split != nil {
+		c.Mark = "*"
+	}
+	return c
+}
+
+// Overtaken rounds to three digits, because the backlog is an estimate.
+func Overtaken(records int) int64 { return int64(units.Round(float64(records), 3)) }
+
+func OvertakenCell(records *int) reports.Cell {
+	if records == nil {
+		return cell.Text("overtaken", "")
+	}
+	return cell.Count("overtaken", Overtaken(*records))
+}
+
+// RecoveryCell is empty unless a consumer is overloaded today, or its lag was measured. s may be nil.
+func RecoveryCell(s *metrics.Switch) reports.Cell {
+	column := "recovery"
+	if s == nil || !s.PerHour && s.Backlog != metrics.MeasuredLag {
+		return cell.Text(column, "")
+	}
+	if s.PerHour {
+		column = "recovery per hour"
+	}
+	if s.RecoverySeconds == nil {
+		return cell.Text(column, "never")
+	}
+	return cell.Seconds(column, s.RecoverySeconds)
+}
+
+var SplitAxis = Axis("split traffic, whose keys have no order", units.KindShare)
+
+// ComparisonColumns has the utilisation, the split traffic and the traffic moved. The scales reach at least full capacity,
+// and a quarter of the traffic.
+func ComparisonColumns(today string) []reports.BarColumn {
+	return []reports.BarColumn{
+		{Title: "Balance", Axis: Axis("utilisation of the busiest consumer", units.KindShare), AtLeast: 1, Bound: BoundName},
+		{Title: "Ordering loss", Axis: SplitAxis, AtLeast: 0.25, Bound: leastSplitName},
+		{Title: "Churn", Axis: Axis("traffic moved from "+today, units.KindShare), AtLeast: 0.25},
+	}
+}
+
+// leastSplitName labels the bound on the split traffic.
+const leastSplitName = "least split within the limit"
+
+// ReorderedNote is empty if nothing was reordered.
+func ReorderedNote(share float64) string {
+	if !(share > 0) {
+		return ""
+	}
+	return units.FormatPercent(share) + " reordered"
+}
+
+// AddBounds draws the bounds into a chart of the utilisation against the split traffic, which has its marks.
+func AddBounds(c *reports.Chart, b metrics.Bound) {
+	low, high, right := min(b.Utilisation, c.Limit), b.Utilisation, 0.0
+	for _, m := range c.Marks {
+		low, high, right = min(low, m.Y), max(high, m.Y), max(right, m.X)
+	}
+	name := BoundName + ": " + units.FormatUtilisation(b.Utilisation, c.Limit)
+	c.Levels = append(c.Levels, reports.Mark{Name: name, Point: reports.Point{X: 0.75 * right, Y: b.Utilisation}})
+	if b.SplitShare > 0 && b.EvenUtilisation <= c.Limit {
+		c.Lines = append(c.Lines, reports.Line{
+			Name: leastSplitName + ": " + units.FormatPercent(b.SplitShare), Reference: true, Join: reports.InOrder,
+			Points: []reports.Point{{X: b.SplitShare, Y: low}, {X: b.SplitShare, Y: high}},
+		})
+	}
+}

@@ -1,0 +1,62 @@
+package layout
+
+import (
+	"bytes"
+	"strings"
+
+	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/reports"
+)
+
+// GroupBy groups items by key. Groups and items keep their order of first appearance.
+func GroupBy[T any, K comparable](items []T, key func(T) K) (groups [][]T) {
+	index := map[K]int{}
+	for _, item := range items {
+		k := key(item)
+		if _, ok := index[k]; !ok {
+			index[k] = len(groups)
+			groups = append(groups, nil)
+		}
+		groups[index[k]] = append(groups[index[k]], item)
+	}
+	return groups
+}
+
+// BenchName removes the characters that separate the parts of a benchmark name.
+var BenchName = strings.NewReplacer(" ", "_", "/", "_", "=", "_", "*", "_", `\`, "_").Replace
+
+// MentionSkipped adds the number of skipped checks to the first line.
+func MentionSkipped(d *reports.Document) {
+	skipped := 0
+	for _, c := range d.Checks {
+		if c.Status == reports.Skipped {
+			skipped++
+		}
+	}
+	if skipped > 0 {
+		d.Summary[0] += " " + units.Plural(skipped, "check") + " could not be made."
+	}
+}
+
+// LagRule names the check that fails unless a group keeps up.
+const LagRule = "lag"
+
+// PlanRule names the check that fails if there is no plan.
+const PlanRule = "plan"
+
+// The limits of the default output. The classic terminal has 24 lines, and people read two warnings, but not five.
+const (
+	ScreenLines    = 24
+	ScreenWarnings = 2
+)
+
+func LineCount(d *reports.Document) int {
+	var text bytes.Buffer
+	_ = reports.Encode(&text, reports.Text, d) // A buffer cannot fail, and no table is streamed.
+	return bytes.Count(text.Bytes(), []byte("\n"))
+}
+
+func Schema(kind string) string { return "keyspread/" + kind + "/v1" }
+
+// First returns at most n items, such as the rows that fit a table.
+func First[T any](items []T, n int) []T { return items[:min(n, len(items))] }

@@ -1,0 +1,188 @@
+package words
+
+import (
+	"fmt"
+	"iter"
+	"maps"
+	"reflect"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"text/template"
+	"time"
+
+	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/reports"
+)
+
+// clientCaveats returns the caveats of a preset as one text.
+func clientCaveats(name string) string {
+	client, err := partition.Lookup(name)
+	if err != nil {
+		return ""
+	}
+	return strings.Join(client.Caveats, " ")
+}
+
+// A Wording holds two templates for a [finding.Finding].
+type Wording struct {
+	Risk   string // what is the case, and what could go wrong
+	Remedy string // what to do; only a code that is always a note has none
+}
+
+// A Table has the wording of each code that a package declares.
+type Table map[finding.Code]Wording
+
+// Register adds the wordings of a package, and is for its init function. A finding can come from a saved file, so any
+// command may have to word any code. Register panics if a code already has a wording.
+func Register(t Table) {
+	for code, w := range t {
+		if _, taken := wordings[code]; taken {
+			panic("two findings have the code " + code)
+		}
+		wordings[code] = w
+	}
+}
+
+// All yields every code with its wording, in no particular order.
+func All() iter.Seq2[finding.Code, Wording] { return maps.All(wordings) }
+
+var templateFuncs = template.FuncMap{
+	"number":   units.FormatCount,
+	"plural":   func(n any, noun string) string { return units.Plural(reflect.ValueOf(n).Int(), noun) },
+	"percent":  units.FormatPercent,
+	"against":  units.FormatUtilisation,
+	"limit":    units.FormatLimit,
+	"ratio":    units.FormatRatio,
+	"rate":     units.FormatRate,
+	"bytes":    units.FormatBytes,
+	"share":    func(part, whole int64) string { return units.FormatPercent(Fraction(part, whole)) },
+	"duration": func(d time.Duration) string { return units.Duration(d).String() },
+	"seconds":  func(d time.Duration) string { return units.FormatSeconds(d.Seconds()) },
+	"time":     func(t time.Time) string { return t.UTC().Format(time.RFC3339) },
+	"caveats":  clientCaveats,
+	"name":     Name,
+	"poll":     PollRemedy,
+	"library":  Library,
+	"inWords":  InWords,
+	"timespan": units.FormatSeconds,
+	"totals":   totalsValue,
+	"coverage": coverageValue,
+}
+
+// coverageValue returns a value for --coverage. Four digits are more exact than any figure that follows from it.
+func coverageValue(share float64) string {
+	return strconv.FormatFloat(units.Round(100*share, 4), 'f', -1, 64) + "%"
+}
+
+// HasRemainder reports whether the traffic has unlisted keys, whose number is unknown.
+func HasRemainder(findings []finding.Finding) bool {
+	return slices.ContainsFunc(findings, func(f finding.Finding) bool {
+		return f.Code == finding.Coverage && f.Value > 0 && (f.Limit < 1 || f.Other == "stated")
+	})
+}
+
+// KeysRead describes the keys of an input.
+func KeysRead(n int, findings []finding.Finding) string {
+	if HasRemainder(findings) {
+		return "listed and unlisted keys"
+	}
+	return units.Plural(n, "key")
+}
+
+// totalsValue returns the value of --totals that adds a key to the earlier ones.
+func totalsValue(earlier string, key partition.Name) string {
+	if key.IsZero() {
+		return ShellQuote(earlier + `\N`)
+	}
+	return ShellQuote(earlier + key.Reveal())
+}
+
+// RecordsRead describes the records of an input. Their number is arbitrary if the input has only proportions.
+func RecordsRead(n int64, findings []finding.Finding) string {
+	if finding.Has(findings, finding.RelativeWeights) {
+		return "relative weights"
+	}
+	return units.Plural(n, "record")
+}
+
+// Sentence words a finding. A code without a wording, as in a file from another version, stands for itself.
+// Such a finding keeps its severity, so a saved blocker still blocks.
+func Sentence(f finding.Finding) string {
+	w, known := wordings[f.Code]
+	if !known {
+		return fmt.Sprintf("The finding %q is from another version of keyspread. Create its file again.", f.Code)
+	}
+	return execute(Join(" ", w.Risk, w.Remedy), f)
+}
+
+// Risk words a finding without its remedy.
+func Risk(f finding.Finding) string { return execute(wordings[f.Code].Risk, f) }
+
+// SharedLimitCheck says how to find out whether a [finding.SharedLimit] is real.
+func SharedLimitCheck(f finding.Finding) string { return execute(sharedLimitCheck, f) }
+
+// execute fills in a template with the details of a finding.
+func execute(source string, f finding.Finding) string {
+	var text strings.Builder
+	t := template.Must(template.New(string(f.Code)).Funcs(templateFuncs).Parse(source))
+	if err := t.Execute(&text, f); err != nil {
+		panic(err) // A test executes every template.
+	}
+	return strings.TrimSpace(text.String())
+}
+
+// Findings words the findings in the lists, once each.
+func Findings(lists ...[]finding.Finding) (worded []reports.Finding) {
+	for _, f := range finding.Merge(lists...) {
+		worded = append(worded, reports.Finding{Code: f.Code, Severity: f.Severity, Text: Sentence(f)})
+	}
+	return worded
+}
+
+var flagName = regexp.MustCompile(`\s--?[a-zA-Z]`)
+
+// FindingsWithoutFlags is like [Findings] for people who do not run the command. It omits each remedy that needs a flag.
+func FindingsWithoutFlags(list []finding.Finding) []reports.Finding {
+	worded := Findings(list)
+	for i, f := range finding.Merge(list) {
+		// One wording can need a flag for some details, and none for others.
+		w := wordings[f.Code]
+		if flagName.MatchString(w.Remedy) && flagName.MatchString(execute(w.Remedy, f)) {
+			worded[i].Text = Risk(f)
+		}
+	}
+	return worded
+}
+
+// RowFindings words the findings of several rows. A finding that does not apply to all rows starts with the names
+// of those to which it does.
+func RowFindings[T any](rows []T, get func(T) (name string, findings []finding.Finding)) []reports.Finding {
+	var merged []reports.Finding
+	names := map[reports.Finding][]string{}
+	for _, row := range rows {
+		name, findings := get(row)
+		for _, f := range Findings(findings) {
+			if !slices.Contains(merged, f) {
+				merged = append(merged, f)
+			}
+			names[f] = append(names[f], name)
+		}
+	}
+	for i, f := range merged {
+		if len(names[f]) < len(rows) {
+			merged[i].Text = List(names[f], 4) + ": " + f.Text
+		}
+	}
+	return merged
+}
+
+// sharedLimitCheck tells too few consumers from a limit that they share. Without a further partition, one more consumer
+// would be idle. A database that has slowed down can serve more consumers just as slowly, so the handler's time counts too.
+const sharedLimitCheck = "To check for a shared limit, " +
+	"{{if lt .Count .Total}}add one consumer, and see whether the others slow down. Also " +
+	"{{else if ne .Count 1}}stop one consumer, and see whether the others speed up. Also {{end}}" +
+	"compare the handler's time with what it was, and look at fetch-throttle-time-avg."

@@ -1,0 +1,63 @@
+package words
+
+import (
+	"cmp"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/bench/plan"
+	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/partition"
+)
+
+// This file words what depends on the client library. The facts are in the table of partition.Libraries.
+
+// Library returns the named library. One that is not in the table gets descriptions in place of settings.
+func Library(name string) *partition.Library {
+	l, err := partition.LookupLibrary(name)
+	if err != nil { // A file from a later version can name more libraries.
+		l = &partition.Library{Title: name}
+	}
+	if l.Known() {
+		return l
+	}
+	return &partition.Library{
+		Title:         cmp.Or(l.Title, "your library"),
+		Member:        "a member of the group with a thread or process of its own",
+		Earliest:      "a start at the earliest offset",
+		Latest:        "a start at the latest offset",
+		FastDiscovery: "a metadata refresh every 5 seconds",
+		Poll:          partition.Polling{SetRecords: "a poll size of %d", SetDeadline: "a limit of %d ms between polls"},
+	}
+}
+
+// PollSettings returns the settings that give a library's consumer, or its share consumer, the limits of a plan.
+func PollSettings(l *partition.Library, shared bool, p *plan.Poll) (settings []string) {
+	polling := l.Poll
+	if shared && l.Share != nil {
+		polling = l.Share.Poll
+	}
+	if p != nil && p.Records > 0 {
+		settings = append(settings, fmt.Sprintf(polling.SetRecords, p.Records))
+	}
+	if p != nil && p.IntervalMS > 0 {
+		settings = append(settings, fmt.Sprintf(polling.SetDeadline, p.IntervalMS))
+	}
+	return settings
+}
+
+// PollRemedy lists the settings of a [finding.PollTooSlow].
+func PollRemedy(f finding.Finding) string {
+	poll := &plan.Poll{Records: f.Count, IntervalMS: f.Duration.Milliseconds()}
+	return strings.Join(PollSettings(Library(f.Subject), f.Other == string(plan.ShareGroup), poll), " and ")
+}
+
+// InWords spells out a whole number of minutes or seconds.
+func InWords(d time.Duration) string {
+	if d%time.Minute == 0 {
+		return units.Plural(int(d.Minutes()), "minute")
+	}
+	return units.Plural(int(d.Seconds()), "second")
+}

@@ -1,0 +1,59 @@
+package words
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+)
+
+func Fraction(part, whole int64) float64 { return float64(part) / float64(whole) }
+
+// List joins up to limit items with commas, and counts the rest.
+func List[T any](items []T, limit int) string {
+	var names []string
+	for _, item := range items[:min(limit, len(items))] {
+		names = append(names, fmt.Sprint(item))
+	}
+	if len(items) > limit {
+		return fmt.Sprintf("%s and %d more", strings.Join(names, ", "), len(items)-limit)
+	}
+	return strings.Join(names, ", ")
+}
+
+// Join joins the parts that are not empty.
+func Join(separator string, parts ...string) string {
+	return strings.Join(slices.DeleteFunc(parts, func(s string) bool { return s == "" }), separator)
+}
+
+// WithFullStop adds a full stop if s has none.
+func WithFullStop(s string) string {
+	if s == "" || strings.HasSuffix(s, ".") || strings.HasSuffix(s, "?") {
+		return s
+	}
+	return s + "."
+}
+
+// Clauses are the parts of an enumeration.
+type Clauses []string
+
+func (c *Clauses) Add(applies bool, format string, args ...any) {
+	if applies {
+		*c = append(*c, fmt.Sprintf(format, args...))
+	}
+}
+
+func (c Clauses) String() string { return c.joinedBy("and") }
+
+func (c Clauses) Either() string { return c.joinedBy("or") }
+
+func (c Clauses) joinedBy(conjunction string) string {
+	last := len(c) - 1
+	return Join(", "+conjunction+" ", strings.Join(c[:last], ", "), c[last])
+}
+
+// Capitalise needs a text that starts with an ASCII character.
+func Capitalise(s string) string { return strings.ToUpper(s[:1]) + s[1:] }
+
+func NonEmpty(lines []string) []string {
+	return slices.DeleteFunc(lines, func(line string) bool { return line == "" })
+}
