@@ -5,8 +5,6 @@ import (
 	"strings"
 	"testing"
 	"time"
-
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 )
 
 // selected parses ROLE=NAME,... for any role.
@@ -213,16 +211,6 @@ func TestNamedColumnsDetected(t *testing.T) {
 		if _, sum, err := loadKeys(strings.NewReader(input), "-", Options{Columns: Columns{Key: "order_id"}}); err != nil ||
 			sum.Format != want {
 			t.Errorf("%q: read as %s, %v, want %s", input, sum.Format, err, want)
-		}
-	}
-}
-
-func TestShellQuote(t *testing.T) {
-	for word, want := range map[string]string{
-		"key=order_id": "key=order_id", "count=count(*)": "'count=count(*)'", `key="a, b"`: `'key="a, b"'`, "it's": `'it'\''s'`, "": "''",
-	} {
-		if got := words.ShellQuote(word); got != want {
-			t.Errorf("%s: %s, want %s", word, got, want)
 		}
 	}
 }

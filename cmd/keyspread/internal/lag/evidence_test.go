@@ -10,7 +10,6 @@ import (
 	"gotest.tools/v3/assert"
 
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/lag"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/views"
 	"github.com/keyspread/keyspread/reports"
 )
 
@@ -134,12 +133,8 @@ func TestIncidentAmongAbandonedGroups(t *testing.T) {
 	slices.SortStableFunc(groups, lag.WorstFirst)
 	assert.DeepEqual(t, []string{groups[0].Name, groups[1].Name, groups[55].Name}, []string{"overloaded", "just-crashed", "healthy"})
 
-	report := new(views.LagReport)
-	for _, g := range groups {
-		report.All = append(report.All, &views.Group{Group: g})
-	}
 	var screen strings.Builder
-	assert.NilError(t, reports.Encode(&screen, reports.Text, views.Lag(report)))
+	assert.NilError(t, reports.Encode(&screen, reports.Text, screenOf(groups...)))
 	for text, times := range map[string]int{"abandoned-": 2, "recovering": 1, "healthy": 1, "53 have no members": 1} {
 		assert.Check(t, strings.Count(screen.String(), text) == times, "%q in\n%s", text, &screen)
 	}

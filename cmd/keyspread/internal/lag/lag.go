@@ -261,3 +261,12 @@ func (g *Group) Readers(topic string) (n int) {
 func (g *Group) HasOffsets() bool {
 	return slices.ContainsFunc(g.Partitions, func(p *Partition) bool { return p.Offset >= 0 })
 }
+
+// Diagnose returns the groups of the histories, the worst first.
+func Diagnose(histories []*History) (groups []*Group) {
+	for _, h := range histories {
+		groups = append(groups, h.Diagnose())
+	}
+	slices.SortStableFunc(groups, WorstFirst)
+	return groups
+}

@@ -20,7 +20,6 @@ import (
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/lag"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/views"
 	"github.com/keyspread/keyspread/reports"
 )
 
@@ -254,10 +253,21 @@ func kinds(g *lag.Group) (list []lag.Kind) {
 // brokenValue matches what a missing argument, a division by zero or an unrevealed name leaves in a sentence.
 var brokenValue = regexp.MustCompile(`%!|\b(NaN|Inf|n/a)\b|<(key|member)>`)
 
+// screenOf returns the screen of groups, with a title and a next step as the lag command adds them.
+func screenOf(groups ...*lag.Group) *reports.Document {
+	d := lag.Screen(groups, false, func(d *reports.Document) {
+		d.Summary = groups[0].Summary()
+		d.Next = "Next: add --verbose for every member and partition."
+	})
+	d.Title = "Consumer lag"
+	d.Result = groups
+	return d
+}
+
 // checkScreen checks that a diagnosis has all the evidence that its sentences need, and that those fit on one screen.
 func checkScreen(t *testing.T, g *lag.Group) {
 	t.Helper()
-	d := views.Lag(&views.LagReport{Groups: views.Groups{All: []*views.Group{{Group: g}}}})
+	d := screenOf(g)
 	assert.NilError(t, reports.Encode(io.Discard, reports.JSON, d))
 	var text strings.Builder
 	assert.NilError(t, reports.Encode(&text, reports.Text, d))

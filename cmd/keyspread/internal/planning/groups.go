@@ -8,6 +8,8 @@ import (
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka/scan"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/lag"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/source"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
@@ -33,7 +35,7 @@ func (o *Draft) WatchGroups(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	found, streams, err := o.Watch.OnTopic(ctx, o.Source, address, topic, stated)
+	found, streams, err := o.diagnoseGroups(ctx, address, topic, stated)
 	o.LiveTopic = topic
 	o.Groups = found
 	switch {
@@ -62,6 +64,23 @@ func (o *Draft) WatchGroups(ctx context.Context) error {
 		d.ConsumerClient = partition.KafkaStreams.Name
 	}
 	return nil
+}
+
+// diagnoseGroups diagnoses the groups of a topic. It also reports whether any Kafka Streams application reads the
+// topic. With lagOnly, it does not wait for their throughput.
+func (o *Draft) diagnoseGroups(
+	ctx context.Context, address, topic string, lagOnly bool,
+) (groups []*lag.Group, streams bool, err error) {
+	err = o.Source.WithCluster(ctx, address, func(c *kafka.Client) error {
+		histories, err := o.Watch.Collect(ctx, o.Source, c, scan.WatchOptions{Topic: topic, LagOnly: lagOnly})
+		groups = lag.Diagnose(histories)
+		streams = slices.ContainsFunc(histories, func(h *lag.History) bool { return h.Streams })
+		if err == nil && o.Watch.Group != "" && !streams { // Added partitions would also break another group's application.
+			streams, err = scan.ReadByStreams(ctx, c, topic)
+		}
+		return err
+	})
+	return groups, streams, err
 }
 
 // lagOn returns the lag of a group by partition, or nil unless all of it is known.

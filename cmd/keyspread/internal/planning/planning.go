@@ -233,19 +233,16 @@ func (o *Request) plannedGroups(a *plan.Advice) (views.Groups, error) {
 
 // measuredGroups returns the groups for a view.
 func (o *Request) measuredGroups() views.Groups {
-	result := source.GroupsView(o.Groups)
-	result.Measured = o.MeasuresThroughput()
-	for _, g := range result.All {
-		g.Planned = g.Group == o.Planned
-		g.Readers = g.Group.Readers(o.LiveTopic)
+	result := views.Groups{Measured: o.MeasuresThroughput()}
+	for _, g := range o.Groups {
+		result.All = append(result.All, &views.Group{Group: g, Planned: g == o.Planned, Readers: g.Readers(o.LiveTopic)})
 	}
 	return result
 }
 
 // noPlan returns the diagnosis instead of a plan. The demand is set if only the keys are missing.
 func (o *Request) noPlan(unkeyed *plan.Demand) *Answer {
-	report := views.LagReport{Groups: o.measuredGroups()}
-	return &Answer{Unplanned: &views.Unplanned{Topic: o.LiveTopic, LagReport: report, Unkeyed: unkeyed}}
+	return &Answer{Unplanned: &views.Unplanned{Topic: o.LiveTopic, Groups: o.measuredGroups(), Unkeyed: unkeyed}}
 }
 
 // typicalTimes span what handlers take: work in memory, one database write, several of them, and a remote service.

@@ -79,7 +79,7 @@ func (v planView) pastPeak() string {
 	if latest == 0 || latest > quiet*v.Demand.Rate || v.best.Choice == plan.Today {
 		return ""
 	}
-	return fmt.Sprintf("This is for a past peak of %s, and the topic now receives %s.", v.rate(v.Demand.Rate), roughRate(latest))
+	return fmt.Sprintf("This is for a past peak of %s, and the topic now receives %s.", v.rate(v.Demand.Rate), lag.FormatRate(latest))
 }
 
 const assumesEvenKeys = "This assumes a million equally busy keys. For skew, give an INPUT such as keys=1M,top-key=1%."

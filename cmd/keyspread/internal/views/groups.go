@@ -33,8 +33,10 @@ type Group struct {
 
 // Unplanned is the output of the plan command if no group has shown its capacity, or no record has a key.
 type Unplanned struct {
-	Topic string `json:"topic"`
-	LagReport
+	Topic  string `json:"topic"`
+	Schema string `json:"schema"`
+	Groups
+	Verbose bool         `json:"-"`
 	Unkeyed *plan.Demand `json:"-"` // set if the throughput is known, but the keys are missing
 }
 
@@ -42,14 +44,18 @@ type Unplanned struct {
 func NoPlan(u *Unplanned) *reports.Document {
 	u.Schema = layout.Schema("lag")
 	request := u.request()
-	d := u.fit(func(d *reports.Document) {
+	var diagnosed []*lag.Group
+	for _, g := range u.All {
+		diagnosed = append(diagnosed, g.Group)
+	}
+	d := lag.Screen(diagnosed, u.Verbose, func(d *reports.Document) {
 		worst := u.All[0]
-		d.Summary = []string{worst.verdict(), request}
+		d.Summary = []string{worst.Verdict(), request}
 		if len(worst.Causes) > 0 {
-			d.Summary = []string{words.Join(" ", worst.verdict(), worst.remedy(worst.Causes[0])), request}
+			d.Summary = []string{words.Join(" ", worst.Verdict(), worst.Remedy(worst.Causes[0])), request}
 		}
 	})
-	d.Title, d.Result, d.Rows = "Consumer lag: "+u.Topic, u, u.csv().Each
+	d.Title, d.Result, d.Rows = "Consumer lag: "+u.Topic, u, lag.CSV(diagnosed).Each
 	d.Checks = []reports.Check{{Subject: u.Topic, Rule: layout.PlanRule, Status: reports.Failed, Message: request}}
 	return d
 }
@@ -81,7 +87,7 @@ func (u *Unplanned) request() string {
 		reason = fmt.Sprintf("Group %s reads %s, and offsets do not show how its time is divided.", g.Name, words.List(g.Topics(), 3))
 	case g.ConsumerRateAtLeast > 0:
 		reason = fmt.Sprintf("A member of group %s can process at least %s, but that is only a lower bound.",
-			g.Name, roughRate(g.ConsumerRateAtLeast))
+			g.Name, lag.FormatRate(g.ConsumerRateAtLeast))
 	}
 	return words.Join(" ", reason, "For a plan, give the throughput of one consumer with --consumer-rate, or the time for one "+
 		"record with --processing-time.")
@@ -101,41 +107,41 @@ func (groups Groups) others() []*Group {
 }
 
 // diagnosis gives the verdict on the worst group, and on the one that the plan is for.
-func (groups Groups) diagnosis() (lines []string) {
-	for i, g := range groups.All {
+func (f *PlanFile) diagnosis() (lines []string) {
+	for i, g := range f.Groups.All {
 		switch {
 		case i > 0 && !g.Planned || i == 0 && g.Status == lag.KeepsUp && !g.Planned:
 		case g.Samples == 1 && len(g.Members) > 0: // The user has skipped the watch.
-			lines = append(lines, g.facts())
+			lines = append(lines, g.Figures())
 		case g.needsRepair():
-			lines = append(lines, words.Join(" ", g.verdict(), g.remedy(g.Causes[0])))
+			lines = append(lines, words.Join(" ", g.Verdict(), g.Remedy(g.Causes[0])))
 		default:
-			lines = append(lines, g.verdict())
+			lines = append(lines, g.Verdict())
 		}
 	}
 	return lines
 }
 
 // causes returns the first cause of each group as a warning, which remains when a blocker replaces the summary.
-func (groups Groups) causes() (list []reports.Finding) {
-	for _, g := range groups.All {
+func (f *PlanFile) causes() (list []reports.Finding) {
+	for _, g := range f.Groups.All {
 		if len(g.Causes) > 0 && g.Samples > 1 {
-			list = append(list, reports.Finding{Code: finding.Code(g.Causes[0].Kind), Text: g.verdict()})
+			list = append(list, reports.Finding{Code: finding.Code(g.Causes[0].Kind), Text: g.Verdict()})
 		}
 	}
 	return list
 }
 
 // backlogs says in one sentence how the planned group is behind, or is empty if that has no known cause.
-func (groups Groups) backlogs() string {
-	g := groups.planned()
+func (f *PlanFile) backlogs() string {
+	g := f.Groups.planned()
 	if g != nil && g.Status == lag.CatchingUp {
 		return fmt.Sprintf("Group %s is %s behind, but is catching up (measured).", g.Name, units.Plural(g.Lag, "record"))
 	}
 	if g == nil || len(g.Causes) == 0 || g.Causes[0].Kind == lag.CannotTell {
 		return ""
 	}
-	cause := causeNames[g.Causes[0].Kind]
+	cause := lag.CauseNames[g.Causes[0].Kind]
 	if g.Causes[0].Kind == lag.HotKey {
 		cause = "the hot key " + words.Name(g.Causes[0].Key)
 	}
@@ -173,12 +179,12 @@ func (groups Groups) growing() []*Group {
 }
 
 // sizes gives each of the other groups its consumer count.
-func (groups Groups) sizes() string {
-	if len(groups.others()) == 0 {
+func (f *PlanFile) sizes() string {
+	if len(f.Groups.others()) == 0 {
 		return ""
 	}
 	var others []string
-	for _, g := range groups.others() {
+	for _, g := range f.Groups.others() {
 		switch {
 		case g.Consumers == 0:
 		case g.ConsumerRate > 0:
@@ -187,7 +193,7 @@ func (groups Groups) sizes() string {
 			others = append(others, fmt.Sprintf("%s keeps its %d (capacity unknown)", g.Name, g.Consumers))
 		}
 	}
-	text := fmt.Sprintf("These consumers are for group %s.", groups.planned().Name)
+	text := fmt.Sprintf("These consumers are for group %s.", f.Groups.planned().Name)
 	if others != nil {
 		text += fmt.Sprintf(" Of the other groups, %s.", words.List(others, 8))
 	}
@@ -195,9 +201,9 @@ func (groups Groups) sizes() string {
 }
 
 // measurement says where the throughput of a plan comes from. It is empty if the user has stated it.
-func (groups Groups) measurement() string {
-	g := groups.planned()
-	if !groups.Measured || g == nil {
+func (f *PlanFile) measurement() string {
+	g := f.Groups.planned()
+	if !f.Measured || g == nil {
 		return ""
 	}
 	return fmt.Sprintf("That throughput was measured for %s on group %s, while its lag grew.",
@@ -205,14 +211,14 @@ func (groups Groups) measurement() string {
 }
 
 // addEvidence adds the members of the planned group, and names the groups that were not sized.
-func (groups Groups) addEvidence(d *reports.Document) {
+func (f *PlanFile) addEvidence(d *reports.Document) {
 	var stopped []string
-	for _, g := range groups.All {
+	for _, g := range f.Groups.All {
 		if g.Planned {
-			members := g.memberTable(len(g.Members))
+			members := g.MemberTable(len(g.Members))
 			members.Verbose = true
 			d.Tables = append(d.Tables, members)
-			d.Notes = words.NonEmpty(append(d.Notes, g.waitingNote()))
+			d.Notes = words.NonEmpty(append(d.Notes, g.WaitingNote()))
 		} else if g.Readers == 0 {
 			stopped = append(stopped, g.Name)
 		}

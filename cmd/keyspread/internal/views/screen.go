@@ -232,7 +232,7 @@ func (v planView) addDetails(d *reports.Document) {
 		)
 	}
 	if g := v.planned(); g != nil {
-		d.Tables = append(d.Tables, g.memberTable(len(g.Members)))
+		d.Tables = append(d.Tables, g.MemberTable(len(g.Members)))
 	}
 	d.Explain("%s", riskMeaning)
 	if v.best.Backtest != nil {

@@ -1,8 +1,7 @@
-package source
+package planning
 
 import (
 	"io"
-	"strings"
 	"testing"
 	"time"
 
@@ -13,32 +12,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 	"gotest.tools/v3/assert"
 
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/source"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
 )
-
-func TestSavedTable(t *testing.T) {
-	const stdin = "GROUP TOPIC PARTITION CURRENT-OFFSET LOG-END-OFFSET LAG CONSUMER-ID HOST CLIENT-ID\n" +
-		"audit orders 0 90000 90000 0 a /192.0.2.1 a\n" +
-		"billing orders 0 10000 90000 80000 b /192.0.2.2 b\n"
-	for selected, want := range map[string][]string{"": {"billing", "audit"}, "audit": {"audit"}} {
-		r := &Reader{Stdin: strings.NewReader(stdin), Console: ui.NewConsole(io.Discard, "")}
-		found, err := Groups{Group: selected}.InTables(t.Context(), r, []string{"-"}, 0)
-		assert.NilError(t, err)
-		var names []string
-		for _, g := range found {
-			names = append(names, g.Name)
-		}
-		assert.DeepEqual(t, names, want)
-	}
-}
-
-func TestTablesThatCannotShowLag(t *testing.T) {
-	for _, paths := range [][]string{{"a.txt", "a.txt"}, {"scenario.yaml"}} {
-		_, err := Groups{}.InTables(t.Context(), new(Reader), paths, 0)
-		assert.Equal(t, exit.Code(err), exit.Usage, paths)
-	}
-}
 
 // The plan is for the group billing, but the stopped Streams application counts reads the topic too.
 func TestStreamsInAnotherGroup(t *testing.T) {
@@ -59,9 +35,10 @@ func TestStreamsInAnotherGroup(t *testing.T) {
 				return &kmsg.ListGroupsResponse{Version: request.GetVersion(), ErrorCode: listing.Code}, nil, true
 			})
 		}
-		r := &Reader{Console: ui.NewConsole(io.Discard, "")}
+		r := &source.Reader{Console: ui.NewConsole(io.Discard, "")}
 		r.Connection.Timeout = 5 * time.Second
-		_, streams, err := Groups{Group: "billing"}.OnTopic(t.Context(), r, cluster.ListenAddrs()[0], "orders", true)
+		d := Draft{Source: r, Watch: source.Groups{Group: "billing"}}
+		_, streams, err := d.diagnoseGroups(t.Context(), cluster.ListenAddrs()[0], "orders", true)
 		return streams, err
 	}
 	streams, err := look(nil)

@@ -1,4 +1,4 @@
-package views
+package lag
 
 import (
 	"fmt"
@@ -6,7 +6,6 @@ import (
 	"slices"
 
 	"github.com/keyspread/keyspread/bench/units"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/lag"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/cell"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/layout"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
@@ -14,68 +13,30 @@ import (
 	"github.com/keyspread/keyspread/reports"
 )
 
-// A LagReport is the result of the lag command.
-type LagReport struct {
-	Schema string `json:"schema"`
-	Groups
-	Verbose bool `json:"-"`
-	// Cluster is the URL of the brokers, and Flags those that connect to them, each after a space. Saved tables have
-	// neither.
-	Cluster, Flags string `json:"-"`
-}
+// This file has the tables of a diagnosis, which lag and plan share.
 
-// Lag gives the facts and the causes for each group, the worst first. It has a check for each group.
-func Lag(r *LagReport) *reports.Document {
-	r.Schema = layout.Schema("lag")
-	var checks []reports.Check
-	for _, g := range r.All {
-		check := reports.Check{Subject: g.Name, Rule: layout.LagRule, Status: reports.Passed, Message: g.brief()}
-		if g.Status != lag.KeepsUp {
-			check.Status = reports.Failed
-		}
-		checks = append(checks, check)
-	}
-	d := r.fit(func(d *reports.Document) {
-		d.Summary = r.All[0].summary()
-		d.Next = r.next()
-	})
-	d.Title, d.Result, d.Rows, d.Checks = words.Join(" on ", "Consumer lag", r.Cluster), r, r.csv().Each, checks
-	return d
-}
-
-// FirstFigures shows what one sample of each group says, while the watch goes on.
-func FirstFigures(groups Groups) *reports.Document {
-	const rows = 3 // The answer follows on the same screen.
-	worst := groups.All[0]
-	d := &reports.Document{Summary: []string{fmt.Sprintf("Right now, group %s lags by %s.", worst.Name, worst.backlog())}}
-	d.Tables = []*reports.Table{worst.memberTable(rows)}
-	if len(groups.All) > 1 {
-		d.Tables = []*reports.Table{groups.groupTable(rows)}
-	}
-	return d
-}
-
-// fit returns the document with as many rows as fit on one screen. The summary comes from the given function.
-func (r *LagReport) fit(summarise func(*reports.Document)) (d *reports.Document) {
+// Screen returns a document with as many rows as fit on one screen, or with all rows if verbose is set. There must be a
+// group, and the worst must be first. The summary comes from the given function.
+func Screen(groups []*Group, verbose bool, summarise func(*reports.Document)) (d *reports.Document) {
 	const fewest = 2 // One row has nothing to be compared with.
-	worst := r.All[0]
+	worst := groups[0]
 	for rows := layout.ScreenLines; rows >= fewest; rows-- {
 		d = &reports.Document{Basis: worst.basis()}
 		summarise(d)
-		if r.Verbose {
-			r.addAllFacts(d)
+		if verbose {
+			addAllFacts(d, groups)
 			return d
 		}
-		d.Tables = []*reports.Table{worst.memberTable(rows)}
+		d.Tables = []*reports.Table{worst.MemberTable(rows)}
 		// The other groups matter more than this group's partitions, which the causes name anyway.
-		if len(r.All) > 1 {
-			d.Tables = append(d.Tables, r.groupTable(rows))
-		} else if worst.Status != lag.KeepsUp || len(worst.Members) == 0 {
+		if len(groups) > 1 {
+			d.Tables = append(d.Tables, GroupTable(groups, rows))
+		} else if worst.Status != KeepsUp || len(worst.Members) == 0 {
 			d.Tables = append(d.Tables, worst.partitionTable(max(fewest, min(rows/2, 5))))
 		}
 		// While a member's lag is explained anyway, the order in which it takes its partitions is a detail.
 		if len(worst.Causes) == 0 {
-			d.Notes = words.NonEmpty([]string{worst.waitingNote()})
+			d.Notes = words.NonEmpty([]string{worst.WaitingNote()})
 		}
 		if layout.LineCount(d) <= layout.ScreenLines {
 			break
@@ -85,37 +46,20 @@ func (r *LagReport) fit(summarise func(*reports.Document)) (d *reports.Document)
 }
 
 // addAllFacts adds every member and partition of every group.
-func (r *LagReport) addAllFacts(d *reports.Document) {
-	if len(r.All) > 1 {
-		d.Tables = append(d.Tables, r.groupTable(len(r.All)))
+func addAllFacts(d *reports.Document, groups []*Group) {
+	if len(groups) > 1 {
+		d.Tables = append(d.Tables, GroupTable(groups, len(groups)))
 	}
-	for i, g := range r.All {
-		members, partitions := g.memberTable(len(g.Members)), g.partitionTable(len(g.Partitions))
+	for i, g := range groups {
+		members, partitions := g.MemberTable(len(g.Members)), g.partitionTable(len(g.Partitions))
 		members.Title, partitions.Title = "Members of "+g.Name, "Partitions of "+g.Name
 		d.Tables = append(d.Tables, members, partitions)
-		if i > 0 && g.Status != lag.KeepsUp {
-			d.Notes = append(d.Notes, g.verdict())
+		if i > 0 && g.Status != KeepsUp {
+			d.Notes = append(d.Notes, g.Verdict())
 		}
-		d.Notes = words.NonEmpty(append(d.Notes, g.waitingNote()))
+		d.Notes = words.NonEmpty(append(d.Notes, g.WaitingNote()))
 	}
 }
-
-// next says what to run next. Only a lack of capacity calls for a plan.
-func (r *LagReport) next() string {
-	worst := r.All[0]
-	var flags words.Clauses
-	flags.Add(len(r.All) > 1, "--group NAME for another group")
-	flags.Add(!r.Verbose, "--verbose for every member and partition")
-	switch {
-	case worst.ConsumerRate > 0 && r.Cluster != "" && !slices.ContainsFunc(worst.Causes, isFault):
-		return fmt.Sprintf("Next: keyspread plan %s/%s%s", r.Cluster, worst.ConsumerTopic, r.Flags)
-	case flags == nil:
-		return ""
-	}
-	return "Next: add " + flags.Either() + "."
-}
-
-func isFault(c lag.Cause) bool { return c.Kind.IsFault() }
 
 // basis says what the figures come from.
 func (g *Group) basis() string {
@@ -135,8 +79,9 @@ func (g *Group) basis() string {
 	return fmt.Sprintf("Measured from two tables, %s apart. Age is the lag divided by the arrival rate.", period)
 }
 
-func (g *Group) waitingNote() string {
-	waiting := slices.DeleteFunc(slices.Clone(g.Partitions), func(p *lag.Partition) bool { return !p.Waiting })
+// WaitingNote names the partitions that wait for their turn. It is empty if there are none.
+func (g *Group) WaitingNote() string {
+	waiting := slices.DeleteFunc(slices.Clone(g.Partitions), func(p *Partition) bool { return !p.Waiting })
 	if len(waiting) == 0 {
 		return ""
 	}
@@ -145,7 +90,7 @@ func (g *Group) waitingNote() string {
 }
 
 // factCells returns the columns that the source of a group can fill.
-func (g *Group) factCells(f lag.Facts) []reports.Cell {
+func (g *Group) factCells(f Facts) []reports.Cell {
 	cells := []reports.Cell{cell.Count("lag", f.Lag)}
 	if g.LagSeconds > 0 {
 		cells = append(cells, cell.Seconds("age", units.Round(f.LagSeconds, 2)).If(f.LagSeconds > 0))
@@ -159,7 +104,7 @@ func (g *Group) factCells(f lag.Facts) []reports.Cell {
 		cells = append(cells, cell.Count("change", f.Growth), cell.Ratio("arrived/processed", f.Ratio).If(f.Ratio > 0))
 	default:
 		cells = append(cells, cell.Rate("receives", units.Round(f.ArrivalRate, 3)),
-			cell.Rate("processes", units.Round(f.Rate, 3)).If(f.Rate > 0 || f.Trend != lag.Unclear))
+			cell.Rate("processes", units.Round(f.Rate, 3)).If(f.Rate > 0 || f.Trend != Unclear))
 	}
 	trend := string(f.Trend)
 	if f.GoneSeconds > 0 {
@@ -176,7 +121,8 @@ func withRest(t *reports.Table, noun string, shown, all int) *reports.Table {
 	return t
 }
 
-func (g *Group) memberTable(rows int) *reports.Table {
+// MemberTable lists at most so many members, the worst first.
+func (g *Group) MemberTable(rows int) *reports.Table {
 	t := new(reports.Table)
 	for _, m := range layout.First(g.Members, rows) {
 		t.Add(slices.Concat(
@@ -189,10 +135,10 @@ func (g *Group) partitionTable(rows int) *reports.Table {
 	t := new(reports.Table)
 	for _, p := range layout.First(g.Partitions, rows) {
 		facts := p.Facts
-		behind := func(m *lag.Member) bool { return m.ID == p.Member && m.Trend == lag.Grows }
+		behind := func(m *Member) bool { return m.ID == p.Member && m.Trend == Grows }
 		if p.Waiting {
 			facts.Trend = "waiting"
-		} else if p.Trend == lag.Shrinks && slices.ContainsFunc(g.Members, behind) { // The relief will not last.
+		} else if p.Trend == Shrinks && slices.ContainsFunc(g.Members, behind) { // The relief will not last.
 			facts.Trend = "being read"
 		}
 		cells := g.factCells(facts)
@@ -204,21 +150,21 @@ func (g *Group) partitionTable(rows int) *reports.Table {
 	return withRest(t, "partition", rows, len(g.Partitions))
 }
 
-// groupTable has at most so many rows. Unless that is enough for all groups, few of the rows go to inactive ones, of
+// GroupTable has at most so many rows. Unless that is enough for all groups, few of the rows go to inactive ones, of
 // which an old cluster has dozens.
-func (groups Groups) groupTable(rows int) *reports.Table {
+func GroupTable(groups []*Group, rows int) *reports.Table {
 	const fewInactive = 3
 	t := new(reports.Table)
 	shown, inactive := 0, 0
-	for _, g := range groups.All {
+	for _, g := range groups {
 		if g.Inactive {
 			inactive++
 		}
-		if shown == rows || g.Inactive && inactive > fewInactive && rows < len(groups.All) {
+		if shown == rows || g.Inactive && inactive > fewInactive && rows < len(groups) {
 			continue
 		}
 		shown++
-		var kinds []lag.Kind
+		var kinds []Kind
 		for _, c := range g.Causes {
 			kinds = append(kinds, c.Kind)
 		}
@@ -226,16 +172,16 @@ func (groups Groups) groupTable(rows int) *reports.Table {
 			cell.Seconds("age", units.Round(g.LagSeconds, 2)).If(g.LagSeconds > 0), cell.Text("status", g.Status),
 			cell.Text("cause", words.List(kinds, 1)))
 	}
-	if withRest(t, "group", shown, len(groups.All)); t.Title != "" && inactive > fewInactive {
+	if withRest(t, "group", shown, len(groups)); t.Title != "" && inactive > fewInactive {
 		t.Title += fmt.Sprintf(", of which %d have no members", inactive)
 	}
 	return t
 }
 
-// csv has one row for each partition of each group.
-func (groups Groups) csv() *reports.Table {
+// CSV has one row for each partition of each group.
+func CSV(groups []*Group) *reports.Table {
 	t := new(reports.Table)
-	for _, g := range groups.All {
+	for _, g := range groups {
 		timed := g.WatchedSeconds > 0 && !g.NoOffsets
 		for _, p := range g.Partitions {
 			t.Add(cell.Text("group", g.Name), cell.Text("status", g.Status), cell.Text("topic", p.Topic), cell.Count("partition", p.Partition),
@@ -261,7 +207,7 @@ func shortID(id partition.Name) string {
 	return string(text)
 }
 
-func memberName(m *lag.Member) string {
+func memberName(m *Member) string {
 	name := uuidTail.ReplaceAllString(m.ID.Reveal(), "")
 	if host := m.Host.Reveal(); host != "" {
 		return fmt.Sprintf("%s (%s)", name, host)
@@ -270,11 +216,11 @@ func memberName(m *lag.Member) string {
 }
 
 // partitionName spells a partition as Kafka's logs do.
-func partitionName(p *lag.Partition) string {
+func partitionName(p *Partition) string {
 	return words.Join("-", p.Topic, fmt.Sprint(p.Partition))
 }
 
-func partitionNames(partitions []*lag.Partition) string {
+func partitionNames(partitions []*Partition) string {
 	var names []string
 	for _, p := range partitions {
 		names = append(names, partitionName(p))
@@ -282,6 +228,7 @@ func partitionNames(partitions []*lag.Partition) string {
 	return words.List(names, 3)
 }
 
-func roughRate(perSecond float64) string { return units.FormatRate(units.Round(perSecond, 3)) }
+// FormatRate formats a measured rate, whose further digits would be noise.
+func FormatRate(perSecond float64) string { return units.FormatRate(units.Round(perSecond, 3)) }
 
 func roughTime(seconds float64) string { return units.FormatSeconds(units.Round(seconds, 2)) }

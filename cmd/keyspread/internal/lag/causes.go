@@ -1,4 +1,4 @@
-package views
+package lag
 
 import (
 	"fmt"
@@ -6,12 +6,11 @@ import (
 	"time"
 
 	"github.com/keyspread/keyspread/bench/units"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/lag"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 )
 
-// backlog gives the lag in records, and in time if that is known.
-func (g *Group) backlog() string {
+// Backlog gives the lag in records, and in time if that is known.
+func (g *Group) Backlog() string {
 	text := units.Plural(g.Lag, "record")
 	switch {
 	case g.LagIsPartial:
@@ -25,22 +24,22 @@ func (g *Group) backlog() string {
 	return text
 }
 
-// verdict gives the facts about a group, and the evidence for its first cause.
-func (g *Group) verdict() string {
+// Verdict gives the facts about a group, and the evidence for its first cause.
+func (g *Group) Verdict() string {
 	if len(g.Causes) == 0 {
-		return g.facts()
+		return g.Figures()
 	}
 	if g.Causes[0].Deleted > 0 {
-		return words.Join(" ", g.evidence(g.Causes[0]), g.facts())
+		return words.Join(" ", g.evidence(g.Causes[0]), g.Figures())
 	}
-	return words.Join(" ", g.facts(), g.evidence(g.Causes[0]))
+	return words.Join(" ", g.Figures(), g.evidence(g.Causes[0]))
 }
 
-// summary gives the facts about a group, and each cause with its remedy. Lost records come before all else.
-func (g *Group) summary() []string {
-	lines := []string{g.facts()}
+// Summary gives the facts about a group, and each cause with its remedy. Lost records come before all else.
+func (g *Group) Summary() []string {
+	lines := []string{g.Figures()}
 	for _, c := range g.Causes {
-		line := words.Join(" ", g.evidence(c), g.remedy(c))
+		line := words.Join(" ", g.evidence(c), g.Remedy(c))
 		if c.Deleted > 0 {
 			lines = slices.Insert(lines, 0, line)
 		} else {
@@ -50,8 +49,8 @@ func (g *Group) summary() []string {
 	return lines
 }
 
-// brief gives the status and the first cause in a few words.
-func (g *Group) brief() string {
+// Brief gives the status and the first cause in a few words.
+func (g *Group) Brief() string {
 	text := fmt.Sprintf("%s, with a lag of %s", g.Status, units.FormatCount(g.Lag))
 	if len(g.Causes) > 0 {
 		text += fmt.Sprintf(" (%s)", g.Causes[0].Kind)
@@ -59,23 +58,23 @@ func (g *Group) brief() string {
 	return text
 }
 
-// facts says how large the lag is, where it is heading, and what those figures leave out.
-func (g *Group) facts() string {
-	unknown := slices.DeleteFunc(slices.Clone(g.Partitions), func(p *lag.Partition) bool { return !p.LagIsUnknown })
+// Figures says how large the lag is, where it is heading, and what those figures leave out.
+func (g *Group) Figures() string {
+	unknown := slices.DeleteFunc(slices.Clone(g.Partitions), func(p *Partition) bool { return !p.LagIsUnknown })
 	var doubt string
 	switch {
 	case len(unknown) > 0 && g.Lag == 0:
 		return fmt.Sprintf("The lag of group %s is unknown, because %s.", g.Name, g.withoutLag(unknown))
 	case len(unknown) > 0:
 		doubt = fmt.Sprintf("The rest is unknown, because %s.", g.withoutLag(unknown))
-	case g.Saved && (g.Trend == lag.Grows || g.Trend == lag.Shrinks):
+	case g.Saved && (g.Trend == Grows || g.Trend == Shrinks):
 		doubt = "That assumes several commits between the tables."
 	}
 	return words.Join(" ", g.heading(), doubt)
 }
 
 // withoutLag is a clause that says why the lag of some partitions is unknown.
-func (g *Group) withoutLag(partitions []*lag.Partition) string {
+func (g *Group) withoutLag(partitions []*Partition) string {
 	if g.NoOffsets {
 		return "none is reported for " + partitionNames(partitions)
 	}
@@ -84,29 +83,29 @@ func (g *Group) withoutLag(partitions []*lag.Partition) string {
 
 // heading says how large the lag is, and where it is heading.
 func (g *Group) heading() string {
-	lags := fmt.Sprintf("Group %s lags by %s", g.Name, g.backlog())
+	lags := fmt.Sprintf("Group %s lags by %s", g.Name, g.Backlog())
 	growth := g.ArrivalRate - g.Rate
 	// Unless a standstill is a fault, the records may have been processed and not yet committed.
-	faulty := g.Growth > 0 && len(g.Causes) > 0 && g.Causes[0].Kind != lag.CannotTell
+	faulty := g.Growth > 0 && len(g.Causes) > 0 && g.Causes[0].Kind != CannotTell
 	switch {
-	case g.Status == lag.KeepsUp && g.Rebalances > 1:
-		return fmt.Sprintf("Group %s keeps up, although it rebalanced %d times. Its lag is %s.", g.Name, g.Rebalances, g.backlog())
-	case g.Status == lag.KeepsUp && len(g.Members) == 0 && !g.Saved && g.Rate == 0:
+	case g.Status == KeepsUp && g.Rebalances > 1:
+		return fmt.Sprintf("Group %s keeps up, although it rebalanced %d times. Its lag is %s.", g.Name, g.Rebalances, g.Backlog())
+	case g.Status == KeepsUp && len(g.Members) == 0 && !g.Saved && g.Rate == 0:
 		return fmt.Sprintf("Group %s has no members, but no records are waiting for it.", g.Name)
-	case g.Status == lag.KeepsUp && (g.Samples == 1 || g.NoOffsets):
-		return fmt.Sprintf("Group %s keeps up at the moment, with a lag of %s.", g.Name, g.backlog())
-	case g.Status == lag.KeepsUp:
-		return fmt.Sprintf("Group %s keeps up. Its lag of %s does not grow.", g.Name, g.backlog())
-	case g.Status == lag.CatchingUp && g.GoneSeconds > 0:
+	case g.Status == KeepsUp && (g.Samples == 1 || g.NoOffsets):
+		return fmt.Sprintf("Group %s keeps up at the moment, with a lag of %s.", g.Name, g.Backlog())
+	case g.Status == KeepsUp:
+		return fmt.Sprintf("Group %s keeps up. Its lag of %s does not grow.", g.Name, g.Backlog())
+	case g.Status == CatchingUp && g.GoneSeconds > 0:
 		return fmt.Sprintf("%s, but is catching up. The lag will be gone in about %s.", lags, roughTime(g.GoneSeconds))
-	case g.Status == lag.CatchingUp && g.Growth < 0:
+	case g.Status == CatchingUp && g.Growth < 0:
 		return fmt.Sprintf("%s, but is catching up. The lag will be gone in about %s times the time between the tables.",
 			lags, units.FormatNumber(units.Round(g.slowestRecovery(), 2)))
 	case g.Samples == 1:
 		return lags + "."
-	case growth > 0 && (g.Trend == lag.Grows || faulty):
-		return fmt.Sprintf("%s, and the lag grows by %s.", lags, roughRate(growth))
-	case g.Trend == lag.Grows && g.Growth <= 0:
+	case growth > 0 && (g.Trend == Grows || faulty):
+		return fmt.Sprintf("%s, and the lag grows by %s.", lags, FormatRate(growth))
+	case g.Trend == Grows && g.Growth <= 0:
 		return lags + ", and part of that lag grows."
 	case g.Growth > 0:
 		return fmt.Sprintf("%s, which is %s more than at first.", lags, units.FormatCount(g.Growth))
@@ -120,51 +119,51 @@ func (g *Group) heading() string {
 func (g *Group) slowestRecovery() float64 {
 	longest := words.Fraction(g.Lag, -g.Growth)
 	for _, m := range g.Members {
-		if m.Trend == lag.Shrinks && m.Growth < 0 {
+		if m.Trend == Shrinks && m.Growth < 0 {
 			longest = max(longest, words.Fraction(m.Lag, -m.Growth))
 		}
 	}
 	return longest
 }
 
-// causeNames complete "because of …" and "it could be …".
-var causeNames = map[lag.Kind]string{
-	lag.RecordsLost:     "lost records",
-	lag.NoCommits:       "a consumer that has not committed there",
-	lag.DeadMember:      "a consumer that has died",
-	lag.Schedule:        "a job that runs on a schedule",
-	lag.SharedLimit:     "a limit that the consumers share",
-	lag.NoMembers:       "a lack of members",
-	lag.RebalanceLoop:   "a rebalance loop",
-	lag.GroupStopped:    "a stop of the whole group",
-	lag.OpenTransaction: "an open transaction",
-	lag.StuckPartition:  "a stuck partition",
-	lag.SlowMember:      "a slow member",
-	lag.IdleMembers:     "idle members",
-	lag.HotKey:          "a hot key",
-	lag.HotPartition:    "a hot partition",
-	lag.TooFewConsumers: "too few consumers",
-	lag.Delay:           "a deliberate delay",
-	lag.LongPoll:        "a very long poll",
-	lag.RareCommits:     "the wait for the next commit",
+// CauseNames complete "because of …" and "it could be …".
+var CauseNames = map[Kind]string{
+	RecordsLost:     "lost records",
+	NoCommits:       "a consumer that has not committed there",
+	DeadMember:      "a consumer that has died",
+	Schedule:        "a job that runs on a schedule",
+	SharedLimit:     "a limit that the consumers share",
+	NoMembers:       "a lack of members",
+	RebalanceLoop:   "a rebalance loop",
+	GroupStopped:    "a stop of the whole group",
+	OpenTransaction: "an open transaction",
+	StuckPartition:  "a stuck partition",
+	SlowMember:      "a slow member",
+	IdleMembers:     "idle members",
+	HotKey:          "a hot key",
+	HotPartition:    "a hot partition",
+	TooFewConsumers: "too few consumers",
+	Delay:           "a deliberate delay",
+	LongPoll:        "a very long poll",
+	RareCommits:     "the wait for the next commit",
 }
 
 // evidence names a cause, and says what shows it.
-func (g *Group) evidence(c lag.Cause) string {
+func (g *Group) evidence(c Cause) string {
 	switch c.Kind {
-	case lag.RecordsLost:
+	case RecordsLost:
 		text := fmt.Sprintf("Group %s has lost records: about %s were deleted from %s before the group had read them.",
 			g.Name, units.FormatCount(c.Deleted), partitionNames(c.Partitions))
 		if c.Skipped > 0 {
 			text += fmt.Sprintf(" The group then went on from the end of the log, and skipped %s more.", units.FormatCount(c.Skipped))
 		}
 		return text
-	case lag.NoMembers:
+	case NoMembers:
 		if len(g.Members) == 0 {
 			return "The group has no members at the moment."
 		}
 		return fmt.Sprintf("No member reads %s, which has a lag of %s.", partitionNames(c.Partitions), lagOf(c.Partitions))
-	case lag.RebalanceLoop:
+	case RebalanceLoop:
 		text := fmt.Sprintf("The group keeps rebalancing: members joined and left again %d times.", c.Departures)
 		if c.Departures < 2 {
 			text = fmt.Sprintf("The group keeps rebalancing: it has spent %s on that.", roughTime(c.Seconds))
@@ -173,36 +172,36 @@ func (g *Group) evidence(c lag.Cause) string {
 			text += fmt.Sprintf(" No member got past %s.", place(c.Partitions[0]))
 		}
 		return text
-	case lag.GroupStopped:
+	case GroupStopped:
 		return fmt.Sprintf("The whole group has stopped: %s have records waiting, and none has committed for %s.%s",
 			units.Plural(c.Members, "member"), roughTime(c.Seconds), g.remainingDoubt(c))
-	case lag.OpenTransaction:
+	case OpenTransaction:
 		return fmt.Sprintf("%s holds %s, so a read_committed consumer cannot read the %s after it.%s",
 			transactionName(c.Transaction), place(c.Partitions[0]), units.Plural(c.Partitions[0].Lag, "record"),
 			also("Also held", c.Partitions))
-	case lag.StuckPartition:
+	case StuckPartition:
 		return fmt.Sprintf("A partition is stuck: %s while the group worked on others.%s%s",
 			standstill(c), also("Also stuck", c.Partitions), g.remainingDoubt(c))
-	case lag.SlowMember:
+	case SlowMember:
 		text := fmt.Sprintf("Member %s is slow, or its records are costly: others process %s as many or more.",
 			memberName(c.Member), multiple(c.Times))
 		if c.Members > 1 {
 			text += fmt.Sprintf(" In all, %d members are like that.", c.Members)
 		}
 		return words.Join(" ", text, topKey(c))
-	case lag.IdleMembers:
+	case IdleMembers:
 		return fmt.Sprintf("The assignor leaves %s idle, while %s.", units.Plural(c.Members, "member"), g.overload(c))
-	case lag.HotKey:
+	case HotKey:
 		return fmt.Sprintf("Key %s on %s is hot: %s, and the key has %s of those records.",
 			words.Name(c.Key), partitionName(c.Partitions[0]), g.overload(c), units.FormatPercent(c.KeyShare))
-	case lag.HotPartition:
+	case HotPartition:
 		load := "most other partitions receive nothing"
 		if c.Times > 0 {
 			load = fmt.Sprintf("it receives %s the usual load", multiple(c.Times))
 		}
 		return words.Join(" ", fmt.Sprintf("Partition %s is hot: %s, and %s.", partitionName(c.Partitions[0]), load, g.overload(c)),
 			topKey(c))
-	case lag.TooFewConsumers:
+	case TooFewConsumers:
 		spread := "Load is even, and"
 		if c.Times > 0 {
 			spread = fmt.Sprintf("The busiest has %s the usual load, and", multiple(c.Times))
@@ -214,18 +213,18 @@ func (g *Group) evidence(c lag.Cause) string {
 }
 
 // remainingDoubt names what could still explain a standstill, after a space. It is usually empty.
-func (g *Group) remainingDoubt(c lag.Cause) (text string) {
-	if slices.Contains(c.Candidates, lag.LongPoll) {
+func (g *Group) remainingDoubt(c Cause) (text string) {
+	if slices.Contains(c.Candidates, LongPoll) {
 		text = " If polls or commits can be that far apart, " + g.measureLonger() + " to be sure."
 	}
-	if slices.Contains(c.Candidates, lag.OpenTransaction) {
+	if slices.Contains(c.Candidates, OpenTransaction) {
 		text += " In a table, an open transaction looks the same."
 	}
 	return text
 }
 
 // doubt gives what is known about an open question, and the candidates.
-func (g *Group) doubt(c lag.Cause) string {
+func (g *Group) doubt(c Cause) string {
 	var seen string
 	switch {
 	case c.Deleted > 0:
@@ -233,22 +232,22 @@ func (g *Group) doubt(c lag.Cause) string {
 			g.Name, units.FormatCount(c.Deleted), partitionNames(c.Partitions))
 	case g.Share:
 		return "It is a share group, and the causes of its lag were not examined."
-	case c.Candidates[0] == lag.NoMembers && c.Check != lag.ListMembers:
+	case c.Candidates[0] == NoMembers && c.Check != ListMembers:
 		return "The group has no members, and no commit was seen. Its consumers may have stopped, or may work without " +
 			"joining the group, as those of Flink do."
-	case c.Candidates[0] == lag.Schedule:
+	case c.Candidates[0] == Schedule:
 		return "Members joined, processed what was waiting, and left again, as a job that runs on a schedule does."
-	case c.Candidates[0] == lag.NoCommits:
+	case c.Candidates[0] == NoCommits:
 		return "The consumer may have begun at the end of the log and received nothing since, or may hang on the first record."
-	case c.Candidates[0] == lag.GroupStopped && c.Seconds > 0:
+	case c.Candidates[0] == GroupStopped && c.Seconds > 0:
 		return fmt.Sprintf("Records are waiting, and no member has committed for %s. Either the whole group has stopped, or "+
 			"its polls or commits are further apart than that.", roughTime(c.Seconds))
 	case len(c.Partitions) > 0 && g.Samples == 1:
 		return fmt.Sprintf("Partition %s is still %s, so it may be stuck, but one sample cannot tell.%s",
 			partitionName(c.Partitions[0]), offsetOf(c.Partitions[0]), also("Likewise", c.Partitions))
-	case g.Samples == 1 && c.Candidates[0] == lag.RebalanceLoop:
+	case g.Samples == 1 && c.Candidates[0] == RebalanceLoop:
 		return "The group is rebalancing, and one sample cannot tell whether it keeps doing so."
-	case c.Candidates[0] == lag.RebalanceLoop:
+	case c.Candidates[0] == RebalanceLoop:
 		seen = fmt.Sprintf("The group has rebalanced %s meanwhile.", units.Plural(max(1, g.Rebalances), "time"))
 	case g.Samples == 1:
 		return "One sample cannot tell whether that lag grows, or why."
@@ -258,9 +257,9 @@ func (g *Group) doubt(c lag.Cause) string {
 		seen = words.Join(" ", fmt.Sprintf("The lag grows because %s.", g.overload(c)), topKey(c))
 	case c.Ratio > 0:
 		seen = fmt.Sprintf("Records arrive %s as fast as they are processed.", multiple(c.Ratio))
-	case c.Member != nil && c.Check == lag.ReadLog:
+	case c.Member != nil && c.Check == ReadLog:
 		seen = fmt.Sprintf("Member %s has no committed offset.", memberName(c.Member))
-	case c.Member != nil && c.Member.Trend == lag.Steady:
+	case c.Member != nil && c.Member.Trend == Steady:
 		seen = fmt.Sprintf("The backlog of member %s neither grows nor shrinks.", memberName(c.Member))
 	case c.Member != nil:
 		seen = fmt.Sprintf("The lag of member %s changed by %s, which the timing of commits could explain.",
@@ -268,42 +267,42 @@ func (g *Group) doubt(c lag.Cause) string {
 	}
 	var candidates words.Clauses
 	for _, kind := range c.Candidates {
-		candidates.Add(true, "%s", causeNames[kind])
+		candidates.Add(true, "%s", CauseNames[kind])
 	}
 	return words.Join(" ", seen, fmt.Sprintf("Cannot tell the cause: it could be %s.", candidates.Either()))
 }
 
-// remedy says what to do now about a cause.
-func (g *Group) remedy(c lag.Cause) string {
+// Remedy says what to do now about a cause.
+func (g *Group) Remedy(c Cause) string {
 	const plan = "keyspread plan compares the remedies."
 	switch c.Kind {
-	case lag.RecordsLost:
+	case RecordsLost:
 		return "To lose no more, raise retention.ms or retention.bytes. Only the producers can send those records again."
-	case lag.NoMembers:
+	case NoMembers:
 		if len(g.Members) > 0 {
 			return "If the group still needs that topic, start its consumers."
 		}
 		return "If its consumers should be running, start them. A job that runs on a schedule looks the same between two runs."
-	case lag.RebalanceLoop:
+	case RebalanceLoop:
 		return "Read the log of a member that left. If a poll exceeded max.poll.interval.ms, raise that, or take fewer " +
 			"records per poll. If the member crashed, fix the crash. More consumers will not help."
-	case lag.GroupStopped:
+	case GroupStopped:
 		return "Check what the members share, such as a database or the last deployment. Do not skip records."
-	case lag.OpenTransaction:
+	case OpenTransaction:
 		return "Unless its transactions are meant to last this long, restart that producer. If it is gone, the broker aborts the transaction after " +
 			"transaction.timeout.ms, and kafka-transactions.sh find-hanging shows one that outlives that."
-	case lag.StuckPartition:
+	case StuckPartition:
 		return "Read the member's log. If the member retries or hangs on a record at or after that offset, repair or " +
 			"dead-letter that record."
-	case lag.SlowMember:
+	case SlowMember:
 		return "Restart that member. If the lag follows its partitions, make those records cheaper. More partitions " +
 			"will not help."
-	case lag.IdleMembers:
+	case IdleMembers:
 		return "Unless the group joins its topics by partition, use an assignor that balances across topics, such as " +
 			"cooperative-sticky or round-robin."
-	case lag.HotKey:
+	case HotKey:
 		return "If the key's traffic is a mistake, stop it at its producer. Otherwise " + plan
-	case lag.HotPartition:
+	case HotPartition:
 		if c.Unkeyed {
 			return "Its records have no key, so the producers choose the partition. A sticky partitioner moves on after " +
 				"batch.size bytes, and a smaller value spreads a slow topic more evenly."
@@ -312,7 +311,7 @@ func (g *Group) remedy(c lag.Cause) string {
 			return "Find its keys with keyspread scan, which needs the Read ACL."
 		}
 		return "No single key explains that, so " + plan
-	case lag.TooFewConsumers:
+	case TooFewConsumers:
 		switch {
 		case len(c.Member.Partitions) > 1:
 			return "Add one consumer. If the group's total rate rises, add more, up to one per partition. If not, look for the limit."
@@ -327,43 +326,43 @@ func (g *Group) remedy(c lag.Cause) string {
 }
 
 // check says how to separate the candidates of an open question.
-func (g *Group) check(c lag.Cause) string {
+func (g *Group) check(c Cause) string {
 	switch {
 	case c.Deleted > 0:
 		return "If so, the consumers' logs say that an offset was out of range."
 	case g.Share:
 		return "kafka-share-groups.sh --describe --members lists its members."
-	case c.Candidates[0] == lag.Schedule:
+	case c.Candidates[0] == Schedule:
 		return "If that is intended, the lag is only what arrives between two runs."
-	case c.Candidates[0] == lag.DeadMember:
+	case c.Candidates[0] == DeadMember:
 		return "Check that the consumer is running. If it is, its log shows what it waits for."
-	case c.Candidates[0] == lag.NoMembers && c.Check != lag.ListMembers:
+	case c.Candidates[0] == NoMembers && c.Check != ListMembers:
 		return "If the consumers should be running, check that they are."
-	case c.Candidates[0] == lag.GroupStopped && c.Check == lag.WatchLonger:
+	case c.Candidates[0] == GroupStopped && c.Check == WatchLonger:
 		return "If the group usually commits more often, check what the members share, such as a database or the last " +
 			"deployment. To be sure, " + g.measureLonger() + "."
 	}
 	switch c.Check {
-	case lag.SampleAgain:
+	case SampleAgain:
 		if !g.Saved {
 			return "Remove --observe 0s to watch the group."
 		}
 		return "Save another table 2 minutes after the last, and give those two with --interval 2m."
-	case lag.WatchLive:
+	case WatchLive:
 		return "If the group commits more often than the age of its lag, it is behind. To see its commits, run keyspread lag " +
 			"kafka://HOST:PORT."
-	case lag.StateInterval:
+	case StateInterval:
 		return "Add --interval with the time between the tables, which should be at least 2 minutes."
-	case lag.ListMembers:
+	case ListMembers:
 		if !g.Saved {
 			return "The broker shows no members, so read the consumers' logs."
 		}
 		return "The source lacks the members or the offsets, so read the consumers' logs, or use the output of " +
 			"kafka-consumer-groups.sh --describe."
-	case lag.ReadLog:
+	case ReadLog:
 		return "The member's log shows whether it retries one record, waits, or never commits."
-	case lag.TimeHandler:
-		if slices.Contains(c.Candidates, lag.Delay) {
+	case TimeHandler:
+		if slices.Contains(c.Candidates, Delay) {
 			return "Check whether the handler waits on purpose, as on a retry topic. If not, the member is at its capacity."
 		}
 		return "Compare the time for one record on that member with the time on the others."
@@ -373,7 +372,7 @@ func (g *Group) check(c lag.Cause) string {
 
 // measureLonger is a clause that asks for twice the time, and for more than any usual poll or commit interval.
 func (g *Group) measureLonger() string {
-	longer := units.Duration(max(2*time.Duration(g.WatchedSeconds/60+1)*time.Minute, lag.MaxCommitInterval))
+	longer := units.Duration(max(2*time.Duration(g.WatchedSeconds/60+1)*time.Minute, MaxCommitInterval))
 	if g.Saved {
 		return fmt.Sprintf("save two tables that are %v apart", longer)
 	}
@@ -381,16 +380,16 @@ func (g *Group) measureLonger() string {
 }
 
 // overload is a clause that compares what a member receives with what it processes.
-func (g *Group) overload(c lag.Cause) string {
+func (g *Group) overload(c Cause) string {
 	if g.WatchedSeconds == 0 {
 		return fmt.Sprintf("member %s receives %s what it processes", memberName(c.Member), multiple(c.Ratio))
 	}
 	return fmt.Sprintf("member %s receives %s and processes %s",
-		memberName(c.Member), roughRate(c.Member.ArrivalRate), roughRate(c.Member.Rate))
+		memberName(c.Member), FormatRate(c.Member.ArrivalRate), FormatRate(c.Member.Rate))
 }
 
 // standstill is a clause about the first partition of a cause.
-func standstill(c lag.Cause) string {
+func standstill(c Cause) string {
 	p := c.Partitions[0]
 	text := fmt.Sprintf("%s has stayed %s", partitionName(p), offsetOf(p))
 	if c.Seconds > 0 {
@@ -402,14 +401,14 @@ func standstill(c lag.Cause) string {
 	return text
 }
 
-func topKey(c lag.Cause) string {
+func topKey(c Cause) string {
 	if c.KeyShare < 0.02 { // Among a few hundred records, some key has that much by chance.
 		return ""
 	}
 	return fmt.Sprintf("Its top key, %s, has %s of its records.", words.Name(c.Key), units.FormatPercent(c.KeyShare))
 }
 
-func transactionName(t *lag.Transaction) string {
+func transactionName(t *Transaction) string {
 	switch {
 	case t == nil:
 		return "An open transaction, which the Read ACL would name,"
@@ -419,24 +418,24 @@ func transactionName(t *lag.Transaction) string {
 	return fmt.Sprintf("An open transaction of %s (producer %d)", t.ID, t.ProducerID)
 }
 
-func offsetOf(p *lag.Partition) string {
+func offsetOf(p *Partition) string {
 	if p.Offset < 0 {
 		return "without a committed offset"
 	}
 	return fmt.Sprint("at offset ", p.Offset)
 }
 
-func place(p *lag.Partition) string { return partitionName(p) + " " + offsetOf(p) }
+func place(p *Partition) string { return partitionName(p) + " " + offsetOf(p) }
 
 // also names the partitions after the first.
-func also(label string, partitions []*lag.Partition) string {
+func also(label string, partitions []*Partition) string {
 	if len(partitions) < 2 {
 		return ""
 	}
 	return fmt.Sprintf(" %s: %s.", label, partitionNames(partitions[1:]))
 }
 
-func lagOf(partitions []*lag.Partition) string {
+func lagOf(partitions []*Partition) string {
 	var total int64
 	for _, p := range partitions {
 		total += p.Lag

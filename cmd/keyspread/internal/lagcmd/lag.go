@@ -1,0 +1,105 @@
+// Package lagcmd answers the lag command. It collects the offsets of consumer groups from a cluster or from saved tables,
+// and has package lag diagnose them. Call [Request.Run], and pass its result to [View].
+package lagcmd
+
+import (
+	"context"
+	"fmt"
+	"regexp"
+	"slices"
+	"time"
+
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka/scan"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/lag"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/source"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
+)
+
+// A Request says which groups to diagnose.
+type Request struct {
+	source.Groups
+	Source   *source.Reader
+	Sources  []string      // a cluster, a topic, or one or two saved tables
+	Interval time.Duration // between two tables; 0 if it is unknown
+
+	StatedObserve bool               // Observe is not the default
+	Flags         string             // as in [Report]
+	Preview       func([]*lag.Group) // gets the first figures of live groups, while the watch goes on
+}
+
+var hostAndPort = regexp.MustCompile(`^[\w.-]+:\d+$`)
+
+// Run diagnoses the groups. The report has at least one.
+func (o *Request) Run(ctx context.Context) (report *Report, err error) {
+	report = new(Report)
+	first := o.Sources[0]
+	switch live := slices.ContainsFunc(o.Sources, source.IsTopic); {
+	case live && len(o.Sources) > 1:
+		err = exit.Usagef("a cluster takes no second argument; to select a group, write --group %s", words.ShellQuote(o.Sources[1]))
+	case !live && hostAndPort.MatchString(first) && !source.IsFile(first):
+		err = exit.Usagef("%s is not a file; for a cluster, write %s%[1]s", first, source.TopicScheme)
+	case o.Interval > 0 && len(o.Sources) == 1:
+		err = exit.Usagef("--interval is the time between two saved tables; give a second file, or remove it")
+	case live:
+		address, _ := source.SplitTopicURL(first)
+		report.Cluster = source.TopicScheme + address
+		report.Flags = o.Flags
+		report.Groups, err = o.onCluster(ctx, first)
+	case o.StatedObserve:
+		err = exit.Usagef("--observe applies only to a live group; for the time between two tables, use --interval")
+	default:
+		report.Groups, err = o.inTables(ctx)
+	}
+	if err != nil {
+		return nil, err
+	}
+	return report, nil
+}
+
+// onCluster diagnoses the groups of a cluster, or of one topic.
+func (o *Request) onCluster(ctx context.Context, url string) (groups []*lag.Group, err error) {
+	address, topic := source.SplitTopicURL(url)
+	if source.HasCredentials(url) {
+		_, _, err = source.ParseTopicURL(url)
+		return nil, err
+	}
+	options := scan.WatchOptions{Topic: topic, ShareGroups: true}
+	if o.Observe > 0 && address != source.DemoAddress { // The demo needs no real time.
+		options.First = func(histories []*lag.History) { o.Preview(lag.Diagnose(histories)) }
+	}
+	err = o.Source.WithCluster(ctx, address, func(c *kafka.Client) error {
+		histories, err := o.Collect(ctx, o.Source, c, options)
+		groups = lag.Diagnose(histories)
+		return err
+	})
+	if err == nil && groups == nil {
+		err = fmt.Errorf("found no consumer group on %s that you may describe; name one with --group to see why", url)
+	}
+	return groups, err
+}
+
+// inTables diagnoses the consumer groups in one or two saved tables; see [input.Histories].
+func (o *Request) inTables(ctx context.Context) ([]*lag.Group, error) {
+	if len(o.Sources) == 2 && o.Sources[0] == o.Sources[1] {
+		return nil, exit.Usagef("%s is given twice; give one table, or two that were saved at different times", o.Sources[0])
+	}
+	var tables []*input.Input
+	for _, path := range o.Sources {
+		if source.IsScenario(path) {
+			return nil, exit.Usagef("%s has no consumer lag; %s", path, input.LagFix)
+		}
+		in, err := o.Source.Load(ctx, path, input.Settings{}, input.NoTimes)
+		if err != nil {
+			return nil, input.WantLag(err)
+		}
+		tables = append(tables, in)
+	}
+	histories, err := input.Histories(tables, o.Group, o.Interval)
+	if err != nil {
+		return nil, err
+	}
+	return lag.Diagnose(histories), nil
+}

@@ -1,0 +1,69 @@
+package lagcmd
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/lag"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/layout"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
+	"github.com/keyspread/keyspread/reports"
+)
+
+// A Report is the result of the lag command.
+type Report struct {
+	Schema  string       `json:"schema"`
+	Groups  []*lag.Group `json:"groups,omitempty"` // the worst first
+	Verbose bool         `json:"-"`
+	// Cluster is the URL of the brokers, and Flags those that connect to them, each after a space. Saved tables have
+	// neither.
+	Cluster, Flags string `json:"-"`
+}
+
+// View gives the facts and the causes for each group, the worst first. It has a check for each group.
+func View(r *Report) *reports.Document {
+	r.Schema = layout.Schema("lag")
+	var checks []reports.Check
+	for _, g := range r.Groups {
+		check := reports.Check{Subject: g.Name, Rule: layout.LagRule, Status: reports.Passed, Message: g.Brief()}
+		if g.Status != lag.KeepsUp {
+			check.Status = reports.Failed
+		}
+		checks = append(checks, check)
+	}
+	d := lag.Screen(r.Groups, r.Verbose, func(d *reports.Document) {
+		d.Summary = r.Groups[0].Summary()
+		d.Next = r.next()
+	})
+	d.Title, d.Result, d.Rows, d.Checks = words.Join(" on ", "Consumer lag", r.Cluster), r, lag.CSV(r.Groups).Each, checks
+	return d
+}
+
+// FirstFigures shows what one sample of each group says, while the watch goes on.
+func FirstFigures(groups []*lag.Group) *reports.Document {
+	const rows = 3 // The answer follows on the same screen.
+	worst := groups[0]
+	d := &reports.Document{Summary: []string{fmt.Sprintf("Right now, group %s lags by %s.", worst.Name, worst.Backlog())}}
+	d.Tables = []*reports.Table{worst.MemberTable(rows)}
+	if len(groups) > 1 {
+		d.Tables = []*reports.Table{lag.GroupTable(groups, rows)}
+	}
+	return d
+}
+
+// next says what to run next. Only a lack of capacity calls for a plan.
+func (r *Report) next() string {
+	worst := r.Groups[0]
+	var flags words.Clauses
+	flags.Add(len(r.Groups) > 1, "--group NAME for another group")
+	flags.Add(!r.Verbose, "--verbose for every member and partition")
+	switch {
+	case worst.ConsumerRate > 0 && r.Cluster != "" && !slices.ContainsFunc(worst.Causes, isFault):
+		return fmt.Sprintf("Next: keyspread plan %s/%s%s", r.Cluster, worst.ConsumerTopic, r.Flags)
+	case flags == nil:
+		return ""
+	}
+	return "Next: add " + flags.Either() + "."
+}
+
+func isFault(c lag.Cause) bool { return c.Kind.IsFault() }
