@@ -34,6 +34,9 @@ type Acknowledgement struct {
 	To      string `json:"to" jsonschema:"minLength=1,example=18"`
 	In      string `json:"in,omitempty"` // selects one of several topics with the same name
 	Because string `json:"because" jsonschema:"minLength=1,example='consumers are drained first'"`
+	// ByPlan marks the acknowledgement that a plan gives itself. Nobody has weighed it, so it cannot move keys that
+	// must stay. The default is true in a plan file, and false elsewhere.
+	ByPlan bool `json:"byPlan,omitempty"`
 }
 
 // Check implements config.Checker. It refuses the placeholder that a failed rule suggests, and others like it.
@@ -282,7 +285,7 @@ func acknowledgements(list []step, place string) string {
 func (k *checker) unacknowledged(list []step) (missing []step) {
 	for _, s := range list {
 		at := slices.IndexFunc(k.Acknowledged, func(a Acknowledgement) bool {
-			if strings.HasPrefix(a.Because, planReason) && k.whyKeysMustStay() != "" {
+			if a.ByPlan && k.whyKeysMustStay() != "" {
 				return false
 			}
 			return a.From == s.from && a.To == s.to && (a.In == "" || a.In == k.place())

@@ -54,7 +54,8 @@ func TestKeysMustStay(t *testing.T) {
 	saved := func(n int, parameter, more string) string {
 		return fmt.Sprintf(`{"schema": "keyspread/plan/v1", "topic": "a", "client": "java", "partitions": %d, %s
 			"parameters": {"partitions": 6, %q: true}, "contract": {"topic": "a", "client": "java", "partitions": %[1]d,
-			"acknowledged": [{"from": "6", "to": "9", "because": "the plan moves 67%% of the keys"}]}}`, n, more, parameter)
+			"acknowledged": [{"from": "6", "to": "9", "because": "the plan moves 67%% of the keys", "byPlan": true}]}}`,
+			n, more, parameter)
 	}
 	terraform := func(kind, attribute string) string { return resized(kind, attribute, attribute, "") }
 	const java, compacted = "client: java", "\ncompacted: true"
@@ -116,6 +117,30 @@ func TestKeysMustStay(t *testing.T) {
 			writeFile(t, "intended", fix)
 			got = failures(t, "old", "new", "beside", "intended")
 			assert.Equal(t, len(got), 0, got)
+		})
+	}
+}
+
+func TestOnlyByPlanMarksThePlansAcknowledgement(t *testing.T) {
+	const (
+		own   = `{"topic": "a", "client": "java", "partitions": 9, "acknowledged": {"from": "6", "to": "9", %s}}`
+		saved = `{"schema": "keyspread/plan/v1", "topic": "a", "client": "java", "partitions": 9, "contract": ` + own + `}`
+	)
+	for name, c := range map[string]struct {
+		file, fields string
+		failures     int
+	}{
+		"a person uses the plan's words": {own, `"because": "the plan moves 67% of the keys"`, 0},
+		"copied from a plan":             {own, `"because": "reworded", "byPlan": true`, 1},
+		"a plan without the field":       {saved, `"because": "reworded"`, 1},
+		"a reviewed plan":                {saved, `"because": "the table is rebuilt", "byPlan": false`, 0},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Chdir(t.TempDir())
+			writeFile(t, "old", "{topic: a, client: java, partitions: 6, compacted: true}")
+			writeFile(t, "new", fmt.Sprintf(c.file, c.fields))
+			got := failures(t, "old", "new")
+			assert.Equal(t, len(got), c.failures, got)
 		})
 	}
 }

@@ -212,7 +212,16 @@ func decode(d *config.Document) (*Contract, error) {
 		c := newContract(consent)
 		return c, c.decodePartial(d)
 	}
-	return &file.Contract, d.Decode(&file)
+	if err := d.Decode(&file); err != nil {
+		return &file.Contract, err
+	}
+	for i := range file.Acknowledged {
+		// A plan file that has lost the field must not pass for one that somebody has reviewed.
+		if d.At(config.Item("acknowledged", i)+".byPlan") == nil {
+			file.Acknowledged[i].ByPlan = file.planned
+		}
+	}
+	return &file.Contract, nil
 }
 
 // entry returns a scalar of the mapping at path, or "". Unlike a path, its name may contain dots.

@@ -24,9 +24,6 @@ type Planned struct {
 	Acknowledged    []Acknowledgement `json:"acknowledged,omitempty"`
 }
 
-// planReason starts the reason that a plan gives for itself. Nobody has weighed it, so it cannot move keys that must stay.
-const planReason = "the plan moves "
-
 // ForPlan returns the contract for the best plan of a, which must be feasible. Nil traffic has very many keys.
 func ForPlan(name string, today partition.Topic, t *traffic.Traffic, a *plan.Advice) *Planned {
 	best := a.Plans[0]
@@ -53,8 +50,8 @@ func ForPlan(name string, today partition.Topic, t *traffic.Traffic, a *plan.Adv
 	change := partition.Change{From: today, To: today.Resized(n)}
 	if today.Partitions > 0 && !change.CleanSplit() { // This happens with a count that the user has chosen, and with consistent hashing.
 		c.Acknowledged = []Acknowledgement{{
-			From: strconv.Itoa(today.Partitions), To: strconv.Itoa(n),
-			Because: planReason + units.FormatPercent(*best.KeysMovedShare) + " of the keys",
+			From: strconv.Itoa(today.Partitions), To: strconv.Itoa(n), ByPlan: true,
+			Because: "the plan moves " + units.FormatPercent(*best.KeysMovedShare) + " of the keys",
 		}}
 	}
 	return c
