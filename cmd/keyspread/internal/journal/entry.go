@@ -27,6 +27,7 @@ type Entry struct {
 	ApprovedBy  string      // set only on the transition to the first check
 	Check       *Check      // set when the transition results from a check
 	Disposition Disposition // set only on the transition to a final state
+	Settled     bool        // the effect was applied by hand, and the ID is used up; set only with [Refused]
 
 	// Transform is the program that converted the payload, if any. It has at most [MaxTransformBytes].
 	Transform string

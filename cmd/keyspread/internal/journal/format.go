@@ -71,6 +71,7 @@ type line struct {
 	ApprovedBy  string       `json:"approvedBy,omitempty"`
 	Check       *Check       `json:"check,omitempty"`
 	Disposition Disposition  `json:"disposition,omitempty"`
+	Settled     bool         `json:"settled,omitempty"`
 	Transform   string       `json:"transform,omitempty"`
 
 	// More is set on every line of a batch except the last. Readers ignore an incomplete batch.
@@ -156,7 +157,7 @@ func (r *lineReader) read(text []byte, before chain, value any) (chain, error) {
 func (e *Entry) line() line {
 	l := line{
 		Time: Timestamp(e.Time), ID: e.ID, From: e.From, To: e.To, Actor: e.Actor, Reason: e.Reason, Note: e.Note,
-		ApprovedBy: e.ApprovedBy, Check: e.Check, Disposition: e.Disposition, Transform: e.Transform,
+		ApprovedBy: e.ApprovedBy, Check: e.Check, Disposition: e.Disposition, Settled: e.Settled, Transform: e.Transform,
 	}
 	if e.Failure != nil {
 		l.Failure = &failureLine{*e.Failure, Timestamp(e.Failure.Origin)}
@@ -167,7 +168,7 @@ func (e *Entry) line() line {
 func (l *line) entry() Entry {
 	e := Entry{
 		Time: Time(l.Time), ID: l.ID, From: l.From, To: l.To, Actor: l.Actor, Note: l.Note,
-		ApprovedBy: l.ApprovedBy, Check: l.Check, Disposition: l.Disposition, Transform: l.Transform,
+		ApprovedBy: l.ApprovedBy, Check: l.Check, Disposition: l.Disposition, Settled: l.Settled, Transform: l.Transform,
 		Reason: unique.Make(l.Reason).Value(), // Most records share their reason.
 	}
 	if l.Failure != nil {

@@ -135,15 +135,27 @@ func (q *Queue) Approve(ids []string, by, reason string, now Time) error {
 }
 
 // Archive archives the given records with a disposition that needs no check, such as [Refused]. Each record must be
-// unfinished or [Unsafe], or none is archived. A record that is already Refused can be refused again, with a new reason.
+// unfinished or [Unsafe], or none is archived. A record that is already Refused can be refused again, with a new reason,
+// unless it is settled.
 func (q *Queue) Archive(ids []string, d Disposition, by, reason string, now Time) error {
+	return q.archive(ids, Entry{Time: now, Actor: by, Reason: reason, Disposition: d})
+}
+
+// Settle is like [Queue.Archive] with [Refused], but also marks the records as settled by hand.
+func (q *Queue) Settle(ids []string, by, reason string, now Time) error {
+	return q.archive(ids, Entry{Time: now, Actor: by, Reason: reason, Disposition: Refused, Settled: true})
+}
+
+// archive completes the entry of a decision for each of the records, and applies the entries.
+func (q *Queue) archive(ids []string, decision Entry) error {
 	return q.moveEach(ids, func(r Record) (entries []Entry) {
-		e := Entry{Time: now, ID: r.ID, From: r.State, To: UnderReview, Actor: by, Reason: reason}
+		e := decision
+		e.ID, e.From, e.To = r.ID, r.State, Archived
 		if r.Disposition == Unsafe {
-			entries = append(entries, e)
+			review := Entry{Time: e.Time, ID: r.ID, From: r.State, To: UnderReview, Actor: e.Actor, Reason: e.Reason}
+			entries = append(entries, review)
 			e.From = UnderReview
 		}
-		e.To, e.Disposition = Archived, d
 		return append(entries, e)
 	})
 }

@@ -1,9 +1,14 @@
 package journal_test
 
 import (
+	"bytes"
 	"errors"
+	"os"
+	"path/filepath"
 	"slices"
 	"testing"
+
+	"gotest.tools/v3/assert"
 
 	"github.com/keyspread/keyspread/bench/consumer/deadletter"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/journal"
@@ -133,4 +138,28 @@ func TestRefusalCanGetANewReason(t *testing.T) {
 	if r, _ := queue.Get("a"); r.Disposition != journal.Refused || r.Reason != "paid by hand" {
 		t.Errorf("the record is %s with the reason %q", r.Status(), r.Reason)
 	}
+}
+
+func TestSettle(t *testing.T) {
+	path := filepath.Join(t.TempDir(), "journal")
+	queue, err := journal.Open(path, journal.IdempotencyFirst)
+	assert.NilError(t, err)
+	defer queue.Close()
+	move(t, queue, journal.Arrival("a", 1, "test", providerDown), journal.Arrival("b", 1, "test", providerDown))
+	settled := []string{"a"}
+	assert.NilError(t, queue.Archive([]string{"a", "b"}, journal.Refused, "alice", "paid", 2))
+	assert.NilError(t, queue.Settle(settled, "alice", "paid", 3), "a settlement needs no new reason")
+	assert.ErrorIs(t, queue.Settle(settled, "alice", "paid twice", 4), journal.ErrNotAllowed)
+	assert.ErrorIs(t, queue.Archive(settled, journal.Refused, "alice", "not paid", 4), journal.ErrNotAllowed)
+
+	text, err := os.ReadFile(path)
+	assert.NilError(t, err)
+	read, _, err := journal.Read(bytes.NewReader(text), path)
+	assert.NilError(t, err)
+	for id, want := range map[string]bool{"a": true, "b": false} {
+		r, _ := read.Get(id)
+		assert.Equal(t, r.Settled, want, id)
+	}
+	_, _, err = journal.Read(bytes.NewReader(bytes.Replace(text, []byte(`,"settled":true`), nil, 1)), path)
+	assert.ErrorIs(t, err, journal.ErrChain)
 }

@@ -105,6 +105,7 @@ func TestEvidence(t *testing.T) {
 		want     error
 	}{
 		{"no actor", quarantined, review, func(e *journal.Entry) { e.Actor = "" }, journal.ErrEvidence},
+		{"settled without a refusal", quarantined, review, func(e *journal.Entry) { e.Settled = true }, journal.ErrEvidence},
 		{"no reason", quarantined, review, func(e *journal.Entry) { e.Reason = "" }, journal.ErrEvidence},
 		{"negative time", quarantined, review, func(e *journal.Entry) { e.Time = -1 }, journal.ErrEvidence},
 		{"no failure", start, quarantined, func(e *journal.Entry) { e.Failure = nil }, journal.ErrEvidence},
@@ -198,6 +199,7 @@ func anyEntry(t *rapid.T, queue *journal.Queue) journal.Entry {
 	e := step(id, r.State, to, queue.Order())
 	e.Time = journal.Time(rapid.Int64Range(0, 1<<62).Draw(t, "time"))
 	e.Reason = rapid.String().Draw(t, "reason")
+	e.Settled = e.Disposition == journal.Refused && rapid.Bool().Draw(t, "settled")
 	switch rapid.IntRange(0, 19).Draw(t, "mistake") {
 	case 0:
 		e.From = rapid.SampledFrom(states).Draw(t, "from")

@@ -17,6 +17,7 @@ type Record struct {
 	Since       Time // time of the last transition
 	ApprovedBy  string
 	Disposition Disposition // set in final states
+	Settled     bool        // the record is [Refused], and was settled by hand; see [Queue.Settle]
 
 	Actor, Reason, Note string
 
@@ -61,8 +62,9 @@ func (o Order) transition(r *Record, e Entry) error {
 	if e.From != r.State {
 		return fmt.Errorf("%w: it is in %s", ErrStateChanged, r.State)
 	}
-	// A refusal stays final, but can get a new reason, as when the payment is settled by hand later.
-	amends := r.Disposition == Refused && e.To == Archived && e.Disposition == Refused && e.Reason != r.Reason
+	// A refusal stays final, but can get a new reason or be settled later. Nothing undoes a settlement.
+	refusesAgain := r.Disposition == Refused && e.To == Archived && e.Disposition == Refused
+	amends := refusesAgain && !r.Settled && (e.Settled || e.Reason != r.Reason)
 	if e.From == Archived && r.Disposition != Unsafe && !r.Reopenable() && !amends {
 		return fmt.Errorf("%w: %s is final", ErrNotAllowed, Archived)
 	}
@@ -93,6 +95,7 @@ func (o Order) transition(r *Record, e Entry) error {
 	r.State = e.To
 	r.Since = e.Time
 	r.Disposition = e.Disposition
+	r.Settled = e.Settled
 	r.Actor = e.Actor
 	r.Reason = e.Reason
 	r.Note = e.Note
@@ -126,6 +129,8 @@ func (o Order) validate(r *Record, e Entry) error {
 		return missing("disposition must be set on entering a final state, and only then")
 	case e.To.final() && e.Disposition.state() != e.To:
 		return missing("disposition %s is invalid in state %s", e.Disposition, e.To)
+	case e.Settled && e.Disposition != Refused:
+		return missing("settled requires the disposition %s", Refused)
 	}
 	if err := validateCheck(e); err != nil {
 		return err

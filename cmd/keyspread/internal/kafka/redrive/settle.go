@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
 	"github.com/keyspread/keyspread/bench/consumer/outcome"
@@ -13,10 +12,8 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/journal"
 )
 
-const (
-	settledResult = "settled"           // in the store, where the consumer takes it for an applied effect
-	settledReason = "settled by hand: " // begins the reason in the journal
-)
+// settledResult is the result in the store, where the consumer takes it for an applied effect.
+const settledResult = "settled"
 
 // Settle is like [Topic.Archive], but first uses up the IDs of the records in the consumer's store, so that no record
 // with such an ID reaches the handler again. It also takes records that were refused earlier, and by their IDs those
@@ -41,9 +38,9 @@ func (t *Topic) Settle(ctx context.Context, store *Store, keyOf keyFunc, f Filte
 		}
 	}
 	ids := slices.DeleteFunc(idsOf(letters), func(id string) bool {
-		return t.isSettled(id) || t.state(id).State == journal.Replayed
+		return t.state(id).Settled || t.state(id).State == journal.Replayed
 	})
-	if err := t.queue.Archive(ids, journal.Refused, by, settledReason+reason, t.Now()); err != nil {
+	if err := t.queue.Settle(ids, by, "settled by hand: "+reason, t.Now()); err != nil {
 		return nil, err
 	}
 	result := t.result(Settle, letters)
@@ -55,12 +52,6 @@ func (t *Topic) Settle(ctx context.Context, store *Store, keyOf keyFunc, f Filte
 		result.Findings = append(result.Findings, finding.Finding{Code: UnverifiedStore})
 	}
 	return result, nil
-}
-
-// isSettled reports whether the journal shows a record as settled by hand.
-func (t *Topic) isSettled(id string) bool {
-	r := t.state(id)
-	return r.Disposition == journal.Refused && strings.HasPrefix(r.Reason, settledReason)
 }
 
 // findToSettle returns the records that match f and can be settled.
@@ -86,7 +77,7 @@ func (t *Topic) findToSettle(f Filter) ([]*letter, error) {
 	// An operator who settles the open records with --all may not think of earlier refusals, and this cannot be undone.
 	unresolved := slices.ContainsFunc(letters, func(l *letter) bool { return t.state(l.id).Unresolved() })
 	for _, l := range letters {
-		if unresolved && !t.state(l.id).Unresolved() && !t.isSettled(l.id) {
+		if unresolved && !t.state(l.id).Unresolved() && !t.state(l.id).Settled {
 			return nil, fmt.Errorf("the selection has unresolved records and also %q, which was archived earlier; "+
 				"name the settled records by their IDs, which keyspread redrive status --verbose lists", l.id)
 		}

@@ -191,3 +191,18 @@ func TestSettleArchivedRecords(t *testing.T) {
 	_, err = f.approve(redrive.Filter{IDs: []string{id(1)}})
 	assert.ErrorContains(t, err, "is refused")
 }
+
+func TestAReasonSettlesNothing(t *testing.T) {
+	f := newFixture(t)
+	f.fail("archived")
+	f.fail("open")
+	f.states(f.command(func(t *redrive.Topic) (*redrive.Result, error) {
+		return t.Archive(redrive.Filter{IDs: []string{id(0)}}, "operator", "settled by hand: ticket 4711")
+	}))
+	_, err := f.settle()
+	assert.ErrorContains(t, err, "was archived earlier")
+
+	assert.Equal(t, f.states(f.settle(id(0))), "refused")
+	assert.Equal(t, f.status(time.Now()).Archived[0].By, "teller")
+	assert.Equal(t, f.states(f.settle()), "refused refused")
+}
