@@ -57,7 +57,7 @@ func (p *Policy) Validate() error {
 		return invalid("olderThan", "is negative", "remove it")
 	case p.OlderThan > 0 && !p.Unsafe:
 		return invalid("olderThan", "selects records by age, even if their cause is not fixed",
-			"set service, class, from, to and max instead, or allow an unsafe policy")
+			"set service, class, from, to and max instead, or allow an unsafe policy with --unsafe")
 	case p.OlderThan > 0 && (p.Service != "" || p.Class != "" || p.From != 0 || p.To != 0 || p.Max != 0):
 		return invalid("olderThan", "cannot be combined with other limits", "remove olderThan or the other limits")
 	case p.OlderThan > 0:

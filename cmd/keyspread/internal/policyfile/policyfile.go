@@ -30,9 +30,6 @@ func Read(r io.Reader, name string, unsafe bool) (*journal.Policy, error) {
 	p.Unsafe = unsafe
 	if invalid, ok := errors.AsType[*journal.PolicyError](p.Validate()); ok {
 		e := doc.ErrorAt(invalid.Field, invalid.Problem, invalid.Fix)
-		if p.OlderThan > 0 && !unsafe && invalid.Field == "olderThan" {
-			e.Fix += " with --unsafe"
-		}
 		e.Err = invalid
 		return nil, e
 	}
