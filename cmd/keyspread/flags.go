@@ -245,8 +245,8 @@ func unknownFlag(c *cli.Command, arg string) error {
 	if c.Name == "check" && (arg == "-p" || arg == "--partitions") {
 		return fmt.Errorf("unknown flag %s; the contract has today's count, and --to checks a proposed one", arg)
 	}
-	if hint := config.Suggest(arg, flagNames(c)); strings.HasPrefix(hint, "did you mean") {
-		return fmt.Errorf("unknown flag %s; %s", arg, hint)
+	if name, ok := config.Closest(arg, flagNames(c)); ok {
+		return fmt.Errorf("unknown flag %s; did you mean %s?", arg, name)
 	}
 	return fmt.Errorf("unknown flag %s", arg)
 }

@@ -143,8 +143,8 @@ func IsTypo(input, name string) bool {
 		smetrics.WagnerFischer(foldName(input), foldName(name), 1, 1, 1) <= min(2, len(name)/3)
 }
 
-// Suggest returns "did you mean …?" for a close match, and otherwise lists the valid names.
-func Suggest(input string, names []string) string {
+// Closest returns the name that is most like input, and reports whether that name is close enough to suggest.
+func Closest(input string, names []string) (string, bool) {
 	best, distance := "", math.MaxInt
 	input = foldName(input)
 	input = input[:min(len(input), 64)] // Bound the cost of the edit distance.
@@ -153,13 +153,23 @@ func Suggest(input string, names []string) string {
 			best, distance = name, edits
 		}
 	}
-	if distance <= max(3, len(input), len(best))/3 {
-		return "did you mean " + best + "?"
+	return best, distance <= max(3, len(input), len(best))/3
+}
+
+// SuggestOr returns "did you mean …?" for a close match among names, and otherwise the fallback.
+func SuggestOr(input string, names []string, fallback string) string {
+	if name, ok := Closest(input, names); ok {
+		return "did you mean " + name + "?"
 	}
+	return fallback
+}
+
+// Suggest is like [SuggestOr], with the list of the valid names as the fallback.
+func Suggest(input string, names []string) string {
 	if len(names) == 0 {
 		return "remove it"
 	}
-	return "choose from " + strings.Join(names, ", ")
+	return SuggestOr(input, names, "choose from "+strings.Join(names, ", "))
 }
 
 func foldName(s string) string {

@@ -17,6 +17,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/config"
 )
 
 // A Client is connected to a cluster. It never creates topics.
@@ -140,9 +142,9 @@ func (c *Client) Topic(ctx context.Context, name string) (kadm.Metadata, error) 
 	err = cmp.Or(err, m.Topics[name].Err)
 	if errors.Is(err, kerr.UnknownTopicOrPartition) || errors.Is(err, kerr.InvalidTopicException) {
 		topics, _ := c.Admin.ListTopics(ctx) // The suggestion is optional.
-		hint := suggest(name, topics.Names(), "keyspread scan without a topic lists the topics")
-		if match, ok := strings.CutPrefix(hint, "did you mean "); ok {
-			hint = fmt.Sprintf("did you mean %q?", strings.TrimSuffix(match, "?"))
+		hint := "keyspread scan without a topic lists the topics"
+		if match, ok := config.Closest(name, topics.Names()); ok {
+			hint = fmt.Sprintf("did you mean %q?", match)
 		}
 		return m, explainf(err, "unknown topic %q; %s", name, hint)
 	}

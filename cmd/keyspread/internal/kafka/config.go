@@ -178,7 +178,7 @@ func (c *Config) set(name, value string) error {
 		return nil
 	case key == "":
 		return fmt.Errorf("unsupported property %q; %s", name,
-			suggest(name, slices.Sorted(maps.Keys(canonical)), "remove it, or see keyspread guide connect"))
+			config.SuggestOr(name, slices.Sorted(maps.Keys(canonical)), "remove it, or see keyspread guide connect"))
 	case key == "sasl.jaas.config":
 		return c.setJAAS(value)
 	case value == "" && strings.HasSuffix(key, ".identification.algorithm"):
@@ -195,14 +195,6 @@ func (c *Config) set(name, value string) error {
 	}
 	c.settings[key] = &setting{name, value}
 	return nil
-}
-
-// suggest returns a close match among names, or else the fallback.
-func suggest(input string, names []string, fallback string) string {
-	if hint := config.Suggest(input, names); strings.HasPrefix(hint, "did you mean") {
-		return hint
-	}
-	return fallback
 }
 
 // Get returns the value of a property under any of its names, or "" if it is not set. The value can be secret.

@@ -53,10 +53,7 @@ func parseLimit(text string) (limit, *finding.FieldError) {
 	}
 	metric, ok := metrics.Lookup(l.Metric)
 	if !ok {
-		fix := config.Suggest(l.Metric, metrics.Names())
-		if !strings.HasPrefix(fix, "did you mean") {
-			fix = "see keyspread guide metrics for the names"
-		}
+		fix := config.SuggestOr(l.Metric, metrics.Names(), "see keyspread guide metrics for the names")
 		return l, finding.Invalid("", fix, "unknown metric %s", config.Quote(l.Metric))
 	}
 	var err error

@@ -182,10 +182,7 @@ func (k *Kafka) checkProperty(section, name string) *finding.FieldError {
 }
 
 func unknownProperty(section, name string) *finding.FieldError {
-	fix := config.Suggest(name, knownProperties(section))
-	if !strings.HasPrefix(fix, "did you mean") {
-		fix = "see keyspread guide kafka-model for the simulated properties"
-	}
+	fix := config.SuggestOr(name, knownProperties(section), "see keyspread guide kafka-model for the simulated properties")
 	for _, other := range []string{"broker", "producer", "consumer"} {
 		if slices.Contains(knownProperties(other), name) {
 			fix = "move it to kafka." + other
