@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"regexp"
 	"slices"
-	"strings"
 
 	"github.com/keyspread/keyspread/bench/units"
 )
@@ -133,7 +132,13 @@ func (c Cell) unmarked() string {
 
 // formatInterval states the sign of a share or a ratio only once: "180% (166-226)", but "19 ms (17 ms-1.2 s)".
 func (c Cell) formatInterval(v Interval) string {
-	end := func(x float64) string { return strings.TrimRight(c.format(x), "%×") }
+	end := c.format
+	switch c.Unit {
+	case units.KindShare:
+		end = func(x float64) string { return units.BarePercent(x, c.Limit) }
+	case units.KindRatio:
+		end = units.BareRatio
+	}
 	return fmt.Sprintf("%s (%s-%s)", c.format(v.Median), end(v.Low), end(v.High))
 }
 

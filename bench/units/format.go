@@ -73,18 +73,21 @@ func FormatPercent(share float64) string { return FormatUtilisation(share, 0) }
 // [FormatLimit] prints that limit. Both are fractions, and a limit of 0 means none. With a limit of 0.8, the share
 // 0.804 is "80.4%", and 0.796 is "80%". With a limit of 0.667, the share 0.666 is "66.6%". An excess of up to 10⁻⁹
 // counts as a rounding error.
-func FormatUtilisation(share, limit float64) string {
+func FormatUtilisation(share, limit float64) string { return withUnit(BarePercent(share, limit), "%") }
+
+// BarePercent is like [FormatUtilisation] without the percent sign, for the ends of a range such as "180% (166-226)".
+func BarePercent(share, limit float64) string {
 	// The script reports/html/whatif.js has the same rules, and must change together with this function.
 	const rounding = 1e-9
 	const maxDecimals = 12 // Further digits of a percentage would be floating-point error.
 	tenths := roundPercent(share, 1)
 	switch { // A bound would not show the side of a limit that lies within that bound.
 	case share > 0 && tenths == 0 && !(0 < limit && limit < 0.001):
-		return "<0.1%"
+		return "<0.1"
 	case share < 1-rounding && tenths == 100 && !(0.999 < limit && limit < 1):
-		return ">99.9%"
+		return ">99.9"
 	case share <= 0 && tenths == 0:
-		return "0%"
+		return "0"
 	}
 	decimals := 0
 	if math.Abs(tenths) < 10 {
@@ -98,13 +101,13 @@ func FormatUtilisation(share, limit float64) string {
 	for ; decimals <= maxDecimals; decimals++ {
 		shown := roundPercent(share, decimals)
 		if (shown > shownLimit) == isAbove && (shown == 100) == isFull && shown != 0 {
-			return withUnit(fixed(shown, decimals), "%")
+			return fixed(shown, decimals)
 		}
 	}
 	if isAbove { // The limit was rounded up beyond the share, so the share must be rounded up further.
-		return fixed(shownLimit+0.01, 2) + "%"
+		return fixed(shownLimit+0.01, 2)
 	}
-	return FormatPercent(share)
+	return BarePercent(share, 0)
 }
 
 // roundPercent returns a share in percent. A half is rounded up, as readers expect, whereas strconv would round 62.5
@@ -130,14 +133,17 @@ func limitPercent(limit float64) float64 {
 }
 
 // FormatRatio formats a multiplier: "2.10×", "12.0×", "1,200×".
-func FormatRatio(x float64) string {
+func FormatRatio(x float64) string { return withUnit(BareRatio(x), "×") }
+
+// BareRatio is like [FormatRatio] without the multiplication sign, for the ends of a range such as "2.10× (1.90-2.40)".
+func BareRatio(x float64) string {
 	decimals := 0
 	if math.Abs(x) < 9.995 {
 		decimals = 2
 	} else if math.Abs(x) < 99.95 {
 		decimals = 1
 	}
-	return withUnit(fixed(x, decimals), "×")
+	return fixed(x, decimals)
 }
 
 // FormatSeconds formats a duration to about two significant digits: "6.9 ms", "30 s", "2.5 h", "7 d".
