@@ -45,10 +45,34 @@ const MaxRows = 200
 
 // An Axis describes the values along one side of a chart.
 type Axis struct {
-	Label   string     // names the quantity, without its unit
-	Unit    units.Kind // formats the numbers at the ticks
-	Log     bool       // logarithmic scale; all values must be positive
-	TicksAt []float64  // in ascending order; nil selects round numbers
+	Label  string // names the quantity, without its unit
+	Remark string // follows the label after a comma, but only on the axis itself: "log scale"; may be empty
+	// Singular is set if the label is a plural noun that the values count, such as "key" for "keys". A tooltip then says
+	// "1 key" or "12 keys" instead of "keys 12", and "1.5 MB" for a count of bytes.
+	Singular string
+	Unit     units.Kind // formats the numbers at the ticks
+	Log      bool       // logarithmic scale; all values must be positive
+	TicksAt  []float64  // in ascending order; nil selects round numbers
+}
+
+// CountAxis returns an axis that counts things, such as "partitions" for the noun "partition". The plural of the noun
+// must be formed with an s.
+func CountAxis(noun string) Axis {
+	return Axis{Label: noun + "s", Singular: noun, Unit: units.KindCount}
+}
+
+// WithRemark returns a copy of a with the given remark.
+func (a Axis) WithRemark(remark string) Axis {
+	a.Remark = remark
+	return a
+}
+
+// Caption returns the label with its remark, such as "rate, log scale".
+func (a Axis) Caption() string {
+	if a.Remark == "" {
+		return a.Label
+	}
+	return a.Label + ", " + a.Remark
 }
 
 // A Line is one series of a line chart.

@@ -110,8 +110,8 @@ func (c *canvas) lines(chart *reports.Chart) error {
 		extend(&p.Y, chart.Y.Log, 1.1)
 	}
 	c.legend(legend...)
-	c.caption(chart.Y.Label, axisStyle)
-	f := c.plot(p, max(c.plotHeight(), min(40*vg.Length(len(marks)), 300)), chart.X.Label)
+	c.caption(chart.Y.Caption(), axisStyle)
+	f := c.plot(p, max(c.plotHeight(), min(40*vg.Length(len(marks)), 300)), chart.X.Caption())
 	c.hoverLines(f, chart, lines)
 	c.labelMarks(f, chart, marks, paths)
 	return nil
@@ -162,7 +162,7 @@ func (c *canvas) hoverLines(f frame, chart *reports.Chart, lines []reports.Line)
 func describePoint(chart *reports.Chart, label string, p reports.Point) string {
 	y := quantity(chart.Y, p.Y)
 	if chart.Limit > 0 && chart.Y.Unit == units.KindShare {
-		y = strings.TrimSpace(name(chart.Y) + " " + units.FormatUtilisation(p.Y, chart.Limit))
+		y = strings.TrimSpace(chart.Y.Label + " " + units.FormatUtilisation(p.Y, chart.Limit))
 	}
 	return fmt.Sprintf("%s: %s at %s", shorten(label, 80), y, quantity(chart.X, p.X))
 }
@@ -241,9 +241,9 @@ func (c *canvas) bars(chart *reports.Chart) error {
 		}
 	}
 	c.legend(legend...)
-	limit, label := min(150, 300/len(panels)), chart.Y.Label
+	limit, label := min(150, 300/len(panels)), chart.Y.Caption()
 	if n > limit {
-		label += fmt.Sprintf(" (each bar is the maximum of %d %ss)", ceilDiv(n, limit), name(chart.X))
+		label += fmt.Sprintf(" (each bar is the maximum of %d %ss)", ceilDiv(n, limit), chart.X.Label)
 	}
 	c.caption(label, axisStyle)
 	heading := func(c *canvas, i int) { c.caption(panels[i].Name, noteStyle) }
@@ -254,7 +254,7 @@ func (c *canvas) bars(chart *reports.Chart) error {
 		p.X.Tick.Marker = indexTicks(0, n)
 		p.Y.Max = top
 		extend(&p.Y, false, float64(1+24/height))
-		c.barPanel(c.plot(p, height, chart.X.Label), chart, panels[i], limit)
+		c.barPanel(c.plot(p, height, chart.X.Caption()), chart, panels[i], limit)
 	})
 	return nil
 }
@@ -386,7 +386,7 @@ func (c *canvas) dots(chart *reports.Chart) error {
 		p.X.Min /= 1.5
 	}
 	extend(&p.X, chart.X.Log, 1.1)
-	f := c.plot(p, rowsHeight(len(names)), chart.X.Label)
+	f := c.plot(p, rowsHeight(len(names)), chart.X.Caption())
 	for i, dot := range dots {
 		if startsGroup(dots, i) {
 			c.FillText(noteStyle, vg.Point{X: c.Min.X, Y: f.y(rows[i] + 1.45)}, fit(c.escape(dot.Group), noteStyle, c.Size().X))

@@ -268,7 +268,7 @@ func checkValues(axis reports.Axis, values ...float64) error {
 	}
 	for _, v := range values {
 		if !(v >= 0 && v <= 1e30) || axis.Log && v < 1e-30 {
-			return fmt.Errorf("the axis %q cannot show the value %g", axis.Label, v)
+			return fmt.Errorf("the axis %q cannot show the value %g", axis.Caption(), v)
 		}
 	}
 	return nil

@@ -142,7 +142,7 @@ func (c *canvas) gridHeadings(p gridPart) {
 	first := 0
 	for i, column := range p.Columns {
 		right := c.cellLeft(p, i+1) - cellGap
-		c.centre(label, c.cellLeft(p, i), right, y-noteLine-1, column.Label)
+		c.centre(label, c.cellLeft(p, i), right, y-noteLine-1, column.Caption())
 		if i+1 == len(p.Columns) || p.Columns[i+1].Title != column.Title {
 			c.centre(noteStyle, c.cellLeft(p, first), right, y, column.Title)
 			c.StrokeLine2(leaderLine, c.cellLeft(p, first), c.Max.Y+1, right, c.Max.Y+1)

@@ -121,12 +121,12 @@ func (c *canvas) heatMap(chart *reports.Chart) error {
 
 	colour, legend := heatColours(g)
 	c.legend(legend...)
-	label := chart.Y.Label
+	label := chart.Y.Caption()
 	if g.rowBin*g.columnBin > 1 {
 		label += fmt.Sprintf(" (each cell is the sum of %d × %d)", g.rowBin, g.columnBin)
 	}
 	c.caption(label, axisStyle)
-	h := heatPlot{c.plot(p, min(c.plotHeight(), rowsHeight(m.Rows)), chart.X.Label), m}
+	h := heatPlot{c.plot(p, min(c.plotHeight(), rowsHeight(m.Rows)), chart.X.Caption()), m}
 	c.fillCells(h, g, colour)
 	c.labelCells(h, g)
 	c.hoverCells(chart, h, g)
@@ -197,7 +197,7 @@ func (c *canvas) hoverCells(chart *reports.Chart, h heatPlot, g heatGrid) {
 		top, bottom := i*g.rowBin, min((i+1)*g.rowBin, h.Rows)
 		left, right := j*g.columnBin, min((j+1)*g.columnBin, h.Columns)
 		row, column := span(chart.Y, top, bottom), span(chart.X, left, right)
-		amount := quantity(reports.Axis{Label: "keys", Unit: units.KindCount}, value)
+		amount := quantity(reports.CountAxis("key"), value)
 		c.hover(h.bounds(g, i, j, j+1), row+", "+column+": "+amount)
 	}
 }

@@ -72,7 +72,7 @@ func (c *canvas) linePanels(panels []*reports.Chart) error {
 	oneRow := c.Size().X >= minPanelWidth*vg.Length(len(panels))
 	heading := func(c *canvas, i int) {
 		c.Max.Y -= 2
-		c.heading(panels[i].Title, panels[i].Y.Label)
+		c.heading(panels[i].Title, panels[i].Y.Caption())
 	}
 	c.panels(len(panels), heading, func(c *canvas, i int, height vg.Length) {
 		const xLabel = 40 // the room for a label of two lines
@@ -163,7 +163,7 @@ func (c *canvas) stripedPlot(panel *reports.Chart, xs []float64, top float64, he
 	p.X.Padding = 7 // Markers at zero stay clear of the axis.
 	p.Y.Max = top
 	extend(&p.Y, false, 1.05)
-	f := c.plot(p, height, panel.X.Label)
+	f := c.plot(p, height, panel.X.Caption())
 	middle := f.x
 	stripe := middle(1) - middle(0)
 	c.SetColor(shade)

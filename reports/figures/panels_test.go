@@ -19,7 +19,7 @@ import (
 
 // overCounts returns the columns of [comparison] as panels, with eight strategies.
 func overCounts(panels int, counts ...int) *reports.Chart {
-	x := reports.Axis{Label: "partitions", Unit: units.KindCount, Log: true}
+	x := reports.Axis{Label: "partitions", Singular: "partition", Unit: units.KindCount, Log: true}
 	for _, count := range counts {
 		x.TicksAt = append(x.TicksAt, float64(count))
 	}

@@ -75,8 +75,9 @@ func (col *tableColumn) texts(cell reports.BarCell) (value, remark string) {
 	default:
 		value = col.Unit.Format(cell.Value)
 	}
-	end := func(x float64) string {
-		return strings.TrimSuffix(reports.Cell{Value: x, Unit: col.Unit, Limit: col.limit}.String(), "%")
+	end := col.Unit.Format
+	if col.Unit == units.KindShare {
+		end = func(x float64) string { return units.BarePercent(x, col.limit) }
 	}
 	low, high := end(cell.Low), end(cell.High)
 	if low == high {
@@ -91,7 +92,7 @@ func checkRange(axis reports.Axis, low, high float64) error {
 		return nil
 	}
 	if low > high {
-		return fmt.Errorf("the axis %q cannot show the range from %g to %g", axis.Label, low, high)
+		return fmt.Errorf("the axis %q cannot show the range from %g to %g", axis.Caption(), low, high)
 	}
 	return checkValues(axis, low, high)
 }
@@ -249,7 +250,7 @@ func (c *canvas) tableHeadings(columns []tableColumn, names vg.Length) {
 		col.left = above.Max.X + columnGap
 		col.right = col.left + col.textWidth() + bars*col.weight()/weights
 		above.Min.X, above.Max = col.left, vg.Point{X: col.right, Y: top}
-		above.heading(col.Title, col.Label)
+		above.heading(col.Title, col.Caption())
 		c.Max.Y = min(c.Max.Y, above.Max.Y)
 	}
 }
@@ -348,7 +349,7 @@ func (c *canvas) tableCell(col *tableColumn, row reports.BarRow, area vg.Rectang
 	if remark != "" {
 		c.write(remarkStyle, end+col.suffixes+wordGap, y, fit(c.escape(remark), remarkStyle, col.remarks-wordGap))
 	}
-	c.hover(area, strings.TrimSpace(row.Name+": "+value+cell.Suffix+" "+remark), col.Label)
+	c.hover(area, strings.TrimSpace(row.Name+": "+value+cell.Suffix+" "+remark), col.Caption())
 }
 
 // whisker draws a range with a white edge, without which the range would vanish on a dark bar.

@@ -121,31 +121,26 @@ func format(a reports.Axis, x float64) string {
 	return a.Unit.Format(x)
 }
 
-// name returns the label of an axis without the explanation that may follow a comma.
-func name(a reports.Axis) string {
-	s, _, _ := strings.Cut(a.Label, ",")
-	return s
-}
-
-// quantity returns a value with the name of its axis, such as "1,200 records" or "imbalance 2.10×".
+// quantity returns a value with the label of its axis, such as "1,200 records" or "imbalance 2.10×".
 func quantity(a reports.Axis, x float64) string {
-	if noun, plural := strings.CutSuffix(name(a), "s"); plural && a.Unit == units.KindCount {
-		if x == 1 {
-			return "1 " + noun
-		}
-		return a.Unit.Format(x) + " " + name(a)
-	} else if a.Label == "bytes" {
-		return a.Unit.Format(x)
+	switch value := a.Unit.Format(x); {
+	case a.Singular == "":
+		return strings.TrimSpace(a.Label + " " + value)
+	case a.Unit == units.KindBytes: // The value has its own unit.
+		return value
+	case x == 1:
+		return value + " " + a.Singular
+	default:
+		return value + " " + a.Label
 	}
-	return strings.TrimSpace(name(a) + " " + a.Unit.Format(x))
 }
 
 // span names the indexes from first up to but excluding end, such as "partition 3" or "partitions 0 to 9".
 func span(a reports.Axis, first, end int) string {
 	if end-first == 1 {
-		return fmt.Sprint(name(a), " ", first)
+		return fmt.Sprint(a.Label, " ", first)
 	}
-	return fmt.Sprintf("%ss %d to %d", name(a), first, end-1)
+	return fmt.Sprintf("%ss %d to %d", a.Label, first, end-1)
 }
 
 // shorten removes the middle of a string that is longer than limit, because keys often differ only

@@ -84,7 +84,7 @@ func (c *canvas) loadPanel(chart *reports.Chart, l *reports.Loads, top float64, 
 	ticks := spacedTicks(p.Y, height, func(string) vg.Length { return 34 })
 	p.Y.Tick.Marker = plot.ConstantTicks{} // They must give way to the two lines.
 	c.Min.X += gutter
-	f := c.plot(p, height, chart.X.Label)
+	f := c.plot(p, height, chart.X.Caption())
 
 	c.group(`class="ticks"`, func() {
 		for _, tick := range ticks {
@@ -108,7 +108,7 @@ func (c *canvas) loadPanel(chart *reports.Chart, l *reports.Loads, top float64, 
 		line(chart.Limit, referenceLine, " limit", draw.YTop)
 	}
 	for _, column := range columnsOf(f, l.Values, l.First, maxColumns) {
-		text := fmt.Sprintf("%s %d: %s", name(chart.X), column.position, units.FormatUtilisation(column.value, chart.Limit))
+		text := fmt.Sprintf("%s %d: %s", chart.X.Label, column.position, units.FormatUtilisation(column.value, chart.Limit))
 		c.hover(rectangle(column.left, f.Min.Y, column.right, f.Max.Y), text)
 	}
 }

@@ -7,7 +7,6 @@ import (
 
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/units"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/layout"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/reports"
 )
@@ -19,11 +18,11 @@ func (v planView) capacityChart() *reports.Chart {
 		return nil
 	}
 	c := &reports.Chart{
-		Name: "capacity", Title: v.capacityTitle(), X: layout.Axis("partitions", units.KindCount), Y: v.rateAxis(),
+		Name: "capacity", Title: v.capacityTitle(), X: reports.CountAxis("partition"), Y: v.rateAxis(),
 		Subtitle: "The highest rate within the limit, with one consumer per partition, in nine of ten simulated placements of the keys.",
 	}
 	c.X.Log, c.Y.Log = true, true // The counts double.
-	c.Y.Label += ", on a logarithmic scale"
+	c.Y.Remark = "on a logarithmic scale"
 	hashing := "plain hashing"
 	if v.IgnoresKeys {
 		hashing = "ignoring keys"

@@ -367,7 +367,7 @@ func remarkOn(r *scenario.Row, setup []*scenario.Row) string {
 // addPanels gives a chart one panel for each column, with a line for each strategy against the partition count.
 func (v simulation) addPanels(c *reports.Chart, columns []reports.BarColumn) {
 	for i, column := range columns {
-		panel := &reports.Chart{Title: column.Title, X: layout.Axis("partitions", units.KindCount), Y: column.Axis}
+		panel := &reports.Chart{Title: column.Title, X: reports.CountAxis("partition"), Y: column.Axis}
 		add := func(name string, partitions int, cell reports.BarCell) *reports.Line {
 			if math.IsNaN(cell.Value) {
 				return new(reports.Line)

@@ -126,7 +126,7 @@ func addDedupChart(d *reports.Document, r *dedupsize.SimulateResult) {
 }
 
 func faultChart(d *reports.Document, r *dedupsize.SimulateResult) *reports.Chart {
-	c := &reports.Chart{Name: "dedup-faults", Title: layout.Headline(d), Subtitle: d.Basis, X: layout.Axis("messages", units.KindCount)}
+	c := &reports.Chart{Name: "dedup-faults", Title: layout.Headline(d), Subtitle: d.Basis, X: reports.CountAxis("message")}
 	for _, run := range r.Runs {
 		name, duplicated, lost := dedupRunName(r, run.Setup), float64(run.Duplicated), float64(run.Lost)
 		c.Dots = append(c.Dots,

@@ -118,7 +118,7 @@ func rebuildTimes(d *reports.Document, r *rebuild.Result) {
 		Name: "rebuild-time", Subtitle: d.Basis,
 		Title: fmt.Sprintf("A rebuild takes %s on %s, and %s on %d", units.FormatSeconds(fewest.Seconds),
 			units.Plural(fewest.Partitions, "partition"), units.FormatSeconds(most.Seconds), most.Partitions),
-		X: layout.Axis("partitions", units.KindCount), Y: layout.Axis("rebuild time", units.KindSeconds),
+		X: reports.CountAxis("partition"), Y: layout.Axis("rebuild time", units.KindSeconds),
 	}
 	for _, x := range r.Times {
 		t.Add(cell.Count("partitions", x.Partitions), cell.Seconds("rebuild time", x.Seconds), cell.Ratio("speed-up", x.SpeedUp),

@@ -135,7 +135,7 @@ func (v planView) balanceChart() *reports.Chart {
 	if p := v.proposed(); p != nil && p.Threads > 1 && e.Keys != nil && !v.writesAreCharted() {
 		c.Subtitle += " A key has one thread, and a bar shows that thread if it is busier."
 	}
-	c.X = layout.Axis(subject+", busiest first", units.KindCount)
+	c.X = layout.Axis(subject, units.KindCount).WithRemark("busiest first")
 	return v.ofTopic(c)
 }
 
@@ -186,7 +186,7 @@ func (v planView) trafficChart() *reports.Chart {
 	c := &reports.Chart{
 		Name: "traffic", Title: "Traffic peaks at " + v.rate(v.Need.Rate),
 		Subtitle: fmt.Sprintf("Measured in windows of %s.", units.FormatSeconds(v.Window.Seconds)),
-		X:        layout.Axis("time, since "+t.Start.Format("2006-01-02 15:04 MST"), units.KindSeconds), Y: v.rateAxis(),
+		X:        layout.Axis("time", units.KindSeconds).WithRemark("since " + t.Start.Format("2006-01-02 15:04 MST")), Y: v.rateAxis(),
 	}
 	switch {
 	case len(keys) == 0:

@@ -78,7 +78,7 @@ func (v simulation) contrast(subject string, figure func(*scenario.Row) string) 
 func partitionAxis(results ...*scenario.Row) reports.Axis {
 	for _, r := range results {
 		if n := len(r.Load); n > 0 && !r.Load[n-1].Topic.IsZero() {
-			return layout.Axis("partition, with the separate topic last", units.KindCount)
+			return layout.Axis("partition", units.KindCount).WithRemark("with the separate topic last")
 		}
 	}
 	return layout.Axis("partition", units.KindCount)
@@ -86,7 +86,7 @@ func partitionAxis(results ...*scenario.Row) reports.Axis {
 
 func (v simulation) loadChart(results []*scenario.Row) *reports.Chart {
 	title := v.contrast("The imbalance is", func(r *scenario.Row) string { return units.FormatRatio(cell.OrNaN(r.Imbalance)) })
-	c := v.chart("load", title, partitionAxis(results...), layout.Axis("records", units.KindCount))
+	c := v.chart("load", title, partitionAxis(results...), reports.CountAxis("record"))
 	if results[0].Namings > 0 {
 		c.Subtitle += " The bars are for key names near the median."
 	}

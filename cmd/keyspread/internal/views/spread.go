@@ -228,6 +228,13 @@ func loadUnit(by placement.Weight) units.Kind {
 	return units.KindCount
 }
 
+func loadAxis(by placement.Weight) reports.Axis {
+	if by == placement.Bytes {
+		return reports.Axis{Label: "bytes", Singular: "byte", Unit: units.KindBytes}
+	}
+	return reports.CountAxis("record")
+}
+
 func spreadBasis(results []*placement.Balance) string {
 	r := results[0]
 	input := words.RecordsRead(r.Records, r.Findings)
@@ -447,7 +454,7 @@ func spreadChart(r *placement.Balance) *reports.Chart {
 			units.FormatRatio(*r.Imbalance), loadName(r.By), r.Client),
 		Subtitle: words.Join(". ", r.Input, spreadBasis([]*placement.Balance{r})),
 		X:        layout.Axis(r.Unit, units.KindCount),
-		Y:        layout.Axis(string(r.By), loadUnit(r.By)),
+		Y:        loadAxis(r.By),
 		Bars:     []*reports.Bars{bars},
 	}
 }
@@ -460,6 +467,7 @@ func imbalanceChart(results []*placement.Balance, title string) *reports.Chart {
 		X:        layout.LogAxis(results[0].Unit+"s", units.KindCount),
 		Y:        layout.LogAxis("imbalance in "+string(results[0].By), units.KindRatio),
 	}
+	c.X.Singular = results[0].Unit
 	for _, r := range results {
 		if r.Imbalance != nil {
 			c.AddPoint(r.Client, float64(r.Partitions), *r.Imbalance)

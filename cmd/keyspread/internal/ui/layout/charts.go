@@ -13,7 +13,7 @@ import (
 func Axis(label string, unit units.Kind) reports.Axis { return reports.Axis{Label: label, Unit: unit} }
 
 func LogAxis(label string, unit units.Kind) reports.Axis {
-	return reports.Axis{Label: label + ", log scale", Unit: unit, Log: true}
+	return reports.Axis{Label: label, Remark: "log scale", Unit: unit, Log: true}
 }
 
 // Headline returns the answer of a document as the title of its main chart.
@@ -57,7 +57,7 @@ func AddTenantLatency(c *reports.Chart, name string, r *bench.Result, tone repor
 func NewLagChart(title, subtitle string) *reports.Chart {
 	return &reports.Chart{
 		Name: "lag", Title: title, Subtitle: subtitle,
-		X: Axis("time", units.KindSeconds), Y: Axis("records, waiting on the worst partition", units.KindCount),
+		X: Axis("time", units.KindSeconds), Y: reports.CountAxis("record").WithRemark("waiting on the worst partition"),
 	}
 }
 

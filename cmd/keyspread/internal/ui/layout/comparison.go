@@ -56,7 +56,7 @@ func RecoveryCell(s *metrics.Switch) reports.Cell {
 	return cell.Seconds(column, s.RecoverySeconds)
 }
 
-var SplitAxis = Axis("split traffic, whose keys have no order", units.KindShare)
+var SplitAxis = Axis("split traffic", units.KindShare).WithRemark("whose keys have no order")
 
 // ComparisonColumns has the utilisation, the split traffic and the traffic moved. The scales reach at least full capacity,
 // and a quarter of the traffic.
