@@ -68,16 +68,9 @@ const custom = "custom"
 //
 // The label of any other strategy is the result of its String method, or else the name of its type.
 func Label(s Strategy) string {
-	label := Name(s)
-	value := reflect.Indirect(reflect.ValueOf(s))
-	if !value.IsValid() {
+	label := ShortLabel(s)
+	if Name(s) == custom || !reflect.Indirect(reflect.ValueOf(s)).IsValid() {
 		return label
-	}
-	if label == custom {
-		if named, ok := s.(fmt.Stringer); ok {
-			return cmp.Or(named.String(), custom)
-		}
-		return cmp.Or(value.Type().Name(), custom)
 	}
 	if detailed, ok := s.(interface{ detail() string }); ok && detailed.detail() != "" {
 		label += ", " + detailed.detail()
@@ -86,4 +79,16 @@ func Label(s Strategy) string {
 		label += sharing.additions()
 	}
 	return label
+}
+
+// ShortLabel is like [Label], but leaves out the sizes and additions of a built-in strategy: "salted".
+func ShortLabel(s Strategy) string {
+	name, value := Name(s), reflect.Indirect(reflect.ValueOf(s))
+	if name != custom || !value.IsValid() {
+		return name
+	}
+	if named, ok := s.(fmt.Stringer); ok {
+		return cmp.Or(named.String(), custom)
+	}
+	return cmp.Or(value.Type().Name(), custom)
 }

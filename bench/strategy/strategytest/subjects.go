@@ -55,8 +55,7 @@ func Builtin() []Subject {
 }
 
 func (s Subject) name() string {
-	kind, _, _ := strings.Cut(strategy.Label(s.Strategy), ",")
-	return nameInBenchmark(cmp.Or(s.Name, kind))
+	return nameInBenchmark(cmp.Or(s.Name, strategy.ShortLabel(s.Strategy)))
 }
 
 // nameInBenchmark replaces spaces, as package testing does, and slashes, which would start another part of the name.
