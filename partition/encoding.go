@@ -297,11 +297,11 @@ func (c *Client) ForEncoding(e KeyEncoding) *Client {
 	object.Text, object.Size = false, class.size
 	switch c.preset {
 	case "spring-hashcode":
-		object.hash = newHash32(class.method, 32, class.hashCode)
+		object.hash = newHashCode(class.method, class.hashCode)
 	case "flink":
 		object.hash = newFlinkHash(class.method, class.hashCode)
 	case "pulsar-java":
-		object.hash = newHash32("javahash of Base64", 32, func(key []byte) uint32 {
+		object.hash = newHashCode("javahash of Base64", func(key []byte) uint32 {
 			return javaStringHash([]byte(base64.StdEncoding.EncodeToString(key)))
 		})
 	default:

@@ -43,5 +43,6 @@ var flinkSubtask = func() reduction {
 }()
 
 func newFlinkHash(name string, hashCode func(key []byte) uint32) hasher {
-	return newHash32("murmur3("+name+")", 31, func(key []byte) uint32 { return flinkHash(hashCode(key)) })
+	sum := func(key []byte) uint32 { return flinkHash(hashCode(key)) }
+	return newHash32("murmur3("+name+")", 31, sum).in(flinkFamily)
 }

@@ -13,6 +13,28 @@ type hasher struct {
 	Bits  int                     // width of the digest: 31 (Flink), 32 or 128 (Kinesis)
 	Sum   func(key []byte) Digest // must be called only with keys that the client accepts
 	Sum32 func(key []byte) uint32 // like Sum; nil for hashes wider than 32 bits
+
+	family hashFamily
+}
+
+// A hashFamily is a set of different hash functions whose results are correlated.
+type hashFamily int
+
+const (
+	noFamily     hashFamily = iota
+	parityFamily            // FNV-1a and Java's hashCode both keep the parity of the input in their lowest bit
+	flinkFamily             // murmur3 of a hash code; a small Integer and Long have the same hash code
+)
+
+// in returns h as a member of a family.
+func (h hasher) in(family hashFamily) hasher {
+	h.family = family
+	return h
+}
+
+// newHashCode returns a hash that is calculated like a hashCode method of Java.
+func newHashCode(name string, hashCode func(key []byte) uint32) hasher {
+	return newHash32(name, 32, hashCode).in(parityFamily)
 }
 
 func newHash32(name string, bits int, sum32 func(key []byte) uint32) hasher {
@@ -27,7 +49,7 @@ func newHash32(name string, bits int, sum32 func(key []byte) uint32) hasher {
 var (
 	murmur2Hash = newHash32("murmur2", 32, Murmur2)
 	crc32Hash   = newHash32("crc32", 32, crc32.ChecksumIEEE)
-	fnv1aHash   = newHash32("fnv1a", 32, fnv1a)
+	fnv1aHash   = newHash32("fnv1a", 32, fnv1a).in(parityFamily)
 )
 
 func fnv1a(key []byte) uint32 {

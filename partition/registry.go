@@ -173,7 +173,7 @@ var registry = []Client{
 		Notes:  []string{"With hash_function: :murmur2, it matches the java preset."},
 	},
 	{
-		Name: "spring-hashcode", hash: newHash32("javahash", 32, javaStringHash), reduction: zeroMinAbs, Null: Refused,
+		Name: "spring-hashcode", hash: newHashCode("javahash", javaStringHash), reduction: zeroMinAbs, Null: Refused,
 		Text: true, Explicit: true,
 		Option: "Spring Cloud Stream with a partition key expression", Checked: VerifiedByRunning, Version: "5.0.4",
 		Source: "https://github.com/spring-cloud/spring-cloud-stream/blob/main/core/spring-cloud-stream/src/main/java/org/springframework/cloud/stream/binder/PartitionHandler.java",
@@ -187,7 +187,7 @@ var registry = []Client{
 			"Half of all keys differ from Java unless the partition count is a power of two."},
 	},
 	{
-		Name: "pulsar-java", System: "Pulsar", hash: newHash32("javahash", 32, javaStringHash), reduction: mask,
+		Name: "pulsar-java", System: "Pulsar", hash: newHashCode("javahash", javaStringHash), reduction: mask,
 		Null: RoundRobin, Text: true,
 		Default: true, Option: "JavaStringHash", Checked: VerifiedByRunning, Version: "5.0.1",
 		Source: "https://github.com/apache/pulsar/blob/master/pulsar-client/src/main/java/org/apache/pulsar/client/impl/JavaStringHash.java",
@@ -195,7 +195,7 @@ var registry = []Client{
 			"The C++ and Python clients default to a different hash. All clients agree with Murmur3Hash."},
 	},
 	{
-		Name: "pulsar-go", System: "Pulsar", hash: newHash32("javahash-utf8", 32, pulsarGoHash), reduction: unsigned,
+		Name: "pulsar-go", System: "Pulsar", hash: newHashCode("javahash-utf8", pulsarGoHash), reduction: unsigned,
 		Null: RoundRobin, Empty: RoundRobin,
 		Default: true, Option: "JavaStringHash", Checked: VerifiedByRunning, Version: "0.19.0",
 		Source: "https://github.com/apache/pulsar-client-go/blob/master/pulsar/internal/hash.go",

@@ -2,7 +2,6 @@ package partition
 
 import (
 	"math"
-	"strings"
 )
 
 // A Change describes a change of partition count, client or key encoding. Its methods predict the
@@ -143,24 +142,11 @@ func countMoved(r reduction, size, n, m int) float64 {
 // correlated reports whether two hashes are related despite a different hash function or encoding.
 //
 // CRC-32 is linear, so changing a prefix flips the same hash bits for all keys of one length.
-// FNV-1a and Java's hashCode both keep the parity of the input in their lowest bit.
 func correlated(a, b hasher) bool {
 	if a.Name == b.Name {
 		return !mixesWell(a)
 	}
-	return hashFamily(a) == hashFamily(b)
-}
-
-// hashFamily returns the same name for hash functions that are correlated.
-func hashFamily(h hasher) string {
-	switch name := h.Name; {
-	case strings.HasPrefix(name, "murmur3("):
-		return "murmur3 of a hash code" // a small Integer and Long have the same hash code
-	case name == fnv1aHash.Name, strings.HasPrefix(name, "javahash"), strings.HasSuffix(name, ".hashCode"):
-		return "parity"
-	default:
-		return name
-	}
+	return a.family != noFamily && a.family == b.family
 }
 
 func mixesWell(h hasher) bool {
