@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"strings"
 
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/placement"
@@ -21,10 +20,9 @@ type Group struct {
 	By     placement.Weight
 }
 
-// add adds the loads of a balance as a topic. It uses defaultName if the balance does not name one.
-func (g *Group) add(b *placement.Balance, defaultName string) error {
-	name, _, _ := strings.Cut(b.Input, " (") // Drop the list of consumer groups.
-	topic := assignment.Topic{Topic: cmp.Or(name, defaultName), Basis: b.Basis}
+// add adds the loads of a balance as a topic.
+func (g *Group) add(b *placement.Balance, name string) error {
+	topic := assignment.Topic{Topic: name, Basis: b.Basis}
 	if len(g.Topics) > 0 && g.By != b.By {
 		return fmt.Errorf("topic %s is measured in %s, but earlier topics in %s; set --by", topic.Topic, b.By, g.By)
 	}
@@ -57,9 +55,14 @@ func (o Request) AddTopics(ctx context.Context, group *Group, paths []string) er
 		if err != nil {
 			return err
 		}
-		for _, s := range spreads.Results {
+		measured := measurable(in, o.By)
+		for i, s := range spreads.Results {
+			name := cmp.Or(source.Name(path), "stdin")
+			if in.Traffic == nil {
+				name = cmp.Or(measured[i].Topic, name)
+			}
 			o.Source.Findings = finding.Merge(o.Source.Findings, s.Findings)
-			if err := group.add(s, cmp.Or(source.Name(path), "stdin")); err != nil {
+			if err := group.add(s, name); err != nil {
 				return exit.UsageError(err)
 			}
 		}

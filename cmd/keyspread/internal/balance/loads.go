@@ -20,8 +20,7 @@ import (
 // measureLoads returns one balance per topic in the output of a Kafka tool.
 // If wanted is empty, it uses records, or else bytes.
 func measureLoads(in *input.Input, wanted placement.Weight) (*views.SpreadResults, error) {
-	// Exporters report offsets, sizes and lag together.
-	topics := slices.DeleteFunc(perTopic(in), func(t topicLoads) bool { return weightOf(t.PartitionLoads, wanted) == "" })
+	topics := measurable(in, wanted)
 	hasLoads := slices.ContainsFunc(in.Loads, func(l input.PartitionLoads) bool { return weightOf(l, "") != "" })
 	switch first := in.Loads[0]; {
 	case !hasLoads && in.HasLag():
@@ -47,6 +46,12 @@ func measureLoads(in *input.Input, wanted placement.Weight) (*views.SpreadResult
 		results.Results = append(results.Results, b)
 	}
 	return results, nil
+}
+
+// measurable returns the topics for which [measureLoads] returns a balance, in the same order.
+func measurable(in *input.Input, wanted placement.Weight) []topicLoads {
+	// Exporters report offsets, sizes and lag together.
+	return slices.DeleteFunc(perTopic(in), func(t topicLoads) bool { return weightOf(t.PartitionLoads, wanted) == "" })
 }
 
 // weightOf returns the wanted unit if l has it, or without a wish the first that l has. Otherwise it returns "".
