@@ -34,7 +34,7 @@ func (r *runner) inputFlags() {
 	o := &r.source.Files
 	o.Note = func(line string) { r.console.Note(line) } // The console does not exist yet.
 	bind(r, &o.Format, input.ParseFormat, "input-format FORMAT",
-		strings.ReplaceAll(input.FormatNames(), "|", ", ")).def(input.Auto)
+		strings.Join(input.FormatNames(), ", ")).def(input.Auto)
 	r.flag("columns ROLE=COLUMN,...", "the columns of a file for count, bytes, time and partition, such as count=events",
 		func(text string) error {
 			columns, err := input.ParseColumns(text)

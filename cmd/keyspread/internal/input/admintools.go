@@ -16,7 +16,8 @@ import (
 // getOffsetsFormat is the output of kafka-get-offsets: topic:partition:offset.
 var getOffsetsFormat = format{
 	name:      GetOffsets,
-	layout:    "lines of kafka-get-offsets: topic, partition, end offset",
+	title:     "lines of kafka-get-offsets",
+	fields:    "topic, partition, end offset",
 	sniff:     sniffGetOffsets,
 	read:      func(src *source, in *collector) error { return forEachLine(src, in, in.parseGetOffsets) },
 	loadsOnly: true,
@@ -91,7 +92,8 @@ func (in *collector) parseGetOffsets(line []byte) *ReadError {
 // replica sizes.
 var logDirsFormat = format{
 	name:      LogDirs,
-	layout:    "kafka-log-dirs JSON: topic, partition, bytes",
+	title:     "kafka-log-dirs JSON",
+	fields:    "topic, partition, bytes",
 	sniff:     sniffLogDirs,
 	read:      readLogDirs,
 	loadsOnly: true,

@@ -282,10 +282,7 @@ func (in *collector) run(src *source, f format) error {
 	bad := in.skipped + in.badLines
 	// In a table of loads, each line is a whole partition, so skipping any line would change the imbalance.
 	if err == nil && in.rows > 0 && in.counts.safeToSkip(bad) && !f.loadsOnly {
-		if in.firstBad.Fix != "" {
-			in.firstBad.Fix += ", or "
-		}
-		in.firstBad.Fix += fmt.Sprintf("skip bad lines with --skip-bad %d", bad)
+		in.firstBad.skippable = bad
 	}
 	return in.firstBad
 }

@@ -26,7 +26,7 @@ import (
 // one is the key. Quotes are part of the key. The text null is the null key.
 var consoleFormat = format{
 	name:          ConsoleConsumer,
-	layout:        "lines of kafka-console-consumer or kcat -K",
+	title:         "lines of kafka-console-consumer or kcat -K",
 	columns:       true,
 	sniff:         sniffConsole,
 	read:          readConsole,
@@ -405,7 +405,8 @@ func (c *consoleLayout) findKeyByPartition(lines []consoleLine, in *collector) b
 // from the directory of each segment. Transaction markers are not counted.
 var dumpLogFormat = format{
 	name:   DumpLog,
-	layout: "lines of kafka-dump-log: partition, key, value size",
+	title:  "lines of kafka-dump-log",
+	fields: "partition, key, value size",
 	sniff: func(s sample) (string, bool) {
 		line := s.firstLine()
 		return "because the first line is part of a segment dump", dumpSegment.Match(line) || dumpRecord.Match(line)

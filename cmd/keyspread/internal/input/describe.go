@@ -19,7 +19,8 @@ import (
 // topicsDescribeFormat is the output of kafka-topics --describe. It has replicas, but no loads.
 var topicsDescribeFormat = format{
 	name:      TopicsDescribe,
-	layout:    "lines of kafka-topics: topic, partition, replicas",
+	title:     "lines of kafka-topics",
+	fields:    "topic, partition, replicas",
 	sniff:     sniffTopicsDescribe,
 	read:      readTopicsDescribe,
 	loadsOnly: true,

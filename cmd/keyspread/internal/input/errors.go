@@ -22,6 +22,7 @@ type ReadError struct {
 	extraFields bool   // the row is too wide, as it is with 20,000 outside quotes
 	records     int64  // the count of the bad row, or 0 if it is unknown
 	fatal       bool   // Options.SkipBad does not apply
+	skippable   int    // the number of bad lines in the input if it is safe to skip them, or else 0
 }
 
 // Error returns one line in the form name:line:column: field "text": problem; fix.
@@ -39,8 +40,15 @@ func (e *ReadError) Error() string {
 		}
 		fmt.Fprintf(&b, " %s", e.Problem)
 	}
+	var fixes []string
 	if e.Fix != "" {
-		fmt.Fprintf(&b, "; %s", e.Fix)
+		fixes = append(fixes, e.Fix)
+	}
+	if e.skippable > 0 {
+		fixes = append(fixes, fmt.Sprintf("skip bad lines with --skip-bad %d", e.skippable))
+	}
+	if len(fixes) > 0 {
+		fmt.Fprintf(&b, "; %s", strings.Join(fixes, ", or "))
 	}
 	return b.String()
 }

@@ -50,8 +50,8 @@ type format struct {
 	name       Format
 	extensions []string // lower case, with the dot
 
-	// layout describes the format in messages. A reader may refine it.
-	layout string
+	title  string // names the format in messages, such as "lines of uniq -c"; may be empty
+	fields string // such as "count, key"; empty if the input decides
 
 	// sniff reports whether the sample has this format, with a reason for the user.
 	sniff func(s sample) (reason string, ok bool)
@@ -75,14 +75,14 @@ var formats = []format{
 	loadTableFormat, tsvFormat, csvFormat, keysFormat,
 }
 
-// FormatNames returns the format names, except auto, separated by "|".
-func FormatNames() string {
+// FormatNames returns the format names, except auto, in alphabetical order.
+func FormatNames() []string {
 	names := []string{kcatKeyName(":")}
 	for _, f := range formats {
 		names = append(names, string(f.name))
 	}
 	slices.Sort(names)
-	return strings.Join(names, "|")
+	return names
 }
 
 // ParseFormat returns the format with the given name; an empty name is Auto.
@@ -105,7 +105,7 @@ func formatNamed(name Format) (format, error) {
 	if separator, ok := strings.CutPrefix(string(name), string(KcatKey)); ok {
 		return kcatKeyFormat(name, separator)
 	}
-	return format{}, fmt.Errorf("unknown input format %q: want auto|%s", name, FormatNames())
+	return format{}, fmt.Errorf("unknown input format %q: want auto|%s", name, strings.Join(FormatNames(), "|"))
 }
 
 // sampleSize is the number of bytes from which the format and the columns are detected. The sample holds sampleRows
@@ -187,10 +187,14 @@ func detectFormat(s sample, ext string) (f format, reason string, readErr *ReadE
 	return keysFormat, "", nil // not reached: bare keys come last and always match
 }
 
-// displayName returns the layout without its list of fields.
-func (f format) displayName() string {
-	words, _, _ := strings.Cut(f.layout, ":")
-	return cmp.Or(words, string(f.name))
+func (f format) displayName() string { return cmp.Or(f.title, string(f.name)) }
+
+// layout describes the format with its fields. A reader may refine the description.
+func (f format) layout() string {
+	if f.fields == "" {
+		return f.title
+	}
+	return f.title + ": " + f.fields
 }
 
 // extension returns the lower-case file extension, ignoring .gz and .zst.

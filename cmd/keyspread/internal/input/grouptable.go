@@ -19,7 +19,8 @@ import (
 // consumerGroupsFormat is the output of kafka-consumer-groups --describe, which has one table per group.
 var consumerGroupsFormat = format{
 	name:      ConsumerGroups,
-	layout:    "tables of kafka-consumer-groups: topic, partition, end offset, lag",
+	title:     "tables of kafka-consumer-groups",
+	fields:    "topic, partition, end offset, lag",
 	sniff:     func(s sample) (string, bool) { return "because the header has TOPIC, PARTITION and LAG", hasGroups(s) },
 	read:      readGroups,
 	loadsOnly: true,
@@ -28,7 +29,8 @@ var consumerGroupsFormat = format{
 // rpkGroupFormat is the output of rpk group describe, which names each group in a summary above its table.
 var rpkGroupFormat = format{
 	name:   RpkGroup,
-	layout: "tables of rpk group describe: topic, partition, offsets, lag",
+	title:  "tables of rpk group describe",
+	fields: "topic, partition, offsets, lag",
 	sniff: func(s sample) (string, bool) {
 		// The pattern is slow on the many inputs that have neither word.
 		possible := bytes.Contains(s.text, []byte("COORDINATOR")) || bytes.Contains(s.text, []byte("MEMBER-ID"))

@@ -138,7 +138,7 @@ const LagFix = "save the output of kafka-consumer-groups.sh --describe or rpk gr
 // WantLag corrects an error of [Load] for a caller that needs consumer lag. No fix would give lag to another format.
 func WantLag(err error) error {
 	if e, ok := errors.AsType[*ReadError](err); ok && !slices.Contains([]Format{ConsumerGroups, RpkGroup, Prometheus}, e.format) {
-		e.Fix = LagFix
+		e.Fix, e.skippable = LagFix, 0
 	}
 	return err
 }

@@ -27,7 +27,7 @@ import (
 var ndjsonFormat = format{
 	name:          NDJSON,
 	extensions:    []string{".ndjson", ".jsonl"},
-	layout:        "JSON objects",
+	title:         "JSON objects",
 	columns:       true,
 	hasPartitions: true,
 	sniff: func(s sample) (string, bool) {
@@ -40,7 +40,8 @@ var ndjsonFormat = format{
 // kcatJSONFormat is the output of kcat -J.
 var kcatJSONFormat = format{
 	name:          KcatJSON,
-	layout:        "kcat JSON: key, partition",
+	title:         "kcat JSON",
+	fields:        "key, partition",
 	hasPartitions: true,
 	sniff: func(s sample) (string, bool) {
 		has := s.firstObject()
@@ -56,7 +57,8 @@ var kcatJSONFormat = format{
 // rpkJSONFormat is the default output of rpk topic consume. It omits both null and empty keys.
 var rpkJSONFormat = format{
 	name:          RpkJSON,
-	layout:        "rpk JSON: key, partition",
+	title:         "rpk JSON",
+	fields:        "key, partition",
 	hasPartitions: true,
 	sniff: func(s sample) (string, bool) {
 		has := s.firstObject()

@@ -17,7 +17,8 @@ import (
 // format is only detected when the caller requires partitions.
 var kcatPKFormat = format{
 	name:          KcatPK,
-	layout:        "lines of kcat or rpk: partition, key",
+	title:         "lines of kcat or rpk",
+	fields:        "partition, key",
 	sniff:         sniffKcatPK,
 	read:          func(src *source, in *collector) error { return readKcat(src, in, in.parseKcatPK) },
 	hasPartitions: true,
@@ -53,7 +54,8 @@ func (in *collector) parseKcatPK(line []byte, r *row) (bool, *ReadError) {
 // kcatPOKSFormat is kcat -f with %p, %o, %k and %S separated by tabs. The key may contain tabs.
 var kcatPOKSFormat = format{
 	name:          KcatPOKS,
-	layout:        "lines of kcat: partition, offset, key, value size",
+	title:         "lines of kcat",
+	fields:        "partition, offset, key, value size",
 	sniff:         sniffKcatPOKS,
 	read:          func(src *source, in *collector) error { return readKcat(src, in, in.parseKcatPOKS) },
 	hasPartitions: true,
@@ -144,7 +146,7 @@ func kcatKeyFormat(name Format, separator string) (format, error) {
 			return true, nil
 		})
 	}
-	return format{name: name, layout: fmt.Sprintf("lines of kcat: key, %q, value", separator), read: read}, nil
+	return format{name: name, title: "lines of kcat", fields: fmt.Sprintf("key, %q, value", separator), read: read}, nil
 }
 
 func kcatKeyName(separator string) string { return string(KcatKey) + separator }
@@ -185,7 +187,8 @@ func (r *row) setPartition(line, partition []byte) *ReadError {
 // uniqFormat is the output of uniq -c: a right-aligned count, a space and the key.
 var uniqFormat = format{
 	name:   Uniq,
-	layout: "lines of uniq -c: count, key",
+	title:  "lines of uniq -c",
+	fields: "count, key",
 	sniff:  sniffUniq,
 	read:   func(src *source, in *collector) error { return readRows(src, in, in.parseUniq) },
 }

@@ -22,10 +22,10 @@ import (
 // keysFormat is one key per line. It is only detected if the lines look like keys; see
 // [sample.checkKeys]. When the user selects it, every line is a key.
 var keysFormat = format{
-	name:   Keys,
-	layout: "bare keys, one per line",
-	sniff:  func(sample) (string, bool) { return "because no other format matches", true },
-	read:   readKeys,
+	name:  Keys,
+	title: "bare keys, one per line",
+	sniff: func(sample) (string, bool) { return "because no other format matches", true },
+	read:  readKeys,
 }
 
 // Percentages for [sample.find].

@@ -214,7 +214,8 @@ func (in *collector) maxLoad(key loadKey, partition int, q quantity, value int64
 // prometheusFormat is the Prometheus text format. Unknown metrics are ignored.
 var prometheusFormat = format{
 	name:      Prometheus,
-	layout:    "Prometheus metrics: topic, partition, offsets, bytes, lag",
+	title:     "Prometheus metrics",
+	fields:    "topic, partition, offsets, bytes, lag",
 	sniff:     sniffPrometheus,
 	read:      readPrometheus,
 	loadsOnly: true,

@@ -12,7 +12,7 @@ import (
 // loadTableFormat is a delimited table with one row per partition and no keys, such as the export of a Kafka UI.
 var loadTableFormat = format{
 	name:      LoadTable,
-	layout:    "a table of partition loads",
+	title:     "a table of partition loads",
 	columns:   true,
 	loadsOnly: true,
 	sniff: func(s sample) (string, bool) {
@@ -114,7 +114,7 @@ func (c loadColumns) add(src *source, in *collector, cells []string) *ReadError 
 	}
 	n, readErr := parsePartition([]byte(strings.TrimSpace(cells[c.partition])))
 	if readErr != nil {
-		readErr.Fix += "; if this row is a total, remove it"
+		readErr.Fix = partitionFix + "; if this row is a total, remove it"
 		return readErr
 	}
 	number := func(i int, field, unit string) int64 {

@@ -30,7 +30,7 @@ import (
 var parquetFormat = format{
 	name:       Parquet,
 	extensions: []string{".parquet"},
-	layout:     "parquet",
+	title:      "parquet",
 	columns:    true,
 	sniff: func(s sample) (string, bool) {
 		return "because it has the Parquet signature", bytes.HasPrefix(s.text, parquetMagic)

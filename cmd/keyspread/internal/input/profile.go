@@ -42,10 +42,10 @@ func isUTF16JSON(text []byte) bool {
 
 // profileFormat is the output of keyspread merge.
 var profileFormat = format{
-	name:   ProfileFormat,
-	layout: "a keyspread profile",
-	sniff:  sniffProfile,
-	read:   readProfile,
+	name:  ProfileFormat,
+	title: "a keyspread profile",
+	sniff: sniffProfile,
+	read:  readProfile,
 }
 
 // sniffProfile also matches saved results, damaged profiles, empty JSON and UTF-16 JSON. They then

@@ -195,7 +195,7 @@ func (in *Input) RequireKeys() error {
 	if in.HasLag() {
 		fix = "analyse the lag with " + in.LagCommand() + ", or export the keys with kcat -C -e -J"
 	}
-	return &ReadError{Name: in.Name, Problem: "no keys", Fix: "it has " + f.layout + "; " + fix}
+	return &ReadError{Name: in.Name, Problem: "no keys", Fix: "it has " + f.layout() + "; " + fix}
 }
 
 // LagCommand returns the command that analyses the lag in the input.
@@ -231,7 +231,7 @@ func begin(src *source, name string, o Options, use func(Sample) error) (*collec
 	if _, ok := src.r.(Records); ok {
 		// A scan can take long, so a wrong key encoding must not make it fail halfway.
 		in.keepKeys() // A scan is saved before its keys are encoded.
-		in.format, in.layout = topicFormat.name, topicFormat.layout
+		in.format, in.layout = topicFormat.name, topicFormat.layout()
 		return in, topicFormat, nil
 	}
 	// Excel starts "CSV UTF-8" with a byte-order mark, which would become part of the first column name or key.
@@ -255,7 +255,7 @@ func begin(src *source, name string, o Options, use func(Sample) error) (*collec
 			return nil, f, err
 		}
 	}
-	in.format, in.layout = f.name, f.layout
+	in.format, in.layout = f.name, f.layout()
 	// Only a guess from the content can be blamed for a bad line, so only then do errors suggest another format.
 	in.guessed = in.reason != "" && in.reason != byName
 	return in, f, nil
@@ -330,12 +330,14 @@ func Samples(r io.Reader, name string, o Options, use func(Sample) error) ([]fin
 	return in.findings, nil
 }
 
+const partitionFix = "want a non-negative integer"
+
 func parsePartition(text []byte) (int, *ReadError) {
 	n, ok := parseUint(text)
 	// The Kafka protocol has 32 bits for a partition, and the partition count, n+1, must fit as well.
 	if !ok || n >= math.MaxInt32 {
 		return 0, &ReadError{
-			Field: partitionColumn, Text: quote(text), Problem: "not a partition", Fix: "want a non-negative integer",
+			Field: partitionColumn, Text: quote(text), Problem: "not a partition", Fix: partitionFix,
 		}
 	}
 	return int(n), nil

@@ -34,7 +34,7 @@ func (Records) Read([]byte) (int, error) {
 // Close does nothing.
 func (Records) Close() error { return nil }
 
-var topicFormat = format{name: "topic", layout: "a Kafka topic", read: readRecords, hasPartitions: true}
+var topicFormat = format{name: "topic", title: "a Kafka topic", read: readRecords, hasPartitions: true}
 
 func readRecords(src *source, in *collector) error {
 	if in.timeline != nil {

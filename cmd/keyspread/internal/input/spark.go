@@ -21,7 +21,7 @@ import (
 var sparkSchema = regexp.MustCompile(`^\s*\{\s*"schema"\s*:\s*"keyspread/spark/v1"`)
 
 var sparkFormat = format{
-	name: Spark, layout: "a Spark summary", read: readSpark, hasPartitions: true,
+	name: Spark, title: "a Spark summary", read: readSpark, hasPartitions: true,
 	sniff: func(s sample) (string, bool) { return bySchema, sparkSchema.Match(s.text) },
 }
 
