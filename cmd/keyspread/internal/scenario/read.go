@@ -117,7 +117,11 @@ func (f *File) scenario(o Options, sweepEdits []config.Edit, swept bool) (*Scena
 	}
 	edits := []config.Edit{selectStrategies, config.Overrides(o.Set)}
 	if o.Partitions != nil {
-		list := strings.ReplaceAll(fmt.Sprint(o.Partitions), " ", ", ")
+		var counts []string
+		for _, n := range o.Partitions {
+			counts = append(counts, strconv.Itoa(n))
+		}
+		list := "[" + strings.Join(counts, ", ") + "]"
 		edits = append(edits, override("topic.partitions", list, "--partitions"))
 	}
 	if o.Topic != nil {
