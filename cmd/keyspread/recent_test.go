@@ -18,8 +18,8 @@ import (
 	"gotest.tools/v3/assert/cmp"
 
 	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/contract"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka/scan"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/views"
 )
 
 // A liveTopic has 6 partitions, and 3 consumers that process 50/s each.
@@ -65,7 +65,7 @@ type livePlan struct {
 	Need     struct{ Rate float64 }
 	Plans    []struct{ Partitions, Consumers int }
 	Findings []struct{ Code, Severity string }
-	Source   views.Source
+	Source   contract.PlanInput
 }
 
 // severity is empty if the plan has no such finding.

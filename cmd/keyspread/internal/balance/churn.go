@@ -10,6 +10,7 @@ import (
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/source"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/steps"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/views"
@@ -57,7 +58,7 @@ func (o Churn) Run(ctx context.Context, path string) (*views.ChurnResults, error
 	}
 	results.Consumer, _ = partition.LookupLibrary(o.ConsumerClient) // It is nil if the name is not a library.
 	if !finding.Blocked(o.Source.Findings) {
-		results.Site = new(o.Source.Site(source.TopicName(path, in), in, o.ConsumerClient))
+		results.Site = new(steps.NewSite(o.Source.Connection, source.TopicName(path, in), in, o.ConsumerClient))
 	}
 	clients := source.ClientsOrDefault(stated.Clients, in.Topic)
 	bar := o.Source.Console.Progress("partition counts", len(clients)*len(o.To)+max(0, o.Sweep-o.From))

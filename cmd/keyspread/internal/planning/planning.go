@@ -16,6 +16,7 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka/scan"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/lag"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/source"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/steps"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/views"
 	"github.com/keyspread/keyspread/partition/deploy"
@@ -205,7 +206,7 @@ func (o *Request) publish(a *plan.Advice) (*views.PlanFile, error) {
 
 // plannedGroups returns the groups with the consumers that each needs under the first plan. It adds the doubts that
 // their measurements raise to the advice.
-func (o *Request) plannedGroups(a *plan.Advice) (views.Groups, error) {
+func (o *Request) plannedGroups(a *plan.Advice) (steps.Groups, error) {
 	result := o.measuredGroups()
 	for _, g := range result.All {
 		g.Consumers = g.Readers
@@ -232,10 +233,10 @@ func (o *Request) plannedGroups(a *plan.Advice) (views.Groups, error) {
 }
 
 // measuredGroups returns the groups for a view.
-func (o *Request) measuredGroups() views.Groups {
-	result := views.Groups{Measured: o.MeasuresThroughput()}
+func (o *Request) measuredGroups() steps.Groups {
+	result := steps.Groups{Measured: o.MeasuresThroughput()}
 	for _, g := range o.Groups {
-		result.All = append(result.All, &views.Group{Group: g, Planned: g == o.Planned, Readers: g.Readers(o.LiveTopic)})
+		result.All = append(result.All, &steps.Group{Group: g, Planned: g == o.Planned, Readers: g.Readers(o.LiveTopic)})
 	}
 	return result
 }

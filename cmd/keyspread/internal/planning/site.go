@@ -9,15 +9,17 @@ import (
 
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/plan"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/contract"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/source"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/steps"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/views"
 )
 
 // site adds the files of a plan. The output of this run can be deployed only if it has the real keys.
-func (o *Request) site(a *plan.Advice, hasRealKeys bool) views.Site {
-	s := o.Source.Site(o.Name, o.Input, o.ConsumerAlias)
+func (o *Request) site(a *plan.Advice, hasRealKeys bool) steps.Site {
+	s := steps.NewSite(o.Source.Connection, o.Name, o.Input, o.ConsumerAlias)
 	s.PlanFile = o.Output
 	if a.Demand.MeasuredRate {
 		s.Stated = o.Command.Without("output", "format", "figures", "chart") + o.measuredFlags()
@@ -68,11 +70,11 @@ func (o *Request) site(a *plan.Advice, hasRealKeys bool) views.Site {
 }
 
 // origin returns what simulate needs to read the input of a plan again, or nil without an input.
-func (o *Request) origin() *views.Source {
+func (o *Request) origin() *contract.PlanInput {
 	if o.Input == nil {
 		return nil
 	}
-	s := &views.Source{Path: o.Path, Flags: map[string]string{}}
+	s := &contract.PlanInput{Path: o.Path, Flags: map[string]string{}}
 	if path, err := scenario.RelativeSource(o.Output, s.Path); err == nil { // Standard input has no other name.
 		s.Path = path
 	}

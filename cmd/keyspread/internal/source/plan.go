@@ -16,14 +16,13 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/views"
 	"github.com/keyspread/keyspread/partition"
 )
 
 // A planHeader holds the fields of a plan file that say what it is, and what it was made from.
 type planHeader struct {
 	Schema string
-	Source *views.Source
+	Source *contract.PlanInput
 }
 
 // readPlanHeader reads the first JSON value of a file. It returns the zero value if there is none.
@@ -69,7 +68,7 @@ var SavedFlags = []string{
 
 // PlannedFlags returns the values that a plan has for SavedFlags. An edited file cannot set others, such as --output.
 func PlannedFlags(planPath string) map[string]string {
-	flags := cmp.Or(readPlanHeader(planPath).Source, new(views.Source)).Flags
+	flags := cmp.Or(readPlanHeader(planPath).Source, new(contract.PlanInput)).Flags
 	maps.DeleteFunc(flags, func(name, _ string) bool { return !slices.Contains(SavedFlags, name) })
 	return flags
 }

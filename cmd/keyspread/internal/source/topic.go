@@ -19,7 +19,6 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/profile"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/views"
 	"github.com/keyspread/keyspread/partition"
 )
 
@@ -191,28 +190,6 @@ func DecodeHint(in *input.Input) string {
 // Undecoded reports whether the input is a topic with binary keys of an unknown type.
 func Undecoded(in *input.Input, stated input.Settings) bool {
 	return in.Scan != nil && in.Scan.KeyField == "" && stated.Encoding == nil && in.Topic.Encoding == partition.Hex
-}
-
-// Site returns what the steps need to address a topic. The input may be nil.
-func (r *Reader) Site(topic string, in *input.Input, consumerClient string) views.Site {
-	s := views.Site{
-		Topic: topic, Bootstrap: "localhost:9092", CommandConfig: r.Connection.ConfigFile,
-		HasProperties: r.Connection.Properties != nil, Spring: consumerClient == "spring-kafka",
-	}
-	if in == nil || in.Scan == nil || !IsTopic(in.Profile.Sources[0].Name) {
-		return s
-	}
-	address, _ := SplitTopicURL(in.Profile.Sources[0].Name)
-	if address == "" {
-		// Only the file is read, because -X and the environment are never printed.
-		if config, err := kafka.LoadConfig(s.CommandConfig, nil, nil); err == nil {
-			address = config.Get("bootstrap.servers")
-		}
-	}
-	if address != "" && address != DemoAddress {
-		s.Bootstrap = address
-	}
-	return s
 }
 
 // EnableTopics lets the reader open topics, and decode keys with their schemas. The context is for the registry.

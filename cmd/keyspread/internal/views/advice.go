@@ -13,6 +13,7 @@ import (
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/lag"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/steps"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/cell"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/partition"
@@ -39,7 +40,7 @@ func (v planView) decisionLines() []string {
 			action += " If they follow a saved plan, give that with --base."
 		}
 	}
-	if v.needsRepair() {
+	if v.NeedsRepair() {
 		action = "The plan is for the time after that repair. " + action
 	}
 	var fragile, assumed string
@@ -53,7 +54,7 @@ func (v planView) decisionLines() []string {
 		words.Join(" ", v.undeployable(), v.suspectKey(), v.coarseKey(), v.assumedInput(), fragile, action),
 		v.whyCount(),
 		words.Join(" ", v.todaysLoad(), v.effect(), v.overloadRisk(), v.order()), words.Join(" ", v.threadsTrade(), v.plainFlags()),
-		v.springGroup(), v.batches(), v.briefSalts(), words.Join(" ", v.migrationRisk(), v.changeTo(v.best).recovery()), words.Join(" ", assumed, v.keyMargin()))
+		v.springGroup(), v.batches(), v.briefSalts(), words.Join(" ", v.migrationRisk(), v.changeTo(v.best).Recovery()), words.Join(" ", assumed, v.keyMargin()))
 }
 
 // assumedInput states what the request has left to a default, if that could change the answer. It is usually empty.
@@ -136,7 +137,7 @@ func (v planView) coarseKey() string {
 // action says what to change for a feasible plan.
 func (v planView) action() string {
 	p := startingPlan(v.best)
-	partitions, group := units.Plural(p.Partitions, "partition"), groupOf(p)
+	partitions, group := units.Plural(p.Partitions, "partition"), steps.GroupOf(p)
 	if p.ConsumersToday > 0 {
 		group += " today"
 	}
@@ -148,7 +149,7 @@ func (v planView) action() string {
 		size = fmt.Sprintf("grow the topic from %d to %s, and run %s", today.Partitions, partitions, group)
 	case p.Choice == plan.Today && p.Keeps.Routes():
 		size = fmt.Sprintf("keep the deployed plan (%s), with %s and %s", p.Keeps, partitions, group)
-	case p.Consumers == today.Consumers && !v.addsThreads(p) && !v.changeTo(p).shares():
+	case p.Consumers == today.Consumers && !v.addsThreads(p) && !v.changeTo(p).Shares():
 		size = fmt.Sprintf("keep %s and %s", partitions, group)
 	case p.Keeps.Routes():
 		size = fmt.Sprintf("run %s. The topic can keep its %s and its routing", group, partitions)
@@ -163,7 +164,7 @@ func (v planView) action() string {
 		}
 	}
 	var hashing string
-	if v.changeTo(p).switches() && !p.Choice.Routes() {
+	if v.changeTo(p).SwitchesHashing() && !p.Choice.Routes() {
 		hashing = fmt.Sprintf("make every producer hash %s with the stock partitioner", cmp.Or(v.Site.KeyField, "the key"))
 	}
 	return words.Join(" ", poll, orElse(v.insteadOfGrowth(true), hashing, routingOf(p), size), v.laterGroup(v.best), v.canWait())
@@ -186,7 +187,7 @@ func (v planView) insteadOfGrowth(withFlags bool) string {
 	case b == nil:
 		return v.faster(withFlags)
 	case b.Limit == plan.MaxThreadsLimit:
-		run := words.Join(" and ", routingOf(b.Plan), "run "+groupOf(b.Plan))
+		run := words.Join(" and ", routingOf(b.Plan), "run "+steps.GroupOf(b.Plan))
 		if withFlags {
 			run += ", as planned with " + v.liftingFlag()
 		}
@@ -257,24 +258,9 @@ func (v planView) neededPartitionRate() units.Rate {
 	return needed
 }
 
-// groupOf describes the consumers of a plan.
-func groupOf(p *plan.Proposal) string {
-	group := units.Plural(p.Consumers, "consumer")
-	switch {
-	case p.Remedy() == plan.ShareGroup:
-		return "a share group of " + group
-	case p.Threads > 1:
-		group = fmt.Sprintf("%s with %d threads each", group, p.Threads)
-	}
-	if p.Partitions > 0 && p.Consumers > p.Partitions {
-		group += " (one is a spare)"
-	}
-	return group
-}
-
 // routingOf is a clause that tells producers what to do. It is empty if they stay unchanged.
 func routingOf(p *plan.Proposal) string {
-	salted := saltedKeys(p)
+	salted := steps.SaltedKeys(p)
 	switch {
 	case p.Choice == plan.Overflow:
 		return "use the overflow partitioner in every producer"
@@ -296,10 +282,6 @@ func routingOf(p *plan.Proposal) string {
 		return fmt.Sprintf("pin %s", keyCount(p.HotKeys))
 	}
 	return ""
-}
-
-func saltedKeys(p *plan.Proposal) []plan.HotKey {
-	return slices.DeleteFunc(slices.Clone(p.HotKeys), func(k plan.HotKey) bool { return len(k.Partitions) == 1 })
 }
 
 // designRate names the rate that the plans are for.
@@ -398,19 +380,19 @@ func (v planView) riskClause(p *plan.Proposal) string {
 // migrationRisk says what can go wrong on the way to the plan. It is empty if nothing can.
 func (v planView) migrationRisk() string {
 	switch c := v.changeTo(v.best); {
-	case c.grows() && c.pauses():
+	case c.Grows() && c.Pauses():
 		return "Adding partitions cannot be undone, and can lose or reorder records unless you follow the steps. " +
-			c.pauseLength()
-	case c.grows():
+			c.PauseLength()
+	case c.Grows():
 		return "Adding partitions cannot be undone, and can lose records unless you follow the steps."
-	case c.shares() && !c.isNew():
+	case c.Shares() && !c.IsNew():
 		return "The switch can lose records unless you follow the steps."
-	case c.pauses():
+	case c.Pauses():
 		moved := "keys"
 		if share := cell.OrNaN(v.best.RecordsMovedShare); share > 0 && !v.Site.Switches { // Otherwise today's partitions are unknown.
 			moved = "keys with " + units.FormatPercent(share) + " of the traffic"
 		}
-		return "The switch moves " + moved + ", and can reorder their records unless you follow the steps. " + c.pauseLength()
+		return "The switch moves " + moved + ", and can reorder their records unless you follow the steps. " + c.PauseLength()
 	}
 	return ""
 }
@@ -440,11 +422,11 @@ func (v planView) order() string {
 		return fmt.Sprintf("Overflow sends %s of the records to other partitions %s. %s",
 			units.FormatPercent(cell.OrNaN(p.DivertedShare)), v.simulatedPeriod(), overflowOrder+"--choice salted.")
 	case p.Choice == plan.Salted:
-		return fmt.Sprintf("The records of %s lose their order, which are %s of the traffic.", keyNames(saltedKeys(p)...),
+		return fmt.Sprintf("The records of %s lose their order, which are %s of the traffic.", keyNames(steps.SaltedKeys(p)...),
 			units.FormatPercent(cell.OrNaN(p.SplitShare)))
 	case finding.Has(v.Findings, input.SplitKeys):
 		return "The plan assumes one partition for each key, but some keys of the input are on several."
-	case v.changeTo(p).pauses():
+	case v.changeTo(p).Pauses():
 		return "After the switch, every key keeps its order."
 	}
 	return "Every key keeps its order."
@@ -467,7 +449,7 @@ func (v planView) otherSpeeds(withFlags bool) string {
 	switch {
 	case !p.Feasible || v.grows(p):
 		return ""
-	case p.Headroom.FewestConsumers > 0 && v.planned() != nil && v.planned().Status != lag.KeepsUp:
+	case p.Headroom.FewestConsumers > 0 && v.Planned() != nil && v.Planned().Status != lag.KeepsUp:
 		return "" // An incident is no time to scale down.
 	case p.Headroom.FewestConsumers > 0:
 		return fmt.Sprintf("A smaller group of %d would also be enough.", p.Headroom.FewestConsumers)
@@ -509,7 +491,7 @@ func (v planView) refusal() []string {
 }
 
 func sizeOf(p *plan.Proposal) string {
-	return units.Plural(p.Partitions, "partition") + " and " + groupOf(p)
+	return units.Plural(p.Partitions, "partition") + " and " + steps.GroupOf(p)
 }
 
 // whyNoPlan names the constraint that causes a refusal.
@@ -653,16 +635,9 @@ func (v planView) oversizedWait() string {
 }
 
 func (v planView) whyKeysMustStay() string {
-	streams := slices.ContainsFunc(v.All, func(g *Group) bool { return g.Streams })
+	streams := slices.ContainsFunc(v.All, func(g *steps.Group) bool { return g.Streams })
 	if d := v.Demand; !d.Compacted && (streams || d.Consumer() == partition.KafkaStreams) {
 		return "Kafka Streams keeps its state by partition. If the application has no state or join, add --joined=false."
 	}
-	return whyKeysMustStay(v.Demand.Compacted)
-}
-
-func whyKeysMustStay(compacted bool) string {
-	if compacted {
-		return "The topic is compacted. If a key moves, its old records stay behind and are never replaced or deleted."
-	}
-	return "The topic is joined, or has state by partition. A key that moves loses its state and its join partner."
+	return steps.WhyKeysMustStay(v.Demand.Compacted)
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/steps"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/cell"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/layout"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
@@ -25,8 +26,8 @@ type ChurnResults struct {
 	Sweep             *placement.ChurnSweep `json:"sweep,omitempty"`
 	reports.Procedure                       // only for one change that adds partitions
 
-	Site              *Site `json:"-"` // nil if no steps are wanted
-	Compacted, Joined bool  `json:"-"`
+	Site              *steps.Site `json:"-"` // nil if no steps are wanted
+	Compacted, Joined bool        `json:"-"`
 
 	Consumer *partition.Library `json:"-"` // nil if the consumers use the library of the producers
 }
@@ -70,14 +71,14 @@ func (s *ChurnResults) addSteps(d *reports.Document) {
 	case !finding.Has(m.Findings, finding.AddsPartitions), finding.Blocked(m.Findings):
 	case words.TopicName(m.From.Resized(m.To.Partitions)) != words.TopicName(m.To):
 	default:
-		c := change{Site: *s.Site, client: m.From.Client, to: &plan.Proposal{Partitions: m.To.Partitions}}
-		c.consumer = cmp.Or(s.Consumer, c.client.Library())
-		c.today.Partitions = m.From.Partitions
-		s.Procedure = c.procedure()
+		c := steps.Change{Site: *s.Site, Client: m.From.Client, To: &plan.Proposal{Partitions: m.To.Partitions}}
+		c.Consumer = cmp.Or(s.Consumer, c.Client.Library())
+		c.Today.Partitions = m.From.Partitions
+		s.Procedure = c.Procedure()
 		if s.Compacted || s.Joined {
-			d.Summarize("Do not add partitions, but move to a new topic. %s", whyKeysMustStay(s.Compacted))
-			c.today.Compacted, c.today.Joined, c.today.Replication = s.Compacted, s.Joined, plan.DefaultReplication
-			s.Procedure = c.newTopicProcedure()
+			d.Summarize("Do not add partitions, but move to a new topic. %s", steps.WhyKeysMustStay(s.Compacted))
+			c.Today.Compacted, c.Today.Joined, c.Today.Replication = s.Compacted, s.Joined, plan.DefaultReplication
+			s.Procedure = c.NewTopicProcedure()
 		}
 		d.Procedure = s.Procedure
 	}
@@ -187,7 +188,7 @@ func switchTimes(s *metrics.Switch, p placement.EffectParameters, partitions int
 		units.Plural(cmp.Or(p.Consumers, partitions), "consumer"), units.FormatSeconds(s.AtRiskSeconds), each,
 		units.FormatSeconds(s.PauseSeconds))
 	if p.Rate > 0 {
-		text += " Without a pause, the lag " + recoveryOf(s) + "."
+		text += " Without a pause, the lag " + steps.RecoveryOf(s) + "."
 	}
 	if s.Backlog == metrics.MeasuredLag {
 		return text + " This assumes that each partition lags in proportion to its load."

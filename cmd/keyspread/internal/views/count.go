@@ -5,6 +5,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/steps"
 )
 
 // This file has the sentences that explain the count and the group of a new topic.
@@ -138,7 +139,7 @@ func (v planView) threadsTrade() string {
 		if threads.KeepsOrder && !v.Demand.Unordered {
 			pool += " that keeps keys in order"
 		}
-		return fmt.Sprintf("With %s, %s would do%s.", pool, groupOf(threads), when)
+		return fmt.Sprintf("With %s, %s would do%s.", pool, steps.GroupOf(threads), when)
 	}
 	return ""
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/lag"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/steps"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/cell"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/reports"
@@ -221,7 +222,7 @@ func (v planView) risk() string {
 	switch {
 	case v.alternative() != nil && !v.moves():
 		return words.Join(" ", text, "The alternative needs a review of its own.")
-	case v.moves() || v.best.Feasible && v.changeTo(v.best).pauses():
+	case v.moves() || v.best.Feasible && v.changeTo(v.best).Pauses():
 		return words.Join(" ", text, "Unless the steps are followed in order, the switch can lose or reorder records.")
 	case v.best.Feasible && v.addsThreads(v.best):
 		return words.Join(" ", text, "Threads process several keys at once, which helps only if a consumer mostly waits.")
@@ -232,11 +233,11 @@ func (v planView) risk() string {
 // instruction is a clause that says what to do.
 func (v planView) instruction(p *plan.Proposal) string {
 	var do words.Clauses
-	do.Add(v.needsRepair(), "repair the consumer group")
+	do.Add(v.NeedsRepair(), "repair the consumer group")
 	if f, slow := finding.Find(v.Findings, finding.PollTooSlow); slow {
 		do.Add(true, "keep consumers from being evicted (%s)", words.PollRemedy(f))
 	}
-	do.Add(v.changeTo(p).switches() && !p.Choice.Routes(), "make every producer hash %s",
+	do.Add(v.changeTo(p).SwitchesHashing() && !p.Choice.Routes(), "make every producer hash %s",
 		cmp.Or(v.Site.KeyField, "the key"))
 	if v.Today == nil {
 		do.Add(true, "create %s", units.Plural(p.Partitions, "partition"))
@@ -247,13 +248,13 @@ func (v planView) instruction(p *plan.Proposal) string {
 	}
 	do.Add(p.Choice.Routes(), "%s", routingClause(p))
 	do.Add(p.Choice == plan.NoKey, "let the producers send records without a key (no-key)")
-	do.Add(v.Today == nil || p.Consumers != v.Today.Consumers || v.addsThreads(p) || v.changeTo(p).shares(),
-		"run %s", groupOf(p))
-	for _, g := range v.growing() {
+	do.Add(v.Today == nil || p.Consumers != v.Today.Consumers || v.addsThreads(p) || v.changeTo(p).Shares(),
+		"run %s", steps.GroupOf(p))
+	for _, g := range v.Growing() {
 		do.Add(true, "run %d in group %s", g.Consumers, g.Name)
 	}
 	if do == nil {
-		do.Add(true, "keep the %s and %s", units.Plural(p.Partitions, "partition"), groupOf(p))
+		do.Add(true, "keep the %s and %s", units.Plural(p.Partitions, "partition"), steps.GroupOf(p))
 		status, _ := v.status()
 		do.Add(status != reports.Fine, "set an alert on their backlog")
 	}
@@ -273,7 +274,7 @@ func routingClause(p *plan.Proposal) string {
 	case p.Choice == plan.Isolated:
 		return fmt.Sprintf("give %s partitions of their own (isolated)", keyCount(p.HotKeys))
 	case p.Choice == plan.Salted:
-		return fmt.Sprintf("spread %s over several partitions (salted, with chosen salts)", keyCount(saltedKeys(p)))
+		return fmt.Sprintf("spread %s over several partitions (salted, with chosen salts)", keyCount(steps.SaltedKeys(p)))
 	}
 	return fmt.Sprintf("move %s to chosen partitions (pinned)", keyCount(p.HotKeys))
 }
@@ -281,18 +282,18 @@ func routingClause(p *plan.Proposal) string {
 // cost names the capacity, the work, the interruption and the order that a plan takes.
 func (v planView) cost(subject string, p *plan.Proposal) string {
 	c := v.changeTo(p)
-	consumers := c.to.Consumers - max(c.today.Consumers, v.Demand.Consumers)
-	for _, g := range v.growing() {
+	consumers := c.To.Consumers - max(c.Today.Consumers, v.Demand.Consumers)
+	for _, g := range v.Growing() {
 		consumers += g.Consumers - len(g.Members)
 	}
 	var takes words.Clauses
-	takes.Add(c.isNew(), "%s on %s", units.Plural(c.to.Consumers, "consumer"), units.Plural(p.Partitions, "partition"))
-	takes.Add(!c.isNew() && consumers > 0, "%s", units.Plural(consumers, "more consumer"))
+	takes.Add(c.IsNew(), "%s on %s", units.Plural(c.To.Consumers, "consumer"), units.Plural(p.Partitions, "partition"))
+	takes.Add(!c.IsNew() && consumers > 0, "%s", units.Plural(consumers, "more consumer"))
 	takes.Add(v.moves(), "a copy of the topic")
-	takes.Add(c.grows() && !v.moves(), "%s that cannot be removed", units.Plural(p.Partitions-c.today.Partitions, "more partition"))
-	takes.Add(v.addsThreads(p) || c.shares(), "a change to the consumer's code")
-	takes.Add(c.routes() || c.switches() || c.dropsKey() || v.moves(), "a change to every producer")
-	takes.Add(!c.isNew() && (p.Poll != nil || v.needsRepair()), "a restart of consumers")
+	takes.Add(c.Grows() && !v.moves(), "%s that cannot be removed", units.Plural(p.Partitions-c.Today.Partitions, "more partition"))
+	takes.Add(v.addsThreads(p) || c.Shares(), "a change to the consumer's code")
+	takes.Add(c.Routes() || c.SwitchesHashing() || c.DropsKey() || v.moves(), "a change to every producer")
+	takes.Add(!c.IsNew() && (p.Poll != nil || v.NeedsRepair()), "a restart of consumers")
 	var growth string
 	if p.ConsumersToday > 0 {
 		growth = fmt.Sprintf("Growth takes another %s.", units.Plural(p.Consumers-p.ConsumersToday, "consumer"))
@@ -301,14 +302,14 @@ func (v planView) cost(subject string, p *plan.Proposal) string {
 		return cmp.Or(growth, "Nothing.")
 	}
 	text := subject + " takes " + takes.String()
-	if !c.isNew() && consumers <= 0 && p.ConsumersToday == 0 {
+	if !c.IsNew() && consumers <= 0 && p.ConsumersToday == 0 {
 		text += ", but no more consumers"
 	}
 	text = words.Join(" ", text+".", growth)
-	if c.pauses() || v.moves() {
-		text += " " + c.pauseLength()
+	if c.Pauses() || v.moves() {
+		text += " " + c.PauseLength()
 	}
-	text = words.Join(" ", text, c.recovery())
+	text = words.Join(" ", text, c.Recovery())
 	if v.IgnoresKeys {
 		return text + " " + v.order()
 	}

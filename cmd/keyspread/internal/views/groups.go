@@ -3,39 +3,23 @@ package views
 import (
 	"cmp"
 	"fmt"
-	"slices"
 	"strconv"
 
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/lag"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/steps"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/layout"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/reports"
 )
 
-// Groups holds the diagnoses of consumer groups.
-type Groups struct {
-	All      []*Group `json:"groups,omitempty"` // the worst first
-	Measured bool     `json:"-"`                // a plan's throughput was not stated by the user
-}
-
-// A Group is a diagnosed group, with its part of a plan if there is one.
-type Group struct {
-	*lag.Group
-	Planned bool `json:"planned,omitempty"` // the plan is for this group
-	// Readers is the number of members that read the plan's topic today, and Consumers the number under the first
-	// plan. Consumers is 0 if that plan is infeasible, or does not serve the group.
-	Readers   int `json:"-"`
-	Consumers int `json:"consumers,omitempty"`
-}
-
 // Unplanned is the output of the plan command if no group has shown its capacity, or no record has a key.
 type Unplanned struct {
 	Topic  string `json:"topic"`
 	Schema string `json:"schema"`
-	Groups
+	steps.Groups
 	Verbose bool         `json:"-"`
 	Unkeyed *plan.Demand `json:"-"` // set if the throughput is known, but the keys are missing
 }
@@ -62,7 +46,7 @@ func NoPlan(u *Unplanned) *reports.Document {
 
 // request says what a plan needs.
 func (u *Unplanned) request() string {
-	g := u.planned()
+	g := u.Planned()
 	if d := u.Unkeyed; d != nil {
 		throughput := fmt.Sprintf("--consumer-rate %s/s", strconv.FormatFloat(d.ConsumerRate, 'f', -1, 64))
 		if d.PerThread {
@@ -93,19 +77,6 @@ func (u *Unplanned) request() string {
 		"record with --processing-time.")
 }
 
-// planned returns the group that the plan is for, or nil without live groups.
-func (groups Groups) planned() *Group {
-	if i := slices.IndexFunc(groups.All, func(g *Group) bool { return g.Planned }); i >= 0 {
-		return groups.All[i]
-	}
-	return nil
-}
-
-// others returns the running groups that the plan is not for.
-func (groups Groups) others() []*Group {
-	return slices.DeleteFunc(slices.Clone(groups.All), func(g *Group) bool { return g.Planned || g.Readers == 0 })
-}
-
 // diagnosis gives the verdict on the worst group, and on the one that the plan is for.
 func (f *PlanFile) diagnosis() (lines []string) {
 	for i, g := range f.Groups.All {
@@ -113,7 +84,7 @@ func (f *PlanFile) diagnosis() (lines []string) {
 		case i > 0 && !g.Planned || i == 0 && g.Status == lag.KeepsUp && !g.Planned:
 		case g.Samples == 1 && len(g.Members) > 0: // The user has skipped the watch.
 			lines = append(lines, g.Figures())
-		case g.needsRepair():
+		case g.NeedsRepair():
 			lines = append(lines, words.Join(" ", g.Verdict(), g.Remedy(g.Causes[0])))
 		default:
 			lines = append(lines, g.Verdict())
@@ -134,7 +105,7 @@ func (f *PlanFile) causes() (list []reports.Finding) {
 
 // backlogs says in one sentence how the planned group is behind, or is empty if that has no known cause.
 func (f *PlanFile) backlogs() string {
-	g := f.Groups.planned()
+	g := f.Groups.Planned()
 	if g != nil && g.Status == lag.CatchingUp {
 		return fmt.Sprintf("Group %s is %s behind, but is catching up (measured).", g.Name, units.Plural(g.Lag, "record"))
 	}
@@ -148,43 +119,13 @@ func (f *PlanFile) backlogs() string {
 	return fmt.Sprintf("Group %s is %s behind, because of %s (measured).", g.Name, units.Plural(g.Lag, "record"), cause)
 }
 
-// needsRepair reports whether a running group has a fault that no plan cures.
-func (g *Group) needsRepair() bool {
-	return g.Readers > 0 && slices.ContainsFunc(g.Causes, func(c lag.Cause) bool {
-		return c.Kind.IsFault() && c.Kind != lag.NoMembers // Those partitions belong to another topic.
-	})
-}
-
-func (groups Groups) needsRepair() bool { return slices.ContainsFunc(groups.All, (*Group).needsRepair) }
-
-// drainSeconds returns the time in which the groups that the plan is not for would clear their lag without new records. It
-// returns false if that is unknown for any group.
-func (groups Groups) drainSeconds() (longest float64, known bool) {
-	for _, g := range groups.All {
-		if g.Readers > 0 && g.LagIsPartial || g.needsRepair() {
-			return 0, false
-		}
-		for _, m := range g.Members {
-			if !g.Planned && m.Busy && m.Rate > 0 {
-				longest = max(longest, float64(m.Lag)/m.Rate)
-			}
-		}
-	}
-	return longest, true
-}
-
-// growing returns the other groups that need more consumers.
-func (groups Groups) growing() []*Group {
-	return slices.DeleteFunc(groups.others(), func(g *Group) bool { return g.Consumers <= g.Readers })
-}
-
 // sizes gives each of the other groups its consumer count.
 func (f *PlanFile) sizes() string {
-	if len(f.Groups.others()) == 0 {
+	if len(f.Groups.Others()) == 0 {
 		return ""
 	}
 	var others []string
-	for _, g := range f.Groups.others() {
+	for _, g := range f.Groups.Others() {
 		switch {
 		case g.Consumers == 0:
 		case g.ConsumerRate > 0:
@@ -193,7 +134,7 @@ func (f *PlanFile) sizes() string {
 			others = append(others, fmt.Sprintf("%s keeps its %d (capacity unknown)", g.Name, g.Consumers))
 		}
 	}
-	text := fmt.Sprintf("These consumers are for group %s.", f.Groups.planned().Name)
+	text := fmt.Sprintf("These consumers are for group %s.", f.Groups.Planned().Name)
 	if others != nil {
 		text += fmt.Sprintf(" Of the other groups, %s.", words.List(others, 8))
 	}
@@ -202,7 +143,7 @@ func (f *PlanFile) sizes() string {
 
 // measurement says where the throughput of a plan comes from. It is empty if the user has stated it.
 func (f *PlanFile) measurement() string {
-	g := f.Groups.planned()
+	g := f.Groups.Planned()
 	if !f.Measured || g == nil {
 		return ""
 	}

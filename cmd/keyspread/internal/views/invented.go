@@ -1,7 +1,6 @@
 package views
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 
@@ -9,9 +8,9 @@ import (
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/steps"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/partition"
-	"github.com/keyspread/keyspread/reports"
 )
 
 // This file words keys and tenants that may be invented. A reader would look for user-0 in vain, so such a key is
@@ -122,41 +121,11 @@ func (v planView) poolLabel(i int) string {
 	return words.ByRank(rank, "tenant")
 }
 
-// listed says what the routing of a plan lists.
-func listed(p *plan.Proposal) string {
-	if p.Remedy() == plan.PerTenant {
-		return "tenants"
-	}
-	return "keys"
-}
-
 // undeployable opens a plan that lists invented names. It is empty for any other plan.
 func (v planView) undeployable() string {
 	if !v.NeedsNames {
 		return ""
 	}
 	return fmt.Sprintf("This plan cannot be deployed until the real %s are known: plan again from a file of their counts, "+
-		"or from kafka://BROKER/TOPIC.", listed(v.best))
-}
-
-// untilNamesAreKnown returns the steps that are safe without the routing. An existing topic gets no more partitions and
-// no smaller group, because those sizes hold only with the routing.
-func (c change) untilNamesAreKnown() (p reports.Procedure) {
-	text := fmt.Sprintf("Plan again from the real %s, with a file of their counts or kafka://BROKER/TOPIC as the input, and "+
-		"follow the steps of that plan. Producers cannot load this plan.", listed(c.to))
-	hashed := &plan.Proposal{Choice: plan.Partitions, Partitions: cmp.Or(c.today.Partitions, c.to.Partitions), Poll: c.to.Poll}
-	if c.isNew() || !c.grows() && c.to.Consumers >= c.today.Consumers {
-		hashed.Consumers = c.to.Consumers
-		hashed.Threads = c.to.Threads
-	}
-	meanwhile := change{Site: c.Site, client: c.client, consumer: c.consumer, today: c.today, to: hashed, forReview: c.forReview}
-	meanwhile.today.Base = nil // The producers stay as they are.
-	meanwhile.Switches = false
-	meanwhile.PlanFile = ""
-	if !meanwhile.isEmpty() {
-		text += " If you cannot yet, take the following steps, but without the routing a consumer may be overloaded."
-		p = meanwhile.procedure()
-	}
-	p.Steps = slices.Insert(p.Steps, 0, reports.Step{Action: "plan-again", Text: text})
-	return p
+		"or from kafka://BROKER/TOPIC.", steps.Listed(v.best))
 }

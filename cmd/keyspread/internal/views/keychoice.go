@@ -9,6 +9,7 @@ import (
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/contract"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/cell"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/layout"
@@ -18,15 +19,15 @@ import (
 
 // A KeyChoice compares candidates for the key of a topic.
 type KeyChoice struct {
-	Schema      string          `json:"schema"` // set by Keys
-	Input       string          `json:"input"`
-	Demand      plan.Demand     `json:"parameters"`
-	Source      *Source         `json:"-"`
-	OrderedBy   string          `json:"orderedBy,omitempty"`
-	Compacted   bool            `json:"-"`
-	Partitions  int             `json:"partitions"`            // for the imbalance of all candidates
-	Recommended string          `json:"recommended,omitempty"` // empty if no candidate works
-	Candidates  []*KeyCandidate `json:"candidates"`            // in the order given
+	Schema      string              `json:"schema"` // set by Keys
+	Input       string              `json:"input"`
+	Demand      plan.Demand         `json:"parameters"`
+	Source      *contract.PlanInput `json:"-"`
+	OrderedBy   string              `json:"orderedBy,omitempty"`
+	Compacted   bool                `json:"-"`
+	Partitions  int                 `json:"partitions"`            // for the imbalance of all candidates
+	Recommended string              `json:"recommended,omitempty"` // empty if no candidate works
+	Candidates  []*KeyCandidate     `json:"candidates"`            // in the order given
 }
 
 // A KeyCandidate is a field that could be the key, with the plan that it needs.
@@ -103,7 +104,7 @@ func Keys(k *KeyChoice) *reports.Document {
 	d := &reports.Document{Title: "Choice of key: " + cmp.Or(k.Input, "standard input"), Result: k, Rows: csv.Each}
 	d.Basis = fmt.Sprintf("Simulated: imbalance with key hashing on %s; consumers at their peak utilisation.",
 		units.Plural(k.Partitions, "partition"))
-	d.Basis = words.Join(" ", d.Basis, k.Source.periodsRead())
+	d.Basis = words.Join(" ", d.Basis, periodsRead(k.Source))
 	t := d.Table("")
 	var best *KeyCandidate
 	for _, c := range k.Candidates {

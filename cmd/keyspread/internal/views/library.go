@@ -5,36 +5,8 @@ import (
 	"strings"
 
 	"github.com/keyspread/keyspread/bench/plan"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/partition"
-	"github.com/keyspread/keyspread/reports"
 )
-
-// settings returns the library whose settings the steps give to the consumers.
-func (c change) settings() *partition.Library { return words.Library(c.consumer.Name) }
-
-// withSettings adds settings to a step. Descriptions go into its text, because nobody can paste them.
-func (c change) withSettings(s reports.Step, settings ...string) reports.Step {
-	switch {
-	case c.Spring && c.to.Threads <= 1: // Spring Boot ignores a bare property. With threads, SmallRye gets the settings.
-		for _, setting := range settings {
-			s.Properties = append(s.Properties, "spring.kafka.consumer.properties."+setting)
-		}
-	case c.consumer.Known():
-		s.Properties = append(s.Properties, settings...)
-	default:
-		s.Text += fmt.Sprintf(" Look up how %s sets %s.", c.settings().Title, strings.Join(settings, ", and "))
-	}
-	return s
-}
-
-// untilRefresh says how long the producers can go on using the old partition count.
-func (c change) untilRefresh() string {
-	if l := c.client.Library(); l.Known() {
-		return "for up to " + words.InWords(l.MetadataAge)
-	}
-	return "until they refresh their metadata"
-}
 
 // cannotRun says whose library rules out a remedy, and which libraries would allow it.
 func (v planView) cannotRun(choice plan.Choice) string {

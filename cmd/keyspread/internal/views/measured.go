@@ -5,6 +5,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/plan"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/steps"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/reports"
 )
@@ -47,7 +48,7 @@ func (v planView) moreConsumers() string {
 	case v.best.Feasible && v.best.Consumers > v.Today.Consumers && v.sharedLimit() == "":
 		return "More consumers help only if they share no limit, such as a database."
 	case !v.best.Feasible && v.Faster != nil && p.Utilisation > v.limit() && p.Utilisation < v.Today.Utilisation:
-		return fmt.Sprintf("With %s, each must be %s faster.", groupOf(p), times(p.Utilisation/v.limit()))
+		return fmt.Sprintf("With %s, each must be %s faster.", steps.GroupOf(p), times(p.Utilisation/v.limit()))
 	}
 	return ""
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/contract"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/profile"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/steps"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/cell"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/layout"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
@@ -26,40 +27,28 @@ type PlanFile struct {
 	Schema       string `json:"schema"` // deploy.Schema
 	*deploy.Plan        // nil if the best plan is infeasible, or if it routes redacted names
 
-	Salts *ChosenSalts `json:"chosenSalts,omitempty"` // see ChooseSalts
+	Salts *steps.ChosenSalts `json:"chosenSalts,omitempty"` // see ChooseSalts
 
 	// MarkInvented sets these. Unlike Plan, they survive redaction.
 	NeedsNames    bool  `json:"-"` // the routing lists invented keys or tenants
 	InventedPools []int `json:"-"` // the positions of those tenants in the pools of the best plan
 
-	Topic  string  `json:"topic"`
-	Input  string  `json:"input"`
-	Source *Source `json:"source,omitempty"` // nil without an input
-	Basis  string  `json:"basis"`            // always "simulated"
+	Topic  string              `json:"topic"`
+	Input  string              `json:"input"`
+	Source *contract.PlanInput `json:"source,omitempty"` // nil without an input
+	Basis  string              `json:"basis"`            // always "simulated"
 	*plan.Advice
-	Groups
+	steps.Groups
 	Hashing partition.Topic `json:"-"` // the client and key encoding, also without a Plan
 
-	Site              Site `json:"-"`
-	reports.Procedure      // The view fills it in. It is empty unless the best plan is feasible.
+	Site              steps.Site `json:"-"`
+	reports.Procedure            // The view fills it in. It is empty unless the best plan is feasible.
 
 	Contract *contract.Planned `json:"contract,omitempty"` // nil if Plan is nil
 }
 
-// A Source says how to read the input of a plan again. The plan does not hold the keys, because they are private and
-// can be many, and every producer loads the file.
-type Source struct {
-	Path  string            `json:"path"`            // relative to the plan file; "-" for standard input
-	Flags map[string]string `json:"flags,omitempty"` // those that select the records and their fields
-
-	// Periods are the recent traffic that was read of a live topic, unless flags selected the records.
-	Periods     []profile.Period `json:"periods,omitempty"`
-	IdleSeconds float64          `json:"idleSeconds,omitempty"` // the age of the newest record
-	Compacted   bool             `json:"-"`
-}
-
 // periodsRead says which records of a live topic the command has chosen. It may be empty.
-func (s *Source) periodsRead() string {
+func periodsRead(s *contract.PlanInput) string {
 	if s == nil || s.Periods == nil {
 		return ""
 	}
@@ -136,7 +125,7 @@ func (v planView) basis() string {
 	if v.Today != nil && v.Today.Remedy != "" {
 		today = fmt.Sprintf("Today is the deployed plan (%s).", v.Today.Remedy)
 	}
-	return words.Join(" ", "Simulated: "+facts+".", today, v.measurement(), v.Source.periodsRead())
+	return words.Join(" ", "Simulated: "+facts+".", today, v.measurement(), periodsRead(v.Source))
 }
 
 func (v planView) checks() []reports.Check {
@@ -222,7 +211,7 @@ func (v planView) costlierBy(p *plan.Proposal) string {
 	switch {
 	case v.grows(p) && !v.grows(v.best):
 		effort = "cannot be undone"
-	case p.Choice.Routes() || v.changeTo(p).removesRouting():
+	case p.Choice.Routes() || v.changeTo(p).RemovesRouting():
 		effort = "changes every producer"
 	case p.Choice == plan.NoKey:
 		effort = "drops the key"

@@ -248,7 +248,7 @@ func (v planView) assumptionSection(page *ReviewPage) *reports.Document {
 		s.Note("Future traffic is like %s, which has %s and %s.",
 			cmp.Or(v.Input, "standard input"), words.RecordsRead(page.Records, v.Findings), words.KeysRead(page.Keys, v.Findings))
 	}
-	s.Notes = words.NonEmpty(append(s.Notes, v.Source.periodsRead()))
+	s.Notes = words.NonEmpty(append(s.Notes, periodsRead(v.Source)))
 	s.Note("Producers use the partitioner of the %s client, with the key encoding %s.",
 		v.Hashing.Client.Name, v.Hashing.Encoding)
 	s.Note("%s", words.Join(" ", fmt.Sprintf("The peak rate is %s. One %s processes %s, with %s processing times.",

@@ -9,6 +9,7 @@ import (
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/steps"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/cell"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/layout"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
@@ -141,7 +142,7 @@ func (v planView) balanceChart() *reports.Chart {
 
 // consumerBars marks the hot keys, and names the largest. More names would crowd a panel.
 func consumerBars(p *plan.Proposal, ranking []plan.HotKey) *reports.Loads {
-	l := &reports.Loads{Name: groupOf(p), First: 1, Follows: reports.AsConsumer}
+	l := &reports.Loads{Name: steps.GroupOf(p), First: 1, Follows: reports.AsConsumer}
 	for i, load := range p.Loads {
 		l.Values = append(l.Values, load.Utilisation)
 		if load.KeyUtilisation > 0 {
@@ -321,12 +322,12 @@ func (v planView) orderingChart() *reports.Chart {
 	}
 	c.Title = v.orderingTitle(subject, c.Limit)
 	setup := fmt.Sprintf("%s and %s", v.countName(o.Partitions),
-		groupOf(&plan.Proposal{Consumers: o.Consumers, Threads: o.Threads}))
+		steps.GroupOf(&plan.Proposal{Consumers: o.Consumers, Threads: o.Threads}))
 	c.Subtitle = fmt.Sprintf("Every point has %s.", setup)
 	if p := v.best; p.Feasible && !v.proposes(o.Hashing) && !slices.ContainsFunc(o.Others, v.proposes) {
 		c.Marks = append(c.Marks, reports.Mark{Name: "the plan", Point: v.plannedPoint(), Tone: reports.Recommended})
 		c.Subtitle = fmt.Sprintf("The plan has %s and %s. Every other point has %s.",
-			units.Plural(p.Partitions, "partition"), groupOf(p), setup)
+			units.Plural(p.Partitions, "partition"), steps.GroupOf(p), setup)
 	}
 	c.Subtitle += fmt.Sprintf(" Simulated %s.", v.simulatedPeriod())
 	if !v.writesAreCharted() {

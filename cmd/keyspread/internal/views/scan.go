@@ -31,7 +31,7 @@ func Scan(result ScanResult) *reports.Document {
 	results := []*placement.Balance{r}
 	d := &reports.Document{
 		Title: "Topic " + s.Topic, Result: result, Findings: spreadFindings(results), Basis: spreadBasis(results),
-		Rows: spreadRows(&SpreadResults{Results: results}),
+		Rows: spreadRows(results, false),
 	}
 	if s.KeyField != "" {
 		d.Summarize("This simulates topic %s with %s as the key, and client %s.", s.Topic, s.KeyField, r.Client)

@@ -231,7 +231,7 @@ func (v planView) addDetails(d *reports.Document) {
 			v.backtestCell(p),
 		)
 	}
-	if g := v.planned(); g != nil {
+	if g := v.Planned(); g != nil {
 		d.Tables = append(d.Tables, g.MemberTable(len(g.Members)))
 	}
 	d.Explain("%s", riskMeaning)

@@ -46,7 +46,7 @@ func Spread(s *SpreadResults) *reports.Document {
 	if len(results) == 0 && s.Brokers != nil {
 		return leaderBalance(s)
 	}
-	d := &reports.Document{Title: "Partition balance", Result: s, Rows: spreadRows(s), Basis: spreadBasis(results)}
+	d := &reports.Document{Title: "Partition balance", Result: s, Rows: spreadRows(results, s.LoadsOmitted), Basis: spreadBasis(results)}
 	if oneInput(results) {
 		d.Title = words.Join(": ", d.Title, results[0].Input)
 	}
@@ -383,11 +383,12 @@ func memberCell(column string, member partition.Name) reports.Cell {
 	return cell.Text(column, cmp.Or(member.Reveal(), "(unassigned)"))
 }
 
-func spreadRows(s *SpreadResults) reports.RowSource {
+// spreadRows has a row for each partition or, if the loads are omitted, for each result.
+func spreadRows(results []*placement.Balance, loadsOmitted bool) reports.RowSource {
 	return func(add func(...reports.Cell) bool) error {
-		for _, r := range s.Results {
+		for _, r := range results {
 			client, partitions, by := cell.Text("client", r.Client), cell.Count("partitions", r.Partitions), cell.Text("by", r.By)
-			if s.LoadsOmitted {
+			if loadsOmitted {
 				add(client, partitions, cell.Ratio("imbalance", r.Imbalance), cell.Ratio("floor", r.Floor),
 					cell.Share("ceilingShare", r.CeilingShare), cell.Number("cv", r.CV), cell.Number("cvExpected", r.CVExpected),
 					cell.Count("idle", r.Idle),

@@ -9,6 +9,7 @@ import (
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/strategy"
 	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/steps"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/cell"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/layout"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
@@ -156,7 +157,7 @@ func (v planView) surgeVerdict() string {
 }
 
 func surgedGroup(s *plan.Surge) string {
-	return groupOf(&plan.Proposal{Consumers: s.Consumers, Threads: s.Threads})
+	return steps.GroupOf(&plan.Proposal{Consumers: s.Consumers, Threads: s.Threads})
 }
 
 // surgesOnPlan reports whether the surge was simulated on the recommendation itself.

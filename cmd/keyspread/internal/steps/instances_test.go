@@ -1,4 +1,4 @@
-package views
+package steps
 
 import (
 	"strings"
@@ -13,7 +13,7 @@ import (
 
 func TestInstancesAddUpToTheGroup(t *testing.T) {
 	for n := 1; n <= 4000; n++ {
-		instances, each, rest := splitGroup(n)
+		instances, each, rest := SplitGroup(n)
 		assert.Equal(t, instances*each+rest, n)
 		assert.Check(t, each <= min(8, instances) && rest < each && (each > 1 || n < 8), n)
 	}
@@ -28,16 +28,16 @@ func TestPlainConsumersFollowTheLibrary(t *testing.T) {
 		"kafkajs": "kafka.consumer()", "aiokafka": "a member of the group",
 	} {
 		var err error
-		c.consumer, err = partition.LookupLibrary(name)
+		c.Consumer, err = partition.LookupLibrary(name)
 		assert.NilError(t, err)
 		text := c.runConsumers().Text
 		assert.Check(t, is.Contains(text, want))
 		assert.Check(t, is.Contains(text, "before you stop an old one"))
 		assert.Equal(t, strings.Contains(text, "Spring"), name == "java")
 	}
-	c.consumer = partition.Java
+	c.Consumer = partition.Java
 	c.Spring = true
-	c.to.Consumers = 17
+	c.To.Consumers = 17
 	s := c.runConsumers()
 	assert.Check(t, is.Contains(s.Text, "4 instances with spring.kafka.listener.concurrency=4, and another with 1."))
 	assert.DeepEqual(t, s.Properties, []string{"spring.kafka.consumer.properties.auto.offset.reset=earliest"})

@@ -1,4 +1,4 @@
-package views
+package steps
 
 import (
 	"cmp"
@@ -36,13 +36,13 @@ func remedyCases() []remedyCase {
 	}
 }
 
-func testChange(t *testing.T, client string, from int, to plan.Proposal) change {
+func testChange(t *testing.T, client string, from int, to plan.Proposal) Change {
 	t.Helper()
 	c, err := partition.Lookup(client)
 	assert.NilError(t, err)
 	site := Site{Topic: "t", Bootstrap: "b:1", CommandConfig: "c.properties", PlanFile: "plan.json", Save: "save"}
 	today := plan.Demand{Partitions: from, Consumers: min(from, 3)}
-	return change{Site: site, client: c, consumer: c.Library(), today: today, to: &to}
+	return Change{Site: site, Client: c, Consumer: c.Library(), Today: today, To: &to}
 }
 
 func TestStepsAreInASafeOrder(t *testing.T) {
@@ -55,7 +55,7 @@ func TestStepsAreInASafeOrder(t *testing.T) {
 				to.Threads = []int{1, 8}[variant>>1&1]
 				to.Poll = []*plan.Poll{nil, {Records: 20}}[variant>>2&1]
 				c := testChange(t, []string{"java", "librdkafka"}[variant>>3&1], from, to)
-				c.consumer = partition.Java
+				c.Consumer = partition.Java
 				c.Switches = variant>>4 == 1
 				t.Run(fmt.Sprint(to.Choice, "/", from, "/", variant), func(t *testing.T) {
 					checkOrder(t, c, remedy.movesOrderedKey || c.Switches && from > 0)
@@ -65,8 +65,8 @@ func TestStepsAreInASafeOrder(t *testing.T) {
 	}
 }
 
-func checkOrder(t *testing.T, c change, movesOrderedKey bool) {
-	procedure := c.procedure()
+func checkOrder(t *testing.T, c Change, movesOrderedKey bool) {
+	procedure := c.Procedure()
 	var actions []string
 	setAt := map[string]string{} // the first action that sets each property
 	for _, s := range procedure.Steps {
@@ -85,8 +85,8 @@ func checkOrder(t *testing.T, c change, movesOrderedKey bool) {
 		got := slices.DeleteFunc(slices.Clone(actions), func(a string) bool { return !slices.Contains(wanted, a) })
 		assert.Check(t, slices.Equal(got, wanted), "want %v in %v", wanted, actions)
 	}
-	exists, grows := c.today.Partitions > 0, c.today.Partitions == 6
-	shares := c.to.Choice == plan.ShareGroup
+	exists, grows := c.Today.Partitions > 0, c.Today.Partitions == 6
+	shares := c.To.Choice == plan.ShareGroup
 	movesOrderedKey = movesOrderedKey && !shares // A share group keeps no order.
 	drains := exists && (grows && !shares || movesOrderedKey)
 
@@ -95,7 +95,7 @@ func checkOrder(t *testing.T, c change, movesOrderedKey bool) {
 	assert.Equal(t, slices.Contains(actions, "create-topic"), !exists)
 	assert.Equal(t, slices.Contains(actions, "add-partitions"), grows)
 	assert.Equal(t, slices.Contains(actions, "pause-producers"), drains)
-	assert.Equal(t, slices.Contains(actions, "deploy-partitioner"), c.to.Choice.Routes())
+	assert.Equal(t, slices.Contains(actions, "deploy-partitioner"), c.To.Choice.Routes())
 	if grows {
 		inOrder("check-offsets", setAt["auto.offset.reset=earliest"], "add-partitions")
 		assert.Check(t, strings.Contains(procedure.Undo, "cannot be removed"))
@@ -103,20 +103,20 @@ func checkOrder(t *testing.T, c change, movesOrderedKey bool) {
 	if grows && drains {
 		inOrder(setAt["auto.offset.reset=earliest"], "pause-producers", "drain", "add-partitions", "resume-producers")
 	}
-	if c.to.Choice.Routes() {
+	if c.To.Choice.Routes() {
 		inOrder("save-plan", "prepare-producers", "deploy-partitioner")
 	}
-	if c.to.Choice.Routes() && drains {
+	if c.To.Choice.Routes() && drains {
 		inOrder("prepare-producers", "pause-producers", "drain", "deploy-partitioner", "resume-producers")
 	}
 	if c.Switches && drains {
 		inOrder("drain", "switch-producers", "resume-producers")
 	}
-	if c.to.Choice.Routes() && grows {
+	if c.To.Choice.Routes() && grows {
 		inOrder("prepare-producers", "add-partitions", "deploy-partitioner")
 	}
 	assert.Equal(t, strings.Contains(procedure.Undo, "drain every group"), movesOrderedKey)
-	if c.to.Poll != nil {
+	if c.To.Poll != nil {
 		inOrder(setAt["max.poll.records=20"], "verify")
 	}
 	switch {
@@ -124,10 +124,10 @@ func checkOrder(t *testing.T, c change, movesOrderedKey bool) {
 		inOrder("add-partitions", "export-offsets", "import-offsets", "run-consumers")
 	case shares && exists:
 		inOrder("export-offsets", "import-offsets", "run-consumers")
-	case drains && (c.to.Threads > 1 || c.to.Consumers > 3):
+	case drains && (c.To.Threads > 1 || c.To.Consumers > 3):
 		inOrder("run-consumers", "pause-producers")
 	}
-	if c.to.Poll != nil && drains { // A group that is evicted never drains.
+	if c.To.Poll != nil && drains { // A group that is evicted never drains.
 		inOrder(setAt["max.poll.records=20"], "drain")
 	}
 }
@@ -136,9 +136,9 @@ func checkOrder(t *testing.T, c change, movesOrderedKey bool) {
 func TestNoPauseWithoutOrder(t *testing.T) {
 	for _, choice := range []plan.Choice{plan.Partitions, plan.Pinned, plan.NoKey} {
 		c := testChange(t, "java", 6, plan.Proposal{Choice: choice, Partitions: 12, Consumers: 12})
-		c.today.Unordered = true
+		c.Today.Unordered = true
 		var actions []string
-		for _, s := range c.procedure().Steps {
+		for _, s := range c.Procedure().Steps {
 			actions = append(actions, s.Action)
 		}
 		configure, add := slices.Index(actions, "configure-consumers"), slices.Index(actions, "add-partitions")
@@ -153,10 +153,10 @@ func TestReplacingARoutingMovesItsKeys(t *testing.T) {
 	for _, deployed := range [][]int{{1}, {1, 2}} {
 		routing := &deploy.Plan{Table: salting.Table{{Partitions: deployed}}}
 		c := testChange(t, "java", 12, salted)
-		c.today.Base = &plan.Deployment{Remedy: plan.Salted, Routing: routing}
-		assert.Equal(t, c.pauses(), len(deployed) == 1)
-		c.to = &plan.Proposal{Choice: plan.Consumers, Keeps: plan.Salted, Partitions: 12, Consumers: 6}
-		assert.Check(t, !c.pauses() && !c.switches())
+		c.Today.Base = &plan.Deployment{Remedy: plan.Salted, Routing: routing}
+		assert.Equal(t, c.Pauses(), len(deployed) == 1)
+		c.To = &plan.Proposal{Choice: plan.Consumers, Keeps: plan.Salted, Partitions: 12, Consumers: 6}
+		assert.Check(t, !c.Pauses() && !c.SwitchesHashing())
 	}
 }
 
@@ -169,12 +169,12 @@ func TestStepsNameEveryGroup(t *testing.T) {
 func TestThreadsFollowTheLibrary(t *testing.T) {
 	const orderedByKey = "mp.messaging.incoming.records.ordered=key"
 	c := testChange(t, "java", 12, plan.Proposal{Choice: plan.Threads, Partitions: 12, Consumers: 3, Threads: 10})
-	for _, c.consumer = range []*partition.Library{partition.Java, partition.FranzGo, partition.Librdkafka} {
-		for _, c.today.Unordered = range []bool{false, true} {
-			s, java := c.runConsumers(), c.consumer == partition.Java
+	for _, c.Consumer = range []*partition.Library{partition.Java, partition.FranzGo, partition.Librdkafka} {
+		for _, c.Today.Unordered = range []bool{false, true} {
+			s, java := c.runConsumers(), c.Consumer == partition.Java
 			assert.Equal(t, slices.Contains(s.Properties, "smallrye.messaging.worker.handlers.max-concurrency=10"), java)
-			assert.Equal(t, slices.Contains(s.Properties, orderedByKey), java && !c.today.Unordered)
-			assert.Equal(t, strings.Contains(s.Text, "Config.Concurrency = 10"), c.consumer == partition.FranzGo)
+			assert.Equal(t, slices.Contains(s.Properties, orderedByKey), java && !c.Today.Unordered)
+			assert.Equal(t, strings.Contains(s.Text, "Config.Concurrency = 10"), c.Consumer == partition.FranzGo)
 		}
 	}
 }

@@ -1,21 +1,20 @@
-package views
+package steps
 
 import (
 	"fmt"
 
 	"github.com/keyspread/keyspread/bench/plan"
-	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/reports"
 )
 
 // prepareProducers says what the team must build. It comes before every step that cannot be undone.
-func (c change) prepareProducers() reports.Step {
+func (c Change) prepareProducers() reports.Step {
 	var how, quotas, limits string
-	switch library := c.client.Library(); {
-	case len(c.to.Pools) == 1: // The plan has only quotas.
-	case library == partition.FranzGo && c.to.Pools != nil:
+	switch library := c.Client.Library(); {
+	case len(c.To.Pools) == 1: // The plan has only quotas.
+	case library == partition.FranzGo && c.To.Pools != nil:
 		how = "Use deploy.Load, and deploy.NewClient with Options.Tenant."
 	case library == partition.FranzGo:
 		how = "Use deploy.Load and deploy.NewClient."
@@ -26,37 +25,37 @@ func (c change) prepareProducers() reports.Step {
 	default:
 		how = c.routingRule()
 	}
-	if c.salts != nil {
+	if c.Salts != nil {
 		how += " Or keep the stock partitioner, and append each listed key's salts in turn, one to each record."
 	}
-	if c.to.Pools != nil {
+	if c.To.Pools != nil {
 		quotas = fmt.Sprintf("Enforce the quotas in %s with a token bucket for each tenant.", c.PlanFile)
 	}
-	if c.to.Choice == plan.Overflow {
+	if c.To.Choice == plan.Overflow {
 		limits = "Overflow does not work with acks=0, and small transactions make it divert more."
 	}
 	const build = "Build and test producers that follow the plan, but do not deploy them yet. Stop here if the " +
 		"topic is compacted or joined."
-	return reports.Step{Text: words.Join(" ", build, how, c.dropOldSalts(), quotas, limits, c.fleetLimit, `See "keyspread guide deploy".`)}
+	return reports.Step{Text: words.Join(" ", build, how, c.dropOldSalts(), quotas, limits, c.FleetLimit, `See "keyspread guide deploy".`)}
 }
 
 // usesJar reports whether our Java partitioner runs the plan. It cannot see a record's tenant, and Kafka
 // does not call it for a record that already has a partition.
-func (c change) usesJar() bool {
-	return c.client.Library() == partition.Java && !c.client.Explicit && c.to.Pools == nil
+func (c Change) usesJar() bool {
+	return c.Client.Library() == partition.Java && !c.Client.Explicit && c.To.Pools == nil
 }
 
 // routingRule says what a producer without our code must do. The guide has the details.
-func (c change) routingRule() string {
+func (c Change) routingRule() string {
 	where := "Name each record's partition."
-	if library := c.client.Library(); library.Known() {
+	if library := c.Client.Library(); library.Known() {
 		where = fmt.Sprintf("Name each record's partition in %s.", library.NamesPartition)
 	}
-	hash := fmt.Sprintf("as the client does (%s)", c.client.Hash())
+	hash := fmt.Sprintf("as the client does (%s)", c.Client.Hash())
 	switch {
-	case c.to.Pools != nil:
+	case c.To.Pools != nil:
 		return fmt.Sprintf("%s Hash each key %s, but over the partitions of its tenant.", where, hash)
-	case c.to.Choice == plan.Isolated:
+	case c.To.Choice == plan.Isolated:
 		return fmt.Sprintf(`%s Send each key under "isolated" in %s to its partition. Hash any other key %s. If that gives `+
 			"an isolated partition, take the first other one that Java's murmur2 gives the key with #0, #1, … appended, "+
 			"and send the key unchanged. Keep null keys off the isolated partitions.", where, c.PlanFile, hash)
@@ -65,9 +64,9 @@ func (c change) routingRule() string {
 		"the client's own partitioner.", where, c.PlanFile)
 }
 
-func (c change) deployPartitioner() reports.Step {
+func (c Change) deployPartitioner() reports.Step {
 	where := "every producer"
-	if !c.isNew() && !c.pauses() {
+	if !c.IsNew() && !c.Pauses() {
 		where += ", one at a time"
 	}
 	s := reports.Step{Text: fmt.Sprintf("Deploy %s and the new code to %s.", c.PlanFile, where)}
@@ -75,29 +74,15 @@ func (c change) deployPartitioner() reports.Step {
 		s.Text += fmt.Sprintf(" The plan applies only to the topic %s%s.", c.Topic,
 			c.hint("; for another, plan with --topic"))
 	}
-	if c.salts != nil {
+	if c.Salts != nil {
 		s.Text += " The plan file and any settings are only for producers that do not append salts."
 	}
 	if c.usesJar() {
 		s.Properties = []string{"partitioner.class=io.github.keyspread.PlanPartitioner", "keyspread.plan=" + c.PlanFile}
-		if c.to.Choice == plan.Overflow {
+		if c.To.Choice == plan.Overflow {
 			s.Properties = append(s.Properties, "interceptor.classes=io.github.keyspread.PlanInterceptor")
 			s.Text += " Keep any other interceptors in the list."
 		}
 	}
 	return s
-}
-
-// fleetLimit says how many producers an overflow plan allows. Each sends one record per decay time to a hot key's own
-// partition, to see its offset. The result is empty for other plans, and if the size of records is unknown.
-func (v planView) fleetLimit() string {
-	if v.Plan == nil || v.Overflow == nil || v.Overflow.ByBytes && v.Demand.RecordBytes == 0 {
-		return ""
-	}
-	records := v.Overflow.PartitionRate * v.Overflow.DecaySeconds
-	if v.Overflow.ByBytes {
-		records /= v.Demand.RecordBytes
-	}
-	return fmt.Sprintf("Overflow works for up to about %s.",
-		units.Plural(int64(max(1, units.Round(records, 2))), "producer"))
 }

@@ -1,4 +1,4 @@
-package views
+package steps
 
 import (
 	"fmt"
@@ -14,17 +14,17 @@ const commitRule = "Turn off automatic commits, and commit an offset only when a
 
 // withThreads adds to the step that runs the consumers how they get their threads. The simulator gives each consumer
 // one pool for all its partitions and keys, so a library that binds keys to threads does not deliver the plan.
-func (c change) withThreads(s reports.Step) reports.Step {
-	ordered := !c.today.Unordered && !c.dropsKey()
+func (c Change) withThreads(s reports.Step) reports.Step {
+	ordered := !c.Today.Unordered && !c.DropsKey()
 	var how string
 	switch {
-	case c.consumer == partition.FranzGo:
-		how = fmt.Sprintf("Set Config.Concurrency = %d in bench/consumer.", c.to.Threads)
-	case c.consumer == partition.Java:
-		how = springThreads + " To stay with Spring's listeners, plan without threads" + c.hint(" (--max-threads 1)") + ". " +
+	case c.Consumer == partition.FranzGo:
+		how = fmt.Sprintf("Set Config.Concurrency = %d in bench/consumer.", c.To.Threads)
+	case c.Consumer == partition.Java:
+		how = SpringThreads + " To stay with Spring's listeners, plan without threads" + c.hint(" (--max-threads 1)") + ". " +
 			`Otherwise use SmallRye Reactive Messaging 4.36 or later, which is part of Quarkus, with these properties. ` +
 			`Give the handler @Incoming("records") and @Blocking(value = "handlers", ordered = false).`
-		if !c.isNew() {
+		if !c.IsNew() {
 			how += " Keep the ID of today's group, or the consumers would not resume from its offsets."
 		}
 		if ordered {
@@ -43,9 +43,9 @@ func (c change) withThreads(s reports.Step) reports.Step {
 
 // smallRyeProperties returns the settings for the simulated pool, after those of the Kafka consumer that it takes over.
 // Package fidelity runs the library with them.
-func (c change) smallRyeProperties(consumer []string, ordered bool) (properties []string) {
+func (c Change) smallRyeProperties(consumer []string, ordered bool) (properties []string) {
 	const channel = "mp.messaging.incoming.records."
-	if c.grows() { // An earlier step has given these to the consumers that SmallRye replaces.
+	if c.Grows() { // An earlier step has given these to the consumers that SmallRye replaces.
 		consumer = append(consumer, partition.Java.Earliest, partition.Java.FastDiscovery)
 	}
 	source := []string{"connector=smallrye-kafka", "topic=" + c.Topic, "group.id=" + c.groupID()}
@@ -53,7 +53,7 @@ func (c change) smallRyeProperties(consumer []string, ordered bool) (properties 
 		properties = append(properties, channel+setting)
 	}
 	properties = append(properties,
-		fmt.Sprint("smallrye.messaging.worker.handlers.max-concurrency=", c.to.Threads),
+		fmt.Sprint("smallrye.messaging.worker.handlers.max-concurrency=", c.To.Threads),
 		// By default the channel fails if a fetched record waits for a minute, as it can in a backlog.
 		channel+"throttled.unprocessed-record-max-age.ms=0",
 	)
@@ -63,7 +63,7 @@ func (c change) smallRyeProperties(consumer []string, ordered bool) (properties 
 	const pollRecords = 500 // A plan with threads keeps this default of max.poll.records.
 	return append(properties,
 		channel+"ordered=key",
-		fmt.Sprint(channel, "ordered.max-concurrency=", c.to.Threads),
+		fmt.Sprint(channel, "ordered.max-concurrency=", c.To.Threads),
 		// This gives the simulated buffer, counted in polls. Other keys wait once a hot key's backlog has filled it.
 		fmt.Sprint(channel, "max-queue-size-factor=", strategy.DefaultBuffer/pollRecords),
 	)

@@ -1,0 +1,516 @@
+package steps
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/bench/plan"
+	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/lag"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/source"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
+	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/reports"
+)
+
+// A Site holds the names that the commands in the steps need.
+type Site struct {
+	Topic, Bootstrap string
+	CommandConfig    string   // file of client properties; may be empty
+	HasProperties    bool     // the user also gave properties with -X, which are never printed
+	Groups           []string // all groups that read the topic; nil if they are unknown
+	Spring           bool     // the user has said that the consumers use spring-kafka, whose library is Java
+
+	// Switches means that the producers may not hash the planned key today, so that any key can move.
+	Switches bool
+	KeyField string // the planned key, if it is not the record's own
+
+	PlanFile   string  // where the plan is, or will be, saved as JSON
+	Stated     string  // this command with its measured throughput as a flag; empty if the user has stated that
+	Save       string  // the command that writes PlanFile; empty if this run does
+	LatestRate float64 // records per second in the last minute of a live topic; 0 if unknown, or with a stated rate
+	SavedRate  bool    // the rate is that of an earlier plan, because the input has none
+	Live       bool    // the input is the topic itself
+	FieldFlags string  // the flags that select its records, keys and tenants, each after a space
+}
+
+// NewSite returns what the steps need to address a topic. The input may be nil.
+func NewSite(c source.Connection, topic string, in *input.Input, consumerClient string) Site {
+	s := Site{
+		Topic: topic, Bootstrap: "localhost:9092", CommandConfig: c.ConfigFile,
+		HasProperties: c.Properties != nil, Spring: consumerClient == "spring-kafka",
+	}
+	if in == nil || in.Scan == nil || !source.IsTopic(in.Profile.Sources[0].Name) {
+		return s
+	}
+	address, _ := source.SplitTopicURL(in.Profile.Sources[0].Name)
+	if address == "" {
+		// Only the file is read, because -X and the environment are never printed.
+		if config, err := kafka.LoadConfig(s.CommandConfig, nil, nil); err == nil {
+			address = config.Get("bootstrap.servers")
+		}
+	}
+	if address != "" && address != source.DemoAddress {
+		s.Bootstrap = address
+	}
+	return s
+}
+
+// A Change describes what is to be done to a topic, its producers and its consumers.
+type Change struct {
+	Site
+	Client *partition.Client // of the producers
+	// Consumer is the library of the consumers. It is never nil, but may be outside the table.
+	Consumer *partition.Library
+	// Today has the partitions and consumers before the change, which are 0 for a new topic. It also has the settings
+	// of such a topic.
+	Today plan.Demand
+	// To is the state after the change. If it has no consumers, the group stays as it is.
+	To         *plan.Proposal
+	LiveGroups Groups // of a live topic; to has the consumers of the planned one
+	Findings   []finding.Finding
+	// Instead says how to do without the added partitions. It may be empty.
+	Instead string
+	// Drain is nil if the rates are unknown.
+	Drain      *plan.Drain
+	Overloaded bool // a consumer is above 100% today
+	// Later says when the group must grow further. It may be empty.
+	Later     string
+	ForReview bool // the reader does not run this command
+
+	FleetLimit string // see planView.fleetLimit
+
+	Salts *ChosenSalts // nil unless the change brings salts that a stock partitioner can use
+}
+
+func (c Change) IsNew() bool  { return c.Today.Partitions == 0 }
+func (c Change) Grows() bool  { return !c.IsNew() && c.To.Partitions > c.Today.Partitions }
+func (c Change) Routes() bool { return c.To.Choice.Routes() }
+
+// Shares reports whether a share group is to take the place of an ordinary one.
+func (c Change) Shares() bool { return c.To.Choice == plan.ShareGroup && c.To.Keeps != plan.ShareGroup }
+
+// deployed returns the remedy of an earlier plan that is in force today, or "".
+func (c Change) deployed() plan.Choice { return cmp.Or(c.Today.Base, new(plan.Deployment)).Remedy }
+
+// RemovesRouting reports whether producers that have a routing go back to their stock partitioner.
+func (c Change) RemovesRouting() bool { return c.deployed().Routes() && !c.To.Remedy().Routes() }
+
+func (c Change) SwitchesHashing() bool {
+	return c.Switches && !c.IsNew() && !c.DropsKey() || c.RemovesRouting()
+}
+
+func (c Change) DropsKey() bool { return c.To.Choice == plan.NoKey }
+
+// reroutes reports whether the routing moves a key that is to keep its order.
+func (c Change) reroutes() bool {
+	// Keys that the deployed plan has placed move back, even if the new plan only salts.
+	releasesKeys := c.Routes() && c.Today.Base != nil && c.Today.Base.Routing.MovesOrderedKeys()
+	return c.SwitchesHashing() || releasesKeys || len(SaltedKeys(c.To)) < len(c.To.HotKeys) || len(c.To.Pools) > 1
+}
+
+// Pauses reports whether the topic must be drained. A moved key could otherwise overtake its own older records.
+func (c Change) Pauses() bool {
+	return !c.IsNew() && c.needsOrder() && (c.reroutes() || c.Grows())
+}
+
+func (c Change) needsOrder() bool {
+	return !c.Today.Unordered && !c.To.Remedy().IgnoresOrder() && !c.Client.IgnoresKey()
+}
+
+func (c Change) changesGroup() bool {
+	return c.To.Consumers > 0 && (c.IsNew() || c.Shares() || c.To.Threads > max(1, c.Today.Threads) ||
+		c.To.Consumers != c.Today.Consumers) ||
+		c.LiveGroups.Growing() != nil
+}
+
+func (c Change) IsEmpty() bool {
+	return !c.changesGroup() && !c.Grows() && !c.Routes() && !c.SwitchesHashing() && !c.DropsKey() &&
+		c.To.Poll == nil && !c.LiveGroups.NeedsRepair()
+}
+
+// hint returns advice about a flag, which a review leaves out.
+func (c Change) hint(text string) string {
+	if c.ForReview {
+		return ""
+	}
+	return text
+}
+
+// runsEarly reports whether the new group shortens the drain, with threads or with more consumers that have work.
+func (c Change) runsEarly() bool {
+	fillsGroup := c.Today.Consumers < min(c.To.Consumers, c.Today.Partitions)
+	return c.Pauses() && (c.To.Threads > 1 || fillsGroup)
+}
+
+// Procedure puts the steps in a safe order. Partitions cannot be removed, so every precondition comes before they are
+// added. The partitioner comes after them, because it uses the stock hash while the count differs from its plan.
+func (c Change) Procedure() reports.Procedure {
+	if c.IsEmpty() {
+		text := "The topic, its producers and the size of the group need no change."
+		return reports.Procedure{Steps: []reports.Step{{Action: "verify", Text: words.Join(" ", text, c.Later)}}}
+	}
+	// The assignor matters wherever the load of partitions changes and consumers share them.
+	runs := c.changesGroup() || (c.Grows() || c.Routes()) && c.sharesPartitions()
+	// The group of a new topic, and a share group, get their poll settings in the step that starts them.
+	limitsPolls := c.To.Poll != nil && !c.IsNew() && c.To.Remedy() != plan.ShareGroup
+
+	var steps []reports.Step
+	add := func(needed bool, action string, step func() reports.Step) {
+		if needed {
+			s := step()
+			s.Action = action
+			steps = append(steps, s)
+		}
+	}
+	add(c.confirmConsumers().Text != "", "confirm-consumers", c.confirmConsumers)
+	add(c.Routes() && c.Save != "", "save-plan", c.savePlan)
+	add(c.Salts != nil, "strip-salts", c.stripSalts)
+	add(c.Routes(), "prepare-producers", c.prepareProducers)
+	add(c.LiveGroups.NeedsRepair(), "repair-consumers", c.repairConsumers)
+	add(c.IsNew(), "create-topic", c.createTopic)
+	add(c.Grows(), "check-offsets", c.checkOffsets)
+	add(c.Grows() || limitsPolls, "configure-consumers", c.configureConsumers)
+	add(c.runsEarly(), "run-consumers", c.runConsumers)
+	add(c.Pauses(), "pause-producers", c.pauseProducers)
+	add(c.Pauses(), "drain", c.drain)
+	add(c.Grows(), "add-partitions", c.addPartitions)
+	add(c.SwitchesHashing(), "switch-producers", c.switchProducers)
+	add(c.Routes(), "deploy-partitioner", c.deployPartitioner)
+	add(c.DropsKey(), "drop-key", c.dropKey)
+	add(c.Shares() && !c.IsNew(), "export-offsets", c.exportOffsets)
+	add(c.Shares() && !c.IsNew(), "import-offsets", c.importOffsets)
+	add(runs && !c.runsEarly(), "run-consumers", c.runConsumers)
+	add(c.Pauses(), "resume-producers", c.resumeProducers)
+	// Only a live input says where a record has its tenant.
+	hasFile := c.PlanFile != "" && (c.Save == "" || c.Routes())
+	add(hasFile && !c.Shares() && (c.Live || c.To.Pools == nil), "check-plan", c.checkPlan)
+	add(true, "verify", c.checkLag)
+	steps[len(steps)-1].Text = words.Join(" ", steps[len(steps)-1].Text, c.Later)
+	if c.HasProperties {
+		steps[0].Text += " (The commands leave out your -X properties. Put them in a file for --command-config.)"
+	}
+	return reports.Procedure{Steps: steps, Undo: c.undo()}
+}
+
+func (c Change) sharesPartitions() bool {
+	return c.To.Consumers > 1 && c.To.Consumers < c.To.Partitions && c.To.Remedy() != plan.ShareGroup
+}
+
+func (s Site) configFlag() string {
+	if s.CommandConfig == "" {
+		return ""
+	}
+	return " --command-config " + words.ShellQuote(s.CommandConfig)
+}
+
+// tool returns a call of one of Kafka's scripts.
+func (s Site) tool(name, arguments string) string {
+	return fmt.Sprintf("%s --bootstrap-server %s%s %s", name, words.ShellQuote(s.Bootstrap), s.configFlag(), arguments)
+}
+
+func (s Site) describeGroups() string {
+	arguments := "--describe"
+	for _, group := range s.Groups {
+		arguments += " --group " + words.ShellQuote(group)
+	}
+	if len(s.Groups) == 0 {
+		arguments += " --all-groups"
+	}
+	return s.tool("kafka-consumer-groups.sh", arguments)
+}
+
+// shareGroup names the share group. It cannot have the ID of a consumer group.
+func (s Site) shareGroup() string { return s.Topic + "-share" }
+
+func (c Change) topicCommand(verb string) string {
+	arguments := fmt.Sprintf("--%s --topic %s --partitions %d", verb, words.ShellQuote(c.Topic), c.To.Partitions)
+	return c.tool("kafka-topics.sh", arguments)
+}
+
+func (c Change) savePlan() reports.Step {
+	text := "Save the plan for the producers."
+	if c.Live {
+		text += fmt.Sprintf(" This reads the topic again, so check that the file has %s.",
+			units.Plural(c.To.Partitions, "partition"))
+	}
+	return reports.Step{Text: text, Command: c.Save}
+}
+
+func (c Change) growsUnderStreams() bool { return c.Grows() && c.Consumer == partition.KafkaStreams }
+
+func (c Change) confirmConsumers() reports.Step {
+	var instead, confirm, shared, state string
+	if c.growsUnderStreams() && !c.Today.Joined && !c.Today.Compacted {
+		state = "If the application has state, stop here: after the topic has grown, it would not start again, because " +
+			"its changelog topics keep today's partition count."
+	}
+	if c.Instead != "" {
+		instead = fmt.Sprintf("First try to %s. If that works, stop here.", c.Instead)
+	}
+	if finding.Has(c.Findings, lag.ParallelPartitions) {
+		confirm = fmt.Sprintf("Confirm that a consumer processes one record at a time. If not, stop here%s.",
+			c.hint(", and plan with --processing-time"))
+	}
+	if f, found := finding.Find(c.Findings, finding.SharedLimit); found && f.Partitions == 0 {
+		shared = words.SharedLimitCheck(f) + " If there is such a limit, stop here."
+	}
+	return reports.Step{Text: words.Join(" ", instead, confirm, shared, state)}
+}
+
+func (c Change) dropKey() reports.Step {
+	return reports.Step{Text: "Let every producer send a null key. An empty key is not null. " +
+		"If consumers read the key, first move it to a header or into the value."}
+}
+
+func (c Change) repairConsumers() reports.Step {
+	return reports.Step{Text: "Repair the group as its diagnosis says, and check that the lag falls.", Command: c.describeGroups()}
+}
+
+func (c Change) createTopic() reports.Step {
+	command := fmt.Sprintf("%s --replication-factor %d", c.topicCommand("create"), c.Today.Replication)
+	if c.Today.RetentionSeconds > 0 {
+		command += fmt.Sprintf(" --config retention.ms=%.0f", 1000*c.Today.RetentionSeconds)
+	}
+	if c.Today.Compacted {
+		command += " --config cleanup.policy=compact"
+	}
+	text := "Create the topic."
+	if !c.Client.Default && c.Client.Option != "" && c.To.Remedy() == "" {
+		text += fmt.Sprintf(" Its producers must partition as %s does, whose setting is %s.", c.Client.Name, c.Client.Option)
+	}
+	if c.Live {
+		text += " It needs a name that is not in use" + c.hint(", which you can give with --topic") + "."
+	}
+	return reports.Step{Text: text, Command: command}
+}
+
+func (c Change) checkOffsets() reports.Step {
+	return reports.Step{
+		Text: "Check that every group of the topic has a CURRENT-OFFSET for every partition with records. " +
+			"Otherwise wait until it commits, because the next step would replay that partition.",
+		Command: c.describeGroups(),
+	}
+}
+
+func (c Change) configureConsumers() reports.Step {
+	s := reports.Step{Text: "Restart the consumers with these settings."}
+	library := c.settings()
+	var settings []string
+	if c.Grows() {
+		s.Text = "Restart the consumers of every group, so that they find new partitions soon and skip nothing."
+		settings = []string{library.Earliest, library.FastDiscovery}
+	}
+	if c.To.Remedy() != plan.ShareGroup {
+		settings = append(settings, words.PollSettings(library, false, c.To.Poll)...)
+	}
+	if c.To.Keeps == plan.ShareGroup {
+		s.Text = "Let the share group start new partitions at their beginning, with this command. Its members reject " +
+			"the following settings, so restart only the consumers of any other group with them."
+		s.Command = c.tool("kafka-configs.sh", "--alter --entity-type groups --entity-name "+
+			words.ShellQuote(c.shareGroup())+" --add-config share.auto.offset.reset=earliest")
+	}
+	return c.withSettings(s, settings...)
+}
+
+func (c Change) runConsumers() reports.Step {
+	if c.To.Remedy() == plan.ShareGroup {
+		return c.runShareGroup()
+	}
+	sizes := []string{GroupOf(c.To)}
+	if len(c.LiveGroups.Others()) > 0 {
+		sizes[0] += " in group " + c.LiveGroups.Planned().Name
+	}
+	for _, g := range c.LiveGroups.Growing() {
+		sizes = append(sizes, fmt.Sprintf("%d in %s", g.Consumers, g.Name))
+	}
+	s := reports.Step{Text: fmt.Sprintf("Run %s.", strings.Join(sizes, ", and "))}
+	if c.runsEarly() && c.To.Consumers > c.Today.Partitions {
+		s.Text += fmt.Sprintf(" Until the topic grows, only %d have work.", c.Today.Partitions)
+	}
+	if c.To.Consumers > 1 && c.To.Threads <= 1 {
+		s = c.withInstances(s)
+	}
+	if c.sharesPartitions() {
+		s.Text += fmt.Sprintf(" The plan assumes the %s assignor.", c.Today.Assignor)
+	}
+	if c.IsNew() {
+		library := c.settings()
+		s = c.withSettings(s, append([]string{library.Earliest}, words.PollSettings(library, false, c.To.Poll)...)...)
+	}
+	if c.To.Threads > 1 {
+		s = c.withThreads(s)
+	}
+	return s
+}
+
+func (c Change) runShareGroup() reports.Step {
+	const defaultMaxSize = 200
+	text := fmt.Sprintf("Run %s (%s, Kafka 4.2 or later)", GroupOf(c.To), c.Consumer.Share.API)
+	switch {
+	case c.IsNew():
+		text += ". It starts at the end of the topic, so let it fetch before any producer starts."
+	case c.Shares():
+		text += " in place of today's group."
+	default:
+		text += "."
+	}
+	if c.To.Consumers > defaultMaxSize {
+		text += fmt.Sprintf(" The brokers need group.share.max.size=%d.", c.To.Consumers)
+	}
+	group := fmt.Sprintf(c.Consumer.Share.SetGroup, c.shareGroup())
+	properties := append([]string{group}, words.PollSettings(c.Consumer, true, c.To.Poll)...)
+	return reports.Step{Text: text, Properties: properties}
+}
+
+// drain waits for more than a lag of 0, because automatic commits can run ahead of the handler. On a real broker, a
+// Java consumer with group.protocol=consumer showed a lag of 0 with 229 records of its last poll still to process.
+func (c Change) drain() reports.Step {
+	text := "Wait until LAG is 0 in every group (with transactions, it can stay at 1), and then until the consumers " +
+		"are idle, because they can commit records before they have processed them. A moved key could otherwise " +
+		"overtake its older records."
+	return reports.Step{Text: text, Command: c.describeGroups()}
+}
+
+func (c Change) addPartitions() reports.Step {
+	return reports.Step{
+		Text:    "Add the partitions, unless the topic is compacted or joined. This cannot be undone.",
+		Command: c.topicCommand("alter"),
+	}
+}
+
+// removeInterceptor belongs wherever Java producers give up overflow.
+const removeInterceptor = "Remove PlanInterceptor together with the partitioner, or the producers do not start."
+
+func (c Change) switchProducers() reports.Step {
+	text := "Remove any routing or custom partitioner from the producers."
+	if c.deployed() == plan.Overflow && c.Client.Library() == partition.Java {
+		text += " " + removeInterceptor
+	}
+	if c.KeyField != "" {
+		text += fmt.Sprintf(" Make %s the key of their records.", c.KeyField)
+	}
+	if !c.Routes() {
+		text = words.Join(" ", text, fmt.Sprintf("They must hash keys as the %s client does.", c.Client.Name), c.dropOldSalts())
+	}
+	return reports.Step{Text: text}
+}
+
+func (c Change) resumeProducers() reports.Step {
+	text := "Start the producers."
+	if c.Grows() {
+		text += fmt.Sprintf(" Restart any that were only paused, or they reorder records by hashing to %s %s.",
+			units.Plural(c.Today.Partitions, "partition"), c.untilRefresh())
+	}
+	return reports.Step{Text: text}
+}
+
+func (c Change) checkLag() reports.Step {
+	text := "Check that the lag falls and stays low."
+	if !c.Pauses() { // A pause leaves no lag.
+		text = words.Join(" ", text, c.Recovery())
+	}
+	switch {
+	case c.To.Remedy() == plan.ShareGroup:
+		arguments := "--describe --group " + words.ShellQuote(c.shareGroup())
+		return reports.Step{Text: text, Command: c.tool("kafka-share-groups.sh", arguments)}
+	case c.IsNew():
+		text = "Once the producers run, check that the lag stays low."
+	}
+	return reports.Step{Text: text, Command: c.describeGroups()}
+}
+
+func (c Change) checkPlan() reports.Step {
+	url := words.ShellQuote("kafka://" + c.Bootstrap + "/" + c.Topic)
+	return reports.Step{
+		Text:    "After some minutes of traffic, check that the producers follow the plan, and that it still fits.",
+		Command: fmt.Sprintf("keyspread check %s %s%s%s", words.ShellQuote(c.PlanFile), url, c.FieldFlags, c.configFlag()),
+	}
+}
+
+func (c Change) undo() string {
+	var parts []string
+	add := func(needed bool, text string) {
+		if needed {
+			parts = append(parts, text)
+		}
+	}
+	add(c.IsNew(), "Partitions can be added later, but never removed.")
+	add(c.Grows(), "Partitions cannot be removed. Use "+c.settings().Latest+" only when every new partition has "+
+		"a committed offset.")
+	add(c.DropsKey(), "You can send the key again at any time. Its order holds once the backlog is gone.")
+	add(c.reroutes() && c.needsOrder(), "Going back to the old routing moves keys, so "+
+		"stop the producers and drain every group first.")
+	add(c.Routes() && !(c.reroutes() && c.needsOrder()), "You can go back one producer at a time.")
+	add(c.Salts != nil, "With salts, change the producers back first. The consumers must strip the salts for as long as "+
+		"the topic holds salted records.")
+	add(c.To.Choice == plan.Overflow && c.usesJar(), removeInterceptor)
+	if !c.IsNew() {
+		add(c.Shares(), "To return to the old group, stop the producers, drain the share group, and reset the old "+
+			"group's offsets to the latest.")
+		add(!c.Shares() && c.changesGroup(), "You can return to today's consumers at any time.")
+	}
+	add(parts == nil, "You can restore the settings at any time.")
+	return strings.Join(parts, " ")
+}
+
+// GroupOf describes the consumers of a plan.
+func GroupOf(p *plan.Proposal) string {
+	group := units.Plural(p.Consumers, "consumer")
+	switch {
+	case p.Remedy() == plan.ShareGroup:
+		return "a share group of " + group
+	case p.Threads > 1:
+		group = fmt.Sprintf("%s with %d threads each", group, p.Threads)
+	}
+	if p.Partitions > 0 && p.Consumers > p.Partitions {
+		group += " (one is a spare)"
+	}
+	return group
+}
+
+func SaltedKeys(p *plan.Proposal) []plan.HotKey {
+	return slices.DeleteFunc(slices.Clone(p.HotKeys), func(k plan.HotKey) bool { return len(k.Partitions) == 1 })
+}
+
+func WhyKeysMustStay(compacted bool) string {
+	if compacted {
+		return "The topic is compacted. If a key moves, its old records stay behind and are never replaced or deleted."
+	}
+	return "The topic is joined, or has state by partition. A key that moves loses its state and its join partner."
+}
+
+// Listed says what the routing of a plan lists.
+func Listed(p *plan.Proposal) string {
+	if p.Remedy() == plan.PerTenant {
+		return "tenants"
+	}
+	return "keys"
+}
+
+// UntilNamesAreKnown returns the steps that are safe without the routing. An existing topic gets no more partitions and
+// no smaller group, because those sizes hold only with the routing.
+func (c Change) UntilNamesAreKnown() (p reports.Procedure) {
+	text := fmt.Sprintf("Plan again from the real %s, with a file of their counts or kafka://BROKER/TOPIC as the input, and "+
+		"follow the steps of that plan. Producers cannot load this plan.", Listed(c.To))
+	hashed := &plan.Proposal{Choice: plan.Partitions, Partitions: cmp.Or(c.Today.Partitions, c.To.Partitions), Poll: c.To.Poll}
+	if c.IsNew() || !c.Grows() && c.To.Consumers >= c.Today.Consumers {
+		hashed.Consumers = c.To.Consumers
+		hashed.Threads = c.To.Threads
+	}
+	meanwhile := Change{Site: c.Site, Client: c.Client, Consumer: c.Consumer, Today: c.Today, To: hashed, ForReview: c.ForReview}
+	meanwhile.Today.Base = nil // The producers stay as they are.
+	meanwhile.Switches = false
+	meanwhile.PlanFile = ""
+	if !meanwhile.IsEmpty() {
+		text += " If you cannot yet, take the following steps, but without the routing a consumer may be overloaded."
+		p = meanwhile.Procedure()
+	}
+	p.Steps = slices.Insert(p.Steps, 0, reports.Step{Action: "plan-again", Text: text})
+	return p
+}

@@ -1,0 +1,137 @@
+package views
+
+import (
+	"cmp"
+	"fmt"
+
+	"github.com/keyspread/keyspread/bench/plan"
+	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/steps"
+	"github.com/keyspread/keyspread/reports"
+)
+
+// springGroup is the short form of withInstances. It is empty unless the user has named Spring.
+func (v planView) springGroup() string {
+	p := startingPlan(v.best)
+	switch {
+	case !v.Site.Spring || !p.Feasible || p.Remedy() == plan.ShareGroup:
+		return ""
+	case p.Threads > 1:
+		return steps.SpringThreads
+	}
+	instances, each, rest := steps.SplitGroup(p.Consumers)
+	text := fmt.Sprintf("In Spring, consumers are instances times concurrency, such as %d times %d", instances, each)
+	if rest > 0 {
+		text += fmt.Sprint(", and one instance with ", rest)
+	}
+	if each > 1 {
+		text += fmt.Sprintf(" (a restart then stops %d)", each)
+	}
+	return text + "."
+}
+
+// batches names the alternative to very many handlers. It is usually empty.
+func (v planView) batches() string {
+	// Each handler tends to hold a connection, and this is twice what Postgres allows by default. A lower number would
+	// suggest rewriting a handler for a group that is easy to run.
+	const many = 200
+	handlers := v.best.Consumers * v.best.Threads
+	if !v.best.Feasible || handlers < many {
+		return ""
+	}
+	return fmt.Sprintf("The plan runs %s at once; processing records in batches may need far fewer.",
+		units.Plural(handlers, "handler"))
+}
+
+// fleetLimit says how many producers an overflow plan allows. Each sends one record per decay time to a hot key's own
+// partition, to see its offset. The result is empty for other plans, and if the size of records is unknown.
+func (v planView) fleetLimit() string {
+	if v.Plan == nil || v.Overflow == nil || v.Overflow.ByBytes && v.Demand.RecordBytes == 0 {
+		return ""
+	}
+	records := v.Overflow.PartitionRate * v.Overflow.DecaySeconds
+	if v.Overflow.ByBytes {
+		records /= v.Demand.RecordBytes
+	}
+	return fmt.Sprintf("Overflow works for up to about %s.",
+		units.Plural(int64(max(1, units.Round(records, 2))), "producer"))
+}
+
+// procedure returns the steps of the best plan, or those to a new topic. It has none for any other refusal.
+func (v planView) procedure() reports.Procedure { return v.stepsFor(false) }
+
+func (v planView) stepsFor(review bool) reports.Procedure {
+	switch {
+	case v.moves():
+		c := v.changeTo(v.Binding.Plan)
+		c.Instead = v.faster(false)
+		c.ForReview = review
+		return c.NewTopicProcedure()
+	case !v.best.Feasible:
+		return reports.Procedure{Steps: v.planAgain()}
+	}
+	c := v.changeTo(v.best)
+	c.ForReview = review
+	if v.NeedsNames {
+		return c.UntilNamesAreKnown()
+	}
+	procedure := c.Procedure()
+	procedure.Steps = append(procedure.Steps, v.planAgain()...)
+	return procedure
+}
+
+// hasSteps reports whether there is anything to carry out.
+func (v planView) hasSteps() bool {
+	return v.moves() || v.NeedsNames || v.best.Feasible && !v.changeTo(v.best).IsEmpty()
+}
+
+func (v planView) changeTo(p *plan.Proposal) steps.Change {
+	c := steps.Change{Site: v.Site, Client: v.Hashing.Client, Today: v.Demand, To: startingPlan(p), LiveGroups: v.Groups}
+	c.Drain = v.Drain
+	c.Later = v.laterGroup(p)
+	c.Consumer = cmp.Or(v.Demand.Consumer(), c.Client.Library())
+	c.Findings = v.Findings
+	c.FleetLimit = v.fleetLimit()
+	c.Instead = v.insteadOfGrowth(false)
+	if p.Choice == plan.Salted {
+		c.Salts = v.Salts
+	}
+	if v.Today != nil {
+		c.Today.Consumers = v.Today.Consumers
+		c.Overloaded = v.Today.Utilisation > 1
+	}
+	return c
+}
+
+// moves reports whether the only plan is a new topic, because today's cannot grow.
+func (v planView) moves() bool {
+	return !v.best.Feasible && v.Binding != nil && v.Binding.Limit == plan.KeysLimit
+}
+
+// startingPlan returns a plan with the group for today's rate.
+func startingPlan(p *plan.Proposal) *plan.Proposal {
+	first := *p
+	first.Consumers = cmp.Or(p.ConsumersToday, p.Consumers)
+	return &first
+}
+
+// laterGroup says when the group of startingPlan must grow. It is empty if the plan has only one size.
+func (v planView) laterGroup(p *plan.Proposal) string {
+	if p.ConsumersToday == 0 {
+		return ""
+	}
+	return fmt.Sprintf("When the rate reaches %s, add consumers, up to %d at the horizon.",
+		v.rate(units.Round(p.Headroom.TodayRate, 3)), p.Consumers)
+}
+
+// canWait says that only growth makes a change necessary. It is usually empty.
+func (v planView) canWait() string {
+	today := v.Find(plan.Today)
+	if today.Headroom == nil || v.changeTo(v.best).IsEmpty() || today.Poll != nil || v.Demand.LatencyP99Seconds > 0 {
+		return ""
+	}
+	if rate := today.Headroom.Rate; v.Demand.Rate < rate && rate < v.Need.Rate {
+		return fmt.Sprintf("Without any change, the topic stays within the limit up to %s.", v.rate(units.Round(rate, 3)))
+	}
+	return ""
+}
