@@ -7,6 +7,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/assignment"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/balance"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/cell"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/layout"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
@@ -66,7 +67,7 @@ func Assign(r *assignment.Comparison) *reports.Document {
 		varies = varies || imbalances+moves != ""
 		t.Add(
 			cell.Text("assignor", a.Assignor), cell.Count("consumers", len(a.Consumers)),
-			cell.Of("max "+string(r.By), loadUnit(r.By), a.Heaviest), cell.Ratio("imbalance", a.Imbalance),
+			cell.Of("max "+string(r.By), balance.LoadUnit(r.By), a.Heaviest), cell.Ratio("imbalance", a.Imbalance),
 			cell.Text("min–max", imbalances), cell.Ratio("speed-up", a.Speedup), cell.Count("idle", a.Idle),
 			cell.Count("moved", a.Moved).If(a.ConsumersBefore > 0), cell.Text("moved min–max", moves),
 			cell.Ratio("lower bound", a.Floor).Verbose(), cell.Count("useful consumers", a.UsefulConsumers).Verbose(),
@@ -105,7 +106,7 @@ func consumerLoads(d *reports.Document, r *assignment.Comparison, a *assignment.
 			}
 			names = append(names, name)
 		}
-		t.Add(cell.Count("consumer", m.Consumer), cell.Of("load", loadUnit(r.By), m.Load), cell.Share("share", words.Fraction(m.Load, r.Load)),
+		t.Add(cell.Count("consumer", m.Consumer), cell.Of("load", balance.LoadUnit(r.By), m.Load), cell.Share("share", words.Fraction(m.Load, r.Load)),
 			cell.Text("partitions", words.List(names, 12)))
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/balance"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/cell"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/layout"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
@@ -220,7 +221,7 @@ func (v planView) evidenceSection() *reports.Document {
 	s.Findings = words.FindingsWithoutFlags(without(v.Findings, migrationCodes))
 	s.Notes = v.diagnosis()
 	v.addEvidence(s)
-	addBrokers(s, v.Brokers)
+	balance.AddBrokers(s, v.Brokers)
 	if s.Charts == nil && s.Notes == nil {
 		return nil
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka/scan"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/profile"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/balance"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/cell"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/layout"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
@@ -30,16 +31,16 @@ func Scan(result ScanResult) *reports.Document {
 	p, s, r := result.ProfileSummary, result.Scan, result.Balance
 	results := []*placement.Balance{r}
 	d := &reports.Document{
-		Title: "Topic " + s.Topic, Result: result, Findings: spreadFindings(results), Basis: spreadBasis(results),
-		Rows: spreadRows(results, false),
+		Title: "Topic " + s.Topic, Result: result, Findings: balance.Findings(results), Basis: balance.Basis(results),
+		Rows: balance.Rows(results, false),
 	}
 	if s.KeyField != "" {
 		d.Summarize("This simulates topic %s with %s as the key, and client %s.", s.Topic, s.KeyField, r.Client)
 	}
-	summarizeSpreads(d, results)
+	balance.Summarize(d, results)
 	if r.Imbalance != nil {
-		loadTables(d, r)
-		d.AddChart(spreadChart(r))
+		balance.AddLoadTable(d, r)
+		d.AddChart(balance.Chart(r))
 	}
 	summarizeProducer(d, p)
 	t := d.Table("")
@@ -103,7 +104,7 @@ func showScan(d *reports.Document, p *ProfileSummary) {
 	if known && s.Assignment != nil && len(s.Assignment.Brokers) > 1 {
 		// A scan is about keys, so the brokers are a detail. Their warnings are always shown.
 		var brokers reports.Document
-		addBrokers(&brokers, s.Assignment.Load(cluster.Traffic{Mean: shares}))
+		balance.AddBrokers(&brokers, s.Assignment.Load(cluster.Traffic{Mean: shares}))
 		for _, t := range brokers.Tables {
 			d.VerboseTable(t.Title).Rows = t.Rows
 		}
@@ -205,4 +206,8 @@ func Topics(r *scan.Ranking) *reports.Document {
 		d.Note("With retention.bytes, a hot partition can look normal. To compare recent traffic, use --since 1h.")
 	}
 	return d
+}
+
+func memberCell(column string, member partition.Name) reports.Cell {
+	return cell.Text(column, cmp.Or(member.Reveal(), "(unassigned)"))
 }

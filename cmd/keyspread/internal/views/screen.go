@@ -9,6 +9,7 @@ import (
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka/scan"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/balance"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/cell"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/layout"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
@@ -47,7 +48,7 @@ func Screen(s *PlanScreen) *reports.Document {
 		v.addRouting(d, false)
 	}
 	if s.WithBrokers || s.Verbose {
-		addBrokers(d, v.Brokers)
+		balance.AddBrokers(d, v.Brokers)
 	}
 	return d
 }

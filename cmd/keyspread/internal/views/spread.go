@@ -3,22 +3,17 @@ package views
 import (
 	"cmp"
 	"fmt"
-	"math"
 	"math/bits"
 	"slices"
-	"strings"
-	"time"
 
 	"github.com/keyspread/keyspread/bench/cluster"
 	"github.com/keyspread/keyspread/bench/finding"
-	"github.com/keyspread/keyspread/bench/metrics"
 	"github.com/keyspread/keyspread/bench/placement"
-	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/balance"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/cell"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/layout"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
-	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/reports"
 )
 
@@ -46,12 +41,12 @@ func Spread(s *SpreadResults) *reports.Document {
 	if len(results) == 0 && s.Brokers != nil {
 		return leaderBalance(s)
 	}
-	d := &reports.Document{Title: "Partition balance", Result: s, Rows: spreadRows(results, s.LoadsOmitted), Basis: spreadBasis(results)}
-	if oneInput(results) {
+	d := &reports.Document{Title: "Partition balance", Result: s, Rows: balance.Rows(results, s.LoadsOmitted), Basis: balance.Basis(results)}
+	if balance.OneInput(results) {
 		d.Title = words.Join(": ", d.Title, results[0].Input)
 	}
-	d.Findings = spreadFindings(results)
-	summarizeSpreads(d, results)
+	d.Findings = balance.Findings(results)
+	balance.Summarize(d, results)
 	if s.LoadsOmitted {
 		sweepTable(d, results)
 	} else {
@@ -63,7 +58,7 @@ func Spread(s *SpreadResults) *reports.Document {
 		d.Summarize("Broker %d leads partitions with %s of the load: %s the mean of %s.", b[0].ID,
 			units.FormatPercent(b[0].LeaderShare), units.FormatRatio(b[0].LeaderShare*float64(len(b))),
 			units.Plural(len(b), "broker"))
-		addBrokers(d, s.Brokers)
+		balance.AddBrokers(d, s.Brokers)
 	}
 	counts := layout.GroupBy(results, func(r *placement.Balance) int { return r.Partitions })
 	manyCounts := s.LoadsOmitted || len(counts) > chartedCounts
@@ -73,8 +68,8 @@ func Spread(s *SpreadResults) *reports.Document {
 	for _, r := range results {
 		d.Benchmarks = append(d.Benchmarks, spreadBenchmark(r))
 		if r.Imbalance != nil && !manyCounts {
-			loadTables(d, r)
-			d.AddChart(spreadChart(r))
+			balance.AddLoadTable(d, r)
+			d.AddChart(balance.Chart(r))
 		}
 	}
 	if results[0].Intervals != nil {
@@ -85,210 +80,6 @@ func Spread(s *SpreadResults) *reports.Document {
 	return d
 }
 
-func spreadName(r *placement.Balance) string { return fmt.Sprintf("%s/%d", r.Client, r.Partitions) }
-
-// byClient groups results by client in order of appearance, and sorts each group by partition count.
-func byClient(results []*placement.Balance) [][]*placement.Balance {
-	clients := layout.GroupBy(results, func(r *placement.Balance) string { return r.Client })
-	for _, c := range clients {
-		slices.SortStableFunc(c, func(a, b *placement.Balance) int { return cmp.Compare(a.Partitions, b.Partitions) })
-	}
-	return clients
-}
-
-// worstBytes returns the finding about uneven bytes with the highest imbalance.
-func worstBytes(results []*placement.Balance) (worst finding.Finding, found bool) {
-	for _, r := range results {
-		if f, ok := finding.Find(r.Findings, finding.UnevenBytes); ok && f.Value > worst.Value {
-			worst = f
-		}
-	}
-	return worst, worst.Code != ""
-}
-
-// spreadFindings words the findings of all results. Of those that differ with the partition count, one of each
-// kind is enough.
-func spreadFindings(results []*placement.Balance) []reports.Finding {
-	var perCount []finding.Finding
-	if f, found := worstBytes(results); found {
-		perCount = append(perCount, f)
-	}
-	for _, r := range results {
-		if f, found := finding.Find(r.Findings, finding.WeakHash); found {
-			perCount = append(perCount, f)
-			break
-		}
-	}
-	name := spreadName
-	if results[0].Compact() { // The other findings are the same for all counts.
-		name = func(r *placement.Balance) string { return r.Client }
-		results = slices.CompactFunc(slices.Clone(results), func(a, b *placement.Balance) bool { return a.Client == b.Client })
-	}
-	worded := words.RowFindings(results, func(r *placement.Balance) (string, []finding.Finding) {
-		return name(r), slices.DeleteFunc(slices.Clone(r.Findings), func(f finding.Finding) bool {
-			return f.Code == finding.UnevenBytes || f.Code == finding.WeakHash
-		})
-	})
-	return append(worded, words.Findings(perCount)...)
-}
-
-func oneInput(results []*placement.Balance) bool {
-	return len(layout.GroupBy(results, func(r *placement.Balance) string { return r.Input })) == 1
-}
-
-func byImbalance(a, b *placement.Balance) int {
-	return cmp.Compare(cell.OrNaN(a.Imbalance), cell.OrNaN(b.Imbalance))
-}
-
-func summarizeSpreads(d *reports.Document, results []*placement.Balance) {
-	placed := slices.DeleteFunc(slices.Clone(results), func(r *placement.Balance) bool { return r.Imbalance == nil })
-	if len(placed) == 0 {
-		d.Summarize("The balance is unknown, because the input has no load that the client accepts.")
-		return
-	}
-	best, worst := slices.MinFunc(placed, byImbalance), slices.MaxFunc(placed, byImbalance)
-	if len(results) == 1 && !worst.Compact() {
-		d.Summarize("The busiest of %s has %s the mean %s.", units.Plural(worst.Partitions, worst.Unit),
-			units.FormatRatio(*worst.Imbalance), loadName(worst.By))
-		summarizeBytes(d, results)
-		summarizeWindow(d, placed)
-		if why := reason(worst); why != "" {
-			d.Summarize("%s", why)
-		}
-		return
-	}
-	name := spreadName
-	if len(byClient(results)) == 1 {
-		name = func(r *placement.Balance) string { return units.Plural(r.Partitions, r.Unit) }
-	}
-	d.Summarize("Imbalance ranges from %s (%s) to %s (%s).", units.FormatRatio(*best.Imbalance), name(best),
-		units.FormatRatio(*worst.Imbalance), name(worst))
-	summarizeBytes(d, results)
-	summarizeWindow(d, placed)
-	if why := reason(worst); why != "" {
-		d.Summarize("With %s: %s", name(worst), why)
-	} else if cell.OrNaN(worst.Floor) > metrics.UnevenImbalance {
-		top := *worst.Floor / float64(worst.Partitions)
-		d.Summarize("The top key has %s of the %s.", units.FormatPercent(top), worst.By)
-		d.Summarize("No count is faster than %s evenly loaded partitions.", units.FormatNumber(1/top))
-	}
-}
-
-// summarizeWindow extends the first line with the highest imbalance of any window, and names the period of each figure.
-func summarizeWindow(d *reports.Document, results []*placement.Balance) {
-	timed := slices.DeleteFunc(slices.Clone(results), func(r *placement.Balance) bool { return r.BusiestWindow == nil })
-	if len(timed) == 0 {
-		return
-	}
-	worst := slices.MaxFunc(timed, func(a, b *placement.Balance) int {
-		return cmp.Compare(a.BusiestWindow.Imbalance, b.BusiestWindow.Imbalance)
-	})
-	w := worst.BusiestWindow
-	where := fmt.Sprint(worst.Unit, " ", w.Partition)
-	if len(results) > 1 {
-		where += " of " + spreadName(worst)
-	}
-	if w.Seconds > 0 {
-		where += fmt.Sprintf(", %s from %s", units.FormatSeconds(w.Seconds), w.Start.Format(time.RFC3339))
-	}
-	d.Summary[0] = fmt.Sprintf("%s over the whole period. The imbalance in the busiest window is %s (%s).",
-		strings.TrimSuffix(d.Summary[0], "."), units.FormatRatio(w.Imbalance), where)
-	d.Explain("The busiest window compares the highest load of any partition with the mean load at the topic's peak.")
-}
-
-// summarizeBytes extends the latest sentence of the summary if the bytes are much more uneven than the records.
-func summarizeBytes(d *reports.Document, results []*placement.Balance) {
-	f, found := worstBytes(results)
-	if !found {
-		return
-	}
-	last := &d.Summary[len(d.Summary)-1]
-	bound := ""
-	if len(results) > 1 {
-		bound = "up to "
-	}
-	*last = fmt.Sprintf("%s in records, but %s%s in bytes.", strings.TrimSuffix(*last, "."), bound,
-		units.FormatRatio(f.Value))
-	if share := words.Fraction(f.Count, f.Total); share*float64(f.Partitions) > 1 && !f.Name.IsZero() {
-		d.Summarize("%s has %s of the bytes.", words.Capitalise(words.TheKey(f.Name)), units.FormatPercent(share))
-	}
-}
-
-func loadName(by placement.Weight) string {
-	if by == placement.Bytes {
-		return "load in bytes"
-	}
-	return "load"
-}
-
-func loadUnit(by placement.Weight) units.Kind {
-	if by == placement.Bytes {
-		return units.KindBytes
-	}
-	return units.KindCount
-}
-
-func loadAxis(by placement.Weight) reports.Axis {
-	if by == placement.Bytes {
-		return reports.Axis{Label: "bytes", Singular: "byte", Unit: units.KindBytes}
-	}
-	return reports.CountAxis("record")
-}
-
-func spreadBasis(results []*placement.Balance) string {
-	r := results[0]
-	input := words.RecordsRead(r.Records, r.Findings)
-	if r.By == placement.Bytes {
-		input = units.FormatBytes(float64(r.Bytes))
-	}
-	if r.Keys > 0 {
-		input += ", " + words.KeysRead(r.Keys, r.Findings)
-	}
-	var measured []string
-	for _, r := range results {
-		if r.Basis == "measured" {
-			measured = append(measured, spreadName(r))
-		}
-	}
-	switch {
-	case r.Sampled() && len(measured) == len(results):
-		return "Estimated from a sample: " + units.Plural(r.Records, "record") + " in total."
-	case r.Sampled():
-		return "Simulated placement of a sample: " + units.Plural(r.Records, "record") + " in total."
-	case len(measured) == 0:
-		return "Simulated placement of " + input + "."
-	case len(measured) < len(results):
-		return fmt.Sprintf("Measured for %s, otherwise simulated: %s.", words.List(measured, 4), input)
-	case !oneInput(results):
-		return "Measured."
-	}
-	return "Measured: " + input + "."
-}
-
-// topShare returns the share of the largest key that has a partition, or NaN if there is none.
-func topShare(r *placement.Balance) float64 {
-	for _, k := range r.TopKeys {
-		if r.Basis == "measured" && !k.Key.IsZero() || r.Basis != "measured" && k.Partition != nil {
-			return k.Share
-		}
-	}
-	return math.NaN()
-}
-
-// busiestFirst returns the partitions in order of decreasing load.
-func busiestFirst(r *placement.Balance) []traffic.Load {
-	return slices.SortedStableFunc(slices.Values(r.Load), func(a, b traffic.Load) int {
-		return cmp.Compare(r.Of(b.Records, b.Bytes), r.Of(a.Records, a.Bytes))
-	})
-}
-
-func verdict(r *placement.Balance) reports.Cell {
-	if r.Verdict == nil {
-		return cell.Text("verdict", "")
-	}
-	return cell.Text("verdict", *r.Verdict)
-}
-
 func balanceTable(d *reports.Document, results []*placement.Balance) {
 	t := d.Table("")
 	busiestColumn := "busiest partition"
@@ -297,8 +88,8 @@ func balanceTable(d *reports.Document, results []*placement.Balance) {
 	}
 	for _, r := range results {
 		known := r.Imbalance != nil
-		busiest := busiestFirst(r)[0].Partition
-		top := topShare(r)
+		busiest := balance.BusiestFirst(r)[0].Partition
+		top := balance.TopShare(r)
 		t.Add(
 			cell.Text("client", r.Client).If(r.Keys > 0), cell.Text("topic", r.Input).If(r.Keys == 0),
 			cell.Count("partitions", r.Partitions), cell.WithRange(cell.Ratio("imbalance", r.Imbalance), r.Intervals["imbalance"]),
@@ -306,12 +97,12 @@ func balanceTable(d *reports.Document, results []*placement.Balance) {
 				If(r.BusiestWindow != nil && len(results) > 1),
 			cell.Ratio("byte imbalance", r.BytesImbalance).If(r.By != placement.Bytes),
 			cell.Count(busiestColumn, busiest).If(known && r.Intervals == nil), cell.Share("top key", top),
-			cell.Count("empty", r.Idle).If(known), verdict(r),
+			cell.Count("empty", r.Idle).If(known), balance.VerdictCell(r),
 			cell.Ratio("lower bound", r.Floor).Verbose(), cell.Number("CV", r.CV).Verbose(),
 			cell.Number("expected CV", r.CVExpected).Verbose(), cell.Number("p-value", r.ImbalancePValue).Verbose(),
 		)
-		if why := reason(r); len(results) > 1 && why != "" {
-			d.Explain("%s: %s", spreadName(r), why)
+		if why := balance.Reason(r); len(results) > 1 && why != "" {
+			d.Explain("%s: %s", balance.Name(r), why)
 		}
 	}
 	d.Explain("CV is the standard deviation of the loads divided by their mean. The expected CV assumes a random hash.")
@@ -321,14 +112,14 @@ func balanceTable(d *reports.Document, results []*placement.Balance) {
 // sweepTable groups many partition counts into ranges that double in size.
 func sweepTable(d *reports.Document, results []*placement.Balance) {
 	t := d.Table("")
-	for _, client := range byClient(results) {
+	for _, client := range balance.ByClient(results) {
 		for _, group := range layout.GroupBy(client, func(r *placement.Balance) int { return bits.Len(uint(r.Partitions)) }) {
-			best, worst := slices.MinFunc(group, byImbalance), slices.MaxFunc(group, byImbalance)
+			best, worst := slices.MinFunc(group, balance.ByImbalance), slices.MaxFunc(group, balance.ByImbalance)
 			t.Add(
 				cell.Text("client", best.Client), cell.Text("partitions",
 					fmt.Sprintf("%d..%d", group[0].Partitions, group[len(group)-1].Partitions)),
 				cell.Count("best count", best.Partitions).If(best.Imbalance != nil), cell.Ratio("imbalance", best.Imbalance),
-				cell.Ratio("lower bound", best.Floor), verdict(best),
+				cell.Ratio("lower bound", best.Floor), balance.VerdictCell(best),
 				cell.Count("worst count", worst.Partitions).If(worst.Imbalance != nil), cell.Ratio("worst imbalance", worst.Imbalance),
 			)
 		}
@@ -342,11 +133,11 @@ func topKeyTables(d *reports.Document, results []*placement.Balance) {
 	keys := d.VerboseTable("Top keys and their partitions")
 	for i, k := range r.TopKeys {
 		row := reports.Row{
-			cell.Text("key", words.NameInCell(k.Key)), cell.Of(string(r.By), loadUnit(r.By), r.Of(k.Records, k.Bytes)),
+			cell.Text("key", words.NameInCell(k.Key)), cell.Of(string(r.By), balance.LoadUnit(r.By), r.Of(k.Records, k.Bytes)),
 			cell.Share("share", k.Share),
 		}
 		for _, r := range results {
-			row = append(row, cell.Count(spreadName(r), r.TopKeys[i].Partition))
+			row = append(row, cell.Count(balance.Name(r), r.TopKeys[i].Partition))
 		}
 		keys.Add(row...)
 	}
@@ -354,54 +145,13 @@ func topKeyTables(d *reports.Document, results []*placement.Balance) {
 		units.Plural(r.TenantCount, "tenant")))
 	for i, t := range layout.First(r.Tenants, 10) {
 		row := reports.Row{
-			cell.Text("tenant", t.Name.Reveal()), cell.Of(string(r.By), loadUnit(r.By), r.Of(t.Records, t.Bytes)),
+			cell.Text("tenant", t.Name.Reveal()), cell.Of(string(r.By), balance.LoadUnit(r.By), r.Of(t.Records, t.Bytes)),
 			cell.Share("share", t.Share), cell.Count("keys", t.Keys),
 		}
 		for _, r := range results {
-			row = append(row, cell.Count(spreadName(r), r.Tenants[i].Partitions))
+			row = append(row, cell.Count(balance.Name(r), r.Tenants[i].Partitions))
 		}
 		tenants.Add(row...)
-	}
-}
-
-func loadTables(d *reports.Document, r *placement.Balance) {
-	t, loads := d.VerboseTable(spreadName(r)+": all "+r.Unit+"s"), r.Load
-	if len(loads) > 24 {
-		t.Title = spreadName(r) + ": the 10 busiest " + r.Unit + "s"
-		loads = layout.First(busiestFirst(r), 10)
-	}
-	for _, l := range loads {
-		t.Add(
-			cell.Count(r.Unit, l.Partition), cell.Share("share", r.Share(l.Records, l.Bytes)),
-			cell.Count("records", l.Records).If(r.Records > 0),
-			cell.Size("bytes", l.Bytes).If(r.Bytes > 0), cell.Count("keys", l.Keys).If(r.Keys > 0),
-		)
-	}
-}
-
-func memberCell(column string, member partition.Name) reports.Cell {
-	return cell.Text(column, cmp.Or(member.Reveal(), "(unassigned)"))
-}
-
-// spreadRows has a row for each partition or, if the loads are omitted, for each result.
-func spreadRows(results []*placement.Balance, loadsOmitted bool) reports.RowSource {
-	return func(add func(...reports.Cell) bool) error {
-		for _, r := range results {
-			client, partitions, by := cell.Text("client", r.Client), cell.Count("partitions", r.Partitions), cell.Text("by", r.By)
-			if loadsOmitted {
-				add(client, partitions, cell.Ratio("imbalance", r.Imbalance), cell.Ratio("floor", r.Floor),
-					cell.Share("ceilingShare", r.CeilingShare), cell.Number("cv", r.CV), cell.Number("cvExpected", r.CVExpected),
-					cell.Count("idle", r.Idle),
-					cell.Number("chiSquared", r.ChiSquared), cell.Number("pValue", r.PValue), verdict(r), by,
-					cell.Ratio("bytesImbalance", r.BytesImbalance))
-				continue
-			}
-			for _, l := range r.Load {
-				add(client, partitions, cell.Count("partition", l.Partition), cell.Count("records", l.Records),
-					cell.Share("share", r.Share(l.Records, l.Bytes)), cell.Count("keys", l.Keys), cell.Size("bytes", l.Bytes), by)
-			}
-		}
-		return nil
 	}
 }
 
@@ -424,47 +174,11 @@ func spreadBenchmark(r *placement.Balance) reports.Benchmark {
 	return b
 }
 
-// weightSuffix lets figures of records and of bytes share a directory.
-func weightSuffix(by placement.Weight) string {
-	if by == placement.Records {
-		return ""
-	}
-	return "-" + string(by)
-}
-
-func spreadChart(r *placement.Balance) *reports.Chart {
-	bars := new(reports.Bars)
-	for _, l := range r.Load {
-		bars.Values = append(bars.Values, float64(r.Of(l.Records, l.Bytes)))
-	}
-	keys := r.TopKeys
-	if r.HasHotKey() && r.HotKey.Partition != nil { // The summary blames this key, which need not be the largest.
-		keys = []placement.TopKey{r.HotKey.TopKey}
-	}
-	for _, k := range keys {
-		if k.Partition != nil {
-			bars.Highlight = fmt.Sprintf("%s (%s)", words.TheKey(k.Key), units.FormatPercent(k.Share))
-			bars.Highlighted = make([]float64, len(bars.Values))
-			bars.Highlighted[*k.Partition] = float64(r.Of(k.Records, k.Bytes))
-			break
-		}
-	}
-	return &reports.Chart{
-		Name: "spread-" + spreadName(r) + weightSuffix(r.By),
-		Title: fmt.Sprintf("The busiest of %s has %s the mean %s (%s)", units.Plural(r.Partitions, r.Unit),
-			units.FormatRatio(*r.Imbalance), loadName(r.By), r.Client),
-		Subtitle: words.Join(". ", r.Input, spreadBasis([]*placement.Balance{r})),
-		X:        layout.Axis(r.Unit, units.KindCount),
-		Y:        loadAxis(r.By),
-		Bars:     []*reports.Bars{bars},
-	}
-}
-
 func imbalanceChart(results []*placement.Balance, title string) *reports.Chart {
 	c := &reports.Chart{
-		Name:     "imbalance" + weightSuffix(results[0].By),
+		Name:     "imbalance" + balance.WeightSuffix(results[0].By),
 		Title:    title,
-		Subtitle: words.Join(". ", results[0].Input, spreadBasis(results)),
+		Subtitle: words.Join(". ", results[0].Input, balance.Basis(results)),
 		X:        layout.LogAxis(results[0].Unit+"s", units.KindCount),
 		Y:        layout.LogAxis("imbalance in "+string(results[0].By), units.KindRatio),
 	}
@@ -478,4 +192,36 @@ func imbalanceChart(results []*placement.Balance, title string) *reports.Chart {
 		}
 	}
 	return c
+}
+
+// leaderBalance shows a layout whose partition loads are unknown.
+func leaderBalance(s *SpreadResults) *reports.Document {
+	r, csv := s.Brokers, new(reports.Table)
+	d := &reports.Document{
+		Title: words.Join(": ", "Leader balance", r.Topic), Result: s, Rows: csv.Each,
+		Basis: "Measured leaders and replicas. Failures are simulated.",
+	}
+	if b := r.Brokers[0]; b.Leaders == 0 {
+		d.Summarize("No partition has a leader.")
+	} else {
+		d.Summarize("Broker %d leads %s of %s on %s: %s the mean.", b.ID, units.FormatCount(int64(b.Leaders)),
+			units.Plural(r.Partitions-r.Offline, "partition"), units.Plural(len(r.Brokers), "broker"),
+			units.FormatRatio(r.LeaderImbalance))
+	}
+	balance.AddBrokers(d, r)
+	if r.Topic == "" {
+		d.Note("The counts include all topics in the input. Select one with --topic.")
+	}
+	d.Note("To weigh the partitions by load, run keyspread spread KEYS --brokers FILE.")
+	for _, b := range r.Brokers {
+		csv.Add(cell.Count("broker", b.ID), cell.Count("leaders", b.Leaders), cell.Count("replicas", b.Replicas))
+	}
+	line := reports.Benchmark{Name: words.Join("/topic=", "Leaders", layout.BenchName(r.Topic))}
+	line.Add("leader-imbalance", "lower", &r.LeaderImbalance)
+	if f := r.WorstFailure; f != nil {
+		line.Add("leaders-after-failure", "lower", new(float64(f.Busiest.Leaders)))
+		line.Add("offline-after-failure", "lower", new(float64(f.Offline)))
+	}
+	d.Benchmarks = append(d.Benchmarks, line)
+	return d
 }

@@ -5,10 +5,6 @@ import "github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 func init() { words.Register(wordings) }
 
 var wordings = words.Table{
-	degradedCluster: {
-		Risk:   `The input has {{plural .Count (print .Subject " partition")}}, so the loads of the brokers will change.`,
-		Remedy: "Describe the topics again when all replicas are in sync.",
-	},
 	UnusedLag: {
 		Risk: `{{with .Subject}}Group {{.}} has{{else}}The consumers have{{end}} a lag of {{plural .Total "record"}}, with ` +
 			"{{number .Count}} on partition {{.Partition}}. This result does not show it.",

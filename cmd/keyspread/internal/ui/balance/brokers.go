@@ -1,4 +1,4 @@
-package views
+package balance
 
 import (
 	"fmt"
@@ -9,7 +9,6 @@ import (
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/cell"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/layout"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/reports"
 )
@@ -17,40 +16,8 @@ import (
 // degradedCluster: Count partitions are in the state Subject, which is "offline" or "under-replicated".
 const degradedCluster finding.Code = "degraded-cluster"
 
-// leaderBalance shows a layout whose partition loads are unknown.
-func leaderBalance(s *SpreadResults) *reports.Document {
-	r, csv := s.Brokers, new(reports.Table)
-	d := &reports.Document{
-		Title: words.Join(": ", "Leader balance", r.Topic), Result: s, Rows: csv.Each,
-		Basis: "Measured leaders and replicas. Failures are simulated.",
-	}
-	if b := r.Brokers[0]; b.Leaders == 0 {
-		d.Summarize("No partition has a leader.")
-	} else {
-		d.Summarize("Broker %d leads %s of %s on %s: %s the mean.", b.ID, units.FormatCount(int64(b.Leaders)),
-			units.Plural(r.Partitions-r.Offline, "partition"), units.Plural(len(r.Brokers), "broker"),
-			units.FormatRatio(r.LeaderImbalance))
-	}
-	addBrokers(d, r)
-	if r.Topic == "" {
-		d.Note("The counts include all topics in the input. Select one with --topic.")
-	}
-	d.Note("To weigh the partitions by load, run keyspread spread KEYS --brokers FILE.")
-	for _, b := range r.Brokers {
-		csv.Add(cell.Count("broker", b.ID), cell.Count("leaders", b.Leaders), cell.Count("replicas", b.Replicas))
-	}
-	line := reports.Benchmark{Name: words.Join("/topic=", "Leaders", layout.BenchName(r.Topic))}
-	line.Add("leader-imbalance", "lower", &r.LeaderImbalance)
-	if f := r.WorstFailure; f != nil {
-		line.Add("leaders-after-failure", "lower", new(float64(f.Busiest.Leaders)))
-		line.Add("offline-after-failure", "lower", new(float64(f.Offline)))
-	}
-	d.Benchmarks = append(d.Benchmarks, line)
-	return d
-}
-
-// addBrokers adds the load on each broker and the worst case with one broker down. A nil report adds nothing.
-func addBrokers(d *reports.Document, r *cluster.Report) {
+// AddBrokers adds the load on each broker and the worst case with one broker down. A nil report adds nothing.
+func AddBrokers(d *reports.Document, r *cluster.Report) {
 	if r == nil {
 		return
 	}

@@ -1,4 +1,4 @@
-package views
+package balance
 
 import (
 	"fmt"
@@ -14,9 +14,9 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 )
 
-// reason gives the cause of an imbalance, and says whether chance explains it. It follows a sentence that states the
+// Reason gives the cause of an imbalance, and says whether chance explains it. It follows a sentence that states the
 // imbalance, and may be empty.
-func reason(r *placement.Balance) string {
+func Reason(r *placement.Balance) string {
 	var why string
 	switch {
 	case r.Imbalance == nil || r.Compact() || finding.Blocked(r.Findings):
@@ -64,7 +64,7 @@ func loadsReason(r *placement.Balance) string {
 
 func keysReason(r *placement.Balance) string {
 	hotShare := r.HotKey.Share
-	top := topShare(r)
+	top := TopShare(r)
 	if !(top > hotShare) {
 		top = hotShare
 	}

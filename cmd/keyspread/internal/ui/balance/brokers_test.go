@@ -1,6 +1,7 @@
-package views
+package balance
 
 import (
+	"strings"
 	"testing"
 
 	"gotest.tools/v3/assert"
@@ -17,8 +18,15 @@ func TestBrokerUnits(t *testing.T) {
 	for _, bytes := range []bool{true, false} {
 		traffic := cluster.Traffic{Peak: [][]float64{rates}, Mean: rates, Bytes: bytes, RetentionSeconds: 3600}
 		d := new(reports.Document)
-		addBrokers(d, l.Grow(3).Load(traffic))
-		got += encode(t, reports.Text, d)
+		AddBrokers(d, l.Grow(3).Load(traffic))
+		got += text(t, d)
 	}
 	golden.Assert(t, got, "brokers.txt")
+}
+
+func text(t *testing.T, d *reports.Document) string {
+	t.Helper()
+	var b strings.Builder
+	assert.NilError(t, reports.Encode(&b, reports.Text, d))
+	return b.String()
 }

@@ -1,4 +1,4 @@
-package views
+package balance
 
 import (
 	"fmt"
@@ -59,7 +59,7 @@ func TestReason(t *testing.T) {
 	} {
 		b := unevenBalance()
 		change(b)
-		assert.Check(t, reason(b) == want, "got %s\nwant %s", reason(b), want)
+		assert.Check(t, Reason(b) == want, "got %s\nwant %s", Reason(b), want)
 	}
 }
 
@@ -73,7 +73,7 @@ func TestReasonForLoads(t *testing.T) {
 		for _, n := range records {
 			loads = append(loads, traffic.Load{Records: n})
 		}
-		assert.Equal(t, reason(placement.Measure(loads, placement.Records)), want)
+		assert.Equal(t, Reason(placement.Measure(loads, placement.Records)), want)
 	}
 }
 
@@ -84,6 +84,6 @@ func TestReasonShowsAnyKeyAsText(t *testing.T) {
 		b := unevenBalance()
 		b.Verdict = new(placement.Hot)
 		b.HotKey.Key = partition.KeyName(key)
-		assert.Assert(t, strings.HasPrefix(reason(b), fmt.Sprintf("Key %s has", want)), reason(b))
+		assert.Assert(t, strings.HasPrefix(Reason(b), fmt.Sprintf("Key %s has", want)), Reason(b))
 	}
 }

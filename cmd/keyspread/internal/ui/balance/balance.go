@@ -1,0 +1,297 @@
+package balance
+
+import (
+	"cmp"
+	"fmt"
+	"math"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/bench/metrics"
+	"github.com/keyspread/keyspread/bench/placement"
+	"github.com/keyspread/keyspread/bench/traffic"
+	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/cell"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/layout"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
+	"github.com/keyspread/keyspread/reports"
+)
+
+func Name(r *placement.Balance) string { return fmt.Sprintf("%s/%d", r.Client, r.Partitions) }
+
+// ByClient groups results by client in order of appearance, and sorts each group by partition count.
+func ByClient(results []*placement.Balance) [][]*placement.Balance {
+	clients := layout.GroupBy(results, func(r *placement.Balance) string { return r.Client })
+	for _, c := range clients {
+		slices.SortStableFunc(c, func(a, b *placement.Balance) int { return cmp.Compare(a.Partitions, b.Partitions) })
+	}
+	return clients
+}
+
+// worstBytes returns the finding about uneven bytes with the highest imbalance.
+func worstBytes(results []*placement.Balance) (worst finding.Finding, found bool) {
+	for _, r := range results {
+		if f, ok := finding.Find(r.Findings, finding.UnevenBytes); ok && f.Value > worst.Value {
+			worst = f
+		}
+	}
+	return worst, worst.Code != ""
+}
+
+// Findings words the findings of all results. Of those that differ with the partition count, one of each
+// kind is enough.
+func Findings(results []*placement.Balance) []reports.Finding {
+	var perCount []finding.Finding
+	if f, found := worstBytes(results); found {
+		perCount = append(perCount, f)
+	}
+	for _, r := range results {
+		if f, found := finding.Find(r.Findings, finding.WeakHash); found {
+			perCount = append(perCount, f)
+			break
+		}
+	}
+	name := Name
+	if results[0].Compact() { // The other findings are the same for all counts.
+		name = func(r *placement.Balance) string { return r.Client }
+		results = slices.CompactFunc(slices.Clone(results), func(a, b *placement.Balance) bool { return a.Client == b.Client })
+	}
+	worded := words.RowFindings(results, func(r *placement.Balance) (string, []finding.Finding) {
+		return name(r), slices.DeleteFunc(slices.Clone(r.Findings), func(f finding.Finding) bool {
+			return f.Code == finding.UnevenBytes || f.Code == finding.WeakHash
+		})
+	})
+	return append(worded, words.Findings(perCount)...)
+}
+
+func OneInput(results []*placement.Balance) bool {
+	return len(layout.GroupBy(results, func(r *placement.Balance) string { return r.Input })) == 1
+}
+
+func ByImbalance(a, b *placement.Balance) int {
+	return cmp.Compare(cell.OrNaN(a.Imbalance), cell.OrNaN(b.Imbalance))
+}
+
+func Summarize(d *reports.Document, results []*placement.Balance) {
+	placed := slices.DeleteFunc(slices.Clone(results), func(r *placement.Balance) bool { return r.Imbalance == nil })
+	if len(placed) == 0 {
+		d.Summarize("The balance is unknown, because the input has no load that the client accepts.")
+		return
+	}
+	best, worst := slices.MinFunc(placed, ByImbalance), slices.MaxFunc(placed, ByImbalance)
+	if len(results) == 1 && !worst.Compact() {
+		d.Summarize("The busiest of %s has %s the mean %s.", units.Plural(worst.Partitions, worst.Unit),
+			units.FormatRatio(*worst.Imbalance), loadName(worst.By))
+		summarizeBytes(d, results)
+		summarizeWindow(d, placed)
+		if why := Reason(worst); why != "" {
+			d.Summarize("%s", why)
+		}
+		return
+	}
+	name := Name
+	if len(ByClient(results)) == 1 {
+		name = func(r *placement.Balance) string { return units.Plural(r.Partitions, r.Unit) }
+	}
+	d.Summarize("Imbalance ranges from %s (%s) to %s (%s).", units.FormatRatio(*best.Imbalance), name(best),
+		units.FormatRatio(*worst.Imbalance), name(worst))
+	summarizeBytes(d, results)
+	summarizeWindow(d, placed)
+	if why := Reason(worst); why != "" {
+		d.Summarize("With %s: %s", name(worst), why)
+	} else if cell.OrNaN(worst.Floor) > metrics.UnevenImbalance {
+		top := *worst.Floor / float64(worst.Partitions)
+		d.Summarize("The top key has %s of the %s.", units.FormatPercent(top), worst.By)
+		d.Summarize("No count is faster than %s evenly loaded partitions.", units.FormatNumber(1/top))
+	}
+}
+
+// summarizeWindow extends the first line with the highest imbalance of any window, and names the period of each figure.
+func summarizeWindow(d *reports.Document, results []*placement.Balance) {
+	timed := slices.DeleteFunc(slices.Clone(results), func(r *placement.Balance) bool { return r.BusiestWindow == nil })
+	if len(timed) == 0 {
+		return
+	}
+	worst := slices.MaxFunc(timed, func(a, b *placement.Balance) int {
+		return cmp.Compare(a.BusiestWindow.Imbalance, b.BusiestWindow.Imbalance)
+	})
+	w := worst.BusiestWindow
+	where := fmt.Sprint(worst.Unit, " ", w.Partition)
+	if len(results) > 1 {
+		where += " of " + Name(worst)
+	}
+	if w.Seconds > 0 {
+		where += fmt.Sprintf(", %s from %s", units.FormatSeconds(w.Seconds), w.Start.Format(time.RFC3339))
+	}
+	d.Summary[0] = fmt.Sprintf("%s over the whole period. The imbalance in the busiest window is %s (%s).",
+		strings.TrimSuffix(d.Summary[0], "."), units.FormatRatio(w.Imbalance), where)
+	d.Explain("The busiest window compares the highest load of any partition with the mean load at the topic's peak.")
+}
+
+// summarizeBytes extends the latest sentence of the summary if the bytes are much more uneven than the records.
+func summarizeBytes(d *reports.Document, results []*placement.Balance) {
+	f, found := worstBytes(results)
+	if !found {
+		return
+	}
+	last := &d.Summary[len(d.Summary)-1]
+	bound := ""
+	if len(results) > 1 {
+		bound = "up to "
+	}
+	*last = fmt.Sprintf("%s in records, but %s%s in bytes.", strings.TrimSuffix(*last, "."), bound,
+		units.FormatRatio(f.Value))
+	if share := words.Fraction(f.Count, f.Total); share*float64(f.Partitions) > 1 && !f.Name.IsZero() {
+		d.Summarize("%s has %s of the bytes.", words.Capitalise(words.TheKey(f.Name)), units.FormatPercent(share))
+	}
+}
+
+func loadName(by placement.Weight) string {
+	if by == placement.Bytes {
+		return "load in bytes"
+	}
+	return "load"
+}
+
+func LoadUnit(by placement.Weight) units.Kind {
+	if by == placement.Bytes {
+		return units.KindBytes
+	}
+	return units.KindCount
+}
+
+func loadAxis(by placement.Weight) reports.Axis {
+	if by == placement.Bytes {
+		return reports.Axis{Label: "bytes", Singular: "byte", Unit: units.KindBytes}
+	}
+	return reports.CountAxis("record")
+}
+
+func Basis(results []*placement.Balance) string {
+	r := results[0]
+	input := words.RecordsRead(r.Records, r.Findings)
+	if r.By == placement.Bytes {
+		input = units.FormatBytes(float64(r.Bytes))
+	}
+	if r.Keys > 0 {
+		input += ", " + words.KeysRead(r.Keys, r.Findings)
+	}
+	var measured []string
+	for _, r := range results {
+		if r.Basis == "measured" {
+			measured = append(measured, Name(r))
+		}
+	}
+	switch {
+	case r.Sampled() && len(measured) == len(results):
+		return "Estimated from a sample: " + units.Plural(r.Records, "record") + " in total."
+	case r.Sampled():
+		return "Simulated placement of a sample: " + units.Plural(r.Records, "record") + " in total."
+	case len(measured) == 0:
+		return "Simulated placement of " + input + "."
+	case len(measured) < len(results):
+		return fmt.Sprintf("Measured for %s, otherwise simulated: %s.", words.List(measured, 4), input)
+	case !OneInput(results):
+		return "Measured."
+	}
+	return "Measured: " + input + "."
+}
+
+// TopShare returns the share of the largest key that has a partition, or NaN if there is none.
+func TopShare(r *placement.Balance) float64 {
+	for _, k := range r.TopKeys {
+		if r.Basis == "measured" && !k.Key.IsZero() || r.Basis != "measured" && k.Partition != nil {
+			return k.Share
+		}
+	}
+	return math.NaN()
+}
+
+// BusiestFirst returns the partitions in order of decreasing load.
+func BusiestFirst(r *placement.Balance) []traffic.Load {
+	return slices.SortedStableFunc(slices.Values(r.Load), func(a, b traffic.Load) int {
+		return cmp.Compare(r.Of(b.Records, b.Bytes), r.Of(a.Records, a.Bytes))
+	})
+}
+
+func VerdictCell(r *placement.Balance) reports.Cell {
+	if r.Verdict == nil {
+		return cell.Text("verdict", "")
+	}
+	return cell.Text("verdict", *r.Verdict)
+}
+
+func AddLoadTable(d *reports.Document, r *placement.Balance) {
+	t, loads := d.VerboseTable(Name(r)+": all "+r.Unit+"s"), r.Load
+	if len(loads) > 24 {
+		t.Title = Name(r) + ": the 10 busiest " + r.Unit + "s"
+		loads = layout.First(BusiestFirst(r), 10)
+	}
+	for _, l := range loads {
+		t.Add(
+			cell.Count(r.Unit, l.Partition), cell.Share("share", r.Share(l.Records, l.Bytes)),
+			cell.Count("records", l.Records).If(r.Records > 0),
+			cell.Size("bytes", l.Bytes).If(r.Bytes > 0), cell.Count("keys", l.Keys).If(r.Keys > 0),
+		)
+	}
+}
+
+// Rows has a row for each partition or, if the loads are omitted, for each result.
+func Rows(results []*placement.Balance, loadsOmitted bool) reports.RowSource {
+	return func(add func(...reports.Cell) bool) error {
+		for _, r := range results {
+			client, partitions, by := cell.Text("client", r.Client), cell.Count("partitions", r.Partitions), cell.Text("by", r.By)
+			if loadsOmitted {
+				add(client, partitions, cell.Ratio("imbalance", r.Imbalance), cell.Ratio("floor", r.Floor),
+					cell.Share("ceilingShare", r.CeilingShare), cell.Number("cv", r.CV), cell.Number("cvExpected", r.CVExpected),
+					cell.Count("idle", r.Idle),
+					cell.Number("chiSquared", r.ChiSquared), cell.Number("pValue", r.PValue), VerdictCell(r), by,
+					cell.Ratio("bytesImbalance", r.BytesImbalance))
+				continue
+			}
+			for _, l := range r.Load {
+				add(client, partitions, cell.Count("partition", l.Partition), cell.Count("records", l.Records),
+					cell.Share("share", r.Share(l.Records, l.Bytes)), cell.Count("keys", l.Keys), cell.Size("bytes", l.Bytes), by)
+			}
+		}
+		return nil
+	}
+}
+
+// WeightSuffix lets figures of records and of bytes share a directory.
+func WeightSuffix(by placement.Weight) string {
+	if by == placement.Records {
+		return ""
+	}
+	return "-" + string(by)
+}
+
+func Chart(r *placement.Balance) *reports.Chart {
+	bars := new(reports.Bars)
+	for _, l := range r.Load {
+		bars.Values = append(bars.Values, float64(r.Of(l.Records, l.Bytes)))
+	}
+	keys := r.TopKeys
+	if r.HasHotKey() && r.HotKey.Partition != nil { // The summary blames this key, which need not be the largest.
+		keys = []placement.TopKey{r.HotKey.TopKey}
+	}
+	for _, k := range keys {
+		if k.Partition != nil {
+			bars.Highlight = fmt.Sprintf("%s (%s)", words.TheKey(k.Key), units.FormatPercent(k.Share))
+			bars.Highlighted = make([]float64, len(bars.Values))
+			bars.Highlighted[*k.Partition] = float64(r.Of(k.Records, k.Bytes))
+			break
+		}
+	}
+	return &reports.Chart{
+		Name: "spread-" + Name(r) + WeightSuffix(r.By),
+		Title: fmt.Sprintf("The busiest of %s has %s the mean %s (%s)", units.Plural(r.Partitions, r.Unit),
+			units.FormatRatio(*r.Imbalance), loadName(r.By), r.Client),
+		Subtitle: words.Join(". ", r.Input, Basis([]*placement.Balance{r})),
+		X:        layout.Axis(r.Unit, units.KindCount),
+		Y:        loadAxis(r.By),
+		Bars:     []*reports.Bars{bars},
+	}
+}
