@@ -19,7 +19,7 @@ import (
 	"github.com/keyspread/keyspread/bench/strategy/strategytest"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/benchfile"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/views"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/comparecmd"
 	"github.com/keyspread/keyspread/reports"
 	"github.com/keyspread/keyspread/reports/figures"
 )
@@ -47,10 +47,10 @@ func TestResultsPage(t *testing.T) {
 	assert.Equal(t, len(byWorkload), len(strategytest.Workloads()))
 
 	notes := readText(t, resultsDirectory+"notes.txt")
-	simulated, err := views.Benchmarks(strings.NewReader(notes+fresh), "the output")
+	simulated, err := comparecmd.Page(strings.NewReader(notes+fresh), "the output")
 	assert.NilError(t, err)
 	checkStrategyConclusions(t, fresh)
-	measured, err := views.Benchmarks(strings.NewReader(notes+readText(t, resultsDirectory+"bench.txt")), "bench.txt")
+	measured, err := comparecmd.Page(strings.NewReader(notes+readText(t, resultsDirectory+"bench.txt")), "bench.txt")
 	assert.NilError(t, err)
 	assert.Equal(t, len(measured.Summary), 1, "a store was not measured: %s", measured.Summary)
 
@@ -90,7 +90,7 @@ func TestThePageOfAFunctionSaysWhatItsTimeIncludes(t *testing.T) {
 	}
 	t.Parallel()
 	output := shell(t, "../..", "go test -vet=off -run '^$' -bench Mine/workload=even -benchtime 1x ./bench/strategy/strategytest")
-	d, err := views.Benchmarks(strings.NewReader(output), "the output")
+	d, err := comparecmd.Page(strings.NewReader(output), "the output")
 	assert.NilError(t, err)
 	assert.Equal(t, len(sectionOf(t, d, "Method", "Mine").Notes), 1)
 }

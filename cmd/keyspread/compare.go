@@ -9,11 +9,10 @@ import (
 	"strings"
 
 	"github.com/keyspread/keyspread/bench/units"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/regression"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/comparecmd"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/source"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/views"
 	"github.com/keyspread/keyspread/reports"
 )
 
@@ -43,11 +42,11 @@ const defaultRuns = 30
 
 func defineCompare(r *runner) action {
 	var revision string
-	selection := regression.Selection{Bench: ".", Count: defaultRuns}
-	o := regression.Options{Threshold: 0.1}
+	selection := comparecmd.Selection{Bench: ".", Count: defaultRuns}
+	o := comparecmd.Options{Threshold: 0.1}
 	bind(r, &revision, nonEmpty, "base REVISION", "run the benchmarks of this git revision and of the work tree")
 	bind(r, &selection.Bench, parseBenchPattern, "bench REGEXP", "run only these benchmarks, as in go test").requires("base")
-	bind(r, &selection.Count, intRange(regression.MinRuns, 10_000), "count N", "runs of each benchmark").requires("base")
+	bind(r, &selection.Count, intRange(comparecmd.MinRuns, 10_000), "count N", "runs of each benchmark").requires("base")
 	bind(r, &o.Threshold, units.ParseShare, "threshold SHARE", "slowdown that is tolerated").def("10%")
 	r.boolFlag(&o.AllocsOnly, "allocs-only", "check allocations and exact metrics, but not times; files need only one run")
 	r.boolFlag(&o.AllowMissing, "allow-missing", "skip benchmarks that only one file has; --base implies this")
@@ -85,8 +84,8 @@ func isPackagePattern(arg string) bool {
 	return strings.HasSuffix(arg, "...") || err == nil && info.IsDir()
 }
 
-func compareRevision(r *runner, revision string, s regression.Selection, o regression.Options) (*reports.Document, error) {
-	base, err := regression.FindBase(r.ctx, ".", revision)
+func compareRevision(r *runner, revision string, s comparecmd.Selection, o comparecmd.Options) (*reports.Document, error) {
+	base, err := comparecmd.FindBase(r.ctx, ".", revision)
 	if err != nil {
 		return nil, exit.Usagef("--base: %w", err)
 	}
@@ -94,7 +93,7 @@ func compareRevision(r *runner, revision string, s regression.Selection, o regre
 		s.Packages = []string{"."} // as in go test
 	}
 	if o.AllocsOnly && !r.isSet("count") {
-		s.Count = regression.MinRuns // Allocations hardly depend on the load of the machine.
+		s.Count = comparecmd.MinRuns // Allocations hardly depend on the load of the machine.
 	}
 	handlesInterrupt.Store(true) // Measure removes its copy of the base.
 	r.console.Notef("building %s and the work tree, to run each benchmark %d times", base, s.Count)
@@ -113,27 +112,27 @@ func compareRevision(r *runner, revision string, s regression.Selection, o regre
 	// Both sides ran the same selection, so a benchmark that one side lacks was added or removed by the change.
 	o.AllowMissing = true
 	o.Paired = true
-	c, err := regression.Compare(before, after, o)
+	c, err := comparecmd.Compare(before, after, o)
 	if err != nil {
 		return nil, err
 	}
-	return views.Compare(&views.CompareResults{Base: base, Comparison: c}), nil
+	return comparecmd.View(&comparecmd.Result{Base: base, Comparison: c}), nil
 }
 
-func compareFiles(r *runner, o regression.Options) (*reports.Document, error) {
+func compareFiles(r *runner, o comparecmd.Options) (*reports.Document, error) {
 	if len(r.args) != 2 || len(r.source.Distinct(r.args)) != 2 {
 		return nil, exit.Usagef("give --base or two different files, as in %s --base main ./... or %[1]s base.txt head.txt", r.path)
 	}
-	base, baseErr := source.ReadFile(r.ctx, &r.source, r.args[0], regression.Read)
-	head, headErr := source.ReadFile(r.ctx, &r.source, r.args[1], regression.Read)
+	base, baseErr := source.ReadFile(r.ctx, &r.source, r.args[0], comparecmd.Read)
+	head, headErr := source.ReadFile(r.ctx, &r.source, r.args[1], comparecmd.Read)
 	if err := errors.Join(baseErr, headErr); err != nil {
 		return nil, err
 	}
-	c, err := regression.Compare(base, head, o)
+	c, err := comparecmd.Compare(base, head, o)
 	if err != nil {
 		return nil, exit.UsageError(err)
 	}
-	return views.Compare(&views.CompareResults{Comparison: c}), nil
+	return comparecmd.View(&comparecmd.Result{Comparison: c}), nil
 }
 
 // showBenchmarks refuses the flags of a CI gate, which would always pass if a script lost one of its two files.
@@ -141,7 +140,7 @@ func showBenchmarks(r *runner) (*reports.Document, error) {
 	if r.isSet("threshold", "allocs-only", "allow-missing", "warn-only", "github") || r.out.Format == reports.JUnit {
 		return nil, exit.Usagef("a check needs two files; usage: %s BASE HEAD [flags]", r.path)
 	}
-	d, err := source.ReadFile(r.ctx, &r.source, r.args[0], views.Benchmarks)
+	d, err := source.ReadFile(r.ctx, &r.source, r.args[0], comparecmd.Page)
 	if err == nil {
 		r.console.Note("showing one file; to check for regressions, give two")
 	}

@@ -13,7 +13,7 @@ import (
 	"gotest.tools/v3/assert"
 	is "gotest.tools/v3/assert/cmp"
 
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/regression"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/comparecmd"
 )
 
 // shopBenchmarks report fixed times, so no verdict depends on the clock. Like real ones, they read a file, print
@@ -98,8 +98,8 @@ func (s shop) snapshot() map[string]string {
 
 // A comparison is the outcome of the compare command.
 type comparison struct {
-	Base       regression.Base
-	Benchmarks []regression.Change
+	Base       comparecmd.Base
+	Benchmarks []comparecmd.Change
 	Findings   []struct{ Code string }
 
 	stderr string
@@ -180,7 +180,7 @@ func BenchmarkBalance(b *testing.B) {
 	s.commit()
 	s.setTime("125")
 	c := s.compare(exitCheckFailed, "--base", "main", "./price")
-	assert.DeepEqual(t, c.Benchmarks[0].Exact, []regression.Exact{{Unit: "imbalance", Base: 100, Head: 125, Worsened: true}})
+	assert.DeepEqual(t, c.Benchmarks[0].Exact, []comparecmd.Exact{{Unit: "imbalance", Base: 100, Head: 125, Worsened: true}})
 }
 
 func TestCompareBaseReportsAddedAndRemovedBenchmarks(t *testing.T) {

@@ -9,7 +9,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench/metrics"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/benchfile"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/views"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/comparecmd"
 )
 
 // The results page words its conclusions from the figures, so -update would quietly let a conclusion turn into its
@@ -48,7 +48,7 @@ func checkStated(t *testing.T, conclusions []string, phrases ...string) {
 }
 
 func checkStrategyConclusions(t *testing.T, output string) {
-	d, err := views.Benchmarks(strings.NewReader(output), "the output")
+	d, err := comparecmd.Page(strings.NewReader(output), "the output")
 	assert.NilError(t, err)
 	section := sectionOf(t, d, "Strategy")
 	checkStated(t, append([]string{d.Summary[0], section.Charts[0].Title}, section.Notes...),
@@ -89,7 +89,7 @@ func checkStrategyConclusions(t *testing.T, output string) {
 }
 
 func checkDedupConclusions(t *testing.T, output string) {
-	d, err := views.Benchmarks(strings.NewReader(output), "the output")
+	d, err := comparecmd.Page(strings.NewReader(output), "the output")
 	assert.NilError(t, err)
 	section := sectionOf(t, d, "Dedup")
 	checkStated(t, append(section.Summary, section.Notes...),

@@ -1,4 +1,4 @@
-package views
+package comparecmd
 
 import (
 	"cmp"
@@ -51,10 +51,10 @@ type benchmarkValue struct {
 	simulated *metrics.Metric // nil unless the value comes from the simulator
 }
 
-// Benchmarks summarises the output of go test -bench. Each benchmark function gets a section with a chart, and tables with the
+// Page summarises the output of go test -bench. Each benchmark function gets a section with a chart, and tables with the
 // median and range of each metric. For strategies and dedup stores, that section has conclusions instead, and the tables
 // follow in a later section. The method comes last. Errors start with the name of the file.
-func Benchmarks(file io.Reader, name string) (*reports.Document, error) {
+func Page(file io.Reader, name string) (*reports.Document, error) {
 	s := &benchmarkResults{Schema: layout.Schema("benchmark"), Basis: "measured"}
 	var runs []*benchfmt.Result
 	var content strings.Builder

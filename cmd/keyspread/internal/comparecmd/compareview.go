@@ -1,4 +1,4 @@
-package views
+package comparecmd
 
 import (
 	"cmp"
@@ -8,24 +8,23 @@ import (
 
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/units"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/regression"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/cell"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/layout"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/reports"
 )
 
-// CompareResults is the JSON output of the compare command. The view fills in Schema and Basis.
-type CompareResults struct {
+// Result is the JSON output of the compare command. The view fills in Schema and Basis.
+type Result struct {
 	Schema string `json:"schema"`
 	Basis  string `json:"basis"`
 	// Base is nil if the results come from two files.
-	Base *regression.Base `json:"base,omitempty"`
-	*regression.Comparison
+	Base *Base `json:"base,omitempty"`
+	*Comparison
 }
 
-// Compare shows how benchmarks have changed. Each time, allocation count, byte count and exact metric becomes a check.
-func Compare(s *CompareResults) *reports.Document {
+// View shows how benchmarks have changed. Each time, allocation count, byte count and exact metric becomes a check.
+func View(s *Result) *reports.Document {
 	var csv reports.Table
 	s.Schema = layout.Schema("compare")
 	s.Basis = "measured"
@@ -33,7 +32,7 @@ func Compare(s *CompareResults) *reports.Document {
 		Title: "Benchmark comparison", Result: s, Rows: csv.Each, Findings: words.Findings(s.Findings),
 		Basis: words.Join(" on ", "Measured", s.Machine) + ".",
 	}
-	isMeasured := func(b regression.Change) bool { return b.Time != nil || b.Allocs != nil }
+	isMeasured := func(b Change) bool { return b.Time != nil || b.Allocs != nil }
 	if s.Base == nil && !slices.ContainsFunc(s.Benchmarks, isMeasured) { // as in two outputs of simulate --format bench
 		s.Basis = "simulated"
 		d.Basis = "Simulated: the files have only exact metrics."
@@ -49,8 +48,8 @@ func Compare(s *CompareResults) *reports.Document {
 	var failed, inconclusive int
 	for i, b := range s.Benchmarks {
 		result, checks := judgeChange(names[i], b)
-		if t := b.Time; t != nil && t.Verdict == regression.Inconclusive {
-			noisy := finding.Finding{Code: regression.NoisyBenchmark, Subject: names[i], Value: t.Ratio, Limit: t.P}
+		if t := b.Time; t != nil && t.Verdict == Inconclusive {
+			noisy := finding.Finding{Code: NoisyBenchmark, Subject: names[i], Value: t.Ratio, Limit: t.P}
 			d.Findings = append(d.Findings, words.Findings([]finding.Finding{noisy})...)
 		}
 		if slices.ContainsFunc(checks, func(f reports.Check) bool { return f.Status == reports.Skipped }) {
@@ -61,8 +60,8 @@ func Compare(s *CompareResults) *reports.Document {
 		}
 		d.Checks = append(d.Checks, checks...)
 		timed, counted := b.Time != nil, b.Allocs != nil
-		t, a := cmp.Or(b.Time, new(regression.Time)), cmp.Or(b.Allocs, new(regression.Allocs))
-		sized, size := b.Bytes != nil, cmp.Or(b.Bytes, new(regression.Allocs))
+		t, a := cmp.Or(b.Time, new(Time)), cmp.Or(b.Allocs, new(Allocs))
+		sized, size := b.Bytes != nil, cmp.Or(b.Bytes, new(Allocs))
 		table.Add(cell.Text("benchmark", names[i]), cell.Seconds("base", t.BaseSeconds).If(timed),
 			cell.Seconds("head", t.HeadSeconds).If(timed), cell.Ratio("ratio", t.Ratio).If(timed),
 			cell.Number("p", t.P).If(timed).Verbose(), cell.Count("runs", t.Runs).If(timed).Verbose(),
@@ -103,15 +102,15 @@ func Compare(s *CompareResults) *reports.Document {
 	}
 	if s.HasTimes() {
 		d.Note("A benchmark fails if it allocates more, or if it is over %s slower with p < %g.",
-			units.FormatLimit(s.Threshold), regression.Alpha)
+			units.FormatLimit(s.Threshold), Alpha)
 	} else {
 		d.Note("Times were not compared.")
 	}
-	if slices.ContainsFunc(s.Benchmarks, func(b regression.Change) bool { return b.Exact != nil }) {
+	if slices.ContainsFunc(s.Benchmarks, func(b Change) bool { return b.Exact != nil }) {
 		d.Note("A benchmark fails if an exact metric, such as a simulated one, worsens by over %s.",
-			units.FormatLimit(regression.ExactTolerance))
+			units.FormatLimit(ExactTolerance))
 	}
-	if slices.ContainsFunc(s.Benchmarks, func(b regression.Change) bool { return b.Time != nil && b.Time.Paired }) {
+	if slices.ContainsFunc(s.Benchmarks, func(b Change) bool { return b.Time != nil && b.Time.Paired }) {
 		d.Note("The times are medians. Base and head ran in turns, and the ratio comes from those pairs of runs.")
 	}
 	// A chart has a limited number of rows, so the slowest come first.
@@ -121,7 +120,7 @@ func Compare(s *CompareResults) *reports.Document {
 	return d
 }
 
-func allocsText(a *regression.Allocs) string {
+func allocsText(a *Allocs) string {
 	base, head := units.FormatCount(int64(a.Base)), units.FormatCount(int64(a.Head))
 	if base == head {
 		return head
@@ -130,7 +129,7 @@ func allocsText(a *regression.Allocs) string {
 }
 
 // changeNames adds the package to a name only if several benchmarks have that name.
-func changeNames(all []regression.Change) (names []string) {
+func changeNames(all []Change) (names []string) {
 	uses := map[string]int{}
 	for _, b := range all {
 		uses[b.Name]++
@@ -145,23 +144,23 @@ func changeNames(all []regression.Change) (names []string) {
 }
 
 // judgeChange returns the checks for a benchmark, and its result in case none of them has failed.
-func judgeChange(name string, b regression.Change) (result string, checks []reports.Check) {
+func judgeChange(name string, b Change) (result string, checks []reports.Check) {
 	result = "pass"
 	if t := b.Time; t != nil {
 		f := reports.Check{Subject: name, Rule: "time", Message: fmt.Sprintf("It takes %s the time (p = %.2g).",
 			units.FormatRatio(t.Ratio), t.P)}
 		switch t.Verdict {
-		case regression.Slower:
+		case Slower:
 			f.Status = reports.Failed
-		case regression.Inconclusive:
+		case Inconclusive:
 			f.Status, result = reports.Skipped, "inconclusive"
 			f.Message += " To confirm this, use more runs or a quieter machine."
-		case regression.Faster:
+		case Faster:
 			result = "faster"
 		}
 		checks = append(checks, f)
 	}
-	judge := func(rule, noun string, a *regression.Allocs) {
+	judge := func(rule, noun string, a *Allocs) {
 		if a == nil {
 			return
 		}

@@ -1,4 +1,4 @@
-package views_test
+package comparecmd_test
 
 import (
 	"fmt"
@@ -7,15 +7,16 @@ import (
 
 	"gotest.tools/v3/assert"
 	is "gotest.tools/v3/assert/cmp"
+	"gotest.tools/v3/golden"
 
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/views"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/comparecmd"
 	"github.com/keyspread/keyspread/reports"
 	"github.com/keyspread/keyspread/reports/figures"
 )
 
 func showBenchmarks(t *testing.T, output string) *reports.Document {
 	t.Helper()
-	d, err := views.Benchmarks(strings.NewReader(output), "bench.txt")
+	d, err := comparecmd.Page(strings.NewReader(output), "bench.txt")
 	assert.NilError(t, err)
 	return d
 }
@@ -132,4 +133,46 @@ func TestAStrategysRowStatesItsGroupAndDelayedTenants(t *testing.T) {
 		remarks = append(remarks, row.Remark)
 	}
 	assert.DeepEqual(t, remarks, []string{"13 consumers, 2 delayed tenants", "18 consumers", ""})
+}
+
+func encode(t *testing.T, format reports.Format, d *reports.Document) string {
+	t.Helper()
+	var b strings.Builder
+	if err := reports.Encode(&b, format, d); err != nil {
+		t.Fatal(err)
+	}
+	return b.String()
+}
+
+func TestBenchmarkSummary(t *testing.T) {
+	d, err := comparecmd.Page(strings.NewReader(`cpu: a
+BenchmarkX-2 1 1 B/op
+BenchmarkX-2 1 9 B/op
+BenchmarkX-2 1 2 B/op
+BenchmarkX 1 7 B/op
+cpu: b
+BenchmarkX-2 1 4 B/op
+BenchmarkX-2 1 6 B/op
+`), "bench.txt")
+	assert.NilError(t, err)
+	const want = `benchmark,runs,unit,median,low,high
+X/cpu=a/gomaxprocs=2,3,B/op,2,1,9
+X/cpu=a/gomaxprocs=1,1,B/op,7,7,7
+X/cpu=b/gomaxprocs=2,2,B/op,5,4,6
+`
+	if got := encode(t, reports.CSV, d); got != want {
+		t.Errorf("got:\n%swant:\n%s", got, want)
+	}
+	golden.Assert(t, encode(t, reports.Text, d), "benchmarks.txt")
+}
+
+func TestBenchmarkErrors(t *testing.T) {
+	for text, want := range map[string]string{
+		"PASS\n": "x.txt has no benchmark results",
+		"BenchmarkA 1 5 ns/op\n--- FAIL: BenchmarkB\n": `x.txt:2: the benchmarks failed with "--- FAIL: BenchmarkB"`,
+		"BenchmarkA 1 NaN ns/op\n":                     "x.txt:1: benchmark A reports NaN",
+	} {
+		_, err := comparecmd.Page(strings.NewReader(text), "x.txt")
+		assert.ErrorContains(t, err, want)
+	}
 }

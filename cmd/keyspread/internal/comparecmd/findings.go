@@ -1,4 +1,4 @@
-package regression
+package comparecmd
 
 import "github.com/keyspread/keyspread/bench/finding"
 

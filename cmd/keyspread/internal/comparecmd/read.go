@@ -1,4 +1,4 @@
-package regression
+package comparecmd
 
 import (
 	"fmt"
@@ -107,13 +107,13 @@ func (s *Results) add(r *benchfmt.Result) error {
 	return nil
 }
 
-var coreSuffix = regexp.MustCompile(`-[0-9]+$`)
+var procsSuffix = regexp.MustCompile(`-[0-9]+$`)
 
 // namedLike returns the results with the GOMAXPROCS suffix of other, or nil if no benchmark would then be in both.
 // A run on one core has no suffix, but its names can end as if they had one, as in "bytes=8-40".
 func (s *Results) namedLike(other *Results) *Results {
-	for _, from := range []string{"", coreSuffix.FindString(s.benchmarks[0].name)} {
-		for _, to := range []string{"", coreSuffix.FindString(other.benchmarks[0].name)} {
+	for _, from := range []string{"", procsSuffix.FindString(s.benchmarks[0].name)} {
+		for _, to := range []string{"", procsSuffix.FindString(other.benchmarks[0].name)} {
 			renamed := &Results{name: s.name, machine: s.machine, samples: map[benchmark]*samples{}}
 			for _, old := range s.benchmarks {
 				b := benchmark{old.pkg, strings.TrimSuffix(old.name, from) + to}

@@ -1,4 +1,4 @@
-package views_test
+package comparecmd_test
 
 import (
 	"fmt"
@@ -41,8 +41,8 @@ func simulatedLine(workload, strategy string, utilisation, split float64, more s
 		workload, strategy, utilisation, split, more)
 }
 
-// without removes the lines that contain any of the parts.
-func without(output string, parts ...string) string {
+// withoutRuns removes the lines that contain any of the parts.
+func withoutRuns(output string, parts ...string) string {
 	return strings.Join(slices.DeleteFunc(strings.Split(output, "\n"), func(line string) bool {
 		return slices.ContainsFunc(parts, func(part string) bool { return strings.Contains(line, part) })
 	}), "\n")
@@ -74,9 +74,9 @@ func TestASubsetGetsOnlyItsOwnConclusions(t *testing.T) {
 		"When the topic grows, ring moves 20% of the keys.":                                          {"orders", "clicks", "loud", "key-hash"},
 		"An operation takes 5 ns in Mine/workload=more/strategy=ring.":                               {"orders", "clicks", "loud", "key-hash", "about"},
 	} {
-		assert.Check(t, is.DeepEqual(conclusionsOf(t, without(ownSuite, removed...)), []string{want}))
+		assert.Check(t, is.DeepEqual(conclusionsOf(t, withoutRuns(ownSuite, removed...)), []string{want}))
 	}
-	chart := showBenchmarks(t, without(ownSuite, "bound")).AllCharts()[0]
+	chart := showBenchmarks(t, withoutRuns(ownSuite, "bound")).AllCharts()[0]
 	assert.Check(t, !strings.Contains(chart.Title+chart.Subtitle, "bound") && !strings.Contains(chart.Title, "limit"))
 }
 
@@ -111,7 +111,7 @@ func TestOneChartHasStrategiesAgainstWorkloads(t *testing.T) {
 }
 
 func TestOneWorkloadGetsBars(t *testing.T) {
-	chart := showBenchmarks(t, without(ownSuite, "clicks", "more", "loud")).AllCharts()[0]
+	chart := showBenchmarks(t, withoutRuns(ownSuite, "clicks", "more", "loud")).AllCharts()[0]
 	assert.Check(t, slices.ContainsFunc(chart.Table.Rows, func(r reports.BarRow) bool { return r.Bound }))
 }
 
