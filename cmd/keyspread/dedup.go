@@ -10,11 +10,10 @@ import (
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/config"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/dedupsize"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/dedupcmd"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/source"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/views"
 	"github.com/keyspread/keyspread/reports"
 )
 
@@ -45,13 +44,13 @@ Examples:
 	}},
 }
 
-func dedupDuration(text string) (d dedupsize.Duration, err error) {
+func dedupDuration(text string) (d dedupcmd.Duration, err error) {
 	err = d.Set(text)
 	return d, err
 }
 
 func defineDedupSize(r *runner) action {
-	var p dedupsize.SizeParameters
+	var p dedupcmd.SizeParameters
 	var benchmark string
 	duration := positive(dedupDuration)
 	bind(r, &p.Rate, positiveRate, "rate RATE", "rate of new messages").required("500/s")
@@ -68,37 +67,37 @@ func defineDedupSize(r *runner) action {
 		}
 		if benchmark != "" {
 			var err error
-			if p.Benchmarked, err = source.ReadFile(r.ctx, &r.source, benchmark, dedupsize.ReadBenchmark); err != nil {
+			if p.Benchmarked, err = source.ReadFile(r.ctx, &r.source, benchmark, dedupcmd.ReadBenchmark); err != nil {
 				return nil, err
 			}
 		}
-		result, err := dedupsize.Size(p)
+		result, err := dedupcmd.Size(p)
 		if err != nil {
 			return nil, exit.UsageError(err)
 		}
-		return views.DedupSize(result), nil
+		return dedupcmd.SizeView(result), nil
 	}
 }
 
 func defineDedupSimulate(r *runner) action {
-	const hour = dedupsize.Duration(time.Hour)
-	s := dedupsize.Scenario{
+	const hour = dedupcmd.Duration(time.Hour)
+	s := dedupcmd.Scenario{
 		Messages: 86_400, Rate: 1, Redelivered: 0.01, Seed: 1,
-		Delay: dedupsize.Delay{Kind: "exponential", Values: []dedupsize.Duration{hour}},
+		Delay: dedupcmd.Delay{Kind: "exponential", Values: []dedupcmd.Duration{hour}},
 	}
 	r.group = "Traffic"
 	bind(r, &s.Messages, positiveCount, "messages N", "number of messages")
 	bind(r, &s.Rate, positiveRate, "rate RATE", "rate of new messages").def(config.RecordRate(s.Rate))
 	bind(r, &s.Redelivered, units.ParseShare, "redelivered SHARE", "share of messages that are delivered twice").def("1%")
-	bind(r, &s.Delay, dedupsize.ParseDelay, "delay DELAY", "until the redelivery: 6h, uniform:1h..24h or list:1h,2h")
+	bind(r, &s.Delay, dedupcmd.ParseDelay, "delay DELAY", "until the redelivery: 6h, uniform:1h..24h or list:1h,2h")
 	bind(r, &s.Seed, parseSeed, "seed SEED", "random seed")
 
-	keys, tiers, ttls := []string{"payment_id"}, []dedupsize.Tiers{dedupsize.BothTiers}, []dedupsize.Duration{hour}
+	keys, tiers, ttls := []string{"payment_id"}, []dedupcmd.Tiers{dedupcmd.BothTiers}, []dedupcmd.Duration{hour}
 	policies := []dedup.FailurePolicy{0} // There is no default, and only an outage needs a policy.
 	r.group = "Store"
 	bind(r, &keys, distinct(listOf(nonEmpty)), "key FIELDS,...",
-		"dedup key; join fields with +: "+joinNames(dedupsize.KeyFields())).def(keys[0])
-	bind(r, &tiers, distinct(listOf(oneOf(dedupsize.HotTier, dedupsize.DurableTier, dedupsize.BothTiers))), "tiers NAME,...",
+		"dedup key; join fields with +: "+joinNames(dedupcmd.KeyFields())).def(keys[0])
+	bind(r, &tiers, distinct(listOf(oneOf(dedupcmd.HotTier, dedupcmd.DurableTier, dedupcmd.BothTiers))), "tiers NAME,...",
 		"hot (has a TTL), durable (keeps all keys) or both").def(tiers[0])
 	bind(r, &ttls, distinct(listOf(dedupDuration)), "ttl TIME,...", "TTL of the hot tier").def(ttls[0])
 
@@ -106,7 +105,7 @@ func defineDedupSimulate(r *runner) action {
 	bind(r, &s.Flushes, listOf(dedupDuration), "flush TIMES", "when the hot tier loses its data, such as 2h,9h")
 	bind(r, &s.Outage, parseOutage, "outage FROM..UNTIL", "when all tiers are down, such as 6h..7h").requires("failure-policy")
 	r.flag("failure-policy NAME,...", "fail-open or fail-closed", func(text string) (err error) {
-		policies, err = distinct(listOf(dedupsize.ParseFailurePolicy))(text)
+		policies, err = distinct(listOf(dedupcmd.ParseFailurePolicy))(text)
 		return err
 	}).requires("outage")
 	bind(r, &s.ConsumerRate, positiveRate, "consumer-rate RATE",
@@ -118,28 +117,28 @@ func defineDedupSimulate(r *runner) action {
 		if n := len(keys) * len(tiers) * len(ttls) * len(policies); n > maxRuns {
 			return nil, exit.Usagef("the lists give %d combinations, and the limit is %d; use shorter lists", n, maxRuns)
 		}
-		if r.isSet("ttl", "flush") && slices.Equal(tiers, []dedupsize.Tiers{dedupsize.DurableTier}) {
+		if r.isSet("ttl", "flush") && slices.Equal(tiers, []dedupcmd.Tiers{dedupcmd.DurableTier}) {
 			return nil, exit.Usagef("--ttl and --flush apply to the hot tier; use --tiers hot or --tiers both")
 		}
 		bar := r.console.Progress("messages", ui.ShareSteps)
 		defer bar.Close()
-		result, err := dedupsize.Simulate(r.ctx, s, dedupSetups(keys, tiers, ttls, policies), bar.Reach)
+		result, err := dedupcmd.Simulate(r.ctx, s, dedupSetups(keys, tiers, ttls, policies), bar.Reach)
 		if err != nil {
 			return nil, exit.UsageError(err)
 		}
-		return views.DedupSimulate(result), nil
+		return dedupcmd.SimulateView(result), nil
 	}
 }
 
 // dedupSetups returns every combination of the values.
 func dedupSetups(
-	keys []string, tiers []dedupsize.Tiers, ttls []dedupsize.Duration, policies []dedup.FailurePolicy,
-) (setups []dedupsize.Setup) {
+	keys []string, tiers []dedupcmd.Tiers, ttls []dedupcmd.Duration, policies []dedup.FailurePolicy,
+) (setups []dedupcmd.Setup) {
 	for _, key := range keys {
 		for _, tier := range tiers {
 			for _, ttl := range ttls {
 				for _, policy := range policies {
-					setups = append(setups, dedupsize.Setup{Key: key, Tiers: tier, TTL: ttl, FailurePolicy: policy})
+					setups = append(setups, dedupcmd.Setup{Key: key, Tiers: tier, TTL: ttl, FailurePolicy: policy})
 				}
 			}
 		}
@@ -147,11 +146,11 @@ func dedupSetups(
 	return setups
 }
 
-func parseOutage(text string) (*dedupsize.Outage, error) {
+func parseOutage(text string) (*dedupcmd.Outage, error) {
 	from, until, ok := strings.Cut(text, "..")
 	if !ok {
 		return nil, fmt.Errorf("%q is not a time range; write it like 6h..7h", text)
 	}
-	outage := new(dedupsize.Outage)
+	outage := new(dedupcmd.Outage)
 	return outage, cmp.Or(outage.From.Set(from), outage.Until.Set(until))
 }

@@ -1,10 +1,9 @@
 package main
 
 import (
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/rebuild"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/rebuildcmd"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/source"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/views"
 	"github.com/keyspread/keyspread/reports"
 )
 
@@ -12,7 +11,7 @@ var rebuildCommand = command{
 	name:    "rebuild",
 	args:    "[SCENARIO]",
 	summary: "Choose between event sourcing and CDC, and estimate a read model's rebuild",
-	help: scenarioHelp + "\nBuilt-in scenarios: " + joinNames(rebuild.Names()) +
+	help: scenarioHelp + "\nBuilt-in scenarios: " + joinNames(rebuildcmd.Names()) +
 		`. The default is ledger. See "keyspread guide rebuild".`,
 	define: defineRebuild,
 }
@@ -32,7 +31,7 @@ func defineRebuild(r *runner) action {
 		if len(r.args) > 0 {
 			path = r.args[0]
 		}
-		file, name, err := r.source.OpenScenario(r.ctx, source.Library{Names: rebuild.Names(), Open: rebuild.Embedded}, path)
+		file, name, err := r.source.OpenScenario(r.ctx, source.Library{Names: rebuildcmd.Names(), Open: rebuildcmd.Embedded}, path)
 		if err != nil {
 			return nil, err
 		}
@@ -40,14 +39,14 @@ func defineRebuild(r *runner) action {
 		if show {
 			return nil, r.out.Write(ui.CopyFrom(file))
 		}
-		s, err := rebuild.Read(file, name, overrides)
+		s, err := rebuildcmd.Read(file, name, overrides)
 		if err != nil {
 			return nil, source.ConfigError(err)
 		}
-		result, err := rebuild.Estimate(s)
+		result, err := rebuildcmd.Estimate(s)
 		if err != nil {
 			return nil, err
 		}
-		return views.Rebuild(s, result), nil
+		return rebuildcmd.View(s, result), nil
 	}
 }

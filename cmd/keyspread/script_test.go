@@ -129,7 +129,7 @@ func TestLongScripts(t *testing.T) {
 // fixtures are the directories that a script reaches through variables, such as $INPUTS.
 var fixtures = map[string]string{
 	"BENCH":    "internal/comparecmd/testdata",
-	"DEDUP":    "internal/dedupsize/testdata",
+	"DEDUP":    "internal/dedupcmd/testdata",
 	"SCHEMAS":  "internal/kafka/serde/testdata",
 	"INGEST":   "internal/input/testdata",
 	"PLANS":    "internal/contract/testdata/terraform",

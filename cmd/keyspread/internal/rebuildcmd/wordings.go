@@ -1,0 +1,12 @@
+package rebuildcmd
+
+import "github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
+
+func init() { words.Register(wordings) }
+
+var wordings = words.Table{
+	NeverCatchesUp: {
+		Risk:   "With live traffic of {{rate .Value}}, the busiest partition never catches up.",
+		Remedy: "Use more partitions or faster workers.",
+	},
+}
