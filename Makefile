@@ -80,7 +80,7 @@ test: ## run the quick tests, which start no server
 
 test-random: ## run the quick tests with random seeds; repeat a failure with RAPID_SEED=N
 	RAPID_SEED=0 $(GO_TEST) -short -count 1 ./...
-	RAPID_SEED=0 $(GO_TEST) -count 1 -run 'TestReplaySafety' ./cmd/keyspread/internal/journal -rapid.checks 2000
+	RAPID_SEED=0 $(GO_TEST) -count 1 -run 'TestReplaySafety' ./cmd/keyspread/internal/redrivecmd/journal -rapid.checks 2000
 
 test-long: ## run the tests that make test skips or makes smaller; needs git, Python and the servers of .ci/services
 	$(GO) test -C .ci/tools -vet=off ./...
@@ -181,7 +181,7 @@ results: bench ## also update bench/speed/README.md; needs Redis and Postgres
 
 bench-memory: ## check that 50 M keys fit in 512 MB, and a million dead letters in 1 GB; needs what test-kafka needs
 	$(GO) test -tags large -run '^$$' -bench '^BenchmarkMemory$$' -benchtime 1x -timeout 30m ./cmd/keyspread -keys 50000000
-	$(GO) test -tags kafka -run '^$$' -bench KafkaMemory -benchtime 1x -timeout 30m ./cmd/keyspread/internal/kafka/redrive
+	$(GO) test -tags kafka -run '^$$' -bench KafkaMemory -benchtime 1x -timeout 30m ./cmd/keyspread/internal/redrivecmd
 
 measure-dedup: ## measure the bytes per entry in Redis and Postgres
 	KEYSPREAD_MEASURE=1 $(GO) test -count 1 -v -timeout 30m -run 'BytesPerEntry' \

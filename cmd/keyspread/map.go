@@ -111,7 +111,7 @@ func mapKeys(r *runner, o mapOptions) (*reports.Document, error) {
 		return nil, err
 	}
 	return views.Map(m, func(yield func([]views.KeyPlacement) bool) error {
-		err := r.source.EachKey(r.ctx, r.args, m.Encoding, r.names, func(text string, key []byte) bool {
+		err := source.EachKey(r.ctx, &r.source, r.args, m.Encoding, r.names, func(text string, key []byte) bool {
 			name := partition.KeyName(text)
 			if r.out.Redacted && key != nil && text != "" { // The keys are streamed, so show cannot redact them.
 				name = r.names.Name(partition.KeyName(m.Encoding.Text(key)))

@@ -2,6 +2,7 @@ package main
 
 import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/profile"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/source"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/views"
 	"github.com/keyspread/keyspread/partition"
@@ -36,7 +37,7 @@ func defineMerge(r *runner) action {
 		if err := r.checkProfileOutput(); err != nil {
 			return nil, err
 		}
-		merged, err := r.source.Merge(r.ctx, r.args)
+		merged, err := source.Merge(r.ctx, &r.source, r.args)
 		if err != nil {
 			return nil, err
 		}

@@ -11,14 +11,12 @@ import (
 
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
 	"github.com/keyspread/keyspread/bench/units"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/journal"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka/redrive"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka/serde"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/policyfile"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/redrivecmd"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/redrivecmd/journal"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/source"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/views"
 	"github.com/keyspread/keyspread/reports"
 )
 
@@ -92,8 +90,8 @@ Examples:
 
 // deadLetterOptions holds the flags that the commands on a dead-letter topic share.
 type deadLetterOptions struct {
-	source.DeadLetters
-	filter redrive.Filter
+	redrivecmd.DeadLetters
+	filter redrivecmd.Filter
 	reason string
 }
 
@@ -111,11 +109,11 @@ func operator() string {
 
 var filterFlags = []string{"source", "group", "class", "since", "until"}
 
-func (r *runner) filterFlags(f *redrive.Filter) {
+func (r *runner) filterFlags(f *redrivecmd.Filter) {
 	now := time.Now()
 	parseTime := func(text string) (time.Time, error) {
 		if r.onDemo() {
-			now = time.Unix(0, int64(redrive.DemoNow()))
+			now = time.Unix(0, int64(redrivecmd.DemoNow()))
 		}
 		return parseTime(text, now)
 	}
@@ -128,7 +126,7 @@ func (r *runner) filterFlags(f *redrive.Filter) {
 }
 
 // withDeadLetters loads the topic that the first argument names. Only a command that writes locks the journal.
-func (r *runner) withDeadLetters(o *deadLetterOptions, write bool, use func(*redrive.Topic) error) error {
+func (r *runner) withDeadLetters(o *deadLetterOptions, write bool, use func(*redrivecmd.Topic) error) error {
 	address, name, err := source.ParseTopicURL(r.args[0])
 	if err != nil {
 		return err
@@ -141,7 +139,7 @@ func (r *runner) withDeadLetters(o *deadLetterOptions, write bool, use func(*red
 	}
 	o.filter.IDs = r.args[1:]
 	limitHeap(1e9) // A million dead letters fit. More make the garbage collector work harder.
-	return r.source.WithDeadLetters(r.ctx, address, name, &o.DeadLetters, write, use)
+	return o.With(r.ctx, &r.source, address, name, write, use)
 }
 
 // onDemo reports whether the first argument names a topic of the demo.
@@ -184,18 +182,18 @@ func (o *valueOptions) dedupKey(registry *serde.Schemas) serde.Field {
 	return o.schema.Decoding(o.key.Bind(registry, registry))
 }
 
-func (r *runner) storeFlags(o *redrive.StoreOptions) {
+func (r *runner) storeFlags(o *redrivecmd.StoreOptions) {
 	bind(r, &o.URL, nonEmpty, "store URL", "the consumer's Postgres or Redis; or set $"+storeVariable)
 	bind(r, &o.Name, nonEmpty, "store-name NAME", "its table (default dedup_claims) or key prefix (default dedup)")
 }
 
-func (r *runner) lookupFlags(o *redrive.StoreOptions, ttl *time.Duration) {
+func (r *runner) lookupFlags(o *redrivecmd.StoreOptions, ttl *time.Duration) {
 	bind(r, &o.Lookup, nonEmpty, "lookup QUERY", "your own check: SQL with $1, or a Redis key with {key}")
 	bind(r, ttl, parseTTL, "ttl TIME", "how long processed keys are kept, such as 7d or forever")
 }
 
 // storeURL returns the value of --store or else of its variable. The demo ignores the variable, which names a real store.
-func (r *runner) storeURL(o redrive.StoreOptions) string {
+func (r *runner) storeURL(o redrivecmd.StoreOptions) string {
 	if r.onDemo() {
 		return o.URL
 	}
@@ -203,14 +201,14 @@ func (r *runner) storeURL(o redrive.StoreOptions) string {
 }
 
 // openStore opens the store that the flags name, or else that of the demo. User names what needs it, for an error.
-func (r *runner) openStore(o redrive.StoreOptions, user string) (*redrive.Store, error) {
+func (r *runner) openStore(o redrivecmd.StoreOptions, user string) (*redrivecmd.Store, error) {
 	o.URL = r.storeURL(o)
 	o.Timeout = r.source.Connection.Timeout
 	switch {
 	case o.URL != "":
-		return redrive.OpenStore(r.ctx, o)
+		return redrivecmd.OpenStore(r.ctx, o)
 	case r.onDemo() && o.Lookup == "":
-		return redrive.DemoStore(r.ctx)
+		return redrivecmd.DemoStore(r.ctx)
 	}
 	return nil, exit.Usagef("%s needs the consumer's dedup store; "+
 		"add --store postgres://USER@HOST/DATABASE or --store redis://HOST:6379/0", user)
@@ -220,7 +218,7 @@ func defineRedriveStatus(r *runner) action {
 	var o deadLetterOptions
 	o.Load.Errors = true
 	var values valueOptions
-	var storeOptions redrive.StoreOptions
+	var storeOptions redrivecmd.StoreOptions
 	var ttl time.Duration
 	r.journalFlag(&o)
 	r.storeFlags(&storeOptions)
@@ -230,7 +228,7 @@ func defineRedriveStatus(r *runner) action {
 	r.connectionFlags()
 	r.outputFlags(reports.Prometheus)
 	return func() (d *reports.Document, err error) {
-		if source.IsMissing(o.Journal) { // Monitoring starts before the first decision.
+		if redrivecmd.IsMissing(o.Journal) { // Monitoring starts before the first decision.
 			r.console.Notef("the journal %q does not exist yet, so all records count as unresolved", o.Journal)
 			o.Journal = ""
 		}
@@ -238,7 +236,7 @@ func defineRedriveStatus(r *runner) action {
 		if err := cmp.Or(err, r.conflict("lookup", "store-name")); err != nil {
 			return nil, err
 		}
-		err = r.withDeadLetters(&o, false, func(t *redrive.Topic) error {
+		err = r.withDeadLetters(&o, false, func(t *redrivecmd.Topic) error {
 			status := t.Status(t.Now(), time.Hour)
 			if err := t.FindKeys(r.ctx, status, values.dedupKey(registry)); err != nil {
 				return err
@@ -256,7 +254,7 @@ func defineRedriveStatus(r *runner) action {
 			status.Journal = o.Journal
 			status.Chain = o.Tail.Chain
 			status.TornBytes = o.Tail.Torn
-			d = views.RedriveStatus(status)
+			d = redrivecmd.StatusView(status)
 			return nil
 		})
 		return d, err
@@ -265,12 +263,12 @@ func defineRedriveStatus(r *runner) action {
 
 // changeDeadLetters is like withDeadLetters for a command that has a [redrive.Result].
 func (r *runner) changeDeadLetters(
-	o *deadLetterOptions, write bool, change func(*redrive.Topic) (*redrive.Result, error),
+	o *deadLetterOptions, write bool, change func(*redrivecmd.Topic) (*redrivecmd.Result, error),
 ) (d *reports.Document, _ error) {
-	err := r.withDeadLetters(o, write, func(t *redrive.Topic) error {
+	err := r.withDeadLetters(o, write, func(t *redrivecmd.Topic) error {
 		result, err := change(t)
 		if err == nil {
-			d = views.RedriveResult(result)
+			d = redrivecmd.ResultView(result)
 		}
 		return err
 	})
@@ -278,7 +276,7 @@ func (r *runner) changeDeadLetters(
 }
 
 // A decision is [redrive.Topic.Approve] or [redrive.Topic.Archive].
-type decision func(t *redrive.Topic, f redrive.Filter, by, reason string) (*redrive.Result, error)
+type decision func(t *redrivecmd.Topic, f redrivecmd.Filter, by, reason string) (*redrivecmd.Result, error)
 
 // defineDecision declares the flags that approve and archive share, and returns their action.
 func defineDecision(r *runner, o *deadLetterOptions, decide decision) action {
@@ -296,7 +294,7 @@ func defineDecision(r *runner, o *deadLetterOptions, decide decision) action {
 		case o.reason == "":
 			return nil, exit.Usagef(`--reason is required, for example --reason "incident 4711"`)
 		}
-		return r.changeDeadLetters(o, true, func(t *redrive.Topic) (*redrive.Result, error) {
+		return r.changeDeadLetters(o, true, func(t *redrivecmd.Topic) (*redrivecmd.Result, error) {
 			return decide(t, o.filter, operator(), o.reason)
 		})
 	}
@@ -304,17 +302,17 @@ func defineDecision(r *runner, o *deadLetterOptions, decide decision) action {
 
 func defineRedriveArchive(r *runner) action {
 	var settled bool
-	var storeOptions redrive.StoreOptions
+	var storeOptions redrivecmd.StoreOptions
 	var values valueOptions
 	r.boolFlag(&settled, "settled", "also use up the IDs in the consumer's dedup store")
 	r.storeFlags(&storeOptions)
 	bind(r, &storeOptions.Lost, nonEmpty, "lost-store ID", "it replaces this store, which the dead letters name")
 	r.dedupKeyFlag(&values)
 	r.valueSchemaFlags(&values)
-	var store *redrive.Store
+	var store *redrivecmd.Store
 	var key serde.Field
 	archive := defineDecision(r, new(deadLetterOptions),
-		func(t *redrive.Topic, f redrive.Filter, by, reason string) (*redrive.Result, error) {
+		func(t *redrivecmd.Topic, f redrivecmd.Filter, by, reason string) (*redrivecmd.Result, error) {
 			if settled {
 				return t.Settle(r.ctx, store, key, f, by, reason)
 			}
@@ -346,7 +344,7 @@ func defineRedriveApprove(r *runner) action {
 	var unsafe bool
 	bind(r, &policyFile, nonEmpty, "policy FILE", "approve what a policy selects; see keyspread guide redrive")
 	r.boolFlag(&unsafe, "unsafe", "allow a policy that selects records by age alone (olderThan)").requires("policy")
-	manually := defineDecision(r, &o, (*redrive.Topic).Approve)
+	manually := defineDecision(r, &o, (*redrivecmd.Topic).Approve)
 	return func() (*reports.Document, error) {
 		if policyFile == "" {
 			return manually()
@@ -360,13 +358,13 @@ func defineRedriveApprove(r *runner) action {
 		if err != nil {
 			return nil, err
 		}
-		return r.changeDeadLetters(&o, true, func(t *redrive.Topic) (*redrive.Result, error) { return t.ApproveBy(policy) })
+		return r.changeDeadLetters(&o, true, func(t *redrivecmd.Topic) (*redrivecmd.Result, error) { return t.ApproveBy(policy) })
 	}
 }
 
 func (r *runner) readPolicy(path string, unsafe bool) (*journal.Policy, error) {
 	return source.ReadFile(r.ctx, &r.source, path, func(file io.Reader, name string) (*journal.Policy, error) {
-		policy, err := policyfile.Read(file, name, unsafe)
+		policy, err := redrivecmd.ReadPolicy(file, name, unsafe)
 		if err != nil {
 			return nil, exit.UsageError(err)
 		}
@@ -376,8 +374,8 @@ func (r *runner) readPolicy(path string, unsafe bool) (*journal.Policy, error) {
 
 func defineRedriveRun(r *runner) action {
 	var o deadLetterOptions
-	var run redrive.RunOptions
-	var store redrive.StoreOptions
+	var run redrivecmd.RunOptions
+	var store redrivecmd.StoreOptions
 	var subject string
 	var values valueOptions
 	r.journalFlag(&o).required("dlt.journal")
@@ -402,7 +400,7 @@ func defineRedriveRun(r *runner) action {
 		err = cmp.Or(err, r.conflict("value-schema", "subject"), r.conflict("lookup", "store-name", "lost-store"))
 		switch {
 		case err != nil:
-		case source.IsMissing(o.Journal):
+		case redrivecmd.IsMissing(o.Journal):
 			err = exit.Usagef("the journal %q does not exist; check the path, or run keyspread redrive approve first", o.Journal)
 		case o.reason != "" && len(r.args) == 1 && !r.isSet(filterFlags...):
 			err = exit.Usagef("select the records that --not-applied is about, with IDs or with flags such as --class")
@@ -411,7 +409,7 @@ func defineRedriveRun(r *runner) action {
 		case values.schema != nil:
 			run.Schema = values.schema.Validate
 		case subject == "" && r.onDemo():
-			run.Schema, err = redrive.DemoSchema()
+			run.Schema, err = redrivecmd.DemoSchema()
 		case subject == "" || registry == nil:
 			err = exit.Usagef("the schema check needs the consumer's schema; " +
 				"add --value-schema FILE, or --subject NAME with --schema-registry URL")
@@ -429,7 +427,7 @@ func defineRedriveRun(r *runner) action {
 			return nil, err
 		}
 		defer run.Store.Close()
-		return r.changeDeadLetters(&o, run.Execute, func(t *redrive.Topic) (*redrive.Result, error) {
+		return r.changeDeadLetters(&o, run.Execute, func(t *redrivecmd.Topic) (*redrivecmd.Result, error) {
 			bar := r.console.Progress("reading the original topic", 0)
 			defer func() { bar.Close() }()
 			run.Filter = o.filter
@@ -447,15 +445,15 @@ func defineRedriveRun(r *runner) action {
 	}
 }
 
-func parseTransform(text string) (*redrive.Transform, error) {
+func parseTransform(text string) (*redrivecmd.Transform, error) {
 	if filepath.Ext(text) != ".jq" {
-		return redrive.ParseTransform(text)
+		return redrivecmd.ParseTransform(text)
 	}
 	program, err := os.ReadFile(text)
 	if err != nil {
 		return nil, err
 	}
-	return redrive.ParseTransform(string(program))
+	return redrivecmd.ParseTransform(string(program))
 }
 
 func parseTTL(text string) (time.Duration, error) {

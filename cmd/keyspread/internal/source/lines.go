@@ -14,8 +14,8 @@ import (
 
 // EachKey yields the text and bytes of each argument or, without arguments, of each input line.
 // The bytes of the null key are nil. The redactor applies to the remarks about invalid lines.
-func (r *Reader) EachKey(
-	ctx context.Context, args []string, encoding partition.KeyEncoding, names *redact.Redactor,
+func EachKey(
+	ctx context.Context, r *Reader, args []string, encoding partition.KeyEncoding, names *redact.Redactor,
 	yield func(text string, key []byte) bool,
 ) error {
 	encode := func(text string) ([]byte, *input.ReadError) {
@@ -31,7 +31,7 @@ func (r *Reader) EachKey(
 		return key, nil
 	}
 	if len(args) == 0 || slices.Equal(args, []string{"-"}) {
-		return r.eachLine(ctx, names, encode, yield)
+		return eachLine(ctx, r, names, encode, yield)
 	}
 	for i, text := range args {
 		if IsFile(text) {
@@ -51,8 +51,8 @@ func (r *Reader) EachKey(
 	return nil
 }
 
-func (r *Reader) eachLine(
-	ctx context.Context, names *redact.Redactor,
+func eachLine(
+	ctx context.Context, r *Reader, names *redact.Redactor,
 	encode func(string) ([]byte, *input.ReadError), yield func(string, []byte) bool,
 ) error {
 	file, name, err := r.Open(ctx, "-")

@@ -300,7 +300,7 @@ func (r *Reader) SelectKey(name string) (restore func()) {
 }
 
 // Merge adds up several inputs.
-func (r *Reader) Merge(ctx context.Context, paths []string) (*profile.Profile, error) {
+func Merge(ctx context.Context, r *Reader, paths []string) (*profile.Profile, error) {
 	if i := slices.Index(paths, "-"); i >= 0 && slices.Contains(paths[i+1:], "-") {
 		return nil, exit.Usagef("- is given twice, but standard input can be read only once")
 	}

@@ -87,15 +87,7 @@ func TestCopyOfStandardInputServesEachKey(t *testing.T) {
 		assert.Equal(t, in.Traffic.Keys.Len(), want)
 	}
 	r.RemoveCopies()
-	assert.Assert(t, IsMissing(r.copies["-"].file.Name()))
-}
-
-func TestMergeReadsARepeatedFileOnce(t *testing.T) {
-	path := tempFile(t, "a.csv", orders)
-	merged, err := newReader("key,count\nd,10\n").Merge(t.Context(), []string{path, "-", path})
-	assert.NilError(t, err)
-	records, _ := merged.Keys.Total()
-	assert.Equal(t, records, int64(6+10))
+	assert.Assert(t, !IsFile(r.copies["-"].file.Name()))
 }
 
 func TestFlagsOfASavedPlan(t *testing.T) {

@@ -1,0 +1,73 @@
+package redrivecmd
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/redrivecmd/journal"
+)
+
+// Findings about a dead-letter topic.
+const (
+	// UnsafeTopic means that the topic's configuration can lose records. Subject is the error of
+	// [consumer.CheckDeadLetterTopic].
+	UnsafeTopic finding.Code = "unsafe-dead-letter-topic"
+	// DeletedLetters means that the topic deleted up to Count unresolved records; see the field Expired of [Status].
+	DeletedLetters finding.Code = "deleted-dead-letters"
+	// UnknownFailureTime means that Count records do not say when they failed.
+	UnknownFailureTime finding.Code = "unknown-failure-time"
+	// UnsafeStore means that a setting of Redis can lose dedup records. Subject is the setting with its value, and
+	// Other the advice of [dedup.Risks].
+	UnsafeStore finding.Code = "unsafe-store"
+	// UnreadableHeaders means that Count unresolved records have headers of an unknown format, or invalid ones.
+	UnreadableHeaders finding.Code = "unreadable-headers"
+	// OtherGroups means that the groups that Other lists read the original topic Subject. They include the group that
+	// failed only if the dead letters do not name it.
+	OtherGroups finding.Code = "other-groups"
+	// IdleGroup means that no member of the dead letters' group Other reads the original topic Subject.
+	IdleGroup finding.Code = "idle-group"
+	// UnverifiedStore means that the dedup store may be that of another consumer. It calls all Count records done, or a
+	// lookup found none of the keys, of which Name is one. Without details, the dead letters do not name their store.
+	UnverifiedStore finding.Code = "unverified-store"
+	// BroadPolicy means that a policy approves records for their age alone, or has a long window of Duration.
+	BroadPolicy finding.Code = "broad-policy"
+	// UnmatchedPolicy means that no record has the field and value in Subject, as in `service "payment"`. Other lists
+	// the values in the journal.
+	UnmatchedPolicy finding.Code = "unmatched-policy"
+)
+
+// longWindow is longer than most incidents.
+const longWindow = 24 * time.Hour
+
+// policyFindings returns the risks of a valid policy. They include a service or class that no record has, because a
+// misspelled name would otherwise look like a finished redrive.
+func policyFindings(q *journal.Queue, p *journal.Policy) (list []finding.Finding) {
+	if p.OlderThan > 0 {
+		return []finding.Finding{{Code: BroadPolicy}}
+	}
+	if window := time.Duration(p.To - p.From); window > longWindow {
+		list = append(list, finding.Finding{Code: BroadPolicy, Duration: window})
+	}
+	services, classes := map[string]bool{}, map[string]bool{}
+	for r := range q.All() {
+		services[r.Failure.Service] = true
+		classes[string(r.Failure.Class)] = true
+	}
+	checkName := func(field, name string, known map[string]bool) {
+		if len(known) == 0 || known[name] {
+			return
+		}
+		delete(known, "")
+		names := cmp.Or(strings.Join(slices.Sorted(maps.Keys(known)), ", "), "none")
+		wanted := field + " " + strconv.Quote(name)
+		list = append(list, finding.Finding{Code: UnmatchedPolicy, Subject: wanted, Other: names})
+	}
+	checkName("service", p.Service, services)
+	checkName("class", string(p.Class), classes)
+	return list
+}

@@ -1,0 +1,149 @@
+package redrivecmd
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/keyspread/keyspread/bench/consumer/dedup"
+	"github.com/keyspread/keyspread/bench/consumer/outcome"
+	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/redrivecmd/journal"
+)
+
+// settledResult is the result in the store, where the consumer takes it for an applied effect.
+const settledResult = "settled"
+
+// Settle is like [Topic.Archive], but first uses up the IDs of the records in the consumer's store, so that no record
+// with such an ID reaches the handler again. It also takes records that were refused earlier, and by their IDs those
+// that were replayed, which keep that state. KeyOf is like Key of [RunOptions],
+// and the store must have no lookup.
+//
+// Settle changes nothing if a record has no dedup key or belongs to another store. It can be repeated after an error
+// or a crash, because it writes the journal last.
+func (t *Topic) Settle(ctx context.Context, store *Store, keyOf keyFunc, f Filter, by, reason string) (*Result, error) {
+	letters, err := t.findToSettle(f)
+	if err != nil {
+		return nil, err
+	}
+	keys, err := t.keysToUseUp(ctx, letters, store, keyOf)
+	if err != nil {
+		return nil, err
+	}
+	applied := make([]bool, len(letters))
+	for i, l := range letters {
+		if applied[i], err = store.useUp(ctx, keys[l.id], t.Now()); err != nil {
+			return nil, fmt.Errorf("used up %d of %d IDs and archived nothing: record %q: %w", i, len(letters), l.id, err)
+		}
+	}
+	ids := slices.DeleteFunc(idsOf(letters), func(id string) bool {
+		return t.state(id).Settled || t.state(id).State == journal.Replayed
+	})
+	if err := t.queue.Settle(ids, by, "settled by hand: "+reason, t.Now()); err != nil {
+		return nil, err
+	}
+	result := t.result(Settle, letters)
+	for i, o := range result.Records {
+		o.AlreadyApplied = applied[i]
+	}
+	result.Findings = append(result.Findings, store.findings...)
+	if store.URL != "" && slices.ContainsFunc(letters, func(l *letter) bool { return l.store == "" }) {
+		result.Findings = append(result.Findings, finding.Finding{Code: UnverifiedStore})
+	}
+	return result, nil
+}
+
+// findToSettle returns the records that match f and can be settled.
+func (t *Topic) findToSettle(f Filter) ([]*letter, error) {
+	letters, err := t.find(f, func(r journal.Record) bool {
+		// The handler may have skipped a replay, or may not have received it yet.
+		return r.Unresolved() || r.Disposition == journal.Refused || r.State == journal.Replayed && len(f.IDs) > 0
+	})
+	if err != nil {
+		return nil, err
+	}
+	if len(f.IDs) > 0 {
+		present := idsOf(t.letters)
+		slices.Sort(present)
+		for _, id := range f.IDs {
+			if _, found := slices.BinarySearch(present, id); !found {
+				return nil, fmt.Errorf("the topic has deleted the record %q, so its dedup key is unknown; "+
+					"leave the record out, and keep its original out of any reset of the offsets", id)
+			}
+		}
+		return letters, nil
+	}
+	// An operator who settles the open records with --all may not think of earlier refusals, and this cannot be undone.
+	unresolved := slices.ContainsFunc(letters, func(l *letter) bool { return t.state(l.id).Unresolved() })
+	for _, l := range letters {
+		if unresolved && !t.state(l.id).Unresolved() && !t.state(l.id).Settled {
+			return nil, fmt.Errorf("the selection has unresolved records and also %q, which was archived earlier; "+
+				"name the settled records by their IDs, which keyspread redrive status --verbose lists", l.id)
+		}
+	}
+	return letters, nil
+}
+
+// keysToUseUp returns the scoped keys of all letters by their IDs, after the checks that a run makes of its store.
+func (t *Topic) keysToUseUp(ctx context.Context, letters []*letter, store *Store, keyOf keyFunc) (map[string]dedup.Key, error) {
+	keys, err := t.readKeys(ctx, letters, headerOr(keyOf))
+	if err != nil {
+		return nil, err
+	}
+	for _, l := range letters {
+		switch {
+		case l.scope == "" && l.store == "":
+			return nil, fmt.Errorf("the record %q is not from keyspread's consumer; "+
+				"mark its ID as processed in the application, and archive the record without --settled", l.id)
+		case keys[l.id] == nil:
+			return nil, fmt.Errorf("found no dedup key in the record %q; give its field, as in --key value:id", l.id)
+		}
+		keys[l.id] = dedup.Scoped(l.scope, keys[l.id])
+		if err := dedup.CheckKey(keys[l.id]); err != nil {
+			return nil, fmt.Errorf("record %q: %w", l.id, err)
+		}
+	}
+	r := &run{Topic: t, RunOptions: RunOptions{Store: store, Key: keyOf}}
+	consumer, err := r.consumerOf(letters)
+	if err != nil || !slices.ContainsFunc(letters, func(l *letter) bool { return !l.keyed }) {
+		return keys, err
+	}
+	if r.target, err = openTarget(ctx, t.client, consumer.topic); err != nil {
+		return nil, err
+	}
+	if err := r.compareKeys(ctx, consumer); err != nil || r.otherKey == nil {
+		return keys, err
+	}
+	return nil, fmt.Errorf("--key does not give the consumer's dedup key, as the record %q shows; "+
+		"name the field that the consumer uses", r.otherKey.id)
+}
+
+// useUp completes the first round of an event that has not ended. It reports whether the consumer had applied the event.
+func (s *Store) useUp(ctx context.Context, event dedup.Key, now dedup.Time) (applied bool, _ error) {
+	ctx, cancel := context.WithTimeout(ctx, s.Timeout)
+	defer cancel()
+	for round := 0; ; round++ {
+		key := outcome.Key(event, round)
+		claim, err := s.writable.Claim(ctx, key, now)
+		switch {
+		case err != nil:
+			return false, err
+		case claim.Outcome == dedup.Claimed:
+			return false, s.writable.Complete(ctx, key, claim.Token, []byte(settledResult), now)
+		case claim.Outcome == dedup.InProgress:
+			return false, errors.New("a consumer or an interrupted command holds a claim on its dedup key; " +
+				"repeat the command after the lease expires")
+		case string(claim.Result) == settledResult:
+			return false, nil
+		}
+		// A new record begins at round 0, so it would reach the handler once the consumer's own entry had expired.
+		if err := dedup.Renew(ctx, s.renewing, key, now); err != nil {
+			return false, err
+		}
+		record := dedup.Record{Outcome: dedup.Done, Result: claim.Result, HasResult: claim.HasResult}
+		if outcome.Of(record).Kind == outcome.Applied {
+			return true, nil
+		}
+	}
+}

@@ -1,0 +1,371 @@
+package redrivecmd
+
+import (
+	"bufio"
+	"bytes"
+	"cmp"
+	"fmt"
+	"io"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/redrivecmd/journal"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/cell"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/layout"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
+	"github.com/keyspread/keyspread/reports"
+)
+
+// StatusView shows the depth, ages, arrival rate, replay success and failure classes of a dead-letter topic.
+func StatusView(s *Status) *reports.Document {
+	head := *s
+	head.Records = nil
+	d := &reports.Document{
+		Title: "Dead letters: " + s.Topic, Result: streamRecords(head, s.Records), Findings: words.Findings(s.Findings),
+		Basis: redriveBasis(s.Basis, s.Topic, s.Journal),
+	}
+	gauge := func(name, help string, value float64, labels ...string) {
+		g := reports.Gauge{
+			Name: "keyspread_dlt_" + name, Help: help, Value: value, Labels: map[string]string{"topic": s.Topic},
+		}
+		for pair := range slices.Chunk(labels, 2) {
+			g.Labels[pair[0]] = pair[1]
+		}
+		d.Gauges = append(d.Gauges, g)
+	}
+
+	oldest, oldestProduced := s.Oldest(s.Records)
+	d.Summarize("Topic %s has %s.", s.Topic, units.Plural(len(s.Records), "unresolved record"))
+	if oldest != nil {
+		d.Summarize("The oldest failed %s ago.", units.FormatSeconds(*oldest))
+	}
+	if s.Expired > 0 {
+		d.Summarize("Up to %s expired without a decision in the journal.", units.Plural(s.Expired, "more record"))
+	}
+	arrivalRate := float64(s.Arrivals) / s.WindowSeconds
+	d.Summarize("In the last %s, %s arrived (%s).", units.Duration(s.WindowSeconds*float64(time.Second)),
+		units.Plural(s.Arrivals, "record"), units.FormatRate(arrivalRate))
+	gauge("depth", "Records that are quarantined, approved or unsafe.", float64(len(s.Records)))
+	gauge("oldest_age_seconds", "Time since the first failure of the oldest unresolved record.", *cmp.Or(oldest, new(0.0)))
+	gauge("oldest_produced_age_seconds", "Time since the oldest unresolved record was produced.",
+		*cmp.Or(oldestProduced, new(0.0)))
+	gauge("expired_records", "Upper bound of the records that the topic deleted while they were unresolved.", float64(s.Expired))
+	gauge("arrivals_per_second", "Arrival rate over the last hour.", arrivalRate)
+
+	classes := d.Table("")
+	byClass := func(p *Pending) string { return p.Group + "\x00" + string(p.Class) }
+	for _, same := range layout.GroupBy(s.Records, byClass) {
+		last := same[len(same)-1]
+		failed, produced := s.Oldest(same)
+		classes.Add(cell.Text("group", last.Group), cell.Text("class", last.Class), cell.Count("records", len(same)),
+			cell.Seconds("oldest", failed),
+			cell.Seconds("since produced", produced).Verbose(), cell.Text("last error", firstLine(last.Error)))
+		gauge("class_depth", "Unresolved records by consumer group and failure class.", float64(len(same)),
+			"group", last.Group, "class", string(last.Class))
+	}
+	streamTable(d, "Unresolved records", s.Records, func(p *Pending) reports.Row {
+		return reports.Row{
+			cell.Text("id", p.ID), cell.Text("state", p.State), cell.Text("class", p.Class), cell.Text("key", p.Key.Reveal()),
+			cell.Text("error", firstLine(p.Error)),
+		}
+	})
+	d.Rows = streamRows(s.Records, func(p *Pending) reports.Row {
+		return reports.Row{
+			cell.Text("id", p.ID), cell.Text("state", p.State), cell.Text("topic", p.Topic), cell.Text("group", p.Group),
+			cell.Text("class", p.Class), cell.Text("error", p.Error), cell.Text("failed", p.Failed.String()).If(p.Failed != 0),
+			cell.Text("produced", p.Produced.String()).If(p.Produced != 0), cell.Count("replays", p.Replays), cell.Text("key", p.Key.Reveal()),
+		}
+	})
+
+	if s.Journal == "" {
+		d.Note("Without a journal, records that were replayed or archived also count as unresolved.")
+	} else {
+		states := d.Table("")
+		for _, state := range slices.Sorted(maps.Keys(s.States)) {
+			states.Add(cell.Text("state", state), cell.Count("records", s.States[state]))
+			gauge("records", "Records by state.", float64(s.States[state]), "state", state)
+		}
+		describeUnsafe(d, s.Records)
+		describeJournal(d, s)
+	}
+	bounced := s.States[journal.Bounced.String()]
+	if sent := bounced + s.States[Replayed] + s.States[journal.Transformed.String()]; sent > 0 {
+		d.Note("So far, %s of %s failed again.", units.FormatCount(bounced), units.Plural(sent, "replayed record"))
+		if success, known := describeReplays(d, s.Replays, sent); known {
+			gauge("replay_success_ratio", "Share of the checked replays that were applied. It does not reveal duplicates.",
+				success)
+		}
+	}
+	d.Explain("A record is unresolved if it is quarantined, approved but not yet replayed, or unsafe.")
+	d.Explain("A failed replay keeps the time of its first failure.")
+	return d
+}
+
+// describeReplays returns the share of the checked replays that were applied, unless none was checked.
+func describeReplays(d *reports.Document, r *Replays, sent int64) (success float64, known bool) {
+	if r == nil {
+		d.Note("To see how many were applied, add the consumer's store, as in --store redis://HOST:6379/0.")
+		return 0, false
+	}
+	if r.Checked > 0 {
+		success = words.Fraction(r.Applied, r.Checked)
+		d.Note("Replay success is %s: the store shows %s of %s as applied. This figure does not reveal duplicates.",
+			units.FormatPercent(success), units.FormatCount(r.Applied), units.Plural(r.Checked, "replay"))
+	}
+	if len(r.Missing) > 0 {
+		d.Note("The handler has skipped or not yet received %s, such as %s. --format json lists all.",
+			units.Plural(len(r.Missing), "replay"), r.Missing[0])
+	}
+	if r.Checked < sent {
+		d.Note("The check left out %s. It needs the dead letter, its dedup key (see --key), and its consumer's store "+
+			"within the TTL.", units.Plural(sent-r.Checked, "replay"))
+	}
+	return success, r.Checked > 0
+}
+
+func redriveBasis(basis, topic, journal string) string {
+	if basis == "simulated" {
+		return fmt.Sprintf("Simulated: the demo topic %s has synthetic records.", topic)
+	}
+	return fmt.Sprintf("Measured in %s.", words.Join(" and ", "topic "+topic, journal))
+}
+
+// describeUnsafe lists the oldest unsafe records with their dedup keys.
+func describeUnsafe(d *reports.Document, records []*Pending) {
+	const maxRows = 3 // The rest of the status needs about 20 of the screen's 24 lines.
+	table := d.Table("")
+	var unsafe, keyless int
+	for _, p := range records {
+		if p.State != journal.Unsafe.String() {
+			continue
+		}
+		unsafe++
+		if p.Key.IsZero() {
+			keyless++
+		}
+		if unsafe <= maxRows {
+			table.Add(cell.Text("unsafe record", p.ID), cell.Text("dedup key", p.Key.Reveal()))
+		}
+	}
+	switch {
+	case keyless > 0:
+		d.Note("Found no dedup key for %s; name its field, as in --key value:id.", units.Plural(keyless, "unsafe record"))
+	case unsafe > maxRows:
+		d.Note("--format csv lists the keys of all %s.", units.Plural(unsafe, "unsafe record"))
+	}
+}
+
+// describeJournal adds what an audit needs.
+func describeJournal(d *reports.Document, s *Status) {
+	streamTable(d, "Records that were not replayed", s.Archived, func(a Archived) reports.Row {
+		original := fmt.Sprintf("%s/%d/%d", a.Original.Topic, a.Original.Partition, a.Original.Offset)
+		return reports.Row{
+			cell.Text("id", a.ID), cell.Text("state", a.State), cell.Text("produced", a.Produced.String()).If(a.Produced != 0),
+			cell.Text("original", original).If(a.Original.Topic != ""), cell.Text("key", a.Key.Reveal()).If(!a.Key.IsZero()),
+			cell.Text("by", a.By), cell.Text("reason", a.Reason),
+		}
+	})
+	d.Note("The journal is intact.")
+	if s.TornBytes > 0 {
+		d.Note("An unfinished write of %s at its end was ignored.", units.Plural(s.TornBytes, "byte"))
+	}
+	d.Explain("The journal's last hash is %s.", s.Chain)
+	d.Explain("Store the hash elsewhere to detect a later rewrite of the journal.")
+}
+
+// firstLine shortens an error message for a table.
+func firstLine(message string) string {
+	line, _, _ := strings.Cut(message, "\n")
+	if runes := []rune(line); len(runes) > 80 {
+		return string(runes[:79]) + "…"
+	}
+	return line
+}
+
+// ResultView shows what approve, archive or run did. Records that a run leaves unresolved fail a check.
+func ResultView(r *Result) *reports.Document {
+	head := *r
+	head.Records = nil
+	d := &reports.Document{
+		Title: "Redrive: " + r.Topic, Result: streamRecords(head, r.Records), Findings: words.Findings(r.Findings),
+		Basis: redriveBasis(r.Basis, r.Topic, ""),
+	}
+	switch {
+	case r.Action != DryRun && r.Action != Execute:
+		summarizeDecision(d, r)
+		summary := d.Table("")
+		byClass := func(o *Outcome) string { return o.Group + "\x00" + string(o.Class) }
+		for _, same := range layout.GroupBy(r.Records, byClass) {
+			summary.Add(cell.Text("group", same[0].Group), cell.Text("class", same[0].Class), cell.Count("records", len(same)))
+		}
+	case len(r.Records) == 0:
+		d.Summarize("No record is ready for a replay. See keyspread redrive status and approve.")
+	default:
+		describeRedrive(d, r)
+	}
+	streamTable(d, "Records", r.Records, func(o *Outcome) reports.Row {
+		return reports.Row{
+			cell.Text("id", o.ID), cell.Text("state", o.State), cell.Text("key", o.Key).If(o.Key != ""), cell.Text("reason", o.Reason),
+		}
+	})
+	d.Rows = streamRows(r.Records, func(o *Outcome) reports.Row {
+		return reports.Row{
+			cell.Text("id", o.ID), cell.Text("state", o.State), cell.Text("topic", o.Topic), cell.Text("group", o.Group),
+			cell.Text("class", o.Class), cell.Text("reason", o.Reason), cell.Text("key", o.Key),
+		}
+	})
+	return d
+}
+
+func summarizeDecision(d *reports.Document, r *Result) {
+	records := units.Plural(len(r.Records), "record")
+	switch r.Action {
+	case Approve:
+		d.Summarize("Approved %s.", records)
+	case Archive:
+		d.Summarize("Archived %s, which only stops replays.", records)
+		d.Summarize("A reset of the offsets, or a new record with the same ID, still reaches the handler.")
+		d.Summarize("To prevent that for a record that you have settled by hand, archive it again with --settled.")
+	case Settle:
+		d.Summarize("Archived %s as settled, and used up each ID in the consumer's store.", records)
+	}
+	applied := slices.DeleteFunc(slices.Clone(r.Records), func(o *Outcome) bool { return !o.AlreadyApplied })
+	if len(applied) > 0 {
+		d.Summarize("The consumer had already applied %s, so check for a double booking.", units.Plural(len(applied), "record"))
+		table := d.Table("")
+		for _, o := range applied {
+			table.Add(cell.Text("already applied", o.ID))
+		}
+	}
+}
+
+// unresolvedAdvice has the states that leave a record unresolved.
+var unresolvedAdvice = map[string]string{
+	NotChecked: "Records that were not checked stay unresolved. Fix the cause and repeat the command, " +
+		"or archive them.",
+	Incompatible: "Incompatible records stay unresolved. Correct the schema, add --transform, or archive them.",
+	Blocked:      "Blocked records stay unresolved.",
+	journal.Unsafe.String(): "Ask the receiver whether an unsafe record was applied. After --execute, " +
+		"redrive status lists the keys. If it was applied, archive it. If not, run it with its ID and --not-applied.",
+}
+
+func describeRedrive(d *reports.Document, r *Result) {
+	states := layout.GroupBy(r.Records, func(o *Outcome) string { return o.State })
+	slices.SortFunc(states, func(a, b []*Outcome) int { return cmp.Compare(a[0].State, b[0].State) })
+	reasons, counts := d.Table(""), map[string]int64{}
+	for _, same := range states {
+		state := same[0].State
+		term := strings.ReplaceAll(state, "-", " ")
+		if state == journal.Transformed.String() {
+			term = Replayed
+		}
+		counts[term] += int64(len(same))
+		addReasons(reasons, same)
+		if advice, unresolved := unresolvedAdvice[state]; unresolved {
+			d.Note("%s", advice)
+			d.Checks = append(d.Checks, reports.Check{
+				Subject: r.Topic, Rule: state, Status: reports.Failed,
+				Message: fmt.Sprintf("%s; the first reason is: %s", units.Plural(len(same), "record"), same[0].Reason),
+			})
+		}
+	}
+	sum, sends := sumOfOutcomes(len(r.Records), counts), counts[Replayed] > 0
+	if r.Action == DryRun {
+		d.Summarize("Dry run: %s.", sum)
+		d.Summarize("This is what would happen. To send and archive the records, add --execute.")
+	} else {
+		d.Summarize("%s.", sum)
+		if sends {
+			d.Summarize("The replayed records were sent.")
+		}
+	}
+	examples := d.Table("Examples of the transform")
+	for _, e := range r.Examples {
+		examples.Add(cell.Text("id", e.ID), cell.Text("version", "before"), cell.Text("value", string(e.Before)))
+		examples.Add(cell.Text("id", e.ID), cell.Text("version", "after"), cell.Text("value", string(e.After)))
+	}
+	switch t := r.Target; {
+	case t != nil && t.Compacted:
+		d.Note("Topic %s is compacted, so a record is replayed only if it is the last of its key.", t.Topic)
+	case sends:
+		d.Note("The replays go to topic %s, after any newer records with the same key.", t.Topic)
+	}
+	if sends && len(r.Target.OtherGroups) == 0 {
+		d.Note("No other consumer group reads that topic, as far as your ACLs show.")
+	}
+}
+
+// addReasons adds a row for each of the first reasons of one state, and one row for the rest.
+func addReasons(table *reports.Table, outcomes []*Outcome) {
+	const maxReasons = 5
+	shown := map[string]bool{}
+	reasonOf := func(o *Outcome) string {
+		if !shown[o.Reason] && len(shown) == maxReasons {
+			return "other reasons"
+		}
+		shown[o.Reason] = true
+		return o.Reason
+	}
+	for _, same := range layout.GroupBy(outcomes, reasonOf) {
+		o := same[0]
+		table.Add(cell.Text("state", o.State), cell.Count("records", len(same)), cell.Text("first ID", o.ID), cell.Text("reason", reasonOf(o)))
+	}
+}
+
+// sumOfOutcomes returns a sum such as "5 records = 2 archived + 3 replayed".
+func sumOfOutcomes(records int, counts map[string]int64) string {
+	total, names := units.Plural(records, "record"), slices.Sorted(maps.Keys(counts))
+	if len(names) == 1 {
+		return total + " " + names[0]
+	}
+	var terms []string
+	for _, name := range names {
+		terms = append(terms, units.FormatCount(counts[name])+" "+name)
+	}
+	return total + " = " + strings.Join(terms, " + ")
+}
+
+// streamRows makes each row only when it is written.
+func streamRows[T any](items []T, row func(T) reports.Row) reports.RowSource {
+	return func(add func(...reports.Cell) bool) error {
+		for _, item := range items {
+			if !add(row(item)...) {
+				break
+			}
+		}
+		return nil
+	}
+}
+
+// streamTable adds a verbose table, unless it would be empty.
+func streamTable[T any](d *reports.Document, title string, items []T, row func(T) reports.Row) {
+	if len(items) > 0 {
+		d.VerboseTable(title).Stream = streamRows(items, row)
+	}
+}
+
+// streamRecords returns a result with the members of head and the member "records", which has one record per line.
+func streamRecords[T any](head any, records []T) func(io.Writer) error {
+	return func(w io.Writer) error {
+		members, err := reports.MarshalJSON(head, "  ")
+		if err != nil {
+			return err
+		}
+		out := bufio.NewWriter(w) // Flush returns any error.
+		fmt.Fprintf(out, "%s,\n  \"records\": [", bytes.TrimSuffix(members, []byte("\n}\n")))
+		separator := ""
+		for _, record := range records {
+			line, err := reports.MarshalJSON(record, "")
+			if err != nil {
+				return err
+			}
+			fmt.Fprintf(out, "%s\n    %s", separator, bytes.TrimSpace(line))
+			separator = ","
+		}
+		out.WriteString("\n  ]\n}\n")
+		return out.Flush()
+	}
+}
