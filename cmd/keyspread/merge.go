@@ -2,9 +2,8 @@ package main
 
 import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/profile"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/source"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/scancmd"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/views"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/reports"
 )
@@ -37,7 +36,7 @@ func defineMerge(r *runner) action {
 		if err := r.checkProfileOutput(); err != nil {
 			return nil, err
 		}
-		merged, err := source.Merge(r.ctx, &r.source, r.args)
+		merged, err := scancmd.Merge(r.ctx, &r.source, r.args)
 		if err != nil {
 			return nil, err
 		}
@@ -48,10 +47,10 @@ func defineMerge(r *runner) action {
 		if r.out.Format == reports.JSON {
 			return &reports.Document{Result: file}, nil
 		}
-		summary, err := views.SummarizeProfile(file, partition.Raw)
+		summary, err := scancmd.SummarizeProfile(file, partition.Raw)
 		if err != nil {
 			return nil, err
 		}
-		return show(r, views.Profile, summary), nil
+		return show(r, scancmd.ProfileView, summary), nil
 	}
 }

@@ -12,10 +12,10 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka/scan"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/profile"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/scancmd"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/source"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/views"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/reports"
 )
@@ -82,7 +82,7 @@ func rankTopics(r *runner, address string) (d *reports.Document, err error) {
 	err = r.source.WithCluster(r.ctx, address, func(c *kafka.Client) error {
 		ranking, err := scan.Rank(r.ctx, c, r.source.Scan.Since, r.source.Scan.Until)
 		if err == nil {
-			d = show(r, views.Topics, ranking)
+			d = show(r, scancmd.RankingView, ranking)
 		}
 		return err
 	})
@@ -138,11 +138,11 @@ func scanTopic(r *runner, url string, stated input.Settings, top int) (*reports.
 		return nil, err
 	}
 	balance.Input = in.Name
-	summary, err := views.SummarizeProfile(file, in.Topic.Encoding)
+	summary, err := scancmd.SummarizeProfile(file, in.Topic.Encoding)
 	if err != nil {
 		return nil, err
 	}
-	d := show(r, views.Scan, views.ScanResult{ProfileSummary: summary, Balance: balance})
+	d := show(r, scancmd.View, scancmd.Result{ProfileSummary: summary, Balance: balance})
 	if r.out.Format == reports.JSON {
 		d.Result = file
 	}

@@ -22,7 +22,6 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka/scan"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka/serde"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/profile"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
@@ -297,44 +296,4 @@ func (r *Reader) SelectKey(name string) (restore func()) {
 		r.Files.Columns.Tenant = "" // A column has only one role.
 	}
 	return func() { r.Files = before }
-}
-
-// Merge adds up several inputs.
-func Merge(ctx context.Context, r *Reader, paths []string) (*profile.Profile, error) {
-	if i := slices.Index(paths, "-"); i >= 0 && slices.Contains(paths[i+1:], "-") {
-		return nil, exit.Usagef("- is given twice, but standard input can be read only once")
-	}
-	merger := &profile.Merger{Limit: r.Files.Memory.ForKeys()}
-	var piles []finding.Finding // of records without a key
-	for _, path := range r.Distinct(paths) {
-		in, err := r.Load(ctx, path, input.Settings{}, input.Buckets)
-		if err == nil || in != nil && in.Profile != nil { // The keys are saved as they are, and need not fit an encoding.
-			err = in.RequireKeys()
-		}
-		if err != nil {
-			return nil, err
-		}
-		if len(paths) > 1 && finding.Has(in.Traffic.Findings, finding.RelativeWeights) {
-			return nil, exit.Usagef("%s has rates or shares, which cannot be added to another input; export counts", in.Name)
-		}
-		if f, found := finding.Find(in.Traffic.FindingsOn(in.Topic), finding.UnevenNullKeys); found {
-			piles = append(piles, f)
-		}
-		if err := merger.Add(in.Profile); err != nil {
-			return nil, fmt.Errorf("%s: %w", path, err)
-		}
-	}
-	merged, findings, err := merger.Profile()
-	if err != nil {
-		return nil, err
-	}
-	unplaced, _ := merged.Keys.Total()
-	for _, l := range merged.Partitions {
-		unplaced -= l.Records
-	}
-	if unplaced > 0 { // The loads of the partitions no longer reveal a pile.
-		merged.Sources[0].Findings = finding.Merge(merged.Sources[0].Findings, piles)
-	}
-	r.Findings = finding.Merge(r.Findings, findings, traffic.KeyFindings(merged.Keys), profile.Findings(merged.Sources))
-	return merged, nil
 }

@@ -1,4 +1,4 @@
-package views
+package scancmd
 
 import (
 	"cmp"
@@ -20,14 +20,14 @@ import (
 	"github.com/keyspread/keyspread/reports"
 )
 
-// A ScanResult is the profile of a topic with its balance.
-type ScanResult struct {
+// A Result is the profile of a topic with its balance.
+type Result struct {
 	*ProfileSummary
 	Balance *placement.Balance `json:"balance"`
 }
 
-// Scan shows the hot keys and the balance of a topic.
-func Scan(result ScanResult) *reports.Document {
+// View shows the hot keys and the balance of a topic.
+func View(result Result) *reports.Document {
 	p, s, r := result.ProfileSummary, result.Scan, result.Balance
 	results := []*placement.Balance{r}
 	d := &reports.Document{
@@ -172,8 +172,8 @@ func groupTable(d *reports.Document, g *scanGroup, shares []float64, sharesKnown
 	}
 }
 
-// Topics shows the topics of a cluster, most skewed first.
-func Topics(r *scan.Ranking) *reports.Document {
+// RankingView shows the topics of a cluster, most skewed first.
+func RankingView(r *scan.Ranking) *reports.Document {
 	const shown = 20
 	r.Schema = layout.Schema("topics")
 	var all reports.Table

@@ -1,4 +1,4 @@
-package views
+package scancmd
 
 import (
 	"cmp"
@@ -99,8 +99,8 @@ func SummarizeProfile(p *profile.File, e partition.KeyEncoding) (_ *ProfileSumma
 	return s, err
 }
 
-// Profile shows the summary of a profile.
-func Profile(p *ProfileSummary) *reports.Document {
+// ProfileView shows the summary of a profile.
+func ProfileView(p *ProfileSummary) *reports.Document {
 	var csv reports.Table
 	d := &reports.Document{
 		Title: "Key profile", Result: p, Rows: csv.Each, Basis: words.Join(" from ", "Counted", words.List(p.Sources, 4)) + ".",
