@@ -6,12 +6,11 @@ import (
 	"strings"
 
 	"github.com/keyspread/keyspread/bench/placement"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/assignment"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/balance"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/source"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/spreadcmd"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/spreadcmd/assignment"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/views"
 	"github.com/keyspread/keyspread/partition/assignor"
 	"github.com/keyspread/keyspread/reports"
 )
@@ -41,8 +40,8 @@ const (
 func defineAssign(r *runner) action {
 	var consumers []int
 	var assignors []assignor.Assignor
-	o := balance.Request{Source: &r.source}
-	group := balance.Group{By: placement.Partitions}
+	o := spreadcmd.Request{Source: &r.source}
+	group := spreadcmd.Group{By: placement.Partitions}
 	bind(r, &consumers, countList(maxConsumers), "consumers N,...",
 		"number of consumers; required unless a scenario has it")
 	bind(r, &assignors, distinct(listOf(assignor.Parse)), "assignor NAME,...",
@@ -91,7 +90,7 @@ func defineAssign(r *runner) action {
 		if err != nil {
 			return nil, exit.UsageError(err)
 		}
-		return show(r, views.Assign, result), nil
+		return show(r, spreadcmd.AssignView, result), nil
 	}
 }
 

@@ -2,9 +2,8 @@ package main
 
 import (
 	"github.com/keyspread/keyspread/bench/units"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/balance"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/spreadcmd"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/views"
 	"github.com/keyspread/keyspread/reports"
 )
 
@@ -24,7 +23,7 @@ Examples:
 
 func defineChurn(r *runner) action {
 	const maxSweep = 10_000 // Each count takes one pass over the keys.
-	var o balance.Churn
+	var o spreadcmd.Churn
 	e := &o.Effects
 	r.group = "Today"
 	bind(r, &o.From, partitionCount, "partitions,p N", "partition count (default: detected)")
@@ -58,11 +57,11 @@ func defineChurn(r *runner) action {
 		if err != nil {
 			return nil, err
 		}
-		return show(r, views.Churn, results), nil
+		return show(r, spreadcmd.ChurnView, results), nil
 	}
 }
 
-func validateChurn(r *runner, o *balance.Churn) error {
+func validateChurn(r *runner, o *spreadcmd.Churn) error {
 	clients := max(1, len(o.Current.Clients))
 	switch {
 	case clients > 1 && r.isSet("to-client", "sweep"):

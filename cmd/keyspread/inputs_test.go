@@ -11,7 +11,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/testmode"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/views"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/spreadcmd"
 )
 
 const (
@@ -26,7 +26,7 @@ func spreadOf(t *testing.T, stdin, args string) (summary, stderr string) {
 	if run(t.Context(), strings.Fields("spread --format json "+args), strings.NewReader(stdin), &out, &errs) != exitOK {
 		return "", errs.String()
 	}
-	var saved views.SpreadResults
+	var saved spreadcmd.SpreadResults
 	if err := json.Unmarshal(out.Bytes(), &saved); err != nil {
 		t.Fatalf("%s: %v", args, err)
 	}

@@ -9,9 +9,9 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/detect"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/source"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/spreadcmd"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/views"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/reports"
 )
@@ -68,7 +68,7 @@ func listClients(r *runner, clients []*partition.Client) (*reports.Document, err
 	if clients == nil {
 		clients = append(partition.Clients(), partition.Jump())
 	}
-	return views.Clients(clients), nil
+	return spreadcmd.ClientsView(clients), nil
 }
 
 func detectClients(r *runner, o mapOptions) (*reports.Document, error) {
@@ -94,7 +94,7 @@ func detectClients(r *runner, o mapOptions) (*reports.Document, error) {
 	if err != nil {
 		return nil, err
 	}
-	return show(r, views.Detect, detector.Verdict()), nil
+	return show(r, spreadcmd.DetectView, detector.Verdict()), nil
 }
 
 func mapKeys(r *runner, o mapOptions) (*reports.Document, error) {
@@ -110,8 +110,8 @@ func mapKeys(r *runner, o mapOptions) (*reports.Document, error) {
 	if err != nil {
 		return nil, err
 	}
-	return views.Map(m, func(yield func([]views.KeyPlacement) bool) error {
-		err := source.EachKey(r.ctx, &r.source, r.args, m.Encoding, r.names, func(text string, key []byte) bool {
+	return spreadcmd.MapView(m, func(yield func([]spreadcmd.KeyPlacement) bool) error {
+		err := spreadcmd.EachKey(r.ctx, &r.source, r.args, m.Encoding, r.names, func(text string, key []byte) bool {
 			name := partition.KeyName(text)
 			if r.out.Redacted && key != nil && text != "" { // The keys are streamed, so show cannot redact them.
 				name = r.names.Name(partition.KeyName(m.Encoding.Text(key)))
@@ -128,9 +128,9 @@ func mapKeys(r *runner, o mapOptions) (*reports.Document, error) {
 	}), nil
 }
 
-func newMapper(r *runner, o mapOptions) (m *views.Mapper, err error) {
+func newMapper(r *runner, o mapOptions) (m *spreadcmd.Mapper, err error) {
 	topic := input.Settings{Clients: o.clients}.Topic()
-	m = &views.Mapper{
+	m = &spreadcmd.Mapper{
 		Partitions: r.source.PartitionsOrDefault(o.partitions, topic),
 		Encoding:   cmp.Or(o.encodings...),
 		Hashes:     r.out.Format == reports.JSON && !r.out.Redacted,

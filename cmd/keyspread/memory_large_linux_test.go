@@ -18,7 +18,7 @@ import (
 	"gotest.tools/v3/assert"
 
 	"github.com/keyspread/keyspread/bench/metrics"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/views"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/spreadcmd"
 	"github.com/keyspread/keyspread/partition"
 )
 
@@ -71,7 +71,7 @@ func BenchmarkMemory(b *testing.B) {
 	}
 	saved := filepath.Join(b.TempDir(), "profile.json")
 	for b.Loop() {
-		var spreads views.SpreadResults
+		var spreads spreadcmd.SpreadResults
 		out := run("spread", input(1), "spread", "-", "-p", "12,48,199,200", "-c", "java,librdkafka")
 		assert.NilError(b, json.Unmarshal(out, &spreads))
 		for _, r := range spreads.Results {

@@ -19,6 +19,7 @@ import (
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/testmode"
 	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/spreadcmd"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/views"
 	"github.com/keyspread/keyspread/reports"
@@ -137,7 +138,7 @@ func TestReviewEqualsSingleCommands(t *testing.T) {
 				assertClose(t, "the load of the group", sum, total)
 				return
 			}
-			today := quickResult[views.SpreadResults](t, dir, "spread %s -p 12 %s", c.input, c.by).Results[0]
+			today := quickResult[spreadcmd.SpreadResults](t, dir, "spread %s -p 12 %s", c.input, c.by).Results[0]
 			var shares []float64
 			for _, l := range today.Load {
 				shares = append(shares, float64(today.Of(l.Records, l.Bytes))/float64(today.Of(today.Records, today.Bytes)))

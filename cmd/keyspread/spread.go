@@ -5,9 +5,8 @@ import (
 	"fmt"
 
 	"github.com/keyspread/keyspread/bench/placement"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/balance"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/spreadcmd"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/views"
 	"github.com/keyspread/keyspread/reports"
 )
 
@@ -41,7 +40,7 @@ func (r *runner) byFlag(by *placement.Weight) {
 }
 
 func defineSpread(r *runner) action {
-	o := balance.Request{Source: &r.source}
+	o := spreadcmd.Request{Source: &r.source}
 	bind(r, &o.Settings.Partitions, partitionCounts, "partitions,p N,...", partitionsUsage)
 	bind(r, &o.Settings.Clients, parseClients, "client,c NAME,...|all", clientUsage)
 	r.encodingFlag(&o.Settings)
@@ -67,6 +66,6 @@ func defineSpread(r *runner) action {
 		if err != nil {
 			return nil, err
 		}
-		return show(r, views.Spread, results), nil
+		return show(r, spreadcmd.SpreadView, results), nil
 	}
 }

@@ -11,12 +11,9 @@ import (
 
 	"github.com/keyspread/keyspread/bench"
 	"github.com/keyspread/keyspread/bench/metrics"
-	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/strategy"
-	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
-	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/reports"
 	"github.com/keyspread/keyspread/reports/figures"
 )
@@ -116,26 +113,4 @@ func TestSweepChartHasEveryRow(t *testing.T) {
 	assert.Assert(t, strings.Contains(c.Title, units.FormatSeconds(2)), c.Title)
 	assert.Assert(t, strings.Contains(c.Title, units.FormatSeconds(30)))
 	assert.Equal(t, len(chartOf("few", "many").Table.Rows), 3)
-}
-
-func TestChurnChartHasEveryChange(t *testing.T) {
-	java, err := partition.Lookup("java")
-	assert.NilError(t, err)
-	space := traffic.KeySpace{Distribution: traffic.Uniform{}, KeyCount: 2000, Records: 1e6}
-	drawn, err := space.Traffic(1, traffic.EveryKey)
-	assert.NilError(t, err)
-	keys := drawn.Keys
-	input, topic := &traffic.Traffic{Keys: keys}, partition.Topic{Client: java, Partitions: 12}
-	change := partition.Change{From: topic, To: topic.Resized(40)}
-	changes, err := placement.Churns(t.Context(), input, change, []int{13, 24, 18}, placement.ChurnOptions{})
-	assert.NilError(t, err)
-	doubling := units.FormatPercent(*changes[1].KeysMovedShare)
-
-	c := Churn(&ChurnResults{Changes: changes}).Charts[0]
-	assert.Assert(t, len(c.Dots) == 3 && strings.Contains(c.Title, doubling), "%+v", c)
-
-	sweep, err := placement.SweepChurn(t.Context(), input, change, placement.ChurnOptions{})
-	assert.NilError(t, err)
-	c = Churn(&ChurnResults{Sweep: sweep}).Charts[0]
-	assert.Assert(t, len(c.Lines[0].Points) == 28 && len(c.Marks) == 2 && strings.Contains(c.Title, doubling), "%+v", c)
 }

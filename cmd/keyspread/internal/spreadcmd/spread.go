@@ -1,7 +1,7 @@
 // Package balance finds the load of each partition for the spread and assign commands. It places the keys of an input,
 // or takes the loads that a Kafka tool has measured. Start with [Request.Spread]. For the churn command, [Churn.Run] finds
 // the keys that move if the topic changes.
-package balance
+package spreadcmd
 
 import (
 	"cmp"
@@ -19,7 +19,6 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/source"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/views"
 	"github.com/keyspread/keyspread/partition"
 )
 
@@ -37,7 +36,7 @@ type Request struct {
 }
 
 // Spread returns the balance of an input for each client and partition count.
-func (o Request) Spread(ctx context.Context, path string) (*views.SpreadResults, error) {
+func (o Request) Spread(ctx context.Context, path string) (*SpreadResults, error) {
 	o.Source.Files.Topic = o.Topic
 	times := input.NoTimes
 	switch {
@@ -80,7 +79,7 @@ func (o Request) Spread(ctx context.Context, path string) (*views.SpreadResults,
 
 // balances returns the loads for every client and partition count, or the observed loads if
 // the input has no keys.
-func (o *Request) balances(ctx context.Context, in *input.Input, onlyInput bool) (*views.SpreadResults, error) {
+func (o *Request) balances(ctx context.Context, in *input.Input, onlyInput bool) (*SpreadResults, error) {
 	partitions := o.Settings.Partitions
 	if in.Traffic == nil {
 		results, err := measureLoads(in, o.By)
@@ -104,7 +103,7 @@ func (o *Request) balances(ctx context.Context, in *input.Input, onlyInput bool)
 	}
 	bar := o.Source.Console.Progress("partition counts", len(clients)*len(partitions))
 	defer bar.Close()
-	results := new(views.SpreadResults)
+	results := new(SpreadResults)
 	options := placement.Options{By: o.By, Test: true, Seed: o.Source.Seed, Progress: bar.Step}
 	for _, client := range clients {
 		topic := partition.Topic{Client: client, Encoding: in.Topic.Encoding}
@@ -172,7 +171,7 @@ func (o *Request) addBusiestWindows(ctx context.Context, path string, in *input.
 }
 
 // leaders reports on an input from kafka-topics --describe. Without --topic, it adds up all topics.
-func (o *Request) leaders(in *input.Input) (_ *views.SpreadResults, err error) {
+func (o *Request) leaders(in *input.Input) (_ *SpreadResults, err error) {
 	const unused = "%s has leaders and replicas, but no keys or loads; remove %s"
 	switch {
 	case o.Settings.Partitions != nil:
@@ -194,7 +193,7 @@ func (o *Request) leaders(in *input.Input) (_ *views.SpreadResults, err error) {
 		all.Topic = ""
 		all.Partitions = append(all.Partitions, l.Assignment.Partitions...)
 	}
-	return &views.SpreadResults{Results: []*placement.Balance{}, Brokers: all.Load(cluster.Traffic{})}, nil
+	return &SpreadResults{Results: []*placement.Balance{}, Brokers: all.Load(cluster.Traffic{})}, nil
 }
 
 // assignment narrows the input to the selected topic and returns its assignment, or nil without --brokers.

@@ -1,4 +1,4 @@
-package views
+package spreadcmd
 
 import (
 	"bytes"
@@ -23,9 +23,9 @@ type mapHeader struct {
 // A KeySource calls yield with the placements of each key, until yield returns false.
 type KeySource func(yield func([]KeyPlacement) bool) error
 
-// Map shows the partition of each key. The keys are streamed, so the document can be encoded only
+// MapView shows the partition of each key. The keys are streamed, so the document can be encoded only
 // once. Its notes are complete after that.
-func Map(m *Mapper, source KeySource) *reports.Document {
+func MapView(m *Mapper, source KeySource) *reports.Document {
 	header := mapHeader{Schema: layout.Schema("map"), KeyEncoding: m.Encoding.String(), Partitions: m.Partitions}
 	for _, c := range m.Clients {
 		header.Clients = append(header.Clients, c.Name)

@@ -1,4 +1,4 @@
-package views
+package spreadcmd
 
 import (
 	"cmp"
@@ -32,8 +32,8 @@ type ChurnResults struct {
 	Consumer *partition.Library `json:"-"` // nil if the consumers use the library of the producers
 }
 
-// Churn shows which keys move when the partition count, client or key encoding changes.
-func Churn(s *ChurnResults) *reports.Document {
+// ChurnView shows which keys move when the partition count, client or key encoding changes.
+func ChurnView(s *ChurnResults) *reports.Document {
 	s.Schema = layout.Schema("churn")
 	d := &reports.Document{Result: s}
 	describe := func(input string, records int64, keys int, findings []finding.Finding) {

@@ -1,4 +1,4 @@
-package views
+package spreadcmd
 
 import (
 	"cmp"
@@ -32,9 +32,9 @@ const UnusedLag finding.Code = "unused-lag"
 // chartedCounts is the most partition counts that get a chart each.
 const chartedCounts = 16
 
-// Spread shows the balance of one or more placements of the same input. Without placements,
+// SpreadView shows the balance of one or more placements of the same input. Without placements,
 // it shows the balance of leaders.
-func Spread(s *SpreadResults) *reports.Document {
+func SpreadView(s *SpreadResults) *reports.Document {
 	results := s.Results
 	s.Schema = layout.Schema("spread")
 	s.LoadsOmitted = slices.ContainsFunc(results, (*placement.Balance).Compact)

@@ -1,4 +1,4 @@
-package balance
+package spreadcmd
 
 import (
 	"cmp"
@@ -13,7 +13,6 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/steps"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/views"
 	"github.com/keyspread/keyspread/partition"
 )
 
@@ -32,7 +31,7 @@ type Churn struct {
 }
 
 // Run reads an input, and finds the keys that each change moves.
-func (o Churn) Run(ctx context.Context, path string) (*views.ChurnResults, error) {
+func (o Churn) Run(ctx context.Context, path string) (*ChurnResults, error) {
 	stated := o.Current
 	if o.From > 0 {
 		stated.Partitions = []int{o.From}
@@ -52,7 +51,7 @@ func (o Churn) Run(ctx context.Context, path string) (*views.ChurnResults, error
 	} else if o.Sweep > 0 && o.Sweep <= o.From {
 		return nil, exit.Usagef("--sweep %d must be greater than -p %d", o.Sweep, o.From)
 	}
-	results := &views.ChurnResults{
+	results := &ChurnResults{
 		Compacted: in.Scan != nil && in.Scan.Assignment != nil && in.Scan.Assignment.Compacted,
 		Joined:    finding.Has(in.Traffic.Findings, input.WindowedKeys),
 	}
@@ -81,7 +80,7 @@ func (o Churn) Run(ctx context.Context, path string) (*views.ChurnResults, error
 
 // compare appends the changes from one mapping to another to the results.
 func (o *Churn) compare(
-	ctx context.Context, in *input.Input, from, to partition.Topic, bar *ui.Bar, results *views.ChurnResults,
+	ctx context.Context, in *input.Input, from, to partition.Topic, bar *ui.Bar, results *ChurnResults,
 ) error {
 	counts := o.To
 	if counts == nil && o.Sweep == 0 {

@@ -1,4 +1,4 @@
-package views
+package spreadcmd
 
 import (
 	"cmp"
@@ -6,7 +6,7 @@ import (
 	"strconv"
 
 	"github.com/keyspread/keyspread/bench/units"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/assignment"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/spreadcmd/assignment"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/balance"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/cell"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/layout"
@@ -15,8 +15,8 @@ import (
 	"github.com/keyspread/keyspread/reports"
 )
 
-// Assign shows the load of each consumer under each assignor.
-func Assign(r *assignment.Comparison) *reports.Document {
+// AssignView shows the load of each consumer under each assignor.
+func AssignView(r *assignment.Comparison) *reports.Document {
 	var topics []string
 	var client string
 	loads := map[string][]int64{}

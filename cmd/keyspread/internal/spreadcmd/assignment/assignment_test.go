@@ -11,7 +11,7 @@ import (
 	"gonum.org/v1/gonum/floats/scalar"
 
 	"github.com/keyspread/keyspread/bench/placement"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/assignment"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/spreadcmd/assignment"
 	"github.com/keyspread/keyspread/partition/assignor"
 )
 

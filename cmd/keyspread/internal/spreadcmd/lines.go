@@ -1,4 +1,4 @@
-package source
+package spreadcmd
 
 import (
 	"context"
@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/source"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/redact"
 	"github.com/keyspread/keyspread/partition"
@@ -15,7 +16,7 @@ import (
 // EachKey yields the text and bytes of each argument or, without arguments, of each input line.
 // The bytes of the null key are nil. The redactor applies to the remarks about invalid lines.
 func EachKey(
-	ctx context.Context, r *Reader, args []string, encoding partition.KeyEncoding, names *redact.Redactor,
+	ctx context.Context, r *source.Reader, args []string, encoding partition.KeyEncoding, names *redact.Redactor,
 	yield func(text string, key []byte) bool,
 ) error {
 	encode := func(text string) ([]byte, *input.ReadError) {
@@ -34,9 +35,9 @@ func EachKey(
 		return eachLine(ctx, r, names, encode, yield)
 	}
 	for i, text := range args {
-		if IsFile(text) {
+		if source.IsFile(text) {
 			r.Console.Notef("argument %d is read as a key; to read the file, use keyspread map < FILE", i+1)
-		} else if IsTopic(text) {
+		} else if source.IsTopic(text) {
 			r.Console.Note("a kafka:// argument is read as a key; to read the topic, add --detect, or use keyspread scan")
 		}
 		key, err := encode(text)
@@ -52,7 +53,7 @@ func EachKey(
 }
 
 func eachLine(
-	ctx context.Context, r *Reader, names *redact.Redactor,
+	ctx context.Context, r *source.Reader, names *redact.Redactor,
 	encode func(string) ([]byte, *input.ReadError), yield func(string, []byte) bool,
 ) error {
 	file, name, err := r.Open(ctx, "-")

@@ -1,4 +1,4 @@
-package views
+package spreadcmd
 
 import "github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 

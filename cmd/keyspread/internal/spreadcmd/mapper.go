@@ -1,4 +1,4 @@
-package views
+package spreadcmd
 
 import (
 	"cmp"

@@ -1,4 +1,4 @@
-package views
+package spreadcmd
 
 import (
 	"slices"
@@ -36,8 +36,8 @@ type clientEntry struct {
 	Notes     []string `json:"notes"`
 }
 
-// Clients describes client presets.
-func Clients(presets []*partition.Client) *reports.Document {
+// ClientsView describes client presets.
+func ClientsView(presets []*partition.Client) *reports.Document {
 	l := &clientList{Schema: layout.Schema("clients")}
 	for _, c := range presets {
 		l.Clients = append(l.Clients, clientEntry{

@@ -1,4 +1,4 @@
-package balance
+package spreadcmd
 
 import (
 	"io"
@@ -9,11 +9,10 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/source"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/views"
 	"github.com/keyspread/keyspread/partition"
 )
 
-func runChurn(t *testing.T, o Churn) (*views.ChurnResults, error) {
+func runChurn(t *testing.T, o Churn) (*ChurnResults, error) {
 	o.Source = &source.Reader{Console: ui.NewConsole(io.Discard, "")}
 	return o.Run(t.Context(), "uniform,keys=20")
 }

@@ -1,4 +1,4 @@
-package balance
+package spreadcmd
 
 import (
 	"cmp"
@@ -14,12 +14,11 @@ import (
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/views"
 )
 
 // measureLoads returns one balance per topic in the output of a Kafka tool.
 // If wanted is empty, it uses records, or else bytes.
-func measureLoads(in *input.Input, wanted placement.Weight) (*views.SpreadResults, error) {
+func measureLoads(in *input.Input, wanted placement.Weight) (*SpreadResults, error) {
 	topics := measurable(in, wanted)
 	hasLoads := slices.ContainsFunc(in.Loads, func(l input.PartitionLoads) bool { return weightOf(l, "") != "" })
 	switch first := in.Loads[0]; {
@@ -33,7 +32,7 @@ func measureLoads(in *input.Input, wanted placement.Weight) (*views.SpreadResult
 		return nil, fmt.Errorf("--by %s: the input has no %[1]s for topic %q", wanted, first.Topic)
 	}
 	names := observedNames(topics)
-	results := new(views.SpreadResults)
+	results := new(SpreadResults)
 	for i, topic := range topics {
 		indexed, err := topic.indexed()
 		if err != nil {
@@ -89,7 +88,7 @@ func perTopic(in *input.Input) (list []topicLoads) {
 }
 
 func lagFindings(l input.PartitionLoads, command string) []finding.Finding {
-	f := finding.Finding{Code: views.UnusedLag, Subject: l.Group, Other: command}
+	f := finding.Finding{Code: UnusedLag, Subject: l.Group, Other: command}
 	for _, p := range l.Partitions {
 		f.Total += min(p.Lag, math.MaxInt64-f.Total)
 		if p.Lag > f.Count {

@@ -1,4 +1,4 @@
-package views
+package spreadcmd
 
 import (
 	"cmp"
@@ -27,8 +27,8 @@ const (
 	wrongPartitionCount finding.Code = "wrong-partition-count"
 )
 
-// Detect shows which clients explain the observed partitions of keys.
-func Detect(r detect.Detection) *reports.Document {
+// DetectView shows which clients explain the observed partitions of keys.
+func DetectView(r detect.Detection) *reports.Document {
 	var csv reports.Table
 	d := &reports.Document{
 		Title:    "Client detection",
