@@ -52,7 +52,7 @@ func defineVerify(r *runner) action {
 		if err != nil {
 			return nil, err
 		}
-		simulator := simulation.Runner(r.source.Files.Memory)
+		simulator := scenario.Runner(r.source.Files.Memory)
 		simulation.Announce(r.console, simulator.Estimate(scenario.Experiments(loaded[0].Cases())...))
 		report, err := verify.Prepare(r.ctx, loaded[0], simulator)
 		if err != nil {

@@ -16,7 +16,6 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/contract"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/simulation"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/source"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/views"
@@ -179,7 +178,7 @@ func checkChange(
 		var read scenario.Options
 		file, err := r.ReadScenario(ctx, c.ScenarioPath(), &read)
 		if err == nil {
-			run := simulation.Runner(r.Files.Memory)
+			run := scenario.Runner(r.Files.Memory)
 			run.Progress = bar.Step
 			o.Simulation, err = c.Simulate(ctx, file, keys, o, read, run)
 		}

@@ -289,7 +289,7 @@ func (o *Request) Equivalent(ctx context.Context, output, flags string) (string,
 
 // Run simulates the loaded scenarios. The redactor applies to the swept values in the labels.
 func (o *Request) Run(ctx context.Context, scenarios []*scenario.Scenario, names *redact.Redactor) (*scenario.Outcome, error) {
-	simulator := Runner(o.Source.Files.Memory)
+	simulator := scenario.Runner(o.Source.Files.Memory)
 	simulator.Runs = o.Runs
 	simulator.MaxTimings, simulator.MaxNamings = o.MaxTimings, o.MaxNamings
 	simulator.KeepNames = simulator.KeepNames || o.keepNames
@@ -363,16 +363,6 @@ func redactSweeps(s *scenario.Scenario, redactor *redact.Redactor) error {
 		return exit.Usagef("--redact: %w", err)
 	}
 	return nil
-}
-
-// Runner returns a runner that keeps to --memory.
-func Runner(memory *input.MemoryLimit) bench.Runner {
-	return bench.Runner{Check: func() error {
-		if err := memory.CheckLive(); err != nil {
-			return fmt.Errorf("%w; for a large backlog, a scenario with consumers.model=fifo needs far less", err)
-		}
-		return nil
-	}}
 }
 
 // Announce estimates the time of a long simulation before it starts.
