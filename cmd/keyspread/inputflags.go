@@ -13,6 +13,7 @@ import (
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/demand"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka/serde"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/planning"
@@ -264,26 +265,33 @@ func trafficFlags(r *runner, d *plan.Demand) {
 	})
 }
 
+// describeQuestion gives a question its input, and the text of its flags.
+func (r *runner) describeQuestion(q *demand.Question) error {
+	q.Source = &r.source
+	q.Path = r.cli.Args().First()
+	q.Demand.AssumeEvenLoad = len(r.args) == 0
+	q.Flags = demand.Flags{
+		ConsumerRate:   r.cli.String("consumer-rate"),
+		ProcessingTime: r.cli.String("processing-time"),
+		Peak:           r.cli.String("peak"),
+	}
+	return r.conflict("processing-time", "consumer-rate")
+}
+
 // describeDraft gives a draft its input, and tells it what the user has stated.
 func (r *runner) describeDraft(d *planning.Draft) error {
-	d.Source = &r.source
-	d.Path = r.cli.Args().First()
-	d.Demand.AssumeEvenLoad = len(r.args) == 0
 	d.Stated = planning.Stated{
 		Partitions:     r.isSet("partitions"),
 		Replication:    r.isSet("replication"),
 		Joined:         r.isGiven("joined"), // Unlike isSet, this counts --joined=false.
 		Rate:           r.isSet("rate"),
-		Peak:           r.isSet("peak"),
 		PerTenant:      r.isSet("per-tenant"),
 		ConsumerClient: r.isSet("consumer-client"),
 		Assignor:       r.isSet("assignor"),
 		MaxThreads:     r.isSet("max-threads"),
 		Watch:          r.isSet("group", "observe"),
-		ConsumerRate:   r.cli.String("consumer-rate"),
-		ProcessingTime: r.cli.String("processing-time"),
 	}
-	return r.conflict("processing-time", "consumer-rate")
+	return r.describeQuestion(&d.Question)
 }
 
 func (r *runner) overrideFlags(o *scenario.Options) {

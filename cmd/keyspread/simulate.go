@@ -65,7 +65,7 @@ func defineSimulate(r *runner) action {
 	r.chartFlags()
 	r.redactFlags()
 	return func() (_ *reports.Document, err error) {
-		if err := r.describeDraft(&o.Draft); err != nil {
+		if err := r.describeQuestion(&o.Question); err != nil {
 			return nil, err
 		}
 		o.HasKeys = setsTraffic(r) && !source.IsScenario(o.Path)

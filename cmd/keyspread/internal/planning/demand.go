@@ -3,17 +3,15 @@ package planning
 import (
 	"cmp"
 	"context"
-	"errors"
 	"strconv"
-	"strings"
 
 	"github.com/keyspread/keyspread/bench/cluster"
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/placement"
-	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/sim"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/demand"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/lag"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
@@ -29,10 +27,7 @@ import (
 
 // A Draft is a demand that its methods complete step by step.
 type Draft struct {
-	Source   *source.Reader
-	Path     string // the INPUT; without one, set Demand.AssumeEvenLoad
-	Demand   plan.Demand
-	Settings input.Settings
+	demand.Question
 	Stated   Stated
 	Name     string // of the topic; by default it comes from the input
 	Brokers  string // their number, or a file that describes the topic; may be empty
@@ -53,24 +48,19 @@ type Draft struct {
 // partitions ask for a new topic if they are stated, and are otherwise replaced by the count of the input.
 type Stated struct {
 	Partitions, Replication, Joined             bool
-	Rate, Peak, PerTenant                       bool
+	Rate, PerTenant                             bool
 	ConsumerClient, Assignor, MaxThreads, Watch bool
-
-	ConsumerRate, ProcessingTime string // as the user wrote them, for messages
 }
 
 // MeasuresThroughput reports whether nothing states how fast a consumer is.
 func (o *Draft) MeasuresThroughput() bool {
-	return o.Stated.ConsumerRate == "" && o.Stated.ProcessingTime == "" && o.BasePath == ""
+	return o.Flags.ConsumerRate == "" && o.Flags.ProcessingTime == "" && o.BasePath == ""
 }
-
-// GiveRate is the fix for a missing throughput.
-const GiveRate = "give the throughput of one consumer, such as --consumer-rate 2500/s or --processing-time 20ms"
 
 // Read reads the input and the cluster.
 func (o *Draft) Read(ctx context.Context) error {
 	if o.Demand.ConsumerRate == 0 {
-		return exit.Usagef(GiveRate)
+		return exit.Usagef(demand.GiveRate)
 	}
 	if err := o.readCluster(ctx); err != nil {
 		return err
@@ -124,27 +114,19 @@ func (o *Draft) readKeys(ctx context.Context) error {
 	if o.Demand.AssumeEvenLoad {
 		o.Topic = o.Settings.Topic()
 		o.Name = cmp.Or(o.Name, "topic")
-		if o.Settings.Encoding != nil || o.Source.Files.Coverage > 0 || o.Stated.Peak || o.Stated.PerTenant {
+		if o.Settings.Encoding != nil || o.Source.Files.Coverage > 0 || o.Flags.Peak != "" || o.Stated.PerTenant {
 			return exit.Usagef("--key-encoding, --coverage, --peak and --per-tenant need keys; give an INPUT")
 		}
 		return nil
 	}
 	path := o.Path
-	o.Source.Detail = traffic.HeavyKeys
-	o.Source.Seed = 1 // Synthetic keys must not change with --seed, or the plan could.
 	o.Settings.WhatIf = o.Stated.Partitions && o.Settings.Partitions == nil
-	if d.By != placement.Bytes {
-		o.Source.Files.Rate = d.Rate
-	}
-	in, err := o.Source.ReadKeys(ctx, path, o.Settings, input.Rows)
+	in, err := o.ReadKeys(ctx)
 	if err == nil && o.Base != nil {
 		err = o.Base.StripSalts(in)
 	}
 	if err != nil {
 		return err
-	}
-	if in.Traffic.Timeline == nil && d.Rate > 0 && o.Stated.Peak && !source.IsScenario(path) {
-		return exit.Usagef("%s has no timestamps for its keys; remove --peak", in.Name)
 	}
 	o.Input = in
 	o.Traffic = in.Traffic
@@ -236,60 +218,4 @@ func (o *Draft) UseScenario(ctx context.Context) error {
 	d.Assignor = cmp.Or(d.Assignor, group.Assignor)
 	d.WindowSeconds = cmp.Or(d.WindowSeconds, defaults.Peak.Seconds())
 	return nil
-}
-
-// demandFlags maps the fields that the planner can reject to their flags. An example completes the planner's fix.
-var demandFlags = map[string]struct{ flag, example string }{
-	"rate":              {"rate", "--rate 10000/s"},
-	"consumerRate":      {"consumer-rate", ""},
-	"partitionRate":     {"partition-rate", ""},
-	"utilisation":       {"utilisation", "--utilisation 80%"},
-	"windowSeconds":     {"peak", "--peak 1m"},
-	"growthPerYear":     {"growth", "--growth 30%/y --horizon 2y"},
-	"horizonYears":      {"horizon", "--horizon 2y"},
-	"outageSeconds":     {"recover", "--recover 30m/2h"},
-	"drainSeconds":      {"recover", "--recover 30m/2h"},
-	"latencyP99Seconds": {"latency-p99", "--latency-p99 1s"},
-	"retentionSeconds":  {"retention", "--retention 7d"},
-	"recordBytes":       {"record-size", "--record-size 1kB"},
-	"replication":       {"replication", "--replication 3"},
-	"partitions":        {"partitions", "-p 12"},
-	"to":                {"to", ""},
-	"maxThreads":        {"max-threads", ""},
-	"maxPartitions":     {"max-partitions", ""},
-	"perTenant":         {"per-tenant", "--tenant merchant_id"},
-	"compacted":         {"compacted", ""},
-	"choice":            {"choice", ""},
-	"consumers":         {"consumers", ""},
-	"maxConsumers":      {"max-consumers", ""},
-	"assignor":          {"assignor", ""},
-	"perThread":         {"processing-time", "--processing-time 20ms"},
-	"unordered":         {"ordered-by", ""},
-	"base":              {"base", ""},
-	"client":            {"client", "--client java"},
-	"times":             {"columns", "--columns time=-"},
-}
-
-// Explain turns an invalid field of a demand into a usage error that names its flag.
-func (o *Draft) Explain(err error) error {
-	invalid, ok := errors.AsType[*finding.FieldError](err)
-	if !ok {
-		return err
-	}
-	f, known := demandFlags[invalid.Field]
-	switch {
-	case !known:
-		return exit.UsageError(err)
-	case f.flag == "consumer-rate" && o.Stated.ProcessingTime != "":
-		return exit.Usagef("--processing-time: %s is out of range; use 100ns to 10000s", o.Stated.ProcessingTime)
-	case f.flag == "rate" && strings.Contains(o.Stated.ConsumerRate, "B"):
-		f.example = "--rate 20MB/s"
-	}
-	if other, conflicts := demandFlags[invalid.Other]; conflicts {
-		f.flag += " with --" + other.flag
-	}
-	if f.example != "" && invalid.Other != "base" { // The deployed plan already has the value.
-		return exit.Usagef("--%s: %s; %s, as in %s", f.flag, invalid.Problem, invalid.Fix, f.example)
-	}
-	return exit.Usagef("--%s: %s; %s", f.flag, invalid.Problem, invalid.Fix)
 }

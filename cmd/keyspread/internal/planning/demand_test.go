@@ -10,7 +10,6 @@ import (
 
 	"gotest.tools/v3/assert"
 
-	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/lag"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/source"
@@ -19,7 +18,9 @@ import (
 )
 
 func newDraft(stdin string) *Draft {
-	return &Draft{Source: &source.Reader{Stdin: strings.NewReader(stdin), Console: ui.NewConsole(io.Discard, "")}}
+	d := new(Draft)
+	d.Source = &source.Reader{Stdin: strings.NewReader(stdin), Console: ui.NewConsole(io.Discard, "")}
+	return d
 }
 
 // The demo's group has two members that each process 70 records/s, on 12 partitions and 3 brokers.
@@ -98,13 +99,4 @@ func TestScenarioSuppliesWhatIsNotStated(t *testing.T) {
 		assert.Equal(t, d.Demand.ConsumerRate, c.rate)
 		assert.Equal(t, d.Demand.Consumers, c.consumers)
 	}
-}
-
-func TestExplainNamesTheFlagThatWasGiven(t *testing.T) {
-	invalid := &finding.FieldError{Field: "consumerRate"}
-	var d Draft
-	assert.ErrorContains(t, d.Explain(invalid), "--consumer-rate")
-	d.Stated.ProcessingTime = "1ns"
-	assert.ErrorContains(t, d.Explain(invalid), "--processing-time: 1ns")
-	assert.Equal(t, d.Explain(io.EOF), io.EOF)
 }

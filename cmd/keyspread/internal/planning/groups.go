@@ -8,6 +8,7 @@ import (
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/demand"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka/scan"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/lag"
@@ -25,7 +26,7 @@ func (o *Draft) WatchGroups(ctx context.Context) error {
 	case !live && o.Stated.Watch:
 		return exit.Usagef("--group and --observe apply only to a topic, such as kafka://localhost:9092/orders; remove them")
 	case !stated && (!live || o.Watch.Observe == 0):
-		return exit.Usagef(GiveRate)
+		return exit.Usagef(demand.GiveRate)
 	case !stated && d.By == placement.Bytes:
 		return exit.Usagef("groups are measured in records; give --rate in records, or add --consumer-rate in bytes")
 	case !live:
@@ -42,7 +43,7 @@ func (o *Draft) WatchGroups(ctx context.Context) error {
 	case err != nil:
 		return err
 	case o.Groups == nil && !stated:
-		return exit.Usagef("found no consumer group on %s that you may describe; %s", o.Path, GiveRate)
+		return exit.Usagef("found no consumer group on %s that you may describe; %s", o.Path, demand.GiveRate)
 	case o.Groups == nil:
 		return nil
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/contract"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/demand"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka/scan"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/lag"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/source"
@@ -260,7 +261,7 @@ func (o *Request) lacksOnlyTime() bool {
 // compareTimes plans for each typical processing time. People often know their rate before they have a consumer.
 func (o *Request) compareTimes(ctx context.Context) (*Answer, error) {
 	if o.OnePlan {
-		return nil, exit.Usagef("steps and charts are for one plan; " + GiveRate)
+		return nil, exit.Usagef("steps and charts are for one plan; " + demand.GiveRate)
 	}
 	o.Demand.PerThread = true
 	o.Demand.ConsumerRate = 1 / typicalTimes[0].Seconds()

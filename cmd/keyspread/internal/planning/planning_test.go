@@ -9,6 +9,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/plan"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/demand"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/lag"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/profile"
@@ -69,7 +70,7 @@ func TestOnePlanNeedsAThroughput(t *testing.T) {
 	o := Request{OnePlan: true}
 	o.Demand = plan.Demand{AssumeEvenLoad: true, By: placement.Records, Rate: 100}
 	_, err := o.Run(t.Context())
-	assert.ErrorContains(t, err, GiveRate)
+	assert.ErrorContains(t, err, demand.GiveRate)
 }
 
 func TestLine(t *testing.T) {

@@ -21,8 +21,8 @@ import (
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/config"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/contract"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/demand"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/planning"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/source"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui"
@@ -34,7 +34,7 @@ import (
 
 // A Request says what to simulate.
 type Request struct {
-	planning.Draft // its Path may also be a scenario or a plan
+	demand.Question // its Path may also be a scenario or a plan
 	scenario.Options
 	HasKeys                bool     // Path is an INPUT, and Demand has its rates
 	Overrides              []string // like Set, which takes precedence; they apply only to a scenario
@@ -43,7 +43,8 @@ type Request struct {
 	MaxTimings, MaxNamings int // as in [bench.Runner]
 
 	// Loading sets these.
-	Standard  bool // nobody has named the strategies, so they are those of [scenario.Standard]
+	Standard  bool   // nobody has named the strategies, so they are those of [scenario.Standard]
+	name      string // of the topic of an INPUT
 	isPlan    bool
 	keepNames bool // as in [bench.Runner]
 }
@@ -145,21 +146,26 @@ func (o *Request) compare(ctx context.Context) (*plan.Comparison, error) {
 	if o.Demand.AssumeEvenLoad {
 		return nil, exit.Usagef("give one INPUT, such as keys.csv or example:airports")
 	}
+	if o.Demand.ConsumerRate == 0 {
+		return nil, exit.Usagef(demand.GiveRate)
+	}
 	o.Settings.Partitions = o.Partitions
 	o.Demand.Utilisation = 1
-	if err := o.Read(ctx); err != nil {
+	in, err := o.ReadKeys(ctx)
+	if err != nil {
 		return nil, err
 	}
-	o.Demand.Partitions = 0 // The planner only estimates the rates.
-	o.Partitions = o.Source.PartitionsOrDefault(o.Partitions, o.Input.Topic)
+	o.name = source.TopicName(o.Path, in)
+	o.Partitions = o.Source.PartitionsOrDefault(o.Partitions, in.Topic)
+	topic := in.Topic.Resized(0) // The planner only estimates the rates.
 	spinner := o.Source.Console.Progress("finding the peak", 0)
 	defer spinner.Close()
-	c, err := plan.Compare(o.Traffic, o.Draft.Topic, o.Demand, o.Partitions...)
+	c, err := plan.Compare(in.Traffic, topic, o.Demand, o.Partitions...)
 	if err != nil {
 		return nil, o.Explain(err)
 	}
 	spinner.Close()
-	o.Source.Findings = o.Traffic.FindingsOn(o.Draft.Topic)
+	o.Source.Findings = in.Traffic.FindingsOn(topic)
 	if c.OneWindow {
 		o.Source.Console.Note("some keys have bursts; simulating each row in its own worst time window")
 	}
@@ -168,7 +174,7 @@ func (o *Request) compare(ctx context.Context) (*plan.Comparison, error) {
 
 // describe returns the scenario of a comparison. A strategy that --strategy names has its defaults, as in any scenario.
 func (o *Request) describe(c *plan.Comparison, path string) (_ *scenario.Scenario, err error) {
-	s := scenario.Describe(o.Name, path, c.Experiment)
+	s := scenario.Describe(o.name, path, c.Experiment)
 	s.Topic.Partitions = o.Partitions
 	s.Consumers.Count = c.Group.Consumers // A stated group stays the same at every count.
 	if o.Strategies == nil {

@@ -10,14 +10,14 @@ import (
 	"gotest.tools/v3/assert"
 
 	"github.com/keyspread/keyspread/bench/plan"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/planning"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/demand"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/source"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui"
 )
 
 func newRequest(path, stdin string) *Request {
 	r := &source.Reader{Stdin: strings.NewReader(stdin), Console: ui.NewConsole(io.Discard, "")}
-	return &Request{Draft: planning.Draft{Source: r, Path: path}}
+	return &Request{Question: demand.Question{Source: r, Path: path}}
 }
 
 const tenPerSecond = "{name: s, workload: {duration: 1s, rate: 10/s, users: {count: 3}}, consumers: {service: {rate: 50/s}}}"
