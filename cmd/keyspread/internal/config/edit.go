@@ -159,9 +159,14 @@ func (d *Document) Select(path string, names []string, origin string) {
 		}
 		list.Items = append(list.Items, items...)
 	}
-	if f := d.Root.field(path); f != nil {
-		f.Value = list
+	d.Put(path, list)
+}
+
+// Put adds or replaces a top-level field.
+func (d *Document) Put(name string, value *Node) {
+	if f := d.Root.field(name); f != nil {
+		f.Value = value
 	} else {
-		d.Root.Fields = append(d.Root.Fields, Field{Name: path, Value: list})
+		d.Root.Fields = append(d.Root.Fields, Field{Name: name, Value: value})
 	}
 }

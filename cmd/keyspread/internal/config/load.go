@@ -54,20 +54,28 @@ func Overrides(assignments []string) Edit {
 // defaults. The name appears in errors. Use the returned Document to report further errors with
 // their position. Invalid input yields an [*Error] or [Errors].
 func Load[T any](r io.Reader, name string, defaults T, edits ...Edit) (*T, *Document, error) {
-	docs, err := ParseDocuments(r, name)
+	d, err := Parse(r, name)
 	if err != nil {
 		return nil, nil, err
 	}
-	if len(docs) == 0 {
-		return nil, nil, &Error{Name: name, Problem: "the file is empty", Fix: "add a YAML document"}
-	}
-	if len(docs) > 1 {
-		return nil, nil, docs[1].ErrorAt("", "unexpected second document", "move it to its own file")
-	}
-	if err := docs[0].Decode(&defaults, edits...); err != nil {
+	if err := d.Decode(&defaults, edits...); err != nil {
 		return nil, nil, err
 	}
-	return &defaults, docs[0], nil
+	return &defaults, d, nil
+}
+
+// Parse is the first half of [Load], and [Document.Decode] is the second.
+func Parse(r io.Reader, name string) (*Document, error) {
+	docs, err := ParseDocuments(r, name)
+	switch {
+	case err != nil:
+		return nil, err
+	case len(docs) == 0:
+		return nil, &Error{Name: name, Problem: "the file is empty", Fix: "add a YAML document"}
+	case len(docs) > 1:
+		return nil, docs[1].ErrorAt("", "unexpected second document", "move it to its own file")
+	}
+	return docs[0], nil
 }
 
 // Decode applies the edits, and stores the document in the struct that v points to. Its errors are those of [Load].
