@@ -28,7 +28,7 @@ type Defaults struct {
 
 // Defaults returns the defaults without opening the inputs of the scenario. The errors are those of [Read].
 func (f *File) Defaults() (*Defaults, error) {
-	s, d, err := config.Load(bytes.NewReader(f.text), f.name, *defaultScenario())
+	s, d, err := f.decode()
 	if err != nil {
 		return nil, err
 	}

@@ -71,10 +71,18 @@ func Read(r io.Reader, name string, o Options) (*Scenario, error) {
 	return file.Scenario(o)
 }
 
-// A File is an undecoded scenario. It can be decoded several times with different options.
+// A File is an undecoded scenario, from [ReadFile] or [Scenario.File]. It can be decoded several times with different
+// options.
 type File struct {
-	name string
-	text []byte
+	name     string
+	document func() (*config.Document, error) // returns a new tree each time, because edits change the tree
+}
+
+// File returns a scenario that was built from flags or a plan as a file, to which [Options] and sweeps apply. Only the
+// scenarios that come from the file are ready to run.
+func (s *Scenario) File() *File {
+	const name = "scenario"
+	return &File{name, func() (*config.Document, error) { return config.NewDocument(name, s), nil }}
 }
 
 // ReadFile reads a scenario file into memory without decoding it. The name appears in errors.
@@ -86,7 +94,17 @@ func ReadFile(r io.Reader, name string) (*File, error) {
 	if profileRE.Match(text) {
 		return nil, fmt.Errorf("%s is a profile, not a scenario; give it to keyspread simulate with --consumer-rate 2500/s", name)
 	}
-	return &File{name, text}, nil
+	return &File{name, func() (*config.Document, error) { return config.Parse(bytes.NewReader(text), name) }}, nil
+}
+
+// decode returns the fields of the file after some edits. It opens no input.
+func (f *File) decode(edits ...config.Edit) (*Scenario, *config.Document, error) {
+	d, err := f.document()
+	if err != nil {
+		return nil, nil, err
+	}
+	s := defaultScenario()
+	return s, d, d.Decode(s, edits...)
 }
 
 // Scenario decodes and validates the file, as [Read] does.
@@ -108,14 +126,7 @@ func (f *File) scenario(o Options, sweepEdits []config.Edit, swept bool) (*Scena
 	if o.Open == nil {
 		o.Open = Opener(filepath.Dir(f.name))
 	}
-	selectStrategies := func(d *config.Document) error {
-		names, err := o.strategyNames(func(name string) bool { return d.Choices("strategies", name) != nil })
-		if names != nil {
-			d.Select("strategies", names, strategyFlag)
-		}
-		return err
-	}
-	edits := []config.Edit{selectStrategies, config.Overrides(o.Set)}
+	edits := []config.Edit{o.selectStrategies, config.Overrides(o.Set)}
 	if o.Partitions != nil {
 		var counts []string
 		for _, n := range o.Partitions {
@@ -133,7 +144,7 @@ func (f *File) scenario(o Options, sweepEdits []config.Edit, swept bool) (*Scena
 		edits = append(edits, override("seed", fmt.Sprint(*o.Seed), "--seed"))
 	}
 	edits = append(edits, sweepEdits...)
-	s, d, err := config.Load(bytes.NewReader(f.text), f.name, *defaultScenario(), edits...)
+	s, d, err := f.decode(edits...)
 	if err != nil {
 		return nil, err
 	}
@@ -176,7 +187,7 @@ func (s *Scenario) resolve(d *config.Document, o Options, swept bool) error {
 
 // Question returns the scenario's question without opening its inputs, or "" if the file is invalid.
 func (f *File) Question() string {
-	s, _, err := config.Load(bytes.NewReader(f.text), f.name, Scenario{})
+	s, _, err := f.decode()
 	if err != nil {
 		return ""
 	}
@@ -189,9 +200,8 @@ const AllStrategies = "all"
 
 const strategyFlag = "--strategy"
 
-// strategyNames checks and expands [Options.Strategies], given which strategies the scenario lists. It returns nil if
-// the scenario keeps its own list.
-func (o Options) strategyNames(listed func(name string) bool) ([]string, error) {
+// selectStrategies checks, expands and applies [Options.Strategies].
+func (o Options) selectStrategies(d *config.Document) error {
 	known := registry.Names()
 	var names []string
 	for _, name := range o.Strategies {
@@ -204,7 +214,7 @@ func (o Options) strategyNames(listed func(name string) bool) ([]string, error) 
 	}
 	if slices.Equal(names, []string{AllStrategies}) {
 		names = slices.DeleteFunc(slices.Clone(known), func(name string) bool {
-			return !routesKeys(name) && !listed(name)
+			return !routesKeys(name) && d.Choices("strategies", name) == nil
 		})
 	}
 	for i, name := range names {
@@ -212,16 +222,19 @@ func (o Options) strategyNames(listed func(name string) bool) ([]string, error) 
 			return &config.Error{Name: strategyFlag + " " + strings.Join(names, ","), Problem: text, Fix: fix}
 		}
 		if name == AllStrategies {
-			return nil, problem("all cannot be combined with other names", "use --strategy "+AllStrategies)
+			return problem("all cannot be combined with other names", "use --strategy "+AllStrategies)
 		}
 		if !slices.Contains(known, name) {
-			return nil, problem("unknown strategy "+config.Quote(name), config.Suggest(name, append(known, AllStrategies)))
+			return problem("unknown strategy "+config.Quote(name), config.Suggest(name, append(known, AllStrategies)))
 		}
 		if slices.Contains(names[:i], name) {
-			return nil, problem(name+" is listed twice", "remove one")
+			return problem(name+" is listed twice", "remove one")
 		}
 	}
-	return names, nil
+	if names != nil {
+		d.Select("strategies", names, strategyFlag)
+	}
+	return nil
 }
 
 func (s *Scenario) setDefaults() {

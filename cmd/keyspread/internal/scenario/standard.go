@@ -1,7 +1,6 @@
 package scenario
 
 import (
-	"bytes"
 	"slices"
 
 	"github.com/keyspread/keyspread/bench"
@@ -43,6 +42,17 @@ func Standard(e *bench.Experiment, counts []int) (list []Spec, err error) {
 	return list, nil
 }
 
+// WithStrategies returns a file that lists the given strategies in place of its own.
+func (f *File) WithStrategies(list []Spec) *File {
+	return &File{f.name, func() (*config.Document, error) {
+		d, err := f.document()
+		if err == nil {
+			d.Put("strategies", config.NewNode(list))
+		}
+		return d, err
+	}}
+}
+
 // DropSuffixes leaves out the variants that append #0, #1 and so on, if the largest keys cannot take a suffix, and
 // reports whether it did. If no variant has chosen salts, those take their place. A scenario with assertions stays as it
 // is, because a limit must not pass for another strategy than it names.
@@ -80,6 +90,6 @@ func takesSuffix(t *traffic.Traffic, encoding partition.KeyEncoding) bool {
 // DescribesOnlyTraffic reports whether the file asks no question of its own, and so can stand in for a file of keys. It
 // then has no strategies, no changes and no assertions.
 func (f *File) DescribesOnlyTraffic(o Options) bool {
-	s, _, err := config.Load(bytes.NewReader(f.text), f.name, *defaultScenario(), config.Overrides(o.Set))
+	s, _, err := f.decode(config.Overrides(o.Set))
 	return err == nil && s.Strategies == nil && s.Changes == nil && s.Consumers.Changes == nil && s.Assert == nil
 }

@@ -5,7 +5,6 @@ package simulation
 import (
 	"context"
 	"encoding/hex"
-	"encoding/json"
 	"fmt"
 	"math"
 	"slices"
@@ -59,7 +58,7 @@ func (o *Request) Load(ctx context.Context) (scenarios []*scenario.Scenario, err
 		err = o.addOverrides(file)
 	}
 	if err == nil && o.Strategies == nil && file.DescribesOnlyTraffic(o.Options) {
-		err = o.setStandard(file)
+		file, err = o.withStandard(file)
 	}
 	if err == nil {
 		scenarios, err = file.Sweep(o.Options, o.Sweeps)
@@ -101,21 +100,16 @@ func (o *Request) addOverrides(file *scenario.File) error {
 	return nil
 }
 
-// setStandard gives a scenario the strategies that a file of keys would get.
-func (o *Request) setStandard(file *scenario.File) error {
+// withStandard gives a scenario the strategies that a file of keys would get.
+func (o *Request) withStandard(file *scenario.File) (*scenario.File, error) {
 	quiet := o.Options
 	quiet.Note = nil // The scenario is read again.
 	s, err := file.Scenario(quiet)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	standard, err := o.standardFor(s.Cases()[0].Experiment, s.Topic.Partitions)
-	if err != nil {
-		return err
-	}
-	list, err := json.Marshal(standard)
-	o.Set = append(o.Set, "strategies="+string(list))
-	return err
+	return file.WithStrategies(standard), err
 }
 
 func (o *Request) standardFor(e *bench.Experiment, counts []int) ([]scenario.Spec, error) {
@@ -192,15 +186,7 @@ func (o *Request) sweep(s *scenario.Scenario, options scenario.Options, t *traff
 	} else if t.Keys != nil {
 		options.Sample = t
 	}
-	// Only a file has the paths that --set and --sweep address, and the limits that -p must keep to for a plan.
-	if options.Set == nil && o.Sweeps == nil && options.Partitions == nil {
-		return []*scenario.Scenario{s}, source.ConfigError(s.Resolve(options))
-	}
-	file, err := s.File()
-	if err != nil {
-		return nil, err
-	}
-	scenarios, err := file.Sweep(options, o.Sweeps)
+	scenarios, err := s.File().Sweep(options, o.Sweeps)
 	return scenarios, source.ConfigError(err)
 }
 
@@ -278,11 +264,11 @@ func (o *Request) Equivalent(ctx context.Context, output, flags string) (string,
 		return "", err
 	}
 	s.Workload.Coverage = config.Share(o.Source.Files.Coverage)
-	file, err := s.File()
+	file, err := config.Marshal(s)
 	if err != nil {
 		return "", err
 	}
-	text := file.String()
+	text := string(file)
 	if flags != "" {
 		text = "# Run this scenario with " + reports.EscapeText(flags[1:]) + "\n" + text
 	}
