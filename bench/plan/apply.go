@@ -8,6 +8,7 @@ import (
 
 	"gonum.org/v1/gonum/floats"
 
+	"github.com/keyspread/keyspread/bench"
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/traffic"
@@ -110,13 +111,19 @@ func (a *Advice) ConsumersFor(t *traffic.Traffic, topic partition.Topic, consume
 	return 0, nil
 }
 
+// A Rerun is the experiment of a plan, with the other windows of its traffic.
+type Rerun struct {
+	*bench.Experiment
+	Windows
+}
+
 // Experiment returns the experiment of the first plan for some traffic. For the traffic that was planned for, its result
 // under [Runner] is Proposal.Simulation. The traffic may be nil only if a.AssumedKeys is set.
 // Experiment otherwise uses the same fields as [Advice.Apply], and has the same errors.
 //
 // A salted plan is simulated while its keys are hot, but can have its utilisation from another window. The result then
-// has OneWindow, and [Comparison.Focus] adds that window.
-func (a *Advice) Experiment(t *traffic.Traffic, topic partition.Topic) (_ *Comparison, err error) {
+// has OneWindow, and [Windows.Focus] adds that window.
+func (a *Advice) Experiment(t *traffic.Traffic, topic partition.Topic) (_ *Rerun, err error) {
 	defer partition.Recover(&err)
 	if err := a.checkDeployable(); err != nil {
 		return nil, err
@@ -144,7 +151,7 @@ func (a *Advice) Experiment(t *traffic.Traffic, topic partition.Topic) (_ *Compa
 		return nil, err
 	}
 	oneWindow := p.bursty && !p.replays() && a.Plans[0].Remedy() == Salted
-	return &Comparison{Experiment: e, OneWindow: oneWindow, planner: p, planned: &alloc}, nil
+	return &Rerun{e, Windows{OneWindow: oneWindow, planner: p, traffic: e.Traffic, planned: &alloc}}, nil
 }
 
 // savedDemand returns the demand under which other traffic is read.

@@ -15,6 +15,7 @@ import (
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/assignor"
 	"github.com/keyspread/keyspread/salting"
 )
 
@@ -37,15 +38,24 @@ func (p *planner) baseline() allocation {
 	return p.typical(p.unchanged(p.evenCount()))
 }
 
-// A Comparison is an experiment with the planner's traffic and today's group. The caller adds the strategies.
+// A Comparison is the traffic on which strategies are compared, with the figures that an experiment needs for it. The
+// caller adds the topic, the consumers and the strategies.
 type Comparison struct {
-	*bench.Experiment
-	// OneWindow is true if keys have bursts, but the input cannot be replayed. The experiment then has the rates of
-	// only the window that is worst for hashing, and [Comparison.Focus] selects that of another strategy or count.
+	Traffic      *traffic.Traffic
+	Warmup, Peak time.Duration     // as in [bench.Experiment]
+	Assignor     assignor.Assignor // that of the demand, or else the default of the consumers' library
+	Windows
+}
+
+// Windows selects the time windows of an input in which a strategy is simulated.
+type Windows struct {
+	// OneWindow is true if keys have bursts, but the input cannot be replayed. The traffic then has the rates of
+	// only the window that is worst for hashing, and [Windows.Focus] selects that of another strategy or count.
 	OneWindow bool
 
 	planner *planner
-	planned *allocation // that of a saved plan; may be nil
+	traffic *traffic.Traffic // of that one window
+	planned *allocation      // that of a saved plan; may be nil
 }
 
 // These constants set the length of a comparison. More records give steadier latencies, and make the user wait longer.
@@ -64,7 +74,7 @@ const rateDigits = 6
 // readableDigits is the same for a duration, a factor or a quota, whose exact value is a free choice.
 const readableDigits = 2
 
-// Compare returns an experiment on the first of some partition counts, whose traffic is long enough for all of them.
+// Compare returns traffic that is long enough for all of some partition counts, of which the first is today's.
 // It replays a trace that has all records of the topic, and otherwise sends the peak traffic at a constant rate.
 //
 // There must be at least one count. The other arguments and the errors are those of [Advise], but the traffic is required.
@@ -82,8 +92,7 @@ func (p *planner) compare(counts ...int) (*Comparison, error) {
 	if most > 2*MaxPartitions {
 		return nil, finding.Invalid("partitions", fmt.Sprintf("use at most %d", 2*MaxPartitions), "%d is too many", most)
 	}
-	hashed := p.unchanged(counts[0])
-	t, err := p.comparedTraffic(hashed, most)
+	t, err := p.comparedTraffic(p.unchanged(counts[0]), most)
 	if err != nil {
 		return nil, err
 	}
@@ -94,14 +103,15 @@ func (p *planner) compare(counts ...int) (*Comparison, error) {
 	} else if !p.bursty {
 		t.Origin = origin
 	}
-	e := p.experiment(hashed, t, cmp.Or(p.demand.Seed, 1))
-	e.Strategies = nil
-	e.Group.Consumers = p.demand.Consumers // Without a stated size, each count has a consumer for each partition.
-	e.Kafka = nil                          // The comparison is about keys, and assumes no other settings than Kafka's.
-	if !t.Replays() {
-		e.Warmup = t.Duration / warmupOneIn // A router that learns would otherwise look worse than in a plan.
+	p.addSizes(t)
+	c := &Comparison{
+		Traffic: t, Peak: p.peakOf(t), Assignor: p.demand.Assignor,
+		Windows: Windows{OneWindow: p.bursty && !t.Replays(), planner: p, traffic: t},
 	}
-	return &Comparison{Experiment: e, OneWindow: p.bursty && !t.Replays(), planner: p}, nil
+	if !t.Replays() {
+		c.Warmup = t.Duration / warmupOneIn // A router that learns would otherwise look worse than in a plan.
+	}
+	return c, nil
 }
 
 // comparedTraffic returns the trace if it has all records, and otherwise the window that is worst for an allocation.
@@ -171,32 +181,32 @@ func scaled(source *partition.KeyTable, factor func(key int, tenant string) floa
 	return table, nil
 }
 
-// Focus returns a variant of the comparison, which has one strategy, in the windows that are worst for that strategy.
+// Focus returns an experiment on the traffic, which has one strategy, in the windows that are worst for that strategy.
 // The first experiment has the busiest consumer. A salted key can be hot at another time, and then a second experiment
 // shows the order that is lost. In both, the strategy lists the hot keys of the whole input, as in a plan. A strategy
 // that was sized and judged in one window would hide the keys that overload a consumer in another. A protection runs
 // at the peak of the largest tenant, as in a review.
 //
 // Focus returns only e itself without OneWindow, or if the variant has other keys or another client.
-func (c *Comparison) Focus(e *bench.Experiment) (list []*bench.Experiment, err error) {
+func (ws *Windows) Focus(e *bench.Experiment) (list []*bench.Experiment, err error) {
 	defer partition.Recover(&err)
-	p, t := c.planner, e.Traffic
+	p, t := ws.planner, e.Traffic
 	added := t.Hot != nil || t.Trends != traffic.Trends{}
-	sameKeys := t.Keys == c.Traffic.Keys && cmp.Or(t.Key, traffic.ByUser) == traffic.ByUser && !added
+	sameKeys := t.Keys == ws.traffic.Keys && cmp.Or(t.Key, traffic.ByUser) == traffic.ByUser && !added
 	variant := partition.Topic{Client: e.Topic.Client, Encoding: p.source.Encoding}.WithDefaults()
 	sameClient := variant.Client.Name == p.source.Client.Name && variant.SameMapping(p.source.Topic)
-	if !c.OneWindow || !sameKeys || !sameClient {
+	if !ws.OneWindow || !sameKeys || !sameClient {
 		return []*bench.Experiment{e}, nil
 	}
 	focus := func(keys *partition.KeyTable, rate float64) *bench.Experiment {
 		focused := *e
 		focused.Traffic = new(*t)
 		focused.Traffic.Keys = keys
-		focused.Traffic.Rate = rate * (t.Rate / c.Traffic.Rate) // The variant may have another rate than the comparison.
-		if c.planned != nil {
-			focused.Traffic = p.withNames(focused.Traffic, *c.planned)
+		focused.Traffic.Rate = rate * (t.Rate / ws.traffic.Rate) // The variant may have another rate than the comparison.
+		if ws.planned != nil {
+			focused.Traffic = p.withNames(focused.Traffic, *ws.planned)
 		}
-		focused.Excerpt = &bench.Excerpt{Keys: p.source.Keys, Peaks: p.largest, Scale: t.Rate / c.Traffic.Rate}
+		focused.Excerpt = &bench.Excerpt{Keys: p.source.Keys, Peaks: p.largest, Scale: t.Rate / ws.traffic.Rate}
 		return &focused
 	}
 	if _, protects := e.Strategies[0].(strategy.TenantPolicy); protects {
@@ -205,10 +215,10 @@ func (c *Comparison) Focus(e *bench.Experiment) (list []*bench.Experiment, err e
 			return []*bench.Experiment{e}, nil
 		}
 		busiest, err := p.tenantTraffic(peak, e.Topic.Partitions)
-		busiest = cmp.Or(busiest, c.Traffic)
+		busiest = cmp.Or(busiest, ws.traffic)
 		return []*bench.Experiment{focus(busiest.Keys, busiest.Rate)}, err
 	}
-	windows, err := c.windowsFor(e)
+	windows, err := ws.windowsFor(e)
 	if err != nil {
 		return nil, err
 	}
@@ -224,21 +234,21 @@ func (c *Comparison) Focus(e *bench.Experiment) (list []*bench.Experiment, err e
 	return list, nil
 }
 
-// windowsFor returns the windows of [Comparison.Focus].
-func (c *Comparison) windowsFor(e *bench.Experiment) ([]*window, error) {
-	p, n, s := c.planner, e.Topic.Partitions, e.Strategies[0]
+// windowsFor returns the windows of [Windows.Focus].
+func (ws *Windows) windowsFor(e *bench.Experiment) ([]*window, error) {
+	p, n, s := ws.planner, e.Topic.Partitions, e.Strategies[0]
 	hashed := withGroup(n, min(n, cmp.Or(e.Group.Consumers, n)))
 	hashed.threads = max(1, e.Group.Threads)
 	// A variant with twice the rate is sized as the planner's traffic is for consumers of half the speed.
-	throughput := 1e9 / e.Group.Service.Mean() * c.Traffic.Rate / e.Traffic.Rate
+	throughput := 1e9 / e.Group.Service.Mean() * ws.traffic.Rate / e.Traffic.Rate
 	a, busiest, err := p.routedBy(s, hashed, throughput)
 	if err != nil {
 		return nil, err
 	}
 	salts, _ := s.(*strategy.Salted)
-	asPlanned := c.planned != nil && salts != nil && salts.Table != nil
+	asPlanned := ws.planned != nil && salts != nil && salts.Table != nil
 	if asPlanned {
-		a = *c.planned
+		a = *ws.planned
 	}
 	for i, loads := range p.loads(a) {
 		busiest[i] = max(busiest[i], slices.Max(ratesOf(p.owners(a).sum(loads))))

@@ -7,9 +7,11 @@ import (
 	"gotest.tools/v3/assert"
 
 	"github.com/keyspread/keyspread/bench"
+	"github.com/keyspread/keyspread/bench/sim"
 	"github.com/keyspread/keyspread/bench/strategy"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/assignor"
 )
 
 func TestLengthOfAComparison(t *testing.T) {
@@ -28,17 +30,24 @@ func TestLengthOfAComparison(t *testing.T) {
 		assert.NilError(t, err)
 		assert.DeepEqual(t, []float64{e.Traffic.Rate, e.Traffic.Duration.Seconds(), e.Warmup.Seconds()},
 			[]float64{c.rate, c.seconds, c.seconds / 10}, rounding)
-		assert.Check(t, e.Topic.Partitions == 1 && e.Seed == 1 && e.Group.Consumers == 0 && e.Kafka == nil && e.Strategies == nil && !e.OneWindow)
+		assert.Check(t, e.Peak == e.Traffic.Duration && !e.OneWindow)
 	}
 	_, err := withRates(t, Demand{}, 1).compare(8001)
 	assert.ErrorContains(t, err, "use at most 8000")
-	e, err := inventedKeys(t, Demand{Rate: 1.0 / 3, Partitions: 2, PerThread: true, Threads: 3}, 7).compare(4)
+	e, err := inventedKeys(t, Demand{Rate: 1.0 / 3, Assignor: assignor.Sticky}, 7).compare(4)
 	assert.NilError(t, err)
-	assert.Check(t, e.Traffic.Keys == nil && e.Traffic.Users.Count == 7 && e.Group.Threads == 3)
+	assert.Check(t, e.Traffic.Keys == nil && e.Traffic.Users.Count == 7 && e.Assignor == assignor.Sticky)
 	assert.DeepEqual(t, e.Traffic.Rate, 0.333333, rounding)
 	e, err = plannerOf(t, Demand{}, singly(withBurst(t))).compare(4)
 	assert.NilError(t, err)
 	assert.Check(t, e.Traffic.Replays() && !e.OneWindow && e.Warmup == 0)
+}
+
+func experimentOn(c *Comparison, partitions int, s strategy.Strategy) *bench.Experiment {
+	return &bench.Experiment{
+		Traffic: new(*c.Traffic), Topic: c.planner.source.Resized(partitions), Strategies: []strategy.Strategy{s},
+		Group: bench.Group{Service: sim.Service{Rate: c.planner.demand.ConsumerRate}},
+	}
 }
 
 func TestFocusFindsTheWorstWindows(t *testing.T) {
@@ -48,8 +57,7 @@ func TestFocusFindsTheWorstWindows(t *testing.T) {
 	assert.NilError(t, err)
 	assert.DeepEqual(t, []any{c.OneWindow, c.Traffic.Duration, ratesIn(c.Traffic)}, []any{true, time.Minute, second}, rounding)
 	focus := func(change func(*bench.Experiment)) (rates [][]float64) {
-		e := *c.Experiment
-		e.Traffic, e.Topic.Partitions, e.Strategies = new(*e.Traffic), 4, []strategy.Strategy{&strategy.KeyHash{}}
+		e := *experimentOn(c, 4, &strategy.KeyHash{})
 		change(&e)
 		list, err := c.Focus(&e)
 		assert.NilError(t, err)
@@ -86,12 +94,11 @@ func TestFocusAddsTheWindowOfASaltedKey(t *testing.T) {
 	input := byMinute(t, burst, busy)
 	compared, err := plannerOf(t, Demand{}, input).compare(2)
 	assert.NilError(t, err)
-	compared.Strategies = []strategy.Strategy{&strategy.Salted{Chosen: true}}
 	a := saved(Demand{Rate: 1, ConsumerRate: 100}, 2, Proposal{Choice: Salted, Consumers: 2})
 	a.Routing, a.Window = deployedTable(Salted, 2, 0, 1).Routing, new(Window)
 	planned, err := a.Experiment(input, partition.Topic{})
 	assert.NilError(t, err)
-	for _, c := range []*Comparison{compared, planned} {
+	for _, c := range []*Rerun{{experimentOn(compared, 2, &strategy.Salted{Chosen: true}), compared.Windows}, planned} {
 		list, err := c.Focus(c.Experiment)
 		assert.NilError(t, err)
 		assert.Equal(t, len(list), 2)

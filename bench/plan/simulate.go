@@ -324,9 +324,7 @@ func (p *planner) keysOf(w *window) (_ *partition.KeyTable, rate float64, err er
 // experiment sends traffic through an allocation.
 func (p *planner) experiment(a allocation, t *traffic.Traffic, seed uint64) *bench.Experiment {
 	d := p.demand
-	if p.by != d.By {
-		t.Sizes = traffic.FixedSize(math.Round(d.recordBytes()))
-	}
+	p.addSizes(t)
 	if a.overflow != nil {
 		t.Producers = typicalFleet
 	}
@@ -344,18 +342,30 @@ func (p *planner) experiment(a allocation, t *traffic.Traffic, seed uint64) *ben
 		},
 		PartitionsToday: d.Partitions,
 		Kafka:           p.kafka(a),
+		Peak:            p.peakOf(t),
 		Seed:            seed,
 	}
 	p.setStrategy(e, a)
-	// Constant traffic stands for the worst window, so all of it counts as one. Its busiest minute would be only noise.
-	e.Peak = t.Duration
-	if t.Replays() {
-		e.Peak = time.Duration(float64(p.width) / t.Speed)
-	}
 	if a.hasThreads() {
 		e.Group.Threads = a.threads
 	}
 	return e
+}
+
+// addSizes gives records the mean size if the demand is in bytes, but the input has no sizes.
+func (p *planner) addSizes(t *traffic.Traffic) {
+	if p.by != p.demand.By {
+		t.Sizes = traffic.FixedSize(math.Round(p.demand.recordBytes()))
+	}
+}
+
+// peakOf returns the window over which the utilisation of simulated traffic is averaged.
+func (p *planner) peakOf(t *traffic.Traffic) time.Duration {
+	if t.Replays() {
+		return time.Duration(float64(p.width) / t.Speed)
+	}
+	// Constant traffic stands for the worst window, so all of it counts as one. Its busiest minute would be only noise.
+	return t.Duration
 }
 
 // Runner simulates an experiment once, as the planner does. With it, [Advice.Experiment] gives the plan's own

@@ -53,8 +53,7 @@ func TestTenantsThatShareAKey(t *testing.T) {
 	// The rows give all of key 1 to tenant "c", and a protection runs at that peak.
 	c, err := p.compare(1)
 	assert.NilError(t, err)
-	c.Strategies = []strategy.Strategy{&strategy.Quota{}}
-	list, err := c.Focus(c.Experiment)
+	list, err := c.Focus(experimentOn(c, 1, &strategy.Quota{}))
 	assert.NilError(t, err)
 	assert.DeepEqual(t, ratesIn(list[0].Traffic), []float64{2, 6 + 1.2, 0}, rounding)
 	factorFor, _ := p.surgeFactors(keyHash(1), p.largestTenant())

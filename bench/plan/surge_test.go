@@ -10,6 +10,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench"
 	"github.com/keyspread/keyspread/bench/plan"
+	"github.com/keyspread/keyspread/bench/sim"
 	"github.com/keyspread/keyspread/bench/strategy"
 	"github.com/keyspread/keyspread/bench/traffic"
 )
@@ -51,8 +52,10 @@ func TestReviewAndComparisonHaveTheSameProtections(t *testing.T) {
 
 	c, err := plan.Compare(input, java(t), d, 6)
 	assert.NilError(t, err)
-	c.Strategies = strategy.Protections(6, 1)
-	results, err := bench.Runner{MaxTimings: 1}.Run(t.Context(), c.Experiment)
+	results, err := bench.Runner{MaxTimings: 1}.Run(t.Context(), &bench.Experiment{
+		Traffic: c.Traffic, Warmup: c.Warmup, Peak: c.Peak, Topic: java(t).Resized(6), Seed: 1,
+		Group: bench.Group{Service: sim.Service{Rate: d.ConsumerRate}}, Strategies: strategy.Protections(6, 1),
+	})
 	assert.NilError(t, err)
 	assert.Equal(t, len(results), len(r.Surge.Protections))
 	for i, reviewed := range r.Surge.Protections {

@@ -10,36 +10,33 @@ import (
 
 	"github.com/keyspread/keyspread/bench"
 	"github.com/keyspread/keyspread/bench/sim"
-	"github.com/keyspread/keyspread/bench/strategy"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/config"
+	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/partition/assignor"
 )
 
-// Describe returns the scenario that is equivalent to an experiment of the planner.
-// The source names the input, as [RelativeSource] does.
-func Describe(name, source string, e *bench.Experiment) *Scenario {
-	t, service := e.Traffic, e.Group.Service
+// OfSavedPlan returns the scenario that is equivalent to the experiment of a saved plan. Every other scenario comes before
+// its experiments. The source is as in [WorkloadOf].
+func OfSavedPlan(name, source string, e *bench.Experiment) *Scenario {
 	s := &Scenario{
-		Name:     name,
-		Question: "What do salting and isolation gain and cost?",
-		Seed:     Seed(e.Seed),
-		Topic: TopicSpec{
-			Partitions: []int{e.Topic.Partitions}, Client: ClientName(e.Topic.Client.Name), KeyEncoding: e.Topic.Encoding.String(),
-		},
+		Name:      name,
+		Seed:      Seed(e.Seed),
+		Workload:  WorkloadOf(source, e.Traffic),
+		Topic:     TopicOf(e.Topic, e.Topic.Partitions),
+		Consumers: Consumers{Threads: e.Group.Threads, Assignor: AssignorOf(e.Group.Assignor)},
 	}
+	s.Workload.Peak = units.Duration(e.Peak)
+	s.Workload.Warmup = units.Duration(e.Warmup)
+	s.Topic.PartitionsToday = e.PartitionsToday
+	service := e.Group.Service
 	s.Consumers.Service.Rate = &units.Rate{PerSecond: service.Rate, Bytes: service.PerByte}
 	if service.Distribution == sim.Constant {
 		s.Consumers.Service.Distribution = constantTimes
 	}
-	s.Topic.PartitionsToday = e.PartitionsToday
 	if e.Group.Consumers != e.Topic.Partitions {
 		s.Consumers.Count = e.Group.Consumers
-	}
-	s.Consumers.Threads = e.Group.Threads
-	if e.Group.Assignor != assignor.Range {
-		s.Consumers.Assignor = Assignor(e.Group.Assignor)
 	}
 	standard := sim.DefaultKafka(sim.Eager)
 	k := cmp.Or(e.Kafka, standard)
@@ -49,32 +46,44 @@ func Describe(name, source string, e *bench.Experiment) *Scenario {
 			"max.poll.interval.ms": fmt.Sprint(time.Duration(k.MaxPollInterval).Milliseconds()),
 		}
 	}
-	for _, compared := range e.Strategies {
-		s.Strategies = append(s.Strategies, SpecOf(compared))
-		if _, forTenants := compared.(strategy.TenantPolicy); forTenants {
-			s.Question = "Which strategy protects the other tenants from the largest one?"
-		}
-	}
-
-	s.Workload = Workload{Rate: config.RecordRate(t.Rate), Duration: units.Duration(t.Duration)}
-	s.Workload.Peak = units.Duration(e.Peak)
-	s.Workload.Warmup = units.Duration(e.Warmup)
-	s.Workload.Producers = t.Producers
-	switch {
-	case t.Replays():
-		s.Workload.Replay = &ReplaySpec{Trace: source, Speed: t.Speed}
-	case t.Users.Count > 0:
-		s.Workload.Users, s.Workload.TopKey = populationOf(t.Users)
-		s.Workload.Tenants, s.Workload.TopTenant = populationOf(t.Tenants)
-		s.Workload.Key = KeyScope(t.Key)
-	default:
-		s.Workload.Profile = source
-	}
-	if size, ok := t.Sizes.(traffic.FixedSize); ok {
-		s.Workload.Sizes = new(Sizes)
-		s.Workload.Sizes.Choose("fixed").(*fixedSize).Size = config.Size(size)
+	for _, planned := range e.Strategies {
+		s.Strategies = append(s.Strategies, SpecOf(planned))
 	}
 	return s
+}
+
+// WorkloadOf returns the workload that sends the traffic of an input. The source names that input, as [RelativeSource]
+// does. Pass recorded traffic on in [Options.Sample] or [Options.Trace], or the source is read again.
+func WorkloadOf(source string, t *traffic.Traffic) Workload {
+	w := Workload{Rate: config.RecordRate(t.Rate), Duration: units.Duration(t.Duration), Producers: t.Producers}
+	switch {
+	case t.Replays():
+		w.Replay = &ReplaySpec{Trace: source, Speed: t.Speed}
+	case t.Users.Count > 0:
+		w.Users, w.TopKey = populationOf(t.Users)
+		w.Tenants, w.TopTenant = populationOf(t.Tenants)
+		w.Key = KeyScope(t.Key)
+	default:
+		w.Profile = source
+	}
+	if size, ok := t.Sizes.(traffic.FixedSize); ok {
+		w.Sizes = new(Sizes)
+		w.Sizes.Choose("fixed").(*fixedSize).Size = config.Size(size)
+	}
+	return w
+}
+
+// TopicOf returns the section for a topic at some partition counts.
+func TopicOf(t partition.Topic, counts ...int) TopicSpec {
+	return TopicSpec{Partitions: counts, Client: ClientName(t.WithDefaults().Client.Name), KeyEncoding: t.Encoding.String()}
+}
+
+// AssignorOf names an assignor. It leaves out the default, to keep a saved file short.
+func AssignorOf(a assignor.Assignor) Assignor {
+	if a == assignor.Range {
+		return ""
+	}
+	return Assignor(a)
 }
 
 // RelativeSource returns the name by which a scenario saved in file refers to a key source.

@@ -52,7 +52,7 @@ type Options struct {
 	// Trace, if not nil, is replayed in place of the file that the scenario names. Its keys are already encoded.
 	Trace *traffic.Traffic
 
-	// Focus, if not nil, gives [Run] the experiments for a case, as [plan.Comparison.Focus] does.
+	// Focus, if not nil, gives [Run] the experiments for a case, as [plan.Windows.Focus] does.
 	Focus func(*bench.Experiment) ([]*bench.Experiment, error)
 	// Files configures the input readers. Its Encoding and Note fields are ignored.
 	Files input.Options

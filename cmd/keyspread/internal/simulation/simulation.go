@@ -42,8 +42,7 @@ type Request struct {
 	MaxTimings, MaxNamings int // as in [bench.Runner]
 
 	// Loading sets these.
-	Standard  bool   // nobody has named the strategies, so they are those of [scenario.Standard]
-	name      string // of the topic of an INPUT
+	Standard  bool // nobody has named the strategies, so they are those of [scenario.Standard]
 	isPlan    bool
 	keepNames bool // as in [bench.Runner]
 }
@@ -108,77 +107,97 @@ func (o *Request) withStandard(file *scenario.File) (*scenario.File, error) {
 	if err != nil {
 		return nil, err
 	}
-	standard, err := o.standardFor(s.Cases()[0].Experiment, s.Topic.Partitions)
-	return file.WithStrategies(standard), err
-}
-
-func (o *Request) standardFor(e *bench.Experiment, counts []int) ([]scenario.Spec, error) {
+	standard, err := scenario.Standard(s.Cases()[0].Experiment, s.Topic.Partitions)
 	o.Standard = true
-	return scenario.Standard(e, counts)
+	return file.WithStrategies(standard), err
 }
 
 // loadComparison returns the comparison for an INPUT as scenarios.
 func (o *Request) loadComparison(ctx context.Context) ([]*scenario.Scenario, error) {
-	c, err := o.compare(ctx)
+	s, c, err := o.comparison(ctx)
 	if err != nil {
 		return nil, err
 	}
 	options := o.Options
-	options.Partitions = nil
+	options.Partitions = nil // The scenario has them already, and --set may change them.
 	if c.OneWindow {
 		options.Focus = c.Focus
 	}
-	s, err := o.describe(c, o.Path)
-	if err != nil {
-		return nil, err
-	}
-	return o.sweep(s, options, c.Traffic)
+	return o.expand(s, c.Traffic, options, o.Sweeps)
 }
 
-// compare reads the INPUT, and completes o.Partitions.
-func (o *Request) compare(ctx context.Context) (*plan.Comparison, error) {
-	if o.Demand.AssumeEvenLoad {
-		return nil, exit.Usagef("give one INPUT, such as keys.csv or example:airports")
+// comparison builds the scenario for an INPUT from the flags, and from the traffic that the planner finds at its peak.
+func (o *Request) comparison(ctx context.Context) (*scenario.Scenario, *plan.Comparison, error) {
+	in, c, err := o.readPeak(ctx)
+	if err != nil {
+		return nil, nil, err
 	}
-	if o.Demand.ConsumerRate == 0 {
-		return nil, exit.Usagef(demand.GiveRate)
+	s := &scenario.Scenario{
+		Name:     source.TopicName(o.Path, in),
+		Question: "What do salting and isolation gain and cost?",
+		Seed:     1,
+		Workload: scenario.WorkloadOf(o.Path, c.Traffic),
+		Topic:    scenario.TopicOf(in.Topic, o.Partitions...),
+		Consumers: scenario.Consumers{
+			Count:    o.Demand.Consumers, // A stated group stays the same at every count.
+			Assignor: scenario.AssignorOf(c.Assignor),
+			Service:  scenario.Service{Rate: new(o.consumerRate())},
+		},
+	}
+	s.Workload.Warmup = units.Duration(c.Warmup)
+	s.Workload.Peak = units.Duration(c.Peak)
+	if o.Strategies != nil { // A strategy that --strategy names has its defaults, as in any scenario.
+		return s, c, nil
+	}
+
+	// The strategies are chosen before --set applies, because --set can address them. A key is hottest on the largest count.
+	plain, err := o.expand(s, c.Traffic, scenario.Options{Partitions: []int{slices.Max(o.Partitions)}}, nil)
+	if err != nil {
+		return nil, nil, err
+	}
+	s.Strategies, err = scenario.Standard(plain[0].Cases()[0].Experiment, o.Partitions)
+	o.Standard = true
+	return s, c, err
+}
+
+func (o *Request) consumerRate() units.Rate {
+	return units.Rate{PerSecond: o.Demand.ConsumerRate, Bytes: o.Demand.By == placement.Bytes}
+}
+
+// readPeak reads the INPUT, finds its peak, and completes o.Partitions.
+func (o *Request) readPeak(ctx context.Context) (*input.Input, *plan.Comparison, error) {
+	switch {
+	case o.Demand.AssumeEvenLoad:
+		return nil, nil, exit.Usagef("give one INPUT, such as keys.csv or example:airports")
+	case o.Demand.ConsumerRate == 0:
+		return nil, nil, exit.Usagef(demand.GiveRate)
 	}
 	o.Settings.Partitions = o.Partitions
 	o.Demand.Utilisation = 1
 	in, err := o.ReadKeys(ctx)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
-	o.name = source.TopicName(o.Path, in)
 	o.Partitions = o.Source.PartitionsOrDefault(o.Partitions, in.Topic)
 	topic := in.Topic.Resized(0) // The planner only estimates the rates.
 	spinner := o.Source.Console.Progress("finding the peak", 0)
 	defer spinner.Close()
 	c, err := plan.Compare(in.Traffic, topic, o.Demand, o.Partitions...)
 	if err != nil {
-		return nil, o.Explain(err)
+		return nil, nil, o.Explain(err)
 	}
 	spinner.Close()
 	o.Source.Findings = in.Traffic.FindingsOn(topic)
 	if c.OneWindow {
 		o.Source.Console.Note("some keys have bursts; simulating each row in its own worst time window")
 	}
-	return c, nil
+	return in, c, nil
 }
 
-// describe returns the scenario of a comparison. A strategy that --strategy names has its defaults, as in any scenario.
-func (o *Request) describe(c *plan.Comparison, path string) (_ *scenario.Scenario, err error) {
-	s := scenario.Describe(o.name, path, c.Experiment)
-	s.Topic.Partitions = o.Partitions
-	s.Consumers.Count = c.Group.Consumers // A stated group stays the same at every count.
-	if o.Strategies == nil {
-		s.Strategies, err = o.standardFor(c.Experiment, o.Partitions)
-	}
-	return s, err
-}
-
-// sweep applies the options and the sweeps to a scenario that describes an experiment with the given traffic.
-func (o *Request) sweep(s *scenario.Scenario, options scenario.Options, t *traffic.Traffic) ([]*scenario.Scenario, error) {
+// expand applies options and sweeps to a scenario whose workload sends the given traffic.
+func (o *Request) expand(
+	s *scenario.Scenario, t *traffic.Traffic, options scenario.Options, sweeps []scenario.Sweep,
+) ([]*scenario.Scenario, error) {
 	options.Files = o.Source.Files
 	options.Note = o.Source.Files.Note
 	if t.Replays() {
@@ -186,7 +205,7 @@ func (o *Request) sweep(s *scenario.Scenario, options scenario.Options, t *traff
 	} else if t.Keys != nil {
 		options.Sample = t
 	}
-	scenarios, err := s.File().Sweep(options, o.Sweeps)
+	scenarios, err := s.File().Sweep(options, sweeps)
 	return scenarios, source.ConfigError(err)
 }
 
@@ -205,7 +224,7 @@ func (o *Request) LoadPlan(ctx context.Context, saved *contract.Contract, inputs
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", o.Path, err)
 	}
-	s := scenario.Describe(saved.Topic, path, e.Experiment)
+	s := scenario.OfSavedPlan(saved.Topic, path, e.Experiment)
 	if t != nil && t.Origin.InventsKeys() { // The keys have typical names already, but the output must not show those.
 		e.Traffic.Origin = t.Origin
 		o.keepNames = true
@@ -214,7 +233,7 @@ func (o *Request) LoadPlan(ctx context.Context, saved *contract.Contract, inputs
 		o.Focus = e.Focus
 	}
 	s.Question = fmt.Sprintf("How does the plan (%s) run?", advice.Plans[0].Choice)
-	return o.sweep(s, o.Options, e.Traffic)
+	return o.expand(s, e.Traffic, o.Options, o.Sweeps)
 }
 
 // LoadWorkload is like Load, and also takes a description without any consumers.
@@ -241,17 +260,20 @@ func (o *Request) LoadWorkload(ctx context.Context) ([]*scenario.Scenario, error
 		t.Duration = time.Duration(float64(space.Records) / rate * float64(time.Second))
 	}
 	topic := input.Settings{}.Topic()
-	topic.Partitions = o.Source.PartitionsOrDefault(o.Partitions, topic)[0]
-	e := &bench.Experiment{Traffic: t, Topic: topic, Strategies: []strategy.Strategy{&strategy.KeyHash{}}, Seed: 1}
+	partitions := o.Source.PartitionsOrDefault(o.Partitions, topic)[0]
+	s := &scenario.Scenario{
+		Name: "generated", Seed: 1, Workload: scenario.WorkloadOf(path, t), Topic: scenario.TopicOf(topic, partitions),
+		Strategies: []scenario.Spec{scenario.SpecOf(&strategy.KeyHash{})},
+	}
 	// A scenario needs consumers. Even load fills half of these, so that a strategy treats only keys that stand out.
-	e.Group.Service.Rate = 2 * rate / float64(topic.Partitions)
-	return o.sweep(scenario.Describe("generated", path, e), o.Options, t)
+	s.Consumers.Service.Rate = &units.Rate{PerSecond: 2 * rate / float64(partitions)}
+	return o.expand(s, t, o.Options, o.Sweeps)
 }
 
 // Equivalent returns the scenario file that is equivalent to an INPUT. Its paths are relative to the output file. A
 // comment names the flags, each after a space, that are needed to read the input.
 func (o *Request) Equivalent(ctx context.Context, output, flags string) (string, error) {
-	c, err := o.compare(ctx)
+	s, c, err := o.comparison(ctx)
 	if err != nil {
 		return "", err
 	}
@@ -259,9 +281,10 @@ func (o *Request) Equivalent(ctx context.Context, output, flags string) (string,
 	if err != nil {
 		return "", exit.Usagef("--show: %w", err)
 	}
-	s, err := o.describe(c, path)
-	if err != nil {
-		return "", err
+	if s.Workload.Replay != nil {
+		s.Workload.Replay.Trace = path
+	} else if s.Workload.Profile != "" {
+		s.Workload.Profile = path
 	}
 	s.Workload.Coverage = config.Share(o.Source.Files.Coverage)
 	file, err := config.Marshal(s)
