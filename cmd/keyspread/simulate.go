@@ -1,17 +1,11 @@
 package main
 
 import (
-	"fmt"
 	"slices"
-	"strconv"
 
-	"github.com/keyspread/keyspread/bench/placement"
-	"github.com/keyspread/keyspread/bench/plan"
-	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/simulation"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/source"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/views"
 	"github.com/keyspread/keyspread/reports"
@@ -64,45 +58,22 @@ func defineSimulate(r *runner) action {
 	r.outputFlags(reports.Bench)
 	r.chartFlags()
 	r.redactFlags()
-	return func() (_ *reports.Document, err error) {
-		if err := r.describeQuestion(&o.Question); err != nil {
+	return func() (*reports.Document, error) {
+		if err := describeSimulation(r, &o); err != nil {
 			return nil, err
 		}
-		o.HasKeys = setsTraffic(r) && !source.IsScenario(o.Path)
-		o.Overrides = trafficOverrides(r, o.Demand)
-		var scenarios []*scenario.Scenario
 		switch {
+		case list && len(r.args) > 0:
+			return nil, exit.Usagef("--list takes no argument; remove %q", r.args[0])
 		case list:
-			return listSimulations(r)
+			examples, strategies, err := simulation.List()
+			return views.Catalog(examples, strategies), err
 		case schema:
 			return nil, r.out.Print(string(scenario.Schema()) + "\n")
-		case source.IsPlan(o.Path):
-			if showFile {
-				return nil, exit.Usagef("--show needs a scenario or an INPUT; for the scenario of a plan, use --format json")
-			}
-			scenarios, err = loadPlan(r, &o)
-		case len(r.args) > 1:
-			return nil, exit.Usagef("give one scenario, not %d", len(r.args))
-		case showFile && r.names != nil:
-			return nil, exit.Usagef("--show prints the file unchanged; remove --show or --redact")
-		case showFile && o.HasKeys:
-			return nil, showEquivalent(r, &o)
-		case showFile && setsTraffic(r):
-			return nil, exit.Usagef("--show prints the file unchanged; remove --show or the flags for the traffic")
 		case showFile:
-			file, _, err := r.source.OpenScenario(r.ctx, source.BuiltIn, o.Path)
-			if err != nil {
-				return nil, err
-			}
-			defer file.Close()
-			return nil, r.out.Write(ui.CopyFrom(file))
-		default:
-			scenarios, err = o.Load(r.ctx)
+			return nil, o.Show(r.ctx, &r.out, r.readingFlags("coverage"))
 		}
-		if err != nil {
-			return nil, err
-		}
-		outcome, err := o.Run(r.ctx, scenarios, r.names)
+		outcome, err := o.Run(r.ctx, r.names)
 		if err != nil {
 			return nil, err
 		}
@@ -116,77 +87,20 @@ func defineSimulate(r *runner) action {
 	}
 }
 
-// trafficOverrides returns the values for --set that the traffic flags give a scenario.
-func trafficOverrides(r *runner, d plan.Demand) (set []string) {
-	add := func(path string, value any, flags ...string) {
-		if r.isSet(flags...) {
-			set = append(set, fmt.Sprintf("%s=%v", path, value))
-		}
+// describeSimulation completes a request with the arguments, and with what follows from several flags.
+func describeSimulation(r *runner, o *simulation.Request) error {
+	if err := r.describeQuestion(&o.Question); err != nil {
+		return err
 	}
-	service := units.Rate{PerSecond: d.ConsumerRate, Bytes: d.By == placement.Bytes}
-	add("consumers.service.rate", service, "consumer-rate", "processing-time")
-	add("consumers.count", d.Consumers, "consumers")
-	add("workload.peak", r.cli.String("peak"), "peak")
-	add("workload.sizes", "{fixed: "+r.cli.String("record-size")+"}", "record-size")
-	add("topic.client", strconv.Quote(r.cli.String("client")), "client")
-	add("topic.keyEncoding", strconv.Quote(r.cli.String("key-encoding")), "key-encoding")
-	return set
-}
-
-func loadPlan(r *runner, o *simulation.Request) ([]*scenario.Scenario, error) {
-	path := r.args[0]
-	switch {
-	case len(r.args) > 2:
-		return nil, exit.Usagef("give a plan and at most one INPUT, not %d", len(r.args)-1)
-	case setsTraffic(r):
-		return nil, exit.Usagef("%s is a plan, which has its own rates and group; change them with --set, "+
-			"as in --set workload.rate=8000/s --set consumers.count=6", path)
-	}
-	saved, err := r.source.ReadPlan(r.ctx, path)
-	if err != nil {
-		return nil, err
-	}
+	o.Inputs = r.cli.Args().Tail()
+	o.SetsTraffic = slices.ContainsFunc(r.options, func(f *option) bool { return f.group == trafficGroup && r.isSet(f.names[0]) })
+	o.Client = r.cli.String("client")
+	o.KeyEncoding = r.cli.String("key-encoding")
 	if !r.isSet(source.SavedFlags...) {
-		if err := r.setFlags(source.PlannedFlags(path)); err != nil {
-			return nil, err
-		}
+		o.SetFlags = r.setFlags
 	}
-	return o.LoadPlan(r.ctx, saved, r.args[1:])
-}
-
-func showEquivalent(r *runner, o *simulation.Request) error {
-	if err := r.conflict("show", "set", "sweep", "strategy", "seed"); err != nil {
-		return err
+	if o.HasKeys() {
+		return r.conflict("show", "set", "sweep", "strategy", "seed")
 	}
-	text, err := o.Equivalent(r.ctx, r.out.Path, r.readingFlags("coverage"))
-	if err != nil {
-		return err
-	}
-	return r.out.Print(text)
-}
-
-func setsTraffic(r *runner) bool {
-	return slices.ContainsFunc(r.options, func(o *option) bool { return o.group == trafficGroup && r.isSet(o.names[0]) })
-}
-
-func listSimulations(r *runner) (*reports.Document, error) {
-	if len(r.args) > 0 {
-		return nil, exit.Usagef("--list takes no argument; remove %q", r.args[0])
-	}
-	var examples, strategies []views.Entry
-	for _, name := range scenario.Examples() {
-		content, path, err := scenario.OpenExample(name)
-		if err != nil {
-			return nil, err
-		}
-		file, err := scenario.ReadFile(content, path)
-		if err != nil {
-			return nil, err
-		}
-		examples = append(examples, views.Entry{Name: name, Text: file.Question()})
-	}
-	for _, s := range scenario.Strategies() {
-		strategies = append(strategies, views.Entry{Name: s.Name, Text: s.Help})
-	}
-	return views.Catalog(examples, strategies), nil
+	return nil
 }

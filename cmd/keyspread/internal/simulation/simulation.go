@@ -1,5 +1,5 @@
-// Package simulation turns a scenario file, an INPUT or a saved plan into scenarios, and runs them. Call
-// [Request.Load], and then [Request.Run].
+// Package simulation turns a scenario file, an INPUT or a saved plan into scenarios. [Request.Run] simulates them,
+// [Generation.Run] writes their records, and [Verification.Run] runs them on a broker.
 package simulation
 
 import (
@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"math"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -15,11 +16,8 @@ import (
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/plan"
-	"github.com/keyspread/keyspread/bench/strategy"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/bench/units"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/config"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/contract"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/demand"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
@@ -28,18 +26,21 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/redact"
 	"github.com/keyspread/keyspread/partition"
-	"github.com/keyspread/keyspread/reports"
 )
 
 // A Request says what to simulate.
 type Request struct {
 	demand.Question // its Path may also be a scenario or a plan
 	scenario.Options
-	HasKeys                bool     // Path is an INPUT, and Demand has its rates
-	Overrides              []string // like Set, which takes precedence; they apply only to a scenario
+	Inputs                 []string // the arguments after Path, of which a plan takes one
+	SetsTraffic            bool     // a flag states a rate, the group or the client
+	Client, KeyEncoding    string   // those of Settings, as the user wrote them
 	Sweeps                 []scenario.Sweep
 	Runs                   int // each with its own seed
 	MaxTimings, MaxNamings int // as in [bench.Runner]
+
+	// SetFlags, if not nil, receives the flags with which a saved plan has read its input, before that is read again.
+	SetFlags func(map[string]string) error
 
 	// Loading sets these.
 	Standard  bool // nobody has named the strategies, so they are those of [scenario.Standard]
@@ -47,11 +48,28 @@ type Request struct {
 	keepNames bool // as in [bench.Runner]
 }
 
-// Load returns one scenario for each combination of swept values.
-func (o *Request) Load(ctx context.Context) (scenarios []*scenario.Scenario, err error) {
-	if o.HasKeys {
+// HasKeys reports whether Path is an INPUT, for which Demand has the rates.
+func (o *Request) HasKeys() bool { return o.SetsTraffic && !source.IsScenario(o.Path) }
+
+// load returns one scenario for each combination of swept values.
+func (o *Request) load(ctx context.Context) ([]*scenario.Scenario, error) {
+	switch {
+	case source.IsPlan(o.Path):
+		return o.loadPlan(ctx)
+	case len(o.Inputs) > 0:
+		return nil, o.tooManyScenarios()
+	case o.HasKeys():
 		return o.loadComparison(ctx)
 	}
+	return o.loadFile(ctx)
+}
+
+func (o *Request) tooManyScenarios() error {
+	return exit.Usagef("give one scenario, not %d", 1+len(o.Inputs))
+}
+
+// loadFile returns the scenarios of a scenario file.
+func (o *Request) loadFile(ctx context.Context) (scenarios []*scenario.Scenario, err error) {
 	file, err := o.Source.ReadScenario(ctx, o.Path, &o.Options)
 	if err == nil {
 		err = o.addOverrides(file)
@@ -69,10 +87,26 @@ func (o *Request) Load(ctx context.Context) (scenarios []*scenario.Scenario, err
 	return scenarios, nil
 }
 
-// addOverrides applies Overrides, and those that bring a scenario to the stated rate and growth.
+// trafficOverrides returns the values for --set that the traffic flags give a scenario file.
+func (o *Request) trafficOverrides() (set []string) {
+	add := func(stated bool, path string, value any) {
+		if stated {
+			set = append(set, fmt.Sprintf("%s=%v", path, value))
+		}
+	}
+	add(o.Demand.ConsumerRate > 0, "consumers.service.rate", o.consumerRate())
+	add(o.Demand.Consumers > 0, "consumers.count", o.Demand.Consumers)
+	add(o.Flags.Peak != "", "workload.peak", o.Flags.Peak)
+	add(o.Source.RecordSize != "", "workload.sizes", "{fixed: "+o.Source.RecordSize+"}")
+	add(o.Settings.Clients != nil, "topic.client", strconv.Quote(o.Client))
+	add(o.Settings.Encoding != nil, "topic.keyEncoding", strconv.Quote(o.KeyEncoding))
+	return set
+}
+
+// addOverrides applies the traffic flags, and brings a scenario to the stated rate and growth. Set takes precedence.
 func (o *Request) addOverrides(file *scenario.File) error {
-	d, stated := o.Demand, o.Set
-	o.Set = append(slices.Clone(o.Overrides), stated...)
+	d, overrides, stated := o.Demand, o.trafficOverrides(), o.Set
+	o.Set = slices.Concat(overrides, stated)
 	if d.Rate == 0 && d.HorizonYears == 0 {
 		return nil
 	}
@@ -95,7 +129,7 @@ func (o *Request) addOverrides(file *scenario.File) error {
 		}
 		factor *= d.Rate / t.Rate
 	}
-	o.Set = slices.Concat(o.Overrides, s.ScaledBy(factor), stated)
+	o.Set = slices.Concat(overrides, s.ScaledBy(factor), stated)
 	return nil
 }
 
@@ -209,13 +243,27 @@ func (o *Request) expand(
 	return scenarios, source.ConfigError(err)
 }
 
-// LoadPlan returns the experiment of a saved plan as scenarios, so that overrides and sweeps apply to it. The first of
-// the inputs, if there is one, replaces that of the plan.
-func (o *Request) LoadPlan(ctx context.Context, saved *contract.Contract, inputs []string) ([]*scenario.Scenario, error) {
+// loadPlan returns the experiment of a saved plan as scenarios, so that overrides and sweeps apply to it. The first of
+// Inputs, if there is one, replaces the input of the plan.
+func (o *Request) loadPlan(ctx context.Context) ([]*scenario.Scenario, error) {
+	switch {
+	case len(o.Inputs) > 1:
+		return nil, exit.Usagef("give a plan and at most one INPUT, not %d", len(o.Inputs))
+	case o.SetsTraffic:
+		return nil, exit.Usagef("%s is a plan, which has its own rates and group; change them with --set, "+
+			"as in --set workload.rate=8000/s --set consumers.count=6", o.Path)
+	}
+	saved, err := o.Source.ReadPlan(ctx, o.Path)
+	if err == nil && o.SetFlags != nil {
+		err = o.SetFlags(source.PlannedFlags(o.Path))
+	}
+	if err != nil {
+		return nil, err
+	}
 	o.isPlan = true
 	advice := saved.Advice()
 	topic := partition.Topic{Client: saved.Client, Encoding: saved.KeyEncoding}
-	path, t, err := o.Source.ReadPlanned(ctx, o.Path, saved, inputs)
+	path, t, err := o.Source.ReadPlanned(ctx, o.Path, saved, o.Inputs)
 	if err != nil {
 		return nil, err
 	}
@@ -236,74 +284,12 @@ func (o *Request) LoadPlan(ctx context.Context, saved *contract.Contract, inputs
 	return o.expand(s, e.Traffic, o.Options, o.Sweeps)
 }
 
-// LoadWorkload is like Load, and also takes a description without any consumers.
-func (o *Request) LoadWorkload(ctx context.Context) ([]*scenario.Scenario, error) {
-	path := o.Path
-	if !traffic.IsKeySpace(path) {
-		return o.Load(ctx)
-	}
-	space, err := traffic.ParseKeySpace(path)
-	rate := o.Demand.Rate
-	switch {
-	case err != nil:
-		return nil, exit.UsageError(err)
-	case o.Source.Files.Coverage > 0:
-		return nil, exit.Usagef("%s: %w", path, input.ErrNoCounts)
-	case rate == 0:
-		return nil, exit.Usagef("%s has no rate; add one, as in --rate 1k/s", path)
-	}
-	t := &traffic.Traffic{
-		Users: space.Users(), Tenants: space.Tenants, Key: traffic.Scope(o.Source.Files.Columns.Key),
-		Rate: rate, Duration: time.Minute, // the window in which a plan looks for the peak
-	}
-	if space.Records != traffic.DefaultRecords {
-		t.Duration = time.Duration(float64(space.Records) / rate * float64(time.Second))
-	}
-	topic := input.Settings{}.Topic()
-	partitions := o.Source.PartitionsOrDefault(o.Partitions, topic)[0]
-	s := &scenario.Scenario{
-		Name: "generated", Seed: 1, Workload: scenario.WorkloadOf(path, t), Topic: scenario.TopicOf(topic, partitions),
-		Strategies: []scenario.Spec{scenario.SpecOf(&strategy.KeyHash{})},
-	}
-	// A scenario needs consumers. Even load fills half of these, so that a strategy treats only keys that stand out.
-	s.Consumers.Service.Rate = &units.Rate{PerSecond: 2 * rate / float64(partitions)}
-	return o.expand(s, t, o.Options, o.Sweeps)
-}
-
-// Equivalent returns the scenario file that is equivalent to an INPUT. Its paths are relative to the output file. A
-// comment names the flags, each after a space, that are needed to read the input.
-func (o *Request) Equivalent(ctx context.Context, output, flags string) (string, error) {
-	s, c, err := o.comparison(ctx)
+// Run loads the scenarios and simulates them. The redactor applies to the swept values in the labels.
+func (o *Request) Run(ctx context.Context, names *redact.Redactor) (*scenario.Outcome, error) {
+	scenarios, err := o.load(ctx)
 	if err != nil {
-		return "", err
+		return nil, err
 	}
-	path, err := scenario.RelativeSource(output, o.Path)
-	if err != nil {
-		return "", exit.Usagef("--show: %w", err)
-	}
-	if s.Workload.Replay != nil {
-		s.Workload.Replay.Trace = path
-	} else if s.Workload.Profile != "" {
-		s.Workload.Profile = path
-	}
-	s.Workload.Coverage = config.Share(o.Source.Files.Coverage)
-	file, err := config.Marshal(s)
-	if err != nil {
-		return "", err
-	}
-	text := string(file)
-	if flags != "" {
-		text = "# Run this scenario with " + reports.EscapeText(flags[1:]) + "\n" + text
-	}
-	if c.OneWindow {
-		o.Source.Console.Note("a scenario file cannot select those windows, so this one is not equivalent")
-		text = "# This scenario has the key shares of the whole input, without its bursts.\n" + text
-	}
-	return text, nil
-}
-
-// Run simulates the loaded scenarios. The redactor applies to the swept values in the labels.
-func (o *Request) Run(ctx context.Context, scenarios []*scenario.Scenario, names *redact.Redactor) (*scenario.Outcome, error) {
 	simulator := scenario.Runner(o.Source.Files.Memory)
 	simulator.Runs = o.Runs
 	simulator.MaxTimings, simulator.MaxNamings = o.MaxTimings, o.MaxNamings
@@ -323,7 +309,7 @@ func (o *Request) Run(ctx context.Context, scenarios []*scenario.Scenario, names
 		cases = append(cases, s.Cases()...)
 	}
 	work := simulator.Estimate(scenario.Experiments(cases)...)
-	Announce(o.Source.Console, work)
+	announce(o.Source.Console, work)
 	bar := o.Source.Console.Progress(scenarios[0].Name, work.Steps)
 	defer bar.Close()
 	simulator.Progress = bar.Step
@@ -380,8 +366,8 @@ func redactSweeps(s *scenario.Scenario, redactor *redact.Redactor) error {
 	return nil
 }
 
-// Announce estimates the time of a long simulation before it starts.
-func Announce(c *ui.Console, w bench.Work) {
+// announce estimates the time of a long simulation before it starts.
+func announce(c *ui.Console, w bench.Work) {
 	if w.Seconds >= ui.LongRun.Seconds() {
 		c.Notef("simulating %s million records; estimated time: roughly %s", units.FormatCount(int64(w.Records/1e6)),
 			units.FormatSeconds(w.Seconds))

@@ -16,8 +16,8 @@ import (
 	"github.com/keyspread/keyspread/partition"
 )
 
-// WriteTrace writes the records of a case as CSV. An output file that ends in .gz or .zst is compressed.
-func WriteTrace(ctx context.Context, out *ui.Writer, c scenario.Case) error {
+// writeTrace writes the records of a case as CSV. An output file that ends in .gz or .zst is compressed.
+func writeTrace(ctx context.Context, out *ui.Writer, c scenario.Case) error {
 	name, compression := strings.ToLower(out.Path), ""
 	if ext := filepath.Ext(name); ext == ".gz" || ext == ".zst" {
 		name = strings.TrimSuffix(name, ext)

@@ -1,0 +1,91 @@
+package simulation
+
+import (
+	"context"
+
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/config"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/source"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/views"
+	"github.com/keyspread/keyspread/reports"
+)
+
+// Show writes the scenario file, or the scenario that is equivalent to an INPUT. The flags, each after a space, are
+// those that are needed to read the input.
+func (o *Request) Show(ctx context.Context, out *ui.Writer, flags string) error {
+	switch {
+	case source.IsPlan(o.Path):
+		return exit.Usagef("--show needs a scenario or an INPUT; for the scenario of a plan, use --format json")
+	case len(o.Inputs) > 0:
+		return o.tooManyScenarios()
+	case out.Redacted:
+		return exit.Usagef("--show prints the file unchanged; remove --show or --redact")
+	case o.HasKeys():
+		text, err := o.equivalent(ctx, out.Path, flags)
+		if err != nil {
+			return err
+		}
+		return out.Print(text)
+	case o.SetsTraffic:
+		return exit.Usagef("--show prints the file unchanged; remove --show or the flags for the traffic")
+	}
+	file, _, err := o.Source.OpenScenario(ctx, source.BuiltIn, o.Path)
+	if err != nil {
+		return err
+	}
+	defer file.Close()
+	return out.Write(ui.CopyFrom(file))
+}
+
+// equivalent returns the scenario file that is equivalent to an INPUT. Its paths are relative to the output file. A
+// comment names the flags.
+func (o *Request) equivalent(ctx context.Context, output, flags string) (string, error) {
+	s, c, err := o.comparison(ctx)
+	if err != nil {
+		return "", err
+	}
+	path, err := scenario.RelativeSource(output, o.Path)
+	if err != nil {
+		return "", exit.Usagef("--show: %w", err)
+	}
+	if s.Workload.Replay != nil {
+		s.Workload.Replay.Trace = path
+	} else if s.Workload.Profile != "" {
+		s.Workload.Profile = path
+	}
+	s.Workload.Coverage = config.Share(o.Source.Files.Coverage)
+	file, err := config.Marshal(s)
+	if err != nil {
+		return "", err
+	}
+	text := string(file)
+	if flags != "" {
+		text = "# Run this scenario with " + reports.EscapeText(flags[1:]) + "\n" + text
+	}
+	if c.OneWindow {
+		o.Source.Console.Note("a scenario file cannot select those windows, so this one is not equivalent")
+		text = "# This scenario has the key shares of the whole input, without its bursts.\n" + text
+	}
+	return text, nil
+}
+
+// List returns the built-in scenarios with their questions, and the built-in strategies.
+func List() (examples, strategies []views.Entry, err error) {
+	for _, name := range scenario.Examples() {
+		content, path, err := scenario.OpenExample(name)
+		if err != nil {
+			return nil, nil, err
+		}
+		file, err := scenario.ReadFile(content, path)
+		if err != nil {
+			return nil, nil, err
+		}
+		examples = append(examples, views.Entry{Name: name, Text: file.Question()})
+	}
+	for _, s := range scenario.Strategies() {
+		strategies = append(strategies, views.Entry{Name: s.Name, Text: s.Help})
+	}
+	return examples, strategies, nil
+}
