@@ -94,7 +94,7 @@ func (o *Generation) loadWorkload(ctx context.Context) ([]*scenario.Scenario, er
 		Rate: rate, Duration: time.Minute, // the window in which a plan looks for the peak
 	}
 	if space.Records != traffic.DefaultRecords {
-		t.Duration = time.Duration(float64(space.Records) / rate * float64(time.Second))
+		t.Duration = max(1, time.Duration(float64(space.Records)/rate*float64(time.Second))) // 0 would count as missing.
 	}
 	topic := input.Settings{}.Topic()
 	partitions := o.Source.PartitionsOrDefault(o.Partitions, topic)[0]
