@@ -34,6 +34,9 @@ func NewNode(v any) *Node {
 	}
 	switch v := reflect.ValueOf(v); v.Kind() {
 	case reflect.Pointer:
+		if v.IsNil() {
+			return &Node{Kind: Null}
+		}
 		return NewNode(v.Elem().Interface())
 	case reflect.Struct:
 		n := &Node{Kind: Map}
