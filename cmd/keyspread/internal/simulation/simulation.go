@@ -3,6 +3,7 @@
 package simulation
 
 import (
+	"cmp"
 	"context"
 	"encoding/hex"
 	"fmt"
@@ -167,7 +168,7 @@ func (o *Request) comparison(ctx context.Context) (*scenario.Scenario, *plan.Com
 		return nil, nil, err
 	}
 	s := &scenario.Scenario{
-		Name:     source.TopicName(o.Path, in),
+		Name:     cmp.Or(source.TopicName(o.Path, in), o.Path), // A file such as .csv has no stem.
 		Question: "What do salting and isolation gain and cost?",
 		Seed:     1,
 		Workload: scenario.WorkloadOf(o.Path, c.Traffic),
