@@ -12,6 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 	"gotest.tools/v3/assert"
 
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/demand"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/source"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui"
 )
@@ -37,7 +38,7 @@ func TestStreamsInAnotherGroup(t *testing.T) {
 		}
 		r := &source.Reader{Console: ui.NewConsole(io.Discard, "")}
 		r.Connection.Timeout = 5 * time.Second
-		d := Draft{Source: r, Watch: source.Groups{Group: "billing"}}
+		d := Draft{Question: demand.Question{Source: r}, Watch: source.Groups{Group: "billing"}}
 		_, streams, err := d.diagnoseGroups(t.Context(), cluster.ListenAddrs()[0], "orders", true)
 		return streams, err
 	}
