@@ -150,7 +150,7 @@ func TestRoutersRefuseParametersOutOfRange(t *testing.T) {
 	java := client(t, "java")
 	good := DefaultUnkeyed(java)
 	for want, change := range map[string]func(u *Unkeyed){
-		"sticky until 7":      func(u *Unkeyed) { u.Until = 7 },
+		"Unkeyed.Until 7":     func(u *Unkeyed) { u.Until = 7 },
 		"batch size of 0":     func(u *Unkeyed) { u.BatchBytes = 0 },
 		"batch size of -1":    func(u *Unkeyed) { u.BatchBytes = -1 },
 		"linger of -1ns is":   func(u *Unkeyed) { u.Linger = -1 },

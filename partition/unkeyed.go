@@ -80,7 +80,7 @@ var javaUnkeyed = Unkeyed{
 func (u Unkeyed) check() error {
 	switch {
 	case u.Until > UntilBatch:
-		return fmt.Errorf("sticky until %d is unknown: want bytes or batch", u.Until)
+		return fmt.Errorf("Unkeyed.Until %d is unknown: want UntilBytes or UntilBatch", u.Until)
 	case u.BatchBytes < 1 || u.BatchBytes > math.MaxInt32:
 		return fmt.Errorf("batch size of %d bytes is out of range: want 1 to %d", u.BatchBytes, math.MaxInt32)
 	case u.Linger < 0:

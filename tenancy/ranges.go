@@ -61,7 +61,7 @@ func (s Ranges) check(partitions int) (rest int, err error) {
 		case r.Consumers < 0:
 			return 0, fmt.Errorf("range %d has %d consumers: want 0 or more", i, r.Consumers)
 		case r.Consumers > 0 && r.Topic == "":
-			return 0, fmt.Errorf("range %d: consumers requires a separate topic", i)
+			return 0, fmt.Errorf("range %d: Consumers requires a separate topic", i)
 		case r.Topic == "":
 			rest -= r.Partitions
 		}

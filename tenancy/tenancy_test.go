@@ -118,7 +118,7 @@ func TestRangesRefuses(t *testing.T) {
 		"12 of 12 partitions are dedicated":            {Ranges: []tenancy.Range{{Partitions: 6}, {Partitions: 6}}},
 		"range 0 has 0 partitions":                     {Ranges: []tenancy.Range{{}}},
 		"range 0 has -1 consumers":                     {Ranges: []tenancy.Range{{Partitions: 1, Consumers: -1}}},
-		"range 0: consumers requires a separate topic": {Ranges: []tenancy.Range{{Partitions: 1, Consumers: 1}}},
+		"range 0: Consumers requires a separate topic": {Ranges: []tenancy.Range{{Partitions: 1, Consumers: 1}}},
 		"tenant 1 refers to range 1":                   {Of: []int32{0, 1}, Ranges: []tenancy.Range{{Partitions: 1}}},
 	} {
 		if _, err := s.Builder(plain(t))(w.keys, 12); err == nil || !strings.Contains(err.Error(), want) {

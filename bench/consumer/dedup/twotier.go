@@ -129,13 +129,13 @@ func checkTiers(hot Cache, durable Store, hotTTL time.Duration) error {
 func (o TwoTierOptions) validate() error {
 	switch {
 	case o.Claims != ClaimsDurable && o.Claims != ClaimsHot:
-		return errors.New("claims: choose ClaimsDurable (several processes) or ClaimsHot (one process per key)")
+		return errors.New("TwoTierOptions.Claims: choose ClaimsDurable (several processes) or ClaimsHot (one process per key)")
 	case o.HotTTL <= 0:
-		return fmt.Errorf("hot ttl %s: must be positive", o.HotTTL)
+		return fmt.Errorf("TwoTierOptions.HotTTL is %s: must be positive", o.HotTTL)
 	case o.HotTimeout < 0:
-		return fmt.Errorf("hot timeout %s: must not be negative", o.HotTimeout)
+		return fmt.Errorf("TwoTierOptions.HotTimeout is %s: must not be negative", o.HotTimeout)
 	case o.Filter != nil && o.Claims == ClaimsDurable:
-		return errors.New("filter: not supported with ClaimsDurable: remove it or use ClaimsHot")
+		return errors.New("TwoTierOptions.Filter: not supported with ClaimsDurable: remove it or use ClaimsHot")
 	}
 	return nil
 }

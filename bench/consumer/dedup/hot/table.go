@@ -94,11 +94,11 @@ func New(o Options) (*Table, error) {
 	case o.Lifetimes.Forever():
 		return nil, fmt.Errorf("ttl 0: an in-memory table needs expiry: set a ttl or use a durable store")
 	case o.Resolution < 0:
-		return nil, fmt.Errorf("resolution %s: must not be negative", o.Resolution)
+		return nil, fmt.Errorf("Options.Resolution is %s: must not be negative", o.Resolution)
 	case o.MaxEntries < 0:
-		return nil, fmt.Errorf("max entries %d: must be positive, or 0 for no limit", o.MaxEntries)
+		return nil, fmt.Errorf("Options.MaxEntries is %d: must be positive, or 0 for no limit", o.MaxEntries)
 	case o.Shards < 0 || o.Shards > 1<<16:
-		return nil, fmt.Errorf("shards %d: must be between 1 and 65536, or 0 for the default", o.Shards)
+		return nil, fmt.Errorf("Options.Shards is %d: must be between 1 and 65536, or 0 for the default", o.Shards)
 	}
 	if o.Secret == [16]byte{} {
 		rand.Read(o.Secret[:]) // never returns an error
