@@ -1,13 +1,19 @@
 package finding
 
 import (
+	"errors"
 	"fmt"
+	"strings"
 )
 
 // A FieldError reports an invalid field of a value that was passed to the library.
+//
+// Field is a path of exported Go fields. For a method, the path starts at the receiver, as Hot[0].From does for a
+// Traffic. An error about an argument starts with the name of its struct type, as in Demand.ConsumerRate, or else with
+// the name of the parameter. Paths in an experiment always start at the experiment, as in Traffic.Users.Count.
 type FieldError struct {
-	Field   string // path in lower camel case, such as users.count or hot[0].from; empty for the whole value
-	Other   string // a field that Field contradicts; may be empty
+	Field   string // empty for the whole value
+	Other   string // a field that Field contradicts or needs; may be empty
 	Problem string // what is wrong, usually with the value
 	Fix     string // may be empty
 	Err     error  // underlying error, if any
@@ -23,6 +29,28 @@ func Conflict(field, other, fix, problem string, args ...any) *FieldError {
 	e := Invalid(field, fix, problem, args...)
 	e.Other = other
 	return e
+}
+
+// ErrExclusive is the underlying error if two fields are set of which at most one may be.
+var ErrExclusive = errors.New("cannot be combined")
+
+// Exclusive returns a FieldError that wraps [ErrExclusive].
+func Exclusive(field, other string) *FieldError {
+	return &FieldError{Field: field, Other: other, Problem: ErrExclusive.Error(), Fix: "remove one", Err: ErrExclusive}
+}
+
+// Within prefixes the fields of a [*FieldError] with the path of their parent. Other errors, and nil, are unchanged.
+func Within(parent string, err error) error {
+	invalid, ok := errors.AsType[*FieldError](err)
+	if !ok {
+		return err
+	}
+	nested := *invalid
+	nested.Field = strings.TrimSuffix(parent+"."+invalid.Field, ".")
+	if invalid.Other != "" {
+		nested.Other = parent + "." + invalid.Other
+	}
+	return &nested
 }
 
 // Error returns one line with the field, the problem and the fix.
