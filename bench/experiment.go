@@ -138,16 +138,16 @@ func (e *Experiment) maxPartitions() int {
 // [Run].
 func (e *Experiment) Validate() error {
 	if e == nil {
-		return finding.Invalid("experiment", "", "is missing")
+		return finding.Invalid("", "", "the experiment is missing")
 	}
 	if i := slices.IndexFunc(e.Strategies, isNil); i >= 0 {
-		return finding.Invalid(fmt.Sprintf("strategies[%d]", i), "use a strategy such as &strategy.KeyHash{}", "is nil")
+		return finding.Invalid(fmt.Sprintf("Strategies[%d]", i), "use a strategy such as &strategy.KeyHash{}", "is nil")
 	}
 	if e.Traffic == nil {
-		return finding.Invalid("traffic", "", "is missing")
+		return finding.Invalid("Traffic", "", "is missing")
 	}
 	if err := e.Traffic.Validate(); err != nil {
-		return withinField("traffic", err)
+		return finding.Within("Traffic", err)
 	}
 	e = e.withDefaults()
 	for _, check := range []func() error{e.checkTopic, e.checkChanges, e.checkGroup} {
@@ -156,10 +156,10 @@ func (e *Experiment) Validate() error {
 		}
 	}
 	if e.Peak < 0 {
-		return finding.Invalid("peak", "use a value such as 1m", "%s is negative", units.Duration(e.Peak))
+		return finding.Invalid("Peak", "use a value such as 1m", "%s is negative", units.Duration(e.Peak))
 	}
 	if run := e.Traffic.Length(); e.Warmup >= run {
-		return finding.Invalid("warmup", "use a shorter warm-up", "%s is not shorter than the run, %s",
+		return finding.Invalid("Warmup", "use a shorter warm-up", "%s is not shorter than the run, %s",
 			units.Duration(e.Warmup), units.Duration(run))
 	}
 	return nil
@@ -178,20 +178,20 @@ const maxProducerCounts = 100_000_000
 func (e *Experiment) checkTopic() error {
 	client := e.Topic.Client
 	if err := client.Allows(1); err != nil {
-		return finding.Invalid("topic.client", "", "%v", err)
+		return finding.Invalid("Topic.Client", "", "%v", err)
 	}
 	if err := client.Allows(e.Topic.Partitions); err != nil {
-		return finding.Invalid("topic.partitions", "", "%v", err)
+		return finding.Invalid("Topic.Partitions", "", "%v", err)
 	}
 	if err := client.Allows(e.PartitionsToday); err != nil {
-		return finding.Invalid("topic.partitionsToday", "", "%v", err)
+		return finding.Invalid("PartitionsToday", "", "%v", err)
 	}
 	if client.Null == partition.Refused && hasNullKeys(e.Traffic) {
-		return finding.Invalid("traffic.nullShare", "use another client, or remove the null keys",
+		return finding.Invalid("Traffic.NullShare", "use another client, or remove the null keys",
 			"client %s cannot send records without a key", client.Name)
 	}
 	if limit := maxProducerCounts / e.maxPartitions(); e.Traffic.Producers > limit {
-		return finding.Invalid("traffic.producers", fmt.Sprintf("use at most %d", limit),
+		return finding.Invalid("Traffic.Producers", fmt.Sprintf("use at most %d", limit),
 			"%d producers with %d partitions need too much memory", e.Traffic.Producers, e.maxPartitions())
 	}
 	return nil
@@ -202,7 +202,7 @@ func (e *Experiment) checkChanges() error {
 	now := Change{Partitions: e.Topic.Partitions, Consumers: e.Group.Consumers}
 	for i, c := range e.Changes {
 		if err := e.checkChange(now, c); err != nil {
-			return withinField(fmt.Sprintf("changes[%d]", i), err)
+			return finding.Within(fmt.Sprintf("Changes[%d]", i), err)
 		}
 		now = Change{
 			At:         c.At,
@@ -218,58 +218,76 @@ func (e *Experiment) checkChange(now, c Change) error {
 	at, run := units.Duration(c.At), units.Duration(e.Traffic.Length())
 	switch {
 	case c.At <= now.At:
-		return finding.Invalid("at", "list changes in time order", "%s is not after %s", at, units.Duration(now.At))
+		return finding.Invalid("At", "list changes in time order", "%s is not after %s", at, units.Duration(now.At))
 	case at >= run:
-		return finding.Invalid("at", "use a time before "+run.String(), "%s is outside the run, which lasts %s", at, run)
+		return finding.Invalid("At", "use a time before "+run.String(), "%s is outside the run, which lasts %s", at, run)
 	case c.Consumers < 0:
-		return finding.Invalid("consumers", "", "%d is negative", c.Consumers)
+		return finding.Invalid("Consumers", "", "%d is negative", c.Consumers)
 	case c.Consumers == now.Consumers:
-		return finding.Invalid("consumers", "change or remove the field", "the group already has %d consumers", c.Consumers)
+		return finding.Invalid("Consumers", "change or remove the field", "the group already has %d consumers", c.Consumers)
 	case c.Partitions == 0:
 		return nil
 	case c.Partitions < now.Partitions:
-		return finding.Invalid("partitions", fmt.Sprintf("use more than %d", now.Partitions),
+		return finding.Invalid("Partitions", fmt.Sprintf("use more than %d", now.Partitions),
 			"Kafka cannot shrink a topic from %d to %d partitions", now.Partitions, c.Partitions)
 	case c.Partitions == now.Partitions:
-		return finding.Invalid("partitions", "use a larger count", "the topic already has %d partitions", c.Partitions)
+		return finding.Invalid("Partitions", "use a larger count", "the topic already has %d partitions", c.Partitions)
 	}
 	if err := e.Topic.Client.Allows(c.Partitions); err != nil {
-		return finding.Invalid("partitions", "", "%v", err)
+		return finding.Invalid("Partitions", "", "%v", err)
 	}
 	return nil
 }
 
 func (e *Experiment) checkGroup() error {
 	if e.Group.Service.PerByte && !e.Traffic.HasSizes() {
-		return finding.Invalid("group.service.rate", "give the records sizes, or use a record rate",
+		return finding.Conflict("Group.Service.Rate", "Traffic.Sizes", "give the records sizes, or use a record rate",
 			"%s is a byte rate, but the records have no sizes", units.Rate{PerSecond: e.Group.Service.Rate, Bytes: true})
 	}
 	if e.Group.Consumers < 0 {
-		return finding.Invalid("group.consumers", "", "%d is negative", e.Group.Consumers)
+		return finding.Invalid("Group.Consumers", "", "%d is negative", e.Group.Consumers)
 	}
 	if e.Group.Threads < 0 {
-		return finding.Invalid("group.threads", "", "%d is negative", e.Group.Threads)
+		return finding.Invalid("Group.Threads", "", "%d is negative", e.Group.Threads)
 	}
 	if e.Group.Threads > 1 && e.Group.IdealQueues {
-		return finding.Invalid("group.threads", "use the Kafka model", "ideal queues have no threads")
+		return finding.Conflict("Group.Threads", "Group.IdealQueues", "unset IdealQueues", "ideal queues have no threads")
 	}
 	if _, err := assignor.Parse(string(e.Group.Assignor)); err != nil {
-		return finding.Invalid("group.assignor", "", "%v", err)
+		return finding.Invalid("Group.Assignor", "", "%v", err)
 	}
 	// The simulator has the rules for service times, speeds and stops. Building one applies them without a second copy.
 	config := e.simConfig(0, 0, int64(e.Traffic.Length()))
 	config.Layout = partition.Layout{{Partitions: e.Topic.Partitions}}
 	_, err := engine.New(config)
-	return withinField("group", err)
+	return e.fromEngine(err)
 }
 
-// withinField prefixes the field of a [*finding.FieldError] with the name of its parent. Other errors are unchanged.
-func withinField(parent string, err error) error {
+// fromEngine renames the field in an error of the simulator, because callers never see its configuration.
+func (e *Experiment) fromEngine(err error) error {
 	invalid, ok := errors.AsType[*finding.FieldError](err)
 	if !ok {
 		return err
 	}
-	nested := *invalid
-	nested.Field = strings.TrimSuffix(parent+"."+invalid.Field, ".")
-	return &nested
+	var index int
+	_, notIndexed := fmt.Sscanf(invalid.Field, "Stops[%d]", &index)
+	renamed := *invalid
+	switch name, _, _ := strings.Cut(strings.ReplaceAll(invalid.Field, "[", "."), "."); name {
+	case "Kafka":
+	case "Duration":
+		renamed.Field = "Traffic.Duration"
+	case "Members":
+		renamed.Field = "Group.Consumers"
+	case "Resizes":
+		renamed.Field = "Changes"
+	case "Layout", "Fair", "Quota": // These come from the strategy.
+		renamed.Field = ""
+	default:
+		renamed.Field = "Group." + invalid.Field
+	}
+	// The stops after the group's own stand for the consumers that a change adds or removes.
+	if notIndexed == nil && index >= len(e.Group.Stops) || invalid.Field == "Stops" && len(e.Group.Stops) == 0 {
+		renamed.Field = "Changes"
+	}
+	return &renamed
 }

@@ -28,25 +28,29 @@ func smallExperiment() *bench.Experiment {
 
 func TestInvalidExperiments(t *testing.T) {
 	for field, change := range map[string]func(*bench.Experiment){
-		"traffic":                func(e *bench.Experiment) { e.Traffic = nil },
-		"traffic.rate":           func(e *bench.Experiment) { e.Traffic.Rate = -1 },
-		"topic.partitions":       func(e *bench.Experiment) { e.Topic.Partitions = 0 },
-		"group.consumers":        func(e *bench.Experiment) { e.Group.Consumers = -1 },
-		"group.threads":          func(e *bench.Experiment) { e.Group.Threads, e.Group.IdealQueues = 2, true },
-		"group.assignor":         func(e *bench.Experiment) { e.Group.Assignor = "best" },
-		"group.service.rate":     func(e *bench.Experiment) { e.Group.Service.PerByte = true },
-		"warmup":                 func(e *bench.Experiment) { e.Warmup = time.Hour },
-		"changes[0].at":          func(e *bench.Experiment) { e.Changes = []bench.Change{{At: time.Hour, Partitions: 12}} },
-		"changes[0].partitions":  func(e *bench.Experiment) { e.Changes = []bench.Change{{At: 1, Partitions: 3}} },
-		"peak":                   func(e *bench.Experiment) { e.Peak = -1 },
-		"strategies[0]":          func(e *bench.Experiment) { e.Strategies = []strategy.Strategy{nil} },
-		"topic.partitionsToday":  func(e *bench.Experiment) { e.PartitionsToday = -1 },
-		"traffic.producers":      func(e *bench.Experiment) { e.Traffic.Producers, e.Topic.Partitions = 100_001, 1000 },
-		"group.Speeds[0].Factor": func(e *bench.Experiment) { e.Group.Speeds = []sim.SpeedChange{{}} },
-		"changes[0].consumers":   func(e *bench.Experiment) { e.Changes = []bench.Change{{At: 1, Consumers: -1}} },
-		"changes[1].at":          func(e *bench.Experiment) { e.Changes = []bench.Change{{At: 1}, {At: 1}} },
-		"changes[1].consumers":   func(e *bench.Experiment) { e.Changes = []bench.Change{{At: 1}, {At: 2, Consumers: 6}} },
-		"changes[1].partitions":  func(e *bench.Experiment) { e.Changes = []bench.Change{{At: 1, Partitions: 7}, {At: 2, Partitions: 7}} },
+		"Traffic":                 func(e *bench.Experiment) { e.Traffic = nil },
+		"Traffic.Rate":            func(e *bench.Experiment) { e.Traffic.Rate = -1 },
+		"Topic.Partitions":        func(e *bench.Experiment) { e.Topic.Partitions = 0 },
+		"Group.Consumers":         func(e *bench.Experiment) { e.Group.Consumers = -1 },
+		"Group.Threads":           func(e *bench.Experiment) { e.Group.Threads, e.Group.IdealQueues = 2, true },
+		"Group.Assignor":          func(e *bench.Experiment) { e.Group.Assignor = "best" },
+		"Group.Service.Rate":      func(e *bench.Experiment) { e.Group.Service.PerByte = true },
+		"Group.Service.Quantiles": func(e *bench.Experiment) { e.Group.Service.Quantiles = []sim.Quantile{{}} },
+		"Group.Stops[0].Member":   func(e *bench.Experiment) { e.Group.Stops = []sim.Stop{{Member: 6}} },
+		"Kafka.Delay":             func(e *bench.Experiment) { e.Kafka = new(sim.Kafka) },
+		"Traffic.Tenants.Top":     func(e *bench.Experiment) { e.Traffic.Users.Top, e.Traffic.Tenants.Top = 0.5, 0.3 },
+		"Warmup":                  func(e *bench.Experiment) { e.Warmup = time.Hour },
+		"Changes[0].At":           func(e *bench.Experiment) { e.Changes = []bench.Change{{At: time.Hour, Partitions: 12}} },
+		"Changes[0].Partitions":   func(e *bench.Experiment) { e.Changes = []bench.Change{{At: 1, Partitions: 3}} },
+		"Peak":                    func(e *bench.Experiment) { e.Peak = -1 },
+		"Strategies[0]":           func(e *bench.Experiment) { e.Strategies = []strategy.Strategy{nil} },
+		"PartitionsToday":         func(e *bench.Experiment) { e.PartitionsToday = -1 },
+		"Traffic.Producers":       func(e *bench.Experiment) { e.Traffic.Producers, e.Topic.Partitions = 100_001, 1000 },
+		"Group.Speeds[0].Factor":  func(e *bench.Experiment) { e.Group.Speeds = []sim.SpeedChange{{}} },
+		"Changes[0].Consumers":    func(e *bench.Experiment) { e.Changes = []bench.Change{{At: 1, Consumers: -1}} },
+		"Changes[1].At":           func(e *bench.Experiment) { e.Changes = []bench.Change{{At: 1}, {At: 1}} },
+		"Changes[1].Consumers":    func(e *bench.Experiment) { e.Changes = []bench.Change{{At: 1}, {At: 2, Consumers: 6}} },
+		"Changes[1].Partitions":   func(e *bench.Experiment) { e.Changes = []bench.Change{{At: 1, Partitions: 7}, {At: 2, Partitions: 7}} },
 	} {
 		e := smallExperiment()
 		change(e)
@@ -89,7 +93,7 @@ func TestInvalidStrategyIsIdentified(t *testing.T) {
 	e := smallExperiment()
 	e.Strategies = []strategy.Strategy{&strategy.KeyHash{}, &strategy.Salted{Choose: "anywhere"}}
 	_, err := bench.Run(t.Context(), e)
-	assert.Error(t, err, `strategies[1]: choose: unknown value "anywhere"; choose from random, round-robin, record`)
+	assert.Error(t, err, `Strategies[1]: Choose: unknown value "anywhere"; choose from random, round-robin, record`)
 }
 
 func TestFindingsOfTrafficReachResults(t *testing.T) {

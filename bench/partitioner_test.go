@@ -194,28 +194,28 @@ func TestBadClientsAreErrors(t *testing.T) {
 func TestNilArgumentsAreErrors(t *testing.T) {
 	_, errs := allCalls(t.Context(), t, nil, nil)
 	for _, err := range errs {
-		assert.Error(t, err, "traffic: is missing")
+		assert.Error(t, err, "Traffic: is missing")
 	}
 	var noContext context.Context
 	_, errs = allCalls(noContext, t, withBot(), nil)
 	for _, err := range errs {
-		assert.Error(t, err, "context: is missing")
+		assert.Error(t, err, "ctx: is missing")
 	}
 	// With a rate, a plan for even load would be possible. It would be too small for the keys that the caller meant.
 	demand := plan.Demand{Rate: 400, ConsumerRate: 140, MaxPartitions: 6, MaxSimulatedRecords: 1000}
 	_, err := plan.Advise(t.Context(), nil, partition.Topic{}, demand)
-	assert.Error(t, err, "traffic: is missing")
+	assert.Error(t, err, "Traffic: is missing")
 	advice, err := plan.Advise(t.Context(), withBot(), partition.Topic{}, demand)
 	assert.NilError(t, err)
 	_, err = advice.Experiment(nil, partition.Topic{})
-	assert.Error(t, err, "traffic: is missing")
+	assert.Error(t, err, "Traffic: is missing")
 
 	_, err = traffic.FromRecords(nil)
 	assert.Error(t, err, "records: is missing")
 	_, err = bench.Run(t.Context(), nil)
-	assert.Error(t, err, "experiment: is missing")
+	assert.Error(t, err, "the experiment is missing")
 	_, err = plan.Advise(t.Context(), withBot(), partition.Topic{}, plan.Demand{})
-	assert.ErrorContains(t, err, "consumerRate")
+	assert.ErrorContains(t, err, "Demand.ConsumerRate")
 }
 
 type routerFunc func(slots []int32)
@@ -252,7 +252,7 @@ func TestBadStrategiesAreErrors(t *testing.T) {
 	} {
 		for _, s := range list {
 			_, err := bench.Run(t.Context(), onTwelve(withBot(), nil, &strategy.KeyHash{}, s))
-			assert.ErrorContains(t, err, "strategies[1]: ", want)
+			assert.ErrorContains(t, err, "Strategies[1]: ", want)
 			assert.ErrorContains(t, err, want)
 		}
 	}

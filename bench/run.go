@@ -115,8 +115,8 @@ type StrategyError struct {
 	Err        error // the cause, which may be a [*partition.Fault]
 }
 
-// Error returns "strategies[index]: cause".
-func (e *StrategyError) Error() string { return fmt.Sprintf("strategies[%d]: %v", e.Strategy, e.Err) }
+// Error returns "Strategies[index]: cause".
+func (e *StrategyError) Error() string { return fmt.Sprintf("Strategies[%d]: %v", e.Strategy, e.Err) }
 
 // Unwrap returns the cause.
 func (e *StrategyError) Unwrap() error { return e.Err }
@@ -125,7 +125,7 @@ func (e *StrategyError) Unwrap() error { return e.Err }
 // Traffic pointer and seed share the generated records, which saves time.
 func (o Runner) Run(ctx context.Context, experiments ...*Experiment) (results []*Result, err error) {
 	if ctx == nil {
-		return nil, finding.Invalid("context", "", "is missing")
+		return nil, finding.Invalid("ctx", "", "is missing")
 	}
 	for _, e := range experiments {
 		if err := e.Validate(); err != nil {

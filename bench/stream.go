@@ -6,6 +6,7 @@ import (
 	"slices"
 	"sync"
 
+	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/internal/collect"
 	"github.com/keyspread/keyspread/bench/internal/naming"
 	"github.com/keyspread/keyspread/bench/strategy"
@@ -100,7 +101,7 @@ func (s *sharedStream) mean() []float64 { return once(s.generated, "mean", s.rat
 func openStream(e *Experiment, seed uint64, partitions int) (*sharedStream, error) {
 	stream, err := e.Traffic.Open(seed)
 	if err != nil {
-		return nil, err
+		return nil, finding.Within("Traffic", err)
 	}
 	s := &sharedStream{Stream: stream, seed: seed, keys: stream.Keys(), encoding: e.Topic.Encoding, rates: stream.Rates()}
 	s.invented, s.generated, s.shared = stream.Invented(), s, new(sync.Map)
@@ -116,7 +117,7 @@ func openStream(e *Experiment, seed uint64, partitions int) (*sharedStream, erro
 		return s, s.watchTenants(e.Victims.Of)
 	}
 	if e.Victims.Of != nil {
-		return nil, fmt.Errorf("victims: %w", strategy.ErrNoTenants)
+		return nil, &finding.FieldError{Field: "Victims", Problem: strategy.ErrNoTenants.Error(), Err: strategy.ErrNoTenants}
 	}
 	return s, nil
 }

@@ -116,7 +116,7 @@ func (t *trial) connect() (err error) {
 	}
 	t.collectors = newCollectors(t)
 	if t.sim, err = engine.New(t.config, t.collectors.observers()...); err != nil {
-		return err
+		return t.spec.fromEngine(err)
 	}
 	t.producers.sink = t.sim.Push
 	return nil

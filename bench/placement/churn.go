@@ -124,7 +124,7 @@ func Churns(
 ) (movements []*Movement, err error) {
 	defer partition.Recover(&err)
 	if ctx == nil {
-		return nil, finding.Invalid("context", "", "is missing")
+		return nil, finding.Invalid("ctx", "", "is missing")
 	}
 	if len(counts) == 0 {
 		return nil, nil
@@ -167,7 +167,7 @@ func newChurner(t *traffic.Traffic, change partition.Change, o ChurnOptions) (*c
 	}
 	t, err := t.Counted(from, 0, traffic.EveryKey)
 	if err != nil {
-		return nil, err
+		return nil, finding.Within("Traffic", err)
 	}
 	converted := t.Keys
 	// A partitioner hashes bytes, and the same key has other bytes in another encoding.

@@ -60,7 +60,7 @@ func Spreads(
 ) (_ []*Balance, err error) {
 	defer partition.Recover(&err)
 	if ctx == nil {
-		return nil, finding.Invalid("context", "", "is missing")
+		return nil, finding.Invalid("ctx", "", "is missing")
 	}
 	topic = topic.WithDefaults()
 	partitions := 0
@@ -74,7 +74,7 @@ func Spreads(
 		return nil, nil
 	}
 	if t, err = t.Counted(topic, 0, traffic.EveryKey); err != nil {
-		return nil, err
+		return nil, finding.Within("Traffic", err)
 	}
 	o.Test = o.Test && len(counts) <= testedCounts
 	s := newSpreader(t, topic, o)

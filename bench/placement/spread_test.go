@@ -393,7 +393,7 @@ func TestBlockedRowsHaveNoVerdict(t *testing.T) {
 func TestInvalidArguments(t *testing.T) {
 	recorded, java := &traffic.Traffic{Keys: users(t, 1)}, client(t, "java")
 	_, err := placement.Spread(t.Context(), new(traffic.Traffic), partition.Topic{Client: java, Partitions: 1}, placement.Options{})
-	assert.ErrorContains(t, err, "users: missing")
+	assert.ErrorContains(t, err, "Traffic.Users: missing")
 	_, err = placement.Spread(t.Context(), recorded, partition.Topic{Client: new(partition.Client), Partitions: 1}, placement.Options{})
 	assert.ErrorContains(t, err, "no partitioner")
 	_, err = placement.Churn(t.Context(), recorded, partition.Change{From: partition.Topic{Client: java, Partitions: 1}, To: partition.Topic{Client: java}})

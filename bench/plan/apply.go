@@ -169,9 +169,9 @@ func (a *Advice) savedDemand() Demand {
 func (a *Advice) checkDeployable() error {
 	switch {
 	case len(a.Plans) == 0 || a.Plans[0].Obstacle != "" || a.Plans[0].Consumers < 1:
-		return finding.Invalid("plans", "resolve its obstacle, and plan again", "the first plan is not feasible")
+		return finding.Invalid("Plans", "resolve its obstacle, and plan again", "the first plan is not feasible")
 	case a.Routing == nil:
-		return finding.Invalid("routing", "save it separately, and restore it with deploy.Load",
+		return finding.Invalid("Routing", "save it separately, and restore it with deploy.Load",
 			"missing, as in an advice that was read from JSON")
 	}
 	return nil
@@ -195,7 +195,8 @@ func (a *Advice) deploy(t *traffic.Traffic, topic partition.Topic) (p *planner, 
 func (a *Advice) allocation(p *planner) (allocation, error) {
 	// The loads would mix two partitioners, and a topic without a client would silently get those of murmur2.
 	if client := p.source.Client; (a.Routing.Custom != nil || client.IsFunc()) && !a.Routing.HasClient(client) {
-		return allocation{}, finding.Invalid("client", "pass the client that was planned for", "the plan is for %s", a.Routing.Client)
+		return allocation{}, finding.Invalid("Topic.Client", "pass the client that was planned for",
+			"the plan is for %s", a.Routing.Client)
 	}
 	alloc, err := deployed(a.Routing, a.Routing.Partitions, p.source.Keys)
 	if err != nil {
@@ -251,7 +252,7 @@ func (a *Advice) laterRate(t *traffic.Traffic, topic partition.Topic) (recorded 
 // deployed returns the allocation that a routing gives the keys on n partitions. A nil routing hashes all keys.
 func deployed(routing *deploy.Plan, n int, keys *partition.KeyTable) (a allocation, err error) {
 	if n > len(partitionNumbers) {
-		return a, finding.Invalid("partitions", "", "%d partitions are too many for a plan", n)
+		return a, finding.Invalid("", "", "%d partitions are too many for a plan", n)
 	}
 	a = keyHash(n)
 	if routing == nil || !routing.Routes() {

@@ -107,7 +107,7 @@ func TestLoadsWithoutRates(t *testing.T) {
 	_, err := Loads(keys, partition.Topic{Partitions: 2}, routing, placement.Records)
 	assert.Equal(t, fieldOf(err), "routing")
 	_, err = Loads(keys, partition.Topic{Partitions: 8001}, nil, placement.Records)
-	assert.Equal(t, fieldOf(err), "partitions")
+	assert.ErrorContains(t, err, "partitions are too many")
 	_, burst, _, err := Bursts(byMinute(t, []float64{20, 20}, []float64{0, 40}), partition.Topic{Partitions: 2}, routing, placement.Records)
 	assert.NilError(t, err)
 	assert.Check(t, scalar.EqualWithinAbs(burst.Share, 1, 1e-9), burst.Share) // The burst is what the router has to handle.

@@ -133,14 +133,14 @@ func TestApplyNeedsARouting(t *testing.T) {
 	hot := stream{"bot", 1, 0, 60, 0.1, 1}
 	infeasible := adviseTrace(t, plan.Demand{ConsumerRate: 5}, 0, hot)
 	_, err := infeasible.Apply(trace(t, 0, hot), java(t))
-	assert.Equal(t, invalidField(err), "plans")
+	assert.Equal(t, invalidField(err), "Plans")
 
 	text, err := json.Marshal(adviseTrace(t, plan.Demand{ConsumerRate: 100}, 0, hot))
 	assert.NilError(t, err)
 	var restored plan.Advice
 	assert.NilError(t, json.Unmarshal(text, &restored))
 	_, err = restored.Apply(trace(t, 0, hot), java(t))
-	assert.Equal(t, invalidField(err), "routing")
+	assert.Equal(t, invalidField(err), "Routing")
 }
 
 func TestSimulationFieldsAreNotIgnored(t *testing.T) {

@@ -150,19 +150,20 @@ func layoutToday(d *Demand, s source) (allocation, error) {
 	// Any other routing names partitions, and each relies on one client's hash. Another topic would give false loads.
 	switch {
 	case routing.Partitions != d.Partitions:
-		return allocation{}, finding.Conflict("partitions", "base", "remove one of them",
+		return allocation{}, finding.Conflict("Demand.Partitions", "Demand.Base", "remove one of them",
 			"the deployed plan is for %d partitions", routing.Partitions)
 	case !routing.HasClient(s.Client):
-		return allocation{}, finding.Conflict("client", "base", "remove one of them",
+		return allocation{}, finding.Conflict("Topic.Client", "Demand.Base", "remove one of them",
 			"the deployed plan is for %s", routing.Client)
 	case d.Base.Remedy.IgnoresOrder() && !d.Unordered:
-		return allocation{}, finding.Conflict("unordered", "base", "remove one of them",
+		return allocation{}, finding.Conflict("Demand.Unordered", "Demand.Base", "remove one of them",
 			"the deployed plan (%s) keeps no order", d.Base.Remedy)
 	case d.Choice != "" && !d.canFollow(d.Choice):
-		return allocation{}, finding.Conflict("choice", "base", "remove one of them",
+		return allocation{}, finding.Conflict("Demand.Choice", "Demand.Base", "remove one of them",
 			"after %s, a plan changes only the sizes", d.Base.Remedy)
 	case len(routing.Tenants) > 0 && !s.Keys.HasTenants():
-		return allocation{}, finding.Invalid("perTenant", "name the field that is the tenant", "the keys have no tenants")
+		return allocation{}, finding.Invalid("Traffic.Tenants", "set it, or give Traffic.Keys tenants",
+			"the keys have no tenants")
 	}
 	a, err := deployed(routing, d.Partitions, s.Keys)
 	a.fitting = d.Base.Fit.fitting(d, d.Partitions)

@@ -25,7 +25,7 @@ func TestDemandAfterAPlan(t *testing.T) {
 	assert.Check(t, after(Demand{}, Proposal{Choice: NoKey, Consumers: 1}).Unordered)
 	for _, plans := range [][]*Proposal{nil, {{}}, {{Consumers: 1, Obstacle: TooSlow}}} {
 		_, err := (&Advice{Plans: plans, Routing: routing}).Deployed()
-		assert.Equal(t, fieldOf(err), "plans")
+		assert.Equal(t, fieldOf(err), "Plans")
 	}
 }
 
@@ -48,11 +48,11 @@ func TestBaseMustSuitTheTopic(t *testing.T) {
 	overflow.Routing.Overflow = &deploy.Overflow{KeyRate: 1, PartitionRate: 10, DecaySeconds: 5}
 	pools.Routing.Tenants = map[string]deploy.TenantPlan{"a": {Partitions: 1}}
 	for want, d := range map[string]Demand{
-		"":                {Base: overflow},
-		"partitions base": {Base: deployedTable(Pinned, 2, 1)},
-		"unordered base":  {Base: deployedTable(NoKey, 4)},
-		"choice base":     {Base: deployedTable(ShareGroup, 4), Unordered: true, Choice: Isolated},
-		"perTenant":       {Base: pools},
+		"":                              {Base: overflow},
+		"Demand.Partitions Demand.Base": {Base: deployedTable(Pinned, 2, 1)},
+		"Demand.Unordered Demand.Base":  {Base: deployedTable(NoKey, 4)},
+		"Demand.Choice Demand.Base":     {Base: deployedTable(ShareGroup, 4), Unordered: true, Choice: Isolated},
+		"Traffic.Tenants":               {Base: pools},
 	} {
 		d.Rate, d.ConsumerRate = 1, 1
 		_, err := newPlanner(keysWith(t, 1), partition.Topic{Partitions: 4}, d)

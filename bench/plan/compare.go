@@ -90,7 +90,7 @@ func Compare(t *traffic.Traffic, topic partition.Topic, d Demand, counts ...int)
 func (p *planner) compare(counts ...int) (*Comparison, error) {
 	most := slices.Max(counts)
 	if most > 2*MaxPartitions {
-		return nil, finding.Invalid("partitions", fmt.Sprintf("use at most %d", 2*MaxPartitions), "%d is too many", most)
+		return nil, finding.Invalid("counts", fmt.Sprintf("use at most %d", 2*MaxPartitions), "%d is too many", most)
 	}
 	t, err := p.comparedTraffic(p.unchanged(counts[0]), most)
 	if err != nil {

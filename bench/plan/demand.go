@@ -134,7 +134,7 @@ func (d *Demand) useLibrary(producer *partition.Client) (err error) {
 	consumer := producer.Library()
 	if d.ConsumerClient != "" {
 		if consumer, err = partition.LookupLibrary(d.ConsumerClient); err != nil {
-			return finding.Invalid("consumerClient", "name a Kafka library", "%v", err)
+			return finding.Invalid("Demand.ConsumerClient", "name a Kafka library", "%v", err)
 		}
 	}
 	d.ConsumerClient = consumer.Name
@@ -144,7 +144,7 @@ func (d *Demand) useLibrary(producer *partition.Client) (err error) {
 		return nil
 	}
 	if d.Choice == Threads {
-		return finding.Invalid("choice", "use consumers, each of which is a stream thread",
+		return finding.Invalid("Demand.Choice", "use consumers, each of which is a stream thread",
 			"%s processes each partition in order, so it has no threads that share keys", consumer.Title)
 	}
 	d.PerThread = false // The time for a record gives the rate of a stream thread, and more of those are more consumers.
@@ -170,7 +170,7 @@ func (b bound) check() error {
 		return nil
 	}
 	number := func(x float64) string { return strconv.FormatFloat(x, 'g', 10, 64) }
-	return finding.Invalid(b.field, "use "+number(b.lower)+" to "+number(b.upper)+b.unit,
+	return finding.Invalid("Demand."+b.field, "use "+number(b.lower)+" to "+number(b.upper)+b.unit,
 		"%s%s is out of range", number(b.value), b.unit)
 }
 
@@ -178,25 +178,27 @@ func (b bound) check() error {
 func (d *Demand) check() error {
 	switch {
 	case d.By != placement.Records && d.By != placement.Bytes:
-		return finding.Invalid("by", "use records or bytes", "the unit %q is unknown", d.By)
+		return finding.Invalid("Demand.By", "use records or bytes", "the unit %q is unknown", d.By)
 	case d.To > 0 && d.To < d.Partitions:
-		return finding.Invalid("to", fmt.Sprintf("use %d or more, such as %d", d.Partitions, 2*d.Partitions),
+		return finding.Invalid("Demand.To", fmt.Sprintf("use %d or more, such as %d", d.Partitions, 2*d.Partitions),
 			"the topic has %d partitions, and Kafka cannot remove any", d.Partitions)
 	case d.Partitions == 0 && d.To > 0 && d.Consumers > d.To+1: // One consumer may be a spare.
-		return finding.Conflict("to", "consumers", fmt.Sprintf("use %d or more", d.Consumers),
+		return finding.Conflict("Demand.To", "Demand.Consumers", fmt.Sprintf("use %d or more", d.Consumers),
 			"%d partitions would leave some of the %d consumers idle", d.To, d.Consumers)
 	case d.Partitions == 0 && d.MaxPartitions > 0 && d.Consumers > d.MaxPartitions+1:
-		return finding.Conflict("maxPartitions", "consumers", fmt.Sprintf("use %d or more", d.Consumers),
+		return finding.Conflict("Demand.MaxPartitions", "Demand.Consumers", fmt.Sprintf("use %d or more", d.Consumers),
 			"%d partitions would leave some of the %d consumers idle", d.MaxPartitions, d.Consumers)
 	case d.MaxConsumers > 0 && d.Consumers > d.MaxConsumers:
-		return finding.Conflict("maxConsumers", "consumers", fmt.Sprintf("use %d or more", d.Consumers),
+		return finding.Conflict("Demand.MaxConsumers", "Demand.Consumers", fmt.Sprintf("use %d or more", d.Consumers),
 			"the group already has %d consumers, and a plan never shrinks it", d.Consumers)
 	case d.Assignor == assignor.ByLoad || !slices.Contains(assignor.All(), d.Assignor):
-		return finding.Invalid("assignor", "use one of Kafka's, such as range", "%q is not an assignor of Kafka", d.Assignor)
+		return finding.Invalid("Demand.Assignor", "use one of Kafka's, such as range",
+			"%q is not an assignor of Kafka", d.Assignor)
 	case d.OutageSeconds > 0 && d.DrainSeconds == 0:
-		return finding.Invalid("drainSeconds", "set the time to catch up", "an outage needs a drain time")
+		return finding.Invalid("Demand.DrainSeconds", "set the time to catch up", "an outage needs a drain time")
 	case d.MaxPartitions > 0 && d.Partitions > d.MaxPartitions && d.Partitions <= MaxPartitions:
-		return finding.Conflict("maxPartitions", "partitions", fmt.Sprintf("use %d to %d", d.Partitions, MaxPartitions),
+		return finding.Conflict("Demand.MaxPartitions", "Demand.Partitions",
+			fmt.Sprintf("use %d to %d", d.Partitions, MaxPartitions),
 			"the topic already has more than %d partitions", d.MaxPartitions)
 	}
 	if err := d.checkChoice(); err != nil {
@@ -204,32 +206,32 @@ func (d *Demand) check() error {
 	}
 	slowest, fastest := d.consumerRates()
 	perSecond, longest := " "+string(d.By)+"/s", traffic.MaxDuration.Seconds()
-	if err := (bound{"consumerRate", d.ConsumerRate, slowest, fastest, perSecond}).check(); err != nil {
+	if err := (bound{"ConsumerRate", d.ConsumerRate, slowest, fastest, perSecond}).check(); err != nil {
 		return err
 	}
 	// These ranges are far wider than any real topic. They catch a wrong unit, and keep the arithmetic finite. Growth
 	// may be huge, because 10% per day is a huge yearly figure; checkRates limits the rate that results. Kafka stores
 	// retention as 64 bits of milliseconds, and the replication factor in 16 bits. A zero means "not set".
 	for _, b := range []bound{
-		{"rate", d.Rate, traffic.MinRate, UnlimitedRate, perSecond},
-		{"partitionRate", d.PartitionRate.PerSecond, 1e-4, UnlimitedRate, "/s"},
-		{"utilisation", d.Utilisation, 0.01, 1, ""},
-		{"windowSeconds", d.WindowSeconds, 0.001, longest, " s"},
-		{"growthPerYear", d.GrowthPerYear, -0.999, 1e100, " per year"},
-		{"horizonYears", d.HorizonYears, 0, 100, " years"},
-		{"outageSeconds", d.OutageSeconds, 0, longest, " s"},
-		{"drainSeconds", d.DrainSeconds, d.OutageSeconds / 1000, longest, " s"},
-		{"latencyP99Seconds", d.LatencyP99Seconds, 0, longest, " s"},
-		{"retentionSeconds", d.RetentionSeconds, 0, math.MaxInt64 / 1000, " s"},
-		{"recordBytes", d.RecordBytes, 1, traffic.MaxSize, " bytes"},
-		{"replication", float64(d.Replication), 1, math.MaxInt16, ""},
-		{"partitions", float64(d.Partitions), 0, MaxPartitions, ""},
-		{"to", float64(d.To), 0, MaxPartitions, ""},
-		{"maxPartitions", float64(d.MaxPartitions), 1, MaxPartitions, ""},
-		{"consumers", float64(d.Consumers), 0, math.MaxInt32, ""},
-		{"maxConsumers", float64(d.MaxConsumers), 0, math.MaxInt32, ""},
-		{"threads", float64(d.Threads), 1, maxThreads, ""},
-		{"maxThreads", float64(d.MaxThreads), 1, maxThreads, ""},
+		{"Rate", d.Rate, traffic.MinRate, UnlimitedRate, perSecond},
+		{"PartitionRate", d.PartitionRate.PerSecond, 1e-4, UnlimitedRate, "/s"},
+		{"Utilisation", d.Utilisation, 0.01, 1, ""},
+		{"WindowSeconds", d.WindowSeconds, 0.001, longest, " s"},
+		{"GrowthPerYear", d.GrowthPerYear, -0.999, 1e100, " per year"},
+		{"HorizonYears", d.HorizonYears, 0, 100, " years"},
+		{"OutageSeconds", d.OutageSeconds, 0, longest, " s"},
+		{"DrainSeconds", d.DrainSeconds, d.OutageSeconds / 1000, longest, " s"},
+		{"LatencyP99Seconds", d.LatencyP99Seconds, 0, longest, " s"},
+		{"RetentionSeconds", d.RetentionSeconds, 0, math.MaxInt64 / 1000, " s"},
+		{"RecordBytes", d.RecordBytes, 1, traffic.MaxSize, " bytes"},
+		{"Replication", float64(d.Replication), 1, math.MaxInt16, ""},
+		{"Partitions", float64(d.Partitions), 0, MaxPartitions, ""},
+		{"To", float64(d.To), 0, MaxPartitions, ""},
+		{"MaxPartitions", float64(d.MaxPartitions), 1, MaxPartitions, ""},
+		{"Consumers", float64(d.Consumers), 0, math.MaxInt32, ""},
+		{"MaxConsumers", float64(d.MaxConsumers), 0, math.MaxInt32, ""},
+		{"Threads", float64(d.Threads), 1, maxThreads, ""},
+		{"MaxThreads", float64(d.MaxThreads), 1, maxThreads, ""},
 	} {
 		if err := b.check(); err != nil && b.value != 0 {
 			return err
@@ -253,20 +255,23 @@ func (d *Demand) checkChoice() error {
 	keepsCount := d.Choice == Today || d.Choice == Consumers
 	switch {
 	case d.Choice != "" && !slices.Contains(Choices(), d.Choice):
-		return finding.Invalid("choice", fmt.Sprint("use one of ", Choices()), "%q is unknown", d.Choice)
+		return finding.Invalid("Demand.Choice", fmt.Sprint("use one of ", Choices()), "%q is unknown", d.Choice)
 	case keepsCount && d.Partitions == 0:
-		return finding.Conflict("partitions", "choice", "give today's count", "%s is for an existing topic", d.Choice)
+		return finding.Conflict("Demand.Partitions", "Demand.Choice", "give today's count",
+			"%s is for an existing topic", d.Choice)
 	case keepsCount && d.To > d.Partitions:
-		return finding.Conflict("to", "choice", "remove one of them", "%s keeps today's count", d.Choice)
+		return finding.Conflict("Demand.To", "Demand.Choice", "remove one of them", "%s keeps today's count", d.Choice)
 	case d.Choice == Partitions && d.To > 0 && d.To == d.Partitions:
-		return finding.Conflict("to", "choice", "remove one of them", "%s needs more than today's count", d.Choice)
+		return finding.Conflict("Demand.To", "Demand.Choice", "remove one of them",
+			"%s needs more than today's count", d.Choice)
 	case d.Choice == NoKey && d.Compacted:
-		return finding.Conflict("choice", "compacted", "remove one of them", "a compacted topic rejects records without a key")
+		return finding.Conflict("Demand.Choice", "Demand.Compacted", "remove one of them",
+			"a compacted topic rejects records without a key")
 	case d.Choice == Threads && !d.PerThread:
-		return finding.Conflict("perThread", "choice", "give that time instead of the consumer's rate",
+		return finding.Conflict("Demand.PerThread", "Demand.Choice", "set it, and give the ConsumerRate of one thread",
 			"threads need the time for one record")
 	case d.Choice == Threads && d.MaxThreads == 1:
-		return finding.Conflict("maxThreads", "choice", "use 2 or more", "one thread is a plain consumer")
+		return finding.Conflict("Demand.MaxThreads", "Demand.Choice", "use 2 or more", "one thread is a plain consumer")
 	}
 	return nil
 }
@@ -277,20 +282,21 @@ const UnlimitedRate = 1e15
 // checkRates is like check, for the rates in records. These can depend on the traffic.
 func (d *Demand) checkRates() error {
 	// Today's rate is checked first, so that the error blames the growth only if that is the cause.
-	today := bound{"rate", d.recordRate() / d.growth(), traffic.MinRate, traffic.MaxRate, " records/s"}
+	today := bound{"Rate", d.recordRate() / d.growth(), traffic.MinRate, traffic.MaxRate, " records/s"}
 	if err := today.check(); err != nil {
 		return err
 	}
 	if rate := d.recordRate(); !(rate >= traffic.MinRate && rate <= traffic.MaxRate) {
-		return finding.Invalid("growthPerYear", "use less growth or a shorter horizon",
+		return finding.Invalid("Demand.GrowthPerYear", "use less growth or a shorter horizon",
 			"a future rate of %.3g records/s is out of range", rate)
 	}
 	if byBytes := d.By == placement.Bytes; d.PartitionRate.PerSecond > 0 && d.PartitionRate.Bytes != byBytes &&
 		d.RecordBytes == 0 {
-		return finding.Invalid("recordBytes", "give the mean size", "the partition rate is in another unit than the others")
+		return finding.Invalid("Demand.RecordBytes", "give the mean size",
+			"the partition rate is in another unit than the others")
 	}
 	if seconds := 1 / d.serviceRate(); d.By == placement.Bytes && seconds > maxProcessingSeconds {
-		return finding.Invalid("consumerRate", "use a higher rate or smaller records",
+		return finding.Invalid("Demand.ConsumerRate", "use a higher rate or smaller records",
 			"one record would take %.0f s, which is over %d s", seconds, maxProcessingSeconds)
 	}
 	return nil

@@ -29,18 +29,18 @@ func TestRangesOfADemand(t *testing.T) {
 		others    Demand
 		low, high float64
 	}{
-		{"consumerRate", Demand{}, 1e-4, 1e7},
-		{"consumerRate", Demand{By: placement.Bytes}, 1000, 1e9},
-		{"rate", Demand{}, traffic.MinRate, 1e15},
-		{"utilisation", Demand{}, 0.01, 1},
-		{"windowSeconds", Demand{}, 0.001, longest},
-		{"growthPerYear", Demand{}, -0.999, 1e100},
-		{"horizonYears", Demand{}, 0, 100},
-		{"outageSeconds", Demand{DrainSeconds: longest}, 0, longest},
-		{"drainSeconds", Demand{OutageSeconds: 500}, 0.5, longest},
-		{"latencyP99Seconds", Demand{}, 0, longest},
-		{"retentionSeconds", Demand{}, 0, math.MaxInt64 / 1000},
-		{"recordBytes", Demand{}, 1, traffic.MaxSize},
+		{"ConsumerRate", Demand{}, 1e-4, 1e7},
+		{"ConsumerRate", Demand{By: placement.Bytes}, 1000, 1e9},
+		{"Rate", Demand{}, traffic.MinRate, 1e15},
+		{"Utilisation", Demand{}, 0.01, 1},
+		{"WindowSeconds", Demand{}, 0.001, longest},
+		{"GrowthPerYear", Demand{}, -0.999, 1e100},
+		{"HorizonYears", Demand{}, 0, 100},
+		{"OutageSeconds", Demand{DrainSeconds: longest}, 0, longest},
+		{"DrainSeconds", Demand{OutageSeconds: 500}, 0.5, longest},
+		{"LatencyP99Seconds", Demand{}, 0, longest},
+		{"RetentionSeconds", Demand{}, 0, math.MaxInt64 / 1000},
+		{"RecordBytes", Demand{}, 1, traffic.MaxSize},
 	} {
 		with := func(value float64) string {
 			d := c.others
@@ -48,12 +48,12 @@ func TestRangesOfADemand(t *testing.T) {
 			return checked(d)
 		}
 		assert.DeepEqual(t, []string{with(c.low - 1e-7), with(c.low + 1e-7), with(c.high), with(1.001 * c.high)},
-			[]string{c.field, "", "", c.field})
+			[]string{"Demand." + c.field, "", "", "Demand." + c.field})
 	}
 	for field, high := range map[string]int{
-		"replication": 32767, "partitions": 4000, "to": 4000, "maxPartitions": 4000, "threads": 10_000, "maxThreads": 10_000,
+		"Replication": 32767, "Partitions": 4000, "To": 4000, "MaxPartitions": 4000, "Threads": 10_000, "MaxThreads": 10_000,
 	} {
-		for value, want := range map[int]string{-1: field, 1: "", high: "", high + 1: field} {
+		for value, want := range map[int]string{-1: "Demand." + field, 1: "", high: "", high + 1: "Demand." + field} {
 			var d Demand
 			assert.NilError(t, json.Unmarshal(fmt.Appendf(nil, "{%q: %d}", field, value), &d))
 			assert.Check(t, checked(d) == want, "%s: %d", field, value)
@@ -68,25 +68,25 @@ func TestConflictsInADemand(t *testing.T) {
 			{MaxPartitions: 4, Partitions: 4, Consumers: 9}, {MaxConsumers: 3, Consumers: 3}, {Choice: Partitions}, {Choice: NoKey},
 			{Choice: Threads, PerThread: true, MaxThreads: 2}, {MaxThreads: 1, Compacted: true}, {To: 8, MaxPartitions: 2, Partitions: 4},
 		},
-		"by":                       {{By: "weight"}},
-		"to":                       {{To: 1, Partitions: 2}},
-		"to consumers":             {{To: 1, Consumers: 3}},
-		"maxPartitions consumers":  {{MaxPartitions: 1, Consumers: 3}},
-		"maxPartitions partitions": {{MaxPartitions: 1, Partitions: 2}},
-		"maxConsumers consumers":   {{MaxConsumers: 1, Consumers: 2}},
-		"consumers":                {{Consumers: -1}},
-		"maxConsumers":             {{MaxConsumers: -1}},
-		"utilisation":              {{Utilisation: math.NaN()}},
-		"partitionRate":            {{PartitionRate: perSecond(9e-5)}},
-		"assignor":                 {{Assignor: assignor.ByLoad}, {Assignor: "best"}},
-		"drainSeconds":             {{OutageSeconds: 1}},
-		"consumerClient":           {{ConsumerClient: "?"}},
-		"choice":                   {{Choice: "magic"}, {Choice: Threads, ConsumerClient: "kafka-streams"}},
-		"partitions choice":        {{Choice: Today}, {Choice: Consumers}},
-		"to choice":                {{Choice: Consumers, Partitions: 4, To: 5}, {Choice: Partitions, Partitions: 1, To: 1}},
-		"choice compacted":         {{Choice: NoKey, Compacted: true}},
-		"perThread choice":         {{Choice: Threads}},
-		"maxThreads choice":        {{Choice: Threads, PerThread: true, MaxThreads: 1}},
+		"Demand.By":                              {{By: "weight"}},
+		"Demand.To":                              {{To: 1, Partitions: 2}},
+		"Demand.To Demand.Consumers":             {{To: 1, Consumers: 3}},
+		"Demand.MaxPartitions Demand.Consumers":  {{MaxPartitions: 1, Consumers: 3}},
+		"Demand.MaxPartitions Demand.Partitions": {{MaxPartitions: 1, Partitions: 2}},
+		"Demand.MaxConsumers Demand.Consumers":   {{MaxConsumers: 1, Consumers: 2}},
+		"Demand.Consumers":                       {{Consumers: -1}},
+		"Demand.MaxConsumers":                    {{MaxConsumers: -1}},
+		"Demand.Utilisation":                     {{Utilisation: math.NaN()}},
+		"Demand.PartitionRate":                   {{PartitionRate: perSecond(9e-5)}},
+		"Demand.Assignor":                        {{Assignor: assignor.ByLoad}, {Assignor: "best"}},
+		"Demand.DrainSeconds":                    {{OutageSeconds: 1}},
+		"Demand.ConsumerClient":                  {{ConsumerClient: "?"}},
+		"Demand.Choice":                          {{Choice: "magic"}, {Choice: Threads, ConsumerClient: "kafka-streams"}},
+		"Demand.Partitions Demand.Choice":        {{Choice: Today}, {Choice: Consumers}},
+		"Demand.To Demand.Choice":                {{Choice: Consumers, Partitions: 4, To: 5}, {Choice: Partitions, Partitions: 1, To: 1}},
+		"Demand.Choice Demand.Compacted":         {{Choice: NoKey, Compacted: true}},
+		"Demand.PerThread Demand.Choice":         {{Choice: Threads}},
+		"Demand.MaxThreads Demand.Choice":        {{Choice: Threads, PerThread: true, MaxThreads: 1}},
 	} {
 		for _, d := range demands {
 			assert.Check(t, checked(d) == want, "%+v: got %q, want %q", d, checked(d), want)
@@ -97,11 +97,11 @@ func TestConflictsInADemand(t *testing.T) {
 
 func TestRatesOutOfRange(t *testing.T) {
 	for want, d := range map[string]Demand{
-		"":              {By: placement.Bytes, Rate: 1e9, RecordBytes: 0.99e7, PartitionRate: perSecond(1)},
-		"consumerRate":  {By: placement.Bytes, Rate: 1e9, RecordBytes: 1.01e7},
-		"rate":          {Rate: 2 * traffic.MaxRate},
-		"growthPerYear": {Rate: traffic.MaxRate, GrowthPerYear: 1, HorizonYears: 1},
-		"recordBytes":   {By: placement.Bytes, Rate: 1e6, PartitionRate: perSecond(1)},
+		"":                     {By: placement.Bytes, Rate: 1e9, RecordBytes: 0.99e7, PartitionRate: perSecond(1)},
+		"Demand.ConsumerRate":  {By: placement.Bytes, Rate: 1e9, RecordBytes: 1.01e7},
+		"Demand.Rate":          {Rate: 2 * traffic.MaxRate},
+		"Demand.GrowthPerYear": {Rate: traffic.MaxRate, GrowthPerYear: 1, HorizonYears: 1},
+		"Demand.RecordBytes":   {By: placement.Bytes, Rate: 1e6, PartitionRate: perSecond(1)},
 	} {
 		d.ConsumerRate = 1000
 		assert.Equal(t, fieldOf(d.checkRates()), want)

@@ -62,14 +62,14 @@ type source struct {
 func newSource(t *traffic.Traffic, topic partition.Topic, peak time.Duration) (s source, unusable string, err error) {
 	topic = topic.WithDefaults()
 	if err := topic.Client.Allows(1); err != nil {
-		return s, "", finding.Invalid("client", "", "%v", err)
+		return s, "", finding.Invalid("Topic.Client", "", "%v", err)
 	}
 	detail := traffic.HeavyKeys
 	if topic.Client.IsFunc() { // One key can stand for its neighbours only under a uniform hash.
 		detail = traffic.EveryKey
 	}
 	if t, err = t.Counted(topic, peak, detail); err != nil {
-		return s, "", err
+		return s, "", finding.Within("Traffic", err)
 	}
 	s = source{Traffic: *t, Topic: topic}
 	// A peak from only some of the records is too low, and would give too small a plan. So the times are used only if
@@ -111,9 +111,12 @@ const negligibleOneIn = 100
 // second half is no evidence about its first, and its times are not dates.
 func (p *planner) recordedInTime() bool { return p.timed() && p.source.Origin == nil }
 
+// ErrNoKeys means that all records of the traffic have a null key. Demand.AssumeEvenLoad plans without any traffic.
+var ErrNoKeys = errors.New("no record has a key")
+
 // needsRate returns the error for traffic whose peak rate is unknown.
 func needsRate(problem string, args ...any) error {
-	return finding.Invalid("rate", "give the peak rate", problem, args...)
+	return finding.Invalid("Demand.Rate", "give the peak rate", problem, args...)
 }
 
 // Advise returns the cheapest plan of each [Choice] that applies. A plan that cannot be recommended has an [Obstacle].
@@ -141,7 +144,7 @@ func Review(ctx context.Context, t *traffic.Traffic, topic partition.Topic, d De
 func advise(ctx context.Context, t *traffic.Traffic, topic partition.Topic, d Demand, review bool) (_ *Advice, err error) {
 	defer partition.Recover(&err)
 	if ctx == nil {
-		return nil, finding.Invalid("context", "", "is missing")
+		return nil, finding.Invalid("ctx", "", "is missing")
 	}
 	assumed := t == nil && d.AssumeEvenLoad
 	if assumed {
@@ -174,7 +177,8 @@ func assumedTraffic() *traffic.Traffic {
 func (p *planner) advise(ctx context.Context, review bool) (*Advice, error) {
 	// A router for hot keys needs at least one key to list. Without any, the selected remedy would have no row.
 	if c := p.demand.Choice; c.treatsHotKeys() && len(p.top) == 0 {
-		return nil, finding.Invalid("choice", "remove it", "%s has no effect, because the client hashes no frequent key", c)
+		return nil, finding.Invalid("Demand.Choice", "remove it",
+			"%s has no effect, because the client hashes no frequent key", c)
 	}
 	// No simulation may go on reading the caller's traffic after an error.
 	ctx, cancel := context.WithCancel(ctx)
@@ -269,13 +273,13 @@ func newPlanner(t *traffic.Traffic, topic partition.Topic, d Demand) (_ *planner
 	records, size := source.Keys.Total()
 	switch client := source.Client; {
 	case client.System != "Kafka":
-		return nil, finding.Invalid("client", "use a Kafka client", "%s is for %s", client.Name, client.System)
+		return nil, finding.Invalid("Topic.Client", "use a Kafka client", "%s is for %s", client.Name, client.System)
 	case d.Choice == PerTenant && !source.Keys.HasTenants():
-		return nil, finding.Invalid("perTenant", "name the field that is the tenant", "the keys have no tenants")
+		return nil, finding.Invalid("Traffic.Tenants", "set it, or give Traffic.Keys tenants", "the keys have no tenants")
 	case records == 0:
 		return nil, errors.New("the input has no records")
 	case source.Keys.Len() == 1 && source.Keys.HasNull() && d.Choice != NoKey && d.deployedRemedy() != NoKey:
-		return nil, errors.New("no record has a key; to plan for even load, give only the rates")
+		return nil, ErrNoKeys
 	case size > 0:
 		d.RecordBytes = float64(size) / float64(records)
 	}
@@ -302,7 +306,7 @@ func newPlanner(t *traffic.Traffic, topic partition.Topic, d Demand) (_ *planner
 	case s.measured && s.by != d.By:
 		return nil, needsRate("the input has no sizes, so its rate in bytes is unknown")
 	case s.peak() == 0:
-		return nil, finding.Invalid("times", "ignore the times", "the rows with a time have no load")
+		return nil, finding.Invalid("Traffic.Trace", "remove it and Traffic.Timeline", "the rows with a time have no load")
 	case s.measured:
 		d.Rate = s.peak() / float64(s.width) * 1e9
 	}
@@ -329,7 +333,7 @@ func withRecordCounts(s source, recordBytes float64) (*partition.KeyTable, error
 	for key := range counts {
 		size := float64(s.Keys.Bytes(key))
 		if recordBytes == 0 && size > maxRecordBytes {
-			return nil, finding.Invalid("recordBytes", "give the mean size", "a row has %s but no record count",
+			return nil, finding.Invalid("Demand.RecordBytes", "give the mean size", "a row has %s but no record count",
 				units.FormatBytes(size))
 		}
 		counts[key] = int64(max(1, math.Round(size/cmp.Or(recordBytes, maxRecordBytes))))

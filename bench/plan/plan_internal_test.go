@@ -65,7 +65,7 @@ func TestTrafficThatCannotBePlanned(t *testing.T) {
 	scan.Findings = []finding.Finding{{Code: finding.PartialScan}}
 	assert.Check(t, !plannerOf(t, Demand{Rate: 5}, scan).timed())
 	_, err := evenLoad(t, Demand{Rate: 5, Choice: Salted}).advise(t.Context(), false)
-	assert.Equal(t, fieldOf(err), "choice")
+	assert.Equal(t, fieldOf(err), "Demand.Choice")
 }
 
 func TestRateAndSizesComeFromTheTraffic(t *testing.T) {
@@ -81,7 +81,7 @@ func TestRateAndSizesComeFromTheTraffic(t *testing.T) {
 func TestEvenLoadIsAssumedOnRequest(t *testing.T) {
 	d := Demand{ConsumerRate: 100, Partitions: 1, MaxPartitions: 1, AssumeEvenLoad: true, MaxSimulatedRecords: BriefRun}
 	_, err := Advise(t.Context(), nil, partition.Topic{}, d)
-	assert.Equal(t, fieldOf(err), "rate")
+	assert.Equal(t, fieldOf(err), "Demand.Rate")
 	d.Rate = 50
 	a, err := Advise(t.Context(), nil, partition.Topic{}, d)
 	assert.NilError(t, err)
@@ -119,5 +119,5 @@ func TestClientThatIgnoresKeys(t *testing.T) {
 	assert.DeepEqual(t, plannerOn(t, topic, Demand{Rate: 100, Choice: NoKey}, keysWith(t, 1)).allowed(), []Choice{NoKey})
 
 	_, err := newPlanner(keysWith(t, 1), topicWith(t, "pulsar-java"), Demand{Rate: 1, ConsumerRate: 1, ConsumerClient: "java"})
-	assert.Equal(t, fieldOf(err), "client")
+	assert.Equal(t, fieldOf(err), "Topic.Client")
 }

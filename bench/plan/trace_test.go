@@ -164,7 +164,7 @@ func TestCoarseTimesNeedARate(t *testing.T) {
 		assert.NilError(t, err)
 		_, err = plan.New(recorded, java(t), plan.Demand{ConsumerRate: 10})
 		invalid, _ := errors.AsType[*finding.FieldError](err)
-		assert.Equal(t, invalid != nil && invalid.Field == "rate", asks, "step %v: %v", step, err)
+		assert.Equal(t, invalid != nil && invalid.Field == "Demand.Rate", asks, "step %v: %v", step, err)
 		_, err = plan.New(recorded, java(t), plan.Demand{ConsumerRate: 10, WindowSeconds: step.Seconds()})
 		assert.NilError(t, err)
 	}

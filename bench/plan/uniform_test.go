@@ -108,9 +108,9 @@ func TestRoutingKeepsTheFunction(t *testing.T) {
 	assert.NilError(t, err)
 
 	_, err = a.Apply(load, partition.Topic{})
-	assert.Equal(t, invalidField(err), "client")
+	assert.Equal(t, invalidField(err), "Topic.Client")
 	_, err = plan.New(load, partition.Topic{}, again)
-	assert.Equal(t, invalidField(err), "client")
+	assert.Equal(t, invalidField(err), "Topic.Client")
 }
 
 func TestStatedKeysKeepTheirNames(t *testing.T) {

@@ -38,22 +38,24 @@ func (h HotSelection) isDefault() bool {
 
 // Check returns a [*finding.FieldError] if the parameters contradict each other.
 func (h HotSelection) Check() error {
-	const fix = "use a value such as 500/s or 1%"
+	const fix = "use a Rate such as 500, or a Share such as 0.01"
 	switch {
 	case h.Above != nil && h.Top > 0:
-		return finding.Invalid("", "remove one", "above cannot be combined with top")
-	case h.Keys != nil && (h.Above != nil || h.Top > 0):
-		return finding.Invalid("", "remove one", "keys cannot be combined with above or top")
+		return finding.Exclusive("Above", "Top")
+	case h.Keys != nil && h.Above != nil:
+		return finding.Exclusive("Keys", "Above")
+	case h.Keys != nil && h.Top > 0:
+		return finding.Exclusive("Keys", "Top")
 	case h.Window != nil && !h.online():
-		return finding.Invalid("window", "add detect: online", "applies only to online detection")
+		return finding.Conflict("Window", "Detect", `set Detect to "online"`, "applies only to online detection")
 	case h.online() && (h.Top > 0 || h.Keys != nil):
-		return finding.Invalid("detect", "replace top or keys with above: 500/s", "online detection needs a threshold")
+		return finding.Conflict("Detect", "Above", "replace Top or Keys with Above", "online detection needs a threshold")
 	case h.Above != nil && h.Above.Share >= 1:
-		return finding.Invalid("above", fix, "no key can exceed %s", h.Above)
+		return finding.Invalid("Above", fix, "no key can exceed %s", h.Above)
 	case h.Above != nil && h.online() && *h.Above == Threshold{}:
-		return finding.Invalid("above", fix, "every key is above %s", h.Above)
+		return finding.Invalid("Above", fix, "every key is above %s", h.Above)
 	}
-	return checkEnum("detect", h.Detect, "known", "online")
+	return checkEnum("Detect", h.Detect, "known", "online")
 }
 
 // threshold returns the rate or share above which a key is hot. The default is half the mean
@@ -106,7 +108,7 @@ func (h HotSelection) detect(s StreamInfo) (hotkeys.Online, error) {
 	}
 	t.Counters = counters(upper, s.Keys)
 	if err := checkCounters(t.Counters, producers); err != nil {
-		return nil, fmt.Errorf("above %s: %w; use a higher threshold", above, err)
+		return nil, finding.Conflict("Above", "Detect", "use a higher threshold", "at %s, %v", above, err)
 	}
 	if s.OnHotKeys != nil {
 		s.OnHotKeys(0)

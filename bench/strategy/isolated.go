@@ -31,19 +31,20 @@ type Isolated struct {
 
 // Check returns a [*finding.FieldError] if the parameters contradict each other.
 func (s *Isolated) Check() error {
-	const addTopic = "add topic: hot"
+	const addTopic = "set Topic"
 	switch listed := max(s.Top, len(s.Keys)); {
 	case s.Table != nil && (!s.isDefault() || s.Partitions > 0 || s.Topic != ""):
-		return finding.Invalid("table", "remove the table, or the other fields", "already has the keys and their partitions")
+		return finding.Invalid("Table", "remove the table, or the other fields", "already has the keys and their partitions")
 	case s.Topic != "":
 	case s.Consumers > 0:
-		return finding.Invalid("consumers", addTopic, "a separate consumer group needs a separate topic")
+		return finding.Conflict("Consumers", "Topic", addTopic, "a separate consumer group needs a separate topic")
 	case s.TopicSalts > 0:
-		return finding.Invalid("topicSalts", addTopic, "applies only to a separate topic")
+		return finding.Conflict("TopicSalts", "Topic", addTopic, "applies only to a separate topic")
 	case s.online():
-		return finding.Invalid("detect", addTopic, "producers that detect hot keys would not agree on which partitions to avoid")
+		return finding.Conflict("Detect", "Topic", addTopic,
+			"producers that detect hot keys would not agree on which partitions to avoid")
 	case s.Partitions > 0 && listed > s.Partitions:
-		return finding.Invalid("partitions", fmt.Sprintf("use %d, or %s", listed, addTopic),
+		return finding.Invalid("Partitions", fmt.Sprintf("use %d, or add a separate topic", listed),
 			"%d keys cannot each have one of %d partitions", listed, s.Partitions)
 	}
 	return s.HotSelection.Check()

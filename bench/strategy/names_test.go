@@ -1,6 +1,7 @@
 package strategy
 
 import (
+	"errors"
 	"fmt"
 	"reflect"
 	"strings"
@@ -8,6 +9,7 @@ import (
 
 	"gotest.tools/v3/assert"
 
+	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/partition"
 )
@@ -85,29 +87,31 @@ func TestContradictingParameters(t *testing.T) {
 			HotSelection{Above: new(Threshold), Top: 1}, HotSelection{Keys: tenants, Top: 1}, HotSelection{Keys: tenants, Above: new(Threshold)},
 			&Pinned{Top: 1, Table: table}, &Dedicated{TenantSelection: TenantSelection{Top: 1, Tenants: tenants}},
 		},
-		"window:": {HotSelection{Window: new(units.Duration)}},
-		"detect:": {
+		"Window": {HotSelection{Window: new(units.Duration)}},
+		"Detect": {
 			HotSelection{Detect: "online", Top: 1}, HotSelection{Detect: "online", Keys: tenants},
 			&Salted{HotSelection: HotSelection{Detect: "offline"}}, &Isolated{HotSelection: online},
 		},
-		"above:": {HotSelection{Above: &Threshold{Share: 1}}, HotSelection{Above: new(Threshold), Detect: "online"}},
-		"table:": {
+		"Above": {HotSelection{Above: &Threshold{Share: 1}}, HotSelection{Above: new(Threshold), Detect: "online"}},
+		"Table": {
 			&Salted{Table: table, Salts: 1}, &Salted{Table: table, Choose: "random"}, &Salted{Table: table, HotSelection: top},
 			&Isolated{Table: table, Partitions: 1}, &Isolated{Table: table, Topic: "hot"}, &Isolated{Table: table, HotSelection: top},
 		},
-		"table[0]:":               {&Pinned{Table: tableOf(0, 1, 2)}},
-		"choose:":                 {&Salted{Choose: "any"}},
-		"consumers:":              {&Isolated{Consumers: 1}, &Overflow{Consumers: 1}},
-		"topicSalts:":             {&Isolated{TopicSalts: 1}},
-		"partitions:":             {&Isolated{HotSelection: named(0, 1), Partitions: 1}, &Overflow{Partitions: 1}},
-		"over:":                   {&Quota{Rate: five, Over: "reject", At: AtConsumers}, &Quota{Over: "drop"}},
-		"at:":                     {&Quota{At: "brokers"}},
-		"rate:":                   {&Quota{At: AtConsumers}, &Quota{Rate: units.Rate{PerSecond: 0.5}}, &Quota{Rate: units.Rate{PerSecond: 1e12 + 1}}},
+		"Table[0]":                {&Pinned{Table: tableOf(0, 1, 2)}},
+		"Choose":                  {&Salted{Choose: "any"}},
+		"Consumers":               {&Isolated{Consumers: 1}, &Overflow{Consumers: 1}},
+		"TopicSalts":              {&Isolated{TopicSalts: 1}},
+		"Partitions":              {&Isolated{HotSelection: named(0, 1), Partitions: 1}, &Overflow{Partitions: 1}},
+		"Over":                    {&Quota{Rate: five, Over: "reject", At: AtConsumers}, &Quota{Over: "drop"}},
+		"At":                      {&Quota{At: "brokers"}},
+		"Rate":                    {&Quota{At: AtConsumers}, &Quota{Rate: units.Rate{PerSecond: 0.5}}, &Quota{Rate: units.Rate{PerSecond: 1e12 + 1}}},
 		"no tenants are selected": {TenantSelection{}},
 	} {
 		for _, s := range list {
 			err := s.Check()
-			assert.Check(t, (err == nil) == (want == "") && strings.Contains(fmt.Sprint(err), want), "%+v: got %v, want %q", s, err, want)
+			e, invalid := errors.AsType[*finding.FieldError](err)
+			assert.Check(t, err == nil && want == "" || invalid && want != "" && (e.Field == want || e.Problem == want),
+				"%+v: got %v, want %q", s, err, want)
 		}
 	}
 }

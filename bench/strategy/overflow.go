@@ -3,7 +3,6 @@ package strategy
 import (
 	"cmp"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"math"
 	"time"
@@ -100,9 +99,9 @@ func (s Overflow) MarshalJSON() ([]byte, error) {
 func (s *Overflow) Check() error {
 	switch {
 	case s.Topic == "" && s.Partitions > 0:
-		return finding.Invalid("partitions", "add topic: NAME", "applies only to a separate topic")
+		return finding.Conflict("Partitions", "Topic", "set Topic", "applies only to a separate topic")
 	case s.Topic == "" && s.Consumers > 0:
-		return finding.Invalid("consumers", "add topic: NAME", "a separate consumer group needs a separate topic")
+		return finding.Conflict("Consumers", "Topic", "set Topic", "a separate consumer group needs a separate topic")
 	}
 	return nil
 }
@@ -120,10 +119,10 @@ func (s *Overflow) Builder(info StreamInfo) (partition.Builder, error) {
 	case info.Producers > maxProducers:
 		return nil, fmt.Errorf("%d producers need too much memory; use at most %d", info.Producers, maxProducers)
 	case byBytes && info.RecordBytes == 0:
-		return nil, errors.New("byBytes needs record sizes; give the records sizes, or remove byBytes")
+		return nil, finding.Invalid("ByBytes", "give the records sizes, or remove it", "needs record sizes")
 	case byBytes != consumer.Bytes && !(hasKeyRate && hasBudget):
-		return nil, errors.New("the rates are in another unit than the consumers' throughput, so they have no defaults; " +
-			"set both keyRate and partitionRate")
+		return nil, finding.Conflict("KeyRate", "PartitionRate", "set both",
+			"the rates are in another unit than the consumers' throughput, so they have no defaults")
 	}
 	var recordBytes float64
 	if consumer.Bytes {

@@ -2,7 +2,6 @@ package strategy
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -25,10 +24,10 @@ type Pinned struct {
 // Check returns a [*finding.FieldError] if the parameters contradict each other.
 func (s *Pinned) Check() error {
 	if s.Top > 0 && s.Table != nil {
-		return finding.Invalid("", "remove one", "top cannot be combined with table")
+		return finding.Exclusive("Top", "Table")
 	}
 	if i := slices.IndexFunc(s.Table, func(r salting.Route) bool { return len(r.Partitions) > 1 }); i >= 0 {
-		return finding.Invalid(fmt.Sprintf("table[%d]", i), "give the table to salted", "a pinned key has only one partition")
+		return finding.Invalid(fmt.Sprintf("Table[%d]", i), "give the table to Salted", "a pinned key has only one partition")
 	}
 	return nil
 }
@@ -92,14 +91,15 @@ func serialised(listed salting.Table, info StreamInfo) (salting.Table, error) {
 		}
 		key, err := info.Topic.Encoding.AppendKey(nil, *route.Key)
 		if err != nil {
-			return nil, fmt.Errorf("table: listed key %d is not valid in the key encoding %v", i+1, info.Topic.Encoding)
+			return nil, finding.Invalid("Table", "", "listed key %d is not valid in the key encoding %v",
+				i+1, info.Topic.Encoding)
 		}
 		table[i] = routeOf(key, route.Partitions...)
 	}
 	found, err := table.Find(info.Keys)
 	info.reportNamed(slices.Collect(maps.Keys(found)))
 	if err == nil && len(found) == 0 { // The run would be plain hashing under another name.
-		return nil, errors.New("table: no record has any of the listed keys; remove table to compute one")
+		return nil, finding.Invalid("Table", "remove the table to compute one", "no record has any of the listed keys")
 	}
 	return table, err
 }

@@ -30,6 +30,9 @@ type Quota struct {
 
 // Sized implements Sizer.
 func (q *Quota) Sized(info StreamInfo) (Strategy, error) {
+	if err := q.Check(); err != nil { // Sharing would report the field as one of its own Quota.
+		return q, err
+	}
 	sharing, err := q.Policy().WithDefaults(info)
 	return new(*sharing.Quota), err
 }
@@ -61,16 +64,16 @@ const defaultBurst = units.Duration(1e8)
 // Check returns a [*finding.FieldError] if the parameters contradict each other.
 func (q *Quota) Check() error {
 	if q.Over == "reject" && q.At == AtConsumers {
-		return finding.Invalid("over", "set over: delay or at: producers", "consumers cannot reject records")
+		return finding.Conflict("Over", "At", `set Over to "delay", or At to AtProducers`, "consumers cannot reject records")
 	}
 	if q.Rate.PerSecond == 0 && q.At == AtConsumers { // The default is for the whole topic, and not for each consumer.
-		return finding.Invalid("rate", "use a value such as 500/s", "is required for a quota at the consumers")
+		return finding.Conflict("Rate", "At", "set a PerSecond such as 500", "is required for a quota at the consumers")
 	}
 	if rate := q.Rate.PerSecond; rate != math.Trunc(rate) || rate > 1e12 {
-		return finding.Invalid("rate", "use a value such as 5/s",
+		return finding.Invalid("Rate", "use a PerSecond such as 5",
 			"%s must be a whole number per second, at most 1e12", q.Rate)
 	}
-	return cmp.Or(checkEnum("over", q.Over, "delay", "reject"), checkEnum("at", q.At, AtProducers, AtConsumers))
+	return cmp.Or(checkEnum("Over", q.Over, "delay", "reject"), checkEnum("At", q.At, AtProducers, AtConsumers))
 }
 
 // Limiter returns a new rate limiter, which counts in the unit of q.Rate. It fails if q is invalid.

@@ -46,9 +46,9 @@ var saltChoices = map[string]salting.Choice{
 // Check returns a [*finding.FieldError] if the parameters contradict each other.
 func (s *Salted) Check() error {
 	if s.Table != nil && (!s.isDefault() || s.Salts > 0 || s.Choose != "") {
-		return finding.Invalid("table", "remove the table, or the other fields", "already has the keys and their salts")
+		return finding.Invalid("Table", "remove the table, or the other fields", "already has the keys and their salts")
 	}
-	return cmp.Or(checkEnum("choose", s.Choose, "random", "round-robin", "record"), s.HotSelection.Check())
+	return cmp.Or(checkEnum("Choose", s.Choose, "random", "round-robin", "record"), s.HotSelection.Check())
 }
 
 // Sized implements [Sizer].

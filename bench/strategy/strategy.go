@@ -141,7 +141,7 @@ type NoKey struct{}
 func (*NoKey) Builder(s StreamInfo) (partition.Builder, error) {
 	switch client := s.Topic.Client; {
 	case client.Null.Decides() || client.Null == partition.Refused:
-		return nil, fmt.Errorf("client %s does not spread records without a key; use round-robin", client.Name)
+		return nil, fmt.Errorf("client %s does not spread records without a key; use the round-robin strategy", client.Name)
 	case client.Null == partition.Sticky:
 		return partition.NewSticky(s.Unkeyed), nil
 	}

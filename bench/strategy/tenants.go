@@ -44,6 +44,9 @@ func (f *TenantInfo) byRate() (tenants []int32) {
 // ErrNoTenants is returned when a feature needs tenants and the workload has none.
 var ErrNoTenants = errors.New("the traffic has no tenants")
 
+// ErrNoSelection is the underlying error for an empty [TenantSelection].
+var ErrNoSelection = errors.New("no tenants are selected")
+
 // A TenantSelection selects tenants by rank or by name. Set exactly one field.
 type TenantSelection struct {
 	Top     int              `json:"top,omitempty" jsonschema:"minimum=1,example=3" help:"Select this many of the largest tenants."`
@@ -54,9 +57,9 @@ type TenantSelection struct {
 func (s TenantSelection) Check() error {
 	switch {
 	case s.Top > 0 && s.Tenants != nil:
-		return finding.Invalid("", "remove one", "top cannot be combined with tenants")
+		return finding.Exclusive("Top", "Tenants")
 	case s.Top == 0 && s.Tenants == nil:
-		return finding.Invalid("", "add top: 3 or tenants: [tenant-0]", "no tenants are selected")
+		return &finding.FieldError{Problem: ErrNoSelection.Error(), Fix: "set Top or Tenants", Err: ErrNoSelection}
 	}
 	return nil
 }
@@ -78,7 +81,7 @@ func (s TenantSelection) find(f *TenantInfo, assigned []int32) ([]int32, error) 
 			return nil, err
 		}
 		if assigned[tenant] != tenancy.Shared || slices.Contains(found, tenant) {
-			return nil, fmt.Errorf("tenants[%d] is already selected; list each tenant once", i)
+			return nil, finding.Invalid(fmt.Sprintf("Tenants[%d]", i), "list each tenant once", "is already selected")
 		}
 		found = append(found, tenant)
 	}
@@ -199,7 +202,7 @@ func (t *PerTenant) Builder(info StreamInfo) (partition.Builder, error) {
 	for i, pool := range sized.(*PerTenant).Pools {
 		selected, err := pool.find(info.Tenants, s.Of)
 		if err != nil {
-			return nil, fmt.Errorf("pools[%d]: %w", i, err)
+			return nil, finding.Within(fmt.Sprintf("Pools[%d]", i), err)
 		}
 		for _, tenant := range selected {
 			s.Of[tenant] = int32(i)
@@ -306,11 +309,14 @@ func (s Sharing) WithDefaults(info StreamInfo) (Sharing, error) {
 	if info.Tenants == nil {
 		return s, ErrNoTenants
 	}
-	if s.Quota == nil || s.Quota.Rate.PerSecond != 0 {
+	if s.Quota == nil {
 		return s, nil
 	}
+	if err := s.Quota.Check(); err != nil || s.Quota.Rate.PerSecond != 0 {
+		return s, finding.Within("Quota", err)
+	}
 	peaks, err := info.TenantPeaks()
-	if err = cmp.Or(s.Quota.Check(), err); err != nil {
+	if err != nil {
 		return s, err
 	}
 	s.Quota = new(*s.Quota)
@@ -325,7 +331,7 @@ func (s Sharing) wrap(info StreamInfo, wrap func(partition.Builder) partition.Bu
 		var err error
 		// The peaks are those of the whole topic, and say nothing about the partitions of one tenant.
 		if within, err = s.Salted.blindBuilder(info); err != nil {
-			return nil, err
+			return nil, finding.Within("Salted", err)
 		}
 	}
 	return wrap(within), nil

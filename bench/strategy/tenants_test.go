@@ -59,8 +59,8 @@ func TestSlotsOfTenants(t *testing.T) {
 	assert.Equal(t, len(reached(t, &ShuffleShard{Sharing: salted}, info)[1]), 3)
 
 	assert.ErrorIs(t, failure(&Dedicated{TenantSelection: tenantsNamed("x")}, info), unknownName(partition.TenantName("x")))
-	assert.ErrorContains(t, failure(&Dedicated{TenantSelection: tenantsNamed("2", "2")}, info), "tenants[1] is already selected")
-	assert.ErrorContains(t, failure(&PerTenant{Pools: []Pool{{top, 1}, {tenantsNamed("1"), 1}}}, info), "pools[1]: tenants[0] is already")
+	assert.ErrorContains(t, failure(&Dedicated{TenantSelection: tenantsNamed("2", "2")}, info), "Tenants[1]: is already selected")
+	assert.ErrorContains(t, failure(&PerTenant{Pools: []Pool{{top, 1}, {tenantsNamed("1"), 1}}}, info), "Pools[1].Tenants[0]: is already")
 	assert.ErrorContains(t, failure(&PerTenant{Pools: []Pool{{}}}, info), "no tenants are selected")
 	for _, s := range []Strategy{&Dedicated{}, &PerTenant{}, &ShuffleShard{}} {
 		assert.ErrorIs(t, failure(s, streamWith(t, 4, 1)), ErrNoTenants)

@@ -191,12 +191,12 @@ type Bursts struct {
 func (b Bursts) validate() (parameter, problem, fix string) {
 	switch {
 	case !(b.On > 0 && b.On <= 1):
-		return "on", fmt.Sprintf("%s must be above 0 and at most 1", formatFloat(b.On)),
+		return "On", fmt.Sprintf("%s must be above 0 and at most 1", formatFloat(b.On)),
 			"use a value such as 0.2, which gives bursts at five times the mean rate"
 	case b.Period <= 0:
-		return "period", fmt.Sprintf("%v must be above 0", b.Period), "use a value such as 10s"
+		return "Period", fmt.Sprintf("%v must be above 0", b.Period), "use a value such as 10s"
 	case b.on() == 0:
-		return "on", fmt.Sprintf("%s of %v is less than a nanosecond", formatFloat(b.On), b.Period), "use a longer period"
+		return "On", fmt.Sprintf("%s of %v is less than a nanosecond", formatFloat(b.On), b.Period), "use a longer period"
 	}
 	return "", "", ""
 }
@@ -293,12 +293,12 @@ type Diurnal struct {
 func (d Diurnal) validate() (parameter, problem, fix string) {
 	switch {
 	case !(d.Amplitude > 0 && d.Amplitude <= 1):
-		return "amplitude", fmt.Sprintf("%s must be above 0 and at most 1", formatFloat(d.Amplitude)),
+		return "Amplitude", fmt.Sprintf("%s must be above 0 and at most 1", formatFloat(d.Amplitude)),
 			"use a value such as 0.6, which gives 0.4 to 1.6 times the mean rate"
 	case d.Day <= 0:
-		return "day", fmt.Sprintf("%v must be above 0", d.Day), "use a value such as 24h"
+		return "Day", fmt.Sprintf("%v must be above 0", d.Day), "use a value such as 24h"
 	case d.Start < 0 || d.Start > d.Day:
-		return "start", fmt.Sprintf("%v must be from 0 to the length of the day, %v", d.Start, d.Day),
+		return "Start", fmt.Sprintf("%v must be from 0 to the length of the day, %v", d.Start, d.Day),
 			"set the time of day at which the run starts"
 	}
 	return "", "", ""

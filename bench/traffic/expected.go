@@ -137,7 +137,7 @@ func (t Traffic) Expected(seed uint64, peak time.Duration, detail Detail) (*Traf
 // Nil or invalid traffic yields a [*finding.FieldError].
 func (t *Traffic) Counted(topic partition.Topic, peak time.Duration, detail Detail) (*Traffic, error) {
 	if t == nil {
-		return nil, finding.Invalid("traffic", "", "is missing")
+		return nil, finding.Invalid("", "", "is missing")
 	}
 	if t.Keys != nil && !t.shaped() && t.steady() {
 		return t, nil

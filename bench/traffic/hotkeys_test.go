@@ -69,11 +69,11 @@ func TestTrends(t *testing.T) {
 func TestInvalidChangingKeys(t *testing.T) {
 	const second = time.Second
 	for field, invalid := range map[string]traffic.Traffic{
-		"hot[0].rise":     {Hot: []traffic.HotKey{{Key: "k", Rate: 1, From: 50 * second, Rise: 11 * second}}},
-		"hot[0].fade":     {Hot: []traffic.HotKey{{Key: "k", Rate: 1, Rise: 30 * second, Fade: 31 * second}}},
-		"trends.every":    {Trends: traffic.Trends{Every: time.Millisecond, Duration: second, Rate: 1}},
-		"trends.duration": {Trends: traffic.Trends{Every: second, Rate: 1}},
-		"trends.rate":     {Trends: traffic.Trends{Every: second, Duration: second}},
+		"Hot[0].Rise":     {Hot: []traffic.HotKey{{Key: "k", Rate: 1, From: 50 * second, Rise: 11 * second}}},
+		"Hot[0].Fade":     {Hot: []traffic.HotKey{{Key: "k", Rate: 1, Rise: 30 * second, Fade: 31 * second}}},
+		"Trends.Every":    {Trends: traffic.Trends{Every: time.Millisecond, Duration: second, Rate: 1}},
+		"Trends.Duration": {Trends: traffic.Trends{Every: second, Rate: 1}},
+		"Trends.Rate":     {Trends: traffic.Trends{Every: second, Duration: second}},
 	} {
 		tr := calmMinute()
 		tr.Hot = invalid.Hot

@@ -153,7 +153,7 @@ func (s *streamPlan) buildSessionKeys() error {
 		for n := range tracker.users[u].key + 1 {
 			name = strconv.AppendInt(name[:prefix], int64(n), 10)
 			if _, err := s.keys.Add(name, 0, 0, s.tenantOf(u)); err != nil {
-				return finding.Invalid("sessions", "use longer sessions or a shorter duration", "%v", err)
+				return finding.Invalid("Sessions", "use longer sessions or a shorter duration", "%v", err)
 			}
 		}
 	}

@@ -1,6 +1,7 @@
 package traffic
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 
@@ -58,19 +59,15 @@ func (d KeySpace) String() string {
 // validate returns a [*finding.FieldError] if a parameter is out of range.
 func (d KeySpace) validate() error {
 	if d.Distribution == nil && d.TopKey == 0 {
-		return finding.Invalid("distribution", "name one of "+distributionNames(), "missing")
+		return finding.Invalid("Distribution", "use a value such as Uniform{}, or set TopKey", "missing")
 	}
-	if _, problem, fix := d.Users().Shape().validate(); problem != "" {
-		return finding.Invalid("distribution", fix, "%s", problem)
-	}
-	if problem, fix := keysRange.validate(int64(d.KeyCount)); problem != "" {
-		return finding.Invalid("keyCount", fix, "%s", problem)
-	}
-	if problem, fix := recordsRange.validate(d.Records); problem != "" {
-		return finding.Invalid("records", fix, "%s", problem)
-	}
+	err := cmp.Or(checkDistribution("Distribution", d.Users().Shape()),
+		keysRange.check("KeyCount", int64(d.KeyCount)), recordsRange.check("Records", d.Records))
 	// The shares must pass the same checks as in a Traffic, because the result's Origin can be simulated.
-	if err := (Traffic{Users: d.Users(), Tenants: d.Tenants}).checkUsers(); err != nil {
+	if err == nil && d.Tenants != (Population{}) {
+		err = d.Tenants.check("Tenants", "200")
+	}
+	if err = cmp.Or(err, checkShares(d.Users(), d.Tenants, "TopKey")); err != nil {
 		return err
 	}
 	if d.Tenants.Count > d.KeyCount {
@@ -114,14 +111,11 @@ var (
 	recordsRange = numberRange{"records", 0, maxRecords}
 )
 
-func (r numberRange) validate(n int64) (problem, fix string) {
-	switch {
-	case n < r.min:
-		return fmt.Sprintf("fewer than %d %s", r.min, r.unit), fmt.Sprintf("write %s=%d or more", r.unit, r.min)
-	case n > r.max:
-		return fmt.Sprintf("more than %d %s", r.max, r.unit), fmt.Sprintf("write %s=%d or less", r.unit, r.max)
+func (r numberRange) check(field string, n int64) *finding.FieldError {
+	if n < r.min || n > r.max {
+		return finding.Invalid(field, fmt.Sprintf("use %d to %d", r.min, r.max), "%d %s are out of range", n, r.unit)
 	}
-	return "", ""
+	return nil
 }
 
 // A synthetic key is named keyPrefix followed by its rank, counting from 0.

@@ -27,7 +27,7 @@ const (
 var options = []string{keysOption, topKeyOption, tenantsOption, topTenantOption, recordsOption}
 
 // optionOf maps the field in an error about shares to its option.
-var optionOf = map[string]string{usersTop: topKeyOption, tenantsTop: topTenantOption, "tenants.count": tenantsOption}
+var optionOf = map[string]string{"TopKey": topKeyOption, tenantsTop: topTenantOption, "Tenants.Count": tenantsOption}
 
 // exampleOptions is a description with all options that people need.
 const exampleOptions = "keys=5M,top-key=0.3%,tenants=400,top-tenant=20%"
@@ -68,8 +68,16 @@ var distributions = []distributionSyntax{
 //	hotset:KEYS%,RECORDS%   see [HotSet]
 //
 // Numbers may have exponents and underscores, and counts the suffix k, M or G. Spaces around punctuation are ignored.
-// The error is a [*finding.FieldError]. If numbers contradict each other, it names both.
-func ParseKeySpace(text string) (d KeySpace, err error) {
+// The error wraps a [*finding.FieldError]. If numbers contradict each other, it names both.
+func ParseKeySpace(text string) (KeySpace, error) {
+	d, err := parseKeySpace(text)
+	if err != nil {
+		return KeySpace{}, fmt.Errorf("distribution %w", err)
+	}
+	return d, nil
+}
+
+func parseKeySpace(text string) (d KeySpace, err error) {
 	d = KeySpace{KeyCount: defaultKeyCount, Records: DefaultRecords}
 	parts := splitDistribution(text)
 	// The first part is a distribution unless it is an option. A part such as zipf:s=1 is a distribution with a
@@ -222,7 +230,7 @@ func (p token) cut(separator string) (before, after token, found bool) {
 // fail returns an error about this part of text. It quotes at most 60 characters of each, so that a long argument
 // cannot bury the message.
 func (p token) fail(text, problem, fix string) *finding.FieldError {
-	return finding.Invalid("", fix, "distribution %.60q: column %d, %.60q: %s", text, p.column, p.text, problem)
+	return finding.Invalid("", fix, "%.60q: column %d, %.60q: %s", text, p.column, p.text, problem)
 }
 
 // splitDistribution splits text at its commas. It returns at least one token, even for an empty text.
@@ -323,9 +331,10 @@ func (p token) integer(text string, r numberRange) (int64, error) {
 			fmt.Sprintf("write digits, as in %s=1000000, %[1]s=1e6 or %[1]s=1M", r.unit))
 	case v != math.Trunc(v):
 		return 0, p.fail(text, "not a whole number of "+r.unit, fmt.Sprintf("write %s=%d", r.unit, max(r.min, min(n, r.max))))
-	}
-	if problem, fix := r.validate(n); problem != "" {
-		return 0, p.fail(text, problem, fix)
+	case n < r.min:
+		return 0, p.fail(text, fmt.Sprintf("fewer than %d %s", r.min, r.unit), fmt.Sprintf("write %s=%d or more", r.unit, r.min))
+	case n > r.max:
+		return 0, p.fail(text, fmt.Sprintf("more than %d %s", r.max, r.unit), fmt.Sprintf("write %s=%d or less", r.unit, r.max))
 	}
 	return n, nil
 }

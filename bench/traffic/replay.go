@@ -67,17 +67,17 @@ func (t Traffic) checkTrace() *finding.FieldError {
 	case t.Trace == nil:
 		return nil
 	case t.Keys == nil:
-		return finding.Invalid("keys", "set the table that the trace refers to", "required with a trace")
+		return finding.Invalid("Keys", "set the table that the trace refers to", "required with a trace")
 	case len(t.Trace) == 0:
-		return finding.Invalid("trace", "add records with times", "the trace is empty")
+		return finding.Invalid("Trace", "add records with times", "the trace is empty")
 	case !slices.IsSortedFunc(t.Trace, byTime):
-		return finding.Invalid("trace", "sort it", "the rows are not in time order")
+		return finding.Invalid("Trace", "sort it", "the rows are not in time order")
 	}
 	keys := t.Keys.Len()
 	tenants := max(1, len(t.Keys.TenantNames()))
 	for i, row := range t.Trace {
 		if row.Key < 0 || int(row.Key) >= keys || row.Tenant < 0 || int(row.Tenant) >= tenants {
-			return finding.Invalid("trace", "use the indexes of the key table", "row %d has an unknown key or tenant", i)
+			return finding.Invalid("Trace", "use the indexes of the key table", "row %d has an unknown key or tenant", i)
 		}
 	}
 	return nil
@@ -89,29 +89,29 @@ func (t Traffic) checkReplay(r *replay) *finding.FieldError {
 	last := r.span(len(r.trace) - 1)
 	switch {
 	case r.keys.Len() == 1 && r.keys.HasNull():
-		return finding.Invalid("trace", "add records with keys", "all keys are null")
+		return finding.Invalid("Trace", "add records with keys", "all keys are null")
 	// The rows are sorted, so a negative span means that the subtraction has overflowed.
 	case last < 0 || last > int64(MaxDuration):
-		return finding.Invalid("trace", "replay a part of it", "the trace is longer than 100 years")
+		return finding.Invalid("Trace", "replay a part of it", "the trace is longer than 100 years")
 	case slices.ContainsFunc(r.trace, func(row Row) bool { return row.Records != 1 || row.Bytes > MaxSize }):
-		return finding.Invalid("trace", "set a rate instead", "a replay needs one record of at most 2 GiB in each row")
+		return finding.Invalid("Trace", "set a rate instead", "a replay needs one record of at most 2 GiB in each row")
 	case t.Arrivals != nil:
-		return finding.Invalid("arrivals", "remove it", "cannot be combined with a trace")
+		return finding.Invalid("Arrivals", "remove it", "cannot be combined with a trace")
 	case !(r.speed > 0) || !isFinite(r.speed):
-		return finding.Invalid("speed", "use a value such as 10 to replay ten times as fast", "%g must be above 0", r.speed)
+		return finding.Invalid("Speed", "use a value such as 10 to replay ten times as fast", "%g must be above 0", r.speed)
 	// The length of a replay includes one more mean gap, which doubles it for a trace of two rows. Hence the half.
 	case float64(last)/r.speed > float64(MaxDuration/2):
-		return finding.Invalid("speed", "use a higher speed", "at %g the trace lasts longer than 50 years", r.speed)
+		return finding.Invalid("Speed", "use a higher speed", "at %g the trace lasts longer than 50 years", r.speed)
 	}
 	length := time.Duration(r.length())
 	switch {
 	case float64(len(r.trace))/length.Seconds() > MaxRate:
-		return finding.Invalid("speed", "use a lower speed", "at %g the trace has more than %g records/s", r.speed, MaxRate)
+		return finding.Invalid("Speed", "use a lower speed", "at %g the trace has more than %g records/s", r.speed, MaxRate)
 	case t.Duration < 0 || t.Duration > MaxDuration:
-		return finding.Invalid("duration", "use a value such as 10m, or omit it", "%v must be from 0 to 100 years",
+		return finding.Invalid("Duration", "use a value such as 10m, or omit it", "%v must be from 0 to 100 years",
 			t.Duration)
 	case t.Duration > length:
-		return finding.Invalid("duration", "lower the speed or remove the duration",
+		return finding.Invalid("Duration", "lower the speed or remove the duration",
 			"%v is longer than the trace, which lasts %v at this speed", t.Duration, length)
 	}
 	return nil

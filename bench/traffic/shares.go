@@ -60,15 +60,12 @@ func harmonic(n int, s float64) (sum float64) {
 	return sum + math.Pow(from, 1-s)*math.Expm1((1-s)*math.Log(to/from))/(1-s) // Expm1 stays precise for s near 1.
 }
 
-// The fields of [Traffic] that hold shares, as errors name them.
-const (
-	usersTop   = "users.top"
-	tenantsTop = "tenants.top"
-)
+// tenantsTop is the field of a [Traffic] or a [KeySpace] that holds the share of the largest tenant.
+const tenantsTop = "Tenants.Top"
 
 // checkShares returns an error if the counts and the shares of users and tenants contradict each other. The
-// populations must each have a valid count or be zero.
-func checkShares(users, tenants Population) *finding.FieldError {
+// populations must each have a valid count or be zero. usersTop is the field that holds users.Top.
+func checkShares(users, tenants Population, usersTop string) *finding.FieldError {
 	if err := users.checkTop(usersTop, "key"); err != nil {
 		return err
 	}
@@ -90,7 +87,7 @@ func (p Population) checkTop(field, noun string) *finding.FieldError {
 	case p.Top == 0:
 		return nil
 	case !(p.Top > 0 && p.Top <= 1):
-		return finding.Invalid(field, "use a share such as 20%", "%g must be above 0 and at most 1", p.Top)
+		return finding.Invalid(field, "use a share such as 0.2", "%g must be above 0 and at most 1", p.Top)
 	case p.Distribution != nil:
 		return finding.Invalid(field, "remove one of them", "a share cannot be combined with the distribution %s", p.Distribution)
 	case p.Top < even*(1-1e-9): // The tolerance is for floating-point error, as in 0.25% of 400.
@@ -107,7 +104,7 @@ func (p Population) checkTop(field, noun string) *finding.FieldError {
 }
 
 func tooManyTenants(keys, tenants int) *finding.FieldError {
-	return finding.Invalid("tenants.count", fmt.Sprintf("use at most %s, or more keys", units.Plural(keys, "tenant")),
+	return finding.Invalid("Tenants.Count", fmt.Sprintf("use at most %s, or more keys", units.Plural(keys, "tenant")),
 		"each of %s needs a key, but there are only %d", units.Plural(tenants, "tenant"), keys)
 }
 

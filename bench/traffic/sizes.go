@@ -1,17 +1,18 @@
 package traffic
 
 import (
-	"fmt"
+	"cmp"
 	"math"
 	"math/bits"
 
+	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/partition"
 )
 
 // Sizes is a distribution of record sizes: [FixedSize] or [UniformSizes]. Each record's size is drawn independently.
 type Sizes interface {
-	// validate describes the first invalid parameter. It returns empty strings if all are valid.
-	validate() (parameter, problem, fix string)
+	// check reports the first invalid parameter by its path in a [Traffic].
+	check() *finding.FieldError
 
 	mean() float64 // in bytes
 	filler() filler
@@ -20,17 +21,17 @@ type Sizes interface {
 // MaxSize is the largest size of a record, in bytes. A batch stores sizes as int32.
 const MaxSize = math.MaxInt32
 
-func sizeProblem(parameter string, size int) (string, string, string) {
+func checkSize(field string, size int) *finding.FieldError {
 	if size < 0 || size > MaxSize {
-		return parameter, fmt.Sprintf("%d must be from 0 to %d", size, MaxSize), "use a value such as 512B"
+		return finding.Invalid(field, "use a value such as 512", "%d must be from 0 to %d", size, MaxSize)
 	}
-	return "", "", ""
+	return nil
 }
 
 // FixedSize gives every record the same size, from 0 to [MaxSize] bytes.
 type FixedSize int
 
-func (f FixedSize) validate() (parameter, problem, fix string) { return sizeProblem("fixed", int(f)) }
+func (f FixedSize) check() *finding.FieldError { return checkSize("Sizes", int(f)) }
 
 func (f FixedSize) mean() float64 { return float64(f) }
 
@@ -47,16 +48,12 @@ type UniformSizes struct {
 	Min, Max int // in bytes, from 0 to [MaxSize]
 }
 
-func (b UniformSizes) validate() (parameter, problem, fix string) {
-	parameter, problem, fix = sizeProblem("min", b.Min)
-	if problem != "" {
-		return parameter, problem, fix
+func (b UniformSizes) check() *finding.FieldError {
+	err := cmp.Or(checkSize("Sizes.Min", b.Min), checkSize("Sizes.Max", b.Max))
+	if err == nil && b.Max < b.Min {
+		return finding.Conflict("Sizes.Max", "Sizes.Min", "swap them", "%d is below the minimum, %d", b.Max, b.Min)
 	}
-	parameter, problem, fix = sizeProblem("max", b.Max)
-	if problem == "" && b.Max < b.Min {
-		return "max", fmt.Sprintf("%d is below min, %d", b.Max, b.Min), "swap min and max"
-	}
-	return parameter, problem, fix
+	return err
 }
 
 func (b UniformSizes) mean() float64 { return (float64(b.Min) + float64(b.Max)) / 2 }

@@ -708,7 +708,7 @@ func TestProfileTraffic(t *testing.T) {
 			t.Fatal(err)
 		}
 		_, err := Traffic{Duration: time.Second, Rate: 1, Keys: table}.Open(1)
-		if trafficErr := new(finding.FieldError); !errors.As(err, &trafficErr) || trafficErr.Field != "keys" {
+		if trafficErr := new(finding.FieldError); !errors.As(err, &trafficErr) || trafficErr.Field != "Keys" {
 			t.Errorf("error %v", err)
 		}
 	}

@@ -5,6 +5,8 @@ import (
 	"math"
 	"slices"
 	"time"
+
+	"github.com/keyspread/keyspread/bench/finding"
 )
 
 // This file keeps the rate of recorded traffic over time, in bounded memory. A topic must be planned for its peak and
@@ -180,20 +182,20 @@ func (t *Timeline) Start(i int) time.Time {
 	return time.Unix((t.First+int64(i))*t.Width, 0).UTC()
 }
 
-// Validate returns an error if a field is out of range, or if the buckets hold more than the given totals.
+// Validate returns a [*finding.FieldError] if a field is out of range, or if the buckets hold more than the given totals.
 func (t *Timeline) Validate(records, bytes int64) error {
 	switch {
 	case t.Width < 1 || t.Width > widths[len(widths)-1]:
-		return fmt.Errorf("bucketSeconds is %d: want 1 to %d", t.Width, widths[len(widths)-1])
+		return finding.Invalid("Width", "", "is %d: want 1 to %d", t.Width, widths[len(widths)-1])
 	case len(t.Records) == 0 || len(t.Records) > maxHotBuckets:
-		return fmt.Errorf("records has %d buckets: want 1 to %d", len(t.Records), maxHotBuckets)
+		return finding.Invalid("Records", "", "has %d buckets: want 1 to %d", len(t.Records), maxHotBuckets)
 	case t.First*t.Width < MinSecond-t.Width || t.Start(len(t.Records)-1).Unix() > MaxSecond:
-		return fmt.Errorf("start is %s: all buckets must have four-digit years", timeText(t.First*t.Width))
+		return finding.Invalid("First", "", "is %s: all buckets must have four-digit years", timeText(t.First*t.Width))
 	}
-	if err := sumUpTo("records", t.Records, records); err != nil {
+	if err := sumUpTo("Records", t.Records, records); err != nil {
 		return err
 	}
-	return sumUpTo("bytes", t.Bytes, bytes)
+	return sumUpTo("Bytes", t.Bytes, bytes)
 }
 
 // sumUpTo checks that the numbers are non-negative and sum to at most total.
@@ -202,10 +204,10 @@ func sumUpTo(name string, list []int64, total int64) error {
 	left := total
 	for i, n := range list {
 		if n < 0 {
-			return fmt.Errorf("%s[%d] is %d: want 0 or more", name, i, n)
+			return finding.Invalid(fmt.Sprintf("%s[%d]", name, i), "", "is %d: want 0 or more", n)
 		}
 		if n > left {
-			return fmt.Errorf("%s add up to more than the profile's %d", name, total)
+			return finding.Invalid(name, "", "add up to more than the total of %d", total)
 		}
 		left -= n
 	}

@@ -3,6 +3,8 @@ package traffic
 import (
 	"cmp"
 	"fmt"
+	"reflect"
+	"strings"
 	"time"
 
 	"github.com/keyspread/keyspread/bench/finding"
@@ -152,18 +154,18 @@ func (t Traffic) Validate() error {
 func (t Traffic) checkUsers() *finding.FieldError {
 	switch {
 	case t.Users == Population{} && t.Keys == nil:
-		return finding.Invalid("users", "give a number of users, or recorded keys", "missing")
+		return finding.Invalid("Users", "set Users.Count, or Keys", "missing")
 	case t.Users != Population{} && t.Keys != nil:
-		return finding.Invalid("users", "keep either the users or the recorded keys", "more than one source of users is set")
+		return finding.Invalid("Users", "keep either Users or Keys", "more than one source of users is set")
 	case t.Users != Population{}:
-		if err := t.Users.check("users", "1000000"); err != nil {
+		if err := t.Users.check("Users", "1000000"); err != nil {
 			return err
 		}
 	}
 	for _, p := range []struct {
 		field string
 		Population
-	}{{"tenants", t.Tenants}, {"groups", t.Groups}} {
+	}{{"Tenants", t.Tenants}, {"Groups", t.Groups}} {
 		if p.Population != (Population{}) {
 			if err := p.check(p.field, "200"); err != nil {
 				return err
@@ -171,20 +173,29 @@ func (t Traffic) checkUsers() *finding.FieldError {
 		}
 	}
 	if t.Groups.Top != 0 {
-		return finding.Invalid("groups.top", "give a distribution", "only users and tenants can have a largest share")
+		return finding.Invalid("Groups.Top", "give a distribution", "only users and tenants can have a largest share")
 	}
-	return checkShares(t.Users, t.Tenants)
+	return checkShares(t.Users, t.Tenants, "Users.Top")
 }
 
 func (p Population) check(field, example string) *finding.FieldError {
 	if p.Count < 1 || p.Count > partition.MaxKeys {
-		return finding.Invalid(field+".count", "use a value such as "+example, "%d must be from 1 to %d", p.Count,
+		return finding.Invalid(field+".Count", "use a value such as "+example, "%d must be from 1 to %d", p.Count,
 			partition.MaxKeys)
 	}
-	if _, problem, fix := p.Shape().validate(); problem != "" {
-		return finding.Invalid(field+".distribution", fix, "%s: %s", p.Shape(), problem)
+	return checkDistribution(field+".Distribution", p.Shape())
+}
+
+// checkDistribution names the invalid parameter of a distribution. The fix from validate is for its text form.
+func checkDistribution(field string, d Distribution) *finding.FieldError {
+	i, problem, _ := d.validate()
+	if problem == "" {
+		return nil
 	}
-	return nil
+	t := reflect.Indirect(reflect.ValueOf(d)).Type()
+	syntax, _ := syntaxNamed(strings.ToLower(t.Name()))
+	example, _ := ParseDistribution(syntax.example)
+	return finding.Invalid(field+"."+t.Field(i).Name, fmt.Sprintf("use a value such as %#v", example), "%#v: %s", d, problem)
 }
 
 // checkTime checks the duration, rate and arrivals. A replay takes these from its trace, so it has other rules.
@@ -194,20 +205,20 @@ func (t Traffic) checkTime() *finding.FieldError {
 	}
 	switch {
 	case t.Duration <= 0:
-		return finding.Invalid("duration", "use a value such as 10m", "%v must be above 0", t.Duration)
+		return finding.Invalid("Duration", "use a value such as 10m", "%v must be above 0", t.Duration)
 	case t.Duration > MaxDuration:
-		return finding.Invalid("duration", "use a value such as 10m", "%v is longer than 100 years", t.Duration)
+		return finding.Invalid("Duration", "use a value such as 10m", "%v is longer than 100 years", t.Duration)
 	}
-	if err := checkRate("rate", t.Rate); err != nil {
+	if err := checkRate("Rate", t.Rate); err != nil {
 		return err
 	}
 	// Both values can be valid while their product is too large to count exactly in a float64.
 	if records := t.Rate * t.Duration.Seconds(); records > maxRecords {
-		return finding.Invalid("rate", "use a lower rate or a shorter duration",
+		return finding.Conflict("Rate", "Duration", "use a lower rate or a shorter duration",
 			"%g records/s for %v are more than %d records", t.Rate, t.Duration, int64(maxRecords))
 	}
 	if parameter, problem, fix := t.arrivals().validate(); problem != "" {
-		return finding.Invalid("arrivals."+parameter, fix, "%s", problem)
+		return finding.Invalid("Arrivals."+parameter, fix, "%s", problem)
 	}
 	return nil
 }
@@ -215,11 +226,11 @@ func (t Traffic) checkTime() *finding.FieldError {
 func checkRate(field string, rate float64) *finding.FieldError {
 	switch {
 	case !isFinite(rate):
-		return finding.Invalid(field, "use a value such as 50000/s", "%g is not a finite number", rate)
+		return finding.Invalid(field, "use a value such as 50000", "%g is not a finite number", rate)
 	case rate < MinRate:
-		return finding.Invalid(field, "use a value such as 50000/s", "%g records/s is below %g", rate, MinRate)
+		return finding.Invalid(field, "use a value such as 50000", "%g records/s is below %g", rate, MinRate)
 	case rate > MaxRate:
-		return finding.Invalid(field, "use a value such as 50000/s", "%g records/s is above %g", rate, MaxRate)
+		return finding.Invalid(field, "use a value such as 50000", "%g records/s is above %g", rate, MaxRate)
 	}
 	return nil
 }
@@ -238,37 +249,37 @@ func (t Traffic) checkKeys() *finding.FieldError {
 	case ByUser:
 	case BySession:
 		if t.Sessions.Records < 0 {
-			return finding.Invalid("sessions", "set the records per session, such as 20",
+			return finding.Invalid("Sessions", "set Sessions.Records, such as 20",
 				"%d records must be at least 1", t.Sessions.Records)
 		}
 		if t.Sessions == (Sessions{}) {
-			return finding.Invalid("sessions", "set the records per session, such as 20", "required for session keys")
+			return finding.Invalid("Sessions", "set Sessions.Records, such as 20", "required for session keys")
 		}
 	case ByTenant, ByTenantUser:
 		if !t.HasTenants() {
-			return finding.Invalid("tenants", "set the count of tenants, such as 200",
+			return finding.Invalid("Tenants", "set Tenants.Count, such as 200",
 				"required for keys that contain a tenant")
 		}
 	case ByGroup:
 		if t.Groups.Count == 0 {
-			return finding.Invalid("groups", "set the count of groups, such as 30",
+			return finding.Invalid("Groups", "set Groups.Count, such as 30",
 				"required for group keys")
 		}
 	default:
-		return finding.Invalid("key", "write user, session, tenant, tenant+user or group", "%q is unknown", t.Key)
+		return finding.Invalid("Key", "use ByUser, BySession, ByTenant, ByTenantUser or ByGroup", "%q is unknown", t.Key)
 	}
 	if t.Key != BySession && t.Sessions != (Sessions{}) {
-		return finding.Invalid("sessions", "use session keys, or remove it", "only allowed with session keys")
+		return finding.Invalid("Sessions", "set Key to BySession, or remove it", "only allowed with session keys")
 	}
 	switch t.Order {
 	case "", ByKey, ByUser:
 	case ByTenant:
 		if !t.HasTenants() {
-			return finding.Invalid("order", "set the count of tenants, such as 200",
+			return finding.Conflict("Order", "Tenants", "set Tenants.Count, such as 200",
 				"the traffic has no tenants")
 		}
 	default:
-		return finding.Invalid("order", "write key, user or tenant", "%q is unknown", t.Order)
+		return finding.Invalid("Order", "use ByKey, ByUser or ByTenant", "%q is unknown", t.Order)
 	}
 	return nil
 }
@@ -333,30 +344,30 @@ func (t Traffic) HasTenants() bool {
 func (t Traffic) checkHot() *finding.FieldError {
 	duration := t.Length()
 	for i, h := range t.Hot {
-		field := func(name string) string { return fmt.Sprintf("hot[%d].%s", i, name) }
+		field := func(name string) string { return fmt.Sprintf("Hot[%d].%s", i, name) }
 		length := cmp.Or(h.To, duration) - h.From
 		switch {
 		case h.Key == "":
-			return finding.Invalid(field("key"), "use a value such as user-8831", "must not be empty")
+			return finding.Invalid(field("Key"), "use a value such as user-8831", "must not be empty")
 		case h.From < 0:
-			return finding.Invalid(field("from"), "use a value such as 1m", "%v is before the start", h.From)
+			return finding.Invalid(field("From"), "use a value such as 1m", "%v is before the start", h.From)
 		case h.From >= duration:
-			return finding.Invalid(field("from"), fmt.Sprintf("use a time before %v", duration),
+			return finding.Invalid(field("From"), fmt.Sprintf("use a time before %v", duration),
 				"%v is not within the run, which lasts %v", h.From, duration)
 		case h.To > duration:
-			return finding.Invalid(field("to"), fmt.Sprintf("use a time up to %v, or omit it to run until the end", duration),
+			return finding.Invalid(field("To"), fmt.Sprintf("use a time up to %v, or omit it to run until the end", duration),
 				"%v is after the run, which lasts %v", h.To, duration)
 		case h.To != 0 && h.To <= h.From:
-			return finding.Invalid(field("to"), fmt.Sprintf("use a time after %v", h.From),
-				"%v is not after from, %v", h.To, h.From)
+			return finding.Invalid(field("To"), fmt.Sprintf("use a time after %v", h.From),
+				"%v is not after the start, %v", h.To, h.From)
 		case h.Rise < 0 || h.Rise > length:
-			return finding.Invalid(field("rise"), fmt.Sprintf("use at most %v", length),
+			return finding.Invalid(field("Rise"), fmt.Sprintf("use at most %v", length),
 				"%v does not fit into the %v for which the key is hot", h.Rise, length)
 		case h.Fade < 0 || h.Fade > length-h.Rise:
-			return finding.Invalid(field("fade"), fmt.Sprintf("use at most %v", length-h.Rise),
+			return finding.Invalid(field("Fade"), fmt.Sprintf("use at most %v", length-h.Rise),
 				"%v does not fit into the %v for which the key is hot after its rise", h.Fade, length-h.Rise)
 		}
-		if err := checkHotRate(field("rate"), h.Rate, duration); err != nil {
+		if err := checkHotRate(field("Rate"), h.Rate, duration); err != nil {
 			return err
 		}
 	}
@@ -370,8 +381,8 @@ func checkHotRate(field string, rate float64, duration time.Duration) *finding.F
 		return err
 	}
 	if records := rate * duration.Seconds(); records > maxRecords {
-		return finding.Invalid(field, "use a lower rate", "%g records/s for %v may be more than %d records", rate,
-			duration, int64(maxRecords))
+		return finding.Conflict(field, "Duration", "use a lower rate", "%g records/s for %v may be more than %d records",
+			rate, duration, int64(maxRecords))
 	}
 	return nil
 }
@@ -383,30 +394,28 @@ func (t Traffic) checkTrends() *finding.FieldError {
 	case trends == Trends{}:
 		return nil
 	case trends.Every < shortest:
-		return finding.Invalid("trends.every", fmt.Sprintf("use at least %v", shortest),
+		return finding.Invalid("Trends.Every", fmt.Sprintf("use at least %v", shortest),
 			"%v gives more than %d keys in a run of %v", trends.Every, maxTrends, run)
 	case trends.Duration <= 0 || trends.Duration > MaxDuration:
-		return finding.Invalid("trends.duration", "use a value such as 30s", "%v must be above 0 and at most 100 years",
+		return finding.Invalid("Trends.Duration", "use a value such as 30s", "%v must be above 0 and at most 100 years",
 			trends.Duration)
 	}
-	return checkHotRate("trends.rate", trends.Rate, run)
+	return checkHotRate("Trends.Rate", trends.Rate, run)
 }
 
 func (t Traffic) checkRecords() *finding.FieldError {
 	switch {
 	// The negated comparison also rejects NaN.
 	case !(t.NullShare >= 0 && t.NullShare <= 1):
-		return finding.Invalid("nullShare", "use a value such as 0.1", "%g must be from 0 to 1", t.NullShare)
+		return finding.Invalid("NullShare", "use a value such as 0.1", "%g must be from 0 to 1", t.NullShare)
 	case t.Producers < 0 || t.Producers > maxProducers:
-		return finding.Invalid("producers", "use a value such as 5", "%d must be from 1 to %d", t.Producers, maxProducers)
+		return finding.Invalid("Producers", "use a value such as 5", "%d must be from 1 to %d", t.Producers, maxProducers)
 	case t.BatchSize < 0 || t.BatchSize > maxBatchSize:
-		return finding.Invalid("batchSize", fmt.Sprintf("use a value such as %d", DefaultBatchSize),
+		return finding.Invalid("BatchSize", fmt.Sprintf("use a value such as %d", DefaultBatchSize),
 			"%d must be from 1 to %d", t.BatchSize, maxBatchSize)
 	}
 	if t.Sizes != nil {
-		if parameter, problem, fix := t.Sizes.validate(); problem != "" {
-			return finding.Invalid("bytes."+parameter, fix, "%s", problem)
-		}
+		return t.Sizes.check()
 	}
 	return nil
 }

@@ -35,90 +35,92 @@ func TestTrafficErrors(t *testing.T) {
 		want   string // beginning of the message, with the field
 		change func(*Traffic)
 	}{
-		{"duration: 0s must be above 0", func(t *Traffic) { t.Duration = 0 }},
-		{"duration: -1s must be above 0", func(t *Traffic) { t.Duration = -time.Second }},
-		{"duration: ", func(t *Traffic) { t.Duration = MaxDuration + 1 }},
-		{"rate: 0 records/s is below 1e-06; use a value such as 50000/s", func(t *Traffic) { t.Rate = 0 }},
-		{"rate: -5 ", func(t *Traffic) { t.Rate = -5 }},
-		{"rate: NaN ", func(t *Traffic) { t.Rate = math.NaN() }},
-		{"rate: +Inf ", func(t *Traffic) { t.Rate = math.Inf(1) }},
-		{"rate: 2e+09 records/s is above 1e+09", func(t *Traffic) { t.Rate = 2e9 }},
-		{"rate: 1e+09 records/s for 8760h0m0s are more than 9007199254740991 records", func(t *Traffic) { t.Rate, t.Duration = 1e9, 365*24*time.Hour }},
-		{"arrivals.on: 0 ", func(t *Traffic) { t.Arrivals = Bursts{0, time.Second} }},
-		{"arrivals.on: 1.1 ", func(t *Traffic) { t.Arrivals = Bursts{1.1, time.Second} }},
-		{"arrivals.on: NaN ", func(t *Traffic) { t.Arrivals = Bursts{math.NaN(), time.Second} }},
-		{"arrivals.on: 0.1 of 2ns ", func(t *Traffic) { t.Arrivals = Bursts{0.1, 2} }},
-		{"arrivals.period: 0s ", func(t *Traffic) { t.Arrivals = Bursts{0.1, 0} }},
-		{"arrivals.amplitude: 0 ", func(t *Traffic) { t.Arrivals = Diurnal{0, time.Hour, 0} }},
-		{"arrivals.amplitude: 1.5 ", func(t *Traffic) { t.Arrivals = Diurnal{1.5, time.Hour, 0} }},
-		{"arrivals.day: 0s ", func(t *Traffic) { t.Arrivals = Diurnal{0.5, 0, 0} }},
-		{"arrivals.start: 2h0m0s ", func(t *Traffic) { t.Arrivals = Diurnal{0.5, time.Hour, 2 * time.Hour} }},
-		{"arrivals.start: -1s ", func(t *Traffic) { t.Arrivals = Diurnal{0.5, time.Hour, -time.Second} }},
-		{"users: missing", func(t *Traffic) { t.Users = Population{} }},
-		{"users: more than one source of users is set", func(t *Traffic) { t.Keys = table }},
-		{"users.count: 0 must be from 1", func(t *Traffic) { t.Users.Count = 0 }},
-		{"users.count: -1 ", func(t *Traffic) { t.Users.Count = -1 }},
-		{"users.count: 2147483648 ", func(t *Traffic) { t.Users.Count = int(beyondInt32) }},
-		{"users.distribution: zipf:0: S must be above 0; use", func(t *Traffic) { t.Users.Distribution = Zipf{0} }},
-		{"users.distribution: zipf:-1: ", func(t *Traffic) { t.Users.Distribution = Zipf{-1} }},
-		{"tenants.count: 0 ", func(t *Traffic) { t.Tenants.Distribution = Zipf{1} }},
-		{"tenants.distribution: pareto:1: ", func(t *Traffic) { t.Tenants = Population{Count: 5, Distribution: Pareto{1}} }},
-		{"groups.count: -5 ", func(t *Traffic) { t.Groups.Count = -5 }},
-		{`key: "users" is unknown; write user, session`, func(t *Traffic) { t.Key = "users" }},
-		{"tenants: required for keys that contain a tenant", func(t *Traffic) { t.Key = ByTenant }},
-		{"tenants: required for keys that contain a tenant", func(t *Traffic) { t.Key = ByTenantUser }},
-		{"groups: required for group keys", func(t *Traffic) { t.Key = ByGroup }},
-		{"sessions: required for session keys", func(t *Traffic) { t.Key = BySession }},
-		{"sessions: only allowed with session keys", func(t *Traffic) { t.Sessions.Records = 1 }},
-		{"sessions: -1 records", func(t *Traffic) { t.Key, t.Sessions.Records = BySession, -1 }},
-		{`order: "session" is unknown`, func(t *Traffic) { t.Order = BySession }},
-		{"order: the traffic has no tenants", func(t *Traffic) { t.Order = ByTenant }},
-		{"hot[1].key: ", func(t *Traffic) { hot(t, HotKey{Key: "", Rate: 5}) }},
-		{"hot[1].rate: 0 ", func(t *Traffic) { hot(t, HotKey{Key: "a", Rate: 0}) }},
-		{"hot[1].rate: -1 ", func(t *Traffic) { hot(t, HotKey{Key: "a", Rate: -1}) }},
-		{"hot[1].rate: 1e+09 records/s for 8760h0m0s ", func(t *Traffic) {
+		{"Duration: 0s must be above 0", func(t *Traffic) { t.Duration = 0 }},
+		{"Duration: -1s must be above 0", func(t *Traffic) { t.Duration = -time.Second }},
+		{"Duration: ", func(t *Traffic) { t.Duration = MaxDuration + 1 }},
+		{"Rate: 0 records/s is below 1e-06; use a value such as 50000", func(t *Traffic) { t.Rate = 0 }},
+		{"Rate: -5 ", func(t *Traffic) { t.Rate = -5 }},
+		{"Rate: NaN ", func(t *Traffic) { t.Rate = math.NaN() }},
+		{"Rate: +Inf ", func(t *Traffic) { t.Rate = math.Inf(1) }},
+		{"Rate: 2e+09 records/s is above 1e+09", func(t *Traffic) { t.Rate = 2e9 }},
+		{"Rate with Duration: 1e+09 records/s for 8760h0m0s are more than 9007199254740991 records", func(t *Traffic) { t.Rate, t.Duration = 1e9, 365*24*time.Hour }},
+		{"Arrivals.On: 0 ", func(t *Traffic) { t.Arrivals = Bursts{0, time.Second} }},
+		{"Arrivals.On: 1.1 ", func(t *Traffic) { t.Arrivals = Bursts{1.1, time.Second} }},
+		{"Arrivals.On: NaN ", func(t *Traffic) { t.Arrivals = Bursts{math.NaN(), time.Second} }},
+		{"Arrivals.On: 0.1 of 2ns ", func(t *Traffic) { t.Arrivals = Bursts{0.1, 2} }},
+		{"Arrivals.Period: 0s ", func(t *Traffic) { t.Arrivals = Bursts{0.1, 0} }},
+		{"Arrivals.Amplitude: 0 ", func(t *Traffic) { t.Arrivals = Diurnal{0, time.Hour, 0} }},
+		{"Arrivals.Amplitude: 1.5 ", func(t *Traffic) { t.Arrivals = Diurnal{1.5, time.Hour, 0} }},
+		{"Arrivals.Day: 0s ", func(t *Traffic) { t.Arrivals = Diurnal{0.5, 0, 0} }},
+		{"Arrivals.Start: 2h0m0s ", func(t *Traffic) { t.Arrivals = Diurnal{0.5, time.Hour, 2 * time.Hour} }},
+		{"Arrivals.Start: -1s ", func(t *Traffic) { t.Arrivals = Diurnal{0.5, time.Hour, -time.Second} }},
+		{"Users: missing", func(t *Traffic) { t.Users = Population{} }},
+		{"Users: more than one source of users is set", func(t *Traffic) { t.Keys = table }},
+		{"Users.Count: 0 must be from 1", func(t *Traffic) { t.Users.Count = 0 }},
+		{"Users.Count: -1 ", func(t *Traffic) { t.Users.Count = -1 }},
+		{"Users.Count: 2147483648 ", func(t *Traffic) { t.Users.Count = int(beyondInt32) }},
+		{"Users.Distribution.S: traffic.Zipf{S:0}: S must be above 0; use a value such as traffic.Zipf{S:1.05}",
+			func(t *Traffic) { t.Users.Distribution = Zipf{0} }},
+		{"Users.Distribution.S: traffic.Zipf{S:-1}: ", func(t *Traffic) { t.Users.Distribution = Zipf{-1} }},
+		{"Tenants.Count: 0 ", func(t *Traffic) { t.Tenants.Distribution = Zipf{1} }},
+		{"Tenants.Distribution.A: traffic.Pareto{A:1}: ",
+			func(t *Traffic) { t.Tenants = Population{Count: 5, Distribution: Pareto{1}} }},
+		{"Groups.Count: -5 ", func(t *Traffic) { t.Groups.Count = -5 }},
+		{`Key: "users" is unknown; use ByUser, BySession`, func(t *Traffic) { t.Key = "users" }},
+		{"Tenants: required for keys that contain a tenant", func(t *Traffic) { t.Key = ByTenant }},
+		{"Tenants: required for keys that contain a tenant", func(t *Traffic) { t.Key = ByTenantUser }},
+		{"Groups: required for group keys", func(t *Traffic) { t.Key = ByGroup }},
+		{"Sessions: required for session keys", func(t *Traffic) { t.Key = BySession }},
+		{"Sessions: only allowed with session keys", func(t *Traffic) { t.Sessions.Records = 1 }},
+		{"Sessions: -1 records", func(t *Traffic) { t.Key, t.Sessions.Records = BySession, -1 }},
+		{`Order: "session" is unknown`, func(t *Traffic) { t.Order = BySession }},
+		{"Order with Tenants: the traffic has no tenants", func(t *Traffic) { t.Order = ByTenant }},
+		{"Hot[1].Key: ", func(t *Traffic) { hot(t, HotKey{Key: "", Rate: 5}) }},
+		{"Hot[1].Rate: 0 ", func(t *Traffic) { hot(t, HotKey{Key: "a", Rate: 0}) }},
+		{"Hot[1].Rate: -1 ", func(t *Traffic) { hot(t, HotKey{Key: "a", Rate: -1}) }},
+		{"Hot[1].Rate with Duration: 1e+09 records/s for 8760h0m0s ", func(t *Traffic) {
 			t.Duration = 365 * 24 * time.Hour
 			hot(t, HotKey{Key: "a", Rate: 1e9})
 		}},
-		{"hot[1].from: -1s is before the start", func(t *Traffic) {
+		{"Hot[1].From: -1s is before the start", func(t *Traffic) {
 			hot(t, HotKey{Key: "a", Rate: 1, From: -time.Second})
 		}},
-		{"hot[1].from: 20s is not within the run, which lasts 20s", func(t *Traffic) {
+		{"Hot[1].From: 20s is not within the run, which lasts 20s", func(t *Traffic) {
 			hot(t, HotKey{Key: "a", Rate: 1, From: 20 * time.Second})
 		}},
-		{"hot[1].to: 21s is after the run, which lasts 20s", func(t *Traffic) {
+		{"Hot[1].To: 21s is after the run, which lasts 20s", func(t *Traffic) {
 			hot(t, HotKey{Key: "a", Rate: 1, To: 21 * time.Second})
 		}},
-		{"hot[1].to: 2s is not after from, 3s", func(t *Traffic) {
+		{"Hot[1].To: 2s is not after the start, 3s", func(t *Traffic) {
 			hot(t, HotKey{Key: "a", Rate: 1, From: 3 * time.Second, To: 2 * time.Second})
 		}},
-		{"hot[1].to: -1s is not after from, 0s", func(t *Traffic) {
+		{"Hot[1].To: -1s is not after the start, 0s", func(t *Traffic) {
 			hot(t, HotKey{Key: "a", Rate: 1, To: -time.Second})
 		}},
-		{"nullShare: -0.1 ", func(t *Traffic) { t.NullShare = -0.1 }},
-		{"nullShare: 1.1 ", func(t *Traffic) { t.NullShare = 1.1 }},
-		{"nullShare: NaN ", func(t *Traffic) { t.NullShare = math.NaN() }},
-		{"producers: -1 ", func(t *Traffic) { t.Producers = -1 }},
-		{"batchSize: -1 ", func(t *Traffic) { t.BatchSize = -1 }},
-		{"bytes.fixed: -1 ", func(t *Traffic) { t.Sizes = FixedSize(-1) }},
-		{"bytes.min: -1 ", func(t *Traffic) { t.Sizes = UniformSizes{-1, 4} }},
-		{"bytes.max: 2147483648 ", func(t *Traffic) { t.Sizes = UniformSizes{1, int(beyondInt32)} }},
-		{"bytes.max: 4 is below min, 5", func(t *Traffic) { t.Sizes = UniformSizes{5, 4} }},
-		{"trace: the trace is empty", func(t *Traffic) { replay(t, 0); t.Trace = Trace{} }},
-		{"trace: all keys are null", func(t *Traffic) { *t = nullTrace }},
-		{"trace: the rows are not in time order", func(t *Traffic) { replay(t, 0); t.Trace = Trace{{Time: 2}, {Time: 1}} }},
-		{"trace: row 0 has an unknown key", func(t *Traffic) { replay(t, 0); t.Trace = Trace{{Key: 3}} }},
-		{"trace: a replay needs one record", func(t *Traffic) { replay(t, 0); t.Trace = Trace{{Records: 2}} }},
-		{"trace: the trace is longer than 100 years", func(t *Traffic) { replay(t, 0); t.Trace = Trace{{Time: -8e18}, {Time: 8e18}} }},
-		{"keys: required with a trace", func(t *Traffic) { t.Trace = trace.Trace }},
-		{"arrivals: cannot be combined with a trace", func(t *Traffic) { replay(t, 0); t.Arrivals = Poisson{} }},
-		{"speed: -1 ", func(t *Traffic) { replay(t, -1) }},
-		{"speed: NaN ", func(t *Traffic) { replay(t, math.NaN()) }},
-		{"speed: at 1e-10 the trace lasts longer than 50 years", func(t *Traffic) { replay(t, 1e-10) }},
-		{"speed: at 1e+09 the trace has more than 1e+09 records/s", func(t *Traffic) { replay(t, 1e9) }},
-		{"duration: 2s is longer than the trace, which lasts 1.25s", func(t *Traffic) { replay(t, 0); t.Duration = 2 * time.Second }},
-		{"duration: -1s ", func(t *Traffic) { replay(t, 0); t.Duration = -time.Second }},
-		{"hot[0].from: 2s is not within the run, which lasts 1.25s", func(t *Traffic) {
+		{"NullShare: -0.1 ", func(t *Traffic) { t.NullShare = -0.1 }},
+		{"NullShare: 1.1 ", func(t *Traffic) { t.NullShare = 1.1 }},
+		{"NullShare: NaN ", func(t *Traffic) { t.NullShare = math.NaN() }},
+		{"Producers: -1 ", func(t *Traffic) { t.Producers = -1 }},
+		{"BatchSize: -1 ", func(t *Traffic) { t.BatchSize = -1 }},
+		{"Sizes: -1 ", func(t *Traffic) { t.Sizes = FixedSize(-1) }},
+		{"Sizes.Min: -1 ", func(t *Traffic) { t.Sizes = UniformSizes{-1, 4} }},
+		{"Sizes.Max: 2147483648 ", func(t *Traffic) { t.Sizes = UniformSizes{1, int(beyondInt32)} }},
+		{"Sizes.Max with Sizes.Min: 4 is below the minimum, 5", func(t *Traffic) { t.Sizes = UniformSizes{5, 4} }},
+		{"Trace: the trace is empty", func(t *Traffic) { replay(t, 0); t.Trace = Trace{} }},
+		{"Trace: all keys are null", func(t *Traffic) { *t = nullTrace }},
+		{"Trace: the rows are not in time order", func(t *Traffic) { replay(t, 0); t.Trace = Trace{{Time: 2}, {Time: 1}} }},
+		{"Trace: row 0 has an unknown key", func(t *Traffic) { replay(t, 0); t.Trace = Trace{{Key: 3}} }},
+		{"Trace: a replay needs one record", func(t *Traffic) { replay(t, 0); t.Trace = Trace{{Records: 2}} }},
+		{"Trace: the trace is longer than 100 years", func(t *Traffic) { replay(t, 0); t.Trace = Trace{{Time: -8e18}, {Time: 8e18}} }},
+		{"Keys: required with a trace", func(t *Traffic) { t.Trace = trace.Trace }},
+		{"Arrivals: cannot be combined with a trace", func(t *Traffic) { replay(t, 0); t.Arrivals = Poisson{} }},
+		{"Speed: -1 ", func(t *Traffic) { replay(t, -1) }},
+		{"Speed: NaN ", func(t *Traffic) { replay(t, math.NaN()) }},
+		{"Speed: at 1e-10 the trace lasts longer than 50 years", func(t *Traffic) { replay(t, 1e-10) }},
+		{"Speed: at 1e+09 the trace has more than 1e+09 records/s", func(t *Traffic) { replay(t, 1e9) }},
+		{"Duration: 2s is longer than the trace, which lasts 1.25s", func(t *Traffic) { replay(t, 0); t.Duration = 2 * time.Second }},
+		{"Duration: -1s ", func(t *Traffic) { replay(t, 0); t.Duration = -time.Second }},
+		{"Hot[0].From: 2s is not within the run, which lasts 1.25s", func(t *Traffic) {
 			replay(t, 0)
 			t.Hot = []HotKey{{Key: "a", Rate: 1, From: 2 * time.Second}}
 		}},
@@ -127,7 +129,8 @@ func TestTrafficErrors(t *testing.T) {
 		c.change(&traffic)
 		err := traffic.Validate()
 		trafficErr := new(finding.FieldError)
-		if !errors.As(err, &trafficErr) || !strings.HasPrefix(err.Error(), c.want) || trafficErr.Fix == "" || !strings.HasPrefix(c.want, trafficErr.Field+": ") {
+		if !errors.As(err, &trafficErr) || !strings.HasPrefix(err.Error(), c.want) || trafficErr.Fix == "" ||
+			!strings.HasPrefix(c.want, trafficErr.Field+": ") && !strings.HasPrefix(c.want, trafficErr.Field+" with ") {
 			t.Errorf("error %v, want %q", err, c.want)
 		}
 		if s, opened := traffic.Open(1); s != nil || opened == nil || opened.Error() != err.Error() {

@@ -95,7 +95,7 @@ func (p *userSet) appendName(b []byte, i int) []byte {
 // is thus more likely to get the new user than a small tenant.
 func (p *userSet) add(name string, random *splitmix.Source) (int32, *finding.FieldError) {
 	if p.len() == partition.MaxKeys {
-		return 0, finding.Invalid("users.count", "use fewer users, because hot keys add more", "more than %d users",
+		return 0, finding.Invalid("Users.Count", "use fewer users, because hot keys add more", "more than %d users",
 			partition.MaxKeys)
 	}
 	for _, g := range []*membership{&p.tenant, &p.group} {
@@ -131,7 +131,7 @@ func syntheticUsers(users Population) *userSet {
 func tableUsers(table *partition.KeyTable, tenants []string) (p *userSet, null float64, err error) {
 	total, _ := table.Total()
 	if total == 0 {
-		return nil, 0, finding.Invalid("keys", "give counts above 0", "all counts are 0")
+		return nil, 0, finding.Invalid("Keys", "give counts above 0", "all counts are 0")
 	}
 	p = &userSet{table: table, tenants: slices.Clone(tenants), shared: map[int32][]tenantShare{}}
 	numbers := map[string]int32{}
@@ -172,7 +172,7 @@ func tableUsers(table *partition.KeyTable, tenants []string) (p *userSet, null f
 		}
 	}
 	if null == 1 {
-		return nil, 0, finding.Invalid("keys", "give keys with counts above 0", "all keys are null")
+		return nil, 0, finding.Invalid("Keys", "give keys with counts above 0", "all keys are null")
 	}
 	p.base = len(weights)
 	p.weights = func() ([]float64, error) { return weights, nil }

@@ -122,7 +122,7 @@ func (c *Config) checkKafka() error {
 		}
 	}
 	if (k.Share || k.Concurrency > 0) && c.ParallelPartitions {
-		return configErrorf("ParallelPartitions", "cannot be combined with share groups or threads")
+		return configErrorf("ParallelPartitions", "parallel partitions cannot be combined with share groups or threads")
 	}
 	if k.Concurrency > 0 && (c.Fair != nil || c.Quota != nil) {
 		return configErrorf("Kafka.Concurrency",

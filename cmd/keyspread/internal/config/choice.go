@@ -7,6 +7,8 @@ import (
 	"reflect"
 	"slices"
 	"strings"
+
+	"github.com/keyspread/keyspread/bench/finding"
 )
 
 // An Option is one alternative of a [Choice].
@@ -76,6 +78,12 @@ type Choice interface {
 	Choose(name string) (parameters any)
 }
 
+// A Translator is a [Choice] whose parameters are structs of the library, whose errors name Go fields.
+type Translator interface {
+	// Translate restates the error of a [Checker] in the terms of the file.
+	Translate(checker any, invalid *finding.FieldError) *finding.FieldError
+}
+
 func (d *Document) choice(n *Node, path string, c Choice) error {
 	names := c.Names()
 	at, name := n, n.Text
@@ -103,7 +111,9 @@ func (d *Document) choice(n *Node, path string, c Choice) error {
 			return d.errorAtNode(n, path, name+" has no value", "use {"+name+": …}")
 		}
 	}
-	return d.decode(parameters, Join(path, name), to.Elem())
+	within := *d
+	within.translator, _ = c.(Translator)
+	return within.decode(parameters, Join(path, name), to.Elem())
 }
 
 // takesValue reports whether an option's parameter is a single value rather than a struct of

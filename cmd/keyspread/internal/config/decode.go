@@ -119,6 +119,31 @@ func fieldsOf(t reflect.Type) (fields []structField) {
 	return fields
 }
 
+// PathOf converts a path of Go fields in the struct v, such as Hot[0].From, to the path in a file, such as hot[0].from.
+// The result ends before the first step that a file cannot have.
+func PathOf(v any, goPath string) (path string) {
+	t := reflect.TypeOf(v)
+	for _, step := range parsePath(goPath) {
+		if t.Kind() == reflect.Pointer {
+			t = t.Elem()
+		}
+		if step.name == "" && t.Kind() == reflect.Slice {
+			path, t = Item(path, step.index), t.Elem()
+			continue
+		}
+		if t.Kind() != reflect.Struct {
+			break
+		}
+		fields := fieldsOf(t)
+		i := slices.IndexFunc(fields, func(f structField) bool { return f.Name == step.name })
+		if i < 0 {
+			break
+		}
+		path, t = Join(path, fields[i].name), fields[i].Type
+	}
+	return path
+}
+
 // enum returns the valid values of a plain string that has a tag such as enum:"delay,reject", or nil without that tag.
 func (f structField) enum() []string {
 	if names, ok := f.Tag.Lookup("enum"); ok {
@@ -181,6 +206,9 @@ func (d *Document) object(n *Node, path string, v reflect.Value) error {
 	}
 	if s, ok := v.Addr().Interface().(Checker); ok {
 		if invalid, ok := errors.AsType[*finding.FieldError](s.Check()); ok {
+			if d.translator != nil {
+				invalid = d.translator.Translate(s, invalid)
+			}
 			return d.ErrorAt(Join(path, invalid.Field), invalid.Problem, invalid.Fix)
 		}
 	}

@@ -25,7 +25,8 @@ type Document struct {
 	// IgnoreUnknown makes Decode skip the fields that the struct does not have, instead of reporting them.
 	IgnoreUnknown bool
 
-	text []byte
+	text       []byte
+	translator Translator // set while the parameters of such a choice are decoded
 }
 
 // ParseDocuments parses a file and skips documents that contain only comments.

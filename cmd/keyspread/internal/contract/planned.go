@@ -1,6 +1,7 @@
 package contract
 
 import (
+	"errors"
 	"fmt"
 	"strconv"
 	"time"
@@ -66,6 +67,9 @@ func (k *checker) utilisation() *RuleResult {
 	a := *k.advice
 	a.Routing = k.routing(k.checked.Partitions)
 	load, err := a.Apply(k.traffic, k.checked)
+	if invalid, ok := errors.AsType[*finding.FieldError](err); ok { // Its field is not one of the contract.
+		err = errors.New(invalid.Problem)
+	}
 	if err != nil {
 		r.Message = fmt.Sprintf("The utilisation cannot be calculated: %v.", err)
 		return r

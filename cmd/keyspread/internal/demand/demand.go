@@ -3,9 +3,10 @@
 package demand
 
 import (
+	"cmp"
 	"context"
 	"errors"
-	"strings"
+	"fmt"
 
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/placement"
@@ -50,38 +51,50 @@ func (q *Question) ReadKeys(ctx context.Context) (*input.Input, error) {
 
 // demandFlags maps the fields that the planner can reject to their flags. An example completes the planner's fix.
 var demandFlags = map[string]struct{ flag, example string }{
-	"rate":              {"rate", "--rate 10000/s"},
-	"consumerRate":      {"consumer-rate", ""},
-	"partitionRate":     {"partition-rate", ""},
-	"utilisation":       {"utilisation", "--utilisation 80%"},
-	"windowSeconds":     {"peak", "--peak 1m"},
-	"growthPerYear":     {"growth", "--growth 30%/y --horizon 2y"},
-	"horizonYears":      {"horizon", "--horizon 2y"},
-	"outageSeconds":     {"recover", "--recover 30m/2h"},
-	"drainSeconds":      {"recover", "--recover 30m/2h"},
-	"latencyP99Seconds": {"latency-p99", "--latency-p99 1s"},
-	"retentionSeconds":  {"retention", "--retention 7d"},
-	"recordBytes":       {"record-size", "--record-size 1kB"},
-	"replication":       {"replication", "--replication 3"},
-	"partitions":        {"partitions", "-p 12"},
-	"to":                {"to", ""},
-	"maxThreads":        {"max-threads", ""},
-	"maxPartitions":     {"max-partitions", ""},
-	"perTenant":         {"per-tenant", "--tenant merchant_id"},
-	"compacted":         {"compacted", ""},
-	"choice":            {"choice", ""},
-	"consumers":         {"consumers", ""},
-	"maxConsumers":      {"max-consumers", ""},
-	"assignor":          {"assignor", ""},
-	"perThread":         {"processing-time", "--processing-time 20ms"},
-	"unordered":         {"ordered-by", ""},
-	"base":              {"base", ""},
-	"client":            {"client", "--client java"},
-	"times":             {"columns", "--columns time=-"},
+	"Demand.Rate":              {"rate", "--rate 10000/s"},
+	"Demand.ConsumerRate":      {"consumer-rate", ""},
+	"Demand.PartitionRate":     {"partition-rate", ""},
+	"Demand.Utilisation":       {"utilisation", "--utilisation 80%"},
+	"Demand.WindowSeconds":     {"peak", "--peak 1m"},
+	"Demand.GrowthPerYear":     {"growth", "--growth 30%/y --horizon 2y"},
+	"Demand.HorizonYears":      {"horizon", "--horizon 2y"},
+	"Demand.OutageSeconds":     {"recover", "--recover 30m/2h"},
+	"Demand.DrainSeconds":      {"recover", "--recover 30m/2h"},
+	"Demand.LatencyP99Seconds": {"latency-p99", "--latency-p99 1s"},
+	"Demand.RetentionSeconds":  {"retention", "--retention 7d"},
+	"Demand.RecordBytes":       {"record-size", "--record-size 1kB"},
+	"Demand.Replication":       {"replication", "--replication 3"},
+	"Demand.Partitions":        {"partitions", "-p 12"},
+	"Demand.To":                {"to", ""},
+	"Demand.MaxThreads":        {"max-threads", ""},
+	"Demand.MaxPartitions":     {"max-partitions", ""},
+	"Traffic.Tenants":          {"per-tenant", "--tenant merchant_id"},
+	"Demand.Compacted":         {"compacted", ""},
+	"Demand.Choice":            {"choice", ""},
+	"Demand.Consumers":         {"consumers", ""},
+	"Demand.MaxConsumers":      {"max-consumers", ""},
+	"Demand.Assignor":          {"assignor", ""},
+	"Demand.PerThread":         {"processing-time", "--processing-time 20ms"},
+	"Demand.Unordered":         {"ordered-by", ""},
+	"Demand.ConsumerClient":    {"consumer-client", ""},
+	"counts":                   {"partitions", "-p 12"},
+	"Demand.Base":              {"base", ""},
+	"Topic.Client":             {"client", "--client java"},
+	"Traffic.Trace":            {"columns", "--columns time=-"},
+}
+
+// flagFixes replaces the planner's advice where that names Go fields.
+var flagFixes = map[string]string{
+	"Demand.PerThread": "give that time instead of the consumer's rate",
+	"Traffic.Tenants":  "name the field that is the tenant",
+	"Traffic.Trace":    "ignore the times",
 }
 
 // Explain turns an invalid field of a demand into a usage error that names its flag.
 func (q *Question) Explain(err error) error {
+	if errors.Is(err, plan.ErrNoKeys) {
+		return fmt.Errorf("%w; to plan for even load, give only the rates", err)
+	}
 	invalid, ok := errors.AsType[*finding.FieldError](err)
 	if !ok {
 		return err
@@ -92,14 +105,15 @@ func (q *Question) Explain(err error) error {
 		return exit.UsageError(err)
 	case f.flag == "consumer-rate" && q.Flags.ProcessingTime != "":
 		return exit.Usagef("--processing-time: %s is out of range; use 100ns to 10000s", q.Flags.ProcessingTime)
-	case f.flag == "rate" && strings.Contains(q.Flags.ConsumerRate, "B"):
+	case f.flag == "rate" && q.Demand.By == placement.Bytes:
 		f.example = "--rate 20MB/s"
 	}
 	if other, conflicts := demandFlags[invalid.Other]; conflicts {
 		f.flag += " with --" + other.flag
 	}
-	if f.example != "" && invalid.Other != "base" { // The deployed plan already has the value.
-		return exit.Usagef("--%s: %s; %s, as in %s", f.flag, invalid.Problem, invalid.Fix, f.example)
+	fix := cmp.Or(flagFixes[invalid.Field], invalid.Fix)
+	if f.example != "" && invalid.Other != "Demand.Base" { // The deployed plan already has the value.
+		return exit.Usagef("--%s: %s; %s, as in %s", f.flag, invalid.Problem, fix, f.example)
 	}
-	return exit.Usagef("--%s: %s; %s", f.flag, invalid.Problem, invalid.Fix)
+	return exit.Usagef("--%s: %s; %s", f.flag, invalid.Problem, fix)
 }

@@ -10,7 +10,7 @@ import (
 )
 
 func TestExplainNamesTheFlagThatWasGiven(t *testing.T) {
-	invalid := &finding.FieldError{Field: "consumerRate"}
+	invalid := &finding.FieldError{Field: "Demand.ConsumerRate"}
 	var q Question
 	assert.ErrorContains(t, q.Explain(invalid), "--consumer-rate")
 	q.Flags.ProcessingTime = "1ns"

@@ -11,6 +11,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
 )
@@ -28,8 +29,9 @@ func Decode(text []byte, limit int64) (*Profile, *File, error) {
 		if p.Timeline, err = f.Timeline.Timeline(); err != nil {
 			return nil, nil, err
 		}
-		if err := p.Timeline.Validate(f.Records, f.Bytes); err != nil {
-			return nil, nil, fmt.Errorf("timeline.%w", err)
+		if e, ok := errors.AsType[*finding.FieldError](p.Timeline.Validate(f.Records, f.Bytes)); ok {
+			renamed := map[string]string{"Width": "bucketSeconds", "First": "start"}
+			return nil, nil, fmt.Errorf("timeline.%s %s", cmp.Or(renamed[e.Field], strings.ToLower(e.Field)), e.Problem)
 		}
 	}
 	shrunk, err := f.readKeys(p, limit)

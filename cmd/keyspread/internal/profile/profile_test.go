@@ -234,7 +234,7 @@ func TestDamagedProfiles(t *testing.T) {
 		{`"start":"2026-12-01T13:00:00Z"`, `"start":"2026-12-01T14:00:00+01:00"`, `timeline.start is`},
 		{`"bucketSeconds":1`, `"bucketSeconds":0`, `timeline.bucketSeconds is 0: want 1 or more`},
 		{`"bucketSeconds":1`, `"bucketSeconds":9999999999`, `timeline.start is`},
-		{`"records":[5,7]`, `"records":[5,9]`, `timeline.records add up to more than the profile's 13`},
+		{`"records":[5,7]`, `"records":[5,9]`, `timeline.records add up to more than the total of 13`},
 		{`"records":[5,7]`, `"records":[5]`, `timeline.bytes has 2 buckets, records 1`},
 		{`"records":[5,7]`, `"records":[5,-7]`, `timeline.records[1] is -7: want 0 or more`},
 		{`{"partition":2,`, `{"partition":1,`, `partitions[1].partition is 1: want 0 or more, in ascending order`},

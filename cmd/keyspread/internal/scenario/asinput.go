@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/keyspread/keyspread/bench"
+	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/config"
 	"github.com/keyspread/keyspread/partition"
@@ -53,7 +54,7 @@ func (s *Scenario) Expected(peak time.Duration, detail traffic.Detail) (*traffic
 		t.Keys, err = t.Keys.Encode(s.topic.Encoding)
 	}
 	if err != nil {
-		return nil, s.topic, fmt.Errorf("scenario %s: %w", s.Name, err)
+		return nil, s.topic, fmt.Errorf("scenario %s: %w", s.Name, explain(finding.Within("Traffic", err)))
 	}
 	return t, s.topic, nil
 }

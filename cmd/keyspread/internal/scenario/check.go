@@ -33,15 +33,6 @@ func (s *Scenario) check(d *config.Document, o Options, swept bool) error {
 	return errs.Err()
 }
 
-// fixes replaces the library's advice for these fields with something that can be pasted into a file.
-var fixes = map[string]string{
-	"traffic.users":      `use either a profile, a replay, or users: {count: 1000000, distribution: "zipf:1.05"}`,
-	"traffic.sessions":   "add sessions: {records: 20}",
-	"traffic.groups":     `add groups: {count: 30, distribution: "zipf:1"}`,
-	"traffic.tenants":    addTenants,
-	"group.service.rate": "add workload.sizes: {fixed: 1kB}, or use a record rate",
-}
-
 func (s *Scenario) checkExperiments() *finding.FieldError {
 	if s.Workload.Users == nil && s.topic.Encoding != partition.Raw && s.Workload.Key != KeyScope(traffic.ByUser) {
 		return finding.Invalid("topic.keyEncoding", "use raw, or set key: user",
@@ -54,40 +45,13 @@ func (s *Scenario) checkExperiments() *finding.FieldError {
 	for _, n := range s.Topic.Partitions {
 		err := s.experiment(n).Validate()
 		if invalid, ok := errors.AsType[*finding.FieldError](err); ok {
-			return finding.Invalid(s.pathOf(invalid.Field), cmp.Or(fixes[invalid.Field], invalid.Fix), "%s", invalid.Problem)
+			return restate(invalid, s.pathOf(invalid.Field))
 		}
 		if err != nil {
 			return finding.Invalid("", "", "%v", err)
 		}
 	}
 	return nil
-}
-
-// trafficPath converts a field name in a workload error to a scenario path.
-func (s *Scenario) trafficPath(field string) string {
-	w := s.Workload
-	switch name, rest, _ := strings.Cut(field, "."); {
-	case field == "arrivals.on": // Scenarios avoid the name "on", which YAML 1.1 reads as true.
-		return "workload.arrivals." + w.Arrivals.Name + ".onShare"
-	case name == "arrivals" && w.Arrivals != nil:
-		return strings.TrimSuffix("workload.arrivals."+w.Arrivals.Name+"."+rest, ".")
-	case name == "bytes" && w.Sizes != nil:
-		if rest == w.Sizes.Name {
-			return "workload.sizes." + rest
-		}
-		return strings.TrimSuffix("workload.sizes."+w.Sizes.Name+"."+rest, ".")
-	case name == "trace" || name == "speed":
-		return "workload.replay." + field
-	case field == "users.top":
-		return "workload.topKey"
-	case field == "tenants.top":
-		return "workload.topTenant"
-	case field == "keys":
-		return "workload.profile"
-	case field == "":
-		return "workload"
-	}
-	return "workload." + field
 }
 
 const addTenants = "add workload.tenants: {count: 200}"

@@ -4,8 +4,6 @@ import (
 	"cmp"
 	"maps"
 	"slices"
-	"strconv"
-	"strings"
 	"time"
 
 	"github.com/invopop/jsonschema"
@@ -130,57 +128,4 @@ func (m Migration) JSONSchema() *jsonschema.Schema {
 // mode returns the simulator's equivalent of m. An empty Migration means at-once.
 func (m Migration) mode() sim.Migration {
 	return sim.Migration(max(0, slices.Index(m.Names(), string(m))))
-}
-
-// pathOf converts a field of an experiment to a path in the scenario.
-func (s *Scenario) pathOf(field string) string {
-	switch parent, rest, _ := strings.Cut(field, "."); {
-	case parent == "traffic":
-		return s.trafficPath(rest)
-	case field == "group.service.rate":
-		return "consumers.service.rate"
-	case field == "group.threads":
-		return "consumers.threads"
-	case parent == "group":
-		return s.simulationPath(rest)
-	case field == "warmup":
-		return "workload.warmup"
-	}
-	return field
-}
-
-// simulationPath converts a field name in a simulator error to a scenario path.
-func (s *Scenario) simulationPath(field string) string {
-	list, rest, _ := strings.Cut(field, "[")
-	digits, name, _ := strings.Cut(rest, "].")
-	index, err := strconv.Atoi(strings.TrimSuffix(digits, "]"))
-	names := map[string]string{"From": "at", "At": "at", "To": "until", "Factor": "speed", "Member": "consumer",
-		"SessionTimeout": "sessionTimeout"}
-	if err == nil && (list == "Stops" || list == "Speeds") {
-		for i, m := range s.Consumers.Changes {
-			if m.Stop != (list == "Stops") {
-				continue
-			}
-			if index == 0 || list == "Speeds" && index == 1 && m.Until != nil {
-				return strings.TrimSuffix(config.Item("consumers.changes", i)+"."+names[name], ".")
-			}
-			index--
-			if list == "Speeds" && m.Until != nil {
-				index--
-			}
-		}
-	}
-	switch {
-	case list == "Stops" && (err == nil || len(s.Consumers.Changes) == 0): // These stops stand for consumers that leave.
-		return "changes"
-	case list == "Stops":
-		return "consumers.changes"
-	case strings.HasPrefix(field, "Service.Quantiles"):
-		return "consumers.service.quantiles"
-	case strings.HasPrefix(field, "Service.Rate"):
-		return "consumers.service.rate"
-	case field == "Members":
-		return "consumers.count"
-	}
-	return "consumers"
 }

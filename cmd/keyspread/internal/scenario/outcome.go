@@ -76,7 +76,7 @@ func RunCases(ctx context.Context, runner bench.Runner, cases []Case) (rows []*R
 	for i, result := range results {
 		rows = append(rows, cases[i].Row(result))
 	}
-	return rows, err
+	return rows, explain(err)
 }
 
 // Run runs the scenarios of one sweep, which must not be empty, and checks their assertions.
@@ -157,7 +157,7 @@ func (r *Row) takeWorseOrder(other *bench.Result) {
 }
 
 func (c Case) fail(err error) error {
-	return fmt.Errorf("strategy %s with %d partitions: %w", c.FullLabel(), c.Topic.Partitions, err)
+	return fmt.Errorf("strategy %s with %d partitions: %w", c.FullLabel(), c.Topic.Partitions, explainStrategy(err, c.Value))
 }
 
 // Entity returns "key", "user" or "tenant", whichever the ordering metrics are measured for.

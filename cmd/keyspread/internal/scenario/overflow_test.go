@@ -30,7 +30,7 @@ func TestOverflowErrors(t *testing.T) {
 		"keyRate: fast":     "is not a record rate",
 		"partitionRate: -1": "must be at least 0",
 		"decay: 20":         "decay",
-		"consumers: 2":      "add topic: NAME",
+		"consumers: 2":      "add topic: hot",
 		"byBytes: true":     "set both keyRate and partitionRate",
 	} {
 		o := scenario.Options{Set: []string{"strategies=[overflow: {" + parameters + "}]"}}

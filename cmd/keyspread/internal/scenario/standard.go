@@ -22,7 +22,7 @@ func Standard(e *bench.Experiment, counts []int) (list []Spec, err error) {
 	largest.Strategies = nil
 	hot, err := bench.HasHotKey(&largest)
 	if err != nil {
-		return nil, err
+		return nil, explain(err)
 	}
 	strategies := []strategy.Strategy{&strategy.KeyHash{}}
 	t := e.Traffic

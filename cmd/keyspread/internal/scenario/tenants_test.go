@@ -65,7 +65,7 @@ func TestInvalidTenantStrategies(t *testing.T) {
 		{"per-tenant: {pools: [{partitions: 4}]}", "", "per-tenant.pools[0]: no tenants are selected"},
 		{"quota: {at: consumers}", "", "quota.rate: is required"},
 		{"per-tenant: {pools: [{top: 1, partitions: 4}, {tenants: [tenant-0], partitions: 4}]}", "",
-			`pools[1]: tenants[0] is already selected`},
+			`pools[1].tenants[0]: is already selected`},
 		{"shuffle-shard", "workload={duration: 1s, rate: 100/s, users: {count: 10}}", "the workload has no tenants"},
 	} {
 		text := `

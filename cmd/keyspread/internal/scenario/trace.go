@@ -19,7 +19,7 @@ import (
 func (c Case) WriteTrace(ctx context.Context, w io.Writer) (records int64, err error) {
 	config, err := bench.SetupOf(c.Experiment)
 	if err != nil {
-		return 0, err
+		return 0, c.Explain(err)
 	}
 	layout := config.Layouts[len(config.Resizes)]
 	tenants, sizes, topics := c.Traffic.HasTenants(), c.Traffic.HasSizes(), len(layout) > 1

@@ -3,8 +3,6 @@ package scenario
 import (
 	"cmp"
 	"encoding/json"
-	"errors"
-	"strings"
 	"time"
 
 	"github.com/invopop/jsonschema"
@@ -203,9 +201,6 @@ type Distribution string
 // UnmarshalText implements encoding.TextUnmarshaler.
 func (l *Distribution) UnmarshalText(text []byte) error {
 	_, err := traffic.ParseDistribution(string(text))
-	if invalid := (*finding.FieldError)(nil); errors.As(err, &invalid) {
-		return finding.Invalid("", invalid.Fix, "%s", strings.TrimPrefix(invalid.Problem, "distribution "))
-	}
 	*l = Distribution(text)
 	return err
 }

@@ -40,7 +40,7 @@ type Workload struct {
 func NewWorkload(ctx context.Context, c scenario.Case) (*Workload, error) {
 	config, err := bench.SetupOf(c.Experiment)
 	if err != nil {
-		return nil, err
+		return nil, c.Explain(err)
 	}
 	w := &Workload{
 		Label: c.FullLabel(), Partitions: c.Topic.Partitions, Seconds: time.Duration(config.Duration).Seconds(),
