@@ -135,10 +135,12 @@ func TestLibraryLinksNoParsers(t *testing.T) {
 	}
 }
 
-// The library has no flags, and it reveals a name only to look it up or to write a file that needs real keys.
+// The library has no flags and no YAML, and it reveals a name only to look it up or to write a file that needs real keys.
 func TestLibraryLeavesTextToTheCommand(t *testing.T) {
 	const mayReveal = `partition/.*|bench/strategy/.*`
+	const makesError = `finding\.(Invalid|Conflict)|errors\.New|fmt\.Errorf`
 	flag := regexp.MustCompile(`(^|[\s"(])--[a-z]{2}`)
+	yaml := regexp.MustCompile(`\b(add|set|with) [a-z][a-zA-Z.]*: [\w\[{]|\b(workload|consumers|strategies)\.[a-z]`)
 	for _, root := range []string{"partition", "salting", "tenancy", "bench", "reports"} {
 		err := filepath.WalkDir(root, func(path string, _ fs.DirEntry, err error) error {
 			path = filepath.ToSlash(path)
@@ -152,6 +154,11 @@ func TestLibraryLeavesTextToTheCommand(t *testing.T) {
 			for node := range ast.Preorder(file) {
 				if literal, ok := node.(*ast.BasicLit); ok && flag.MatchString(literal.Value) {
 					t.Errorf("%s names a flag in %s", path, literal.Value)
+				}
+				if call, ok := node.(*ast.CallExpr); ok && matches(makesError, types.ExprString(call.Fun)) {
+					if text := types.ExprString(call); yaml.MatchString(text) {
+						t.Errorf("%s has YAML in %s", path, text)
+					}
 				}
 				if call, ok := node.(*ast.SelectorExpr); ok && call.Sel.Name == "Reveal" && !matches(mayReveal, path) {
 					t.Errorf("%s reveals a name, which --redact could then miss", path)
