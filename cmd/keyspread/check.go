@@ -4,11 +4,10 @@ import (
 	"cmp"
 	"errors"
 
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/checkcmd"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/config"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/contract"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/gate"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/views"
 	"github.com/keyspread/keyspread/reports"
 )
 
@@ -31,7 +30,7 @@ renamed fails, unless that is acknowledged. See "keyspread guide contracts".
 }
 
 func defineCheck(r *runner) action {
-	o := gate.Request{Source: &r.source}
+	o := checkcmd.Request{Source: &r.source}
 	r.out.Decides = true
 	bind(r, &o.Contracts.Base, nonEmpty, "base REVISION", "compare with an earlier file or git revision, such as main")
 	bind(r, &o.Partitions, intRange(1, contract.MaxPartitions), "to N", "check a proposed partition count")
@@ -68,6 +67,6 @@ func defineCheck(r *runner) action {
 		if err != nil {
 			return nil, err
 		}
-		return show(r, views.Check, results), nil
+		return show(r, checkcmd.View, results), nil
 	}
 }

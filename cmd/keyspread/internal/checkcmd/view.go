@@ -1,4 +1,4 @@
-package views
+package checkcmd
 
 import (
 	"cmp"
@@ -16,8 +16,8 @@ import (
 	"github.com/keyspread/keyspread/reports"
 )
 
-// CheckResults is the JSON output of the check command. The view fills in all fields but Verdicts.
-type CheckResults struct {
+// Result is the JSON output of the check command. The view fills in all fields but Verdicts.
+type Result struct {
 	Schema   string              `json:"schema"`
 	Passed   bool                `json:"passed"`
 	Verdicts []*contract.Verdict `json:"verdicts"`
@@ -29,8 +29,8 @@ var skipCodes = []finding.Code{
 	contract.SecondDefinition, contract.OverBudget,
 }
 
-// Check shows whether topics satisfy their contracts. Each rule becomes a check.
-func Check(s *CheckResults) *reports.Document {
+// View shows whether topics satisfy their contracts. Each rule becomes a check.
+func View(s *Result) *reports.Document {
 	var csv reports.Table
 	s.Schema = layout.Schema("check")
 	s.Passed = true

@@ -1,6 +1,6 @@
 // Package gate answers the check command. It tells the contracts among the arguments from the sample of keys, and
 // passes both to package contract. Call [Request.SetPaths], [Request.ReadContracts] and [Request.Run].
-package gate
+package checkcmd
 
 import (
 	"bufio"
@@ -18,7 +18,6 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/source"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/views"
 	"github.com/keyspread/keyspread/partition"
 )
 
@@ -115,7 +114,7 @@ func (o *Request) Plan() string {
 }
 
 // Run reads the sample, and returns a verdict for each selected contract.
-func (o *Request) Run(ctx context.Context) (*views.CheckResults, error) {
+func (o *Request) Run(ctx context.Context) (*Result, error) {
 	var keys *partition.KeyTable
 	if sampled := o.sampled; len(sampled) > 0 {
 		o.Source.Files.Newest = true
@@ -141,7 +140,7 @@ func (o *Request) Run(ctx context.Context) (*views.CheckResults, error) {
 			c.UseDetected(in)
 		}
 	}
-	results := &views.CheckResults{Verdicts: []*contract.Verdict{}}
+	results := &Result{Verdicts: []*contract.Verdict{}}
 	for _, t := range o.changes {
 		verdict, err := checkChange(ctx, o.Source, t, keys, o.Options)
 		if err != nil {
