@@ -32,7 +32,7 @@ CONCURRENT = $$($(GO) list -f '{{.ImportPath}} {{.Imports}} {{.TestImports}} {{.
 	sed -nE 's/ .*[[ /]sync[] /].*//p' | grep -v '/bench/plan$$')
 
 # The tests in these packages compare measured times with predicted ones, so they get the processor first.
-KAFKA_TIMED = ./cmd/keyspread/internal/kafka/fidelity ./cmd/keyspread/internal/kafka/verify
+KAFKA_TIMED = ./cmd/keyspread/internal/kafka/fidelity ./cmd/keyspread/internal/simulatecmd/verify
 KAFKA_TEST = $(GO_TEST) -tags kafka -count 1 -timeout 20m
 
 # The packages of bench/speed/gate.txt, and a pattern for go test -bench that selects exactly its benchmarks.

@@ -4,7 +4,7 @@ import (
 	"fmt"
 
 	"github.com/keyspread/keyspread/bench/units"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/simulation"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/simulatecmd"
 	"github.com/keyspread/keyspread/reports"
 )
 
@@ -25,7 +25,7 @@ Examples:
 }
 
 func defineGenerate(r *runner) action {
-	var o simulation.Generation
+	var o simulatecmd.Generation
 	o.Source = &r.source
 	o.HandlesInterrupt = &handlesInterrupt
 	bind(r, &o.Strategies, single(nonEmpty), "strategy,s NAME", "strategy that selects the partitions (default: the first)")

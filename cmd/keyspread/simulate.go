@@ -4,10 +4,9 @@ import (
 	"slices"
 
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/simulation"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/simulatecmd"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/source"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/views"
 	"github.com/keyspread/keyspread/reports"
 )
 
@@ -34,7 +33,7 @@ Examples:
 }
 
 func defineSimulate(r *runner) action {
-	o := simulation.Request{MaxTimings: r.maxTimings, MaxNamings: r.maxNamings}
+	o := simulatecmd.Request{MaxTimings: r.maxTimings, MaxNamings: r.maxNamings}
 	var list, showFile, schema bool
 	bind(r, &o.Strategies, listOf(nonEmpty), "strategy,s NAME,...|all",
 		"strategies to compare (default: the scenario's, or the usual ones)")
@@ -66,8 +65,8 @@ func defineSimulate(r *runner) action {
 		case list && len(r.args) > 0:
 			return nil, exit.Usagef("--list takes no argument; remove %q", r.args[0])
 		case list:
-			examples, strategies, err := simulation.List()
-			return views.Catalog(examples, strategies), err
+			examples, strategies, err := simulatecmd.List()
+			return simulatecmd.ListView(examples, strategies), err
 		case schema:
 			return nil, r.out.Print(string(scenario.Schema()) + "\n")
 		case showFile:
@@ -77,10 +76,10 @@ func defineSimulate(r *runner) action {
 		if err != nil {
 			return nil, err
 		}
-		view := views.Simulate
+		view := simulatecmd.View
 		if r.out.Format == reports.Text && !r.out.Verbose {
 			view = func(outcome *scenario.Outcome) *reports.Document {
-				return views.SimulateScreen(outcome, o.Standard, r.inputFindings())
+				return simulatecmd.Screen(outcome, o.Standard, r.inputFindings())
 			}
 		}
 		return show(r, view, outcome), nil
@@ -88,7 +87,7 @@ func defineSimulate(r *runner) action {
 }
 
 // describeSimulation completes a request with the arguments, and with what follows from several flags.
-func describeSimulation(r *runner, o *simulation.Request) error {
+func describeSimulation(r *runner, o *simulatecmd.Request) error {
 	if err := r.describeQuestion(&o.Question); err != nil {
 		return err
 	}

@@ -1,8 +1,7 @@
 package main
 
 import (
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/simulation"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/views"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/simulatecmd"
 	"github.com/keyspread/keyspread/reports"
 )
 
@@ -22,7 +21,7 @@ Examples:
 }
 
 func defineVerify(r *runner) action {
-	var o simulation.Verification
+	var o simulatecmd.Verification
 	o.Source = &r.source
 	o.HandlesInterrupt = &handlesInterrupt
 	bind(r, &o.Address, nonEmpty, "bootstrap-server,b ADDRESS", "brokers as HOST:PORT,... (default: in-process kfake)")
@@ -44,8 +43,8 @@ func defineVerify(r *runner) action {
 			return nil, err
 		}
 		if o.DryRun {
-			return show(r, views.VerifyPlan, report), nil
+			return show(r, simulatecmd.DryRunView, report), nil
 		}
-		return show(r, views.Verify, report), nil
+		return show(r, simulatecmd.VerifyView, report), nil
 	}
 }

@@ -355,3 +355,12 @@ func (v planView) addCalculation(d *reports.Document) {
 	}
 	d.Explain("Partitions for even load, with one %s each: %s, rounded up to %d", v.worker(), bound, need.Partitions)
 }
+
+// topicAndGroup returns two cells, or one such as "12 / 6" for a table that has no room for two.
+func topicAndGroup(partitions int, group *plan.Proposal, narrow bool) reports.Row {
+	cells := reports.Row{cell.Count("partitions", partitions), groupCell(group)}
+	if narrow {
+		return reports.Row{cell.Text("partitions, consumers", cells[0].String()+" / "+cells[1].String())}
+	}
+	return cells
+}

@@ -1,4 +1,4 @@
-package simulation
+package simulatecmd
 
 import (
 	"context"
@@ -8,7 +8,6 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/source"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/views"
 	"github.com/keyspread/keyspread/reports"
 )
 
@@ -72,7 +71,7 @@ func (o *Request) equivalent(ctx context.Context, output, flags string) (string,
 }
 
 // List returns the built-in scenarios with their questions, and the built-in strategies.
-func List() (examples, strategies []views.Entry, err error) {
+func List() (examples, strategies []Entry, err error) {
 	for _, name := range scenario.Examples() {
 		content, path, err := scenario.OpenExample(name)
 		if err != nil {
@@ -82,10 +81,10 @@ func List() (examples, strategies []views.Entry, err error) {
 		if err != nil {
 			return nil, nil, err
 		}
-		examples = append(examples, views.Entry{Name: name, Text: file.Question()})
+		examples = append(examples, Entry{Name: name, Text: file.Question()})
 	}
 	for _, s := range scenario.Strategies() {
-		strategies = append(strategies, views.Entry{Name: s.Name, Text: s.Help})
+		strategies = append(strategies, Entry{Name: s.Name, Text: s.Help})
 	}
 	return examples, strategies, nil
 }

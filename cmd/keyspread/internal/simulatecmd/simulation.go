@@ -1,6 +1,6 @@
 // Package simulation turns a scenario file, an INPUT or a saved plan into scenarios. [Request.Run] simulates them,
 // [Generation.Run] writes their records, and [Verification.Run] runs them on a broker.
-package simulation
+package simulatecmd
 
 import (
 	"cmp"

@@ -1,4 +1,4 @@
-package simulation
+package simulatecmd
 
 import (
 	"io"

@@ -1,4 +1,4 @@
-package views
+package simulatecmd
 
 import (
 	"fmt"
@@ -58,7 +58,7 @@ strategies: [key-hash, round-robin]
 	if err != nil {
 		t.Fatal(err)
 	}
-	d := Simulate(o)
+	d := View(o)
 	assert.Equal(t, d.Charts[0].Name, "comparison")
 	for i, r := range o.Results {
 		heaviest := r.Load[r.Heaviest.Slot]

@@ -1,7 +1,7 @@
 // Package views turns the result of each command into a [reports.Document].
 //
 // A view is a pure function of its result.
-package views
+package simulatecmd
 
 import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/cell"
@@ -14,8 +14,8 @@ type Entry struct {
 	Text string `json:"text"`
 }
 
-// Catalog lists built-in scenarios and strategies.
-func Catalog(scenarios, strategies []Entry) *reports.Document {
+// ListView lists built-in scenarios and strategies.
+func ListView(scenarios, strategies []Entry) *reports.Document {
 	var csv reports.Table
 	d := &reports.Document{Rows: csv.Each, Result: map[string][]Entry{"scenarios": scenarios, "strategies": strategies}}
 	add := func(kind string, entries []Entry) {

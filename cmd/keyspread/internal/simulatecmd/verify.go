@@ -1,4 +1,4 @@
-package simulation
+package simulatecmd
 
 import (
 	"cmp"
@@ -8,8 +8,8 @@ import (
 	"sync/atomic"
 
 	"github.com/keyspread/keyspread/bench/units"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka/verify"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/simulatecmd/verify"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
 )
 

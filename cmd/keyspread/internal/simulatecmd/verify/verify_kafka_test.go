@@ -13,7 +13,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench/servertest"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka/verify"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/simulatecmd/verify"
 )
 
 // overloaded gives its hot partition a backlog of about two seconds, which dwarfs the noise of a busy machine.

@@ -1,4 +1,4 @@
-package views
+package simulatecmd
 
 import (
 	"cmp"
@@ -11,7 +11,6 @@ import (
 	"github.com/keyspread/keyspread/bench"
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/metrics"
-	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/strategy"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
@@ -21,8 +20,8 @@ import (
 	"github.com/keyspread/keyspread/reports"
 )
 
-// Simulate compares the strategies of a simulation. Each violated assertion becomes a failed check.
-func Simulate(o *scenario.Outcome) *reports.Document {
+// View compares the strategies of a simulation. Each violated assertion becomes a failed check.
+func View(o *scenario.Outcome) *reports.Document {
 	v := newSimulation(o)
 	v.explainSalts(o)
 	return v.Document
@@ -93,11 +92,11 @@ func newSimulation(o *scenario.Outcome) simulation {
 	return v
 }
 
-// SimulateScreen is like [Simulate] for a terminal, and has no warning that only repeats the table.
+// Screen is like [Simulate] for a terminal, and has no warning that only repeats the table.
 //
 // With the standard strategies, one partition count must fit one screen. Those strategies include bad ones on purpose,
 // so the warnings about single rows give way. The warnings about the input stay.
-func SimulateScreen(o *scenario.Outcome, standard bool, ofInput []reports.Finding) *reports.Document {
+func Screen(o *scenario.Outcome, standard bool, ofInput []reports.Finding) *reports.Document {
 	v := newSimulation(o)
 	d := v.Document
 	d.Findings = words.RowFindings(o.Results, func(r *scenario.Row) (string, []finding.Finding) {
@@ -398,15 +397,6 @@ func (v simulation) explainSalts(o *scenario.Outcome) {
 	}
 	v.Note("Salts are the key suffixes #0, #1 and so on, which can hash to the same partition. Chosen salts each reach a " +
 		"different partition. To get yours, use keyspread plan --choice salted.")
-}
-
-// topicAndGroup returns two cells, or one such as "12 / 6" for a table that has no room for two.
-func topicAndGroup(partitions int, group *plan.Proposal, narrow bool) reports.Row {
-	cells := reports.Row{cell.Count("partitions", partitions), groupCell(group)}
-	if narrow {
-		return reports.Row{cell.Text("partitions, consumers", cells[0].String()+" / "+cells[1].String())}
-	}
-	return cells
 }
 
 // allMetrics derives the verbose table, the CSV rows and the benchmark lines from the metric table.

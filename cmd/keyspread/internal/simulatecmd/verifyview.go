@@ -1,4 +1,4 @@
-package views
+package simulatecmd
 
 import (
 	"cmp"
@@ -7,7 +7,7 @@ import (
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/metrics"
 	"github.com/keyspread/keyspread/bench/units"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka/verify"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/simulatecmd/verify"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/cell"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/layout"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
@@ -18,8 +18,8 @@ import (
 var verifiedMetrics = []string{"latencyP50Seconds", "latencyP99Seconds", "lagMax", "committedLagMax", "reorderedShare",
 	"duplicateRecords", "lostRecords", "imbalance"}
 
-// Verify shows simulated and measured results side by side.
-func Verify(v *verify.Report) *reports.Document {
+// VerifyView shows simulated and measured results side by side.
+func VerifyView(v *verify.Report) *reports.Document {
 	var csv reports.Table
 	d := &reports.Document{Title: "Simulation and measurement of " + v.Scenario, Result: v, Rows: csv.Each}
 	severalCounts := len(layout.GroupBy(v.Comparisons, func(c *verify.Comparison) int { return c.Partitions })) > 1
@@ -83,8 +83,8 @@ func Verify(v *verify.Report) *reports.Document {
 	return d
 }
 
-// VerifyPlan lists what a measurement would write.
-func VerifyPlan(v *verify.Report) *reports.Document {
+// DryRunView lists what a measurement would write.
+func DryRunView(v *verify.Report) *reports.Document {
 	d := &reports.Document{Title: "Dry run of " + v.Scenario}
 	table := d.Table("")
 	d.Rows = table.Each
