@@ -11,8 +11,8 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/config"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/planning"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 )
 
 // An option is a flag with its parser. urfave/cli only collects the text, so that every flag
@@ -94,8 +94,8 @@ func (r *runner) setFlags(values map[string]string) error {
 
 // commandLine returns the command for the user to repeat. It leaves out the flags that can hold secrets, and an output
 // path outside the working directory.
-func (r *runner) commandLine() planning.Line {
-	line := planning.Line{Words: append(strings.Fields(r.path), r.args...)}
+func (r *runner) commandLine() words.CommandLine {
+	line := words.CommandLine{Words: append(strings.Fields(r.path), r.args...)}
 	for _, o := range r.options {
 		name, value := o.names[0], r.cli.String(o.names[0])
 		if !r.isGiven(name) || name == "X" || name == "schema-registry" && strings.Contains(value, "@") {
@@ -104,7 +104,7 @@ func (r *runner) commandLine() planning.Line {
 		if name == "output" && !filepath.IsLocal(value) {
 			value = "review" + filepath.Ext(value)
 		}
-		line.Flags = append(line.Flags, planning.Flag{Name: name, Value: value, Boolean: o.placeholder == ""})
+		line.Flags = append(line.Flags, words.Flag{Name: name, Value: value, Boolean: o.placeholder == ""})
 	}
 	return line
 }

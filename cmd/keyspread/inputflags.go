@@ -16,7 +16,7 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/demand"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka/serde"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/planning"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/plancmd"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/source"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
@@ -279,8 +279,8 @@ func (r *runner) describeQuestion(q *demand.Question) error {
 }
 
 // describeDraft gives a draft its input, and tells it what the user has stated.
-func (r *runner) describeDraft(d *planning.Draft) error {
-	d.Stated = planning.Stated{
+func (r *runner) describeDraft(d *plancmd.Draft) error {
+	d.Stated = plancmd.Stated{
 		Partitions:     r.isSet("partitions"),
 		Replication:    r.isSet("replication"),
 		Joined:         r.isGiven("joined"), // Unlike isSet, this counts --joined=false.

@@ -12,10 +12,9 @@ import (
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka/scan"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/planning"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/plancmd"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/views"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/partition/assignor"
 	"github.com/keyspread/keyspread/reports"
@@ -35,7 +34,7 @@ Examples:
 }
 
 type planOptions struct {
-	planning.Request
+	plancmd.Request
 	steps bool
 }
 
@@ -221,36 +220,36 @@ func (o *planOptions) run(r *runner) (*reports.Document, error) {
 	case err != nil:
 		return nil, err
 	case answer.Keys != nil:
-		return show(r, views.Keys, answer.Keys), nil
+		return show(r, plancmd.KeysView, answer.Keys), nil
 	case answer.Times != nil:
-		return show(r, views.Times, answer.Times), nil
+		return show(r, plancmd.TimesView, answer.Times), nil
 	case answer.Unplanned != nil:
 		answer.Unplanned.Verbose = r.out.Verbose
-		return show(r, views.NoPlan, answer.Unplanned), nil
+		return show(r, plancmd.UnplannedView, answer.Unplanned), nil
 	}
 	return nil, o.write(r, answer.Plan)
 }
 
 // write writes a plan in the format that the user has asked for. If that goes to a file, the terminal still gets its
 // screen, because a plan can take minutes to repeat.
-func (o *planOptions) write(r *runner, file *views.PlanFile) (err error) {
-	screen := &views.PlanScreen{PlanFile: file, WithSteps: o.steps, WithBrokers: o.Brokers != "", Verbose: r.out.Verbose}
+func (o *planOptions) write(r *runner, file *plancmd.File) (err error) {
+	screen := &plancmd.PlanScreen{File: file, WithSteps: o.steps, WithBrokers: o.Brokers != "", Verbose: r.out.Verbose}
 	r.out.ShowsFindings = r.out.ToFile()
 	switch {
 	case r.writesReview():
 		err = o.writeReview(r, file)
 	case r.out.Format == reports.Text:
-		d := show(r, views.Screen, screen)
-		d.Charts = show(r, views.Plan, file).Charts
+		d := show(r, plancmd.Screen, screen)
+		d.Charts = show(r, plancmd.View, file).Charts
 		err = r.emit(d)
 	default:
-		err = r.emit(show(r, views.Plan, file))
+		err = r.emit(show(r, plancmd.View, file))
 	}
 	if !r.out.ToFile() || err != nil && exit.Code(err) != exit.CheckFailed {
 		return err
 	}
 	screen.SavedIn = r.out.Path
-	d := show(r, views.Screen, screen)
+	d := show(r, plancmd.Screen, screen)
 	d.Verbose = r.out.Verbose
 	return errors.Join(err, reports.Encode(r.out.Stdout, reports.Text, d))
 }
@@ -261,10 +260,10 @@ func (r *runner) writesReview() bool {
 }
 
 // writeReview writes the review, with the figures that Markdown links to.
-func (o *planOptions) writeReview(r *runner, file *views.PlanFile) error {
-	view := views.Review
+func (o *planOptions) writeReview(r *runner, file *plancmd.File) error {
+	view := plancmd.Review
 	if r.out.Format == reports.Markdown {
-		view = views.ShortReview
+		view = plancmd.ShortReview
 	}
 	d := show(r, view, o.ReviewPage(file, version()))
 	if r.out.ToFile() && r.out.Format == reports.Markdown && r.out.Figures == "" {

@@ -19,9 +19,9 @@ import (
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/testmode"
 	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/plancmd"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/spreadcmd"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/views"
 	"github.com/keyspread/keyspread/reports"
 )
 
@@ -60,7 +60,7 @@ func assertSameJSON(t *testing.T, name string, got, want any) {
 
 // reviewOf returns the plan behind the page that the command writes. It runs in this process, with the short
 // simulations of [runQuickly].
-func reviewOf(t *testing.T, format string, args ...any) *views.PlanFile {
+func reviewOf(t *testing.T, format string, args ...any) *plancmd.File {
 	t.Helper()
 	return reviewWith(t, quickRecords, format, args...)
 }
@@ -69,7 +69,7 @@ func reviewOf(t *testing.T, format string, args ...any) *views.PlanFile {
 const fullLength = 0
 
 // reviewWith is like reviewOf, for simulations of at most so many records.
-func reviewWith(t *testing.T, records int, format string, args ...any) (file *views.PlanFile) {
+func reviewWith(t *testing.T, records int, format string, args ...any) (file *plancmd.File) {
 	t.Helper()
 	define := func(r *runner) action {
 		var o planOptions
@@ -247,8 +247,8 @@ func TestReviewDecides(t *testing.T) {
 				t.Skip("runs in make test-long")
 			}
 			t.Parallel()
-			page := &views.ReviewPage{PlanFile: reviewOf(t, "%s", c.args)}
-			d := views.Review(page)
+			page := &plancmd.ReviewPage{File: reviewOf(t, "%s", c.args)}
+			d := plancmd.Review(page)
 			assert.Check(t, is.Equal(d.Decision.Status, c.status))
 			assert.Check(t, is.Regexp(c.says, d.Decision.Problem+d.Decision.Action+d.Decision.Cost))
 			assert.Check(t, is.Equal(strings.Join(ui.FigureNames(d.AllCharts()), " "), c.charts))
@@ -260,7 +260,7 @@ func TestReviewDecides(t *testing.T) {
 			assert.Check(t, is.Len(regexp.MustCompile(`(?m)^\S.* --?[a-z].*`).FindAllString(text.String(), -1), 0),
 				"only commands may have flags")
 
-			short := views.ShortReview(page)
+			short := plancmd.ShortReview(page)
 			text.Reset()
 			assert.NilError(t, reports.Encode(&text, reports.Markdown, short))
 			assert.Check(t, len(short.AllCharts()) <= 3 && strings.Count(text.String(), "\n| ---") == 1, &text)
@@ -286,7 +286,7 @@ func TestReviewKeepsToOneCount(t *testing.T) {
 			}
 			t.Parallel()
 			a := reviewOf(t, "%s", args)
-			d, e := views.Review(&views.ReviewPage{PlanFile: a}), a.Evidence
+			d, e := plancmd.Review(&plancmd.ReviewPage{File: a}), a.Evidence
 			counts := []int{e.Ordering.Partitions, e.ResizedFrom}
 			if name == "trace" {
 				counts = append(counts, len(e.After.Load))
@@ -312,7 +312,7 @@ func TestWhatIfNeedsAPlanThatScales(t *testing.T) {
 	t.Parallel()
 	for flags, want := range map[string]bool{"": true, "--choice overflow": false, "--latency-p99 5s": false} {
 		a := reviewOf(t, "keys=100 -p 2 --rate 10/s --consumer-rate 20/s %s", flags)
-		assert.Check(t, is.Equal(views.Review(&views.ReviewPage{PlanFile: a}).Sections[0].WhatIf != nil, want), flags)
+		assert.Check(t, is.Equal(plancmd.Review(&plancmd.ReviewPage{File: a}).Sections[0].WhatIf != nil, want), flags)
 	}
 }
 

@@ -1,4 +1,4 @@
-package planning
+package plancmd
 
 import (
 	"io"

@@ -1,4 +1,4 @@
-package planning
+package plancmd
 
 import (
 	"cmp"
@@ -16,7 +16,6 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/source"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/views"
 	"github.com/keyspread/keyspread/partition"
 )
 
@@ -44,7 +43,7 @@ func (o *Request) chooseKey(ctx context.Context) (*Answer, error) {
 	if err := cmp.Or(o.Source.Copy(ctx, o.Brokers, nil), o.Source.Copy(ctx, o.Path, copied)); err != nil {
 		return nil, err
 	}
-	result := &views.KeyChoice{Input: source.Name(o.Path), OrderedBy: o.OrderedBy}
+	result := &KeyChoice{Input: source.Name(o.Path), OrderedBy: o.OrderedBy}
 	if err := o.survey(ctx, fields, result); err != nil {
 		return nil, err
 	}
@@ -62,7 +61,7 @@ func (o *Request) chooseKey(ctx context.Context) (*Answer, error) {
 		}
 	}
 	ranked := slices.Clone(result.Candidates)
-	slices.SortStableFunc(ranked, func(a, b *views.KeyCandidate) int {
+	slices.SortStableFunc(ranked, func(a, b *KeyCandidate) int {
 		return slices.Compare(cost(result, a), cost(result, b))
 	})
 	if ranked[0].Works {
@@ -87,7 +86,7 @@ const (
 
 // survey reads every field, and adds the candidates to the result with the orders that they keep. If the partitions
 // of the input identify one field as today's key, its topic applies to all candidates.
-func (o *Request) survey(ctx context.Context, fields []*field, result *views.KeyChoice) error {
+func (o *Request) survey(ctx context.Context, fields []*field, result *KeyChoice) error {
 	for i, f := range fields {
 		in, err := o.readField(ctx, f, len(fields))
 		if e, ok := errors.AsType[*input.ReadError](err); ok && i == len(o.Keys) {
@@ -109,7 +108,7 @@ func (o *Request) survey(ctx context.Context, fields []*field, result *views.Key
 		}
 	}
 	for _, key := range fields[:len(o.Keys)] {
-		c := &views.KeyCandidate{Key: cmp.Or(key.Name, "key"), Today: key.Today}
+		c := &KeyCandidate{Key: cmp.Or(key.Name, "key"), Today: key.Today}
 		for _, f := range fields {
 			c.Orders = append(c.Orders, f.orderUnder(key))
 		}
@@ -159,8 +158,8 @@ func (o *Request) readField(ctx context.Context, f *field, n int) (*input.Input,
 
 // orderUnder counts the values of f whose records a key would send to several partitions. Records without a value of
 // f have no order to lose, and records without a key can go anywhere.
-func (f *field) orderUnder(key *field) views.KeyOrder {
-	order := views.KeyOrder{Field: cmp.Or(f.Name, "key"), Implied: true}
+func (f *field) orderUnder(key *field) KeyOrder {
+	order := KeyOrder{Field: cmp.Or(f.Name, "key"), Implied: true}
 	for part := range strings.SplitSeq(key.Name, "+") {
 		order.Implied = order.Implied && slices.Contains(strings.Split(f.Name, "+"), part)
 	}
@@ -199,7 +198,7 @@ func oneIf(condition bool) int {
 }
 
 // evaluate plans for one candidate. It has a copy of the request, because reading changes them.
-func (o Request) evaluate(ctx context.Context, f *field, c *views.KeyCandidate, result *views.KeyChoice) error {
+func (o Request) evaluate(ctx context.Context, f *field, c *KeyCandidate, result *KeyChoice) error {
 	defer o.Source.SelectKey(f.Name)()
 	if !f.Today {
 		o.Source.Files.Columns.Partition = "-" // Another key has put the records on their partitions.
@@ -232,7 +231,7 @@ func (o Request) evaluate(ctx context.Context, f *field, c *views.KeyCandidate, 
 	}
 	c.UnkeyedShare = advice.UnkeyedShare
 	c.Plan = advice.Plans[0]
-	c.Limit = views.ConsumerLimit(advice)
+	c.Limit = ConsumerLimit(advice)
 	c.Oversized = advice.Oversized
 	c.Reorders = !c.Plan.KeepsOrder
 	c.Findings = advice.Findings
@@ -242,7 +241,7 @@ func (o Request) evaluate(ctx context.Context, f *field, c *views.KeyCandidate, 
 }
 
 // cost returns the criteria by which candidates are ranked, the most important first. Lower is better.
-func cost(result *views.KeyChoice, c *views.KeyCandidate) []int {
+func cost(result *KeyChoice, c *KeyCandidate) []int {
 	var orders int // If the user has not said whose order matters, more is safer.
 	for _, o := range c.Orders {
 		orders += oneIf(result.OrderedBy == "" && o.Repeated > 0 && o.Split == 0)

@@ -1,4 +1,4 @@
-package views
+package plancmd
 
 import (
 	"cmp"
@@ -97,8 +97,8 @@ func planWords(p *plan.Proposal, limit float64) string {
 	return size
 }
 
-// Keys shows which key to use. It has a failed check if none works.
-func Keys(k *KeyChoice) *reports.Document {
+// KeysView shows which key to use. It has a failed check if none works.
+func KeysView(k *KeyChoice) *reports.Document {
 	k.Schema = layout.Schema("keys")
 	var csv reports.Table
 	d := &reports.Document{Title: "Choice of key: " + cmp.Or(k.Input, "standard input"), Result: k, Rows: csv.Each}

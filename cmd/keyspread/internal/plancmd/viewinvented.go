@@ -1,4 +1,4 @@
-package views
+package plancmd
 
 import (
 	"fmt"
@@ -18,7 +18,7 @@ import (
 
 // MarkInvented notes which names in a plan the generator of the traffic has made up, and keeps producers from loading a
 // routing that lists any. It must run before the names are redacted. The traffic may be nil.
-func (f *PlanFile) MarkInvented(t *traffic.Traffic) {
+func (f *File) MarkInvented(t *traffic.Traffic) {
 	if t != nil && t.Origin != nil {
 		f.markNames(t.Origin)
 	}
@@ -29,7 +29,7 @@ func (f *PlanFile) MarkInvented(t *traffic.Traffic) {
 }
 
 // markNames handles the names that, unlike those of hot keys, the planner has not marked.
-func (f *PlanFile) markNames(o *traffic.Origin) {
+func (f *File) markNames(o *traffic.Origin) {
 	stated := func(n partition.Name) bool {
 		return slices.ContainsFunc(o.Traffic.Hot, func(k traffic.HotKey) bool { return k.Key == n.Reveal() })
 	}

@@ -1,4 +1,4 @@
-package views
+package plancmd
 
 import (
 	"cmp"
@@ -24,8 +24,8 @@ type Unplanned struct {
 	Unkeyed *plan.Demand `json:"-"` // set if the throughput is known, but the keys are missing
 }
 
-// NoPlan gives the diagnosis, and asks for what a plan needs. It has a failed check.
-func NoPlan(u *Unplanned) *reports.Document {
+// UnplannedView gives the diagnosis, and asks for what a plan needs. It has a failed check.
+func UnplannedView(u *Unplanned) *reports.Document {
 	u.Schema = layout.Schema("lag")
 	request := u.request()
 	var diagnosed []*lag.Group
@@ -78,7 +78,7 @@ func (u *Unplanned) request() string {
 }
 
 // diagnosis gives the verdict on the worst group, and on the one that the plan is for.
-func (f *PlanFile) diagnosis() (lines []string) {
+func (f *File) diagnosis() (lines []string) {
 	for i, g := range f.Groups.All {
 		switch {
 		case i > 0 && !g.Planned || i == 0 && g.Status == lag.KeepsUp && !g.Planned:
@@ -94,7 +94,7 @@ func (f *PlanFile) diagnosis() (lines []string) {
 }
 
 // causes returns the first cause of each group as a warning, which remains when a blocker replaces the summary.
-func (f *PlanFile) causes() (list []reports.Finding) {
+func (f *File) causes() (list []reports.Finding) {
 	for _, g := range f.Groups.All {
 		if len(g.Causes) > 0 && g.Samples > 1 {
 			list = append(list, reports.Finding{Code: finding.Code(g.Causes[0].Kind), Text: g.Verdict()})
@@ -104,7 +104,7 @@ func (f *PlanFile) causes() (list []reports.Finding) {
 }
 
 // backlogs says in one sentence how the planned group is behind, or is empty if that has no known cause.
-func (f *PlanFile) backlogs() string {
+func (f *File) backlogs() string {
 	g := f.Groups.Planned()
 	if g != nil && g.Status == lag.CatchingUp {
 		return fmt.Sprintf("Group %s is %s behind, but is catching up (measured).", g.Name, units.Plural(g.Lag, "record"))
@@ -120,7 +120,7 @@ func (f *PlanFile) backlogs() string {
 }
 
 // sizes gives each of the other groups its consumer count.
-func (f *PlanFile) sizes() string {
+func (f *File) sizes() string {
 	if len(f.Groups.Others()) == 0 {
 		return ""
 	}
@@ -142,7 +142,7 @@ func (f *PlanFile) sizes() string {
 }
 
 // measurement says where the throughput of a plan comes from. It is empty if the user has stated it.
-func (f *PlanFile) measurement() string {
+func (f *File) measurement() string {
 	g := f.Groups.Planned()
 	if !f.Measured || g == nil {
 		return ""
@@ -152,7 +152,7 @@ func (f *PlanFile) measurement() string {
 }
 
 // addEvidence adds the members of the planned group, and names the groups that were not sized.
-func (f *PlanFile) addEvidence(d *reports.Document) {
+func (f *File) addEvidence(d *reports.Document) {
 	var stopped []string
 	for _, g := range f.Groups.All {
 		if g.Planned {

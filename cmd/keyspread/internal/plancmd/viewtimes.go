@@ -1,4 +1,4 @@
-package views
+package plancmd
 
 import (
 	"slices"
@@ -29,9 +29,9 @@ func (a TimedAdvice) grows() bool {
 	return a.Today != nil && a.Plans[0].Feasible && a.Plans[0].Partitions > a.Today.Partitions
 }
 
-// Times shows the recommendation for each processing time. Threads are not for every consumer, so for a new topic it
+// TimesView shows the recommendation for each processing time. Threads are not for every consumer, so for a new topic it
 // also shows the count that consumers without them need.
-func Times(c *TimeComparison) *reports.Document {
+func TimesView(c *TimeComparison) *reports.Document {
 	c.Schema = layout.Schema("times")
 	t := new(reports.Table)
 	d := &reports.Document{Title: "Plans by processing time", Result: c, Rows: t.Each}

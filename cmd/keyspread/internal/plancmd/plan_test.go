@@ -1,4 +1,4 @@
-package planning
+package plancmd
 
 import (
 	"slices"
@@ -14,7 +14,7 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/lag"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/profile"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/source"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/views"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 )
 
 func TestOrderUnderAKey(t *testing.T) {
@@ -30,14 +30,14 @@ func TestOrderUnderAKey(t *testing.T) {
 		"skipped row":           {[]uint64{a, noRecord, c, c, b, a, b}, 1, 0},
 	} {
 		got := customer.orderUnder(&field{Field: source.Field{Name: "shop"}, values: key.values})
-		assert.Equal(t, got, views.KeyOrder{Field: "customer", Repeated: key.repeated, Split: key.split}, name)
+		assert.Equal(t, got, KeyOrder{Field: "customer", Repeated: key.repeated, Split: key.split}, name)
 	}
 }
 
 func TestRankingOfKeys(t *testing.T) {
 	cheap, dear := new(plan.Proposal), new(plan.Proposal)
 	dear.Cost = 5
-	bestFirst := []*views.KeyCandidate{
+	bestFirst := []*KeyCandidate{
 		{Works: true, Today: true, Plan: dear, Imbalance: 3},
 		{Works: true, Plan: cheap, Imbalance: 2},
 		{Works: true, Plan: cheap, Imbalance: 3},
@@ -45,7 +45,7 @@ func TestRankingOfKeys(t *testing.T) {
 		{Works: true, Today: true, Reorders: true, Plan: cheap, Imbalance: 1},
 		{Today: true, Plan: cheap, Imbalance: 1},
 	}
-	choice := new(views.KeyChoice)
+	choice := new(KeyChoice)
 	for i, worse := range bestFirst[1:] {
 		assert.Check(t, slices.Compare(cost(choice, bestFirst[i]), cost(choice, worse)) < 0, "candidate %d", i)
 	}
@@ -54,9 +54,9 @@ func TestRankingOfKeys(t *testing.T) {
 func TestRepeatedCommandStatesWhatWasMeasured(t *testing.T) {
 	var o Request
 	o.Path = "kafka://host/orders"
-	o.Command = Line{
+	o.Command = words.CommandLine{
 		Words: []string{"plan", o.Path},
-		Flags: []Flag{{Name: "to", Value: "24"}, {Name: "since", Value: "1h"}, {Name: "output", Value: "a.html"}},
+		Flags: []words.Flag{{Name: "to", Value: "24"}, {Name: "since", Value: "1h"}, {Name: "output", Value: "a.html"}},
 	}
 	o.Input = &input.Input{Scan: &profile.Scan{Since: time.Date(2026, 1, 5, 12, 0, 0, 0, time.UTC)}}
 	o.Demand = plan.Demand{MeasuredRate: true, ConsumerRate: 70, To: 24}
@@ -74,9 +74,9 @@ func TestOnePlanNeedsAThroughput(t *testing.T) {
 }
 
 func TestLine(t *testing.T) {
-	line := Line{
+	line := words.CommandLine{
 		Words: []string{"keyspread", "plan", "my keys.csv"},
-		Flags: []Flag{{"key", "a b", false}, {"steps", "true", true}, {"joined", "false", true}, {"to", "24", false}},
+		Flags: []words.Flag{{"key", "a b", false}, {"steps", "true", true}, {"joined", "false", true}, {"to", "24", false}},
 	}
 	assert.Equal(t, line.Without("to"), "keyspread plan 'my keys.csv' --key 'a b' --steps --joined=false")
 	assert.Equal(t, line.Only("to", "rate", "key"), " --to 24 --key 'a b'")

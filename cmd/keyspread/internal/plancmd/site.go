@@ -1,4 +1,4 @@
-package planning
+package plancmd
 
 import (
 	"fmt"
@@ -14,7 +14,6 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/source"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/steps"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/views"
 )
 
 // site adds the files of a plan. The output of this run can be deployed only if it has the real keys.
@@ -142,8 +141,8 @@ func (o *Request) measuredFlags() (flags string) {
 }
 
 // ReviewPage adds to a plan what its reviewers need to repeat it.
-func (o *Request) ReviewPage(file *views.PlanFile, version string) *views.ReviewPage {
-	page := &views.ReviewPage{PlanFile: file, Command: o.Command.Without(), Version: version}
+func (o *Request) ReviewPage(file *File, version string) *ReviewPage {
+	page := &ReviewPage{File: file, Command: o.Command.Without(), Version: version}
 	if file.Site.Live {
 		page.Command = o.Command.Without("since", "until") + o.periodFlags()
 	}

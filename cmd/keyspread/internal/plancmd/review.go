@@ -1,4 +1,4 @@
-package views
+package plancmd
 
 import (
 	"cmp"
@@ -19,7 +19,7 @@ import (
 
 // A ReviewPage is a plan with its evidence, and with what only the command knows.
 type ReviewPage struct {
-	*PlanFile
+	*File
 	Records int64 // of the input; 0 without one
 	Keys    int
 	Command string // reproduces the review

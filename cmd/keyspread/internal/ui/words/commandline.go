@@ -1,14 +1,12 @@
-package planning
+package words
 
 import (
 	"slices"
 	"strings"
-
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 )
 
-// A Line is a command line that the output can offer for a later run.
-type Line struct {
+// A CommandLine is a command line that the output can offer for a later run.
+type CommandLine struct {
 	Words []string // the command and its arguments
 	Flags []Flag
 }
@@ -22,7 +20,7 @@ type Flag struct {
 func (f Flag) String() string {
 	switch {
 	case !f.Boolean:
-		return "--" + f.Name + " " + words.ShellQuote(f.Value)
+		return "--" + f.Name + " " + ShellQuote(f.Value)
 	case f.Value == "false": // It overrides a default that is true.
 		return "--" + f.Name + "=false"
 	}
@@ -30,10 +28,10 @@ func (f Flag) String() string {
 }
 
 // Without returns the line as a shell would take it, but without the named flags.
-func (l Line) Without(names ...string) string {
+func (l CommandLine) Without(names ...string) string {
 	var parts []string
 	for _, word := range l.Words {
-		parts = append(parts, words.ShellQuote(word))
+		parts = append(parts, ShellQuote(word))
 	}
 	for _, f := range l.Flags {
 		if !slices.Contains(names, f.Name) {
@@ -44,7 +42,7 @@ func (l Line) Without(names ...string) string {
 }
 
 // Only returns those of the named flags that the line has, each after a space.
-func (l Line) Only(names ...string) (flags string) {
+func (l CommandLine) Only(names ...string) (flags string) {
 	for _, name := range names {
 		if i := slices.IndexFunc(l.Flags, func(f Flag) bool { return f.Name == name }); i >= 0 {
 			flags += " " + l.Flags[i].String()

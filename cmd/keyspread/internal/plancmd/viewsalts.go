@@ -1,4 +1,4 @@
-package views
+package plancmd
 
 import (
 	"fmt"
@@ -14,7 +14,7 @@ import (
 
 // ChooseSalts sets f.Salts for a salted plan with real keys. If any listed key takes no suffix, the plan gets no salts,
 // because a part of the table would not give the planned load.
-func (f *PlanFile) ChooseSalts() {
+func (f *File) ChooseSalts() {
 	if f.Plan == nil || f.NeedsNames || f.Plans[0].Remedy() != plan.Salted {
 		return
 	}

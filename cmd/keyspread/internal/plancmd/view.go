@@ -1,4 +1,4 @@
-package views
+package plancmd
 
 import (
 	"cmp"
@@ -22,8 +22,8 @@ import (
 	"github.com/keyspread/keyspread/reports"
 )
 
-// A PlanFile is the JSON output of the plan command. [deploy.Load] reads its routing, and package contract the rest.
-type PlanFile struct {
+// A File is the JSON output of the plan command. [deploy.Load] reads its routing, and package contract the rest.
+type File struct {
 	Schema       string `json:"schema"` // deploy.Schema
 	*deploy.Plan        // nil if the best plan is infeasible, or if it routes redacted names
 
@@ -68,9 +68,9 @@ func periodsRead(s *contract.PlanInput) string {
 	return text
 }
 
-// Plan is the result of the plan command for programs and for charts. It has a failed check if the first plan is not
+// View is the result of the plan command for programs and for charts. It has a failed check if the first plan is not
 // feasible.
-func Plan(f *PlanFile) *reports.Document {
+func View(f *File) *reports.Document {
 	v := f.view()
 	d := &reports.Document{Findings: words.Findings(f.Findings), Result: f, Rows: v.csv().Each, Checks: v.checks()}
 	if finding.Blocked(f.Findings) {
@@ -85,11 +85,11 @@ func Plan(f *PlanFile) *reports.Document {
 }
 
 type planView struct {
-	*PlanFile
+	*File
 	best *plan.Proposal
 }
 
-func (f *PlanFile) view() planView { return planView{f, f.Plans[0]} }
+func (f *File) view() planView { return planView{f, f.Plans[0]} }
 
 // rate formats a rate in the unit of the demand.
 func (v planView) rate(x float64) string {

@@ -1,6 +1,6 @@
 // Package planning answers the plan command. It completes the demand, asks package plan for advice, and adds what is
 // needed to deploy and check that advice. Start with [Request.Run].
-package planning
+package plancmd
 
 import (
 	"cmp"
@@ -19,7 +19,7 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/source"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/steps"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/views"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/partition/deploy"
 )
 
@@ -37,15 +37,15 @@ type Request struct {
 	Output        string // the output file; may be empty
 	SavesPlan     bool   // that file gets the plan as JSON
 	ConsumerAlias string // the consumers' library as the user named it, such as spring-kafka
-	Command       Line
+	Command       words.CommandLine
 }
 
 // An Answer has exactly one field that is not nil.
 type Answer struct {
-	Plan      *views.PlanFile
-	Keys      *views.KeyChoice      // for several keys, or for one that breaks the order
-	Times     *views.TimeComparison // if only the throughput of a consumer is unknown
-	Unplanned *views.Unplanned      // for a live topic that shows no throughput, or has no keys
+	Plan      *File
+	Keys      *KeyChoice      // for several keys, or for one that breaks the order
+	Times     *TimeComparison // if only the throughput of a consumer is unknown
+	Unplanned *Unplanned      // for a live topic that shows no throughput, or has no keys
 }
 
 // Run answers the request. It changes the request, so call it once.
@@ -169,7 +169,7 @@ func (o *Request) checkBytes(ctx context.Context, advice *plan.Advice) error {
 }
 
 // publish adds what deploys and checks a feasible plan.
-func (o *Request) publish(a *plan.Advice) (*views.PlanFile, error) {
+func (o *Request) publish(a *plan.Advice) (*File, error) {
 	a.AddFindings(o.Source.Findings...) // A doubt from reading the input can block the plan too.
 	o.Source.Findings = nil             // The advice has them, in the order of their importance for the plan.
 	planned, err := o.plannedGroups(a)
@@ -177,7 +177,7 @@ func (o *Request) publish(a *plan.Advice) (*views.PlanFile, error) {
 		return nil, err
 	}
 	best := a.Plans[0]
-	file := &views.PlanFile{
+	file := &File{
 		Schema: deploy.Schema, Topic: o.Name, Input: source.Name(o.Path), Basis: "simulated", Advice: a,
 		Hashing: o.Topic, Groups: planned, Source: o.origin(),
 	}
@@ -244,7 +244,7 @@ func (o *Request) measuredGroups() steps.Groups {
 
 // noPlan returns the diagnosis instead of a plan. The demand is set if only the keys are missing.
 func (o *Request) noPlan(unkeyed *plan.Demand) *Answer {
-	return &Answer{Unplanned: &views.Unplanned{Topic: o.LiveTopic, Groups: o.measuredGroups(), Unkeyed: unkeyed}}
+	return &Answer{Unplanned: &Unplanned{Topic: o.LiveTopic, Groups: o.measuredGroups(), Unkeyed: unkeyed}}
 }
 
 // typicalTimes span what handlers take: work in memory, one database write, several of them, and a remote service.
@@ -268,7 +268,7 @@ func (o *Request) compareTimes(ctx context.Context) (*Answer, error) {
 	if err := cmp.Or(o.Read(ctx), o.Source.CheckUnused()); err != nil {
 		return nil, err
 	}
-	result := &views.TimeComparison{Input: source.Name(o.Path)}
+	result := &TimeComparison{Input: source.Name(o.Path)}
 	bar := o.Source.Console.Progress("planning", len(typicalTimes))
 	defer bar.Close()
 	for _, t := range typicalTimes {
@@ -278,7 +278,7 @@ func (o *Request) compareTimes(ctx context.Context) (*Answer, error) {
 			return nil, o.Explain(err)
 		}
 		advice.AddFindings(o.Source.Findings...)
-		result.Times = append(result.Times, views.TimedAdvice{ProcessingSeconds: t.Seconds(), Advice: advice})
+		result.Times = append(result.Times, TimedAdvice{ProcessingSeconds: t.Seconds(), Advice: advice})
 		bar.Step()
 	}
 	return &Answer{Times: result}, nil

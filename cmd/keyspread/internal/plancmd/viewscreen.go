@@ -1,4 +1,4 @@
-package views
+package plancmd
 
 import (
 	"cmp"
@@ -18,7 +18,7 @@ import (
 
 // A PlanScreen is a plan as the terminal shows it.
 type PlanScreen struct {
-	*PlanFile
+	*File
 	// Each of these adds to the one screen.
 	WithSteps, WithBrokers, Verbose bool
 	SavedIn                         string // the file that the command has written; may be empty
