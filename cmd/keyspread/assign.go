@@ -6,8 +6,8 @@ import (
 	"strings"
 
 	"github.com/keyspread/keyspread/bench/placement"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/source"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/spreadcmd"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/spreadcmd/assignment"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
@@ -57,7 +57,7 @@ func defineAssign(r *runner) action {
 	r.outputFlags()
 	r.redactFlags()
 	return func() (*reports.Document, error) {
-		if path := r.cli.Args().First(); source.IsScenario(path) {
+		if path := r.cli.Args().First(); input.IsScenario(path) {
 			_, defaults, err := r.source.ScenarioDefaults(r.ctx, path, new(scenario.Options))
 			if err != nil {
 				return nil, err

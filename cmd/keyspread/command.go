@@ -11,7 +11,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/hint"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/source"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/redact"
@@ -53,7 +53,7 @@ type runner struct {
 	keys         []string // the list in --key
 	comparesKeys bool     // that list may have several
 	readsTopics  bool
-	source       source.Reader
+	source       input.Reader
 
 	// Only tests set these, to shorten the simulations. See plan.Demand.MaxSimulatedRecords and bench.Runner.
 	maxRecords, maxTimings, maxNamings int
@@ -116,7 +116,7 @@ func (r *runner) attach(c *cli.Context, hints hint.Fitter) {
 	r.out.Console = r.console
 	r.source.Stdin = c.App.Reader
 	r.source.Console = r.console
-	r.source.Outputs = []source.Output{{Flag: "output", Path: c.String("output")}, {Flag: "scenario", Path: c.String("scenario")}}
+	r.source.Outputs = []input.Output{{Flag: "output", Path: c.String("output")}, {Flag: "scenario", Path: c.String("scenario")}}
 	if r.readsTopics {
 		r.source.EnableTopics(r.ctx)
 	}

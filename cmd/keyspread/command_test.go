@@ -8,7 +8,7 @@ import (
 
 	"gotest.tools/v3/assert"
 
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/formats"
 	"github.com/keyspread/keyspread/reports"
 )
 
@@ -23,7 +23,7 @@ const (
 func TestKeyFlagSurvivesTheColumnsOfAPlan(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "plan.json")
 	writeFile(t, path, `{"source": {"path": "a.csv", "flags": {"key": "shop", "columns": "count=n"}}}`)
-	var got input.Columns
+	var got formats.Columns
 	read := command{name: "read", define: func(r *runner) action {
 		r.inputFlags()
 		return func() (*reports.Document, error) {
@@ -34,5 +34,5 @@ func TestKeyFlagSurvivesTheColumnsOfAPlan(t *testing.T) {
 	}}
 	root := command{name: "keyspread", subcommands: []command{read}}
 	assert.Equal(t, root.run(t.Context(), strings.Fields("read --key user --tenant city"), nil, io.Discard, io.Discard), exitOK)
-	assert.Equal(t, got, input.Columns{Key: "user", Tenant: "city", Count: "n"})
+	assert.Equal(t, got, formats.Columns{Key: "user", Tenant: "city", Count: "n"})
 }

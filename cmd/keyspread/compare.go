@@ -10,7 +10,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/comparecmd"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/source"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
 	"github.com/keyspread/keyspread/reports"
@@ -123,8 +123,8 @@ func compareFiles(r *runner, o comparecmd.Options) (*reports.Document, error) {
 	if len(r.args) != 2 || len(r.source.Distinct(r.args)) != 2 {
 		return nil, exit.Usagef("give --base or two different files, as in %s --base main ./... or %[1]s base.txt head.txt", r.path)
 	}
-	base, baseErr := source.ReadFile(r.ctx, &r.source, r.args[0], comparecmd.Read)
-	head, headErr := source.ReadFile(r.ctx, &r.source, r.args[1], comparecmd.Read)
+	base, baseErr := input.ReadFile(r.ctx, &r.source, r.args[0], comparecmd.Read)
+	head, headErr := input.ReadFile(r.ctx, &r.source, r.args[1], comparecmd.Read)
 	if err := errors.Join(baseErr, headErr); err != nil {
 		return nil, err
 	}
@@ -140,7 +140,7 @@ func showBenchmarks(r *runner) (*reports.Document, error) {
 	if r.isSet("threshold", "allocs-only", "allow-missing", "warn-only", "github") || r.out.Format == reports.JUnit {
 		return nil, exit.Usagef("a check needs two files; usage: %s BASE HEAD [flags]", r.path)
 	}
-	d, err := source.ReadFile(r.ctx, &r.source, r.args[0], comparecmd.Page)
+	d, err := input.ReadFile(r.ctx, &r.source, r.args[0], comparecmd.Page)
 	if err == nil {
 		r.console.Note("showing one file; to check for regressions, give two")
 	}

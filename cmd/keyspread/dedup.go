@@ -11,7 +11,7 @@ import (
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/config"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/dedupcmd"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/source"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
 	"github.com/keyspread/keyspread/reports"
@@ -67,7 +67,7 @@ func defineDedupSize(r *runner) action {
 		}
 		if benchmark != "" {
 			var err error
-			if p.Benchmarked, err = source.ReadFile(r.ctx, &r.source, benchmark, dedupcmd.ReadBenchmark); err != nil {
+			if p.Benchmarked, err = input.ReadFile(r.ctx, &r.source, benchmark, dedupcmd.ReadBenchmark); err != nil {
 				return nil, err
 			}
 		}

@@ -15,10 +15,10 @@ import (
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/demand"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/formats"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka/serde"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/plancmd"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/source"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/partition"
 )
@@ -34,11 +34,11 @@ func (r *runner) inputFlags() {
 	r.group = inputGroup
 	o := &r.source.Files
 	o.Note = func(line string) { r.console.Note(line) } // The console does not exist yet.
-	bind(r, &o.Format, input.ParseFormat, "input-format FORMAT",
-		strings.Join(input.FormatNames(), ", ")).def(input.Auto)
+	bind(r, &o.Format, formats.ParseFormat, "input-format FORMAT",
+		strings.Join(formats.FormatNames(), ", ")).def(formats.Auto)
 	r.flag("columns ROLE=COLUMN,...", "the columns of a file for count, bytes, time and partition, such as count=events",
 		func(text string) error {
-			columns, err := input.ParseColumns(text)
+			columns, err := formats.ParseColumns(text)
 			// The columns of a saved plan are applied after --key and --tenant, and must not replace them.
 			columns.Key, columns.Tenant = o.Columns.Key, o.Columns.Tenant
 			o.Columns = columns
@@ -98,7 +98,7 @@ func (r *runner) memoryFlag() {
 	o := &r.source.Files
 	r.flag("memory SIZE", "memory limit, beyond which rare keys are sampled", func(text string) error {
 		size, err := positiveSize(text)
-		o.Memory = input.NewMemoryLimit(size)
+		o.Memory = formats.NewMemoryLimit(size)
 		limitHeap(size)
 		return err
 	}).def("2GiB")
@@ -154,11 +154,11 @@ const (
 	encodingUsage   = "key serialisation, such as int64 or uuid (default: detected, or raw)"
 )
 
-func (r *runner) encodingFlag(s *input.Settings) {
+func (r *runner) encodingFlag(s *formats.Settings) {
 	bind(r, &s.Encoding, optional(r.source.ParseEncoding), "key-encoding NAME", encodingUsage)
 }
 
-func (r *runner) clientFlag(s *input.Settings) {
+func (r *runner) clientFlag(s *formats.Settings) {
 	r.flag("client,c NAME", clientUsage, func(name string) error {
 		if strings.Contains(name, ",") {
 			return fmt.Errorf("give one client; all producers of a topic must hash alike, as keyspread map --client %s shows", name)
@@ -218,7 +218,7 @@ func (r *runner) describeInput() {
 
 // readAsPlanned selects the fields of a later input that a plan has selected in its own, unless flags say otherwise.
 func (r *runner) readAsPlanned(planPath, later string) error {
-	flags := source.PlannedFields(planPath, later)
+	flags := input.PlannedFields(planPath, later)
 	for _, name := range slices.Sorted(maps.Keys(flags)) {
 		if flags[name] == "" || r.isSet(name) {
 			delete(flags, name)

@@ -16,7 +16,7 @@ import (
 
 const (
 	inputs   = "testdata/inputs/"
-	captured = "../../internal/input/testdata/kafka/captured/" // relative to inputs
+	captured = "../../internal/input/formats/testdata/kafka/captured/" // relative to inputs
 )
 
 // spreadOf runs spread and summarises its first result. The summary is empty if the command fails.

@@ -4,9 +4,9 @@ import (
 	"fmt"
 
 	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/lag"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/lagcmd"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/source"
 	"github.com/keyspread/keyspread/reports"
 )
 
@@ -25,7 +25,7 @@ Examples:
 	define: defineLag,
 }
 
-func (r *runner) groupFlags(o *source.Groups, groupUsage string) {
+func (r *runner) groupFlags(o *input.Groups, groupUsage string) {
 	bind(r, &o.Group, nonEmpty, "group NAME", groupUsage)
 	bind(r, &o.Observe, units.ParseDuration, "observe TIME", "shortest time to watch live groups; 0s skips it").def("30s")
 }

@@ -6,9 +6,9 @@ import (
 	"slices"
 
 	"github.com/keyspread/keyspread/bench/finding"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/detect"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/source"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/detect"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/formats"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/spreadcmd"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
@@ -84,9 +84,9 @@ func detectClients(r *runner, o mapOptions) (*reports.Document, error) {
 		}
 	}
 	detector := detect.New(o.clients, o.encodings, o.partitions)
-	findings, err := source.ReadFile(r.ctx, &r.source, cmp.Or(r.cli.Args().First(), "-"),
+	findings, err := input.ReadFile(r.ctx, &r.source, cmp.Or(r.cli.Args().First(), "-"),
 		func(file io.Reader, name string) ([]finding.Finding, error) {
-			return input.Samples(file, name, r.source.Files, func(s input.Sample) error {
+			return formats.Samples(file, name, r.source.Files, func(s formats.Sample) error {
 				return detector.Add(s.Key, s.Null, s.Partition)
 			})
 		})
@@ -102,8 +102,8 @@ func mapKeys(r *runner, o mapOptions) (*reports.Document, error) {
 	case len(o.encodings) > 1:
 		return nil, exit.Usagef("a list of key encodings needs --detect; give one encoding")
 	case r.isSet("coverage"):
-		return nil, exit.UsageError(input.ErrNoCounts)
-	case r.isSet("key", "tenant", "columns") || r.source.Files.Format != input.Auto && r.source.Files.Format != input.Keys:
+		return nil, exit.UsageError(formats.ErrNoCounts)
+	case r.isSet("key", "tenant", "columns") || r.source.Files.Format != formats.Auto && r.source.Files.Format != formats.Keys:
 		return nil, exit.Usagef("--key, --tenant, --columns and --input-format need --detect; without it, each whole line is one key")
 	}
 	m, err := newMapper(r, o)
@@ -129,7 +129,7 @@ func mapKeys(r *runner, o mapOptions) (*reports.Document, error) {
 }
 
 func newMapper(r *runner, o mapOptions) (m *spreadcmd.Mapper, err error) {
-	topic := input.Settings{Clients: o.clients}.Topic()
+	topic := formats.Settings{Clients: o.clients}.Topic()
 	m = &spreadcmd.Mapper{
 		Partitions: r.source.PartitionsOrDefault(o.partitions, topic),
 		Encoding:   cmp.Or(o.encodings...),
@@ -138,7 +138,7 @@ func newMapper(r *runner, o mapOptions) (m *spreadcmd.Mapper, err error) {
 	if o.clients == nil {
 		r.console.Notef("assuming --client %s; other clients can choose other partitions", defaultClient)
 	}
-	m.Clients, err = r.source.SupportedClients(source.ClientsOrDefault(o.clients, topic), func(c *partition.Client) error {
+	m.Clients, err = r.source.SupportedClients(input.ClientsOrDefault(o.clients, topic), func(c *partition.Client) error {
 		return c.Allows(slices.Max(m.Partitions))
 	})
 	for i, client := range m.Clients {

@@ -15,7 +15,7 @@ import (
 	"gotest.tools/v3/assert"
 
 	"github.com/keyspread/keyspread/bench/servertest"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/formats"
 )
 
 // guideQuery returns the GROUP BY query that the page on large inputs tells people to run.
@@ -33,7 +33,7 @@ type queryCase struct {
 }
 
 func queryCases(t *testing.T) []queryCase {
-	file, err := input.Open("../../bench/traces/wikipedia-edits.csv.zst", nil)
+	file, err := formats.Open("../../bench/traces/wikipedia-edits.csv.zst", nil)
 	assert.NilError(t, err)
 	defer file.Close()
 	wikipedia, err := io.ReadAll(file)

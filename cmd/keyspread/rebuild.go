@@ -1,8 +1,8 @@
 package main
 
 import (
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/rebuildcmd"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/source"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui"
 	"github.com/keyspread/keyspread/reports"
 )
@@ -31,7 +31,7 @@ func defineRebuild(r *runner) action {
 		if len(r.args) > 0 {
 			path = r.args[0]
 		}
-		file, name, err := r.source.OpenScenario(r.ctx, source.Library{Names: rebuildcmd.Names(), Open: rebuildcmd.Embedded}, path)
+		file, name, err := r.source.OpenScenario(r.ctx, input.Library{Names: rebuildcmd.Names(), Open: rebuildcmd.Embedded}, path)
 		if err != nil {
 			return nil, err
 		}
@@ -41,7 +41,7 @@ func defineRebuild(r *runner) action {
 		}
 		s, err := rebuildcmd.Read(file, name, overrides)
 		if err != nil {
-			return nil, source.ConfigError(err)
+			return nil, input.ConfigError(err)
 		}
 		result, err := rebuildcmd.Estimate(s)
 		if err != nil {

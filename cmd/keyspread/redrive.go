@@ -11,10 +11,10 @@ import (
 
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
 	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka/serde"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/redrivecmd"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/redrivecmd/journal"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/source"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
 	"github.com/keyspread/keyspread/reports"
@@ -127,7 +127,7 @@ func (r *runner) filterFlags(f *redrivecmd.Filter) {
 
 // withDeadLetters loads the topic that the first argument names. Only a command that writes locks the journal.
 func (r *runner) withDeadLetters(o *deadLetterOptions, write bool, use func(*redrivecmd.Topic) error) error {
-	address, name, err := source.ParseTopicURL(r.args[0])
+	address, name, err := input.ParseTopicURL(r.args[0])
 	if err != nil {
 		return err
 	}
@@ -144,8 +144,8 @@ func (r *runner) withDeadLetters(o *deadLetterOptions, write bool, use func(*red
 
 // onDemo reports whether the first argument names a topic of the demo.
 func (r *runner) onDemo() bool {
-	address, _ := source.SplitTopicURL(r.args[0])
-	return address == source.DemoAddress
+	address, _ := input.SplitTopicURL(r.args[0])
+	return address == input.DemoAddress
 }
 
 // protectJournal returns an error if --output would replace the journal, which may not exist yet.
@@ -363,7 +363,7 @@ func defineRedriveApprove(r *runner) action {
 }
 
 func (r *runner) readPolicy(path string, unsafe bool) (*journal.Policy, error) {
-	return source.ReadFile(r.ctx, &r.source, path, func(file io.Reader, name string) (*journal.Policy, error) {
+	return input.ReadFile(r.ctx, &r.source, path, func(file io.Reader, name string) (*journal.Policy, error) {
 		policy, err := redrivecmd.ReadPolicy(file, name, unsafe)
 		if err != nil {
 			return nil, exit.UsageError(err)

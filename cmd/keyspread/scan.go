@@ -9,11 +9,11 @@ import (
 
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/formats"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/profile"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka/scan"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/profile"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/scancmd"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/source"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
 	"github.com/keyspread/keyspread/partition"
@@ -41,7 +41,7 @@ func defineScan(r *runner) action {
 	var (
 		address string
 		top     int
-		stated  input.Settings
+		stated  formats.Settings
 	)
 	bind(r, &address, nonEmpty, "bootstrap-server,b ADDRESS", "brokers as HOST:PORT,... (default: bootstrap.servers)")
 	bind(r, &r.source.Scan.Group, nonEmpty, "group NAME", "also show this consumer group's assignment and lag")
@@ -61,12 +61,12 @@ func defineScan(r *runner) action {
 		switch {
 		case len(r.args) == 0:
 			return rankTopics(r, address)
-		case !source.IsTopic(r.args[0]):
-			return scanTopic(r, source.TopicScheme+address+"/"+r.args[0], stated, top)
+		case !input.IsTopic(r.args[0]):
+			return scanTopic(r, input.TopicScheme+address+"/"+r.args[0], stated, top)
 		case address != "":
 			return nil, exit.Usagef("the URL names the brokers; remove -b")
 		}
-		if address, topic := source.SplitTopicURL(r.args[0]); topic == "" && !source.HasCredentials(address) {
+		if address, topic := input.SplitTopicURL(r.args[0]); topic == "" && !input.HasCredentials(address) {
 			return rankTopics(r, address)
 		}
 		return scanTopic(r, r.args[0], stated, top)
@@ -89,7 +89,7 @@ func rankTopics(r *runner, address string) (d *reports.Document, err error) {
 	return d, err
 }
 
-func scanTopic(r *runner, url string, stated input.Settings, top int) (*reports.Document, error) {
+func scanTopic(r *runner, url string, stated formats.Settings, top int) (*reports.Document, error) {
 	if err := r.out.CheckPath(); err != nil {
 		return nil, err
 	}
@@ -103,7 +103,7 @@ func scanTopic(r *runner, url string, stated input.Settings, top int) (*reports.
 	slices.Sort(r.source.Scan.Partitions)
 	r.source.KeepPartial = true
 	r.source.Seed = 1
-	in, encodingErr := r.source.Load(r.ctx, url, stated, input.Buckets)
+	in, encodingErr := r.source.Load(r.ctx, url, stated, formats.Buckets)
 	if in == nil {
 		return nil, encodingErr
 	}

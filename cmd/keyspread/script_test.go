@@ -131,7 +131,7 @@ var fixtures = map[string]string{
 	"BENCH":    "internal/comparecmd/testdata",
 	"DEDUP":    "internal/dedupcmd/testdata",
 	"SCHEMAS":  "internal/kafka/serde/testdata",
-	"INGEST":   "internal/input/testdata",
+	"INGEST":   "internal/input/formats/testdata",
 	"PLANS":    "internal/contract/testdata/terraform",
 	"FAULTS":   "testdata/faults",
 	"INPUTS":   inputs,

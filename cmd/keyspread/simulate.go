@@ -3,9 +3,9 @@ package main
 import (
 	"slices"
 
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/simulatecmd"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/source"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
 	"github.com/keyspread/keyspread/reports"
 )
@@ -95,7 +95,7 @@ func describeSimulation(r *runner, o *simulatecmd.Request) error {
 	o.SetsTraffic = slices.ContainsFunc(r.options, func(f *option) bool { return f.group == trafficGroup && r.isSet(f.names[0]) })
 	o.Client = r.cli.String("client")
 	o.KeyEncoding = r.cli.String("key-encoding")
-	if !r.isSet(source.SavedFlags...) {
+	if !r.isSet(input.SavedFlags...) {
 		o.SetFlags = r.setFlags
 	}
 	if o.HasKeys() {

@@ -16,8 +16,8 @@ import (
 	"gotest.tools/v3/golden"
 
 	"github.com/keyspread/keyspread/bench/servertest"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/profile"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/formats"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/profile"
 )
 
 const (
@@ -51,7 +51,7 @@ func sparkRecords() (records []*kgo.Record) {
 	return records
 }
 
-// runSpark writes spark.json. With -update, it also saves the file for the tests of package input.
+// runSpark writes spark.json. With -update, it also saves the file for the tests of package formats.
 func runSpark(t *testing.T, dir, fixture, args string) {
 	cmd := servertest.Spark(t, absolute(t, sparkJob))
 	cmd.Dir, cmd.Args = dir, append(cmd.Args, strings.Fields(args+" spark.json"+sparkRange)...)
@@ -62,13 +62,13 @@ func runSpark(t *testing.T, dir, fixture, args string) {
 	assert.Assert(t, !strings.Contains(log+readText(t, filepath.Join(dir, "spark.json")), sparkSecret))
 	assert.Equal(t, shell(t, dir, "ls -A | grep spark.json"), "spark.json\n")
 	if golden.FlagUpdate() {
-		writeFile(t, "internal/input/testdata/"+fixture+".json.gz", shell(t, dir, "gzip -9n < spark.json"))
+		writeFile(t, "internal/input/formats/testdata/"+fixture+".json.gz", shell(t, dir, "gzip -9n < spark.json"))
 	}
 }
 
 // readSummary returns a profile, and the records and bytes of each key itself.
 func readSummary(t *testing.T, dir, name string) (*profile.Profile, map[string][2]int64) {
-	in, err := input.Load(strings.NewReader(readText(t, filepath.Join(dir, name))), name, input.Options{Times: input.Buckets})
+	in, err := formats.Load(strings.NewReader(readText(t, filepath.Join(dir, name))), name, formats.Options{Times: formats.Buckets})
 	assert.NilError(t, err)
 	p := in.Profile
 	loads := map[string][2]int64{}

@@ -15,8 +15,8 @@ import (
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/contract"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/formats"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/source"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
 	"github.com/keyspread/keyspread/partition"
 )
@@ -24,7 +24,7 @@ import (
 // A Request says which contracts to check.
 type Request struct {
 	contract.Options // the proposed change
-	Source           *source.Reader
+	Source           *input.Reader
 	Contracts        contract.Sources  // set only its Base
 	Topic            string            // if not empty, the only one to check
 	DefaultClient    *partition.Client // today's producer for the files that name none; may be nil
@@ -62,7 +62,7 @@ func (o *Request) SetPaths(args []string) error {
 // ReadContracts reads the contracts, and selects the changes to check.
 func (o *Request) ReadContracts(ctx context.Context) error {
 	o.Contracts.ReadFile = func(path string) ([]byte, error) {
-		return source.ReadFile(ctx, o.Source, path, func(file io.Reader, _ string) ([]byte, error) {
+		return input.ReadFile(ctx, o.Source, path, func(file io.Reader, _ string) ([]byte, error) {
 			return io.ReadAll(io.LimitReader(file, maxSourceBytes))
 		})
 	}
@@ -96,7 +96,7 @@ func (o *Request) prepare(all []*contract.TopicChange, hasSample bool) (selected
 	}
 	selected, err = contract.Select(all, o.Topic, hasSample)
 	// In a directory of manifests, finding and validating them is a check in itself, and the user has set no rule.
-	validates := !slices.ContainsFunc(o.Contracts.Paths, source.IsFile) &&
+	validates := !slices.ContainsFunc(o.Contracts.Paths, input.IsFile) &&
 		!slices.ContainsFunc(selected, func(t *contract.TopicChange) bool { return !t.Contract().IsManifest() })
 	if err == nil && !hasSample && o.Contracts.Base == "" && !o.Contracts.Terraform && !validates &&
 		!slices.ContainsFunc(selected, func(t *contract.TopicChange) bool { return !t.Contract().NeedsKeys() }) {
@@ -121,8 +121,8 @@ func (o *Request) Run(ctx context.Context) (*Result, error) {
 		if slices.ContainsFunc(sampled, func(c *contract.Contract) bool { return c.Advice() != nil }) {
 			o.Source.Detail = traffic.HeavyKeys // The plan was made for these keys.
 		}
-		in, err := o.Source.ReadKeys(ctx, o.Sample, contract.Settings(sampled), input.Rows)
-		if _, ok := errors.AsType[*input.ReadError](err); ok && sampled[0].KeyEncoding != partition.Raw {
+		in, err := o.Source.ReadKeys(ctx, o.Sample, contract.Settings(sampled), formats.Rows)
+		if _, ok := errors.AsType[*formats.ReadError](err); ok && sampled[0].KeyEncoding != partition.Raw {
 			err = fmt.Errorf("%w (the contract's keyEncoding applies)", err)
 		}
 		if err != nil {
@@ -147,7 +147,7 @@ func (o *Request) Run(ctx context.Context) (*Result, error) {
 			return nil, err
 		}
 		if t.UsesSample {
-			verdict.Input = source.Name(o.Sample)
+			verdict.Input = input.Name(o.Sample)
 		}
 		results.Verdicts = append(results.Verdicts, verdict)
 	}
@@ -155,7 +155,7 @@ func (o *Request) Run(ctx context.Context) (*Result, error) {
 }
 
 func checkChange(
-	ctx context.Context, r *source.Reader, t *contract.TopicChange, keys *partition.KeyTable, o contract.Options,
+	ctx context.Context, r *input.Reader, t *contract.TopicChange, keys *partition.KeyTable, o contract.Options,
 ) (*contract.Verdict, error) {
 	if !t.UsesSample {
 		keys, o.Input = nil, nil
@@ -182,7 +182,7 @@ func checkChange(
 			o.Simulation, err = c.Simulate(ctx, file, keys, o, read, run)
 		}
 		if err != nil {
-			return nil, fmt.Errorf("%s:%d: scenario: %w", c.Name, c.LineOf("scenario"), source.ConfigError(err))
+			return nil, fmt.Errorf("%s:%d: scenario: %w", c.Name, c.LineOf("scenario"), input.ConfigError(err))
 		}
 	}
 	return t.Check(keys, o), nil
@@ -190,8 +190,8 @@ func checkChange(
 
 // hasWorkload tells a scenario from the contracts and manifests, which are also YAML.
 func hasWorkload(path string) bool {
-	if !source.IsFile(path) {
-		return slices.Contains(source.BuiltIn.Names, path)
+	if !input.IsFile(path) {
+		return slices.Contains(input.BuiltIn.Names, path)
 	}
 	text, err := os.ReadFile(path)
 	return err == nil && scenario.HasWorkload(text, path)

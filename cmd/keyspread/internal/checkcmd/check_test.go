@@ -9,7 +9,7 @@ import (
 
 	"gotest.tools/v3/assert"
 
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/source"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui"
 )
 
@@ -22,7 +22,7 @@ func tempFile(t *testing.T, name, text string) string {
 const balanced = "{topic: orders, client: java, partitions: 2, maxImbalance: 1.5}"
 
 func newRequest(stdin string) *Request {
-	return &Request{Source: &source.Reader{Stdin: strings.NewReader(stdin), Console: ui.NewConsole(io.Discard, "")}}
+	return &Request{Source: &input.Reader{Stdin: strings.NewReader(stdin), Console: ui.NewConsole(io.Discard, "")}}
 }
 
 func TestScenarioIsASample(t *testing.T) {

@@ -13,8 +13,8 @@ import (
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/traffic"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/profile"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/formats"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/profile"
 	"github.com/keyspread/keyspread/partition"
 )
 
@@ -49,7 +49,7 @@ type Options struct {
 	Client     *partition.Client
 
 	// Input, if set, is the source of the keys, with their times and partitions.
-	Input *input.Input
+	Input *formats.Input
 
 	// Baseline, if set, is the earlier version to compare with.
 	Baseline *Baseline
@@ -80,7 +80,7 @@ type checker struct {
 
 	traffic        *traffic.Traffic // has the keys
 	scan           *profile.Scan    // nil unless they come from a topic
-	newest         []input.Placed
+	newest         []formats.Placed
 	missalted      partition.Name
 	readerFindings []finding.Finding
 	baseline       *Baseline

@@ -6,7 +6,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/config"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/formats"
 	"github.com/keyspread/keyspread/partition"
 )
 
@@ -22,7 +22,7 @@ const (
 
 func cleanupOf(policy string) cleanup {
 	switch {
-	case input.Compacts(policy):
+	case formats.Compacts(policy):
 		return compacts
 	case strings.Trim(strings.ReplaceAll(strings.ToLower(policy), "delete", ""), "[], \n") != "":
 		return mayCompact

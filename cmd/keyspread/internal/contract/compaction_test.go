@@ -12,8 +12,8 @@ import (
 	kafkacluster "github.com/keyspread/keyspread/bench/cluster"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/contract"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/profile"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/formats"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/profile"
 )
 
 // failures checks files in the working directory, and returns the messages of the rules that fail.
@@ -154,7 +154,7 @@ func TestKeysMustStayWithoutABase(t *testing.T) {
 		assert.Assert(t, c.Check(keys, contract.Options{}).Passed)
 		assert.Equal(t, c.Check(keys, contract.Options{Partitions: 12}).Passed, !compacted)
 
-		live := contract.Options{Input: &input.Input{
+		live := contract.Options{Input: &formats.Input{
 			Traffic: &traffic.Traffic{Keys: keys},
 			Scan:    &profile.Scan{Topic: "a", Partitions: 6, Assignment: &kafkacluster.Assignment{Compacted: compacted}},
 		}}

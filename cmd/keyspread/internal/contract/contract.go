@@ -19,7 +19,7 @@ import (
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/config"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/formats"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/partition/deploy"
 )
@@ -227,7 +227,7 @@ func Select(changes []*TopicChange, topic string, hasSample bool) (selected []*T
 }
 
 // Settings returns the declared topic settings, for reading a sample.
-func Settings(contracts []*Contract) (s input.Settings) {
+func Settings(contracts []*Contract) (s formats.Settings) {
 	for _, c := range contracts {
 		s.Partitions = append(s.Partitions, c.Partitions)
 		if !c.ClientAssumed {
@@ -245,7 +245,7 @@ func (c *Contract) statesEncoding() bool {
 }
 
 // UseDetected fills in an undeclared client or key encoding with the one detected in a sample.
-func (c *Contract) UseDetected(in *input.Input) {
+func (c *Contract) UseDetected(in *formats.Input) {
 	if !in.Detected && in.Scan == nil {
 		return
 	}

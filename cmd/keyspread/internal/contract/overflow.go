@@ -8,7 +8,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/units"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/formats"
 	"github.com/keyspread/keyspread/partition/deploy"
 	"github.com/keyspread/keyspread/salting"
 )
@@ -32,14 +32,14 @@ const keyDecays = 5
 // movable returns a function that takes records in time order, and reports whether the overflow router may have
 // diverted them. It assumes the worst: a key comes from one producer, which has no other key for that partition and so
 // takes the key to be large. Then only the router's demand for more than two recent records keeps a key at home.
-func (p placer) movable() func(input.Placed) bool {
+func (p placer) movable() func(formats.Placed) bool {
 	o := p.overflow()
 	if o == nil {
-		return func(input.Placed) bool { return false }
+		return func(formats.Placed) bool { return false }
 	}
 	counts := make([]float64, p.keys.Len())
 	last := make([]float64, p.keys.Len()) // in decay times of a key
-	return func(rec input.Placed) bool {
+	return func(rec formats.Placed) bool {
 		now := rec.Time.Sub(p.newest[0].Time).Seconds() / (keyDecays * o.DecaySeconds)
 		counts[rec.Key] = 1 + counts[rec.Key]/(1+now-last[rec.Key])
 		last[rec.Key] = now
@@ -49,11 +49,11 @@ func (p placer) movable() func(input.Placed) bool {
 
 // recent returns the records of the last three decay times. If any was diverted, the records before it are left out,
 // because they may predate the router.
-func (p placer) recent() []input.Placed {
+func (p placer) recent() []formats.Placed {
 	end := p.newest[len(p.newest)-1].Time
 	// A period under three decay times would be dominated by the burst that the router allows, and a
 	// longer period would be slower to show that a router was deployed or removed.
-	list := p.newest[slices.IndexFunc(p.newest, func(rec input.Placed) bool {
+	list := p.newest[slices.IndexFunc(p.newest, func(rec formats.Placed) bool {
 		return end.Sub(rec.Time).Seconds() <= 3*p.Routing.Overflow.DecaySeconds
 	}):]
 	return list[max(0, slices.IndexFunc(list, p.diverted)):]

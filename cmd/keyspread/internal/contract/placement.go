@@ -9,7 +9,7 @@ import (
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/bench/units"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/formats"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 )
 
@@ -31,7 +31,7 @@ func (k *checker) placement() *RuleResult {
 			k.Routing.Topic, k.scan.Topic, words.ShellQuote(k.scan.Topic))
 		return r
 	}
-	if other, differs := finding.Find(k.traffic.Findings, input.OtherCount); differs && other.Partitions != k.Partitions {
+	if other, differs := finding.Find(k.traffic.Findings, formats.OtherCount); differs && other.Partitions != k.Partitions {
 		r = k.measured(RulePlacement, Partitions, float64(other.Partitions), float64(k.Partitions), false)
 		r.Message = fmt.Sprintf("The topic has %s, but the plan is for %s.", units.Plural(other.Partitions, "partition"),
 			count(k.Partitions))
@@ -82,7 +82,7 @@ func (c *Contract) CountIn(t *traffic.Traffic) int {
 }
 
 // FollowedBy reports whether nothing in an input contradicts that producers follow the plan file of c.
-func (c *Contract) FollowedBy(in *input.Input) bool {
+func (c *Contract) FollowedBy(in *formats.Input) bool {
 	existing := *c
 	existing.newTopic = false // The caller says that the input is from the planned topic.
 	if n := c.CountIn(in.Traffic); n > c.Partitions {
@@ -96,17 +96,17 @@ func (c *Contract) FollowedBy(in *input.Input) bool {
 }
 
 // hashingCodes are the findings that compare the partitions of an input with plain hashing.
-var hashingCodes = []finding.Code{finding.Unexplained, input.SplitKeys, input.TopicGrew}
+var hashingCodes = []finding.Code{finding.Unexplained, formats.SplitKeys, formats.TopicGrew}
 
 // WithoutHashingFindings returns a list without the findings that [Contract.FollowedBy] replaces.
 func WithoutHashingFindings(list []finding.Finding) []finding.Finding {
-	return without(without(list, hashingCodes...), input.OtherCount)
+	return without(without(list, hashingCodes...), formats.OtherCount)
 }
 
 // inForce reports whether the input has partitions that should follow a plan. They need not if the check is about a
 // change, or if the plan is for a new topic and the input is from another one.
 func (k *checker) inForce() bool {
-	otherTopic := k.newTopic && finding.Has(k.traffic.Findings, input.OtherCount)
+	otherTopic := k.newTopic && finding.Has(k.traffic.Findings, formats.OtherCount)
 	return k.planned && k.traffic.Observed != nil && k.baseline == nil && k.checked == k.declared() && !otherTopic
 }
 
@@ -129,7 +129,7 @@ func (k *checker) placementFindings(placed *RuleResult) {
 	}
 	k.verdict.Findings = without(k.verdict.Findings, hashingCodes...)
 	if placed != nil {
-		k.verdict.Findings = without(k.verdict.Findings, input.OtherCount)
+		k.verdict.Findings = without(k.verdict.Findings, formats.OtherCount)
 	} else if k.inForce() {
 		k.warn(finding.Finding{Code: RulesSkipped, Subject: RulePlacement})
 	}
@@ -165,7 +165,7 @@ func (p placer) routed(key int) bool {
 }
 
 // diverted reports whether hashing explains a record neither at the plan's partition count nor at the one before.
-func (p placer) diverted(rec input.Placed) bool {
+func (p placer) diverted(rec formats.Placed) bool {
 	if p.routes[rec.Key] == nil || rec.Partition == p.hashed[rec.Key] {
 		return false
 	}
@@ -177,7 +177,7 @@ func (p placer) diverted(rec input.Placed) bool {
 // unhashed looks for keys that the plan leaves to the client, but that are not where the client puts them.
 func (p placer) unhashed(r *RuleResult) string {
 	mayMove := p.movable()
-	t := p.tally(func(rec input.Placed) bool { return !mayMove(rec) && !p.routed(rec.Key) })
+	t := p.tally(func(rec formats.Placed) bool { return !mayMove(rec) && !p.routed(rec.Key) })
 	if t.settled() {
 		return ""
 	}
@@ -191,9 +191,9 @@ func (p placer) unhashed(r *RuleResult) string {
 
 // unrouted looks for keys that the plan routes, but that are on other partitions.
 func (p placer) unrouted(r *RuleResult) string {
-	t := p.tally(func(rec input.Placed) bool { return p.routed(rec.Key) })
+	t := p.tally(func(rec formats.Placed) bool { return p.routed(rec.Key) })
 	if t.records == 0 { // The keys have been quiet, so older records must do.
-		t = p.tallyAll(func(rec input.Placed) bool { return p.routed(rec.Key) })
+		t = p.tallyAll(func(rec formats.Placed) bool { return p.routed(rec.Key) })
 		if t.wrong < t.records {
 			return ""
 		}
@@ -262,7 +262,7 @@ func countOf[T comparable](list []T, value T) (n int) {
 // A tally counts the records of some keys that are not on their planned partitions.
 type tally struct {
 	records, wrong int64
-	misplaced      []input.Placed // the latest last
+	misplaced      []formats.Placed // the latest last
 
 	// These fields are set if the records have times.
 	since   int // correct records after the last wrong one
@@ -282,14 +282,14 @@ func (t tally) settled() bool {
 
 // tally counts the latest of the selected records, or all of them if they have no times.
 // It calls selected in time order.
-func (p placer) tally(selected func(input.Placed) bool) (t tally) {
+func (p placer) tally(selected func(formats.Placed) bool) (t tally) {
 	// A topic keeps the records from before the plan, so only the latest count. That number allows 5 strays. With fewer
 	// records, a producer with a small share of the traffic could go unseen.
 	const latest = 1000
 	if p.newest == nil {
 		return p.tallyAll(selected)
 	}
-	var list []input.Placed
+	var list []formats.Placed
 	for _, rec := range p.newest {
 		if p.routes[rec.Key] != nil && selected(rec) {
 			list = append(list, rec)
@@ -309,12 +309,12 @@ func (p placer) tally(selected func(input.Placed) bool) (t tally) {
 	return t
 }
 
-func (p placer) tallyAll(selected func(input.Placed) bool) (t tally) {
+func (p placer) tallyAll(selected func(formats.Placed) bool) (t tally) {
 	var loads []traffic.Load
 	for key, partitions := range p.routes {
 		loads = p.traffic.AppendKeyLoads(loads[:0], key)
 		for _, l := range loads {
-			rec := input.Placed{Key: key, Partition: l.Partition}
+			rec := formats.Placed{Key: key, Partition: l.Partition}
 			if partitions == nil || !selected(rec) {
 				continue
 			}

@@ -1,6 +1,6 @@
 package contract
 
-import "github.com/keyspread/keyspread/cmd/keyspread/internal/profile"
+import "github.com/keyspread/keyspread/cmd/keyspread/internal/input/profile"
 
 // A PlanInput says how to read the input of a plan again. The plan does not hold the keys, because they are private and
 // can be many, and every producer loads the file.

@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"github.com/keyspread/keyspread/bench/finding"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/formats"
 	"github.com/keyspread/keyspread/salting"
 )
 
@@ -64,8 +64,8 @@ func tablesAgree(a, b *Contract) bool {
 
 func (c *Contract) isolates() bool { return c.Routing != nil && c.Routing.Isolated != nil }
 
-// StripSalts applies [input.Input.StripSalts] with the table of a plan file. It does nothing for other contracts.
-func (c *Contract) StripSalts(in *input.Input) error {
+// StripSalts applies [formats.Input.StripSalts] with the table of a plan file. It does nothing for other contracts.
+func (c *Contract) StripSalts(in *formats.Input) error {
 	if !c.splitsKeys() {
 		return nil
 	}

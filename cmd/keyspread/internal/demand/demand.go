@@ -13,16 +13,16 @@ import (
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/source"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/formats"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
 )
 
 // A Question is an INPUT with the rates that the user has stated for it.
 type Question struct {
-	Source   *source.Reader
+	Source   *input.Reader
 	Path     string // the INPUT; without one, set Demand.AssumeEvenLoad
 	Demand   plan.Demand
-	Settings input.Settings
+	Settings formats.Settings
 	Flags    Flags
 }
 
@@ -33,17 +33,17 @@ type Flags struct{ ConsumerRate, ProcessingTime, Peak string }
 const GiveRate = "give the throughput of one consumer, such as --consumer-rate 2500/s or --processing-time 20ms"
 
 // ReadKeys reads the INPUT in the detail that the planner needs.
-func (q *Question) ReadKeys(ctx context.Context) (*input.Input, error) {
+func (q *Question) ReadKeys(ctx context.Context) (*formats.Input, error) {
 	q.Source.Detail = traffic.HeavyKeys
 	q.Source.Seed = 1 // Synthetic keys must not change with --seed, or the plan could.
 	if q.Demand.By != placement.Bytes {
 		q.Source.Files.Rate = q.Demand.Rate
 	}
-	in, err := q.Source.ReadKeys(ctx, q.Path, q.Settings, input.Rows)
+	in, err := q.Source.ReadKeys(ctx, q.Path, q.Settings, formats.Rows)
 	if err != nil {
 		return nil, err
 	}
-	if in.Traffic.Timeline == nil && q.Demand.Rate > 0 && q.Flags.Peak != "" && !source.IsScenario(q.Path) {
+	if in.Traffic.Timeline == nil && q.Demand.Rate > 0 && q.Flags.Peak != "" && !input.IsScenario(q.Path) {
 		return nil, exit.Usagef("%s has no timestamps for its keys; remove --peak", in.Name)
 	}
 	return in, nil

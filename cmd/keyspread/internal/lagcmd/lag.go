@@ -10,18 +10,18 @@ import (
 	"time"
 
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/formats"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka/scan"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/lag"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/source"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 )
 
 // A Request says which groups to diagnose.
 type Request struct {
-	source.Groups
-	Source   *source.Reader
+	input.Groups
+	Source   *input.Reader
 	Sources  []string      // a cluster, a topic, or one or two saved tables
 	Interval time.Duration // between two tables; 0 if it is unknown
 
@@ -36,16 +36,16 @@ var hostAndPort = regexp.MustCompile(`^[\w.-]+:\d+$`)
 func (o *Request) Run(ctx context.Context) (report *Report, err error) {
 	report = new(Report)
 	first := o.Sources[0]
-	switch live := slices.ContainsFunc(o.Sources, source.IsTopic); {
+	switch live := slices.ContainsFunc(o.Sources, input.IsTopic); {
 	case live && len(o.Sources) > 1:
 		err = exit.Usagef("a cluster takes no second argument; to select a group, write --group %s", words.ShellQuote(o.Sources[1]))
-	case !live && hostAndPort.MatchString(first) && !source.IsFile(first):
-		err = exit.Usagef("%s is not a file; for a cluster, write %s%[1]s", first, source.TopicScheme)
+	case !live && hostAndPort.MatchString(first) && !input.IsFile(first):
+		err = exit.Usagef("%s is not a file; for a cluster, write %s%[1]s", first, input.TopicScheme)
 	case o.Interval > 0 && len(o.Sources) == 1:
 		err = exit.Usagef("--interval is the time between two saved tables; give a second file, or remove it")
 	case live:
-		address, _ := source.SplitTopicURL(first)
-		report.Cluster = source.TopicScheme + address
+		address, _ := input.SplitTopicURL(first)
+		report.Cluster = input.TopicScheme + address
 		report.Flags = o.Flags
 		report.Groups, err = o.onCluster(ctx, first)
 	case o.StatedObserve:
@@ -61,13 +61,13 @@ func (o *Request) Run(ctx context.Context) (report *Report, err error) {
 
 // onCluster diagnoses the groups of a cluster, or of one topic.
 func (o *Request) onCluster(ctx context.Context, url string) (groups []*lag.Group, err error) {
-	address, topic := source.SplitTopicURL(url)
-	if source.HasCredentials(url) {
-		_, _, err = source.ParseTopicURL(url)
+	address, topic := input.SplitTopicURL(url)
+	if input.HasCredentials(url) {
+		_, _, err = input.ParseTopicURL(url)
 		return nil, err
 	}
 	options := scan.WatchOptions{Topic: topic, ShareGroups: true}
-	if o.Observe > 0 && address != source.DemoAddress { // The demo needs no real time.
+	if o.Observe > 0 && address != input.DemoAddress { // The demo needs no real time.
 		options.First = func(histories []*lag.History) { o.Preview(lag.Diagnose(histories)) }
 	}
 	err = o.Source.WithCluster(ctx, address, func(c *kafka.Client) error {
@@ -81,23 +81,23 @@ func (o *Request) onCluster(ctx context.Context, url string) (groups []*lag.Grou
 	return groups, err
 }
 
-// inTables diagnoses the consumer groups in one or two saved tables; see [input.Histories].
+// inTables diagnoses the consumer groups in one or two saved tables; see [formats.Histories].
 func (o *Request) inTables(ctx context.Context) ([]*lag.Group, error) {
 	if len(o.Sources) == 2 && o.Sources[0] == o.Sources[1] {
 		return nil, exit.Usagef("%s is given twice; give one table, or two that were saved at different times", o.Sources[0])
 	}
-	var tables []*input.Input
+	var tables []*formats.Input
 	for _, path := range o.Sources {
-		if source.IsScenario(path) {
-			return nil, exit.Usagef("%s has no consumer lag; %s", path, input.LagFix)
+		if input.IsScenario(path) {
+			return nil, exit.Usagef("%s has no consumer lag; %s", path, formats.LagFix)
 		}
-		in, err := o.Source.Load(ctx, path, input.Settings{}, input.NoTimes)
+		in, err := o.Source.Load(ctx, path, formats.Settings{}, formats.NoTimes)
 		if err != nil {
-			return nil, input.WantLag(err)
+			return nil, formats.WantLag(err)
 		}
 		tables = append(tables, in)
 	}
-	histories, err := input.Histories(tables, o.Group, o.Interval)
+	histories, err := formats.Histories(tables, o.Group, o.Interval)
 	if err != nil {
 		return nil, err
 	}

@@ -9,7 +9,7 @@ import (
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/contract"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/source"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/formats"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 )
@@ -31,7 +31,7 @@ func (o *Draft) ReadBase(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("%s: %w", o.BasePath, err)
 	}
-	if base.Base.Routing.InventedNames && !source.IsGenerated(o.Path) {
+	if base.Base.Routing.InventedNames && !input.IsGenerated(o.Path) {
 		return exit.Usagef("--base: %s lists invented keys or tenants, so no producer follows it; remove --base, and give "+
 			"the flags of that plan", o.BasePath)
 	}
@@ -58,7 +58,7 @@ func (o *Draft) ReadBase(ctx context.Context) error {
 }
 
 // applyBase completes the demand once the input has been read, and compares its partitions with the deployed plan.
-func (o *Draft) applyBase(in *input.Input) {
+func (o *Draft) applyBase(in *formats.Input) {
 	d, base := &o.Demand, o.Base
 	if d.Partitions == base.Partitions {
 		d.Partitions = base.CountIn(in.Traffic)
@@ -77,7 +77,7 @@ func (o *Draft) applyBase(in *input.Input) {
 		f := finding.Finding{Code: contract.NotDeployed, Subject: words.ShellQuote(o.BasePath)}
 		if followed {
 			f.Name = in.Missalted
-		} else if source.IsTopic(o.Path) { // A file may be older than the plan, but a topic shows what runs today.
+		} else if input.IsTopic(o.Path) { // A file may be older than the plan, but a topic shows what runs today.
 			f.Severity = finding.Blocker
 		}
 		o.Source.Findings = append(o.Source.Findings, f)

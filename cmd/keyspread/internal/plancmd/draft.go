@@ -13,9 +13,9 @@ import (
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/demand"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/formats"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/lag"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/source"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
 	"github.com/keyspread/keyspread/partition"
 )
@@ -32,11 +32,11 @@ type Draft struct {
 	Name     string // of the topic; by default it comes from the input
 	Brokers  string // their number, or a file that describes the topic; may be empty
 	BasePath string // of the deployed plan; may be empty
-	Watch    source.Groups
+	Watch    input.Groups
 
 	// The methods set these.
 	Base      *Base            // nil without a BasePath
-	Input     *input.Input     // nil without an INPUT
+	Input     *formats.Input   // nil without an INPUT
 	Traffic   *traffic.Traffic // likewise
 	Topic     partition.Topic  // today, without its partition count
 	LiveTopic string           // the topic whose groups were watched
@@ -130,12 +130,12 @@ func (o *Draft) readKeys(ctx context.Context) error {
 	}
 	o.Input = in
 	o.Traffic = in.Traffic
-	d.Joined = d.Joined || finding.Has(in.Traffic.Findings, input.WindowedKeys) // Kafka Streams has state by partition.
-	o.Topic = in.Topic.Resized(0)                                               // The demand has the count.
-	if !o.Stated.Partitions && source.HasOwnCount(path, in) {
+	d.Joined = d.Joined || finding.Has(in.Traffic.Findings, formats.WindowedKeys) // Kafka Streams has state by partition.
+	o.Topic = in.Topic.Resized(0)                                                 // The demand has the count.
+	if !o.Stated.Partitions && input.HasOwnCount(path, in) {
 		d.Partitions = cmp.Or(d.Partitions, in.Topic.Partitions)
 	}
-	o.Name = cmp.Or(o.Name, source.TopicName(path, in))
+	o.Name = cmp.Or(o.Name, input.TopicName(path, in))
 	if o.Base != nil {
 		o.applyBase(in)
 	}
@@ -146,7 +146,7 @@ func (o *Draft) readKeys(ctx context.Context) error {
 }
 
 // useScan takes the brokers from a scanned topic, unless flags set them.
-func (o *Draft) useScan(ctx context.Context, in *input.Input) (err error) {
+func (o *Draft) useScan(ctx context.Context, in *formats.Input) (err error) {
 	d, scan := &o.Demand, in.Scan
 	o.decodeHotKeys()
 	if scan.Assignment == nil || d.Cluster != nil {
@@ -175,7 +175,7 @@ func (o *Draft) compacted() bool {
 
 // UseScenario takes the consumer group from a scenario, as far as no flag describes it.
 func (o *Draft) UseScenario(ctx context.Context) error {
-	if !source.IsScenario(o.Path) || o.Base != nil {
+	if !input.IsScenario(o.Path) || o.Base != nil {
 		return nil
 	}
 	_, defaults, err := o.Source.ScenarioDefaults(ctx, o.Path, new(scenario.Options))

@@ -9,10 +9,10 @@ import (
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/demand"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka/scan"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/lag"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/source"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
 	"github.com/keyspread/keyspread/partition"
 )
@@ -22,7 +22,7 @@ import (
 func (o *Draft) WatchGroups(ctx context.Context) error {
 	d := &o.Demand
 	stated := d.ConsumerRate > 0
-	switch live := source.IsTopic(o.Path); {
+	switch live := input.IsTopic(o.Path); {
 	case !live && o.Stated.Watch:
 		return exit.Usagef("--group and --observe apply only to a topic, such as kafka://localhost:9092/orders; remove them")
 	case !stated && (!live || o.Watch.Observe == 0):
@@ -32,7 +32,7 @@ func (o *Draft) WatchGroups(ctx context.Context) error {
 	case !live:
 		return nil
 	}
-	address, topic, err := source.ParseTopicURL(o.Path)
+	address, topic, err := input.ParseTopicURL(o.Path)
 	if err != nil {
 		return err
 	}

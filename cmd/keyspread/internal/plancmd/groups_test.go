@@ -13,7 +13,7 @@ import (
 	"gotest.tools/v3/assert"
 
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/demand"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/source"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui"
 )
 
@@ -36,9 +36,9 @@ func TestStreamsInAnotherGroup(t *testing.T) {
 				return &kmsg.ListGroupsResponse{Version: request.GetVersion(), ErrorCode: listing.Code}, nil, true
 			})
 		}
-		r := &source.Reader{Console: ui.NewConsole(io.Discard, "")}
+		r := &input.Reader{Console: ui.NewConsole(io.Discard, "")}
 		r.Connection.Timeout = 5 * time.Second
-		d := Draft{Question: demand.Question{Source: r}, Watch: source.Groups{Group: "billing"}}
+		d := Draft{Question: demand.Question{Source: r}, Watch: input.Groups{Group: "billing"}}
 		_, streams, err := d.diagnoseGroups(t.Context(), cluster.ListenAddrs()[0], "orders", true)
 		return streams, err
 	}

@@ -14,14 +14,14 @@ import (
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/source"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/formats"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
 	"github.com/keyspread/keyspread/partition"
 )
 
 // chooseKey compares the keys in --key, and checks them against --ordered-by. One key that passes gets a full plan.
 func (o *Request) chooseKey(ctx context.Context) (*Answer, error) {
-	if o.Demand.AssumeEvenLoad || source.IsGenerated(o.Path) {
+	if o.Demand.AssumeEvenLoad || input.IsGenerated(o.Path) {
 		return nil, exit.Usagef("choosing a key needs records with fields; give a file or a topic as INPUT, " +
 			"or compare the user with the tenant in a review, with -o review.html")
 	}
@@ -30,12 +30,12 @@ func (o *Request) chooseKey(ctx context.Context) (*Answer, error) {
 	}
 	var fields []*field
 	for _, name := range o.Keys {
-		fields = append(fields, &field{Field: source.Field{Name: name, Flag: "key"}})
+		fields = append(fields, &field{Field: input.Field{Name: name, Flag: "key"}})
 	}
 	if o.OrderedBy != "" && !slices.Contains(o.Keys, o.OrderedBy) {
-		fields = append(fields, &field{Field: source.Field{Name: o.OrderedBy, Flag: "ordered-by"}})
+		fields = append(fields, &field{Field: input.Field{Name: o.OrderedBy, Flag: "ordered-by"}})
 	}
-	var copied []*source.Field
+	var copied []*input.Field
 	for _, f := range fields {
 		copied = append(copied, &f.Field)
 	}
@@ -43,7 +43,7 @@ func (o *Request) chooseKey(ctx context.Context) (*Answer, error) {
 	if err := cmp.Or(o.Source.Copy(ctx, o.Brokers, nil), o.Source.Copy(ctx, o.Path, copied)); err != nil {
 		return nil, err
 	}
-	result := &KeyChoice{Input: source.Name(o.Path), OrderedBy: o.OrderedBy}
+	result := &KeyChoice{Input: input.Name(o.Path), OrderedBy: o.OrderedBy}
 	if err := o.survey(ctx, fields, result); err != nil {
 		return nil, err
 	}
@@ -72,7 +72,7 @@ func (o *Request) chooseKey(ctx context.Context) (*Answer, error) {
 
 // A field is a candidate for the key, or the field whose order matters.
 type field struct {
-	source.Field
+	input.Field
 	values   []uint64          // one for each row: a hash or a special value
 	blockers []finding.Finding // from reading the input with its partitions
 }
@@ -89,7 +89,7 @@ const (
 func (o *Request) survey(ctx context.Context, fields []*field, result *KeyChoice) error {
 	for i, f := range fields {
 		in, err := o.readField(ctx, f, len(fields))
-		if e, ok := errors.AsType[*input.ReadError](err); ok && i == len(o.Keys) {
+		if e, ok := errors.AsType[*formats.ReadError](err); ok && i == len(o.Keys) {
 			e.Fix = strings.NewReplacer("--key ", "--ordered-by ", "the key ", "the ").Replace(e.Fix)
 		}
 		if err != nil {
@@ -118,7 +118,7 @@ func (o *Request) survey(ctx context.Context, fields []*field, result *KeyChoice
 }
 
 // readField sets the values of one of n fields.
-func (o *Request) readField(ctx context.Context, f *field, n int) (*input.Input, error) {
+func (o *Request) readField(ctx context.Context, f *field, n int) (*formats.Input, error) {
 	defer o.Source.SelectKey(f.Name)()
 	rowBytes := int64(8*n + 24) // for the values of all fields, and for the map in orderUnder
 	seed := maphash.MakeSeed()
@@ -140,7 +140,7 @@ func (o *Request) readField(ctx context.Context, f *field, n int) (*input.Input,
 			f.values[row] = maphash.Bytes(seed, key)
 		}
 	}
-	in, err := o.Source.Load(ctx, o.Path, input.Settings{}, input.NoTimes)
+	in, err := o.Source.Load(ctx, o.Path, formats.Settings{}, formats.NoTimes)
 	if err != nil {
 		return nil, err
 	}
@@ -218,7 +218,7 @@ func (o Request) evaluate(ctx context.Context, f *field, c *KeyCandidate, result
 	result.Source = o.origin()
 	result.Demand = advice.Demand
 	result.Compacted = o.Demand.Compacted
-	result.Partitions = cmp.Or(advice.Demand.Partitions, source.DefaultPartitions)
+	result.Partitions = cmp.Or(advice.Demand.Partitions, input.DefaultPartitions)
 	balance, err := placement.Spread(ctx, o.Traffic, o.Topic.Resized(result.Partitions),
 		placement.Options{By: advice.Demand.By})
 	if err != nil {

@@ -14,9 +14,9 @@ import (
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/contract"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/demand"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka/scan"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/lag"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/source"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/steps"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
@@ -178,7 +178,7 @@ func (o *Request) publish(a *plan.Advice) (*File, error) {
 	}
 	best := a.Plans[0]
 	file := &File{
-		Schema: deploy.Schema, Topic: o.Name, Input: source.Name(o.Path), Basis: "simulated", Advice: a,
+		Schema: deploy.Schema, Topic: o.Name, Input: input.Name(o.Path), Basis: "simulated", Advice: a,
 		Hashing: o.Topic, Groups: planned, Source: o.origin(),
 	}
 	file.MarkInvented(o.Traffic)
@@ -253,7 +253,7 @@ var typicalTimes = []time.Duration{time.Millisecond, 5 * time.Millisecond, 20 * 
 // lacksOnlyTime reports whether the request would be complete with a processing time.
 func (o *Request) lacksOnlyTime() bool {
 	d := o.Demand
-	live := source.IsTopic(o.Path)
+	live := input.IsTopic(o.Path)
 	return d.ConsumerRate == 0 && d.Rate > 0 && d.By == placement.Records && !live && len(o.Keys) < 2 && o.OrderedBy == "" &&
 		!o.Stated.Watch
 }
@@ -268,7 +268,7 @@ func (o *Request) compareTimes(ctx context.Context) (*Answer, error) {
 	if err := cmp.Or(o.Read(ctx), o.Source.CheckUnused()); err != nil {
 		return nil, err
 	}
-	result := &TimeComparison{Input: source.Name(o.Path)}
+	result := &TimeComparison{Input: input.Name(o.Path)}
 	bar := o.Source.Console.Progress("planning", len(typicalTimes))
 	defer bar.Close()
 	for _, t := range typicalTimes {

@@ -11,15 +11,15 @@ import (
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/demand"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/formats"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/profile"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/lag"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/profile"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/source"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 )
 
 func TestOrderUnderAKey(t *testing.T) {
 	const a, b, c = 10, 11, 12
-	customer := &field{Field: source.Field{Name: "customer"}, values: []uint64{a, a, b, b, c, emptyValue, emptyValue}}
+	customer := &field{Field: input.Field{Name: "customer"}, values: []uint64{a, a, b, b, c, emptyValue, emptyValue}}
 	for name, key := range map[string]struct {
 		values          []uint64
 		repeated, split int
@@ -29,7 +29,7 @@ func TestOrderUnderAKey(t *testing.T) {
 		"null":                  {[]uint64{nullValue, nullValue, c, c, nullValue, a, b}, 2, 1},
 		"skipped row":           {[]uint64{a, noRecord, c, c, b, a, b}, 1, 0},
 	} {
-		got := customer.orderUnder(&field{Field: source.Field{Name: "shop"}, values: key.values})
+		got := customer.orderUnder(&field{Field: input.Field{Name: "shop"}, values: key.values})
 		assert.Equal(t, got, KeyOrder{Field: "customer", Repeated: key.repeated, Split: key.split}, name)
 	}
 }
@@ -58,7 +58,7 @@ func TestRepeatedCommandStatesWhatWasMeasured(t *testing.T) {
 		Words: []string{"plan", o.Path},
 		Flags: []words.Flag{{Name: "to", Value: "24"}, {Name: "since", Value: "1h"}, {Name: "output", Value: "a.html"}},
 	}
-	o.Input = &input.Input{Scan: &profile.Scan{Since: time.Date(2026, 1, 5, 12, 0, 0, 0, time.UTC)}}
+	o.Input = &formats.Input{Scan: &profile.Scan{Since: time.Date(2026, 1, 5, 12, 0, 0, 0, time.UTC)}}
 	o.Demand = plan.Demand{MeasuredRate: true, ConsumerRate: 70, To: 24}
 	o.Planned = &lag.Group{Name: "billing", Assignor: "range"}
 	o.Groups = []*lag.Group{o.Planned, {Name: "audit"}}

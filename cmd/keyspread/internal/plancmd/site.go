@@ -10,8 +10,8 @@ import (
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/contract"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/source"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/steps"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 )
@@ -49,7 +49,7 @@ func (o *Request) site(a *plan.Advice, hasRealKeys bool) steps.Site {
 		}
 		slices.Sort(s.Groups)
 	}
-	s.Live = source.IsTopic(o.Path)
+	s.Live = input.IsTopic(o.Path)
 	if !s.Live {
 		return s
 	}
@@ -78,11 +78,11 @@ func (o *Request) origin() *contract.PlanInput {
 		s.Path = path
 	}
 	for _, flag := range o.Command.Flags {
-		if slices.Contains(source.SavedFlags, flag.Name) {
+		if slices.Contains(input.SavedFlags, flag.Name) {
 			s.Flags[flag.Name] = flag.Value
 		}
 	}
-	if scan := o.Input.Scan; scan != nil && source.IsTopic(s.Path) { // A relative time would mean other records tomorrow.
+	if scan := o.Input.Scan; scan != nil && input.IsTopic(s.Path) { // A relative time would mean other records tomorrow.
 		for flag, at := range map[string]time.Time{"since": scan.Since, "until": scan.Until} {
 			if !at.IsZero() {
 				s.Flags[flag] = at.Format(time.RFC3339Nano)
@@ -114,7 +114,7 @@ func (o *Request) periodFlags() (flags string) {
 // repeatCommand returns a command that makes the same plan again. For a live topic, it states all that was measured.
 func (o *Request) repeatCommand(a *plan.Advice) string {
 	without := []string{"output", "format", "figures", "chart", "verbose", "redact", "steps"}
-	if !source.IsTopic(o.Path) {
+	if !input.IsTopic(o.Path) {
 		return o.Command.Without(without...)
 	}
 	var limit string

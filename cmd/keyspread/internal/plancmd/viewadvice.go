@@ -11,7 +11,7 @@ import (
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/units"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/formats"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/lag"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/steps"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/cell"
@@ -424,7 +424,7 @@ func (v planView) order() string {
 	case p.Choice == plan.Salted:
 		return fmt.Sprintf("The records of %s lose their order, which are %s of the traffic.", keyNames(steps.SaltedKeys(p)...),
 			units.FormatPercent(cell.OrNaN(p.SplitShare)))
-	case finding.Has(v.Findings, input.SplitKeys):
+	case finding.Has(v.Findings, formats.SplitKeys):
 		return "The plan assumes one partition for each key, but some keys of the input are on several."
 	case v.changeTo(p).Pauses():
 		return "After the switch, every key keeps its order."

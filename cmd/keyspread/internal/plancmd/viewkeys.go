@@ -10,7 +10,7 @@ import (
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/contract"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/formats"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/cell"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/layout"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
@@ -80,7 +80,7 @@ func (c *KeyCandidate) OrderFindings(field string) []finding.Finding {
 	if o := c.Order(field); field == "" || o.kept() || o.Split > 0 {
 		return nil
 	}
-	return []finding.Finding{{Code: input.UntestedOrder, Subject: field, Other: c.Key}}
+	return []finding.Finding{{Code: formats.UntestedOrder, Subject: field, Other: c.Key}}
 }
 
 // planWords describes a feasible plan in a few words. The limit is that of a consumer's utilisation.

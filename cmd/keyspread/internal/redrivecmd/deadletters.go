@@ -9,9 +9,9 @@ import (
 	"os"
 	"path/filepath"
 
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/redrivecmd/journal"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/source"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui"
 )
 
@@ -24,7 +24,7 @@ type DeadLetters struct {
 
 // With loads a dead-letter topic and its journal for the duration of use. With write, it locks the journal.
 func (o *DeadLetters) With(
-	ctx context.Context, r *source.Reader, address, name string, write bool, use func(*Topic) error,
+	ctx context.Context, r *input.Reader, address, name string, write bool, use func(*Topic) error,
 ) error {
 	return withCluster(ctx, r, address, func(c *kafka.Client) error {
 		if _, err := c.Topic(ctx, name); err != nil { // A misspelled topic must not leave a journal behind.
@@ -46,7 +46,7 @@ func (o *DeadLetters) With(
 	})
 }
 
-func (o *DeadLetters) openJournal(ctx context.Context, r *source.Reader, write bool) (*journal.Queue, error) {
+func (o *DeadLetters) openJournal(ctx context.Context, r *input.Reader, write bool) (*journal.Queue, error) {
 	if o.Journal == "" {
 		return journal.New(journal.IdempotencyFirst)
 	}
@@ -58,12 +58,12 @@ func (o *DeadLetters) openJournal(ctx context.Context, r *source.Reader, write b
 	if write {
 		return journal.Open(o.Journal, journal.IdempotencyFirst)
 	}
-	return source.ReadFile(ctx, r, o.Journal, o.readJournal)
+	return input.ReadFile(ctx, r, o.Journal, o.readJournal)
 }
 
-// withCluster is like [source.Reader.WithCluster], but its demo has the dead-letter topic instead of the traffic.
-func withCluster(ctx context.Context, r *source.Reader, address string, use func(*kafka.Client) error) error {
-	if address != source.DemoAddress {
+// withCluster is like [input.Reader.WithCluster], but its demo has the dead-letter topic instead of the traffic.
+func withCluster(ctx context.Context, r *input.Reader, address string, use func(*kafka.Client) error) error {
+	if address != input.DemoAddress {
 		return r.WithCluster(ctx, address, use)
 	}
 	demo, err := StartDemo(ctx)

@@ -446,7 +446,7 @@ func testTwoOperators(t *testing.T, cluster *servertest.Cluster, binary string) 
 		return exits(t, code, exec.CommandContext(t.Context(), binary, append(common, args...)...))
 	}
 	run := func(code int, operator, message string, args ...string) string {
-		schema := "../serde/testdata/order.proto:" + message
+		schema := "../kafka/serde/testdata/order.proto:" + message
 		return command(code, operator, "run", append(args, "--execute", "--store", storeURL, "--value-schema", schema)...)
 	}
 	notApplied := []string{name + ".dlt/0/0", "--not-applied", "the bank lists no charge"}

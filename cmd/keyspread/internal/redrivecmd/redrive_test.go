@@ -34,7 +34,7 @@ import (
 const (
 	source     = "payments"
 	dlt        = "payments.dlt"
-	schemaFile = "../../../../../bench/consumer/examples/payments/payment.schema.json"
+	schemaFile = "../../../../bench/consumer/examples/payments/payment.schema.json"
 )
 
 // A fixture has a dead-letter topic with one partition, so the nth record has the ID id(n).
@@ -322,7 +322,7 @@ func (s *peekLog) Peek(ctx context.Context, key dedup.Key, now dedup.Time) (dedu
 }
 
 func capturedLetters(t *testing.T) map[string]*kgo.Record {
-	data, err := os.ReadFile("../../../../../bench/consumer/deadletter/headers/testdata/letters.json")
+	data, err := os.ReadFile("../../../../bench/consumer/deadletter/headers/testdata/letters.json")
 	assert.NilError(t, err)
 	var letters map[string]*kgo.Record
 	assert.NilError(t, json.Unmarshal(data, &letters))

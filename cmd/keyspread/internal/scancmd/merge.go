@@ -8,20 +8,20 @@ import (
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/profile"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/source"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/formats"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/profile"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
 )
 
 // Merge adds up several inputs.
-func Merge(ctx context.Context, r *source.Reader, paths []string) (*profile.Profile, error) {
+func Merge(ctx context.Context, r *input.Reader, paths []string) (*profile.Profile, error) {
 	if i := slices.Index(paths, "-"); i >= 0 && slices.Contains(paths[i+1:], "-") {
 		return nil, exit.Usagef("- is given twice, but standard input can be read only once")
 	}
 	merger := &profile.Merger{Limit: r.Files.Memory.ForKeys()}
 	var piles []finding.Finding // of records without a key
 	for _, path := range r.Distinct(paths) {
-		in, err := r.Load(ctx, path, input.Settings{}, input.Buckets)
+		in, err := r.Load(ctx, path, formats.Settings{}, formats.Buckets)
 		if err == nil || in != nil && in.Profile != nil { // The keys are saved as they are, and need not fit an encoding.
 			err = in.RequireKeys()
 		}

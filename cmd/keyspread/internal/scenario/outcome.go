@@ -17,7 +17,7 @@ import (
 	"github.com/keyspread/keyspread/bench/strategy"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/bench/units"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/formats"
 )
 
 // An Outcome holds a scenario, its results and any failed assertions.
@@ -373,7 +373,7 @@ func benchmarkPart(s string) string {
 }
 
 // Runner returns a runner that keeps to --memory.
-func Runner(memory *input.MemoryLimit) bench.Runner {
+func Runner(memory *formats.MemoryLimit) bench.Runner {
 	return bench.Runner{Check: func() error {
 		if err := memory.CheckLive(); err != nil {
 			return fmt.Errorf("%w; for a large backlog, a scenario with consumers.model=fifo needs far less", err)

@@ -18,7 +18,7 @@ import (
 	"github.com/keyspread/keyspread/bench/strategy"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/config"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/formats"
 	"github.com/keyspread/keyspread/partition"
 )
 
@@ -55,7 +55,7 @@ type Options struct {
 	// Focus, if not nil, gives [Run] the experiments for a case, as [plan.Windows.Focus] does.
 	Focus func(*bench.Experiment) ([]*bench.Experiment, error)
 	// Files configures the input readers. Its Encoding and Note fields are ignored.
-	Files input.Options
+	Files formats.Options
 
 	// Note, if not nil, receives remarks about reading.
 	Note func(string)
@@ -306,7 +306,7 @@ func (s *Scenario) loadInputs(d *config.Document, o Options) error {
 	case w.Profile != "":
 		return s.readInput(d, o, "workload.profile", w.Profile)
 	case o.Files.Coverage > 0:
-		return d.ErrorAt("workload", input.ErrNoCounts.Error(), "")
+		return d.ErrorAt("workload", formats.ErrNoCounts.Error(), "")
 	}
 	return nil
 }
@@ -338,9 +338,9 @@ func (s *Scenario) readInput(d *config.Document, o Options, path, name string) e
 	o.Files.Complete = strings.HasPrefix(name, ExamplePrefix)
 	o.Files.Rate = float64(s.Workload.Rate)
 	if path == tracePath {
-		o.Files.Times = input.Replay
+		o.Files.Times = formats.Replay
 	}
-	in, err := input.Load(r, displayName, o.Files)
+	in, err := formats.Load(r, displayName, o.Files)
 	if err == nil {
 		err = in.RequireKeys()
 	}
@@ -361,7 +361,7 @@ func (s *Scenario) readInput(d *config.Document, o Options, path, name string) e
 }
 
 // stated returns the topic settings that the file has.
-func (s *Scenario) stated(d *config.Document) (stated input.Settings) {
+func (s *Scenario) stated(d *config.Document) (stated formats.Settings) {
 	if d.At("topic.client") != nil {
 		client, _ := partition.Lookup(string(s.Topic.Client)) // loadInputs has checked the name.
 		stated.Clients = []*partition.Client{client}
@@ -386,12 +386,12 @@ func Opener(dir string) func(name string) (io.ReadCloser, string, error) {
 			if err != nil {
 				return nil, "", err
 			}
-			r, err := input.Open("-", content)
+			r, err := formats.Open("-", content)
 			return r, file, err
 		case !filepath.IsAbs(name):
 			name = filepath.Join(dir, name)
 		}
-		r, err := input.Open(name, nil)
+		r, err := formats.Open(name, nil)
 		return r, name, err
 	}
 }

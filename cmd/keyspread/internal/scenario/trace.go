@@ -11,7 +11,7 @@ import (
 	"github.com/keyspread/keyspread/bench"
 )
 
-// WriteTrace writes the records of [bench.Generate] as CSV that package input reads back, and returns their number.
+// WriteTrace writes the records of [bench.Generate] as CSV that package formats reads back, and returns their number.
 //
 // The columns are time,key[,tenant][,bytes][,topic],partition. Time is in seconds since the start of the run. A key
 // is the text for the scenario's key encoding, and the null key is \N. The topic column appears only if the strategy

@@ -8,9 +8,9 @@ import (
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/formats"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/simulatecmd/verify"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/source"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
 	"github.com/keyspread/keyspread/partition"
@@ -24,7 +24,7 @@ type Generation struct {
 
 // Run writes the records of the first strategy and partition count, either to the topic or to out.
 func (o *Generation) Run(ctx context.Context, out *ui.Writer) error {
-	if source.IsTopic(out.Path) {
+	if input.IsTopic(out.Path) {
 		return exit.Usagef("-o names a file; write to a topic with --topic")
 	}
 	if err := o.splitURL(); err != nil {
@@ -60,13 +60,13 @@ func (o *Generation) Run(ctx context.Context, out *ui.Writer) error {
 
 // splitURL takes the address and the name of the topic from a URL.
 func (o *Generation) splitURL() error {
-	if !source.IsTopic(o.TopicName) {
+	if !input.IsTopic(o.TopicName) {
 		return nil
 	}
 	if o.Address != "" {
 		return exit.Usagef("the URL names the brokers; remove -b")
 	}
-	o.Address, o.TopicName = source.SplitTopicURL(o.TopicName)
+	o.Address, o.TopicName = input.SplitTopicURL(o.TopicName)
 	if o.TopicName == "" {
 		return exit.Usagef("the URL names no topic; write it like kafka://localhost:9092/orders")
 	}
@@ -85,7 +85,7 @@ func (o *Generation) loadWorkload(ctx context.Context) ([]*scenario.Scenario, er
 	case err != nil:
 		return nil, exit.UsageError(err)
 	case o.Source.Files.Coverage > 0:
-		return nil, exit.Usagef("%s: %w", path, input.ErrNoCounts)
+		return nil, exit.Usagef("%s: %w", path, formats.ErrNoCounts)
 	case rate == 0:
 		return nil, exit.Usagef("%s has no rate; add one, as in --rate 1k/s", path)
 	}
@@ -96,7 +96,7 @@ func (o *Generation) loadWorkload(ctx context.Context) ([]*scenario.Scenario, er
 	if space.Records != traffic.DefaultRecords {
 		t.Duration = max(1, time.Duration(float64(space.Records)/rate*float64(time.Second))) // 0 would count as missing.
 	}
-	topic := input.Settings{}.Topic()
+	topic := formats.Settings{}.Topic()
 	partitions := o.Source.PartitionsOrDefault(o.Partitions, topic)[0]
 	s := &scenario.Scenario{
 		Name: "generated", Seed: 1, Workload: scenario.WorkloadOf(path, t), Topic: scenario.TopicOf(topic, partitions),

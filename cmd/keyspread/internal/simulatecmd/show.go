@@ -4,8 +4,8 @@ import (
 	"context"
 
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/config"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/source"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
 	"github.com/keyspread/keyspread/reports"
@@ -15,7 +15,7 @@ import (
 // those that are needed to read the input.
 func (o *Request) Show(ctx context.Context, out *ui.Writer, flags string) error {
 	switch {
-	case source.IsPlan(o.Path):
+	case input.IsPlan(o.Path):
 		return exit.Usagef("--show needs a scenario or an INPUT; for the scenario of a plan, use --format json")
 	case len(o.Inputs) > 0:
 		return o.tooManyScenarios()
@@ -30,7 +30,7 @@ func (o *Request) Show(ctx context.Context, out *ui.Writer, flags string) error 
 	case o.SetsTraffic:
 		return exit.Usagef("--show prints the file unchanged; remove --show or the flags for the traffic")
 	}
-	file, _, err := o.Source.OpenScenario(ctx, source.BuiltIn, o.Path)
+	file, _, err := o.Source.OpenScenario(ctx, input.BuiltIn, o.Path)
 	if err != nil {
 		return err
 	}

@@ -21,8 +21,8 @@ import (
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/demand"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/formats"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/source"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/redact"
@@ -50,12 +50,12 @@ type Request struct {
 }
 
 // HasKeys reports whether Path is an INPUT, for which Demand has the rates.
-func (o *Request) HasKeys() bool { return o.SetsTraffic && !source.IsScenario(o.Path) }
+func (o *Request) HasKeys() bool { return o.SetsTraffic && !input.IsScenario(o.Path) }
 
 // load returns one scenario for each combination of swept values.
 func (o *Request) load(ctx context.Context) ([]*scenario.Scenario, error) {
 	switch {
-	case source.IsPlan(o.Path):
+	case input.IsPlan(o.Path):
 		return o.loadPlan(ctx)
 	case len(o.Inputs) > 0:
 		return nil, o.tooManyScenarios()
@@ -82,7 +82,7 @@ func (o *Request) loadFile(ctx context.Context) (scenarios []*scenario.Scenario,
 		scenarios, err = file.Sweep(o.Options, o.Sweeps)
 	}
 	if err != nil {
-		return nil, source.ConfigError(err)
+		return nil, input.ConfigError(err)
 	}
 	o.Source.Findings = append(o.Source.Findings, scenarios[0].Findings()...)
 	return scenarios, nil
@@ -168,7 +168,7 @@ func (o *Request) comparison(ctx context.Context) (*scenario.Scenario, *plan.Com
 		return nil, nil, err
 	}
 	s := &scenario.Scenario{
-		Name:     cmp.Or(source.TopicName(o.Path, in), o.Path), // A file such as .csv has no stem.
+		Name:     cmp.Or(input.TopicName(o.Path, in), o.Path), // A file such as .csv has no stem.
 		Question: "What do salting and isolation gain and cost?",
 		Seed:     1,
 		Workload: scenario.WorkloadOf(o.Path, c.Traffic),
@@ -200,7 +200,7 @@ func (o *Request) consumerRate() units.Rate {
 }
 
 // readPeak reads the INPUT, finds its peak, and completes o.Partitions.
-func (o *Request) readPeak(ctx context.Context) (*input.Input, *plan.Comparison, error) {
+func (o *Request) readPeak(ctx context.Context) (*formats.Input, *plan.Comparison, error) {
 	switch {
 	case o.Demand.AssumeEvenLoad:
 		return nil, nil, exit.Usagef("give one INPUT, such as keys.csv or example:airports")
@@ -241,7 +241,7 @@ func (o *Request) expand(
 		options.Sample = t
 	}
 	scenarios, err := s.File().Sweep(options, sweeps)
-	return scenarios, source.ConfigError(err)
+	return scenarios, input.ConfigError(err)
 }
 
 // loadPlan returns the experiment of a saved plan as scenarios, so that overrides and sweeps apply to it. The first of
@@ -256,7 +256,7 @@ func (o *Request) loadPlan(ctx context.Context) ([]*scenario.Scenario, error) {
 	}
 	saved, err := o.Source.ReadPlan(ctx, o.Path)
 	if err == nil && o.SetFlags != nil {
-		err = o.SetFlags(source.PlannedFlags(o.Path))
+		err = o.SetFlags(input.PlannedFlags(o.Path))
 	}
 	if err != nil {
 		return nil, err

@@ -11,12 +11,12 @@ import (
 
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/demand"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/source"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui"
 )
 
 func newRequest(path, stdin string) *Request {
-	r := &source.Reader{Stdin: strings.NewReader(stdin), Console: ui.NewConsole(io.Discard, "")}
+	r := &input.Reader{Stdin: strings.NewReader(stdin), Console: ui.NewConsole(io.Discard, "")}
 	return &Request{Question: demand.Question{Source: r, Path: path}}
 }
 
@@ -61,7 +61,7 @@ func TestKeysGetTheStandardStrategies(t *testing.T) {
 	loaded, err := o.load(t.Context())
 	assert.NilError(t, err)
 	assert.Assert(t, o.Standard && len(loaded[0].Strategies) > 1)
-	assert.DeepEqual(t, o.Partitions, []int{source.DefaultPartitions})
+	assert.DeepEqual(t, o.Partitions, []int{input.DefaultPartitions})
 }
 
 func TestDurationOfADescription(t *testing.T) {

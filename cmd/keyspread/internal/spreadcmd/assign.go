@@ -9,7 +9,7 @@ import (
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/source"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/formats"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/spreadcmd/assignment"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
 )
@@ -44,7 +44,7 @@ func (o Request) AddTopics(ctx context.Context, group *Group, paths []string) er
 		if counts != nil {
 			o.Settings.Partitions = []int{counts[min(withKeys, len(counts)-1)]}
 		}
-		in, err := o.Source.Read(ctx, path, o.Settings, input.NoTimes)
+		in, err := o.Source.Read(ctx, path, o.Settings, formats.NoTimes)
 		if err != nil {
 			return err
 		}
@@ -57,7 +57,7 @@ func (o Request) AddTopics(ctx context.Context, group *Group, paths []string) er
 		}
 		measured := measurable(in, o.By)
 		for i, s := range spreads.Results {
-			name := cmp.Or(source.Name(path), "stdin")
+			name := cmp.Or(input.Name(path), "stdin")
 			if in.Traffic == nil {
 				name = cmp.Or(measured[i].Topic, name)
 			}

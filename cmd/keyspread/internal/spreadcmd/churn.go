@@ -9,7 +9,7 @@ import (
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/source"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/formats"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/steps"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
@@ -18,10 +18,10 @@ import (
 
 // A Churn describes today's topic, and the changes to compare with it.
 type Churn struct {
-	Source         *source.Reader
-	From           int            // today's partition count; 0 takes that of the input
-	Current        input.Settings // today's clients and key encoding
-	ConsumerClient string         // the consumers' library as the user named it; may be empty
+	Source         *input.Reader
+	From           int              // today's partition count; 0 takes that of the input
+	Current        formats.Settings // today's clients and key encoding
+	ConsumerClient string           // the consumers' library as the user named it; may be empty
 
 	To         []int                  // new partition counts
 	Sweep      int                    // if not 0, also rank all larger counts up to this one
@@ -36,14 +36,14 @@ func (o Churn) Run(ctx context.Context, path string) (*ChurnResults, error) {
 	if o.From > 0 {
 		stated.Partitions = []int{o.From}
 	}
-	in, err := o.Source.ReadKeys(ctx, path, stated, input.NoTimes)
+	in, err := o.Source.ReadKeys(ctx, path, stated, formats.NoTimes)
 	if err != nil {
 		return nil, err
 	}
-	if source.Undecoded(in, stated) && o.ToEncoding != nil {
-		return nil, exit.Usagef("--to-key-encoding needs the values of the keys; %s", source.DecodeHint(in))
+	if input.Undecoded(in, stated) && o.ToEncoding != nil {
+		return nil, exit.Usagef("--to-key-encoding needs the values of the keys; %s", input.DecodeHint(in))
 	}
-	if source.HasOwnCount(path, in) {
+	if input.HasOwnCount(path, in) {
 		o.From = cmp.Or(o.From, in.Topic.Partitions)
 	}
 	if o.From == 0 {
@@ -53,13 +53,13 @@ func (o Churn) Run(ctx context.Context, path string) (*ChurnResults, error) {
 	}
 	results := &ChurnResults{
 		Compacted: in.Scan != nil && in.Scan.Assignment != nil && in.Scan.Assignment.Compacted,
-		Joined:    finding.Has(in.Traffic.Findings, input.WindowedKeys),
+		Joined:    finding.Has(in.Traffic.Findings, formats.WindowedKeys),
 	}
 	results.Consumer, _ = partition.LookupLibrary(o.ConsumerClient) // It is nil if the name is not a library.
 	if !finding.Blocked(o.Source.Findings) {
-		results.Site = new(steps.NewSite(o.Source.Connection, source.TopicName(path, in), in, o.ConsumerClient))
+		results.Site = new(steps.NewSite(o.Source.Connection, input.TopicName(path, in), in, o.ConsumerClient))
 	}
-	clients := source.ClientsOrDefault(stated.Clients, in.Topic)
+	clients := input.ClientsOrDefault(stated.Clients, in.Topic)
 	bar := o.Source.Console.Progress("partition counts", len(clients)*len(o.To)+max(0, o.Sweep-o.From))
 	defer bar.Close()
 	for _, client := range clients {
@@ -70,17 +70,17 @@ func (o Churn) Run(ctx context.Context, path string) (*ChurnResults, error) {
 		}
 	}
 	for _, c := range results.Changes {
-		c.Input = source.Name(path)
+		c.Input = input.Name(path)
 	}
 	if results.Sweep != nil {
-		results.Sweep.Input = source.Name(path)
+		results.Sweep.Input = input.Name(path)
 	}
 	return results, nil
 }
 
 // compare appends the changes from one mapping to another to the results.
 func (o *Churn) compare(
-	ctx context.Context, in *input.Input, from, to partition.Topic, bar *ui.Bar, results *ChurnResults,
+	ctx context.Context, in *formats.Input, from, to partition.Topic, bar *ui.Bar, results *ChurnResults,
 ) error {
 	counts := o.To
 	if counts == nil && o.Sweep == 0 {

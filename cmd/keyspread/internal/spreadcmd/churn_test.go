@@ -6,14 +6,14 @@ import (
 
 	"gotest.tools/v3/assert"
 
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/source"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
 	"github.com/keyspread/keyspread/partition"
 )
 
 func runChurn(t *testing.T, o Churn) (*ChurnResults, error) {
-	o.Source = &source.Reader{Console: ui.NewConsole(io.Discard, "")}
+	o.Source = &input.Reader{Console: ui.NewConsole(io.Discard, "")}
 	return o.Run(t.Context(), "uniform,keys=20")
 }
 

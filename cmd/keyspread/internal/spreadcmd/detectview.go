@@ -8,8 +8,8 @@ import (
 
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/units"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/detect"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/detect"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/formats"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/cell"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/layout"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
@@ -162,11 +162,11 @@ func detectionFindings(r detect.Detection) (found []finding.Finding) {
 		client := w.Examples[0]
 		if len(w.Examples) > 1 {
 			found = append(found,
-				finding.Finding{Code: input.TiedClients, Subject: client, Other: w.Examples[1], Partitions: w.DifferAt})
+				finding.Finding{Code: formats.TiedClients, Subject: client, Other: w.Examples[1], Partitions: w.DifferAt})
 		}
 		if len(r.Writers) > 1 && w.Rivals != nil { // With one writer, the conclusion names the rivals.
 			found = append(found,
-				finding.Finding{Code: input.TiedClients, Subject: hypothesis(w.Score), Other: hypothesis(w.Rivals[0])})
+				finding.Finding{Code: formats.TiedClients, Subject: hypothesis(w.Score), Other: hypothesis(w.Rivals[0])})
 		}
 		if w.OtherSignRule {
 			found = append(found, finding.Finding{Code: unexplainedPairs, Subject: client})

@@ -7,7 +7,7 @@ import (
 	"slices"
 
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/source"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/formats"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/redact"
 	"github.com/keyspread/keyspread/partition"
@@ -16,16 +16,16 @@ import (
 // EachKey yields the text and bytes of each argument or, without arguments, of each input line.
 // The bytes of the null key are nil. The redactor applies to the remarks about invalid lines.
 func EachKey(
-	ctx context.Context, r *source.Reader, args []string, encoding partition.KeyEncoding, names *redact.Redactor,
+	ctx context.Context, r *input.Reader, args []string, encoding partition.KeyEncoding, names *redact.Redactor,
 	yield func(text string, key []byte) bool,
 ) error {
-	encode := func(text string) ([]byte, *input.ReadError) {
+	encode := func(text string) ([]byte, *formats.ReadError) {
 		if r.Files.HasNullMarker && text == r.Files.NullMarker {
 			return nil, nil
 		}
 		key, err := encoding.AppendKey(nil, text)
 		if err != nil {
-			return nil, &input.ReadError{
+			return nil, &formats.ReadError{
 				Field: "key", Text: fmt.Sprintf("%.60q", text), Problem: err.Error(), Fix: "check --key-encoding " + encoding.String(),
 			}
 		}
@@ -35,9 +35,9 @@ func EachKey(
 		return eachLine(ctx, r, names, encode, yield)
 	}
 	for i, text := range args {
-		if source.IsFile(text) {
+		if input.IsFile(text) {
 			r.Console.Notef("argument %d is read as a key; to read the file, use keyspread map < FILE", i+1)
-		} else if source.IsTopic(text) {
+		} else if input.IsTopic(text) {
 			r.Console.Note("a kafka:// argument is read as a key; to read the topic, add --detect, or use keyspread scan")
 		}
 		key, err := encode(text)
@@ -53,15 +53,15 @@ func EachKey(
 }
 
 func eachLine(
-	ctx context.Context, r *source.Reader, names *redact.Redactor,
-	encode func(string) ([]byte, *input.ReadError), yield func(string, []byte) bool,
+	ctx context.Context, r *input.Reader, names *redact.Redactor,
+	encode func(string) ([]byte, *formats.ReadError), yield func(string, []byte) bool,
 ) error {
 	file, name, err := r.Open(ctx, "-")
 	if err != nil {
 		return err
 	}
 	defer file.Close()
-	lines := input.NewLines(r.Files.Memory.Reader(file), name, r.Console.Note)
+	lines := formats.NewLines(r.Files.Memory.Reader(file), name, r.Console.Note)
 	empty, skipped := true, 0
 	var head []byte // Lines are printed as they arrive, so their format is checked at the end.
 	for number, line := range lines.All() {
@@ -84,7 +84,7 @@ func eachLine(
 			empty = false
 		}
 	}
-	if err := input.CheckKeys(head, name); err != nil && r.Files.Format != input.Keys {
+	if err := formats.CheckKeys(head, name); err != nil && r.Files.Format != formats.Keys {
 		r.Console.Notef("%v; map has read each whole line as one key", names.Conceal(err))
 	}
 	if empty && lines.Err() == nil {

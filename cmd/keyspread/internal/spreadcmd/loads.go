@@ -12,15 +12,15 @@ import (
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/traffic"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/formats"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
 )
 
 // measureLoads returns one balance per topic in the output of a Kafka tool.
 // If wanted is empty, it uses records, or else bytes.
-func measureLoads(in *input.Input, wanted placement.Weight) (*SpreadResults, error) {
+func measureLoads(in *formats.Input, wanted placement.Weight) (*SpreadResults, error) {
 	topics := measurable(in, wanted)
-	hasLoads := slices.ContainsFunc(in.Loads, func(l input.PartitionLoads) bool { return weightOf(l, "") != "" })
+	hasLoads := slices.ContainsFunc(in.Loads, func(l formats.PartitionLoads) bool { return weightOf(l, "") != "" })
 	switch first := in.Loads[0]; {
 	case !hasLoads && in.HasLag():
 		return nil, exit.Usagef("%s has only lag, which is not a load; analyse it with %s", in.Name, in.LagCommand())
@@ -48,13 +48,13 @@ func measureLoads(in *input.Input, wanted placement.Weight) (*SpreadResults, err
 }
 
 // measurable returns the topics for which [measureLoads] returns a balance, in the same order.
-func measurable(in *input.Input, wanted placement.Weight) []topicLoads {
+func measurable(in *formats.Input, wanted placement.Weight) []topicLoads {
 	// Exporters report offsets, sizes and lag together.
 	return slices.DeleteFunc(perTopic(in), func(t topicLoads) bool { return weightOf(t.PartitionLoads, wanted) == "" })
 }
 
 // weightOf returns the wanted unit if l has it, or without a wish the first that l has. Otherwise it returns "".
-func weightOf(l input.PartitionLoads, wanted placement.Weight) placement.Weight {
+func weightOf(l formats.PartitionLoads, wanted placement.Weight) placement.Weight {
 	has := []bool{l.HasRecords, l.HasBytes}
 	for i, w := range []placement.Weight{placement.Records, placement.Bytes} {
 		if has[i] && (wanted == "" || wanted == w) {
@@ -66,13 +66,13 @@ func weightOf(l input.PartitionLoads, wanted placement.Weight) placement.Weight 
 
 // topicLoads is the input for one balance: a topic's load.
 type topicLoads struct {
-	input.PartitionLoads
+	formats.PartitionLoads
 	groups []string          // consumer groups that reported the topic
 	lags   []finding.Finding // one for each group with lag
 }
 
 // perTopic merges what several consumer groups report for one topic.
-func perTopic(in *input.Input) (list []topicLoads) {
+func perTopic(in *formats.Input) (list []topicLoads) {
 	for _, l := range in.Loads {
 		t := topicLoads{PartitionLoads: l, lags: lagFindings(l, in.LagCommand())}
 		if l.Group != "" {
@@ -87,7 +87,7 @@ func perTopic(in *input.Input) (list []topicLoads) {
 	return list
 }
 
-func lagFindings(l input.PartitionLoads, command string) []finding.Finding {
+func lagFindings(l formats.PartitionLoads, command string) []finding.Finding {
 	f := finding.Finding{Code: UnusedLag, Subject: l.Group, Other: command}
 	for _, p := range l.Partitions {
 		f.Total += min(p.Lag, math.MaxInt64-f.Total)
@@ -104,7 +104,7 @@ func lagFindings(l input.PartitionLoads, command string) []finding.Finding {
 
 // join merges another group's report on the same topic. For each partition it keeps the higher (newer) value.
 func (t *topicLoads) join(other topicLoads) {
-	byNumber := map[int]input.PartitionLoad{}
+	byNumber := map[int]formats.PartitionLoad{}
 	for _, l := range slices.Concat(t.Partitions, other.Partitions) {
 		known := byNumber[l.Partition]
 		l.Records = max(l.Records, known.Records)
@@ -112,7 +112,7 @@ func (t *topicLoads) join(other topicLoads) {
 		byNumber[l.Partition] = l
 	}
 	t.Partitions = slices.SortedFunc(maps.Values(byNumber),
-		func(a, b input.PartitionLoad) int { return cmp.Compare(a.Partition, b.Partition) })
+		func(a, b formats.PartitionLoad) int { return cmp.Compare(a.Partition, b.Partition) })
 	t.HasBytes = t.HasBytes || other.HasBytes
 	t.HasRecords = t.HasRecords || other.HasRecords
 	t.groups = append(t.groups, other.groups...)

@@ -16,16 +16,16 @@ import (
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/formats"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/source"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
 	"github.com/keyspread/keyspread/partition"
 )
 
 // A Request says how to place and weigh the keys of an input.
 type Request struct {
-	Source   *source.Reader
-	Settings input.Settings
+	Source   *input.Reader
+	Settings formats.Settings
 	By       placement.Weight // "" means the first unit that the input has
 
 	// These apply only to Spread.
@@ -38,12 +38,12 @@ type Request struct {
 // Spread returns the balance of an input for each client and partition count.
 func (o Request) Spread(ctx context.Context, path string) (*SpreadResults, error) {
 	o.Source.Files.Topic = o.Topic
-	times := input.NoTimes
+	times := formats.NoTimes
 	switch {
 	case o.namesTimes():
-		times = input.Rows
-	case source.IsTopic(path): // The times of a topic need no parsing, and buckets take bounded memory.
-		times = input.Buckets
+		times = formats.Rows
+	case input.IsTopic(path): // The times of a topic need no parsing, and buckets take bounded memory.
+		times = formats.Buckets
 	}
 	in, err := o.Source.Read(ctx, path, o.Settings, times)
 	if err != nil {
@@ -72,14 +72,14 @@ func (o Request) Spread(ctx context.Context, path string) (*SpreadResults, error
 		return nil, err
 	}
 	for _, s := range results.Results {
-		s.Input = cmp.Or(s.Input, source.Name(path))
+		s.Input = cmp.Or(s.Input, input.Name(path))
 	}
 	return results, nil
 }
 
 // balances returns the loads for every client and partition count, or the observed loads if
 // the input has no keys.
-func (o *Request) balances(ctx context.Context, in *input.Input, onlyInput bool) (*SpreadResults, error) {
+func (o *Request) balances(ctx context.Context, in *formats.Input, onlyInput bool) (*SpreadResults, error) {
 	partitions := o.Settings.Partitions
 	if in.Traffic == nil {
 		results, err := measureLoads(in, o.By)
@@ -96,7 +96,7 @@ func (o *Request) balances(ctx context.Context, in *input.Input, onlyInput bool)
 		return nil, exit.Usagef("--by bytes: %s has no sizes; add a column, as in key,count,bytes", in.Name)
 	}
 	partitions = o.Source.PartitionsOrDefault(partitions, in.Topic)
-	clients, err := o.Source.SupportedClients(source.ClientsOrDefault(o.Settings.Clients, in.Topic),
+	clients, err := o.Source.SupportedClients(input.ClientsOrDefault(o.Settings.Clients, in.Topic),
 		func(c *partition.Client) error { return c.Allows(slices.Max(partitions)) })
 	if err != nil {
 		return nil, err
@@ -130,10 +130,10 @@ const windowResults = 16
 
 // addBusiestWindows sets the busiest window of each result. A small file is read again for its times, so that neither
 // their cost nor their faults can affect the result for the whole period.
-func (o *Request) addBusiestWindows(ctx context.Context, path string, in *input.Input, results []*placement.Balance) error {
+func (o *Request) addBusiestWindows(ctx context.Context, path string, in *formats.Input, results []*placement.Balance) error {
 	t := in.Traffic
-	unread := !o.namesTimes() && !source.IsTopic(path) && !source.IsGenerated(path)
-	untimed := in.Format == input.Keys || in.Format == input.Uniq || !unread && t.Timeline == nil
+	unread := !o.namesTimes() && !input.IsTopic(path) && !input.IsGenerated(path)
+	untimed := in.Format == formats.Keys || in.Format == formats.Uniq || !unread && t.Timeline == nil
 	if untimed || len(results) > windowResults {
 		return nil
 	}
@@ -146,7 +146,7 @@ func (o *Request) addBusiestWindows(ctx context.Context, path string, in *input.
 	}
 	if unread {
 		o.Source.Files.Note = nil // The first reading has made the same remarks.
-		timed, err := o.Source.Load(ctx, path, o.Settings, input.Rows)
+		timed, err := o.Source.Load(ctx, path, o.Settings, formats.Rows)
 		if err != nil {
 			o.Source.Console.Note("showing only the whole period, because the times cannot be read; plan says why")
 			return ctx.Err()
@@ -171,7 +171,7 @@ func (o *Request) addBusiestWindows(ctx context.Context, path string, in *input.
 }
 
 // leaders reports on an input from kafka-topics --describe. Without --topic, it adds up all topics.
-func (o *Request) leaders(in *input.Input) (_ *SpreadResults, err error) {
+func (o *Request) leaders(in *formats.Input) (_ *SpreadResults, err error) {
 	const unused = "%s has leaders and replicas, but no keys or loads; remove %s"
 	switch {
 	case o.Settings.Partitions != nil:
@@ -184,7 +184,7 @@ func (o *Request) leaders(in *input.Input) (_ *SpreadResults, err error) {
 		return nil, exit.Usagef(unused, in.Name, "--brokers")
 	}
 	if o.Topic != "" {
-		if in.Loads, err = source.SelectTopic(in.Loads, in.Name, o.Topic); err != nil {
+		if in.Loads, err = input.SelectTopic(in.Loads, in.Name, o.Topic); err != nil {
 			return nil, err
 		}
 	}
@@ -197,9 +197,9 @@ func (o *Request) leaders(in *input.Input) (_ *SpreadResults, err error) {
 }
 
 // assignment narrows the input to the selected topic and returns its assignment, or nil without --brokers.
-func (o *Request) assignment(ctx context.Context, in *input.Input) (_ *cluster.Assignment, err error) {
+func (o *Request) assignment(ctx context.Context, in *formats.Input) (_ *cluster.Assignment, err error) {
 	if in.Loads != nil && (o.Brokers != "" || o.Topic != "") {
-		if in.Loads, err = source.SelectTopic(in.Loads, in.Name, o.Topic); err != nil {
+		if in.Loads, err = input.SelectTopic(in.Loads, in.Name, o.Topic); err != nil {
 			return nil, err
 		}
 		o.Topic = cmp.Or(o.Topic, in.Loads[0].Topic)
@@ -215,7 +215,7 @@ func (o *Request) assignment(ctx context.Context, in *input.Input) (_ *cluster.A
 
 // brokerShares puts the partition loads of one result on the brokers. It returns nil without an assignment.
 func brokerShares(
-	assignment *cluster.Assignment, in *input.Input, results []*placement.Balance,
+	assignment *cluster.Assignment, in *formats.Input, results []*placement.Balance,
 ) (*cluster.Report, error) {
 	if assignment == nil {
 		return nil, nil

@@ -8,13 +8,13 @@ import (
 	"gotest.tools/v3/assert"
 
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/source"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/formats"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui"
 )
 
 func newRequest(stdin string, partitions ...int) Request {
-	r := &source.Reader{Stdin: strings.NewReader(stdin), Console: ui.NewConsole(io.Discard, "")}
-	return Request{Source: r, Settings: input.Settings{Partitions: partitions}}
+	r := &input.Reader{Stdin: strings.NewReader(stdin), Console: ui.NewConsole(io.Discard, "")}
+	return Request{Source: r, Settings: formats.Settings{Partitions: partitions}}
 }
 
 func TestMeasuredLoads(t *testing.T) {

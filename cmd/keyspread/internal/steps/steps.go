@@ -10,9 +10,9 @@ import (
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/formats"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/lag"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/source"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/reports"
@@ -40,22 +40,22 @@ type Site struct {
 }
 
 // NewSite returns what the steps need to address a topic. The input may be nil.
-func NewSite(c source.Connection, topic string, in *input.Input, consumerClient string) Site {
+func NewSite(c input.Connection, topic string, in *formats.Input, consumerClient string) Site {
 	s := Site{
 		Topic: topic, Bootstrap: "localhost:9092", CommandConfig: c.ConfigFile,
 		HasProperties: c.Properties != nil, Spring: consumerClient == "spring-kafka",
 	}
-	if in == nil || in.Scan == nil || !source.IsTopic(in.Profile.Sources[0].Name) {
+	if in == nil || in.Scan == nil || !input.IsTopic(in.Profile.Sources[0].Name) {
 		return s
 	}
-	address, _ := source.SplitTopicURL(in.Profile.Sources[0].Name)
+	address, _ := input.SplitTopicURL(in.Profile.Sources[0].Name)
 	if address == "" {
 		// Only the file is read, because -X and the environment are never printed.
 		if config, err := kafka.LoadConfig(s.CommandConfig, nil, nil); err == nil {
 			address = config.Get("bootstrap.servers")
 		}
 	}
-	if address != "" && address != source.DemoAddress {
+	if address != "" && address != input.DemoAddress {
 		s.Bootstrap = address
 	}
 	return s

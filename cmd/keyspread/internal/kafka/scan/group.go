@@ -13,10 +13,10 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/formats"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/profile"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/lag"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/profile"
 )
 
 // A group is what the coordinator last said about a consumer group.
@@ -215,7 +215,7 @@ func (w *watcher) describeClassic(ctx context.Context, groups map[string]*group)
 		g := groups[name]
 		g.state = d.State
 		g.protocol = cmp.Or(d.Protocol, g.protocol)
-		g.Assignor = input.AssignorOf(g.protocol, false)
+		g.Assignor = formats.AssignorOf(g.protocol, false)
 		g.Streams = g.Streams || d.Protocol == "stream"
 		g.Standalone = d.ProtocolType == ""
 		for _, m := range d.Members {
@@ -242,7 +242,7 @@ func (w *watcher) describeModern(ctx context.Context, groups map[string]*group) 
 				continue
 			}
 			g.protocol = d.AssignorName
-			g.Assignor = input.AssignorOf(g.protocol, true)
+			g.Assignor = formats.AssignorOf(g.protocol, true)
 			for _, m := range d.Members {
 				var assigned kadm.TopicsSet
 				for _, t := range m.Assignment.TopicPartitions {

@@ -14,8 +14,8 @@ import (
 
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/units"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/profile"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/formats"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/profile"
 )
 
 // present is the time of the scans in this file.
@@ -129,7 +129,7 @@ func TestRecentCoversDailyPeak(t *testing.T) {
 	got := tally{}
 	var times []time.Time
 	o := Options{Recent: 2000, Now: present}
-	s, err := Read(t.Context(), topic.client, topic.name, o, func(r *input.Record) error {
+	s, err := Read(t.Context(), topic.client, topic.name, o, func(r *formats.Record) error {
 		got[string(r.Key)]++
 		times = append(times, r.Time)
 		return nil

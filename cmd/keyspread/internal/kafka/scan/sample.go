@@ -5,7 +5,7 @@ import (
 
 	"github.com/twmb/murmur3"
 
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/profile"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/profile"
 )
 
 // A block is a run of offsets to read, from start up to end. It stands for size offsets of its partition.

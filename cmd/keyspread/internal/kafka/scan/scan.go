@@ -1,6 +1,6 @@
 // Package scan reads the keys of a Kafka topic. It writes nothing and joins no consumer group.
 //
-// [Read] passes records to package input, which counts them. [Rank] compares topics without reading records.
+// [Read] passes records to package formats, which counts them. [Rank] compares topics without reading records.
 package scan
 
 import (
@@ -18,10 +18,10 @@ import (
 
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/units"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/detect"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/detect"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/formats"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/profile"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/profile"
 	"github.com/keyspread/keyspread/partition"
 )
 
@@ -78,7 +78,7 @@ type scanner struct {
 	roundSize float64 // bytes to fetch; it grows from one batch as far as the compression ratio allows
 
 	// These fields belong to the counting goroutine.
-	record            input.Record
+	record            formats.Record
 	records           int64 // data records, weighted
 	gaps              gaps
 	noTenant, noTime  int64
@@ -93,7 +93,7 @@ type scanner struct {
 // Read follows leader changes, and fails if it makes no progress for the client's timeout. If that happens after some
 // records, or ctx is cancelled, it returns a scan that is marked partial as well as the error.
 func Read(
-	ctx context.Context, c *kafka.Client, topic string, o Options, add func(*input.Record) error,
+	ctx context.Context, c *kafka.Client, topic string, o Options, add func(*formats.Record) error,
 ) (*profile.Scan, error) {
 	s := &scanner{
 		Options: o, client: c, topic: topic, detector: detect.New(nil, []partition.KeyEncoding{partition.Raw}, nil),
@@ -177,7 +177,7 @@ func (s *scanner) prepare(ctx context.Context) error {
 // clockSkew is the disorder of timestamps that is normal with several producers.
 const clockSkew = time.Minute
 
-func (s *scanner) count(b batch, add func(*input.Record) error) error {
+func (s *scanner) count(b batch, add func(*formats.Record) error) error {
 	since, until := s.Since.Add(-clockSkew).Unix(), s.Until.Add(-clockSkew).Unix()
 	c := b.cursor
 	s.gaps.aborted = s.gaps.aborted || b.aborted
@@ -260,7 +260,7 @@ func (s *scanner) plausible(c *cursor, second int64) bool {
 // convert sets s.record.
 func (s *scanner) convert(c *cursor, r *kgo.Record, weight int64) (err error) {
 	out := &s.record
-	*out = input.Record{Key: r.Key, Partition: int(r.Partition), Weight: weight, Size: sizeOf(r)}
+	*out = formats.Record{Key: r.Key, Partition: int(r.Partition), Weight: weight, Size: sizeOf(r)}
 	switch {
 	case s.result.SampleWeight > 0: // The weighted blocks of a sample would look like bursts.
 	case s.plausible(c, r.Timestamp.Unix()):

@@ -24,9 +24,9 @@ import (
 	"github.com/keyspread/keyspread/bench/servertest"
 	_ "github.com/keyspread/keyspread/bench/testmode"
 	"github.com/keyspread/keyspread/bench/units"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/formats"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/profile"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/profile"
 )
 
 // A testCluster is either kfake or Apache Kafka. Both must pass the same cases.
@@ -121,7 +121,7 @@ type tally map[string]int64
 func (t testTopic) read(o Options) (tally, *profile.Scan) {
 	t.Helper()
 	got := tally{}
-	s, err := Read(t.Context(), t.client, t.name, o, func(r *input.Record) error {
+	s, err := Read(t.Context(), t.client, t.name, o, func(r *formats.Record) error {
 		got[string(r.Key)] += r.Weight
 		return nil
 	})
@@ -129,11 +129,11 @@ func (t testTopic) read(o Options) (tally, *profile.Scan) {
 	return got, s
 }
 
-func (t testTopic) profile(ctx context.Context, o Options) (p *profile.Profile, in *input.Input, scanErr error) {
-	in, err := input.Load(input.Records(func(add func(*input.Record) error) (s *profile.Scan, _ error) {
+func (t testTopic) profile(ctx context.Context, o Options) (p *profile.Profile, in *formats.Input, scanErr error) {
+	in, err := formats.Load(formats.Records(func(add func(*formats.Record) error) (s *profile.Scan, _ error) {
 		s, scanErr = Read(ctx, t.client, t.name, o, add)
 		return s, nil
-	}), t.name, input.Options{Times: input.Buckets})
+	}), t.name, formats.Options{Times: formats.Buckets})
 	assert.NilError(t, err, "scan: %v", scanErr)
 	return in.Profile, in, scanErr
 }

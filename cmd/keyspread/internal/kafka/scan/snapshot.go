@@ -11,9 +11,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 
 	"github.com/keyspread/keyspread/bench/cluster"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/formats"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/profile"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/profile"
 )
 
 // A cursor is the position of a scan in one partition.
@@ -185,7 +185,7 @@ func isCompacted(ctx context.Context, c *kafka.Client, topic string) (compacted,
 	topics, _ := c.Admin.DescribeTopicConfigs(ctx, topic)
 	described, _ := topics.On(topic, nil)
 	return slices.ContainsFunc(described.Configs, func(config kadm.Config) bool {
-		return config.Key == "cleanup.policy" && input.Compacts(config.MaybeValue())
+		return config.Key == "cleanup.policy" && formats.Compacts(config.MaybeValue())
 	}), described.Configs != nil
 }
 

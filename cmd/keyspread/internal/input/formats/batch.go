@@ -1,0 +1,233 @@
+package formats
+
+import (
+	"bytes"
+	"fmt"
+	"slices"
+
+	"github.com/keyspread/keyspread/bench/traffic"
+	"github.com/keyspread/keyspread/partition"
+)
+
+// A row is one parsed input record.
+type row struct {
+	key     []byte // before key encoding
+	tenant  []byte
+	records int64
+	bytes   int64
+	weight  float64 // the value of a doubted count column
+
+	offset   int64     // 1 + the offset of the record, 0 if unknown
+	observed int       // 1 + the partition that the record was read from, 0 if unknown
+	at       timestamp // not set with NoTimes
+
+	err     *ReadError // why the row is bad; its position is added when its batch is counted
+	null    bool       // the key is null, and its text is ignored
+	counted bool       // the input gives the number of records
+	isSum   bool       // the row repeats the records of other rows; see [collector.addSum]
+	isRest  bool       // the row may sum up the keys that the table does not list
+	isNoKey bool       // and it cannot be a key
+}
+
+// rawKey returns the text of the key, which is nil only for the null key.
+func (r *row) rawKey() []byte {
+	switch {
+	case r.null:
+		return nil
+	case r.key == nil:
+		return []byte{}
+	}
+	return r.key
+}
+
+// A batch holds consecutive rows of a file in any format. Any goroutine fills it and calls [collector.findKeys], which
+// is most of the work. Then [collector.addBatch] adds the batches in order.
+type batch struct {
+	rows    []row
+	hints   []traffic.Hint // by row
+	encoded [][]byte       // by row; empty if the key encoding is raw
+	text    []byte         // holds the fields that are not part of the input's buffer
+	rowFacts
+
+	weighting weighting
+}
+
+// rowFacts holds what is known about rows and does not depend on their order.
+type rowFacts struct {
+	blank      int // skipped blank lines that could be empty keys
+	noBytes    int // rows without a size
+	noKey      int // JSON objects without a key
+	quotedNull int // keys that are a quoted null marker
+
+	rounded int64 // records whose key a spreadsheet has rounded
+
+	integers, strings bool // the types of the keys in Parquet or JSON
+
+	topic         []byte // of the first row that names one
+	severalTopics bool
+}
+
+func (t *rowFacts) merge(other *rowFacts) {
+	t.blank += other.blank
+	t.noBytes += other.noBytes
+	t.rounded += other.rounded
+	t.noKey += other.noKey
+	t.quotedNull += other.quotedNull
+	t.integers = t.integers || other.integers
+	t.strings = t.strings || other.strings
+	t.severalTopics = t.severalTopics || other.severalTopics
+	t.noteTopic(other.topic)
+}
+
+// integerKeys reports whether all keys have an integer type.
+func (t *rowFacts) integerKeys() bool { return t.integers && !t.strings }
+
+func (t *rowFacts) noteTopic(name []byte) {
+	switch {
+	case len(t.topic) == 0:
+		t.topic = bytes.Clone(name)
+	case len(name) > 0 && !bytes.Equal(name, t.topic):
+		t.severalTopics = true
+	}
+}
+
+func (b *batch) reset(w weighting) {
+	*b = batch{rows: b.rows[:0], hints: b.hints[:0], encoded: b.encoded[:0], text: b.text[:0], weighting: w}
+}
+
+// newRow appends a row of one record. The result is valid until the next call.
+func (b *batch) newRow() *row {
+	b.rows = append(b.rows, row{})
+	r := &b.rows[len(b.rows)-1]
+	r.records = 1
+	return r
+}
+
+// keep returns a copy of text that is valid until the batch is reset.
+func (b *batch) keep(text []byte) []byte {
+	if len(text) == 0 {
+		return []byte{} // An empty key must not become the null key.
+	}
+	// One buffer for the batch avoids an allocation for each field. If append moves the buffer, the earlier copies stay
+	// valid in the old array.
+	b.text = append(b.text, text...)
+	return b.text[len(b.text)-len(text):]
+}
+
+// key returns the encoded key of row i, or nil for the null key.
+func (b *batch) key(i int) []byte {
+	if len(b.encoded) > 0 {
+		return b.encoded[i]
+	}
+	return b.rows[i].rawKey()
+}
+
+// setField parses the text of a column into a row.
+func (b *batch) setField(r *row, column role, text []byte, null bool) (readErr *ReadError) {
+	switch {
+	case column == keyRole:
+		r.key, r.null = text, null
+	case column == countRole:
+		readErr = b.weighting.set(r, text)
+	// A missing size is not an error, because a tombstone has none. The sizes are then too low, so there is a warning.
+	case column == bytesRole && (null || len(text) == 0):
+		b.noBytes++
+	case null:
+	case column == bytesRole:
+		r.bytes, readErr = parseCount(text, bytesColumn, "bytes")
+	case column == tenantRole:
+		r.tenant = text
+	case column == partitionRole && len(bytes.TrimSpace(text)) > 0:
+		r.observed, readErr = parsePartition(text)
+		r.observed++
+	case column == timeRole:
+		var err error
+		if r.at, err = parseTime(text); err != nil {
+			return timeError(text, err)
+		}
+	}
+	return readErr
+}
+
+// findKeys encodes the keys of a batch and looks them up. It is safe for concurrent use.
+func (in *collector) findKeys(b *batch) {
+	// Totals and rounded numbers are recognised by their text, so this comes before the encoding. The label Total would
+	// not be a valid int64 key.
+	for i := range b.rows {
+		r := &b.rows[i]
+		if r.counted && r.err == nil {
+			in.classify(r)
+		}
+		if isRounded(r.key) {
+			b.rounded += r.records
+		}
+	}
+	if in.encoding != partition.Raw {
+		var buffer []byte
+		for i := range b.rows {
+			var key []byte
+			if r := &b.rows[i]; r.err == nil && !r.null && !r.isSum {
+				buffer, r.err = in.encodeKey(buffer, r.rawKey())
+				key = b.keep(buffer)
+				if r.isRest && r.err != nil { // Other is not an int64.
+					key, r.err, r.isNoKey = r.key, nil, true
+				}
+			}
+			b.encoded = append(b.encoded, key)
+		}
+	}
+	b.hints = slices.Grow(b.hints, len(b.rows))[:len(b.rows)]
+	// All workers search the one shared table, and leave hints that make counting cheap. A table for each worker would
+	// multiply the memory, and the sample under --memory would depend on the number of cores.
+	in.finder.Load().Find(b.hints, func(i int) (key, tenant []byte) { return b.key(i), b.rows[i].tenant })
+}
+
+// encodeKey returns the bytes of a key, which may overwrite buffer. The null key stays nil.
+func (in *collector) encodeKey(buffer, text []byte) ([]byte, *ReadError) {
+	if text == nil || in.encoding == partition.Raw {
+		return text, nil
+	}
+	key, err := in.encoding.AppendKey(buffer[:0], string(text))
+	if err != nil {
+		return nil, &ReadError{
+			Field: keyColumn, Text: quote(text), Problem: err.Error(), Err: err,
+			Fix: fmt.Sprintf("the key encoding is %s: choose the encoding that matches the keys", in.encoding),
+		}
+	}
+	return key, nil
+}
+
+// addBatch counts the rows of the next batch. It calls locate to add the position to the error of a bad row.
+func (in *collector) addBatch(b *batch, locate func(row int, err *ReadError)) error {
+	// With millions of keys, nearly every count is a cache miss. Prefetching for a group of rows lets those misses
+	// overlap. The size of the group affects only the speed.
+	const prefetched = 256
+	in.merge(&b.rowFacts)
+	for i := range b.rows {
+		if i%prefetched == 0 {
+			in.counter.Prefetch(b.hints[i:min(i+prefetched, len(b.hints))])
+		}
+		r := &b.rows[i]
+		in.counts.present = in.counts.present || r.counted
+		readErr := r.err
+		if readErr == nil {
+			readErr = in.add(r, b.key(i), b.hints[i])
+		}
+		if readErr == nil && in.fatal == nil {
+			continue
+		}
+		if readErr != nil {
+			readErr.Name = in.name
+			locate(i, readErr)
+			// The count of the bad row is known, and tells whether skipping the row could hide a hot key.
+			if r.counted || r.err == nil {
+				readErr.records = r.records
+			}
+		}
+		if err := in.tolerate(readErr); err != nil {
+			return err
+		}
+	}
+	in.finder.Store(in.counter.Finder())
+	return nil
+}

@@ -1,0 +1,432 @@
+package formats
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"sync/atomic"
+
+	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/bench/traffic"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/profile"
+	"github.com/keyspread/keyspread/partition"
+)
+
+// This file counts the rows of all formats. A reader only parses, so a check that is added here holds for every format.
+
+// A collector receives the rows of one input from any format, and tracks errors and findings.
+type collector struct {
+	Options
+	name         string // display name of the input
+	reason       string // reason for the detected format; empty if the user chose it
+	guessed      bool   // the format was detected from the content
+	layout       string // description, such as "csv with a header: key, count"
+	header       bool   // a header has been read
+	mayHaveCount bool   // the input has ignored columns and no count column
+	unixTimes    bool   // an unambiguous time has been read; see checkTime
+	percent      int64  // calls of Progress so far
+
+	format   Format
+	encoding partition.KeyEncoding // applied to the keys while they are counted
+	rows     int64                 // counted so far; excludes the header, blank lines and skipped lines
+	findings []finding.Finding
+
+	counter  *traffic.Counter
+	finder   atomic.Pointer[traffic.Finder] // knows the keys up to the last batch
+	timeline *traffic.Timeline              // nil with NoTimes
+	trace    traffic.Trace                  // nil unless rows are kept
+	loads    loadTable                      // for formats without keys
+	onSample func(Sample) error             // if set, receives the rows instead of the counter
+	fatal    error                          // an error that SkipBad cannot skip
+
+	reading  reading   // of a table
+	other    []float64 // by key, the sum of a doubted count column
+	unlisted int64     // records in the rows of otherKeys
+	timeStep int64     // greatest common divisor of the times of counted rows, in seconds
+
+	sumRows   map[string]int64 // by label, the records of a row of Options.Totals; 0 if the label has several rows
+	restKey   []byte           // the encoded key of the largest row that may sum up the unlisted keys
+	restName  string           // its text
+	restSize  int64            // its records
+	restIsSum bool             // it cannot be a key
+
+	totals   profile.Totals
+	counts   rowCounts
+	offsets  offsetRanges
+	newest   newestRecords
+	placed   traffic.KeyPartitions
+	producer *profile.Producer // the producer saved in the input, if it is a profile
+	window   window            // set if the input says that its keys are windowed
+	sources  []profile.Source  // nil for a plain file
+
+	scan       *profile.Scan // set for a topic, or a profile of one
+	serialized bool          // the keys are the producer's bytes and need no encoding
+
+	skipped  int        // see Options.SkipBad
+	firstBad *ReadError // first bad line after the SkipBad allowance ran out
+	badLines int        // number of bad lines after the SkipBad allowance ran out
+
+	rowFacts
+	emptyKeys   int // rows whose key may be null or empty
+	noPartition int // rows that Samples skipped because they have no partition
+}
+
+func newCollector(name string, o Options) *collector {
+	in := &collector{
+		Options: o, name: name, encoding: o.Stated.Topic().Encoding, counter: traffic.NewCounter(),
+		sumRows: map[string]int64{},
+		totals:  profile.Totals{}, loads: loadTable{topics: map[loadKey]map[int]*load{}, groups: map[string]*savedGroup{}},
+	}
+	in.finder.Store(in.counter.Finder())
+	if o.Times >= Buckets {
+		in.timeline = new(traffic.Timeline)
+	}
+	if o.Times >= Rows {
+		in.trace = traffic.Trace{}
+	}
+	return in
+}
+
+// keepKeys counts the keys as they are, whatever encoding is stated.
+func (in *collector) keepKeys() { in.encoding = partition.Raw }
+
+func (in *collector) note(line string) {
+	if in.Note != nil {
+		in.Note(line)
+	}
+}
+
+// advance reports that done out of total units of the input have been read.
+func (in *collector) advance(done, total int64) {
+	for ; in.Progress != nil && in.percent < min(100, 100*done/max(1, total)); in.percent++ {
+		in.Progress()
+	}
+}
+
+func (in *collector) warn(f finding.Finding) {
+	f.Subject = in.name
+	in.findings = append(in.findings, f)
+}
+
+// warnOfRows adds a finding about n rows, unless n is 0.
+func (in *collector) warnOfRows(code finding.Code, n int, other string) {
+	if n > 0 {
+		in.warn(finding.Finding{Code: code, Count: int64(n), Other: other})
+	}
+}
+
+// bySchema is the reason for a format that the file names itself, and that is therefore not in doubt.
+const bySchema = "because of its schema"
+
+// reportFormat reports the detected format to the user.
+func (in *collector) reportFormat() {
+	if in.reason != "" && in.reason != bySchema {
+		in.note(fmt.Sprintf("%s: reading %s; format chosen %s", in.name, in.layout, in.reason))
+	}
+}
+
+// isNull reports whether an unquoted text is the user's null marker.
+func (in *collector) isNull(text []byte) bool {
+	return in.HasNullMarker && string(text) == in.NullMarker
+}
+
+// add counts a row with its encoded key. The hint may be zero. The caller adds the position to the error.
+func (in *collector) add(r *row, key []byte, hint traffic.Hint) *ReadError {
+	if in.onSample != nil {
+		in.emitSample(r)
+		return nil
+	}
+	// All checks come before the first change, so that a row that --skip-bad skips leaves nothing behind.
+	readErr := in.checkTime(r.at)
+	if readErr == nil && in.Times == Replay {
+		readErr = checkReplayed(r)
+	}
+	var at int64
+	if readErr == nil && in.trace != nil && r.at.known {
+		at, readErr = r.at.unixNano()
+	}
+	if readErr != nil {
+		return readErr
+	}
+	if r.isSum {
+		in.addSum(r)
+		return nil
+	}
+	in.shrink()
+	i, err := in.counter.PutFound(hint, key, r.records, r.bytes, r.tenant)
+	if err != nil {
+		return &ReadError{Problem: err.Error(), Err: err}
+	}
+	if in.EachKey != nil && r.records > 0 {
+		in.EachKey(in.rows+int64(in.skipped), key)
+	}
+	in.rows++
+	in.counts.add(r, in.rows)
+	if r.isRest && r.records > in.restSize {
+		in.restKey, in.restName, in.restSize = slices.Clone(key), string(r.key), r.records
+		in.restIsSum = r.isNoKey
+	}
+	if in.reading.doubted {
+		in.addOther(i, r.weight)
+	}
+	if r.observed > 0 {
+		in.offsets.add(r)
+		in.notePartition(i, r)
+	}
+	if in.timeline != nil && r.at.known {
+		in.noteTime(i, at, r)
+	}
+	return nil
+}
+
+const rowBytes = 32 // the size of a traffic.Row
+
+// noteTime adds a row to the timeline, and to the trace at a time in nanoseconds.
+func (in *collector) noteTime(key int, at int64, r *row) {
+	if r.counted {
+		// The SQL query in the guide on inputs counts by minute, and a plan should keep those minutes for up to a week.
+		// A profile keeps wider buckets, so that merging the parts of an input gives the same profile as reading all of
+		// it.
+		in.timeline.Fine = in.timeline.Fine || in.Times == Rows
+		// Euclid's algorithm finds the period by which the table was grouped: if all times are multiples of 3,600, the
+		// rows are hours. See finishTimes.
+		for rest := r.at.second; rest != 0; {
+			in.timeStep, rest = rest, in.timeStep%rest
+		}
+	}
+	if err := in.timeline.AddKey(r.at.second, key, r.records, r.bytes); err != nil {
+		in.fatal = fmt.Errorf("%s: %w", in.name, err)
+	}
+	// A trace grows with the records, and the timeline does not. The trace gets as much memory as the keys.
+	if in.Memory != nil && int64(len(in.trace))*rowBytes > in.Memory.ForKeys() {
+		in.dropTrace()
+	}
+	if in.trace != nil {
+		tenant := in.counter.TenantIndex(r.tenant)
+		in.trace = append(in.trace, traffic.Row{Time: at, Key: int32(key), Tenant: tenant, Records: r.records, Bytes: r.bytes})
+	}
+}
+
+// dropTrace gives up a trace that is optional.
+func (in *collector) dropTrace() {
+	if in.Times == Replay {
+		return
+	}
+	if len(in.trace) > 0 {
+		in.note(in.name + ": the trace does not fit in --memory; keeping only the hot keys of each time window")
+	}
+	in.trace = nil
+}
+
+// notePartition records the partition of a row with the given key index.
+func (in *collector) notePartition(key int, r *row) {
+	load := traffic.Load{Partition: r.observed - 1, Records: r.records, Bytes: r.bytes}
+	if err := in.totals.Add(load); err != nil {
+		in.fatal = fmt.Errorf("%s: %w", in.name, err)
+	}
+	in.placed.Add(key, load)
+	in.noteOrder(key, r)
+}
+
+// shrink samples the keys if they exceed the memory limit. A replay needs all of them, and fails instead.
+func (in *collector) shrink() {
+	if in.Memory == nil || in.Times == Replay {
+		return
+	}
+	if index := in.counter.Shrink(max(1, in.Memory.ForKeys()-in.placed.Size())); index != nil {
+		// Sampling has dropped keys and renumbered the others, so everything that holds key indexes must follow. A
+		// trace needs the key of every record, and cannot.
+		in.placed.Renumber(index)
+		in.newest.renumber(func(i int) int { return int(index[i]) })
+		in.timeline = in.timeline.Renumber(func(i int) int { return int(index[i]) })
+		in.dropTrace()
+	}
+}
+
+// emitSample passes a row to the callback of [Samples].
+func (in *collector) emitSample(r *row) {
+	if r.observed == 0 {
+		in.noPartition++
+		return
+	}
+	in.rows++
+	in.counts.add(r, in.rows)
+	if in.firstBad == nil {
+		in.fatal = in.onSample(Sample{Key: string(r.key), Null: r.null, Partition: r.observed - 1})
+	}
+}
+
+// maxBadLines limits how many bad lines are counted. Beyond it, reading stops and --skip-bad is not suggested, because
+// so many bad lines point to a wrong format. A higher limit would only delay the error for such a file.
+const maxBadLines = 1000
+
+// run reads the whole input. If more than SkipBad lines are bad, it returns the error for the first unskipped one.
+// The error suggests --skip-bad only if that would succeed, and cannot hide a hot key.
+func (in *collector) run(src *source, f format) error {
+	if in.Times != Replay && in.onSample == nil && !f.loadsOnly {
+		src.memory = nil // The counter limits itself.
+	}
+	err := f.read(src, in)
+	if in.firstBad == nil {
+		return err
+	}
+	// In a warehouse, a column named partition often holds a date. Then every row fails, and the fix is to ignore the
+	// column.
+	if in.rows == 0 && in.firstBad.Field == partitionColumn && in.onSample == nil && f.columns && !f.loadsOnly &&
+		f.name != ConsoleConsumer {
+		names := in.Columns
+		names.Partition = noColumn
+		in.firstBad.Fix = "if the column is not a Kafka partition, ignore it with " + names.flags()
+	}
+	bad := in.skipped + in.badLines
+	// In a table of loads, each line is a whole partition, so skipping any line would change the imbalance.
+	if err == nil && in.rows > 0 && in.counts.safeToSkip(bad) && !f.loadsOnly {
+		in.firstBad.skippable = bad
+	}
+	return in.firstBad
+}
+
+// tolerate records a bad line, if err is not nil, and returns an error if reading must
+// stop. Reading continues after a bad line so that run can count them all.
+func (in *collector) tolerate(err *ReadError) error {
+	if err == nil {
+		return in.fatal
+	}
+	if err.fatal {
+		return err
+	}
+	in.counts.addBad(err)
+	if in.skipped >= in.SkipBad {
+		in.firstBad = cmp.Or(in.firstBad, err)
+		in.badLines++
+		if in.badLines > maxBadLines {
+			return in.firstBad
+		}
+		return nil
+	}
+	in.skipped++
+	skipped := *err
+	// A note goes to standard error, which must not hold data from records.
+	skipped.Text = ""
+	skipped.Fix = "skipped"
+	in.note(skipped.Error())
+	return nil
+}
+
+// finish returns the traffic as it was counted.
+func (in *collector) finish() (*traffic.Traffic, error) {
+	in.shrink()
+	keys := in.counter.Table()
+	if keys.Len() == 0 && in.Times == Replay {
+		return nil, &ReadError{Name: in.name, Problem: "no records with a time", Fix: traceFix}
+	} else if keys.Len() == 0 {
+		return nil, in.emptyError("no keys")
+	}
+	in.addWarnings()
+	in.warnOfPartitionNumbers(keys)
+	in.warnOfTotal(keys)
+	if err := in.finishTimes(keys); err != nil {
+		return nil, err
+	}
+	if in.reading.doubted && (!in.reading.onlyIfRegular || isRegular(keys)) {
+		in.compareReadings(keys)
+	}
+	for _, f := range in.offsets.findings() {
+		in.warn(f)
+	}
+	// If nearly every row has its own key and some column is ignored, the table may be the result of GROUP BY key, with
+	// a count that was not recognised. Every key would then look equally busy. Up to 2% of the rows may repeat a key,
+	// so that a few duplicates do not silence the warning. A higher share would warn about more real traces.
+	const rowsPerRepeat = 50
+	unique := keys.Len() >= minRows && int64(keys.Len()) >= in.rows-in.rows/rowsPerRepeat
+	if unique && in.mayHaveCount && !finding.Blocked(in.findings) && in.Times != Replay && !in.Candidate {
+		in.warn(finding.Finding{Code: NoRepeats})
+	}
+	t := &traffic.Traffic{Keys: keys}
+	if len(in.trace) > 0 {
+		t.Trace = in.trace
+		t.Trace.Sort()
+	}
+	if in.timeline != nil && len(in.timeline.Records) > 0 {
+		t.Timeline = in.timeline
+	}
+	if len(in.totals) > 0 {
+		t.Observed = in.observed(in.totals.Sorted())
+	}
+	return t, nil
+}
+
+// observed describes at least one load. Unless the input is a scan, the partition count is only a lower bound.
+func (in *collector) observed(loads []traffic.Load) *traffic.Observed {
+	// An export does not show empty partitions, so a topic with 12 partitions can seem to have 11. See identify.
+	o := &traffic.Observed{Partitions: loads[len(loads)-1].Partition + 1, Loads: loads, Keys: in.placed}
+	if in.scan != nil {
+		o.Partitions = max(o.Partitions, in.scan.Partitions)
+	}
+	return o
+}
+
+// addWarnings reports the irregular rows that were counted while reading.
+func (in *collector) addWarnings() {
+	if in.severalTopics {
+		in.warn(finding.Finding{Code: MixedExports, Severity: finding.Blocker})
+	}
+	if in.skipped > 0 {
+		f := finding.Finding{Code: SkippedLines, Count: int64(in.skipped)}
+		if in.counts.skippedHeavy() {
+			f.Severity = finding.Blocker
+		}
+		in.warn(f)
+	}
+	// Excel shows the ID 4000021234567890 as 4.00002E+15, and saves it so in CSV. Many IDs then become one false hot
+	// key. The output of Kafka's tools is exempt, because it has the key that the producer sent, however odd that key
+	// is.
+	if in.rounded > 0 && slices.Contains([]Format{CSV, TSV, Keys, Uniq, NDJSON, Parquet}, in.format) {
+		f := finding.Finding{Code: RoundedKeys, Count: in.rounded, Total: in.counts.records}
+		if in.rounded > in.counts.records/negligibleOneIn {
+			f.Severity = finding.Blocker
+		}
+		in.warn(f)
+	}
+	in.warnOfRows(UncountedLines, in.blank, "blank")
+	in.warnOfRows(QuotedNull, in.quotedNull, "")
+	in.warnOfRows(MissingValues, in.noBytes, "size")
+	in.warnOfRows(MissingValues, in.noPartition, "partition")
+}
+
+// warnOfPartitionNumbers warns if the keys are exactly 0 to n-1, as in the output of kcat -f '%p\n'.
+func (in *collector) warnOfPartitionNumbers(keys *partition.KeyTable) {
+	// Partition numbers that are read as keys would be hashed again, and their collisions would show a skew that the
+	// topic does not have. Few topics have more than maxPartitions, so a longer sequence is more likely to be IDs from
+	// a counter.
+	const maxPartitions = 1000
+	records, _ := keys.Total()
+	n := keys.Len()
+	// There is no doubt if the user has chosen the format or the columns, if a header names the key, or if the records
+	// have partitions as well. Numbers that never repeat are a plain list of keys.
+	if in.reason == "" || in.header || in.Columns.isSet() || len(in.totals) > 0 || n < 2 || n > maxPartitions ||
+		records <= int64(n) {
+		return
+	}
+	var texts []string
+	for i := range n {
+		// kafka-console-consumer prints Partition:3.
+		texts = append(texts, strings.TrimPrefix(string(keys.Key(i)), "Partition:"))
+	}
+	if isSequence(texts) {
+		in.warn(finding.Finding{Code: KeysArePartitions, Partition: n - 1})
+	}
+}
+
+// emptyError explains why an input produced no rows.
+func (in *collector) emptyError(problem string) error {
+	err := &ReadError{Name: in.name, Problem: problem, Fix: "the input is empty"}
+	switch {
+	case in.skipped > 0:
+		err.Fix = "bad lines skipped: " + fmt.Sprint(in.skipped)
+	case in.header:
+		err.Fix = "it has a header and no rows"
+	}
+	return err
+}

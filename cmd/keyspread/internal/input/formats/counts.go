@@ -1,0 +1,248 @@
+package formats
+
+import (
+	"bytes"
+	"fmt"
+	"regexp"
+	"strings"
+
+	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/bench/traffic"
+	"github.com/keyspread/keyspread/partition"
+)
+
+// This file guards tables of counts, in which a single row can decide the verdict. A skipped row can be the hot key,
+// and a row of totals looks like a hot key.
+
+// TotalRow means that the row of key Name has Count records, which may be a sum of other rows. Other lists the
+// totals that were left out, each followed by a comma.
+const TotalRow finding.Code = "total-row"
+
+// rowCounts watches the counts of rows. If each row is one record, no single row can change a result. In a table of
+// counts, one row can be the hot key.
+type rowCounts struct {
+	present   bool  // the input has counts
+	hasSingle bool  // one of them is 1
+	rows      int64 // good rows that have a count
+	records   int64 // in all good rows
+
+	largest    int64  // count of the largest row
+	largestKey []byte // its key before encoding; nil for the null key
+	largestRow int64  // its number, from 1
+
+	bad        int64 // records in the bad lines whose counts are known
+	uncounted  bool  // some bad line has no known count
+	unreadable bool  // and it has a number that could be one
+}
+
+// add notes a good row, which is the nth.
+func (c *rowCounts) add(r *row, n int64) {
+	c.records += r.records
+	if r.counted {
+		c.rows++
+		c.hasSingle = c.hasSingle || r.records == 1
+	}
+	if r.records <= c.largest {
+		return
+	}
+	c.largest = r.records
+	c.largestRow = n
+	c.largestKey = nil
+	if !r.null {
+		c.largestKey = append([]byte{}, r.key...)
+	}
+}
+
+// addBad notes a bad line.
+func (c *rowCounts) addBad(err *ReadError) {
+	switch {
+	// The count itself is bad, as in user-7,20,000 without quotes. If the text has no digit, as in a repeated header,
+	// it cannot be a large number.
+	case err.Field == countColumn || err.extraFields:
+		c.uncounted = true
+		c.unreadable = c.unreadable || strings.ContainsAny(err.Text, "0123456789")
+	case err.records == 0:
+		c.uncounted = true
+	default:
+		c.bad = max(c.bad, c.bad+err.records) // The sum can overflow.
+	}
+}
+
+// negligibleOneIn says that 1% of the records may be lost or misread without a blocker. Even on one of 12 partitions,
+// they would add only 12% to its mean load. traffic.Observed.Stray has the same limit, which errs towards an answer if
+// the topic has hundreds of partitions.
+const negligibleOneIn = 100
+
+// negligible reports whether so few records cannot change a result. One record always is, so that a small file can have
+// a bad line too.
+func (c *rowCounts) negligible(records int64) bool { return records <= 1+c.records/negligibleOneIn }
+
+// safeToSkip reports whether the given number of bad lines cannot change a result.
+func (c *rowCounts) safeToSkip(lines int) bool {
+	if !c.present {
+		return c.negligible(int64(lines))
+	}
+	return !c.uncounted && c.negligible(c.bad)
+}
+
+// skippedHeavy reports whether the bad lines have a large count, or a number that could be one.
+func (c *rowCounts) skippedHeavy() bool { return c.present && (c.unreadable || !c.negligible(c.bad)) }
+
+var (
+	// totalLabel matches the labels of spreadsheets and pivot tables, such as "Grand Total" and "acme Total".
+	totalLabel = regexp.MustCompile(`(?i)(^\PL*|\s)(sub|grand)?[-_]?totals?(\PL*$|\s)|^\PL*sum\PL*$`)
+	// maybeTotalLabel also matches labels that real keys can have, so the sums must confirm it. pandas calls its
+	// margins All, and GROUP BY ROLLUP leaves the key null or blank.
+	maybeTotalLabel = regexp.MustCompile(`(?i)total|\b(sum|all\b)|^[^\pL\pN]*$`)
+)
+
+// fewRows is the size up to which a table often has round shares, so that one key has exactly half by chance. A lower
+// value would block typed examples, and a higher value would miss more totals.
+const fewRows = 5
+
+// mayBeTotal reports whether the largest row has two readings: a hot key, or a total that a spreadsheet or GROUP BY
+// ROLLUP has added. No key is larger than the total that includes it. Such a row has at least a third of the records,
+// so the two readings give different verdicts.
+func (c *rowCounts) mayBeTotal(rows int64) bool {
+	// A total needs two rows to add up, so it is the third row and has at least 2 records. Of two equal keys, each
+	// would seem to be the total of the other.
+	if !c.present || rows < 3 || c.largest < 2 {
+		return false
+	}
+	others := c.records - c.largest
+	switch isLabel := maybeTotalLabel.Match(c.largestKey); {
+	case totalLabel.Match(c.largestKey):
+		return true
+	case isLabel:
+		return others == c.largest || others == 2*c.largest && rows > fewRows // Subtotals count every record again.
+	case others != c.largest || bytes.ContainsAny(c.largestKey, "0123456789"): // IDs have digits, and labels do not.
+		return false
+	}
+	// The row equals the sum of all others, and its label may be in another language, such as Gesamt. A total is the
+	// first or the last row. But the largest key is also first in a sorted table with shares such as 50%, 30% and 20%,
+	// so the first row needs a longer table than the last row does.
+	return c.largestRow == 1 && rows > fewRows || c.largestRow == rows && rows > 3
+}
+
+// warnOfTotal adds a blocker if the largest row may be a total, unless the user has said that none is.
+func (in *collector) warnOfTotal(keys *partition.KeyTable) {
+	key, records := in.counts.largestKey, in.counts.largest
+	mayBeTotal := in.counts.mayBeTotal(in.rows)
+	if !mayBeTotal && in.counts.present && in.rows > int64(keys.Len()) {
+		// ROLLUP adds a row for each period, without a key. Together these rows have every record again.
+		largest := traffic.Largest(1, keys.Len(), keys.Records)[0]
+		key, records = keys.Key(largest), keys.Records(largest)
+		mayBeTotal = keys.Len() > fewRows && 2*records == in.counts.records && maybeTotalLabel.Match(key)
+	}
+	if in.hasOnlyKeys() || !mayBeTotal {
+		return
+	}
+	f := finding.Finding{Code: TotalRow, Severity: finding.Blocker, Count: records}
+	if key != nil {
+		f.Name = partition.KeyName(string(key))
+	}
+	for _, label := range in.Totals {
+		f.Other += label + ","
+	}
+	in.warn(f)
+}
+
+// hasOnlyKeys reports whether no row is a sum, because the user says so, or because uniq -c writes none.
+func (in *collector) hasOnlyKeys() bool {
+	return in.Totals != nil && len(in.Totals) == 0 || in.format == Uniq
+}
+
+// classify marks a row with a count whose label may not be a key.
+func (in *collector) classify(r *row) {
+	isTotal := in.isTotal(r)
+	// In a table with times, otherKeys repeats other rows. In any other table, it is a label like (other).
+	repeats := in.reading.hasTimes && string(r.key) == otherKeys
+	r.isRest = !repeats && !in.hasOnlyKeys() && in.Coverage != 1 && isRestLabel(r.key)
+	r.isNoKey = r.isRest && isTotal
+	r.isSum = repeats || isTotal && !r.isRest
+}
+
+// isTotal reports whether the user has named the key of a row as that of a total. The key may contain commas.
+func (in *collector) isTotal(r *row) bool {
+	if len(in.Totals) == 0 {
+		return false
+	}
+	label := string(r.key)
+	if r.null {
+		label = nullText
+	}
+	return strings.Contains(","+strings.Join(in.Totals, ",")+",", ","+label+",")
+}
+
+// otherKeys is the key of a row that sums up the light keys of one time bucket. The SQL query on the reference page
+// on large inputs writes it:
+//
+//	time,key,count
+//	12:00,hot,900
+//	12:00,(other keys),100
+//	,a,60
+//	,b,40
+//
+// The 100 records appear twice: by time for the timeline, and by key for the counts. So the export keeps both the
+// bursts and the long tail, without a row for each key in each bucket.
+const otherKeys = "(other keys)"
+
+// addSum adds a row whose records are also in other rows.
+func (in *collector) addSum(r *row) {
+	if label := string(r.key); label != otherKeys {
+		if _, seen := in.sumRows[label]; seen {
+			in.sumRows[label] = 0
+		} else {
+			in.sumRows[label] = r.records
+		}
+		return
+	}
+	in.unlisted += r.records
+	in.trace = nil // A trace needs the key of every record.
+	if in.timeline != nil && r.at.known {
+		in.noteTime(-1, 0, r)
+	}
+}
+
+// finishTimes completes the timeline of a table of counts.
+func (in *collector) finishTimes(keys *partition.KeyTable) error {
+	t := in.timeline
+	if t == nil || !in.counts.present {
+		return nil
+	}
+	// If no key has a second row, an inferred time describes the key, as the day on which a user signed up does.
+	if in.reading.inferredTime && in.rows == int64(keys.Len()) && in.unlisted == 0 {
+		in.timeline, in.trace = nil, nil
+		return nil
+	}
+	// With rows of otherKeys, the timeline and the keys must have the same total. If they do not, the export was cut
+	// off, for example by a limit on the rows of a download.
+	untimed, _ := keys.Total()
+	for _, records := range t.Records {
+		untimed -= records
+	}
+	if in.unlisted > 0 && untimed != 0 {
+		return &ReadError{
+			Name: in.name, Problem: fmt.Sprintf("the rows of %s and those without a time differ in their sums", otherKeys),
+			Fix: "export the whole result of the query, without a limit on its rows, and give every record a time",
+		}
+	}
+	// The count of an hour belongs to the whole hour. In the bucket of its first minute, it would look like a burst of
+	// 60 times the rate. So the buckets get the longest usual period that divides all times: a day, an hour, 15
+	// minutes, 5 minutes or a minute.
+	for _, width := range []int64{86400, 3600, 900, 300, 60} {
+		if len(t.Records) > 1 && in.timeStep%width == 0 && width%t.Width == 0 {
+			in.timeline = &traffic.Timeline{Width: width, Fine: t.Fine}
+			return in.timeline.Merge(t)
+		}
+	}
+	return nil
+}
+
+// roundedKey matches a long number as a spreadsheet or a data frame writes it, also as a part of a composite key.
+var roundedKey = regexp.MustCompile(`(^|:)\d([.,]\d+)?[eE]\+\d\d($|:)`)
+
+func isRounded(key []byte) bool {
+	plus := bytes.IndexByte(key, '+') // The regular expression is too slow for every key.
+	return plus > 0 && (key[plus-1] == 'E' || key[plus-1] == 'e') && roundedKey.Match(key)
+}

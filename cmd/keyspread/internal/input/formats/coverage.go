@@ -1,0 +1,447 @@
+package formats
+
+import (
+	"bytes"
+	"cmp"
+	"errors"
+	"fmt"
+	"math"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/keyspread/keyspread/bench/finding"
+	benchmetrics "github.com/keyspread/keyspread/bench/metrics"
+	"github.com/keyspread/keyspread/bench/traffic"
+	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/partition"
+)
+
+// This file finds the coverage of a table of counts: the share of the traffic that its keys have. A list of the top 20
+// customers can cover 12%. Scaled up to the whole topic, each of its keys would look eight times as hot as it is.
+
+// The evidence for a coverage, as the Other of a [finding.Coverage]. Without any evidence, Other is empty.
+const (
+	byUser        = "stated"
+	byPercentages = "percentages"
+	byTotal       = "total"
+	byRestRow     = "row"
+	byRates       = "rates"
+)
+
+// restLabel matches the row in which a dashboard sums up the keys that it does not list.
+var restLabel = regexp.MustCompile(`(?i)^[ (\[<_*-]*(all[ _-]?)?(the[ _-]?)?` +
+	`(others?|rest|remaining|remainder|every(thing|one|body)[ _-]?else|long[ _-]?tail)` +
+	`([ _-]?(values|keys|series|items|rows)|[_-]\pL+s|( [\d,]+)? \pL+)?( *\(.*\))?[ )\]>_*.…-]*$`)
+
+// isRestLabel reports whether a key may stand for all unlisted keys.
+func isRestLabel(key []byte) bool {
+	// The regular expression is too slow for every row of a large table, whose keys mostly end in a digit.
+	return len(key) > 0 && !isDigits(key[len(key)-1:]) && restLabel.Match(key)
+}
+
+// isMarkedLabel matches labels that no producer sends, such as (other), __other__ and Other (4,980). A category can
+// well be called Other.
+var isMarkedLabel = regexp.MustCompile(`^ *(__.*__|.*\(.*\)|\[.*\]|<.*>) *$`).MatchString
+
+// isShareName reports whether the name of a column promises shares, and whether it promises percentages.
+func isShareName(name string) (isShare, isPercent bool) {
+	isPercent = hasWord(strings.ReplaceAll(name, "%", " pct "), []string{"pct", "perc", "percent", "percentage"})
+	return isPercent || hasWord(name, []string{"share", "ratio", "fraction", "proportion"}), isPercent
+}
+
+// A shareColumn holds each key's share of all records. The zero value means that there is no such column.
+type shareColumn struct {
+	name      string
+	perRecord float64 // what the column says for one counted record
+	largest   float64 // of its cells
+	step      float64 // what the last digit of a cell is worth
+
+	signed    bool // the cells have a percent sign, so they were read as fractions
+	isPercent bool // the name promises percentages
+}
+
+var decimals = regexp.MustCompile(`\.(\d+)`)
+
+// shares reads a column, if its name or its cells promise shares. It leaves perRecord to the caller.
+func (t table) shares(column int) (s shareColumn, values []float64, ok bool) {
+	s.name = t.first()[column]
+	ok, s.isPercent = isShareName(s.name)
+	cellOf := func(row []string) string { return strings.TrimSpace(row[min(column, len(row)-1)]) }
+	s.signed = slices.ContainsFunc(t.rows[1:], func(row []string) bool { return strings.HasSuffix(cellOf(row), "%") })
+	if !ok && !s.signed {
+		return s, nil, false
+	}
+	s.step = 1
+	for _, row := range t.rows[1:] {
+		cell := cellOf(row)
+		if !isCount(cell) || strings.Count(cell, ",") == 1 {
+			cell = strings.Replace(cell, ",", ".", 1) // No share has thousands, so this is a decimal comma.
+		}
+		x, _, isNumber := parseWeight(cell)
+		if !isNumber {
+			x = math.NaN()
+		} else {
+			s.largest = max(s.largest, x)
+		}
+		if m := decimals.FindStringSubmatch(cell); m != nil {
+			s.step = min(s.step, math.Pow10(-len(m[1])))
+		}
+		values = append(values, x)
+	}
+	if s.signed {
+		s.step /= 100
+	}
+	return s, values, true
+}
+
+// shareColumn finds the shares of all records in the first rows: the count column itself, or a column that is
+// proportional to the counts or to their running sum. A percentage of errors is neither. The scale is that of scaleFor.
+func (t table) shareColumn(count int, scale float64) shareColumn {
+	if s, _, ok := t.shares(count); ok && scale > 0 {
+		s.perRecord = 1 / scale
+		return s
+	}
+	var counts, sums []float64
+	sum := 0.0
+	for _, row := range t.rows[1:] {
+		x, _, _ := parseWeight(row[min(count, len(row)-1)])
+		x *= cmp.Or(scale, 1)
+		sum += x
+		counts, sums = append(counts, x), append(sums, sum)
+	}
+	for _, records := range [][]float64{counts, sums} {
+		for column := range t.first() {
+			if s, values, ok := t.shares(column); ok && column != count && s.fit(records, values) {
+				return s
+			}
+		}
+	}
+	return shareColumn{}
+}
+
+// fit sets perRecord by least squares, and reports whether that explains every value which is a number.
+func (s *shareColumn) fit(records, values []float64) bool {
+	var products, squares float64
+	for i, x := range values {
+		if !math.IsNaN(x) {
+			products += x * records[i]
+			squares += records[i] * records[i]
+		}
+	}
+	s.perRecord = products / squares
+	for i, x := range values {
+		if math.Abs(x-s.perRecord*records[i]) > s.step+tolerance*x { // A count can be rounded too, as 1.2M is.
+			return false
+		}
+	}
+	return s.largest > 2*s.step && s.perRecord > 0 // Values of 0 and 1 would fit any counts.
+}
+
+// coverage returns what the shares of so many records and rows add up to. The two results differ if the cells can be
+// percentages or fractions.
+func (s shareColumn) coverage(records, rows int64) (low, high float64) {
+	sum := s.perRecord * float64(records)
+	// Each cell can have been rounded up by half of its last digit.
+	rounded := func(unit float64) float64 {
+		if sum > unit && sum-float64(rows)*s.step/2 <= unit && sum < 2*unit {
+			return 1
+		}
+		return sum / unit
+	}
+	switch fractions, percentages := rounded(1), rounded(100); {
+	case s.signed, math.Abs(fractions-1) <= tolerance, fractions < 1 && !s.isPercent:
+		return fractions, fractions
+	case fractions < 1, s.largest <= 1 && !s.isPercent:
+		return percentages, min(1, fractions)
+	default:
+		return percentages, percentages
+	}
+}
+
+// A listing is what the counts of a table say about its end.
+type listing struct {
+	keys, records int64 // without the row of the rest
+	smallest      int64
+	ties          int64 // keys with the smallest count
+	ids           int64 // keys with a digit
+}
+
+func newListing(keys *partition.KeyTable, restRow int) listing {
+	l := listing{smallest: math.MaxInt64}
+	for i := range keys.Len() {
+		if i == restRow {
+			continue
+		}
+		n := keys.Records(i)
+		l.keys++
+		l.records += n
+		if n < l.smallest {
+			l.smallest, l.ties = n, 0
+		}
+		if n == l.smallest {
+			l.ties++
+		}
+		if bytes.ContainsAny(keys.Key(i), "0123456789") {
+			l.ids++
+		}
+	}
+	return l
+}
+
+// mayBeCut reports whether smaller keys may be missing. They are not if the table goes down to single records, or to a
+// floor that most of its keys share, as in a sample whose counts were scaled up.
+func (l listing) mayBeCut() bool {
+	const shortestTop = 3 // Nobody exports a top two, whereas examples are often typed with one or two keys.
+	return l.keys >= shortestTop && l.smallest > 1 && 2*l.ties <= l.keys
+}
+
+// shownCoverage returns the finding for what a table shows of its coverage, and the index of its row of the rest, or -1.
+func (in *collector) shownCoverage(t *traffic.Traffic) (f finding.Finding, restRow int) {
+	restRow = indexOfKey(t.Keys, in.restKey)
+	l := newListing(t.Keys, restRow)
+	if l.records == 0 {
+		restRow = -1
+		l = newListing(t.Keys, restRow)
+	}
+	f = finding.Finding{Code: finding.Coverage, Subject: in.name, Count: l.keys}
+	all, _ := t.Keys.Total()
+	listed := float64(l.records) / float64(all)
+	isSure := true
+	if restRow >= 0 {
+		f.Name = partition.KeyName(in.restName)
+		// Among IDs, a word in the last row is no key, if a sorted table would have had it further up.
+		isAppended := restRow == t.Keys.Len()-1 && all-l.records > l.smallest && 2*l.ids > l.keys && l.smallest > 1
+		isSure = isAppended || isMarkedLabel(in.restName) || in.restIsSum
+	}
+	low, high := 1.0, 1.0
+	switch {
+	// Percentages per period or per tenant add up to a multiple of 100.
+	case in.reading.shares.perRecord > 0 && in.rows == int64(t.Keys.Len()):
+		f.Other = byPercentages
+		low, high = in.reading.shares.coverage(all, in.rows)
+	case in.statedTotal(all) > 0:
+		f.Other = byTotal
+		low = float64(all) / float64(in.statedTotal(all))
+		high = low
+	case t.Rate > 0 && in.Rate > 0 && restRow < 0:
+		f.Other = byRates
+		low = t.Rate / in.Rate
+		high = max(1, low) // The list may be complete, and the peak a what-if.
+	case restRow < 0 && l.mayBeCut() && !in.counts.hasSingle && in.unlisted == 0:
+		return f, restRow
+	}
+	if math.Abs(low-1) <= tolerance {
+		low, high = 1, 1
+	}
+	f.Value = low * listed
+	if restRow >= 0 && low == 1 {
+		f.Other = byRestRow
+	}
+	switch {
+	case low > 1:
+		f.Value = low
+	case low != high || !isSure:
+		f.Severity, f.Limit = finding.Blocker, high
+		if high < 1 {
+			f.Limit *= listed
+		}
+	}
+	return f, restRow
+}
+
+// grandTotal matches the label of a total that includes every row.
+var grandTotal = regexp.MustCompile(`(?i)^\PL*(grand)?\PL?totals?\PL*$`)
+
+// statedTotal returns the records in the row of the total, or 0. A row with fewer records than the keys is a subtotal,
+// unless its label says otherwise.
+func (in *collector) statedTotal(records int64) (total int64) {
+	for label, n := range in.sumRows {
+		if n >= records || grandTotal.MatchString(label) {
+			total = max(total, n)
+		}
+	}
+	return total
+}
+
+// cover adds the remainder to the traffic of a table of counts, with a finding that says where it comes from.
+func (in *collector) cover(input *Input) (err error) {
+	t := input.Traffic
+	if in.format == ProfileFormat && in.scan == nil {
+		return in.coverProfile(t)
+	}
+	if !in.counts.present || in.Times == Replay {
+		return in.refuseCoverage()
+	}
+	if in.reading.areRates && in.rows == int64(t.Keys.Len()) {
+		t.Rate = float64(in.counts.records) / in.reading.scale
+	}
+	if in.counts.records == 0 || finding.Has(in.findings, TotalRow) { // Nothing adds up until a total is settled.
+		return nil
+	}
+	f, restRow := in.shownCoverage(t)
+	switch {
+	case in.Coverage > 0:
+		return in.coverAsStated(t, f, restRow)
+	case f.Value > 1:
+		return in.excessError(f)
+	case f.Value == 1, f.Value == 0 && in.Complete:
+		return nil
+	case f.Value == 0:
+		input.Assumption = &f
+		// A remainder only evens out the load, so it changes nothing for keys that are even already.
+		if in.isUneven(t.Keys) {
+			in.warn(f)
+		}
+		return nil
+	case f.Severity < finding.Blocker:
+		in.doubtEvenness(&f, t.Keys, restRow)
+		err = addRemainder(t, f.Value, restRow)
+	case f.Limit < 1:
+		err = addRemainder(t, f.Limit, restRow)
+	case in.readingsAgree(t.Keys, f.Value, restRow):
+		f.Severity = finding.Note
+	}
+	in.warn(f)
+	return err
+}
+
+// doubtEvenness adds to a finding that the list ends too early for the remainder to be nearly even. The top 10 of 60
+// stores end at 2%, and a few more such stores on one of 24 partitions would double its load.
+func (in *collector) doubtEvenness(f *finding.Finding, keys *partition.KeyTable, restRow int) {
+	// Keys with a fifth of a partition's mean load give that load a standard deviation of up to 45%, and typical tails,
+	// which fall off, about half of that. That is the reserve of a plan.
+	const ofPartition = 0.2
+	l := newListing(keys, restRow)
+	share := f.Value * float64(l.smallest) / float64(l.records)
+	if min(share, 1-f.Value)*float64(in.strictestCount()) > ofPartition && l.mayBeCut() {
+		f.Severity, f.Total = finding.Warning, int64(math.Round(1/min(share, 1-f.Value)))
+	}
+}
+
+// strictestCount returns the highest of the stated and the usual partition counts, at which a key stands out most.
+func (in *collector) strictestCount() int {
+	return slices.Max(append([]int{usualPartitions}, in.Stated.Partitions...))
+}
+
+// readingsAgree reports whether a coverage leaves the largest key and the busiest partition about as they are listed.
+func (in *collector) readingsAgree(keys *partition.KeyTable, coverage float64, restRow int) bool {
+	n := in.strictestCount()
+	top, busiest := largestShares(keys, n, func(i int) float64 { return float64(keys.Records(i)) })
+	otherTop, otherBusiest := largestShares(keys, n, func(i int) float64 {
+		if i == restRow {
+			return 0
+		}
+		return float64(keys.Records(i))
+	})
+	return sharesAgree(n, top, busiest, coverage*otherTop, coverage*otherBusiest+(1-coverage)/float64(n))
+}
+
+// isUneven reports whether the busiest partition stands out.
+func (in *collector) isUneven(keys *partition.KeyTable) bool {
+	n := in.strictestCount()
+	_, busiest := largestShares(keys, n, func(i int) float64 { return float64(keys.Records(i)) })
+	return busiest*float64(n) > benchmetrics.UnevenImbalance
+}
+
+// coverAsStated applies Options.Coverage in place of what the table shows, which f describes.
+func (in *collector) coverAsStated(t *traffic.Traffic, f finding.Finding, restRow int) error {
+	if in.Coverage == 1 {
+		return nil
+	}
+	isNear := func(shown, within float64) bool { return math.Abs(in.Coverage-shown) <= within*shown }
+	stated := finding.Finding{
+		Code: finding.Coverage, Severity: finding.Note, Count: f.Count, Name: f.Name, Value: in.Coverage, Other: byUser,
+	}
+	// A suggested coverage has four digits. The exact one keeps the total of a table that has a row of the rest.
+	const lastDigit = 0.001
+	if isNear(f.Value, lastDigit) && f.Value < 1 {
+		stated.Value = f.Value
+	}
+	if f.Other != "" && f.Other != byRates && !isNear(f.Value, tolerance) && !isNear(f.Limit, tolerance) {
+		stated.Severity, stated.Limit = finding.Warning, f.Value
+	}
+	in.doubtEvenness(&stated, t.Keys, restRow)
+	in.warn(stated)
+	return addRemainder(t, stated.Value, restRow)
+}
+
+// coverProfile lets Options.Coverage settle what was left open when a table was saved.
+func (in *collector) coverProfile(t *traffic.Traffic) error {
+	switch {
+	case in.Coverage == 0:
+		return nil
+	case t.Keys.HasRemainder() || len(in.sources) > 1:
+		return errors.New("this profile is merged, or has its remainder already; give the coverage with each original table")
+	}
+	source := &in.sources[0]
+	f, _ := finding.Find(source.Findings, finding.Coverage)
+	source.Findings = slices.DeleteFunc(source.Findings, func(saved finding.Finding) bool { return saved == f })
+	restRow := restRowOf(t.Keys, f, in.encoding)
+	f.Count = newListing(t.Keys, restRow).keys
+	return in.coverAsStated(t, f, restRow)
+}
+
+// ErrNoCounts is the error for a coverage of an input that is not a table of counts.
+var ErrNoCounts = errors.New("a coverage applies only to a table of keys with their counts, rates or shares; remove it")
+
+func (in *collector) refuseCoverage() error {
+	switch {
+	case in.Coverage == 0:
+		return nil
+	case in.mayHaveCount:
+		return fmt.Errorf("%w, or choose the count with --columns count=NAME", ErrNoCounts)
+	}
+	return ErrNoCounts
+}
+
+// excessError reports a coverage above 100%.
+func (in *collector) excessError(f finding.Finding) error {
+	const asWeights = "add --coverage 100% if it lists every key and only the proportions matter"
+	switch sum := units.FormatPercent(f.Value); f.Other {
+	case byRates:
+		return fmt.Errorf("its rates add up to %s, which is %s of the topic's rate of %s; correct that rate, or %s",
+			units.FormatRate(f.Value*in.Rate), sum, units.FormatRate(in.Rate), asWeights)
+	case byTotal:
+		return fmt.Errorf("its keys add up to %s of its total; remove any subtotals, or %s", sum, asWeights)
+	default:
+		return fmt.Errorf("its percentages add up to %s, but keys cannot have more than 100%% of the traffic; correct it, or %s",
+			sum, asWeights)
+	}
+}
+
+func addRemainder(t *traffic.Traffic, coverage float64, restRow int) error {
+	whole, err := withRemainder(*t, coverage, restRow)
+	if err == nil {
+		*t = *whole
+	}
+	return err
+}
+
+// restRowOf returns the index of the row that a [finding.Coverage] names, or -1.
+func restRowOf(keys *partition.KeyTable, f finding.Finding, e partition.KeyEncoding) int {
+	for i := 0; i < keys.Len() && !f.Name.IsZero(); i++ {
+		if keys.Name(i, e) == f.Name {
+			return i
+		}
+	}
+	return -1
+}
+
+// OpenCoverage returns the [finding.Coverage] of a table, and reports whether the table has a second reading.
+func (in *Input) OpenCoverage() (f finding.Finding, isOpen bool) {
+	f, found := finding.Find(in.Traffic.Findings, finding.Coverage)
+	if in.Assumption != nil {
+		f, found = *in.Assumption, true
+	}
+	isOpen = f.Value == 0 || f.Limit == 1 && f.Other != byUser
+	return f, found && isOpen && len(in.Profile.Sources) <= 1
+}
+
+// SecondReading adds the remainder of an open coverage to t, which has the keys of the input.
+func (in *Input) SecondReading(t *traffic.Traffic, open finding.Finding) (*traffic.Traffic, error) {
+	// This stands for the unknown coverage of a list that shows nothing. It is typical of a top 20, and low enough that
+	// any advice which rests on the listed keys changes.
+	const someCoverage = 0.1
+	return withRemainder(*t, cmp.Or(open.Value, someCoverage), restRowOf(t.Keys, open, in.Topic.Encoding))
+}

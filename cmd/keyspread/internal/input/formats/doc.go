@@ -1,0 +1,41 @@
+// Package formats reads keys, traces and partition loads from files and from the output of Kafka tools.
+//
+// Call [Open] to open and decompress an input, and [Load] to read it as traffic:
+//
+//	in, err := input.Open("orders.csv.gz", os.Stdin)
+//	...
+//	defer in.Close()
+//	input, err := input.Load(in, "orders.csv.gz", input.Options{})
+//
+// [Samples] and [Lines] stream records without counting them.
+//
+// The [Format] is detected unless [Options] sets it. Ambiguous input is an error that suggests a flag, because a
+// wrong guess would hide hot keys. Libraries parse CSV, JSON, Parquet and Prometheus text. The sizes that a Parquet
+// file declares are checked first, because its library allocates them without a limit.
+//
+// # How an input becomes traffic
+//
+// First, the format is chosen from a sample, which is the start of the input (open.go, source.go, format.go). Each
+// format has a sniff function that recognises the sample, and a read function. Keys come from csv.go, json.go,
+// parquet.go, keys.go, kcat.go and console.go, from saved counts (profile.go, spark.go), or from a live topic
+// (records.go). The loads of partitions come from loads.go, loadtable.go, admintools.go, describe.go and grouptable.go,
+// and histories.go turns those loads into the history of a consumer group.
+//
+// Second, the columns of a table get their roles, such as key and count (columns.go, table.go, grouped.go).
+//
+// Third, the rows are counted in batches (batch.go, parallel.go, collector.go). All cores parse the batches, encode
+// their keys and look the keys up in one shared table of counts. One goroutine then adds the batches in input order,
+// which is cheap. Results and errors therefore do not depend on the number of cores. The same goroutine splits the line
+// formats, because a line can depend on earlier lines.
+//
+// Fourth, the counts are checked for signs that they are not the traffic of the topic, such as a row of totals
+// (counts.go) or records that compaction has removed (offsets.go).
+//
+// Last, if the records have partitions, those partitions identify the producer's client, the key encoding and the
+// partition count (producer.go, window.go, newest.go, topic.go).
+//
+// # Why there are so many checks
+//
+// Almost any text can be read as one key per line. If each line is really a whole record, every key is distinct, and an
+// overloaded topic looks perfectly balanced. Most misreadings err in that reassuring direction.
+package formats

@@ -1,0 +1,67 @@
+package formats
+
+import "github.com/keyspread/keyspread/bench/finding"
+
+// Findings of reading. Subject is the name of the input, unless a comment says otherwise.
+const (
+	// SkippedLines means that Count bad lines were skipped. It is a blocker if one can have a large count.
+	SkippedLines finding.Code = "skipped-lines"
+	// UncountedLines means that Count lines were not taken for records. Other is "blank" for lines that could be empty
+	// keys, and "unlabelled" for lines that seem to continue a value.
+	UncountedLines finding.Code = "uncounted-lines"
+	// MissingValues means that Count rows lack the value Other: key, count, size, partition, end offset or lag.
+	MissingValues finding.Code = "missing-values"
+	// MaybeNull means that Count rows have a key that may stand for the null key. Other is that marker, quoted.
+	MaybeNull finding.Code = "maybe-null"
+	// QuotedNull means that Count rows have a quoted null marker, which is an ordinary key.
+	QuotedNull finding.Code = "quoted-null"
+	// DecoratedKeys means that every key includes Other, which is "double quotes" or "spaces".
+	DecoratedKeys finding.Code = "decorated-keys"
+	// WholeLines means that each line is one key, but seems to have parts. Other holds the flags that select one.
+	WholeLines finding.Code = "whole-lines"
+	// RoundedKeys means that Count of Total records have a key such as 4.00002E+15. It is a blocker unless they are few.
+	RoundedKeys finding.Code = "rounded-keys"
+	// NoRepeats means that nearly every row has its own key, and counts as one record.
+	NoRepeats finding.Code = "no-repeated-keys"
+	// UntestedOrder means that the key Other may break the order of a field, whose values never repeat. Subject is the
+	// name of that field.
+	UntestedOrder finding.Code = "untested-order"
+	// MixedExports means that the records of several topics or exports are counted together. If Count is set, at least
+	// that many of Total records have the partition and offset of another one.
+	MixedExports finding.Code = "mixed-exports"
+	// KeysArePartitions means that the keys are the numbers 0 to Partition.
+	KeysArePartitions finding.Code = "keys-like-partitions"
+	// EndOffsets means that the loads are end offsets, without start offsets.
+	EndOffsets finding.Code = "end-offsets"
+	// MissingPartitions means that Count of the Partitions do not occur. Other is the topic, if the input names it. It
+	// is a blocker if those partitions cannot be empty. Count is 0 if every record is on partition 0, so that the input
+	// does not show how many are missing.
+	MissingPartitions finding.Code = "missing-partitions"
+)
+
+// Findings about the topic that the records come from.
+const (
+	// NotPartitions means that the partition column was ignored, because it holds the number Count.
+	NotPartitions finding.Code = "not-partitions"
+	// OtherCount means that the topic has Partitions, and not the stated Count.
+	OtherCount finding.Code = "other-partition-count"
+	// AssumedClient means that the input does not identify the client, which is assumed to be Subject.
+	AssumedClient finding.Code = "assumed-client"
+	// TiedClients means that the clients Subject and Other place the sampled keys alike, but with different algorithms.
+	// Partitions, if set, is a count at which they differ.
+	TiedClients finding.Code = "tied-clients"
+	// TopicGrew means that some records were written for Count partitions, before the topic had its Partitions.
+	TopicGrew finding.Code = "topic-grew"
+	// SplitKeys means that Count keys are on several partitions. The largest is Name, on Partitions of them, with the
+	// share Value of all records.
+	SplitKeys finding.Code = "split-keys"
+	// WindowedKeys means that the keys are counted without their last Count bytes, which Kafka Streams does not hash.
+	WindowedKeys finding.Code = "windowed-keys"
+	// MaybeWindowed means that the keys end in the start of a time window, but are counted whole. It is a blocker
+	// if that would hide a hot key.
+	MaybeWindowed finding.Code = "maybe-windowed"
+	// IntegerKeys means that keys of an integer type are hashed as decimal text.
+	IntegerKeys finding.Code = "integer-keys"
+	// SeveralSchemas means that the keys have Count different schema IDs.
+	SeveralSchemas finding.Code = "several-schemas"
+)

@@ -1,0 +1,207 @@
+package formats
+
+import (
+	"bytes"
+	"cmp"
+	"fmt"
+	"iter"
+	"path"
+	"slices"
+	"strings"
+)
+
+// A Format is the name of an input format.
+type Format string
+
+// Formats that contain keys.
+const (
+	Auto            Format = "auto"             // detected from the name, then the content
+	Keys            Format = "keys"             // one key per line
+	CSV             Format = "csv"              // key,count[,bytes][,tenant], or columns named by a header
+	TSV             Format = "tsv"              // like CSV, but separated by tabs
+	Uniq            Format = "uniq"             // uniq -c: count, key
+	NDJSON          Format = "ndjson"           // JSON objects with key, count, bytes, tenant, partition
+	Parquet         Format = "parquet"          // columns named as in CSV
+	KcatPK          Format = "kcat-pk"          // kcat or rpk, -f '%p %k\n': partition, key
+	KcatPOKS        Format = "kcat-poks"        // kcat -f '%p\t%o\t%k\t%S\n': partition, offset, key, size
+	KcatKey         Format = "kcat-key"         // kcat -K; append the separator, as in kcat-key:
+	KcatJSON        Format = "kcat-json"        // kcat -J
+	RpkJSON         Format = "rpk-json"         // default output of rpk topic consume
+	ProfileFormat   Format = "profile"          // keyspread/profile/v1, which keyspread merge writes
+	Spark           Format = "spark"            // the output of bench/spark/summarize.py
+	ConsoleConsumer Format = "console-consumer" // kafka-console-consumer with print.key
+	DumpLog         Format = "dump-log"         // kafka-dump-log --print-data-log
+)
+
+// Formats that contain partition loads but no keys. See [Load].
+const (
+	GetOffsets     Format = "get-offsets"     // kafka-get-offsets: topic:partition:offset
+	ConsumerGroups Format = "consumer-groups" // kafka-consumer-groups --describe
+	RpkGroup       Format = "rpk-group"       // rpk group describe
+	TopicsDescribe Format = "topics-describe" // kafka-topics --describe
+	LogDirs        Format = "log-dirs"        // kafka-log-dirs --describe
+	Prometheus     Format = "prometheus"      // exporter metrics in the text format
+	LoadTable      Format = "partition-loads" // CSV or TSV with partition and count, bytes, lag or offsets
+)
+
+// A format detects and reads one kind of input. To add a format, define one and list it in
+// formats.
+type format struct {
+	name       Format
+	extensions []string // lower case, with the dot
+
+	title  string // names the format in messages, such as "lines of uniq -c"; may be empty
+	fields string // such as "count, key"; empty if the input decides
+
+	// sniff reports whether the sample has this format, with a reason for the user.
+	sniff func(s sample) (reason string, ok bool)
+
+	// read passes all rows or loads in src to the collector.
+	read      func(src *source, in *collector) error
+	loadsOnly bool // has partition loads instead of keys
+	columns   bool // supports Options.Columns
+
+	hasPartitions bool // can provide the partition of each key
+}
+
+// formats is in detection order, and the first match wins. Formats with a signature or fixed labels come first, because
+// their lines also fit the looser formats. For example, the output of kcat -J is valid NDJSON, a line of
+// kafka-console-consumer is valid TSV, and every line is a valid key.
+var formats = []format{
+	parquetFormat, dumpLogFormat, consoleFormat, sparkFormat, profileFormat,
+	kcatJSONFormat, rpkJSONFormat, ndjsonFormat,
+	logDirsFormat, rpkGroupFormat, consumerGroupsFormat, topicsDescribeFormat, prometheusFormat,
+	uniqFormat, kcatPOKSFormat, getOffsetsFormat, kcatPKFormat,
+	loadTableFormat, tsvFormat, csvFormat, keysFormat,
+}
+
+// FormatNames returns the format names, except auto, in alphabetical order.
+func FormatNames() []string {
+	names := []string{kcatKeyName(":")}
+	for _, f := range formats {
+		names = append(names, string(f.name))
+	}
+	slices.Sort(names)
+	return names
+}
+
+// ParseFormat returns the format with the given name; an empty name is Auto.
+func ParseFormat(name string) (Format, error) {
+	if name == "" || name == string(Auto) {
+		return Auto, nil
+	}
+	if _, err := formatNamed(Format(name)); err != nil {
+		return "", err
+	}
+	return Format(name), nil
+}
+
+func formatNamed(name Format) (format, error) {
+	for _, f := range formats {
+		if f.name == name {
+			return f, nil
+		}
+	}
+	if separator, ok := strings.CutPrefix(string(name), string(KcatKey)); ok {
+		return kcatKeyFormat(name, separator)
+	}
+	return format{}, fmt.Errorf("unknown input format %q: want auto|%s", name, strings.Join(FormatNames(), "|"))
+}
+
+// sampleSize is the number of bytes from which the format and the columns are detected. The sample holds sampleRows
+// rows of 65 bytes. A larger sample would notice more, but every sniff function scans it. Lines after the sample are
+// still checked against the chosen format.
+const sampleSize = 64 << 10
+
+// A sample is the beginning of an input.
+type sample struct {
+	text            []byte
+	whole           bool // text is the entire input
+	needsPartitions bool // the caller requires partitions; see Samples
+	names           Columns
+}
+
+// lines yields the lines of the sample without their line endings, and skips status messages. If the sample ends in
+// the middle of a line, that line is skipped unless it makes up most of the sample.
+func (s sample) lines() iter.Seq[[]byte] {
+	return func(yield func([]byte) bool) {
+		for rest := s.text; len(rest) > 0; {
+			line, after, ended := bytes.Cut(rest, newlineByte)
+			// Half a line would look malformed. But if the records are huge, half a line is the only evidence.
+			truncated := !ended && !s.whole && len(rest) < len(s.text)/2
+			if line = dropCR(line); truncated || !isToolMessage(line) && !yield(line) {
+				return
+			}
+			rest = after
+		}
+	}
+}
+
+// byName is the reason given when the file extension decides the format.
+const byName = "because of the file extension"
+
+// firstLine returns the first line that is not empty.
+func (s sample) firstLine() []byte {
+	for line := range s.lines() {
+		if len(line) > 0 {
+			return line
+		}
+	}
+	return nil
+}
+
+// detectFormat returns the format of an input with the given file extension, and the reason.
+func detectFormat(s sample, ext string) (f format, reason string, readErr *ReadError) {
+	named := s.names.isSet()
+	for _, f = range formats {
+		if named && (f.name == KcatJSON || f.name == RpkJSON) {
+			continue // With selected columns, kcat and rpk output is read as plain NDJSON.
+		}
+		if f.name == LoadTable { // The remaining formats are detected by weaker heuristics.
+			if reason, ok := sniffDocument(s); ok || named && isJSON(bytes.TrimSpace(s.firstLine())) {
+				return ndjsonFormat, reason, nil
+			}
+			if readErr = s.checkText(); readErr != nil {
+				return f, "", readErr
+			}
+		}
+		// The extension .json counts only as a last resort, because profiles, Spark summaries and the output of kcat
+		// and rpk all have it. It prevents JSON records without a member named key from being read as keys.
+		if (f.name == Keys || f.name == LoadTable && s.needsPartitions) && ext == ".json" {
+			return ndjsonFormat, byName, nil
+		}
+		if slices.Contains(f.extensions, ext) {
+			return f, byName, nil
+		}
+		reason, ok := f.sniff(s)
+		// The tab-separated output of kcat has no selectable columns. With --key 3, the user wants it read as TSV.
+		if !ok || s.names.byPosition() && f.name == KcatPOKS {
+			continue
+		}
+		// Ignoring --key would answer for another key than the user has asked about.
+		if named && !f.columns {
+			return f, "", &ReadError{Line: 1, Problem: s.names.noColumns(f.displayName())}
+		}
+		return f, reason, nil
+	}
+	return keysFormat, "", nil // not reached: bare keys come last and always match
+}
+
+func (f format) displayName() string { return cmp.Or(f.title, string(f.name)) }
+
+// layout describes the format with its fields. A reader may refine the description.
+func (f format) layout() string {
+	if f.fields == "" {
+		return f.title
+	}
+	return f.title + ": " + f.fields
+}
+
+// extension returns the lower-case file extension, ignoring .gz and .zst.
+func extension(name string) string {
+	name = strings.ToLower(name)
+	for _, c := range compressions {
+		name = strings.TrimSuffix(name, c.extension)
+	}
+	return path.Ext(strings.ReplaceAll(name, `\`, "/"))
+}

@@ -1,0 +1,652 @@
+package formats
+
+import (
+	"bytes"
+	"cmp"
+	"errors"
+	"fmt"
+	"io"
+	"regexp"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"unicode/utf8"
+
+	"github.com/go-json-experiment/json/jsontext"
+)
+
+// This file reads JSON objects: NDJSON, and the output of kcat -J and rpk topic consume.
+//
+// There are two paths. Workers decode whole chunks with a jsonBatch, and stop at the first object that is unusual. The
+// goroutine that counts then reads the rest of the chunk one object at a time. Only that slow path accepts control
+// characters, joins objects across chunks and reports syntax errors.
+
+// ndjsonFormat is a sequence of JSON objects whose members are named like CSV columns. An object may span lines.
+// The key is a string, a number or null.
+var ndjsonFormat = format{
+	name:          NDJSON,
+	extensions:    []string{".ndjson", ".jsonl"},
+	title:         "JSON objects",
+	columns:       true,
+	hasPartitions: true,
+	sniff: func(s sample) (string, bool) {
+		has, key := s.firstObject(), cmp.Or(s.names.Key, keyColumn)
+		return "because the first line is a JSON object with a key", has(key) || slices.ContainsFunc(strings.Split(key, "+"), has)
+	},
+	read: func(src *source, in *collector) error { return readJSON(src, in, nil) },
+}
+
+// kcatJSONFormat is the output of kcat -J.
+var kcatJSONFormat = format{
+	name:          KcatJSON,
+	title:         "kcat JSON",
+	fields:        "key, partition",
+	hasPartitions: true,
+	sniff: func(s sample) (string, bool) {
+		has := s.firstObject()
+		return "because the first line has the members that kcat -J prints",
+			every(positionMembers, has) && slices.ContainsFunc([]string{"ts", "tstype", "broker", "payload"}, has)
+	},
+	read: func(src *source, in *collector) error {
+		// The members are fixed, because each object is exactly one record.
+		return readJSON(src, in, &Columns{Time: "ts", Bytes: noColumn, Count: noColumn, Tenant: noColumn})
+	},
+}
+
+// rpkJSONFormat is the default output of rpk topic consume. It omits both null and empty keys.
+var rpkJSONFormat = format{
+	name:          RpkJSON,
+	title:         "rpk JSON",
+	fields:        "key, partition",
+	hasPartitions: true,
+	sniff: func(s sample) (string, bool) {
+		has := s.firstObject()
+		return "because the first object has the members that rpk prints", every(positionMembers, has) && has("timestamp")
+	},
+	read: func(src *source, in *collector) error {
+		return readJSON(src, in, &Columns{Time: "timestamp", Bytes: "value_size", Count: noColumn, Tenant: noColumn})
+	},
+}
+
+const topicMember = "topic"
+
+// positionMembers are in the output of both kcat and rpk. A dump from a user's own consumer can have them too, so each
+// format also requires a member that is typical of its tool.
+var positionMembers = []string{topicMember, partitionColumn, offsetColumn}
+
+// firstObject returns a function that reports whether the sample starts with an object that has a given member.
+func (s sample) firstObject() (has func(name string) bool) {
+	var scanner jsonScanner
+	_, err := scanner.scan(s.text)
+	// The first object can be longer than the sample. The members up to that point still identify the format.
+	valid := err == nil || err == io.ErrUnexpectedEOF && !s.whole
+	return func(name string) bool {
+		matches := func(m jsonMember) bool { return columnName(string(m.name)) == columnName(name) }
+		return valid && slices.ContainsFunc(scanner.members, matches)
+	}
+}
+
+// objects returns the objects at the start of the sample as a table, whose columns are the members of the first.
+func (s sample) objects() (t table) {
+	var scanner jsonScanner
+	for rest := s.text; len(t.rows) < sampleRows; {
+		n, err := scanner.scan(rest)
+		if err != nil {
+			break
+		}
+		rest = rest[n:]
+		if t.rows == nil {
+			t.rows = [][]string{jsonNames(scanner.members)}
+		}
+		row := make([]string, len(t.first()))
+		for _, m := range scanner.members {
+			if i := slices.Index(t.first(), string(m.name)); i >= 0 {
+				text, _ := jsonText(m.value)
+				row[i] = string(text)
+			}
+		}
+		t.rows = append(t.rows, row)
+	}
+	return t
+}
+
+// A jsonReader adds the batches of a JSON input in order, and reads what they have left out.
+type jsonReader struct {
+	src    *source
+	in     *collector
+	single jsonBatch // for one object at a time
+	column int       // bytes of the current line that have been consumed
+
+	// The first object decides the columns. Batches that are filled before then stay empty.
+	columns    atomic.Pointer[Columns]
+	firstNames []string // members of the first object
+	seen       roleSet
+
+	skipping, lineStart bool   // see skipBadObject
+	reportFormat        func() // does so only once
+}
+
+// A roleSet has one bit for each role that some member has had.
+type roleSet uint
+
+// readJSON reads objects with the given columns, or with the user's if they are nil.
+func readJSON(src *source, in *collector, columns *Columns) error {
+	j := &jsonReader{src: src, in: in, reportFormat: sync.OnceFunc(in.reportFormat)}
+	j.columns.Store(columns)
+	if columns == nil {
+		in.infer(src.sample(sampleSize).objects())
+	}
+	// rpk indents its objects over several lines. Only a brace in the first column is likely to start a new object.
+	if err := readChunks(src, in.batches(), "\n{", j.fill, j.addChunk); err != nil {
+		return err
+	}
+	// Some tools omit null members, so a selected member counts as missing only if no object had it.
+	for _, r := range in.Columns.roles() {
+		if j.seen&(1<<r) == 0 && j.firstNames != nil {
+			return src.sampleError(in.Columns.missingColumnError(r, j.firstNames))
+		}
+	}
+	// If only some objects have a count, the others have counted as one record each, which may be far too low.
+	if in.counts.rows > 0 {
+		in.warnOfRows(MissingValues, int(in.rows-in.counts.rows), "count")
+	}
+	in.warnOfRows(MissingValues, in.noKey, "key")
+	return nil
+}
+
+// A jsonBatch holds the objects at the start of a chunk, up to the first that is incomplete or not strictly valid.
+type jsonBatch struct {
+	batch
+	jsonScanner
+	places [][]byte // by row, the part of the chunk that an error points to
+	length int      // bytes up to the end of the last object
+	seen   roleSet
+
+	format  Format
+	times   bool
+	columns *Columns
+	roles   []memberRole // cached role of each member position, because most objects have the same members
+	layout  jsonLayout   // of the last object
+}
+
+// A jsonLayout holds the positions of the members that are read, or -1.
+type jsonLayout struct {
+	index         columnIndex
+	topic, offset int
+	keyParts      []int // nil unless the key is composite
+	duplicate     int   // a member that repeats a role
+	nullTime      bool  // a time was passed over, so the layout does not follow from the names alone
+}
+
+type memberRole struct {
+	name string
+	role role
+	rank int // see Columns.role
+}
+
+// reset empties a batch.
+func (j *jsonReader) reset(b *jsonBatch) {
+	b.reset(j.in.reading.weighting)
+	b.places = b.places[:0]
+	b.length = 0
+	b.seen = 0
+	b.format = j.in.format
+	b.times = j.in.Times != NoTimes
+	b.columns = j.columns.Load()
+}
+
+func (j *jsonReader) fill(b *jsonBatch, text []byte, _ error) {
+	j.reset(b)
+	b.members = b.members[:0]
+	b.decoder.Reset(bytes.NewBuffer(text), lenientJSON...)
+	for b.columns != nil && b.decoder.PeekKind() == '{' {
+		start := b.length + bytes.IndexByte(text[b.length:], '{')
+		err := b.readObject(text)
+		end := int(b.decoder.InputOffset())
+		if err != nil || end-start > maxLine {
+			break
+		}
+		b.addObject(text[start:end])
+		b.length = end
+	}
+	j.in.findKeys(&b.batch)
+}
+
+func (j *jsonReader) addBatch(b *jsonBatch) error {
+	j.reportFormat()
+	j.seen |= b.seen
+	defer j.consume(b.length)
+	return j.in.addBatch(&b.batch, func(row int, err *ReadError) { j.errorAt(b.places[row], err) })
+}
+
+// addSingle adds the object that j.single has scanned.
+func (j *jsonReader) addSingle(object []byte) error {
+	in, b := j.in, &j.single
+	j.reset(b)
+	if b.columns == nil {
+		j.firstNames = jsonNames(b.members)
+		in.ignoreStalePartitions(j.firstNames)
+		b.columns = new(in.Columns)
+		if len(b.members) > 0 {
+			in.layout += ": " + in.describe(b.findLayout().index, j.firstNames)
+			j.columns.Store(b.columns)
+		}
+	}
+	b.addObject(object)
+	b.length = len(object)
+	in.findKeys(&b.batch)
+	return j.addBatch(b)
+}
+
+// addChunk adds the objects of a batch, and then reads the rest of its chunk one object at a time.
+func (j *jsonReader) addChunk(b *jsonBatch) error {
+	if !j.skipping && len(b.rows) > 0 {
+		if err := j.addBatch(b); err != nil {
+			return err
+		}
+	}
+	for {
+		j.skipBadObject()
+		w := j.src.window()
+		j.consume(len(w) - len(bytes.TrimLeft(w, jsonSpace)))
+		if len(j.src.window()) == 0 {
+			return nil
+		}
+		if complete, err := j.next(); !complete || err != nil {
+			return err
+		}
+	}
+}
+
+func (j *jsonReader) consume(n int) {
+	lines, column := position(j.src.window(), n)
+	if lines > 0 {
+		j.column = 0
+	}
+	j.column += column - 1
+	j.src.line += lines
+	j.src.pos += n
+}
+
+var errNotObject = errors.New("not a JSON object")
+
+// next reads one object, unless the result may depend on the next chunk.
+func (j *jsonReader) next() (complete bool, err error) {
+	s, w := j.src, j.src.window()
+	n, err := 0, errNotObject
+	if w[0] == '{' {
+		n, err = j.single.scan(w)
+	}
+	if err == io.ErrUnexpectedEOF {
+		n = len(w)
+	}
+	const quotedBytes = utf8.UTFMax * (shownRunes + 1) // An error quotes this much text after its position.
+	switch {
+	case n > maxLine:
+		return true, s.tooLong()
+	case err == nil:
+		return true, j.addSingle(w[:n])
+	case s.err != io.EOF && len(w)-n < quotedBytes:
+		return false, nil
+	}
+	j.reportFormat()
+	j.skipping, j.lineStart = true, false
+	return true, j.in.tolerate(j.syntaxError(w[n:], err))
+}
+
+// errorAt sets the position of err to the start of part, which must point into the unread input.
+func (j *jsonReader) errorAt(part []byte, err *ReadError) *ReadError {
+	w := j.src.window()
+	line, column := position(w, offset(w, part))
+	if line == 0 {
+		column += j.column
+	}
+	err.Column = column
+	return err.onLine(j.src.name, j.src.line+line)
+}
+
+func (j *jsonReader) syntaxError(rest []byte, err error) *ReadError {
+	if err == io.ErrUnexpectedEOF {
+		return j.errorAt(rest, truncatedJSON())
+	}
+	var fixes []string
+	if err == errNotObject && rest[0] == '[' {
+		fixes = append(fixes, "convert the array to one object per line with jq -c '.[]'")
+	}
+	if err == errNotObject && j.in.reason != "" {
+		fixes = append(fixes, bareKeysFix)
+	}
+	text, _, _ := bytes.Cut(rest, newlineByte)
+	// The library quotes input with backticks, but redaction looks for double quotes.
+	problem := strings.ReplaceAll(err.Error(), "`", `"`)
+	return j.errorAt(rest, &ReadError{Text: quote(dropCR(text)), Problem: problem, Fix: strings.Join(fixes, "; ")})
+}
+
+func truncatedJSON() *ReadError {
+	return &ReadError{Problem: "the JSON ends in the middle of a value", Fix: "check whether the input was truncated"}
+}
+
+// skipBadObject advances to the next line that does not look like the inside of an object, if j.skipping is set.
+func (j *jsonReader) skipBadObject() {
+	for w := j.src.window(); j.skipping && len(w) > 0; w = j.src.window() {
+		// Without this, each remaining line of a bad object from rpk would count as another bad line.
+		if j.lineStart && strings.IndexByte(" \t}]\"", w[0]) < 0 {
+			j.skipping = false
+			return
+		}
+		n := bytes.IndexByte(w, '\n') + 1
+		j.lineStart = n > 0
+		j.consume(cmp.Or(n, len(w)))
+	}
+}
+
+func (b *jsonBatch) findLayout() jsonLayout {
+	l := jsonLayout{index: newColumnIndex(), topic: -1, offset: -1, duplicate: -1}
+	for i, m := range b.members {
+		if i == len(b.roles) || b.roles[i].name != string(m.name) {
+			r, rank := b.columns.role(string(m.name))
+			b.roles = append(b.roles[:i], memberRole{string(m.name), r, rank})
+		}
+		r, rank := b.roles[i].role, b.roles[i].rank
+		b.seen |= 1 << r
+		switch {
+		case r == unused, r == timeRole && !b.times:
+		// An object can have both time and ts. If the preferred member is null, the other member is used.
+		case r == timeRole && string(m.value) == "null":
+			l.nullTime = true
+		case l.index[r] < 0 || rank < b.roles[l.index[r]].rank:
+			l.index[r] = i
+		case rank == b.roles[l.index[r]].rank:
+			l.duplicate = i
+			return l
+		}
+		if string(m.name) == topicMember && (b.format != NDJSON || r == unused) {
+			l.topic = i
+		} else if string(m.name) == offsetColumn {
+			l.offset = i
+		}
+	}
+	// In an application's own JSON, a member named topic can mean anything. Beside an offset, it is a Kafka topic.
+	if b.format == NDJSON && l.offset < 0 {
+		l.topic = -1
+	}
+	if l.index[keyRole] < 0 && strings.Contains(b.columns.Key, "+") {
+		l.keyParts = b.columns.keyParts(jsonNames(b.members))
+	}
+	if l.keyParts != nil {
+		l.index[keyRole] = l.keyParts[0]
+		b.seen |= 1 << keyRole
+	}
+	return l
+}
+
+// sameLayout reports whether the layout of the previous object fits the current one.
+func (b *jsonBatch) sameLayout() bool {
+	if !b.sameNames || b.layout.nullTime || b.layout.duplicate >= 0 {
+		return false
+	}
+	i := b.layout.index[timeRole]
+	return i < 0 || string(b.members[i].value) != "null"
+}
+
+// addObject appends a row for the object whose members have just been scanned.
+func (b *jsonBatch) addObject(object []byte) {
+	if !b.sameLayout() {
+		b.layout = b.findLayout()
+	}
+	r := b.newRow()
+	var place []byte
+	place, r.err = b.setRow(r, object)
+	b.places = append(b.places, place)
+}
+
+// setRow returns the part of the object that is wrong, or else its key.
+func (b *jsonBatch) setRow(r *row, object []byte) (place []byte, _ *ReadError) {
+	members, l := b.members, &b.layout
+	index := &l.index
+	switch {
+	case l.duplicate >= 0:
+		duplicate := members[l.duplicate]
+		return duplicate.value, &ReadError{Problem: "duplicate member " + quote(duplicate.name)}
+	case index[keyRole] >= 0:
+		place = members[index[keyRole]].value
+	// rpk omits a null or an empty key. In other JSON, a missing member more likely means that the key has another
+	// name, and reading every key as null would show a perfect balance.
+	case b.format == RpkJSON:
+		place = object
+		r.null = true
+		b.noKey++
+	default:
+		return object, b.missingKey(object)
+	}
+	for _, role := range roleOrder {
+		if i := index[role]; i >= 0 {
+			if readErr := b.setMember(r, role, &members[i]); readErr != nil {
+				return members[i].value, readErr
+			}
+		}
+	}
+	if l.topic >= 0 {
+		b.noteTopic(members[l.topic].value)
+	}
+	if l.offset >= 0 {
+		r.setOffset(members[l.offset].value)
+	}
+	if l.keyParts != nil {
+		var key compositeKey
+		for _, i := range l.keyParts {
+			if readErr := b.setMember(r, keyRole, &members[i]); readErr != nil {
+				return members[i].value, readErr
+			}
+			key.add(r)
+		}
+		key.set(r)
+	}
+	switch {
+	case r.null || b.strings:
+	// The key 42 without quotes may have been sent as an integer; see IntegerKeys.
+	case l.keyParts == nil && isInteger(place):
+		b.integers = true
+	default:
+		b.strings = true
+	}
+	return place, nil
+}
+
+func (b *jsonBatch) setMember(r *row, column role, m *jsonMember) *ReadError {
+	text, ok := jsonText(m.value)
+	switch {
+	case !ok:
+		return &ReadError{Field: roleNames[column], Text: quote(m.value), Problem: "invalid surrogate pair"}
+	// These bytes start an object, an array, true and false. The spaces and the order of members in an object change
+	// its hash, so the user has to decide on its text.
+	case (column == keyRole || column == tenantRole) && m.value[0] != '"' && strings.IndexByte("{[tf", m.value[0]) >= 0:
+		return &ReadError{
+			Field: roleNames[column], Text: quote(m.value), Problem: "not a string or number",
+			Fix: fmt.Sprintf("convert it to a string with jq -c '.[%s] |= tojson'", quote(m.name)),
+		}
+	// kcat and rpk print Kafka's timestamp, which is always in milliseconds.
+	case column == timeRole && b.format != NDJSON && isDigits(text):
+		return r.setMillis(text, text)
+	}
+	return b.setField(r, column, text, string(m.value) == "null")
+}
+
+func (b *jsonBatch) missingKey(object []byte) *ReadError {
+	names, members := *b.columns, b.members
+	key := quote(cmp.Or(missingPart(jsonNames(members), names.Key), keyColumn))
+	fix := "write " + key + ":null for the null key"
+	names.Key = ""
+	if b.format == NDJSON && names.likely(jsonNames(members), keyRole) != "" {
+		fix = "choose the key member, as in " + names.suggest(jsonNames(members), keyRole) + " or " + fix
+	}
+	return &ReadError{Text: quote(object), Problem: "the object has no member " + key, Fix: fix}
+}
+
+// A jsonScanner splits JSON values into members. It accepts invalid UTF-8 and control characters in strings,
+// because tools such as kcat print the raw bytes of keys. It rejects line feeds, which indicate a truncated line.
+type jsonScanner struct {
+	decoder jsontext.Decoder
+	unread  []byte
+	members []jsonMember // members of the last scanned object, up to the first error
+
+	sameNames bool // the object before it, in the same text, had the same names in the same order
+}
+
+// A jsonMember is a member of an object. Its label and value are raw JSON, and point into the scanned text.
+type jsonMember struct {
+	label       []byte // the name with any comma and spaces before it
+	name, value []byte
+}
+
+// Read passes one line to the decoder. It replaces each control character with one byte, so offsets do not change.
+func (s *jsonScanner) Read(p []byte) (int, error) {
+	if len(s.unread) == 0 {
+		return 0, io.EOF
+	}
+	text := s.unread[:min(len(s.unread), len(p))]
+	if i := bytes.IndexByte(text, '\n'); i >= 0 {
+		text = text[:i+1]
+	}
+	s.unread = s.unread[copy(p, text):]
+	for i, c := range text {
+		switch {
+		case c >= ' ' || c == '\n':
+		case c == '\t' || c == '\r':
+			p[i] = ' '
+		default:
+			p[i] = '?'
+		}
+	}
+	return len(text), nil
+}
+
+var lenientJSON = []jsontext.Options{jsontext.AllowInvalidUTF8(true), jsontext.AllowDuplicateNames(true)}
+
+// scan parses the JSON value at the start of text and returns its length. On failure it returns
+// the offset of the error instead. Truncated text yields [io.ErrUnexpectedEOF].
+func (s *jsonScanner) scan(text []byte) (int, error) {
+	s.unread = text
+	s.members = s.members[:0]
+	s.decoder.Reset(s, lenientJSON...)
+	var err error
+	if s.decoder.PeekKind() == '{' {
+		err = s.readObject(text)
+	} else {
+		err = s.decoder.SkipValue()
+	}
+	if syntax, ok := errors.AsType[*jsontext.SyntacticError](err); ok {
+		return int(syntax.ByteOffset), syntax.Err
+	}
+	return int(s.decoder.InputOffset()), err
+}
+
+// readObject sets the members from the next value of the decoder, which must be an object in text.
+func (s *jsonScanner) readObject(text []byte) error {
+	d := &s.decoder
+	previous := s.members
+	s.members = s.members[:0]
+	s.sameNames = len(previous) > 0
+	if _, err := d.ReadToken(); err != nil {
+		return err
+	}
+	for i := 0; ; i++ {
+		start := d.InputOffset()
+		if _, err := d.ReadToken(); err != nil {
+			return err
+		}
+		label := text[start:d.InputOffset()]
+		if label[len(label)-1] == '}' {
+			s.sameNames = s.sameNames && i == len(previous)
+			return nil
+		}
+		value, err := d.ReadValue()
+		if err != nil {
+			return err
+		}
+		// Most objects have the same members as the previous object, so the decoded name is reused.
+		if i < len(previous) && bytes.Equal(label, previous[i].label) {
+			s.members = s.members[:i+1]
+		} else {
+			name, _ := jsonText(label[bytes.IndexByte(label, '"'):])
+			s.members = append(s.members, jsonMember{label: label, name: name})
+			s.sameNames = false
+		}
+		end := int(d.InputOffset())
+		s.members[i].value = text[end-len(value) : end]
+	}
+}
+
+func jsonNames(members []jsonMember) (names []string) {
+	for _, m := range members {
+		names = append(names, string(m.name))
+	}
+	return names
+}
+
+var jsonEscapes = regexp.MustCompile(`(\\u....|\\.)+`)
+
+// jsonText returns the contents of a string, or any other value unchanged. It fails on an unpaired surrogate.
+func jsonText(value []byte) (text []byte, ok bool) {
+	if value[0] != '"' {
+		return value, true
+	}
+	text = value[1 : len(value)-1]
+	ok = true
+	if bytes.IndexByte(text, '\\') >= 0 {
+		// Decode only the escapes, because unquoting the whole string would replace invalid UTF-8.
+		text = jsonEscapes.ReplaceAllFunc(text, func(escapes []byte) []byte {
+			decoded, err := jsontext.AppendUnquote(nil, `"`+string(escapes)+`"`)
+			ok = ok && err == nil
+			return decoded
+		})
+	}
+	return text, ok
+}
+
+func memberNames(object []byte) []string {
+	var s jsonScanner
+	_, _ = s.scan(object) // The names before an error are enough for a hint.
+	return jsonNames(s.members)
+}
+
+// scanners avoids allocating a decoder for every line of console output.
+var scanners = sync.Pool{New: func() any { return new(jsonScanner) }}
+
+// jsonLength returns the length of the JSON object or array that text starts with, or 0.
+func jsonLength(text []byte) int {
+	if len(text) > 0 && (text[0] == '{' || text[0] == '[') {
+		s := scanners.Get().(*jsonScanner)
+		defer scanners.Put(s)
+		if n, err := s.scan(text); err == nil {
+			return n
+		}
+	}
+	return 0
+}
+
+func isJSON(text []byte) bool { return len(text) > 0 && jsonLength(text) == len(text) }
+
+var arrayOfObjects = regexp.MustCompile(`^\[\s*\{\s*"`)
+
+// sniffDocument recognises JSON that is not one key per line: an array of objects, or a value that spans lines.
+func sniffDocument(s sample) (reason string, ok bool) {
+	// Read as bare keys, indented JSON would have hot keys such as "}," and a one-line array would be a single key. The
+	// JSON reader reads such input or explains how to convert it.
+	text := bytes.Trim(s.text, jsonSpace)
+	if len(text) == 0 || text[0] != '{' && text[0] != '[' {
+		return "", false
+	}
+	if arrayOfObjects.Match(text) {
+		return "because it starts like an array of JSON objects", true
+	}
+	end, err := new(jsonScanner).scan(text)
+	if err == io.ErrUnexpectedEOF {
+		end = len(text)
+		err = nil
+	}
+	return "because it starts with multi-line JSON", err == nil && bytes.Contains(text[:end], newlineByte)
+}
+
+const jsonSpace = " \t\r\n"

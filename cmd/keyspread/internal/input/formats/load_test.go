@@ -1,0 +1,99 @@
+package formats
+
+import (
+	"fmt"
+	"io"
+	"strings"
+
+	"github.com/keyspread/keyspread/bench/traffic"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/profile"
+	"github.com/keyspread/keyspread/partition"
+)
+
+// A summary shows the tests how an input was read.
+type summary struct {
+	Format      Format
+	Layout      string
+	Rows        int64
+	Skipped     int
+	IntegerKeys bool
+	Observed    bool
+	Warnings    []string // the skipped lines, and then the code, count and Other of each finding
+}
+
+func encodedAs(e partition.KeyEncoding) Settings { return Settings{Encoding: &e} }
+
+// summarize is like Load.
+func summarize(src *source, name string, o Options) (_ *Input, sum summary, _ error) {
+	note := o.Note
+	o.Note = func(line string) {
+		if strings.HasSuffix(line, "; skipped") {
+			sum.Warnings = append(sum.Warnings, line)
+		} else if note != nil {
+			note(line)
+		}
+	}
+	in, f, err := begin(src, name, o, nil)
+	if err != nil {
+		return nil, sum, err
+	}
+	input, err := in.load(src, f)
+	sum.Format, sum.Layout, sum.Rows, sum.Skipped = in.format, in.layout, in.rows, in.skipped
+	sum.IntegerKeys, sum.Observed = in.integerKeys(), len(in.totals) > 0
+	for _, f := range in.findings {
+		if f.Code != SkippedLines {
+			sum.Warnings = append(sum.Warnings, strings.TrimSpace(fmt.Sprint(f.Code, " ", f.Count, " ", f.Other)))
+		}
+	}
+	return input, sum, err
+}
+
+func keysOrLoadsFrom(src *source, name string, o Options) (*partition.KeyTable, []PartitionLoads, summary, error) {
+	in, sum, err := summarize(src, name, o)
+	switch {
+	case err != nil:
+		return nil, nil, sum, err
+	case in.Traffic == nil:
+		return nil, in.Loads, sum, nil
+	}
+	return in.Profile.Keys, nil, sum, nil
+}
+
+func keysOrLoads(r io.Reader, name string, o Options) (*partition.KeyTable, []PartitionLoads, summary, error) {
+	return keysOrLoadsFrom(newSource(r, name, bufferSize), name, o)
+}
+
+func withKeys(src *source, name string, o Options) (*Input, summary, error) {
+	in, sum, err := summarize(src, name, o)
+	if err == nil {
+		err = in.RequireKeys()
+	}
+	if err != nil {
+		return new(Input), sum, err
+	}
+	return in, sum, nil
+}
+
+func keysFrom(src *source, name string, o Options) (*partition.KeyTable, summary, error) {
+	in, sum, err := withKeys(src, name, o)
+	if err != nil {
+		return nil, sum, err
+	}
+	return in.Profile.Keys, sum, nil
+}
+
+func loadKeys(r io.Reader, name string, o Options) (*partition.KeyTable, summary, error) {
+	return keysFrom(newSource(r, name, bufferSize), name, o)
+}
+
+func loadProfile(r io.Reader, name string, o Options) (*profile.Profile, summary, error) {
+	o.Times = Buckets
+	in, sum, err := withKeys(newSource(r, name, bufferSize), name, o)
+	return in.Profile, sum, err
+}
+
+func loadTrace(r io.Reader, name string, o Options) (*traffic.Traffic, summary, error) {
+	o.Times = Replay
+	in, sum, err := withKeys(newSource(r, name, bufferSize), name, o)
+	return in.Traffic, sum, err
+}

@@ -1,0 +1,150 @@
+package formats
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"github.com/keyspread/keyspread/bench/traffic"
+)
+
+// This file keeps the newest records of each partition. A topic holds old records long after its producers have
+// changed, so only the newest records show whether a new partition count or a plan is in use.
+
+// newestRecords holds the last records of each partition. They show how the producers place keys today.
+type newestRecords [][]keyAt
+
+// A keyAt is the index of a record's key, with a position that ascends within a partition.
+type keyAt struct {
+	key      int
+	position int64
+	millis   int64 // Unix time; 0 if unknown
+}
+
+// A Placed is a record with the partition that it was read from.
+type Placed struct {
+	Key       int // index in Traffic.Keys
+	Partition int
+	Time      time.Time
+}
+
+// minNewest is the number of records of each partition that tell a topic's current partition count. More records would
+// reach further back, to before the topic grew, and fewer could miss a small producer.
+const minNewest = 100
+
+// keptNewest returns the number of records to keep of each partition.
+func (in *collector) keptNewest() int {
+	// The partitions share this number of records, which take 6 MiB, and up to four times as much between two trims.
+	// More records would give the placement rule of a contract a longer period to judge.
+	const total = 1 << 18
+	if !in.Newest {
+		return minNewest
+	}
+	return max(minNewest, total/len(in.newest))
+}
+
+// placedNewest returns the records of the latest period for which every partition still has all of its records.
+func (in *collector) placedNewest() (placed []Placed) {
+	// A busy partition's list reaches back less far than a quiet partition's. Without a common start, the quiet
+	// partitions would seem to get more than their share. The start is at least 1, because 0 is an unknown time.
+	start := int64(1)
+	for _, list := range in.newest {
+		if n := in.keptNewest(); len(list) >= n {
+			start = max(start, last(list, n)[0].millis)
+		}
+	}
+	for p, list := range in.newest {
+		for _, r := range list {
+			if r.millis >= start {
+				placed = append(placed, Placed{Key: r.key, Partition: p, Time: time.UnixMilli(r.millis)})
+			}
+		}
+	}
+	// A partition's records would form a long run if times are coarse, so equal times are ordered by key.
+	slices.SortFunc(placed, func(a, b Placed) int { return cmp.Or(a.Time.Compare(b.Time), a.Key-b.Key) })
+	return placed
+}
+
+// noteOrder notes the position of a row that has a partition: its offset, or else its time, or else its place in the
+// file. Rows with counts have no order.
+func (in *collector) noteOrder(key int, r *row) {
+	position, millis := in.rows, int64(0)
+	if r.at.known {
+		millis = r.at.second*1000 + int64(r.at.nano)/1e6
+	}
+	switch {
+	case in.counts.present || r.observed > maxTracked:
+		return
+	case r.offset > 0:
+		position = r.offset
+	case r.at.known:
+		position = millis
+	}
+	for len(in.newest) < r.observed {
+		in.newest = append(in.newest, nil)
+	}
+	list := &in.newest[r.observed-1]
+	// A file need not be in order, so trimming takes a sort. Letting the list grow fourfold makes that sort rare.
+	if n := in.keptNewest(); len(*list) >= 4*n {
+		*list = append((*list)[:0], last(*list, n)...)
+	}
+	*list = append(*list, keyAt{key: key, position: position, millis: millis})
+}
+
+// last sorts the list and returns at most n records from its end.
+func last(list []keyAt, n int) []keyAt {
+	slices.SortStableFunc(list, func(a, b keyAt) int { return cmp.Compare(a.position, b.position) })
+	return list[max(0, len(list)-n):]
+}
+
+// renumber gives the keys new indexes, and drops those whose index is negative.
+func (n newestRecords) renumber(index func(int) int) {
+	for p, list := range n {
+		n[p] = slices.DeleteFunc(list, func(r keyAt) bool { return index(r.key) < 0 })
+		for i, r := range n[p] {
+			n[p][i].key = index(r.key)
+		}
+	}
+}
+
+// stillWrittenFor reports whether the newest records are placed for an earlier partition count. If the topic had
+// simply grown, that placement would have stopped.
+func (in *collector) stillWrittenFor(earlier []int, t *traffic.Traffic, f fit) bool {
+	// Suppose that a topic has grown from 12 to 18 partitions. Old records that were placed for 12 are harmless. But if
+	// a producer still hashes for 12, a plan for 18 would be wrong. The time of the change is unknown, so the code
+	// estimates how many records of each partition are certainly later, and looks only at those.
+	isCurrent := in.placer(t, f, []int{f.Partitions})
+	isEarlier := in.placer(t, f, earlier)
+	current := make([]float64, len(in.newest)) // records by partition
+	var added float64                          // records on the added partitions
+	previous := slices.Max(earlier)
+	var loads []traffic.Load
+	for i := range t.Keys.Len() {
+		loads = t.AppendKeyLoads(loads[:0], i)
+		for _, l := range loads {
+			records := float64(l.Records + t.Keys.Extra(i).Records/int64(len(loads)))
+			if l.Partition >= previous {
+				added += records
+			} else if l.Partition < len(current) && len(t.Keys.Key(i)) > 0 && isCurrent(i, l.Partition) {
+				current[l.Partition] += records
+			}
+		}
+	}
+
+	// The added partitions give a lower bound on the share of the records since the change. Half of it allows for noise.
+	total, _ := t.Keys.Total()
+	recent := added / float64(total) / 2
+	var seen, stale int
+	for p, list := range in.newest {
+		for _, r := range last(list, min(minNewest, int(recent*current[p]))) {
+			seen++
+			if !isCurrent(r.key, p) && isEarlier(r.key, p) {
+				stale++
+			}
+		}
+	}
+	// Producers learn of new partitions at different times (metadata.max.age.ms), and the estimate above is rough. So a
+	// few stale records, or one in 50, prove nothing. Lower limits would block topics that have simply grown.
+	const few, recordsPerStale = 3, 50
+	return stale > max(few, seen/recordsPerStale)
+}

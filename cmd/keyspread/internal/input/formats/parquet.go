@@ -1,0 +1,571 @@
+package formats
+
+import (
+	"bufio"
+	"bytes"
+	"cmp"
+	"context"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"strconv"
+	"sync"
+	"time"
+
+	"github.com/google/uuid"
+	"github.com/parquet-go/parquet-go"
+	"github.com/parquet-go/parquet-go/encoding"
+	"github.com/parquet-go/parquet-go/encoding/thrift"
+	parquetformat "github.com/parquet-go/parquet-go/format"
+)
+
+// This file reads Parquet. Apart from a sample, it decodes only the columns that have a role, so a large column of
+// values costs almost nothing. A value means what its text would mean in CSV, so that both exports of a table give the
+// same answer.
+
+// parquetFormat is Parquet with columns named as in CSV. Keys are strings, byte arrays, UUIDs or
+// integers, and the last two are converted to text. Errors give the row number as the line.
+var parquetFormat = format{
+	name:       Parquet,
+	extensions: []string{".parquet"},
+	title:      "parquet",
+	columns:    true,
+	sniff: func(s sample) (string, bool) {
+		return "because it has the Parquet signature", bytes.HasPrefix(s.text, parquetMagic)
+	},
+	read:          readParquet,
+	hasPartitions: true,
+}
+
+var parquetMagic = []byte("PAR1")
+
+// maxSpool limits the temporary copy of a piped or compressed Parquet file, in bytes, so that an endless pipe cannot
+// fill the disk. A regular file is read in place, and has no limit.
+const maxSpool = 16 << 30
+
+// readParquet copies anything but a regular file to a temporary file. The schema of a Parquet file is in its footer, so
+// the file cannot be read as a stream.
+func readParquet(src *source, in *collector) error {
+	if _, plain := src.r.(*plainFile); plain {
+		if file, size := regularFile(src.r); file != nil {
+			return readParquetFile(file, size, in)
+		}
+	}
+	file, err := os.CreateTemp("", "keyspread-*")
+	if err != nil {
+		return fmt.Errorf("%s: %w", src.name, err)
+	}
+	defer os.Remove(file.Name())
+	defer file.Close()
+	size, err := src.copyTo(file, maxSpool, "save the Parquet file uncompressed and pass its name")
+	if err != nil {
+		return err
+	}
+	return readParquetFile(file, size, in)
+}
+
+func readParquetFile(file io.ReaderAt, size int64, in *collector) (err error) {
+	defer recoverParquet(in.name, &err)
+	if err := checkFooter(file, size); err != nil {
+		return damagedParquet(in.name, err)
+	}
+	// Page indexes and Bloom filters only help to skip rows, and every row is needed.
+	f, err := parquet.OpenFile(file, size, &parquet.FileConfig{
+		SkipPageIndex: true, SkipBloomFilters: true, ReadBufferSize: 256 << 10, ReadMode: parquet.ReadModeSync,
+	})
+	if err != nil {
+		return damagedParquet(in.name, err)
+	}
+	p := &parquetReader{in: in, file: file, parquet: f}
+	if readErr := p.columns(f.Root()); readErr != nil {
+		readErr.Name = in.name
+		return readErr
+	}
+	in.reportFormat()
+	// Deferred calls run in reverse order: the decoders are told to stop, and are then awaited.
+	var decoders sync.WaitGroup
+	defer decoders.Wait()
+	stop := make(chan struct{})
+	defer close(stop)
+	for _, c := range p.used {
+		c.pages = make(chan parquet.Page)
+		decoders.Go(func() {
+			defer close(c.pages)
+			c.err = p.decode(c, stop)
+		})
+	}
+	err = inOrder(in.batches(), p.start, p.addBatch)
+	if err == nil && p.err != io.EOF {
+		return p.err
+	}
+	return err
+}
+
+// recoverParquet must be deferred around calls of parquet-go, which can panic on corrupt files.
+func recoverParquet(name string, err *error) {
+	if p := recover(); p != nil {
+		*err = damagedParquet(name, fmt.Errorf("%v", p))
+	}
+}
+
+func damagedParquet(name string, err error) error {
+	return &ReadError{
+		Name: name, Problem: "not readable as Parquet: " + escaped(err.Error()),
+		Fix: "check that the file is complete and not encrypted", Err: err,
+	}
+}
+
+// A parquetReader reads only the key, count, bytes, tenant, time and partition columns. One goroutine for each column
+// decodes its pages, and each batch converts a slice of them.
+type parquetReader struct {
+	in        *collector
+	file      io.ReaderAt
+	parquet   *parquet.File
+	used      []*parquetColumn
+	composite bool // several of them have the key role
+
+	line int   // rows that have been added
+	err  error // why no more batches start; io.EOF after the last row
+}
+
+// A parquetBatch holds consecutive rows, whose keys and tenants can point into its pages.
+type parquetBatch struct {
+	batch
+	pages []parquet.Page // by used column
+	err   error
+}
+
+func (p *parquetReader) columns(root *parquet.Column) *ReadError {
+	var header []string
+	for _, c := range root.Columns() {
+		header = append(header, c.Name())
+	}
+	p.in.Columns = p.in.Columns.resolve(header)
+	p.in.ignoreStalePartitions(header)
+	p.in.infer(p.sample(header))
+	index, readErr := p.in.Columns.index(header, p.in.timeline != nil)
+	if readErr != nil {
+		return readErr
+	}
+	for _, r := range roleOrder {
+		positions := []int{index[r]}
+		if parts := p.in.Columns.keyParts(header); r == keyRole && parts != nil {
+			positions, p.composite = parts, true
+		} else if index[r] < 0 {
+			continue
+		}
+		for _, i := range positions {
+			column, readErr := newParquetColumn(root.Columns()[i], r)
+			if readErr != nil {
+				return readErr
+			}
+			p.used = append(p.used, column)
+		}
+	}
+	p.in.header, p.in.layout = true, "parquet: "+p.in.describe(index, header)
+	p.in.integers = p.used[0].integer() && !p.composite
+	return nil
+}
+
+// sample returns the first rows as text. A column that cannot be read stays empty, which is an error only if it is used.
+func (p *parquetReader) sample(header []string) table {
+	t := table{rows: [][]string{header}}
+	for i, c := range p.parquet.Root().Columns() {
+		for row, cell := range p.firstCells(c) {
+			if row+1 == len(t.rows) {
+				t.rows = append(t.rows, make([]string, len(header)))
+			}
+			t.rows[row+1][i] = cell
+		}
+	}
+	return t
+}
+
+// firstCells returns values from the first page of a column, as they would be in a CSV file.
+func (p *parquetReader) firstCells(c *parquet.Column) (cells []string) {
+	var ignored error
+	defer recoverParquet(p.in.name, &ignored)
+	if !c.Leaf() || c.Repeated() || p.parquet.NumRows() == 0 ||
+		checkPages(p.file, &p.parquet.Metadata().RowGroups[0].Columns[c.Index()].MetaData) != nil {
+		return nil
+	}
+	pages := p.parquet.RowGroups()[0].ColumnChunks()[c.Index()].Pages()
+	defer pages.Close()
+	page, err := pages.ReadPage()
+	if err != nil {
+		return nil
+	}
+	defer parquet.Release(page)
+	values := make([]parquet.Value, sampleRows)
+	n, _ := page.Values().ReadValues(values) // The error is io.EOF for a short page.
+	asTime, _ := newParquetColumn(c, timeRole)
+	_, notCount := newParquetColumn(c, countRole)
+	for _, v := range values[:n] {
+		switch {
+		case v.IsNull():
+			cells = append(cells, "")
+		case asTime != nil && asTime.unit != 0:
+			var r row
+			_ = asTime.setInteger(new(batch), &r, v.Int64()) // An invalid time is reported if the column is used.
+			cells = append(cells, time.Unix(r.at.second, int64(r.at.nano)).UTC().Format(time.RFC3339Nano))
+		case notCount != nil && meaningOf(c.Name()) >= proportion:
+			cells = append(cells, "0") // A DECIMAL that is named like a count must be refused, and not ignored.
+		case notCount != nil:
+			cells = append(cells, strconv.Quote(v.String()))
+		default:
+			cells = append(cells, v.String())
+		}
+	}
+	return cells
+}
+
+// decode sends the pages of a column until stop is closed. It returns io.EOF after the last one.
+func (p *parquetReader) decode(c *parquetColumn, stop <-chan struct{}) (err error) {
+	defer recoverParquet(p.in.name, &err)
+	for group := range p.parquet.RowGroups() {
+		if err := p.decodeGroup(c, group, stop); err != nil {
+			return damagedParquet(p.in.name, fmt.Errorf("column %s: %w", c.name, err))
+		}
+	}
+	return io.EOF
+}
+
+func (p *parquetReader) decodeGroup(c *parquetColumn, number int, stop <-chan struct{}) error {
+	if err := checkPages(p.file, &p.parquet.Metadata().RowGroups[number].Columns[c.index].MetaData); err != nil {
+		return err
+	}
+	group := p.parquet.RowGroups()[number]
+	pages := group.ColumnChunks()[c.index].Pages()
+	defer pages.Close()
+	for left := group.NumRows(); left > 0; {
+		page, err := pages.ReadPage()
+		if err != nil {
+			return fmt.Errorf("fewer values than rows: %w", err)
+		}
+		left -= page.NumRows()
+		if left < 0 {
+			return errors.New("more values than rows")
+		}
+		select {
+		case c.pages <- page:
+		case <-stop:
+			return context.Canceled
+		}
+	}
+	return nil
+}
+
+// start gives a batch the next rows, up to the end of the shortest page. It returns the work that converts them.
+func (p *parquetReader) start(b *parquetBatch) (work func()) {
+	// The pages of different columns end at different rows. A batch that stays within one page of each column can point
+	// into those pages without copying.
+	rows := int64(batchRows)
+	for _, c := range p.used {
+		if p.err == nil {
+			p.err = c.awaitRows()
+		}
+		if p.err != nil {
+			return nil
+		}
+		rows = min(rows, c.page.NumRows()-c.taken)
+	}
+	b.pages = b.pages[:0]
+	for _, c := range p.used {
+		b.pages = append(b.pages, c.page.Slice(c.taken, c.taken+rows))
+		c.taken += rows
+	}
+	return func() { b.err = p.fill(b, int(rows)) }
+}
+
+func (p *parquetReader) fill(b *parquetBatch, rows int) (err error) {
+	defer recoverParquet(p.in.name, &err)
+	b.reset(p.in.reading.weighting)
+	for range rows {
+		b.newRow()
+	}
+	var keys []compositeKey
+	if p.composite {
+		keys = make([]compositeKey, rows)
+	}
+	for i, c := range p.used {
+		c.setAll(&b.batch, b.pages[i])
+		for row := 0; row < len(keys) && c.role == keyRole; row++ {
+			keys[row].add(&b.rows[row])
+		}
+	}
+	for row, key := range keys {
+		key.set(&b.rows[row])
+	}
+	p.in.findKeys(&b.batch)
+	return nil
+}
+
+func (p *parquetReader) addBatch(b *parquetBatch) error {
+	if b.err != nil {
+		return b.err
+	}
+	err := p.in.addBatch(&b.batch, func(row int, err *ReadError) {
+		err.Line = p.line + row + 1
+		err.Text = cmp.Or(err.Text, quote(b.rows[row].key))
+	})
+	for _, page := range b.pages {
+		parquet.Release(page)
+	}
+	p.line += len(b.rows)
+	p.in.advance(int64(p.line), p.parquet.NumRows())
+	return cmp.Or(err, p.in.checkMemory(chunkSize))
+}
+
+// parquet-go allocates the sizes that a file declares, so they are checked first. Lengths inside a page are not
+// checked, and a crafted page can still request several gigabytes.
+const (
+	// The limits are far above what ordinary writers produce. Lower limits would refuse valid files, and higher limits
+	// would let a damaged file exhaust the memory.
+	maxFooter     = 256 << 20 // bytes
+	maxPage       = 128 << 20 // bytes; typical pages have 1 MiB
+	maxPageValues = 64 << 20
+)
+
+// checkFooter checks the last 8 bytes of a file: the footer length and the magic number.
+func checkFooter(file io.ReaderAt, size int64) error {
+	var end [8]byte
+	if n, _ := file.ReadAt(end[:], size-8); n < 8 || !bytes.HasSuffix(end[:], parquetMagic) {
+		return errors.New("the footer is missing")
+	}
+	if n := int64(binary.LittleEndian.Uint32(end[:])); n > min(size, maxFooter) {
+		return fmt.Errorf("a footer of %d bytes is too large", n)
+	}
+	return nil
+}
+
+// checkPages checks the sizes in the page headers of a column chunk.
+func checkPages(file io.ReaderAt, c *parquetformat.ColumnMetaData) error {
+	chunk := io.NewSectionReader(file, cmp.Or(c.DictionaryPageOffset, c.DataPageOffset), c.TotalCompressedSize)
+	r := bufio.NewReader(chunk)
+	decoder := thrift.NewDecoder(new(thrift.CompactProtocol).NewReader(r))
+	for {
+		if _, err := r.Peek(1); err == io.EOF {
+			return nil
+		}
+		var h parquetformat.PageHeader
+		if err := decoder.Decode(&h); err != nil {
+			return err
+		}
+		size := max(uint32(h.CompressedPageSize), uint32(h.UncompressedPageSize))
+		values := max(h.DataPageHeader.V.NumValues, h.DataPageHeaderV2.V.NumValues, h.DictionaryPageHeader.V.NumValues)
+		if size > maxPage || values > maxPageValues {
+			return fmt.Errorf("a page of %d bytes and %d values is too large", size, values)
+		}
+		// Skip the data of the page. The buffered reader has already taken a part of it from the chunk.
+		if _, err := chunk.Seek(int64(h.CompressedPageSize)-int64(r.Buffered()), io.SeekCurrent); err != nil {
+			return err
+		}
+		r.Reset(chunk)
+	}
+}
+
+// A parquetColumn reads the values of one column that has a role.
+type parquetColumn struct {
+	name     string
+	role     role
+	index    int // leaf column index
+	kind     parquet.Kind
+	unsigned bool
+	uuid     bool
+	unit     int64 // timestamp units per second, or perDay; 0 for other types
+
+	pages chan parquet.Page
+	err   error        // why pages is closed
+	page  parquet.Page // the last one that was received
+	taken int64        // its rows that are in batches
+}
+
+// newParquetColumn checks that a column can be read in its role.
+func newParquetColumn(c *parquet.Column, r role) (*parquetColumn, *ReadError) {
+	column := &parquetColumn{name: columnName(c.Name()), role: r, index: c.Index()}
+	var problem string
+	switch {
+	case !c.Leaf() || c.Repeated():
+		problem = "repeated or nested"
+	case r == timeRole && !column.setTimeType(c.Type()):
+		problem = "a " + escaped(c.Type().String()) + ", not a time"
+	case r != timeRole && !column.setType(c.Type()):
+		problem = "a " + escaped(c.Type().String())
+	default:
+		return column, nil
+	}
+	fix := "cast it to a BIGINT when exporting"
+	switch r {
+	case keyRole, tenantRole:
+		fix = "cast it to a string or an integer when exporting"
+	case countRole:
+		fix = "cast it to a BIGINT or a DOUBLE when exporting"
+	case timeRole:
+		fix = "cast it to a TIMESTAMP when exporting, or omit it"
+	}
+	return nil, &ReadError{Problem: fmt.Sprintf("column %s is %s", column.name, problem), Fix: fix}
+}
+
+// setType prepares c to read values of a type, and reports whether those suit its role.
+func (c *parquetColumn) setType(t parquet.Type) bool {
+	c.kind = t.Kind()
+	whole, decimal := true, false // Dates, times and decimals may also be stored as integers.
+	switch l := cmp.Or(t.LogicalType(), new(parquetformat.LogicalType)).Value.(type) {
+	case *parquetformat.UUIDType:
+		c.uuid = true
+	case *parquetformat.IntType:
+		c.unsigned = !l.IsSigned
+	case *parquetformat.DecimalType:
+		whole, decimal = l.Scale == 0, true
+	case *parquetformat.DateType, *parquetformat.TimeType, *parquetformat.TimestampType, *parquetformat.Float16Type:
+		whole = false
+	}
+	isText := c.role == keyRole || c.role == tenantRole
+	switch c.kind {
+	case parquet.ByteArray, parquet.FixedLenByteArray:
+		return (isText || c.role == countRole) && whole && !decimal // A count can be text such as 12.5%.
+	case parquet.Double, parquet.Float:
+		return !isText // DuckDB writes sum() as a double.
+	}
+	return c.integer() && whole
+}
+
+// setTimeType is like setType for a time column, which may hold timestamps, dates, strings or integers.
+func (c *parquetColumn) setTimeType(t parquet.Type) bool {
+	c.kind = t.Kind()
+	if l := t.LogicalType(); l != nil { // parquet-go also derives one from the converted type of an older writer.
+		switch l := l.Value.(type) {
+		case *parquetformat.TimestampType:
+			if l.Unit.Value == nil {
+				return false
+			}
+			c.unit = int64(time.Second / l.Unit.Value.Duration())
+		case *parquetformat.DateType:
+			c.unit = perDay
+		case *parquetformat.StringType, *parquetformat.IntType:
+		default:
+			return false
+		}
+	}
+	return c.integer() || c.kind == parquet.ByteArray
+}
+
+func (c *parquetColumn) integer() bool { return c.kind == parquet.Int32 || c.kind == parquet.Int64 }
+
+// awaitRows makes sure that the current page has rows left.
+func (c *parquetColumn) awaitRows() error {
+	for c.page == nil || c.taken == c.page.NumRows() {
+		parquet.Release(c.page)
+		c.page = <-c.pages
+		c.taken = 0
+		if c.page == nil {
+			return c.err
+		}
+	}
+	return nil
+}
+
+// setAll sets the column's field in all rows of a batch. It reads the arrays that parquet-go has decoded, because
+// a parquet.Value for each field would take as long as the decoding. It panics if a damaged page has too few values.
+func (c *parquetColumn) setAll(b *batch, page parquet.Page) {
+	values := page.Data() // without nulls
+	var indexes []int32
+	dictionary := page.Dictionary()
+	if dictionary != nil {
+		indexes = values.Int32()
+		values = dictionary.Page().Data()
+	}
+	set := c.setter(b, &values)
+	defined := page.DefinitionLevels() // empty for a required column
+	next := 0
+	for i := range b.rows {
+		r := &b.rows[i]
+		var readErr *ReadError
+		switch {
+		// In a flat optional column, definition level 0 means null. A null has no entry in the values, so next stays.
+		case len(defined) > 0 && defined[i] == 0:
+			readErr = b.setField(r, c.role, nullWord, true)
+		case dictionary != nil:
+			readErr = set(r, int(indexes[next]))
+			next++
+		default:
+			readErr = set(r, next)
+			next++
+		}
+		if readErr != nil && r.err == nil {
+			r.err = readErr
+		}
+	}
+}
+
+var nullWord = []byte("null")
+
+// setter returns a function that sets the column's field to value i. A value means what its text would in a CSV file.
+func (c *parquetColumn) setter(b *batch, values *encoding.Values) func(r *row, i int) *ReadError {
+	switch c.kind {
+	case parquet.Int32:
+		numbers := values.Int32()
+		if c.unsigned {
+			return func(r *row, i int) *ReadError { return c.setInteger(b, r, int64(uint32(numbers[i]))) }
+		}
+		return func(r *row, i int) *ReadError { return c.setInteger(b, r, int64(numbers[i])) }
+	case parquet.Int64:
+		numbers := values.Int64()
+		return func(r *row, i int) *ReadError { return c.setInteger(b, r, numbers[i]) }
+	case parquet.Float:
+		numbers := values.Float()
+		return func(r *row, i int) *ReadError { return c.setFloat(b, r, float64(numbers[i])) }
+	case parquet.Double:
+		numbers := values.Double()
+		return func(r *row, i int) *ReadError { return c.setFloat(b, r, numbers[i]) }
+	case parquet.FixedLenByteArray:
+		data, size := values.FixedLenByteArray()
+		return func(r *row, i int) *ReadError { return c.setBytes(b, r, data[i*size:(i+1)*size]) }
+	}
+	data, offsets := values.ByteArray()
+	return func(r *row, i int) *ReadError { return c.setBytes(b, r, data[offsets[i]:offsets[i+1]]) }
+}
+
+func (c *parquetColumn) setBytes(b *batch, r *row, text []byte) *ReadError {
+	if c.uuid {
+		text = []byte(uuid.UUID(text).String())
+	} else if len(text) > maxLine {
+		return &ReadError{Field: c.name, Text: quote(text), Problem: fmt.Sprintf("longer than %d MiB", maxLine>>20)}
+	}
+	return b.setField(r, c.role, text, false)
+}
+
+func (c *parquetColumn) setFloat(b *batch, r *row, x float64) *ReadError {
+	return b.setField(r, c.role, strconv.AppendFloat(nil, x, 'f', -1, 64), false)
+}
+
+func (c *parquetColumn) setInteger(b *batch, r *row, n int64) *ReadError {
+	var err error
+	switch {
+	case c.role == bytesRole && n >= 0: // This avoids a conversion to text and back.
+		r.bytes = n
+	case c.unit == 0:
+		return b.setField(r, c.role, c.digits(b, n), false)
+	case c.unit == perDay:
+		r.at, err = newTimestamp(n*-perDay, 0)
+	default:
+		r.at, err = fromUnix(n, c.unit)
+	}
+	if err != nil {
+		return timeError(c.digits(b, n), err)
+	}
+	return nil
+}
+
+func (c *parquetColumn) digits(b *batch, n int64) []byte {
+	var buffer [20]byte
+	if c.unsigned {
+		return b.keep(strconv.AppendUint(buffer[:0], uint64(n), 10))
+	}
+	return b.keep(strconv.AppendInt(buffer[:0], n, 10))
+}
+
+// perDay is the value of parquetColumn.unit for date columns. It is the number of seconds per day, negated.
+const perDay = -86400

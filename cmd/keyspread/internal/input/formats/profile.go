@@ -1,0 +1,217 @@
+package formats
+
+import (
+	"bytes"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+
+	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/profile"
+	"github.com/keyspread/keyspread/partition"
+)
+
+// This file reads the profiles that keyspread has saved. Package profile decodes them. The code here recognises them
+// even if they are damaged, and adds their keys to a collector.
+
+// isUTF16JSON reports whether text starts like JSON in UTF-16, with either byte order.
+func isUTF16JSON(text []byte) bool {
+	// Without a byte-order mark, UTF-16 shows as ASCII characters that alternate with zero bytes. One such character
+	// could be the start of a binary key, so two are required.
+	const prefixLen = 2 // characters
+	text = bytes.TrimPrefix(bytes.TrimPrefix(text, []byte(utf16LittleEndian)), []byte(utf16BigEndian))
+	for low := range 2 {
+		var characters []byte
+		for at := 0; at+1 < len(text) && len(characters) < prefixLen; at += 2 {
+			c, high := text[at+low], text[at+1-low]
+			if high != 0 || c == 0 || c > '~' {
+				break
+			}
+			if len(characters) > 0 || !bytes.ContainsRune([]byte(jsonSpace), rune(c)) {
+				characters = append(characters, c)
+			}
+		}
+		if len(characters) == prefixLen && (characters[0] == '{' || characters[0] == '[') {
+			return true
+		}
+	}
+	return false
+}
+
+// profileFormat is the output of keyspread merge.
+var profileFormat = format{
+	name:  ProfileFormat,
+	title: "a keyspread profile",
+	sniff: sniffProfile,
+	read:  readProfile,
+}
+
+// sniffProfile also matches saved results, damaged profiles, empty JSON and UTF-16 JSON. They then
+// cause an error instead of being read as bare keys.
+func sniffProfile(s sample) (reason string, ok bool) {
+	if isUTF16JSON(s.text) {
+		return "because it is JSON in UTF-16", true
+	}
+	text := bytes.Trim(s.text, jsonSpace)
+	if s.whole && slices.Contains([]string{"{}", "[]", "null"}, string(text)) {
+		return "because it is empty JSON", true
+	}
+	if len(text) == 0 || text[0] != '{' {
+		return "because of its members", hasProfileLine(text)
+	}
+	var scanner jsonScanner
+	length, err := scanner.scan(text)
+	for _, m := range scanner.members {
+		if string(m.name) == "schema" && bytes.HasPrefix(m.value, []byte(`"keyspread/`)) {
+			return bySchema, true
+		}
+	}
+	names := jsonNames(scanner.members)
+	has := func(name string) bool { return slices.Contains(names, name) }
+	// An object with a key is a record, whatever its other members are called.
+	if has(keyColumn) {
+		return "", false
+	}
+	// The schema is missing. One member such as "block" can be a coincidence, so more evidence is needed: a second
+	// member, or JSON that breaks off.
+	if own := countFunc(profileMembers, has); own > 1 || own > 0 && err != nil || hasProfileLine(text) {
+		return "because of its members", true
+	}
+	return "because it has a schema", s.whole && length == len(text) && has("schema")
+}
+
+// profileMembers lists JSON members that are specific to profiles.
+var profileMembers = []string{"recordsError", "topKeys", "topTenants", "blockBytes", "block"}
+
+// hasProfileLine reports whether a line starts with one of profileMembers.
+func hasProfileLine(text []byte) bool {
+	for line := range bytes.Lines(text) {
+		rest, quoted := bytes.CutPrefix(bytes.TrimLeft(line, " \t"), []byte(`"`))
+		name, _, isMember := bytes.Cut(rest, []byte(`":`))
+		if quoted && isMember && slices.Contains(profileMembers, string(name)) {
+			return true
+		}
+	}
+	return false
+}
+
+// damagedProfile explains why a profile cannot be read.
+func damagedProfile(name string, text []byte, err error) error {
+	e := &ReadError{
+		Name: name, Problem: err.Error(), Err: err, Fix: "the file was changed or damaged: recreate it with keyspread merge",
+	}
+	at := int64(-1)
+	if syntax, ok := errors.AsType[*json.SyntaxError](err); ok {
+		at = syntax.Offset - 1
+		e.Problem = "not JSON: " + err.Error()
+		var value json.RawMessage
+		switch d := json.NewDecoder(bytes.NewReader(text)); d.Decode(&value) {
+		case nil:
+			at = d.InputOffset()
+			e.Problem = "unexpected text after the profile"
+			at += int64(len(text[at:]) - len(bytes.TrimLeft(text[at:], jsonSpace)))
+			e.Fix = "keep one profile per file and combine them with keyspread merge"
+		case io.ErrUnexpectedEOF:
+			e.Problem, e.Fix = "the JSON ends in the middle", "the file is truncated: recreate it with keyspread merge"
+		}
+	} else if wrongType, ok := errors.AsType[*json.UnmarshalTypeError](err); ok {
+		at = wrongType.Offset - 1
+		e.Problem = fmt.Sprintf("%s is a %s, which is the wrong type", wrongType.Field, escaped(wrongType.Value))
+	} else if schemaErr, ok := errors.AsType[*profile.SchemaError](err); ok {
+		e.Problem, e.Fix = schemaErr.Problem, schemaErr.Fix
+	}
+	if at >= 0 {
+		line, column := position(text, int(min(at, int64(len(text)))))
+		e.Line, e.Column = 1+line, column
+	}
+	return e
+}
+
+func readProfile(src *source, in *collector) error {
+	text, err := src.readAll()
+	if err != nil {
+		return err
+	}
+	if err := in.Memory.Fits(2 * int64(len(text))); err != nil { // The text and its block are held whole.
+		return fmt.Errorf("%s: %w", in.name, err)
+	}
+	if isUTF16JSON(text) {
+		return &ReadError{Name: in.name, Line: 1, Problem: "this is UTF-16 text", Fix: utf16Fix}
+	}
+	if s := (sample{text: text, whole: true}); !bytes.HasPrefix(bytes.TrimSpace(text), []byte("{")) {
+		return &ReadError{
+			Name: in.name, Line: 1, Text: quote(s.firstLine()), Problem: "a profile must start with {",
+			Fix: "recreate it with keyspread merge; " + bareKeysFix,
+		}
+	}
+	if in.Times == Replay {
+		return errNotTrace(in.name)
+	}
+	p, f, err := profile.Decode(text, in.Memory.ForKeys())
+	if err != nil {
+		return damagedProfile(in.name, text, err)
+	}
+	in.layout = "a profile of " + units.Plural(f.Keys, "key")
+	in.reportFormat()
+	return in.addProfile(p)
+}
+
+// addProfile adds the keys one by one, because the key encoding may reject or merge some of them.
+func (in *collector) addProfile(p *profile.Profile) error {
+	keys := p.Keys
+	in.producer = p.Producer
+	in.scan = profile.CombinedScan(p.Sources)
+	// A scan has saved the bytes that the producer hashed, unless it took the key from a field of the records.
+	in.serialized = in.scan != nil && in.scan.KeyField == ""
+	if in.serialized {
+		in.keepKeys()
+	}
+
+	in.counter.Include(keys.Sampling(), in.encoding == partition.Raw)
+	for i := range keys.Len() {
+		readErr := in.addFrom(keys, i).onLine(in.name, i+1)
+		if readErr != nil {
+			readErr.Text = quote(keys.Key(i))
+		}
+		if err := in.tolerate(readErr); err != nil {
+			return err
+		}
+	}
+	for _, t := range p.Partitions {
+		in.totals[t.Partition] = &t
+	}
+	in.sources = p.Sources
+	if in.timeline == nil || p.Timeline == nil {
+		return nil
+	}
+	// The timeline refers to keys by index, and the encoding or the memory limit may have changed the indexes.
+	in.timeline = p.Timeline.Renumber(func(i int) int {
+		if key, err := in.encodeKey(nil, keys.Key(i)); err == nil {
+			return in.counter.Index(key)
+		}
+		return -1
+	})
+	return nil
+}
+
+// addFrom adds key i of a table.
+func (in *collector) addFrom(keys *partition.KeyTable, i int) *ReadError {
+	key, readErr := in.encodeKey(nil, keys.Key(i))
+	if keys.IsUnlisted(i) {
+		key = keys.Key(i)
+	} else if readErr != nil {
+		return readErr
+	}
+	in.shrink()
+	if _, err := in.counter.PutFrom(key, keys, i); err != nil {
+		return &ReadError{Problem: err.Error(), Err: err}
+	}
+	in.rows++
+	return nil
+}
+
+func errNotTrace(name string) error {
+	return fmt.Errorf("%s is a profile, not a trace; replace replay with profile, duration and rate", name)
+}

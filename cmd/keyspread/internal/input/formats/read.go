@@ -1,0 +1,344 @@
+package formats
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"math"
+	"time"
+
+	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/bench/traffic"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/profile"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
+	"github.com/keyspread/keyspread/partition"
+)
+
+// This file has the entry points. Load and Samples both call begin, which chooses the format, and then let the format's
+// reader feed a collector.
+
+// Options configures reading. The zero value detects the format and topic, and ignores times.
+type Options struct {
+	Format Format // empty means Auto
+	Times  Times  // what to keep of the times of the records
+	Stated Settings
+
+	// Resolve, if not nil, adds the codec to a key encoding that a file names, as serde.Schemas.Resolve does.
+	Resolve func(partition.KeyEncoding) (partition.KeyEncoding, error)
+
+	// KeySchema, if not nil, returns the encoding of a topic's binary key, or partition.Hex if it is unknown.
+	KeySchema func(key []byte) (partition.KeyEncoding, error)
+
+	// NullMarker is the text of the null key if HasNullMarker is set. It may be empty. In CSV and
+	// TSV it must be unquoted, and an unquoted \N is always null. For kafka-console-consumer it
+	// defaults to "null". JSON and Parquet ignore it.
+	NullMarker    string
+	HasNullMarker bool
+
+	// Columns selects columns with non-standard names. It is an error for formats without columns.
+	Columns Columns
+
+	// Totals lists the keys of rows that are totals, which are left out. The null key is \N. If the list is empty but not
+	// nil, no row is a total. Otherwise a row that may be a total is a blocker.
+	Totals []string
+
+	// Coverage is the share of the traffic that the keys in a table of counts have, above 0 and at most 1. It replaces
+	// what the table shows, and is an error for other inputs. If it is 0, the table decides; see [finding.Coverage].
+	Coverage float64
+
+	// Complete means that the input is known to list every key, so that this needs no mention as an assumption.
+	Complete bool
+
+	// Rate, if set, is the stated rate of the topic in records/s. A table of rates is compared with it.
+	Rate float64
+
+	// Topic, if set, is the only topic of a table of loads that gets warnings about its missing partitions and values.
+	Topic string
+
+	// Candidate means that the key is one of several to compare, so it is no surprise if it never repeats.
+	Candidate bool
+
+	// Newest asks for Input.Newest.
+	Newest bool
+
+	// EachKey, if set, receives the encoded key of each row that has records, in order. Rows are numbered from 0 and
+	// include those that SkipBad skips, so the numbers do not depend on the choice of key. The null key is nil.
+	EachKey func(row int64, key []byte)
+
+	// SkipBad is the number of bad lines to skip. Errors that hide the start
+	// of the next record, such as an unclosed quote, cannot be skipped.
+	SkipBad int
+
+	// Memory limits the memory used for reading. Nil means no limit.
+	Memory *MemoryLimit
+
+	// Progress, if set, is called after each percent of a regular file from [Open].
+	Progress func()
+
+	// Note, if set, receives one-line messages during reading, such as the detected format. Calls
+	// never overlap, but may come from another goroutine.
+	Note func(string)
+}
+
+// Settings holds what the user has said about the topic. Nil fields are detected from the partitions in the input.
+type Settings struct {
+	Clients    []*partition.Client
+	Encoding   *partition.KeyEncoding // converts the text of a key to bytes
+	Partitions []int
+	WhatIf     bool // see [traffic.Observed]
+}
+
+// Times says how much of the timing [Load] keeps. A time is RFC 3339, a date, or a Unix time whose unit is inferred
+// from its size. An empty time or -1 means unknown.
+type Times int
+
+// Each value keeps more than the one before.
+const (
+	NoTimes Times = iota // times are not even parsed
+	Buckets              // the timeline
+	Rows                 // also the trace, if it fits in the memory limit
+	Replay               // the trace or an error; each row must be one record with a time
+)
+
+// An Input is what [Load] has read.
+type Input struct {
+	Name   string // for messages
+	Format Format // never Auto
+	Rows   int64  // number of rows that were counted
+
+	// Traffic has the keys in the encoding of Topic, and all findings. It is nil if the input has only Loads.
+	Traffic *traffic.Traffic
+	// Topic has the stated client and key encoding, else the detected ones, else java and raw. Its partition count is
+	// that of the records, or 0 if they have none.
+	Topic    partition.Topic
+	Detected bool // the partitions of the keys identify the producer
+
+	// Assumption is set if a table of counts does not show whether it is complete. Findings has it only if the keys are
+	// uneven at the usual or a stated partition count.
+	Assumption *finding.Finding
+
+	// Newest has all records from some time on, in time order. It needs Options.Newest, times and partitions.
+	Newest []Placed
+	// Missalted is a listed key whose suffixes do not follow the plan, or the zero Name. See [Input.StripSalts].
+	Missalted partition.Name
+
+	Loads []PartitionLoads // sorted by topic and group; nil if the input has keys
+	table *loadTable       // the source of Loads, for [Histories]
+
+	// Profile holds the counts for saving. Its keys have no encoding, unless one is stated for a file.
+	Profile *profile.Profile
+	Scan    *profile.Scan // nil unless the input is a topic, or a profile of one
+
+	// Findings are the part of Traffic.Findings that is about reading, and not about what was read.
+	Findings []finding.Finding
+}
+
+// Load reads keys with their counts, or the loads of partitions. The input must be uncompressed; see [Open]. The name
+// is used for messages and format detection, and "-" means standard input.
+//
+// Tables and JSON use the names listed for [Columns]. A table without a header is
+// key,count[,bytes][,tenant], or time,key[,tenant][,bytes] if it starts with a date and time. A
+// row without a count is one record. Bytes are the row's total and are not multiplied by the
+// count. Keys are in order of first occurrence.
+//
+// If the keys exceed Options.Memory, the table is sampled; see [partition.Sampling]. Piped or compressed Parquet
+// also needs a temporary file.
+//
+// Invalid or empty input causes a [*ReadError]. If the keys only do not fit the topic's encoding, Load returns the
+// input as well, so that the profile of a long scan is not lost.
+func Load(r io.Reader, name string, o Options) (*Input, error) {
+	src := newSource(r, name, bufferSize)
+	in, f, err := begin(src, name, o, nil)
+	if err != nil {
+		return nil, err
+	}
+	return in.load(src, f)
+}
+
+func (in *collector) load(src *source, f format) (_ *Input, err error) {
+	defer func() {
+		if e, ok := errors.AsType[*ReadError](err); ok {
+			e.format = f.name
+		}
+	}()
+	if err := in.run(src, f); err != nil {
+		return nil, err
+	}
+	input := &Input{Name: in.name, Format: f.name, Rows: in.rows, Scan: in.scan, Topic: in.Stated.Topic()}
+	switch {
+	case f.loadsOnly && in.Coverage > 0:
+		return nil, fmt.Errorf("%s: %w", in.name, ErrNoCounts)
+	case f.loadsOnly:
+		input.table = &in.loads
+		if input.Loads, err = in.loads.finish(in); err != nil {
+			return nil, err
+		}
+	default:
+		if input.Traffic, err = in.finish(); err != nil {
+			return nil, err
+		}
+		if err = in.resolve(input); err != nil {
+			err = fmt.Errorf("%s: %w", in.name, err)
+		}
+	}
+	input.Findings = in.findings
+	return input, err
+}
+
+// RequireKeys returns a [*ReadError] if the input has only partition loads.
+func (in *Input) RequireKeys() error {
+	if in.Traffic != nil {
+		return nil
+	}
+	f, _ := formatNamed(in.Format)
+	fix := "export the keys with kcat -C -e -J, or use --input-format keys for bare keys"
+	if in.HasLag() {
+		fix = "analyse the lag with " + in.LagCommand() + ", or export the keys with kcat -C -e -J"
+	}
+	return &ReadError{Name: in.Name, Problem: "no keys", Fix: "it has " + f.layout() + "; " + fix}
+}
+
+// LagCommand returns the command that analyses the lag in the input.
+func (in *Input) LagCommand() string {
+	if in.Name == displayName("-") {
+		return "keyspread lag -"
+	}
+	return "keyspread lag " + words.ShellQuote(in.Name)
+}
+
+// begin selects the format and returns a collector for it. If use is not nil, the collector passes
+// each key and partition to use instead of counting them.
+func begin(src *source, name string, o Options, use func(Sample) error) (*collector, format, error) {
+	if err := o.Check(); err != nil {
+		return nil, format{}, err
+	}
+	// A scan can take long, so it must not start with a coverage that it would then refuse.
+	if _, isTopic := src.r.(Records); o.Coverage > 0 && (isTopic || use != nil) {
+		return nil, format{}, fmt.Errorf("%s: %w", src.name, ErrNoCounts)
+	}
+	in := newCollector(src.name, o)
+	in.onSample, src.memory = use, o.Memory
+	// The caller of Samples tries the key encodings itself, so it needs the text of the keys.
+	if use != nil {
+		in.keepKeys()
+	}
+	if file, size := regularFile(src.r); file != nil && o.Progress != nil {
+		src.onRead = func() {
+			offset, _ := file.Seek(0, io.SeekCurrent) // An error only stops the progress reports.
+			in.advance(offset, size)
+		}
+	}
+	if _, ok := src.r.(Records); ok {
+		// A scan can take long, so a wrong key encoding must not make it fail halfway.
+		in.keepKeys() // A scan is saved before its keys are encoded.
+		in.format, in.layout = topicFormat.name, topicFormat.layout()
+		return in, topicFormat, nil
+	}
+	// Excel starts "CSV UTF-8" with a byte-order mark, which would become part of the first column name or key.
+	src.skipBOM()
+	// Windows PowerShell 5 redirects output as UTF-16. Read as bytes, each key would be full of zeros, and would hash
+	// to another partition than the real key.
+	if start := string(src.sample(len(utf16LittleEndian)).text); start == utf16LittleEndian || start == utf16BigEndian {
+		return nil, format{}, &ReadError{Name: src.name, Line: 1, Problem: "this is UTF-16 text", Fix: utf16Fix}
+	}
+	var f format
+	if o.Format == Auto || o.Format == "" {
+		s := src.sample(sampleSize)
+		s.names, s.needsPartitions = o.Columns, use != nil
+		var readErr *ReadError
+		if f, in.reason, readErr = detectFormat(s, extension(name)); readErr != nil {
+			return nil, f, src.sampleError(readErr)
+		}
+	} else {
+		var err error
+		if f, err = formatNamed(o.Format); err != nil {
+			return nil, f, err
+		}
+	}
+	in.format, in.layout = f.name, f.layout()
+	// Only a guess from the content can be blamed for a bad line, so only then do errors suggest another format.
+	in.guessed = in.reason != "" && in.reason != byName
+	return in, f, nil
+}
+
+const (
+	utf16Fix          = "convert it to UTF-8: iconv -f UTF-16 -t UTF-8"
+	utf16LittleEndian = "\xFF\xFE"
+	utf16BigEndian    = "\xFE\xFF"
+)
+
+const traceFix = "a trace has the columns time,key[,tenant][,bytes]; name them in a header, or with --key, --tenant and --columns"
+
+func (t timestamp) unixNano() (int64, *ReadError) {
+	// A trace holds nanoseconds in an int64, which reach 292 years from 1970. The last second is left for t.nano.
+	const maxSecond = math.MaxInt64/int64(time.Second) - 1
+	if t.second > maxSecond || t.second < -maxSecond {
+		return 0, &ReadError{Problem: "the time is not between 1678 and 2262"}
+	}
+	return t.second*int64(time.Second) + int64(t.nano), nil
+}
+
+// checkReplayed returns an error unless a row can be replayed.
+func checkReplayed(r *row) *ReadError {
+	switch {
+	case !r.at.known:
+		return &ReadError{Problem: "no time", Fix: traceFix}
+	case r.bytes > traffic.MaxSize:
+		return &ReadError{Problem: fmt.Sprintf("%d bytes exceed the maximum record size", r.bytes)}
+	case r.records != 1:
+		return &ReadError{
+			Problem: fmt.Sprintf("%d records in one row", r.records),
+			Fix:     "a trace has one row for each record: remove the count column, or repeat the row",
+		}
+	}
+	return nil
+}
+
+const partitionColumn = "partition"
+
+// A Sample is one observed record: its key and the partition it was read from.
+type Sample struct {
+	Key       string // before key encoding
+	Null      bool   // the key is null, and its text is ignored
+	Partition int
+}
+
+// Samples calls use with the key and partition of each record. It accepts the formats of [Load]
+// that have partitions, and key,partition without a header. It ignores the key encoding.
+//
+// Rows without a partition are skipped with a warning. Invalid input causes a [*ReadError]. An
+// error from use stops reading and is returned.
+func Samples(r io.Reader, name string, o Options, use func(Sample) error) ([]finding.Finding, error) {
+	src := newSource(r, name, bufferSize)
+	in, f, err := begin(src, name, o, use)
+	if err != nil {
+		return nil, err
+	}
+	if !f.hasPartitions {
+		return nil, &ReadError{
+			Name: src.name, Problem: "no key,partition pairs",
+			Fix: fmt.Sprintf("it has %s; pass lines such as user-7,3 or the output of kcat -f '%%p %%k\\n'", in.layout),
+		}
+	}
+	if err := in.run(src, f); err != nil {
+		return nil, err
+	}
+	in.addWarnings()
+	if in.rows == 0 {
+		return nil, &ReadError{Name: src.name, Problem: "no key,partition pairs", Fix: "pass lines such as user-7,3"}
+	}
+	return in.findings, nil
+}
+
+const partitionFix = "want a non-negative integer"
+
+func parsePartition(text []byte) (int, *ReadError) {
+	n, ok := parseUint(text)
+	// The Kafka protocol has 32 bits for a partition, and the partition count, n+1, must fit as well.
+	if !ok || n >= math.MaxInt32 {
+		return 0, &ReadError{
+			Field: partitionColumn, Text: quote(text), Problem: "not a partition", Fix: partitionFix,
+		}
+	}
+	return int(n), nil
+}

@@ -1,0 +1,264 @@
+package formats
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"math"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/keyspread/keyspread/bench/traffic"
+)
+
+// This file parses counts and times as spreadsheets, databases and dashboards write them. Text with two meanings is an
+// error, because a count that is off by a factor of 1,000 can hide the hot key.
+
+// parseUint parses a non-negative decimal integer and ignores surrounding spaces.
+func parseUint(text []byte) (int64, bool) {
+	if !isDigits(text) {
+		text = bytes.Trim(text, " ")
+		if !isDigits(text) {
+			return 0, false // An error from strconv would allocate, for every date in a time column.
+		}
+	}
+	if n, err := strconv.Atoi(string(text)); err == nil { // It is faster than ParseInt, but may have only 32 bits.
+		return int64(n), true
+	}
+	n, err := strconv.ParseInt(string(text), 10, 64)
+	return n, err == nil
+}
+
+// isInteger matches a decimal integer of any size or sign and ignores surrounding spaces.
+func isInteger(text []byte) bool {
+	return isDigits(bytes.TrimPrefix(bytes.Trim(text, " "), []byte("-")))
+}
+
+func isDigits(text []byte) bool {
+	for _, c := range text {
+		if c < '0' || c > '9' {
+			return false
+		}
+	}
+	return len(text) > 0
+}
+
+// groupedDigits matches a number with thousands separators, including the Indian 1,00,000. A single dot is not
+// accepted, because 20.000 can also be 20.
+var groupedDigits = regexp.MustCompile(
+	`^[1-9]\d{0,2}((,\d{3})+|(\.\d{3}){2,}|(['’]\d{3})+|(_\d{3})+|(\p{Zs}\d{3})+)$|^[1-9]\d?(,\d\d)+,\d{3}$`)
+
+// oneDot matches the numbers that groupedDigits leaves out.
+var oneDot = regexp.MustCompile(`^[1-9]\d{0,2}\.\d{3}$`)
+
+// isCount matches a whole number that is not negative, with or without thousands separators.
+func isCount(text string) bool {
+	text = strings.Trim(text, " ")
+	return isDigits([]byte(text)) || groupedDigits.MatchString(text)
+}
+
+// withoutSeparators removes the thousands separators of a number. It returns other text unchanged.
+func withoutSeparators(text []byte) []byte {
+	if !groupedDigits.Match(bytes.Trim(text, " ")) {
+		return text
+	}
+	return slices.DeleteFunc(slices.Clone(text), func(c byte) bool { return c < '0' || c > '9' })
+}
+
+// explainBadCount returns the problem and fix for text that parseUint rejected.
+func explainBadCount(text []byte, unit string) (problem, fix string) {
+	switch s := strings.Trim(string(text), " "); {
+	case s == "":
+		return "missing number of " + unit, "write 0 instead"
+	case s[0] == '-' && isInteger(text):
+		return "negative number of " + unit, ""
+	case isCount(s):
+		return fmt.Sprintf("larger than %d", int64(math.MaxInt64)), ""
+	case oneDot.MatchString(s):
+		return "the dot can be a decimal point or a thousands separator", "remove the separators from all numbers, or round them"
+	}
+	return "not a whole number of " + unit, "write digits only"
+}
+
+// parseCount parses a non-negative integer, which may be written like 20,000, 1000.0 or 1.2M. The field name and unit
+// appear in the error.
+func parseCount(text []byte, field, unit string) (int64, *ReadError) {
+	n, ok := parseUint(text)
+	if !ok {
+		n, ok = parseUint(withoutSeparators(text))
+	}
+	if !ok && !oneDot.Match(bytes.TrimSpace(text)) && field == countColumn { // In a size, B would mean bytes.
+		// pandas writes 1000.0 if a column has missing values, and dashboards write 1.2M. From 2^53 on, a float64 no
+		// longer holds every integer.
+		x, hasUnit, isNumber := parseWeight(string(text))
+		n, ok = int64(x), isNumber && !hasUnit && x == math.Trunc(x) && x < 1<<53
+	}
+	if !ok {
+		problem, fix := explainBadCount(text, unit)
+		return 0, &ReadError{Field: field, Text: quote(text), Problem: problem, Fix: fix}
+	}
+	return n, nil
+}
+
+// timeNames lists the standard names of the time column in order of preference.
+var timeNames = [...]string{timeColumn, "timestamp", "ts"}
+
+var errTime = errors.New("not a time")
+
+const timeFix = "want RFC 3339 as in 2026-12-01T13:00:00Z, or a Unix time in s, ms, µs or ns"
+
+// A timestamp is the time of a record.
+type timestamp struct {
+	second int64 // Unix time
+	nano   int32 // 0 to 999999999
+	known  bool
+
+	ambiguous bool // the number could also be a date, such as 20240101
+}
+
+// parseTime parses a date in one of dateLayouts, which defaults to UTC, or a Unix time. An empty
+// text and Kafka's -1 give an unknown time.
+//
+// A decimal number is seconds, and unitsPerSecond infers the unit of an integer. A valid
+// yyyyMMddHHmmss[SSS] is a date, because as a Unix time it would be after the year 2500.
+func parseTime(text []byte) (timestamp, error) {
+	text = bytes.Trim(text, " ")
+	if len(text) == 0 || string(text) == "-1" {
+		return timestamp{}, nil
+	}
+	if n, ok := parseUint(text); ok {
+		t, isDate := parseCompactDate(text)
+		if isDate && len(text) >= len(compactDate) {
+			return newTimestamp(t.Unix(), int64(nanos(text[len(compactDate):])))
+		}
+		m, err := fromUnix(n, unitsPerSecond(n))
+		m.ambiguous = isDate
+		return m, err
+	}
+	if whole, fraction, ok := bytes.Cut(text, []byte{'.'}); ok && isDigits(fraction) {
+		if t, ok := parseCompactDate(whole); ok && len(whole) == len(compactDate) {
+			return newTimestamp(t.Unix(), int64(nanos(fraction)))
+		}
+		if n, ok := parseUint(whole); ok {
+			m, err := fromUnix(n, 1)
+			m.nano = nanos(fraction)
+			return m, err
+		}
+	}
+	return parseDate(text)
+}
+
+// unitsPerSecond infers the unit of a Unix time from its magnitude.
+//
+// 1e11 seconds is in the year 5138, and 1e11 milliseconds is in March 1973. The other limits are the same two dates for
+// the next units. So the unit is right for every time between those dates.
+func unitsPerSecond(n int64) int64 {
+	switch {
+	case n < 1e11:
+		return 1
+	case n < 1e14:
+		return 1e3
+	case n < 1e17:
+		return 1e6
+	}
+	return 1e9
+}
+
+const compactDate = "20060102150405"
+
+// parseCompactDate parses yyyyMMdd[HH[mm[ss[SSS]]]] in the years 1900 to 2099. It ignores SSS.
+func parseCompactDate(digits []byte) (time.Time, bool) {
+	if !slices.Contains([]int{8, 10, 12, 14, 17}, len(digits)) || string(digits[:2]) != "19" &&
+		string(digits[:2]) != "20" {
+		return time.Time{}, false
+	}
+	n := min(len(digits), len(compactDate))
+	t, err := time.Parse(compactDate[:n], string(digits[:n]))
+	return t, err == nil
+}
+
+// checkTime rejects a number such as 20240101 (a date or a Unix time?) unless an earlier row had
+// an unambiguous time.
+func (in *collector) checkTime(m timestamp) *ReadError {
+	// As Unix seconds, 20240101 is in August 1970, and the next day would be one second later. The rate would then be
+	// 86,400 times too high.
+	if m.ambiguous && !in.unixTimes {
+		return &ReadError{
+			Field: timeColumn, Problem: "this could be a date or a Unix time",
+			Fix: "write a date as 2024-01-31T12:00:00Z or 20240131120000, and Unix seconds with a decimal point",
+		}
+	}
+	in.unixTimes = in.unixTimes || m.known
+	return nil
+}
+
+// fromUnix converts a Unix time with the given number of units per second.
+func fromUnix(n, perSecond int64) (timestamp, error) {
+	second, nano := n/perSecond, n%perSecond*(1e9/perSecond)
+	t := time.Unix(second, nano)
+	return newTimestamp(t.Unix(), int64(t.Nanosecond()))
+}
+
+func newTimestamp(second, nano int64) (timestamp, error) {
+	if second < traffic.MinSecond || second > traffic.MaxSecond {
+		return timestamp{}, errors.New("the year must have four digits")
+	}
+	return timestamp{second: second, nano: int32(nano), known: true}, nil
+}
+
+// nanos converts the fractional digits of a second to nanoseconds.
+func nanos(fraction []byte) (n int32) {
+	for i := range 9 {
+		n *= 10
+		if i < len(fraction) {
+			n += int32(fraction[i] - '0')
+		}
+	}
+	return n
+}
+
+// dateLayouts has RFC 3339 and the variants that exports use: a space instead of the T in SQL and pandas, the suffix
+// UTC in BigQuery, an offset such as +00 in PostgreSQL and DuckDB, and the days and minutes of grouped tables. Forms
+// such as 03/01/2026 are left out, because the order of day and month is unknown.
+var dateLayouts = []string{time.RFC3339, "2006-01-02 15:04:05Z07:00", "2006-01-02T15:04:05",
+	"2006-01-02 15:04:05", "2006-01-02 15:04:05 UTC",
+	"2006-01-02 15:04:05Z07", "2006-01-02T15:04:05Z0700", time.DateOnly, "2006-01-02 15:04", "2006-01-02T15:04"}
+
+func parseDate(text []byte) (timestamp, error) {
+	// Detection tries every cell as a time, so rule out most text before trying ten layouts. RFC 3339 with nanoseconds
+	// and an offset has 35 bytes.
+	const longest = 40
+	if len(text) > longest || len(text) < len(time.DateOnly) || text[4] != '-' {
+		return timestamp{}, errTime
+	}
+	for _, layout := range dateLayouts {
+		if t, err := time.Parse(layout, string(text)); err == nil && validZone(text) {
+			return newTimestamp(t.Unix(), int64(t.Nanosecond()))
+		}
+	}
+	return timestamp{}, errTime
+}
+
+// isDateTime reports whether text is a date with a time of day.
+func isDateTime(text []byte) bool {
+	_, err := parseDate(text)
+	return err == nil && len(text) > len(time.DateOnly)
+}
+
+// validZone rejects offsets of 24 hours or 60 minutes, which time.Parse accepts but RFC 3339 does
+// not.
+func validZone(text []byte) bool {
+	at := len(text) - len("+00:00")
+	if at < len(time.DateOnly) || text[at] != '+' && text[at] != '-' {
+		return true
+	}
+	zone := string(text[at+1:])
+	return zone[:2] < "24" && zone[3:] < "60"
+}
+
+func timeError(text []byte, err error) *ReadError {
+	return &ReadError{Field: timeColumn, Text: quote(text), Problem: err.Error(), Fix: timeFix}
+}

@@ -1,0 +1,210 @@
+package input
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/bench/traffic"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/config"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/formats"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/profile"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
+	"github.com/keyspread/keyspread/partition"
+)
+
+// A Library is a set of built-in scenarios.
+type Library struct {
+	Names []string
+	Open  func(name string) (io.Reader, string, error)
+}
+
+// BuiltIn has the scenarios that can be simulated.
+var BuiltIn = Library{scenario.Examples(), scenario.OpenExample}
+
+// IsScenario reports whether an INPUT is a built-in scenario or a YAML file.
+func IsScenario(path string) bool {
+	extension := strings.ToLower(filepath.Ext(path))
+	return slices.Contains(BuiltIn.Names, path) || extension == ".yaml" || extension == ".yml"
+}
+
+// IsGenerated reports whether an INPUT describes traffic instead of recording it.
+func IsGenerated(path string) bool { return traffic.IsKeySpace(path) || IsScenario(path) }
+
+// OpenScenario opens a built-in scenario or a file. Built-in names win, so that a command means
+// the same in every directory.
+func (r *Reader) OpenScenario(ctx context.Context, builtins Library, path string) (io.ReadCloser, string, error) {
+	if path == "" {
+		return nil, "", exit.Usagef("missing SCENARIO; give a YAML file or one of %s", strings.Join(builtins.Names, ", "))
+	}
+	if slices.Contains(builtins.Names, path) {
+		if IsFile(path) {
+			r.Console.Notef("using the built-in scenario %s; for the file, write ./%[1]s", path)
+		}
+		content, name, err := builtins.Open(path)
+		return io.NopCloser(content), name, err
+	}
+	file, name, err := r.Open(ctx, path)
+	if errors.Is(err, fs.ErrNotExist) && !strings.ContainsAny(path, `/\.`) {
+		err = exit.Usagef("%q is neither a file nor a built-in scenario; %s", path, config.Suggest(path, builtins.Names))
+	}
+	return file, name, err
+}
+
+// ReadScenario parses a scenario file, and sets the options for reading the files that it names.
+func (r *Reader) ReadScenario(ctx context.Context, path string, o *scenario.Options) (*scenario.File, error) {
+	dir := filepath.Dir(path)
+	o.Files, o.Note = r.Files, r.Files.Note
+	o.Open = func(name string) (io.ReadCloser, string, error) {
+		if IsTopic(name) {
+			return r.openTopic(ctx, name)
+		}
+		file, resolved, err := scenario.Opener(dir)(name)
+		if err == nil {
+			if err = r.Protect(resolved); err != nil {
+				file.Close()
+			}
+		}
+		return file, resolved, err
+	}
+	if IsTopic(path) || traffic.IsKeySpace(path) || strings.HasPrefix(path, scenario.ExamplePrefix) || keyFile.MatchString(path) {
+		if strings.Contains(path, "@") && IsTopic(path) { // The address may hold a password.
+			path = "the topic"
+		}
+		return nil, exit.Usagef("%s holds keys, not a scenario; %s", path, r.ScenarioFix(path))
+	}
+	file, name, err := r.OpenScenario(ctx, BuiltIn, path)
+	if err != nil {
+		return nil, err
+	}
+	defer file.Close()
+	return scenario.ReadFile(file, name)
+}
+
+var keyFile = regexp.MustCompile(`\.(csv|tsv|parquet|ndjson)(\.gz|\.zst)?$`)
+
+// ConfigError turns a mistake in a YAML file into a usage error, unless the file only refers to
+// an unreadable input.
+func ConfigError(err error) error {
+	var errs config.Errors
+	errs.Add(err)
+	if len(errs) == 0 {
+		return err
+	}
+	if slices.ContainsFunc(errs, func(e *config.Error) bool { return e.Err != nil }) {
+		return errs.Err()
+	}
+	return exit.UsageError(errs.Err())
+}
+
+// ScenarioDefaults reads the file of a scenario that is given as an INPUT.
+func (r *Reader) ScenarioDefaults(
+	ctx context.Context, path string, o *scenario.Options,
+) (*scenario.File, *scenario.Defaults, error) {
+	file, err := r.ReadScenario(ctx, path, o)
+	if err != nil {
+		return nil, nil, ConfigError(err)
+	}
+	defaults, err := file.Defaults()
+	return file, defaults, ConfigError(err)
+}
+
+// scenarioKeys returns the traffic and the topic of a scenario. What the user has stated overrides them.
+func (r *Reader) scenarioKeys(ctx context.Context, path string, stated formats.Settings) (*formats.Input, error) {
+	var o scenario.Options
+	file, defaults, err := r.ScenarioDefaults(ctx, path, &o)
+	if err != nil {
+		return nil, err
+	}
+	if defaults.Synthetic && r.NeedsColumns {
+		return nil, exit.Usagef("the users of %s have no columns; remove --tenant and --columns", path)
+	}
+	if key := r.Files.Columns.Key; defaults.Synthetic && key != "" {
+		o.Set = append(o.Set, "workload.key="+strconv.Quote(key))
+	}
+	if r.RecordSize != "" {
+		o.Set = append(o.Set, "workload.sizes={fixed: "+r.RecordSize+"}")
+	}
+	if stated.Encoding != nil {
+		o.Set = append(o.Set, "topic.keyEncoding="+strconv.Quote(stated.Encoding.String()))
+	}
+	if r.OverridesSeed && r.Detail == traffic.EveryKey { // A plan must not change with --seed.
+		o.Seed = &r.Seed
+	}
+	s, err := file.Scenario(o)
+	if err != nil {
+		return nil, ConfigError(err)
+	}
+	t, topic, err := s.Expected(cmp.Or(r.Peak, defaults.Peak), r.Detail)
+	if err != nil {
+		return nil, exit.UsageError(err)
+	}
+	if len(stated.Clients) > 0 {
+		topic.Client = stated.Clients[0]
+	}
+	if counts := defaults.Partitions; counts != nil {
+		topic.Partitions = counts[0]
+		if len(counts) > 1 && stated.Partitions == nil {
+			r.Console.Notef("using the first partition count of %s, %d; select another with -p", path, counts[0])
+		}
+	}
+	return generatedInput(path, t, topic), nil
+}
+
+// describedKeys generates the keys of a description.
+func (r *Reader) describedKeys(spec string, topic partition.Topic) (*formats.Input, error) {
+	// Generating takes a few seconds for this many keys. Each has a name and a count, or only a weight and a tenant.
+	const maxKeys = 100_000_000
+	bytesPerKey := map[traffic.Detail]int64{traffic.EveryKey: 50, traffic.HeavyKeys: 16}[r.Detail]
+	space, err := traffic.ParseKeySpace(spec)
+	key := traffic.Scope(cmp.Or(r.Files.Columns.Key, string(traffic.ByUser)))
+	switch {
+	case err != nil:
+		return nil, exit.UsageError(err)
+	case r.NeedsColumns || key != traffic.ByUser && key != traffic.ByTenant:
+		return nil, exit.Usagef("synthetic keys have no columns; remove --tenant and --columns, and use --key user or --key tenant")
+	case key == traffic.ByTenant && space.Tenants.Count == 0:
+		return nil, exit.Usagef("--key tenant needs tenants; add them, as in %s,tenants=400,top-tenant=20%%", spec)
+	case topic.Encoding != partition.Raw:
+		return nil, exit.Usagef("synthetic keys are strings such as user-0; remove the key encoding %v", topic.Encoding)
+	case space.KeyCount > maxKeys:
+		return nil, exit.Usagef("%s has too many keys; use at most keys=%d", spec, maxKeys)
+	}
+	if err := r.Files.Memory.Fits(int64(space.KeyCount) * bytesPerKey); err != nil {
+		return nil, fmt.Errorf("%s: %w", spec, err)
+	}
+	r.Console.Notef("generating %v with seed %d", space, r.Seed)
+	var t *traffic.Traffic
+	if key == traffic.ByUser {
+		t, err = space.Traffic(r.Seed, r.Detail)
+	} else { // Only the shares matter, so any rate and duration will do.
+		byTenant := traffic.Traffic{Users: space.Users(), Tenants: space.Tenants, Key: key, Rate: 1, Duration: time.Second}
+		t, err = byTenant.Expected(r.Seed, 0, r.Detail)
+	}
+	if invalid, ok := errors.AsType[*finding.FieldError](err); ok { // Its field is not what the user has written.
+		return nil, exit.Usagef("%s: %s; %s", spec, invalid.Problem, invalid.Fix)
+	} else if err != nil {
+		return nil, err
+	}
+	t.Rate = 0
+	return generatedInput(spec, t, topic), nil
+}
+
+func generatedInput(name string, t *traffic.Traffic, topic partition.Topic) *formats.Input {
+	records, _ := t.Keys.Total()
+	return &formats.Input{
+		Name: name, Traffic: t, Topic: topic,
+		Profile: &profile.Profile{Keys: t.Keys, Sources: []profile.Source{{Name: name, Records: records}}},
+	}
+}

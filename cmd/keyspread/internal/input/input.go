@@ -1,0 +1,299 @@
+// Package input turns an INPUT into traffic. An INPUT is a file, standard input, a live topic, a built-in example, a
+// scenario, or a description such as keys=5M,top-key=0.3%. Start with [Reader.ReadKeys].
+//
+// This package finds and opens the data, and package formats parses it.
+package input
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/bench/traffic"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/formats"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka/scan"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka/serde"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
+	"github.com/keyspread/keyspread/partition"
+)
+
+// DefaultPartitions is assumed for a topic whose count is neither stated nor detected.
+const DefaultPartitions = 12
+
+// A Reader reads inputs, and collects their findings. It needs a Console.
+type Reader struct {
+	Stdin   io.Reader
+	Console *ui.Console
+	Outputs []Output // none of them may be an input
+
+	Files           formats.Options
+	NeedsColumns    bool // the user has named a tenant or other columns, which generated keys do not have
+	NeedsFile       bool // the user has set options that do not apply to a topic
+	ComparesClients bool // the stated clients are alternatives
+	AllClients      bool // the user has asked for every client, without naming them
+
+	// These apply to a topic.
+	Connection               Connection
+	Scan                     scan.Options
+	KeepPartial              bool // continue with the records of a scan that ended early
+	RegistryURL              string
+	KeySchemas, ValueSchemas *serde.Schemas // they take precedence over the registry
+
+	// These apply to generated keys.
+	Seed          uint64
+	Detail        traffic.Detail           // commands that simulate need only the heavy keys
+	OverridesSeed bool                     // Seed also replaces that of a scenario
+	Peak          time.Duration            // if not 0, it replaces that of a scenario
+	RecordSize    string                   // likewise, such as "1kB"
+	ScenarioFix   func(path string) string // says what to do with keys that are given in place of a scenario
+
+	// Reading sets these.
+	Findings []finding.Finding // they reach the output even if a result leaves them out
+	Stopped  error             // why a partial scan ended
+	Clock    scan.Clock        // of the open cluster; nil means real time
+
+	connected bool
+	schemas   func() (keys, values *serde.Schemas, err error) // set by EnableTopics
+	copies    map[string]*inputCopy                           // by path
+}
+
+// An Output is a file that the command will write, with the flag that names it.
+type Output struct{ Flag, Path string }
+
+// Open opens a topic, a file, "-" or a built-in example, and decompresses it. The name is for messages.
+func (r *Reader) Open(ctx context.Context, path string) (file io.ReadCloser, name string, err error) {
+	if c := r.copies[path]; c != nil {
+		file, err = c.reopen(r.Files.Columns.Key)
+		return file, c.name, err
+	}
+	if IsTopic(path) {
+		return r.openTopic(ctx, path)
+	}
+	if strings.HasPrefix(path, scenario.ExamplePrefix) {
+		content, _, err := scenario.OpenInput(path)
+		if err != nil {
+			return nil, "", exit.UsageError(err)
+		}
+		file, err = formats.Open("-", content)
+		return file, path, err
+	}
+	if err := r.Protect(path); err != nil {
+		return nil, "", err
+	}
+	file, err = formats.Open(path, r.Stdin)
+	if hint := traffic.SuggestKeySpace(path); hint != "" && errors.Is(err, fs.ErrNotExist) {
+		err = fmt.Errorf("%w; for synthetic keys, write %s", err, hint)
+	}
+	return file, cmp.Or(Name(path), "standard input"), err
+}
+
+// ReadFile opens a path, and passes its content and name to read.
+func ReadFile[T any](
+	ctx context.Context, r *Reader, path string, read func(io.Reader, string) (T, error),
+) (result T, err error) {
+	file, name, err := r.Open(ctx, path)
+	if err != nil {
+		return result, err
+	}
+	defer file.Close()
+	return read(file, name)
+}
+
+// Protect returns an error if an output file would overwrite the input.
+func (r *Reader) Protect(path string) error {
+	in, err := os.Stat(path)
+	if stdin, ok := r.Stdin.(*os.File); ok && path == "-" {
+		in, err = stdin.Stat()
+	}
+	if err != nil || !in.Mode().IsRegular() {
+		return nil
+	}
+	for _, o := range r.Outputs {
+		if out, err := os.Stat(o.Path); err == nil && os.SameFile(in, out) {
+			return exit.Usagef("--%s %s would overwrite the input; choose another file", o.Flag, o.Path)
+		}
+	}
+	return nil
+}
+
+// Name returns the name of an input in results. Standard input has none.
+func Name(path string) string {
+	if path == "-" {
+		return ""
+	}
+	return path
+}
+
+// fileStem returns a file name without its directory and extensions.
+func fileStem(path string) string {
+	stem, _, _ := strings.Cut(filepath.Base(strings.TrimPrefix(path, scenario.ExamplePrefix)), ".")
+	return stem
+}
+
+// IsFile reports whether a path exists and is not a directory.
+func IsFile(path string) bool {
+	info, err := os.Stat(path)
+	return err == nil && !info.IsDir()
+}
+
+// Distinct drops repeated paths, which overlapping shell patterns can produce.
+func (r *Reader) Distinct(given []string) (paths []string) {
+	for _, path := range given {
+		if slices.ContainsFunc(paths, func(p string) bool { return filepath.Clean(p) == filepath.Clean(path) }) {
+			r.Console.Notef("%s is given twice and is read once", path)
+		} else {
+			paths = append(paths, path)
+		}
+	}
+	return paths
+}
+
+// Load reads a source, and detects the settings that are not stated from its partitions. It can return an input with
+// an error; see [formats.Load].
+func (r *Reader) Load(ctx context.Context, path string, stated formats.Settings, times formats.Times) (*formats.Input, error) {
+	if traffic.IsKeySpace(path) && r.Files.Coverage > 0 {
+		return nil, exit.Usagef("%s: %w", path, formats.ErrNoCounts)
+	}
+	if traffic.IsKeySpace(path) {
+		return r.describedKeys(path, stated.Topic())
+	}
+	if IsScenario(path) {
+		return r.scenarioKeys(ctx, path, stated)
+	}
+	return ReadFile(ctx, r, path, func(file io.Reader, name string) (*formats.Input, error) {
+		options := r.Files
+		options.Stated = stated
+		options.Times = times
+		if strings.HasPrefix(path, scenario.ExamplePrefix) {
+			options.Note = nil // The format of an example is not in doubt.
+			options.Complete = true
+		}
+		bar := r.Console.Progress(name, 100)
+		defer bar.Close()
+		options.Progress = bar.Step
+		return formats.Load(file, name, options)
+	})
+}
+
+// Read reads keys or partition loads, and keeps their findings for the output.
+func (r *Reader) Read(ctx context.Context, path string, stated formats.Settings, times formats.Times) (*formats.Input, error) {
+	if r.ComparesClients {
+		stated.WhatIf = true // At most one of several clients has written the input.
+	}
+	in, err := r.Load(ctx, path, stated, times)
+	if err != nil {
+		return nil, err
+	}
+	r.AddFindings(in, stated)
+	if in.Format == formats.LoadTable && len(stated.Partitions) == 1 {
+		r.addEmptyPartitions(in.Loads, stated.Partitions[0])
+	}
+	return in, nil
+}
+
+// AddFindings keeps the findings of an input from Load.
+func (r *Reader) AddFindings(in *formats.Input, stated formats.Settings) {
+	r.Findings = finding.Merge(r.Findings, in.Findings)
+	if in.Traffic != nil {
+		r.Findings = finding.Merge(r.Findings, in.Traffic.Findings)
+	}
+	if Undecoded(in, stated) {
+		r.Console.Notef("%s: showing the binary keys in hex; %s", in.Name, r.Console.Hints.Alternatives(DecodeHint(in)))
+	}
+}
+
+// ReadKeys is like Read, but fails if the source has no keys.
+func (r *Reader) ReadKeys(ctx context.Context, path string, stated formats.Settings, times formats.Times) (*formats.Input, error) {
+	in, err := r.Read(ctx, path, stated, times)
+	if err != nil {
+		return nil, err
+	}
+	return in, in.RequireKeys()
+}
+
+// ClientsOrDefault returns the stated clients, or else the one of the topic.
+func ClientsOrDefault(stated []*partition.Client, topic partition.Topic) []*partition.Client {
+	if stated != nil {
+		return stated
+	}
+	return []*partition.Client{topic.Client}
+}
+
+// addEmptyPartitions extends the loads to n partitions, because GROUP BY leaves out empty ones.
+func (r *Reader) addEmptyPartitions(loads []formats.PartitionLoads, n int) {
+	for i, l := range loads {
+		if next := l.Partitions[len(l.Partitions)-1].Partition + 1; next < n {
+			r.Console.Notef("partitions %d to %d are not in the table and count as empty", next, n-1)
+			loads[i].Partitions = append(l.Partitions, formats.PartitionLoad{Load: traffic.Load{Partition: n - 1}})
+		}
+	}
+}
+
+// PartitionsOrDefault returns the stated partition counts, or else the detected or default count.
+func (r *Reader) PartitionsOrDefault(stated []int, topic partition.Topic) []int {
+	if stated != nil {
+		return stated
+	}
+	if topic.Partitions == 0 {
+		r.Console.Notef("assuming %d partitions; set the count with -p", DefaultPartitions)
+	}
+	return []int{cmp.Or(topic.Partitions, DefaultPartitions)}
+}
+
+// SupportedClients checks every client. With AllClients, it skips unsupported clients instead of failing.
+func (r *Reader) SupportedClients(
+	clients []*partition.Client, check func(*partition.Client) error,
+) ([]*partition.Client, error) {
+	var supported []*partition.Client
+	for i, client := range clients {
+		switch err := check(client); {
+		case err == nil:
+			supported = append(supported, client)
+		case !r.AllClients || supported == nil && i == len(clients)-1:
+			return nil, exit.UsageError(err)
+		default:
+			r.Console.Notef("skipping %s: %v", client.Name, err)
+		}
+	}
+	return supported, nil
+}
+
+// TopicName returns the name of a scanned topic, or guesses one from the path of an input.
+func TopicName(path string, in *formats.Input) string {
+	switch {
+	case in.Scan != nil:
+		return in.Scan.Topic
+	case path == "-" || traffic.IsKeySpace(path):
+		return words.UnnamedTopic
+	}
+	return fileStem(path)
+}
+
+// HasOwnCount reports whether the partition count of an input is known, and not only a guess from its highest partition.
+func HasOwnCount(path string, in *formats.Input) bool {
+	return in.Detected || in.Scan != nil || IsScenario(path)
+}
+
+// SelectKey makes a field the key of the inputs that are read until restore is called.
+func (r *Reader) SelectKey(name string) (restore func()) {
+	before := r.Files
+	r.Files.Columns.Key = name
+	r.Files.Candidate = true
+	r.Files.Note = nil // Each pass would call the other fields unused.
+	if strings.EqualFold(r.Files.Columns.Tenant, name) {
+		r.Files.Columns.Tenant = "" // A column has only one role.
+	}
+	return func() { r.Files = before }
+}

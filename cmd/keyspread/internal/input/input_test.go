@@ -1,0 +1,101 @@
+package input
+
+import (
+	"io"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"gotest.tools/v3/assert"
+
+	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/formats"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka/scan"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
+)
+
+const orders = "key,shop,count\na,x,3\nb,x,2\nc,y,1\n"
+
+func newReader(stdin string) *Reader {
+	return &Reader{Stdin: strings.NewReader(stdin), Console: ui.NewConsole(io.Discard, "")}
+}
+
+func tempFile(t *testing.T, name, text string) string {
+	path := filepath.Join(t.TempDir(), name)
+	assert.NilError(t, os.WriteFile(path, []byte(text), 0o644))
+	return path
+}
+
+func TestKindsOfInput(t *testing.T) {
+	const described = "{name: s, workload: {duration: 1s, rate: 900/s, users: {count: 3}}, consumers: {service: {rate: 9/s}}}"
+	for _, path := range []string{"-", tempFile(t, "a.csv", orders), "uniform,keys=3", tempFile(t, "s.yaml", described)} {
+		in, err := newReader(orders).ReadKeys(t.Context(), path, formats.Settings{}, formats.NoTimes)
+		assert.NilError(t, err)
+		assert.Equal(t, in.Traffic.Keys.Len(), 3, path)
+	}
+}
+
+func TestOptionsThatDoNotFitTheInput(t *testing.T) {
+	file := tempFile(t, "a.csv", orders)
+	for _, c := range []struct {
+		path   string
+		reader Reader
+		flag   string
+	}{
+		{"uniform,keys=3", Reader{NeedsColumns: true}, "--columns"},
+		{"uniform,keys=3", Reader{Files: formats.Options{Columns: formats.Columns{Key: "tenant"}}}, "--key tenant"},
+		{"kafka://host/orders", Reader{NeedsFile: true}, "--skip-bad"},
+		{"kafka://me:sEcret@host/orders", Reader{}, "--command-config"},
+		{file, Reader{Outputs: []Output{{"output", file}}}, "--output"},
+	} {
+		c.reader.EnableTopics(t.Context())
+		_, err := c.reader.Read(t.Context(), c.path, formats.Settings{}, formats.NoTimes)
+		assert.ErrorContains(t, err, c.flag)
+		assert.Equal(t, exit.Code(err), exit.Usage)
+		assert.Assert(t, !strings.Contains(err.Error(), "sEcret"))
+	}
+}
+
+func TestCheckUnused(t *testing.T) {
+	assert.NilError(t, new(Reader).CheckUnused())
+	for flag, o := range map[string]scan.Options{
+		"--since":    {Since: time.Unix(1, 0)},
+		"--until":    {Until: time.Unix(1, 0)},
+		"--sample":   {SampleRecords: 1},
+		"--max-rate": {MaxRate: units.Rate{PerSecond: 1}},
+	} {
+		r := Reader{Scan: o}
+		assert.ErrorContains(t, r.CheckUnused(), flag)
+		r.connected = true
+		assert.NilError(t, r.CheckUnused())
+	}
+}
+
+func TestCopyOfStandardInputServesEachKey(t *testing.T) {
+	r := newReader(orders)
+	assert.NilError(t, r.Copy(t.Context(), "-", nil))
+	for field, want := range map[string]int{"key": 3, "shop": 2} {
+		restore := r.SelectKey(field)
+		in, err := r.ReadKeys(t.Context(), "-", formats.Settings{}, formats.NoTimes)
+		restore()
+		assert.NilError(t, err)
+		assert.Equal(t, in.Traffic.Keys.Len(), want)
+	}
+	r.RemoveCopies()
+	assert.Assert(t, !IsFile(r.copies["-"].file.Name()))
+}
+
+func TestFlagsOfASavedPlan(t *testing.T) {
+	path := tempFile(t, "plan.json", `{"source": {"path": "a.csv",
+	"flags": {"key": "shop", "columns": "count=n,partition=-", "coverage": "30%", "output": "x"}}}`)
+	assert.DeepEqual(t, slices.Sorted(maps.Keys(PlannedFlags(path))), []string{"columns", "coverage", "key"})
+	assert.DeepEqual(t, PlannedFields(path, "b.csv"),
+		map[string]string{"key": "shop", "columns": "count=n", "tenant": "", "null-marker": ""})
+	assert.Equal(t, PlannedFields(path, "later/a.csv")["coverage"], "30%")
+	assert.Assert(t, PlannedFields(path, "kafka://host/orders") == nil)
+}
