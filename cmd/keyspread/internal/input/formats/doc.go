@@ -2,10 +2,10 @@
 //
 // Call [Open] to open and decompress an input, and [Load] to read it as traffic:
 //
-//	in, err := input.Open("orders.csv.gz", os.Stdin)
+//	in, err := formats.Open("orders.csv.gz", os.Stdin)
 //	...
 //	defer in.Close()
-//	input, err := input.Load(in, "orders.csv.gz", input.Options{})
+//	input, err := formats.Load(in, "orders.csv.gz", formats.Options{})
 //
 // [Samples] and [Lines] stream records without counting them.
 //
