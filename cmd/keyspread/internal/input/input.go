@@ -215,7 +215,9 @@ func (r *Reader) AddFindings(in *formats.Input, stated formats.Settings) {
 }
 
 // ReadKeys is like Read, but fails if the source has no keys.
-func (r *Reader) ReadKeys(ctx context.Context, path string, stated formats.Settings, times formats.Times) (*formats.Input, error) {
+func (r *Reader) ReadKeys(
+	ctx context.Context, path string, stated formats.Settings, times formats.Times,
+) (*formats.Input, error) {
 	in, err := r.Read(ctx, path, stated, times)
 	if err != nil {
 		return nil, err

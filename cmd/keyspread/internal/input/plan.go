@@ -110,7 +110,8 @@ func (r *Reader) ReadPlanned(
 	default:
 		if path = findSource(planPath, source.Path); path == "" {
 			return "", nil, exit.Usagef("%s was made from %s, which cannot be read again; give the input, as in "+
-				"keyspread simulate %s keys.csv", planPath, cmp.Or(Name(source.Path), "standard input"), words.ShellQuote(planPath))
+				"keyspread simulate %s keys.csv", planPath, cmp.Or(Name(source.Path), "standard input"),
+				words.ShellQuote(planPath))
 		}
 	}
 	r.Detail = traffic.HeavyKeys

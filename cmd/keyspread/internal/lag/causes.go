@@ -89,7 +89,8 @@ func (g *Group) heading() string {
 	faulty := g.Growth > 0 && len(g.Causes) > 0 && g.Causes[0].Kind != CannotTell
 	switch {
 	case g.Status == KeepsUp && g.Rebalances > 1:
-		return fmt.Sprintf("Group %s keeps up, although it rebalanced %d times. Its lag is %s.", g.Name, g.Rebalances, g.Backlog())
+		return fmt.Sprintf("Group %s keeps up, although it rebalanced %d times. Its lag is %s.", g.Name, g.Rebalances,
+			g.Backlog())
 	case g.Status == KeepsUp && len(g.Members) == 0 && !g.Saved && g.Rate == 0:
 		return fmt.Sprintf("Group %s has no members, but no records are waiting for it.", g.Name)
 	case g.Status == KeepsUp && (g.Samples == 1 || g.NoOffsets):
@@ -155,7 +156,8 @@ func (g *Group) evidence(c Cause) string {
 		text := fmt.Sprintf("Group %s has lost records: about %s were deleted from %s before the group had read them.",
 			g.Name, units.FormatCount(c.Deleted), partitionNames(c.Partitions))
 		if c.Skipped > 0 {
-			text += fmt.Sprintf(" The group then went on from the end of the log, and skipped %s more.", units.FormatCount(c.Skipped))
+			text += fmt.Sprintf(" The group then went on from the end of the log, and skipped %s more.",
+				units.FormatCount(c.Skipped))
 		}
 		return text
 	case NoMembers:
@@ -199,7 +201,8 @@ func (g *Group) evidence(c Cause) string {
 		if c.Times > 0 {
 			load = fmt.Sprintf("it receives %s the usual load", multiple(c.Times))
 		}
-		return words.Join(" ", fmt.Sprintf("Partition %s is hot: %s, and %s.", partitionName(c.Partitions[0]), load, g.overload(c)),
+		return words.Join(" ",
+			fmt.Sprintf("Partition %s is hot: %s, and %s.", partitionName(c.Partitions[0]), load, g.overload(c)),
 			topKey(c))
 	case TooFewConsumers:
 		spread := "Load is even, and"
@@ -207,7 +210,8 @@ func (g *Group) evidence(c Cause) string {
 			spread = fmt.Sprintf("The busiest has %s the usual load, and", multiple(c.Times))
 		}
 		return fmt.Sprintf("The group has too few consumers, or they share a limit, such as a database or a quota. "+
-			"%s on %s, records arrive %s as fast as they are processed.", spread, units.Plural(c.Members, "member"), multiple(c.Ratio))
+			"%s on %s, records arrive %s as fast as they are processed.", spread, units.Plural(c.Members, "member"),
+			multiple(c.Ratio))
 	}
 	return g.doubt(c)
 }
@@ -289,7 +293,8 @@ func (g *Group) Remedy(c Cause) string {
 	case GroupStopped:
 		return "Check what the members share, such as a database or the last deployment. Do not skip records."
 	case OpenTransaction:
-		return "Unless its transactions are meant to last this long, restart that producer. If it is gone, the broker aborts the transaction after " +
+		return "Unless its transactions are meant to last this long, restart that producer. " +
+			"If it is gone, the broker aborts the transaction after " +
 			"transaction.timeout.ms, and kafka-transactions.sh find-hanging shows one that outlives that."
 	case StuckPartition:
 		return "Read the member's log. If the member retries or hangs on a record at or after that offset, repair or " +
@@ -314,7 +319,8 @@ func (g *Group) Remedy(c Cause) string {
 	case TooFewConsumers:
 		switch {
 		case len(c.Member.Partitions) > 1:
-			return "Add one consumer. If the group's total rate rises, add more, up to one per partition. If not, look for the limit."
+			return "Add one consumer. If the group's total rate rises, add more, up to one per partition. " +
+				"If not, look for the limit."
 		case g.Streams:
 			return "Make the processing faster. A Kafka Streams application with state does not start after partitions " +
 				"have been added."

@@ -12,6 +12,8 @@
 // (diagnose.go and overload.go), because each answer would also produce the symptoms of the later ones. If the database
 // is down, for example, every partition looks stuck. A question that the evidence leaves open is answered with
 // [CannotTell].
+//
+// The commands lag and plan share the words of a diagnosis: its sentences (causes.go) and its tables (tables.go).
 package lag
 
 import (

@@ -125,8 +125,8 @@ func withRest(t *reports.Table, noun string, shown, all int) *reports.Table {
 func (g *Group) MemberTable(rows int) *reports.Table {
 	t := new(reports.Table)
 	for _, m := range layout.First(g.Members, rows) {
-		t.Add(slices.Concat(
-			[]reports.Cell{cell.Text("member", shortID(m.ID)), cell.Count("partitions", len(m.Partitions))}, g.factCells(m.Facts))...)
+		member := []reports.Cell{cell.Text("member", shortID(m.ID)), cell.Count("partitions", len(m.Partitions))}
+		t.Add(append(member, g.factCells(m.Facts)...)...)
 	}
 	return withRest(t, "member", rows, len(g.Members))
 }
@@ -168,7 +168,8 @@ func GroupTable(groups []*Group, rows int) *reports.Table {
 		for _, c := range g.Causes {
 			kinds = append(kinds, c.Kind)
 		}
-		t.Add(cell.Text("group", g.Name), cell.Count("members", len(g.Members)).If(!g.Share), cell.Count("lag", g.Lag).If(g.Lag > 0 || !g.LagIsPartial),
+		t.Add(cell.Text("group", g.Name), cell.Count("members", len(g.Members)).If(!g.Share),
+			cell.Count("lag", g.Lag).If(g.Lag > 0 || !g.LagIsPartial),
 			cell.Seconds("age", units.Round(g.LagSeconds, 2)).If(g.LagSeconds > 0), cell.Text("status", g.Status),
 			cell.Text("cause", words.List(kinds, 1)))
 	}
@@ -184,8 +185,9 @@ func CSV(groups []*Group) *reports.Table {
 	for _, g := range groups {
 		timed := g.WatchedSeconds > 0 && !g.NoOffsets
 		for _, p := range g.Partitions {
-			t.Add(cell.Text("group", g.Name), cell.Text("status", g.Status), cell.Text("topic", p.Topic), cell.Count("partition", p.Partition),
-				cell.Text("member", p.Member.Reveal()), cell.Count("offset", p.Offset).If(p.Offset >= 0 && !g.NoOffsets),
+			t.Add(cell.Text("group", g.Name), cell.Text("status", g.Status), cell.Text("topic", p.Topic),
+				cell.Count("partition", p.Partition), cell.Text("member", p.Member.Reveal()),
+				cell.Count("offset", p.Offset).If(p.Offset >= 0 && !g.NoOffsets),
 				cell.Count("lag", p.Lag).If(!p.LagIsUnknown), cell.Seconds("lagSeconds", p.LagSeconds).If(p.LagSeconds > 0),
 				cell.Count("growth", p.Growth).If(g.Samples > 1), cell.Rate("arrivalRate", p.ArrivalRate).If(timed),
 				cell.Rate("rate", p.Rate).If(timed), cell.Text("trend", p.Trend))

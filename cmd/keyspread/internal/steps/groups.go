@@ -42,6 +42,7 @@ func (g *Group) NeedsRepair() bool {
 	})
 }
 
+// NeedsRepair reports whether any of the groups needs a repair.
 func (groups Groups) NeedsRepair() bool { return slices.ContainsFunc(groups.All, (*Group).NeedsRepair) }
 
 // drainSeconds returns the time in which the groups that the plan is not for would clear their lag without new records. It

@@ -36,7 +36,8 @@ func (c Change) prepareProducers() reports.Step {
 	}
 	const build = "Build and test producers that follow the plan, but do not deploy them yet. Stop here if the " +
 		"topic is compacted or joined."
-	return reports.Step{Text: words.Join(" ", build, how, c.dropOldSalts(), quotas, limits, c.FleetLimit, `See "keyspread guide deploy".`)}
+	text := words.Join(" ", build, how, c.dropOldSalts(), quotas, limits, c.FleetLimit, `See "keyspread guide deploy".`)
+	return reports.Step{Text: text}
 }
 
 // usesJar reports whether our Java partitioner runs the plan. It cannot see a record's tenant, and Kafka

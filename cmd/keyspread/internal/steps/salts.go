@@ -23,10 +23,12 @@ type KeySalts struct {
 	Salts []int          `json:"salts"`
 }
 
+// Validity says for which topic the salts hold.
 func (s *ChosenSalts) Validity() string {
 	return fmt.Sprintf("only for client %s on %s", s.For.Client.Name, units.Plural(s.For.Partitions, "partition"))
 }
 
+// Suffixes lists the salts as producers append them, as in "#0 #7".
 func (k KeySalts) Suffixes() (text string) {
 	for _, salt := range k.Salts {
 		text = words.Join(" ", text, fmt.Sprint("#", salt))

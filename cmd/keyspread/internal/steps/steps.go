@@ -1,3 +1,5 @@
+// Package steps turns a change to a topic into the steps that carry it out, in a safe order and with their undo. The
+// commands plan and churn both print these steps. Fill in a [Change], and call [Change.Procedure].
 package steps
 
 import (
@@ -72,7 +74,7 @@ type Change struct {
 	Today plan.Demand
 	// To is the state after the change. If it has no consumers, the group stays as it is.
 	To         *plan.Proposal
-	LiveGroups Groups // of a live topic; to has the consumers of the planned one
+	LiveGroups Groups // of a live topic; To has the consumers of the planned one
 	Findings   []finding.Finding
 	// Instead says how to do without the added partitions. It may be empty.
 	Instead string
@@ -83,13 +85,18 @@ type Change struct {
 	Later     string
 	ForReview bool // the reader does not run this command
 
-	FleetLimit string // see planView.fleetLimit
+	FleetLimit string // says how many producers overflow allows; empty for other remedies
 
 	Salts *ChosenSalts // nil unless the change brings salts that a stock partitioner can use
 }
 
-func (c Change) IsNew() bool  { return c.Today.Partitions == 0 }
-func (c Change) Grows() bool  { return !c.IsNew() && c.To.Partitions > c.Today.Partitions }
+// IsNew reports whether the topic does not exist yet.
+func (c Change) IsNew() bool { return c.Today.Partitions == 0 }
+
+// Grows reports whether an existing topic gets more partitions.
+func (c Change) Grows() bool { return !c.IsNew() && c.To.Partitions > c.Today.Partitions }
+
+// Routes reports whether the producers get a new routing.
 func (c Change) Routes() bool { return c.To.Choice.Routes() }
 
 // Shares reports whether a share group is to take the place of an ordinary one.
@@ -101,10 +108,12 @@ func (c Change) deployed() plan.Choice { return cmp.Or(c.Today.Base, new(plan.De
 // RemovesRouting reports whether producers that have a routing go back to their stock partitioner.
 func (c Change) RemovesRouting() bool { return c.deployed().Routes() && !c.To.Remedy().Routes() }
 
+// SwitchesHashing reports whether the producers give up what they do today in place of hashing the planned key.
 func (c Change) SwitchesHashing() bool {
 	return c.Switches && !c.IsNew() && !c.DropsKey() || c.RemovesRouting()
 }
 
+// DropsKey reports whether the producers are to send no key.
 func (c Change) DropsKey() bool { return c.To.Choice == plan.NoKey }
 
 // reroutes reports whether the routing moves a key that is to keep its order.
@@ -129,6 +138,7 @@ func (c Change) changesGroup() bool {
 		c.LiveGroups.Growing() != nil
 }
 
+// IsEmpty reports whether there is nothing to do.
 func (c Change) IsEmpty() bool {
 	return !c.changesGroup() && !c.Grows() && !c.Routes() && !c.SwitchesHashing() && !c.DropsKey() &&
 		c.To.Poll == nil && !c.LiveGroups.NeedsRepair()
@@ -269,7 +279,8 @@ func (c Change) dropKey() reports.Step {
 }
 
 func (c Change) repairConsumers() reports.Step {
-	return reports.Step{Text: "Repair the group as its diagnosis says, and check that the lag falls.", Command: c.describeGroups()}
+	const text = "Repair the group as its diagnosis says, and check that the lag falls."
+	return reports.Step{Text: text, Command: c.describeGroups()}
 }
 
 func (c Change) createTopic() reports.Step {
@@ -474,10 +485,12 @@ func GroupOf(p *plan.Proposal) string {
 	return group
 }
 
+// SaltedKeys returns the hot keys that a plan splits.
 func SaltedKeys(p *plan.Proposal) []plan.HotKey {
 	return slices.DeleteFunc(slices.Clone(p.HotKeys), func(k plan.HotKey) bool { return len(k.Partitions) == 1 })
 }
 
+// WhyKeysMustStay gives the reason for a compacted topic, or else that for a joined one.
 func WhyKeysMustStay(compacted bool) string {
 	if compacted {
 		return "The topic is compacted. If a key moves, its old records stay behind and are never replaced or deleted."

@@ -1,3 +1,5 @@
+// Package balance words how evenly the load falls on partitions and brokers. The commands spread and scan describe a
+// [placement.Balance] in the same way, and a plan shows the same table of brokers. Start with [Summarize].
 package balance
 
 import (
@@ -5,7 +7,6 @@ import (
 	"fmt"
 	"math"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/keyspread/keyspread/bench/finding"
@@ -19,6 +20,7 @@ import (
 	"github.com/keyspread/keyspread/reports"
 )
 
+// Name tells a result from the others, as in java/12.
 func Name(r *placement.Balance) string { return fmt.Sprintf("%s/%d", r.Client, r.Partitions) }
 
 // ByClient groups results by client in order of appearance, and sorts each group by partition count.
@@ -66,53 +68,68 @@ func Findings(results []*placement.Balance) []reports.Finding {
 	return append(worded, words.Findings(perCount)...)
 }
 
+// OneInput reports whether all results are for the same input.
 func OneInput(results []*placement.Balance) bool {
 	return len(layout.GroupBy(results, func(r *placement.Balance) string { return r.Input })) == 1
 }
 
+// ByImbalance orders results from the most even to the least. An unknown imbalance comes first.
 func ByImbalance(a, b *placement.Balance) int {
 	return cmp.Compare(cell.OrNaN(a.Imbalance), cell.OrNaN(b.Imbalance))
 }
 
-func Summarize(d *reports.Document, results []*placement.Balance) {
+// Summarize adds the answer to a document: how uneven the results are, and why. It returns the first line without its
+// full stop, which suits the title of a chart.
+func Summarize(d *reports.Document, results []*placement.Balance) (headline string) {
 	placed := slices.DeleteFunc(slices.Clone(results), func(r *placement.Balance) bool { return r.Imbalance == nil })
 	if len(placed) == 0 {
-		d.Summarize("The balance is unknown, because the input has no load that the client accepts.")
-		return
+		headline = "The balance is unknown, because the input has no load that the client accepts"
+		d.Summarize("%s.", headline)
+		return headline
 	}
 	best, worst := slices.MinFunc(placed, ByImbalance), slices.MaxFunc(placed, ByImbalance)
-	if len(results) == 1 && !worst.Compact() {
-		d.Summarize("The busiest of %s has %s the mean %s.", units.Plural(worst.Partitions, worst.Unit),
-			units.FormatRatio(*worst.Imbalance), loadName(worst.By))
-		summarizeBytes(d, results)
-		summarizeWindow(d, placed)
-		if why := Reason(worst); why != "" {
-			d.Summarize("%s", why)
-		}
-		return
-	}
 	name := Name
 	if len(ByClient(results)) == 1 {
 		name = func(r *placement.Balance) string { return units.Plural(r.Partitions, r.Unit) }
 	}
-	d.Summarize("Imbalance ranges from %s (%s) to %s (%s).", units.FormatRatio(*best.Imbalance), name(best),
-		units.FormatRatio(*worst.Imbalance), name(worst))
-	summarizeBytes(d, results)
-	summarizeWindow(d, placed)
-	if why := Reason(worst); why != "" {
+	single := len(results) == 1 && !worst.Compact()
+	if single {
+		headline = fmt.Sprintf("The busiest of %s has %s the mean %s", name(worst), units.FormatRatio(*worst.Imbalance),
+			loadName(worst.By))
+	} else {
+		headline = fmt.Sprintf("Imbalance ranges from %s (%s) to %s (%s)", units.FormatRatio(*best.Imbalance), name(best),
+			units.FormatRatio(*worst.Imbalance), name(worst))
+	}
+	inBytes, heavyKey := unevenBytes(results)
+	window := busiestWindow(placed)
+	headline += inBytes + window
+	d.Summarize("%s.", headline)
+	if heavyKey != "" {
+		d.Summarize("%s", heavyKey)
+	}
+	if window != "" {
+		d.Explain("The busiest window compares the highest load of any partition with the mean load at the topic's peak.")
+	}
+
+	switch why := Reason(worst); {
+	case why != "" && single:
+		d.Summarize("%s", why)
+	case why != "":
 		d.Summarize("With %s: %s", name(worst), why)
-	} else if cell.OrNaN(worst.Floor) > metrics.UnevenImbalance {
+	case !single && cell.OrNaN(worst.Floor) > metrics.UnevenImbalance:
 		top := *worst.Floor / float64(worst.Partitions)
 		d.Summarize("The top key has %s of the %s.", units.FormatPercent(top), worst.By)
 		d.Summarize("No count is faster than %s evenly loaded partitions.", units.FormatNumber(1/top))
 	}
+	return headline
 }
 
-// summarizeWindow extends the first line with the highest imbalance of any window, and names the period of each figure.
-func summarizeWindow(d *reports.Document, results []*placement.Balance) {
+// busiestWindow continues the headline with the highest imbalance of any window, and names the period of each figure. It
+// is empty for results without times.
+func busiestWindow(results []*placement.Balance) string {
 	timed := slices.DeleteFunc(slices.Clone(results), func(r *placement.Balance) bool { return r.BusiestWindow == nil })
 	if len(timed) == 0 {
-		return
+		return ""
 	}
 	worst := slices.MaxFunc(timed, func(a, b *placement.Balance) int {
 		return cmp.Compare(a.BusiestWindow.Imbalance, b.BusiestWindow.Imbalance)
@@ -125,27 +142,26 @@ func summarizeWindow(d *reports.Document, results []*placement.Balance) {
 	if w.Seconds > 0 {
 		where += fmt.Sprintf(", %s from %s", units.FormatSeconds(w.Seconds), w.Start.Format(time.RFC3339))
 	}
-	d.Summary[0] = fmt.Sprintf("%s over the whole period. The imbalance in the busiest window is %s (%s).",
-		strings.TrimSuffix(d.Summary[0], "."), units.FormatRatio(w.Imbalance), where)
-	d.Explain("The busiest window compares the highest load of any partition with the mean load at the topic's peak.")
+	return fmt.Sprintf(" over the whole period. The imbalance in the busiest window is %s (%s)",
+		units.FormatRatio(w.Imbalance), where)
 }
 
-// summarizeBytes extends the latest sentence of the summary if the bytes are much more uneven than the records.
-func summarizeBytes(d *reports.Document, results []*placement.Balance) {
+// unevenBytes continues the headline if the bytes are much more uneven than the records. If one key is the reason, it also
+// returns a sentence about that key.
+func unevenBytes(results []*placement.Balance) (clause, heavyKey string) {
 	f, found := worstBytes(results)
 	if !found {
-		return
+		return "", ""
 	}
-	last := &d.Summary[len(d.Summary)-1]
 	bound := ""
 	if len(results) > 1 {
 		bound = "up to "
 	}
-	*last = fmt.Sprintf("%s in records, but %s%s in bytes.", strings.TrimSuffix(*last, "."), bound,
-		units.FormatRatio(f.Value))
+	clause = fmt.Sprintf(" in records, but %s%s in bytes", bound, units.FormatRatio(f.Value))
 	if share := words.Fraction(f.Count, f.Total); share*float64(f.Partitions) > 1 && !f.Name.IsZero() {
-		d.Summarize("%s has %s of the bytes.", words.Capitalise(words.TheKey(f.Name)), units.FormatPercent(share))
+		heavyKey = fmt.Sprintf("%s has %s of the bytes.", words.Capitalise(words.TheKey(f.Name)), units.FormatPercent(share))
 	}
+	return clause, heavyKey
 }
 
 func loadName(by placement.Weight) string {
@@ -155,6 +171,7 @@ func loadName(by placement.Weight) string {
 	return "load"
 }
 
+// LoadUnit returns the unit in which a load is shown.
 func LoadUnit(by placement.Weight) units.Kind {
 	if by == placement.Bytes {
 		return units.KindBytes
@@ -169,6 +186,7 @@ func loadAxis(by placement.Weight) reports.Axis {
 	return reports.CountAxis("record")
 }
 
+// Basis says whether the results are measured or simulated, and from how much input.
 func Basis(results []*placement.Balance) string {
 	r := results[0]
 	input := words.RecordsRead(r.Records, r.Findings)
@@ -216,6 +234,7 @@ func BusiestFirst(r *placement.Balance) []traffic.Load {
 	})
 }
 
+// VerdictCell is empty if the result has no verdict.
 func VerdictCell(r *placement.Balance) reports.Cell {
 	if r.Verdict == nil {
 		return cell.Text("verdict", "")
@@ -223,6 +242,7 @@ func VerdictCell(r *placement.Balance) reports.Cell {
 	return cell.Text("verdict", *r.Verdict)
 }
 
+// AddLoadTable adds the load of each partition to the verbose output, or only that of the busiest if there are many.
 func AddLoadTable(d *reports.Document, r *placement.Balance) {
 	t, loads := d.VerboseTable(Name(r)+": all "+r.Unit+"s"), r.Load
 	if len(loads) > 24 {
@@ -268,6 +288,7 @@ func WeightSuffix(by placement.Weight) string {
 	return "-" + string(by)
 }
 
+// Chart has a bar for each partition, in which the hot key stands out. The result must have an imbalance.
 func Chart(r *placement.Balance) *reports.Chart {
 	bars := new(reports.Bars)
 	for _, l := range r.Load {

@@ -70,7 +70,8 @@ func keysReason(r *placement.Balance) string {
 	}
 	if i := slices.IndexFunc(r.TopKeys, func(k placement.TopKey) bool { return !k.Key.IsZero() }); r.SplitKeys > 0 &&
 		i >= 0 && r.TopKeys[i].Partition == nil {
-		return fmt.Sprintf("%s has %s, and is on several partitions.", words.Capitalise(words.TheKey(r.TopKeys[i].Key)), shareOfLoad(r, top))
+		return fmt.Sprintf("%s has %s, and is on several partitions.",
+			words.Capitalise(words.TheKey(r.TopKeys[i].Key)), shareOfLoad(r, top))
 	}
 	keys := 0
 	for _, l := range r.Load {
@@ -114,7 +115,8 @@ func fewKeysReason(r *placement.Balance, keys int, hot float64) string {
 	}
 	// Blame a single key only if it is clearly larger than the average key.
 	if r.HasHotKey() && hot*float64(keys) > metrics.UnevenImbalance {
-		cause = fmt.Sprintf("%s, one of only %s, has %s.", words.Capitalise(words.TheKey(r.HotKey.Key)), counted, shareOfLoad(r, hot))
+		cause = fmt.Sprintf("%s, one of only %s, has %s.",
+			words.Capitalise(words.TheKey(r.HotKey.Key)), counted, shareOfLoad(r, hot))
 	}
 	o := r.Occupancy
 	if o == nil {

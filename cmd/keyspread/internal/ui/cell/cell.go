@@ -1,3 +1,5 @@
+// Package cell makes the cells of a table from the fields of a result. Each function takes the heading of the column and
+// the value, as in cell.Share("split", r.SplitShare). A nil pointer and NaN are unknown values.
 package cell
 
 import (
@@ -13,6 +15,7 @@ type numeric interface {
 	int | int64 | float64 | *int | *int64 | *float64
 }
 
+// Of returns a number in any unit.
 func Of[T numeric](column string, unit units.Kind, x T) reports.Cell {
 	c := reports.Cell{Column: column, Unit: unit}
 	switch v := reflect.Indirect(reflect.ValueOf(x)); {
@@ -24,18 +27,25 @@ func Of[T numeric](column string, unit units.Kind, x T) reports.Cell {
 	return c
 }
 
+// Count returns a whole number, such as 1,200.
 func Count[T numeric](name string, x T) reports.Cell { return Of(name, units.KindCount, x) }
 
+// Number returns a number without a unit.
 func Number[T numeric](name string, x T) reports.Cell { return Of(name, units.KindNumber, x) }
 
+// Share returns a fraction, which people see as a percentage.
 func Share[T numeric](name string, x T) reports.Cell { return Of(name, units.KindShare, x) }
 
+// Ratio returns a factor, such as 1.5×.
 func Ratio[T numeric](name string, x T) reports.Cell { return Of(name, units.KindRatio, x) }
 
+// Seconds returns a duration.
 func Seconds[T numeric](name string, x T) reports.Cell { return Of(name, units.KindSeconds, x) }
 
+// Size returns a number of bytes.
 func Size[T numeric](name string, x T) reports.Cell { return Of(name, units.KindBytes, x) }
 
+// Rate returns a number per second.
 func Rate[T numeric](name string, x T) reports.Cell { return Of(name, units.KindRate, x) }
 
 // Utilisation returns a share that keeps the digits which show on which side of the limit it is.
@@ -45,6 +55,7 @@ func Utilisation[T numeric](name string, x T, limit float64) reports.Cell {
 	return c
 }
 
+// Bool returns a yes or a no.
 func Bool(name string, b bool) reports.Cell { return reports.Cell{Column: name, Value: b} }
 
 // Text returns a string cell. An empty string is an unknown value.

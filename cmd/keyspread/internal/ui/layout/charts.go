@@ -10,8 +10,10 @@ import (
 	"github.com/keyspread/keyspread/reports"
 )
 
+// Axis returns a linear axis.
 func Axis(label string, unit units.Kind) reports.Axis { return reports.Axis{Label: label, Unit: unit} }
 
+// LogAxis returns a logarithmic axis, which says so.
 func LogAxis(label string, unit units.Kind) reports.Axis {
 	return reports.Axis{Label: label, Remark: "log scale", Unit: unit, Log: true}
 }
@@ -39,13 +41,13 @@ func NewChurnChart(from int, points []reports.Point) *reports.Chart {
 	return c
 }
 
-// The review has the next two charts too.
-
+// NewTenantChart returns a chart for [AddTenantLatency].
 func NewTenantChart(title, subtitle string) *reports.Chart {
 	x := LogAxis("worst p99 of other tenants", units.KindSeconds)
 	return &reports.Chart{Name: "tenants", Title: title, Subtitle: subtitle, X: x}
 }
 
+// AddTenantLatency adds the worst latency of the other tenants under one strategy.
 func AddTenantLatency(c *reports.Chart, name string, r *bench.Result, tone reports.Tone) {
 	if x := cell.OrNaN(r.TenantP99MaxSeconds); x > 0 {
 		c.Dots = append(c.Dots, reports.Dot{Name: name, Value: x, Low: x, High: x, Tone: tone})
@@ -54,6 +56,7 @@ func AddTenantLatency(c *reports.Chart, name string, r *bench.Result, tone repor
 	}
 }
 
+// NewLagChart returns a chart for [AddLag].
 func NewLagChart(title, subtitle string) *reports.Chart {
 	return &reports.Chart{
 		Name: "lag", Title: title, Subtitle: subtitle,

@@ -23,6 +23,7 @@ var Backlogs = map[metrics.Backlog]string{
 	metrics.MeasuredLag:  "at the measured lag",
 }
 
+// SplitCell returns the share of the split traffic. With anyKey, it has the mark that [AnyKeyMeaning] explains.
 func SplitCell(split *float64, anyKey bool) reports.Cell {
 	c := cell.Share("split", split)
 	if anyKey && split != nil {
@@ -34,6 +35,7 @@ func SplitCell(split *float64, anyKey bool) reports.Cell {
 // Overtaken rounds to three digits, because the backlog is an estimate.
 func Overtaken(records int) int64 { return int64(units.Round(float64(records), 3)) }
 
+// OvertakenCell is empty if the number is unknown.
 func OvertakenCell(records *int) reports.Cell {
 	if records == nil {
 		return cell.Text("overtaken", "")
@@ -56,6 +58,7 @@ func RecoveryCell(s *metrics.Switch) reports.Cell {
 	return cell.Seconds(column, s.RecoverySeconds)
 }
 
+// SplitAxis measures the ordering loss.
 var SplitAxis = Axis("split traffic", units.KindShare).WithRemark("whose keys have no order")
 
 // ComparisonColumns has the utilisation, the split traffic and the traffic moved. The scales reach at least full capacity,

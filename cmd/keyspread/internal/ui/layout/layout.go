@@ -1,3 +1,4 @@
+// Package layout has the columns and charts that several features share, and the limits of the default screen.
 package layout
 
 import (
@@ -50,12 +51,14 @@ const (
 	ScreenWarnings = 2
 )
 
+// LineCount returns the number of lines that a document takes on the screen.
 func LineCount(d *reports.Document) int {
 	var text bytes.Buffer
 	_ = reports.Encode(&text, reports.Text, d) // A buffer cannot fail, and no table is streamed.
 	return bytes.Count(text.Bytes(), []byte("\n"))
 }
 
+// Schema names the JSON output of a command, as in keyspread/lag/v1.
 func Schema(kind string) string { return "keyspread/" + kind + "/v1" }
 
 // First returns at most n items, such as the rows that fit a table.

@@ -7,6 +7,7 @@ import (
 	"github.com/keyspread/keyspread/partition"
 )
 
+// TopicName says how a topic maps keys, as in java/12 or java/12 int64.
 func TopicName(s partition.Topic) string {
 	name := fmt.Sprintf("%s/%d", s.Client.Name, s.Partitions)
 	if s.Encoding != partition.Raw {
@@ -52,6 +53,7 @@ func NameInCell(n partition.Name) string {
 	return text
 }
 
+// ByRank names an invented key or tenant, as in "largest key" or "key of rank 2".
 func ByRank(rank int, noun string) string {
 	if rank == 1 {
 		return "largest " + noun

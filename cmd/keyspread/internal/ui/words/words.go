@@ -1,3 +1,7 @@
+// Package words has the phrases that several features share, and turns findings into sentences.
+//
+// The library's findings are worded in this package. Every package of the command that declares a [finding.Code] words that
+// code in its own file wordings.go, and calls [Register]. [Findings] then words the findings of any package.
 package words
 
 import (
@@ -6,6 +10,7 @@ import (
 	"strings"
 )
 
+// Fraction returns the share that a part has of a whole.
 func Fraction(part, whole int64) float64 { return float64(part) / float64(whole) }
 
 // List joins up to limit items with commas, and counts the rest.
@@ -36,6 +41,7 @@ func WithFullStop(s string) string {
 // Clauses are the parts of an enumeration.
 type Clauses []string
 
+// Add appends a clause if that clause applies.
 func (c *Clauses) Add(applies bool, format string, args ...any) {
 	if applies {
 		*c = append(*c, fmt.Sprintf(format, args...))
@@ -44,6 +50,7 @@ func (c *Clauses) Add(applies bool, format string, args ...any) {
 
 func (c Clauses) String() string { return c.joinedBy("and") }
 
+// Either joins the clauses as alternatives, whereas String joins them with "and". Both need at least one clause.
 func (c Clauses) Either() string { return c.joinedBy("or") }
 
 func (c Clauses) joinedBy(conjunction string) string {
@@ -54,6 +61,7 @@ func (c Clauses) joinedBy(conjunction string) string {
 // Capitalise needs a text that starts with an ASCII character.
 func Capitalise(s string) string { return strings.ToUpper(s[:1]) + s[1:] }
 
+// NonEmpty removes the empty lines from a list, in place.
 func NonEmpty(lines []string) []string {
 	return slices.DeleteFunc(lines, func(line string) bool { return line == "" })
 }
