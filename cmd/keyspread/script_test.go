@@ -115,7 +115,7 @@ func absolute(t *testing.T, path string) string {
 
 func TestScripts(t *testing.T) {
 	testmode.Sequential(t)
-	runScripts(t, "testdata/script", true)
+	runScripts(t, findScripts(t, "script"), true)
 }
 
 // These scripts take the input formats and special cases through several commands.
@@ -123,7 +123,7 @@ func TestLongScripts(t *testing.T) {
 	if testing.Short() {
 		t.Skip("runs in make test-long")
 	}
-	runScripts(t, "testdata/script/long", false)
+	runScripts(t, findScripts(t, "script/long"), false)
 }
 
 // fixtures are the directories that a script reaches through variables, such as $INPUTS.
@@ -138,13 +138,41 @@ var fixtures = map[string]string{
 	"CAPTURED": filepath.Join(inputs, captured),
 }
 
-// runScripts runs the scripts in a directory. See [session] for the commands that they have in addition to testscript's.
+// findScripts returns the scripts in a folder below testdata. A script about one command lies in the folder of its feature,
+// and a script about several commands lies here. All of them run here, because no other package can import the command.
+func findScripts(t *testing.T, folder string) (scripts []script) {
+	t.Helper()
+	owners, err := filepath.Glob("internal/*cmd")
+	assert.NilError(t, err)
+	for _, owner := range append(owners, ".") {
+		testdata := absolute(t, filepath.Join(owner, "testdata"))
+		paths, err := filepath.Glob(filepath.Join(testdata, folder, "*.txtar"))
+		assert.NilError(t, err)
+		for _, path := range paths {
+			name := strings.TrimSuffix(filepath.Base(path), ".txtar")
+			scripts = append(scripts, script{name, path, filepath.Join(testdata, "golden", name+".txt")})
+		}
+	}
+	return scripts
+}
+
+// A script has its own golden file, which need not exist if the script records no output.
+type script struct{ name, path, golden string }
+
+// runScripts runs scripts. See [session] for the commands that they have in addition to testscript's.
 // The caller must not be a parallel test, because quick scripts change the working directory.
-func runScripts(t *testing.T, dir string, quick bool) {
+func runScripts(t *testing.T, scripts []script, quick bool) {
+	var paths []string
+	goldens := map[string]string{}
+	for _, s := range scripts {
+		assert.Equal(t, goldens[s.name], "", "two scripts are called %s", s.name)
+		goldens[s.name] = s.golden
+		paths = append(paths, s.path)
+	}
 	home := absolute(t, ".")
 	codes := findingCodes(t)
 	testscript.Run(t, testscript.Params{
-		Dir:             filepath.Join(home, dir),
+		Files:           paths,
 		ContinueOnError: true,
 		Cmds:            sessionCommands,
 		Setup: func(env *testscript.Env) error {
@@ -160,8 +188,7 @@ func runScripts(t *testing.T, dir string, quick bool) {
 			env.Defer(func() {
 				name := strings.TrimPrefix(filepath.Base(env.WorkDir), "script-")
 				if s.transcript.Len() > 0 {
-					path := filepath.Join(home, "testdata/golden", name+".txt")
-					checkGolden(t, path, strings.ReplaceAll(s.transcript.String(), env.WorkDir, "$WORK"))
+					checkGolden(t, goldens[name], strings.ReplaceAll(s.transcript.String(), env.WorkDir, "$WORK"))
 				}
 			})
 			return nil
@@ -176,9 +203,8 @@ func TestScriptsDoNotDependOnWording(t *testing.T) {
 	threeWords := regexp.MustCompile(`^(! )?(stdout|stderr|grep) (-count=\d+ )?'[^']*[A-Za-z]+(( |\\s\+?)[A-Za-z]+){2}`)
 	// "! exec" accepts any exit code, even that of a crash. And make test-long would not run the lines after [!short].
 	vague := regexp.MustCompile(`^(! exec keyspread|\[!?short\])`)
-	quick, _ := filepath.Glob("testdata/script/*.txtar")
-	long, _ := filepath.Glob("testdata/script/long/*.txtar")
-	for _, path := range append(quick, long...) {
+	for _, s := range append(findScripts(t, "script"), findScripts(t, "script/long")...) {
+		path := s.path
 		archive, err := txtar.ParseFile(path)
 		assert.NilError(t, err)
 		for i, line := range strings.Split(string(archive.Comment), "\n") {

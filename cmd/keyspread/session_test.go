@@ -27,7 +27,8 @@ import (
 //	exits CODE COMMAND...
 //		Runs a command, and expects that exit code. For the codes 1 and 2, the error goes to the golden file.
 //	golden [-stderr] [exits CODE] COMMAND...
-//		Runs a command, and adds its output, or only its standard error, to testdata/golden/SCRIPT.txt.
+//		Runs a command, and adds its output, or only its standard error, to golden/SCRIPT.txt in the testdata
+//		folder of the script.
 //	json FILTER
 //		Expects the jq filter to give true for the result of the last command. See testdata/script/functions.jq.
 //	[!] finding CODE
