@@ -2,15 +2,19 @@
 package keyspread_test
 
 import (
+	"bytes"
+	"encoding/json"
 	"go/ast"
 	"go/parser"
 	"go/token"
 	"go/types"
 	"io/fs"
+	"maps"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 )
@@ -34,18 +38,18 @@ var (
 		`github.com/urfave/cli/.*`:           `cmd/keyspread`,
 		`github.com/goccy/go-yaml.*`:         internal + `config`,
 		`github.com/invopop/jsonschema`:      internal + `.*`,
-		`github.com/parquet-go/.*`:           internal + `input`,
+		`github.com/parquet-go/.*`:           internal + `input/formats`,
 		`github.com/hashicorp/.*`:            internal + `contract`,
 		`github.com/aws/.*`:                  internal + `kafka`,
 		`github.com/(twmb/avro|bufbuild/.*)`: internal + `kafka/serde`,
 		`gonum.org/v1/plot.*`:                `reports/figures`,
 
-		`github.com/twmb/franz-go/.*`: internal + `kafka.*|partition/deploy|bench/servertest|` +
+		`github.com/twmb/franz-go/.*`: internal + `(kafka.*|redrivecmd|simulatecmd/verify)|partition/deploy|bench/servertest|` +
 			`bench/consumer(/deadletter/headers|/examples/.*)?`,
-		`github.com/jackc/pgx/.*`:               internal + `kafka/redrive|bench/(consumer/dedup/postgres|servertest)`,
-		`github.com/redis/rueidis`:              internal + `kafka/redrive|bench/(consumer/dedup/redis|servertest)`,
-		`github.com/itchyny/gojq`:               internal + `kafka/redrive`,
-		`bench/consumer/dedup/(redis|postgres)`: internal + `kafka/redrive`,
+		`github.com/jackc/pgx/.*`:               internal + `redrivecmd|bench/(consumer/dedup/postgres|servertest)`,
+		`github.com/redis/rueidis`:              internal + `redrivecmd|bench/(consumer/dedup/redis|servertest)`,
+		`github.com/itchyny/gojq`:               internal + `redrivecmd`,
+		`bench/consumer/dedup/(redis|postgres)`: internal + `redrivecmd`,
 		`go.etcd.io/bbolt.*`:                    `bench/consumer/dedup/bolt`,
 		`bench/testmode`:                        `bench/consumer/dedup/storetest`,
 	}
@@ -57,8 +61,8 @@ var (
 		`bench/consumer.*`:       `bench/(consumer.*|units|testmode|internal/.*)`,
 		`bench/consumer/dedup.*`: `bench/(consumer/dedup.*|units|testmode|internal/.*)`,
 	}
-	// Only tests, examples and other programs may link an embedded database or a test server.
-	neverImported = `bench/consumer/dedup/bolt|bench/servertest`
+	// Only tests, examples and other programs may link an embedded database, a test server or the aids for tests.
+	neverImported = `bench/consumer/dedup/bolt|bench/servertest|` + internal + `cmdtest`
 )
 
 var compiled = map[string]*regexp.Regexp{} // by pattern
@@ -107,6 +111,79 @@ func TestImports(t *testing.T) {
 	}
 	if len(applied) != len(allowedImporters)+len(allowedDependencies) {
 		t.Errorf("a rule matches no package; these do match: %v", applied)
+	}
+}
+
+// featureOf returns the feature to which a package belongs, such as plancmd, or "" for any other package.
+func featureOf(pkg string) string {
+	below, isInternal := strings.CutPrefix(pkg, module+internal)
+	top, _, _ := strings.Cut(below, "/")
+	if !isInternal || !strings.HasSuffix(top, "cmd") {
+		return ""
+	}
+	return top
+}
+
+// An internalPackage is a package below cmd/keyspread/internal.
+type internalPackage struct {
+	ImportPath                         string
+	Imports, TestImports, XTestImports []string
+	TestGoFiles, XTestGoFiles          []string
+}
+
+func listInternalPackages(t *testing.T) (list []internalPackage) {
+	t.Helper()
+	const fields = "-json=ImportPath,Imports,TestImports,XTestImports,TestGoFiles,XTestGoFiles"
+	out, err := exec.Command("go", "list", "-tags=kafka,spark,large", fields, "./"+internal+"...").Output()
+	if err != nil {
+		t.Fatalf("go list: %v", err)
+	}
+	for decoder := json.NewDecoder(bytes.NewReader(out)); decoder.More(); {
+		var p internalPackage
+		if err := decoder.Decode(&p); err != nil {
+			t.Fatal(err)
+		}
+		list = append(list, p)
+	}
+	return list
+}
+
+// A feature has its own tests, and a package that only one feature uses lives inside that feature.
+func TestAFeatureOwnsWhatOnlyItUses(t *testing.T) {
+	packages := listInternalPackages(t)
+	users := map[string]map[string]bool{} // by package: the features that import it, and "" if a shared package does
+	for _, p := range packages {
+		for _, imported := range p.Imports {
+			if users[imported] == nil {
+				users[imported] = map[string]bool{}
+			}
+			users[imported][featureOf(p.ImportPath)] = true
+		}
+	}
+	features := 0
+	for _, p := range packages {
+		if featureOf(p.ImportPath) != "" {
+			features++
+			if p.TestGoFiles == nil && p.XTestGoFiles == nil {
+				t.Errorf("%s has no tests of its own", p.ImportPath)
+			}
+		} else if only := slices.Collect(maps.Keys(users[p.ImportPath])); len(only) == 1 && only[0] != "" {
+			t.Errorf("only %s uses %s, which therefore belongs inside that feature", only[0], p.ImportPath)
+		}
+	}
+	if features == 0 {
+		t.Error("found no feature")
+	}
+}
+
+// Only package main imports a feature. Another feature or a shared package does not, even in a test.
+func TestNoPackageImportsAnotherFeature(t *testing.T) {
+	for _, p := range listInternalPackages(t) {
+		for _, imported := range slices.Concat(p.Imports, p.TestImports, p.XTestImports) {
+			if feature := featureOf(imported); feature != "" && feature != featureOf(p.ImportPath) {
+				t.Errorf("%s imports %s; move what they share to a shared package", p.ImportPath, imported)
+			}
+		}
 	}
 }
 
@@ -240,7 +317,7 @@ func parseSources(t *testing.T, folder string) map[string]*ast.File {
 func TestMapsNameEveryPackage(t *testing.T) {
 	for _, m := range []struct{ page, folders, prefix string }{
 		{"ARCHITECTURE.md", internal + "*", internal},
-		{"ARCHITECTURE.md", internal + "kafka/*", internal},
+		{"ARCHITECTURE.md", internal + "*/*", internal},
 		{"ARCHITECTURE.md", "partition/*", ""},
 		{"ARCHITECTURE.md", "salting/*", ""},
 		{"ARCHITECTURE.md", "tenancy/*", ""},
