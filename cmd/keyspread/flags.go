@@ -113,7 +113,7 @@ func (r *runner) commandLine() words.CommandLine {
 func (r *runner) conflict(name string, others ...string) error {
 	for _, other := range others {
 		if r.isSet(name) && r.isSet(other) {
-			return exit.Usagef("--%s cannot be combined with --%s; remove one of them", name, other)
+			return exit.Conflict(name, other)
 		}
 	}
 	return nil

@@ -37,3 +37,8 @@ func UsageError(err error) error { return With(err, Usage) }
 
 // Usagef is like [fmt.Errorf] for an error with the code Usage.
 func Usagef(format string, args ...any) error { return UsageError(fmt.Errorf(format, args...)) }
+
+// Conflict returns the error for two flags that exclude each other. Their names have no dashes.
+func Conflict(flag, other string) error {
+	return Usagef("--%s cannot be combined with --%s; remove one of them", flag, other)
+}
