@@ -1,16 +1,11 @@
 package main
 
 import (
-	"cmp"
 	"fmt"
 	"strings"
 
-	"github.com/keyspread/keyspread/bench/placement"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/spreadcmd"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/spreadcmd/assignment"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
 	"github.com/keyspread/keyspread/partition/assignor"
 	"github.com/keyspread/keyspread/reports"
 )
@@ -31,23 +26,15 @@ Examples:
 	define: defineAssign,
 }
 
-// Larger groups would take minutes to assign.
-const (
-	maxGroupPartitions = 100_000
-	maxAssignments     = 10_000
-)
-
 func defineAssign(r *runner) action {
-	var consumers []int
-	var assignors []assignor.Assignor
-	o := spreadcmd.Request{Source: &r.source}
-	group := spreadcmd.Group{By: placement.Partitions}
-	bind(r, &consumers, countList(maxConsumers), "consumers N,...",
+	var o spreadcmd.AssignRequest
+	o.Source = &r.source
+	bind(r, &o.Consumers, countList(maxConsumers), "consumers N,...",
 		"number of consumers; required unless a scenario has it")
-	bind(r, &assignors, distinct(listOf(assignor.Parse)), "assignor NAME,...",
+	bind(r, &o.Assignors, distinct(listOf(assignor.Parse)), "assignor NAME,...",
 		"assignors to compare").def(joinNames(assignor.All()))
-	bindRepeated(r, &group.Topics, parseTopic, "topic NAME=PARTITIONS", "a topic with even load, instead of INPUT")
-	bind(r, &o.Settings.Partitions, countList(maxGroupPartitions), "partitions,p N,...",
+	bindRepeated(r, &o.Topics, parseTopic, "topic NAME=PARTITIONS", "a topic with even load, instead of INPUT")
+	bind(r, &o.Settings.Partitions, countList(spreadcmd.MaxGroupPartitions), "partitions,p N,...",
 		"one partition count, or one per INPUT (default: detected, or 12)")
 	r.clientFlag(&o.Settings)
 	r.encodingFlag(&o.Settings)
@@ -57,38 +44,10 @@ func defineAssign(r *runner) action {
 	r.outputFlags()
 	r.redactFlags()
 	return func() (*reports.Document, error) {
-		if path := r.cli.Args().First(); input.IsScenario(path) {
-			_, defaults, err := r.source.ScenarioDefaults(r.ctx, path, new(scenario.Options))
-			if err != nil {
-				return nil, err
-			}
-			if n := defaults.Group.Consumers; consumers == nil && n > 0 {
-				consumers = []int{n}
-			}
-			if own := defaults.Group.Assignor; own != "" && !r.isSet("assignor") {
-				assignors = []assignor.Assignor{own}
-			}
-		}
-		if consumers == nil {
-			return nil, exit.Usagef("--consumers is required, as in --consumers 4")
-		}
-		if r.isSet("topic") == (len(r.args) > 0) {
-			return nil, exit.Usagef("give either INPUT files or --topic flags, for example --topic orders=12")
-		}
-		if err := cmp.Or(r.conflict("topic", "client", "partitions", "by"), o.AddTopics(r.ctx, &group, r.args)); err != nil {
-			return nil, err
-		}
-		partitions := 0
-		for _, t := range group.Topics {
-			partitions += len(t.Load)
-		}
-		if partitions > maxGroupPartitions || len(consumers)*len(assignors) > maxAssignments {
-			return nil, exit.Usagef("%d partitions and %d assignments are too many; the limits are %d and %d",
-				partitions, len(consumers)*len(assignors), maxGroupPartitions, maxAssignments)
-		}
-		result, err := assignment.Compare(r.ctx, group.Topics, group.By, assignors, consumers)
+		o.StatedAssignors = r.isSet("assignor")
+		result, err := o.Run(r.ctx, r.args)
 		if err != nil {
-			return nil, exit.UsageError(err)
+			return nil, err
 		}
 		return show(r, spreadcmd.AssignView, result), nil
 	}
@@ -96,7 +55,7 @@ func defineAssign(r *runner) action {
 
 func parseTopic(text string) (assignment.Topic, error) {
 	name, count, _ := strings.Cut(text, "=")
-	n, err := intRange(1, maxGroupPartitions)(count)
+	n, err := intRange(1, spreadcmd.MaxGroupPartitions)(count)
 	if err != nil || name == "" {
 		return assignment.Topic{}, fmt.Errorf("%q is not NAME=PARTITIONS; write it like orders=12", text)
 	}

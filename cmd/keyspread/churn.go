@@ -3,7 +3,6 @@ package main
 import (
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/spreadcmd"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
 	"github.com/keyspread/keyspread/reports"
 )
 
@@ -23,7 +22,7 @@ Examples:
 
 func defineChurn(r *runner) action {
 	const maxSweep = 10_000 // Each count takes one pass over the keys.
-	var o spreadcmd.Churn
+	var o spreadcmd.ChurnRequest
 	e := &o.Effects
 	r.group = "Today"
 	bind(r, &o.From, partitionCount, "partitions,p N", "partition count (default: detected)")
@@ -48,9 +47,8 @@ func defineChurn(r *runner) action {
 	r.chartFlags()
 	r.redactFlags()
 	return func() (*reports.Document, error) {
-		if err := validateChurn(r, &o); err != nil {
-			return nil, err
-		}
+		o.StatedLag = r.isSet("lag")
+		o.Format = r.out.Format
 		o.Source = &r.source
 		o.ConsumerClient = r.consumerClient()
 		results, err := o.Run(r.ctx, r.args[0])
@@ -59,19 +57,4 @@ func defineChurn(r *runner) action {
 		}
 		return show(r, spreadcmd.ChurnView, results), nil
 	}
-}
-
-func validateChurn(r *runner, o *spreadcmd.Churn) error {
-	clients := max(1, len(o.Current.Clients))
-	switch {
-	case clients > 1 && r.isSet("to-client", "sweep"):
-		return exit.Usagef("--to-client and --sweep need a single --client")
-	case clients*len(o.To) > maxResults:
-		return exit.Usagef("--client and --to give more than %d combinations; use fewer", maxResults)
-	case o.Sweep > 0 && o.To != nil && r.out.Format == reports.CSV:
-		return exit.Usagef("--format csv holds one table; remove --to or --sweep")
-	case r.isSet("consumer-rate") && !r.isSet("lag", "rate"):
-		return exit.Usagef("--consumer-rate needs a backlog; add --lag, or the peak rate as in --rate 6k/s")
-	}
-	return nil
 }

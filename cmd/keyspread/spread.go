@@ -6,7 +6,6 @@ import (
 
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/spreadcmd"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
 	"github.com/keyspread/keyspread/reports"
 )
 
@@ -23,9 +22,6 @@ Examples:
 	define: defineSpread,
 }
 
-// maxResults bounds the combinations of clients and partition counts, which are all kept in memory.
-const maxResults = 200_000
-
 func (r *runner) byFlag(by *placement.Weight) {
 	parse := func(name string) (placement.Weight, error) {
 		if name == "lag" {
@@ -40,7 +36,8 @@ func (r *runner) byFlag(by *placement.Weight) {
 }
 
 func defineSpread(r *runner) action {
-	o := spreadcmd.Request{Source: &r.source}
+	var o spreadcmd.SpreadRequest
+	o.Source = &r.source
 	bind(r, &o.Settings.Partitions, partitionCounts, "partitions,p N,...", partitionsUsage)
 	bind(r, &o.Settings.Clients, parseClients, "client,c NAME,...|all", clientUsage)
 	r.encodingFlag(&o.Settings)
@@ -58,11 +55,8 @@ func defineSpread(r *runner) action {
 	r.chartFlags()
 	r.redactFlags()
 	return func() (*reports.Document, error) {
-		if len(o.Settings.Clients)*len(o.Settings.Partitions) > maxResults {
-			return nil, exit.Usagef("--client and --partitions give more than %d combinations; use fewer", maxResults)
-		}
 		o.StatedReplication = r.isSet("replication")
-		results, err := o.Spread(r.ctx, r.args[0])
+		results, err := o.Run(r.ctx, r.args[0])
 		if err != nil {
 			return nil, err
 		}

@@ -10,35 +10,91 @@ import (
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/formats"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/spreadcmd/assignment"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
+	"github.com/keyspread/keyspread/partition/assignor"
 )
 
-// A Group collects the topics that a group reads.
-type Group struct {
-	Topics []assignment.Topic
-	By     placement.Weight
+// Larger groups would take minutes to assign.
+const (
+	// MaxGroupPartitions is the most partitions that all topics of a group may have together.
+	MaxGroupPartitions = 100_000
+	maxAssignments     = 10_000
+)
+
+// An AssignRequest asks how assignors distribute the load of some topics over a consumer group.
+type AssignRequest struct {
+	Placement
+	Topics          []assignment.Topic // with even loads, instead of inputs
+	Consumers       []int              // the sizes that the group has in turn; nil takes that of a scenario
+	Assignors       []assignor.Assignor
+	StatedAssignors bool // Assignors is not the default, so a scenario does not replace it
 }
 
-// add adds the loads of a balance as a topic.
-func (g *Group) add(b *placement.Balance, name string) error {
-	topic := assignment.Topic{Topic: name, Basis: b.Basis}
-	if len(g.Topics) > 0 && g.By != b.By {
-		return fmt.Errorf("topic %s is measured in %s, but earlier topics in %s; set --by", topic.Topic, b.By, g.By)
+// Run compares the assignors. Each path is an input with one or more topics.
+func (o AssignRequest) Run(ctx context.Context, paths []string) (*assignment.Comparison, error) {
+	if len(paths) > 0 && input.IsScenario(paths[0]) {
+		if err := o.takeDefaults(ctx, paths[0]); err != nil {
+			return nil, err
+		}
 	}
-	if b.Basis == "simulated" {
-		topic.Client = b.Client
+	if err := o.validate(paths); err != nil {
+		return nil, err
 	}
-	for _, l := range b.Load {
-		topic.Load = append(topic.Load, b.Of(l.Records, l.Bytes))
+	g := &group{topics: o.Topics, by: placement.Partitions}
+	if err := o.addTopics(ctx, g, paths); err != nil {
+		return nil, err
 	}
-	g.By = b.By
-	g.Topics = append(g.Topics, topic)
+	partitions := 0
+	for _, t := range g.topics {
+		partitions += len(t.Load)
+	}
+	if assignments := len(o.Consumers) * len(o.Assignors); partitions > MaxGroupPartitions || assignments > maxAssignments {
+		return nil, exit.Usagef("%d partitions and %d assignments are too many; the limits are %d and %d",
+			partitions, assignments, MaxGroupPartitions, maxAssignments)
+	}
+	result, err := assignment.Compare(ctx, g.topics, g.by, o.Assignors, o.Consumers)
+	if err != nil {
+		return nil, exit.UsageError(err)
+	}
+	return result, nil
+}
+
+// takeDefaults completes the request with the consumer group of a scenario.
+func (o *AssignRequest) takeDefaults(ctx context.Context, path string) error {
+	_, defaults, err := o.Source.ScenarioDefaults(ctx, path, new(scenario.Options))
+	if err != nil {
+		return err
+	}
+	if n := defaults.Group.Consumers; o.Consumers == nil && n > 0 {
+		o.Consumers = []int{n}
+	}
+	if own := defaults.Group.Assignor; own != "" && !o.StatedAssignors {
+		o.Assignors = []assignor.Assignor{own}
+	}
 	return nil
 }
 
-// AddTopics adds the topics of the inputs to a group. The request has one partition count, or one for each input with keys.
-func (o Request) AddTopics(ctx context.Context, group *Group, paths []string) error {
+func (o *AssignRequest) validate(paths []string) error {
+	even := len(o.Topics) > 0
+	switch {
+	case o.Consumers == nil:
+		return exit.Usagef("--consumers is required, as in --consumers 4")
+	case even == (len(paths) > 0):
+		return exit.Usagef("give either INPUT files or --topic flags, for example --topic orders=12")
+	case even && o.Settings.Clients != nil:
+		return exit.Conflict("topic", "client")
+	case even && o.Settings.Partitions != nil:
+		return exit.Conflict("topic", "partitions")
+	case even && o.By != "":
+		return exit.Conflict("topic", "by")
+	}
+	return nil
+}
+
+// addTopics adds the topics of the inputs to a group. The request has one partition count, or one for each input with keys.
+func (o Placement) addTopics(ctx context.Context, g *group, paths []string) error {
 	counts, withKeys := o.Settings.Partitions, 0
 	for _, path := range paths {
 		if counts != nil {
@@ -62,7 +118,7 @@ func (o Request) AddTopics(ctx context.Context, group *Group, paths []string) er
 				name = cmp.Or(measured[i].Topic, name)
 			}
 			o.Source.Findings = finding.Merge(o.Source.Findings, s.Findings)
-			if err := group.add(s, name); err != nil {
+			if err := g.add(s, name); err != nil {
 				return exit.UsageError(err)
 			}
 		}
@@ -71,5 +127,28 @@ func (o Request) AddTopics(ctx context.Context, group *Group, paths []string) er
 		return exit.Usagef("--partitions has %d counts for %s with keys; give one count, or one per input", len(counts),
 			units.Plural(withKeys, "input"))
 	}
+	return nil
+}
+
+// A group collects the topics that a consumer group reads.
+type group struct {
+	topics []assignment.Topic
+	by     placement.Weight
+}
+
+// add adds the loads of a balance as a topic.
+func (g *group) add(b *placement.Balance, name string) error {
+	topic := assignment.Topic{Topic: name, Basis: b.Basis}
+	if len(g.topics) > 0 && g.by != b.By {
+		return fmt.Errorf("topic %s is measured in %s, but earlier topics in %s; set --by", topic.Topic, b.By, g.by)
+	}
+	if b.Basis == "simulated" {
+		topic.Client = b.Client
+	}
+	for _, l := range b.Load {
+		topic.Load = append(topic.Load, b.Of(l.Records, l.Bytes))
+	}
+	g.by = b.By
+	g.topics = append(g.topics, topic)
 	return nil
 }

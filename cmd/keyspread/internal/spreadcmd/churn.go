@@ -14,10 +14,11 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/reports"
 )
 
-// A Churn describes today's topic, and the changes to compare with it.
-type Churn struct {
+// A ChurnRequest describes today's topic, and the changes to compare with it.
+type ChurnRequest struct {
 	Source         *input.Reader
 	From           int              // today's partition count; 0 takes that of the input
 	Current        formats.Settings // today's clients and key encoding
@@ -28,10 +29,32 @@ type Churn struct {
 	ToClient   *partition.Client      // nil keeps the client
 	ToEncoding *partition.KeyEncoding // nil keeps the encoding
 	Effects    placement.EffectParameters
+	StatedLag  bool // Effects.Lag is given, even if it is 0
+
+	Format reports.Format // of the output
+}
+
+// validate refuses the combinations that no input can make right.
+func (o *ChurnRequest) validate() error {
+	clients := max(1, len(o.Current.Clients))
+	switch {
+	case clients > 1 && (o.ToClient != nil || o.Sweep > 0):
+		return exit.Usagef("--to-client and --sweep need a single --client")
+	case clients*len(o.To) > maxResults:
+		return exit.Usagef("--client and --to give more than %d combinations; use fewer", maxResults)
+	case o.Sweep > 0 && o.To != nil && o.Format == reports.CSV:
+		return exit.Usagef("--format csv holds one table; remove --to or --sweep")
+	case o.Effects.ConsumerRate > 0 && !o.StatedLag && o.Effects.Rate == 0:
+		return exit.Usagef("--consumer-rate needs a backlog; add --lag, or the peak rate as in --rate 6k/s")
+	}
+	return nil
 }
 
 // Run reads an input, and finds the keys that each change moves.
-func (o Churn) Run(ctx context.Context, path string) (*ChurnResults, error) {
+func (o ChurnRequest) Run(ctx context.Context, path string) (*ChurnResults, error) {
+	if err := o.validate(); err != nil {
+		return nil, err
+	}
 	stated := o.Current
 	if o.From > 0 {
 		stated.Partitions = []int{o.From}
@@ -79,7 +102,7 @@ func (o Churn) Run(ctx context.Context, path string) (*ChurnResults, error) {
 }
 
 // compare appends the changes from one mapping to another to the results.
-func (o *Churn) compare(
+func (o *ChurnRequest) compare(
 	ctx context.Context, in *formats.Input, from, to partition.Topic, bar *ui.Bar, results *ChurnResults,
 ) error {
 	counts := o.To

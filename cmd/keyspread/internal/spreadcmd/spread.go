@@ -8,7 +8,6 @@ import (
 	"context"
 	"fmt"
 	"os"
-	"slices"
 	"strings"
 
 	"github.com/keyspread/keyspread/bench/cluster"
@@ -22,21 +21,23 @@ import (
 	"github.com/keyspread/keyspread/partition"
 )
 
-// A Request says how to place and weigh the keys of an input.
-type Request struct {
-	Source   *input.Reader
-	Settings formats.Settings
-	By       placement.Weight // "" means the first unit that the input has
-
-	// These apply only to Spread.
+// A SpreadRequest asks for the balance of one input.
+type SpreadRequest struct {
+	Placement
 	Topic             string // selects one topic from the output of a Kafka tool
 	Brokers           string // their number, or a file that describes the topic; may be empty
 	Replication       int
 	StatedReplication bool // Replication is not a default, so that file must agree with it
 }
 
-// Spread returns the balance of an input for each client and partition count.
-func (o Request) Spread(ctx context.Context, path string) (*SpreadResults, error) {
+// maxResults bounds the combinations of clients and partition counts, which are all kept in memory.
+const maxResults = 200_000
+
+// Run returns the balance of an input for each client and partition count.
+func (o SpreadRequest) Run(ctx context.Context, path string) (*SpreadResults, error) {
+	if len(o.Settings.Clients)*len(o.Settings.Partitions) > maxResults {
+		return nil, exit.Usagef("--client and --partitions give more than %d combinations; use fewer", maxResults)
+	}
 	o.Source.Files.Topic = o.Topic
 	times := formats.NoTimes
 	switch {
@@ -77,46 +78,7 @@ func (o Request) Spread(ctx context.Context, path string) (*SpreadResults, error
 	return results, nil
 }
 
-// balances returns the loads for every client and partition count, or the observed loads if
-// the input has no keys.
-func (o *Request) balances(ctx context.Context, in *formats.Input, onlyInput bool) (*SpreadResults, error) {
-	partitions := o.Settings.Partitions
-	if in.Traffic == nil {
-		results, err := measureLoads(in, o.By)
-		differs := func(s *placement.Balance) bool {
-			return partitions != nil && !slices.Equal(partitions, []int{s.Partitions})
-		}
-		// With several inputs, the flags can be meant for another one.
-		if err == nil && onlyInput && (o.Settings.Clients != nil || slices.ContainsFunc(results.Results, differs)) {
-			err = exit.Usagef("%s has partition loads but no keys to place; remove --client and --partitions", in.Name)
-		}
-		return results, err
-	}
-	if _, bytes := in.Traffic.Keys.Total(); o.By == placement.Bytes && bytes == 0 {
-		return nil, exit.Usagef("--by bytes: %s has no sizes; add a column, as in key,count,bytes", in.Name)
-	}
-	partitions = o.Source.PartitionsOrDefault(partitions, in.Topic)
-	clients, err := o.Source.SupportedClients(input.ClientsOrDefault(o.Settings.Clients, in.Topic),
-		func(c *partition.Client) error { return c.Allows(slices.Max(partitions)) })
-	if err != nil {
-		return nil, err
-	}
-	bar := o.Source.Console.Progress("partition counts", len(clients)*len(partitions))
-	defer bar.Close()
-	results := new(SpreadResults)
-	options := placement.Options{By: o.By, Test: true, Seed: o.Source.Seed, Progress: bar.Step}
-	for _, client := range clients {
-		topic := partition.Topic{Client: client, Encoding: in.Topic.Encoding}
-		balances, err := placement.Spreads(ctx, in.Traffic, topic, partitions, options)
-		if err != nil {
-			return nil, err
-		}
-		results.Results = append(results.Results, balances...)
-	}
-	return results, nil
-}
-
-func (o *Request) namesTimes() bool {
+func (o *SpreadRequest) namesTimes() bool {
 
 	return o.Source.Files.Columns.Time != "" && o.Source.Files.Columns.Time != "-"
 }
@@ -130,7 +92,7 @@ const windowResults = 16
 
 // addBusiestWindows sets the busiest window of each result. A small file is read again for its times, so that neither
 // their cost nor their faults can affect the result for the whole period.
-func (o *Request) addBusiestWindows(ctx context.Context, path string, in *formats.Input, results []*placement.Balance) error {
+func (o *SpreadRequest) addBusiestWindows(ctx context.Context, path string, in *formats.Input, results []*placement.Balance) error {
 	t := in.Traffic
 	unread := !o.namesTimes() && !input.IsTopic(path) && !input.IsGenerated(path)
 	untimed := in.Format == formats.Keys || in.Format == formats.Uniq || !unread && t.Timeline == nil
@@ -171,7 +133,7 @@ func (o *Request) addBusiestWindows(ctx context.Context, path string, in *format
 }
 
 // leaders reports on an input from kafka-topics --describe. Without --topic, it adds up all topics.
-func (o *Request) leaders(in *formats.Input) (_ *SpreadResults, err error) {
+func (o *SpreadRequest) leaders(in *formats.Input) (_ *SpreadResults, err error) {
 	const unused = "%s has leaders and replicas, but no keys or loads; remove %s"
 	switch {
 	case o.Settings.Partitions != nil:
@@ -197,7 +159,7 @@ func (o *Request) leaders(in *formats.Input) (_ *SpreadResults, err error) {
 }
 
 // assignment narrows the input to the selected topic and returns its assignment, or nil without --brokers.
-func (o *Request) assignment(ctx context.Context, in *formats.Input) (_ *cluster.Assignment, err error) {
+func (o *SpreadRequest) assignment(ctx context.Context, in *formats.Input) (_ *cluster.Assignment, err error) {
 	if in.Loads != nil && (o.Brokers != "" || o.Topic != "") {
 		if in.Loads, err = input.SelectTopic(in.Loads, in.Name, o.Topic); err != nil {
 			return nil, err
