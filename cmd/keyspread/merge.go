@@ -1,10 +1,7 @@
 package main
 
 import (
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/profile"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/scancmd"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
-	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/reports"
 )
 
@@ -30,27 +27,10 @@ func defineMerge(r *runner) action {
 	r.outputFlags()
 	r.redactFlags()
 	return func() (*reports.Document, error) {
-		if r.out.Format == reports.CSV {
-			return nil, exit.Usagef("--format csv would list only the top keys; use --format json")
-		}
-		if err := r.checkProfileOutput(); err != nil {
-			return nil, err
-		}
-		merged, err := scancmd.Merge(r.ctx, &r.source, r.args)
+		merged, err := scancmd.Merge(r.ctx, &r.source, &r.out, r.args)
 		if err != nil {
 			return nil, err
 		}
-		file, err := merged.File(profile.DefaultTopKeys)
-		if err != nil {
-			return nil, err
-		}
-		if r.out.Format == reports.JSON {
-			return &reports.Document{Result: file}, nil
-		}
-		summary, err := scancmd.SummarizeProfile(file, partition.Raw)
-		if err != nil {
-			return nil, err
-		}
-		return show(r, scancmd.ProfileView, summary), nil
+		return show(r, scancmd.MergeView, merged), nil
 	}
 }

@@ -9,7 +9,6 @@ import (
 	"strings"
 
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/redact"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/reports"
@@ -111,13 +110,4 @@ const secretVariable = "KEYSPREAD_REDACT_SECRET"
 
 func (r *runner) redactFlags() {
 	r.boolFlag(&r.out.Redacted, "redact", "replace keys and tenant names with pseudonyms")
-}
-
-// checkProfileOutput refuses to write a profile with --redact. Pseudonyms hash to other partitions than their keys.
-func (r *runner) checkProfileOutput() error {
-	if r.out.Redacted && r.out.Format == reports.JSON {
-		return exit.Usagef("a JSON profile needs the real keys, so it cannot be redacted; " +
-			"write a redacted report instead, as in --format html -o report.html")
-	}
-	return nil
 }

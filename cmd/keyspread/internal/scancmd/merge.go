@@ -10,11 +10,46 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/formats"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/profile"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
+	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/reports"
 )
 
-// Merge adds up several inputs.
-func Merge(ctx context.Context, r *input.Reader, paths []string) (*profile.Profile, error) {
+// A MergeResult has either the profile itself or, for a report, its summary.
+type MergeResult struct {
+	File    *profile.File
+	Summary *ProfileSummary
+}
+
+// Merge combines inputs into one profile. The format of out decides which field of the result is set.
+func Merge(ctx context.Context, r *input.Reader, out *ui.Writer, paths []string) (*MergeResult, error) {
+	if out.Format == reports.CSV {
+		return nil, exit.Usagef("--format csv would list only the top keys; use --format json")
+	}
+	if err := checkRedaction(out); err != nil {
+		return nil, err
+	}
+	merged, err := addUp(ctx, r, paths)
+	if err != nil {
+		return nil, err
+	}
+	file, err := merged.File(profile.DefaultTopKeys)
+	if err != nil {
+		return nil, err
+	}
+	if out.Format == reports.JSON {
+		return &MergeResult{File: file}, nil
+	}
+	summary, err := SummarizeProfile(file, partition.Raw)
+	if err != nil {
+		return nil, err
+	}
+	return &MergeResult{Summary: summary}, nil
+}
+
+// addUp reads the inputs, and keeps the findings about their sum.
+func addUp(ctx context.Context, r *input.Reader, paths []string) (*profile.Profile, error) {
 	if i := slices.Index(paths, "-"); i >= 0 && slices.Contains(paths[i+1:], "-") {
 		return nil, exit.Usagef("- is given twice, but standard input can be read only once")
 	}

@@ -99,8 +99,12 @@ func SummarizeProfile(p *profile.File, e partition.KeyEncoding) (_ *ProfileSumma
 	return s, err
 }
 
-// ProfileView shows the summary of a profile.
-func ProfileView(p *ProfileSummary) *reports.Document {
+// MergeView shows a profile, or its summary.
+func MergeView(r *MergeResult) *reports.Document {
+	if r.File != nil {
+		return &reports.Document{Result: r.File}
+	}
+	p := r.Summary
 	var csv reports.Table
 	d := &reports.Document{
 		Title: "Key profile", Result: p, Rows: csv.Each, Basis: words.Join(" from ", "Counted", words.List(p.Sources, 4)) + ".",

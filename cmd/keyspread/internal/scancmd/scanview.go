@@ -20,19 +20,16 @@ import (
 	"github.com/keyspread/keyspread/reports"
 )
 
-// A Result is the profile of a topic with its balance.
-type Result struct {
-	*ProfileSummary
-	Balance *placement.Balance `json:"balance"`
-}
-
 // View shows the hot keys and the balance of a topic.
-func View(result Result) *reports.Document {
+func View(result *Result) *reports.Document {
 	p, s, r := result.ProfileSummary, result.Scan, result.Balance
 	results := []*placement.Balance{r}
 	d := &reports.Document{
 		Title: "Topic " + s.Topic, Result: result, Findings: balance.Findings(results), Basis: balance.Basis(results),
 		Rows: balance.Rows(results, false),
+	}
+	if result.File != nil {
+		d.Result = result.File
 	}
 	if s.KeyField != "" {
 		d.Summarize("This simulates topic %s with %s as the key, and client %s.", s.Topic, s.KeyField, r.Client)

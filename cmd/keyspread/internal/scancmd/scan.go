@@ -1,0 +1,180 @@
+package scancmd
+
+import (
+	"context"
+	"io"
+	"os"
+	"slices"
+	"sync/atomic"
+
+	"github.com/keyspread/keyspread/bench/placement"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/formats"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/profile"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka/scan"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
+	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/reports"
+)
+
+// A Request says which topic to scan, or which cluster to rank.
+type Request struct {
+	Source  *input.Reader    // its options for topics select the records
+	Args    []string         // none, or a URL, or the name of a topic
+	Address string           // of the brokers, if no URL names them
+	Stated  formats.Settings // the key encoding
+	Top     int              // number of hot keys to show
+
+	// Out is where the profile or the report goes. After Scan has saved a profile, Out is text on standard output.
+	Out          *ui.Writer
+	StatedFormat bool // Out.Format is not a default
+	StatedTop    bool // Top is not the default
+
+	HandlesInterrupt *atomic.Bool // Scan sets it, because it needs time to save what it has read
+}
+
+// A Result is the profile of a topic with its balance.
+type Result struct {
+	*ProfileSummary
+	Balance *placement.Balance `json:"balance"`
+	File    *profile.File      `json:"-"` // set only if the output is the profile itself
+}
+
+// NamesNoTopic reports whether the request is one for [Request.Rank]. An invalid URL is left to [Request.Scan].
+func (o *Request) NamesNoTopic() bool {
+	if len(o.Args) == 0 {
+		return true
+	}
+	address, topic := input.SplitTopicURL(o.Args[0])
+	return input.IsTopic(o.Args[0]) && o.Address == "" && topic == "" && !input.HasCredentials(address)
+}
+
+// Rank compares the topics of the cluster by their offsets and sizes. It reads no records.
+func (o *Request) Rank(ctx context.Context) (ranking *scan.Ranking, err error) {
+	if flag := o.flagForOneTopic(); flag != "" {
+		return nil, exit.Usagef("--%s needs a topic, as in keyspread scan kafka://localhost:9092/orders", flag)
+	}
+	address := o.Address
+	if len(o.Args) > 0 {
+		address, _ = input.SplitTopicURL(o.Args[0])
+	}
+	err = o.Source.WithCluster(ctx, address, func(c *kafka.Client) error {
+		ranking, err = scan.Rank(ctx, c, o.Source.Scan.Since, o.Source.Scan.Until)
+		return err
+	})
+	return ranking, err
+}
+
+// flagForOneTopic returns the name of a given flag that a ranking would ignore, or "".
+func (o *Request) flagForOneTopic() string {
+	switch records, columns := o.Source.Scan, o.Source.Files.Columns; {
+	case records.Group != "":
+		return "group"
+	case records.Partitions != nil:
+		return "only-partitions"
+	case records.SampleShare > 0 || records.SampleRecords > 0:
+		return "sample"
+	case columns.Key != "":
+		return "key"
+	case columns.Tenant != "":
+		return "tenant"
+	case o.StatedTop:
+		return "top"
+	}
+	return ""
+}
+
+// Scan reads the topic, and saves its profile if the output is a JSON file. If the reading ends early, Scan uses the
+// records so far, and the field Stopped of the source says why.
+func (o *Request) Scan(ctx context.Context) (*Result, error) {
+	url := o.Args[0]
+	if !input.IsTopic(url) {
+		url = input.TopicScheme + o.Address + "/" + url
+	} else if o.Address != "" {
+		return nil, exit.Usagef("the URL names the brokers; remove -b")
+	}
+	if err := o.prepareOutput(); err != nil {
+		return nil, err
+	}
+	o.HandlesInterrupt.Store(true)
+	slices.Sort(o.Source.Scan.Partitions)
+	o.Source.KeepPartial = true
+	o.Source.Seed = 1
+	in, encodingErr := o.Source.Load(ctx, url, o.Stated, formats.Buckets)
+	if in == nil {
+		return nil, encodingErr
+	}
+	// A wrong encoding must not be saved, nor cost the scan.
+	if encodingErr == nil && in.Topic.Encoding != partition.Raw {
+		in.Scan.KeyEncoding = in.Topic.Encoding.String()
+	}
+	file, err := in.Profile.File(profile.DefaultTopKeys)
+	if err != nil {
+		return nil, err
+	}
+	if o.Out.Format == reports.JSON && o.Out.ToFile() {
+		if err := o.save(file); err != nil {
+			return nil, err
+		}
+	}
+	if encodingErr != nil {
+		return nil, encodingErr
+	}
+	return o.analyse(context.WithoutCancel(ctx), in, file)
+}
+
+// prepareOutput checks the output before the long scan. A file whose name stands for no report gets the profile.
+func (o *Request) prepareOutput() error {
+	if err := o.Out.CheckPath(); err != nil {
+		return err
+	}
+	if o.Out.Path != "" && !o.StatedFormat && ui.FormatOf(o.Out.Path) != o.Out.Format {
+		o.Out.Format = reports.JSON
+	}
+	return checkRedaction(o.Out)
+}
+
+// checkRedaction refuses to write a profile with --redact. Pseudonyms hash to other partitions than their keys.
+func checkRedaction(out *ui.Writer) error {
+	if out.Redacted && out.Format == reports.JSON {
+		return exit.Usagef("a JSON profile needs the real keys, so it cannot be redacted; " +
+			"write a redacted report instead, as in --format html -o report.html")
+	}
+	return nil
+}
+
+// save writes the profile to the output file, and leaves standard output for the summary.
+func (o *Request) save(file *profile.File) error {
+	if old, err := os.Stat(o.Out.Path); err == nil && old.Size() > 0 && o.Source.Stopped != nil {
+		o.Out.Path += ".partial" // The existing file may be a complete scan.
+	}
+	err := o.Out.Write(func(w io.Writer) error { return reports.Encode(w, reports.JSON, &reports.Document{Result: file}) })
+	if err != nil {
+		return err
+	}
+	o.Source.Console.Notef("saved the profile to %s", o.Out.Path)
+	o.Out.Format = reports.Text
+	o.Out.Path = ""
+	return nil
+}
+
+func (o *Request) analyse(ctx context.Context, in *formats.Input, file *profile.File) (*Result, error) {
+	o.Source.AddFindings(in, o.Stated)
+	options := placement.Options{Top: o.Top, Test: true, Seed: o.Source.Seed}
+	balance, err := placement.Spread(ctx, in.Traffic, in.Topic, options)
+	if err != nil {
+		return nil, err
+	}
+	balance.Input = in.Name
+	summary, err := SummarizeProfile(file, in.Topic.Encoding)
+	if err != nil {
+		return nil, err
+	}
+	result := &Result{ProfileSummary: summary, Balance: balance}
+	if o.Out.Format == reports.JSON {
+		result.File = file
+	}
+	return result, nil
+}
