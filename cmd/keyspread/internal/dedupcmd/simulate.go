@@ -1,10 +1,12 @@
 package dedupcmd
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
@@ -33,6 +35,16 @@ type Scenario struct {
 type Outage struct {
 	From  Duration `json:"fromSeconds"`
 	Until Duration `json:"untilSeconds"` // exclusive
+}
+
+// ParseOutage parses a range such as 6h..7h.
+func ParseOutage(text string) (*Outage, error) {
+	from, until, ok := strings.Cut(text, "..")
+	if !ok {
+		return nil, fmt.Errorf("%q is not a time range; write it like 6h..7h", text)
+	}
+	outage := new(Outage)
+	return outage, cmp.Or(outage.From.Set(from), outage.Until.Set(until))
 }
 
 func (o *Outage) covers(at Duration) bool { return o != nil && o.From <= at && at < o.Until }
