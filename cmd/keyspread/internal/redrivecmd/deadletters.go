@@ -1,6 +1,7 @@
 package redrivecmd
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -13,31 +14,61 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/redrivecmd/journal"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
 )
 
-// DeadLetters says how to load a dead-letter topic.
+// DeadLetters is the part that all requests share. It names a dead-letter topic, its journal and some of its records.
 type DeadLetters struct {
+	Source  *input.Reader
+	URL     string // such as kafka://localhost:9092/payments.dlt
 	Journal string // its file; "" means that there are no decisions
-	Load    LoadOptions
-	Tail    journal.Tail // set for a journal that was only read
+	Output  string // the file that the command will write; may be empty
+
+	Filter       Filter
+	StatedFilter bool // the user has set a field of Filter other than IDs, even if to its zero value
+
+	DefaultStore string // the URL of the consumer's store if a request has none; may be empty
+
+	load LoadOptions
+	tail journal.Tail // set for a journal that was only read
 }
 
-// With loads a dead-letter topic and its journal for the duration of use. With write, it locks the journal.
-func (o *DeadLetters) With(
-	ctx context.Context, r *input.Reader, address, name string, write bool, use func(*Topic) error,
-) error {
-	return withCluster(ctx, r, address, func(c *kafka.Client) error {
+// selects reports whether the user has selected records, by their IDs or otherwise.
+func (o *DeadLetters) selects() bool { return len(o.Filter.IDs) > 0 || o.StatedFilter }
+
+// change is like with for a command that has a [Result].
+func (o *DeadLetters) change(ctx context.Context, write bool, use func(*Topic) (*Result, error)) (result *Result, err error) {
+	err = o.with(ctx, write, func(t *Topic) error {
+		result, err = use(t)
+		return err
+	})
+	return result, err
+}
+
+// with loads the topic and its journal for the duration of use. With write, it locks the journal.
+func (o *DeadLetters) with(ctx context.Context, write bool, use func(*Topic) error) error {
+	address, name, err := input.ParseTopicURL(o.URL)
+	if err != nil {
+		return err
+	}
+	if err := o.protectJournal(); err != nil {
+		return err
+	}
+	if !o.Filter.Until.IsZero() && !o.Filter.Since.Before(o.Filter.Until) {
+		return exit.Usagef("--since must be earlier than --until, as in --since 2h --until 1h")
+	}
+	return withCluster(ctx, o.Source, address, func(c *kafka.Client) error {
 		if _, err := c.Topic(ctx, name); err != nil { // A misspelled topic must not leave a journal behind.
 			return err
 		}
-		queue, err := o.openJournal(ctx, r, write)
+		queue, err := o.openJournal(ctx, write)
 		if err != nil {
 			return err
 		}
 		defer queue.Close()
-		bar := r.Console.Progress("reading "+name, ui.ShareSteps)
-		o.Load.Progress = bar.Reach
-		topic, err := Load(ctx, c, name, queue, o.Load)
+		bar := o.Source.Console.Progress("reading "+name, ui.ShareSteps)
+		o.load.Progress = bar.Reach
+		topic, err := Load(ctx, c, name, queue, o.load)
 		bar.Close()
 		if err != nil {
 			return err
@@ -46,19 +77,50 @@ func (o *DeadLetters) With(
 	})
 }
 
-func (o *DeadLetters) openJournal(ctx context.Context, r *input.Reader, write bool) (*journal.Queue, error) {
+// protectJournal returns an error if the output would replace the journal, which may not exist yet.
+func (o *DeadLetters) protectJournal() error {
+	path, _ := filepath.Abs(o.Journal)
+	if output, _ := filepath.Abs(o.Output); o.Journal != "" && path == output {
+		return exit.Usagef("--output %s would overwrite the journal; choose another file", o.Output)
+	}
+	return o.Source.Protect(o.Journal)
+}
+
+func (o *DeadLetters) openJournal(ctx context.Context, write bool) (*journal.Queue, error) {
 	if o.Journal == "" {
 		return journal.New(journal.IdempotencyFirst)
 	}
-	if write && IsMissing(o.Journal) {
+	if write && isMissing(o.Journal) {
 		path, _ := filepath.Abs(o.Journal)
-		r.Console.Notef("creating the journal %q; if this topic has a journal elsewhere, its decisions do not apply", path)
+		o.Source.Console.Notef("creating the journal %q; if this topic has a journal elsewhere, its decisions do not apply", path)
 	}
-	defer r.Console.Progress("reading the journal", 0).Close()
+	defer o.Source.Console.Progress("reading the journal", 0).Close()
 	if write {
 		return journal.Open(o.Journal, journal.IdempotencyFirst)
 	}
-	return input.ReadFile(ctx, r, o.Journal, o.readJournal)
+	return input.ReadFile(ctx, o.Source, o.Journal, o.readJournal)
+}
+
+// storeURL returns the URL of a store, or else the default. The demo ignores the default, which names a real store.
+func (o *DeadLetters) storeURL(store StoreOptions) string {
+	if isDemo(o.URL) {
+		return store.URL
+	}
+	return cmp.Or(store.URL, o.DefaultStore)
+}
+
+// openStore opens the consumer's store, or else that of the demo. The purpose names what needs it, for an error.
+func (o *DeadLetters) openStore(ctx context.Context, store StoreOptions, purpose string) (*Store, error) {
+	store.URL = o.storeURL(store)
+	store.Timeout = o.Source.Connection.Timeout
+	switch {
+	case store.URL != "":
+		return OpenStore(ctx, store)
+	case isDemo(o.URL) && store.Lookup == "":
+		return DemoStore(ctx)
+	}
+	return nil, exit.Usagef("%s needs the consumer's dedup store; "+
+		"add --store postgres://USER@HOST/DATABASE or --store redis://HOST:6379/0", purpose)
 }
 
 // withCluster is like [input.Reader.WithCluster], but its demo has the dead-letter topic instead of the traffic.
@@ -80,15 +142,15 @@ func withCluster(ctx context.Context, r *input.Reader, address string, use func(
 }
 
 func (o *DeadLetters) readJournal(file io.Reader, name string) (queue *journal.Queue, err error) {
-	queue, o.Tail, err = journal.Read(file, name)
+	queue, o.tail, err = journal.Read(file, name)
 	if err == nil && queue == nil {
 		err = fmt.Errorf("%s: the journal is empty", name)
 	}
 	return queue, err
 }
 
-// IsMissing reports whether a path is given, and does not exist.
-func IsMissing(path string) bool {
+// isMissing reports whether a path is given, and does not exist.
+func isMissing(path string) bool {
 	_, err := os.Stat(path)
 	return path != "" && errors.Is(err, fs.ErrNotExist)
 }

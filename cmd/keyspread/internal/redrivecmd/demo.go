@@ -11,6 +11,7 @@ import (
 	"github.com/keyspread/keyspread/bench/consumer/deadletter"
 	"github.com/keyspread/keyspread/bench/consumer/deadletter/headers"
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka/serde"
 )
 
@@ -31,6 +32,20 @@ var demoOutage = time.Date(2026, 1, 5, 12, 0, 0, 0, time.UTC)
 
 // DemoNow returns the time at which the demo takes place, half an hour after the start of its outage.
 func DemoNow() dedup.Time { return toTime(demoOutage.Add(30 * time.Minute)) }
+
+// isDemo reports whether a URL names a topic of the demo.
+func isDemo(url string) bool {
+	address, _ := input.SplitTopicURL(url)
+	return address == input.DemoAddress
+}
+
+// Present returns the time from which ages count in the topic of a URL. That is now, except in the demo.
+func Present(url string, now time.Time) time.Time {
+	if isDemo(url) {
+		return time.Unix(0, int64(DemoNow()))
+	}
+	return now
+}
 
 // StartDemo starts an in-process cluster on loopback. The caller must close it.
 //
