@@ -106,8 +106,8 @@ func consumerLoads(d *reports.Document, r *assignment.Comparison, a *assignment.
 			}
 			names = append(names, name)
 		}
-		t.Add(cell.Count("consumer", m.Consumer), cell.Of("load", balance.LoadUnit(r.By), m.Load), cell.Share("share", words.Fraction(m.Load, r.Load)),
-			cell.Text("partitions", words.List(names, 12)))
+		t.Add(cell.Count("consumer", m.Consumer), cell.Of("load", balance.LoadUnit(r.By), m.Load),
+			cell.Share("share", words.Fraction(m.Load, r.Load)), cell.Text("partitions", words.List(names, 12)))
 	}
 }
 
@@ -116,8 +116,10 @@ func assignRows(r *assignment.Comparison, loads map[string][]int64) reports.RowS
 		for _, a := range r.Assignments {
 			for _, m := range a.Consumers {
 				row := func(topic string, partition *int, load int64) {
-					add(cell.Count("consumers", len(a.Consumers)), cell.Text("assignor", a.Assignor), cell.Count("consumer", m.Consumer),
-						cell.Text("topic", topic), cell.Count("partition", partition), cell.Count("load", load), cell.Text("by", r.By))
+					add(cell.Count("consumers", len(a.Consumers)), cell.Text("assignor", a.Assignor),
+						cell.Count("consumer", m.Consumer),
+						cell.Text("topic", topic), cell.Count("partition", partition), cell.Count("load", load),
+						cell.Text("by", r.By))
 				}
 				if len(m.Partitions) == 0 {
 					row("", nil, 0)

@@ -34,6 +34,20 @@ type ChurnRequest struct {
 	Format reports.Format // of the output
 }
 
+// ChurnResults is the JSON output of the churn command. It has changes, a sweep or both.
+// The view fills in Schema and Procedure.
+type ChurnResults struct {
+	Schema            string                `json:"schema"`
+	Changes           []*placement.Movement `json:"changes"`
+	Sweep             *placement.ChurnSweep `json:"sweep,omitempty"`
+	reports.Procedure                       // only for one change that adds partitions
+
+	Site              *steps.Site `json:"-"` // nil if no steps are wanted
+	Compacted, Joined bool        `json:"-"`
+
+	Consumer *partition.Library `json:"-"` // nil if the consumers use the library of the producers
+}
+
 // validate refuses the combinations that no input can make right.
 func (o *ChurnRequest) validate() error {
 	clients := max(1, len(o.Current.Clients))
@@ -70,7 +84,8 @@ func (o ChurnRequest) Run(ctx context.Context, path string) (*ChurnResults, erro
 		o.From = cmp.Or(o.From, in.Topic.Partitions)
 	}
 	if o.From == 0 {
-		return nil, exit.Usagef("give the current partition count, for example -p %d", cmp.Or(in.Topic.Partitions, 12))
+		return nil, exit.Usagef("give the current partition count, for example -p %d",
+			cmp.Or(in.Topic.Partitions, input.DefaultPartitions))
 	} else if o.Sweep > 0 && o.Sweep <= o.From {
 		return nil, exit.Usagef("--sweep %d must be greater than -p %d", o.Sweep, o.From)
 	}

@@ -18,27 +18,14 @@ import (
 	"github.com/keyspread/keyspread/reports"
 )
 
-// ChurnResults is the JSON output of the churn command. It has changes, a sweep or both.
-// The view fills in Schema and Procedure.
-type ChurnResults struct {
-	Schema            string                `json:"schema"`
-	Changes           []*placement.Movement `json:"changes"`
-	Sweep             *placement.ChurnSweep `json:"sweep,omitempty"`
-	reports.Procedure                       // only for one change that adds partitions
-
-	Site              *steps.Site `json:"-"` // nil if no steps are wanted
-	Compacted, Joined bool        `json:"-"`
-
-	Consumer *partition.Library `json:"-"` // nil if the consumers use the library of the producers
-}
-
 // ChurnView shows which keys move when the partition count, client or key encoding changes.
 func ChurnView(s *ChurnResults) *reports.Document {
 	s.Schema = layout.Schema("churn")
 	d := &reports.Document{Result: s}
 	describe := func(input string, records int64, keys int, findings []finding.Finding) {
 		d.Title = words.Join(": ", "Key movement", input)
-		d.Basis = fmt.Sprintf("Simulated placement of %s, %s.", words.RecordsRead(records, findings), words.KeysRead(keys, findings))
+		d.Basis = fmt.Sprintf("Simulated placement of %s, %s.", words.RecordsRead(records, findings),
+			words.KeysRead(keys, findings))
 	}
 	if len(s.Changes) > 0 {
 		describe(s.Changes[0].Input, s.Changes[0].Records, s.Changes[0].Keys, s.Changes[0].Findings)
@@ -56,7 +43,6 @@ func ChurnView(s *ChurnResults) *reports.Document {
 	}
 	s.addSteps(d)
 	d.Note(`On average, this partitioner moves the "expected" share, and a consistent hash the "ideal" one.`)
-
 	d.Explain("In a clean split, each new partition receives keys from only one old partition.")
 	return d
 }
@@ -121,7 +107,8 @@ func churnChanges(d *reports.Document, changes []*placement.Movement) {
 			cell.Count("keys moved", r.KeysMoved).If(!words.HasRemainder(r.Findings)),
 			cell.Share("of keys", r.KeysMovedShare), cell.Share("of traffic", r.RecordsMovedShare),
 			cell.Share("of bytes", words.Fraction(r.BytesMoved, r.Bytes)),
-			layout.OvertakenCell(cmp.Or(r.Effects, new(placement.Effects)).OvertakenRecords), cell.Share("expected", r.ExpectedShare),
+			layout.OvertakenCell(cmp.Or(r.Effects, new(placement.Effects)).OvertakenRecords),
+			cell.Share("expected", r.ExpectedShare),
 			cell.Share("ideal", r.OptimumShare), cell.Count("tenants affected", r.TenantsTouched).If(r.Tenants > 0).Verbose(),
 		)
 		d.Explain("%s: %s", changeName(r), describeSplit(r))
@@ -159,7 +146,8 @@ func describeSplit(r *placement.Movement) string {
 		sources[f.To]++
 		most = max(most, sources[f.To])
 	}
-	return fmt.Sprintf("no clean split. A new %s receives these keys from up to %s.", r.To.Client.Unit, units.Plural(most, "old one"))
+	return fmt.Sprintf("no clean split. A new %s receives these keys from up to %s.", r.To.Client.Unit,
+		units.Plural(most, "old one"))
 }
 
 func churnEffects(d *reports.Document, r *placement.Movement) {
@@ -205,14 +193,16 @@ func churnSweep(d *reports.Document, s *placement.ChurnSweep) {
 	t, csv := d.Table(""), new(reports.Table)
 	for i, r := range s.Counts {
 		if i < shown {
-			t.Add(cell.Count("partitions", r.Partitions), cell.Count("keys moved", r.KeysMoved).If(!words.HasRemainder(s.Findings)),
+			t.Add(cell.Count("partitions", r.Partitions),
+				cell.Count("keys moved", r.KeysMoved).If(!words.HasRemainder(s.Findings)),
 				cell.Share("of keys", r.KeysMovedShare),
 				cell.Share("of traffic", r.RecordsMovedShare), cell.Share("expected", r.ExpectedShare),
 				cell.Share("ideal", r.OptimumShare), cell.Bool("clean split", r.CleanSplit))
 		}
 		csv.Add(cell.Count("partitions", r.Partitions), cell.Share("expectedShare", r.ExpectedShare),
 			cell.Share("optimumShare", r.OptimumShare),
-			cell.Count("keysMoved", r.KeysMoved), cell.Share("keysMovedShare", r.KeysMovedShare), cell.Count("recordsMoved", r.RecordsMoved),
+			cell.Count("keysMoved", r.KeysMoved), cell.Share("keysMovedShare", r.KeysMovedShare),
+			cell.Count("recordsMoved", r.RecordsMoved),
 			cell.Share("recordsMovedShare", r.RecordsMovedShare), cell.Bool("cleanSplit", r.CleanSplit))
 		d.Benchmarks = append(d.Benchmarks, churnBenchmark(s.From, s.To.Resized(r.Partitions), r))
 	}
@@ -232,7 +222,8 @@ func flowRows(changes []*placement.Movement) reports.RowSource {
 					cell.Text("fromKeyEncoding", r.From.Encoding.String()),
 					cell.Text("toClient", r.To.Client.Name), cell.Count("toPartitions", r.To.Partitions),
 					cell.Text("toKeyEncoding", r.To.Encoding.String()),
-					cell.Count("from", f.From), cell.Count("to", f.To), cell.Count("keys", f.Keys), cell.Count("records", f.Records))
+					cell.Count("from", f.From), cell.Count("to", f.To), cell.Count("keys", f.Keys),
+					cell.Count("records", f.Records))
 			}
 		}
 		return nil

@@ -48,18 +48,17 @@ func ClientsView(presets []*partition.Client) *reports.Document {
 			Caveats: nonNil(c.Caveats), Notes: nonNil(c.Notes),
 		})
 	}
-	return clients(l)
-}
-
-func clients(l *clientList) *reports.Document {
 	var csv reports.Table
 	d := &reports.Document{Title: "Client presets", Result: l, Rows: csv.Each}
 	t := d.Table("")
 	for _, c := range l.Clients {
-		t.Add(cell.Text("client", c.Name), cell.Text("hash", c.Hash), cell.Text("null key", c.NullKey), cell.Text("verified", c.Checked),
+		t.Add(cell.Text("client", c.Name), cell.Text("hash", c.Hash), cell.Text("null key", c.NullKey),
+			cell.Text("verified", c.Checked),
 			cell.Text("empty key", c.EmptyKey).Verbose(), cell.Text("aliases", strings.Join(c.Aliases, ", ")).Verbose())
-		csv.Add(cell.Text("client", c.Name), cell.Text("system", c.System), cell.Text("hash", c.Hash), cell.Text("reduction", c.Reduction),
-			cell.Text("nullKey", c.NullKey), cell.Text("emptyKey", c.EmptyKey), cell.Text("option", c.Option), cell.Text("checked", c.Checked),
+		csv.Add(cell.Text("client", c.Name), cell.Text("system", c.System), cell.Text("hash", c.Hash),
+			cell.Text("reduction", c.Reduction),
+			cell.Text("nullKey", c.NullKey), cell.Text("emptyKey", c.EmptyKey), cell.Text("option", c.Option),
+			cell.Text("checked", c.Checked),
 			cell.Bool("default", c.Default), cell.Text("aliases", strings.Join(c.Aliases, " ")), cell.Text("version", c.Version),
 			cell.Text("source", c.Source))
 		d.Explain("%s: %s. Source: %s", c.Name, words.Join(". Setting: ", c.Formula, c.Option), c.Source)

@@ -44,8 +44,8 @@ func DetectView(r detect.Detection) *reports.Document {
 	t := d.Table("")
 	for _, s := range r.Scores {
 		encoding := s.Encoding.String()
-		t.Add(cell.Text("clients", words.List(s.Clients, 2)), cell.Text("key encoding", encoding), cell.Count("partitions", s.Partitions),
-			cell.Share("keys matched", s.Share), cell.Share("random match", s.Chance))
+		t.Add(cell.Text("clients", words.List(s.Clients, 2)), cell.Text("key encoding", encoding),
+			cell.Count("partitions", s.Partitions), cell.Share("keys matched", s.Share), cell.Share("random match", s.Chance))
 		csv.Add(cell.Text("clients", strings.Join(s.Clients, " ")), cell.Text("mapping", strings.Join(s.Mappings, " or ")),
 			cell.Text("keyEncoding", encoding), cell.Count("partitions", s.Partitions), cell.Count("match", s.Match),
 			cell.Count("keys", s.Keys), cell.Share("share", s.Share), cell.Share("chance", s.Chance))

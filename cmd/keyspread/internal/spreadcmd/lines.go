@@ -13,9 +13,9 @@ import (
 	"github.com/keyspread/keyspread/partition"
 )
 
-// EachKey yields the text and bytes of each argument or, without arguments, of each input line.
+// eachKey yields the text and bytes of each argument or, without arguments, of each input line.
 // The bytes of the null key are nil. The redactor applies to the remarks about invalid lines.
-func EachKey(
+func eachKey(
 	ctx context.Context, r *input.Reader, args []string, encoding partition.KeyEncoding, names *redact.Redactor,
 	yield func(text string, key []byte) bool,
 ) error {
@@ -26,7 +26,8 @@ func EachKey(
 		key, err := encoding.AppendKey(nil, text)
 		if err != nil {
 			return nil, &formats.ReadError{
-				Field: "key", Text: fmt.Sprintf("%.60q", text), Problem: err.Error(), Fix: "check --key-encoding " + encoding.String(),
+				Field: "key", Text: fmt.Sprintf("%.60q", text), Problem: err.Error(),
+				Fix: "check --key-encoding " + encoding.String(),
 			}
 		}
 		return key, nil

@@ -87,6 +87,10 @@ func perTopic(in *formats.Input) (list []topicLoads) {
 	return list
 }
 
+// UnusedLag means that the input also has a lag of Total records, with Count on Partition. Subject is the group,
+// if known. Other is the command that analyses the lag.
+const UnusedLag finding.Code = "unused-lag"
+
 func lagFindings(l formats.PartitionLoads, command string) []finding.Finding {
 	f := finding.Finding{Code: UnusedLag, Subject: l.Group, Other: command}
 	for _, p := range l.Partitions {

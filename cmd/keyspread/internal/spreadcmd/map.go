@@ -87,40 +87,40 @@ func (o *MapRequest) Map(ctx context.Context) (*reports.Document, error) {
 	if err != nil {
 		return nil, err
 	}
-	return MapView(m, func(yield func([]KeyPlacement) bool) error { return o.placeKeys(ctx, m, yield) }), nil
+	return mapView(m, func(yield func([]keyPlacement) bool) error { return o.placeKeys(ctx, m, yield) }), nil
 }
 
-func (o *MapRequest) newMapper() (m *Mapper, err error) {
+func (o *MapRequest) newMapper() (m *mapper, err error) {
 	topic := formats.Settings{Clients: o.Clients}.Topic()
-	m = &Mapper{
-		Partitions: o.Source.PartitionsOrDefault(o.Partitions, topic),
-		Encoding:   cmp.Or(o.Encodings...),
-		Hashes:     o.Out.Format == reports.JSON && o.Names == nil,
+	m = &mapper{
+		partitions: o.Source.PartitionsOrDefault(o.Partitions, topic),
+		encoding:   cmp.Or(o.Encodings...),
+		hashes:     o.Out.Format == reports.JSON && o.Names == nil,
 	}
 	if o.Clients == nil {
 		o.Source.Console.Notef("assuming --client %s; other clients can choose other partitions", topic.Client.Name)
 	}
-	m.Clients, err = o.Source.SupportedClients(input.ClientsOrDefault(o.Clients, topic), func(c *partition.Client) error {
-		return c.Allows(slices.Max(m.Partitions))
+	m.clients, err = o.Source.SupportedClients(input.ClientsOrDefault(o.Clients, topic), func(c *partition.Client) error {
+		return c.Allows(slices.Max(m.partitions))
 	})
-	for i, client := range m.Clients {
-		m.Clients[i] = client.ForEncoding(m.Encoding)
+	for i, client := range m.clients {
+		m.clients[i] = client.ForEncoding(m.encoding)
 	}
 	return m, err
 }
 
 // placeKeys yields the placements of each key, and then prints the remarks about all of them.
-func (o *MapRequest) placeKeys(ctx context.Context, m *Mapper, yield func([]KeyPlacement) bool) error {
-	err := EachKey(ctx, o.Source, o.Args, m.Encoding, o.Names, func(text string, key []byte) bool {
+func (o *MapRequest) placeKeys(ctx context.Context, m *mapper, yield func([]keyPlacement) bool) error {
+	err := eachKey(ctx, o.Source, o.Args, m.encoding, o.Names, func(text string, key []byte) bool {
 		name := partition.KeyName(text)
 		if o.Names != nil && key != nil && text != "" {
-			name = o.Names.Name(partition.KeyName(m.Encoding.Text(key)))
+			name = o.Names.Name(partition.KeyName(m.encoding.Text(key)))
 		}
-		return yield(m.Map(name, key))
+		return yield(m.place(name, key))
 	})
-	o.Out.PrintFindings(words.Findings(m.Findings()))
+	o.Out.PrintFindings(words.Findings(m.findings()))
 	if o.Out.Format == reports.CSV && err == nil { // The other formats include these notes.
-		for _, line := range m.Agreement() {
+		for _, line := range m.agreement() {
 			o.Source.Console.Note(line)
 		}
 	}

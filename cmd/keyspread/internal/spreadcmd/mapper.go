@@ -11,8 +11,8 @@ import (
 	"github.com/keyspread/keyspread/partition"
 )
 
-// A KeyPlacement is the partition of one key for one client and partition count.
-type KeyPlacement struct {
+// A keyPlacement is the partition of one key for one client and partition count.
+type keyPlacement struct {
 	partition.KeyText
 	Client     string `json:"client"`
 	Partitions int    `json:"partitions"`
@@ -26,49 +26,49 @@ type KeyPlacement struct {
 }
 
 // String returns the partition number, or the reason why there is none.
-func (p KeyPlacement) String() string {
+func (p keyPlacement) String() string {
 	if p.Partition == nil {
 		return "(" + p.Reason + ")"
 	}
 	return strconv.Itoa(*p.Partition)
 }
 
-// A Mapper places keys one at a time and counts how often the clients agree. Set at least one client
-// and one partition count before the first call of Map.
-type Mapper struct {
-	Clients    []*partition.Client
-	Partitions []int
-	Encoding   partition.KeyEncoding
-	// Hashes makes Map report hash values. Short keys can be recovered from their hashes.
-	Hashes bool
+// A mapper places keys one at a time and counts how often the clients agree. Set at least one client
+// and one partition count before the first call of place.
+type mapper struct {
+	clients    []*partition.Client
+	partitions []int
+	encoding   partition.KeyEncoding
+	// hashes makes place report hash values. Short keys can be recovered from their hashes.
+	hashes bool
 
-	agreements []agreement         // in the order of Map's result
+	agreements []agreement         // in the order of place's result
 	unplaced   map[[2]string]int64 // number of keys by client and reason
 }
 
 // An agreement counts the keys that one client places as the first client does, at one partition count.
 type agreement struct{ same, total int64 }
 
-// Map returns the placements of an encoded key, ordered by client and then by partition count.
+// place returns the placements of an encoded key, ordered by client and then by partition count.
 // The name labels the placements.
-func (m *Mapper) Map(name partition.Name, key []byte) (placements []KeyPlacement) {
+func (m *mapper) place(name partition.Name, key []byte) (placements []keyPlacement) {
 	if m.agreements == nil {
-		m.agreements = make([]agreement, len(m.Clients)*len(m.Partitions))
+		m.agreements = make([]agreement, len(m.clients)*len(m.partitions))
 		m.unplaced = map[[2]string]int64{}
 	}
-	for _, client := range m.Clients {
+	for _, client := range m.clients {
 		digest, rule := client.Digest(key)
 		reason := client.UnplacedReason(key)
 		if reason != "" && !client.IgnoresKey() {
 			m.unplaced[[2]string{client.Name, reason}]++
 		}
-		for j, n := range m.Partitions {
-			p := KeyPlacement{KeyText: partition.TextOf(name.Reveal()), Client: client.Name, Partitions: n, Unit: client.Unit,
+		for j, n := range m.partitions {
+			p := keyPlacement{KeyText: partition.TextOf(name.Reveal()), Client: client.Name, Partitions: n, Unit: client.Unit,
 				Reason: reason}
 			if number, ok := client.Place(key, n).Partition(); ok {
 				p.Partition = &number
 			}
-			if m.Hashes && rule == partition.Hashed {
+			if m.hashes && rule == partition.Hashed {
 				p.Hash = client.Raw(digest, n)
 			}
 			placements = append(placements, p)
@@ -83,17 +83,17 @@ func (m *Mapper) Map(name partition.Name, key []byte) (placements []KeyPlacement
 	return placements
 }
 
-// Agreement returns sentences on how often each client matched the first client, and which option
+// agreement returns sentences on how often each client matched the first client, and which option
 // would make it match.
-func (m *Mapper) Agreement() (notes []string) {
-	reference := m.Clients[0]
-	for i, client := range m.Clients {
+func (m *mapper) agreement() (notes []string) {
+	reference := m.clients[0]
+	for i, client := range m.clients {
 		if i == 0 || client.System != reference.System || m.agreements == nil {
 			continue
 		}
 		differ := false
-		for j, n := range m.Partitions {
-			if a := m.agreements[i*len(m.Partitions)+j]; a.total > 0 {
+		for j, n := range m.partitions {
+			if a := m.agreements[i*len(m.partitions)+j]; a.total > 0 {
 				differ = differ || a.same < a.total
 				notes = append(notes, fmt.Sprintf("With %s, %s and %s agree on %s of %s.", units.Plural(n, client.Unit),
 					reference.Name, client.Name, units.FormatCount(a.same), units.Plural(a.total, "key")))
@@ -107,15 +107,15 @@ func (m *Mapper) Agreement() (notes []string) {
 	return notes
 }
 
-// Findings returns the clients' caveats, and the keys so far that have no fixed partition.
-func (m *Mapper) Findings() (found []finding.Finding) {
+// findings returns the clients' caveats, and the keys so far that have no fixed partition.
+func (m *mapper) findings() (found []finding.Finding) {
 	for cause, n := range m.unplaced {
 		found = append(found, finding.Finding{Code: finding.KeysIgnored, Subject: cause[0], Other: cause[1], Count: n})
 	}
 	slices.SortFunc(found, func(a, b finding.Finding) int {
 		return cmp.Or(cmp.Compare(a.Subject, b.Subject), cmp.Compare(a.Other, b.Other))
 	})
-	for _, client := range m.Clients {
+	for _, client := range m.clients {
 		if client.Caveats != nil {
 			found = append(found, finding.Finding{Code: finding.ClientCaveat, Subject: client.Name})
 		}

@@ -20,27 +20,27 @@ type mapHeader struct {
 	Partitions  []int    `json:"partitions"`
 }
 
-// A KeySource calls yield with the placements of each key, until yield returns false.
-type KeySource func(yield func([]KeyPlacement) bool) error
+// A keySource calls yield with the placements of each key, until yield returns false.
+type keySource func(yield func([]keyPlacement) bool) error
 
-// MapView shows the partition of each key. The keys are streamed, so the document can be encoded only
+// mapView shows the partition of each key. The keys are streamed, so the document can be encoded only
 // once. Its notes are complete after that.
-func MapView(m *Mapper, source KeySource) *reports.Document {
-	header := mapHeader{Schema: layout.Schema("map"), KeyEncoding: m.Encoding.String(), Partitions: m.Partitions}
-	for _, c := range m.Clients {
+func mapView(m *mapper, source keySource) *reports.Document {
+	header := mapHeader{Schema: layout.Schema("map"), KeyEncoding: m.encoding.String(), Partitions: m.partitions}
+	for _, c := range m.clients {
 		header.Clients = append(header.Clients, c.Name)
 	}
 	d := &reports.Document{Title: "Partition of each key"}
-	d.Result = func(w io.Writer) error { return streamMapJSON(w, header, source, m.Agreement) }
-	keys := func(yield func([]KeyPlacement) bool) error {
+	d.Result = func(w io.Writer) error { return streamMapJSON(w, header, source, m.agreement) }
+	keys := func(yield func([]keyPlacement) bool) error {
 		err := source(yield)
-		d.Notes = m.Agreement()
+		d.Notes = m.agreement()
 		return err
 	}
 	t := d.Table("")
 	t.Plain = len(header.Clients)*len(header.Partitions) == 1
 	t.Stream = func(add func(...reports.Cell) bool) error {
-		return keys(func(placements []KeyPlacement) bool {
+		return keys(func(placements []keyPlacement) bool {
 			row := reports.Row{keyCell(placements[0].KeyText)}
 			for _, p := range placements {
 				column := p.Client + "/" + strconv.Itoa(p.Partitions)
@@ -53,7 +53,7 @@ func MapView(m *Mapper, source KeySource) *reports.Document {
 		})
 	}
 	d.Rows = func(add func(...reports.Cell) bool) error {
-		return keys(func(placements []KeyPlacement) (ok bool) {
+		return keys(func(placements []keyPlacement) (ok bool) {
 			for _, p := range placements {
 				ok = add(keyCell(p.KeyText), cell.Text("client", p.Client), cell.Count("partitions", p.Partitions),
 					cell.Count("partition", p.Partition))
@@ -70,7 +70,7 @@ func keyCell(k partition.KeyText) reports.Cell {
 }
 
 // streamMapJSON writes the header, the mappings with one placement per line, and the notes.
-func streamMapJSON(w io.Writer, header mapHeader, keys KeySource, notes func() []string) error {
+func streamMapJSON(w io.Writer, header mapHeader, keys keySource, notes func() []string) error {
 	var failure error
 	write := func(prefix string, v any, trim string) {
 		data, err := reports.MarshalJSON(v, "")
@@ -82,7 +82,7 @@ func streamMapJSON(w io.Writer, header mapHeader, keys KeySource, notes func() [
 	write("", header, "}\n")
 	fmt.Fprint(w, `,"mappings":[`)
 	separator := "\n  "
-	err := keys(func(placements []KeyPlacement) bool {
+	err := keys(func(placements []keyPlacement) bool {
 		for _, p := range placements {
 			write(separator, p, "\n")
 			separator = ",\n  "

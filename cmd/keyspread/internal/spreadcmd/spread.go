@@ -1,6 +1,3 @@
-// Package balance finds the load of each partition for the spread and assign commands. It places the keys of an input,
-// or takes the loads that a Kafka tool has measured. Start with [Request.Spread]. For the churn command, [Churn.Run] finds
-// the keys that move if the topic changes.
 package spreadcmd
 
 import (
@@ -28,6 +25,14 @@ type SpreadRequest struct {
 	Brokers           string // their number, or a file that describes the topic; may be empty
 	Replication       int
 	StatedReplication bool // Replication is not a default, so that file must agree with it
+}
+
+// SpreadResults is the JSON output of the spread command. The view fills in Schema and LoadsOmitted.
+type SpreadResults struct {
+	Schema       string               `json:"schema"`
+	LoadsOmitted bool                 `json:"loadsOmitted,omitempty"`
+	Results      []*placement.Balance `json:"results"`
+	Brokers      *cluster.Report      `json:"brokers,omitempty"`
 }
 
 // maxResults bounds the combinations of clients and partition counts, which are all kept in memory.
@@ -79,7 +84,6 @@ func (o SpreadRequest) Run(ctx context.Context, path string) (*SpreadResults, er
 }
 
 func (o *SpreadRequest) namesTimes() bool {
-
 	return o.Source.Files.Columns.Time != "" && o.Source.Files.Columns.Time != "-"
 }
 
@@ -92,7 +96,8 @@ const windowResults = 16
 
 // addBusiestWindows sets the busiest window of each result. A small file is read again for its times, so that neither
 // their cost nor their faults can affect the result for the whole period.
-func (o *SpreadRequest) addBusiestWindows(ctx context.Context, path string, in *formats.Input, results []*placement.Balance) error {
+func (o *SpreadRequest) addBusiestWindows(ctx context.Context, path string, in *formats.Input,
+	results []*placement.Balance) error {
 	t := in.Traffic
 	unread := !o.namesTimes() && !input.IsTopic(path) && !input.IsGenerated(path)
 	untimed := in.Format == formats.Keys || in.Format == formats.Uniq || !unread && t.Timeline == nil

@@ -6,8 +6,6 @@ import (
 	"math/bits"
 	"slices"
 
-	"github.com/keyspread/keyspread/bench/cluster"
-	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/balance"
@@ -16,18 +14,6 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/reports"
 )
-
-// SpreadResults is the JSON output of the spread command. The view fills in Schema and LoadsOmitted.
-type SpreadResults struct {
-	Schema       string               `json:"schema"`
-	LoadsOmitted bool                 `json:"loadsOmitted,omitempty"`
-	Results      []*placement.Balance `json:"results"`
-	Brokers      *cluster.Report      `json:"brokers,omitempty"`
-}
-
-// UnusedLag: the input also has a lag of Total records, with Count on Partition. Subject is the group, if known.
-// Other is the command that analyses the lag.
-const UnusedLag finding.Code = "unused-lag"
 
 // chartedCounts is the most partition counts that get a chart each.
 const chartedCounts = 16
@@ -41,7 +27,10 @@ func SpreadView(s *SpreadResults) *reports.Document {
 	if len(results) == 0 && s.Brokers != nil {
 		return leaderBalance(s)
 	}
-	d := &reports.Document{Title: "Partition balance", Result: s, Rows: balance.Rows(results, s.LoadsOmitted), Basis: balance.Basis(results)}
+	d := &reports.Document{
+		Title: "Partition balance", Result: s, Rows: balance.Rows(results, s.LoadsOmitted),
+		Basis: balance.Basis(results),
+	}
 	if balance.OneInput(results) {
 		d.Title = words.Join(": ", d.Title, results[0].Input)
 	}
@@ -92,7 +81,8 @@ func balanceTable(d *reports.Document, results []*placement.Balance) {
 		top := balance.TopShare(r)
 		t.Add(
 			cell.Text("client", r.Client).If(r.Keys > 0), cell.Text("topic", r.Input).If(r.Keys == 0),
-			cell.Count("partitions", r.Partitions), cell.WithRange(cell.Ratio("imbalance", r.Imbalance), r.Intervals["imbalance"]),
+			cell.Count("partitions", r.Partitions),
+			cell.WithRange(cell.Ratio("imbalance", r.Imbalance), r.Intervals["imbalance"]),
 			cell.Ratio("busiest window", cmp.Or(r.BusiestWindow, new(placement.Window)).Imbalance).
 				If(r.BusiestWindow != nil && len(results) > 1),
 			cell.Ratio("byte imbalance", r.BytesImbalance).If(r.By != placement.Bytes),
@@ -120,7 +110,8 @@ func sweepTable(d *reports.Document, results []*placement.Balance) {
 					fmt.Sprintf("%d..%d", group[0].Partitions, group[len(group)-1].Partitions)),
 				cell.Count("best count", best.Partitions).If(best.Imbalance != nil), cell.Ratio("imbalance", best.Imbalance),
 				cell.Ratio("lower bound", best.Floor), balance.VerdictCell(best),
-				cell.Count("worst count", worst.Partitions).If(worst.Imbalance != nil), cell.Ratio("worst imbalance", worst.Imbalance),
+				cell.Count("worst count", worst.Partitions).If(worst.Imbalance != nil),
+				cell.Ratio("worst imbalance", worst.Imbalance),
 			)
 		}
 	}
