@@ -41,7 +41,7 @@ func Merge(ctx context.Context, r *input.Reader, out *ui.Writer, paths []string)
 	if out.Format == reports.JSON {
 		return &MergeResult{File: file}, nil
 	}
-	summary, err := SummarizeProfile(file, partition.Raw)
+	summary, err := summarizeProfile(file, partition.Raw)
 	if err != nil {
 		return nil, err
 	}

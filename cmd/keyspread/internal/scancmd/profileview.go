@@ -2,102 +2,20 @@ package scancmd
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 	"time"
 
+	"github.com/keyspread/keyspread/bench/cluster"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/bench/units"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/profile"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/balance"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/cell"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/layout"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/reports"
 )
-
-// A ProfileSummary is the part of a saved profile that people read. Unlike the file, it holds keys, tenants and group
-// members only as names, so it can be redacted.
-type ProfileSummary struct {
-	Sources []string `json:"sources"`
-	Records int64    `json:"records"`
-	Keys    int      `json:"keys"`
-	Bytes   int64    `json:"bytes"`
-	Tenants int      `json:"tenants"`
-
-	TopKeys    []profileKey    `json:"topKeys"`
-	TopTenants []profileTenant `json:"topTenants"`
-	Partitions []traffic.Load  `json:"partitions"`
-	Client     string          `json:"client,omitempty"` // the preset that explains the partitions
-
-	Timeline *traffic.Timeline `json:"-"`
-	Peaks    []keyPeak         `json:"-"`
-
-	Scan  *profile.Scan `json:"scan,omitempty"` // without its group
-	Group *scanGroup    `json:"group,omitempty"`
-}
-
-type profileKey struct {
-	Key     partition.Name `json:"key"`
-	Tenant  partition.Name `json:"tenant,omitzero"`
-	Records int64          `json:"records"`
-	Bytes   int64          `json:"bytes"`
-}
-
-type profileTenant struct {
-	Tenant  partition.Name `json:"tenant"`
-	Keys    int            `json:"keys"`
-	Records int64          `json:"records"`
-}
-
-// A keyPeak is the load of a key in one bucket of a timeline.
-type keyPeak struct {
-	Key     partition.Name
-	Bucket  int
-	Records int64
-}
-
-// SummarizeProfile extracts the summary of a profile. It decodes the keys of a scan with e or, if e is raw, with the
-// saved encoding. It fails if the timeline is corrupt.
-func SummarizeProfile(p *profile.File, e partition.KeyEncoding) (_ *ProfileSummary, err error) {
-	s := &ProfileSummary{Records: p.Records, Keys: p.Keys, Bytes: p.Bytes, Tenants: p.Tenants, Partitions: p.Partitions}
-	for _, source := range p.Sources {
-		s.Sources = append(s.Sources, source.Name)
-	}
-	if p.Producer != nil && p.Producer.Exact {
-		s.Client = p.Producer.Client
-	}
-	if s.Scan = profile.CombinedScan(p.Sources); s.Scan != nil {
-		s.Group = newScanGroup(s.Scan.Group)
-		s.Scan.Group = nil
-	}
-	if s.Scan == nil || s.Scan.KeyField != "" {
-		e = partition.Raw
-	} else if e == partition.Raw {
-		e = savedEncoding(s.Scan)
-	}
-	name := func(k partition.KeyText) partition.Name {
-		if key, _ := k.Bytes(); key != nil {
-			return partition.KeyName(e.Text(key))
-		}
-		return partition.Name{}
-	}
-	for _, k := range p.TopKeys {
-		s.TopKeys = append(s.TopKeys,
-			profileKey{Key: name(k.KeyText), Tenant: partition.TenantName(k.Tenant), Records: k.Records, Bytes: k.Bytes})
-	}
-	for _, t := range p.TopTenants {
-		s.TopTenants = append(s.TopTenants,
-			profileTenant{Tenant: partition.TenantName(t.Tenant), Keys: t.Keys, Records: t.Records})
-	}
-	if p.Timeline == nil {
-		return s, nil
-	}
-	for _, k := range p.Timeline.HotKeys {
-		s.Peaks = append(s.Peaks, keyPeak{Key: name(k.KeyText), Bucket: k.Bucket, Records: k.Records})
-	}
-	s.Timeline, err = p.Timeline.Timeline()
-	return s, err
-}
 
 // MergeView shows a profile, or its summary.
 func MergeView(r *MergeResult) *reports.Document {
@@ -114,7 +32,8 @@ func MergeView(r *MergeResult) *reports.Document {
 		summarizeSavedScan(d, p)
 	}
 	for _, k := range p.TopKeys {
-		csv.Add(cell.Text("key", words.NameInCell(k.Key)), cell.Count("count", k.Records), cell.Share("share", words.Fraction(k.Records, p.Records)),
+		csv.Add(cell.Text("key", words.NameInCell(k.Key)), cell.Count("count", k.Records),
+			cell.Share("share", words.Fraction(k.Records, p.Records)),
 			cell.Size("bytes", k.Bytes).If(p.Bytes > 0), cell.Text("tenant", k.Tenant.Reveal()))
 	}
 	d.Table("").Rows = layout.First(csv.Rows, 10)
@@ -130,8 +49,8 @@ func MergeView(r *MergeResult) *reports.Document {
 func tenantTable(t *reports.Table, p *ProfileSummary, rows int) {
 	t.Title = "Largest of " + units.Plural(p.Tenants, "tenant")
 	for _, n := range layout.First(p.TopTenants, rows) {
-		t.Add(cell.Text("tenant", cmp.Or(n.Tenant.Reveal(), "(none)")), cell.Count("keys", n.Keys), cell.Count("records", n.Records),
-			cell.Share("share", words.Fraction(n.Records, p.Records)))
+		t.Add(cell.Text("tenant", cmp.Or(n.Tenant.Reveal(), "(none)")), cell.Count("keys", n.Keys),
+			cell.Count("records", n.Records), cell.Share("share", words.Fraction(n.Records, p.Records)))
 	}
 }
 
@@ -168,7 +87,91 @@ func showPeaks(d *reports.Document, t *traffic.Timeline, peaks []keyPeak) {
 		if !shown[k.Key] && len(shown) < 3 {
 			shown[k.Key] = true
 			table.Add(cell.Text("key", words.NameInCell(k.Key)), cell.Text("window", t.Start(k.Bucket).Format(time.RFC3339)),
-				cell.Rate("rate", float64(k.Records)/float64(t.Width)), cell.Share("share", words.Fraction(k.Records, t.Records[k.Bucket])))
+				cell.Rate("rate", float64(k.Records)/float64(t.Width)),
+				cell.Share("share", words.Fraction(k.Records, t.Records[k.Bucket])))
 		}
 	}
+}
+
+func summarizeProducer(d *reports.Document, p *ProfileSummary) {
+	if p.Client != "" {
+		d.Summarize("The keys are on the partitions that the %s client chooses.", p.Client)
+	}
+}
+
+func summarizeSavedScan(d *reports.Document, p *ProfileSummary) {
+	if n := p.Scan.Partitions; p.loadsKnown() {
+		top := slices.MaxFunc(p.Partitions, func(a, b traffic.Load) int { return cmp.Compare(a.Records, b.Records) })
+		d.Summarize("The busiest of %s is %d, with %s the mean load.", units.Plural(n, "partition"),
+			top.Partition, units.FormatRatio(words.Fraction(top.Records, p.Records)*float64(n)))
+	}
+	summarizeProducer(d, p)
+}
+
+// showScan adds what a profile knows about its topic, brokers and consumer group.
+func showScan(d *reports.Document, p *ProfileSummary) {
+	s := p.Scan
+	note := func(n int64, kind string) {
+		if n > 0 {
+			d.Note("%s: %s (%s).", kind, units.Plural(n, "record"), units.FormatPercent(words.Fraction(n, p.Records)))
+		}
+	}
+	note(s.NullKeys, "Null keys")
+	note(s.EmptyKeys, "Empty keys")
+	note(s.Tombstones, "Tombstones")
+	shares := make([]float64, s.Partitions)
+	for _, t := range p.Partitions {
+		shares[t.Partition] = words.Fraction(t.Records, p.Records)
+	}
+	known := p.loadsKnown()
+	if known && s.Assignment != nil && len(s.Assignment.Brokers) > 1 {
+		// A scan is about keys, so the brokers are a detail. Their warnings are always shown.
+		var brokers reports.Document
+		balance.AddBrokers(&brokers, s.Assignment.Load(cluster.Traffic{Mean: shares}))
+		for _, t := range brokers.Tables {
+			d.VerboseTable(t.Title).Rows = t.Rows
+		}
+		d.Details = slices.Concat(d.Details, brokers.Notes, brokers.Details)
+		d.Findings = append(d.Findings, brokers.Findings...)
+	}
+	if p.Group != nil {
+		groupTable(d, p.Group, shares, known)
+	}
+}
+
+func groupTable(d *reports.Document, g *scanGroup, shares []float64, sharesKnown bool) {
+	members := d.Table(fmt.Sprintf("Group %s (%s)", g.Name, g.State))
+	partitions := d.VerboseTable("Lag by partition")
+	uncommitted := 0
+	for _, member := range append(slices.Clone(g.Members), partition.Name{}) {
+		name := memberCell("member", member)
+		var assigned []int
+		var load float64
+		var lag *int64
+		for p, owner := range g.Owners {
+			if owner != member {
+				continue
+			}
+			assigned = append(assigned, p)
+			load += shares[p]
+			partitions.Add(cell.Count("partition", p), name, cell.Count("lag", g.Lags[p]))
+			if g.Lags[p] == nil {
+				uncommitted++
+			} else {
+				lag = new(*cmp.Or(lag, new(int64)) + *g.Lags[p])
+			}
+		}
+		if !member.IsZero() || assigned != nil {
+			members.Add(name, cell.Text("partitions", words.List(assigned, 4)), cell.Share("load", load).If(sharesKnown),
+				cell.Count("lag", lag))
+		}
+	}
+	if uncommitted > 0 {
+		d.Note("The lag does not include %s for which the group has no committed offset.",
+			units.Plural(uncommitted, "partition"))
+	}
+}
+
+func memberCell(column string, member partition.Name) reports.Cell {
+	return cell.Text(column, cmp.Or(member.Reveal(), "(unassigned)"))
 }

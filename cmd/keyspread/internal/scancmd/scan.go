@@ -168,7 +168,7 @@ func (o *Request) analyse(ctx context.Context, in *formats.Input, file *profile.
 		return nil, err
 	}
 	balance.Input = in.Name
-	summary, err := SummarizeProfile(file, in.Topic.Encoding)
+	summary, err := summarizeProfile(file, in.Topic.Encoding)
 	if err != nil {
 		return nil, err
 	}
