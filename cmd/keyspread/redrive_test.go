@@ -16,7 +16,7 @@ import (
 	"gotest.tools/v3/assert"
 )
 
-// The topic has dead letters that the Java libraries wrote. Package redrive tests run on real servers.
+// The topic has dead letters that the Java libraries wrote. Package redrivecmd tests run on real servers.
 func TestRedriveCommands(t *testing.T) {
 	cluster := kfake.MustCluster(kfake.SeedTopics(1, "dlt", "empty"))
 	defer cluster.Close()

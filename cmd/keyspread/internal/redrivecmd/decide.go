@@ -70,8 +70,8 @@ func nextStep(r journal.Record) string {
 	return ""
 }
 
-// ResultSchema identifies the JSON format of a [Result].
-const ResultSchema = "keyspread/redrive-result/v1"
+// resultSchema identifies the JSON format of a [Result].
+const resultSchema = "keyspread/redrive-result/v1"
 
 // A Result lists the records that a command selected, and their new states.
 type Result struct {
@@ -122,7 +122,7 @@ const (
 
 func (t *Topic) result(action Action, letters []*letter) *Result {
 	result := &Result{
-		Schema: ResultSchema, Basis: t.basis(), Topic: t.name, Action: action, Records: []*Outcome{},
+		Schema: resultSchema, Basis: t.basis(), Topic: t.name, Action: action, Records: []*Outcome{},
 		Findings: slices.Clone(t.findings),
 	}
 	for _, l := range letters {

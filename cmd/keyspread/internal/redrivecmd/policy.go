@@ -1,14 +1,3 @@
-// Package policyfile reads replay policies from YAML.
-//
-// A file has one policy:
-//
-//	name: payments-down
-//	approvedBy: on-call lead
-//	service: payments
-//	class: dependency-down
-//	from: 2026-03-01T10:00:00Z
-//	to: 2026-03-01T11:30:00Z
-//	max: 500
 package redrivecmd
 
 import (
@@ -22,6 +11,16 @@ import (
 // ReadPolicy parses and validates the policy of a file. name is the file name for errors, and unsafe
 // allows a policy that selects by age. An invalid policy gives a [*config.Error] that wraps
 // [journal.ErrBroad].
+//
+// A file has one policy in YAML:
+//
+//	name: payments-down
+//	approvedBy: on-call lead
+//	service: payments
+//	class: dependency-down
+//	from: 2026-03-01T10:00:00Z
+//	to: 2026-03-01T11:30:00Z
+//	max: 500
 func ReadPolicy(r io.Reader, name string, unsafe bool) (*journal.Policy, error) {
 	p, doc, err := config.Load(r, name, journal.Policy{})
 	if err != nil {

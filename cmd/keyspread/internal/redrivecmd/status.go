@@ -19,8 +19,8 @@ import (
 	"github.com/keyspread/keyspread/partition"
 )
 
-// StatusSchema identifies the JSON format of a [Status].
-const StatusSchema = "keyspread/redrive-status/v1"
+// statusSchema identifies the JSON format of a [Status].
+const statusSchema = "keyspread/redrive-status/v1"
 
 // A Status summarises a dead-letter topic and its journal.
 type Status struct {
@@ -29,7 +29,7 @@ type Status struct {
 	Topic  string            `json:"topic"`
 	Time   journal.Timestamp `json:"time"`
 
-	// The caller sets the journal's file name, and these fields of its [journal.Tail]. Without a journal,
+	// [StatusRequest.Run] sets the journal's file name, and these fields of its [journal.Tail]. Without a journal,
 	// every record is quarantined.
 	Journal   string `json:"journal,omitempty"`
 	Chain     string `json:"chain,omitempty"`
@@ -45,7 +45,7 @@ type Status struct {
 	// Expired counts the deleted offsets that the journal does not show as resolved before their deletion.
 	// It is an upper bound of the lost records, because a transaction marker has an offset too.
 	Expired int64 `json:"expiredRecords"`
-	// Replays is nil unless the caller sets it to the result of [Topic.CheckReplays].
+	// Replays is nil unless the request has a store; see [Topic.CheckReplays].
 	Replays *Replays `json:"replays,omitempty"`
 
 	WindowSeconds float64 `json:"windowSeconds"`
@@ -111,7 +111,7 @@ type Original struct {
 // the time of their first failure.
 func (t *Topic) Status(now dedup.Time, window time.Duration) *Status {
 	s := &Status{
-		Schema: StatusSchema, Basis: t.basis(), Topic: t.name, Time: journal.Timestamp(now),
+		Schema: statusSchema, Basis: t.basis(), Topic: t.name, Time: journal.Timestamp(now),
 		States: map[string]int64{}, Records: []*Pending{}, Expired: t.expired,
 		WindowSeconds: window.Seconds(), Findings: slices.Clone(t.findings),
 	}
@@ -258,9 +258,9 @@ func (t *Topic) CheckReplays(ctx context.Context, store *Store, keyOf keyFunc, t
 	return replays, nil
 }
 
-// Oldest returns the seconds since the first of the records failed, and since the first was produced. Either is nil
+// oldest returns the seconds since the first of the records failed, and since the first was produced. Either is nil
 // if no record has that time.
-func (s *Status) Oldest(records []*Pending) (failed, produced *float64) {
+func (s *Status) oldest(records []*Pending) (failed, produced *float64) {
 	older := func(age *float64, at journal.Timestamp) *float64 {
 		seconds := time.Duration(max(0, s.Time-at)).Seconds()
 		if at == 0 || age != nil && *age >= seconds {

@@ -1,11 +1,3 @@
-// Package redrive inspects and replays a Kafka dead-letter topic while its consumers run.
-//
-// Consumers write only to the topic. [Load] adds its records to the operator's [journal.Queue], whose journal
-// holds every decision. [Topic.Status] summarises the records, [Topic.Approve] and [Topic.Archive] decide on them,
-// and [Topic.Run] replays the approved records that pass the schema check and the idempotency check.
-//
-// A record's ID is topic/partition/offset in the dead-letter topic. Its service is its consumer group or
-// connector. Package headers lists the header formats. [StartDemo] provides a topic to try this on.
 package redrivecmd
 
 import (

@@ -25,7 +25,7 @@ func StatusView(s *Status) *reports.Document {
 	head.Records = nil
 	d := &reports.Document{
 		Title: "Dead letters: " + s.Topic, Result: streamRecords(head, s.Records), Findings: words.Findings(s.Findings),
-		Basis: redriveBasis(s.Basis, s.Topic, s.Journal),
+		Basis: describeBasis(s.Basis, s.Topic, s.Journal),
 	}
 	gauge := func(name, help string, value float64, labels ...string) {
 		g := reports.Gauge{
@@ -37,7 +37,7 @@ func StatusView(s *Status) *reports.Document {
 		d.Gauges = append(d.Gauges, g)
 	}
 
-	oldest, oldestProduced := s.Oldest(s.Records)
+	oldest, oldestProduced := s.oldest(s.Records)
 	d.Summarize("Topic %s has %s.", s.Topic, units.Plural(len(s.Records), "unresolved record"))
 	if oldest != nil {
 		d.Summarize("The oldest failed %s ago.", units.FormatSeconds(*oldest))
@@ -59,7 +59,7 @@ func StatusView(s *Status) *reports.Document {
 	byClass := func(p *Pending) string { return p.Group + "\x00" + string(p.Class) }
 	for _, same := range layout.GroupBy(s.Records, byClass) {
 		last := same[len(same)-1]
-		failed, produced := s.Oldest(same)
+		failed, produced := s.oldest(same)
 		classes.Add(cell.Text("group", last.Group), cell.Text("class", last.Class), cell.Count("records", len(same)),
 			cell.Seconds("oldest", failed),
 			cell.Seconds("since produced", produced).Verbose(), cell.Text("last error", firstLine(last.Error)))
@@ -76,7 +76,8 @@ func StatusView(s *Status) *reports.Document {
 		return reports.Row{
 			cell.Text("id", p.ID), cell.Text("state", p.State), cell.Text("topic", p.Topic), cell.Text("group", p.Group),
 			cell.Text("class", p.Class), cell.Text("error", p.Error), cell.Text("failed", p.Failed.String()).If(p.Failed != 0),
-			cell.Text("produced", p.Produced.String()).If(p.Produced != 0), cell.Count("replays", p.Replays), cell.Text("key", p.Key.Reveal()),
+			cell.Text("produced", p.Produced.String()).If(p.Produced != 0), cell.Count("replays", p.Replays),
+			cell.Text("key", p.Key.Reveal()),
 		}
 	})
 
@@ -126,7 +127,7 @@ func describeReplays(d *reports.Document, r *Replays, sent int64) (success float
 	return success, r.Checked > 0
 }
 
-func redriveBasis(basis, topic, journal string) string {
+func describeBasis(basis, topic, journal string) string {
 	if basis == "simulated" {
 		return fmt.Sprintf("Simulated: the demo topic %s has synthetic records.", topic)
 	}
@@ -191,7 +192,7 @@ func ResultView(r *Result) *reports.Document {
 	head.Records = nil
 	d := &reports.Document{
 		Title: "Redrive: " + r.Topic, Result: streamRecords(head, r.Records), Findings: words.Findings(r.Findings),
-		Basis: redriveBasis(r.Basis, r.Topic, ""),
+		Basis: describeBasis(r.Basis, r.Topic, ""),
 	}
 	switch {
 	case r.Action != DryRun && r.Action != Execute:
@@ -204,11 +205,12 @@ func ResultView(r *Result) *reports.Document {
 	case len(r.Records) == 0:
 		d.Summarize("No record is ready for a replay. See keyspread redrive status and approve.")
 	default:
-		describeRedrive(d, r)
+		describeRun(d, r)
 	}
 	streamTable(d, "Records", r.Records, func(o *Outcome) reports.Row {
 		return reports.Row{
-			cell.Text("id", o.ID), cell.Text("state", o.State), cell.Text("key", o.Key).If(o.Key != ""), cell.Text("reason", o.Reason),
+			cell.Text("id", o.ID), cell.Text("state", o.State), cell.Text("key", o.Key).If(o.Key != ""),
+			cell.Text("reason", o.Reason),
 		}
 	})
 	d.Rows = streamRows(r.Records, func(o *Outcome) reports.Row {
@@ -252,7 +254,7 @@ var unresolvedAdvice = map[string]string{
 		"redrive status lists the keys. If it was applied, archive it. If not, run it with its ID and --not-applied.",
 }
 
-func describeRedrive(d *reports.Document, r *Result) {
+func describeRun(d *reports.Document, r *Result) {
 	states := layout.GroupBy(r.Records, func(o *Outcome) string { return o.State })
 	slices.SortFunc(states, func(a, b []*Outcome) int { return cmp.Compare(a[0].State, b[0].State) })
 	reasons, counts := d.Table(""), map[string]int64{}
@@ -311,7 +313,8 @@ func addReasons(table *reports.Table, outcomes []*Outcome) {
 	}
 	for _, same := range layout.GroupBy(outcomes, reasonOf) {
 		o := same[0]
-		table.Add(cell.Text("state", o.State), cell.Count("records", len(same)), cell.Text("first ID", o.ID), cell.Text("reason", reasonOf(o)))
+		table.Add(cell.Text("state", o.State), cell.Count("records", len(same)), cell.Text("first ID", o.ID),
+			cell.Text("reason", reasonOf(o)))
 	}
 }
 
