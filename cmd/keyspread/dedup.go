@@ -79,7 +79,8 @@ func defineDedupSimulate(r *runner) action {
 
 	r.group = "Failures"
 	bind(r, &s.Flushes, listOf(dedupDuration), "flush TIMES", "when the hot tier loses its data, such as 2h,9h")
-	bind(r, &s.Outage, dedupcmd.ParseOutage, "outage FROM..UNTIL", "when all tiers are down, such as 6h..7h").requires("failure-policy")
+	bind(r, &s.Outage, dedupcmd.ParseOutage, "outage FROM..UNTIL", "when all tiers are down, such as 6h..7h").
+		requires("failure-policy")
 	r.flag("failure-policy NAME,...", "fail-open or fail-closed", func(text string) (err error) {
 		o.Policies, err = distinct(listOf(dedupcmd.ParseFailurePolicy))(text)
 		return err

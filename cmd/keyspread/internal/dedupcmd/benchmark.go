@@ -15,8 +15,8 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/benchfile"
 )
 
-// BasisBenchmark is the Basis of the stores that [ReadBenchmark] returns.
-const BasisBenchmark = "your benchmark"
+// basisBenchmark is the Basis of the stores that [readBenchmark] returns.
+const basisBenchmark = "your benchmark"
 
 // storeBenchmark matches the store, the workload and the -cpu value in a name from storetest.Benchmark.
 var storeBenchmark = regexp.MustCompile(`^(.+)/claims=(new|batch)(?:-([0-9]+))?$`)
@@ -31,12 +31,12 @@ type storeRuns struct {
 	values           map[string][]float64 // by workload and unit, such as "new claims/s"
 }
 
-// ReadBenchmark reads the output of go test -bench for benchmarks that call storetest.Benchmark. It
+// readBenchmark reads the output of go test -bench for benchmarks that call storetest.Benchmark. It
 // returns the medians for each benchmark and -cpu value. The name is for messages.
 //
 // It returns an error if a run failed or was too short, if there are no such results, or if results
 // with the same name come from different machines or packages.
-func ReadBenchmark(r io.Reader, name string) ([]StoreConstant, error) {
+func readBenchmark(r io.Reader, name string) ([]StoreConstant, error) {
 	var all []*storeRuns
 	_, err := benchfile.Read(r, name, func(result *benchfmt.Result) error {
 		parts := storeBenchmark.FindStringSubmatch(result.Name.String())
@@ -116,7 +116,7 @@ func (s *storeRuns) label(all []*storeRuns) string {
 
 func (s *storeRuns) summary(label string) StoreConstant {
 	c := StoreConstant{
-		Store: label + " -cpu " + s.consumers, Basis: BasisBenchmark, KeyBytes: 36,
+		Store: label + " -cpu " + s.consumers, Basis: basisBenchmark, KeyBytes: 36,
 		ClaimsPerSecond: s.median("new claims/s"), BatchClaimsPerSecond: s.median("batch claims/s"),
 		ClaimsSource: fmt.Sprintf("Median of %s with %s entries on %s",
 			units.Plural(len(s.values["new claims/s"]), "run"), units.FormatCount(int64(s.median("new entries"))),

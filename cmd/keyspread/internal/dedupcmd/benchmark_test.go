@@ -43,7 +43,7 @@ func TestReadBenchmark(t *testing.T) {
 		{"two-tier-bbolt -cpu 1", 0, 2058, 0},
 		{"two-tier-postgres -cpu 1", 0, 2446, 0},
 	}
-	stores, err := ReadBenchmark(strings.NewReader(captured(t, "bolt")+captured(t, "stores")), "in")
+	stores, err := readBenchmark(strings.NewReader(captured(t, "bolt")+captured(t, "stores")), "in")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -72,7 +72,7 @@ func TestReadBenchmark(t *testing.T) {
 func TestReadBenchmarkKeepsFamiliesApart(t *testing.T) {
 	bolt := captured(t, "bolt")
 	for _, other := range []string{"Mine", "Mine/store=bbolt"} {
-		stores, err := ReadBenchmark(strings.NewReader(bolt+strings.ReplaceAll(bolt, "Dedup/store=bbolt", other)), "in")
+		stores, err := readBenchmark(strings.NewReader(bolt+strings.ReplaceAll(bolt, "Dedup/store=bbolt", other)), "in")
 		if err != nil || len(stores) != 4 || stores[0].Store != "Dedup/store=bbolt -cpu 1" || stores[2].Store != other+" -cpu 1" {
 			t.Errorf("%s: %+v, %v", other, stores, err)
 		}
@@ -90,11 +90,12 @@ func TestReadBenchmarkErrors(t *testing.T) {
 		{bolt + strings.Replace(bolt, "AMD EPYC", "Apple M2", 1), `has results for cpu "AMD EPYC" and "Apple M2"`},
 		{bolt + strings.Replace(bolt, "consumer/dedup", "consumer/fork", 1), `"BenchmarkDedup/store=bbolt" has results for pkg`},
 		{strings.ReplaceAll(bolt, "claims=new", "claims=old"), "has no result for claims=new"},
-		{strings.Replace(bolt, "1994 claims", "+Inf claims", 1), "in:17: \"BenchmarkDedup/store=bbolt\" has no positive value for claims/s"},
+		{strings.Replace(bolt, "1994 claims", "+Inf claims", 1),
+			"in:17: \"BenchmarkDedup/store=bbolt\" has no positive value for claims/s"},
 		{bolt[:strings.Index(bolt, "1994 claims")], "has no positive value for claims/s"},
 		{bolt[:strings.Index(bolt, "1994 claims")+2], "in:17: missing units; the run was cut off"},
 	} {
-		_, err := ReadBenchmark(strings.NewReader(c.input), "in")
+		_, err := readBenchmark(strings.NewReader(c.input), "in")
 		if err == nil || !strings.Contains(err.Error(), c.want) {
 			t.Errorf("%v, want %s", err, c.want)
 		}
@@ -104,7 +105,7 @@ func TestReadBenchmarkErrors(t *testing.T) {
 func TestBuiltInRatesAreThoseOfTheResultsPage(t *testing.T) {
 	page, err := os.ReadFile("../../../../bench/speed/bench.txt")
 	assert.NilError(t, err)
-	measured, err := ReadBenchmark(strings.NewReader(string(page)), "bench.txt")
+	measured, err := readBenchmark(strings.NewReader(string(page)), "bench.txt")
 	assert.NilError(t, err)
 	rates := func(stores []StoreConstant, name string) string {
 		s := stores[slices.IndexFunc(stores, func(s StoreConstant) bool { return s.Store == name })]

@@ -169,7 +169,7 @@ func (c *consumer) count(d delivery, this handled) {
 func (c *consumer) result() Run {
 	run := c.run
 	run.Once = c.messages - run.Duplicated - run.Lost
-	inStores := time.Duration(run.Hot.Calls)*HotLatency + time.Duration(run.Durable.Calls)*DurableLatency
+	inStores := time.Duration(run.Hot.Calls)*hotLatency + time.Duration(run.Durable.Calls)*durableLatency
 	run.LatencySeconds = inStores.Seconds() / float64(c.messages+run.Redeliveries)
 	return run
 }

@@ -1,6 +1,8 @@
-// Package dedupsize sizes dedup stores and simulates a consumer that uses one.
+// Package dedupcmd answers the dedup command. It sizes the store of an idempotent consumer, and simulates that consumer.
 //
-// [Size] computes memory and disk use, optionally with the stores from [ReadBenchmark].
-// [Simulate] sends redelivered messages through a real dedup.Guard and real stores on a simulated
-// clock, and counts the messages that are duplicated or lost.
+// [SizeRequest.Run] calculates memory and disk use for [SizeView]. The arithmetic is in size.go, filter_sizes.go and
+// mitigations.go. The figures of real stores are in stores.go, unless benchmark.go reads those of the user.
+//
+// [SimulateRequest.Run] counts duplicated and lost messages for [SimulateView]. It sends the deliveries of traffic.go
+// through the real dedup.Guard and the real stores of consumer.go, on a simulated clock.
 package dedupcmd

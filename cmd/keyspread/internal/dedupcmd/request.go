@@ -25,11 +25,11 @@ func (o SizeRequest) Run(ctx context.Context) (_ *SizeResult, err error) {
 		return nil, exit.Usagef("--ttl or --redelivery is required, for example --ttl 24h")
 	}
 	if o.Benchmark != "" {
-		if p.Benchmarked, err = input.ReadFile(ctx, o.Source, o.Benchmark, ReadBenchmark); err != nil {
+		if p.Benchmarked, err = input.ReadFile(ctx, o.Source, o.Benchmark, readBenchmark); err != nil {
 			return nil, err
 		}
 	}
-	result, err := Size(p)
+	result, err := calculateSize(p)
 	if err != nil {
 		return nil, exit.UsageError(err)
 	}
@@ -76,7 +76,7 @@ func (o *SimulateRequest) Run(ctx context.Context) (*SimulateResult, error) {
 	}
 	bar := o.Console.Progress("messages", ui.ShareSteps)
 	defer bar.Close()
-	result, err := Simulate(ctx, o.Scenario, o.setups(), bar.Reach)
+	result, err := simulateSetups(ctx, o.Scenario, o.setups(), bar.Reach)
 	if err != nil {
 		return nil, exit.UsageError(err)
 	}

@@ -13,8 +13,8 @@ import (
 	"github.com/keyspread/keyspread/bench/units"
 )
 
-// SimulateSchema identifies the JSON format of a [SimulateResult].
-const SimulateSchema = "keyspread/dedup-simulate/v1"
+// simulateSchema identifies the JSON format of a [SimulateResult].
+const simulateSchema = "keyspread/dedup-simulate/v1"
 
 // A Scenario is the traffic and the failures that all runs share. Times count from the first message.
 type Scenario struct {
@@ -61,6 +61,7 @@ type Setup struct {
 // Tiers selects the stores.
 type Tiers string
 
+// The choices of tiers.
 const (
 	HotTier     Tiers = "hot"     // a hot.Table
 	DurableTier Tiers = "durable" // a dedup.Reference, which stands for a database
@@ -69,8 +70,8 @@ const (
 
 // The assumed latency of one call to each tier. It is added up, but does not delay the consumer.
 const (
-	HotLatency     = 200 * time.Nanosecond
-	DurableLatency = time.Millisecond
+	hotLatency     = 200 * time.Nanosecond
+	durableLatency = time.Millisecond
 )
 
 // A SimulateResult holds one run for each setup.
@@ -97,7 +98,7 @@ type Run struct {
 
 	Hot     TierUse `json:"hot"`
 	Durable TierUse `json:"durable"`
-	// LatencySeconds is the mean time per delivery in store calls; see [HotLatency].
+	// LatencySeconds is the mean time per delivery in store calls; see [hotLatency].
 	LatencySeconds float64 `json:"latencySeconds"`
 
 	// Backlog is the number of deliveries that were waiting when the outage ended.
@@ -131,12 +132,12 @@ const (
 	maxDuration = Duration(5 * 365 * units.Day)
 )
 
-// Simulate runs each setup on the same deliveries. One seed determines the result. The function progress,
+// simulateSetups runs each setup on the same deliveries. One seed determines the result. The function progress,
 // if not nil, receives the finished share of the work.
 //
-// A handler takes no time and never crashes, so a claim is never left unfinished. Simulate returns an error
+// A handler takes no time and never crashes, so a claim is never left unfinished. simulateSetups returns an error
 // if a parameter is invalid or ctx ends.
-func Simulate(ctx context.Context, s Scenario, setups []Setup, progress func(share float64)) (*SimulateResult, error) {
+func simulateSetups(ctx context.Context, s Scenario, setups []Setup, progress func(share float64)) (*SimulateResult, error) {
 	if err := s.validate(); err != nil {
 		return nil, err
 	}
@@ -148,7 +149,7 @@ func Simulate(ctx context.Context, s Scenario, setups []Setup, progress func(sha
 			return nil, err
 		}
 	}
-	r := &SimulateResult{Schema: SimulateSchema, Basis: "simulated", Scenario: s}
+	r := &SimulateResult{Schema: simulateSchema, Basis: "simulated", Scenario: s}
 	for i, setup := range setups {
 		c, err := newConsumer(s, setup)
 		if err != nil {

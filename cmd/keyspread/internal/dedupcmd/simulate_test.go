@@ -30,7 +30,7 @@ func byID(tiers Tiers, ttl Duration) Setup { return Setup{Key: "payment_id", Tie
 
 func simulate(t *testing.T, s Scenario, setup Setup) Run {
 	t.Helper()
-	r, err := Simulate(t.Context(), s, []Setup{setup}, nil)
+	r, err := simulateSetups(t.Context(), s, []Setup{setup}, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -133,7 +133,8 @@ func TestFlush(t *testing.T) {
 func TestLatency(t *testing.T) {
 	// A new message takes a claim and a completion, and a duplicate takes one lookup.
 	for tiers, want := range map[Tiers]float64{HotTier: 1.5 * 200e-9, DurableTier: 1.5e-3, BothTiers: 1e-3 + 2.5*200e-9} {
-		if run := simulate(t, repeating(100, minute), byID(tiers, hour)); !scalar.EqualWithinAbs(run.LatencySeconds, want, 1e-12) {
+		run := simulate(t, repeating(100, minute), byID(tiers, hour))
+		if !scalar.EqualWithinAbs(run.LatencySeconds, want, 1e-12) {
 			t.Errorf("%s: %g s per delivery, want %g", tiers, run.LatencySeconds, want)
 		}
 	}
@@ -174,7 +175,7 @@ func TestUnstableKeys(t *testing.T) {
 			t.Errorf("%s: %+v, want a share of %.2f duplicated", key, run, missed)
 		}
 	}
-	if run := simulate(t, s, Setup{Key: "amount", Tiers: DurableTier}); run.Once != Amounts || run.Duplicated != 0 {
+	if run := simulate(t, s, Setup{Key: "amount", Tiers: DurableTier}); run.Once != amountCount || run.Duplicated != 0 {
 		t.Errorf("amount: %+v, want one message for each amount", run)
 	}
 }
@@ -285,13 +286,14 @@ func TestSimulateErrors(t *testing.T) {
 	} {
 		s, setup := repeating(600, minute), byID(BothTiers, hour)
 		change(&s, &setup)
-		if _, err := Simulate(t.Context(), s, []Setup{setup}, nil); !strings.Contains(fmt.Sprint(err), want) {
+		if _, err := simulateSetups(t.Context(), s, []Setup{setup}, nil); !strings.Contains(fmt.Sprint(err), want) {
 			t.Errorf("got %v, want %q", err, want)
 		}
 	}
 	ctx, cancel := context.WithCancel(t.Context())
 	stop := func(float64) { cancel() }
-	if _, err := Simulate(ctx, repeating(600, minute), []Setup{byID(BothTiers, hour)}, stop); !errors.Is(err, context.Canceled) {
+	_, err := simulateSetups(ctx, repeating(600, minute), []Setup{byID(BothTiers, hour)}, stop)
+	if !errors.Is(err, context.Canceled) {
 		t.Errorf("after cancellation: %v", err)
 	}
 }

@@ -22,12 +22,14 @@ func SimulateView(r *SimulateResult) *reports.Document {
 		Basis: fmt.Sprintf("Simulated: %s at %s, %s redelivered (--delay %s), seed %d.", units.Plural(s.Messages, "message"),
 			units.FormatRate(s.Rate), units.FormatLimit(s.Redelivered), s.Delay, s.Seed),
 	}
-	summarizeDedupRuns(d, r)
+	summarizeRuns(d, r)
 
 	runs, tiers := d.Table(""), d.VerboseTable("The hot tier lowers latency, and the durable tier prevents duplicates")
 	for _, run := range r.Runs {
-		name := cell.Text("run", dedupRunName(r, run.Setup))
-		row := reports.Row{name, cell.Count("once", run.Once), cell.Count("duplicated", run.Duplicated), cell.Count("lost", run.Lost)}
+		name := cell.Text("run", runName(r, run.Setup))
+		row := reports.Row{
+			name, cell.Count("once", run.Once), cell.Count("duplicated", run.Duplicated), cell.Count("lost", run.Lost),
+		}
 		if s.Outage == nil {
 			row = append(row, cell.Share("redelivered after the TTL", lateShare(run)).If(run.Setup.Tiers != DurableTier))
 		} else {
@@ -36,10 +38,10 @@ func SimulateView(r *SimulateResult) *reports.Document {
 		runs.Add(row...)
 		tiers.Add(name, cell.Count("skipped by hot", run.Hot.Skipped), cell.Count("skipped by durable", run.Durable.Skipped),
 			cell.Seconds("mean store latency", run.LatencySeconds))
-		csv.Add(dedupRunRow(run)...)
+		csv.Add(runRow(run)...)
 	}
 	d.Findings = words.RowFindings(r.Runs, func(run Run) (string, []finding.Finding) {
-		return dedupRunName(r, run.Setup), run.Findings()
+		return runName(r, run.Setup), run.Findings()
 	})
 	if slices.ContainsFunc(r.Runs, func(run Run) bool { return run.Backlog > 0 && run.Drain == nil }) {
 		if s.ConsumerRate == 0 {
@@ -51,22 +53,22 @@ func SimulateView(r *SimulateResult) *reports.Document {
 	d.Note("A crash inside the handler can also cause a duplicate, and is not simulated.")
 	d.Explain("A redelivery comes from a crash before the commit (same record), a network blip (new offset) " +
 		"or a producer retry (new offset and timestamp). Each cause is equally likely.")
-	d.Explain("Payments come from %s and have %s.", units.Plural(Users, "user"), units.Plural(Amounts, "amount"))
+	d.Explain("Payments come from %s and have %s.", units.Plural(userCount, "user"), units.Plural(amountCount, "amount"))
 	d.Explain("The simulated latency of a call is %s for the hot tier and %s for the durable tier.",
-		units.FormatSeconds(HotLatency.Seconds()), units.FormatSeconds(DurableLatency.Seconds()))
+		units.FormatSeconds(hotLatency.Seconds()), units.FormatSeconds(durableLatency.Seconds()))
 	if s.Outage != nil || len(s.Flushes) > 0 {
 		d.Explain("Few redeliveries are under way at the start, so place a failure after the typical --delay.")
 	}
-	addDedupChart(d, r)
+	addChart(d, r)
 	return d
 }
 
-func summarizeDedupRuns(d *reports.Document, r *SimulateResult) {
+func summarizeRuns(d *reports.Document, r *SimulateResult) {
 	best := slices.MaxFunc(r.Runs, func(a, b Run) int { return cmp.Compare(a.Once, b.Once) })
 	outcomes := layout.GroupBy(r.Runs, func(run Run) [2]int64 { return [2]int64{run.Duplicated, run.Lost} })
 	prefix := "Of"
 	if len(outcomes) > 1 {
-		prefix = "The best run is " + dedupRunName(r, best.Setup) + ". Of"
+		prefix = "The best run is " + runName(r, best.Setup) + ". Of"
 	} else if len(r.Runs) > 1 {
 		prefix = "All runs have the same outcome. Of"
 	}
@@ -77,8 +79,8 @@ func summarizeDedupRuns(d *reports.Document, r *SimulateResult) {
 	}
 }
 
-// dedupRunName lists the settings in which the runs differ, or the tiers if there is only one run.
-func dedupRunName(r *SimulateResult, s Setup) string {
+// runName lists the settings in which the runs differ, or the tiers if there is only one run.
+func runName(r *SimulateResult, s Setup) string {
 	var parts []string
 	for _, setting := range []func(Setup) string{
 		func(s Setup) string { return "key=" + s.Key },
@@ -93,8 +95,8 @@ func dedupRunName(r *SimulateResult, s Setup) string {
 	return cmp.Or(words.Join(" ", parts...), "tiers="+string(s.Tiers))
 }
 
-// addDedupChart adds the chart. With several TTLs, it has a line for each choice of the other settings.
-func addDedupChart(d *reports.Document, r *SimulateResult) {
+// addChart adds the chart. With several TTLs, it has a line for each choice of the other settings.
+func addChart(d *reports.Document, r *SimulateResult) {
 	lines := layout.GroupBy(r.Runs, func(run Run) Setup {
 		run.Setup.TTL = 0
 		return run.Setup
@@ -114,7 +116,7 @@ func addDedupChart(d *reports.Document, r *SimulateResult) {
 	}
 	for _, line := range lines {
 		for _, run := range line {
-			c.AddPoint("duplicated, "+dedupRunName(oneTTL, line[0].Setup), run.Setup.TTL.Seconds(),
+			c.AddPoint("duplicated, "+runName(oneTTL, line[0].Setup), run.Setup.TTL.Seconds(),
 				words.Fraction(run.Duplicated, max(1, run.Redeliveries)))
 		}
 	}
@@ -127,7 +129,7 @@ func addDedupChart(d *reports.Document, r *SimulateResult) {
 func faultChart(d *reports.Document, r *SimulateResult) *reports.Chart {
 	c := &reports.Chart{Name: "dedup-faults", Title: layout.Headline(d), Subtitle: d.Basis, X: reports.CountAxis("message")}
 	for _, run := range r.Runs {
-		name, duplicated, lost := dedupRunName(r, run.Setup), float64(run.Duplicated), float64(run.Lost)
+		name, duplicated, lost := runName(r, run.Setup), float64(run.Duplicated), float64(run.Lost)
 		c.Dots = append(c.Dots,
 			reports.Dot{Name: name + ": duplicated", Value: duplicated, High: duplicated},
 			reports.Dot{Name: name + ": lost", Value: lost, High: lost})
@@ -144,14 +146,14 @@ func drainTime(column string, run Run) reports.Cell {
 	return cell.Seconds(column, run.Drain.Seconds())
 }
 
-func dedupRunRow(run Run) reports.Row {
+func runRow(run Run) reports.Row {
 	s, c := run.Setup, run.Causes
 	return reports.Row{
 		cell.Text("key", s.Key), cell.Text("tiers", s.Tiers), cell.Seconds("ttlSeconds", s.TTL.Seconds()),
 		cell.Text("failurePolicy", s.FailurePolicy.String()).If(s.FailurePolicy != 0),
 		cell.Count("once", run.Once), cell.Count("duplicated", run.Duplicated), cell.Count("lost", run.Lost),
-		cell.Count("keyChanged", c.KeyChanged), cell.Count("duringOutage", c.DuringOutage), cell.Count("afterOutage", c.AfterOutage),
-		cell.Count("expired", c.Expired), cell.Count("flushed", c.Flushed),
+		cell.Count("keyChanged", c.KeyChanged), cell.Count("duringOutage", c.DuringOutage),
+		cell.Count("afterOutage", c.AfterOutage), cell.Count("expired", c.Expired), cell.Count("flushed", c.Flushed),
 		cell.Count("redeliveries", run.Redeliveries), cell.Count("lateRedeliveries", run.Late),
 		cell.Seconds("latencySeconds", run.LatencySeconds), cell.Count("backlog", run.Backlog), drainTime("drainSeconds", run),
 	}

@@ -12,10 +12,10 @@ import (
 	"github.com/keyspread/keyspread/bench/finding"
 )
 
-// SizeSchema identifies the JSON format of a [SizeResult].
-const SizeSchema = "keyspread/dedup-size/v1"
+// sizeSchema identifies the JSON format of a [SizeResult].
+const sizeSchema = "keyspread/dedup-size/v1"
 
-// SizeParameters configures [Size]. Rate, EntryBytes and either TTL or LongestRedelivery are
+// SizeParameters configures [calculateSize]. Rate, EntryBytes and either TTL or LongestRedelivery are
 // required.
 type SizeParameters struct {
 	Rate       float64  `json:"rate"`       // new keys per second
@@ -28,7 +28,7 @@ type SizeParameters struct {
 	// Partitions enables sizing one store per partition.
 	Partitions int `json:"partitions"`
 
-	// Benchmarked holds the stores from [ReadBenchmark]. Their claim rates replace all built-in
+	// Benchmarked holds the stores from [readBenchmark]. Their claim rates replace all built-in
 	// rates, which come from another machine. The built-in entry sizes remain.
 	Benchmarked []StoreConstant `json:"-"`
 }
@@ -44,7 +44,7 @@ type SizeResult struct {
 	GB    float64 `json:"gb"`    // 10⁹ bytes
 	GiB   float64 `json:"gib"`   // 2³⁰ bytes
 
-	Estimates   []Estimate      `json:"readings"` // without and with OverheadBytes
+	Estimates   []Estimate      `json:"readings"` // without and with overheadBytes
 	Stores      []StoreSize     `json:"stores"`   // sizes in real stores
 	Filters     []FilterSize    `json:"filters"`
 	Partitions  *PartitionSizes `json:"partitions"` // nil without partitions
@@ -125,8 +125,8 @@ type Mitigation struct {
 	DurableBytes int64 `json:"durableBytes"`
 }
 
-// A SweepSize is the cost of deleting expired rows from a relational table, every [SweepInterval]
-// in statements of [SweepBatch] rows.
+// A SweepSize is the cost of deleting expired rows from a relational table, every [sweepInterval]
+// in statements of [sweepBatch] rows.
 type SweepSize struct {
 	Rows         int64 `json:"rows"`     // rows within the TTL
 	PeakRows     int64 `json:"peakRows"` // just before a sweep
@@ -142,14 +142,14 @@ type TTLVerdict struct {
 	Required Duration `json:"requiredSeconds"` // longest redelivery + margin; 0 if unknown
 }
 
-// OverheadBytes is a store's typical overhead per entry: 64 bytes for a string key and 48 for its
+// overheadBytes is a store's typical overhead per entry: 64 bytes for a string key and 48 for its
 // expiry.
-const OverheadBytes = 112
+const overheadBytes = 112
 
 // The assumed schedule of sweeps in a relational table.
 const (
-	SweepInterval = Duration(time.Hour)
-	SweepBatch    = 10_000
+	sweepInterval = Duration(time.Hour)
+	sweepBatch    = 10_000
 )
 
 // Values above these limits almost certainly have the wrong unit.
@@ -158,13 +158,13 @@ const (
 	maxEntryBytes int64 = 1 << 40
 )
 
-// Size computes the size of a dedup store. It returns an error if a parameter is invalid or a
+// calculateSize computes the size of a dedup store. It returns an error if a parameter is invalid or a
 // result overflows int64.
-func Size(p SizeParameters) (*SizeResult, error) {
+func calculateSize(p SizeParameters) (*SizeResult, error) {
 	if err := p.complete(); err != nil {
 		return nil, fmt.Errorf("dedup size: %w", err)
 	}
-	r := &SizeResult{Schema: SizeSchema, Basis: "simulated", Parameters: p}
+	r := &SizeResult{Schema: sizeSchema, Basis: "simulated", Parameters: p}
 	for _, part := range []func() error{r.count, r.stores, r.sweep} {
 		if err := part(); err != nil {
 			return nil, fmt.Errorf("dedup size: %w", err)
@@ -211,7 +211,7 @@ func (r *SizeResult) count() error {
 	}
 	for _, estimate := range []Estimate{
 		{Name: "all included", Formula: "keys · entry", EntryBytes: p.EntryBytes},
-		{Name: "payload plus overhead", Formula: "keys · (entry + overhead)", EntryBytes: p.EntryBytes + OverheadBytes},
+		{Name: "payload plus overhead", Formula: "keys · (entry + overhead)", EntryBytes: p.EntryBytes + overheadBytes},
 	} {
 		bytes := new(big.Int).Mul(big.NewInt(r.Keys), big.NewInt(estimate.EntryBytes))
 		if estimate.Bytes, err = toInt64("bytes = "+estimate.Formula, bytes); err != nil {
@@ -269,12 +269,12 @@ func (r *SizeResult) perPartition() {
 // sweep computes the cost of deleting expired rows. The table is largest just before a sweep.
 func (r *SizeResult) sweep() error {
 	p := r.Parameters
-	peak, err := toInt64("peak rows = rate · (ttl + sweep interval)", countIn(p.Rate, p.TTL, SweepInterval))
+	peak, err := toInt64("peak rows = rate · (ttl + sweep interval)", countIn(p.Rate, p.TTL, sweepInterval))
 	if err != nil {
 		return err
 	}
-	perSweep := countIn(p.Rate, SweepInterval).Int64()
-	r.Sweep = SweepSize{Rows: r.Keys, PeakRows: peak, RowsPerSweep: perSweep, Batches: (perSweep-1)/SweepBatch + 1}
+	perSweep := countIn(p.Rate, sweepInterval).Int64()
+	r.Sweep = SweepSize{Rows: r.Keys, PeakRows: peak, RowsPerSweep: perSweep, Batches: (perSweep-1)/sweepBatch + 1}
 	return nil
 }
 

@@ -19,7 +19,7 @@ import (
 
 func size(t *testing.T, p SizeParameters) *SizeResult {
 	t.Helper()
-	r, err := Size(p)
+	r, err := calculateSize(p)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -320,7 +320,7 @@ func TestSizeErrors(t *testing.T) {
 	} {
 		p := payments()
 		change(&p)
-		if _, err := Size(p); err == nil || !strings.Contains(err.Error(), want) {
+		if _, err := calculateSize(p); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v", want, err)
 		}
 	}
@@ -328,7 +328,7 @@ func TestSizeErrors(t *testing.T) {
 
 func TestTTLFollowsFromRedelivery(t *testing.T) {
 	p := SizeParameters{Rate: 500, EntryBytes: 150, LongestRedelivery: 10 * hour}
-	r, err := Size(p)
+	r, err := calculateSize(p)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -30,11 +30,11 @@ func SizeView(r *SizeResult) *reports.Document {
 	}
 	d.Summarize("That is %s if the %d bytes per entry include the store's overhead.",
 		gigabytes(r.Estimates[0].Bytes), p.EntryBytes)
-	d.Summarize("It is %s if the store adds %d bytes per entry.", gigabytes(r.Estimates[1].Bytes), OverheadBytes)
+	d.Summarize("It is %s if the store adds %d bytes per entry.", gigabytes(r.Estimates[1].Bytes), overheadBytes)
 	d.Summarize("%s.", storeRange(r))
 	d.Note("%s", describeTTL(r))
 	d.Note("Throughput used is your rate divided by the store's measured claim rate.")
-	if r.Benchmarked() {
+	if r.benchmarked() {
 		d.Note(`All claim rates come from your benchmark. The "measured" and "published" sizes are built in.`)
 		if slices.ContainsFunc(r.Stores, func(s StoreSize) bool { return s.Bytes == nil }) {
 			d.Note("A benchmark measures the entry size only of a store on the Go heap.")
@@ -42,7 +42,8 @@ func SizeView(r *SizeResult) *reports.Document {
 	}
 	t := d.Table("")
 	for _, s := range r.Stores {
-		t.Add(cell.Text("store", s.Store), cell.Number("bytes/entry", s.BytesPerEntry).If(s.Bytes != nil), cell.Size("size", s.Bytes),
+		t.Add(cell.Text("store", s.Store), cell.Number("bytes/entry", s.BytesPerEntry).If(s.Bytes != nil),
+			cell.Size("size", s.Bytes),
 			cell.Share("throughput used", s.Load), cell.Share("if batched", s.BatchLoad), cell.Text("basis", s.Basis))
 		about := words.Join(" ", words.WithFullStop(s.Source), words.WithFullStop(s.ClaimsSource))
 		if s.Expires != "" {
@@ -52,8 +53,8 @@ func SizeView(r *SizeResult) *reports.Document {
 	}
 	d.Explain("A filter saves durable reads for new keys. Confirm every match with the store, or messages will be lost.")
 	d.Explain("Store sizes are for completed keys without a stored result.")
-	d.Explain("Claim rates were measured on %s.", r.ClaimsCaveat())
-	d.Explain("Batching means %d claims per call. Completions and redeliveries add further load.", ClaimBatch)
+	d.Explain("Claim rates were measured on %s.", r.claimsCaveat())
+	d.Explain("Batching means %d claims per call. Completions and redeliveries add further load.", claimBatch)
 	if n := r.Partitions; n != nil {
 		d.Note("With %s, the mean partition needs %s. A busier partition needs more in proportion.",
 			units.Plural(n.Count, "partition"), units.FormatBytes(float64(n.MeanBytes)))
@@ -72,14 +73,15 @@ func sizeDetails(d *reports.Document, r *SizeResult) {
 	}
 	t = d.VerboseTable("Filters in front of the durable tier")
 	for _, f := range r.Filters {
-		t.Add(cell.Text("filter", f.Kind), cell.Number("false positives, %", 100*f.FalsePositive), cell.Number("bits/key", f.BitsPerKey),
+		t.Add(cell.Text("filter", f.Kind), cell.Number("false positives, %", 100*f.FalsePositive),
+			cell.Number("bits/key", f.BitsPerKey),
 			cell.Size("size", f.Bytes), cell.Size("two generations", f.TwoGenerationsBytes), cell.Bool("can delete", f.CanDelete),
 			cell.Count("false positives per TTL", math.Round(f.DroppedPerTTL)))
 	}
 	d.Explain("A consumer that trusts a filter without checking the store loses one message per false positive.")
 	s := r.Sweep
-	d.VerboseTable(fmt.Sprintf("A database table that is cleaned every %s, %s at a time", SweepInterval,
-		units.Plural(SweepBatch, "row"))).Add(
+	d.VerboseTable(fmt.Sprintf("A database table that is cleaned every %s, %s at a time", sweepInterval,
+		units.Plural(sweepBatch, "row"))).Add(
 		cell.Count("rows needed", s.Rows), cell.Count("peak rows", s.PeakRows),
 		cell.Count("rows per cleanup", s.RowsPerSweep), cell.Count("delete statements", s.Batches))
 }

@@ -4,7 +4,7 @@ package dedupcmd
 // measured.
 type StoreConstant struct {
 	Store string `json:"store"` // as in BenchmarkDedup: memory, bbolt, redis, postgres, …
-	Tier  string `json:"tier"`  // hot or durable; empty for BasisBenchmark
+	Tier  string `json:"tier"`  // hot or durable; empty for basisBenchmark
 	// BytesPerEntry is the space used by a completed key of KeyBytes bytes with no result.
 	// BytesPerEntryMin and BytesPerEntryMax give its range over store sizes and write patterns.
 	BytesPerEntry    float64 `json:"bytesPerEntry"`
@@ -12,26 +12,26 @@ type StoreConstant struct {
 	BytesPerEntryMax float64 `json:"bytesPerEntryMost"`
 	KeyBytes         int     `json:"keyBytes"`
 	// ClaimsPerSecond is the throughput when new keys are claimed one at a time.
-	// BatchClaimsPerSecond is the throughput with ClaimBatch keys per call.
+	// BatchClaimsPerSecond is the throughput with claimBatch keys per call.
 	ClaimsPerSecond      float64 `json:"claimsPerSecond"`
 	BatchClaimsPerSecond float64 `json:"batchClaimsPerSecond"`
 	ClaimsSource         string  `json:"claimsSource"` // when and how claims were timed
-	Basis                string  `json:"basis"`        // measured, published or BasisBenchmark
+	Basis                string  `json:"basis"`        // measured, published or basisBenchmark
 	Source               string  `json:"source"`       // where BytesPerEntry comes from
 	Expires              string  `json:"expires"`
 }
 
-// ClaimBatch is the batch size used in throughput measurements.
-const ClaimBatch = 64
+// claimBatch is the batch size used in throughput measurements.
+const claimBatch = 64
 
-// Benchmarked reports whether the claim rates come from the user's benchmark.
-func (r *SizeResult) Benchmarked() bool {
-	return len(r.Stores) > 0 && r.Stores[0].Basis == BasisBenchmark
+// benchmarked reports whether the claim rates come from the user's benchmark.
+func (r *SizeResult) benchmarked() bool {
+	return len(r.Stores) > 0 && r.Stores[0].Basis == basisBenchmark
 }
 
-// ClaimsCaveat describes the conditions of all throughput measurements.
-func (r *SizeResult) ClaimsCaveat() string {
-	if r.Benchmarked() {
+// claimsCaveat describes the conditions of all throughput measurements.
+func (r *SizeResult) claimsCaveat() string {
+	if r.benchmarked() {
 		return "the machine of your benchmark"
 	}
 	return "one process and a local store on two shared cores"
@@ -42,15 +42,18 @@ var storeConstants = []StoreConstant{
 	{
 		Store: "memory", Tier: "hot", BytesPerEntry: 34.4, BytesPerEntryMin: 30.2, BytesPerEntryMax: 34.4,
 		KeyBytes: 36, Basis: "measured",
-		Source:          "heap size at the lowest table load, for any key length; go1.26.8 linux/amd64, 2026-12 (BenchmarkMillionEntries)",
+		Source: "heap size at the lowest table load, for any key length; " +
+			"go1.26.8 linux/amd64, 2026-12 (BenchmarkMillionEntries)",
 		Expires:         "automatic",
 		ClaimsPerSecond: 1_100_000,
-		ClaimsSource:    "one core, 1,000,000 records: 900 ns/claim, or 225 ns within the CPU cache; 2026-12 (BenchmarkMillionEntries)",
+		ClaimsSource: "one core, 1,000,000 records: 900 ns/claim, or 225 ns within the CPU cache; " +
+			"2026-12 (BenchmarkMillionEntries)",
 	},
 	{
 		Store: "bbolt", Tier: "durable", BytesPerEntry: 176, BytesPerEntryMin: 121, BytesPerEntryMax: 217, KeyBytes: 36,
-		Basis:           "measured",
-		Source:          "bbolt v1.5 file, 2026-12: 176 with sweeps, 217 for 100,000 and 152 for 1,000,000 batched records (BenchmarkFileSize); 121 for 1,000,000 single writes",
+		Basis: "measured",
+		Source: "bbolt v1.5 file, 2026-12: 176 with sweeps, 217 for 100,000 and " +
+			"152 for 1,000,000 batched records (BenchmarkFileSize); 121 for 1,000,000 single writes",
 		Expires:         "needs a periodic sweep; the file does not shrink",
 		ClaimsPerSecond: 2_100, BatchClaimsPerSecond: 17_000,
 		ClaimsSource: "with fsync, 2026-12 (make bench)",
@@ -58,7 +61,8 @@ var storeConstants = []StoreConstant{
 	{
 		Store: "redis", Tier: "durable", BytesPerEntry: 144.8, BytesPerEntryMin: 144.8,
 		BytesPerEntryMax: 175.6, KeyBytes: 36, Basis: "measured",
-		Source:          "used_memory for 1,000,000 records with a TTL, 175.6 after a rehash; Redis 7.0.15 with jemalloc, 2026-12 (make measure-dedup)",
+		Source: "used_memory for 1,000,000 records with a TTL, 175.6 after a rehash; " +
+			"Redis 7.0.15 with jemalloc, 2026-12 (make measure-dedup)",
 		Expires:         "automatic",
 		ClaimsPerSecond: 3_000, BatchClaimsPerSecond: 28_000,
 		ClaimsSource: "local server with appendfsync always, 2026-12 (make bench)",
@@ -66,7 +70,8 @@ var storeConstants = []StoreConstant{
 	{
 		Store: "postgres", Tier: "durable", BytesPerEntry: 287.3, BytesPerEntryMin: 193.2, BytesPerEntryMax: 287.3,
 		KeyBytes: 36, Basis: "measured",
-		Source:          "table and indexes for 1,000,000 claimed, completed and vacuumed rows, 193.2 if written once; PostgreSQL 15, 2026-12 (make measure-dedup)",
+		Source: "table and indexes for 1,000,000 claimed, completed and vacuumed rows, 193.2 if written once; " +
+			"PostgreSQL 15, 2026-12 (make measure-dedup)",
 		Expires:         "needs a periodic sweep",
 		ClaimsPerSecond: 1_200, BatchClaimsPerSecond: 22_000,
 		ClaimsSource: "one connection with fsync, 2026-12 (make bench)",

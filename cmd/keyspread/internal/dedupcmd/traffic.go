@@ -39,8 +39,8 @@ const (
 
 // The numbers of distinct values of user_id and amount.
 const (
-	Users   = 1000
-	Amounts = 10
+	userCount   = 1000
+	amountCount = 10
 )
 
 // KeyFields returns the fields of a simulated payment that can form a key. The timestamp is in whole seconds.
@@ -101,7 +101,8 @@ func (s Scenario) deliveries() iter.Seq[delivery] {
 				d = heap.Pop(&pending).(delivery)
 			} else {
 				d = delivery{
-					due: due, timestamp: due, payment: payments, user: random.Int64N(Users), amount: random.Int64N(Amounts),
+					due: due, timestamp: due, payment: payments,
+					user: random.Int64N(userCount), amount: random.Int64N(amountCount),
 					repeated: random.Float64() < s.Redelivered,
 				}
 				payments++
