@@ -254,17 +254,21 @@ var unresolvedAdvice = map[string]string{
 		"redrive status lists the keys. If it was applied, archive it. If not, run it with its ID and --not-applied.",
 }
 
+// stateTerms has the states that the sum of a run does not call by their names.
+var stateTerms = map[string]string{
+	NotChecked:                     "not checked",
+	journal.AlreadyDone.String():   "already done",
+	journal.PastRetention.String(): "past retention",
+	journal.Transformed.String():   Replayed,
+}
+
 func describeRun(d *reports.Document, r *Result) {
 	states := layout.GroupBy(r.Records, func(o *Outcome) string { return o.State })
 	slices.SortFunc(states, func(a, b []*Outcome) int { return cmp.Compare(a[0].State, b[0].State) })
 	reasons, counts := d.Table(""), map[string]int64{}
 	for _, same := range states {
 		state := same[0].State
-		term := strings.ReplaceAll(state, "-", " ")
-		if state == journal.Transformed.String() {
-			term = Replayed
-		}
-		counts[term] += int64(len(same))
+		counts[cmp.Or(stateTerms[state], state)] += int64(len(same))
 		addReasons(reasons, same)
 		if advice, unresolved := unresolvedAdvice[state]; unresolved {
 			d.Note("%s", advice)
