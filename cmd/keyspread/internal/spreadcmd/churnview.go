@@ -55,7 +55,7 @@ func (s *ChurnResults) addSteps(d *reports.Document) {
 	m := s.Changes[0]
 	switch {
 	case !finding.Has(m.Findings, finding.AddsPartitions), finding.Blocked(m.Findings):
-	case words.TopicName(m.From.Resized(m.To.Partitions)) != words.TopicName(m.To):
+	case !keepsMapping(m):
 	default:
 		c := steps.Change{Site: *s.Site, Client: m.From.Client, To: &plan.Proposal{Partitions: m.To.Partitions}}
 		c.Consumer = cmp.Or(s.Consumer, c.Client.Library())
@@ -70,8 +70,13 @@ func (s *ChurnResults) addSteps(d *reports.Document) {
 	}
 }
 
+// keepsMapping reports whether a change leaves the client and the key encoding as they are.
+func keepsMapping(m *placement.Movement) bool {
+	return m.From.Client.Name == m.To.Client.Name && m.From.Encoding.String() == m.To.Encoding.String()
+}
+
 func changeName(r *placement.Movement) string {
-	if r.From.Client.Name == r.To.Client.Name && r.From.Encoding.String() == r.To.Encoding.String() {
+	if keepsMapping(r) {
 		return fmt.Sprintf("%d to %s (%s)", r.From.Partitions, units.Plural(r.To.Partitions, r.To.Client.Unit), r.To.Client.Name)
 	}
 	return words.TopicName(r.From) + " to " + words.TopicName(r.To)
