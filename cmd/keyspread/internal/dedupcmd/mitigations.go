@@ -64,18 +64,18 @@ const longTTL = 10
 func (r *SizeResult) checkTTL() {
 	p := r.Parameters
 	if p.LongestRedelivery == 0 {
-		r.TTL.Verdict = "unknown"
+		r.TTL.Verdict = ttlUnknown
 		return
 	}
 	r.TTL.Required = p.requiredTTL()
 	switch {
 	case p.TTL < p.LongestRedelivery:
-		r.TTL.Verdict = "short"
+		r.TTL.Verdict = ttlShort
 	case p.TTL < r.TTL.Required:
-		r.TTL.Verdict = "no-margin"
+		r.TTL.Verdict = ttlWithoutMargin
 	case p.TTL/longTTL >= r.TTL.Required:
-		r.TTL.Verdict = "long"
+		r.TTL.Verdict = ttlLong
 	default:
-		r.TTL.Verdict = "enough"
+		r.TTL.Verdict = ttlEnough
 	}
 }

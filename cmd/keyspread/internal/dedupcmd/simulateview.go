@@ -22,7 +22,7 @@ func SimulateView(r *SimulateResult) *reports.Document {
 		Basis: fmt.Sprintf("Simulated: %s at %s, %s redelivered (--delay %s), seed %d.", units.Plural(s.Messages, "message"),
 			units.FormatRate(s.Rate), units.FormatLimit(s.Redelivered), s.Delay, s.Seed),
 	}
-	summarizeRuns(d, r)
+	headline := summarizeRuns(d, r)
 
 	runs, tiers := d.Table(""), d.VerboseTable("The hot tier lowers latency, and the durable tier prevents duplicates")
 	for _, run := range r.Runs {
@@ -59,11 +59,12 @@ func SimulateView(r *SimulateResult) *reports.Document {
 	if s.Outage != nil || len(s.Flushes) > 0 {
 		d.Explain("Few redeliveries are under way at the start, so place a failure after the typical --delay.")
 	}
-	addChart(d, r)
+	addChart(d, r, headline)
 	return d
 }
 
-func summarizeRuns(d *reports.Document, r *SimulateResult) {
+// summarizeRuns adds the summary, and returns its first line without the full stop, as the title of a chart.
+func summarizeRuns(d *reports.Document, r *SimulateResult) (headline string) {
 	best := slices.MaxFunc(r.Runs, func(a, b Run) int { return cmp.Compare(a.Once, b.Once) })
 	outcomes := layout.GroupBy(r.Runs, func(run Run) [2]int64 { return [2]int64{run.Duplicated, run.Lost} })
 	prefix := "Of"
@@ -72,11 +73,13 @@ func summarizeRuns(d *reports.Document, r *SimulateResult) {
 	} else if len(r.Runs) > 1 {
 		prefix = "All runs have the same outcome. Of"
 	}
-	d.Summarize("%s %s: %s duplicated, %s lost.", prefix, units.Plural(r.Scenario.Messages, "message"),
+	headline = fmt.Sprintf("%s %s: %s duplicated, %s lost", prefix, units.Plural(r.Scenario.Messages, "message"),
 		units.FormatCount(best.Duplicated), units.FormatCount(best.Lost))
+	d.Summarize("%s.", headline)
 	if best.Setup.Tiers == BothTiers && best.Late > 0 && best.Duplicated+best.Lost == 0 {
 		d.Summarize("The durable tier catches the redeliveries that arrive after the TTL.")
 	}
+	return headline
 }
 
 // runName lists the settings in which the runs differ, or the tiers if there is only one run.
@@ -96,17 +99,17 @@ func runName(r *SimulateResult, s Setup) string {
 }
 
 // addChart adds the chart. With several TTLs, it has a line for each choice of the other settings.
-func addChart(d *reports.Document, r *SimulateResult) {
+func addChart(d *reports.Document, r *SimulateResult, title string) {
 	lines := layout.GroupBy(r.Runs, func(run Run) Setup {
 		run.Setup.TTL = 0
 		return run.Setup
 	})
 	if len(lines) == len(r.Runs) {
-		d.AddChart(faultChart(d, r))
+		d.AddChart(faultChart(d, r, title))
 		return
 	}
 	c := &reports.Chart{
-		Name: "dedup-ttl", Title: layout.Headline(d), Subtitle: d.Basis,
+		Name: "dedup-ttl", Title: title, Subtitle: d.Basis,
 		X: layout.Axis("TTL of the hot tier", units.KindSeconds), Y: layout.Axis("share of redeliveries", units.KindShare),
 	}
 	oneTTL := new(SimulateResult) // names the lines without the TTL
@@ -126,8 +129,8 @@ func addChart(d *reports.Document, r *SimulateResult) {
 	d.AddChart(c)
 }
 
-func faultChart(d *reports.Document, r *SimulateResult) *reports.Chart {
-	c := &reports.Chart{Name: "dedup-faults", Title: layout.Headline(d), Subtitle: d.Basis, X: reports.CountAxis("message")}
+func faultChart(d *reports.Document, r *SimulateResult, title string) *reports.Chart {
+	c := &reports.Chart{Name: "dedup-faults", Title: title, Subtitle: d.Basis, X: reports.CountAxis("message")}
 	for _, run := range r.Runs {
 		name, duplicated, lost := runName(r, run.Setup), float64(run.Duplicated), float64(run.Lost)
 		c.Dots = append(c.Dots,

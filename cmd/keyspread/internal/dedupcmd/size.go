@@ -136,11 +136,18 @@ type SweepSize struct {
 
 // A TTLVerdict compares the TTL with the longest redelivery.
 type TTLVerdict struct {
-	// Verdict is enough, short (duplicates get through), no-margin (no allowance for clock skew),
-	// long (far more than needed) or unknown (LongestRedelivery is not set).
 	Verdict  string   `json:"verdict"`
 	Required Duration `json:"requiredSeconds"` // longest redelivery + margin; 0 if unknown
 }
+
+// The values of [TTLVerdict.Verdict].
+const (
+	ttlEnough        = "enough"
+	ttlShort         = "short"     // Duplicates get through.
+	ttlWithoutMargin = "no-margin" // There is no allowance for clock skew.
+	ttlLong          = "long"      // It is far more than needed.
+	ttlUnknown       = "unknown"   // LongestRedelivery is not set.
+)
 
 // overheadBytes is a store's typical overhead per entry: 64 bytes for a string key and 48 for its
 // expiry.

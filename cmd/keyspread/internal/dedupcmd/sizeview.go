@@ -45,11 +45,11 @@ func SizeView(r *SizeResult) *reports.Document {
 		t.Add(cell.Text("store", s.Store), cell.Number("bytes/entry", s.BytesPerEntry).If(s.Bytes != nil),
 			cell.Size("size", s.Bytes),
 			cell.Share("throughput used", s.Load), cell.Share("if batched", s.BatchLoad), cell.Text("basis", s.Basis))
-		about := words.Join(" ", words.WithFullStop(s.Source), words.WithFullStop(s.ClaimsSource))
+		about := words.Join(". ", s.Source, s.ClaimsSource)
 		if s.Expires != "" {
-			about += " Expiry: " + words.WithFullStop(s.Expires)
+			about += ". Expiry: " + s.Expires
 		}
-		d.Explain("%s: %s", s.Store, about)
+		d.Explain("%s: %s.", s.Store, about)
 	}
 	d.Explain("A filter saves durable reads for new keys. Confirm every match with the store, or messages will be lost.")
 	d.Explain("Store sizes are for completed keys without a stored result.")
@@ -69,7 +69,7 @@ func sizeDetails(d *reports.Document, r *SizeResult) {
 	for _, m := range r.Mitigations {
 		t.Add(cell.Text("option", m.Name), cell.Count("keys", m.Keys), cell.Size("memory", m.Bytes), cell.Share("saved", m.Saved),
 			cell.Size("disk", m.DurableBytes).If(m.DurableBytes > 0))
-		d.Explain("%s: %s", m.Name, words.WithFullStop(m.Text))
+		d.Explain("%s: %s", m.Name, m.Text)
 	}
 	t = d.VerboseTable("Filters in front of the durable tier")
 	for _, f := range r.Filters {
@@ -138,13 +138,13 @@ func sizeRows(r *SizeResult) *reports.Table {
 func describeTTL(r *SizeResult) string {
 	ttl, delay, required := r.Parameters.TTL, r.Parameters.LongestRedelivery, r.TTL.Required
 	switch r.TTL.Verdict {
-	case "unknown":
+	case ttlUnknown:
 		return "Set --redelivery to check the TTL. It must cover the longest outage or replay, plus a margin."
-	case "short":
+	case ttlShort:
 		return fmt.Sprintf("Redeliveries arrive up to %s late, but records expire after %s.", delay, ttl)
-	case "no-margin":
+	case ttlWithoutMargin:
 		return fmt.Sprintf("A TTL of %s covers delays of %s with too little margin for clock skew and restarts.", ttl, delay)
-	case "long":
+	case ttlLong:
 		return fmt.Sprintf("A TTL of %s is %.0f times the required %s. Shorten it and keep history in a separate table.",
 			ttl, float64(ttl)/float64(required), required)
 	}
