@@ -12,10 +12,12 @@ import (
 	"time"
 
 	"gotest.tools/v3/assert"
+	is "gotest.tools/v3/assert/cmp"
 	"gotest.tools/v3/golden"
 
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
 	"github.com/keyspread/keyspread/reports"
 )
 
@@ -111,4 +113,12 @@ func dump(v reflect.Value) string {
 		return fmt.Sprintf("%q", v.String())
 	}
 	return fmt.Sprint(v)
+}
+
+// Fails fails the test unless an error has an exit code and contains a text.
+func Fails(t testing.TB, err error, code int, text string) {
+	t.Helper()
+	if assert.Check(t, is.ErrorContains(err, text)) {
+		assert.Check(t, exit.Code(err) == code, "exit code %d, want %d: %v", exit.Code(err), code, err)
+	}
 }
