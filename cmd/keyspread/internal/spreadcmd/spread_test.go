@@ -1,15 +1,22 @@
 package spreadcmd
 
 import (
+	"fmt"
 	"io"
+	"math"
 	"strings"
 	"testing"
 
 	"gotest.tools/v3/assert"
 
+	"github.com/keyspread/keyspread/bench/placement"
+	"github.com/keyspread/keyspread/bench/traffic"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/cmdtest"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/formats"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
+	"github.com/keyspread/keyspread/partition"
 )
 
 func newRequest(stdin string, partitions ...int) SpreadRequest {
@@ -57,4 +64,188 @@ func TestObservedNamesAreUnique(t *testing.T) {
 	list[1].Topic = "a/b"
 	assert.DeepEqual(t, observedNames(list), []string{"observed-a_b", "observed-a_b-2"})
 	assert.DeepEqual(t, observedNames(list[:1]), []string{"observed"})
+}
+
+const twoTopics = "Topic: a\tPartitionCount: 1\tReplicationFactor: 1\tConfigs: \n" +
+	"\tTopic: a\tPartition: 0\tLeader: 1\tReplicas: 1\tIsr: 1\n" +
+	"Topic: live\tPartitionCount: 3\tReplicationFactor: 2\tConfigs: \n" +
+	"\tTopic: live\tPartition: 0\tLeader: 1\tReplicas: 1,2\tIsr: 1,2\n" +
+	"\tTopic: live\tPartition: 1\tLeader: 2\tReplicas: 2,3\tIsr: 2,3\n" +
+	"\tTopic: live\tPartition: 2\tLeader: 2\tReplicas: 2,1\tIsr: 2,1\n"
+
+// burst has ten minutes of even traffic, in the last of which one key is hot.
+var burst = "time,key,count\n" + lines(100, func(i int) string {
+	return fmt.Sprintf("2026-01-05T12:%02d:%02dZ,k%d,1000", i/10, i%10*6, i%10)
+}) + "2026-01-05T12:09:30Z,hot,9000\n"
+
+var spreadFiles = map[string]string{
+	"four.csv": fourKeys, "two.csv": twoKeys, "offsets.txt": offsets, "topics.txt": twoTopics, "burst.csv": burst,
+	"short.txt":   "live:0:1\nlive:1:1\n",
+	"both.txt":    offsets + "quiet:0:5\nquiet:1:5\n",
+	"ids.csv":     "key,count\n1,5\n2,3\n",
+	"bare.txt":    "a\nb\n",
+	"badtime.csv": "key,time\na,0\nb,noon\n",
+	"sizes.csv":   "partition,bytes\n0,4000\n1,1000\n",
+	"lag.csv":     "partition,lag\n0,4\n1,6\n",
+	"groups.txt": groupHeader + "a orders 0 2 5 3 - - -\na orders 1 1 9 8 - - -\n" +
+		"b orders 0 7 7 0 - - -\nb orders 1 7 8 1 - - -\n",
+}
+
+func on(partitions ...int) Placement {
+	return Placement{Settings: formats.Settings{Partitions: partitions}}
+}
+
+func (o Placement) with(clients []*partition.Client, by placement.Weight) Placement {
+	o.Settings.Clients = clients
+	o.By = by
+	return o
+}
+
+func TestSpreadView(t *testing.T) {
+	longs := on(2)
+	longs.Settings.Encoding = encoding(t, "int64")
+	two := presets(t, "java", "librdkafka")
+	for name, c := range map[string]struct {
+		path    string
+		request SpreadRequest
+	}{
+		"clients":  {"four.csv", SpreadRequest{Placement: on(3).with(two, "")}},
+		"bytes":    {"four.csv", SpreadRequest{Placement: on(3).with(nil, placement.Bytes), Brokers: "2", Replication: 2}},
+		"encoding": {"ids.csv", SpreadRequest{Placement: longs}},
+		"windows":  {"burst.csv", SpreadRequest{Placement: on(2, 3)}},
+		"sweep":    {"two.csv", SpreadRequest{Placement: on(counts(1, 500)...).with(two, "")}},
+		"topics":   {"both.txt", SpreadRequest{}},
+		"selected": {"both.txt", SpreadRequest{Topic: "live", Brokers: "topics.txt"}},
+		"groups":   {"groups.txt", SpreadRequest{}},
+		"leaders":  {"topics.txt", SpreadRequest{}},
+		"leader":   {"topics.txt", SpreadRequest{Topic: "live"}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			leave := inFolder(t, spreadFiles)
+			c.request.Source, _ = cmdtest.Reader(t, "")
+			results, err := c.request.Run(t.Context(), c.path)
+			assert.NilError(t, err)
+			leave()
+			d := SpreadView(results)
+			if results.LoadsOmitted {
+				assert.Equal(t, len(d.Benchmarks), len(results.Results))
+				d.Benchmarks = d.Benchmarks[:2]
+			}
+			cmdtest.Golden(t, "spread-"+name, cmdtest.Transcript(t, d))
+			assert.Equal(t, results.Schema, "keyspread/spread/v1")
+			assert.Equal(t, results.LoadsOmitted, name == "sweep")
+		})
+	}
+}
+
+func TestSpreadErrors(t *testing.T) {
+	inFolder(t, spreadFiles)
+	java := presets(t, "java")
+	for _, c := range []struct {
+		path    string
+		request SpreadRequest
+		code    int
+		want    string
+	}{
+		{"two.csv", SpreadRequest{Placement: on(make([]int, 200_001)...).with(java, "")}, exit.Usage, "more than 200000"},
+		{"none.csv", SpreadRequest{Placement: on(make([]int, 200_000)...).with(java, "")}, exit.Failure, "none.csv"},
+		{"two.csv", SpreadRequest{Placement: on().with(nil, placement.Bytes)}, exit.Usage, "two.csv has no sizes"},
+		{"two.csv", SpreadRequest{Placement: on(2, 40_000).with(presets(t, "flink"), "")}, exit.Usage, "flink"},
+		{"two.csv", SpreadRequest{Topic: "live"}, exit.Usage, "remove --topic"},
+		{"two.csv", SpreadRequest{Placement: on(2), Topic: "live", Brokers: "topics.txt"}, exit.Usage, "shrink; use -p 3"},
+		{"two.csv", SpreadRequest{Topic: "live", Brokers: "topics.txt", Replication: 3, StatedReplication: true},
+			exit.Usage, "remove --replication"},
+		{"offsets.txt", SpreadRequest{Placement: on(4)}, exit.Usage, "no keys to place"},
+		{"offsets.txt", SpreadRequest{Placement: on().with(java, "")}, exit.Usage, "no keys to place"},
+		{"offsets.txt", SpreadRequest{Placement: on().with(nil, placement.Bytes)}, exit.Failure, `no bytes for topic "live"`},
+		{"both.txt", SpreadRequest{Topic: "other"}, exit.Usage, `no topic "other"`},
+		{"both.txt", SpreadRequest{Brokers: "3", Replication: 1}, exit.Usage, "several topics"},
+		{"short.txt", SpreadRequest{Brokers: "topics.txt"}, exit.Failure, `"live" has 3 partitions, but short.txt has 2`},
+		{"lag.csv", SpreadRequest{}, exit.Usage, "lag.csv has only lag"},
+		{"topics.txt", SpreadRequest{Placement: on(3)}, exit.Usage, "remove --partitions"},
+		{"topics.txt", SpreadRequest{Placement: on().with(java, "")}, exit.Usage, "remove --client"},
+		{"topics.txt", SpreadRequest{Placement: on().with(nil, placement.Records)}, exit.Usage, "remove --by"},
+		{"topics.txt", SpreadRequest{Brokers: "3"}, exit.Usage, "remove --brokers"},
+		{"topics.txt", SpreadRequest{Topic: "other"}, exit.Usage, `no topic "other"`},
+	} {
+		c.request.Source, _ = cmdtest.Reader(t, "")
+		_, err := c.request.Run(t.Context(), c.path)
+		cmdtest.Fails(t, err, c.code, c.want)
+	}
+}
+
+func TestCountAndUnitOfTheInput(t *testing.T) {
+	inFolder(t, spreadFiles)
+	for _, c := range []struct {
+		path       string
+		request    SpreadRequest
+		partitions int
+		by         placement.Weight
+	}{
+		{"two.csv", SpreadRequest{}, 12, placement.Records},
+		{"two.csv", SpreadRequest{Topic: "live", Brokers: "topics.txt"}, 3, placement.Records},
+		{"two.csv", SpreadRequest{Placement: on(4), Topic: "live", Brokers: "topics.txt"}, 4, placement.Records},
+		{"offsets.txt", SpreadRequest{Placement: on(3)}, 3, placement.Records},
+		{"sizes.csv", SpreadRequest{}, 2, placement.Bytes},
+	} {
+		c.request.Source, _ = cmdtest.Reader(t, "")
+		got, err := c.request.Run(t.Context(), c.path)
+		assert.NilError(t, err)
+		assert.Equal(t, got.Results[0].Partitions, c.partitions, c.path)
+		assert.Equal(t, got.Results[0].By, c.by, c.path)
+	}
+}
+
+func TestWhichResultsGetAWindow(t *testing.T) {
+	inFolder(t, spreadFiles)
+	for _, c := range []struct {
+		path, timeColumn string
+		counts           int
+		window           bool
+		remark           string
+	}{
+		{"burst.csv", "", 16, true, ""},
+		{"burst.csv", "", 17, false, ""},
+		{"burst.csv", "-", 1, false, ""},
+		{"-", "time", 1, true, ""},
+		{"-", "", 1, false, "plan finds its busiest window"},
+		{"badtime.csv", "", 1, false, "the times cannot be read"},
+		{"bare.txt", "", 1, false, ""},
+	} {
+		o := SpreadRequest{Placement: on(counts(2, c.counts+1)...)}
+		source, stderr := cmdtest.Reader(t, burst)
+		source.Files.Columns.Time = c.timeColumn
+		o.Source = source
+		got, err := o.Run(t.Context(), c.path)
+		assert.NilError(t, err)
+		assert.Check(t, (got.Results[0].BusiestWindow != nil) == c.window, "%+v", c)
+		assert.Check(t, strings.Contains(stderr.String(), c.remark), "%+v: %s", c, stderr)
+		assert.Check(t, c.remark != "" || stderr.Len() == 0, stderr.String())
+		if c.path == "burst.csv" { // Many counts share one chart.
+			assert.Equal(t, len(SpreadView(got).Charts), map[int]int{1: 1, 16: 16, 17: 1}[c.counts])
+		}
+	}
+}
+
+func TestLabelCountsManyGroups(t *testing.T) {
+	l := topicLoads{groups: strings.Fields("a b c d e f g")}
+	l.Topic = "t"
+	assert.Equal(t, l.label(), "t (a, b, c, d, e, f, g)")
+	l.groups = append(l.groups, "h")
+	assert.Equal(t, l.label(), "t (a, b, c, d, e, f and 2 more groups)")
+}
+
+func TestLoadsBeyondTheLimits(t *testing.T) {
+	for want, loads := range map[string][]traffic.Load{
+		"the limit is":       {{Partition: placement.MaxPartitions}},
+		"total load exceeds": {{Records: math.MaxInt64}, {Partition: 1, Records: 1}},
+		"load exceeds":       {{Bytes: math.MaxInt64}, {Partition: 1, Bytes: 1}},
+	} {
+		var l topicLoads
+		for _, load := range loads {
+			l.Partitions = append(l.Partitions, formats.PartitionLoad{Load: load})
+		}
+		_, err := l.indexed()
+		assert.ErrorContains(t, err, want)
+	}
 }
