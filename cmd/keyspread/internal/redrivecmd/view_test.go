@@ -2,13 +2,19 @@ package redrivecmd_test
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"gotest.tools/v3/assert"
 	"gotest.tools/v3/assert/cmp"
 
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/cmdtest"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/redrivecmd"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/redrivecmd/journal"
+	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/reports"
 )
 
 func TestRedriveStatusGauges(t *testing.T) {
@@ -35,4 +41,81 @@ func TestRedriveStatusGauges(t *testing.T) {
 			assert.Check(t, cmp.Contains(strings.Join(d.Summary, " "), "Up to 7 more records expired"))
 		})
 	}
+}
+
+func TestStatusView(t *testing.T) {
+	const second = journal.Timestamp(time.Second)
+	now := journal.Timestamp(redrivecmd.DemoNow())
+	s := &redrivecmd.Status{
+		Basis: "measured", Topic: dlt, Time: now, Journal: "dlt.journal", Chain: "abc", TornBytes: 1, Expired: 1,
+		WindowSeconds: 3600, Arrivals: 36,
+		States:  map[string]int64{"unsafe": 4, "quarantined": 1, "replayed": 5, "transformed": 2, "bounced": 1},
+		Replays: &redrivecmd.Replays{Checked: 8, Applied: 6, Missing: []string{id(8)}},
+		Archived: []redrivecmd.Archived{
+			{ID: id(6), State: "already-done", By: "keyspread redrive", Reason: "done"},
+			{
+				ID: id(7), State: "refused", By: "ana", Reason: "paid", Produced: now, Key: partition.KeyName("p7"),
+				Original: redrivecmd.Original{Topic: source, Partition: 3, Offset: 17},
+			},
+		},
+		Records: []*redrivecmd.Pending{{ID: id(0), State: "quarantined", Class: "defect", Error: strings.Repeat("é", 81)}},
+	}
+	for i := 1; i <= 4; i++ {
+		failed := now - journal.Timestamp(100-i)*second
+		s.Records = append(s.Records, &redrivecmd.Pending{
+			ID: id(i), State: "unsafe", Topic: source, Group: "ledger", Class: "defect", Error: fmt.Sprint("error ", i, "\nat x"),
+			Failed: failed, Produced: failed - 200*second, Replays: i, Key: partition.KeyName(fmt.Sprint("p", i)),
+		})
+	}
+	cmdtest.Golden(t, "status", cmdtest.Transcript(t, redrivecmd.StatusView(s)))
+
+	notes := func() string { return strings.Join(redrivecmd.StatusView(s).Notes, " ") }
+	s.Records = s.Records[:4]
+	assert.Check(t, !strings.Contains(notes(), "unsafe record"))
+	s.Records[1].Key = partition.Name{}
+	assert.Check(t, cmp.Contains(notes(), "no dedup key for 1 unsafe record;"))
+
+	d := redrivecmd.StatusView(&redrivecmd.Status{Basis: "simulated", Topic: dlt, WindowSeconds: 60, Records: s.Records[:2]})
+	cmdtest.Golden(t, "status-json", cmdtest.Encode(t, reports.JSON, d))
+	d = redrivecmd.StatusView(&redrivecmd.Status{Basis: "simulated", Topic: dlt, WindowSeconds: 60})
+	cmdtest.Golden(t, "status-empty", cmdtest.Transcript(t, d))
+}
+
+func TestResultView(t *testing.T) {
+	outcomes := func(states ...string) (list []*redrivecmd.Outcome) {
+		for i, state := range states {
+			list = append(list, &redrivecmd.Outcome{
+				ID: id(i), Topic: source, Group: "ledger", Class: "defect", State: state, Reason: fmt.Sprint("reason ", i),
+			})
+		}
+		return list
+	}
+	settled := outcomes("refused", "refused")
+	settled[1].AlreadyApplied = true
+	settled[1].Group = "audit"
+	mixed := outcomes("unsafe", "replayed", "transformed", "already-done", "not-checked", "blocked", "incompatible",
+		"past-retention")
+	mixed[0].Key = "p0"
+	reasons := outcomes(slices.Repeat([]string{"blocked"}, 8)...)
+	reasons[7].Reason = reasons[0].Reason
+	examples := []redrivecmd.Example{{ID: id(2), Before: []byte(`{"a":1}`), After: []byte(`{"b":1}`)}}
+	target := &redrivecmd.Target{Topic: source}
+	var all strings.Builder
+	for _, r := range []redrivecmd.Result{
+		{Action: redrivecmd.Approve, Records: outcomes("approved", "approved")},
+		{Action: redrivecmd.Archive, Records: outcomes("refused")},
+		{Action: redrivecmd.Settle, Records: settled},
+		{Action: redrivecmd.DryRun},
+		{Action: redrivecmd.DryRun, Records: mixed, Target: target, Examples: examples},
+		{Action: redrivecmd.Execute, Records: reasons, Target: target},
+		{
+			Action: redrivecmd.Execute, Records: outcomes("replayed"),
+			Target: &redrivecmd.Target{Topic: source, Compacted: true, OtherGroups: []string{"audit"}},
+		},
+	} {
+		r.Topic = dlt
+		fmt.Fprintln(&all, cmdtest.Transcript(t, redrivecmd.ResultView(&r)))
+	}
+	d := redrivecmd.ResultView(&redrivecmd.Result{Action: redrivecmd.Settle, Records: settled})
+	cmdtest.Golden(t, "results", all.String()+cmdtest.Encode(t, reports.JSON, d))
 }
