@@ -1,13 +1,8 @@
 package main
 
 import (
-	"cmp"
-	"errors"
-
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/checkcmd"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/config"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/contract"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
 	"github.com/keyspread/keyspread/reports"
 )
 
@@ -30,9 +25,9 @@ renamed fails, unless that is acknowledged. See "keyspread guide contracts".
 }
 
 func defineCheck(r *runner) action {
-	o := checkcmd.Request{Source: &r.source}
+	o := checkcmd.Request{Source: &r.source, Annotate: r.out.ReportToGitHub, ReadAsPlanned: r.readAsPlanned}
 	r.out.Decides = true
-	bind(r, &o.Contracts.Base, nonEmpty, "base REVISION", "compare with an earlier file or git revision, such as main")
+	bind(r, &o.Base, nonEmpty, "base REVISION", "compare with an earlier file or git revision, such as main")
 	bind(r, &o.Partitions, intRange(1, contract.MaxPartitions), "to N", "check a proposed partition count")
 	bind(r, &o.Client, parseClient, "to-client NAME", "check a proposed client")
 	bind(r, &o.DefaultClient, parseClient, "client,c NAME", "producer client of the topics whose files name none")
@@ -44,29 +39,14 @@ func defineCheck(r *runner) action {
 	r.githubFlag()
 	r.redactFlags()
 	return func() (*reports.Document, error) {
-		if err := cmp.Or(r.conflict("base", "to", "to-client"), o.SetPaths(r.args)); err != nil {
-			return nil, exit.UsageError(err)
+		if err := r.conflict("base", "to", "to-client"); err != nil {
+			return nil, err
 		}
-		err := o.ReadContracts(r.ctx)
-		if e, ok := errors.AsType[*config.Error](err); ok {
-			check := reports.Check{
-				Subject: e.Name, Rule: "contract", Status: reports.Failed, Message: e.Problem + "; " + e.Fix, File: e.Name,
-				Line: e.Line,
-			}
-			err = errors.Join(err, r.out.ReportToGitHub(&reports.Document{Checks: []reports.Check{check}}))
-		}
-		if err != nil {
-			return nil, exit.UsageError(err)
-		}
-		if path := o.Plan(); path != "" {
-			if err := r.readAsPlanned(path, o.Sample); err != nil {
-				return nil, err
-			}
-		}
-		results, err := o.Run(r.ctx)
+		o.Args = r.args
+		result, err := o.Run(r.ctx)
 		if err != nil {
 			return nil, err
 		}
-		return show(r, checkcmd.View, results), nil
+		return show(r, checkcmd.View, result), nil
 	}
 }

@@ -1,5 +1,5 @@
-// Package gate answers the check command. It tells the contracts among the arguments from the sample of keys, and
-// passes both to package contract. Call [Request.SetPaths], [Request.ReadContracts] and [Request.Run].
+// Package checkcmd answers the check command. It tells the contracts among the arguments from the sample of keys, and
+// passes both to package contract. Call [Request.Run], and pass its result to [View].
 package checkcmd
 
 import (
@@ -13,64 +13,100 @@ import (
 	"slices"
 
 	"github.com/keyspread/keyspread/bench/traffic"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/config"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/contract"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/formats"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/reports"
 )
 
 // A Request says which contracts to check.
 type Request struct {
 	contract.Options // the proposed change
 	Source           *input.Reader
-	Contracts        contract.Sources  // set only its Base
+	Args             []string          // contracts and at most one INPUT; the first is a contract
+	Base             string            // an earlier file or git revision to compare with; may be empty
 	Topic            string            // if not empty, the only one to check
 	DefaultClient    *partition.Client // today's producer for the files that name none; may be nil
 
-	// The methods set these.
-	Sample  string // the INPUT; may be empty
+	// Annotate receives the mistake in an invalid contract as a failed check, so that CI can show it at its line.
+	Annotate func(*reports.Document) error
+	// ReadAsPlanned prepares Source to read the sample with the flags with which a saved plan has read its input.
+	ReadAsPlanned func(plan, sample string) error
+
+	// Run sets these.
+	sources contract.Sources
+	sample  string // the INPUT; may be empty
 	changes []*contract.TopicChange
 	sampled []*contract.Contract // those to which the sample applies
 }
 
-// SetPaths takes the first argument, and all YAML files, directories and Terraform plans, as contracts. The one
+// Run reads the contracts and the sample, and returns a verdict for each selected contract.
+func (o *Request) Run(ctx context.Context) (*Result, error) {
+	if err := o.sortArgs(); err != nil {
+		return nil, exit.UsageError(err)
+	}
+	if err := o.readContracts(ctx); err != nil {
+		return nil, exit.UsageError(o.annotated(err))
+	}
+	keys, err := o.readSample(ctx)
+	if err != nil {
+		return nil, err
+	}
+	result := &Result{Verdicts: []*contract.Verdict{}}
+	for _, t := range o.changes {
+		verdict, err := checkChange(ctx, o.Source, t, keys, o.Options)
+		if err != nil {
+			return nil, err
+		}
+		if t.UsesSample {
+			verdict.Input = input.Name(o.sample)
+		}
+		result.Verdicts = append(result.Verdicts, verdict)
+	}
+	return result, nil
+}
+
+// sortArgs takes the first argument, and all YAML files, directories and Terraform plans, as contracts. The one
 // remaining argument is the sample.
-func (o *Request) SetPaths(args []string) error {
-	if args[0] == "-" {
+func (o *Request) sortArgs() error {
+	if o.Args[0] == "-" {
 		return errors.New("the contract must be a file; standard input is for the keys")
 	}
-	if err := o.Source.Protect(o.Contracts.Base); err != nil {
+	o.sources.Base = o.Base
+	if err := o.Source.Protect(o.Base); err != nil {
 		return err
 	}
-	for i, path := range args {
+	for i, path := range o.Args {
 		switch plan, err := isTerraformFile(path); {
 		case err != nil:
 			return err
-		case i == 0 || plan || o.Contracts.IsSource(path) && !hasWorkload(path):
-			o.Contracts.Paths = append(o.Contracts.Paths, path)
-		case o.Sample != "":
-			return fmt.Errorf("%s and %s both look like key files; give one, and name contracts *.yaml", o.Sample, path)
+		case i == 0 || plan || o.sources.IsSource(path) && !hasWorkload(path):
+			o.sources.Paths = append(o.sources.Paths, path)
+		case o.sample != "":
+			return fmt.Errorf("%s and %s both look like key files; give one, and name contracts *.yaml", o.sample, path)
 		default:
-			o.Sample = path
+			o.sample = path
 		}
 	}
 	return nil
 }
 
-// ReadContracts reads the contracts, and selects the changes to check.
-func (o *Request) ReadContracts(ctx context.Context) error {
-	o.Contracts.ReadFile = func(path string) ([]byte, error) {
+// readContracts reads the contracts, and selects the changes to check.
+func (o *Request) readContracts(ctx context.Context) error {
+	o.sources.ReadFile = func(path string) ([]byte, error) {
 		return input.ReadFile(ctx, o.Source, path, func(file io.Reader, _ string) ([]byte, error) {
 			return io.ReadAll(io.LimitReader(file, maxSourceBytes))
 		})
 	}
-	all, err := o.Contracts.Changes(ctx)
+	all, err := o.sources.Changes(ctx)
 	if err != nil {
 		return err
 	}
-	o.changes, err = o.prepare(all, o.Sample != "")
+	o.changes, err = o.prepare(all, o.sample != "")
 	for _, t := range o.changes {
 		if t.UsesSample {
 			o.sampled = append(o.sampled, t.After)
@@ -81,7 +117,7 @@ func (o *Request) ReadContracts(ctx context.Context) error {
 
 // prepare applies the options, and selects the changes to check.
 func (o *Request) prepare(all []*contract.TopicChange, hasSample bool) (selected []*contract.TopicChange, err error) {
-	if o.Contracts.Terraform && o.Partitions > 0 {
+	if o.sources.Terraform && o.Partitions > 0 {
 		return nil, errors.New("the Terraform plan already sets the partition count; remove --to")
 	}
 	if err := contract.AssumeClient(all, o.DefaultClient); err != nil {
@@ -96,63 +132,63 @@ func (o *Request) prepare(all []*contract.TopicChange, hasSample bool) (selected
 	}
 	selected, err = contract.Select(all, o.Topic, hasSample)
 	// In a directory of manifests, finding and validating them is a check in itself, and the user has set no rule.
-	validates := !slices.ContainsFunc(o.Contracts.Paths, input.IsFile) &&
+	validates := !slices.ContainsFunc(o.sources.Paths, input.IsFile) &&
 		!slices.ContainsFunc(selected, func(t *contract.TopicChange) bool { return !t.Contract().IsManifest() })
-	if err == nil && !hasSample && o.Contracts.Base == "" && !o.Contracts.Terraform && !validates &&
+	if err == nil && !hasSample && o.Base == "" && !o.sources.Terraform && !validates &&
 		!slices.ContainsFunc(selected, func(t *contract.TopicChange) bool { return !t.Contract().NeedsKeys() }) {
 		err = errors.New("nothing to check; add a file of keys, or compare revisions with --base")
 	}
 	return selected, err
 }
 
-// Plan returns the file of the saved plan that the sample is for, or "" unless it is for exactly one plan.
-func (o *Request) Plan() string {
-	if len(o.sampled) == 1 && o.sampled[0].Advice() != nil {
-		return o.sampled[0].Name
+// annotated passes an error to Annotate if it has a place in a contract. It returns the error with that of Annotate.
+func (o *Request) annotated(err error) error {
+	e, hasPlace := errors.AsType[*config.Error](err)
+	if !hasPlace {
+		return err
 	}
-	return ""
+	check := reports.Check{
+		Subject: e.Name, Rule: "contract", Status: reports.Failed, Message: e.Problem + "; " + e.Fix, File: e.Name, Line: e.Line,
+	}
+	return errors.Join(err, o.Annotate(&reports.Document{Checks: []reports.Check{check}}))
 }
 
-// Run reads the sample, and returns a verdict for each selected contract.
-func (o *Request) Run(ctx context.Context) (*Result, error) {
-	var keys *partition.KeyTable
-	if sampled := o.sampled; len(sampled) > 0 {
-		o.Source.Files.Newest = true
-		if slices.ContainsFunc(sampled, func(c *contract.Contract) bool { return c.Advice() != nil }) {
-			o.Source.Detail = traffic.HeavyKeys // The plan was made for these keys.
-		}
-		in, err := o.Source.ReadKeys(ctx, o.Sample, contract.Settings(sampled), formats.Rows)
-		if _, ok := errors.AsType[*formats.ReadError](err); ok && sampled[0].KeyEncoding != partition.Raw {
-			err = fmt.Errorf("%w (the contract's keyEncoding applies)", err)
-		}
-		if err != nil {
+// readSample returns the keys of the sample, or nil if it applies to no contract.
+func (o *Request) readSample(ctx context.Context) (*partition.KeyTable, error) {
+	if len(o.sampled) == 0 {
+		return nil, nil
+	}
+	first, alone := o.sampled[0], len(o.sampled) == 1
+	if alone && isPlan(first) {
+		if err := o.ReadAsPlanned(first.Name, o.sample); err != nil {
 			return nil, err
 		}
-		if len(sampled) == 1 && o.Partitions == 0 && o.Client == nil { // After a change, the salts hash elsewhere.
-			if err := sampled[0].StripSalts(in); err != nil {
-				return nil, err
-			}
-		}
-		keys = in.Traffic.Keys
-		o.Input = in
-		o.Source.Findings = nil // The verdicts have those that apply to their contracts.
-		for _, c := range sampled {
-			c.UseDetected(in)
-		}
 	}
-	results := &Result{Verdicts: []*contract.Verdict{}}
-	for _, t := range o.changes {
-		verdict, err := checkChange(ctx, o.Source, t, keys, o.Options)
-		if err != nil {
+	o.Source.Files.Newest = true
+	if slices.ContainsFunc(o.sampled, isPlan) {
+		o.Source.Detail = traffic.HeavyKeys // The plan was made for these keys.
+	}
+	in, err := o.Source.ReadKeys(ctx, o.sample, contract.Settings(o.sampled), formats.Rows)
+	if _, ok := errors.AsType[*formats.ReadError](err); ok && first.KeyEncoding != partition.Raw {
+		err = fmt.Errorf("%w (the contract's keyEncoding applies)", err)
+	}
+	if err != nil {
+		return nil, err
+	}
+	if alone && o.Partitions == 0 && o.Client == nil { // After a change, the salts hash elsewhere.
+		if err := first.StripSalts(in); err != nil {
 			return nil, err
 		}
-		if t.UsesSample {
-			verdict.Input = input.Name(o.Sample)
-		}
-		results.Verdicts = append(results.Verdicts, verdict)
 	}
-	return results, nil
+	o.Input = in
+	o.Source.Findings = nil // The verdicts have those that apply to their contracts.
+	for _, c := range o.sampled {
+		c.UseDetected(in)
+	}
+	return in.Traffic.Keys, nil
 }
+
+func isPlan(c *contract.Contract) bool { return c.Advice() != nil }
 
 func checkChange(
 	ctx context.Context, r *input.Reader, t *contract.TopicChange, keys *partition.KeyTable, o contract.Options,

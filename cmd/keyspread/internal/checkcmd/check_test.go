@@ -1,45 +1,33 @@
 package checkcmd
 
 import (
-	"io"
-	"os"
-	"path/filepath"
-	"strings"
 	"testing"
 
 	"gotest.tools/v3/assert"
 
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/cmdtest"
 )
-
-func tempFile(t *testing.T, name, text string) string {
-	path := filepath.Join(t.TempDir(), name)
-	assert.NilError(t, os.WriteFile(path, []byte(text), 0o644))
-	return path
-}
 
 const balanced = "{topic: orders, client: java, partitions: 2, maxImbalance: 1.5}"
 
-func newRequest(stdin string) *Request {
-	return &Request{Source: &input.Reader{Stdin: strings.NewReader(stdin), Console: ui.NewConsole(io.Discard, "")}}
+func newRequest(t *testing.T, stdin string, args ...string) *Request {
+	source, _ := cmdtest.Reader(t, stdin)
+	return &Request{Source: source, Args: args}
 }
 
 func TestScenarioIsASample(t *testing.T) {
-	first, second := tempFile(t, "a.yaml", balanced), tempFile(t, "b.yaml", balanced)
-	sample := tempFile(t, "c.yaml", "workload: {rate: 1/s}")
-	o := newRequest("")
-	assert.NilError(t, o.SetPaths([]string{first, sample, second}))
-	assert.DeepEqual(t, o.Contracts.Paths, []string{first, second})
-	assert.Equal(t, o.Sample, sample)
-	assert.ErrorContains(t, newRequest("").SetPaths([]string{first, sample, "keys.csv"}), "keys.csv")
+	first, second := cmdtest.File(t, "a.yaml", balanced), cmdtest.File(t, "b.yaml", balanced)
+	sample := cmdtest.File(t, "c.yaml", "workload: {rate: 1/s}")
+	o := newRequest(t, "", first, sample, second)
+	assert.NilError(t, o.sortArgs())
+	assert.DeepEqual(t, o.sources.Paths, []string{first, second})
+	assert.Equal(t, o.sample, sample)
+	assert.ErrorContains(t, newRequest(t, "", first, sample, "keys.csv").sortArgs(), "keys.csv")
 }
 
 func TestSampleDecides(t *testing.T) {
 	for sample, want := range map[string]bool{"uniform,keys=200": true, "-": false} {
-		o := newRequest("key,count\nbot,9000\nuser,10\n")
-		assert.NilError(t, o.SetPaths([]string{tempFile(t, "a.yaml", balanced), sample}))
-		assert.NilError(t, o.ReadContracts(t.Context()))
+		o := newRequest(t, "key,count\nbot,9000\nuser,10\n", cmdtest.File(t, "a.yaml", balanced), sample)
 		got, err := o.Run(t.Context())
 		assert.NilError(t, err)
 		assert.Equal(t, got.Verdicts[0].Passed, want, sample)
@@ -48,7 +36,6 @@ func TestSampleDecides(t *testing.T) {
 
 // A gate that checks nothing would always pass.
 func TestRulesNeedASample(t *testing.T) {
-	o := newRequest("")
-	assert.NilError(t, o.SetPaths([]string{tempFile(t, "a.yaml", balanced)}))
-	assert.ErrorContains(t, o.ReadContracts(t.Context()), "--base")
+	_, err := newRequest(t, "", cmdtest.File(t, "a.yaml", balanced)).Run(t.Context())
+	assert.ErrorContains(t, err, "--base")
 }
