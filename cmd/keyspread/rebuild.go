@@ -1,9 +1,7 @@
 package main
 
 import (
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/rebuildcmd"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui"
 	"github.com/keyspread/keyspread/reports"
 )
 
@@ -12,41 +10,32 @@ var rebuildCommand = command{
 	args:    "[SCENARIO]",
 	summary: "Choose between event sourcing and CDC, and estimate a read model's rebuild",
 	help: scenarioHelp + "\nBuilt-in scenarios: " + joinNames(rebuildcmd.Names()) +
-		`. The default is ledger. See "keyspread guide rebuild".`,
+		". The default is " + rebuildcmd.DefaultScenario + `. See "keyspread guide rebuild".`,
 	define: defineRebuild,
 }
 
 func defineRebuild(r *runner) action {
-	var show bool
-	var overrides []string
-	r.boolFlag(&show, "show", "print the scenario file")
-	bindRepeated(r, &overrides, nonEmpty, "set PATH=VALUE", "override a field, such as cdc.retention=7y")
+	o := rebuildcmd.Request{Source: &r.source}
+	var showFile bool
+	r.boolFlag(&showFile, "show", "print the scenario file")
+	bindRepeated(r, &o.Set, nonEmpty, "set PATH=VALUE", "override a field, such as cdc.retention=7y")
 	r.outputFlags()
 	r.chartFlags()
 	return func() (*reports.Document, error) {
 		if err := r.conflict("show", "set"); err != nil {
 			return nil, err
 		}
-		path := "ledger"
+		o.Path = rebuildcmd.DefaultScenario
 		if len(r.args) > 0 {
-			path = r.args[0]
+			o.Path = r.args[0]
 		}
-		file, name, err := r.source.OpenScenario(r.ctx, input.Library{Names: rebuildcmd.Names(), Open: rebuildcmd.Embedded}, path)
+		if showFile {
+			return nil, o.Show(r.ctx, &r.out)
+		}
+		result, err := o.Run(r.ctx)
 		if err != nil {
 			return nil, err
 		}
-		defer file.Close()
-		if show {
-			return nil, r.out.Write(ui.CopyFrom(file))
-		}
-		s, err := rebuildcmd.Read(file, name, overrides)
-		if err != nil {
-			return nil, input.ConfigError(err)
-		}
-		result, err := rebuildcmd.Estimate(s)
-		if err != nil {
-			return nil, err
-		}
-		return rebuildcmd.View(s, result), nil
+		return show(r, rebuildcmd.View, result), nil
 	}
 }

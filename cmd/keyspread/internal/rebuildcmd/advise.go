@@ -3,7 +3,7 @@ package rebuildcmd
 // An Architecture is a source of read models.
 type Architecture string
 
-// The architectures that [Estimate] can recommend.
+// The architectures that [Advice] can recommend.
 const (
 	EventSourcing     Architecture = "event-sourcing"
 	ChangeDataCapture Architecture = "cdc"
@@ -54,9 +54,9 @@ func (s *Scenario) advise(intents intentWeights) Advice {
 	m := s.ReadModels
 	// The retention must cover what read models will need, not only the history so far.
 	retained := s.CDC.Retention >= m.Back
-	needsHistory := !retained && (*m.Changes > 0 || m.Audit != AuditNone)
-	needsReasons := m.Audit == AuditWhy && intents.recovered < intents.visible
-	needsRows := m.Audit == AuditWhy && intents.visible < intents.total
+	needsHistory := !retained && (*m.Changes > 0 || m.Audit != auditNone)
+	needsReasons := m.Audit == auditWhy && intents.recovered < intents.visible
+	needsRows := m.Audit == auditWhy && intents.visible < intents.total
 
 	a := Advice{Gaps: []Gap{}}
 	a.Gaps = appendIf(a.Gaps, needsHistory, ShortRetention)
@@ -72,8 +72,8 @@ func (s *Scenario) advise(intents intentWeights) Advice {
 	a.Use = ChangeDataCapture
 	a.Reasons = appendIf(a.Reasons, retained, RetentionSuffices)
 	a.Reasons = appendIf(a.Reasons, *m.Changes == 0, NeverRebuilt)
-	a.Reasons = appendIf(a.Reasons, m.Audit == AuditNone, NoAudit)
-	a.Reasons = appendIf(a.Reasons, m.Audit != AuditNone && len(a.Gaps) == 0, AuditMet)
+	a.Reasons = appendIf(a.Reasons, m.Audit == auditNone, NoAudit)
+	a.Reasons = appendIf(a.Reasons, m.Audit != auditNone && len(a.Gaps) == 0, AuditMet)
 	a.Reasons = appendIf(a.Reasons, !s.CanRunEventStore, NoEventStore)
 	// A snapshot is only a setting of the connector, so it is no argument for event sourcing.
 	a.Gaps = appendIf(a.Gaps, !s.CDC.Snapshot && s.CDC.Retention < m.At && *m.Changes > 0, NoSnapshot)

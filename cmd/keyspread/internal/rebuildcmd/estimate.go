@@ -6,11 +6,9 @@ import (
 	"strconv"
 
 	"github.com/keyspread/keyspread/bench/traffic"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/layout"
 	"github.com/keyspread/keyspread/partition"
 )
-
-// Schema identifies the JSON format of a [Result].
-const Schema = "keyspread/rebuild/v1"
 
 // A Result holds the advice for a scenario, its rebuild time, and what CDC could rebuild.
 type Result struct {
@@ -28,10 +26,12 @@ type Result struct {
 
 	CDC        Coverage `json:"cdc"`        // an event log covers everything
 	IntentLost float64  `json:"intentLost"` // share of events whose intent CDC loses at any retention
+
+	scenario *Scenario
 }
 
-// Estimate evaluates a scenario that [Read] has returned. It fails only if the distribution of the entities is invalid.
-func Estimate(s *Scenario) (*Result, error) {
+// estimate evaluates a valid scenario. It fails only if the distribution of the entities is invalid.
+func (s *Scenario) estimate() (*Result, error) {
 	events, err := s.eventsPerEntity(s.backlog())
 	if err != nil {
 		return nil, err
@@ -43,7 +43,7 @@ func Estimate(s *Scenario) (*Result, error) {
 	}
 	intents := weighIntents(s.History.Intents, s.CDC.ReasonColumn)
 	r := &Result{
-		Schema: Schema, Basis: "simulated", Scenario: s.Name, Advice: s.advise(intents),
+		scenario: s, Schema: layout.Schema("rebuild"), Basis: "simulated", Scenario: s.Name, Advice: s.advise(intents),
 		EventsPerDay: s.History.eventsPerDay(), Backlog: s.backlog(), BacklogDays: s.lookback(),
 		LargestShare: log.largestShare, CDC: s.coverage(allEvents, intents), IntentLost: intents.lostShare(),
 	}

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/google/go-cmp/cmp/cmpopts"
 	"gonum.org/v1/gonum/floats/scalar"
 	"gotest.tools/v3/assert"
 )
@@ -23,16 +24,16 @@ func checkWithinAbs(t *testing.T, what string, got, want, tolerance float64) {
 // ledger loads the embedded scenario with overrides.
 func ledger(t *testing.T, set ...string) *Scenario {
 	t.Helper()
-	content, file, err := Embedded("ledger")
+	content, file, err := library.Open("ledger")
 	assert.NilError(t, err)
-	s, err := Read(content, file, set)
+	s, err := readScenario(content, file, set)
 	assert.NilError(t, err)
 	return s
 }
 
 func estimate(t *testing.T, set ...string) *Result {
 	t.Helper()
-	r, err := Estimate(ledger(t, set...))
+	r, err := ledger(t, set...).estimate()
 	assert.NilError(t, err)
 	return r
 }
@@ -58,7 +59,7 @@ func TestLedger(t *testing.T) {
 	assert.Equal(t, r.Times[0].BusiestEvents, r.Backlog, "one partition has all events")
 	assert.Equal(t, r.Time.Partitions, 12)
 	checkWithinAbs(t, "the largest share", r.LargestShare, 1/12.090146, 1e-6) // the harmonic number of 100,000
-	assert.DeepEqual(t, r, estimate(t))
+	assert.DeepEqual(t, r, estimate(t), cmpopts.IgnoreUnexported(Result{}))
 	assert.Equal(t, ledger(t, "readModels.at=7y").backlog(), int64(40_000_000))
 }
 

@@ -2,7 +2,6 @@ package rebuildcmd
 
 import (
 	"cmp"
-	"embed"
 	"fmt"
 	"io"
 	"math"
@@ -16,7 +15,7 @@ import (
 )
 
 // A Scenario describes an event history and its read models. The json tags give the YAML field
-// names. [Read] reports which of them are missing.
+// names. Reading a scenario reports which of them are missing.
 type Scenario struct {
 	Name       string     `json:"name"`
 	ReadModels ReadModels `json:"readModels"`
@@ -39,14 +38,14 @@ type ReadModels struct {
 	Changes *PerYear `json:"changes,omitempty"` // how often one is added or changed
 
 	At    Days   `json:"at,omitempty"`    // age of the history at the rebuild; defaults to its length
-	Audit string `json:"audit,omitempty"` // the required audit trail; defaults to AuditNone
+	Audit string `json:"audit,omitempty"` // the required audit trail; defaults to auditNone
 }
 
 // The values of [ReadModels.Audit].
 const (
-	AuditNone = "none"
-	AuditWhat = "what" // what changed
-	AuditWhy  = "why"  // what changed, and why
+	auditNone = "none"
+	auditWhat = "what" // what changed
+	auditWhy  = "why"  // what changed, and why
 )
 
 // A History describes events that arrive at a constant rate.
@@ -81,22 +80,11 @@ type CDC struct {
 	ReasonColumn bool `json:"reasonColumn,omitempty"` // each row change records its intent
 }
 
-//go:embed *.yaml
-var embedded embed.FS
-
-var library = config.Library{Files: embedded}
-
-// Names lists the embedded scenarios, in alphabetical order.
-func Names() []string { return library.Names() }
-
-// Embedded returns the YAML of an embedded scenario and its file name.
-func Embedded(name string) (content io.Reader, file string, err error) { return library.Open(name) }
-
-// Read parses a YAML scenario and fills in its defaults. name is the file name for errors, which
+// readScenario parses a YAML scenario and fills in its defaults. name is the file name for errors, which
 // wrap [*config.Error]. set holds overrides such as cdc.retention=7y.
-func Read(r io.Reader, name string, set []string) (*Scenario, error) {
+func readScenario(r io.Reader, name string, set []string) (*Scenario, error) {
 	defaults := Scenario{CanRunEventStore: true}
-	defaults.ReadModels.Audit = AuditNone
+	defaults.ReadModels.Audit = auditNone
 	defaults.History.Entities.Distribution = "uniform"
 	s, d, err := config.Load(r, name, defaults, config.Overrides(set))
 	if err != nil {
@@ -129,7 +117,7 @@ func (s *Scenario) validate(d *config.Document) error {
 	required(m.Back > 0, "readModels.back", "7y")
 	count(int64(m.Count), 10_000, "readModels.count", "3")
 	check(m.Changes != nil, "readModels.changes", "is missing", "use a value such as 2/y")
-	check(slices.Contains([]string{AuditNone, AuditWhat, AuditWhy}, m.Audit), "readModels.audit",
+	check(slices.Contains([]string{auditNone, auditWhat, auditWhy}, m.Audit), "readModels.audit",
 		fmt.Sprintf("unknown value %q", m.Audit), "use none, what or why")
 	count(h.Events, 1e12, "history.events", "40000000")
 	required(h.Length > 0, "history.length", "7y")

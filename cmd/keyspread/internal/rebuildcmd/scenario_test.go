@@ -7,7 +7,7 @@ import (
 )
 
 func TestInvalidScenarios(t *testing.T) {
-	content, _, err := Embedded("ledger")
+	content, _, err := library.Open("ledger")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -41,7 +41,7 @@ func TestInvalidScenarios(t *testing.T) {
 		if changed == string(text) {
 			t.Fatalf("the ledger has no %q", row.old)
 		}
-		_, err := Read(strings.NewReader(changed), "ledger.yaml", nil)
+		_, err := readScenario(strings.NewReader(changed), "ledger.yaml", nil)
 		if err == nil || !strings.Contains(err.Error(), row.want) || !strings.Contains(err.Error(), "ledger.yaml:") {
 			t.Errorf("%q instead of %q: %v", row.new, row.old, err)
 		}

@@ -14,7 +14,8 @@ import (
 
 // View recommends event sourcing or change data capture, gives the rebuild time, and compares
 // the two. CSV output has the time at each partition count.
-func View(s *Scenario, r *Result) *reports.Document {
+func View(r *Result) *reports.Document {
+	s := r.scenario
 	d := &reports.Document{
 		Title: "Rebuild: " + r.Scenario, Result: r,
 		Basis: fmt.Sprintf("Simulated by arithmetic, not timed: scenario %s, one worker per partition at %s.",
