@@ -1,8 +1,3 @@
-// Package regression decides whether Go benchmarks have become slower or allocate more.
-//
-// [Read] parses the output of go test -bench, and [Compare] compares two such outputs. The statistics are those of
-// benchstat. [Base.Measure] runs a git commit and the work tree in turns, so that changes in the machine's speed affect
-// both. Such runs are compared in pairs, which cancels most of those changes.
 package comparecmd
 
 import (

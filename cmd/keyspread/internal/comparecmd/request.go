@@ -1,0 +1,134 @@
+// Package comparecmd answers the compare command. It decides whether Go benchmarks have become slower or allocate more,
+// or it shows one output of go test -bench as a page. Call [Request.Run].
+//
+// The statistics are those of benchstat. A git commit and the work tree run in turns, so that changes in the machine's
+// speed affect both. Such runs are compared in pairs, which cancels most of those changes.
+//
+// The results come from read.go for a file, and from measure.go and tree.go for a commit. They are judged in compare.go
+// and paired.go, and worded in view.go. The files page*.go show a single output.
+package comparecmd
+
+import (
+	"context"
+	"errors"
+	"os"
+	"slices"
+	"strings"
+	"sync/atomic"
+
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
+	"github.com/keyspread/keyspread/reports"
+)
+
+// DefaultRuns takes about 5 s per benchmark. With fewer runs, a busy CI machine often leaves a slowdown of 25%
+// inconclusive.
+const DefaultRuns = 30
+
+// A Request says which benchmarks to compare.
+type Request struct {
+	Options
+	Source       *input.Reader
+	Args         []string // packages if there is a Revision, and otherwise one or two files
+	WantsVerdict bool     // a flag or the format makes sense only for a comparison
+
+	Revision    string // of git; if not empty, the benchmarks of this commit and of the work tree are run
+	Bench       string // a pattern as for go test -bench
+	Count       int    // the runs of each benchmark on each side
+	StatedCount bool   // Count is not the default
+
+	// HandlesInterrupt is set before the base is copied. From then on, the program must wait for Run after a signal, so
+	// that Run can remove the copy.
+	HandlesInterrupt *atomic.Bool
+}
+
+// Run compares a revision with the work tree, compares two files, or shows one file. A regression is a failed check of
+// the document, and not an error.
+func (o *Request) Run(ctx context.Context) (*reports.Document, error) {
+	switch {
+	case o.Revision != "":
+		return o.compareRevision(ctx)
+	case slices.ContainsFunc(o.Args, isPackagePattern):
+		return nil, exit.Usagef("packages need a commit to compare with, as in keyspread compare --base main %s",
+			strings.Join(o.Args, " "))
+	case len(o.Args) == 1:
+		return o.showFile(ctx)
+	}
+	return o.compareFiles(ctx)
+}
+
+func isPackagePattern(arg string) bool {
+	info, err := os.Stat(arg)
+	return strings.HasSuffix(arg, "...") || err == nil && info.IsDir()
+}
+
+func (o *Request) compareRevision(ctx context.Context) (*reports.Document, error) {
+	base, err := FindBase(ctx, ".", o.Revision)
+	if err != nil {
+		return nil, exit.Usagef("--base: %w", err)
+	}
+	s, console := o.selection(), o.Source.Console
+	o.HandlesInterrupt.Store(true)
+	console.Notef("building %s and the work tree, to run each benchmark %d times", base, s.Count)
+	bar := console.Progress("building", 0)
+	before, after, err := base.Measure(ctx, s, func(share float64) {
+		if share == 0 { // The time of the builds must not count towards the estimate for the runs.
+			bar.Close()
+			bar = console.Progress("benchmarks", ui.ShareSteps)
+		}
+		bar.Reach(share)
+	})
+	bar.Close()
+	if err != nil {
+		return nil, err
+	}
+	// Both sides ran the same selection, so a benchmark that one side lacks was added or removed by the change.
+	o.AllowMissing = true
+	o.Paired = true
+	c, err := Compare(before, after, o.Options)
+	if err != nil {
+		return nil, err
+	}
+	return View(&Result{Base: base, Comparison: c}), nil
+}
+
+func (o *Request) selection() Selection {
+	s := Selection{Packages: o.Args, Bench: o.Bench, Count: o.Count}
+	if len(s.Packages) == 0 {
+		s.Packages = []string{"."} // as in go test
+	}
+	if o.AllocsOnly && !o.StatedCount {
+		s.Count = MinRuns // Allocations hardly depend on the load of the machine.
+	}
+	return s
+}
+
+func (o *Request) compareFiles(ctx context.Context) (*reports.Document, error) {
+	if len(o.Args) != 2 || len(o.Source.Distinct(o.Args)) != 2 {
+		return nil, exit.Usagef("give --base or two different files, as in keyspread compare --base main ./... or " +
+			"keyspread compare base.txt head.txt")
+	}
+	base, baseErr := input.ReadFile(ctx, o.Source, o.Args[0], Read)
+	head, headErr := input.ReadFile(ctx, o.Source, o.Args[1], Read)
+	if err := errors.Join(baseErr, headErr); err != nil {
+		return nil, err
+	}
+	c, err := Compare(base, head, o.Options)
+	if err != nil {
+		return nil, exit.UsageError(err)
+	}
+	return View(&Result{Comparison: c}), nil
+}
+
+// showFile refuses the flags of a CI gate, which would always pass if a script lost one of its two files.
+func (o *Request) showFile(ctx context.Context) (*reports.Document, error) {
+	if o.WantsVerdict {
+		return nil, exit.Usagef("a check needs two files; usage: keyspread compare BASE HEAD [flags]")
+	}
+	d, err := input.ReadFile(ctx, o.Source, o.Args[0], Page)
+	if err == nil {
+		o.Source.Console.Note("showing one file; to check for regressions, give two")
+	}
+	return d, err
+}
