@@ -65,8 +65,7 @@ func defineSimulate(r *runner) action {
 		case list && len(r.args) > 0:
 			return nil, exit.Usagef("--list takes no argument; remove %q", r.args[0])
 		case list:
-			examples, strategies, err := simulatecmd.List()
-			return simulatecmd.ListView(examples, strategies), err
+			return simulatecmd.List()
 		case schema:
 			return nil, r.out.Print(string(scenario.Schema()) + "\n")
 		case showFile:

@@ -69,22 +69,3 @@ func (o *Request) equivalent(ctx context.Context, output, flags string) (string,
 	}
 	return text, nil
 }
-
-// List returns the built-in scenarios with their questions, and the built-in strategies.
-func List() (examples, strategies []Entry, err error) {
-	for _, name := range scenario.Examples() {
-		content, path, err := scenario.OpenExample(name)
-		if err != nil {
-			return nil, nil, err
-		}
-		file, err := scenario.ReadFile(content, path)
-		if err != nil {
-			return nil, nil, err
-		}
-		examples = append(examples, Entry{Name: name, Text: file.Question()})
-	}
-	for _, s := range scenario.Strategies() {
-		strategies = append(strategies, Entry{Name: s.Name, Text: s.Help})
-	}
-	return examples, strategies, nil
-}

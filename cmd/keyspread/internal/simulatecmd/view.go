@@ -27,6 +27,63 @@ func View(o *scenario.Outcome) *reports.Document {
 	return v.Document
 }
 
+// Screen is like [View] for a terminal, and has no warning that only repeats the table.
+//
+// With the standard strategies, one partition count must fit one screen. Those strategies include bad ones on purpose,
+// so the warnings about single rows give way. The warnings about the input stay.
+func Screen(o *scenario.Outcome, standard bool, ofInput []reports.Finding) *reports.Document {
+	v := newSimulation(o)
+	d := v.Document
+	d.Findings = words.RowFindings(o.Results, func(r *scenario.Row) (string, []finding.Finding) {
+		return v.name(r), slices.DeleteFunc(slices.Clone(r.Findings), func(f finding.Finding) bool {
+			overload := f.Code == finding.FallsBehind || f.Code == finding.TemporaryOverload
+			return overload && r.Utilisation > 1 || standard && f.Code == finding.NoEffect
+		})
+	})
+	if !standard {
+		return d
+	}
+	if !slices.ContainsFunc(o.Results, func(r *scenario.Row) bool { return r.HotKeys != nil }) {
+		d.Summarize("No key is hot enough, so there is nothing to salt or isolate.")
+	}
+	// Each further count or swept value lengthens the table, and takes no room from the rest.
+	const linesPerBound = 2 // its row, and the heading of its count
+	limit := layout.ScreenLines + max(0, len(o.Results)-len(o.Scenario.Strategies)) + linesPerBound*(len(o.Bounds)-1)
+	const next = "Next: add -o comparison.png for the figure, or --verbose for %s."
+	d.Next = fmt.Sprintf(next, "details")
+	hidden := 0
+	for i, f := range slices.Backward(d.Findings) {
+		if f.Severity == finding.Warning && !slices.Contains(ofInput, f) && layout.LineCount(d) > limit {
+			d.Findings = slices.Delete(d.Findings, i, i+1)
+			hidden++
+			d.Next = fmt.Sprintf(next, units.Plural(hidden, "more warning"))
+		}
+	}
+	const saltsLines = 3 // with the blank line above the note
+	if hidden == 0 && layout.LineCount(d)+saltsLines <= limit {
+		v.explainSalts(o)
+	}
+	return d
+}
+
+// A simulation is the document of an outcome while it is being built.
+type simulation struct {
+	*reports.Document
+	results       []*scenario.Row
+	entity        string         // unit of ordering, such as "key" or "user"
+	latency       metrics.Metric // decides between the rows
+	ofTenants     bool           // it is the latency of the other tenants
+	withTenants   bool           // the table counts the tenants that are delayed
+	best          *scenario.Row  // the alternative that the summary and the charts state; may be nil
+	protection    *scenario.Row  // the one that delays the fewest tenants; may be nil
+	changing      bool           // the scenario has changes, and so simulates a switch itself
+	today         int            // the partition count from which keys move
+	inBytes       bool           // the consumers are limited in bytes
+	severalCounts bool
+	showsRanges   bool
+	subtitle      string
+}
+
 func newSimulation(o *scenario.Outcome) simulation {
 	name, r := o.Scenario.Name, o.Results[0]
 	v := simulation{
@@ -92,63 +149,6 @@ func newSimulation(o *scenario.Outcome) simulation {
 	return v
 }
 
-// Screen is like [Simulate] for a terminal, and has no warning that only repeats the table.
-//
-// With the standard strategies, one partition count must fit one screen. Those strategies include bad ones on purpose,
-// so the warnings about single rows give way. The warnings about the input stay.
-func Screen(o *scenario.Outcome, standard bool, ofInput []reports.Finding) *reports.Document {
-	v := newSimulation(o)
-	d := v.Document
-	d.Findings = words.RowFindings(o.Results, func(r *scenario.Row) (string, []finding.Finding) {
-		return v.name(r), slices.DeleteFunc(slices.Clone(r.Findings), func(f finding.Finding) bool {
-			overload := f.Code == finding.FallsBehind || f.Code == finding.TemporaryOverload
-			return overload && r.Utilisation > 1 || standard && f.Code == finding.NoEffect
-		})
-	})
-	if !standard {
-		return d
-	}
-	if !slices.ContainsFunc(o.Results, func(r *scenario.Row) bool { return r.HotKeys != nil }) {
-		d.Summarize("No key is hot enough, so there is nothing to salt or isolate.")
-	}
-	// Each further count or swept value lengthens the table, and takes no room from the rest.
-	const linesPerBound = 2 // its row, and the heading of its count
-	limit := layout.ScreenLines + max(0, len(o.Results)-len(o.Scenario.Strategies)) + linesPerBound*(len(o.Bounds)-1)
-	const next = "Next: add -o comparison.png for the figure, or --verbose for %s."
-	d.Next = fmt.Sprintf(next, "details")
-	hidden := 0
-	for i, f := range slices.Backward(d.Findings) {
-		if f.Severity == finding.Warning && !slices.Contains(ofInput, f) && layout.LineCount(d) > limit {
-			d.Findings = slices.Delete(d.Findings, i, i+1)
-			hidden++
-			d.Next = fmt.Sprintf(next, units.Plural(hidden, "more warning"))
-		}
-	}
-	const saltsLines = 3 // with the blank line above the note
-	if hidden == 0 && layout.LineCount(d)+saltsLines <= limit {
-		v.explainSalts(o)
-	}
-	return d
-}
-
-// A simulation is the document of an outcome while it is being built.
-type simulation struct {
-	*reports.Document
-	results       []*scenario.Row
-	entity        string         // unit of ordering, such as "key" or "user"
-	latency       metrics.Metric // decides between the rows
-	ofTenants     bool           // it is the latency of the other tenants
-	withTenants   bool           // the table counts the tenants that are delayed
-	best          *scenario.Row  // the alternative that the summary and the charts state; may be nil
-	protection    *scenario.Row  // the one that delays the fewest tenants; may be nil
-	changing      bool           // the scenario has changes, and so simulates a switch itself
-	today         int            // the partition count from which keys move
-	inBytes       bool           // the consumers are limited in bytes
-	severalCounts bool
-	showsRanges   bool
-	subtitle      string
-}
-
 // name names a row within a sentence, where the commas of its title would mislead: "salted (8 salts) on 24 partitions".
 func (v simulation) name(r *scenario.Row) string {
 	name := r.Title
@@ -209,7 +209,8 @@ func (v *simulation) summarize(o *scenario.Outcome) {
 	}
 	const notableOneIn = 10 // A smaller key is not the cause of its partition's load.
 	if base.KeysMovedShare == nil {
-		v.Summarize("Client %s places no record by its key, so no key has a partition or an order today.", o.Scenario.Topic.Client)
+		v.Summarize("Client %s places no record by its key, so no key has a partition or an order today.",
+			o.Scenario.Topic.Client)
 	} else if h != nil && h.TopKey != nil && cell.OrNaN(base.Imbalance) > metrics.UnevenImbalance &&
 		h.TopKey.Records > base.Load[h.Slot].Records/notableOneIn {
 		load := base.Load[h.Slot]
@@ -288,7 +289,8 @@ func (v *simulation) compare(o *scenario.Outcome) {
 		delayed = "no other tenant is delayed"
 	}
 	price := ""
-	if v.best == v.protection || v.protection.HoldsBack() > 0 { // Otherwise the lines above have stated a price, and the table has this one.
+	// Otherwise the lines above have stated a price, and the table has this one.
+	if v.best == v.protection || v.protection.HoldsBack() > 0 {
 		price = fmt.Sprintf(" That row %s.", v.price(v.protection))
 	}
 	v.Summarize("With %s, %s.%s", v.name(v.protection), delayed, price)
@@ -413,7 +415,8 @@ func (v simulation) allMetrics(name string) {
 	}
 	for _, r := range v.results {
 		row := reports.Row{
-			cell.Text("strategy", r.Strategy), cell.Text("label", r.Label), cell.Count("partitions", r.Partitions), cell.Count("runs", r.Runs),
+			cell.Text("strategy", r.Strategy), cell.Text("label", r.Label), cell.Count("partitions", r.Partitions),
+			cell.Count("runs", r.Runs),
 			cell.Text("basis", r.Basis), cell.Count("consumers", r.Consumers),
 			cell.Count("extraPartitions", r.ExtraPartitions), cell.Count("extraConsumers", r.ExtraConsumers),
 		}
@@ -484,9 +487,11 @@ func (v simulation) tenants() {
 		slices.SortStableFunc(victims, func(a, b bench.TenantLoad) int { return cmp.Compare(b.Slowdown(), a.Slowdown()) })
 		t := v.VerboseTable(v.name(r) + ": largest and most affected tenants")
 		for _, l := range slices.Concat(layout.First(noisy, 3), layout.First(victims, 3)) {
-			t.Add(cell.Text("tenant", words.NameInCell(l.Tenant)), cell.Rate("throughput", l.DoneRate), cell.Rate("fair share", l.EntitledRate),
+			t.Add(cell.Text("tenant", words.NameInCell(l.Tenant)), cell.Rate("throughput", l.DoneRate),
+				cell.Rate("fair share", l.EntitledRate),
 				cell.Count("partitions", l.Partitions),
-				cell.Seconds("p99 latency", l.LatencyP99Seconds), cell.Seconds("without the noisy tenant", l.BaselineP99Seconds).If(l.Victim))
+				cell.Seconds("p99 latency", l.LatencyP99Seconds), cell.Seconds("without the noisy tenant",
+					l.BaselineP99Seconds).If(l.Victim))
 		}
 		if len(victims) > 0 && r.Strategy == "per-tenant" {
 			v.Explain("%s: reserved partitions do not isolate a tenant if its consumers also read other partitions.", v.name(r))

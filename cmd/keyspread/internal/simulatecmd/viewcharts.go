@@ -110,7 +110,8 @@ func (v simulation) loadChart(results []*scenario.Row) *reports.Chart {
 // tenantChart is for the first count, because a row for each strategy at each count would be too many.
 func (v simulation) tenantChart() *reports.Chart {
 	const metric = "tenantP99MaxSeconds"
-	c := layout.NewTenantChart(v.contrast("The other tenants wait", func(r *scenario.Row) string { return p99(r, metric) }), v.subtitle)
+	title := v.contrast("The other tenants wait", func(r *scenario.Row) string { return p99(r, metric) })
+	c := layout.NewTenantChart(title, v.subtitle)
 	for _, r := range v.results {
 		name := v.name(r)
 		if slices.Contains(r.IncompleteLatencies, metric) {

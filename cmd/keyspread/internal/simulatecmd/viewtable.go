@@ -83,7 +83,8 @@ func (v *simulation) figures(r *scenario.Row) reports.Row {
 	row = slices.Concat(row, reports.Row{imbalance}, v.cells(r, "latencyP99Seconds"),
 		reports.Row{layout.SplitCell(&r.SplitShare, r.SplitsAnyKey)}, v.cells(r, "reorderedShare"))
 	moves := cell.OrNaN(r.KeysMovedShare) > 0
-	row = append(row, cell.Share("keys moved", r.KeysMovedShare).If(moves), cell.Share("traffic moved", r.RecordsMovedShare).If(moves),
+	row = append(row, cell.Share("keys moved", r.KeysMovedShare).If(moves),
+		cell.Share("traffic moved", r.RecordsMovedShare).If(moves),
 		layout.OvertakenCell(r.OvertakenRecords).If(moves && !v.changing))
 	if v.withTenants && !v.ofTenants {
 		row = append(row, v.cells(r, "victims")...)
@@ -152,14 +153,18 @@ func (v *simulation) addSetup(t *reports.Table, setup []*scenario.Row) {
 	}
 	if b := setup[0].Bound; v.showsBound() {
 		lowest := cell.Utilisation("utilisation", b.Utilisation, metrics.UtilisationLimit)
-		t.Add(cell.Text("strategy", layout.BoundName), lowest, cell.Ratio(v.imbalanceColumn(), b.Imbalance), cell.Share("split", 0.0))
+		t.Add(cell.Text("strategy", layout.BoundName), lowest, cell.Ratio(v.imbalanceColumn(), b.Imbalance),
+			cell.Share("split", 0.0))
 	}
 }
 
 // addAlone is like addSetup for a table in which no two rows share a setup. The setup and the bound are then columns, or
 // each result would take three lines.
 func (v *simulation) addAlone(t *reports.Table, r *scenario.Row) {
-	name := reports.Row{cell.Text("strategy", r.Title), cell.Count("partitions", r.Partitions), cell.Count("consumers", r.Consumers+r.ExtraConsumers)}
+	name := reports.Row{
+		cell.Text("strategy", r.Title), cell.Count("partitions", r.Partitions),
+		cell.Count("consumers", r.Consumers+r.ExtraConsumers),
+	}
 	bound := cell.Utilisation("bound", r.Bound.Utilisation, metrics.UtilisationLimit).If(v.showsBound())
 	t.Add(slices.Concat(name, slices.Insert(v.figures(r), 1, bound))...)
 }
@@ -257,7 +262,8 @@ func (v simulation) switchNote() string {
 	case v.best.Switch.RecoverySeconds == nil:
 		return fmt.Sprintf("%s, and never drains under %s.", text, v.name(v.best))
 	}
-	return fmt.Sprintf("%s, or %s without one under %s.", text, units.FormatSeconds(*v.best.Switch.RecoverySeconds), v.name(v.best))
+	return fmt.Sprintf("%s, or %s without one under %s.", text, units.FormatSeconds(*v.best.Switch.RecoverySeconds),
+		v.name(v.best))
 }
 
 // comparisonTitle states the finding of the main figure.
@@ -281,13 +287,16 @@ func (v simulation) comparisonTitle() string {
 
 // comparisonChart draws the main table: as bars for one or two counts, and otherwise as lines against the count.
 func (v simulation) comparisonChart() *reports.Chart {
-	c := &reports.Chart{Name: "comparison", Title: v.comparisonTitle(), Subtitle: v.subtitle, Limit: metrics.UtilisationLimit, Wide: true}
+	c := &reports.Chart{
+		Name: "comparison", Title: v.comparisonTitle(), Subtitle: v.subtitle, Limit: metrics.UtilisationLimit, Wide: true,
+	}
 	if slices.ContainsFunc(v.results, func(r *scenario.Row) bool { return r.RangesOverNames("utilisation") }) {
 		c.Subtitle += " " + words.NamesMeaning("Utilisation is the median", true)
 	}
 	columns := layout.ComparisonColumns("hashing on " + units.Plural(v.today, "partition"))
 	if v.withTenants {
-		columns = append(columns, reports.BarColumn{Title: "Tenants", Axis: layout.Axis("others delayed", units.KindCount), AtLeast: 1})
+		columns = append(columns,
+			reports.BarColumn{Title: "Tenants", Axis: layout.Axis("others delayed", units.KindCount), AtLeast: 1})
 	}
 	const mostBarCounts = 2 // A slide has no room for the rows of a third.
 	setups := v.setups()
@@ -321,7 +330,7 @@ func (v simulation) comparisonChart() *reports.Chart {
 	return c
 }
 
-// barCells returns the figures of a row, for the columns of comparisonColumns and for the tenants.
+// barCells returns the figures of a row, for the columns of [layout.ComparisonColumns] and for the tenants.
 func (v simulation) barCells(r *scenario.Row) []reports.BarCell {
 	balance := reports.BarCell{Value: r.Utilisation}
 	if r.RangesOverNames("utilisation") {
@@ -443,7 +452,9 @@ func (v simulation) orderingChart() *reports.Chart {
 	c.Subtitle = setupName(setup) + ". " + c.Subtitle
 	c.Limit = metrics.UtilisationLimit
 	for _, r := range setup {
-		m := reports.Mark{Name: r.Title, Point: reports.Point{X: r.SplitShare, Y: r.Utilisation}, Tone: reports.ToneOf(r.Utilisation, c.Limit)}
+		m := reports.Mark{
+			Name: r.Title, Point: reports.Point{X: r.SplitShare, Y: r.Utilisation}, Tone: reports.ToneOf(r.Utilisation, c.Limit),
+		}
 		remark := remarkOn(r, setup)
 		if r.SplitsAnyKey {
 			remark = words.Join(", ", "may split any key", remark)

@@ -65,7 +65,8 @@ func TestKeysGetTheStandardStrategies(t *testing.T) {
 }
 
 func TestDurationOfADescription(t *testing.T) {
-	for path, want := range map[string]time.Duration{"uniform,keys=3": time.Minute, "uniform,keys=3,records=50": 5 * time.Second} {
+	durations := map[string]time.Duration{"uniform,keys=3": time.Minute, "uniform,keys=3,records=50": 5 * time.Second}
+	for path, want := range durations {
 		var o Generation
 		o.Request = *newRequest(path, "")
 		o.Demand.Rate = 10

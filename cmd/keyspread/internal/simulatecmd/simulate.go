@@ -1,5 +1,9 @@
-// Package simulation turns a scenario file, an INPUT or a saved plan into scenarios. [Request.Run] simulates them,
-// [Generation.Run] writes their records, and [Verification.Run] runs them on a broker.
+// Package simulatecmd answers the commands simulate, generate and verify. It turns a scenario file, an INPUT or a saved
+// plan into scenarios. [Request.Run] simulates them for [View] or [Screen], [Generation.Run] writes their records, and
+// [Verification.Run] runs them on a broker for [VerifyView].
+//
+// The loading that all three share is in simulate.go. The words of a simulation are in view.go, its main table and main
+// chart in viewtable.go, and its other charts in viewcharts.go. Package verify has the Kafka clients.
 package simulatecmd
 
 import (
