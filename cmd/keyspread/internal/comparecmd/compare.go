@@ -17,17 +17,17 @@ import (
 )
 
 const (
-	// Alpha is the significance level. It is stricter than benchstat's 0.05, because one false alarm among all
+	// alpha is the significance level. It is stricter than benchstat's 0.05, because one false alarm among all
 	// benchmarks fails a build.
-	Alpha = 0.01
-	// MinRuns is the smallest sample with which the Mann-Whitney U test can reach Alpha. With n runs on each side, the
+	alpha = 0.01
+	// MinRuns is the smallest sample with which the Mann-Whitney U test can reach alpha. With n runs on each side, the
 	// lowest two-sided p is 2/C(2n, n), which is 0.029 for 4 runs and 0.008 for 5.
 	MinRuns = 5
 
-	// ExactTolerance is the share by which an exact metric may worsen. It is not the threshold for times, which people
+	// exactTolerance is the share by which an exact metric may worsen. It is not the threshold for times, which people
 	// raise on a noisy machine. A partitioner that leaves one of 12 partitions empty raises the imbalance by 9%, so a much
 	// higher value would pass that. On the even workload, 20 good hashes differed by up to 3%, and those should pass.
-	ExactTolerance = 0.05
+	exactTolerance = 0.05
 
 	// Maps, pools and goroutines make the same code allocate a little more or less. Smaller relative rises are noise.
 	// Lower shares would fail unchanged code, and higher shares would pass larger rises.
@@ -39,17 +39,17 @@ const (
 	amortisedBytes = 64
 )
 
-// Options controls [Compare].
+// Options says what counts as a regression.
 type Options struct {
 	Threshold    float64 `json:"threshold"`  // slowdown that is tolerated; 0.1 is 10%
 	AllocsOnly   bool    `json:"allocsOnly"` // ignore times, but not exact metrics; allows single runs and two machines
 	AllowMissing bool    `json:"-"`          // skip benchmarks that only one side has
 
-	// Paired is for the results of [Base.Measure]. Both sides ran the same selection, in turns.
-	Paired bool `json:"-"`
+	// paired is for the results of Base.measure. Both sides ran the same selection, in turns.
+	paired bool
 }
 
-// A Comparison is the result of [Compare].
+// A Comparison holds the changes of all benchmarks that both sides have.
 type Comparison struct {
 	Options
 	Machine    string            `json:"machine"`
@@ -59,8 +59,8 @@ type Comparison struct {
 	sameSetup bool // both sides have the same machine and core count
 }
 
-// HasTimes reports whether the time of any benchmark was compared.
-func (c *Comparison) HasTimes() bool {
+// hasTimes reports whether the time of any benchmark was compared.
+func (c *Comparison) hasTimes() bool {
 	return slices.ContainsFunc(c.Benchmarks, func(b Change) bool { return b.Time != nil })
 }
 
@@ -81,7 +81,7 @@ type Exact struct {
 	Unit     string  `json:"unit"`
 	Base     float64 `json:"base"`
 	Head     float64 `json:"head"`
-	Worsened bool    `json:"worsened"` // by more than [ExactTolerance]
+	Worsened bool    `json:"worsened"` // by more than [exactTolerance]
 }
 
 // Time compares the median time per operation.
@@ -122,26 +122,26 @@ type Allocs struct {
 	Inconclusive bool `json:"inconclusive,omitempty"`
 }
 
-// Compare compares the benchmarks of head with those of base. It fails if the two have different benchmarks or
+// compareResults compares the benchmarks of head with those of base. It fails if the two have different benchmarks or
 // metrics, if their times come from different machines, or if there are too few runs to detect a slowdown.
 //
 // Paired results may have no benchmark in common, because a change can add the first ones. The comparison then has only
 // findings. Two such files are an error, because they more likely come from different commands.
-func Compare(base, head *Results, o Options) (*Comparison, error) {
-	if base.machine != head.machine && !o.AllocsOnly && !o.Paired {
+func compareResults(base, head *resultSet, o Options) (*Comparison, error) {
+	if base.machine != head.machine && !o.AllocsOnly && !o.paired {
 		return nil, fmt.Errorf("%s is from %q, but %s is from %q; run both on one machine, or use --allocs-only",
 			base.name, base.machine, head.name, head.machine)
 	}
 	c := &Comparison{Options: o, Machine: head.machine, Benchmarks: []Change{}}
 	c.sameSetup = base.machine == head.machine && base.overlaps(head)
-	if o.AllocsOnly && !o.Paired {
+	if o.AllocsOnly && !o.paired {
 		base = cmp.Or(base.namedLike(head), base)
 	}
-	if !base.overlaps(head) && !o.Paired {
+	if !base.overlaps(head) && !o.paired {
 		return nil, fmt.Errorf("no benchmark is in both files: %s starts with %s, and %s with %s; "+
 			"run both with the same packages, -bench and -cpu", base.name, base.benchmarks[0], head.name, head.benchmarks[0])
 	}
-	for _, side := range [][2]*Results{{base, head}, {head, base}} {
+	for _, side := range [][2]*resultSet{{base, head}, {head, base}} {
 		for _, b := range side[0].benchmarks {
 			if side[1].samples[b] != nil {
 				continue
@@ -167,24 +167,17 @@ func Compare(base, head *Results, o Options) (*Comparison, error) {
 	if len(c.Benchmarks) == 0 {
 		return nil, fmt.Errorf("%s has nothing to compare; write both files with: %s", head.name, goTest)
 	}
-	if c.HasTimes() && !slices.ContainsFunc(c.Benchmarks, func(b Change) bool { return b.Allocs != nil }) {
+	if c.hasTimes() && !slices.ContainsFunc(c.Benchmarks, func(b Change) bool { return b.Allocs != nil }) {
 		c.warn(finding.Finding{Code: MissingUnit, Other: "allocs/op"})
 	}
 	return c, nil
 }
 
-func (b benchmark) String() string {
-	if b.pkg == "" {
-		return fmt.Sprintf("%q", b.name)
-	}
-	return fmt.Sprintf("%q of %q", b.name, b.pkg)
-}
-
-func (c *Comparison) add(b benchmark, base, head *Results) error {
+func (c *Comparison) add(b benchmark, base, head *resultSet) error {
 	before, after := base.samples[b], head.samples[b]
 	timed := !c.AllocsOnly && (before.seconds != nil || after.seconds != nil)
 	counted := before.allocs != nil || after.allocs != nil
-	for _, side := range []*Results{base, head} {
+	for _, side := range []*resultSet{base, head} {
 		switch s := side.samples[b]; {
 		case counted && s.allocs == nil:
 			return fmt.Errorf("%s has no allocs/op for %s; run both sides with -benchmem", side.name, b)
@@ -239,7 +232,7 @@ func compareExact(before, after *samples, declared benchfmt.UnitMetadataMap) (li
 			continue
 		}
 		e := Exact{Unit: unit, Base: benchfile.Median(before.others[unit]), Head: benchfile.Median(after.others[unit])}
-		e.Worsened = direction*(e.Base-e.Head) > ExactTolerance*math.Abs(e.Base)
+		e.Worsened = direction*(e.Base-e.Head) > exactTolerance*math.Abs(e.Base)
 		list = append(list, e)
 	}
 	return list
@@ -258,7 +251,7 @@ func compareAllocs(base, head []float64, noise, minRise, setupFactor float64) *A
 	risen := a.Head > a.Base && a.Head-a.Base >= max(noise*a.Base, minRise)
 	varies := slices.Min(head) != slices.Max(head) // Unlike !repeats, this lets a single run confirm a rise.
 	mayBeSetup := varies && a.Head < a.Base*setupFactor*(1+noise)
-	significant := slices.Min(head) > slices.Max(base) || pValue(base, head) < Alpha
+	significant := slices.Min(head) > slices.Max(base) || pValue(base, head) < alpha
 	a.Increased = risen && significant && !mayBeSetup
 	a.Inconclusive = risen && !a.Increased
 	return a
@@ -275,7 +268,7 @@ func (o Options) compareTimes(base, head []float64) *Time {
 	}
 	ratios := slices.Clone(head)
 	// A benchmark that skips itself now and then has lost its pairs.
-	t.Paired = o.Paired && len(base) == len(head) && t.Runs >= minPairs
+	t.Paired = o.paired && len(base) == len(head) && t.Runs >= minPairs
 	if t.Paired {
 		floats.Div(ratios, base)
 		slices.Sort(ratios)
@@ -288,7 +281,7 @@ func (o Options) compareTimes(base, head []float64) *Time {
 	}
 	t.LowRatio = stat.Quantile(0.25, stat.Empirical, ratios, nil)
 	t.HighRatio = stat.Quantile(0.75, stat.Empirical, ratios, nil)
-	switch slower, significant := t.Ratio > 1+o.Threshold, t.P < Alpha; {
+	switch slower, significant := t.Ratio > 1+o.Threshold, t.P < alpha; {
 	case slower && significant:
 		t.Verdict = Slower
 	case slower:

@@ -1,4 +1,4 @@
-package comparecmd_test
+package comparecmd
 
 import (
 	"fmt"
@@ -13,7 +13,6 @@ import (
 	"gotest.tools/v3/golden"
 
 	"github.com/keyspread/keyspread/bench/finding"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/comparecmd"
 )
 
 func captured(t *testing.T, name string) string {
@@ -23,16 +22,16 @@ func captured(t *testing.T, name string) string {
 	return string(data)
 }
 
-func compare(base, head string, o comparecmd.Options) (*comparecmd.Comparison, error) {
-	before, err := comparecmd.Read(strings.NewReader(base), "base.txt")
+func compare(base, head string, o Options) (*Comparison, error) {
+	before, err := readResults(strings.NewReader(base), "base.txt")
 	if err != nil {
 		return nil, err
 	}
-	after, err := comparecmd.Read(strings.NewReader(head), "head.txt")
+	after, err := readResults(strings.NewReader(head), "head.txt")
 	if err != nil {
 		return nil, err
 	}
-	return comparecmd.Compare(before, after, o)
+	return compareResults(before, after, o)
 }
 
 func without(text, pattern string) string {
@@ -41,7 +40,7 @@ func without(text, pattern string) string {
 
 // The expected values come from "benchstat -format csv base.txt slow.txt".
 func TestAgreesWithBenchstat(t *testing.T) {
-	c, err := compare(captured(t, "base"), captured(t, "slow"), comparecmd.Options{Threshold: 0.1})
+	c, err := compare(captured(t, "base"), captured(t, "slow"), Options{Threshold: 0.1})
 	assert.NilError(t, err)
 	var got []string
 	for _, b := range c.Benchmarks {
@@ -58,13 +57,13 @@ func TestAgreesWithBenchstat(t *testing.T) {
 // The slowdown of the first benchmark is 62%.
 func TestThreshold(t *testing.T) {
 	for threshold, slower := range map[float64]bool{0.1: true, 0.7: false} {
-		c, err := compare(captured(t, "base"), captured(t, "slow"), comparecmd.Options{Threshold: threshold})
+		c, err := compare(captured(t, "base"), captured(t, "slow"), Options{Threshold: threshold})
 		assert.NilError(t, err)
-		assert.Equal(t, c.Benchmarks[0].Time.Verdict == comparecmd.Slower, slower)
+		assert.Equal(t, c.Benchmarks[0].Time.Verdict == Slower, slower)
 	}
-	c, err := compare(captured(t, "slow"), captured(t, "base"), comparecmd.Options{Threshold: 0.1})
+	c, err := compare(captured(t, "slow"), captured(t, "base"), Options{Threshold: 0.1})
 	assert.NilError(t, err)
-	assert.Equal(t, c.Benchmarks[0].Time.Verdict, comparecmd.Faster)
+	assert.Equal(t, c.Benchmarks[0].Time.Verdict, Faster)
 }
 
 func TestErrors(t *testing.T) {
@@ -88,7 +87,7 @@ func TestErrors(t *testing.T) {
 		{"no times", without(same, `[\d.]+ ns/op`)},
 		{"not a number", same + "BenchmarkHash-2 1 NaN ns/op\n"},
 	} {
-		_, err := compare(base, c.head, comparecmd.Options{})
+		_, err := compare(base, c.head, Options{})
 		assert.Assert(t, err != nil, c.name)
 		fmt.Fprintf(&got, "%s\n\t%v\n", c.name, err)
 	}
@@ -97,25 +96,25 @@ func TestErrors(t *testing.T) {
 
 func TestPartialComparisons(t *testing.T) {
 	base, slow := captured(t, "base"), captured(t, "slow")
-	c, err := compare(base, without(slow, `BenchmarkEncode.*\n`), comparecmd.Options{AllowMissing: true})
+	c, err := compare(base, without(slow, `BenchmarkEncode.*\n`), Options{AllowMissing: true})
 	assert.NilError(t, err)
 	assert.Equal(t, len(c.Benchmarks), 2)
 	const encode = `"Encode-2" of "example.com/shop/parse"`
-	assert.DeepEqual(t, c.Findings, []finding.Finding{{Code: comparecmd.MissingBenchmark, Subject: encode, Other: "head.txt"}})
+	assert.DeepEqual(t, c.Findings, []finding.Finding{{Code: MissingBenchmark, Subject: encode, Other: "head.txt"}})
 
-	_, err = compare(base, "BenchmarkOther 1 5 ns/op\n", comparecmd.Options{AllowMissing: true, AllocsOnly: true})
+	_, err = compare(base, "BenchmarkOther 1 5 ns/op\n", Options{AllowMissing: true, AllocsOnly: true})
 	assert.ErrorContains(t, err, "no benchmark is in both files")
 
 	untimed := without(base, `[\d.]+ ns/op`)
-	c, err = compare(untimed, untimed, comparecmd.Options{})
+	c, err = compare(untimed, untimed, Options{})
 	assert.NilError(t, err)
-	assert.Equal(t, c.Findings[1], finding.Finding{Code: comparecmd.MissingUnit, Subject: encode, Other: "ns/op"})
+	assert.Equal(t, c.Findings[1], finding.Finding{Code: MissingUnit, Subject: encode, Other: "ns/op"})
 
 	base, same := without(base, `\d+ B/op.*`), without(captured(t, "same"), `\d+ B/op.*`)
-	c, err = compare(base, same, comparecmd.Options{})
+	c, err = compare(base, same, Options{})
 	assert.NilError(t, err)
-	assert.DeepEqual(t, c.Findings, []finding.Finding{{Code: comparecmd.MissingUnit, Other: "allocs/op"}})
-	_, err = compare(base, same, comparecmd.Options{AllocsOnly: true})
+	assert.DeepEqual(t, c.Findings, []finding.Finding{{Code: MissingUnit, Other: "allocs/op"}})
+	_, err = compare(base, same, Options{AllocsOnly: true})
 	assert.ErrorContains(t, err, "nothing to compare")
 }
 
@@ -136,7 +135,7 @@ func TestAllocations(t *testing.T) {
 		{lines(0, 0, 3, 0, 0, 0, 0, 0), lines(3, 3, 3, 3, 3, 3, 3, 3), true},
 		{lines(2240, 2241, 2240), lines(2241, 2242, 2241), false},
 	} {
-		got, err := compare(c.base, c.head, comparecmd.Options{AllocsOnly: true})
+		got, err := compare(c.base, c.head, Options{AllocsOnly: true})
 		assert.NilError(t, err)
 		assert.Equal(t, got.Benchmarks[0].Allocs.Increased, c.want, "%s%s", c.base, c.head)
 	}
@@ -151,10 +150,10 @@ func TestDetection(t *testing.T) {
 		}
 		return text
 	}
-	for i, want := range []comparecmd.Verdict{comparecmd.Faster, comparecmd.Unchanged, comparecmd.Slower} {
+	for i, want := range []Verdict{Faster, Unchanged, Slower} {
 		ratio, hits := 75+25*i, 0
 		for range 100 {
-			c, err := compare(runs(100), runs(float64(ratio)), comparecmd.Options{Threshold: 0.1})
+			c, err := compare(runs(100), runs(float64(ratio)), Options{Threshold: 0.1})
 			assert.NilError(t, err)
 			if c.Benchmarks[0].Time.Verdict == want {
 				hits++
@@ -185,7 +184,7 @@ func TestMemoryNoise(t *testing.T) {
 				return strings.Repeat("BenchmarkA 1 5 ns/op 0 B/op 0 allocs/op\n", min(1, runs-1)) +
 					strings.Repeat("BenchmarkA 1 5 ns/op "+memory+" allocs/op\n", runs)
 			}
-			got, err := compare(file(c.base), file(c.head), comparecmd.Options{AllocsOnly: runs == 1})
+			got, err := compare(file(c.base), file(c.head), Options{AllocsOnly: runs == 1})
 			assert.NilError(t, err)
 			b := got.Benchmarks[0]
 			assert.Check(t, b.Allocs.Increased == c.allocs && b.Bytes.Increased == c.bytes, "%v, %d runs", c, runs)
@@ -210,7 +209,7 @@ func TestSetupIsNotAnAllocationRegression(t *testing.T) {
 		{"the loop starts to allocate too", runs(320, 65536, 0), runs(160, 65536, 100), true},
 		{"only the loop allocates", runs(320, 0, 200), runs(160, 0, 300), true},
 	} {
-		got, err := compare(c.base, c.head, comparecmd.Options{AllocsOnly: true})
+		got, err := compare(c.base, c.head, Options{AllocsOnly: true})
 		assert.NilError(t, err)
 		bytes := got.Benchmarks[0].Bytes
 		assert.Check(t, bytes.Increased == c.increased && bytes.Inconclusive == !c.increased, c.name)
@@ -222,7 +221,7 @@ func TestOtherCoreCount(t *testing.T) {
 	for _, cores := range [][2]string{{"-4", "-16"}, {"", "-2"}, {"-2", ""}} {
 		base := strings.Repeat("BenchmarkA/bytes=8-40"+cores[0]+" 1 599106 allocs/op\n", 2)
 		head := strings.Repeat("BenchmarkA/bytes=8-40"+cores[1]+" 1 800 B/op 599239 allocs/op\n", 2)
-		got, err := compare(base, head, comparecmd.Options{AllocsOnly: true})
+		got, err := compare(base, head, Options{AllocsOnly: true})
 		assert.NilError(t, err)
 		assert.Check(t, !got.Benchmarks[0].Allocs.Increased && got.Benchmarks[0].Bytes == nil, cores)
 	}
@@ -233,7 +232,7 @@ func TestOtherCoreCount(t *testing.T) {
 func TestPairsAgreeWithSciPy(t *testing.T) {
 	base := timed(100, 210, 150, 98, 400, 120, 305, 101, 180, 99)
 	head := timed(126, 255, 199, 120, 310, 151, 390, 300, 221, 127)
-	c, err := compare(base, head, comparecmd.Options{Threshold: 0.1, Paired: true})
+	c, err := compare(base, head, Options{Threshold: 0.1, paired: true})
 	assert.NilError(t, err)
 	got := c.Benchmarks[0].Time
 	assert.Equal(t, fmt.Sprintf("%.4f %.3e %s", got.Ratio, got.P, got.Verdict), "1.2552 6.693e-06 slower")
@@ -263,9 +262,9 @@ func TestPairsDetectMoreOnABusyMachine(t *testing.T) {
 				base += run(ns)
 				head += run(slowdown * ns)
 			}
-			c, err := compare(base, head, comparecmd.Options{Threshold: 0.1, Paired: paired})
+			c, err := compare(base, head, Options{Threshold: 0.1, paired: paired})
 			assert.NilError(t, err)
-			if c.Benchmarks[0].Time.Verdict == comparecmd.Slower {
+			if c.Benchmarks[0].Time.Verdict == Slower {
 				n++
 			}
 		}
@@ -277,9 +276,9 @@ func TestPairsDetectMoreOnABusyMachine(t *testing.T) {
 }
 
 func TestFewRunsAreNotPaired(t *testing.T) {
-	c, err := compare(timed(100, 108, 93, 104, 97), timed(131, 117, 133, 120, 125), comparecmd.Options{Threshold: 0.1, Paired: true})
+	c, err := compare(timed(100, 108, 93, 104, 97), timed(131, 117, 133, 120, 125), Options{Threshold: 0.1, paired: true})
 	assert.NilError(t, err)
-	assert.Equal(t, c.Benchmarks[0].Time.Verdict, comparecmd.Slower)
+	assert.Equal(t, c.Benchmarks[0].Time.Verdict, Slower)
 }
 
 func TestExactMetrics(t *testing.T) {
@@ -287,14 +286,14 @@ func TestExactMetrics(t *testing.T) {
 		"Unit noisy better=lower\n"
 	// An exact metric needs no second run, and the options for times must not hide it.
 	modes := []struct {
-		comparecmd.Options
+		Options
 		measured string
 		runs     int
 	}{
-		{comparecmd.Options{Threshold: 0.1}, "5 ns/op 0 allocs/op", 5},
-		{comparecmd.Options{Threshold: 0.5}, "5 ns/op 0 allocs/op", 5},
-		{comparecmd.Options{AllocsOnly: true}, "5 ns/op 0 allocs/op", 1},
-		{comparecmd.Options{Threshold: 0.1}, "", 1},
+		{Options{Threshold: 0.1}, "5 ns/op 0 allocs/op", 5},
+		{Options{Threshold: 0.5}, "5 ns/op 0 allocs/op", 5},
+		{Options{AllocsOnly: true}, "5 ns/op 0 allocs/op", 1},
+		{Options{Threshold: 0.1}, "", 1},
 	}
 	for _, c := range []struct{ base, head, want string }{
 		{"2 skew 10 hits", "2.3 skew 8 hits", "[{hits 10 8 true} {skew 2 2.3 true}]"},
@@ -318,9 +317,9 @@ func TestExactMetrics(t *testing.T) {
 // The bound of a workload has no time, but -benchmem gives it allocations.
 func TestABoundNeedsNoTime(t *testing.T) {
 	const output = "Unit utilisation assume=exact better=lower\nBenchmarkA/strategy=bound 1 1.5 utilisation 0 B/op 0 allocs/op\n"
-	results, err := comparecmd.Read(strings.NewReader(output), "the output")
+	results, err := readResults(strings.NewReader(output), "the output")
 	assert.NilError(t, err)
-	c, err := comparecmd.Compare(results, results, comparecmd.Options{})
+	c, err := compareResults(results, results, Options{})
 	assert.NilError(t, err)
 	assert.Equal(t, len(c.Findings), 0)
 }

@@ -1,4 +1,4 @@
-package comparecmd_test
+package comparecmd
 
 import (
 	"fmt"
@@ -13,12 +13,11 @@ import (
 	"github.com/keyspread/keyspread/bench"
 	"github.com/keyspread/keyspread/bench/strategy"
 	"github.com/keyspread/keyspread/bench/strategy/strategytest"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/comparecmd"
 	"github.com/keyspread/keyspread/partition"
 )
 
 // balanceUnder returns the balance of workloads under a hash, as the results of benchmarks.
-func balanceUnder(t *testing.T, hash *partition.Client, workloads []strategytest.Workload) *comparecmd.Results {
+func balanceUnder(t *testing.T, hash *partition.Client, workloads []strategytest.Workload) *resultSet {
 	output := "Unit utilisation assume=exact better=lower\nUnit imbalance assume=exact better=lower\n"
 	for _, w := range workloads {
 		if w.Problem != strategytest.MovingKeys { // The medians for steady keys do not depend on the length of the run.
@@ -29,7 +28,7 @@ func balanceUnder(t *testing.T, hash *partition.Client, workloads []strategytest
 		assert.NilError(t, err)
 		output += fmt.Sprintf("Benchmark/workload=%s 1 %g utilisation %g imbalance\n", w.Name, results[0].Utilisation, *results[0].Imbalance)
 	}
-	results, err := comparecmd.Read(strings.NewReader(output), "the output")
+	results, err := readResults(strings.NewReader(output), "the output")
 	assert.NilError(t, err)
 	return results
 }
@@ -41,8 +40,8 @@ func TestTheGateTellsAGoodHashFromARuinedOne(t *testing.T) {
 	t.Parallel()
 	invented := slices.DeleteFunc(strategytest.Workloads(), func(w strategytest.Workload) bool { return w.Traffic.Replays() })
 	murmur2 := balanceUnder(t, nil, invented)
-	changes := func(hash *partition.Client, workloads []strategytest.Workload) []comparecmd.Change {
-		c, err := comparecmd.Compare(murmur2, balanceUnder(t, hash, workloads), comparecmd.Options{AllowMissing: true})
+	changes := func(hash *partition.Client, workloads []strategytest.Workload) []Change {
+		c, err := compareResults(murmur2, balanceUnder(t, hash, workloads), Options{AllowMissing: true})
 		assert.NilError(t, err)
 		assert.Equal(t, len(c.Benchmarks), len(workloads))
 		return c.Benchmarks
@@ -53,7 +52,7 @@ func TestTheGateTellsAGoodHashFromARuinedOne(t *testing.T) {
 		for _, b := range changes(hash, invented) {
 			for _, e := range b.Exact { // An improvement counts too, because the change back would fail.
 				change := math.Max(e.Head/e.Base, e.Base/e.Head) - 1
-				assert.Check(t, change < comparecmd.ExactTolerance, "%s: %s has %+v", hash.Name, b.Name, e)
+				assert.Check(t, change < exactTolerance, "%s: %s has %+v", hash.Name, b.Name, e)
 			}
 		}
 	}

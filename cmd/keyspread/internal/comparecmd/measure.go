@@ -32,9 +32,9 @@ func (b *Base) String() string {
 	return fmt.Sprintf("%s (%.8s)", b.Revision, b.Commit)
 }
 
-// FindBase looks for a revision in the git repository that holds dir. It fails if git or go is not installed, if dir
+// findBase looks for a revision in the git repository that holds dir. It fails if git or go is not installed, if dir
 // is not in a repository, or if the repository lacks the revision.
-func FindBase(ctx context.Context, dir, revision string) (*Base, error) {
+func findBase(ctx context.Context, dir, revision string) (*Base, error) {
 	for _, program := range []string{"git", "go"} {
 		if _, err := exec.LookPath(program); err != nil {
 			return nil, fmt.Errorf("%s is not in $PATH; install it, or compare two saved outputs of go test -bench", program)
@@ -57,21 +57,21 @@ func FindBase(ctx context.Context, dir, revision string) (*Base, error) {
 	return nil, fmt.Errorf("%q is not a commit of this repository; in a shallow clone, fetch it first (fetch-depth: 0)", revision)
 }
 
-// A Selection says which benchmarks [Base.Measure] runs, and how often.
-type Selection struct {
+// A selection says which benchmarks Base.measure runs, and how often.
+type selection struct {
 	Packages []string // patterns as for go test, such as "./..."
 	Bench    string   // a pattern as for go test -bench
 	Count    int      // the runs of each benchmark on each side
 }
 
-// Measure builds the benchmarks of the base commit and of the work tree, with its uncommitted changes, and runs them in
+// measure builds the benchmarks of the base commit and of the work tree, with its uncommitted changes, and runs them in
 // turns. It calls progress with the share of the runs that is done, starting with 0 after the builds.
 // It writes only to a temporary directory, which it removes. A benchmark that only one side has is in the results of
 // that side alone.
 //
-// Measure fails if either side does not build, with a [*BuildError]. It also fails if a benchmark fails, or if the
+// measure fails if either side does not build, with a buildError. It also fails if a benchmark fails, or if the
 // selection matches no benchmark of the work tree.
-func (b *Base) Measure(ctx context.Context, s Selection, progress func(float64)) (base, head *Results, err error) {
+func (b *Base) measure(ctx context.Context, s selection, progress func(float64)) (base, head *resultSet, err error) {
 	temp, err := os.MkdirTemp("", "keyspread-compare-")
 	if err != nil {
 		return nil, nil, err
@@ -150,7 +150,7 @@ func buildSides(ctx context.Context, sides [2]*tree, patterns []string) error {
 	align := sides[headSide].canAlign(ctx) && sides[baseSide].canAlign(ctx)
 	for i, side := range sides {
 		err := side.buildAll(ctx, patterns, i == baseSide, align)
-		if _, ok := errors.AsType[*BuildError](err); ok && i == baseSide {
+		if _, ok := errors.AsType[*buildError](err); ok && i == baseSide {
 			return fmt.Errorf("%w\nchoose a --base that builds, or name only the packages that build there; "+
 				"the base has only the files that this repository has committed, without submodules", err)
 		}
@@ -176,7 +176,7 @@ func (t *tree) buildAll(ctx context.Context, patterns []string, lenient, align b
 // alternate runs the benchmarks count times on each side. The sides take turns for each package, and a round takes
 // every package in turn, so that a disturbance of the machine spoils one run of many benchmarks, and not many runs of
 // one. A package runs as a whole, as in go test, because a benchmark such as "Get" often reads what "Put" has written.
-func alternate(ctx context.Context, sides [2]*tree, s Selection, progress func(float64)) error {
+func alternate(ctx context.Context, sides [2]*tree, s selection, progress func(float64)) error {
 	progress(0)
 	var paths []string
 	for _, side := range sides {

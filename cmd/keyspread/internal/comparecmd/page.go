@@ -165,7 +165,8 @@ func summarizeRuns(name string, runs []*benchfmt.Result) (s benchmarkSummary, er
 			values = append(values, v.Value)
 		}
 		median := benchfile.Median(values)
-		s.Values = append(s.Values, benchmarkValue{Unit: group[0].Unit, Median: median, Low: slices.Min(values), High: slices.Max(values)})
+		s.Values = append(s.Values,
+			benchmarkValue{Unit: group[0].Unit, Median: median, Low: slices.Min(values), High: slices.Max(values)})
 	}
 	s.identifyMetrics()
 	return s, nil
@@ -175,7 +176,8 @@ func benchmarks(s *benchmarkResults, content string) *reports.Document {
 	var csv reports.Table
 	for _, b := range s.Results {
 		for _, v := range b.Values {
-			csv.Add(cell.Text("benchmark", b.Name), cell.Count("runs", b.Runs), cell.Text("unit", v.Unit), cell.Number("median", v.Median),
+			csv.Add(cell.Text("benchmark", b.Name), cell.Count("runs", b.Runs), cell.Text("unit", v.Unit),
+				cell.Number("median", v.Median),
 				cell.Number("low", v.Low), cell.Number("high", v.High))
 		}
 	}

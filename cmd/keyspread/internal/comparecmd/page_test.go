@@ -1,4 +1,4 @@
-package comparecmd_test
+package comparecmd
 
 import (
 	"fmt"
@@ -9,14 +9,13 @@ import (
 	is "gotest.tools/v3/assert/cmp"
 	"gotest.tools/v3/golden"
 
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/comparecmd"
 	"github.com/keyspread/keyspread/reports"
 	"github.com/keyspread/keyspread/reports/figures"
 )
 
 func showBenchmarks(t *testing.T, output string) *reports.Document {
 	t.Helper()
-	d, err := comparecmd.Page(strings.NewReader(output), "bench.txt")
+	d, err := Page(strings.NewReader(output), "bench.txt")
 	assert.NilError(t, err)
 	return d
 }
@@ -145,7 +144,7 @@ func encode(t *testing.T, format reports.Format, d *reports.Document) string {
 }
 
 func TestBenchmarkSummary(t *testing.T) {
-	d, err := comparecmd.Page(strings.NewReader(`cpu: a
+	d, err := Page(strings.NewReader(`cpu: a
 BenchmarkX-2 1 1 B/op
 BenchmarkX-2 1 9 B/op
 BenchmarkX-2 1 2 B/op
@@ -172,7 +171,7 @@ func TestBenchmarkErrors(t *testing.T) {
 		"BenchmarkA 1 5 ns/op\n--- FAIL: BenchmarkB\n": `x.txt:2: the benchmarks failed with "--- FAIL: BenchmarkB"`,
 		"BenchmarkA 1 NaN ns/op\n":                     "x.txt:1: benchmark A reports NaN",
 	} {
-		_, err := comparecmd.Page(strings.NewReader(text), "x.txt")
+		_, err := Page(strings.NewReader(text), "x.txt")
 		assert.ErrorContains(t, err, want)
 	}
 }

@@ -54,7 +54,8 @@ func (s suite) conclusions() []string {
 	}
 	for _, c := range s.workloads {
 		finding := cmp.Or(c.growthFinding(), c.tenantFinding())
-		if alike := where(s.workloads, func(other contest) bool { return other.problem == c.problem }); finding != "" && len(alike) > 1 {
+		alike := where(s.workloads, func(other contest) bool { return other.problem == c.problem })
+		if finding != "" && len(alike) > 1 {
 			finding = c.name + ": " + finding
 		}
 		all = append(all, finding)
@@ -89,7 +90,8 @@ func (s suite) hashingFinding() string {
 		return fmt.Sprintf("With key hashing, a consumer exceeds the limit of %s on %s, and reaches %s.",
 			limit, workloadsOf(above, record, ""), worstOf(record))
 	}
-	return fmt.Sprintf("With key hashing, every consumer is within the limit of %s on %s.", limit, workloadsOf(record, record, ""))
+	return fmt.Sprintf("With key hashing, every consumer is within the limit of %s on %s.", limit,
+		workloadsOf(record, record, ""))
 }
 
 // boundFinding is the title of the chart.
@@ -104,7 +106,8 @@ func (s suite) boundFinding() string {
 	if hopeless == nil {
 		return ""
 	}
-	return "On " + workloadsOf(hopeless, bounds, "") + ", one key alone exceeds the limit, so a strategy must split traffic to be within it"
+	return "On " + workloadsOf(hopeless, bounds, "") +
+		", one key alone exceeds the limit, so a strategy must split traffic to be within it"
 }
 
 // bestRemedy describes the strategy that is within the limit most often, and among such strategies splits the least traffic.
@@ -294,7 +297,8 @@ func (c claim) beats(other claim) bool {
 // conclusions returns what the stores show, with the main finding first.
 func (t claimTimes) conclusions() []string {
 	all := []string{
-		t.extremes("new", "A new claim"), t.extremes("redelivered", "A redelivery"), t.batchFinding(), t.tierFinding(), t.syncFinding(),
+		t.extremes("new", "A new claim"), t.extremes("redelivered", "A redelivery"), t.batchFinding(), t.tierFinding(),
+		t.syncFinding(),
 	}
 	return slices.DeleteFunc(all, func(s string) bool { return s == "" })
 }
@@ -311,7 +315,8 @@ func (t claimTimes) extremes(kind, subject string) string {
 	case 1:
 		return fmt.Sprintf("%s, and %s with the %s store.", finding, others[0], others[0].store)
 	default:
-		return fmt.Sprintf("%s, and %s with the other stores.", finding, rangeText(units.KindSeconds, others[0].Median, others[len(others)-1].Median))
+		return fmt.Sprintf("%s, and %s with the other stores.", finding,
+			rangeText(units.KindSeconds, others[0].Median, others[len(others)-1].Median))
 	}
 }
 
@@ -357,7 +362,8 @@ func (t claimTimes) tierFinding() string {
 	if stores == nil {
 		return ""
 	}
-	finding := fmt.Sprintf("A tier in memory in front of %s makes a redelivery %s as fast.", enumerate(stores, "or"), gainText(gains))
+	finding := fmt.Sprintf("A tier in memory in front of %s makes a redelivery %s as fast.", enumerate(stores, "or"),
+		gainText(gains))
 	if sameForNew {
 		finding += " That tier brings no clear gain for a new claim."
 	}
@@ -369,7 +375,8 @@ func (t claimTimes) syncFinding() string {
 	for _, unsynced := range t["new"] {
 		store, skipsSync := strings.CutSuffix(unsynced.store, "-no-fsync")
 		if synced, found := t.find("new", store); skipsSync && found && unsynced.beats(synced) {
-			return fmt.Sprintf("The sync to disk is most of a new claim in %s, which takes %s with the sync and %s without.", store, synced, unsynced)
+			return fmt.Sprintf("The sync to disk is most of a new claim in %s, which takes %s with the sync and %s without.",
+				store, synced, unsynced)
 		}
 	}
 	return ""

@@ -1,4 +1,4 @@
-package comparecmd_test
+package comparecmd
 
 import (
 	"fmt"

@@ -239,7 +239,8 @@ func (f family) dotChart(rows []familyRow, measured string) *reports.Chart {
 	if slices.Min(lows) > 0 { // Benchmarks often differ by orders of magnitude.
 		c.X = layout.LogAxis(metric.Column, metric.Unit)
 	}
-	c.Title = fmt.Sprintf("%s: the %s is %s", f.name, metric.Column, rangeText(metric.Unit, slices.Min(medians), slices.Max(medians)))
+	c.Title = fmt.Sprintf("%s: the %s is %s", f.name, metric.Column,
+		rangeText(metric.Unit, slices.Min(medians), slices.Max(medians)))
 	return c
 }
 
@@ -247,7 +248,8 @@ func (f family) dotChart(rows []familyRow, measured string) *reports.Chart {
 func (f family) comparisonChart(rows []familyRow) *reports.Chart {
 	c := &reports.Chart{
 		Name: "comparison-" + strings.ToLower(f.name), Title: "What each strategy gains in balance, and what it costs",
-		Subtitle: "Simulated", Limit: metrics.UtilisationLimit, Table: &reports.BarTable{Columns: layout.ComparisonColumns("hashing")}, Wide: true,
+		Subtitle: "Simulated", Limit: metrics.UtilisationLimit,
+		Table: &reports.BarTable{Columns: layout.ComparisonColumns("hashing")}, Wide: true,
 	}
 	fewest := math.Inf(1)
 	for _, r := range f.rows {
@@ -262,7 +264,9 @@ func (f family) comparisonChart(rows []familyRow) *reports.Chart {
 		}
 		cells[1].Suffix = r.splitMark()
 		cells[1].Note = layout.ReorderedNote(r.median("reordered-share"))
-		row := reports.BarRow{Group: r.group, Name: r.chartLabel, Remark: f.needs(r.parameter("strategy")), Bound: r.isBound(), Cells: cells}
+		row := reports.BarRow{
+			Group: r.group, Name: r.chartLabel, Remark: f.needs(r.parameter("strategy")), Bound: r.isBound(), Cells: cells,
+		}
 		// The remark gives the whole group, because a file may have no row without added consumers.
 		if consumers := r.median("consumers"); consumers > fewest {
 			row.Remark = words.Join(", ", row.Remark, units.Plural(int(consumers), "consumer"))

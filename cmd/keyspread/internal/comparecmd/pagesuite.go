@@ -50,7 +50,8 @@ func newSuite(f family) (s suite, ok bool) {
 	var all []entry
 	for _, r := range f.rows {
 		e := entry{benchmarkSummary: r.benchmarkSummary, strategy: r.parameter("strategy"), workload: r.parameter("workload")}
-		if e.strategy == "" || e.workload == "" || !r.isSimulated() || !(e.utilisation() >= 0) || !(e.split() >= 0 || r.isBound()) {
+		if e.strategy == "" || e.workload == "" || !r.isSimulated() || !(e.utilisation() >= 0) ||
+			!(e.split() >= 0 || r.isBound()) {
 			return s, false
 		}
 		for _, p := range r.parameters { // Results that differ in anything else must not share a column.
@@ -125,7 +126,9 @@ func (f family) needs(strategy string) string {
 func (s suite) chart() *reports.Chart {
 	c := s.comparisonChart(s.rows) // One workload leaves room for bars, and for the churn.
 	if len(s.workloads) > 1 || c == nil {
-		c = &reports.Chart{Name: "comparison-" + strings.ToLower(s.name), Limit: metrics.UtilisationLimit, Grid: s.grid(), Wide: true}
+		c = &reports.Chart{
+			Name: "comparison-" + strings.ToLower(s.name), Limit: metrics.UtilisationLimit, Grid: s.grid(), Wide: true,
+		}
 		c.Title = "What each strategy gains in balance, and what it costs in order"
 	}
 	c.Title = cmp.Or(s.boundFinding(), c.Title)
@@ -135,10 +138,12 @@ func (s suite) chart() *reports.Chart {
 		legend = append(legend, layout.AnyKeyMeaning)
 	}
 	if slices.ContainsFunc(s.strategies(), func(name string) bool { return s.needs(name) != "" }) {
-		legend = append(legend, "Each strategy needs a list of the hot keys or tenants in advance, or none, and the stock partitioner or its own.")
+		legend = append(legend, "Each strategy needs a list of the hot keys or tenants in advance, or none, "+
+			"and the stock partitioner or its own.")
 	}
 	if slices.ContainsFunc(s.rows, familyRow.isBound) {
-		legend = append(legend, "The bound is the lowest utilisation with every key in order, and the least split within the limit.")
+		legend = append(legend, "The bound is the lowest utilisation with every key in order, "+
+			"and the least split within the limit.")
 	}
 	c.Subtitle = strings.Join(legend, " ")
 	return c
@@ -156,7 +161,8 @@ var furtherColumns = map[string]struct {
 func (s suite) grid() *reports.Grid {
 	g := new(reports.Grid)
 	for _, c := range s.workloads {
-		g.Columns = append(g.Columns, reports.GridColumn{Title: c.name, Axis: layout.Axis("utilisation", units.KindShare), Utilisations: true})
+		utilisation := layout.Axis("utilisation", units.KindShare)
+		g.Columns = append(g.Columns, reports.GridColumn{Title: c.name, Axis: utilisation, Utilisations: true})
 		if further, has := furtherColumns[c.problem]; has {
 			g.Columns = append(g.Columns, reports.GridColumn{Title: c.name, Axis: further.Axis})
 		}
@@ -181,7 +187,8 @@ func (s suite) grid() *reports.Grid {
 	if !slices.ContainsFunc(s.rows, familyRow.isBound) {
 		return g
 	}
-	add(reports.GridRow{Name: metrics.BoundBenchmark, Remark: layout.BoundName, Bound: true}, func(c contest) (benchmarkSummary, []string) {
+	bounds := reports.GridRow{Name: metrics.BoundBenchmark, Remark: layout.BoundName, Bound: true}
+	add(bounds, func(c contest) (benchmarkSummary, []string) {
 		if split := c.bound.median("split-share"); split > 0 {
 			return c.bound, []string{"or " + units.FormatPercent(split) + " split"}
 		}

@@ -14,8 +14,8 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/benchfile"
 )
 
-// Results holds the output of go test -bench.
-type Results struct {
+// A resultSet holds the output of go test -bench.
+type resultSet struct {
 	name       string
 	machine    string // goos, goarch and cpu
 	benchmarks []benchmark
@@ -26,15 +26,22 @@ type Results struct {
 // A benchmark identifies the lines that are runs of the same code.
 type benchmark struct{ pkg, name string }
 
+func (b benchmark) String() string {
+	if b.pkg == "" {
+		return fmt.Sprintf("%q", b.name)
+	}
+	return fmt.Sprintf("%q of %q", b.name, b.pkg)
+}
+
 // samples holds one value per run. All but the iterations are per operation.
 type samples struct {
 	iterations, seconds, allocs, bytes []float64
 	others                             map[string][]float64 // by unit
 }
 
-// Read parses the output of go test -bench. The name appears in errors. It fails if there is no result, if a result
+// readResults parses the output of go test -bench. The name appears in errors. It fails if there is no result, if a result
 // is malformed, if a run failed or did not finish, or if the results come from different machines.
-func Read(r io.Reader, name string) (*Results, error) {
+func readResults(r io.Reader, name string) (*resultSet, error) {
 	results := newResults(name)
 	var text strings.Builder
 	if err := results.read(io.TeeReader(r, &text), name); err != nil {
@@ -68,18 +75,18 @@ func unfinishedRun(text string) (start int) {
 
 const goTest = "go test -run '^$' -bench . -benchmem -count 10"
 
-func newResults(name string) *Results {
-	return &Results{name: name, samples: map[benchmark]*samples{}, units: benchfmt.UnitMetadataMap{}}
+func newResults(name string) *resultSet {
+	return &resultSet{name: name, samples: map[benchmark]*samples{}, units: benchfmt.UnitMetadataMap{}}
 }
 
 // read adds the results of one output.
-func (s *Results) read(r io.Reader, name string) error {
+func (s *resultSet) read(r io.Reader, name string) error {
 	units, err := benchfile.Read(r, name, s.add)
 	maps.Copy(s.units, units)
 	return err
 }
 
-func (s *Results) add(r *benchfmt.Result) error {
+func (s *resultSet) add(r *benchfmt.Result) error {
 	machine := fmt.Sprintf("%s/%s, %s", r.GetConfig("goos"), r.GetConfig("goarch"), r.GetConfig("cpu"))
 	machine = strings.Trim(machine, "/, ") // A file need not name its machine.
 	if s.benchmarks != nil && machine != s.machine {
@@ -111,10 +118,10 @@ var procsSuffix = regexp.MustCompile(`-[0-9]+$`)
 
 // namedLike returns the results with the GOMAXPROCS suffix of other, or nil if no benchmark would then be in both.
 // A run on one core has no suffix, but its names can end as if they had one, as in "bytes=8-40".
-func (s *Results) namedLike(other *Results) *Results {
+func (s *resultSet) namedLike(other *resultSet) *resultSet {
 	for _, from := range []string{"", procsSuffix.FindString(s.benchmarks[0].name)} {
 		for _, to := range []string{"", procsSuffix.FindString(other.benchmarks[0].name)} {
-			renamed := &Results{name: s.name, machine: s.machine, samples: map[benchmark]*samples{}}
+			renamed := &resultSet{name: s.name, machine: s.machine, samples: map[benchmark]*samples{}}
 			for _, old := range s.benchmarks {
 				b := benchmark{old.pkg, strings.TrimSuffix(old.name, from) + to}
 				renamed.benchmarks = append(renamed.benchmarks, b)
@@ -128,6 +135,6 @@ func (s *Results) namedLike(other *Results) *Results {
 	return nil
 }
 
-func (s *Results) overlaps(other *Results) bool {
+func (s *resultSet) overlaps(other *resultSet) bool {
 	return slices.ContainsFunc(s.benchmarks, func(b benchmark) bool { return other.samples[b] != nil })
 }

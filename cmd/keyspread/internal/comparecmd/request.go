@@ -64,7 +64,7 @@ func isPackagePattern(arg string) bool {
 }
 
 func (o *Request) compareRevision(ctx context.Context) (*reports.Document, error) {
-	base, err := FindBase(ctx, ".", o.Revision)
+	base, err := findBase(ctx, ".", o.Revision)
 	if err != nil {
 		return nil, exit.Usagef("--base: %w", err)
 	}
@@ -72,7 +72,7 @@ func (o *Request) compareRevision(ctx context.Context) (*reports.Document, error
 	o.HandlesInterrupt.Store(true)
 	console.Notef("building %s and the work tree, to run each benchmark %d times", base, s.Count)
 	bar := console.Progress("building", 0)
-	before, after, err := base.Measure(ctx, s, func(share float64) {
+	before, after, err := base.measure(ctx, s, func(share float64) {
 		if share == 0 { // The time of the builds must not count towards the estimate for the runs.
 			bar.Close()
 			bar = console.Progress("benchmarks", ui.ShareSteps)
@@ -85,16 +85,16 @@ func (o *Request) compareRevision(ctx context.Context) (*reports.Document, error
 	}
 	// Both sides ran the same selection, so a benchmark that one side lacks was added or removed by the change.
 	o.AllowMissing = true
-	o.Paired = true
-	c, err := Compare(before, after, o.Options)
+	o.paired = true
+	c, err := compareResults(before, after, o.Options)
 	if err != nil {
 		return nil, err
 	}
-	return View(&Result{Base: base, Comparison: c}), nil
+	return view(&report{Base: base, Comparison: c}), nil
 }
 
-func (o *Request) selection() Selection {
-	s := Selection{Packages: o.Args, Bench: o.Bench, Count: o.Count}
+func (o *Request) selection() selection {
+	s := selection{Packages: o.Args, Bench: o.Bench, Count: o.Count}
 	if len(s.Packages) == 0 {
 		s.Packages = []string{"."} // as in go test
 	}
@@ -109,16 +109,16 @@ func (o *Request) compareFiles(ctx context.Context) (*reports.Document, error) {
 		return nil, exit.Usagef("give --base or two different files, as in keyspread compare --base main ./... or " +
 			"keyspread compare base.txt head.txt")
 	}
-	base, baseErr := input.ReadFile(ctx, o.Source, o.Args[0], Read)
-	head, headErr := input.ReadFile(ctx, o.Source, o.Args[1], Read)
+	base, baseErr := input.ReadFile(ctx, o.Source, o.Args[0], readResults)
+	head, headErr := input.ReadFile(ctx, o.Source, o.Args[1], readResults)
 	if err := errors.Join(baseErr, headErr); err != nil {
 		return nil, err
 	}
-	c, err := Compare(base, head, o.Options)
+	c, err := compareResults(base, head, o.Options)
 	if err != nil {
 		return nil, exit.UsageError(err)
 	}
-	return View(&Result{Comparison: c}), nil
+	return view(&report{Comparison: c}), nil
 }
 
 // showFile refuses the flags of a CI gate, which would always pass if a script lost one of its two files.

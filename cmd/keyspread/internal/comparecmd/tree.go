@@ -23,7 +23,7 @@ type tree struct {
 	temp string // holds the test binaries, and the temporary files of the go command
 
 	packages []*testPackage // only those that have benchmarks
-	results  *Results
+	results  *resultSet
 }
 
 // A testPackage has the fields of "go list -json" that are needed to build and run the benchmarks of a package.
@@ -69,7 +69,9 @@ func (p *testPackage) mayHaveBenchmarks() bool {
 // replace directive has an absolute path. Both trees would then run the same code, and every change would pass.
 func (t *tree) checkIndependent(ctx context.Context, other *tree) error {
 	// A module without a version is a directory. One with a version is in the module cache, which may be anywhere.
-	args := []string{"list", "-deps", "-test", "-f", "{{with .Module}}{{with or .Replace .}}{{if not .Version}}{{.Dir}}{{end}}{{end}}{{end}}"}
+	args := []string{
+		"list", "-deps", "-test", "-f", "{{with .Module}}{{with or .Replace .}}{{if not .Version}}{{.Dir}}{{end}}{{end}}{{end}}",
+	}
 	if t.packages == nil {
 		return nil
 	}
@@ -127,18 +129,18 @@ func (t *tree) runGo(ctx context.Context, args ...string) ([]byte, error) {
 	cmd.Env = append(cmd.Environ(), "GOTMPDIR="+t.temp) // A killed go command does not remove its files.
 	stdout, stderr, err := capture(ctx, cmd)
 	if _, failed := errors.AsType[*exec.ExitError](err); failed {
-		return nil, &BuildError{Tree: t.name, Output: excerpt(stderr)}
+		return nil, &buildError{Tree: t.name, Output: excerpt(stderr)}
 	}
 	return stdout, err
 }
 
-// A BuildError means that the go command cannot list or compile the packages of one version of the code.
-type BuildError struct {
+// A buildError means that the go command cannot list or compile the packages of one version of the code.
+type buildError struct {
 	Tree   string // "the work tree", or the base with its commit
 	Output string // the first lines of what the go command printed
 }
 
-func (e *BuildError) Error() string { return e.Tree + " does not build:\n" + e.Output }
+func (e *buildError) Error() string { return e.Tree + " does not build:\n" + e.Output }
 
 // runTime is the length of one run of one benchmark. The load on a shared machine changes within seconds, so the two
 // sides see the same load only if their turns are short. Many short runs then beat a few long ones.

@@ -14,8 +14,8 @@ import (
 	"github.com/keyspread/keyspread/reports"
 )
 
-// Result is the JSON output of the compare command. The view fills in Schema and Basis.
-type Result struct {
+// A report is the JSON output of the compare command. The view fills in Schema and Basis.
+type report struct {
 	Schema string `json:"schema"`
 	Basis  string `json:"basis"`
 	// Base is nil if the results come from two files.
@@ -23,8 +23,8 @@ type Result struct {
 	*Comparison
 }
 
-// View shows how benchmarks have changed. Each time, allocation count, byte count and exact metric becomes a check.
-func View(s *Result) *reports.Document {
+// view shows how benchmarks have changed. Each time, allocation count, byte count and exact metric becomes a check.
+func view(s *report) *reports.Document {
 	var csv reports.Table
 	s.Schema = layout.Schema("compare")
 	s.Basis = "measured"
@@ -67,7 +67,8 @@ func View(s *Result) *reports.Document {
 			cell.Number("p", t.P).If(timed).Verbose(), cell.Count("runs", t.Runs).If(timed).Verbose(),
 			cell.Text("allocs", allocsText(a)).If(counted), cell.Text("bytes", allocsText(size)).If(sized).Verbose(),
 			cell.Text("result", result))
-		csv.Add(cell.Text("package", b.Package), cell.Text("benchmark", b.Name), cell.Number("baseSeconds", t.BaseSeconds).If(timed),
+		csv.Add(cell.Text("package", b.Package), cell.Text("benchmark", b.Name),
+			cell.Number("baseSeconds", t.BaseSeconds).If(timed),
 			cell.Number("headSeconds", t.HeadSeconds).If(timed), cell.Number("ratio", t.Ratio).If(timed),
 			cell.Number("p", t.P).If(timed), cell.Text("verdict", t.Verdict),
 			cell.Number("baseAllocs", a.Base).If(counted), cell.Number("headAllocs", a.Head).If(counted),
@@ -100,15 +101,15 @@ func View(s *Result) *reports.Document {
 			d.Summarize("%s: %s", f.Subject, f.Message)
 		}
 	}
-	if s.HasTimes() {
+	if s.hasTimes() {
 		d.Note("A benchmark fails if it allocates more, or if it is over %s slower with p < %g.",
-			units.FormatLimit(s.Threshold), Alpha)
+			units.FormatLimit(s.Threshold), alpha)
 	} else {
 		d.Note("Times were not compared.")
 	}
 	if slices.ContainsFunc(s.Benchmarks, func(b Change) bool { return b.Exact != nil }) {
 		d.Note("A benchmark fails if an exact metric, such as a simulated one, worsens by over %s.",
-			units.FormatLimit(ExactTolerance))
+			units.FormatLimit(exactTolerance))
 	}
 	if slices.ContainsFunc(s.Benchmarks, func(b Change) bool { return b.Time != nil && b.Time.Paired }) {
 		d.Note("The times are medians. Base and head ran in turns, and the ratio comes from those pairs of runs.")
