@@ -75,9 +75,11 @@ func View(s *Result) *reports.Document {
 			table.Add(cell.Text("topic", v.Topic).If(len(s.Verdicts) > 1), cell.Text("rule", r.Rule), cell.Text("result", result),
 				cell.Text("details", r.Message))
 			csv.Add(
-				cell.Text("topic", v.Topic), cell.Text("client", v.Client), cell.Count("partitions", v.Partitions), cell.Text("rule", r.Rule),
+				cell.Text("topic", v.Topic), cell.Text("client", v.Client), cell.Count("partitions", v.Partitions),
+				cell.Text("rule", r.Rule),
 				cell.Number("limit", r.Limit), cell.Number("observed", r.Observed), cell.Text("unit", r.Unit),
-				cell.Text("allowed", strings.Join(r.Allowed, " ")), cell.Bool("passed", r.Passed), cell.Text("message", r.Message),
+				cell.Text("allowed", strings.Join(r.Allowed, " ")), cell.Bool("passed", r.Passed),
+				cell.Text("message", r.Message),
 				cell.Text("contract", v.Contract), cell.Count("line", r.Line),
 			)
 		}
@@ -226,14 +228,16 @@ func checkDetails(d *reports.Document, v *contract.Verdict) {
 	}
 	if c := v.Change; c != nil && c.From != c.To {
 		d.VerboseTable(v.Topic+": change since "+c.Since).Add(
-			cell.Text("from", words.TopicName(c.From)), cell.Text("to", words.TopicName(c.To)), cell.Share("keys moved", c.KeysMovedShare),
+			cell.Text("from", words.TopicName(c.From)), cell.Text("to", words.TopicName(c.To)),
+			cell.Share("keys moved", c.KeysMovedShare),
 			cell.Share("records moved", c.RecordsMovedShare), cell.Share("expected", c.ExpectedShare),
 			cell.Bool("clean split", c.CleanSplit))
 	}
 	t := d.VerboseTable(v.Topic + ": other partition counts")
 	for _, g := range v.Growth {
 		t.Add(cell.Count(v.Unit+"s", g.Partitions), cell.Bool("allowed", g.Allowed), cell.Share("keys moved", g.KeysMovedShare),
-			cell.Share("records moved", g.RecordsMovedShare), cell.Bool("clean split", g.CleanSplit), cell.Ratio("imbalance", g.Imbalance))
+			cell.Share("records moved", g.RecordsMovedShare), cell.Bool("clean split", g.CleanSplit), cell.Ratio("imbalance",
+				g.Imbalance))
 	}
 	t = d.VerboseTable(v.Topic + ": agreement with " + v.Present.Client.Name)
 	for _, c := range v.Clients {

@@ -94,7 +94,8 @@ func addTime(d *reports.Document, s *Scenario, r *Result) {
 func addComparison(d *reports.Document, s *Scenario, cdc Coverage) {
 	t := d.Table("")
 	add := func(aspect, events, rows string) {
-		t.Add(cell.Text("aspect", aspect), cell.Text("event sourcing", events), cell.Text("CDC kept for "+s.CDC.Retention.String(), rows))
+		t.Add(cell.Text("aspect", aspect), cell.Text("event sourcing", events),
+			cell.Text("CDC kept for "+s.CDC.Retention.String(), rows))
 	}
 	all := units.FormatPercent(1)
 	add("current state", all, units.FormatPercent(cdc.CurrentState))
