@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"reflect"
+	"strings"
 )
 
 // A Kind is a built-in strategy under the one name that it has in plans, flags, scenarios and results.
@@ -67,18 +68,21 @@ const custom = "custom"
 // tenant. A size that depends on the traffic is known only for the result of [Sizer.Sized].
 //
 // The label of any other strategy is the result of its String method, or else the name of its type.
-func Label(s Strategy) string {
-	label := ShortLabel(s)
+func Label(s Strategy) string { return strings.Join(LabelParts(s), ", ") }
+
+// LabelParts returns what [Label] joins with commas: the [ShortLabel], and then any size and additions.
+func LabelParts(s Strategy) []string {
+	parts := []string{ShortLabel(s)}
 	if Name(s) == custom || !reflect.Indirect(reflect.ValueOf(s)).IsValid() {
-		return label
+		return parts
 	}
 	if detailed, ok := s.(interface{ detail() string }); ok && detailed.detail() != "" {
-		label += ", " + detailed.detail()
+		parts = append(parts, detailed.detail())
 	}
-	if sharing, ok := s.(interface{ additions() string }); ok {
-		label += sharing.additions()
+	if sharing, ok := s.(interface{ additions() []string }); ok {
+		parts = append(parts, sharing.additions()...)
 	}
-	return label
+	return parts
 }
 
 // ShortLabel is like [Label], but leaves out the sizes and additions of a built-in strategy: "salted".

@@ -290,17 +290,17 @@ type Sharing struct {
 }
 
 // additions continues a [Label] with the options that are set.
-func (s Sharing) additions() (text string) {
+func (s Sharing) additions() (names []string) {
 	if s.Salted != nil {
-		text += ", salted"
+		names = append(names, "salted")
 	}
 	if s.Quota != nil {
-		text += ", quota"
+		names = append(names, "quota")
 	}
 	if s.Fair {
-		text += ", fair"
+		names = append(names, "fair")
 	}
-	return text
+	return names
 }
 
 // WithDefaults returns a copy in which a quota without a rate has the default of [Quota]. It fails with [ErrNoTenants]
