@@ -44,6 +44,8 @@ type Row struct {
 	Strategy   string            `json:"strategy"`
 	Label      string            `json:"label"`               // the name with other than default parameters, and swept values
 	Title      string            `json:"title"`               // the same in plain words and with the size, as tables and charts show it
+	Kind       string            `json:"-"`                   // the start of Title, such as "salted"
+	Details    []string          `json:"-"`                   // what Title has after Kind
 	Parameters strategy.Strategy `json:"parameters"`          // with the sizes that follow from the traffic
 	Curve      string            `json:"-"`                   // like Title, without any size that changes along a sweep
 	Migration  Migration         `json:"migration,omitempty"` // empty means at-once
@@ -53,9 +55,10 @@ type Row struct {
 
 // Row names a result of the variant.
 func (r Variant) Row(result *bench.Result) *Row {
+	parts := r.titleParts(result.Strategy)
 	return &Row{
-		Strategy: r.Name, Label: r.FullLabel(), Title: r.title(result.Strategy), Parameters: result.Strategy,
-		Curve: r.curve(), Migration: r.Migration, Sweep: r.Settings(), Result: result,
+		Strategy: r.Name, Label: r.FullLabel(), Title: strings.Join(parts, ", "), Kind: parts[0], Details: parts[1:],
+		Parameters: result.Strategy, Curve: r.curve(), Migration: r.Migration, Sweep: r.Settings(), Result: result,
 	}
 }
 
@@ -91,7 +94,7 @@ func Run(ctx context.Context, runner bench.Runner, scenarios ...*Scenario) (*Out
 		for i, r := range rows {
 			// A default can turn out to have the size that another variant states. Only the label tells those apart.
 			if slices.ContainsFunc(rows[:i], func(other *Row) bool { return other.Title == r.Title && other.Partitions == r.Partitions }) {
-				r.Title = r.Label
+				r.Title, r.Kind, r.Details = r.Label, r.Label, nil
 			}
 		}
 		for ofCount := range slices.Chunk(rows, len(s.Variants)) {

@@ -80,24 +80,24 @@ func (r Variant) FullLabel() string {
 	return label
 }
 
-// title is like FullLabel in plain words, for the strategy with its sizes.
-func (r Variant) title(sized strategy.Strategy) string {
-	title := strategy.Label(sized)
+// titleParts is like FullLabel in plain words, for the strategy with its sizes. The first part is the kind of strategy.
+func (r Variant) titleParts(sized strategy.Strategy) []string {
+	parts := strategy.LabelParts(sized)
 	for name, value := range jsonFields(r.Parameters()) {
 		if slices.Contains(r.beyondTitle, name) {
-			title += ", " + name + "=" + labelValue(value)
+			parts = append(parts, name+"="+labelValue(value))
 		}
 	}
 	if r.ordinal > 0 {
-		title += fmt.Sprintf(" #%d", r.ordinal)
+		parts[len(parts)-1] += fmt.Sprintf(" #%d", r.ordinal)
 	}
 	if r.Migration != "" {
-		title += ", " + string(r.Migration)
+		parts = append(parts, string(r.Migration))
 	}
 	for _, s := range r.scenarioSweep {
-		title += ", " + shortPath(s.Path) + "=" + s.Value
+		parts = append(parts, shortPath(s.Path)+"="+s.Value)
 	}
-	return title
+	return parts
 }
 
 // curve names the strategy by what all values of a sweep have in common.

@@ -33,7 +33,7 @@ func VerifyView(v *verify.Report) *reports.Document {
 	var measured []*verify.Comparison
 	for i, c := range v.Comparisons {
 		if c.Measured == nil {
-			d.Note("Skipped %s: %s", name(c), words.WithFullStop(c.Skipped))
+			d.Note("Skipped %s: %s.", name(c), c.Skipped)
 			continue
 		}
 		measured = append(measured, c)
@@ -91,7 +91,7 @@ func DryRunView(v *verify.Report) *reports.Document {
 	total := 0.0
 	for _, c := range v.Comparisons {
 		if c.Skipped != "" {
-			d.Note("Would skip %s on %s: %s", c.Label, units.Plural(c.Partitions, "partition"), words.WithFullStop(c.Skipped))
+			d.Note("Would skip %s on %s: %s.", c.Label, units.Plural(c.Partitions, "partition"), c.Skipped)
 			continue
 		}
 		total += c.ExpectedSeconds

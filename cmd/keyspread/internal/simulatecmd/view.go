@@ -80,6 +80,7 @@ type simulation struct {
 	today         int            // the partition count from which keys move
 	inBytes       bool           // the consumers are limited in bytes
 	severalCounts bool
+	omitted       int // the optional columns up to this one do not fit the main table
 	showsRanges   bool
 	subtitle      string
 }
@@ -117,7 +118,7 @@ func newSimulation(o *scenario.Outcome) simulation {
 		v.Checks = append(v.Checks, reports.Check{
 			Subject: name, Rule: violation.Assertion, Status: reports.Failed, Message: describeViolation(violation),
 		})
-		v.Summarize("Assertion failed: %s", words.WithFullStop(describeViolation(violation)))
+		v.Summarize("Assertion failed: %s.", describeViolation(violation))
 	}
 	v.summarize(o)
 	v.overview()
@@ -151,9 +152,9 @@ func newSimulation(o *scenario.Outcome) simulation {
 
 // name names a row within a sentence, where the commas of its title would mislead: "salted (8 salts) on 24 partitions".
 func (v simulation) name(r *scenario.Row) string {
-	name := r.Title
-	if kind, details, found := strings.Cut(name, ", "); found && name != r.Label {
-		name = kind + " (" + details + ")"
+	name := r.Kind
+	if len(r.Details) > 0 {
+		name += " (" + strings.Join(r.Details, ", ") + ")"
 	}
 	if v.severalCounts {
 		name += " on " + units.Plural(r.Partitions, "partition")

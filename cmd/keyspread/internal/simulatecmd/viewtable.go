@@ -56,43 +56,55 @@ func (v simulation) switches() bool {
 // showsBound reports whether there are routings to compare with the bound, for the group that the bound is for.
 func (v simulation) showsBound() bool { return !v.changing && v.results[0].KeysMovedShare != nil }
 
-func (v *simulation) cells(r *scenario.Row, names ...string) (row reports.Row) {
-	for _, name := range names {
-		m, _ := metrics.Lookup(name)
-		m.Label = strings.TrimSuffix(m.Label, " latency") // The table must fit 100 columns.
-		if name == "latencyP99Seconds" && !r.KeepsUp() {  // As in a plan, a number would only reflect the length of the run.
-			row = append(row, cell.Text(m.Label, "grows"))
-		} else {
-			row = append(row, v.briefCell(m, r))
+// A table that is too wide would be printed in two parts. So these columns give way in turn, and stay for --verbose.
+const (
+	latencyColumn = iota + 1
+	keysMovedColumn
+	imbalanceColumn
+)
+
+// shows reports whether the main table has room for an optional column.
+func (v simulation) shows(column int) bool { return column > v.omitted }
+
+// cell returns a metric of a row for the overview.
+func (v *simulation) cell(r *scenario.Row, name string) reports.Cell {
+	m, _ := metrics.Lookup(name)
+	if name == "latencyP99Seconds" {
+		m.Label = "p99"   // The table must fit 100 columns.
+		if !r.KeepsUp() { // As in a plan, a number would only reflect the length of the run.
+			return cell.Text(m.Label, "grows")
 		}
 	}
-	return row
+	return v.briefCell(m, r)
 }
 
 // figures returns the cells of one row of the main table, apart from its name.
 func (v *simulation) figures(r *scenario.Row) reports.Row {
-	row := v.cells(r, "utilisation")
+	row := reports.Row{v.cell(r, "utilisation")}
 	row[0].Tone = reports.ToneOf(r.Utilisation, metrics.UtilisationLimit)
-	imbalance := cell.Ratio(v.imbalanceColumn(), r.Imbalance)
+	imbalance := cell.Ratio(v.imbalanceHeading(), r.Imbalance)
 	if v.inBytes { // The utilisation beside it is in bytes too.
-		imbalance = cell.Ratio(v.imbalanceColumn(), r.BytesImbalance)
+		imbalance = cell.Ratio(v.imbalanceHeading(), r.BytesImbalance)
 	}
 	if !r.RangesOverNames("imbalance") && r.Runs > 1 && !v.inBytes {
 		imbalance = cell.WithRange(imbalance, r.Intervals["imbalance"])
 	}
-	row = slices.Concat(row, reports.Row{imbalance}, v.cells(r, "latencyP99Seconds"),
-		reports.Row{layout.SplitCell(&r.SplitShare, r.SplitsAnyKey)}, v.cells(r, "reorderedShare"))
 	moves := cell.OrNaN(r.KeysMovedShare) > 0
-	row = append(row, cell.Share("keys moved", r.KeysMovedShare).If(moves),
+	row = append(row,
+		imbalance.If(v.shows(imbalanceColumn)),
+		v.cell(r, "latencyP99Seconds").If(v.shows(latencyColumn)),
+		layout.SplitCell(&r.SplitShare, r.SplitsAnyKey),
+		v.cell(r, "reorderedShare"),
+		cell.Share("keys moved", r.KeysMovedShare).If(moves && v.shows(keysMovedColumn)),
 		cell.Share("traffic moved", r.RecordsMovedShare).If(moves),
 		layout.OvertakenCell(r.OvertakenRecords).If(moves && !v.changing))
 	if v.withTenants && !v.ofTenants {
-		row = append(row, v.cells(r, "victims")...)
+		row = append(row, v.cell(r, "victims"))
 	}
 	return row
 }
 
-func (v simulation) imbalanceColumn() string {
+func (v simulation) imbalanceHeading() string {
 	column := "imbalance"
 	if v.inBytes {
 		column = "byte imbalance"
@@ -109,10 +121,22 @@ func (v *simulation) overview() {
 		tenants := v.Table("")
 		for _, r := range v.results {
 			name := reports.Row{cell.Text("strategy", r.Title), cell.Count("partitions", r.Partitions).If(v.severalCounts)}
-			tenants.Add(slices.Concat(name, v.cells(r, "victims", v.latency.Name, "lagMax"))...)
+			tenants.Add(append(name, v.cell(r, "victims"), v.cell(r, v.latency.Name), v.cell(r, "lagMax"))...)
 		}
 	}
-	t, setups := v.Table(""), v.setups()
+	t := v.Table("")
+	v.addRows(t)
+	for !t.Fits() && v.shows(imbalanceColumn) {
+		v.omitted++
+		t.Rows = nil
+		v.addRows(t)
+	}
+	v.quotasAndDiversions()
+	v.switchTable()
+}
+
+func (v *simulation) addRows(t *reports.Table) {
+	setups := v.setups()
 	for _, setup := range setups {
 		if len(setups) == len(v.results) {
 			v.addAlone(t, setup[0])
@@ -120,19 +144,6 @@ func (v *simulation) overview() {
 			v.addSetup(t, setup)
 		}
 	}
-	// A table that is too wide would be printed in two parts. So these columns give way in turn, and stay for --verbose.
-	for _, column := range []string{"p99", "keys moved", v.imbalanceColumn()} {
-		if t.Fits() {
-			break
-		}
-		for _, row := range t.Rows {
-			if i := slices.IndexFunc(row, func(c reports.Cell) bool { return c.Column == column }); i >= 0 {
-				row[i].Value = nil
-			}
-		}
-	}
-	v.quotasAndDiversions()
-	v.switchTable()
 }
 
 // addSetup adds the rows of one setup to the main table, between a heading and their bound.
@@ -153,8 +164,8 @@ func (v *simulation) addSetup(t *reports.Table, setup []*scenario.Row) {
 	}
 	if b := setup[0].Bound; v.showsBound() {
 		lowest := cell.Utilisation("utilisation", b.Utilisation, metrics.UtilisationLimit)
-		t.Add(cell.Text("strategy", layout.BoundName), lowest, cell.Ratio(v.imbalanceColumn(), b.Imbalance),
-			cell.Share("split", 0.0))
+		imbalance := cell.Ratio(v.imbalanceHeading(), b.Imbalance).If(v.shows(imbalanceColumn))
+		t.Add(cell.Text("strategy", layout.BoundName), lowest, imbalance, cell.Share("split", 0.0))
 	}
 }
 
