@@ -194,8 +194,10 @@ func benchmarks(s *benchmarkResults, content string) *reports.Document {
 		d.Basis = "Balance, ordering loss and churn are simulated. " + d.Basis
 	}
 	rest := &reports.Document{Title: "All figures"}
+	var functions []string
 	for _, results := range layout.GroupBy(s.Results, benchmarkSummary.function) {
 		f := newFamily(results)
+		functions = append(functions, f.name)
 		f.about = describedIn(content, f.name)
 		overview := f.overview(measured)
 		figures := f.figures(overview, measured)
@@ -212,7 +214,7 @@ func benchmarks(s *benchmarkResults, content string) *reports.Document {
 	if d.Summary == nil {
 		d.Summary = []string{spanFinding(s.Results)}
 	}
-	method := addRemarks(d, content)
+	method := addRemarks(d, functions, content)
 	for _, section := range []*reports.Document{rest, method} {
 		if len(section.Sections)+len(section.Notes) > 0 {
 			d.Sections = append(d.Sections, section)
@@ -227,15 +229,15 @@ var remarkLine = regexp.MustCompile(`(?m)^(blocker|missing|note|about)(?:-(\S+))
 
 // addRemarks puts a line such as "missing-redis: …" in the summary, and returns the method. A line such as "note-dedup: …"
 // goes to the method of BenchmarkDedup, or to the top of the method if there is no such benchmark.
-func addRemarks(d *reports.Document, content string) (method *reports.Document) {
+func addRemarks(d *reports.Document, functions []string, content string) (method *reports.Document) {
 	method = &reports.Document{Title: "Method"}
-	for _, section := range d.Sections {
-		method.Sections = append(method.Sections, &reports.Document{Title: section.Title})
+	for _, function := range functions {
+		method.Sections = append(method.Sections, &reports.Document{Title: function})
 	}
 	seen := map[string]bool{}
 	for _, match := range remarkLine.FindAllStringSubmatch(content, -1) {
 		line, kind, subject, remark := match[0], match[1], match[2], match[3]
-		i := slices.IndexFunc(method.Sections, func(s *reports.Document) bool { return strings.EqualFold(s.Title, subject) })
+		i := slices.IndexFunc(functions, func(function string) bool { return strings.EqualFold(function, subject) })
 		switch {
 		case seen[line], kind == "about":
 		case kind == "blocker":

@@ -231,7 +231,7 @@ func (f family) dotChart(rows []familyRow, measured string) *reports.Chart {
 	}
 	metric := rows[0].Values[0].cell()
 	c.Subtitle = "The median and the range of the runs"
-	if metric.Column == "sec/op" {
+	if rows[0].Values[0].Unit == "sec/op" {
 		metric.Column = "time per operation"
 		c.Subtitle += ", " + measured
 	}

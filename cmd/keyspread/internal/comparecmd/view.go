@@ -79,21 +79,12 @@ func view(s *report) *reports.Document {
 			chart.Dots = append(chart.Dots, dot)
 		}
 	}
-	switch all := units.Plural(len(names), "benchmark"); {
-	case len(names) == 0:
-		d.Summarize("Nothing was compared, because all benchmarks are new.")
-	case failed > 0:
-		d.Summarize("%d of %s regressed.", failed, all)
-	case inconclusive > 0:
-		d.Summarize("%d of %s may have regressed, but the runs cannot confirm it.", inconclusive, all)
-	default:
-		d.Summarize("No regression was found in %s.", all)
-	}
 	for _, f := range words.Findings(s.Findings) {
 		skipped := reports.Check{Subject: "benchmarks", Rule: string(f.Code), Status: reports.Skipped, Message: f.Text}
 		d.Checks = append(d.Checks, skipped)
 	}
-	layout.MentionSkipped(d)
+	chart.Title = words.Join(". ", verdictClause(len(names), failed, inconclusive), layout.SkippedClause(d.Checks))
+	d.Summarize("%s.", chart.Title)
 	for _, f := range d.Checks {
 		// An inconclusive time has a warning of its own.
 		inconclusiveMemory := f.Status == reports.Skipped && (f.Rule == "allocs" || f.Rule == "bytes")
@@ -116,9 +107,22 @@ func view(s *report) *reports.Document {
 	}
 	// A chart has a limited number of rows, so the slowest come first.
 	slices.SortStableFunc(chart.Dots, func(a, b reports.Dot) int { return cmp.Compare(b.Value, a.Value) })
-	chart.Title = layout.Headline(d)
 	d.AddChart(chart)
 	return d
+}
+
+// verdictClause answers whether any of the benchmarks has regressed.
+func verdictClause(benchmarks, failed, inconclusive int) string {
+	all := units.Plural(benchmarks, "benchmark")
+	switch {
+	case benchmarks == 0:
+		return "Nothing was compared, because all benchmarks are new"
+	case failed > 0:
+		return fmt.Sprintf("%d of %s regressed", failed, all)
+	case inconclusive > 0:
+		return fmt.Sprintf("%d of %s may have regressed, but the runs cannot confirm it", inconclusive, all)
+	}
+	return "No regression was found in " + all
 }
 
 func allocsText(a *Allocs) string {

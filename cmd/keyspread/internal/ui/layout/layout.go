@@ -28,15 +28,23 @@ var BenchName = strings.NewReplacer(" ", "_", "/", "_", "=", "_", "*", "_", `\`,
 
 // MentionSkipped adds the number of skipped checks to the first line.
 func MentionSkipped(d *reports.Document) {
+	if clause := SkippedClause(d.Checks); clause != "" {
+		d.Summary[0] += " " + clause + "."
+	}
+}
+
+// SkippedClause says how many checks were skipped, without a full stop. It is empty if none was.
+func SkippedClause(checks []reports.Check) string {
 	skipped := 0
-	for _, c := range d.Checks {
+	for _, c := range checks {
 		if c.Status == reports.Skipped {
 			skipped++
 		}
 	}
-	if skipped > 0 {
-		d.Summary[0] += " " + units.Plural(skipped, "check") + " could not be made."
+	if skipped == 0 {
+		return ""
 	}
+	return units.Plural(skipped, "check") + " could not be made"
 }
 
 // LagRule names the check that fails unless a group keeps up.
