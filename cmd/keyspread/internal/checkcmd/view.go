@@ -52,7 +52,7 @@ func View(s *Result) *reports.Document {
 		}
 		var failed []string
 		for i := range v.Rules {
-			v.Rules[i].Message = ruleMessage(v.Rules[i])
+			v.Rules[i].CompleteMessage(words.Name)
 			r := v.Rules[i]
 			if v.Resource != "" { // Topics on several clusters can have the same name.
 				r.Message = v.Resource + ": " + r.Message
@@ -101,7 +101,7 @@ func View(s *Result) *reports.Document {
 			}
 		}
 		if f, ok := finding.Find(v.Findings, contract.UnreadableFile); ok && f.Other != "" {
-			commands := strings.Split(f.Other, " && ")
+			commands := contract.TerraformCommands(f.Other)
 			d.Steps = []reports.Step{{Action: "check-terraform", Text: "Check Terraform's topics.", Properties: commands}}
 		}
 		checkDetails(d, v)
@@ -190,15 +190,6 @@ func topicNames(verdicts []*contract.Verdict) map[*contract.Verdict]string {
 		}
 	}
 	return names
-}
-
-// ruleMessage fills in the keys that a rule mentions.
-func ruleMessage(r contract.RuleResult) string {
-	parts := strings.SplitN(r.Message, contract.KeyMark, len(r.Keys)+1)
-	for i := range parts[1:] {
-		parts[i] += words.Name(r.Keys[i])
-	}
-	return strings.Join(parts, "")
 }
 
 func checkBasis(v *contract.Verdict) string {

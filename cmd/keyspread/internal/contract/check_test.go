@@ -61,7 +61,13 @@ func result(t testing.TB, v *contract.Verdict, rule string) contract.RuleResult 
 	if at < 0 {
 		t.Fatalf("no result of %s in %+v", rule, v.Rules)
 	}
-	return v.Rules[at]
+	return withMarks(v.Rules[at])
+}
+
+// withMarks completes the message of a rule with a mark in place of each key.
+func withMarks(r contract.RuleResult) contract.RuleResult {
+	r.CompleteMessage(func(partition.Name) string { return "<key>" })
+	return r
 }
 
 // countries returns twelve country codes, one of which has 80% of the records.
@@ -93,7 +99,7 @@ func TestCountries(t *testing.T) {
 		{"minDistinctKeys", 480, 12, 6, "The sample has 12 distinct keys, and the minimum is 480."},
 		{"partitions", 48, 12, 3, "The sample has 12 distinct keys for 48 partitions. At least 36 will be idle."},
 	} {
-		got := v.Rules[i]
+		got := withMarks(v.Rules[i])
 		if got.Rule != want.rule || got.Passed || *got.Limit != want.limit ||
 			!scalar.EqualWithinAbs(*got.Observed, want.observed, 1e-12) ||
 			got.Line != want.line || got.Message != want.message {
@@ -198,7 +204,7 @@ func TestProposals(t *testing.T) {
 		v := c.Check(keys, p)
 		var broken, messages []string
 		for _, r := range v.Rules {
-			messages = append(messages, r.Message)
+			messages = append(messages, withMarks(r).Message)
 			if !r.Passed {
 				broken = append(broken, r.Rule)
 			}
@@ -371,7 +377,8 @@ func TestMessagesHaveNoKeys(t *testing.T) {
 	c := newContract(t, 48, "maxImbalance: 1.5\nmaxKeyShare: 20 %\nallowedGrowth: [96]\nallowedClients: [sarama]")
 	var keys []string
 	for _, r := range c.Check(countries(t), contract.Options{}).Rules {
-		if strings.Contains(r.Message, "US") || strings.Count(r.Message, contract.KeyMark) != len(r.Keys) {
+		r = withMarks(r)
+		if strings.Contains(r.Message, "US") || strings.Count(r.Message, "<key>") != len(r.Keys) {
 			t.Errorf("%+v", r)
 		}
 		for _, key := range r.Keys {

@@ -18,7 +18,7 @@ const (
 	// from the topic's own file.
 	UnknownCount finding.Code = "unknown-count"
 	// UnreadableFile means that the file Subject is a template, has an unknown format, or is invalid in the base.
-	// If Other is set, the file is in Terraform's language, and Other is a shell command that checks it.
+	// If Other is set, the file is in Terraform's language, and Other is the directory for [TerraformCommands].
 	UnreadableFile finding.Code = "unreadable-file"
 	// ChangeExcluded means that a topic is removed or resized in the file Subject, but others are checked. If Other is
 	// set, the topic has moved from that file to Subject.

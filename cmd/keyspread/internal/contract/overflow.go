@@ -111,10 +111,11 @@ func (p placer) undiverted(r *RuleResult) string {
 	rate := func(x float64) string { return units.Rate{PerSecond: x, Bytes: o.ByBytes}.Format() }
 	text := fmt.Sprintf("Partition %d receives %s, and its budget is %s.", busiest, rate(loads[busiest]/seconds),
 		rate(o.PartitionRate))
-	key := r.mention(p.keys.Name(floats.MaxIdx(atHome), p.KeyEncoding))
+	key := p.keys.Name(floats.MaxIdx(atHome), p.KeyEncoding)
 	if !p.diverted(list[0]) {
-		return text + " Key " + key + " is not diverted, so the router is missing." + deployFix + waitFix
+		r.mention(text+" Key ", key)
+		return " is not diverted, so the router is missing." + deployFix + waitFix
 	}
-	return text + " Too little of key " + key + " is diverted: a producer lacks the router, or its acknowledgements " +
-		"are too rare." + deployFix + waitFix
+	r.mention(text+" Too little of key ", key)
+	return " is diverted: a producer lacks the router, or its acknowledgements are too rare." + deployFix + waitFix
 }

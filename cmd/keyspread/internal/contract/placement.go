@@ -53,6 +53,7 @@ func (k *checker) placement() *RuleResult {
 	case p.routes == nil:
 		return nil
 	}
+	// Each of these returns "", or mentions a key and returns the rest of the message.
 	for _, find := range []func(*RuleResult) string{p.unhashed, p.unrouted, p.unsalted, p.undiverted} {
 		if r.Message = find(r); r.Message != "" {
 			return r
@@ -242,8 +243,9 @@ func (p placer) unsalted(r *RuleResult) string {
 		byChance := distuv.Binomial{N: float64(all), P: expected}
 		if share > minExcess*expected && byChance.Survival(float64(stayed-1)) < significance {
 			r.Observed = &share
-			return fmt.Sprintf("Key %s has %s of %s on partition %d instead of %s. A producer does not have the plan.",
-				r.mention(p.keys.Name(key, p.KeyEncoding)), units.FormatPercent(share), p.records(all), p.hashed[key],
+			r.mention("Key ", p.keys.Name(key, p.KeyEncoding))
+			return fmt.Sprintf(" has %s of %s on partition %d instead of %s. A producer does not have the plan.",
+				units.FormatPercent(share), p.records(all), p.hashed[key],
 				units.FormatPercent(expected)) + deployFix + p.hint()
 		}
 	}
@@ -332,9 +334,9 @@ func (p placer) tallyAll(selected func(formats.Placed) bool) (t tally) {
 func (p placer) describe(r *RuleResult, t tally, which string) string {
 	r.Observed = new(float64(t.wrong) / float64(t.records))
 	last := t.misplaced[len(t.misplaced)-1]
-	return fmt.Sprintf("%s of %s %s are misplaced: key %s is on partition %d instead of %d.",
-		units.FormatPercent(*r.Observed), p.records(t.records), which, r.mention(p.keys.Name(last.Key, p.KeyEncoding)),
-		last.Partition, p.routes[last.Key][0])
+	misplaced := fmt.Sprintf("%s of %s %s are misplaced", units.FormatPercent(*r.Observed), p.records(t.records), which)
+	r.mention(misplaced+": key ", p.keys.Name(last.Key, p.KeyEncoding))
+	return fmt.Sprintf(" is on partition %d instead of %d.", last.Partition, p.routes[last.Key][0])
 }
 
 func (p placer) records(n int64) string {

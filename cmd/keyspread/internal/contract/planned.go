@@ -110,8 +110,8 @@ func (k *checker) utilisation() *RuleResult {
 		r.Message += fmt.Sprintf(" The sample is scaled to a peak of %s.", rate(load.Rate))
 	}
 	if !k.missalted.IsZero() {
-		r.Message += fmt.Sprintf(" Key %s has suffixes, but not the chosen salts in turn. Append those under "+
-			"chosenSalts in the plan.", r.mention(k.missalted))
+		r.mention(" Key ", k.missalted)
+		r.Message += " has suffixes, but not the chosen salts in turn. Append those under chosenSalts in the plan."
 	} else if !r.Passed {
 		r.Message += fmt.Sprintf(" Plan again with this traffic and --base %s.", words.ShellQuote(k.Name))
 	}

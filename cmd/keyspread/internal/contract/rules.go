@@ -6,7 +6,6 @@ import (
 	"math"
 	"slices"
 	"strconv"
-	"strings"
 
 	"gonum.org/v1/gonum/floats"
 
@@ -121,7 +120,8 @@ func (k *checker) maxImbalance() *RuleResult {
 	r.Message += fmt.Sprintf(" %s of the %s go to %s %d",
 		units.FormatPercent(slices.Max(loads)/total), k.spread.By, k.spread.Unit, floats.MaxIdx(loads))
 	if !r.Passed && hot != nil {
-		r.Message += fmt.Sprintf(", and key %s alone has %s", r.mention(hot.Key), units.FormatPercent(hot.Share))
+		r.mention(", and key ", hot.Key)
+		r.Message += " alone has " + units.FormatPercent(hot.Share)
 	}
 	r.Message += "."
 	if e := k.spread.ImbalanceError; e != nil && math.Abs(*imbalance-k.MaxImbalance) < *e {
@@ -162,8 +162,9 @@ func (k *checker) maxKeyShare() *RuleResult {
 	share := k.spread.Share(k.keys.Counted(k.sample.top))
 	if b := k.keyBurst; b.Share > share {
 		r := k.limitResult(RuleMaxKeyShare, Share, subject, &b.Share, float64(k.MaxKeyShare))
-		r.Message += fmt.Sprintf(" Key %s has this share %s. No key has more than %s of the whole sample.",
-			r.mention(b.Key), describeWindow(b.Start, b.Window), units.FormatPercent(share))
+		r.mention(" Key ", b.Key)
+		r.Message += fmt.Sprintf(" has this share %s. No key has more than %s of the whole sample.",
+			describeWindow(b.Start, b.Window), units.FormatPercent(share))
 		return r
 	}
 	r := k.limitResult(RuleMaxKeyShare, Share, subject, &share, float64(k.MaxKeyShare))
@@ -172,7 +173,8 @@ func (k *checker) maxKeyShare() *RuleResult {
 	if finding.Has(k.spread.Findings, finding.RelativeWeights) {
 		load = "this share"
 	}
-	r.Message += fmt.Sprintf(" Key %s has %s.", r.mention(k.keys.Name(k.sample.top, k.KeyEncoding)), load)
+	r.mention(" Key ", k.keys.Name(k.sample.top, k.KeyEncoding))
+	r.Message += " has " + load + "."
 	if s := k.keys.Sampling(); s != nil && r.Passed && share+float64(s.Undercount)/float64(k.spread.Records) > *r.Limit {
 		r.inconclusive()
 	} else if k.spread.Sampled() {
@@ -307,41 +309,44 @@ func (k *checker) allowedClients() *RuleResult {
 	for _, client := range k.AllowedClients {
 		r.Allowed = append(r.Allowed, client.Name)
 	}
-	var problems []string
 	for _, c := range k.verdict.Clients {
 		if c.Share == nil {
 			r.Observed = nil
 		} else if r.Observed != nil && *c.Share < *r.Observed {
 			r.Observed = c.Share
 		}
-		agreement := fmt.Sprintf("Client %s %s.", c.Client, k.describeAgreement(r, c))
-		if !c.Allowed {
-			agreement += " It is not in allowedClients."
+		if c.Allowed && c.First == nil && c.Keys > 0 {
+			continue
 		}
-		if !c.Allowed || c.First != nil || c.Keys == 0 {
-			problems = append(problems, agreement)
+		if !r.Passed {
+			r.Message += " "
+		}
+		r.Passed = false
+		k.describeAgreement(r, c)
+		if !c.Allowed {
+			r.Message += " It is not in allowedClients."
 		}
 	}
-	r.Passed = len(problems) == 0
-	r.Message = strings.Join(problems, " ")
 	if r.Passed {
 		r.Message = "All allowed clients place the keys as " + k.Client.Name + " does."
 	}
 	return r
 }
 
-func (k *checker) describeAgreement(r *RuleResult, c ClientResult) string {
-	if records, _ := k.keys.Total(); records == 0 {
-		return fmt.Sprintf("cannot be compared with %s: the sample has no records", k.Client.Name)
+// describeAgreement adds a sentence about a client to the message.
+func (k *checker) describeAgreement(r *RuleResult, c ClientResult) {
+	r.Message += "Client " + c.Client
+	switch records, _ := k.keys.Total(); {
+	case records == 0:
+		r.Message += fmt.Sprintf(" cannot be compared with %s: the sample has no records.", k.Client.Name)
+	case c.Keys == 0:
+		r.Message += fmt.Sprintf(" cannot be compared with %s: neither client hashes these keys.", k.Client.Name)
+	case c.First == nil:
+		r.Message += fmt.Sprintf(" matches %s on all keys.", k.Client.Name)
+	default:
+		r.mention(fmt.Sprintf(" matches %s on only %s of keys: key ", k.Client.Name, units.FormatPercent(*c.Share)), c.First.Key)
+		r.Message += fmt.Sprintf(" goes to %s instead of %s.", c.First.Other, c.First.Present)
 	}
-	if c.Keys == 0 {
-		return fmt.Sprintf("cannot be compared with %s: neither client hashes these keys", k.Client.Name)
-	}
-	if c.First == nil {
-		return fmt.Sprintf("matches %s on all keys", k.Client.Name)
-	}
-	return fmt.Sprintf("matches %s on only %s of keys: key %s goes to %s instead of %s",
-		k.Client.Name, units.FormatPercent(*c.Share), r.mention(c.First.Key), c.First.Other, c.First.Present)
 }
 
 // addWarnings reports risks that do not fail any rule.

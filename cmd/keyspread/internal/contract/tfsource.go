@@ -2,7 +2,6 @@ package contract
 
 import (
 	"cmp"
-	"fmt"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -45,21 +44,22 @@ func (s *Sources) uncheckedTerraform(hasOthers bool) ([]*TopicChange, error) {
 	}
 	at := slices.IndexFunc(s.tfSources, func(f tfSource) bool { return f.hasTopics })
 	first := s.tfSources[max(0, at)].path
-	command := s.planCommand(first)
+	root := s.rootModule(first)
 	switch {
 	case !hasOthers || slices.ContainsFunc(s.Paths, func(path string) bool { return isTFSource(path) && isFile(path) }):
-		return nil, &config.Error{Name: first, Problem: "only the output of terraform show -json can be checked", Fix: "run " + command}
+		fix := "run " + strings.Join(TerraformCommands(root), " && ")
+		return nil, &config.Error{Name: first, Problem: "only the output of terraform show -json can be checked", Fix: fix}
 	case at < 0:
 		return nil, nil
 	}
 	t := &TopicChange{After: unreadableFile(first)[0]}
-	t.warn(finding.Finding{Code: UnreadableFile, Subject: first, Other: command})
+	t.warn(finding.Finding{Code: UnreadableFile, Subject: first, Other: root})
 	return []*TopicChange{t}, nil
 }
 
-// planCommand returns a shell command that checks the root module of a file: the file's own directory if that is a
+// rootModule returns the directory of the root module of a file: the file's own directory if that is a
 // root, or else the first root, or else the highest directory.
-func (s *Sources) planCommand(path string) string {
+func (s *Sources) rootModule(path string) string {
 	rank := func(f tfSource) int {
 		switch {
 		case f.isRoot && filepath.Dir(f.path) == filepath.Dir(path):
@@ -70,9 +70,16 @@ func (s *Sources) planCommand(path string) string {
 		return strings.Count(f.path, string(filepath.Separator))
 	}
 	root := slices.MinFunc(s.tfSources, func(a, b tfSource) int { return cmp.Compare(rank(a), rank(b)) })
+	return nearestDir(filepath.Dir(root.path))
+}
+
+// TerraformCommands returns the shell commands that check the topics of the root module in a directory.
+func TerraformCommands(dir string) []string {
 	terraform := "terraform"
-	if dir := nearestDir(filepath.Dir(root.path)); dir != "." {
+	if dir != "." {
 		terraform += " -chdir=" + words.ShellQuote(dir)
 	}
-	return fmt.Sprintf("%s plan -out=tfplan && %[1]s show -json tfplan > tfplan.json && keyspread check tfplan.json", terraform)
+	return []string{
+		terraform + " plan -out=tfplan", terraform + " show -json tfplan > tfplan.json", "keyspread check tfplan.json",
+	}
 }

@@ -49,18 +49,29 @@ type RuleResult struct {
 	Blocked  bool     `json:"blocked,omitempty"` // the rule would have passed, but the verdict has a blocker
 	Line     int      `json:"line"`              // line of the rule in the contract file
 
-	// Message has [KeyMark] in place of each of the Keys, so that they can be redacted.
+	// A message mentions keys only through Keys, so that they can be redacted. Until [RuleResult.CompleteMessage] is
+	// called, Message has only the words after the last of them.
 	Message string           `json:"message"`
 	Keys    []partition.Name `json:"keys,omitempty"`
+
+	beforeKeys []string // the words before each of the Keys
 }
 
-// KeyMark stands for a key in the message of a rule.
-const KeyMark = "<key>"
-
-// mention adds a key to r, and returns the text that stands for it in the message.
-func (r *RuleResult) mention(key partition.Name) string {
+// mention continues the message with some words, and then a key.
+func (r *RuleResult) mention(before string, key partition.Name) {
+	r.beforeKeys = append(r.beforeKeys, r.Message+before)
 	r.Keys = append(r.Keys, key)
-	return KeyMark
+	r.Message = ""
+}
+
+// CompleteMessage sets Message to the whole text, with each key as name writes it. A second call changes nothing.
+func (r *RuleResult) CompleteMessage(name func(partition.Name) string) {
+	var text strings.Builder
+	for i, before := range r.beforeKeys {
+		text.WriteString(before + name(r.Keys[i]))
+	}
+	r.Message = text.String() + r.Message
+	r.beforeKeys = nil
 }
 
 // withdrawIfBlocked lets no rule pass on a false assumption.
