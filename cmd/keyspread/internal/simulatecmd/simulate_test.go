@@ -1,23 +1,37 @@
 package simulatecmd
 
 import (
+	"fmt"
 	"io"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 	"time"
 
 	"gonum.org/v1/gonum/floats/scalar"
 	"gotest.tools/v3/assert"
+	is "gotest.tools/v3/assert/cmp"
 
+	"github.com/keyspread/keyspread/bench"
+	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/plan"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/cmdtest"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/demand"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/formats"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/redact"
+	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/reports"
 )
 
 func newRequest(path, stdin string) *Request {
 	r := &input.Reader{Stdin: strings.NewReader(stdin), Console: ui.NewConsole(io.Discard, "")}
-	return &Request{Question: demand.Question{Source: r, Path: path}}
+	return &Request{Question: demand.Question{Source: r, Path: path}, MaxTimings: 1, MaxNamings: 3}
 }
 
 const tenPerSecond = "{name: s, workload: {duration: 1s, rate: 10/s, users: {count: 3}}, consumers: {service: {rate: 50/s}}}"
@@ -73,5 +87,178 @@ func TestDurationOfADescription(t *testing.T) {
 		loaded, err := o.loadWorkload(t.Context())
 		assert.NilError(t, err)
 		assert.Equal(t, loaded[0].Cases()[0].Traffic.Duration, want)
+	}
+}
+
+const hotKeys = "key,count\nbot-7,60\na,10\nb,10\nc,10\nd,10\n"
+
+// onKeys returns a request for an INPUT, with both rates.
+func onKeys(path, stdin string) *Request {
+	o := newRequest(path, stdin)
+	o.SetsTraffic = true
+	o.Demand = plan.Demand{Rate: 10, ConsumerRate: 5, MaxSimulatedRecords: 300, MaxNamings: 3}
+	o.Partitions = []int{4}
+	return o
+}
+
+// burstTrace returns five minutes of records, with a hot key in the second one.
+func burstTrace() string {
+	text := "time,key\n"
+	for second := range 300 {
+		text += fmt.Sprintf("%d,user-%d\n", 1_700_000_000+second, second%20)
+		if second/60 == 1 {
+			text += strings.Repeat(fmt.Sprintf("%d,bot\n", 1_700_000_000+second), 5)
+		}
+	}
+	return text
+}
+
+func encoding(t *testing.T, name string) *partition.KeyEncoding {
+	e, err := partition.ParseKeyEncoding(name)
+	assert.NilError(t, err)
+	return &e
+}
+
+func TestSimulateKeys(t *testing.T) {
+	described := onKeys("keys=50,top-key=50%", "")
+	described.Strategies = []string{"key-hash", "salted"}
+	integers := onKeys("-", "key,count\n7,90\n8,5\n9,5\n")
+	integers.Settings.Encoding = encoding(t, "int64")
+	trace := onKeys("-", burstTrace())
+	trace.Demand.Rate = 0
+	trace.Demand.Consumers = 2
+	trace.Strategies = []string{"key-hash"}
+	var text strings.Builder
+	for _, o := range []*Request{described, integers, trace} {
+		o.Source.Console = ui.NewConsole(&text, "keyspread")
+		d := View(simulate(t, o))
+		fmt.Fprintf(&text, "# %s\n%s", d.Title, cmdtest.Encode(t, reports.Text, d))
+		for _, chart := range d.Charts {
+			fmt.Fprintf(&text, "chart %s: %s\n", chart.Name, chart.Subtitle)
+		}
+	}
+	cmdtest.Golden(t, "keys", text.String())
+}
+
+func TestSimulateASavedPlan(t *testing.T) {
+	o := newRequest("testdata/plan.json", hotKeys)
+	o.Inputs = []string{"-"}
+	o.Demand.MaxSimulatedRecords = 300
+	var flags map[string]string
+	o.SetFlags = func(saved map[string]string) error {
+		flags = saved
+		return nil
+	}
+	outcome := simulate(t, o)
+	assert.DeepEqual(t, flags, map[string]string{"key": "key"})
+	assert.Equal(t, outcome.Scenario.Question, "How does the plan (salted) run?")
+	cmdtest.Golden(t, "plan", cmdtest.Encode(t, reports.Text, View(outcome)))
+}
+
+func TestTrafficFlagsOverrideAScenario(t *testing.T) {
+	o := newRequest("-", tenPerSecond)
+	assert.Check(t, o.trafficOverrides() == nil)
+	o.Demand = plan.Demand{ConsumerRate: 1, By: placement.Bytes, Consumers: 1}
+	o.Flags.Peak = "5s"
+	o.Source.RecordSize = "1kB"
+	o.Settings = formats.Settings{Clients: []*partition.Client{}, Encoding: encoding(t, "int64")}
+	o.Client, o.KeyEncoding = "sarama", "int64"
+	assert.DeepEqual(t, o.trafficOverrides(), []string{
+		"consumers.service.rate=1B/s", "consumers.count=1", "workload.peak=5s", "workload.sizes={fixed: 1kB}",
+		`topic.client="sarama"`, `topic.keyEncoding="int64"`,
+	})
+}
+
+func TestUsageErrors(t *testing.T) {
+	const saved = "testdata/plan.json"
+	trace := cmdtest.File(t, "trace.csv", "time,key\n1,a\n2,b\n")
+	replay := fmt.Sprintf("{name: r, workload: {replay: {trace: %q}}, consumers: {service: {rate: 5/s}}}", trace)
+	for want, change := range map[string]func(o *Request){
+		"give one scenario, not 2": func(o *Request) { o.Inputs = []string{"b"} },
+		"at most one INPUT, not 2": func(o *Request) { o.Path, o.Inputs = saved, []string{"a", "b"} },
+		"has its own rates":        func(o *Request) { o.Path, o.SetsTraffic = saved, true },
+		"cannot be read again":     func(o *Request) { o.Path = saved },
+		"give one INPUT":           func(o *Request) { o.SetsTraffic, o.Demand.AssumeEvenLoad = true, true },
+		"--consumer-rate":          func(o *Request) { o.SetsTraffic = true },
+		"is in records":            func(o *Request) { o.Demand = plan.Demand{Rate: 1, By: placement.Bytes} },
+		"a replay has no rate":     func(o *Request) { o.Source.Stdin, o.Demand.Rate = strings.NewReader(replay), 1 },
+		`"salty"`:                  func(o *Request) { o.Strategies = []string{"salty"} },
+	} {
+		o := newRequest("-", tenPerSecond)
+		change(o)
+		_, err := o.Run(t.Context(), nil)
+		assert.Check(t, is.ErrorContains(err, want))
+		assert.Check(t, exit.Code(err) == exit.Usage, want)
+	}
+}
+
+func TestSweptNamesAreRedacted(t *testing.T) {
+	e := with(botScenario, "strategies=[key-hash]", "workload.duration=1s").swept("workload.hot[0].key=Alice",
+		"workload.rate=50/s")
+	names := redact.New("secret")
+	outcome, err := e.request(t).Run(t.Context(), names)
+	assert.NilError(t, err)
+	assert.DeepEqual(t, outcome.Results[0].Sweep, []scenario.Setting{
+		{Path: "workload.hot[0].key", Value: names.Name(partition.KeyName("Alice")).Reveal()}, {Path: "workload.rate",
+			Value: "50/s"},
+	})
+}
+
+func TestASpecificWarningReplacesTheGeneralOne(t *testing.T) {
+	for specific, want := range map[finding.Code]int{finding.ReordersSharedKeys: 1, finding.NoEffect: 2} {
+		o := newRequest("", "")
+		o.Source.Findings = []finding.Finding{{Code: finding.SharedKeys}, {Code: finding.Coverage}}
+		row := &scenario.Row{Result: &bench.Result{Findings: []finding.Finding{{Code: finding.SharedKeys}, {Code: specific}}}}
+		o.dropGeneralWarning([]*scenario.Row{row})
+		assert.Check(t, len(o.Source.Findings) == want && len(row.Findings) == want && finding.Has(row.Findings, specific),
+			specific)
+	}
+}
+
+func TestOnlyALongRunIsAnnounced(t *testing.T) {
+	var stderr strings.Builder
+	console := ui.NewConsole(&stderr, "keyspread")
+	announce(console, bench.Work{Records: 4e6, Seconds: 59})
+	announce(console, bench.Work{Records: 5e6, Seconds: 60})
+	cmdtest.Golden(t, "announcement", stderr.String())
+}
+
+func TestShow(t *testing.T) {
+	t.Run("the equivalent of an INPUT", func(t *testing.T) {
+		var text strings.Builder
+		t.Run("in a directory", func(t *testing.T) {
+			t.Chdir(t.TempDir())
+			for _, file := range [][2]string{{"keys.csv", hotKeys}, {"trace.csv", burstTrace()}} {
+				assert.NilError(t, os.WriteFile(file[0], []byte(file[1]), 0o644))
+				o := onKeys(file[0], "")
+				o.Source.Console = ui.NewConsole(&text, "keyspread")
+				equivalent, err := o.equivalent(t.Context(), filepath.Join("out", "s.yaml"), " --key key")
+				assert.NilError(t, err)
+				text.WriteString(equivalent + "---\n")
+			}
+		})
+		o := onKeys("uniform,keys=9", "")
+		o.Strategies = []string{"key-hash"}
+		assert.NilError(t, o.Show(t.Context(), &ui.Writer{Stdout: &text}, ""))
+		cmdtest.Golden(t, "show", text.String())
+	})
+	t.Run("a scenario", func(t *testing.T) {
+		var text strings.Builder
+		assert.NilError(t, newRequest("-", botScenario).Show(t.Context(), &ui.Writer{Stdout: &text}, ""))
+		assert.Equal(t, text.String(), botScenario)
+	})
+	for want, change := range map[string]func(*Request, *ui.Writer){
+		"use --format json":     func(o *Request, _ *ui.Writer) { o.Path = "testdata/plan.json" },
+		"one scenario":          func(o *Request, _ *ui.Writer) { o.Inputs = []string{"b"} },
+		"--redact":              func(_ *Request, out *ui.Writer) { out.Redacted = true },
+		"flags for the traffic": func(o *Request, _ *ui.Writer) { o.SetsTraffic = true },
+		`"hot-usr"`:             func(o *Request, _ *ui.Writer) { o.Path = "hot-usr" },
+		"--show: ":              func(o *Request, _ *ui.Writer) { *o = *onKeys("-", hotKeys) },
+	} {
+		o, out := newRequest("hot-user", ""), &ui.Writer{Stdout: io.Discard}
+		change(o, out)
+		err := o.Show(t.Context(), out, "")
+		assert.Check(t, is.ErrorContains(err, want))
+		assert.Check(t, exit.Code(err) == exit.Usage, want)
 	}
 }

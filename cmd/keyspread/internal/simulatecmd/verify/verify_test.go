@@ -290,3 +290,43 @@ func TestProducePlacesKeysLikeTheClient(t *testing.T) {
 	assert.DeepEqual(t, slices.Sorted(maps.Keys(tenants)),
 		[]string{"tenant=tenant-0", "tenant=tenant-1", "tenant=tenant-2"})
 }
+
+func TestCheckRefusesWhatOneTopicCannotTake(t *testing.T) {
+	for set, want := range map[string]string{
+		"strategies=[isolated: {top: 1, topic: hot}]": "uses several topics",
+		"changes=[{at: 100ms, partitions: 6}]":        "generate does not change a topic",
+	} {
+		w, err := verify.NewWorkload(t.Context(), read(t, short, set).Cases()[0])
+		assert.NilError(t, err)
+		assert.ErrorContains(t, w.Check(t.Context(), verify.Cluster{}, "orders"), want)
+	}
+}
+
+func TestTheInProcessClusterHasALimit(t *testing.T) {
+	c := prepare(t, short, "workload.duration=50ms")
+	c.Bytes = 1<<30 + 1
+	assert.ErrorContains(t, c.Measure(t.Context(), nil, nil), "do not fit in the in-process cluster")
+}
+
+func TestARefusedWriteIsAnError(t *testing.T) {
+	t.Parallel()
+	f := startFake(t)
+	f.ControlKey(kmsg.Produce.Int16(), func(request kmsg.Request) (kmsg.Response, error, bool) {
+		f.KeepControl()
+		response := request.ResponseKind().(*kmsg.ProduceResponse)
+		for _, topic := range request.(*kmsg.ProduceRequest).Topics {
+			refused := kmsg.ProduceResponseTopic{Topic: topic.Topic, TopicID: topic.TopicID}
+			for _, p := range topic.Partitions {
+				refused.Partitions = append(refused.Partitions,
+					kmsg.ProduceResponseTopicPartition{Partition: p.Partition, ErrorCode: kerr.InvalidRecord.Code})
+			}
+			response.Topics = append(response.Topics, refused)
+		}
+		return response, nil, true
+	})
+	w, err := verify.NewWorkload(t.Context(), read(t, short, "workload.duration=20ms").Cases()[0])
+	assert.NilError(t, err)
+	written, _, err := w.Produce(t.Context(), *f.cluster, "orders", nil)
+	assert.ErrorContains(t, err, `write to topic "orders"`)
+	assert.Equal(t, written, int64(0))
+}
