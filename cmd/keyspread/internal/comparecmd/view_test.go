@@ -1,0 +1,115 @@
+package comparecmd
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	"gotest.tools/v3/assert"
+
+	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/cmdtest"
+)
+
+func TestWordsOfAComparison(t *testing.T) {
+	time := func(ratio float64, v Verdict) *Time {
+		return &Time{BaseSeconds: 1, HeadSeconds: ratio, Ratio: ratio, LowRatio: 0.4, HighRatio: 2, Runs: 10, P: 0.02, Verdict: v}
+	}
+	inPairs := time(0.5, Faster)
+	inPairs.Paired = true
+	base := &Base{Revision: "main", Commit: "1ac0e40b5d"}
+	missing := []finding.Finding{{Code: MissingBenchmark, Subject: "A", Other: "b"}}
+	var text strings.Builder
+	for _, r := range []report{
+		{Base: base, Comparison: &Comparison{Machine: "m", Findings: missing}},
+		{Base: &Base{Revision: "1ac0", Commit: base.Commit}, Comparison: &Comparison{Machine: "m", Benchmarks: []Change{
+			{Package: "x", Name: "A", Time: inPairs}, {Package: "y", Name: "A", Time: time(1, Unchanged)},
+		}}},
+		{Comparison: &Comparison{Options: Options{Threshold: 0.2}, Benchmarks: []Change{
+			{Name: "Noisy", Time: time(1.5, Inconclusive)},
+			{Name: "Setup", Allocs: &Allocs{Base: 1, Head: 2, Inconclusive: true},
+				Bytes: &Allocs{Base: 8, Head: 16, Inconclusive: true}},
+		}}},
+		{Comparison: &Comparison{Benchmarks: []Change{{Name: "Counted", Allocs: &Allocs{Base: 1, Head: 1}}}}},
+		{Comparison: &Comparison{Benchmarks: []Change{
+			{Name: "Exact",
+				Exact: []Exact{{Unit: "imbalance", Base: 1, Head: 2, Worsened: true}, {Unit: "lag", Base: 3, Head: 3}}},
+		}}},
+	} {
+		transcript := cmdtest.Transcript(t, view(&r))
+		fmt.Fprintf(&text, "%sbasis %s\n\n", transcript, r.Basis)
+	}
+	cmdtest.Golden(t, "comparisons", text.String())
+}
+
+// claimRuns returns the runs of a benchmark of stores, for triples of a store, a kind of claim and nanoseconds.
+func claimRuns(triples string) (output string) {
+	for triple := range slices.Chunk(strings.Fields(triples), 3) {
+		output += fmt.Sprintf("BenchmarkDedup/store=%s/claims=%s 1 %s ns/op\n", triple[0], triple[1], triple[2])
+	}
+	return output
+}
+
+func TestPages(t *testing.T) {
+	for name, output := range map[string]string{
+		"suite": "about-mine: workload=more problem=growth from=12 to=18\n" + withoutRuns(ownSuite, "workload=more problem") +
+			"BenchmarkMine/workload=clicks/strategy=bound 1 0.6 utilisation 0 split-share\n" +
+			"about-mine: strategy=guess list=false partitioner=true\nabout-other: strategy=spray list=true\n",
+		"workload": withoutRuns(ownSuite, "clicks", "more", "loud"),
+		"stores": "goos: linux\ngoarch: arm64\ncpu: M\nblocker-disk: Full.\nnote-all: In general.\nnote-dedup: About stores.\n" +
+			claimRuns(`
+			sql new 900  sql batch 100  sql redelivered 500  two-tier-sql new 800  two-tier-sql redelivered 20
+			log new 600  log batch 300  log-no-fsync new 100  log-no-fsync batch 90`),
+		"metrics": "BenchmarkA/runs=1 1 5 ns/op 2 MB/s 8 B/op 1 allocs/op 3 p99-sec 64 heap-B\n" +
+			"BenchmarkA/runs=1 1 7 ns/op 4 MB/s 16 B/op 3 allocs/op 4 p99-sec 32 heap-B\n" +
+			"BenchmarkA/runs=2 1 9 ns/op\nBenchmarkB/plain 1 -1 drift\nBenchmarkC 1 0 hits\n" +
+			"BenchmarkD 1 0.1 reordered-share 2 imbalance\n",
+	} {
+		d := showBenchmarks(t, output)
+		if name == "suite" { // The page of one workload has the same tables.
+			d.Sections = d.Sections[:1]
+		}
+		text := cmdtest.Transcript(t, d)
+		if grid := d.AllCharts()[0].Grid; grid != nil {
+			for _, row := range grid.Rows {
+				text += cmdtest.Dump(row) + "\n"
+			}
+		}
+		cmdtest.Golden(t, "page-"+name, text)
+	}
+}
+
+func TestFurtherConclusions(t *testing.T) {
+	var text strings.Builder
+	for _, output := range []string{
+		"about-mine: workload=a problem=hot-keys\n" + simulatedLine("a", "key-hash", 0.9, 0, "4 consumers") +
+			simulatedLine("a", "apart", 0.8, 0, "5 consumers") + simulatedLine("a", "spray", 0.5, 0.8, "4 consumers"),
+		"about-mine: workload=a problem=noisy-tenant\nabout-mine: workload=b problem=noisy-tenant\n" +
+			simulatedLine("a", "x", 0.5, 0, "1 delayed-tenants") + simulatedLine("a", "y", 0.5, 0, "3 delayed-tenants") +
+			simulatedLine("b/seed=2", "x", 0.9, 0, "0 delayed-tenants"),
+		claimRuns("sql new 900  sql redelivered 500  two-tier-sql new 450  two-tier-sql redelivered 250  only batch 1"),
+		claimRuns("sql new 900  sql batch 451  two-tier-sql redelivered 5"),
+	} {
+		fmt.Fprintf(&text, "%s\n\n", strings.Join(conclusionsOf(t, output), "\n"))
+	}
+	cmdtest.Golden(t, "conclusions", text.String())
+}
+
+func TestLongFamiliesAreFolded(t *testing.T) {
+	var output string
+	for rows := 1; rows <= 21; rows++ {
+		output += fmt.Sprintf("BenchmarkA/n=%d 1 1 ns/op\n", rows)
+		if rows >= 20 {
+			table := showBenchmarks(t, output).Sections[0].Tables[1]
+			assert.Check(t, table.Whole && table.Folded == (rows == 21), rows)
+		}
+	}
+}
+
+func TestPhrases(t *testing.T) {
+	three := make([]entry, 3)
+	assert.Equal(t, workloadsOf(three[:2], three[:2], " here"), "both workloads here")
+	assert.Equal(t, workloadsOf(three, three, ""), "all 3 workloads")
+	assert.Equal(t, enumerate([]string{"a", "b", "c"}, "or"), "a, b or c")
+}
