@@ -14,7 +14,6 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka/scan"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/plancmd"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/partition/assignor"
 	"github.com/keyspread/keyspread/reports"
@@ -112,9 +111,6 @@ func (o *planOptions) brokerFlags(r *runner) {
 	bind(r, &d.RetentionSeconds, parseSeconds, "retention TIME", "retention time, such as 7d")
 }
 
-// noOrder is the value of --ordered-by for records that need no order.
-const noOrder = "none"
-
 // prepare checks the flags, and completes the request from them.
 func (o *planOptions) prepare(r *runner) error {
 	err := cmp.Or(r.describeDraft(&o.Draft), r.conflict("choice", "per-tenant"), r.conflict("to", "max-partitions"))
@@ -124,53 +120,33 @@ func (o *planOptions) prepare(r *runner) error {
 	if !r.isSet("since", "until", "sample") {
 		r.source.Scan.Recent = scan.RecentRecords
 	}
-	if o.OrderedBy == noOrder {
-		o.Demand.Unordered = true
-		o.OrderedBy = ""
-	}
-	if c := o.Demand.Choice; o.OrderedBy != "" && c.IgnoresOrder() {
-		return exit.Usagef("--choice %s keeps no order, but --ordered-by %s needs it; remove one of them", c, o.OrderedBy)
-	}
-	if o.Stated.PerTenant {
-		o.Demand.Choice = plan.PerTenant
-	}
-	if consumer, _ := partition.LookupLibrary(r.consumerClient()); consumer != nil {
-		o.Demand.ConsumerClient = consumer.Name
-		// Most Streams applications have state, and those do not start again after partitions have been added.
-		inherit(r, &o.Demand.Joined, consumer == partition.KafkaStreams, "joined")
-	}
-	if err := o.readBase(r); err != nil {
+	o.Keys = r.keys
+	o.ConsumerAlias = r.consumerClient()
+	if err := o.Prepare(r.ctx); err != nil {
 		return err
 	}
-	o.Keys = r.keys
+	if o.Base != nil {
+		if err := o.inheritBase(r); err != nil {
+			return err
+		}
+	}
 	hasCharts := r.out.IsImage() || r.out.Figures != ""
 	o.Review = hasCharts || r.writesReview()
 	o.OnePlan = hasCharts || o.steps
 	o.Redacted = r.out.Redacted
 	o.Output = r.out.Path
 	o.SavesPlan = r.out.Format == reports.JSON && r.out.ToFile()
-	o.ConsumerAlias = r.consumerClient()
 	o.Command = r.commandLine()
 	return nil
 }
 
-// readBase takes from --base whatever no flag states. The group and the rate come later, because the input can show them.
-func (o *planOptions) readBase(r *runner) error {
-	switch {
-	case o.BasePath == "":
-		return nil
-	case len(r.args) == 0:
-		return exit.Usagef("--base needs today's traffic; give an INPUT, as in keyspread plan keys.csv --base %s",
-			words.ShellQuote(o.BasePath))
-	case len(r.keys) > 1:
-		return exit.Usagef("a deployed plan is for one key; give one --key, or remove --base")
-	}
-	if err := o.ReadBase(r.ctx); err != nil {
-		return err
-	}
+// inheritBase takes from --base whatever no flag states. The group and the rate come later, because the input can show
+// them.
+func (o *planOptions) inheritBase(r *runner) error {
 	if err := r.readAsPlanned(o.BasePath, r.args[0]); err != nil {
 		return err
 	}
+	o.Keys = r.keys // The plan may have selected the key.
 	d, base := &o.Demand, o.Base.Demand
 	inherit(r, &o.Settings.Clients, []*partition.Client{o.Base.Client}, "client")
 	if r.isSet("growth") { // The user has set a new horizon.

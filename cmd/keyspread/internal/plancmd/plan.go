@@ -20,6 +20,7 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/steps"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
+	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/partition/deploy"
 )
 
@@ -27,7 +28,7 @@ import (
 type Request struct {
 	Draft
 	Keys      []string // the fields to compare as keys; nil means the input's own key
-	OrderedBy string   // the field whose order must be kept; may be empty
+	OrderedBy string   // the field whose order must be kept, or "none"; may be empty
 
 	Review   bool // also collect the evidence for a review and its charts
 	OnePlan  bool // the caller needs steps or charts, so a comparison of processing times will not do
@@ -48,7 +49,43 @@ type Answer struct {
 	Unplanned *Unplanned      // for a live topic that shows no throughput, or has no keys
 }
 
-// Run answers the request. It changes the request, so call it once.
+// noOrder is the value of OrderedBy for records that need no order.
+const noOrder = "none"
+
+// Prepare rejects a request that contradicts itself, and reads the deployed plan into Base if there is a BasePath.
+// Call it before [Request.Run]. In between, the caller can take its defaults from Base.
+func (o *Request) Prepare(ctx context.Context) error {
+	d := &o.Demand
+	if o.OrderedBy == noOrder {
+		d.Unordered = true
+		o.OrderedBy = ""
+	}
+	if o.OrderedBy != "" && d.Choice.IgnoresOrder() {
+		return exit.Usagef("--choice %s keeps no order, but --ordered-by %s needs it; remove one of them", d.Choice, o.OrderedBy)
+	}
+	if o.Stated.PerTenant {
+		d.Choice = plan.PerTenant
+	}
+	if consumer, _ := partition.LookupLibrary(o.ConsumerAlias); consumer != nil {
+		d.ConsumerClient = consumer.Name
+		// Most Streams applications have state, and those do not start again after partitions have been added.
+		if !o.Stated.Joined {
+			d.Joined = consumer == partition.KafkaStreams
+		}
+	}
+	switch {
+	case o.BasePath == "":
+		return nil
+	case d.AssumeEvenLoad:
+		return exit.Usagef("--base needs today's traffic; give an INPUT, as in keyspread plan keys.csv --base %s",
+			words.ShellQuote(o.BasePath))
+	case len(o.Keys) > 1:
+		return exit.Usagef("a deployed plan is for one key; give one --key, or remove --base")
+	}
+	return o.ReadBase(ctx)
+}
+
+// Run answers a prepared request. It changes the request, so call it once.
 func (o *Request) Run(ctx context.Context) (*Answer, error) {
 	if err := o.UseScenario(ctx); err != nil {
 		return nil, err
