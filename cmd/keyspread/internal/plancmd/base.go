@@ -20,9 +20,9 @@ type Base struct {
 	Demand plan.Demand // from which to plan again
 }
 
-// ReadBase reads the deployed plan, and takes from it what the user cannot change. The caller takes its defaults
+// readBase reads the deployed plan, and takes from it what the user cannot change. The caller takes its defaults
 // for the rest from Base.
-func (o *Draft) ReadBase(ctx context.Context) error {
+func (o *Draft) readBase(ctx context.Context) error {
 	saved, err := o.Source.ReadPlan(ctx, o.BasePath)
 	if err != nil {
 		return err
@@ -39,8 +39,7 @@ func (o *Draft) ReadBase(ctx context.Context) error {
 
 	d := &o.Demand
 	if d.ConsumerRate == 0 && cmp.Or(d.By, base.By) != base.By {
-		return exit.Usagef("the consumers of %s have a throughput in %s; give --rate in %[2]s too, or add --consumer-rate",
-			o.BasePath, base.By)
+		return errOtherUnit(o.BasePath, base.By)
 	}
 	if e := o.Settings.Encoding; e != nil && !e.Equal(saved.KeyEncoding) {
 		return exit.Usagef("--key-encoding with --base: the deployed plan is for %v; remove one of them", saved.KeyEncoding)
@@ -71,7 +70,7 @@ func (o *Draft) applyBase(in *formats.Input) {
 	t := *in.Traffic
 	t.Observed = nil
 	t.Findings = contract.WithoutHashingFindings(t.Findings)
-	o.Traffic = &t
+	o.traffic = &t
 	o.Source.Findings = contract.WithoutHashingFindings(o.Source.Findings)
 	if !followed || !in.Missalted.IsZero() {
 		f := finding.Finding{Code: contract.NotDeployed, Subject: words.ShellQuote(o.BasePath)}
@@ -84,6 +83,6 @@ func (o *Draft) applyBase(in *formats.Input) {
 	}
 
 	if d.Rate == 0 && d.By == base.Demand.By {
-		d.Rate = base.Advice().LaterRate(o.Traffic, o.Topic)
+		d.Rate = base.Advice().LaterRate(o.traffic, o.topic)
 	}
 }

@@ -22,10 +22,9 @@ import (
 
 // This file completes a [plan.Demand] with all that the user has not stated. The facts come from a deployed plan,
 // a scenario, the consumer groups of a live topic, its brokers and its records.
-//
-// Fill in a [Draft], and call ReadBase, UseScenario, WatchGroups and Read in that order. Only Read is required.
+// The methods readBase, useScenario, watchGroups and Read run in that order. Only Read is required.
 
-// A Draft is a demand that its methods complete step by step.
+// A Draft is the part of a [Request] that describes the topic and its consumers. It is completed step by step.
 type Draft struct {
 	demand.Question
 	Stated   Stated
@@ -34,14 +33,14 @@ type Draft struct {
 	BasePath string // of the deployed plan; may be empty
 	Watch    input.Groups
 
-	// The methods set these.
-	Base      *Base            // nil without a BasePath
-	Input     *formats.Input   // nil without an INPUT
-	Traffic   *traffic.Traffic // likewise
-	Topic     partition.Topic  // today, without its partition count
-	LiveTopic string           // the topic whose groups were watched
-	Groups    []*lag.Group     // the worst first
-	Planned   *lag.Group       // the group that the plan is for; nil without groups
+	Base *Base // set by [Request.Prepare]; nil without a BasePath
+
+	input     *formats.Input   // nil without an INPUT
+	traffic   *traffic.Traffic // likewise
+	topic     partition.Topic  // today, without its partition count
+	liveTopic string           // the topic whose groups were watched
+	groups    []*lag.Group     // the worst first
+	planned   *lag.Group       // the group that the plan is for; nil without groups
 }
 
 // Stated says which parts of a draft come from the user, where their values do not show that. For example, 0
@@ -52,12 +51,12 @@ type Stated struct {
 	ConsumerClient, Assignor, MaxThreads, Watch bool
 }
 
-// MeasuresThroughput reports whether nothing states how fast a consumer is.
-func (o *Draft) MeasuresThroughput() bool {
+// measuresThroughput reports whether nothing states how fast a consumer is.
+func (o *Draft) measuresThroughput() bool {
 	return o.Flags.ConsumerRate == "" && o.Flags.ProcessingTime == "" && o.BasePath == ""
 }
 
-// Read reads the input and the cluster.
+// Read reads the input and the cluster, without planning. [Request.Run] calls it.
 func (o *Draft) Read(ctx context.Context) error {
 	if o.Demand.ConsumerRate == 0 {
 		return exit.Usagef(demand.GiveRate)
@@ -112,7 +111,7 @@ func (o *Draft) readKeys(ctx context.Context) error {
 		o.Settings.Partitions = []int{d.Partitions}
 	}
 	if o.Demand.AssumeEvenLoad {
-		o.Topic = o.Settings.Topic()
+		o.topic = o.Settings.Topic()
 		o.Name = cmp.Or(o.Name, "topic")
 		if o.Settings.Encoding != nil || o.Source.Files.Coverage > 0 || o.Flags.Peak != "" || o.Stated.PerTenant {
 			return exit.Usagef("--key-encoding, --coverage, --peak and --per-tenant need keys; give an INPUT")
@@ -128,10 +127,10 @@ func (o *Draft) readKeys(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	o.Input = in
-	o.Traffic = in.Traffic
+	o.input = in
+	o.traffic = in.Traffic
 	d.Joined = d.Joined || finding.Has(in.Traffic.Findings, formats.WindowedKeys) // Kafka Streams has state by partition.
-	o.Topic = in.Topic.Resized(0)                                                 // The demand has the count.
+	o.topic = in.Topic.Resized(0)                                                 // The demand has the count.
 	if !o.Stated.Partitions && input.HasOwnCount(path, in) {
 		d.Partitions = cmp.Or(d.Partitions, in.Topic.Partitions)
 	}
@@ -170,11 +169,11 @@ func (o *Draft) useScan(ctx context.Context, in *formats.Input) (err error) {
 // compacted reports whether --brokers, a live topic or a profile says that the topic is compacted.
 func (o *Draft) compacted() bool {
 	says := func(a *cluster.Assignment) bool { return a != nil && a.Compacted }
-	return says(o.Demand.Cluster) || o.Input != nil && o.Input.Scan != nil && says(o.Input.Scan.Assignment)
+	return says(o.Demand.Cluster) || o.input != nil && o.input.Scan != nil && says(o.input.Scan.Assignment)
 }
 
-// UseScenario takes the consumer group from a scenario, as far as no flag describes it.
-func (o *Draft) UseScenario(ctx context.Context) error {
+// useScenario takes the consumer group from a scenario, as far as no flag describes it.
+func (o *Draft) useScenario(ctx context.Context) error {
 	if !input.IsScenario(o.Path) || o.Base != nil {
 		return nil
 	}
@@ -189,8 +188,7 @@ func (o *Draft) UseScenario(ctx context.Context) error {
 	}
 	if d.ConsumerRate == 0 {
 		if cmp.Or(d.By, unit) != unit {
-			return exit.Usagef("the consumers of %s have a throughput in %s; give --rate in %[2]s too, or add --consumer-rate",
-				o.Path, unit)
+			return errOtherUnit(o.Path, unit)
 		}
 		d.By = unit
 		d.ConsumerRate = cmp.Or(group.Service.Rate, units.Round(1e9/group.Service.Mean(), 6)) // Quantiles have no rate.
@@ -207,7 +205,8 @@ func (o *Draft) UseScenario(ctx context.Context) error {
 		d.MaxThreads = max(d.MaxThreads, group.Threads)
 	}
 	if group.ParallelPartitions {
-		o.Source.Console.Notef("the consumers of %s process partitions in parallel, so each partition counts as a consumer", o.Path)
+		o.Source.Console.Notef("the consumers of %s process partitions in parallel, so each partition counts as a consumer",
+			o.Path)
 	}
 	isNew := d.Partitions == 0 && (o.Stated.Partitions || defaults.Partitions == nil)
 	// A plan never shrinks today's group, so a lower --max-consumers must replace the scenario's.
@@ -218,4 +217,10 @@ func (o *Draft) UseScenario(ctx context.Context) error {
 	d.Assignor = cmp.Or(d.Assignor, group.Assignor)
 	d.WindowSeconds = cmp.Or(d.WindowSeconds, defaults.Peak.Seconds())
 	return nil
+}
+
+// errOtherUnit rejects a rate that is not in the unit of the consumers that a file describes.
+func errOtherUnit(path string, unit placement.Weight) error {
+	return exit.Usagef("the consumers of %s have a throughput in %s; give --rate in %[2]s too, or add --consumer-rate",
+		path, unit)
 }

@@ -30,10 +30,10 @@ func TestLiveTopic(t *testing.T) {
 	d.Watch.Observe = 30 * time.Second // on the demo's own clock
 	d.Source.Connection.Timeout = time.Minute
 	d.Source.EnableTopics(t.Context())
-	assert.NilError(t, d.WatchGroups(t.Context()))
+	assert.NilError(t, d.watchGroups(t.Context()))
 	assert.NilError(t, d.Read(t.Context()))
 	assert.Equal(t, d.Name, "orders")
-	assert.Equal(t, d.Planned.Name, "billing")
+	assert.Equal(t, d.planned.Name, "billing")
 	assert.Equal(t, d.Demand.ConsumerRate, 70.0)
 	assert.Assert(t, d.Demand.MeasuredRate)
 	assert.Equal(t, d.Demand.Consumers, 2)
@@ -50,7 +50,7 @@ func TestSlowestRunningGroupComesFirst(t *testing.T) {
 		{Name: "without offsets", Members: running},
 		{Name: "stopped", ConsumerTopic: "orders", ConsumerRate: 1},
 	}
-	d := Draft{LiveTopic: "orders"}
+	d := Draft{liveTopic: "orders"}
 	for i, a := range ordered {
 		for _, b := range ordered[i+1:] {
 			assert.Check(t, d.slowestFirst(a, b) < 0 && d.slowestFirst(b, a) > 0, "%s, %s", a.Name, b.Name)
@@ -95,7 +95,7 @@ func TestScenarioSuppliesWhatIsNotStated(t *testing.T) {
 		d := newDraft("")
 		d.Path = path
 		d.Demand = c.stated
-		assert.NilError(t, d.UseScenario(t.Context()))
+		assert.NilError(t, d.useScenario(t.Context()))
 		assert.Equal(t, d.Demand.ConsumerRate, c.rate)
 		assert.Equal(t, d.Demand.Consumers, c.consumers)
 	}

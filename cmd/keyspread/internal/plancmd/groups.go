@@ -17,9 +17,9 @@ import (
 	"github.com/keyspread/keyspread/partition"
 )
 
-// WatchGroups diagnoses the groups of a live topic, and completes the demand with the slowest. It leaves the throughput
+// watchGroups diagnoses the groups of a live topic, and completes the demand with the slowest. It leaves the throughput
 // at 0 if that is neither stated nor measured, but there is a group to report on.
-func (o *Draft) WatchGroups(ctx context.Context) error {
+func (o *Draft) watchGroups(ctx context.Context) error {
 	d := &o.Demand
 	stated := d.ConsumerRate > 0
 	switch live := input.IsTopic(o.Path); {
@@ -37,31 +37,31 @@ func (o *Draft) WatchGroups(ctx context.Context) error {
 		return err
 	}
 	found, streams, err := o.diagnoseGroups(ctx, address, topic, stated)
-	o.LiveTopic = topic
-	o.Groups = found
+	o.liveTopic = topic
+	o.groups = found
 	switch {
 	case err != nil:
 		return err
-	case o.Groups == nil && !stated:
+	case o.groups == nil && !stated:
 		return exit.Usagef("found no consumer group on %s that you may describe; %s", o.Path, demand.GiveRate)
-	case o.Groups == nil:
+	case o.groups == nil:
 		return nil
 	}
-	o.Planned = slices.MinFunc(o.Groups, o.slowestFirst)
+	o.planned = slices.MinFunc(o.groups, o.slowestFirst)
 	if newTopic := o.Stated.Partitions && d.Partitions == 0; !newTopic {
-		d.Consumers = cmp.Or(d.Consumers, o.Planned.Readers(o.LiveTopic))
-		d.Lag = lagOn(o.Planned, o.LiveTopic)
+		d.Consumers = cmp.Or(d.Consumers, o.planned.Readers(o.liveTopic))
+		d.Lag = lagOn(o.planned, o.liveTopic)
 	}
-	d.Assignor = cmp.Or(d.Assignor, o.Planned.Assignor)
+	d.Assignor = cmp.Or(d.Assignor, o.planned.Assignor)
 	if !stated {
-		d.ConsumerRate = units.Round(o.Planned.Capacity(o.LiveTopic), 3)
+		d.ConsumerRate = units.Round(o.planned.Capacity(o.liveTopic), 3)
 		d.MeasuredRate = true
 	}
 	// An application with state does not start again after partitions have been added, whichever group the plan is for.
 	if streams && !o.Stated.Joined {
 		d.Joined = true
 	}
-	if o.Planned.Streams && !o.Stated.ConsumerClient {
+	if o.planned.Streams && !o.Stated.ConsumerClient {
 		d.ConsumerClient = partition.KafkaStreams.Name
 	}
 	return nil
@@ -101,9 +101,9 @@ func lagOn(g *lag.Group, topic string) *plan.Lag {
 // slowestFirst orders the running groups by their capacity. Those without one follow, and then the stopped ones.
 func (o *Draft) slowestFirst(a, b *lag.Group) int {
 	return cmp.Or(
-		falseFirst(a.Readers(o.LiveTopic) == 0, b.Readers(o.LiveTopic) == 0),
-		falseFirst(a.Capacity(o.LiveTopic) == 0, b.Capacity(o.LiveTopic) == 0),
-		cmp.Compare(a.Capacity(o.LiveTopic), b.Capacity(o.LiveTopic)),
+		falseFirst(a.Readers(o.liveTopic) == 0, b.Readers(o.liveTopic) == 0),
+		falseFirst(a.Capacity(o.liveTopic) == 0, b.Capacity(o.liveTopic) == 0),
+		cmp.Compare(a.Capacity(o.liveTopic), b.Capacity(o.liveTopic)),
 		falseFirst(b.HasOffsets(), a.HasOffsets()), // A console consumer has none.
 		lag.WorstFirst(a, b),
 	)
@@ -111,10 +111,10 @@ func (o *Draft) slowestFirst(a, b *lag.Group) int {
 
 // decodeHotKeys gives the keys in the causes the same text as the keys of the input.
 func (o *Draft) decodeHotKeys() {
-	for _, g := range o.Groups {
+	for _, g := range o.groups {
 		for i, c := range g.Causes {
-			if !c.Key.IsZero() && o.Input.Scan.KeyField == "" {
-				g.Causes[i].Key = partition.KeyName(o.Topic.Encoding.Text([]byte(c.Key.Reveal())))
+			if !c.Key.IsZero() && o.input.Scan.KeyField == "" {
+				g.Causes[i].Key = partition.KeyName(o.topic.Encoding.Text([]byte(c.Key.Reveal())))
 			}
 		}
 	}

@@ -47,8 +47,8 @@ func (o *Request) chooseKey(ctx context.Context) (*Answer, error) {
 	if err := o.survey(ctx, fields, result); err != nil {
 		return nil, err
 	}
-	if first := result.Candidates[0]; len(o.Keys) == 1 && first.Order(o.OrderedBy).Split == 0 {
-		o.Source.Findings = finding.Merge(o.Source.Findings, first.OrderFindings(o.OrderedBy))
+	if first := result.Candidates[0]; len(o.Keys) == 1 && first.order(o.OrderedBy).Split == 0 {
+		o.Source.Findings = finding.Merge(o.Source.Findings, first.orderFindings(o.OrderedBy))
 		if !first.Today && fields[len(fields)-1].Today {
 			o.Source.Files.Columns.Partition = "-" // The other field has put the records on their partitions.
 		}
@@ -208,18 +208,18 @@ func (o Request) evaluate(ctx context.Context, f *field, c *KeyCandidate, result
 	}
 	spinner := o.Source.Console.Progress("planning for "+c.Key, 0)
 	defer spinner.Close()
-	advice, err := plan.Advise(ctx, o.Traffic, o.Topic, o.Demand)
+	advice, err := plan.Advise(ctx, o.traffic, o.topic, o.Demand)
 	if err != nil {
 		return o.Explain(err)
 	}
-	advice.AddFindings(slices.Concat(o.Source.Findings, f.blockers, c.OrderFindings(o.OrderedBy))...)
+	advice.AddFindings(slices.Concat(o.Source.Findings, f.blockers, c.orderFindings(o.OrderedBy))...)
 	o.Source.Findings = nil // They belong to this candidate alone.
 
 	result.Source = o.origin()
 	result.Demand = advice.Demand
 	result.Compacted = o.Demand.Compacted
 	result.Partitions = cmp.Or(advice.Demand.Partitions, input.DefaultPartitions)
-	balance, err := placement.Spread(ctx, o.Traffic, o.Topic.Resized(result.Partitions),
+	balance, err := placement.Spread(ctx, o.traffic, o.topic.Resized(result.Partitions),
 		placement.Options{By: advice.Demand.By})
 	if err != nil {
 		return err
@@ -231,11 +231,11 @@ func (o Request) evaluate(ctx context.Context, f *field, c *KeyCandidate, result
 	}
 	c.UnkeyedShare = advice.UnkeyedShare
 	c.Plan = advice.Plans[0]
-	c.Limit = ConsumerLimit(advice)
+	c.Limit = consumerLimit(advice)
 	c.Oversized = advice.Oversized
 	c.Reorders = !c.Plan.KeepsOrder
 	c.Findings = advice.Findings
-	keepsOrder := !advice.IgnoresKeys && c.Order(o.OrderedBy).Split == 0 // A plan reorders only with permission.
+	keepsOrder := !advice.IgnoresKeys && c.order(o.OrderedBy).Split == 0 // A plan reorders only with permission.
 	c.Works = c.Plan.Feasible && (o.OrderedBy == "" || keepsOrder)
 	return nil
 }
@@ -249,7 +249,7 @@ func cost(result *KeyChoice, c *KeyCandidate) []int {
 	return []int{
 		oneIf(!c.Works),
 		oneIf(c.Reorders),
-		len(c.OrderFindings(result.OrderedBy)),
+		len(c.orderFindings(result.OrderedBy)),
 		oneIf(!c.Today),
 		int(math.Round(c.Plan.Cost)), // Less than a consumer is no reason to prefer a key.
 		oneIf(c.Imbalance > metrics.UnevenImbalance),

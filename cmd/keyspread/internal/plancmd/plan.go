@@ -1,5 +1,3 @@
-// Package planning answers the plan command. It completes the demand, asks package plan for advice, and adds what is
-// needed to deploy and check that advice. Start with [Request.Run].
 package plancmd
 
 import (
@@ -82,18 +80,18 @@ func (o *Request) Prepare(ctx context.Context) error {
 	case len(o.Keys) > 1:
 		return exit.Usagef("a deployed plan is for one key; give one --key, or remove --base")
 	}
-	return o.ReadBase(ctx)
+	return o.readBase(ctx)
 }
 
 // Run answers a prepared request. It changes the request, so call it once.
 func (o *Request) Run(ctx context.Context) (*Answer, error) {
-	if err := o.UseScenario(ctx); err != nil {
+	if err := o.useScenario(ctx); err != nil {
 		return nil, err
 	}
 	if o.lacksOnlyTime() {
 		return o.compareTimes(ctx)
 	}
-	if err := o.WatchGroups(ctx); err != nil {
+	if err := o.watchGroups(ctx); err != nil {
 		return nil, err
 	}
 	if o.Demand.ConsumerRate == 0 {
@@ -110,7 +108,7 @@ func (o *Request) advise(ctx context.Context) (*Answer, error) {
 	if err := cmp.Or(o.Read(ctx), o.Source.CheckUnused()); err != nil {
 		return nil, err
 	}
-	if o.Groups != nil && o.Traffic.Keys.Len() == 1 && o.Traffic.Keys.HasNull() {
+	if o.groups != nil && o.traffic.Keys.Len() == 1 && o.traffic.Keys.HasNull() {
 		return o.noPlan(&o.Demand), nil
 	}
 	advise := plan.Advise
@@ -119,7 +117,7 @@ func (o *Request) advise(ctx context.Context) (*Answer, error) {
 	}
 	spinner := o.Source.Console.Progress("planning", 0)
 	advice, err := o.adviseBothReadings(ctx, func(t *traffic.Traffic) (*plan.Advice, error) {
-		return advise(ctx, t, o.Topic, o.Demand)
+		return advise(ctx, t, o.topic, o.Demand)
 	})
 	spinner.Close()
 	if err != nil {
@@ -137,15 +135,15 @@ func (o *Request) advise(ctx context.Context) (*Answer, error) {
 func (o *Request) adviseBothReadings(
 	ctx context.Context, advise func(*traffic.Traffic) (*plan.Advice, error),
 ) (*plan.Advice, error) {
-	if o.Input == nil {
-		return advise(o.Traffic)
+	if o.input == nil {
+		return advise(o.traffic)
 	}
 	isDoubt := func(f finding.Finding) bool { return f.Code == finding.Coverage }
-	listed := *o.Traffic
+	listed := *o.traffic
 	listed.Findings = slices.DeleteFunc(slices.Clone(listed.Findings), isDoubt)
-	doubt, isOpen := o.Input.OpenCoverage()
+	doubt, isOpen := o.input.OpenCoverage()
 	if !isOpen {
-		return advise(o.Traffic)
+		return advise(o.traffic)
 	}
 	advice, err := advise(&listed)
 	if err != nil || finding.Blocked(advice.Findings) {
@@ -157,11 +155,11 @@ func (o *Request) adviseBothReadings(
 	stated := o.Demand.Rate > 0
 	agree := stated && best.Feasible && best.Choice == plan.Today
 	if !agree && (stated || doubt.Value > 0) {
-		cut, err := o.Input.SecondReading(&listed, doubt)
+		cut, err := o.input.SecondReading(&listed, doubt)
 		if err != nil {
 			return nil, err
 		}
-		other, err := plan.Advise(ctx, cut, o.Topic, o.Demand)
+		other, err := plan.Advise(ctx, cut, o.topic, o.Demand)
 		agree = err == nil && sameAdvice(best, other.Plans[0]) // A failure of the other reading is a difference too.
 	}
 	switch {
@@ -189,13 +187,13 @@ func sameAdvice(a, b *plan.Proposal) bool {
 // checkBytes warns if a plan in records overlooks that hashing spreads the bytes much less evenly.
 func (o *Request) checkBytes(ctx context.Context, advice *plan.Advice) error {
 	partitions := cmp.Or(advice.Plans[0].Partitions, advice.Demand.Partitions)
-	if o.Input == nil || advice.Demand.By != placement.Records || partitions == 0 {
+	if o.input == nil || advice.Demand.By != placement.Records || partitions == 0 {
 		return nil
 	}
-	if _, bytes := o.Traffic.Keys.Total(); bytes == 0 {
+	if _, bytes := o.traffic.Keys.Total(); bytes == 0 {
 		return nil
 	}
-	balance, err := placement.Spread(ctx, o.Traffic, o.Topic.Resized(partitions), placement.Options{})
+	balance, err := placement.Spread(ctx, o.traffic, o.topic.Resized(partitions), placement.Options{})
 	if err != nil {
 		return err
 	}
@@ -216,9 +214,9 @@ func (o *Request) publish(a *plan.Advice) (*File, error) {
 	best := a.Plans[0]
 	file := &File{
 		Schema: deploy.Schema, Topic: o.Name, Input: input.Name(o.Path), Basis: "simulated", Advice: a,
-		Hashing: o.Topic, Groups: planned, Source: o.origin(),
+		Hashing: o.topic, Groups: planned, Source: o.origin(),
 	}
-	file.MarkInvented(o.Traffic)
+	file.markInvented(o.traffic)
 	if !best.Feasible {
 		file.Site = o.site(a, false) // A refusal can have the steps to a new topic.
 		return file, nil
@@ -227,14 +225,14 @@ func (o *Request) publish(a *plan.Advice) (*File, error) {
 		a.Routing = nil // Pseudonyms route no records, and the limits need the routing.
 	} else {
 		file.Plan = a.Routing
-		file.ChooseSalts()
-		file.Contract = contract.ForPlan(o.Name, o.Topic.Resized(a.Demand.Partitions), o.Traffic, a)
+		file.chooseSalts()
+		file.Contract = contract.ForPlan(o.Name, o.topic.Resized(a.Demand.Partitions), o.traffic, a)
 	}
 	for i, f := range a.Findings {
 		if f.Code == scan.UnknownPolicy && best.KeysMovedShare != nil && (*best.KeysMovedShare > 0 || best.Choice.Routes()) {
 			a.Findings[i].Severity = finding.Warning
 		}
-		if f.Code == scan.Aborted && o.MeasuresThroughput() { // Both rates count committed records, so they agree.
+		if f.Code == scan.Aborted && o.measuresThroughput() { // Both rates count committed records, so they agree.
 			a.Findings[i].Severity = finding.Note
 		}
 	}
@@ -248,13 +246,13 @@ func (o *Request) plannedGroups(a *plan.Advice) (steps.Groups, error) {
 	result := o.measuredGroups()
 	for _, g := range result.All {
 		g.Consumers = g.Readers
-		switch capacity := g.Capacity(o.LiveTopic); {
+		switch capacity := g.Capacity(o.liveTopic); {
 		case !a.Plans[0].Feasible:
 			g.Consumers = 0
 		case g.Planned:
 			g.Consumers = a.Plans[0].Consumers
 		case capacity > 0 && a.Demand.By == placement.Records:
-			n, err := a.ConsumersFor(o.Traffic, o.Topic, capacity, g.Readers)
+			n, err := a.ConsumersFor(o.traffic, o.topic, capacity, g.Readers)
 			if err != nil {
 				return result, err
 			}
@@ -264,24 +262,24 @@ func (o *Request) plannedGroups(a *plan.Advice) (steps.Groups, error) {
 			}
 		}
 	}
-	if o.Planned != nil {
-		a.AddFindings(o.Planned.Doubts(a, o.LiveTopic, result.Measured)...)
+	if o.planned != nil {
+		a.AddFindings(o.planned.Doubts(a, o.liveTopic, result.Measured)...)
 	}
 	return result, nil
 }
 
 // measuredGroups returns the groups for a view.
 func (o *Request) measuredGroups() steps.Groups {
-	result := steps.Groups{Measured: o.MeasuresThroughput()}
-	for _, g := range o.Groups {
-		result.All = append(result.All, &steps.Group{Group: g, Planned: g == o.Planned, Readers: g.Readers(o.LiveTopic)})
+	result := steps.Groups{Measured: o.measuresThroughput()}
+	for _, g := range o.groups {
+		result.All = append(result.All, &steps.Group{Group: g, Planned: g == o.planned, Readers: g.Readers(o.liveTopic)})
 	}
 	return result
 }
 
 // noPlan returns the diagnosis instead of a plan. The demand is set if only the keys are missing.
 func (o *Request) noPlan(unkeyed *plan.Demand) *Answer {
-	return &Answer{Unplanned: &Unplanned{Topic: o.LiveTopic, Groups: o.measuredGroups(), Unkeyed: unkeyed}}
+	return &Answer{Unplanned: &Unplanned{Topic: o.liveTopic, Groups: o.measuredGroups(), Unkeyed: unkeyed}}
 }
 
 // typicalTimes span what handlers take: work in memory, one database write, several of them, and a remote service.
@@ -310,7 +308,7 @@ func (o *Request) compareTimes(ctx context.Context) (*Answer, error) {
 	defer bar.Close()
 	for _, t := range typicalTimes {
 		o.Demand.ConsumerRate = 1 / t.Seconds()
-		advice, err := plan.Advise(ctx, o.Traffic, o.Topic, o.Demand)
+		advice, err := plan.Advise(ctx, o.traffic, o.topic, o.Demand)
 		if err != nil {
 			return nil, o.Explain(err)
 		}

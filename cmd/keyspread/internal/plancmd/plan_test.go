@@ -58,10 +58,10 @@ func TestRepeatedCommandStatesWhatWasMeasured(t *testing.T) {
 		Words: []string{"plan", o.Path},
 		Flags: []words.Flag{{Name: "to", Value: "24"}, {Name: "since", Value: "1h"}, {Name: "output", Value: "a.html"}},
 	}
-	o.Input = &formats.Input{Scan: &profile.Scan{Since: time.Date(2026, 1, 5, 12, 0, 0, 0, time.UTC)}}
+	o.input = &formats.Input{Scan: &profile.Scan{Since: time.Date(2026, 1, 5, 12, 0, 0, 0, time.UTC)}}
 	o.Demand = plan.Demand{MeasuredRate: true, ConsumerRate: 70, To: 24}
-	o.Planned = &lag.Group{Name: "billing", Assignor: "range"}
-	o.Groups = []*lag.Group{o.Planned, {Name: "audit"}}
+	o.planned = &lag.Group{Name: "billing", Assignor: "range"}
+	o.groups = []*lag.Group{o.planned, {Name: "audit"}}
 	assert.Equal(t, o.repeatCommand(&plan.Advice{Demand: o.Demand}), "plan kafka://host/orders --to 24 "+
 		"--since 2026-01-05T12:00:00Z --consumer-rate 70/s --group billing --assignor range --observe 0s")
 }
@@ -76,7 +76,10 @@ func TestOnePlanNeedsAThroughput(t *testing.T) {
 func TestLine(t *testing.T) {
 	line := words.CommandLine{
 		Words: []string{"keyspread", "plan", "my keys.csv"},
-		Flags: []words.Flag{{"key", "a b", false}, {"steps", "true", true}, {"joined", "false", true}, {"to", "24", false}},
+		Flags: []words.Flag{
+			{Name: "key", Value: "a b"}, {Name: "steps", Value: "true", Boolean: true},
+			{Name: "joined", Value: "false", Boolean: true}, {Name: "to", Value: "24"},
+		},
 	}
 	assert.Equal(t, line.Without("to"), "keyspread plan 'my keys.csv' --key 'a b' --steps --joined=false")
 	assert.Equal(t, line.Only("to", "rate", "key"), " --to 24 --key 'a b'")

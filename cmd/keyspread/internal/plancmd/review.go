@@ -207,7 +207,8 @@ func (v planView) figures(p *plan.Proposal) reports.Row {
 	return slices.Concat(reports.Row{follows(reports.Utilisation, busiest)}, size, reports.Row{
 		follows(reports.HighestRate, lasts), follows(reports.NeedsRun, cell.Share("risk", p.Risk)),
 		follows(reports.NeedsRun, latencyCell("p99 latency", p)),
-		follows(reports.NeedsRun, layout.SplitCell(p.SplitShare, p.SplitsAnyKey)), cell.Share("traffic moved", p.RecordsMovedShare),
+		follows(reports.NeedsRun, layout.SplitCell(p.SplitShare, p.SplitsAnyKey)),
+		cell.Share("traffic moved", p.RecordsMovedShare),
 		follows(reports.NeedsRun, backtest),
 	})
 }

@@ -19,7 +19,8 @@ func (v planView) capacityChart() *reports.Chart {
 	}
 	c := &reports.Chart{
 		Name: "capacity", Title: v.capacityTitle(), X: reports.CountAxis("partition"), Y: v.rateAxis(),
-		Subtitle: "The highest rate within the limit, with one consumer per partition, in nine of ten simulated placements of the keys.",
+		Subtitle: "The highest rate within the limit, with one consumer per partition, " +
+			"in nine of ten simulated placements of the keys.",
 	}
 	c.X.Log, c.Y.Log = true, true // The counts double.
 	c.Y.Remark = "on a logarithmic scale"
@@ -47,7 +48,8 @@ func (v planView) capacityChart() *reports.Chart {
 	c.Marks = v.capacityMarks()
 	v.addLevels(c, highest)
 	if p := v.best; p.Feasible && p.CarriedRate < v.Need.Rate && p.Headroom.Rate >= v.Need.Rate {
-		c.Subtitle += fmt.Sprintf(" As its keys are placed, the plan is within the limit up to %s.", v.carriedRate(p.Headroom.Rate))
+		c.Subtitle += fmt.Sprintf(" As its keys are placed, the plan is within the limit up to %s.",
+			v.carriedRate(p.Headroom.Rate))
 	}
 	return c
 }
@@ -141,7 +143,8 @@ func (v planView) capacityMarks() (marks []reports.Mark) {
 func (v planView) capacityTitle() string {
 	p, e, peak := v.best, v.Evidence, "the peak of "+v.designRate()
 	if p.Feasible {
-		carries := words.Join(" ", "A count of", units.FormatCount(int64(p.Partitions)), "carries", v.countCarries(), v.plannedSetup())
+		carries := words.Join(" ", "A count of", units.FormatCount(int64(p.Partitions)), "carries", v.countCarries(),
+			v.plannedSetup())
 		factor := roundDown(units.Round(p.CarriedRate, 3) / v.Need.Rate)
 		switch {
 		case factor < 1:
@@ -152,7 +155,8 @@ func (v planView) capacityTitle() string {
 		return fmt.Sprintf("%s, %s times %s", carries, units.FormatNumber(factor), peak)
 	}
 	if e.KeyCeiling < v.Need.Rate {
-		return fmt.Sprintf("No count carries %s in order: the largest key sets a ceiling of %s", peak, v.carriedRate(e.KeyCeiling))
+		return fmt.Sprintf("No count carries %s in order: the largest key sets a ceiling of %s", peak,
+			v.carriedRate(e.KeyCeiling))
 	}
 	setup := fmt.Sprintf("With plain hashing and one %s per partition", v.worker())
 	if i := slices.IndexFunc(e.Capacity, func(c plan.Capacity) bool { return c.Hashing >= v.Need.Rate }); i >= 0 {

@@ -187,7 +187,8 @@ func (v planView) trafficChart() *reports.Chart {
 	c := &reports.Chart{
 		Name: "traffic", Title: "Traffic peaks at " + v.rate(v.Need.Rate),
 		Subtitle: fmt.Sprintf("Measured in windows of %s.", units.FormatSeconds(v.Window.Seconds)),
-		X:        layout.Axis("time", units.KindSeconds).WithRemark("since " + t.Start.Format("2006-01-02 15:04 MST")), Y: v.rateAxis(),
+		X:        layout.Axis("time", units.KindSeconds).WithRemark("since " + t.Start.Format("2006-01-02 15:04 MST")),
+		Y:        v.rateAxis(),
 	}
 	switch {
 	case len(keys) == 0:
@@ -366,7 +367,9 @@ func (v planView) tradePoint(t plan.Trade) reports.Point {
 
 func (v planView) plannedPoint() reports.Point {
 	p := v.best
-	return v.tradePoint(plan.Trade{Utilisation: p.Utilisation, WriteUtilisation: written(p), SplitShare: cell.OrNaN(p.SplitShare)})
+	return v.tradePoint(plan.Trade{
+		Utilisation: p.Utilisation, WriteUtilisation: written(p), SplitShare: cell.OrNaN(p.SplitShare),
+	})
 }
 
 // proposes reports whether a point of the ordering chart is the plan or, without one, the alternative.

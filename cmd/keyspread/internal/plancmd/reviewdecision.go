@@ -50,15 +50,6 @@ func (v planView) withOneDown() string {
 	}
 }
 
-// utilisation formats the utilisation of a consumer, so that a reader can compare it with the limit.
-func (v planView) utilisation(x float64) string { return units.FormatUtilisation(x, v.limit()) }
-
-// limit returns the highest utilisation that a consumer should have.
-func (v planView) limit() float64 { return ConsumerLimit(v.Advice) }
-
-// ConsumerLimit returns the highest utilisation, as a fraction, that the advice allows a consumer.
-func ConsumerLimit(a *plan.Advice) float64 { return a.Need.ConsumerRate / a.Demand.ConsumerRate }
-
 func (v planView) toneOf(p *plan.Proposal) reports.Tone {
 	return reports.ToneOf(p.Utilisation, v.limit())
 }
@@ -176,10 +167,10 @@ func (v planView) caution() string {
 		doubts = append(doubts, words.Risk(f))
 	}
 	if finding.Has(v.Findings, lag.ParallelPartitions) {
-		doubts = append(doubts, "This plan is wrong if a consumer processes several records at once, and that seems to be so.")
+		doubts = append(doubts, seemsParallel)
 	}
 	if f, slower := finding.Find(v.Findings, lag.SlowerThanStated); slower {
-		doubts = append(doubts, fmt.Sprintf("This plan is wrong unless a %s gets faster, to %s.", v.worker(), v.rate(f.Limit)))
+		doubts = append(doubts, v.mustGetFaster(f.Limit))
 	}
 	if f, failed := finding.Find(v.Findings, finding.BacktestFailed); failed {
 		doubts = append(doubts, fmt.Sprintf("In its back-test, this remedy reached %s.", units.FormatPercent(f.Value)))
@@ -290,7 +281,8 @@ func (v planView) cost(subject string, p *plan.Proposal) string {
 	takes.Add(c.IsNew(), "%s on %s", units.Plural(c.To.Consumers, "consumer"), units.Plural(p.Partitions, "partition"))
 	takes.Add(!c.IsNew() && consumers > 0, "%s", units.Plural(consumers, "more consumer"))
 	takes.Add(v.moves(), "a copy of the topic")
-	takes.Add(c.Grows() && !v.moves(), "%s that cannot be removed", units.Plural(p.Partitions-c.Today.Partitions, "more partition"))
+	takes.Add(c.Grows() && !v.moves(), "%s that cannot be removed",
+		units.Plural(p.Partitions-c.Today.Partitions, "more partition"))
 	takes.Add(v.addsThreads(p) || c.Shares(), "a change to the consumer's code")
 	takes.Add(c.Routes() || c.SwitchesHashing() || c.DropsKey() || v.moves(), "a change to every producer")
 	takes.Add(!c.IsNew() && (p.Poll != nil || v.NeedsRepair()), "a restart of consumers")
@@ -317,8 +309,10 @@ func (v planView) cost(subject string, p *plan.Proposal) string {
 		text += " " + overflowOrder + "salting."
 	}
 	if !p.KeepsOrder {
-		return fmt.Sprintf("%s Keys with %s of the traffic lose their order, and %s, %s of the records are processed out of order.",
-			text, units.FormatPercent(cell.OrNaN(p.SplitShare)), v.simulatedPeriod(), units.FormatPercent(cell.OrNaN(p.ReorderedShare)))
+		return fmt.Sprintf("%s Keys with %s of the traffic lose their order, "+
+			"and %s, %s of the records are processed out of order.",
+			text, units.FormatPercent(cell.OrNaN(p.SplitShare)), v.simulatedPeriod(),
+			units.FormatPercent(cell.OrNaN(p.ReorderedShare)))
 	}
 	return text + " Every key keeps its order."
 }
@@ -379,26 +373,10 @@ func (v planView) noPlan(other *plan.Proposal) string {
 	case other == nil:
 		return fmt.Sprintf("%s: %s.", why, cmp.Or(way, "use faster consumers or several topics"))
 	case other.Obstacle == plan.BreaksOrder:
-		return fmt.Sprintf("%s: %s.", why, words.Join(", or ", way, fmt.Sprintf("accept some records out of order (%s)", other.Choice)))
+		return fmt.Sprintf("%s: %s.", why,
+			words.Join(", or ", way, fmt.Sprintf("accept some records out of order (%s)", other.Choice)))
 	case way == "":
 		return why + ". " + sentences(v.instruction(other))
 	}
 	return fmt.Sprintf("%s: %s. If you cannot, %s.", why, way, v.instruction(other))
-}
-
-// sentences makes a sentence of each clause that is not empty.
-func sentences(list ...string) (text string) {
-	for _, clause := range words.NonEmpty(list) {
-		text = words.Join(" ", text, words.Capitalise(clause)+".")
-	}
-	return text
-}
-
-// orElse makes sentences of a preferred clause and of its fallback. Either may be empty.
-func orElse(preferred string, fallback ...string) string {
-	fallback = words.NonEmpty(fallback)
-	if preferred != "" && len(fallback) > 0 {
-		fallback[0] = "if you cannot, " + fallback[0]
-	}
-	return words.Join(" ", sentences(preferred), sentences(fallback...))
 }

@@ -153,7 +153,8 @@ func (v planView) surgeVerdict() string {
 	if containing != nil && failing != nil {
 		fail = failing.String() + " would not"
 	}
-	return words.Join(" ", sentences(fmt.Sprintf("%s would delay %s", cause, v.delayedTenants(s.Unprotected)), contain, fail), anyway)
+	return words.Join(" ", sentences(fmt.Sprintf("%s would delay %s", cause, v.delayedTenants(s.Unprotected)), contain, fail),
+		anyway)
 }
 
 func surgedGroup(s *plan.Surge) string {
@@ -261,7 +262,8 @@ func (v planView) protectionRow(name string, r *bench.Result) reports.Row {
 		verdict.Tone = reports.Fine
 	}
 	var own *float64
-	if i := slices.IndexFunc(r.TenantLoads, func(l bench.TenantLoad) bool { return l.Tenant == v.tenants().Largest.Key }); i >= 0 {
+	isLargest := func(l bench.TenantLoad) bool { return l.Tenant == v.tenants().Largest.Key }
+	if i := slices.IndexFunc(r.TenantLoads, isLargest); i >= 0 {
 		own = r.TenantLoads[i].LatencyP99Seconds
 	}
 	return reports.Row{
@@ -304,7 +306,8 @@ func (v planView) tenantChart() *reports.Chart {
 		layout.AddTenantLatency(c, strategy.Label(p.Strategy), p, tone)
 	}
 	if best != nil && victims(r.Surge.Unprotected) > 0 {
-		c.Title += fmt.Sprintf(", or %s with %s", units.FormatSeconds(cell.OrNaN(best.TenantP99MaxSeconds)), protectionName(best.Strategy))
+		c.Title += fmt.Sprintf(", or %s with %s", units.FormatSeconds(cell.OrNaN(best.TenantP99MaxSeconds)),
+			protectionName(best.Strategy))
 	}
 	return c
 }

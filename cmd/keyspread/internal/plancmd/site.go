@@ -18,15 +18,15 @@ import (
 
 // site adds the files of a plan. The output of this run can be deployed only if it has the real keys.
 func (o *Request) site(a *plan.Advice, hasRealKeys bool) steps.Site {
-	s := steps.NewSite(o.Source.Connection, o.Name, o.Input, o.ConsumerAlias)
+	s := steps.NewSite(o.Source.Connection, o.Name, o.input, o.ConsumerAlias)
 	s.PlanFile = o.Output
 	if a.Demand.MeasuredRate {
 		s.Stated = o.Command.Without("output", "format", "figures", "chart") + o.measuredFlags()
 	}
-	s.SavedRate = o.Base != nil && !o.Stated.Rate && o.Traffic.Trace == nil && o.Traffic.Timeline == nil
-	if in := o.Input; in != nil {
+	s.SavedRate = o.Base != nil && !o.Stated.Rate && o.traffic.Trace == nil && o.traffic.Timeline == nil
+	if in := o.input; in != nil {
 		p := in.Profile.Producer
-		hashed := p != nil && p.Exact && p.Client == o.Topic.Client.Name
+		hashed := p != nil && p.Exact && p.Client == o.topic.Client.Name
 		if in.Scan != nil {
 			s.KeyField = in.Scan.KeyField
 		}
@@ -42,7 +42,7 @@ func (o *Request) site(a *plan.Advice, hasRealKeys bool) steps.Site {
 		s.Save = o.repeatCommand(a) + " -o " + s.PlanFile
 	}
 	if o.Watch.Group == "" { // The steps concern every group, and not only a selected one.
-		for _, g := range o.Groups {
+		for _, g := range o.groups {
 			if g.HasOffsets() { // Otherwise it has no lag to show.
 				s.Groups = append(s.Groups, g.Name)
 			}
@@ -53,7 +53,7 @@ func (o *Request) site(a *plan.Advice, hasRealKeys bool) steps.Site {
 	if !s.Live {
 		return s
 	}
-	if t := o.Traffic.Timeline; t != nil && !o.Stated.Rate && o.Demand.By != placement.Bytes {
+	if t := o.traffic.Timeline; t != nil && !o.Stated.Rate && o.Demand.By != placement.Bytes {
 		// The last bucket is usually incomplete, so the minute ends before it.
 		whole := t.Records[:len(t.Records)-1]
 		minute := whole[max(0, len(whole)-int(max(1, 60/t.Width))):]
@@ -62,7 +62,7 @@ func (o *Request) site(a *plan.Advice, hasRealKeys bool) steps.Site {
 		}
 	}
 	s.FieldFlags = o.Command.Only("key", "tenant", "key-schema", "value-schema", "schema-registry")
-	if periods := o.Input.Scan.Periods; periods != nil { // check would read all, and judge the plan by an old peak.
+	if periods := o.input.Scan.Periods; periods != nil { // check would read all, and judge the plan by an old peak.
 		s.FieldFlags += " --since " + periods[len(periods)-1].Since.Format(time.RFC3339)
 	}
 	return s
@@ -70,7 +70,7 @@ func (o *Request) site(a *plan.Advice, hasRealKeys bool) steps.Site {
 
 // origin returns what simulate needs to read the input of a plan again, or nil without an input.
 func (o *Request) origin() *contract.PlanInput {
-	if o.Input == nil {
+	if o.input == nil {
 		return nil
 	}
 	s := &contract.PlanInput{Path: o.Path, Flags: map[string]string{}}
@@ -82,7 +82,7 @@ func (o *Request) origin() *contract.PlanInput {
 			s.Flags[flag.Name] = flag.Value
 		}
 	}
-	if scan := o.Input.Scan; scan != nil && input.IsTopic(s.Path) { // A relative time would mean other records tomorrow.
+	if scan := o.input.Scan; scan != nil && input.IsTopic(s.Path) { // A relative time would mean other records tomorrow.
 		for flag, at := range map[string]time.Time{"since": scan.Since, "until": scan.Until} {
 			if !at.IsZero() {
 				s.Flags[flag] = at.Format(time.RFC3339Nano)
@@ -98,7 +98,7 @@ func (o *Request) origin() *contract.PlanInput {
 // periodFlags returns the flags that select the same records of a live topic again, each after a space. No flags
 // select two periods without all the records between them, so a later run must find those periods again.
 func (o *Request) periodFlags() (flags string) {
-	scan := o.Input.Scan
+	scan := o.input.Scan
 	if len(scan.Periods) > 1 {
 		return ""
 	}
@@ -123,8 +123,8 @@ func (o *Request) repeatCommand(a *plan.Advice) string {
 		limit = fmt.Sprint(" --max-partitions ", a.Plans[0].Partitions)
 	}
 	command := o.Command.Without(append(without, "observe", "since", "until")...) + o.periodFlags() + o.measuredFlags() + limit
-	if o.Planned != nil && o.Planned.Assignor != "" && !o.Stated.Assignor {
-		command += " --assignor " + string(o.Planned.Assignor)
+	if o.planned != nil && o.planned.Assignor != "" && !o.Stated.Assignor {
+		command += " --assignor " + string(o.planned.Assignor)
 	}
 	return command + " --observe 0s"
 }
@@ -134,21 +134,21 @@ func (o *Request) measuredFlags() (flags string) {
 	if o.Demand.MeasuredRate {
 		flags = fmt.Sprintf(" --consumer-rate %s/s", strconv.FormatFloat(o.Demand.ConsumerRate, 'f', -1, 64))
 	}
-	if len(o.Groups) > 1 {
-		flags += " --group " + words.ShellQuote(o.Planned.Name)
+	if len(o.groups) > 1 {
+		flags += " --group " + words.ShellQuote(o.planned.Name)
 	}
 	return flags
 }
 
-// ReviewPage adds to a plan what its reviewers need to repeat it.
+// ReviewPage adds to the plan from [Request.Run] what its reviewers need to repeat it. The version is that of keyspread.
 func (o *Request) ReviewPage(file *File, version string) *ReviewPage {
 	page := &ReviewPage{File: file, Command: o.Command.Without(), Version: version}
 	if file.Site.Live {
 		page.Command = o.Command.Without("since", "until") + o.periodFlags()
 	}
-	if o.Input != nil {
-		page.Records, _ = o.Traffic.Keys.Total()
-		page.Keys = o.Traffic.Keys.Distinct()
+	if o.input != nil {
+		page.Records, _ = o.traffic.Keys.Total()
+		page.Keys = o.traffic.Keys.Distinct()
 	}
 	return page
 }

@@ -27,9 +27,9 @@ type File struct {
 	Schema       string `json:"schema"` // deploy.Schema
 	*deploy.Plan        // nil if the best plan is infeasible, or if it routes redacted names
 
-	Salts *steps.ChosenSalts `json:"chosenSalts,omitempty"` // see ChooseSalts
+	Salts *steps.ChosenSalts `json:"chosenSalts,omitempty"` // see chooseSalts
 
-	// MarkInvented sets these. Unlike Plan, they survive redaction.
+	// markInvented sets these. Unlike Plan, they survive redaction.
 	NeedsNames    bool  `json:"-"` // the routing lists invented keys or tenants
 	InventedPools []int `json:"-"` // the positions of those tenants in the pools of the best plan
 
@@ -95,6 +95,15 @@ func (f *File) view() planView { return planView{f, f.Plans[0]} }
 func (v planView) rate(x float64) string {
 	return units.Rate{PerSecond: x, Bytes: v.Demand.By == placement.Bytes}.Format()
 }
+
+// utilisation formats the utilisation of a consumer, so that a reader can compare it with the limit.
+func (v planView) utilisation(x float64) string { return units.FormatUtilisation(x, v.limit()) }
+
+// limit returns the highest utilisation that a consumer should have.
+func (v planView) limit() float64 { return consumerLimit(v.Advice) }
+
+// consumerLimit returns the highest utilisation, as a fraction, that the advice allows a consumer.
+func consumerLimit(a *plan.Advice) float64 { return a.Need.ConsumerRate / a.Demand.ConsumerRate }
 
 // worker names what has the throughput Demand.ConsumerRate.
 func (v planView) worker() string {
@@ -246,7 +255,8 @@ func (v planView) csv() *reports.Table {
 			cell.Text("choice", p.Choice), cell.Bool("feasible", p.Feasible), cell.Text("obstacle", p.Obstacle),
 			cell.Count("partitions", p.Partitions).If(sized), cell.Count("consumers", p.Consumers).If(sized),
 			cell.Count("threads", p.Threads).If(sized), cell.Count("routedKeys", len(p.HotKeys)),
-			cell.Share("utilisation", p.Utilisation).If(sized), cell.Share("risk", p.Risk).If(sized), cell.Number("cost", p.Cost).If(sized),
+			cell.Share("utilisation", p.Utilisation).If(sized), cell.Share("risk", p.Risk).If(sized),
+			cell.Number("cost", p.Cost).If(sized),
 			cell.Seconds("latencyP99Seconds", p.LatencyP99Seconds),
 			cell.Bool("keepsOrder", p.KeepsOrder), cell.Share("reorderedShare", p.ReorderedShare),
 			cell.Share("keysMovedShare", p.KeysMovedShare),
@@ -322,7 +332,8 @@ func (v planView) addRouting(d *reports.Document, listKeys bool) {
 	for i, p := range v.best.Pools {
 		pools.Add(
 			cell.Text("tenant", v.poolLabel(i)),
-			cell.Count("partitions", p.Partitions), cell.Text("peak rate", v.rate(p.Rate)), cell.Text("quota per tenant", v.rate(p.Quota)),
+			cell.Count("partitions", p.Partitions), cell.Text("peak rate", v.rate(p.Rate)),
+			cell.Text("quota per tenant", v.rate(p.Quota)),
 		)
 	}
 	if v.Plan != nil && v.Overflow != nil {

@@ -6,7 +6,6 @@ import (
 	"math"
 	"slices"
 	"strconv"
-	"strings"
 
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/plan"
@@ -16,8 +15,9 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/steps"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/cell"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
-	"github.com/keyspread/keyspread/partition"
 )
+
+// This file has the sentences of the decision on the screen.
 
 // decisionLines say why a live group lags, and what to do. Without a feasible plan, they say why there is none.
 // The doubts that could change the answer come first, and then whatever avoids a step that cannot be undone.
@@ -27,12 +27,10 @@ func (v planView) decisionLines() []string {
 	}
 	action := words.Join(" ", v.action(), v.moreConsumers(), v.sizes())
 	if finding.Has(v.Findings, lag.ParallelPartitions) {
-		action = "This plan is wrong if a consumer processes several records at once, and that seems to be so. " +
-			"In that case, add --processing-time. Otherwise: " + action
+		action = seemsParallel + " In that case, add --processing-time. Otherwise: " + action
 	}
 	if f, slower := finding.Find(v.Findings, lag.SlowerThanStated); slower {
-		action = fmt.Sprintf("This plan is wrong unless a %s gets faster, to %s. If it does: %s",
-			v.worker(), v.rate(f.Limit), action)
+		action = v.mustGetFaster(f.Limit) + " If it does: " + action
 	}
 	if v.Site.Switches && v.Today != nil {
 		action += " Today's utilisation and the churn are for plain hashing, which the producers may not use."
@@ -53,8 +51,18 @@ func (v planView) decisionLines() []string {
 	return append(v.diagnosis(), v.sharedLimit(),
 		words.Join(" ", v.undeployable(), v.suspectKey(), v.coarseKey(), v.assumedInput(), fragile, action),
 		v.whyCount(),
-		words.Join(" ", v.todaysLoad(), v.effect(), v.overloadRisk(), v.order()), words.Join(" ", v.threadsTrade(), v.plainFlags()),
-		v.springGroup(), v.batches(), v.briefSalts(), words.Join(" ", v.migrationRisk(), v.changeTo(v.best).Recovery()), words.Join(" ", assumed, v.keyMargin()))
+		words.Join(" ", v.todaysLoad(), v.effect(), v.overloadRisk(), v.order()),
+		words.Join(" ", v.threadsTrade(), v.plainFlags()),
+		v.springGroup(), v.batches(), v.briefSalts(),
+		words.Join(" ", v.migrationRisk(), v.changeTo(v.best).Recovery()),
+		words.Join(" ", assumed, v.keyMargin()))
+}
+
+const seemsParallel = "This plan is wrong if a consumer processes several records at once, and that seems to be so."
+
+// mustGetFaster says that the stated throughput is above the measured one.
+func (v planView) mustGetFaster(stated float64) string {
+	return fmt.Sprintf("This plan is wrong unless a %s gets faster, to %s.", v.worker(), v.rate(stated))
 }
 
 // assumedInput states what the request has left to a default, if that could change the answer. It is usually empty.
@@ -80,7 +88,8 @@ func (v planView) pastPeak() string {
 	if latest == 0 || latest > quiet*v.Demand.Rate || v.best.Choice == plan.Today {
 		return ""
 	}
-	return fmt.Sprintf("This is for a past peak of %s, and the topic now receives %s.", v.rate(v.Demand.Rate), lag.FormatRate(latest))
+	return fmt.Sprintf("This is for a past peak of %s, and the topic now receives %s.", v.rate(v.Demand.Rate),
+		lag.FormatRate(latest))
 }
 
 const assumesEvenKeys = "This assumes a million equally busy keys. For skew, give an INPUT such as keys=1M,top-key=1%."
@@ -88,7 +97,8 @@ const assumesEvenKeys = "This assumes a million equally busy keys. For skew, giv
 // keyMargin says how large the largest key may be, if its size is only a guess. It is empty for recorded traffic.
 func (v planView) keyMargin() string {
 	if o := v.Oversized; o != nil && v.Generated != nil && !v.best.Feasible {
-		return fmt.Sprintf("To stay in order without an overload, a key must have under %s of the traffic.", shareAtMost(o.Share/o.Utilisation))
+		return fmt.Sprintf("To stay in order without an overload, a key must have under %s of the traffic.",
+			shareAtMost(o.Share/o.Utilisation))
 	}
 	m := v.KeyMargin
 	if m == nil {
@@ -389,7 +399,8 @@ func (v planView) migrationRisk() string {
 		return "The switch can lose records unless you follow the steps."
 	case c.Pauses():
 		moved := "keys"
-		if share := cell.OrNaN(v.best.RecordsMovedShare); share > 0 && !v.Site.Switches { // Otherwise today's partitions are unknown.
+		share := cell.OrNaN(v.best.RecordsMovedShare)
+		if share > 0 && !v.Site.Switches { // Otherwise today's partitions are unknown.
 			moved = "keys with " + units.FormatPercent(share) + " of the traffic"
 		}
 		return "The switch moves " + moved + ", and can reorder their records unless you follow the steps. " + c.PauseLength()
@@ -461,183 +472,19 @@ func (v planView) otherSpeeds(withFlags bool) string {
 	return ""
 }
 
-// refusal explains why the first plan is not feasible, and names the ways out.
-func (v planView) refusal() []string {
-	if v.best.Obstacle == plan.OtherClient { // No faster consumer or higher limit would change that.
-		return []string{v.whyNoPlan(), v.permissions()}
-	}
-	var first words.Clauses
-	if k := v.Oversized; v.best.Obstacle == plan.KeyTooLarge && v.suspectKey() == "" {
-		first.Add(k.Key.IsZero(), "give these records distinct keys")
-		first.Add(!k.Key.IsZero(), "use a finer key")
-	}
-	faster := v.faster(true)
-	first.Add(faster != "" && v.best.Obstacle != plan.TooSlow, "%s", faster)
-	var preferred, lift, lasting string
-	if first != nil {
-		preferred = first.Either()
-	}
-	if v.moves() {
-		lift = fmt.Sprintf("move to a new topic with %s, of which the busiest would run at %s", sizeOf(v.Binding.Plan),
-			v.utilisation(v.Binding.Plan.Utilisation))
-	} else if b := v.Binding; b != nil {
-		lift = fmt.Sprintf("use %s for %s", v.liftingFlag(), sizeOf(b.Plan))
-		if v.grows(b.Plan) {
-			lasting = "added partitions cannot be removed"
-		}
-	}
-	ways := words.Join(" ", orElse(preferred, lift, lasting), v.moreConsumers())
-	return []string{v.suspectKey(), words.Join(" ", v.whyNoPlan(), ways), v.permissions()}
-}
-
-func sizeOf(p *plan.Proposal) string {
-	return units.Plural(p.Partitions, "partition") + " and " + steps.GroupOf(p)
-}
-
-// whyNoPlan names the constraint that causes a refusal.
-func (v planView) whyNoPlan() string {
-	p, d := v.best, v.Demand
-	noPlan := "No plan"
-	if d.Choice != "" {
-		noPlan += " with --choice " + string(d.Choice)
-	}
-	noPlanFits := fmt.Sprintf("%s fits %s", noPlan, v.designRate())
-	switch {
-	case p.Obstacle == plan.TooSlow:
-		return v.tooSlow(noPlan)
-	case p.Obstacle == plan.OtherClient:
-		return v.cannotRun(p.Choice)
-	case v.Binding != nil && v.Binding.Limit == plan.PartitionLimit && p.Obstacle == plan.KeyTooLarge:
-		return v.oversizedKey()
-	case v.Binding != nil && !v.moves() && !(v.Binding.Limit == plan.CountLimit && v.keysMustStay()):
-		return fmt.Sprintf("%s within %s.", noPlanFits, v.bindingLimit())
-	case p.Obstacle == plan.KeyTooLarge:
-		return v.oversizedKey()
-	case v.keysMustStay() || v.moves():
-		return fmt.Sprintf("%s without moving keys. %s", noPlanFits, v.whyKeysMustStay())
-	case v.withheldAbove() > 0:
-		return fmt.Sprintf("%s on %s.", noPlanFits, units.Plural(v.withheldAbove(), "partition"))
-	case d.Choice != "":
-		return noPlanFits + "."
-	}
-	return noPlanFits + ", even if any one limit is lifted. Raise several limits at once, or use several topics."
-}
-
-// keysMustStay reports whether a remedy would fit if it were allowed to move keys.
-func (v planView) keysMustStay() bool {
-	return slices.ContainsFunc(v.Plans, func(p *plan.Proposal) bool { return p.Obstacle == plan.KeysMustStay })
-}
-
-// bindingLimit names the limit of v.Binding as the user would state it.
-func (v planView) bindingLimit() string {
-	d := v.Demand
-	return map[plan.Limit]string{
-		plan.MaxThreadsLimit:    fmt.Sprint("--max-threads ", d.MaxThreads),
-		plan.MaxConsumersLimit:  fmt.Sprint("--max-consumers ", d.MaxConsumers),
-		plan.MaxPartitionsLimit: fmt.Sprint("--max-partitions ", d.MaxPartitions),
-		plan.CountLimit:         fmt.Sprint("--to ", d.To),
-		plan.PartitionLimit:     "the write limit of " + v.partitionRate() + " per partition",
-		plan.RecoveryLimit:      "the utilisation of " + units.FormatLimit(v.limit()) + " that --recover allows",
-	}[v.Binding.Limit]
-}
-
-// tooSlow says which part of the latency misses the target.
-func (v planView) tooSlow(noPlan string) string {
-	target := v.Demand.LatencyP99Seconds
-	text := fmt.Sprintf("%s keeps the p99 latency safely below %s.", noPlan, units.FormatSeconds(target))
-	switch clients, processing := v.Need.IdleP99Seconds, v.Need.ProcessingP99Seconds; {
-	case clients > processing && 2*clients > target: // No consumer is fast enough to leave them the rest.
-		return fmt.Sprintf("%s The clients and the network alone take %s. Raise --latency-p99.", text, units.FormatSeconds(clients))
-	case 2*processing > target:
-		return fmt.Sprintf("%s The processing times alone have a p99 of %s. Use faster consumers, or raise "+
-			"--latency-p99.", text, units.FormatSeconds(processing))
-	case v.Window != nil && v.Window.Replayed && v.Window.Seconds > 1:
-		return text + " Plan for short bursts with --peak 1s, use faster consumers, or raise --latency-p99."
-	}
-	return text + " Use faster consumers, or raise --latency-p99."
-}
-
-// permissions names the flags that would allow one of the other plans. It may be empty.
-func (v planView) permissions() string {
-	if p := v.cheapest(func(p *plan.Proposal) bool { return p.Feasible }); p != nil {
-		return fmt.Sprintf("For a plan that fits, use --choice %s instead.", p.Choice)
-	}
-	var ways []string
-	hotKeys := v.reorderingWayOut()
-	allKeys := v.cheapest(func(p *plan.Proposal) bool { return p.Obstacle == plan.BreaksOrder && p.Choice.IgnoresOrder() })
-	permit := func(condition string, p *plan.Proposal) {
-		if v.Demand.Choice != "" {
-			ways = append(ways, fmt.Sprintf("If %s, use --choice %s.", condition, p.Choice))
-		} else {
-			ways = append(ways, fmt.Sprintf("If %s, add %s.", condition, orderFlag(p.Choice)))
-		}
-	}
-	switch {
-	case hotKeys != nil && hotKeys.Remedy() == plan.Overflow:
-		permit("any key may lose its order in an overload", hotKeys)
-		if salted := v.Find(plan.Salted); salted != nil && salted.Obstacle == plan.BreaksOrder {
-			ways = append(ways, "If only hot keys may, use --choice salted.")
-		}
-	case hotKeys != nil:
-		permit("hot keys may lose their order", hotKeys)
-	}
-	if allKeys != nil && v.suspectKey() == "" {
-		permit("no key needs its order", allKeys)
-	}
-	return strings.Join(ways, " ")
-}
-
-// orderFlag returns the flag that allows a remedy to reorder records.
-func orderFlag(c plan.Choice) string {
-	if c.IgnoresOrder() {
-		return "--ordered-by none"
-	}
-	return "--allow-reorder"
-}
-
-// cheapest returns the cheapest of the plans that match, or nil.
-func (v planView) cheapest(matches func(*plan.Proposal) bool) (best *plan.Proposal) {
-	for _, p := range v.Plans {
-		if matches(p) && (best == nil || p.Cost < best.Cost) {
-			best = p
-		}
-	}
-	return best
-}
-
-func (v planView) oversizedKey() string {
-	k := v.Oversized
-	unit, limit := v.worker(), v.limit()
-	if k.Limit == plan.PartitionLimit {
-		unit, limit = "partition", v.Demand.Utilisation
-	}
-	text := fmt.Sprintf("%s alone needs %s of a %s, so no plan keeps its order.",
-		words.Capitalise(keyNames(k.HotKey)), units.FormatUtilisation(k.Utilisation, limit), unit)
-	if v.keysMustStay() {
-		text += " " + v.whyKeysMustStay()
+// sentences makes a sentence of each clause that is not empty.
+func sentences(list ...string) (text string) {
+	for _, clause := range words.NonEmpty(list) {
+		text = words.Join(" ", text, words.Capitalise(clause)+".")
 	}
 	return text
 }
 
-// oversizedWait says what an oversized key does to a topic that stays as it is. It may be empty.
-func (v planView) oversizedWait() string {
-	k := v.Oversized
-	if k == nil || k.Limit != plan.ConsumerLimit || k.WaitSeconds == 0 || v.best.Feasible || v.Today == nil {
-		return ""
+// orElse makes sentences of a preferred clause and of its fallback. Either may be empty.
+func orElse(preferred string, fallback ...string) string {
+	fallback = words.NonEmpty(fallback)
+	if preferred != "" && len(fallback) > 0 {
+		fallback[0] = "if you cannot, " + fallback[0]
 	}
-	wait := fmt.Sprintf("Without a change, after %s at its peak of %s, the key's records would wait %s",
-		units.FormatSeconds(k.PeakSeconds), v.rate(k.Rate), units.FormatSeconds(k.WaitSeconds))
-	if k.NeighbourShare > 0 {
-		wait += fmt.Sprintf(", and so would %s of the others. With a consumer to itself, the key would wait %s "+
-			"and delay no other", units.FormatPercent(k.NeighbourShare), units.FormatSeconds(k.AloneSeconds))
-	}
-	return wait + "."
-}
-
-func (v planView) whyKeysMustStay() string {
-	streams := slices.ContainsFunc(v.All, func(g *steps.Group) bool { return g.Streams })
-	if d := v.Demand; !d.Compacted && (streams || d.Consumer() == partition.KafkaStreams) {
-		return "Kafka Streams keeps its state by partition. If the application has no state or join, add --joined=false."
-	}
-	return steps.WhyKeysMustStay(v.Demand.Compacted)
+	return words.Join(" ", sentences(preferred), sentences(fallback...))
 }

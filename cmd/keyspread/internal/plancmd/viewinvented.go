@@ -16,9 +16,9 @@ import (
 // This file words keys and tenants that may be invented. A reader would look for user-0 in vain, so such a key is
 // called by its rank.
 
-// MarkInvented notes which names in a plan the generator of the traffic has made up, and keeps producers from loading a
+// markInvented notes which names in a plan the generator of the traffic has made up, and keeps producers from loading a
 // routing that lists any. It must run before the names are redacted. The traffic may be nil.
-func (f *File) MarkInvented(t *traffic.Traffic) {
+func (f *File) markInvented(t *traffic.Traffic) {
 	if t != nil && t.Origin != nil {
 		f.markNames(t.Origin)
 	}

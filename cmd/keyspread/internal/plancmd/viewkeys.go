@@ -19,7 +19,7 @@ import (
 
 // A KeyChoice compares candidates for the key of a topic.
 type KeyChoice struct {
-	Schema      string              `json:"schema"` // set by Keys
+	Schema      string              `json:"schema"` // set by KeysView
 	Input       string              `json:"input"`
 	Demand      plan.Demand         `json:"parameters"`
 	Source      *contract.PlanInput `json:"-"`
@@ -42,7 +42,7 @@ type KeyCandidate struct {
 	Orders       []KeyOrder        `json:"orders"`   // with key hashing
 	Reorders     bool              `json:"reorders"` // the plan does not keep the order of each key
 	Plan         *plan.Proposal    `json:"plan"`
-	Limit        float64           `json:"-"` // see ConsumerLimit
+	Limit        float64           `json:"-"` // see consumerLimit
 	Oversized    *plan.Oversized   `json:"oversizedKey,omitempty"`
 	Findings     []finding.Finding `json:"-"`
 }
@@ -57,16 +57,16 @@ type KeyOrder struct {
 
 func (o KeyOrder) kept() bool { return o.Split == 0 && (o.Implied || o.Repeated > 0) }
 
-// Order returns the entry for a field, or the zero value.
-func (c *KeyCandidate) Order(field string) KeyOrder {
+// order returns the entry for a field, or the zero value.
+func (c *KeyCandidate) order(field string) KeyOrder {
 	if i := slices.IndexFunc(c.Orders, func(o KeyOrder) bool { return o.Field == field }); i >= 0 {
 		return c.Orders[i]
 	}
 	return KeyOrder{}
 }
 
-// KeptOrders returns the fields whose order the key and its plan are known to keep.
-func (c *KeyCandidate) KeptOrders() (fields []string) {
+// keptOrders returns the fields whose order the key and its plan are known to keep.
+func (c *KeyCandidate) keptOrders() (fields []string) {
 	for _, o := range c.Orders {
 		if o.kept() && !c.Reorders {
 			fields = append(fields, o.Field)
@@ -75,9 +75,9 @@ func (c *KeyCandidate) KeptOrders() (fields []string) {
 	return fields
 }
 
-// OrderFindings returns a warning if the input cannot show whether the key keeps the order of a field.
-func (c *KeyCandidate) OrderFindings(field string) []finding.Finding {
-	if o := c.Order(field); field == "" || o.kept() || o.Split > 0 {
+// orderFindings returns a warning if the input cannot show whether the key keeps the order of a field.
+func (c *KeyCandidate) orderFindings(field string) []finding.Finding {
+	if o := c.order(field); field == "" || o.kept() || o.Split > 0 {
 		return nil
 	}
 	return []finding.Finding{{Code: formats.UntestedOrder, Subject: field, Other: c.Key}}
@@ -112,12 +112,14 @@ func KeysView(k *KeyChoice) *reports.Document {
 		if c.Plan.Feasible {
 			needs = planWords(c.Plan, c.Limit)
 		}
-		kept := strings.Join(c.KeptOrders(), ", ")
-		t.Add(cell.Text("key", c.Key), cell.Count("keys", c.Keys), cell.Share("top share", c.TopShare), cell.Ratio("imbalance", c.Imbalance),
+		kept := strings.Join(c.keptOrders(), ", ")
+		t.Add(cell.Text("key", c.Key), cell.Count("keys", c.Keys), cell.Share("top share", c.TopShare),
+			cell.Ratio("imbalance", c.Imbalance),
 			cell.Text("plan", needs), cell.Text("keeps order of", cmp.Or(kept, "none")))
 		csv.Add(cell.Text("key", c.Key), cell.Bool("recommended", c.Key == k.Recommended), cell.Bool("works", c.Works),
 			cell.Count("keys", c.Keys), cell.Share("topShare", c.TopShare), cell.Ratio("imbalance", c.Imbalance),
-			cell.Text("choice", c.Plan.Choice), cell.Bool("feasible", c.Plan.Feasible), cell.Count("partitions", c.Plan.Partitions),
+			cell.Text("choice", c.Plan.Choice), cell.Bool("feasible", c.Plan.Feasible),
+			cell.Count("partitions", c.Plan.Partitions),
 			cell.Count("consumers", c.Plan.Consumers), cell.Count("threads", c.Plan.Threads),
 			cell.Share("utilisation", c.Plan.Utilisation), cell.Text("keepsOrderOf", kept))
 		if c.Key == k.Recommended {
@@ -160,13 +162,13 @@ func (k *KeyChoice) recommend(d *reports.Document, best *KeyCandidate) {
 	answer := fmt.Sprintf("%s as the key. Of the keys that work, it has the cheapest plan: %s.",
 		best.Key, planWords(best.Plan, best.Limit))
 	switch {
-	case k.OrderedBy == "" && (best.Reorders || best.Order(best.Key).Repeated == 0):
+	case k.OrderedBy == "" && (best.Reorders || best.order(best.Key).Repeated == 0):
 		d.Summarize("If no order matters, use %s", answer)
 	case k.OrderedBy == "":
-		d.Summarize("If only the order of %s matters, use %s", strings.Join(best.KeptOrders(), " and "), answer)
+		d.Summarize("If only the order of %s matters, use %s", strings.Join(best.keptOrders(), " and "), answer)
 	case best.Reorders:
 		d.Summarize("If keys may lose their order, use %s", answer)
-	case best.Order(k.OrderedBy).kept():
+	case best.order(k.OrderedBy).kept():
 		d.Summarize("To keep the order of %s, use %s", k.OrderedBy, answer)
 	default:
 		d.Summarize("If each %s has only one %s, which this input cannot show, use %s", k.OrderedBy, best.Key, answer)
@@ -208,7 +210,7 @@ func (k *KeyChoice) recommend(d *reports.Document, best *KeyCandidate) {
 func (k *KeyChoice) objection(c *KeyCandidate) string {
 	reason := fmt.Sprintf("no plan meets your limits. For the reason, plan with --key %s alone.", words.ShellQuote(c.Key))
 	blocker := slices.IndexFunc(c.Findings, func(f finding.Finding) bool { return f.Severity == finding.Blocker })
-	switch o := c.Order(k.OrderedBy); {
+	switch o := c.order(k.OrderedBy); {
 	case o.Split > 0:
 		reason = fmt.Sprintf("it breaks the order of %s for %s.", o.Field, units.Plural(o.Split, "value"))
 	case blocker >= 0:

@@ -12,9 +12,9 @@ import (
 	"github.com/keyspread/keyspread/salting"
 )
 
-// ChooseSalts sets f.Salts for a salted plan with real keys. If any listed key takes no suffix, the plan gets no salts,
+// chooseSalts sets f.Salts for a salted plan with real keys. If any listed key takes no suffix, the plan gets no salts,
 // because a part of the table would not give the planned load.
-func (f *File) ChooseSalts() {
+func (f *File) chooseSalts() {
 	if f.Plan == nil || f.NeedsNames || f.Plans[0].Remedy() != plan.Salted {
 		return
 	}
@@ -26,7 +26,7 @@ func (f *File) ChooseSalts() {
 			return
 		}
 		slices.Sort(salts)
-		chosen.Keys = append(chosen.Keys, steps.KeySalts{partition.KeyName(chosen.For.Encoding.Text(key)), salts})
+		chosen.Keys = append(chosen.Keys, steps.KeySalts{Key: partition.KeyName(chosen.For.Encoding.Text(key)), Salts: salts})
 	}
 	f.Salts = chosen
 }

@@ -215,7 +215,8 @@ func (v planView) remedyRows(plans []*plan.Proposal, narrow bool) *reports.Table
 		size := topicAndGroup(p.Partitions, p, narrow)
 		t.Add(slices.Concat(reports.Row{remedyCell(p)}, size, reports.Row{
 			cell.Utilisation("utilisation", p.Utilisation, v.limit()), cell.Share("risk", p.Risk), latencyCell("p99", p),
-			layout.SplitCell(p.SplitShare, p.SplitsAnyKey), cell.Share("traffic moved", p.RecordsMovedShare), cell.Text("verdict", verdict),
+			layout.SplitCell(p.SplitShare, p.SplitsAnyKey), cell.Share("traffic moved", p.RecordsMovedShare),
+			cell.Text("verdict", verdict),
 		})...)
 	}
 	return t

@@ -10,7 +10,7 @@ import (
 	"github.com/keyspread/keyspread/reports"
 )
 
-// springGroup is the short form of withInstances. It is empty unless the user has named Spring.
+// springGroup divides the group into instances, as the steps do at length. It is empty unless the user has named Spring.
 func (v planView) springGroup() string {
 	p := startingPlan(v.best)
 	switch {

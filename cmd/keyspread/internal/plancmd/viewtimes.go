@@ -14,7 +14,7 @@ import (
 
 // A TimeComparison holds the advice for several processing times, for a user who has not given one.
 type TimeComparison struct {
-	Schema string        `json:"schema"` // set by Times
+	Schema string        `json:"schema"` // set by TimesView
 	Input  string        `json:"input"`
 	Times  []TimedAdvice `json:"times"` // the shortest first
 }
@@ -73,7 +73,7 @@ func timeRow(a TimedAdvice) reports.Row {
 	row := reports.Row{
 		cell.Text("processing time", units.FormatSeconds(a.ProcessingSeconds)), cell.Text("remedy", remedy),
 		cell.Count("partitions", best.Partitions).If(best.Feasible), groupCell(best).If(best.Feasible),
-		cell.Utilisation("utilisation", best.Utilisation, ConsumerLimit(a.Advice)).If(best.Feasible),
+		cell.Utilisation("utilisation", best.Utilisation, consumerLimit(a.Advice)).If(best.Feasible),
 	}
 	if a.Today != nil || !a.Demand.PerThread { // Every remedy for an existing topic may use threads, if there are any.
 		return row
