@@ -157,6 +157,8 @@ func (v planView) sized() (list []*plan.Proposal) {
 	return list
 }
 
+func choiceCell(p *plan.Proposal) reports.Cell { return cell.Text("remedy", p.Choice) }
+
 func groupCell(p *plan.Proposal) reports.Cell {
 	c := cell.Count("consumers", p.Consumers).If(p.Consumers > 0)
 	if p.Threads > 1 {

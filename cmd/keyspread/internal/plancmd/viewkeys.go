@@ -144,15 +144,16 @@ func (k *KeyChoice) refuse(d *reports.Document) {
 	if len(k.Candidates) == 1 {
 		answer = "Do not use this key."
 	}
-	d.Summary = []string{answer}
+	var reasons []string
 	for _, c := range k.Candidates {
-		d.Summary = append(d.Summary, k.objection(c))
+		reasons = append(reasons, k.objection(c))
 	}
 	if k.OrderedBy != "" && !slices.ContainsFunc(k.Candidates, func(c *KeyCandidate) bool { return c.Key == k.OrderedBy }) {
-		d.Summarize("Try --key %s.", words.ShellQuote(k.OrderedBy))
+		reasons = append(reasons, fmt.Sprintf("Try --key %s.", words.ShellQuote(k.OrderedBy)))
 	}
+	d.Summary = append([]string{answer}, reasons...)
 	if d.Findings == nil {
-		message := strings.Join(d.Summary[1:], " ")
+		message := strings.Join(reasons, " ")
 		d.Checks = []reports.Check{{Subject: cmp.Or(k.Input, "-"), Rule: "key", Status: reports.Failed, Message: message}}
 	}
 }

@@ -36,7 +36,7 @@ func (f *File) chooseSalts() {
 func remedyCell(p *plan.Proposal) reports.Cell {
 	switch {
 	case p.Choice != plan.Salted:
-		return cell.Text("remedy", p.Choice)
+		return choiceCell(p)
 	case len(steps.SaltedKeys(p)) < len(p.HotKeys):
 		return cell.Text("remedy", "salted, pinned")
 	}

@@ -188,24 +188,22 @@ func (s *PlanScreen) next(hiddenWarnings int) string {
 
 // remedyTable has a row for each of the plans.
 func (v planView) remedyTable(plans []*plan.Proposal) *reports.Table {
-	t := v.remedyRows(plans, v.Today != nil) // An existing topic needs room for the traffic moved.
+	t := v.remedyRows(plans, v.Today != nil, remedyCell) // An existing topic needs room for the traffic moved.
 	// A table that is too wide would be printed in two parts, with the verdicts apart from their figures.
 	const headerLines = 2
 	splits := func() bool {
 		return layout.LineCount(&reports.Document{Tables: []*reports.Table{t}}) > len(plans)+headerLines
 	}
 	if splits() {
-		t = v.remedyRows(plans, true)
+		t = v.remedyRows(plans, true, remedyCell)
 	}
 	if splits() {
-		for i, p := range plans {
-			t.Rows[i][0].Value = string(p.Choice)
-		}
+		t = v.remedyRows(plans, true, choiceCell)
 	}
 	return t
 }
 
-func (v planView) remedyRows(plans []*plan.Proposal, narrow bool) *reports.Table {
+func (v planView) remedyRows(plans []*plan.Proposal, narrow bool, name func(*plan.Proposal) reports.Cell) *reports.Table {
 	t := new(reports.Table)
 	for _, p := range plans {
 		verdict := v.verdict(p)
@@ -213,7 +211,7 @@ func (v planView) remedyRows(plans []*plan.Proposal, narrow bool) *reports.Table
 			verdict = "needs " + orderFlag(p.Choice)
 		}
 		size := topicAndGroup(p.Partitions, p, narrow)
-		t.Add(slices.Concat(reports.Row{remedyCell(p)}, size, reports.Row{
+		t.Add(slices.Concat(reports.Row{name(p)}, size, reports.Row{
 			cell.Utilisation("utilisation", p.Utilisation, v.limit()), cell.Share("risk", p.Risk), latencyCell("p99", p),
 			layout.SplitCell(p.SplitShare, p.SplitsAnyKey), cell.Share("traffic moved", p.RecordsMovedShare),
 			cell.Text("verdict", verdict),
