@@ -1,17 +1,23 @@
 package plancmd
 
 import (
+	"cmp"
 	"io"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
-	"time"
 
 	"gotest.tools/v3/assert"
+	is "gotest.tools/v3/assert/cmp"
 
+	"github.com/keyspread/keyspread/bench/cluster"
+	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/plan"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/cmdtest"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/formats"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/profile"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/lag"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
@@ -25,20 +31,14 @@ func newDraft(stdin string) *Draft {
 
 // The demo's group has two members that each process 70 records/s, on 12 partitions and 3 brokers.
 func TestLiveTopic(t *testing.T) {
-	d := newDraft("")
-	d.Path = "kafka://demo/orders"
-	d.Watch.Observe = 30 * time.Second // on the demo's own clock
-	d.Source.Connection.Timeout = time.Minute
-	d.Source.EnableTopics(t.Context())
-	assert.NilError(t, d.watchGroups(t.Context()))
-	assert.NilError(t, d.Read(t.Context()))
-	assert.Equal(t, d.Name, "orders")
-	assert.Equal(t, d.planned.Name, "billing")
-	assert.Equal(t, d.Demand.ConsumerRate, 70.0)
-	assert.Assert(t, d.Demand.MeasuredRate)
-	assert.Equal(t, d.Demand.Consumers, 2)
-	assert.Equal(t, d.Demand.Partitions, 12)
-	assert.Equal(t, len(d.Demand.Cluster.Brokers), 3)
+	f := pageOf(t, "live")
+	assert.Equal(t, f.Topic, "orders")
+	assert.Equal(t, f.Planned().Name, "billing")
+	assert.Equal(t, f.Demand.ConsumerRate, 70.0)
+	assert.Assert(t, f.Demand.MeasuredRate)
+	assert.Equal(t, f.Demand.Consumers, 2)
+	assert.Equal(t, f.Demand.Partitions, 12)
+	assert.Equal(t, len(f.Demand.Cluster.Brokers), 3)
 }
 
 func TestSlowestRunningGroupComesFirst(t *testing.T) {
@@ -60,8 +60,7 @@ func TestSlowestRunningGroupComesFirst(t *testing.T) {
 
 func TestDescribedTopic(t *testing.T) {
 	read := func(partitions int, stated bool) (plan.Demand, error) {
-		d := newDraft("Topic: a PartitionCount: 1 Configs: cleanup.policy=compact\n" +
-			"Topic: a Partition: 0 Leader: 1 Replicas: 1,2 Isr: 1,2\n")
+		d := newDraft(describedTopic)
 		d.Brokers = "-"
 		d.Demand = plan.Demand{AssumeEvenLoad: true, ConsumerRate: 1, Partitions: partitions}
 		d.Stated.Partitions = stated
@@ -99,4 +98,83 @@ func TestScenarioSuppliesWhatIsNotStated(t *testing.T) {
 		assert.Equal(t, d.Demand.ConsumerRate, c.rate)
 		assert.Equal(t, d.Demand.Consumers, c.consumers)
 	}
+}
+
+const describedTopic = "Topic: a PartitionCount: 1 Configs: cleanup.policy=compact\n" +
+	"Topic: a Partition: 0 Leader: 1 Replicas: 1,2 Isr: 1,2\n"
+
+func TestConsumersOfAScenario(t *testing.T) {
+	const noThreads = "have no threads; to allow them, add --processing-time "
+	for _, c := range []struct {
+		consumers string
+		stated    Stated
+		want      plan.Demand
+		note      string
+	}{
+		{"service: {rate: 1000/s}, assignor: round-robin", Stated{},
+			plan.Demand{ConsumerRate: 1000, Consumers: 4, Assignor: "round-robin"}, noThreads + "1ms"},
+		{"service: {rate: 1001/s, distribution: constant}", Stated{Partitions: true},
+			plan.Demand{ConsumerRate: 1001, ConstantTimes: true}, ""},
+		{"service: {rate: 50/s}, threads: 8", Stated{},
+			plan.Demand{ConsumerRate: 50, Consumers: 4, PerThread: true, Threads: 8, MaxThreads: 8}, ""},
+		{"service: {rate: 50/s}, threads: 8", Stated{MaxThreads: true},
+			plan.Demand{ConsumerRate: 50, Consumers: 4, PerThread: true, Threads: 8}, ""},
+		{"service: {rate: 500B/s}", Stated{}, plan.Demand{By: placement.Bytes, ConsumerRate: 500, Consumers: 4}, ""},
+		{"service: {rate: 2000/s}, model: fifo, parallelPartitions: true", Stated{},
+			plan.Demand{ConsumerRate: 2000}, "each partition counts as a consumer"},
+	} {
+		d := Draft{Stated: c.stated}
+		var notes *strings.Builder
+		d.Source, notes = cmdtest.Reader(t, "")
+		d.Path = cmdtest.File(t, "s.yaml", "{name: s, workload: {duration: 9s, peak: 2s, rate: 9/s, users: {count: 3}}, "+
+			"topic: {partitions: [6]}, consumers: {count: 4, "+c.consumers+"}}")
+		assert.NilError(t, d.useScenario(t.Context()))
+		c.want.By = cmp.Or(c.want.By, placement.Records)
+		c.want.WindowSeconds = 2
+		assert.Check(t, is.Equal(cmdtest.Dump(d.Demand), cmdtest.Dump(c.want)), c.consumers)
+		note := strings.Join(strings.Fields(notes.String()), " ")
+		assert.Check(t, strings.Contains(note, c.note) && (note == "") == (c.note == ""), note)
+
+		d.Demand = plan.Demand{By: "other"}
+		assert.Check(t, is.ErrorContains(d.useScenario(t.Context()), "have a throughput in "+string(c.want.By)))
+	}
+}
+
+func TestBrokersOfAScan(t *testing.T) {
+	text := "Topic: a PartitionCount: 1\nTopic: a Partition: 0 Leader: 7 Replicas: 7,8 Isr: 7,8\n"
+	scanned, err := newDraft(text).Source.ReadAssignment(t.Context(), "-", "", 0, false)
+	assert.NilError(t, err)
+	for _, c := range []struct {
+		partitions, replication int
+		same                    bool
+	}{{1, 0, true}, {1, 1, false}, {0, 0, false}} {
+		o := ask(t, liveTopic, plan.Demand{Partitions: c.partitions})
+		o.Stated.Replication = c.replication > 0
+		o.Demand.Replication = c.replication
+		o.input = &formats.Input{Scan: &profile.Scan{Partitions: 1, Assignment: scanned}}
+		assert.NilError(t, o.useScan(t.Context(), o.input))
+		assert.Check(t, (o.Demand.Cluster == scanned) == c.same && o.Demand.Replication == cmp.Or(c.replication, 2), c)
+		assert.DeepEqual(t, o.Demand.Cluster.Brokers, scanned.Brokers)
+		assert.Check(t, !o.compacted())
+		o.input.Scan.Assignment = &cluster.Assignment{Compacted: true}
+		assert.Check(t, o.compacted())
+	}
+}
+
+func TestInputSuppliesTheTopic(t *testing.T) {
+	o := ask(t, partitionedOrders(t), plan.Demand{ConsumerRate: 1})
+	assert.NilError(t, o.Read(t.Context()))
+	assert.Check(t, o.Demand.Partitions == 6 && o.topic.Partitions == 0 && o.Name == "orders")
+	assert.Check(t, !o.Demand.Joined && !o.Settings.WhatIf)
+
+	o = ask(t, partitionedOrders(t), plan.Demand{ConsumerRate: 1})
+	o.Stated.Partitions = true
+	assert.NilError(t, o.Read(t.Context()))
+	assert.Check(t, o.Demand.Partitions == 0 && o.Settings.WhatIf)
+
+	o = ask(t, evenKeys, plan.Demand{ConsumerRate: 1})
+	o.Brokers = cmdtest.File(t, "topic.txt", describedTopic)
+	assert.NilError(t, o.Read(t.Context()))
+	assert.Equal(t, o.Name, "a")
+	assert.DeepEqual(t, o.Settings.Partitions, []int{1})
 }

@@ -1,20 +1,32 @@
 package plancmd
 
 import (
+	"fmt"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
 	"gotest.tools/v3/assert"
+	is "gotest.tools/v3/assert/cmp"
 
+	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/plan"
+	"github.com/keyspread/keyspread/bench/traffic"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/cmdtest"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/demand"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/formats"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/profile"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka/scan"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/lag"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/layout"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
+	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/deploy"
+	"github.com/keyspread/keyspread/reports"
 )
 
 func TestOrderUnderAKey(t *testing.T) {
@@ -83,4 +95,253 @@ func TestLine(t *testing.T) {
 	}
 	assert.Equal(t, line.Without("to"), "keyspread plan 'my keys.csv' --key 'a b' --steps --joined=false")
 	assert.Equal(t, line.Only("to", "rate", "key"), " --to 24 --key 'a b'")
+}
+
+func TestPrepare(t *testing.T) {
+	prepared := func(change func(*Request)) *Request {
+		o := ask(t, evenKeys, plan.Demand{})
+		change(o)
+		assert.NilError(t, o.Prepare(t.Context()))
+		return o
+	}
+	o := prepared(func(o *Request) { o.OrderedBy, o.Demand.Choice = "none", plan.NoKey })
+	assert.Check(t, o.Demand.Unordered && o.OrderedBy == "")
+	o = prepared(func(o *Request) { o.Stated.PerTenant, o.ConsumerAlias = true, "spring-kafka" })
+	assert.Check(t, o.Demand.Choice == plan.PerTenant && o.Demand.ConsumerClient == "java" && !o.Demand.Joined)
+	for _, stated := range []bool{false, true} {
+		o = prepared(func(o *Request) { o.ConsumerAlias, o.Stated.Joined = partition.KafkaStreams.Name, stated })
+		assert.Check(t, o.Demand.Joined != stated)
+	}
+}
+
+func TestUsageErrors(t *testing.T) {
+	saved := savedPlan(t, "fine")
+	int64Keys, err := partition.ParseKeyEncoding("int64")
+	assert.NilError(t, err)
+	described := cmdtest.File(t, "topic.txt", describedTopic)
+	for i, c := range []struct {
+		path, want string
+		change     func(*Request)
+	}{
+		{evenKeys, "--ordered-by id needs it", func(o *Request) { o.OrderedBy, o.Demand.Choice = "id", plan.NoKey }},
+		{"", "--base needs today's traffic", func(o *Request) { o.BasePath = saved }},
+		{evenKeys, "is for one key", func(o *Request) { o.BasePath, o.Keys = saved, []string{"a", "b"} }},
+		{evenKeys, "only to even", func(o *Request) { o.BasePath, o.Name = saved, "other" }},
+		{evenKeys, "--key-encoding with --base", func(o *Request) { o.BasePath, o.Settings.Encoding = saved, &int64Keys }},
+		{evenKeys, "lists invented keys", func(o *Request) { o.BasePath = savedPlan(t, "invented") }},
+		{evenKeys, "have a throughput in records", func(o *Request) {
+			o.BasePath = saved
+			o.Demand = plan.Demand{By: placement.Bytes}
+		}},
+		{evenKeys, "--retention also needs --brokers", func(o *Request) { o.Demand.RetentionSeconds = 1 }},
+		{evenKeys, "has 1 partitions, not 2", func(o *Request) { o.Brokers = described }},
+		{evenKeys, "apply only to a topic", func(o *Request) { o.Stated.Watch, o.Demand.ConsumerRate = true, 0 }},
+		{evenKeys, "--to", func(o *Request) { o.Demand.To = 1 }},
+		{evenKeys, "--to", func(o *Request) { o.Demand.To, o.Demand.ConsumerRate = 1, 0 }},
+		{evenKeys, demand.GiveRate, func(o *Request) { o.Demand.Rate, o.Demand.ConsumerRate = 0, 0 }},
+		{evenKeys, demand.GiveRate, func(o *Request) { o.Demand.By, o.Demand.ConsumerRate = placement.Bytes, 0 }},
+		{evenKeys, demand.GiveRate, func(o *Request) { o.OrderedBy, o.Demand.ConsumerRate = "id", 0 }},
+		{evenKeys, demand.GiveRate, func(o *Request) { o.Keys, o.Demand.ConsumerRate = []string{"a", "b"}, 0 }},
+		{liveTopic, demand.GiveRate, func(o *Request) { o.Demand.ConsumerRate = 0 }},
+		{liveTopic, "groups are measured in records", func(o *Request) {
+			o.Watch.Observe = time.Second
+			o.Demand = plan.Demand{By: placement.Bytes}
+		}},
+		{"", "need keys", func(o *Request) { o.Settings.Encoding = &int64Keys }},
+		{"", "need keys", func(o *Request) { o.Source.Files.Coverage = 0.5 }},
+		{"", "need keys", func(o *Request) { o.Flags.Peak = "1m" }},
+		{"", "need keys", func(o *Request) { o.Stated.PerTenant = true }},
+		{"", "needs records with fields", func(o *Request) { o.OrderedBy = "id" }},
+		{"keys=9", "needs records with fields", func(o *Request) { o.Keys = []string{"a", "b"} }},
+		{cmdtest.File(t, "a.csv", "a,b\n1,\n2,\n"), "has a value for b", func(o *Request) { o.Keys = []string{"a", "b"} }},
+	} {
+		o := ask(t, c.path, plan.Demand{Partitions: 2, Rate: 10, ConsumerRate: 100})
+		c.change(o)
+		_, err := try(t, o)
+		assert.Check(t, is.ErrorContains(err, c.want), i)
+		assert.Check(t, is.Equal(exit.Code(err), exit.Usage), i)
+	}
+}
+
+func TestTimes(t *testing.T) {
+	var text string
+	for _, c := range []struct {
+		path   string
+		demand plan.Demand
+	}{
+		{hotKey, plan.Demand{Rate: 100, Partitions: 1, MaxPartitions: 4, MaxThreads: 1}},
+		{evenKeys, plan.Demand{Rate: 50, MaxPartitions: 4, MaxThreads: 4}},
+	} {
+		times := run(t, ask(t, c.path, c.demand)).Times
+		times.Times[0].AssumedKeys = c.path == evenKeys
+		d := TimesView(times)
+		assert.Check(t, d.Result == times && times.Schema == layout.Schema("times") && times.Input == c.path)
+		text += cmdtest.Transcript(t, d)
+	}
+	cmdtest.Golden(t, "times", fourDecimals(text))
+
+	o := ask(t, evenKeys, plan.Demand{Rate: 1, MaxPartitions: 1, MaxThreads: 1})
+	o.Source.Findings = []finding.Finding{{Code: finding.Coverage, Severity: finding.Blocker, Value: 0.5}}
+	d := TimesView(run(t, o).Times)
+	assert.Check(t, d.Tables == nil && d.Findings[0].Code == finding.Coverage)
+}
+
+// To make the two readings differ, the test adds a partition to the advice for the first.
+func TestDoubtAboutCoverage(t *testing.T) {
+	const dropped = finding.Severity(99)
+	for name, c := range map[string]struct {
+		coverage, rate float64
+		differs        bool
+		want           finding.Severity
+	}{
+		"unknown, and today's topic fits":  {0, 10, false, dropped},
+		"unknown, and the advice differs":  {0, 400, true, finding.Warning},
+		"known, and today's topic fits":    {0.5, 10, false, finding.Note},
+		"known, and the advice differs":    {0.999, 400, true, finding.Blocker},
+		"known, and nothing fits":          {0.999, 400, false, finding.Warning},
+		"known, and the rate is not given": {0.5, 0, true, finding.Blocker},
+		"unknown, without a rate":          {0, 0, false, finding.Warning},
+	} {
+		o := ask(t, hotKey, plan.Demand{Partitions: 2, Rate: c.rate, ConsumerRate: 100, MaxPartitions: 2})
+		assert.NilError(t, o.Read(t.Context()))
+		doubt := finding.Finding{Code: finding.Coverage, Value: c.coverage, Limit: 1}
+		o.input.Assumption = &doubt
+		o.traffic.Findings = []finding.Finding{doubt}
+		o.Source.Findings = []finding.Finding{doubt}
+		advice, err := o.adviseBothReadings(t.Context(), func(listed *traffic.Traffic) (*plan.Advice, error) {
+			d := o.Demand
+			d.Rate = max(d.Rate, 10)
+			a, err := plan.Advise(t.Context(), listed, o.topic, d)
+			if err == nil && c.differs {
+				a.Plans[0].Partitions++
+			}
+			return a, err
+		})
+		assert.NilError(t, err)
+		got, found := finding.Find(advice.Findings, finding.Coverage)
+		if !found {
+			got.Severity = dropped
+		}
+		assert.Check(t, got.Severity == c.want && len(o.Source.Findings) == 0, "%s: %v", name, got.Severity)
+	}
+}
+
+func TestSameAdvice(t *testing.T) {
+	a := &plan.Proposal{HotKeys: []plan.HotKey{realKey("a", 1)}}
+	assert.Check(t, sameAdvice(a, &plan.Proposal{HotKeys: []plan.HotKey{realKey("a", 2)}, Utilisation: 1}))
+	for i, b := range []plan.Proposal{
+		{Obstacle: plan.TooSlow}, {Choice: plan.Pinned}, {Partitions: 1}, {Consumers: 1}, {Threads: 1},
+	} {
+		assert.Check(t, !sameAdvice(new(plan.Proposal), &b), i)
+	}
+	assert.Check(t, !sameAdvice(a, &plan.Proposal{HotKeys: []plan.HotKey{realKey("b", 1)}}))
+}
+
+func TestUnevenBytes(t *testing.T) {
+	text := "key,count,bytes\nvideo,1000,900000000\n"
+	for i := range 60 {
+		text += fmt.Sprintf("user-%d,1000,100000\n", i)
+	}
+	f := run(t, ask(t, cmdtest.File(t, "sizes.csv", text), plan.Demand{Partitions: 4, Rate: 10, ConsumerRate: 100})).Plan
+	assert.Check(t, finding.Has(f.Findings, finding.UnevenBytes))
+	assert.Check(t, f.Evidence == nil)
+}
+
+// published returns the file of an advice that has been made before, for a request that may differ.
+func published(t *testing.T, name string, change func(*Request, *plan.Advice)) *File {
+	t.Helper()
+	o := ask(t, cases[name].path, cases[name].demand)
+	assert.NilError(t, o.Read(t.Context()))
+	advice := pageOf(t, name).Advice
+	change(o, advice)
+	f, err := o.publish(advice)
+	assert.NilError(t, err)
+	assert.Check(t, o.Source.Findings == nil)
+	return f
+}
+
+func TestPublish(t *testing.T) {
+	f := pageOf(t, "salted").File
+	assert.Check(t, f.Schema == deploy.Schema && f.Basis == "simulated" && f.Topic == "hot" && f.Input == hotKey)
+	assert.Check(t, f.Plan != nil && f.Contract != nil && f.Salts != nil && f.Source.Path == hotKey)
+	f = pageOf(t, "hot-key").File
+	assert.Check(t, f.Plan == nil && f.Contract == nil)
+	f = pageOf(t, "new-tenants").File
+	assert.Check(t, f.NeedsNames && f.Routing.InventedNames)
+
+	for name, deploys := range map[string]bool{"fine": true, "overflow": true, "salted": false} {
+		f := published(t, name, func(o *Request, _ *plan.Advice) { o.Redacted, o.SavesPlan = true, true })
+		assert.Check(t, (f.Plan != nil) == deploys && (f.Routing != nil) == deploys && (f.Site.Save == "") == deploys, name)
+	}
+
+	for _, c := range []struct {
+		name            string
+		measured        bool
+		policy, aborted finding.Severity
+	}{
+		{"fine", true, finding.Note, finding.Note},
+		{"grow", false, finding.Warning, finding.Warning},
+		{"overflow", false, finding.Warning, finding.Warning},
+	} {
+		f := published(t, c.name, func(o *Request, _ *plan.Advice) {
+			o.Source.Findings = []finding.Finding{{Code: scan.UnknownPolicy, Severity: finding.Note}, {Code: scan.Aborted}}
+			if c.measured {
+				o.Flags = demand.Flags{}
+			}
+		})
+		policy, _ := finding.Find(f.Findings, scan.UnknownPolicy)
+		aborted, _ := finding.Find(f.Findings, scan.Aborted)
+		assert.Check(t, policy.Severity == c.policy && aborted.Severity == c.aborted, c.name)
+	}
+}
+
+func TestEveryGroupIsSized(t *testing.T) {
+	sizes := func(name string) (consumers []int, unserved string) {
+		f := published(t, name, func(o *Request, _ *plan.Advice) {
+			o.liveTopic = "orders"
+			for _, rate := range []float64{100, 0, 1000, 1} {
+				g := group(fmt.Sprint("at-", rate), lag.Behind)
+				g.ConsumerTopic = "orders"
+				g.ConsumerRate = rate
+				o.groups = append(o.groups, g)
+			}
+			o.planned = o.groups[0]
+		})
+		for _, g := range f.All {
+			consumers = append(consumers, g.Consumers)
+		}
+		found, _ := finding.Find(f.Findings, lag.Unserved)
+		return consumers, found.Subject
+	}
+	consumers, unserved := sizes("consumers")
+	assert.DeepEqual(t, consumers, []int{pageOf(t, "consumers").Plans[0].Consumers, 1, 1, 0})
+	assert.Equal(t, unserved, "at-1")
+	consumers, unserved = sizes("hot-key")
+	assert.DeepEqual(t, consumers, []int{0, 0, 0, 0})
+	assert.Equal(t, unserved, "")
+}
+
+func TestUnplanned(t *testing.T) {
+	twoTopics, atLeast := group("billing", lag.Behind), group("billing", lag.KeepsUp)
+	twoTopics.Partitions = append(twoTopics.Partitions, &lag.Partition{TopicPartition: lag.TopicPartition{Topic: "refunds"}})
+	atLeast.ConsumerRateAtLeast = 20
+	var text string
+	for _, c := range []struct {
+		group   *lag.Group
+		unkeyed *plan.Demand
+	}{
+		{twoTopics, nil},
+		{atLeast, nil},
+		{group("billing", lag.Behind, lag.RebalanceLoop), nil},
+		{atLeast, &plan.Demand{Partitions: 6, ConsumerRate: 50, PerThread: true}},
+		{atLeast, &plan.Demand{Partitions: 6, Consumers: 2, Rate: 90, ConsumerRate: 12.5, MeasuredRate: true}},
+	} {
+		o := &Request{Draft: Draft{liveTopic: "orders", groups: []*lag.Group{c.group}, planned: c.group}}
+		u := o.noPlan(c.unkeyed).Unplanned
+		d := UnplannedView(u)
+		assert.Check(t, d.Result == u && d.Rows != nil && u.Schema == layout.Schema("lag"))
+		assert.Check(t, d.Checks[0].Status == reports.Failed && d.Checks[0].Message == d.Summary[1])
+		text += fmt.Sprintf("# %s\n%s\n", d.Title, strings.Join(d.Summary, "\n"))
+	}
+	cmdtest.Golden(t, "unplanned", text)
 }

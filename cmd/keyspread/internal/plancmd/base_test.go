@@ -1,0 +1,77 @@
+package plancmd
+
+import (
+	"slices"
+	"testing"
+
+	"gotest.tools/v3/assert"
+	is "gotest.tools/v3/assert/cmp"
+
+	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/bench/plan"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/cmdtest"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/contract"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/formats"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/redact"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
+	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/reports"
+)
+
+// savedPlan writes the plan of a case as JSON, and returns its path.
+func savedPlan(t *testing.T, name string) string {
+	d := View(pageOf(t, name).File)
+	d.Result = redact.WithoutFindings(d.Result)
+	return cmdtest.File(t, "old.json", cmdtest.Encode(t, reports.JSON, d))
+}
+
+// readWithBase reads an input that follows the plan of a case.
+func readWithBase(t *testing.T, name, path string, d plan.Demand) *Request {
+	t.Helper()
+	d.ConsumerRate = 100
+	o := ask(t, path, d)
+	o.BasePath = savedPlan(t, name)
+	assert.NilError(t, o.Prepare(t.Context()))
+	assert.NilError(t, o.Read(t.Context()))
+	return o
+}
+
+func TestBaseSuppliesToday(t *testing.T) {
+	o := readWithBase(t, "threads", hotKey, plan.Demand{Partitions: 2})
+	best, d := pageOf(t, "threads").Plans[0], o.Demand
+	assert.Check(t, o.Name == "even" && o.Source.Files.Newest && o.Settings.Encoding != nil && d.Base != nil)
+	assert.Check(t, d.Consumers == best.Consumers && d.Threads == best.Threads && d.Assignor != "")
+	assert.Check(t, is.Equal(d.Rate, 300.0))
+	assert.Check(t, !finding.Has(o.Source.Findings, contract.NotDeployed))
+	site := o.site(pageOf(t, "threads").Advice, true)
+	assert.Check(t, site.SavedRate && site.PlanFile == "new-old.json")
+
+	o = readWithBase(t, "threads", hotKey, plan.Demand{Partitions: 5, Consumers: 1, Rate: 7})
+	assert.Check(t, o.Demand.Partitions == 5 && o.Demand.Consumers == 1 && o.Demand.Rate == 7)
+	assert.Check(t, !o.site(pageOf(t, "threads").Advice, true).SavedRate)
+}
+
+func TestBaseThatIsNotDeployed(t *testing.T) {
+	for _, c := range []struct {
+		path string
+		want finding.Severity
+	}{{partitionedOrders(t), finding.Warning}, {liveTopic, finding.Blocker}} {
+		o := readWithBase(t, "salted", c.path, plan.Demand{Partitions: 6})
+		f, found := finding.Find(o.Source.Findings, contract.NotDeployed)
+		assert.Check(t, found && f.Severity == c.want && f.Subject == words.ShellQuote(o.BasePath), c.path)
+		assert.Check(t, o.traffic.Observed == nil && o.input.Traffic.Observed != nil)
+	}
+}
+
+func TestBaseReplacesTheFindingsAboutHashing(t *testing.T) {
+	o := readWithBase(t, "fine", evenKeys, plan.Demand{Partitions: 4})
+	findings := []finding.Finding{{Code: formats.SplitKeys}, {Code: finding.Coverage}}
+	o.input.Traffic.Findings = slices.Clone(findings)
+	o.input.Missalted = partition.KeyName("whale")
+	o.Source.Findings = slices.Clone(findings)
+	o.applyBase(o.input)
+	assert.Check(t, len(o.traffic.Findings) == 1 && o.traffic.Findings[0].Code == finding.Coverage)
+	assert.Assert(t, len(o.Source.Findings) == 2)
+	added := o.Source.Findings[1]
+	assert.Check(t, added.Code == contract.NotDeployed && added.Name == o.input.Missalted && added.Severity == finding.Warning)
+}

@@ -1,0 +1,95 @@
+package plancmd
+
+import (
+	"fmt"
+	"testing"
+	"time"
+
+	"gotest.tools/v3/assert"
+
+	"github.com/keyspread/keyspread/bench/cluster"
+	"github.com/keyspread/keyspread/bench/placement"
+	"github.com/keyspread/keyspread/bench/plan"
+	"github.com/keyspread/keyspread/bench/traffic"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/cmdtest"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/contract"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/formats"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/profile"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/lag"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/steps"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
+	"github.com/keyspread/keyspread/partition"
+)
+
+// scanned returns a request that has read two hours of a live topic, whose last whole minute had 5 records per second.
+func scanned(t *testing.T) *Request {
+	o := ask(t, "kafka://host/orders", plan.Demand{Partitions: 6, ConsumerRate: 70, MeasuredRate: true})
+	o.Name = "orders"
+	o.Command.Flags = []words.Flag{
+		{Name: "key", Value: "id"}, {Name: "since", Value: "2h"}, {Name: "output", Value: "a.html"},
+		{Name: "max-partitions", Value: "99"},
+	}
+	o.topic.Client, _ = partition.Lookup("java")
+	o.traffic = &traffic.Traffic{Timeline: &traffic.Timeline{Width: 30, Records: []int64{9000, 100, 200, 1}}}
+	o.input = &formats.Input{Profile: new(profile.Profile), Scan: &profile.Scan{
+		Since: noon, Until: noon.Add(2 * time.Hour), Periods: []profile.Period{{Since: noon}}, Idle: 150 * time.Second,
+		Assignment: &cluster.Assignment{Compacted: true},
+	}}
+	o.input.Profile.Sources = []profile.Source{{Name: o.Path}}
+	o.planned = group("billing", lag.Behind)
+	o.groups = []*lag.Group{o.planned, {Name: "console"}, group("audit", lag.KeepsUp)}
+	return o
+}
+
+func TestSite(t *testing.T) {
+	var text string
+	for _, c := range []struct {
+		name   string
+		change func(*Request)
+	}{
+		{"measured", func(*Request) {}},
+		{"stated", func(o *Request) {
+			o.Demand.MeasuredRate = false
+			o.Stated = Stated{Rate: true, Assignor: true}
+			o.planned.Assignor = "range"
+			o.Watch.Group = "billing"
+			o.groups = o.groups[:1]
+		}},
+		{"saved", func(o *Request) { o.SavesPlan, o.Output, o.Demand.By = true, "mine.json", placement.Bytes }},
+		{"keyed by a field", func(o *Request) { o.input.Scan.KeyField = "id" }},
+		{"two periods", func(o *Request) {
+			o.input.Scan.Periods = append(o.input.Scan.Periods, profile.Period{Since: noon.Add(time.Hour)})
+		}},
+		{"file whose partitions are ignored", func(o *Request) { o.Path, o.Source.Files.Columns.Partition = "a.csv", "-" }},
+		{"file that the client has hashed", func(o *Request) {
+			o.Path = "a.csv"
+			o.Source.Files.Columns.Partition = "-"
+			o.input.Profile.Producer = &profile.Producer{Client: "java", Exact: true}
+		}},
+	} {
+		o := scanned(t)
+		c.change(o)
+		site := o.site(&plan.Advice{Demand: o.Demand, Plans: []*plan.Proposal{{Partitions: 6}}}, true)
+		text += fmt.Sprintf("# %s\n%s\n", c.name, cmdtest.Dump(site))
+	}
+	cmdtest.Golden(t, "sites", text)
+}
+
+func TestOriginHasAbsoluteTimes(t *testing.T) {
+	assert.DeepEqual(t, scanned(t).origin(), &contract.PlanInput{
+		Path:    "kafka://host/orders",
+		Flags:   map[string]string{"key": "id", "since": "2026-01-05T12:00:00Z", "until": "2026-01-05T14:00:00Z"},
+		Periods: []profile.Period{{Since: noon}}, IdleSeconds: 120, Compacted: true,
+	})
+	o := scanned(t)
+	o.Path = "data/orders.csv"
+	o.Output = "data/plan.json"
+	assert.DeepEqual(t, o.origin(), &contract.PlanInput{Path: "orders.csv", Flags: map[string]string{"key": "id", "since": "2h"}})
+}
+
+func TestReviewRepeatsThePeriod(t *testing.T) {
+	o := scanned(t)
+	o.traffic.Keys = new(partition.KeyTable)
+	assert.Equal(t, o.ReviewPage(&File{Site: steps.Site{Live: true}}, "v1").Command, "keyspread plan kafka://host/orders "+
+		"--key id --output a.html --max-partitions 99 --since 2026-01-05T12:00:00Z --until 2026-01-05T14:00:00Z")
+}

@@ -1,0 +1,336 @@
+package plancmd
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"gotest.tools/v3/assert"
+	is "gotest.tools/v3/assert/cmp"
+
+	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/bench/plan"
+	"github.com/keyspread/keyspread/bench/traffic"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/cmdtest"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/contract"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/profile"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka/scan"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/steps"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/layout"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
+	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/reports"
+)
+
+// The views of two cases are kept whole, as a user reads them.
+func TestTranscripts(t *testing.T) {
+	for _, name := range []string{"salted", "new-later"} {
+		page := pageOf(t, name)
+		screen := Screen(&PlanScreen{File: page.File, Verbose: true})
+		cmdtest.Golden(t, "transcript-"+name, cmdtest.Transcript(t, screen)+cmdtest.Transcript(t, Review(page)))
+	}
+}
+
+// Every other case is kept as its difference from a similar one, which leaves out the sentences that all views have.
+func TestCases(t *testing.T) {
+	similar := map[string]string{
+		"consumers": "fine", "grow": "fine", "threads": "grow", "compacted": "grow", "limited": "compacted",
+		"later": "consumers", "writes": "grow", "hot-key": "salted", "overflow": "salted", "isolated": "salted",
+		"invented": "salted", "burst": "consumers", "tenants": "fine", "per-tenant": "tenants", "fine": "salted",
+		"new": "new-later", "new-threads": "new", "new-hot-key": "new", "new-tenants": "new", "described": "new", "live": "burst",
+	}
+	for name, other := range similar {
+		t.Run(name, func(t *testing.T) {
+			difference := outlineOf(pageOf(t, name)).since(outlineOf(pageOf(t, other)))
+			cmdtest.Golden(t, "case-"+name, fmt.Sprintf("# Compared with the case %s\n%s", other, difference))
+		})
+	}
+}
+
+func TestViewForPrograms(t *testing.T) {
+	f := pageOf(t, "salted").File
+	d := View(f)
+	assert.Check(t, d.Result == f && d.Checks == nil && f.Steps != nil)
+	assert.Equal(t, strings.Join(ui.FigureNames(d.Charts), " "), "balance ordering churn traffic capacity lag")
+	threads := pageOf(t, "threads").File
+	threads.view().best.Poll = &plan.Poll{Records: 7, IntervalMS: 900_000}
+	threads.view().best.Backtest = &plan.Backtest{Utilisation: 0.5}
+	text := cmdtest.Encode(t, reports.CSV, d) + cmdtest.Encode(t, reports.CSV, View(threads))
+	cmdtest.Golden(t, "plans-csv", fourDecimals(text))
+
+	f = pageOf(t, "hot-key").File
+	f.Evidence = nil
+	d = View(f)
+	assert.Check(t, d.Charts == nil && f.Steps == nil && d.Checks[0].Status == reports.Failed)
+	assert.Check(t, Screen(&PlanScreen{File: f}).Checks[0].Subject == "hot")
+
+	f = pageOf(t, "live").File
+	f.AddFindings(finding.Finding{Code: finding.Coverage, Severity: finding.Blocker, Value: 0.5})
+	d = View(f)
+	assert.Check(t, d.Charts == nil && f.Steps == nil && d.Checks == nil)
+	assert.Equal(t, d.Findings[len(d.Findings)-1].Text, f.All[0].Verdict())
+}
+
+func TestScreenOptions(t *testing.T) {
+	var text string
+	for _, c := range []struct {
+		name, of string
+		screen   PlanScreen
+	}{
+		{"steps", "salted", PlanScreen{WithSteps: true}},
+		{"steps of a refusal", "compacted", PlanScreen{WithSteps: true}},
+		{"steps for invented keys", "invented", PlanScreen{WithSteps: true}},
+		{"saved", "salted", PlanScreen{SavedIn: "plan.json"}},
+		{"brokers", "live", PlanScreen{WithBrokers: true}},
+		{"verbose", "live", PlanScreen{Verbose: true, WithSteps: true, SavedIn: "plan.json"}},
+		{"verbose", "tenants", PlanScreen{Verbose: true}},
+	} {
+		c.screen.File = pageOf(t, c.of).File
+		var plain, got outline
+		plain.addDocument("screen", Screen(&PlanScreen{File: c.screen.File}))
+		got.addDocument("screen", Screen(&c.screen))
+		text += fmt.Sprintf("# %s: %s\n%s", c.of, c.name, got.since(plain))
+	}
+	cmdtest.Golden(t, "screen-options", text)
+}
+
+// As the decision gets longer, the screen gives up its least important parts.
+func TestScreenFits(t *testing.T) {
+	var text string
+	for lines := range 12 {
+		f := pageOf(t, "burst").File
+		f.Site.Switches = lines > 2
+		f.Site.KeyField = strings.Repeat("long name ", 10*max(0, lines-3))
+		f.Findings = []finding.Finding{{Code: scan.UnknownPolicy}, {Code: finding.HotKeysChange}}[:min(lines, 2)]
+		f.view().Find(plan.Salted).Cost = 0 // It is not allowed, but would be better.
+		s := &PlanScreen{File: f}
+		parts := s.fit(screenParts{plans: f.view().sized()})
+		var rows []plan.Choice
+		for _, p := range parts.plans {
+			rows = append(rows, p.Choice)
+		}
+		d := s.document(parts)
+		text += fmt.Sprintf("%d lines, %d notes, %d warnings, %v\n", layout.LineCount(d), len(parts.notes), len(d.Findings), rows)
+	}
+	cmdtest.Golden(t, "screen-fits", text)
+}
+
+func TestWideTableIsNarrowed(t *testing.T) {
+	v := pageOf(t, "salted").view()
+	v.Today = nil
+	v.best.RecordsMovedShare = nil
+	v.best.Obstacle = plan.BreaksOrder
+	for size, want := range map[int]string{
+		6: "salted, chosen | partitions", 1e6: "salted, chosen | partitions, consumers", 1e12: "salted | partitions, consumers",
+	} {
+		v.best.Partitions = size
+		v.best.Consumers = size
+		v.best.Threads = size
+		row := v.remedyTable([]*plan.Proposal{v.best}).Rows[0]
+		assert.Check(t, is.Equal(fmt.Sprint(row[0], " | ", row[1].Column), want))
+	}
+}
+
+func TestShortReview(t *testing.T) {
+	page := pageOf(t, "tenants")
+	d := ShortReview(page)
+	assert.Equal(t, d.Decision.Tenants, strings.Join(page.view().tenantVerdicts(), " "))
+	var got []string
+	for _, s := range ShortReview(pageOf(t, "salted")).Sections {
+		got = append(got, fmt.Sprint(s.Title, " ", s.Collapsed, " ", len(s.Tables)))
+	}
+	assert.DeepEqual(t, got, []string{"Remedies false 1", "Steps true 0", "Assumptions true 0"})
+}
+
+func TestVerdicts(t *testing.T) {
+	fits := func(c plan.Choice, partitions, consumers, threads int, costs plan.Costs) plan.Proposal {
+		return plan.Proposal{
+			Choice: c, Feasible: true, Partitions: partitions, Consumers: consumers, Threads: threads, Cost: 100, Costs: costs,
+		}
+	}
+	const much = 50
+	invented := []plan.HotKey{{Invented: true}}
+	v := pageOf(t, "consumers").view()
+	n := v.best.Consumers
+	for want, p := range map[string]plan.Proposal{
+		"above the write limit":  {Obstacle: plan.Overloaded, DecidedBy: plan.PartitionLimit},
+		"recovers too slowly":    {Obstacle: plan.Overloaded, DecidedBy: plan.RecoveryLimit, Utilisation: 1},
+		"overloaded":             {Obstacle: plan.Overloaded, DecidedBy: plan.RecoveryLimit, Utilisation: 1.01},
+		"latency too high":       {Obstacle: plan.TooSlow, DecidedBy: plan.PartitionLimit},
+		"needs the real keys":    {Feasible: true, Choice: plan.Pinned, HotKeys: invented},
+		"needs a thread pool":    {Feasible: true, Choice: plan.Threads, Threads: 2},
+		"cheaper, not selected":  {Feasible: true, Choice: plan.Partitions, Threads: 1},
+		"needs 9 consumers":      fits(plan.Partitions, 9, 9, 1, plan.Costs{Running: much}),
+		"more threads":           fits(plan.Threads, 6, n, 2, plan.Costs{Running: much}),
+		"more partitions":        fits(plan.Partitions, 9, n, 1, plan.Costs{Running: much, Risk: much / 2}),
+		"cannot be undone":       fits(plan.Pinned, 9, n, 1, plan.Costs{Effort: much}),
+		"changes every producer": fits(plan.Pinned, 6, n, 1, plan.Costs{Effort: much}),
+		"drops the key":          fits(plan.NoKey, 6, n, 1, plan.Costs{Effort: much}),
+		"changes the consumer":   fits(plan.ShareGroup, 6, n, 1, plan.Costs{Effort: much}),
+		"resizes the group":      fits(plan.Partitions, 6, n, 1, plan.Costs{Effort: much}),
+		"higher risk":            fits(plan.Partitions, 6, n, 1, plan.Costs{Risk: much}),
+		"above the limit":        fits(plan.Partitions, 6, n, 1, plan.Costs{Excess: much}),
+		"reorders more":          fits(plan.Partitions, 6, n, 1, plan.Costs{Reordering: much}),
+		"no better":              fits(plan.Partitions, 6, n, 1, v.best.Costs),
+	} {
+		assert.Check(t, is.Equal(v.verdict(&p), want))
+	}
+}
+
+// The controls of a page must not call a plan fine that something other than its load rules out.
+func TestVerdictCells(t *testing.T) {
+	v := pageOf(t, "consumers").view()
+	scales := reports.Rescale{Shows: reports.Verdict, Consumer: 0.5}
+	unconfirmed, caveat, written := scales, scales, scales
+	unconfirmed.Unconfirmed = true
+	caveat.Caveat = "keys must not move"
+	written.Write = 0.9
+	for i, c := range []struct {
+		plan  plan.Proposal
+		want  reports.Rescale
+		gloss string
+	}{
+		{plan.Proposal{Obstacle: plan.Contradicted}, unconfirmed, ""},
+		{plan.Proposal{Feasible: true, Backtest: &plan.Backtest{}}, unconfirmed, ""},
+		{plan.Proposal{Feasible: true, Backtest: &plan.Backtest{Passed: true}}, scales, ""},
+		{plan.Proposal{Obstacle: plan.KeysMustStay}, caveat, ""},
+		{plan.Proposal{Obstacle: plan.Overloaded, WriteUtilisation: new(0.9)}, written, "writes at 90%"},
+		{plan.Proposal{Feasible: true, Choice: plan.Overflow}, reports.Rescale{Shows: reports.NeedsRun}, ""},
+	} {
+		c.plan.Consumers = 1
+		c.plan.Utilisation = 0.5
+		got := v.verdictCell(&c.plan)
+		assert.Check(t, is.Equal(*got.Rescale, c.want), i)
+		assert.Check(t, is.Equal(got.Gloss, c.gloss), i)
+	}
+	var shows []reports.Figure
+	for _, c := range v.figures(v.best) {
+		if c.Rescale != nil && c.Rescale.Shows != reports.NeedsRun {
+			shows = append(shows, c.Rescale.Shows)
+		}
+	}
+	assert.DeepEqual(t, shows, []reports.Figure{reports.Utilisation, reports.HighestRate})
+}
+
+func TestChangeForTheSteps(t *testing.T) {
+	v := pageOf(t, "grow").view()
+	v.Findings = []finding.Finding{{Code: finding.AddsPartitions}}
+	v.Salts = new(steps.ChosenSalts)
+	v.Drain = &plan.Drain{Seconds: 1}
+	c := v.changeTo(v.best)
+	assert.Check(t, c.Overloaded && c.Salts == nil && c.Drain == v.Drain && len(c.Findings) == 1)
+	assert.Check(t, c.Today.Consumers == 2 && c.Consumer.Name == "java" && c.Site.Topic == "even")
+	assert.Check(t, is.Contains(c.Instead, "times faster"))
+	v = pageOf(t, "later").view()
+	c = v.changeTo(v.best)
+	assert.Check(t, c.Later == v.laterGroup(v.best) && c.To.Consumers == v.best.ConsumersToday)
+	v = pageOf(t, "overflow").view()
+	assert.Check(t, is.Contains(v.changeTo(v.best).FleetLimit, "producers"))
+	v = pageOf(t, "fine").view()
+	assert.Check(t, !v.changeTo(v.best).Overloaded)
+	v = pageOf(t, "compacted").view()
+	cmdtest.Golden(t, "steps-new-topic", cmdtest.Encode(t, reports.Text, v.stepSection()))
+}
+
+func TestRounding(t *testing.T) {
+	for x, want := range map[float64][2]float64{
+		0.29: {0.29, 0.29}, 0.56: {0.56, 0.56}, 1.51: {1.5, 1.6}, 0.0299: {0.029, 0.03}, 1234: {1200, 1300},
+	} {
+		assert.Check(t, is.Equal([2]float64{roundDown(x), roundUp(x)}, want))
+	}
+	assert.Equal(t, shareAtMost(0.000129), "0.012%")
+}
+
+func realKey(name string, partitions ...int) plan.HotKey {
+	return plan.HotKey{Key: partition.KeyName(name), Partitions: partitions}
+}
+
+func TestNamesOfKeys(t *testing.T) {
+	a, b, c := realKey("a"), realKey("b"), realKey("c")
+	invented := plan.HotKey{Key: partition.KeyName("user-0"), Invented: true}
+	for want, keys := range map[string][]plan.HotKey{
+		"the largest key": {invented}, "the 2 largest keys": {invented, invented}, "key a": {a}, "a and b": {a, b},
+		"a and 2 other keys": {a, b, c}, "b and 1 other key": {invented, b},
+	} {
+		assert.Check(t, is.Equal(keyNames(keys...), want))
+	}
+	ranking := []plan.HotKey{a, invented}
+	assert.Equal(t, keyLabel(a.Key, ranking), "a")
+	assert.Equal(t, keyLabel(invented.Key, ranking), words.ByRank(2, "key"))
+	assert.Equal(t, keyLabel(c.Key, ranking), "a hot key")
+	assert.Equal(t, keyLabel(c.Key, ranking[:1]), "c")
+}
+
+func TestInventedTenantsAreRanked(t *testing.T) {
+	v := planView{File: &File{InventedPools: []int{1, 2, 4}}, best: new(plan.Proposal)}
+	v.best.Pools = []plan.Pool{{Tenants: 3, Rate: 99}}
+	for _, rate := range []float64{5, 9, 7, 5} {
+		v.best.Pools = append(v.best.Pools, plan.Pool{Tenant: partition.KeyName("acme"), Rate: rate})
+	}
+	for i, want := range []string{
+		"3 others (shared)", words.ByRank(3, "tenant"), words.ByRank(1, "tenant"), "acme", words.ByRank(4, "tenant"),
+	} {
+		assert.Check(t, is.Equal(v.poolLabel(i), want))
+	}
+}
+
+func TestFindingsNameOnlyStatedKeys(t *testing.T) {
+	o := ask(t, "keys=60,top-key=40%", plan.Demand{ConsumerRate: 1})
+	assert.NilError(t, o.Read(t.Context()))
+	o.traffic.Origin.Traffic.Hot = []traffic.HotKey{{Key: "whale"}}
+	whale, user := partition.KeyName("whale"), partition.KeyName("user-0")
+	f := &File{Advice: &plan.Advice{Findings: []finding.Finding{
+		{Code: finding.SuspectKey, Name: user}, {Code: finding.HotKeysChange, Name: user},
+		{Code: finding.SuspectKey, Name: whale}, {Code: finding.SharedKeys, Name: user},
+	}}}
+	f.markInvented(o.traffic)
+	for i, want := range []partition.Name{{}, {}, whale, user} {
+		assert.Check(t, f.Findings[i].Name == want, i)
+	}
+}
+
+func TestRoutingClauses(t *testing.T) {
+	split, pinned := realKey("a", 0, 1), realKey("b", 2)
+	var text string
+	for _, p := range []*plan.Proposal{
+		{Choice: plan.PerTenant, Pools: make([]plan.Pool, 1)},
+		{Choice: plan.PerTenant, Pools: make([]plan.Pool, 3)},
+		{Choice: plan.Isolated, HotKeys: []plan.HotKey{pinned, realKey("c", 3)}},
+		{Choice: plan.Salted, HotKeys: []plan.HotKey{split}},
+		{Choice: plan.Salted, HotKeys: []plan.HotKey{split, pinned, pinned}},
+		{Choice: plan.Pinned, HotKeys: []plan.HotKey{pinned, pinned}},
+	} {
+		text += fmt.Sprintf("%s\n  screen: %s\n  review: %s\n", remedyCell(p), routingOf(p), routingClause(p))
+	}
+	cmdtest.Golden(t, "routing-clauses", text)
+}
+
+func TestBarsNameTheLargestKeys(t *testing.T) {
+	names := func(bars int, keys ...string) (list []string) {
+		p := &plan.Proposal{Consumers: bars, Loads: make([]plan.ConsumerLoad, bars)}
+		for i, key := range keys {
+			p.Loads[i] = plan.ConsumerLoad{Key: partition.KeyName(key), KeyUtilisation: float64(i + 1)}
+		}
+		for _, m := range consumerBars(p, nil).Keys {
+			list = append(list, fmt.Sprint(m.Name, m.X))
+		}
+		return list
+	}
+	assert.DeepEqual(t, names(12, "a", "b", "c"), []string{"c3", "b2", "1"})
+	assert.DeepEqual(t, names(13, "a", "b", "c"), []string{"c3", "2", "1"})
+	assert.DeepEqual(t, names(12, "a", "a"), []string{"a2", "1"})
+}
+
+func TestPeriodsRead(t *testing.T) {
+	busiest := profile.Period{Since: noon, Until: noon.Add(5 * time.Minute)}
+	newest := profile.Period{Since: noon.Add(time.Hour), Until: noon.Add(70 * time.Minute)}
+	assert.Equal(t, periodsRead(&contract.PlanInput{Periods: []profile.Period{newest}, IdleSeconds: 120}),
+		"The sample is the newest 10 min from 2026-01-05T13:00:00Z. The topic has had no record for 2 min.")
+	assert.Equal(t, periodsRead(&contract.PlanInput{Periods: []profile.Period{busiest, newest}, Compacted: true}),
+		"The sample is the day's busiest 5 min from 2026-01-05T12:00:00Z, and the newest 10 min from 2026-01-05T13:00:00Z. "+
+			"Compaction hides any earlier peak.")
+}
+
+var noon = time.Date(2026, 1, 5, 12, 0, 0, 0, time.UTC)
