@@ -260,7 +260,7 @@ func screenOf(groups ...*lag.Group) *reports.Document {
 		d.Next = "Next: add --verbose for every member and partition."
 	})
 	d.Title = "Consumer lag"
-	d.Result = groups
+	d.Result = map[string]any{"groups": groups}
 	return d
 }
 

@@ -44,7 +44,7 @@ TOTAL-LAG    0
 `
 
 func savedTable(t *testing.T, name string) string {
-	text, err := os.ReadFile("../../testdata/inputs/group-" + name + ".txt")
+	text, err := os.ReadFile("../../../testdata/inputs/group-" + name + ".txt")
 	assert.NilError(t, err)
 	return string(text)
 }
