@@ -57,6 +57,8 @@ type Document struct {
 	Gauges []Gauge
 	// Checks are the results for JUnit output, GitHub annotations and the exit code.
 	Checks []Check
+	// Failure says in a few words what the failed checks mean, such as "no plan". It may be empty.
+	Failure string
 }
 
 // A Procedure is a list of steps to follow in order.

@@ -28,7 +28,7 @@ func readsCompacted(t *testing.T, args string) bool {
 			return nil, o.Read(r.ctx)
 		}
 	}}
-	built, _ := read.buildRoot()
+	built := read.build("")
 	app := &cli.App{Commands: []*cli.Command{built}, ErrWriter: io.Discard}
 	assert.NilError(t, app.RunContext(t.Context(), strings.Fields("keyspread plan --consumer-rate 1/s "+args)))
 	return o.Demand.Compacted

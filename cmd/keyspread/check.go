@@ -47,6 +47,6 @@ func defineCheck(r *runner) action {
 		if err != nil {
 			return nil, err
 		}
-		return show(r, checkcmd.View, result), nil
+		return show(r, withFlags(r, checkcmd.View), result), nil
 	}
 }

@@ -55,6 +55,6 @@ func defineChurn(r *runner) action {
 		if err != nil {
 			return nil, err
 		}
-		return show(r, spreadcmd.ChurnView, results), nil
+		return show(r, withFlags(r, spreadcmd.ChurnView), results), nil
 	}
 }

@@ -10,11 +10,11 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"github.com/keyspread/keyspread/bench/finding"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/hint"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/redact"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/remedy"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/reports"
 )
@@ -59,8 +59,8 @@ type runner struct {
 	maxRecords, maxTimings, maxNamings int
 }
 
-// build converts c and its subcommands for urfave/cli. It adds their names and flags to hints.Running.
-func (c command) build(parent string, hints hint.Fitter) *cli.Command {
+// build converts c and its subcommands for urfave/cli. The parent is the path of the command above, or "" for the top.
+func (c command) build(parent string) *cli.Command {
 	r := c.newRunner(parent)
 	built := &cli.Command{
 		Name:            c.name,
@@ -74,31 +74,20 @@ func (c command) build(parent string, hints hint.Fitter) *cli.Command {
 	if c.define != nil {
 		act := c.define(r)
 		built.Action = func(ctx *cli.Context) error {
-			r.attach(ctx, hints)
+			r.attach(ctx)
 			if err := r.checkArguments(c.args); err != nil {
 				return err
 			}
-			return r.console.Hints.FitError(r.run(act))
+			return r.run(act)
 		}
 	}
-	outline := hints.Running
-	outline.Names = built.Names()
 	for _, o := range r.options {
 		built.Flags = append(built.Flags, o.flag())
-		outline.Flags = append(outline.Flags, o.names...)
 	}
 	for _, sub := range c.subcommands {
-		below := hint.Fitter{Root: hints.Root, Running: new(hint.Command)}
-		outline.Subcommands = append(outline.Subcommands, below.Running)
-		built.Subcommands = append(built.Subcommands, sub.build(r.path, below))
+		built.Subcommands = append(built.Subcommands, sub.build(r.path))
 	}
 	return built
-}
-
-// buildRoot is like build for the top command, and also returns the names and flags.
-func (c command) buildRoot() (*cli.Command, *hint.Command) {
-	outline := new(hint.Command)
-	return c.build("", hint.Fitter{Root: outline, Running: outline}), outline
 }
 
 func (c command) newRunner(parent string) *runner {
@@ -106,20 +95,31 @@ func (c command) newRunner(parent string) *runner {
 }
 
 // attach connects the runner to the arguments and streams of one run.
-func (r *runner) attach(c *cli.Context, hints hint.Fitter) {
+func (r *runner) attach(c *cli.Context) {
 	r.cli = c
 	r.ctx = c.Context
 	r.args = c.Args().Slice()
 	r.console = ui.NewConsole(c.App.ErrWriter, r.path)
-	r.console.Hints = hints
 	r.out.Stdout = c.App.Writer
 	r.out.Console = r.console
 	r.source.Stdin = c.App.Reader
 	r.source.Console = r.console
+	r.source.Flags = r.flags()
 	r.source.Outputs = []input.Output{{Flag: "output", Path: c.String("output")}, {Flag: "scenario", Path: c.String("scenario")}}
 	if r.readsTopics {
 		r.source.EnableTopics(r.ctx)
 	}
+}
+
+// flags returns the flags that the command has declared, which decide what remedies it can offer.
+func (r *runner) flags() remedy.Flags {
+	flags := remedy.Flags{}
+	for _, o := range r.options {
+		for _, name := range o.names {
+			flags[name] = true
+		}
+	}
+	return flags
 }
 
 func (r *runner) checkArguments(spec string) error {
@@ -158,7 +158,7 @@ func (r *runner) run(act action) error {
 		r.out.PrintFindings(r.inputFindings())
 	}
 	if f, ok := errors.AsType[finding.Finding](err); ok {
-		return exit.With(errors.New(r.console.Hints.Finding(words.Sentence(redact.Copy(r.names, f)))), exit.Usage)
+		return exit.With(errors.New(words.Sentence(r.flags(), redact.Copy(r.names, f))), exit.Usage)
 	}
 	return r.names.Conceal(err)
 }

@@ -7,15 +7,18 @@ import (
 	"go/types"
 	"maps"
 	"os/exec"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/urfave/cli/v2"
 	"gotest.tools/v3/assert"
 
 	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/remedy"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/partition"
 )
@@ -72,11 +75,35 @@ func TestEveryCodeHasASentence(t *testing.T) {
 			Time: time.Unix(1e9, 0), Name: partition.KeyName("a"), Subject: "b", Other: "c",
 		}
 		for _, f := range []finding.Finding{full, {Code: code}} {
-			text := words.Sentence(f)
+			text := words.Sentence(remedy.All, f)
 			assert.Check(t, text != "" && !strings.Contains(text, "%!") && !strings.Contains(text, "<key>"), "%s: %q", code, text)
 		}
 		if warned, inLiteral := warns[name]; warned || !inLiteral {
-			assert.Check(t, wordings[code].Remedy != "", "%s does not say what to do", code)
+			assert.Check(t, wordings[code].Advice != "" || wordings[code].Remedies != nil, "%s does not say what to do", code)
+		}
+	}
+}
+
+// A flag that is only in the text would be offered by commands that lack it, and a misspelt Flag by none.
+func TestRemediesDeclareTheirFlags(t *testing.T) {
+	flagInText := regexp.MustCompile(`\s--[a-z]`)
+	var anyDeclares func(c *cli.Command, flag string) bool
+	anyDeclares = func(c *cli.Command, flag string) bool {
+		return declares(c, flag) || slices.ContainsFunc(c.Subcommands, func(sub *cli.Command) bool { return anyDeclares(sub, flag) })
+	}
+	for code, w := range words.All() {
+		assert.Check(t, !flagInText.MatchString(w.Advice), "the advice of %s names a flag", code)
+		for _, r := range words.Remedies(finding.Finding{Code: code, Subject: "key"}) {
+			owner := builtRoot()
+			if path, ours := strings.CutPrefix(r.Command, "keyspread "); ours {
+				owner = subcommandOf(owner, strings.Fields(path))
+			} else if r.Command != "" {
+				continue
+			}
+			assert.Check(t, r.Flag == "" || anyDeclares(owner, r.Flag), "%s: no command has the flag %s", code, r.Flag)
+		}
+		for _, r := range w.Remedies {
+			assert.Check(t, r.Flag != "" || !flagInText.MatchString(r.Text), "%s: %q does not declare its flag", code, r.Text)
 		}
 	}
 }

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -8,16 +9,55 @@ import (
 	"sync"
 	"testing"
 
+	"github.com/urfave/cli/v2"
 	"gotest.tools/v3/assert"
 	is "gotest.tools/v3/assert/cmp"
-
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/hint"
 )
 
 var (
 	styleOrScript = regexp.MustCompile(`(?s)<(style|script).*?</(style|script)>|style=;[^>]*>|var\(--`)
-	allFlags      = sync.OnceValues(rootCommand.buildRoot)
+	// hintToken matches the start of a command line, quoted data, another tool, a flag, or the end of a clause.
+	hintToken = regexp.MustCompile(`"?\bkeyspread( [a-z]+)+|"(\\.|[^"\\\n])*"(\B|$)|` +
+		`\b(kafka-[a-z-]+|kcat|rpk|git|helm|terraform|spark-submit)\b|\B--[a-z][a-z0-9-]*|[.,;:]\s`)
+	builtRoot = sync.OnceValue(func() *cli.Command { return rootCommand.build("") })
 )
+
+// subcommandOf returns the deepest subcommand of c that the words start with, or nil if they name none.
+func subcommandOf(c *cli.Command, words []string) *cli.Command {
+	if len(words) == 0 || c.Command(words[0]) == nil {
+		return nil
+	}
+	sub := c.Command(words[0])
+	return cmp.Or(subcommandOf(sub, words[1:]), sub)
+}
+
+func declares(c *cli.Command, name string) bool {
+	return name == "help" || slices.ContainsFunc(c.Flags, func(f cli.Flag) bool { return slices.Contains(f.Names(), name) })
+}
+
+// missingFlags reads a text as a user would, and returns the flags that their command lacks. A flag belongs to the command
+// line in its clause, as in "run keyspread plan --rate 1/s", and otherwise to the running command. The flags of other
+// tools are not checked.
+func missingFlags(running *cli.Command, text string) (flags []string) {
+	owner := running
+	for _, token := range hintToken.FindAllString(text, -1) {
+		words := strings.Fields(strings.TrimPrefix(token, `"`))
+		switch {
+		case strings.HasPrefix(token, "--"):
+			if owner != nil && !declares(owner, token[2:]) {
+				flags = append(flags, token)
+			}
+		case words[0] == "keyspread":
+			owner = cmp.Or(subcommandOf(builtRoot(), words[1:]), running)
+		case token[0] == '"':
+		case strings.ContainsAny(token, ".,;:"):
+			owner = running
+		default:
+			owner = nil
+		}
+	}
+	return flags
+}
 
 // wrongHints returns the flags in the output of a command that the user cannot give to it. Every script and every
 // documented command is held to this. The output may repeat what the user has typed.
@@ -29,9 +69,8 @@ func wrongHints(command []string, output string) []string {
 	if slices.ContainsFunc(command, func(arg string) bool { return isHelp(arg) || arg == "help" }) {
 		return nil
 	}
-	_, root := allFlags()
-	running := root.Find(command[at+1:])
-	if running == nil || running.Subcommands != nil || running.Names[0] == "guide" || running.Names[0] == "completion" {
+	running := subcommandOf(builtRoot(), command[at+1:])
+	if running == nil || running.Subcommands != nil || running.Name == "guide" || running.Name == "completion" {
 		return nil
 	}
 	if strings.HasPrefix(output, "{") || strings.HasPrefix(output, "<") { // Here, quotes do not mark data.
@@ -39,7 +78,7 @@ func wrongHints(command []string, output string) []string {
 	}
 	output = styleOrScript.ReplaceAllString(output, "")
 	output = strings.Join(strings.Fields(strings.ReplaceAll(output, "\\\n", " ")), " ")
-	return slices.DeleteFunc(hint.Fitter{Root: root, Running: running}.Missing(output), func(flag string) bool {
+	return slices.DeleteFunc(missingFlags(running, output), func(flag string) bool {
 		return slices.ContainsFunc(command, func(arg string) bool { return strings.HasPrefix(arg, flag) })
 	})
 }

@@ -183,14 +183,14 @@ func (r *runner) consumerClient() string {
 	return cmp.Or(r.cli.String("consumer-client"), r.cli.String("client"))
 }
 
-// readingFlags returns the flags that another command needs to read the same records, each after a space.
-func (r *runner) readingFlags(except ...string) (flags string) {
+// readingFlags returns the flags that another command needs to read the same records, quoted for a shell.
+func (r *runner) readingFlags(except ...string) (flags []string) {
 	for _, flag := range []string{
 		"null-marker", "input-format", "columns", "totals", "coverage", "skip-bad",
 		"since", "until", "sample", "max-rate", "key", "tenant", "command-config",
 	} {
 		if r.isSet(flag) && !slices.Contains(except, flag) {
-			flags += fmt.Sprintf(" --%s=%s", flag, words.ShellQuote(r.cli.String(flag)))
+			flags = append(flags, fmt.Sprintf("--%s=%s", flag, words.ShellQuote(r.cli.String(flag))))
 		}
 	}
 	return flags
@@ -211,8 +211,9 @@ func (r *runner) describeInput() {
 		if r.cli.Command.Name == "simulate" {
 			return "add the rates, as in --rate 10000/s --consumer-rate 2500/s"
 		}
-		return fmt.Sprintf("make one with keyspread simulate %s%s --rate %s --consumer-rate 2500/s --show",
-			words.ShellQuote(path), r.readingFlags(), cmp.Or(r.cli.String("rate"), "10000/s"))
+		reading := append([]string{words.ShellQuote(path)}, r.readingFlags()...)
+		return fmt.Sprintf("make one with keyspread simulate %s --rate %s --consumer-rate 2500/s --show",
+			strings.Join(reading, " "), cmp.Or(r.cli.String("rate"), "10000/s"))
 	}
 }
 

@@ -79,7 +79,7 @@ func (c command) run(ctx context.Context, args []string, stdin io.Reader, stdout
 		fmt.Fprint(stdout, inputHelpText())
 		return exit.OK
 	}
-	root, _ := c.buildRoot()
+	root := c.build("")
 	app := &cli.App{
 		Name:                      root.Name,
 		Version:                   version(),

@@ -10,6 +10,7 @@ import (
 
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/redact"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/remedy"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/reports"
 )
@@ -19,8 +20,13 @@ func show[T any](r *runner, view func(T) *reports.Document, result T) *reports.D
 	return view(redact.Copy(r.names, result))
 }
 
+// withFlags gives the flags of the command to a view, so that its findings offer only remedies that the user can follow.
+func withFlags[T any](r *runner, view func(remedy.Flags, T) *reports.Document) func(T) *reports.Document {
+	return func(result T) *reports.Document { return view(r.flags(), result) }
+}
+
 func (r *runner) inputFindings() []reports.Finding {
-	return words.Findings(redact.Copy(r.names, r.source.Findings))
+	return words.Findings(r.flags(), redact.Copy(r.names, r.source.Findings))
 }
 
 // emit writes a document with the findings of the inputs.

@@ -10,6 +10,7 @@ import (
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka/serde"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/redrivecmd"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/remedy"
 	"github.com/keyspread/keyspread/reports"
 )
 
@@ -83,7 +84,7 @@ Examples:
 
 // redriveAction returns the action of a command on the dead-letter topic that the first argument names.
 func redriveAction[T any](
-	r *runner, o *redrivecmd.DeadLetters, run func(context.Context) (T, error), view func(T) *reports.Document,
+	r *runner, o *redrivecmd.DeadLetters, run func(context.Context) (T, error), view func(remedy.Flags, T) *reports.Document,
 ) action {
 	return func() (*reports.Document, error) {
 		o.Source = &r.source
@@ -97,7 +98,7 @@ func redriveAction[T any](
 		if err != nil {
 			return nil, err
 		}
-		return show(r, view, result), nil
+		return show(r, withFlags(r, view), result), nil
 	}
 }
 
@@ -123,8 +124,8 @@ func (r *runner) dedupKeyFlag(o *redrivecmd.Values) {
 }
 
 func (r *runner) valueSchemaFlags(o *redrivecmd.Values) {
-	bind(r, &o.Schema, serde.OpenValueSchema, "value-schema FILE",
-		"the consumer's .proto[:MESSAGE], .avsc or JSON Schema")
+	open := func(spec string) (*serde.ValueSchema, error) { return serde.OpenValueSchema(spec, r.flags()) }
+	bind(r, &o.Schema, open, "value-schema FILE", "the consumer's .proto[:MESSAGE], .avsc or JSON Schema")
 	bind(r, &o.RegistryURL, nonEmpty, "schema-registry URL", "Schema Registry; see keyspread guide inputs")
 }
 

@@ -50,13 +50,13 @@ func defineScan(r *runner) action {
 			if err != nil {
 				return nil, err
 			}
-			return show(r, scancmd.RankingView, ranking), nil
+			return show(r, withFlags(r, scancmd.RankingView), ranking), nil
 		}
 		result, err := o.Scan(r.ctx)
 		if err != nil {
 			return nil, err
 		}
-		d := show(r, scancmd.View, result)
+		d := show(r, withFlags(r, scancmd.View), result)
 		if r.source.Stopped != nil {
 			return nil, cmp.Or(r.emit(d), r.source.Stopped)
 		}

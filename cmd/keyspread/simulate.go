@@ -75,10 +75,10 @@ func defineSimulate(r *runner) action {
 		if err != nil {
 			return nil, err
 		}
-		view := simulatecmd.View
+		view := withFlags(r, simulatecmd.View)
 		if r.out.Format == reports.Text && !r.out.Verbose {
 			view = func(outcome *scenario.Outcome) *reports.Document {
-				return simulatecmd.Screen(outcome, o.Standard, r.inputFindings())
+				return simulatecmd.Screen(r.flags(), outcome, o.Standard, r.inputFindings())
 			}
 		}
 		return show(r, view, outcome), nil

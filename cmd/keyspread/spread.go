@@ -60,6 +60,6 @@ func defineSpread(r *runner) action {
 		if err != nil {
 			return nil, err
 		}
-		return show(r, spreadcmd.SpreadView, results), nil
+		return show(r, withFlags(r, spreadcmd.SpreadView), results), nil
 	}
 }

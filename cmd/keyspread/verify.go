@@ -45,6 +45,6 @@ func defineVerify(r *runner) action {
 		if o.DryRun {
 			return show(r, simulatecmd.DryRunView, report), nil
 		}
-		return show(r, simulatecmd.VerifyView, report), nil
+		return show(r, withFlags(r, simulatecmd.VerifyView), report), nil
 	}
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/contract"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/cell"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/layout"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/remedy"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/reports"
 )
@@ -30,7 +31,7 @@ var skipCodes = []finding.Code{
 }
 
 // View shows whether topics satisfy their contracts. Each rule becomes a check.
-func View(s *Result) *reports.Document {
+func View(flags remedy.Flags, s *Result) *reports.Document {
 	var csv reports.Table
 	s.Schema = layout.Schema("check")
 	s.Passed = true
@@ -88,7 +89,7 @@ func View(s *Result) *reports.Document {
 			d.Summarize("Topic %s fails %d of %s: %s.", names[v], len(failed), units.Plural(len(v.Rules), "check"),
 				words.List(failed, 8))
 		}
-		for _, f := range words.Findings(v.Findings) {
+		for _, f := range words.Findings(flags, v.Findings) {
 			status := reports.Warning
 			if slices.Contains(skipCodes, f.Code) {
 				status = reports.Skipped
@@ -109,7 +110,7 @@ func View(s *Result) *reports.Document {
 	noteAssumedClients(d, slices.DeleteFunc(slices.Clone(s.Verdicts), func(v *contract.Verdict) bool {
 		return v.NoKeys && slices.Contains(unchanged, v) // Nothing depends on the client.
 	}))
-	d.Findings = words.RowFindings(s.Verdicts, func(v *contract.Verdict) (string, []finding.Finding) {
+	d.Findings = words.RowFindings(flags, s.Verdicts, func(v *contract.Verdict) (string, []finding.Finding) {
 		return cmp.Or(v.Resource, names[v]), v.Findings
 	})
 	if s.Passed && checked != nil {

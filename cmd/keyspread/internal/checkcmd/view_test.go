@@ -11,6 +11,7 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/cmdtest"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/contract"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/redact"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/remedy"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/reports"
 )
@@ -34,7 +35,7 @@ func TestView(t *testing.T) {
 	} {
 		result, err := runAmongFiles(t, &o)
 		assert.NilError(t, err, name)
-		d := View(result)
+		d := View(remedy.All, result)
 		cmdtest.Golden(t, name, fmt.Sprintf("%s%s passed: %t\n", cmdtest.Transcript(t, d), result.Schema, result.Passed))
 	}
 }
@@ -69,7 +70,7 @@ func TestReplacedTopic(t *testing.T) {
 	added := verdict("kafka_topic.t", contract.RuleResult{Rule: contract.RuleMaxImbalance, Blocked: true, Message: "Undecided."})
 	added.Findings = []finding.Finding{{Code: finding.WrongClient, Severity: finding.Blocker, Subject: "java", Other: "sarama"}}
 	added.Growth = []contract.Growth{{Partitions: 4}}
-	cmdtest.Golden(t, "replaced", cmdtest.Transcript(t, View(&Result{Verdicts: []*contract.Verdict{removed, added}})))
+	cmdtest.Golden(t, "replaced", cmdtest.Transcript(t, View(remedy.All, &Result{Verdicts: []*contract.Verdict{removed, added}})))
 }
 
 func TestAVerdictWithoutRules(t *testing.T) {
@@ -81,7 +82,7 @@ func TestAVerdictWithoutRules(t *testing.T) {
 		{NoKeys: true, Findings: []finding.Finding{{Code: contract.RulesSkipped, Subject: "maxImbalance"}}},
 	} {
 		v.Topic, v.Unit, v.Present.Client = "t", "partition", java
-		d := View(&Result{Verdicts: []*contract.Verdict{&v}})
+		d := View(remedy.All, &Result{Verdicts: []*contract.Verdict{&v}})
 		assert.Check(t, strings.HasPrefix(d.Summary[0], "No rule was checked for t."), d.Summary)
 	}
 }
@@ -90,7 +91,7 @@ func TestRedactionReachesTheMessages(t *testing.T) {
 	result, err := runAmongFiles(t, &Request{Args: []string{"strict.yaml", "orders.csv"}})
 	assert.NilError(t, err)
 	names := redact.New("secret")
-	d := View(redact.Copy(names, result))
+	d := View(remedy.All, redact.Copy(names, result))
 	for _, format := range []reports.Format{reports.Text, reports.JSON} {
 		text := cmdtest.Encode(t, format, d)
 		assert.Check(t, !strings.Contains(text, "bot-7") &&

@@ -10,6 +10,7 @@ import (
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/cell"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/layout"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/remedy"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/reports"
 )
@@ -29,7 +30,7 @@ func view(s *report) *reports.Document {
 	s.Schema = layout.Schema("compare")
 	s.Basis = "measured"
 	d := &reports.Document{
-		Title: "Benchmark comparison", Result: s, Rows: csv.Each, Findings: words.Findings(s.Findings),
+		Title: "Benchmark comparison", Result: s, Rows: csv.Each, Findings: words.Findings(remedy.All, s.Findings),
 		Basis: words.Join(" on ", "Measured", s.Machine) + ".",
 	}
 	isMeasured := func(b Change) bool { return b.Time != nil || b.Allocs != nil }
@@ -50,7 +51,7 @@ func view(s *report) *reports.Document {
 		result, checks := judgeChange(names[i], b)
 		if t := b.Time; t != nil && t.Verdict == Inconclusive {
 			noisy := finding.Finding{Code: NoisyBenchmark, Subject: names[i], Value: t.Ratio, Limit: t.P}
-			d.Findings = append(d.Findings, words.Findings([]finding.Finding{noisy})...)
+			d.Findings = append(d.Findings, words.Findings(remedy.All, []finding.Finding{noisy})...)
 		}
 		if slices.ContainsFunc(checks, func(f reports.Check) bool { return f.Status == reports.Skipped }) {
 			inconclusive++
@@ -79,7 +80,7 @@ func view(s *report) *reports.Document {
 			chart.Dots = append(chart.Dots, dot)
 		}
 	}
-	for _, f := range words.Findings(s.Findings) {
+	for _, f := range words.Findings(remedy.All, s.Findings) {
 		skipped := reports.Check{Subject: "benchmarks", Rule: string(f.Code), Status: reports.Skipped, Message: f.Text}
 		d.Checks = append(d.Checks, skipped)
 	}

@@ -1,73 +1,95 @@
 package contract
 
-import "github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
+import (
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/remedy"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
+)
 
 func init() { words.Register(wordings) }
 
 var wordings = words.Table{
 	NotInTerraform: {
 		Risk:   "The Terraform plan has no topic of this name, so the contract does not apply to any of its changes.",
-		Remedy: "If the plan manages the topic, use the name that it has there.",
+		Advice: "If the plan manages the topic, use the name that it has there.",
 	},
 	TerraformCount: {
 		Risk:   "The contract has {{number .Count}} partitions, but the plan has {{.Partitions}}. The plan's count is checked.",
-		Remedy: "Update the contract when you apply the plan.",
+		Advice: "Update the contract when you apply the plan.",
 	},
 	RulesSkipped: {
 		Risk: `Not checked without {{if eq .Subject "placement"}}the partition, time and any tenant of each record, ` +
 			"which a saved scan lacks{{else}}keys{{end}}: {{.Subject}}.",
-		Remedy: "Pass a file that has them, or the topic itself, as in kafka://HOST:PORT/TOPIC.",
+		Advice: "Pass a file that has them, or the topic itself, as in kafka://HOST:PORT/TOPIC.",
 	},
 	NotDeployed: {
 		Risk: "{{if .Name.IsZero}}The records of the input are not where {{.Subject}} puts them, so that plan may not be what " +
 			"runs today.{{else}}Key {{name .Name}} does not have the salts of {{.Subject}} in turn, so its suffixes " +
 			"count as keys of their own.{{end}}",
-		Remedy: "{{if .Name.IsZero}}To see what differs, run keyspread check {{.Subject}} on this input. If the producers hash " +
-			"their keys, remove --base.{{else}}Append the salts under chosenSalts in that file.{{end}}",
+		Advice: "{{if .Name.IsZero}}To see what differs, run keyspread check {{.Subject}} on this input.{{else}}Append the " +
+			"salts under chosenSalts in that file.{{end}}",
+		Remedies: []remedy.Remedy{
+			{Text: "{{if .Name.IsZero}}if the producers hash their keys, remove --base{{end}}", Flag: "base"},
+		},
 	},
 	UnknownCount: {
 		Risk: "Rule {{.Subject}} was not checked, because the partition count is unset or unknown in one version of " +
 			`{{or .Other "the file"}}.`,
-		Remedy: "Compare the count with that of the real topic, and state it in the file.",
+		Advice: "Compare the count with that of the real topic, and state it in the file.",
 	},
 	OverBudget: {
 		Risk:   "The rollout is not confirmed: partition {{.Partition}} receives {{percent .Value}} of its budget.",
-		Remedy: "Check that every producer has the router, and that there are no more producers than in the plan.",
+		Advice: "Check that every producer has the router, and that there are no more producers than in the plan.",
 	},
 	UnreadableFile: {
 		Risk: "{{if .Other}}The topics that Terraform defines were not checked.{{else}}The topics were not compared, because " +
 			"one version of the file is a template, is invalid or has an unknown format.{{end}}",
-		Remedy: "{{if .Other}}Check the output of terraform show -json for a plan of each root module.{{else}}If it is a " +
-			"template, render both versions, as with helm template, and run keyspread check new.yaml --base old.yaml. " +
-			"Otherwise pass the file by its name to see the error.{{end}}",
+		Remedies: []remedy.Remedy{
+			{
+				Text: "{{if .Other}}check the output of terraform show -json for a plan of each root module{{end}}",
+				Flag: "json", Command: "terraform show",
+			},
+			{
+				Text: "{{if not .Other}}if it is a template, render both versions, as with helm template, and run " +
+					"keyspread check new.yaml --base old.yaml{{end}}",
+				Flag: "base", Command: "keyspread check",
+			},
+			{Text: "{{if not .Other}}otherwise pass the file by its name to see the error{{end}}"},
+		},
 	},
 	SecondDefinition: {
-		Risk:   "The topic in {{.Subject}} was checked as a new one, but {{.Other}} has it with another partition count.",
-		Remedy: "If both are for the same cluster, run keyspread check {{.Subject}} --base {{.Other}}.",
+		Risk: "The topic in {{.Subject}} was checked as a new one, but {{.Other}} has it with another partition count.",
+		Remedies: []remedy.Remedy{
+			{
+				Text: "if both are for the same cluster, run keyspread check {{.Subject}} --base {{.Other}}",
+				Flag: "base", Command: "keyspread check",
+			},
+		},
 	},
 	ChangeExcluded: {
 		Risk: "The topic {{if .Other}}has moved to{{else}}is removed or resized in{{end}} {{.Subject}}, but this " +
 			"check is of other files or topics.{{if .Other}} If that file is not deployed, the topic is " +
 			"removed.{{end}}",
-		Remedy: "To check the change, pass that file too, without --topic.",
+		Remedies: []remedy.Remedy{
+			{Text: "to check the change, pass that file too, without --topic", Flag: "topic"},
+		},
 	},
 	RoutingIgnored: {
 		Risk:   "Rule {{.Subject}} ignores the plan's routing, so the real value can differ.",
-		Remedy: "To include it, simulate a scenario with the same strategy.",
+		Advice: "To include it, simulate a scenario with the same strategy.",
 	},
 	TableChanged: {
 		Risk: "The routing table differs from {{.Subject}} for {{plural .Count \"key\"}}. Records of a key that moves can be " +
 			"reordered at rollout.",
-		Remedy: "If order matters, stop the producers and wait until the lag is zero before you switch.",
+		Advice: "If order matters, stop the producers and wait until the lag is zero before you switch.",
 	},
 	OtherTopic: {
 		Risk:   "The contract is for topic {{.Subject}}, but the scan is of {{.Other}}.",
-		Remedy: "Scan {{.Subject}}, unless both have the same traffic.",
+		Advice: "Scan {{.Subject}}, unless both have the same traffic.",
 	},
 	UnevenGrowth: {
 		Risk: `Growth to {{.Partitions}} is allowed, but {{if .Count}}at least {{plural .Count "partition"}} would be ` +
 			"idle{{else}}the imbalance would be {{ratio .Value}}, above the limit of {{ratio .Limit}}{{end}}.",
-		Remedy: "Remove that count from allowedGrowth, or {{if .Count}}choose a key with more values{{else}}raise " +
+		Advice: "Remove that count from allowedGrowth, or {{if .Count}}choose a key with more values{{else}}raise " +
 			"maxImbalance{{end}}.",
 	},
 }

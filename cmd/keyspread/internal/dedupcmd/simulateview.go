@@ -9,6 +9,7 @@ import (
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/cell"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/layout"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/remedy"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/reports"
 )
@@ -40,7 +41,7 @@ func SimulateView(r *SimulateResult) *reports.Document {
 			cell.Seconds("mean store latency", run.LatencySeconds))
 		csv.Add(runRow(run)...)
 	}
-	d.Findings = words.RowFindings(r.Runs, func(run Run) (string, []finding.Finding) {
+	d.Findings = words.RowFindings(remedy.All, r.Runs, func(run Run) (string, []finding.Finding) {
 		return runName(r, run.Setup), run.Findings()
 	})
 	if slices.ContainsFunc(r.Runs, func(run Run) bool { return run.Backlog > 0 && run.Drain == nil }) {

@@ -8,6 +8,7 @@ import (
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/cell"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/layout"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/remedy"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/reports"
 )
@@ -16,7 +17,7 @@ import (
 func SizeView(r *SizeResult) *reports.Document {
 	p := r.Parameters
 	d := &reports.Document{
-		Title: "Dedup store size", Result: r, Rows: sizeRows(r).Each, Findings: words.Findings(r.Findings),
+		Title: "Dedup store size", Result: r, Rows: sizeRows(r).Each, Findings: words.Findings(remedy.All, r.Findings),
 		Basis: "Calculated as rate × TTL × entry size. The basis column gives the source of each entry size.",
 	}
 	d.Summarize("At %s with a TTL of %s, the store holds %s.", units.FormatRate(p.Rate), p.TTL,

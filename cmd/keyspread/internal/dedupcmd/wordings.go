@@ -1,36 +1,42 @@
 package dedupcmd
 
-import "github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
+import (
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/remedy"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
+)
 
 func init() { words.Register(wordings) }
 
 var wordings = words.Table{
 	ShortTTL: {
 		Risk:   "The TTL is too short, so a late redelivery can be applied twice.",
-		Remedy: "Use a TTL of {{duration .Duration}}.",
+		Advice: "Use a TTL of {{duration .Duration}}.",
 	},
 	SlowStore: {
-		Risk:   "{{.Subject}}: {{rate .Value}} exceeds the measured claim rate of {{rate .Limit}}.",
-		Remedy: "Batch the claims, shard the store, or measure your own with --benchmark.",
+		Risk: "{{.Subject}}: {{rate .Value}} exceeds the measured claim rate of {{rate .Limit}}.",
+		Remedies: []remedy.Remedy{
+			{Text: "batch the claims, shard the store"},
+			{Text: "measure your own with --benchmark", Flag: "benchmark", Or: true},
+		},
 	},
 	SharedKey: {
 		Risk: "{{with .Subject}}The key is unsafe, because a second effect for the same {{.}} would be " +
 			"skipped{{else}}{{number .Count}} lost, because another message had the same key{{end}}.",
-		Remedy: "Use a unique business ID.",
+		Advice: "Use a unique business ID.",
 	},
 	ChangingKey: {
 		Risk: "{{with .Subject}}The key is unsafe, because a retry may have another {{.}}{{else}}{{number .Count}} " +
 			"duplicated, because the redelivery had another key{{end}}.",
-		Remedy: "Use a stable business ID.",
+		Advice: "Use a stable business ID.",
 	},
 	DuplicatedInOutage: {
 		Risk: "{{number .Total}} duplicated ({{number .Count}} during the outage), because fail-open checks and " +
 			"records nothing.",
-		Remedy: "Use fail-closed if a delay does less harm.",
+		Advice: "Use fail-closed if a delay does less harm.",
 	},
 	ForgottenKey: {
 		Risk: "{{number .Total}} duplicated after {{if .Count}}the TTL{{if lt .Count .Total}} ({{number .Count}}) or " +
 			"after {{end}}{{end}}{{if lt .Count .Total}}the hot tier lost its data{{end}}.",
-		Remedy: "Add a durable tier{{if .Count}}, or raise the TTL{{end}}.",
+		Advice: "Add a durable tier{{if .Count}}, or raise the TTL{{end}}.",
 	},
 }

@@ -84,7 +84,7 @@ func (c *inputCopy) copyTopic(r *Reader, records formats.Records) error {
 	}
 	r.Scan.Fields = nil
 	for _, f := range c.fields {
-		selector, err := selectField(f.Flag, f.Name, keys, values)
+		selector, err := r.selectField(f.Flag, f.Name, keys, values)
 		if err != nil {
 			return err
 		}

@@ -25,6 +25,7 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/remedy"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/partition"
 )
@@ -36,7 +37,8 @@ const DefaultPartitions = 12
 type Reader struct {
 	Stdin   io.Reader
 	Console *ui.Console
-	Outputs []Output // none of them may be an input
+	Flags   remedy.Flags // of the command, for the remedies in errors and notes
+	Outputs []Output     // none of them may be an input
 
 	Files           formats.Options
 	NeedsColumns    bool // the user has named a tenant or other columns, which generated keys do not have
@@ -210,7 +212,7 @@ func (r *Reader) AddFindings(in *formats.Input, stated formats.Settings) {
 		r.Findings = finding.Merge(r.Findings, in.Traffic.Findings)
 	}
 	if Undecoded(in, stated) {
-		r.Console.Notef("%s: showing the binary keys in hex; %s", in.Name, r.Console.Hints.Alternatives(DecodeHint(in)))
+		r.Console.Notef("%s: showing the binary keys in hex; %s", in.Name, r.DecodeHint(in))
 	}
 }
 

@@ -19,6 +19,7 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka/serde"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/remedy"
 	"github.com/keyspread/keyspread/partition"
 )
 
@@ -138,10 +139,10 @@ func (r *Reader) openTopic(ctx context.Context, url string) (io.ReadCloser, stri
 	}
 	o := &r.Scan
 	o.KeyName = r.Files.Columns.Key
-	if o.Key, err = selectField("key", o.KeyName, keys, values); err != nil {
+	if o.Key, err = r.selectField("key", o.KeyName, keys, values); err != nil {
 		return nil, "", err
 	}
-	if o.Tenant, err = selectField("tenant", r.Files.Columns.Tenant, keys, values); err != nil {
+	if o.Tenant, err = r.selectField("tenant", r.Files.Columns.Tenant, keys, values); err != nil {
 		return nil, "", err
 	}
 	return formats.Records(func(add func(*formats.Record) error) (result *profile.Scan, err error) {
@@ -168,7 +169,7 @@ func (r *Reader) openTopic(ctx context.Context, url string) (io.ReadCloser, stri
 }
 
 // selectField returns the function that reads the value of --key or --tenant from a record, or nil if it is not set.
-func selectField(flag, field string, keys, values *serde.Schemas) (serde.Field, error) {
+func (r *Reader) selectField(flag, field string, keys, values *serde.Schemas) (serde.Field, error) {
 	if field == "" {
 		return nil, nil
 	}
@@ -176,15 +177,17 @@ func selectField(flag, field string, keys, values *serde.Schemas) (serde.Field, 
 	if err != nil {
 		return nil, exit.Usagef("--%s: %w", flag, err)
 	}
-	return selector.Bind(keys, values), nil
+	return selector.Bind(keys, values, r.Flags), nil
 }
 
 // DecodeHint says how to get the values of binary keys.
-func DecodeHint(in *formats.Input) string {
+func (r *Reader) DecodeHint(in *formats.Input) string {
 	if finding.Has(in.Traffic.Findings, formats.SeveralSchemas) {
 		return "to decode them, select a period with one schema ID with --since and --until"
 	}
-	return "decode them with --schema-registry, --key-schema, or an encoding such as --key-encoding int64"
+	return r.Flags.Text(
+		remedy.Remedy{Text: "decode them with --schema-registry, --key-schema", Flag: "key-schema"},
+		remedy.Remedy{Text: "an encoding such as --key-encoding int64", Flag: "key-encoding", Or: true})
 }
 
 // Undecoded reports whether the input is a topic with binary keys of an unknown type.

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/lag"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/layout"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
@@ -24,10 +25,12 @@ type Report struct {
 func View(r *Report) *reports.Document {
 	r.Schema = layout.Schema("lag")
 	var checks []reports.Check
+	lagging := 0
 	for _, g := range r.Groups {
-		check := reports.Check{Subject: g.Name, Rule: layout.LagRule, Status: reports.Passed, Message: g.Brief()}
+		check := reports.Check{Subject: g.Name, Rule: "lag", Status: reports.Passed, Message: g.Brief()}
 		if g.Status != lag.KeepsUp {
 			check.Status = reports.Failed
+			lagging++
 		}
 		checks = append(checks, check)
 	}
@@ -36,6 +39,7 @@ func View(r *Report) *reports.Document {
 		d.Next = r.next()
 	})
 	d.Title, d.Result, d.Rows, d.Checks = words.Join(" on ", "Consumer lag", r.Cluster), r, lag.CSV(r.Groups).Each, checks
+	d.Failure = units.Plural(lagging, "group") + " with lag"
 	return d
 }
 

@@ -16,6 +16,7 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/formats"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/partition"
 )
 
@@ -89,8 +90,9 @@ const (
 func (o *Request) survey(ctx context.Context, fields []*field, result *KeyChoice) error {
 	for i, f := range fields {
 		in, err := o.readField(ctx, f, len(fields))
-		if e, ok := errors.AsType[*formats.ReadError](err); ok && i == len(o.Keys) {
-			e.Fix = strings.NewReplacer("--key ", "--ordered-by ", "the key ", "the ").Replace(e.Fix)
+		if e, ok := errors.AsType[*formats.ReadError](err); ok && i == len(o.Keys) && e.Likely != "" {
+			// The reader took the last field for a key, but the user has named it with another flag.
+			e.Fix = "choose the column, as in --ordered-by " + words.ShellQuote(e.Likely)
 		}
 		if err != nil {
 			return err

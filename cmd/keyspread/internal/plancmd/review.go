@@ -13,6 +13,7 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/balance"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/cell"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/layout"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/remedy"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/reports"
 )
@@ -87,9 +88,10 @@ func (v planView) planFindings() []finding.Finding {
 
 // opening returns the first screen. With a blocker, it has no decision.
 func (v planView) opening() *reports.Document {
-	d := &reports.Document{Title: "Partitioning review: " + v.Topic, Checks: v.checks()}
+	d := &reports.Document{Title: "Partitioning review: " + v.Topic}
+	v.addCheck(d)
 	if finding.Blocked(v.Findings) {
-		d.Findings = append(words.Findings(v.Findings), v.causes()...)
+		d.Findings = append(words.Findings(remedy.All, v.Findings), v.causes()...)
 		return d
 	}
 	d.Decision = v.decision()
@@ -152,9 +154,9 @@ func (v planView) reviewTable() *reports.Table {
 		plans = slices.Insert(plans, 0, v.Evidence.Hashing)
 	}
 	for _, p := range plans {
-		remedy := cell.Text("remedy", p.Choice)
-		remedy.Gloss = remedyGlosses[p.Choice]
-		t.Add(slices.Concat(reports.Row{remedy, v.verdictCell(p)}, v.figures(p))...)
+		name := cell.Text("remedy", p.Choice)
+		name.Gloss = remedyGlosses[p.Choice]
+		t.Add(slices.Concat(reports.Row{name, v.verdictCell(p)}, v.figures(p))...)
 	}
 	return t
 }

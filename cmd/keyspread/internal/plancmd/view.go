@@ -15,7 +15,7 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/profile"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/steps"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/cell"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/layout"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/remedy"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/partition/deploy"
@@ -72,7 +72,8 @@ func periodsRead(s *contract.PlanInput) string {
 // feasible.
 func View(f *File) *reports.Document {
 	v := f.view()
-	d := &reports.Document{Findings: words.Findings(f.Findings), Result: f, Rows: v.csv().Each, Checks: v.checks()}
+	d := &reports.Document{Findings: words.Findings(remedy.All, f.Findings), Result: f, Rows: v.csv().Each}
+	v.addCheck(d)
 	if finding.Blocked(f.Findings) {
 		d.Findings = append(d.Findings, f.causes()...)
 		return d
@@ -137,11 +138,17 @@ func (v planView) basis() string {
 	return words.Join(" ", "Simulated: "+facts+".", today, v.measurement(), periodsRead(v.Source))
 }
 
-func (v planView) checks() []reports.Check {
-	if v.best.Feasible || v.best.Obstacle == plan.Blocked {
-		return nil
+// addCheck adds the failed check if there is no plan.
+func (v planView) addCheck(d *reports.Document) {
+	if !v.best.Feasible && v.best.Obstacle != plan.Blocked {
+		failWithoutPlan(d, v.Topic, v.whyNoPlan())
 	}
-	return []reports.Check{{Subject: v.Topic, Rule: layout.PlanRule, Status: reports.Failed, Message: v.whyNoPlan()}}
+}
+
+// failWithoutPlan gives a document the check that makes the command exit with an error.
+func failWithoutPlan(d *reports.Document, topic, reason string) {
+	d.Checks = []reports.Check{{Subject: topic, Rule: "plan", Status: reports.Failed, Message: reason}}
+	d.Failure = "no plan"
 }
 
 // sized returns the plans that have a size, in the order of [plan.Choices].

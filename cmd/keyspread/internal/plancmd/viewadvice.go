@@ -14,6 +14,7 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/lag"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/steps"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/cell"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/remedy"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 )
 
@@ -133,7 +134,7 @@ func (v planView) suspectKey() string {
 	if v.best.Feasible && v.Demand.Unordered || v.best.Choice == plan.NoKey { // The table already has no-key.
 		return words.Risk(f)
 	}
-	return words.Sentence(f)
+	return words.Sentence(remedy.All, f)
 }
 
 // coarseKey says that the key, and not the traffic, is why the plan is so large. It is usually empty.

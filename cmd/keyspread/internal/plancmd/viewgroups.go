@@ -11,6 +11,7 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/lag"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/steps"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/layout"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/remedy"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/reports"
 )
@@ -42,7 +43,7 @@ func UnplannedView(u *Unplanned) *reports.Document {
 		}
 	})
 	d.Title, d.Result, d.Rows = "Consumer lag: "+u.Topic, u, lag.CSV(diagnosed).Each
-	d.Checks = []reports.Check{{Subject: u.Topic, Rule: layout.PlanRule, Status: reports.Failed, Message: request}}
+	failWithoutPlan(d, u.Topic, request)
 	return d
 }
 
@@ -61,7 +62,7 @@ func (u *Unplanned) request() string {
 				Code: finding.SharedLimit, Value: d.ConsumerRate, Partitions: d.Partitions,
 				Count: int64(d.Consumers), Total: int64(d.Partitions),
 			}
-			doubt = words.Sentence(f) + " If the consumers are simply too few, raise --max-partitions. "
+			doubt = words.Sentence(remedy.All, f) + " If the consumers are simply too few, raise --max-partitions. "
 		}
 		return fmt.Sprintf("No record has a key. %sTo plan for even load, put the peak rate into: keyspread plan --topic %s "+
 			"-p %d --consumers %d --rate %.0f/s %s", doubt, words.ShellQuote(u.Topic), d.Partitions,

@@ -13,6 +13,7 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/formats"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/cell"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/layout"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/remedy"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/reports"
 )
@@ -135,7 +136,7 @@ func KeysView(k *KeyChoice) *reports.Document {
 }
 
 func (k *KeyChoice) refuse(d *reports.Document) {
-	d.Findings = words.RowFindings(k.Candidates, func(c *KeyCandidate) (string, []finding.Finding) {
+	d.Findings = words.RowFindings(remedy.All, k.Candidates, func(c *KeyCandidate) (string, []finding.Finding) {
 		return c.Key, slices.DeleteFunc(slices.Clone(c.Findings), func(f finding.Finding) bool {
 			return f.Severity != finding.Blocker
 		})
@@ -159,7 +160,7 @@ func (k *KeyChoice) refuse(d *reports.Document) {
 }
 
 func (k *KeyChoice) recommend(d *reports.Document, best *KeyCandidate) {
-	d.Findings = words.Findings(best.Findings)
+	d.Findings = words.Findings(remedy.All, best.Findings)
 	answer := fmt.Sprintf("%s as the key. Of the keys that work, it has the cheapest plan: %s.",
 		best.Key, planWords(best.Plan, best.Limit))
 	switch {
@@ -215,7 +216,7 @@ func (k *KeyChoice) objection(c *KeyCandidate) string {
 	case o.Split > 0:
 		reason = fmt.Sprintf("it breaks the order of %s for %s.", o.Field, units.Plural(o.Split, "value"))
 	case blocker >= 0:
-		return fmt.Sprintf("%s has no reliable plan. %s", c.Key, words.Sentence(c.Findings[blocker]))
+		return fmt.Sprintf("%s has no reliable plan. %s", c.Key, words.Sentence(remedy.All, c.Findings[blocker]))
 	case c.Oversized != nil:
 		reason = fmt.Sprintf("its value %s alone is too much for one consumer thread.", words.Name(c.Oversized.Key))
 	case c.Reorders:

@@ -12,6 +12,7 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/balance"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/cell"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/layout"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/remedy"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/reports"
 )
@@ -135,8 +136,9 @@ func (v planView) largestKey() string {
 
 func (s *PlanScreen) document(parts screenParts) *reports.Document {
 	v := s.view()
-	d := &reports.Document{Basis: v.basis(), Checks: v.checks()}
-	findings := words.Findings(v.Findings)
+	d := &reports.Document{Basis: v.basis()}
+	v.addCheck(d)
+	findings := words.Findings(remedy.All, v.Findings)
 	if finding.Blocked(v.Findings) {
 		findings = append(v.causes(), findings...)
 	} else {
@@ -150,7 +152,7 @@ func (s *PlanScreen) document(parts screenParts) *reports.Document {
 		if s.Verbose {
 			v.addDetails(d)
 		} else {
-			findings = words.Findings(without(v.Findings, summarisedCodes))
+			findings = words.Findings(remedy.All, without(v.Findings, summarisedCodes))
 		}
 	}
 	warnings := 0

@@ -8,6 +8,7 @@ import (
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/cell"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/layout"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/remedy"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/reports"
 )
@@ -37,7 +38,7 @@ func TimesView(c *TimeComparison) *reports.Document {
 	d := &reports.Document{Title: "Plans by processing time", Result: c, Rows: t.Each}
 	first := c.Times[0]
 	if finding.Blocked(first.Findings) {
-		d.Findings = words.Findings(first.Findings)
+		d.Findings = words.Findings(remedy.All, first.Findings)
 		return d
 	}
 	d.Summarize("The plan for %s depends on how long one record takes. Choose the row that is closest to your consumer.",
@@ -66,12 +67,12 @@ func TimesView(c *TimeComparison) *reports.Document {
 
 func timeRow(a TimedAdvice) reports.Row {
 	best := a.Plans[0]
-	remedy := string(best.Choice)
+	choice := string(best.Choice)
 	if !best.Feasible {
-		remedy = "none fits"
+		choice = "none fits"
 	}
 	row := reports.Row{
-		cell.Text("processing time", units.FormatSeconds(a.ProcessingSeconds)), cell.Text("remedy", remedy),
+		cell.Text("processing time", units.FormatSeconds(a.ProcessingSeconds)), cell.Text("remedy", choice),
 		cell.Count("partitions", best.Partitions).If(best.Feasible), groupCell(best).If(best.Feasible),
 		cell.Utilisation("utilisation", best.Utilisation, consumerLimit(a.Advice)).If(best.Feasible),
 	}

@@ -8,6 +8,7 @@ import (
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/cell"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/layout"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/remedy"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/reports"
 )
@@ -82,7 +83,8 @@ func addTime(d *reports.Document, s *Scenario, r *Result) {
 		units.FormatCount(r.Backlog), idle, units.Plural(t.Partitions, "partition"))
 	live := units.FormatRate(float64(s.Live))
 	if t.CatchUpSeconds == nil {
-		d.Findings = append(d.Findings, words.Findings([]finding.Finding{{Code: NeverCatchesUp, Value: float64(s.Live)}})...)
+		never := finding.Finding{Code: NeverCatchesUp, Value: float64(s.Live)}
+		d.Findings = append(d.Findings, words.Findings(remedy.All, []finding.Finding{never})...)
 	} else if busy := units.FormatSeconds(*t.CatchUpSeconds); busy != idle {
 		d.Summarize("Catching up with live traffic of %s takes %s.", live, busy)
 	}

@@ -7,6 +7,6 @@ func init() { words.Register(wordings) }
 var wordings = words.Table{
 	NeverCatchesUp: {
 		Risk:   "With live traffic of {{rate .Value}}, the busiest partition never catches up.",
-		Remedy: "Use more partitions or faster workers.",
+		Advice: "Use more partitions or faster workers.",
 	},
 }

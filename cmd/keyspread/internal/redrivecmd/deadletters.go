@@ -73,6 +73,7 @@ func (o *DeadLetters) with(ctx context.Context, write bool, use func(*Topic) err
 		if err != nil {
 			return err
 		}
+		topic.flags = o.Source.Flags
 		return use(topic)
 	})
 }
@@ -115,9 +116,14 @@ func (o *DeadLetters) openStore(ctx context.Context, store StoreOptions, purpose
 	store.Timeout = o.Source.Connection.Timeout
 	switch {
 	case store.URL != "":
-		return OpenStore(ctx, store)
+		return OpenStore(ctx, store, o.Source.Flags)
 	case isDemo(o.URL) && store.Lookup == "":
-		return DemoStore(ctx)
+		demo, err := DemoStore(ctx)
+		if err != nil {
+			return nil, err
+		}
+		demo.flags = o.Source.Flags
+		return demo, nil
 	}
 	return nil, exit.Usagef("%s needs the consumer's dedup store; "+
 		"add --store postgres://USER@HOST/DATABASE or --store redis://HOST:6379/0", purpose)

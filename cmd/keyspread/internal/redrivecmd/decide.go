@@ -8,6 +8,7 @@ import (
 	"github.com/keyspread/keyspread/bench/consumer/deadletter"
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/redrivecmd/journal"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/remedy"
 )
 
 // A Filter selects the records that match all of its fields. The zero value selects every record.
@@ -29,7 +30,8 @@ func (t *Topic) find(f Filter, eligible func(journal.Record) bool) (found []*let
 		case !known:
 			return nil, fmt.Errorf("unknown record %q; keyspread redrive status --format csv lists the IDs", id)
 		case !eligible(r):
-			return nil, fmt.Errorf("the record %q is %s, so this command cannot change it%s", id, r.Status(), nextStep(r))
+			wrongState := fmt.Errorf("the record %q is %s, so this command cannot change it", id, r.Status())
+			return nil, t.flags.Fix(wrongState, nextSteps(r)...)
 		}
 		ids[id] = true
 	}
@@ -57,17 +59,17 @@ func (t *Topic) find(f Filter, eligible func(journal.Record) bool) (found []*let
 	}), nil
 }
 
-// nextStep returns the end of an error about a record in the wrong state.
-func nextStep(r journal.Record) string {
+// nextSteps returns the remedies for a record in the wrong state.
+func nextSteps(r journal.Record) []remedy.Remedy {
 	switch {
 	case r.AwaitsApproval(), r.Reopenable():
-		return "; approve it by its ID first"
+		return []remedy.Remedy{{Text: "approve it by its ID first"}}
 	case r.InDoubt():
-		return "; archive it, or run it with --not-applied"
+		return []remedy.Remedy{{Text: "archive it"}, {Text: "run it with --not-applied", Flag: "not-applied", Or: true}}
 	case r.Approved():
-		return "; run it with --execute first, and without --not-applied"
+		return []remedy.Remedy{{Text: "run it with --execute first, and without --not-applied", Flag: "execute"}}
 	}
-	return ""
+	return nil
 }
 
 // resultSchema identifies the JSON format of a [Result].

@@ -21,12 +21,13 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka/serde"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/redrivecmd"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/redrivecmd/journal"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/remedy"
 )
 
 func (f *fixture) selectKey(text string) {
 	selector, err := serde.ParseSelector(text)
 	assert.NilError(f, err)
-	f.options.Key = selector.Bind(nil, nil)
+	f.options.Key = selector.Bind(nil, nil, remedy.All)
 }
 
 // useLookup makes the fixture's store stand for the table of an application, whose keys have no scope.
@@ -38,7 +39,7 @@ func (f *fixture) useLookup() {
 
 func (f *fixture) open(o redrivecmd.StoreOptions) (err error) {
 	o.Timeout = time.Minute
-	if f.options.Store, err = redrivecmd.OpenStore(f.Context(), o); err == nil {
+	if f.options.Store, err = redrivecmd.OpenStore(f.Context(), o, remedy.All); err == nil {
 		f.Cleanup(f.options.Store.Close)
 	}
 	return err

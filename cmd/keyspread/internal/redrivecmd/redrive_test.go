@@ -29,6 +29,7 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka/serde"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/redrivecmd"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/redrivecmd/journal"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/remedy"
 )
 
 const (
@@ -57,7 +58,7 @@ func newFixture(t *testing.T) *fixture {
 	var err error
 	f.store, err = dedup.NewReference(dedup.Lifetimes{Lease: time.Hour, TTL: 24 * time.Hour})
 	assert.NilError(t, err)
-	schema, err := serde.OpenValueSchema(schemaFile)
+	schema, err := serde.OpenValueSchema(schemaFile, remedy.All)
 	assert.NilError(t, err)
 	f.options = redrivecmd.RunOptions{Execute: true, Rate: 1e6, Store: redrivecmd.NewStore(f.store), Schema: schema.Validate}
 	return f

@@ -17,6 +17,7 @@ import (
 	"github.com/keyspread/keyspread/bench/consumer/deadletter/headers"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka/serde"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/redrivecmd"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/remedy"
 )
 
 // refer produces a payment to the original topic, and a dead letter that only refers to it. The payment's key is
@@ -59,7 +60,7 @@ func TestReferenceIsReplayedAsItsOriginal(t *testing.T) {
 	original := f.refer("a")
 	selector, err := serde.ParseSelector("header:payment")
 	assert.NilError(t, err)
-	f.options.Key = selector.Bind(nil, nil)
+	f.options.Key = selector.Bind(nil, nil, remedy.All)
 	f.approveAll()
 
 	const want = "already-done incompatible already-done replayed"

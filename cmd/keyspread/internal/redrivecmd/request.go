@@ -14,6 +14,7 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/redrivecmd/journal"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/remedy"
 )
 
 // Values says how to read the records in a dead-letter topic. Every field is optional.
@@ -24,11 +25,11 @@ type Values struct {
 }
 
 // dedupKey returns nil without a Key.
-func (v *Values) dedupKey(registry *serde.Schemas) serde.Field {
+func (v *Values) dedupKey(registry *serde.Schemas, flags remedy.Flags) serde.Field {
 	if v.Key == nil {
 		return nil
 	}
-	return v.Schema.Decoding(v.Key.Bind(registry, registry))
+	return v.Schema.Decoding(v.Key.Bind(registry, registry, flags))
 }
 
 // checkLookup returns an error if a lookup comes with the options of the dedup store that it replaces.
@@ -70,7 +71,7 @@ func (o *StatusRequest) Run(ctx context.Context) (status *Status, _ error) {
 
 func (o *StatusRequest) inspect(ctx context.Context, t *Topic, registry *serde.Schemas) (*Status, error) {
 	status := t.Status(t.Now(), time.Hour)
-	if err := t.FindKeys(ctx, status, o.Values.dedupKey(registry)); err != nil {
+	if err := t.FindKeys(ctx, status, o.Values.dedupKey(registry, o.Source.Flags)); err != nil {
 		return nil, err
 	}
 	if o.storeURL(o.Store) != "" || o.Store != (StoreOptions{}) || o.TTL != 0 {
@@ -79,7 +80,7 @@ func (o *StatusRequest) inspect(ctx context.Context, t *Topic, registry *serde.S
 			return nil, err
 		}
 		defer store.Close()
-		if status.Replays, err = t.CheckReplays(ctx, store, o.Values.dedupKey(registry), o.TTL); err != nil {
+		if status.Replays, err = t.CheckReplays(ctx, store, o.Values.dedupKey(registry, o.Source.Flags), o.TTL); err != nil {
 			return nil, err
 		}
 	}
@@ -172,7 +173,7 @@ func (o *ArchiveRequest) settle(ctx context.Context) (*Result, error) {
 	if err != nil {
 		return nil, err
 	}
-	key := o.Values.dedupKey(registry)
+	key := o.Values.dedupKey(registry, o.Source.Flags)
 	store, err := o.openStore(ctx, o.Store, "--settled")
 	if err != nil {
 		return nil, err
@@ -215,7 +216,7 @@ func (o *RunRequest) Run(ctx context.Context) (*Result, error) {
 	if o.NotApplied != "" {
 		options.NotApplied = &journal.Decision{By: operator(), Reason: o.NotApplied}
 	}
-	options.Key = o.Values.dedupKey(registry)
+	options.Key = o.Values.dedupKey(registry, o.Source.Flags)
 	if options.Store, err = o.openStore(ctx, o.Store, "the idempotency check"); err != nil {
 		return nil, err
 	}

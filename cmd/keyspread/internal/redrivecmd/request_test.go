@@ -15,6 +15,7 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka/serde"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/redrivecmd"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/remedy"
 )
 
 const (
@@ -132,7 +133,7 @@ func TestRequestsOnACluster(t *testing.T) {
 
 // The request starts with every mistake, and each step corrects the one that was reported.
 func TestOrderOfTheChecksOfARun(t *testing.T) {
-	schema, err := serde.OpenValueSchema(schemaFile)
+	schema, err := serde.OpenValueSchema(schemaFile, remedy.All)
 	assert.NilError(t, err)
 	o := redrivecmd.RunRequest{
 		Values: redrivecmd.Values{Schema: schema}, Subject: "payments-value", NotApplied: "no charge", Execute: true,

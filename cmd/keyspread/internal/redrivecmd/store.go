@@ -16,6 +16,7 @@ import (
 	"github.com/keyspread/keyspread/bench/consumer/dedup/redis"
 	"github.com/keyspread/keyspread/bench/consumer/outcome"
 	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/remedy"
 )
 
 // A Store is what a consumer has processed. Only [Topic.Settle] writes to it.
@@ -29,6 +30,7 @@ type Store struct {
 	expires  bool   // A key of the lookup has a TTL.
 	findings []finding.Finding
 	close    func()
+	flags    remedy.Flags // of the command, for the remedies in errors
 
 	looksUpStore bool // The lookup reads a dedup store. In Redis it cannot, because those keys have a hash tag.
 }
@@ -72,11 +74,12 @@ var (
 )
 
 // OpenStore connects to a store. It returns an error if that is unreachable, if no consumer has used it, or if the
-// lookup is invalid. Errors do not contain the URL, which can have a password.
-func OpenStore(ctx context.Context, o StoreOptions) (s *Store, err error) {
+// lookup is invalid. Errors do not contain the URL, which can have a password. They offer the remedies that the
+// flags of the command allow.
+func OpenStore(ctx context.Context, o StoreOptions, flags remedy.Flags) (s *Store, err error) {
 	ctx, cancel := context.WithTimeout(ctx, o.Timeout)
 	defer cancel()
-	s = &Store{StoreOptions: o, history: forever, close: func() {}}
+	s = &Store{StoreOptions: o, flags: flags, history: forever, close: func() {}}
 	switch scheme, _, isURL := strings.Cut(o.URL, "://"); {
 	case isURL && strings.Count(o.URL, "@") > 1: // A part of the password would be taken for the host.
 		err = errors.New("invalid URL; write an @ in the user or the password as %40")
@@ -94,8 +97,13 @@ func OpenStore(ctx context.Context, o StoreOptions) (s *Store, err error) {
 	return s, nil
 }
 
-// orUnsettled is the alternative to a lookup for a command that writes to the store. Each command shows only its own.
-const orUnsettled = ", or archive the records without --settled"
+// orLookup returns the alternative to a dedup store for a command that reads it.
+func orLookup(data, example string) remedy.Remedy {
+	return remedy.Remedy{Text: "ask the application's own " + data + " with " + example, Flag: "lookup", Or: true}
+}
+
+// orUnsettled is the alternative for a command that writes to the store.
+var orUnsettled = remedy.Remedy{Text: "archive the records without --settled", Flag: "settled", Or: true}
 
 var errInvalidURL = errors.New("invalid URL; write it like postgres://USER@HOST/DATABASE or redis://HOST:6379/0")
 
@@ -130,8 +138,9 @@ func (s *Store) openPostgres(ctx context.Context) error {
 	}
 	s.identity, err = store.PeekIdentity(ctx)
 	if e, ok := errors.AsType[*pgconn.PgError](err); ok && (e.Code == undefinedTable || e.Code == undefinedColumn) {
-		return fmt.Errorf("%s; give the table of keyspread's consumer with --store-name, "+
-			"or ask the application's own table with %s"+orUnsettled, e.Message, sqlExample)
+		return s.flags.Fix(errors.New(e.Message),
+			remedy.Remedy{Text: "give the table of keyspread's consumer with --store-name", Flag: "store-name"},
+			orLookup("table", sqlExample), orUnsettled)
 	}
 	return err
 }
@@ -169,9 +178,9 @@ func (s *Store) openRedis(ctx context.Context) error {
 	if used, err := store.Used(ctx); err != nil || used {
 		return err
 	}
-	return fmt.Errorf("keyspread's consumer has not used the prefix %q in this database; give its prefix with "+
-		"--store-name, or ask the application's own keys with %s"+orUnsettled,
-		cmp.Or(s.Name, redis.DefaultPrefix), redisExample)
+	unused := fmt.Errorf("keyspread's consumer has not used the prefix %q in this database", cmp.Or(s.Name, redis.DefaultPrefix))
+	return s.flags.Fix(unused, remedy.Remedy{Text: "give its prefix with --store-name", Flag: "store-name"},
+		orLookup("keys", redisExample), orUnsettled)
 }
 
 // checkOwner returns an error if the store cannot be the one that the writer of a dead letter uses.
@@ -183,14 +192,16 @@ func (s *Store) checkOwner(w *writer) error {
 	case s.Lookup != "":
 		return nil
 	case w.scope == "" && w.store == "":
-		return fmt.Errorf("the dead letters are not from keyspread's consumer, so its dedup store does not have them; "+
-			"ask the application's own data with %s or %s"+orUnsettled, sqlExample, redisExample)
+		return s.flags.Fix(errors.New("the dead letters are not from keyspread's consumer, so its dedup store does not have them"),
+			orLookup("data", sqlExample+" or "+redisExample), orUnsettled)
 	case w.store == "", w.store == s.identity, w.store == s.Lost:
 		return nil
 	}
-	return fmt.Errorf("this is not the dedup store of group %q: its dead letters name the store %q, and this one is %q; "+
-		"correct --store or --store-name, or, only if the group has lost its store, add --lost-store %[2]q",
+	wrong := fmt.Errorf("this is not the dedup store of group %q: its dead letters name the store %q, and this one is %q",
 		w.group, w.store, cmp.Or(s.identity, "unnamed"))
+	lost := fmt.Sprintf("add --lost-store %q only if the group has lost its store", w.store)
+	return s.flags.Fix(wrong, remedy.Remedy{Text: "correct --store or --store-name", Flag: "store"},
+		remedy.Remedy{Text: lost, Flag: "lost-store", Or: true})
 }
 
 // A fate is what a store knows about an event. Package outcome explains the rounds.

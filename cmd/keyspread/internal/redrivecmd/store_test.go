@@ -18,6 +18,7 @@ import (
 	"github.com/keyspread/keyspread/bench/servertest"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/redrivecmd"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/redrivecmd/journal"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/remedy"
 )
 
 var lifetimes = dedup.Lifetimes{Lease: time.Minute, TTL: 24 * time.Hour}
@@ -53,14 +54,14 @@ func TestStoreErrorsHideThePassword(t *testing.T) {
 		"postgres://u:hunter2@127.0.0.1:1/db", "redis://u:hunter2@127.0.0.1:1", "redis://u:x/hunter2@127.0.0.1:1",
 		"redis://u:1/hunter2@127.0.0.1", "postgres://u:x@hunter2@127.0.0.1:1/db",
 	} {
-		_, err := redrivecmd.OpenStore(t.Context(), storeAt(url))
+		_, err := redrivecmd.OpenStore(t.Context(), storeAt(url), remedy.All)
 		assert.Assert(t, err != nil && !strings.Contains(err.Error(), "hunter2"), "%v", err)
 	}
 }
 
 func TestUnusedStoreIsAnError(t *testing.T) {
 	for _, url := range []string{servertest.Postgres(t), servertest.Redis(t)} {
-		_, err := redrivecmd.OpenStore(t.Context(), storeAt(url))
+		_, err := redrivecmd.OpenStore(t.Context(), storeAt(url), remedy.All)
 		assert.ErrorContains(t, err, "--store-name")
 		assert.ErrorContains(t, err, "--lookup")
 	}
@@ -80,7 +81,7 @@ func TestRedisRestartDuringRun(t *testing.T) {
 	time.Sleep(3 * time.Second) // The uptime must exceed the age of the record.
 	f.fail("a", func(r *kgo.Record, _ *headers.Letter) { r.Timestamp = time.Now().Add(-1500 * time.Millisecond) })
 	f.approveAll()
-	f.options.Store, err = redrivecmd.OpenStore(t.Context(), storeAt(server.Address()))
+	f.options.Store, err = redrivecmd.OpenStore(t.Context(), storeAt(server.Address()), remedy.All)
 	assert.NilError(t, err)
 	defer f.options.Store.Close()
 
@@ -122,7 +123,7 @@ func TestRedisHistory(t *testing.T) {
 			f.fail("a", func(r *kgo.Record, _ *headers.Letter) { r.Timestamp = time.Now().Add(-time.Hour) })
 			f.approveAll()
 			f.options.Store, err = redrivecmd.OpenStore(t.Context(),
-				redrivecmd.StoreOptions{URL: url, Name: "p", Timeout: time.Minute})
+				redrivecmd.StoreOptions{URL: url, Name: "p", Timeout: time.Minute}, remedy.All)
 			assert.NilError(t, err)
 			defer f.options.Store.Close()
 			assert.Equal(t, f.states(f.run()), row.want)

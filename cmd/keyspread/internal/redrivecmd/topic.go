@@ -22,6 +22,7 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka/scan"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/redrivecmd/journal"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/remedy"
 )
 
 // Classes of records whose headers cannot be read.
@@ -45,6 +46,7 @@ type Topic struct {
 	expired int64     // see [Status]
 
 	findings []finding.Finding // reasons why records may be missing
+	flags    remedy.Flags      // of the command, for the remedies in errors
 }
 
 // A letter is what stays in memory of a record of the dead-letter topic. A topic can have millions.

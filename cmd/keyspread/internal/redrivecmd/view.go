@@ -15,16 +15,17 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/redrivecmd/journal"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/cell"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/layout"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/remedy"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/reports"
 )
 
 // StatusView shows the depth, ages, arrival rate, replay success and failure classes of a dead-letter topic.
-func StatusView(s *Status) *reports.Document {
+func StatusView(flags remedy.Flags, s *Status) *reports.Document {
 	head := *s
 	head.Records = nil
 	d := &reports.Document{
-		Title: "Dead letters: " + s.Topic, Result: streamRecords(head, s.Records), Findings: words.Findings(s.Findings),
+		Title: "Dead letters: " + s.Topic, Result: streamRecords(head, s.Records), Findings: words.Findings(flags, s.Findings),
 		Basis: describeBasis(s.Basis, s.Topic, s.Journal),
 	}
 	gauge := func(name, help string, value float64, labels ...string) {
@@ -187,11 +188,11 @@ func firstLine(message string) string {
 }
 
 // ResultView shows what approve, archive or run did. Records that a run leaves unresolved fail a check.
-func ResultView(r *Result) *reports.Document {
+func ResultView(flags remedy.Flags, r *Result) *reports.Document {
 	head := *r
 	head.Records = nil
 	d := &reports.Document{
-		Title: "Redrive: " + r.Topic, Result: streamRecords(head, r.Records), Findings: words.Findings(r.Findings),
+		Title: "Redrive: " + r.Topic, Result: streamRecords(head, r.Records), Findings: words.Findings(flags, r.Findings),
 		Basis: describeBasis(r.Basis, r.Topic, ""),
 	}
 	switch {

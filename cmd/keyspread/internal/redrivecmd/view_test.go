@@ -13,6 +13,7 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/cmdtest"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/redrivecmd"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/redrivecmd/journal"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/remedy"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/reports"
 )
@@ -28,7 +29,7 @@ func TestRedriveStatusGauges(t *testing.T) {
 		"none applied":  {&redrivecmd.Replays{Checked: 10}, "0", "Replay success is 0"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			d := redrivecmd.StatusView(&redrivecmd.Status{
+			d := redrivecmd.StatusView(remedy.All, &redrivecmd.Status{
 				States: map[string]int64{"replayed": 9, "bounced": 1}, Replays: row.replays, Expired: 7, WindowSeconds: 1,
 			})
 			gauges := map[string]string{}
@@ -67,17 +68,19 @@ func TestStatusView(t *testing.T) {
 			Failed: failed, Produced: failed - 200*second, Replays: i, Key: partition.KeyName(fmt.Sprint("p", i)),
 		})
 	}
-	cmdtest.Golden(t, "status", cmdtest.Transcript(t, redrivecmd.StatusView(s)))
+	cmdtest.Golden(t, "status", cmdtest.Transcript(t, redrivecmd.StatusView(remedy.All, s)))
 
-	notes := func() string { return strings.Join(redrivecmd.StatusView(s).Notes, " ") }
+	notes := func() string { return strings.Join(redrivecmd.StatusView(remedy.All, s).Notes, " ") }
 	s.Records = s.Records[:4]
 	assert.Check(t, !strings.Contains(notes(), "unsafe record"))
 	s.Records[1].Key = partition.Name{}
 	assert.Check(t, cmp.Contains(notes(), "no dedup key for 1 unsafe record;"))
 
-	d := redrivecmd.StatusView(&redrivecmd.Status{Basis: "simulated", Topic: dlt, WindowSeconds: 60, Records: s.Records[:2]})
+	d := redrivecmd.StatusView(remedy.All, &redrivecmd.Status{
+		Basis: "simulated", Topic: dlt, WindowSeconds: 60, Records: s.Records[:2],
+	})
 	cmdtest.Golden(t, "status-json", cmdtest.Encode(t, reports.JSON, d))
-	d = redrivecmd.StatusView(&redrivecmd.Status{Basis: "simulated", Topic: dlt, WindowSeconds: 60})
+	d = redrivecmd.StatusView(remedy.All, &redrivecmd.Status{Basis: "simulated", Topic: dlt, WindowSeconds: 60})
 	cmdtest.Golden(t, "status-empty", cmdtest.Transcript(t, d))
 }
 
@@ -114,8 +117,8 @@ func TestResultView(t *testing.T) {
 		},
 	} {
 		r.Topic = dlt
-		fmt.Fprintln(&all, cmdtest.Transcript(t, redrivecmd.ResultView(&r)))
+		fmt.Fprintln(&all, cmdtest.Transcript(t, redrivecmd.ResultView(remedy.All, &r)))
 	}
-	d := redrivecmd.ResultView(&redrivecmd.Result{Action: redrivecmd.Settle, Records: settled})
+	d := redrivecmd.ResultView(remedy.All, &redrivecmd.Result{Action: redrivecmd.Settle, Records: settled})
 	cmdtest.Golden(t, "results", all.String()+cmdtest.Encode(t, reports.JSON, d))
 }

@@ -7,17 +7,18 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka/scan"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/cell"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/layout"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/remedy"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/reports"
 )
 
 // RankingView shows the topics of a cluster, most skewed first.
-func RankingView(r *scan.Ranking) *reports.Document {
+func RankingView(flags remedy.Flags, r *scan.Ranking) *reports.Document {
 	const shown = 20
 	r.Schema = layout.Schema("topics")
 	var all reports.Table
 	d := &reports.Document{
-		Title: "Topics by skew", Result: r, Rows: all.Each, Findings: words.Findings(r.Findings),
+		Title: "Topics by skew", Result: r, Rows: all.Each, Findings: words.Findings(flags, r.Findings),
 		Basis: "Measured from offsets and log sizes.",
 	}
 	if top := r.Topics[0]; top.Small() {

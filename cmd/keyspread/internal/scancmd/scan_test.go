@@ -23,6 +23,7 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka/scan"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/remedy"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/reports"
 )
@@ -64,7 +65,7 @@ func TestScanView(t *testing.T) {
 		assert.Assert(t, o.HandlesInterrupt.Load() && o.Source.Seed == 1 && result.File == nil)
 		assert.Equal(t, result.Balance.Input, "kafka://"+address+"/orders")
 		result.Balance.Input = "" // The port varies.
-		cmdtest.Golden(t, "scan-"+name, cmdtest.Transcript(t, View(result)))
+		cmdtest.Golden(t, "scan-"+name, cmdtest.Transcript(t, View(remedy.All, result)))
 	}
 }
 
@@ -94,7 +95,7 @@ func TestWhereTheProfileGoes(t *testing.T) {
 		assert.Equal(t, strings.Contains(stderr.String(), "saved the profile to "+path), c.saved, c)
 		assert.Equal(t, o.Out.Path != path, c.saved, c)
 		assert.Equal(t, o.Out.Format, c.becomes, c)
-		_, isProfile := View(result).Result.(*profile.File)
+		_, isProfile := View(remedy.All, result).Result.(*profile.File)
 		assert.Equal(t, isProfile, c.file == "", c)
 	}
 }
@@ -200,6 +201,6 @@ func TestKeysBelowTheReliableCountAreLeftOut(t *testing.T) {
 	result, err := o.Scan(t.Context())
 	assert.NilError(t, err)
 	result.Balance.ReliableCount = result.Balance.TopKeys[0].Records
-	text := cmdtest.Encode(t, reports.Text, View(result))
+	text := cmdtest.Encode(t, reports.Text, View(remedy.All, result))
 	assert.Equal(t, strings.Count(text, "\nuser-"), 1, text)
 }

@@ -4,16 +4,17 @@ import (
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/balance"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/cell"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/remedy"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/reports"
 )
 
 // View shows the hot keys and the balance of a topic.
-func View(result *Result) *reports.Document {
+func View(flags remedy.Flags, result *Result) *reports.Document {
 	p, s, r := result.ProfileSummary, result.Scan, result.Balance
 	results := []*placement.Balance{r}
 	d := &reports.Document{
-		Title: "Topic " + s.Topic, Result: result, Findings: balance.Findings(results), Basis: balance.Basis(results),
+		Title: "Topic " + s.Topic, Result: result, Findings: balance.Findings(flags, results), Basis: balance.Basis(results),
 		Rows: balance.Rows(results, false),
 	}
 	if result.File != nil {

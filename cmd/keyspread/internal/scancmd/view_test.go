@@ -11,6 +11,7 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/cmdtest"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/profile"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka/scan"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/remedy"
 	"github.com/keyspread/keyspread/partition"
 )
 
@@ -48,9 +49,9 @@ func TestRankingView(t *testing.T) {
 		})
 	}
 	all.Topics = append(all.Topics, scan.TopicLoad{Topic: "empty", Partitions: 1})
-	cmdtest.Golden(t, "ranking", cmdtest.Transcript(t, RankingView(all)))
+	cmdtest.Golden(t, "ranking", cmdtest.Transcript(t, RankingView(remedy.All, all)))
 	assert.Equal(t, all.Schema, "keyspread/topics/v1")
 
 	period := &scan.Ranking{Topics: all.Topics[20:], TimeRange: true}
-	cmdtest.Golden(t, "ranking-period", cmdtest.Transcript(t, RankingView(period)))
+	cmdtest.Golden(t, "ranking-period", cmdtest.Transcript(t, RankingView(remedy.All, period)))
 }

@@ -1,17 +1,22 @@
 package scenario
 
-import "github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
+import (
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/remedy"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
+)
 
 func init() { words.Register(wordings) }
 
 var wordings = words.Table{
 	PropertyIgnored: {
 		Risk: "Not simulated{{with .Other}} with consumers.model: {{.}}{{end}}, and therefore ignored: {{.Subject}}.",
-		Remedy: "If they affect timing, {{if .Other}}set consumers.model: kafka{{else}}check the result with keyspread " +
+		Advice: "If they affect timing, {{if .Other}}set consumers.model: kafka{{else}}check the result with keyspread " +
 			"verify{{end}}.",
 	},
 	AssertionSkipped: {
-		Risk:   `The assertion "{{.Subject}}" is not checked, because it matches no result.`,
-		Remedy: "Check its strategy, and the values of --strategy and --sweep.",
+		Risk: `The assertion "{{.Subject}}" is not checked, because it matches no result.`,
+		Remedies: []remedy.Remedy{
+			{Text: "check its strategy, and the values of --strategy and --sweep", Flag: "sweep"},
+		},
 	},
 }

@@ -22,6 +22,7 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/cmdtest"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/remedy"
 )
 
 const twentyRecords = `{name: s, workload: {duration: 200ms, rate: 100/s, arrivals: constant, users: {count: 50}},
@@ -153,7 +154,7 @@ func TestGenerateAndVerifyOnCluster(t *testing.T) {
 		live.Address = broker
 		report, err := (&Verification{live}).Run(t.Context())
 		assert.NilError(t, err)
-		assert.Check(t, is.Contains(VerifyView(report).Basis, basis))
+		assert.Check(t, is.Contains(VerifyView(remedy.All, report).Basis, basis))
 		assert.Check(t, is.Regexp("key-hash: will write 20 records .* on "+cmp.Or(broker, "kfake"), stderr.String()))
 		assert.Check(t, live.HandlesInterrupt.Load())
 		wantRecords(20)

@@ -2,6 +2,7 @@ package simulatecmd
 
 import (
 	"context"
+	"strings"
 
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/config"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
@@ -11,9 +12,9 @@ import (
 	"github.com/keyspread/keyspread/reports"
 )
 
-// Show writes the scenario file, or the scenario that is equivalent to an INPUT. The flags, each after a space, are
+// Show writes the scenario file, or the scenario that is equivalent to an INPUT. The flags, quoted for a shell, are
 // those that are needed to read the input.
-func (o *Request) Show(ctx context.Context, out *ui.Writer, flags string) error {
+func (o *Request) Show(ctx context.Context, out *ui.Writer, flags []string) error {
 	switch {
 	case input.IsPlan(o.Path):
 		return exit.Usagef("--show needs a scenario or an INPUT; for the scenario of a plan, use --format json")
@@ -40,7 +41,7 @@ func (o *Request) Show(ctx context.Context, out *ui.Writer, flags string) error 
 
 // equivalent returns the scenario file that is equivalent to an INPUT. Its paths are relative to the output file. A
 // comment names the flags.
-func (o *Request) equivalent(ctx context.Context, output, flags string) (string, error) {
+func (o *Request) equivalent(ctx context.Context, output string, flags []string) (string, error) {
 	s, c, err := o.comparison(ctx)
 	if err != nil {
 		return "", err
@@ -60,8 +61,8 @@ func (o *Request) equivalent(ctx context.Context, output, flags string) (string,
 		return "", err
 	}
 	text := string(file)
-	if flags != "" {
-		text = "# Run this scenario with " + reports.EscapeText(flags[1:]) + "\n" + text
+	if len(flags) > 0 {
+		text = "# Run this scenario with " + reports.EscapeText(strings.Join(flags, " ")) + "\n" + text
 	}
 	if c.OneWindow {
 		o.Source.Console.Note("a scenario file cannot select those windows, so this one is not equivalent")

@@ -25,6 +25,7 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/redact"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/remedy"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/reports"
 )
@@ -131,7 +132,7 @@ func TestSimulateKeys(t *testing.T) {
 	var text strings.Builder
 	for _, o := range []*Request{described, integers, trace} {
 		o.Source.Console = ui.NewConsole(&text, "keyspread")
-		d := View(simulate(t, o))
+		d := View(remedy.All, simulate(t, o))
 		fmt.Fprintf(&text, "# %s\n%s", d.Title, cmdtest.Encode(t, reports.Text, d))
 		for _, chart := range d.Charts {
 			fmt.Fprintf(&text, "chart %s: %s\n", chart.Name, chart.Subtitle)
@@ -152,7 +153,7 @@ func TestSimulateASavedPlan(t *testing.T) {
 	outcome := simulate(t, o)
 	assert.DeepEqual(t, flags, map[string]string{"key": "key"})
 	assert.Equal(t, outcome.Scenario.Question, "How does the plan (salted) run?")
-	cmdtest.Golden(t, "plan", cmdtest.Encode(t, reports.Text, View(outcome)))
+	cmdtest.Golden(t, "plan", cmdtest.Encode(t, reports.Text, View(remedy.All, outcome)))
 }
 
 func TestTrafficFlagsOverrideAScenario(t *testing.T) {
@@ -232,19 +233,19 @@ func TestShow(t *testing.T) {
 				assert.NilError(t, os.WriteFile(file[0], []byte(file[1]), 0o644))
 				o := onKeys(file[0], "")
 				o.Source.Console = ui.NewConsole(&text, "keyspread")
-				equivalent, err := o.equivalent(t.Context(), filepath.Join("out", "s.yaml"), " --key key")
+				equivalent, err := o.equivalent(t.Context(), filepath.Join("out", "s.yaml"), []string{"--key key"})
 				assert.NilError(t, err)
 				text.WriteString(equivalent + "---\n")
 			}
 		})
 		o := onKeys("uniform,keys=9", "")
 		o.Strategies = []string{"key-hash"}
-		assert.NilError(t, o.Show(t.Context(), &ui.Writer{Stdout: &text}, ""))
+		assert.NilError(t, o.Show(t.Context(), &ui.Writer{Stdout: &text}, nil))
 		cmdtest.Golden(t, "show", text.String())
 	})
 	t.Run("a scenario", func(t *testing.T) {
 		var text strings.Builder
-		assert.NilError(t, newRequest("-", botScenario).Show(t.Context(), &ui.Writer{Stdout: &text}, ""))
+		assert.NilError(t, newRequest("-", botScenario).Show(t.Context(), &ui.Writer{Stdout: &text}, nil))
 		assert.Equal(t, text.String(), botScenario)
 	})
 	for want, change := range map[string]func(*Request, *ui.Writer){
@@ -257,7 +258,7 @@ func TestShow(t *testing.T) {
 	} {
 		o, out := newRequest("hot-user", ""), &ui.Writer{Stdout: io.Discard}
 		change(o, out)
-		err := o.Show(t.Context(), out, "")
+		err := o.Show(t.Context(), out, nil)
 		assert.Check(t, is.ErrorContains(err, want))
 		assert.Check(t, exit.Code(err) == exit.Usage, want)
 	}

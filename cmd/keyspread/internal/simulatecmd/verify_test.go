@@ -10,6 +10,7 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/cmdtest"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/simulatecmd/verify"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/remedy"
 )
 
 func TestVerifyFailsIfNothingCanBeMeasured(t *testing.T) {
@@ -28,7 +29,7 @@ func TestViewsOfAVerification(t *testing.T) {
 	assert.NilError(t, err)
 	assert.Check(t, !live.HandlesInterrupt.Load())
 	cmdtest.Golden(t, "dry-run", cmdtest.Transcript(t, DryRunView(report)))
-	assert.DeepEqual(t, VerifyView(&verify.Report{}).Summary, []string{"Nothing was measured."})
+	assert.DeepEqual(t, VerifyView(remedy.All, &verify.Report{}).Summary, []string{"Nothing was measured."})
 
 	for _, c := range report.Comparisons {
 		if c.Skipped == "" {
@@ -48,5 +49,5 @@ func TestViewsOfAVerification(t *testing.T) {
 	first.Measured.DuplicateRecords = new(1)
 	first.Measured.Series = []bench.SeriesPoint{{LagMax: 100}}
 	first.Measured.Findings = []finding.Finding{{Code: verify.NotDeleted, Subject: "topic t"}}
-	cmdtest.Golden(t, "verify", cmdtest.Transcript(t, VerifyView(report)))
+	cmdtest.Golden(t, "verify", cmdtest.Transcript(t, VerifyView(remedy.All, report)))
 }

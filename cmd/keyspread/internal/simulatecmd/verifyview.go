@@ -10,6 +10,7 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/simulatecmd/verify"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/cell"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/layout"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/remedy"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/reports"
 )
@@ -19,7 +20,7 @@ var verifiedMetrics = []string{"latencyP50Seconds", "latencyP99Seconds", "lagMax
 	"duplicateRecords", "lostRecords", "imbalance"}
 
 // VerifyView shows simulated and measured results side by side.
-func VerifyView(v *verify.Report) *reports.Document {
+func VerifyView(flags remedy.Flags, v *verify.Report) *reports.Document {
 	var csv reports.Table
 	d := &reports.Document{Title: "Simulation and measurement of " + v.Scenario, Result: v, Rows: csv.Each}
 	severalCounts := len(layout.GroupBy(v.Comparisons, func(c *verify.Comparison) int { return c.Partitions })) > 1
@@ -76,7 +77,7 @@ func VerifyView(v *verify.Report) *reports.Document {
 		return d
 	}
 	d.Note("Values agree if they are within the simulated range, 10%%, 25 ms, a lag of 15 or one percentage point.")
-	d.Findings = words.RowFindings(measured, func(c *verify.Comparison) (string, []finding.Finding) {
+	d.Findings = words.RowFindings(flags, measured, func(c *verify.Comparison) (string, []finding.Finding) {
 		return name(c), c.Measured.Findings
 	})
 	d.Basis = fmt.Sprintf("Simulated: Java clients, seed %d. Measured: franz-go clients on %s.", v.Seed, broker)

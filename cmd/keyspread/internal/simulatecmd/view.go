@@ -16,13 +16,14 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/cell"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/layout"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/remedy"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/reports"
 )
 
 // View compares the strategies of a simulation. Each violated assertion becomes a failed check.
-func View(o *scenario.Outcome) *reports.Document {
-	v := newSimulation(o)
+func View(flags remedy.Flags, o *scenario.Outcome) *reports.Document {
+	v := newSimulation(flags, o)
 	v.explainSalts(o)
 	return v.Document
 }
@@ -31,10 +32,10 @@ func View(o *scenario.Outcome) *reports.Document {
 //
 // With the standard strategies, one partition count must fit one screen. Those strategies include bad ones on purpose,
 // so the warnings about single rows give way. The warnings about the input stay.
-func Screen(o *scenario.Outcome, standard bool, ofInput []reports.Finding) *reports.Document {
-	v := newSimulation(o)
+func Screen(flags remedy.Flags, o *scenario.Outcome, standard bool, ofInput []reports.Finding) *reports.Document {
+	v := newSimulation(flags, o)
 	d := v.Document
-	d.Findings = words.RowFindings(o.Results, func(r *scenario.Row) (string, []finding.Finding) {
+	d.Findings = words.RowFindings(flags, o.Results, func(r *scenario.Row) (string, []finding.Finding) {
 		return v.name(r), slices.DeleteFunc(slices.Clone(r.Findings), func(f finding.Finding) bool {
 			overload := f.Code == finding.FallsBehind || f.Code == finding.TemporaryOverload
 			return overload && r.Utilisation > 1 || standard && f.Code == finding.NoEffect
@@ -85,7 +86,7 @@ type simulation struct {
 	subtitle      string
 }
 
-func newSimulation(o *scenario.Outcome) simulation {
+func newSimulation(flags remedy.Flags, o *scenario.Outcome) simulation {
 	name, r := o.Scenario.Name, o.Results[0]
 	v := simulation{
 		Document: &reports.Document{Title: words.Join(": ", "Simulation", name), Result: o}, results: o.Results,
@@ -113,7 +114,9 @@ func newSimulation(o *scenario.Outcome) simulation {
 			units.KindRate.Format(units.Round(float64(r.Records)/r.DurationSeconds, 2)),
 			o.Scenario.Consumers.Service.Rate.Format(), processing)
 	}
-	v.Findings = words.RowFindings(o.Results, func(r *scenario.Row) (string, []finding.Finding) { return v.name(r), r.Findings })
+	v.Findings = words.RowFindings(flags, o.Results, func(r *scenario.Row) (string, []finding.Finding) {
+		return v.name(r), r.Findings
+	})
 	for _, violation := range o.Violations {
 		v.Checks = append(v.Checks, reports.Check{
 			Subject: name, Rule: violation.Assertion, Status: reports.Failed, Message: describeViolation(violation),

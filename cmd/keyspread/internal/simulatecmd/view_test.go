@@ -16,6 +16,7 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/layout"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/redact"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/remedy"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/reports"
 )
@@ -89,7 +90,7 @@ func brief(t *testing.T, d *reports.Document) string {
 
 func TestAllMetrics(t *testing.T) {
 	e := with(botScenario, "strategies=[key-hash, salted: {top: 1, salts: 4}]", `assert=["imbalance <= 1.05"]`)
-	text := cmdtest.Transcript(t, View(simulate(t, e.request(t))))
+	text := cmdtest.Transcript(t, View(remedy.All, simulate(t, e.request(t))))
 	// CSV has all digits, of which the last can depend on the processor.
 	cmdtest.Golden(t, "all-metrics", regexp.MustCompile(`(\.\d{6})\d+`).ReplaceAllString(text, "$1"))
 }
@@ -121,7 +122,7 @@ func TestView(t *testing.T) {
 		"two-sweeps": with(botScenario, "strategies=[salted: {top: 1}]", "workload.duration=1s").
 			swept("salts=2,4", "workload.rate=50/s,80/s,120/s"),
 	} {
-		t.Run(name, func(t *testing.T) { cmdtest.Golden(t, name, brief(t, View(simulate(t, e.request(t))))) })
+		t.Run(name, func(t *testing.T) { cmdtest.Golden(t, name, brief(t, View(remedy.All, simulate(t, e.request(t))))) })
 	}
 }
 
@@ -176,7 +177,7 @@ func TestRareResults(t *testing.T) {
 	} {
 		o := redact.MapNames(c.outcome, func(n partition.Name) partition.Name { return n }) // This makes a deep copy.
 		c.change(o, o.Results[0], o.Results[1])
-		d := View(o)
+		d := View(remedy.All, o)
 		fmt.Fprintf(&text, "=== %s\n%s", c.name, cmdtest.Encode(t, reports.Text, d))
 		for _, chart := range d.Charts {
 			fmt.Fprintf(&text, "chart %s: %s\n", chart.Name, chart.Title)
@@ -191,7 +192,7 @@ func TestColumnsGiveWayInTurn(t *testing.T) {
 	for width := 2; width <= 60; width += 2 {
 		o.Results[1].Title = strings.Repeat("x", width)
 		var omitted []string
-		rows := View(o).Tables[0].Rows
+		rows := View(remedy.All, o).Tables[0].Rows
 		for _, c := range slices.Concat(rows[2], rows[3]) { // the salted row and the bound
 			if c.Value == nil {
 				omitted = append(omitted, c.Column)
@@ -208,10 +209,10 @@ func TestScreen(t *testing.T) {
 		fmt.Fprintf(&text, "=== %s\n%s", name, cmdtest.Encode(t, reports.Text, d))
 	}
 	hot := simulate(t, with(botScenario).request(t))
-	add("standard strategies", Screen(hot, true, nil))
-	add("named strategies", Screen(hot, false, nil))
-	add("no hot key", Screen(simulate(t, with(botScenario, "workload.hot=[]").request(t)), true, nil))
-	add("two counts", Screen(simulate(t, with(botScenario, "topic.partitions=[4,6]").request(t)), true, nil))
+	add("standard strategies", Screen(remedy.All, hot, true, nil))
+	add("named strategies", Screen(remedy.All, hot, false, nil))
+	add("no hot key", Screen(remedy.All, simulate(t, with(botScenario, "workload.hot=[]").request(t)), true, nil))
+	add("two counts", Screen(remedy.All, simulate(t, with(botScenario, "topic.partitions=[4,6]").request(t)), true, nil))
 	cmdtest.Golden(t, "screen", text.String())
 }
 
@@ -221,9 +222,9 @@ func TestWarningsGiveWayOnAFullScreen(t *testing.T) {
 	for i := range 30 {
 		o.Results[0].Findings = append(o.Results[0].Findings, finding.Finding{Code: finding.Code(fmt.Sprint("code-", i))})
 	}
-	all := Screen(o, false, nil).Findings
+	all := Screen(remedy.All, o, false, nil).Findings
 	ofInput := all[len(all)-1:]
-	d := Screen(o, true, ofInput)
+	d := Screen(remedy.All, o, true, ofInput)
 	assert.Check(t, layout.LineCount(d) <= layout.ScreenLines && layout.LineCount(d) >= layout.ScreenLines-1, layout.LineCount(d))
 	assert.DeepEqual(t, d.Findings, slices.Concat(all[:len(d.Findings)-1], ofInput))
 	assert.Check(t, strings.HasSuffix(d.Next, fmt.Sprintf(" for %d more warnings.", len(all)-len(d.Findings))), d.Next)

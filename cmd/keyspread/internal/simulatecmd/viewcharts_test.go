@@ -14,6 +14,7 @@ import (
 	"github.com/keyspread/keyspread/bench/strategy"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/remedy"
 	"github.com/keyspread/keyspread/reports"
 	"github.com/keyspread/keyspread/reports/figures"
 )
@@ -58,7 +59,7 @@ strategies: [key-hash, round-robin]
 	if err != nil {
 		t.Fatal(err)
 	}
-	d := View(o)
+	d := View(remedy.All, o)
 	assert.Equal(t, d.Charts[0].Name, "comparison")
 	for i, r := range o.Results {
 		heaviest := r.Load[r.Heaviest.Slot]

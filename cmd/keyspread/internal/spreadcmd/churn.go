@@ -78,7 +78,7 @@ func (o ChurnRequest) Run(ctx context.Context, path string) (*ChurnResults, erro
 		return nil, err
 	}
 	if input.Undecoded(in, stated) && o.ToEncoding != nil {
-		return nil, exit.Usagef("--to-key-encoding needs the values of the keys; %s", input.DecodeHint(in))
+		return nil, exit.Usagef("--to-key-encoding needs the values of the keys; %s", o.Source.DecodeHint(in))
 	}
 	if input.HasOwnCount(path, in) {
 		o.From = cmp.Or(o.From, in.Topic.Partitions)

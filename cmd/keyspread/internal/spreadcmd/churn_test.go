@@ -14,6 +14,7 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/steps"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/remedy"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/reports"
 )
@@ -68,7 +69,7 @@ func TestChurnView(t *testing.T) {
 			results, err := o.Run(t.Context(), "four.csv")
 			assert.NilError(t, err)
 			leave()
-			cmdtest.Golden(t, "churn-"+name, cmdtest.Transcript(t, ChurnView(results)))
+			cmdtest.Golden(t, "churn-"+name, cmdtest.Transcript(t, ChurnView(remedy.All, results)))
 			assert.Equal(t, results.Schema, "keyspread/churn/v1")
 			assert.Assert(t, results.Changes != nil)
 		})
@@ -81,7 +82,7 @@ func TestKeysOfSomeTopicsMustStay(t *testing.T) {
 	assert.Assert(t, results.Consumer != nil && !results.Compacted && !results.Joined)
 	for _, compacted := range []bool{true, false} {
 		results.Compacted, results.Joined = compacted, !compacted
-		d := ChurnView(results)
+		d := ChurnView(remedy.All, results)
 		assert.Equal(t, d.Summary[2], "Do not add partitions, but move to a new topic. "+steps.WhyKeysMustStay(compacted))
 		assert.Assert(t, strings.Contains(cmdtest.Encode(t, reports.JSON, d), "--create"))
 	}

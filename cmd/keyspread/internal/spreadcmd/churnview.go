@@ -13,13 +13,14 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/steps"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/cell"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/layout"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/remedy"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/reports"
 )
 
 // ChurnView shows which keys move when the partition count, client or key encoding changes.
-func ChurnView(s *ChurnResults) *reports.Document {
+func ChurnView(flags remedy.Flags, s *ChurnResults) *reports.Document {
 	s.Schema = layout.Schema("churn")
 	d := &reports.Document{Result: s}
 	describe := func(input string, records int64, keys int, findings []finding.Finding) {
@@ -29,13 +30,13 @@ func ChurnView(s *ChurnResults) *reports.Document {
 	}
 	if len(s.Changes) > 0 {
 		describe(s.Changes[0].Input, s.Changes[0].Records, s.Changes[0].Keys, s.Changes[0].Findings)
-		churnChanges(d, s.Changes)
+		churnChanges(flags, d, s.Changes)
 	} else {
 		describe(s.Sweep.Input, s.Sweep.Records, s.Sweep.Keys, s.Sweep.Findings)
 		s.Changes = []*placement.Movement{}
 	}
 	if s.Sweep != nil {
-		churnSweep(d, s.Sweep)
+		churnSweep(flags, d, s.Sweep)
 	}
 	if c := s.comparisonChart(); c != nil {
 		c.Subtitle = d.Basis
@@ -82,7 +83,7 @@ func changeName(r *placement.Movement) string {
 	return words.TopicName(r.From) + " to " + words.TopicName(r.To)
 }
 
-func churnChanges(d *reports.Document, changes []*placement.Movement) {
+func churnChanges(flags remedy.Flags, d *reports.Document, changes []*placement.Movement) {
 	least := slices.MinFunc(changes, func(a, b *placement.Movement) int { return a.KeysMoved - b.KeysMoved })
 	verb := "moves"
 	if len(changes) > 1 {
@@ -101,7 +102,7 @@ func churnChanges(d *reports.Document, changes []*placement.Movement) {
 			"until the new offsets pass the old ones.")
 		d.Explain("A Kafka Streams application must be reset and must rebuild its state.")
 	}
-	d.Findings = words.RowFindings(changes, func(r *placement.Movement) (string, []finding.Finding) {
+	d.Findings = words.RowFindings(flags, changes, func(r *placement.Movement) (string, []finding.Finding) {
 		return changeName(r), r.Findings
 	})
 	d.Rows = flowRows(changes)
@@ -189,12 +190,12 @@ func switchTimes(s *metrics.Switch, p placement.EffectParameters, partitions int
 	return text + " Overtaken is the moved keys' backlog " + layout.Backlogs[s.Backlog] + "."
 }
 
-func churnSweep(d *reports.Document, s *placement.ChurnSweep) {
+func churnSweep(flags remedy.Flags, d *reports.Document, s *placement.ChurnSweep) {
 	const shown = 15
 	d.Summarize("Up to %s, the best count to grow %s to is %d. It moves %s of the keys.",
 		units.Plural(s.To.Partitions, "partition"), words.TopicName(s.From), s.Counts[0].Partitions,
 		units.FormatPercent(cell.OrNaN(s.Counts[0].KeysMovedShare)))
-	d.Findings = append(d.Findings, words.Findings(s.Findings)...)
+	d.Findings = append(d.Findings, words.Findings(flags, s.Findings)...)
 	t, csv := d.Table(""), new(reports.Table)
 	for i, r := range s.Counts {
 		if i < shown {

@@ -9,6 +9,7 @@ import (
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/remedy"
 	"github.com/keyspread/keyspread/partition"
 )
 
@@ -25,11 +26,11 @@ func TestChurnChartHasEveryChange(t *testing.T) {
 	assert.NilError(t, err)
 	doubling := units.FormatPercent(*changes[1].KeysMovedShare)
 
-	c := ChurnView(&ChurnResults{Changes: changes}).Charts[0]
+	c := ChurnView(remedy.All, &ChurnResults{Changes: changes}).Charts[0]
 	assert.Assert(t, len(c.Dots) == 3 && strings.Contains(c.Title, doubling), "%+v", c)
 
 	sweep, err := placement.SweepChurn(t.Context(), input, change, placement.ChurnOptions{})
 	assert.NilError(t, err)
-	c = ChurnView(&ChurnResults{Sweep: sweep}).Charts[0]
+	c = ChurnView(remedy.All, &ChurnResults{Sweep: sweep}).Charts[0]
 	assert.Assert(t, len(c.Lines[0].Points) == 28 && len(c.Marks) == 2 && strings.Contains(c.Title, doubling), "%+v", c)
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/formats"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/cell"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/layout"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/remedy"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/reports"
@@ -33,7 +34,7 @@ func DetectView(r detect.Detection) *reports.Document {
 	d := &reports.Document{
 		Title:    "Client detection",
 		Summary:  []string{conclusion(r)},
-		Findings: words.Findings(detectionFindings(r)),
+		Findings: words.Findings(remedy.All, detectionFindings(r)),
 		Rows:     csv.Each,
 		Basis:    fmt.Sprintf("Measured: %s, %s.", units.Plural(r.Samples, "record"), units.Plural(r.Keys, "key")),
 		Result: struct {

@@ -118,7 +118,7 @@ func (o *MapRequest) placeKeys(ctx context.Context, m *mapper, yield func([]keyP
 		}
 		return yield(m.place(name, key))
 	})
-	o.Out.PrintFindings(words.Findings(m.findings()))
+	o.Out.PrintFindings(words.Findings(o.Source.Flags, m.findings()))
 	if o.Out.Format == reports.CSV && err == nil { // The other formats include these notes.
 		for _, line := range m.agreement() {
 			o.Source.Console.Note(line)

@@ -16,6 +16,7 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/formats"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/remedy"
 	"github.com/keyspread/keyspread/partition"
 )
 
@@ -126,7 +127,7 @@ func TestSpreadView(t *testing.T) {
 			results, err := c.request.Run(t.Context(), c.path)
 			assert.NilError(t, err)
 			leave()
-			d := SpreadView(results)
+			d := SpreadView(remedy.All, results)
 			if results.LoadsOmitted {
 				assert.Equal(t, len(d.Benchmarks), len(results.Results))
 				d.Benchmarks = d.Benchmarks[:2]
@@ -222,7 +223,7 @@ func TestWhichResultsGetAWindow(t *testing.T) {
 		assert.Check(t, strings.Contains(stderr.String(), c.remark), "%+v: %s", c, stderr)
 		assert.Check(t, c.remark != "" || stderr.Len() == 0, stderr.String())
 		if c.path == "burst.csv" { // Many counts share one chart.
-			assert.Equal(t, len(SpreadView(got).Charts), map[int]int{1: 1, 16: 16, 17: 1}[c.counts])
+			assert.Equal(t, len(SpreadView(remedy.All, got).Charts), map[int]int{1: 1, 16: 16, 17: 1}[c.counts])
 		}
 	}
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/balance"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/cell"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/layout"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/remedy"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/reports"
 )
@@ -20,7 +21,7 @@ const chartedCounts = 16
 
 // SpreadView shows the balance of one or more placements of the same input. Without placements,
 // it shows the balance of leaders.
-func SpreadView(s *SpreadResults) *reports.Document {
+func SpreadView(flags remedy.Flags, s *SpreadResults) *reports.Document {
 	results := s.Results
 	s.Schema = layout.Schema("spread")
 	s.LoadsOmitted = slices.ContainsFunc(results, (*placement.Balance).Compact)
@@ -34,8 +35,8 @@ func SpreadView(s *SpreadResults) *reports.Document {
 	if balance.OneInput(results) {
 		d.Title = words.Join(": ", d.Title, results[0].Input)
 	}
-	d.Findings = balance.Findings(results)
-	balance.Summarize(d, results)
+	d.Findings = balance.Findings(flags, results)
+	headline := balance.Summarize(d, results)
 	if s.LoadsOmitted {
 		sweepTable(d, results)
 	} else {
@@ -52,7 +53,7 @@ func SpreadView(s *SpreadResults) *reports.Document {
 	counts := layout.GroupBy(results, func(r *placement.Balance) int { return r.Partitions })
 	manyCounts := s.LoadsOmitted || len(counts) > chartedCounts
 	if manyCounts {
-		d.AddChart(imbalanceChart(results, layout.Headline(d)))
+		d.AddChart(imbalanceChart(results, headline))
 	}
 	for _, r := range results {
 		d.Benchmarks = append(d.Benchmarks, spreadBenchmark(r))

@@ -12,21 +12,19 @@ import (
 	"golang.org/x/term"
 
 	"github.com/keyspread/keyspread/bench/units"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/hint"
 	"github.com/keyspread/keyspread/reports"
 )
 
 // A Console is the standard error of one command.
 type Console struct {
 	Stderr io.Writer
-	Hints  hint.Fitter // by default it keeps every hint
 	prefix string
 	noted  map[string]bool
 }
 
 // NewConsole returns a console whose lines start with a prefix, such as "keyspread plan".
 func NewConsole(stderr io.Writer, prefix string) *Console {
-	return &Console{Stderr: stderr, Hints: hint.Fitter{Root: new(hint.Command)}, prefix: prefix, noted: map[string]bool{}}
+	return &Console{Stderr: stderr, prefix: prefix, noted: map[string]bool{}}
 }
 
 // Print writes a line, and escapes its control characters.

@@ -1,6 +1,7 @@
 package ui
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -11,7 +12,6 @@ import (
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/layout"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/redact"
 	"github.com/keyspread/keyspread/reports"
 	"github.com/keyspread/keyspread/reports/html"
@@ -39,7 +39,6 @@ type Writer struct {
 func (o *Writer) Emit(d *reports.Document) error {
 	d.Verbose = o.Verbose
 	d.VerboseHint = "Use --verbose for details."
-	o.Console.Hints.Document(d)
 	if o.Format == reports.JSON {
 		// Results of the library bring their own lists, but the view has worded these findings for the one list at the
 		// top. Where a result is embedded at the top, its list would even have the same name.
@@ -73,12 +72,7 @@ func (o *Writer) Emit(d *reports.Document) error {
 	if failures == nil && !blocked {
 		return nil
 	}
-	message := units.Plural(len(failures), "check") + " failed"
-	if len(d.Checks) == 1 && d.Checks[0].Rule == layout.PlanRule {
-		message = "no plan"
-	} else if len(d.Checks) > 0 && d.Checks[0].Rule == layout.LagRule {
-		message = units.Plural(len(failures), "group") + " with lag"
-	}
+	message := cmp.Or(d.Failure, units.Plural(len(failures), "check")+" failed")
 	if !o.ShowsFindings && (o.Format != reports.Text || o.Path != "") { // Otherwise the failures are on the screen already.
 		message += ":\n  " + strings.Join(failures, "\n  ")
 	}
@@ -96,7 +90,7 @@ func (o *Writer) Emit(d *reports.Document) error {
 func (o *Writer) PrintFindings(findings []reports.Finding) {
 	for _, f := range findings {
 		if f.Severity > finding.Note || o.Verbose {
-			o.Console.Print(fmt.Sprintf("%v: %s", f.Severity, o.Console.Hints.Finding(f.Text)))
+			o.Console.Print(fmt.Sprintf("%v: %s", f.Severity, f.Text))
 		}
 	}
 }

@@ -392,11 +392,14 @@ func (c Columns) missing(header []string) *ReadError {
 func (c Columns) missingColumnError(r role, header []string) *ReadError {
 	name := *c.field(r)
 	*c.field(r) = ""
+	var likely string
 	if r == keyRole {
 		name = missingPart(header, name)
+		likely = c.guess(header, r)
 	}
 	return &ReadError{
-		Field: "header", Problem: fmt.Sprintf("no column is named %s, the columns are %s", quote(name),
+		Likely: likely,
+		Field:  "header", Problem: fmt.Sprintf("no column is named %s, the columns are %s", quote(name),
 			quoteList(header, shownColumns)),
 		Fix: fmt.Sprintf("choose the %s column, as in %s", roleNames[r], c.suggest(header, r)),
 	}
@@ -422,13 +425,18 @@ func (c Columns) noPairError(header []string) *ReadError {
 // suggest returns flags that add the most likely column for each of the roles.
 func (c Columns) suggest(header []string, roles ...role) string {
 	for _, r := range roles {
-		name := c.likely(header, r)
-		if i := c.find(header, r); name == "" && i >= 0 {
-			name = header[i] // Fall back to the standard name.
-		}
-		*c.field(r) = cmp.Or(name, "NAME")
+		*c.field(r) = c.guess(header, r)
 	}
 	return c.flags()
+}
+
+// guess returns the most likely column for a role, or else the placeholder NAME.
+func (c Columns) guess(header []string, r role) string {
+	name := c.likely(header, r)
+	if i := c.find(header, r); name == "" && i >= 0 {
+		name = header[i] // Fall back to the standard name.
+	}
+	return cmp.Or(name, "NAME")
 }
 
 // find returns the index of the first column in header that has the wanted role, or -1.

@@ -16,7 +16,8 @@ type ReadError struct {
 	Text    string // the offending text, quoted, escaped and shortened; may be empty
 	Problem string
 	Fix     string
-	Err     error // underlying error, if any
+	Likely  string // if the selected key column does not exist, the one that was probably meant
+	Err     error  // underlying error, if any
 
 	format      Format // of the input, if it was recognised
 	extraFields bool   // the row is too wide, as it is with 20,000 outside quotes

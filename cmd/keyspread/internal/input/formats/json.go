@@ -478,10 +478,12 @@ func (b *jsonBatch) missingKey(object []byte) *ReadError {
 	key := quote(cmp.Or(missingPart(jsonNames(members), names.Key), keyColumn))
 	fix := "write " + key + ":null for the null key"
 	names.Key = ""
-	if b.format == NDJSON && names.likely(jsonNames(members), keyRole) != "" {
-		fix = "choose the key member, as in " + names.suggest(jsonNames(members), keyRole) + " or " + fix
+	e := &ReadError{Text: quote(object), Problem: "the object has no member " + key, Fix: fix}
+	if likely := names.likely(jsonNames(members), keyRole); b.format == NDJSON && likely != "" {
+		e.Likely = likely
+		e.Fix = "choose the key member, as in " + names.suggest(jsonNames(members), keyRole) + " or " + fix
 	}
-	return &ReadError{Text: quote(object), Problem: "the object has no member " + key, Fix: fix}
+	return e
 }
 
 // A jsonScanner splits JSON values into members. It accepts invalid UTF-8 and control characters in strings,

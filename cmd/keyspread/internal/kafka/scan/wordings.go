@@ -2,6 +2,7 @@ package scan
 
 import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/profile"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/remedy"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 )
 
@@ -9,39 +10,51 @@ func init() { words.Register(wordings) }
 
 var wordings = words.Table{
 	UnknownPolicy: {
-		Risk:   "The topic's cleanup.policy could not be read. If it is compacted, no key may move.",
-		Remedy: "Ask for the DescribeConfigs ACL, or add --compacted if it is.",
+		Risk: "The topic's cleanup.policy could not be read. If it is compacted, no key may move.",
+		Remedies: []remedy.Remedy{
+			{Text: "ask for the DescribeConfigs ACL"},
+			{Text: "add --compacted if it is", Flag: "compacted", Or: true},
+		},
 	},
 	UnreadPeak: {
 		Risk: `The plan leaves out a peak on {{.Time.Format "2006-01-02"}}, when the topic received {{rate .Value}} ` +
 			"for a minute (measured by offsets), against {{rate .Limit}} recently.",
-		Remedy: "To plan for it, add --since {{time .Time}} --until {{time (.Time.Add .Duration)}}.",
+		Remedies: []remedy.Remedy{
+			{Text: "to plan for it, add --since {{time .Time}} --until {{time (.Time.Add .Duration)}}", Flag: "since"},
+		},
 	},
 	StrayTimes: {
 		Risk: `Timestamps are {{if not .Subject}}missing or {{end}}out of order, so {{if eq .Subject "since"}}the ` +
 			"scan includes{{else if .Subject}}the scan misses at least{{else}}rates and replays leave out{{end}} " +
 			`{{plural .Count "record"}}{{with .Subject}} from before --{{.}}{{end}}.`,
-		Remedy: "Check the clocks of the producers{{if .Subject}}, or choose a later time{{end}}.",
+		Advice: "Check the clocks of the producers{{if .Subject}}, or choose a later time{{end}}.",
 	},
 	MissingField: {
-		Risk:   `The selected {{.Subject}} is missing in {{plural .Count "record"}}, counted as having none.`,
-		Remedy: "Check the field in --{{.Subject}}.",
+		Risk: `The selected {{.Subject}} is missing in {{plural .Count "record"}}, counted as having none.`,
+		Remedies: []remedy.Remedy{
+			{Text: "check the field in --{{.Subject}}", Flag: "{{.Subject}}"},
+		},
 	},
 	UnrankedTopic: {
 		Risk: "{{if .Subject}}Topic {{.Subject}} is left out: {{.Other}}{{else}}Some sizes are unknown, so a topic " +
 			"with uneven bytes can rank too low{{end}}.",
-		Remedy: "Try again when all brokers are reachable{{if not .Subject}}, and the user has the Describe ACL on the " +
+		Advice: "Try again when all brokers are reachable{{if not .Subject}}, and the user has the Describe ACL on the " +
 			"cluster{{end}}.",
 	},
 	Aborted: {
 		Risk: profile.ByOffsets + "The counts leave out {{share .Count .Total}} of the records, whose transactions were aborted" +
 			"{{if eq .Severity 1}} or which compaction has removed{{end}}. A read_committed group never sees aborted " +
 			"records, but Java's default is read_uncommitted.",
-		Remedy: "For such a group, add -X isolation.level=read_uncommitted.",
+		Remedies: []remedy.Remedy{
+			{Text: "for such a group, add -X isolation.level=read_uncommitted", Flag: "X"},
+		},
 	},
 	OpenTransaction: {
 		Risk: profile.ByOffsets + `An open transaction hides the last {{plural .Count "offset"}}{{if .Total}}, mostly on ` +
 			"partition {{.Partition}}{{end}}.",
-		Remedy: "Run this again when it has ended{{if .Total}}, or scan with -X isolation.level=read_uncommitted{{end}}.",
+		Remedies: []remedy.Remedy{
+			{Text: "run this again when it has ended"},
+			{Text: "{{if .Total}}scan with -X isolation.level=read_uncommitted{{end}}", Flag: "X", Or: true},
+		},
 	},
 }

@@ -13,12 +13,15 @@ import (
 	"google.golang.org/protobuf/reflect/protorange"
 	"google.golang.org/protobuf/reflect/protoreflect"
 	"google.golang.org/protobuf/types/dynamicpb"
+
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/remedy"
 )
 
 // A ValueSchema is a consumer's schema in a local file.
 type ValueSchema struct {
 	Validate Validator
 
+	flags  remedy.Flags
 	format format // nil for JSON Schema
 	// body checks a value, and returns it without the prefix of the wire format.
 	body func(value []byte) ([]byte, error)
@@ -28,8 +31,9 @@ type ValueSchema struct {
 // any other file. A Protobuf file with several messages needs the name of one, as in shop.proto:shop.Payment.
 //
 // Values can be plain, or JSON or Protobuf in the wire format. Avro in the wire format cannot be checked, because only
-// the registry has the writer's schema. Protobuf must have no field or enum value that the schema lacks.
-func OpenValueSchema(spec string) (*ValueSchema, error) {
+// the registry has the writer's schema. Protobuf must have no field or enum value that the schema lacks. The flags
+// are those of the command, for the remedies in errors about values.
+func OpenValueSchema(spec string, flags remedy.Flags) (*ValueSchema, error) {
 	path, message, named := strings.Cut(spec, ".proto:")
 	if named {
 		path += ".proto"
@@ -43,10 +47,10 @@ func OpenValueSchema(spec string) (*ValueSchema, error) {
 		return nil, err
 	}
 	found, _ := schemas.schema(0) // A file has the same schema for every ID.
-	s := new(ValueSchema)
+	s := &ValueSchema{flags: flags}
 	if found.avro != nil {
 		s.format = found.avro
-		s.body = found.avro.plainBody
+		s.body = func(value []byte) ([]byte, error) { return found.avro.plainBody(value, flags) }
 	} else if err := s.useMessage(found.proto, path, message); err != nil {
 		return nil, fmt.Errorf("%s: %w", path, err)
 	}
@@ -86,12 +90,13 @@ func (s *ValueSchema) Decoding(field Field) Field {
 }
 
 // plainBody relies on the length, because Avro has no tags. A plain value can begin with a zero byte too.
-func (f avroFormat) plainBody(value []byte) ([]byte, error) {
+func (f avroFormat) plainBody(value []byte, flags remedy.Flags) ([]byte, error) {
 	if _, err := f.decode(value); err == nil {
 		return value, nil
 	}
 	if schemaID(value) != 0 {
-		return nil, errors.New("the value is not plain Avro of the schema; if it is in the wire format, use --subject")
+		return nil, flags.Fix(errors.New("the value is not plain Avro of the schema"),
+			remedy.Remedy{Text: "if it is in the wire format, use --subject", Flag: "subject"})
 	}
 	return nil, fmt.Errorf("%w: not Avro of the schema", ErrIncompatible)
 }
@@ -114,7 +119,8 @@ func (s *ValueSchema) useMessage(file protoreflect.FileDescriptor, path, name st
 		if _, rest, err := header.DecodeID(value); err == nil {
 			written, body, err := header.DecodeIndex(rest, len(rest))
 			if err != nil || !slices.Equal(written, index) {
-				return nil, fmt.Errorf("the value names another message than %s; name that, or use --subject", message.Name())
+				return nil, s.flags.Fix(fmt.Errorf("the value names another message than %s", message.Name()),
+					remedy.Remedy{Text: "name that"}, remedy.Remedy{Text: "use --subject", Flag: "subject", Or: true})
 			}
 			value = body
 		}

@@ -11,6 +11,7 @@ import (
 	"github.com/go-json-experiment/json/jsontext"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/remedy"
 	"github.com/keyspread/keyspread/partition"
 )
 
@@ -81,11 +82,12 @@ type Field func(*kgo.Record) ([]byte, error)
 
 // Bind returns a function that selects from a record. It is safe for concurrent use, and its result can share
 // memory with the record. A string field has no quotes, and any other field is JSON. The result is nil if
-// the part is missing or null, as in a tombstone. Data that cannot be decoded is an error.
-func (s Selector) Bind(keys, values *Schemas) Field {
+// the part is missing or null, as in a tombstone. Data that cannot be decoded is an error, which offers the remedies
+// that the flags of the command allow.
+func (s Selector) Bind(keys, values *Schemas, flags remedy.Flags) Field {
 	switch {
 	case s.parts != nil:
-		return s.bindParts(keys, values)
+		return s.bindParts(keys, values, flags)
 	case s.part == "header":
 		return func(r *kgo.Record) ([]byte, error) {
 			for _, h := range slices.Backward(r.Headers) {
@@ -104,15 +106,15 @@ func (s Selector) Bind(keys, values *Schemas) Field {
 			return nil, err
 		}
 	case s.part == "key":
-		return s.bindField(keys, func(r *kgo.Record) []byte { return r.Key })
+		return s.bindField(keys, flags, func(r *kgo.Record) []byte { return r.Key })
 	}
-	return s.bindField(values, func(r *kgo.Record) []byte { return r.Value })
+	return s.bindField(values, flags, func(r *kgo.Record) []byte { return r.Value })
 }
 
-func (s Selector) bindParts(keys, values *Schemas) Field {
+func (s Selector) bindParts(keys, values *Schemas, flags remedy.Flags) Field {
 	var fields []Field
 	for _, part := range s.parts {
-		fields = append(fields, part.Bind(keys, values))
+		fields = append(fields, part.Bind(keys, values, flags))
 	}
 	return func(r *kgo.Record) (_ []byte, err error) {
 		parts := make([][]byte, len(fields))
@@ -125,7 +127,7 @@ func (s Selector) bindParts(keys, values *Schemas) Field {
 	}
 }
 
-func (s Selector) bindField(schemas *Schemas, part func(*kgo.Record) []byte) Field {
+func (s Selector) bindField(schemas *Schemas, flags remedy.Flags, part func(*kgo.Record) []byte) Field {
 	path := strings.Split(s.name, ".")
 	var firstID atomic.Int64
 	return func(r *kgo.Record) ([]byte, error) {
@@ -134,7 +136,9 @@ func (s Selector) bindField(schemas *Schemas, part func(*kgo.Record) []byte) Fie
 		case len(data) == 0:
 			return nil, nil
 		case id != 0 && schemas == nil:
-			return nil, fmt.Errorf("the %s has schema %d; add --schema-registry URL, or --%[1]s-schema FILE", s.part, id)
+			return nil, flags.Fix(fmt.Errorf("the %s has schema %d", s.part, id),
+				remedy.Remedy{Text: "add --schema-registry URL", Flag: "schema-registry"},
+				remedy.Remedy{Text: "--" + s.part + "-schema FILE", Flag: s.part + "-schema", Or: true})
 		case id != 0:
 			c, document, err := schemas.decode(data)
 			// Avro has no field tags, so another version of a schema can decode to wrong values without an error.

@@ -20,6 +20,7 @@ import (
 
 	_ "github.com/keyspread/keyspread/bench/testmode"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka/serde"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/remedy"
 	"github.com/keyspread/keyspread/partition"
 )
 
@@ -145,7 +146,7 @@ func TestSelectors(t *testing.T) {
 	const missing = "<nil>"
 	check := func(selector string, r kgo.Record, want string) {
 		t.Helper()
-		got := must(must(serde.ParseSelector(selector)).Bind(schemas, schemas)(&r))
+		got := must(must(serde.ParseSelector(selector)).Bind(schemas, schemas, remedy.All)(&r))
 		if got == nil {
 			got = []byte(missing)
 		}
@@ -192,10 +193,10 @@ func TestSelectorErrors(t *testing.T) {
 	}
 	selector := must(serde.ParseSelector("value:id"))
 	for value, want := range map[string]string{`{"id": 1`: "cannot read", "\x00\x00\x00\x00\x07\x02": "--value-schema"} {
-		_, err := selector.Bind(nil, nil)(&kgo.Record{Value: []byte(value)})
+		_, err := selector.Bind(nil, nil, remedy.All)(&kgo.Record{Value: []byte(value)})
 		assert.ErrorContains(t, err, want)
 	}
-	read := selector.Bind(nil, must(serde.Open("testdata/key.avsc")))
+	read := selector.Bind(nil, must(serde.Open("testdata/key.avsc")), remedy.All)
 	assert.Equal(t, string(must(read(&kgo.Record{Value: unhex("000000000702")}))), "1")
 	_, err := read(&kgo.Record{Value: unhex("000000000802")})
 	assert.ErrorContains(t, err, "schemas 7 and 8")

@@ -12,6 +12,7 @@ import (
 	"gotest.tools/v3/assert/cmp"
 
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka/serde"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/remedy"
 )
 
 const compatible, incompatible, unchecked = "compatible", "incompatible", "unchecked"
@@ -76,13 +77,13 @@ func TestValidatorWithoutWriterSchema(t *testing.T) {
 func TestJSONSchemaValidator(t *testing.T) {
 	_, captured := registry(t)
 	path := filepath.Join(t.TempDir(), "payment.json")
-	_, err := serde.OpenValueSchema(path)
+	_, err := serde.OpenValueSchema(path, remedy.All)
 	assert.ErrorContains(t, err, "or JSON Schema file")
 	assert.NilError(t, os.WriteFile(path, []byte(`{
 		"required": ["amount"], "additionalProperties": false,
 		"properties": {"amount": {"maximum": 9007199254740992}, "card": {"pattern": "^[0-9]+$"}}
 	}`), 0o644))
-	validate := must(serde.OpenValueSchema(path)).Validate
+	validate := must(serde.OpenValueSchema(path, remedy.All)).Validate
 	checkVerdict(t, validate, nil, compatible, "tombstone")
 	for _, c := range []struct{ payload, want, text string }{
 		{`{"amount": 9007199254740992}`, compatible, `valid against "payment.json"`},
@@ -120,14 +121,14 @@ func TestBinaryValueSchemas(t *testing.T) {
 		{avro, "\x0csecret", incompatible, "not Avro"},
 		{avro, "\x00\x00\x00\x00\x09\x0e", unchecked, "--subject"},
 	} {
-		schema := must(serde.OpenValueSchema(c.schema))
+		schema := must(serde.OpenValueSchema(c.schema, remedy.All))
 		checkVerdict(t, schema.Validate, []byte(c.value), c.want, c.text)
 		checkVerdict(t, schema.Validate, nil, compatible, "tombstone")
 
 		selector := must(serde.ParseSelector(map[bool]string{true: "id", false: "order_id"}[c.schema == avro]))
-		id, _ := schema.Decoding(selector.Bind(nil, nil))(&kgo.Record{Value: []byte(c.value)})
+		id, _ := schema.Decoding(selector.Bind(nil, nil, remedy.All))(&kgo.Record{Value: []byte(c.value)})
 		assert.Equal(t, string(id) == "7", c.want == compatible, "%q gives %q", c.value, id)
 	}
-	_, err := serde.OpenValueSchema("testdata/order.proto")
+	_, err := serde.OpenValueSchema("testdata/order.proto", remedy.All)
 	assert.ErrorContains(t, err, "as in testdata/order.proto:shop.OrderKey")
 }

@@ -1,6 +1,9 @@
 package verify
 
-import "github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
+import (
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/remedy"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
+)
 
 func init() { words.Register(wordings) }
 
@@ -8,18 +11,23 @@ var wordings = words.Table{
 	MissedSchedule: {
 		Risk: "The {{.Subject}} handled {{percent .Value}} of the records late, by up to {{seconds .Duration}}, so " +
 			"the machine or the broker could not keep the schedule.",
-		Remedy: "Lower the rates, or use an idle machine.",
+		Advice: "Lower the rates, or use an idle machine.",
 	},
 	UnknownGroupSettings: {
 		Risk:   "The broker's group settings cannot be read, so they may differ from the scenario.",
-		Remedy: "Allow DescribeConfigs on the cluster.",
+		Advice: "Allow DescribeConfigs on the cluster.",
 	},
 	OtherAssignment: {
 		Risk:   "With {{.Subject}}, members may get different partitions from those simulated.",
-		Remedy: "For the same assignment, set consumers.assignor=range.",
+		Advice: "For the same assignment, set consumers.assignor=range.",
 	},
 	NotDeleted: {
-		Risk:   "Could not delete {{.Subject}}.",
-		Remedy: "Use kafka-topics.sh --delete and kafka-consumer-groups.sh --delete.",
+		Risk: "Could not delete {{.Subject}}.",
+		Remedies: []remedy.Remedy{
+			{
+				Text: "use kafka-topics.sh --delete and kafka-consumer-groups.sh --delete",
+				Flag: "delete", Command: "kafka-topics.sh",
+			},
+		},
 	},
 }

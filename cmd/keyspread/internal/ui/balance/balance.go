@@ -16,6 +16,7 @@ import (
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/cell"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/layout"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/remedy"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/reports"
 )
@@ -44,7 +45,7 @@ func worstBytes(results []*placement.Balance) (worst finding.Finding, found bool
 
 // Findings words the findings of all results. Of those that differ with the partition count, one of each
 // kind is enough.
-func Findings(results []*placement.Balance) []reports.Finding {
+func Findings(flags remedy.Flags, results []*placement.Balance) []reports.Finding {
 	var perCount []finding.Finding
 	if f, found := worstBytes(results); found {
 		perCount = append(perCount, f)
@@ -60,12 +61,12 @@ func Findings(results []*placement.Balance) []reports.Finding {
 		name = func(r *placement.Balance) string { return r.Client }
 		results = slices.CompactFunc(slices.Clone(results), func(a, b *placement.Balance) bool { return a.Client == b.Client })
 	}
-	worded := words.RowFindings(results, func(r *placement.Balance) (string, []finding.Finding) {
+	worded := words.RowFindings(flags, results, func(r *placement.Balance) (string, []finding.Finding) {
 		return name(r), slices.DeleteFunc(slices.Clone(r.Findings), func(f finding.Finding) bool {
 			return f.Code == finding.UnevenBytes || f.Code == finding.WeakHash
 		})
 	})
-	return append(worded, words.Findings(perCount)...)
+	return append(worded, words.Findings(flags, perCount)...)
 }
 
 // OneInput reports whether all results are for the same input.

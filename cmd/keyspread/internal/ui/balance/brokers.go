@@ -9,6 +9,7 @@ import (
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/cell"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/remedy"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/reports"
 )
@@ -40,7 +41,7 @@ func AddBrokers(d *reports.Document, r *cluster.Report) {
 		{Code: degradedCluster, Subject: "under-replicated", Count: int64(r.UnderReplicated)},
 	} {
 		if f.Count > 0 {
-			d.Findings = append(d.Findings, words.Findings([]finding.Finding{f})...)
+			d.Findings = append(d.Findings, words.Findings(remedy.All, []finding.Finding{f})...)
 		}
 	}
 	if r.Brokers[0].LeaderShare > 0 {

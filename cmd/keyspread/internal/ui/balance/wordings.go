@@ -7,6 +7,6 @@ func init() { words.Register(wordings) }
 var wordings = words.Table{
 	degradedCluster: {
 		Risk:   `The input has {{plural .Count (print .Subject " partition")}}, so the loads of the brokers will change.`,
-		Remedy: "Describe the topics again when all replicas are in sync.",
+		Advice: "Describe the topics again when all replicas are in sync.",
 	},
 }

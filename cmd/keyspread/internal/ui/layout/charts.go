@@ -2,7 +2,6 @@ package layout
 
 import (
 	"fmt"
-	"strings"
 
 	"github.com/keyspread/keyspread/bench"
 	"github.com/keyspread/keyspread/bench/units"
@@ -17,9 +16,6 @@ func Axis(label string, unit units.Kind) reports.Axis { return reports.Axis{Labe
 func LogAxis(label string, unit units.Kind) reports.Axis {
 	return reports.Axis{Label: label, Remark: "log scale", Unit: unit, Log: true}
 }
-
-// Headline returns the answer of a document as the title of its main chart.
-func Headline(d *reports.Document) string { return strings.TrimSuffix(d.Summary[0], ".") }
 
 // NewChurnChart draws the share of the keys that move, against every count above from. It marks the multiples.
 func NewChurnChart(from int, points []reports.Point) *reports.Chart {

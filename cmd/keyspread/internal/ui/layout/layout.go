@@ -47,12 +47,6 @@ func SkippedClause(checks []reports.Check) string {
 	return units.Plural(skipped, "check") + " could not be made"
 }
 
-// LagRule names the check that fails unless a group keeps up.
-const LagRule = "lag"
-
-// PlanRule names the check that fails if there is no plan.
-const PlanRule = "plan"
-
 // The limits of the default output. The classic terminal has 24 lines, and people read two warnings, but not five.
 const (
 	ScreenLines    = 24

@@ -5,7 +5,6 @@ import (
 	"iter"
 	"maps"
 	"reflect"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -14,6 +13,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/remedy"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/reports"
 )
@@ -27,10 +27,13 @@ func clientCaveats(name string) string {
 	return strings.Join(client.Caveats, " ")
 }
 
-// A Wording holds two templates for a [finding.Finding].
+// A Wording holds the templates for a [finding.Finding]. Only a code that is always a note has neither Advice nor Remedies.
 type Wording struct {
 	Risk   string // what is the case, and what could go wrong
-	Remedy string // what to do; only a code that is always a note has none
+	Advice string // what to do, in sentences that name no flag
+	// Remedies follow the advice, and are for what needs a flag. Their Text and Flag are templates too, and a remedy whose
+	// text comes out empty does not apply.
+	Remedies []remedy.Remedy
 }
 
 // A Table has the wording of each code that a package declares.
@@ -109,14 +112,24 @@ func RecordsRead(n int64, findings []finding.Finding) string {
 	return units.Plural(n, "record")
 }
 
-// Sentence words a finding. A code without a wording, as in a file from another version, stands for itself.
-// Such a finding keeps its severity, so a saved blocker still blocks.
-func Sentence(f finding.Finding) string {
+// Sentence words a finding, with the remedies that a command with these flags allows. A code without a wording, as in a
+// file from another version, stands for itself. Such a finding keeps its severity, so a saved blocker still blocks.
+func Sentence(flags remedy.Flags, f finding.Finding) string {
 	w, known := wordings[f.Code]
 	if !known {
 		return fmt.Sprintf("The finding %q is from another version of keyspread. Create its file again.", f.Code)
 	}
-	return execute(Join(" ", w.Risk, w.Remedy), f)
+	return Join(" ", Risk(f), execute(w.Advice, f), flags.Sentences(Remedies(f)...))
+}
+
+// Remedies returns the remedies of a finding for any command. One that does not apply to its details has no text.
+func Remedies(f finding.Finding) []remedy.Remedy {
+	remedies := slices.Clone(wordings[f.Code].Remedies)
+	for i, r := range remedies {
+		remedies[i].Text = execute(r.Text, f)
+		remedies[i].Flag = execute(r.Flag, f)
+	}
+	return remedies
 }
 
 // Risk words a finding without its remedy.
@@ -136,22 +149,19 @@ func execute(source string, f finding.Finding) string {
 }
 
 // Findings words the findings in the lists, once each.
-func Findings(lists ...[]finding.Finding) (worded []reports.Finding) {
+func Findings(flags remedy.Flags, lists ...[]finding.Finding) (worded []reports.Finding) {
 	for _, f := range finding.Merge(lists...) {
-		worded = append(worded, reports.Finding{Code: f.Code, Severity: f.Severity, Text: Sentence(f)})
+		worded = append(worded, reports.Finding{Code: f.Code, Severity: f.Severity, Text: Sentence(flags, f)})
 	}
 	return worded
 }
 
-var flagName = regexp.MustCompile(`\s--?[a-zA-Z]`)
-
-// FindingsWithoutFlags is like [Findings] for people who do not run the command. It omits each remedy that needs a flag.
+// FindingsWithoutFlags is like [Findings] for people who run no command. If a remedy needs a flag, they get only the risk.
 func FindingsWithoutFlags(list []finding.Finding) []reports.Finding {
-	worded := Findings(list)
+	needsFlag := func(r remedy.Remedy) bool { return r.Text != "" && r.Flag != "" }
+	worded := Findings(remedy.All, list)
 	for i, f := range finding.Merge(list) {
-		// One wording can need a flag for some details, and none for others.
-		w := wordings[f.Code]
-		if flagName.MatchString(w.Remedy) && flagName.MatchString(execute(w.Remedy, f)) {
+		if slices.ContainsFunc(Remedies(f), needsFlag) {
 			worded[i].Text = Risk(f)
 		}
 	}
@@ -160,12 +170,14 @@ func FindingsWithoutFlags(list []finding.Finding) []reports.Finding {
 
 // RowFindings words the findings of several rows. A finding that does not apply to all rows starts with the names
 // of those to which it does.
-func RowFindings[T any](rows []T, get func(T) (name string, findings []finding.Finding)) []reports.Finding {
+func RowFindings[T any](
+	flags remedy.Flags, rows []T, get func(T) (name string, findings []finding.Finding),
+) []reports.Finding {
 	var merged []reports.Finding
 	names := map[reports.Finding][]string{}
 	for _, row := range rows {
 		name, findings := get(row)
-		for _, f := range Findings(findings) {
+		for _, f := range Findings(flags, findings) {
 			if !slices.Contains(merged, f) {
 				merged = append(merged, f)
 			}

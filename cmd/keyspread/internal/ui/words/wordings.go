@@ -1,9 +1,23 @@
 package words
 
-import "github.com/keyspread/keyspread/bench/finding"
+import (
+	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/remedy"
+)
 
-const ignorePartitions = "state the client and the partition count, and ignore the input's partitions with " +
-	"--columns partition=-."
+// ignorePartitions returns the remedy that treats the keys of an input as those of a new topic.
+func ignorePartitions(purpose string) remedy.Remedy {
+	return remedy.Remedy{
+		Text: purpose + ", state the client and the partition count, and ignore the input's partitions with --columns partition=-",
+		Flag: "columns",
+	}
+}
+
+// These conditions say what is in doubt about a [finding.Coverage]: the unit of its shares, or whether the list is complete.
+const (
+	ifUnitInDoubt = `{{if and .Value (ne .Other "stated") .Limit (lt .Limit 1.0)}}`
+	ifListInDoubt = `{{if and .Value (ne .Other "stated") (ge .Limit 1.0)}}`
+)
 
 // wordings has the findings of the library. [Register] adds those of the command.
 var wordings = Table{
@@ -12,55 +26,81 @@ var wordings = Table{
 		Risk: "The input matches neither {{.Subject}} nor another identifiable partitioner, so simulated loads do not describe " +
 			"this topic. At least {{share .Count .Total}} of the records or bytes are on other partitions, as with a " +
 			"custom partitioner, several clients or an outdated partition count. The measured imbalance is {{ratio .Value}}.",
-		Remedy: "If a deployed plan routes these keys, check it, or give it to keyspread plan --base. If nothing moves them on " +
-			"purpose, make all producers use one partitioner. To plan or simulate afresh from the keys, " + ignorePartitions,
+		Remedies: []remedy.Remedy{
+			{
+				Text: "if a deployed plan routes these keys, check it, or give it to keyspread plan --base",
+				Flag: "base", Command: "keyspread plan",
+			},
+			{Text: "if nothing moves them on purpose, make all producers use one partitioner"},
+			ignorePartitions("to plan or simulate afresh from the keys"),
+		},
 	},
 	finding.WrongClient: {
 		Risk: "The input was written by {{.Other}}, and not by {{.Subject}}, which puts {{share .Count .Total}} of the " +
 			"records on other partitions. The measured imbalance is {{ratio .Value}}.",
-		Remedy: "To describe today's topic, set the client to {{.Other}} (for check, edit the contract's client or plan " +
-			"again). To simulate {{.Subject}}, " + ignorePartitions,
+		Advice: "To describe today's topic, set the client to {{.Other}} (for check, edit the contract's client or plan " +
+			"again).",
+		Remedies: []remedy.Remedy{
+			ignorePartitions("to simulate {{.Subject}}"),
+		},
 	},
 	finding.WrongEncoding: {
 		Risk: "The producers serialise the keys as {{.Other}}, and not as {{.Subject}}, which puts " +
 			"{{share .Count .Total}} of the records on other partitions. The measured imbalance is {{ratio .Value}}.",
-		Remedy: "To describe today's topic, set the key encoding to {{.Other}} (for check, edit the contract's keyEncoding " +
-			"or plan again). To simulate {{.Subject}}, " + ignorePartitions,
+		Advice: "To describe today's topic, set the key encoding to {{.Other}} (for check, edit the contract's keyEncoding " +
+			"or plan again).",
+		Remedies: []remedy.Remedy{
+			ignorePartitions("to simulate {{.Subject}}"),
+		},
 	},
 	finding.SampledKeys: {
 		Risk: `Only the heavy keys and a sample of the others were kept, out of about {{plural .Total "key"}}. Numbers of keys ` +
 			`and simulated loads are estimates, and a key's count can be up to {{plural .Count "record"}} too low. ` +
 			`Other warnings count only the kept keys.`,
-		Remedy: "For exact results, read the original data with a higher --memory (max-keys in Spark).",
+		Remedies: []remedy.Remedy{
+			{Text: "for exact results, read the original data with a higher --memory (max-keys in Spark)", Flag: "memory"},
+		},
 	},
 	finding.SharedKeys: {
 		Risk: `{{if eq .Count 0}}Records without a key belong to several tenants, so the load of each pool is unknown.` +
 			`{{else}}{{plural .Count "key"}} belong{{if eq .Count 1}}s{{end}} to several tenants. Routing by tenant would ` +
 			`reorder their records. The input has {{number .Total}} tenants.{{end}}`,
-		Remedy: "{{if eq .Severity 1}}Plan without --per-tenant. {{end}}If order matters only within a tenant, join the tenant " +
-			"and the key fields with + in --key.",
+		Remedies: []remedy.Remedy{
+			{Text: "{{if eq .Severity 1}}plan without --per-tenant{{end}}", Flag: "per-tenant"},
+			{Text: "if order matters only within a tenant, join the tenant and the key fields with + in --key", Flag: "key"},
+		},
 	},
 	finding.SampledRecords: {
 		Risk: `The counts are estimated from a sample of about 1 in {{number .Count}} records. Counts below ` +
 			`{{printf "%.0f" .Limit}} are unreliable, and rare keys, rare large records and bursts can be missing.`,
-		Remedy: "Before you change the topic, scan a busy period without --sample, as with --since 1d.",
+		Remedies: []remedy.Remedy{
+			{Text: "before you change the topic, scan a busy period without --sample, as with --since 1d", Flag: "sample"},
+		},
 	},
 	finding.PartialScan: {
 		Risk: "The scan {{if .Partitions}}covers only {{.Count}} of {{.Partitions}} partitions{{else if .Count}}lacks " +
 			`{{plural .Count "offset"}} between its parts{{else}}ended early{{end}}, so its counts and balance do ` +
 			"not represent the topic.",
-		Remedy: "{{if .Count}}Scan the rest, and combine the profiles with keyspread merge{{else}}Scan again. For a " +
-			"shorter scan, use --since 1h or --sample 1%{{end}}.",
+		Advice: "{{if .Count}}Scan the rest, and combine the profiles with keyspread merge{{else}}Scan again{{end}}.",
+		Remedies: []remedy.Remedy{
+			{Text: "{{if not .Count}}for a shorter scan, use --since 1h or --sample 1%{{end}}", Flag: "sample"},
+		},
 	},
 	finding.SparseRecords: {
 		Risk: "Only {{share .Count .Total}} of the offsets have a record, so the times understate the rate. {{.Subject}} is " +
 			"a sample, or compaction has removed records, which can also hide hot keys.",
-		Remedy: "For a random sample, give the peak rate to keyspread plan --rate. Otherwise export a complete period.",
+		Remedies: []remedy.Remedy{
+			{Text: "for a random sample, give the peak rate to keyspread plan --rate", Flag: "rate", Command: "keyspread plan"},
+			{Text: "otherwise export a complete period"},
+		},
 	},
 	finding.UnusedCount: {
 		Risk: "Each row counts as 1 record, but a column may say how many records it stands for. That would give " +
 			"{{if eq .Severity 1}}another answer{{else}}the same shares at another rate{{end}}.",
-		Remedy: "If the column is a count, a rate or a share, use {{.Other}}. If each row is one record, use {{.Subject}}.",
+		Remedies: []remedy.Remedy{
+			{Text: "if the column is a count, a rate or a share, use {{.Other}}", Flag: "columns"},
+			{Text: "if each row is one record, use {{.Subject}}", Flag: "columns"},
+		},
 	},
 	finding.RelativeWeights: {
 		Risk: "{{.Subject}} has rates or shares, and not counts. They are scaled to whole numbers of records, of which " +
@@ -79,18 +119,26 @@ var wordings = Table{
 			`{{else if eq .Other "row"}}by the row {{name .Name}}{{else}}by the {{.Other}} in the file{{end}}. ` +
 			`The rest counts as many small keys{{if .Total}}, but any of them could have {{share 1 .Total}}, so the load may be ` +
 			`far less even. List more keys before you act{{end}}.{{end}}`,
-		Remedy: `{{if not .Value}}If not, give their share, as in --coverage 30%.` +
-			`{{else if eq .Other "stated"}}` +
-			`{{else if and .Limit (lt .Limit 1.0)}}For percentages, use --coverage {{coverage .Value}}. For fractions, use ` +
-			`--coverage {{coverage .Limit}}.` +
-			`{{else if .Limit}}If it lists only the largest keys, use --coverage {{coverage .Value}}. If it lists every key, ` +
-			`use --coverage 100%.` +
-			`{{else if not .Name.IsZero}}If {{name .Name}} is a key, use --coverage 100%.{{end}}`,
+		Remedies: []remedy.Remedy{
+			{Text: "{{if not .Value}}if not, give their share, as in --coverage 30%{{end}}", Flag: "coverage"},
+			{Text: ifUnitInDoubt + "for percentages, use --coverage {{coverage .Value}}{{end}}", Flag: "coverage"},
+			{Text: ifUnitInDoubt + "for fractions, use --coverage {{coverage .Limit}}{{end}}", Flag: "coverage"},
+			{Text: ifListInDoubt + "if it lists only the largest keys, use --coverage {{coverage .Value}}{{end}}", Flag: "coverage"},
+			{Text: ifListInDoubt + "if it lists every key, use --coverage 100%{{end}}", Flag: "coverage"},
+			{
+				Text: `{{if and .Value (ne .Other "stated") (not .Limit) (not .Name.IsZero)}}if {{name .Name}} is a key, ` +
+					"use --coverage 100%{{end}}",
+				Flag: "coverage",
+			},
+		},
 	},
 	finding.UnevenNullKeys: {
 		Risk: "Records without a key pile up on partition {{.Partition}}, but simulations spread them evenly. " +
 			"The measured imbalance is {{ratio .Value}}.",
-		Remedy: "Give those records a key, or make their producers spread them. To simulate that, " + ignorePartitions,
+		Advice: "Give those records a key, or make their producers spread them.",
+		Remedies: []remedy.Remedy{
+			ignorePartitions("to simulate that"),
+		},
 	},
 
 	// Placement.
@@ -98,25 +146,36 @@ var wordings = Table{
 		Risk: `Client {{.Subject}} {{with .Count}}has no fixed partition for {{plural . "key"}}{{else}}ignores ` +
 			"keys{{end}} ({{.Other}}), so {{if .Count}}such records are unordered or rejected{{else}}the records " +
 			"of a key do not stay in order{{end}}.",
-		Remedy: "If order matters, choose {{if .Count}}another key or client{{else}}a partitioner that hashes the key; see " +
-			`"keyspread map --clients"{{end}}.`,
+		Advice: "{{if .Count}}If order matters, choose another key or client.{{end}}",
+		Remedies: []remedy.Remedy{
+			{
+				Text: `{{if not .Count}}if order matters, choose a partitioner that hashes the key; see "keyspread map ` +
+					`--clients"{{end}}`,
+				Flag: "clients", Command: "keyspread map",
+			},
+		},
 	},
 	finding.UnhashedRecords: {
 		Risk: `The result {{if .Other}}assumes an even spread of{{else}}leaves out{{end}} ` +
 			`{{plural .Count "record"}} ({{share .Count .Total}}) {{with .Subject}}whose keys ` +
 			"client {{.}} rejects.{{else}}without a fixed partition, such as those with a null key. They " +
 			"have no order.{{end}}",
-		Remedy: "{{if .Subject}}Check the client and the key encoding{{else}}If they need one, give them a key{{end}}.",
+		Advice: "{{if .Subject}}Check the client and the key encoding{{else}}If they need one, give them a key{{end}}.",
 	},
 	finding.WeakHash: {
 		Risk: "Java's hashCode spreads short numbered keys unevenly over {{.Partitions}} partitions " +
 			`(about {{printf "%.1f" .Value}}×).`,
-		Remedy: "Avoid multiples of 30, 31 and 32.",
+		Advice: "Avoid multiples of 30, 31 and 32.",
 	},
 	finding.UnevenBytes: {
 		Risk: "The busiest of {{.Partitions}} partitions has {{ratio .Value}} the mean load in bytes, so its consumer and " +
 			"broker can be overloaded although the records fit.",
-		Remedy: "Use keyspread spread --by bytes to see the keys, and plan with rates in MB/s.",
+		Remedies: []remedy.Remedy{
+			{
+				Text: "use keyspread spread --by bytes to see the keys, and plan with rates in MB/s",
+				Flag: "by", Command: "keyspread spread",
+			},
+		},
 	},
 	finding.AddsPartitions: {
 		Risk: "{{with library .Subject}}Adding partitions can " +
@@ -126,68 +185,76 @@ var wordings = Table{
 			" what reaches a new partition before the group discovers it, which " +
 			"{{if .Discovery}}can take {{inWords .Discovery}}{{else if .Known}}takes until the next rebalance" +
 			"{{else}}can take minutes{{end}}.{{end}}",
-		Remedy: `The steps for adding partitions prevent this; see "keyspread guide add-partitions".`,
+		Advice: `The steps for adding partitions prevent this; see "keyspread guide add-partitions".`,
 	},
 	finding.NeedsNewTopic: {
 		Risk: "{{if .Other}}{{.Subject}} and {{.Other}} are different systems.{{else}}" +
 			"{{.Subject}} cannot reduce a partition count.{{end}}",
-		Remedy: "Create a new topic, and migrate the data.",
+		Advice: "Create a new topic, and migrate the data.",
 	},
 	finding.ClientCaveat: {
-		Risk:   "{{.Subject}}: {{caveats .Subject}}",
-		Remedy: "Confirm the partitioner on real records with keyspread map --detect.",
+		Risk: "{{.Subject}}: {{caveats .Subject}}",
+		Remedies: []remedy.Remedy{
+			{
+				Text: "confirm the partitioner on real records with keyspread map --detect",
+				Flag: "detect", Command: "keyspread map",
+			},
+		},
 	},
 
 	// Simulations.
 	finding.FallsBehind: {
 		Risk: "The busiest consumer cannot keep up{{if lt .Value 1.0}} at {{percent .Value}} of its normal " +
 			"capacity{{end}}, so its lag grows.",
-		Remedy: "Spread its load, or process records faster.",
+		Advice: "Spread its load, or process records faster.",
 	},
 	finding.TemporaryOverload: {
 		Risk: "{{if .Duration}}Bursts shorter than {{seconds .Duration}} load a consumer to{{else}}A consumer is " +
 			"temporarily overloaded, at{{end}} {{percent .Value}}.",
-		Remedy: "{{if .Duration}}To plan for them, use --peak 1s{{else}}Check that the latency is acceptable{{end}}.",
+		Advice: "{{if not .Duration}}Check that the latency is acceptable.{{end}}",
+		Remedies: []remedy.Remedy{
+			{Text: "{{if .Duration}}to plan for them, use --peak 1s{{end}}", Flag: "peak"},
+		},
 	},
 	finding.KeyExceedsThread: {
 		Risk:   "The busiest key needs {{percent .Value}} of one thread, so more threads cannot help it.",
-		Remedy: "Salt it, or process its records faster.",
+		Advice: "Salt it, or process its records faster.",
 	},
 	finding.SmallFetches: {
 		Risk:   "Fetches are too small: with the wait for them, a consumer's utilisation is {{percent .Value}}.",
-		Remedy: "Raise kafka.consumer.max.partition.fetch.bytes.",
+		Advice: "Raise kafka.consumer.max.partition.fetch.bytes.",
 	},
 	finding.FewLocks: {
 		Risk:   "Consumers are idle because a partition has too few record locks.",
-		Remedy: "Lower kafka.consumer.max.poll.records.",
+		Advice: "Lower kafka.consumer.max.poll.records.",
 	},
 	finding.LocksExpire: {
 		Risk:   `The locks of {{plural .Count "record"}} expire during processing. Their redelivery is not simulated.`,
-		Remedy: "Lower kafka.consumer.max.poll.records.",
+		Advice: "Lower kafka.consumer.max.poll.records.",
 	},
 	finding.Evictions: {
 		Risk: "Consumers are evicted because a poll takes longer than max.poll.interval.ms.{{if .Subject}} The group " +
 			"never recovers, so latencies and duplicates are lower bounds.{{end}}",
-		Remedy: "Raise that interval, or lower kafka.consumer.max.poll.records.",
+		Advice: "Raise that interval, or lower kafka.consumer.max.poll.records.",
 	},
 	finding.RecordsLost: {
 		Risk:   "Records on the new partitions can be lost.",
-		Remedy: "To prevent this, set kafka.consumer.auto.offset.reset=earliest.",
+		Advice: "To prevent this, set kafka.consumer.auto.offset.reset=earliest.",
 	},
 	finding.LossNotSimulated: {
 		Risk: "Adding partitions can lose records, which this run cannot show{{if .Duration}}: it can end before the " +
 			"clients see them (metadata.max.age.ms), so it also understates reordering{{end}}.",
-		Remedy: "{{if .Duration}}Make the run longer than {{duration .Duration}}{{else}}Simulate that with " +
+		Advice: "{{if .Duration}}Make the run longer than {{duration .Duration}}{{else}}Simulate that with " +
 			"consumers.model=kafka{{end}}.",
 	},
 	finding.OverQuota: {
 		Risk: `The quota {{.Subject}}s {{plural .Count "record"}}{{if eq .Subject "delay"}} past the end of the ` +
 			"run{{end}}, so latencies that depend on those records are incomplete.",
-		Remedy: `If the tenant must catch up, raise the quota{{if eq .Subject "reject"}}, or set over: delay{{end}}.`,
+		Advice: `If the tenant must catch up, raise the quota{{if eq .Subject "reject"}}, or set over: delay{{end}}.`,
 	},
 	finding.NoEffect: {
 		Risk: "The {{.Subject}} has no effect in this run.",
-		Remedy: `{{if eq .Subject "hot-key handling"}}No key is hot. Lower the threshold with above, or select keys ` +
+		Advice: `{{if eq .Subject "hot-key handling"}}No key is hot. Lower the threshold with above, or select keys ` +
 			`with top.{{else if eq .Subject "share group"}}Give it more consumers than partitions.` +
 			`{{else if eq .Subject "routing"}}One consumer reads all partitions, so add consumers.` +
 			`{{else if eq .Subject "group size"}}Set consumers.parallelPartitions=false.` +
@@ -196,16 +263,16 @@ var wordings = Table{
 	finding.HotKeysUndetected: {
 		Risk: `Online detection misses {{plural .Count "hot key"}} much of the time. Each producer sees so few records ` +
 			"in a window that a key needs {{rate .Value}} in total to stand out.",
-		Remedy: "Set window: {{duration .Duration}}, in a longer run. Keys that are hot for less time need fewer producers.",
+		Advice: "Set window: {{duration .Duration}}, in a longer run. Keys that are hot for less time need fewer producers.",
 	},
 	finding.ReordersSharedKeys: {
 		Risk: `{{plural .Count "key"}} belong{{if eq .Count 1}}s{{end}} to several tenants, and can be reordered because ` +
 			"each tenant is treated separately.",
-		Remedy: "Use this only if order matters just within a tenant.",
+		Advice: "Use this only if order matters just within a tenant.",
 	},
 	finding.UnknownName: {
 		Risk:   "no record has the {{.Name.Kind}} {{name .Name}};",
-		Remedy: "correct its spelling, or remove it from the scenario",
+		Advice: "correct its spelling, or remove it from the scenario",
 	},
 
 	// Plans.
@@ -214,76 +281,100 @@ var wordings = Table{
 			"{{with library .Subject}}With the {{if not .Known}}assumed {{end}}defaults of {{.Title}}{{end}}, a full poll " +
 			"takes about {{timespan .Value}} and must end within {{timespan .Limit}}. After any backlog, the group may then " +
 			"never recover.",
-		Remedy: "The steps set it, and the plan's figures assume it.",
+		Advice: "The steps set it, and the plan's figures assume it.",
 	},
 	finding.PlanContradicted: {
 		Risk: "The plan {{if .Count}}has {{plural .Count \"eviction\"}}{{else}}falls behind{{end}} in a simulation of Kafka " +
 			"clients. The busiest consumer is at {{percent .Value}} there, and at {{percent .Limit}} by calculation.",
-		Remedy: "{{if .Subject}}Consumers wait for fetches. Raise {{.Subject}}, or give their real throughput with " +
-			"--consumer-rate.{{else if .Count}}Use faster consumers or smaller records.{{else}}" +
-			"Use faster consumers, or another remedy.{{end}}",
+		Advice: "{{if .Subject}}Consumers wait for fetches.{{else if .Count}}Use faster consumers or smaller " +
+			"records.{{else}}Use faster consumers, or another remedy.{{end}}",
+		Remedies: []remedy.Remedy{
+			{Text: "{{with .Subject}}raise {{.}}{{end}}"},
+			{Text: "{{if .Subject}}give their real throughput with --consumer-rate{{end}}", Flag: "consumer-rate", Or: true},
+		},
 	},
 	finding.GroupTooLarge: {
 		Risk:   "With {{.Total}} consumers, {{.Count}} would be idle.",
-		Remedy: "Stop them, unless they are standbys.",
+		Advice: "Stop them, unless they are standbys.",
 	},
 	finding.SharedLimit: {
 		Risk: "The measured {{rate .Value}} per consumer may come from a limit that they share, such as a database or a quota" +
 			"{{if .Partitions}}, so it does not justify more partitions.{{else}}. More partitions would then not help.{{end}}",
-		Remedy: sharedLimitCheck,
+		Advice: sharedLimitCheck,
 	},
 	finding.AboveLimit: {
 		Risk: "The plan runs at {{against .Value .Limit}}, above the limit of {{limit .Limit}}, so it has little room " +
 			"for growth or to catch up after an outage.",
-		Remedy: "Watch the lag. For more room, use a faster handler or a finer key.",
+		Advice: "Watch the lag. For more room, use a faster handler or a finer key.",
 	},
 	finding.UnknownSize: {
 		Risk: "Record sizes are unknown, and one partition receives {{rate .Value}}. If records are larger than " +
 			"{{bytes .Limit}}, that is over the 10 MB/s that a partition typically sustains.",
-		Remedy: "Give their size, as in --record-size 1kB.",
+		Remedies: []remedy.Remedy{
+			{Text: "give their size, as in --record-size 1kB", Flag: "record-size"},
+		},
 	},
 	finding.SuspectKey: {
 		Risk: "{{if .Name.IsZero}}The largest key{{else if .Name.Reveal}}Key {{name .Name}}{{else}}The empty key{{end}} " +
 			"has {{percent .Value}} of the traffic, " +
 			"which is probably a mistake{{if not (or .Name.IsZero .Name.Reveal)}}: an empty key is not null{{end}}.",
-		Remedy: "{{if .Subject}}Send a null key (no-key), and plan with --ordered-by none.{{else}}" +
-			"Give these records distinct keys.{{end}}" +
-			"{{if not (or .Name.IsZero .Name.Reveal)}} If it means null in a file, add --null-marker ''.{{end}}",
+		Advice: "{{if not .Subject}}Give these records distinct keys.{{end}}",
+		Remedies: []remedy.Remedy{
+			{Text: "{{if .Subject}}send a null key (no-key), and plan with --ordered-by none{{end}}", Flag: "ordered-by"},
+			{
+				Text: "{{if not (or .Name.IsZero .Name.Reveal)}}if it means null in a file, add --null-marker ''{{end}}",
+				Flag: "null-marker",
+			},
+		},
 	},
 	finding.PlanMovesKeys: {
 		Risk: "The change moves keys with {{percent .Value}} of the traffic, which can reorder their records and affects " +
 			"compaction and joins.",
-		Remedy: "Follow the steps in order. If the topic is compacted or joined, add --compacted or --joined.",
+		Advice: "Follow the steps in order.",
+		Remedies: []remedy.Remedy{
+			{Text: "if the topic is compacted or joined, add --compacted or --joined", Flag: "compacted"},
+		},
 	},
 	finding.NoisyPlan: {
 		Risk: "{{if .Subject}}A sample can miss a few large records that hold most of the bytes{{else}}The sample of " +
 			`{{plural .Count "record"}} is too small{{end}}{{with .Value}}: partition loads are uncertain by up to ` +
 			"{{percent .}}{{end}}. Another sample may give another answer.",
-		Remedy: "{{if ne .Severity 1}}Use about {{number .Total}} records{{else if .Total}}Scan with --sample " +
-			"{{.Total}}{{else}}Scan without --sample{{if .Subject}}, and shorten the period with " +
-			"--since{{end}}{{end}}.",
+		Advice: "{{if ne .Severity 1}}Use about {{number .Total}} records.{{end}}",
+		Remedies: []remedy.Remedy{
+			{
+				Text: "{{if eq .Severity 1}}scan {{with .Total}}with --sample {{.}}{{else}}without " +
+					"--sample{{if .Subject}}, and shorten the period with --since{{end}}{{end}}{{end}}",
+				Flag: "sample",
+			},
+		},
 	},
 	finding.ShortTrace: {
-		Risk:   "The trace covers only {{seconds .Duration}}, so it may miss the peak.",
-		Remedy: "Use a longer one, or plan with --rate.",
+		Risk: "The trace covers only {{seconds .Duration}}, so it may miss the peak.",
+		Remedies: []remedy.Remedy{
+			{Text: "use a longer one"},
+			{Text: "plan with --rate", Flag: "rate", Or: true},
+		},
 	},
 	finding.HiddenBursts: {
 		Risk: "The input {{if .Duration}}has times only in steps of {{seconds .Duration}}{{else if .Total}}has no " +
 			"usable time for {{share .Count .Total}} of its records{{else}}lists {{with .Count}}at most " +
 			"{{.}}{{else}}only the{{end}} hot keys per time window{{end}}, so it can {{if .Duration}}hide or " +
 			"exaggerate{{else}}hide{{end}} bursts. The real peak and latency may differ.",
-		Remedy: "Use the topic itself, or a file with the exact time of each record{{if .Duration}}. If a few " +
+		Advice: "Use the topic itself, or a file with the exact time of each record{{if .Duration}}. If a few " +
 			"timestamps are far off, read a shorter period{{end}}.",
 	},
 	finding.BacktestFailed: {
 		Risk: "This remedy failed its back-test: sized on the first half of the input, it reaches {{percent " +
 			".Value}} in the second.",
-		Remedy: "Plan from a longer trace, and alert on lag.",
+		Advice: "Plan from a longer trace, and alert on lag.",
 	},
 	finding.HotKeysChange: {
 		Risk: "Hot keys change: {{if .Name.IsZero}}one key{{else}}key {{name .Name}}{{end}} " +
 			"needs {{percent .Value}} of a consumer thread, but only at times. " +
 			"The risk covers new keys of that size, and not larger ones.",
-		Remedy: "Alert on lag{{if .Subject}}, or use --choice overflow if any key may lose its order{{end}}.",
+		Remedies: []remedy.Remedy{
+			{Text: "alert on lag"},
+			{Text: "{{if .Subject}}use --choice overflow if any key may lose its order{{end}}", Flag: "choice", Or: true},
+		},
 	},
 }

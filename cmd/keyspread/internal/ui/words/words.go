@@ -30,14 +30,6 @@ func Join(separator string, parts ...string) string {
 	return strings.Join(slices.DeleteFunc(parts, func(s string) bool { return s == "" }), separator)
 }
 
-// WithFullStop adds a full stop if s has none.
-func WithFullStop(s string) string {
-	if s == "" || strings.HasSuffix(s, ".") || strings.HasSuffix(s, "?") {
-		return s
-	}
-	return s + "."
-}
-
 // Clauses are the parts of an enumeration.
 type Clauses []string
 
