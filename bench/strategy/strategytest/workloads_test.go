@@ -89,7 +89,7 @@ func TestMistakesShowBeforeTheFirstBenchmark(t *testing.T) {
 		"nothing to benchmark":   nil,
 		`1 is called "even"`:     {valid, valid},
 		`0 is called ""`:         changed(func(w *Workload) { w.Name = "" }),
-		"workload even: traffic": changed(func(w *Workload) { w.Traffic = nil }),
+		"workload even: Traffic: is missing": changed(func(w *Workload) { w.Traffic = nil }),
 		"does not grow":          changed(func(w *Workload) { w.Problem = Growth }),
 		"pass them as subjects":  changed(func(w *Workload) { w.Strategies = []strategy.Strategy{hash.Strategy} }),
 	} {
