@@ -140,6 +140,9 @@ func SharedLimitCheck(f finding.Finding) string { return execute(sharedLimitChec
 
 // execute fills in a template with the details of a finding.
 func execute(source string, f finding.Finding) string {
+	if !strings.Contains(source, "{{") { // Most parts of a wording are plain text or empty, and parsing is slow.
+		return source
+	}
 	var text strings.Builder
 	t := template.Must(template.New(string(f.Code)).Funcs(templateFuncs).Parse(source))
 	if err := t.Execute(&text, f); err != nil {
