@@ -118,6 +118,16 @@ func TestScripts(t *testing.T) {
 	runScripts(t, findScripts(t, "script"), true)
 }
 
+// These scripts take one case through several commands, with short simulations. The rules that they combine have quick
+// tests in their own packages, so make test can do without them.
+func TestCaseScripts(t *testing.T) {
+	if testing.Short() {
+		t.Skip("runs in make test-long")
+	}
+	testmode.Sequential(t)
+	runScripts(t, findScripts(t, "script/cases"), true)
+}
+
 // These scripts take the input formats and special cases through several commands.
 func TestLongScripts(t *testing.T) {
 	if testing.Short() {
@@ -203,7 +213,7 @@ func TestScriptsDoNotDependOnWording(t *testing.T) {
 	threeWords := regexp.MustCompile(`^(! )?(stdout|stderr|grep) (-count=\d+ )?'[^']*[A-Za-z]+(( |\\s\+?)[A-Za-z]+){2}`)
 	// "! exec" accepts any exit code, even that of a crash. And make test-long would not run the lines after [!short].
 	vague := regexp.MustCompile(`^(! exec keyspread|\[!?short\])`)
-	for _, s := range append(findScripts(t, "script"), findScripts(t, "script/long")...) {
+	for _, s := range slices.Concat(findScripts(t, "script"), findScripts(t, "script/cases"), findScripts(t, "script/long")) {
 		path := s.path
 		archive, err := txtar.ParseFile(path)
 		assert.NilError(t, err)
