@@ -92,7 +92,7 @@ func (o *Request) survey(ctx context.Context, fields []*field, result *KeyChoice
 		in, err := o.readField(ctx, f, len(fields))
 		if e, ok := errors.AsType[*formats.ReadError](err); ok && i == len(o.Keys) && e.Likely != "" {
 			// The reader took the last field for a key, but the user has named it with another flag.
-			e.Fix = "choose the column, as in --ordered-by " + words.ShellQuote(e.Likely)
+			e.Fix = "choose the field, as in --ordered-by " + words.ShellQuote(e.Likely)
 		}
 		if err != nil {
 			return err
