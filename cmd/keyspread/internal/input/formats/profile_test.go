@@ -66,8 +66,8 @@ func TestReadProfileParquet(t *testing.T) {
 
 func parquetFile[T any](t testing.TB, row T) string { return parquetOf(t, []T{row}) }
 
-// TestReadProfileBadLines checks that bad partitions are always errors, and bad times only for
-// ReadProfile.
+// TestReadProfileBadLines checks that bad partitions are always errors, and bad times only if
+// the times are read.
 func TestReadProfileBadLines(t *testing.T) {
 	type place struct {
 		Key       string `parquet:"key"`

@@ -1,8 +1,8 @@
 // Package remedy says what a user can do about an error or a finding.
 //
-// Commands share readers, stores and findings, but not flags. For example, plan can read other times with --since, and
-// assign cannot. So shared code lists every remedy that it knows, each with the flag that it needs, and the [Flags] of
-// the running command select those that the user can follow.
+// Commands share readers, stores and findings, but not flags. For example, spread can state the type of the keys with
+// --key-encoding, and check cannot, because it takes that type from its contract. So shared code lists every remedy that it
+// knows, each with the flag that it needs, and the [Flags] of the running command select those that the user can follow.
 package remedy
 
 import (
@@ -12,7 +12,7 @@ import (
 
 // A Remedy is one thing that the user can do.
 type Remedy struct {
-	// Text is a clause that can stand inside a sentence, such as "skip bad lines with --skip-bad 2". It has no full stop.
+	// Text is a clause that can stand inside a sentence, such as "use --key-encoding int64". It has no full stop.
 	Text string
 	// Flag is the flag that Text asks for, without dashes. It is empty if the remedy needs none.
 	Flag string
