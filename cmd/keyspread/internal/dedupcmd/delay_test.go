@@ -72,3 +72,11 @@ func FuzzParseDelay(f *testing.F) {
 		}
 	})
 }
+
+func TestDurationString(t *testing.T) {
+	for want, d := range map[string]Duration{"7d": 7 * 24 * hour, "24h": 24 * hour, "49h": 49 * hour} {
+		if got := d.String(); got != want {
+			t.Errorf("got %s, want %s", got, want)
+		}
+	}
+}

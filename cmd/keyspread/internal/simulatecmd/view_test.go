@@ -17,6 +17,7 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/layout"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/redact"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/remedy"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/reports"
 )
@@ -184,6 +185,17 @@ func TestRareResults(t *testing.T) {
 		}
 	}
 	cmdtest.Golden(t, "rare", text.String())
+}
+
+func TestTheLoadChartHighlightsOnlyTheLargestKey(t *testing.T) {
+	o := simulate(t, with(botScenario, "strategies=[key-hash]").request(t))
+	r := o.Results[0]
+	largest := r.HeavyKeys[0]
+	r.HeavyKeys = append(r.HeavyKeys, bench.HeavyKey{Key: partition.KeyName("second"), Records: largest.Records})
+	charts := View(remedy.All, o).Charts
+	bars := charts[slices.IndexFunc(charts, func(c *reports.Chart) bool { return c.Name == "load" })].Bars[0]
+	assert.Equal(t, bars.Highlight, words.TheKey(largest.Key))
+	assert.Equal(t, len(bars.Highlighted), len(bars.Values))
 }
 
 func TestColumnsGiveWayInTurn(t *testing.T) {

@@ -7,6 +7,7 @@ import (
 
 	"gotest.tools/v3/assert"
 
+	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/cmdtest"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
@@ -128,4 +129,13 @@ func TestChurnDetectsTodaysCount(t *testing.T) {
 	got, err := o.Run(t.Context(), "-")
 	assert.NilError(t, err)
 	assert.Equal(t, got.Sweep.From.Partitions, 3)
+}
+
+// The partitions of the input contradict the count, which only a reader that knows the count can notice.
+func TestTodaysCountReachesTheReader(t *testing.T) {
+	o := ChurnRequest{From: 5, To: []int{10}}
+	o.Source, _ = cmdtest.Reader(t, written(t, "java", 3, 0, 60))
+	_, err := o.Run(t.Context(), "-")
+	assert.NilError(t, err)
+	assert.Assert(t, finding.Has(o.Source.Findings, formats.OtherCount), o.Source.Findings)
 }

@@ -250,3 +250,29 @@ func TestLoadsBeyondTheLimits(t *testing.T) {
 		assert.ErrorContains(t, err, want)
 	}
 }
+
+func TestBrokersHaveBytesOnlyIfTheLoadHas(t *testing.T) {
+	for by, want := range map[placement.Weight]bool{placement.Bytes: true, placement.Records: false} {
+		o := newRequest("key,count,bytes\na,60,6000\nb,10,9000\n", 2)
+		o.By, o.Brokers, o.Replication = by, "2", 1
+		got, err := o.Run(t.Context(), "-")
+		assert.NilError(t, err)
+		assert.Equal(t, got.Brokers.Bytes, want, by)
+	}
+}
+
+func TestOnlyTheLargestTenantsAreListed(t *testing.T) {
+	rows := lines(12, func(i int) string { return fmt.Sprintf("k%d,%d,tenant-%d", i, 100-i, i) })
+	got, err := newRequest("key,count,tenant\n"+rows, 2).Run(t.Context(), "-")
+	assert.NilError(t, err)
+	text := cmdtest.Transcript(t, SpreadView(remedy.All, got))
+	assert.Assert(t, strings.Contains(text, "tenant-9") && !strings.Contains(text, "tenant-10"), text)
+}
+
+func TestTopicWithoutLeaders(t *testing.T) {
+	const described = "Topic: t\tPartitionCount: 1\tReplicationFactor: 1\tConfigs:\n" +
+		"\tTopic: t\tPartition: 0\tLeader: none\tReplicas: 1\tIsr: \n"
+	got, err := newRequest(described).Run(t.Context(), "-")
+	assert.NilError(t, err)
+	assert.DeepEqual(t, SpreadView(remedy.All, got).Summary, []string{"No partition has a leader."})
+}
