@@ -118,7 +118,7 @@ func TestScripts(t *testing.T) {
 	runScripts(t, findScripts(t, "script"), true)
 }
 
-// These scripts take one case through several commands, with short simulations. The rules that they combine have quick
+// These scripts take a case from its flags to its output, with short simulations. The rules that they combine have quick
 // tests in their own packages, so make test can do without them.
 func TestCaseScripts(t *testing.T) {
 	if testing.Short() {
