@@ -86,12 +86,12 @@ func TestMistakesShowBeforeTheFirstBenchmark(t *testing.T) {
 		assert.Check(t, is.ErrorContains(check([]Workload{valid}, subjects), want))
 	}
 	for want, workloads := range map[string][]Workload{
-		"nothing to benchmark":   nil,
-		`1 is called "even"`:     {valid, valid},
-		`0 is called ""`:         changed(func(w *Workload) { w.Name = "" }),
+		"nothing to benchmark":               nil,
+		`1 is called "even"`:                 {valid, valid},
+		`0 is called ""`:                     changed(func(w *Workload) { w.Name = "" }),
 		"workload even: Traffic: is missing": changed(func(w *Workload) { w.Traffic = nil }),
-		"does not grow":          changed(func(w *Workload) { w.Problem = Growth }),
-		"pass them as subjects":  changed(func(w *Workload) { w.Strategies = []strategy.Strategy{hash.Strategy} }),
+		"does not grow":                      changed(func(w *Workload) { w.Problem = Growth }),
+		"pass them as subjects":              changed(func(w *Workload) { w.Strategies = []strategy.Strategy{hash.Strategy} }),
 	} {
 		assert.Check(t, is.ErrorContains(check(workloads, []Subject{hash}), want))
 	}
