@@ -29,8 +29,8 @@ type Flags map[string]bool
 // that shows them.
 var All Flags
 
-// Allow reports whether the user of a command with these flags can follow a remedy.
-func (f Flags) Allow(r Remedy) bool {
+// allow reports whether the user of a command with these flags can follow a remedy.
+func (f Flags) allow(r Remedy) bool {
 	return f == nil || r.Flag == "" || r.Command != "" || f[r.Flag]
 }
 
@@ -62,7 +62,7 @@ func (f Flags) clauses(remedies []Remedy) (clauses []string) {
 	for _, r := range remedies {
 		open = open && r.Or
 		switch {
-		case r.Text == "" || !f.Allow(r):
+		case r.Text == "" || !f.allow(r):
 		case open:
 			clauses[len(clauses)-1] += ", or " + r.Text
 		default:
