@@ -90,8 +90,9 @@ func TestErrors(t *testing.T) {
 	_, err := run(t, Request{Sources: []string{"kafka://user:secret@broker:9092"}})
 	assert.Assert(t, err != nil && !strings.Contains(err.Error(), "secret"), err)
 
-	// The command has no flag to skip a line, which would hide the lag of a partition.
-	damaged := cmdtest.File(t, "damaged.txt", groupHeader+"a orders 0 1 2 1 - - -\na orders one 1 2 1 - - -\n")
+	// Other commands offer --skip-bad for this file. Here no repair of the file would help, because it has no lag.
+	damaged := cmdtest.File(t, "keys.json", `{"key":"a"}`+"\n"+`{"key":"b"}`+"\n"+`{"key":`)
 	_, err = run(t, Request{Sources: []string{damaged}})
-	assert.Assert(t, err != nil && !strings.Contains(err.Error(), "--skip-bad"), err)
+	assert.ErrorContains(t, err, "kafka-consumer-groups.sh")
+	assert.Assert(t, !strings.Contains(err.Error(), "--skip-bad"), err)
 }

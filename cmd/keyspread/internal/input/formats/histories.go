@@ -137,13 +137,8 @@ const LagFix = "save the output of kafka-consumer-groups.sh --describe or rpk gr
 
 // WantLag corrects an error of [Load] for a caller that needs consumer lag. No fix would give lag to another format.
 func WantLag(err error) error {
-	e, ok := errors.AsType[*ReadError](err)
-	if !ok {
-		return err
-	}
-	e.skippable = 0 // A line that is left out would hide the lag of its partition.
-	if !slices.Contains([]Format{ConsumerGroups, RpkGroup, Prometheus}, e.format) {
-		e.Fix = LagFix
+	if e, ok := errors.AsType[*ReadError](err); ok && !slices.Contains([]Format{ConsumerGroups, RpkGroup, Prometheus}, e.format) {
+		e.Fix, e.skippable = LagFix, 0
 	}
 	return err
 }
