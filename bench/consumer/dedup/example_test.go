@@ -21,9 +21,7 @@ func ExampleTwoTier_email() {
 	if err != nil {
 		log.Fatal(err)
 	}
-	store, err := dedup.NewTwoTier(fast, durable, dedup.TwoTierOptions{
-		Claims: dedup.ClaimsDurable, HotTTL: 5,
-	})
+	store, err := dedup.NewTwoTier(fast, durable, dedup.TwoTierOptions{})
 	if err != nil {
 		log.Fatal(err)
 	}

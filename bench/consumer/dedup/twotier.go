@@ -1,6 +1,7 @@
 package dedup
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -37,11 +38,12 @@ type TwoTier struct {
 	lease                atomic.Int64  // the hot tier's lease; 0 until known
 }
 
-// TwoTierOptions configures a [TwoTier].
+// TwoTierOptions configures a [TwoTier]. Every field is optional.
 type TwoTierOptions struct {
-	// Claims selects the tier that arbitrates claims.
+	// Claims selects the tier that arbitrates claims. The default is [ClaimsDurable], which is safe for any group.
 	Claims Claims
-	// HotTTL must equal the hot tier's TTL. It must be positive and at most the durable TTL.
+	// HotTTL is the TTL of the hot tier, which is also its default. Set it only for a [Cache] that does not report its
+	// lifetimes. It must be positive and at most the durable TTL.
 	HotTTL time.Duration
 	// Filter optionally saves durable reads for new keys. It requires ClaimsHot.
 	Filter Prefilter
@@ -91,6 +93,9 @@ func NewTwoTier(hot Cache, durable Store, options TwoTierOptions) (*TwoTier, err
 	if hot == nil || durable == nil {
 		return nil, errors.New("two tiers: a tier is missing: pass a hot and a durable store")
 	}
+	hotLifetimes, _ := LifetimesOf(hot) // They are zero if the tier does not report them.
+	options.HotTTL = cmp.Or(options.HotTTL, hotLifetimes.TTL)
+	options.Claims = cmp.Or(options.Claims, ClaimsDurable)
 	if err := options.validate(); err != nil {
 		return nil, fmt.Errorf("two tiers: %w", err)
 	}
@@ -102,9 +107,7 @@ func NewTwoTier(hot Cache, durable Store, options TwoTierOptions) (*TwoTier, err
 		hotTier:     tier{name: "hot", store: hot, timeout: options.HotTimeout},
 		durableTier: tier{name: "durable", store: durable},
 	}
-	if known, ok := capability[hasLifetimes](hot); ok {
-		t.lease.Store(int64(known.Lifetimes().Lease))
-	}
+	t.lease.Store(int64(hotLifetimes.Lease))
 	return t, nil
 }
 
@@ -115,7 +118,7 @@ func checkTiers(hot Cache, durable Store, hotTTL time.Duration) error {
 	}
 	if known, ok := capability[hasLifetimes](hot); ok {
 		if l := known.Lifetimes(); l.TTL != hotTTL {
-			return fmt.Errorf("the hot tier has a ttl of %s and HotTTL is %s: they must be equal", l.TTL, hotTTL)
+			return fmt.Errorf("the hot tier has a ttl of %s and HotTTL is %s: remove HotTTL", l.TTL, hotTTL)
 		}
 	}
 	if known, ok := capability[hasLifetimes](durable); ok {
@@ -131,7 +134,7 @@ func (o TwoTierOptions) validate() error {
 	case o.Claims != ClaimsDurable && o.Claims != ClaimsHot:
 		return errors.New("TwoTierOptions.Claims: choose ClaimsDurable (several processes) or ClaimsHot (one process per key)")
 	case o.HotTTL <= 0:
-		return fmt.Errorf("TwoTierOptions.HotTTL is %s: must be positive", o.HotTTL)
+		return fmt.Errorf("the hot ttl is %s: give the hot tier a TTL, and set HotTTL if that tier does not report it", o.HotTTL)
 	case o.HotTimeout < 0:
 		return fmt.Errorf("TwoTierOptions.HotTimeout is %s: must not be negative", o.HotTimeout)
 	case o.Filter != nil && o.Claims == ClaimsDurable:

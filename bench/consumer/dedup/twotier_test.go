@@ -487,9 +487,8 @@ func TestNewTwoTierErrors(t *testing.T) {
 		t.Fatal(err)
 	}
 	for name, change := range map[string]func(*dedup.TwoTierOptions){
-		"no claims":  func(o *dedup.TwoTierOptions) { o.Claims = 0 },
-		"claims 9":   func(o *dedup.TwoTierOptions) { o.Claims = 9 },
-		"no hot ttl": func(o *dedup.TwoTierOptions) { o.HotTTL = 0 },
+		"claims 9":        func(o *dedup.TwoTierOptions) { o.Claims = 9 },
+		"hot ttl below 0": func(o *dedup.TwoTierOptions) { o.HotTTL = -1 },
 		"filter with ClaimsDurable": func(o *dedup.TwoTierOptions) {
 			o.Claims, o.Filter = dedup.ClaimsDurable, newStub(true)
 		},
@@ -505,5 +504,23 @@ func TestNewTwoTierErrors(t *testing.T) {
 	}
 	if _, err := dedup.NewTwoTier(nil, newReference(t, lifetimes), good); err == nil {
 		t.Error("a nil hot tier was accepted")
+	}
+}
+
+func TestTwoTierDefaults(t *testing.T) {
+	key := dedup.Key("k")
+	fast := newReference(t, dedup.Lifetimes{Lease: 5, TTL: 7})
+	durable := newReference(t, dedup.Lifetimes{Lease: 5})
+	store := tiers(t, fast, durable, dedup.TwoTierOptions{})
+	claim, err := store.Claim(t.Context(), key, 0)
+	if _, found, _ := durable.Peek(t.Context(), key, 0); err != nil || !found {
+		t.Fatalf("the durable tier has no claim: %v", err)
+	}
+	err = store.Complete(t.Context(), key, claim.Token, nil, 1)
+	if copied, _, _ := fast.Peek(t.Context(), key, 1); err != nil || copied.Expires != 8 {
+		t.Errorf("the hot copy expires at %d, want 8: %v", copied.Expires, err)
+	}
+	if _, err := dedup.NewTwoTier(durable, durable, dedup.TwoTierOptions{}); err == nil {
+		t.Error("a hot tier without a TTL was accepted")
 	}
 }

@@ -51,7 +51,7 @@ func Example() {
 	warm := filter.NewWarm(set)
 	counted := &countingStore{Store: durable}
 	tiers, err := dedup.NewTwoTier(fast, counted, dedup.TwoTierOptions{
-		Claims: dedup.ClaimsHot, HotTTL: time.Hour, Filter: warm,
+		Claims: dedup.ClaimsHot, Filter: warm,
 	})
 	if err != nil {
 		log.Fatal(err)

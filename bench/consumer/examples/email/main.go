@@ -84,9 +84,7 @@ func main() {
 		bolt.Options{Lifetimes: dedup.Lifetimes{Lease: time.Minute, TTL: 7 * 24 * time.Hour}}))
 	defer file.Close()
 	memory := must(hot.New(hot.Options{Lifetimes: dedup.Lifetimes{Lease: time.Minute, TTL: time.Hour}}))
-	store := must(dedup.NewTwoTier(memory, file, dedup.TwoTierOptions{
-		Claims: dedup.ClaimsDurable, HotTTL: time.Hour,
-	}))
+	store := must(dedup.NewTwoTier(memory, file, dedup.TwoTierOptions{}))
 
 	log.SetFlags(0)
 	slog.SetLogLoggerLevel(slog.LevelDebug) // shows skipped duplicates
