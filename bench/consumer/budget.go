@@ -15,6 +15,8 @@ import (
 //     One probe may run on top of that, so that a healthy key does not wait for the retries of others.
 //   - Successes earn a partition credit for retries, as in the retry budgets of gRPC and Finagle.
 //   - A retry without credit waits for a turn, and so does a probe in an outage. Turns come at a fixed rate.
+//   - A call that succeeds in its turn earns spare turns, which any partition can take at once. When a service returns,
+//     one success thus starts 2 partitions, those start 4, and so on. Calls that fail earn nothing.
 //
 // The partitions are served in rotation, and each alternates between probes and retries.
 const (
@@ -43,8 +45,9 @@ type budget struct {
 	// slow failures cannot take the threads of other partitions.
 	suspectKeys int
 
-	turn      time.Duration // the time between two turns, or 0 for no limit
-	turnTaken bool
+	turn       time.Duration // the time between two turns, or 0 for no limit
+	turnTaken  bool
+	spareTurns int
 }
 
 func newBudget(config Config, usableThreads int) budget {
@@ -93,6 +96,12 @@ func (a *assignment) countSuccess(t *task) {
 	a.credit = min(a.credit+creditPerSuccess, baseCredit+creditPerJob*a.jobs)
 }
 
+// earnTurns rewards a call that has succeeded in its turn. A partition needs only one success to end its outage, so
+// more spare turns than there are other partitions would only add to the burst with which the next outage begins.
+func (s *scheduler) earnTurns() {
+	s.spareTurns = min(s.spareTurns+creditPerSuccess, len(s.assigned)-1)
+}
+
 // countFailure notes the first failure of a task.
 func (s *scheduler) countFailure(j *job, t *task) {
 	s.mu.Lock()
@@ -135,19 +144,21 @@ func (s *scheduler) after(delay time.Duration, change func()) {
 // isSuspect reports whether the new records of a partition are probes.
 func (b *budget) isSuspect(a *assignment) bool { return a.outage || a.keysInStreak >= b.suspectKeys }
 
+func (b *budget) hasTurn() bool { return !b.turnTaken || b.spareTurns > 0 }
+
 func (b *budget) mayRetry(a *assignment) bool {
-	return a.retries.Len() > 0 && b.freeSlots > 0 && (a.credit > 0 || !b.turnTaken)
+	return a.retries.Len() > 0 && b.freeSlots > 0 && (a.credit > 0 || b.hasTurn())
 }
 
 func (b *budget) mayProbe(q *queue) bool {
 	a := q.assignment
 	hasThread := b.freeSlots > 0 || b.extraProbe && b.probes == 0
-	hasTurn := !a.outage || a.holds == 0 && (a.turnUnused || !b.turnTaken)
+	hasTurn := !a.outage || a.holds == 0 && (a.turnUnused || b.hasTurn())
 	return q.ready.Len() > 0 && b.isSuspect(a) && hasThread && hasTurn
 }
 
 // nextBudgeted charges a retry or a probe to the budget, and returns its partition. It returns nil if none may start.
-func (s *scheduler) nextBudgeted() (next *queue, isProbe bool) {
+func (s *scheduler) nextBudgeted() (next *queue, isProbe, inTurn bool) {
 	for _, q := range s.assigned {
 		eligible := s.mayRetry(q.assignment) || s.mayProbe(q)
 		if eligible && (next == nil || q.assignment.servedAt < next.assignment.servedAt) {
@@ -155,7 +166,7 @@ func (s *scheduler) nextBudgeted() (next *queue, isProbe bool) {
 		}
 	}
 	if next == nil {
-		return nil, false
+		return nil, false, false
 	}
 	a := next.assignment
 	isProbe = !s.mayRetry(a) || s.mayProbe(next) && !a.probedLast
@@ -165,12 +176,23 @@ func (s *scheduler) nextBudgeted() (next *queue, isProbe bool) {
 	a.servedAt = s.served
 	switch {
 	case isProbe && (!a.outage || a.turnUnused):
+		inTurn = a.outage
 		a.turnUnused = false
 	case !isProbe && a.credit > 0:
 		a.credit--
 	case s.turn > 0:
-		s.turnTaken = true
-		s.after(s.turn, func() { s.turnTaken = false })
+		inTurn = true
+		s.takeTurn()
 	}
-	return next, isProbe
+	return next, isProbe, inTurn
+}
+
+// takeTurn takes the regular turn, or else a spare one.
+func (s *scheduler) takeTurn() {
+	if s.turnTaken {
+		s.spareTurns--
+		return
+	}
+	s.turnTaken = true
+	s.after(s.turn, func() { s.turnTaken = false })
 }

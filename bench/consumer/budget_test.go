@@ -29,7 +29,7 @@ type bank struct {
 var errDown = Temporary(errors.New("the bank is down"))
 
 // runBank runs a test in which answer gives the result of each call.
-func runBank(t *testing.T, answer func(account string) error, test func(*testing.T, *bank)) {
+func runBank(t *testing.T, answer func(account string) error, test func(*testing.T, *bank), changes ...func(*Config)) {
 	synctest.Test(t, func(t *testing.T) {
 		store, err := dedup.NewReference(dedup.Lifetimes{Lease: time.Hour, TTL: time.Hour})
 		assert.NilError(t, err)
@@ -52,6 +52,9 @@ func runBank(t *testing.T, answer func(account string) error, test func(*testing
 				}
 				return err
 			}),
+		}
+		for _, change := range changes {
+			change(&config)
 		}
 		config.setDefaults()
 		b.consumer = &consumer{Config: config}
@@ -105,6 +108,30 @@ func TestOutageGetsASteadyLoad(t *testing.T) {
 				_, paid := b.during(time.Until(up) + b.MaxBackoff*3/2)
 				assert.Equal(t, paid, 6000)
 			})
+		})
+	}
+}
+
+// With 4 threads and this backoff, a turn comes every 2 s. One turn for each of the 24 partitions would take 48 s.
+func TestPartitionsResumeTogether(t *testing.T) {
+	const partitions, backoff = 24, 2 * time.Second
+	for name, accounts := range map[string]int{"only retries": 2, "retries and probes": 100} {
+		t.Run(name, func(t *testing.T) {
+			var up time.Time
+			answer := func(string) error { return map[bool]error{true: errDown}[time.Now().Before(up)] }
+			runBank(t, answer, func(t *testing.T, b *bank) {
+				for outage := 1; outage <= 2; outage++ { // The first recovery must not raise the load of the second outage.
+					up = time.Now().Add(10 * time.Minute)
+					for p := range int32(partitions) {
+						b.pay(p, fmt.Sprint(p, "-"), accounts)
+					}
+					b.during(9 * time.Minute)
+					calls, _ := b.during(time.Minute - time.Nanosecond)
+					assert.Assert(t, calls <= int(time.Minute/backoff), calls)
+					_, paid := b.during(4 * backoff)
+					assert.Equal(t, paid, outage*partitions*accounts)
+				}
+			}, func(c *Config) { c.Concurrency, c.MinBackoff = 4, backoff })
 		})
 	}
 }

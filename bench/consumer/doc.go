@@ -76,7 +76,8 @@
 // With threads, an outage gets a steady load, however large the backlog is. Each success earns its partition two
 // retries. All other retries share one budget, which is 20 calls per second for 8 threads and the default
 // Config.MinBackoff. Once 32 keys of a partition have failed in a row, its new records share that budget too, until one
-// record succeeds. The newest records go first then, and those that have failed least often.
+// record succeeds. The newest records go first then, and those that have failed least often. Each such success lets two
+// more partitions try at once, so all resume within a few backoffs after the outage.
 //
 // A dead letter has the class unknown-outcome if an attempt outside a transaction may have had an effect. With
 // [AtLeastOnce], that means a timeout, a cancellation, a panic or a claim that expired unfinished. A panic in

@@ -132,14 +132,17 @@ func (s *scheduler) run(j *job) {
 // free. Retries and probes come first, because a backlog of new records would otherwise starve them.
 func (s *scheduler) next() *job {
 	for s.freeThreads > 0 && s.shutdown.Err() == nil {
-		q, isProbe := s.nextBudgeted()
+		q, isProbe, inTurn := s.nextBudgeted()
 		if q == nil {
 			return s.begin(s.oldestReady(), false)
 		}
 		if isProbe {
-			return s.begin(q, true)
+			j := s.begin(q, true)
+			j.inTurn = inTurn
+			return j
 		}
 		j := q.assignment.retries.Pop()
+		j.inTurn = inTurn
 		s.occupy(j, true)
 		close(j.resumed)
 	}
@@ -203,6 +206,9 @@ func (s *scheduler) finish(j *job, tasks []*task, recovered bool) {
 	}
 	if j.assignment != j.queue.assignment {
 		return // The grace period is over, so the records belong to the next owner.
+	}
+	if j.inTurn && recovered {
+		s.earnTurns()
 	}
 	for _, t := range tasks {
 		j.assignment.remove(t)
@@ -411,6 +417,7 @@ type job struct {
 	hasThread bool
 	hasSlot   bool
 	isProbe   bool
+	inTurn    bool          // Its last call has taken a turn of the budget.
 	resumed   chan struct{} // closed when a parked job has a thread again
 	step      step
 
