@@ -19,7 +19,7 @@ import (
 var ErrSkip = NotApplied(errors.New("skip this record"))
 
 // Permanent marks an error of a handler, so that the record is dead-lettered without further attempts.
-// With [AtMostOnce], the outcome counts as unknown unless err is also marked with [NotApplied].
+// With [AtMostOnce], return Permanent(NotApplied(err)). Otherwise the outcome counts as unknown, which uses up the ID.
 // It returns nil if err is nil.
 func Permanent(err error) error {
 	if err == nil {
@@ -33,8 +33,9 @@ type permanentError struct{ error }
 func (e permanentError) Unwrap() error { return e.error }
 
 // Temporary marks an error of a handler or of Config.DedupKey that will go away, such as an outage of a service. The
-// record waits for as long as that takes, and the error does not count towards Config.Attempts. With [AtMostOnce], an
-// error of the handler must also be marked with [NotApplied]. It returns nil if err is nil.
+// record waits for as long as that takes, and the error does not count towards Config.Attempts. With [AtMostOnce], the
+// handler must return Temporary(NotApplied(err)). Otherwise the outcome is unknown, and the log and the dead letter say
+// that the mark was ignored. It returns nil if err is nil.
 func Temporary(err error) error {
 	if err == nil {
 		return nil
@@ -81,6 +82,24 @@ func NotApplied(err error) error {
 type notAppliedError struct{ error }
 
 func (e notAppliedError) Unwrap() []error { return []error{e.error, dedup.ErrNotApplied} }
+
+// explainIgnoredMark puts the fix before an error of an at-most-once call that is marked with [Temporary] or [Permanent],
+// but not with [NotApplied]. The fix comes first, because dead letters and tables keep only the start of an error.
+// Any other error is returned as it is.
+func explainIgnoredMark(err error) error {
+	var mark string
+	switch _, permanent := errors.AsType[permanentError](err); {
+	case errors.Is(err, dedup.ErrMaybeApplied): // The handler has panicked, or has said that the outcome is unknown.
+		return err
+	case permanent:
+		mark = "Permanent"
+	case isTemporary(err):
+		mark = "Temporary"
+	default:
+		return err
+	}
+	return fmt.Errorf("mark ignored; return %s(NotApplied(err)) if the call surely had no effect: %w", mark, err)
+}
 
 // A handlerError comes from the user's function. Other errors of a delivery come from the guard or the store.
 type handlerError struct{ error }

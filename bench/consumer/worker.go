@@ -150,11 +150,12 @@ func (w *worker) handleFailure(t *task, failure error) {
 		w.prepareRetry(t, failure)
 		return
 	}
-	t.fail(w.classify(failure, t.unknown), failure)
 	if !unrepeatable {
+		t.fail(w.classify(failure, t.unknown), failure)
 		w.conclude(t)
 		return
 	}
+	t.fail(deadletter.UnknownOutcome, explainIgnoredMark(failure))
 	// Such a call is not retried, so an outage of the receiver would otherwise turn the whole backlog into dead
 	// letters. The key rests for longer than its partition, so that other keys get the next calls.
 	w.scheduler.countFailure(w.job, t)
