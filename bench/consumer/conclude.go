@@ -1,6 +1,7 @@
 package consumer
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -42,7 +43,11 @@ func (w *worker) conclude(t *task) bool {
 
 // storeUnknown ends the round of a task with an unknown outcome. It finishes the task if the event has been applied.
 func (w *worker) storeUnknown(t *task) error {
-	_, own, err := w.endRound(t.storeKey, &t.token, t.cause.Error())
+	// The end of the grace period may be what has cancelled the call. If it also cancelled this step, the next owner
+	// would wait for the lease, and would never learn the error.
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(w.work), dedup.FinishTimeout)
+	defer cancel()
+	_, own, err := w.endRound(ctx, t.storeKey, &t.token, t.cause.Error())
 	if err != nil || own {
 		return err
 	}
@@ -51,9 +56,11 @@ func (w *worker) storeUnknown(t *task) error {
 
 // endRound stores an unknown outcome, unless the round has an outcome. It returns the outcome that stands, and whether
 // this call has stored it. Token is that of the caller's last claim of the key, or 0, and is updated.
-func (w *worker) endRound(key dedup.Key, token *dedup.Token, cause string) (o outcome.Outcome, own bool, err error) {
+func (w *worker) endRound(
+	ctx context.Context, key dedup.Key, token *dedup.Token, cause string,
+) (o outcome.Outcome, own bool, err error) {
 	store := w.Handler.store
-	claim, err := store.Claim(w.work, key, dedup.Now())
+	claim, err := store.Claim(ctx, key, dedup.Now())
 	switch {
 	case err != nil:
 		return o, false, storeError(err)
@@ -64,7 +71,7 @@ func (w *worker) endRound(key dedup.Key, token *dedup.Token, cause string) (o ou
 	}
 	*token = claim.Token
 	o = outcome.Outcome{Kind: outcome.Unknown, Error: cause}
-	err = store.Complete(w.work, key, claim.Token, o.Result(), dedup.Now())
+	err = store.Complete(ctx, key, claim.Token, o.Result(), dedup.Now())
 	if errors.Is(err, dedup.ErrLost) {
 		return o, false, dedup.ErrInProgress
 	}

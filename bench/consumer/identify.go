@@ -88,7 +88,7 @@ func (w *worker) passRound(key dedup.Key) (outcome.Outcome, error) {
 		return outcome.Outcome{}, err
 	}
 	if w.Handler.guarantee == atMostOnce {
-		o, _, err := w.endRound(key, new(dedup.Token), "replaced by a replay")
+		o, _, err := w.endRound(w.work, key, new(dedup.Token), "replaced by a replay")
 		return o, err
 	}
 	stored, _, err := w.Handler.store.Peek(w.work, key, dedup.Now())

@@ -3,8 +3,10 @@ package consumer_test
 import (
 	"context"
 	"errors"
+	"fmt"
 	"strings"
 	"testing"
+	"time"
 
 	"gotest.tools/v3/assert"
 	is "gotest.tools/v3/assert/cmp"
@@ -43,4 +45,39 @@ func testIgnoredMarks(t *testing.T, c *cluster, store dedup.Store) {
 		assert.Check(t, is.Contains(letters[i].Error, row.fix))
 		assert.Check(t, is.Contains(c.logged(), row.fix))
 	}
+}
+
+func TestShutdownCancelsACall(t *testing.T) {
+	t.Run("AtMostOnce", func(t *testing.T) {
+		t.Parallel()
+		testCancelledCharge(t, newCluster(t, 1), newStore(t))
+	})
+}
+
+// cancelCall shuts a consumer down during its first call, and lets the next owner finish the record. That owner's
+// handler declines. The lease is an hour, so a test fails if anybody waits for it.
+func (c *cluster) cancelCall(newHandler func(handleFunc) consumer.Handler) {
+	c.produce(0, "slow")
+	config := c.config(newHandler(func(ctx context.Context, r consumer.Record) error {
+		if c.send(ctx, r); len(c.sent()) > 1 {
+			return errDeclined
+		}
+		<-ctx.Done()
+		return fmt.Errorf("request 4711: %w", ctx.Err())
+	}))
+	config.GracePeriod = time.Millisecond
+	stop := c.start(config)
+	c.awaitSent(1)
+	stop()
+	c.start(config)
+	c.awaitCommit(0, 1)
+}
+
+func testCancelledCharge(t *testing.T, c *cluster, store dedup.Store) {
+	c.cancelCall(func(handle handleFunc) consumer.Handler { return consumer.AtMostOnce(store, handle) })
+	assert.Equal(t, len(c.sent()), 1)
+	letters := c.deadLetters()
+	assert.Equal(t, len(letters), 1)
+	assert.Equal(t, letters[0].Class, deadletter.UnknownOutcome)
+	assert.Check(t, is.Contains(letters[0].Error, "request 4711: context canceled"))
 }
