@@ -60,7 +60,7 @@ func (a *assignment) hasRoom(t *task, limit int) bool {
 	if a.unfinished.Len() == 0 || t.record.Offset < a.inherited.end.Offset { // The previous owner has found room.
 		return true
 	}
-	return fits(int64(a.unfinished.Len()+1), t.record.Offset+1-a.position().Offset, limit)
+	return fits(int64(a.unfinished.Len()+1), t.record.Offset+1-a.position().Offset, limit-limit/waitsShare)
 }
 
 // add tracks a task, and reports whether the task has to run.
@@ -85,6 +85,11 @@ func (a *assignment) add(t *task) bool {
 	if r.Attrs.IsControl() || a.inherited.has(r.Offset) { // A transaction marker only needs to be committed.
 		a.remove(t)
 		return false
+	}
+	// The key is not inherited, because this member may have another store.
+	if old := waitAt(a.inherited.waits, r.Offset); old != nil {
+		t.wait = &Wait{Offset: r.Offset, Since: old.Since, MaybeApplied: old.MaybeApplied}
+		t.unknown = old.MaybeApplied
 	}
 	return true
 }
@@ -126,11 +131,18 @@ func (a *assignment) position() kgo.EpochOffset {
 	return a.end
 }
 
-// progress returns what is finished. An offset without a record, as after compaction, counts as finished.
+// progress returns what is finished and what waits. An offset without a record, as after compaction,
+// counts as finished.
 func (a *assignment) progress() progress {
 	p := progress{position: a.position(), end: a.finished}
-	for e := a.unfinished.Front(); e != nil && e.Value.(*task).record.Offset < p.end.Offset; e = e.Next() {
-		p.unfinished = append(p.unfinished, e.Value.(*task).record.Offset)
+	for e := a.unfinished.Front(); e != nil; e = e.Next() {
+		t := e.Value.(*task)
+		if t.record.Offset < p.end.Offset {
+			p.unfinished = append(p.unfinished, t.record.Offset)
+		}
+		if t.wait != nil {
+			p.waits = append(p.waits, *t.wait)
+		}
 	}
 	// The partition may be revoked before it has been read as far as the previous owner got.
 	unread, _ := slices.BinarySearch(a.inherited.unfinished, a.end.Offset)

@@ -103,11 +103,11 @@ func (w *worker) recall(t *task) error {
 }
 
 // releaseClaim frees the claim that the guard keeps after an unknown outcome, now that its call has returned. If this
-// fails, the next call for the event waits for the lease.
+// fails, the next call for the event waits for the lease. So only the timeout of the store limits this step.
 func (w *worker) releaseClaim(t *task) {
 	if t.unknown && t.token != 0 {
 		w.step.enter(t.public(), "the dedup store")
-		_ = w.Handler.store.Release(w.work, t.storeKey, t.token, dedup.Now())
+		_ = w.Handler.store.Release(context.WithoutCancel(w.work), t.storeKey, t.token, dedup.Now())
 	}
 }
 

@@ -87,6 +87,7 @@ func run(parent context.Context, config Config, options []kgo.Opt) error {
 	c.checkThreads()
 	background.Go(func() { c.watch(watching) })
 	background.Go(func() { c.commitPeriodically(watching) })
+	background.Go(func() { c.trackStore(ctx) })
 	background.Go(func() { c.maintain(ctx) })
 	background.Go(func() { c.trackReadiness(ctx) })
 	background.Go(func() { c.watchTransactions(ctx) })
@@ -124,6 +125,7 @@ type consumer struct {
 	abandon     func()              // see errEvicted
 	publishing  *semaphore.Weighted // held while a dead letter is produced
 	committing  *semaphore.Weighted // held during a commit
+	keyListed   chan struct{}       // wakes trackStore
 	scopePrefix dedup.Key
 	slow        time.Duration // how long a call may take before it is reported
 	start       kgo.Offset    // where the user's options start a topic that is new to the group
@@ -145,6 +147,7 @@ func newConsumer(ctx context.Context, config Config, options []kgo.Opt) (*consum
 		member:       &member{shutdown: ctx, report: config.OnAssignment, owned: map[topicPartition]bool{}},
 		publishing:   semaphore.NewWeighted(1),
 		committing:   semaphore.NewWeighted(1),
+		keyListed:    make(chan struct{}, 1),
 		scopePrefix:  dedup.Scoped(config.Scope, nil),
 		slow:         min(slow, config.Timeout),
 		coarseKeyLog: rate.Sometimes{Interval: time.Minute},

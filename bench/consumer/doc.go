@@ -47,8 +47,9 @@
 // most half of the threads. Other keys wait only if the partition's buffer is full, or in an outage; see below.
 //
 // The metadata of a commit lists the records that are finished beyond its offset. No record starts unless that list has
-// room for it. With the default of the broker's offset.metadata.max.bytes, the list holds any 24,000 offsets. It holds
-// about 46,000 if a waiting key has a tenth of them, and any number if only a few records wait.
+// room for it. With the default of the broker's offset.metadata.max.bytes, the list holds any 23,000 offsets. It holds
+// about 45,000 if a waiting key has a tenth of them, and any number if only a few records wait. Kafka's tools erase that
+// list when they shift or copy an offset, and the finished records are then delivered again. [ParseCommit] reads the list.
 //
 // Memory is bounded whatever the lag is. A partition is paused when it has 10,000 unfinished records, when it
 // is 100,000 records ahead of its first unfinished one, or when it has used its share of 64 MiB, but at least
@@ -71,7 +72,8 @@
 //
 // Waiting does not count towards Config.Attempts, and is never silent. Each partition that waits logs the reason
 // about every 10 s. By default the retries of a record last about 1.5 s, so mark an outage of the handler's own
-// dependencies with [Temporary].
+// dependencies with [Temporary]. The commit lists each [Wait], so keyspread lag shows a record that waits for ever, and
+// keyspread redrive archive --settled can release it.
 //
 // With threads, an outage gets a steady load, however large the backlog is. Each success earns its partition two
 // retries. All other retries share one budget, which is 20 calls per second for 8 threads and the default
@@ -97,7 +99,7 @@
 //
 // So after a bad release, roll back and reset the offsets. The store prevents a second effect within its TTL. The
 // payments that an operator has archived reach the handler too, unless keyspread redrive archive --settled has used up
-// their IDs. The guide "consume" has the steps.
+// their IDs. The guide "repair" has the steps.
 //
 // A dead letter is committed before the next record of its key runs. A crash can repeat a skip. A crash just after a
 // dead letter can repeat the record too, which may then succeed, and keyspread redrive finds the letter already done.

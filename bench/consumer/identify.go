@@ -8,6 +8,8 @@ import (
 	"log/slog"
 	"slices"
 
+	"github.com/twmb/franz-go/pkg/kgo"
+
 	"github.com/keyspread/keyspread/bench/consumer/deadletter"
 	"github.com/keyspread/keyspread/bench/consumer/deadletter/headers"
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
@@ -27,8 +29,7 @@ func (w *worker) identify(t *task) error {
 		return nil
 	}
 	switch err := w.readKey(t); {
-	// An equal scope is not enough for a decision, because unrelated groups can have one in different stores.
-	case err == nil && isReplay && (address.Group == w.Group || address.Group == w.Scope):
+	case err == nil && isReplay && w.isAddressee(address):
 		return w.beginReplay(t, address)
 	case err == nil:
 		t.storeKey = t.scopedKey
@@ -40,6 +41,20 @@ func (w *worker) identify(t *task) error {
 		t.fail(deadletter.Undecodable, err)
 	}
 	return nil
+}
+
+// isAddressee reports whether the decision in a replay is about this consumer. An equal scope is not enough, because
+// unrelated groups can have one in different stores.
+func (c *consumer) isAddressee(a headers.Address) bool {
+	return a.Group == c.Group || a.Group == c.Scope
+}
+
+// roundOf returns the last round in which a record can run.
+func (c *consumer) roundOf(r *kgo.Record) int {
+	if address, isReplay := headers.AddressOf(r); isReplay && c.isAddressee(address) {
+		return address.Round
+	}
+	return 0
 }
 
 // readKey sets the dedup key of a task.

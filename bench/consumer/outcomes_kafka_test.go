@@ -51,6 +51,47 @@ func TestKafkaOutcomes(t *testing.T) {
 	}
 }
 
+// TestKafkaRepairs repeats the tests of marks, shutdowns and outages on Apache Kafka, Postgres and Redis.
+func TestKafkaRepairs(t *testing.T) {
+	t.Parallel()
+	kafka := servertest.SharedKafka(t)
+	topics := func(t *testing.T, partitions int) *cluster {
+		return newTopics(t, kafka, fmt.Sprint("repairs-", time.Now().UnixNano()), partitions)
+	}
+	redis := func(t *testing.T) dedup.Store { return newRedis(t, servertest.NewRedis(t).Address(), longLease) }
+	t.Run("marks", func(t *testing.T) { testIgnoredMarks(t, topics(t, 1), newLedger(t, longLease).Store) })
+	t.Run("charge", func(t *testing.T) { testCancelledCharge(t, topics(t, 1), newLedger(t, longLease).Store) })
+	t.Run("email", func(t *testing.T) { testCancelledEmail(t, topics(t, 1), redis(t)) })
+	t.Run("outage", func(t *testing.T) { testResumeTogether(t, topics(t, 24), redis(t)) })
+}
+
+// Every partition is in an outage when the bank returns, and a turn comes once an hour. So the test ends only if the
+// first success starts all the other partitions. TestPartitionsResumeTogether has the times, on a virtual clock.
+func testResumeTogether(t *testing.T, c *cluster, store dedup.Store) {
+	const partitions, outageKeys = 24, 32
+	var down atomic.Bool
+	down.Store(true)
+	config := c.threaded(4, store, func(context.Context, consumer.Record) error {
+		if down.Load() {
+			return errOutage
+		}
+		return nil
+	})
+	config.MinBackoff, config.MaxBackoff = time.Hour, time.Hour
+	c.start(config)
+	var later []*kgo.Record
+	for p := range int32(partitions) {
+		for i := range outageKeys {
+			c.produce(p, fmt.Sprint(p, "-", i))
+		}
+		later = append(later, c.record(p, fmt.Sprint(p, "-later")))
+	}
+	c.awaitWaits(errOutage, partitions*outageKeys)
+	down.Store(false)
+	c.produceRecords(later...)
+	c.awaitEvents(consumer.Processed, partitions)
+}
+
 // TestKafkaProgress repeats the tests of the commit's metadata on Apache Kafka, and adds those that need its settings.
 func TestKafkaProgress(t *testing.T) {
 	t.Parallel()

@@ -24,7 +24,36 @@ type progress struct {
 	position   kgo.EpochOffset // All records before it are finished.
 	end        kgo.EpochOffset // after the last finished record, with the leader epoch of that record
 	unfinished []int64         // the offsets between the two that are not finished, in ascending order
+
+	waits []Wait // of unfinished records, in the order of their offsets
+	store string // the identity that seals their keys, or ""
 }
+
+// A Commit is what a consumer group has committed for one partition. Monitoring can use it to tell the records that
+// are finished from those that wait, which the offset alone does not show.
+type Commit struct{ progress }
+
+// ParseCommit reads a committed offset with its metadata. If the metadata is damaged or from another client, the result
+// has only the offset, which is also what the consumer would go by.
+func ParseCommit(topic string, partition int32, offset int64, metadata string) Commit {
+	p, _ := parseProgress(topicPartition{topic, partition}, offset, metadata)
+	return Commit{p}
+}
+
+// IsFinished reports whether the group has processed, skipped or dead-lettered the record at an offset.
+func (c Commit) IsFinished(offset int64) bool { return c.has(offset) }
+
+// Finished returns how many offsets from the committed one on are finished. Kafka's tools count those as lag.
+func (c Commit) Finished() int64 {
+	if c.end.Offset == 0 { // There is no metadata, and perhaps no commit.
+		return 0
+	}
+	return c.end.Offset - c.position.Offset - int64(len(c.unfinished))
+}
+
+// Waits returns the first records that are held up, as many as the metadata has room for: about 30 with the broker's
+// default limit. It leaves out those that only wait for an earlier record of their key.
+func (c Commit) Waits() []Wait { return c.waits }
 
 // has reports whether the record at an offset is finished.
 func (p progress) has(offset int64) bool {
@@ -37,6 +66,7 @@ func (p progress) has(offset int64) bool {
 //	CRC-32 of the topic, the partition, the committed offset and the fields below
 //	end - position, the leader epoch of end, the number of unfinished offsets and the Rice parameter, as varints
 //	the number of finished offsets before each unfinished one, in a Rice code
+//	from the next byte on, the waits; see Wait.encode
 //
 // A compressor or a run-length code is sometimes shorter, but can grow when a record finishes. The length of a Rice
 // code has a bound that only shrinks then. So the scheduler knows before a record starts that any later progress fits.
@@ -46,6 +76,9 @@ const (
 
 	// defaultMetadataLimit is the default of the broker's offset.metadata.max.bytes, which counts characters.
 	defaultMetadataLimit = 4096
+	// One character in waitsShare is kept for the waits, so that a partition with full metadata can still name the record
+	// that holds it up. By default that is room for a scope and a key of 80 bytes. More would pause the threads earlier.
+	waitsShare = 25
 )
 
 var metadataEncoding = base64.RawURLEncoding
@@ -70,8 +103,23 @@ func fits(unfinished, span int64, limit int) bool {
 	return bits <= capacity
 }
 
-// within returns as much of p as fits in limit characters. The other records count as unfinished.
+// within returns as much of p as fits in limit characters. The waits get the room that the finished offsets leave.
 func (p progress) within(limit int) progress {
+	cut := p.finishedWithin(limit)
+	cut.waits, cut.store = nil, p.store
+	room := metadataEncoding.DecodedLen(limit-len(metadataPrefix)) - crc32.Size - len(cut.fields())
+	for _, wait := range p.waits {
+		room -= len(wait.encode(p.store))
+		if room < 0 {
+			break
+		}
+		cut.waits = append(cut.waits, wait)
+	}
+	return cut
+}
+
+// finishedWithin keeps the finished offsets that fit in limit characters. The other records count as unfinished.
+func (p progress) finishedWithin(limit int) progress {
 	if fits(int64(len(p.unfinished)), p.end.Offset-p.position.Offset, limit) {
 		return p
 	}
@@ -86,12 +134,18 @@ func (p progress) within(limit int) progress {
 	return p
 }
 
-// metadata returns the metadata for a commit of p.position. It is empty if no later record is finished.
+// metadata returns the metadata for a commit of p.position. It is empty if the offset says all.
 func (p progress) metadata(id topicPartition) string {
-	if len(p.unfinished) == 0 && p.end.Offset <= p.position.Offset {
+	if len(p.unfinished) == 0 && p.end.Offset <= p.position.Offset && len(p.waits) == 0 {
 		return ""
 	}
-	span := p.end.Offset - p.position.Offset
+	fields := p.fields()
+	return metadataPrefix + metadataEncoding.EncodeToString(append(checksum(id, p.position.Offset, fields), fields...))
+}
+
+// fields returns the part of the metadata that the checksum covers.
+func (p progress) fields() []byte {
+	span := max(0, p.end.Offset-p.position.Offset)
 	count := int64(len(p.unfinished))
 	k, length := riceCode(count, span)
 	var fields []byte
@@ -116,7 +170,10 @@ func (p progress) metadata(id topicPartition) string {
 		next = offset + 1
 	}
 	fields = append(fields, code[:(at+7)/8]...)
-	return metadataPrefix + metadataEncoding.EncodeToString(append(checksum(id, p.position.Offset, fields), fields...))
+	for _, wait := range p.waits {
+		fields = append(fields, wait.encode(p.store)...)
+	}
+	return fields
 }
 
 // checksum ties the fields to their commit. MirrorMaker, for example, copies the metadata to a translated offset.
@@ -140,10 +197,8 @@ func parseProgress(id topicPartition, offset int64, metadata string) (progress, 
 	}
 	fields := bytes.NewBuffer(data[crc32.Size:])
 	var span, epoch, count, k int64
-	for _, field := range []*int64{&span, &epoch, &count, &k} {
-		if *field, err = binary.ReadVarint(fields); err != nil {
-			return bare, errMetadata
-		}
+	if err := readVarints(fields, &span, &epoch, &count, &k); err != nil {
+		return bare, err
 	}
 
 	code := fields.Bytes()
@@ -173,5 +228,17 @@ func parseProgress(id topicPartition, offset int64, metadata string) (progress, 
 		p.unfinished = append(p.unfinished, offset)
 		offset++
 	}
+	if p.waits, err = parseWaits(code[(at+7)/8:]); err != nil {
+		return bare, err
+	}
 	return p, nil
+}
+
+func readVarints(from *bytes.Buffer, fields ...*int64) (err error) {
+	for _, field := range fields {
+		if *field, err = binary.ReadVarint(from); err != nil {
+			return errMetadata
+		}
+	}
+	return nil
 }

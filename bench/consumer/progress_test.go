@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 	"testing/synctest"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 	"gotest.tools/v3/assert"
@@ -116,6 +117,11 @@ func TestPartitionIsPausedBeforeItsMetadataIsFull(t *testing.T) {
 		assert.Assert(t, source.paused)
 		assert.Assert(t, last > 45_000, last)
 		assert.Equal(t, roundTrip(t, s).end.Offset, last+1)
+
+		// The full metadata can still name the record that holds the partition up.
+		s.setStore("store")
+		s.listWait(s.runningJobs()[0], Wait{Since: time.Now(), key: make([]byte, 80)})
+		assert.Equal(t, len(roundTrip(t, s).waits), 1)
 		close(release)
 		s.running.Wait()
 		assert.Equal(t, s.position(), offset)
@@ -155,7 +161,7 @@ func TestWithin(t *testing.T) {
 
 func TestMetadataBelongsToItsCommit(t *testing.T) {
 	id := topicPartition{"payments", 3}
-	p := progress{kgo.EpochOffset{Offset: 7}, kgo.EpochOffset{Offset: 1000}, []int64{7, 500}}
+	p := progress{position: kgo.EpochOffset{Offset: 7}, end: kgo.EpochOffset{Offset: 1000}, unfinished: []int64{7, 500}}
 	metadata := p.metadata(id)
 	passes := func(id topicPartition, offset int64, metadata string) bool {
 		got, err := parseProgress(id, offset, metadata)
@@ -169,6 +175,36 @@ func TestMetadataBelongsToItsCommit(t *testing.T) {
 	for i := range len(metadata) - 1 { // The last character has unused bits.
 		assert.Assert(t, !passes(id, 7, metadata[:i]))
 		assert.Assert(t, !passes(id, 7, metadata[:i]+string(metadata[i]^1)+metadata[i+1:]))
+	}
+}
+
+func TestCommitListsWaits(t *testing.T) {
+	since := time.Unix(1_800_000_000, 0)
+	p := progress{
+		position: kgo.EpochOffset{Offset: 7}, end: kgo.EpochOffset{Offset: 20}, unfinished: []int64{7, 9}, store: "right",
+		waits: []Wait{
+			{Offset: 7, Since: since, Round: 2, MaybeApplied: true, key: []byte("ledger:secret")},
+			{Offset: 9, unclaimed: true},
+			{Offset: 20},
+		},
+	}
+	assert.Assert(t, !strings.Contains(string(p.fields()), "secret"))
+	commit := ParseCommit("payments", 3, 7, p.metadata(topicPartition{"payments", 3}))
+	assert.Equal(t, commit.Finished(), int64(11))
+	waits := commit.Waits()
+	assert.Assert(t, waits[0].Since.Equal(since) && waits[0].Round == 2 && waits[0].MaybeApplied)
+	assert.Assert(t, waits[1].Since.IsZero() && waits[1].Offset == 9 && !waits[1].MaybeApplied)
+	key, err := waits[0].Key("right")
+	assert.NilError(t, err)
+	assert.Equal(t, string(key), "ledger:secret")
+	for i, want := range []error{ErrOtherStore, ErrUnclaimed, ErrNoKey} {
+		_, err := waits[i].Key("wrong")
+		assert.ErrorIs(t, err, want)
+	}
+	for limit := range 150 { // A wait never takes the room of a finished record.
+		cut := p.within(limit)
+		assert.Assert(t, len(cut.metadata(topicPartition{})) <= limit)
+		assert.Equal(t, cut.end, p.finishedWithin(limit).end)
 	}
 }
 

@@ -45,6 +45,7 @@ type task struct {
 	index   int64           // position among the records of the assignment
 	before  kgo.EpochOffset // what may be committed while this is the first unfinished task
 	element *list.Element   // in the unfinished tasks; nil after assignment.rewind
+	wait    *Wait           // nil unless the task has been held up
 }
 
 func (t *task) isFinished() bool { return t.finished }

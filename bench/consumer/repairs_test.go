@@ -52,6 +52,10 @@ func TestShutdownCancelsACall(t *testing.T) {
 		t.Parallel()
 		testCancelledCharge(t, newCluster(t, 1), newStore(t))
 	})
+	t.Run("AtLeastOnce", func(t *testing.T) {
+		t.Parallel()
+		testCancelledEmail(t, newCluster(t, 1), newStore(t))
+	})
 }
 
 // cancelCall shuts a consumer down during its first call, and lets the next owner finish the record. That owner's
@@ -80,4 +84,11 @@ func testCancelledCharge(t *testing.T, c *cluster, store dedup.Store) {
 	assert.Equal(t, len(letters), 1)
 	assert.Equal(t, letters[0].Class, deadletter.UnknownOutcome)
 	assert.Check(t, is.Contains(letters[0].Error, "request 4711: context canceled"))
+}
+
+// The next owner calls again at once, and still knows that the first call may have had an effect.
+func testCancelledEmail(t *testing.T, c *cluster, store dedup.Store) {
+	c.cancelCall(func(handle handleFunc) consumer.Handler { return atLeastOnce(store, handle) })
+	assert.Equal(t, len(c.sent()), 2)
+	assert.Equal(t, c.deadLetters()[0].Class, deadletter.UnknownOutcome)
 }

@@ -209,7 +209,7 @@ func testForeignMetadata(t *testing.T, g *stuckGroup) {
 	stop := g.run()
 	g.awaitCommit(0, 1)
 	g.produce(0, ids[2:]...)
-	g.await("metadata", func() bool { return g.commitOf().Metadata != "" })
+	g.await("metadata", func() bool { return consumer.ParseCommit(g.topic, 0, 1, g.commitOf().Metadata).Finished() > 0 })
 	stop()
 	own := g.commitOf().Metadata
 	for _, commit := range []kadm.Offset{

@@ -28,6 +28,7 @@ type scheduler struct {
 	shutdown  context.Context
 	byKey     bool // Otherwise all records of a partition count as one key.
 	batchSize int
+	guarantee guarantee
 	grace     time.Duration
 	running   sync.WaitGroup // includes jobs that outlasted the grace period
 
@@ -38,7 +39,8 @@ type scheduler struct {
 	arrivals int64 // number of records so far
 
 	freeThreads   int
-	metadataLimit int // in characters
+	metadataLimit int    // in characters
+	store         string // its identity, once a record has waited
 	budget
 }
 
@@ -51,6 +53,7 @@ func newScheduler(shutdown context.Context, config Config, source source, proces
 		shutdown:      shutdown,
 		byKey:         config.Concurrency > 0,
 		batchSize:     max(1, config.Handler.batchSize),
+		guarantee:     config.Handler.guarantee,
 		grace:         config.GracePeriod,
 		freeThreads:   threads,
 		metadataLimit: defaultMetadataLimit,
@@ -95,6 +98,9 @@ func (s *scheduler) queueOf(id topicPartition) *queue {
 func (s *scheduler) inherit(id topicPartition, p progress) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	for i := range p.waits { // The previous owner may have had another handler.
+		p.waits[i].MaybeApplied = p.waits[i].MaybeApplied && s.guarantee == atLeastOnce
+	}
 	s.queueOf(id).inherited = p
 }
 
@@ -290,7 +296,9 @@ func (s *scheduler) checkpoints(revoked []*assignment) map[topicPartition]checkp
 	points := map[topicPartition]checkpoint{}
 	for _, a := range assignments {
 		if a.changes != a.committed.changes {
-			points[a.id] = checkpoint{a.progress().within(s.metadataLimit), a, a.changes}
+			p := a.progress()
+			p.store = s.store
+			points[a.id] = checkpoint{p.within(s.metadataLimit), a, a.changes}
 		}
 	}
 	return points
@@ -393,6 +401,7 @@ func (s *scheduler) revoke(partitions map[string][]int32) (ending []*assignment)
 	for _, q := range s.assigned {
 		if revoked(q) {
 			q.dropQueued() // A poll may have returned records meanwhile.
+			s.listInterrupted(q.assignment)
 			q.assignment = nil
 			s.setPaused(q, false) // A pause would outlast the assignment.
 		}

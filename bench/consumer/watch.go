@@ -15,6 +15,9 @@ import (
 // reportInterval is the time between two warnings of the same kind about one partition.
 const reportInterval = 10 * time.Second
 
+// handlerStep is the only step that can have an effect.
+const handlerStep = "the handler"
+
 // A step is the call that a job is making, which could block.
 type step struct {
 	mu     sync.Mutex
@@ -37,19 +40,19 @@ func (s *step) enter(r Record, what string) {
 
 func (s *step) leave() { s.enter(Record{}, "") }
 
-// check returns an error if the call has taken longer than limit, and was not reported recently.
-func (s *step) check(limit time.Duration) (Record, error) {
+// check returns the call if it has taken longer than limit, and was not reported recently. Otherwise what is empty.
+func (s *step) check(limit time.Duration) (r Record, what string, took time.Duration) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.seen.IsZero() {
 		s.seen = time.Now()
 	}
-	took := time.Since(s.seen)
+	took = time.Since(s.seen)
 	if s.what == "" || took < limit || time.Since(s.reported) < reportInterval {
-		return Record{}, nil
+		return Record{}, "", 0
 	}
 	s.reported = time.Now()
-	return s.record, fmt.Errorf("still waiting for %s after %s", s.what, took.Round(time.Millisecond))
+	return s.record, s.what, took
 }
 
 // watch reports each call that takes longer than c.slow, until ctx ends. A timeout alone would not do, because
@@ -58,10 +61,16 @@ func (c *consumer) watch(ctx context.Context) {
 	interval := min(c.slow/4, time.Second/4)
 	every(ctx, max(interval, time.Millisecond), func() {
 		for _, j := range c.scheduler.runningJobs() {
-			record, err := j.step.check(c.slow)
-			if err == nil {
+			record, what, took := j.step.check(c.slow)
+			if what == "" {
 				continue
 			}
+			if took < c.Timeout {
+				c.listWait(j, record, time.Time{}, false)
+			} else { // The call ignores its context, so it can outlast its claim.
+				c.listWait(j, record, j.began, what == handlerStep)
+			}
+			err := fmt.Errorf("still waiting for %s after %s", what, took.Round(time.Millisecond))
 			j.queue.slowLog.Do(func() { c.log(slog.LevelWarn, "record is waiting", record.Record, "error", err) })
 			if c.Hook != nil {
 				c.Hook.OnEvent(Event{Kind: Waiting, Record: record, Elapsed: time.Since(j.began), Err: err})

@@ -141,7 +141,9 @@ func (w *worker) handleFailure(t *task, failure error) {
 	if !isTemporary(failure) {
 		t.attempts++
 	}
-	t.unknown = t.unknown || w.Handler.maybeApplied(failure) || w.tookOver(t)
+	if !t.unknown && (w.Handler.maybeApplied(failure) || w.tookOver(t)) {
+		w.doubt(t)
+	}
 	_, permanent := errors.AsType[permanentError](failure)
 	// A stop may have caused the error, so the next owner gets to try again.
 	exhausted := t.attempts >= w.Attempts && !w.stopped()
@@ -165,6 +167,21 @@ func (w *worker) handleFailure(t *task, failure error) {
 	}
 }
 
+// doubt notes the first unknown outcome of a task, while the guard still keeps the claim of that call.
+func (w *worker) doubt(t *task) {
+	t.unknown = true
+	if w.Handler.guarantee != atLeastOnce {
+		return
+	}
+	w.listWait(w.job, t.public(), time.Time{}, true)
+	if t.waits > 0 && !w.stopped() {
+		// A commit may list the record as one without any effect. An operator must not get the claim and still read that.
+		w.scheduler.park(w.job, t)
+		w.step.enter(t.public(), "the commit")
+		_ = w.commit(w.owned, nil) // The client's commit callback logs a failure.
+	}
+}
+
 // delayAfterUnknown doubles with each unknown outcome of an at-most-once call in a row.
 func (w *worker) delayAfterUnknown(inARow int) time.Duration {
 	return time.Duration(min(math.Ldexp(float64(w.MinBackoff), inARow-1), float64(w.MaxBackoff)))
@@ -181,22 +198,24 @@ func (w *worker) tookOver(t *task) bool {
 }
 
 // prepareRetry waits until the handler may be called again, unless the job is stopped.
+//
+// After a timeout, the claim is the only evidence that the call may have had an effect. So the claim stays during the
+// backoff, until a commit has that evidence. After a stop, the last commit has it.
 func (w *worker) prepareRetry(t *task, failure error) {
-	if isTemporary(failure) {
-		if !w.wait(t, failure) {
-			return
-		}
+	if t.unknown && w.scheduler.isDoubtCommitted(w.job, t) {
+		w.releaseClaim(t) // An operator who settles the record needs a moment without a claim.
 	} else {
-		w.log(slog.LevelWarn, "handler failed", &t.record, "attempt", t.attempts, "error", failure)
-		if w.stopped() {
-			return
-		}
-		w.emit(t, Event{Kind: Retry, Err: failure})
-		if !w.backOff(t) {
-			return
-		}
+		defer w.releaseClaim(t)
 	}
-	w.releaseClaim(t)
+	if isTemporary(failure) {
+		w.wait(t, failure)
+		return
+	}
+	w.log(slog.LevelWarn, "handler failed", &t.record, "attempt", t.attempts, "error", failure)
+	if !w.stopped() {
+		w.emit(t, Event{Kind: Retry, Err: failure})
+		w.backOff(t)
+	}
 }
 
 // call runs the user's handler for the tasks that begin with first.
@@ -207,7 +226,7 @@ func (w *worker) call(first *task, handle func(context.Context) error) error {
 	}
 	ctx, cancel := context.WithTimeout(parent, w.Timeout)
 	defer cancel()
-	w.step.enter(first.public(), "the handler")
+	w.step.enter(first.public(), handlerStep)
 	defer w.step.enter(first.public(), "the dedup store")
 	return protect(func() error {
 		err := handle(ctx)
@@ -269,16 +288,17 @@ func (w *worker) finish(kind Kind, tasks ...*task) {
 	}
 }
 
-// wait reports why a record is held up, and waits until its next try. It returns false if the job was stopped.
-func (w *worker) wait(t *task, cause error) bool {
+// wait reports why a record is held up, and waits until its next try, unless the job is stopped.
+func (w *worker) wait(t *task, cause error) {
 	if w.stopped() {
-		return false
+		return
 	}
 	w.reportWait(t, cause)
-	return w.backOff(t)
+	w.backOff(t)
 }
 
 func (w *worker) reportWait(t *task, cause error) {
+	w.listWait(w.job, t.public(), time.Now(), t.unknown)
 	w.queue.waitLog.Do(func() {
 		elapsed := time.Since(w.began).Round(time.Second)
 		w.log(slog.LevelWarn, "record is waiting", &t.record, "elapsed", elapsed, "error", cause,
@@ -288,8 +308,7 @@ func (w *worker) reportWait(t *task, cause error) {
 }
 
 // backOff waits for longer each time, and then for a thread. Meanwhile the job holds nothing but the key of t.
-// It returns false if the job was stopped.
-func (w *worker) backOff(t *task) bool {
+func (w *worker) backOff(t *task) {
 	t.waits++
 	if t.waits == 1 { // Each record counts once, however often it fails.
 		w.scheduler.countFailure(w.job, t)
@@ -298,7 +317,6 @@ func (w *worker) backOff(t *task) bool {
 	w.rest(w.backoff.NextBackOff())
 	w.step.enter(t.public(), "its turn to try again")
 	w.scheduler.resume(w.job)
-	return !w.stopped()
 }
 
 // insist repeats a step that needs no thread until it succeeds. What names the service that the step calls. It returns

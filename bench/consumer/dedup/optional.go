@@ -120,6 +120,16 @@ func IsLocal(store Store) bool {
 	return ok
 }
 
+// SharesClaims reports whether the store that [Identity] names is a server that sees every claim. Another process can
+// then take a key, and no effect starts while that process holds the claim.
+func SharesClaims(store Store) bool {
+	if tiers, ok := capability[*TwoTier](store); ok {
+		return tiers.options.Claims == ClaimsDurable && SharesClaims(tiers.durableTier.store)
+	}
+	_, named := capability[hasIdentity](store)
+	return named && !IsLocal(store)
+}
+
 // A Risk is a server setting that can lose records.
 type Risk struct {
 	Server  string // address
