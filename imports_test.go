@@ -46,10 +46,10 @@ var (
 
 		`github.com/twmb/franz-go/.*`: internal + `(kafka.*|redrivecmd|simulatecmd/verify)|partition/deploy|bench/servertest|` +
 			`bench/consumer(/deadletter/headers|/examples/.*)?`,
-		`github.com/jackc/pgx/.*`:               internal + `redrivecmd|bench/(consumer/dedup/postgres|servertest)`,
+		`github.com/jackc/pgx/.*`:               internal + `redrivecmd|bench/(consumer/(dedup/postgres|examples/.*)|servertest)`,
 		`github.com/redis/rueidis`:              internal + `redrivecmd|bench/(consumer/dedup/redis|servertest)`,
 		`github.com/itchyny/gojq`:               internal + `redrivecmd`,
-		`bench/consumer/dedup/(redis|postgres)`: internal + `redrivecmd`,
+		`bench/consumer/dedup/(redis|postgres)`: internal + `redrivecmd|bench/consumer/examples/.*`,
 		`go.etcd.io/bbolt.*`:                    `bench/consumer/dedup/bolt`,
 		`bench/testmode`:                        `bench/consumer/dedup/storetest`,
 	}

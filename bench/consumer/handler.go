@@ -56,7 +56,8 @@ const storeTimeout = 5 * time.Second
 
 var (
 	errNoFunction = errors.New("the function is nil")
-	errVolatile   = errors.New("the store can lose claims: use package postgres or bolt, or choose AtLeastOnce")
+	errVolatile   = errors.New("the store can lose claims, so a crash could repeat a call: " +
+		"use package postgres or bolt, alone or as the durable tier, or choose AtLeastOnce")
 )
 
 // maxTimeout returns half the lease, or 0 if that is unknown.
@@ -87,6 +88,7 @@ func AtLeastOnce(store dedup.Store, policy dedup.FailurePolicy, handle func(cont
 //
 // Unknown outcomes in a row slow their partition down, to at most one call per Config.MaxBackoff, until one succeeds.
 // Records wait while the store is down. The store must have a positive [dedup.Guard.Retention].
+// The program examples/charges shows how to mark the errors of an HTTP request.
 func AtMostOnce(store dedup.Store, handle func(context.Context, Record) error) Handler {
 	return guarded(store, dedup.FailClosed, atMostOnce, handle)
 }
