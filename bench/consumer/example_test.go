@@ -1,17 +1,10 @@
 package consumer_test
 
 import (
-	"bytes"
 	"context"
-	"encoding/json"
-	"errors"
 	"fmt"
-	"log"
-	"net"
-	"net/http"
 	"time"
 
-	"github.com/jackc/pgx/v5/pgxpool"
 	"github.com/twmb/franz-go/pkg/kfake"
 	"github.com/twmb/franz-go/pkg/kgo"
 
@@ -77,58 +70,12 @@ func Example() {
 	// sent goodbye
 }
 
-// A handler for card charges marks the errors after which no money has moved.
-func ExampleAtMostOnce() {
-	errDeclined := errors.New("the card was declined")
-	charge := func(ctx context.Context, r consumer.Record) error {
-		request, err := http.NewRequestWithContext(ctx, "POST", "https://example.com/charges", bytes.NewReader(r.Value))
-		if err != nil {
-			return consumer.NotApplied(err)
-		}
-		response, err := http.DefaultClient.Do(request)
-		if failed, ok := errors.AsType[*net.OpError](err); ok && failed.Op == "dial" {
-			return consumer.NotApplied(err) // The request was not sent, so it is retried.
-		}
-		if err != nil {
-			return err // The outcome is unknown.
-		}
-		defer response.Body.Close()
-		switch response.StatusCode {
-		case http.StatusOK:
-			return nil
-		case http.StatusPaymentRequired:
-			return consumer.Permanent(consumer.NotApplied(errDeclined)) // It is dead-lettered at once.
-		}
-		return fmt.Errorf("the provider answered %s", response.Status)
-	}
-	var store dedup.Store // from package postgres
-	_ = consumer.Config{Handler: consumer.AtMostOnce(store, charge)}
-}
-
 // The row of the ledger and the ID of the payment commit in one transaction, so a crash cannot separate them.
 func ExampleExactlyOnce() {
-	ctx := context.Background()
-	var pool *pgxpool.Pool // from pgxpool.New
-	store, err := postgres.New(pool, postgres.Options{Lifetimes: dedup.Lifetimes{Lease: time.Minute}})
-	if err != nil {
-		log.Fatal(err)
-	}
-	if err := store.Migrate(ctx); err != nil {
-		log.Fatal(err)
-	}
-	err = consumer.Run(ctx, consumer.Config{
-		Group: "ledger", Topics: []string{"payments"}, DeadLetterTopic: "payments.dlt",
-		DedupKey: func(_ context.Context, r *kgo.Record) (dedup.Key, error) {
-			var payment struct{ ID string }
-			err := json.Unmarshal(r.Value, &payment)
-			return dedup.Key(payment.ID), err
-		},
-		Handler: consumer.ExactlyOnce(store, func(ctx context.Context, tx postgres.Tx, r consumer.Record) error {
-			_, err := tx.Exec(ctx, "INSERT INTO ledger (payment) VALUES ($1)", string(r.Value))
-			return err
-		}),
-	}, kgo.SeedBrokers("localhost:9092"))
-	if err != nil {
-		log.Fatal(err)
-	}
+	var store *postgres.Store // from postgres.New
+	handler := consumer.ExactlyOnce(store, func(ctx context.Context, tx postgres.Tx, r consumer.Record) error {
+		_, err := tx.Exec(ctx, "INSERT INTO ledger (payment) VALUES ($1)", string(r.Value))
+		return err
+	})
+	_ = consumer.Config{Handler: handler}
 }

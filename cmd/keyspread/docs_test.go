@@ -193,7 +193,14 @@ func generate(t *testing.T, section string) (text string) {
 	case "quota":
 		return excerpt(t, "tenancy/example_test.go", "func ExampleBucket_Wait() {", "\tthrottle()")
 	case "payments":
-		return excerpt(t, "bench/consumer/example_test.go", "// from pgxpool.New", "\tif err != nil {\n\t\tlog.Fatal(err)\n\t}\n}")
+		return excerpt(t, "bench/consumer/example_test.go", "// from postgres.New", "\t_ = consumer.Config")
+	case "charges":
+		_, code, _ := strings.Cut(readText(t, "../../bench/consumer/examples/charges/main.go"), "\npackage ")
+		return "```go\npackage " + code + "```\n"
+	case "mailer":
+		_, code, _ := strings.Cut(readText(t, "../../bench/consumer/examples/mailer/main.go"), "Migrate(ctx))\n\n")
+		code, _, _ = strings.Cut(code, "\nfunc eventID")
+		return "```go\n" + code + "```\n"
 	case "guides":
 		for _, section := range guideSections {
 			text += "\n## " + section.heading + "\n\n"
