@@ -19,7 +19,7 @@ const storeVariable = "KEYSPREAD_DEDUP_STORE"
 var redriveCommand = command{
 	name:        "redrive",
 	summary:     "Inspect and replay a dead-letter topic",
-	help:        `Start with status, then approve and run. See "keyspread guide consume".`,
+	help:        `Start with status, then approve and run. See "keyspread guide replay".`,
 	subcommands: []command{redriveStatus, redriveApprove, redriveRun, redriveArchive},
 }
 
@@ -75,6 +75,9 @@ var redriveArchive = command{
 reaches the handler. To prevent that for a record that you have settled by hand, add --settled,
 which also works on a record that was archived earlier. Neither can be undone. The records stay
 in the topic. After a crash, repeat the command.
+
+--settled also releases a record that keyspread's consumer retries for ever. Give its ID in the
+original topic, such as payments/0/17, and --group. See "keyspread guide repair".
 
 Examples:
   keyspread redrive archive kafka://demo/payments.dlt payments.dlt/0/17 \
@@ -164,6 +167,7 @@ func defineRedriveStatus(r *runner) action {
 func defineRedriveArchive(r *runner) action {
 	o := new(redrivecmd.ArchiveRequest)
 	r.boolFlag(&o.Settled, "settled", "also use up the IDs in the consumer's dedup store")
+	r.boolFlag(&o.DryRun, "dry-run", "show what would happen, and change nothing")
 	r.storeFlags(&o.Store)
 	bind(r, &o.Store.Lost, nonEmpty, "lost-store ID", "it replaces this store, which the dead letters name")
 	r.dedupKeyFlag(&o.Values)

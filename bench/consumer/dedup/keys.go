@@ -1,6 +1,7 @@
 package dedup
 
 import (
+	"bytes"
 	"net/url"
 	"slices"
 )
@@ -13,4 +14,10 @@ func Scoped(scope string, key Key) Key {
 		return key
 	}
 	return slices.Concat(Key(url.QueryEscape(scope)), Key(":"), key)
+}
+
+// Unscoped returns the key that [Scoped] was given, for a scope that is not empty.
+func Unscoped(scoped Key) Key {
+	_, key, _ := bytes.Cut(scoped, []byte(":"))
+	return key
 }

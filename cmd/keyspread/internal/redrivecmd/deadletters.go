@@ -88,7 +88,7 @@ func (o *DeadLetters) protectJournal() error {
 }
 
 func (o *DeadLetters) openJournal(ctx context.Context, write bool) (*journal.Queue, error) {
-	if o.Journal == "" {
+	if o.Journal == "" || !write && isMissing(o.Journal) {
 		return journal.New(journal.IdempotencyFirst)
 	}
 	if write && isMissing(o.Journal) {

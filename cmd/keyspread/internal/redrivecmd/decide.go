@@ -27,6 +27,9 @@ func (t *Topic) find(f Filter, eligible func(journal.Record) bool) (found []*let
 	ids := map[string]bool{}
 	for _, id := range f.IDs {
 		switch r, known := t.queue.Get(id); {
+		case r.Failure.Waiting, t.parseWaiting(id, "") != nil:
+			return nil, fmt.Errorf("unknown record %q in topic %q; only keyspread redrive archive --settled reaches a record "+
+				"that has no dead letter", id, t.name)
 		case !known:
 			return nil, fmt.Errorf("unknown record %q; keyspread redrive status --format csv lists the IDs", id)
 		case !eligible(r):
@@ -77,14 +80,15 @@ const resultSchema = "keyspread/redrive-result/v1"
 
 // A Result lists the records that a command selected, and their new states.
 type Result struct {
-	Schema   string            `json:"schema"`
-	Basis    string            `json:"basis"` // "measured", or "simulated" for the demo
-	Topic    string            `json:"topic"`
-	Action   Action            `json:"action"`
-	Target   *Target           `json:"target,omitempty"`   // only for a run
-	Examples []Example         `json:"examples,omitempty"` // of the transform, only for a dry run
-	Records  []*Outcome        `json:"records,omitzero"`
-	Findings []finding.Finding `json:"-"`
+	Schema    string            `json:"schema"`
+	Basis     string            `json:"basis"` // "measured", or "simulated" for the demo
+	Topic     string            `json:"topic"`
+	Action    Action            `json:"action"`
+	Rehearsed bool              `json:"dryRun,omitempty"`   // an archive has changed nothing
+	Target    *Target           `json:"target,omitempty"`   // only for a run
+	Examples  []Example         `json:"examples,omitempty"` // of the transform, only for a dry run
+	Records   []*Outcome        `json:"records,omitzero"`
+	Findings  []finding.Finding `json:"-"`
 }
 
 // An Action is what a command did.
@@ -92,11 +96,12 @@ type Action string
 
 // The actions.
 const (
-	Approve Action = "approve"
-	Archive Action = "archive"
-	Settle  Action = "settle"
-	DryRun  Action = "dry-run"
-	Execute Action = "execute"
+	Approve       Action = "approve"
+	Archive       Action = "archive"
+	Settle        Action = "settle"
+	SettleWaiting Action = "settle-waiting"
+	DryRun        Action = "dry-run"
+	Execute       Action = "execute"
 )
 
 // An Outcome is the new state of one record.
@@ -105,10 +110,10 @@ type Outcome struct {
 	Topic string           `json:"topic,omitempty"` // the original topic
 	Group string           `json:"group,omitempty"`
 	Class deadletter.Class `json:"class"`
-	// State is [Incompatible], [NotChecked], [Blocked] or the [journal.Record.Status].
+	// State is [Incompatible], [NotChecked], [Blocked] or the [journal.Record.Status]. For a waiting record, see [Settled].
 	State  string `json:"state"`
 	Reason string `json:"reason"`
-	// Key is the dedup key of an unsafe record, so that the operator can ask the receiver about it.
+	// Key is the dedup key of an unsafe or a waiting record, so that the operator can ask the receiver about it.
 	Key string `json:"key,omitempty"`
 	// AlreadyApplied means that the consumer had applied a record that an operator has also settled by hand.
 	AlreadyApplied bool `json:"alreadyApplied,omitempty"`

@@ -53,6 +53,9 @@ type StatusRequest struct {
 
 // Run reads the topic and the journal, and changes neither.
 func (o *StatusRequest) Run(ctx context.Context) (status *Status, _ error) {
+	if err := o.protectJournal(); err != nil {
+		return nil, err
+	}
 	if isMissing(o.Journal) { // Monitoring starts before the first decision.
 		o.Source.Console.Notef("the journal %q does not exist yet, so all records count as unresolved", o.Journal)
 		o.Journal = ""
@@ -95,6 +98,7 @@ type Decision struct {
 	DeadLetters
 	All    bool
 	Reason string // for the journal
+	DryRun bool   // show the result, and write neither the journal nor a store
 }
 
 // decide checks that the decision is complete, and makes it with the journal locked.
@@ -105,7 +109,12 @@ func (o *Decision) decide(ctx context.Context, record func(*Topic) (*Result, err
 	case o.Reason == "":
 		return nil, exit.Usagef(`--reason is required, for example --reason "incident 4711"`)
 	}
-	return o.change(ctx, true, record)
+	result, err := o.change(ctx, !o.DryRun, record)
+	if err != nil {
+		return nil, err
+	}
+	result.Rehearsed = o.DryRun
+	return result, nil
 }
 
 // operator returns the name that the journal records for a decision. A container often has only a user ID.
@@ -149,7 +158,7 @@ func (o *ApproveRequest) readPolicy(file io.Reader, name string) (*journal.Polic
 // An ArchiveRequest archives dead letters without a replay.
 type ArchiveRequest struct {
 	Decision
-	Settled bool // also use up the IDs in the consumer's store; see [Topic.Settle]
+	Settled bool // also use up the IDs in the consumer's store; see [Topic.Settle] and [Topic.SettleWaiting]
 
 	// These apply only with Settled.
 	Store  StoreOptions
@@ -179,7 +188,16 @@ func (o *ArchiveRequest) settle(ctx context.Context) (*Result, error) {
 		return nil, err
 	}
 	defer store.Close()
-	return o.decide(ctx, func(t *Topic) (*Result, error) { return t.Settle(ctx, store, key, o.Filter, operator(), o.Reason) })
+	if o.DryRun {
+		store.rehearse()
+	}
+	return o.decide(ctx, func(t *Topic) (*Result, error) {
+		if !t.namesWaiting(o.Filter) {
+			return t.Settle(ctx, store, key, o.Filter, operator(), o.Reason)
+		}
+		defer o.Source.Console.Progress("waiting for the consumer's call to end", 0).Close()
+		return t.SettleWaiting(ctx, store, o.Filter, operator(), o.Reason)
+	})
 }
 
 // A RunRequest checks the approved dead letters, and replays those that pass.

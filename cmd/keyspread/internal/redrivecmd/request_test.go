@@ -203,3 +203,17 @@ func TestOnlyTheDemoHasItsOwnPresent(t *testing.T) {
 	assert.Equal(t, redrivecmd.Present(unreachable, now), now)
 	assert.Equal(t, redrivecmd.Present(demoURL, now).UTC().Format(time.DateTime), "2026-01-05 12:30:00")
 }
+
+func TestArchiveDryRun(t *testing.T) {
+	t.Parallel()
+	for _, settled := range []bool{false, true} {
+		letters, _ := deadLetters(t, demoURL, filepath.Join(t.TempDir(), "journal"), 0, 17)
+		decision := redrivecmd.Decision{DeadLetters: letters, Reason: "paid", DryRun: true}
+		result, err := (&redrivecmd.ArchiveRequest{Decision: decision, Settled: settled}).Run(t.Context())
+		assert.NilError(t, err)
+		assert.Equal(t, result.Records[0].AlreadyApplied, settled)
+		assert.Check(t, is.Contains(redrivecmd.ResultView(remedy.All, result).Summary[0], "Dry run: 2 records would"))
+		_, err = os.Stat(letters.Journal)
+		assert.ErrorIs(t, err, os.ErrNotExist)
+	}
+}

@@ -12,8 +12,8 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/redrivecmd/journal"
 )
 
-// settledResult is the result in the store, where the consumer takes it for an applied effect.
-const settledResult = "settled"
+// settledReason begins the reason of a settlement in the journal.
+const settledReason = "settled by hand: "
 
 // Settle is like [Topic.Archive], but first uses up the IDs of the records in the consumer's store, so that no record
 // with such an ID reaches the handler again. It also takes records that were refused earlier, and by their IDs those
@@ -33,14 +33,14 @@ func (t *Topic) Settle(ctx context.Context, store *Store, keyOf keyFunc, f Filte
 	}
 	applied := make([]bool, len(letters))
 	for i, l := range letters {
-		if applied[i], err = store.useUp(ctx, keys[l.id], t.Now()); err != nil {
+		if applied[i], err = store.useUpLetter(ctx, l, keys[l.id], t.Now()); err != nil {
 			return nil, fmt.Errorf("used up %d of %d IDs and archived nothing: record %q: %w", i, len(letters), l.id, err)
 		}
 	}
 	ids := slices.DeleteFunc(idsOf(letters), func(id string) bool {
 		return t.state(id).Settled || t.state(id).State == journal.Replayed
 	})
-	if err := t.queue.Settle(ids, by, "settled by hand: "+reason, t.Now()); err != nil {
+	if err := t.queue.Settle(ids, by, settledReason+reason, t.Now()); err != nil {
 		return nil, err
 	}
 	result := t.result(Settle, letters)
@@ -119,31 +119,82 @@ func (t *Topic) keysToUseUp(ctx context.Context, letters []*letter, store *Store
 		"name the field that the consumer uses", r.otherKey.id)
 }
 
-// useUp completes the first round of an event that has not ended. It reports whether the consumer had applied the event.
-func (s *Store) useUp(ctx context.Context, event dedup.Key, now dedup.Time) (applied bool, _ error) {
+var errClaimed = errors.New("a consumer or an interrupted command holds a claim on its dedup key; " +
+	"repeat the command after the lease expires")
+
+// useUpLetter uses up the ID of a dead letter. It reports whether the consumer had applied the event.
+func (s *Store) useUpLetter(ctx context.Context, l *letter, event dedup.Key, now dedup.Time) (applied bool, _ error) {
 	ctx, cancel := context.WithTimeout(ctx, s.Timeout)
 	defer cancel()
+	state, err := s.useUp(ctx, event, 0, func() (bool, error) { return l.inDoubt, nil }, now)
+	return state == Applied, err
+}
+
+// useUp completes the rounds of an event that have not ended, up to the first such round from the current one on.
+// Operators have decided about the unknown outcomes before the current round. It returns [Settled], [SettledInDoubt] or
+// [Applied]. The first two are also the results that it stores, which a consumer takes for an applied effect.
+//
+// MaybeApplied says whether a call has an unknown outcome that the store does not show. It is asked under the claim.
+func (s *Store) useUp(
+	ctx context.Context, event dedup.Key, current int, maybeApplied func() (bool, error), now dedup.Time,
+) (state string, _ error) {
 	for round := 0; ; round++ {
 		key := outcome.Key(event, round)
 		claim, err := s.writable.Claim(ctx, key, now)
 		switch {
 		case err != nil:
-			return false, err
-		case claim.Outcome == dedup.Claimed:
-			return false, s.writable.Complete(ctx, key, claim.Token, []byte(settledResult), now)
+			return "", err
 		case claim.Outcome == dedup.InProgress:
-			return false, errors.New("a consumer or an interrupted command holds a claim on its dedup key; " +
-				"repeat the command after the lease expires")
-		case string(claim.Result) == settledResult:
-			return false, nil
+			return "", errClaimed
+		case claim.Outcome == dedup.Claimed:
+			// An error must not leave the claim behind, and a question without an answer is a doubt too.
+			doubt, err := maybeApplied()
+			claim.Result = []byte(Settled)
+			if doubt || err != nil || claim.TookOver || round > current {
+				claim.Result = []byte(SettledInDoubt)
+			}
+			if err := s.writable.Complete(ctx, key, claim.Token, claim.Result, now); err != nil {
+				return "", err
+			}
+		}
+		if state = string(claim.Result); state == Settled || state == SettledInDoubt {
+			if round >= current {
+				return state, nil
+			}
+			continue
 		}
 		// A new record begins at round 0, so it would reach the handler once the consumer's own entry had expired.
 		if err := dedup.Renew(ctx, s.renewing, key, now); err != nil {
-			return false, err
+			return "", err
 		}
 		record := dedup.Record{Outcome: dedup.Done, Result: claim.Result, HasResult: claim.HasResult}
 		if outcome.Of(record).Kind == outcome.Applied {
-			return true, nil
+			return Applied, nil
 		}
 	}
+}
+
+// rehearse makes every later write to the store do nothing, for a dry run.
+func (s *Store) rehearse() {
+	s.writable = rehearsal{peek: s.peek}
+	s.renewing = s.writable
+}
+
+// A rehearsal answers claims from what a store has now. It assumes that a running call will have no effect.
+type rehearsal struct {
+	dedup.Store // nil, because a settlement only claims and completes
+	peek        outcome.Peeker
+}
+
+func (r rehearsal) Claim(ctx context.Context, key dedup.Key, now dedup.Time) (dedup.Claim, error) {
+	stored, _, err := r.peek(ctx, key, 0) // At time 0 no claim has expired.
+	expired := dedup.Expired(stored.Expires, now)
+	if stored.Outcome == dedup.Done && !expired {
+		return dedup.Claim{Outcome: dedup.Done, Result: stored.Result, HasResult: stored.HasResult}, err
+	}
+	return dedup.Claim{Outcome: dedup.Claimed, TookOver: stored.Outcome == dedup.InProgress && expired}, err
+}
+
+func (rehearsal) Complete(context.Context, dedup.Key, dedup.Token, []byte, dedup.Time) error {
+	return nil
 }

@@ -19,7 +19,7 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/remedy"
 )
 
-// A Store is what a consumer has processed. Only [Topic.Settle] writes to it.
+// A Store is what a consumer has processed. Only a settlement writes to it.
 type Store struct {
 	StoreOptions
 	peek     outcome.Peeker
@@ -58,9 +58,10 @@ func forever(context.Context) (time.Duration, error) { return dedup.Forever, nil
 
 // NewStore returns a Store for a durable dedup store, which keeps expired claims until it is swept.
 func NewStore(store dedup.Store) *Store {
+	identity, _ := dedup.Identity(context.Background(), store) // Without one, the store passes no check of its owner.
 	return &Store{
-		StoreOptions: StoreOptions{Timeout: time.Minute},
-		peek:         store.Peek, writable: store, renewing: store, history: forever, close: func() {},
+		StoreOptions: StoreOptions{Timeout: time.Minute}, identity: identity,
+		peek: store.Peek, writable: store, renewing: store, history: forever, close: func() {},
 	}
 }
 

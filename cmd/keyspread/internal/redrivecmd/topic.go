@@ -266,6 +266,9 @@ func (t *Topic) findDeleted(ranges []profile.Range) (ids []string, unseen int64,
 			return nil, 0, fmt.Errorf("the journal belongs to the cluster %q, but this is the cluster %q; "+
 				"check the address, or use another journal", r.Failure.Cluster, t.cluster)
 		}
+		if r.Failure.Waiting {
+			continue
+		}
 		var partition int
 		var offset int64
 		suffix, ok := strings.CutPrefix(r.ID, t.name+"/")

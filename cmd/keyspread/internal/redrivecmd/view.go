@@ -196,6 +196,8 @@ func ResultView(flags remedy.Flags, r *Result) *reports.Document {
 		Basis: describeBasis(r.Basis, r.Topic, ""),
 	}
 	switch {
+	case r.Action == SettleWaiting:
+		describeWaiting(d, r)
 	case r.Action != DryRun && r.Action != Execute:
 		summarizeDecision(d, r)
 		summary := d.Table("")
@@ -207,6 +209,9 @@ func ResultView(flags remedy.Flags, r *Result) *reports.Document {
 		d.Summarize("No record is ready for a replay. See keyspread redrive status and approve.")
 	default:
 		describeRun(d, r)
+	}
+	if r.Rehearsed {
+		d.Note("Nothing was changed. To go ahead, remove --dry-run.")
 	}
 	streamTable(d, "Records", r.Records, func(o *Outcome) reports.Row {
 		return reports.Row{
@@ -225,14 +230,18 @@ func ResultView(flags remedy.Flags, r *Result) *reports.Document {
 
 func summarizeDecision(d *reports.Document, r *Result) {
 	records := units.Plural(len(r.Records), "record")
-	switch r.Action {
-	case Approve:
+	switch {
+	case r.Rehearsed && r.Action == Settle:
+		d.Summarize("Dry run: %s would be archived as settled, and each ID used up.", records)
+	case r.Rehearsed:
+		d.Summarize("Dry run: %s would be archived, which only stops replays.", records)
+	case r.Action == Approve:
 		d.Summarize("Approved %s.", records)
-	case Archive:
+	case r.Action == Archive:
 		d.Summarize("Archived %s, which only stops replays.", records)
 		d.Summarize("A reset of the offsets, or a new record with the same ID, still reaches the handler.")
 		d.Summarize("To prevent that for a record that you have settled by hand, archive it again with --settled.")
-	case Settle:
+	case r.Action == Settle:
 		d.Summarize("Archived %s as settled, and used up each ID in the consumer's store.", records)
 	}
 	applied := slices.DeleteFunc(slices.Clone(r.Records), func(o *Outcome) bool { return !o.AlreadyApplied })
@@ -243,6 +252,42 @@ func summarizeDecision(d *reports.Document, r *Result) {
 			table.Add(cell.Text("already applied", o.ID))
 		}
 	}
+}
+
+// waitingVerdicts has a sentence for each state of a waiting record, the most urgent first. The arguments are the
+// records, and "Settled" or its form for a dry run.
+var waitingVerdicts = []struct{ state, text string }{
+	{Applied, "Not settled: the consumer has applied %[1]s. If you have booked it by hand too, undo that."},
+	{Finished, "Not settled: the consumer has already applied or skipped %[1]s. Ask the receiver which."},
+	{SettledInDoubt, "%[2]s %[1]s, but an earlier call may have had an effect. Ask the receiver before you book it."},
+	{Settled, "%[2]s %[1]s, which the consumer has not applied."},
+}
+
+// describeWaiting says who has finished each waiting record. Only a clear settlement passes, so that a script can
+// book the payment by hand if the command succeeds.
+func describeWaiting(d *reports.Document, r *Result) {
+	verb := "Settled"
+	if r.Rehearsed {
+		verb = "Dry run: this would settle"
+	}
+	table := d.Table("")
+	for _, verdict := range waitingVerdicts {
+		same := slices.DeleteFunc(slices.Clone(r.Records), func(o *Outcome) bool { return o.State != verdict.state })
+		if len(same) == 0 {
+			continue
+		}
+		text := fmt.Sprintf(verdict.text, units.Plural(len(same), "record"), verb)
+		d.Summarize("%s", text)
+		if verdict.state != Settled {
+			d.Checks = append(d.Checks, reports.Check{Subject: r.Topic, Rule: verdict.state, Status: reports.Failed, Message: text})
+		}
+		for _, o := range same {
+			table.Add(cell.Text("record", o.ID), cell.Text("group", o.Group), cell.Text("dedup key", o.Key).If(o.Key != ""),
+				cell.Text("state", o.State))
+		}
+	}
+	d.Failure = "the consumer may have had an effect"
+	d.Note("The consumer passes over a settled record at its next try, so leave the offsets as they are.")
 }
 
 // unresolvedAdvice has the states that leave a record unresolved.

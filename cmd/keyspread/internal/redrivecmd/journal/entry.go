@@ -40,6 +40,7 @@ type Failure struct {
 	Scope   string           `json:"scope,omitempty"`   // scope of its dedup keys, which outlives a change of its name
 	Cluster string           `json:"cluster,omitempty"` // ID of the cluster that has the dead letter
 	Parent  string           `json:"parent,omitempty"`  // ID of the record whose replay failed, if any
+	Waiting bool             `json:"waiting,omitempty"` // The record has no dead letter; see [Queue.SettleWaiting].
 
 	// Origin is the earliest time at which the effect could have been applied: when the first message
 	// with this dedup key was produced. Use the creation time of the event, minus any clock skew, and not

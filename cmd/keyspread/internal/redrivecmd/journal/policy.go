@@ -146,6 +146,18 @@ func (q *Queue) Settle(ids []string, by, reason string, now Time) error {
 	return q.archive(ids, Entry{Time: now, Actor: by, Reason: reason, Disposition: Refused, Settled: true})
 }
 
+// SettleWaiting adds a record that has no dead letter, as settled by hand. It does nothing if the queue has the record.
+func (q *Queue) SettleWaiting(id string, failure Failure, by, reason string, now Time) error {
+	if _, known := q.Get(id); known {
+		return nil
+	}
+	failure.Waiting = true
+	return q.Move(
+		Entry{Time: now, ID: id, To: Quarantined, Actor: by, Reason: "the record waits in its topic", Failure: &failure},
+		Entry{Time: now, ID: id, From: Quarantined, To: Archived, Actor: by, Reason: reason, Disposition: Refused, Settled: true},
+	)
+}
+
 // archive completes the entry of a decision for each of the records, and applies the entries.
 func (q *Queue) archive(ids []string, decision Entry) error {
 	return q.moveEach(ids, func(r Record) (entries []Entry) {

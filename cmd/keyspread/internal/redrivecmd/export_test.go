@@ -1,0 +1,26 @@
+package redrivecmd
+
+import (
+	"bytes"
+	"context"
+
+	"github.com/keyspread/keyspread/bench/consumer/dedup"
+)
+
+// OnClaim calls before ahead of each claim of a key.
+func (s *Store) OnClaim(key dedup.Key, before func()) {
+	s.writable = watchedStore{s.writable, key, before}
+}
+
+type watchedStore struct {
+	dedup.Store
+	key    dedup.Key
+	before func()
+}
+
+func (s watchedStore) Claim(ctx context.Context, key dedup.Key, now dedup.Time) (dedup.Claim, error) {
+	if bytes.Equal(key, s.key) {
+		s.before()
+	}
+	return s.Store.Claim(ctx, key, now)
+}
