@@ -70,7 +70,19 @@ func (g *Group) Figures() string {
 	case g.Saved && (g.Trend == Grows || g.Trend == Shrinks):
 		doubt = "That assumes several commits between the tables."
 	}
-	return words.Join(" ", g.heading(), doubt)
+	return words.Join(" ", g.heading(), doubt, g.finished())
+}
+
+// finished explains why Kafka's tools show a larger lag. It is usually empty.
+func (g *Group) finished() string {
+	var total int64
+	for _, p := range g.Partitions {
+		total += p.Finished
+	}
+	if total == 0 {
+		return ""
+	}
+	return fmt.Sprintf("Kafka's tools also count %s.", units.Plural(total, "finished record"))
 }
 
 // withoutLag is a clause that says why the lag of some partitions is unknown.
@@ -151,6 +163,10 @@ var CauseNames = map[Kind]string{
 
 // evidence names a cause, and says what shows it.
 func (g *Group) evidence(c Cause) string {
+	if c.Reported {
+		return fmt.Sprintf("The consumer reports that the record %s has waited for %s.%s",
+			waitingID(c), roughTime(c.Seconds), also("Records also wait on", c.Partitions))
+	}
 	switch c.Kind {
 	case RecordsLost:
 		text := fmt.Sprintf("Group %s has lost records: about %s were deleted from %s before the group had read them.",
@@ -279,6 +295,11 @@ func (g *Group) doubt(c Cause) string {
 // Remedy says what to do now about a cause.
 func (g *Group) Remedy(c Cause) string {
 	const plan = "keyspread plan compares the remedies."
+	if c.Reported {
+		return "The consumer's log says why. If a service is down, the record goes on when that is back. " +
+			"If the record can never succeed, release it with keyspread redrive archive --settled, as keyspread guide " +
+			"repair shows. Do not shift the offset, because that repeats finished records."
+	}
 	switch c.Kind {
 	case RecordsLost:
 		return "To lose no more, raise retention.ms or retention.bytes. Only the producers can send those records again."
@@ -429,6 +450,12 @@ func offsetOf(p *Partition) string {
 		return "without a committed offset"
 	}
 	return fmt.Sprint("at offset ", p.Offset)
+}
+
+// waitingID returns the ID of the first waiting record of a cause, as redrive takes it.
+func waitingID(c Cause) string {
+	p := c.Partitions[0]
+	return fmt.Sprintf("%s/%d/%d", p.Topic, p.Partition, p.Wait.Offset)
 }
 
 func place(p *Partition) string { return partitionName(p) + " " + offsetOf(p) }

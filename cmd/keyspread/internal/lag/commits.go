@@ -121,7 +121,7 @@ func (d *diagnosis) align(t *track) (points []*Sample) {
 		point := *d.calmAt(from.Add(span / max(1, steps) * i))
 		point.Committed = slices.Clone(point.Committed)
 		for p, samples := range trusted {
-			point.Committed[p] = max(0, point.readable(p)-d.backlogAt(samples, point.Time, p))
+			point.Committed[p] = max(0, point.readable(p)-d.backlogAt(samples, point.Time, p)-point.Finished[p])
 		}
 		points = append(points, &point)
 	}

@@ -77,6 +77,7 @@ func (h *History) diagnose() *diagnosis {
 		d.askOverload()
 		d.askUnclear()
 	}
+	d.askWaits()
 	d.askUncommitted()
 	d.conclude()
 	return d
@@ -181,8 +182,9 @@ func (d *diagnosis) askSnapshot() (answered bool) {
 		for _, p := range t.Partitions {
 			offset := d.last().Committed[p]
 			switch lag := d.partitions[p].Lag; {
-			case t.unowned && !d.NoMembers && lag > markerOffsets:
+			case t.unowned && !d.NoMembers && d.hasRecords(d.last(), p):
 				abandoned = append(abandoned, d.partitions[p])
+			case d.waited(p) > 0: // See askWaits.
 			case lag > minBacklog && offset == 0 && !d.NoOffsets:
 				untouched = append(untouched, d.partitions[p])
 			case lag > minBacklog:
@@ -206,7 +208,7 @@ func (d *diagnosis) askStopped() (answered bool) {
 	var stopped []*track
 	var longest stall
 	for _, t := range d.tracks {
-		i := slices.IndexFunc(t.stalls, func(s stall) bool { return !s.held })
+		i := slices.IndexFunc(t.stalls, func(s stall) bool { return !s.held && !s.reported })
 		if i < 0 || d.isAbandoned(t) {
 			continue
 		}
@@ -269,6 +271,9 @@ func (d *diagnosis) askStalls() {
 		}
 		var stuck []stall
 		for _, s := range t.stalls {
+			if s.reported {
+				continue
+			}
 			if !s.held {
 				stuck = append(stuck, s)
 				continue
@@ -331,7 +336,7 @@ func (d *diagnosis) topicMoved(p int) bool {
 func (d *diagnosis) askAbandoned(t *track) {
 	c := Cause{Seconds: d.since(&d.calm[0]).Seconds()}
 	for _, p := range t.Partitions {
-		if d.lag(d.last(), p) > markerOffsets {
+		if d.hasRecords(d.last(), p) {
 			c.Partitions = append(c.Partitions, d.partitions[p])
 		}
 	}
@@ -408,12 +413,14 @@ func (d *diagnosis) conclude() {
 	})
 	merged := []Cause{}
 	for _, c := range g.Causes {
-		slices.SortStableFunc(c.Partitions, func(a, b *Partition) int { return cmp.Compare(b.Lag, a.Lag) })
+		if !c.Reported {
+			slices.SortStableFunc(c.Partitions, func(a, b *Partition) int { return cmp.Compare(b.Lag, a.Lag) })
+		}
 		if c.Member != nil {
 			c.Members = max(1, c.Members)
 		}
 		switch n := len(merged) - 1; {
-		case n < 0 || merged[n].Kind != c.Kind || merged[n].Deleted > 0:
+		case n < 0 || merged[n].Kind != c.Kind || merged[n].Deleted > 0 || merged[n].Reported != c.Reported:
 			merged = append(merged, c)
 		case c.Kind != CannotTell || merged[n].Candidates[0] == c.Candidates[0]: // Of different questions, one is enough.
 			merged[n].Members += c.Members

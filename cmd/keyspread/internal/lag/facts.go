@@ -67,6 +67,10 @@ func (p *Partition) atMost() int64 {
 func (d *diagnosis) describePartition(t *track, p int) *Partition {
 	out := &Partition{TopicPartition: d.Partitions[p], Offset: d.last().Committed[p], Waiting: slices.Contains(t.waiting, p)}
 	out.LagIsUnknown = d.lagIsUnknown(p)
+	out.Finished = d.last().Finished[p]
+	if wait, waits := d.last().Waits[p]; waits {
+		out.Wait = &wait
+	}
 	if !out.LagIsUnknown {
 		out.Lag = d.lag(d.last(), p)
 	}
@@ -105,7 +109,7 @@ func (d *diagnosis) describePartition(t *track, p int) *Partition {
 			out.LagSeconds = float64(out.Lag) / f.arrivalRate()
 		}
 	}
-	if d.Ages != nil && out.Lag > markerOffsets {
+	if d.Ages != nil && d.hasRecords(d.last(), p) {
 		out.LagSeconds = cmp.Or(d.Ages[p].Seconds(), out.LagSeconds)
 	}
 	return out

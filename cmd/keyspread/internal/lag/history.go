@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/keyspread/keyspread/bench/consumer"
 	"github.com/keyspread/keyspread/partition/assignor"
 )
 
@@ -67,6 +68,36 @@ type Sample struct {
 	Start       []int64      // the log start offset; nil or -1 if unknown
 	End         []int64      // the high watermark; -1 if unknown, which it can be only without a committed offset
 	Stable      []int64      // the last stable offset, at which a read_committed consumer waits; nil if unknown
+
+	// Only keyspread's consumer says more than its offset, in the metadata of a commit. Both maps may be nil.
+	Finished map[int]int64 // how many offsets from the committed one on need no more work
+	Waits    map[int]Wait  // the record that has been held up for longest
+}
+
+// AddCommit appends the commit of the next partition. The offset is -1 for none.
+func (s *Sample) AddCommit(of TopicPartition, offset int64, metadata string) {
+	p := len(s.Committed)
+	s.Committed = append(s.Committed, offset)
+	commit := consumer.ParseCommit(of.Topic, int32(of.Partition), offset, metadata)
+	if commit.Finished() == 0 && len(commit.Waits()) == 0 {
+		return
+	}
+	if s.Finished == nil {
+		s.Finished = map[int]int64{}
+		s.Waits = map[int]Wait{}
+	}
+	s.Finished[p] = commit.Finished()
+	for _, wait := range commit.Waits() {
+		if longest, found := s.Waits[p]; !wait.Since.IsZero() && (!found || wait.Since.Before(longest.Since)) {
+			s.Waits[p] = Wait{wait.Offset, wait.Since.UTC()}
+		}
+	}
+}
+
+// A Wait is a record that its consumer keeps trying.
+type Wait struct {
+	Offset int64     `json:"offset"`
+	Since  time.Time `json:"since"` // by the consumer's clock
 }
 
 // An Assignment is what one member reads.
@@ -138,13 +169,13 @@ func (h *History) length() time.Duration { return cmp.Or(h.since(h.first()), ass
 // isSnapshot reports whether the history cannot show any processing.
 func (h *History) isSnapshot() bool { return len(h.Samples) == 1 || h.NoOffsets }
 
-// position returns the committed offset of a partition. Without one, it returns the end at the start of the history,
-// because the consumer may have begun there.
+// position returns the committed offset of a partition, plus the offsets that are finished beyond it. Without a commit,
+// it returns the end at the start of the history, because the consumer may have begun there.
 func (h *History) position(s *Sample, p int) int64 {
 	if s.Committed[p] < 0 {
 		return h.first().End[p]
 	}
-	return s.Committed[p]
+	return s.Committed[p] + s.Finished[p]
 }
 
 // start returns the log start offset of a partition, or 0 if that is unknown.
@@ -188,6 +219,12 @@ func (h *History) lag(s *Sample, partitions ...int) (total int64) {
 		total += max(0, s.End[p]-h.position(s, p))
 	}
 	return total
+}
+
+// hasRecords reports whether the lag of a partition is more than transaction markers.
+func (h *History) hasRecords(s *Sample, p int) bool {
+	_, waits := s.Waits[p]
+	return waits || s.Finished[p] > 0 || h.lag(s, p) > markerOffsets
 }
 
 // readable returns the offset up to which a member can fetch. The broker does not show the isolation level, so this

@@ -102,7 +102,7 @@ func (g *Group) inactiveSeconds() float64 {
 // Facts are what the offsets show about a group, a member or a partition, without any judgement of the cause.
 // Rates are in records per second, and are 0 if the samples have no times.
 type Facts struct {
-	Lag int64 `json:"lag"` // in offsets, at the last sample, as Kafka's tools count it
+	Lag int64 `json:"lag"` // in offsets, at the last sample; Kafka's tools also count Partition.Finished
 	// LagSeconds is the age of the oldest waiting record. Without timestamps, it is the time in which that much arrives.
 	LagSeconds  float64 `json:"lagSeconds,omitempty"`
 	Trend       Trend   `json:"trend"`
@@ -152,6 +152,9 @@ type Partition struct {
 	LagIsUnknown bool `json:"lagIsUnknown,omitempty"`
 	// Waiting means that the partition stood still while its member worked on the backlog of another.
 	Waiting bool `json:"waiting,omitempty"`
+	// Finished and Wait are what keyspread's consumer reports; see [Sample].
+	Finished int64 `json:"finished,omitempty"`
+	Wait     *Wait `json:"wait,omitempty"`
 }
 
 // A Kind is one of the reasons for lag.
@@ -214,6 +217,7 @@ type Cause struct {
 	Members    int          `json:"members,omitempty"`    // that are affected in all; for IdleMembers, the idle ones
 	Partitions []*Partition `json:"partitions,omitempty"` // that stand still or are hot; the worst first
 	Seconds    float64      `json:"seconds,omitempty"`    // for which those have been seen to stand still
+	Reported   bool         `json:"reported,omitempty"`   // Each of Partitions has a Wait, and Seconds is that of the first.
 
 	// Deleted is the offsets of Partitions that were deleted before the group had committed them. Skipped is those that
 	// were still there, and that the group passed over when it went on from the end of the log.

@@ -1,6 +1,7 @@
 package lag
 
 import (
+	"cmp"
 	"slices"
 	"time"
 )
@@ -10,6 +11,7 @@ type stall struct {
 	partition int
 	start     *Sample // since which that is so
 	held      bool    // the member has read up to a transaction that has been open all that time
+	reported  bool    // the consumer names the record that it keeps trying
 	proved    bool    // it has lasted long enough to be a fault
 	// open means that watching for longer could still prove the stall, or end it.
 	open bool
@@ -23,7 +25,7 @@ type stall struct {
 func (d *diagnosis) stallStart(samples []Sample, p int) (start *Sample) {
 	for i := range slices.Backward(samples) {
 		s := &samples[i]
-		if s.Committed[p] != d.last().Committed[p] || d.lag(s, p) <= markerOffsets || s.start(p) >= s.End[p] {
+		if s.Committed[p] != d.last().Committed[p] || !d.hasRecords(s, p) || s.start(p) >= s.End[p] {
 			break
 		}
 		start = s
@@ -35,6 +37,10 @@ func (d *diagnosis) stallStart(samples []Sample, p int) (start *Sample) {
 func (d *diagnosis) findStalls(t *track) {
 	for _, p := range t.Partitions {
 		start := d.stallStart(d.calm, p)
+		if d.waited(p) > 0 {
+			t.stalls = append(t.stalls, stall{partition: p, start: cmp.Or(start, d.last()), reported: true})
+			continue
+		}
 		// A table does not show when the records arrived, so a standstill since the first one is only a suspicion.
 		fresh := d.Saved && start == d.last() && d.first().Committed[p] == start.Committed[p] && d.lag(start, p) > minBacklog
 		if fresh {
@@ -74,6 +80,41 @@ func (d *diagnosis) findStalls(t *track) {
 		}
 	}
 	slices.SortStableFunc(t.stalls, func(a, b stall) int { return a.start.Time.Compare(b.start.Time) })
+}
+
+// waited returns for how long the consumer of a partition has been trying one record. It is 0 for a short wait that
+// began during the watch, because a healthy group has some of those at any moment.
+func (d *diagnosis) waited(p int) time.Duration {
+	wait, waits := d.last().Waits[p]
+	length := d.last().Time.Sub(wait.Since)
+	switch {
+	case waits && wait == d.first().Waits[p]:
+		return max(length, d.since(d.first()), time.Second) // The consumer's clock may be ahead.
+	case waits && length >= minWait:
+		return length
+	}
+	return 0
+}
+
+// askWaits passes on what the consumers report about their waiting records. That needs no inference from the offsets.
+func (d *diagnosis) askWaits() {
+	waiting := slices.DeleteFunc(d.everyPartition(), func(p int) bool { return d.waited(p) == 0 })
+	if len(waiting) == 0 {
+		return
+	}
+	slices.SortStableFunc(waiting, func(a, b int) int { return cmp.Compare(d.waited(b), d.waited(a)) })
+	c := Cause{Kind: StuckPartition, Reported: true, Seconds: d.waited(waiting[0]).Seconds()}
+	for _, p := range waiting {
+		c.Partitions = append(c.Partitions, d.partitions[p])
+	}
+	switch {
+	case d.waited(waiting[0]) < minWait:
+		d.open = true
+		c.Kind, c.Check, c.Candidates = CannotTell, ReadLog, []Kind{StuckPartition}
+	case len(waiting) > max(1, len(d.Partitions)/2) && d.flow(d.first(), d.last(), d.everyPartition()...).processed == 0:
+		c.Kind = GroupStopped // So many records are unlikely to have faults of their own.
+	}
+	d.add(c)
 }
 
 // exceedsCommitInterval reports whether a partition has stood still for too long to be waiting for its next commit.

@@ -49,6 +49,9 @@ const (
 	assumedInterval = 100 * time.Second
 	// minPatience is the shortest standstill that is called a fault. Kafka Connect commits only once a minute.
 	minPatience = 75 * time.Second
+	// minWait is the shortest wait for one record that is a fault, if the consumer reports it. By default that is about ten
+	// tries. A shorter time would report a failover of the database, and a longer one would prolong the usual watch.
+	minWait = 30 * time.Second
 	// patiencePeriods makes the default patience 2 minutes, in which a Java consumer finishes a full poll at 240 ms
 	// per record.
 	patiencePeriods = 4

@@ -198,7 +198,7 @@ func (w *watcher) sample(ctx context.Context) error {
 			if !ok {
 				commit.At = -1
 			}
-			s.Committed = append(s.Committed, commit.At)
+			s.AddCommit(p, commit.At, commit.Metadata)
 			s.Start = append(s.Start, starts[p].Offset)
 			s.Stable = append(s.Stable, stable[p].Offset)
 			s.End = append(s.End, ends[p].Offset)
