@@ -52,16 +52,19 @@ var (
 
 // hasGroups allows for whatever a terminal shows above the table, such as a prompt or the messages of kubectl.
 func hasGroups(s sample) bool {
-	left := 20 // Further down, the words of a header are more likely to be part of a record.
+	if !bytes.Contains(s.text, []byte("PARTITION")) { // Most inputs need not be split into fields.
+		return false
+	}
+	left := 20 // Further down, the words of a header may be part of a record, so a row must confirm them.
+	hasHeader := false
 	for line := range s.lines() {
-		if isGroupHeader(strings.Fields(string(line))) {
+		fields := strings.Fields(string(line))
+		hasHeader = hasHeader || isGroupHeader(fields)
+		if hasHeader && (left > 0 || hasOffsets(fields)) {
 			return true
 		}
 		if !isGroupMessage(line) {
 			left--
-		}
-		if left == 0 {
-			break
 		}
 	}
 	return false
@@ -102,7 +105,7 @@ func readGroups(src *source, in *collector) error {
 		case isGroupHeader(fields):
 			r.heading, r.columns, in.header = line, fields, true
 			r.width = 1 + max(r.column("PARTITION"), r.column("LOG-END-OFFSET"), r.column("LAG"))
-		case in.format == RpkGroup && summary != nil && (r.columns == nil || len(fields) < r.width && fields[0] == "GROUP"):
+		case in.format == RpkGroup && summary != nil && r.inSummary(fields):
 			r.summary(summary[1], summary[2])
 		case r.isChatter(fields):
 		case r.columns == nil:
@@ -119,19 +122,53 @@ func readGroups(src *source, in *collector) error {
 	})
 }
 
-// isChatter reports whether a line is something else that the terminal showed, and no row or part of one.
-func (r *groupReader) isChatter(fields []string) bool {
-	numbers := countFunc(fields, func(field string) bool { return isInteger([]byte(field)) })
-	if r.columns == nil {
-		return numbers < 2 // A row has at least a partition and an offset. Here, its header would have been cut off.
+// rowOffsets matches a partition, its committed offset, the start offset of rpk, its end offset and its lag.
+var rowOffsets = regexp.MustCompile(`[^\d :]\d* \d+ (\d+|-) (?:\d+ )?(\d+) (-?\d+|-)(?: \D|$)`)
+
+// hasOffsets recognises a row without the help of a header: its lag is the difference of its offsets. The numbers of a
+// date or of another tool do not add up like that.
+func hasOffsets(fields []string) bool {
+	m := rowOffsets.FindStringSubmatch(strings.Join(fields, " "))
+	if m == nil {
+		return false
 	}
-	if len(fields) >= r.width { // Only the row of an idle member has no numbers.
-		return numbers == 0 && !slices.Contains(fields, "-")
-	}
-	return numbers == 0 && !r.src.cut && !strings.HasPrefix(r.label, fields[0]) && r.label != ""
+	committed, hasCommit := parseUint([]byte(m[1]))
+	end, _ := parseUint([]byte(m[2]))
+	return !hasCommit || m[3] == strconv.FormatInt(end-committed, 10)
 }
 
+// isChatter reports whether a line is something else that the terminal showed, such as the output of date, and no row
+// or part of one.
+func (r *groupReader) isChatter(fields []string) bool {
+	if r.columns == nil { // A row here has lost its header, and its group must not vanish without an error.
+		return !hasOffsets(fields)
+	}
+	first := r.column("PARTITION")
+	cells := fields[min(first, len(fields)):min(r.width, len(fields))] // those under the headings of numbers
+	numbers := countFunc(cells, func(cell string) bool { return cell == "-" || isInteger([]byte(cell)) })
+	switch {
+	case 2*numbers > r.width-first || hasOffsets(fields):
+		return false
+	case len(cells) == 0: // A row may have been cut before its partition.
+		return !r.src.cut && !strings.HasPrefix(r.label, fields[0]) && r.label != ""
+	}
+	// A row with bad cells still has the width of the table or continues its group, and has no time of day.
+	fits := len(fields) == len(r.columns) || fields[0] == r.label || r.label == ""
+	isDamaged := numbers > 0 && fits && !slices.ContainsFunc(fields, timeOfDay.MatchString)
+	return numbers < len(cells) && !isDamaged
+}
+
+var timeOfDay = regexp.MustCompile(`^\d\d?:\d\d`)
+
 func (r *groupReader) column(name string) int { return slices.Index(r.columns, name) }
+
+// inSummary reports whether a line starts a summary of rpk or continues one. A log line above it can start with ERROR too.
+func (r *groupReader) inSummary(fields []string) bool {
+	if fields[0] == "GROUP" {
+		return r.columns == nil || len(fields) < r.width
+	}
+	return r.columns == nil && r.group != ""
+}
 
 func (r *groupReader) summary(name, value string) {
 	if name == "GROUP" {

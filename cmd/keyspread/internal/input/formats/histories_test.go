@@ -171,6 +171,33 @@ func TestHistories(t *testing.T) {
 	assert.Assert(t, !s[0].Time.IsZero() && s[1].Time.Sub(s[0].Time) == time.Minute)
 }
 
+func TestLinesAroundTablesAreSkipped(t *testing.T) {
+	for _, tables := range [][]string{{savedTable(t, "first"), savedTable(t, "stuck")}, {rpkGroupOutput}} {
+		want, err := historiesOf("", 0, strings.Join(tables, ""))
+		assert.NilError(t, err)
+		check := func(line, text string) {
+			got, err := historiesOf("", 0, text)
+			assert.NilError(t, err, line)
+			assert.DeepEqual(t, writeHistories(got), writeHistories(want))
+		}
+		for _, line := range []string{
+			"Wed Dec 30 03:44:00 UTC 2026", "Wed 30 Dec 2026 03:44:00 AM UTC", "Mi 30. Dez 03:44:00 CET 2026",
+			"mer. 30 déc. 2026 03:44:00 CET", "2026年 12月 30日 水曜日 03:44:00 JST", "Thứ tư, 30 Tháng 12 năm 2026 03:44:00 +07",
+			"Wed, 30 Dec 2026 03:44:00 -0300", "2026-12-30T03:44:00+00:00", "2026-12-30 03:44:00", "1798602240",
+			"--- run 2 of 3 ---",
+		} {
+			line += "\n"
+			check(line, line+strings.Join(tables, line)+line)
+		}
+		for _, line := range []string{
+			"2026 12 30 03 44 00", "Swap: 0 0 0 0", "ERROR StatusLogger found no configuration", "a,1", `{"level":"info"}`,
+			"\tTopic: orders\tPartition: 0\tLeader: 1\tReplicas: 1\tIsr: 1",
+		} {
+			check(line, strings.Repeat(line+"\n", 100)+strings.Join(tables, ""))
+		}
+	}
+}
+
 func TestHistoriesErrors(t *testing.T) {
 	first, second := savedTable(t, "first"), savedTable(t, "second")
 	upTo := func(text, end string) string { return text[:strings.Index(text, end)+len(end)] }
