@@ -127,6 +127,8 @@ func (b *batch) setField(r *row, column role, text []byte, null bool) (readErr *
 	switch {
 	case column == keyRole:
 		r.key, r.null = text, null
+	case column == countRole && b.weighting.summed:
+		readErr = b.weighting.add(r, text, null)
 	case column == countRole:
 		readErr = b.weighting.set(r, text)
 	// A missing size is not an error, because a tombstone has none. The sizes are then too low, so there is a warning.

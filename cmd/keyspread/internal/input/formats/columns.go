@@ -21,6 +21,7 @@ import (
 // starting at 1, and needs no header. A selected column must exist and has only that role.
 //
 // Key may join several columns with "+". They keep any other role; see [partition.JoinKey].
+// Count may be a range of columns such as mon..sun, which are added up.
 type Columns struct {
 	Key, Count, Bytes, Tenant, Time, Partition string
 }
@@ -49,7 +50,9 @@ func columnNumber(name string) int {
 
 // byPosition reports whether c selects at least one column and uses only positions, not names.
 func (c Columns) byPosition() bool {
-	isPosition := func(name string) bool { return columnNumber(name) > 0 }
+	isPosition := func(name string) bool {
+		return every(strings.Split(name, rangeSeparator), func(end string) bool { return columnNumber(end) > 0 })
+	}
 	return len(c.roles()) > 0 && every(c.roles(), func(r role) bool { return every(strings.Split(*c.field(r), "+"), isPosition) })
 }
 
@@ -292,7 +295,10 @@ func (c Columns) index(header []string, withTime bool) (columnIndex, *ReadError)
 	if parts := c.keyParts(header); parts != nil {
 		index[keyRole] = parts[0]
 	}
-	if readErr := c.missing(header); readErr != nil || index[keyRole] >= 0 {
+	if parts := c.countParts(header); parts != nil {
+		index[countRole] = parts[0]
+	}
+	if readErr := cmp.Or(c.missing(header), c.checkRange(header)); readErr != nil || index[keyRole] >= 0 {
 		return index, readErr
 	}
 	return index, c.noKeyError(header)
@@ -330,9 +336,12 @@ func (in *collector) describe(index columnIndex, header []string) string {
 		text += " (each row counts 1)"
 	}
 	var unused []string
-	keyParts := in.Columns.keyParts(header)
+	parts := in.Columns.keyParts(header)
+	if counted {
+		parts = append(parts, in.Columns.countParts(header)...)
+	}
 	for i, name := range header {
-		if slices.Contains(index[:], i) || slices.Contains(keyParts, i) {
+		if slices.Contains(index[:], i) || slices.Contains(parts, i) {
 			continue
 		}
 		if s := in.reading.shares; s.perRecord > 0 && s.name == name {
@@ -444,6 +453,9 @@ func (c Columns) find(header []string, want role) int {
 	if parts := c.keyParts(header); want == keyRole && parts != nil {
 		return parts[0]
 	}
+	if parts := c.countParts(header); want == countRole && parts != nil {
+		return parts[0]
+	}
 	return slices.IndexFunc(header, func(name string) bool {
 		r, _ := c.role(name)
 		return r == want
@@ -451,6 +463,12 @@ func (c Columns) find(header []string, want role) int {
 }
 
 func (c Columns) has(header []string, r role) bool { return c.find(header, r) >= 0 }
+
+// hasRole reports whether a column has a role of its own, or is a part of the key.
+func (c Columns) hasRole(header []string, column int) bool {
+	r, _ := c.role(header[column])
+	return r != unused || slices.Contains(c.keyParts(header), column)
+}
 
 // likely guesses the column for a role from its name. It returns "" if no name fits.
 func (c Columns) likely(header []string, r role) string {

@@ -40,6 +40,11 @@ func findColumn(header []string, name string) int {
 	if n := columnNumber(name); n > 0 && n <= len(header) && !strings.Contains(name, "+") {
 		return n - 1
 	}
+	return findName(header, name)
+}
+
+// findName returns the index of the first column with a name, even if that name is a number, or -1.
+func findName(header []string, name string) int {
 	return slices.IndexFunc(header, func(h string) bool { return columnName(h) == columnName(name) })
 }
 

@@ -105,14 +105,15 @@ func isKeyListRow(row []string) bool {
 
 // A tableReader converts CSV or TSV records to rows. It does not change after the header.
 type tableReader struct {
-	in       *collector
-	sample   table
-	columns  columnIndex
-	roles    []role // those that have a column
-	keyParts []int  // columns of a composite key
-	offset   int    // the column of the offsets, or -1
-	topic    int    // likewise for the topics
-	width    int    // fields per record
+	in         *collector
+	sample     table
+	columns    columnIndex
+	roles      []role // those that have a column
+	keyParts   []int  // columns of a composite key
+	countParts []int  // columns of a count that is a range
+	offset     int    // the column of the offsets, or -1
+	topic      int    // likewise for the topics
+	width      int    // fields per record
 }
 
 func readDelimited(src *source, in *collector) error {
@@ -245,11 +246,13 @@ func (d *tableReader) findColumns(header []string) (readErr *ReadError) {
 	if in.onSample != nil && !in.Columns.isSet() && len(header) == 2 && isInteger([]byte(header[1])) {
 		in.Columns = Columns{Key: "1", Partition: "2"}
 	}
-	isData := in.Columns.byPosition() && !t.hasHeader()
+	namesKey := in.Columns.Key == "" && in.Columns.has(header, keyRole) // as the header key,1,2 does
+	isData := in.Columns.byPosition() && !t.hasHeader() && !namesKey
 	if isData {
 		header = columnNumbers(len(header))
 		// The methods of a table expect a header, so the numbers of the columns serve as one.
 		t.rows = slices.Concat([][]string{header}, t.rows)
+		t.headerless = true
 	}
 	in.Columns = in.Columns.resolve(header)
 	in.ignoreStalePartitions(header)
@@ -280,6 +283,8 @@ func (d *tableReader) findColumns(header []string) (readErr *ReadError) {
 		return readErr
 	}
 	d.keyParts = in.Columns.keyParts(header)
+	d.countParts = in.Columns.countParts(header)
+	in.reading.summed = d.countParts != nil // The sample may have been too short for infer.
 	d.offset = findColumn(header, offsetColumn)
 	// A file that is written as "120, user-7" has a space before every key. The space changes the hash, but trimming it
 	// would be wrong if the producer really sends it. So the keys stay as they are, with a warning.
@@ -335,6 +340,11 @@ func (d *tableReader) setRow(b *batch, r *row, record *csvRecord) *ReadError {
 			return readErr
 		}
 	}
+	for i := 1; i < len(d.countParts); i++ { // The first part has the role.
+		if readErr := d.setField(b, r, countRole, record, d.countParts[i]); readErr != nil {
+			return readErr
+		}
+	}
 	// The topic and the offset have no role in the counts. They only show whether the export is complete and from one
 	// topic.
 	if d.topic >= 0 {
@@ -374,6 +384,12 @@ func (d *tableReader) locate(record *csvRecord, err *ReadError) {
 	}
 	role := slices.Index(roleNames[:], cmp.Or(err.Field, countColumn))
 	field := max(d.columns[role], 0)
+	for _, part := range d.countParts {
+		if text, _ := record.field(part); err.Field == countColumn && quote(text) == err.Text {
+			field = part
+			break
+		}
+	}
 	text, _ := record.field(field)
 	line, column := position(record.raw, int(record.fields[field].start))
 	err.Line += line

@@ -21,7 +21,7 @@ import (
 //	amount, status, user_id       see below          one record each
 //
 // If many keys have exactly one row in every period, the rows are no records whatever their columns are called. Then
-// even amount or size gets both readings.
+// even amount or size gets both readings. In a wide table, the second reading is the sum of a series; see wide.go.
 //
 // Neither would be enough alone. The result of GROUP BY customer has the same structure as a list of orders with their
 // prices, and a record can have a field named events.
@@ -80,7 +80,8 @@ func hasWord(name string, list []string) bool {
 type reading struct {
 	Columns // the user's, and those that were inferred
 	weighting
-	hasTimes      bool // the table has a time column, whether or not it is read
+	countSelector string // selects the doubted count, if its name does not
+	hasTimes      bool   // the table has a time column, whether or not it is read
 	inferredTime  bool
 	shares        shareColumn
 	areRates      bool // the count column has records per unit of time
@@ -96,11 +97,12 @@ func (t table) read(c Columns) reading {
 	}
 	var numbers, times, others []int // the columns without a role
 	perRecordTimes := false
+	countParts := c.countParts(header)
 	// Sort the columns without a role into periods, possible counts and the rest. One column of exact times is enough
 	// to show that the rows may be single records.
 	for i, name := range header {
 		role, _ := c.role(name)
-		isFree := role == unused && !slices.Contains(c.keyParts(header), i) && findColumn(header, name) == i
+		isFree := !c.hasRole(header, i) && !slices.Contains(countParts, i) && findName(header, name) == i
 		switch isTime := role == timeRole || t.mostCells(i, looksLikeTime); {
 		case isTime && (isFree || role == timeRole) && !t.isBucket(i):
 			perRecordTimes = true
@@ -137,16 +139,35 @@ func (t table) read(c Columns) reading {
 		}
 		others = append(others, slices.DeleteFunc(numbers, func(i int) bool { return i == count })...)
 	}
+	// A series replaces a single doubted column. Names of periods are themselves a reason for doubt, even if a key has
+	// several rows, unless the table is a trace: its keys repeat at exact times.
+	if seeksCount && (r.Count == "" || r.doubted) {
+		series, kind := t.series(c)
+		isTrace := perRecordTimes && keyed && distinct(t.column(c.find(header, keyRole))) < len(t.rows)
+		isUnnamed := r.doubted && meaningOf(r.Count) < proportion
+		if kind == periodSeries && !isTrace || kind != noSeries && isUnnamed {
+			r.Count = series
+			r.doubted, r.onlyIfRegular = true, false
+		}
+	}
 	count := r.find(header, countRole)
 	if count < 0 || r.doubted {
 		return r
 	}
 	name := header[count]
 	isProportion := meaningOf(name) == proportion || hasWord(name, proportionWords) // The user can select any name.
-	r.scale = scaleFor(t.column(count)[1:], isProportion)
-	r.shares = t.shareColumn(count, r.scale)
 	hasUnit := t.mostCells(count, isRate)
-	r.areRates = r.scale > 0 && (hasUnit || perSecondName.MatchString(strings.Join(wordsOf(name), "")))
+	if countParts == nil {
+		r.scale = scaleFor(t.column(count)[1:], isProportion)
+		r.shares = t.shareColumn(count, r.scale)
+		r.areRates = r.scale > 0 && (hasUnit || perSecondName.MatchString(strings.Join(wordsOf(name), "")))
+	} else { // A sum of rates or shares over several periods gives only proportions.
+		var cells []string
+		for _, column := range countParts {
+			cells = append(cells, t.column(column)[1:]...)
+		}
+		r.scale = scaleFor(cells, isProportion)
+	}
 	others = slices.DeleteFunc(others, func(i int) bool {
 		_, _, isShare := t.shares(i)
 		return isShare && t.mostCells(i, numeric.MatchString)
@@ -288,6 +309,11 @@ func (in *collector) infer(t table) {
 	}
 	in.reading = t.read(in.Columns)
 	in.Columns = in.reading.Columns
+	in.reading.summed = in.Columns.countParts(t.first()) != nil
+	// In JSON, a single member is always selected by its name.
+	if count := findName(t.first(), in.Columns.Count); count >= 0 && in.format != NDJSON {
+		in.reading.countSelector = selector(t.first(), count)
+	}
 	in.reading.hasTimes = in.Columns.has(t.first(), timeRole) || in.Columns.Time != ""
 	// Rates and shares give the proportions of the keys, but the number of records is made up; see scaleFor.
 	if in.reading.scale > 0 {
@@ -330,6 +356,7 @@ func (in *collector) compareReadings(keys *partition.KeyTable) {
 	}
 	counted := in.Columns
 	counted.Key, counted.Tenant = "", "" // These have their own flags, which stay as they are.
+	counted.Count = cmp.Or(in.reading.countSelector, counted.Count)
 	single := counted
 	single.Count = noColumn
 	f := finding.Finding{Code: finding.UnusedCount, Severity: finding.Note, Subject: single.flags(), Other: counted.flags()}

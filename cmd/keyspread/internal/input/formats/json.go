@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"math"
 	"regexp"
 	"slices"
 	"strings"
@@ -122,6 +123,7 @@ type jsonReader struct {
 	columns    atomic.Pointer[Columns]
 	firstNames []string // members of the first object
 	seen       roleSet
+	inRange    map[string]bool // by member of the first object; nil unless the count is a range
 
 	skipping, lineStart bool   // see skipBadObject
 	reportFormat        func() // does so only once
@@ -135,7 +137,12 @@ func readJSON(src *source, in *collector, columns *Columns) error {
 	j := &jsonReader{src: src, in: in, reportFormat: sync.OnceFunc(in.reportFormat)}
 	j.columns.Store(columns)
 	if columns == nil {
-		in.infer(src.sample(sampleSize).objects())
+		t := src.sample(sampleSize).objects()
+		in.infer(t)
+		if readErr := in.Columns.checkRange(t.first()); readErr != nil {
+			return src.sampleError(readErr)
+		}
+		j.inRange = in.Columns.membersInRange(t.first())
 	}
 	// rpk indents its objects over several lines. Only a brace in the first column is likely to start a new object.
 	if err := readChunks(src, in.batches(), "\n{", j.fill, j.addChunk); err != nil {
@@ -155,6 +162,20 @@ func readJSON(src *source, in *collector, columns *Columns) error {
 	return nil
 }
 
+// membersInRange says for each member of the first object whether the count includes it, because later objects can have
+// another order. The result is nil unless the count is a range.
+func (c Columns) membersInRange(names []string) map[string]bool {
+	parts := c.countParts(names)
+	if parts == nil {
+		return nil
+	}
+	inRange := map[string]bool{}
+	for i, name := range names {
+		inRange[name] = slices.Contains(parts, i)
+	}
+	return inRange
+}
+
 // A jsonBatch holds the objects at the start of a chunk, up to the first that is incomplete or not strictly valid.
 type jsonBatch struct {
 	batch
@@ -166,8 +187,9 @@ type jsonBatch struct {
 	format  Format
 	times   bool
 	columns *Columns
-	roles   []memberRole // cached role of each member position, because most objects have the same members
-	layout  jsonLayout   // of the last object
+	inRange map[string]bool // as in jsonReader
+	roles   []memberRole    // cached role of each member position, because most objects have the same members
+	layout  jsonLayout      // of the last object
 }
 
 // A jsonLayout holds the positions of the members that are read, or -1.
@@ -175,6 +197,8 @@ type jsonLayout struct {
 	index         columnIndex
 	topic, offset int
 	keyParts      []int // nil unless the key is composite
+	countParts    []int // the members in the range of the count, after the first
+	unplaced      int   // a member that may belong to that range, but is not in the first object
 	duplicate     int   // a member that repeats a role
 	nullTime      bool  // a time was passed over, so the layout does not follow from the names alone
 }
@@ -194,6 +218,7 @@ func (j *jsonReader) reset(b *jsonBatch) {
 	b.format = j.in.format
 	b.times = j.in.Times != NoTimes
 	b.columns = j.columns.Load()
+	b.inRange = j.inRange
 }
 
 func (j *jsonReader) fill(b *jsonBatch, text []byte, _ error) {
@@ -342,15 +367,23 @@ func (j *jsonReader) skipBadObject() {
 }
 
 func (b *jsonBatch) findLayout() jsonLayout {
-	l := jsonLayout{index: newColumnIndex(), topic: -1, offset: -1, duplicate: -1}
+	l := jsonLayout{index: newColumnIndex(), topic: -1, offset: -1, duplicate: -1, unplaced: -1}
 	for i, m := range b.members {
 		if i == len(b.roles) || b.roles[i].name != string(m.name) {
 			r, rank := b.columns.role(string(m.name))
 			b.roles = append(b.roles[:i], memberRole{string(m.name), r, rank})
 		}
 		r, rank := b.roles[i].role, b.roles[i].rank
+		isPart, isKnown := b.inRange[b.roles[i].name]
+		if isPart {
+			r = countRole
+		}
 		b.seen |= 1 << r
 		switch {
+		case isPart && l.index[r] >= 0:
+			l.countParts = append(l.countParts, i)
+		case r == unused && b.inRange != nil && !isKnown:
+			l.unplaced = i
 		case r == unused, r == timeRole && !b.times:
 		// An object can have both time and ts. If the preferred member is null, the other member is used.
 		case r == timeRole && string(m.value) == "null":
@@ -425,6 +458,20 @@ func (b *jsonBatch) setRow(r *row, object []byte) (place []byte, _ *ReadError) {
 			if readErr := b.setMember(r, role, &members[i]); readErr != nil {
 				return members[i].value, readErr
 			}
+		}
+	}
+	for _, i := range l.countParts {
+		if readErr := b.setMember(r, countRole, &members[i]); readErr != nil {
+			return members[i].value, readErr
+		}
+	}
+	if l.unplaced >= 0 && b.weighting.doubted {
+		r.weight = math.NaN() // The sum is unknown, so the two readings may differ.
+	} else if l.unplaced >= 0 {
+		return members[l.unplaced].value, &ReadError{
+			Field: countColumn, Text: quote(members[l.unplaced].value),
+			Problem: "member " + quote(members[l.unplaced].name) + " is not in the first object, which defines the range",
+			Fix:     "give the first object all members",
 		}
 	}
 	if l.topic >= 0 {

@@ -153,6 +153,8 @@ func (p *parquetReader) columns(root *parquet.Column) *ReadError {
 		positions := []int{index[r]}
 		if parts := p.in.Columns.keyParts(header); r == keyRole && parts != nil {
 			positions, p.composite = parts, true
+		} else if r == countRole && p.in.reading.summed {
+			positions = p.in.Columns.countParts(header)
 		} else if index[r] < 0 {
 			continue
 		}

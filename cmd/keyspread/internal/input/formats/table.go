@@ -14,8 +14,9 @@ import (
 
 // A table is the start of an input that has columns. It is used to detect separator, header and columns.
 type table struct {
-	separator byte
-	rows      [][]string
+	separator  byte
+	rows       [][]string
+	headerless bool // the first row has the numbers of the columns, and is not from the input
 }
 
 // rowsPerOutlier lets about one row in 10 break a pattern, such as the number of fields. A few damaged rows should be
@@ -124,12 +125,12 @@ func isWeight(cell string) bool {
 }
 
 // hasHeader guesses whether the first row names the columns. A header contains no number or time,
-// and has either a typical column name or a text cell above a numeric column.
+// and has either a typical column name or a text cell above a numeric column. The exception is a wide table.
 func (t table) hasHeader() bool {
 	// Both mistakes matter. A header that is read as data adds a key. Data that is read as a header loses the first
 	// row, which is the hot key if the table is sorted by count.
 	if slices.ContainsFunc(t.first(), isNumberOrTime) {
-		return false
+		return len(t.rows) > 1 && listsPeriods(t.first()) && !slices.ContainsFunc(t.rows[1:], listsPeriods)
 	}
 	for i, cell := range t.first() {
 		name := columnName(cell)

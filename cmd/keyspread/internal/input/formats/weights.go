@@ -17,6 +17,28 @@ import (
 type weighting struct {
 	scale   float64 // records per unit, if the column holds rates or shares
 	doubted bool    // the column may not be a count, so each row is one record; see compareReadings
+	summed  bool    // the count is a range of columns
+}
+
+// add is like set for one column of a range.
+func (w weighting) add(r *row, text []byte, null bool) *ReadError {
+	if !w.doubted && !r.counted {
+		r.counted = true
+		r.records = 0
+	}
+	if null || isEmptyCell(string(text)) {
+		return nil
+	}
+	var part row
+	if readErr := w.set(&part, text); readErr != nil {
+		return readErr
+	}
+	if part.records > math.MaxInt64-r.records {
+		return &ReadError{Field: countColumn, Text: quote(text), Problem: "the sum of the row is too large"}
+	}
+	r.records += part.records
+	r.weight += part.weight
+	return nil
 }
 
 // set parses a value of the count column into a row.
