@@ -75,7 +75,24 @@ func Parse(r io.Reader, name string) (*Document, error) {
 	case len(docs) > 1:
 		return nil, docs[1].ErrorAt("", "unexpected second document", "move it to its own file")
 	}
+	if err := docs[0].refuseResult(); err != nil {
+		return nil, err
+	}
 	return docs[0], nil
+}
+
+// refuseResult returns an error for the JSON that keyspread writes. JSON is valid YAML, so each field of a plan would
+// otherwise be reported as unknown.
+func (d *Document) refuseResult() error {
+	var header struct{ Schema string }
+	if json.Unmarshal(d.text, &header) != nil || !strings.HasPrefix(header.Schema, "keyspread/") {
+		return nil
+	}
+	fix := "give a YAML file"
+	if strings.HasPrefix(header.Schema, "keyspread/plan/") {
+		fix = "to run a plan, give simulate, verify or generate its file, whose name must end in .json"
+	}
+	return &Error{Name: d.Name, Problem: fmt.Sprintf("schema %q is a result, not a scenario", header.Schema), Fix: fix}
 }
 
 // Decode applies the edits, and stores the document in the struct that v points to. Its errors are those of [Load].
