@@ -10,9 +10,9 @@ import (
 
 var generateCommand = command{
 	name:    "generate",
-	args:    "SCENARIO|DESCRIPTION",
+	args:    "SCENARIO|DESCRIPTION|PLAN [INPUT]",
 	summary: "Write a scenario's workload as a trace file, or to a topic",
-	help: scenarioHelp + `
+	help: scenarioHelp + "\n" + savedPlanHelp + `
 A DESCRIPTION such as keys=100k,top-key=15% needs --rate. It lasts a minute, or records=N.
 The trace is CSV with the columns time,key[,tenant][,bytes][,topic],partition. With --topic, the
 records go to an existing topic at the scenario's rate.
@@ -43,6 +43,7 @@ func defineGenerate(r *runner) action {
 			return nil, err
 		}
 		o.Path = r.args[0]
+		r.describePlanInput(&o.Request)
 		return nil, o.Run(r.ctx, &r.out)
 	}
 }

@@ -12,6 +12,8 @@ import (
 
 const trafficGroup = "Traffic"
 
+const savedPlanHelp = `A PLAN from "plan -o plan.json" runs as a scenario, on its own input or on the next argument.`
+
 var simulateCommand = command{
 	name:    "simulate",
 	args:    "[INPUT|SCENARIO|PLAN...]",
@@ -19,9 +21,7 @@ var simulateCommand = command{
 	help: `With --consumer-rate or --processing-time, simulate compares hashing, salting and isolation for the
 keys of INPUT, at each count of -p. Keys move relative to hashing on the first count. If INPUT has
 tenants, simulate adds the protections for those. For a SCENARIO, these flags override the file.
-A PLAN from "plan -o plan.json" runs as a scenario, on its own input or on the next argument.
-
-` + inputHelp + "\n" + scenarioHelp + `
+` + savedPlanHelp + "\n\n" + inputHelp + "\n" + scenarioHelp + `
 See "keyspread guide scenarios". The exit code is 3 if an assertion in the scenario fails.
 
 Examples:
@@ -85,18 +85,23 @@ func defineSimulate(r *runner) action {
 	}
 }
 
+// describePlanInput says which input a saved plan runs on, and whether the flags of the plan apply to that input.
+func (r *runner) describePlanInput(o *simulatecmd.Request) {
+	o.Inputs = r.cli.Args().Tail()
+	if !r.isSet(input.SavedFlags...) {
+		o.SetFlags = r.setFlags
+	}
+}
+
 // describeSimulation completes a request with the arguments, and with what follows from several flags.
 func describeSimulation(r *runner, o *simulatecmd.Request) error {
 	if err := r.describeQuestion(&o.Question); err != nil {
 		return err
 	}
-	o.Inputs = r.cli.Args().Tail()
+	r.describePlanInput(o)
 	o.SetsTraffic = slices.ContainsFunc(r.options, func(f *option) bool { return f.group == trafficGroup && r.isSet(f.names[0]) })
 	o.Client = r.cli.String("client")
 	o.KeyEncoding = r.cli.String("key-encoding")
-	if !r.isSet(input.SavedFlags...) {
-		o.SetFlags = r.setFlags
-	}
 	if o.HasKeys() {
 		return r.conflict("show", "set", "sweep", "strategy", "seed")
 	}

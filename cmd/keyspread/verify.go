@@ -7,9 +7,9 @@ import (
 
 var verifyCommand = command{
 	name:    "verify",
-	args:    "SCENARIO",
+	args:    "SCENARIO|PLAN [INPUT]",
 	summary: "Run a scenario with real clients, and compare the result with the simulation",
-	help: scenarioHelp + `
+	help: scenarioHelp + "\n" + savedPlanHelp + `
 verify runs in real time. It creates a temporary topic and group for each strategy, and deletes them
 afterwards, also on Ctrl-C. Without -b it uses kfake, which is not a real broker.
 See "keyspread guide kafka-model".
@@ -38,6 +38,7 @@ func defineVerify(r *runner) action {
 			return nil, err
 		}
 		o.Path = r.args[0]
+		r.describePlanInput(&o.Request)
 		report, err := o.Run(r.ctx)
 		if err != nil {
 			return nil, err

@@ -109,8 +109,8 @@ func (r *Reader) ReadPlanned(
 		return "keys", nil, nil
 	default:
 		if path = findSource(planPath, source.Path); path == "" {
-			return "", nil, exit.Usagef("%s was made from %s, which cannot be read again; give the input, as in "+
-				"keyspread simulate %s keys.csv", planPath, cmp.Or(Name(source.Path), "standard input"),
+			return "", nil, exit.Usagef("%s was made from %s, which cannot be read again; give the input after the plan, "+
+				"as in %s keys.csv", planPath, cmp.Or(Name(source.Path), "standard input"),
 				words.ShellQuote(planPath))
 		}
 	}

@@ -16,7 +16,7 @@ import (
 	"github.com/keyspread/keyspread/partition"
 )
 
-// A Generation says which records to write. Its Path is a scenario or a description.
+// A Generation says which records to write. Its Path is a scenario, a saved plan or a description.
 type Generation struct {
 	Live
 	TopicName string // or a kafka:// URL; without one, the records become a trace
@@ -73,11 +73,11 @@ func (o *Generation) splitURL() error {
 	return nil
 }
 
-// loadWorkload is like loadFile, and also takes a description without any consumers.
+// loadWorkload is like load, and also takes a description without any consumers.
 func (o *Generation) loadWorkload(ctx context.Context) ([]*scenario.Scenario, error) {
 	path := o.Path
-	if !traffic.IsKeySpace(path) {
-		return o.loadFile(ctx)
+	if !traffic.IsKeySpace(path) || len(o.Inputs) > 0 {
+		return o.load(ctx)
 	}
 	space, err := traffic.ParseKeySpace(path)
 	rate := o.Demand.Rate

@@ -24,12 +24,12 @@ type Live struct {
 	HandlesInterrupt *atomic.Bool
 }
 
-// A Verification says which scenario to run with real clients. Without an Address, the broker is kfake.
+// A Verification says which scenario or saved plan to run with real clients. Without an Address, the broker is kfake.
 type Verification struct{ Live }
 
 // Run simulates each strategy, and then measures it. The report of a dry run has no measurements.
 func (o *Verification) Run(ctx context.Context) (*verify.Report, error) {
-	loaded, err := o.loadFile(ctx)
+	loaded, err := o.load(ctx)
 	if err != nil {
 		return nil, err
 	}
