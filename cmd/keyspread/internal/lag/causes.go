@@ -103,7 +103,7 @@ func (g *Group) heading() string {
 	case g.Status == KeepsUp && g.Rebalances > 1:
 		return fmt.Sprintf("Group %s keeps up, although it rebalanced %d times. Its lag is %s.", g.Name, g.Rebalances,
 			g.Backlog())
-	case g.Status == KeepsUp && len(g.Members) == 0 && !g.Saved && g.Rate == 0:
+	case g.Status == KeepsUp && len(g.Members) == 0 && !g.Saved && !g.Share && g.Rate == 0:
 		return fmt.Sprintf("Group %s has no members, but no records are waiting for it.", g.Name)
 	case g.Status == KeepsUp && (g.Samples == 1 || g.NoOffsets):
 		return fmt.Sprintf("Group %s keeps up at the moment, with a lag of %s.", g.Name, g.Backlog())
