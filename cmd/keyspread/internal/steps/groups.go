@@ -22,7 +22,7 @@ type Group struct {
 	Consumers int `json:"consumers,omitempty"`
 }
 
-// Planned returns the group that the plan is for, or nil without live groups.
+// Planned returns the group that the plan is for, or nil if that is none of the live groups.
 func (groups Groups) Planned() *Group {
 	if i := slices.IndexFunc(groups.All, func(g *Group) bool { return g.Planned }); i >= 0 {
 		return groups.All[i]

@@ -26,7 +26,9 @@ type Site struct {
 	CommandConfig    string   // file of client properties; may be empty
 	HasProperties    bool     // the user also gave properties with -X, which are never printed
 	Groups           []string // all groups that read the topic; nil if they are unknown
-	Spring           bool     // the user has said that the consumers use spring-kafka, whose library is Java
+	// ShareGroups are the share groups that are known to read the topic.
+	ShareGroups []string
+	Spring      bool // the user has said that the consumers use spring-kafka, whose library is Java
 
 	// Switches means that the producers may not hash the planned key today, so that any key can move.
 	Switches bool
@@ -236,7 +238,12 @@ func (s Site) describeGroups() string {
 }
 
 // shareGroup names the share group. It cannot have the ID of a consumer group.
-func (s Site) shareGroup() string { return s.Topic + "-share" }
+func (c Change) shareGroup() string {
+	if g := c.LiveGroups.Planned(); g != nil && g.Share {
+		return g.Name
+	}
+	return c.Topic + "-share"
+}
 
 func (c Change) topicCommand(verb string) string {
 	arguments := fmt.Sprintf("--%s --topic %s --partitions %d", verb, words.ShellQuote(c.Topic), c.To.Partitions)
@@ -320,11 +327,18 @@ func (c Change) configureConsumers() reports.Step {
 	if c.To.Remedy() != plan.ShareGroup {
 		settings = append(settings, words.PollSettings(library, false, c.To.Poll)...)
 	}
-	if c.To.Keeps == plan.ShareGroup {
-		s.Text = "Let the share group start new partitions at their beginning, with this command. Its members reject " +
+	shareGroups := c.ShareGroups
+	if shareGroups == nil && c.To.Keeps == plan.ShareGroup {
+		shareGroups = []string{c.shareGroup()}
+	}
+	if shareGroups != nil && c.Grows() {
+		s.Text = "Let each share group start new partitions at their beginning, with this command. Its members reject " +
 			"the following settings, so restart only the consumers of any other group with them."
-		s.Command = c.tool("kafka-configs.sh", "--alter --entity-type groups --entity-name "+
-			words.ShellQuote(c.shareGroup())+" --add-config share.auto.offset.reset=earliest")
+		for _, group := range shareGroups {
+			arguments := "--alter --entity-type groups --entity-name " + words.ShellQuote(group) +
+				" --add-config share.auto.offset.reset=earliest"
+			s.Command = words.Join(" && ", s.Command, c.tool("kafka-configs.sh", arguments))
+		}
 	}
 	return c.withSettings(s, settings...)
 }

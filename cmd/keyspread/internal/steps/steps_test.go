@@ -45,6 +45,21 @@ func testChange(t *testing.T, client string, from int, to plan.Proposal) Change 
 	return Change{Site: site, Client: c, Consumer: c.Library(), Today: today, To: &to}
 }
 
+// A share group would start an added partition at its end, whichever group the plan is for.
+func TestEveryShareGroupIsConfigured(t *testing.T) {
+	var c Change
+	c.Client, _ = partition.Lookup("java")
+	c.Consumer, _ = partition.LookupLibrary("java")
+	c.ShareGroups = []string{"jobs", "mail"}
+	c.Today.Partitions = 2
+	c.To = &plan.Proposal{Choice: plan.Partitions, Partitions: 4}
+	for _, group := range c.ShareGroups {
+		assert.Check(t, strings.Contains(c.configureConsumers().Command, group+" --add-config share.auto.offset.reset=earliest"))
+	}
+	c.To.Partitions = 2
+	assert.Equal(t, c.configureConsumers().Command, "")
+}
+
 func TestStepsAreInASafeOrder(t *testing.T) {
 	for _, remedy := range remedyCases() {
 		for _, from := range []int{0, 6, 12} {
