@@ -40,7 +40,9 @@ type Draft struct {
 	topic     partition.Topic  // today, without its partition count
 	liveTopic string           // the topic whose groups were watched
 	groups    []*lag.Group     // the worst first
-	planned   *lag.Group       // the group that the plan is for; nil without groups
+	planned   *lag.Group       // the group that the plan is for; nil if none has a suitable type
+
+	shareGroups []string // all that read the live topic, even if another group is selected
 }
 
 // Stated says which parts of a draft come from the user, where their values do not show that. For example, 0

@@ -47,7 +47,11 @@ func (o *Draft) watchGroups(ctx context.Context) error {
 	case o.groups == nil:
 		return nil
 	}
-	o.planned = slices.MinFunc(o.groups, o.slowestFirst)
+	slowest := slices.MinFunc(o.groups, o.slowestFirst)
+	if slowest.Share && !o.plansShareGroup() {
+		return nil
+	}
+	o.planned = slowest
 	if newTopic := o.Stated.Partitions && d.Partitions == 0; !newTopic {
 		d.Consumers = cmp.Or(d.Consumers, o.planned.Readers(o.liveTopic))
 		d.Lag = lagOn(o.planned, o.liveTopic)
@@ -67,17 +71,31 @@ func (o *Draft) watchGroups(ctx context.Context) error {
 	return nil
 }
 
-// diagnoseGroups diagnoses the groups of a topic. It also reports whether any Kafka Streams application reads the
-// topic. With lagOnly, it does not wait for their throughput.
+// plansShareGroup reports whether today's group is a share group. Only a deployed plan can describe such a group to the
+// planner, because a watch shows nothing but its lag.
+func (o *Draft) plansShareGroup() bool {
+	return o.Demand.Base != nil && o.Demand.Base.Remedy == plan.ShareGroup
+}
+
+// diagnoseGroups diagnoses the groups of a topic, and sets shareGroups. It also reports whether any Kafka Streams
+// application reads the topic. With lagOnly, it does not wait for their throughput.
 func (o *Draft) diagnoseGroups(
 	ctx context.Context, address, topic string, lagOnly bool,
 ) (groups []*lag.Group, streams bool, err error) {
 	err = o.Source.WithCluster(ctx, address, func(c *kafka.Client) error {
-		histories, err := o.Watch.Collect(ctx, o.Source, c, scan.WatchOptions{Topic: topic, LagOnly: lagOnly})
+		options := scan.WatchOptions{Topic: topic, LagOnly: lagOnly, ShareGroups: o.Watch.Group == "" || o.plansShareGroup()}
+		histories, err := o.Watch.Collect(ctx, o.Source, c, options)
 		groups = lag.Diagnose(histories)
-		streams = slices.ContainsFunc(histories, func(h *lag.History) bool { return h.Streams })
-		if err == nil && o.Watch.Group != "" && !streams { // Added partitions would also break another group's application.
-			streams, err = scan.ReadByStreams(ctx, c, topic)
+		isStreams := func(h *lag.History) bool { return h.Streams }
+		streams = slices.ContainsFunc(histories, isStreams)
+		if err == nil && o.Watch.Group != "" { // Added partitions also affect the groups that are not selected.
+			histories, err = scan.AllGroups(ctx, c, topic)
+			streams = streams || slices.ContainsFunc(histories, isStreams)
+		}
+		for _, h := range histories {
+			if h.Share {
+				o.shareGroups = append(o.shareGroups, h.Name)
+			}
 		}
 		return err
 	})
@@ -99,8 +117,10 @@ func lagOn(g *lag.Group, topic string) *plan.Lag {
 }
 
 // slowestFirst orders the running groups by their capacity. Those without one follow, and then the stopped ones.
+// Groups of another type than the plan's come last.
 func (o *Draft) slowestFirst(a, b *lag.Group) int {
 	return cmp.Or(
+		falseFirst(a.Share != o.plansShareGroup(), b.Share != o.plansShareGroup()),
 		falseFirst(a.Readers(o.liveTopic) == 0, b.Readers(o.liveTopic) == 0),
 		falseFirst(a.Capacity(o.liveTopic) == 0, b.Capacity(o.liveTopic) == 0),
 		cmp.Compare(a.Capacity(o.liveTopic), b.Capacity(o.liveTopic)),

@@ -44,7 +44,7 @@ func (o *Request) chooseKey(ctx context.Context) (*Answer, error) {
 	if err := cmp.Or(o.Source.Copy(ctx, o.Brokers, nil), o.Source.Copy(ctx, o.Path, copied)); err != nil {
 		return nil, err
 	}
-	result := &KeyChoice{Input: input.Name(o.Path), OrderedBy: o.OrderedBy}
+	result := &KeyChoice{Input: input.Name(o.Path), OrderedBy: o.OrderedBy, Groups: o.measuredGroups()}
 	if err := o.survey(ctx, fields, result); err != nil {
 		return nil, err
 	}

@@ -108,7 +108,7 @@ func (o *Request) advise(ctx context.Context) (*Answer, error) {
 	if err := cmp.Or(o.Read(ctx), o.Source.CheckUnused()); err != nil {
 		return nil, err
 	}
-	if o.groups != nil && o.traffic.Keys.Len() == 1 && o.traffic.Keys.HasNull() {
+	if o.planned != nil && o.traffic.Keys.Len() == 1 && o.traffic.Keys.HasNull() {
 		return o.noPlan(&o.Demand), nil
 	}
 	advise := plan.Advise

@@ -20,7 +20,7 @@ import (
 func (v planView) decision() *reports.Decision {
 	d := &reports.Decision{Caution: v.caution(), Risk: v.risk(), Tenants: v.tenantSummary()}
 	d.Status, d.Problem = v.status()
-	d.Problem = words.Join(" ", d.Problem, v.withOneDown())
+	d.Problem = words.Join(" ", d.Problem, v.withOneDown(), scope(v.Groups))
 	other := v.alternative()
 	switch {
 	case v.best.Feasible:

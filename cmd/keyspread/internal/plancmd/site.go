@@ -43,12 +43,13 @@ func (o *Request) site(a *plan.Advice, hasRealKeys bool) steps.Site {
 	}
 	if o.Watch.Group == "" { // The steps concern every group, and not only a selected one.
 		for _, g := range o.groups {
-			if g.HasOffsets() { // Otherwise it has no lag to show.
+			if g.HasOffsets() && !g.Share { // Otherwise kafka-consumer-groups.sh has no lag to show.
 				s.Groups = append(s.Groups, g.Name)
 			}
 		}
 		slices.Sort(s.Groups)
 	}
+	s.ShareGroups = o.shareGroups
 	s.Live = input.IsTopic(o.Path)
 	if !s.Live {
 		return s
@@ -134,7 +135,7 @@ func (o *Request) measuredFlags() (flags string) {
 	if o.Demand.MeasuredRate {
 		flags = fmt.Sprintf(" --consumer-rate %s/s", strconv.FormatFloat(o.Demand.ConsumerRate, 'f', -1, 64))
 	}
-	if len(o.groups) > 1 {
+	if len(o.groups) > 1 && o.planned != nil {
 		flags += " --group " + words.ShellQuote(o.planned.Name)
 	}
 	return flags

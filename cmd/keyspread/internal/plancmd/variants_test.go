@@ -85,6 +85,14 @@ func group(name string, status lag.Status, causes ...lag.Kind) *lag.Group {
 	return g
 }
 
+func shareGroup(name string, status lag.Status, causes ...lag.Kind) *lag.Group {
+	g := group(name, status, causes...)
+	g.Share = true
+	g.NoOffsets = true
+	g.Members = nil
+	return g
+}
+
 func TestDecisionVariants(t *testing.T) {
 	checkVariants(t, "decision", []variant{
 		{"consumers", "parallel partitions", func(v planView) {
@@ -474,6 +482,19 @@ func TestGroupsVariants(t *testing.T) {
 			v.All[0].Consumers = 5
 			v.All[2].Readers = 0
 			v.All[4].Consumers = 0
+		}},
+		{"fine", "a share group is behind", func(v planView) {
+			v.watch(shareGroup("jobs", lag.Unknown, lag.CannotTell), group("billing", lag.KeepsUp))
+			v.All[0].Readers = 0
+		}},
+		{"fine", "only a share group", func(v planView) {
+			v.watch(shareGroup("jobs", lag.KeepsUp))
+			v.All[0].Readers = 0
+			v.All[0].Planned = false
+		}},
+		{"limited", "a refusal with other groups", func(v planView) {
+			v.watch(group("audit", lag.KeepsUp), group("billing", lag.KeepsUp))
+			v.All[0].Consumers = 0
 		}},
 		{"fine", "the first group keeps up", func(v planView) {
 			v.watch(group("audit", lag.KeepsUp), group("billing", lag.KeepsUp))

@@ -24,7 +24,7 @@ import (
 // The doubts that could change the answer come first, and then whatever avoids a step that cannot be undone.
 func (v planView) decisionLines() []string {
 	if !v.best.Feasible {
-		return slices.Concat(v.diagnosis(), []string{v.sharedLimit()}, v.refusal(), []string{v.keyMargin()})
+		return slices.Concat(v.diagnosis(), []string{scope(v.Groups), v.sharedLimit()}, v.refusal(), []string{v.keyMargin()})
 	}
 	action := words.Join(" ", v.action(), v.moreConsumers(), v.sizes())
 	if finding.Has(v.Findings, lag.ParallelPartitions) {
@@ -49,7 +49,7 @@ func (v planView) decisionLines() []string {
 	if v.AssumedKeys {
 		assumed = assumesEvenKeys
 	}
-	return append(v.diagnosis(), v.sharedLimit(),
+	return append(v.diagnosis(), scope(v.Groups), v.sharedLimit(),
 		words.Join(" ", v.undeployable(), v.suspectKey(), v.coarseKey(), v.assumedInput(), fragile, action),
 		v.whyCount(),
 		words.Join(" ", v.todaysLoad(), v.effect(), v.overloadRisk(), v.order()),

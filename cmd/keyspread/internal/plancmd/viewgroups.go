@@ -68,8 +68,13 @@ func (u *Unplanned) request() string {
 			"-p %d --consumers %d --rate %.0f/s %s", doubt, words.ShellQuote(u.Topic), d.Partitions,
 			max(1, d.Consumers), cmp.Or(d.Rate, max(1, g.TopicRate(u.Topic))), throughput)
 	}
-	var reason string
+	var reason, which string
+	if g != nil && len(u.All) > 1 {
+		which = fmt.Sprintf("The plan will be for group %s.", g.Name)
+	}
 	switch {
+	case g == nil:
+		reason = "Only share groups read the topic, and their throughput is not measured."
 	case len(g.Topics()) > 1 && g.Status != lag.KeepsUp:
 		reason = fmt.Sprintf("Group %s reads %s, and offsets do not show how its time is divided.", g.Name,
 			words.List(g.Topics(), 3))
@@ -78,7 +83,7 @@ func (u *Unplanned) request() string {
 			g.Name, lag.FormatRate(g.ConsumerRateAtLeast))
 	}
 	return words.Join(" ", reason, "For a plan, give the throughput of one consumer with --consumer-rate, or the time for one "+
-		"record with --processing-time.")
+		"record with --processing-time.", which)
 }
 
 // diagnosis gives the verdict on the worst group, and on the one that the plan is for.
@@ -123,11 +128,45 @@ func (f *File) backlogs() string {
 	return fmt.Sprintf("Group %s is %s behind, because of %s (measured).", g.Name, units.Plural(g.Lag, "record"), cause)
 }
 
+// scope says which group a plan is for, and names every group that gets no consumer count. It is empty if there is no
+// other group.
+func scope(groups steps.Groups) string {
+	var unsized []string
+	for _, g := range groups.All {
+		if !g.Planned && (g.Consumers == 0 || g.Readers == 0) {
+			unsized = append(unsized, nameWithLag(g))
+		}
+	}
+	var text words.Clauses
+	if g := groups.Planned(); g != nil {
+		text.Add(len(groups.All) > 1, "The plan is for group %s.", g.Name)
+	} else {
+		text.Add(unsized != nil, "The plan assumes a consumer group, but only share groups read the topic.")
+	}
+	text.Add(unsized != nil, "It does not size %s.", words.List(unsized, 8))
+	return words.Join(" ", text...)
+}
+
+// nameWithLag is a phrase such as "share group jobs (lag 19,000)".
+func nameWithLag(g *steps.Group) string {
+	backlog := units.FormatCount(g.Lag)
+	switch {
+	case g.LagIsPartial && g.Lag == 0:
+		backlog = "unknown"
+	case g.LagIsPartial:
+		backlog = "at least " + backlog
+	}
+	switch {
+	case g.Share:
+		return fmt.Sprintf("share group %s (lag %s)", g.Name, backlog)
+	case g.Readers == 0:
+		return fmt.Sprintf("group %s (no members, lag %s)", g.Name, backlog)
+	}
+	return fmt.Sprintf("group %s (lag %s)", g.Name, backlog)
+}
+
 // sizes gives each of the other groups its consumer count.
 func (f *File) sizes() string {
-	if len(f.Groups.Others()) == 0 {
-		return ""
-	}
 	var others []string
 	for _, g := range f.Groups.Others() {
 		switch {
@@ -138,11 +177,10 @@ func (f *File) sizes() string {
 			others = append(others, fmt.Sprintf("%s keeps its %d (capacity unknown)", g.Name, g.Consumers))
 		}
 	}
-	text := fmt.Sprintf("These consumers are for group %s.", f.Groups.Planned().Name)
-	if others != nil {
-		text += fmt.Sprintf(" Of the other groups, %s.", words.List(others, 8))
+	if others == nil {
+		return ""
 	}
-	return text
+	return fmt.Sprintf("Of the other groups, %s.", words.List(others, 8))
 }
 
 // measurement says where the throughput of a plan comes from. It is empty if the user has stated it.
@@ -155,7 +193,7 @@ func (f *File) measurement() string {
 		units.FormatSeconds(g.WatchedSeconds), g.Name)
 }
 
-// addEvidence adds the members of the planned group, and names the groups that were not sized.
+// addEvidence adds the members of the planned group, and says what the steps mean for stopped groups.
 func (f *File) addEvidence(d *reports.Document) {
 	var stopped []string
 	for _, g := range f.Groups.All {
@@ -164,13 +202,12 @@ func (f *File) addEvidence(d *reports.Document) {
 			members.Verbose = true
 			d.Tables = append(d.Tables, members)
 			d.Notes = words.NonEmpty(append(d.Notes, g.WaitingNote()))
-		} else if g.Readers == 0 {
+		} else if g.Readers == 0 && !g.Share {
 			stopped = append(stopped, g.Name)
 		}
 	}
 	if stopped != nil {
-		d.Note("These groups have no members on the topic, and were not sized: %s. Unless they are abandoned, "+
-			"any steps apply to them too.", words.List(stopped, 8))
+		d.Note("Any steps also apply to the groups without members, unless those are abandoned: %s.", words.List(stopped, 8))
 	}
 }
 

@@ -11,6 +11,7 @@ import (
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/contract"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/formats"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/steps"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/cell"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/layout"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/remedy"
@@ -29,6 +30,7 @@ type KeyChoice struct {
 	Partitions  int                 `json:"partitions"`            // for the imbalance of all candidates
 	Recommended string              `json:"recommended,omitempty"` // empty if no candidate works
 	Candidates  []*KeyCandidate     `json:"candidates"`            // in the order given
+	Groups      steps.Groups        `json:"-"`                     // of a live topic
 }
 
 // A KeyCandidate is a field that could be the key, with the plan that it needs.
@@ -132,6 +134,7 @@ func KeysView(k *KeyChoice) *reports.Document {
 	} else {
 		k.recommend(d, best)
 	}
+	d.Summary = words.NonEmpty(append(d.Summary, scope(k.Groups)))
 	return d
 }
 

@@ -36,38 +36,42 @@ type member struct {
 	assigned       kadm.TopicsSet
 }
 
-// groupsOnTopic takes one sample of the named group, or of all, as if they read no other topic.
-func groupsOnTopic(ctx context.Context, c *kafka.Client, topic, name string) ([]*group, error) {
-	w := &watcher{client: c, WatchOptions: WatchOptions{Topic: topic, Group: name, Clock: realClock{}}, oneTopic: true}
+// groupsOnTopic takes one sample of the selected groups, as if they read no topic but the selected one.
+func groupsOnTopic(ctx context.Context, c *kafka.Client, o WatchOptions) ([]*group, error) {
+	o.Clock = realClock{}
+	w := &watcher{client: c, WatchOptions: o, oneTopic: true}
 	if err := w.start(ctx); err != nil {
 		return nil, err
 	}
 	for _, g := range w.groups {
 		g.Samples[0].Members = slices.DeleteFunc(g.Samples[0].Members, func(m lag.Assignment) bool {
-			return len(m.Partitions) == 0 && !slices.Contains(m.Topics, topic)
+			return len(m.Partitions) == 0 && !slices.Contains(m.Topics, o.Topic)
 		})
 	}
 	return w.groups, nil
 }
 
-// ReadByStreams reports whether a Kafka Streams application reads a topic. It sees only the groups that the user may
+// AllGroups returns one sample of each group that reads a topic, of any type. It sees only the groups that the user may
 // describe, so that a user with rights for one group can still plan for that group. Any other failure is an error.
-func ReadByStreams(ctx context.Context, c *kafka.Client, topic string) (bool, error) {
-	groups, err := groupsOnTopic(ctx, c, topic, "")
+func AllGroups(ctx context.Context, c *kafka.Client, topic string) (histories []*lag.History, _ error) {
+	groups, err := groupsOnTopic(ctx, c, WatchOptions{Topic: topic, ShareGroups: true})
 	if errors.Is(err, kerr.ClusterAuthorizationFailed) || errors.Is(err, kerr.GroupAuthorizationFailed) {
-		return false, nil
+		return nil, nil
 	}
 	if err != nil {
-		return false, fmt.Errorf("look for Kafka Streams applications on %q: %w", topic, err)
+		return nil, fmt.Errorf("look for Kafka Streams applications and share groups on %q: %w", topic, err)
 	}
 	w := watcher{client: c, groups: groups}
 	w.findStreams(ctx)
-	return slices.ContainsFunc(groups, func(g *group) bool { return g.Streams }), nil
+	for _, g := range groups {
+		histories = append(histories, &g.History)
+	}
+	return histories, nil
 }
 
 // describeGroup returns the assignment and lag of a group on a topic with n partitions.
 func describeGroup(ctx context.Context, c *kafka.Client, name, topic string, n int) (*profile.Group, error) {
-	groups, err := groupsOnTopic(ctx, c, topic, name)
+	groups, err := groupsOnTopic(ctx, c, WatchOptions{Topic: topic, Group: name})
 	if err != nil {
 		return nil, err
 	}

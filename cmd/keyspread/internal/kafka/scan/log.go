@@ -97,7 +97,7 @@ func (l Log) Compacted(ctx context.Context) (compacted, known bool) {
 // Groups returns the consumer groups that have members or offsets for the topic, by name.
 // The brokers leave out the groups that the user may not describe.
 func (l Log) Groups(ctx context.Context) (map[string]lag.Sample, error) {
-	groups, err := groupsOnTopic(ctx, l.client, l.topic, "")
+	groups, err := groupsOnTopic(ctx, l.client, WatchOptions{Topic: l.topic})
 	byName := map[string]lag.Sample{}
 	for _, g := range groups {
 		byName[g.Name] = g.Samples[0]
