@@ -183,9 +183,9 @@ bench-memory: ## check that 50 M keys fit in 512 MB, and a million dead letters 
 	$(GO) test -tags large -run '^$$' -bench '^BenchmarkMemory$$' -benchtime 1x -timeout 30m ./cmd/keyspread -keys 50000000
 	$(GO) test -tags kafka -run '^$$' -bench KafkaMemory -benchtime 1x -timeout 30m ./cmd/keyspread/internal/redrivecmd
 
-measure-dedup: ## measure the bytes per entry in Redis and Postgres
+measure-dedup: ## measure the bytes per entry in Redis, Postgres and bbolt
 	KEYSPREAD_MEASURE=1 $(GO) test -count 1 -v -timeout 30m -run 'BytesPerEntry' \
-		./bench/consumer/dedup/redis ./bench/consumer/dedup/postgres
+		./bench/consumer/dedup/redis ./bench/consumer/dedup/postgres ./cmd/keyspread/internal/dedupcmd
 
 vectors: ## regenerate the test vectors with the real clients; needs their toolchains
 	partition/testdata/clients/generate.sh

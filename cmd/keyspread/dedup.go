@@ -44,7 +44,7 @@ func defineDedupSize(r *runner) action {
 	p := &o.Parameters
 	duration := positive(dedupDuration)
 	bind(r, &p.Rate, positiveRate, "rate RATE", "rate of new messages").required("500/s")
-	bind(r, &p.EntryBytes, positiveSize, "entry-size SIZE", "size of one entry").required("150B")
+	bind(r, &p.EntryBytes, positiveSize, "entry-size SIZE", "size of one entry; for real stores, the length of a key").required("150B")
 	bind(r, &p.TTL, duration, "ttl TIME", "how long an entry is kept (default --redelivery plus 10%)")
 	bind(r, &p.LongestRedelivery, duration, "redelivery TIME", "longest delay until a redelivery")
 	bind(r, &o.Benchmark, nonEmpty, "benchmark FILE", "results of storetest.Benchmark for your own store")

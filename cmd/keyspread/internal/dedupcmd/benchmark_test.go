@@ -62,7 +62,7 @@ func TestReadBenchmark(t *testing.T) {
 	if bolt.Bytes != nil || *bolt.Load != 500/1883.5 || *hot.Bytes != 34*43_200_000 {
 		t.Errorf("bolt %+v, hot %+v", bolt, hot)
 	}
-	for i, c := range storeConstants {
+	for i, c := range size(t, payments()).Stores {
 		if s := r.Stores[len(stores)+i]; s.BytesPerEntry != c.BytesPerEntry || s.Load != nil || s.BatchLoad != nil {
 			t.Errorf("%+v, want the built-in size and no claim rate", s)
 		}

@@ -20,7 +20,7 @@ const sizeSchema = "keyspread/dedup-size/v1"
 type SizeParameters struct {
 	Rate       float64  `json:"rate"`       // new keys per second
 	TTL        Duration `json:"ttlSeconds"` // defaults to LongestRedelivery plus a margin of 10%
-	EntryBytes int64    `json:"entryBytes"`
+	EntryBytes int64    `json:"entryBytes"` // for the sizes in real stores, the length of a key
 
 	// LongestRedelivery is the maximum time from a first delivery to a redelivery.
 	LongestRedelivery Duration `json:"longestRedeliverySeconds"`
@@ -242,6 +242,7 @@ func (r *SizeResult) stores() error {
 			c.BatchClaimsPerSecond = 0
 			c.ClaimsSource = ""
 		}
+		c = c.withKeys(r.Parameters.EntryBytes, r.Keys)
 		s := StoreSize{StoreConstant: c}
 		if c.BytesPerEntry > 0 {
 			total := new(big.Rat).Mul(decimal(c.BytesPerEntry), new(big.Rat).SetInt64(r.Keys))

@@ -5,6 +5,7 @@ import (
 	"math"
 	"slices"
 
+	"github.com/keyspread/keyspread/bench/consumer/dedup"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/cell"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/layout"
@@ -34,6 +35,7 @@ func SizeView(r *SizeResult) *reports.Document {
 	d.Summarize("It is %s if the store adds %d bytes per entry.", gigabytes(r.Estimates[1].Bytes), overheadBytes)
 	d.Summarize("%s.", storeRange(r))
 	d.Note("%s", describeTTL(r))
+	d.Note("Sizes for your key length are calculated from measurements. Other rows are for comparison.")
 	d.Note("Throughput used is your rate divided by the store's measured claim rate.")
 	if r.benchmarked() {
 		d.Note(`All claim rates come from your benchmark. The "measured" and "published" sizes are built in.`)
@@ -43,7 +45,8 @@ func SizeView(r *SizeResult) *reports.Document {
 	}
 	t := d.Table("")
 	for _, s := range r.Stores {
-		t.Add(cell.Text("store", s.Store), cell.Number("bytes/entry", s.BytesPerEntry).If(s.Bytes != nil),
+		t.Add(cell.Text("store", s.Store), cell.Size("key", int64(s.KeyBytes)).If(s.Bytes != nil && s.KeyBytes > 0),
+			cell.Number("bytes/entry", s.BytesPerEntry).If(s.Bytes != nil),
 			cell.Size("size", s.Bytes),
 			cell.Share("throughput used", s.Load), cell.Share("if batched", s.BatchLoad), cell.Text("basis", s.Basis))
 		about := words.Join(". ", s.Source, s.ClaimsSource)
@@ -61,7 +64,9 @@ func SizeView(r *SizeResult) *reports.Document {
 			units.Plural(n.Count, "partition"), units.FormatBytes(float64(n.MeanBytes)))
 	}
 	sizeDetails(d, r)
-	d.AddChart(sizeChart(r, d.Summary[0]))
+	if len(r.sizedStores()) > 0 {
+		d.AddChart(sizeChart(r, d.Summary[0]))
+	}
 	return d
 }
 
@@ -87,15 +92,24 @@ func sizeDetails(d *reports.Document, r *SizeResult) {
 		cell.Count("rows per cleanup", s.RowsPerSweep), cell.Count("delete statements", s.Batches))
 }
 
-// storeRange gives the smallest and the largest size in the table of stores.
+// sizedStores returns the stores whose size is known for keys as long as the entry.
+func (r *SizeResult) sizedStores() []StoreSize {
+	return slices.DeleteFunc(slices.Clone(r.Stores), func(s StoreSize) bool {
+		return s.Bytes == nil || int64(s.KeyBytes) != r.Parameters.EntryBytes
+	})
+}
+
+// storeRange gives the smallest and the largest size of a store, for keys as long as the entry.
 func storeRange(r *SizeResult) string {
 	var sizes []float64
-	for _, s := range r.Stores {
-		if s.Bytes != nil {
-			sizes = append(sizes, float64(*s.Bytes))
-		}
+	for _, s := range r.sizedStores() {
+		sizes = append(sizes, float64(*s.Bytes))
 	}
-	return fmt.Sprintf("Real stores need from %s to %s",
+	if sizes == nil {
+		return fmt.Sprintf("A key has at most %s. For the sizes of real stores, give its length, as in --entry-size 36B",
+			units.Plural(dedup.MaxKeyBytes, "byte"))
+	}
+	return fmt.Sprintf("With keys of %s, real stores need from %s to %s", units.Plural(r.Parameters.EntryBytes, "byte"),
 		units.FormatBytes(slices.Min(sizes)), units.FormatBytes(slices.Max(sizes)))
 }
 
@@ -103,10 +117,8 @@ func sizeChart(r *SizeResult, keys string) *reports.Chart {
 	c := &reports.Chart{
 		Name: "dedup-memory", Title: storeRange(r), Subtitle: "Calculated. " + keys, X: layout.Axis("size", units.KindBytes),
 	}
-	for _, s := range r.Stores {
-		if s.Bytes != nil {
-			c.Dots = append(c.Dots, reports.Dot{Name: s.Store, Value: float64(*s.Bytes), High: float64(*s.Bytes)})
-		}
+	for _, s := range r.sizedStores() {
+		c.Dots = append(c.Dots, reports.Dot{Name: s.Store, Value: float64(*s.Bytes), High: float64(*s.Bytes)})
 	}
 	return c
 }

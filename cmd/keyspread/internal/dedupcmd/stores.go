@@ -1,15 +1,18 @@
 package dedupcmd
 
+import "github.com/keyspread/keyspread/bench/consumer/dedup"
+
 // A StoreConstant holds the measured entry size and claim throughput of a store. Zero means not
 // measured.
 type StoreConstant struct {
 	Store string `json:"store"` // as in BenchmarkDedup: memory, bbolt, redis, postgres, …
 	Tier  string `json:"tier"`  // hot or durable; empty for basisBenchmark
 	// BytesPerEntry is the space used by a completed key of KeyBytes bytes with no result.
-	// BytesPerEntryMin and BytesPerEntryMax give its range over store sizes and write patterns.
+	// BytesPerEntryMin and BytesPerEntryMax give its range, if that was measured. For a store in entrySizes,
+	// [StoreConstant.withKeys] sets BytesPerEntry and KeyBytes.
 	BytesPerEntry    float64 `json:"bytesPerEntry"`
-	BytesPerEntryMin float64 `json:"bytesPerEntryLeast"`
-	BytesPerEntryMax float64 `json:"bytesPerEntryMost"`
+	BytesPerEntryMin float64 `json:"bytesPerEntryLeast,omitempty"`
+	BytesPerEntryMax float64 `json:"bytesPerEntryMost,omitempty"`
 	KeyBytes         int     `json:"keyBytes"`
 	// ClaimsPerSecond is the throughput when new keys are claimed one at a time.
 	// BatchClaimsPerSecond is the throughput with claimBatch keys per call.
@@ -19,6 +22,16 @@ type StoreConstant struct {
 	Basis                string  `json:"basis"`        // measured, published or basisBenchmark
 	Source               string  `json:"source"`       // where BytesPerEntry comes from
 	Expires              string  `json:"expires"`
+}
+
+// withKeys returns the store with its entry size for so many keys of one length. The size stays 0 if the store rejects
+// such keys. A published or benchmarked store is unchanged, because its size is known only for its own keys.
+func (c StoreConstant) withKeys(keyBytes, keys int64) StoreConstant {
+	if size := entrySizes[c.Store]; size != nil && keyBytes <= dedup.MaxKeyBytes {
+		c.KeyBytes = int(keyBytes)
+		c.BytesPerEntry = size(c.KeyBytes, keys)
+	}
+	return c
 }
 
 // claimBatch is the batch size used in throughput measurements.
@@ -40,8 +53,7 @@ func (r *SizeResult) claimsCaveat() string {
 // The claim rates of the durable stores are those of bench/speed/README.md, rounded to two digits.
 var storeConstants = []StoreConstant{
 	{
-		Store: "memory", Tier: "hot", BytesPerEntry: 34.4, BytesPerEntryMin: 30.2, BytesPerEntryMax: 34.4,
-		KeyBytes: 36, Basis: "measured",
+		Store: "memory", Tier: "hot", BytesPerEntryMin: 30.2, BytesPerEntryMax: hotEntryBytes, Basis: "measured",
 		Source: "heap size at the lowest table load, for any key length; " +
 			"go1.26.8 linux/amd64, 2026-12 (BenchmarkMillionEntries)",
 		Expires:         "automatic",
@@ -50,27 +62,24 @@ var storeConstants = []StoreConstant{
 			"2026-12 (BenchmarkMillionEntries)",
 	},
 	{
-		Store: "bbolt", Tier: "durable", BytesPerEntry: 176, BytesPerEntryMin: 121, BytesPerEntryMax: 217, KeyBytes: 36,
-		Basis: "measured",
-		Source: "bbolt v1.5 file, 2026-12: 176 with sweeps, 217 for 100,000 and " +
-			"152 for 1,000,000 batched records (BenchmarkFileSize); 121 for 1,000,000 single writes",
+		Store: "bbolt", Tier: "durable", Basis: "measured",
+		Source: "file size with sweeps, interpolated between six lengths of random keys; " +
+			"bbolt v1.5, 2026-12 (make measure-dedup)",
 		Expires:         "needs a periodic sweep; the file does not shrink",
 		ClaimsPerSecond: 2_100, BatchClaimsPerSecond: 17_000,
 		ClaimsSource: "with fsync, 2026-12 (make bench)",
 	},
 	{
-		Store: "redis", Tier: "durable", BytesPerEntry: 144.8, BytesPerEntryMin: 144.8,
-		BytesPerEntryMax: 175.6, KeyBytes: 36, Basis: "measured",
-		Source: "used_memory for 1,000,000 records with a TTL, 175.6 after a rehash; " +
+		Store: "redis", Tier: "durable", Basis: "measured",
+		Source: "used_memory with a TTL, calculated for this length and number of keys, and checked on " +
 			"Redis 7.0.15 with jemalloc, 2026-12 (make measure-dedup)",
 		Expires:         "automatic",
 		ClaimsPerSecond: 3_000, BatchClaimsPerSecond: 28_000,
 		ClaimsSource: "local server with appendfsync always, 2026-12 (make bench)",
 	},
 	{
-		Store: "postgres", Tier: "durable", BytesPerEntry: 287.3, BytesPerEntryMin: 193.2, BytesPerEntryMax: 287.3,
-		KeyBytes: 36, Basis: "measured",
-		Source: "table and indexes for 1,000,000 claimed, completed and vacuumed rows, 193.2 if written once; " +
+		Store: "postgres", Tier: "durable", Basis: "measured",
+		Source: "table and indexes with sweeps and vacuums, interpolated between six lengths of random keys; " +
 			"PostgreSQL 15, 2026-12 (make measure-dedup)",
 		Expires:         "needs a periodic sweep",
 		ClaimsPerSecond: 1_200, BatchClaimsPerSecond: 22_000,

@@ -36,10 +36,12 @@ func TestHotConstant(t *testing.T) {
 	}
 }
 
-// Every constant must lie within its range and cite a source.
+// Every constant must have a size, within its range if there is one, and cite a source.
 func TestStoreConstants(t *testing.T) {
 	for _, c := range storeConstants {
-		if !(c.BytesPerEntryMin > 0 && c.BytesPerEntryMin <= c.BytesPerEntry && c.BytesPerEntry <= c.BytesPerEntryMax) {
+		c = c.withKeys(36, 1_000_000)
+		inRange := c.BytesPerEntryMin > 0 && c.BytesPerEntryMin <= c.BytesPerEntry && c.BytesPerEntry <= c.BytesPerEntryMax
+		if c.BytesPerEntry <= 0 || c.BytesPerEntryMax > 0 && !inRange {
 			t.Errorf("%s: %g of %g to %g", c.Store, c.BytesPerEntry, c.BytesPerEntryMin, c.BytesPerEntryMax)
 		}
 		if timed := c.ClaimsPerSecond > 0; timed != (c.ClaimsSource != "") || timed != (c.Basis == "measured") {

@@ -1,0 +1,65 @@
+package dedupcmd
+
+import (
+	"math/bits"
+
+	"gonum.org/v1/gonum/interp"
+
+	"github.com/keyspread/keyspread/bench/units"
+)
+
+// An entrySize returns the bytes per completed key without a result, in a store that holds so many keys of one length.
+// TestBytesPerEntry compares each with its real store.
+type entrySize func(keyBytes int, keys int64) float64
+
+// entrySizes has the built-in stores whose size is known for every key length.
+var entrySizes = map[string]entrySize{
+	"memory":   func(int, int64) float64 { return hotEntryBytes },
+	"bbolt":    interpolated(128, 188, 389, 682, 1412, 3044),
+	"redis":    redisEntryBytes,
+	"postgres": interpolated(174, 255, 586, 1106, 2280, 5797),
+}
+
+// hotEntryBytes holds for any key, because the table in memory keeps only a fingerprint.
+const hotEntryBytes = 34.4
+
+// measuredKeyBytes are the key lengths at which the B-trees were measured. One straight line would not do, because long
+// keys also leave more of each page empty.
+var measuredKeyBytes = []float64{8, 36, 128, 256, 512, 1024}
+
+// interpolated joins the bytes per entry that were measured at measuredKeyBytes. A shorter key counts as 8 bytes.
+func interpolated(measured ...float64) entrySize {
+	var line interp.PiecewiseLinear
+	_ = line.Fit(measuredKeyBytes, measured) // Fit always returns nil.
+	return func(keyBytes int, _ int64) float64 { return units.Round(line.Predict(float64(keyBytes)), 3) }
+}
+
+// redisEntryBytes adds up what Redis 7.0 allocates for a key with a TTL. The size rises in steps, which an
+// interpolation would miss.
+func redisEntryBytes(keyBytes int, keys int64) float64 {
+	const (
+		tables      = 2 // one hash table for the values, and one for the expiry times
+		entryBytes  = 32
+		bucketBytes = 8
+		tokenBytes  = 16
+	)
+	name := len("dedup:{00}:") + keyBytes
+	buckets := int64(1) << bits.Len64(uint64(keys-1)) // A full table doubles.
+	perTable := entryBytes + bucketBytes*float64(buckets)/float64(keys)
+	return units.Round(float64(redisStringBytes(name))+tokenBytes+tables*perTable, 4)
+}
+
+// redisStringBytes returns the allocation for a string, which has a header with its length, and a final zero.
+func redisStringBytes(length int) int {
+	header := 5
+	switch {
+	case length < 1<<5:
+		header = 1
+	case length < 1<<8:
+		header = 3
+	}
+	size := header + length + 1
+	// jemalloc has four size classes for each doubling, and those are at least 16 bytes apart.
+	step := max(16, 1<<bits.Len(uint(size-1))/8)
+	return (size + step - 1) / step * step
+}
