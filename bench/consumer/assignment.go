@@ -88,8 +88,7 @@ func (a *assignment) add(t *task) bool {
 	}
 	// The key is not inherited, because this member may have another store.
 	if old := waitAt(a.inherited.waits, r.Offset); old != nil {
-		t.wait = &Wait{Offset: r.Offset, Since: old.Since, MaybeApplied: old.MaybeApplied}
-		t.unknown = old.MaybeApplied
+		t.wait = &Wait{Offset: r.Offset, Since: old.Since}
 	}
 	return true
 }

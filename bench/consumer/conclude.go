@@ -107,7 +107,9 @@ func (w *worker) recall(t *task) error {
 func (w *worker) releaseClaim(t *task) {
 	if t.unknown && t.token != 0 {
 		w.step.enter(t.public(), "the dedup store")
-		_ = w.Handler.store.Release(context.WithoutCancel(w.work), t.storeKey, t.token, dedup.Now())
+		if err := w.Handler.store.Release(context.WithoutCancel(w.work), t.storeKey, t.token, dedup.Now()); err == nil {
+			t.token = 0
+		}
 	}
 }
 

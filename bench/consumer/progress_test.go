@@ -183,7 +183,7 @@ func TestCommitListsWaits(t *testing.T) {
 	p := progress{
 		position: kgo.EpochOffset{Offset: 7}, end: kgo.EpochOffset{Offset: 20}, unfinished: []int64{7, 9}, store: "right",
 		waits: []Wait{
-			{Offset: 7, Since: since, Round: 2, MaybeApplied: true, key: []byte("ledger:secret")},
+			{Offset: 7, Since: since, Round: 2, Overdue: true, key: []byte("ledger:secret")},
 			{Offset: 9, unclaimed: true},
 			{Offset: 20},
 		},
@@ -192,8 +192,8 @@ func TestCommitListsWaits(t *testing.T) {
 	commit := ParseCommit("payments", 3, 7, p.metadata(topicPartition{"payments", 3}))
 	assert.Equal(t, commit.Finished(), int64(11))
 	waits := commit.Waits()
-	assert.Assert(t, waits[0].Since.Equal(since) && waits[0].Round == 2 && waits[0].MaybeApplied)
-	assert.Assert(t, waits[1].Since.IsZero() && waits[1].Offset == 9 && !waits[1].MaybeApplied)
+	assert.Assert(t, waits[0].Since.Equal(since) && waits[0].Round == 2 && waits[0].Overdue)
+	assert.Assert(t, waits[1].Since.IsZero() && waits[1].Offset == 9 && !waits[1].Overdue)
 	key, err := waits[0].Key("right")
 	assert.NilError(t, err)
 	assert.Equal(t, string(key), "ledger:secret")

@@ -73,6 +73,7 @@ func (c *cluster) cancelCall(newHandler func(handleFunc) consumer.Handler) {
 	stop := c.start(config)
 	c.awaitSent(1)
 	stop()
+	c.reset(0, "") // What is known about the call must not depend on the commit's metadata.
 	c.start(config)
 	c.awaitCommit(0, 1)
 }

@@ -28,7 +28,6 @@ type scheduler struct {
 	shutdown  context.Context
 	byKey     bool // Otherwise all records of a partition count as one key.
 	batchSize int
-	guarantee guarantee
 	grace     time.Duration
 	running   sync.WaitGroup // includes jobs that outlasted the grace period
 
@@ -53,7 +52,6 @@ func newScheduler(shutdown context.Context, config Config, source source, proces
 		shutdown:      shutdown,
 		byKey:         config.Concurrency > 0,
 		batchSize:     max(1, config.Handler.batchSize),
-		guarantee:     config.Handler.guarantee,
 		grace:         config.GracePeriod,
 		freeThreads:   threads,
 		metadataLimit: defaultMetadataLimit,
@@ -98,9 +96,6 @@ func (s *scheduler) queueOf(id topicPartition) *queue {
 func (s *scheduler) inherit(id topicPartition, p progress) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	for i := range p.waits { // The previous owner may have had another handler.
-		p.waits[i].MaybeApplied = p.waits[i].MaybeApplied && s.guarantee == atLeastOnce
-	}
 	s.queueOf(id).inherited = p
 }
 
@@ -401,7 +396,6 @@ func (s *scheduler) revoke(partitions map[string][]int32) (ending []*assignment)
 	for _, q := range s.assigned {
 		if revoked(q) {
 			q.dropQueued() // A poll may have returned records meanwhile.
-			s.listInterrupted(q.assignment)
 			q.assignment = nil
 			s.setPaused(q, false) // A pause would outlast the assignment.
 		}

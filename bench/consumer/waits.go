@@ -21,13 +21,13 @@ import (
 // duplicate, and the group goes on with all its progress.
 type Wait struct {
 	Offset int64
-	// Since is when the record began to wait, to the second. It is zero while the record is only slow: it has attempts
-	// left, and no call has outlasted Config.Timeout.
+	// Since is when the record began to wait, to the second. It is zero while the record is only slow, and its call has
+	// not outlasted Config.Timeout.
 	Since time.Time
 	// Round is the last round in which the record can run; see package outcome.
 	Round int
-	// MaybeApplied means that a call under [AtLeastOnce] has an unknown outcome. For other handlers, the store shows that.
-	MaybeApplied bool
+	// Overdue means that a call of the handler ignores Config.Timeout, so that it can outlast its claim.
+	Overdue bool
 
 	unclaimed bool      // see ErrUnclaimed
 	key       dedup.Key // with its scope; only the consumer has it
@@ -73,7 +73,7 @@ func cipherOf(store string) cipher.AEAD {
 
 // The flags of an encoded Wait.
 const (
-	flagMaybeApplied = 1 << iota
+	flagOverdue = 1 << iota
 	flagUnclaimed
 )
 
@@ -81,8 +81,8 @@ const (
 // that key. Without the identity of the store, the key is left out.
 func (w Wait) encode(store string) (data []byte) {
 	var flags int64
-	if w.MaybeApplied {
-		flags |= flagMaybeApplied
+	if w.Overdue {
+		flags |= flagOverdue
 	}
 	if w.unclaimed {
 		flags |= flagUnclaimed
@@ -109,7 +109,7 @@ func parseWaits(data []byte) (waits []Wait, _ error) {
 		}
 		waits = append(waits, Wait{
 			Offset: offset, Since: time.Unix(since, 0), Round: int(round),
-			MaybeApplied: flags&flagMaybeApplied != 0, unclaimed: flags&flagUnclaimed != 0,
+			Overdue: flags&flagOverdue != 0, unclaimed: flags&flagUnclaimed != 0,
 			sealed: fields.Next(int(length)),
 		})
 	}
@@ -125,11 +125,11 @@ func waitAt(waits []Wait, offset int64) *Wait {
 }
 
 // listWait has the next commits list a record of a job. Since is zero for a record that is only slow.
-func (c *consumer) listWait(j *job, r Record, since time.Time, maybeApplied bool) {
+func (c *consumer) listWait(j *job, r Record, since time.Time, overdue bool) {
 	wait := Wait{
 		Offset: r.Offset, Since: since, Round: c.roundOf(r.Record),
-		MaybeApplied: maybeApplied && c.Handler.guarantee == atLeastOnce,
-		unclaimed:    c.Handler.failOpen || !dedup.SharesClaims(c.Handler.store),
+		Overdue:   overdue && c.Handler.guarantee != exactlyOnce, // A late transaction is rolled back.
+		unclaimed: c.Handler.failOpen || !dedup.SharesClaims(c.Handler.store),
 	}
 	if !wait.unclaimed && r.DedupKey != nil {
 		wait.key = slices.Concat(c.scopePrefix, r.DedupKey)
@@ -181,42 +181,16 @@ func (s *scheduler) listWait(j *job, wait Wait) {
 	}
 }
 
-// setWait sets the wait of a task, which keeps its start and its doubt. A wait that only goes on needs no commit.
+// setWait sets the wait of a task, which keeps its start. A wait that only goes on needs no commit.
 func (a *assignment) setWait(t *task, wait Wait) {
 	if old := t.wait; old != nil {
 		if !old.Since.IsZero() {
 			wait.Since = old.Since
 		}
-		wait.MaybeApplied = wait.MaybeApplied || old.MaybeApplied
 		if bytes.Equal(wait.key, old.key) && bytes.Equal(wait.encode(""), old.encode("")) {
 			return
 		}
 	}
 	t.wait = &wait
 	a.changes++
-}
-
-// listInterrupted lists the at-least-once calls that are still running when the grace period of an assignment is over.
-// The last commit does not wait for their errors.
-func (s *scheduler) listInterrupted(a *assignment) {
-	for j := range s.jobs {
-		if j.assignment != a || !j.hasThread || s.guarantee != atLeastOnce {
-			continue
-		}
-		t := j.tasks[0] // Only transactions have batches.
-		wait := Wait{Offset: t.record.Offset}
-		if t.wait != nil {
-			wait = *t.wait
-		}
-		wait.MaybeApplied = true
-		a.setWait(t, wait)
-	}
-}
-
-// isDoubtCommitted reports whether the group's commit says that a task may have been applied.
-func (s *scheduler) isDoubtCommitted(j *job, t *task) bool {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	wait := waitAt(j.committed.waits, t.record.Offset)
-	return wait != nil && wait.MaybeApplied
 }

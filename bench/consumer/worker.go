@@ -14,6 +14,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench/consumer/deadletter"
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
+	"github.com/keyspread/keyspread/bench/consumer/outcome"
 )
 
 // A worker takes the records of one job through their attempts.
@@ -141,8 +142,10 @@ func (w *worker) handleFailure(t *task, failure error) {
 	if !isTemporary(failure) {
 		t.attempts++
 	}
-	if !t.unknown && (w.Handler.maybeApplied(failure) || w.tookOver(t)) {
-		w.doubt(t)
+	t.unknown = t.unknown || w.Handler.maybeApplied(failure) || w.tookOver(t)
+	if t.unknown && w.storeDoubt(t) {
+		// The claim is no longer needed as evidence. It would hold up the next owner, and an operator who settles the record.
+		w.releaseClaim(t)
 	}
 	_, permanent := errors.AsType[permanentError](failure)
 	// A stop may have caused the error, so the next owner gets to try again.
@@ -153,7 +156,7 @@ func (w *worker) handleFailure(t *task, failure error) {
 		return
 	}
 	if !unrepeatable {
-		t.fail(w.classify(failure, t.unknown), failure)
+		t.fail(w.classify(failure, t.unknown || w.hasDoubt(t)), failure)
 		w.conclude(t)
 		return
 	}
@@ -164,21 +167,6 @@ func (w *worker) handleFailure(t *task, failure error) {
 	delay := w.scheduler.holdBack(w.job, w.delayAfterUnknown)
 	if w.conclude(t) {
 		w.rest(2 * delay)
-	}
-}
-
-// doubt notes the first unknown outcome of a task, while the guard still keeps the claim of that call.
-func (w *worker) doubt(t *task) {
-	t.unknown = true
-	if w.Handler.guarantee != atLeastOnce {
-		return
-	}
-	w.listWait(w.job, t.public(), time.Time{}, true)
-	if t.waits > 0 && !w.stopped() {
-		// A commit may list the record as one without any effect. An operator must not get the claim and still read that.
-		w.scheduler.park(w.job, t)
-		w.step.enter(t.public(), "the commit")
-		_ = w.commit(w.owned, nil) // The client's commit callback logs a failure.
 	}
 }
 
@@ -197,24 +185,44 @@ func (w *worker) tookOver(t *task) bool {
 	return found && stored.Token == t.token
 }
 
-// prepareRetry waits until the handler may be called again, unless the job is stopped.
-//
-// After a timeout, the claim is the only evidence that the call may have had an effect. So the claim stays during the
-// backoff, until a commit has that evidence. After a stop, the last commit has it.
-func (w *worker) prepareRetry(t *task, failure error) {
-	if t.unknown && w.scheduler.isDoubtCommitted(w.job, t) {
-		w.releaseClaim(t) // An operator who settles the record needs a moment without a claim.
-	} else {
-		defer w.releaseClaim(t)
+// storeDoubt notes in the store that an at-least-once call may have had an effect, and reports whether the note is there.
+// Each failure repeats this, because a record can wait for longer than the TTL.
+func (w *worker) storeDoubt(t *task) bool {
+	if w.Handler.guarantee != atLeastOnce || t.token == 0 {
+		return false
 	}
+	ctx := context.WithoutCancel(w.work) // See storeUnknown. The store has a timeout of its own.
+	key := outcome.DoubtKey(t.scopedKey, w.roundOf(&t.record))
+	claim, err := w.Handler.store.Claim(ctx, key, dedup.Now())
+	if err == nil && claim.Outcome == dedup.Claimed {
+		return w.Handler.store.Complete(ctx, key, claim.Token, nil, dedup.Now()) == nil
+	}
+	return err == nil && claim.Outcome == dedup.Done
+}
+
+// hasDoubt reports whether an earlier delivery of a task's event has left the note of storeDoubt.
+func (w *worker) hasDoubt(t *task) bool {
+	if w.Handler.guarantee != atLeastOnce || t.token == 0 {
+		return false
+	}
+	_, found, _ := w.Handler.store.Peek(w.work, outcome.DoubtKey(t.scopedKey, w.roundOf(&t.record)), dedup.Now())
+	return found
+}
+
+// prepareRetry waits until the handler may be called again, unless the job is stopped.
+func (w *worker) prepareRetry(t *task, failure error) {
 	if isTemporary(failure) {
 		w.wait(t, failure)
-		return
-	}
-	w.log(slog.LevelWarn, "handler failed", &t.record, "attempt", t.attempts, "error", failure)
-	if !w.stopped() {
+	} else {
+		w.log(slog.LevelWarn, "handler failed", &t.record, "attempt", t.attempts, "error", failure)
+		if w.stopped() {
+			return
+		}
 		w.emit(t, Event{Kind: Retry, Err: failure})
 		w.backOff(t)
+	}
+	if !w.stopped() {
+		w.releaseClaim(t) // if storeDoubt has failed
 	}
 }
 
@@ -298,7 +306,7 @@ func (w *worker) wait(t *task, cause error) {
 }
 
 func (w *worker) reportWait(t *task, cause error) {
-	w.listWait(w.job, t.public(), time.Now(), t.unknown)
+	w.listWait(w.job, t.public(), time.Now(), false)
 	w.queue.waitLog.Do(func() {
 		elapsed := time.Since(w.began).Round(time.Second)
 		w.log(slog.LevelWarn, "record is waiting", &t.record, "elapsed", elapsed, "error", cause,

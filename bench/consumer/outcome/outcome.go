@@ -49,6 +49,12 @@ func Key(key dedup.Key, round int) dedup.Key {
 	return fmt.Appendf(nil, "replay/%d/%x", round, sha256.Sum256(key))
 }
 
+// DoubtKey returns the key under which a store notes that an at-least-once call may have had an effect. Such a call
+// ends no round, because it is repeated. The arguments are those of [Key], and any entry counts as the note.
+func DoubtKey(key dedup.Key, round int) dedup.Key {
+	return fmt.Appendf(nil, "doubt/%d/%x", round, sha256.Sum256(key))
+}
+
 // unknownPrefix begins the stored result of an [Unknown] outcome.
 const unknownPrefix = "keyspread:unknown:"
 

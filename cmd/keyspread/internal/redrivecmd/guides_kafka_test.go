@@ -238,7 +238,7 @@ func testWaitingRecord(r *reader, store dedup.Store, handler func(dedup.Store, h
 	entry, _, err := store.Peek(r.Context(), dedup.Scoped(r.group, dedup.Key("stuck-0")), dedup.Now())
 	assert.Assert(r, err == nil && entry.Outcome != dedup.Done)
 	assert.Equal(r, contentOf(r.T, filepath.Join(r.dir, "dlt.journal")), journal)
-	r.says(r.paste(0, steps[2]), "Settled 1 record, which the consumer has not applied")
+	r.says(r.paste(0, steps[2]), "Settled 1 record, for which the handler has not succeeded")
 	r.awaitGroup(0)
 	r.says(r.paste(0, steps[0]), "keeps up")
 

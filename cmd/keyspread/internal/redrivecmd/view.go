@@ -260,7 +260,7 @@ var waitingVerdicts = []struct{ state, text string }{
 	{Applied, "Not settled: the consumer has applied %[1]s. If you have booked it by hand too, undo that."},
 	{Finished, "Not settled: the consumer has already applied or skipped %[1]s. Ask the receiver which."},
 	{SettledInDoubt, "%[2]s %[1]s, but an earlier call may have had an effect. Ask the receiver before you book it."},
-	{Settled, "%[2]s %[1]s, which the consumer has not applied."},
+	{Settled, "%[2]s %[1]s, for which the handler has not succeeded."},
 }
 
 // describeWaiting says who has finished each waiting record. Only a clear settlement passes, so that a script can

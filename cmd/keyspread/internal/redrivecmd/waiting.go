@@ -16,6 +16,7 @@ import (
 	"github.com/keyspread/keyspread/bench/consumer"
 	"github.com/keyspread/keyspread/bench/consumer/deadletter"
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
+	"github.com/keyspread/keyspread/bench/consumer/outcome"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/redrivecmd/journal"
 )
 
@@ -27,7 +28,7 @@ const waitingClass deadletter.Class = "waiting"
 
 // The states of a waiting record after [Topic.SettleWaiting].
 const (
-	Settled        = "settled"          // The handler has had no effect, and will not be called again.
+	Settled        = "settled"          // The handler has not succeeded, and will not be called again.
 	SettledInDoubt = "settled-in-doubt" // The handler will not be called again, but one call has an unknown outcome.
 	Applied        = "applied"          // The handler has succeeded first.
 	Finished       = "finished"         // The consumer had applied or skipped the record before the command began.
@@ -221,12 +222,7 @@ func (t *Topic) release(ctx context.Context, store *Store, r *waitingRecord) (st
 	}
 	ctx, cancel := context.WithTimeout(ctx, max(claimPatience, store.Timeout))
 	defer cancel()
-	// The last call may have timed out while this command waited. The consumer commits that before it frees the claim.
-	// And if the record is finished by now, the entry of its success may have expired.
-	maybeApplied := func() (bool, error) {
-		commit, err := t.readCommit(ctx, r)
-		return r.wait.MaybeApplied || commit.IsFinished(r.offset), err
-	}
+	maybeApplied := func() (bool, error) { return t.maybeApplied(ctx, store, r) }
 	for {
 		err := store.remember(ctx, r.reference, r.key, t.Now())
 		if err == nil {
@@ -241,6 +237,20 @@ func (t *Topic) release(ctx context.Context, store *Store, r *waitingRecord) (st
 		}
 		time.Sleep(claimInterval)
 	}
+}
+
+// maybeApplied reports whether an at-least-once call for a record has an unknown outcome. The caller holds the claim.
+func (t *Topic) maybeApplied(ctx context.Context, store *Store, r *waitingRecord) (bool, error) {
+	if !r.listed { // The record is finished, and the entry of its success may have expired.
+		return true, nil
+	}
+	// The consumer writes this note before it frees the claim. At time 0, a note that has expired counts too.
+	if _, found, err := store.peek(ctx, outcome.DoubtKey(r.key, r.wait.Round), 0); found || err != nil {
+		return found, err
+	}
+	// Redis deletes the claim of a call that outlasts its lease, perhaps while this command has waited.
+	_, err := t.readCommit(ctx, r)
+	return r.wait.Overdue, err
 }
 
 // remember stores a value under a key for ever, unless the key has one.

@@ -200,6 +200,16 @@ func TestSettleWhileTheGroupIsStopped(t *testing.T) {
 	}
 }
 
+// An earlier delivery of the event has timed out, and has a dead letter.
+func TestSettleAfterTheTimeoutOfADuplicate(t *testing.T) {
+	p := newStuckPayment(t, memoryStore)
+	p.consumeWith(atLeastOnce(p.store, func(context.Context, consumer.Record) error { return context.DeadlineExceeded }))
+	_, err := p.client.Admin.DeleteGroup(t.Context(), "ledger") // Otherwise the renamed group would go on from there.
+	assert.NilError(t, err)
+	p.start(atLeastOnce(p.store, frozen))
+	assert.Equal(t, p.states(p.settle()), redrivecmd.SettledInDoubt)
+}
+
 func TestSettleAFinishedRecord(t *testing.T) {
 	p := newStuckPayment(t, memoryStore)
 	p.start(atLeastOnce(p.store, func(context.Context, consumer.Record) error { return nil }))
@@ -240,7 +250,7 @@ func TestSettleRefusesAWaitingRecord(t *testing.T) {
 
 func TestWaitingView(t *testing.T) {
 	for state, want := range map[string]string{
-		redrivecmd.Settled: "Settled 1 record, which", redrivecmd.SettledInDoubt: "may have had an effect",
+		redrivecmd.Settled: "Settled 1 record, for which", redrivecmd.SettledInDoubt: "may have had an effect",
 		redrivecmd.Applied: "Not settled: the consumer has applied", redrivecmd.Finished: "applied or skipped",
 	} {
 		d := redrivecmd.ResultView(remedy.All, &redrivecmd.Result{
