@@ -83,8 +83,8 @@ type notAppliedError struct{ error }
 
 func (e notAppliedError) Unwrap() []error { return []error{e.error, dedup.ErrNotApplied} }
 
-// explainIgnoredMark puts the fix before an error of an at-most-once call that is marked with [Temporary] or [Permanent],
-// but not with [NotApplied]. The fix comes first, because dead letters and tables keep only the start of an error.
+// explainIgnoredMark adds the fix to an error of an at-most-once call that is marked with [Temporary] or [Permanent],
+// but not with [NotApplied]. A few words come first, because dead letters and tables keep only the start of an error.
 // Any other error is returned as it is.
 func explainIgnoredMark(err error) error {
 	var mark string
@@ -98,7 +98,8 @@ func explainIgnoredMark(err error) error {
 	default:
 		return err
 	}
-	return fmt.Errorf("mark ignored; return %s(NotApplied(err)) if the call surely had no effect: %w", mark, err)
+	return fmt.Errorf("%s ignored without NotApplied: %w; if the call surely had no effect, return %[1]s(NotApplied(err))",
+		mark, err)
 }
 
 // A handlerError comes from the user's function. Other errors of a delivery come from the guard or the store.

@@ -27,7 +27,7 @@ func testIgnoredMarks(t *testing.T, c *cluster, store dedup.Store) {
 		fix string
 	}{
 		{consumer.Temporary(errRefused), "Temporary(NotApplied(err))"},
-		{consumer.Permanent(errors.New(strings.Repeat("declined ", 500))), "Permanent(NotApplied(err))"},
+		{consumer.Permanent(errors.New(strings.Repeat("declined ", 500))), "Permanent ignored without NotApplied: declined"},
 		{timeout, ""},
 		{consumer.Permanent(dedup.ErrMaybeApplied), ""},
 	}
@@ -41,7 +41,7 @@ func testIgnoredMarks(t *testing.T, c *cluster, store dedup.Store) {
 	letters := c.deadLetters()
 	for i, row := range rows {
 		assert.Equal(t, letters[i].Class, deadletter.UnknownOutcome)
-		assert.Equal(t, strings.Contains(letters[i].Error, "mark ignored"), row.fix != "")
+		assert.Equal(t, strings.Contains(letters[i].Error, "ignored"), row.fix != "")
 		assert.Check(t, is.Contains(letters[i].Error, row.fix))
 		assert.Check(t, is.Contains(c.logged(), row.fix))
 	}
