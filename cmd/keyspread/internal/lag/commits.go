@@ -10,12 +10,12 @@ import (
 
 // This file finds the moments at which offsets can be trusted, and how far apart those are.
 
-// findMoves finds the commits of each partition. A commit that repeats the offset is invisible.
+// findMoves finds the commits of each partition. A commit that repeats the progress is invisible.
 func (d *diagnosis) findMoves() {
 	d.moves = make([][]*Sample, len(d.Partitions))
 	for i := 1; i < len(d.calm); i++ {
-		for p, offset := range d.calm[i].Committed {
-			if offset != d.calm[i-1].Committed[p] {
+		for p := range d.Partitions {
+			if d.calm[i].progress(p) != d.calm[i-1].progress(p) {
 				d.moves[p] = append(d.moves[p], &d.calm[i])
 			}
 		}
@@ -34,7 +34,7 @@ func (d *diagnosis) follow(a Assignment, unowned bool) *track {
 	closest := time.Duration(math.MaxInt64) // between two commits, of whichever partitions
 	for i := 1; i < len(d.calm); i++ {
 		before, s := &d.calm[i-1], &d.calm[i]
-		moved := func(p int) bool { return s.Committed[p] != before.Committed[p] }
+		moved := func(p int) bool { return s.progress(p) != before.progress(p) }
 		isFirst := func(p int) bool { return moved(p) && before.Committed[p] < 0 }
 		switch {
 		case !slices.ContainsFunc(a.Partitions, moved):
@@ -212,7 +212,7 @@ func (d *diagnosis) longestWait(t *track) (longest time.Duration) {
 		if waitingSince == nil && d.backlog(before, t.Partitions...) > int64(markerOffsets*len(t.Partitions)) {
 			waitingSince = before
 		}
-		moved := slices.ContainsFunc(t.Partitions, func(p int) bool { return s.Committed[p] != before.Committed[p] })
+		moved := slices.ContainsFunc(t.Partitions, func(p int) bool { return s.progress(p) != before.progress(p) })
 		if moved && waitingSince != nil {
 			longest = max(longest, s.Time.Sub(waitingSince.Time))
 			waitingSince = nil

@@ -363,7 +363,7 @@ func (d *diagnosis) addAbandoned(c Cause) {
 func (d *diagnosis) askUnclear() {
 	for _, t := range d.tracks {
 		switch {
-		case d.isAbandoned(t):
+		case d.isAbandoned(t), t.reportsWait():
 		case d.neverCommitted(t): // Its first poll may still end.
 			d.open = d.open || d.since(d.first()) < d.patience()
 		case t.trend == Unclear && d.witnesses == nil && d.Saved && !t.busy:

@@ -79,6 +79,8 @@ func (d *diagnosis) describePartition(t *track, p int) *Partition {
 	}
 	f := d.flow(t.from, t.to, p)
 	switch i := slices.IndexFunc(t.stalls, func(s stall) bool { return s.partition == p }); {
+	case i >= 0 && d.flow(t.stalls[i].start, d.last(), p).processed > 0: // Threads work on behind the committed offset.
+		out.Trend = Stalled
 	case i >= 0:
 		out.Trend = Stalled
 		f = d.flow(t.stalls[i].start, d.last(), p)

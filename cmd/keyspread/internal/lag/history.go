@@ -86,7 +86,9 @@ func (s *Sample) AddCommit(of TopicPartition, offset int64, metadata string) {
 		s.Finished = map[int]int64{}
 		s.Waits = map[int]Wait{}
 	}
-	s.Finished[p] = commit.Finished()
+	if n := commit.Finished(); n > 0 {
+		s.Finished[p] = n
+	}
 	for _, wait := range commit.Waits() {
 		if longest, found := s.Waits[p]; !wait.Since.IsZero() && (!found || wait.Since.Before(longest.Since)) {
 			s.Waits[p] = Wait{wait.Offset, wait.Since.UTC()}
@@ -169,14 +171,17 @@ func (h *History) length() time.Duration { return cmp.Or(h.since(h.first()), ass
 // isSnapshot reports whether the history cannot show any processing.
 func (h *History) isSnapshot() bool { return len(h.Samples) == 1 || h.NoOffsets }
 
-// position returns the committed offset of a partition, plus the offsets that are finished beyond it. Without a commit,
-// it returns the end at the start of the history, because the consumer may have begun there.
+// position returns the progress of a partition. Without a commit, it returns the end at the start of the history,
+// because the consumer may have begun there.
 func (h *History) position(s *Sample, p int) int64 {
 	if s.Committed[p] < 0 {
 		return h.first().End[p]
 	}
-	return s.Committed[p] + s.Finished[p]
+	return s.progress(p)
 }
+
+// progress returns the committed offset of a partition, plus the offsets that are finished beyond it.
+func (s *Sample) progress(p int) int64 { return s.Committed[p] + s.Finished[p] }
 
 // start returns the log start offset of a partition, or 0 if that is unknown.
 func (s *Sample) start(p int) int64 {

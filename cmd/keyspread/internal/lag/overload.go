@@ -16,7 +16,7 @@ import (
 func (d *diagnosis) askOverload() {
 	var overloaded []*track
 	for _, t := range d.tracks {
-		if t.trend != Grows || d.isAbandoned(t) {
+		if t.trend != Grows || d.isAbandoned(t) || t.reportsWait() {
 			continue
 		}
 		switch times := d.peersAreFaster(t); {

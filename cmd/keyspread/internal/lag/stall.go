@@ -2,6 +2,7 @@ package lag
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 	"time"
 )
@@ -148,5 +149,5 @@ func (d *diagnosis) hasOlderWork(t *track, since *Sample) bool {
 
 // committedSince reports whether any offset of the group has moved after a sample.
 func (d *diagnosis) committedSince(s *Sample) bool {
-	return !slices.Equal(s.Committed, d.last().Committed)
+	return !slices.Equal(s.Committed, d.last().Committed) || !maps.Equal(s.Finished, d.last().Finished)
 }

@@ -34,6 +34,12 @@ type track struct {
 	reliable bool    // the rate is within maxError
 }
 
+// reportsWait reports whether the member keeps trying a record. Its other records on that partition are then partly held
+// up and partly worked on, so its rates show neither an overload nor a capacity.
+func (t *track) reportsWait() bool {
+	return slices.ContainsFunc(t.stalls, func(s stall) bool { return s.reported })
+}
+
 // allowance returns the backlog, in offsets, that partitions can have at a commit although their member keeps up.
 func (d *diagnosis) allowance(partitions []int) float64 {
 	markers := float64(markerOffsets * len(partitions))
@@ -258,7 +264,7 @@ func (t *track) parallel() (partitions []int) {
 	for _, p := range t.Partitions {
 		moves := 0
 		for i := 1; i < len(t.commits); i++ {
-			if t.commits[i].Committed[p] > t.commits[i-1].Committed[p] {
+			if t.commits[i].progress(p) > t.commits[i-1].progress(p) {
 				moves++
 			}
 		}

@@ -49,6 +49,9 @@ func TestReportedWaits(t *testing.T) {
 			assert.DeepEqual(t, kinds(g), c.want)
 			assert.Equal(t, g.Lag, c.lag)
 			assert.Equal(t, h.Settled(), c.watched > 0)
+			if c.watched > 0 && !c.outage {
+				assert.Equal(t, g.Rate, 30.0)
+			}
 			summary := strings.Join(g.Summary(), " ")
 			assert.Assert(t, strings.Contains(summary, "a/0/17") && strings.Contains(summary, "archive --settled"), summary)
 			checkScreen(t, g)
@@ -68,4 +71,22 @@ func TestShortWaitsAreNoFault(t *testing.T) {
 		})
 	}
 	assert.Equal(t, h.Diagnose().Status, lag.KeepsUp)
+}
+
+// The member processes 20/s on each of two partitions, which receive 30/s each. Half of that work is no capacity.
+func TestAMemberWithAWaitShowsNoCapacity(t *testing.T) {
+	start := time.Unix(1_800_000_000, 0)
+	h := &lag.History{Name: "g", Period: 30 * time.Second, Partitions: partitions(2, 1)}
+	for second := range int64(61) {
+		done, end := 20*second, 1000+30*second
+		h.Add(lag.Sample{
+			Time: start.Add(time.Duration(second) * time.Second), Members: []lag.Assignment{{ID: "m", Partitions: []int{0, 1}}},
+			Committed: []int64{0, done}, End: []int64{end, end},
+			Finished: map[int]int64{0: done}, Waits: map[int]lag.Wait{0: {Since: start}},
+		})
+	}
+	g := h.Diagnose()
+	assert.DeepEqual(t, kinds(g), []lag.Kind{lag.StuckPartition})
+	assert.Equal(t, g.ConsumerRate, 0.0)
+	assert.Assert(t, strings.Contains(g.Figures(), "grows by 20/s"), g.Figures())
 }
