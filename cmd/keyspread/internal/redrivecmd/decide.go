@@ -113,7 +113,7 @@ type Outcome struct {
 	// State is [Incompatible], [NotChecked], [Blocked] or the [journal.Record.Status]. For a waiting record, see [Settled].
 	State  string `json:"state"`
 	Reason string `json:"reason"`
-	// Key is the dedup key of an unsafe or a waiting record, so that the operator can ask the receiver about it.
+	// Key is the dedup key of an unsafe or a settled record, so that the operator can ask the receiver about it.
 	Key string `json:"key,omitempty"`
 	// AlreadyApplied means that the consumer had applied a record that an operator has also settled by hand.
 	AlreadyApplied bool `json:"alreadyApplied,omitempty"`

@@ -209,6 +209,7 @@ func (r *run) replay(ctx context.Context, p *payload) error {
 	if r.store.fate.Kind == outcome.Unknown && r.store.fate.round == p.round {
 		message.MaybeApplied = "the dedup store has an attempt that ended without a result"
 	}
+	message.Settled = r.store.fate.settled
 	message.Veto = func() error { return r.veto(ctx, p) }
 	replayer, err := journal.NewReplayer(r.queue, r.store, journal.ReplayerOptions{
 		Actor: actor, Clock: r.Now, Retention: r.TTL,
@@ -310,8 +311,7 @@ func (r *run) keyOf(record *kgo.Record) (dedup.Key, error) {
 // veto returns an error if the replay of a record that has passed both checks would do harm.
 func (r *run) veto(ctx context.Context, p *payload) error {
 	// The consumer applies the first version that it gets, and would drop a correction as a duplicate.
-	if later := r.latest[p.effect]; later != nil && later.value != p.value && later.producedAfter(p.letter) &&
-		r.state(later.id).Unresolved() {
+	if later := r.latest[p.effect]; later != nil && later.corrects(p.letter) && r.state(later.id).Unresolved() {
 		return blocked{fmt.Errorf("%s is a later record with the same dedup key and another value; "+
 			"replay or archive that record first", later.id)}
 	}

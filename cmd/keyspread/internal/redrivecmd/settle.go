@@ -10,6 +10,7 @@ import (
 	"github.com/keyspread/keyspread/bench/consumer/outcome"
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/redrivecmd/journal"
+	"github.com/keyspread/keyspread/partition"
 )
 
 // settledReason begins the reason of a settlement in the journal.
@@ -25,6 +26,9 @@ const settledReason = "settled by hand: "
 func (t *Topic) Settle(ctx context.Context, store *Store, keyOf keyFunc, f Filter, by, reason string) (*Result, error) {
 	letters, err := t.findToSettle(f)
 	if err != nil {
+		return nil, err
+	}
+	if err := t.checkCorrections(letters); err != nil {
 		return nil, err
 	}
 	keys, err := t.keysToUseUp(ctx, letters, store, keyOf)
@@ -46,6 +50,7 @@ func (t *Topic) Settle(ctx context.Context, store *Store, keyOf keyFunc, f Filte
 	result := t.result(Settle, letters)
 	for i, o := range result.Records {
 		o.AlreadyApplied = applied[i]
+		o.Key = partition.Raw.Text(dedup.Unscoped(keys[o.ID]))
 	}
 	result.Findings = append(result.Findings, store.findings...)
 	if store.URL != "" && slices.ContainsFunc(letters, func(l *letter) bool { return l.store == "" }) {
@@ -83,6 +88,26 @@ func (t *Topic) findToSettle(f Filter) ([]*letter, error) {
 		}
 	}
 	return letters, nil
+}
+
+// checkCorrections returns an error if a settlement would silently drop an unresolved correction of one of the letters.
+// After an unknown outcome, the consumer refuses corrections anyway.
+func (t *Topic) checkCorrections(letters []*letter) error {
+	selected := map[*letter]bool{}
+	byEffect := map[digest]*letter{}
+	for _, l := range letters {
+		selected[l] = true
+		if l.keyed && !l.inDoubt && !t.state(l.id).Settled {
+			byEffect[l.effect] = l
+		}
+	}
+	for _, later := range t.letters {
+		if l := byEffect[later.effect]; l != nil && !selected[later] && later.corrects(l) && t.state(later.id).Unresolved() {
+			return fmt.Errorf("%s is a later record with the dedup key of %s and another value, and would never be applied; "+
+				"replay that correction instead, or give both IDs", later.id, l.id)
+		}
+	}
+	return nil
 }
 
 // keysToUseUp returns the scoped keys of all letters by their IDs, after the checks that a run makes of its store.
@@ -157,9 +182,9 @@ func (s *Store) useUp(
 				return "", err
 			}
 		}
-		if state = string(claim.Result); state == Settled || state == SettledInDoubt {
+		if isSettlement(claim.Result) {
 			if round >= current {
-				return state, nil
+				return string(claim.Result), nil
 			}
 			continue
 		}
@@ -172,6 +197,11 @@ func (s *Store) useUp(
 			return Applied, nil
 		}
 	}
+}
+
+// isSettlement reports whether useUp has stored a result.
+func isSettlement(result []byte) bool {
+	return string(result) == Settled || string(result) == SettledInDoubt
 }
 
 // rehearse makes every later write to the store do nothing, for a dry run.

@@ -176,6 +176,27 @@ func TestSettleASkippedReplay(t *testing.T) {
 	assert.Equal(t, f.states(f.settle()), "")
 	assert.Equal(t, f.states(f.settle(id(0))), "replayed")
 	assert.Equal(t, outcome.Of(f.entry("a", 0)).Kind, outcome.Applied)
+	replays, err = f.checkReplays()
+	assert.NilError(t, err)
+	assert.DeepEqual(t, *replays, redrivecmd.Replays{Checked: 1})
+}
+
+func TestSettleDropsNoCorrection(t *testing.T) {
+	f := newFixture(t)
+	f.fail("a")
+	f.fail("a", value(`{"id":"a","cents":1}`))
+	_, err := f.settle(id(0))
+	assert.ErrorContains(t, err, id(1)+" is a later record")
+	assert.DeepEqual(t, f.entry("a", 0), dedup.Record{})
+	result, err := f.settle(id(0), id(1))
+	assert.Equal(t, f.states(result, err), "refused refused")
+	assert.Equal(t, result.Records[0].Key, "a")
+
+	f.fail("a")
+	f.approveAll()
+	result, err = f.run()
+	assert.Equal(t, f.states(result, err), "already-done")
+	assert.Equal(t, result.Records[0].Reason, "an operator has settled its ID")
 }
 
 func TestSettleArchivedRecords(t *testing.T) {

@@ -249,9 +249,11 @@ func (t *Topic) CheckReplays(ctx context.Context, store *Store, keyOf keyFunc, t
 		if err != nil {
 			return nil, err
 		}
-		if f.Kind == outcome.Applied {
+		switch {
+		case f.settled: // The replay has not succeeded, and needs no attention either.
+		case f.Kind == outcome.Applied:
 			replays.Applied++
-		} else {
+		default:
 			replays.Missing = append(replays.Missing, l.id)
 		}
 	}

@@ -210,6 +210,7 @@ type fate struct {
 	outcome.Outcome     // of the newest round that has ended, or of the round that applied the event
 	round           int // of the Outcome
 
+	settled bool       // An operator has used up the ID, which counts as Applied.
 	claimed bool       // A round has begun and has not ended.
 	expires dedup.Time // the end of the last lease, if claimed
 }
@@ -221,6 +222,7 @@ func (s *Store) fateOf(ctx context.Context, key dedup.Key, round int) (f fate, e
 	// The claims come from the same reads as the outcomes. A second read could miss a round that has just ended.
 	peek := func(ctx context.Context, key dedup.Key, now dedup.Time) (dedup.Record, bool, error) {
 		record, found, err := s.peek(ctx, key, now)
+		f.settled = f.settled || isSettlement(record.Result)
 		if found && record.Outcome != dedup.Done {
 			f.claimed = true
 			f.expires = max(f.expires, record.Expires)

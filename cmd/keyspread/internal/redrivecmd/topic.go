@@ -203,6 +203,11 @@ func (l *letter) supersedes(other *letter) bool {
 	return l.bounced() && l.timestamp > other.timestamp
 }
 
+// corrects reports whether l is a later version of another dead letter of the same effect.
+func (l *letter) corrects(other *letter) bool {
+	return l.value != other.value && l.producedAfter(other)
+}
+
 // producedAfter reports whether the original record of l is known to be later than that of another dead letter.
 func (l *letter) producedAfter(other *letter) bool {
 	if l.produced != other.produced {

@@ -297,7 +297,8 @@ var unresolvedAdvice = map[string]string{
 	Incompatible: "Incompatible records stay unresolved. Correct the schema, add --transform, or archive them.",
 	Blocked:      "Blocked records stay unresolved.",
 	journal.Unsafe.String(): "Ask the receiver whether an unsafe record was applied. After --execute, " +
-		"redrive status lists the keys. If it was applied, archive it. If not, run it with its ID and --not-applied.",
+		"redrive status lists the keys. If it was applied, archive it, with --settled for keyspread's consumer. " +
+		"If not, run it with its ID and --not-applied.",
 }
 
 // stateTerms has the states that the sum of a run does not call by their names.

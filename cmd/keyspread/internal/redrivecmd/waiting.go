@@ -18,6 +18,7 @@ import (
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
 	"github.com/keyspread/keyspread/bench/consumer/outcome"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/redrivecmd/journal"
+	"github.com/keyspread/keyspread/partition"
 )
 
 // A record that waits for ever has no dead letter. The group's commit names its dedup key instead; see [consumer.Wait].
@@ -58,9 +59,9 @@ func (t *Topic) parseWaiting(id, group string) *waitingRecord {
 	if parts == nil || parts[1] == t.name {
 		return nil
 	}
-	partition, _ := strconv.ParseInt(parts[2], 10, 32) // The pattern limits both numbers.
+	number, _ := strconv.ParseInt(parts[2], 10, 32) // The pattern limits both numbers.
 	offset, _ := strconv.ParseInt(parts[3], 10, 64)
-	return &waitingRecord{id: id, group: group, topic: parts[1], position: position{int32(partition), offset}}
+	return &waitingRecord{id: id, group: group, topic: parts[1], position: position{int32(number), offset}}
 }
 
 // namesWaiting reports whether a filter names any record outside the dead-letter topic.
@@ -82,7 +83,8 @@ func (t *Topic) SettleWaiting(ctx context.Context, store *Store, f Filter, by, r
 	result := t.result(SettleWaiting, nil)
 	result.Findings = append(result.Findings, store.findings...)
 	for i, r := range records {
-		o := &Outcome{ID: r.id, Topic: r.topic, Group: r.group, Class: waitingClass, Key: string(dedup.Unscoped(r.key))}
+		o := &Outcome{ID: r.id, Topic: r.topic, Group: r.group, Class: waitingClass}
+		o.Key = partition.Raw.Text(dedup.Unscoped(r.key))
 		o.State, err = t.release(ctx, store, r)
 		if err == nil && (o.State == Settled || o.State == SettledInDoubt) {
 			o.Reason = settledReason + reason

@@ -24,6 +24,8 @@ type Message struct {
 	// Unsent means that the topic was seen not to have an interrupted replay of this record. It lets
 	// [Replayer.ReplayUnsafe] resume.
 	Unsent bool
+	// Settled means that the key is done because an operator has used it up, and not because of an effect.
+	Settled bool
 	// Veto, if set, is called once both checks have passed. Its error prevents the replay and leaves the record
 	// unchanged.
 	Veto func() error
@@ -161,6 +163,11 @@ func (a *attempt) run(ctx context.Context, send Sender) (Disposition, error) {
 		return 0, fmt.Errorf("record %q: %w", id, err)
 	case done && a.queue.MaybeSent(id) && !a.message.Unsent:
 		return a.queue.ConfirmSent(id, a.o.Actor, "the effect was applied after an interrupted send", a.o.Clock())
+	case done && a.message.Settled:
+		return a.finish(Entry{
+			Disposition: AlreadyDone, Reason: "an operator has settled its ID",
+			Check: &Check{Of: IdempotencyCheck, Finding: "settled by hand"},
+		})
 	case done:
 		return a.finish(Entry{
 			Disposition: AlreadyDone, Reason: "the effect was already applied",
