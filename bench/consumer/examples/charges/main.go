@@ -21,9 +21,12 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/keyspread/keyspread/bench/consumer"
+	"github.com/keyspread/keyspread/bench/consumer/deadletter"
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
 	"github.com/keyspread/keyspread/bench/consumer/dedup/postgres"
 )
+
+var errDeclined = errors.New("the card was declined")
 
 func main() {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
@@ -39,6 +42,8 @@ func main() {
 		DedupKey:    eventID,
 		Handler:     consumer.AtMostOnce(store, charge),
 		Concurrency: 8, // Each record key stays in order.
+		GracePeriod: 30 * time.Second,
+		Classifier:  deadletter.Classifier{{Err: errDeclined, Class: deadletter.Rejected}},
 	}, kgo.SeedBrokers(os.Getenv("KAFKA"))))
 }
 
@@ -68,10 +73,10 @@ func charge(ctx context.Context, r consumer.Record) error {
 	switch answer := errors.New(response.Status); response.StatusCode {
 	case http.StatusOK, http.StatusCreated:
 		return nil
-	case http.StatusTooManyRequests: // Add 503 only if your bank promises no charge.
+	case http.StatusUnauthorized, http.StatusTooManyRequests: // Add 503 only if your bank promises no charge.
 		return consumer.Temporary(consumer.NotApplied(answer))
-	case http.StatusPaymentRequired: // declined
-		return consumer.Permanent(consumer.NotApplied(answer))
+	case http.StatusPaymentRequired:
+		return consumer.Permanent(consumer.NotApplied(errDeclined))
 	default:
 		return answer
 	}

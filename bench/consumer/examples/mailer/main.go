@@ -46,6 +46,7 @@ func main() {
 		DedupKey:    eventID,
 		Handler:     consumer.AtLeastOnce(tiers, dedup.FailClosed, send),
 		Concurrency: 8,
+		GracePeriod: 30 * time.Second,
 	}, kgo.SeedBrokers(os.Getenv("KAFKA"))))
 }
 
@@ -59,10 +60,11 @@ func send(ctx context.Context, r consumer.Record) error {
 		return consumer.Temporary(err)
 	}
 	defer response.Body.Close()
-	switch answer := errors.New(response.Status); {
-	case response.StatusCode < 300:
+	answer := errors.New(response.Status)
+	switch code := response.StatusCode; {
+	case code < 300:
 		return nil
-	case response.StatusCode >= 500, response.StatusCode == http.StatusTooManyRequests:
+	case code >= 500, code == http.StatusUnauthorized, code == http.StatusTooManyRequests:
 		return consumer.Temporary(answer)
 	default:
 		return consumer.Permanent(answer)
