@@ -82,8 +82,9 @@
 // more partitions try at once, so all resume within a few backoffs after the outage.
 //
 // A dead letter has the class unknown-outcome if an attempt outside a transaction may have had an effect. With
-// [AtLeastOnce], that means a timeout, a cancellation, a panic or a claim that expired unfinished. A panic in
-// a transaction has the class defect. Package headers describes the format.
+// [AtLeastOnce], that means a timeout, a cancellation, a panic or a claim that expired unfinished. The store keeps
+// a note of that for its TTL, which uses up no ID. A panic in a transaction has the class defect.
+// Package headers describes the format.
 //
 // # The store remembers effects, and the group remembers progress
 //
