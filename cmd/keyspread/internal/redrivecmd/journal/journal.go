@@ -36,7 +36,7 @@ func Open(path string, order Order) (*Queue, error) {
 	}
 	j := &journal{file: file}
 	if queue, err = j.load(queue); err != nil {
-		return nil, errors.Join(err, file.Close())
+		return nil, errors.Join(err, unlock(file), file.Close())
 	}
 	queue.journal = j
 	return queue, nil
@@ -130,7 +130,7 @@ func (q *Queue) Close() error {
 		return nil
 	}
 	q.journal.err = os.ErrClosed
-	return q.journal.file.Close()
+	return errors.Join(unlock(q.journal.file), q.journal.file.Close())
 }
 
 // syncDir makes a new directory entry durable. Windows cannot sync directories.
