@@ -140,6 +140,9 @@ func (h *History) HasOffsets() bool {
 	return slices.ContainsFunc(h.last().Committed, func(offset int64) bool { return offset >= 0 })
 }
 
+// Lag returns the offsets of a partition that the group had not finished at the last sample.
+func (h *History) Lag(p int) int64 { return h.lag(h.last(), p) }
+
 // Held returns the partitions that had an open transaction at the same offset in the last two samples.
 func (h *History) Held() (partitions []int) {
 	last, before := h.last(), h.Samples[max(0, len(h.Samples)-2)]

@@ -233,6 +233,7 @@ func testWaitingRecord(r *reader, store dedup.Store, handler func(dedup.Store, h
 	for _, text := range []string{"lags by 1 record", "210 finished", r.topic + "/2/17", "redrive archive --settled"} {
 		r.says(lag, text)
 	}
+	r.says(r.paste(0, "keyspread scan kafka://localhost:9092/payments --group ledger --format json"), `"lag": 1 `)
 	journal := contentOf(r.T, filepath.Join(r.dir, "dlt.journal"))
 	r.says(r.paste(0, steps[1]), "stuck-0")
 	entry, _, err := store.Peek(r.Context(), dedup.Scoped(r.group, dedup.Key("stuck-0")), dedup.Now())

@@ -84,7 +84,7 @@ type Group struct {
 // A GroupPartition is the assignment and lag of one partition.
 type GroupPartition struct {
 	Member string `json:"member"` // empty if unassigned
-	Lag    *int64 `json:"lag"`    // end offset minus committed offset; nil without a committed offset
+	Lag    *int64 `json:"lag"`    // offsets that the group has not finished; nil without a committed offset
 }
 
 // CombinedScan describes all sources as one scan, whose ranges can include gaps. It returns nil unless

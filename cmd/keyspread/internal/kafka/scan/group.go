@@ -86,7 +86,7 @@ func describeGroup(ctx context.Context, c *kafka.Client, name, topic string, n i
 	}
 	for p, offset := range s.Committed {
 		if offset >= 0 {
-			described.Partitions[p].Lag = new(max(0, s.End[p]-offset))
+			described.Partitions[p].Lag = new(groups[0].Lag(p))
 		}
 	}
 	described.Partitions = described.Partitions[:n] // The topic may have just grown.
