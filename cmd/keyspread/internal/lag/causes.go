@@ -296,9 +296,9 @@ func (g *Group) doubt(c Cause) string {
 func (g *Group) Remedy(c Cause) string {
 	const plan = "keyspread plan compares the remedies."
 	if c.Reported {
-		return "The consumer's log says why. If a service is down, the record goes on when that is back. " +
-			"If the record can never succeed, release it with keyspread redrive archive --settled, as keyspread guide " +
-			"repair shows. Do not shift the offset, because that repeats finished records."
+		return "The consumer's log says why. Fix that cause, or have the handler dead-letter the record. Otherwise " +
+			"keyspread redrive archive --settled releases the record, which cannot be undone; see keyspread guide repair. " +
+			"Do not shift the offset, because that repeats finished records."
 	}
 	switch c.Kind {
 	case RecordsLost:
