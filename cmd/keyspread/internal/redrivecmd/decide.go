@@ -80,15 +80,15 @@ const resultSchema = "keyspread/redrive-result/v1"
 
 // A Result lists the records that a command selected, and their new states.
 type Result struct {
-	Schema    string            `json:"schema"`
-	Basis     string            `json:"basis"` // "measured", or "simulated" for the demo
-	Topic     string            `json:"topic"`
-	Action    Action            `json:"action"`
-	Rehearsed bool              `json:"dryRun,omitempty"`   // an archive has changed nothing
-	Target    *Target           `json:"target,omitempty"`   // only for a run
-	Examples  []Example         `json:"examples,omitempty"` // of the transform, only for a dry run
-	Records   []*Outcome        `json:"records,omitzero"`
-	Findings  []finding.Finding `json:"-"`
+	Schema   string            `json:"schema"`
+	Basis    string            `json:"basis"` // "measured", or "simulated" for the demo
+	Topic    string            `json:"topic"`
+	Action   Action            `json:"action"`
+	DryRun   bool              `json:"dryRun,omitempty"`   // an archive has changed nothing
+	Target   *Target           `json:"target,omitempty"`   // only for a run
+	Examples []Example         `json:"examples,omitempty"` // of the transform, only for a dry run
+	Records  []*Outcome        `json:"records,omitzero"`
+	Findings []finding.Finding `json:"-"`
 }
 
 // An Action is what a command did.

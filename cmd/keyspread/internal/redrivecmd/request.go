@@ -113,7 +113,7 @@ func (o *Decision) decide(ctx context.Context, record func(*Topic) (*Result, err
 	if err != nil {
 		return nil, err
 	}
-	result.Rehearsed = o.DryRun
+	result.DryRun = o.DryRun
 	return result, nil
 }
 
@@ -189,7 +189,7 @@ func (o *ArchiveRequest) settle(ctx context.Context) (*Result, error) {
 	}
 	defer store.Close()
 	if o.DryRun {
-		store.rehearse()
+		store.discardWrites()
 	}
 	return o.decide(ctx, func(t *Topic) (*Result, error) {
 		if !t.namesWaiting(o.Filter) {

@@ -204,19 +204,19 @@ func isSettlement(result []byte) bool {
 	return string(result) == Settled || string(result) == SettledInDoubt
 }
 
-// rehearse makes every later write to the store do nothing, for a dry run.
-func (s *Store) rehearse() {
-	s.writable = rehearsal{peek: s.peek}
+// discardWrites makes every later write to the store do nothing, for a dry run.
+func (s *Store) discardWrites() {
+	s.writable = dryRunStore{peek: s.peek}
 	s.renewing = s.writable
 }
 
-// A rehearsal answers claims from what a store has now. It assumes that a running call will have no effect.
-type rehearsal struct {
+// A dryRunStore answers claims from what a store has now. It assumes that a running call will have no effect.
+type dryRunStore struct {
 	dedup.Store // nil, because a settlement only claims and completes
 	peek        outcome.Peeker
 }
 
-func (r rehearsal) Claim(ctx context.Context, key dedup.Key, now dedup.Time) (dedup.Claim, error) {
+func (r dryRunStore) Claim(ctx context.Context, key dedup.Key, now dedup.Time) (dedup.Claim, error) {
 	stored, _, err := r.peek(ctx, key, 0) // At time 0 no claim has expired.
 	expired := dedup.Expired(stored.Expires, now)
 	if stored.Outcome == dedup.Done && !expired {
@@ -225,6 +225,6 @@ func (r rehearsal) Claim(ctx context.Context, key dedup.Key, now dedup.Time) (de
 	return dedup.Claim{Outcome: dedup.Claimed, TookOver: stored.Outcome == dedup.InProgress && expired}, err
 }
 
-func (rehearsal) Complete(context.Context, dedup.Key, dedup.Token, []byte, dedup.Time) error {
+func (dryRunStore) Complete(context.Context, dedup.Key, dedup.Token, []byte, dedup.Time) error {
 	return nil
 }

@@ -210,7 +210,7 @@ func ResultView(flags remedy.Flags, r *Result) *reports.Document {
 	default:
 		describeRun(d, r)
 	}
-	if r.Rehearsed {
+	if r.DryRun {
 		d.Note("Nothing was changed. To go ahead, remove --dry-run.")
 	}
 	streamTable(d, "Records", r.Records, func(o *Outcome) reports.Row {
@@ -231,9 +231,9 @@ func ResultView(flags remedy.Flags, r *Result) *reports.Document {
 func summarizeDecision(d *reports.Document, r *Result) {
 	records := units.Plural(len(r.Records), "record")
 	switch {
-	case r.Rehearsed && r.Action == Settle:
+	case r.DryRun && r.Action == Settle:
 		d.Summarize("Dry run: %s would be archived as settled, and each ID used up.", records)
-	case r.Rehearsed:
+	case r.DryRun:
 		d.Summarize("Dry run: %s would be archived, which only stops replays.", records)
 	case r.Action == Approve:
 		d.Summarize("Approved %s.", records)
@@ -267,7 +267,7 @@ var waitingVerdicts = []struct{ state, text string }{
 // book the payment by hand if the command succeeds.
 func describeWaiting(d *reports.Document, r *Result) {
 	verb := "Settled"
-	if r.Rehearsed {
+	if r.DryRun {
 		verb = "Dry run: this would settle"
 	}
 	table := d.Table("")
