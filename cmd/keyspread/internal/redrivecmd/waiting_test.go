@@ -19,6 +19,7 @@ import (
 	"github.com/keyspread/keyspread/bench/consumer"
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
 	"github.com/keyspread/keyspread/bench/consumer/dedup/postgres"
+	"github.com/keyspread/keyspread/bench/consumer/dedup/redis"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/redrivecmd"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/remedy"
 )
@@ -207,6 +208,22 @@ func TestSettleAfterTheTimeoutOfADuplicate(t *testing.T) {
 	_, err := p.client.Admin.DeleteGroup(t.Context(), "ledger") // Otherwise the renamed group would go on from there.
 	assert.NilError(t, err)
 	p.start(atLeastOnce(p.store, frozen))
+	assert.Equal(t, p.states(p.settle()), redrivecmd.SettledInDoubt)
+}
+
+// The handler ignores its context, and Redis deletes the claim with its lease. Only the commit still shows the call.
+func TestSettleDuringAnOverdueCall(t *testing.T) {
+	p := newStuckPayment(t, redisStore)
+	client, err := redis.Dial(p.options.Store.URL + "?write_timeout=30s")
+	assert.NilError(t, err)
+	t.Cleanup(client.Close)
+	store, err := redis.New(client, redis.Options{Lifetimes: dedup.Lifetimes{Lease: 2 * time.Second}})
+	assert.NilError(t, err)
+	p.start(atLeastOnce(store, func(context.Context, consumer.Record) error {
+		<-t.Context().Done()
+		return nil
+	}))
+	await(t, "an overdue call", func() bool { return p.commit().Waits()[0].Overdue })
 	assert.Equal(t, p.states(p.settle()), redrivecmd.SettledInDoubt)
 }
 
