@@ -4,6 +4,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"gonum.org/v1/gonum/stat"
 )
 
 // This file reads wide tables such as app,mon,tue,wed, which have a column of counts for each period. No single column
@@ -130,7 +132,7 @@ func (t table) areAlike(first, end int) bool {
 			values = append(values, x)
 		}
 		slices.Sort(values)
-		medians = append(medians, values[len(values)/2])
+		medians = append(medians, stat.Quantile(0.5, stat.Empirical, values, nil))
 	}
 	return slices.Max(medians) <= factor*max(1, slices.Min(medians))
 }
