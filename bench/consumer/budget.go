@@ -158,6 +158,7 @@ func (b *budget) mayProbe(q *queue) bool {
 }
 
 // nextBudgeted charges a retry or a probe to the budget, and returns its partition. It returns nil if none may start.
+// InTurn means that the call has a turn, and not credit.
 func (s *scheduler) nextBudgeted() (next *queue, isProbe, inTurn bool) {
 	for _, q := range s.assigned {
 		eligible := s.mayRetry(q.assignment) || s.mayProbe(q)
@@ -176,7 +177,7 @@ func (s *scheduler) nextBudgeted() (next *queue, isProbe, inTurn bool) {
 	a.servedAt = s.served
 	switch {
 	case isProbe && (!a.outage || a.turnUnused):
-		inTurn = a.outage
+		inTurn = a.outage // In an outage, this probe has inherited its turn.
 		a.turnUnused = false
 	case !isProbe && a.credit > 0:
 		a.credit--

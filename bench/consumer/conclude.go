@@ -108,7 +108,7 @@ func (w *worker) releaseClaim(t *task) {
 	if t.unknown && t.token != 0 {
 		w.step.enter(t.public(), "the dedup store")
 		if err := w.Handler.store.Release(context.WithoutCancel(w.work), t.storeKey, t.token, dedup.Now()); err == nil {
-			t.token = 0
+			t.token = 0 // A later step need not release the claim again.
 		}
 	}
 }

@@ -76,8 +76,8 @@ const (
 
 	// defaultMetadataLimit is the default of the broker's offset.metadata.max.bytes, which counts characters.
 	defaultMetadataLimit = 4096
-	// One character in waitsShare is kept for the waits, so that a partition with full metadata can still name the record
-	// that holds it up. By default that is room for a scope and a key of 80 bytes. More would pause the threads earlier.
+	// A 25th of the metadata is kept for the waits, so that a full partition can still name the record that holds it up.
+	// By default that holds a key of 80 bytes, including its scope. A larger part would pause the threads earlier.
 	waitsShare = 25
 )
 
@@ -134,7 +134,7 @@ func (p progress) finishedWithin(limit int) progress {
 	return p
 }
 
-// metadata returns the metadata for a commit of p.position. It is empty if the offset says all.
+// metadata returns the metadata for a commit of p.position. It is empty if no later record is finished, and none waits.
 func (p progress) metadata(id topicPartition) string {
 	if len(p.unfinished) == 0 && p.end.Offset <= p.position.Offset && len(p.waits) == 0 {
 		return ""

@@ -62,8 +62,8 @@ func (w Wait) Key(store string) (dedup.Key, error) {
 }
 
 // cipherOf returns the cipher for the dedup keys in a commit. A key can be personal data, and every monitoring tool may
-// read commits. The identity of the store is random, and only those know it who can read the keys anyway: in the store,
-// or in the dead letters. A key that opens also proves that the reader has the right store.
+// read commits. The identity of the store is random, and appears only in the store and in the dead letters, which
+// have the keys anyway. A key that can be decrypted also proves that the reader has the right store.
 func cipherOf(store string) cipher.AEAD {
 	secret := sha256.Sum256([]byte(store))
 	block, _ := aes.NewCipher(secret[:]) // Neither call fails for AES-256.
