@@ -82,6 +82,9 @@ func runAgainst(t *testing.T, revision string, packages ...string) (d *reports.D
 }
 
 func TestCompareRevision(t *testing.T) {
+	if testing.Short() {
+		t.Skip("needs git; runs in make test-long")
+	}
 	enterRepository(t)
 	t.Run("the sides take turns", func(t *testing.T) {
 		writeFile(t, "bench.sh", benchScript("head", "Total", 125))
