@@ -29,7 +29,7 @@ type Advice struct {
 	// Evidence is set only by [Review], and is nil with a blocker.
 	Evidence *Evidence `json:"-"`
 
-	Count     *Count          `json:"count,omitempty"`        // nil unless the first plan is feasible, for a new topic, and not PerTenant
+	Count     *Count          `json:"count,omitempty"`        // nil unless the first plan is feasible, sets a new count, and is not PerTenant
 	Today     *Baseline       `json:"today,omitempty"`        // nil for a new topic
 	Faster    *Faster         `json:"faster,omitempty"`       // nil unless faster consumers would bring today's topic to the limit
 	Binding   *Binding        `json:"binding,omitempty"`      // nil unless one limit forces a refusal, or added partitions
@@ -122,8 +122,9 @@ type Baseline struct {
 	Utilisation float64 `json:"utilisation"`      // of the busiest consumer, in its worst window
 }
 
-// A Count holds the reasons for the partition count of a new topic. That count is the first of 6, 12, 24, 48, 96, 144 and
-// so on whose Proposal.CarriedRate reaches RequiredRate, unless the limits of the demand call for another.
+// A Count holds the reasons for the partition count of a new or grown topic. That count is the first of 6, 12, 24, 48, 96,
+// 144 and so on, or of today's times 2, 3, 4, 6, 8 and so on, whose Proposal.CarriedRate reaches RequiredRate, unless the
+// limits of the demand call for another.
 type Count struct {
 	// RequiredRate is twice today's peak, or less for Overflow and if the largest key would need most of the limit. It
 	// is at least Need.Rate, unless that key alone reaches the limit.
@@ -137,8 +138,11 @@ type Count struct {
 	Smaller     int     `json:"smaller,omitempty"`
 	SmallerRate float64 `json:"smallerRate,omitempty"`
 
-	// WithoutThreads is what the same routing takes with plain consumers, if possible on the same count. It is nil for a
-	// plan without threads, and if no plain group fits.
+	// PlainPartitions is the count that a new topic would get if it could never have threads. It is set only if threads
+	// lower the count.
+	PlainPartitions int `json:"plainPartitions,omitempty"`
+	// WithoutThreads is what the same routing takes on a new topic with plain consumers. It is nil for a plan without
+	// threads, and if no plain group fits.
 	WithoutThreads *Size `json:"withoutThreads,omitempty"`
 }
 
@@ -170,8 +174,8 @@ type Need struct {
 // whether that is possible, so it has no cost. But unlike added partitions, it can be undone.
 type Faster struct {
 	Factor float64 `json:"factor"` // by which each consumer must become faster
-	// Threads is the number of threads per consumer that gives that factor. It is 0 without Demand.PerThread, and if
-	// the largest key overloads its one thread.
+	// Threads is the number of threads per consumer that gives that factor. It is 0 without Demand.PerThread, if
+	// the largest key fills its one thread, and if the demand has its own MaxThreads, which is lower.
 	Threads int `json:"threads,omitempty"`
 	// KeyUtilisation is what the largest key alone needs of one thread. Threads do not lower it.
 	KeyUtilisation float64 `json:"keyUtilisation"`
@@ -198,8 +202,9 @@ type Proposal struct {
 	Consumers   int     `json:"consumers"` // if they are one more than Partitions, one is a spare
 	Threads     int     `json:"threads"`   // per consumer
 	// ConsumersToday is the group that is enough until the traffic grows. It is set only for the first plan, and only
-	// if it is smaller than Consumers, which is for the horizon.
+	// if it differs from the group above, which is for the horizon. Without threads, it can have more consumers.
 	ConsumersToday int `json:"consumersToday,omitempty"`
+	ThreadsToday   int `json:"threadsToday,omitempty"` // in each of those consumers
 	// Poll holds settings that the consumers need. It is nil if Kafka's defaults cause no evictions.
 	Poll *Poll `json:"poll,omitempty"`
 
@@ -286,8 +291,9 @@ const (
 type Headroom struct {
 	// Rate is where a consumer or a partition reaches its limit. For a plan above the limit, that is below today's rate.
 	Rate float64 `json:"rate"`
-	// TodayRate is like Rate for the group Proposal.ConsumersToday, and is 0 without that.
-	TodayRate float64 `json:"todayRate,omitempty"`
+	// TodayRate is like Rate for the group that the first plan starts with. It is 0 without growth.
+	TodayRate        float64 `json:"todayRate,omitempty"`
+	TodayCarriedRate float64 `json:"todayCarriedRate,omitempty"` // like Proposal.CarriedRate, with that group's threads
 	// These are the utilisations of that group at today's peak, as in a [Proposal].
 	TodayUtilisation        float64  `json:"todayUtilisation,omitempty"`
 	TodayUtilisationOneDown *float64 `json:"todayUtilisationOneDown,omitempty"` // nil for a group of one
@@ -303,7 +309,7 @@ type Headroom struct {
 	FewestConsumers int `json:"fewestConsumers,omitempty"`
 }
 
-// An Oversized key exceeds what one thread or one partition can do, so that no plan keeps it in order.
+// An Oversized key needs all that one thread or one partition can do, so that no plan keeps it in order.
 type Oversized struct {
 	HotKey
 	Limit       Limit   `json:"limit"`       // ConsumerLimit or PartitionLimit

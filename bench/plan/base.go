@@ -25,11 +25,12 @@ type Deployment struct {
 	// rate has used up a part of Demand.HorizonYears.
 	HorizonRate      float64
 	HorizonConsumers int // the group that the plan has foreseen for that rate
+	HorizonThreads   int // in each of those consumers
 }
 
 // Deployed returns the demand from which to plan again, once the first plan of a has been carried out. The topic, the
 // group and the routing of that plan are then today's, and the limits stay the same. Set the rate with
-// [Advice.LaterRate]. Deployed uses the fields that [Advice.Apply] uses and Proposal.ConsumersToday, and has the same
+// [Advice.LaterRate]. Deployed uses the fields that [Advice.Apply] uses and today's group in the plan, and has the same
 // errors as Apply.
 func (a *Advice) Deployed() (Demand, error) {
 	if err := a.checkDeployable(); err != nil {
@@ -41,11 +42,12 @@ func (a *Advice) Deployed() (Demand, error) {
 	if d.growth() > 1 {
 		d.Base.HorizonRate = d.designRate()
 		d.Base.HorizonConsumers = best.Consumers
+		d.Base.HorizonThreads = best.Threads
 	}
 	d.Partitions = a.Routing.Partitions
-	// A plan with growth starts with the smaller group, so that is the one which runs.
+	// A plan with growth starts with the group for today, so that is the one which runs.
 	d.Consumers = cmp.Or(best.ConsumersToday, best.Consumers)
-	d.Threads = best.Threads
+	d.Threads = cmp.Or(best.ThreadsToday, best.Threads)
 	// These two were requests for the earlier plan, and have been met. Kept, they would rule out every other remedy.
 	d.To = 0
 	d.Choice = ""
@@ -117,20 +119,23 @@ func (d *Demand) shortenHorizon() {
 	d.HorizonYears = min(max(0, left), d.HorizonYears)
 }
 
-// foreseenGroup returns the group that the deployed plan has for its horizon, or nil unless that group is still to come
-// and still within the limit. Ranked anew, the group of a new topic would lose its spare consumer, or give way to threads.
-func (r ranker) foreseenGroup() *candidate {
+// foreseenGroup returns the group that the deployed plan has for its horizon, or nil unless that group is still to come,
+// belongs to the choice, and is still within the limit. Ranked anew, a plain group would give way to threads.
+func (r ranker) foreseenGroup(choice Choice) *candidate {
 	d := r.demand
 	if d.Base == nil || !scalar.EqualWithinRel(d.designRate(), d.Base.HorizonRate, roundingSlack) {
 		return nil
 	}
 	size := d.Base.HorizonConsumers
-	if size <= d.groupToday() || size > cmp.Or(d.MaxConsumers, size) {
+	threads := max(d.Base.HorizonThreads, d.threadsToday())
+	addsThreads := threads > d.threadsToday()
+	pending := choice == Threads && addsThreads || choice == Consumers && !addsThreads && size > d.groupToday()
+	if !pending || size > cmp.Or(d.MaxConsumers, size) || threads > d.mostThreads() || d.To > d.Partitions {
 		return nil
 	}
 	a := r.layoutToday.resized(size)
-	a.threads = d.threadsToday()
-	c := r.judge(Consumers, a)
+	a.threads = threads
+	c := r.judge(choice, a)
 	if !r.withinLimit(c) || !r.fits(c) {
 		return nil
 	}

@@ -33,7 +33,7 @@ func TestForeseenGroup(t *testing.T) {
 	foreseen := func(d Demand, consumers int) *candidate {
 		d.Partitions, d.Consumers, d.Base = 6, 2, deployedTable("", 6)
 		d.Base.HorizonRate, d.Base.HorizonConsumers = 270, consumers
-		return evenLoad(t, d).foreseenGroup()
+		return evenLoad(t, d).foreseenGroup(Consumers)
 	}
 	assert.Equal(t, sizeOf(foreseen(Demand{Rate: 270, PerThread: true, Threads: 2}, 7)), "6 / 7 × 2")
 	assert.Check(t, foreseen(Demand{Rate: 200, GrowthPerYear: 1, HorizonYears: 2}, 6).foreseen)

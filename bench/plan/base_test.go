@@ -34,7 +34,7 @@ func TestDeployedPlanIsToday(t *testing.T) {
 			assert.Equal(t, today.Consumers, before.Consumers)
 			assert.Equal(t, today.KeepsOrder, before.KeepsOrder)
 			assert.Check(t, scalar.EqualWithinRel(today.Utilisation, before.Utilisation, 1e-6), summary(again))
-			assert.Check(t, scalar.EqualWithinRel(today.Cost, before.Cost-before.Costs.Effort, 1e-6), "%+v %+v", today.Costs, before.Costs)
+			assert.Check(t, today.Costs.Effort == 0 && today.Risk == before.Risk, "%+v %+v", today, before)
 			assert.Equal(t, *today.KeysMovedShare, 0.0)
 			was, is := before.Simulation, today.Simulation // The count of today has changed.
 			was.KeysMovedShare, was.RecordsMovedShare, was.OvertakenRecords = is.KeysMovedShare, is.RecordsMovedShare, is.OvertakenRecords

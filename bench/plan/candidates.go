@@ -16,8 +16,8 @@ import (
 //
 // A candidate is built in the order of these functions: counts, layouts, groups, routed and threadRange.
 
-// counts lists the partition counts of a remedy, in ascending order. A new topic gets one of these only if no
-// count of count.go has a group.
+// counts lists the partition counts of a remedy, in ascending order. A new or grown topic gets one of these only
+// if no count of count.go has a group.
 func (r ranker) counts(choice Choice) (list []int) {
 	d := r.demand
 	switch {
@@ -82,12 +82,16 @@ func (r ranker) groups(choice Choice, partitions int) []int {
 	// For example, 12 partitions give groups of 12, 6, 4, 3, 2 and 1. With 7 to 11 consumers, some consumer still has
 	// two partitions, as with 6.
 	d := r.demand
-	fewest := min(d.fewestConsumers(), partitions)
-	most := cmp.Or(d.MaxConsumers, partitions)
-	list := []int{fewest}
-	if r.isNew && choice != ShareGroup {
-		return r.groupsOfNewTopic(partitions)
+	spares := 0
+	if r.isNew || r.chosen { // 7 consumers are no faster than 6, but are still as fast when one is down.
+		spares = 1
 	}
+	most := min(cmp.Or(d.MaxConsumers, math.MaxInt), partitions+spares)
+	fewest := min(d.fewestConsumers(), most)
+	if r.isNew && d.Consumers == 0 {
+		fewest = min(2, most)
+	}
+	list := []int{fewest}
 	switch choice {
 	case Today:
 		return list
@@ -97,32 +101,21 @@ func (r ranker) groups(choice Choice, partitions int) []int {
 		fewest++ // Today's size is the candidate of Today.
 	}
 	mostEach := partitions
-	if !d.isGiven(partitions) { // Under a write limit, a fast consumer needs several partitions to be kept busy.
+	if !r.isSettled(partitions) { // Under a write limit, a fast consumer needs several partitions to be kept busy.
 		kept := max(1, d.ConsumerRate*float64(d.mostThreads())/d.writeRate())
 		mostEach = min(partitions, ceil(weights.partitionsEach*kept))
 	}
 	for each := 1; each <= mostEach; each++ {
-		list = append(list, (partitions+each-1)/each)
-	}
-	return within(list, fewest, most)
-}
-
-// groupsOfNewTopic is like groups for a group that must be able to lose a consumer. So each size also comes with one
-// consumer more: 7 consumers on 12 partitions are no faster than 6, but are still as fast when one is down.
-func (r ranker) groupsOfNewTopic(partitions int) []int {
-	d := r.demand
-	most := min(cmp.Or(d.MaxConsumers, math.MaxInt), partitions+1)
-	fewest := min(cmp.Or(d.Consumers, 2), most)
-	list := []int{fewest}
-	for each := 1; each <= partitions; each++ {
 		size := (partitions + each - 1) / each
-		list = append(list, size, size+1)
+		list = append(list, size, size+spares)
 	}
 	return within(list, fewest, most)
 }
 
 // isSettled reports whether a count is selected before its group, by the user or as in count.go.
-func (r ranker) isSettled(partitions int) bool { return r.isNew || r.demand.isGiven(partitions) }
+func (r ranker) isSettled(partitions int) bool {
+	return r.isNew || r.chosen || r.demand.isGiven(partitions)
+}
 
 // isPoolSize reports whether a number of threads is one that people configure: 1, 2, 4, 8, 12, 16, 24, 32, 48 and so on.
 // A pool of 25 would be fitted to a rate that is only a guess.

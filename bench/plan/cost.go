@@ -22,12 +22,12 @@ var weights = struct {
 	plainPartitions, formulaFactor       int
 	firstExcess                          float64
 
-	room, roomForKey  float64
 	overflowImbalance float64
 	partitionsEach    float64
 
 	aims           []float64
 	aimWithThreads float64
+	fullKey        float64
 
 	trials, trialKeys, trialWindows int
 	stableFactor, turnover          float64
@@ -76,7 +76,7 @@ var weights = struct {
 	// share rises with the number of salts and the utilisation, and the table shows the simulated one.
 	saltedReordering: 0.5,
 
-	// A new topic.
+	// The count of a new or grown topic.
 
 	// Each count divides evenly among many groups, and among the usual 3 brokers. The steps are wide, so that a guess
 	// of the rate that is 10% off rarely changes the count. With finer steps, topics would have fewer partitions.
@@ -99,16 +99,6 @@ var weights = struct {
 	// Above the limit, a new topic pays this share of a certain overload on top. Without that step, a remedy at 81% would
 	// beat one with a consumer more. An existing topic has no step, because it should not have to change at 80.1%.
 	firstExcess: 0.25,
-
-	// The constraints on a larger topic, whose count is hard to change again.
-
-	// With a consumer for each partition, the topic must take half as much traffic again. Partitions are cheap beside
-	// the pause that adding them takes, so this errs towards too many.
-	room: 1.5,
-	// But no count helps a key that fills its consumer. So the room ends where the largest key needs this much of a
-	// consumer, which leaves the rest for the other keys of its partition. Nearer to 1, the key would need a partition
-	// almost to itself, which hashing gives it only among very many.
-	roomForKey: 0.7,
 	// The room for a topic with the overflow router assumes that its busiest partition has this many times the mean
 	// load. Producers learn of an overload from their offsets, and react late, so the partitions are never quite even.
 	// A higher value gives such a topic more partitions.
@@ -123,6 +113,10 @@ var weights = struct {
 	aims: []float64{sizing.LowestAim, 1.06, sizing.EvenAim, 1.2, 1.3, 1.4, 1.55, 1.75, 2, 2.5, 3, 4, 6, 8, 16, 32},
 	// Further threads make up for a less even load at little cost, so one aim is enough for the longer lists that they need.
 	aimWithThreads: 1.3,
+
+	// A key that needs this much of a thread or a partition fills it, and its queue never drains. The value is not 1,
+	// because a description has whole records: a key of 2% comes out as 1.9999%.
+	fullKey: 0.999,
 
 	// The trials.
 
@@ -176,6 +170,9 @@ var weights = struct {
 // Costs are the terms of a plan's cost, in consumers. The cheapest feasible plan is usually the recommendation. But
 // threads for a new topic, and a list of invented keys, give way to plain hashing if that does well enough.
 //
+// For an existing topic, they are the costs of the remedy at its cheapest size, by which the remedy is chosen. The group
+// of the plan is sized afterwards, and can be larger.
+//
 // The last three are each 4 × even × a share, where even is the number of consumers that evenly spread load
 // needs at the limit, and at least 1.
 type Costs struct {
@@ -196,7 +193,7 @@ func (r ranker) costs(c *candidate) Costs {
 	failure := weights.failure * r.even(c)
 	costs := Costs{
 		Running: float64(c.members()) +
-			weights.partition*float64(c.partitions) +
+			weights.partition*float64(max(c.partitions, r.paidCount)) +
 			weights.thread*float64(c.members()*c.threadsEach()),
 		Effort: r.effort(c),
 		Risk:   failure * c.risk,

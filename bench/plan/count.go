@@ -9,34 +9,98 @@ import (
 	"github.com/keyspread/keyspread/bench/internal/sizing"
 )
 
-// This file sizes a new topic in two steps. A partition count lasts for years, and a group can change every day, so the
-// count comes first: it is the first of weights.counts that carries twice the peak. The cost then selects only the group.
+// This file sizes a new or grown topic in two steps. A partition count lasts for years, and a group can change every day,
+// so the count comes first: it is the first listed count that carries twice the peak. The cost then selects only the group.
 // In one search for both, the saving of a single consumer would decide the count, and 10% more traffic could halve it.
 
 // newTopic returns the count and the group of a remedy for a topic that does not exist yet, or nil.
 func (r ranker) newTopic(ctx context.Context, choice Choice) *candidate {
-	// Most clients have no pool of threads that keeps keys in order, so the count must do without one if it can.
-	withoutThreads := r.with(func(d *Demand) { d.MaxThreads = 1 })
-	withoutThreads.ceiling = r.ceiling
-	count := withoutThreads.firstCount(choice)
-
+	plainCount, count := r.lastingCounts(choice)
+	if choice == Threads {
+		return r.groupFrom(ctx, choice, count)
+	}
+	if count < plainCount { // The count relies on threads for twice the peak, but the peak itself may need none.
+		c := r.withoutThreads().withinLimitOf(r.demand.MaxConsumers).groupOn(choice, r.countsFrom(count)[0])
+		if c != nil && r.survives(c.allocation) {
+			c.needsNoThreads = true
+			return c
+		}
+	}
 	var threaded *candidate
 	// Hashing with threads is the remedy Threads, and the members of a share group have none.
 	if r.demand.mostThreads() > 1 && choice != Partitions && choice != ShareGroup {
-		// Threads could do with very few partitions, but the team would then depend on its pool for ever.
-		threaded = r.groupFrom(ctx, choice, max(min(count, weights.plainPartitions), r.firstCount(choice)))
+		threaded = r.groupFrom(ctx, choice, count)
 	}
-	moderate := count <= weights.plainPartitions
-	// The second test only saves the search among hundreds of plain consumers, each of which costs 1.
-	if choice == Threads || !moderate && threaded != nil && threaded.cost < r.peakRate()/r.demand.ConsumerRate {
+	// This only saves the search among hundreds of plain consumers, each of which costs 1.
+	if count < plainCount && threaded != nil && threaded.cost < r.peakRate()/r.demand.ConsumerRate {
 		return threaded
 	}
-	plain := withoutThreads.groupFrom(ctx, choice, count)
-	if moderate && plain != nil && r.withinLimit(plain) && plain.partitions <= r.countsFrom(weights.plainPartitions)[0] {
+	plain := r.withoutThreads().groupFrom(ctx, choice, plainCount)
+	moderate := r.countsFrom(max(count, weights.plainPartitions))[0]
+	if count >= plainCount && plain != nil && r.withinLimit(plain) && plain.partitions <= moderate {
 		plain.needsNoThreads = true
 		return plain
 	}
 	return cheaper(plain, threaded)
+}
+
+// resize gives the cheapest candidate for an existing topic the sizes of a plan. A topic that grows gets the given count,
+// because a second repartition costs as much as the first. A group that changes anyway must be able to lose a consumer.
+// The result keeps the cost of the candidate, by which the remedy is chosen.
+func (r ranker) resize(ctx context.Context, c *candidate, count int) *candidate {
+	d := r.demand
+	addsThreads := c.threads > d.threadsToday()
+	sameGroup := c.choice == Today || c.members() == d.groupToday() && !addsThreads
+	if !r.grows(c) && (sameGroup || r.survives(c.allocation)) {
+		return c
+	}
+	if !addsThreads {
+		r = r.withoutThreads()
+	}
+	r.chosen = true
+	r.ceiling = min(r.ceiling, max(d.Utilisation, c.utilisation)) // The plan must deliver what has won the ranking.
+	var sized *candidate
+	if r.grows(c) {
+		if count >= d.countCap() { // That count may not carry the peak, and the next plan would then grow the topic again.
+			count = max(count, c.partitions)
+		}
+		sized = r.groupFrom(ctx, c.choice, count)
+	}
+	if sized == nil {
+		sized = cmp.Or(r.groupOn(c.choice, c.partitions), c)
+	}
+	sized.cost, sized.terms = c.cost, c.terms
+	return sized
+}
+
+// withoutThreads returns a ranker whose consumers get no more threads than they have today.
+func (r ranker) withoutThreads() ranker {
+	plain := r.with(func(d *Demand) { d.MaxThreads = 1 })
+	plain.ceiling = r.ceiling
+	return plain
+}
+
+// lastingCounts returns the count that a remedy needs with plain consumers, and the count that the topic gets. Most
+// clients have no pool of threads that keeps keys in order, so the two differ only above weights.plainPartitions.
+func (r ranker) lastingCounts(choice Choice) (plain, count int) {
+	plain = r.withoutThreads().firstCount(choice)
+	if plain <= weights.plainPartitions || r.demand.mostThreads() == 1 {
+		return plain, plain
+	}
+	// Threads could do with very few partitions, but the team would then depend on its pool for ever.
+	return plain, max(weights.plainPartitions, r.firstCount(choice))
+}
+
+// listedCounts returns the counts for a new topic, or today's count times 2, 3, 4, 6, 8, 12 and so on. In a multiple, each
+// new partition takes its keys from only one old partition.
+func (d *Demand) listedCounts() (list []int) {
+	if d.Partitions == 0 {
+		return slices.Clone(weights.counts)
+	}
+	for n := d.Partitions; n < MaxPartitions; n *= 2 {
+		list = append(list, 2*n, 3*n)
+	}
+	return within(list, 1, MaxPartitions)
 }
 
 // cheaper returns the cheaper of two candidates, either of which may be nil.
@@ -49,7 +113,7 @@ func cheaper(a, b *candidate) *candidate {
 
 // firstCount returns the first count that carries the required rate of a remedy, whatever counts the user allows.
 func (r ranker) firstCount(choice Choice) int {
-	for _, n := range weights.counts {
+	for _, n := range r.demand.listedCounts() {
 		if n >= r.demand.countCap() || len(r.carrying(choice, n)) > 0 {
 			return n
 		}
@@ -61,14 +125,15 @@ func (r ranker) firstCount(choice Choice) int {
 // keys would otherwise get 720 partitions.
 func (d *Demand) countCap() int { return weights.formulaFactor * d.throughputBound() }
 
-// countsFrom lists the counts that the user allows for a new topic, starting as near to the given one as possible.
+// countsFrom lists the counts that the user allows, starting as near to the given one as possible.
 func (r ranker) countsFrom(first int) []int {
 	d := r.demand
 	if d.To > 0 {
 		return []int{d.To}
 	}
-	first = min(max(first, d.Consumers), d.MaxPartitions)
-	return within(append(slices.Clone(weights.counts), d.MaxPartitions), first, d.MaxPartitions)
+	last := d.MaxPartitions - d.MaxPartitions%max(1, d.Partitions)
+	first = min(max(first, d.Consumers), last)
+	return within(append(d.listedCounts(), last), first, last)
 }
 
 // groupFrom returns the cheapest group on a count, or on another count if the constraints demand that. It may return nil.
@@ -81,7 +146,7 @@ func (r ranker) groupFrom(ctx context.Context, choice Choice, first int) (best *
 	}
 	// A small group divides more partitions more evenly: the busiest of 22 consumers gets 38% more than the mean of 48
 	// partitions, and 1% more of 240. So the size that the user has stated is worth a later count.
-	if d.Consumers > 0 {
+	if r.isNew && d.Consumers > 0 {
 		moderate := within(slices.Clone(listed), first, max(first, d.countCap()))
 		if c := r.withinLimitOf(d.Consumers).firstGroup(ctx, choice, moderate); c != nil {
 			return c
@@ -127,7 +192,7 @@ func (r ranker) unlistedCounts(choice Choice, first int) (larger, smaller []int)
 		return nil, nil
 	}
 	larger = within(r.counts(choice), first+1, 2*first) // Beyond that, the listed counts divide about as evenly.
-	smaller = within(r.counts(choice), 1, first-1)
+	smaller = within(r.counts(choice), d.Partitions+1, first-1)
 	slices.Reverse(smaller)
 	return larger, smaller
 }
@@ -145,11 +210,11 @@ func (r ranker) firstGroup(ctx context.Context, choice Choice, counts []int) *ca
 	return nil
 }
 
-// groupOn returns the cheapest group for a new topic of n partitions, or nil. If any group can lose a consumer, so can
+// groupOn returns the cheapest group for n partitions, or nil. If any group can lose a consumer, so can
 // the result. The cost alone would miss that wherever all trials fail, as they do for a list of keys that come and go.
 func (r ranker) groupOn(choice Choice, n int) *candidate {
 	layouts := r.layouts(choice, n)
-	if len(layouts) > 1 && r.demand.MaxConsumers == 0 {
+	if len(layouts) > 1 && r.demand.MaxConsumers == 0 && (r.isNew || !r.demand.isGiven(n)) {
 		// The cheapest list of salted keys could be too short for the rate that has selected the count. A group of a
 		// limited size keeps all lists, because it may fit only with a long one.
 		if carrying := r.carrying(choice, n); len(carrying) > 0 {
@@ -181,7 +246,7 @@ func (r ranker) carrying(choice Choice, n int) []allocation {
 		return nil
 	}
 	return slices.DeleteFunc(r.countedLayouts(choice, n, threads), func(a allocation) bool {
-		if choice == Overflow { // The router needs the room that leavesRoom describes.
+		if choice == Overflow { // The router needs the room that routerHasRoom describes.
 			return weights.overflowImbalance*required > float64(n)*r.demand.partitionLimit() || !r.overflowCarries(n, required)
 		}
 		return r.carriedBy(choice, a, threads) < required
@@ -192,11 +257,12 @@ func (r ranker) carrying(choice Choice, n int) []allocation {
 // order is worth more. Only with threads can such a key be too large.
 func (r ranker) countedLayouts(choice Choice, n, threads int) []allocation {
 	return slices.DeleteFunc(r.layouts(choice, n), func(a allocation) bool {
-		return threads == 1 && a.splitKeys() > sizing.Hot(r.largest, n)
+		awaitsTable := choice == Salted && a.table == nil
+		return awaitsTable || threads == 1 && a.splitKeys() > sizing.Hot(r.largest, n)
 	})
 }
 
-// requiredRate returns the rate that the count of a new topic must carry.
+// requiredRate returns the rate that the count of a new or grown topic must carry.
 func (r ranker) requiredRate(choice Choice) float64 {
 	d, ceiling := r.demand, r.keyCeiling(choice)
 	peaks := weights.carriedPeaks
@@ -284,7 +350,7 @@ func (r ranker) capacityOf(c *candidate, n int) (highest float64) {
 	return highest
 }
 
-// explainCount returns the reasons for the count of a new topic.
+// explainCount returns the reasons for the count of a new or grown topic.
 func (p *planner) explainCount(ctx context.Context, c *candidate) (*Count, error) {
 	d := p.demand
 	count := &Count{RequiredRate: p.requiredRate(c.choice)}
@@ -292,33 +358,29 @@ func (p *planner) explainCount(ctx context.Context, c *candidate) (*Count, error
 		count.KeyCeiling = ceiling
 	}
 	count.UnevenKeys = c.partitions >= d.countCap() && p.carried(c.allocation) < count.RequiredRate*(1-roundingSlack)
-	if i, _ := slices.BinarySearch(weights.counts, c.partitions); i > 0 {
-		count.Smaller = weights.counts[i-1]
+	if smaller := within(d.listedCounts(), 1, c.partitions-1); len(smaller) > 0 {
+		count.Smaller = slices.Max(smaller)
 		count.SmallerRate = p.capacityOf(c, count.Smaller)
+	}
+	if !p.isNew || c.shared {
+		return count, nil
+	}
+	choice := cmp.Or(d.remedyOf(c.choice), Partitions)
+	if plainCount, lasting := p.lastingCounts(choice); lasting < plainCount {
+		count.PlainPartitions = plainCount
 	}
 	if !c.hasThreads() {
 		return count, nil
 	}
-	// The plain group is on the plan's count if that is within the limit, and otherwise on a count of its own.
-	choice := cmp.Or(d.remedyOf(c.choice), Partitions)
-	for _, to := range []int{c.partitions, d.To} {
-		plain := *p
-		plain.ranker = p.with(func(d *Demand) {
-			d.MaxThreads = 1
-			d.To = to
-		})
-		r := plain.size(ctx, choice)
-		if r.candidate == nil || !p.fits(r.candidate) {
-			continue
-		}
-		fast, err := plain.meetLatency(ctx, r, math.Inf(1))
-		if err != nil {
-			return nil, err
-		}
-		if fast && (p.withinLimit(r.candidate) || to == d.To) {
-			count.WithoutThreads = &Size{Partitions: r.partitions, Consumers: r.members(), Utilisation: r.utilisation}
-			break
-		}
+	plain := *p
+	plain.ranker = p.withoutThreads()
+	r := plain.size(ctx, choice)
+	if r.candidate == nil || !p.fits(r.candidate) {
+		return count, nil
 	}
-	return count, nil
+	fast, err := plain.meetLatency(ctx, r, math.Inf(1))
+	if fast {
+		count.WithoutThreads = &Size{Partitions: r.partitions, Consumers: r.members(), Utilisation: r.utilisation}
+	}
+	return count, err
 }

@@ -56,7 +56,8 @@ func (f freshNames) busiest(consumers int, quantile float64) float64 {
 	return peaks[int(quantile*float64(len(peaks)))]
 }
 
-// forRandomDescriptions runs a test on new topics with at least 5,000 keys, whose largest needs at most half a thread.
+// forRandomDescriptions runs a test on at least 5,000 keys, whose largest needs at most half a thread. Each description
+// is tried on a new topic, and on a topic that must grow.
 func forRandomDescriptions(t *testing.T, test func(r request, description string)) {
 	count, highestRate, mostKeys := 60, 20_000.0, 30_000.0
 	if testing.Short() {
@@ -75,13 +76,22 @@ func forRandomDescriptions(t *testing.T, test func(r request, description string
 			t.Parallel()
 			test(request{T: t, traffic: described(t, description), demand: d}, description)
 		})
+		grown := d
+		grown.MaxThreads = 4
+		grown.Choice = plan.Partitions
+		grown.Partitions = max(1, int(between(0.03, 0.1)*d.Rate/d.ConsumerRate))
+		t.Run(fmt.Sprintf("%s,rate=%.0f,each=%.0f,from=%d", description, d.Rate, d.ConsumerRate, grown.Partitions), func(t *testing.T) {
+			t.Parallel()
+			test(request{T: t, traffic: described(t, description), demand: grown}, description)
+		})
 	}
 }
 
-func TestNewTopicHoldsWithFreshNames(t *testing.T) {
+func TestCountHoldsWithFreshNames(t *testing.T) {
 	forRandomDescriptions(t, func(r request, description string) {
 		p, d := r.planner(unchanged).Cheapest(r.Context()), r.demand
 		assert.Assert(r, p.Remedy() == "" && p.Consumers >= 2 && p.Utilisation <= 0.8, "%+v", p)
+		assert.Check(r, p.Partitions%max(1, d.Partitions) == 0, p.Partitions)
 		names, keys := withFreshNames(r.T, description, d.Rate, p.Partitions)
 		utilisation := func(consumers int, quantile float64) float64 {
 			return max(keys[0], names.busiest(consumers, quantile)/float64(p.Threads)) / d.ConsumerRate
@@ -120,7 +130,7 @@ func TestCountNeverFalls(t *testing.T) {
 	})
 }
 
-func TestNewTopicIsKeptByTheNextPlan(t *testing.T) {
+func TestCountIsKeptByTheNextPlan(t *testing.T) {
 	forRandomDescriptions(t, func(r request, _ string) {
 		first := r.planner(unchanged).CheapestAdvice(r.Context())
 		deployed, err := first.Deployed()
@@ -201,8 +211,9 @@ func TestLimitsOfANewTopic(t *testing.T) {
 		"a far later count":               {plan.Demand{Rate: 7750, MaxConsumers: 10}, "240 / 10 × 1"},
 		"two maxima":                      {plan.Demand{Rate: 7400, MaxConsumers: 10, MaxPartitions: 32}, "30 / 10 × 1"},
 		"two maxima, above the limit":     {plan.Demand{Rate: 8100, MaxConsumers: 10, MaxPartitions: 32}, "18 / 10 × 1"}, // 20 cannot lose one.
-		"threads beyond 96":               {plan.Demand{Rate: 40_000, PerThread: true}, "96 / 3 × 24"},
-		"the most threads":                {plan.Demand{Rate: 40_000, PerThread: true, MaxThreads: 21}, "96 / 3 × 21"},
+		"no threads while 96 are enough":  {plan.Demand{Rate: 40_000, PerThread: true}, "96 / 96 × 1"},
+		"threads beyond 96":               {plan.Demand{Rate: 80_000, PerThread: true}, "96 / 4 × 32"},
+		"the most threads":                {plan.Demand{Rate: 80_000, PerThread: true, MaxThreads: 21}, "96 / 5 × 21"},
 	} {
 		c.ConsumerRate = 1000
 		p := request{T: t, traffic: input, demand: c.Demand}.planner(unchanged).Cheapest(t.Context())
@@ -244,14 +255,22 @@ func TestCountStopsAtTheCeiling(t *testing.T) {
 }
 
 func TestPlanWithGrowthIsKept(t *testing.T) {
-	input := described(t, "keys=40,top-key=4%")
-	d := plan.Demand{Rate: 2000, MaxPartitions: 24, ConsumerRate: 1000, PerThread: true, GrowthPerYear: 0.5, HorizonYears: 3}
-	first, err := adviseBriefly(t.Context(), input, java(t), d)
-	assert.NilError(t, err)
-	d, err = first.Deployed()
-	assert.NilError(t, err)
-	again, err := adviseBriefly(t.Context(), input, java(t), d)
-	assert.NilError(t, err)
-	sizes := func(p *plan.Proposal) []int { return []int{p.Partitions, p.ConsumersToday, p.Consumers, p.Threads} }
-	assert.DeepEqual(t, sizes(again.Plans[0]), sizes(first.Plans[0]))
+	for description, d := range map[string]plan.Demand{
+		"keys=40,top-key=4%": {Rate: 2000, MaxPartitions: 24, ConsumerRate: 1000, GrowthPerYear: 0.5, HorizonYears: 3},
+		"keys=5000":          {Rate: 200, MaxPartitions: 24, ConsumerRate: 40, GrowthPerYear: 2, HorizonYears: 2}, // Threads come later.
+	} {
+		input := described(t, description)
+		d.PerThread = true
+		first, err := adviseBriefly(t.Context(), input, java(t), d)
+		assert.NilError(t, err)
+		assert.Equal(t, first.Plans[0].ThreadsToday, 1)
+		d, err = first.Deployed()
+		assert.NilError(t, err)
+		again, err := adviseBriefly(t.Context(), input, java(t), d)
+		assert.NilError(t, err)
+		sizes := func(p *plan.Proposal) []int {
+			return []int{p.Partitions, p.ConsumersToday, p.ThreadsToday, p.Consumers, p.Threads}
+		}
+		assert.DeepEqual(t, sizes(again.Plans[0]), sizes(first.Plans[0]))
+	}
 }

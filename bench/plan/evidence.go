@@ -149,13 +149,7 @@ func (p *planner) addCapacity(ctx context.Context, e *Evidence, proposal *remedy
 	if proposal != nil {
 		planned = proposal.partitions
 	}
-	counts := slices.Clone(weights.counts)
-	if !p.isNew { // A topic grows to a multiple of its count.
-		for i, n := range counts {
-			counts[i] = d.Partitions * n / weights.counts[0]
-		}
-	}
-	counts = within(append(counts, planned), 1, MaxPartitions)
+	counts := within(append(d.listedCounts(), d.Partitions, planned), 1, MaxPartitions)
 	const beyond = 2 // So many larger counts show whether more partitions would help.
 	counts = counts[:min(len(counts), slices.Index(counts, planned)+1+beyond)]
 	const below = 3 // Still smaller counts would leave less of the chart to those that are in question.

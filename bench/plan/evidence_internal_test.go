@@ -20,7 +20,7 @@ func TestCountsOfTheCapacityChart(t *testing.T) {
 		{Demand{Rate: 100}, 144, []int{6, 12, 24, 48, 96, 144, 192, 240}},
 		{Demand{Rate: 960}, 144, []int{12, 24, 48, 96, 144, 192, 240}},
 		{Demand{Rate: 8000}, 144, []int{24, 48, 96, 144, 192, 240}},
-		{Demand{Rate: 8000, Partitions: 1}, 16, []int{1, 2, 4, 8, 16, 24, 32}},
+		{Demand{Rate: 8000, Partitions: 1}, 16, []int{1, 2, 3, 4, 6, 8, 12, 16, 24, 32}},
 	} {
 		p, e := evenLoad(t, c.d), new(Evidence)
 		p.addCapacity(t.Context(), e, remedyWith(p, Threads, setup(c.planned, 2, 2)))
@@ -89,7 +89,7 @@ func reviewOf(t *testing.T, d Demand, input *traffic.Traffic) *Evidence {
 func TestTopicThatTheSurgeHits(t *testing.T) {
 	for d, want := range map[Demand][]int{
 		{Rate: 100, Partitions: 1, PerThread: true}:                {1, 1, 2},
-		{Rate: 100, Partitions: 2, To: 5, Choice: NoKey}:           {5, 2, 1},
+		{Rate: 100, Partitions: 2, To: 5, Choice: NoKey}:           {5, 3, 1},
 		{Rate: 300, Partitions: 2, MaxPartitions: 8}:               {2, 2, 1}, // A key is too large.
 		{Rate: 300, To: 7, Consumers: 7}:                           {7, 7, 1}, // the way out that reorders
 		{Rate: 100, Consumers: 3, To: 3, LatencyP99Seconds: 0.001}: {3, 3, 1}, // the size of plain hashing

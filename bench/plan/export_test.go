@@ -31,6 +31,10 @@ func (p *planner) CheapestAdvice(ctx context.Context) *Advice {
 func (p *planner) CheapestOfAll() (cost float64, found bool) {
 	for _, choice := range p.allowed() {
 		for _, n := range p.counts(choice) {
+			p := *p
+			if !p.demand.isGiven(n) {
+				_, p.paidCount = p.lastingCounts(choice)
+			}
 			for _, layout := range p.layouts(choice, n) {
 				for _, layout.consumers = range p.groups(choice, layout.partitions) {
 					for _, a := range p.routed(choice, layout) {
@@ -39,7 +43,7 @@ func (p *planner) CheapestOfAll() (cost float64, found bool) {
 						for a.threads = fewest; a.threads <= most; a.threads++ {
 							c := &candidate{choice: choice, allocation: a}
 							f.complete(c)
-							if p.fits(c) && p.leavesRoom(a, f) && (!found || c.cost < cost) {
+							if p.fits(c) && p.routerHasRoom(a) && (!found || c.cost < cost) {
 								cost, found = c.cost, true
 							}
 						}

@@ -29,7 +29,7 @@ func (p *planner) risks(r *remedy, plan *Proposal) (list []finding.Finding) {
 	if plan.Poll != nil {
 		add(p.pollFinding(a, plan.Poll))
 	}
-	if plan.Costs.Excess > 0 {
+	if p.costs(r.candidate).Excess > 0 {
 		add(finding.Finding{Code: finding.AboveLimit, Value: max(r.utilisation, r.written), Limit: d.Utilisation})
 	}
 	list = slices.Concat(list, p.weakHash(a.partitions), p.keyRisks(r))

@@ -19,20 +19,20 @@ func TestRisksOfAPlan(t *testing.T) {
 		}
 		return p.risks(remedyWith(p, Today, a), &plan)
 	}
-	p := withRates(t, Demand{Partitions: 2, Consumers: 5}, 90, 10)
+	p := withRates(t, Demand{Partitions: 2, Consumers: 5, Utilisation: 1}, 90, 10)
 	assert.Check(t, risks(p, keyHash(2), Proposal{Consumers: 5, HottestRate: 10_000}) == nil)
 	assert.DeepEqual(t, risks(p, keyHash(2), Proposal{Consumers: 2}),
 		[]finding.Finding{{Code: finding.GroupTooLarge, Count: 3, Total: 5}}, rounding)
 	p.demand.Consumers = 0
 	assert.DeepEqual(t, risks(p, keyHash(2), Proposal{HottestRate: 12_500}),
 		[]finding.Finding{{Code: finding.UnknownSize, Value: 12_500, Limit: 800}}, rounding)
-	assert.DeepEqual(t, risks(p, keyHash(2), Proposal{Costs: Costs{Excess: 0.5}}),
+	assert.DeepEqual(t, risks(withRates(t, Demand{Partitions: 2}, 90, 10), keyHash(2), Proposal{}),
 		[]finding.Finding{{Code: finding.AboveLimit, Value: 0.9, Limit: 0.8}}, rounding)
 	moved := setup(2, 2, 1, route{0, []int{1}})
 	assert.DeepEqual(t, risks(p, moved, Proposal{}), []finding.Finding{{Code: finding.PlanMovesKeys, Value: 0.9}}, rounding)
 	assert.Check(t, risks(p, withoutKeys(2), Proposal{}) == nil)
 	assert.Check(t, finding.Has(risks(withRates(t, Demand{Partitions: 1}, 90), keyHash(4), Proposal{}), finding.AddsPartitions))
-	assert.Check(t, risks(withRates(t, Demand{Partitions: 2, Unordered: true, RecordBytes: 1}, 90), moved, Proposal{HottestRate: 1e5}) == nil)
+	assert.Check(t, risks(withRates(t, Demand{Partitions: 2, Unordered: true, RecordBytes: 1, Utilisation: 1}, 90), moved, Proposal{HottestRate: 1e5}) == nil)
 
 	p = plannerOf(t, Demand{ConsumerRate: 10}, withBurst(t))
 	assert.DeepEqual(t, risks(p, keyHash(3), Proposal{}),

@@ -28,9 +28,9 @@ func TestMeasuredRateAddsNoPartitions(t *testing.T) {
 		"enough":       {func(d *plan.Demand) { d.ConsumerRate = 60 }, 6, true, false, 0},
 		"growth":       {func(d *plan.Demand) { d.ConsumerRate, d.GrowthPerYear, d.HorizonYears = 60, 1, 2 }, 6, false, true, 6},
 
-		// A partition takes 34/s, so that 12 are needed whatever the consumers do.
-		"write limit":          {func(d *plan.Demand) { d.ConsumerRate, d.PartitionRate.PerSecond = 200, 34 }, 12, true, false, 0},
-		"write limit and slow": {func(d *plan.Demand) { d.PartitionRate.PerSecond = 34 }, 12, false, true, 12},
+		// A partition takes 34/s, so that twice the peak needs 24 whatever the consumers do.
+		"write limit":          {func(d *plan.Demand) { d.ConsumerRate, d.PartitionRate.PerSecond = 200, 34 }, 24, true, false, 0},
+		"write limit and slow": {func(d *plan.Demand) { d.PartitionRate.PerSecond = 34 }, 24, false, true, 24},
 
 		"proposed count": {func(d *plan.Demand) { d.To = 96 }, 96, true, true, 0},
 		"too small":      {func(d *plan.Demand) { d.To = 12 }, 12, false, true, 12},

@@ -51,7 +51,7 @@ func (p *planner) advice(ctx context.Context, requested Demand, best *remedy, re
 	if a.Binding, err = p.binding(ctx, best); err != nil {
 		return nil, err
 	}
-	if p.isNew && best.obstacle == "" && best.choice != PerTenant {
+	if best.obstacle == "" && best.partitions > d.Partitions && best.choice != PerTenant {
 		if a.Count, err = p.explainCount(ctx, best.candidate); err != nil {
 			return nil, err
 		}
@@ -127,8 +127,8 @@ func (p *planner) proposal(r *remedy) *Proposal {
 	}
 	out.Headroom = p.headroom(r.candidate)
 	out.Risk = r.risk
-	out.Costs = p.costs(r.candidate)
-	out.Cost = out.Costs.total()
+	out.Costs = r.terms
+	out.Cost = r.cost
 	out.Partitions = a.partitions
 	out.CarriedRate = out.Headroom.Rate // The pools of tenants already have a consumer for each partition.
 	if !a.hasPools() {
@@ -264,7 +264,7 @@ func (p *planner) largestKeyLoad() (key int, utilisation float64, of Limit) {
 func (p *planner) oversized() *Oversized {
 	d := p.demand
 	key, utilisation, limit := p.largestKeyLoad()
-	if utilisation <= 1 {
+	if utilisation < weights.fullKey {
 		return nil
 	}
 	peak := slices.Max(p.rates(key))
@@ -272,7 +272,7 @@ func (p *planner) oversized() *Oversized {
 		peak = rate
 	}
 	o := &Oversized{
-		HotKey: p.hotKey(key, peak, nil), Limit: limit, Utilisation: utilisation,
+		HotKey: p.hotKey(key, peak, nil), Limit: limit, Utilisation: max(1, utilisation),
 		PeakSeconds: float64(d.window()) / 1e9,
 	}
 	// A refusal should also say what happens without a change. A consumer at 300% gets three minutes of work in each

@@ -23,9 +23,11 @@ type ranker struct {
 	// assignments caches the owners of the partitions, by the numbers of partitions and of consumers.
 	assignments map[[2]int]owners
 
-	ceiling  float64 // the highest utilisation of a consumer: 1, or less for a recovery or latency target
-	isNew    bool    // the topic does not exist yet, and is sized as in count.go
-	evenKeys bool    // pretend that the keys are spread evenly
+	ceiling   float64 // the highest utilisation of a consumer: 1, or less for a recovery or latency target
+	isNew     bool    // the topic does not exist yet
+	chosen    bool    // the remedy for an existing topic is chosen, and is now sized as in count.go
+	paidCount int     // a candidate costs at least so many partitions; see existingTopic
+	evenKeys  bool    // pretend that the keys are spread evenly
 }
 
 // newRanker returns a ranker whose consumers keep enough spare capacity to recover from the demand's outage.
@@ -56,10 +58,17 @@ type candidate struct {
 	written     float64 // utilisation of the busiest partition's write limit
 	risk        float64 // share of the trials in which a consumer exceeds 100%
 	reordered   float64 // calculated share of the records
-	cost        float64 // in consumers; see Costs
+	cost        float64 // in consumers; the sum of terms
+	terms       Costs
 
 	needsNoThreads bool // plain consumers keep a new topic within the limit, on a moderate count
 	foreseen       bool // see foreseenGroup
+}
+
+// price sets the cost of a candidate from its figures.
+func (r ranker) price(c *candidate) {
+	c.terms = r.costs(c)
+	c.cost = c.terms.total()
 }
 
 // cheapestOf returns the candidate to recommend among several remedies, or nil. Of equal ones, it returns the first.
@@ -89,15 +98,17 @@ func (r ranker) cheapestOf(ctx context.Context, choices []Choice) (best *candida
 // a new topic, or the names of keys that are only described. The next step of a deployed plan comes first too.
 func (r ranker) givesWay(c *candidate, rivals []*candidate) bool {
 	listsInvented := c.fitting != nil || slices.ContainsFunc(c.table, func(listed route) bool { return r.isInvented(listed.key) })
-	grows := func(c *candidate) bool { return !r.isNew && c.partitions > r.demand.Partitions }
 	return slices.ContainsFunc(rivals, func(h *candidate) bool {
 		if h.choice.Routes() || h.choice.IgnoresOrder() || !r.withinLimit(h) {
 			return false
 		}
-		affordable := float64(h.members()) <= weights.coarseFactor*float64(c.members()) && (grows(c) || !grows(h))
+		affordable := float64(h.members()) <= weights.coarseFactor*float64(c.members()) && (r.grows(c) || !r.grows(h))
 		return h.foreseen && h != c || c.hasThreads() && h.needsNoThreads || listsInvented && affordable
 	})
 }
+
+// grows reports whether a candidate adds partitions to an existing topic.
+func (r ranker) grows(c *candidate) bool { return !r.isNew && c.partitions > r.demand.Partitions }
 
 // withinLimit reports whether the consumers and the partitions of a candidate are within Demand.Utilisation.
 func (r ranker) withinLimit(c *candidate) bool {
@@ -120,12 +131,11 @@ func (r ranker) cheapest(ctx context.Context, choice Choice, bound float64) (c *
 	return c
 }
 
-// existingTopic is like cheapest for a topic that exists. The cost then selects the count together with the group.
+// existingTopic is like cheapest for a topic that exists. A search over counts and groups finds what the remedy costs,
+// and the sizes are settled afterwards. So the wish for a spare consumer can never be what adds partitions.
 func (r ranker) existingTopic(ctx context.Context, choice Choice, bound float64) *candidate {
-	if choice == Consumers {
-		if c := r.foreseenGroup(); c != nil {
-			return c
-		}
+	if c := r.foreseenGroup(choice); c != nil {
+		return c
 	}
 	s := search{ranker: r, choice: choice, bound: bound}
 	for _, n := range r.counts(choice) {
@@ -135,11 +145,18 @@ func (r ranker) existingTopic(ctx context.Context, choice Choice, bound float64)
 		if r.costs(&smallest).Running >= s.bound || ctx.Err() != nil {
 			break
 		}
+		// A topic that grows gets a count with room, and must not win by the cost of a count that only just fits.
+		if s.paidCount == 0 && !r.demand.isGiven(n) {
+			_, s.paidCount = r.lastingCounts(choice)
+		}
 		for _, layout := range r.layouts(choice, n) {
 			s.tryGroups(layout)
 		}
 	}
-	return s.best
+	if s.best == nil {
+		return nil
+	}
+	return r.resize(ctx, s.best, s.paidCount)
 }
 
 // A search holds the cheapest candidate of a remedy so far.
@@ -154,7 +171,7 @@ type search struct {
 // admits reports whether the figures of a candidate are within the constraints, and would make it the cheapest. It sets
 // the cost. A candidate that fails with lower bounds for its figures also fails with the true ones.
 func (s *search) admits(c *candidate) bool {
-	c.cost = s.costs(c).total()
+	s.price(c)
 	return s.fits(c) && c.cost < s.bound
 }
 
@@ -170,6 +187,9 @@ func (s *search) tryGroups(a allocation) {
 	if awaitsTable := s.choice == Salted && a.table == nil; s.choice != Overflow && !awaitsTable {
 		key = s.busiestKey(a)
 		writtenKey = cmp.Or(s.inBytes, s.estimate).busiestKey(a)
+	}
+	if max(key/s.demand.ConsumerRate, writtenKey/s.demand.writeRate()) >= weights.fullKey {
+		return
 	}
 	// A new topic has many groups, and none does better than a consumer for each partition. Only the budgets of the
 	// overflow router are lower with fewer.
@@ -225,7 +245,7 @@ func (s *search) tryThreads(a allocation) {
 			return // More threads cost more, and help neither the largest key nor the order.
 		}
 		c.utilisation = s.utilisationOf(a, f.consumerAtLeast(), f.largestKey)
-		if !s.admits(&c) || !s.leavesRoom(a, f) {
+		if !s.admits(&c) || !s.routerHasRoom(a) {
 			continue
 		}
 		c.risk = f.risk(a)
@@ -259,7 +279,6 @@ type figures struct {
 	placed          func() allocation // see ranker.typical
 	consumerAtLeast func() float64    // lower bound for the rate of the busiest consumer
 	consumer        func() float64    // that rate itself, which for a trace takes a pass over all records
-	partition       func() float64    // estimated rate of the busiest partition
 	written         func() float64    // utilisation of the busiest partition's write limit
 	reordered       func() float64    // share of the records
 	trialPeaks      func() []float64  // rate of the busiest consumer in each trial
@@ -278,7 +297,6 @@ func (r ranker) figures(choice Choice, a allocation) *figures {
 		placed:          placed,
 		consumerAtLeast: sync.OnceValue(func() float64 { return r.rateAtLeast(a, r.owners(a)) }),
 		consumer:        sync.OnceValue(func() float64 { return r.busiestConsumer(placed()) }),
-		partition:       sync.OnceValue(func() float64 { return r.expectedRate(a, a.eachPartition()) }),
 		written:         sync.OnceValue(func() float64 { return r.writeUtilisation(placed()) }),
 		reordered:       sync.OnceValue(func() float64 { return r.reorderedShare(a) }),
 		trialPeaks: sync.OnceValue(func() []float64 {
@@ -292,8 +310,8 @@ func (r ranker) figures(choice Choice, a allocation) *figures {
 	return f
 }
 
-// inTrials returns an allocation as the trials find it. The group of a new topic has one consumer down. An existing
-// group is not held to that, because its team has chosen its own margin.
+// inTrials returns an allocation as the trials find it. The group of a new topic has one consumer down. The remedies
+// for an existing topic are not held to that, because they compete with a group whose team has chosen its own margin.
 func (r ranker) inTrials(a allocation) allocation {
 	if r.isNew {
 		return a.oneDown()
@@ -329,7 +347,7 @@ func (f *figures) complete(c *candidate) {
 		c.risk = 1
 	}
 	c.reordered = f.reordered()
-	c.cost = f.costs(c).total()
+	f.price(c)
 }
 
 // judge returns an allocation as a candidate, whether or not it meets the constraints.
@@ -339,36 +357,14 @@ func (r ranker) judge(choice Choice, a allocation) *candidate {
 	return c
 }
 
-// leavesRoom reports whether a larger topic could take more traffic, with a consumer for each partition. Without
-// this constraint, the cheapest topic would soon have to grow again. A settled count needs no such test.
-func (r ranker) leavesRoom(a allocation, f *figures) bool {
-	d := r.demand
-	// A new topic has its room from count.go. But the overflow router also needs some within today's group: the nearer
-	// all partitions are to their budgets, the more records the router diverts, and the less evenly.
-	if r.isNew && d.To == 0 && a.overflow != nil {
-		even := r.peakRate() * float64(a.partitionsPerConsumer()) / float64(a.partitions)
-		return weights.overflowImbalance*even <= r.ceiling*r.capacity(a.threads)
-	}
-	if r.isSettled(a.partitions) {
+// routerHasRoom reports whether the group for a count of count.go leaves room for any overflow router. The nearer all
+// partitions are to their budgets, the more records the router diverts, and the less evenly.
+func (r ranker) routerHasRoom(a allocation) bool {
+	if a.overflow == nil || r.demand.isGiven(a.partitions) {
 		return true
 	}
-	growth := weights.room
-	if d.HorizonYears > 0 { // The rates are already those at the horizon.
-		growth = 1
-	}
-	if largest := max(f.largestKey, r.inseparable()); largest > 0 {
-		growth = max(1, min(growth, weights.roomForKey*d.ConsumerRate/largest))
-	}
-	// Above its budget, the overflow router keeps the partitions nearly even, and each has one thread.
-	busiest := weights.overflowImbalance * r.peakRate() / float64(a.partitions)
-	threads := 1
-	if a.overflow == nil {
-		busiest = f.partition()
-		threads = a.threads
-	}
-	// The room is measured up to 100%, and not up to the limit: it only has to last until the topic can be grown.
-	capacity := min(d.ConsumerRate*float64(threads), d.writeRate())
-	return growth*busiest <= capacity*(1+roundingSlack)
+	even := r.peakRate() * float64(a.partitionsPerConsumer()) / float64(a.partitions)
+	return weights.overflowImbalance*even <= r.ceiling*r.capacity(a.threads)
 }
 
 // reorderedShare estimates the share of the records that a remedy processes out of order at the peak. It is rough, but

@@ -2,7 +2,6 @@ package plan
 
 import (
 	"math"
-	"slices"
 	"testing"
 
 	"gotest.tools/v3/assert"
@@ -15,12 +14,12 @@ func TestCheapestSizeForEvenLoad(t *testing.T) {
 		want   string
 	}{
 		{Demand{Partitions: 12, Consumers: 2}, Today, "none"},
-		{Demand{Partitions: 12, Consumers: 2}, Consumers, "12 / 6 × 1"},
+		{Demand{Partitions: 12, Consumers: 2}, Consumers, "12 / 7 × 1"}, // Six could not lose a consumer.
 		{Demand{Partitions: 12, Consumers: 2, OutageSeconds: 1, DrainSeconds: 1}, Consumers, "12 / 12 × 1"},
-		{Demand{Partitions: 12, Consumers: 2, PerThread: true}, Threads, "12 / 2 × 3"},
-		{Demand{Partitions: 3}, Partitions, "12 / 6 × 1"}, // Six partitions would leave no room.
-		{Demand{Partitions: 3, HorizonYears: 1}, Partitions, "6 / 6 × 1"},
-		{Demand{Partitions: 3}, ShareGroup, "3 / 6 × 1"},
+		{Demand{Partitions: 12, Consumers: 2, PerThread: true}, Threads, "12 / 2 × 5"},
+		{Demand{Partitions: 3}, Partitions, "12 / 7 × 1"}, // Nine partitions would not carry twice the peak.
+		{Demand{Partitions: 3, HorizonYears: 1}, Partitions, "12 / 7 × 1"},
+		{Demand{Partitions: 3}, ShareGroup, "3 / 9 × 1"},
 		{Demand{Partitions: 6, PartitionRate: perSecond(74)}, Today, "none"},
 		{Demand{Partitions: 6, PartitionRate: perSecond(75)}, Today, "6 / 6 × 1"},
 	} {
@@ -31,23 +30,21 @@ func TestCheapestSizeForEvenLoad(t *testing.T) {
 	}
 }
 
-func TestLargerTopicLeavesRoom(t *testing.T) {
-	fewest := func(p *planner, shape func(n int) allocation) int {
-		return 2 + slices.IndexFunc(partitionNumbers[2:99], func(n int) bool {
-			return p.leavesRoom(shape(n), p.figures(Partitions, shape(n)))
-		})
-	}
-	d := Demand{Rate: 1000, Partitions: 1}
-	p := evenLoad(t, d)
-	assert.Equal(t, fewest(p, keyHash), 15)
-	assert.Equal(t, fewest(p, func(n int) allocation { return setup(n, 1, 3) }), 5)
-	assert.Equal(t, fewest(p, func(n int) allocation { return p.withOverflow(setup(n, n, 3)) }), 19) // 1.5 × 1.25 × 10
-	assert.Equal(t, fewest(oneKey(t, d, 56), keyHash), 40)                                           // 1.25 × (56 + 944/n) ≤ 100
-	assert.Equal(t, fewest(oneKey(t, d, 80), keyHash), 46)                                           // 80 + 920/n ≤ 100
+func TestGrownTopicCarriesTwiceThePeak(t *testing.T) {
+	count := func(p *planner) int { return p.cheapest(t.Context(), Partitions, math.Inf(1)).partitions }
+	d := Demand{Rate: 1000, Partitions: 5}
+	assert.Equal(t, count(evenLoad(t, d)), 30)   // 2,000/n ≤ 80
+	assert.Equal(t, count(oneKey(t, d, 56)), 60) // The key needs 60 at 1,071/s, and 60 + 1,011/n ≤ 80.
 	d.PartitionRate = perSecond(50)
-	assert.Equal(t, fewest(evenLoad(t, d), keyHash), 30)
-	p = evenLoad(t, Demand{Rate: 1000})
-	assert.Equal(t, fewest(p, func(n int) allocation { return p.withOverflow(withGroup(2*n, n)) }), 13)
+	assert.Equal(t, count(evenLoad(t, d)), 60) // 2,000/n ≤ 40
+	d.MaxPartitions = 58
+	assert.Equal(t, count(evenLoad(t, d)), 55)
+}
+
+func TestOverflowRouterHasRoom(t *testing.T) {
+	p := evenLoad(t, Demand{Rate: 1000})
+	assert.Check(t, !p.routerHasRoom(p.withOverflow(withGroup(24, 12))))
+	assert.Check(t, p.routerHasRoom(p.withOverflow(withGroup(26, 13)))) // 1.25 × 10 consumers
 }
 
 func TestHashingComesBeforeWhatATeamMayNotHave(t *testing.T) {

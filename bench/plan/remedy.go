@@ -237,7 +237,7 @@ func (p *planner) whyNoSize(choice Choice) Obstacle {
 	remedy := p.demand.remedyOf(choice)
 	// Salting and overflow never move records without a key, even if the client sends them all to one partition.
 	canSplit := remedy.IgnoresOrder() || remedy.Reorders() && key != p.null
-	if utilisation > 1 && !canSplit {
+	if utilisation >= weights.fullKey && !canSplit {
 		return KeyTooLarge
 	}
 	return Overloaded

@@ -130,13 +130,13 @@ func TestLatencyTargetEnlargesTheGroup(t *testing.T) {
 		ceiling             float64
 	}{
 		{0.37, 99, 0, "12 / 3 × 1", "", 1},
-		{0.36, 99, 0, "12 / 4 × 1", "", 22.0 / 32}, // just below the 70% of three consumers
-		{0.10, 99, 0.09, "12 / 12 × 1", "", 11.0 / 32},
+		{0.36, 99, 0, "12 / 4 × 1", "", 20.0 / 32}, // just below the 65% of three consumers
+		{0.10, 99, 0.09, "12 / 12 × 1", "", 10.0 / 32},
 		{0.09, 99, 0, "12 / 3 × 1", TooSlow, 1},
 		{0.36, 1, 0, "12 / 3 × 1", TooSlow, 1},
 		{0.36, 99, 0.33, "12 / 3 × 1", TooSlow, 1},
 	} {
-		p := evenLoad(t, Demand{Rate: 210, Partitions: 12, Consumers: 1, LatencyP99Seconds: c.target})
+		p := evenLoad(t, Demand{Rate: 195, Partitions: 12, Consumers: 1, LatencyP99Seconds: c.target})
 		p.idleP99 = c.idle
 		for _, consumers := range p.groups(Consumers, 12) {
 			assumeResult(p, withGroup(12, consumers), 1/float64(consumers))

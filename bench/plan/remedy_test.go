@@ -180,14 +180,14 @@ func TestOrderOutweighsTheLimit(t *testing.T) {
 	assert.Check(t, a.Plans[0].Utilisation <= 0.8 && !finding.Has(a.Findings, finding.AboveLimit), summary(a))
 }
 
-// Two consumers would be enough for 1,000/s.
+// Three consumers would be enough for 1,000/s, also while one is down.
 func TestGroupNeverShrinks(t *testing.T) {
 	for today, want := range map[int]int{0: 12, 5: 5} {
 		d := plan.Demand{Rate: 1000, ConsumerRate: 1000, Partitions: 12, Consumers: today}
 		a := advise(t, weighted(t, users(5000)), d)
 		p := a.Plans[0]
 		assert.Check(t, p.Choice == plan.Today && p.Consumers == want, summary(a))
-		assert.Equal(t, p.Headroom.FewestConsumers, 2)
+		assert.Equal(t, p.Headroom.FewestConsumers, 3)
 	}
 }
 

@@ -1,8 +1,8 @@
 package plan
 
 import (
+	"cmp"
 	"context"
-	"math"
 	"time"
 
 	"github.com/keyspread/keyspread/bench/internal/engine"
@@ -40,17 +40,12 @@ func (p *planner) beforeGrowth() ranker {
 
 // addRollout sets the group to start with, and the time to drain today's topic.
 func (p *planner) addRollout(ctx context.Context, a *Advice, best *remedy) {
-	now, draining := p.beforeGrowth(), p.today()
+	draining := p.today()
 	if best.obstacle == "" {
-		first := p.startingGroup(ctx, now, best)
-		if first.members() < best.members() {
-			a.Plans[0].ConsumersToday = first.members()
-			a.Plans[0].Headroom.TodayRate = now.limitRate(first)
-			a.Plans[0].Headroom.TodayUtilisation = first.utilisation
-			a.Plans[0].Headroom.TodayUtilisationOneDown = now.utilisationOneDown(first.allocation)
-			if p.demand.Partitions > 0 {
-				p.addSwitch(a.Plans[0], first.allocation)
-			}
+		first := best.candidate
+		if p.demand.growth() > 1 {
+			first = p.startingGroup(ctx, best.candidate)
+			p.describeStart(a.Plans[0], first)
 		}
 		if !first.shared { // A larger group can start before the pause, and then shortens it.
 			draining.consumers = min(first.consumers, draining.partitions)
@@ -62,47 +57,78 @@ func (p *planner) addRollout(ctx context.Context, a *Advice, best *remedy) {
 	}
 }
 
+// describeStart adds the group for today's rate to a plan for the horizon.
+func (p *planner) describeStart(plan *Proposal, first *candidate) {
+	now := p.beforeGrowth()
+	plan.Headroom.TodayRate = now.limitRate(first)
+	plan.Headroom.TodayUtilisation = first.utilisation
+	plan.Headroom.TodayUtilisationOneDown = now.utilisationOneDown(first.allocation)
+	plan.Headroom.TodayCarriedRate = plan.CarriedRate
+	if first.threadsEach() < plan.Threads {
+		plan.Headroom.TodayCarriedRate = p.carried(first.allocation)
+		plan.Poll = p.safePoll(first.allocation)
+	} else if p.groupSize(first.allocation) == plan.Consumers {
+		return
+	}
+	plan.ConsumersToday = p.groupSize(first.allocation)
+	plan.ThreadsToday = first.threadsEach()
+	if p.demand.Partitions > 0 {
+		p.addSwitch(plan, first.allocation)
+	}
+}
+
 // startingGroup returns the plan with the cheapest group for today's rate. Partitions are hard to add later, but
-// consumers are not. The group is within the limit, or else no busier than the plan's own group will be.
-func (p *planner) startingGroup(ctx context.Context, now ranker, plan *remedy) *candidate {
-	d, best := p.demand, plan.candidate
-	if d.growth() <= 1 || plan.tenants != nil { // A tenant's partitions protect it only with their own consumers.
-		return best
-	}
-	ceiling := plan.utilisation
-	if d.LatencyP99Seconds == 0 { // Otherwise only the plan's utilisation is known to meet the target.
-		ceiling = max(ceiling, d.consumerLimit()/d.ConsumerRate)
-	}
-	a, lowest := plan.allocation, math.Inf(1)
-	fewest := d.fewestConsumers()
-	if p.isNew {
-		fewest = p.groupsOfNewTopic(a.partitions)[0]
-	}
-	// The topic and the routing stay those of the plan, so that only the group has to grow later. In a share group, the
-	// size to vary is the number of members for each partition.
-	size := &a.consumers
-	if a.shared {
-		size = &a.threads
-	}
-	for most := *size; *size > 0 && ctx.Err() == nil; *size -= max(1, most/startingSizes) {
-		a.spare = a.spare && *size == most
-		if a.members() < min(fewest, plan.members()) {
-			break
+// consumers and threads are not. The group is within the limit, or else no busier than the plan's own group will be.
+func (p *planner) startingGroup(ctx context.Context, plan *candidate) *candidate {
+	d, now := p.demand, p.beforeGrowth()
+	now.chosen = true
+	now.ceiling = d.consumerLimit() / d.ConsumerRate
+	if d.LatencyP99Seconds > 0 { // Only the plan's threads and utilisation are known to meet the target.
+		now.ceiling = plan.utilisation
+	} else if plan.hasThreads() && d.Choice != Threads {
+		// For an existing topic, the cost has already preferred threads to more consumers.
+		plain := plan.resized(d.fewestConsumers())
+		if p.isNew || plan.foreseen {
+			plain = plan.resized(plan.partitions + 1)
 		}
-		// A still smaller group may fit, because the assignment changes with the size. So the search goes on.
-		if now.utilisation(now.typical(a)) > ceiling*(1+roundingSlack) {
+		plain.threads = d.threadsToday()
+		if c := now.groupUpTo(ctx, plan.choice, plain); c != nil {
+			return c
+		}
+	}
+	now.ceiling = max(now.ceiling, plan.utilisation)
+	return cmp.Or(now.groupUpTo(ctx, plan.choice, plan.allocation), now.judge(plan.choice, plan.allocation))
+}
+
+// groupUpTo returns the cheapest group that is no larger than that of an allocation, or nil. The topic and the routing
+// stay the same, so that only the group has to grow later.
+func (r ranker) groupUpTo(ctx context.Context, choice Choice, largest allocation) (best *candidate) {
+	d := r.demand
+	var groups []allocation
+	switch {
+	case largest.tenants != nil: // A tenant's partitions protect it only with their own consumers.
+	case largest.shared: // The size to vary is the number of members for each partition.
+		for a := largest; a.members() >= d.fewestConsumers(); a.threads-- {
+			groups = append(groups, a)
+		}
+	default:
+		for _, size := range within(r.groups(Partitions, largest.partitions), 1, largest.members()) {
+			groups = append(groups, largest.resized(size))
+		}
+	}
+	for _, a := range groups {
+		if ctx.Err() != nil || r.utilisation(r.typical(a)) > r.ceiling*(1+roundingSlack) {
 			continue
 		}
-		c := now.judge(plan.choice, a)
-		if c.cost < lowest && (!p.isNew || a.members() == d.Consumers || now.survives(c.allocation)) {
-			best, lowest = c, c.cost
+		c := r.judge(choice, a)
+		// A group that runs today, or that the user has stated, has the margin that its team has chosen.
+		given := a.members() == d.fewestConsumers() && (r.isNew || a.threadsEach() == d.threadsToday() && !r.grows(c))
+		if given || r.survives(c.allocation) {
+			best = cheaper(best, c)
 		}
 	}
 	return best
 }
-
-// startingSizes limits the groups that startingGroup tries. Two neighbours then differ by at most 1% of the plan's group.
-const startingSizes = 100
 
 // drain estimates how long today's topic takes to empty. Today's group has built the backlog. The group of the allocation
 // clears it, and may already be the plan's larger one.

@@ -21,17 +21,18 @@ func TestGroupToStartWith(t *testing.T) {
 		a    allocation
 		want int
 	}{
-		{Demand{Partitions: 12, Consumers: 1}, keyHash(12), 2},
+		{Demand{Partitions: 12, Consumers: 1}, keyHash(12), 3}, // Two could not lose a consumer.
+		{Demand{Partitions: 12, Consumers: 2}, keyHash(12), 2},
 		{Demand{Partitions: 12, Consumers: 5}, keyHash(12), 5},
 		{Demand{Partitions: 12, Consumers: 1, LatencyP99Seconds: 2}, keyHash(12), 6}, // No busier than the plan's 25%.
-		{Demand{Partitions: 12, Consumers: 1, PerThread: true}, setup(12, 12, 2), 1},
-		{Demand{Partitions: 1}, shareGroup(1, 4), 2},
+		{Demand{Partitions: 12, Consumers: 1, PerThread: true}, setup(12, 12, 2), 2},
+		{Demand{Partitions: 1}, shareGroup(1, 4), 3},
 		{Demand{}, setup(12, 13, 1), 3},
 		{Demand{Consumers: 2}, withGroup(12, 4), 3},
 		{Demand{Partitions: 12}, keyHash(12), 0},
 	} {
 		c.d.Rate, c.d.GrowthPerYear, c.d.HorizonYears = 150, 1, 1
-		p, plan := evenLoad(t, c.d), &Proposal{Headroom: new(Headroom)}
+		p, plan := evenLoad(t, c.d), &Proposal{Consumers: c.a.members(), Headroom: new(Headroom)}
 		a := &Advice{Plans: []*Proposal{plan}}
 		p.addRollout(t.Context(), a, remedyWith(p, Consumers, c.a))
 		assert.Equal(t, plan.ConsumersToday, c.want)
@@ -39,8 +40,8 @@ func TestGroupToStartWith(t *testing.T) {
 		if c.want == 3 {
 			assert.DeepEqual(t, plan.Headroom, &Headroom{TodayRate: 240, TodayUtilisation: 0.5, TodayUtilisationOneDown: new(0.75)}, rounding)
 		}
-		if c.want == 1 {
-			assert.DeepEqual(t, a.Drain, &Drain{Seconds: 5 + math.Log(100)/100/0.25}, rounding)
+		if c.d.PerThread {
+			assert.DeepEqual(t, a.Drain, &Drain{Seconds: 5 + math.Log(100)/100/0.625}, rounding)
 		}
 	}
 }

@@ -27,26 +27,33 @@ func (p *planner) faster() *Faster {
 		key = p.busiestKey(today)
 	}
 	f.KeyUtilisation = key / d.ConsumerRate
+	threads := ceil(f.Factor * float64(today.threads))
+	allowed := threads <= d.MaxThreads || d.isDefault(MaxThreadsLimit)
 	// Threads are an answer only if the largest key fits into one of them.
-	if d.PerThread && !today.shared && f.KeyUtilisation <= p.ceiling {
-		f.Threads = ceil(f.Factor * float64(today.threads))
+	if d.PerThread && !today.shared && f.KeyUtilisation <= min(p.ceiling, weights.fullKey) && allowed {
+		f.Threads = threads
 	}
 	return f
 }
 
+// isDefault reports whether the user may never have chosen a limit. Such a limit must not silently force added
+// partitions, whereas the advice should not begin with what the user has ruled out.
+func (d *Demand) isDefault(limit Limit) bool {
+	return limit == MaxThreadsLimit && d.MaxThreads == DefaultMaxThreads ||
+		limit == PartitionLimit && d.PartitionRate.PerSecond == 0
+}
+
 // A relaxation lifts one limit of a demand.
 type relaxation struct {
-	limit Limit
-	// hasDefault means that the user may never have chosen the limit. It must then not silently force added partitions.
-	hasDefault bool
-	applies    func(*Demand) bool
-	lift       func(*Demand)
+	limit   Limit
+	applies func(*Demand) bool
+	lift    func(*Demand)
 }
 
 // relaxations has the limits that are easiest to lift first.
 var relaxations = []relaxation{
 	{
-		limit: MaxThreadsLimit, hasDefault: true,
+		limit:   MaxThreadsLimit,
 		applies: func(d *Demand) bool { return d.PerThread },
 		lift:    func(d *Demand) { d.MaxThreads = maxThreads },
 	},
@@ -71,7 +78,7 @@ var relaxations = []relaxation{
 		lift:    func(d *Demand) { d.OutageSeconds = 0 },
 	},
 	{
-		limit: PartitionLimit, hasDefault: true,
+		limit:   PartitionLimit,
 		applies: func(d *Demand) bool { return d.writeLimit() < d.designRate() },
 		lift:    func(d *Demand) { d.PartitionRate.PerSecond = UnlimitedRate },
 	},
@@ -92,13 +99,13 @@ func (p *planner) binding(ctx context.Context, best *remedy) (*Binding, error) {
 	// that one is to lift each in turn, and rank again.
 	d := p.demand
 	refused := best.obstacle != ""
-	grows := func(c *candidate) bool { return d.Partitions > 0 && d.To == 0 && c.partitions > d.Partitions }
+	grows := func(c *candidate) bool { return d.To == 0 && p.grows(c) }
 	// A plan that failed in its simulation already names its cause.
 	if !refused && !grows(best.candidate) || best.obstacle == TooSlow || best.obstacle == Contradicted {
 		return nil, nil
 	}
 	for _, relax := range relaxations {
-		if !relax.applies(d) || !refused && !relax.hasDefault {
+		if !relax.applies(d) || !refused && !d.isDefault(relax.limit) {
 			continue
 		}
 		relaxed := *p

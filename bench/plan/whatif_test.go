@@ -25,8 +25,8 @@ func TestFasterConsumers(t *testing.T) {
 
 func TestConsumersThatEvenKeysWouldNeed(t *testing.T) {
 	p := oneKey(t, Demand{Rate: 230, Partitions: 12, Consumers: 1}, 70)
-	assert.Equal(t, p.evenConsumers(t.Context(), &candidate{allocation: withGroup(12, 9)}), 0)
-	assert.Equal(t, p.evenConsumers(t.Context(), &candidate{allocation: withGroup(12, 10)}), 3)
+	assert.Equal(t, p.evenConsumers(t.Context(), &candidate{allocation: withGroup(12, 12)}), 0)
+	assert.Equal(t, p.evenConsumers(t.Context(), &candidate{allocation: withGroup(24, 13)}), 4)
 }
 
 func TestSmallerGroupIsMentioned(t *testing.T) {
@@ -63,16 +63,18 @@ func TestLimitThatBinds(t *testing.T) {
 		d    Demand
 		want string
 	}{
-		{Demand{Partitions: 1, PerThread: true, MaxThreads: 2}, "max-threads: 1 / 1 × 6"},
-		{Demand{Partitions: 1, PartitionRate: perSecond(300), ConsumerRate: 1000}, "partition-rate: 1 / 1 × 1"},
-		{Demand{Partitions: 12, MaxConsumers: 1}, "max-consumers: 12 / 6 × 1"},
-		{Demand{Partitions: 1, To: 1}, "to: 12 / 6 × 1"},
+		{Demand{Partitions: 1, PerThread: true, ConsumerRate: 10}, "max-threads: 1 / 2 × 57"},
+		{Demand{Partitions: 1, RecordBytes: 33_000, ConsumerRate: 1000}, "partition-rate: 1 / 1 × 1"},
+		{Demand{Partitions: 12, MaxConsumers: 1}, "max-consumers: 12 / 7 × 1"},
+		{Demand{Partitions: 1, To: 1}, "to: 12 / 7 × 1"},
 		{Demand{Partitions: 6, To: 6, Compacted: true, OutageSeconds: 1, DrainSeconds: 1}, "recovery: 6 / 6 × 1"},
 		{Demand{Partitions: 1, Compacted: true, Base: deployedTable(Pinned, 1, 0)}, "keys-must-stay: 12 / 7 × 1"},
 		// The user has asked for the partitions, or has chosen the limit that calls for them.
 		{Demand{Partitions: 1, To: 4, PerThread: true, MaxThreads: 2}, ""},
 		{Demand{Partitions: 6, OutageSeconds: 1, DrainSeconds: 1}, ""},
 		{Demand{Partitions: 1, PartitionRate: perSecond(300)}, ""},
+		{Demand{Partitions: 1, PartitionRate: perSecond(300), ConsumerRate: 1000}, ""},
+		{Demand{Partitions: 1, PerThread: true, MaxThreads: 2}, ""},
 		{Demand{Partitions: 2, PerThread: true}, ""},
 		{Demand{PerThread: true}, ""},
 	} {
@@ -89,10 +91,10 @@ func TestLimitThatBinds(t *testing.T) {
 	}
 }
 
-// The write limit calls for 8 partitions, whatever else the demand says.
+// The write limit calls for 12 partitions, whatever else the demand says.
 func TestCountThatAMeasuredRateJustifies(t *testing.T) {
 	for d, want := range map[Demand]int{
-		{}: 8, {Compacted: true}: 8, {Joined: true}: 8, {Choice: Today}: 8, {To: 3}: 8, {To: 20}: 20, {MaxPartitions: 3}: 2,
+		{}: 12, {Compacted: true}: 12, {Joined: true}: 12, {Choice: Today}: 12, {To: 3}: 12, {To: 20}: 20, {MaxPartitions: 3}: 2,
 	} {
 		d.Rate, d.Partitions, d.ConsumerRate, d.PartitionRate = 450, 2, 1, perSecond(100)
 		assert.Equal(t, evenLoad(t, d).justifiedCount(t.Context()), want)

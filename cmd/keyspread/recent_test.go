@@ -91,7 +91,7 @@ func TestPlanForRecentTraffic(t *testing.T) {
 
 	p := topic.plan()
 	assert.Check(t, scalar.EqualWithinAbs(p.Need.Rate, 210, 1), "%+v", p)
-	assert.Equal(t, fmt.Sprint(p.Plans[0]), "{6 6}")
+	assert.Equal(t, fmt.Sprint(p.Plans[0]), "{6 7}")
 	assert.Equal(t, p.Source.Periods[0].Since, start)
 	assert.Equal(t, p.severity(scan.UnreadPeak), "warning")
 	screen := topic.screen()

@@ -283,11 +283,11 @@ func (c *Contract) readPlan(text []byte) error {
 		Window      *plan.Window
 		AssumedKeys bool
 		Plans       []struct {
-			Choice, Keeps                      plan.Choice
-			Consumers, ConsumersToday, Threads int
-			Headroom                           *plan.Headroom
-			UtilisationLimit                   float64
-			Fit                                *plan.Fit
+			Choice, Keeps                                    plan.Choice
+			Consumers, ConsumersToday, Threads, ThreadsToday int
+			Headroom                                         *plan.Headroom
+			UtilisationLimit                                 float64
+			Fit                                              *plan.Fit
 		}
 	}
 	if err := json.Unmarshal(text, &file); err != nil {
@@ -315,7 +315,7 @@ func (c *Contract) readPlan(text []byte) error {
 	best := &plan.Proposal{
 		Choice: saved.Choice, Keeps: saved.Keeps, UtilisationLimit: saved.UtilisationLimit, Headroom: saved.Headroom,
 		Fit:       saved.Fit,
-		Consumers: saved.Consumers, ConsumersToday: saved.ConsumersToday, Threads: saved.Threads,
+		Consumers: saved.Consumers, ConsumersToday: saved.ConsumersToday, Threads: saved.Threads, ThreadsToday: saved.ThreadsToday,
 	}
 	c.advice = &plan.Advice{
 		Demand: file.Parameters, Window: file.Window, AssumedKeys: file.AssumedKeys,

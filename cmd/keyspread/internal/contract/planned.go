@@ -97,7 +97,11 @@ func (k *checker) utilisation() *RuleResult {
 	r.Passed = load.Fits
 	best := a.Plans[0]
 	if k.scan != nil || best.ConsumersToday > 0 { // The group that runs may be another.
-		r.Message += fmt.Sprintf(" This assumes the plan's %s.", units.Plural(best.Consumers, "consumer"))
+		group := units.Plural(best.Consumers, "consumer")
+		if best.Threads > 1 {
+			group += fmt.Sprintf(" with %d threads each", best.Threads)
+		}
+		r.Message += fmt.Sprintf(" This assumes the plan's %s.", group)
 	}
 	if best.ConsumersToday > 0 && best.Headroom != nil {
 		r.Message += fmt.Sprintf(" The %d to start with are enough only up to %s.", best.ConsumersToday,

@@ -222,11 +222,11 @@ func (v planView) faster(withFlags bool) string {
 		return fmt.Sprintf("give each consumer %d threads, with --max-threads %[1]d", f.Threads)
 	case f.Threads > 0:
 		return fmt.Sprintf("give each consumer %d threads", f.Threads)
-	case v.Demand.PerThread: // Threads can do the rest, so only the largest key sets the factor.
+	case v.Demand.PerThread && f.KeyUtilisation > v.limit() && v.Demand.MaxThreads > 1: // Threads can do the rest, so only the largest key sets the factor.
 		return fmt.Sprintf("process each record %s faster and use threads", times(f.KeyUtilisation/v.limit()))
 	case !plan.Threads.RunsOn(v.Hashing.Client, v.Demand.Consumer()): // A stream thread takes one record at a time.
 		return fmt.Sprintf("process each record %s faster", times(f.Factor))
-	case f.KeyUtilisation > v.limit(): // One key cannot use several threads.
+	case f.KeyUtilisation > v.limit() || v.Demand.PerThread: // One key cannot use several threads, or the user has limited them.
 		return fmt.Sprintf("make each consumer %s faster, with batches or a quicker handler", times(f.Factor))
 	}
 	return fmt.Sprintf("make each consumer %s faster, with threads or batches", times(f.Factor))

@@ -112,6 +112,7 @@ func (v planView) moves() bool {
 func startingPlan(p *plan.Proposal) *plan.Proposal {
 	first := *p
 	first.Consumers = cmp.Or(p.ConsumersToday, p.Consumers)
+	first.Threads = cmp.Or(p.ThreadsToday, p.Threads)
 	return &first
 }
 
@@ -120,8 +121,8 @@ func (v planView) laterGroup(p *plan.Proposal) string {
 	if p.ConsumersToday == 0 {
 		return ""
 	}
-	return fmt.Sprintf("When the rate reaches %s, add consumers, up to %d at the horizon.",
-		v.rate(units.Round(p.Headroom.TodayRate, 3)), p.Consumers)
+	return fmt.Sprintf("When the rate reaches %s, enlarge the group. The horizon needs %s.",
+		v.rate(units.Round(p.Headroom.TodayRate, 3)), steps.GroupOf(p))
 }
 
 // canWait says that only growth makes a change necessary. It is usually empty.

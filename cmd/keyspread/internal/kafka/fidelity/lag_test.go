@@ -139,7 +139,7 @@ func (s *liveSituation) checkPlan(t *testing.T, topic string) {
 			out.Today.Utilisation, utilisation)
 	}
 	if s.backfill > 0 {
-		assert.Check(t, best.Consumers == 6, "the plan has %d consumers, want 6", best.Consumers)
+		assert.Check(t, best.Consumers == 7, "the plan has %d consumers, want 6 and a spare", best.Consumers)
 		named := slices.ContainsFunc(out.Findings, func(f struct{ Code, Text string }) bool {
 			return f.Code == "unread-peak" && strings.Contains(f.Text, s.backfillDate)
 		})
