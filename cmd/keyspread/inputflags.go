@@ -206,7 +206,7 @@ func (r *runner) describeInput() {
 	s.ComparesClients = s.AllClients || strings.Contains(r.cli.String("client"), ",")
 	s.OverridesSeed = r.isSet("seed")
 	s.RecordSize = r.cli.String("record-size")
-	s.Peak, _ = units.ParseDuration(r.cli.String("peak")) // The flag has been checked, unless the command has none.
+	s.Peak, _ = units.ParseDuration(r.cli.String("peak-window")) // The flag has been checked, unless the command has none.
 	s.ScenarioFix = func(path string) string {
 		if r.cli.Command.Name == "simulate" {
 			return "add the rates, as in --rate 10000/s --consumer-rate 2500/s"
@@ -254,7 +254,7 @@ func trafficFlags(r *runner, d *plan.Demand) {
 		return err
 	})
 	bind(r, &d.Rate, rate, "rate RATE", "peak rate of the topic (default: from the input's timestamps)")
-	bind(r, &d.WindowSeconds, parseSeconds, "peak TIME",
+	bind(r, &d.WindowSeconds, parseSeconds, "peak-window TIME",
 		"use the busiest period of this length in a trace (default: 1m)")
 	bind(r, &d.GrowthPerYear, parseGrowth, "growth SHARE/PERIOD",
 		"compound growth, such as 30%/y or 2%/mo").requires("horizon")
@@ -274,7 +274,7 @@ func (r *runner) describeQuestion(q *demand.Question) error {
 	q.Flags = demand.Flags{
 		ConsumerRate:   r.cli.String("consumer-rate"),
 		ProcessingTime: r.cli.String("processing-time"),
-		Peak:           r.cli.String("peak"),
+		Peak:           r.cli.String("peak-window"),
 	}
 	return r.conflict("processing-time", "consumer-rate")
 }

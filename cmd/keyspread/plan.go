@@ -158,7 +158,7 @@ func (o *planOptions) inheritBase(r *runner) error {
 	inherit(r, &d.ConsumerRate, base.ConsumerRate, "consumer-rate", "processing-time")
 	inherit(r, &d.MeasuredRate, base.MeasuredRate, "consumer-rate", "processing-time")
 	inherit(r, &d.PerThread, base.PerThread, "consumer-rate", "processing-time")
-	inherit(r, &d.WindowSeconds, base.WindowSeconds, "peak")
+	inherit(r, &d.WindowSeconds, base.WindowSeconds, "peak-window")
 	inherit(r, &d.GrowthPerYear, base.GrowthPerYear, "growth")
 	inherit(r, &d.HorizonYears, base.HorizonYears, "growth")
 	inherit(r, &d.RecordBytes, base.RecordBytes, "record-size")

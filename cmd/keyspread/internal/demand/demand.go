@@ -44,7 +44,7 @@ func (q *Question) ReadKeys(ctx context.Context) (*formats.Input, error) {
 		return nil, err
 	}
 	if in.Traffic.Timeline == nil && q.Demand.Rate > 0 && q.Flags.Peak != "" && !input.IsScenario(q.Path) {
-		return nil, exit.Usagef("%s has no timestamps for its keys; remove --peak", in.Name)
+		return nil, exit.Usagef("%s has no timestamps for its keys; remove --peak-window", in.Name)
 	}
 	return in, nil
 }
@@ -55,7 +55,7 @@ var demandFlags = map[string]struct{ flag, example string }{
 	"Demand.ConsumerRate":      {"consumer-rate", ""},
 	"Demand.PartitionRate":     {"partition-rate", ""},
 	"Demand.Utilisation":       {"utilisation", "--utilisation 80%"},
-	"Demand.WindowSeconds":     {"peak", "--peak 1m"},
+	"Demand.WindowSeconds":     {"peak-window", "--peak-window 1m"},
 	"Demand.GrowthPerYear":     {"growth", "--growth 30%/y --horizon 2y"},
 	"Demand.HorizonYears":      {"horizon", "--horizon 2y"},
 	"Demand.OutageSeconds":     {"recover", "--recover 30m/2h"},

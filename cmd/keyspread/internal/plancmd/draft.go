@@ -116,7 +116,7 @@ func (o *Draft) readKeys(ctx context.Context) error {
 		o.topic = o.Settings.Topic()
 		o.Name = cmp.Or(o.Name, "topic")
 		if o.Settings.Encoding != nil || o.Source.Files.Coverage > 0 || o.Flags.Peak != "" || o.Stated.PerTenant {
-			return exit.Usagef("--key-encoding, --coverage, --peak and --per-tenant need keys; give an INPUT")
+			return exit.Usagef("--key-encoding, --coverage, --peak-window and --per-tenant need keys; give an INPUT")
 		}
 		return nil
 	}

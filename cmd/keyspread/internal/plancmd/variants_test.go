@@ -525,7 +525,7 @@ func TestLatencyAndClientRefusals(t *testing.T) {
 		{"fine", tooSlow(0.06, 0.01), "100 ms. The clients and the network alone take 60 ms. Raise --latency-p99."},
 		{"fine", tooSlow(0.06, 0.07), "100 ms. The processing times alone have a p99 of 70 ms. Use faster"},
 		{"fine", tooSlow(0.05, 0.01), "100 ms. Use faster consumers, or raise --latency-p99."},
-		{"live", tooSlow(0.01, 0.05), "100 ms. Plan for short bursts with --peak 1s, use faster"},
+		{"live", tooSlow(0.01, 0.05), "100 ms. Plan for short bursts with --peak-window 1s, use faster"},
 	} {
 		v := pageOf(t, c.of).view()
 		c.change(v)

@@ -127,7 +127,7 @@ func (v planView) basis() string {
 	}
 	var window string
 	if seconds := v.windowSeconds(); seconds > 0 && v.Generated != nil { // People would expect the minute of simulate.
-		window = "busiest " + units.FormatSeconds(seconds) + " (see --peak)"
+		window = "busiest " + units.FormatSeconds(seconds) + " (see --peak-window)"
 	}
 	facts := words.Join(", ", window, v.rate(v.Demand.ConsumerRate)+" per "+v.worker(),
 		v.Demand.Distribution().String()+" processing times", "client "+v.Hashing.Client.Name, consumer, encoding, assignor)

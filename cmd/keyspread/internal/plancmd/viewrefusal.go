@@ -106,7 +106,7 @@ func (v planView) tooSlow(noPlan string) string {
 		return fmt.Sprintf("%s The processing times alone have a p99 of %s. Use faster consumers, or raise "+
 			"--latency-p99.", text, units.FormatSeconds(processing))
 	case v.Window != nil && v.Window.Replayed && v.Window.Seconds > 1:
-		return text + " Plan for short bursts with --peak 1s, use faster consumers, or raise --latency-p99."
+		return text + " Plan for short bursts with --peak-window 1s, use faster consumers, or raise --latency-p99."
 	}
 	return text + " Use faster consumers, or raise --latency-p99."
 }

@@ -24,14 +24,14 @@ func TestFixKeepsTheRemediesOfTheCommand(t *testing.T) {
 
 func TestSentences(t *testing.T) {
 	remedies := []Remedy{
-		{Text: "use --peak 1s", Flag: "peak"},
+		{Text: "use --peak-window 1s", Flag: "peak-window"},
 		{Text: ""},
 		{Text: "add --rate 1/s", Flag: "rate"},
 		{Text: "wait", Or: true},
-		{Text: "try keyspread plan --peak 1s", Flag: "peak", Command: "keyspread plan"},
+		{Text: "try keyspread plan --peak-window 1s", Flag: "peak-window", Command: "keyspread plan"},
 	}
-	assert.Equal(t, All.Sentences(remedies...), "Use --peak 1s. Add --rate 1/s, or wait. Try keyspread plan --peak 1s.")
+	assert.Equal(t, All.Sentences(remedies...), "Use --peak-window 1s. Add --rate 1/s, or wait. Try keyspread plan --peak-window 1s.")
 	// The alternative to a remedy that is left out must not join the sentence before.
-	assert.Equal(t, Flags{"peak": true}.Sentences(remedies...), "Use --peak 1s. Wait. Try keyspread plan --peak 1s.")
-	assert.Equal(t, Flags{}.Text(remedies...), "wait; try keyspread plan --peak 1s")
+	assert.Equal(t, Flags{"peak-window": true}.Sentences(remedies...), "Use --peak-window 1s. Wait. Try keyspread plan --peak-window 1s.")
+	assert.Equal(t, Flags{}.Text(remedies...), "wait; try keyspread plan --peak-window 1s")
 }

@@ -213,7 +213,7 @@ var wordings = Table{
 			"temporarily overloaded, at{{end}} {{percent .Value}}.",
 		Advice: "{{if not .Duration}}Check that the latency is acceptable.{{end}}",
 		Remedies: []remedy.Remedy{
-			{Text: "{{if .Duration}}to plan for them, use --peak 1s{{end}}", Flag: "peak"},
+			{Text: "{{if .Duration}}to plan for them, use --peak-window 1s{{end}}", Flag: "peak-window"},
 		},
 	},
 	finding.KeyExceedsThread: {
