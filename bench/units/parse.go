@@ -10,6 +10,7 @@
 package units
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"regexp"
@@ -27,6 +28,7 @@ const (
 const (
 	number   = `(?:(?:[1-9][0-9]{0,2}(?:,[0-9]{3})+|[0-9]+(?:_[0-9]+)*)(?:\.[0-9]*)?|\.[0-9]+)(?:[eE][+-]?[0-9]+)?`
 	timeUnit = `(?:ns|us|µs|μs|ms|min|mo|s|m|h|d|w|y)`
+	perTime  = `(?:/(?:` + timeUnit + `|sec|second|minute|hr|hour|day|week|month|year))?`
 	sizeUnit = `(?:[kKMGTP]|[KMGTP]i)?B`
 )
 
@@ -34,8 +36,8 @@ const (
 const (
 	DurationPattern   = `^(?:0|(?:` + number + ` *` + timeUnit + ` *)+)$`
 	SizePattern       = `^(?:0|` + number + ` *` + sizeUnit + `)$`
-	RatePattern       = `^` + number + ` *(?:` + sizeUnit + `|[kKM])? *(?:/` + timeUnit + `)?$`
-	RecordRatePattern = `^` + number + ` *[kKM]? *(?:/` + timeUnit + `)?$`
+	RatePattern       = `^` + number + ` *(?:` + sizeUnit + `|[kKM])? *` + perTime + `$`
+	RecordRatePattern = `^` + number + ` *[kKM]? *` + perTime + `$`
 	QuantityPattern   = `^` + number + ` *[kKMG]$`
 	SharePattern      = `^` + number + ` *%?$`
 )
@@ -53,6 +55,11 @@ var timeUnits = map[string]time.Duration{
 	"ns": time.Nanosecond, "us": time.Microsecond, "µs": time.Microsecond, "μs": time.Microsecond,
 	"ms": time.Millisecond, "s": time.Second, "m": time.Minute, "min": time.Minute, "h": time.Hour,
 	"d": Day, "w": 7 * Day, "mo": Year / 12, "y": Year,
+}
+
+// periodNames holds the other spellings of timeUnits that can follow the slash of a rate.
+var periodNames = map[string]string{
+	"sec": "s", "second": "s", "minute": "min", "hr": "h", "hour": "h", "day": "d", "week": "w", "month": "mo", "year": "y",
 }
 
 var sizeUnits = map[string]int64{
@@ -162,14 +169,26 @@ func parseAmount(text string) (x float64, hasUnit, ok bool) {
 	return x * float64(scale), hasUnit, err == nil && x >= 0
 }
 
-// ParseRate parses a rate in records (5000/s, 6k/s, 300/min) or bytes (20MB/s).
+// RatePeriod returns the period that a rate is written for, such as [Day] for 50M/d or 50M/day. A month is a twelfth
+// of a [Year]. The result is a second for text without a slash, and 0 for an unknown period.
+func RatePeriod(text string) time.Duration {
+	_, unit, hasPeriod := strings.Cut(text, "/")
+	if !hasPeriod {
+		return time.Second
+	}
+	unit = strings.TrimSpace(unit)
+	return timeUnits[cmp.Or(periodNames[unit], unit)]
+}
+
+// IsMeanRate reports whether a rate is written per day or longer. Such a period includes the quiet hours, so the rate
+// cannot be a peak.
+func IsMeanRate(text string) bool { return RatePeriod(text) >= Day }
+
+// ParseRate parses a rate in records (5000/s, 6k/s, 300/min, 50M/day) or bytes (20MB/s).
 // A value without a period is per second.
 func ParseRate(text string) (Rate, error) {
-	amount, unit, hasPeriod := strings.Cut(text, "/")
-	period := time.Second
-	if hasPeriod {
-		period = timeUnits[strings.TrimSpace(unit)]
-	}
+	amount, _, _ := strings.Cut(text, "/")
+	period := RatePeriod(text)
 	x, bytes, ok := parseAmount(amount)
 	if m := prefixedRE.FindStringSubmatch(strings.TrimSpace(amount)); m != nil {
 		x, _, ok = parseAmount(m[1] + m[2] + "B") // Records have the same decimal prefixes as bytes.

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"regexp"
 	"strings"
 	"testing"
 )
@@ -79,6 +80,24 @@ func TestRatePrefixes(t *testing.T) {
 	for _, text := range []string{"6m/s", "k/s", "6kk/s", "-6k/s"} {
 		if got, err := ParseRate(text); err == nil {
 			t.Errorf("%s: got %v, want an error", text, got)
+		}
+	}
+}
+
+func TestRatePeriods(t *testing.T) {
+	for period, seconds := range map[string]float64{
+		"sec": 1, "second": 1, "minute": 60, "hr": 3600, "hour": 3600, "d": 86_400, "day": 86_400, "week": 604_800,
+		"month": 2_628_000, "year": 31_536_000,
+	} {
+		text := "6k/" + period
+		if got, err := ParseRecordRate(text); err != nil || got != 6000/seconds {
+			t.Errorf("%s: got %v, %v; want %v", text, got, err, 6000/seconds)
+		}
+		if got := IsMeanRate(text); got != (seconds > 3600) {
+			t.Errorf("IsMeanRate(%q) = %v", text, got)
+		}
+		if !regexp.MustCompile(RecordRatePattern).MatchString(text) {
+			t.Errorf("a schema would reject %s", text)
 		}
 	}
 }

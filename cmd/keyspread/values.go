@@ -202,12 +202,13 @@ func parseYears(text string) (float64, error) {
 
 // parseGrowth returns the growth per year. For example, 2%/mo gives 1.02^12 - 1.
 func parseGrowth(text string) (float64, error) {
-	share, period, _ := strings.Cut(text, "/")
+	share, _, _ := strings.Cut(text, "/")
+	period := units.RatePeriod(text)
 	growth, err := positive(units.ParseFactor)(share)
 	// "m" means minutes, which is never what the user wants here.
-	if err != nil || !strings.Contains(share, "%") || !slices.Contains([]string{"d", "w", "mo", "y"}, period) {
+	if err != nil || !strings.Contains(share, "%") || period < units.Day {
 		return 0, fmt.Errorf("%q is not a growth rate; write it like 30%%/y or 2%%/mo", text)
 	}
-	years, err := parseYears("1" + period)
-	return math.Pow(1+growth, 1/years) - 1, err
+	years := period.Seconds() / units.Year.Seconds()
+	return math.Pow(1+growth, 1/years) - 1, nil
 }

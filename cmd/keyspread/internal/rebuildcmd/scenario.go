@@ -174,9 +174,9 @@ type PerYear float64
 
 // UnmarshalText implements encoding.TextUnmarshaler.
 func (p *PerYear) UnmarshalText(text []byte) error {
-	number, found := strings.CutSuffix(string(text), "/y")
+	number, _, _ := strings.Cut(string(text), "/")
 	n, err := strconv.ParseFloat(strings.TrimSpace(number), 64)
-	if !found || err != nil || !(n >= 0 && n <= 1e6) {
+	if units.RatePeriod(string(text)) != units.Year || err != nil || !(n >= 0 && n <= 1e6) {
 		return fmt.Errorf("%q is not a yearly frequency; use e.g. 2/y or 0.5/y", text)
 	}
 	*p = PerYear(n)
