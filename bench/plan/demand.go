@@ -30,6 +30,8 @@ import (
 type Demand struct {
 	By   placement.Weight `json:"by"`   // records (the default) or bytes
 	Rate float64          `json:"rate"` // peak rate of the topic today; 0 takes it from the times of the traffic
+	// PeakFactor is Rate divided by the mean rate, or 0 if only the peak is known. It affects only the disk space.
+	PeakFactor float64 `json:"peakFactor,omitempty"`
 	// WindowSeconds is the period over which rates in a trace are averaged. The default is a minute, or longer
 	// if Rate is set and the trace is sparse.
 	WindowSeconds float64 `json:"windowSeconds,omitempty"`
@@ -214,6 +216,7 @@ func (d *Demand) check() error {
 	// retention as 64 bits of milliseconds, and the replication factor in 16 bits. A zero means "not set".
 	for _, b := range []bound{
 		{"Rate", d.Rate, traffic.MinRate, UnlimitedRate, perSecond},
+		{"PeakFactor", d.PeakFactor, 1, math.MaxFloat64, ""},
 		{"PartitionRate", d.PartitionRate.PerSecond, 1e-4, UnlimitedRate, "/s"},
 		{"Utilisation", d.Utilisation, 0.01, 1, ""},
 		{"WindowSeconds", d.WindowSeconds, 0.001, longest, " s"},

@@ -2,6 +2,8 @@ package plan
 
 import (
 	"cmp"
+	"errors"
+	"fmt"
 	"iter"
 	"math"
 	"slices"
@@ -13,6 +15,7 @@ import (
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/traffic"
+	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/partition"
 )
 
@@ -97,6 +100,39 @@ func newSample(source source, d *Demand) sample {
 // sampleFactor is the factor by which a trace can be scaled up before it counts as a sample, whose windows are widened.
 // A lower one would average away real bursts, and a higher one would scale up chance.
 const sampleFactor = 2
+
+// PeakFactor returns the rate in the busiest window of recorded traffic, divided by the mean rate. It reads d.Rate as
+// the mean of the topic, of which the traffic may be a sample. The error says why the times show no daily peak.
+func PeakFactor(t *traffic.Traffic, d Demand) (float64, error) {
+	const peakLasts = 2 * time.Hour // A longer window would average a daily peak with the quieter hours around it.
+	source, unusable, err := newSource(t, partition.Topic{}, 0)
+	if err != nil || unusable != "" {
+		return 0, cmp.Or(err, errors.New(unusable))
+	}
+	d.setDefaults()
+	s := newSample(source, &d)
+	switch _, hidden := s.hiddenPeak(d.window()); {
+	case s.origin != nil || !s.timed() || s.peak() == 0:
+		return 0, errors.New("the input has no timestamps to show the peak")
+	case !s.coversDay():
+		return 0, fmt.Errorf("the input covers only %s of a day", units.FormatSeconds(float64(s.duration())/1e9))
+	case hidden || s.widened && s.width > int64(peakLasts) || s.width >= int64(units.Day):
+		return 0, errors.New("the times of the input are too few or too coarse to show the peak")
+	}
+	_, sum := s.totals()
+	return max(1, s.peak()/sum.rate*float64(s.duration())/float64(s.width)), nil
+}
+
+// duration is the length without stray timestamps. Unlike covered, it keeps a quiet night at either end.
+func (s sample) duration() int64 {
+	if s.hasStrayTimes() {
+		return s.covered()
+	}
+	return s.length()
+}
+
+// coversDay reports whether a recording has a daily cycle. An hour may be missing, which changes the mean by about 4%.
+func (s sample) coversDay() bool { return s.origin == nil && s.duration() >= int64(23*time.Hour) }
 
 // useTimeline replaces one row per key with rows per bucket.
 func (s *sample) useTimeline(t *traffic.Timeline, keys *partition.KeyTable) {

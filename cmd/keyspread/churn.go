@@ -38,6 +38,7 @@ func defineChurn(r *runner) action {
 	r.group = "Effects"
 	bind(r, &e.Lag, units.ParseCount, "lag N", "largest partition lag at the time of the change").requires("consumer-rate")
 	bind(r, &e.Rate, positiveRate, "rate RATE", "peak rate of the topic, which gives the recovery").requires("consumer-rate")
+	r.peakFactorFlag(&e.Rate, new(float64))
 	bind(r, &e.ConsumerRate, positiveRate, "consumer-rate RATE", "throughput of one consumer")
 	bind(r, &e.Consumers, consumerCount, "consumers N", "size of the consumer group (default: one per partition today)").
 		requires("consumer-rate")
@@ -48,6 +49,7 @@ func defineChurn(r *runner) action {
 	r.redactFlags()
 	return func() (*reports.Document, error) {
 		o.StatedLag = r.isSet("lag")
+		o.Mean = r.meanRate()
 		o.Format = r.out.Format
 		o.Source = &r.source
 		o.ConsumerClient = r.consumerClient()

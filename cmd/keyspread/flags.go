@@ -248,5 +248,9 @@ func unknownFlag(c *cli.Command, arg string) error {
 	if name, ok := config.Closest(arg, flagNames(c)); ok {
 		return fmt.Errorf("unknown flag %s; did you mean %s?", arg, name)
 	}
+	longer := slices.DeleteFunc(flagNames(c), func(name string) bool { return !strings.HasPrefix(name, arg+"-") })
+	if len(longer) > 0 {
+		return fmt.Errorf("unknown flag %s; did you mean %s?", arg, strings.Join(longer, " or "))
+	}
 	return fmt.Errorf("unknown flag %s", arg)
 }

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"fmt"
 
 	"github.com/keyspread/keyspread/bench/units"
@@ -31,6 +32,7 @@ func defineGenerate(r *runner) action {
 	bind(r, &o.Strategies, single(nonEmpty), "strategy,s NAME", "strategy that selects the partitions (default: the first)")
 	bind(r, &o.Partitions, single(intRange(1, 10000)), "partitions,p N", "override the partition count")
 	bind(r, &o.Demand.Rate, positive(parseRecordRate), "rate RATE", "peak rate of the topic, such as 1k/s")
+	r.peakFactorFlag(&o.Demand.Rate, &o.Demand.PeakFactor)
 	r.overrideFlags(&o.Options)
 	bind(r, &r.out.Path, nonEmpty, "output,o FILE", "write the trace to FILE, which may end in .gz or .zst")
 	bind(r, &o.TopicName, nonEmpty, "topic TOPIC", "write to this topic, or to kafka://HOST:PORT/TOPIC")
@@ -39,7 +41,7 @@ func defineGenerate(r *runner) action {
 	r.boolFlag(&o.DryRun, "dry-run", "show what would be written, and check the topic")
 	r.inputFlags()
 	return func() (*reports.Document, error) {
-		if err := r.conflict("topic", "output"); err != nil {
+		if err := cmp.Or(r.conflict("topic", "output"), r.meanRate().Refuse()); err != nil {
 			return nil, err
 		}
 		o.Path = r.args[0]

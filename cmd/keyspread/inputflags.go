@@ -212,6 +212,9 @@ func (r *runner) describeInput() {
 			return "add the rates, as in --rate 10000/s --consumer-rate 2500/s"
 		}
 		reading := append([]string{words.ShellQuote(path)}, r.readingFlags()...)
+		if r.isSet("peak-factor") {
+			reading = append(reading, "--peak-factor", r.cli.String("peak-factor"))
+		}
 		return fmt.Sprintf("make one with keyspread simulate %s --rate %s --consumer-rate 2500/s --show",
 			strings.Join(reading, " "), cmp.Or(r.cli.String("rate"), "10000/s"))
 	}
@@ -254,6 +257,7 @@ func trafficFlags(r *runner, d *plan.Demand) {
 		return err
 	})
 	bind(r, &d.Rate, rate, "rate RATE", "peak rate of the topic (default: from the input's timestamps)")
+	r.peakFactorFlag(&d.Rate, &d.PeakFactor)
 	bind(r, &d.WindowSeconds, parseSeconds, "peak-window TIME",
 		"use the busiest period of this length in a trace (default: 1m)")
 	bind(r, &d.GrowthPerYear, parseGrowth, "growth SHARE/PERIOD",
@@ -266,11 +270,33 @@ func trafficFlags(r *runner, d *plan.Demand) {
 	})
 }
 
+// peakFactorFlag declares the flag that turns --rate from a mean into the peak. Declare --rate first, and pass on
+// [runner.meanRate] for the case that the flag is missing.
+func (r *runner) peakFactorFlag(rate, factor *float64) {
+	r.flag("peak-factor F", "--rate is the mean, such as 50M/day, and the peak is F times that", func(text string) (err error) {
+		*factor, err = parsePeakFactor(text)
+		*rate *= *factor
+		return err
+	}).requires("rate")
+}
+
+// meanRate returns --rate if that is a mean whose peak no flag states.
+func (r *runner) meanRate() demand.Mean {
+	if rate := r.cli.String("rate"); units.IsMeanRate(rate) && !r.isSet("peak-factor") {
+		return demand.Mean(rate)
+	}
+	return ""
+}
+
 // describeQuestion gives a question its input, and the text of its flags.
 func (r *runner) describeQuestion(q *demand.Question) error {
 	q.Source = &r.source
 	q.Path = r.cli.Args().First()
 	q.Demand.AssumeEvenLoad = len(r.args) == 0
+	q.Mean = r.meanRate()
+	if q.Mean != "" && q.Demand.AssumeEvenLoad {
+		return q.Mean.Refuse()
+	}
 	q.Flags = demand.Flags{
 		ConsumerRate:   r.cli.String("consumer-rate"),
 		ProcessingTime: r.cli.String("processing-time"),

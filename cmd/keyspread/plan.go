@@ -78,8 +78,6 @@ func limitFlags(r *runner, d *plan.Demand, perTenant *bool) {
 	r.group = "Limits"
 	bind(r, &d.Utilisation, positive(units.ParseShare), "utilisation,utilization SHARE",
 		"limit that a consumer or partition should stay within").def("80%")
-	bind(r, &d.PartitionRate, parsePartitionRate, "partition-rate RATE",
-		"write limit of one partition (default: 10MB/s, if sizes are known)")
 	r.flag("recover OUTAGE/DRAIN", "consumer outage and time to catch up, such as 30m/2h", func(text string) (err error) {
 		outage, drain, _ := strings.Cut(text, "/")
 		if d.OutageSeconds, err = parseSeconds(outage); err == nil {
@@ -109,6 +107,8 @@ func (o *planOptions) brokerFlags(r *runner) {
 	bind(r, &d.Replication, partitionCount, "replication,replication-factor N", "replication factor").
 		def(plan.DefaultReplication)
 	bind(r, &d.RetentionSeconds, parseSeconds, "retention TIME", "retention time, such as 7d")
+	bind(r, &d.PartitionRate, parsePartitionRate, "partition-rate RATE",
+		"write limit of one partition (default: 10MB/s, if sizes are known)")
 }
 
 // prepare checks the flags, and completes the request from them.
@@ -159,6 +159,9 @@ func (o *planOptions) inheritBase(r *runner) error {
 	inherit(r, &d.MeasuredRate, base.MeasuredRate, "consumer-rate", "processing-time")
 	inherit(r, &d.PerThread, base.PerThread, "consumer-rate", "processing-time")
 	inherit(r, &d.WindowSeconds, base.WindowSeconds, "peak-window")
+	if o.Mean != "" || !r.isSet("rate") { // A stated peak says nothing about the mean.
+		d.PeakFactor = base.PeakFactor
+	}
 	inherit(r, &d.GrowthPerYear, base.GrowthPerYear, "growth")
 	inherit(r, &d.HorizonYears, base.HorizonYears, "growth")
 	inherit(r, &d.RecordBytes, base.RecordBytes, "record-size")

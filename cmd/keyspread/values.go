@@ -192,6 +192,17 @@ func parsePartitionRate(text string) (units.Rate, error) {
 	return rate, err
 }
 
+// parsePeakFactor accepts 5, 5x and 5×.
+func parsePeakFactor(text string) (float64, error) {
+	const highest = 1e6 // A year's records in one minute give about half of this, so more is a typing error.
+	factor, err := units.ParseNumber(strings.TrimRight(text, "xX×"))
+	if err != nil || factor < 1 || factor > highest {
+		return 0, fmt.Errorf("%q is not a number from 1 to %.0f; divide the peak rate by the mean, as in --peak-factor 3",
+			text, highest)
+	}
+	return factor, nil
+}
+
 func parseYears(text string) (float64, error) {
 	seconds, err := parseSeconds(text)
 	if err == nil && seconds < units.Day.Seconds() {

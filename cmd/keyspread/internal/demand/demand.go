@@ -22,6 +22,7 @@ type Question struct {
 	Source   *input.Reader
 	Path     string // the INPUT; without one, set Demand.AssumeEvenLoad
 	Demand   plan.Demand
+	Mean     Mean // set while Demand.Rate is still a mean
 	Settings formats.Settings
 	Flags    Flags
 }
@@ -32,11 +33,11 @@ type Flags struct{ ConsumerRate, ProcessingTime, Peak string }
 // GiveRate is the fix for a missing throughput.
 const GiveRate = "give the throughput of one consumer, such as --consumer-rate 2500/s or --processing-time 20ms"
 
-// ReadKeys reads the INPUT in the detail that the planner needs.
+// ReadKeys reads the INPUT in the detail that the planner needs. Demand.Rate is a peak afterwards.
 func (q *Question) ReadKeys(ctx context.Context) (*formats.Input, error) {
 	q.Source.Detail = traffic.HeavyKeys
 	q.Source.Seed = 1 // Synthetic keys must not change with --seed, or the plan could.
-	if q.Demand.By != placement.Bytes {
+	if q.Demand.By != placement.Bytes && q.Mean == "" {
 		q.Source.Files.Rate = q.Demand.Rate
 	}
 	in, err := q.Source.ReadKeys(ctx, q.Path, q.Settings, formats.Rows)
@@ -46,6 +47,10 @@ func (q *Question) ReadKeys(ctx context.Context) (*formats.Input, error) {
 	if in.Traffic.Timeline == nil && q.Demand.Rate > 0 && q.Flags.Peak != "" && !input.IsScenario(q.Path) {
 		return nil, exit.Usagef("%s has no timestamps for its keys; remove --peak-window", in.Name)
 	}
+	if err := q.Mean.RaiseToPeak(&q.Demand, in.Traffic); err != nil {
+		return nil, err
+	}
+	q.Mean = ""
 	return in, nil
 }
 

@@ -22,6 +22,7 @@ const (
 	// SlowerThanStated means that a consumer reached the rate Value, but the plan assumes Limit.
 	SlowerThanStated finding.Code = "slower-than-stated"
 	// BusierThanPlanned means that the topic received the rate Value, but the plan assumes a peak of Limit.
+	// Other is "mean" if that peak comes from a mean rate.
 	BusierThanPlanned finding.Code = "busier-than-planned"
 	// Unserved means that no number of consumers with the rate Value is enough for a plan that is for another group.
 	Unserved finding.Code = "unserved-group"
@@ -58,7 +59,11 @@ func (g *Group) Doubts(a *plan.Advice, topic string, measured bool) (list []find
 	// Chance gives 100 records a deviation of 10%, so fewer could exceed the plan by accident.
 	const minArrivals = 100
 	if rate := g.TopicRate(topic); rate > distinct*d.Rate && rate*g.WatchedSeconds > minArrivals {
-		list = append(list, finding.Finding{Code: BusierThanPlanned, Subject: g.Name, Value: rate, Limit: d.Rate})
+		f := finding.Finding{Code: BusierThanPlanned, Subject: g.Name, Value: rate, Limit: d.Rate}
+		if d.PeakFactor > 0 { // The factor would multiply the rate that the remedy suggests.
+			f.Other = "mean"
+		}
+		list = append(list, f)
 	}
 	if !measured {
 		if capacity := g.Capacity(topic); capacity > 0 && d.ConsumerRate > distinct*capacity {

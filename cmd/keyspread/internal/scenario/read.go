@@ -17,6 +17,7 @@ import (
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/strategy"
 	"github.com/keyspread/keyspread/bench/traffic"
+	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/config"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/formats"
 	"github.com/keyspread/keyspread/partition"
@@ -147,6 +148,11 @@ func (f *File) scenario(o Options, sweepEdits []config.Edit, swept bool) (*Scena
 	s, d, err := f.decode(edits...)
 	if err != nil {
 		return nil, err
+	}
+	if rate := d.StringAt("workload.rate"); units.IsMeanRate(rate) && s.Workload.Arrivals == nil {
+		return nil, d.ErrorAt("workload.rate", rate+" is a mean, but nothing describes the peak", fmt.Sprintf(
+			"give the peak, such as %v for 3 times the mean, or add arrivals: poisson for a flat load",
+			config.RecordRate(units.Round(3*float64(s.Workload.Rate), 3))))
 	}
 	if err := s.resolve(d, o, swept); err != nil {
 		return nil, err

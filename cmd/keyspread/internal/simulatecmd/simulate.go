@@ -131,6 +131,8 @@ func (o *Request) addOverrides(file *scenario.File) error {
 			return exit.Usagef("a replay has no rate to replace; change its speed, as in --set workload.replay.speed=10")
 		case d.By == placement.Bytes:
 			return exit.Usagef("the rate of a scenario is in records; write it like --rate 8000/s")
+		case o.Mean != "":
+			return o.Mean.Refuse()
 		}
 		factor *= d.Rate / t.Rate
 	}

@@ -8,6 +8,8 @@ import (
 
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/placement"
+	"github.com/keyspread/keyspread/bench/plan"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/demand"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/formats"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/steps"
@@ -29,7 +31,8 @@ type ChurnRequest struct {
 	ToClient   *partition.Client      // nil keeps the client
 	ToEncoding *partition.KeyEncoding // nil keeps the encoding
 	Effects    placement.EffectParameters
-	StatedLag  bool // Effects.Lag is given, even if it is 0
+	Mean       demand.Mean // set if Effects.Rate is a mean
+	StatedLag  bool        // Effects.Lag is given, even if it is 0
 
 	Format reports.Format // of the output
 }
@@ -73,7 +76,7 @@ func (o ChurnRequest) Run(ctx context.Context, path string) (*ChurnResults, erro
 	if o.From > 0 {
 		stated.Partitions = []int{o.From}
 	}
-	in, err := o.Source.ReadKeys(ctx, path, stated, formats.NoTimes)
+	in, err := o.read(ctx, path, stated)
 	if err != nil {
 		return nil, err
 	}
@@ -114,6 +117,21 @@ func (o ChurnRequest) Run(ctx context.Context, path string) (*ChurnResults, erro
 		results.Sweep.Input = input.Name(path)
 	}
 	return results, nil
+}
+
+// read reads the input. Only a mean rate needs the times, which raise that rate to its peak.
+func (o *ChurnRequest) read(ctx context.Context, path string, stated formats.Settings) (*formats.Input, error) {
+	if o.Mean == "" {
+		return o.Source.ReadKeys(ctx, path, stated, formats.NoTimes)
+	}
+	in, err := o.Source.ReadKeys(ctx, path, stated, formats.Rows)
+	if err != nil {
+		return nil, err
+	}
+	d := plan.Demand{Rate: o.Effects.Rate}
+	err = o.Mean.RaiseToPeak(&d, in.Traffic)
+	o.Effects.Rate = d.Rate
+	return in, err
 }
 
 // compare appends the changes from one mapping to another to the results.
