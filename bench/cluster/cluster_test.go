@@ -44,3 +44,25 @@ func TestIdleSingleBroker(t *testing.T) {
 		assert.NilError(t, err)
 	}
 }
+
+func TestDisk(t *testing.T) {
+	empty, err := cluster.New(1, 1)
+	assert.NilError(t, err)
+	const compacted = 2*4e8 + 2<<30
+	for name, c := range map[string]struct {
+		traffic    cluster.Traffic
+		disk, live float64
+		atMost     bool
+	}{
+		"mean":         {cluster.Traffic{RetentionSeconds: 1e6, LiveBytes: 4e8}, 2e12, 0, false},
+		"peak":         {cluster.Traffic{RetentionSeconds: 1e6, MeanIsBound: true}, 2e12, 0, true},
+		"unknown keys": {cluster.Traffic{RetentionSeconds: 1e6, Compacted: true}, 2e12, 0, true},
+		"known keys":   {cluster.Traffic{RetentionSeconds: 1e6, Compacted: true, LiveBytes: 4e8}, compacted, 4e8, false},
+		"no retention": {cluster.Traffic{Compacted: true, LiveBytes: 4e8, MeanIsBound: true}, compacted, 4e8, false},
+		"soon deleted": {cluster.Traffic{RetentionSeconds: 1, Compacted: true, LiveBytes: 4e8}, 2e6, 2e6, false},
+	} {
+		c.traffic.Mean, c.traffic.Bytes = []float64{1e6, 1e6}, true
+		b := empty.Grow(2).Load(c.traffic).Brokers[0]
+		assert.Check(t, b.Disk == c.disk && b.Live == c.live && b.DiskAtMost == c.atMost, "%s: %+v", name, b)
+	}
+}

@@ -12,6 +12,30 @@ type Traffic struct {
 	Mean             []float64   // rate by partition, for disk; without a retention time, any unit will do
 	Bytes            bool        // the rates are in bytes/s instead of records/s
 	RetentionSeconds float64     // 0 if unknown
+
+	MeanIsBound bool    // Mean is from a busy period, so the real mean may be lower
+	Compacted   bool    // cleanup.policy includes compact
+	LiveBytes   float64 // size of the latest record of every key, or 0 if unknown; needs Compacted and Bytes
+}
+
+// These follow from the defaults of a Kafka topic. A higher value of either setting takes more disk.
+const (
+	segmentBytes = 1 << 30 // segment.bytes; the log cleaner never compacts the active segment
+	dirtyFactor  = 2       // With min.cleanable.dirty.ratio=0.5, a log doubles before the cleaner compacts it.
+)
+
+// disk returns the size of one replica of a partition, and the live data in it. atMost says that the size is a bound.
+func (t Traffic) disk(partition int) (size, live float64, atMost bool) {
+	written := t.Mean[partition] * t.RetentionSeconds
+	if !t.Compacted || !t.Bytes || t.LiveBytes == 0 {
+		return written, 0, written > 0 && (t.MeanIsBound || t.Compacted)
+	}
+	live = t.LiveBytes / float64(len(t.Mean)) // Hashing spreads the keys evenly, however uneven their rates are.
+	compacted := dirtyFactor*live + segmentBytes
+	if t.RetentionSeconds > 0 && written < compacted {
+		return written, min(live, written), t.MeanIsBound
+	}
+	return compacted, live, false
 }
 
 // A Report gives the load on each broker.
@@ -37,6 +61,8 @@ type Broker struct {
 	NetworkIn   float64 `json:"networkIn,omitempty"`   // per second, from producers and leaders
 	NetworkOut  float64 `json:"networkOut,omitempty"`  // per second, to followers and one consumer group
 	Disk        float64 `json:"disk,omitempty"`        // retained by all its replicas
+	Live        float64 `json:"live,omitempty"`        // the part of Disk that compaction keeps; 0 if unknown
+	DiskAtMost  bool    `json:"diskAtMost,omitempty"`  // Disk is a bound, for lack of the mean rate or the live data
 }
 
 // A Failure is the state with one broker down. The worst failure takes the most partitions offline.
@@ -123,7 +149,12 @@ func (a *Assignment) brokers(t Traffic) []Broker {
 		b := Broker{ID: id, Leaders: len(led[id]), Replicas: len(held[id])}
 		if total > 0 {
 			b.LeaderShare = sum(t.Mean, led[id]) / total
-			b.Disk = sum(t.Mean, held[id]) * t.RetentionSeconds
+			for _, i := range held[id] {
+				size, live, atMost := t.disk(i)
+				b.Disk += size
+				b.Live += live
+				b.DiskAtMost = b.DiskAtMost || atMost
+			}
 		}
 		for _, rates := range t.Peak {
 			out := 0.0

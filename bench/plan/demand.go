@@ -72,6 +72,7 @@ type Demand struct {
 	Replication      int     `json:"replication,omitempty"`      // replication factor; default 3
 	RetentionSeconds float64 `json:"retentionSeconds,omitempty"` // for the disk space in Advice.Brokers; 0 if unknown
 	RecordBytes      float64 `json:"recordBytes,omitempty"`      // mean record size
+	LiveBytes        float64 `json:"-"`                          // as in [cluster.Traffic]
 
 	Partitions int `json:"partitions,omitempty"` // partition count today; default: that of the topic
 	Consumers  int `json:"consumers,omitempty"`  // size of the group today; default: one per partition, up to MaxConsumers
@@ -227,6 +228,7 @@ func (d *Demand) check() error {
 		{"LatencyP99Seconds", d.LatencyP99Seconds, 0, longest, " s"},
 		{"RetentionSeconds", d.RetentionSeconds, 0, math.MaxInt64 / 1000, " s"},
 		{"RecordBytes", d.RecordBytes, 1, traffic.MaxSize, " bytes"},
+		{"LiveBytes", d.LiveBytes, 0, math.MaxFloat64, " bytes"},
 		{"Replication", float64(d.Replication), 1, math.MaxInt16, ""},
 		{"Partitions", float64(d.Partitions), 0, MaxPartitions, ""},
 		{"To", float64(d.To), 0, MaxPartitions, ""},

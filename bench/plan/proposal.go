@@ -359,9 +359,15 @@ func (p *planner) brokers(a allocation) *cluster.Report {
 	t := newEstimate(s, p.digests, scale, 0)
 	totals, _ := s.totals()
 	mean := ratesOf(t.byPartition(a, totals))
-	floats.Scale(scale*float64(s.width)/float64(s.length()), mean)
+	windows := float64(s.duration()) / float64(s.width)
+	if d.PeakFactor > 0 { // The stated mean replaces that of the sample.
+		_, sum := p.sample.totals()
+		windows = sum.rate / p.sample.peak() * d.PeakFactor
+	}
+	floats.Scale(scale/windows, mean)
 	return p.demand.Cluster.Grow(a.partitions).Load(cluster.Traffic{
-		Peak: t.partitionRates(a), Mean: mean,
+		Peak: t.partitionRates(a), Mean: mean, MeanIsBound: d.PeakFactor == 0 && !s.coversDay(),
+		Compacted: d.Compacted, LiveBytes: d.LiveBytes,
 		Bytes: d.By == placement.Bytes || d.RecordBytes > 0, RetentionSeconds: d.RetentionSeconds,
 	})
 }

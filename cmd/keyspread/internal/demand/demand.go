@@ -51,6 +51,7 @@ func (q *Question) ReadKeys(ctx context.Context) (*formats.Input, error) {
 		return nil, err
 	}
 	q.Mean = ""
+	q.Demand.LiveBytes = q.liveBytes(in)
 	return in, nil
 }
 

@@ -310,11 +310,6 @@ func (v planView) addAssumptions(d *reports.Document) {
 		d.Note("%s of the load is not partitioned by key and is assumed to spread evenly.",
 			units.FormatPercent(v.UnkeyedShare))
 	}
-	if v.Demand.RetentionSeconds > 0 && v.windowSeconds() == 0 {
-		d.Note("Disk usage assumes that the peak rate lasts for the whole retention time.")
-	} else if v.Demand.RetentionSeconds > 0 {
-		d.Note("Disk usage follows the mean rate of the traffic, not its peak.")
-	}
 	w := v.Window
 	if w == nil {
 		return

@@ -2,7 +2,6 @@ package balance
 
 import (
 	"fmt"
-	"slices"
 	"strconv"
 
 	"github.com/keyspread/keyspread/bench/cluster"
@@ -18,22 +17,28 @@ import (
 const degradedCluster finding.Code = "degraded-cluster"
 
 // AddBrokers adds the load on each broker and the worst case with one broker down. A nil report adds nothing.
+// If the whole placement is assumed, the brokers differ only by chance, so one line stands for all unless d is verbose.
 func AddBrokers(d *reports.Document, r *cluster.Report) {
 	if r == nil {
 		return
 	}
 	const maxRows, busiest = 9, 5
-	if rows := brokerRows(r); len(rows) <= maxRows {
+	note := d.Note
+	if rows := brokerRows(r); r.Assumed == r.Partitions {
+		d.Note("Brokers (simulated): %s.", BrokerSummary(r))
+		d.VerboseTable("").Rows = rows
+		note = d.Explain
+	} else if len(rows) <= maxRows {
 		d.Table("").Rows = rows
 	} else {
 		d.Table(fmt.Sprintf("The %d busiest of %d brokers", busiest, len(rows))).Rows = rows[:busiest]
 		d.VerboseTable("The other brokers").Rows = rows[busiest:]
 	}
 	if r.WorstFailure != nil {
-		d.Note("%s", describeFailure(r))
+		note("%s", describeFailure(r))
 	}
 	if r.Assumed > 0 {
-		d.Note("The placement of %s on brokers is assumed, because Kafka randomises it.",
+		note("The placement of %s on brokers is assumed, because Kafka randomises it.",
 			units.Plural(r.Assumed, "partition"))
 	}
 	for _, f := range []finding.Finding{
@@ -50,24 +55,81 @@ func AddBrokers(d *reports.Document, r *cluster.Report) {
 	if r.Brokers[0].NetworkOut > 0 {
 		d.Explain("Network rates are each broker's peak. They include replication and one consumer group.")
 	}
+	if highest(r).DiskAtMost {
+		d.Explain("The disk is a bound, because the mean rate of a whole day, or what compaction keeps, is unknown.")
+	}
+	if highest(r).Live > 0 {
+		d.Explain("A compacted partition takes up to twice its live data, plus one segment of 1 GiB.")
+	}
 	d.Explain("Leader imbalance is %s: the most leaders on one broker, divided by the mean.",
 		units.FormatRatio(r.LeaderImbalance))
 }
 
+// BrokerSummary returns the highest load on any broker as a phrase, such as "17.4 MB/s in, 17.4 MB/s out and 3.5 TB of
+// disk on the busiest of 3". The phrase has about 78 characters at most, unless it adds the live data of a compacted
+// topic. A nil report gives an empty string.
+func BrokerSummary(r *cluster.Report) string {
+	if r == nil {
+		return ""
+	}
+	b := highest(r)
+	in := units.Rate{PerSecond: b.NetworkIn, Bytes: r.Bytes}.Format()
+	out := units.Rate{PerSecond: b.NetworkOut, Bytes: r.Bytes}.Format()
+	disk := units.FormatBytes(b.Disk) + " of disk"
+	if !r.Bytes {
+		disk = units.FormatNumber(b.Disk) + " records"
+	}
+	if b.DiskAtMost {
+		disk = "at most " + disk
+	}
+	where := fmt.Sprint("on the busiest of ", len(r.Brokers))
+	if len(r.Brokers) == 1 {
+		where = "on the only broker"
+	}
+	switch {
+	case b.Live > 0:
+		return fmt.Sprintf("%s in, %s out and %s %s, including %s of live data", in, out, disk, where, units.FormatBytes(b.Live))
+	case b.Disk > 0:
+		return fmt.Sprintf("%s in, %s out and %s %s", in, out, disk, where)
+	case b.NetworkOut > 0:
+		return fmt.Sprintf("%s in and %s out %s", in, out, where)
+	case b.LeaderShare > 0:
+		return fmt.Sprintf("%s of the leader load %s", units.FormatPercent(b.LeaderShare), where)
+	}
+	return units.Plural(b.Leaders, "leader") + " " + where
+}
+
+// highest returns the busiest broker, with the highest input and disk of any. The one that sends most may not hold most.
+func highest(r *cluster.Report) cluster.Broker {
+	top := r.Brokers[0]
+	for _, b := range r.Brokers {
+		top.NetworkIn = max(top.NetworkIn, b.NetworkIn)
+		top.DiskAtMost = top.DiskAtMost || b.DiskAtMost
+		if b.Disk > top.Disk {
+			top.Disk, top.Live = b.Disk, b.Live
+		}
+	}
+	return top
+}
+
 func brokerRows(r *cluster.Report) (rows []reports.Row) {
 	hasShare, hasNetwork := r.Brokers[0].LeaderShare > 0, r.Brokers[0].NetworkOut > 0
-	hasDisk := slices.ContainsFunc(r.Brokers, func(b cluster.Broker) bool { return b.Disk > 0 })
+	top, diskTitle := highest(r), "disk"
+	if top.DiskAtMost {
+		diskTitle = "disk at most"
+	}
 	for _, b := range r.Brokers {
 		in, out := cell.Rate("records in", b.NetworkIn), cell.Rate("records out", b.NetworkOut)
-		disk := cell.Number("records on disk", b.Disk)
+		disk := cell.Number("records on "+diskTitle, b.Disk)
 		if r.Bytes {
 			in = cell.Size("network in/s", b.NetworkIn)
 			out = cell.Size("network out/s", b.NetworkOut)
-			disk = cell.Size("disk", b.Disk)
+			disk = cell.Size(diskTitle, b.Disk)
 		}
 		rows = append(rows, reports.Row{
 			cell.Text("broker", strconv.Itoa(b.ID)), cell.Count("leaders", b.Leaders), cell.Count("replicas", b.Replicas),
-			cell.Share("leader load", b.LeaderShare).If(hasShare), in.If(hasNetwork), out.If(hasNetwork), disk.If(hasDisk),
+			cell.Share("leader load", b.LeaderShare).If(hasShare), in.If(hasNetwork), out.If(hasNetwork),
+			disk.If(top.Disk > 0), cell.Size("live data", b.Live).If(top.Live > 0),
 		})
 	}
 	return rows

@@ -19,9 +19,29 @@ func TestBrokerUnits(t *testing.T) {
 		traffic := cluster.Traffic{Peak: [][]float64{rates}, Mean: rates, Bytes: bytes, RetentionSeconds: 3600}
 		d := new(reports.Document)
 		AddBrokers(d, l.Grow(3).Load(traffic))
+		assert.Equal(t, strings.Count(strings.TrimSpace(text(t, d)), "\n"), 0)
+		d.Verbose = true
 		got += text(t, d)
 	}
 	golden.Assert(t, got, "brokers.txt")
+}
+
+func TestBrokerSummary(t *testing.T) {
+	for want, second := range map[string]cluster.Broker{
+		"2 MB/s in and 3 MB/s out on the busiest of 2":                                              {NetworkIn: 2e6},
+		"1 MB/s in, 3 MB/s out and at most 7 GB of disk on the busiest of 2":                        {Disk: 7e9, DiskAtMost: true},
+		"1 MB/s in, 3 MB/s out and 7 GB of disk on the busiest of 2, including 400 MB of live data": {Disk: 7e9, Live: 4e8},
+	} {
+		r := &cluster.Report{Bytes: true, Brokers: []cluster.Broker{{NetworkIn: 1e6, NetworkOut: 3e6}, second}}
+		assert.Equal(t, BrokerSummary(r), want)
+	}
+}
+
+func TestManyKnownBrokers(t *testing.T) {
+	d := new(reports.Document)
+	AddBrokers(d, &cluster.Report{Partitions: 24, Brokers: make([]cluster.Broker, 12)})
+	assert.Check(t, len(d.Tables[0].Rows) == 5 && !d.Tables[0].Verbose)
+	assert.Check(t, len(d.Tables[1].Rows) == 7 && d.Tables[1].Verbose)
 }
 
 func text(t *testing.T, d *reports.Document) string {

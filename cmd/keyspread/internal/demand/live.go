@@ -1,0 +1,63 @@
+package demand
+
+import (
+	"cmp"
+	"strings"
+
+	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/bench/traffic"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/formats"
+)
+
+// liveBytes returns the size of one record of every key, which is what compaction keeps. It returns 0 if the number of
+// keys or the size of their records is unknown.
+func (q *Question) liveBytes(in *formats.Input) float64 {
+	count, keys := float64(q.keyCount(in)), in.Traffic.Keys
+	records, bytes := keys.Total()
+	onlyTotals := records == int64(keys.Len()) && q.Demand.RecordBytes > 0 // as in a list of key,bytes
+	if count == 0 || bytes == 0 || onlyTotals {
+		return count * q.Demand.RecordBytes
+	}
+	// Each key counts once. The mean of all records would be mostly that of the hot keys.
+	var sum float64
+	for key := range keys.Len() {
+		sum += float64(keys.Bytes(key)) / float64(max(1, keys.Records(key)))
+	}
+	return count * sum / float64(keys.Len())
+}
+
+// keyCount returns the number of keys in the whole topic, or 0 unless that number is stated or complete. The records of
+// a period lack the keys that were idle then, which can be nearly all keys of a compacted topic.
+func (q *Question) keyCount(in *formats.Input) int {
+	t := in.Traffic
+	if t.Origin.InventsKeys() {
+		return q.describedKeys(t.Origin.Traffic)
+	}
+	listsAll := q.Source.Files.Coverage == 1 && t.Timeline == nil && t.Trace == nil
+	if t.Keys.Sampling() == nil && (listsAll || isWholeLog(in)) {
+		return t.Keys.Len()
+	}
+	return 0
+}
+
+// describedKeys returns the number of keys that a description or a scenario states, or 0.
+func (q *Question) describedKeys(t traffic.Traffic) int {
+	isDefault := traffic.IsKeySpace(q.Path) && !strings.Contains(q.Path, "keys")
+	switch key := cmp.Or(t.Key, traffic.ByUser); {
+	case key == traffic.ByTenant:
+		return t.Tenants.Count
+	case (key == traffic.ByUser || key == traffic.ByTenantUser) && !isDefault:
+		return t.Users.Count
+	}
+	return 0
+}
+
+// isWholeLog reports whether a scan has read all of a compacted topic. Retention removes idle keys from other topics.
+func isWholeLog(in *formats.Input) bool {
+	s := in.Scan
+	if s == nil || s.Assignment == nil || !s.Assignment.Compacted {
+		return false
+	}
+	allTimes := s.Since.IsZero() && s.Until.IsZero() && len(s.Periods) < 2
+	return allTimes && s.SampleWeight == 0 && s.KeyField == "" && !finding.Has(in.Traffic.Findings, finding.PartialScan)
+}
