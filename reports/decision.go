@@ -4,12 +4,12 @@ package reports
 type Decision struct {
 	Status Tone // Fine, AtRisk or Overloaded
 	// Each of these is a few sentences at most.
-	Problem, Action, Cost string
-	// Caution is a doubt that could change the answer, and Risk one that remains if it holds. Both may be empty.
-	Caution, Risk string
-	Count         string // why a new topic gets its partition count; may be empty
-	Tenants       string // what the choice means for the tenants that share the topic; may be empty
+	Problem, Action string
+	Caution         string // a doubt that could change the answer; may be empty
 }
+
+// A Fact is one labelled line of an answer, such as "Order" with "kept for every key".
+type Fact struct{ Label, Text string }
 
 // A WhatIf gives an HTML page two controls, which rescale its [Loads] and the cells that have a [Rescale].
 type WhatIf struct {

@@ -19,7 +19,8 @@ type Document struct {
 	WhatIf   *WhatIf   // precedes the tables
 	// Summary gives the answer in one to three sentences.
 	Summary []string
-	Tables  []*Table // follow the summary
+	Facts   []Fact   // follow the decision or the summary
+	Tables  []*Table // follow the facts
 	// Notes are sentences that follow the tables.
 	Notes []string
 	// Details are definitions and explanations that only verbose output shows.

@@ -33,12 +33,13 @@ func (m *markdownWriter) document(d *Page, heading string) error {
 		m.lines("**"+x.Status.Label()+".** ", x.Problem)
 		m.lines("**Caution:** ", x.Caution)
 		m.lines("**What to do:** ", x.Action)
-		m.lines("**Why that count:** ", x.Count)
-		m.lines("**What it costs:** ", x.Cost)
-		m.lines("**Risk:** ", x.Risk)
-		m.lines("**Tenants:** ", x.Tenants)
 	}
 	m.lines("", d.Summary...)
+	var facts []string
+	for _, f := range d.Facts {
+		facts = append(facts, "- **"+escapeMarkdown(f.Label)+":** "+escapeMarkdown(f.Text))
+	}
+	m.block(facts...)
 	for _, t := range d.Tables {
 		if t.visible(m.verbose) {
 			m.lines("#"+heading, t.Title)

@@ -17,6 +17,8 @@ const (
 	codeIndent = "    "
 	// minWrapWidth is the width below which a column of sentences becomes hard to read.
 	minWrapWidth = 24
+	// labelWidth is the least width of the labels of facts, so that the facts of two answers line up.
+	labelWidth = 14
 )
 
 // A blockWriter separates blocks of lines with an empty line.
@@ -58,6 +60,7 @@ func encodeText(w io.Writer, d *Document) error {
 
 func (t *textWriter) document(d *Page) error {
 	t.sentences("", d.Summary...)
+	t.facts(d.Facts)
 	for _, table := range d.Tables {
 		if table.visible(t.verbose) {
 			if err := t.table(table); err != nil {
@@ -81,6 +84,20 @@ func (t *textWriter) document(d *Page) error {
 		}
 	}
 	return nil
+}
+
+func (t *textWriter) facts(facts []Fact) {
+	width := labelWidth
+	for _, f := range facts {
+		width = max(width, text.StringWidth(EscapeText(f.Label)))
+	}
+	indent := columnGap + strings.Repeat(" ", width) + columnGap
+	var lines []string
+	for _, f := range facts {
+		label := columnGap + text.Pad(EscapeText(f.Label), width, ' ') + columnGap
+		lines = append(lines, Wrap(label+EscapeText(f.Text), lineWidth, indent))
+	}
+	t.block(lines...)
 }
 
 func (t *textWriter) steps(steps []Step) {

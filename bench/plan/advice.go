@@ -291,12 +291,13 @@ const (
 type Headroom struct {
 	// Rate is where a consumer or a partition reaches its limit. For a plan above the limit, that is below today's rate.
 	Rate float64 `json:"rate"`
-	// TodayRate is like Rate for the group that the first plan starts with. It is 0 without growth.
+	// TodayRate is like Rate for the group that the first plan starts with, and for [Today]. It is 0 without growth.
 	TodayRate        float64 `json:"todayRate,omitempty"`
 	TodayCarriedRate float64 `json:"todayCarriedRate,omitempty"` // like Proposal.CarriedRate, with that group's threads
 	// These are the utilisations of that group at today's peak, as in a [Proposal].
 	TodayUtilisation        float64  `json:"todayUtilisation,omitempty"`
 	TodayUtilisationOneDown *float64 `json:"todayUtilisationOneDown,omitempty"` // nil for a group of one
+	TodayWriteUtilisation   float64  `json:"todayWriteUtilisation,omitempty"`   // 0 without a write limit
 	// ActRate is where another plan becomes cheaper, or else where a consumer is full. It is set only if the
 	// recommendation is to change nothing, although today is above the limit.
 	ActRate    float64 `json:"actRate,omitempty"`

@@ -41,6 +41,9 @@ func (p *planner) beforeGrowth() ranker {
 // addRollout sets the group to start with, and the time to drain today's topic.
 func (p *planner) addRollout(ctx context.Context, a *Advice, best *remedy) {
 	draining := p.today()
+	if today := a.Find(Today); today.Headroom != nil && p.demand.growth() > 1 {
+		p.describeStart(today, p.beforeGrowth().judge(Today, draining))
+	}
 	if best.obstacle == "" {
 		first := best.candidate
 		if p.demand.growth() > 1 {
@@ -63,6 +66,7 @@ func (p *planner) describeStart(plan *Proposal, first *candidate) {
 	plan.Headroom.TodayRate = now.limitRate(first)
 	plan.Headroom.TodayUtilisation = first.utilisation
 	plan.Headroom.TodayUtilisationOneDown = now.utilisationOneDown(first.allocation)
+	plan.Headroom.TodayWriteUtilisation = first.written
 	plan.Headroom.TodayCarriedRate = plan.CarriedRate
 	if first.threadsEach() < plan.Threads {
 		plan.Headroom.TodayCarriedRate = p.carried(first.allocation)

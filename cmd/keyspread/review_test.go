@@ -215,19 +215,19 @@ func TestReviewDecides(t *testing.T) {
 	for name, c := range map[string]struct {
 		args   string
 		status reports.Tone
-		says   string // matches the problem, the action and the cost
+		says   string // matches the problem, the action and the facts
 		charts string
 	}{
-		"demo": {demo + " --allow-reorder", reports.Overloaded, `editor-603.*overflow.*no more consumers.* out of order`,
+		"demo": {demo + " --allow-reorder", reports.Overloaded, `editor-603.*overflow.*Keep 12 partitions and 12 consumers.*may reorder any key`,
 			"balance ordering churn traffic capacity lag tenants"},
-		"no plan": {demo + " --tenant -", reports.Overloaded, `No plan keeps every key in order.*overflow takes`,
+		"no plan": {demo + " --tenant -", reports.Overloaded, `No plan keeps every key in order.*out of order \(overflow\)`,
 			"balance ordering churn traffic capacity lag"},
-		"healthy": {airports + "9000/s", reports.Fine, `Keep the 12 partitions.*Nothing`,
+		"healthy": {airports + "9000/s", reports.Fine, `Keep 12 partitions.*kept for every key`,
 			"balance ordering churn traffic capacity"},
-		"uneven": {airports + "20000/s", reports.Overloaded, `125%.*uneven.*pinned.*adds about 15 min`,
+		"uneven": {airports + "20000/s", reports.Overloaded, `125%.*uneven.*Pin .*stop for about 15 min`,
 			"balance ordering churn traffic capacity lag"},
 		"growth": {airports + "20000/s --choice partitions", reports.Overloaded,
-			`times faster.*If you cannot, grow.*cannot be removed.*adds about 15 min`,
+			`times faster.*If you cannot, grow.*cannot be undone.*stop for about 15 min`,
 			"balance ordering churn traffic capacity lag"},
 		"above the limit": {airports + "15000/s", reports.AtRisk, `94%.*above the limit`,
 			"balance ordering churn traffic capacity lag"},
@@ -236,10 +236,10 @@ func TestReviewDecides(t *testing.T) {
 		"compacted": {airports + "20000/s --compacted", reports.Overloaded, `must not move`,
 			"balance ordering churn traffic capacity lag"},
 		"threads": {"uniform,keys=5000 -p 12 --consumers 4 --rate 1000/s --processing-time 50ms", reports.Overloaded,
-			`equal shares.*threads each.*consumer's code`, "balance ordering churn capacity lag"},
-		"share group": {airports + "20000/s --choice share-group", reports.Overloaded, `12 more consumers.*out of order`,
+			`equal shares.*threads each.*one consumer down`, "balance ordering churn capacity lag"},
+		"share group": {airports + "20000/s --choice share-group", reports.Overloaded, `share group of 36.*kept for no key`,
 			"balance ordering churn traffic capacity lag"},
-		"new, without keys": {"--rate 1000/s --consumer-rate 300/s", reports.Fine, `new topic.*one consumer down.*run 6 consumers`,
+		"new, without keys": {"--rate 1000/s --consumer-rate 300/s", reports.Fine, `new topic.*run 6 consumers.*one consumer down`,
 			"capacity balance ordering churn"},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -250,7 +250,7 @@ func TestReviewDecides(t *testing.T) {
 			page := &plancmd.ReviewPage{File: reviewOf(t, "%s", c.args)}
 			d := plancmd.Review(page)
 			assert.Check(t, is.Equal(d.Decision.Status, c.status))
-			assert.Check(t, is.Regexp(c.says, d.Decision.Problem+d.Decision.Action+d.Decision.Cost))
+			assert.Check(t, is.Regexp(c.says, d.Decision.Problem+d.Decision.Action+fmt.Sprint(d.Facts)))
 			assert.Check(t, is.Equal(strings.Join(ui.FigureNames(d.AllCharts()), " "), c.charts))
 			checkChartsAgree(t, d, page.Advice)
 
@@ -303,7 +303,7 @@ func TestReviewKeepsToOneCount(t *testing.T) {
 				assert.Check(t, n == a.Plans[0].Partitions || n == a.Demand.Partitions, "%v", counts)
 			}
 			assert.Check(t, is.Equal(d.Charts[0].Name == "capacity", a.Today == nil))
-			assert.Check(t, is.Equal(d.Decision.Count != "", a.Today == nil))
+			assert.Check(t, is.Contains(fmt.Sprint(d.Facts), "Room to grow"))
 		})
 	}
 }
@@ -525,7 +525,7 @@ func TestReviewFindsOverloads(t *testing.T) {
 		},
 		"hot keys in turn": { // Salting only one of them is not enough.
 			burstTrace(burst{"a", 0, 60, 60}, burst{"b", 60, 120, 60}, burst{"c", 120, 180, 60}),
-			"plan trace.csv -p 6 --consumer-rate 50/s --choice salted --format markdown", "pread 3 hot keys",
+			"plan trace.csv -p 6 --consumer-rate 50/s --choice salted --format markdown", "Salt 3 hot keys",
 		},
 		"latency limit": {
 			command: "plan example:airports -p 12 --rate 2000/s --consumer-rate 2500/s --latency-p99 8ms " +
@@ -557,7 +557,7 @@ func TestReviewFindsOverloads(t *testing.T) {
 		"too few consumers allowed": { // Plain hashing needs 36.
 			command: "plan example:airports -p 12 --rate 20000/s --consumer-rate 2500/s --max-consumers 8 " +
 				"--format markdown || test $? = 3",
-			want: "No plan fits 8 consumers.*pinned.*run 12 consumers",
+			want: "No plan fits 8 consumers.*pin .*Run 13 consumers",
 		},
 		"a tenant without simulated records": {
 			"key,count,tenant\na,9000000,big\nb,8000000,big\nc,1,small\n",

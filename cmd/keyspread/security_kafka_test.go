@@ -206,7 +206,7 @@ func TestKafkaSecurity(t *testing.T) {
 	t.Run("review", func(t *testing.T) { // The report has the command line, and is meant to be shared.
 		page := shell(t, "", "keyspread plan kafka://"+cluster.Listeners["SASL"]+"/orders --command-config plain "+
 			"-X sasl.password=hunter2 --rate 10/s --consumer-rate 100/s --format html")
-		assert.Check(t, strings.Contains(page, scanned) && strings.Contains(page, "Keep the 3 partitions"))
+		assert.Check(t, strings.Contains(page, scanned) && strings.Contains(page, "Keep 3 partitions"))
 		assert.Equal(t, secrets.FindString(page), "")
 	})
 	t.Run("advertised listener", func(t *testing.T) {

@@ -30,7 +30,8 @@ func chart(title string) *reports.Chart {
 func TestEveryStringIsEscaped(t *testing.T) {
 	const s = "</script><img src=x onerror='a'>\"\x1b\u202e\xff"
 	section := reports.Document{
-		Decision: &reports.Decision{Status: reports.Fine, Problem: s, Action: s, Cost: s, Caution: s, Risk: s},
+		Decision: &reports.Decision{Status: reports.Fine, Problem: s, Action: s, Caution: s},
+		Facts:    []reports.Fact{{Label: s, Text: s}},
 		WhatIf:   &reports.WhatIf{Rate: reports.Control{Label: s, Value: 1, Unit: s}, Throughput: reports.Control{Value: 1}},
 		Title:    s, Summary: []string{s, s, s}, Notes: []string{s}, Details: []string{s},
 		Procedure: reports.Procedure{Steps: []reports.Step{{Text: s, Command: s, Properties: []string{s}}}, Undo: s},

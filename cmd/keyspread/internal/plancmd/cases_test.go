@@ -193,16 +193,18 @@ func (o *outline) add(place string, texts ...string) {
 func (o *outline) addDocument(place string, d *reports.Document) {
 	if c := d.Decision; c != nil {
 		o.add("status", string(c.Status), c.Problem)
-		o.add("action", c.Action, c.Count)
-		o.add("cost", c.Cost)
+		o.add("action", c.Action)
 		o.add("caution", c.Caution)
-		o.add("risk", c.Risk)
-		o.add("tenants", c.Tenants)
 	}
 	if d.WhatIf != nil {
 		o.add(place, "what if "+cmdtest.Dump(d.WhatIf))
 	}
 	o.add(place, d.Summary...)
+	for _, f := range d.Facts {
+		if place == "screen" || f.Label == "Tenants" { // TestReviewHasTheFactsOfTheScreen covers the others.
+			o.add(f.Label, f.Text)
+		}
+	}
 	for _, table := range d.Tables {
 		o.addTable(place, table)
 	}

@@ -214,7 +214,7 @@ func (o *Request) publish(a *plan.Advice) (*File, error) {
 	best := a.Plans[0]
 	file := &File{
 		Schema: deploy.Schema, Topic: o.Name, Input: input.Name(o.Path), Basis: "simulated", Advice: a,
-		Hashing: o.topic, Groups: planned, Source: o.origin(),
+		Hashing: o.topic, Groups: planned, Source: o.origin(), StatedRate: o.Stated.Rate,
 	}
 	file.markInvented(o.traffic)
 	if !best.Feasible {

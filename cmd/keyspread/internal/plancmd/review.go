@@ -31,7 +31,8 @@ type ReviewPage struct {
 // assumptions. It has a failed check if no plan is feasible.
 func Review(page *ReviewPage) *reports.Document {
 	v := page.view()
-	d := v.opening()
+	v.forReview = true
+	d := v.opening(v.tenantSummary())
 	if d.Decision != nil {
 		d.Sections = []*reports.Document{v.remedySection(), v.evidenceSection(), v.tenantSection(), v.stepSection()}
 	}
@@ -43,9 +44,9 @@ func Review(page *ReviewPage) *reports.Document {
 // ShortReview is like [Review] for a pull request. It has one table and at most three charts.
 func ShortReview(page *ReviewPage) *reports.Document {
 	v := page.view()
-	d := v.opening()
+	v.forReview = true
+	d := v.opening(words.Join(" ", v.tenantVerdicts()...)) // There is no section about the tenants.
 	if d.Decision != nil {
-		d.Decision.Tenants = words.Join(" ", v.tenantVerdicts()...) // There is no section about them.
 		remedies := v.remedySection()
 		// Of the evidence, one chart shows the cause, and one why the plan answers it.
 		cause, reason := v.trafficChart(), v.capacityChart()
@@ -87,7 +88,7 @@ func (v planView) planFindings() []finding.Finding {
 }
 
 // opening returns the first screen. With a blocker, it has no decision.
-func (v planView) opening() *reports.Document {
+func (v planView) opening(tenants string) *reports.Document {
 	d := &reports.Document{Title: "Partitioning review: " + v.Topic}
 	v.addCheck(d)
 	if finding.Blocked(v.Findings) {
@@ -95,6 +96,10 @@ func (v planView) opening() *reports.Document {
 		return d
 	}
 	d.Decision = v.decision()
+	d.Facts = v.facts()
+	if tenants != "" {
+		d.Facts = append(d.Facts, reports.Fact{Label: "Tenants", Text: tenants})
+	}
 	d.Charts = v.mainCharts()
 	d.Basis = "Producers write records to partitions, and consumers are the workers that process them. " +
 		"Records with one key, such as a customer, share a partition and so stay in order. " +
@@ -107,10 +112,7 @@ func (v planView) remedySection() *reports.Document {
 		Title: "Remedies", WhatIf: v.whatIf(), Tables: []*reports.Table{v.reviewTable()},
 		Findings: words.FindingsWithoutFlags(v.planFindings()),
 	}
-	if v.best.Feasible {
-		s.Summarize("%s", v.lasts())
-	}
-	s.Notes = words.NonEmpty([]string{v.springGroup(), v.batches(), v.fleetLimit(), v.otherSpeeds(false)})
+	s.Notes = v.asides()
 	s.Basis = fmt.Sprintf("Utilisation is that of the busiest consumer. Split traffic has no order. Latency is simulated %s. %s",
 		v.simulatedPeriod(), riskMeaning)
 	if slices.ContainsFunc(v.Plans, func(p *plan.Proposal) bool { return p.SplitsAnyKey && p.SplitShare != nil }) {
@@ -235,7 +237,7 @@ func (v planView) stepSection() *reports.Document {
 	if !v.hasSteps() && v.planAgain() == nil {
 		return nil
 	}
-	s := &reports.Document{Title: "Steps", Procedure: v.stepsFor(true)}
+	s := &reports.Document{Title: "Steps", Procedure: v.procedure()}
 	// A page shows only the findings that it has not shown yet.
 	s.Findings = words.FindingsWithoutFlags(without(v.Findings, []finding.Code{finding.SharedKeys}))
 	v.addRouting(s, len(v.best.HotKeys) <= 5)

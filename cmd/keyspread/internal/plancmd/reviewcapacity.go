@@ -42,14 +42,14 @@ func (v planView) capacityChart() *reports.Chart {
 		}
 		highest = max(highest, at.Formula, at.Planned)
 	}
-	if p := v.charted(); p != nil && v.writesLimitCount(p) {
+	if p := v.charted(); p != nil && p.WriteUtilisation != nil {
 		c.Subtitle += fmt.Sprintf(" A partition takes at most %s.", v.partitionRate())
 	}
 	c.Marks = v.capacityMarks()
 	v.addLevels(c, highest)
 	if p := v.best; p.Feasible && p.CarriedRate < v.Need.Rate && p.Headroom.Rate >= v.Need.Rate {
 		c.Subtitle += fmt.Sprintf(" As its keys are placed, the plan is within the limit up to %s.",
-			v.carriedRate(p.Headroom.Rate))
+			v.roughRate(p.Headroom.Rate))
 	}
 	return c
 }
@@ -67,7 +67,7 @@ func (v planView) addLevels(c *reports.Chart, highest float64) {
 	}
 	if n := v.Count; n != nil && v.Need.Rate <= n.SmallerRate && n.SmallerRate < n.RequiredRate {
 		// The peak alone would not explain why the smaller count is too small.
-		level("with room to grow: "+v.carriedRate(n.RequiredRate), right, n.RequiredRate)
+		level("with room to grow: "+v.roughRate(n.RequiredRate), right, n.RequiredRate)
 	}
 	name := "ceiling of the largest key"
 	if p := v.charted(); p != nil && !p.KeepsOrder {
@@ -75,9 +75,9 @@ func (v planView) addLevels(c *reports.Chart, highest float64) {
 	}
 	const farAbove = 3 // A higher ceiling would squeeze the lines into the lower part of the chart.
 	if ceiling := v.Evidence.KeyCeiling; ceiling <= farAbove*highest {
-		level(name+": "+v.carriedRate(ceiling), left, ceiling)
+		level(name+": "+v.roughRate(ceiling), left, ceiling)
 	} else if !math.IsInf(ceiling, 1) && !v.AssumedKeys {
-		c.Subtitle += fmt.Sprintf(" The largest key sets a ceiling of %s, far above this scale.", v.carriedRate(ceiling))
+		c.Subtitle += fmt.Sprintf(" The largest key sets a ceiling of %s, far above this scale.", v.roughRate(ceiling))
 	}
 }
 
@@ -101,7 +101,7 @@ func (v planView) plannedSetup() string {
 	p := v.charted()
 	setup := tradeName(plan.Trade{Choice: p.Remedy()})
 	if p.Remedy() == plan.ShareGroup {
-		setup = "a share group of " + eachPartition(p) + " per partition"
+		setup = "a share group of " + units.Plural(p.Consumers/p.Partitions, "consumer") + " per partition"
 	} else if p.Threads > 1 {
 		setup = words.Join(" and ", setup, fmt.Sprint(p.Threads, " threads per consumer"))
 	}
@@ -116,7 +116,7 @@ func (v planView) capacityMarks() (marks []reports.Mark) {
 	mark := func(name string, n int, rate float64, tone reports.Tone) {
 		at := reports.Point{X: float64(n), Y: rate}
 		if rate > 0 && (marks == nil || marks[0].Point != at) {
-			name = words.Join(": ", name, v.carriedRate(rate)+" on "+units.FormatCount(int64(n)))
+			name = words.Join(": ", name, v.roughRate(rate)+" on "+units.FormatCount(int64(n)))
 			marks = append(marks, reports.Mark{Name: name, Point: at, Tone: tone})
 		}
 	}
@@ -143,8 +143,11 @@ func (v planView) capacityMarks() (marks []reports.Mark) {
 func (v planView) capacityTitle() string {
 	p, e, peak := v.best, v.Evidence, "the peak of "+v.designRate()
 	if p.Feasible {
-		carries := words.Join(" ", "A count of", units.FormatCount(int64(p.Partitions)), "carries", v.countCarries(),
-			v.plannedSetup())
+		rate := v.roughRate(p.CarriedRate)
+		if units.Round(p.CarriedRate, 3) < units.Round(p.Headroom.Rate, 3) { // The group would seem to outlast its count.
+			rate += " even with unlucky keys"
+		}
+		carries := words.Join(" ", "A count of", units.FormatCount(int64(p.Partitions)), "carries", rate, v.plannedSetup())
 		factor := roundDown(units.Round(p.CarriedRate, 3) / v.Need.Rate)
 		switch {
 		case factor < 1:
@@ -156,7 +159,7 @@ func (v planView) capacityTitle() string {
 	}
 	if e.KeyCeiling < v.Need.Rate {
 		return fmt.Sprintf("No count carries %s in order: the largest key sets a ceiling of %s", peak,
-			v.carriedRate(e.KeyCeiling))
+			v.roughRate(e.KeyCeiling))
 	}
 	setup := fmt.Sprintf("With plain hashing and one %s per partition", v.worker())
 	if i := slices.IndexFunc(e.Capacity, func(c plan.Capacity) bool { return c.Hashing >= v.Need.Rate }); i >= 0 {

@@ -10,44 +10,21 @@ import (
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/lag"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/steps"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/cell"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/reports"
 )
 
 // decision is for a reader who knows neither Kafka nor the flags of this command.
 func (v planView) decision() *reports.Decision {
-	d := &reports.Decision{Caution: v.caution(), Risk: v.risk(), Tenants: v.tenantSummary()}
+	d := &reports.Decision{Caution: words.Join(" ", v.sharedLimit(), v.doubts(), v.evenKeys(), v.firstWarning())}
 	d.Status, d.Problem = v.status()
-	d.Problem = words.Join(" ", d.Problem, v.withOneDown(), scope(v.Groups))
-	other := v.alternative()
-	switch {
-	case v.best.Feasible:
-		now := orElse(v.insteadOfGrowth(false), v.instruction(startingPlan(v.best)))
-		d.Action = words.Join(" ", now, v.laterGroup(v.best), v.canWait())
-		d.Count = v.whyCount()
-		d.Cost = words.Join(" ", v.cost("It", v.best), v.threadsTrade())
-	case other != nil:
-		d.Action = v.noPlan(other)
-		d.Cost = v.cost("The remedy "+string(other.Choice), other)
-	default:
-		d.Action = words.Join(" ", v.noPlan(nil), v.moreConsumers())
-		d.Cost = "This review cannot put a cost on that change."
+	d.Problem = words.Join(" ", d.Problem, scope(v.Groups))
+	if v.best.Feasible {
+		d.Action = v.instruction()
+	} else {
+		d.Action = words.Join(" ", v.noPlan(v.alternative()), v.moreConsumers())
 	}
 	return d
-}
-
-// withOneDown follows the status of a new topic, which is that of the plan. It is empty for other reviews.
-func (v planView) withOneDown() string {
-	switch down := v.best.UtilisationOneDown; {
-	case v.Today != nil || !v.best.Feasible:
-		return ""
-	case down == nil:
-		return "Nothing runs while that consumer is down."
-	default:
-		return words.Join(" ", "With one consumer down, it is "+v.utilisation(*down)+".", v.todaysLoad())
-	}
 }
 
 func (v planView) toneOf(p *plan.Proposal) reports.Tone {
@@ -100,7 +77,7 @@ func (v planView) status() (reports.Tone, string) {
 		return reports.AtRisk, words.Join(" ", v.backlogs(), load+".")
 	case v.Today != nil && p.Poll != nil:
 		return reports.AtRisk, load + ". But records take so long that, with its default settings, Kafka can evict consumers."
-	case v.missesLatency(p):
+	case v.Find(p.Choice).Obstacle == plan.TooSlow:
 		return reports.AtRisk, fmt.Sprintf("%s. But the p99 latency is not safely below %s.",
 			load, units.FormatSeconds(v.Demand.LatencyP99Seconds))
 	case finding.Has(v.Findings, finding.HotKeysChange):
@@ -116,12 +93,6 @@ func (v planView) status() (reports.Tone, string) {
 // highRisk is the risk above which a topic is not called fine, even if no remedy is worth its cost. The back-test
 // uses the same value: a plan may overload later only if it has stated a higher risk.
 const highRisk = 0.25
-
-// missesLatency reports whether the latency target rules out the size of p.
-func (v planView) missesLatency(p *plan.Proposal) bool {
-	same := v.Find(p.Choice)
-	return same.Obstacle == plan.TooSlow
-}
 
 // peakLoad is a sentence without its end.
 func (v planView) peakLoad(p *plan.Proposal) string {
@@ -160,161 +131,15 @@ func (v planView) whyBusy(p *plan.Proposal) string {
 		fmt.Sprintf("The work is uneven: the average consumer gets only %s.", v.utilisation(mean)))
 }
 
-// caution states the doubts that could change the answer.
-func (v planView) caution() string {
-	doubts := []string{v.sharedLimit(), v.undeployable(), v.coarseKey(), v.pastPeak()}
-	if f, suspect := finding.Find(v.Findings, finding.SuspectKey); suspect {
-		doubts = append(doubts, words.Risk(f))
+// firstWarning gives the first warning that the decision does not state in its own words. It may be empty.
+func (v planView) firstWarning() string {
+	covered := []finding.Code{lag.ParallelPartitions, lag.SlowerThanStated}
+	for _, f := range without(v.Findings, slices.Concat(summarisedCodes, covered)) {
+		if f.Severity == finding.Warning {
+			return words.Risk(f)
+		}
 	}
-	if finding.Has(v.Findings, lag.ParallelPartitions) {
-		doubts = append(doubts, seemsParallel)
-	}
-	if f, slower := finding.Find(v.Findings, lag.SlowerThanStated); slower {
-		doubts = append(doubts, v.mustGetFaster(f.Limit))
-	}
-	if f, failed := finding.Find(v.Findings, finding.BacktestFailed); failed {
-		doubts = append(doubts, fmt.Sprintf("In its back-test, this remedy reached %s.", units.FormatPercent(f.Value)))
-	}
-	if v.AssumedKeys {
-		doubts = append(doubts, "This assumes a million equally busy keys. Real keys can need much more.")
-	}
-	if v.IgnoresKeys {
-		doubts = append(doubts, "This assumes producers that ignore the key, so that no key keeps its order.")
-	}
-	if v.Site.SavedRate {
-		doubts = append(doubts, "This assumes that the peak rate has not risen since the last plan.")
-	}
-	doubts = append(doubts, v.keyMargin())
-	if v.Site.Switches && v.Today != nil {
-		doubts = append(doubts, "Today's load is that of plain hashing, which the producers may not use.")
-	}
-	return words.Join(" ", doubts...)
-}
-
-// risk gives the first warning that the decision does not cover otherwise.
-func (v planView) risk() string {
-	covered := []finding.Code{
-		lag.ParallelPartitions, lag.SlowerThanStated, finding.BacktestFailed, finding.PollTooSlow, finding.SuspectKey,
-		finding.SharedLimit,
-	}
-	risks := slices.DeleteFunc(without(v.planFindings(), covered), func(f finding.Finding) bool {
-		return f.Severity != finding.Warning
-	})
-	text := v.overloadRisk()
-	if !v.best.Feasible {
-		text = ""
-	}
-	if len(risks) > 0 {
-		text = words.Join(" ", text, words.Risk(risks[0]))
-	}
-	if len(risks) > 1 {
-		return text + " More warnings follow below."
-	}
-	switch {
-	case v.alternative() != nil && !v.moves():
-		return words.Join(" ", text, "The alternative needs a review of its own.")
-	case v.moves() || v.best.Feasible && v.changeTo(v.best).Pauses():
-		return words.Join(" ", text, "Unless the steps are followed in order, the switch can lose or reorder records.")
-	case v.best.Feasible && v.addsThreads(v.best):
-		return words.Join(" ", text, "Threads process several keys at once, which helps only if a consumer mostly waits.")
-	}
-	return text
-}
-
-// instruction is a clause that says what to do.
-func (v planView) instruction(p *plan.Proposal) string {
-	var do words.Clauses
-	do.Add(v.NeedsRepair(), "repair the consumer group")
-	if f, slow := finding.Find(v.Findings, finding.PollTooSlow); slow {
-		do.Add(true, "keep consumers from being evicted (%s)", words.PollRemedy(f))
-	}
-	do.Add(v.changeTo(p).SwitchesHashing() && !p.Choice.Routes(), "make every producer hash %s",
-		cmp.Or(v.Site.KeyField, "the key"))
-	if v.Today == nil {
-		do.Add(true, "create %s", units.Plural(p.Partitions, "partition"))
-	} else if v.moves() {
-		do.Add(true, "move to a new topic with %s", units.Plural(p.Partitions, "partition"))
-	} else {
-		do.Add(p.Partitions > v.Today.Partitions, "grow the topic from %d to %d partitions", v.Today.Partitions, p.Partitions)
-	}
-	do.Add(p.Choice.Routes(), "%s", routingClause(p))
-	do.Add(p.Choice == plan.NoKey, "let the producers send records without a key (no-key)")
-	do.Add(v.Today == nil || p.Consumers != v.Today.Consumers || v.addsThreads(p) || v.changeTo(p).Shares(),
-		"run %s", steps.GroupOf(p))
-	for _, g := range v.Growing() {
-		do.Add(true, "run %d in group %s", g.Consumers, g.Name)
-	}
-	if do == nil {
-		do.Add(true, "keep the %s and %s", units.Plural(p.Partitions, "partition"), steps.GroupOf(p))
-		status, _ := v.status()
-		do.Add(status != reports.Fine, "set an alert on their backlog")
-	}
-	return do.String()
-}
-
-func routingClause(p *plan.Proposal) string {
-	switch {
-	case p.Choice == plan.Overflow:
-		return "let the producers send an overloaded partition's excess to less busy consumers (overflow)"
-	case len(p.Pools) > 1:
-		return fmt.Sprintf("dedicate partitions to %s, with a quota for every tenant", units.Plural(len(p.Pools)-1, "tenant"))
-	case p.Choice == plan.PerTenant:
-		return "give every tenant a quota"
-	case p.Choice == plan.Isolated && len(p.HotKeys) == 1:
-		return fmt.Sprintf("give %s a partition of its own (isolated)", keyNames(p.HotKeys...))
-	case p.Choice == plan.Isolated:
-		return fmt.Sprintf("give %s partitions of their own (isolated)", keyCount(p.HotKeys))
-	case p.Choice == plan.Salted:
-		return fmt.Sprintf("spread %s over several partitions (salted, with chosen salts)", keyCount(steps.SaltedKeys(p)))
-	}
-	return fmt.Sprintf("move %s to chosen partitions (pinned)", keyCount(p.HotKeys))
-}
-
-// cost names the capacity, the work, the interruption and the order that a plan takes.
-func (v planView) cost(subject string, p *plan.Proposal) string {
-	c := v.changeTo(p)
-	consumers := c.To.Consumers - max(c.Today.Consumers, v.Demand.Consumers)
-	for _, g := range v.Growing() {
-		consumers += g.Consumers - len(g.Members)
-	}
-	var takes words.Clauses
-	takes.Add(c.IsNew(), "%s on %s", units.Plural(c.To.Consumers, "consumer"), units.Plural(p.Partitions, "partition"))
-	takes.Add(!c.IsNew() && consumers > 0, "%s", units.Plural(consumers, "more consumer"))
-	takes.Add(v.moves(), "a copy of the topic")
-	takes.Add(c.Grows() && !v.moves(), "%s that cannot be removed",
-		units.Plural(p.Partitions-c.Today.Partitions, "more partition"))
-	takes.Add(v.addsThreads(p) || c.Shares(), "a change to the consumer's code")
-	takes.Add(c.Routes() || c.SwitchesHashing() || c.DropsKey() || v.moves(), "a change to every producer")
-	takes.Add(!c.IsNew() && (p.Poll != nil || v.NeedsRepair()), "a restart of consumers")
-	var growth string
-	if p.ConsumersToday > 0 {
-		growth = fmt.Sprintf("Growth takes another %s.", units.Plural(p.Consumers-p.ConsumersToday, "consumer"))
-	}
-	if takes == nil {
-		return cmp.Or(growth, "Nothing.")
-	}
-	text := subject + " takes " + takes.String()
-	if !c.IsNew() && consumers <= 0 && p.ConsumersToday == 0 {
-		text += ", but no more consumers"
-	}
-	text = words.Join(" ", text+".", growth)
-	if c.Pauses() || v.moves() {
-		text += " " + c.PauseLength()
-	}
-	text = words.Join(" ", text, c.Recovery())
-	if v.IgnoresKeys {
-		return text + " " + v.order()
-	}
-	if p.Remedy() == plan.Overflow && !v.Demand.Unordered {
-		text += " " + overflowOrder + "salting."
-	}
-	if !p.KeepsOrder {
-		return fmt.Sprintf("%s Keys with %s of the traffic lose their order, "+
-			"and %s, %s of the records are processed out of order.",
-			text, units.FormatPercent(cell.OrNaN(p.SplitShare)), v.simulatedPeriod(),
-			units.FormatPercent(cell.OrNaN(p.ReorderedShare)))
-	}
-	return text + " Every key keeps its order."
+	return ""
 }
 
 // simulatedPeriod names the time that the latency and reordering of the plans refer to.
@@ -344,7 +169,7 @@ func (v planView) reorderingWayOut() *plan.Proposal {
 // noPlan says why there is no plan, and names the ways out. The other plan may be nil.
 func (v planView) noPlan(other *plan.Proposal) string {
 	d := v.Demand
-	why, way := "No plan meets the requirements", v.faster(false)
+	why, way := "No plan meets the requirements", v.faster()
 	switch {
 	case v.best.Obstacle == plan.TooSlow:
 		why, way = "No plan keeps the p99 latency safely below "+units.FormatSeconds(d.LatencyP99Seconds), "relax that target"
@@ -376,7 +201,7 @@ func (v planView) noPlan(other *plan.Proposal) string {
 		return fmt.Sprintf("%s: %s.", why,
 			words.Join(", or ", way, fmt.Sprintf("accept some records out of order (%s)", other.Choice)))
 	case way == "":
-		return why + ". " + sentences(v.instruction(other))
+		return why + ". " + sentences(v.changes(other)...)
 	}
-	return fmt.Sprintf("%s: %s. If you cannot, %s.", why, way, v.instruction(other))
+	return why + ". " + orElse(way, v.changes(other)...)
 }

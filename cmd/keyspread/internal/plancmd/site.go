@@ -23,6 +23,10 @@ func (o *Request) site(a *plan.Advice, hasRealKeys bool) steps.Site {
 	if a.Demand.MeasuredRate {
 		s.Stated = o.Command.Without("output", "format", "figures", "chart") + o.measuredFlags()
 	}
+	if a.Plans[0].Obstacle == plan.TooSlow { // A refusal cannot be simulated, so the commands first plan without the target.
+		s.QuickerClients = o.repeatCommand(a, "latency-p99") + " -o trial.json && keyspread simulate trial.json " +
+			"--set kafka.producer.linger.ms=0 --set kafka.transportDelay=0.5ms"
+	}
 	s.SavedRate = o.Base != nil && !o.Stated.Rate && o.traffic.Trace == nil && o.traffic.Timeline == nil
 	if in := o.input; in != nil {
 		p := in.Profile.Producer
@@ -112,9 +116,10 @@ func (o *Request) periodFlags() (flags string) {
 	return flags
 }
 
-// repeatCommand returns a command that makes the same plan again. For a live topic, it states all that was measured.
-func (o *Request) repeatCommand(a *plan.Advice) string {
-	without := []string{"output", "format", "figures", "chart", "verbose", "redact", "steps"}
+// repeatCommand returns a command that makes the same plan again, apart from the named flags. For a live topic, it
+// states all that was measured.
+func (o *Request) repeatCommand(a *plan.Advice, without ...string) string {
+	without = append(without, "output", "format", "figures", "chart", "verbose", "redact", "steps")
 	if !input.IsTopic(o.Path) {
 		return o.Command.Without(without...)
 	}

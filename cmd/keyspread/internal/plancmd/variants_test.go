@@ -45,6 +45,13 @@ func checkVariants(t *testing.T, golden string, variants []variant) {
 
 func (v planView) warn(findings ...finding.Finding) { v.Findings = append(v.Findings, findings...) }
 
+// exceed puts the first plan above the limit.
+func (v planView) exceed() {
+	v.best.Utilisation = 0.9
+	v.best.Headroom.Rate = v.Need.Rate * 0.8 / 0.9
+	v.warn(finding.Finding{Code: finding.AboveLimit, Value: 0.9, Limit: 0.8})
+}
+
 // offer adds a plan that is like the first, apart from its remedy and its group.
 func (v planView) offer(choice plan.Choice, consumers, threads int) *plan.Proposal {
 	p := *v.best
@@ -144,11 +151,14 @@ func TestDecisionVariants(t *testing.T) {
 		}},
 		{"fine", "above the limit", func(v planView) {
 			v.Evidence.Hashing.Utilisation = 0.9
-			v.best.Costs.Excess = 1
+			v.exceed()
 		}},
-		{"fine", "above the limit for long", func(v planView) { v.best.Headroom.ActRate = 123.4 }},
+		{"fine", "above the limit for long", func(v planView) {
+			v.exceed()
+			v.best.Headroom.ActRate = 123.4
+		}},
 		{"fine", "accepted excess", func(v planView) {
-			v.best.Costs.Excess = 1
+			v.exceed()
 			v.Demand.Base = &plan.Deployment{Routing: new(deploy.Plan)}
 		}},
 		{"fine", "no room", func(v planView) { v.best.Headroom.Rate = 100.01 }},
@@ -341,7 +351,10 @@ func TestNewTopicVariants(t *testing.T) {
 			v.Demand.MaxPartitions = 100
 		}},
 		{"new", "count under the peak", func(v planView) { v.best.CarriedRate = 190 }},
-		{"new", "threads would save half", func(v planView) { v.offer(plan.Threads, v.best.Consumers/2, 8) }},
+		{"new", "the count relies on threads", func(v planView) { v.Count.PlainPartitions = 144 }},
+		{"new", "joined", func(v planView) { v.Demand.Joined = true }},
+		{"new", "a mean", func(v planView) { v.Demand.PeakFactor = 2.5 }},
+		{"new", "a limited group", func(v planView) { v.Demand.MaxConsumers = v.best.Consumers }},
 		{"new", "share group", func(v planView) {
 			v.choose(plan.ShareGroup)
 			v.best.Consumers = 2 * v.best.Partitions
@@ -522,7 +535,7 @@ func TestLatencyAndClientRefusals(t *testing.T) {
 		change func(planView)
 		want   string
 	}{
-		{"fine", tooSlow(0.06, 0.01), "100 ms. The clients and the network alone take 60 ms. Raise --latency-p99."},
+		{"fine", tooSlow(0.06, 0.01), "100 ms. The clients and the network alone take 60 ms, with an assumed linger.ms=5"},
 		{"fine", tooSlow(0.06, 0.07), "100 ms. The processing times alone have a p99 of 70 ms. Use faster"},
 		{"fine", tooSlow(0.05, 0.01), "100 ms. Use faster consumers, or raise --latency-p99."},
 		{"live", tooSlow(0.01, 0.05), "100 ms. Plan for short bursts with --peak-window 1s, use faster"},

@@ -39,7 +39,8 @@ type File struct {
 	Basis  string              `json:"basis"`            // always "simulated"
 	*plan.Advice
 	steps.Groups
-	Hashing partition.Topic `json:"-"` // the client and key encoding, also without a Plan
+	StatedRate bool            `json:"-"` // the rate comes from the user, and not from the input
+	Hashing    partition.Topic `json:"-"` // the client and key encoding, also without a Plan
 
 	Site              steps.Site `json:"-"`
 	reports.Procedure            // The view fills it in. It is empty unless the best plan is feasible.
@@ -87,10 +88,19 @@ func View(f *File) *reports.Document {
 
 type planView struct {
 	*File
-	best *plan.Proposal
+	best      *plan.Proposal
+	forReview bool // the reader approves the plan, and does not know the flags of this command
 }
 
-func (f *File) view() planView { return planView{f, f.Plans[0]} }
+func (f *File) view() planView { return planView{File: f, best: f.Plans[0]} }
+
+// hint returns a text that names a flag, unless the view is for a review.
+func (v planView) hint(format string, args ...any) string {
+	if v.forReview {
+		return ""
+	}
+	return fmt.Sprintf(format, args...)
+}
 
 // rate formats a rate in the unit of the demand.
 func (v planView) rate(x float64) string {
@@ -125,11 +135,14 @@ func (v planView) basis() string {
 	if slices.ContainsFunc(v.Plans, func(p *plan.Proposal) bool { return p.Consumers > 1 && p.Consumers < p.Partitions }) {
 		assignor = string(v.Demand.Assignor) + " assignor"
 	}
-	var window string
+	var limit, window string
+	if v.limit() < v.Demand.Utilisation && v.Demand.OutageSeconds > 0 {
+		limit = "a limit of " + units.FormatLimit(v.limit()) + " to recover in time"
+	}
 	if seconds := v.windowSeconds(); seconds > 0 && v.Generated != nil { // People would expect the minute of simulate.
 		window = "busiest " + units.FormatSeconds(seconds) + " (see --peak-window)"
 	}
-	facts := words.Join(", ", window, v.rate(v.Demand.ConsumerRate)+" per "+v.worker(),
+	facts := words.Join(", ", window, v.rate(v.Demand.ConsumerRate)+" per "+v.worker(), limit,
 		v.Demand.Distribution().String()+" processing times", "client "+v.Hashing.Client.Name, consumer, encoding, assignor)
 	var today string
 	if v.Today != nil && v.Today.Remedy != "" {
@@ -214,45 +227,28 @@ func (v planView) verdict(p *plan.Proposal) string {
 	case p.Cost < v.best.Cost:
 		return "cheaper, not selected"
 	}
-	return v.costlierBy(p)
+	return v.drawback(p)
 }
 
-// costlierBy names the term of the cost in which a plan most exceeds the recommendation.
-func (v planView) costlierBy(p *plan.Proposal) string {
-	running, effort := "more partitions", "resizes the group"
-	switch {
-	case p.Consumers > v.best.Consumers:
-		running = "needs " + units.Plural(p.Consumers, "consumer")
-	case p.Consumers*p.Threads > v.best.Consumers*v.best.Threads:
-		running = "more threads"
+// drawback names the gravest way in which a plan is worse than the recommendation.
+func (v planView) drawback(p *plan.Proposal) string {
+	switch best := v.best; {
+	case v.grows(p) && !v.grows(best):
+		return "cannot be undone"
+	case v.worstTone(p) != reports.Fine && p.Headroom.Rate < best.Headroom.Rate:
+		return "above the limit"
+	case (p.Choice.Routes() || p.Choice == plan.NoKey || v.changeTo(p).RemovesRouting()) && !best.Choice.Routes():
+		return "changes every producer"
+	case p.Consumers > best.Consumers && p.Risk < best.Risk+notableRisk:
+		return "needs " + units.Plural(p.Consumers, "consumer")
+	case p.Costs.Risk > best.Costs.Risk && p.Risk > best.Risk:
+		return "higher risk"
+	case v.addsThreads(p) && !v.addsThreads(best) || p.Choice == plan.ShareGroup:
+		return "changes the consumer"
+	case p.Costs.Reordering > best.Costs.Reordering:
+		return "reorders more"
 	}
-	switch {
-	case v.grows(p) && !v.grows(v.best):
-		effort = "cannot be undone"
-	case p.Choice.Routes() || v.changeTo(p).RemovesRouting():
-		effort = "changes every producer"
-	case p.Choice == plan.NoKey:
-		effort = "drops the key"
-	case v.addsThreads(p) || p.Choice == plan.ShareGroup:
-		effort = "changes the consumer"
-	}
-	own, best := p.Costs, v.best.Costs
-	verdict, largest := "no better", 0.0
-	for _, term := range []struct {
-		verdict string
-		more    float64
-	}{
-		{running, own.Running - best.Running},
-		{effort, own.Effort - best.Effort},
-		{"higher risk", own.Risk - best.Risk},
-		{"above the limit", own.Excess - best.Excess},
-		{"reorders more", own.Reordering - best.Reordering},
-	} {
-		if term.more > largest {
-			verdict, largest = term.verdict, term.more
-		}
-	}
-	return verdict
+	return "costs more"
 }
 
 func (v planView) csv() *reports.Table {
@@ -282,7 +278,7 @@ func (v planView) csv() *reports.Table {
 
 // costTable shows the terms of every plan's cost.
 func (v planView) costTable() *reports.Table {
-	t := &reports.Table{Title: "The cost of each remedy, in consumers. If a cheaper one lost, its verdict says why."}
+	t := &reports.Table{Title: "What each remedy costs at its cheapest size, in consumers. A verdict says why a cheaper one lost."}
 	term := func(name string, x float64) reports.Cell { return cell.Number(name, math.Round(10*x)/10) }
 	for _, p := range v.sized() {
 		c := p.Costs

@@ -2,6 +2,7 @@ package plancmd
 
 import (
 	"fmt"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -46,6 +47,20 @@ func TestCases(t *testing.T) {
 			difference := outlineOf(pageOf(t, name)).since(outlineOf(pageOf(t, other)))
 			cmdtest.Golden(t, "case-"+name, fmt.Sprintf("# Compared with the case %s\n%s", other, difference))
 		})
+	}
+}
+
+func TestReviewHasTheFactsOfTheScreen(t *testing.T) {
+	flag := regexp.MustCompile(` \(--.*?\)`)
+	for name := range cases {
+		page := pageOf(t, name)
+		facts := Screen(&PlanScreen{File: page.File}).Facts
+		assert.Assert(t, facts != nil, name)
+		for i := range facts {
+			facts[i].Text = flag.ReplaceAllString(facts[i].Text, "")
+		}
+		assert.DeepEqual(t, Review(page).Facts[:len(facts)], facts)
+		assert.DeepEqual(t, ShortReview(page).Facts[:len(facts)], facts)
 	}
 }
 
@@ -136,7 +151,7 @@ func TestWideTableIsNarrowed(t *testing.T) {
 func TestShortReview(t *testing.T) {
 	page := pageOf(t, "tenants")
 	d := ShortReview(page)
-	assert.Equal(t, d.Decision.Tenants, strings.Join(page.view().tenantVerdicts(), " "))
+	assert.Equal(t, d.Facts[len(d.Facts)-1].Text, strings.Join(page.view().tenantVerdicts(), " "))
 	var got []string
 	for _, s := range ShortReview(pageOf(t, "salted")).Sections {
 		got = append(got, fmt.Sprint(s.Title, " ", s.Collapsed, " ", len(s.Tables)))
@@ -148,6 +163,7 @@ func TestVerdicts(t *testing.T) {
 	fits := func(c plan.Choice, partitions, consumers, threads int, costs plan.Costs) plan.Proposal {
 		return plan.Proposal{
 			Choice: c, Feasible: true, Partitions: partitions, Consumers: consumers, Threads: threads, Cost: 100, Costs: costs,
+			Risk: min(1, costs.Risk), Utilisation: min(0.9, costs.Excess), Headroom: new(plan.Headroom),
 		}
 	}
 	const much = 50
@@ -162,18 +178,14 @@ func TestVerdicts(t *testing.T) {
 		"needs the real keys":    {Feasible: true, Choice: plan.Pinned, HotKeys: invented},
 		"needs a thread pool":    {Feasible: true, Choice: plan.Threads, Threads: 2},
 		"cheaper, not selected":  {Feasible: true, Choice: plan.Partitions, Threads: 1},
-		"needs 9 consumers":      fits(plan.Partitions, 9, 9, 1, plan.Costs{Running: much}),
-		"more threads":           fits(plan.Threads, 6, n, 2, plan.Costs{Running: much}),
-		"more partitions":        fits(plan.Partitions, 9, n, 1, plan.Costs{Running: much, Risk: much / 2}),
+		"needs 9 consumers":      fits(plan.Partitions, 6, 9, 1, plan.Costs{Running: much}),
 		"cannot be undone":       fits(plan.Pinned, 9, n, 1, plan.Costs{Effort: much}),
 		"changes every producer": fits(plan.Pinned, 6, n, 1, plan.Costs{Effort: much}),
-		"drops the key":          fits(plan.NoKey, 6, n, 1, plan.Costs{Effort: much}),
 		"changes the consumer":   fits(plan.ShareGroup, 6, n, 1, plan.Costs{Effort: much}),
-		"resizes the group":      fits(plan.Partitions, 6, n, 1, plan.Costs{Effort: much}),
 		"higher risk":            fits(plan.Partitions, 6, n, 1, plan.Costs{Risk: much}),
 		"above the limit":        fits(plan.Partitions, 6, n, 1, plan.Costs{Excess: much}),
 		"reorders more":          fits(plan.Partitions, 6, n, 1, plan.Costs{Reordering: much}),
-		"no better":              fits(plan.Partitions, 6, n, 1, v.best.Costs),
+		"costs more":             fits(plan.Partitions, 6, n, 1, plan.Costs{Running: much}),
 	} {
 		assert.Check(t, is.Equal(v.verdict(&p), want))
 	}
@@ -231,6 +243,7 @@ func TestChangeForTheSteps(t *testing.T) {
 	v = pageOf(t, "fine").view()
 	assert.Check(t, !v.changeTo(v.best).Overloaded)
 	v = pageOf(t, "compacted").view()
+	v.forReview = true
 	cmdtest.Golden(t, "steps-new-topic", cmdtest.Encode(t, reports.Text, v.stepSection()))
 }
 
@@ -302,7 +315,7 @@ func TestRoutingClauses(t *testing.T) {
 		{Choice: plan.Salted, HotKeys: []plan.HotKey{split, pinned, pinned}},
 		{Choice: plan.Pinned, HotKeys: []plan.HotKey{pinned, pinned}},
 	} {
-		text += fmt.Sprintf("%s\n  screen: %s\n  review: %s\n", remedyCell(p), routingOf(p), routingClause(p))
+		text += fmt.Sprintf("%s: %s\n", remedyCell(p), routingOf(p))
 	}
 	cmdtest.Golden(t, "routing-clauses", text)
 }

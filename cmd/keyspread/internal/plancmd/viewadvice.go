@@ -4,82 +4,52 @@ import (
 	"cmp"
 	"fmt"
 	"math"
-	"slices"
 	"strconv"
 
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/units"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/formats"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/lag"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/steps"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/cell"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/remedy"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 )
 
-// This file has the sentences of the decision on the screen.
+// This file has the instruction, and the doubts that come before it.
 
 // decisionLines say why a live group lags, and what to do. Without a feasible plan, they say why there is none.
-// The doubts that could change the answer come first, and then whatever avoids a step that cannot be undone.
 func (v planView) decisionLines() []string {
+	lines := append(v.diagnosis(), scope(v.Groups), v.sharedLimit())
 	if !v.best.Feasible {
-		return slices.Concat(v.diagnosis(), []string{scope(v.Groups), v.sharedLimit()}, v.refusal(), []string{v.keyMargin()})
+		return append(lines, v.refusal()...)
 	}
-	action := words.Join(" ", v.action(), v.moreConsumers(), v.sizes())
-	if finding.Has(v.Findings, lag.ParallelPartitions) {
-		action = seemsParallel + " In that case, add --processing-time. Otherwise: " + action
-	}
-	if f, slower := finding.Find(v.Findings, lag.SlowerThanStated); slower {
-		action = v.mustGetFaster(f.Limit) + " If it does: " + action
-	}
+	return append(lines, words.Join(" ", v.doubts(), v.instruction()), v.evenKeys())
+}
+
+// doubts states whatever could change the answer. It is usually empty.
+func (v planView) doubts() string {
+	list := words.Clauses{v.undeployable(), v.suspectKey(), v.pastPeak()}
+	list.Add(v.Need.EvenConsumers > 0, "The key is too coarse: with a finer one, %s would do.",
+		units.Plural(v.Need.EvenConsumers, "consumer"))
+	list.Add(v.IgnoresKeys, "This assumes the default of %s, which ignores keys.%s", v.Hashing.Client.Name,
+		v.hint(" If the producers hash them, name that partitioner; see keyspread map --clients."))
+	list.Add(v.Site.SavedRate, "This assumes the saved peak of %s.%s", v.rate(v.Demand.Rate),
+		v.hint(" If a new key has raised it, give --rate."))
+	list.Add(v.isFragile(), "This plan may hold only while the same keys stay hot.")
+	list.Add(finding.Has(v.Findings, lag.ParallelPartitions), "This plan is wrong if a consumer processes several records at "+
+		"once, and that seems to be so.%s", v.hint(" In that case, add --processing-time."))
+	f, slower := finding.Find(v.Findings, lag.SlowerThanStated)
+	list.Add(slower, "This plan is wrong unless a %s gets faster, to %s.", v.worker(), v.rate(f.Limit))
 	if v.Site.Switches && v.Today != nil {
-		action += " Today's utilisation and the churn are for plain hashing, which the producers may not use."
-		if v.Site.KeyField == "" {
-			action += " If they follow a saved plan, give that with --base."
-		}
+		list.Add(true, "Today's utilisation and the churn are for plain hashing, which the producers may not use.")
+		list.Add(v.Site.KeyField == "" && !v.forReview, "If they follow a saved plan, give that with --base.")
 	}
-	if v.NeedsRepair() {
-		action = "The plan is for the time after that repair. " + action
-	}
-	var fragile, assumed string
-	if v.best.Risk > highRisk && (v.Today != nil || v.best.Choice.Routes()) && v.Generated == nil {
-		fragile = "This plan may hold only while the same keys stay hot."
-	}
-	if v.AssumedKeys {
-		assumed = assumesEvenKeys
-	}
-	return append(v.diagnosis(), scope(v.Groups), v.sharedLimit(),
-		words.Join(" ", v.undeployable(), v.suspectKey(), v.coarseKey(), v.assumedInput(), fragile, action),
-		v.whyCount(),
-		words.Join(" ", v.todaysLoad(), v.effect(), v.overloadRisk(), v.order()),
-		words.Join(" ", v.threadsTrade(), v.plainFlags()),
-		v.springGroup(), v.batches(), v.briefSalts(),
-		words.Join(" ", v.migrationRisk(), v.changeTo(v.best).Recovery()),
-		words.Join(" ", assumed, v.keyMargin()))
+	return words.Join(" ", list...)
 }
 
-const seemsParallel = "This plan is wrong if a consumer processes several records at once, and that seems to be so."
-
-// mustGetFaster says that the stated throughput is above the measured one.
-func (v planView) mustGetFaster(stated float64) string {
-	return fmt.Sprintf("This plan is wrong unless a %s gets faster, to %s.", v.worker(), v.rate(stated))
-}
-
-// assumedInput states what the request has left to a default, if that could change the answer. It is usually empty.
-func (v planView) assumedInput() string {
-	var hashing, rate string
-	if v.IgnoresKeys {
-		hashing = fmt.Sprintf("This assumes the default of %s, which ignores keys. If the producers hash them, name that "+
-			"partitioner; see keyspread map --clients.", v.Hashing.Client.Name)
-	}
-	if v.Site.SavedRate {
-		rate = fmt.Sprintf("This assumes the saved peak of %s. If a new key has raised it, give --rate.", v.rate(v.Demand.Rate))
-	}
-	if past := v.pastPeak(); past != "" {
-		rate = fmt.Sprintf("%s If that peak will not return, add --rate %.0f/s.", past, math.Ceil(v.Site.LatestRate))
-	}
-	return words.Join(" ", hashing, rate)
+// isFragile reports whether the plan depends on where today's hot keys happen to be.
+func (v planView) isFragile() bool {
+	return v.best.Feasible && v.best.Risk > highRisk && (v.Today != nil || v.best.Choice.Routes()) && v.Generated == nil
 }
 
 // pastPeak says that a change is for a peak that is over. One day cannot show whether that was a burst or a daily cycle.
@@ -89,35 +59,29 @@ func (v planView) pastPeak() string {
 	if latest == 0 || latest > quiet*v.Demand.Rate || v.best.Choice == plan.Today {
 		return ""
 	}
-	return fmt.Sprintf("This is for a past peak of %s, and the topic now receives %s.", v.rate(v.Demand.Rate),
-		lag.FormatRate(latest))
+	return fmt.Sprintf("This is for a past peak of %s, and the topic now receives %s.%s", v.rate(v.Demand.Rate),
+		lag.FormatRate(latest), v.hint(" If that peak will not return, add --rate %.0f/s.", math.Ceil(latest)))
 }
 
 const assumesEvenKeys = "This assumes a million equally busy keys. For skew, give an INPUT such as keys=1M,top-key=1%."
 
-// keyMargin says how large the largest key may be, if its size is only a guess. It is empty for recorded traffic.
-func (v planView) keyMargin() string {
-	if o := v.Oversized; o != nil && v.Generated != nil && !v.best.Feasible {
-		return fmt.Sprintf("To stay in order without an overload, a key must have under %s of the traffic.",
-			shareAtMost(o.Share/o.Utilisation))
+func (v planView) evenKeys() string {
+	if v.AssumedKeys {
+		return assumesEvenKeys
 	}
-	m := v.KeyMargin
-	if m == nil {
-		return ""
-	}
-	overload := fmt.Sprintf("%s (%s)", shareAtMost(m.Overload), v.rate(units.Round(roundDown(m.Overload)*v.Need.Rate, 3)))
-	// A latency target is missed long before the limit, so the plan cannot be said to hold until then.
-	if v.Demand.LatencyP99Seconds > 0 || roundDown(m.Limit) <= m.Assumed || roundDown(m.Limit) == roundDown(m.Overload) {
-		return fmt.Sprintf("The plan is overloaded if the share of one key exceeds %s.", overload)
-	}
-	return fmt.Sprintf("The plan holds until one key sends %s of the traffic. A key with %s overloads it.",
-		shareAtMost(m.Limit), overload)
+	return ""
 }
 
-// shareAtMost formats a bound, which can be far below the 0.1% to which other shares are rounded.
-func shareAtMost(share float64) string {
-	return strconv.FormatFloat(roundDown(100*share), 'f', -1, 64) + "%"
+// shareOfKey keeps two digits of a share, which can be far below the 0.1% to which other shares are rounded.
+func shareOfKey(share float64) string {
+	if share < 1e-5 { // Among so many equal keys, the digits of the largest are chance.
+		return "<0.001%"
+	}
+	return strconv.FormatFloat(units.Round(100*share, 2), 'f', -1, 64) + "%"
 }
+
+// shareAtMost is like shareOfKey for a bound.
+func shareAtMost(share float64) string { return shareOfKey(roundDown(share)) }
 
 // roundDown keeps two digits of a positive number.
 func roundDown(x float64) float64 {
@@ -131,31 +95,45 @@ func (v planView) suspectKey() string {
 	if !found {
 		return ""
 	}
-	if v.best.Feasible && v.Demand.Unordered || v.best.Choice == plan.NoKey { // The table already has no-key.
+	if v.forReview || v.best.Feasible && v.Demand.Unordered || v.best.Choice == plan.NoKey { // The table already has no-key.
 		return words.Risk(f)
 	}
 	return words.Sentence(remedy.All, f)
 }
 
-// coarseKey says that the key, and not the traffic, is why the plan is so large. It is usually empty.
-func (v planView) coarseKey() string {
-	if v.Need.EvenConsumers == 0 {
-		return ""
+// instruction says what to do for a feasible plan. Whatever avoids a step that cannot be undone comes first.
+func (v planView) instruction() string {
+	c := v.changeTo(v.best)
+	var list words.Clauses
+	list.Add(v.NeedsRepair(), "Repair the group first.")
+	list = append(list, orElse(v.insteadOfGrowth(), v.changes(c.To)...), v.moreConsumers())
+	if f, slow := finding.Find(v.Findings, finding.PollTooSlow); slow {
+		list.Add(true, "Set %s, or consumers can be evicted.", words.PollRemedy(f))
+		list.Add(!words.Library(f.Subject).Known(), "That assumes that %s polls as Java does.", words.Library(f.Subject).Title)
 	}
-	return fmt.Sprintf("The key is too coarse: with a finer one, %s would do.", units.Plural(v.Need.EvenConsumers, "consumer"))
+	if f, above := finding.Find(v.Findings, finding.AboveLimit); above {
+		list.Add(true, "At %s, that is above the limit of %s, so the plan is at risk: set an alert on the lag.", v.designRate(),
+			units.FormatLimit(f.Limit))
+		// Otherwise check would ask for a plan for ever.
+		list.Add(v.Demand.Base != nil && c.IsEmpty(), "If you accept that, save this plan, and check it instead of the old one.")
+	}
+	list.Add(c.Grows(), "Adding partitions cannot be undone, and can lose records unless you follow the steps.")
+	list.Add(!c.Grows() && c.Shares() && !c.IsNew(), "The switch can lose records unless you follow the steps.")
+	return words.Join(" ", list...)
 }
 
-// action says what to change for a feasible plan.
-func (v planView) action() string {
-	p := startingPlan(v.best)
+// changes returns the clauses that lead to a plan, some of which may be empty.
+func (v planView) changes(p *plan.Proposal) []string {
 	partitions, group := units.Plural(p.Partitions, "partition"), steps.GroupOf(p)
 	if p.ConsumersToday > 0 {
 		group += " today"
 	}
-	var size string
+	var hashing, size string
 	switch today := v.Today; {
 	case today == nil:
 		size = fmt.Sprintf("create %s, and run %s", partitions, group)
+	case v.moves():
+		size = "move to a new topic with " + sizeOf(p)
 	case v.grows(p):
 		size = fmt.Sprintf("grow the topic from %d to %s, and run %s", today.Partitions, partitions, group)
 	case p.Choice == plan.Today && p.Keeps.Routes():
@@ -167,18 +145,10 @@ func (v planView) action() string {
 	default:
 		size = fmt.Sprintf("run %s. The topic can keep its %s", group, partitions)
 	}
-	var poll string
-	if f, slow := finding.Find(v.Findings, finding.PollTooSlow); slow {
-		poll = fmt.Sprintf("Set %s, or consumers can be evicted.", words.PollRemedy(f))
-		if l := words.Library(f.Subject); !l.Known() {
-			poll += fmt.Sprintf(" That assumes that %s polls as Java does.", l.Title)
-		}
-	}
-	var hashing string
 	if v.changeTo(p).SwitchesHashing() && !p.Choice.Routes() {
 		hashing = fmt.Sprintf("make every producer hash %s with the stock partitioner", cmp.Or(v.Site.KeyField, "the key"))
 	}
-	return words.Join(" ", poll, orElse(v.insteadOfGrowth(true), hashing, routingOf(p), size), v.laterGroup(v.best), v.canWait())
+	return []string{hashing, routingOf(p), size}
 }
 
 func (v planView) addsThreads(p *plan.Proposal) bool {
@@ -189,36 +159,29 @@ func (v planView) grows(p *plan.Proposal) bool {
 	return v.Today != nil && p.Partitions > v.Today.Partitions
 }
 
-// insteadOfGrowth is a clause that says how to avoid the partitions that the recommendation adds. It may be empty.
-func (v planView) insteadOfGrowth(withFlags bool) string {
-	if !v.best.Feasible || !v.grows(v.best) {
-		return ""
-	}
+// insteadOfGrowth is a clause that says how to avoid added partitions, or a move to a new topic. It may be empty.
+func (v planView) insteadOfGrowth() string {
 	switch b := v.Binding; {
-	case b == nil:
-		return v.faster(withFlags)
+	case !v.moves() && !(v.best.Feasible && v.grows(v.best)):
+		return ""
+	case b == nil || v.moves():
+		return v.faster()
 	case b.Limit == plan.MaxThreadsLimit:
-		run := words.Join(" and ", routingOf(b.Plan), "run "+steps.GroupOf(b.Plan))
-		if withFlags {
-			run += ", as planned with " + v.liftingFlag()
-		}
-		return run
-	case withFlags:
-		return fmt.Sprintf("check whether your brokers sustain more than %s per partition, and plan with %s",
-			v.partitionRate(), v.liftingFlag())
+		return words.Join(" and ", routingOf(b.Plan), "run "+steps.GroupOf(b.Plan)) + v.hint(", as planned with %s", v.liftingFlag())
 	}
-	return "confirm that the brokers sustain " + v.neededPartitionRate().Format() + " per partition"
+	return fmt.Sprintf("confirm that the brokers sustain %s per partition%s", v.neededPartitionRate().Format(),
+		v.hint(", and plan with %s", v.liftingFlag()))
 }
 
 // faster is a clause that says how fast today's consumers must become to need no other change. It may be empty.
-func (v planView) faster(withFlags bool) string {
+func (v planView) faster() string {
 	f := v.Faster
 	switch {
 	case f == nil && v.Today == nil && v.Oversized != nil && v.Oversized.Limit == plan.ConsumerLimit:
 		return fmt.Sprintf("process each record %s faster", times(v.Oversized.Utilisation/v.limit()))
 	case f == nil:
 		return ""
-	case f.Threads > v.Demand.MaxThreads && withFlags:
+	case f.Threads > v.Demand.MaxThreads && !v.forReview:
 		return fmt.Sprintf("give each consumer %d threads, with --max-threads %[1]d", f.Threads)
 	case f.Threads > 0:
 		return fmt.Sprintf("give each consumer %d threads", f.Threads)
@@ -303,145 +266,8 @@ func (v planView) designRate() string {
 	return v.rate(v.Need.Rate)
 }
 
-// effect gives the utilisation, and the limit that decides how long the plan lasts.
-func (v planView) effect() string {
-	p, d := v.best, v.Demand
-	at := v.designRate()
-	if v.insteadOfGrowth(true) != "" { // The decision names two plans.
-		at += " on " + units.Plural(p.Partitions, "partition")
-	}
-	busiest := "the busiest consumer"
-	if p.ConsumersToday > 0 {
-		busiest = "the busiest of " + units.Plural(p.Consumers, "consumer")
-	}
-	text := fmt.Sprintf("At %s, %s runs at %s", at, busiest, v.utilisation(p.Utilisation))
-	if today := v.Today; today != nil && v.utilisation(today.Utilisation) != v.utilisation(p.Utilisation) {
-		if v.Need.Rate != d.Rate { // That load is still to come.
-			text += fmt.Sprintf(" instead of %s without a change", v.utilisation(today.Utilisation))
-		} else {
-			text += " instead of today's " + v.utilisation(today.Utilisation)
-		}
-	}
-	text += v.oneDown(p.UtilisationOneDown)
-	switch p.DecidedBy {
-	case plan.PartitionLimit:
-		text += fmt.Sprintf(". The busiest partition receives %s of %s",
-			units.FormatUtilisation(written(p), d.Utilisation), v.partitionRate())
-	case plan.LatencyLimit:
-		return fmt.Sprintf("%s. The p99 latency limit of %s decides.", text, units.FormatSeconds(d.LatencyP99Seconds))
-	}
-	var accept string
-	if d.Base != nil && p.Choice == plan.Today && p.Costs.Excess > 0 { // Otherwise check would ask for a plan for ever.
-		accept = "If you accept that, save this plan, and check it instead of the old one."
-	}
-	return words.Join(" ", text+".", v.lasts(), accept)
-}
-
-// lasts says up to which rate the plan is within its limit, or that it is not.
-func (v planView) lasts() string {
-	p := v.best
-	limit := "the limit of " + units.FormatLimit(v.limit())
-	if p.DecidedBy == plan.PartitionLimit {
-		limit = "the limit of " + units.FormatLimit(v.Demand.Utilisation)
-	} else if p.DecidedBy == plan.RecoveryLimit {
-		limit += " (to recover in time)"
-	}
-	switch {
-	case p.Headroom.ActRate > 0:
-		return fmt.Sprintf("That is above %s, so the topic is at risk. Act before the rate reaches %s.",
-			limit, v.rate(units.Round(p.Headroom.ActRate, 3)))
-	case p.Costs.Excess > 0:
-		return fmt.Sprintf("That is above %s, so the plan is at risk.", limit)
-	}
-	subject := "plan"
-	if v.Today == nil && p.DecidedBy != plan.PartitionLimit { // The count lasts longer.
-		subject = "group"
-	}
-	if units.Round(p.Headroom.Rate, 3) == units.Round(v.Need.Rate, 3) {
-		return fmt.Sprintf("The %s has no room to grow within %s.", subject, limit)
-	}
-	return fmt.Sprintf("The %s reaches %s at %s.", subject, limit, v.rate(units.Round(p.Headroom.Rate, 3)))
-}
-
-// notableRisk is the risk from which a sentence mentions it. The table always has it.
-const notableRisk = 0.1
-
-func (v planView) overloadRisk() string {
-	if v.best.Risk < notableRisk {
-		return ""
-	}
-	return words.Capitalise(v.riskClause(v.best)) + "."
-}
-
-// riskClause says what the trials of a plan have assumed, and how many of them have failed.
-func (v planView) riskClause(p *plan.Proposal) string {
-	condition := "if the hot keys land on other partitions"
-	if len(p.HotKeys) > 0 || p.Keeps.Routes() && p.Keeps != plan.Overflow {
-		condition = "as the list of keys can go stale"
-	} else if v.Generated != nil {
-		condition = "depending on where the real keys land"
-	}
-	var down string
-	if v.Today == nil && p.UtilisationOneDown != nil && p.Pools == nil {
-		down = " with one consumer down"
-	}
-	return fmt.Sprintf("%s, the risk of an overload%s is %s", condition, down, units.FormatPercent(p.Risk))
-}
-
-// migrationRisk says what can go wrong on the way to the plan. It is empty if nothing can.
-func (v planView) migrationRisk() string {
-	switch c := v.changeTo(v.best); {
-	case c.Grows() && c.Pauses():
-		return "Adding partitions cannot be undone, and can lose or reorder records unless you follow the steps. " +
-			c.PauseLength()
-	case c.Grows():
-		return "Adding partitions cannot be undone, and can lose records unless you follow the steps."
-	case c.Shares() && !c.IsNew():
-		return "The switch can lose records unless you follow the steps."
-	case c.Pauses():
-		moved := "keys"
-		share := cell.OrNaN(v.best.RecordsMovedShare)
-		if share > 0 && !v.Site.Switches { // Otherwise today's partitions are unknown.
-			moved = "keys with " + units.FormatPercent(share) + " of the traffic"
-		}
-		return "The switch moves " + moved + ", and can reorder their records unless you follow the steps. " + c.PauseLength()
-	}
-	return ""
-}
-
 func (v planView) partitionRate() string {
 	return cmp.Or(v.Demand.PartitionRate, plan.DefaultPartitionRate()).Format()
-}
-
-// overflowOrder goes with every recommendation of overflow. A simulation understates the loss of order, because there
-// each producer sends a part of every key.
-const overflowOrder = "Overflow may reorder any key. To reorder only listed keys, use "
-
-// order says whose records stay in order. It is empty if the user needs none.
-func (v planView) order() string {
-	switch p := v.best; {
-	case v.IgnoresKeys:
-		return "The client ignores keys, so their records are not kept in order."
-	case p.Remedy().IgnoresOrder():
-		return "No key keeps its order."
-	case v.Demand.Unordered:
-		return ""
-	case v.Generated != nil && v.Generated.LostOrder != "":
-		return fmt.Sprintf("A %s has several keys, so no plan keeps its records in order.", v.Generated.LostOrder)
-	case p.Keeps == plan.Salted:
-		return "The salted keys still lose their order."
-	case p.Remedy() == plan.Overflow:
-		return fmt.Sprintf("Overflow sends %s of the records to other partitions %s. %s",
-			units.FormatPercent(cell.OrNaN(p.DivertedShare)), v.simulatedPeriod(), overflowOrder+"--choice salted.")
-	case p.Choice == plan.Salted:
-		return fmt.Sprintf("The records of %s lose their order, which are %s of the traffic.", keyNames(steps.SaltedKeys(p)...),
-			units.FormatPercent(cell.OrNaN(p.SplitShare)))
-	case finding.Has(v.Findings, formats.SplitKeys):
-		return "The plan assumes one partition for each key, but some keys of the input are on several."
-	case v.changeTo(p).Pauses():
-		return "After the switch, every key keeps its order."
-	}
-	return "Every key keeps its order."
 }
 
 // reserves says what else than growth the plan survives.
@@ -456,7 +282,7 @@ func (v planView) reserves() string {
 }
 
 // otherSpeeds returns the sentences about faster consumers or a smaller group that the decision does not have.
-func (v planView) otherSpeeds(withFlags bool) string {
+func (v planView) otherSpeeds() string {
 	p := v.best
 	switch {
 	case !p.Feasible || v.grows(p):
@@ -466,9 +292,9 @@ func (v planView) otherSpeeds(withFlags bool) string {
 	case p.Headroom.FewestConsumers > 0:
 		return fmt.Sprintf("A smaller group of %d would also be enough.", p.Headroom.FewestConsumers)
 	case v.Faster != nil && (v.Faster.Threads == 0 || v.Faster.Threads > v.Demand.MaxThreads):
-		return "To be within the limit without any other change, " + v.faster(withFlags) + "."
-	case p.Threads > 1 && p.Threads == v.Demand.MaxThreads && withFlags && v.Today != nil:
-		return fmt.Sprintf("The plan uses all %d threads that --max-threads allows.", p.Threads)
+		return "To be within the limit without any other change, " + v.faster() + "."
+	case p.Threads > 1 && p.Threads == v.Demand.MaxThreads && v.Today != nil:
+		return v.hint("The plan uses all %d threads that --max-threads allows.", p.Threads)
 	}
 	return ""
 }

@@ -177,10 +177,7 @@ func (f *File) sizes() string {
 			others = append(others, fmt.Sprintf("%s keeps its %d (capacity unknown)", g.Name, g.Consumers))
 		}
 	}
-	if others == nil {
-		return ""
-	}
-	return fmt.Sprintf("Of the other groups, %s.", words.List(others, 8))
+	return words.List(others, 8)
 }
 
 // measurement says where the throughput of a plan comes from. It is empty if the user has stated it.
@@ -225,8 +222,12 @@ func (v planView) withheldAbove() int {
 	return f.Partitions
 }
 
-// planAgain is the step that leads to the withheld partitions. It returns nil if none are withheld.
+// planAgain is the step that leads to the withheld partitions, or to other settings of the clients. It is usually nil.
 func (v planView) planAgain() []reports.Step {
+	if v.clientsTooSlow() {
+		text := "Set linger.ms=0 in the producers, and simulate that with the delay of your network:"
+		return []reports.Step{{Action: "plan-again", Text: text, Command: v.Site.QuickerClients}}
+	}
 	f, _ := finding.Find(v.Findings, finding.SharedLimit)
 	if f.Partitions == 0 {
 		return nil

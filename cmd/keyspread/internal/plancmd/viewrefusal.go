@@ -4,8 +4,10 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/keyspread/keyspread/bench/plan"
+	"github.com/keyspread/keyspread/bench/sim"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/steps"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
@@ -24,7 +26,7 @@ func (v planView) refusal() []string {
 		first.Add(k.Key.IsZero(), "give these records distinct keys")
 		first.Add(!k.Key.IsZero(), "use a finer key")
 	}
-	faster := v.faster(true)
+	faster := v.faster()
 	first.Add(faster != "" && v.best.Obstacle != plan.TooSlow, "%s", faster)
 	var preferred, lift, lasting string
 	if first != nil {
@@ -94,14 +96,22 @@ func (v planView) bindingLimit() string {
 	}[v.Binding.Limit]
 }
 
+// clientsTooSlow reports whether the clients and the network leave no consumer enough of the latency target.
+func (v planView) clientsTooSlow() bool {
+	clients := v.Need.IdleP99Seconds
+	return v.best.Obstacle == plan.TooSlow && clients > v.Need.ProcessingP99Seconds && 2*clients > v.Demand.LatencyP99Seconds
+}
+
 // tooSlow says which part of the latency misses the target.
 func (v planView) tooSlow(noPlan string) string {
 	target := v.Demand.LatencyP99Seconds
 	text := fmt.Sprintf("%s keeps the p99 latency safely below %s.", noPlan, units.FormatSeconds(target))
-	switch clients, processing := v.Need.IdleP99Seconds, v.Need.ProcessingP99Seconds; {
-	case clients > processing && 2*clients > target: // No consumer is fast enough to leave them the rest.
-		return fmt.Sprintf("%s The clients and the network alone take %s. Raise --latency-p99.", text,
-			units.FormatSeconds(clients))
+	switch processing := v.Need.ProcessingP99Seconds; {
+	case v.clientsTooSlow():
+		k := sim.DefaultKafka(sim.Eager)
+		return fmt.Sprintf("%s The clients and the network alone take %s, with an assumed linger.ms=%d and a network delay of "+
+			"%s each way. Lower those, or raise --latency-p99.", text, units.FormatSeconds(v.Need.IdleP99Seconds),
+			time.Duration(k.Linger).Milliseconds(), units.FormatSeconds(time.Duration(k.Delay).Seconds()))
 	case 2*processing > target:
 		return fmt.Sprintf("%s The processing times alone have a p99 of %s. Use faster consumers, or raise "+
 			"--latency-p99.", text, units.FormatSeconds(processing))

@@ -1,7 +1,6 @@
 package plancmd
 
 import (
-	"fmt"
 	"slices"
 
 	"github.com/keyspread/keyspread/bench/plan"
@@ -50,12 +49,12 @@ func (v planView) briefSalts() string {
 	case v.best.Choice != plan.Salted:
 		return ""
 	case v.Plan == nil || v.NeedsNames:
-		return "Salts depend on the text of a key, so only a plan that shows the real keys lists them."
+		return "listed only in a plan that shows the real keys, because they depend on the text"
 	case s == nil:
-		return "A listed key takes no suffix, so producers must name its partitions instead."
+		return "none: a listed key takes no suffix, so producers must name its partitions"
 	case len(s.Keys) > 1 || len(s.Keys[0].Salts) > listed:
-		return fmt.Sprintf("The steps list the salts, which hold %s.", s.Validity())
+		return "listed in the steps, and valid " + s.Validity()
 	default:
-		return fmt.Sprintf("The salts, %s: %s.", s.Validity(), s.Keys[0].Suffixes())
+		return s.Keys[0].Suffixes() + ", " + s.Validity()
 	}
 }

@@ -2,7 +2,6 @@ package plancmd
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 
 	"github.com/keyspread/keyspread/bench/finding"
@@ -36,7 +35,7 @@ var summarisedCodes = []finding.Code{
 // fit on one screen. It has a failed check if the first plan is not feasible.
 func Screen(s *PlanScreen) *reports.Document {
 	v := s.view()
-	all := screenParts{plans: v.sized(), notes: v.remarks(v.tenantVerdicts()), warnings: len(v.Findings)}
+	all := screenParts{plans: v.sized(), notes: v.remarks(v.sized(), v.tenantVerdicts()), warnings: len(v.Findings)}
 	shown := all
 	if !s.Verbose {
 		shown = s.fit(all)
@@ -48,7 +47,7 @@ func Screen(s *PlanScreen) *reports.Document {
 	if s.WithSteps && !s.Verbose && v.best.Feasible {
 		v.addRouting(d, false)
 	}
-	if s.WithBrokers || s.Verbose {
+	if b := v.Brokers; s.Verbose || s.WithBrokers && b != nil && b.Assumed < b.Partitions {
 		balance.AddBrokers(d, v.Brokers)
 	}
 	return d
@@ -65,12 +64,8 @@ type screenParts struct {
 func (s *PlanScreen) fit(parts screenParts) screenParts {
 	v := s.view()
 	parts.warnings = layout.ScreenWarnings
-	parts.notes = v.remarks(v.tenantNews())
-	// A remedy that is not allowed is worth a row only if it would be better than the recommendation.
-	parts.plans = slices.DeleteFunc(parts.plans, func(p *plan.Proposal) bool {
-		return v.best.Feasible && !p.Feasible && p.Choice != plan.Today && p.Cost >= v.best.Cost
-	})
-	parts.plans = slices.DeleteFunc(parts.plans, v.onlyAddsRouter)
+	parts.plans = slices.DeleteFunc(parts.plans, v.nobodyWouldChoose)
+	parts.notes = v.remarks(parts.plans, v.tenantNews())
 	dropRow := func(feasible bool) bool {
 		others := slices.DeleteFunc(slices.Clone(parts.plans), func(p *plan.Proposal) bool {
 			return p.Feasible != feasible || p.Choice == plan.Today || p.Choice == v.best.Choice
@@ -92,6 +87,8 @@ func (s *PlanScreen) fit(parts screenParts) screenParts {
 		case parts.warnings > 1:
 			parts.warnings--
 		case dropRow(true):
+		case parts.plans != nil: // The facts already describe today and the recommendation.
+			parts.plans = nil
 		case parts.warnings > 0: // The last line still counts it.
 			parts.warnings--
 		default:
@@ -101,37 +98,43 @@ func (s *PlanScreen) fit(parts screenParts) screenParts {
 	return parts
 }
 
-// onlyAddsRouter reports whether a plan is the recommendation plus a router, with no lower utilisation or risk.
-func (v planView) onlyAddsRouter(p *plan.Proposal) bool {
-	const unseen = 0.001 // The table rounds to this.
+// nobodyWouldChoose reports whether a plan fails, or costs more than the recommendation for no real advantage.
+func (v planView) nobodyWouldChoose(p *plan.Proposal) bool {
 	best := v.best
-	sameSize := p.Partitions == best.Partitions && p.Consumers == best.Consumers && p.Threads == best.Threads
-	gains := p.Utilisation < best.Utilisation-unseen || p.Risk < best.Risk
-	return best.Feasible && !best.Remedy().Routes() && p.Choice.Routes() && sameSize && !gains
+	switch {
+	case p.Choice == plan.Today || p.Choice == best.Choice:
+		return false
+	case p.Obstacle == plan.TooSlow || p.Obstacle == plan.Contradicted:
+		return true
+	case !best.Feasible || p.Cost < best.Cost:
+		return false
+	}
+	const noticeable = 0.01 // The table rounds utilisations to this.
+	gains := v.worstTone(best) != reports.Fine && p.Headroom.Rate > best.Headroom.Rate*(1+noticeable) ||
+		p.Risk <= best.Risk-notableRisk
+	// Nobody changes the producers or the count to save a few consumers.
+	saves := p.Consumers < best.Consumers && (p.Choice == plan.Threads || 2*p.Consumers <= best.Consumers)
+	avoids := best.Remedy() != "" || p.Threads < best.Threads || v.grows(best) && !v.grows(p)
+	return !p.Feasible || !(gains || saves || avoids)
 }
 
 const threadsMeaning = "N × T means N consumers with T threads each. Threads assume a handler that mostly waits."
 
+// asides are the remarks that a review has too.
+func (v planView) asides() []string {
+	return words.NonEmpty([]string{v.fleetLimit(), v.springGroup(), v.otherSpeeds(), v.batches()})
+}
+
 // remarks are the sentences below the table, the most important first.
-func (v planView) remarks(aboutTenants []string) []string {
+func (v planView) remarks(rows []*plan.Proposal, aboutTenants []string) []string {
 	var threads string
-	if slices.ContainsFunc(v.Plans, func(p *plan.Proposal) bool { return p.Threads > 1 }) {
+	if slices.ContainsFunc(rows, func(p *plan.Proposal) bool { return p.Threads > 1 }) {
 		threads = threadsMeaning
 	}
 	var live reports.Document
 	v.addEvidence(&live)
-	return words.NonEmpty(slices.Concat([]string{v.fleetLimit(), v.otherSpeeds(true), v.largestKey()}, live.Notes,
+	return words.NonEmpty(slices.Concat(v.asides(), live.Notes,
 		[]string{v.oversizedWait(), threads}, aboutTenants))
-}
-
-// largestKey names the key behind the skew, unless no key is hot or the decision names it.
-func (v planView) largestKey() string {
-	k := v.LargestKey
-	if k == nil || v.suspectKey() != "" || v.Oversized != nil && !v.best.Feasible {
-		return ""
-	}
-	return fmt.Sprintf("The largest key%s has %s of the traffic, and alone needs %s of a %s.",
-		aside(*k), units.FormatPercent(k.Share), v.utilisation(k.Rate/v.Demand.ConsumerRate), v.worker())
 }
 
 func (s *PlanScreen) document(parts screenParts) *reports.Document {
@@ -143,6 +146,7 @@ func (s *PlanScreen) document(parts screenParts) *reports.Document {
 		findings = append(v.causes(), findings...)
 	} else {
 		d.Summary = words.NonEmpty(v.decisionLines())
+		d.Facts = v.facts()
 		d.Tables = []*reports.Table{v.remedyTable(parts.plans)}
 		d.Notes = parts.notes
 		if slices.ContainsFunc(parts.plans, func(p *plan.Proposal) bool { return p.SplitsAnyKey && p.SplitShare != nil }) {
@@ -207,6 +211,10 @@ func (v planView) remedyTable(plans []*plan.Proposal) *reports.Table {
 
 func (v planView) remedyRows(plans []*plan.Proposal, narrow bool, name func(*plan.Proposal) reports.Cell) *reports.Table {
 	t := new(reports.Table)
+	load := "utilisation"
+	if v.Need.Rate > v.Demand.Rate { // The instruction is for today.
+		load = "at horizon"
+	}
 	for _, p := range plans {
 		verdict := v.verdict(p)
 		if p.Obstacle == plan.BreaksOrder {
@@ -214,7 +222,7 @@ func (v planView) remedyRows(plans []*plan.Proposal, narrow bool, name func(*pla
 		}
 		size := topicAndGroup(p.Partitions, p, narrow)
 		t.Add(slices.Concat(reports.Row{name(p)}, size, reports.Row{
-			cell.Utilisation("utilisation", p.Utilisation, v.limit()), cell.Share("risk", p.Risk), latencyCell("p99", p),
+			cell.Utilisation(load, p.Utilisation, v.limit()), cell.Share("risk", p.Risk), latencyCell("p99", p),
 			layout.SplitCell(p.SplitShare, p.SplitsAnyKey), cell.Share("traffic moved", p.RecordsMovedShare),
 			cell.Text("verdict", verdict),
 		})...)

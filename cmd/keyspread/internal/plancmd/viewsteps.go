@@ -58,24 +58,16 @@ func (v planView) fleetLimit() string {
 }
 
 // procedure returns the steps of the best plan, or those to a new topic. It has none for any other refusal.
-func (v planView) procedure() reports.Procedure { return v.stepsFor(false) }
-
-func (v planView) stepsFor(review bool) reports.Procedure {
+func (v planView) procedure() reports.Procedure {
 	switch {
 	case v.moves():
-		c := v.changeTo(v.Binding.Plan)
-		c.Instead = v.faster(false)
-		c.ForReview = review
-		return c.NewTopicProcedure()
+		return v.changeTo(v.Binding.Plan).NewTopicProcedure()
 	case !v.best.Feasible:
 		return reports.Procedure{Steps: v.planAgain()}
+	case v.NeedsNames:
+		return v.changeTo(v.best).UntilNamesAreKnown()
 	}
-	c := v.changeTo(v.best)
-	c.ForReview = review
-	if v.NeedsNames {
-		return c.UntilNamesAreKnown()
-	}
-	procedure := c.Procedure()
+	procedure := v.changeTo(v.best).Procedure()
 	procedure.Steps = append(procedure.Steps, v.planAgain()...)
 	return procedure
 }
@@ -92,7 +84,9 @@ func (v planView) changeTo(p *plan.Proposal) steps.Change {
 	c.Consumer = cmp.Or(v.Demand.Consumer(), c.Client.Library())
 	c.Findings = v.Findings
 	c.FleetLimit = v.fleetLimit()
-	c.Instead = v.insteadOfGrowth(false)
+	c.ForReview = v.forReview
+	v.forReview = true // The first lines have already named the flags.
+	c.Instead = v.insteadOfGrowth()
 	if p.Choice == plan.Salted {
 		c.Salts = v.Salts
 	}
@@ -108,11 +102,18 @@ func (v planView) moves() bool {
 	return !v.best.Feasible && v.Binding != nil && v.Binding.Limit == plan.KeysLimit
 }
 
-// startingPlan returns a plan with the group for today's rate.
+// startingPlan returns a plan with the group and the figures for today's rate.
 func startingPlan(p *plan.Proposal) *plan.Proposal {
 	first := *p
 	first.Consumers = cmp.Or(p.ConsumersToday, p.Consumers)
 	first.Threads = cmp.Or(p.ThreadsToday, p.Threads)
+	if h := p.Headroom; h != nil && h.TodayRate > 0 {
+		first.Utilisation = h.TodayUtilisation
+		first.UtilisationOneDown = h.TodayUtilisationOneDown
+		first.CarriedRate = h.TodayCarriedRate
+		first.Headroom = &plan.Headroom{Rate: h.TodayRate}
+		first.WriteUtilisation = &h.TodayWriteUtilisation
+	}
 	return &first
 }
 
@@ -123,16 +124,4 @@ func (v planView) laterGroup(p *plan.Proposal) string {
 	}
 	return fmt.Sprintf("When the rate reaches %s, enlarge the group. The horizon needs %s.",
 		v.rate(units.Round(p.Headroom.TodayRate, 3)), steps.GroupOf(p))
-}
-
-// canWait says that only growth makes a change necessary. It is usually empty.
-func (v planView) canWait() string {
-	today := v.Find(plan.Today)
-	if today.Headroom == nil || v.changeTo(v.best).IsEmpty() || today.Poll != nil || v.Demand.LatencyP99Seconds > 0 {
-		return ""
-	}
-	if rate := today.Headroom.Rate; v.Demand.Rate < rate && rate < v.Need.Rate {
-		return fmt.Sprintf("Without any change, the topic stays within the limit up to %s.", v.rate(units.Round(rate, 3)))
-	}
-	return ""
 }

@@ -1,6 +1,7 @@
 package steps
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 
@@ -35,20 +36,28 @@ func (c Change) measuredDrain() float64 {
 	return 0
 }
 
-// Recovery is a sentence on how long the lag outlasts the change. It is empty unless the plan starts from an overload.
-func (c Change) Recovery() string {
-	s := c.To.Switch
-	if s == nil || c.IsEmpty() || !s.PerHour && !(s.Backlog == metrics.MeasuredLag && c.Overloaded) {
+// lagAfterwards is a clause on how long the lag outlasts the change. It is empty unless the plan starts from an overload.
+func (c Change) lagAfterwards() string {
+	switch s := c.To.Switch; {
+	case s == nil || c.IsEmpty() || s.RecoverySeconds != nil && *s.RecoverySeconds == 0:
+	case s.PerHour:
+		return "the lag " + RecoveryOf(s)
+	case s.Backlog == metrics.MeasuredLag && c.Overloaded:
+		return "today's lag " + RecoveryOf(s)
+	}
+	return ""
+}
+
+// recovery is lagAfterwards as a sentence.
+func (c Change) recovery() string {
+	switch text := c.lagAfterwards(); {
+	case text == "":
 		return ""
-	}
-	text := "today's lag " + RecoveryOf(s)
-	if s.PerHour {
-		text = "the lag " + RecoveryOf(s)
-	}
-	if c.Pauses() {
+	case c.Pauses():
 		return "Without a pause, " + text + "."
+	default:
+		return "After the change, " + text + "."
 	}
-	return "After the change, " + text + "."
 }
 
 // RecoveryOf is a predicate for the lag after a switch, such as "takes about 3.4 h to clear for each hour of overload".
@@ -66,15 +75,13 @@ func aboutSeconds(seconds float64) string {
 	return "about " + units.FormatSeconds(units.Round(math.Ceil(seconds), 2))
 }
 
-// PauseLength is a sentence. The caller has checked that the producers must stop.
-func (c Change) PauseLength() string {
-	if c.drainTime() == "" {
-		return "The producers must stop once, until the backlog is cleared."
+// Interruption is a clause on how long the producers must stop or, if they need not, how long the lag outlasts the
+// change. It may be empty.
+func (c Change) Interruption() string {
+	if c.Pauses() {
+		return "producers stop for " + cmp.Or(c.drainTime(), "as long as the backlog lasts") + ", plus their restart"
 	}
-	if perHour := c.Drain.SecondsPerHour; perHour > 0 && c.measuredDrain() == 0 {
-		return fmt.Sprintf("Switch outside the peak: each hour of it adds %s to the producers' pause.", aboutSeconds(perHour))
-	}
-	return fmt.Sprintf("The producers must stop for %s, plus their restart.", c.drainTime())
+	return c.lagAfterwards()
 }
 
 func (c Change) pauseProducers() reports.Step {
@@ -85,10 +92,10 @@ func (c Change) pauseProducers() reports.Step {
 			"consumer, divided by its throughput. " + rest}
 	case d.SecondsPerHour == 0:
 		return reports.Step{Text: fmt.Sprintf("Wait until the lag is low, and stop every producer. The drain then takes "+
-			"%s (calculated). %s", c.drainTime(), words.Join(" ", rest, c.Recovery()))}
+			"%s (calculated). %s", c.drainTime(), words.Join(" ", rest, c.recovery()))}
 	}
 	return reports.Step{Text: fmt.Sprintf("Stop every producer, at a quiet time if you can. The consumers fall behind "+
-		"at the peak, so the drain takes %s (calculated). %s", c.drainTime(), words.Join(" ", rest, c.Recovery()))}
+		"at the peak, so the drain takes %s (calculated). %s", c.drainTime(), words.Join(" ", rest, c.recovery()))}
 }
 
 // groupID names the group that the plan is for, or is a placeholder if the input has not shown any.

@@ -34,13 +34,14 @@ type Site struct {
 	Switches bool
 	KeyField string // the planned key, if it is not the record's own
 
-	PlanFile   string  // where the plan is, or will be, saved as JSON
-	Stated     string  // this command with its measured throughput as a flag; empty if the user has stated that
-	Save       string  // the command that writes PlanFile; empty if this run does
-	LatestRate float64 // records per second in the last minute of a live topic; 0 if unknown, or with a stated rate
-	SavedRate  bool    // the rate is that of an earlier plan, because the input has none
-	Live       bool    // the input is the topic itself
-	FieldFlags string  // the flags that select its records, keys and tenants, each after a space
+	PlanFile       string  // where the plan is, or will be, saved as JSON
+	QuickerClients string  // commands that simulate the request without linger.ms, and with a shorter network delay
+	Stated         string  // this command with its measured throughput as a flag; empty if the user has stated that
+	Save           string  // the command that writes PlanFile; empty if this run does
+	LatestRate     float64 // records per second in the last minute of a live topic; 0 if unknown, or with a stated rate
+	SavedRate      bool    // the rate is that of an earlier plan, because the input has none
+	Live           bool    // the input is the topic itself
+	FieldFlags     string  // the flags that select its records, keys and tenants, each after a space
 }
 
 // NewSite returns what the steps need to address a topic. The input may be nil.
@@ -438,7 +439,7 @@ func (c Change) resumeProducers() reports.Step {
 func (c Change) checkLag() reports.Step {
 	text := "Check that the lag falls and stays low."
 	if !c.Pauses() { // A pause leaves no lag.
-		text = words.Join(" ", text, c.Recovery())
+		text = words.Join(" ", text, c.recovery())
 	}
 	switch {
 	case c.To.Remedy() == plan.ShareGroup:
