@@ -47,7 +47,7 @@ type membership struct {
 // A step is where a member is in a rebalance. A classic member goes from working to joined, a cooperative one by way
 // of preparing, and then through syncing back to working. A KIP-848 member is only ever working or syncing.
 //
-// The order of the values matters, because inGroup and [kafkaModel.commit] compare them.
+// The order of the values matters, because inGroup and [kafkaModel.canCommit] compare them.
 type step int
 
 const (

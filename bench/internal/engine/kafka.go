@@ -66,6 +66,7 @@ type kafkaModel struct {
 	laneWork  map[lane]int64 // processing time of first deliveries; only with Concurrency
 	stalled   int            // evictions since the last commit that advanced an offset
 	reordered bool           // a worker pool has taken records out of arrival order
+	steps     int64          // visits to members and commits, by which tests judge the cost of a run without a clock
 	stats     KafkaStats
 }
 

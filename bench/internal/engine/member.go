@@ -104,6 +104,7 @@ func (k *kafkaModel) newHeartbeats() timer {
 // in rebalances and commits only inside poll (ConsumerCoordinator.poll), so slow processing delays both. A poll that is
 // still waiting at until stays open, because records or a rebalance may yet change its result.
 func (k *kafkaModel) consume(m *member, until int64) {
+	k.steps++
 	until = min(until, m.killedAt)
 	for m.now < until {
 		if !m.polling { // A call of poll begins with the group protocol and the automatic commit.
@@ -357,18 +358,42 @@ func (k *kafkaModel) commitWhileWaiting(m *member, until int64) {
 	for m.commits.first < until {
 		k.commit(m, m.commits.first)
 		m.commits.first += m.commits.period
-		if m.pools == nil { // Without worker threads, the offsets do not change during a poll.
-			m.commits.first = m.commits.next(until)
+		if m.commits.first < until { // The commits that would only repeat these offsets are skipped.
+			m.commits.first = m.commits.next(min(until, k.nextProgress(m)))
 		}
 	}
+}
+
+// nextProgress returns the earliest time at which a member that has just committed can have new offsets to commit in
+// the same poll, or Unknown.
+func (k *kafkaModel) nextProgress(m *member) int64 {
+	next := int64(Unknown)
+	// Without worker threads, the offsets do not change during a poll.
+	if m.pools == nil || !k.canCommit(m) {
+		return next
+	}
+	for _, p := range m.partitions {
+		if p.committed < p.position {
+			// The first unfinished record has a completion time only once a thread has started that record.
+			next = min(next, p.at(p.committed).done, p.pool.nextStart)
+		}
+	}
+	return next
+}
+
+// canCommit reports whether the coordinator accepts the member's commits.
+//
+// Between JoinGroup and the new assignment, a classic member's commits fail with RebalanceInProgressException. A
+// cooperative member keeps processing in that time, so its uncommitted work grows.
+func (k *kafkaModel) canCommit(m *member) bool {
+	return m.step <= preparing || k.Protocol == sim.ServerSide
 }
 
 // commit commits the member's offsets at time t. With worker threads, a partition's offset is that
 // of its first unfinished record.
 func (k *kafkaModel) commit(m *member, t int64) {
-	// Between JoinGroup and the new assignment, a classic member's commits fail with RebalanceInProgressException. A
-	// cooperative member keeps processing in that time, so its uncommitted work grows.
-	if m.step > preparing && k.Protocol != sim.ServerSide {
+	k.steps++
+	if !k.canCommit(m) {
 		return
 	}
 	for _, pool := range m.pools {

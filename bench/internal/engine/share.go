@@ -69,6 +69,7 @@ func (k *kafkaModel) runShareGroup(until int64) {
 		fetches.Push(shareFetch{&k.members[i], 0})
 	}
 	for fetches.Items[0].at < until && k.sim.err == nil {
+		k.steps++
 		f := &fetches.Items[0]
 		at := int64(Unknown)
 		for _, p := range f.member.partitions {

@@ -19,6 +19,7 @@ type workerPool struct {
 	running minheap.Heap[runningTask]
 
 	now        int64 // the threads have been simulated up to this time, in ns
+	nextStart  int64 // no waiting task starts before this time
 	idleAt     int64 // when all records in progress are done
 	roomAt     int64 // when the member last resumed fetching
 	unfinished int   // tasks that are waiting or in progress; Kafka.Buffer limits them
@@ -77,6 +78,7 @@ func (k *kafkaModel) handOver(m *member, p *partitionLog, end int64) {
 	pool := p.pool
 	k.work(pool, m.now) // The threads catch up first, or they would start these records too early.
 	pool.now = max(pool.now, m.now)
+	pool.nextStart = pool.now
 	for offset := p.position; offset < end; offset++ {
 		pool.pushed++
 		pool.unfinished++
@@ -139,6 +141,7 @@ func (k *kafkaModel) workOnce(pool *workerPool, until int64) bool {
 	if pool.running.Len() > 0 {
 		next = min(next, pool.running.Items[0].done)
 	}
+	pool.nextStart = next
 	if next >= until {
 		// Time stays where it is, because the member may still hand over records before the next completion.
 		return false
