@@ -241,6 +241,61 @@ func (k *kafkaModel) coordinate() {
 	k.nextTick = min(k.nextTick, nextStep)
 }
 
+// An evictionRisk is the earliest time at which a poll that a member has yet to make can get the member evicted.
+type evictionRisk struct {
+	member *member
+	from   int64
+}
+
+// skipIdleTicks postpones the next tick to the first one that has work to do, or else to the last one by until.
+//
+// Stable groups tick once per max.poll.interval.ms, only so that no member runs past the eviction of another. With 300
+// members and a record every 100 s, those ticks would visit 100 members for each record. Here, only a member that has
+// records runs, and only up to the earliest possible eviction. The others catch up at the tick.
+func (k *kafkaModel) skipIdleTicks(until int64) {
+	skipped := (until - k.nextTick) / k.MaxPollInterval
+	if skipped <= 0 || k.needsEveryTick() {
+		return
+	}
+	k.nextTick += skipped * k.MaxPollInterval
+	if len(k.events) > 0 {
+		k.nextTick = min(k.nextTick, k.events[0].at)
+	}
+	k.risks.Items = k.risks.Items[:0]
+	for i := range k.members {
+		m := &k.members[i]
+		k.nextTick = min(k.nextTick, m.evictedAt)
+		k.risks.Push(evictionRisk{m, k.earliestEviction(m, k.now)})
+	}
+	for k.risks.Items[0].from < k.nextTick && k.sim.err == nil {
+		first := &k.risks.Items[0]
+		k.consume(first.member, first.from)
+		k.nextTick = min(k.nextTick, first.member.evictedAt)
+		first.from = k.earliestEviction(first.member, first.from)
+		k.risks.FixTop()
+	}
+}
+
+// needsEveryTick reports whether a rebalance, a migration or a possible livelock is under way.
+func (k *kafkaModel) needsEveryTick() bool {
+	rebalancing := slices.ContainsFunc(k.groups, func(g *group) bool { return !g.stable })
+	return rebalancing || len(k.gates) > 0 || k.stalled > 0
+}
+
+// earliestEviction returns the earliest time at which a further poll can get a member evicted, or Unknown. The member
+// has been simulated up to now.
+func (k *kafkaModel) earliestEviction(m *member, now int64) int64 {
+	// With worker threads a poll takes no time, and the model evicts no member of a share group.
+	if m.pools != nil || k.Share {
+		return Unknown
+	}
+	poll := max(now, m.now, m.firstUnread())
+	if poll >= m.killedAt { // This includes a member without records, because no time is later than Unknown.
+		return Unknown
+	}
+	return poll + k.MaxPollInterval
+}
+
 // evictSlowMembers removes the members whose poll has exceeded max.poll.interval.ms, and asks for a tick when the
 // next one would.
 //

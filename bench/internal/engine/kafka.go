@@ -6,6 +6,7 @@ import (
 	"slices"
 	"sort"
 
+	"github.com/keyspread/keyspread/bench/internal/minheap"
 	"github.com/keyspread/keyspread/bench/sim"
 	"github.com/keyspread/keyspread/partition"
 )
@@ -63,6 +64,8 @@ type kafkaModel struct {
 	filled   []*partitionLog // scratch space for fetch
 	polled   []pollPart      // scratch space for polls
 
+	risks minheap.Heap[evictionRisk] // scratch space for skipIdleTicks
+
 	laneWork  map[lane]int64 // processing time of first deliveries; only with Concurrency
 	stalled   int            // evictions since the last commit that advanced an offset
 	reordered bool           // a worker pool has taken records out of arrival order
@@ -115,6 +118,7 @@ func newKafkaModel(s *Sim) (*kafkaModel, error) {
 	c := &s.config
 	k := &kafkaModel{Kafka: *c.Kafka, sim: s, logs: make([]partitionLog, s.layout.Slots())}
 	k.request.due = -1
+	k.risks.Less = func(a, b *evictionRisk) bool { return a.from < b.from }
 	k.laneWork = map[lane]int64{}
 	// The seed is the Timing and not Config.Seed, so that the same traffic can be run with different luck in the
 	// clients.
@@ -310,6 +314,7 @@ func valueOr(column []int32, i int, fallback int32) int32 {
 // run simulates the consumers up to until. All earlier records must be in the logs.
 func (k *kafkaModel) run(until int64) {
 	for k.sim.err == nil && k.nextTick <= until {
+		k.skipIdleTicks(until)
 		k.runMembers(k.nextTick)
 		k.coordinate()
 	}
@@ -379,6 +384,8 @@ func (k *kafkaModel) finish() {
 			k.giveUp()
 			break
 		}
+		// The end of the backlog is not known. Doubling the time reaches that end in a few rounds.
+		k.skipIdleTicks(2 * min(k.now, maxTime))
 		k.run(k.nextTick)
 	}
 	k.findFetchBound()

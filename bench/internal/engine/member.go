@@ -170,13 +170,7 @@ func (k *kafkaModel) nextRecords(m *member, until int64) (waited, at int64) {
 // fetch.max.wait.ms has passed. An idle consumer therefore gets a new record at once, and not at the next of some
 // regular polls.
 func (k *kafkaModel) answerTime(m *member, until int64) int64 {
-	// Find the time at which the first unread record reaches any of the member's partitions.
-	first := int64(Unknown)
-	for _, p := range m.partitions {
-		if p.position < p.end {
-			first = min(first, p.at(p.position).written)
-		}
-	}
+	first := m.firstUnread()
 	if first >= until {
 		return until
 	}
@@ -203,6 +197,17 @@ func (k *kafkaModel) answerTime(m *member, until int64) int64 {
 		return k.availableBytes(m, from+int64(i)*microsecond) >= k.FetchMinBytes
 	})
 	return from + int64(waited)*microsecond
+}
+
+// firstUnread returns when the first unread record reaches any of the member's partitions, or Unknown.
+func (m *member) firstUnread() int64 {
+	first := int64(Unknown)
+	for _, p := range m.partitions {
+		if p.position < p.end {
+			first = min(first, p.at(p.position).written)
+		}
+	}
+	return first
 }
 
 // availableBytes returns what the broker counts towards fetch.min.bytes at time t.
