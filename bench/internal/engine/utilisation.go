@@ -140,6 +140,9 @@ type tally struct{ sum, squares float64 }
 
 func (t tally) plus(u tally) tally { return tally{t.sum + u.sum, t.squares + u.squares} }
 
+// exceedsNoise reports whether there are enough records for a peak. Nine or fewer prove nothing; see [Sim.considerPeak].
+func (t tally) exceedsNoise() bool { return t.sum*t.sum > noiseMargin*noiseMargin*t.squares }
+
 // A peakMeter finds the [Peak] of one server, or of one of its lanes.
 type peakMeter struct {
 	server  int
@@ -177,6 +180,9 @@ func (s *Sim) addMeters() {
 	for i := range s.meters {
 		m := &s.meters[i]
 		m.peakMeter = peakMeter{server: i, threads: s.threads()}
+		// Room for two windows means that the used-up front is removed only about once per window. A lane's window
+		// starts without room, because in slow traffic every key gets a meter, and most keys have few records.
+		m.window.seconds = make([]arrivals, 0, 2*DefaultWindow/second)
 		// A key uses only one of several threads, so it can overload that thread while the server has room.
 		if m.threads > 1 && !s.kafka.NullKeys {
 			m.openLanes = map[lane]tally{}
@@ -252,10 +258,6 @@ func (s *Sim) addSecond(m *peakMeter, end int64, t tally) {
 
 // add appends a second, and drops those that ended at least length ns before it.
 func (w *slidingWindow) add(latest arrivals, length int64) {
-	if w.seconds == nil {
-		// Room for two windows means that the used-up front is removed only about once per window.
-		w.seconds = make([]arrivals, 0, 2*DefaultWindow/second)
-	}
 	if 2*w.first >= cap(w.seconds) { // Reusing the front keeps a long run free of allocations.
 		w.seconds = slices.Delete(w.seconds, 0, w.first)
 		w.first = 0
@@ -312,21 +314,25 @@ func (s *Sim) utilisation(m *peakMeter, from, to int64, size float64) float64 {
 // The levels work like the digits of a binary counter: each is updated half as often as the one below. All window
 // lengths together thus cost about two updates per second, and two tallies of memory per level.
 func (s *Sim) addToLevel(m *peakMeter, level int, index int64, t tally) {
-	if level == len(m.levels) {
-		return
-	}
-	l := &m.levels[level]
-	if index != l.index {
-		length := int64(second) << level
-		s.considerPeak(m, (l.index-1)*length, (l.index+1)*length, l.previous.plus(l.current))
-		s.addToLevel(m, level+1, l.index/2, l.current)
-		// After a gap, the interval before the new one had no arrivals.
-		if index != l.index+1 {
-			l.current = tally{}
+	for ; level < len(m.levels); level++ {
+		l := &m.levels[level]
+		if index == l.index {
+			l.current = l.current.plus(t)
+			return
 		}
-		*l = peakLevel{index: index, previous: l.current}
+		finishedIndex, finished := l.index, l.current
+		// In slow traffic, a record passes alone through many levels, so the test spares most of the calls.
+		if window := l.previous.plus(finished); window.exceedsNoise() {
+			length := int64(second) << level
+			s.considerPeak(m, (finishedIndex-1)*length, (finishedIndex+1)*length, window)
+		}
+		l.index, l.current = index, t
+		l.previous = tally{}
+		if index == finishedIndex+1 { // After a gap, the interval before the new one had no arrivals.
+			l.previous = finished
+		}
+		index, t = finishedIndex/2, finished
 	}
-	l.current = l.current.plus(t)
 }
 
 // closeMeter closes all open intervals at the end of the run.
@@ -366,9 +372,7 @@ func (s *Sim) closeLevels(m *peakMeter) {
 //
 // For records of different sizes, n is Kish's effective sample size, (Σ size)² / Σ size².
 func (s *Sim) considerPeak(m *peakMeter, from, to int64, t tally) {
-	root := t.sum / math.Sqrt(t.squares) // square root of the effective record count
-	// Nine records or fewer prove nothing. The negated form also skips an empty window, whose root is NaN.
-	if !(root > noiseMargin) || s.servers[m.server].member == noMember {
+	if !t.exceedsNoise() || s.servers[m.server].member == noMember {
 		return
 	}
 	// Time outside the run has no arrivals, and would dilute the window. At least a second remains if the run is that
@@ -376,6 +380,7 @@ func (s *Sim) considerPeak(m *peakMeter, from, to int64, t tally) {
 	to = min(to, s.config.Duration)
 	from = max(0, min(from, to-second))
 	utilisation := s.utilisation(m, from, to, t.sum)
+	root := t.sum / math.Sqrt(t.squares) // square root of the effective record count
 	certain := 1 - noiseMargin/root
 	if bound := utilisation * certain * certain; bound > m.peak.LowerBound {
 		m.peak = Peak{From: from, To: to, Utilisation: utilisation, LowerBound: bound}
