@@ -374,13 +374,21 @@ func (k *kafkaModel) assign(g *group, t int64) {
 	}
 }
 
-// grant returns the partitions of a member's target assignment that no other member still owns.
+// grantee returns the member that may own a partition now, or noMember.
 //
 // A partition must never have two owners. The cooperative protocol (KIP-429) and KIP-848 both withhold it from the new
 // owner until the old one has given it up. In an eager rebalance, all partitions are free by this point.
+func (k *kafkaModel) grantee(p *partitionLog) int32 {
+	if p.owner != nil && p.owner.id != k.target[p.slot] {
+		return noMember
+	}
+	return k.target[p.slot]
+}
+
+// grant returns the partitions of a member's target assignment that no other member still owns.
 func (k *kafkaModel) grant(m *member) (list []*partitionLog) {
 	for _, p := range m.group.logs {
-		if k.target[p.slot] == m.id && (p.owner == nil || p.owner == m) {
+		if k.grantee(p) == m.id {
 			list = append(list, p)
 		}
 	}
@@ -390,7 +398,12 @@ func (k *kafkaModel) grant(m *member) (list []*partitionLog) {
 // grantAll fixes what each member receives in this round. A partition that is freed later needs another round.
 func (k *kafkaModel) grantAll(g *group) {
 	for _, m := range g.members {
-		m.granted = k.grant(m)
+		m.granted = m.granted[:0]
+	}
+	for _, p := range g.logs {
+		if id := k.grantee(p); id != noMember {
+			k.members[id].granted = append(k.members[id].granted, p)
+		}
 	}
 }
 
