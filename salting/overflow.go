@@ -108,6 +108,7 @@ type OverflowProducer struct {
 	firstTarget int // the first slot of the separate topic, or 0
 
 	sets     [][keysPerSet]keyCount
+	inUse    []uint64  // has a bit for each set, which is 0 if all counts of the set are negligible
 	offered  []float64 // by usual slot, before any diversion; in the unit of the key counts, and with their decay
 	setShift int       // a key's set is its hash without so many low bits
 	agedAt   int64     // when the key counts last decayed
@@ -154,6 +155,7 @@ func (o Overflow) newProducer(partitions int) *OverflowProducer {
 		budget:   o.PartitionRate / 1e9,
 		slots:    make([]slotLoad, partitions+o.Topic.Partitions),
 		sets:     make([][keysPerSet]keyCount, 1<<setBits),
+		inUse:    make([]uint64, 1<<setBits/64),
 		offered:  make([]float64, partitions),
 		setShift: 32 - setBits,
 		seed:     o.Seed,
@@ -318,7 +320,9 @@ func elapsed(from, to int64) float64 { return float64(max(0, to-from)) }
 
 // countKey adds a record to its key's count, and returns that. It returns 0 for a key that is too rare to be counted.
 func (p *OverflowProducer) countKey(hash uint32, amount float64) float64 {
-	set := &p.sets[hash>>p.setShift]
+	index := hash >> p.setShift
+	p.inUse[index/64] |= 1 << (index % 64)
+	set := &p.sets[index]
 	smallest := &set[0]
 	for i := range set {
 		if set[i].hash == hash {
@@ -338,15 +342,31 @@ func (p *OverflowProducer) countKey(hash uint32, amount float64) float64 {
 	return 0
 }
 
+// negligibleCount is a count that rounding removes when one record or byte is added. Forgetting such a count
+// changes no later count, so the Java port can age every set and still agree.
+const negligibleCount = 0x1p-53
+
+// ageKeys lets the counts decay for age ns. In slow traffic that happens for every record, so only the sets in use are
+// visited.
 func (p *OverflowProducer) ageKeys(age float64) {
 	keyDecay := float64(keyDecays * p.decay)
 	kept := keyDecay / (keyDecay + age)
 	for i := range p.offered {
 		p.offered[i] *= kept
 	}
-	for i := range p.sets {
-		for j := range p.sets[i] {
-			p.sets[i][j].amount *= kept
+	for word, left := range p.inUse {
+		for ; left != 0; left &= left - 1 {
+			bit := bits.TrailingZeros64(left)
+			set := &p.sets[64*word+bit]
+			var total float64
+			for i := range set {
+				set[i].amount *= kept
+				total += set[i].amount
+			}
+			if total < negligibleCount {
+				*set = [keysPerSet]keyCount{}
+				p.inUse[word] &^= 1 << bit
+			}
 		}
 	}
 }

@@ -149,6 +149,17 @@ func TestOverflowKeysCompeteForFourPlaces(t *testing.T) {
 	assert.Equal(t, p.offered[0], 1.5)
 }
 
+// In slow traffic, every record ages the counts. That must not visit the sets of keys that have long been silent.
+func TestOverflowAgesOnlyRecentKeys(t *testing.T) {
+	p := producerOf(t, Overflow{KeyRate: 1}, 1)
+	for set := range int64(len(p.sets)) {
+		p.place(set<<p.setShift, 0, 0, set*60*second)
+	}
+	// A minute leaves 2⁻⁴ of a count, so the last 14 keys have the counts 2⁻⁵² to 1.
+	assert.DeepEqual(t, p.inUse, []uint64{0, 0, 0, (1<<14 - 1) << (64 - 14)})
+	assert.Equal(t, p.sets[len(p.sets)-14][0].amount, 0x1p-52)
+}
+
 // A set takes 64 bytes, so these are the documented 16 KiB to 4 MiB.
 func TestOverflowHasFourSetsPerPartition(t *testing.T) {
 	for partitions, sets := range map[int]int{1: 256, 64: 256, 65: 512, 16_385: 65_536} {
