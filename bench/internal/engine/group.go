@@ -38,7 +38,7 @@ type group struct {
 type membership struct {
 	step       step
 	heartbeats timer           // a working member learns of a rebalance only from the answer to a heartbeat
-	noticeAt   int64           // when the member next hears from the coordinator
+	noticeAt   int64           // when the member next hears news from the coordinator, or Unknown
 	outdated   bool            // a new round has started, so the member's SyncGroup request fails
 	leaving    bool            // the member shuts down after its current poll
 	granted    []*partitionLog // the assignment that the member has yet to apply

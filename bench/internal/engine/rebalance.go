@@ -17,6 +17,17 @@ import (
 func (k *kafkaModel) rebalance(g *group, t int64) {
 	g.stable = false
 	g.stale = false
+	if k.Protocol == sim.ServerSide { // The coordinator does not wait for anybody.
+		k.assign(g, t)
+		for _, m := range g.members {
+			m.noticeAt = Unknown
+			if m.step == syncing { // The assignment that the member has yet to apply may be out of date.
+				m.awaitHeartbeat(t)
+			}
+		}
+		k.announceMoves(g, t)
+		return
+	}
 	if g.joining {
 		return
 	}
@@ -26,12 +37,30 @@ func (k *kafkaModel) rebalance(g *group, t int64) {
 		// The previous round is void for a member that has not received its assignment.
 		m.outdated = m.step == joined || m.step == syncing && !g.assigned
 	}
-	if k.Protocol == sim.ServerSide { // The coordinator does not wait for anybody.
-		k.assign(g, t)
-	} else {
-		g.joining = true
+	g.joining = true
+}
+
+// announceMoves schedules a heartbeat for each KIP-848 member that has to give up a partition, or waits for one.
+//
+// The answers to all other heartbeats change nothing, so those heartbeats get no tick. A group can wait for hours for
+// one slow poll, while every member sends a heartbeat every 5 s.
+func (k *kafkaModel) announceMoves(g *group, t int64) {
+	for _, p := range g.logs {
+		target := k.target[p.slot]
+		if p.owner != nil && p.owner.id == target {
+			continue
+		}
+		if target != noMember {
+			k.members[target].awaitHeartbeat(t)
+		}
+		if p.owner != nil {
+			p.owner.awaitHeartbeat(t)
+		}
 	}
 }
+
+// awaitHeartbeat makes the coordinator answer the member's first heartbeat from time t on, unless an earlier one is due.
+func (m *member) awaitHeartbeat(t int64) { m.noticeAt = min(m.noticeAt, m.heartbeats.next(t)) }
 
 // step advances a rebalance by one tick.
 func (k *kafkaModel) step(g *group) {
@@ -65,8 +94,7 @@ func (g *group) allJoined() bool {
 // answerHeartbeat tells a KIP-848 member which partitions it may have now. If that is a change, it syncs.
 func (k *kafkaModel) answerHeartbeat(m *member) {
 	m.granted = k.grant(m)
-	// The +1 skips the heartbeat that is being answered.
-	m.noticeAt = m.heartbeats.next(k.now + 1)
+	m.noticeAt = Unknown
 	// Comparing the counts finds a revoked partition. If one is revoked and another added, the counts are equal, but
 	// the added partition has no owner.
 	unowned := func(p *partitionLog) bool { return p.owner == nil }
@@ -135,6 +163,7 @@ func (k *kafkaModel) finishSync(m *member) {
 	revoked := k.apply(m, m.granted, commit)
 	m.step = working
 	if k.Protocol == sim.ServerSide {
+		k.announceMoves(m.group, m.now+1) // The +1 skips a heartbeat that has just been answered.
 		return
 	}
 	// The end of a classic round restarts the member's timers.
@@ -219,7 +248,7 @@ func (k *kafkaModel) nextStep(g *group) int64 {
 
 // nextMove returns when a member can next take part in the rebalance, or Unknown if it waits for others.
 //
-// m.now is the start of the member's next poll, and m.noticeAt its next heartbeat.
+// m.now is the start of the member's next poll, and m.noticeAt its next heartbeat that brings news.
 func (k *kafkaModel) nextMove(m *member) int64 {
 	g := m.group
 	switch {
