@@ -14,3 +14,6 @@ func (s *Sim) Advance(now int64) {
 		s.enterPhase(s.phase + 1)
 	}
 }
+
+// Steps returns how often the Kafka model has visited a member or made a commit.
+func (s *Sim) Steps() int64 { return s.kafka.steps }

@@ -378,3 +378,44 @@ func TestKafkaModelMemory(t *testing.T) {
 	assert.NilError(t, s.Finish())
 	assert.Assert(t, heap[1] < 2*heap[0], "the heap grew from %d to %d bytes", heap[0], heap[1])
 }
+
+// The same records must take about the same work, whether they are spread over hours or over months.
+func TestWorkFollowsRecords(t *testing.T) {
+	const members, records = 20, 400
+	for name, change := range map[string]func(*engine.Config){
+		"one thread":          func(c *engine.Config) { c.Service.Rate *= 100 }, // No poll is long enough for an eviction.
+		"threads":             func(c *engine.Config) { c.Kafka.Concurrency, c.Kafka.Buffer = 4, 100 },
+		"parallel partitions": func(c *engine.Config) { c.ParallelPartitions = true },
+		"fair queuing":        func(c *engine.Config) { c.Fair = &fairqueue.Options{Quantum: 1e13} },
+		"a share group":       func(c *engine.Config) { c.Kafka.Share = true },
+		"a backlog after the traffic": func(c *engine.Config) {
+			c.Kafka.Concurrency, c.Kafka.Buffer = 4, 2
+			c.Duration /= 1000
+		},
+		"KIP-848 waits for a slow poll": func(c *engine.Config) {
+			c.Kafka.Protocol, c.Kafka.MaxPollInterval = sim.ServerSide, c.Duration/records
+			c.Stops = []sim.Stop{{Member: 0, From: 1000 * milli, Rebalance: true}}
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			steps := func(stretch int64) int64 {
+				c := kafkaConfig(members, members)
+				c.Duration = records * 60_000 * milli * stretch
+				c.Service.Rate = 0.2 / float64(stretch)
+				change(&c)
+				s, err := engine.New(c)
+				assert.NilError(t, err)
+				for i := range int32(records) {
+					record := partition.Batch{Time: []int64{c.Duration / records * int64(i)}, Key: []int32{0}}
+					s.Push(&record, []int32{i % members})
+				}
+				assert.NilError(t, s.Finish())
+				return s.Steps()
+			}
+			short, long := steps(1), steps(1000)
+			assert.Check(t, long <= 2*short, "%d steps became %d", short, long)
+			// A record needs a few visits and commits of its own member, but no visit to every member.
+			assert.Check(t, long >= records && long < records*members/2, "%d steps for %d records", long, records)
+		})
+	}
+}
