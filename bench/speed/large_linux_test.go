@@ -23,6 +23,7 @@ import (
 // A usage is what a program has needed.
 type usage struct {
 	wall float64 // seconds
+	user float64 // seconds of processor time in user mode
 	peak float64 // resident memory in MB
 }
 
@@ -35,7 +36,11 @@ func run(b *testing.B, dir, program string, args ...string) usage {
 	output, err := cmd.CombinedOutput()
 	assert.NilError(b, err, "%s\n%s", cmd, output)
 	kibibytes := cmd.ProcessState.SysUsage().(*syscall.Rusage).Maxrss
-	return usage{wall: time.Since(start).Seconds(), peak: float64(kibibytes) * 1024 / 1e6}
+	return usage{
+		wall: time.Since(start).Seconds(),
+		user: cmd.ProcessState.UserTime().Seconds(),
+		peak: float64(kibibytes) * 1024 / 1e6,
+	}
 }
 
 func build(b *testing.B) (program string) {
@@ -99,6 +104,40 @@ func BenchmarkComparison(b *testing.B) {
 	b.ReportMetric(table.wall/rows.wall, "x-single-runs")
 	b.ReportMetric(table.peak, "peak-MB")
 	b.ReportMetric(table.wall*1e9/float64(b.N), "ns/op")
+}
+
+// BenchmarkSlowRecords compares the processor time of a plan for slow records with that of the same request 1,000 times
+// faster.
+func BenchmarkSlowRecords(b *testing.B) {
+	const speedup = 1000
+	program, dir := build(b), b.TempDir()
+	for _, request := range []struct {
+		name       string
+		rate       float64 // records/s
+		processing time.Duration
+		args       string
+	}{
+		{"100-partitions", 0.05, time.Minute, "-p 100"},
+		{"300-partitions", 0.01, time.Minute, "-p 300"},
+		{"new-topic", 0.05, time.Minute, ""},
+		{"share-group", 0.05, time.Minute, "-p 100 --ordered-by none"},
+		{"one-thread", 0.1, 6 * time.Minute, "-p 7 --client spring-kafka --max-threads 1"},
+		{"review", 0.1, time.Minute, "keys=10k,top-key=10% -p 12 --allow-reorder -o review.html"},
+	} {
+		b.Run("request="+request.name, func(b *testing.B) {
+			plan := func(rate float64, processing time.Duration) float64 {
+				command := fmt.Sprintf("plan %s --rate %g/s --processing-time %s", request.args, rate, processing)
+				return run(b, dir, program, strings.Fields(command)...).user
+			}
+			var slow, fast float64
+			for b.Loop() {
+				slow += plan(request.rate, request.processing)
+				fast += plan(request.rate*speedup, request.processing/speedup)
+			}
+			b.ReportMetric(slow/fast, "x-fast")
+			b.ReportMetric(slow*1e9/float64(b.N), "ns/op")
+		})
+	}
 }
 
 // writeKeys returns a directory with keys.csv.

@@ -67,6 +67,8 @@ describe 'a review of 1 M keys, with all remedies' 'peak-MB=at the peak'
 run bench/speed PlanMemory 1x
 describe 'a review of 5 M described keys' 'x-file=a file of 1 M keys'
 run bench/speed 'Description$' 1x
+describe 'a plan for records that take a minute' 'x-fast=the same request 1,000 times faster'
+run bench/speed 'SlowRecords/request=100-partitions' 1x
 describe 'simulate, for 8 strategies, 3 counts and 1 M keys' 'x-single-runs=24 single runs' 'peak-MB=at the peak'
 run bench/speed 'Comparison$' 1x
 describe 'one simulated strategy, without the workload' 'B/key=per key'
