@@ -30,7 +30,7 @@ func hostileDocument() *Document {
 	d := &Document{
 		Title: s, Summary: []string{s}, Notes: []string{s}, Details: []string{s}, Basis: s,
 		Verbose: true, Result: map[string]string{"a": s},
-		Findings:   []Finding{{"code", finding.Warning, s}, {"code", finding.Note, s}},
+		Findings:   []Finding{{Code: "code", Severity: finding.Warning, Text: s}, {Code: "code", Severity: finding.Note, Text: s}},
 		Charts:     []*Chart{{Title: s, Link: "my figures/(a).svg"}},
 		Benchmarks: []Benchmark{{s, []BenchmarkValue{{"imbalance", "lower", 1.25}}}},
 		Gauges:     []Gauge{{"depth", "Records.", map[string]string{"class": s}, 3}},

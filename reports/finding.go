@@ -11,6 +11,7 @@ type Finding struct {
 	Code     finding.Code     // identifies the finding for programs
 	Severity finding.Severity // decides whether and where the text is shown
 	Text     string           // what could go wrong, and what to do
+	Leads    bool             // the warning comes before the answer, because every figure depends on it
 }
 
 // AllFindings returns the findings of d and its sections once each, the most severe first.
@@ -47,7 +48,7 @@ const BlockedPrefix = "No reliable answer: "
 // A Page is a document as people read it.
 type Page struct {
 	*Document          // shared unless the page is blocked, because a streamed table adds its notes at the end
-	Summary   []string // that of the document, after any warning about the coverage
+	Summary   []string // that of the document, after any warning that leads
 	Blocked   bool     // Summary holds blockers instead of a verdict
 	Warnings  []string // of this page, unless an earlier one has them
 	Details   []string // those of the document, and its findings that are notes
@@ -71,7 +72,7 @@ func (d *Document) page(blocked bool, shown map[Finding]bool) *Page {
 	for _, f := range d.Findings {
 		switch {
 		case shown[f]:
-		case f.Code == finding.Coverage && f.Severity == finding.Warning && !blocked: // Every figure depends on it.
+		case f.Leads && !blocked:
 			leads = append(leads, f.Text)
 		default:
 			fresh = append(fresh, f)

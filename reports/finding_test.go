@@ -15,7 +15,7 @@ func blockedDocument() *Document {
 	d.Summary = []string{"VERDICT"}
 	d.Procedure = Procedure{Steps: []Step{{Text: "VERDICT"}}, Undo: "VERDICT"}
 	d.Command = "VERDICT"
-	d.Sections = []*Document{{Summary: []string{"VERDICT"}, Findings: []Finding{{"doubt", finding.Blocker, "DOUBT"}}}}
+	d.Sections = []*Document{{Summary: []string{"VERDICT"}, Findings: []Finding{{Code: "doubt", Severity: finding.Blocker, Text: "DOUBT"}}}}
 	return d
 }
 
@@ -44,7 +44,7 @@ func TestFindingsInJSON(t *testing.T) {
 }
 
 func TestOnlyVerboseOutputHasNotes(t *testing.T) {
-	d := &Document{Summary: []string{"Fine."}, Findings: []Finding{{"a", finding.Note, "N."}, {"b", finding.Warning, "W."}}}
+	d := &Document{Summary: []string{"Fine."}, Findings: []Finding{{Code: "a", Severity: finding.Note, Text: "N."}, {Code: "b", Severity: finding.Warning, Text: "W."}}}
 	d.VerboseHint = "There is more."
 	assert.Equal(t, encode(t, Text, d), "Fine.\n\nWarning: W.\nThere is more.\n")
 	d.Verbose = true
@@ -52,7 +52,7 @@ func TestOnlyVerboseOutputHasNotes(t *testing.T) {
 }
 
 func TestStepsFollowTheWarnings(t *testing.T) {
-	d := &Document{Findings: []Finding{{"a", finding.Warning, "W."}}, Basis: "B."}
+	d := &Document{Findings: []Finding{{Code: "a", Severity: finding.Warning, Text: "W."}}, Basis: "B."}
 	d.Steps = []Step{{Text: "Run.", Command: "ls --all\x1b"}, {Text: "Set.", Properties: []string{"a=1", "b=\n"}}}
 	d.Undo = "U."
 	assert.Equal(t, encode(t, Text, d), `Warning: W.

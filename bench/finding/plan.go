@@ -32,7 +32,8 @@ const (
 	// As a warning, it has the relative error of the partition loads in Value. It is a blocker if the noise of a
 	// sampled scan may decide the answer. Subject is then "bytes" if the loads are bytes, which no sample can show.
 	NoisyPlan Code = "noisy-plan"
-	// ShortTrace means that the trace covers only Duration, which is at most one window.
+	// ShortTrace means that the trace covers only Duration, which is at most one window. If Value is set, the
+	// trace is instead too short for the daily peak, and has supplied that peak factor.
 	ShortTrace Code = "short-trace"
 	// HiddenBursts means that the traffic lacks the exact time of some records. Duration, if set, is the step of its
 	// times. Total, if set, is the number of records, of which Count have no usable time. Otherwise the traffic lists

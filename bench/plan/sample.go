@@ -3,7 +3,6 @@ package plan
 import (
 	"cmp"
 	"errors"
-	"fmt"
 	"iter"
 	"math"
 	"slices"
@@ -102,25 +101,28 @@ func newSample(source source, d *Demand) sample {
 const sampleFactor = 2
 
 // PeakFactor returns the rate in the busiest window of recorded traffic, divided by the mean rate. It reads d.Rate as
-// the mean of the topic, of which the traffic may be a sample. The error says why the times show no daily peak.
-func PeakFactor(t *traffic.Traffic, d Demand) (float64, error) {
+// the mean of the topic, of which the traffic may be a sample. There is a doubt if the traffic covers less than a day.
+// The error says why the times show no peak at all.
+func PeakFactor(t *traffic.Traffic, d Demand) (factor float64, doubts []finding.Finding, err error) {
 	const peakLasts = 2 * time.Hour // A longer window would average a daily peak with the quieter hours around it.
 	source, unusable, err := newSource(t, partition.Topic{}, 0)
 	if err != nil || unusable != "" {
-		return 0, cmp.Or(err, errors.New(unusable))
+		return 0, nil, cmp.Or(err, errors.New(unusable))
 	}
 	d.setDefaults()
 	s := newSample(source, &d)
 	switch _, hidden := s.hiddenPeak(d.window()); {
 	case s.origin != nil || !s.timed() || s.peak() == 0:
-		return 0, errors.New("the input has no timestamps to show the peak")
-	case !s.coversDay():
-		return 0, fmt.Errorf("the input covers only %s of a day", units.FormatSeconds(float64(s.duration())/1e9))
-	case hidden || s.widened && s.width > int64(peakLasts) || s.width >= int64(units.Day):
-		return 0, errors.New("the times of the input are too few or too coarse to show the peak")
+		return 0, nil, errors.New("the input has no timestamps to show the peak")
+	case hidden || s.widened && s.width > int64(peakLasts) || s.width >= min(s.duration(), int64(units.Day)):
+		return 0, nil, errors.New("the times of the input are too few or too coarse to show the peak")
 	}
 	_, sum := s.totals()
-	return max(1, s.peak()/sum.rate*float64(s.duration())/float64(s.width)), nil
+	factor = max(1, s.peak()/sum.rate*float64(s.duration())/float64(s.width))
+	if !s.coversDay() {
+		doubts = []finding.Finding{{Code: finding.ShortTrace, Duration: time.Duration(s.duration()), Value: factor}}
+	}
+	return factor, doubts, nil
 }
 
 // duration is the length without stray timestamps. Unlike covered, it keeps a quiet night at either end.

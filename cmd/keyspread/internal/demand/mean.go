@@ -1,6 +1,7 @@
 package demand
 
 import (
+	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
@@ -23,14 +24,17 @@ func (m Mean) Refuse() error {
 
 // RaiseToPeak multiplies d.Rate by the peak factor of the traffic, and sets d.PeakFactor. A factor that d already has
 // from a saved plan is never lowered, because the traffic may be from a quiet day. Without either factor, the result is
-// a usage error. An empty Mean changes nothing.
+// a usage error. Any doubt about the factor is added to t. An empty Mean changes nothing.
 func (m Mean) RaiseToPeak(d *plan.Demand, t *traffic.Traffic) error {
 	if m == "" {
 		return nil
 	}
-	factor, err := plan.PeakFactor(t, *d)
+	factor, doubts, err := plan.PeakFactor(t, *d)
 	if err != nil && d.PeakFactor == 0 {
 		return exit.Usagef("--rate: %s is a mean, and %v; %s", m, err, giveFactor)
+	}
+	if d.PeakFactor == 0 {
+		t.Findings = finding.Merge(t.Findings, doubts)
 	}
 	d.PeakFactor = max(d.PeakFactor, factor)
 	d.Rate *= d.PeakFactor

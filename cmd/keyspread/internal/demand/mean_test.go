@@ -42,20 +42,22 @@ func TestRaiseToPeak(t *testing.T) {
 		"a sample":            {length: day, step: time.Minute, records: 10, want: 5.6},
 		"lower saved factor":  {length: day, step: time.Minute, records: 1000, saved: 2, want: 5.6},
 		"higher saved factor": {length: day, step: time.Minute, records: 1000, saved: 8, want: 8},
-		"half a day":          {length: day / 2, step: time.Minute, records: 1000, failure: "covers only"},
+		"half a day":          {length: day / 2, step: time.Minute, records: 1000, want: 7.0 * 12 / 18},
 		"a tiny sample":       {length: day, step: time.Minute, records: 1, failure: "too few"},
 		"dates":               {length: 7 * day, step: day, records: 1000, failure: "too coarse"},
 		"one time":            {length: day, step: day, records: 1000, failure: "no timestamps"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			d := plan.Demand{Rate: 100, PeakFactor: c.saved}
-			err := Mean("8.64M/day").RaiseToPeak(&d, withBusyHour(t, c.length, c.step, c.records))
+			trace := withBusyHour(t, c.length, c.step, c.records)
+			err := Mean("8.64M/day").RaiseToPeak(&d, trace)
 			if c.failure != "" {
 				assert.ErrorContains(t, err, c.failure)
 				return
 			}
 			assert.NilError(t, err)
 			assert.Check(t, scalar.EqualWithinRel(d.PeakFactor, c.want, 1e-9), d.PeakFactor)
+			assert.Equal(t, len(trace.Findings) == 1, c.length < day)
 			assert.Equal(t, d.Rate, 100*d.PeakFactor)
 		})
 	}

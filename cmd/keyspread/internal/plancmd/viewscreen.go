@@ -162,7 +162,7 @@ func (s *PlanScreen) document(parts screenParts) *reports.Document {
 	warnings := 0
 	for _, f := range findings {
 		// A peak or keys that were not read can change the whole plan, so they are never left out.
-		optional := f.Severity == finding.Warning && f.Code != scan.UnreadPeak && f.Code != finding.Coverage
+		optional := f.Severity == finding.Warning && f.Code != scan.UnreadPeak && !f.Leads
 		if optional {
 			warnings++
 		}

@@ -154,7 +154,9 @@ func execute(source string, f finding.Finding) string {
 // Findings words the findings in the lists, once each.
 func Findings(flags remedy.Flags, lists ...[]finding.Finding) (worded []reports.Finding) {
 	for _, f := range finding.Merge(lists...) {
-		worded = append(worded, reports.Finding{Code: f.Code, Severity: f.Severity, Text: Sentence(flags, f)})
+		scalesAll := f.Code == finding.Coverage || f.Code == finding.ShortTrace && f.Value > 0
+		leads := scalesAll && f.Severity == finding.Warning
+		worded = append(worded, reports.Finding{Code: f.Code, Severity: f.Severity, Text: Sentence(flags, f), Leads: leads})
 	}
 	return worded
 }

@@ -349,10 +349,11 @@ var wordings = Table{
 		},
 	},
 	finding.ShortTrace: {
-		Risk: "The trace covers only {{seconds .Duration}}, so it may miss the peak.",
+		Risk: "The trace covers only {{seconds .Duration}}, so " +
+			`{{if .Value}}its peak factor of {{printf "%.3g" .Value}} may be far too low for a day{{else}}it may miss the peak{{end}}.`,
 		Remedies: []remedy.Remedy{
 			{Text: "use a longer one"},
-			{Text: "plan with --rate", Flag: "rate", Or: true},
+			{Text: "{{if .Value}}add the factor, as in --peak-factor 3{{else}}plan with --rate{{end}}", Flag: "rate", Or: true},
 		},
 	},
 	finding.HiddenBursts: {
