@@ -248,6 +248,10 @@ func (s *search) tryThreads(a allocation) {
 		if !s.admits(&c) || !s.routerHasRoom(a) {
 			continue
 		}
+		c.written = f.writtenAtLeast()
+		if !s.admits(&c) {
+			continue
+		}
 		c.risk = f.risk(a)
 		if !s.admits(&c) {
 			continue
@@ -279,6 +283,7 @@ type figures struct {
 	placed          func() allocation // see ranker.typical
 	consumerAtLeast func() float64    // lower bound for the rate of the busiest consumer
 	consumer        func() float64    // that rate itself, which for a trace takes a pass over all records
+	writtenAtLeast  func() float64    // lower bound for written
 	written         func() float64    // utilisation of the busiest partition's write limit
 	reordered       func() float64    // share of the records
 	trialPeaks      func() []float64  // rate of the busiest consumer in each trial
@@ -297,6 +302,7 @@ func (r ranker) figures(choice Choice, a allocation) *figures {
 		placed:          placed,
 		consumerAtLeast: sync.OnceValue(func() float64 { return r.rateAtLeast(a, r.owners(a)) }),
 		consumer:        sync.OnceValue(func() float64 { return r.busiestConsumer(placed()) }),
+		writtenAtLeast:  sync.OnceValue(func() float64 { return r.writtenAtLeast(a) }),
 		written:         sync.OnceValue(func() float64 { return r.writeUtilisation(placed()) }),
 		reordered:       sync.OnceValue(func() float64 { return r.reorderedShare(a) }),
 		trialPeaks: sync.OnceValue(func() []float64 {
@@ -308,6 +314,16 @@ func (r ranker) figures(choice Choice, a allocation) *figures {
 		f.largestKey = r.busiestKey(a)
 	}
 	return f
+}
+
+// writtenAtLeast lets the search for a larger topic reject the counts that break the write limit, before it finds the median
+// names for each group. The result is 0 where no quick bound is at hand.
+func (r ranker) writtenAtLeast(a allocation) float64 {
+	limit := r.demand.writeRate()
+	if math.IsInf(limit, 1) || r.isNew || r.demand.isGiven(a.partitions) || r.inBytes != nil || r.hasExactRates(a) {
+		return 0
+	}
+	return r.expectedRate(a, a.eachPartition()) / limit
 }
 
 // inTrials returns an allocation as the trials find it. The group of a new topic has one consumer down. The remedies
