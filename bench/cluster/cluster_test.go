@@ -59,7 +59,7 @@ func TestDisk(t *testing.T) {
 		"unknown keys": {cluster.Traffic{RetentionSeconds: 1e6, Compacted: true}, 2e12, 0, true},
 		"known keys":   {cluster.Traffic{RetentionSeconds: 1e6, Compacted: true, LiveBytes: 4e8}, compacted, 4e8, false},
 		"no retention": {cluster.Traffic{Compacted: true, LiveBytes: 4e8, MeanIsBound: true}, compacted, 4e8, false},
-		"soon deleted": {cluster.Traffic{RetentionSeconds: 1, Compacted: true, LiveBytes: 4e8}, 2e6, 2e6, false},
+		"idle keys":    {cluster.Traffic{RetentionSeconds: 1, Compacted: true, LiveBytes: 4e8}, compacted, 4e8, false},
 	} {
 		c.traffic.Mean, c.traffic.Bytes = []float64{1e6, 1e6}, true
 		b := empty.Grow(2).Load(c.traffic).Brokers[0]

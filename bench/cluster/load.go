@@ -31,11 +31,8 @@ func (t Traffic) disk(partition int) (size, live float64, atMost bool) {
 		return written, 0, written > 0 && (t.MeanIsBound || t.Compacted)
 	}
 	live = t.LiveBytes / float64(len(t.Mean)) // Hashing spreads the keys evenly, however uneven their rates are.
-	compacted := dirtyFactor*live + segmentBytes
-	if t.RetentionSeconds > 0 && written < compacted {
-		return written, min(live, written), t.MeanIsBound
-	}
-	return compacted, live, false
+	// The retention time is no bound, because it removes no key unless cleanup.policy also includes delete.
+	return dirtyFactor*live + segmentBytes, live, false
 }
 
 // A Report gives the load on each broker.
