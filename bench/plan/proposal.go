@@ -359,12 +359,11 @@ func (p *planner) brokers(a allocation) *cluster.Report {
 	t := newEstimate(s, p.digests, scale, 0)
 	totals, _ := s.totals()
 	mean := ratesOf(t.byPartition(a, totals))
-	windows := float64(s.duration()) / float64(s.width)
+	perWindow := p.sample.mean()
 	if d.PeakFactor > 0 { // The stated mean replaces that of the sample.
-		_, sum := p.sample.totals()
-		windows = sum.rate / p.sample.peak() * d.PeakFactor
+		perWindow = p.sample.peak() / d.PeakFactor
 	}
-	floats.Scale(scale/windows, mean)
+	floats.Scale(scale*perWindow/p.sum.rate, mean)
 	return p.demand.Cluster.Grow(a.partitions).Load(cluster.Traffic{
 		Peak: t.partitionRates(a), Mean: mean, MeanIsBound: d.PeakFactor == 0 && !s.coversDay(),
 		Compacted: d.Compacted, LiveBytes: d.LiveBytes,

@@ -117,12 +117,29 @@ func PeakFactor(t *traffic.Traffic, d Demand) (factor float64, doubts []finding.
 	case hidden || s.widened && s.width > int64(peakLasts) || s.width >= min(s.duration(), int64(units.Day)):
 		return 0, nil, errors.New("the times of the input are too few or too coarse to show the peak")
 	}
-	_, sum := s.totals()
-	factor = max(1, s.peak()/sum.rate*float64(s.duration())/float64(s.width))
+	factor = max(1, s.peak()/s.mean())
 	if !s.coversDay() {
 		doubts = []finding.Finding{{Code: finding.ShortTrace, Duration: time.Duration(s.duration()), Value: factor}}
 	}
 	return factor, doubts, nil
+}
+
+// mean returns the amount in an average window. Of a long recording, only whole days count: two working days and the
+// one night between them would give a mean that is half too high.
+func (s sample) mean() float64 {
+	period := s.duration()
+	days := time.Duration(period + int64(missingOfDay)).Truncate(units.Day)
+	cuts := s.coversDay() && int64(days) < period && !s.hasStrayTimes()
+	if cuts {
+		period = int64(days)
+	}
+	var amount float64
+	for _, row := range s.rows {
+		if !cuts || row.Time-s.rows[0].Time < period {
+			amount += s.amount(row)
+		}
+	}
+	return amount * float64(s.width) / float64(period)
 }
 
 // duration is the length without stray timestamps. Unlike covered, it keeps a quiet night at either end.
@@ -133,8 +150,13 @@ func (s sample) duration() int64 {
 	return s.length()
 }
 
-// coversDay reports whether a recording has a daily cycle. An hour may be missing, which changes the mean by about 4%.
-func (s sample) coversDay() bool { return s.origin == nil && s.duration() >= int64(23*time.Hour) }
+// missingOfDay is how much of a day a recording may lack. That changes the mean by about 4%.
+const missingOfDay = time.Hour
+
+// coversDay reports whether a recording has a daily cycle.
+func (s sample) coversDay() bool {
+	return s.origin == nil && s.duration() >= int64(units.Day-missingOfDay)
+}
 
 // useTimeline replaces one row per key with rows per bucket.
 func (s *sample) useTimeline(t *traffic.Timeline, keys *partition.KeyTable) {

@@ -39,6 +39,7 @@ func TestRaiseToPeak(t *testing.T) {
 		failure      string
 	}{
 		"a day":               {length: day, step: time.Minute, records: 1000, want: 5.6},
+		"a day and two hours": {length: day + 2*time.Hour, step: time.Minute, records: 1000, want: 5.6},
 		"a sample":            {length: day, step: time.Minute, records: 10, want: 5.6},
 		"lower saved factor":  {length: day, step: time.Minute, records: 1000, saved: 2, want: 5.6},
 		"higher saved factor": {length: day, step: time.Minute, records: 1000, saved: 8, want: 8},
