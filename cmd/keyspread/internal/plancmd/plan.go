@@ -214,8 +214,10 @@ func (o *Request) publish(a *plan.Advice) (*File, error) {
 	best := a.Plans[0]
 	file := &File{
 		Schema: deploy.Schema, Topic: o.Name, Input: input.Name(o.Path), Basis: "simulated", Advice: a,
-		Hashing: o.topic, Groups: planned, Source: o.origin(), StatedRate: o.Stated.Rate,
+		Hashing: o.topic, Groups: planned, Source: o.origin(),
 	}
+	// After a plan from a mean, the user could take --rate for a mean again.
+	file.StatedRate = o.Stated.Rate && (o.Base == nil || o.Base.Demand.PeakFactor == 0)
 	file.markInvented(o.traffic)
 	if !best.Feasible {
 		file.Site = o.site(a, false) // A refusal can have the steps to a new topic.

@@ -39,7 +39,7 @@ type File struct {
 	Basis  string              `json:"basis"`            // always "simulated"
 	*plan.Advice
 	steps.Groups
-	StatedRate bool            `json:"-"` // the rate comes from the user, and not from the input
+	StatedRate bool            `json:"-"` // the user has given the rate, and knows whether that is a peak
 	Hashing    partition.Topic `json:"-"` // the client and key encoding, also without a Plan
 
 	Site              steps.Site `json:"-"`
