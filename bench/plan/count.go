@@ -45,13 +45,13 @@ func (r ranker) newTopic(ctx context.Context, choice Choice) *candidate {
 }
 
 // resize gives the cheapest candidate for an existing topic the sizes of a plan. A topic that grows gets the given count,
-// because a second repartition costs as much as the first. A group that changes anyway must be able to lose a consumer.
-// The result keeps the cost of the candidate, by which the remedy is chosen.
+// because a second repartition costs as much as the first. A group that changes anyway is within the limit and can
+// lose a consumer, if any group on its count does. The result keeps the cost by which the remedy is chosen.
 func (r ranker) resize(ctx context.Context, c *candidate, count int) *candidate {
 	d := r.demand
 	addsThreads := c.threads > d.threadsToday()
 	sameGroup := c.choice == Today || c.members() == d.groupToday() && !addsThreads
-	if !r.grows(c) && (sameGroup || r.survives(c.allocation)) {
+	if !r.grows(c) && (sameGroup || r.withinLimit(c) && r.survives(c.allocation)) {
 		return c
 	}
 	if !addsThreads {
@@ -65,6 +65,9 @@ func (r ranker) resize(ctx context.Context, c *candidate, count int) *candidate 
 			count = max(count, c.partitions)
 		}
 		sized = r.groupFrom(ctx, c.choice, count)
+	}
+	if sized == nil {
+		sized = r.withinLimitOf(d.MaxConsumers).groupOn(c.choice, c.partitions)
 	}
 	if sized == nil {
 		sized = cmp.Or(r.groupOn(c.choice, c.partitions), c)

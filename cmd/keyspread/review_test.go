@@ -557,7 +557,7 @@ func TestReviewFindsOverloads(t *testing.T) {
 		"too few consumers allowed": { // Plain hashing needs 36.
 			command: "plan example:airports -p 12 --rate 20000/s --consumer-rate 2500/s --max-consumers 8 " +
 				"--format markdown || test $? = 3",
-			want: "No plan fits 8 consumers.*pin .*Run 13 consumers",
+			want: "No plan fits 8 consumers.*pin .*run 13 consumers",
 		},
 		"a tenant without simulated records": {
 			"key,count,tenant\na,9000000,big\nb,8000000,big\nc,1,small\n",

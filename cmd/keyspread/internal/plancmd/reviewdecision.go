@@ -104,11 +104,12 @@ func (v planView) peakLoad(p *plan.Proposal) string {
 	if v.Need.Rate != v.Demand.Rate {
 		peak, verb = "After growth to a peak of ", "will get"
 	}
+	whose := "today's" // The facts give the same figure for the plan.
 	if v.Today == nil {
-		peak, verb = "This is a new topic. "+peak, "would get"
+		peak, verb, whose = "This is a new topic. "+peak, "would get", "the"
 	}
-	return fmt.Sprintf("%s%s, the busiest consumer %s %s of the work that it can do",
-		peak, rate, verb, v.utilisation(p.Utilisation))
+	return fmt.Sprintf("%s%s, %s busiest consumer %s %s of the work that it can do",
+		peak, rate, whose, verb, v.utilisation(p.Utilisation))
 }
 
 // whyBusy names a key only if that key alone is above the limit.

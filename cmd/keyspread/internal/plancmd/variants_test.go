@@ -351,7 +351,11 @@ func TestNewTopicVariants(t *testing.T) {
 			v.Demand.MaxPartitions = 100
 		}},
 		{"new", "count under the peak", func(v planView) { v.best.CarriedRate = 190 }},
-		{"new", "the count relies on threads", func(v planView) { v.Count.PlainPartitions = 144 }},
+		{"new", "the count relies on threads", func(v planView) { v.Count.PlainPartitions = 24 }},
+		{"new", "a limited group relies on threads", func(v planView) {
+			v.Count.PlainPartitions = 24
+			v.Demand.MaxConsumers = v.best.Consumers
+		}},
 		{"new", "joined", func(v planView) { v.Demand.Joined = true }},
 		{"new", "a mean", func(v planView) { v.Demand.PeakFactor = 2.5 }},
 		{"new", "a limited group", func(v planView) { v.Demand.MaxConsumers = v.best.Consumers }},

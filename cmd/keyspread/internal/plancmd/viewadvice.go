@@ -310,8 +310,8 @@ func sentences(list ...string) (text string) {
 // orElse makes sentences of a preferred clause and of its fallback. Either may be empty.
 func orElse(preferred string, fallback ...string) string {
 	fallback = words.NonEmpty(fallback)
-	if preferred != "" && len(fallback) > 0 {
-		fallback[0] = "if you cannot, " + fallback[0]
+	if preferred != "" && len(fallback) > 0 { // One sentence keeps every part of the fallback under its condition.
+		return sentences(preferred, "if you cannot, "+words.Join("; ", fallback...))
 	}
-	return words.Join(" ", sentences(preferred), sentences(fallback...))
+	return sentences(append([]string{preferred}, fallback...)...)
 }

@@ -25,10 +25,14 @@ func (v planView) facts() []reports.Fact {
 			list = append(list, reports.Fact{Label: label, Text: text})
 		}
 	}
+	largestKey := v.largestKey()
+	if largestKey != "" {
+		largestKey += v.afterGrowth()
+	}
 	add("Peak rate", v.peakRate())
 	add("Today", v.today())
 	if !v.best.Feasible {
-		add("Largest key", v.largestKey())
+		add("Largest key", largestKey)
 		return list
 	}
 	first := startingPlan(v.best)
@@ -37,7 +41,7 @@ func (v planView) facts() []reports.Fact {
 	add("At the horizon", v.horizon())
 	add("Threads", v.threads(first))
 	add("Why "+units.FormatCount(int64(first.Partitions)), v.whyCount())
-	add("Largest key", v.largestKey())
+	add("Largest key", largestKey)
 	add("Risk", v.overloadRisk())
 	add("Order", v.order())
 	add("Salts", v.briefSalts())
@@ -60,9 +64,9 @@ func (v planView) peakRate() string {
 	switch d := v.Demand; {
 	case v.Need.Rate < d.Rate:
 		return v.rate(v.Need.Rate) + " after the decline"
-	case d.PeakFactor > 0:
+	case d.PeakFactor > 1:
 		return fmt.Sprintf("%s, which is %.3g times the mean of %s", v.rate(d.Rate), d.PeakFactor, v.rate(d.Rate/d.PeakFactor))
-	case !v.StatedRate:
+	case d.PeakFactor == 1 || !v.StatedRate:
 		return v.rate(d.Rate)
 	}
 	return ""
@@ -123,13 +127,26 @@ func (v planView) room(p *plan.Proposal) string {
 // unlucky keys, and so can be below what a planned group reaches. The two would then seem to contradict each other.
 func (v planView) countLastsTo(p *plan.Proposal) float64 {
 	rate := p.Headroom.Rate
-	if p.Consumers < p.Partitions && cmp.Or(v.Demand.MaxConsumers, p.Partitions) >= p.Partitions {
+	if p.Consumers < p.Partitions && !v.limitsGroup(p) {
 		rate = max(rate, p.CarriedRate)
 		if p.Threads == v.best.Threads {
 			rate = max(rate, v.best.Headroom.Rate)
 		}
 	}
 	return units.Round(rate, 3)
+}
+
+// limitsGroup reports whether the user allows fewer consumers than a plan has partitions.
+func (v planView) limitsGroup(p *plan.Proposal) bool {
+	return cmp.Or(v.Demand.MaxConsumers, p.Partitions) < p.Partitions
+}
+
+// afterGrowth ends a figure that is for the horizon. It is empty without growth.
+func (v planView) afterGrowth() string {
+	if v.Need.Rate > v.Demand.Rate {
+		return " at the horizon"
+	}
+	return ""
 }
 
 func (v planView) horizon() string {
@@ -152,9 +169,14 @@ func (v planView) threads(p *plan.Proposal) string {
 		return "needed, because no plain group fits"
 	case p.Threads > 1:
 		plain := &plan.Proposal{Partitions: c.WithoutThreads.Partitions, Consumers: c.WithoutThreads.Consumers}
-		return "without them, it takes " + sizeOf(plain) + flag
+		return "without them, it takes " + sizeOf(plain) + v.afterGrowth() + flag
 	case c.PlainPartitions > p.Partitions && v.Demand.LatencyP99Seconds == 0:
-		return "none yet; a pool of threads is needed above " + v.rate(v.countLastsTo(p))
+		from := v.roughRate(max(p.CarriedRate, v.countLastsTo(p)))
+		if v.limitsGroup(p) || v.Demand.To > 0 || v.Demand.MaxPartitions < c.PlainPartitions {
+			return "none yet; a pool is needed above " + from + " at the latest"
+		}
+		return fmt.Sprintf("none yet; a pool is needed above %s, unless the topic gets %s%s", from,
+			units.Plural(c.PlainPartitions, "partition"), flag)
 	}
 	return ""
 }
@@ -170,8 +192,10 @@ func (v planView) whyCount() string {
 		return "" // A limit of the user has decided.
 	}
 	aim := v.roughRate(c.RequiredRate)
-	if c.RequiredRate == 2*d.Rate {
+	if c.RequiredRate == 2*d.Rate && v.afterGrowth() == "" {
 		aim = "twice the peak"
+	} else if c.RequiredRate < 2*d.Rate && c.KeyCeiling > 0 {
+		aim += ", near the largest key's ceiling"
 	}
 	return fmt.Sprintf("%s carry %s, and the aim is %s", units.Plural(c.Smaller, "partition"), v.roughRate(c.SmallerRate), aim)
 }
@@ -204,7 +228,7 @@ func (v planView) overloadRisk() string {
 	if v.best.Risk < notableRisk || v.isFragile() {
 		return ""
 	}
-	return v.riskClause(v.best)
+	return v.riskClause(v.best) + v.afterGrowth()
 }
 
 // riskClause says what the trials of a plan have assumed, and how many of them have failed.
@@ -249,7 +273,9 @@ func (v planView) order() string {
 func (v planView) theSwitch() string {
 	c := v.changeTo(v.best)
 	var moves string
-	if share := cell.OrNaN(v.best.RecordsMovedShare); share > 0 && !v.Site.Switches { // Otherwise today's partitions are unknown.
+	// Overflow moves records only when it diverts them. And if producers may not hash, today's partitions are unknown.
+	known := (v.best.Remedy() != plan.Overflow || c.Grows()) && !v.Site.Switches
+	if share := cell.OrNaN(v.best.RecordsMovedShare); share > 0 && known {
 		moves = "moves " + units.FormatPercent(share) + " of the traffic"
 	}
 	return words.Join("; ", moves, c.Interruption())

@@ -176,7 +176,7 @@ func (v planView) oversizedKey() string {
 		unit, limit = "partition", v.Demand.Utilisation
 	}
 	text := fmt.Sprintf("%s alone needs %s of a %s, so no plan keeps its order.",
-		words.Capitalise(keyNames(k.HotKey)), units.FormatUtilisation(k.Utilisation, limit), unit)
+		words.Capitalise(keyNames(k.HotKey)), units.FormatUtilisation(k.Utilisation, limit), unit+v.afterGrowth())
 	if v.keysMustStay() {
 		text += " " + v.whyKeysMustStay()
 	}
