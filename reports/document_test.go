@@ -28,7 +28,7 @@ func encode(t *testing.T, f Format, d *Document) string {
 func hostileDocument() *Document {
 	const s = "=a|<b>\x1b[31m\n::c,100%"
 	d := &Document{
-		Title: s, Summary: []string{s}, Notes: []string{s}, Details: []string{s}, Basis: s,
+		Title: s, Summary: []string{s}, Facts: []Fact{{s, s}}, Notes: []string{s}, Details: []string{s}, Basis: s,
 		Verbose: true, Result: map[string]string{"a": s},
 		Findings:   []Finding{{Code: "code", Severity: finding.Warning, Text: s}, {Code: "code", Severity: finding.Note, Text: s}},
 		Charts:     []*Chart{{Title: s, Link: "my figures/(a).svg"}},

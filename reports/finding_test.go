@@ -83,3 +83,12 @@ B.
 B.
 `)
 }
+
+func TestFactsFollowALeadingWarningAndTheSummary(t *testing.T) {
+	d := &Document{Summary: []string{"Go."}, Findings: []Finding{{Text: "Doubt.", Leads: true}}}
+	long := strings.Repeat("x", 82)
+	d.Facts = []Fact{{"Order", "kept"}, {"Why 24", long + " more"}}
+	assert.Equal(t, encode(t, Text, d),
+		"Doubt.\nGo.\n\n  Order           kept\n  Why 24          "+long+"\n                  more\n")
+	assert.Check(t, strings.HasSuffix(encode(t, Markdown, d), "\n\n- **Order:** kept\n- **Why 24:** "+long+" more\n"))
+}
