@@ -58,7 +58,7 @@ func (r ranker) resize(ctx context.Context, c *candidate, count int) *candidate 
 		r = r.withoutThreads()
 	}
 	r.chosen = true
-	r.ceiling = min(r.ceiling, max(d.Utilisation, c.utilisation)) // The plan must deliver what has won the ranking.
+	r.ceiling = min(r.ceiling, max(d.Utilisation, c.utilisation)) // The plan may be no busier than the candidate.
 	var sized *candidate
 	if r.grows(c) {
 		if count >= d.countCap() { // That count may not carry the peak, and the next plan would then grow the topic again.

@@ -373,7 +373,7 @@ func (r ranker) judge(choice Choice, a allocation) *candidate {
 	return c
 }
 
-// routerHasRoom reports whether the group for a count of count.go leaves room for any overflow router. The nearer all
+// routerHasRoom reports whether the group of a new or grown topic leaves room for any overflow router. The nearer all
 // partitions are to their budgets, the more records the router diverts, and the less evenly.
 func (r ranker) routerHasRoom(a allocation) bool {
 	if a.overflow == nil || r.demand.isGiven(a.partitions) {

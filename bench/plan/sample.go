@@ -125,7 +125,7 @@ func PeakFactor(t *traffic.Traffic, d Demand) (factor float64, doubts []finding.
 }
 
 // mean returns the amount in an average window. Of a long recording, only whole days count: two working days and the
-// one night between them would give a mean that is half too high.
+// one night between them would give a mean that is 50% too high.
 func (s sample) mean() float64 {
 	period := s.duration()
 	days := time.Duration(period + int64(missingOfDay)).Truncate(units.Day)

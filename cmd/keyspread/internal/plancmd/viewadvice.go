@@ -185,7 +185,8 @@ func (v planView) faster() string {
 		return fmt.Sprintf("give each consumer %d threads, with --max-threads %[1]d", f.Threads)
 	case f.Threads > 0:
 		return fmt.Sprintf("give each consumer %d threads", f.Threads)
-	case v.Demand.PerThread && f.KeyUtilisation > v.limit() && v.Demand.MaxThreads > 1: // Threads can do the rest, so only the largest key sets the factor.
+	case v.Demand.PerThread && f.KeyUtilisation > v.limit() && v.Demand.MaxThreads > 1:
+		// Threads can do the rest, so only the largest key sets the factor.
 		return fmt.Sprintf("process each record %s faster and use threads", times(f.KeyUtilisation/v.limit()))
 	case !plan.Threads.RunsOn(v.Hashing.Client, v.Demand.Consumer()): // A stream thread takes one record at a time.
 		return fmt.Sprintf("process each record %s faster", times(f.Factor))
