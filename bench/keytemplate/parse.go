@@ -1,0 +1,176 @@
+package keytemplate
+
+import (
+	"fmt"
+	"math"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+	"unicode/utf8"
+
+	"github.com/keyspread/keyspread/bench/units"
+)
+
+// A SyntaxError is a mistake in a template.
+type SyntaxError struct {
+	Text         string // the template
+	Position     int    // of the mistake, in characters from 1
+	Problem, Fix string
+}
+
+// Error returns the template, the position, the problem and the fix.
+func (e *SyntaxError) Error() string {
+	return fmt.Sprintf("%q, position %d: %s; %s", e.Text, e.Position, e.Problem, e.Fix)
+}
+
+func errorAt(text string, offset int, problem, fix string) error {
+	return &SyntaxError{text, 1 + utf8.RuneCountInString(text[:offset]), problem, fix}
+}
+
+// The field key:/REGEX/ can contain any character, so each of these expressions tries that form first.
+var (
+	// joinedField matches a field of a+b, with the plus sign after it.
+	joinedField = regexp.MustCompile(`(?s)(key:/.*/|[^+]*)\+`)
+	// bracedPart matches one pair of braces at the start of a text.
+	bracedPart = regexp.MustCompile(`(?s)^\{(key:/.*?/(?:%[^{}/]*)?|[^{}]*)\}`)
+	// listedKey matches a key of a list, with the comma after it. As in "order, id", a space makes a comma part of a name.
+	listedKey = regexp.MustCompile(`(?s)([^,{]*?key:/.*?/(?:\+[^,]*)?|(?:\{key:/.*?/(?:%[^{}/]*)?\}|\{[^{}]*\}|[^,]|, )*),`)
+)
+
+func isPattern(name string) bool {
+	return strings.HasPrefix(name, "key:/") && strings.HasSuffix(name, "/")
+}
+
+// Parse parses one template. Which names are fields is up to the caller, and key:/REGEX/ is one name, whatever it
+// contains. The error is a [*SyntaxError].
+func Parse(text string) (*Template, error) {
+	t := &Template{text: text}
+	parse := t.parseJoined
+	if hasBraces(text) {
+		parse = t.parseBraces
+	}
+	if err := parse(); err != nil {
+		return nil, err
+	}
+	return t, nil
+}
+
+// ParseList parses templates with commas between them, so none of them can have a literal comma. The error is a
+// [*SyntaxError], also for a key that is listed twice.
+func ParseList(text string) (list []*Template, _ error) {
+	for _, match := range listedKey.FindAllStringSubmatchIndex(text+",", -1) {
+		start, end := match[2], match[3]
+		if start == end {
+			return nil, errorAt(text, start, "a key is missing", "write it like customer,order")
+		}
+		t, err := Parse(text[start:end])
+		switch {
+		case err != nil:
+			return nil, err
+		case slices.ContainsFunc(list, t.Equal):
+			return nil, errorAt(text, start, fmt.Sprintf("%s is listed twice", t), "list it once")
+		// The list "a, {a}:{b}" would otherwise be one key, with a literal comma.
+		case slices.ContainsFunc(t.parts, func(p part) bool { return p.kind == literal && strings.Contains(p.text, ",") }):
+			return nil, errorAt(text, start+strings.Index(t.text, ", "), "a space follows the comma between two keys",
+				"write "+strings.ReplaceAll(text, ", ", ","))
+		}
+		list = append(list, t)
+	}
+	return list, nil
+}
+
+// hasBraces reports whether a text has a brace outside a pattern.
+func hasBraces(text string) bool {
+	return slices.ContainsFunc(joinedField.FindAllStringSubmatch(text+"+", -1), func(match []string) bool {
+		return !isPattern(match[1]) && strings.ContainsAny(match[1], "{}")
+	})
+}
+
+func (t *Template) add(p part) {
+	if p.readsField() {
+		if !slices.Contains(t.fields, p.text) {
+			t.fields = append(t.fields, p.text)
+		}
+		p.field = slices.Index(t.fields, p.text)
+	}
+	t.parts = append(t.parts, p)
+}
+
+// parseJoined parses a field, or several with plus signs between them.
+func (t *Template) parseJoined() error {
+	for i, match := range joinedField.FindAllStringSubmatchIndex(t.text+"+", -1) {
+		start, end := match[2], match[3]
+		if start == end {
+			return errorAt(t.text, start, "a field is missing", "write it like customer+order, or like {c++} for a name with a plus sign")
+		}
+		if i > 0 {
+			t.add(part{kind: literal, text: ":"})
+		}
+		t.add(part{kind: whole, text: t.text[start:end]})
+	}
+	return nil
+}
+
+func (t *Template) parseBraces() error {
+	for at := 0; at < len(t.text); {
+		rest := t.text[at:]
+		if length := strings.IndexAny(rest+"{", "{}"); length > 0 {
+			t.add(part{kind: literal, text: rest[:length]})
+			at += length
+			continue
+		}
+		match := bracedPart.FindStringSubmatch(rest)
+		switch {
+		case rest[0] == '}':
+			return errorAt(t.text, at, "this } has no {", "put each field in braces, as in {customer}:{order%8}")
+		case match == nil && !strings.Contains(rest[1:], "{"):
+			return errorAt(t.text, at, "this { is not closed", "write "+t.text+"}")
+		case match == nil:
+			return errorAt(t.text, at, "this { is not closed", "put each field in braces, as in {customer}:{order%8}")
+		}
+		p, err := t.parsePart(match[1], at+1)
+		if err != nil {
+			return err
+		}
+		t.add(p)
+		at += len(match[0])
+	}
+	return nil
+}
+
+// maxModulus is Kafka's limit for a partition count, which the remainder of a text is taken for.
+const maxModulus = math.MaxInt32
+
+// parsePart parses the text between two braces, which starts at an offset.
+func (t *Template) parsePart(text string, offset int) (part, error) {
+	if length, ok := strings.CutPrefix(text, "time/"); ok {
+		d, err := units.ParseDuration(length)
+		if err != nil || d <= 0 || d%time.Millisecond != 0 { // Kafka's timestamps are in milliseconds.
+			return part{}, errorAt(t.text, offset+len("time/"), fmt.Sprintf("%q is not the length of a time bucket", length),
+				"write it like {time/1h}, with 1ms or more")
+		}
+		return part{kind: bucket, n: d.Milliseconds()}, nil
+	}
+	sign := strings.LastIndexByte(text, '%')
+	switch {
+	case text == "" || sign == 0:
+		return part{}, errorAt(t.text, offset, "a field is missing", "write it like {customer"+text+"}")
+	case sign < 0 || isPattern(text):
+		return part{kind: whole, text: text}, nil
+	}
+	p := part{kind: modulo, text: text[:sign]}
+	most := int64(maxModulus)
+	if p.text == "random" {
+		p = part{kind: random}
+		most /= int64(t.Draws()) // All random parts share one draw.
+	}
+	n, err := strconv.ParseInt(text[sign+1:], 10, 64)
+	if err != nil || n < 1 || n > most {
+		return part{}, errorAt(t.text, offset+sign+1, fmt.Sprintf("%q is not a whole number from 1 to %d", text[sign+1:], most),
+			"write it like {"+text[:sign]+"%8}")
+	}
+	p.n = n
+	return p, nil
+}
