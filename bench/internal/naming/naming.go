@@ -39,9 +39,10 @@ type Namings struct {
 	// Limit lowers the number of namings, for a test or a first look. 0 means none. Set it before the first use.
 	Limit int
 
-	table    *partition.KeyTable
-	encoding partition.KeyEncoding
-	invented func(key int) bool
+	table     *partition.KeyTable
+	encoding  partition.KeyEncoding
+	invented  func(key int) bool
+	namesakes []int // see firstWithName
 
 	large  [Most]func() *partition.KeyTable // see Table
 	hashes sync.Map                         // by client, a *[Most]func() *partition.Digests
@@ -59,6 +60,7 @@ func New(t *keyload.Traffic, table *partition.KeyTable, encoding partition.KeyEn
 			n.encoding = partition.Raw
 		}
 	}
+	n.namesakes = n.firstWithName()
 	n.sizes = sync.OnceValue(n.newSizes)
 	for i := range n.large {
 		n.large[i] = sync.OnceValue(func() *partition.KeyTable {
@@ -86,13 +88,42 @@ func number(naming, index int) int64 {
 	return lowest + int64(x)
 }
 
-// Rename appends a text with another number at its end: user-7 becomes user-402917383. The number is that of an index.
+// Rename appends a text with another number in its invented name, which is that of an index. So user-7 becomes
+// user-402917383, and user-7:3 becomes user-402917383:3.
 func Rename(dst, text []byte, naming, index int) []byte {
-	end := len(text)
-	for end > 0 && '0' <= text[end-1] && text[end-1] <= '9' {
-		end--
+	start, end := findNumber(text)
+	dst = strconv.AppendInt(append(dst, text[:start]...), number(naming, index), 10)
+	return append(dst, text[end:]...)
+}
+
+// findNumber returns the bounds of the first number after a hyphen, or else of the digits at the end.
+func findNumber(text []byte) (start, end int) {
+	isDigit := func(i int) bool { return 0 <= i && i < len(text) && '0' <= text[i] && text[i] <= '9' }
+	for start < len(text) && !(start > 0 && text[start-1] == '-' && isDigit(start)) {
+		start++
 	}
-	return strconv.AppendInt(append(dst, text[:end]...), number(naming, index), 10)
+	for end = start; isDigit(end); {
+		end++
+	}
+	for isDigit(start - 1) {
+		start--
+	}
+	return start, end
+}
+
+// firstWithName returns, for each large key, the position of the first one with the same invented name. The keys
+// tenant-0:0 to tenant-0:7 must keep one name, because CRC32 and FNV-1a place such neighbours unlike unrelated keys.
+func (n *Namings) firstWithName() (first []int) {
+	positions := map[string]int{}
+	for position, key := range n.Large {
+		text := []byte(n.encoding.Text(n.table.Key(key)))
+		_, end := findNumber(text)
+		if _, known := positions[string(text[:end])]; !known {
+			positions[string(text[:end])] = position
+		}
+		first = append(first, positions[string(text[:end])])
+	}
+	return first
 }
 
 // appendName appends a serialised key under its new name.
@@ -112,7 +143,7 @@ func (n *Namings) appendLarge(dst []byte, position, naming int) []byte {
 	if !n.invented(key) {
 		return append(dst, n.table.Key(key)...)
 	}
-	return n.appendName(dst, key, naming, position)
+	return n.appendName(dst, key, naming, n.namesakes[position])
 }
 
 // Table returns the large keys under a naming, by position.
