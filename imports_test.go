@@ -57,7 +57,7 @@ var (
 	allowedDependencies = map[string]string{
 		`reports(/.*)?`:          `reports.*|partition|bench/(units|finding)`,
 		`bench/finding`:          `partition`,
-		`bench/traffic`:          `partition.*|salting.*|bench/(units|finding|internal/.*)`,
+		`bench/traffic`:          `partition.*|salting.*|bench/(units|finding|keytemplate|internal/.*)`,
 		`bench/consumer.*`:       `bench/(consumer.*|units|testmode|internal/.*)`,
 		`bench/consumer/dedup.*`: `bench/(consumer/dedup.*|units|testmode|internal/.*)`,
 	}

@@ -166,9 +166,20 @@ func (t *trial) change() keyload.Change {
 func (t *trial) switchCost(load *keyload.Traffic, routing *keyload.Routing, utilisation float64) keyload.Cost {
 	e, keys := t.spec.Experiment, t.producers.keys
 	keys.probe()
+	var moves func(key int) bool
+	if keys.keys != nil || dropsKeys(t.strategy) || e.Topic.Partitions != e.PartitionsToday { // Otherwise this saves a pass.
+		moves = keys.moves
+	}
+	return t.costOf(load, keyload.Setup{Routing: routing, Group: t.group(len(t.producers.phases) - 1)}, utilisation, moves)
+}
+
+// costOf is like switchCost for any later setup. The function reports whether a key moves, and is nil if none does.
+func (t *trial) costOf(load *keyload.Traffic, later keyload.Setup, utilisation float64, moves func(key int) bool) keyload.Cost {
+	e := t.spec.Experiment
+	placements := t.stream.placements(e.Topic.Client, e.PartitionsToday)
 	home := make([]int, 1)
 	today := func(key int) []int {
-		home[0] = int(keys.today[key])
+		home[0] = int(placements[key])
 		return home
 	}
 	from := once(t.stream, todayKey{load, e.Topic.Client, e.PartitionsToday}, func() *keyload.Routing {
@@ -176,10 +187,10 @@ func (t *trial) switchCost(load *keyload.Traffic, routing *keyload.Routing, util
 	})
 	c := t.change()
 	c.From = keyload.Setup{Routing: from, Group: e.groupToday()}
-	c.To = keyload.Setup{Routing: routing, Group: t.group(len(t.producers.phases) - 1)}
+	c.To = later
 	c.Moves = keyload.Moves{Large: make([]bool, len(load.Large)), Small: make([]float64, e.PartitionsToday)}
-	if keys.keys != nil || dropsKeys(t.strategy) || e.Topic.Partitions != e.PartitionsToday { // Otherwise this saves a pass.
-		c.Moves = load.Moves(today, e.PartitionsToday, keys.moves)
+	if moves != nil {
+		c.Moves = load.Moves(today, e.PartitionsToday, moves)
 	}
 	c.Utilisation = utilisation
 	if !e.Traffic.Replays() {
@@ -187,7 +198,7 @@ func (t *trial) switchCost(load *keyload.Traffic, routing *keyload.Routing, util
 	}
 	key := backlogKey{todayKey{load, e.Topic.Client, e.PartitionsToday}, e.consumersToday, c.From.Threads, c.From.Rate, e.Group.Assignor}
 	waiting := once(t.stream, key, func() keyload.Waiting { return keyload.Highest(t.arrivalsToday, c.From.Group) })
-	return load.Replayed(c, waiting, keys.moves)
+	return load.Replayed(c, waiting, func(key int) bool { return moves != nil && moves(key) })
 }
 
 // These are keys for [once]. All strategies of a comparison start from the same routing and the same backlog.
@@ -207,7 +218,8 @@ type (
 
 // arrivalsToday yields the records of the stream under today's routing.
 func (t *trial) arrivalsToday(yield func(keyload.Arrival) bool) {
-	e, today := t.spec.Experiment, t.producers.keys.today
+	e := t.spec.Experiment
+	today := t.stream.placements(e.Topic.Client, e.PartitionsToday)
 	null := partition.Placement(-1)
 	if hasNullKeys(e.Traffic) {
 		null = e.Topic.Client.Place(nil, e.PartitionsToday)
@@ -241,7 +253,7 @@ func (t *trial) fillCalculated(r *Result) {
 	e, load := t.spec.Experiment, t.stream.load(t.spec.Experiment, nil)
 	r.Bound = t.bound(load)
 	r.SplitShare = t.producers.keys.splitShare(load)
-	r.SplitsAnyKey = t.producers.keys.adapts()
+	r.SplitsAnyKey = t.producers.keys.adapts() || t.producers.keys.mayHaveMoreKeys && r.SplitShare < 1
 
 	var cost keyload.Cost
 	if m := t.medians; m != nil && m.cost != nil {
@@ -258,10 +270,14 @@ func (t *trial) fillCalculated(r *Result) {
 	t.medians.fill(t, r)
 	t.raiseToBound(r)
 	if len(load.Large) > 0 {
-		r.KeysMovedShare, r.RecordsMovedShare = &cost.KeysMoved, &cost.RecordsMoved
-		r.OvertakenRecords = new(int(math.Round(cost.Overtaken)))
-		r.Switch = cost.Switch()
+		r.setCost(cost)
 	}
+}
+
+func (r *Result) setCost(cost keyload.Cost) {
+	r.KeysMovedShare, r.RecordsMovedShare = &cost.KeysMoved, &cost.RecordsMoved
+	r.OvertakenRecords = new(int(math.Round(cost.Overtaken)))
+	r.Switch = cost.Switch()
 }
 
 // raiseToBound corrects a simulated balance that is below the bound, although the bound applies. Only the noise of a run

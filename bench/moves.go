@@ -5,8 +5,10 @@ import (
 	"slices"
 
 	"github.com/keyspread/keyspread/bench/internal/keyload"
+	"github.com/keyspread/keyspread/bench/keytemplate"
 	"github.com/keyspread/keyspread/bench/strategy"
 	"github.com/keyspread/keyspread/bench/traffic"
+	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/salting"
 )
@@ -24,6 +26,10 @@ type keyTracker struct {
 	byEntity []int64    // their records that have a key
 	firstKey []int32    // by entity, the key of its first record; nil unless consumers have threads
 	records  int64      // all of the run
+
+	// mayHaveMoreKeys is set by splitShare if a recorded entity has several keys. One customer with two orders shows that any
+	// other customer can get a second one.
+	mayHaveMoreKeys bool
 }
 
 // A keyState holds what the records of a key, or of a user or tenant, have done.
@@ -211,15 +217,60 @@ func (k *keyTracker) splitShare(t *keyload.Traffic) float64 {
 	if k.entities == nil {
 		return t.Share(k.splits)
 	}
-	// A user with one session in the run has another one later, which can land anywhere.
-	anywhere := k.trial.spec.Traffic.Key == traffic.BySession && (k.trial.producers.last().slots > 1 || k.firstKey != nil)
+	source := k.trial.spec.Traffic
+	hasRoom := k.trial.producers.last().slots > 1 || k.firstKey != nil
+	if source.KeepsOrder() == keytemplate.Never && hasRoom { // The next key of any entity can land anywhere.
+		return t.Share(func(int) bool { return true })
+	}
+	recorded := k.addPairs(hasRoom)
+	if source.Ordering != nil { // The run may have only one window of the input, and few of its small entities.
+		return recorded
+	}
 	var split int64
 	for entity, s := range k.entities {
-		if s.split || anywhere {
+		if s.split {
 			split += k.byEntity[entity]
 		}
 	}
 	return float64(split) / float64(max(1, k.records))
+}
+
+// addPairs marks the entities whose keys can reach several partitions or threads, although no records of the run did. It
+// returns the share of the pairs that belong to such entities. hasRoom says whether there are several.
+func (k *keyTracker) addPairs(hasRoom bool) (share float64) {
+	t, p := k.trial, k.trial.producers.last()
+	// Two invented keys share a partition only by the luck of their names, unless the router places whole tenants.
+	_, byTenant := t.strategy.(strategy.TenantPolicy)
+	apart := k.firstKey != nil || hasRoom && t.stream.invented != nil && !byTenant
+	slotOf := func(key int32) int32 {
+		slot, _ := partition.FixedSlot(p.router, int(key))
+		return slot
+	}
+	first := slices.Repeat([]int32{-1}, len(k.entities)) // by entity, one of its keys
+	split := make([]bool, len(k.entities))
+	for pair := range t.stream.Pairs() {
+		entity := pair.Value
+		if pair.Key == partition.NullKey { // The record has an order to keep, but no key that keeps it.
+			split[entity] = hasRoom
+			continue
+		}
+		if first[entity] < 0 {
+			first[entity] = pair.Key
+		}
+		several := pair.Key != first[entity]
+		k.mayHaveMoreKeys = k.mayHaveMoreKeys || several && hasRoom && t.spec.Traffic.Ordering != nil
+		if k.splits(int(pair.Key)) || several && (apart || slotOf(pair.Key) != slotOf(first[entity])) {
+			split[entity] = true
+		}
+	}
+	for pair := range t.stream.Pairs() {
+		if split[pair.Value] {
+			k.entities[pair.Value].split = true
+			share += pair.Share
+		}
+	}
+	const digits = 9 // The shares of all pairs must add up to exactly 1.
+	return units.Round(share, digits)
 }
 
 // slotsOf returns the slots among which the router divides a key equally, or nil if they depend on its state. The result is

@@ -40,7 +40,7 @@ type Result struct {
 	// a thousand, and Intervals has their range.
 	Namings int `json:"namings,omitempty"`
 	// SplitsAnyKey is true if the router decides at run time. SplitShare then has the keys that it has split in this run,
-	// and any key may be among them in another.
+	// and any key may be among them in another. The same holds if only some values of Traffic.Ordering are split.
 	SplitsAnyKey bool `json:"splitsAnyKey,omitempty"`
 	// Switch has the times of the switch from today's routing. It is nil if today's client gives no key a partition.
 	Switch *metrics.Switch `json:"switch,omitempty"`

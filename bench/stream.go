@@ -59,7 +59,9 @@ func (s *sharedStream) named(name int, keys *partition.KeyTable) *sharedStream {
 func (s *sharedStream) namings(e *Experiment, named []int) *naming.Namings {
 	load := s.load(e, named)
 	return once(s, load, func() *naming.Namings {
-		n := naming.New(load, s.keys, s.encoding, func(key int) bool { return s.invented(key) && !slices.Contains(named, key) })
+		n := naming.New(load, s.keys, s.encoding, func(key int) bool {
+			return s.invented != nil && s.invented(key) && !slices.Contains(named, key)
+		})
 		n.Limit = max(0, s.maxNamings)
 		return n
 	})

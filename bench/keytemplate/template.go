@@ -192,12 +192,16 @@ const (
 	Never                  // Chance or time gives every value further keys, as in {customer}:{random%16}.
 )
 
-// Keeps says whether the key t keeps together the records that are equal under another template.
-func (t *Template) Keeps(value *Template) Verdict {
+// Keeps says whether the key t keeps together the records that are equal under each of some other templates.
+func (t *Template) Keeps(values ...*Template) Verdict {
+	var known []part
+	for _, value := range values {
+		known = append(known, value.parts...)
+	}
 	verdict := Always
 	for _, p := range t.parts {
 		switch {
-		case p.isConstant() || slices.ContainsFunc(value.parts, p.followsFrom):
+		case p.isConstant() || slices.ContainsFunc(known, p.followsFrom):
 		case p.readsField():
 			verdict = Unknown
 		default:

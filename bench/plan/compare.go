@@ -96,17 +96,21 @@ func (p *planner) compare(counts ...int) (*Comparison, error) {
 	if err != nil {
 		return nil, err
 	}
-	// A scenario can name the distribution. But a table with stand-ins is much quicker to simulate than all its keys.
-	if origin := p.source.Origin; origin != nil && origin.IsPlain() && t.Keys.Sampling() == nil {
+	// A scenario can name the distribution. But a table with stand-ins is much quicker to simulate than all its keys, so it
+	// stays if no other field than the user is asked about.
+	origin := p.source.Origin
+	if origin != nil && origin.IsPlain() && (t.Keys.Sampling() == nil || origin.Traffic.Key != "" || origin.Traffic.Order != "") {
 		t.Keys = nil
-		t.Users, t.Tenants, t.Key = origin.Traffic.Users, origin.Traffic.Tenants, origin.Traffic.Key
+		t.Users, t.Tenants = origin.Traffic.Users, origin.Traffic.Tenants
+		t.Key, t.Order = origin.Traffic.Key, origin.Traffic.Order
 	} else if !p.bursty {
 		t.Origin = origin
 	}
+	t.Ordering = p.source.Ordering
 	p.addSizes(t)
 	c := &Comparison{
 		Traffic: t, Peak: p.peakOf(t), Assignor: p.demand.Assignor,
-		Windows: Windows{OneWindow: p.bursty && !t.Replays(), planner: p, traffic: t},
+		Windows: Windows{OneWindow: p.bursty && !t.Replays() && t.Keys != nil, planner: p, traffic: t},
 	}
 	if !t.Replays() {
 		c.Warmup = t.Duration / warmupOneIn // A router that learns would otherwise look worse than in a plan.
@@ -192,7 +196,7 @@ func (ws *Windows) Focus(e *bench.Experiment) (list []*bench.Experiment, err err
 	defer partition.Recover(&err)
 	p, t := ws.planner, e.Traffic
 	added := t.Hot != nil || t.Trends != traffic.Trends{}
-	sameKeys := t.Keys == ws.traffic.Keys && cmp.Or(t.Key, traffic.ByUser) == traffic.ByUser && !added
+	sameKeys := t.Keys == ws.traffic.Keys && t.KeyedBy() == traffic.ByUser && !added
 	variant := partition.Topic{Client: e.Topic.Client, Encoding: p.source.Encoding}.WithDefaults()
 	sameClient := variant.Client.Name == p.source.Client.Name && variant.SameMapping(p.source.Topic)
 	if !ws.OneWindow || !sameKeys || !sameClient {

@@ -184,7 +184,7 @@ func (p *planner) compareKeys(ctx context.Context, r *TenantReview, best *Propos
 	}
 	r.ByTenant = planned
 	origin := p.source.Origin
-	if origin == nil || origin.Traffic.Key != traffic.ByTenant || origin.Traffic.Hot != nil {
+	if origin == nil || origin.Traffic.KeyedBy() != traffic.ByTenant || origin.Traffic.Hot != nil {
 		return nil // The hot keys would be tenants, which say nothing about users.
 	}
 	byUser := origin.Traffic

@@ -25,6 +25,8 @@ const (
 	tenantStream         // tenants of users
 	groupStream          // groups of users
 	trendStream          // start times of trends
+	suffixStream         // random part of a key
+	valueStream          // entity of a recorded key
 )
 
 // recordColumns holds consecutive records before users are mapped to keys. Unused columns are nil.
@@ -35,6 +37,15 @@ type recordColumns struct {
 	tenant []int32
 	bytes  []int32
 	source []int32 // index of the producer
+	value  []int32 // index in Traffic.Ordering.Values
+}
+
+// tenantAt returns the tenant of record i, or 0 if the traffic has no tenants.
+func (r *recordColumns) tenantAt(i int) int32 {
+	if r.tenant == nil {
+		return 0
+	}
+	return r.tenant[i]
 }
 
 // newRecords allocates n records with the same optional columns as like.
@@ -46,7 +57,7 @@ func newRecords(n int, like recordColumns) recordColumns {
 		return make([]int32, n)
 	}
 	return recordColumns{make([]int64, n), make([]int32, n), column(like.mask), column(like.tenant),
-		column(like.bytes), column(like.source)}
+		column(like.bytes), column(like.source), column(like.value)}
 }
 
 // cut returns the first n records.
@@ -57,7 +68,8 @@ func (r *recordColumns) cut(n int) recordColumns {
 		}
 		return c[:n]
 	}
-	return recordColumns{r.time[:n], r.user[:n], column(r.mask), column(r.tenant), column(r.bytes), column(r.source)}
+	return recordColumns{r.time[:n], r.user[:n], column(r.mask), column(r.tenant), column(r.bytes), column(r.source),
+		column(r.value)}
 }
 
 // take copies records i to j-1 of from into r, starting at index at.
@@ -76,6 +88,9 @@ func (r *recordColumns) take(at int, from *recordColumns, i, j int) {
 	if r.source != nil {
 		copy(r.source[at:], from.source[i:j])
 	}
+	if r.value != nil {
+		copy(r.value[at:], from.value[i:j])
+	}
 }
 
 // A filler generates one column of a batch, such as the record sizes. base is the random seed of
@@ -89,20 +104,20 @@ type filler interface {
 type component struct {
 	process    process
 	userFiller filler
-	fillers    [4]filler // for mask, tenant, bytes and source; nil for unused columns
+	fillers    [5]filler // for mask, tenant, bytes, source and value; nil for unused columns
 	from, to   int64     // period in which records are sent, in ns
 
 	seed  uint64
 	order int // breaks ties between records with equal times
 
-	bases  [5]uint64     // random seeds of userFiller and fillers for the current time slice
+	bases  [6]uint64     // random seeds of userFiller and fillers for the current time slice
 	first  int           // index of the next record within the time slice
 	buffer recordColumns // records [at, n) are waiting to be merged
 	at, n  int
 }
 
 // fillerStreams holds the random stream of each entry in component.fillers.
-var fillerStreams = [...]uint64{nullStream, fallbackTenantStream, sizeStream, sourceStream}
+var fillerStreams = [...]uint64{nullStream, fallbackTenantStream, sizeStream, sourceStream, valueStream}
 
 // open starts the time slice [start, end), in ns. All seeds follow from the number of the slice, so its records do not
 // depend on how many random values the earlier slices used.
@@ -127,7 +142,7 @@ func (c *component) fill(r *recordColumns) int {
 	n := c.process.times(r.time)
 	users := r.user[:n]
 	c.userFiller.fill(users, nil, c.bases[0], c.first)
-	for i, column := range [...][]int32{r.mask, r.tenant, r.bytes, r.source} {
+	for i, column := range [...][]int32{r.mask, r.tenant, r.bytes, r.source, r.value} {
 		if column != nil {
 			c.fillers[i].fill(column[:n], users, c.bases[i+1], c.first)
 		}

@@ -24,7 +24,8 @@
 //     distribution.go and shares.go give each key and tenant its weight.
 //   - Generating records, for simulations: stream.go combines the users (users.go), keys (keys.go), times
 //     (arrivals.go or replay.go), sizes (sizes.go) and hot keys (hotkeys.go), and component.go merges the records.
-//     rates.go gives their expected rates.
+//     rates.go gives their expected rates. fields.go and derived.go apply a key template, and relation.go says whose
+//     order a record belongs to.
 //   - Drawing counts without records, for calculations: keyspace.go and expected.go.
 //   - Recording real traffic: counter.go counts keys, find.go looks them up on several cores, and sampling.go bounds
 //     the memory. trace.go, timeline.go and bucketkeys.go keep the times. observed.go checks whether a client explains

@@ -1,15 +1,16 @@
 package traffic
 
 import (
-	"bytes"
 	"cmp"
 	"fmt"
+	"iter"
 	"maps"
 	"math"
 	"slices"
 	"time"
 
 	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/bench/keytemplate"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/salting/hotkeys"
@@ -24,12 +25,13 @@ type Origin struct {
 	Traffic Traffic // has no Rate and no Duration if it stands for a [KeySpace]
 	Seed    uint64  // with which the keys were drawn
 
-	named []int // the positions of Traffic.Hot in the table of keys
+	named    []int // the positions of Traffic.Hot in the table of keys
+	realKeys bool  // the keys contain no name, as under {user%8}
 }
 
 // InventsKeys reports whether the generator has named the keys, as user-0, user-1 and so on. Real keys have other names,
 // and so other partitions. The result is false for a nil Origin, and if the traffic was made from recorded keys.
-func (o *Origin) InventsKeys() bool { return o != nil && o.Traffic.Keys == nil }
+func (o *Origin) InventsKeys() bool { return o != nil && o.Traffic.Keys == nil && !o.realKeys }
 
 // Invents is like [Origin.InventsKeys] for the key at one position of the table. The keys of Traffic.Hot are real.
 func (o *Origin) Invents(key int) bool { return o.InventsKeys() && !slices.Contains(o.named, key) }
@@ -38,23 +40,22 @@ func (o *Origin) Invents(key int) bool { return o.InventsKeys() && !slices.Conta
 // distribution then describes the traffic completely, and a caller can name it instead of listing the keys.
 func (o *Origin) IsPlain() bool {
 	t := o.Traffic
-	// Tenants and tenant keys count as plain, so they are removed from the copy before the check.
-	if t.Key == ByTenant {
+	// Tenants, and keys of users and tenants, count as plain. So they are removed from the copy before the check.
+	if !t.UsesSessions() && !uses(t.Key, ByGroup) {
 		t.Key = ByUser
 	}
 	t.Tenants = Population{}
 	return t.Keys == nil && !t.shaped()
 }
 
-// LostOrder returns the scope whose records must stay in order although they have several keys, or "". For example, the
+// LostOrder returns the template whose records must stay in order although they have several keys, or "". For example, the
 // sessions of a user have different keys and land on different partitions, and Kafka keeps the order only within a
 // partition.
-func (o *Origin) LostOrder() Scope {
-	t := o.Traffic
-	if order := t.order(); order == ByTenant || order == ByUser && t.Key == BySession {
-		return order
+func (o *Origin) LostOrder() string {
+	if o.Traffic.KeepsOrder() == keytemplate.Always {
+		return ""
 	}
-	return ""
+	return o.Traffic.OrderedBy()
 }
 
 // A Detail says how many of the synthetic keys a table lists.
@@ -85,14 +86,14 @@ func (t Traffic) Expected(seed uint64, peak time.Duration, detail Detail) (*Traf
 	if t.Replays() {
 		return stream.record()
 	}
+	origin := &Origin{Traffic: t, Seed: seed, realKeys: !t.inventsKeys()}
+	if stream.needsCounting() {
+		return stream.tally(origin, peak)
+	}
 	rates := stream.Rates()
 	unkeyed := t.Rate * stream.nullShare
 	steps := rates.steps(unkeyed)
-	// The sum of a million rates is not exactly the stated one. Nine significant digits remove that error, and keep
-	// every whole rate up to MaxRate.
-	const rateDigits = 9
-	rate := units.Round(steps.peak(peak), rateDigits)
-	result := &Traffic{Keys: t.Keys, Observed: t.Observed, Rate: rate, Findings: t.Findings}
+	result := &Traffic{Keys: t.Keys, Observed: t.Observed, Rate: steps.peak(peak), Findings: t.Findings}
 	if t.Keys != nil && !t.shaped() { // The recorded keys also have their own sizes and tenants.
 		return result, nil
 	}
@@ -100,7 +101,7 @@ func (t Traffic) Expected(seed uint64, peak time.Duration, detail Detail) (*Traf
 	keys := weightedKeys{
 		weights: rates.Mean(), unkeyed: unkeyed, recordBytes: t.MeanSize(), tenants: stream.keys.TenantNames(),
 		name:  func(b []byte, i int) []byte { return append(b, stream.keys.Key(i)...) },
-		index: map[int32]int{},
+		index: map[int32]int{}, represents: stream.derivedKey.represents(),
 	}
 	if keys.tenants != nil {
 		keys.tenant = make(membership, len(keys.weights))
@@ -113,13 +114,14 @@ func (t Traffic) Expected(seed uint64, peak time.Duration, detail Detail) (*Traf
 		keys.index[w.Key] = -1
 	}
 	result.Observed = nil // It describes the recorded counts.
-	result.Origin = &Origin{Traffic: t, Seed: seed}
+	result.Origin = origin
 	// The table stands for shares, so it has DefaultRecords whatever the length of the run.
 	if result.Keys, err = keys.table(DefaultRecords, seed, detail); err != nil {
 		return nil, trafficError(err)
 	}
+	invented := stream.Invented()
 	for _, key := range slices.Sorted(maps.Keys(keys.index)) {
-		if !bytes.HasPrefix(stream.keys.Key(int(key)), []byte(trendPrefix)) {
+		if invented == nil || !invented(int(key)) {
 			result.Origin.named = append(result.Origin.named, keys.index[key])
 		}
 	}
@@ -167,7 +169,7 @@ func (t Traffic) count(peak time.Duration, detail Detail) (counted *Traffic, err
 	}
 	rate := t.Rate
 	switch {
-	case t.Replays() || !t.steady() || len(t.Hot) > 0 || t.Trends != Trends{} || t.Key == BySession:
+	case t.Replays() || !t.steady() || len(t.Hot) > 0 || t.Trends != Trends{} || t.UsesSessions() || template(t.Key).Bucket() > 0:
 		return t.Expected(0, peak, detail)
 	case t.shaped():
 		t.Rate = cmp.Or(t.Rate, 1)
@@ -196,8 +198,16 @@ func (s *Stream) firstTenant(key int) int32 {
 // record returns the records of a replay as a trace. It runs the stream, so that the result includes the hot keys, the
 // speed and whatever else changes the records.
 func (s *Stream) record() (*Traffic, error) {
-	start := time.Unix(0, s.traffic.Trace[0].Time)
-	t, err := FromRecords(func(yield func(Record) bool) {
+	t, err := FromRecords(s.records(time.Unix(0, s.traffic.Trace[0].Time)))
+	if err == nil {
+		t.Findings = finding.Merge(s.traffic.Findings, t.Findings)
+	}
+	return t, err
+}
+
+// records yields the remaining records of a run that starts at the given time.
+func (s *Stream) records(start time.Time) iter.Seq[Record] {
+	return func(yield func(Record) bool) {
 		for b := new(partition.Batch); s.Next(b); {
 			for i, key := range b.Key {
 				r := Record{Time: start.Add(time.Duration(b.Time[i]))}
@@ -215,11 +225,31 @@ func (s *Stream) record() (*Traffic, error) {
 				}
 			}
 		}
-	})
-	if err == nil {
-		t.Findings = finding.Merge(s.traffic.Findings, t.Findings)
 	}
-	return t, err
+}
+
+// tally is [Traffic.Expected] for keys whose rates no formula gives. It counts their records, as a scan would. The timeline
+// keeps a key that exists for one minute from being averaged over the whole run.
+func (s *Stream) tally(origin *Origin, peak time.Duration) (*Traffic, error) {
+	t := s.traffic
+	total := &Rates{Base: []float64{t.Rate}, Duration: s.duration} // The peak does not depend on the keys.
+	total.arrivals, _ = t.arrivals().(varying)
+	for _, h := range s.hot {
+		total.Windows = append(total.Windows, hotkeys.Window{From: h.From, To: h.To, Rate: h.Rate})
+	}
+	counter, timeline := NewCounter(), new(Timeline)
+	for r := range s.records(time.Unix(0, 0)) {
+		key, err := counter.Put(r.Key, 1, r.Bytes, []byte(r.Tenant), partition.Extra{})
+		if err == nil {
+			err = timeline.AddKey(r.Time.Unix(), key, 1, r.Bytes)
+		}
+		if err != nil {
+			return nil, trafficError(err)
+		}
+	}
+	return &Traffic{
+		Keys: counter.Table(), Timeline: timeline, Rate: total.steps(0).peak(peak), Origin: origin, Findings: t.Findings,
+	}, nil
 }
 
 // sharesChange reports whether any key's share of the traffic depends on the time.
@@ -284,7 +314,10 @@ func (s rateSteps) peak(period time.Duration) (highest float64) {
 	for end := buckets; end <= len(s.total); end++ {
 		highest = max(highest, pairwiseSum(s.total[end-buckets:end])/float64(buckets))
 	}
-	return highest
+	// The sum of a million rates is not exactly the stated one. Nine significant digits remove that error, and keep
+	// every whole rate up to MaxRate.
+	const rateDigits = 9
+	return units.Round(highest, rateDigits)
 }
 
 // timeline scales the rates to the totals of a table. The index gives the position of each key in that table.
@@ -319,7 +352,8 @@ type weightedKeys struct {
 	name        func(b []byte, i int) []byte // appends the name of key i
 	tenant      membership                   // nil without tenants
 	tenants     []string
-	recordBytes float64 // 0 without sizes
+	recordBytes float64   // 0 without sizes
+	represents  []float64 // by key, the number of equal keys whose weight it has; nil means 1
 
 	// index has an entry for each key that must not be merged. The method table sets it to the key's position in the
 	// table, unless the key has no records.
@@ -398,6 +432,11 @@ func (k weightedKeys) table(records int64, seed uint64, detail Detail) (*partiti
 		keyOf = func(i int) int { return int(list[i].key) }
 		sampling = &partition.Sampling{Keys: len(k.weights), Extra: make([]partition.Extra, 0, len(list)+1)}
 	}
+	own := func(key int) float64 { return k.weights[key] }
+	if k.represents != nil {
+		own = func(key int) float64 { return k.weights[key] / max(1, k.represents[key]) }
+		sampling = &partition.Sampling{Keys: int(math.Round(pairwiseSum(k.represents)))}
+	}
 	keyed := len(weights)
 	// The null key is drawn as one more key. Clip makes append copy, so that the caller's array stays as it is.
 	if k.unkeyed > 0 {
@@ -425,7 +464,7 @@ func (k weightedKeys) table(records int64, seed uint64, detail Detail) (*partiti
 			name = k.name(name[:0], key)
 			tenant = k.tenantOf(key)
 			// The load of the merged keys is marked as extra, so that it does not make a stand-in look like a hot key.
-			extra = int64(float64(n) * (1 - k.weights[key]/weights[i]))
+			extra = int64(float64(n) * (1 - own(key)/weights[i]))
 			if _, wanted := k.index[int32(key)]; wanted {
 				k.index[int32(key)] = table.Len()
 			}

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"time"
 
+	"gonum.org/v1/gonum/floats"
+
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/internal/splitmix"
 	"github.com/keyspread/keyspread/partition"
@@ -17,8 +19,26 @@ import (
 
 // A resolvedHotKey is a step of a [HotKey] whose name has been looked up.
 type resolvedHotKey struct {
-	hotkeys.Window
+	hotkeys.Window // without a Key
+	*hotSource
+}
+
+// A hotSource is the users who send the extra records for one name.
+type hotSource struct {
+	name   string
+	stated bool // in Traffic.Hot, and not a trend
+
+	users      []int32   // nil until the name is found
+	shares     []float64 // of the extra records, for each of those users
 	userFiller filler
+
+	keys map[int32]float64 // the same shares by key; nil if only the records can show them
+}
+
+func (h *hotSource) setUser(user int32) {
+	h.users = []int32{user}
+	h.shares = []float64{1}
+	h.userFiller = constantFiller(user)
 }
 
 // hotKeys returns t.Hot, followed by the keys of t.Trends. The last of those may outlast the run.
@@ -68,48 +88,37 @@ func (h HotKey) steps(run time.Duration) (steps []hotkeys.Window) {
 	return steps
 }
 
-// findHot finds the tenant, group or user that each hot key names, in that order of preference.
+// findHot finds the user, tenant or group that each hot key names. Any name is accepted under any key, so that several
+// keys can be compared on the same records.
 func (s *streamPlan) findHot() error {
-	keys := s.traffic.hotKeys(s.seed)
-	wanted := map[string][]int{} // unresolved names, with their indexes in s.hot
-	for _, h := range keys {
+	wanted := map[string]*hotSource{} // the unresolved names
+	for i, h := range s.traffic.hotKeys(s.seed) {
 		for _, step := range h.steps(s.traffic.Length()) {
-			wanted[h.Key] = append(wanted[h.Key], len(s.hot))
-			s.hot = append(s.hot, resolvedHotKey{Window: step})
+			wanted[h.Key] = cmp.Or(wanted[h.Key], &hotSource{name: h.Key, stated: i < len(s.traffic.Hot)})
+			s.hot = append(s.hot, resolvedHotKey{step, wanted[h.Key]})
 		}
 	}
-	if len(wanted) == 0 {
-		return nil
-	}
+	// A recorded user can have the name of a tenant. The name then means whichever of the two is the key.
 	p := s.users
-	switch s.traffic.key() {
-	case ByTenant:
-		if err := s.findHotGroups(wanted, p.tenants, &p.tenant); err != nil {
-			return err
-		}
-	case ByGroup:
-		if err := s.findHotGroups(wanted, p.groups, &p.group); err != nil {
-			return err
-		}
-	case ByTenantUser:
-		s.findHotUsers(wanted, func(b []byte, i int) []byte { return p.appendTenantUser(b, i) })
+	if s.keyedBy == ByUser {
+		s.findHotUsers(wanted)
 	}
-	// A user's name is accepted under every kind of key. With tenant keys, the extra records of user-7 then go to the
-	// key of that user's tenant.
-	if len(wanted) > 0 {
-		s.findHotUsers(wanted, p.appendName)
+	if err := cmp.Or(s.findHotGroups(wanted, p.tenants, &p.tenant), s.findHotGroups(wanted, p.groups, &p.group)); err != nil {
+		return err
+	}
+	if s.keyedBy != ByUser {
+		s.findHotUsers(wanted)
 	}
 	random := s.generator(fallbackTenantStream)
-	// Names that are still unresolved become new users.
-	for _, h := range keys { // Iterating over the map would not be deterministic.
-		if _, unresolved := wanted[h.Key]; !unresolved {
+	for _, h := range s.hot { // Iterating over the map would not be deterministic.
+		if h.users != nil {
 			continue
 		}
-		u, err := s.addHot(h.Key, &random)
+		user, err := s.addHot(h.name, &random)
 		if err != nil {
 			return err
 		}
-		s.setHot(wanted, h.Key, u)
+		h.setUser(user)
 	}
 	return nil
 }
@@ -121,41 +130,27 @@ func (s *streamPlan) addHot(name string, random *splitmix.Source) (int32, *findi
 	if err != nil {
 		return 0, err
 	}
-	switch s.traffic.key() { // The new key also needs its own tenant or group.
-	case ByTenant:
+	switch key := template(s.keyedBy); { // To have a key of its own, the new user may also need its own tenant or group.
+	case key.Contains(ByUser) || key.Contains(BySession):
+	case key.Contains(ByTenant):
 		p.tenants = append(p.tenants, name)
 		p.tenant[u] = int32(len(p.tenants) - 1)
-	case ByGroup:
+	case key.Contains(ByGroup):
 		p.groups = append(p.groups, name)
 		p.group[u] = int32(len(p.groups) - 1)
 	}
 	return u, nil
 }
 
-// setHot assigns the hot keys with the given name to a user.
-func (s *streamPlan) setHot(wanted map[string][]int, name string, user int32) {
-	for _, i := range wanted[name] {
-		h := &s.hot[i]
-		h.userFiller = constantFiller(user)
-		h.Key = user
-		switch s.traffic.key() {
-		case ByTenant:
-			h.Key = s.users.tenant[user]
-		case ByGroup:
-			h.Key = s.users.group[user]
-		}
-	}
-	delete(wanted, name)
-}
-
 // findHotUsers resolves the wanted names that belong to users. It builds each user's name in turn and looks it up among
 // the few wanted ones, because an index of millions of names would need far more memory.
-func (s *streamPlan) findHotUsers(wanted map[string][]int, appendName func([]byte, int) []byte) {
+func (s *streamPlan) findHotUsers(wanted map[string]*hotSource) {
 	var name []byte
-	for i := range s.users.len() {
-		name = appendName(name[:0], i)
-		if _, found := wanted[string(name)]; found {
-			s.setHot(wanted, string(name), int32(i))
+	for i := 0; i < s.users.len() && len(wanted) > 0; i++ {
+		name = s.users.appendName(name[:0], i)
+		if h := wanted[string(name)]; h != nil {
+			h.setUser(int32(i))
+			delete(wanted, h.name)
 		}
 	}
 }
@@ -163,52 +158,76 @@ func (s *streamPlan) findHotUsers(wanted map[string][]int, appendName func([]byt
 // findHotGroups resolves the wanted names that belong to tenants or groups. The extra records come from all members, as
 // when a whole customer gets busier. That matters if order is kept per user, because the records of different users may
 // then be processed in parallel. of is a pointer because adding a user extends the membership.
-func (s *streamPlan) findHotGroups(wanted map[string][]int, names []string, of *membership) error {
+func (s *streamPlan) findHotGroups(wanted map[string]*hotSource, names []string, of *membership) error {
 	for g, name := range names {
-		hot, found := wanted[name]
-		if !found {
+		h := wanted[name]
+		if h == nil {
 			continue
 		}
-		users, err := s.members(*of, int32(g))
-		if err != nil {
+		if err := s.setMembers(h, *of, int32(g)); err != nil {
 			return err
 		}
-		if users == nil { // The group is empty, so add a user to it.
+		if h.users == nil { // The group is empty, so add a user to it.
 			random := s.generator(fallbackTenantStream)
 			u, err := s.users.add(name, &random)
 			if err != nil {
 				return err
 			}
 			(*of)[u] = int32(g)
-			users = constantFiller(u)
-		}
-		for _, i := range hot {
-			s.hot[i].userFiller = users
-			s.hot[i].Key = int32(g)
+			h.setUser(u)
 		}
 		delete(wanted, name)
 	}
 	return nil
 }
 
-// members returns a filler that picks each record's user from a group, by weight.
-// It returns nil if the group has no records.
-func (s *streamPlan) members(of membership, group int32) (filler, error) {
+// setMembers lets the users of a group send the records of h, by weight. It does nothing if the group has no records.
+func (s *streamPlan) setMembers(h *hotSource, of membership, group int32) error {
 	weights, err := s.users.weights()
 	if err != nil {
-		return nil, err
+		return err
 	}
-	m := memberFiller{}
-	var memberWeights []float64
 	for u, w := range weights {
 		if of[u] == group && w > 0 {
-			m.users = append(m.users, int32(u))
-			memberWeights = append(memberWeights, w)
+			h.users = append(h.users, int32(u))
+			h.shares = append(h.shares, w)
 		}
 	}
-	if len(m.users) == 0 {
-		return nil, nil
+	if h.users == nil {
+		return nil
 	}
-	m.aliasTable, err = newAliasTable(memberWeights)
-	return m, err
+	table, err := newAliasTable(h.shares)
+	h.userFiller = memberFiller{aliasFiller{table}, h.users}
+	floats.Scale(1/pairwiseSum(h.shares), h.shares)
+	return err
+}
+
+// maxHotSpread is the most keys among which the rate of one hot name is divided. Each of them gets its own windows, so
+// for a hot tenant with more users than this, counting the records takes less memory.
+const maxHotSpread = 256
+
+// findHotKeys finds the keys of the extra records, once the keys are listed.
+func (s *streamPlan) findHotKeys() {
+	classOf := s.classes(s.keyedBy, s.derivedKey)
+	if classOf == nil {
+		return
+	}
+	d := cmp.Or(s.derivedKey, new(derivedKeys))
+	for _, h := range s.hot {
+		if h.keys != nil { // The steps of one name share their source.
+			continue
+		}
+		keys := map[int32]float64{}
+		var total float64
+		for i := 0; i < len(h.users) && len(keys) <= maxHotSpread; i++ {
+			d.divide(classOf(h.users[i]), h.shares[i], func(key int32, share float64) { keys[key] += share })
+			total += h.shares[i]
+		}
+		for key := range keys { // A single key must get exactly the stated rate.
+			keys[key] /= total
+		}
+		if len(keys) <= maxHotSpread {
+			h.keys = keys
+		}
+	}
 }

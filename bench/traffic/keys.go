@@ -1,8 +1,6 @@
 package traffic
 
 import (
-	"strconv"
-
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/partition"
 )
@@ -10,42 +8,37 @@ import (
 // This file builds the keys of a [Stream]. A partitioner hashes the bytes of a key, so each key needs its real name,
 // and not only an index. Batches refer to the keys by their index in the table.
 
-// buildKeys builds the key table, with one key per user, session, tenant or group, as Traffic.Key
-// selects.
-func (s *streamPlan) buildKeys() error {
+// buildKeys builds the key table for Traffic.Key.
+func (s *streamPlan) buildKeys() (err error) {
 	p := s.users
-	switch s.traffic.key() {
+	switch s.keyedBy {
+	case ByUser:
+		return s.buildUserKeys()
 	case ByTenant:
 		return s.buildGroupKeys(p.tenants, func(i int) int { return i })
 	case ByGroup:
 		return s.buildGroupKeys(p.groups, func(int) int { return 0 })
-	case ByTenantUser:
-		return s.buildUserKeys(p.appendTenantUser)
 	case BySession:
 		return s.buildSessionKeys()
 	}
-	return s.buildUserKeys(p.appendName)
-}
-
-// appendTenantUser appends "tenant/user" to b. Users that were added for hot keys get no tenant
-// prefix.
-func (p *userSet) appendTenantUser(b []byte, i int) []byte {
-	if i < p.base {
-		b = append(append(b, p.tenants[p.tenant[i]]...), '/')
+	if s.derivedKey, err = s.derive(s.keyedBy); err != nil {
+		return err
 	}
-	return p.appendName(b, i)
+	s.keys = s.derivedKey.index.Table()
+	s.nameTenants()
+	return nil
 }
 
 // buildUserKeys builds one key per user, at the user's own index. It fills the columns of the table directly, because
 // there can be millions of users, and a plan opens one stream for each remedy.
-func (s *streamPlan) buildUserKeys(appendName func([]byte, int) []byte) (err error) {
+func (s *streamPlan) buildUserKeys() (err error) {
 	p := s.users
 	n := p.len()
 	columns := partition.KeyColumns{Ends: make([]int, n), Records: make([]int64, n), Tenant: p.tenant,
 		Tenants: p.tenants, Null: -1}
 	size := 0           // Growing the buffer step by step would allocate five times as much.
 	if p.table == nil { // The highest-numbered user has the longest name.
-		size = p.base * len(appendName(nil, p.base-1))
+		size = p.base * len(p.appendName(nil, p.base-1))
 	} else {
 		for i := range p.table.Len() {
 			size += len(p.table.Key(i))
@@ -53,7 +46,7 @@ func (s *streamPlan) buildUserKeys(appendName func([]byte, int) []byte) (err err
 	}
 	arena := make([]byte, 0, size)
 	for i := range n {
-		arena = appendName(arena, i)
+		arena = p.appendName(arena, i)
 		columns.Ends[i] = len(arena)
 	}
 	columns.Arena = arena
@@ -70,7 +63,7 @@ func (s *streamPlan) buildGroupKeys(names []string, tenantOf func(int) int) erro
 			return err
 		}
 	}
-	if s.traffic.key() == ByTenant {
+	if s.keyedBy == ByTenant {
 		s.nameTenants()
 	}
 	return nil
@@ -128,12 +121,9 @@ func (c *sessionTracker) fill(key, user []int32) {
 func (s *streamPlan) buildSessionKeys() error {
 	p := s.users
 	// The key table must be complete before the first batch, but a user's number of sessions depends on the random
-	// records. In this first pass, every user's sessions count from 0, so its last key gives their number. The optional
-	// columns are left out to save time. They have their own random streams, so the users stay the same.
+	// records. In this first pass, every user's sessions count from 0, so its last key gives their number.
 	tracker := newSessionTracker(s.traffic.Sessions, make([]int32, p.len()))
-	bare := *s
-	bare.layout = recordColumns{}
-	st := bare.stream()
+	st := s.bareStream()
 	key := make([]int32, len(st.out.user))
 	for {
 		r, ok := st.next()
@@ -148,10 +138,8 @@ func (s *streamPlan) buildSessionKeys() error {
 	for u := range s.starts {
 		// A user's sessions get consecutive indexes, so the tracker finds the next key by adding 1.
 		s.starts[u] = int32(s.keys.Len())
-		name = append(p.appendName(name[:0], u), "/s"...)
-		prefix := len(name)
 		for n := range tracker.users[u].key + 1 {
-			name = strconv.AppendInt(name[:prefix], int64(n), 10)
+			name = p.appendSession(name[:0], u, n)
 			if _, err := s.keys.Add(name, 0, 0, s.tenantOf(u)); err != nil {
 				return finding.Invalid("Sessions", "use longer sessions or a shorter duration", "%v", err)
 			}

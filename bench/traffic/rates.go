@@ -1,6 +1,7 @@
 package traffic
 
 import (
+	"maps"
 	"math"
 	"slices"
 	"sort"
@@ -65,19 +66,21 @@ func (r *Rates) Select(keys []int, n int) *Rates {
 	return selected
 }
 
-// Rates returns the expected rates of the keys. For session keys it counts the actual records,
-// including those of hot keys, and returns no windows.
+// Rates returns the expected rates of the keys. If no formula gives those, as for sessions and time buckets, it counts the
+// actual records, including those of hot keys, and returns no windows.
 func (s *Stream) Rates() *Rates {
 	r := &Rates{Base: make([]float64, s.keys.Len()), Duration: s.duration}
 	r.Unkeyed = s.traffic.Rate * s.nullShare
-	// A session exists only for a part of the run that the random records determine, so no formula gives its rate.
-	if s.traffic.key() == BySession {
+	if s.needsCounting() {
 		r.counts = s.count(s.duration)
 		for key, bins := range r.counts.keys {
 			for _, b := range bins {
 				r.Base[key] += float64(b.records)
 			}
 			r.Base[key] *= second / float64(s.duration)
+		}
+		if s.replay != nil {
+			r.Unkeyed = max(0, r.counts.records(0, r.counts.end)*second/float64(s.duration)-pairwiseSum(r.Base))
 		}
 		return r
 	}
@@ -90,21 +93,31 @@ func (s *Stream) Rates() *Rates {
 		r.arrivals, _ = s.traffic.arrivals().(varying)
 	}
 	for _, h := range s.hot {
-		r.Windows = append(r.Windows, h.Window)
+		for _, key := range slices.Sorted(maps.Keys(h.keys)) {
+			r.Windows = append(r.Windows, hotkeys.Window{Key: key, From: h.From, To: h.To, Rate: h.Rate * h.keys[key]})
+		}
 	}
-	of := s.users.rates(s)
+	of := s.users.rates(s.streamPlan)
 	if s.replay != nil {
 		r.Unkeyed = max(0, s.traffic.Records()*second/float64(s.duration)-pairwiseSum(of)-pairwiseSum(r.Mean()))
 	}
-	switch s.traffic.key() {
+	switch s.keyedBy {
 	case ByTenant:
 		s.users.sumByTenant(r.Base, of)
 	case ByGroup:
 		sumByGroup(r.Base, of, s.users.group)
-	default:
+	case ByUser:
 		copy(r.Base, of)
+	default:
+		s.derivedKey.sum(r.Base, of)
 	}
 	return r
+}
+
+// needsCounting reports whether only the records can show the rates of the keys.
+func (s *streamPlan) needsCounting() bool {
+	unlisted := func(h resolvedHotKey) bool { return h.keys == nil }
+	return s.classes(s.keyedBy, s.derivedKey) == nil || slices.ContainsFunc(s.hot, unlisted)
 }
 
 // sumByGroup adds the value of each user to the entry of its tenant or group.
@@ -115,7 +128,7 @@ func sumByGroup(groups, users []float64, of membership) {
 }
 
 // rates returns each user's base rate in records/s, excluding records with a null key.
-func (p *userSet) rates(s *Stream) []float64 {
+func (p *userSet) rates(s *streamPlan) []float64 {
 	keyed := 1 - s.nullShare
 	if s.replay != nil {
 		records := s.replay.records(p.base, s.duration)

@@ -34,7 +34,7 @@ func TestStreamRates(t *testing.T) {
 			{Key: "user-3", Rate: 500, From: 20 * time.Second, To: 70 * time.Second}, {Key: "bot", Rate: 100},
 		},
 	}
-	for _, key := range []Scope{ByUser, ByTenant, ByTenantUser, ByGroup, BySession} {
+	for _, key := range []string{ByUser, ByTenant, "{tenant}/{user}", ByGroup, BySession} {
 		traffic.Key, traffic.Sessions = key, Sessions{}
 		if key == BySession {
 			traffic.Sessions.Records = 1000
@@ -74,7 +74,7 @@ func TestStreamRates(t *testing.T) {
 // TestTenantOf checks that keys have one tenant, except group keys and trace keys that change
 // tenant.
 func TestTenantOf(t *testing.T) {
-	for _, key := range []Scope{ByUser, BySession, ByTenant, ByTenantUser, ByGroup} {
+	for _, key := range []string{ByUser, BySession, ByTenant, "{tenant}/{user}", ByGroup} {
 		traffic := plainTraffic
 		traffic.Duration, traffic.Tenants, traffic.Groups, traffic.Key = 2*time.Second, Population{Count: 20, Distribution: Zipf{1}}, Population{Count: 5}, key
 		if key == BySession {

@@ -49,15 +49,26 @@ func (r *replay) length() int64 {
 	return max(r.scaled(last+last/gaps), r.scaled(last)+1)
 }
 
-// user returns the user of a row, or [partition.NullKey]. The users are the keys other than the null key.
-func (r *replay) user(row *Row) int32 {
-	switch null := int32(r.keys.NullIndex()); {
-	case null < 0 || row.Key < null:
-		return row.Key
-	case row.Key == null:
+// recorded is the inverse of scaled, and returns a Unix time in ns. It rounds up, so that a record on the hour stays in
+// its hour.
+func (r *replay) recorded(t int64) int64 {
+	if r.speed != 1 {
+		t = int64(float64(t+1) * r.speed)
+	}
+	return r.trace[0].Time + t
+}
+
+func (r *replay) user(row *Row) int32 { return userOf(r.keys, row.Key) }
+
+// userOf returns the user of a recorded key, or [partition.NullKey]. The users are the keys other than the null key.
+func userOf(keys *partition.KeyTable, key int32) int32 {
+	switch null := int32(keys.NullIndex()); {
+	case null < 0 || key < null:
+		return key
+	case key == null:
 		return partition.NullKey
 	}
-	return row.Key - 1
+	return key - 1
 }
 
 // checkTrace checks what every reader of a trace relies on without checking again: the rows are in time order, and

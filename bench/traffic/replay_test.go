@@ -120,8 +120,8 @@ func TestReplayKeys(t *testing.T) {
 			"0:acme/acme=512 200:acme/acme=7 500:zorg/zorg=100 500:acme/acme=0 1000:zorg/zorg=513",
 		},
 		{
-			"tenant+user", traffic.Traffic{Key: traffic.ByTenantUser, Sizes: traffic.FixedSize(1)},
-			"0:acme/user-7/acme=1 200:-/acme=1 500:zorg/user-8/zorg=1 500:acme/user-9/acme=1 1000:acme/user-7/zorg=1",
+			"tenant+user", traffic.Traffic{Key: "{tenant}/{user}", Sizes: traffic.FixedSize(1)},
+			"0:acme/user-7/acme=1 200:-/acme=1 500:zorg/user-8/zorg=1 500:acme/user-9/acme=1 1000:zorg/user-7/zorg=1",
 		},
 		{"session", traffic.Traffic{
 			Key: traffic.BySession, Sessions: traffic.Sessions{Records: 1}, Tenants: traffic.Population{Count: 1},

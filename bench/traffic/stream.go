@@ -1,8 +1,8 @@
 package traffic
 
 import (
+	"bytes"
 	"cmp"
-	"fmt"
 	"math"
 	"slices"
 
@@ -31,6 +31,9 @@ type Stream struct {
 	out      recordColumns
 	key      []int32         // buffer for Batch.Key when keys are not simply user indexes
 	sessions *sessionTracker // nil unless keys are sessions
+
+	keyBuilder, entityBuilder *keyBuilder // nil without derivedKey or derivedOrder
+	entity                    []int32     // buffer for entityBuilder
 }
 
 // A streamPlan is the read-only state that all streams from one call to Open share.
@@ -50,24 +53,32 @@ type streamPlan struct {
 	sizes      filler        // generates record sizes; nil if they are unknown
 	layout     recordColumns // empty template whose non-nil columns are the optional ones to generate
 	starts     []int32       // first session key of each user; nil unless keys are sessions
+
+	keyedBy, order           string              // see Traffic.KeyedBy and Traffic.OrderedBy
+	derivedKey, derivedOrder *derivedKeys        // nil for a field that the records have as a column
+	entityNames              *partition.KeyTable // nil if order is per key, user or tenant
+	values                   filler              // for Traffic.Ordering
 }
 
 // Open returns the stream for a seed. Time and memory are linear in the number of users. With
-// session keys it also generates all records once, to build the key table. The error is a
-// [*finding.FieldError].
+// a session, a time bucket or a random part in the key, it may also generate all records once, to build the key table.
+// The error is a [*finding.FieldError].
 func (t Traffic) Open(seed uint64) (*Stream, error) {
 	if err := t.Validate(); err != nil {
 		return nil, err
 	}
 	s := &streamPlan{traffic: t, replay: t.replay(), seed: seed, duration: int64(t.Length())}
+	s.keyedBy = t.KeyedBy()
+	s.order = t.OrderedBy()
 	s.sliceDuration = sliceLength(t.rate())
 	s.slices = (s.duration-1)/s.sliceDuration + 1
 	// The order matters. A hot key can name a tenant or a group, and it can add a user, who then needs a key.
-	for _, step := range []func() error{s.initUsers, s.initGroups, s.findHot, s.buildKeys} {
+	for _, step := range []func() error{s.initUsers, s.initGroups, s.findHot, s.buildKeys, s.initEntities} {
 		if err := step(); err != nil {
 			return nil, trafficError(err)
 		}
 	}
+	s.findHotKeys()
 	s.chooseColumns()
 	return s.stream(), nil
 }
@@ -177,13 +188,24 @@ func (s *streamPlan) stream() *Stream {
 		st.components = append(st.components, s.hotComponent(i, h))
 	}
 	// In the other cases, Batch.Key is the column of users or tenants itself, and needs no buffer.
-	if key := s.traffic.key(); key == BySession || key == ByGroup || s.nullShare > 0 {
+	if s.keyedBy != ByUser && s.keyedBy != ByTenant || s.nullShare > 0 {
 		st.key = make([]int32, size)
 	}
 	if s.starts != nil {
 		st.sessions = newSessionTracker(s.traffic.Sessions, s.starts)
 	}
+	st.keyBuilder = s.derivedKey.builder(s)
+	st.entityBuilder = s.derivedOrder.builder(s)
 	return st
+}
+
+// bareStream returns a stream for a pass that lists the keys. To save time, it has only the columns that a key can depend
+// on. The others have their own random streams, so the records stay the same.
+func (s *streamPlan) bareStream() *Stream {
+	bare := *s
+	bare.chooseColumns()
+	bare.layout = recordColumns{tenant: bare.layout.tenant}
+	return bare.stream()
 }
 
 // component returns a component with the fillers of the optional columns. null is the share of its records without a
@@ -202,6 +224,7 @@ func (s *streamPlan) component(seed uint64, null float64) *component {
 	if s.layout.source != nil {
 		c.fillers[3] = uniformFiller(s.traffic.Producers)
 	}
+	c.fillers[4] = s.values
 	return c
 }
 
@@ -231,6 +254,9 @@ func (s *streamPlan) readTrace(c *component) {
 	}
 	if s.traffic.Sizes == nil && s.sizes != nil {
 		c.fillers[2] = traceFiller{p, func(r *Row) int32 { return int32(r.Bytes) }}
+	}
+	if r := s.traffic.Ordering; r != nil {
+		c.fillers[4] = rowFiller{p, r.Rows}
 	}
 }
 
@@ -265,22 +291,22 @@ func (s *Stream) Keys() *partition.KeyTable { return s.keys }
 // if the keys are recorded ones. The keys of Traffic.Hot are real.
 func (s *Stream) Invented() func(key int) bool {
 	t := s.traffic
-	if t.Keys != nil && !t.Origin.InventsKeys() {
+	if !t.inventsKeys() {
 		return nil
 	}
 	named := map[int]bool{}
-	if t.Keys != nil && t.key() == ByUser {
+	if t.Keys != nil && s.keyedBy == ByUser {
 		for _, key := range t.Origin.named {
 			named[key] = true
 		}
 	}
-	steps := s.hot // Those of Traffic.Hot come before those of the trends.
-	for _, h := range t.Hot {
-		n := len(h.steps(t.Length()))
-		for _, step := range steps[:n] {
-			named[int(step.Key)] = t.key() != BySession // A hot user has many session keys, which are all invented.
+	for _, h := range s.hot {
+		for key := range h.keys {
+			// The users of a hot tenant are still invented.
+			if h.stated && (len(h.keys) == 1 || bytes.Contains(s.keys.Key(int(key)), []byte(h.name))) {
+				named[int(key)] = true
+			}
 		}
-		steps = steps[n:]
 	}
 	return func(key int) bool { return !named[key] }
 }
@@ -295,29 +321,6 @@ func (s *Stream) InventsTenant(tenant int) bool {
 // Tenants returns the tenant names, or nil if the traffic has no tenants.
 func (s *Stream) Tenants() []string { return s.users.tenants }
 
-// Entities returns the number of users or tenants whose records must stay in order. It returns 0
-// if order is per key.
-func (s *Stream) Entities() int {
-	switch s.traffic.order() {
-	case ByUser:
-		return s.users.len()
-	case ByTenant:
-		return len(s.users.tenants)
-	}
-	return 0
-}
-
-// EntityName returns the name of entity i. It panics if [Stream.Entities] is 0.
-func (s *Stream) EntityName(i int) string {
-	switch s.traffic.order() {
-	case ByUser:
-		return string(s.users.appendName(nil, i))
-	case ByTenant:
-		return s.users.tenants[i]
-	}
-	panic(fmt.Sprintf("entity %d requested, but the stream is ordered by key", i))
-}
-
 // Next stores the next records in b and returns false at the end. The columns are valid until the
 // next call.
 func (s *Stream) Next(b *partition.Batch) bool {
@@ -328,12 +331,7 @@ func (s *Stream) Next(b *partition.Batch) bool {
 	}
 	*b = partition.Batch{Slice: s.slice, First: s.first, Time: r.time, Tenant: r.tenant, Bytes: r.bytes, Source: r.source}
 	b.Key = s.keysOf(r)
-	switch s.traffic.order() {
-	case ByUser:
-		b.Entity = r.user
-	case ByTenant:
-		b.Entity = r.tenant
-	}
+	b.Entity = s.entitiesOf(r)
 	return true
 }
 
@@ -385,7 +383,8 @@ func (s *Stream) fill() int {
 // indexes, so an index of a user, tenant or group is also that of its key.
 func (s *Stream) keysOf(r recordColumns) []int32 {
 	key := r.user
-	switch s.traffic.key() {
+	switch s.keyedBy {
+	case ByUser:
 	case ByTenant:
 		key = r.tenant
 	case ByGroup:
@@ -394,6 +393,9 @@ func (s *Stream) keysOf(r recordColumns) []int32 {
 	case BySession:
 		key = s.key[:len(r.user)]
 		s.sessions.fill(key, r.user)
+	default:
+		key = s.key[:len(r.user)]
+		s.keyBuilder.fill(key, s, r)
 	}
 	if r.mask == nil {
 		return key

@@ -164,8 +164,8 @@ func drawTraffic(r *rapid.T) Traffic {
 		},
 		Tenants: Population{Count: rapid.IntRange(1, 60).Draw(r, "tenants"), Distribution: Zipf{1.2}},
 		Groups:  Population{Count: rapid.IntRange(1, 5).Draw(r, "groups")},
-		Key:     rapid.SampledFrom([]Scope{"", ByUser, BySession, ByTenant, ByTenantUser, ByGroup}).Draw(r, "key"),
-		Order:   rapid.SampledFrom([]Scope{"", ByKey, ByUser, ByTenant}).Draw(r, "order"),
+		Key:     rapid.SampledFrom([]string{"", ByUser, BySession, ByTenant, "{group}#{random%3}-{time/1s}", ByGroup}).Draw(r, "key"),
+		Order:   rapid.SampledFrom([]string{"", ByKey, ByUser, ByTenant}).Draw(r, "order"),
 
 		NullShare: rapid.SampledFrom([]float64{0, 0.1, 1}).Draw(r, "nullShare"),
 		Producers: rapid.IntRange(0, 3).Draw(r, "producers"),
@@ -298,7 +298,7 @@ func TestStreamGolden(t *testing.T) {
 			"tenant-1 tenant-1 tenant-1 tenant-9 tenant-9 tenant-0", "f26448fe9ab526a0",
 		},
 		{
-			"tenant+user", func(t *Traffic) { t.Key = ByTenantUser },
+			"tenant+user", func(t *Traffic) { t.Key = "{tenant}/{user}" },
 			"tenant-1/user-123 tenant-1/user-8 tenant-1/user-13 tenant-9/user-577 tenant-9/user-0 tenant-0/user-3",
 			"938ab7909d2fcdbc",
 		},
@@ -547,7 +547,7 @@ func TestTenants(t *testing.T) {
 	control[0] *= 1.2
 	wantFit(t, "tenants of neighbours", pairs, both[:], control[:])
 
-	traffic.Key = ByTenantUser
+	traffic.Key = "{tenant}/{user}"
 	s := openTraffic(t, traffic, 1)
 	for _, u := range []int{0, 77, 9999} {
 		if got, want := string(s.Keys().Key(u)), fmt.Sprintf("tenant-%d/user-%d", s.users.tenant[u], u); got != want ||
@@ -634,12 +634,12 @@ func TestOrder(t *testing.T) {
 	traffic.Rate = 200
 	traffic.Tenants, traffic.Groups = Population{Count: 10}, Population{Count: 3}
 	for _, c := range []struct {
-		key, order Scope
+		key, order string
 		entities   int
 	}{
 		{"", "", 0}, {ByUser, ByKey, 0}, {ByUser, ByUser, 0}, {ByUser, ByTenant, 10}, {ByTenant, "", 0},
 		{ByTenant, ByTenant, 0}, {ByTenant, ByUser, 1000},
-		{ByTenantUser, ByUser, 0}, {ByTenantUser, ByTenant, 10}, {ByGroup, "", 0}, {ByGroup, ByUser, 1000},
+		{"{tenant}/{user}", ByUser, 0}, {"{tenant}/{user}", ByTenant, 10}, {ByGroup, "", 0}, {ByGroup, ByUser, 1000},
 		{BySession, "", 1000}, {BySession, ByKey, 0}, {BySession, ByTenant, 10},
 	} {
 		traffic.Key, traffic.Order, traffic.Sessions = c.key, c.order, Sessions{}
@@ -736,7 +736,7 @@ func TestNextDoesNotAllocate(t *testing.T) {
 	traffic.Hot = []HotKey{
 		{Key: "user-1", Rate: 1000}, {Key: "user-2", Rate: 1000, From: 3 * time.Second}, {Key: "user-3", Rate: 100},
 	}
-	for _, key := range []Scope{ByUser, ByTenant, BySession} {
+	for _, key := range []string{ByUser, ByTenant, BySession} {
 		traffic.Key, traffic.Sessions = key, Sessions{}
 		if key == BySession {
 			traffic.Sessions.Records = 20

@@ -34,9 +34,14 @@ type Traffic struct {
 	Groups  Population // a second, independent division of the users
 	Group   string     // prefix of group names; default "country"
 
-	Key      Scope    // default ByUser
-	Order    Scope    // ByUser, ByTenant or ByKey; default ByKey, or ByUser for session keys
-	Sessions Sessions // required if Key is BySession
+	// Key is a template of package keytemplate, such as "{tenant}:{user%8}". Its fields are [ByUser], which is the default,
+	// and its neighbours. The time of a generated record counts from the start of the run.
+	Key string
+	// Order is a template for the records that must stay in order, or [ByKey]. The default is the key without its random and
+	// time parts, or the user if the key has the session.
+	Order    string
+	Ordering *Relation // replaces Order for Keys that were recorded with the field whose order matters
+	Sessions Sessions  // required if Key or Order has the session
 
 	Hot       []HotKey // extra records for single keys, on top of Rate
 	Trends    Trends   // a series of short-lived hot keys; the zero value adds none
@@ -89,19 +94,6 @@ func (p Population) weights() ([]float64, error) {
 	return KeySpace{Distribution: p.Shape(), KeyCount: p.Count}.Weights()
 }
 
-// A Scope is the unit by which records are keyed or ordered.
-type Scope string
-
-// Scopes, with example keys.
-const (
-	ByUser       Scope = "user"        // user-7
-	BySession    Scope = "session"     // user-7/s3; see [Sessions]
-	ByTenant     Scope = "tenant"      // tenant-2
-	ByTenantUser Scope = "tenant+user" // tenant-2/user-7
-	ByGroup      Scope = "group"       // country-5
-	ByKey        Scope = "key"         // valid only for Traffic.Order
-)
-
 // Sessions sets the length of a session. A user's next record after a session ends starts a new
 // one.
 type Sessions struct {
@@ -110,8 +102,8 @@ type Sessions struct {
 
 // A HotKey adds traffic to one key for an interval.
 //
-// Key names an existing key or user, or else creates a new one. If the key covers several users,
-// as a tenant does, they share the extra records by weight.
+// Key names a user, a tenant or a group, or else creates a new user. The users of a tenant or a group share the extra
+// records by weight. Those records get their keys from Traffic.Key, as all others do.
 type HotKey struct {
 	Key  string        // the text of the key, such as user-8831
 	Rate float64       // additional records/s, from MinRate to MaxRate
@@ -242,71 +234,10 @@ func (t Traffic) arrivals() Arrivals {
 	return t.Arrivals
 }
 
-// checkKeys checks that the traffic has what Key and Order refer to, such as tenants for tenant keys. It also rejects
-// Sessions without session keys, because ignoring the field would hide a mistake.
-func (t Traffic) checkKeys() *finding.FieldError {
-	switch t.key() {
-	case ByUser:
-	case BySession:
-		if t.Sessions.Records < 0 {
-			return finding.Invalid("Sessions", "set Sessions.Records, such as 20",
-				"%d records must be at least 1", t.Sessions.Records)
-		}
-		if t.Sessions == (Sessions{}) {
-			return finding.Invalid("Sessions", "set Sessions.Records, such as 20", "required for session keys")
-		}
-	case ByTenant, ByTenantUser:
-		if !t.HasTenants() {
-			return finding.Invalid("Tenants", "set Tenants.Count, such as 200",
-				"required for keys that contain a tenant")
-		}
-	case ByGroup:
-		if t.Groups.Count == 0 {
-			return finding.Invalid("Groups", "set Groups.Count, such as 30",
-				"required for group keys")
-		}
-	default:
-		return finding.Invalid("Key", "use ByUser, BySession, ByTenant, ByTenantUser or ByGroup", "%q is unknown", t.Key)
-	}
-	if t.Key != BySession && t.Sessions != (Sessions{}) {
-		return finding.Invalid("Sessions", "set Key to BySession, or remove it", "only allowed with session keys")
-	}
-	switch t.Order {
-	case "", ByKey, ByUser:
-	case ByTenant:
-		if !t.HasTenants() {
-			return finding.Conflict("Order", "Tenants", "set Tenants.Count, such as 200",
-				"the traffic has no tenants")
-		}
-	default:
-		return finding.Invalid("Order", "use ByKey, ByUser or ByTenant", "%q is unknown", t.Order)
-	}
-	return nil
-}
-
-func (t Traffic) key() Scope {
-	return cmp.Or(t.Key, ByUser)
-}
-
-// order returns the scope whose records must stay in order, or ByKey if that scope matches the
-// keys.
-func (t Traffic) order() Scope {
-	order := t.Order
-	// Session keys are a way to spread a user's records, so by default the results show what that does to their order.
-	if order == "" && t.Key == BySession {
-		order = ByUser
-	}
-	// A tenant+user key stands for one user, so order by key is order by user, and no separate entity is needed.
-	if order == "" || order == t.key() || order == ByUser && t.key() == ByTenantUser {
-		return ByKey
-	}
-	return order
-}
-
 // shaped reports whether a field adds, removes or changes records when a stream is opened. A calculation that reads only
 // Keys, Trace or Users would overlook such a field.
 func (t Traffic) shaped() bool {
-	return len(t.Hot) > 0 || t.Trends != Trends{} || t.NullShare != 0 || t.key() != ByUser ||
+	return len(t.Hot) > 0 || t.Trends != Trends{} || t.NullShare != 0 || t.KeyedBy() != ByUser ||
 		t.Tenants != Population{} || t.Sizes != nil || t.Duration != 0 && t.Replays()
 }
 

@@ -236,11 +236,14 @@ func numbered(prefix string, n int) []string {
 func (s *Stream) TenantOf(key int) (tenant int32, ok bool) {
 	p := s.users
 	// Groups are independent of tenants, so a group key has records of many tenants.
-	if p.tenants == nil || s.traffic.key() == ByGroup {
+	if p.tenants == nil || s.keyedBy == ByGroup {
 		return 0, false
 	}
+	if d := s.derivedKey; d != nil {
+		return max(0, d.owners[key]), d.owners[key] >= 0
+	}
 	user := key
-	switch s.traffic.key() {
+	switch s.keyedBy {
 	case ByTenant:
 		return int32(key), true
 	case BySession:
@@ -253,17 +256,16 @@ func (s *Stream) TenantOf(key int) (tenant int32, ok bool) {
 	return p.tenant[user], true
 }
 
-// TenantRates returns each tenant's mean rate in records/s. It excludes hot keys that span several
-// tenants.
+// TenantRates returns each tenant's mean rate in records/s.
 func (s *Stream) TenantRates() []float64 {
 	rates := make([]float64, len(s.users.tenants))
 	if len(rates) == 0 {
 		return rates
 	}
-	s.users.sumByTenant(rates, s.users.rates(s))
+	s.users.sumByTenant(rates, s.users.rates(s.streamPlan))
 	for _, h := range s.hot {
-		if tenant, ok := s.TenantOf(int(h.Key)); ok {
-			rates[tenant] += h.Rate * float64(h.To-h.From) / float64(s.duration)
+		for i, user := range h.users {
+			rates[s.users.tenant[user]] += h.shares[i] * h.Rate * float64(h.To-h.From) / float64(s.duration)
 		}
 	}
 	return rates

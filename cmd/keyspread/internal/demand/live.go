@@ -1,7 +1,6 @@
 package demand
 
 import (
-	"cmp"
 	"strings"
 
 	"github.com/keyspread/keyspread/bench/finding"
@@ -43,10 +42,11 @@ func (q *Question) keyCount(in *formats.Input) int {
 // describedKeys returns the number of keys that a description or a scenario states, or 0.
 func (q *Question) describedKeys(t traffic.Traffic) int {
 	isDefault := traffic.IsKeySpace(q.Path) && !strings.Contains(q.Path, "keys")
-	switch key := cmp.Or(t.Key, traffic.ByUser); {
-	case key == traffic.ByTenant:
+	hasKeyForEach := func(field string) bool { return traffic.Traffic{Key: t.Key, Order: field}.OrderedBy() == traffic.ByKey }
+	switch {
+	case hasKeyForEach(traffic.ByTenant):
 		return t.Tenants.Count
-	case (key == traffic.ByUser || key == traffic.ByTenantUser) && !isDefault:
+	case hasKeyForEach(traffic.ByUser) && !isDefault:
 		return t.Users.Count
 	}
 	return 0

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/bench/keytemplate"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/config"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/formats"
@@ -66,6 +67,7 @@ func (r *Reader) OpenScenario(ctx context.Context, builtins Library, path string
 func (r *Reader) ReadScenario(ctx context.Context, path string, o *scenario.Options) (*scenario.File, error) {
 	dir := filepath.Dir(path)
 	o.Files, o.Note = r.Files, r.Files.Note
+	o.Order = r.Order
 	o.Open = func(name string) (io.ReadCloser, string, error) {
 		if IsTopic(name) {
 			return r.openTopic(ctx, name)
@@ -130,9 +132,6 @@ func (r *Reader) scenarioKeys(ctx context.Context, path string, stated formats.S
 	if defaults.Synthetic && r.NeedsColumns {
 		return nil, exit.Usagef("the users of %s have no columns; remove --tenant and --columns", path)
 	}
-	if key := r.Files.Columns.Key; defaults.Synthetic && key != "" {
-		o.Set = append(o.Set, "workload.key="+strconv.Quote(key))
-	}
 	if r.RecordSize != "" {
 		o.Set = append(o.Set, "workload.sizes={fixed: "+r.RecordSize+"}")
 	}
@@ -168,14 +167,14 @@ func (r *Reader) describedKeys(spec string, topic partition.Topic) (*formats.Inp
 	const maxKeys = 100_000_000
 	bytesPerKey := map[traffic.Detail]int64{traffic.EveryKey: 50, traffic.HeavyKeys: 16}[r.Detail]
 	space, err := traffic.ParseKeySpace(spec)
-	key := traffic.Scope(cmp.Or(r.Files.Columns.Key, string(traffic.ByUser)))
+	if err == nil {
+		err = cmp.Or(checkDescribed("key", r.Files.Columns.Key, spec, space), checkDescribed("ordered-by", r.Order, spec, space))
+	}
 	switch {
 	case err != nil:
 		return nil, exit.UsageError(err)
-	case r.NeedsColumns || key != traffic.ByUser && key != traffic.ByTenant:
+	case r.NeedsColumns:
 		return nil, exit.Usagef("synthetic keys have no columns; remove --tenant and --columns, and use --key user or --key tenant")
-	case key == traffic.ByTenant && space.Tenants.Count == 0:
-		return nil, exit.Usagef("--key tenant needs tenants; add them, as in %s,tenants=400,top-tenant=20%%", spec)
 	case topic.Encoding != partition.Raw:
 		return nil, exit.Usagef("synthetic keys are strings such as user-0; remove the key encoding %v", topic.Encoding)
 	case space.KeyCount > maxKeys:
@@ -186,11 +185,16 @@ func (r *Reader) describedKeys(spec string, topic partition.Topic) (*formats.Inp
 	}
 	r.Console.Notef("generating %v with seed %d", space, r.Seed)
 	var t *traffic.Traffic
-	if key == traffic.ByUser {
+	// Only the shares matter, but those of a time bucket under a minute are counted from the records of that minute. At this
+	// rate, the load on each of 100 partitions has an error of 1%.
+	const countedRate = 16_000
+	keyed := traffic.Traffic{
+		Users: space.Users(), Tenants: space.Tenants, Key: r.Files.Columns.Key, Rate: countedRate, Duration: time.Minute,
+	}
+	if keyed.KeyedBy() == traffic.ByUser {
 		t, err = space.Traffic(r.Seed, r.Detail)
-	} else { // Only the shares matter, so any rate and duration will do.
-		byTenant := traffic.Traffic{Users: space.Users(), Tenants: space.Tenants, Key: key, Rate: 1, Duration: time.Second}
-		t, err = byTenant.Expected(r.Seed, 0, r.Detail)
+	} else {
+		t, err = keyed.Expected(r.Seed, 0, r.Detail)
 	}
 	if invalid, ok := errors.AsType[*finding.FieldError](err); ok { // Its field is not what the user has written.
 		return nil, exit.Usagef("%s: %s; %s", spec, invalid.Problem, invalid.Fix)
@@ -198,7 +202,29 @@ func (r *Reader) describedKeys(spec string, topic partition.Topic) (*formats.Inp
 		return nil, err
 	}
 	t.Rate = 0
+	t.Timeline = nil // The input is that one window, and says nothing about the rate.
+	t.Origin.Traffic.Order = r.Order
 	return generatedInput(spec, t, topic), nil
+}
+
+// checkDescribed returns an error unless a description has the fields of the template that a flag gives, which may be empty.
+func checkDescribed(flag, text, spec string, space traffic.KeySpace) error {
+	if text == "" || flag != "key" && text == traffic.ByKey {
+		return nil
+	}
+	template, err := keytemplate.Parse(text)
+	if err != nil {
+		return fmt.Errorf("--%s: %w", flag, err)
+	}
+	for _, field := range template.Fields() {
+		switch {
+		case field != traffic.ByUser && field != traffic.ByTenant:
+			return fmt.Errorf("--%s: a description has no field %q; use user, tenant, {time/1h} or {random%%16}", flag, field)
+		case field == traffic.ByTenant && space.Tenants.Count == 0:
+			return fmt.Errorf("--%s %s needs tenants; add them, as in %s,tenants=400,top-tenant=20%%", flag, text, spec)
+		}
+	}
+	return nil
 }
 
 func generatedInput(name string, t *traffic.Traffic, topic partition.Topic) *formats.Input {

@@ -55,6 +55,7 @@ type Reader struct {
 
 	// These apply to generated keys.
 	Seed          uint64
+	Order         string                   // as in traffic.Traffic; Files.Columns has the key
 	Detail        traffic.Detail           // commands that simulate need only the heavy keys
 	OverridesSeed bool                     // Seed also replaces that of a scenario
 	Peak          time.Duration            // if not 0, it replaces that of a scenario

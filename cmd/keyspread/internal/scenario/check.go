@@ -34,7 +34,7 @@ func (s *Scenario) check(d *config.Document, o Options, swept bool) error {
 }
 
 func (s *Scenario) checkExperiments() *finding.FieldError {
-	if s.Workload.Users == nil && s.topic.Encoding != partition.Raw && s.Workload.Key != KeyScope(traffic.ByUser) {
+	if s.Workload.Users == nil && s.topic.Encoding != partition.Raw && s.traffic.KeyedBy() != traffic.ByUser {
 		return finding.Invalid("topic.keyEncoding", "use raw, or set key: user",
 			"keys derived from an input file support only the raw encoding")
 	}
@@ -124,10 +124,10 @@ func (s *Scenario) populations() map[string]int {
 		return nil
 	}
 	names := map[string]int{"user-": w.Users.Count}
-	if w.Tenants != nil && traffic.Scope(w.Key) == traffic.ByTenant {
+	if w.Tenants != nil {
 		names["tenant-"] = w.Tenants.Count
 	}
-	if w.Groups != nil && traffic.Scope(w.Key) == traffic.ByGroup {
+	if w.Groups != nil {
 		group := cmp.Or(w.Groups.Name.Reveal(), "country")
 		names[group+"-"] = w.Groups.Count
 	}
@@ -188,7 +188,7 @@ func (s *Scenario) checkNames() *finding.FieldError {
 func (s *Scenario) checkListedKeys() *finding.FieldError {
 	var keys *partition.KeyTable
 	for path, name := range s.listedKeys {
-		if s.Workload.Key == KeyScope(traffic.ByUser) && isSynthetic(name.Reveal(), s.populations()) {
+		if s.traffic.KeyedBy() == traffic.ByUser && isSynthetic(name.Reveal(), map[string]int{"user-": s.traffic.Users.Count}) {
 			continue // There is no need to generate the keys.
 		}
 		if keys == nil {

@@ -62,7 +62,7 @@ func WorkloadOf(source string, t *traffic.Traffic) Workload {
 	case t.Users.Count > 0:
 		w.Users, w.TopKey = populationOf(t.Users)
 		w.Tenants, w.TopTenant = populationOf(t.Tenants)
-		w.Key = KeyScope(t.Key)
+		w.Key, w.Order = t.Key, t.Order
 	default:
 		w.Profile = source
 	}

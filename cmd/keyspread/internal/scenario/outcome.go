@@ -29,6 +29,8 @@ type Outcome struct {
 	Bounds     []Bound     `json:"bounds"` // one for each partition count, and for each swept value that changes it
 	Violations []Violation `json:"breaches"`
 
+	// OrderedBy is the field or the template for which the ordering metrics are measured. It is empty for each row's own key.
+	OrderedBy string `json:"orderedBy,omitempty"`
 	// NoSuffixes is set if the rows with fixed salts are left out, because the keys cannot take a suffix.
 	NoSuffixes bool `json:"noSuffixes,omitempty"`
 }
@@ -86,6 +88,9 @@ func RunCases(ctx context.Context, runner bench.Runner, cases []Case) (rows []*R
 func Run(ctx context.Context, runner bench.Runner, scenarios ...*Scenario) (*Outcome, error) {
 	first := scenarios[0]
 	o := &Outcome{Schema: "keyspread/result/v1", Scenario: first, Seed: uint64(first.Seed), Violations: []Violation{}}
+	if order := first.traffic.OrderedBy(); order != traffic.ByKey {
+		o.OrderedBy = order
+	}
 	for _, s := range scenarios {
 		rows, err := s.run(ctx, runner)
 		if err != nil {
@@ -163,14 +168,6 @@ func (c Case) fail(err error) error {
 	return fmt.Errorf("strategy %s with %d partitions: %w", c.FullLabel(), c.Topic.Partitions, explainStrategy(err, c.Value))
 }
 
-// Entity returns "key", "user" or "tenant", whichever the ordering metrics are measured for.
-func (s *Scenario) Entity() string {
-	if traffic.Scope(s.Workload.Key) == traffic.BySession {
-		return cmp.Or(string(s.Workload.Order), "user")
-	}
-	return cmp.Or(string(s.Workload.Order), "key")
-}
-
 // A Violation is an assertion that a result fails.
 type Violation struct {
 	Assertion   string   `json:"assertion"`
@@ -246,7 +243,7 @@ func (o *Outcome) ByMigration() (rows []*Row) {
 // ComparesTenants reports whether the rows should show the tenants that are delayed. That is so if the scenario asks
 // for victims, or if any strategy is meant for tenants. If the key is the tenant, so is a strategy for hot keys.
 func (o *Outcome) ComparesTenants() bool {
-	byTenant := traffic.Scope(o.Scenario.Workload.Key) == traffic.ByTenant
+	byTenant := traffic.Traffic{Key: o.Scenario.Workload.Key}.KeyedBy() == traffic.ByTenant
 	forTenants := func(r *Row) bool { return r.Protects() || byTenant && r.HotKeys != nil }
 	return o.Results[0].Victims != nil && (o.Scenario.Victims != nil || slices.ContainsFunc(o.Results, forTenants))
 }

@@ -55,8 +55,11 @@ type Options struct {
 
 	// Focus, if not nil, gives [Run] the experiments for a case, as [plan.Windows.Focus] does.
 	Focus func(*bench.Experiment) ([]*bench.Experiment, error)
-	// Files configures the input readers. Its Encoding and Note fields are ignored.
+	// Files configures the input readers. Its Encoding and Note fields are ignored. If the scenario reads no input, the key
+	// of Files.Columns replaces workload.key.
 	Files formats.Options
+	// Order, if set, likewise replaces workload.order.
+	Order string
 
 	// Note, if not nil, receives remarks about reading.
 	Note func(string)
@@ -127,7 +130,7 @@ func (f *File) scenario(o Options, sweepEdits []config.Edit, swept bool) (*Scena
 	if o.Open == nil {
 		o.Open = Opener(filepath.Dir(f.name))
 	}
-	edits := []config.Edit{o.selectStrategies, config.Overrides(o.Set)}
+	edits := []config.Edit{o.selectStrategies, o.selectKey, config.Overrides(o.Set)}
 	if o.Partitions != nil {
 		var counts []string
 		for _, n := range o.Partitions {
@@ -200,6 +203,20 @@ func (f *File) Question() string {
 	return s.Question
 }
 
+// selectKey applies the key and the order of the options to generated users.
+func (o Options) selectKey(d *config.Document) (err error) {
+	if d.At("workload.profile") != nil || d.At("workload.replay") != nil || o.Sample != nil {
+		return nil
+	}
+	if key := o.Files.Columns.Key; key != "" {
+		err = d.Set("workload.key", strconv.Quote(key), "--key")
+	}
+	if o.Order != "" && err == nil {
+		err = d.Set("workload.order", strconv.Quote(o.Order), "--ordered-by")
+	}
+	return err
+}
+
 // AllStrategies selects every strategy. Those for tenants and consumers are included only if the
 // scenario lists them.
 const AllStrategies = "all"
@@ -253,7 +270,7 @@ func (s *Scenario) setDefaults() {
 		s.Workload.Arrivals.Choose("poisson")
 	}
 	if s.Workload.Key == "" {
-		s.Workload.Key = KeyScope(traffic.ByUser)
+		s.Workload.Key = traffic.ByUser
 	}
 	if s.Workload.Producers == 0 {
 		s.Workload.Producers = 1
@@ -319,7 +336,10 @@ func (s *Scenario) loadInputs(d *config.Document, o Options) error {
 
 // use takes over what was recorded, but not how it is sent.
 func (s *Scenario) use(t *traffic.Traffic) {
-	s.traffic = &traffic.Traffic{Keys: t.Keys, Trace: t.Trace, Observed: t.Observed, Origin: t.Origin, Findings: slices.Clone(t.Findings)}
+	s.traffic = &traffic.Traffic{
+		Keys: t.Keys, Trace: t.Trace, Observed: t.Observed, Origin: t.Origin, Ordering: t.Ordering,
+		Findings: slices.Clone(t.Findings),
+	}
 }
 
 // readInput reads the trace or profile that the field at path names.

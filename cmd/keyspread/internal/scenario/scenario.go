@@ -76,9 +76,9 @@ type Workload struct {
 	Tenants   *Population       `json:"tenants,omitempty" help:"Tenants, or their number. The distribution sets each tenant's share of the users."`
 	TopTenant config.Share      `json:"topTenant,omitempty" positive:"true" jsonschema:"maximum=1,example=0.2" help:"Share of the records that the largest tenant has, such as 20%. Replaces the tenants' distribution."`
 	Groups    *Groups           `json:"groups,omitempty" help:"Another grouping of users, such as country."`
-	Key       KeyScope          `json:"key,omitempty" help:"Attribute used as the record key. Default user."`
-	Order     OrderScope        `json:"order,omitempty" help:"Scope in which ordering is measured. Default key, or user with session keys."`
-	Sessions  *Sessions         `json:"sessions,omitempty" help:"Session length. Applies only to key: session."`
+	Key       string            `json:"key,omitempty" help:"The record key: user, session, tenant, group, or a template in quotes such as '{tenant}:{user%8}'. Default user."`
+	Order     string            `json:"order,omitempty" help:"Whose records must stay in order: key, a field or a template. Default the key without random and time parts, or user with session keys."`
+	Sessions  *Sessions         `json:"sessions,omitempty" help:"Session length. Applies only if the key or the order has the session."`
 	Hot       []HotKeySpec      `json:"hot,omitempty" help:"Extra traffic for individual keys."`
 	Trends    *Trends           `json:"trends,omitempty" help:"A series of new hot keys, trend-0, trend-1 and so on, which appear, peak and fade."`
 	Producers int               `json:"producers,omitempty" jsonschema:"minimum=1,maximum=1048576,example=5" help:"Number of independent producers. Default 1."`
@@ -268,25 +268,12 @@ type Victims struct {
 
 // Enumerated string fields.
 type (
-	KeyScope            string // attribute used as the record key
-	OrderScope          string // scope in which ordering is measured
 	Model               string // model of the producers and consumers
 	Assignor            string // partition assignor
 	Migration           string // method of adding partitions
 	ServiceDistribution string // distribution of processing times
 	ClientName          string // a name accepted by partition.Lookup
 )
-
-// Names implements config.Enum.
-func (KeyScope) Names() []string {
-	return []string{string(traffic.ByUser), string(traffic.BySession), string(traffic.ByTenant),
-		string(traffic.ByTenantUser), string(traffic.ByGroup)}
-}
-
-// Names implements config.Enum.
-func (OrderScope) Names() []string {
-	return []string{string(traffic.ByKey), string(traffic.ByUser), string(traffic.ByTenant)}
-}
 
 // The models of the simulator.
 const (

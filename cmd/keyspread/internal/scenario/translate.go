@@ -50,7 +50,6 @@ var fixes = map[blame]string{
 	{"Traffic.Sessions", ""}:                   "add sessions: {records: 20}",
 	{"Traffic.Groups", ""}:                     `add groups: {count: 30, distribution: "zipf:1"}`,
 	{"Traffic.Tenants", ""}:                    addTenants,
-	{"Traffic.Order", "Traffic.Tenants"}:       addTenants,
 	{"Traffic.Rate", ""}:                       useRate,
 	{"Traffic.Hot[].Rate", ""}:                 useRate,
 	{"Traffic.Trends.Rate", ""}:                useRate,

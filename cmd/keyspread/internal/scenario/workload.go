@@ -19,8 +19,8 @@ func (s *Scenario) resolveTraffic() *finding.FieldError {
 	w, t := s.Workload, s.traffic
 	t.Duration = time.Duration(w.Duration)
 	t.Rate = float64(w.Rate)
-	t.Key = traffic.Scope(w.Key)
-	t.Order = traffic.Scope(w.Order)
+	t.Key = w.Key
+	t.Order = w.Order
 	t.NullShare = float64(w.NullShare)
 	t.Producers = w.Producers
 	if w.Arrivals != nil {
@@ -29,7 +29,7 @@ func (s *Scenario) resolveTraffic() *finding.FieldError {
 	if w.Sizes != nil {
 		t.Sizes = w.Sizes.Value.sizes()
 	}
-	if w.Sessions != nil && t.Key == traffic.BySession { // Ignore unused sessions, so --set can change the key.
+	if w.Sessions != nil && t.UsesSessions() { // Ignore unused sessions, so --set can change the key.
 		t.Sessions = traffic.Sessions{Records: w.Sessions.Records}
 	}
 	if w.Replay != nil {

@@ -90,7 +90,7 @@ func (o *Generation) loadWorkload(ctx context.Context) ([]*scenario.Scenario, er
 		return nil, exit.Usagef("%s has no rate; add one, as in --rate 1k/s", path)
 	}
 	t := &traffic.Traffic{
-		Users: space.Users(), Tenants: space.Tenants, Key: traffic.Scope(o.Source.Files.Columns.Key),
+		Users: space.Users(), Tenants: space.Tenants, Key: o.Source.Files.Columns.Key,
 		Rate: rate, Duration: time.Minute, // the window in which a plan looks for the peak
 	}
 	if space.Records != traffic.DefaultRecords {

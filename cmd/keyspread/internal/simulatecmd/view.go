@@ -90,7 +90,7 @@ func newSimulation(flags remedy.Flags, o *scenario.Outcome) simulation {
 	name, r := o.Scenario.Name, o.Results[0]
 	v := simulation{
 		Document: &reports.Document{Title: words.Join(": ", "Simulation", name), Result: o}, results: o.Results,
-		entity: o.Scenario.Entity(), ofTenants: o.AboutTenants(), withTenants: o.ComparesTenants(),
+		entity: cmp.Or(o.OrderedBy, "key"), ofTenants: o.AboutTenants(), withTenants: o.ComparesTenants(),
 		today: o.Scenario.PartitionsToday(), changing: o.Scenario.Changes != nil,
 	}
 	v.latency, _ = metrics.Lookup(o.LatencyMetric())
