@@ -146,6 +146,13 @@ func (c Cost) From(today Cost) Cost {
 	return c
 }
 
+// DrainingAt returns the cost with the recovery of a group in which every consumer has the given utilisation.
+func (c Cost) DrainingAt(utilisation float64) Cost {
+	c.Times.Recovery = drainTime(c.Times.AtRisk, 1-utilisation)
+	c.PerHour.Recovery = drainTime(c.PerHour.AtRisk, 1-utilisation)
+	return c
+}
+
 // overloadTime is how long an overload has lasted at the switch. It is the window in which utilisation is judged. Real
 // overloads last longer, so the times are also given per hour.
 const overloadTime = time.Minute

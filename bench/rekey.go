@@ -1,0 +1,138 @@
+package bench
+
+import (
+	"cmp"
+	"math"
+
+	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/bench/internal/keyload"
+	"github.com/keyspread/keyspread/bench/internal/naming"
+	"github.com/keyspread/keyspread/bench/keytemplate"
+	"github.com/keyspread/keyspread/bench/traffic"
+	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/partition"
+)
+
+// A KeyChange is a switch from one key to another, such as from {customer} to {customer}:{order%8}. As with any other
+// switch, one of today's keys moves if any of its records gets another partition.
+type KeyChange struct {
+	// Today and Later have the same records under the two keys, with key hashing.
+	Today, Later *Experiment
+	// Pairs is required for recorded keys. A Key is an index in the keys of Later, and a Value in those of Today.
+	Pairs []traffic.Pair
+}
+
+// SetCost replaces the cost of the switch in a result of c.Later, which [Run] has counted from that same key. The
+// recovery assumes that every consumer is as busy as the busiest one. The errors are those of Run.
+func (o Runner) SetCost(r *Result, c KeyChange) (err error) {
+	defer partition.Recover(&err)
+	if err := cmp.Or(c.Today.Validate(), c.Later.Validate()); err != nil {
+		return err
+	}
+	if c.Pairs == nil && c.Today.Traffic.Keys != nil {
+		return finding.Invalid("Pairs", "", "required for recorded keys")
+	}
+	c.Today, c.Later = c.Today.withDefaults(), c.Later.withDefaults()
+	stream, err := openStream(c.Today, c.Today.Seed, c.Today.maxPartitions())
+	if err != nil {
+		return err
+	}
+	stream.maxNamings = o.MaxNamings
+	if len(stream.load(c.Today, nil).Large) == 0 { // No key has a partition to leave.
+		return nil
+	}
+	st, err := newStudy(stream, trialSpec{Experiment: c.Today, excluded: noTenant})
+	if err != nil {
+		return err
+	}
+	group := c.Later.groupOn(partition.Layout{{Partitions: c.Later.Topic.Partitions}}, c.Later.Group.Consumers)
+	var cost keyload.Cost
+	if c.Pairs != nil {
+		cost = st.generated.costOf(st.Traffic, keyload.Setup{Group: group}, r.Utilisation, c.recordedMoves(stream))
+	} else if cost, err = c.meanCost(st, group, r.Utilisation); err != nil {
+		return err
+	}
+	r.setCost(cost)
+	for _, metric := range []string{"keysMovedShare", "recordsMovedShare", "overtakenRecords"} {
+		delete(r.Intervals, metric)
+	}
+	return nil
+}
+
+// recordedMoves returns a function that reports whether a key of today's stream moves.
+func (c KeyChange) recordedMoves(s *sharedStream) func(key int) bool {
+	place := func(e *Experiment, key int32) partition.Placement {
+		return e.Topic.Client.Place(e.Traffic.Keys.Key(int(key)), e.Topic.Partitions)
+	}
+	keys := c.Today.Traffic.Keys
+	paired, moved := make([]bool, keys.Len()), make([]bool, keys.Len())
+	for _, p := range c.Pairs {
+		paired[p.Value] = true
+		moved[p.Value] = moved[p.Value] || place(c.Later, p.Key) != place(c.Today, p.Value)
+	}
+	return func(key int) bool {
+		i, recorded := s.recorded(keys, key)
+		return !recorded || !paired[i] || moved[i] // An unlisted key would stay only by chance.
+	}
+}
+
+// meanCost returns the cost over the names of invented keys. It takes the backlog of all keys, and the part of those that moves.
+func (c KeyChange) meanCost(st *study, group keyload.Group, utilisation float64) (keyload.Cost, error) {
+	keys, records, err := c.chanceToMove()
+	if err != nil {
+		return keyload.Cost{}, err
+	}
+	anywhere := naming.Setup{Group: group, Partitions: len(group.Owners), Keyless: true}
+	all, err := st.Compare(st.hashed(c.Today.groupToday()), anywhere, st.generated.change(), naming.Most)
+	if err != nil {
+		return keyload.Cost{}, err
+	}
+	cost := all.Cost.DrainingAt(utilisation)
+	cost.KeysMoved *= keys
+	cost.RecordsMoved *= records
+	cost.Overtaken *= records
+	err = st.startFromToday(&cost)
+	return cost, err
+}
+
+// chanceToMove returns the expected shares of today's invented keys, and of their records, that move. A key stays only
+// if each of its new keys happens to hash to its partition.
+func (c KeyChange) chanceToMove() (keys, records float64, err error) {
+	stays := 1 / float64(max(c.Today.Topic.Partitions, c.Later.Topic.Partitions))
+	today, _ := keytemplate.Parse(c.Today.Traffic.KeyedBy()) // The experiment is valid.
+	t := *c.Later.Traffic
+	t.Order = today.Stable() // So the entities of t are today's keys.
+	t.Sessions = cmp.Or(t.Sessions, c.Today.Traffic.Sessions)
+	switch verdict := t.KeepsOrder(); {
+	case stays == 1 || t.Order != "" && verdict == keytemplate.Always:
+		return 1 - stays, 1 - stays, nil
+	case t.Order == "" || verdict == keytemplate.Never || t.UsesSessions():
+		return 1, 1, nil
+	}
+	t.Sessions = traffic.Sessions{}
+	stream, err := t.Open(c.Later.Seed)
+	if err != nil {
+		return 0, 0, finding.Within("Traffic", err)
+	}
+	newKeys, shares := make([]float64, stream.Entities()), make([]float64, stream.Entities())
+	seen := map[[2]int32]bool{}
+	const certain = 20 // Even on two partitions, so many new keys all stay only once in a million cases.
+	for p := range stream.Pairs() {
+		shares[p.Value] += p.Share
+		if pair := [2]int32{p.Key, p.Value}; newKeys[p.Value] < certain && !seen[pair] {
+			seen[pair] = true
+			newKeys[p.Value]++
+		}
+	}
+	var allKeys, allRecords float64
+	for entity, n := range newKeys {
+		moves := 1 - math.Pow(stays, n)
+		keys += moves
+		records += moves * shares[entity]
+		allKeys += min(n, 1)
+		allRecords += shares[entity]
+	}
+	// With more digits, the chance that eight new keys all stay would turn 100% into ">99.9%".
+	const digits = 4
+	return units.Round(keys/allKeys, digits), units.Round(records/allRecords, digits), nil
+}
