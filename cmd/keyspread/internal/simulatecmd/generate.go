@@ -104,7 +104,7 @@ func (o *Generation) loadWorkload(ctx context.Context) ([]*scenario.Scenario, er
 	}
 	// A scenario needs consumers. Even load fills half of these, so that a strategy treats only keys that stand out.
 	s.Consumers.Service.Rate = &units.Rate{PerSecond: 2 * rate / float64(partitions)}
-	return o.expand(s, t, o.Options, o.Sweeps)
+	return o.Expand(s, t, o.Options, o.Sweeps)
 }
 
 // produce writes a workload to the topic.

@@ -42,7 +42,7 @@ func (o *Request) Show(ctx context.Context, out *ui.Writer, flags []string) erro
 // equivalent returns the scenario file that is equivalent to an INPUT. Its paths are relative to the output file. A
 // comment names the flags.
 func (o *Request) equivalent(ctx context.Context, output string, flags []string) (string, error) {
-	s, c, err := o.comparison(ctx)
+	s, c, err := o.Build(ctx)
 	if err != nil {
 		return "", err
 	}

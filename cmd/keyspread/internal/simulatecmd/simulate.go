@@ -2,30 +2,23 @@
 // plan into scenarios. [Request.Run] simulates them for [View] or [Screen], [Generation.Run] writes their records, and
 // [Verification.Run] runs them on a broker for [VerifyView].
 //
-// The loading that all three share is in simulate.go. The words of a simulation are in view.go, its main table and main
-// chart in viewtable.go, and its other charts in viewcharts.go. Package verify has the Kafka clients.
+// The loading that all three share is in simulate.go. The words of a simulation are in view.go, and its charts in
+// viewcharts.go. Package comparison has the main table and its figure, and package verify has the Kafka clients.
 package simulatecmd
 
 import (
-	"cmp"
 	"context"
 	"encoding/hex"
 	"fmt"
-	"math"
 	"slices"
-	"strconv"
 	"strings"
-	"time"
 
 	"github.com/keyspread/keyspread/bench"
 	"github.com/keyspread/keyspread/bench/finding"
-	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/plan"
-	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/bench/units"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/demand"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/comparison"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/formats"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
@@ -35,26 +28,18 @@ import (
 
 // A Request says what to simulate.
 type Request struct {
-	demand.Question // its Path may also be a scenario or a plan
-	scenario.Options
+	comparison.Request              // its Path may also be a plan
 	Inputs                 []string // the arguments after Path, of which a plan takes one
-	SetsTraffic            bool     // a flag states a rate, the group or the client
-	Client, KeyEncoding    string   // those of Settings, as the user wrote them
-	Sweeps                 []scenario.Sweep
-	Runs                   int // each with its own seed
-	MaxTimings, MaxNamings int // as in [bench.Runner]
+	Runs                   int      // each with its own seed
+	MaxTimings, MaxNamings int      // as in [bench.Runner]
 
 	// SetFlags, if not nil, receives the flags with which a saved plan has read its input, before that is read again.
 	SetFlags func(map[string]string) error
 
 	// Loading sets these.
-	Standard  bool // nobody has named the strategies, so they are those of [scenario.Standard]
 	isPlan    bool
 	keepNames bool // as in [bench.Runner]
 }
-
-// HasKeys reports whether Path is an INPUT, for which Demand has the rates.
-func (o *Request) HasKeys() bool { return o.SetsTraffic && !input.IsScenario(o.Path) }
 
 // load returns one scenario for each combination of swept values.
 func (o *Request) load(ctx context.Context) ([]*scenario.Scenario, error) {
@@ -63,191 +48,12 @@ func (o *Request) load(ctx context.Context) ([]*scenario.Scenario, error) {
 		return o.loadPlan(ctx)
 	case len(o.Inputs) > 0:
 		return nil, o.tooManyScenarios()
-	case o.HasKeys():
-		return o.loadComparison(ctx)
 	}
-	return o.loadFile(ctx)
+	return o.Load(ctx)
 }
 
 func (o *Request) tooManyScenarios() error {
 	return exit.Usagef("give one scenario, not %d", 1+len(o.Inputs))
-}
-
-// loadFile returns the scenarios of a scenario file.
-func (o *Request) loadFile(ctx context.Context) (scenarios []*scenario.Scenario, err error) {
-	file, err := o.Source.ReadScenario(ctx, o.Path, &o.Options)
-	if err == nil {
-		err = o.addOverrides(file)
-	}
-	if err == nil && o.Strategies == nil && file.DescribesOnlyTraffic(o.Options) {
-		file, err = o.withStandard(file)
-	}
-	if err == nil {
-		scenarios, err = file.Sweep(o.Options, o.Sweeps)
-	}
-	if err != nil {
-		return nil, input.ConfigError(err)
-	}
-	o.Source.Findings = append(o.Source.Findings, scenarios[0].Findings()...)
-	return scenarios, nil
-}
-
-// trafficOverrides returns the values for --set that the traffic flags give a scenario file.
-func (o *Request) trafficOverrides() (set []string) {
-	add := func(stated bool, path string, value any) {
-		if stated {
-			set = append(set, fmt.Sprintf("%s=%v", path, value))
-		}
-	}
-	add(o.Demand.ConsumerRate > 0, "consumers.service.rate", o.consumerRate())
-	add(o.Demand.Consumers > 0, "consumers.count", o.Demand.Consumers)
-	add(o.Flags.Peak != "", "workload.peak", o.Flags.Peak)
-	add(o.Source.RecordSize != "", "workload.sizes", "{fixed: "+o.Source.RecordSize+"}")
-	add(o.Settings.Clients != nil, "topic.client", strconv.Quote(o.Client))
-	add(o.Settings.Encoding != nil, "topic.keyEncoding", strconv.Quote(o.KeyEncoding))
-	return set
-}
-
-// addOverrides applies the traffic flags, and brings a scenario to the stated rate and growth. Set takes precedence.
-func (o *Request) addOverrides(file *scenario.File) error {
-	d, overrides, stated := o.Demand, o.trafficOverrides(), o.Set
-	o.Set = slices.Concat(overrides, stated)
-	if d.Rate == 0 && d.HorizonYears == 0 {
-		return nil
-	}
-
-	// As in a plan, --rate is the peak of the whole topic, so the hot keys grow with the other traffic.
-	s, err := file.Scenario(o.Options)
-	if err != nil {
-		return err
-	}
-	factor := math.Pow(1+d.GrowthPerYear, d.HorizonYears)
-	if d.Rate > 0 {
-		t, _, err := s.Expected(time.Duration(s.Workload.Peak), traffic.HeavyKeys)
-		switch {
-		case err != nil:
-			return err
-		case t.Rate == 0:
-			return exit.Usagef("a replay has no rate to replace; change its speed, as in --set workload.replay.speed=10")
-		case d.By == placement.Bytes:
-			return exit.Usagef("the rate of a scenario is in records; write it like --rate 8000/s")
-		case o.Mean != "":
-			return o.Mean.Refuse()
-		}
-		factor *= d.Rate / t.Rate
-	}
-	o.Set = slices.Concat(overrides, s.ScaledBy(factor), stated)
-	return nil
-}
-
-// withStandard gives a scenario the strategies that a file of keys would get.
-func (o *Request) withStandard(file *scenario.File) (*scenario.File, error) {
-	quiet := o.Options
-	quiet.Note = nil // The scenario is read again.
-	s, err := file.Scenario(quiet)
-	if err != nil {
-		return nil, err
-	}
-	standard, err := scenario.Standard(s.Cases()[0].Experiment, s.Topic.Partitions)
-	o.Standard = true
-	return file.WithStrategies(standard), err
-}
-
-// loadComparison returns the comparison for an INPUT as scenarios.
-func (o *Request) loadComparison(ctx context.Context) ([]*scenario.Scenario, error) {
-	s, c, err := o.comparison(ctx)
-	if err != nil {
-		return nil, err
-	}
-	options := o.Options
-	options.Partitions = nil // The scenario has them already, and --set may change them.
-	if c.OneWindow {
-		options.Focus = c.Focus
-	}
-	return o.expand(s, c.Traffic, options, o.Sweeps)
-}
-
-// comparison builds the scenario for an INPUT from the flags, and from the traffic that the planner finds at its peak.
-func (o *Request) comparison(ctx context.Context) (*scenario.Scenario, *plan.Comparison, error) {
-	in, c, err := o.readPeak(ctx)
-	if err != nil {
-		return nil, nil, err
-	}
-	s := &scenario.Scenario{
-		Name:     cmp.Or(input.TopicName(o.Path, in), o.Path), // A file such as .csv has no stem.
-		Question: "What do salting and isolation gain and cost?",
-		Seed:     1,
-		Workload: scenario.WorkloadOf(o.Path, c.Traffic),
-		Topic:    scenario.TopicOf(in.Topic, o.Partitions...),
-		Consumers: scenario.Consumers{
-			Count:    o.Demand.Consumers, // A stated group stays the same at every count.
-			Assignor: scenario.AssignorOf(c.Assignor),
-			Service:  scenario.Service{Rate: new(o.consumerRate())},
-		},
-	}
-	s.Workload.Warmup = units.Duration(c.Warmup)
-	s.Workload.Peak = units.Duration(c.Peak)
-	if o.Strategies != nil { // A strategy that --strategy names has its defaults, as in any scenario.
-		return s, c, nil
-	}
-
-	// The strategies are chosen before --set applies, because --set can address them. A key is hottest on the largest count.
-	plain, err := o.expand(s, c.Traffic, scenario.Options{Partitions: []int{slices.Max(o.Partitions)}}, nil)
-	if err != nil {
-		return nil, nil, err
-	}
-	s.Strategies, err = scenario.Standard(plain[0].Cases()[0].Experiment, o.Partitions)
-	o.Standard = true
-	return s, c, err
-}
-
-func (o *Request) consumerRate() units.Rate {
-	return units.Rate{PerSecond: o.Demand.ConsumerRate, Bytes: o.Demand.By == placement.Bytes}
-}
-
-// readPeak reads the INPUT, finds its peak, and completes o.Partitions.
-func (o *Request) readPeak(ctx context.Context) (*formats.Input, *plan.Comparison, error) {
-	switch {
-	case o.Demand.AssumeEvenLoad:
-		return nil, nil, exit.Usagef("give one INPUT, such as keys.csv or example:airports")
-	case o.Demand.ConsumerRate == 0:
-		return nil, nil, exit.Usagef(demand.GiveRate)
-	}
-	o.Settings.Partitions = o.Partitions
-	o.Demand.Utilisation = 1
-	in, err := o.ReadKeys(ctx)
-	if err != nil {
-		return nil, nil, err
-	}
-	o.Partitions = o.Source.PartitionsOrDefault(o.Partitions, in.Topic)
-	topic := in.Topic.Resized(0) // The planner only estimates the rates.
-	spinner := o.Source.Console.Progress("finding the peak", 0)
-	defer spinner.Close()
-	c, err := plan.Compare(in.Traffic, topic, o.Demand, o.Partitions...)
-	if err != nil {
-		return nil, nil, o.Explain(err)
-	}
-	spinner.Close()
-	o.Source.Findings = in.Traffic.FindingsOn(topic)
-	if c.OneWindow {
-		o.Source.Console.Note("some keys have bursts; simulating each row in its own worst time window")
-	}
-	return in, c, nil
-}
-
-// expand applies options and sweeps to a scenario whose workload sends the given traffic.
-func (o *Request) expand(
-	s *scenario.Scenario, t *traffic.Traffic, options scenario.Options, sweeps []scenario.Sweep,
-) ([]*scenario.Scenario, error) {
-	options.Files = o.Source.Files
-	options.Note = o.Source.Files.Note
-	if t.Replays() {
-		options.Trace = t
-	} else if t.Keys != nil {
-		options.Sample = t
-	}
-	scenarios, err := s.File().Sweep(options, sweeps)
-	return scenarios, input.ConfigError(err)
 }
 
 // loadPlan returns the experiment of a saved plan as scenarios, so that overrides and sweeps apply to it. The first of
@@ -288,7 +94,7 @@ func (o *Request) loadPlan(ctx context.Context) ([]*scenario.Scenario, error) {
 		o.Focus = e.Focus
 	}
 	s.Question = fmt.Sprintf("How does the plan (%s) run?", advice.Plans[0].Choice)
-	return o.expand(s, e.Traffic, o.Options, o.Sweeps)
+	return o.Expand(s, e.Traffic, o.Options, o.Sweeps)
 }
 
 // Run loads the scenarios and simulates them. The redactor applies to the swept values in the labels.

@@ -18,9 +18,9 @@ import (
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/cmdtest"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/comparison"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/demand"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/formats"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
@@ -32,7 +32,7 @@ import (
 
 func newRequest(path, stdin string) *Request {
 	r := &input.Reader{Stdin: strings.NewReader(stdin), Console: ui.NewConsole(io.Discard, "")}
-	return &Request{Question: demand.Question{Source: r, Path: path}, MaxTimings: 1, MaxNamings: 3}
+	return &Request{Request: comparison.Request{Question: demand.Question{Source: r, Path: path}}, MaxTimings: 1, MaxNamings: 3}
 }
 
 const tenPerSecond = "{name: s, workload: {duration: 1s, rate: 10/s, users: {count: 3}}, consumers: {service: {rate: 50/s}}}"
@@ -154,20 +154,6 @@ func TestSimulateASavedPlan(t *testing.T) {
 	assert.DeepEqual(t, flags, map[string]string{"key": "key"})
 	assert.Equal(t, outcome.Scenario.Question, "How does the plan (salted) run?")
 	cmdtest.Golden(t, "plan", cmdtest.Encode(t, reports.Text, View(remedy.All, outcome)))
-}
-
-func TestTrafficFlagsOverrideAScenario(t *testing.T) {
-	o := newRequest("-", tenPerSecond)
-	assert.Check(t, o.trafficOverrides() == nil)
-	o.Demand = plan.Demand{ConsumerRate: 1, By: placement.Bytes, Consumers: 1}
-	o.Flags.Peak = "5s"
-	o.Source.RecordSize = "1kB"
-	o.Settings = formats.Settings{Clients: []*partition.Client{}, Encoding: encoding(t, "int64")}
-	o.Client, o.KeyEncoding = "sarama", "int64"
-	assert.DeepEqual(t, o.trafficOverrides(), []string{
-		"consumers.service.rate=1B/s", "consumers.count=1", "workload.peak=5s", "workload.sizes={fixed: 1kB}",
-		`topic.client="sarama"`, `topic.keyEncoding="int64"`,
-	})
 }
 
 func TestUsageErrors(t *testing.T) {

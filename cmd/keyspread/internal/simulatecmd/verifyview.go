@@ -7,6 +7,7 @@ import (
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/metrics"
 	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/comparison"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/simulatecmd/verify"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/cell"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/layout"
@@ -53,9 +54,9 @@ func VerifyView(flags remedy.Flags, v *verify.Report) *reports.Document {
 			x := cell.OrNaN(c.Measured.Value(metric))
 			exact, median := metric == "duplicateRecords" || metric == "lostRecords", cell.OrNaN(c.Simulated.Value(metric))
 			agrees := x == median || ranged && simulated[0] <= x && x <= simulated[1] ||
-				!exact && withinAccuracy(m.Unit, median, x)
-			table.Add(cell.Text("metric", m.Label), metricCell("simulated", m, c.Simulated),
-				metricCell("measured", m, c.Measured), cell.Bool("agrees", agrees))
+				!exact && comparison.WithinAccuracy(m.Unit, median, x)
+			table.Add(cell.Text("metric", m.Label), comparison.MetricCell("simulated", m, c.Simulated),
+				comparison.MetricCell("measured", m, c.Measured), cell.Bool("agrees", agrees))
 			csv.Add(cell.Text("strategy", c.Label), cell.Count("partitions", c.Partitions), cell.Text("metric", metric),
 				cell.Number("simulated", c.Simulated.Value(metric)), cell.Number("simulatedLow", simulated[0]).If(ranged),
 				cell.Number("simulatedHigh", simulated[1]).If(ranged), cell.Number("measured", c.Measured.Value(metric)))

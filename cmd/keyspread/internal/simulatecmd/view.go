@@ -3,16 +3,15 @@ package simulatecmd
 import (
 	"cmp"
 	"fmt"
-	"math"
 	"slices"
 	"strconv"
-	"strings"
 
 	"github.com/keyspread/keyspread/bench"
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/metrics"
 	"github.com/keyspread/keyspread/bench/strategy"
 	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/comparison"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/cell"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/layout"
@@ -36,7 +35,7 @@ func Screen(flags remedy.Flags, o *scenario.Outcome, standard bool, ofInput []re
 	v := newSimulation(flags, o)
 	d := v.Document
 	d.Findings = words.RowFindings(flags, o.Results, func(r *scenario.Row) (string, []finding.Finding) {
-		return v.name(r), slices.DeleteFunc(slices.Clone(r.Findings), func(f finding.Finding) bool {
+		return v.Name(r), slices.DeleteFunc(slices.Clone(r.Findings), func(f finding.Finding) bool {
 			overload := f.Code == finding.FallsBehind || f.Code == finding.TemporaryOverload
 			return overload && r.Utilisation > 1 || standard && f.Code == finding.NoEffect
 		})
@@ -68,54 +67,13 @@ func Screen(flags remedy.Flags, o *scenario.Outcome, standard bool, ofInput []re
 }
 
 // A simulation is the document of an outcome while it is being built.
-type simulation struct {
-	*reports.Document
-	results       []*scenario.Row
-	entity        string         // unit of ordering, such as "key" or "user"
-	latency       metrics.Metric // decides between the rows
-	ofTenants     bool           // it is the latency of the other tenants
-	withTenants   bool           // the table counts the tenants that are delayed
-	best          *scenario.Row  // the alternative that the summary and the charts state; may be nil
-	protection    *scenario.Row  // the one that delays the fewest tenants; may be nil
-	changing      bool           // the scenario has changes, and so simulates a switch itself
-	today         int            // the partition count from which keys move
-	inBytes       bool           // the consumers are limited in bytes
-	severalCounts bool
-	omitted       int // the optional columns up to this one do not fit the main table
-	showsRanges   bool
-	subtitle      string
-}
+type simulation struct{ comparison.View }
 
 func newSimulation(flags remedy.Flags, o *scenario.Outcome) simulation {
 	name, r := o.Scenario.Name, o.Results[0]
-	v := simulation{
-		Document: &reports.Document{Title: words.Join(": ", "Simulation", name), Result: o}, results: o.Results,
-		entity: cmp.Or(o.OrderedBy, "key"), ofTenants: o.AboutTenants(), withTenants: o.ComparesTenants(),
-		today: o.Scenario.PartitionsToday(), changing: o.Scenario.Changes != nil,
-	}
-	v.latency, _ = metrics.Lookup(o.LatencyMetric())
-	v.severalCounts = len(layout.GroupBy(o.Results, func(r *scenario.Row) int { return r.Partitions })) > 1
-	service := o.Scenario.Consumers.Service.Model()
-	v.inBytes = service.PerByte
-	processing := service.Distribution.String() + " processing times"
-	length := units.FormatSeconds(r.DurationSeconds)
-	if !slices.ContainsFunc(o.Results, func(other *scenario.Row) bool { return other.Records != r.Records }) {
-		length = units.Plural(r.Records, "record") + " in " + length
-	}
-	facts := []string{length, processing, "client " + string(o.Scenario.Topic.Client), fmt.Sprint("seed ", o.Seed)}
-	if r.LostRecords == nil {
-		facts = append(facts, "ideal queues")
-	}
-	v.Basis = "Simulated: " + words.Join(", ", facts...) + "."
-	v.subtitle = words.Join(". ", name, v.Basis)
-	if r.Sweep == nil && service.Rate > 0 { // A slide must say for which load it holds.
-		v.subtitle = fmt.Sprintf("Simulated for %s at about %s, with %s per consumer thread and %s.",
-			units.FormatSeconds(r.DurationSeconds),
-			units.KindRate.Format(units.Round(float64(r.Records)/r.DurationSeconds, 2)),
-			o.Scenario.Consumers.Service.Rate.Format(), processing)
-	}
+	v := simulation{comparison.NewView(&reports.Document{Title: words.Join(": ", "Simulation", name), Result: o}, o)}
 	v.Findings = words.RowFindings(flags, o.Results, func(r *scenario.Row) (string, []finding.Finding) {
-		return v.name(r), r.Findings
+		return v.Name(r), r.Findings
 	})
 	for _, violation := range o.Violations {
 		v.Checks = append(v.Checks, reports.Check{
@@ -124,8 +82,8 @@ func newSimulation(flags remedy.Flags, o *scenario.Outcome) simulation {
 		v.Summarize("Assertion failed: %s.", describeViolation(violation))
 	}
 	v.summarize(o)
-	v.overview()
-	v.explainTable()
+	v.AddTable()
+	v.ExplainTable()
 	if o.NoSuffixes {
 		v.Note("Plain salts are left out, because these keys are not text and cannot take a suffix such as #0. " +
 			"For chosen salts, the producers then need the keyspread partitioner, which leaves the key unchanged.")
@@ -138,7 +96,7 @@ func newSimulation(flags remedy.Flags, o *scenario.Outcome) simulation {
 	v.charts()
 	if r.Timings > 1 {
 		report := v.Explain
-		if v.showsRanges || r.Runs > 1 {
+		if v.ShowsRanges || r.Runs > 1 {
 			report = v.Note
 		}
 		report("Values are medians of %d repetitions with different client timings. Parentheses show the range.",
@@ -151,18 +109,6 @@ func newSimulation(flags remedy.Flags, o *scenario.Outcome) simulation {
 	}
 	v.Explain(`"keyspread guide metrics" defines every metric.`)
 	return v
-}
-
-// name names a row within a sentence, where the commas of its title would mislead: "salted (8 salts) on 24 partitions".
-func (v simulation) name(r *scenario.Row) string {
-	name := r.Kind
-	if len(r.Details) > 0 {
-		name += " (" + strings.Join(r.Details, ", ") + ")"
-	}
-	if v.severalCounts {
-		name += " on " + units.Plural(r.Partitions, "partition")
-	}
-	return name
 }
 
 func describeViolation(b scenario.Violation) string {
@@ -185,27 +131,27 @@ func (v *simulation) summarize(o *scenario.Outcome) {
 	base := o.Results[0]
 	switch {
 	case base.Livelock:
-		v.Summarize("With %s, the group never recovers from evictions. Lower max.poll.records.", v.name(base))
-	case v.ofTenants && !base.KeepsUp():
-		v.Summarize("With %s, the lag grows, and the worst p99 latency of the other tenants is %s in this run.", v.name(base),
-			p99(base, v.latency.Name))
-	case v.ofTenants:
-		v.Summarize("With %s, the worst p99 latency of the other tenants is %s.", v.name(base), p99(base, v.latency.Name))
+		v.Summarize("With %s, the group never recovers from evictions. Lower max.poll.records.", v.Name(base))
+	case v.OfTenants && !base.KeepsUp():
+		v.Summarize("With %s, the lag grows, and the worst p99 latency of the other tenants is %s in this run.", v.Name(base),
+			p99(base, v.Latency.Name))
+	case v.OfTenants:
+		v.Summarize("With %s, the worst p99 latency of the other tenants is %s.", v.Name(base), p99(base, v.Latency.Name))
 	case !base.KeepsUp():
-		v.Summarize("With %s, the busiest consumer runs at %s, so its lag grows.", v.name(base), utilisationOf(base))
+		v.Summarize("With %s, the busiest consumer runs at %s, so its lag grows.", v.Name(base), comparison.UtilisationOf(base))
 	default:
-		v.Summarize("With %s, the busiest consumer runs at %s, and the p99 latency is %s.", v.name(base),
-			utilisationOf(base), p99(base, v.latency.Name))
+		v.Summarize("With %s, the busiest consumer runs at %s, and the p99 latency is %s.", v.Name(base),
+			comparison.UtilisationOf(base), p99(base, v.Latency.Name))
 	}
-	if v.withTenants || base.Victims != nil && *base.Victims > 0 && len(o.ByMigration()) == 1 {
+	if v.WithTenants || base.Victims != nil && *base.Victims > 0 && len(o.ByMigration()) == 1 {
 		v.countVictims(base)
 	}
-	if i := slices.IndexFunc(v.results, func(r *scenario.Row) bool { return r.Highest("lostRecords") > 0 }); i >= 0 {
-		v.Summarize("With %s, consumers can lose up to %s.", v.name(v.results[i]),
-			units.Plural(int64(v.results[i].Highest("lostRecords")), "acknowledged record"))
+	if i := slices.IndexFunc(v.Results, func(r *scenario.Row) bool { return r.Highest("lostRecords") > 0 }); i >= 0 {
+		v.Summarize("With %s, consumers can lose up to %s.", v.Name(v.Results[i]),
+			units.Plural(int64(v.Results[i].Highest("lostRecords")), "acknowledged record"))
 	}
 	if n := int64(base.Highest("duplicateRecords")); n > 0 {
-		v.Summarize("With %s, consumers can process up to %s again.", v.name(base), units.Plural(n, "record"))
+		v.Summarize("With %s, consumers can process up to %s again.", v.Name(base), units.Plural(n, "record"))
 	}
 	h, which := base.Heaviest, "busiest partition"
 	if base.MostLagged != nil { // A burst can cause the latency without making its partition the busiest.
@@ -256,13 +202,13 @@ func (v *simulation) compare(o *scenario.Outcome) {
 			if share != units.FormatPercent(r.ReorderedShare) {
 				share = "up to " + share
 			}
-			v.Summarize("%s reorders %s of the records.", v.name(r), share)
+			v.Summarize("%s reorders %s of the records.", v.Name(r), share)
 		}
 		return
 	}
-	if len(v.results) == 1 {
+	if len(v.Results) == 1 {
 		if base.SplitShare > 0 {
-			v.Summarize("That %s.", v.price(base))
+			v.Summarize("That %s.", v.Price(base))
 		}
 		return
 	}
@@ -271,33 +217,33 @@ func (v *simulation) compare(o *scenario.Outcome) {
 	case least == base:
 		v.Summarize("That is within the limit of %s, and no other row within it gives up less.", limit)
 	case least != nil:
-		v.best = least
+		v.Best = least
 		v.Summarize("Of the rows within the limit of %s, %s gives up the least, and runs at %s. It %s.",
-			limit, v.name(least), utilisationOf(least), v.price(least))
-	case v.ofTenants: // A protection leaves the noisy tenant's consumer overloaded.
+			limit, v.Name(least), comparison.UtilisationOf(least), v.Price(least))
+	case v.OfTenants: // A protection leaves the noisy tenant's consumer overloaded.
 	default:
 		v.Summarize("No row is within the limit of %s. %s", limit, v.wayOut(o.Options()))
 	}
-	if !v.withTenants || *base.Victims == 0 {
+	if !v.WithTenants || *base.Victims == 0 {
 		return
 	}
-	if v.protection = o.FewestDelayed(); v.protection == nil {
+	if v.Protection = o.FewestDelayed(); v.Protection == nil {
 		v.Summarize("No other row delays fewer tenants.")
 		return
 	}
-	if v.ofTenants && v.best == nil {
-		v.best = v.protection
+	if v.OfTenants && v.Best == nil {
+		v.Best = v.Protection
 	}
-	delayed := fmt.Sprintf("the fewest other tenants are delayed: %d", *v.protection.Victims)
-	if *v.protection.Victims == 0 {
+	delayed := fmt.Sprintf("the fewest other tenants are delayed: %d", *v.Protection.Victims)
+	if *v.Protection.Victims == 0 {
 		delayed = "no other tenant is delayed"
 	}
 	price := ""
 	// Otherwise the lines above have stated a price, and the table has this one.
-	if v.best == v.protection || v.protection.HoldsBack() > 0 {
-		price = fmt.Sprintf(" That row %s.", v.price(v.protection))
+	if v.Best == v.Protection || v.Protection.HoldsBack() > 0 {
+		price = fmt.Sprintf(" That row %s.", v.Price(v.Protection))
 	}
-	v.Summarize("With %s, %s.%s", v.name(v.protection), delayed, price)
+	v.Summarize("With %s, %s.%s", v.Name(v.Protection), delayed, price)
 }
 
 // wayOut follows the news that no row is within the limit.
@@ -311,80 +257,22 @@ func (v simulation) wayOut(options []*scenario.Row) string {
 	if even := lowest.Bound.EvenUtilisation; even > metrics.UtilisationLimit {
 		return fmt.Sprintf("Perfectly even load would be %s. %s", units.FormatUtilisation(even, metrics.UtilisationLimit), next)
 	}
-	return fmt.Sprintf("The lowest is %s, at %s. %s", v.name(lowest), utilisationOf(lowest), next)
-}
-
-func utilisationOf(r *scenario.Row) string {
-	return units.FormatUtilisation(r.Utilisation, metrics.UtilisationLimit)
-}
-
-// price is a predicate that says what a row costs in order, in churn and in capacity.
-func (v simulation) price(r *scenario.Row) string {
-	var costs words.Clauses
-	salts, salted := r.Parameters.(*strategy.Salted)
-	salted = salted && salts.Table == nil // A table can also pin keys.
-	split, moved := units.FormatPercent(r.SplitShare), cell.OrNaN(r.RecordsMovedShare)
-	switch {
-	case r.SplitsAnyKey:
-		costs.Add(true, "may split any %s (%s of the traffic in this run)", v.entity, split)
-	case r.SplitShare > 0 && salted && r.HotKeys != nil && v.entity == "key":
-		costs.Add(true, "splits %s with %s of the traffic", units.Plural(*r.HotKeys, "key"), split)
-	case r.SplitShare > 0:
-		costs.Add(true, "splits %s of the traffic", split)
-	case moved > 0:
-		costs.Add(true, "keeps every %s in order after the switch", v.entity)
-	default:
-		costs.Add(true, "keeps every %s in order", v.entity)
-	}
-	costs.Add(moved > 0 && r.SplitShare > 0, "moves %s", units.FormatPercent(moved))
-	costs.Add(moved > 0 && r.SplitShare == 0, "moves %s of the traffic", units.FormatPercent(moved))
-	added := r.Consumers + r.ExtraConsumers - v.results[0].Consumers
-	costs.Add(added > 0, "takes %s", units.Plural(added, "more consumer"))
-	costs.Add(r.HoldsBack() > 0, "holds back %s", units.Plural(r.HoldsBack(), "record"))
-	return costs.String()
-}
-
-func metricCell(column string, m metrics.Metric, r *scenario.Row) reports.Cell {
-	c := cell.Of(column, m.Unit, r.Value(m.Name))
-	if m.Name == "utilisation" || m.Name == "meanUtilisation" {
-		c.Limit = metrics.UtilisationLimit
-	}
-	return cell.WithRange(c, r.Intervals[m.Name])
-}
-
-// withinAccuracy reports whether x is within 10%, 25 ms, 15 records or one percentage point of the
-// reference. That is the accuracy of the Kafka model.
-func withinAccuracy(unit units.Kind, x, reference float64) bool {
-	floor := map[units.Kind]float64{units.KindSeconds: 0.025, units.KindCount: 15, units.KindShare: 0.01}[unit]
-	return math.Abs(x-reference) <= max(0.1*reference, floor)
-}
-
-// briefCell leaves out a range over timings that is within the accuracy of the model.
-func (v *simulation) briefCell(m metrics.Metric, r *scenario.Row) reports.Cell {
-	c := metricCell(m.Label, m, r)
-	if i, ok := c.Value.(reports.Interval); ok && r.Runs == 1 && !r.RangesOverNames(m.Name) {
-		if withinAccuracy(m.Unit, i.Low, i.Median) && withinAccuracy(m.Unit, i.High, i.Median) && i.Median > 0 {
-			c.Value = i.Median
-			return c
-		}
-		v.showsRanges = true
-	}
-	return c
+	return fmt.Sprintf("The lowest is %s, at %s. %s", v.Name(lowest), comparison.UtilisationOf(lowest), next)
 }
 
 // delivery shows duplicates and lost records, if there can be any.
 func (v *simulation) delivery() {
-	if !slices.ContainsFunc(v.results, func(r *scenario.Row) bool {
+	if !slices.ContainsFunc(v.Results, func(r *scenario.Row) bool {
 		return r.Highest("duplicateRecords")+r.Highest("lostRecords") > 0
 	}) {
 		return
 	}
 	t := v.Table("")
-	for _, r := range v.results {
-		row := reports.Row{cell.Text("strategy", v.name(r))}
+	for _, r := range v.Results {
+		row := reports.Row{cell.Text("strategy", v.Name(r))}
 		for _, name := range []string{"committedLagMax", "duplicateRecords", "lostRecords"} {
 			m, _ := metrics.Lookup(name)
-			row = append(row, v.briefCell(m, r))
+			row = append(row, v.BriefCell(m, r))
 		}
 		t.Add(row...)
 	}
@@ -393,7 +281,7 @@ func (v *simulation) delivery() {
 // explainSalts tells the two kinds of salts apart, if the table has both.
 func (v simulation) explainSalts(o *scenario.Outcome) {
 	has := func(chosen bool) bool {
-		return slices.ContainsFunc(v.results, func(r *scenario.Row) bool {
+		return slices.ContainsFunc(v.Results, func(r *scenario.Row) bool {
 			s, salts := r.Parameters.(*strategy.Salted)
 			return salts && s.Chosen == chosen
 		})
@@ -410,14 +298,14 @@ func (v simulation) allMetrics(name string) {
 	t, csv, names := v.VerboseTable(""), new(reports.Table), scenario.NewBenchmarkNames(name)
 	for _, m := range metrics.Table {
 		row := reports.Row{cell.Text("metric", m.Label)}
-		for i, r := range v.results {
-			row = append(row, metricCell(fmt.Sprintf("%d. %s", i+1, r.Strategy), m, r))
+		for i, r := range v.Results {
+			row = append(row, comparison.MetricCell(fmt.Sprintf("%d. %s", i+1, r.Strategy), m, r))
 		}
 		if slices.ContainsFunc(row[1:], func(c reports.Cell) bool { return c.Value != nil }) {
 			t.Add(row...)
 		}
 	}
-	for _, r := range v.results {
+	for _, r := range v.Results {
 		row := reports.Row{
 			cell.Text("strategy", r.Strategy), cell.Text("label", r.Label), cell.Count("partitions", r.Partitions),
 			cell.Count("runs", r.Runs),
@@ -426,7 +314,7 @@ func (v simulation) allMetrics(name string) {
 		}
 		b := reports.Benchmark{Name: names.Row(r.Label, r.Partitions)}
 		for _, m := range metrics.Table {
-			row = append(row, metricCell(m.Name, m, r))
+			row = append(row, comparison.MetricCell(m.Name, m, r))
 			if unit := m.BenchmarkUnit(); unit != "" {
 				b.Add(unit, string(m.Better), r.Value(m.Name))
 			}
@@ -439,13 +327,13 @@ func (v simulation) allMetrics(name string) {
 
 func (v simulation) changes() {
 	title := "Changes during the run"
-	if v.results[0].Timings > 1 {
+	if v.Results[0].Timings > 1 {
 		title += ", for the timing with the median p99 latency"
 	}
 	t := v.Table(title)
-	for _, r := range v.results {
+	for _, r := range v.Results {
 		for _, c := range r.Changes {
-			t.Add(cell.Text("strategy", v.name(r)), cell.Seconds("at", c.AtSeconds),
+			t.Add(cell.Text("strategy", v.Name(r)), cell.Seconds("at", c.AtSeconds),
 				cell.Seconds("producers switch", c.EffectiveSeconds).If(c.EffectiveSeconds > c.AtSeconds),
 				cell.Count("partitions", c.Partitions).If(c.Partitions > 0),
 				cell.Count("consumers", c.Consumers).If(c.Consumers > 0), cell.Count("backlog", c.Backlog),
@@ -456,10 +344,10 @@ func (v simulation) changes() {
 }
 
 func (v simulation) keys() {
-	t := v.VerboseTable("The most reordered " + v.entity + " of each strategy")
-	for _, r := range v.results {
+	t := v.VerboseTable("The most reordered " + v.Entity + " of each strategy")
+	for _, r := range v.Results {
 		for _, k := range layout.First(r.WorstKeys, 1) {
-			t.Add(cell.Text("strategy", v.name(r)), cell.Text(v.entity, words.NameInCell(k.Key)),
+			t.Add(cell.Text("strategy", v.Name(r)), cell.Text(v.Entity, words.NameInCell(k.Key)),
 				cell.Share("reordered", words.Fraction(k.Reordered, k.Records)),
 				cell.Count("partitions", k.FanOut), cell.Count("resequencer buffer", k.ResequencerMax))
 		}
@@ -470,7 +358,7 @@ func (v simulation) keys() {
 					report = v.Note
 				}
 				if s.Reached < s.Possible && k.Key.Rank() == 0 { // For an invented key, that is the luck of one name.
-					report("%s: the %d parts of %s hash to only %d of %d partitions.", v.name(r), s.Parts, words.TheKey(k.Key),
+					report("%s: the %d parts of %s hash to only %d of %d partitions.", v.Name(r), s.Parts, words.TheKey(k.Key),
 						s.Reached, s.Partitions)
 				}
 			}
@@ -479,7 +367,7 @@ func (v simulation) keys() {
 }
 
 func (v simulation) tenants() {
-	for _, r := range v.results {
+	for _, r := range v.Results {
 		var noisy, victims []bench.TenantLoad
 		for _, l := range r.TenantLoads {
 			if l.Victim {
@@ -489,7 +377,7 @@ func (v simulation) tenants() {
 			}
 		}
 		slices.SortStableFunc(victims, func(a, b bench.TenantLoad) int { return cmp.Compare(b.Slowdown(), a.Slowdown()) })
-		t := v.VerboseTable(v.name(r) + ": largest and most affected tenants")
+		t := v.VerboseTable(v.Name(r) + ": largest and most affected tenants")
 		for _, l := range slices.Concat(layout.First(noisy, 3), layout.First(victims, 3)) {
 			t.Add(cell.Text("tenant", words.NameInCell(l.Tenant)), cell.Rate("throughput", l.DoneRate),
 				cell.Rate("fair share", l.EntitledRate),
@@ -498,7 +386,7 @@ func (v simulation) tenants() {
 					l.BaselineP99Seconds).If(l.Victim))
 		}
 		if len(victims) > 0 && r.Strategy == "per-tenant" {
-			v.Explain("%s: reserved partitions do not isolate a tenant if its consumers also read other partitions.", v.name(r))
+			v.Explain("%s: reserved partitions do not isolate a tenant if its consumers also read other partitions.", v.Name(r))
 		}
 	}
 }

@@ -242,18 +242,6 @@ func TestWarningsGiveWayOnAFullScreen(t *testing.T) {
 	assert.Check(t, strings.HasSuffix(d.Next, fmt.Sprintf(" for %d more warnings.", len(all)-len(d.Findings))), d.Next)
 }
 
-func TestWithinAccuracy(t *testing.T) {
-	for _, c := range []struct {
-		unit                       units.Kind
-		reference, inside, outside float64
-	}{
-		{units.KindSeconds, 0, 0.025, 0.026}, {units.KindCount, 20, 5, 4}, {units.KindShare, 0, 0.01, 0.011}, {units.KindRatio,
-			10, 11, 11.1},
-	} {
-		assert.Check(t, withinAccuracy(c.unit, c.inside, c.reference) && !withinAccuracy(c.unit, c.outside, c.reference), c)
-	}
-}
-
 func TestSweepValue(t *testing.T) {
 	for text, want := range map[string]struct {
 		Value float64

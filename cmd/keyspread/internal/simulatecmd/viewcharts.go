@@ -17,13 +17,9 @@ import (
 	"github.com/keyspread/keyspread/reports"
 )
 
-func (v simulation) chart(name, title string, x, y reports.Axis) *reports.Chart {
-	return &reports.Chart{Name: name, Title: title, Subtitle: v.subtitle, X: x, Y: y}
-}
-
 func (v simulation) charts() {
 	var settings []scenario.Setting
-	for _, r := range v.results {
+	for _, r := range v.Results {
 		settings = append(settings, r.Sweep...)
 	}
 	// The parameter with the most values comes first, because its charts need the fewest lines.
@@ -36,40 +32,34 @@ func (v simulation) charts() {
 		v.sweepCharts(same[0].Path)
 	}
 	if len(v.Charts) > 0 { // A curve shows a sweep better than a bar for each value does.
-		v.AddChart(v.comparisonChart())
+		v.AddChart(v.Figure())
 		return
 	}
-	v.AddChart(v.comparisonChart())
-	if v.withTenants {
+	v.AddChart(v.Figure())
+	if v.WithTenants {
 		v.AddChart(v.tenantChart())
 	}
-	if v.ofTenants { // A protection leaves the noisy tenant's consumer overloaded, so balance is not the answer.
+	if v.OfTenants { // A protection leaves the noisy tenant's consumer overloaded, so balance is not the answer.
 		slices.Reverse(v.Charts)
 	}
-	v.AddChart(v.orderingChart())
+	v.AddChart(v.OrderingChart())
 	// More panels or lines than these could not be told apart. The charts then keep the rows that the summary states.
 	const legible = 4
-	rows := v.results
+	rows := v.Results
 	if len(rows) > legible {
-		rows = v.stated()
+		rows = v.Stated()
 	}
-	if !v.inBytes { // The chart counts records, and would contradict the table.
+	if !v.InBytes { // The chart counts records, and would contradict the table.
 		v.AddChart(v.loadChart(rows))
 	}
 	v.AddChart(v.lagChart(rows))
 }
 
-// stated returns the rows that the summary is about. The titles of the charts are about the same ones.
-func (v simulation) stated() []*scenario.Row {
-	rows := slices.Compact([]*scenario.Row{v.results[0], v.best, v.protection})
-	return slices.DeleteFunc(rows, func(r *scenario.Row) bool { return r == nil })
-}
-
 // contrast gives a figure for each of the stated rows.
 func (v simulation) contrast(subject string, figure func(*scenario.Row) string) string {
 	var parts []string
-	for _, r := range v.stated() {
-		parts = append(parts, figure(r)+" with "+v.name(r))
+	for _, r := range v.Stated() {
+		parts = append(parts, figure(r)+" with "+v.Name(r))
 	}
 	return subject + " " + strings.Join(parts, ", and ")
 }
@@ -86,12 +76,12 @@ func partitionAxis(results ...*scenario.Row) reports.Axis {
 
 func (v simulation) loadChart(results []*scenario.Row) *reports.Chart {
 	title := v.contrast("The imbalance is", func(r *scenario.Row) string { return units.FormatRatio(cell.OrNaN(r.Imbalance)) })
-	c := v.chart("load", title, partitionAxis(results...), reports.CountAxis("record"))
+	c := v.NewChart("load", title, partitionAxis(results...), reports.CountAxis("record"))
 	if results[0].Namings > 0 {
 		c.Subtitle += " The bars are for key names near the median."
 	}
 	for _, r := range results {
-		bars := &reports.Bars{Name: v.name(r)}
+		bars := &reports.Bars{Name: v.Name(r)}
 		for _, l := range r.Load {
 			bars.Values = append(bars.Values, float64(l.Records))
 			bars.Even = append(bars.Even, l.Even)
@@ -111,13 +101,13 @@ func (v simulation) loadChart(results []*scenario.Row) *reports.Chart {
 func (v simulation) tenantChart() *reports.Chart {
 	const metric = "tenantP99MaxSeconds"
 	title := v.contrast("The other tenants wait", func(r *scenario.Row) string { return p99(r, metric) })
-	c := layout.NewTenantChart(title, v.subtitle)
-	for _, r := range v.results {
-		name := v.name(r)
+	c := layout.NewTenantChart(title, v.Subtitle)
+	for _, r := range v.Results {
+		name := v.Name(r)
 		if slices.Contains(r.IncompleteLatencies, metric) {
 			name += " (at least)"
 		}
-		if r.Partitions == v.results[0].Partitions || slices.Contains(v.stated(), r) {
+		if r.Partitions == v.Results[0].Partitions || slices.Contains(v.Stated(), r) {
 			layout.AddTenantLatency(c, name, r.Result, "")
 		}
 	}
@@ -125,10 +115,10 @@ func (v simulation) tenantChart() *reports.Chart {
 }
 
 func (v simulation) lagChart(results []*scenario.Row) *reports.Chart {
-	c := layout.NewLagChart("", v.subtitle)
+	c := layout.NewLagChart("", v.Subtitle)
 	peaks := map[*scenario.Row]int64{}
 	for _, r := range results {
-		peaks[r] = layout.AddLag(c, v.name(r), r.Result, "")
+		peaks[r] = layout.AddLag(c, v.Name(r), r.Result, "")
 	}
 	c.Title = v.contrast("The lag reaches", func(r *scenario.Row) string { return units.Plural(peaks[r], "record") })
 	if results[0].Runs > 1 || results[0].Timings > 1 {
@@ -142,7 +132,7 @@ func lastField(path string) string { return path[strings.LastIndexByte(path, '.'
 // sweptName names the line of a row: by its strategy and its swept values, apart from that of one path.
 func (v simulation) sweptName(r *scenario.Row, except string) string {
 	name := words.Join(", ", r.Curve, string(r.Migration))
-	twins := slices.DeleteFunc(slices.Clone(v.results), func(other *scenario.Row) bool {
+	twins := slices.DeleteFunc(slices.Clone(v.Results), func(other *scenario.Row) bool {
 		return !slices.Equal(other.Sweep, r.Sweep) || other.Partitions != r.Partitions ||
 			other.Migration != r.Migration || other.Curve != r.Curve
 	})
@@ -154,7 +144,7 @@ func (v simulation) sweptName(r *scenario.Row, except string) string {
 			name += ", " + lastField(s.Path) + " " + s.Value
 		}
 	}
-	if v.severalCounts {
+	if v.SeveralCounts {
 		name += fmt.Sprint(" on ", r.Partitions)
 	}
 	return name
@@ -162,7 +152,7 @@ func (v simulation) sweptName(r *scenario.Row, except string) string {
 
 // sweepTitle states the range of a metric over all rows.
 func (v simulation) sweepTitle(m metrics.Metric) string {
-	rows := slices.DeleteFunc(slices.Clone(v.results), func(r *scenario.Row) bool { return r.Value(m.Name) == nil })
+	rows := slices.DeleteFunc(slices.Clone(v.Results), func(r *scenario.Row) bool { return r.Value(m.Name) == nil })
 	if len(rows) == 0 {
 		return ""
 	}
@@ -186,7 +176,7 @@ func (v simulation) sweepCharts(path string) {
 		name, x.Label = "skew", "Zipf exponent of "+path
 	}
 	positions := map[*scenario.Row]float64{}
-	for _, r := range v.results {
+	for _, r := range v.Results {
 		if i := slices.IndexFunc(r.Sweep, func(s scenario.Setting) bool { return s.Path == path }); i >= 0 {
 			if positions[r], x.Unit = sweepValue(r.Sweep[i].Value); math.IsNaN(positions[r]) {
 				return
@@ -198,12 +188,12 @@ func (v simulation) sweepCharts(path string) {
 	reordered, _ := metrics.Lookup("reorderedShare")
 	reordered.Label = "share of reordered records"
 	suffixes := []string{"latency", "imbalance", "reordered"}
-	for i, m := range []metrics.Metric{v.latency, imbalance, reordered} {
-		c := v.chart("sweep-"+name+"-"+suffixes[i], v.sweepTitle(m), x, layout.Axis(m.Label, m.Unit))
-		if m == v.latency {
+	for i, m := range []metrics.Metric{v.Latency, imbalance, reordered} {
+		c := v.NewChart("sweep-"+name+"-"+suffixes[i], v.sweepTitle(m), x, layout.Axis(m.Label, m.Unit))
+		if m == v.Latency {
 			c.Y = layout.LogAxis(m.Label, m.Unit)
 		}
-		for _, r := range v.results {
+		for _, r := range v.Results {
 			y := r.Value(m.Name)
 			if y == nil || c.Y.Log && *y == 0 {
 				continue
@@ -214,7 +204,7 @@ func (v simulation) sweepCharts(path string) {
 				c.AddPoint(v.sweptName(r, path), ends[0], *y)
 				c.AddPoint(v.sweptName(r, path), ends[len(ends)-1], *y)
 			}
-			if m == imbalance && name == "skew" && len(r.Sweep) == 1 && !v.severalCounts &&
+			if m == imbalance && name == "skew" && len(r.Sweep) == 1 && !v.SeveralCounts &&
 				r.Strategy == "key-hash" && r.ImbalanceFloor != nil {
 				c.AddPoint("lower bound without salting", positions[r], *r.ImbalanceFloor).Reference = true
 			}

@@ -13,6 +13,7 @@ import (
 	"github.com/keyspread/keyspread/bench/metrics"
 	"github.com/keyspread/keyspread/bench/strategy"
 	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/comparison"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/remedy"
 	"github.com/keyspread/keyspread/reports"
@@ -97,12 +98,12 @@ func TestSweepChartHasEveryRow(t *testing.T) {
 		return r
 	}
 	chartOf := func(first, second string) *reports.Chart {
-		v := simulation{Document: new(reports.Document), results: []*scenario.Row{
+		v := simulation{comparison.View{Document: new(reports.Document), Results: []*scenario.Row{
 			row(new(strategy.KeyHash), 30), // It has no salts.
 			row(new(strategy.Salted), 9, scenario.Setting{Path: "salts", Value: first}),
 			row(new(strategy.Salted), 2, scenario.Setting{Path: "salts", Value: second}),
-		}}
-		v.latency, _ = metrics.Lookup("latencyP99Seconds")
+		}}}
+		v.Latency, _ = metrics.Lookup("latencyP99Seconds")
 		v.charts()
 		return v.Charts[0]
 	}

@@ -1,0 +1,41 @@
+package comparison
+
+import (
+	"testing"
+
+	"gotest.tools/v3/assert"
+
+	"github.com/keyspread/keyspread/bench/placement"
+	"github.com/keyspread/keyspread/bench/plan"
+	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/demand"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/formats"
+	"github.com/keyspread/keyspread/partition"
+)
+
+func TestTrafficFlagsOverrideAScenario(t *testing.T) {
+	o := &Request{Question: demand.Question{Source: new(input.Reader)}}
+	assert.Check(t, o.trafficOverrides() == nil)
+	o.Demand = plan.Demand{ConsumerRate: 1, By: placement.Bytes, Consumers: 1}
+	o.Flags.Peak = "5s"
+	o.Source.RecordSize = "1kB"
+	o.Settings = formats.Settings{Clients: []*partition.Client{}, Encoding: new(partition.KeyEncoding)}
+	o.Client, o.KeyEncoding = "sarama", "int64"
+	assert.DeepEqual(t, o.trafficOverrides(), []string{
+		"consumers.service.rate=1B/s", "consumers.count=1", "workload.peak=5s", "workload.sizes={fixed: 1kB}",
+		`topic.client="sarama"`, `topic.keyEncoding="int64"`,
+	})
+}
+
+func TestWithinAccuracy(t *testing.T) {
+	for _, c := range []struct {
+		unit                       units.Kind
+		reference, inside, outside float64
+	}{
+		{units.KindSeconds, 0, 0.025, 0.026}, {units.KindCount, 20, 5, 4}, {units.KindShare, 0, 0.01, 0.011}, {units.KindRatio,
+			10, 11, 11.1},
+	} {
+		assert.Check(t, WithinAccuracy(c.unit, c.inside, c.reference) && !WithinAccuracy(c.unit, c.outside, c.reference), c)
+	}
+}

@@ -1,0 +1,224 @@
+// Package comparison makes the central table, which has balance, ordering loss and churn for each row. The command simulate
+// shows that table for strategies or for keys, and plan shows it for keys.
+//
+// A [Request] turns flags and an INPUT into scenarios. A [View] words their outcome as the table and as its figure.
+package comparison
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"math"
+	"slices"
+	"strconv"
+	"time"
+
+	"github.com/keyspread/keyspread/bench/placement"
+	"github.com/keyspread/keyspread/bench/plan"
+	"github.com/keyspread/keyspread/bench/traffic"
+	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/demand"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/formats"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
+)
+
+// A Request says what to compare.
+type Request struct {
+	demand.Question // its Path may also be a scenario
+	scenario.Options
+	SetsTraffic         bool   // a flag states a rate, the group or the client
+	Client, KeyEncoding string // those of Settings, as the user wrote them
+	Sweeps              []scenario.Sweep
+
+	Standard bool // set by loading if nobody has named the strategies, so that they are those of [scenario.Standard]
+}
+
+// HasKeys reports whether Path is an INPUT, for which Demand has the rates.
+func (o *Request) HasKeys() bool { return o.SetsTraffic && !input.IsScenario(o.Path) }
+
+// Load returns one scenario for each combination of swept values.
+func (o *Request) Load(ctx context.Context) ([]*scenario.Scenario, error) {
+	if o.HasKeys() {
+		return o.loadComparison(ctx)
+	}
+	return o.loadFile(ctx)
+}
+
+// loadFile returns the scenarios of a scenario file.
+func (o *Request) loadFile(ctx context.Context) (scenarios []*scenario.Scenario, err error) {
+	file, err := o.Source.ReadScenario(ctx, o.Path, &o.Options)
+	if err == nil {
+		err = o.addOverrides(file)
+	}
+	if err == nil && o.Strategies == nil && file.DescribesOnlyTraffic(o.Options) {
+		file, err = o.withStandard(file)
+	}
+	if err == nil {
+		scenarios, err = file.Sweep(o.Options, o.Sweeps)
+	}
+	if err != nil {
+		return nil, input.ConfigError(err)
+	}
+	o.Source.Findings = append(o.Source.Findings, scenarios[0].Findings()...)
+	return scenarios, nil
+}
+
+// trafficOverrides returns the values for --set that the traffic flags give a scenario file.
+func (o *Request) trafficOverrides() (set []string) {
+	add := func(stated bool, path string, value any) {
+		if stated {
+			set = append(set, fmt.Sprintf("%s=%v", path, value))
+		}
+	}
+	add(o.Demand.ConsumerRate > 0, "consumers.service.rate", o.consumerRate())
+	add(o.Demand.Consumers > 0, "consumers.count", o.Demand.Consumers)
+	add(o.Flags.Peak != "", "workload.peak", o.Flags.Peak)
+	add(o.Source.RecordSize != "", "workload.sizes", "{fixed: "+o.Source.RecordSize+"}")
+	add(o.Settings.Clients != nil, "topic.client", strconv.Quote(o.Client))
+	add(o.Settings.Encoding != nil, "topic.keyEncoding", strconv.Quote(o.KeyEncoding))
+	return set
+}
+
+// addOverrides applies the traffic flags, and brings a scenario to the stated rate and growth. Set takes precedence.
+func (o *Request) addOverrides(file *scenario.File) error {
+	d, overrides, stated := o.Demand, o.trafficOverrides(), o.Set
+	o.Set = slices.Concat(overrides, stated)
+	if d.Rate == 0 && d.HorizonYears == 0 {
+		return nil
+	}
+
+	// As in a plan, --rate is the peak of the whole topic, so the hot keys grow with the other traffic.
+	s, err := file.Scenario(o.Options)
+	if err != nil {
+		return err
+	}
+	factor := math.Pow(1+d.GrowthPerYear, d.HorizonYears)
+	if d.Rate > 0 {
+		t, _, err := s.Expected(time.Duration(s.Workload.Peak), traffic.HeavyKeys)
+		switch {
+		case err != nil:
+			return err
+		case t.Rate == 0:
+			return exit.Usagef("a replay has no rate to replace; change its speed, as in --set workload.replay.speed=10")
+		case d.By == placement.Bytes:
+			return exit.Usagef("the rate of a scenario is in records; write it like --rate 8000/s")
+		case o.Mean != "":
+			return o.Mean.Refuse()
+		}
+		factor *= d.Rate / t.Rate
+	}
+	o.Set = slices.Concat(overrides, s.ScaledBy(factor), stated)
+	return nil
+}
+
+// withStandard gives a scenario the strategies that a file of keys would get.
+func (o *Request) withStandard(file *scenario.File) (*scenario.File, error) {
+	quiet := o.Options
+	quiet.Note = nil // The scenario is read again.
+	s, err := file.Scenario(quiet)
+	if err != nil {
+		return nil, err
+	}
+	standard, err := scenario.Standard(s.Cases()[0].Experiment, s.Topic.Partitions)
+	o.Standard = true
+	return file.WithStrategies(standard), err
+}
+
+// loadComparison returns the comparison for an INPUT as scenarios.
+func (o *Request) loadComparison(ctx context.Context) ([]*scenario.Scenario, error) {
+	s, c, err := o.Build(ctx)
+	if err != nil {
+		return nil, err
+	}
+	options := o.Options
+	options.Partitions = nil // The scenario has them already, and --set may change them.
+	if c.OneWindow {
+		options.Focus = c.Focus
+	}
+	return o.Expand(s, c.Traffic, options, o.Sweeps)
+}
+
+// Build builds the scenario for an INPUT from the flags, and from the traffic that the planner finds at its peak.
+func (o *Request) Build(ctx context.Context) (*scenario.Scenario, *plan.Comparison, error) {
+	in, c, err := o.readPeak(ctx)
+	if err != nil {
+		return nil, nil, err
+	}
+	s := &scenario.Scenario{
+		Name:     cmp.Or(input.TopicName(o.Path, in), o.Path), // A file such as .csv has no stem.
+		Question: "What do salting and isolation gain and cost?",
+		Seed:     1,
+		Workload: scenario.WorkloadOf(o.Path, c.Traffic),
+		Topic:    scenario.TopicOf(in.Topic, o.Partitions...),
+		Consumers: scenario.Consumers{
+			Count:    o.Demand.Consumers, // A stated group stays the same at every count.
+			Assignor: scenario.AssignorOf(c.Assignor),
+			Service:  scenario.Service{Rate: new(o.consumerRate())},
+		},
+	}
+	s.Workload.Warmup = units.Duration(c.Warmup)
+	s.Workload.Peak = units.Duration(c.Peak)
+	if o.Strategies != nil { // A strategy that --strategy names has its defaults, as in any scenario.
+		return s, c, nil
+	}
+
+	// The strategies are chosen before --set applies, because --set can address them. A key is hottest on the largest count.
+	plain, err := o.Expand(s, c.Traffic, scenario.Options{Partitions: []int{slices.Max(o.Partitions)}}, nil)
+	if err != nil {
+		return nil, nil, err
+	}
+	s.Strategies, err = scenario.Standard(plain[0].Cases()[0].Experiment, o.Partitions)
+	o.Standard = true
+	return s, c, err
+}
+
+func (o *Request) consumerRate() units.Rate {
+	return units.Rate{PerSecond: o.Demand.ConsumerRate, Bytes: o.Demand.By == placement.Bytes}
+}
+
+// readPeak reads the INPUT, finds its peak, and completes o.Partitions.
+func (o *Request) readPeak(ctx context.Context) (*formats.Input, *plan.Comparison, error) {
+	switch {
+	case o.Demand.AssumeEvenLoad:
+		return nil, nil, exit.Usagef("give one INPUT, such as keys.csv or example:airports")
+	case o.Demand.ConsumerRate == 0:
+		return nil, nil, exit.Usagef(demand.GiveRate)
+	}
+	o.Settings.Partitions = o.Partitions
+	o.Demand.Utilisation = 1
+	in, err := o.ReadKeys(ctx)
+	if err != nil {
+		return nil, nil, err
+	}
+	o.Partitions = o.Source.PartitionsOrDefault(o.Partitions, in.Topic)
+	topic := in.Topic.Resized(0) // The planner only estimates the rates.
+	spinner := o.Source.Console.Progress("finding the peak", 0)
+	defer spinner.Close()
+	c, err := plan.Compare(in.Traffic, topic, o.Demand, o.Partitions...)
+	if err != nil {
+		return nil, nil, o.Explain(err)
+	}
+	spinner.Close()
+	o.Source.Findings = in.Traffic.FindingsOn(topic)
+	if c.OneWindow {
+		o.Source.Console.Note("some keys have bursts; simulating each row in its own worst time window")
+	}
+	return in, c, nil
+}
+
+// Expand applies options and sweeps to a scenario whose workload sends the given traffic.
+func (o *Request) Expand(
+	s *scenario.Scenario, t *traffic.Traffic, options scenario.Options, sweeps []scenario.Sweep,
+) ([]*scenario.Scenario, error) {
+	options.Files = o.Source.Files
+	options.Note = o.Source.Files.Note
+	if t.Replays() {
+		options.Trace = t
+	} else if t.Keys != nil {
+		options.Sample = t
+	}
+	scenarios, err := s.File().Sweep(options, sweeps)
+	return scenarios, input.ConfigError(err)
+}
