@@ -269,11 +269,6 @@ func TestKeyText(t *testing.T) {
 	assert.ErrorContains(t, err, `keyHex "zz"`)
 }
 
-func TestJoinKey(t *testing.T) {
-	assert.Equal(t, string(partition.JoinKey([][]byte{[]byte("acme"), {}, []byte("eu")})), "acme::eu")
-	assert.Check(t, partition.JoinKey([][]byte{[]byte("acme"), nil}) == nil)
-}
-
 // The String "a" and the number 97 have the same hash code in Java.
 func TestObjectsWithEqualHashCodes(t *testing.T) {
 	for _, name := range []string{"flink", "spring-hashcode"} {

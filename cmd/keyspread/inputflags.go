@@ -5,11 +5,11 @@ import (
 	"fmt"
 	"maps"
 	"math"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
 
+	"github.com/keyspread/keyspread/bench/keytemplate"
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/units"
@@ -67,25 +67,20 @@ func (r *runner) inputFlags() {
 func (r *runner) fieldFlags() {
 	c := &r.source.Files.Columns
 	r.flag("key FIELD", "the field that is the key: a column of a file, by name or position; "+
-		"or in a topic value:PATH, header:NAME, key:PATH or key:/REGEX/. a+b is a composite key, joined with a colon",
+		"or in a topic value:PATH, header:NAME, key:PATH or key:/REGEX/. "+
+		"A template builds a key, as in {customer}:{order%8}, {site}-{time/1h} or {key}:{random%16}",
 		r.setKeys)
 	bind(r, &c.Tenant, nonEmpty, "tenant FIELD", "the field that is the tenant")
 }
 
-// listedKey matches up to the next comma that is neither in a pattern nor, as in "order, id", in a column name.
-var listedKey = regexp.MustCompile(`(?s)([^,]*?key:/.*?/(?:\+[^,]*)?|(?:[^,]|, )*),`)
-
 // setKeys parses the value of --key.
 func (r *runner) setKeys(text string) error {
-	for _, match := range listedKey.FindAllStringSubmatch(text+",", -1) {
-		key, err := nonEmpty(match[1])
-		if err != nil {
-			return err
-		}
-		if slices.Contains(r.keys, key) {
-			return fmt.Errorf("%q is listed twice; list it once", key)
-		}
-		r.keys = append(r.keys, key)
+	keys, err := keytemplate.ParseList(text)
+	if err != nil {
+		return err
+	}
+	for _, key := range keys {
+		r.keys = append(r.keys, key.String())
 	}
 	if len(r.keys) > 1 && !r.comparesKeys {
 		return fmt.Errorf("only plan compares several keys; give one, as in --key %s", words.ShellQuote(r.keys[0]))

@@ -6,17 +6,19 @@ import (
 	"cmp"
 	"context"
 	"encoding/gob"
+	"fmt"
 	"io"
 	"os"
 	"slices"
 
 	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/bench/keytemplate"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/formats"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/profile"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka/scan"
 )
 
-// A Field is a part of a record that could be its key.
+// A Field is a part of a record, or a template, that could be its key.
 type Field struct {
 	Name  string // "" stands for the input's own key
 	Flag  string // the flag that names the field, for messages
@@ -29,14 +31,22 @@ type inputCopy struct {
 	name string // of the input, for messages
 
 	// These are set only for a topic.
-	scan   *profile.Scan
-	fields []*Field
+	scan    *profile.Scan
+	keys    map[string]copiedKey // by Field.Name
+	scanned string               // the name of the key that the scan describes
 }
 
-// A copiedRecord holds the values of all fields. They have a prefix, because gob does not tell nil from empty.
+// A copiedKey says which fields of the copied records belong to a key.
+type copiedKey struct {
+	template *keytemplate.Template // nil for the records' own key
+	from, to int
+}
+
+// A copiedRecord also says which values are null, because gob does not tell nil from empty.
 type copiedRecord struct {
 	formats.Record
-	Values [][]byte
+	NullKey    bool
+	NullFields []bool
 }
 
 // Copy makes standard input, a pipe or the given fields of a topic readable more than once.
@@ -56,13 +66,13 @@ func (r *Reader) Copy(ctx context.Context, path string, fields []*Field) error {
 	if err != nil {
 		return err
 	}
-	c := &inputCopy{file: file, name: name, fields: fields}
+	c := &inputCopy{file: file, name: name}
 	if r.copies == nil {
 		r.copies = map[string]*inputCopy{}
 	}
 	r.copies[path] = c
 	if records, ok := source.(formats.Records); ok {
-		return c.copyTopic(r, records)
+		return c.copyTopic(r, records, fields)
 	}
 	_, err = io.Copy(file, source)
 	return err
@@ -76,52 +86,60 @@ func (r *Reader) RemoveCopies() {
 	}
 }
 
-// copyTopic scans a topic whose selected key is the first field.
-func (c *inputCopy) copyTopic(r *Reader, records formats.Records) error {
-	keys, values, err := r.schemas()
-	if err != nil {
-		return err
-	}
-	r.Scan.Fields = nil
-	for _, f := range c.fields {
-		selector, err := r.selectField(f.Flag, f.Name, keys, values)
+// copyTopic scans a topic that has been opened for the selected key.
+func (c *inputCopy) copyTopic(r *Reader, records formats.Records, fields []*Field) (err error) {
+	c.scanned = r.Files.Columns.Key
+	selected, _ := formats.ParseKey(c.scanned) // Opening the topic has parsed it.
+	c.keys = map[string]copiedKey{c.scanned: {selected, 0, len(r.Scan.Fields)}}
+	for _, f := range fields {
+		f.Today = true
+		if _, known := c.keys[f.Name]; known {
+			continue
+		}
+		from := len(r.Scan.Fields)
+		template, err := r.selectFields(f.Flag, f.Name)
 		if err != nil {
 			return err
 		}
-		r.Scan.Fields = append(r.Scan.Fields, selector)
-		f.Today = true
-	}
-	copied := copiedRecord{Values: make([][]byte, len(c.fields))}
-	r.Scan.Visit = func(key []byte, tombstone bool, values [][]byte) {
-		for i, value := range values {
-			if !tombstone && !bytes.Equal(value, key) { // A tombstone has no fields.
-				c.fields[i].Today = false
-			}
-			copied.Values[i] = nil
-			if value != nil {
-				copied.Values[i] = append([]byte{0}, value...)
-			}
-		}
+		c.keys[f.Name] = copiedKey{template, from, len(r.Scan.Fields)}
 	}
 	w := bufio.NewWriter(c.file)
 	encoder := gob.NewEncoder(w)
 	c.scan, err = records(func(record *formats.Record) error {
-		copied.Record = *record
-		copied.Key = nil
+		for _, f := range fields {
+			f.Today = f.Today && c.keys[f.Name].explains(record)
+		}
+		copied := copiedRecord{Record: *record, NullKey: record.Key == nil}
+		for _, value := range record.Fields {
+			copied.NullFields = append(copied.NullFields, value == nil)
+		}
 		return encoder.Encode(&copied)
 	})
 	return cmp.Or(err, w.Flush())
 }
 
-// reopen returns the copy. The key must be one of the fields of a topic.
-func (c *inputCopy) reopen(key string) (io.ReadCloser, error) {
+// explains reports whether a record may have been written with this key. A random key never counts, because its draws
+// are not those of the producer.
+func (k copiedKey) explains(r *formats.Record) bool {
+	if k.template == nil || r.Tombstone { // A tombstone has no fields.
+		return true
+	}
+	key := k.template.Append(nil, keytemplate.Record{Fields: r.Fields[k.from:k.to], Time: r.Timestamp})
+	return k.template.Draws() == 1 && bytes.Equal(key, r.Key)
+}
+
+// reopen returns the copy. For a topic, the key must be one of the copied fields.
+func (c *inputCopy) reopen(name string) (io.ReadCloser, error) {
 	if c.scan == nil {
 		return formats.Open(c.file.Name(), nil)
 	}
-	i := slices.IndexFunc(c.fields, func(f *Field) bool { return f.Name == key })
+	key, known := c.keys[name]
+	if !known {
+		return nil, fmt.Errorf("the key %q was not copied from %s", name, c.name)
+	}
 	described := *c.scan
-	if i > 0 { // The scan describes the first field.
-		described.KeyField = key
+	if name != c.scanned {
+		described.KeyField = keyName(key.template)
 		described.Findings = slices.DeleteFunc(slices.Clone(described.Findings), func(f finding.Finding) bool {
 			return f.Code == scan.MissingField && f.Subject == "key"
 		})
@@ -136,15 +154,22 @@ func (c *inputCopy) reopen(key string) (io.ReadCloser, error) {
 			} else if err != nil {
 				return nil, err
 			}
-			if value := copied.Values[i]; len(value) > 0 {
-				copied.Key = value[1:]
+			copied.Key = restored(copied.Key, copied.NullKey)
+			for i, null := range copied.NullFields {
+				copied.Fields[i] = restored(copied.Fields[i], null)
 			}
-			if key != "" {
-				copied.Partition = -1
-			}
+			copied.Fields = copied.Fields[key.from:key.to]
 			if err := add(&copied.Record); err != nil {
 				return nil, err
 			}
 		}
 	}), err
+}
+
+// restored returns a decoded value that is nil only if it is null.
+func restored(value []byte, null bool) []byte {
+	if null {
+		return nil
+	}
+	return append([]byte{}, value...)
 }

@@ -291,13 +291,12 @@ func HasOwnCount(path string, in *formats.Input) bool {
 	return in.Detected || in.Scan != nil || IsScenario(path)
 }
 
-// SelectKey makes a field the key of the inputs that are read until restore is called.
+// SelectKey makes a field or a template the key of the inputs that are read until restore is called.
 func (r *Reader) SelectKey(name string) (restore func()) {
 	before := r.Files
 	r.Files.Columns.Key = name
-	r.Files.Candidate = true
 	r.Files.Note = nil // Each pass would call the other fields unused.
-	if strings.EqualFold(r.Files.Columns.Tenant, name) {
+	if key, _ := formats.ParseKey(name); key != nil && strings.EqualFold(r.Files.Columns.Tenant, key.Field()) {
 		r.Files.Columns.Tenant = "" // A column has only one role.
 	}
 	return func() { r.Files = before }

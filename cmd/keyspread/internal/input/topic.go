@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/bench/keytemplate"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/formats"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/profile"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka"
@@ -138,12 +139,19 @@ func (r *Reader) openTopic(ctx context.Context, url string) (io.ReadCloser, stri
 		return nil, "", err
 	}
 	o := &r.Scan
-	o.KeyName = r.Files.Columns.Key
-	if o.Key, err = r.selectField("key", o.KeyName, keys, values); err != nil {
+	o.Fields = nil
+	key, err := r.selectFields("key", r.Files.Columns.Key)
+	if err != nil {
 		return nil, "", err
 	}
-	if o.Tenant, err = r.selectField("tenant", r.Files.Columns.Tenant, keys, values); err != nil {
-		return nil, "", err
+	o.KeyName = keyName(key)
+	o.KeyFields = len(o.Fields)
+	if field := r.Files.Columns.Tenant; field != "" {
+		selector, err := serde.ParseSelector(field)
+		if err != nil {
+			return nil, "", exit.Usagef("--tenant: %w", err)
+		}
+		o.Tenant = selector.Bind(keys, values, r.Flags)
 	}
 	return formats.Records(func(add func(*formats.Record) error) (result *profile.Scan, err error) {
 		bar := r.Console.Progress(topic, ui.ShareSteps)
@@ -168,16 +176,36 @@ func (r *Reader) openTopic(ctx context.Context, url string) (io.ReadCloser, stri
 	}), url, nil
 }
 
-// selectField returns the function that reads the value of --key or --tenant from a record, or nil if it is not set.
-func (r *Reader) selectField(flag, field string, keys, values *serde.Schemas) (serde.Field, error) {
-	if field == "" {
-		return nil, nil
+// keyName returns the [profile.Scan.KeyField] for a result of [formats.ParseKey].
+func keyName(key *keytemplate.Template) string {
+	if key == nil {
+		return ""
 	}
-	selector, err := serde.ParseSelector(field)
+	return cmp.Or(key.Field(), key.String())
+}
+
+// selectFields appends the fields of a key to those that a scan reads. The result is that of [formats.ParseKey].
+func (r *Reader) selectFields(flag, key string) (*keytemplate.Template, error) {
+	template, err := formats.ParseKey(key)
 	if err != nil {
 		return nil, exit.Usagef("--%s: %w", flag, err)
 	}
-	return selector.Bind(keys, values, r.Flags), nil
+	keys, values, err := r.schemas()
+	if err != nil || template == nil {
+		return nil, err
+	}
+	for _, name := range template.Fields() {
+		selector, err := serde.ParseField(name)
+		if err != nil {
+			return nil, exit.Usagef("--%s: %w", flag, err)
+		}
+		field := selector.Bind(keys, values, r.Flags)
+		if name == formats.OwnKey {
+			field = keys.KeyText
+		}
+		r.Scan.Fields = append(r.Scan.Fields, field)
+	}
+	return template, nil
 }
 
 // DecodeHint says how to get the values of binary keys.

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/bench/keytemplate"
 	"github.com/keyspread/keyspread/bench/metrics"
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/plan"
@@ -39,6 +40,11 @@ func (o *Request) chooseKey(ctx context.Context) (*Answer, error) {
 	var copied []*input.Field
 	for _, f := range fields {
 		copied = append(copied, &f.Field)
+		key, err := keytemplate.Parse(cmp.Or(f.Name, formats.OwnKey))
+		if err != nil {
+			return nil, exit.Usagef("--%s: %w", f.Flag, err)
+		}
+		o.Source.Files.Compared = append(o.Source.Files.Compared, key.Fields()...)
 	}
 	defer o.Source.RemoveCopies()
 	if err := cmp.Or(o.Source.Copy(ctx, o.Brokers, nil), o.Source.Copy(ctx, o.Path, copied)); err != nil {
@@ -125,22 +131,20 @@ func (o *Request) readField(ctx context.Context, f *field, n int) (*formats.Inpu
 	rowBytes := int64(8*n + 24) // for the values of all fields, and for the map in orderUnder
 	seed := maphash.MakeSeed()
 	var rows int64
-	var full bool
-	o.Source.Files.EachKey = func(row int64, key []byte) {
-		rows = row + 1
-		full = full || o.Source.Files.Memory.Fits(rows*rowBytes) != nil
-		if full {
-			return // Keep counting, so that the error names a limit that is high enough.
+	o.Source.Files.OnRows = func(in *formats.Input, keyed []formats.KeyedRow) error {
+		for _, row := range keyed {
+			rows = int64(row.Number) + 1
+			f.values = append(f.values, make([]uint64, rows-int64(len(f.values)))...)
+			switch key := in.Traffic.Keys.Key(int(row.Key)); {
+			case key == nil:
+				f.values[row.Number] = nullValue
+			case len(key) == 0:
+				f.values[row.Number] = emptyValue
+			default:
+				f.values[row.Number] = maphash.Bytes(seed, key)
+			}
 		}
-		f.values = append(f.values, make([]uint64, rows-int64(len(f.values)))...)
-		switch {
-		case key == nil:
-			f.values[row] = nullValue
-		case len(key) == 0:
-			f.values[row] = emptyValue
-		default:
-			f.values[row] = maphash.Bytes(seed, key)
-		}
+		return nil
 	}
 	in, err := o.Source.Load(ctx, o.Path, formats.Settings{}, formats.NoTimes)
 	if err != nil {
@@ -149,7 +153,7 @@ func (o *Request) readField(ctx context.Context, f *field, n int) (*formats.Inpu
 	if err := cmp.Or(in.RequireKeys(), o.Source.Files.Memory.Fits(rows*rowBytes)); err != nil {
 		return nil, err
 	}
-	if rows == 0 {
+	if in.Format == formats.ProfileFormat || in.Format == formats.Spark {
 		return nil, exit.Usagef("%s has only the counts of its keys; give the records, or remove --ordered-by", in.Name)
 	}
 	if !slices.ContainsFunc(f.values, func(v uint64) bool { return v > emptyValue }) {

@@ -134,7 +134,10 @@ func TestPartialScanKeepsAnEarlierProfile(t *testing.T) {
 		path := cmdtest.File(t, "p.json", old)
 		o.Out.Path, o.Out.Format = path, reports.JSON
 		o.Source.Scan.MaxRate = units.Rate{PerSecond: 1} // The scan cannot finish before the interrupt.
-		o.Source.Scan.Visit = func([]byte, bool, [][]byte) { interrupt() }
+		o.Source.Scan.Tenant = func(*kgo.Record) ([]byte, error) {
+			interrupt()
+			return []byte("acme"), nil
+		}
 		_, err := o.Scan(ctx)
 		assert.NilError(t, err)
 		assert.Assert(t, o.Source.Stopped != nil)

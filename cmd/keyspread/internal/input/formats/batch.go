@@ -11,7 +11,8 @@ import (
 
 // A row is one parsed input record.
 type row struct {
-	key     []byte // before key encoding
+	key     []byte     // before key encoding; under a template, see [collector.label]
+	values  *keyValues // nil without a template
 	tenant  []byte
 	records int64
 	bytes   int64
@@ -45,7 +46,9 @@ func (r *row) rawKey() []byte {
 type batch struct {
 	rows    []row
 	hints   []traffic.Hint // by row
-	encoded [][]byte       // by row; empty if the key encoding is raw
+	encoded [][]byte       // by row; empty if the keys are neither encoded nor derived
+	fields  [][]byte       // see fieldsOf
+	values  []keyValues    // by row; empty without a template
 	text    []byte         // holds the fields that are not part of the input's buffer
 	rowFacts
 
@@ -80,7 +83,7 @@ func (t *rowFacts) merge(other *rowFacts) {
 }
 
 // integerKeys reports whether all keys have an integer type.
-func (t *rowFacts) integerKeys() bool { return t.integers && !t.strings }
+func (in *collector) integerKeys() bool { return in.integers && !in.strings && in.derived == nil }
 
 func (t *rowFacts) noteTopic(name []byte) {
 	switch {
@@ -92,7 +95,10 @@ func (t *rowFacts) noteTopic(name []byte) {
 }
 
 func (b *batch) reset(w weighting) {
-	*b = batch{rows: b.rows[:0], hints: b.hints[:0], encoded: b.encoded[:0], text: b.text[:0], weighting: w}
+	*b = batch{
+		rows: b.rows[:0], hints: b.hints[:0], encoded: b.encoded[:0], fields: b.fields[:0], values: b.values[:0],
+		text: b.text[:0], weighting: w,
+	}
 }
 
 // newRow appends a row of one record. The result is valid until the next call.
@@ -151,8 +157,11 @@ func (b *batch) setField(r *row, column role, text []byte, null bool) (readErr *
 	return readErr
 }
 
-// findKeys encodes the keys of a batch and looks them up. It is safe for concurrent use.
+// findKeys derives and encodes the keys of a batch and looks them up. It is safe for concurrent use.
 func (in *collector) findKeys(b *batch) {
+	if in.derived != nil {
+		in.collectValues(b)
+	}
 	// Totals and rounded numbers are recognised by their text, so this comes before the encoding. The label Total would
 	// not be a valid int64 key.
 	for i := range b.rows {
@@ -160,17 +169,19 @@ func (in *collector) findKeys(b *batch) {
 		if r.counted && r.err == nil {
 			in.classify(r)
 		}
-		if isRounded(r.key) {
+		if r.values == nil && isRounded(r.key) || r.values != nil && slices.ContainsFunc(r.values.Fields, isRounded) {
 			b.rounded += r.records
 		}
 	}
-	if in.encoding != partition.Raw {
+	if in.encoding != partition.Raw || in.derived != nil {
 		var buffer []byte
 		for i := range b.rows {
 			var key []byte
-			if r := &b.rows[i]; r.err == nil && !r.null && !r.isSum {
-				buffer, r.err = in.encodeKey(buffer, r.rawKey())
-				key = b.keep(buffer)
+			if r := &b.rows[i]; r.err == nil && !r.isSum {
+				if key, r.err = in.keyOf(buffer, r); key != nil {
+					buffer = key
+					key = b.keep(key)
+				}
 				if r.isRest && r.err != nil { // Other is not an int64.
 					key, r.err, r.isNoKey = r.key, nil, true
 				}

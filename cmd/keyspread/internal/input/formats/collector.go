@@ -40,11 +40,17 @@ type collector struct {
 	onSample func(Sample) error             // if set, receives the rows instead of the counter
 	fatal    error                          // an error that SkipBad cannot skip
 
+	derived    *derivedKey         // nil unless a template builds the key
+	labels     *partition.KeyTable // what derived has counted, after the last row; see listedKeys
+	fieldNames []string            // the header, if there is one
+	keyed      keyedRows
+
 	reading  reading   // of a table
 	other    []float64 // by key, the sum of a doubted count column
 	unlisted int64     // records in the rows of otherKeys
-	timeStep int64     // greatest common divisor of the times of counted rows, in seconds
+	timeStep int64     // greatest common divisor of the times, in seconds
 
+	sums      int64            // rows that repeat the records of other rows
 	sumRows   map[string]int64 // by label, the records of a row of Options.Totals; 0 if the label has several rows
 	restKey   []byte           // the encoded key of the largest row that may sum up the unlisted keys
 	restName  string           // its text
@@ -134,7 +140,7 @@ func (in *collector) isNull(text []byte) bool {
 // add counts a row with its encoded key. The hint may be zero. The caller adds the position to the error.
 func (in *collector) add(r *row, key []byte, hint traffic.Hint) *ReadError {
 	if in.onSample != nil {
-		in.emitSample(r)
+		in.emitSample(r, key)
 		return nil
 	}
 	// All checks come before the first change, so that a row that --skip-bad skips leaves nothing behind.
@@ -153,13 +159,13 @@ func (in *collector) add(r *row, key []byte, hint traffic.Hint) *ReadError {
 		in.addSum(r)
 		return nil
 	}
-	in.shrink()
-	i, err := in.counter.PutFound(hint, key, r.records, r.bytes, r.tenant)
-	if err != nil {
-		return &ReadError{Problem: err.Error(), Err: err}
+	if r.values != nil {
+		readErr = in.countDerived(r, key, hint, at)
+	} else {
+		readErr = in.count(r, key, hint, at)
 	}
-	if in.EachKey != nil && r.records > 0 {
-		in.EachKey(in.rows+int64(in.skipped), key)
+	if readErr != nil {
+		return readErr
 	}
 	in.rows++
 	in.counts.add(r, in.rows)
@@ -167,11 +173,27 @@ func (in *collector) add(r *row, key []byte, hint traffic.Hint) *ReadError {
 		in.restKey, in.restName, in.restSize = slices.Clone(key), string(r.key), r.records
 		in.restIsSum = r.isNoKey
 	}
+	if r.observed > 0 {
+		in.offsets.add(r)
+	}
+	return nil
+}
+
+// count adds the records of a row, or of a part of it, to one key. The time is that for the trace.
+func (in *collector) count(r *row, key []byte, hint traffic.Hint, at int64) *ReadError {
+	in.shrink()
+	i, err := in.counter.PutFound(hint, key, r.records, r.bytes, r.tenant)
+	if err != nil {
+		return &ReadError{Problem: err.Error(), Err: err}
+	}
+	if in.OnRows != nil && r.records > 0 {
+		in.keepRow(i, at, r.records)
+	}
 	if in.reading.doubted {
 		in.addOther(i, r.weight)
 	}
-	if r.observed > 0 {
-		in.offsets.add(r)
+	// Another key has put the records on their partitions, unless the user has selected those too.
+	if r.observed > 0 && (r.values == nil || slices.Contains(in.Columns.roles(), partitionRole)) {
 		in.notePartition(i, r)
 	}
 	if in.timeline != nil && r.at.known {
@@ -189,8 +211,10 @@ func (in *collector) noteTime(key int, at int64, r *row) {
 		// A profile keeps wider buckets, so that merging the parts of an input gives the same profile as reading all of
 		// it.
 		in.timeline.Fine = in.timeline.Fine || in.Times == Rows
+	}
+	if r.counted || r.values != nil {
 		// Euclid's algorithm finds the period by which the table was grouped: if all times are multiples of 3,600, the
-		// rows are hours. See finishTimes.
+		// rows are hours. See period.
 		for rest := r.at.second; rest != 0; {
 			in.timeStep, rest = rest, in.timeStep%rest
 		}
@@ -237,6 +261,7 @@ func (in *collector) shrink() {
 	if index := in.counter.Shrink(max(1, in.Memory.ForKeys()-in.placed.Size())); index != nil {
 		// Sampling has dropped keys and renumbered the others, so everything that holds key indexes must follow. A
 		// trace needs the key of every record, and cannot.
+		in.keyed.sampled = true
 		in.placed.Renumber(index)
 		in.newest.renumber(func(i int) int { return int(index[i]) })
 		in.timeline = in.timeline.Renumber(func(i int) int { return int(index[i]) })
@@ -245,13 +270,16 @@ func (in *collector) shrink() {
 }
 
 // emitSample passes a row to the callback of [Samples].
-func (in *collector) emitSample(r *row) {
+func (in *collector) emitSample(r *row, key []byte) {
 	if r.observed == 0 {
 		in.noPartition++
 		return
 	}
 	in.rows++
 	in.counts.add(r, in.rows)
+	if r.values != nil {
+		r.key, r.null = key, key == nil
+	}
 	if in.firstBad == nil {
 		in.fatal = in.onSample(Sample{Key: string(r.key), Null: r.null, Partition: r.observed - 1})
 	}
@@ -264,6 +292,9 @@ const maxBadLines = 1000
 // run reads the whole input. If more than SkipBad lines are bad, it returns the error for the first unskipped one.
 // The error suggests --skip-bad only if that would succeed, and cannot hide a hot key.
 func (in *collector) run(src *source, f format) error {
+	if err := in.checkTemplate(f); err != nil {
+		return err
+	}
 	if in.Times != Replay && in.onSample == nil && !f.loadsOnly {
 		src.memory = nil // The counter limits itself.
 	}
@@ -323,13 +354,19 @@ func (in *collector) finish() (*traffic.Traffic, error) {
 	} else if keys.Len() == 0 {
 		return nil, in.emptyError("no keys")
 	}
+	if err := in.checkBucket(); err != nil {
+		return nil, err
+	}
+	if in.derived != nil && in.derived.labels.Len() > 0 {
+		in.labels = in.derived.labels.Table()
+	}
 	in.addWarnings()
 	in.warnOfPartitionNumbers(keys)
-	in.warnOfTotal(keys)
+	in.warnOfTotal(in.listedKeys(keys))
 	if err := in.finishTimes(keys); err != nil {
 		return nil, err
 	}
-	if in.reading.doubted && (!in.reading.onlyIfRegular || isRegular(keys)) {
+	if in.reading.doubted && (!in.reading.onlyIfRegular || isRegular(in.listedKeys(keys))) {
 		in.compareReadings(keys)
 	}
 	for _, f := range in.offsets.findings() {
@@ -340,7 +377,7 @@ func (in *collector) finish() (*traffic.Traffic, error) {
 	// so that a few duplicates do not silence the warning. A higher share would warn about more real traces.
 	const rowsPerRepeat = 50
 	unique := keys.Len() >= minRows && int64(keys.Len()) >= in.rows-in.rows/rowsPerRepeat
-	if unique && in.mayHaveCount && !finding.Blocked(in.findings) && in.Times != Replay && !in.Candidate {
+	if unique && in.mayHaveCount && !finding.Blocked(in.findings) && in.Times != Replay && in.Compared == nil {
 		in.warn(finding.Finding{Code: NoRepeats})
 	}
 	t := &traffic.Traffic{Keys: keys}
@@ -406,7 +443,7 @@ func (in *collector) warnOfPartitionNumbers(keys *partition.KeyTable) {
 	// There is no doubt if the user has chosen the format or the columns, if a header names the key, or if the records
 	// have partitions as well. Numbers that never repeat are a plain list of keys.
 	if in.reason == "" || in.header || in.Columns.isSet() || len(in.totals) > 0 || n < 2 || n > maxPartitions ||
-		records <= int64(n) {
+		records <= int64(n) || in.derived != nil {
 		return
 	}
 	var texts []string

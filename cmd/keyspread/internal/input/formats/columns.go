@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/keyspread/keyspread/bench/keytemplate"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 )
 
@@ -20,10 +21,12 @@ import (
 // An empty field means the standard name, and "-" means no column. A number selects by position,
 // starting at 1, and needs no header. A selected column must exist and has only that role.
 //
-// Key may join several columns with "+". They keep any other role; see [partition.JoinKey].
+// Key may be a template, whose fields keep any other role; see package keytemplate and [OwnKey].
 // Count may be a range of columns such as mon..sun, which are added up.
 type Columns struct {
 	Key, Count, Bytes, Tenant, Time, Partition string
+
+	template *keytemplate.Template // the parsed Key, if its fields are columns; see columnsFor
 }
 
 // roleNames holds the standard column name of each role.
@@ -53,7 +56,9 @@ func (c Columns) byPosition() bool {
 	isPosition := func(name string) bool {
 		return every(strings.Split(name, rangeSeparator), func(end string) bool { return columnNumber(end) > 0 })
 	}
-	return len(c.roles()) > 0 && every(c.roles(), func(r role) bool { return every(strings.Split(*c.field(r), "+"), isPosition) })
+	return len(c.roles()) > 0 && every(c.roles(), func(r role) bool {
+		return isPosition(*c.field(r)) || r == keyRole && every(c.keyFields(), isPosition)
+	})
 }
 
 // resolve replaces positions by the names in a header.
@@ -219,6 +224,11 @@ func (c Columns) flags() string {
 
 // Check returns an error if options contradict each other.
 func (o Options) Check() error {
+	t, err := ParseKey(o.Columns.Key)
+	if err != nil {
+		return err
+	}
+	o.Columns = o.columnsFor(t)
 	if !o.Columns.isSet() {
 		return nil
 	}
@@ -400,10 +410,12 @@ func (c Columns) missing(header []string) *ReadError {
 // missingColumnError reports that the column selected for a role is not in the header.
 func (c Columns) missingColumnError(r role, header []string) *ReadError {
 	name := *c.field(r)
+	if r == keyRole {
+		name = c.missingPart(header)
+	}
 	*c.field(r) = ""
 	var likely string
 	if r == keyRole {
-		name = missingPart(header, name)
 		likely = c.guess(header, r)
 	}
 	return &ReadError{
@@ -495,4 +507,17 @@ func (c Columns) likely(header []string, r role) string {
 		}
 	}
 	return ""
+}
+
+// findColumn returns the index of the column that a name or a position selects, or -1.
+func findColumn(header []string, name string) int {
+	if n := columnNumber(name); n > 0 && n <= len(header) && !strings.Contains(name, "+") {
+		return n - 1
+	}
+	return findName(header, name)
+}
+
+// findName returns the index of the first column with a name, even if that name is a number, or -1.
+func findName(header []string, name string) int {
+	return slices.IndexFunc(header, func(h string) bool { return columnName(h) == columnName(name) })
 }

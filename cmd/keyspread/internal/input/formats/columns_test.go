@@ -180,7 +180,7 @@ func TestNamedColumnsErrors(t *testing.T) {
 		"semicolons":              {"key=order_id", Options{Format: CSV}, "order_id;total\na;1\n", `separated by semicolons, not by commas`},
 		"bare keys":               {"key=order_id", Options{Format: Keys}, "order_id\na\n", `keys: this format has no columns; remove --key order_id`},
 		"uniq":                    {"key=order_id", Options{}, "   80 a\n    3 b\n", `x:1: lines of uniq -c: this format has no columns`},
-		"kcat":                    {"key=key", Options{Format: KcatJSON}, "{}", `kcat-json: this format has no columns; remove --key key, or choose --input-format ndjson`},
+		"kcat":                    {"key=id", Options{Format: KcatJSON}, "{}", `kcat-json: this format has no columns; remove --key id, or choose --input-format ndjson`},
 		"profile":                 {"key=order_id", Options{}, `{"schema":"keyspread/profile/v1"}`, `a keyspread profile: this format has no columns`},
 		"two roles":               {"", Options{Columns: Columns{Key: "a", Count: "A "}}, "a\nb\n", `column "A " is given for key and for count`},
 	} {

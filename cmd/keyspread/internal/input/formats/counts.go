@@ -96,6 +96,9 @@ var (
 	maybeTotalLabel = regexp.MustCompile(`(?i)total|\b(sum|all\b)|^[^\pL\pN]*$`)
 )
 
+// isTotalLabel is like isRestLabel for a total.
+func isTotalLabel(key []byte) bool { return mayBeLabel(key) && totalLabel.Match(key) }
+
 // fewRows is the size up to which a table often has round shares, so that one key has exactly half by chance. A lower
 // value would block typed examples, and a higher value would miss more totals.
 const fewRows = 5
@@ -154,7 +157,7 @@ func (in *collector) hasOnlyKeys() bool {
 
 // classify marks a row with a count whose label may not be a key.
 func (in *collector) classify(r *row) {
-	isTotal := in.isTotal(r)
+	isTotal := in.isTotal(r.rawKey())
 	// In a table with times, otherKeys repeats other rows. In any other table, it is a label like (other).
 	repeats := in.reading.hasTimes && string(r.key) == otherKeys
 	r.isRest = !repeats && !in.hasOnlyKeys() && in.Coverage != 1 && isRestLabel(r.key)
@@ -163,12 +166,12 @@ func (in *collector) classify(r *row) {
 }
 
 // isTotal reports whether the user has named the key of a row as that of a total. The key may contain commas.
-func (in *collector) isTotal(r *row) bool {
+func (in *collector) isTotal(key []byte) bool {
 	if len(in.Totals) == 0 {
 		return false
 	}
-	label := string(r.key)
-	if r.null {
+	label := string(key)
+	if key == nil {
 		label = nullText
 	}
 	return strings.Contains(","+strings.Join(in.Totals, ",")+",", ","+label+",")
@@ -189,6 +192,7 @@ const otherKeys = "(other keys)"
 
 // addSum adds a row whose records are also in other rows.
 func (in *collector) addSum(r *row) {
+	in.sums++
 	if label := string(r.key); label != otherKeys {
 		if _, seen := in.sumRows[label]; seen {
 			in.sumRows[label] = 0
@@ -211,7 +215,8 @@ func (in *collector) finishTimes(keys *partition.KeyTable) error {
 		return nil
 	}
 	// If no key has a second row, an inferred time describes the key, as the day on which a user signed up does.
-	if in.reading.inferredTime && in.rows == int64(keys.Len()) && in.unlisted == 0 {
+	hasBucket := in.derived != nil && in.derived.Bucket() > 0
+	if in.reading.inferredTime && in.hasRowPerKey(keys) && in.unlisted == 0 && !hasBucket {
 		in.timeline, in.trace = nil, nil
 		return nil
 	}
@@ -228,15 +233,28 @@ func (in *collector) finishTimes(keys *partition.KeyTable) error {
 		}
 	}
 	// The count of an hour belongs to the whole hour. In the bucket of its first minute, it would look like a burst of
-	// 60 times the rate. So the buckets get the longest usual period that divides all times: a day, an hour, 15
-	// minutes, 5 minutes or a minute.
-	for _, width := range []int64{86400, 3600, 900, 300, 60} {
-		if len(t.Records) > 1 && in.timeStep%width == 0 && width%t.Width == 0 {
-			in.timeline = &traffic.Timeline{Width: width, Fine: t.Fine}
-			return in.timeline.Merge(t)
-		}
+	// 60 times the rate.
+	if width := in.period(); len(t.Records) > 1 && width > 0 && width%t.Width == 0 {
+		in.timeline = &traffic.Timeline{Width: width, Fine: t.Fine}
+		return in.timeline.Merge(t)
 	}
 	return nil
+}
+
+// period returns the longest usual period that divides all times, in seconds: a day, an hour, 15 minutes, 5 minutes or
+// a minute. Otherwise it returns 0.
+func (in *collector) period() int64 {
+	for _, width := range []int64{86400, 3600, 900, 300, 60} {
+		if in.timeStep%width == 0 {
+			return width
+		}
+	}
+	return 0
+}
+
+// hasRowPerKey reports whether a table lists each key once.
+func (in *collector) hasRowPerKey(keys *partition.KeyTable) bool {
+	return in.rows == int64(in.listedKeys(keys).Len())
 }
 
 // roundedKey matches a long number as a spreadsheet or a data frame writes it, also as a part of a composite key.

@@ -35,10 +35,10 @@ var restLabel = regexp.MustCompile(`(?i)^[ (\[<_*-]*(all[ _-]?)?(the[ _-]?)?` +
 	`([ _-]?(values|keys|series|items|rows)|[_-]\pL+s|( [\d,]+)? \pL+)?( *\(.*\))?[ )\]>_*.…-]*$`)
 
 // isRestLabel reports whether a key may stand for all unlisted keys.
-func isRestLabel(key []byte) bool {
-	// The regular expression is too slow for every row of a large table, whose keys mostly end in a digit.
-	return len(key) > 0 && !isDigits(key[len(key)-1:]) && restLabel.Match(key)
-}
+func isRestLabel(key []byte) bool { return mayBeLabel(key) && restLabel.Match(key) }
+
+// mayBeLabel spares most rows of a large table the slow regular expressions, because keys mostly end in a digit.
+func mayBeLabel(key []byte) bool { return len(key) > 0 && !isDigits(key[len(key)-1:]) }
 
 // isMarkedLabel matches labels that no producer sends, such as (other), __other__ and Other (4,980). A category can
 // well be called Other.
@@ -167,7 +167,11 @@ type listing struct {
 	ids           int64 // keys with a digit
 }
 
-func newListing(keys *partition.KeyTable, restRow int) listing {
+func (in *collector) newListing(keys *partition.KeyTable, restRow int) listing {
+	keys = in.listedKeys(keys)
+	if in.labels != nil && restRow >= 0 {
+		restRow = indexOfKey(keys, []byte(in.restName))
+	}
 	l := listing{smallest: math.MaxInt64}
 	for i := range keys.Len() {
 		if i == restRow {
@@ -199,10 +203,10 @@ func (l listing) mayBeCut() bool {
 // shownCoverage returns the finding for what a table shows of its coverage, and the index of its row of the rest, or -1.
 func (in *collector) shownCoverage(t *traffic.Traffic) (f finding.Finding, restRow int) {
 	restRow = indexOfKey(t.Keys, in.restKey)
-	l := newListing(t.Keys, restRow)
+	l := in.newListing(t.Keys, restRow)
 	if l.records == 0 {
 		restRow = -1
-		l = newListing(t.Keys, restRow)
+		l = in.newListing(t.Keys, restRow)
 	}
 	f = finding.Finding{Code: finding.Coverage, Subject: in.name, Count: l.keys}
 	all, _ := t.Keys.Total()
@@ -217,7 +221,7 @@ func (in *collector) shownCoverage(t *traffic.Traffic) (f finding.Finding, restR
 	low, high := 1.0, 1.0
 	switch {
 	// Percentages per period or per tenant add up to a multiple of 100.
-	case in.reading.shares.perRecord > 0 && in.rows == int64(t.Keys.Len()):
+	case in.reading.shares.perRecord > 0 && in.hasRowPerKey(t.Keys):
 		f.Other = byPercentages
 		low, high = in.reading.shares.coverage(all, in.rows)
 	case in.statedTotal(all) > 0:
@@ -273,7 +277,7 @@ func (in *collector) cover(input *Input) (err error) {
 	if !in.counts.present || in.Times == Replay {
 		return in.refuseCoverage()
 	}
-	if in.reading.areRates && in.rows == int64(t.Keys.Len()) {
+	if in.reading.areRates && in.hasRowPerKey(t.Keys) {
 		t.Rate = float64(in.counts.records) / in.reading.scale
 	}
 	if in.counts.records == 0 || finding.Has(in.findings, TotalRow) { // Nothing adds up until a total is settled.
@@ -296,9 +300,9 @@ func (in *collector) cover(input *Input) (err error) {
 		return nil
 	case f.Severity < finding.Blocker:
 		in.doubtEvenness(&f, t.Keys, restRow)
-		err = addRemainder(t, f.Value, restRow)
+		err = in.addRemainder(t, f.Value, restRow)
 	case f.Limit < 1:
-		err = addRemainder(t, f.Limit, restRow)
+		err = in.addRemainder(t, f.Limit, restRow)
 	case in.readingsAgree(t.Keys, f.Value, restRow):
 		f.Severity = finding.Note
 	}
@@ -312,7 +316,7 @@ func (in *collector) doubtEvenness(f *finding.Finding, keys *partition.KeyTable,
 	// Keys with a fifth of a partition's mean load give that load a standard deviation of up to 45%, and typical tails,
 	// which fall off, about half of that. That is the reserve of a plan.
 	const ofPartition = 0.2
-	l := newListing(keys, restRow)
+	l := in.newListing(keys, restRow)
 	share := f.Value * float64(l.smallest) / float64(l.records)
 	if min(share, 1-f.Value)*float64(in.strictestCount()) > ofPartition && l.mayBeCut() {
 		f.Severity, f.Total = finding.Warning, int64(math.Round(1/min(share, 1-f.Value)))
@@ -363,7 +367,7 @@ func (in *collector) coverAsStated(t *traffic.Traffic, f finding.Finding, restRo
 	}
 	in.doubtEvenness(&stated, t.Keys, restRow)
 	in.warn(stated)
-	return addRemainder(t, stated.Value, restRow)
+	return in.addRemainder(t, stated.Value, restRow)
 }
 
 // coverProfile lets Options.Coverage settle what was left open when a table was saved.
@@ -378,7 +382,7 @@ func (in *collector) coverProfile(t *traffic.Traffic) error {
 	f, _ := finding.Find(source.Findings, finding.Coverage)
 	source.Findings = slices.DeleteFunc(source.Findings, func(saved finding.Finding) bool { return saved == f })
 	restRow := restRowOf(t.Keys, f, in.encoding)
-	f.Count = newListing(t.Keys, restRow).keys
+	f.Count = in.newListing(t.Keys, restRow).keys
 	return in.coverAsStated(t, f, restRow)
 }
 
@@ -410,12 +414,26 @@ func (in *collector) excessError(f finding.Finding) error {
 	}
 }
 
-func addRemainder(t *traffic.Traffic, coverage float64, restRow int) error {
-	whole, err := withRemainder(*t, coverage, restRow)
-	if err == nil {
-		*t = *whole
+func (in *collector) addRemainder(t *traffic.Traffic, coverage float64, restRow int) error {
+	// Stand-ins would spread the remainder over all partitions, although {customer%8} has only eight keys.
+	if d := in.derived; d != nil && !slices.ContainsFunc(d.Fields(), d.Contains) {
+		return fmt.Errorf("the key %s is unknown for the traffic that the table does not list; export all keys", d)
 	}
-	return err
+	whole, err := withRemainder(*t, coverage, restRow)
+	if err != nil {
+		return err
+	}
+	*t = *whole
+	in.keyed.renumber(func(i int) int {
+		switch {
+		case i == restRow:
+			return -1
+		case i > restRow && restRow >= 0:
+			return i - 1
+		}
+		return i
+	})
+	return nil
 }
 
 // restRowOf returns the index of the row that a [finding.Coverage] names, or -1.

@@ -109,7 +109,7 @@ type tableReader struct {
 	sample     table
 	columns    columnIndex
 	roles      []role // those that have a column
-	keyParts   []int  // columns of a composite key
+	keyParts   []int  // columns of the fields of a template
 	countParts []int  // columns of a count that is a range
 	offset     int    // the column of the offsets, or -1
 	topic      int    // likewise for the topics
@@ -256,6 +256,7 @@ func (d *tableReader) findColumns(header []string) (readErr *ReadError) {
 	}
 	in.Columns = in.Columns.resolve(header)
 	in.ignoreStalePartitions(header)
+	in.settleKey(t)
 	// The first row may be data, and the sample can end within a very long header.
 	if t.findKey(in.Columns) >= 0 && slices.Equal(t.first(), header) {
 		in.infer(t)
@@ -355,14 +356,11 @@ func (d *tableReader) setRow(b *batch, r *row, record *csvRecord) *ReadError {
 		text, _ := record.field(d.offset)
 		r.setOffset(text)
 	}
-	if d.keyParts != nil {
-		var key compositeKey
-		key.add(r)
-		for _, i := range d.keyParts[1:] {
-			_ = d.setField(b, r, keyRole, record, i) // Any text is a key.
-			key.add(r)
+	for i, column := range d.keyParts {
+		if i > 0 { // The first part has the role.
+			_ = d.setField(b, r, keyRole, record, column) // Any text is a key.
 		}
-		key.set(r)
+		b.fieldsOf(len(b.rows)-1, len(d.keyParts))[i] = r.rawKey()
 	}
 	return nil
 }

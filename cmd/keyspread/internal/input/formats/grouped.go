@@ -95,18 +95,23 @@ func (t table) read(c Columns) reading {
 	if len(t.rows) < 2 {
 		return r
 	}
-	var numbers, times, others []int // the columns without a role
+	var numbers, times, keyTimes, others []int // the columns without a role
 	perRecordTimes := false
 	countParts := c.countParts(header)
 	// Sort the columns without a role into periods, possible counts and the rest. One column of exact times is enough
 	// to show that the rows may be single records.
 	for i, name := range header {
 		role, _ := c.role(name)
-		isFree := !c.hasRole(header, i) && !slices.Contains(countParts, i) && findName(header, name) == i
+		isFree := role == unused && !slices.Contains(countParts, i) && findName(header, name) == i
+		inKey := t.isKeyField(c, i)
 		switch isTime := role == timeRole || t.mostCells(i, looksLikeTime); {
+		case isFree && inKey && !t.hasKeyTimes(i):
+			others = append(others, i)
 		case isTime && (isFree || role == timeRole) && !t.isBucket(i):
 			perRecordTimes = true
 		case !isFree:
+		case isTime && inKey:
+			keyTimes = append(keyTimes, i)
 		case isTime:
 			times = append(times, i)
 		case meaningOf(name) == unknown && t.mostCells(i, numeric.MatchString),
@@ -115,6 +120,9 @@ func (t table) read(c Columns) reading {
 		default:
 			others = append(others, i)
 		}
+	}
+	if times == nil { // Beside another period, a date in the key describes the key.
+		times = keyTimes
 	}
 	keyed := c.has(header, keyRole)
 	seeksCount := !c.has(header, countRole) && c.Count == ""
@@ -200,7 +208,7 @@ func (t table) measurePerPeriod(c Columns) int {
 		hasPeriod = hasPeriod || t.mostCells(i, looksLikeTime) && t.isBucket(i)
 	}
 	role, _ := c.role(header[last])
-	if !hasPeriod || role != unused && role != bytesRole || c.Bytes != "" ||
+	if !hasPeriod || role != unused && role != bytesRole || c.Bytes != "" || t.isKeyField(c, last) ||
 		!t.mostCells(last, numeric.MatchString) || !t.isUnique(func(i int) bool { return i != last && t.canGroupBy(c, i) }) {
 		return -1
 	}
@@ -260,8 +268,21 @@ func (t table) isBucket(column int) bool {
 func (t table) canGroupBy(c Columns, column int) bool {
 	header := t.first()
 	role, _ := c.role(header[column])
-	return role == keyRole || role == tenantRole || slices.Contains(c.keyParts(header), column) ||
+	return role == keyRole || role == tenantRole || t.isKeyField(c, column) ||
 		t.repeats(column) || t.mostCells(column, looksLikeTime)
+}
+
+// isKeyField reports whether a column is a field of the template, or of a key that is compared with it.
+func (t table) isKeyField(c Columns, column int) bool {
+	return slices.Contains(c.keyParts(t.first()), column) ||
+		slices.ContainsFunc(t.compared, func(name string) bool { return findColumn(t.first(), name) == column })
+}
+
+// hasKeyTimes reports whether a field of a key holds times. An ID can look like a Unix time, so a number needs a name
+// such as hour.
+func (t table) hasKeyTimes(column int) bool {
+	isNamed := hasWord(t.first()[column], slices.Concat(periodWords, timeNames[:]))
+	return t.mostCells(column, func(cell string) bool { return looksLikeTime(cell) && (isNamed || !numeric.MatchString(cell)) })
 }
 
 // isUnique reports whether no two rows agree in the selected columns, as in the result of GROUP BY.
@@ -307,8 +328,11 @@ func (in *collector) infer(t table) {
 	if in.onSample != nil { // The partition of a key does not depend on its count.
 		return
 	}
+	t.compared = in.Compared
 	in.reading = t.read(in.Columns)
 	in.Columns = in.reading.Columns
+	in.fieldNames = t.first()
+	in.findTimeField(t.first())
 	in.reading.summed = in.Columns.countParts(t.first()) != nil
 	// In JSON, a single member is always selected by its name.
 	if count := findName(t.first(), in.Columns.Count); count >= 0 && in.format != NDJSON {

@@ -33,7 +33,7 @@ var ndjsonFormat = format{
 	hasPartitions: true,
 	sniff: func(s sample) (string, bool) {
 		has, key := s.firstObject(), cmp.Or(s.names.Key, keyColumn)
-		return "because the first line is a JSON object with a key", has(key) || slices.ContainsFunc(strings.Split(key, "+"), has)
+		return "because the first line is a JSON object with a key", has(key) || slices.ContainsFunc(s.names.keyFields(), has)
 	},
 	read: func(src *source, in *collector) error { return readJSON(src, in, nil) },
 }
@@ -138,6 +138,7 @@ func readJSON(src *source, in *collector, columns *Columns) error {
 	j.columns.Store(columns)
 	if columns == nil {
 		t := src.sample(sampleSize).objects()
+		in.settleKey(t)
 		in.infer(t)
 		if readErr := in.Columns.checkRange(t.first()); readErr != nil {
 			return src.sampleError(readErr)
@@ -196,7 +197,7 @@ type jsonBatch struct {
 type jsonLayout struct {
 	index         columnIndex
 	topic, offset int
-	keyParts      []int // nil unless the key is composite
+	keyParts      []int // the fields of a template
 	countParts    []int // the members in the range of the count, after the first
 	unplaced      int   // a member that may belong to that range, but is not in the first object
 	duplicate     int   // a member that repeats a role
@@ -404,7 +405,8 @@ func (b *jsonBatch) findLayout() jsonLayout {
 	if b.format == NDJSON && l.offset < 0 {
 		l.topic = -1
 	}
-	if l.index[keyRole] < 0 && strings.Contains(b.columns.Key, "+") {
+	if b.columns.template != nil {
+		l.index[keyRole] = -1
 		l.keyParts = b.columns.keyParts(jsonNames(b.members))
 	}
 	if l.keyParts != nil {
@@ -480,20 +482,16 @@ func (b *jsonBatch) setRow(r *row, object []byte) (place []byte, _ *ReadError) {
 	if l.offset >= 0 {
 		r.setOffset(members[l.offset].value)
 	}
-	if l.keyParts != nil {
-		var key compositeKey
-		for _, i := range l.keyParts {
-			if readErr := b.setMember(r, keyRole, &members[i]); readErr != nil {
-				return members[i].value, readErr
-			}
-			key.add(r)
+	for field, i := range l.keyParts {
+		if readErr := b.setMember(r, keyRole, &members[i]); readErr != nil {
+			return members[i].value, readErr
 		}
-		key.set(r)
+		b.fieldsOf(len(b.rows)-1, len(l.keyParts))[field] = r.rawKey()
 	}
 	switch {
 	case r.null || b.strings:
 	// The key 42 without quotes may have been sent as an integer; see IntegerKeys.
-	case l.keyParts == nil && isInteger(place):
+	case isInteger(place):
 		b.integers = true
 	default:
 		b.strings = true
@@ -522,7 +520,7 @@ func (b *jsonBatch) setMember(r *row, column role, m *jsonMember) *ReadError {
 
 func (b *jsonBatch) missingKey(object []byte) *ReadError {
 	names, members := *b.columns, b.members
-	key := quote(cmp.Or(missingPart(jsonNames(members), names.Key), keyColumn))
+	key := quote(cmp.Or(names.missingPart(jsonNames(members)), keyColumn))
 	fix := "write " + key + ":null for the null key"
 	names.Key = ""
 	e := &ReadError{Text: quote(object), Problem: "the object has no member " + key, Fix: fix}

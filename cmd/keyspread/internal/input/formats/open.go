@@ -200,8 +200,11 @@ func (m *MemoryLimit) ForKeys() int64 {
 	if m == nil {
 		return 0
 	}
-	return max(1, m.bytes/5)
+	return max(1, m.bytes/memoryShares)
 }
+
+// memoryShares is the ratio of the limit to [MemoryLimit.ForKeys].
+const memoryShares = 5
 
 func heapBytes() int64 { return readMetric("/memory/classes/heap/objects:bytes") }
 

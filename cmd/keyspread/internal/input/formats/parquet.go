@@ -124,7 +124,7 @@ type parquetReader struct {
 	file      io.ReaderAt
 	parquet   *parquet.File
 	used      []*parquetColumn
-	composite bool // several of them have the key role
+	keyFields int // so many of them, from the first, are the fields of a template
 
 	line int   // rows that have been added
 	err  error // why no more batches start; io.EOF after the last row
@@ -144,7 +144,9 @@ func (p *parquetReader) columns(root *parquet.Column) *ReadError {
 	}
 	p.in.Columns = p.in.Columns.resolve(header)
 	p.in.ignoreStalePartitions(header)
-	p.in.infer(p.sample(header))
+	sample := p.sample(header)
+	p.in.settleKey(sample)
+	p.in.infer(sample)
 	index, readErr := p.in.Columns.index(header, p.in.timeline != nil)
 	if readErr != nil {
 		return readErr
@@ -152,7 +154,7 @@ func (p *parquetReader) columns(root *parquet.Column) *ReadError {
 	for _, r := range roleOrder {
 		positions := []int{index[r]}
 		if parts := p.in.Columns.keyParts(header); r == keyRole && parts != nil {
-			positions, p.composite = parts, true
+			positions, p.keyFields = parts, len(parts)
 		} else if r == countRole && p.in.reading.summed {
 			positions = p.in.Columns.countParts(header)
 		} else if index[r] < 0 {
@@ -167,7 +169,7 @@ func (p *parquetReader) columns(root *parquet.Column) *ReadError {
 		}
 	}
 	p.in.header, p.in.layout = true, "parquet: "+p.in.describe(index, header)
-	p.in.integers = p.used[0].integer() && !p.composite
+	p.in.integers = p.used[0].integer()
 	return nil
 }
 
@@ -287,18 +289,11 @@ func (p *parquetReader) fill(b *parquetBatch, rows int) (err error) {
 	for range rows {
 		b.newRow()
 	}
-	var keys []compositeKey
-	if p.composite {
-		keys = make([]compositeKey, rows)
-	}
 	for i, c := range p.used {
 		c.setAll(&b.batch, b.pages[i])
-		for row := 0; row < len(keys) && c.role == keyRole; row++ {
-			keys[row].add(&b.rows[row])
+		for row := 0; row < rows && i < p.keyFields; row++ {
+			b.fieldsOf(row, p.keyFields)[i] = b.rows[row].rawKey()
 		}
-	}
-	for row, key := range keys {
-		key.set(&b.rows[row])
 	}
 	p.in.findKeys(&b.batch)
 	return nil

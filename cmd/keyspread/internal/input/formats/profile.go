@@ -205,8 +205,12 @@ func (in *collector) addFrom(keys *partition.KeyTable, i int) *ReadError {
 		return readErr
 	}
 	in.shrink()
-	if _, err := in.counter.PutFrom(key, keys, i); err != nil {
+	index, err := in.counter.PutFrom(key, keys, i)
+	if err != nil {
 		return &ReadError{Problem: err.Error(), Err: err}
+	}
+	if in.OnRows != nil && keys.Records(i) > 0 && !keys.IsUnlisted(i) {
+		in.keepRow(index, 0, keys.Records(i))
 	}
 	in.rows++
 	return nil

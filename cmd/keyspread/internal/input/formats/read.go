@@ -55,15 +55,17 @@ type Options struct {
 	// Topic, if set, is the only topic of a table of loads that gets warnings about its missing partitions and values.
 	Topic string
 
-	// Candidate means that the key is one of several to compare, so it is no surprise if it never repeats.
-	Candidate bool
+	// Compared names the fields of all keys that the caller compares. None of those columns is taken for a count, so each
+	// key gets the same records and times. It is then also no surprise if a key never repeats.
+	Compared []string
 
 	// Newest asks for Input.Newest.
 	Newest bool
 
-	// EachKey, if set, receives the encoded key of each row that has records, in order. Rows are numbered from 0 and
-	// include those that SkipBad skips, so the numbers do not depend on the choice of key. The null key is nil.
-	EachKey func(row int64, key []byte)
+	// OnRows, if set, is called at the end of a successful Load with keys, which returns its error. The rows are in the
+	// order of the input, without those that have no records or are no keys, as totals are. Saved counts have one row
+	// for each key. If the rows or the keys exceed Memory, Load fails with [ErrMemory].
+	OnRows func(in *Input, rows []KeyedRow) error
 
 	// SkipBad is the number of bad lines to skip. Errors that hide the start
 	// of the next record, such as an unclosed quote, cannot be skipped.
@@ -182,6 +184,9 @@ func (in *collector) load(src *source, f format) (_ *Input, err error) {
 		}
 	}
 	input.Findings = in.findings
+	if err == nil && input.Traffic != nil && in.OnRows != nil {
+		err = in.reportRows(input)
+	}
 	return input, err
 }
 
@@ -212,11 +217,17 @@ func begin(src *source, name string, o Options, use func(Sample) error) (*collec
 	if err := o.Check(); err != nil {
 		return nil, format{}, err
 	}
+	_, isTopic := src.r.(Records)
 	// A scan can take long, so it must not start with a coverage that it would then refuse.
-	if _, isTopic := src.r.(Records); o.Coverage > 0 && (isTopic || use != nil) {
+	if o.Coverage > 0 && (isTopic || use != nil) {
 		return nil, format{}, fmt.Errorf("%s: %w", src.name, ErrNoCounts)
 	}
+	key, _ := ParseKey(o.Columns.Key) // Check has parsed it.
+	o.Columns = o.columnsFor(key)
 	in := newCollector(src.name, o)
+	if key != nil && (isTopic || key.Field() == "") {
+		in.derive(key)
+	}
 	in.onSample, src.memory = use, o.Memory
 	// The caller of Samples tries the key encodings itself, so it needs the text of the keys.
 	if use != nil {
@@ -228,7 +239,7 @@ func begin(src *source, name string, o Options, use func(Sample) error) (*collec
 			in.advance(offset, size)
 		}
 	}
-	if _, ok := src.r.(Records); ok {
+	if isTopic {
 		// A scan can take long, so a wrong key encoding must not make it fail halfway.
 		in.keepKeys() // A scan is saved before its keys are encoded.
 		in.format, in.layout = topicFormat.name, topicFormat.layout()

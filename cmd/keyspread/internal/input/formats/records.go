@@ -4,6 +4,7 @@ import (
 	"errors"
 	"time"
 
+	"github.com/keyspread/keyspread/bench/keytemplate"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/profile"
 )
@@ -14,10 +15,16 @@ import (
 type Record struct {
 	Key       []byte // nil for the null key
 	Tenant    []byte
-	Partition int       // -1 if the key is not the one that the producer used
+	Partition int
 	Time      time.Time // zero if unknown
 	Size      int64     // bytes of the key, value and headers
 	Weight    int64     // number of records that this one stands for; 1 unless the topic is sampled
+
+	// These serve a key other than the record's own.
+	Fields    [][]byte  // the text of each field of the template; nil is null
+	Timestamp time.Time // as the producer set it, even where Time is shifted or left out
+	ID        uint64    // above 0, and the same in every scan; it decides what {random%N} draws
+	Tombstone bool
 }
 
 // Records is an input that yields records instead of bytes. The functions of this package accept it in place of a file.
@@ -40,25 +47,34 @@ func readRecords(src *source, in *collector) error {
 	if in.timeline != nil {
 		in.timeline.Fine = true
 	}
+	in.serialized = in.derived == nil // Any other key still needs an encoding.
 	var total int64
+	var values keyValues
+	var buffer []byte
 	scan, err := src.r.(Records)(func(r *Record) error {
 		total += r.Weight
 		if in.Times == Replay && r.Time.IsZero() {
 			return nil // The scan has a warning about these records.
 		}
-		// A scan gives no partition if it takes the key from another field. Such a key still needs an encoding.
-		in.serialized = r.Partition >= 0
-		readErr := in.add(&row{
+		next := row{
 			key: r.Key, null: r.Key == nil, records: r.Weight, bytes: r.Size * r.Weight, tenant: r.Tenant,
 			observed: r.Partition + 1,
 			at:       timestamp{second: r.Time.Unix(), nano: int32(r.Time.Nanosecond()), known: !r.Time.IsZero()},
-		}, r.Key, traffic.Hint{})
+		}
+		key := r.Key
+		if in.derived != nil {
+			values = keyValues{keytemplate.Record{Fields: r.Fields, Time: r.Timestamp}, r.ID}
+			next.values = &values
+			buffer, _ = in.keyOf(buffer, &next) // The keys of a topic are encoded later.
+			key = buffer
+		}
+		readErr := in.add(&next, key, traffic.Hint{})
 		switch {
 		case readErr != nil:
-			readErr.Text = quote(r.Key)
+			readErr.Text = quote(key)
 			return readErr
 		case in.Times == Replay:
-			return in.checkMemory(len(r.Key))
+			return in.checkMemory(len(key))
 		}
 		return in.fatal
 	})

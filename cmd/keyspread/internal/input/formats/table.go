@@ -14,6 +14,7 @@ import (
 
 // A table is the start of an input that has columns. It is used to detect separator, header and columns.
 type table struct {
+	compared   []string // see Options.Compared
 	separator  byte
 	rows       [][]string
 	headerless bool // the first row has the numbers of the columns, and is not from the input

@@ -102,11 +102,12 @@ func (in *collector) emptyToNull(t *traffic.Traffic) error {
 	})
 }
 
-// replaceKeys is like the function replaceKeys, and also renumbers the newest records.
+// replaceKeys is like the function replaceKeys, and also renumbers the newest records and the keyed rows.
 func (in *collector) replaceKeys(t *traffic.Traffic, counter *traffic.Counter, put func(int) (int, error)) error {
 	index, err := replaceKeys(t, counter, put)
 	if err == nil {
 		in.newest.renumber(func(i int) int { return index[i] })
+		in.keyed.renumber(func(i int) int { return index[i] })
 	}
 	return err
 }

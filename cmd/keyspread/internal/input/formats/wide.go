@@ -75,7 +75,7 @@ func (t table) seriesKindOf(c Columns, column int) seriesKind {
 	name := t.first()[column]
 	cells := slices.DeleteFunc(t.column(column)[1:], isEmptyCell)
 	isNumeric := (len(cells)-countFunc(cells, numeric.MatchString))*rowsPerOutlier <= len(cells)
-	if c.hasRole(t.first(), column) || !isNumeric || unnamedAggregate.MatchString(columnName(name)) {
+	if c.hasRole(t.first(), column) || t.isKeyField(c, column) || !isNumeric || unnamedAggregate.MatchString(columnName(name)) {
 		return noSeries
 	}
 	isNumbered := !t.headerless && strings.ContainsAny(name, "0123456789")

@@ -43,6 +43,7 @@ var wordings = words.Table{
 	MissingValues: {
 		Risk: `{{.Subject}} has {{plural .Count "row"}} with no {{.Other}}, ` +
 			`{{if eq .Other "key"}}read as the null key. rpk also omits empty keys` +
+			`{{else if eq .Other "time"}}which gives the null key` +
 			`{{else if eq .Other "count"}}counted as 1 record each` +
 			`{{else if eq .Other "partition"}}so it cannot show the real load of each partition` +
 			`{{else}}counted as 0{{end}}.`,

@@ -46,7 +46,8 @@ func TestKafkaScan(t *testing.T) {
 			assert.NilError(t, err)
 			assert.DeepEqual(t, p.Producer, &profile.Producer{Client: preset, KeyEncoding: "raw", Partitions: 12, Exact: true})
 
-			_, s := topic.read(Options{KeyName: "value", Key: func(r *kgo.Record) ([]byte, error) { return r.Value, nil }})
+			value := func(r *kgo.Record) ([]byte, error) { return r.Value, nil }
+			_, s := topic.read(Options{KeyName: "value", KeyFields: 1, Fields: []func(*kgo.Record) ([]byte, error){value}})
 			assert.Equal(t, s.Client, preset)
 		})
 	}

@@ -4,6 +4,7 @@
 package scan
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"encoding/base64"
@@ -46,15 +47,13 @@ type Options struct {
 	MaxRate units.Rate // limits the fetched records or compressed bytes; zero means no limit
 	Group   string     // a consumer group to describe
 
-	// Key, if set, returns the key to count instead of the real one, and KeyName describes it.
-	// Tenant, if set, returns a record's tenant. Both return nil for a missing field.
-	Key, Tenant func(*kgo.Record) ([]byte, error)
-	KeyName     string
-
-	// Visit, if set, receives the real key and the Fields of a record before each call of add. A nil field selects
-	// the key. The values are valid only during the call.
-	Visit  func(key []byte, tombstone bool, values [][]byte)
+	// Fields fill in those of each [formats.Record], and Tenant its tenant. They return nil for a missing field.
 	Fields []func(*kgo.Record) ([]byte, error)
+	Tenant func(*kgo.Record) ([]byte, error)
+
+	// KeyName, if set, is the template that replaces the real key. It needs the first KeyFields of Fields.
+	KeyName   string
+	KeyFields int
 
 	// Progress, if set, receives the finished share of the scan, from another goroutine.
 	Progress func(done float64)
@@ -209,19 +208,16 @@ func (s *scanner) count(b batch, add func(*formats.Record) error) error {
 			if r.Timestamp.Unix() < since {
 				s.tooEarly += weight
 			}
-			if s.Key != nil && c.detected < detectionRecords {
+			if s.KeyName != "" && c.detected < detectionRecords {
 				c.detected++
 				_ = s.detector.Add(string(r.Key), r.Key == nil, int(r.Partition)) // The partition is valid.
 			}
 			err := s.convert(c, r, weight)
-			if err == nil && s.Visit != nil {
-				err = s.visit(r)
-			}
 			if err == nil {
 				err = add(&s.record)
 			}
 			if s.result.SampleWeight > 0 {
-				c.variance.add(b.blocks[0], s.record.Key, weight)
+				c.variance.add(b.blocks[0], s.identity(), weight)
 			}
 			if err != nil {
 				return fmt.Errorf("topic %s, partition %d, offset %d: %w", s.topic, r.Partition, r.Offset, err)
@@ -260,7 +256,20 @@ func (s *scanner) plausible(c *cursor, second int64) bool {
 // convert sets s.record.
 func (s *scanner) convert(c *cursor, r *kgo.Record, weight int64) (err error) {
 	out := &s.record
-	*out = formats.Record{Key: r.Key, Partition: int(r.Partition), Weight: weight, Size: sizeOf(r)}
+	*out = formats.Record{
+		Key: r.Key, Partition: int(r.Partition), Weight: weight, Size: sizeOf(r),
+		Fields: out.Fields[:0], ID: 1 + uint64(r.Offset)*uint64(s.result.Partitions) + uint64(r.Partition), Tombstone: r.Value == nil,
+	}
+	if r.Timestamp.UnixMilli() >= 0 { // Kafka writes -1 for a record without a timestamp.
+		out.Timestamp = r.Timestamp
+	}
+	for _, field := range s.Fields {
+		value, err := field(r)
+		if err != nil {
+			return err
+		}
+		out.Fields = append(out.Fields, value)
+	}
 	switch {
 	case s.result.SampleWeight > 0: // The weighted blocks of a sample would look like bursts.
 	case s.plausible(c, r.Timestamp.Unix()):
@@ -276,22 +285,34 @@ func (s *scanner) convert(c *cursor, r *kgo.Record, weight int64) (err error) {
 	if r.Value == nil {
 		s.result.Tombstones += weight
 	}
-	if s.Key != nil {
-		out.Partition = -1
-		out.Key, err = s.Key(r)
-	}
-	if out.Key == nil {
+	if key := s.identity(); key == nil {
 		s.result.NullKeys += weight
-	} else if len(out.Key) == 0 {
+	} else if len(key) == 0 {
 		s.result.EmptyKeys += weight
 	}
-	if s.Tenant != nil && err == nil {
+	if s.Tenant != nil {
 		out.Tenant, err = s.Tenant(r)
 		if out.Tenant == nil {
 			s.noTenant += weight
 		}
 	}
 	return err
+}
+
+// identity stands for the counted key of s.record in the statistics of the scan. It is nil if that key is null.
+func (s *scanner) identity() []byte {
+	switch fields := s.record.Fields[:min(s.KeyFields, len(s.record.Fields))]; {
+	case s.KeyName == "":
+		return s.record.Key
+	case len(fields) == 0:
+		return []byte(s.KeyName)
+	case len(fields) == 1:
+		return fields[0]
+	case slices.ContainsFunc(fields, func(field []byte) bool { return field == nil }):
+		return nil
+	default:
+		return bytes.Join(fields, []byte{0})
+	}
 }
 
 func sizeOf(r *kgo.Record) int64 {
@@ -338,7 +359,7 @@ func (s *scanner) finish() error {
 		r.Client = side.Client.Name
 	}
 	var noKey int64
-	if s.Key != nil {
+	if s.KeyName != "" {
 		noKey = r.NullKeys
 	}
 	r.Findings = append(s.offsetFindings(), r.Findings...)
@@ -365,22 +386,9 @@ func (s *scanner) finish() error {
 		}
 		return errors.New(strings.Join(parts, "; "))
 	case noKey:
-		return fmt.Errorf("no record of topic %s has a value for --key; check the name of the field", s.topic)
+		return fmt.Errorf("no record of topic %s has a value for --key %s; check the name of each field", s.topic, s.KeyName)
 	case s.noTenant:
 		return fmt.Errorf("no record of topic %s has a value for --tenant; check the name of the field", s.topic)
 	}
-	return nil
-}
-
-func (o *Options) visit(r *kgo.Record) (err error) {
-	values := make([][]byte, len(o.Fields))
-	for i, field := range o.Fields {
-		if field == nil {
-			values[i] = r.Key
-		} else if values[i], err = field(r); err != nil {
-			return err
-		}
-	}
-	o.Visit(r.Key, r.Value == nil, values)
 	return nil
 }

@@ -11,15 +11,16 @@ import (
 	"github.com/go-json-experiment/json/jsontext"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/keyspread/keyspread/bench/keytemplate"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/remedy"
-	"github.com/keyspread/keyspread/partition"
 )
 
 // A Selector names a part of a record. Create one with [ParseSelector].
 type Selector struct {
 	part, name string
 	pattern    *regexp.Regexp
-	parts      []Selector // of a composite key
+	template   *keytemplate.Template // joins the parts
+	parts      []Selector
 }
 
 // ParseSelector parses one of these forms:
@@ -28,25 +29,29 @@ type Selector struct {
 //	value:a.b, key:a.b   a field of plain JSON, or of Avro, Protobuf or JSON in the wire format
 //	a.b                  the same as value:a.b
 //	key:/REGEX/          the first group of the first match in the key's text
-//	a+header:b           a composite of several; see [partition.JoinKey]
+//	a+header:b           several of those, joined as by package keytemplate
 func ParseSelector(text string) (s Selector, err error) {
-	for _, match := range selectorPart.FindAllStringSubmatch(text+"+", -1) {
-		part, err := parsePart(match[1])
+	s.template, err = keytemplate.Parse(text)
+	switch {
+	case err != nil:
+		return s, err
+	case s.template.Field() != "":
+		return ParseField(s.template.Field())
+	case s.template.Draws() > 1 || s.template.Bucket() > 0:
+		return s, fmt.Errorf("%q depends on chance or time; give one field, or join several with +", text)
+	}
+	for _, name := range s.template.Fields() {
+		part, err := ParseField(name)
 		if err != nil {
 			return s, err
 		}
 		s.parts = append(s.parts, part)
 	}
-	if len(s.parts) == 1 {
-		return s.parts[0], nil
-	}
 	return s, nil
 }
 
-// selectorPart matches up to the next plus sign that is not inside a pattern.
-var selectorPart = regexp.MustCompile(`(?s)(key:/.*/|[^+]*)\+`)
-
-func parsePart(text string) (s Selector, err error) {
+// ParseField is like [ParseSelector] for exactly one field.
+func ParseField(text string) (s Selector, err error) {
 	s.part, s.name = "value", text
 	if part, name, ok := strings.Cut(text, ":"); ok {
 		s.part, s.name = part, name
@@ -67,14 +72,10 @@ func parsePart(text string) (s Selector, err error) {
 
 // String returns the text that [ParseSelector] takes.
 func (s Selector) String() string {
-	if s.parts == nil {
+	if s.template == nil {
 		return s.part + ":" + s.name
 	}
-	var names []string
-	for _, part := range s.parts {
-		names = append(names, part.String())
-	}
-	return strings.Join(names, "+")
+	return s.template.String()
 }
 
 // A Field reads a part of a record.
@@ -86,7 +87,7 @@ type Field func(*kgo.Record) ([]byte, error)
 // that the flags of the command allow.
 func (s Selector) Bind(keys, values *Schemas, flags remedy.Flags) Field {
 	switch {
-	case s.parts != nil:
+	case s.template != nil:
 		return s.bindParts(keys, values, flags)
 	case s.part == "header":
 		return func(r *kgo.Record) ([]byte, error) {
@@ -99,8 +100,8 @@ func (s Selector) Bind(keys, values *Schemas, flags remedy.Flags) Field {
 		}
 	case s.pattern != nil:
 		return func(r *kgo.Record) ([]byte, error) {
-			e, err := keys.Encoding(r.Key)
-			if match := s.pattern.FindSubmatch([]byte(e.Text(r.Key))); match != nil && r.Key != nil {
+			text, err := keys.KeyText(r)
+			if match := s.pattern.FindSubmatch(text); match != nil && r.Key != nil {
 				return match[1], err
 			}
 			return nil, err
@@ -109,6 +110,15 @@ func (s Selector) Bind(keys, values *Schemas, flags remedy.Flags) Field {
 		return s.bindField(keys, flags, func(r *kgo.Record) []byte { return r.Key })
 	}
 	return s.bindField(values, flags, func(r *kgo.Record) []byte { return r.Value })
+}
+
+// KeyText is the [Field] for the text of a record's own key. The schemas may be nil.
+func (s *Schemas) KeyText(r *kgo.Record) ([]byte, error) {
+	if r.Key == nil {
+		return nil, nil
+	}
+	e, err := s.Encoding(r.Key)
+	return []byte(e.Text(r.Key)), err
 }
 
 func (s Selector) bindParts(keys, values *Schemas, flags remedy.Flags) Field {
@@ -123,7 +133,7 @@ func (s Selector) bindParts(keys, values *Schemas, flags remedy.Flags) Field {
 				return nil, err
 			}
 		}
-		return partition.JoinKey(parts), nil
+		return s.template.Append(nil, keytemplate.Record{Fields: parts}), nil
 	}
 }
 

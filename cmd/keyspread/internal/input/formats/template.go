@@ -1,0 +1,311 @@
+package formats
+
+import (
+	"bytes"
+	"cmp"
+	"fmt"
+	"math/bits"
+	"math/rand/v2"
+	"slices"
+	"time"
+
+	"github.com/keyspread/keyspread/bench/keytemplate"
+	"github.com/keyspread/keyspread/bench/traffic"
+	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/partition"
+)
+
+// This file derives keys from a template, so that a user can try {merchant}:{order%8} without exporting the data again.
+// A reader only supplies the text of the fields.
+
+// OwnKey is the field of a template that stands for the key which an input has without any template.
+const OwnKey = keyColumn
+
+// ParseKey parses Columns.Key. The template is nil for the input's own key. The error is a [*keytemplate.SyntaxError].
+func ParseKey(text string) (*keytemplate.Template, error) {
+	t, err := keytemplate.Parse(cmp.Or(text, OwnKey))
+	if err != nil || t.Field() == OwnKey {
+		return nil, err
+	}
+	return t, nil
+}
+
+// columnsFor returns the columns that the reader of a file must find for the result of ParseKey.
+func (o Options) columnsFor(t *keytemplate.Template) Columns {
+	c := o.Columns
+	switch {
+	case t == nil || every(t.Fields(), func(name string) bool { return name == OwnKey }):
+		c.Key = ""
+	case t.Field() != "", len(t.Fields()) == 1 && o.Format == ConsoleConsumer: // That format can select only one field.
+		c.Key = t.Fields()[0]
+	default:
+		c.template = t
+	}
+	return c
+}
+
+// keyFields returns the names of the selected columns that the key needs.
+func (c Columns) keyFields() []string {
+	if c.template == nil || c.Key == "" {
+		return []string{c.Key}
+	}
+	return c.template.Fields()
+}
+
+// keyParts returns the positions of the fields of a template. It returns nil if the key is one column, whose name may
+// contain a plus sign, or if a field is not in the header.
+func (c Columns) keyParts(header []string) (parts []int) {
+	if c.template == nil || c.Key == "" || findColumn(header, c.Key) >= 0 {
+		return nil
+	}
+	for _, name := range c.keyFields() {
+		parts = append(parts, findColumn(header, name))
+	}
+	if slices.Contains(parts, -1) {
+		return nil
+	}
+	return parts
+}
+
+// missingPart returns the first field of the key that is not in the header, or else the whole key.
+func (c Columns) missingPart(header []string) string {
+	for _, name := range c.keyFields() {
+		if findColumn(header, name) < 0 {
+			return name
+		}
+	}
+	return c.Key
+}
+
+// A derivedKey is the state of a collector whose key is not simply a column.
+type derivedKey struct {
+	*keytemplate.Template
+	timeField int // the index of the field that is also the time, or -1
+
+	// labels counts a table of counts by what its rows list. The derived keys cannot show whether the table is complete
+	// or has a total, because a template divides and merges the rows.
+	labels  *traffic.Counter
+	untimed int // rows
+	buffer  []byte
+}
+
+// keyValues holds what the key of one row is built from.
+type keyValues struct {
+	keytemplate.Record
+	id uint64 // of a record in a topic, where the order of reading varies; 0 in a file
+}
+
+// derive makes a template the key. It must be called before the first row.
+func (in *collector) derive(t *keytemplate.Template) {
+	in.derived = &derivedKey{Template: t, timeField: -1, labels: traffic.NewCounter()}
+	if t.Bucket() > 0 {
+		in.keepTimes()
+	}
+}
+
+// keepTimes keeps the times even if the caller has not asked for them, because the key changes with time.
+func (in *collector) keepTimes() {
+	in.Times = max(in.Times, Buckets)
+	in.timeline = new(traffic.Timeline)
+	in.trace = traffic.Trace{}
+}
+
+// settleKey decides what the key means for a table with a header.
+func (in *collector) settleKey(t table) {
+	c, header := &in.Columns, t.first()
+	column := findColumn(header, c.Key)
+	switch {
+	case c.template != nil && column >= 0: // A column is named a+b.
+		c.template, in.derived = nil, nil
+	case in.derived != nil && len(in.derived.Fields()) == 0 && len(t.rows) > 1 && t.hasHeader() && t.findKey(*c) < 0:
+		c.Key = c.likely(header, keyRole) // Every reader needs a key column, although {random%16} ignores its text.
+	case in.derived == nil && c.Key != "" && column >= 0 && t.hasKeyTimes(column):
+		// As the field of a template, the column can be the time as well.
+		if whole, err := keytemplate.Parse("{" + c.Key + "}"); err == nil {
+			c.Key, c.template = whole.String(), whole
+			in.derive(whole)
+		}
+	}
+}
+
+// findTimeField notes whether the key contains the time column.
+func (in *collector) findTimeField(header []string) {
+	c := in.Columns
+	for i, column := range c.keyParts(header) {
+		if r, rank := c.role(header[column]); r == timeRole && rank == c.timeRank(header) && c.template.Contains(c.keyFields()[i]) {
+			in.derived.timeField = i
+			in.keepTimes()
+		}
+	}
+}
+
+// fieldsOf returns the place for the n fields of a row's key. A reader reads each field as if it were the whole key.
+func (b *batch) fieldsOf(row, n int) [][]byte {
+	end := (row + 1) * n
+	for len(b.fields) < end {
+		b.fields = append(b.fields, nil)
+	}
+	return b.fields[end-n : end]
+}
+
+// collectValues gives each row of a batch the values for its template.
+func (in *collector) collectValues(b *batch) {
+	n, ownKey := max(1, len(in.derived.Fields())), len(b.fields) == 0
+	b.values = slices.Grow(b.values, len(b.rows))[:len(b.rows)]
+	for i := range b.rows {
+		r := &b.rows[i]
+		r.values = &b.values[i]
+		r.values.Record = keytemplate.Record{Fields: b.fieldsOf(i, n)}
+		if ownKey {
+			r.values.Fields[0] = r.rawKey()
+		}
+		if r.at.known {
+			r.values.Time = time.Unix(r.at.second, int64(r.at.nano))
+		}
+		if r.counted || b.weighting.doubted {
+			r.key = in.label(b, r.values.Fields)
+			r.null = r.key == nil
+		}
+	}
+}
+
+// label returns what a row of counts lists: a field such as Total or Other, or else all fields but the time.
+func (in *collector) label(b *batch, fields [][]byte) []byte {
+	start, null := len(b.text), false
+	for i, field := range fields {
+		if i == in.derived.timeField {
+			continue
+		}
+		if in.isTotal(field) || !in.hasOnlyKeys() && (isRestLabel(field) || isTotalLabel(field)) || string(field) == otherKeys {
+			return field
+		}
+		null = null || field == nil
+		b.text = append(append(b.text, field...), ':')
+	}
+	if null {
+		return nil
+	}
+	return bytes.TrimSuffix(b.text[start:], []byte(":"))
+}
+
+// listedKeys returns the keys as the rows of a table list them, given the counted keys.
+func (in *collector) listedKeys(counted *partition.KeyTable) *partition.KeyTable {
+	return cmp.Or(in.labels, counted)
+}
+
+// isDerived reports whether the key of a row comes from a template. A row for the unlisted keys keeps its label.
+func (r *row) isDerived() bool { return r.values != nil && !r.isRest }
+
+// keyOf returns the encoded key of a row, which may overwrite buffer.
+func (in *collector) keyOf(buffer []byte, r *row) ([]byte, *ReadError) {
+	if r.isDerived() {
+		return in.encodeKey(nil, in.derived.Append(buffer[:0], r.values.Record))
+	}
+	key, readErr := in.encodeKey(buffer, r.rawKey())
+	if in.encoding == partition.Raw {
+		key = bytes.Clone(key) // The result becomes the next buffer, so it must not point into the input.
+	}
+	return key, readErr
+}
+
+// countDerived is like count for a row under a template.
+func (in *collector) countDerived(r *row, key []byte, hint traffic.Hint, at int64) (readErr *ReadError) {
+	d := in.derived
+	if d.Draws() > 1 && r.isDerived() && key != nil {
+		readErr = in.divide(r, at)
+	} else {
+		readErr = in.count(r, key, hint, at)
+	}
+	if readErr != nil {
+		return readErr
+	}
+	if r.values.Time.IsZero() {
+		d.untimed++
+	}
+	if r.counted || in.reading.doubted {
+		d.labels.Shrink(in.Memory.ForKeys() / 2)       // The keys and the trace leave no room for a third full share.
+		_ = d.labels.Add(r.rawKey(), r.records, 0, "") // The same records have fitted the counter of the keys.
+	}
+	return nil
+}
+
+// divide counts the records of a row evenly under the keys that chance can give them. The first key is drawn, so that
+// neither single records nor remainders favour any key.
+func (in *collector) divide(r *row, at int64) *ReadError {
+	d := in.derived
+	draws := int64(d.Draws())
+	var random rand.PCG
+	id := cmp.Or(r.values.id, uint64(in.rowNumber()))
+	random.Seed(id, id)
+	first := int64(random.Uint64() % uint64(draws))
+	parts := max(1, min(draws, r.records))
+	part, recordsLeft, bytesLeft := *r, r.records, r.bytes
+	for i := int64(0); i < parts && in.fatal == nil; i++ {
+		part.records = recordsLeft / (parts - i)
+		part.bytes = shareOf(bytesLeft, part.records, recordsLeft)
+		recordsLeft -= part.records
+		bytesLeft -= part.bytes
+		r.values.Draw = int((first + i) % draws)
+		var readErr *ReadError
+		if d.buffer, readErr = in.keyOf(d.buffer, r); readErr == nil {
+			readErr = in.count(&part, d.buffer, traffic.Hint{}, at)
+		}
+		if readErr != nil {
+			readErr.fatal = i > 0 // Half a row cannot be skipped.
+			return readErr
+		}
+	}
+	return nil
+}
+
+// shareOf returns n × part / whole without an overflow. The part is at most the whole.
+func shareOf(n, part, whole int64) int64 {
+	if part == whole {
+		return n
+	}
+	high, low := bits.Mul64(uint64(n), uint64(part))
+	share, _ := bits.Div64(high, low, uint64(whole))
+	return int64(share)
+}
+
+// checkTemplate returns an error if a format cannot supply the rows that a template needs.
+func (in *collector) checkTemplate(f format) error {
+	switch d := in.derived; {
+	case d == nil:
+	case f.loadsOnly || f.name == ProfileFormat || f.name == Spark:
+		return &ReadError{
+			Name: in.name, Problem: fmt.Sprintf("the key %s needs records, but there is only a summary", d),
+			Fix: "give the topic or an export of its keys, or remove --key",
+		}
+	case in.onSample != nil && d.Draws() > 1:
+		return &ReadError{
+			Name: in.name, Problem: fmt.Sprintf("the random key %s cannot explain the partitions", d),
+			Fix: "select the key that the producer sent",
+		}
+	}
+	return nil
+}
+
+// checkBucket returns an error if the rows have not shown which time bucket their records are in.
+func (in *collector) checkBucket() error {
+	d := in.derived
+	if d == nil || d.Bucket() == 0 || in.rows == 0 {
+		return nil
+	}
+	if int64(d.untimed) == in.rows {
+		fix := "the only field is key, so export the records with their times"
+		if in.fieldNames != nil {
+			fix = "the fields are " + quoteList(in.fieldNames, shownColumns) + "; if one is the time, add --columns time=NAME"
+		}
+		return &ReadError{Name: in.name, Problem: fmt.Sprintf("the key %s needs the field time, which is missing", d), Fix: fix}
+	}
+	if period := time.Duration(in.period()) * time.Second; in.counts.present && period > 0 && d.Bucket()%period != 0 {
+		length := units.Duration(period)
+		return &ReadError{
+			Name: in.name, Problem: fmt.Sprintf("the buckets of the key %s divide the periods of %s that are counted", d, length),
+			Fix: fmt.Sprintf("use {time/%s} or a multiple, or export shorter periods", length),
+		}
+	}
+	in.warnOfRows(MissingValues, d.untimed, timeColumn)
+	return nil
+}
