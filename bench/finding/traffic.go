@@ -39,6 +39,10 @@ const (
 	// that. Without a Value, the table shows nothing, and is assumed to be complete. Total is set if the list ends
 	// with a large key: an unlisted key can then have one in Total records.
 	Coverage Code = "coverage"
+	// TimeBucket means that the key has a time bucket of the given Duration, which only moves a hot spot from one
+	// partition to another. As a blocker, it means that a result has only the average of the buckets. Subject is then
+	// the input, if its rows are missing.
+	TimeBucket Code = "time-bucket"
 	// PartialScan means that only a part of a topic was read: Count of its Partitions, or all but Count offsets between
 	// merged scans. Without any details, the scan ended early.
 	PartialScan Code = "partial-scan"

@@ -40,6 +40,10 @@ type Balance struct {
 	// the 10th and the 90th percentile.
 	Intervals map[string][2]float64 `json:"intervals,omitempty"`
 
+	// WorstBucket is set if the keys have several time buckets; see [traffic.Traffic.KeyBucket]. All other fields then
+	// describe only this period, in which some partition has its highest load.
+	WorstBucket *Period `json:"worstBucket,omitempty"`
+
 	// BusiestWindow is for the caller to set, with plan.BusiestWindow.
 	BusiestWindow *Window `json:"busiestWindow,omitempty"`
 

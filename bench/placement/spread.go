@@ -41,7 +41,8 @@ const (
 
 // Spread places the keys of t on the topic's partitions. Recorded keys must be serialised in the topic's encoding. If t was
 // read from this topic, the loads are the measured ones; see [traffic.Traffic.Measures]. For invented keys, the imbalance is
-// the median over key names, and the other figures are for names near that median.
+// the median over key names, and the other figures are for names near that median. Keys with a time bucket are
+// judged in their [Balance.WorstBucket]. That needs a trace; without one, and in a compact result, they get no verdict.
 //
 // It fails if t is nil or invalid, the client does not allow the partition count or has a [*partition.Fault], or ctx ends.
 func Spread(ctx context.Context, t *traffic.Traffic, topic partition.Topic, o Options) (*Balance, error) {
@@ -78,7 +79,9 @@ func Spreads(
 	}
 	o.Test = o.Test && len(counts) <= testedCounts
 	s := newSpreader(t, topic, o)
-	if len(counts) > listedCounts || partitions > listedPartitions {
+	compact := len(counts) > listedCounts || partitions > listedPartitions
+	buckets := s.timeBuckets(compact)
+	if compact {
 		return s.sweep(ctx, counts)
 	}
 	s.placements = make([]partition.Placement, s.keys.Len())
@@ -88,7 +91,11 @@ func Spreads(
 		if err := ctx.Err(); err != nil {
 			return nil, err
 		}
-		balances = append(balances, s.spread(n))
+		if len(buckets) > 1 {
+			balances = append(balances, s.spreadWorst(buckets, n))
+		} else {
+			balances = append(balances, s.spread(n))
+		}
 		s.Progress()
 	}
 	return balances, nil

@@ -70,3 +70,12 @@ func FromRecords(records iter.Seq[Record]) (*Traffic, error) {
 	trace.Sort()
 	return &Traffic{Keys: keys, Trace: trace, Findings: KeyFindings(keys)}, nil
 }
+
+// BucketFindings returns a warning if the keys have a time bucket that is at least as long as the window over which
+// load is averaged. A window of 0 means a minute.
+func (t *Traffic) BucketFindings(window time.Duration) []finding.Finding {
+	if t.KeyBucket < cmp.Or(window, time.Minute) {
+		return nil
+	}
+	return []finding.Finding{{Code: finding.TimeBucket, Duration: t.KeyBucket}}
+}

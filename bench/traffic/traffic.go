@@ -28,6 +28,10 @@ type Traffic struct {
 	Timeline *Timeline           // the records of Keys by time bucket, for planning without a Trace
 	Observed *Observed           // the partitions that the records of Keys were read from
 
+	// KeyBucket is the length of a time bucket that Keys contain, such as an hour for {site}-{time/1h}, or 0. The keys of
+	// different buckets never have load at the same time, so their totals say nothing about the balance.
+	KeyBucket time.Duration
+
 	Origin *Origin // set if Keys were generated, and not recorded; their names then count as invented
 
 	Tenants Population // divides the users into tenant-0, …; overrides the tenants of Keys

@@ -129,16 +129,24 @@ var spreadCodes = []finding.Code{
 
 func (k *checker) check(sampled bool) *Verdict {
 	k.spread = k.spreadOn(k.checked.Partitions)
+	if k.spread.WorstBucket != nil { // The keys of different buckets never share the load.
+		k.sample.keys = min(k.sample.keys, k.spread.Keys)
+	}
+	records, _ := k.keys.Total()
 	k.verdict = &Verdict{
 		Topic: k.Topic, Contract: k.Name, Line: k.Line,
 		Client: k.checked.Client.Name, Partitions: k.checked.Partitions, Unit: k.spread.Unit,
 		Present: k.declared(), KeyEncoding: k.KeyEncoding.String(), Assumed: k.ClientAssumed,
 		Basis: k.spread.Basis, Sampled: k.spread.Sampled(), NoKeys: !sampled,
-		Records: k.spread.Records, Keys: min(k.sample.keys, k.keys.Distinct()), Passed: true,
+		Records: records, Keys: min(k.sample.keys, k.keys.Distinct()), Passed: true,
 		Growth: k.growth(), Clients: []ClientResult{},
 	}
 	k.warn(k.readerFindings...)
 	k.warn(k.sampleFindings()...)
+	// The rule of a plan finds the worst window itself, even without a trace.
+	if f, found := finding.Find(k.spread.Findings, finding.TimeBucket); found && k.advice == nil {
+		k.warn(f)
+	}
 	for _, f := range k.spread.Findings {
 		if slices.Contains(spreadCodes, f.Code) {
 			k.warn(f)

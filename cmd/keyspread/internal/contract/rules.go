@@ -91,6 +91,11 @@ func (k *checker) maxImbalance() *RuleResult {
 		return nil
 	}
 	subject, imbalance, hot := "Imbalance", k.spread.Imbalance, k.spread.HotKey
+	compared := "The whole sample"
+	if k.spread.WorstBucket != nil {
+		subject = "Imbalance in the worst window"
+		compared = "The busiest time bucket"
+	}
 	var loads []float64
 	for _, l := range k.spread.Load {
 		loads = append(loads, float64(k.By.Of(l.Records, l.Bytes)))
@@ -108,8 +113,8 @@ func (k *checker) maxImbalance() *RuleResult {
 	}
 	if b := k.partitionBurst; imbalance != nil && b.Share*float64(len(loads)) > *imbalance {
 		r := k.limitResult(RuleMaxImbalance, Ratio, subject, new(b.Share*float64(len(loads))), k.MaxImbalance)
-		r.Message += fmt.Sprintf(" %s of the %s go to %s %d %s. The whole sample has %s.", units.FormatPercent(b.Share),
-			k.spread.By, k.spread.Unit, b.Partition, describeWindow(b.Start, b.Window), units.FormatRatio(*imbalance))
+		r.Message += fmt.Sprintf(" %s of the %s go to %s %d %s. %s has %s.", units.FormatPercent(b.Share),
+			k.spread.By, k.spread.Unit, b.Partition, describeWindow(b.Start, b.Window), compared, units.FormatRatio(*imbalance))
 		return r
 	}
 	r := k.limitResult(RuleMaxImbalance, Ratio, subject, imbalance, k.MaxImbalance)
@@ -159,7 +164,7 @@ func (k *checker) maxKeyShare() *RuleResult {
 	if k.sample.top < 0 {
 		return k.limitResult(RuleMaxKeyShare, Share, subject, nil, float64(k.MaxKeyShare))
 	}
-	share := k.spread.Share(k.keys.Counted(k.sample.top))
+	share := float64(k.sample.topLoad) / float64(k.By.Of(k.keys.Total()))
 	if b := k.keyBurst; b.Share > share {
 		r := k.limitResult(RuleMaxKeyShare, Share, subject, &b.Share, float64(k.MaxKeyShare))
 		r.mention(" Key ", b.Key)
@@ -236,7 +241,7 @@ func (k *checker) acceptsIdle() bool {
 func (k *checker) countKeys(rule string, lower int) *RuleResult {
 	keys := min(k.sample.keys, k.keys.Distinct()) // The keys of a remainder were not counted.
 	r := k.measured(rule, Keys, float64(keys), float64(lower), keys >= lower)
-	r.Message = "The sample has " + units.Plural(keys, "distinct key")
+	r.Message = k.keysScope() + " has " + units.Plural(keys, "distinct key")
 	return r
 }
 
@@ -390,4 +395,12 @@ func (k *checker) warnClient(client *partition.Client) {
 
 func (k *checker) warn(findings ...finding.Finding) {
 	k.verdict.Findings = append(k.verdict.Findings, findings...)
+}
+
+// keysScope names the records whose distinct keys count.
+func (k *checker) keysScope() string {
+	if k.spread.WorstBucket != nil {
+		return "The worst window"
+	}
+	return "The sample"
 }

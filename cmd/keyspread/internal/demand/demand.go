@@ -7,6 +7,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"time"
 
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/placement"
@@ -51,6 +52,8 @@ func (q *Question) ReadKeys(ctx context.Context) (*formats.Input, error) {
 		return nil, err
 	}
 	q.Mean = ""
+	window := time.Duration(q.Demand.WindowSeconds * float64(time.Second))
+	in.Traffic.Findings = finding.Merge(in.Traffic.Findings, in.Traffic.BucketFindings(window))
 	q.Demand.LiveBytes = q.liveBytes(in)
 	return in, nil
 }

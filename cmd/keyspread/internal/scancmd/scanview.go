@@ -35,7 +35,7 @@ func View(flags remedy.Flags, result *Result) *reports.Document {
 			break
 		}
 		t.Add(cell.Text("key", words.NameInCell(k.Key)), cell.Count("records", k.Records),
-			cell.Share("share", words.Fraction(k.Records, p.Records)),
+			cell.Share("share", words.Fraction(k.Records, r.Records)),
 			cell.Size("bytes", k.Bytes), cell.Count("partition", k.Partition))
 	}
 	tenantTable(d.Table(""), p, max(5, len(r.TopKeys)))

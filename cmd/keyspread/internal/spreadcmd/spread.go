@@ -99,9 +99,9 @@ const windowResults = 16
 func (o *SpreadRequest) addBusiestWindows(ctx context.Context, path string, in *formats.Input,
 	results []*placement.Balance) error {
 	t := in.Traffic
-	unread := !o.namesTimes() && !input.IsTopic(path) && !input.IsGenerated(path)
+	unread := !o.namesTimes() && !input.IsTopic(path) && !input.IsGenerated(path) && t.Timeline == nil
 	untimed := in.Format == formats.Keys || in.Format == formats.Uniq || !unread && t.Timeline == nil
-	if untimed || len(results) > windowResults {
+	if untimed || len(results) > windowResults || results[0].WorstBucket != nil {
 		return nil
 	}
 	info, err := os.Stat(path)

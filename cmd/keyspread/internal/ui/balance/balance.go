@@ -103,7 +103,7 @@ func Summarize(d *reports.Document, results []*placement.Balance) (headline stri
 	}
 	inBytes, heavyKey := unevenBytes(results)
 	window := busiestWindow(placed)
-	headline += inBytes + window
+	headline += worstBucket(worst, single) + inBytes + window
 	d.Summarize("%s.", headline)
 	if heavyKey != "" {
 		d.Summarize("%s", heavyKey)
@@ -123,6 +123,17 @@ func Summarize(d *reports.Document, results []*placement.Balance) (headline stri
 		d.Summarize("No count is faster than %s evenly loaded partitions.", units.FormatNumber(1/top))
 	}
 	return headline
+}
+
+// worstBucket continues the headline for keys with a time bucket. Each of several results has a bucket of its own.
+func worstBucket(r *placement.Balance, single bool) string {
+	switch b := r.WorstBucket; {
+	case b == nil:
+		return ""
+	case single:
+		return fmt.Sprintf(" in the worst window (%s from %s)", units.FormatSeconds(b.Seconds), b.Start.Format(time.RFC3339))
+	}
+	return ", each in its worst window"
 }
 
 // busiestWindow continues the headline with the highest imbalance of any window, and names the period of each figure. It
