@@ -99,3 +99,34 @@ func TestFlagsOfASavedPlan(t *testing.T) {
 	assert.Equal(t, PlannedFields(path, "later/a.csv")["coverage"], "30%")
 	assert.Assert(t, PlannedFields(path, "kafka://host/orders") == nil)
 }
+
+func TestCopyOfATopicServesTemplates(t *testing.T) {
+	if testing.Short() {
+		t.Skip("starts the demo cluster three times")
+	}
+	const topic = "kafka://demo/orders"
+	r := newReader("")
+	r.Connection.Timeout = time.Minute
+	r.EnableTopics(t.Context())
+	counts := func(key string) map[string]int64 {
+		defer r.SelectKey(key)()
+		in, err := r.ReadKeys(t.Context(), topic, formats.Settings{}, formats.NoTimes)
+		assert.NilError(t, err)
+		byKey := map[string]int64{}
+		for i := range in.Traffic.Keys.Len() {
+			byKey[string(in.Traffic.Keys.Key(i))] = in.Traffic.Keys.Records(i)
+		}
+		return byKey
+	}
+	fields := []*Field{{Name: "{order%8}"}, {Name: "key"}, {Name: "{key}-{time/5m}-{random%4}"}, {Name: "customer-{key:/-(.*)/}"}}
+	own, wild := counts(""), counts(fields[2].Name)
+	r.SelectKey(fields[0].Name)
+	assert.NilError(t, r.Copy(t.Context(), topic, fields))
+	defer r.RemoveCopies()
+	assert.Equal(t, len(counts(fields[0].Name)), 8)
+	assert.Check(t, maps.Equal(counts("key"), own))
+	assert.Check(t, maps.Equal(counts(fields[2].Name), wild))
+	for i, today := range []bool{false, true, false, true} {
+		assert.Equal(t, fields[i].Today, today, fields[i].Name)
+	}
+}

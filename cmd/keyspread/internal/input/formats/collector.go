@@ -380,7 +380,7 @@ func (in *collector) finish() (*traffic.Traffic, error) {
 	if unique && in.mayHaveCount && !finding.Blocked(in.findings) && in.Times != Replay && in.Compared == nil {
 		in.warn(finding.Finding{Code: NoRepeats})
 	}
-	t := &traffic.Traffic{Keys: keys}
+	t := &traffic.Traffic{Keys: keys, KeyBucket: in.keyBucket()}
 	if len(in.trace) > 0 {
 		t.Trace = in.trace
 		t.Trace.Sort()

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"fmt"
 	"regexp"
+	"slices"
 	"strings"
 
 	"github.com/keyspread/keyspread/bench/finding"
@@ -96,8 +97,11 @@ var (
 	maybeTotalLabel = regexp.MustCompile(`(?i)total|\b(sum|all\b)|^[^\pL\pN]*$`)
 )
 
-// isTotalLabel is like isRestLabel for a total.
-func isTotalLabel(key []byte) bool { return mayBeLabel(key) && totalLabel.Match(key) }
+// isTotalLabel is like isRestLabel for a total. Its regular expression is slower still, so few keys may reach it.
+func isTotalLabel(key []byte) bool {
+	has := func(part string) bool { return bytes.Contains(key, []byte(part)) }
+	return mayBeLabel(key) && slices.ContainsFunc([]string{"otal", "OTAL", "um", "UM"}, has) && totalLabel.Match(key)
+}
 
 // fewRows is the size up to which a table often has round shares, so that one key has exactly half by chance. A lower
 // value would block typed examples, and a higher value would miss more totals.

@@ -24,7 +24,11 @@ func (in *collector) batches() int {
 	)
 	n := min(perCore*runtime.GOMAXPROCS(0), most)
 	if in.Memory != nil {
-		n = int(min(int64(n), max(2, in.Memory.bytes/allowance)))
+		perBatch := int64(allowance)
+		if in.derived != nil { // Each row repeats the literal text of a template.
+			perBatch += int64(len(in.derived.String())) * chunkSize
+		}
+		n = int(min(int64(n), max(2, in.Memory.bytes/perBatch)))
 	}
 	return n
 }

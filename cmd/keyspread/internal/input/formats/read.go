@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/bench/keytemplate"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/profile"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
@@ -115,6 +116,9 @@ type Input struct {
 	Topic    partition.Topic
 	Detected bool // the partitions of the keys identify the producer
 
+	// Template has built the keys. It is nil if the key is the input's own, or simply one field.
+	Template *keytemplate.Template
+
 	// Assumption is set if a table of counts does not show whether it is complete. Findings has it only if the keys are
 	// uneven at the usual or a stated partition count.
 	Assumption *finding.Finding
@@ -167,6 +171,9 @@ func (in *collector) load(src *source, f format) (_ *Input, err error) {
 		return nil, err
 	}
 	input := &Input{Name: in.name, Format: f.name, Rows: in.rows, Scan: in.scan, Topic: in.Stated.Topic()}
+	if in.derived != nil && in.derived.Field() == "" {
+		input.Template = in.derived.Template
+	}
 	switch {
 	case f.loadsOnly && in.Coverage > 0:
 		return nil, fmt.Errorf("%s: %w", in.name, ErrNoCounts)

@@ -7,11 +7,13 @@ import (
 	"math/bits"
 	"math/rand/v2"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/keyspread/keyspread/bench/keytemplate"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/profile"
 	"github.com/keyspread/keyspread/partition"
 )
 
@@ -84,9 +86,10 @@ type derivedKey struct {
 
 	// labels counts a table of counts by what its rows list. The derived keys cannot show whether the table is complete
 	// or has a total, because a template divides and merges the rows.
-	labels  *traffic.Counter
-	untimed int // rows
-	buffer  []byte
+	labels    *traffic.Counter
+	onlyJoins bool // the keys are the labels, as for a+b, so those need no second count
+	untimed   int  // rows
+	buffer    []byte
 }
 
 // keyValues holds what the key of one row is built from.
@@ -98,6 +101,8 @@ type keyValues struct {
 // derive makes a template the key. It must be called before the first row.
 func (in *collector) derive(t *keytemplate.Template) {
 	in.derived = &derivedKey{Template: t, timeField: -1, labels: traffic.NewCounter()}
+	joined, err := keytemplate.Parse(strings.Join(t.Fields(), "+"))
+	in.derived.onlyJoins = err == nil && t.Equal(joined)
 	if t.Bucket() > 0 {
 		in.keepTimes()
 	}
@@ -222,7 +227,7 @@ func (in *collector) countDerived(r *row, key []byte, hint traffic.Hint, at int6
 	if r.values.Time.IsZero() {
 		d.untimed++
 	}
-	if r.counted || in.reading.doubted {
+	if (r.counted || in.reading.doubted) && (!d.onlyJoins || d.timeField >= 0) {
 		d.labels.Shrink(in.Memory.ForKeys() / 2)       // The keys and the trace leave no room for a third full share.
 		_ = d.labels.Add(r.rawKey(), r.records, 0, "") // The same records have fitted the counter of the keys.
 	}
@@ -308,4 +313,23 @@ func (in *collector) checkBucket() error {
 	}
 	in.warnOfRows(MissingValues, d.untimed, timeColumn)
 	return nil
+}
+
+// keyBucket returns the [traffic.Traffic.KeyBucket].
+func (in *collector) keyBucket() time.Duration {
+	d := in.derived
+	switch {
+	case d == nil:
+		return savedBucket(in.sources)
+	case d.timeField >= 0 && in.timeline != nil:
+		return time.Duration(max(1, in.period())) * time.Second // All steps below a minute are judged alike.
+	}
+	return d.Bucket()
+}
+
+func savedBucket(sources []profile.Source) (longest time.Duration) {
+	for _, s := range sources {
+		longest = max(longest, time.Duration(s.KeyBucketMillis)*time.Millisecond)
+	}
+	return longest
 }

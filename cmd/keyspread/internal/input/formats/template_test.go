@@ -2,11 +2,13 @@ package formats
 
 import (
 	"fmt"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
 
 	"gotest.tools/v3/assert"
+	"pgregory.net/rapid"
 
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/partition"
@@ -131,6 +133,7 @@ func TestTimeInTheKeyIsStillTheTime(t *testing.T) {
 	for _, key := range []string{"site+hour", "hour", "{site}-{time/1h}"} {
 		in := loadAs(t, hourly, key, Options{Columns: Columns{Count: "events"}})
 		assert.DeepEqual(t, in.Traffic.Timeline.Records, []int64{7, 4})
+		assert.Equal(t, in.Traffic.KeyBucket, time.Hour)
 	}
 }
 
@@ -171,7 +174,7 @@ func TestTemplateKeepsTheFindingsOfATable(t *testing.T) {
 		plain := loadAs(t, c.input, "shop", c.o)
 		want, found := finding.Find(plain.Findings, c.code)
 		assert.Assert(t, found, c.input)
-		for _, key := range []string{"{shop}-{random%4}", "{zone%8}/{shop}"} {
+		for _, key := range []string{"{shop}-{random%4}", "{zone%8}/{shop}", "shop+zone"} {
 			in := loadAs(t, c.input, key, c.o)
 			got, _ := finding.Find(in.Findings, c.code)
 			assert.Equal(t, got, want, "%s in %s", key, c.input)
@@ -204,4 +207,63 @@ func TestComparedFieldIsNoCount(t *testing.T) {
 	in := loadAs(t, input, "shop", Options{Compared: []string{"shop", "orders"}})
 	assert.Equal(t, in.Traffic.Keys.Records(0), int64(1))
 	assert.Equal(t, len(in.Findings), 0)
+}
+
+func TestTemplateEqualsAComputedColumn(t *testing.T) {
+	type event struct {
+		Time  int64   `parquet:"time"`
+		Shop  *string `parquet:"shop,optional"`
+		Order int64   `parquet:"order_id"`
+	}
+	rapid.Check(t, func(rt *rapid.T) {
+		n := rapid.Int64Range(1, 20).Draw(rt, "n")
+		parts := []struct {
+			text string
+			of   func(event) any
+		}{
+			{"{shop}", func(e event) any { return *e.Shop }},
+			{fmt.Sprintf("{shop%%%d}", n), func(e event) any { return int64(partition.Murmur2([]byte(*e.Shop))&0x7fffffff) % n }},
+			{"{order_id}", func(e event) any { return e.Order }},
+			{fmt.Sprintf("{order_id%%%d}", n), func(e event) any { return (e.Order%n + n) % n }},
+			{fmt.Sprintf("{time/%dm}", n), func(e event) any { return e.Time / (n * 60_000) }},
+			{":", func(event) any { return ":" }},
+			{"é#", func(event) any { return "é#" }},
+		}
+		chosen := rapid.SliceOfN(rapid.SampledFrom(parts), 0, 3).Draw(rt, "parts")
+		chosen = append(chosen, rapid.SampledFrom(parts[:5]).Draw(rt, "last"))
+		var template string
+		for _, part := range chosen {
+			template += part.text
+		}
+		var events []event
+		computed, csv, ndjson := "time,key\n", "time,shop,order_id\n", ""
+		for range rapid.IntRange(1, 30).Draw(rt, "rows") {
+			e := event{
+				Time:  1.7e12 + rapid.Int64Range(0, 1e7).Draw(rt, "time"),
+				Shop:  rapid.SampledFrom([]*string{nil, new(""), new("a"), new("Other"), new("ü 1")}).Draw(rt, "shop"),
+				Order: rapid.Int64().Draw(rt, "order"),
+			}
+			events = append(events, e)
+			cell, member, key := nullText, "null", nullText
+			if e.Shop != nil {
+				cell, member = *e.Shop, strconv.Quote(*e.Shop)
+			}
+			if e.Shop != nil || !strings.Contains(template, "shop") {
+				key = ""
+				for _, part := range chosen {
+					key += fmt.Sprint(part.of(e))
+				}
+			}
+			computed += fmt.Sprintf("%d,%s\n", e.Time, key)
+			csv += fmt.Sprintf("%d,%s,%d\n", e.Time, cell, e.Order)
+			ndjson += fmt.Sprintf(`{"time":%d,"shop":%s,"order_id":%d}`+"\n", e.Time, member, e.Order)
+		}
+		want := loadAs(t, computed, "", Options{Times: Rows}).Traffic
+		for format, input := range map[Format]string{CSV: csv, NDJSON: ndjson, Parquet: parquetOf(t, events)} {
+			got, err := Load(strings.NewReader(input), "x."+string(format), Options{Times: Rows, Columns: Columns{Key: template}})
+			assert.NilError(rt, err, template)
+			assert.DeepEqual(rt, content(got.Traffic.Keys), content(want.Keys))
+			assert.DeepEqual(rt, got.Traffic.Trace, want.Trace)
+		}
+	})
 }

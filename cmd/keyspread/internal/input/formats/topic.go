@@ -63,6 +63,11 @@ func (in *collector) resolve(input *Input) error {
 	if err := in.cover(input); err != nil {
 		return err
 	}
+	// A timeline has only the hottest keys of each bucket, so even a plan would average the others.
+	if t.KeyBucket > 0 && t.Trace == nil {
+		averaged := finding.Finding{Code: finding.TimeBucket, Severity: finding.Blocker, Duration: t.KeyBucket, Subject: in.name}
+		t.Findings = append(t.Findings, averaged)
+	}
 	t.Findings = append(in.savedFindings(), t.Findings...)
 	// The profile is made before the keys are encoded. If the encoding then fails, a long scan can still be saved.
 	input.Profile = in.toProfile(t, f)
@@ -158,6 +163,7 @@ func (in *collector) toProfile(t *traffic.Traffic, f fit) *profile.Profile {
 		p.Sources = []profile.Source{{Name: strings.ToValidUTF8(in.name, "\uFFFD"), Records: records}}
 	}
 	source := &p.Sources[0]
+	source.KeyBucketMillis = t.KeyBucket.Milliseconds()
 	source.Findings = finding.Merge(source.Findings, in.findings)
 	// The digits of 42 hash differently from the 8 bytes that LongSerializer writes. The type of a column in Parquet or
 	// JSON does not tell which the producer sends.

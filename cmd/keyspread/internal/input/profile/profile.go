@@ -35,6 +35,9 @@ type Source struct {
 	Records int64  `json:"records"`
 	Scan    *Scan  `json:"scan,omitempty"` // nil unless the input was a topic
 
+	// KeyBucketMillis is the length of a time bucket in the keys, or 0; see [traffic.Traffic.KeyBucket].
+	KeyBucketMillis int64 `json:"keyBucketMillis,omitempty"`
+
 	// Findings are those of reading the input, which cannot be derived from its counts.
 	Findings SavedFindings `json:"findings,omitempty"`
 }
