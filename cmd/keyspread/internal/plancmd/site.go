@@ -34,7 +34,12 @@ func (o *Request) site(a *plan.Advice, hasRealKeys bool) steps.Site {
 		if in.Scan != nil {
 			s.KeyField = in.Scan.KeyField
 		}
-		s.Switches = s.KeyField != "" || o.Source.Files.Columns.Partition == "-" && !hashed && o.Base == nil
+		// The producers have yet to build the key, unless the partitions or a deployed plan show that they do.
+		if key := in.Template; key != nil && !hashed && input.PlannedFlags(o.BasePath)["key"] != key.String() {
+			s.KeyField = key.String()
+		}
+		s.Switches = s.KeyField != "" && (in.Scan != nil || a.Demand.Partitions > 0) ||
+			o.Source.Files.Columns.Partition == "-" && !hashed && o.Base == nil
 	}
 	if !o.SavesPlan || !hasRealKeys {
 		s.PlanFile = "plan.json"

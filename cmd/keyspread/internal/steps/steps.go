@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/bench/keytemplate"
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
@@ -187,6 +188,7 @@ func (c Change) Procedure() reports.Procedure {
 	add(c.Routes(), "prepare-producers", c.prepareProducers)
 	add(c.LiveGroups.NeedsRepair(), "repair-consumers", c.repairConsumers)
 	add(c.IsNew(), "create-topic", c.createTopic)
+	add(c.IsNew() && c.KeyField != "" && !c.DropsKey(), "set-key", c.setKey)
 	add(c.Grows(), "check-offsets", c.checkOffsets)
 	add(c.Grows() || limitsPolls, "configure-consumers", c.configureConsumers)
 	add(c.runsEarly(), "run-consumers", c.runConsumers)
@@ -419,12 +421,24 @@ func (c Change) switchProducers() reports.Step {
 		text += " " + removeInterceptor
 	}
 	if c.KeyField != "" {
-		text += fmt.Sprintf(" Make %s the key of their records.", c.KeyField)
+		text += fmt.Sprintf(" Make %s the key of their records.", c.KeyField) + c.templateAdvice()
 	}
 	if !c.Routes() {
 		text = words.Join(" ", text, fmt.Sprintf("They must hash keys as the %s client does.", c.Client.Name), c.dropOldSalts())
 	}
 	return reports.Step{Text: text}
+}
+
+func (c Change) setKey() reports.Step {
+	return reports.Step{Text: fmt.Sprintf("In every producer, make %s the key of the records.", c.KeyField) + c.templateAdvice()}
+}
+
+// templateAdvice follows the sentence that names the key. It is empty if the key is simply a field.
+func (c Change) templateAdvice() string {
+	if key, err := keytemplate.Parse(c.KeyField); err != nil || key.Field() != "" {
+		return ""
+	}
+	return ` Build exactly the text that "keyspread guide inputs" defines, because another separator gives other partitions.`
 }
 
 func (c Change) resumeProducers() reports.Step {
