@@ -6,6 +6,7 @@ package speed_test
 import (
 	"encoding/json"
 	"fmt"
+	"math/rand/v2"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -138,6 +139,25 @@ func BenchmarkSlowRecords(b *testing.B) {
 			b.ReportMetric(slow*1e9/float64(b.N), "ns/op")
 		})
 	}
+}
+
+// BenchmarkKeyTemplate compares spread for the key {a}:{b%8} with the key a+b, on 10 million rows. The eight values of b
+// have different remainders, so both keys have a million values.
+func BenchmarkKeyTemplate(b *testing.B) {
+	program, dir := build(b), b.TempDir()
+	random := rand.New(rand.NewPCG(1, 1))
+	csv := []byte("a,b\n")
+	for range 10_000_000 {
+		csv = fmt.Appendf(csv, "customer-%d,%d\n", random.IntN(125_000), 1_000_000+random.IntN(8))
+	}
+	assert.NilError(b, os.WriteFile(filepath.Join(dir, "rows.csv"), csv, 0o644))
+	var joined, template float64
+	for b.Loop() {
+		joined += run(b, dir, program, "spread", "rows.csv", "--key", "a+b").wall
+		template += run(b, dir, program, "spread", "rows.csv", "--key", "{a}:{b%8}").wall
+	}
+	b.ReportMetric(template/joined, "x-joined")
+	b.ReportMetric(template*1e9/float64(b.N), "ns/op")
 }
 
 // writeKeys returns a directory with keys.csv.

@@ -53,6 +53,8 @@ run partition/deploy 'Isolation$' 1s
 describe 'spread, for 10 M rows with 1 M keys' x-duckdb=DuckDB 'x-duckdb-count=DuckDB, keys only'
 run bench/peers 'Spread/format=(csv|parquet|ndjson)' 3x
 run bench/peers 'Spread/tenants' 1x
+describe 'spread, for 10 M rows with the key {a}:{b%8}' 'x-joined=the key a+b'
+run bench/speed 'KeyTemplate$' 3x
 
 describe 'the consumer loop' 'rate-ratio=hand-written code'
 run bench/consumer 'Kafka/^(PostgresBatch|Postgres|Redis)$' 1x
