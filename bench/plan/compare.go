@@ -257,7 +257,8 @@ func (ws *Windows) windowsFor(e *bench.Experiment) ([]*window, error) {
 	for i, loads := range p.loads(a) {
 		busiest[i] = max(busiest[i], slices.Max(ratesOf(p.owners(a).sum(loads))))
 	}
-	windows := []*window{p.windows[floats.MaxIdx(busiest)]}
+	worst := floats.MaxIdx(busiest)
+	windows := []*window{cmp.Or(p.windowAbove(busiest[worst], a, p.owners(a)), p.windows[worst])}
 	if asPlanned {
 		return append(windows, p.decidingWindow(a)), nil
 	}

@@ -44,9 +44,10 @@ func (l load) times(m load) load {
 // fixed proportions. Estimating these from the whole sample keeps the plan from fitting the noise of one window.
 type estimate struct {
 	sample
-	digests *partition.Digests
-	scale   float64 // converts an amount in one window to a rate
-	sum     load    // amount of the whole sample
+	digests   *partition.Digests
+	scale     float64 // converts an amount in one window to a rate
+	sum       load    // amount of the whole sample
+	steadySum load    // the same for the steady keys
 
 	bursty  bool           // some key has bursts
 	steady  []load         // amount of each steady key in the whole sample; zero for bursty keys
@@ -59,8 +60,9 @@ type estimate struct {
 	saltTables map[[3]int][]saltTable // by partitions, consumers and the most threads
 
 	// These calculate their results on the first call.
-	keyLoad func() *keyload.Traffic
-	namings func() *namingCache
+	keyLoad   func() *keyload.Traffic
+	namings   func() *namingCache
+	burstRows func() *burstRows
 
 	caches     sync.Mutex            // guards the next two for simulations, which size their strategies concurrently
 	steadySums map[hashing][]load    // caches steady, summed by partition
@@ -99,6 +101,10 @@ type topKey struct {
 	rates []float64 // by window
 }
 
+// nearlyAll is the part of a peak that a window must have to stand for that peak. A rate can then be 1% too low. A higher
+// value would take more windows, each of which slows every candidate down.
+const nearlyAll = 0.99
+
 // newEstimate analyses a sample that has at least one row. The limit is the rate that one partition may receive.
 func newEstimate(s sample, digests *partition.Digests, scale, limit float64) *estimate {
 	t := &estimate{sample: s, digests: digests, scale: scale, steadySums: map[hashing][]load{}}
@@ -106,6 +112,7 @@ func newEstimate(s sample, digests *partition.Digests, scale, limit float64) *es
 	t.trials = sync.OnceValue(t.newTrials)
 	t.keyLoad = sync.OnceValue(t.newKeyLoad)
 	t.namings = sync.OnceValue(t.newNamingCache)
+	t.burstRows = sync.OnceValue(t.newBurstRows)
 	t.steady, t.sum = s.totals()
 	bursts := s.bursts(t.steady, t.sum)
 	t.bursty = len(bursts) > 0
@@ -113,11 +120,11 @@ func newEstimate(s sample, digests *partition.Digests, scale, limit float64) *es
 		t.steady[key] = load{}
 	}
 	// The limit is converted from a rate to an amount in one window, and then to an amount in the whole sample.
-	steadySum := t.discountRareKeys(limit / scale / s.peak() * t.sum.rate)
+	t.steadySum = t.discountRareKeys(limit / scale / s.peak() * t.sum.rate)
 	busiest, steadyPeak := s.busiestWindows(bursts)
 	addWindow := func(at span, repeats int) {
 		if !slices.ContainsFunc(t.windows, func(w *window) bool { return w.to == at.to }) {
-			w := t.newWindow(at, bursts, steadySum)
+			w := t.newWindow(at)
 			w.repeats = repeats
 			t.windows = append(t.windows, w)
 		}
@@ -134,9 +141,6 @@ func newEstimate(s sample, digests *partition.Digests, scale, limit float64) *es
 	}
 	// These come last, so that a higher rate only adds windows to the trials, and never replaces one.
 	for _, k := range t.top {
-		// A window that has nearly all of the burst is enough, because each further window slows every candidate down.
-		// A rate can then be 1% too low.
-		const nearlyAll = 0.99
 		at, bursty := bursts[k.key]
 		if bursty && k.peak > weights.hotKey*limit && len(t.windows) < weights.windows &&
 			slices.Max(t.rates(k.key)) < nearlyAll*k.peak {
@@ -206,10 +210,10 @@ func (t *estimate) discountRareKeys(limit float64) (sum load) {
 }
 
 // newWindow returns the rates during a span. Bursty keys get what they sent in it, and the steady keys share the rest.
-func (t *estimate) newWindow(at span, bursts map[int]span, steadySum load) *window {
+func (t *estimate) newWindow(at span) *window {
 	w, amounts, fraction := &window{span: at}, map[int]load{}, 0.0
 	for _, r := range t.rows[at.from:at.to] {
-		if _, bursty := bursts[int(r.Key)]; bursty {
+		if t.isBursty(int(r.Key)) {
 			sum := amounts[int(r.Key)]
 			sum.add(t.load(r), 1)
 			amounts[int(r.Key)] = sum
@@ -218,7 +222,7 @@ func (t *estimate) newWindow(at span, bursts map[int]span, steadySum load) *wind
 		}
 	}
 	// This is now the part of all steady traffic that falls into the window.
-	fraction /= max(1, steadySum.rate)
+	fraction /= max(1, t.steadySum.rate)
 	// Each variance has two terms: the error of this sample, and the error of the next one. A measured trace must
 	// fit window by window, so its second term is the larger noise of one window.
 	next := fraction * fraction
@@ -226,7 +230,7 @@ func (t *estimate) newWindow(at span, bursts map[int]span, steadySum load) *wind
 		next = fraction
 	}
 	w.steady = load{rate: t.scale * fraction, variance: t.scale * t.scale * (fraction*fraction + next)}
-	w.total = steadySum.times(w.steady)
+	w.total = t.steadySum.times(w.steady)
 	for _, key := range slices.Sorted(maps.Keys(amounts)) {
 		// A burst is known only from this window, so both terms are the noise of one window: twice its variance.
 		l := amounts[key].times(load{rate: t.scale, variance: 2 * t.scale * t.scale})
@@ -279,7 +283,7 @@ func (t *estimate) keysAbove(rate float64) int {
 }
 
 // isBursty reports whether a key that has records is hot in only some windows.
-func (t *estimate) isBursty(key int) bool { return t.steady[key].rate == 0 }
+func (t *estimate) isBursty(key int) bool { return key != otherKeys && t.steady[key].rate == 0 }
 
 // loadOf returns the load of a key in a window. It is zero for a bursty key that sent nothing then. Only bursty keys
 // are stored for each window. A steady key gets its share of the window's steady traffic, which saves memory, and keeps
@@ -462,35 +466,108 @@ func (t *estimate) rateAtLeast(a allocation, o owners) float64 {
 	return rate
 }
 
-// highestRates returns the highest rate of each owner. For a measured trace, it is exact and covers every window.
+// highestRates returns the highest rate of each owner in any window. For a measured trace, it is exact.
 func (t *estimate) highestRates(a allocation, o owners) []float64 {
-	if !t.hasExactRates(a) {
-		return t.estimatedRates(a, o)
-	}
 	highest := make([]float64, slices.Max(o)+1)
-	if a.overflow != nil {
+	var peaks []span
+	switch {
+	case !t.hasExactRates(a):
+		highest = t.estimatedRates(a, o)
+		peaks = t.burstPeaks(a, o)
+	case a.overflow != nil:
 		return floats.ScaleTo(highest, t.scale, t.diverted(a).peaks(len(highest), func(p int) int { return o[p] }))
+	default:
+		peaks = t.ownerPeaks(t.sample, a, o, func(int, span) float64 { return 0 })
 	}
+	for owner, peak := range peaks {
+		highest[owner] = max(highest[owner], t.scale*peak.amount)
+	}
+	return highest
+}
+
+// ownerPeaks returns the busiest window of each owner in a sample, with the owner's amount. That amount includes what
+// further returns for the owner and the window.
+func (t *estimate) ownerPeaks(s sample, a allocation, o owners, further func(owner int, w span) float64) []span {
 	// Many small keys can be busy together on one consumer, in a window that the estimate has not selected. Only a pass
-	// over all records shows that. The callback does all the work, so the loop has no body.
-	now, partitionsOf := make([]float64, len(o)), a.router(t.digests)
-	known := make([][]int, t.keys)
-	for range t.slide(func(key int, amount float64) {
+	// over the rows shows that.
+	peaks, now := make([]span, slices.Max(o)+1), make([]float64, len(o))
+	known, partitionsOf := make([][]int, t.keys), a.router(t.digests)
+	for w, rows := range s.slide(func(key int, amount float64) {
 		if known[key] == nil {
 			known[key] = partitionsOf(key)
 		}
-		partitions := known[key]
-		for _, p := range partitions {
-			owner := o[p]
-			now[owner] += amount / float64(len(partitions))
-			if now[owner] > highest[owner] {
-				highest[owner] = now[owner]
-			}
+		for _, p := range known[key] {
+			now[o[p]] += amount / float64(len(known[key]))
 		}
 	}) {
+		for _, r := range rows {
+			for _, p := range known[r.Key] {
+				if amount := now[o[p]] + further(o[p], w); amount > peaks[o[p]].amount {
+					peaks[o[p]] = span{w.from, w.to, amount}
+				}
+			}
+		}
 	}
-	floats.Scale(t.scale, highest)
-	return highest
+	return peaks
+}
+
+// burstRows are the rows of the bursty keys. They are usually few, so a pass over them is quick.
+type burstRows struct {
+	sample
+	windows []span // by row, the window of the whole sample that ends there, with the amount of the steady keys
+}
+
+func (t *estimate) newBurstRows() *burstRows {
+	b, steady := &burstRows{sample: t.sample}, 0.0
+	b.rows = nil
+	for w, rows := range t.slide(func(key int, amount float64) {
+		if !t.isBursty(key) {
+			steady += amount
+		}
+	}) {
+		for _, r := range rows {
+			if t.isBursty(int(r.Key)) {
+				b.rows = append(b.rows, r)
+				b.windows = append(b.windows, span{w.from, w.to, steady})
+			}
+		}
+	}
+	return b
+}
+
+// burstPeaks is like ownerPeaks, but gives the steady keys their mean shares. For example, if 30 equal keys get new names
+// every hour, the worst hour is the one in which the most keys meet. No choice of windows has that hour for every count.
+// The result is nil unless there are bursty keys whose real names decide their partitions.
+func (t *estimate) burstPeaks(a allocation, o owners) []span {
+	if !t.bursty || a.keyless || a.overflow != nil || t.dependsOnLuck(a) {
+		return nil
+	}
+	b, steady := t.burstRows(), o.sum(t.byPartition(a, t.steady))
+	peaks := t.ownerPeaks(b.sample, a, o, func(owner int, w span) float64 {
+		return steady[owner].rate * b.windows[w.to-1].amount / max(1, t.steadySum.rate)
+	})
+	for owner, peak := range peaks {
+		if peak.amount > 0 {
+			whole := b.windows[peak.to-1]
+			peaks[owner] = span{whole.from, whole.to, peak.amount}
+		}
+	}
+	return peaks
+}
+
+// windowAbove returns the worst window of the busiest owner, which need not be among the windows of the estimate. It
+// returns nil unless bursts take that owner above a rate.
+func (t *estimate) windowAbove(rate float64, a allocation, o owners) *window {
+	var worst span
+	for _, peak := range t.burstPeaks(a, o) {
+		if peak.amount > worst.amount {
+			worst = peak
+		}
+	}
+	if nearlyAll*t.scale*worst.amount <= rate {
+		return nil
+	}
+	return t.newWindow(worst)
 }
 
 // written returns the highest rate of any partition, for a comparison with its write limit.

@@ -8,6 +8,7 @@ import (
 	"gonum.org/v1/gonum/floats/scalar"
 	"gotest.tools/v3/assert"
 
+	"github.com/keyspread/keyspread/bench/strategy"
 	"github.com/keyspread/keyspread/bench/traffic"
 )
 
@@ -130,5 +131,47 @@ func TestRouterSeesRecordsOfOrdinarySize(t *testing.T) {
 		input := listOf(t, entry{keyAt(0), 4e9, size * 1e11, ""}, entry{keyAt(1), 6e9, (100 - size) * 1e11, ""})
 		p := plannerOf(t, Demand{Rate: 10_000, ConsumerRate: 20_000}, input)
 		assert.Equal(t, p.written(p.withOverflow(keyHash(4))) < 7500, diverts)
+	}
+}
+
+// changingKeys has 20 minutes with three new keys of 10/s in each, which have a partition each among 4. But in minute 15,
+// which is no busier than the others, all three are on partition 1. Key 1 is on that partition too, and has a steady rate.
+func changingKeys(t *testing.T, steady float64) *traffic.Traffic {
+	var minutes [][]float64
+	for minute := range 20 {
+		rates, offsets := make([]float64, 12*(minute+2)), []int{0, 1, 2}
+		if minute == 15 {
+			offsets = []int{1, 5, 9}
+		}
+		rates[1] = steady
+		for _, offset := range offsets {
+			rates[12*(minute+1)+offset] = 10
+		}
+		minutes = append(minutes, rates)
+	}
+	return byMinute(t, minutes...)
+}
+
+func TestSmallKeysMeetOutsideTheEstimate(t *testing.T) {
+	input, a := changingKeys(t, 2), keyHash(4)
+	for rate, scale := range map[float64]float64{0: 1, 64: 2} {
+		p := plannerOf(t, Demand{Rate: rate, ConsumerRate: 1000}, input)
+		assert.DeepEqual(t, slices.Max(p.estimatedRates(a, a.eachPartition())), 12*scale, rounding)
+		assert.DeepEqual(t, p.highestRates(a, a.eachPartition()), []float64{10 * scale, 32 * scale, 10 * scale, 0}, rounding)
+		assert.DeepEqual(t, p.highestRates(a, owners{0, 1, 0, 1}), []float64{20 * scale, 32 * scale}, rounding)
+
+		planned, err := p.experimentFor(a, 1)
+		assert.NilError(t, err)
+		c, err := p.compare(4)
+		assert.NilError(t, err)
+		focused, err := c.Focus(experimentOn(c, 4, &strategy.KeyHash{}))
+		assert.NilError(t, err)
+		for _, simulated := range []*traffic.Traffic{planned.Traffic, c.Traffic, focused[0].Traffic} {
+			loads := make([]float64, 4)
+			for key, rate := range ratesIn(simulated) {
+				loads[key%4] += rate
+			}
+			assert.DeepEqual(t, loads, []float64{0, 32 * scale, 0, 0}, rounding)
+		}
 	}
 }

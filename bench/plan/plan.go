@@ -228,12 +228,12 @@ type planner struct {
 	before, after *planner // for the halves of a trace; nil without usable times
 
 	background    *background
-	simulated     map[string]*simulation       // by allocation and seed
-	constant      map[*window]*traffic.Traffic // the key shares and the rate of each window that was simulated
-	now           *ranker                      // caches beforeGrowth
-	waiting       keyload.Waiting              // at the worst moment of a replay today; nil until it is needed
-	unchangedCost *keyload.Cost                // of a switch from today to today
-	idleP99       float64                      // see Need.IdleP99Seconds
+	simulated     map[string]*simulation   // by allocation and seed
+	constant      map[int]*traffic.Traffic // the key shares and the rate of each simulated window, by its end
+	now           *ranker                  // caches beforeGrowth
+	waiting       keyload.Waiting          // at the worst moment of a replay today; nil until it is needed
+	unchangedCost *keyload.Cost            // of a switch from today to today
+	idleP99       float64                  // see Need.IdleP99Seconds
 }
 
 // newPlanner returns a planner for traffic that is not nil. It takes the rate and the record size from the traffic where
@@ -362,6 +362,6 @@ func plannerFor(source source, s sample, digests *partition.Digests, d Demand) *
 	r.layoutToday = source.layoutToday
 	return &planner{
 		ranker: r, source: source, background: &background{slots: make(chan struct{}, concurrentRuns)},
-		simulated: map[string]*simulation{}, constant: map[*window]*traffic.Traffic{},
+		simulated: map[string]*simulation{}, constant: map[int]*traffic.Traffic{},
 	}
 }

@@ -211,7 +211,7 @@ func (p *planner) experimentFor(a allocation, seed uint64) (*bench.Experiment, e
 		e.Warmup = min(a.settling(), e.Traffic.Length()/warmupOneIn)
 		return e, nil
 	}
-	t, err := p.trafficOf(p.decidingWindow(a))
+	t, err := p.trafficOf(p.simulatedWindow(a))
 	if err != nil {
 		return nil, err
 	}
@@ -241,7 +241,22 @@ func (a allocation) settling() time.Duration {
 	return decaysToSettle * a.overflow.Decay
 }
 
-// decidingWindow returns the window that gives an allocation its utilisation.
+// simulatedWindow is like decidingWindow, but also finds a worse window that the estimate lacks.
+func (p *planner) simulatedWindow(a allocation) *window {
+	if !p.bursty || p.splits(a) {
+		return p.decidingWindow(a)
+	}
+	o := p.owners(a)
+	known := max(slices.Max(p.estimatedRates(a, o)), p.busiestKey(a)*float64(a.threads))
+	return cmp.Or(p.windowAbove(known, a, o), p.decidingWindow(a))
+}
+
+// splits reports whether an allocation may send the largest key to several partitions.
+func (p *planner) splits(a allocation) bool {
+	return a.overflow != nil || a.keyless || len(p.top) > 0 && len(a.router(p.digests)(p.top[0].key)) > 1
+}
+
+// decidingWindow returns the window of the estimate that gives an allocation its utilisation.
 func (p *planner) decidingWindow(a allocation) *window {
 	if len(p.windows) == 1 {
 		return p.windows[0]
@@ -250,7 +265,7 @@ func (p *planner) decidingWindow(a allocation) *window {
 	// A router that splits keys makes the utilisation about the same in all busy windows. The simulation could then
 	// miss the time in which records lose their order. So for such a router, the score of a window also includes the
 	// utilisation under plain hashing, which shows how much the router has to do.
-	splits := a.overflow != nil || a.keyless || len(p.top) > 0 && len(partitionsOf(p.top[0].key)) > 1
+	splits := p.splits(a)
 	var hashed [][]float64
 	if splits {
 		hashed = p.partitionRates(keyHash(a.partitions))
@@ -274,20 +289,21 @@ func (p *planner) decidingWindow(a allocation) *window {
 // worstWindow returns the window in which the busiest partition of an allocation is busiest.
 func (p *planner) worstWindow(a allocation) *window {
 	rates := p.partitionRates(a)
-	return p.windows[traffic.Largest(1, len(rates), func(i int) float64 { return slices.Max(rates[i]) })[0]]
+	worst := traffic.Largest(1, len(rates), func(i int) float64 { return slices.Max(rates[i]) })[0]
+	return cmp.Or(p.windowAbove(slices.Max(rates[worst]), a, a.eachPartition()), p.windows[worst])
 }
 
 // trafficOf returns constant traffic with the key rates of a window, and without a duration. The plans share its table
 // of keys, which can be large.
 func (p *planner) trafficOf(w *window) (*traffic.Traffic, error) {
-	if p.constant[w] == nil {
+	if p.constant[w.to] == nil {
 		keys, rate, err := p.keysOf(w)
 		if err != nil {
 			return nil, err
 		}
-		p.constant[w] = &traffic.Traffic{Keys: keys, Rate: rate}
+		p.constant[w.to] = &traffic.Traffic{Keys: keys, Rate: rate}
 	}
-	return new(*p.constant[w]), nil
+	return new(*p.constant[w.to]), nil
 }
 
 // keysOf returns a table with the key shares of a window, and the window's rate in records per second.
