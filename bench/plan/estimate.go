@@ -60,9 +60,10 @@ type estimate struct {
 	saltTables map[[3]int][]saltTable // by partitions, consumers and the most threads
 
 	// These calculate their results on the first call.
-	keyLoad   func() *keyload.Traffic
-	namings   func() *namingCache
-	burstRows func() *burstRows
+	keyLoad       func() *keyload.Traffic
+	namings       func() *namingCache
+	burstRows     func() *burstRows
+	peaksInThirds func() ([][]float64, []float64) // see topPeaks
 
 	caches     sync.Mutex            // guards the next two for simulations, which size their strategies concurrently
 	steadySums map[hashing][]load    // caches steady, summed by partition
@@ -113,6 +114,7 @@ func newEstimate(s sample, digests *partition.Digests, scale, limit float64) *es
 	t.keyLoad = sync.OnceValue(t.newKeyLoad)
 	t.namings = sync.OnceValue(t.newNamingCache)
 	t.burstRows = sync.OnceValue(t.newBurstRows)
+	t.peaksInThirds = sync.OnceValues(t.topPeaks)
 	t.steady, t.sum = s.totals()
 	bursts := s.bursts(t.steady, t.sum)
 	t.bursty = len(bursts) > 0

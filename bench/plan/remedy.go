@@ -101,6 +101,12 @@ func (p *planner) choices() []Choice {
 			return p.source.Client.IgnoresKey() && d.Choice != NoKey
 		case PerTenant:
 			return d.Choice != PerTenant
+		case Pinned, Isolated, Salted:
+			// A list of keys that have expired balances only the past. The trials give such a list the risk of plain
+			// hashing, but the list could still win by its utilisation.
+			if c != d.Choice && p.keysExpire() {
+				return true
+			}
 		}
 		return c.treatsHotKeys() && len(p.top) == 0
 	})

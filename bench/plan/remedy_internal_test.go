@@ -8,6 +8,7 @@ import (
 	"gotest.tools/v3/assert"
 
 	"github.com/keyspread/keyspread/bench"
+	"github.com/keyspread/keyspread/bench/traffic"
 )
 
 func TestAllowedRemedies(t *testing.T) {
@@ -163,4 +164,19 @@ func TestEveryShortRunMustConfirmAPlan(t *testing.T) {
 	assert.Equal(t, obstacle(), Obstacle(""))
 	runs[0].Evictions = new(1)
 	assert.Equal(t, obstacle(), Contradicted)
+}
+
+func TestKeysThatExpireAreNotListed(t *testing.T) {
+	routers := func(selected Choice, input *traffic.Traffic) []Choice {
+		p := plannerOf(t, Demand{ConsumerRate: 100, Choice: selected}, input)
+		return slices.DeleteFunc(p.choices(), func(c Choice) bool { return !c.treatsHotKeys() })
+	}
+	all, expiring := []Choice{Pinned, Isolated, Salted, Overflow}, changingKeys(t, 2)
+	assert.DeepEqual(t, routers("", expiring), []Choice{Overflow})
+	assert.DeepEqual(t, routers(Salted, expiring), []Choice{Salted, Overflow})
+	assert.DeepEqual(t, routers("", changingKeys(t, 9)), all) // One hot key lasts.
+
+	calm, first, second := []float64{1, 1, 1}, []float64{50, 0}, []float64{0, 50}
+	assert.DeepEqual(t, routers("", byMinute(t, calm, calm, []float64{1, 1, 1, 50}, calm, calm, calm)), all)
+	assert.DeepEqual(t, routers("", byMinute(t, first, second, first, second, first, second)), all)
 }

@@ -195,30 +195,58 @@ func (t *estimate) newTrialWindow(w *window, steadySquares, steadyCubes float64)
 	return tw
 }
 
-// stableKeys reports for each top key whether it is hot throughout the trace. It returns nil without usable times.
-//
-// It compares the key's peaks in the thirds of the trace. A peak may be lower where all traffic is lower, as at night.
-func (t *estimate) stableKeys() []bool {
+// topPeaks returns the peak of each top key, and of all traffic, in the thirds of the trace. The keys' peaks are by period
+// and rank. Both results are nil without usable times.
+func (t *estimate) topPeaks() (peaks [][]float64, totals []float64) {
 	// Three is the fewest periods that work. With two halves, a burst in the middle would be in both.
 	const thirds = 3
 	periods := t.split(thirds)
 	if periods == nil {
-		return nil
+		return nil, nil
 	}
 	ranks := make([]int, t.keys) // from 1; all other keys have rank 0
 	for i, k := range t.top {
 		ranks[k.key] = i + 1
 	}
-	var peaks [][]float64 // by period and rank
-	var totals []float64
 	for _, s := range periods {
 		peaks = append(peaks, s.peaks(len(t.top)+1, func(key int) int { return ranks[key] })[1:])
 		totals = append(totals, s.peak())
 	}
+	return peaks, totals
+}
+
+// keysExpire reports whether the trace shows that keys are used for a while and then never again, as a session or a site
+// with its hour is. That is so if no hot key, and only a minority of the top keys, has records in both the first and the
+// last third. One burst among keys that last is no such evidence, because that key may return.
+func (p *planner) keysExpire() bool {
+	peaks, _ := p.peaksInThirds()
+	if peaks == nil {
+		return false
+	}
+	lasting := 0
+	for id := range p.top {
+		if peaks[0][id] > 0 && peaks[len(peaks)-1][id] > 0 {
+			if id < p.hotKeys() {
+				return false
+			}
+			lasting++
+		}
+	}
+	return 2*lasting < len(p.top)
+}
+
+// stableKeys reports for each top key whether it is hot throughout the trace. It returns nil without usable times.
+//
+// It compares the key's peaks in the thirds of the trace. A peak may be lower where all traffic is lower, as at night.
+func (t *estimate) stableKeys() []bool {
+	peaks, totals := t.peaksInThirds()
+	if peaks == nil {
+		return nil
+	}
 	stable := slices.Repeat([]bool{true}, len(t.top))
 	for id := range stable {
-		for hot := range periods {
-			for calm := range periods {
+		for hot := range peaks {
+			for calm := range peaks {
 				// If all traffic triples by day, a key may triple too and still be the same steady customer. Every pair
 				// of periods is compared in both directions, so a key that appears or vanishes fails.
 				expected := peaks[calm][id] * max(1, totals[hot]/totals[calm])
