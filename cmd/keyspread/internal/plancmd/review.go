@@ -87,9 +87,20 @@ func (v planView) planFindings() []finding.Finding {
 	return without(without(v.Findings, migrationCodes), []finding.Code{finding.SharedKeys})
 }
 
+// reviewedTopic returns the name of the topic, or else describes the topic.
+func (v planView) reviewedTopic() string {
+	switch {
+	case v.Topic != words.UnnamedTopic:
+		return v.Topic
+	case v.Demand.Partitions == 0:
+		return "a new topic"
+	}
+	return "a topic with " + units.Plural(v.Demand.Partitions, "partition")
+}
+
 // opening returns the first screen. With a blocker, it has no decision.
 func (v planView) opening(tenants string) *reports.Document {
-	d := &reports.Document{Title: "Partitioning review: " + v.Topic}
+	d := &reports.Document{Title: "Partitioning review: " + v.reviewedTopic()}
 	v.addCheck(d)
 	if finding.Blocked(v.Findings) {
 		d.Findings = append(words.Findings(remedy.All, v.Findings), v.causes()...)
