@@ -183,7 +183,6 @@ func (r *Reader) describedKeys(spec string, topic partition.Topic) (*formats.Inp
 	if err := r.Files.Memory.Fits(int64(space.KeyCount) * bytesPerKey); err != nil {
 		return nil, fmt.Errorf("%s: %w", spec, err)
 	}
-	r.Console.Notef("generating %v with seed %d", space, r.Seed)
 	var t *traffic.Traffic
 	// Only the shares matter, but those of a time bucket under a minute are counted from the records of that minute. At this
 	// rate, the load on each of 100 partitions has an error of 1%.

@@ -50,7 +50,7 @@ func (o *Writer) writeImage(d *reports.Document) error {
 	return nil
 }
 
-// SaveFigures writes every chart to dir, and lists the files. The charts link to those of the first format.
+// SaveFigures writes every chart to dir, and lists their names. The charts link to those of the first format.
 func (o *Writer) SaveFigures(d *reports.Document, dir string, formats ...reports.Format) error {
 	charts := d.AllCharts()
 	if d.Blockers() != nil {
@@ -65,7 +65,8 @@ func (o *Writer) SaveFigures(d *reports.Document, dir string, formats ...reports
 	if err != nil {
 		return fmt.Errorf("save figures: %w", err)
 	}
-	for i, name := range FigureNames(charts) {
+	names := FigureNames(charts)
+	for i, name := range names {
 		var paths []string
 		for _, format := range formats {
 			path := filepath.Join(dir, name+"."+string(format))
@@ -74,11 +75,11 @@ func (o *Writer) SaveFigures(d *reports.Document, dir string, formats ...reports
 			}
 			paths = append(paths, path)
 		}
-		o.Console.Notef("wrote %s", strings.Join(paths, " and "))
 		if charts[i].Link, err = relativePath(o.Path, paths[0]); err != nil {
 			return err
 		}
 	}
+	o.Console.Notef("wrote %s to %s: %s", units.Plural(len(names), "chart"), dir, strings.Join(names, ", "))
 	files, _ := os.ReadDir(dir)
 	if older := len(files) - len(formats)*len(charts); o.Redacted && older > 0 {
 		o.Console.Notef("%s also has %s that may not be redacted; to remove them, delete the directory and run this again",

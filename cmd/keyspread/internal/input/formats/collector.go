@@ -125,10 +125,23 @@ func (in *collector) warnOfRows(code finding.Code, n int, other string) {
 // bySchema is the reason for a format that the file names itself, and that is therefore not in doubt.
 const bySchema = "because of its schema"
 
-// reportFormat reports the detected format to the user.
+// reportFormat tells the user what was guessed: the role of a column, or the meaning of fields that have no names.
 func (in *collector) reportFormat() {
-	if in.reason != "" && in.reason != bySchema {
-		in.note(fmt.Sprintf("%s: reading %s; format chosen %s", in.name, in.layout, in.reason))
+	for _, r := range in.reading.inferred {
+		flag := "--columns " + roleNames[r] + "=NAME"
+		if r == keyRole {
+			flag = "--key"
+		}
+		in.note(fmt.Sprintf("%s: using the column %s as the %s; select another with %s",
+			in.name, quote(*in.reading.field(r)), roleNames[r], flag))
+	}
+	byPosition := []Format{Keys, CSV, TSV, Uniq, KcatPK, KcatPOKS, ConsoleConsumer, GetOffsets}
+	switch {
+	case in.reason == "" || in.header || !slices.Contains(byPosition, in.format):
+	case in.guessed:
+		in.note(fmt.Sprintf("%s: %s, assuming %s; select another format with --input-format", in.name, in.reason, in.layout))
+	default:
+		in.note(fmt.Sprintf("%s: assuming %s; if that is wrong, add a header", in.name, in.layout))
 	}
 }
 

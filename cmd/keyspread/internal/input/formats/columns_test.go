@@ -269,10 +269,11 @@ func TestUsedColumns(t *testing.T) {
 		len(sum.Warnings) > 0 {
 		t.Errorf("trace: %v, warnings %q", err, sum.Warnings)
 	}
-	// The format is reported once, before the first error.
+	// A guess is reported once, before the first error.
 	var notes []string
-	_, _, err := loadKeys(strings.NewReader(`{"key":"a","count":"x","size":1}`), "x", Options{Note: func(s string) { notes = append(notes, s) }})
-	if want := `x: reading JSON objects: key, count; not used: "size"; format chosen because the first line is a JSON object with a key`; err == nil || len(notes) != 1 || notes[0] != want {
+	const lines = `{"key":"a","events":3,"bytes":"x"}` + "\n" + `{"key":"b","events":4,"bytes":1}`
+	_, _, err := loadKeys(strings.NewReader(lines), "x", Options{Note: func(s string) { notes = append(notes, s) }})
+	if want := `x: using the column "events" as the count; select another with --columns count=NAME`; err == nil || len(notes) != 1 || notes[0] != want {
 		t.Errorf("%v, notes %q, want %q", err, notes, want)
 	}
 }

@@ -220,7 +220,7 @@ func (in *collector) finishTimes(keys *partition.KeyTable) error {
 	}
 	// If no key has a second row, an inferred time describes the key, as the day on which a user signed up does.
 	hasBucket := in.derived != nil && in.derived.Bucket() > 0
-	if in.reading.inferredTime && in.hasRowPerKey(keys) && in.unlisted == 0 && !hasBucket {
+	if slices.Contains(in.reading.inferred, timeRole) && in.hasRowPerKey(keys) && in.unlisted == 0 && !hasBucket {
 		in.timeline, in.trace = nil, nil
 		return nil
 	}

@@ -82,7 +82,7 @@ type reading struct {
 	weighting
 	countSelector string // selects the doubted count, if its name does not
 	hasTimes      bool   // the table has a time column, whether or not it is read
-	inferredTime  bool
+	inferred      []role // the roles whose columns were guessed, apart from a doubted count
 	shares        shareColumn
 	areRates      bool // the count column has records per unit of time
 	onlyIfRegular bool // the count is doubted only if the whole table has a row per key and period
@@ -140,6 +140,7 @@ func (t table) read(c Columns) reading {
 		// any other column may be the key, so all of them count as the group.
 		case isNamed && !perRecordTimes && t.isUnique(func(i int) bool { return i != count && (!keyed || t.canGroupBy(c, i)) }):
 			r.Count = header[count]
+			r.inferred = append(r.inferred, countRole)
 		// Only the name or only the structure suggests a count, so both readings are counted and compared.
 		case isNamed || !perRecordTimes && t.isUnique(func(i int) bool { return i != count && t.canGroupBy(c, i) }):
 			r.Count = header[count]
@@ -184,12 +185,13 @@ func (t table) read(c Columns) reading {
 	// column is left for it.
 	if !c.has(header, timeRole) && c.Time == "" && len(times) == 1 {
 		r.Time = header[times[0]]
-		r.inferredTime = true
+		r.inferred = append(r.inferred, timeRole)
 	}
 	// A few rows could be any report, such as one of topics and their sizes, unless they have rates or shares.
 	isTraffic := len(t.rows) > minRows || hasUnit || r.shares.perRecord > 0
 	if !keyed && c.Key == "" && len(others) == 1 && isTraffic {
 		r.Key = header[others[0]]
+		r.inferred = append(r.inferred, keyRole)
 	}
 	return r
 }

@@ -251,38 +251,46 @@ func TestNotes(t *testing.T) {
 	for _, test := range []struct {
 		label, name, input string
 		format             Format
+		layout             string // of an input that needs no note
 		want               []string
 	}{
 		{
 			label: "bare", name: "-", input: "a\n", want: []string{
-				"standard input: reading bare keys, one per line; format chosen because no other format matches",
+				"standard input: because no other format matches, assuming bare keys, one per line; select another format with --input-format",
 			},
 		},
-		{
-			label: "header", name: "-", input: "key,count\na,1\n", want: []string{
-				"standard input: reading csv with a header: key, count; format chosen because the first line names a column \"key\"",
-			},
-		},
+		{label: "header", name: "-", input: "key,count\na,1\n", layout: "csv with a header: key, count"},
 		{
 			label: "no header", name: "x", input: "a\t1\n", want: []string{
-				"x: reading tsv without a header: key, count; format chosen because the second field is an integer",
+				"x: because the second field is an integer, assuming tsv without a header: key, count; select another format with --input-format",
 			},
 		},
-		{label: "name", name: "x.csv", input: "time,key,total\nt,a,1\n", want: []string{`x.csv: reading csv with a header: key (each row counts 1); not used: "total"; format chosen because of the file extension`}},
+		{label: "name", name: "x.csv", input: "time,key,total\nt,a,1\n", layout: `csv with a header: key (each row counts 1); not used: "total"`},
+		{label: "name without a header", name: "x.csv", input: "a,1\n", want: []string{
+			"x.csv: assuming csv without a header: key, count; if that is wrong, add a header",
+		}},
+		{label: "members", name: "x", input: `{"key":"a","count":1,"size":1}`, layout: `JSON objects: key, count; not used: "size"`},
+		{label: "guessed columns", name: "x.csv", input: "site,events\na,5/s\nb,7/s\n", want: []string{
+			`x.csv: using the column "events" as the count; select another with --columns count=NAME`,
+			`x.csv: using the column "site" as the key; select another with --key`,
+		}},
 		{label: "chosen", name: "x.csv", input: "a\n", format: Keys},
 		{label: "stripped", name: "-", input: "\xEF\xBB\xBFa\r\nb\r\n", want: []string{
-			"standard input: reading bare keys, one per line; format chosen because no other format matches",
+			"standard input: because no other format matches, assuming bare keys, one per line; select another format with --input-format",
 			"standard input: removed the byte-order mark before the first key",
 			"standard input: lines end with CR LF; the CR is removed from the keys",
 		}},
 	} {
 		t.Run(test.label, func(t *testing.T) {
 			var notes []string
-			_, _, err := loadKeys(strings.NewReader(test.input), test.name, Options{
+			_, sum, err := loadKeys(strings.NewReader(test.input), test.name, Options{
 				Format: test.format, Note: func(s string) { notes = append(notes, s) },
 			})
 			if err != nil {
 				t.Fatal(err)
+			}
+			if test.layout != "" && sum.Layout != test.layout {
+				t.Errorf("layout %q, want %q", sum.Layout, test.layout)
 			}
 			if diff := cmp.Diff(test.want, notes); diff != "" {
 				t.Errorf("(-want +got):\n%s", diff)
