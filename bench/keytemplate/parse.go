@@ -153,6 +153,11 @@ func (t *Template) parsePart(text string, offset int) (part, error) {
 		}
 		return part{kind: bucket, n: d.Milliseconds()}, nil
 	}
+	if name, length, divided := strings.Cut(text, "/"); divided && !isPattern(text) {
+		if _, err := units.ParseDuration(length); err == nil {
+			return part{}, errorAt(t.text, offset, fmt.Sprintf("only the record's time has buckets, not %q", name), "write {time/"+length+"}")
+		}
+	}
 	sign := strings.LastIndexByte(text, '%')
 	switch {
 	case text == "" || sign == 0:

@@ -67,7 +67,7 @@ func TestErrorsHaveThePosition(t *testing.T) {
 	for text, want := range map[string]int{
 		"": 1, "{key": 1, "é:{a:{b}": 3, "a}": 2, "{}": 2, "{%8}": 2, "a+": 3, "+a": 1,
 		"{a%0}": 4, "{a%-8}": 4, "{a%}": 4, "{a%1.5}": 4, "{a%2147483648}": 4, "{random%65536}{random%65536}": 23,
-		"{time/}": 7, "{time/0s}": 7, "{time/-1h}": 7, "{time/1us}": 7, "{time/hour}": 7,
+		"{time/}": 7, "{time/0s}": 7, "{time/-1h}": 7, "{time/1us}": 7, "{time/hour}": 7, "{ts/1d}": 2,
 		"a,,b": 3, "a+b,{a}:{b}": 5, "a, {a}:{b%8}": 2,
 	} {
 		_, err := keytemplate.ParseList(text)
