@@ -46,9 +46,13 @@ func (o Runner) SetCost(r *Result, c KeyChange) (err error) {
 		return err
 	}
 	group := c.Later.groupOn(partition.Layout{{Partitions: c.Later.Topic.Partitions}}, c.Later.Group.Consumers)
+	moves, err := c.moves(stream)
+	if err != nil {
+		return err
+	}
 	var cost keyload.Cost
-	if c.Pairs != nil {
-		cost = st.generated.costOf(st.Traffic, keyload.Setup{Group: group}, r.Utilisation, c.recordedMoves(stream))
+	if moves != nil {
+		cost = st.generated.costOf(st.Traffic, keyload.Setup{Group: group}, r.Utilisation, moves)
 	} else if cost, err = c.meanCost(st, group, r.Utilisation); err != nil {
 		return err
 	}
@@ -59,7 +63,34 @@ func (o Runner) SetCost(r *Result, c KeyChange) (err error) {
 	return nil
 }
 
-// recordedMoves returns a function that reports whether a key of today's stream moves.
+// moves returns a function that reports whether a key of today's stream moves, or nil if invented names decide that.
+func (c KeyChange) moves(today *sharedStream) (func(key int) bool, error) {
+	if c.Pairs != nil {
+		return c.recordedMoves(today), nil
+	}
+	if today.invented != nil {
+		return nil, nil
+	}
+	later, err := openStream(c.Later, c.Today.Seed, c.Later.Topic.Partitions)
+	if err != nil || later.invented != nil {
+		return nil, err
+	}
+	// Both keys are numbers, as under {user%8}. The streams have the same records, in the same batches.
+	from := today.placements(c.Today.Topic.Client, c.Today.Topic.Partitions)
+	to := later.placements(c.Later.Topic.Client, c.Later.Topic.Partitions)
+	moved := make([]bool, len(from))
+	var a, b partition.Batch
+	for again := today.Again(); again.Next(&a) && later.Next(&b); {
+		for i, key := range a.Key[:min(a.Len(), b.Len())] {
+			if key >= 0 && (b.Key[i] < 0 || from[key] != to[b.Key[i]]) {
+				moved[key] = true
+			}
+		}
+	}
+	return func(key int) bool { return moved[key] }, nil
+}
+
+// recordedMoves is like moves for c.Pairs.
 func (c KeyChange) recordedMoves(s *sharedStream) func(key int) bool {
 	place := func(e *Experiment, key int32) partition.Placement {
 		return e.Topic.Client.Place(e.Traffic.Keys.Key(int(key)), e.Topic.Partitions)
