@@ -2,6 +2,7 @@ package strategytest
 
 import (
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -94,5 +95,21 @@ func TestMistakesShowBeforeTheFirstBenchmark(t *testing.T) {
 		"pass them as subjects":              changed(func(w *Workload) { w.Strategies = []strategy.Strategy{hash.Strategy} }),
 	} {
 		assert.Check(t, is.ErrorContains(check(workloads, []Subject{hash}), want))
+	}
+}
+
+func TestWorkloadsTakeAKeyTemplate(t *testing.T) {
+	for _, w := range Workloads() {
+		if !w.Traffic.HasTenants() {
+			continue
+		}
+		w.Traffic.Key = "{tenant}:{user%8}"
+		w.Traffic.Order = "user"
+		w.Traffic.Duration = time.Second
+		results, err := bench.Runner{MaxTimings: 1, MaxNamings: 3, SkipVictims: true}.Run(t.Context(), &w.Experiment)
+		assert.NilError(t, err)
+		// Only an editor of Wikipedia can have several tenants.
+		assert.Check(t, results[0].SplitShare == 0 || w.Name == "wikipedia", "%s: %v", w.Name, results[0])
+		assert.Check(t, strings.Contains(results[0].Heaviest.TopKey.Key.Reveal(), ":"), w.Name)
 	}
 }
