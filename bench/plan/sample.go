@@ -44,6 +44,8 @@ type sample struct {
 	others []load  // by key, its part of each record or byte of otherKeys
 	part   float64 // fraction of otherKeys that belongs to the sample
 	capped bool    // some bucket lists the maximum number of hot keys
+
+	keyBucket time.Duration // see traffic.Traffic.KeyBucket
 }
 
 // otherKeys is the key of a row that stands for many keys.
@@ -53,6 +55,7 @@ func newSample(source source, d *Demand) sample {
 	s := sample{
 		rows: source.Trace, table: source.Keys, origin: source.Origin, keys: source.Keys.Len(), null: source.Keys.NullIndex(),
 		by: d.By, measured: d.Rate == 0, encoding: source.Encoding, recordSize: 1, maxNamings: max(0, d.MaxNamings),
+		keyBucket: source.KeyBucket,
 	}
 	if d.By == placement.Bytes {
 		s.recordSize = d.recordBytes()
@@ -196,8 +199,12 @@ func (s *sample) widen(enough float64) {
 	// The noise of a window depends on its number of records, so they are counted even if the plan is in bytes.
 	records := *s
 	records.by = placement.Records
-	for covered := s.covered(); records.width < covered && records.peak() < enough; {
-		records.width = min(2*records.width, covered)
+	widest := s.covered()
+	if s.keyBucket > 0 { // A wider window would average the partitions that a hot key has in turn.
+		widest = min(widest, int64(s.keyBucket))
+	}
+	for records.width < widest && records.peak() < enough {
+		records.width = min(2*records.width, widest)
 	}
 	s.widened = s.widened || records.width > s.width
 	s.width = records.width

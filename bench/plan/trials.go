@@ -220,8 +220,8 @@ func (t *estimate) topPeaks() (peaks [][]float64, totals []float64) {
 // last third. One burst among keys that last is no such evidence, because that key may return.
 func (p *planner) keysExpire() bool {
 	peaks, _ := p.peaksInThirds()
-	if peaks == nil {
-		return false
+	if hasBucket := p.source.KeyBucket > 0; hasBucket || peaks == nil { // The input may lie within one bucket.
+		return hasBucket
 	}
 	lasting := 0
 	for id := range p.top {
