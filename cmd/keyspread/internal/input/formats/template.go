@@ -103,7 +103,7 @@ func (in *collector) derive(t *keytemplate.Template) {
 	in.derived = &derivedKey{Template: t, timeField: -1, labels: traffic.NewCounter()}
 	joined, err := keytemplate.Parse(strings.Join(t.Fields(), "+"))
 	in.derived.onlyJoins = err == nil && t.Equal(joined)
-	if t.Bucket() > 0 {
+	if t.Bucket() > 0 || in.derived.namedBucket() > 0 {
 		in.keepTimes()
 	}
 }
@@ -294,6 +294,13 @@ func (in *collector) checkTemplate(f format) error {
 // checkBucket returns an error if the rows have not shown which time bucket their records are in.
 func (in *collector) checkBucket() error {
 	d := in.derived
+	// The hours 0 to 23 would pass for seconds, and a whole day would then fit into one window.
+	if d != nil && d.timeField >= 0 && d.namedBucket() > 0 && in.period() == 0 {
+		return &ReadError{
+			Name: in.name, Problem: fmt.Sprintf("the times in %s are not whole minutes", quote(d.Fields()[d.timeField])),
+			Fix: "export each period with its date, as in 2026-03-01T07:00:00Z",
+		}
+	}
 	if d == nil || d.Bucket() == 0 || in.rows == 0 {
 		return nil
 	}
@@ -324,7 +331,23 @@ func (in *collector) keyBucket() time.Duration {
 	case d.timeField >= 0 && in.timeline != nil:
 		return time.Duration(max(1, in.period())) * time.Second // All steps below a minute are judged alike.
 	}
-	return d.Bucket()
+	return cmp.Or(d.Bucket(), d.namedBucket())
+}
+
+// namedBucket returns the period that a field of the key is named after, or 0. An export can have the hour as a number,
+// or beside the exact time, and the key then still changes every hour. A day is left out, because a key such as hotel+day is
+// often about another day than that of the record.
+func (d *derivedKey) namedBucket() time.Duration {
+	for _, field := range d.Fields() {
+		switch {
+		case !d.Contains(field):
+		case hasWord(field, []string{"minute"}):
+			return time.Minute
+		case hasWord(field, []string{"hour"}):
+			return time.Hour
+		}
+	}
+	return 0
 }
 
 func savedBucket(sources []profile.Source) (longest time.Duration) {
