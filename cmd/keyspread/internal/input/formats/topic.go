@@ -164,6 +164,9 @@ func (in *collector) toProfile(t *traffic.Traffic, f fit) *profile.Profile {
 	}
 	source := &p.Sources[0]
 	source.KeyBucketMillis = t.KeyBucket.Milliseconds()
+	if in.derived != nil {
+		source.Template = in.derived.String()
+	}
 	source.Findings = finding.Merge(source.Findings, in.findings)
 	// The digits of 42 hash differently from the 8 bytes that LongSerializer writes. The type of a column in Parquet or
 	// JSON does not tell which the producer sends.
