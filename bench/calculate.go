@@ -262,9 +262,9 @@ func (t *trial) fillCalculated(r *Result) {
 		routing := t.routing(t.producers.last(), load)
 		cost = t.switchCost(load, routing, r.Utilisation)
 		// The noise of a run would set a row apart from a plan with the same routing, and could take it below the bound.
-		steady := t.stream.rates.Steady() && e.Excerpt == nil && t.hasStableGroup()
+		steady := t.stream.rates.Steady() && t.hasStableGroup()
 		if routing != nil && !routing.Keyless && load.Mean.Unkeyed < load.Mean.Total() && steady && !t.spec.keepNames {
-			t.setBalance(r, load.Loads(routing).Balance(t.group(0)))
+			t.setBalance(r, e.Excerpt.ofWindow(load.Loads(routing).Balance(t.group(0))))
 		}
 	}
 	t.medians.fill(t, r)
@@ -272,6 +272,15 @@ func (t *trial) fillCalculated(r *Result) {
 	if len(load.Large) > 0 {
 		r.setCost(cost)
 	}
+}
+
+// ofWindow returns the balance in the one window that is simulated, whose rates are the mean ones. x may be nil.
+func (x *Excerpt) ofWindow(b keyload.Balance) keyload.Balance {
+	if x != nil {
+		b.Utilisation = b.MeanUtilisation
+		b.Imbalance = max(1, b.Imbalance*cmp.Or(x.OfPeak, 1))
+	}
+	return b
 }
 
 func (r *Result) setCost(cost keyload.Cost) {

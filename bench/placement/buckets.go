@@ -47,8 +47,9 @@ func (s *spreader) timeBuckets(compact bool) (buckets []traffic.Trace) {
 		rest = rest[rows:]
 	}
 	found := t.BucketFindings(0)
+	onePeriod := t.Origin != nil && int64(t.Origin.Traffic.Duration) <= s.bucketPeriod() // Such a run averages nothing.
 	// A compact result is one of thousands, and each would need a pass over the trace.
-	if len(buckets) == 0 || len(buckets) > 1 && compact {
+	if len(buckets) == 0 && !onePeriod || len(buckets) > 1 && compact {
 		found = []finding.Finding{{Code: finding.TimeBucket, Severity: finding.Blocker, Duration: t.KeyBucket}}
 	}
 	s.findings = finding.Merge(s.findings, found)

@@ -109,7 +109,6 @@ func withoutMoot(findings []finding.Finding) []finding.Finding {
 // Generated holds the assumptions behind synthetic traffic.
 type Generated struct {
 	Users, Tenants traffic.Population // either can be zero
-	LostOrder      string             // see [traffic.Origin.LostOrder]
 	PeakSeconds    float64            // length of the busiest period; 0 if the shares of the keys never change
 }
 

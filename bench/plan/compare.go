@@ -44,6 +44,7 @@ type Comparison struct {
 	Traffic      *traffic.Traffic
 	Warmup, Peak time.Duration     // as in [bench.Experiment]
 	Assignor     assignor.Assignor // that of the demand, or else the default of the consumers' library
+	KeysExpire   bool              // keys are used for a while and then never again, so that no strategy can list the hot ones
 	Windows
 }
 
@@ -103,19 +104,37 @@ func (p *planner) compare(counts ...int) (*Comparison, error) {
 		t.Keys = nil
 		t.Users, t.Tenants = origin.Traffic.Users, origin.Traffic.Tenants
 		t.Key, t.Order = origin.Traffic.Key, origin.Traffic.Order
+		if err := p.coverBuckets(t); err != nil {
+			return nil, err
+		}
 	} else if !p.bursty {
 		t.Origin = origin
 	}
 	t.Ordering = p.source.Ordering
 	p.addSizes(t)
 	c := &Comparison{
-		Traffic: t, Peak: p.peakOf(t), Assignor: p.demand.Assignor,
+		Traffic: t, Peak: p.peakOf(t), Assignor: p.demand.Assignor, KeysExpire: p.keysExpire(),
 		Windows: Windows{OneWindow: p.bursty && !t.Replays() && t.Keys != nil, planner: p, traffic: t},
 	}
 	if !t.Replays() {
 		c.Warmup = t.Duration / warmupOneIn // A router that learns would otherwise look worse than in a plan.
 	}
 	return c, nil
+}
+
+// coverBuckets lengthens a run to a whole window if that has several time buckets. In fewer buckets, a hot key would
+// reach fewer partitions than it does in a plan.
+func (p *planner) coverBuckets(t *traffic.Traffic) error {
+	if bucket := p.source.KeyBucket; bucket == 0 || bucket >= defaultWindow {
+		return nil
+	}
+	const mostRecords = 10 * maxComparedRecords // More would take minutes, and gigabytes for a backlog.
+	if t.Rate*defaultWindow.Seconds() > mostRecords {
+		return finding.Conflict("Demand.Rate", "Demand.ConsumerRate", "divide both rates by 10, which keeps the utilisation",
+			"a minute has too many records to simulate its time buckets")
+	}
+	t.Duration = max(t.Duration, defaultWindow)
+	return nil
 }
 
 // comparedTraffic returns the trace if it has all records, and otherwise the window that is worst for an allocation.

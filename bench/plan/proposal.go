@@ -79,7 +79,7 @@ func (p *planner) describeTraffic(a *Advice) {
 		}
 	}
 	if origin := p.source.Origin; origin != nil {
-		a.Generated = &Generated{Users: origin.Traffic.Users, Tenants: origin.Traffic.Tenants, LostOrder: origin.LostOrder()}
+		a.Generated = &Generated{Users: origin.Traffic.Users, Tenants: origin.Traffic.Tenants}
 		if p.timed() {
 			// newSample may have stretched each bucket to a whole window. This is the length in the scenario's own
 			// time.

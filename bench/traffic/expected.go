@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"github.com/keyspread/keyspread/bench/finding"
-	"github.com/keyspread/keyspread/bench/keytemplate"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/salting/hotkeys"
@@ -48,16 +47,6 @@ func (o *Origin) IsPlain() bool {
 	return t.Keys == nil && !t.shaped()
 }
 
-// LostOrder returns the template whose records must stay in order although they have several keys, or "". For example, the
-// sessions of a user have different keys and land on different partitions, and Kafka keeps the order only within a
-// partition.
-func (o *Origin) LostOrder() string {
-	if o.Traffic.KeepsOrder() == keytemplate.Always {
-		return ""
-	}
-	return o.Traffic.OrderedBy()
-}
-
 // A Detail says how many of the synthetic keys a table lists.
 type Detail int
 
@@ -87,13 +76,14 @@ func (t Traffic) Expected(seed uint64, peak time.Duration, detail Detail) (*Traf
 		return stream.record()
 	}
 	origin := &Origin{Traffic: t, Seed: seed, realKeys: !t.inventsKeys()}
-	if stream.needsCounting() {
+	// Sessions follow each other on all partitions alike, so a timeline would add only the noise of its seconds.
+	if stream.needsCounting() && (t.bucket() > 0 || !uses(t.Key, BySession)) {
 		return stream.tally(origin, peak)
 	}
 	rates := stream.Rates()
 	unkeyed := t.Rate * stream.nullShare
 	steps := rates.steps(unkeyed)
-	result := &Traffic{Keys: t.Keys, Observed: t.Observed, Rate: steps.peak(peak), Findings: t.Findings}
+	result := &Traffic{Keys: t.Keys, Observed: t.Observed, Rate: steps.peak(peak), KeyBucket: t.bucket(), Findings: t.Findings}
 	if t.Keys != nil && !t.shaped() { // The recorded keys also have their own sizes and tenants.
 		return result, nil
 	}
@@ -201,6 +191,7 @@ func (s *Stream) record() (*Traffic, error) {
 	t, err := FromRecords(s.records(time.Unix(0, s.traffic.Trace[0].Time)))
 	if err == nil {
 		t.Findings = finding.Merge(s.traffic.Findings, t.Findings)
+		t.KeyBucket = s.traffic.bucket()
 	}
 	return t, err
 }
@@ -248,7 +239,8 @@ func (s *Stream) tally(origin *Origin, peak time.Duration) (*Traffic, error) {
 		}
 	}
 	return &Traffic{
-		Keys: counter.Table(), Timeline: timeline, Rate: total.steps(0).peak(peak), Origin: origin, Findings: t.Findings,
+		Keys: counter.Table(), Timeline: timeline, Rate: total.steps(0).peak(peak), Origin: origin, KeyBucket: t.bucket(),
+		Findings: t.Findings,
 	}, nil
 }
 

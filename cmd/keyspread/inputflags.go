@@ -83,7 +83,7 @@ func (r *runner) setKeys(text string) error {
 		r.keys = append(r.keys, key.String())
 	}
 	if len(r.keys) > 1 && !r.comparesKeys {
-		return fmt.Errorf("only plan compares several keys; give one, as in --key %s", words.ShellQuote(r.keys[0]))
+		return fmt.Errorf("only simulate and plan compare several keys; give one, as in --key %s", words.ShellQuote(r.keys[0]))
 	}
 	r.source.Files.Columns.Key = r.keys[0]
 	return nil

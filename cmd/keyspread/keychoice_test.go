@@ -37,13 +37,13 @@ func TestKeysOfAPartitionedExport(t *testing.T) {
 		runHere(t, exitOK, "plan --key order,customer --rate 100/s --consumer-rate 100/s -o keys.json "+path)
 		var got struct {
 			Recommended string
-			Partitions  int
+			Parameters  struct{ Partitions int }
 			Candidates  []struct{ Works, Today bool }
 		}
 		saved := readText(t, "keys.json")
 		assert.NilError(t, json.Unmarshal([]byte(saved), &got))
 		assert.Equal(t, got.Recommended, "customer")
-		assert.Equal(t, got.Partitions, 6)
+		assert.Equal(t, got.Parameters.Partitions, 6)
 		assert.DeepEqual(t, got.Candidates, []struct{ Works, Today bool }{{Works: true}, {Works: true, Today: true}})
 		_, err := deploy.Load(strings.NewReader(saved))
 		assert.ErrorContains(t, err, "is not a plan")

@@ -133,6 +133,7 @@ func (o *planOptions) prepare(r *runner) error {
 	hasCharts := r.out.IsImage() || r.out.Figures != ""
 	o.Review = hasCharts || r.writesReview()
 	o.OnePlan = hasCharts || o.steps
+	o.Steps = o.steps
 	o.Redacted = r.out.Redacted
 	o.Output = r.out.Path
 	o.SavesPlan = r.out.Format == reports.JSON && r.out.ToFile()
@@ -199,7 +200,7 @@ func (o *planOptions) run(r *runner) (*reports.Document, error) {
 	case err != nil:
 		return nil, err
 	case answer.Keys != nil:
-		return show(r, plancmd.KeysView, answer.Keys), nil
+		return nil, writeKeys(r, answer.Keys)
 	case answer.Times != nil:
 		return show(r, plancmd.TimesView, answer.Times), nil
 	case answer.Unplanned != nil:
@@ -224,11 +225,26 @@ func (o *planOptions) write(r *runner, file *plancmd.File) (err error) {
 	default:
 		err = r.emit(show(r, plancmd.View, file))
 	}
+	screen.SavedIn = r.out.Path
+	return alsoOnScreen(r, err, plancmd.Screen, screen)
+}
+
+// writeKeys is like write for a choice of key.
+func writeKeys(r *runner, keys *plancmd.KeyChoice) error {
+	r.out.ShowsFindings = r.out.ToFile()
+	view := plancmd.KeysView
+	if r.out.Format == reports.Text {
+		view = plancmd.KeysScreen
+	}
+	return alsoOnScreen(r, r.emitWithFigures(show(r, view, keys)), plancmd.KeysScreen, keys)
+}
+
+// alsoOnScreen prints a result if it has been written to a file. The error is that of writing the file.
+func alsoOnScreen[T any](r *runner, err error, view func(T) *reports.Document, result T) error {
 	if !r.out.ToFile() || err != nil && exit.Code(err) != exit.CheckFailed {
 		return err
 	}
-	screen.SavedIn = r.out.Path
-	d := show(r, plancmd.Screen, screen)
+	d := show(r, view, result)
 	d.Verbose = r.out.Verbose
 	return errors.Join(err, reports.Encode(r.out.Stdout, reports.Text, d))
 }
@@ -238,13 +254,17 @@ func (r *runner) writesReview() bool {
 	return r.out.Format == reports.HTML || r.out.Format == reports.Markdown
 }
 
-// writeReview writes the review, with the figures that Markdown links to.
+// writeReview writes the review.
 func (o *planOptions) writeReview(r *runner, file *plancmd.File) error {
 	view := plancmd.Review
 	if r.out.Format == reports.Markdown {
 		view = plancmd.ShortReview
 	}
-	d := show(r, view, o.ReviewPage(file, version()))
+	return r.emitWithFigures(show(r, view, o.ReviewPage(file, version())))
+}
+
+// emitWithFigures writes a document, with the figures that Markdown links to.
+func (r *runner) emitWithFigures(d *reports.Document) error {
 	if r.out.ToFile() && r.out.Format == reports.Markdown && r.out.Figures == "" {
 		dir := strings.TrimSuffix(r.out.Path, filepath.Ext(r.out.Path)) + "-figures"
 		if err := r.out.SaveFigures(d, dir, reports.SVG); err != nil {

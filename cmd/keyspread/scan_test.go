@@ -84,7 +84,7 @@ func TestScannedKeys(t *testing.T) {
 		{"plan URL/events --columns partition=- --steps" + demand, "need no change."},
 		{"plan URL/unkeyed" + demand, "give only the rates"},
 		{"plan URL/few --format json" + demand, `"client": "librdkafka"`},
-		{"plan URL/events --key value:region,value:id --ordered-by value:region" + demand, "value:region for 3 values"},
+		{"plan URL/events --key value:region,value:id --ordered-by value:region" + demand, "loses the order of value:region"},
 	} {
 		var out bytes.Buffer
 		runQuickly(t.Context(), strings.Fields(strings.Replace(c.line, "URL", "kafka://"+cluster.ListenAddrs()[0], 1)), nil,

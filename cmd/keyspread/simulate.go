@@ -17,16 +17,15 @@ const savedPlanHelp = `A PLAN from "plan -o plan.json" runs as a scenario, on it
 var simulateCommand = command{
 	name:    "simulate",
 	args:    "[INPUT|SCENARIO|PLAN...]",
-	summary: "Compare partitioning strategies on balance, ordering loss and churn",
-	help: `With --consumer-rate or --processing-time, simulate compares hashing, salting and isolation for the
-keys of INPUT, at each count of -p. Keys move relative to hashing on the first count. If INPUT has
-tenants, simulate adds the protections for those. For a SCENARIO, these flags override the file.
+	summary: "Compare strategies or keys on balance, ordering loss and churn",
+	help: `simulate compares hashing, salting, isolation and tenant protections at each count of -p, or the
+keys of --key A,B,C. An INPUT needs --consumer-rate or --processing-time. Flags override a SCENARIO.
 ` + savedPlanHelp + "\n\n" + inputHelp + "\n" + scenarioHelp + `
 See "keyspread guide scenarios". The exit code is 3 if an assertion in the scenario fails.
 
 Examples:
   keyspread simulate keys=5000,top-key=30% -p 12,24,48 --rate 6k/s --consumer-rate 1k/s
-  keyspread simulate --list
+  keyspread simulate many-tenants --key 'tenant,{tenant}:{user%8},user'
   keyspread simulate bot-among-users --chart lag -o lag.png
   keyspread simulate bot-among-users --strategy salted --sweep salts=2,4,8`,
 	define: defineSimulate,
@@ -38,6 +37,8 @@ func defineSimulate(r *runner) action {
 	bind(r, &o.Strategies, listOf(nonEmpty), "strategy,s NAME,...|all",
 		"strategies to compare (default: the scenario's, or the usual ones)")
 	bind(r, &o.Partitions, partitionCounts, "partitions,p N,...", "partition counts, today's first (default: the input's, or 12)")
+	r.comparesKeys = true
+	bind(r, &o.OrderedBy, nonEmpty, "ordered-by FIELD", "field whose order matters, or none (default: the first key)")
 	bindRepeated(r, &o.Set, nonEmpty, "set PATH=VALUE", "override a field, such as workload.rate=8000/s")
 	bindRepeated(r, &o.Sweeps, scenario.ParseSweep, "sweep PATH=VALUE,...", "run once per value, such as salts=1..8")
 	bind(r, &o.Runs, intRange(1, 1000), "runs N", "repeat with N seeds, and report medians and ranges").def(1)
@@ -100,8 +101,7 @@ func describeSimulation(r *runner, o *simulatecmd.Request) error {
 	}
 	r.describePlanInput(o)
 	o.SetsTraffic = slices.ContainsFunc(r.options, func(f *option) bool { return f.group == trafficGroup && r.isSet(f.names[0]) })
-	o.Client = r.cli.String("client")
-	o.KeyEncoding = r.cli.String("key-encoding")
+	o.Keys = r.keys
 	if o.HasKeys() {
 		return r.conflict("show", "set", "sweep", "strategy", "seed")
 	}

@@ -20,8 +20,11 @@ func TestTrafficFlagsOverrideAScenario(t *testing.T) {
 	o.Demand = plan.Demand{ConsumerRate: 1, By: placement.Bytes, Consumers: 1}
 	o.Flags.Peak = "5s"
 	o.Source.RecordSize = "1kB"
-	o.Settings = formats.Settings{Clients: []*partition.Client{}, Encoding: new(partition.KeyEncoding)}
-	o.Client, o.KeyEncoding = "sarama", "int64"
+	client, err := partition.Lookup("sarama")
+	assert.NilError(t, err)
+	encoding, err := partition.ParseKeyEncoding("int64")
+	assert.NilError(t, err)
+	o.Settings = formats.Settings{Clients: []*partition.Client{client}, Encoding: &encoding}
 	assert.DeepEqual(t, o.trafficOverrides(), []string{
 		"consumers.service.rate=1B/s", "consumers.count=1", "workload.peak=5s", "workload.sizes={fixed: 1kB}",
 		`topic.client="sarama"`, `topic.keyEncoding="int64"`,

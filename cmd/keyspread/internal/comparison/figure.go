@@ -31,8 +31,7 @@ func (v View) comparisonTitle() string {
 		return fmt.Sprintf("With %s, the tenants that are delayed go from %d to %d. That %s",
 			v.Name(best), *base.Victims, *best.Victims, v.Price(best))
 	case best != nil:
-		return fmt.Sprintf("With %s, the busiest consumer goes from %s to %s. That %s",
-			v.Name(best), UtilisationOf(base), UtilisationOf(best), v.Price(best))
+		return fmt.Sprintf("%s. That %s", v.Gain(best), v.Price(best))
 	case base.WithinLimit():
 		return title + ", which is within the limit"
 	case len(v.Results) > 1:
@@ -49,7 +48,13 @@ func (v View) Figure() *reports.Chart {
 	if slices.ContainsFunc(v.Results, func(r *scenario.Row) bool { return r.RangesOverNames("utilisation") }) {
 		c.Subtitle += " " + words.NamesMeaning("Utilisation is the median", true)
 	}
-	columns := layout.ComparisonColumns("hashing on " + units.Plural(v.today, "partition"))
+	if v.Entity != "key" {
+		c.Subtitle += fmt.Sprintf(" Order is measured per %s.", v.Entity)
+	}
+	columns := layout.ComparisonColumns(v.origin + " on " + units.Plural(v.today, "partition"))
+	if v.NewTopic {
+		columns = columns[:len(columns)-1]
+	}
 	if v.WithTenants {
 		columns = append(columns,
 			reports.BarColumn{Title: "Tenants", Axis: layout.Axis("others delayed", units.KindCount), AtLeast: 1})
@@ -81,7 +86,7 @@ func (v View) Figure() *reports.Chart {
 		c.Subtitle += " Overtaken is the moved keys' backlog " + layout.Backlogs[v.Results[i].Switch.Backlog] + "."
 	}
 	if slices.ContainsFunc(v.Results, func(r *scenario.Row) bool { return r.SplitsAnyKey }) {
-		c.Subtitle += " " + layout.AnyKeyMeaning
+		c.Subtitle += " " + v.anyKeyMeaning()
 	}
 	return c
 }

@@ -2,6 +2,7 @@
 // shows that table for strategies or for keys, and plan shows it for keys.
 //
 // A [Request] turns flags and an INPUT into scenarios. A [View] words their outcome as the table and as its figure.
+// For several keys, make a [Survey] first, and pass it to [Request.CompareKeys].
 package comparison
 
 import (
@@ -13,6 +14,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/traffic"
@@ -28,9 +30,8 @@ import (
 type Request struct {
 	demand.Question // its Path may also be a scenario
 	scenario.Options
-	SetsTraffic         bool   // a flag states a rate, the group or the client
-	Client, KeyEncoding string // those of Settings, as the user wrote them
-	Sweeps              []scenario.Sweep
+	SetsTraffic bool // a flag states a rate, the group or the client
+	Sweeps      []scenario.Sweep
 
 	Standard bool // set by loading if nobody has named the strategies, so that they are those of [scenario.Standard]
 }
@@ -76,8 +77,9 @@ func (o *Request) trafficOverrides() (set []string) {
 	add(o.Demand.Consumers > 0, "consumers.count", o.Demand.Consumers)
 	add(o.Flags.Peak != "", "workload.peak", o.Flags.Peak)
 	add(o.Source.RecordSize != "", "workload.sizes", "{fixed: "+o.Source.RecordSize+"}")
-	add(o.Settings.Clients != nil, "topic.client", strconv.Quote(o.Client))
-	add(o.Settings.Encoding != nil, "topic.keyEncoding", strconv.Quote(o.KeyEncoding))
+	topic := o.Settings.Topic()
+	add(o.Settings.Clients != nil, "topic.client", strconv.Quote(topic.Client.Name))
+	add(o.Settings.Encoding != nil, "topic.keyEncoding", strconv.Quote(topic.Encoding.String()))
 	return set
 }
 
@@ -121,6 +123,9 @@ func (o *Request) withStandard(file *scenario.File) (*scenario.File, error) {
 	if err != nil {
 		return nil, err
 	}
+	if finding.Has(s.Findings(), finding.TimeBucket) { // As in Build, these keys expire.
+		return file, nil
+	}
 	standard, err := scenario.Standard(s.Cases()[0].Experiment, s.Topic.Partitions)
 	o.Standard = true
 	return file.WithStrategies(standard), err
@@ -160,7 +165,9 @@ func (o *Request) Build(ctx context.Context) (*scenario.Scenario, *plan.Comparis
 	}
 	s.Workload.Warmup = units.Duration(c.Warmup)
 	s.Workload.Peak = units.Duration(c.Peak)
-	if o.Strategies != nil { // A strategy that --strategy names has its defaults, as in any scenario.
+	// A strategy that --strategy names has its defaults, as in any scenario. Keys that expire get only hashing, because the
+	// standard strategies would list the hot keys of the past.
+	if o.Strategies != nil || c.KeysExpire {
 		return s, c, nil
 	}
 
@@ -202,9 +209,6 @@ func (o *Request) readPeak(ctx context.Context) (*formats.Input, *plan.Compariso
 	}
 	spinner.Close()
 	o.Source.Findings = in.Traffic.FindingsOn(topic)
-	if c.OneWindow {
-		o.Source.Console.Note("some keys have bursts; simulating each row in its own worst time window")
-	}
 	return in, c, nil
 }
 

@@ -44,16 +44,20 @@ func added(r *scenario.Row, setup []*scenario.Row) (consumers, threads int) {
 // imbalance.
 func (v View) hasBursts() bool {
 	const noise = 1.1 // The busiest minute of steady traffic stays below this multiple of the mean.
-	return v.Results[0].Utilisation > noise*v.Results[0].MeanUtilisation
+	return slices.ContainsFunc(v.Results, func(r *scenario.Row) bool {
+		return (r == v.Results[0] || r.Key != "") && r.Utilisation > noise*r.MeanUtilisation // Each key has its own bursts.
+	})
 }
 
 // switches reports whether the table shows the cost of a switch.
 func (v View) switches() bool {
-	return slices.ContainsFunc(v.Results, func(r *scenario.Row) bool { return cell.OrNaN(r.KeysMovedShare) > 0 })
+	return !v.NewTopic && slices.ContainsFunc(v.Results, func(r *scenario.Row) bool { return cell.OrNaN(r.KeysMovedShare) > 0 })
 }
 
 // showsBound reports whether there are routings to compare with the bound, for the group that the bound is for.
-func (v View) showsBound() bool { return !v.changing && v.Results[0].KeysMovedShare != nil }
+func (v View) showsBound() bool {
+	return v.hasBound && !v.changing && v.Results[0].KeysMovedShare != nil
+}
 
 // A table that is too wide would be printed in two parts. So these columns give way in turn, and stay for --verbose.
 const (
@@ -88,7 +92,7 @@ func (v *View) figures(r *scenario.Row) reports.Row {
 	if !r.RangesOverNames("imbalance") && r.Runs > 1 && !v.InBytes {
 		imbalance = cell.WithRange(imbalance, r.Intervals["imbalance"])
 	}
-	moves := cell.OrNaN(r.KeysMovedShare) > 0
+	moves := cell.OrNaN(r.KeysMovedShare) > 0 && !v.NewTopic
 	row = append(row,
 		imbalance.If(v.shows(imbalanceColumn)),
 		v.cell(r, "latencyP99Seconds").If(v.shows(latencyColumn)),
@@ -119,7 +123,7 @@ func (v *View) AddTable() {
 	if v.OfTenants {
 		tenants := v.Table("")
 		for _, r := range v.Results {
-			name := reports.Row{cell.Text("strategy", r.Title), cell.Count("partitions", r.Partitions).If(v.SeveralCounts)}
+			name := reports.Row{cell.Text(v.Subject, r.Title), cell.Count("partitions", r.Partitions).If(v.SeveralCounts)}
 			tenants.Add(append(name, v.cell(r, "victims"), v.cell(r, v.Latency.Name), v.cell(r, "lagMax"))...)
 		}
 	}
@@ -151,7 +155,7 @@ func (v *View) addSetup(t *reports.Table, setup []*scenario.Row) {
 	if v.changing {
 		heading = "from " + heading
 	}
-	t.Add(reports.Heading("strategy", heading))
+	t.Add(reports.Heading(v.Subject, heading))
 	for _, r := range setup {
 		name := r.Title
 		if consumers, threads := added(r, setup); consumers > 0 {
@@ -159,12 +163,12 @@ func (v *View) addSetup(t *reports.Table, setup []*scenario.Row) {
 		} else if threads > 0 {
 			name += fmt.Sprintf(" ×%d", r.Threads)
 		}
-		t.Add(append(reports.Row{cell.Text("strategy", name)}, v.figures(r)...)...)
+		t.Add(append(reports.Row{cell.Text(v.Subject, name)}, v.figures(r)...)...)
 	}
 	if b := setup[0].Bound; v.showsBound() {
 		lowest := cell.Utilisation("utilisation", b.Utilisation, metrics.UtilisationLimit)
 		imbalance := cell.Ratio(v.imbalanceHeading(), b.Imbalance).If(v.shows(imbalanceColumn))
-		t.Add(cell.Text("strategy", layout.BoundName), lowest, imbalance, cell.Share("split", 0.0))
+		t.Add(cell.Text(v.Subject, layout.BoundName), lowest, imbalance, cell.Share("split", 0.0))
 	}
 }
 
@@ -172,7 +176,7 @@ func (v *View) addSetup(t *reports.Table, setup []*scenario.Row) {
 // each result would take three lines.
 func (v *View) addAlone(t *reports.Table, r *scenario.Row) {
 	name := reports.Row{
-		cell.Text("strategy", r.Title), cell.Count("partitions", r.Partitions),
+		cell.Text(v.Subject, r.Title), cell.Count("partitions", r.Partitions),
 		cell.Count("consumers", r.Consumers+r.ExtraConsumers),
 	}
 	bound := cell.Utilisation("bound", r.Bound.Utilisation, metrics.UtilisationLimit).If(v.showsBound())
@@ -205,8 +209,8 @@ func (v View) quotasAndDiversions() {
 func (v View) switchTable() {
 	t := v.VerboseTable("The lag after a switch without a pause")
 	for _, r := range v.Results {
-		if recovery := layout.RecoveryCell(r.Switch); recovery.Value != nil && !v.changing {
-			t.Add(cell.Text("strategy", v.Name(r)), recovery)
+		if recovery := layout.RecoveryCell(r.Switch); recovery.Value != nil && !v.changing && !v.NewTopic {
+			t.Add(cell.Text(v.Subject, v.Name(r)), recovery)
 		}
 	}
 }
@@ -214,6 +218,9 @@ func (v View) switchTable() {
 // ExplainTable says what the marks and the ranges of the main table mean, and which backlog it assumes.
 func (v View) ExplainTable() {
 	var marks []string
+	if v.Entity != "key" {
+		marks = append(marks, fmt.Sprintf("Order is measured per %s.", v.Entity))
+	}
 	if r := slices.IndexFunc(v.Results, func(r *scenario.Row) bool { return r.Namings > 0 }); r >= 0 {
 		ranged := slices.ContainsFunc(v.Results, func(r *scenario.Row) bool { return r.RangesOverNames("utilisation") })
 		meaning := words.NamesMeaning("Utilisation is the median", ranged)
@@ -235,7 +242,7 @@ func (v View) ExplainTable() {
 				marks = append(marks, "×N has N threads in each consumer.")
 			}
 			if r.SplitsAnyKey {
-				marks = append(marks, layout.AnyKeyMeaning)
+				marks = append(marks, v.anyKeyMeaning())
 			}
 		}
 	}
@@ -260,18 +267,18 @@ func (v View) ExplainTable() {
 // switchNote says which records are overtaken, and how long the switch to the stated row takes with a pause and without one.
 func (v View) switchNote() string {
 	s := v.Results[0].Switch // The backlog and the pause are those of today's routing, whatever follows.
-	text := fmt.Sprintf("Overtaken is the moved keys' backlog under key-hash on %s, %s.", units.Plural(v.today, "partition"),
+	text := fmt.Sprintf("Overtaken is the moved keys' backlog under %s on %s, %s.", v.origin, units.Plural(v.today, "partition"),
 		layout.Backlogs[s.Backlog])
 	if !s.PerHour {
-		return fmt.Sprintf("%s It takes a pause of %s to drain.", text, units.FormatSeconds(s.PauseSeconds))
+		return fmt.Sprintf("%s It drains in %s if producers pause.", text, units.FormatSeconds(s.PauseSeconds))
 	}
-	text += fmt.Sprintf(" Each hour of overload takes a pause of %s to drain", units.FormatSeconds(s.PauseSeconds))
+	text += fmt.Sprintf(" An hour of overload drains in %s if producers pause", units.FormatSeconds(s.PauseSeconds))
 	switch {
 	case v.Best == nil:
 		return text + "."
 	case v.Best.Switch.RecoverySeconds == nil:
-		return fmt.Sprintf("%s, and never drains under %s.", text, v.Name(v.Best))
+		return fmt.Sprintf("%s, and otherwise never under %s.", text, v.Name(v.Best))
 	}
-	return fmt.Sprintf("%s, or %s without one under %s.", text, units.FormatSeconds(*v.Best.Switch.RecoverySeconds),
+	return fmt.Sprintf("%s, or else in %s under %s.", text, units.FormatSeconds(*v.Best.Switch.RecoverySeconds),
 		v.Name(v.Best))
 }

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/keyspread/keyspread/bench/keytemplate"
 	"github.com/keyspread/keyspread/bench/metrics"
 	"github.com/keyspread/keyspread/bench/strategy"
 	"github.com/keyspread/keyspread/bench/units"
@@ -34,6 +35,10 @@ type View struct {
 	omitted       int // the optional columns up to this one do not fit the main table
 	ShowsRanges   bool
 	Subtitle      string
+	Subject       string // of the rows: "strategy" or "key"
+	NewTopic      bool   // there is no switch, and so no churn
+	hasBound      bool
+	origin        string // the routing from which keys move
 }
 
 // NewView sets the basis of a document. The caller then chooses Best and Protection, before it adds the table.
@@ -41,8 +46,13 @@ func NewView(d *reports.Document, o *scenario.Outcome) View {
 	name, r := o.Scenario.Name, o.Results[0]
 	v := View{
 		Document: d, Results: o.Results,
-		Entity: cmp.Or(o.OrderedBy, "key"), OfTenants: o.AboutTenants(), WithTenants: o.ComparesTenants(),
+		Entity: Entity(o.OrderedBy), OfTenants: o.AboutTenants(), WithTenants: o.ComparesTenants(),
 		today: o.Scenario.PartitionsToday(), changing: o.Scenario.Changes != nil,
+	}
+	v.hasBound = len(o.Bounds) > 0
+	v.Subject, v.origin = "strategy", "key-hash"
+	if o.ComparesKeys() {
+		v.Subject, v.origin = "key", r.Key
 	}
 	v.Latency, _ = metrics.Lookup(o.LatencyMetric())
 	v.SeveralCounts = len(layout.GroupBy(o.Results, func(r *scenario.Row) int { return r.Partitions })) > 1
@@ -52,6 +62,9 @@ func NewView(d *reports.Document, o *scenario.Outcome) View {
 	length := units.FormatSeconds(r.DurationSeconds)
 	if !slices.ContainsFunc(o.Results, func(other *scenario.Row) bool { return other.Records != r.Records }) {
 		length = units.Plural(r.Records, "record") + " in " + length
+	}
+	if o.WorstWindows {
+		length = "each row's worst time window"
 	}
 	facts := []string{length, processing, "client " + string(o.Scenario.Topic.Client), fmt.Sprint("seed ", o.Seed)}
 	if r.LostRecords == nil {
@@ -68,9 +81,23 @@ func NewView(d *reports.Document, o *scenario.Outcome) View {
 	return v
 }
 
+// Entity returns the noun for the records whose order is measured. The field key must not be mistaken for a key that is
+// derived from it, such as {key}:{random%16}.
+func Entity(orderedBy string) string {
+	if orderedBy == "key" {
+		return "original key"
+	}
+	return cmp.Or(orderedBy, "key")
+}
+
 // Name names a row within a sentence, where the commas of its title would mislead: "salted (8 salts) on 24 partitions".
 func (v View) Name(r *scenario.Row) string {
 	name := r.Kind
+	if r.Key == "key" {
+		name = "the " + Entity(r.Key)
+	} else if r.Key != "" {
+		name = "the key " + r.Key
+	}
 	if len(r.Details) > 0 {
 		name += " (" + strings.Join(r.Details, ", ") + ")"
 	}
@@ -78,6 +105,57 @@ func (v View) Name(r *scenario.Row) string {
 		name += " on " + units.Plural(r.Partitions, "partition")
 	}
 	return name
+}
+
+// Gain is a sentence without its full stop, which says what a row does for the busiest consumer of the first row.
+func (v View) Gain(r *scenario.Row) string {
+	return fmt.Sprintf("%s brings the busiest consumer from %s to %s", v.action(r), UtilisationOf(v.Results[0]), UtilisationOf(r))
+}
+
+// action names a row as something to do, such as "Salting 2 keys with chosen salts".
+func (v View) action(r *scenario.Row) string {
+	on := ""
+	if v.SeveralCounts {
+		on = " on " + units.Plural(r.Partitions, "partition")
+	}
+	keys := units.Plural(*cmp.Or(r.HotKeys, new(0)), "key")
+	salts, salted := r.Parameters.(*strategy.Salted)
+	isolation, isolated := r.Parameters.(*strategy.Isolated)
+	switch {
+	case r.Key != "":
+		return words.Capitalise(v.Name(r))
+	case r.HotKeys == nil || r.SplitsAnyKey || len(r.Details) > 1: // Only its name tells such a row from the others.
+	case salted && salts.Table == nil && salts.Chosen && r.SplitShare > 0:
+		return "Salting " + keys + " with chosen salts" + on
+	case salted && salts.Table == nil && !salts.Chosen:
+		return "Salting " + keys + " with " + units.Plural(salts.Salts, "salt") + on
+	case isolated && isolation.Topic == "":
+		return "Isolating " + keys + on
+	}
+	return "Switching to " + v.Name(r)
+}
+
+// FinerKey says that no key can keep the order within the limit, and what to try instead. It is empty if the bound does not
+// show that.
+func FinerKey(o *scenario.Outcome) string {
+	r := o.Results[len(o.Results)-1]
+	if len(o.Bounds) == 0 || r.Bound.SplitShare == 0 {
+		return ""
+	}
+	order, _ := keytemplate.Parse(o.OrderedBy) // A bound needs an order.
+	// With many more suffixes than partitions, their collisions even out.
+	const suffixesPerPartition = 4
+	finer := fmt.Sprintf("{%s}:{random%%%d}", strings.Join(order.Fields(), "}:{"), suffixesPerPartition*r.Partitions)
+	return fmt.Sprintf("With the order of each %s kept, no key gets below %s. Make the consumers faster, or give up that order "+
+		"with a key such as %s.", Entity(o.OrderedBy), units.FormatUtilisation(r.Bound.Utilisation, metrics.UtilisationLimit), finer)
+}
+
+// anyKeyMeaning explains the mark beside the split traffic.
+func (v View) anyKeyMeaning() string {
+	if v.Entity == "key" {
+		return layout.AnyKeyMeaning
+	}
+	return fmt.Sprintf("* These records split that much, but any %s can be split.", v.Entity)
 }
 
 // Stated returns the rows that the summary is about. The titles of the charts are about the same ones.
@@ -100,7 +178,9 @@ func (v View) Price(r *scenario.Row) string {
 	switch {
 	case r.SplitsAnyKey:
 		costs.Add(true, "may split any %s (%s of the traffic in this run)", v.Entity, split)
-	case r.SplitShare > 0 && salted && r.HotKeys != nil && v.Entity == "key":
+	case r.SplitShare > 0 && v.Entity != "key":
+		costs.Add(true, "loses the order per %s for %s of the traffic", v.Entity, split)
+	case r.SplitShare > 0 && salted && r.HotKeys != nil:
 		costs.Add(true, "splits %s with %s of the traffic", units.Plural(*r.HotKeys, "key"), split)
 	case r.SplitShare > 0:
 		costs.Add(true, "splits %s of the traffic", split)

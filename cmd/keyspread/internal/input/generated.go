@@ -154,7 +154,7 @@ func (r *Reader) scenarioKeys(ctx context.Context, path string, stated formats.S
 	}
 	if counts := defaults.Partitions; counts != nil {
 		topic.Partitions = counts[0]
-		if len(counts) > 1 && stated.Partitions == nil {
+		if len(counts) > 1 && stated.Partitions == nil && r.Files.Compared == nil {
 			r.Console.Notef("using the first partition count of %s, %d; select another with -p", path, counts[0])
 		}
 	}

@@ -18,6 +18,7 @@ import (
 	"time"
 
 	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/bench/keytemplate"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/formats"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka/scan"
@@ -63,9 +64,10 @@ type Reader struct {
 	ScenarioFix   func(path string) string // says what to do with keys that are given in place of a scenario
 
 	// Reading sets these.
-	Findings []finding.Finding // they reach the output even if a result leaves them out
-	Stopped  error             // why a partial scan ended
-	Clock    scan.Clock        // of the open cluster; nil means real time
+	Findings  []finding.Finding // they reach the output even if a result leaves them out
+	LostOrder string            // whose order the key of the last input gives up for every value, such as ad for {ad}:{random%16}
+	Stopped   error             // why a partial scan ended
+	Clock     scan.Clock        // of the open cluster; nil means real time
 
 	connected bool
 	schemas   func() (keys, values *serde.Schemas, err error) // set by EnableTopics
@@ -200,10 +202,33 @@ func (r *Reader) Read(ctx context.Context, path string, stated formats.Settings,
 		return nil, err
 	}
 	r.AddFindings(in, stated)
+	r.LostOrder = lostOrder(in)
 	if in.Format == formats.LoadTable && len(stated.Partitions) == 1 {
 		r.addEmptyPartitions(in.Loads, stated.Partitions[0])
 	}
 	return in, nil
+}
+
+// Spreads returns what a key divides by chance or by time, such as ad for {ad}:{random%16}, or "" for any other key.
+func Spreads(key string) string {
+	t, err := keytemplate.Parse(key)
+	if err != nil || t.Stable() == key {
+		return ""
+	}
+	return t.Stable()
+}
+
+func lostOrder(in *formats.Input) (order string) {
+	if in.Traffic == nil {
+		return ""
+	}
+	if o := in.Traffic.Origin; o != nil && o.Traffic.KeepsOrder() == keytemplate.Never {
+		return o.Traffic.OrderedBy()
+	}
+	for _, source := range in.Profile.Sources {
+		order = cmp.Or(order, Spreads(source.Template))
+	}
+	return order
 }
 
 // AddFindings keeps the findings of an input from Load.

@@ -8,14 +8,17 @@ import (
 
 	"gotest.tools/v3/assert"
 
+	"github.com/keyspread/keyspread/bench"
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/cmdtest"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/comparison"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/formats"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka/scan"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/layout"
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/reports"
 )
 
 // partitionedOrders returns a file of 600 records. Each of 300 orders belongs to one of 100 customers, and those to one
@@ -83,42 +86,51 @@ func TestMissingFieldNamesItsFlag(t *testing.T) {
 	assert.ErrorContains(t, err, "--ordered-by ")
 }
 
-func TestValuesOfAField(t *testing.T) {
-	o := ask(t, cmdtest.File(t, "a.jsonl", `{"a":"x"}`+"\n"+`{"a":null}`+"\n"+`{"a":""}`+"\n"+`{"a":"x"}`), plan.Demand{})
-	f := &field{Field: input.Field{Name: "a"}}
-	_, err := o.readField(t.Context(), f, 1)
-	assert.NilError(t, err)
-	assert.DeepEqual(t, f.values, []uint64{f.values[3], nullValue, emptyValue, f.values[0]})
-	assert.Check(t, f.values[0] > emptyValue)
+// choiceOf returns a choice whose candidates split the given shares of the traffic.
+func choiceOf(candidates []*KeyCandidate, splits ...float64) *KeyChoice {
+	k := &KeyChoice{Candidates: candidates, Comparison: new(scenario.Outcome)}
+	for _, split := range splits {
+		r := &scenario.Row{Result: new(bench.Result)}
+		r.SplitShare = split
+		k.Comparison.Results = append(k.Comparison.Results, r)
+	}
+	return k
 }
 
-func TestKeysThatTieInCost(t *testing.T) {
-	p := new(plan.Proposal)
-	kept, broken := []KeyOrder{{Field: "a", Repeated: 1}}, []KeyOrder{{Field: "a", Repeated: 1, Split: 1}}
-	better := func(orderedBy string, a, b KeyCandidate) bool {
-		a.Plan, b.Plan = p, p
-		choice := &KeyChoice{OrderedBy: orderedBy}
-		return slices.Compare(cost(choice, &a), cost(choice, &b)) < 0
+func TestRankingOfKeys(t *testing.T) {
+	cheap, dear := &plan.Proposal{Cost: 1}, &plan.Proposal{Cost: 9, SplitShare: new(0.2)}
+	kept, lost := comparison.Order{Implied: true}, comparison.Order{Lost: true}
+	k := choiceOf([]*KeyCandidate{
+		{Works: true, Order: kept, Today: true, Plan: dear},
+		{Works: true, Order: kept, Plan: cheap},
+		{Works: true, Order: kept, Plan: cheap}, // It has a higher utilisation.
+		{Works: true, Order: kept, Plan: dear},
+		{Works: true, Today: true, Plan: cheap}, // Its order is untested.
+		{Works: true, Order: lost, Plan: dear},
+		{Works: true, Order: kept, Today: true, Reorders: true, Plan: dear},
+		{Works: true, Order: lost, Today: true, Plan: cheap},
+		{Order: kept, Today: true, Plan: cheap},
+	}, 0, 0, 0, 0, 0, 0.1, 0, 1, 0)
+	k.NeedsOrder = true
+	k.Comparison.Results[2].Utilisation = 0.1
+	for i, worse := range k.Candidates[1:] {
+		assert.Check(t, slices.Compare(k.cost(k.Candidates[i]), k.cost(worse)) < 0, "candidate %d", i)
 	}
-	assert.Check(t, better("", KeyCandidate{Orders: kept, Imbalance: 1.01}, KeyCandidate{Orders: broken, Imbalance: 1}))
-	assert.Check(t, better("", KeyCandidate{Orders: broken, Imbalance: 1}, KeyCandidate{Orders: kept, Imbalance: 3}))
-	assert.Check(t, better("", KeyCandidate{Imbalance: 1}, KeyCandidate{Imbalance: 1.01}))
-	assert.Check(t, better("a", KeyCandidate{Orders: kept}, KeyCandidate{Today: true}))
 }
 
 func TestWordsOfAKeyChoice(t *testing.T) {
 	feasible := &plan.Proposal{Feasible: true, Choice: plan.Salted, Partitions: 6, Consumers: 2, Threads: 4, Utilisation: 0.5}
-	own := KeyOrder{Field: "order", Repeated: 9, Implied: true}
+	own := comparison.Order{Repeated: 9, Implied: true}
 	blocker := finding.Finding{Code: finding.Coverage, Severity: finding.Blocker, Value: 0.5}
 	var text string
 	for _, c := range []struct {
 		name, orderedBy string
 		key             KeyCandidate
 	}{
-		{"reorders", "", KeyCandidate{Works: true, Reorders: true, Orders: []KeyOrder{own}, UnkeyedShare: 0.1}},
-		{"never repeats", "", KeyCandidate{Works: true, Orders: []KeyOrder{{Field: "order", Implied: true}}}},
-		{"reorders with permission", "order", KeyCandidate{Works: true, Reorders: true, Orders: []KeyOrder{own}}},
-		{"untested", "user", KeyCandidate{Works: true, Orders: []KeyOrder{{Field: "order"}, {Field: "user"}}}},
+		{"no order", "", KeyCandidate{Works: true, Reorders: true, Order: own, UnkeyedShare: 0.1}},
+		{"reorders with permission", "order", KeyCandidate{Works: true, Reorders: true, Order: own}},
+		{"untested", "user", KeyCandidate{Works: true}},
+		{"tested", "user", KeyCandidate{Works: true, Order: comparison.Order{Repeated: 9}}},
 		{"ignored", "order", KeyCandidate{Reorders: true}},
 		{"no plan", "", KeyCandidate{}},
 		{"blocked", "", KeyCandidate{Findings: []finding.Finding{{Code: scan.UnknownPolicy}, blocker}}},
@@ -126,11 +138,15 @@ func TestWordsOfAKeyChoice(t *testing.T) {
 		c.key.Key = "order"
 		c.key.Plan = feasible
 		c.key.Limit = 0.8
-		k := &KeyChoice{OrderedBy: c.orderedBy, Compacted: c.name == "untested", Candidates: []*KeyCandidate{&c.key}}
+		k := choiceOf([]*KeyCandidate{&c.key}, 0)
+		k.OrderedBy, k.NeedsOrder, k.Compacted = c.orderedBy, c.orderedBy != "", c.name == "untested"
+		d := new(reports.Document)
 		if c.key.Works {
-			k.Recommended = "order"
+			k.recommend(d, &c.key)
+		} else {
+			k.refuse(d)
+			d.Note("%s", k.objection(&c.key))
 		}
-		d := KeysView(k)
 		text += fmt.Sprintf("# %s: %d findings, %d checks\n%s\n", c.name, len(d.Findings), len(d.Checks),
 			strings.Join(slices.Concat(d.Summary, d.Notes), "\n"))
 	}

@@ -10,6 +10,7 @@ import (
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/traffic"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/comparison"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/contract"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/demand"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
@@ -25,11 +26,12 @@ import (
 // A Request is a question for the planner.
 type Request struct {
 	Draft
-	Keys      []string // the fields to compare as keys; nil means the input's own key
+	Keys      []string // the templates to compare as keys; nil means the input's own key
 	OrderedBy string   // the field whose order must be kept, or "none"; may be empty
 
 	Review   bool // also collect the evidence for a review and its charts
 	OnePlan  bool // the caller needs steps or charts, so a comparison of processing times will not do
+	Steps    bool // the caller needs steps, so the best of several keys gets its full plan
 	Redacted bool // the output has pseudonyms, so it cannot route keys
 
 	// The steps of a plan refer to these.
@@ -37,6 +39,8 @@ type Request struct {
 	SavesPlan     bool   // that file gets the plan as JSON
 	ConsumerAlias string // the consumers' library as the user named it, such as spring-kafka
 	Command       words.CommandLine
+
+	chosen *chosenKey // nil unless the plan is for the best of several keys
 }
 
 // An Answer has exactly one field that is not nil.
@@ -47,14 +51,11 @@ type Answer struct {
 	Unplanned *Unplanned      // for a live topic that shows no throughput, or has no keys
 }
 
-// noOrder is the value of OrderedBy for records that need no order.
-const noOrder = "none"
-
 // Prepare rejects a request that contradicts itself, and reads the deployed plan into Base if there is a BasePath.
 // Call it before [Request.Run]. In between, the caller can take its defaults from Base.
 func (o *Request) Prepare(ctx context.Context) error {
 	d := &o.Demand
-	if o.OrderedBy == noOrder {
+	if o.OrderedBy == comparison.NoOrder {
 		d.Unordered = true
 		o.OrderedBy = ""
 	}
@@ -219,6 +220,7 @@ func (o *Request) publish(a *plan.Advice) (*File, error) {
 	// After a plan from a mean, the user could take --rate for a mean again.
 	file.StatedRate = o.Stated.Rate && (o.Base == nil || o.Base.Demand.PeakFactor == 0)
 	file.markInvented(o.traffic)
+	o.addCostOfKey(file)
 	if !best.Feasible {
 		file.Site = o.site(a, false) // A refusal can have the steps to a new topic.
 		return file, nil

@@ -2,7 +2,6 @@ package plancmd
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -16,7 +15,6 @@ import (
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/cmdtest"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/demand"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/formats"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/profile"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka/scan"
@@ -28,40 +26,6 @@ import (
 	"github.com/keyspread/keyspread/partition/deploy"
 	"github.com/keyspread/keyspread/reports"
 )
-
-func TestOrderUnderAKey(t *testing.T) {
-	const a, b, c = 10, 11, 12
-	customer := &field{Field: input.Field{Name: "customer"}, values: []uint64{a, a, b, b, c, emptyValue, emptyValue}}
-	for name, key := range map[string]struct {
-		values          []uint64
-		repeated, split int
-	}{
-		"one for each customer": {[]uint64{a, a, c, c, b, a, b}, 2, 0},
-		"two for one customer":  {[]uint64{a, b, c, c, b, a, b}, 2, 1},
-		"null":                  {[]uint64{nullValue, nullValue, c, c, nullValue, a, b}, 2, 1},
-		"skipped row":           {[]uint64{a, noRecord, c, c, b, a, b}, 1, 0},
-	} {
-		got := customer.orderUnder(&field{Field: input.Field{Name: "shop"}, values: key.values})
-		assert.Equal(t, got, KeyOrder{Field: "customer", Repeated: key.repeated, Split: key.split}, name)
-	}
-}
-
-func TestRankingOfKeys(t *testing.T) {
-	cheap, dear := new(plan.Proposal), new(plan.Proposal)
-	dear.Cost = 5
-	bestFirst := []*KeyCandidate{
-		{Works: true, Today: true, Plan: dear, Imbalance: 3},
-		{Works: true, Plan: cheap, Imbalance: 2},
-		{Works: true, Plan: cheap, Imbalance: 3},
-		{Works: true, Plan: dear, Imbalance: 1},
-		{Works: true, Today: true, Reorders: true, Plan: cheap, Imbalance: 1},
-		{Today: true, Plan: cheap, Imbalance: 1},
-	}
-	choice := new(KeyChoice)
-	for i, worse := range bestFirst[1:] {
-		assert.Check(t, slices.Compare(cost(choice, bestFirst[i]), cost(choice, worse)) < 0, "candidate %d", i)
-	}
-}
 
 func TestRepeatedCommandStatesWhatWasMeasured(t *testing.T) {
 	var o Request
@@ -151,8 +115,8 @@ func TestUsageErrors(t *testing.T) {
 		{"", "need keys", func(o *Request) { o.Source.Files.Coverage = 0.5 }},
 		{"", "need keys", func(o *Request) { o.Flags.Peak = "1m" }},
 		{"", "need keys", func(o *Request) { o.Stated.PerTenant = true }},
-		{"", "needs records with fields", func(o *Request) { o.OrderedBy = "id" }},
-		{"keys=9", "needs records with fields", func(o *Request) { o.Keys = []string{"a", "b"} }},
+		{"", "choosing a key needs an INPUT", func(o *Request) { o.OrderedBy = "id" }},
+		{"keys=9", "a description has no field", func(o *Request) { o.Keys = []string{"a", "b"} }},
 		{cmdtest.File(t, "a.csv", "a,b\n1,\n2,\n"), "has a value for b", func(o *Request) { o.Keys = []string{"a", "b"} }},
 	} {
 		o := ask(t, c.path, plan.Demand{Partitions: 2, Rate: 10, ConsumerRate: 100})

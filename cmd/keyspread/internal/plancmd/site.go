@@ -41,6 +41,13 @@ func (o *Request) site(a *plan.Advice, hasRealKeys bool) steps.Site {
 		s.Switches = s.KeyField != "" && (in.Scan != nil || a.Demand.Partitions > 0) ||
 			o.Source.Files.Columns.Partition == "-" && !hashed && o.Base == nil
 	}
+	if c := o.chosen; c != nil && c.isNew {
+		s.KeyField = c.Key
+		s.Switches = a.Demand.Partitions > 0
+	} else if c != nil {
+		s.KeyField = ""
+		s.Switches = false
+	}
 	if !o.SavesPlan || !hasRealKeys {
 		s.PlanFile = "plan.json"
 		if s.Switches { // The deployed plan may have that name, and is needed to go back.

@@ -204,7 +204,7 @@ func TestDecisionVariants(t *testing.T) {
 			v.Demand.Unordered = true
 		}},
 		{"invented", "lost order", func(v planView) {
-			v.Generated.LostOrder = "user"
+			v.LostOrder = "user"
 			v.Generated.PeakSeconds = 10
 		}},
 		{"salted", "redacted", func(v planView) { v.Plan = nil }},

@@ -39,8 +39,9 @@ type File struct {
 	Basis  string              `json:"basis"`            // always "simulated"
 	*plan.Advice
 	steps.Groups
-	StatedRate bool            `json:"-"` // the user has given the rate, and knows whether that is a peak
-	Hashing    partition.Topic `json:"-"` // the client and key encoding, also without a Plan
+	LostOrder  string          `json:"lostOrder,omitempty"` // whose order the key itself gives up, such as ad for {ad}:{random%16}
+	StatedRate bool            `json:"-"`                   // the user has given the rate, and knows whether that is a peak
+	Hashing    partition.Topic `json:"-"`                   // the client and key encoding, also without a Plan
 
 	Site              steps.Site `json:"-"`
 	reports.Procedure            // The view fills it in. It is empty unless the best plan is feasible.

@@ -11,6 +11,7 @@ import (
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/lag"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/steps"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/cell"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/remedy"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 )
@@ -41,7 +42,10 @@ func (v planView) doubts() string {
 	f, slower := finding.Find(v.Findings, lag.SlowerThanStated)
 	list.Add(slower, "This plan is wrong unless a %s gets faster, to %s.", v.worker(), v.rate(f.Limit))
 	if v.Site.Switches && v.Today != nil {
-		list.Add(true, "Today's utilisation and the churn are for plain hashing, which the producers may not use.")
+		list.Add(v.Site.KeyField != "", "Today's utilisation is already for the new key.")
+		list.Add(v.Site.KeyField != "" && !v.forReview && cell.OrNaN(v.best.RecordsMovedShare) == 0,
+			"For the churn, list today's key first in --key.")
+		list.Add(v.Site.KeyField == "", "Today's utilisation and the churn are for plain hashing, which the producers may not use.")
 		list.Add(v.Site.KeyField == "" && !v.forReview, "If they follow a saved plan, give that with --base.")
 	}
 	return words.Join(" ", list...)

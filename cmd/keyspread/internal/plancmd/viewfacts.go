@@ -7,6 +7,7 @@ import (
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/comparison"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/formats"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/steps"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/balance"
@@ -250,8 +251,8 @@ func (v planView) order() string {
 		return "kept for no key"
 	case v.Demand.Unordered:
 		return ""
-	case v.Generated != nil && v.Generated.LostOrder != "":
-		return fmt.Sprintf("not kept for a %s, which has several keys", v.Generated.LostOrder)
+	case v.LostOrder != "":
+		return fmt.Sprintf("not kept per %s, because one %[1]s has several keys", comparison.Entity(v.LostOrder))
 	case p.Remedy() == plan.Overflow: // The simulated loss is too low, because there each producer sends a part of every key.
 		return fmt.Sprintf("overflow may reorder any key, and diverts %s of the records %s; salting%s reorders only listed keys",
 			units.FormatPercent(cell.OrNaN(p.DivertedShare)), v.simulatedPeriod(), v.hint(" (--choice salted)"))

@@ -7,10 +7,13 @@ import (
 	"strings"
 
 	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/comparison"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/contract"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/formats"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/steps"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/cell"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/layout"
@@ -27,63 +30,29 @@ type KeyChoice struct {
 	Source      *contract.PlanInput `json:"-"`
 	OrderedBy   string              `json:"orderedBy,omitempty"`
 	Compacted   bool                `json:"-"`
-	Partitions  int                 `json:"partitions"`            // for the imbalance of all candidates
+	NeedsOrder  bool                `json:"needsOrder"`            // the user has named OrderedBy, so a key that loses it is ruled out
 	Recommended string              `json:"recommended,omitempty"` // empty if no candidate works
 	Candidates  []*KeyCandidate     `json:"candidates"`            // in the order given
+	Comparison  *scenario.Outcome   `json:"comparison"`            // of those keys with key hashing, as simulate gives it
 	Groups      steps.Groups        `json:"-"`                     // of a live topic
 }
 
-// A KeyCandidate is a field that could be the key, with the plan that it needs.
+// A KeyCandidate is a possible key, with the plan that it needs.
 type KeyCandidate struct {
 	Key          string            `json:"key"`
-	Works        bool              `json:"works"` // the plan is feasible, and keeps the order of KeyChoice.OrderedBy
+	Works        bool              `json:"works"` // the plan is feasible, and keeps the order that is needed
 	Today        bool              `json:"today"` // the input shows that this is today's key
 	Keys         int               `json:"keys"`
 	TopShare     float64           `json:"topShare"`
 	UnkeyedShare float64           `json:"unkeyedShare"`
-	Imbalance    float64           `json:"imbalance"`
-	Orders       []KeyOrder        `json:"orders"`   // with key hashing
+	Order        comparison.Order  `json:"order"`    // with key hashing
 	Reorders     bool              `json:"reorders"` // the plan does not keep the order of each key
 	Plan         *plan.Proposal    `json:"plan"`
 	Limit        float64           `json:"-"` // see consumerLimit
 	Oversized    *plan.Oversized   `json:"oversizedKey,omitempty"`
 	Findings     []finding.Finding `json:"-"`
-}
 
-// A KeyOrder says how a key treats the records that have the same value in a field.
-type KeyOrder struct {
-	Field    string `json:"field"`
-	Repeated int    `json:"repeated"` // values that are in several rows
-	Split    int    `json:"split"`    // repeated values that have several keys, or a null key
-	Implied  bool   `json:"implied"`  // the key is a part of the field, so no evidence is needed
-}
-
-func (o KeyOrder) kept() bool { return o.Split == 0 && (o.Implied || o.Repeated > 0) }
-
-// order returns the entry for a field, or the zero value.
-func (c *KeyCandidate) order(field string) KeyOrder {
-	if i := slices.IndexFunc(c.Orders, func(o KeyOrder) bool { return o.Field == field }); i >= 0 {
-		return c.Orders[i]
-	}
-	return KeyOrder{}
-}
-
-// keptOrders returns the fields whose order the key and its plan are known to keep.
-func (c *KeyCandidate) keptOrders() (fields []string) {
-	for _, o := range c.Orders {
-		if o.kept() && !c.Reorders {
-			fields = append(fields, o.Field)
-		}
-	}
-	return fields
-}
-
-// orderFindings returns a warning if the input cannot show whether the key keeps the order of a field.
-func (c *KeyCandidate) orderFindings(field string) []finding.Finding {
-	if o := c.order(field); field == "" || o.kept() || o.Split > 0 {
-		return nil
-	}
-	return []finding.Finding{{Code: formats.UntestedOrder, Subject: field, Other: c.Key}}
+	unchanged *plan.Baseline // today's topic and group under this key; nil for a new topic
 }
 
 // planWords describes a feasible plan in a few words. The limit is that of a consumer's utilisation.
@@ -94,37 +63,59 @@ func planWords(p *plan.Proposal, limit float64) string {
 	}
 	size := fmt.Sprintf("%s, %s at %s", units.Plural(p.Partitions, "partition"), group,
 		units.FormatUtilisation(p.Utilisation, limit))
+	if p.Utilisation > limit {
+		size += " (above the limit)"
+	}
 	if p.Choice.Routes() || p.Choice.IgnoresOrder() {
-		return size + ", " + string(p.Choice)
+		return size + ", with the remedy " + string(p.Choice)
 	}
 	return size
 }
 
-// KeysView shows which key to use. It has a failed check if none works.
+// KeysView shows which key to use, to readers who have not seen the command. It has a failed check if no key works.
 func KeysView(k *KeyChoice) *reports.Document {
+	d := k.document()
+	rate := func(x float64) string {
+		return units.Rate{PerSecond: x, Bytes: k.Demand.By == placement.Bytes}.Format()
+	}
+	d.Note("The peak is %s, and one consumer thread processes %s. Utilisation is the busiest consumer's work divided by its "+
+		"capacity, and imbalance is the busiest partition's load divided by the mean. Split traffic has no order any more.",
+		rate(k.Demand.Rate), rate(k.Demand.ConsumerRate))
+	return d
+}
+
+// showsPlan reports whether the row of a candidate has the routing, the topic and the group of its plan.
+func (k *KeyChoice) showsPlan(c *KeyCandidate) bool {
+	p, r := c.Plan, k.row(c)
+	sameSize := p.Partitions == r.Partitions && p.Consumers == r.Consumers && max(1, p.Threads) == max(1, r.Threads)
+	return sameSize && !p.Choice.Routes() && !p.Choice.IgnoresOrder()
+}
+
+func (k *KeyChoice) document() *reports.Document {
 	k.Schema = layout.Schema("keys")
 	var csv reports.Table
 	d := &reports.Document{Title: "Choice of key: " + cmp.Or(k.Input, "standard input"), Result: k, Rows: csv.Each}
-	d.Basis = fmt.Sprintf("Simulated: imbalance with key hashing on %s; consumers at their peak utilisation.",
-		units.Plural(k.Partitions, "partition"))
+	table := comparison.NewView(d, k.Comparison)
 	d.Basis = words.Join(" ", d.Basis, periodsRead(k.Source))
-	t := d.Table("")
+	table.NewTopic = k.Demand.Partitions == 0
+	table.AddTable()
+	plans := d.Table("")
 	var best *KeyCandidate
 	for _, c := range k.Candidates {
-		needs := "none fits"
-		if c.Plan.Feasible {
+		needs := k.objection(c)
+		if c.Works {
 			needs = planWords(c.Plan, c.Limit)
 		}
-		kept := strings.Join(c.keptOrders(), ", ")
-		t.Add(cell.Text("key", c.Key), cell.Count("keys", c.Keys), cell.Share("top share", c.TopShare),
-			cell.Ratio("imbalance", c.Imbalance),
-			cell.Text("plan", needs), cell.Text("keeps order of", cmp.Or(kept, "none")))
+		plans.Add(cell.Text("key", c.Key), cell.Count("keys", c.Keys).Verbose(), cell.Share("top share", c.TopShare).Verbose(),
+			cell.Text("plan", needs))
+		r := k.row(c)
 		csv.Add(cell.Text("key", c.Key), cell.Bool("recommended", c.Key == k.Recommended), cell.Bool("works", c.Works),
-			cell.Count("keys", c.Keys), cell.Share("topShare", c.TopShare), cell.Ratio("imbalance", c.Imbalance),
+			cell.Count("keys", c.Keys), cell.Share("topShare", c.TopShare), cell.Ratio("imbalance", r.Imbalance),
+			cell.Share("splitShare", r.SplitShare), cell.Share("recordsMovedShare", r.RecordsMovedShare),
 			cell.Text("choice", c.Plan.Choice), cell.Bool("feasible", c.Plan.Feasible),
 			cell.Count("partitions", c.Plan.Partitions),
 			cell.Count("consumers", c.Plan.Consumers), cell.Count("threads", c.Plan.Threads),
-			cell.Share("utilisation", c.Plan.Utilisation), cell.Text("keepsOrderOf", kept))
+			cell.Share("utilisation", c.Plan.Utilisation))
 		if c.Key == k.Recommended {
 			best = c
 		}
@@ -135,95 +126,127 @@ func KeysView(k *KeyChoice) *reports.Document {
 		k.recommend(d, best)
 	}
 	d.Summary = words.NonEmpty(append(d.Summary, scope(k.Groups)))
+	if best != nil && best != k.Candidates[0] && k.row(best).WithinLimit() {
+		table.Best = k.row(best)
+	}
+	table.ExplainTable()
+	figure := table.Figure()
+	figure.Title = strings.TrimSuffix(d.Summary[0], ".")
+	if best != nil && !k.showsPlan(best) {
+		figure.Title = fmt.Sprintf("With %s and no further change, the busiest consumer runs at %s", table.Name(k.row(best)),
+			comparison.UtilisationOf(k.row(best)))
+	}
+	d.AddChart(figure)
 	return d
 }
 
+// KeysScreen is like [KeysView] for a terminal. On a full screen, the notes are left to --verbose.
+func KeysScreen(k *KeyChoice) *reports.Document {
+	d := k.document()
+	if len(d.Notes) > 0 && layout.LineCount(d) > layout.ScreenLines &&
+		slices.ContainsFunc(k.Comparison.Results, func(r *scenario.Row) bool { return r.SplitsAnyKey }) {
+		d.Note(layout.AnyKeyMeaning) // The legend goes first, and a mark in the table needs this part of it.
+	}
+	for len(d.Notes) > 0 && layout.LineCount(d) > layout.ScreenLines {
+		d.Explain("%s", d.Notes[0])
+		d.Notes = d.Notes[1:]
+	}
+	return d
+}
+
+// findings words some of the findings of the candidates. It adds the warning about a time bucket, which explains a row.
+func (k *KeyChoice) findings(matters func(*KeyCandidate, finding.Finding) bool) []reports.Finding {
+	var list []finding.Finding
+	for _, c := range k.Candidates {
+		list = finding.Merge(list, slices.DeleteFunc(slices.Clone(c.Findings), func(f finding.Finding) bool {
+			explainsRow := f.Code == finding.TimeBucket && f.Severity == finding.Warning
+			return !explainsRow && !matters(c, f)
+		}))
+	}
+	return words.Findings(remedy.All, list)
+}
+
 func (k *KeyChoice) refuse(d *reports.Document) {
-	d.Findings = words.RowFindings(remedy.All, k.Candidates, func(c *KeyCandidate) (string, []finding.Finding) {
-		return c.Key, slices.DeleteFunc(slices.Clone(c.Findings), func(f finding.Finding) bool {
-			return f.Severity != finding.Blocker
-		})
-	})
+	d.Findings = k.findings(func(_ *KeyCandidate, f finding.Finding) bool { return f.Severity == finding.Blocker })
 	answer := "None of these keys works."
 	if len(k.Candidates) == 1 {
 		answer = "Do not use this key."
 	}
-	var reasons []string
-	for _, c := range k.Candidates {
-		reasons = append(reasons, k.objection(c))
+	d.Summarize("%s", answer)
+	listsOrder := slices.ContainsFunc(k.Candidates, func(c *KeyCandidate) bool { return c.Key == k.OrderedBy })
+	if k.NeedsOrder && !listsOrder {
+		d.Summarize("Try --key %s.", words.ShellQuote(k.OrderedBy))
+	} else {
+		d.Summary = append(d.Summary, comparison.FinerKey(k.Comparison))
+		d.Next = fmt.Sprintf("Next: for other remedies, plan with --key %s alone.", words.ShellQuote(k.Candidates[0].Key))
 	}
-	if k.OrderedBy != "" && !slices.ContainsFunc(k.Candidates, func(c *KeyCandidate) bool { return c.Key == k.OrderedBy }) {
-		reasons = append(reasons, fmt.Sprintf("Try --key %s.", words.ShellQuote(k.OrderedBy)))
-	}
-	d.Summary = append([]string{answer}, reasons...)
-	if d.Findings == nil {
+	if !slices.ContainsFunc(k.Candidates, func(c *KeyCandidate) bool { return finding.Blocked(c.Findings) }) {
+		var reasons []string
+		for _, c := range k.Candidates {
+			reasons = append(reasons, fmt.Sprintf("The plan for %s is %s.", c.Key, k.objection(c)))
+		}
 		message := strings.Join(reasons, " ")
 		d.Checks = []reports.Check{{Subject: cmp.Or(k.Input, "-"), Rule: "key", Status: reports.Failed, Message: message}}
 	}
 }
 
 func (k *KeyChoice) recommend(d *reports.Document, best *KeyCandidate) {
-	d.Findings = words.Findings(remedy.All, best.Findings)
-	answer := fmt.Sprintf("%s as the key. Of the keys that work, it has the cheapest plan: %s.",
-		best.Key, planWords(best.Plan, best.Limit))
+	d.Findings = k.findings(func(c *KeyCandidate, _ finding.Finding) bool { return c == best })
+	answer := fmt.Sprintf("%s as the key: %s.", best.Key, planWords(best.Plan, best.Limit))
+	entity := comparison.Entity(k.OrderedBy)
+	if best.Key == formats.OwnKey {
+		answer = fmt.Sprintf("the original key: %s.", planWords(best.Plan, best.Limit))
+	}
 	switch {
-	case k.OrderedBy == "" && (best.Reorders || best.order(best.Key).Repeated == 0):
-		d.Summarize("If no order matters, use %s", answer)
+	case best.Plan.Choice == plan.NoKey:
+		d.Summarize("Use none of these keys, and send a null key: %s.", planWords(best.Plan, best.Limit))
 	case k.OrderedBy == "":
-		d.Summarize("If only the order of %s matters, use %s", strings.Join(best.keptOrders(), " and "), answer)
-	case best.Reorders:
-		d.Summarize("If keys may lose their order, use %s", answer)
-	case best.order(k.OrderedBy).kept():
-		d.Summarize("To keep the order of %s, use %s", k.OrderedBy, answer)
+		d.Summarize("Use %s", answer)
+	case best.Order.Lost || best.Reorders:
+		d.Summarize("If the order of each %s may be lost, use %s", entity, answer)
+	case best.Order.Untested():
+		d.Summarize("If each %s has only one %s, which this input cannot show, use %s", entity, best.Key, answer)
 	default:
-		d.Summarize("If each %s has only one %s, which this input cannot show, use %s", k.OrderedBy, best.Key, answer)
+		d.Summarize("To keep the order of each %s, use %s", entity, answer)
 	}
-	if k.OrderedBy == "" {
-		d.Summarize("The choice depends on whose order matters. Name that field, as in --ordered-by %s.",
-			words.ShellQuote(best.Key))
+	if !k.showsPlan(best) {
+		d.Summarize("The first table shows what each key does alone, with plain hashing on one topic and group.")
 	}
-	for _, c := range k.Candidates {
-		if !c.Works {
-			d.Note("%s", k.objection(c))
-		}
+	if !k.NeedsOrder && k.OrderedBy != "" {
+		d.Summarize("If the order of another field matters, name that field with --ordered-by.")
+	}
+	if o := best.Order; !o.Lost && !o.Implied && o.Repeated > 0 {
+		d.Note("Each %s has one %s in this input, where %s repeated. Check that this always holds.",
+			k.OrderedBy, best.Key, units.Plural(o.Repeated, "value"))
+	}
+	for i, c := range k.Candidates {
 		if c.UnkeyedShare > 0 {
 			d.Note("With %s, %s of the load has no key, and so no order.", c.Key, units.FormatPercent(c.UnkeyedShare))
 		}
-	}
-	for _, o := range best.Orders {
-		switch {
-		case k.OrderedBy != "" && o.Field != k.OrderedBy:
-		case o.Repeated == 0:
-			d.Note("No value of %s repeats, so the input cannot show which other keys keep its order.", o.Field)
-		case o.kept() && !o.Implied:
-			d.Note("Each %s has one %s in this input, where %s repeated. Check that this always holds.",
-				o.Field, best.Key, units.Plural(o.Repeated, "value"))
+		if c.Today && i > 0 {
+			d.Note("%s is today's key. List it first to see what a switch from it costs.", c.Key)
 		}
 	}
-	if best.Today {
-		d.Note("%s is today's key. Changing it would move every record.", best.Key)
-	} else {
-		d.Note("Changing the key of an existing topic moves every record, so new records can overtake old ones.")
-	}
 	if k.Compacted {
-		d.Note("The topic is compacted, so its key also decides which records are deleted. Use a new topic for a new key.")
+		d.Summarize("The topic is compacted, so its key also decides which records are deleted. Use a new topic for a new key.")
 	}
-	d.Note("For the full plan, run this again with --key %s.", words.ShellQuote(best.Key))
+	d.Next = "Next: add --steps for the full plan and its steps, -o keys.html for a page, or --verbose."
 }
 
-// objection says why a candidate does not work.
+// objection stands in for the plan of a candidate that does not work.
 func (k *KeyChoice) objection(c *KeyCandidate) string {
-	reason := fmt.Sprintf("no plan meets your limits. For the reason, plan with --key %s alone.", words.ShellQuote(c.Key))
 	blocker := slices.IndexFunc(c.Findings, func(f finding.Finding) bool { return f.Severity == finding.Blocker })
-	switch o := c.order(k.OrderedBy); {
-	case o.Split > 0:
-		reason = fmt.Sprintf("it breaks the order of %s for %s.", o.Field, units.Plural(o.Split, "value"))
+	switch {
+	case c.Order.Lost && k.NeedsOrder:
+		return "ruled out: the key loses the order of " + k.OrderedBy
+	case blocker >= 0 && k.Recommended == "": // The first line has the reason.
+		return "not reliable"
 	case blocker >= 0:
-		return fmt.Sprintf("%s has no reliable plan. %s", c.Key, words.Sentence(remedy.All, c.Findings[blocker]))
+		return "not reliable: " + words.Sentence(remedy.All, c.Findings[blocker])
 	case c.Oversized != nil:
-		reason = fmt.Sprintf("its value %s alone is too much for one consumer thread.", words.Name(c.Oversized.Key))
-	case c.Reorders:
-		reason = "the client ignores keys."
+		return fmt.Sprintf("ruled out: %s alone is too much for one consumer thread", keyNames(c.Oversized.HotKey))
+	case c.Reorders && c.Plan.Feasible:
+		return "ruled out: the client ignores keys"
 	}
-	return c.Key + " is ruled out: " + reason
+	return "ruled out: no size meets your limits"
 }

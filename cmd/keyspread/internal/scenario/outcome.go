@@ -31,6 +31,10 @@ type Outcome struct {
 
 	// OrderedBy is the field or the template for which the ordering metrics are measured. It is empty for each row's own key.
 	OrderedBy string `json:"orderedBy,omitempty"`
+	// LostOrder is a field that the key splits, although the records no longer show its values.
+	LostOrder string `json:"lostOrder,omitempty"`
+	// WorstWindows is set if keys have bursts, so that each row is simulated in its own worst time window.
+	WorstWindows bool `json:"worstWindows,omitempty"`
 	// NoSuffixes is set if the rows with fixed salts are left out, because the keys cannot take a suffix.
 	NoSuffixes bool `json:"noSuffixes,omitempty"`
 }
@@ -43,6 +47,7 @@ type Bound struct {
 
 // A Row is the result of a [Case], with the names that identify it.
 type Row struct {
+	Key        string            `json:"key,omitempty"` // the template, if the rows compare keys
 	Strategy   string            `json:"strategy"`
 	Label      string            `json:"label"`               // the name with other than default parameters, and swept values
 	Title      string            `json:"title"`               // the same in plain words and with the size, as tables and charts show it
@@ -88,6 +93,7 @@ func RunCases(ctx context.Context, runner bench.Runner, cases []Case) (rows []*R
 func Run(ctx context.Context, runner bench.Runner, scenarios ...*Scenario) (*Outcome, error) {
 	first := scenarios[0]
 	o := &Outcome{Schema: "keyspread/result/v1", Scenario: first, Seed: uint64(first.Seed), Violations: []Violation{}}
+	o.WorstWindows = first.focus != nil
 	if order := first.traffic.OrderedBy(); order != traffic.ByKey {
 		o.OrderedBy = order
 	}
@@ -147,6 +153,18 @@ func (s *Scenario) run(ctx context.Context, runner bench.Runner) (rows []*Row, e
 		rows = append(rows, byWindow[0])
 	}
 	return rows, nil
+}
+
+// InWorstWindow returns the experiment of a case as [Run] simulates it.
+func (s *Scenario) InWorstWindow(e *bench.Experiment) (*bench.Experiment, error) {
+	if s.focus == nil {
+		return e, nil
+	}
+	windows, err := s.focus(e)
+	if err != nil {
+		return nil, err
+	}
+	return windows[0], nil
 }
 
 // takeWorseOrder replaces the ordering metrics of r with those of another window, if that reorders more.
@@ -245,8 +263,11 @@ func (o *Outcome) ByMigration() (rows []*Row) {
 func (o *Outcome) ComparesTenants() bool {
 	byTenant := traffic.Traffic{Key: o.Scenario.Workload.Key}.KeyedBy() == traffic.ByTenant
 	forTenants := func(r *Row) bool { return r.Protects() || byTenant && r.HotKeys != nil }
-	return o.Results[0].Victims != nil && (o.Scenario.Victims != nil || slices.ContainsFunc(o.Results, forTenants))
+	return !o.ComparesKeys() && o.Results[0].Victims != nil && (o.Scenario.Victims != nil || slices.ContainsFunc(o.Results, forTenants))
 }
+
+// ComparesKeys reports whether the rows differ in their key, and not in their strategy.
+func (o *Outcome) ComparesKeys() bool { return o.Results[0].Key != "" }
 
 // Protects reports whether the strategy is meant to protect tenants from each other.
 func (r *Row) Protects() bool {
@@ -289,19 +310,29 @@ func (o *Outcome) Options() []*Row {
 	return slices.DeleteFunc(o.alternatives(), func(r *Row) bool { return r.Partitions < o.Results[0].Partitions })
 }
 
+// rankedDigits lets two rows that treat the same keys tie, although they add up their shares in other orders.
+const rankedDigits = 6
+
+// RankedSplit returns the split traffic by which a row is ranked. A row that may split any key counts as splitting all.
+//
+// But a key decides nothing at run time. If it splits under half of the traffic, as when a few customers have changed their
+// region, splitting is the exception. Such a key only ranks behind one that is sure to split as much.
+func (r *Row) RankedSplit() float64 {
+	split := units.Round(r.SplitShare, rankedDigits)
+	switch {
+	case !r.SplitsAnyKey:
+		return split
+	case r.Key != "" && split < 0.5:
+		return math.Nextafter(split, 1)
+	}
+	return 1
+}
+
 // cheaperFirst orders rows by what they give up: the split traffic, then the consumers, and then the traffic moved.
 func cheaperFirst(a, b *Row) int {
-	// Two rows that treat the same keys must tie, although they add up their shares in other orders.
-	const digits = 6
-	split := func(r *Row) float64 {
-		if r.SplitsAnyKey {
-			return 1
-		}
-		return units.Round(r.SplitShare, digits)
-	}
-	moved := func(r *Row) float64 { return units.Round(*cmp.Or(r.RecordsMovedShare, new(0.0)), digits) }
+	moved := func(r *Row) float64 { return units.Round(*cmp.Or(r.RecordsMovedShare, new(0.0)), rankedDigits) }
 	return cmp.Or(
-		cmp.Compare(split(a), split(b)),
+		cmp.Compare(a.RankedSplit(), b.RankedSplit()),
 		cmp.Compare(a.Consumers+a.ExtraConsumers, b.Consumers+b.ExtraConsumers),
 		cmp.Compare(moved(a), moved(b)),
 	)

@@ -337,7 +337,7 @@ func (s *Scenario) loadInputs(d *config.Document, o Options) error {
 // use takes over what was recorded, but not how it is sent.
 func (s *Scenario) use(t *traffic.Traffic) {
 	s.traffic = &traffic.Traffic{
-		Keys: t.Keys, Trace: t.Trace, Observed: t.Observed, Origin: t.Origin, Ordering: t.Ordering,
+		Keys: t.Keys, Trace: t.Trace, Observed: t.Observed, Origin: t.Origin, Ordering: t.Ordering, KeyBucket: t.KeyBucket,
 		Findings: slices.Clone(t.Findings),
 	}
 }
@@ -374,6 +374,9 @@ func (s *Scenario) readInput(d *config.Document, o Options, path, name string) e
 		return fail(err)
 	}
 	s.use(in.Traffic)
+	if bucket := in.Traffic.KeyBucket; bucket > 0 && path != tracePath { // A profile is sent without its times.
+		s.add(finding.Finding{Code: finding.TimeBucket, Severity: finding.Blocker, Subject: displayName, Duration: bucket})
+	}
 	if in.Topic.Partitions > 0 { // Fill in the settings that the file omits.
 		s.topic.Client = in.Topic.Client.ForEncoding(in.Topic.Encoding)
 		s.topic.Encoding = in.Topic.Encoding

@@ -6,6 +6,7 @@ package scenario
 
 import (
 	"encoding/json"
+	"time"
 
 	"github.com/invopop/jsonschema"
 
@@ -52,7 +53,9 @@ const (
 )
 
 // Findings returns the doubts about the file and its input. Every result repeats them.
-func (s *Scenario) Findings() []finding.Finding { return s.traffic.Findings }
+func (s *Scenario) Findings() []finding.Finding {
+	return finding.Merge(s.traffic.Findings, s.traffic.BucketFindings(time.Duration(s.Workload.Peak)))
+}
 
 func (s *Scenario) add(f finding.Finding) { s.traffic.Findings = append(s.traffic.Findings, f) }
 
@@ -135,7 +138,7 @@ type Sessions struct {
 
 // A HotKeySpec adds traffic for one key during part of the run.
 type HotKeySpec struct {
-	Key  partition.Name    `json:"key" jsonschema:"minLength=1,example=user-8831" help:"An existing key or user. Any other name adds a new key."`
+	Key  partition.Name    `json:"key" jsonschema:"minLength=1,example=user-8831" help:"An existing user, tenant or group. Any other name adds a new user."`
 	Rate config.RecordRate `json:"rate" positive:"true" jsonschema:"example=5000/s"`
 	From units.Duration    `json:"from,omitempty"`
 	To   units.Duration    `json:"to,omitempty" positive:"true" jsonschema:"example=4m" help:"End time. Default: the end of the run."`

@@ -20,6 +20,8 @@ func (o *Request) Show(ctx context.Context, out *ui.Writer, flags []string) erro
 		return exit.Usagef("--show needs a scenario or an INPUT; for the scenario of a plan, use --format json")
 	case len(o.Inputs) > 0:
 		return o.tooManyScenarios()
+	case len(o.Keys) > 1 || o.OrderedBy != "":
+		return exit.Usagef("a scenario has one key; give one --key and no --ordered-by, or remove --show")
 	case out.Redacted:
 		return exit.Usagef("--show prints the file unchanged; remove --show or --redact")
 	case o.HasKeys():

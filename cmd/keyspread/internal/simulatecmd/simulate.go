@@ -16,6 +16,7 @@ import (
 	"github.com/keyspread/keyspread/bench"
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/plan"
+	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/comparison"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
@@ -23,6 +24,7 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/redact"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/partition"
 )
 
@@ -30,6 +32,8 @@ import (
 type Request struct {
 	comparison.Request              // its Path may also be a plan
 	Inputs                 []string // the arguments after Path, of which a plan takes one
+	Keys                   []string // the templates of --key; several give a row each
+	OrderedBy              string   // as in [comparison.NewSurvey]
 	Runs                   int      // each with its own seed
 	MaxTimings, MaxNamings int      // as in [bench.Runner]
 
@@ -99,13 +103,24 @@ func (o *Request) loadPlan(ctx context.Context) ([]*scenario.Scenario, error) {
 
 // Run loads the scenarios and simulates them. The redactor applies to the swept values in the labels.
 func (o *Request) Run(ctx context.Context, names *redact.Redactor) (*scenario.Outcome, error) {
-	scenarios, err := o.load(ctx)
-	if err != nil {
-		return nil, err
-	}
 	simulator := scenario.Runner(o.Source.Files.Memory)
 	simulator.Runs = o.Runs
 	simulator.MaxTimings, simulator.MaxNamings = o.MaxTimings, o.MaxNamings
+	defer o.Source.RemoveCopies()
+	survey, err := o.survey(ctx)
+	var scenarios []*scenario.Scenario
+	switch {
+	case err != nil:
+	case survey == nil:
+		scenarios, err = o.load(ctx)
+	case len(survey.Keys) == 1:
+		scenarios, err = o.LoadKey(ctx, survey, survey.Keys[0])
+	default:
+		return o.CompareKeys(ctx, survey, simulator)
+	}
+	if err != nil {
+		return nil, err
+	}
 	simulator.KeepNames = simulator.KeepNames || o.keepNames
 	if o.isPlan && o.Set == nil && o.Sweeps == nil { // A median of several timings would differ a little from the plan.
 		simulator.MaxTimings = plan.Runner().MaxTimings
@@ -132,11 +147,46 @@ func (o *Request) Run(ctx context.Context, names *redact.Redactor) (*scenario.Ou
 		return nil, err
 	}
 	outcome.NoSuffixes = noSuffixes
+	o.markOrder(outcome, survey, cases[0].Traffic)
 	if o.Standard && o.Sweeps == nil { // A curve needs all of its points.
 		outcome.Results = slices.DeleteFunc(outcome.Results, treatsNoKey)
 	}
 	o.dropGeneralWarning(outcome.Results)
 	return outcome, nil
+}
+
+// markOrder says whose order the outcome of one key is about. The survey may be nil.
+func (o *Request) markOrder(outcome *scenario.Outcome, survey *comparison.Survey, t *traffic.Traffic) {
+	if survey != nil {
+		outcome.OrderedBy = survey.OrderedBy
+	} else if outcome.OrderedBy == "" && o.Source.LostOrder != "" { // A plan or a profile has only the finished keys.
+		outcome.LostOrder = o.Source.LostOrder
+		for _, r := range outcome.Results {
+			r.SplitShare = 1
+		}
+	}
+	// The bound would need the worst window of each value, which is known only if that value is the key.
+	if outcome.LostOrder != "" || t.Ordering != nil {
+		outcome.Bounds = []scenario.Bound{}
+	}
+}
+
+// survey returns nil if there is one key, and only the order of that key matters.
+func (o *Request) survey(ctx context.Context) (*comparison.Survey, error) {
+	several := len(o.Keys) > 1
+	asked := several || o.OrderedBy != ""
+	hasFields := len(o.Inputs) == 0 && !input.IsPlan(o.Path) && (o.HasKeys() || input.IsScenario(o.Path))
+	switch {
+	case several && (o.Strategies != nil || o.Sweeps != nil):
+		return nil, exit.Usagef("several keys are compared with key hashing alone; remove --strategy and --sweep, or give one key, "+
+			"as in --key %s", words.ShellQuote(o.Keys[0]))
+	case asked && !hasFields:
+		return nil, exit.Usagef("several keys and --ordered-by need one scenario file, or one INPUT with its rates, " +
+			"as in orders.csv --rate 10000/s --consumer-rate 2500/s")
+	case hasFields && (asked || input.Spreads(o.Source.Files.Columns.Key) != ""):
+		return comparison.NewSurvey(ctx, &o.Question, o.Keys, o.OrderedBy)
+	}
+	return nil, nil
 }
 
 // treatsNoKey reports whether a strategy for hot keys has found none to treat, and so only repeats plain hashing.

@@ -40,15 +40,15 @@ func Screen(flags remedy.Flags, o *scenario.Outcome, standard bool, ofInput []re
 			return overload && r.Utilisation > 1 || standard && f.Code == finding.NoEffect
 		})
 	})
-	if !standard {
+	if !standard && !o.ComparesKeys() {
 		return d
 	}
-	if !slices.ContainsFunc(o.Results, func(r *scenario.Row) bool { return r.HotKeys != nil }) {
+	if !o.ComparesKeys() && !slices.ContainsFunc(o.Results, func(r *scenario.Row) bool { return r.HotKeys != nil }) {
 		d.Summarize("No key is hot enough, so there is nothing to salt or isolate.")
 	}
 	// Each further count or swept value lengthens the table, and takes no room from the rest.
 	const linesPerBound = 2 // its row, and the heading of its count
-	limit := layout.ScreenLines + max(0, len(o.Results)-len(o.Scenario.Strategies)) + linesPerBound*(len(o.Bounds)-1)
+	limit := layout.ScreenLines + max(0, len(o.Results)-len(o.Scenario.Strategies)) + linesPerBound*max(0, len(o.Bounds)-1)
 	const next = "Next: add -o comparison.png for the figure, or --verbose for %s."
 	d.Next = fmt.Sprintf(next, "details")
 	hidden := 0
@@ -84,6 +84,9 @@ func newSimulation(flags remedy.Flags, o *scenario.Outcome) simulation {
 	v.summarize(o)
 	v.AddTable()
 	v.ExplainTable()
+	if o.LostOrder != "" {
+		v.Note("The key itself splits every %s. Reordered counts only the records of each finished key.", comparison.Entity(o.LostOrder))
+	}
 	if o.NoSuffixes {
 		v.Note("Plain salts are left out, because these keys are not text and cannot take a suffix such as #0. " +
 			"For chosen salts, the producers then need the keyspread partitioner, which leaves the key unchanged.")
@@ -129,6 +132,14 @@ func describeViolation(b scenario.Violation) string {
 
 func (v *simulation) summarize(o *scenario.Outcome) {
 	base := o.Results[0]
+	if least := o.LeastSplit(); least != base && len(o.ByMigration()) == 1 {
+		v.Best = least
+	}
+	if v.Best != nil {
+		v.Summarize("%s.", v.Gain(v.Best))
+		v.Summarize("Of the rows within the limit of %s, that row gives up the least. It %s.",
+			units.FormatLimit(metrics.UtilisationLimit), v.Price(v.Best))
+	}
 	switch {
 	case base.Livelock:
 		v.Summarize("With %s, the group never recovers from evictions. Lower max.poll.records.", v.Name(base))
@@ -137,6 +148,7 @@ func (v *simulation) summarize(o *scenario.Outcome) {
 			p99(base, v.Latency.Name))
 	case v.OfTenants:
 		v.Summarize("With %s, the worst p99 latency of the other tenants is %s.", v.Name(base), p99(base, v.Latency.Name))
+	case v.Best != nil: // The first line has the utilisation.
 	case !base.KeepsUp():
 		v.Summarize("With %s, the busiest consumer runs at %s, so its lag grows.", v.Name(base), comparison.UtilisationOf(base))
 	default:
@@ -167,10 +179,18 @@ func (v *simulation) summarize(o *scenario.Outcome) {
 		if h.TopKey.Key.Rank() == 0 { // The number of an invented key's partition is luck.
 			which += " (" + words.Join("-", load.Topic.Reveal(), strconv.Itoa(load.Partition)) + ")"
 		}
-		v.Summarize("%s sends %s of the records on the %s.", words.Capitalise(words.TheKey(h.TopKey.Key)),
+		v.Summarize("%s sends %s of the records on the %s.", v.underBase(words.TheKey(h.TopKey.Key)),
 			units.FormatPercent(words.Fraction(h.TopKey.Records, load.Records)), which)
 	}
 	v.compare(o)
+}
+
+// underBase starts a sentence about the first row. It names that row if the lines above are about another one.
+func (v simulation) underBase(start string) string {
+	if v.Best == nil {
+		return words.Capitalise(start)
+	}
+	return "With " + v.Name(v.Results[0]) + ", " + start
 }
 
 // p99 formats a latency metric, which may be only a lower bound.
@@ -190,7 +210,7 @@ func (v simulation) countVictims(r *scenario.Row) {
 	if *r.Victims == 0 {
 		victims = "no other tenant"
 	}
-	v.Summarize("The load of %s delays %s.", noisy, victims)
+	v.Summarize("%s of %s delays %s.", v.underBase("the load"), noisy, victims)
 }
 
 // compare says what the other rows gain over the first.
@@ -208,7 +228,7 @@ func (v *simulation) compare(o *scenario.Outcome) {
 	}
 	if len(v.Results) == 1 {
 		if base.SplitShare > 0 {
-			v.Summarize("That %s.", v.Price(base))
+			v.Summarize("This routing %s.", v.Price(base))
 		}
 		return
 	}
@@ -216,13 +236,10 @@ func (v *simulation) compare(o *scenario.Outcome) {
 	switch least := o.LeastSplit(); {
 	case least == base:
 		v.Summarize("That is within the limit of %s, and no other row within it gives up less.", limit)
-	case least != nil:
-		v.Best = least
-		v.Summarize("Of the rows within the limit of %s, %s gives up the least, and runs at %s. It %s.",
-			limit, v.Name(least), comparison.UtilisationOf(least), v.Price(least))
+	case least != nil: // The first lines have stated that row.
 	case v.OfTenants: // A protection leaves the noisy tenant's consumer overloaded.
 	default:
-		v.Summarize("No row is within the limit of %s. %s", limit, v.wayOut(o.Options()))
+		v.Summarize("No %s is within the limit of %s. %s", rowNoun(o), limit, v.wayOut(o))
 	}
 	if !v.WithTenants || *base.Victims == 0 {
 		return
@@ -246,16 +263,26 @@ func (v *simulation) compare(o *scenario.Outcome) {
 	v.Summarize("With %s, %s.%s", v.Name(v.Protection), delayed, price)
 }
 
+func rowNoun(o *scenario.Outcome) string {
+	if o.ComparesKeys() {
+		return "key"
+	}
+	return "row"
+}
+
 // wayOut follows the news that no row is within the limit.
-func (v simulation) wayOut(options []*scenario.Row) string {
-	const next = "To size the topic and the group, use keyspread plan."
-	options = slices.DeleteFunc(options, func(r *scenario.Row) bool { return r.HoldsBack() > 0 })
+func (v simulation) wayOut(o *scenario.Outcome) string {
+	next := "To size the topic and the group, use keyspread plan."
+	options := slices.DeleteFunc(o.Options(), func(r *scenario.Row) bool { return r.HoldsBack() > 0 })
 	if len(options) == 0 {
 		return next
 	}
 	lowest := slices.MinFunc(options, func(a, b *scenario.Row) int { return cmp.Compare(a.Utilisation, b.Utilisation) })
 	if even := lowest.Bound.EvenUtilisation; even > metrics.UtilisationLimit {
 		return fmt.Sprintf("Perfectly even load would be %s. %s", units.FormatUtilisation(even, metrics.UtilisationLimit), next)
+	}
+	if o.ComparesKeys() {
+		next = cmp.Or(comparison.FinerKey(o), next)
 	}
 	return fmt.Sprintf("The lowest is %s, at %s. %s", v.Name(lowest), comparison.UtilisationOf(lowest), next)
 }
@@ -269,7 +296,7 @@ func (v *simulation) delivery() {
 	}
 	t := v.Table("")
 	for _, r := range v.Results {
-		row := reports.Row{cell.Text("strategy", v.Name(r))}
+		row := reports.Row{cell.Text(v.Subject, v.Name(r))}
 		for _, name := range []string{"committedLagMax", "duplicateRecords", "lostRecords"} {
 			m, _ := metrics.Lookup(name)
 			row = append(row, v.BriefCell(m, r))
@@ -299,7 +326,7 @@ func (v simulation) allMetrics(name string) {
 	for _, m := range metrics.Table {
 		row := reports.Row{cell.Text("metric", m.Label)}
 		for i, r := range v.Results {
-			row = append(row, comparison.MetricCell(fmt.Sprintf("%d. %s", i+1, r.Strategy), m, r))
+			row = append(row, comparison.MetricCell(fmt.Sprintf("%d. %s", i+1, cmp.Or(r.Key, r.Strategy)), m, r))
 		}
 		if slices.ContainsFunc(row[1:], func(c reports.Cell) bool { return c.Value != nil }) {
 			t.Add(row...)
@@ -333,7 +360,7 @@ func (v simulation) changes() {
 	t := v.Table(title)
 	for _, r := range v.Results {
 		for _, c := range r.Changes {
-			t.Add(cell.Text("strategy", v.Name(r)), cell.Seconds("at", c.AtSeconds),
+			t.Add(cell.Text(v.Subject, v.Name(r)), cell.Seconds("at", c.AtSeconds),
 				cell.Seconds("producers switch", c.EffectiveSeconds).If(c.EffectiveSeconds > c.AtSeconds),
 				cell.Count("partitions", c.Partitions).If(c.Partitions > 0),
 				cell.Count("consumers", c.Consumers).If(c.Consumers > 0), cell.Count("backlog", c.Backlog),
@@ -344,10 +371,10 @@ func (v simulation) changes() {
 }
 
 func (v simulation) keys() {
-	t := v.VerboseTable("The most reordered " + v.Entity + " of each strategy")
+	t := v.VerboseTable("The most reordered " + v.Entity + " of each row")
 	for _, r := range v.Results {
 		for _, k := range layout.First(r.WorstKeys, 1) {
-			t.Add(cell.Text("strategy", v.Name(r)), cell.Text(v.Entity, words.NameInCell(k.Key)),
+			t.Add(cell.Text("row", v.Name(r)), cell.Text(v.Entity, words.NameInCell(k.Key)),
 				cell.Share("reordered", words.Fraction(k.Reordered, k.Records)),
 				cell.Count("partitions", k.FanOut), cell.Count("resequencer buffer", k.ResequencerMax))
 		}

@@ -13,7 +13,7 @@ import (
 const BoundName = "best with order kept"
 
 // AnyKeyMeaning explains the mark of a router that decides at run time.
-const AnyKeyMeaning = "* That much was split in this run, but any key may be."
+const AnyKeyMeaning = "* This run split that much, but any key can be split."
 
 // Backlogs are adverbials for the moment of a switch.
 var Backlogs = map[metrics.Backlog]string{

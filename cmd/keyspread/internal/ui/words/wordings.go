@@ -133,12 +133,11 @@ var wordings = Table{
 		},
 	},
 	finding.TimeBucket: {
-		Risk: "The key's time bucket of {{duration .Duration}} {{if eq .Severity 1}}hides its hot spots, because these " +
-			"figures are the average of all buckets{{else}}only moves a hot spot: within one bucket, a hot key is still " +
-			"on one partition{{end}}.",
-		Advice: "{{if .Subject}}Read all keys with their times, and not a profile, a sample or a top list. They must fit " +
-			"the memory limit{{else if eq .Severity 1}}Use keyspread plan, which finds the worst window{{else}}To spread " +
-			"a hot key, add a field that varies, such as {order%8}{{end}}.",
+		Risk: "A time bucket of {{duration .Duration}} {{if eq .Severity 1}}hides the hot spots of the key, because these " +
+			"figures are the average of all buckets{{else}}only moves a hot spot from one partition to another{{end}}.",
+		Advice: "{{if .Subject}}Give all rows with their dates and times, in a column that is named time. A profile, a sample, " +
+			"a top list and rows beyond the memory limit lack those{{else if eq .Severity 1}}Use keyspread plan, which finds the " +
+			"worst window{{else}}To spread a hot key, add a part such as {random%16}{{end}}.",
 	},
 	finding.UnevenNullKeys: {
 		Risk: "Records without a key pile up on partition {{.Partition}}, but simulations spread them evenly. " +
