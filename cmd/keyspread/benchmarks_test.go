@@ -81,7 +81,7 @@ func TestFigureOfTheTenantsNamesSalting(t *testing.T) {
 	figure := filepath.Join(t.TempDir(), "comparison.svg")
 	shell(t, resultsDirectory, "keyspread simulate workloads/tenants.yaml -o "+figure)
 	image := readText(t, figure)
-	assert.Check(t, strings.Contains(image, `aria-label="With salted (`) && strings.Contains(image, "delayed"))
+	assert.Check(t, strings.Contains(image, `aria-label="Salting `) && strings.Contains(image, "delayed"))
 }
 
 func TestThePageOfAFunctionSaysWhatItsTimeIncludes(t *testing.T) {
