@@ -26,6 +26,9 @@ packages_with = $$($(GO) list -f '{{.Dir}}' ./... | while read -r dir; do \
 # Tests, the linker and the linter make much garbage, so this saves up to a quarter of their time.
 test test-random test-long test-nightly race race-build golden lint: export GOGC ?= 400
 
+# Tests are quick unless they are asked for more. See bench/testmode.
+test-long race fidelity record-lag results measure-dedup golden: export KEYSPREAD_LONG = 1
+
 # The race detector runs only on packages that use synchronisation. The planner's tests are mostly arithmetic, and
 # those of the command run its background simulations.
 CONCURRENT = $$($(GO) list -f '{{.ImportPath}} {{.Imports}} {{.TestImports}} {{.XTestImports}}' ./... | \
@@ -76,11 +79,11 @@ image: ## build the container image IMAGE from the binaries of make dist; needs 
 	$(DOCKER) build -f .github/Dockerfile --build-arg VERSION=$(VERSION) -t $(IMAGE):$(VERSION) dist
 
 test: ## run the quick tests, which start no server
-	$(GO_TEST) -short -timeout 20m ./...
+	$(GO_TEST) ./...
 
 test-random: ## run the quick tests with random seeds; repeat a failure with RAPID_SEED=N
-	RAPID_SEED=0 $(GO_TEST) -short -count 1 ./...
-	RAPID_SEED=0 $(GO_TEST) -count 1 -run 'TestReplaySafety' ./cmd/keyspread/internal/redrivecmd/journal -rapid.checks 2000
+	RAPID_SEED=0 $(GO_TEST) -count 1 ./...
+	RAPID_SEED=0 KEYSPREAD_LONG=1 $(GO_TEST) -count 1 -run 'TestReplaySafety' ./cmd/keyspread/internal/redrivecmd/journal -rapid.checks 2000
 
 test-long: ## run the tests that make test skips or makes smaller; needs git, Python and the servers of .ci/services
 	$(GO) test -C .ci/tools -vet=off ./...

@@ -22,6 +22,9 @@ import (
 const (
 	module   = "github.com/keyspread/keyspread/"
 	internal = "cmd/keyspread/internal/"
+
+	// The tests of this package stand for a caller's tests, and so do without package testmode.
+	likeACaller = `bench/internal/testrun.*`
 )
 
 // The patterns in these rules match whole import paths, without the module prefix.
@@ -51,18 +54,17 @@ var (
 		`github.com/itchyny/gojq`:               internal + `redrivecmd`,
 		`bench/consumer/dedup/(redis|postgres)`: internal + `redrivecmd|bench/consumer/examples/.*`,
 		`go.etcd.io/bbolt.*`:                    `bench/consumer/dedup/bolt`,
-		`bench/testmode`:                        `bench/consumer/dedup/storetest`,
 	}
 	// allowedDependencies restricts which packages of this module a package may depend on, even indirectly.
 	allowedDependencies = map[string]string{
 		`reports(/.*)?`:          `reports.*|partition|bench/(units|finding)`,
 		`bench/finding`:          `partition`,
 		`bench/traffic`:          `partition.*|salting.*|bench/(units|finding|keytemplate|internal/.*)`,
-		`bench/consumer.*`:       `bench/(consumer.*|units|testmode|internal/.*)`,
-		`bench/consumer/dedup.*`: `bench/(consumer/dedup.*|units|testmode|internal/.*)`,
+		`bench/consumer.*`:       `bench/(consumer.*|units|internal/.*)`,
+		`bench/consumer/dedup.*`: `bench/(consumer/dedup.*|units|internal/.*)`,
 	}
 	// Only tests, examples and other programs may link an embedded database, a test server or the aids for tests.
-	neverImported = `bench/consumer/dedup/bolt|bench/servertest|` + internal + `cmdtest`
+	neverImported = `bench/consumer/dedup/bolt|bench/(servertest|testmode)|` + internal + `cmdtest`
 )
 
 var compiled = map[string]*regexp.Regexp{} // by pattern
@@ -187,7 +189,7 @@ func TestNoPackageImportsAnotherFeature(t *testing.T) {
 	}
 }
 
-// Without package testmode, rapid draws a new seed in every run.
+// Without package testmode, rapid draws a new seed in every run, and the kits have their full size and start servers.
 func TestSeedsAreFixed(t *testing.T) {
 	out, err := exec.Command("go", "list", "-f", `{{.ImportPath}} {{.TestImports}} {{.XTestImports}}`, "./...").Output()
 	if err != nil {
@@ -195,9 +197,31 @@ func TestSeedsAreFixed(t *testing.T) {
 	}
 	for line := range strings.Lines(string(out)) {
 		pkg, imports, _ := strings.Cut(line, " ")
-		if strings.Contains(imports, "pgregory.net/rapid") && !strings.Contains(imports, module+"bench/testmode") {
+		if matches(likeACaller, pkg) {
+			continue
+		}
+		if matches(`(?s).*/(rapid|servertest|storetest)\b.*`, imports) && !strings.Contains(imports, module+"bench/testmode") {
 			t.Errorf("the tests of %s must import bench/testmode", pkg)
 		}
+	}
+}
+
+// These calls would run a long test in plain go test, or let the cache answer for another seed.
+func TestTestsAskTestmode(t *testing.T) {
+	direct := regexp.MustCompile(`\b(?:testing\.Short|rapid\.(?:Make)?Check)\(`)
+	err := filepath.WalkDir(".", func(path string, _ fs.DirEntry, err error) error {
+		path = filepath.ToSlash(path)
+		if err != nil || !matches(`[a-z].*_test\.go`, path) || matches(likeACaller, path) {
+			return err
+		}
+		source, err := os.ReadFile(path)
+		if call := direct.Find(source); call != nil {
+			t.Errorf("%s calls %s); use package testmode", path, call)
+		}
+		return err
+	})
+	if err != nil {
+		t.Fatal(err)
 	}
 }
 

@@ -14,6 +14,7 @@ import (
 	"github.com/keyspread/keyspread/bench"
 	"github.com/keyspread/keyspread/bench/sim"
 	"github.com/keyspread/keyspread/bench/strategy"
+	"github.com/keyspread/keyspread/bench/testmode"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/partition/assignor"
@@ -81,7 +82,7 @@ func (d description) byDice(place func(rank int) []int) (utilisations []float64)
 
 func TestMediansAgreeWithDice(t *testing.T) {
 	descriptions := uint64(40)
-	if testing.Short() {
+	if testmode.Quick() {
 		descriptions = 3
 	}
 	for seed := range descriptions {
@@ -133,7 +134,7 @@ func TestMediansAgreeWithDice(t *testing.T) {
 
 func TestNoRoutingThatKeepsOrderBeatsTheBound(t *testing.T) {
 	descriptions := uint64(25)
-	if testing.Short() {
+	if testmode.Quick() {
 		descriptions = 2
 	}
 	for seed := range descriptions {

@@ -232,7 +232,7 @@ func (c *score) add(s *skewed, routes [][]int, drifted, strongly [][]float64) {
 func TestChosenSaltsAreNearTheBound(t *testing.T) {
 	testmode.Sequential(t)
 	topics := 100
-	if testing.Short() {
+	if testmode.Quick() {
 		topics = 20
 	}
 	random := rand.New(rand.NewPCG(testmode.Seed(t), 0))

@@ -8,6 +8,7 @@ import (
 	"gotest.tools/v3/assert"
 	"pgregory.net/rapid"
 
+	"github.com/keyspread/keyspread/bench/testmode"
 	"github.com/keyspread/keyspread/partition"
 )
 
@@ -118,7 +119,7 @@ func TestBadEncodingNames(t *testing.T) {
 }
 
 func TestEncodingRoundTrip(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	testmode.Check(t, func(t *rapid.T) {
 		name := rapid.SampledFrom([]string{"raw", "json", "int32", "int64", "uuid-binary", "avro-string:7", "hex", "base64"}).Draw(t, "encoding")
 		e, err := partition.ParseKeyEncoding(name)
 		if err != nil {

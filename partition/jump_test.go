@@ -10,7 +10,7 @@ import (
 	"gonum.org/v1/gonum/floats/scalar"
 	"pgregory.net/rapid"
 
-	_ "github.com/keyspread/keyspread/bench/testmode"
+	"github.com/keyspread/keyspread/bench/testmode"
 )
 
 // TestJumpVectors uses values from an independent implementation of the published algorithm.
@@ -88,7 +88,7 @@ func TestMovement(t *testing.T) {
 
 // TestMonotone checks that no key moves between two partitions that survive a resize.
 func TestMonotone(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	testmode.Check(t, func(t *rapid.T) {
 		c := Jump()
 		n, m := rapid.IntRange(1, 60).Draw(t, "from"), rapid.IntRange(1, 60).Draw(t, "to")
 		for _, h := range rapid.SliceOfN(rapid.Uint32(), 50, 50).Draw(t, "hashes") {
@@ -107,7 +107,7 @@ func TestMonotone(t *testing.T) {
 // about 1e-6).
 func TestShares(t *testing.T) {
 	counts := []int{1, 2, 6, 12, 100}
-	if testing.Short() {
+	if testmode.Quick() {
 		counts = []int{12}
 	}
 	for _, c := range []*Client{Jump(), client(t, "java")} {

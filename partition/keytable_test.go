@@ -9,6 +9,7 @@ import (
 	"gotest.tools/v3/assert"
 	"pgregory.net/rapid"
 
+	"github.com/keyspread/keyspread/bench/testmode"
 	"github.com/keyspread/keyspread/partition"
 )
 
@@ -196,7 +197,7 @@ func TestWithRecords(t *testing.T) {
 
 // TestDigests checks that Digests agrees with Client.Place for every client.
 func TestDigests(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	testmode.Check(t, func(t *rapid.T) {
 		texts := rapid.SliceOfDistinct(rapid.String(), func(s string) string { return s }).Draw(t, "texts")
 		var table partition.KeyTable
 		for _, text := range texts {

@@ -11,6 +11,8 @@ import (
 	_ "unsafe"
 
 	"pgregory.net/rapid"
+
+	"github.com/keyspread/keyspread/bench/testmode"
 )
 
 // textbookMurmur2 is an unoptimised reference implementation.
@@ -130,7 +132,7 @@ func TestMurmur2BatchSizes(t *testing.T) {
 }
 
 func TestMurmur2BatchProperty(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	testmode.Check(t, func(t *rapid.T) {
 		keys := rapid.SliceOfN(rapid.SliceOfN(rapid.Byte(), 0, 40), 0, 9).Draw(t, "keys")
 		checkBatch(t, keys)
 	})
@@ -267,7 +269,7 @@ func TestMurmur2Scalar(t *testing.T) {
 }
 
 func TestMurmur2TableProperty(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	testmode.Check(t, func(t *rapid.T) {
 		length := rapid.IntRange(0, rapid.SampledFrom([]int{5, 20, 40, 300}).Draw(t, "longest"))
 		lengths := rapid.SliceOfN(length, 0, 40).Draw(t, "lengths")
 		random := rand.New(rand.NewPCG(rapid.Uint64().Draw(t, "seed"), 0))

@@ -11,6 +11,8 @@ import (
 
 	"gonum.org/v1/gonum/floats/scalar"
 	"pgregory.net/rapid"
+
+	"github.com/keyspread/keyspread/bench/testmode"
 )
 
 // An edgeKey has a hash at an int32 boundary, where reductions differ. These keys were found by
@@ -217,7 +219,7 @@ func TestAbsBeforeEqualsAbsAfter(t *testing.T) {
 			}
 		}
 	}
-	rapid.Check(t, func(t *rapid.T) {
+	testmode.Check(t, func(t *rapid.T) {
 		if err := check(drawHash(t), drawCount(t)); err != nil {
 			t.Fatal(err)
 		}
@@ -225,7 +227,7 @@ func TestAbsBeforeEqualsAbsAfter(t *testing.T) {
 }
 
 func TestMaskEqualsUnsignedForPowersOfTwo(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	testmode.Check(t, func(t *rapid.T) {
 		h := drawHash(t)
 		for n := int32(1); n > 0; n <<= 1 {
 			if a, b := mask.Reduce32(h, n), unsigned.Reduce32(h, n); a != b {
@@ -238,7 +240,7 @@ func TestMaskEqualsUnsignedForPowersOfTwo(t *testing.T) {
 // TestReductionsByDefinition compares each reduction with its formula in 64-bit arithmetic.
 func TestReductionsByDefinition(t *testing.T) {
 	abs := func(i int64) int64 { return max(i, -i) }
-	rapid.Check(t, func(t *rapid.T) {
+	testmode.Check(t, func(t *rapid.T) {
 		h, n := drawHash(t), drawCount(t)
 		i, u, wide := int64(int32(h)), int64(h), int64(n)
 		spring := abs(i) % wide
@@ -263,7 +265,7 @@ func TestReductionsByDefinition(t *testing.T) {
 }
 
 func TestPlacementsAreInRange(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	testmode.Check(t, func(t *rapid.T) {
 		n := drawCount(t)
 		word := rapid.OneOf(rapid.SampledFrom([]uint64{0, 1, math.MaxInt64, 1 << 63, math.MaxUint64}), rapid.Uint64())
 		hi, lo := word.Draw(t, "hi"), word.Draw(t, "lo")

@@ -9,6 +9,7 @@ import (
 	"gonum.org/v1/gonum/floats/scalar"
 	"pgregory.net/rapid"
 
+	"github.com/keyspread/keyspread/bench/testmode"
 	"github.com/keyspread/keyspread/partition"
 )
 
@@ -59,7 +60,7 @@ func TestChurnTheory(t *testing.T) {
 // TestChurnTheoryBruteForce checks Expected and CleanSplit by enumerating all residues.
 func TestChurnTheoryBruteForce(t *testing.T) {
 	largest := 60
-	if testing.Short() {
+	if testmode.Quick() {
 		largest = 24
 	}
 	for n := 1; n <= largest; n++ {
@@ -94,7 +95,7 @@ func TestChurnTheoryBruteForce(t *testing.T) {
 // hash.
 func TestExpectedOfReductions(t *testing.T) {
 	oldCounts := []int{1, 2, 5, 6, 8, 12, 16, 50, 64}
-	if testing.Short() {
+	if testmode.Quick() {
 		oldCounts = []int{6}
 	}
 	const step = 200_003 // prime spacing between sampled hashes
@@ -287,7 +288,7 @@ func TestCleanSplitBetweenClients(t *testing.T) {
 // reductions, it equals the optimum only if one count divides the other.
 func TestExpectedBounds(t *testing.T) {
 	clients := partition.Clients()
-	rapid.Check(t, func(rt *rapid.T) {
+	testmode.Check(t, func(rt *rapid.T) {
 		c := rapid.SampledFrom(clients).Draw(rt, "client")
 		if c.IgnoresKey() {
 			return

@@ -11,6 +11,8 @@ import (
 	"gonum.org/v1/gonum/stat/distuv"
 	"gotest.tools/v3/assert"
 	"pgregory.net/rapid"
+
+	"github.com/keyspread/keyspread/bench/testmode"
 )
 
 func table(t testing.TB, keys ...string) *KeyTable {
@@ -362,7 +364,7 @@ func routers(t testing.TB) map[string]Builder {
 func TestRoutingDoesNotDependOnBatches(t *testing.T) {
 	keys := table(t, "", "user-1042", "user-8831", "user-2207")
 	for name, builder := range routers(t) {
-		t.Run(name, rapid.MakeCheck(func(t *rapid.T) {
+		t.Run(name, testmode.MakeCheck(func(t *rapid.T) {
 			n := rapid.IntRange(1, 9).Draw(t, "partitions")
 			b := &Batch{Slice: rapid.Int64Range(0, 5).Draw(t, "slice")}
 			for now := int64(0); len(b.Time) < 200; {

@@ -17,6 +17,8 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"gotest.tools/v3/assert"
 	"pgregory.net/rapid"
+
+	"github.com/keyspread/keyspread/bench/testmode"
 )
 
 func TestDivisor(t *testing.T) {
@@ -73,7 +75,7 @@ func TestDividend(t *testing.T) {
 
 // TestCommonMultiples checks that each count is assigned to exactly one valid multiple.
 func TestCommonMultiples(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	testmode.Check(t, func(t *rapid.T) {
 		counts := rapid.SliceOfN(rapid.OneOf(rapid.IntRange(1, 50), rapid.IntRange(1, 3000)), 1, 300).Draw(t, "counts")
 		limit := rapid.IntRange(1, 4000).Draw(t, "limit")
 		var covered []int
@@ -131,7 +133,7 @@ func weighted(t testing.TB, random *rand.Rand, keys int, records func() int64) *
 // several blocks ("many").
 func TestSweep(t *testing.T) {
 	largest := 500
-	if testing.Short() {
+	if testmode.Quick() {
 		largest = 30
 	}
 	random := rand.New(rand.NewPCG(3, 3))
@@ -143,7 +145,7 @@ func TestSweep(t *testing.T) {
 		counts := upTo(largest)
 		if name == "many" {
 			counts = []int{1, 7, 12, 997, 1000, 2999}
-			if !testing.Short() {
+			if !testmode.Quick() {
 				counts = append(upTo(20), 997, 1000, 2999)
 			}
 		}
@@ -207,7 +209,7 @@ func checkSweep(t *testing.T, table *KeyTable, c *Client, counts []int) {
 // TestSweepCounts covers duplicate counts, very large counts and empty tables.
 func TestSweepCounts(t *testing.T) {
 	huge := 3_000_000
-	if testing.Short() {
+	if testmode.Quick() {
 		huge = 100_000
 	}
 	random := rand.New(rand.NewPCG(3, 4))

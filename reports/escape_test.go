@@ -9,7 +9,7 @@ import (
 
 	"pgregory.net/rapid"
 
-	_ "github.com/keyspread/keyspread/bench/testmode"
+	"github.com/keyspread/keyspread/bench/testmode"
 )
 
 func TestEscapeText(t *testing.T) {
@@ -103,7 +103,7 @@ func hostile() *rapid.Generator[string] {
 }
 
 func TestEscapeTextIsInjective(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	testmode.Check(t, func(t *rapid.T) {
 		s := hostile().Draw(t, "s")
 		if got := unescape(EscapeText(s)); got != s {
 			t.Fatalf("%+q is shown as %s, which reads as %+q", s, EscapeText(s), got)

@@ -6,7 +6,7 @@ import (
 
 	"pgregory.net/rapid"
 
-	_ "github.com/keyspread/keyspread/bench/testmode"
+	"github.com/keyspread/keyspread/bench/testmode"
 	"github.com/keyspread/keyspread/salting"
 )
 
@@ -66,7 +66,7 @@ var pieces = []string{"#", "##", "0", "1", "7", "10", "2147483647", "2147483648"
 // Both round trips must be lossless: encoding then decoding a key, and decoding then encoding
 // arbitrary bytes.
 func TestCodecIsBijective(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	testmode.Check(t, func(t *rapid.T) {
 		c := salting.Codec{Separator: rapid.SampledFrom([]byte{0, '#', '/', 0xff}).Draw(t, "separator")}
 		key := bytes.Join(rapid.SliceOfN(rapid.Map(rapid.SampledFrom(pieces), func(s string) []byte { return []byte(s) }),
 			0, 6).Draw(t, "key"), nil)

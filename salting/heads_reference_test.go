@@ -4,6 +4,7 @@ import (
 	"math"
 	"testing"
 
+	"github.com/keyspread/keyspread/bench/testmode"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/salting"
 	"github.com/keyspread/keyspread/salting/internal/sketch"
@@ -65,7 +66,7 @@ func TestHeadReferenceRuns(t *testing.T) {
 		{2, 50, 12, 49, maxState{20577, 1601}, maxState{20002, 2176}},
 		{2, 100, 17, 97, maxState{10383, 1801}, maxState{10001, 3264}},
 	} {
-		if testing.Short() && (row.z != 1 || row.n != 50) {
+		if testmode.Quick() && (row.z != 1 || row.n != 50) {
 			continue
 		}
 		stream, rates := reference(row.z), zipfRates(row.z)
@@ -141,7 +142,7 @@ func TestDetectedHeads(t *testing.T) {
 		{1.4, 100, maxState{10002, 15327}, maxState{11508, 11204}, 1.5},
 		{2, 100, maxState{10001, 3264}, maxState{10383, 1801}, 1.65},
 	} {
-		if testing.Short() && row.n != 50 {
+		if testmode.Quick() && row.n != 50 {
 			continue
 		}
 		stream := reference(row.z)
@@ -164,9 +165,7 @@ func TestDetectedHeads(t *testing.T) {
 // tracked key passes that test, so all keys are spread over all partitions. Heads avoids this by
 // using more counters and not adding the error.
 func TestAddedErrorCausesFalseHeadKeys(t *testing.T) {
-	if testing.Short() {
-		t.Skip("runs in make test-long")
-	}
+	testmode.SkipUnlessLong(t)
 	const n, sources = 50, 5
 	stream, keys := reference(1), referenceKeys(t, 10_000)
 	_, shuffled := routeReference(t, partition.NewRoundRobin(), keys, stream, n)

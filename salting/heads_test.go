@@ -11,6 +11,7 @@ import (
 	"gotest.tools/v3/assert"
 	"pgregory.net/rapid"
 
+	"github.com/keyspread/keyspread/bench/testmode"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/salting"
 )
@@ -88,7 +89,7 @@ func TestHeadsErrors(t *testing.T) {
 
 // The tracker must match a full scan while random counts increase.
 func TestMinTracker(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	testmode.Check(t, func(t *rapid.T) {
 		n := rapid.IntRange(1, 9).Draw(t, "partitions")
 		counts := make([]int64, n)
 		for i := range counts {

@@ -9,6 +9,7 @@ import (
 	"gotest.tools/v3/assert"
 	"pgregory.net/rapid"
 
+	"github.com/keyspread/keyspread/bench/testmode"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/salting"
 	"github.com/keyspread/keyspread/salting/hotkeys"
@@ -82,7 +83,7 @@ func compositions(c *partition.Client, hot hotkeys.Source) map[string]partition.
 func TestBatchesAndSplits(t *testing.T) {
 	keys := users(t, 40)
 	c := client(t, "librdkafka")
-	rapid.Check(t, func(t *rapid.T) {
+	testmode.Check(t, func(t *rapid.T) {
 		source, err := hotkeys.Top(rates(t), 3)
 		if err != nil {
 			t.Fatal(err)

@@ -14,6 +14,7 @@ import (
 	"github.com/twmb/murmur3"
 	"gonum.org/v1/gonum/floats/scalar"
 
+	"github.com/keyspread/keyspread/bench/testmode"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/salting"
 )
@@ -193,7 +194,7 @@ func TestReferenceRuns(t *testing.T) {
 			[]maxState{{314472, 1382}, {303516, 1355}, {303439, 1396}, {303432, 1432}},
 		},
 	} {
-		if testing.Short() && run.z != 1 {
+		if testmode.Quick() && run.z != 1 {
 			continue
 		}
 		stream := reference(run.z)
@@ -278,9 +279,7 @@ func lognormalStream(mu, sigma float64) (stream []int32, keys int) {
 }
 
 func TestLognormalReferenceRuns(t *testing.T) {
-	if testing.Short() {
-		t.Skip("runs in make test-long")
-	}
+	testmode.SkipUnlessLong(t)
 	for _, run := range []struct {
 		name      string
 		mu, sigma float64

@@ -11,6 +11,7 @@ import (
 	"gotest.tools/v3/assert"
 	"pgregory.net/rapid"
 
+	"github.com/keyspread/keyspread/bench/testmode"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/salting"
 	"github.com/keyspread/keyspread/salting/hotkeys"
@@ -485,7 +486,7 @@ func stream(t *rapid.T) *partition.Batch {
 func TestHotKeysChangeWithinBatch(t *testing.T) {
 	keys := users(t, 40)
 	java := client(t, "java")
-	rapid.Check(t, func(t *rapid.T) {
+	testmode.Check(t, func(t *rapid.T) {
 		source, err := hotkeys.AboveRate(rates(t), 9)
 		if err != nil {
 			t.Fatal(err)

@@ -10,6 +10,7 @@ import (
 	"gotest.tools/v3/assert"
 	"pgregory.net/rapid"
 
+	"github.com/keyspread/keyspread/bench/testmode"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/salting"
 	"github.com/keyspread/keyspread/salting/hotkeys"
@@ -69,7 +70,7 @@ func TestSeparateTopicSubRoutersAreIndependent(t *testing.T) {
 	keys := users(t, 40)
 	two := salting.TwoChoices{Client: client(t, "java"), Unkeyed: javaUnkeyed, Seed: 3}.Builder()
 	key := plain(t, "java")
-	rapid.Check(t, func(t *rapid.T) {
+	testmode.Check(t, func(t *rapid.T) {
 		source, err := hotkeys.Top(rates(t), 3)
 		if err != nil {
 			t.Fatal(err)

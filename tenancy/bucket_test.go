@@ -8,7 +8,7 @@ import (
 	"gotest.tools/v3/assert"
 	"pgregory.net/rapid"
 
-	_ "github.com/keyspread/keyspread/bench/testmode"
+	"github.com/keyspread/keyspread/bench/testmode"
 )
 
 // TestBucket checks reference decisions (1 means admitted) for steady and bursty arrivals.
@@ -63,7 +63,7 @@ func (b *tokenBucket) take(now, units int64) bool {
 // TestBucketIsTokenBucket compares Bucket with the textbook version and checks the bound burst +
 // rate·t.
 func TestBucketIsTokenBucket(t *testing.T) {
-	rapid.Check(t, func(r *rapid.T) {
+	testmode.Check(t, func(r *rapid.T) {
 		q := Quota{rapid.Int64Range(1, 1_000_003).Draw(r, "rate"), rapid.Int64Range(1, 1000).Draw(r, "burst")}
 		b, want := NewBucket(q), &tokenBucket{q, big.NewRat(q.Burst, 1), 0}
 		now, taken := int64(0), int64(0)
@@ -86,7 +86,7 @@ func TestBucketIsTokenBucket(t *testing.T) {
 
 // TestBucketWaits checks that records are admitted in order and as early as possible.
 func TestBucketWaits(t *testing.T) {
-	rapid.Check(t, func(r *rapid.T) {
+	testmode.Check(t, func(r *rapid.T) {
 		q := Quota{rapid.Int64Range(1, 1_000_003).Draw(r, "rate"), rapid.Int64Range(1, 100).Draw(r, "burst")}
 		b, now, last := NewBucket(q), int64(0), int64(0)
 		for range rapid.IntRange(1, 100).Draw(r, "records") {

@@ -9,6 +9,7 @@ import (
 	"gotest.tools/v3/assert"
 	"pgregory.net/rapid"
 
+	"github.com/keyspread/keyspread/bench/testmode"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/salting"
 	"github.com/keyspread/keyspread/salting/hotkeys"
@@ -155,7 +156,7 @@ func TestSaltedWithinRange(t *testing.T) {
 // TestRoutersAgree checks that setting Owner does not change placements, and that RouteKey and
 // Fixed agree with Route.
 func TestRoutersAgree(t *testing.T) {
-	rapid.Check(t, func(rt *rapid.T) {
+	testmode.Check(t, func(rt *rapid.T) {
 		tenants := rapid.IntRange(1, 12).Draw(rt, "tenants")
 		w := newFixture(t, rapid.IntRange(tenants, 200).Draw(rt, "keys"), tenants)
 		partitions := rapid.IntRange(4, 40).Draw(rt, "partitions")

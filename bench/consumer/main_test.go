@@ -4,6 +4,8 @@ import (
 	"flag"
 	"log"
 	"testing"
+
+	_ "github.com/keyspread/keyspread/bench/testmode"
 )
 
 // The parallel tests mostly wait, so by default more of them run at once than there are cores.

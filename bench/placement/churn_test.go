@@ -17,7 +17,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/placement"
-	_ "github.com/keyspread/keyspread/bench/testmode"
+	"github.com/keyspread/keyspread/bench/testmode"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
 )
@@ -105,9 +105,7 @@ func TestChurnCounts(t *testing.T) {
 // https://github.com/karafka/karafka/issues/2804 and
 // https://github.com/apache/pulsar/issues/23603.
 func TestChurnOfUUIDs(t *testing.T) {
-	if testing.Short() {
-		t.Skip("runs in make test-long")
-	}
+	testmode.SkipUnlessLong(t)
 	random := rand.New(rand.NewPCG(1, 2))
 	keys := texts(t, 100_000, func(int) string {
 		var b [16]byte
@@ -352,7 +350,7 @@ func TestChurnConservesTotals(t *testing.T) {
 	names := []string{"java", "librdkafka", "sarama", "kafka-go", "spring-hashcode", "kinesis",
 		"flink", "unmasked-murmur2"}
 	encodings := []string{"raw", "json", "avro-string:1", "avro-string:2"}
-	rapid.Check(t, func(rt *rapid.T) {
+	testmode.Check(t, func(rt *rapid.T) {
 		source := rapid.SliceOfNDistinct(rapid.StringN(0, 12, -1), 1, 60, rapid.ID[string]).Draw(rt, "keys")
 		var keys [][]byte
 		var records []int64

@@ -16,6 +16,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/placement"
+	"github.com/keyspread/keyspread/bench/testmode"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
 )
@@ -105,7 +106,7 @@ func TestHotKey(t *testing.T) {
 
 // Loads must match placing each key individually, and no record may be lost.
 func TestSpreadAddsUp(t *testing.T) {
-	rapid.Check(t, func(rt *rapid.T) {
+	testmode.Check(t, func(rt *rapid.T) {
 		name := rapid.SampledFrom([]string{"java", "librdkafka", "sarama", "kafka-go", "spring-hashcode", "kinesis",
 			"flink", "jump"}).Draw(rt, "client")
 		n := rapid.IntRange(1, 40).Draw(rt, "partitions")

@@ -6,12 +6,13 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/keyspread/keyspread/bench/testmode"
 	"github.com/keyspread/keyspread/partition"
 )
 
 // The top keys must be ranked correctly wherever they occur in the input.
 func TestHeaviestKeys(outer *testing.T) {
-	rapid.Check(outer, func(t *rapid.T) {
+	testmode.Check(outer, func(t *rapid.T) {
 		keys := new(partition.KeyTable)
 		counts := rapid.SliceOfN(rapid.Int64Range(0, 50), 1, 100).Draw(t, "counts")
 		for i, n := range counts {

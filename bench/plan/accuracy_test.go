@@ -232,7 +232,7 @@ func TestAccuracyOfPlans(t *testing.T) {
 	outcomes := make([][]outcome, 40)
 	t.Run("workloads", func(t *testing.T) {
 		for i := range outcomes {
-			if !testmode.Nightly() && i != 18 && (i != 17 || testing.Short()) { // a list in bytes, and a trace in records
+			if !testmode.Nightly() && i != 18 && (i != 17 || testmode.Quick()) { // a list in bytes, and a trace in records
 				continue
 			}
 			t.Run(fmt.Sprint(i), func(t *testing.T) {
@@ -241,9 +241,7 @@ func TestAccuracyOfPlans(t *testing.T) {
 			})
 		}
 	})
-	if !testmode.Nightly() {
-		t.Skip("runs in make test-nightly")
-	}
+	testmode.SkipUnlessNightly(t)
 	table := "| Method | Median consumers / lower bound | Refused | Within 80% | 80% to 100% | Overloaded |\n" +
 		"|---|---:|---:|---:|---:|---:|\n"
 	for m, method := range [methods]string{

@@ -17,6 +17,7 @@ import (
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/sim"
 	"github.com/keyspread/keyspread/bench/strategy"
+	"github.com/keyspread/keyspread/bench/testmode"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/partition/deploy"
@@ -210,7 +211,7 @@ func randomDemand(t *testing.T, random *rand.Rand) (*partition.KeyTable, plan.De
 // Every feasible plan obeys its demand, and stays within its limit in a simulation.
 func TestFeasiblePlansHold(t *testing.T) {
 	demands := 30
-	if testing.Short() {
+	if testmode.Quick() {
 		demands = 4
 	}
 	for seed := range demands {

@@ -14,6 +14,7 @@ import (
 	"gotest.tools/v3/assert"
 
 	"github.com/keyspread/keyspread/bench/plan"
+	"github.com/keyspread/keyspread/bench/testmode"
 	"github.com/keyspread/keyspread/bench/traffic"
 )
 
@@ -60,7 +61,7 @@ func (f freshNames) busiest(consumers int, quantile float64) float64 {
 // is tried on a new topic, and on a topic that must grow.
 func forRandomDescriptions(t *testing.T, test func(r request, description string)) {
 	count, highestRate, mostKeys := 60, 20_000.0, 30_000.0
-	if testing.Short() {
+	if testmode.Quick() {
 		count, highestRate, mostKeys = 3, 2000, 6000
 	}
 	for seed := range count {

@@ -14,12 +14,13 @@ import (
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/sim"
 	"github.com/keyspread/keyspread/bench/strategy"
+	"github.com/keyspread/keyspread/bench/testmode"
 	"github.com/keyspread/keyspread/partition"
 )
 
 func TestPlanAndSimulationHaveTheSameMedians(t *testing.T) {
 	descriptions := uint64(15)
-	if testing.Short() {
+	if testmode.Quick() {
 		descriptions = 1
 	}
 	for seed := range descriptions {

@@ -13,6 +13,7 @@ import (
 	"gotest.tools/v3/assert"
 
 	"github.com/keyspread/keyspread/bench/plan"
+	"github.com/keyspread/keyspread/bench/testmode"
 	"github.com/keyspread/keyspread/bench/traffic"
 )
 
@@ -25,7 +26,7 @@ type request struct {
 
 // forRandomRequests runs a test on lists of keys and, in every fourth case, on a trace with bursts.
 func forRandomRequests(t *testing.T, short, long int, test func(request)) {
-	if !testing.Short() {
+	if !testmode.Quick() {
 		short = long
 	}
 	for seed := range short {

@@ -12,6 +12,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/plan"
+	"github.com/keyspread/keyspread/bench/testmode"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/partition/deploy"
@@ -40,7 +41,7 @@ func tenantKeys(t testing.TB, records ...int64) *partition.KeyTable {
 // whole quota to one partition.
 func TestAdviseTenants(t *testing.T) {
 	seeds := uint64(20)
-	if testing.Short() {
+	if testmode.Quick() {
 		seeds = 6
 	}
 	for seed := range seeds {

@@ -4,8 +4,9 @@
 // that kill or pause a server use [NewRedis] or [NewPostgres]. Servers listen only on a Unix
 // socket, and are removed even if the test binary crashes. [NewPgBouncer] puts a pooler in front of Postgres.
 //
-// Under -short these functions skip the test. Otherwise a missing server fails the test. Run
-// .ci/services to install them. If Postgres is neither in PATH nor where its usual packages put it, set
+// These functions skip a test in a quick run: under -short, and in this project's own tests unless KEYSPREAD_LONG=1 is
+// set. They never skip a benchmark. A missing server is a failure, and .ci/services installs the servers.
+// If Postgres is neither in PATH nor where its usual packages put it, set
 // KEYSPREAD_POSTGRES_PREFIX to the directory that has bin/postgres.
 // [Launch] runs any other server with the same cleanup.
 //

@@ -7,13 +7,16 @@ import (
 	"path/filepath"
 	"slices"
 	"testing"
+
+	"github.com/keyspread/keyspread/bench/internal/testrun"
 )
 
-// SkipIfShort skips a test that needs a server when -short is set.
-func SkipIfShort(tb testing.TB) {
+// skipIfQuick skips a test that needs a server if the run is a quick one. A benchmark is never skipped, because
+// -bench has asked for it.
+func skipIfQuick(tb testing.TB) {
 	tb.Helper()
-	if testing.Short() {
-		tb.Skip("runs in make test-long")
+	if _, isBenchmark := tb.(*testing.B); !isBenchmark && testrun.Quick() {
+		tb.Skip("needs a server; runs without -short, and in keyspread's own tests with KEYSPREAD_LONG=1")
 	}
 }
 
@@ -43,5 +46,5 @@ func find(program string) (string, error) {
 			return slices.Max(matches), nil
 		}
 	}
-	return "", fmt.Errorf("%s not found: run .ci/services to install it, or use go test -short", program)
+	return "", fmt.Errorf("%s not found: run .ci/services to install it", program)
 }

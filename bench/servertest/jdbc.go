@@ -7,7 +7,6 @@ import (
 	"testing"
 
 	"github.com/jackc/pgx/v5"
-	"gotest.tools/v3/assert"
 )
 
 // postgresSocket is the socket name for the default port.
@@ -18,7 +17,7 @@ const postgresSocket = ".s.PGSQL.5432"
 func JDBCURL(tb testing.TB, dsn string) string {
 	tb.Helper()
 	config, err := pgx.ParseConfig(dsn)
-	assert.NilError(tb, err)
+	must(tb, err)
 	return "jdbc:postgresql://localhost/" + config.Database + "?" + url.Values{
 		"user":          {config.User},
 		"currentSchema": {cmp.Or(config.RuntimeParams["search_path"], "public")},

@@ -16,8 +16,6 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
-	"gotest.tools/v3/assert"
-	"gotest.tools/v3/poll"
 )
 
 // KafkaOptions describes a cluster. The zero value is one broker with a plaintext listener.
@@ -148,7 +146,7 @@ func (c *Cluster) connect(tb testing.TB) {
 	tb.Helper()
 	client, err := kgo.NewClient(kgo.SeedBrokers(strings.Split(c.Addr, ",")...),
 		kgo.MetadataMinAge(10*time.Millisecond), kgo.RecordDeliveryTimeout(time.Minute))
-	assert.NilError(tb, err)
+	must(tb, err)
 	tb.Cleanup(client.Close)
 	c.Client = client
 	c.Admin = kadm.NewClient(client)
@@ -194,7 +192,7 @@ func (c *Cluster) CreateTopic(tb testing.TB, name string, partitions, replicatio
 		values[key] = &value
 	}
 	_, err := c.Admin.CreateTopic(tb.Context(), int32(partitions), int16(replication), values, name)
-	assert.NilError(tb, err)
+	must(tb, err)
 	for i, seed := range c.Client.SeedBrokers() {
 		if slices.Contains(c.killed, i+1) {
 			continue
@@ -227,10 +225,11 @@ func (c *Cluster) records(tb testing.TB, topic string) (sum int64) {
 // test after a minute.
 func Eventually(tb testing.TB, check func() error) {
 	tb.Helper()
-	poll.WaitOn(tb, func(poll.LogT) poll.Result {
-		if err := check(); err != nil {
-			return poll.Continue("%v", err)
+	deadline := time.Now().Add(time.Minute)
+	for err := check(); err != nil; err = check() {
+		if time.Now().After(deadline) {
+			tb.Fatalf("after a minute: %v", err)
 		}
-		return poll.Success()
-	}, poll.WithTimeout(time.Minute))
+		time.Sleep(100 * time.Millisecond)
+	}
 }

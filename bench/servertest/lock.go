@@ -6,15 +6,13 @@ import (
 	"os"
 	"syscall"
 	"testing"
-
-	"gotest.tools/v3/assert"
 )
 
 // lock waits until no other process has locked a directory. The lock also ends if the process dies.
 func lock(tb testing.TB, dir string) (unlock func()) {
 	tb.Helper()
 	file, err := os.Open(dir)
-	assert.NilError(tb, err)
-	assert.NilError(tb, syscall.Flock(int(file.Fd()), syscall.LOCK_EX))
+	must(tb, err)
+	must(tb, syscall.Flock(int(file.Fd()), syscall.LOCK_EX))
 	return func() { file.Close() }
 }

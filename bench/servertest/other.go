@@ -8,8 +8,8 @@ import "testing"
 type Server struct{}
 
 func unsupported(tb testing.TB) *Server {
-	SkipIfShort(tb)
-	tb.Fatal("test servers need a Unix system: use go test -short")
+	skipIfQuick(tb)
+	tb.Fatal("test servers need a Unix system")
 	return nil
 }
 

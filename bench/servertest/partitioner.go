@@ -8,8 +8,6 @@ import (
 	"path/filepath"
 	"runtime"
 	"testing"
-
-	"gotest.tools/v3/assert"
 )
 
 // PartitionerJar builds the Maven project in partition/deploy/java, and returns the path of its jar. It builds a copy
@@ -38,9 +36,9 @@ func PartitionerJar(tb testing.TB) string {
 			_, err = writer.Write(content)
 			return err
 		})
-		assert.NilError(tb, err)
+		must(tb, err)
 	}
-	assert.NilError(tb, writer.Close())
+	must(tb, writer.Close())
 
 	const maven = "mvn -B -q -U -f " + project + " package"
 	dir := install(tb, "tar -xmf -; "+maven+" || "+maven, archive.String())

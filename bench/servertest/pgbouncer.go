@@ -14,7 +14,6 @@ import (
 	"testing"
 
 	"github.com/jackc/pgx/v5"
-	"gotest.tools/v3/assert"
 )
 
 // pgBouncerConfig takes the Postgres host, the user, the search path and the directory of PgBouncer's socket.
@@ -32,32 +31,32 @@ pool_mode = transaction
 // PgBouncer does not track prepared statements, whatever its version.
 func NewPgBouncer(tb testing.TB, dsn string, settings ...string) *Server {
 	tb.Helper()
-	SkipIfShort(tb)
+	skipIfQuick(tb)
 	target, err := pgx.ParseConfig(dsn)
-	assert.NilError(tb, err)
+	must(tb, err)
 	path, err := find("pgbouncer")
-	assert.NilError(tb, err)
+	must(tb, err)
 	if tracksStatements(tb, path) {
 		settings = append([]string{"max_prepared_statements=0"}, settings...)
 	}
 	owner, err := unprivileged()
-	assert.NilError(tb, err)
+	must(tb, err)
 
 	server := new(Server)
-	assert.NilError(tb, server.prepare(owner, postgresSocket))
+	must(tb, server.prepare(owner, postgresSocket))
 	server.own(tb)
 	schema := cmp.Or(target.RuntimeParams["search_path"], "public")
 	config := fmt.Sprintf(pgBouncerConfig, target.Host, target.User, schema, server.dir) + strings.Join(settings, "\n")
 	file := filepath.Join(server.dir, "pgbouncer.ini")
-	assert.NilError(tb, os.WriteFile(file, []byte(config), 0o644))
-	assert.NilError(tb, os.Chmod(file, 0o644)) // The umask may hide the file from the owner of the process.
+	must(tb, os.WriteFile(file, []byte(config), 0o644))
+	must(tb, os.Chmod(file, 0o644)) // The umask may hide the file from the owner of the process.
 	server.address = "postgres:///postgres?" + url.Values{"host": {server.dir}, "user": {target.User}}.Encode()
 	server.program = program{
 		name: "pgbouncer", path: path, args: []string{file}, account: owner,
 		stop: syscall.SIGINT, abort: syscall.SIGKILL,
 		ready: func() error { return postgresCommand(server.address, "select 1") },
 	}
-	assert.NilError(tb, server.start())
+	must(tb, server.start())
 	return server
 }
 
@@ -66,6 +65,6 @@ func tracksStatements(tb testing.TB, path string) bool {
 	tb.Helper()
 	var major, minor int
 	_, err := fmt.Sscanf(Run(tb, exec.Command(path, "--version")), "PgBouncer %d.%d", &major, &minor)
-	assert.NilError(tb, err)
+	must(tb, err)
 	return major > 1 || minor >= 21
 }

@@ -28,7 +28,7 @@ var (
 // The server has fsync enabled for a benchmark. Tests do not wait for the disk.
 func Postgres(tb testing.TB) (dsn string) {
 	tb.Helper()
-	SkipIfShort(tb)
+	skipIfQuick(tb)
 	shared := postgresForTests
 	if _, isBenchmark := tb.(*testing.B); isBenchmark {
 		shared = postgresForBenchmarks
@@ -52,7 +52,7 @@ func Postgres(tb testing.TB) (dsn string) {
 // NewPostgres starts a server for one test, with settings such as "fsync=off".
 func NewPostgres(tb testing.TB, settings ...string) *Server {
 	tb.Helper()
-	SkipIfShort(tb)
+	skipIfQuick(tb)
 	server, err := startPostgres(settings...)
 	if err != nil {
 		tb.Fatal(err)

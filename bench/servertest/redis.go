@@ -27,7 +27,7 @@ var sharedRedis struct {
 // eviction.
 func Redis(tb testing.TB) (url string) {
 	tb.Helper()
-	SkipIfShort(tb)
+	skipIfQuick(tb)
 	s := &sharedRedis
 	s.once.Do(func() {
 		s.server, s.err = startRedis("--databases", fmt.Sprint(redisDatabases))
@@ -54,7 +54,7 @@ func Redis(tb testing.TB) (url string) {
 // "yes". Without them it is in memory only and evicts nothing.
 func NewRedis(tb testing.TB, settings ...string) *Server {
 	tb.Helper()
-	SkipIfShort(tb)
+	skipIfQuick(tb)
 	server, err := startRedis(settings...)
 	if err != nil {
 		tb.Fatal(err)

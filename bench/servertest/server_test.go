@@ -14,6 +14,8 @@ import (
 	"time"
 
 	"github.com/jackc/pgx/v5"
+
+	"github.com/keyspread/keyspread/bench/testmode"
 )
 
 func TestRedisSurvivesKill(t *testing.T) {
@@ -140,7 +142,7 @@ func TestServersEndWithTheTestBinary(t *testing.T) {
 		}
 		select {}
 	}
-	SkipIfShort(t)
+	testmode.SkipUnlessLong(t)
 	for _, end := range []string{"kill", "panic"} {
 		t.Run(end, func(t *testing.T) {
 			t.Parallel()
@@ -193,10 +195,10 @@ func TestMissingProgram(t *testing.T) {
 	}
 }
 
-// A benchmark may leave a missing server out, but a test must not.
+// A benchmark may leave a missing server out, but a test that was asked for must not.
 func TestMissingServerFailsTests(t *testing.T) {
 	command := exec.Command(os.Args[0], "-test.run=^Test(Redis|Postgres)SurvivesKill$")
-	command.Env = append(os.Environ(), "PATH="+t.TempDir(), "KEYSPREAD_POSTGRES_PREFIX="+t.TempDir())
+	command.Env = append(os.Environ(), "KEYSPREAD_LONG=1", "PATH="+t.TempDir(), "KEYSPREAD_POSTGRES_PREFIX="+t.TempDir())
 	out, _ := command.CombinedOutput()
 	for _, want := range []string{"FAIL: TestRedis", "redis-server not found", "FAIL: TestPostgres", "postgres not found"} {
 		if !strings.Contains(string(out), want) {

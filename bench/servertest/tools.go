@@ -15,7 +15,6 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
-	"gotest.tools/v3/assert"
 )
 
 //go:embed testdata/pom.xml
@@ -25,12 +24,12 @@ var pom string
 func install(tb testing.TB, script, input string) string {
 	tb.Helper()
 	cache, err := os.UserCacheDir()
-	assert.NilError(tb, err)
+	must(tb, err)
 	dir := filepath.Join(cache, "keyspread-test", fmt.Sprintf("%.8x", sha256.Sum256([]byte(script+input))))
 	if _, err := os.Stat(dir); err == nil {
 		return dir
 	}
-	assert.NilError(tb, os.MkdirAll(filepath.Dir(dir), 0o755))
+	must(tb, os.MkdirAll(filepath.Dir(dir), 0o755))
 	// Test binaries run side by side, and two Maven processes can damage the repository that they share.
 	defer lock(tb, filepath.Dir(dir))()
 	if _, err := os.Stat(dir); err == nil { // Another test binary has installed it meanwhile.
@@ -39,10 +38,10 @@ func install(tb testing.TB, script, input string) string {
 	cmd := command(tb, "sh", "-ec", script)
 	cmd.Stdin = strings.NewReader(input)
 	cmd.Dir, err = os.MkdirTemp(filepath.Dir(dir), "new")
-	assert.NilError(tb, err)
+	must(tb, err)
 	defer os.RemoveAll(cmd.Dir)
 	Run(tb, cmd)
-	assert.NilError(tb, os.Rename(cmd.Dir, dir))
+	must(tb, os.Rename(cmd.Dir, dir))
 	return dir
 }
 
@@ -89,10 +88,10 @@ func Python(tb testing.TB, args ...string) *exec.Cmd {
 	return command(tb, venv+"/bin/python", append([]string{"-B", "-X", "utf8"}, args...)...)
 }
 
-// DuckDB returns a command that runs SQL statements in a new database in memory. Under -short it skips the test.
+// DuckDB returns a command that runs SQL statements in a new database in memory. It skips a quick test.
 func DuckDB(tb testing.TB, sql string) *exec.Cmd {
 	tb.Helper()
-	SkipIfShort(tb)
+	skipIfQuick(tb)
 	venv := install(tb, "python3 -m venv .; bin/python -m pip install -q duckdb==2.0.1", "")
 	return command(tb, venv+"/bin/python", "-B", "-c", "import duckdb, sys; duckdb.execute(sys.argv[1])", sql)
 }
@@ -137,9 +136,19 @@ func (c *Cluster) Produce(tb testing.TB, client, topic string, keys []string) {
 		for i, key := range keys {
 			records[i] = &kgo.Record{Topic: topic, Key: []byte(key), Value: []byte("v")}
 		}
-		assert.NilError(tb, c.Client.ProduceSync(tb.Context(), records...).FirstErr())
+		must(tb, c.Client.ProduceSync(tb.Context(), records...).FirstErr())
 	default:
 		tb.Fatalf("unknown client %q", client)
 	}
-	assert.Equal(tb, c.records(tb, topic)-before, int64(len(keys)), "records written by %s", client)
+	if written := c.records(tb, topic) - before; written != int64(len(keys)) {
+		tb.Fatalf("%s wrote %d records, want %d", client, written, len(keys))
+	}
+}
+
+// must stands in for gotest.tools/assert, which would take the flag -update away from the caller's tests.
+func must(tb testing.TB, err error) {
+	tb.Helper()
+	if err != nil {
+		tb.Fatal(err)
+	}
 }

@@ -1,15 +1,74 @@
 package testmode
 
 import (
+	"cmp"
+	"fmt"
 	"os"
 	"runtime/debug"
 	"slices"
+	"strconv"
 	"testing"
 )
 
+const (
+	longVariable    = "KEYSPREAD_LONG"
+	nightlyVariable = "KEYSPREAD_NIGHTLY"
+)
+
+// Quick reports whether a test should use its smallest input, which is the default.
+func Quick() bool { return testing.Short() || !longAskedFor() }
+
+func longAskedFor() bool { return serverTag || isOn(longVariable) || isOn(nightlyVariable) }
+
+// isOn panics for a value such as "yes", because the tests would otherwise pass without doing what was asked for.
+func isOn(variable string) bool {
+	value := os.Getenv(variable)
+	on, err := strconv.ParseBool(cmp.Or(value, "0"))
+	if err != nil {
+		panic(fmt.Sprintf("%s is %q; set %[1]s=1 or %[1]s=0", variable, value))
+	}
+	return on
+}
+
+// SkipUnlessLong skips a test at the quick size. It is for a sweep, or for a test that needs more than Go.
+func SkipUnlessLong(t testing.TB) {
+	t.Helper()
+	if Quick() {
+		t.Skip("runs with KEYSPREAD_LONG=1, as in make test-long")
+	}
+}
+
+// SkipUnlessNightly skips a test that only repeats another test at a larger size, except in the nightly run.
+func SkipUnlessNightly(t testing.TB) {
+	t.Helper()
+	if !Nightly() {
+		t.Skip("runs with KEYSPREAD_NIGHTLY=1, as in make test-nightly")
+	}
+}
+
 // Nightly reports whether a test should use its largest input. That suits a test in which more records or more random
 // cases only add precision.
-func Nightly() bool { return os.Getenv("KEYSPREAD_NIGHTLY") == "1" }
+func Nightly() bool { return !Quick() && isOn(nightlyVariable) }
+
+// BySize returns the value for the size of this run. For example, a sweep can have BySize(2, 20, 200) random cases.
+func BySize[T any](quick, long, nightly T) T {
+	switch {
+	case Quick():
+		return quick
+	case Nightly():
+		return nightly
+	default:
+		return long
+	}
+}
+
+// FirstIfQuick returns all cases of a sweep, but in a quick run only the first.
+func FirstIfQuick[T any](cases []T) []T {
+	if Quick() {
+		return cases[:1]
+	}
+	return cases
+}
 
 // Sequential skips a test under the race detector, which makes code about ten times slower. It is for a slow test that
 // has no concurrency of its own.
@@ -24,8 +83,8 @@ func Sequential(t testing.TB) {
 // goroutines as a quicker test of its package, on more data.
 func RaceNightly(t testing.TB) {
 	t.Helper()
-	if Race() && !Nightly() {
-		t.Skip("is slow under the race detector; runs with it in make test-nightly")
+	if Race() && !isOn(nightlyVariable) {
+		t.Skip("is slow under the race detector; runs with it in make race-nightly")
 	}
 }
 

@@ -78,14 +78,14 @@ func TestPoisson(t *testing.T) {
 	run := time.Duration(seconds) * time.Second
 	for _, slice := range []int64{int64(run), 1e9, 2e6} { // The shortest slice holds about two records.
 		times := arrivalsOf(baseOf(Poisson{}, rate, run), 3, int64(run), slice, 100)
-		if !fitMean(len(times), rate*run.Seconds()) || fitMean(len(times), (1+0.01*coarse)*rate*run.Seconds()) {
+		if !fitMean(len(times), rate*run.Seconds()) || fitMean(len(times), (1+0.01*coarse())*rate*run.Seconds()) {
 			t.Errorf("slices of %d ns: %d records", slice, len(times))
 		}
 		if p := dispersionP(countIn(times, run, 20*seconds)); !fits(p) {
 			t.Errorf("slices of %d ns: dispersion p = %g", slice, p)
 		}
 		const cells = 100
-		exp, control := distuv.Exponential{Rate: rate / second}, distuv.Exponential{Rate: rate / second * (1 + 0.01*coarse)}
+		exp, control := distuv.Exponential{Rate: rate / second}, distuv.Exponential{Rate: rate / second * (1 + 0.01*coarse())}
 		counts := make([]int64, cells)
 		pairs := make([]int64, 100)
 		before := 0
@@ -104,7 +104,7 @@ func TestPoisson(t *testing.T) {
 	}
 
 	times := arrivalsOf(baseOf(Poisson{}, rate, run), 3, int64(run), int64(run), 100)
-	for i := 10; i < len(times)-1; i += int(10 / coarse) {
+	for i := 10; i < len(times)-1; i += int(10 / coarse()) {
 		times[i] = (times[i-1] + times[i+1]) / 2
 	}
 	if p := dispersionP(countIn(times, run, 200*seconds)); fits(p) {
@@ -187,7 +187,7 @@ func TestBursts(t *testing.T) {
 			if whole := int64(run) / period * period; whole < int64(run) { // The last period is incomplete.
 				expected = rate * float64(whole+min(int64(run)-whole, on)*period/on) / second
 			}
-			if !fitMean(len(times), expected) || fitMean(len(times), (1+0.02*coarse)*expected) {
+			if !fitMean(len(times), expected) || fitMean(len(times), (1+0.02*coarse())*expected) {
 				t.Errorf("%v: %d records, want about %.0f", b, len(times), expected)
 			}
 			phases := make([]int64, 50)
@@ -198,7 +198,7 @@ func TestBursts(t *testing.T) {
 				phases[at%period*50/on]++
 			}
 			control := ones(50)
-			control[0], control[49] = 1+0.1*coarse, 1-0.1*coarse
+			control[0], control[49] = 1+0.1*coarse(), 1-0.1*coarse()
 			wantFit(t, fmt.Sprintf("%+v", b)+" within bursts", phases, ones(50), control)
 			if b.On == 0.2 { // These bursts are long enough for a dispersion test.
 				counts := map[int64]int64{}
@@ -247,7 +247,7 @@ func TestDiurnal(t *testing.T) {
 		slices := []int64{int64(run) / 97, int64(run) / 2}
 		for _, slice := range slices {
 			times := arrivalsOf(baseOf(d, rate, run), 6, int64(run), slice, 50)
-			if !fitMean(len(times), records) || fitMean(len(times), (1+0.01*coarse)*records) {
+			if !fitMean(len(times), records) || fitMean(len(times), (1+0.01*coarse())*records) {
 				t.Errorf("%v: %d records, want %v", d, len(times), records)
 			}
 			counts := make([]int64, parts)
@@ -258,8 +258,8 @@ func TestDiurnal(t *testing.T) {
 			for i := range weights {
 				from, to := float64(i)/parts, float64(i+1)/parts
 				weights[i] = integral(d, 0, from, to)
-				flatter[i] = integral(Diurnal{d.Amplitude - 0.03*coarse, d.Day, d.Start}, 0, from, to)
-				later[i] = integral(d, 0.01*coarse, from, to)
+				flatter[i] = integral(Diurnal{d.Amplitude - 0.03*coarse(), d.Day, d.Start}, 0, from, to)
+				later[i] = integral(d, 0.01*coarse(), from, to)
 			}
 			wantFit(t, fmt.Sprintf("%+v", d), counts, weights[:], flatter[:])
 			wantFit(t, fmt.Sprintf("%+v", d), counts, weights[:], later[:])

@@ -36,7 +36,7 @@ func TestBinomialFits(t *testing.T) {
 		cells := min(float64(c.n), 8*deviation)
 		enough := (80 + 10*math.Sqrt(2*cells)) * 1e4
 		draws := sampleSize(max(20_000, enough*(1-small)/(small*float64(c.n))))
-		shift := int(math.Ceil(coarse * deviation / 10))
+		shift := int(math.Ceil(coarse() * deviation / 10))
 		counts := make([]int64, c.n+1)
 		random := rand.NewPCG(uint64(c.n), math.Float64bits(c.p))
 		for range draws {
@@ -46,7 +46,7 @@ func TestBinomialFits(t *testing.T) {
 		// Higher counts have a negligible probability.
 		for k := range min(c.n+1, int(float64(c.n)*c.p+20*deviation)) {
 			weights[k] = exactBinomial(k, c.n, c.p)
-			control[k] = exactBinomial(k, c.n, c.p+0.01*coarse*small)
+			control[k] = exactBinomial(k, c.n, c.p+0.01*coarse()*small)
 			shifted[(k+shift)%(c.n+1)] = weights[k]
 		}
 		wantFit(t, name, counts, weights, control)
@@ -59,9 +59,9 @@ func TestBinomialFits(t *testing.T) {
 // For tiny p, binomial draws must fit a Poisson distribution, which then differs by only about p.
 func TestBinomialPoisson(t *testing.T) {
 	for _, mean := range []float64{0.01, 0.2, 0.3, 3, 3.99, 4.01, 9.9, 10.1, 25} {
-		off, draws := 1+0.01*coarse, sampleSize(max(30_000, 1.2e6/mean))
+		off, draws := 1+0.01*coarse(), sampleSize(max(30_000, 1.2e6/mean))
 		if mean < 0.1 {
-			off, draws = 1+0.03*coarse, sampleSize(10_000_000)
+			off, draws = 1+0.03*coarse(), sampleSize(10_000_000)
 		}
 		counts, weights, control := make([]int64, 100), make([]float64, 100), make([]float64, 100)
 		random := rand.NewPCG(1, 5)
@@ -88,7 +88,7 @@ func TestBinomialHuge(t *testing.T) {
 		if !scalar.EqualWithinAbs(x.total, 1, 1e-9) {
 			t.Errorf("n=%d p=%g: probabilities add up to 1 %+g", c.n, c.p, x.total-1)
 		}
-		shift := math.Max(1, coarse*x.deviation/20)
+		shift := math.Max(1, coarse()*x.deviation/20)
 		edges, weights, control := make([]float64, cells), make([]float64, cells), make([]float64, cells)
 		for i := range edges {
 			// Each cell includes its upper edge.

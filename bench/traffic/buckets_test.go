@@ -61,7 +61,7 @@ func TestBucketDraws(t *testing.T) {
 	f := bucketsOf(t, weights)
 	column := make([]int32, max(2_000_000, sampleSize(10_000_000)))
 	f.fill(column, nil, 1, 0)
-	wantFit(t, "zipf", countBy(column, len(weights)), weights, zipfWeights(t, 1+0.01*coarse, len(weights)))
+	wantFit(t, "zipf", countBy(column, len(weights)), weights, zipfWeights(t, 1+0.01*coarse(), len(weights)))
 
 	part := make([]int32, 1000)
 	if f.fill(part, nil, 1, 777); !slices.Equal(part, column[777:1777]) {

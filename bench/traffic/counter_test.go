@@ -13,6 +13,7 @@ import (
 	"gonum.org/v1/gonum/floats/scalar"
 	"gotest.tools/v3/assert"
 
+	"github.com/keyspread/keyspread/bench/testmode"
 	"github.com/keyspread/keyspread/partition"
 )
 
@@ -122,9 +123,7 @@ func TestCounterEqualHashes(t *testing.T) {
 }
 
 func TestCounterMemory(t *testing.T) {
-	if testing.Short() {
-		t.Skip("runs in make test-long")
-	}
+	testmode.SkipUnlessLong(t)
 	const limit = 90 // bytes per key
 	if got := bytesPerKey(t, 500_000); got > limit {
 		t.Errorf("%.1f bytes per key, want at most %d", got, limit)

@@ -12,6 +12,7 @@ import (
 	"gonum.org/v1/gonum/floats/scalar"
 	"gotest.tools/v3/assert"
 
+	"github.com/keyspread/keyspread/bench/testmode"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
 )
@@ -87,9 +88,7 @@ func TestRatesOfDerivedKeysAreThoseOfTheirRecords(t *testing.T) {
 }
 
 func TestManySuffixesNeedFewKeys(t *testing.T) {
-	if testing.Short() {
-		t.Skip("lists a million keys")
-	}
+	testmode.SkipUnlessLong(t) // The test lists a million keys.
 	tr := traffic.Traffic{Duration: time.Second, Rate: 5000, Users: traffic.Population{Count: 100}, Key: "{user}:{random%1000000}"}
 	keys, _, _ := sent(t, tr)
 	long := slices.DeleteFunc(slices.Clone(keys), func(key string) bool { return len(key[strings.Index(key, ":"):]) < len(":100000") })

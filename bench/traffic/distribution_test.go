@@ -12,7 +12,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/keyspread/keyspread/bench/finding"
-	_ "github.com/keyspread/keyspread/bench/testmode"
+	"github.com/keyspread/keyspread/bench/testmode"
 	"github.com/keyspread/keyspread/partition"
 )
 
@@ -139,7 +139,7 @@ func drawDistribution(t *rapid.T) Distribution {
 }
 
 func TestDistributionRoundTrip(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	testmode.Check(t, func(t *rapid.T) {
 		want := KeySpace{
 			Distribution: drawDistribution(t),
 			KeyCount:     rapid.IntRange(1, partition.MaxKeys).Draw(t, "n"),

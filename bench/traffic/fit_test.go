@@ -14,15 +14,10 @@ import (
 const alpha = 1e-6
 
 // coarse multiplies the errors that the tests of the samplers must detect. Their comments give the nightly errors.
-var coarse = func() float64 {
-	if testmode.Nightly() {
-		return 1
-	}
-	return 3
-}()
+func coarse() float64 { return testmode.BySize(3.0, 3, 1) }
 
 // sampleSize reduces a nightly sample. An error that is three times as large needs a ninth of the draws.
-func sampleSize(nightly float64) int { return int(nightly / (coarse * coarse)) }
+func sampleSize(nightly float64) int { return int(nightly / (coarse() * coarse())) }
 
 // chiSquareP returns the p-value of a chi-square goodness-of-fit test. It pools adjacent cells
 // until each expects at least 5 draws.

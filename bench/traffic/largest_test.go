@@ -5,10 +5,12 @@ import (
 	"testing"
 
 	"pgregory.net/rapid"
+
+	"github.com/keyspread/keyspread/bench/testmode"
 )
 
 func TestLargest(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	testmode.Check(t, func(t *rapid.T) {
 		weights := rapid.SliceOf(rapid.IntRange(0, 9)).Draw(t, "weights")
 		k := rapid.IntRange(0, 8).Draw(t, "k")
 		var want []int

@@ -9,6 +9,8 @@ import (
 
 	"gonum.org/v1/gonum/floats/scalar"
 	"pgregory.net/rapid"
+
+	"github.com/keyspread/keyspread/bench/testmode"
 )
 
 func drawMultinomial(t testing.TB, weights []float64, records int64, seed uint64) []int64 {
@@ -130,7 +132,7 @@ func TestMultinomialDeterministic(t *testing.T) {
 
 // TestCountInvariants checks multinomial and apportion with arbitrary weights.
 func TestCountInvariants(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	testmode.Check(t, func(t *rapid.T) {
 		n := rapid.IntRange(1, 2*blockSize+10).Draw(t, "n")
 		records := rapid.Int64Range(0, maxRecords).Draw(t, "records") >> rapid.IntRange(0, 52).Draw(t, "shift")
 		exponent := rapid.Float64Range(0, 60).Draw(t, "exponent")

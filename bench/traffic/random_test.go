@@ -37,9 +37,9 @@ func drawCounts(s *aliasTable, random rand.Source, n, draws int) []int64 {
 func TestAliasFitsZipf(t *testing.T) {
 	for _, s := range oracleExponents {
 		for _, n := range []int{50, 5000} {
-			draws, off := sampleSize(1_500_000), 1+0.01*coarse
+			draws, off := sampleSize(1_500_000), 1+0.01*coarse()
 			if s < 0.9 {
-				off = 1 + 0.02*coarse // Mild skew is less sensitive to the exponent.
+				off = 1 + 0.02*coarse() // Mild skew is less sensitive to the exponent.
 			}
 			if n > 50 {
 				draws = sampleSize(800_000) // enough samples to detect an off-by-one rank
@@ -201,7 +201,7 @@ func cellProbabilities(n int, quantile, cdf func(float64) float64) []float64 {
 func TestZigguratFits(t *testing.T) {
 	const n = 500
 	draws := sampleSize(3_500_000)
-	exp, controlExp := distuv.Exponential{Rate: 1}, distuv.Exponential{Rate: 1 + 0.01*coarse}
+	exp, controlExp := distuv.Exponential{Rate: 1}, distuv.Exponential{Rate: 1 + 0.01*coarse()}
 	wantFit(t, "exponential", equalCells(n, draws, exp.CDF, exponential), ones(n),
 		cellProbabilities(n, exp.Quantile, controlExp.CDF))
 
@@ -213,6 +213,6 @@ func TestZigguratFits(t *testing.T) {
 	}
 	weights := []float64{exp.CDF(7), exp.CDF(8) - exp.CDF(7), exp.CDF(9) - exp.CDF(8), exp.CDF(10) - exp.CDF(9), exp.Survival(10)}
 	control := slices.Clone(weights)
-	control[2] *= 1 + 0.5*coarse // Perturb the first cell that lies wholly in the tail.
+	control[2] *= 1 + 0.5*coarse() // Perturb the first cell that lies wholly in the tail.
 	wantFit(t, "tail", counts, weights, control)
 }

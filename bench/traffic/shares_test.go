@@ -14,6 +14,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/bench/testmode"
 	"github.com/keyspread/keyspread/partition"
 )
 
@@ -56,7 +57,7 @@ func TestDescribedShares(t *testing.T) {
 
 // Whatever is stated, the result has the shares or the error is about them.
 func TestDescribedSharesHoldOrFail(t *testing.T) {
-	rapid.Check(t, func(r *rapid.T) {
+	testmode.Check(t, func(r *rapid.T) {
 		share := rapid.Float64Range(0.001, 0.999)
 		space := KeySpace{
 			KeyCount: rapid.IntRange(2, 3000).Draw(r, "keys"), TopKey: share.Draw(r, "top-key"), Records: DefaultRecords,

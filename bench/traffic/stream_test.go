@@ -15,6 +15,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/bench/testmode"
 	"github.com/keyspread/keyspread/partition"
 )
 
@@ -187,7 +188,7 @@ func drawTraffic(r *rapid.T) Traffic {
 
 // TestBatchSize checks that the batch size does not affect the records.
 func TestBatchSize(t *testing.T) {
-	rapid.Check(t, func(r *rapid.T) {
+	testmode.Check(t, func(r *rapid.T) {
 		traffic := drawTraffic(r)
 		seed := rapid.Uint64().Draw(r, "seed")
 		want := recordTraffic(t, traffic, seed)

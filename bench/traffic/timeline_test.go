@@ -7,6 +7,8 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"github.com/google/go-cmp/cmp/cmpopts"
 	"pgregory.net/rapid"
+
+	"github.com/keyspread/keyspread/bench/testmode"
 )
 
 type event struct{ second, records, bytes int64 }
@@ -59,7 +61,7 @@ func timelineOf(t *rapid.T, events []event) *Timeline {
 // TestTimeline checks that the narrowest valid width is chosen, regardless of how events are
 // ordered or merged.
 func TestTimeline(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	testmode.Check(t, func(t *rapid.T) {
 		events := drawEvents(t)
 		want := referenceTimeline(events)
 		if diff := cmp.Diff(want, timelineOf(t, events), cmpopts.IgnoreUnexported(Timeline{}), cmp.Comparer(slices.Equal[[]int64])); diff != "" {

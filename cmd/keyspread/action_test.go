@@ -15,6 +15,8 @@ import (
 	"github.com/goccy/go-yaml"
 	"gotest.tools/v3/assert"
 	is "gotest.tools/v3/assert/cmp"
+
+	"github.com/keyspread/keyspread/bench/testmode"
 )
 
 const actionPath = "../../.github/actions/keyspread"
@@ -70,9 +72,7 @@ type with = map[string]string
 // execute runs the script of the Action as a GitHub runner does, and checks its exit code.
 func (s actionStep) execute(t *testing.T, wantCode int) (output, summary string) {
 	t.Helper()
-	if testing.Short() {
-		t.Skip("needs bash and curl; runs in make test-long")
-	}
+	testmode.SkipUnlessLong(t) // The test needs bash and curl.
 	var action struct {
 		Inputs map[string]struct{ Default string }
 		Runs   struct {

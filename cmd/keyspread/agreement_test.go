@@ -17,6 +17,7 @@ import (
 	"github.com/keyspread/keyspread/bench"
 	"github.com/keyspread/keyspread/bench/sim"
 	"github.com/keyspread/keyspread/bench/strategy"
+	"github.com/keyspread/keyspread/bench/testmode"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/salting"
@@ -47,7 +48,7 @@ func randomKeys(t *testing.T, random *rand.Rand) (_ *partition.KeyTable, ndjson 
 // The same traffic goes through flags, YAML and the library, and through spread, check, plan and simulate.
 func TestEveryWayGivesTheSameFigures(t *testing.T) {
 	seeds := uint64(5)
-	if testing.Short() {
+	if testmode.Quick() {
 		seeds = 1
 	}
 	for seed := range seeds {

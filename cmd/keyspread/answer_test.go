@@ -15,6 +15,7 @@ import (
 	"gotest.tools/v3/assert"
 	is "gotest.tools/v3/assert/cmp"
 
+	"github.com/keyspread/keyspread/bench/testmode"
 	"github.com/keyspread/keyspread/bench/traffic"
 )
 
@@ -42,7 +43,7 @@ func randomRequest(random *rand.Rand) string {
 // Above the table, a plan says what to do, how loaded the group will be, and when to plan again.
 func TestAnswerFitsOneScreen(t *testing.T) {
 	requests := uint64(200)
-	if testing.Short() {
+	if testmode.Quick() {
 		requests = 3
 	}
 	for seed := range requests {

@@ -31,9 +31,7 @@ import (
 // To add traces, set KEYSPREAD_TRACES to a directory with a file traces.txt. Each line names a CSV file with a time
 // column, its key column, and the period to compress to one minute, as in "earthquakes.csv.gz key 168h".
 func TestBacktest(t *testing.T) {
-	if testing.Short() {
-		t.Skip("runs in make test-long")
-	}
+	testmode.SkipUnlessLong(t)
 	traces := allTraces(t)
 	scores := &scoreboard{diverted: map[int][]float64{}, totals: map[string]total{}}
 	for _, name := range slices.Sorted(maps.Keys(traces)) {
@@ -51,9 +49,7 @@ func TestBacktest(t *testing.T) {
 		})
 	}
 	t.Run("large", func(t *testing.T) {
-		if !testmode.Nightly() {
-			t.Skip("only adds scale; runs in make test-nightly")
-		}
+		testmode.SkipUnlessNightly(t)
 		c := backtestCase{T: t, halves: split(t, "50,000/s", largeTraffic()), even: 24, scores: scores}
 		c.checkOverflow(manyProducers)
 	})

@@ -17,6 +17,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench/metrics"
 	"github.com/keyspread/keyspread/bench/strategy/strategytest"
+	"github.com/keyspread/keyspread/bench/testmode"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/benchfile"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/comparecmd"
@@ -33,14 +34,14 @@ var measuredValue = regexp.MustCompile(`\s+\S+ (ns|B|allocs)/op`)
 func TestResultsPage(t *testing.T) {
 	t.Parallel()
 	pattern, flags := ".", ""
-	if testing.Short() {
+	if testmode.Quick() {
 		pattern = "'Strategy/workload=hot-user/strategy=(key-hash|overflow)'"
 		flags = " --strategy key-hash,overflow"
 	}
 	fresh := shell(t, "../..", "go test -vet=off -run '^$' -benchtime 1x ./bench -bench "+pattern)
 	fresh = measuredValue.ReplaceAllString(fresh, "")
 	byWorkload := checkAgainstSimulate(t, fresh, flags)
-	if testing.Short() {
+	if testmode.Quick() {
 		assert.Equal(t, len(byWorkload), 1)
 		t.Skip("the page needs all workloads; make test-long compares it")
 	}
@@ -74,9 +75,7 @@ func TestResultsPage(t *testing.T) {
 
 // Round robin has the lowest utilisation there, but gives up all order.
 func TestFigureOfTheTenantsNamesSalting(t *testing.T) {
-	if testing.Short() {
-		t.Skip("simulates eleven strategies; runs in make test-long")
-	}
+	testmode.SkipUnlessLong(t) // The test simulates eleven strategies.
 	t.Parallel()
 	figure := filepath.Join(t.TempDir(), "comparison.svg")
 	shell(t, resultsDirectory, "keyspread simulate workloads/tenants.yaml -o "+figure)
@@ -85,9 +84,7 @@ func TestFigureOfTheTenantsNamesSalting(t *testing.T) {
 }
 
 func TestThePageOfAFunctionSaysWhatItsTimeIncludes(t *testing.T) {
-	if testing.Short() {
-		t.Skip("builds the benchmarks of another package; runs in make test-long")
-	}
+	testmode.SkipUnlessLong(t) // The test builds the benchmarks of another package.
 	t.Parallel()
 	output := shell(t, "../..", "go test -vet=off -run '^$' -bench Mine/workload=even -benchtime 1x ./bench/strategy/strategytest")
 	d, err := comparecmd.Page(strings.NewReader(output), "the output")
@@ -257,7 +254,7 @@ func TestDocumentedBenchmarksRun(t *testing.T) {
 				found = found || pattern.MatchString(function[1])
 			}
 		}
-		if found && !testing.Short() {
+		if found && !testmode.Quick() {
 			found = readResults(t, shell(t, "../..", command+" -vet=off -run '^$' -benchtime 1x -count 1")) != nil
 		}
 		assert.Check(t, found, "%s: %s runs no benchmark", path, command)

@@ -13,6 +13,7 @@ import (
 	"gotest.tools/v3/assert"
 	is "gotest.tools/v3/assert/cmp"
 
+	"github.com/keyspread/keyspread/bench/testmode"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/comparecmd"
 )
 
@@ -52,9 +53,7 @@ type shop struct {
 }
 
 func newShop(t *testing.T) shop {
-	if testing.Short() {
-		t.Skip("needs git, and builds benchmarks; runs in make test-long")
-	}
+	testmode.SkipUnlessLong(t) // The test needs git, and builds benchmarks.
 	s := shop{t, t.TempDir()}
 	s.write("go.mod", "module example.com/shop\n\ngo 1.22\n")
 	s.write(".gitattributes", "*_test.go export-ignore\n")

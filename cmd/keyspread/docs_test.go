@@ -83,9 +83,7 @@ func TestDocumentation(t *testing.T) {
 // TestMeasuredExamples runs the commands that need the repository and the go command. Their times differ in every run, so
 // the pages keep the output of one run, and the test compares only the names of the benchmarks.
 func TestMeasuredExamples(t *testing.T) {
-	if testing.Short() {
-		t.Skip("needs git; runs in make test-long")
-	}
+	testmode.SkipUnlessLong(t) // The test needs git.
 	outputs := map[string]string{}
 	for _, path := range documents() {
 		for _, block := range measuredBlock.FindAllStringSubmatch(readText(t, path), -1) {
@@ -285,9 +283,7 @@ func TestHelp(t *testing.T) {
 		all += "$ " + path + " --help\n" + help.String() + "\n"
 		if _, examples, ok := strings.Cut(c.help, "Examples:\n"); ok {
 			t.Run(path, func(t *testing.T) {
-				if testing.Short() {
-					t.Skip("runs in make test-long")
-				}
+				testmode.SkipUnlessLong(t)
 				t.Parallel()
 				shell(t, t.TempDir(), "kcat() { echo 3 user-8831; }\n"+examples)
 			})
@@ -303,9 +299,7 @@ func TestHelp(t *testing.T) {
 }
 
 func TestBashCompletion(t *testing.T) {
-	if testing.Short() {
-		t.Skip("needs bash; runs in make test-long")
-	}
+	testmode.SkipUnlessLong(t) // The test needs bash.
 	for line, want := range map[string]string{
 		"spr": "spread", "dedup si": "size simulate", "plan k": "", "review --max-c": "--max-consumers",
 		"plan keys.csv --cons": "--consumer-rate --consumers --consumer-client",
@@ -320,9 +314,7 @@ func TestBashCompletion(t *testing.T) {
 
 // TestGuideWorkflow runs check with the action inputs of the CI guide, in a real git repository.
 func TestGuideWorkflow(t *testing.T) {
-	if testing.Short() {
-		t.Skip("needs git; runs in make test-long")
-	}
+	testmode.SkipUnlessLong(t) // The test needs git.
 	guide := readText(t, "guides/ci.md")
 	inputs := regexp.MustCompile(`files: (\S+)\s+base: (\S+)(?s:.*?)files: (\S+)\s+sample: (\S+)`)
 	steps := inputs.ReplaceAllString(inputs.FindString(guide),

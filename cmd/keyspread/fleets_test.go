@@ -13,15 +13,14 @@ import (
 	"gotest.tools/v3/assert"
 
 	"github.com/keyspread/keyspread/bench/strategy"
+	"github.com/keyspread/keyspread/bench/testmode"
 	"github.com/keyspread/keyspread/partition"
 )
 
 // TestOverflowInAnyFleet sends the worst four minutes of each trace of [TestBacktest] through the real router, at 3,000
 // records per second. The topic has 36 consumers, of which even load would need 24 at 80%. With -v it prints the scores.
 func TestOverflowInAnyFleet(t *testing.T) {
-	if testing.Short() {
-		t.Skip("runs in make test-long")
-	}
+	testmode.SkipUnlessLong(t)
 	const rate, partitions = 3000.0, 36
 	const consumerRate = rate / 0.8 / 24
 	java, err := partition.Lookup("java")

@@ -14,6 +14,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"gotest.tools/v3/assert"
 	"gotest.tools/v3/assert/cmp"
+
+	"github.com/keyspread/keyspread/bench/testmode"
 )
 
 // startMember runs a consumer that takes the given time for each batch, and returns when it has fetched.
@@ -36,9 +38,7 @@ func startMember(t *testing.T, brokers []string, group string, batch int, each t
 
 // The topic receives 600/s. Its groups process at most 100/s and 400/s, keep up, and do not run.
 func TestSeveralGroups(t *testing.T) {
-	if testing.Short() {
-		t.Skip("watches groups in real time; make test-long runs it")
-	}
+	testmode.SkipUnlessLong(t) // The test watches groups in real time.
 	t.Parallel()
 	cluster := kfake.MustCluster(kfake.SeedTopics(4, "orders"))
 	t.Cleanup(cluster.Close)

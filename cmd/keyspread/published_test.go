@@ -78,9 +78,7 @@ func (p *publishedTable) add(figure, published, ours string, command rune) {
 
 // TestPublishedResults keeps the table of bench/speed/published.md current, and the sentences around it true.
 func TestPublishedResults(t *testing.T) {
-	if testing.Short() {
-		t.Skip("simulates millions of keys; runs in make test-long")
-	}
+	testmode.SkipUnlessLong(t) // The test simulates millions of keys.
 	testmode.Sequential(t)
 	t.Parallel()
 	table := publishedTable{results: map[rune][]reproduced{}}

@@ -15,6 +15,7 @@ import (
 	"gotest.tools/v3/assert"
 
 	"github.com/keyspread/keyspread/bench/servertest"
+	"github.com/keyspread/keyspread/bench/testmode"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/formats"
 )
 
@@ -109,7 +110,7 @@ func (c queryCase) compare(t *testing.T, trace, grouped string) {
 }
 
 func TestQueryOnDuckDB(t *testing.T) {
-	servertest.SkipIfShort(t)
+	testmode.SkipUnlessLong(t)
 	for _, c := range queryCases(t) {
 		t.Run(c.name, func(t *testing.T) {
 			dir := t.TempDir()
@@ -125,7 +126,7 @@ func TestQueryOnDuckDB(t *testing.T) {
 
 // Each engine names and types the columns of an export in its own way.
 func TestExportsOfDuckDB(t *testing.T) {
-	servertest.SkipIfShort(t)
+	testmode.SkipUnlessLong(t)
 	dir := t.TempDir()
 	sql := `CREATE VIEW records AS SELECT TIMESTAMP '2026-01-05' + INTERVAL (i) MINUTE AS moment,
 		CASE WHEN i % 5 < 2 THEN 'whale' ELSE 'user-' || i % 1000 END AS user_id,

@@ -84,7 +84,7 @@ assert: ["imbalance <= 1"]`,
 		writeFile(t, name, text)
 	}
 	formats := []string{"text", "html", "text --verbose", "markdown --verbose", "csv", "json", "bench", "junit"}
-	if testing.Short() {
+	if testmode.Quick() {
 		formats = formats[2:] // The first two formats draw figures, which is slow.
 	}
 	// So many runs of each command must show a secret without --redact.

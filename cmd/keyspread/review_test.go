@@ -109,8 +109,8 @@ func TestReviewEqualsSingleCommands(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			if testing.Short() && name != "key counts" {
-				t.Skip("runs in make test-long")
+			if name != "key counts" {
+				testmode.SkipUnlessLong(t)
 			}
 			t.Parallel()
 			dir := t.TempDir()
@@ -172,9 +172,7 @@ func withoutExtras(review, plain *plan.Advice) *plan.Advice {
 
 // The planner calculates the utilisation, and the simulator measures it from the records that it generates.
 func TestReviewSimulatesThePlannedTraffic(t *testing.T) {
-	if testing.Short() {
-		t.Skip("runs in make test-long")
-	}
+	testmode.SkipUnlessLong(t)
 	t.Parallel()
 	profile := filepath.Join(t.TempDir(), "profile.json")
 	shell(t, "", "keyspread scan kafka://demo/orders -o "+profile)
@@ -243,8 +241,8 @@ func TestReviewDecides(t *testing.T) {
 			"capacity balance ordering churn"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			if testing.Short() && name != "demo" {
-				t.Skip("runs in make test-long")
+			if name != "demo" {
+				testmode.SkipUnlessLong(t)
 			}
 			t.Parallel()
 			page := &plancmd.ReviewPage{File: reviewOf(t, "%s", c.args)}
@@ -281,8 +279,8 @@ func TestReviewKeepsToOneCount(t *testing.T) {
 		"existing router": tenants + " -p 9 --choice pinned",
 	} {
 		t.Run(name, func(t *testing.T) {
-			if testing.Short() && name != "trace" {
-				t.Skip("runs in make test-long")
+			if name != "trace" {
+				testmode.SkipUnlessLong(t)
 			}
 			t.Parallel()
 			a := reviewOf(t, "%s", args)
@@ -503,9 +501,7 @@ func burstTrace(bursts ...burst) string {
 
 // Each of these reviews once had a confident wrong answer.
 func TestReviewFindsOverloads(t *testing.T) {
-	if testing.Short() {
-		t.Skip("runs in make test-long")
-	}
+	testmode.SkipUnlessLong(t)
 	twoPeaks := burstTrace(burst{"bot", 0, 60, 70}, burst{"", 120, 180, 600})
 	for name, c := range map[string]struct{ trace, command, want string }{
 		"short burst": { // The partition gets 1,000 extra records, and has 33/s to spare.
@@ -590,9 +586,7 @@ func TestReviewFindsOverloads(t *testing.T) {
 }
 
 func TestReviewOfManyPartitionsIsSmall(t *testing.T) {
-	if testing.Short() {
-		t.Skip("runs in make test-long")
-	}
+	testmode.SkipUnlessLong(t)
 	t.Parallel()
 	page := shell(t, "", "keyspread plan example:npm -p 1000 --rate 20000/s --consumer-rate 200/s --format html")
 	assert.Check(t, strings.Count(page, "<svg") >= 6 && len(page) < 2e6, "%d charts in %d bytes",

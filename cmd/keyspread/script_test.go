@@ -121,18 +121,14 @@ func TestScripts(t *testing.T) {
 // These scripts take a case from its flags to its output, with short simulations. The rules that they combine have quick
 // tests in their own packages, so make test can do without them.
 func TestCaseScripts(t *testing.T) {
-	if testing.Short() {
-		t.Skip("runs in make test-long")
-	}
+	testmode.SkipUnlessLong(t)
 	testmode.Sequential(t)
 	runScripts(t, findScripts(t, "script/cases"), true)
 }
 
 // These scripts take the input formats and special cases through several commands.
 func TestLongScripts(t *testing.T) {
-	if testing.Short() {
-		t.Skip("runs in make test-long")
-	}
+	testmode.SkipUnlessLong(t)
 	runScripts(t, findScripts(t, "script/long"), false)
 }
 

@@ -7,6 +7,8 @@ import (
 
 	"gonum.org/v1/gonum/floats/scalar"
 	"gotest.tools/v3/assert"
+
+	"github.com/keyspread/keyspread/bench/testmode"
 )
 
 // Every kind of plan goes through its file and a scenario, and must come back with its own figures.
@@ -32,8 +34,8 @@ func TestSimulateGivesThePlansFigures(t *testing.T) {
 		"scaled trace": "trace.csv -p 6 --rate 5000/s --consumer-rate 1500/s --choice pinned",
 	} {
 		t.Run(name, func(t *testing.T) {
-			if testing.Short() && name != "isolated" && name != "trace" {
-				t.Skip("runs in make test-long")
+			if name != "isolated" && name != "trace" {
+				testmode.SkipUnlessLong(t)
 			}
 			t.Parallel()
 			dir := t.TempDir()

@@ -17,6 +17,7 @@ import (
 	"gotest.tools/v3/assert"
 	"gotest.tools/v3/assert/cmp"
 
+	"github.com/keyspread/keyspread/bench/testmode"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/partition/deploy"
 	"github.com/keyspread/keyspread/salting"
@@ -168,9 +169,7 @@ func ordersOf(t testing.TB, text string, o deploy.Options) kgo.TopicPartitioner 
 
 // A real producer must send each record to the partition that the simulation gives it.
 func TestProducerMatchesSimulation(t *testing.T) {
-	if testing.Short() {
-		t.Skip("runs in make test-long")
-	}
+	testmode.SkipUnlessLong(t)
 	for _, name := range []string{"java", "librdkafka", "sarama"} {
 		keys, b := traffic(t, 10_000)
 		all := records(keys, b, "orders")

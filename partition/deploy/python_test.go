@@ -16,6 +16,7 @@ import (
 	"gotest.tools/v3/assert/cmp"
 
 	"github.com/keyspread/keyspread/bench/servertest"
+	"github.com/keyspread/keyspread/bench/testmode"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/partition/deploy"
 )
@@ -40,7 +41,7 @@ type pythonResult struct {
 }
 
 func runPython(t *testing.T, cases ...pythonCase) (results []pythonResult) {
-	servertest.SkipIfShort(t)
+	testmode.SkipUnlessLong(t)
 	input, err := json.Marshal(cases)
 	assert.NilError(t, err)
 	cmd := exec.CommandContext(t.Context(), "python3", "-B", "testdata/python/driver.py", t.TempDir())

@@ -6,7 +6,7 @@ import (
 
 	"pgregory.net/rapid"
 
-	_ "github.com/keyspread/keyspread/bench/testmode"
+	"github.com/keyspread/keyspread/bench/testmode"
 	"github.com/keyspread/keyspread/salting/hotkeys"
 )
 
@@ -82,7 +82,7 @@ func TestIdleKeysBecomeCold(t *testing.T) {
 
 // A key must keep its state while its rate stays between the two thresholds.
 func TestHysteresisNeverFlaps(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	testmode.Check(t, func(t *rapid.T) {
 		const cool = .8
 		h := hotkeys.Threshold{Rate: 100, Window: 2 * second, Counters: 4}
 		transitions := 0
@@ -118,7 +118,7 @@ func TestHysteresisNeverFlaps(t *testing.T) {
 // A key must be hot if its count exceeds the threshold plus the sketch error, and cold below the
 // cooling threshold.
 func TestDetectorsMissNoHeavyKey(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	testmode.Check(t, func(t *rapid.T) {
 		counters := rapid.IntRange(2, 12).Draw(t, "counters")
 		share := rapid.SampledFrom([]float64{.05, .2, .4}).Draw(t, "share")
 		h := hotkeys.Threshold{Share: share, Window: 1000, Counters: counters}

@@ -9,6 +9,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/keyspread/keyspread/bench/testmode"
 	"github.com/keyspread/keyspread/salting/hotkeys"
 )
 
@@ -92,7 +93,7 @@ func TestSourcesOfKnownRates(t *testing.T) {
 }
 
 func TestSourcesAgreeWithRankingAllKeys(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	testmode.Check(t, func(t *rapid.T) {
 		n := rapid.IntRange(1, 12).Draw(t, "keys")
 		var r hotkeys.Rates
 		for range n {

@@ -9,7 +9,7 @@ import (
 
 	"github.com/keyspread/keyspread/tenancy/fairqueue"
 
-	_ "github.com/keyspread/keyspread/bench/testmode"
+	"github.com/keyspread/keyspread/bench/testmode"
 )
 
 func Example() {
@@ -37,7 +37,7 @@ type record struct {
 // TestFair checks the fairness bound for backlogged tenants, and that each tenant's records stay
 // in order.
 func TestFair(t *testing.T) {
-	rapid.Check(t, func(r *rapid.T) {
+	testmode.Check(t, func(r *rapid.T) {
 		const most = 100 // largest cost
 		tenants := rapid.IntRange(1, 6).Draw(r, "tenants")
 		quantum := rapid.Int64Range(1, 3*most).Draw(r, "quantum")

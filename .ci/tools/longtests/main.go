@@ -1,9 +1,9 @@
-// Command longtests prints the arguments with which go test runs only the tests that -short skips or makes smaller.
+// Command longtests prints the arguments with which go test runs only the tests that a quick run skips or makes smaller.
 // "make test" has run all other tests in full, so "make test-long" need not run them again.
 //
 //	longtests MODULE_DIRECTORY
 //
-// A test is long if it can reach testing.Short through the test files of its package, or through a package of test
+// A test is long if it can reach a name such as testmode.Quick through the test files of its package, or through a package of test
 // helpers such as servertest. The search follows names and ignores types. So it can take a quick test for a long one,
 // which only costs time, but not the reverse.
 package main
@@ -48,15 +48,15 @@ func arguments(module string) ([]string, error) {
 	if err != nil {
 		return nil, err
 	}
-	// Package rapid makes a fifth of its checks under -short.
-	sizeAware := map[string]bool{".Short": true, "rapid": true}
+	// A property test has a fifth of its cases in a quick run.
+	sizeAware := map[string]bool{".Quick": true, ".SkipUnlessLong": true, ".BySize": true, ".FirstIfQuick": true, "rapid": true}
 	for _, p := range packages {
 		for _, file := range p.GoFiles {
 			source, err := os.ReadFile(filepath.Join(p.Dir, file))
 			if err != nil {
 				return nil, err
 			}
-			if bytes.Contains(source, []byte("testing.Short(")) {
+			if bytes.Contains(source, []byte("testrun.Quick(")) {
 				sizeAware[p.Name] = true
 			}
 		}

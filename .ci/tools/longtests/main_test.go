@@ -12,15 +12,15 @@ func TestArguments(t *testing.T) {
 	for name, text := range map[string]string{
 		"go.mod":           "module m",
 		"quick/q_test.go":  "package quick\nfunc TestQuick() {}",
-		"server/server.go": "package server\nfunc Start() { testing.Short() }",
+		"server/server.go": "package server\nfunc Start() { testrun.Quick() }",
 		"server/s_test.go": "package server\nfunc TestOwnHelper() { Start() }",
-		"setup/s_test.go":  "package setup\nfunc TestMain() { size = testing.Short() }\nfunc TestAfterMain() {}",
+		"setup/s_test.go":  "package setup\nfunc TestMain() { size = testmode.BySize() }\nfunc TestAfterMain() {}",
 		"mixed/helper_test.go": `package mixed
-			func size() bool { return testing.Short() }
+			func size() bool { return testmode.Quick() }
 			func (s suite) check() { size() }
 			var table = []func() bool{size}`,
 		"mixed/m_test.go": `package mixed
-			func TestDirect()   { testing.Short() }
+			func TestDirect()   { testmode.SkipUnlessLong() }
 			func TestMethod()   { suite{}.check() }
 			func TestVariable() { _ = table }
 			func TestServer()   { server.Start() }

@@ -17,7 +17,7 @@ import (
 	"gotest.tools/v3/assert/cmp"
 
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
-	"github.com/keyspread/keyspread/bench/servertest"
+	"github.com/keyspread/keyspread/bench/testmode"
 )
 
 // runSelf runs this test binary with more environment variables.
@@ -56,7 +56,7 @@ func withoutServers(t *testing.T) (env []string) {
 }
 
 func TestBenchmarkEqualEntries(t *testing.T) {
-	servertest.SkipIfShort(t)
+	testmode.SkipUnlessLong(t)
 	results := benchResults(t, nil, "Dedup", "100x")
 	assert.Equal(t, len(results), 7*4, "seven stores have four cases each")
 	for name, result := range results {

@@ -54,7 +54,7 @@ func during(t *testing.T, c *consumer, r *record, seed uint64, fault func(rng *r
 // This kills and restarts the server under a fail-closed consumer. No completion may be lost, and
 // every message must eventually be applied.
 func TestOutage(t *testing.T) {
-	servertest.SkipIfShort(t)
+	testmode.SkipUnlessLong(t)
 	const outages = 4
 	for _, store := range []string{"redis", "postgres"} {
 		t.Run(store, func(t *testing.T) {
@@ -146,7 +146,7 @@ func TestHotOwnerRestart(t *testing.T) {
 	durable := openBolt(t, filepath.Join(t.TempDir(), "claims"))
 	r := newRecord(longLease)
 	next, restarts := 0, 6
-	if testing.Short() {
+	if testmode.Quick() {
 		restarts = 3
 	}
 	for restart := range restarts {

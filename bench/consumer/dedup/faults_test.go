@@ -24,7 +24,7 @@ import (
 // This kills 500 consumer processes at random times. No completion may be lost, and no effect may
 // be repeated within its lease. Transactional effects may not be repeated at all.
 func TestKills(t *testing.T) {
-	servertest.SkipIfShort(t)
+	testmode.SkipUnlessLong(t)
 	const kills = 125
 	for _, store := range []string{"bolt", "postgres", "postgres-tx", "redis"} {
 		t.Run(store, func(t *testing.T) {

@@ -317,7 +317,7 @@ func runChaos(t testing.TB, of chaosCase, seed uint64, injectBug func(dedup.Cach
 
 func TestTwoTierChaos(t *testing.T) {
 	first, runs := testmode.Seed(t), 60
-	if !testing.Short() {
+	if !testmode.Quick() {
 		runs = 2000
 	}
 	for _, of := range chaosCases() {

@@ -8,7 +8,7 @@ import (
 	"gonum.org/v1/gonum/floats/scalar"
 	"pgregory.net/rapid"
 
-	_ "github.com/keyspread/keyspread/bench/testmode"
+	"github.com/keyspread/keyspread/bench/testmode"
 )
 
 // Buckets must be contiguous and at most 1/128 as wide as their lower bound.
@@ -32,7 +32,7 @@ func TestHistogramBuckets(t *testing.T) {
 }
 
 func TestHistogram(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	testmode.Check(t, func(t *rapid.T) {
 		shift := rapid.IntRange(0, 62).Draw(t, "shift")
 		values := rapid.SliceOfN(rapid.Custom(func(t *rapid.T) int64 {
 			return rapid.Int64Min(0).Draw(t, "value") >> shift
@@ -65,7 +65,7 @@ func TestHistogram(t *testing.T) {
 }
 
 func TestCompactHistogram(t *testing.T) {
-	rapid.Check(t, func(r *rapid.T) {
+	testmode.Check(t, func(r *rapid.T) {
 		var compact CompactHistogram
 		var fine Histogram
 		for _, x := range rapid.SliceOfN(rapid.Int64Range(0, math.MaxInt64), 1, 100).Draw(r, "x") {

@@ -9,6 +9,7 @@ import (
 	"maps"
 
 	"github.com/keyspread/keyspread/bench/internal/orderref"
+	"github.com/keyspread/keyspread/bench/testmode"
 	"github.com/keyspread/keyspread/partition"
 	"pgregory.net/rapid"
 )
@@ -105,7 +106,7 @@ func summary(o *Order) string {
 
 // These streams are long enough to make Order free memory with its sweep method.
 func TestOrderOfLongStreams(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	testmode.Check(t, func(t *rapid.T) {
 		seed := rapid.Uint64().Draw(t, "seed")
 		entities := rapid.SampledFrom([]int{1, 3, 100, 3000}).Draw(t, "entities")
 		servers := rapid.SampledFrom([]int{2, 3, 8, 40}).Draw(t, "servers")
@@ -243,7 +244,7 @@ func TestReferenceKnownSequences(t *testing.T) {
 }
 
 func TestReorderingProperties(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	testmode.Check(t, func(t *rapid.T) {
 		n := rapid.IntRange(1, 30).Draw(t, "n")
 		numbers := make([]int, n)
 		for i := range numbers {

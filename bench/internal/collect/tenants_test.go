@@ -10,6 +10,7 @@ import (
 	"gonum.org/v1/gonum/floats/scalar"
 	"pgregory.net/rapid"
 
+	"github.com/keyspread/keyspread/bench/testmode"
 	"github.com/keyspread/keyspread/partition"
 )
 
@@ -39,9 +40,7 @@ func TestTenants(t *testing.T) {
 }
 
 func TestTenantsMemory(t *testing.T) {
-	if testing.Short() {
-		t.Skip("runs in make test-long")
-	}
+	testmode.SkipUnlessLong(t)
 	const tenants, batch = 10_000, 10_000
 	random := rand.New(rand.NewPCG(1, 2))
 	b := &partition.Batch{Time: make([]int64, batch), Tenant: make([]int32, batch)}
@@ -88,7 +87,7 @@ func TestJain(t *testing.T) {
 }
 
 func TestJainProperties(t *testing.T) {
-	rapid.Check(t, func(r *rapid.T) {
+	testmode.Check(t, func(r *rapid.T) {
 		x := rapid.SliceOfN(rapid.Float64Range(0, 1e6), 1, 50).Draw(r, "x")
 		scale := rapid.Float64Range(0.001, 1000).Draw(r, "scale")
 		j := Jain(x)
@@ -130,7 +129,7 @@ func TestMaxMin(t *testing.T) {
 // No allocation exceeds its demand, no capacity is wasted, and unmet demands have the largest
 // allocation.
 func TestMaxMinProperties(t *testing.T) {
-	rapid.Check(t, func(r *rapid.T) {
+	testmode.Check(t, func(r *rapid.T) {
 		n := rapid.IntRange(1, 20).Draw(r, "n")
 		demands := rapid.SliceOfN(rapid.Float64Range(0, 100), n, n).Draw(r, "demands")
 		capacity := rapid.Float64Range(0, 1000).Draw(r, "capacity")

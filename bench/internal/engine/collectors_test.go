@@ -10,13 +10,13 @@ import (
 
 	"github.com/keyspread/keyspread/bench/internal/collect"
 	"github.com/keyspread/keyspread/bench/internal/orderref"
-	_ "github.com/keyspread/keyspread/bench/testmode"
+	"github.com/keyspread/keyspread/bench/testmode"
 	"github.com/keyspread/keyspread/partition"
 )
 
 // Each collector must match a direct computation on the reference simulator's records.
 func TestCollectorsAgainstReference(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	testmode.Check(t, func(t *rapid.T) {
 		s := drawScenario(t)
 		runReference(s.config, s.last, s.records)
 		n := s.last.Slots()

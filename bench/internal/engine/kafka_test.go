@@ -12,6 +12,7 @@ import (
 	"github.com/keyspread/keyspread/bench/internal/collect"
 	"github.com/keyspread/keyspread/bench/internal/engine"
 	"github.com/keyspread/keyspread/bench/sim"
+	"github.com/keyspread/keyspread/bench/testmode"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/tenancy/fairqueue"
 )
@@ -284,7 +285,7 @@ func (s *scenario) runReporting(t *rapid.T, observers ...engine.Observer) *engin
 
 // Neither the model nor the collectors may depend on when records are reported.
 func TestKafkaModelIsDeterministic(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	testmode.Check(t, func(t *rapid.T) {
 		s := drawKafkaScenario(t)
 		observe := func(run func(...engine.Observer) *engine.Sim) []any {
 			got, latency := &recorder{}, collect.NewLatency(0)
@@ -310,7 +311,7 @@ func TestKafkaModelIsDeterministic(t *testing.T) {
 }
 
 func TestKafkaModelGuarantees(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	testmode.Check(t, func(t *rapid.T) {
 		s := drawKafkaScenario(t)
 		c, k, got := s.config, s.config.Kafka, &recorder{}
 		order := collect.NewOrder(3, s.last.Slots(), nil)

@@ -9,6 +9,7 @@ import (
 	"github.com/keyspread/keyspread/bench/internal/collect"
 	"github.com/keyspread/keyspread/bench/internal/engine"
 	"github.com/keyspread/keyspread/bench/sim"
+	"github.com/keyspread/keyspread/bench/testmode"
 	"github.com/keyspread/keyspread/partition"
 )
 
@@ -55,7 +56,7 @@ func TestMigrations(t *testing.T) {
 // Each record's completion time must satisfy AtOnce ≤ NewTopic ≤ DrainFirst, with equality for
 // records sent before the resize.
 func TestMigrationsTakeLonger(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	testmode.Check(t, func(t *rapid.T) {
 		s := drawScenario(t)
 		if len(s.config.Resizes) != 1 {
 			t.Skip("needs exactly one resize")
@@ -79,7 +80,7 @@ func TestMigrationsTakeLonger(t *testing.T) {
 
 // With key hashing, DrainFirst and NewTopic must preserve order, even during stops and rebalances.
 func TestMigrationsKeepOrder(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	testmode.Check(t, func(t *rapid.T) {
 		s := drawScenario(t)
 		s.batch.Entity = nil
 		for i, key := range s.batch.Key { // Route by key.

@@ -10,13 +10,14 @@ import (
 	"github.com/keyspread/keyspread/bench/internal/collect"
 	"github.com/keyspread/keyspread/bench/internal/engine"
 	"github.com/keyspread/keyspread/bench/sim"
+	"github.com/keyspread/keyspread/bench/testmode"
 	"github.com/keyspread/keyspread/partition"
 )
 
 // Results must not depend on batch size, other observers or GOMAXPROCS.
 func TestDeterminism(t *testing.T) {
 	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(0))
-	rapid.Check(t, func(t *rapid.T) {
+	testmode.Check(t, func(t *rapid.T) {
 		s := drawScenario(t)
 		alone, withOthers := &recorder{}, &recorder{}
 		runtime.GOMAXPROCS(1)
@@ -37,7 +38,7 @@ func TestDeterminism(t *testing.T) {
 
 // Multiplying all input times by k must multiply all output times by k.
 func TestScaling(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	testmode.Check(t, func(t *rapid.T) {
 		s := drawScenario(t)
 		s.config.Service = sim.Service{Rate: 1e7, Distribution: sim.Constant}
 		s.config.Speeds = nil
@@ -69,7 +70,7 @@ func TestScaling(t *testing.T) {
 
 // Every record must complete exactly once, in partition order, after a positive service time.
 func TestPartitionsKeepTheirOrder(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	testmode.Check(t, func(t *rapid.T) {
 		s := drawScenario(t)
 		got := &recorder{}
 		s.run(t, 5, got)
@@ -90,7 +91,7 @@ func TestPartitionsKeepTheirOrder(t *testing.T) {
 // With a fixed assignment, a server must never idle while records wait, and its reported load must
 // match its records.
 func TestServersDoNotIdle(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	testmode.Check(t, func(t *rapid.T) {
 		s := drawScenario(t)
 		c := &s.config
 		c.Speeds, c.Stops, c.Resizes = nil, nil, nil
@@ -131,7 +132,7 @@ func TestServersDoNotIdle(t *testing.T) {
 }
 
 func TestFasterIsNeverLater(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	testmode.Check(t, func(t *rapid.T) {
 		s := drawScenario(t)
 		s.config.Service = sim.Service{Rate: 1e6, Distribution: sim.Exponential}
 		s.config.Speeds, s.config.Stops = nil, nil

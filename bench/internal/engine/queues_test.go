@@ -12,6 +12,7 @@ import (
 	"github.com/keyspread/keyspread/bench/internal/collect"
 	"github.com/keyspread/keyspread/bench/internal/engine"
 	"github.com/keyspread/keyspread/bench/sim"
+	"github.com/keyspread/keyspread/bench/testmode"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/tenancy"
 	"github.com/keyspread/keyspread/tenancy/fairqueue"
@@ -62,7 +63,7 @@ func (s *scenario) runFair(t *rapid.T, batch int, fair *fairqueue.Options, obser
 
 // With one tenant, fair queuing must match FIFO.
 func TestFairWithOneTenant(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	testmode.Check(t, func(t *rapid.T) {
 		s := drawSteady(t, 1)
 		want, got := &recorder{}, &recorder{}
 		plain := s.run(t, 5, want)
@@ -81,7 +82,7 @@ func TestFairWithOneTenant(t *testing.T) {
 // A server must process one record at a time, never idle while records wait, and keep each
 // tenant's order. Batch sizes and calls to Advance must not matter.
 func TestFairServers(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	testmode.Check(t, func(t *rapid.T) {
 		s := drawSteady(t, 4)
 		s.config.Speeds, s.config.Stops, s.config.ParallelPartitions = nil, nil, true
 		fair := fairqueue.Options{
@@ -121,7 +122,7 @@ func TestFairServers(t *testing.T) {
 }
 
 func TestCollectorsWithFairQueuing(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	testmode.Check(t, func(t *rapid.T) {
 		s := drawSteady(t, 3)
 		n, step := s.last.Slots(), rapid.Int64Range(1, 500).Draw(t, "step")
 		got, order, lag, latency := &recorder{}, collect.NewOrder(3, n, nil),
@@ -211,7 +212,7 @@ func TestQuota(t *testing.T) {
 }
 
 func TestUnreachedQuotaHasNoEffect(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	testmode.Check(t, func(t *rapid.T) {
 		s := drawSteady(t, 3)
 		want, got := &recorder{}, &recorder{}
 		if rapid.Bool().Draw(t, "fair") {
@@ -234,7 +235,7 @@ func TestUnreachedQuotaHasNoEffect(t *testing.T) {
 // A fair server must not start a record before its admission, or idle while admitted records wait.
 // Batch sizes and calls to Advance must not matter.
 func TestQuotaProperties(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	testmode.Check(t, func(t *rapid.T) {
 		s := drawSteady(t, 3)
 		s.config.Speeds, s.config.Stops, s.config.ParallelPartitions = nil, nil, true
 		quota := tenancy.Quota{

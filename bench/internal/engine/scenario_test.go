@@ -7,6 +7,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench/internal/engine"
 	"github.com/keyspread/keyspread/bench/sim"
+	"github.com/keyspread/keyspread/bench/testmode"
 	"github.com/keyspread/keyspread/partition"
 )
 
@@ -235,7 +236,7 @@ func (e *recorder) Resolve(b *partition.Batch, slots []int32, begun, done []int6
 func (e *recorder) Finish() { e.finished++ }
 
 func TestAgainstReference(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	testmode.Check(t, func(t *rapid.T) {
 		s := drawScenario(t)
 		got := &recorder{}
 		s.run(t, rapid.IntRange(1, 9).Draw(t, "batch"), got)

@@ -17,7 +17,7 @@ import (
 )
 
 // These tests compare the simulator with closed-form results from queueing theory. Waiting times
-// within a run are correlated, so each case pools independent replications. Without -short, a case
+// within a run are correlated, so each case pools independent replications. In the nightly run, a case
 // has 10 million records.
 const (
 	replications = 20

@@ -12,7 +12,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench/internal/stats"
 	"github.com/keyspread/keyspread/bench/metrics"
-	_ "github.com/keyspread/keyspread/bench/testmode"
+	"github.com/keyspread/keyspread/bench/testmode"
 )
 
 // The loads were reported in https://github.com/travisdesell/ngafid2.0/pull/307.
@@ -121,7 +121,7 @@ func TestInequality(t *testing.T) {
 
 // The metrics must stay in range and ignore order and scale.
 func TestInequalityProperties(t *testing.T) {
-	rapid.Check(t, func(rt *rapid.T) {
+	testmode.Check(t, func(rt *rapid.T) {
 		loads := rapid.SliceOfN(rapid.Int64Range(0, 1<<40), 1, 30).Draw(rt, "loads")
 		loads[0]++ // Avoid a zero total.
 		if x := metrics.Imbalance(loads); x < 1-1e-12 || x > float64(len(loads))+1e-12 {

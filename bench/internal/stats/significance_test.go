@@ -11,6 +11,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/keyspread/keyspread/bench/internal/stats"
+	"github.com/keyspread/keyspread/bench/testmode"
 )
 
 // The critical values come from a chi-square table. Moving two counts by ±d from the mean e gives
@@ -79,7 +80,7 @@ func TestChiSquareUndefined(t *testing.T) {
 }
 
 func TestChiSquareProperties(t *testing.T) {
-	rapid.Check(t, func(rt *rapid.T) {
+	testmode.Check(t, func(rt *rapid.T) {
 		counts := rapid.SliceOfN(rapid.Int64Range(0, 1000), 2, 40).Draw(rt, "counts")
 		counts[0] += 1000
 		got := stats.KeyCounts(counts)
@@ -172,7 +173,7 @@ func atMost(keys, partitions, c int) float64 {
 }
 
 func TestOccupancyIsADistribution(t *testing.T) {
-	rapid.Check(t, func(rt *rapid.T) {
+	testmode.Check(t, func(rt *rapid.T) {
 		keys := rapid.IntRange(0, 3000).Draw(rt, "keys")
 		partitions := rapid.IntRange(1, 500).Draw(rt, "partitions")
 		o := stats.NewOccupancy(keys, partitions)

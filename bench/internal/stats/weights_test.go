@@ -227,7 +227,7 @@ func TestPlacementIsDeterministic(t *testing.T) {
 }
 
 func TestPlacementProperties(t *testing.T) {
-	rapid.Check(t, func(rt *rapid.T) {
+	testmode.Check(t, func(rt *rapid.T) {
 		records := rapid.SliceOfN(rapid.Int64Range(0, 1000), 1, 8).Draw(rt, "records")
 		records[0]++
 		n := rapid.IntRange(1, 12).Draw(rt, "partitions")

@@ -5,13 +5,13 @@ import (
 
 	"pgregory.net/rapid"
 
-	_ "github.com/keyspread/keyspread/bench/testmode"
+	"github.com/keyspread/keyspread/bench/testmode"
 	"github.com/keyspread/keyspread/salting/internal/sketch"
 )
 
 // Estimates must bound the exact counts of the current and previous half windows.
 func TestSliding(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	testmode.Check(t, func(t *rapid.T) {
 		counters, window := rapid.IntRange(1, 8).Draw(t, "counters"),
 			rapid.SampledFrom([]int64{2, 10, 41}).Draw(t, "window")
 		s, err := sketch.NewSliding(counters, window)

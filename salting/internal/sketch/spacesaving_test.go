@@ -8,6 +8,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/keyspread/keyspread/bench/testmode"
 	"github.com/keyspread/keyspread/salting/internal/sketch"
 )
 
@@ -95,7 +96,7 @@ func checkBounds(t *rapid.T, s *sketch.SpaceSaving, truth map[uint64]int64, n in
 }
 
 func TestSpaceSaving(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	testmode.Check(t, func(t *rapid.T) {
 		keys := rapid.SampledFrom([]uint64{1, 3, 12, 60}).Draw(t, "keys")
 		// Squaring makes small keys more frequent.
 		stream := rapid.SliceOfN(rapid.Custom(func(t *rapid.T) uint64 {

@@ -82,7 +82,7 @@ func TestAgainstReference(t *testing.T) {
 			}
 			now := dedup.Time(1000)
 			steps := 8_000
-			if testing.Short() {
+			if testmode.Quick() {
 				steps = 2_000
 			}
 			for step := range steps {

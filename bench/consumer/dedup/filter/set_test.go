@@ -77,7 +77,7 @@ func TestNoFalseNegatives(t *testing.T) {
 		})
 	}
 	t.Run("any keys", func(t *testing.T) {
-		rapid.Check(t, func(t *rapid.T) {
+		testmode.Check(t, func(t *rapid.T) {
 			keys := rapid.SliceOfNDistinct(rapid.SliceOfN(rapid.Byte(), 1, 40), 1, 200,
 				func(k []byte) string { return string(k) }).Draw(t, "keys")
 			capacity := rapid.IntRange(1, 300).Draw(t, "capacity")

@@ -149,7 +149,7 @@ func FuzzTable(f *testing.F) {
 }
 
 func TestMatchesReference(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	testmode.Check(t, func(t *rapid.T) {
 		p := newPair(t, 1)
 		for _, op := range rapid.SliceOfN(rapid.SliceOfN(rapid.Byte(), 3, 3), 100, 1000).Draw(t, "ops") {
 			p.step(op[0], op[1], op[2])

@@ -211,7 +211,7 @@ func TestStrictExpiry(t *testing.T) {
 
 // A coarse resolution may extend a lifetime by under two units but never shortens it.
 func TestExpiryIsNeverEarly(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	testmode.Check(t, func(t *rapid.T) {
 		resolution := rapid.Int64Range(1, 1000).Draw(t, "resolution")
 		lease := rapid.Int64Range(1, 5000).Draw(t, "lease")
 		written := dedup.Time(rapid.Int64Range(0, 1<<40).Draw(t, "written"))
@@ -243,7 +243,7 @@ func TestNoFalseMatches(t *testing.T) {
 	mustClaim(t, table, dedup.Key("welcome-e100"), 1, dedup.Done)
 	mustClaim(t, table, dedup.Key("welcome-e101"), 1, dedup.Claimed)
 	keys := 500_000
-	if testmode.Race() || testing.Short() {
+	if testmode.Race() || testmode.Quick() {
 		keys /= 10
 	}
 	for n := range keys {
@@ -527,7 +527,7 @@ func TestBatch(t *testing.T) {
 func TestBytesPerEntry(t *testing.T) {
 	testmode.Sequential(t)
 	n := 1_000_000
-	if testing.Short() {
+	if testmode.Quick() {
 		n = 200_000
 	}
 	heap := func() float64 {

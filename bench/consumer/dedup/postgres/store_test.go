@@ -20,7 +20,7 @@ import (
 )
 
 func TestStore(t *testing.T) {
-	servertest.SkipIfShort(t)
+	testmode.SkipUnlessLong(t)
 	const rounds = 300
 	var servers sync.Map // maps each store to its DSN
 	open := func(t testing.TB, dsn string, options postgres.Options) dedup.Store {

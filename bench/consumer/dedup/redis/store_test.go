@@ -15,11 +15,12 @@ import (
 	"github.com/keyspread/keyspread/bench/consumer/dedup/redis"
 	"github.com/keyspread/keyspread/bench/consumer/dedup/storetest"
 	"github.com/keyspread/keyspread/bench/servertest"
+	"github.com/keyspread/keyspread/bench/testmode"
 )
 
 func TestStore(t *testing.T) {
 	var servers sync.Map // maps each store to its URL
-	servertest.SkipIfShort(t)
+	testmode.SkipUnlessLong(t)
 	const rounds = 1000
 	open := func(t testing.TB, url string, l dedup.Lifetimes) dedup.Store {
 		store := newStore(t, dial(t, url), l)

@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
-	"github.com/keyspread/keyspread/bench/testmode"
+	"github.com/keyspread/keyspread/bench/internal/testrun"
 )
 
 // batch checks that a batch behaves like sequential claims, including repeated keys.
@@ -81,7 +81,7 @@ func batchRace(t *testing.T, subject Subject) {
 	if !ok {
 		t.Skip("the store is not a BatchStore")
 	}
-	seed := testmode.Seed(t)
+	seed := testrun.Seed(t)
 	perRound := 256
 	for round := range max(4, min(subject.Rounds/25, 20)) {
 		gate := make(chan struct{})

@@ -15,7 +15,7 @@ import (
 	"github.com/anishathalye/porcupine"
 
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
-	"github.com/keyspread/keyspread/bench/testmode"
+	"github.com/keyspread/keyspread/bench/internal/testrun"
 )
 
 const (
@@ -34,12 +34,12 @@ func linearizable(t *testing.T, subject Subject) {
 		phases = 2
 	}
 	s := start(t, subject, lease, ttl)
-	seed := testmode.Seed(t)
+	seed := testrun.Seed(t)
 	random := rand.New(rand.NewPCG(seed, 0))
 	model := model{subject, dedup.Lifetimes{Lease: subject.units(lease), TTL: subject.units(ttl)}}
 	checked := porcupine.Model{Init: func() any { return keyState{} }, Step: model.step}
 	minPhases, minOverlapping := max(200, subject.Rounds), 1000
-	if testing.Short() {
+	if testrun.Quick() {
 		minPhases, minOverlapping = 100, 1
 	}
 	calls, overlapping := 0, 0
@@ -71,7 +71,7 @@ func linearizable(t *testing.T, subject Subject) {
 		}
 	}
 	if overlapping == 0 {
-		t.Skipf("none of %d calls overlapped; runs in make test on a machine with two free cores", calls)
+		t.Skipf("none of %d calls overlapped; the test needs two free cores", calls)
 	}
 	t.Logf("%d of %d calls overlapped another call on the same key", overlapping, calls)
 }

@@ -77,7 +77,8 @@ type Subject struct {
 	only    string        // space-separated tests to run; empty for all
 }
 
-// Run runs the whole suite. With -short, it checks fewer concurrent histories.
+// Run runs the whole suite. With -short, it checks fewer histories. The subtest History is a property test of
+// pgregory.net/rapid, and takes its seed and its number of cases from the flags of that package, which Run does not change.
 func Run(t *testing.T, subject Subject) {
 	if subject.Tick == 0 {
 		subject.Tick = 1

@@ -13,6 +13,7 @@ import (
 	"github.com/keyspread/keyspread/bench"
 	"github.com/keyspread/keyspread/bench/strategy"
 	"github.com/keyspread/keyspread/bench/strategy/strategytest"
+	"github.com/keyspread/keyspread/bench/testmode"
 	"github.com/keyspread/keyspread/partition"
 )
 
@@ -34,9 +35,7 @@ func balanceUnder(t *testing.T, hash *partition.Client, workloads []strategytest
 }
 
 func TestTheGateTellsAGoodHashFromARuinedOne(t *testing.T) {
-	if testing.Short() {
-		t.Skip("simulates eight workloads under three hashes; runs in make test-long")
-	}
+	testmode.SkipUnlessLong(t) // The test simulates eight workloads under three hashes.
 	t.Parallel()
 	invented := slices.DeleteFunc(strategytest.Workloads(), func(w strategytest.Workload) bool { return w.Traffic.Replays() })
 	murmur2 := balanceUnder(t, nil, invented)

@@ -14,6 +14,7 @@ import (
 
 	"gotest.tools/v3/assert"
 
+	"github.com/keyspread/keyspread/bench/testmode"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/cmdtest"
 	"github.com/keyspread/keyspread/reports"
 )
@@ -82,9 +83,7 @@ func runAgainst(t *testing.T, revision string, packages ...string) (d *reports.D
 }
 
 func TestCompareRevision(t *testing.T) {
-	if testing.Short() {
-		t.Skip("needs git; runs in make test-long")
-	}
+	testmode.SkipUnlessLong(t) // The test needs git.
 	enterRepository(t)
 	t.Run("the sides take turns", func(t *testing.T) {
 		writeFile(t, "bench.sh", benchScript("head", "Total", 125))

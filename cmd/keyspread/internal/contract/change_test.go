@@ -10,7 +10,7 @@ import (
 
 	"pgregory.net/rapid"
 
-	_ "github.com/keyspread/keyspread/bench/testmode"
+	"github.com/keyspread/keyspread/bench/testmode"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/contract"
 )
 
@@ -110,7 +110,7 @@ func TestAssumedClient(t *testing.T) {
 
 // Shrinking fails even if acknowledged. Growth to a multiple of the partition count always passes.
 func TestShrinkingIsRejected(t *testing.T) {
-	rapid.Check(t, func(rt *rapid.T) {
+	testmode.Check(t, func(rt *rapid.T) {
 		from, to := rapid.IntRange(1, 200).Draw(rt, "from"), rapid.IntRange(1, 200).Draw(rt, "to")
 		text := fmt.Sprintf("{topic: t, client: java, partitions: %d, acknowledged: {from: %d, to: %d, because: ok}}",
 			to, from, to)

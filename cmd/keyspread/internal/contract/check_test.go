@@ -10,6 +10,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/bench/testmode"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/config"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/contract"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/formats"
@@ -392,7 +393,7 @@ func TestMessagesHaveNoKeys(t *testing.T) {
 
 // Tightening a limit must never turn a failure into a pass.
 func TestTightening(t *testing.T) {
-	rapid.Check(t, func(rt *rapid.T) {
+	testmode.Check(t, func(rt *rapid.T) {
 		var keys partition.KeyTable
 		for i := range rapid.IntRange(1, 40).Draw(rt, "keys") {
 			if _, err := keys.Add(fmt.Appendf(nil, "k%d", i), rapid.Int64Range(0, 50).Draw(rt, "records"), 0, 0); err != nil {

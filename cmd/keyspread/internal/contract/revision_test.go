@@ -12,6 +12,7 @@ import (
 	"gotest.tools/v3/assert"
 	is "gotest.tools/v3/assert/cmp"
 
+	"github.com/keyspread/keyspread/bench/testmode"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/contract"
 )
 
@@ -44,9 +45,7 @@ func git(t *testing.T, args ...string) {
 // commit changes to a new repository with the given files on branch main.
 func commit(t *testing.T, files map[string]string) {
 	t.Helper()
-	if testing.Short() {
-		t.Skip("needs git; runs in make test-long")
-	}
+	testmode.SkipUnlessLong(t) // The test needs git.
 	t.Chdir(t.TempDir())
 	t.Setenv("GIT_CONFIG_GLOBAL", os.DevNull)
 	t.Setenv("GIT_CONFIG_NOSYSTEM", "1")

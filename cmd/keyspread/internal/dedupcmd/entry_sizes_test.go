@@ -28,7 +28,7 @@ import (
 // The sizes must hold in the real stores, for lengths that they were not fitted to. KEYSPREAD_MEASURE=1 adds more such
 // lengths, and measuredKeyBytes.
 func TestBytesPerEntry(t *testing.T) {
-	servertest.SkipIfShort(t)
+	testmode.SkipUnlessLong(t)
 	testmode.Sequential(t)
 	lengths := []float64{22, 77, 300}
 	if os.Getenv("KEYSPREAD_MEASURE") == "1" {

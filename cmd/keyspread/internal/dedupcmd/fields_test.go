@@ -12,7 +12,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
-	_ "github.com/keyspread/keyspread/bench/testmode"
+	"github.com/keyspread/keyspread/bench/testmode"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/dedupcmd"
 )
 
@@ -209,7 +209,7 @@ func FuzzFieldsKey(f *testing.F) {
 
 // Any combination of business fields can be the key (E24).
 func TestAnyNaturalKey(t *testing.T) {
-	rapid.Check(t, func(r *rapid.T) {
+	testmode.Check(t, func(r *rapid.T) {
 		names := rapid.SliceOfNDistinct(rapid.StringMatching(`[a-z]{1,8}_id`), 1, 4, rapid.ID[string]).Draw(r, "fields")
 		f := fields(t, strings.Join(names, "+"))
 		message := map[string]string{}
@@ -329,7 +329,7 @@ func TestUserIDMergesPayments(t *testing.T) {
 // Redeliveries with the same payment_id have the same key, even if other fields change (P8).
 func TestSamePaymentID(t *testing.T) {
 	f := fields(t, "payment_id")
-	rapid.Check(t, func(r *rapid.T) {
+	testmode.Check(t, func(r *rapid.T) {
 		first := payments()[0]
 		want := keyOf(t, f, first)
 		for _, name := range []string{"timestamp", "delivery_id", "amount", "attempt"} {

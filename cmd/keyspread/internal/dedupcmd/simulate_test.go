@@ -13,6 +13,7 @@ import (
 	"gonum.org/v1/gonum/floats/scalar"
 
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
+	"github.com/keyspread/keyspread/bench/testmode"
 )
 
 const (
@@ -201,7 +202,7 @@ func TestRedeliveryRepairsFalseMerge(t *testing.T) {
 // 750 per second (P22, W-P2). The short test runs a twenty-fifth of that traffic.
 func TestOutage(t *testing.T) {
 	scale := 1.0
-	if testing.Short() {
+	if testmode.Quick() {
 		scale = 0.04
 	}
 	s := Scenario{

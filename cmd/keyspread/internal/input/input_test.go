@@ -12,6 +12,7 @@ import (
 
 	"gotest.tools/v3/assert"
 
+	"github.com/keyspread/keyspread/bench/testmode"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/formats"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka/scan"
@@ -101,9 +102,7 @@ func TestFlagsOfASavedPlan(t *testing.T) {
 }
 
 func TestCopyOfATopicServesTemplates(t *testing.T) {
-	if testing.Short() {
-		t.Skip("starts the demo cluster three times")
-	}
+	testmode.SkipUnlessLong(t) // The test starts the demo cluster three times.
 	const topic = "kafka://demo/orders"
 	r := newReader("")
 	r.Connection.Timeout = time.Minute

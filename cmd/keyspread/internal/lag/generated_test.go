@@ -12,11 +12,12 @@ import (
 	"gonum.org/v1/gonum/stat/distuv"
 	"gotest.tools/v3/assert"
 
+	"github.com/keyspread/keyspread/bench/testmode"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/lag"
 )
 
 var (
-	histories = flag.Int("histories", 1200, "number of groups in TestGeneratedHistories; -short takes an eighth")
+	histories = flag.Int("histories", 1200, "number of groups in TestGeneratedHistories; a quick run takes an eighth")
 	firstSeed = flag.Uint64("seed", 0, "seed of the first of those groups")
 )
 
@@ -233,7 +234,7 @@ func (r *run) judge(g *lag.Group, backlog time.Duration) string {
 // of saved tables with the first, with and without their times.
 func TestGeneratedHistories(t *testing.T) {
 	groups := *histories
-	if testing.Short() {
+	if testmode.Quick() {
 		groups /= 8
 	}
 	var rich, definite, diagnoses int

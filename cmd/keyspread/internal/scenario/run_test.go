@@ -13,19 +13,19 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/keyspread/keyspread/bench"
-	_ "github.com/keyspread/keyspread/bench/testmode"
+	"github.com/keyspread/keyspread/bench/testmode"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
 )
 
-// sized returns short in a -short run, and full otherwise.
+// sized returns short in a quick run, and full otherwise.
 func sized[T any](short, full T) T {
-	if testing.Short() {
+	if testmode.Quick() {
 		return short
 	}
 	return full
 }
 
-// small returns smallScenario. A -short run has a tenth of the traffic and capacity.
+// small returns smallScenario. A quick run has a tenth of the traffic and capacity.
 func small() string {
 	return sized(strings.NewReplacer("0/s", "/s").Replace(smallScenario), smallScenario)
 }
@@ -199,7 +199,7 @@ func TestRandomScenarios(t *testing.T) {
 		}
 		return o
 	}
-	rapid.Check(t, func(t *rapid.T) {
+	testmode.Check(t, func(t *rapid.T) {
 		text := randomScenario(t)
 		first := simulate(t, text, 1)
 		for _, r := range first.Results {

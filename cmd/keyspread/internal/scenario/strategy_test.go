@@ -10,6 +10,7 @@ import (
 	"gonum.org/v1/gonum/floats/scalar"
 
 	"github.com/keyspread/keyspread/bench"
+	"github.com/keyspread/keyspread/bench/testmode"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/config"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
 )
@@ -51,9 +52,7 @@ strategies: [{salted: {keys: [%s], chosen: true}}]
 // uses d of N partitions, the lower bound is max(1, N·p/d). Two-choices follows the bound, key
 // hashing exceeds it, and d-choices and w-choices stay near 1.
 func TestSkewCurves(t *testing.T) {
-	if testing.Short() {
-		t.Skip("runs in make test-long")
-	}
+	testmode.SkipUnlessLong(t)
 	const n, keys = 20, 10_000
 	file, err := scenario.ReadFile(strings.NewReader(`
 name: skew

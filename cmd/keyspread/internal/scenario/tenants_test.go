@@ -8,6 +8,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench"
 	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/bench/testmode"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
 	"github.com/keyspread/keyspread/partition"
 )
@@ -31,9 +32,7 @@ func TestInvalidVictims(t *testing.T) {
 
 // These embedded scenarios state their conclusions as assertions, which must hold.
 func TestConclusionsOfScenarios(t *testing.T) {
-	if testing.Short() {
-		t.Skip("runs in make test-long")
-	}
+	testmode.SkipUnlessLong(t)
 	for _, name := range []string{
 		"noisy-neighbour", "huge-tenant", "many-tenants", "shifting-tenants", "hot-user", "trending-keys",
 	} {

@@ -16,7 +16,7 @@ import (
 	"gotest.tools/v3/assert"
 	"pgregory.net/rapid"
 
-	_ "github.com/keyspread/keyspread/bench/testmode"
+	"github.com/keyspread/keyspread/bench/testmode"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/detect"
 	"github.com/keyspread/keyspread/partition"
 )
@@ -130,7 +130,7 @@ func kafka(t testing.TB) []*partition.Client {
 // without a given count.
 func TestDetectPresets(t *testing.T) {
 	partitions := []int{6, 12, 16, 50, 97}
-	if testing.Short() {
+	if testmode.Quick() {
 		partitions = []int{12}
 	}
 	texts := append(users(150), uuids(150)...)
@@ -177,7 +177,7 @@ func TestDetectPowersOfTwo(t *testing.T) {
 
 func TestDetectMixes(t *testing.T) {
 	partitions := []int{6, 12, 50}
-	if testing.Short() {
+	if testmode.Quick() {
 		partitions = []int{12}
 	}
 	for _, pair := range [][2]string{{"java", "librdkafka"}, {"kafkajs-legacy", "java"}, {"sarama", "sarama-reference"}, {"java", "unmasked-murmur2"}} {
@@ -268,7 +268,7 @@ func TestDetectWrongCount(t *testing.T) {
 // Producers that ignore keys or use a custom partitioner must match no client.
 func TestDetectNoMatch(t *testing.T) {
 	partitions, keys := []int{6, 16, 97}, 200
-	if testing.Short() {
+	if testmode.Quick() {
 		partitions, keys = []int{6}, 60
 	}
 	random := rand.New(rand.NewPCG(3, 4))
@@ -326,9 +326,7 @@ func TestDetectIgnoredKeys(t *testing.T) {
 // Alpha allows 2 false positives in 2,000 random topics on average; more than 8 has probability
 // 2.4e-4. The samples are small because small samples reach the minimum effect most easily.
 func TestDetectFalsePositives(t *testing.T) {
-	if testing.Short() {
-		t.Skip("runs in make test-long")
-	}
+	testmode.SkipUnlessLong(t)
 	random := rand.New(rand.NewPCG(7, 8))
 	falsePositives := 0
 	const topics = 2000
@@ -354,9 +352,7 @@ func TestDetectFalsePositives(t *testing.T) {
 
 // Random outliers must not be reported as a second writer. The allowed rate is Alpha/2 per topic.
 func TestDetectFalseMixes(t *testing.T) {
-	if testing.Short() {
-		t.Skip("runs in make test-long")
-	}
+	testmode.SkipUnlessLong(t)
 	random := rand.New(rand.NewPCG(9, 10))
 	names := []string{"java", "librdkafka", "sarama", "kafkajs-legacy", "unmasked-murmur2", "spring-hashcode"}
 	mixed := 0
@@ -578,7 +574,7 @@ func TestDetectBadPartition(t *testing.T) {
 func TestDetectProbability(t *testing.T) {
 	java := partition.Clients()[0]
 	sizes := []int{1, 2, 7, 60, 400}
-	if testing.Short() {
+	if testmode.Quick() {
 		sizes = sizes[:4]
 	}
 	for _, n := range []int{2, 3, 12, 97} {
@@ -623,7 +619,7 @@ func TestDetectOrder(t *testing.T) {
 		null      bool
 		partition int
 	}
-	rapid.Check(t, func(t *rapid.T) {
+	testmode.Check(t, func(t *rapid.T) {
 		n := rapid.IntRange(1, 20).Draw(t, "partitions")
 		counts := rapid.SampledFrom([][]int{nil, {n}, {2 * n, n}}).Draw(t, "counts")
 		var samples []sample
@@ -658,9 +654,7 @@ func TestDetectOrder(t *testing.T) {
 
 // Above a million keys, the detector must pick the same sample for any input order.
 func TestDetectManyKeys(t *testing.T) {
-	if testing.Short() {
-		t.Skip("runs in make test-long")
-	}
+	testmode.SkipUnlessLong(t)
 	const keys = 1_200_000
 	java := raw(t, "java", 12)
 	two := kafka(t)[:2]

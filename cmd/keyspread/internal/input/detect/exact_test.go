@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"testing"
 
+	"github.com/keyspread/keyspread/bench/testmode"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/detect"
 	"github.com/keyspread/keyspread/partition"
 )
@@ -33,7 +34,7 @@ func TestExactFindsCountFromPartialSample(t *testing.T) {
 
 func TestExactRejectsChance(t *testing.T) {
 	largest := 40
-	if testing.Short() {
+	if testmode.Quick() {
 		largest = 12
 	}
 	for keys := 1; keys <= largest; keys++ {

@@ -13,6 +13,7 @@ import (
 	"gotest.tools/v3/assert"
 	"pgregory.net/rapid"
 
+	"github.com/keyspread/keyspread/bench/testmode"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
 )
@@ -91,7 +92,7 @@ func (f rowFormat) countInOrder(t *rapid.T, rows []testRow, o Options) (_ *parti
 func TestParallelCounting(test *testing.T) {
 	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(0))
 	for name, f := range rowFormats {
-		test.Run(string(name), rapid.MakeCheck(func(t *rapid.T) {
+		test.Run(string(name), testmode.MakeCheck(func(t *rapid.T) {
 			runtime.GOMAXPROCS(rapid.IntRange(1, 16).Draw(t, "cores"))
 			random := rand.New(rand.NewPCG(rapid.Uint64().Draw(t, "seed"), 0))
 			encoding := rapid.SampledFrom([]partition.KeyEncoding{partition.Raw, partition.Int64}).Draw(t, "encoding")

@@ -30,7 +30,7 @@ func TestConsoleOptions(t *testing.T) {
 		if err := d.Decode(&c); err != nil {
 			t.Fatal(err)
 		}
-		if seen++; testing.Short() && seen%7 != 0 {
+		if seen++; testmode.Quick() && seen%7 != 0 {
 			skipped++
 			continue
 		}

@@ -15,7 +15,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"pgregory.net/rapid"
 
-	_ "github.com/keyspread/keyspread/bench/testmode"
+	"github.com/keyspread/keyspread/bench/testmode"
 )
 
 var crBeforeLF = regexp.MustCompile("\r+\n")
@@ -23,7 +23,7 @@ var crBeforeLF = regexp.MustCompile("\r+\n")
 // TestReadAgainstStandard compares counts with a strict encoding/csv reader on RFC 4180 edge
 // cases.
 func TestReadAgainstStandard(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	testmode.Check(t, func(t *rapid.T) {
 		separator := rapid.SampledFrom([]string{",", "\t"}).Draw(t, "separator")
 		end := rapid.SampledFrom([]string{"\n", "\r\n"}).Draw(t, "end")
 		piece := rapid.SampledFrom([]string{"a", "b", "user-", "12345678", ",", "\t", `"`, "\n", "\r", " ", `\`, "N", "\x00", "\xff", "é"})

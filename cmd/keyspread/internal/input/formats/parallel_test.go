@@ -113,7 +113,7 @@ func TestChunks(t *testing.T) {
 				}
 			}
 		}
-		t.Run(string(format), rapid.MakeCheck(func(t *rapid.T) {
+		t.Run(string(format), testmode.MakeCheck(func(t *rapid.T) {
 			good := rapid.SampledFrom(input.good)
 			piece := rapid.OneOf(good, good, good, good, good, good, good, rapid.SampledFrom(input.bad))
 			text := rapid.SampledFrom([]string{"", string(byteOrderMark)}).Draw(t, "mark") + input.header +

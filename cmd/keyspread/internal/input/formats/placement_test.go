@@ -12,6 +12,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/keyspread/keyspread/bench/placement"
+	"github.com/keyspread/keyspread/bench/testmode"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/formats"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/profile"
@@ -104,7 +105,7 @@ var anyText = rapid.OneOf(rapid.StringMatching(`[a-e]{0,2}`), rapid.String(), ra
 
 // A profile must give exactly the same results as its source, for every client and key encoding.
 func TestProfileMatchesSource(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	testmode.Check(t, func(t *rapid.T) {
 		e, key := partition.Raw, anyText
 		if rapid.Bool().Draw(t, "int64") {
 			e, key = partition.Int64, rapid.OneOf(rapid.StringMatching(`0?[1-9]`), rapid.StringMatching(`-?[1-9][0-9]{0,17}`))

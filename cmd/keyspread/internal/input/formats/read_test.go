@@ -14,6 +14,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/bench/testmode"
 	"github.com/keyspread/keyspread/partition"
 )
 
@@ -366,9 +367,7 @@ func TestBufferBoundaries(t *testing.T) {
 }
 
 func TestTooLong(t *testing.T) {
-	if testing.Short() {
-		t.Skip("runs in make test-long")
-	}
+	testmode.SkipUnlessLong(t)
 	fits := strings.Repeat("x", maxLine)
 	for _, test := range []struct {
 		label, name, input, want string

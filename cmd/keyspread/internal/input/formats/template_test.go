@@ -11,6 +11,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/bench/testmode"
 	"github.com/keyspread/keyspread/partition"
 )
 
@@ -215,7 +216,7 @@ func TestTemplateEqualsAComputedColumn(t *testing.T) {
 		Shop  *string `parquet:"shop,optional"`
 		Order int64   `parquet:"order_id"`
 	}
-	rapid.Check(t, func(rt *rapid.T) {
+	testmode.Check(t, func(rt *rapid.T) {
 		n := rapid.Int64Range(1, 20).Draw(rt, "n")
 		parts := []struct {
 			text string

@@ -9,6 +9,8 @@ import (
 
 	"gotest.tools/v3/assert"
 	"pgregory.net/rapid"
+
+	"github.com/keyspread/keyspread/bench/testmode"
 )
 
 func TestCompactDates(t *testing.T) {
@@ -78,7 +80,7 @@ func TestParseTime(t *testing.T) {
 }
 
 func TestParseUint(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	testmode.Check(t, func(t *rapid.T) {
 		n := rapid.Int64Range(0, math.MaxInt64).Draw(t, "n") >> rapid.IntRange(0, 63).Draw(t, "shift")
 		zeros := rapid.IntRange(0, 3).Draw(t, "zeros")
 		text := fmt.Sprintf("%0*d", zeros+len(fmt.Sprint(n)), n)

@@ -20,7 +20,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/keyspread/keyspread/bench/finding"
-	_ "github.com/keyspread/keyspread/bench/testmode"
+	"github.com/keyspread/keyspread/bench/testmode"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/formats"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/profile"
@@ -102,7 +102,7 @@ const rowHeader = "key,count,bytes,tenant,time,partition\n"
 
 // TestProfileFile checks that saving and loading preserves a profile.
 func TestProfileFile(t *testing.T) {
-	rapid.Check(t, func(rt *rapid.T) {
+	testmode.Check(t, func(rt *rapid.T) {
 		p := profileOf(t, rowHeader+strings.Join(drawRows(rt), ""), formats.Options{})
 		text := fileOf(t, p, 1000)
 		again, sum, err := load(bytes.NewReader(text), "x", formats.Options{})
@@ -153,7 +153,7 @@ func merged(t testing.TB, list ...*profile.Profile) *profile.Profile {
 // TestMerge checks that merging the parts of an input gives the profile of the whole, in any order
 // or grouping.
 func TestMerge(t *testing.T) {
-	rapid.Check(t, func(rt *rapid.T) {
+	testmode.Check(t, func(rt *rapid.T) {
 		rows := drawRows(rt)
 		one := rapid.IntRange(0, len(rows)).Draw(rt, "cut")
 		two := rapid.IntRange(one, len(rows)).Draw(rt, "second cut")

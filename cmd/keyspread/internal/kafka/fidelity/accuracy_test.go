@@ -12,6 +12,7 @@ import (
 	"gotest.tools/v3/golden"
 
 	"github.com/keyspread/keyspread/bench"
+	"github.com/keyspread/keyspread/bench/testmode"
 	"github.com/keyspread/keyspread/bench/units"
 )
 
@@ -105,8 +106,8 @@ func (m metric) measured(runs []figures) (s span, ok bool) {
 	return span{(values[(n-1)/2] + values[n/2]) / 2, values[0], values[n-1]}, true
 }
 
-// shortCases are the cases that are simulated with -short. The page needs all of them.
-var shortCases = []string{"steady", "hot-key", "join-cooperative", "crash", "growth"}
+// quickCases are the cases that are simulated at the quick size. The page needs all of them.
+var quickCases = []string{"steady", "hot-key", "join-cooperative", "crash", "growth"}
 
 func TestAccuracy(t *testing.T) {
 	cases, measurements := readCases(t), readMeasurements(t)
@@ -120,7 +121,7 @@ func TestAccuracy(t *testing.T) {
 			t.Errorf("%s is new or has changed; run make fidelity CASES='^%[1]s$'", c.Name)
 			continue
 		}
-		if testing.Short() && !slices.Contains(shortCases, c.Name) {
+		if testmode.Quick() && !slices.Contains(quickCases, c.Name) {
 			unseen = slices.DeleteFunc(unseen, func(k miss) bool { return k.name == c.Name })
 			continue
 		}
@@ -167,7 +168,7 @@ func TestAccuracy(t *testing.T) {
 		t.Errorf("%s has no scenario; remove it from %s", name, measuredFile)
 	}
 	assert.Assert(t, total > 0, "no figure was compared")
-	if testing.Short() {
+	if testmode.Quick() {
 		return
 	}
 	if verdicts[missed] == 0 {

@@ -22,7 +22,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/servertest"
-	_ "github.com/keyspread/keyspread/bench/testmode"
+	"github.com/keyspread/keyspread/bench/testmode"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/formats"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/profile"
@@ -410,9 +410,7 @@ func TestRecordFromBrokerThatHangs(t *testing.T) {
 
 // Only the lower bound is checked, which a slow machine cannot break.
 func TestMaxRate(t *testing.T) {
-	if testing.Short() {
-		t.Skip("runs in make test-long")
-	}
+	testmode.SkipUnlessLong(t)
 	c, _ := startFake(t)
 	topic := c.topic(t, 1)
 	topic.write(2000, record(0, "a", 1000))
@@ -450,7 +448,7 @@ func TestSampleOfRuns(t *testing.T) {
 }
 
 func TestSampleWeights(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	testmode.Check(t, func(t *rapid.T) {
 		r := profile.Range{Start: rapid.Int64Range(0, 1<<50).Draw(t, "start")}
 		r.End = r.Start + rapid.Int64Range(0, 100_000).Draw(t, "length")
 		next, total := r.Start, int64(0)

@@ -18,7 +18,7 @@ import (
 	"gotest.tools/v3/assert"
 	"pgregory.net/rapid"
 
-	_ "github.com/keyspread/keyspread/bench/testmode"
+	"github.com/keyspread/keyspread/bench/testmode"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka/serde"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/remedy"
 	"github.com/keyspread/keyspread/partition"
@@ -84,7 +84,7 @@ func TestConfluentKeys(t *testing.T) {
 
 func TestDamagedKeysKeepTheirBytes(t *testing.T) {
 	schemas, captured := registry(t)
-	rapid.Check(t, func(t *rapid.T) {
+	testmode.Check(t, func(t *rapid.T) {
 		key := unhex(rapid.SampledFrom(captured.Keys).Draw(t, "key").Hex)
 		e := must(schemas.Encoding(key))
 		key = append(key[:rapid.IntRange(min(8, len(key)), len(key)).Draw(t, "cut")],

@@ -24,7 +24,7 @@ const killedJournal = "KEYSPREAD_KILLED_JOURNAL"
 // After a writer is killed, the journal must hold every acknowledged entry and no partial batch.
 func TestKilledWriter(t *testing.T) {
 	kills := 3
-	if !testing.Short() {
+	if !testmode.Quick() {
 		kills = 100
 	}
 	const killsPerJournal = 4

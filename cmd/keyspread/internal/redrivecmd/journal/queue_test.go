@@ -11,6 +11,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench/consumer/deadletter"
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
+	"github.com/keyspread/keyspread/bench/testmode"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/redrivecmd/journal"
 )
 
@@ -225,7 +226,7 @@ func anyEntry(t *rapid.T, queue *journal.Queue) journal.Entry {
 func TestRandomHistories(t *testing.T) {
 	dir := t.TempDir()
 	replayed, histories := 0, 0
-	rapid.Check(t, func(t *rapid.T) {
+	testmode.Check(t, func(t *rapid.T) {
 		order := rapid.SampledFrom(journal.Orders()).Draw(t, "order")
 		histories++
 		path := filepath.Join(dir, strconv.Itoa(histories))

@@ -18,6 +18,7 @@ import (
 	"github.com/keyspread/keyspread/bench/consumer/deadletter"
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
 	"github.com/keyspread/keyspread/bench/consumer/dedup/bolt"
+	"github.com/keyspread/keyspread/bench/testmode"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/redrivecmd/journal"
 )
 
@@ -494,7 +495,7 @@ func TestReplaySafety(t *testing.T) {
 			delay: delays.Draw(t, "delay"), sweep: rapid.Bool().Draw(t, "sweep"),
 		}
 	})
-	rapid.Check(t, func(rt *rapid.T) {
+	testmode.Check(t, func(rt *rapid.T) {
 		s := newSystem(rt, t.TempDir(), ttls.Draw(rt, "ttl"))
 		defer s.close()
 		s.play(rapid.SliceOfN(events, 6, 16).Draw(rt, "history"))

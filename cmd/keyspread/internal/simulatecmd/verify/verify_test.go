@@ -19,6 +19,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench"
 	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/bench/testmode"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/simulatecmd/verify"
@@ -129,9 +130,7 @@ func TestMeasureProcessesEveryRecordOnce(t *testing.T) {
 }
 
 func TestCrashRepeatsUncommittedRecords(t *testing.T) {
-	if testing.Short() {
-		t.Skip("runs in make test-long")
-	}
+	testmode.SkipUnlessLong(t)
 	t.Parallel()
 	f := startFake(t)
 	c := prepare(t, short, "workload.duration=2s", "kafka.consumer={auto.commit.interval.ms: 4000, "+
@@ -142,9 +141,7 @@ func TestCrashRepeatsUncommittedRecords(t *testing.T) {
 }
 
 func TestAddedPartitions(t *testing.T) {
-	if testing.Short() {
-		t.Skip("runs in make test-long")
-	}
+	testmode.SkipUnlessLong(t)
 	for reset, loses := range map[string]bool{"latest": true, "earliest": false} {
 		t.Run(reset, func(t *testing.T) {
 			t.Parallel()
@@ -234,9 +231,7 @@ func TestSkipsUnexpectedEviction(t *testing.T) {
 }
 
 func TestWarnsOfSlowBroker(t *testing.T) {
-	if testing.Short() {
-		t.Skip("runs in make test-long")
-	}
+	testmode.SkipUnlessLong(t)
 	t.Parallel()
 	f := startFake(t)
 	f.ControlKey(int16(kmsg.Produce), func(kmsg.Request) (kmsg.Response, error, bool) {

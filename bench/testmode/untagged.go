@@ -1,0 +1,5 @@
+//go:build !kafka && !spark
+
+package testmode
+
+const serverTag = false
