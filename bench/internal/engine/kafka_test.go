@@ -6,6 +6,7 @@ import (
 	"slices"
 	"testing"
 
+	"gonum.org/v1/gonum/floats/scalar"
 	"gotest.tools/v3/assert"
 	"pgregory.net/rapid"
 
@@ -308,6 +309,27 @@ func TestKafkaModelIsDeterministic(t *testing.T) {
 			}
 		}
 	})
+}
+
+// A member leaves after 2 s, when the first second has already been metered. Its partition
+// spends the rest of the first window with a member that is ten times as fast.
+func TestFirstWindowKnowsLaterOwners(t *testing.T) {
+	c := kafkaConfig(2, 2)
+	c.ParallelPartitions = true
+	c.Window = 60_000 * milli
+	c.Speeds = []sim.SpeedChange{{Member: 1, Factor: 10}}
+	c.Stops = []sim.Stop{{Member: 0, From: 2000 * milli, Rebalance: true}}
+	s, err := engine.New(c)
+	assert.NilError(t, err)
+	for _, ms := range []int64{0, 1000, 1500} {
+		s.Push(&partition.Batch{Time: []int64{ms * milli}, Key: []int32{0}}, []int32{0})
+		s.Advance(ms * milli)
+	}
+	assert.NilError(t, s.Finish())
+	const work, capacity = 3 * 0.010, 2 + 58*10 // in seconds
+	got := s.Servers()[0].Utilisation
+	// The rebalance can take a heartbeat, which is 5% of the window.
+	assert.Check(t, scalar.EqualWithinRel(got, work/capacity, 0.05), "got %g, want %g", got, work/capacity)
 }
 
 func TestKafkaModelGuarantees(t *testing.T) {

@@ -158,6 +158,7 @@ type slidingWindow struct {
 	first   int        // index of the oldest second that is still in the window
 	sum     float64    // of the sizes from there on
 	highest float64    // utilisation of the busiest window so far
+	initial float64    // sum of the sizes in the run's first window, before that window has ended
 }
 
 type arrivals struct {
@@ -272,18 +273,31 @@ func (w *slidingWindow) add(latest arrivals, length int64) {
 
 // slide moves the window of a meter, so that it ends with the given second.
 func (s *Sim) slide(m *peakMeter, latest arrivals) {
-	start := s.config.MeteredFrom()
 	// During the warm-up, a router may still be learning the traffic. The server of unowned partitions has no capacity.
-	if latest.end <= start || s.servers[m.server].member == noMember {
+	if latest.end <= s.config.MeteredFrom() || s.servers[m.server].member == noMember {
 		return
 	}
 	w := &m.window
-	length := wholeSeconds(cmp.Or(s.config.Window, DefaultWindow))
-	w.add(latest, length)
-	// At either end of the run, the window keeps its full length. A part of it would exaggerate a few records.
-	from := max(start, min(latest.end, s.config.Duration)-length)
-	to := min(from+length, s.config.Duration)
+	w.add(latest, s.config.windowLength())
+	from, to := s.config.windowUntil(latest.end)
+	if to > latest.end {
+		// The first window reaches into the future, where the Kafka model has yet to decide who owns a partition. The
+		// capacity is thus unknown, and closeWindows judges this window at the end of the run.
+		w.initial = w.sum
+		return
+	}
 	w.highest = max(w.highest, s.utilisation(m, from, to, w.sum))
+}
+
+// windowLength returns the length of a sliding window in ns.
+func (c *Config) windowLength() int64 { return wholeSeconds(cmp.Or(c.Window, DefaultWindow)) }
+
+// windowUntil returns the sliding window [from, to) that ends at a time. At either end of the run, the window moves
+// inwards to keep its full length, because a part of a window would exaggerate a few records.
+func (c *Config) windowUntil(end int64) (from, to int64) {
+	length := c.windowLength()
+	from = max(c.MeteredFrom(), min(end, c.Duration)-length)
+	return from, min(from+length, c.Duration)
 }
 
 // wholeSeconds rounds a time in ns up to the resolution of the meters.
@@ -339,10 +353,10 @@ func (s *Sim) addToLevel(m *peakMeter, level int, index int64, t tally) {
 func (s *Sim) closeMeter(server int) {
 	m := &s.meters[server]
 	s.closeSecond(m)
-	s.closeLevels(&m.peakMeter)
+	s.closeWindows(&m.peakMeter)
 	// Only the Kafka model has lanes. The order of the map is random, so ties between peaks need a fixed rule.
 	for _, meter := range m.lanes {
-		s.closeLevels(meter)
+		s.closeWindows(meter)
 		stats := &s.kafka.stats
 		stats.KeyUtilisation = max(stats.KeyUtilisation, meter.window.highest)
 		if meter.peak.above(stats.KeyPeak) {
@@ -356,9 +370,14 @@ func (p Peak) above(q Peak) bool {
 	return cmp.Or(cmp.Compare(p.LowerBound, q.LowerBound), cmp.Compare(q.From, p.From)) > 0
 }
 
-// closeLevels checks the windows that are still open, which would otherwise hide a burst at the end of the run. No
-// interval has the index -1, so it ends the current one. Lower levels go first, because they feed the higher ones.
-func (s *Sim) closeLevels(m *peakMeter) {
+// closeWindows checks the windows that have had to wait: the first sliding window, and those that are still open, which
+// would otherwise hide a burst at the end of the run.
+func (s *Sim) closeWindows(m *peakMeter) {
+	if w := &m.window; w.initial > 0 {
+		from, to := s.config.windowUntil(0)
+		w.highest = max(w.highest, s.utilisation(m, from, to, w.initial))
+	}
+	// No interval has the index -1, so it ends the current one. Lower levels go first, because they feed the higher ones.
 	for level := range m.levels {
 		s.addToLevel(m, level, -1, tally{})
 	}
