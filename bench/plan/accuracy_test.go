@@ -229,10 +229,11 @@ const samplingError = 0.05
 
 // TestAccuracyOfPlans produces the table in README.md. Run it with -update to rewrite the table.
 func TestAccuracyOfPlans(t *testing.T) {
+	testmode.SkipUnlessLong(t) // TestFeasiblePlansHold is the quick case.
 	outcomes := make([][]outcome, 40)
 	t.Run("workloads", func(t *testing.T) {
 		for i := range outcomes {
-			if !testmode.Nightly() && i != 18 && (i != 17 || testmode.Quick()) { // a list in bytes, and a trace in records
+			if !testmode.Nightly() && i != 18 && i != 17 { // a list in bytes, and a trace in records
 				continue
 			}
 			t.Run(fmt.Sprint(i), func(t *testing.T) {

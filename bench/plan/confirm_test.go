@@ -210,10 +210,7 @@ func randomDemand(t *testing.T, random *rand.Rand) (*partition.KeyTable, plan.De
 
 // Every feasible plan obeys its demand, and stays within its limit in a simulation.
 func TestFeasiblePlansHold(t *testing.T) {
-	demands := 30
-	if testmode.Quick() {
-		demands = 4
-	}
+	demands := testmode.BySize(4, 10, 30)
 	for seed := range demands {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			keys, d := randomDemand(t, rand.New(rand.NewPCG(uint64(seed), 33)))

@@ -60,11 +60,11 @@ func (f freshNames) busiest(consumers int, quantile float64) float64 {
 // forRandomDescriptions runs a test on at least 5,000 keys, whose largest needs at most half a thread. Each description
 // is tried on a new topic, and on a topic that must grow.
 func forRandomDescriptions(t *testing.T, test func(r request, description string)) {
-	count, highestRate, mostKeys := 60, 20_000.0, 30_000.0
+	highestRate, mostKeys := 20_000.0, 30_000.0
 	if testmode.Quick() {
-		count, highestRate, mostKeys = 3, 2000, 6000
+		highestRate, mostKeys = 2000, 6000
 	}
-	for seed := range count {
+	for seed := range testmode.BySize(1, 6, 60) {
 		random := rand.New(rand.NewPCG(uint64(seed), 67))
 		between := func(low, high float64) float64 { return low * math.Pow(high/low, random.Float64()) }
 		d := plan.Demand{Rate: between(200, highestRate), ConsumerRate: 1 / between(0.0005, 0.05), PerThread: seed%2 == 0}
@@ -147,7 +147,7 @@ func TestCountIsKeptByTheNextPlan(t *testing.T) {
 func TestInventedKeysHaveTheMedianLoad(t *testing.T) {
 	const description = "keys=50,top-key=10%"
 	input := described(t, description)
-	for _, d := range []plan.Demand{{}, {Partitions: 32, Consumers: 16, Choice: plan.Today}} {
+	for _, d := range testmode.FirstIfQuick([]plan.Demand{{}, {Partitions: 32, Consumers: 16, Choice: plan.Today}}) {
 		d.Rate, d.ConsumerRate, d.MaxNamings = 3000, 520, allNamings
 		a, err := adviseBriefly(t.Context(), input, java(t), d)
 		assert.NilError(t, err)

@@ -10,6 +10,7 @@ import (
 	"gotest.tools/v3/assert"
 
 	"github.com/keyspread/keyspread/bench/plan"
+	"github.com/keyspread/keyspread/bench/testmode"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
 )
@@ -57,6 +58,9 @@ func TestOrderingOfOneHotKey(t *testing.T) {
 	const whale, others = 2.0, 1.0 / 3
 	for name, keys := range map[string]int{"few keys": 10_000, "many keys": 100_000} {
 		t.Run(name, func(t *testing.T) {
+			if name == "many keys" {
+				testmode.SkipUnlessLong(t)
+			}
 			a := review(t, withWhale(t, keys, 1.0/3), plan.Demand{Rate: 6000, ConsumerRate: 1000, Partitions: 12, MaxPartitions: 12})
 			assert.Assert(t, !a.Plans[0].Feasible)
 			o, loads := a.Evidence.Ordering, a.Find(plan.Today).Loads

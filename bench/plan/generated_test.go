@@ -8,6 +8,7 @@ import (
 	"gotest.tools/v3/assert"
 
 	"github.com/keyspread/keyspread/bench/plan"
+	"github.com/keyspread/keyspread/bench/testmode"
 	"github.com/keyspread/keyspread/bench/traffic"
 )
 
@@ -28,6 +29,9 @@ func TestKeyMargin(t *testing.T) {
 		"few":       {Rate: 6000, ConsumerRate: 2500, Partitions: 12, Consumers: 4},
 	} {
 		t.Run(name, func(t *testing.T) {
+			if name != "few" {
+				testmode.SkipUnlessLong(t)
+			}
 			const keys = 10_000
 			d.MaxNamings = allNamings
 			a, err := adviseBriefly(t.Context(), described(t, "keys=10k,top-key=0.3%"), java(t), d)

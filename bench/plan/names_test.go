@@ -19,10 +19,7 @@ import (
 )
 
 func TestPlanAndSimulationHaveTheSameMedians(t *testing.T) {
-	descriptions := uint64(15)
-	if testmode.Quick() {
-		descriptions = 1
-	}
+	descriptions := testmode.BySize[uint64](1, 4, 15)
 	for seed := range descriptions {
 		random := rand.New(rand.NewPCG(seed, 3))
 		description := fmt.Sprintf("zipf:%.2f,keys=%d", 0.6+0.5*random.Float64(), int(math.Pow(10, 2+2*random.Float64())))

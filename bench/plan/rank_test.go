@@ -25,11 +25,8 @@ type request struct {
 }
 
 // forRandomRequests runs a test on lists of keys and, in every fourth case, on a trace with bursts.
-func forRandomRequests(t *testing.T, short, long int, test func(request)) {
-	if !testmode.Quick() {
-		short = long
-	}
-	for seed := range short {
+func forRandomRequests(t *testing.T, quick, nightly int, test func(request)) {
+	for seed := range testmode.BySize(quick, nightly/2, nightly) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			t.Parallel()
 			random := rand.New(rand.NewPCG(uint64(seed), 50))

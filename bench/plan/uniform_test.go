@@ -13,6 +13,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/plan"
+	"github.com/keyspread/keyspread/bench/testmode"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
 )
@@ -48,6 +49,9 @@ func TestFunctionsThatAreNotUniform(t *testing.T) {
 		for _, load := range []*traffic.Traffic{described, recorded} {
 			for _, today := range []int{0, 6} {
 				t.Run(fmt.Sprintf("%s/described=%t/today=%d", c.name, load == described, today), func(t *testing.T) {
+					if load == described && c.name != "in turn" { // A description is placed under many names.
+						testmode.SkipUnlessLong(t)
+					}
 					topic := partition.Topic{Client: partition.FromFunc("java", c.f), Partitions: today}
 					a, err := adviseBriefly(t.Context(), load, topic, plan.Demand{Rate: rate, ConsumerRate: consumerRate, MaxPartitions: 24})
 					assert.NilError(t, err)
@@ -136,7 +140,7 @@ func TestStatedKeysKeepTheirNames(t *testing.T) {
 func TestNoPartitionsThatAFunctionCannotReach(t *testing.T) {
 	lastDigit := partition.FromFunc("last digit", func(key []byte, n int) int { return int(key[len(key)-1]-'0') % n })
 	load := &traffic.Traffic{Rate: 700, Users: traffic.Population{Count: 10_000}}
-	for _, today := range []int{0, 6, 24} {
+	for _, today := range testmode.FirstIfQuick([]int{0, 6, 24}) {
 		a, err := adviseBriefly(t.Context(), load, partition.Topic{Client: lastDigit, Partitions: today}, plan.Demand{ConsumerRate: 100})
 		assert.NilError(t, err)
 		got := a.Plans[0]
