@@ -9,6 +9,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench"
 	"github.com/keyspread/keyspread/bench/strategy"
+	"github.com/keyspread/keyspread/bench/testmode"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
 )
@@ -16,6 +17,7 @@ import (
 // The run has records of only 1% of the keys. Kafka's murmur2 moves 50,086 of user-0 to user-99999 from 6 to 12
 // partitions.
 func TestKeysMovedCountsEveryKey(t *testing.T) {
+	testmode.RaceNightly(t)
 	// This router hides that it is plain hashing, as a user's own would.
 	hidden := onlyRoute(&strategy.KeyHash{}, opaque)
 	for name, change := range map[string]func(*bench.Experiment){
@@ -29,7 +31,9 @@ func TestKeysMovedCountsEveryKey(t *testing.T) {
 		e.Group.IdealQueues = true
 		e.Strategies = []strategy.Strategy{&strategy.KeyHash{}, hidden, &strategy.NoKey{}}
 		change(e)
-		results, err := bench.Runner{KeepNames: len(e.Changes) > 0}.Run(t.Context(), e) // A change counts the moves of its own run.
+		runner := bench.Runner{MaxTimings: testmode.BySize(1, 31, 31), MaxNamings: testmode.BySize(5, 1001, 1001)}
+		runner.KeepNames = len(e.Changes) > 0 // A change counts the moves of its own run.
+		results, err := runner.Run(t.Context(), e)
 		assert.NilError(t, err)
 		assert.Check(t, scalar.EqualWithinAbs(*results[0].KeysMovedShare, 0.50086, 1e-12), name)
 		// Half of the 500 keys that send only before the growth have no record that moves.

@@ -81,10 +81,8 @@ func (d description) byDice(place func(rank int) []int) (utilisations []float64)
 }
 
 func TestMediansAgreeWithDice(t *testing.T) {
-	descriptions := uint64(40)
-	if testmode.Quick() {
-		descriptions = 3
-	}
+	testmode.RaceNightly(t)
+	descriptions := testmode.BySize[uint64](1, 10, 40)
 	for seed := range descriptions {
 		random := rand.New(rand.NewPCG(seed, 1))
 		d, hot, salts := randomDescription(random), 1+random.IntN(2), 2+random.IntN(3)
@@ -133,6 +131,7 @@ func TestMediansAgreeWithDice(t *testing.T) {
 }
 
 func TestNoRoutingThatKeepsOrderBeatsTheBound(t *testing.T) {
+	testmode.RaceNightly(t)
 	descriptions := uint64(25)
 	if testmode.Quick() {
 		descriptions = 2
@@ -159,6 +158,7 @@ func TestNoRoutingThatKeepsOrderBeatsTheBound(t *testing.T) {
 
 // With the generated names, 4 salts give a lower utilisation than 12.
 func TestMoreSaltsNeverLookWorse(t *testing.T) {
+	testmode.RaceNightly(t)
 	e := description{keys: 5000, exponent: 1.2623, partitions: 12, consumers: 12, threads: 1}.
 		experiment(&strategy.Salted{Salts: 4}, &strategy.Salted{Salts: 12})
 	e.Traffic.Duration = 20 * time.Second

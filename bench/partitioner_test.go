@@ -21,6 +21,7 @@ import (
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/sim"
 	"github.com/keyspread/keyspread/bench/strategy"
+	"github.com/keyspread/keyspread/bench/testmode"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/partition/deploy"
@@ -82,7 +83,7 @@ func TestWrappedMurmur2EqualsJava(t *testing.T) {
 		}))
 	})
 	assert.NilError(t, err)
-	for _, load := range []*traffic.Traffic{synthetic, recorded} {
+	for _, load := range testmode.FirstIfQuick([]*traffic.Traffic{synthetic, recorded}) {
 		want, errs := allCalls(t.Context(), t, load, nil)
 		assert.NilError(t, errors.Join(errs...))
 		for _, client := range []*partition.Client{wrapped, franz} {
@@ -120,7 +121,7 @@ func TestFuncAgainstPlainLoop(t *testing.T) {
 		return nil
 	}))
 
-	for _, client := range []*partition.Client{partition.FromFunc("java", lastByte), franz} {
+	for _, client := range testmode.FirstIfQuick([]*partition.Client{partition.FromFunc("java", lastByte), franz}) {
 		own, growing := onTwelve(withBot(), client), onTwelve(withBot(), client)
 		growing.Changes = []bench.Change{{At: time.Second, Partitions: 18}}
 		results, err := bench.Runner{KeepNames: true}.Run(t.Context(), own, onTwelve(withBot(), nil, strategy.Partitioner{Client: client}), growing,
@@ -251,7 +252,7 @@ func TestBadStrategiesAreErrors(t *testing.T) {
 		},
 	} {
 		for _, s := range list {
-			_, err := bench.Run(t.Context(), onTwelve(withBot(), nil, &strategy.KeyHash{}, s))
+			_, err := bench.Runner{MaxTimings: 1, MaxNamings: 11}.Run(t.Context(), onTwelve(withBot(), nil, &strategy.KeyHash{}, s))
 			assert.ErrorContains(t, err, "Strategies[1]: ", want)
 			assert.ErrorContains(t, err, want)
 		}

@@ -11,6 +11,7 @@ import (
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/sim"
 	"github.com/keyspread/keyspread/bench/strategy"
+	"github.com/keyspread/keyspread/bench/testmode"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
 )
@@ -28,6 +29,7 @@ func tenantExperiment() *bench.Experiment {
 }
 
 func TestProtectionsProtectOtherTenants(t *testing.T) {
+	testmode.RaceNightly(t)
 	for name, addNoise := range map[string]func(*traffic.Traffic){
 		"on all partitions": func(tr *traffic.Traffic) {
 			tr.Rate = 5000
@@ -44,7 +46,8 @@ func TestProtectionsProtectOtherTenants(t *testing.T) {
 		e.Strategies = []strategy.Strategy{
 			&strategy.KeyHash{}, &strategy.Quota{}, &strategy.FairQueue{}, &strategy.Dedicated{}, &strategy.PerTenant{},
 		}
-		results := runOnce(t, e)
+		results, err := bench.Runner{MaxTimings: 1, MaxNamings: testmode.BySize(11, 1001, 1001)}.Run(t.Context(), e)
+		assert.NilError(t, err)
 		assert.Check(t, *results[0].TenantP99MaxSeconds > 1, name)
 		for _, r := range results[1:] {
 			p99 := *r.TenantP99MaxSeconds
@@ -55,6 +58,7 @@ func TestProtectionsProtectOtherTenants(t *testing.T) {
 }
 
 func TestSizesOfProtections(t *testing.T) {
+	testmode.RaceNightly(t)
 	// There are 8 consumers of 500/s. One consumer of a pool can take 500 × 0.8 / 1.2 = 333/s.
 	for name, c := range map[string]struct {
 		largest, others   float64 // records/s

@@ -14,6 +14,7 @@ import (
 	"github.com/keyspread/keyspread/bench/internal/engine"
 	"github.com/keyspread/keyspread/bench/sim"
 	"github.com/keyspread/keyspread/bench/strategy"
+	"github.com/keyspread/keyspread/bench/testmode"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/partition/assignor"
@@ -31,7 +32,7 @@ func TestRunIsDeterministic(t *testing.T) {
 	fair.Traffic = growing.Traffic
 	run := func(workers, batch int, experiments ...*Experiment) []*Result {
 		growing.Traffic.BatchSize = batch
-		list, err := Runner{Workers: workers, Runs: 2, MaxTimings: 1}.Run(t.Context(), experiments...)
+		list, err := Runner{Workers: workers, Runs: 2, MaxTimings: 1, MaxNamings: testmode.BySize(33, 1001, 1001)}.Run(t.Context(), experiments...)
 		assert.NilError(t, err)
 		return list
 	}
@@ -106,6 +107,7 @@ func TestNeighboursShareTheirRecords(t *testing.T) {
 }
 
 func TestEstimateOfWork(t *testing.T) {
+	testmode.RaceNightly(t)
 	e := healthy(slices.Repeat([]strategy.Strategy{&strategy.KeyHash{}}, 6)...)
 	o := Runner{Runs: 2, Workers: 4, MaxTimings: 3}
 	assert.DeepEqual(t, o.Estimate(e), Work{Records: 36 * 2000, Seconds: 36 * 2000 / 15e6 / 4, Steps: 2 * 2 * 100}, rounding)

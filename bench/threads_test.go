@@ -11,6 +11,7 @@ import (
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/sim"
 	"github.com/keyspread/keyspread/bench/strategy"
+	"github.com/keyspread/keyspread/bench/testmode"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
 )
@@ -37,6 +38,7 @@ func runOnce(t *testing.T, e *bench.Experiment) []*bench.Result {
 }
 
 func TestSaltedKeyHasAThreadOnEachPartition(t *testing.T) {
+	testmode.RaceNightly(t)
 	for _, consumers := range []int{1, 2, 8} {
 		salted := &strategy.Salted{Salts: 4, Chosen: true, Choose: "random"}
 		results := runOnce(t, threadedExperiment(consumers, &strategy.KeyHash{}, salted))

@@ -103,7 +103,8 @@ func TestBenchmarkSyncsBbolt(t *testing.T) {
 }
 
 func TestBenchmarkSavedReads(t *testing.T) {
-	const messages = 25_000 // each entry is redelivered more than once
+	testmode.SkipUnlessLong(t) // Package filter has the quick tests of these rates.
+	const messages = 25_000    // each entry is redelivered more than once
 	results := benchResults(t, withoutServers(t), "Filter/store=bbolt/filter=/claims=(new|redelivered)", "25000x")
 	for _, c := range []struct {
 		filter      string

@@ -199,7 +199,7 @@ func TestPlacementOfZipf(t *testing.T) {
 	}
 	slices.Sort(maxima)
 	w := weights(records...)
-	for _, p := range []float64{.9, .5, .1, .02} {
+	for _, p := range testmode.FirstIfQuick([]float64{.9, .5, .1, .02}) {
 		got := w.PlacementTest(n, maxima[int((1-p)*placements)], 7)
 		assert.Check(t, scalar.EqualWithinAbs(got, p, 5*math.Sqrt(p*(1-p)*(1./placements+1./stats.Placements))),
 			"p of the %v-quantile", 1-p)

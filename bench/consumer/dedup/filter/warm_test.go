@@ -197,6 +197,7 @@ func TestWipeDoesNotChangeOutcomes(t *testing.T) {
 // With 1% duplicates and 1% false positives, 0.01 + 0.99 × 0.01 = 1.99% of deliveries reach the
 // store (P10, W-E8).
 func TestPrefilterReads(t *testing.T) {
+	testmode.RaceNightly(t)
 	const keys, fresh = 40_000, 99_000
 	rate := BloomRate(keys, BloomBlocks(keys, 0.01))
 	if !scalar.EqualWithinAbs(rate, 0.01, 5e-5) { // A filter has whole blocks.
