@@ -32,19 +32,11 @@ var measuredValue = regexp.MustCompile(`\s+\S+ (ns|B|allocs)/op`)
 // TestResultsPage keeps bench/speed/README.md and its charts current. The simulated half comes from a fresh run of the
 // benchmarks, and the measured half from the files that make speed has saved.
 func TestResultsPage(t *testing.T) {
+	testmode.SkipUnlessLong(t)
 	t.Parallel()
-	pattern, flags := ".", ""
-	if testmode.Quick() {
-		pattern = "'Strategy/workload=hot-user/strategy=(key-hash|overflow)'"
-		flags = " --strategy key-hash,overflow"
-	}
-	fresh := shell(t, "../..", "go test -vet=off -run '^$' -benchtime 1x ./bench -bench "+pattern)
+	fresh := shell(t, "../..", "go test -vet=off -run '^$' -benchtime 1x ./bench -bench .")
 	fresh = measuredValue.ReplaceAllString(fresh, "")
-	byWorkload := checkAgainstSimulate(t, fresh, flags)
-	if testmode.Quick() {
-		assert.Equal(t, len(byWorkload), 1)
-		t.Skip("the page needs all workloads; make test-long compares it")
-	}
+	byWorkload := checkAgainstSimulate(t, fresh)
 	assert.Equal(t, len(byWorkload), len(strategytest.Workloads()))
 
 	notes := readText(t, resultsDirectory+"notes.txt")
@@ -173,14 +165,14 @@ func peerTables(t *testing.T) (ratios, memory string) {
 
 // checkAgainstSimulate runs each workload through the command, from its scenario file, and compares all metrics. It
 // returns the results of the benchmarks by workload.
-func checkAgainstSimulate(t *testing.T, output, flags string) map[string][]*benchfmt.Result {
+func checkAgainstSimulate(t *testing.T, output string) map[string][]*benchfmt.Result {
 	byWorkload := map[string][]*benchfmt.Result{}
 	for _, r := range readResults(t, output) {
 		workload := strings.TrimPrefix(strings.Split(r.Name.String(), "/")[1], "workload=")
 		byWorkload[workload] = append(byWorkload[workload], r)
 	}
 	for workload, results := range byWorkload {
-		command := "keyspread simulate workloads/" + workload + ".yaml --format bench" + flags
+		command := "keyspread simulate workloads/" + workload + ".yaml --format bench"
 		simulated := readResults(t, shell(t, resultsDirectory, command))
 		// In a scenario, a hash is the client of the topic, and not a strategy.
 		if i := slices.IndexFunc(results, isOfStrategy("jump")); i >= 0 {
@@ -223,7 +215,7 @@ var (
 )
 
 // TestDocumentedBenchmarksRun exists because go test prints PASS if -bench matches nothing. The quick version looks for
-// a matching function. The long version runs the command, which also checks the names of sub-benchmarks.
+// a matching function. The nightly version runs the command, which also checks the names of sub-benchmarks.
 func TestDocumentedBenchmarksRun(t *testing.T) {
 	t.Parallel()
 	commands := map[string]string{} // the values are the files
@@ -242,7 +234,8 @@ func TestDocumentedBenchmarksRun(t *testing.T) {
 		}
 		return err
 	}))
-	assert.Check(t, commands["go test -bench . ./bench"] != "", "the search has missed the README's command")
+	const inReadme = "go test -run '^$' -bench 'Murmur2|Strategy|Dedup' -benchtime 100ms ./partition ./bench ./bench/consumer/dedup"
+	assert.Check(t, commands[inReadme] != "", "the search has missed the README's command")
 	for command, path := range commands {
 		list := "go list" + strings.Join(listArguments.FindAllString(command, -1), "") +
 			` -f '{{range .TestGoFiles}}{{$.Dir}}/{{println .}}{{end}}{{range .XTestGoFiles}}{{$.Dir}}/{{println .}}{{end}}'` +
@@ -254,7 +247,7 @@ func TestDocumentedBenchmarksRun(t *testing.T) {
 				found = found || pattern.MatchString(function[1])
 			}
 		}
-		if found && !testmode.Quick() {
+		if found && testmode.Nightly() {
 			found = readResults(t, shell(t, "../..", command+" -vet=off -run '^$' -benchtime 1x -count 1")) != nil
 		}
 		assert.Check(t, found, "%s: %s runs no benchmark", path, command)
