@@ -47,10 +47,7 @@ func randomKeys(t *testing.T, random *rand.Rand) (_ *partition.KeyTable, ndjson 
 
 // The same traffic goes through flags, YAML and the library, and through spread, check, plan and simulate.
 func TestEveryWayGivesTheSameFigures(t *testing.T) {
-	seeds := uint64(5)
-	if testmode.Quick() {
-		seeds = 1
-	}
+	seeds := testmode.BySize[uint64](1, 2, 5)
 	for seed := range seeds {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			t.Parallel()

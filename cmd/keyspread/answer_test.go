@@ -42,10 +42,7 @@ func randomRequest(random *rand.Rand) string {
 
 // Above the table, a plan says what to do, how loaded the group will be, and when to plan again.
 func TestAnswerFitsOneScreen(t *testing.T) {
-	requests := uint64(200)
-	if testmode.Quick() {
-		requests = 3
-	}
+	requests := testmode.BySize[uint64](1, 12, 200)
 	for seed := range requests {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			t.Parallel()

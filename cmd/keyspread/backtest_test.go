@@ -34,10 +34,14 @@ func TestBacktest(t *testing.T) {
 	testmode.SkipUnlessLong(t)
 	traces := allTraces(t)
 	scores := &scoreboard{diverted: map[int][]float64{}, totals: map[string]total{}}
+	sizes := []int{10}
+	if testmode.Nightly() {
+		sizes = []int{4, 10, 24}
+	}
 	for _, name := range slices.Sorted(maps.Keys(traces)) {
 		t.Run(name, func(t *testing.T) {
 			halves := split(t, name, traces[name])
-			for _, even := range []int{4, 10, 24} {
+			for _, even := range sizes {
 				t.Run(strconv.Itoa(even), func(t *testing.T) {
 					c := backtestCase{T: t, halves: halves, even: even, scores: scores}
 					c.checkReordered()

@@ -47,26 +47,25 @@ func documents() []string {
 	return paths
 }
 
-// TestDocumentation runs the commands in the README and the guides, and checks their output,
-// figures, generated sections, links and make targets.
+// TestDocumentation checks the generated sections, links and make targets of the README and the guides. It then runs
+// their commands, and checks the output and the figures.
 func TestDocumentation(t *testing.T) {
 	testmode.Sequential(t)
 	for _, path := range documents() {
 		t.Run(filepath.Base(path), func(t *testing.T) {
 			t.Parallel()
 			text := readText(t, path)
-			dir := exampleDirectory(t, text)
-			text = consoleBlock.ReplaceAllStringFunc(text, func(block string) string { return runBlock(t, dir, block) })
 			text = generatedBlock.ReplaceAllStringFunc(text, func(block string) string {
 				parts := generatedBlock.FindStringSubmatch(block)
 				return parts[1] + generate(t, parts[2]) + parts[3]
 			})
 			checkGolden(t, path, text)
+			var figures []string
 			for _, link := range localLink.FindAllStringSubmatch(text, -1) {
 				target := filepath.Join(filepath.Dir(path), link[1])
 				// TestResultsPage draws the charts of the benchmarks.
 				if filepath.Ext(target) == ".svg" && !strings.HasPrefix(filepath.ToSlash(target), resultsDirectory) {
-					checkGolden(t, target, readText(t, filepath.Join(dir, "slides", filepath.Base(target))))
+					figures = append(figures, target)
 				} else if _, err := os.Stat(target); err != nil {
 					t.Errorf("broken link: %v", err)
 				}
@@ -76,7 +75,24 @@ func TestDocumentation(t *testing.T) {
 					t.Errorf("the Makefile has no target %s", target[1])
 				}
 			}
+			t.Run("commands", func(t *testing.T) { checkCommands(t, path, figures) })
 		})
+	}
+}
+
+// quickPage has its commands run at every size. The commands simulate at full length, so all pages take a minute.
+const quickPage = "worked-examples.md"
+
+func checkCommands(t *testing.T, page string, figures []string) {
+	if filepath.Base(page) != quickPage {
+		testmode.SkipUnlessLong(t)
+	}
+	text := readText(t, page)
+	dir := exampleDirectory(t, text)
+	text = consoleBlock.ReplaceAllStringFunc(text, func(block string) string { return runBlock(t, dir, block) })
+	checkGolden(t, page, text)
+	for _, figure := range figures {
+		checkGolden(t, figure, readText(t, filepath.Join(dir, "slides", filepath.Base(figure))))
 	}
 }
 

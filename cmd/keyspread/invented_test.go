@@ -8,6 +8,7 @@ import (
 	"gotest.tools/v3/assert"
 	is "gotest.tools/v3/assert/cmp"
 
+	"github.com/keyspread/keyspread/bench/testmode"
 	"github.com/keyspread/keyspread/partition/deploy"
 )
 
@@ -29,13 +30,15 @@ func TestInventedKeysHaveNoNames(t *testing.T) {
 		{"keys=500,top-key=99% -p 12", "The largest key has 99", exitCheckFailed},
 		{bigTenant, "until the real tenants are known", exitOK},
 	} {
-		for _, format := range []string{" --steps --verbose", " --format html"} {
+		for _, format := range testmode.FirstIfQuick([]string{" --steps --verbose", " --format html"}) {
 			out := runHere(t, c.status, "plan "+c.args+slowRates+" --max-partitions 24"+format)
 			assert.Check(t, strings.Contains(out, c.want), c.args+format)
 			assert.Check(t, is.Equal(invented.FindString(out), ""), c.args+format)
 		}
 	}
-	assert.Check(t, is.Contains(runHere(t, exitOK, "plan "+oneHotKey+" --rate 600/s --max-partitions 24"), "the largest key alone"))
+	if !testmode.Quick() { // Without the speed of a consumer, each typical speed gets a plan.
+		assert.Check(t, is.Contains(runHere(t, exitOK, "plan "+oneHotKey+" --rate 600/s --max-partitions 24"), "the largest key alone"))
+	}
 }
 
 func TestInventedNamesCannotBeDeployed(t *testing.T) {
@@ -55,6 +58,9 @@ func TestInventedNamesCannotBeDeployed(t *testing.T) {
 		bigTenant + " --to 24":                   "plan-again",
 		"keys=12 --to 12 --choice pinned":        "plan-again create-topic run-consumers verify",
 	} {
+		if testmode.Quick() && !strings.HasSuffix(args, "pinned") {
+			continue
+		}
 		description := strings.Fields(args)[0]
 		runHere(t, exitOK, "plan -o plan.json "+args+slowRates)
 		assert.Equal(t, strings.Join(refused("plan.json"), " "), want)

@@ -12,6 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"gotest.tools/v3/assert"
 
+	"github.com/keyspread/keyspread/bench/testmode"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/contract"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/partition/deploy"
@@ -107,7 +108,7 @@ func TestOverflowOnAGrownTopic(t *testing.T) {
 	writeFile(t, "orders.csv", switchedTo(t, routing, 8, "pppp", 40*time.Second))
 
 	assert.Check(t, strings.Contains(keyspread(3, "check plan.json orders.csv --format json"), "and --base plan.json"))
-	for _, flags := range []string{"", "-p 8"} {
+	for _, flags := range testmode.FirstIfQuick([]string{"", "-p 8"}) {
 		second := keyspread(0, "plan orders.csv --base plan.json --format json "+flags)
 		assert.Check(t, !strings.Contains(second, string(contract.NotDeployed)))
 		assert.Equal(t, load(second).Partitions, 8)

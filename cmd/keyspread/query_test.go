@@ -40,7 +40,11 @@ func queryCases(t *testing.T) []queryCase {
 	wikipedia, err := io.ReadAll(file)
 	assert.NilError(t, err)
 	var plans []string
-	for _, load := range []string{"-p 12 --rate 2k/s", "-p 12 --rate 6k/s", "-p 3 --rate 2k/s", "--rate 1500/s"} {
+	loads := []string{"-p 12 --rate 6k/s"}
+	if testmode.Nightly() {
+		loads = append(loads, "-p 12 --rate 2k/s", "-p 3 --rate 2k/s", "--rate 1500/s")
+	}
+	for _, load := range loads {
 		plans = append(plans, load+" --consumer-rate 1k/s", load+" --consumer-rate 1k/s --allow-reorder")
 	}
 	return []queryCase{

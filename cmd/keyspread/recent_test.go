@@ -18,6 +18,7 @@ import (
 	"gotest.tools/v3/assert/cmp"
 
 	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/bench/testmode"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/contract"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka/scan"
 )
@@ -84,6 +85,7 @@ func (t liveTopic) plan(flags ...string) (p livePlan) {
 }
 
 func TestPlanForRecentTraffic(t *testing.T) {
+	testmode.SkipUnlessLong(t) // Package scan has the quick tests of the period and its finding.
 	t.Parallel()
 	topic, start := startLiveTopic(t), time.Date(2025, 3, 10, 12, 0, 0, 0, time.UTC)
 	topic.stream(start.AddDate(0, 0, -3), 60, 1000)

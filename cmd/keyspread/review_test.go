@@ -241,7 +241,7 @@ func TestReviewDecides(t *testing.T) {
 			"capacity balance ordering churn"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			if name != "demo" {
+			if name != "uneven" {
 				testmode.SkipUnlessLong(t)
 			}
 			t.Parallel()
@@ -434,6 +434,9 @@ func TestShownScenarioIsEquivalent(t *testing.T) {
 		"zipf:1.2,keys=1000 --rate 1MB/s --consumer-rate 200kB/s -c sarama":   "",
 		"'$a b.csv' --rate 100/s --processing-time 20ms --key-encoding int32": "--key id --columns count=n",
 	} {
+		if testmode.Quick() && reading == "" {
+			continue
+		}
 		quickShell(t, dir, fmt.Sprintf("mkdir -p sub; keyspread simulate %s %s -p 6 --show -o sub/s.yaml", input, reading))
 		_, hint, _ := strings.Cut(strings.Split(readText(t, filepath.Join(dir, "sub/s.yaml")), "\n")[0], "Run this scenario with")
 		type table struct{ Results []map[string]any }
@@ -574,6 +577,9 @@ func TestReviewFindsOverloads(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
+			if name == "hopeless" { // TestReviewDecides has a far smaller case without a plan.
+				testmode.SkipUnlessNightly(t)
+			}
 			t.Parallel()
 			dir := t.TempDir()
 			writeFile(t, filepath.Join(dir, "trace.csv"), c.trace)

@@ -34,7 +34,7 @@ func TestSimulateGivesThePlansFigures(t *testing.T) {
 		"scaled trace": "trace.csv -p 6 --rate 5000/s --consumer-rate 1500/s --choice pinned",
 	} {
 		t.Run(name, func(t *testing.T) {
-			if name != "isolated" && name != "trace" {
+			if name != "isolated" {
 				testmode.SkipUnlessLong(t)
 			}
 			t.Parallel()

@@ -65,7 +65,7 @@ func TestGroupInTheTermsOfTheTeam(t *testing.T) {
 		plain + " --client spring-kafka": {true, false, false},
 		threads + " --consumer-client spring-kafka": {false, true, true},
 	} {
-		for _, format := range []string{"text", "markdown"} {
+		for _, format := range testmode.FirstIfQuick([]string{"text", "markdown"}) {
 			out := runHere(t, exitOK, "plan keys=20k "+flags+" --format "+format)
 			for i, text := range []string{"instances times concurrency, such as 8 times 4", "adds plain consumers", "in batches"} {
 				assert.Check(t, strings.Contains(out, text) == want[i], "%s: %q in\n%s", flags, text, out)

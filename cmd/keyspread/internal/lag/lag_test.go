@@ -19,6 +19,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/plan"
+	"github.com/keyspread/keyspread/bench/testmode"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/lag"
 	"github.com/keyspread/keyspread/reports"
 )
@@ -425,7 +426,7 @@ func TestDiagnose(t *testing.T) {
 			causes: only(lag.CannotTell),
 		},
 	} {
-		for i, client := range []client{java, spring, timer, connect, interleaved} {
+		for i, client := range testmode.FirstIfQuick([]client{java, spring, timer, connect, interleaved}) {
 			t.Run(name+"/"+client.name, func(t *testing.T) {
 				c := c
 				c.client = client

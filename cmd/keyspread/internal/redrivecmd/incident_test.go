@@ -391,8 +391,8 @@ func TestSlowLeak(t *testing.T) {
 			arrive(5, start)
 			ageAlert := 0
 			ticks := 100
-			if !newestFirst {
-				ticks = maxAge + 1 // Every tick is alike, so the control stops where a leak would have raised the alert.
+			if !newestFirst || testmode.Quick() {
+				ticks = maxAge + 1 // Every tick is alike, so the run can stop where a leak raises the alert.
 			}
 			for i := 1; i <= ticks; i++ {
 				at := start.Add(time.Duration(i) * tick)

@@ -124,6 +124,7 @@ var keyedFormats = []Format{
 // TestFormatsAgree checks that format, compression, line endings and a byte-order mark do not
 // affect the key table.
 func TestFormatsAgree(t *testing.T) {
+	testmode.RaceNightly(t)
 	all, dir := testRecords(50), t.TempDir()
 	c, s := traffic.NewCounter(), traffic.NewCounter()
 	for _, r := range all {

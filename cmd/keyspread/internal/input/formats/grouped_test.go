@@ -9,6 +9,7 @@ import (
 	"gotest.tools/v3/assert"
 
 	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/bench/testmode"
 )
 
 // export returns a table of 100 keys. Key k0 has the value hot, and the others have cold. If the format of a row has a
@@ -46,6 +47,7 @@ func readingOf(t *testing.T, name, text string, o Options) string {
 }
 
 func TestGroupedExports(t *testing.T) {
+	testmode.RaceNightly(t)
 	const pair, relative, doubted = "%[1]s,%[2]s", "25%, note: relative-weights", "1%, blocker: unused-count"
 	for _, c := range []struct{ header, row, hot, cold, want string }{
 		{"key,requests", pair, "330", "10", "25%"},

@@ -105,7 +105,7 @@ func TestChunks(t *testing.T) {
 		// record also gets every size, but with only some of the good ones.
 		for _, bad := range input.bad {
 			step := 1 + len(bad)/50
-			for i, good := range input.good {
+			for i, good := range testmode.FirstIfQuick(input.good) {
 				text, o := input.header+bad+good+input.good[0], Options{Format: format, SkipBad: 2}
 				want := outcome(strings.NewReader(text), len(text)+1, o)
 				for size := 1 + i%step; size <= len(text); size += step {

@@ -234,6 +234,7 @@ func TestMissingPartitions(t *testing.T) {
 }
 
 func TestWindowedKeys(t *testing.T) {
+	testmode.RaceNightly(t)
 	for _, size := range []int{8, 12, 16} {
 		record := func(i int) Record {
 			r := written("java", user(i%2*i%200), 12) // user-0 has half of the records.

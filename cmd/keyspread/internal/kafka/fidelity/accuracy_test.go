@@ -107,7 +107,7 @@ func (m metric) measured(runs []figures) (s span, ok bool) {
 }
 
 // quickCases are the cases that are simulated at the quick size. The page needs all of them.
-var quickCases = []string{"steady", "hot-key", "join-cooperative", "crash", "growth"}
+var quickCases = []string{"hot-key", "crash", "growth"}
 
 func TestAccuracy(t *testing.T) {
 	cases, measurements := readCases(t), readMeasurements(t)

@@ -13,6 +13,7 @@ import (
 
 	"gotest.tools/v3/assert"
 
+	"github.com/keyspread/keyspread/bench/testmode"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/lag"
 )
 
@@ -30,6 +31,9 @@ func TestLag(t *testing.T) {
 		right, err := s.judgeGroups(replay(t, recordings, 0))
 		assert.Check(t, err, s.name)
 		assert.Check(t, right, "%s is left open", s.name)
+		if testmode.Quick() {
+			continue
+		}
 		for _, start := range laterStarts {
 			_, err := s.judgeGroups(replay(t, recordings, start))
 			assert.Check(t, err, "%s, from %v on", s.name, start)
