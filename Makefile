@@ -19,19 +19,23 @@ PAYMENTS = bench/consumer/examples/payments
 # make lint runs all of go vet. The smaller selection of go test would analyse every dependency again.
 GO_TEST = $(GO) test -vet=off
 
-# packages_with lists the packages of the main module in whose tests a line matches a pattern.
+# packages_with lists the packages of the main module in which a line matches a pattern, in files such as *_test.go.
 packages_with = $$($(GO) list -f '{{.Dir}}' ./... | while read -r dir; do \
-	if grep -qs '$(1)' "$$dir"/*_test.go; then echo ".$${dir\#"$(CURDIR)"}"; fi; done)
+	if grep -qsE '$(1)' "$$dir"/$(2); then echo ".$${dir\#"$(CURDIR)"}"; fi; done)
 
 # Tests, the linker and the linter make much garbage, so this saves up to a quarter of their time.
-test test-random test-long test-nightly race race-build golden lint: export GOGC ?= 400
+test test-random test-long test-nightly race race-build race-nightly golden lint: export GOGC ?= 400
 
 # Tests are quick unless they are asked for more. See bench/testmode.
 test-long race fidelity record-lag results measure-dedup golden: export KEYSPREAD_LONG = 1
+test-nightly race-nightly: export KEYSPREAD_NIGHTLY = 1
 
-# The race detector runs only on packages that use synchronisation. The planner's tests are mostly arithmetic, and
-# those of the command run its background simulations.
-CONCURRENT = $$($(GO) list -f '{{.ImportPath}} {{.Imports}} {{.TestImports}} {{.XTestImports}}' ./... | \
+# make race takes the packages that start goroutines. It leaves out the planner, the command and fidelity, whose
+# quick tests are mostly arithmetic. The tests of package bench run the planner's background simulations.
+CONCURRENT = $$(echo "$(call packages_with,^[[:space:]]+go [a-z]|\.Go[^A-Za-z],*.go)" | grep -vE '/(plan|keyspread|fidelity)$$')
+
+# make race-nightly also takes the command, and the packages that only use synchronisation.
+SYNCHRONISED = $$($(GO) list -f '{{.ImportPath}} {{.Imports}} {{.TestImports}} {{.XTestImports}}' ./... | \
 	sed -nE 's/ .*[[ /]sync[] /].*//p' | grep -v '/bench/plan$$')
 
 # The tests in these packages compare measured times with predicted ones, so they get the processor first.
@@ -43,7 +47,7 @@ GATE_PACKAGES = $$(sed -n 's/^pkg: //p' bench/speed/gate.txt)
 GATE_PATTERN = $$(awk '/^Benchmark/ {gsub("/", "$$/^", $$1); print "^" $$1 "$$"}' bench/speed/gate.txt | paste -s -d '|' -)
 
 .PHONY: help demo build dist jar image test test-random test-long test-nightly test-kafka kafka-timed kafka-others \
-	kafka-payments race race-build fuzz bench speed results measure-dedup test-platforms test-release test-image \
+	kafka-payments race race-build race-nightly fuzz bench speed results measure-dedup test-platforms test-release test-image \
 	test-spark test-browser fidelity record-lag bench-memory bench-ci bench-check vectors \
 	golden lint
 
@@ -78,7 +82,7 @@ jar: ## build only the Java partitioner, in dist/; needs a JDK and Maven
 image: ## build the container image IMAGE from the binaries of make dist; needs Docker
 	$(DOCKER) build -f .github/Dockerfile --build-arg VERSION=$(VERSION) -t $(IMAGE):$(VERSION) dist
 
-test: ## run the quick tests, which start no server
+test: ## run the quick tests, as go test ./... does; they start no server
 	$(GO_TEST) ./...
 
 test-random: ## run the quick tests with random seeds; repeat a failure with RAPID_SEED=N
@@ -91,10 +95,8 @@ test-long: ## run the tests that make test skips or makes smaller; needs git, Py
 	$(GO_TEST) -short -tags purego ./partition
 	$(GO) test -C bench/peers -vet=off ./partitioners ./claims
 
-test-nightly: export KEYSPREAD_NIGHTLY = 1
-test-nightly: ## run the tests of scale, of Spark and of Java's dead-letter libraries; needs what test-kafka needs
+test-nightly: ## run all tests at their largest size, and those of Spark and of Java's dead-letter libraries; needs what test-kafka needs
 	$(GO_TEST) -timeout 1h ./...
-	$(MAKE) race
 	$(KAFKA_TEST) -run '^TestJavaLibraries$$' ./bench/consumer/deadletter/headers
 	$(GO) test -C $(PAYMENTS) -vet=off -tags kafka -count 1 -timeout 20m . -payments 100000
 	$(MAKE) test-spark
@@ -119,7 +121,7 @@ kafka-timed:
 
 kafka-others:
 	nice -n 5 $(KAFKA_TEST) -p 2 -run '^TestKafka' \
-		$$(echo "$(call packages_with,^//go:build kafka)" | grep -vFx $(addprefix -e ,$(KAFKA_TIMED)))
+		$$(echo "$(call packages_with,^//go:build kafka,*_test.go)" | grep -vFx $(addprefix -e ,$(KAFKA_TIMED)))
 
 kafka-payments:
 	nice -n 5 $(GO) test -C $(PAYMENTS) -vet=off -tags kafka -count 1 -timeout 20m .
@@ -142,6 +144,9 @@ record-lag: ## record the lag situations in CASES for make test, in five minutes
 race: ## run the concurrent tests with the race detector; needs Redis and Postgres
 	$(GO_TEST) -race -short -timeout 40m $(CONCURRENT)
 	$(GO_TEST) -race -run '^TestStore$$' ./bench/consumer/dedup/redis ./bench/consumer/dedup/postgres
+
+race-nightly: ## also run the slow tests with the race detector
+	$(GO_TEST) -race -short -timeout 1h $(CONCURRENT) $(SYNCHRONISED)
 
 # Compiling is half of make race. This target only fills the build cache, so that .ci/run can do so while tests wait.
 race-build:
@@ -166,8 +171,9 @@ bench-ci: build ## fail if this tree is slower than the commit BASE, or allocate
 	bin/keyspread compare --base '$(or $(BASE),main)' --bench "$(GATE_PATTERN)" --figures out/bench \
 		$(if $(GITHUB_ACTIONS),--github) $(GATE_PACKAGES)
 
+# BenchmarkStrategy takes over a minute, and make test-long runs it for the results page.
 bench-check: build ## run each short benchmark once, and check the allocations in bench/speed/gate.txt
-	$(GO_TEST) -run '^$$' -bench . -benchtime 1x $(call packages_with,^func Benchmark)
+	$(GO_TEST) -run '^$$' -bench . -skip '^BenchmarkStrategy$$' -benchtime 1x $(call packages_with,^func Benchmark,*_test.go)
 	@mkdir -p out
 	bench/speed/allocs.sh > out/allocs.txt
 	bin/keyspread compare bench/speed/gate.txt out/allocs.txt --allocs-only

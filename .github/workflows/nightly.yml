@@ -29,13 +29,17 @@ jobs:
 
   scale:
     runs-on: ubuntu-latest
-    timeout-minutes: 60
+    timeout-minutes: 90
+    strategy:
+      fail-fast: false
+      matrix:
+        target: [test-nightly, race-nightly]
     steps:
       - uses: actions/checkout@v4
       - uses: actions/setup-go@v5
         with:
           go-version-file: go.mod
-      - run: .ci/run test-nightly
+      - run: .ci/run ${{ matrix.target }}
 
   platforms:
     runs-on: ubuntu-latest
