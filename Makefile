@@ -171,9 +171,9 @@ bench-ci: build ## fail if this tree is slower than the commit BASE, or allocate
 	bin/keyspread compare --base '$(or $(BASE),main)' --bench "$(GATE_PATTERN)" --figures out/bench \
 		$(if $(GITHUB_ACTIONS),--github) $(GATE_PACKAGES)
 
-# BenchmarkStrategy takes over a minute, and make test-long runs it for the results page.
+# make test-long runs the two slowest benchmarks, and checks their output too.
 bench-check: build ## run each short benchmark once, and check the allocations in bench/speed/gate.txt
-	$(GO_TEST) -run '^$$' -bench . -skip '^BenchmarkStrategy$$' -benchtime 1x $(call packages_with,^func Benchmark,*_test.go)
+	$(GO_TEST) -run '^$$' -bench . -skip '^Benchmark(Strategy|Dedup)$$' -benchtime 1x $(call packages_with,^func Benchmark,*_test.go)
 	@mkdir -p out
 	bench/speed/allocs.sh > out/allocs.txt
 	bin/keyspread compare bench/speed/gate.txt out/allocs.txt --allocs-only

@@ -260,6 +260,7 @@ func TestBadStrategiesAreErrors(t *testing.T) {
 }
 
 func TestResultNamesItsStrategy(t *testing.T) {
+	testmode.RaceNightly(t)
 	own := strategy.Partitioner{Client: partition.FromFunc("last byte", lastByte)}
 	results, err := bench.Run(t.Context(), onTwelve(withBot(), nil, &strategy.Salted{}, &LastForHot{Key: "bot"}, own))
 	assert.NilError(t, err)

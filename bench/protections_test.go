@@ -107,6 +107,7 @@ func TestSizesOfProtections(t *testing.T) {
 }
 
 func TestOrdinaryQueueingDelaysNoTenant(t *testing.T) {
+	testmode.RaceNightly(t)
 	// Without the largest tenant, consumers are at 20%. At 75%, the latency of an M/M/1 queue is 3.2 times as high.
 	e := tenantExperiment()
 	e.Traffic.Rate = 3000

@@ -70,6 +70,7 @@ func TestBurstOfAKeyExceedsItsThread(t *testing.T) {
 }
 
 func TestStrategiesOverrideThreads(t *testing.T) {
+	testmode.RaceNightly(t)
 	e := threadedExperiment(1, &strategy.KeyHash{}, &strategy.Threads{Count: 4}, &strategy.ShareGroup{})
 	e.Traffic.Hot = nil
 	for i, r := range runOnce(t, e) {

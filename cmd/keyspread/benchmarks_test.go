@@ -163,8 +163,8 @@ func peerTables(t *testing.T) (ratios, memory string) {
 	return ratios + fmt.Sprintf("\nMeasured on %s, with %s.\n", results[0].GetConfig("cpu"), results[0].GetConfig("versions")), memory + "\n"
 }
 
-// checkAgainstSimulate runs each workload through the command, from its scenario file, and compares all metrics. It
-// returns the results of the benchmarks by workload.
+// checkAgainstSimulate runs one workload through the command, from its scenario file, and compares all metrics. The
+// nightly run takes every workload. It returns the results of the benchmarks by workload.
 func checkAgainstSimulate(t *testing.T, output string) map[string][]*benchfmt.Result {
 	byWorkload := map[string][]*benchfmt.Result{}
 	for _, r := range readResults(t, output) {
@@ -172,6 +172,9 @@ func checkAgainstSimulate(t *testing.T, output string) map[string][]*benchfmt.Re
 		byWorkload[workload] = append(byWorkload[workload], r)
 	}
 	for workload, results := range byWorkload {
+		if !testmode.Nightly() && workload != "hot-user" {
+			continue
+		}
 		command := "keyspread simulate workloads/" + workload + ".yaml --format bench"
 		simulated := readResults(t, shell(t, resultsDirectory, command))
 		// In a scenario, a hash is the client of the topic, and not a strategy.

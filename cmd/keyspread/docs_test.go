@@ -104,6 +104,9 @@ func TestMeasuredExamples(t *testing.T) {
 	for _, path := range documents() {
 		for _, block := range measuredBlock.FindAllStringSubmatch(readText(t, path), -1) {
 			command, shown := block[1], block[2]
+			if strings.Contains(command, "compare --base") && !testmode.Nightly() {
+				continue // The tests of compare do the same in a small repository.
+			}
 			if outputs[command] == "" {
 				// Exit code 3 is a verdict on the times, which a busy machine can cause.
 				outputs[command] = shell(t, "../..", command+" 2>&1 || [ $? = 3 ]")

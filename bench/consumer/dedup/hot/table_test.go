@@ -461,6 +461,7 @@ func TestZeroAllocations(t *testing.T) {
 
 // Shrunk and merged segments must keep their records and be able to grow again.
 func TestSweepReleasesMemory(t *testing.T) {
+	testmode.RaceNightly(t)
 	table := open(t, hot.Options{Lifetimes: dedup.Lifetimes{Lease: 10, TTL: 10}, Resolution: 1, Shards: 4})
 	const n = 100_000
 	for i := range n {

@@ -30,7 +30,10 @@ import (
 func TestBytesPerEntry(t *testing.T) {
 	testmode.SkipUnlessLong(t)
 	testmode.Sequential(t)
-	lengths := []float64{22, 77, 300}
+	lengths := []float64{22}
+	if testmode.Nightly() || os.Getenv("KEYSPREAD_MEASURE") == "1" {
+		lengths = append(lengths, 77, 300)
+	}
 	if os.Getenv("KEYSPREAD_MEASURE") == "1" {
 		lengths = slices.Concat(lengths, []float64{16, 50, 150, 800}, measuredKeyBytes)
 	}

@@ -654,7 +654,7 @@ func TestDetectOrder(t *testing.T) {
 
 // Above a million keys, the detector must pick the same sample for any input order.
 func TestDetectManyKeys(t *testing.T) {
-	testmode.SkipUnlessLong(t)
+	testmode.SkipUnlessNightly(t)
 	const keys = 1_200_000
 	java := raw(t, "java", 12)
 	two := kafka(t)[:2]

@@ -210,6 +210,7 @@ func TestSamplesAgree(t *testing.T) {
 // TestDetection checks that each sample is detected as its own format, or as bare keys if it is
 // ambiguous.
 func TestDetection(t *testing.T) {
+	testmode.RaceNightly(t)
 	all := testRecords(300)
 	samples := map[string]struct {
 		text string

@@ -8,6 +8,7 @@ import (
 	"gotest.tools/v3/assert"
 
 	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/bench/testmode"
 )
 
 // coverageOf returns the share of key k1, and the severity and the shares of the finding.
@@ -31,6 +32,7 @@ func coverageOf(text string, o Options) string {
 }
 
 func TestCoverage(t *testing.T) {
+	testmode.RaceNightly(t)
 	const top, shown = " | k1,100 | k2,60 | k3,40", "10% warning 0.2/0"
 	for _, c := range []struct {
 		text string

@@ -119,6 +119,7 @@ func TestGroupedExports(t *testing.T) {
 
 // In a trace, a number describes one record, even if it is very large for one key.
 func TestTracesHaveNoCounts(t *testing.T) {
+	testmode.RaceNightly(t)
 	for _, name := range strings.Fields("amount price status user_age offset size value total retry_count events") {
 		for _, header := range []string{"time", "created_at", "request"} {
 			text := header + ",key," + name + "\n" + manyLines(400, func(i int) string {

@@ -334,6 +334,7 @@ func TestSummary(t *testing.T) {
 
 // TestBufferBoundaries uses small buffers to split records at every possible position.
 func TestBufferBoundaries(t *testing.T) {
+	testmode.RaceNightly(t)
 	random := rand.New(rand.NewPCG(3, 4))
 	var plain, quoted bytes.Buffer
 	for i := range 20 {

@@ -13,6 +13,7 @@ import (
 	"gotest.tools/v3/assert"
 
 	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/bench/testmode"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/formats"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/profile"
@@ -49,6 +50,7 @@ func (c *costs) OnBrokerE2E(_ kgo.BrokerMetadata, key int16, e kgo.BrokerE2E) {
 }
 
 func TestRecentIsBounded(t *testing.T) {
+	testmode.RaceNightly(t)
 	c, _ := startFake(t)
 	for name, traffic := range map[string]struct {
 		length    time.Duration
