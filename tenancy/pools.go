@@ -24,6 +24,7 @@ type pooledRouter struct {
 	pools       []pool
 	tenantPools []int32 // pool index per tenant; unknown tenants use pool 0
 	owner       TenantOf
+	adapts      bool // whether any pool's router does; kept here because a simulation asks once for each key
 
 	// fixed[k+1] caches the slot of key k if it never varies, and is notFixed otherwise. Index 0
 	// is for the null key.
@@ -40,6 +41,7 @@ func newPooled(
 		return nil, fmt.Errorf("the topics have %d partitions in total, above the limit of %d", n, partition.MaxPartitions)
 	}
 	r := &pooledRouter{layout: layout, pools: pools, tenantPools: tenantPools, owner: owner, fixed: make([]int32, 1+keys)}
+	r.adapts = slices.ContainsFunc(pools, func(p pool) bool { return partition.Adapts(p.router) })
 	r.fixed[0] = notFixed
 	for key := range keys {
 		r.fixed[1+key] = notFixed
@@ -122,9 +124,7 @@ func (r *pooledRouter) Splits(key int) bool {
 }
 
 // Adapts implements [partition.AdaptiveRouter].
-func (r *pooledRouter) Adapts() bool {
-	return slices.ContainsFunc(r.pools, func(p pool) bool { return partition.Adapts(p.router) })
-}
+func (r *pooledRouter) Adapts() bool { return r.adapts }
 
 func (r *pooledRouter) Fixed(key int) (slot int32, ok bool) {
 	slot = r.fixed[key+1]
