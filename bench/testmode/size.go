@@ -7,6 +7,7 @@ import (
 	"runtime/debug"
 	"slices"
 	"strconv"
+	"strings"
 	"testing"
 )
 
@@ -18,7 +19,13 @@ const (
 // Quick reports whether a test should use its smallest input, which is the default.
 func Quick() bool { return testing.Short() || !longAskedFor() }
 
-func longAskedFor() bool { return serverTag || isOn(longVariable) || isOn(nightlyVariable) }
+// Without the tags, a test that needs Postgres beside Kafka would be skipped, although its build tag has asked for it.
+func longAskedFor() bool {
+	return slices.Contains(tags, "kafka") || slices.Contains(tags, "spark") || isOn(longVariable) || isOn(nightlyVariable)
+}
+
+// The tags are read at run time. With a build constraint in this package, make lint would compile all tests again.
+var tags = strings.Split(buildSetting("-tags"), ",")
 
 // isOn panics for a value such as "yes", because the tests would otherwise pass without doing what was asked for.
 func isOn(variable string) bool {
@@ -89,7 +96,18 @@ func RaceNightly(t testing.TB) {
 }
 
 // Race reports whether the race detector is on, for a test that then uses a smaller input.
-func Race() bool {
+func Race() bool { return buildSetting("-race") == "true" }
+
+// buildSetting returns the value of a flag of the go command, or "" if the flag was not given.
+func buildSetting(name string) string {
 	build, ok := debug.ReadBuildInfo()
-	return ok && slices.Contains(build.Settings, debug.BuildSetting{Key: "-race", Value: "true"})
+	if !ok {
+		return ""
+	}
+	for _, setting := range build.Settings {
+		if setting.Key == name {
+			return setting.Value
+		}
+	}
+	return ""
 }

@@ -1,5 +1,0 @@
-//go:build !kafka && !spark
-
-package testmode
-
-const serverTag = false
