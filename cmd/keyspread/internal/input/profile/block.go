@@ -56,9 +56,7 @@ func encodeBlock(p *Profile, shape blockShape) (block []byte, size int64, err er
 	var loads []partition.TenantLoad
 	for i := range p.Keys.Len() {
 		extra := p.Keys.Extra(i)
-		loads = slices.AppendSeq(loads[:0], p.Keys.Tenants(i))
-		// After the first, their order depends on how the table numbers its tenants, which the block does not keep.
-		slices.SortFunc(loads[1:], func(a, b partition.TenantLoad) int { return cmp.Compare(a.Tenant, b.Tenant) })
+		loads = tenantLoads(p.Keys, i, loads)
 		for _, load := range loads {
 			row := blockRow{key: p.Keys.Key(i), records: load.Records, bytes: load.Bytes, tenant: load.Tenant}
 			row.extra = partition.Extra{Records: min(extra.Records, load.Records), Bytes: min(extra.Bytes, load.Bytes)}
@@ -235,4 +233,12 @@ func (b *blockReader) page() []blockRow {
 		}
 	}
 	return rows
+}
+
+// tenantLoads returns the loads of key i in the order of a file, reusing the buffer. After the first load, the table's
+// own order depends on how the table numbers its tenants, which a file does not keep.
+func tenantLoads(keys *partition.KeyTable, i int, buffer []partition.TenantLoad) []partition.TenantLoad {
+	loads := slices.AppendSeq(buffer[:0], keys.Tenants(i))
+	slices.SortFunc(loads[1:], func(a, b partition.TenantLoad) int { return cmp.Compare(a.Tenant, b.Tenant) })
+	return loads
 }

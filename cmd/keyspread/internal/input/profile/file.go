@@ -228,8 +228,10 @@ func (f *File) summarise(p *Profile, topKeys int) {
 func (f *File) summariseTenants(keys *partition.KeyTable) {
 	var tenants []*Tenant
 	byName := map[string]*Tenant{}
+	var loads []partition.TenantLoad
 	for i := range keys.Len() {
-		for load := range keys.Tenants(i) {
+		loads = tenantLoads(keys, i, loads) // The order decides ties, and a reader must come to the same summary.
+		for _, load := range loads {
 			t := byName[load.Tenant]
 			if t == nil {
 				t = &Tenant{Tenant: validText(load.Tenant)}

@@ -107,21 +107,30 @@ func TestProfileFile(t *testing.T) {
 		text := fileOf(t, p, 1000)
 		again, sum, err := load(bytes.NewReader(text), "x", formats.Options{})
 		if err != nil {
-			t.Fatal(err)
+			rt.Fatal(err)
 		}
 		if diff := diffProfiles(p, again); diff != "" {
-			t.Fatalf("(-written +read):\n%s", diff)
+			rt.Fatalf("(-written +read):\n%s", diff)
 		}
 		if diff := cmp.Diff(p.Sources, again.Sources); diff != "" {
-			t.Fatal(diff)
+			rt.Fatal(diff)
 		}
 		if sum.Format != formats.ProfileFormat {
-			t.Fatalf("%+v", sum)
+			rt.Fatalf("%+v", sum)
 		}
 		if once := fileOf(t, again, 1000); !bytes.Equal(once, text) {
-			t.Fatalf("written again:\n%s\nwas\n%s", once, text)
+			rt.Fatalf("written again:\n%s\nwas\n%s", once, text)
 		}
 	})
+}
+
+// The input has tenant z before y, but the block lists them by name. Both have two records.
+func TestProfileWithTiedTenants(t *testing.T) {
+	p := profileOf(t, "key,count,tenant\na,5,x\na,2,z\na,2,y\n", formats.Options{})
+	again := profileOf(t, string(fileOf(t, p, 1000)), formats.Options{})
+	if diff := diffProfiles(p, again); diff != "" {
+		t.Fatalf("(-written +read):\n%s", diff)
+	}
 }
 
 func sortedKeys(p *profile.Profile) []plainKey {
