@@ -55,7 +55,8 @@ type Namings struct {
 func New(t *keyload.Traffic, table *partition.KeyTable, encoding partition.KeyEncoding, invented func(key int) bool) *Namings {
 	n := &Namings{Traffic: t, table: table, encoding: encoding, invented: invented}
 	// The keys for assumed even load stay raw, because the topic's encoding may accept only numbers.
-	if first := table.Key(0); encoding != partition.Raw {
+	if encoding != partition.Raw && table.Len() > 0 {
+		first := table.Key(0)
 		if again, err := encoding.AppendKey(nil, encoding.Text(first)); err != nil || !bytes.Equal(again, first) {
 			n.encoding = partition.Raw
 		}

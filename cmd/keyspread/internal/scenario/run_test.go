@@ -241,3 +241,25 @@ func asJSONText(v any) string {
 	}
 	return string(text)
 }
+
+// Sessions get their keys from the records. With this seed, no record arrives, so there is no key either.
+func TestScenarioWithoutKeys(t *testing.T) {
+	const text = `
+name: silent
+seed: 138
+workload: {duration: 2s, rate: 1/s, arrivals: poisson, key: session, users: {count: 5}, sessions: {records: 3}}
+topic: {partitions: [2]}
+consumers: {service: {rate: 400/s}}
+strategies: [key-hash, {salted: {top: 2, salts: 3}}, {isolated: {top: 1}}, pinned, overflow, w-choices, round-robin]`
+	s, err := scenario.Read(strings.NewReader(text), "silent.yaml", scenario.Options{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	o, err := scenario.Run(t.Context(), bench.Runner{MaxTimings: 1}, s)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if records := o.Results[0].Records; records != 0 {
+		t.Errorf("got %d records, want none", records)
+	}
+}
