@@ -153,6 +153,9 @@ func compareResults(base, head *resultSet, o Options) (*Comparison, error) {
 			c.warn(finding.Finding{Code: MissingBenchmark, Subject: b.String(), Other: side[1].name})
 		}
 	}
+	for _, remark := range head.leftOut {
+		c.warn(finding.Finding{Code: MissingBenchmark, Subject: remark})
+	}
 	if !base.overlaps(head) {
 		return c, nil
 	}

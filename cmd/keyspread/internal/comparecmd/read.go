@@ -21,6 +21,7 @@ type resultSet struct {
 	benchmarks []benchmark
 	samples    map[benchmark]*samples
 	units      benchfmt.UnitMetadataMap
+	leftOut    []string // the sentences of lines such as "missing-redis: …"
 }
 
 // A benchmark identifies the lines that are runs of the same code.
@@ -81,8 +82,15 @@ func newResults(name string) *resultSet {
 
 // read adds the results of one output.
 func (s *resultSet) read(r io.Reader, name string) error {
-	units, err := benchfile.Read(r, name, s.add)
+	var text strings.Builder
+	units, err := benchfile.Read(io.TeeReader(r, &text), name, s.add)
 	maps.Copy(s.units, units)
+	for _, match := range remarkLine.FindAllStringSubmatch(text.String(), -1) {
+		kind, remark := match[1], match[3]
+		if kind == "missing" && !slices.Contains(s.leftOut, remark) {
+			s.leftOut = append(s.leftOut, remark)
+		}
+	}
 	return err
 }
 

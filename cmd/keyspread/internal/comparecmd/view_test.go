@@ -43,6 +43,17 @@ func TestWordsOfAComparison(t *testing.T) {
 	cmdtest.Golden(t, "comparisons", text.String())
 }
 
+// Neither side has results for Redis, so only the remark shows that the gate has a gap.
+func TestComparisonNamesAMissingServer(t *testing.T) {
+	output := strings.Repeat("missing-redis: Redis is not installed.\nBenchmarkMemory 1 5 ns/op 0 allocs/op\n", 2)
+	c, err := compare(output, output, Options{AllocsOnly: true})
+	assert.NilError(t, err)
+	d := view(&report{Comparison: c})
+	assert.Equal(t, len(d.Findings), 1)
+	assert.Equal(t, d.Findings[0].Text, "Redis is not installed. A regression there would go unnoticed.")
+	assert.Equal(t, d.Summary[0], "No regression was found in 1 benchmark. 1 check could not be made.")
+}
+
 // claimRuns returns the runs of a benchmark of stores, for triples of a store, a kind of claim and nanoseconds.
 func claimRuns(triples string) (output string) {
 	for triple := range slices.Chunk(strings.Fields(triples), 3) {

@@ -9,8 +9,9 @@ func init() { words.Register(wordings) }
 
 var wordings = words.Table{
 	MissingBenchmark: {
-		Risk:   "{{.Other}} has no results for {{.Subject}}, so it was not compared.",
-		Advice: "Check that it was added or removed on purpose, and does not need a file that git ignores.",
+		Risk: "{{if .Other}}{{.Other}} has no results for {{.Subject}}, so it was not compared.{{else}}{{.Subject}}{{end}}",
+		Advice: "{{if .Other}}Check that it was added or removed on purpose, and does not need a file that git ignores." +
+			"{{else}}A regression there would go unnoticed.{{end}}",
 	},
 	MissingUnit: {
 		Risk: "{{with .Subject}}Benchmark {{.}} reports{{else}}The benchmarks report{{end}} no {{.Other}}, so that " +
