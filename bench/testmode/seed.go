@@ -4,6 +4,7 @@ import (
 	"flag"
 	"math/rand/v2"
 	"os"
+	"slices"
 	"strings"
 	"testing"
 
@@ -16,7 +17,9 @@ func init() {
 	testrun.Quick = Quick
 	testrun.Seed = Seed
 	setRapidDefault("seed", "1")
-	if !longAskedFor() {
+	// With -short, rapid makes its runs smaller by itself. The flags are not parsed yet.
+	short := slices.Contains(os.Args, "-test.short") || slices.Contains(os.Args, "-test.short=true")
+	if !longAskedFor() && !short {
 		// These are the sizes that rapid itself takes for a short run: a fifth of the cases, with half of the steps.
 		setRapidDefault("checks", "20")
 		setRapidDefault("steps", "15")

@@ -26,6 +26,7 @@ func TestWaysToAsk(t *testing.T) {
 	}
 	for settings, want := range map[string]string{
 		"":                                "quick servers=false cases=20 seed=1",
+		"-test.short=true":                "quick servers=false cases=20 seed=1",
 		"KEYSPREAD_LONG=0":                "quick servers=false cases=20 seed=1",
 		"KEYSPREAD_LONG=1":                "long servers=true cases=100 seed=1",
 		"KEYSPREAD_NIGHTLY=1":             "nightly servers=true cases=100 seed=1",
