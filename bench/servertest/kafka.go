@@ -2,6 +2,7 @@ package servertest
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"maps"
 	"math/rand/v2"
@@ -225,10 +226,18 @@ func (c *Cluster) records(tb testing.TB, topic string) (sum int64) {
 // test after a minute.
 func Eventually(tb testing.TB, check func() error) {
 	tb.Helper()
-	deadline := time.Now().Add(time.Minute)
-	for err := check(); err != nil; err = check() {
-		if time.Now().After(deadline) {
+	deadline := time.After(time.Minute)
+	err := errors.New("the check has not returned")
+	for {
+		result := make(chan error, 1)
+		go func() { result <- check() }() // A call to a broker can block for longer than the minute.
+		select {
+		case <-deadline:
 			tb.Fatalf("after a minute: %v", err)
+		case err = <-result:
+		}
+		if err == nil {
+			return
 		}
 		time.Sleep(100 * time.Millisecond)
 	}
