@@ -28,7 +28,7 @@ test test-random test-long test-nightly race race-build race-nightly golden lint
 
 # Tests are quick unless they are asked for more. See bench/testmode.
 test-long race fidelity record-lag results measure-dedup golden: export KEYSPREAD_LONG = 1
-test-nightly race-nightly: export KEYSPREAD_NIGHTLY = 1
+test-nightly race-nightly test-spark: export KEYSPREAD_NIGHTLY = 1
 
 # make race takes the packages that start goroutines. It leaves out the planner, the command and fidelity, whose
 # quick tests are mostly arithmetic. The tests of package bench run the planner's background simulations.
