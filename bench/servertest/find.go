@@ -16,7 +16,7 @@ import (
 func skipIfQuick(tb testing.TB) {
 	tb.Helper()
 	if _, isBenchmark := tb.(*testing.B); !isBenchmark && testrun.Quick() {
-		tb.Skip("needs a server; runs without -short, and in keyspread's own tests with KEYSPREAD_LONG=1")
+		tb.Skip("needs a server; keyspread's own tests start one only with KEYSPREAD_LONG=1, and no test does with -short")
 	}
 }
 
