@@ -8,6 +8,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench/testmode"
 	"github.com/keyspread/keyspread/salting/hotkeys"
+	"github.com/keyspread/keyspread/salting/internal/sketch"
 )
 
 const second = 1_000_000_000
@@ -115,8 +116,8 @@ func TestHysteresisNeverFlaps(t *testing.T) {
 	})
 }
 
-// A key must be hot if its count exceeds the threshold plus the sketch error, and cold below the
-// cooling threshold.
+// A key must be hot if its count exceeds the threshold plus the sketch error. A key may become hot only if its true count
+// exceeds the threshold, and must become cold once the sketch's upper bound is below the cooling threshold.
 func TestDetectorsMissNoHeavyKey(t *testing.T) {
 	testmode.Check(t, func(t *rapid.T) {
 		counters := rapid.IntRange(2, 12).Draw(t, "counters")
@@ -126,16 +127,25 @@ func TestDetectorsMissNoHeavyKey(t *testing.T) {
 			t.Fatal(err)
 		}
 		d := h.Detector()
+		bounds, err := sketch.NewSliding(counters, h.Window)
+		if err != nil {
+			t.Fatal(err)
+		}
 		truth, hot := map[uint64]int{}, map[uint64]bool{}
 		n := rapid.IntRange(1, 400).Draw(t, "records")
 		for i := range n {
 			u := rapid.Uint64Range(0, 399).Draw(t, "u")
 			k := u * u / 8000
 			truth[k]++
+			upperBound := bounds.Add(k).Count
+			wasHot := hot[k]
 			hot[k] = d.Hot(k, 0, int64(i)) // All records fall in the first half window.
 			limit := share * float64(i+1)
-			if hot[k] && float64(truth[k]) < .8*limit {
-				t.Fatalf("record %d: key %d with %d records is hot at a limit of %v", i, k, truth[k], limit)
+			if hot[k] && !wasHot && float64(truth[k]) <= limit {
+				t.Fatalf("record %d: key %d with %d records became hot at a limit of %v", i, k, truth[k], limit)
+			}
+			if hot[k] && float64(upperBound) < .8*limit {
+				t.Fatalf("record %d: key %d with at most %d records is hot at a limit of %v", i, k, upperBound, limit)
 			}
 			if !hot[k] && float64(truth[k]) > max(limit, hotkeys.MinRecords)+float64((i+1)/counters) {
 				t.Fatalf("record %d: key %d with %d records is not hot at a limit of %v and an error of %d", i, k, truth[k],
