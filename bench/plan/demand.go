@@ -423,9 +423,9 @@ const roundingSlack = 1e-9
 // throughputBound returns the partition count needed for perfectly even load.
 func (d *Demand) throughputBound() int { return ceil(d.designRate() / d.partitionLimit()) }
 
-// ceil rounds up, ignoring floating-point error: 12.000000000001 consumers are 12. The result is at most 2⁵³, because
-// the conversion of an infinite or huge number to int is not defined.
-func ceil(x float64) int { return int(math.Ceil(min(x*(1-roundingSlack), 1<<53))) }
+// ceil rounds up, ignoring floating-point error: 12.000000000001 consumers are 12. The result is at most 2⁵³ and fits
+// an int, because the conversion of an infinite or huge number is not defined.
+func ceil(x float64) int { return int(math.Ceil(min(x*(1-roundingSlack), 1<<53, math.MaxInt))) }
 
 // assumedRecordBytes is the default record size for byte rates. It affects latency but not load. It is a round guess,
 // so Advice.AssumedRecordBytes reports it.

@@ -135,7 +135,7 @@ func TestNeedOfEvenLoad(t *testing.T) {
 	assert.DeepEqual(t, d.processingP99(), math.Log(100)/4, rounding)
 	d.ConstantTimes = true
 	assert.DeepEqual(t, d.processingP99(), 0.25, rounding)
-	assert.DeepEqual(t, []int{ceil(12.000000000001), ceil(12.0001), ceil(math.Inf(1))}, []int{12, 13, 1 << 53})
+	assert.DeepEqual(t, []int{ceil(12.000000000001), ceil(12.0001), ceil(math.Inf(1))}, []int{12, 13, min(1<<53, math.MaxInt)})
 }
 
 func TestTodaysGroup(t *testing.T) {
