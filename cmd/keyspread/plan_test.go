@@ -123,7 +123,7 @@ func TestSampleNeedsARate(t *testing.T) {
 		for i := range 1200 {
 			key := fmt.Sprint("user-", i%400)
 			p := place(i, key, "")
-			text = fmt.Appendf(text, "%s,%d,%d,%d\n", key, p, offsets[p], 1_700_000_000_000+100*i)
+			text = fmt.Appendf(text, "%s,%d,%d,%d\n", key, p, offsets[p], 1_700_000_000_000+100*int64(i))
 			offsets[p] += step
 		}
 		writeFile(t, name, string(text))

@@ -2,6 +2,7 @@ package plancmd
 
 import (
 	"fmt"
+	"math"
 	"regexp"
 	"strings"
 	"testing"
@@ -138,7 +139,8 @@ func TestWideTableIsNarrowed(t *testing.T) {
 	v.best.RecordsMovedShare = nil
 	v.best.Obstacle = plan.BreaksOrder
 	for size, want := range map[int]string{
-		6: "salted, chosen | partitions", 1e6: "salted, chosen | partitions, consumers", 1e12: "salted | partitions, consumers",
+		6: "salted, chosen | partitions", 1e6: "salted, chosen | partitions, consumers",
+		min(1e12, math.MaxInt): "salted | partitions, consumers",
 	} {
 		v.best.Partitions = size
 		v.best.Consumers = size

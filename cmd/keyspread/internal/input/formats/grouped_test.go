@@ -123,7 +123,7 @@ func TestTracesHaveNoCounts(t *testing.T) {
 	for _, name := range strings.Fields("amount price status user_age offset size value total retry_count events") {
 		for _, header := range []string{"time", "created_at", "request"} {
 			text := header + ",key," + name + "\n" + manyLines(400, func(i int) string {
-				first, value := fmt.Sprint(1_767_225_600_007+13*i), 10+i%3
+				first, value := fmt.Sprint(1_767_225_600_007+13*int64(i)), 10+i%3
 				if header == "request" {
 					first = fmt.Sprint("r", i)
 				}

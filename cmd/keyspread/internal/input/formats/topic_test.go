@@ -238,7 +238,7 @@ func TestWindowedKeys(t *testing.T) {
 	for _, size := range []int{8, 12, 16} {
 		record := func(i int) Record {
 			r := written("java", user(i%2*i%200), 12) // user-0 has half of the records.
-			start := uint64(1796130000000 + i/100*60_000)
+			start := 1796130000000 + uint64(i/100*60_000)
 			r.Key = binary.BigEndian.AppendUint64(r.Key, start)
 			r.Key = append(r.Key, binary.BigEndian.AppendUint64(nil, start)[16-size:]...)
 			return r

@@ -60,7 +60,7 @@ func TestDifferentMeasuresAreNotAddedUp(t *testing.T) {
 func TestTracesHaveNoSeries(t *testing.T) {
 	for _, names := range []string{"amount,id,price,size", "v1,v2,v3,v4", "m1,m2,m3,m4"} {
 		text := "time,key," + names + "\n" + manyLines(400, func(i int) string {
-			return fmt.Sprintf("%d,k%d,%d,5,6,7", 1_767_225_600_007+13*i, i%20, i%20)
+			return fmt.Sprintf("%d,k%d,%d,5,6,7", 1_767_225_600_007+13*int64(i), i%20, i%20)
 		})
 		assert.Equal(t, readingOf(t, "x.csv", text, Options{}), "5% per 1 s", names)
 	}
