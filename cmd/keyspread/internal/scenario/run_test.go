@@ -82,7 +82,7 @@ func asJSON(t rapid.TB, v any) string {
 
 // Each embedded scenario runs at a fraction of its rate.
 func TestEmbeddedScenarios(t *testing.T) {
-	for _, name := range scenario.Examples() {
+	for _, name := range testmode.FirstIfQuick(scenario.Examples()) {
 		t.Run(name, func(t *testing.T) {
 			content, file, err := scenario.OpenExample(name)
 			if err != nil {
