@@ -221,7 +221,8 @@ func (t *tree) sample(ctx context.Context, path, pattern string) error {
 		return err
 	}
 	output = gluedResult.ReplaceAll(output, []byte("\n$0"))
-	return t.results.read(bytes.NewReader(output), "the output of "+path+" in "+t.name)
+	_, err = t.results.read(bytes.NewReader(output), "the output of "+path+" in "+t.name)
+	return err
 }
 
 // shareBenchmarks reports whether both sides have results for some benchmark of a package.

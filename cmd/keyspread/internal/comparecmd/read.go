@@ -44,11 +44,11 @@ type samples struct {
 // is malformed, if a run failed or did not finish, or if the results come from different machines.
 func readResults(r io.Reader, name string) (*resultSet, error) {
 	results := newResults(name)
-	var text strings.Builder
-	if err := results.read(io.TeeReader(r, &text), name); err != nil {
+	text, err := results.read(r, name)
+	if err != nil {
 		return nil, err
 	}
-	if line := unfinishedRun(text.String()); line > 0 {
+	if line := unfinishedRun(text); line > 0 {
 		return nil, fmt.Errorf("%s:%d: this run does not end with PASS; it may have been killed, so repeat it", name, line)
 	}
 	if results.benchmarks == nil {
@@ -80,8 +80,8 @@ func newResults(name string) *resultSet {
 	return &resultSet{name: name, samples: map[benchmark]*samples{}, units: benchfmt.UnitMetadataMap{}}
 }
 
-// read adds the results of one output.
-func (s *resultSet) read(r io.Reader, name string) error {
+// read adds the results of one output, and returns the text of that output.
+func (s *resultSet) read(r io.Reader, name string) (string, error) {
 	var text strings.Builder
 	units, err := benchfile.Read(io.TeeReader(r, &text), name, s.add)
 	maps.Copy(s.units, units)
@@ -91,7 +91,7 @@ func (s *resultSet) read(r io.Reader, name string) error {
 			s.leftOut = append(s.leftOut, remark)
 		}
 	}
-	return err
+	return text.String(), err
 }
 
 func (s *resultSet) add(r *benchfmt.Result) error {
