@@ -19,7 +19,7 @@ const (
 // Quick reports whether a test should use its smallest input, which is the default.
 func Quick() bool { return testing.Short() || !longAskedFor() }
 
-// Without the tags, a test that needs Postgres beside Kafka would be skipped, although its build tag has asked for it.
+// The build tags count as asking. Otherwise, go test -tags kafka would skip the tests that need a server.
 func longAskedFor() bool {
 	return slices.Contains(tags, "kafka") || slices.Contains(tags, "spark") || isOn(longVariable) || isOn(nightlyVariable)
 }
