@@ -226,6 +226,7 @@ func (c *Cluster) records(tb testing.TB, topic string) (sum int64) {
 // test after a minute.
 func Eventually(tb testing.TB, check func() error) {
 	tb.Helper()
+	// Importing gotest.tools/v3/poll for this loop would add the flag -update to a caller's tests.
 	deadline := time.After(time.Minute)
 	err := errors.New("the check has not returned")
 	for {
