@@ -119,14 +119,13 @@ type timestamp struct {
 	ambiguous bool // the number could also be a date, such as 20240101
 }
 
-// parseTime parses a date in one of dateLayouts, which defaults to UTC, or a Unix time. An empty
-// text and Kafka's -1 give an unknown time.
+// parseTime parses a date or a Unix time. An empty cell and Kafka's -1 give an unknown time.
 //
-// A decimal number is seconds, and unitsPerSecond infers the unit of an integer. A valid
+// unitsPerSecond infers the unit of a number, which pandas writes as 1772359200000.0 if a value is missing. A valid
 // yyyyMMddHHmmss[SSS] is a date, because as a Unix time it would be after the year 2500.
 func parseTime(text []byte) (timestamp, error) {
 	text = bytes.Trim(text, " ")
-	if len(text) == 0 || string(text) == "-1" {
+	if len(text) <= len("NULL") && isEmptyCell(string(text)) || string(text) == "-1" {
 		return timestamp{}, nil
 	}
 	if n, ok := parseUint(text); ok {
@@ -143,8 +142,8 @@ func parseTime(text []byte) (timestamp, error) {
 			return newTimestamp(t.Unix(), int64(nanos(fraction)))
 		}
 		if n, ok := parseUint(whole); ok {
-			m, err := fromUnix(n, 1)
-			m.nano = nanos(fraction)
+			m, err := fromUnix(n, unitsPerSecond(n))
+			m.nano += nanos(fraction) / int32(unitsPerSecond(n))
 			return m, err
 		}
 	}
@@ -220,26 +219,50 @@ func nanos(fraction []byte) (n int32) {
 	return n
 }
 
-// dateLayouts has RFC 3339 and the variants that exports use: a space instead of the T in SQL and pandas, the suffix
-// UTC in BigQuery, an offset such as +00 in PostgreSQL and DuckDB, and the days and minutes of grouped tables. Forms
-// such as 03/01/2026 are left out, because the order of day and month is unknown.
-var dateLayouts = []string{time.RFC3339, "2006-01-02 15:04:05Z07:00", "2006-01-02T15:04:05",
-	"2006-01-02 15:04:05", "2006-01-02 15:04:05 UTC",
-	"2006-01-02 15:04:05Z07", "2006-01-02T15:04:05Z0700", time.DateOnly, "2006-01-02 15:04", "2006-01-02T15:04"}
-
+// parseDate parses RFC 3339 and the variants that exports use: a space instead of the T in SQL and pandas, the suffix
+// UTC in BigQuery, an offset such as +00 in PostgreSQL and DuckDB, a space before the offset in Snowflake and Ruby, and
+// the days and minutes of grouped tables. The zone defaults to UTC. Forms such as 03/01/2026 are left out, because the
+// order of day and month is unknown, and so are zones such as CST, which have several meanings.
 func parseDate(text []byte) (timestamp, error) {
-	// Detection tries every cell as a time, so rule out most text before trying ten layouts. RFC 3339 with nanoseconds
-	// and an offset has 35 bytes.
-	const longest = 40
-	if len(text) > longest || len(text) < len(time.DateOnly) || text[4] != '-' {
+	const dateEnd = len(time.DateOnly)
+	if len(text) < dateEnd || text[4] != '-' || len(text) > dateEnd && text[dateEnd] != 'T' && text[dateEnd] != ' ' {
 		return timestamp{}, errTime
 	}
-	for _, layout := range dateLayouts {
-		if t, err := time.Parse(layout, string(text)); err == nil && validZone(text) {
-			return newTimestamp(t.Unix(), int64(t.Nanosecond()))
-		}
+	// Each variant is completed to RFC 3339, because package time is several times slower at trying layouts in turn.
+	rest := text[min(dateEnd+1, len(text)):]
+	zone := bytes.TrimLeft(rest, "0123456789:.,")
+	clock := rest[:len(rest)-len(zone)]
+	full := make([]byte, 0, len(time.RFC3339Nano))
+	full = append(full, text[:dateEnd]...)
+	full = append(full, 'T')
+	full = append(full, clock...)
+	if len(clock) == 0 {
+		full = append(full, "00:00"...)
 	}
-	return timestamp{}, errTime
+	if len(clock) <= len("15:04") {
+		full = append(full, ":00"...)
+	}
+	full = appendZone(full, bytes.TrimPrefix(zone, []byte(" ")))
+	var t time.Time
+	if t.UnmarshalText(full) != nil || !validZone(full) {
+		return timestamp{}, errTime
+	}
+	return newTimestamp(t.Unix(), int64(t.Nanosecond()))
+}
+
+// appendZone appends a time zone as RFC 3339 writes it.
+func appendZone(text, zone []byte) []byte {
+	const hoursEnd = len("+01")
+	switch {
+	case len(zone) == 0 || string(zone) == "UTC":
+		return append(text, 'Z')
+	case len(zone) == hoursEnd:
+		text = append(text, zone...)
+		return append(text, ":00"...)
+	case len(zone) == len("+0100"):
+		return slices.Insert(append(text, zone...), len(text)+hoursEnd, ':')
+	}
+	return append(text, zone...)
 }
 
 // isDateTime reports whether text is a date with a time of day.
