@@ -16,6 +16,7 @@ import (
 
 	"github.com/google/uuid"
 	"github.com/parquet-go/parquet-go"
+	"github.com/parquet-go/parquet-go/deprecated"
 	"github.com/parquet-go/parquet-go/encoding"
 	"github.com/parquet-go/parquet-go/encoding/thrift"
 	parquetformat "github.com/parquet-go/parquet-go/format"
@@ -214,6 +215,10 @@ func (p *parquetReader) firstCells(c *parquet.Column) (cells []string) {
 			var r row
 			_ = asTime.setInteger(new(batch), &r, v.Int64()) // An invalid time is reported if the column is used.
 			cells = append(cells, time.Unix(r.at.second, int64(r.at.nano)).UTC().Format(time.RFC3339Nano))
+		case v.Kind() == parquet.Int96:
+			cells = append(cells, string(int96Text(v.Int96())))
+		case v.Kind() == parquet.Double: // String would round a Unix time to 1.7723592e+09.
+			cells = append(cells, strconv.FormatFloat(v.Double(), 'f', -1, 64))
 		case notCount != nil && meaningOf(c.Name()) >= proportion:
 			cells = append(cells, "0") // A DECIMAL that is named like a count must be refused, and not ignored.
 		case notCount != nil:
@@ -429,7 +434,7 @@ func (c *parquetColumn) setType(t parquet.Type) bool {
 	return c.integer() && whole
 }
 
-// setTimeType is like setType for a time column, which may hold timestamps, dates, strings or integers.
+// setTimeType is like setType for a time column, which may hold timestamps, dates, strings or numbers.
 func (c *parquetColumn) setTimeType(t parquet.Type) bool {
 	c.kind = t.Kind()
 	if l := t.LogicalType(); l != nil { // parquet-go also derives one from the converted type of an older writer.
@@ -446,7 +451,7 @@ func (c *parquetColumn) setTimeType(t parquet.Type) bool {
 			return false
 		}
 	}
-	return c.integer() || c.kind == parquet.ByteArray
+	return c.integer() || c.kind == parquet.ByteArray || c.kind == parquet.Double || c.kind == parquet.Int96
 }
 
 func (c *parquetColumn) integer() bool { return c.kind == parquet.Int32 || c.kind == parquet.Int64 }
@@ -511,6 +516,9 @@ func (c *parquetColumn) setter(b *batch, values *encoding.Values) func(r *row, i
 	case parquet.Int64:
 		numbers := values.Int64()
 		return func(r *row, i int) *ReadError { return c.setInteger(b, r, numbers[i]) }
+	case parquet.Int96:
+		times := values.Int96()
+		return func(r *row, i int) *ReadError { return b.setField(r, c.role, int96Text(times[i]), false) }
 	case parquet.Float:
 		numbers := values.Float()
 		return func(r *row, i int) *ReadError { return c.setFloat(b, r, float64(numbers[i])) }
@@ -523,6 +531,14 @@ func (c *parquetColumn) setter(b *batch, values *encoding.Values) func(r *row, i
 	}
 	data, offsets := values.ByteArray()
 	return func(r *row, i int) *ReadError { return c.setBytes(b, r, data[offsets[i]:offsets[i+1]]) }
+}
+
+// int96Text formats the timestamp that Spark and Hive write by default: the nanoseconds since midnight in 64 bits, and
+// then the Julian day.
+func int96Text(v deprecated.Int96) []byte {
+	const unixEpoch = 2_440_588 // the Julian day of 1970-01-01
+	midnight := (int64(v[2]) - unixEpoch) * -perDay
+	return time.Unix(midnight, v.Int64()).UTC().AppendFormat(nil, time.RFC3339Nano)
 }
 
 func (c *parquetColumn) setBytes(b *batch, r *row, text []byte) *ReadError {
