@@ -48,7 +48,46 @@ func BusiestWindow(recorded *traffic.Traffic, topic partition.Topic, by placemen
 		return nil, err
 	}
 	a := keyHash(topic.Partitions)
-	var busiest Burst
+	busiest := t.busiestPartition(a)
+	w := &placement.Window{Imbalance: t.imbalance(a, busiest.amount), Partition: busiest.Partition}
+	if t.origin == nil {
+		w.Start = busiest.Start
+		w.Seconds = float64(t.width) / 1e9
+	}
+	return w, nil
+}
+
+// A Peak is what the times of recorded traffic contribute to a plan.
+type Peak struct {
+	Imbalance float64 // of hashed keys in the busiest window, or over the whole period without usable times
+	Rate      float64 // the traffic's own in that window, per second and in the unit of the demand; 0 without usable times
+	Bursty    bool    // some key exceeds its overall share of a window by more than chance
+}
+
+// PeakOf returns the peak in the windows that [Advise] uses for d, which needs no consumers. It fails beyond twice
+// [MaxPartitions], and for the traffic that Advise rejects.
+func PeakOf(recorded *traffic.Traffic, topic partition.Topic, d Demand) (peak Peak, err error) {
+	defer partition.Recover(&err)
+	source, _, err := newSource(recorded, topic, 0)
+	if err != nil {
+		return peak, err
+	}
+	a, err := deployed(nil, topic.Partitions, source.Keys)
+	s := newSample(source, &d)
+	if err != nil || s.peak() == 0 {
+		return peak, err
+	}
+	if s.timed() {
+		peak.Rate = s.peak() / float64(s.width) * 1e9
+	}
+	t := s.perWindow(source)
+	peak.Imbalance = t.imbalance(a, t.busiestPartition(a).amount)
+	peak.Bursty = t.bursty
+	return peak, nil
+}
+
+// busiestPartition returns the highest load of any partition in any window.
+func (t *estimate) busiestPartition(a allocation) (busiest Burst) {
 	for i, rates := range t.partitionRates(a) {
 		if p := floats.MaxIdx(rates); rates[p] > busiest.amount {
 			busiest = Burst{Partition: p, Start: t.startOf(t.windows[i]), amount: rates[p]}
@@ -59,12 +98,7 @@ func BusiestWindow(recorded *traffic.Traffic, topic partition.Topic, by placemen
 			busiest = b
 		}
 	}
-	w := &placement.Window{Imbalance: t.imbalance(a, busiest.amount), Partition: busiest.Partition}
-	if t.origin == nil {
-		w.Start = busiest.Start
-		w.Seconds = float64(t.width) / 1e9
-	}
-	return w, nil
+	return busiest
 }
 
 // inWindows returns an estimate whose rates are amounts per window, and whose busiest window has enough records. The
@@ -84,6 +118,11 @@ func inWindows(
 		doubts = append(doubts, f)
 	}
 	s.widen(enough)
+	return s.perWindow(source), doubts, nil
+}
+
+// perWindow returns an estimate whose rates are amounts per window.
+func (s sample) perWindow(source source) *estimate {
 	digests := partition.NewDigests(source.Keys, source.Client.ForEncoding(source.Encoding))
-	return newEstimate(s, digests, 1, s.peak()/float64(topic.Partitions)), doubts, nil
+	return newEstimate(s, digests, 1, s.peak()/float64(source.Partitions))
 }
