@@ -17,6 +17,7 @@ import (
 	"github.com/keyspread/keyspread/bench/servertest"
 	"github.com/keyspread/keyspread/bench/testmode"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/formats"
+	"github.com/keyspread/keyspread/reports"
 )
 
 // guideQuery returns the GROUP BY query that the page on large inputs tells people to run.
@@ -86,7 +87,8 @@ type recommendation struct {
 		Feasible                       bool
 		Partitions, Consumers, Threads int
 	}
-	Today struct{ Utilisation float64 }
+	Today    struct{ Utilisation float64 }
+	Findings []reports.Finding
 }
 
 func recommendationFor(t *testing.T, path, flags string) (r recommendation, exit int) {

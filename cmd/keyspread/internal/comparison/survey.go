@@ -250,16 +250,12 @@ func (s *Survey) orderUnder(k *Key, keys *partition.KeyTable, rows []formats.Key
 
 // Select makes one of the keys that of the input, until restore is called.
 func (s *Survey) Select(k *Key) (restore func()) {
-	note := s.source.Files.Note
 	restore = s.source.SelectKey(k.Name)
-	if k == s.Keys[0] { // The remarks about the input are the same for each key.
-		s.source.Files.Note = note
-	}
 	switch {
 	case s.generated:
 		s.source.Order = cmp.Or(s.OrderedBy, traffic.ByKey)
 	case !k.Today && (len(s.Keys) > 1 || s.Partitions > 0): // Another key has put the records on their partitions.
-		s.source.Files.Columns.Partition = "-"
+		s.source.Files.StalePartitions = true
 	}
 	return restore
 }

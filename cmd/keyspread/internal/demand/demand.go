@@ -38,6 +38,7 @@ const GiveRate = "give the throughput of one consumer, such as --consumer-rate 2
 func (q *Question) ReadKeys(ctx context.Context) (*formats.Input, error) {
 	q.Source.Detail = traffic.HeavyKeys
 	q.Source.Seed = 1 // Synthetic keys must not change with --seed, or the plan could.
+	q.Source.Files.Demand = q.Demand
 	if q.Demand.By != placement.Bytes && q.Mean == "" {
 		q.Source.Files.Rate = q.Demand.Rate
 	}

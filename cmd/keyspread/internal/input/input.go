@@ -153,6 +153,12 @@ func IsFile(path string) bool {
 	return err == nil && !info.IsDir()
 }
 
+// IsRepeatable reports whether opening a path again gives the same content, unlike a pipe or a live topic.
+func (r *Reader) IsRepeatable(path string) bool {
+	info, err := os.Stat(path)
+	return err == nil && info.Mode().IsRegular() || strings.HasPrefix(path, scenario.ExamplePrefix) || r.copies[path] != nil
+}
+
 // Distinct drops repeated paths, which overlapping shell patterns can produce.
 func (r *Reader) Distinct(given []string) (paths []string) {
 	for _, path := range given {
@@ -184,6 +190,12 @@ func (r *Reader) Load(ctx context.Context, path string, stated formats.Settings,
 		if strings.HasPrefix(path, scenario.ExamplePrefix) {
 			options.Note = nil // The format of an example is not in doubt.
 			options.Complete = true
+		}
+		if r.IsRepeatable(path) {
+			options.Reopen = func() (io.ReadCloser, error) {
+				again, _, err := r.Open(ctx, path)
+				return again, err
+			}
 		}
 		bar := r.Console.Progress(name, 100)
 		defer bar.Close()
@@ -320,7 +332,6 @@ func HasOwnCount(path string, in *formats.Input) bool {
 func (r *Reader) SelectKey(name string) (restore func()) {
 	before := r.Files
 	r.Files.Columns.Key = name
-	r.Files.Note = nil // Each pass would call the other fields unused.
 	if key, _ := formats.ParseKey(name); key != nil && strings.EqualFold(r.Files.Columns.Tenant, key.Field()) {
 		r.Files.Columns.Tenant = "" // A column has only one role.
 	}

@@ -115,8 +115,8 @@ func (r *Reader) ReadPlanned(
 		}
 	}
 	r.Detail = traffic.HeavyKeys
-	r.Seed = 1                      // The plan has drawn synthetic keys with this seed.
-	r.Files.Columns.Partition = "-" // The plan says where records go, whatever partitions they are on now.
+	r.Seed = 1                     // The plan has drawn synthetic keys with this seed.
+	r.Files.StalePartitions = true // The plan says where records go, whatever partitions they are on now.
 	stated := formats.Settings{Clients: []*partition.Client{saved.Client}, Encoding: &saved.KeyEncoding}
 	in, err := r.ReadKeys(ctx, path, stated, formats.Rows)
 	if err != nil {

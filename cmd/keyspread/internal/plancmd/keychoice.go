@@ -86,7 +86,6 @@ func (o *Request) adviseChosen(ctx context.Context, survey *comparison.Survey, k
 	}
 	key := survey.Keys[slices.Index(k.Candidates, best)]
 	defer survey.Select(key)()
-	o.Source.Files.Note = nil // The comparison has made the remarks.
 	o.Source.Findings = finding.Merge(o.Source.Findings, key.Findings)
 	return o.advise(ctx)
 }
@@ -120,7 +119,6 @@ func (o *Request) addCostOfKey(f *File) {
 // evaluate adds the plan for one key to the result. It has a copy of the request, because reading changes that.
 func (o Request) evaluate(ctx context.Context, survey *comparison.Survey, key *comparison.Key, result *KeyChoice) error {
 	defer survey.Select(key)()
-	o.Source.Files.Note = nil // The comparison reads the input again.
 	if err := cmp.Or(o.Read(ctx), o.Source.CheckUnused()); err != nil {
 		return err
 	}

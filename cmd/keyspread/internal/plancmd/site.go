@@ -39,7 +39,7 @@ func (o *Request) site(a *plan.Advice, hasRealKeys bool) steps.Site {
 			s.KeyField = key.String()
 		}
 		s.Switches = s.KeyField != "" && (in.Scan != nil || a.Demand.Partitions > 0) ||
-			o.Source.Files.Columns.Partition == "-" && !hashed && o.Base == nil
+			o.Source.Files.IgnoresPartitions() && !hashed && o.Base == nil
 	}
 	if c := o.chosen; c != nil && c.isNew {
 		s.KeyField = c.Key

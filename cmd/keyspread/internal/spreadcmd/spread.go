@@ -4,8 +4,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"os"
-	"strings"
 
 	"github.com/keyspread/keyspread/bench/cluster"
 	"github.com/keyspread/keyspread/bench/finding"
@@ -13,7 +11,6 @@ import (
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/formats"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
 	"github.com/keyspread/keyspread/partition"
 )
@@ -104,21 +101,22 @@ func (o *SpreadRequest) addBusiestWindows(ctx context.Context, path string, in *
 	if untimed || len(results) > windowResults || results[0].WorstBucket != nil {
 		return nil
 	}
-	info, err := os.Stat(path)
-	repeatable := err == nil && info.Mode().IsRegular() || strings.HasPrefix(path, scenario.ExamplePrefix)
 	tooLarge := t.Keys.Len() > windowRows || unread && in.Rows > windowRows
-	if unread && !repeatable || tooLarge && !o.namesTimes() {
+	if unread && !o.Source.IsRepeatable(path) || tooLarge && !o.namesTimes() {
 		o.Source.Console.Note("showing only the whole period; if the input has times, plan finds its busiest window")
 		return nil
 	}
 	if unread {
-		o.Source.Files.Note = nil // The first reading has made the same remarks.
 		timed, err := o.Source.Load(ctx, path, o.Settings, formats.Rows)
 		if err != nil {
 			o.Source.Console.Note("showing only the whole period, because the times cannot be read; plan says why")
 			return ctx.Err()
 		}
 		t = timed.Traffic
+		if doubt, found := finding.Find(timed.Findings, finding.HiddenBursts); found {
+			doubt.Severity = finding.Warning // The verdict is about the whole period, and only the window is left out.
+			o.Source.Findings = append(o.Source.Findings, doubt)
+		}
 		t.Observed = in.Traffic.Observed // It knows whether the clients are a what-if.
 	}
 	for _, b := range results {

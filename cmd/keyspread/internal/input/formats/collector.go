@@ -10,6 +10,7 @@ import (
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/profile"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/partition"
 )
 
@@ -18,14 +19,15 @@ import (
 // A collector receives the rows of one input from any format, and tracks errors and findings.
 type collector struct {
 	Options
-	name         string // display name of the input
-	reason       string // reason for the detected format; empty if the user chose it
-	guessed      bool   // the format was detected from the content
-	layout       string // description, such as "csv with a header: key, count"
-	header       bool   // a header has been read
-	mayHaveCount bool   // the input has ignored columns and no count column
-	unixTimes    bool   // an unambiguous time has been read; see checkTime
-	percent      int64  // calls of Progress so far
+	given        Options // as the caller has set them, before any inference
+	name         string  // display name of the input
+	reason       string  // reason for the detected format; empty if the user chose it
+	guessed      bool    // the format was detected from the content
+	layout       string  // description, such as "csv with a header: key, count"
+	header       bool    // a header has been read
+	mayHaveCount bool    // the input has ignored columns and no count column
+	unixTimes    bool    // an unambiguous time has been read; see checkTime
+	percent      int64   // calls of Progress so far
 
 	format   Format
 	encoding partition.KeyEncoding // applied to the keys while they are counted
@@ -49,6 +51,10 @@ type collector struct {
 	other    []float64 // by key, the sum of a doubted count column
 	unlisted int64     // records in the rows of otherKeys
 	timeStep int64     // greatest common divisor of the times, in seconds
+
+	timeColumns []timeCandidate // nil unless the time is inferred
+	timeColumn  int             // the one that is read
+	keyTimes    keyTimes
 
 	sums      int64            // rows that repeat the records of other rows
 	sumRows   map[string]int64 // by label, the records of a row of Options.Totals; 0 if the label has several rows
@@ -219,6 +225,9 @@ const rowBytes = 32 // the size of a traffic.Row
 
 // noteTime adds a row to the timeline, and to the trace at a time in nanoseconds.
 func (in *collector) noteTime(key int, at int64, r *row) {
+	if in.timeColumns != nil {
+		in.keyTimes.add(key, r.at.second)
+	}
 	if r.counted {
 		// The SQL query in the guide on inputs counts by minute, and a plan should keep those minutes for up to a week.
 		// A profile keeps wider buckets, so that merging the parts of an input gives the same profile as reading all of
@@ -322,6 +331,9 @@ func (in *collector) run(src *source, f format) error {
 		names := in.Columns
 		names.Partition = noColumn
 		in.firstBad.Fix = "if the column is not a Kafka partition, ignore it with " + names.flags()
+	}
+	if in.firstBad.Field == timeColumn && in.timeColumns != nil && !in.needsTimes() {
+		in.firstBad.Fix = words.Join("; ", in.firstBad.Fix, "if the column is not the time, use "+in.timeFlag(noColumn))
 	}
 	bad := in.skipped + in.badLines
 	// In a table of loads, each line is a whole partition, so skipping any line would change the imbalance.

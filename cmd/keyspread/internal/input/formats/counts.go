@@ -218,12 +218,6 @@ func (in *collector) finishTimes(keys *partition.KeyTable) error {
 	if t == nil || !in.counts.present {
 		return nil
 	}
-	// If no key has a second row, an inferred time describes the key, as the day on which a user signed up does.
-	hasBucket := in.derived != nil && in.derived.Bucket() > 0
-	if slices.Contains(in.reading.inferred, timeRole) && in.hasRowPerKey(keys) && in.unlisted == 0 && !hasBucket {
-		in.timeline, in.trace = nil, nil
-		return nil
-	}
 	// With rows of otherKeys, the timeline and the keys must have the same total. If they do not, the export was cut
 	// off, for example by a limit on the rows of a download.
 	untimed, _ := keys.Total()
@@ -248,7 +242,7 @@ func (in *collector) finishTimes(keys *partition.KeyTable) error {
 // period returns the longest usual period that divides all times, in seconds: a day, an hour, 15 minutes, 5 minutes or
 // a minute. Otherwise it returns 0.
 func (in *collector) period() int64 {
-	for _, width := range []int64{86400, 3600, 900, 300, 60} {
+	for _, width := range []int64{secondsPerDay, 3600, 900, 300, 60} {
 		if in.timeStep%width == 0 {
 			return width
 		}

@@ -82,7 +82,7 @@ type reading struct {
 	weighting
 	countSelector string // selects the doubted count, if its name does not
 	hasTimes      bool   // the table has a time column, whether or not it is read
-	inferred      []role // the roles whose columns were guessed, apart from a doubted count
+	inferred      []role // the roles whose columns were guessed, apart from the time and a doubted count
 	shares        shareColumn
 	areRates      bool // the count column has records per unit of time
 	onlyIfRegular bool // the count is doubted only if the whole table has a row per key and period
@@ -95,7 +95,7 @@ func (t table) read(c Columns) reading {
 	if len(t.rows) < 2 {
 		return r
 	}
-	var numbers, times, keyTimes, others []int // the columns without a role
+	var numbers, others []int // the columns without a role
 	perRecordTimes := false
 	countParts := c.countParts(header)
 	// Sort the columns without a role into periods, possible counts and the rest. One column of exact times is enough
@@ -103,26 +103,18 @@ func (t table) read(c Columns) reading {
 	for i, name := range header {
 		role, _ := c.role(name)
 		isFree := role == unused && !slices.Contains(countParts, i) && findName(header, name) == i
-		inKey := t.isKeyField(c, i)
-		switch isTime := role == timeRole || t.mostCells(i, looksLikeTime); {
-		case isFree && inKey && !t.hasKeyTimes(i):
+		switch isTime := role == timeRole || t.hasTimes(i); {
+		case isFree && t.isKeyField(c, i) && !t.hasClearTimes(i):
 			others = append(others, i)
 		case isTime && (isFree || role == timeRole) && !t.isBucket(i):
 			perRecordTimes = true
-		case !isFree:
-		case isTime && inKey:
-			keyTimes = append(keyTimes, i)
-		case isTime:
-			times = append(times, i)
+		case !isFree || isTime:
 		case meaningOf(name) == unknown && t.mostCells(i, numeric.MatchString),
 			meaningOf(name) >= proportion && slices.ContainsFunc(t.column(i), numeric.MatchString): // <1% is then an error.
 			numbers = append(numbers, i)
 		default:
 			others = append(others, i)
 		}
-	}
-	if times == nil { // Beside another period, a date in the key describes the key.
-		times = keyTimes
 	}
 	keyed := c.has(header, keyRole)
 	seeksCount := !c.has(header, countRole) && c.Count == ""
@@ -181,12 +173,7 @@ func (t table) read(c Columns) reading {
 		_, _, isShare := t.shares(i)
 		return isShare && t.mostCells(i, numeric.MatchString)
 	})
-	// The table has counts, so its other columns are what it was grouped by. A role is inferred only if exactly one
-	// column is left for it.
-	if !c.has(header, timeRole) && c.Time == "" && len(times) == 1 {
-		r.Time = header[times[0]]
-		r.inferred = append(r.inferred, timeRole)
-	}
+	// The table has counts, so its other columns are what it was grouped by. If exactly one is left, that is the key.
 	// A few rows could be any report, such as one of topics and their sizes, unless they have rates or shares.
 	isTraffic := len(t.rows) > minRows || hasUnit || r.shares.perRecord > 0
 	if !keyed && c.Key == "" && len(others) == 1 && isTraffic {
@@ -207,7 +194,7 @@ func (t table) measurePerPeriod(c Columns) int {
 	}
 	hasPeriod := false
 	for i := range last {
-		hasPeriod = hasPeriod || t.mostCells(i, looksLikeTime) && t.isBucket(i)
+		hasPeriod = hasPeriod || t.hasTimes(i) && t.isBucket(i)
 	}
 	role, _ := c.role(header[last])
 	if !hasPeriod || role != unused && role != bytesRole || c.Bytes != "" || t.isKeyField(c, last) ||
@@ -239,17 +226,20 @@ func isRegular(keys *partition.KeyTable) bool {
 // error is better than ignoring their column.
 var numeric = regexp.MustCompile(`^ *\.?\d[\d.,_'’\p{Zs}]*([eE][-+]?\d+|[kKMBG%]?|[\w ]*/\w+) *$`)
 
-func looksLikeTime(cell string) bool {
-	_, err := parseDate([]byte(cell))
-	return err == nil || unixTime.MatchString(cell)
+// values returns the cells of a column, without its header and the missing values.
+func (t table) values(column int) []string {
+	return slices.DeleteFunc(t.column(column)[1:], isEmptyCell)
 }
 
 // mostCells is like mostRows for one column. It ignores missing values, but needs one that is present.
 func (t table) mostCells(column int, f func(cell string) bool) bool {
-	cells := slices.DeleteFunc(t.column(column)[1:], func(cell string) bool {
-		return cell == "" || cell == nullText || cell == "null"
-	})
-	return (len(cells)-countFunc(cells, f))*rowsPerOutlier < len(cells)
+	cells, outliers := t.values(column), 0
+	for i := 0; i < len(cells) && outliers*rowsPerOutlier < len(cells); i++ {
+		if !f(cells[i]) {
+			outliers++
+		}
+	}
+	return outliers*rowsPerOutlier < len(cells)
 }
 
 // repeats reports whether the values of a column occur at least twice on average.
@@ -271,20 +261,13 @@ func (t table) canGroupBy(c Columns, column int) bool {
 	header := t.first()
 	role, _ := c.role(header[column])
 	return role == keyRole || role == tenantRole || t.isKeyField(c, column) ||
-		t.repeats(column) || t.mostCells(column, looksLikeTime)
+		t.repeats(column) || t.hasTimes(column)
 }
 
 // isKeyField reports whether a column is a field of the template, or of a key that is compared with it.
 func (t table) isKeyField(c Columns, column int) bool {
 	return slices.Contains(c.keyParts(t.first()), column) ||
 		slices.ContainsFunc(t.compared, func(name string) bool { return findColumn(t.first(), name) == column })
-}
-
-// hasKeyTimes reports whether a field of a key holds times. An ID can look like a Unix time, so a number needs a name
-// such as hour.
-func (t table) hasKeyTimes(column int) bool {
-	isNamed := hasWord(t.first()[column], slices.Concat(periodWords, timeNames[:]))
-	return t.mostCells(column, func(cell string) bool { return looksLikeTime(cell) && (isNamed || !numeric.MatchString(cell)) })
 }
 
 // isUnique reports whether no two rows agree in the selected columns, as in the result of GROUP BY.
@@ -334,11 +317,11 @@ func (in *collector) infer(t table) {
 	in.reading = t.read(in.Columns)
 	in.Columns = in.reading.Columns
 	in.fieldNames = t.first()
+	in.inferTime(t)
 	in.findTimeField(t.first())
 	in.reading.summed = in.Columns.countParts(t.first()) != nil
-	// In JSON, a single member is always selected by its name.
-	if count := findName(t.first(), in.Columns.Count); count >= 0 && in.format != NDJSON {
-		in.reading.countSelector = selector(t.first(), count)
+	if count := findName(t.first(), in.Columns.Count); count >= 0 && in.Columns.Count != "" {
+		in.reading.countSelector = in.selectorOf(t.first(), count)
 	}
 	in.reading.hasTimes = in.Columns.has(t.first(), timeRole) || in.Columns.Time != ""
 	// Rates and shares give the proportions of the keys, but the number of records is made up; see scaleFor.
@@ -346,6 +329,14 @@ func (in *collector) infer(t table) {
 		in.Columns.Bytes = noColumn // Without a number of records, their size is unknown.
 		in.warn(finding.Finding{Code: finding.RelativeWeights, Severity: finding.Note})
 	}
+}
+
+// selectorOf is like selector, except that a single member of JSON is always selected by its name.
+func (in *collector) selectorOf(header []string, column int) string {
+	if in.format == NDJSON {
+		return header[column]
+	}
+	return selector(header, column)
 }
 
 // addOther adds a row to the reading in which a doubted column is the count.
@@ -382,6 +373,7 @@ func (in *collector) compareReadings(keys *partition.KeyTable) {
 	}
 	counted := in.Columns
 	counted.Key, counted.Tenant = "", "" // These have their own flags, which stay as they are.
+	counted.Time = in.given.Columns.Time // Pasting a guess would settle a doubt that the user has not seen.
 	counted.Count = cmp.Or(in.reading.countSelector, counted.Count)
 	single := counted
 	single.Count = noColumn

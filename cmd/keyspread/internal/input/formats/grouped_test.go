@@ -81,8 +81,8 @@ func TestGroupedExports(t *testing.T) {
 
 		{"key,amount", pair, "330", "10", "1%, warning: no-repeated-keys"},
 		// No trace has exactly one record per key and hour. The first is what pandas writes for groupby().size().
-		{"hour,key,size", "2026-01-05 0%[3]d:00," + pair, "330", "10", "1%, blocker: unused-count"},
-		{"hour,key,amount", "2026-01-05 0%[3]d:00," + pair, "330", "10", "1%, blocker: unused-count"},
+		{"hour,key,size", "2026-01-05 0%[3]d:00," + pair, "330", "10", "1% per 5 s, blocker: unused-count"},
+		{"hour,key,amount", "2026-01-05 0%[3]d:00," + pair, "330", "10", "1% per 5 s, blocker: unused-count"},
 		{"key,rate,total", "%[1]s,0.5,%[2]s", "330", "10", doubted},
 		{"key,percent", pair, "3%", "0.1%", "3%, note: relative-weights, warning: coverage"},
 		{"key,pct", pair, "39", "0", "39%, note: relative-weights, warning: coverage"},

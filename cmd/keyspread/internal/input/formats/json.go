@@ -88,7 +88,8 @@ func (s sample) firstObject() (has func(name string) bool) {
 	}
 }
 
-// objects returns the objects at the start of the sample as a table, whose columns are the members of the first.
+// objects returns the objects at the start of the sample as a table, whose columns are the members of the first,
+// and any later member with a time.
 func (s sample) objects() (t table) {
 	var scanner jsonScanner
 	for rest := s.text; len(t.rows) < sampleRows; {
@@ -102,9 +103,12 @@ func (s sample) objects() (t table) {
 		}
 		row := make([]string, len(t.first()))
 		for _, m := range scanner.members {
+			text, _ := jsonText(m.value)
 			if i := slices.Index(t.first(), string(m.name)); i >= 0 {
-				text, _ := jsonText(m.value)
 				row[i] = string(text)
+			} else if looksLikeTime(string(text)) { // Some tools omit a null, and the first time may be one.
+				t.rows[0] = append(t.first(), string(m.name))
+				row = append(row, string(text))
 			}
 		}
 		t.rows = append(t.rows, row)

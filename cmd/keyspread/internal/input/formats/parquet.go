@@ -211,6 +211,8 @@ func (p *parquetReader) firstCells(c *parquet.Column) (cells []string) {
 		switch {
 		case v.IsNull():
 			cells = append(cells, "")
+		case asTime != nil && asTime.unit == perDay:
+			cells = append(cells, time.Unix(v.Int64()*secondsPerDay, 0).UTC().Format(time.DateOnly))
 		case asTime != nil && asTime.unit != 0:
 			var r row
 			_ = asTime.setInteger(new(batch), &r, v.Int64()) // An invalid time is reported if the column is used.
@@ -221,7 +223,7 @@ func (p *parquetReader) firstCells(c *parquet.Column) (cells []string) {
 			cells = append(cells, strconv.FormatFloat(v.Double(), 'f', -1, 64))
 		case notCount != nil && meaningOf(c.Name()) >= proportion:
 			cells = append(cells, "0") // A DECIMAL that is named like a count must be refused, and not ignored.
-		case notCount != nil:
+		case notCount != nil && !looksLikeTime(v.String()): // Likewise, a DECIMAL that may be the time must be refused.
 			cells = append(cells, strconv.Quote(v.String()))
 		default:
 			cells = append(cells, v.String())
@@ -405,7 +407,7 @@ func newParquetColumn(c *parquet.Column, r role) (*parquetColumn, *ReadError) {
 	case countRole:
 		fix = "cast it to a BIGINT or a DOUBLE when exporting"
 	case timeRole:
-		fix = "cast it to a TIMESTAMP when exporting, or omit it"
+		fix = "cast it to a TIMESTAMP when exporting, or ignore it with --columns time=-"
 	}
 	return nil, &ReadError{Problem: fmt.Sprintf("column %s is %s", column.name, problem), Fix: fix}
 }
@@ -446,6 +448,8 @@ func (c *parquetColumn) setTimeType(t parquet.Type) bool {
 			c.unit = int64(time.Second / l.Unit.Value.Duration())
 		case *parquetformat.DateType:
 			c.unit = perDay
+		case *parquetformat.DecimalType:
+			return c.integer() && l.Scale == 0
 		case *parquetformat.StringType, *parquetformat.IntType:
 		default:
 			return false
@@ -537,7 +541,7 @@ func (c *parquetColumn) setter(b *batch, values *encoding.Values) func(r *row, i
 // then the Julian day.
 func int96Text(v deprecated.Int96) []byte {
 	const unixEpoch = 2_440_588 // the Julian day of 1970-01-01
-	midnight := (int64(v[2]) - unixEpoch) * -perDay
+	midnight := (int64(v[2]) - unixEpoch) * secondsPerDay
 	return time.Unix(midnight, v.Int64()).UTC().AppendFormat(nil, time.RFC3339Nano)
 }
 
@@ -562,7 +566,7 @@ func (c *parquetColumn) setInteger(b *batch, r *row, n int64) *ReadError {
 	case c.unit == 0:
 		return b.setField(r, c.role, c.digits(b, n), false)
 	case c.unit == perDay:
-		r.at, err = newTimestamp(n*-perDay, 0)
+		r.at, err = newTimestamp(n*secondsPerDay, 0)
 	default:
 		r.at, err = fromUnix(n, c.unit)
 	}
@@ -580,5 +584,5 @@ func (c *parquetColumn) digits(b *batch, n int64) []byte {
 	return b.keep(strconv.AppendInt(buffer[:0], n, 10))
 }
 
-// perDay is the value of parquetColumn.unit for date columns. It is the number of seconds per day, negated.
-const perDay = -86400
+// perDay is the value of parquetColumn.unit for date columns.
+const perDay = -1

@@ -9,6 +9,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/keytemplate"
+	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/profile"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
@@ -53,12 +54,18 @@ type Options struct {
 	// Rate, if set, is the stated rate of the topic in records/s. A table of rates is compared with it.
 	Rate float64
 
+	// Demand decides the windows in which the columns that may be the time are compared. The zero value gives minutes.
+	Demand plan.Demand
+
 	// Topic, if set, is the only topic of a table of loads that gets warnings about its missing partitions and values.
 	Topic string
 
 	// Compared names the fields of all keys that the caller compares. None of those columns is taken for a count, so each
 	// key gets the same records and times. It is then also no surprise if a key never repeats.
 	Compared []string
+
+	// StalePartitions means that another key or routing has put the records on their partitions, which are then ignored.
+	StalePartitions bool
 
 	// Newest asks for Input.Newest.
 	Newest bool
@@ -75,12 +82,21 @@ type Options struct {
 	// Memory limits the memory used for reading. Nil means no limit.
 	Memory *MemoryLimit
 
+	// Reopen, if set, returns the input again from its start. Without it, Load cannot compare several columns that may be
+	// the time, and adds a blocker instead.
+	Reopen func() (io.ReadCloser, error)
+
 	// Progress, if set, is called after each percent of a regular file from [Open].
 	Progress func()
 
 	// Note, if set, receives one-line messages during reading, such as the detected format. Calls
 	// never overlap, but may come from another goroutine.
 	Note func(string)
+}
+
+// IgnoresPartitions reports whether the caller or the user has ruled out the partitions in the input.
+func (o Options) IgnoresPartitions() bool {
+	return o.StalePartitions || o.Columns.Partition == noColumn
 }
 
 // Settings holds what the user has said about the topic. Nil fields are detected from the partitions in the input.
@@ -186,6 +202,8 @@ func (in *collector) load(src *source, f format) (_ *Input, err error) {
 		if input.Traffic, err = in.finish(); err != nil {
 			return nil, err
 		}
+		in, input.Traffic = in.settleTime(input.Traffic)
+		input.Rows = in.rows
 		if err = in.resolve(input); err != nil {
 			err = fmt.Errorf("%s: %w", in.name, err)
 		}
@@ -230,8 +248,13 @@ func begin(src *source, name string, o Options, use func(Sample) error) (*collec
 		return nil, format{}, fmt.Errorf("%s: %w", src.name, ErrNoCounts)
 	}
 	key, _ := ParseKey(o.Columns.Key) // Check has parsed it.
+	given := o
+	if o.IgnoresPartitions() {
+		o.Columns.Partition = noColumn
+	}
 	o.Columns = o.columnsFor(key)
 	in := newCollector(src.name, o)
+	in.given = given
 	if key != nil && (isTopic || key.Field() == "") {
 		in.derive(key)
 	}
@@ -291,7 +314,7 @@ func (t timestamp) unixNano() (int64, *ReadError) {
 	// A trace holds nanoseconds in an int64, which reach 292 years from 1970. The last second is left for t.nano.
 	const maxSecond = math.MaxInt64/int64(time.Second) - 1
 	if t.second > maxSecond || t.second < -maxSecond {
-		return 0, &ReadError{Problem: "the time is not between 1678 and 2262"}
+		return 0, &ReadError{Field: timeColumn, Problem: "the time is not between 1678 and 2262"}
 	}
 	return t.second*int64(time.Second) + int64(t.nano), nil
 }

@@ -186,10 +186,6 @@ func (t table) findKey(c Columns) int {
 	return t.read(c).find(t.first(), keyRole)
 }
 
-// unixTime matches a Unix time from July 2017 to May 2033, in seconds or a smaller unit. The range is narrow so that
-// few IDs and counts match. It serves only to guess what a column is, and parseTime accepts other years.
-var unixTime = regexp.MustCompile(`^1[5-9]\d{8}(\d{3})*(\.\d+)?$`)
-
 // checkKeyList returns an error if a table without a header may be something other than
 // key,count[,bytes][,tenant].
 func (t table) checkKeyList() *ReadError {

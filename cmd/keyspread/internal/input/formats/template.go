@@ -124,7 +124,7 @@ func (in *collector) settleKey(t table) {
 		c.template, in.derived = nil, nil
 	case in.derived != nil && len(in.derived.Fields()) == 0 && len(t.rows) > 1 && t.hasHeader() && t.findKey(*c) < 0:
 		c.Key = c.likely(header, keyRole) // Every reader needs a key column, although {random%16} ignores its text.
-	case in.derived == nil && c.Key != "" && column >= 0 && t.hasKeyTimes(column):
+	case in.derived == nil && c.Key != "" && column >= 0 && t.hasClearTimes(column):
 		// As the field of a template, the column can be the time as well.
 		if whole, err := keytemplate.Parse("{" + c.Key + "}"); err == nil {
 			c.Key, c.template = whole.String(), whole

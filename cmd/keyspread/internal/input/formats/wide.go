@@ -47,7 +47,7 @@ func (c Columns) checkRange(header []string) *ReadError {
 // selector returns the text with which the user selects a column: its name, or else its position.
 func selector(header []string, column int) string {
 	name := header[column]
-	if isInteger([]byte(strings.TrimSpace(name))) || findName(header, name) != column {
+	if columnName(name) == "" || isInteger([]byte(columnName(name))) || findName(header, name) != column {
 		return strconv.Itoa(column + 1)
 	}
 	return name
@@ -73,7 +73,7 @@ var periodWords = strings.Fields("sec second m min minute h hr hour d day w week
 
 func (t table) seriesKindOf(c Columns, column int) seriesKind {
 	name := t.first()[column]
-	cells := slices.DeleteFunc(t.column(column)[1:], isEmptyCell)
+	cells := t.values(column)
 	isNumeric := (len(cells)-countFunc(cells, numeric.MatchString))*rowsPerOutlier <= len(cells)
 	if c.hasRole(t.first(), column) || t.isKeyField(c, column) || !isNumeric || unnamedAggregate.MatchString(columnName(name)) {
 		return noSeries

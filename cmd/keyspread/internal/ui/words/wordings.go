@@ -364,12 +364,17 @@ var wordings = Table{
 		},
 	},
 	finding.HiddenBursts: {
-		Risk: "The input {{if .Duration}}has times only in steps of {{seconds .Duration}}{{else if .Total}}has no " +
+		Risk: "{{if .Other}}It is unclear which column is the time, if any, and the busiest window may depend on that.{{else}}" +
+			"The input {{if .Duration}}has times only in steps of {{seconds .Duration}}{{else if .Total}}has no " +
 			"usable time for {{share .Count .Total}} of its records{{else}}lists {{with .Count}}at most " +
 			"{{.}}{{else}}only the{{end}} hot keys per time window{{end}}, so it can {{if .Duration}}hide or " +
-			"exaggerate{{else}}hide{{end}} bursts. The real peak and latency may differ.",
-		Advice: "Use the topic itself, or a file with the exact time of each record{{if .Duration}}. If a few " +
-			"timestamps are far off, read a shorter period{{end}}.",
+			"exaggerate{{else}}hide{{end}} bursts. The real peak and latency may differ.{{end}}",
+		Advice: "{{if not .Other}}Use the topic itself, or a file with the exact time of each record{{if .Duration}}. If a few " +
+			"timestamps are far off, read a shorter period{{end}}.{{end}}",
+		Remedies: []remedy.Remedy{
+			{Text: "{{with .Other}}choose the column that says when the records were sent, with {{.}}{{end}}", Flag: "columns"},
+			{Text: "{{with .Subject}}if there is none, use {{.}}{{end}}", Flag: "columns"},
+		},
 	},
 	finding.BacktestFailed: {
 		Risk: "This remedy failed its back-test: sized on the first half of the input, it reaches {{percent " +

@@ -1,0 +1,169 @@
+package formats
+
+import (
+	"bytes"
+	"fmt"
+	"io"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/parquet-go/parquet-go"
+	"github.com/parquet-go/parquet-go/deprecated"
+	"gotest.tools/v3/assert"
+
+	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/bench/testmode"
+)
+
+// A filler gives the value of a column in a row, which belongs to a key.
+type filler func(row, key int) any
+
+var traceStart = time.Date(2026, 3, 1, 10, 0, 0, 0, time.UTC)
+
+// sentAt is the time of a row of shopRows, which has 2 records per second.
+func sentAt(row int) time.Time { return traceStart.Add(time.Duration(row) * time.Second / 2) }
+
+// shopRows returns five minutes of 20 keys in turn. In a burst, key 0 has all records of the third minute.
+func shopRows(header string, burst bool, cells ...filler) string {
+	return "key," + header + "\n" + manyLines(600, func(row int) string {
+		key := row % 20
+		if burst && row/120 == 2 {
+			key = 0
+		}
+		line := fmt.Sprint("k", key)
+		for _, c := range cells {
+			line += fmt.Sprint(",", c(row, key))
+		}
+		return line
+	})
+}
+
+// timeOf returns the first time of a file, "none", the question or the error, and then the remarks.
+func timeOf(text string, o Options) (result, remarks string) {
+	o.Times = max(o.Times, Rows)
+	o.Note = func(line string) { remarks += line }
+	o.Reopen = func() (io.ReadCloser, error) { return io.NopCloser(strings.NewReader(text)), nil }
+	in, err := Load(strings.NewReader(text), "x", o)
+	if err != nil {
+		return err.Error(), remarks
+	}
+	if f, found := finding.Find(in.Traffic.Findings, finding.HiddenBursts); found && f.Severity == finding.Blocker {
+		return strings.ReplaceAll(f.Other+" or "+f.Subject+"?", "--columns ", ""), remarks
+	}
+	if in.Traffic.Timeline == nil {
+		return "none", remarks
+	}
+	return time.Unix(0, in.Traffic.Trace[0].Time).UTC().Format(time.DateTime), remarks
+}
+
+func TestTimeColumns(t *testing.T) {
+	testmode.RaceNightly(t)
+	in := func(layout string) filler { return func(row, _ int) any { return sentAt(row).Format(layout) } }
+	text, minute := in(time.RFC3339Nano), in("2006-01-02 15:04")
+	millis := func(row, _ int) any { return sentAt(row).UnixMilli() }
+	later := func(row, _ int) any { return text(row+7200, 0) }
+	shuffled := func(row, _ int) any { return text(row*227%600, 0) }
+	id := func(row, _ int) any { return 1_700_000_000 + row }
+	birth := func(_, key int) any { return traceStart.AddDate(-20-key, 0, 0).Format(time.DateOnly) }
+	buyersBirth := func(row, _ int) any { return birth(0, row%49) }
+	signUp := func(_, key int) any { return text(-50_001*key, 0) }
+	constant := func(int, int) any { return text(9000, 0) }
+	rare := func(row, _ int) any { return map[bool]any{true: shuffled(row, 0), false: "NULL"}[row%7 == 0] }
+	seconds := func(row, _ int) any { return float64(row) / 2 }
+	small := func(row, _ int) any { return 1 + row%7 }
+	const sent, burst, steady = "2026-03-01 10:00:00", true, false
+	for _, c := range []struct {
+		header       string
+		burst        bool
+		cells        []filler
+		want, remark string
+	}{
+		{"created_at", burst, []filler{millis}, sent, `using the column "created_at"`},
+		{"@timestamp", burst, []filler{millis}, sent, "time=-"},
+		{"sentAt", burst, []filler{in("20060102150405")}, sent, "time=-"},
+		{"zeitpunkt", burst, []filler{text}, sent, "time=-"},
+		{"", burst, []filler{text}, sent, `"2"`}, // pandas writes its index without a name.
+		{"minute,count", burst, []filler{minute, small}, sent, `"minute"`},
+
+		{"ts", burst, []filler{text}, sent, ""},
+		{"created_at,ts", burst, []filler{later, text}, sent, `"ts" as the time, and not "created_at"`},
+		{"ts,time", burst, []filler{later, text}, sent, `"time" as the time, and not "ts"`},
+
+		{"updated_at,created_at", burst, []filler{later, text}, sent, `not "updated_at"`},
+		{"paid_at,created_at", burst, []filler{shuffled, text}, "time=created_at or time=paid_at or time=-?", "paid_at"},
+		{"x,paid_at", burst, []filler{millis, shuffled}, "time=paid_at or time=x or time=-?", "paid_at"},
+		{"as_of,sent_at", burst, []filler{constant, text}, sent, `using the column "sent_at"`},
+		{"order_id,born,cancelled_at,sent_at", burst, []filler{id, buyersBirth, rare, text}, sent, `"order_id"`},
+
+		{"order_id", burst, []filler{id}, "time=order_id or time=-?", "not used"},
+		{"invoice", burst, []filler{id}, "time=invoice or time=-?", "not used"},
+		{"invoice", steady, []filler{id}, "none", "time=invoice"},
+		{"signed_up_at", steady, []filler{signUp}, "time=signed_up_at or time=-?", "not used"},
+		{"event_time", burst, []filler{seconds}, "time=event_time or time=-?", "not used"},
+		{"response_time", burst, []filler{small}, "none", ""},
+		{"birth_date", burst, []filler{birth}, "none", ""},
+		{"birth_date,count", steady, []filler{birth, small}, "none", ""},
+		{"birth_date,count", steady, []filler{buyersBirth, small}, "none", "not used"},
+		{"birth_date,minute,count", burst, []filler{birth, minute, small}, sent, `using the column "minute"`},
+
+		{"created_at", burst, []filler{in("01/02/2006")}, `x:2:4: time "03/01/2026": not a time; ` + timeFix +
+			"; if the column is not the time, use --columns time=-", ""},
+	} {
+		rows := shopRows(c.header, c.burst, c.cells...)
+		got, remarks := timeOf(rows, Options{})
+		assert.Check(t, got == c.want, "%s: got %s, want %s", c.header, got, c.want)
+		assert.Check(t, strings.Contains(remarks, c.remark) && (remarks == "") == (c.remark == ""), "%s: %q", c.header, remarks)
+		if !strings.HasSuffix(got, "?") {
+			continue
+		}
+		for answer := range strings.SplitSeq(strings.TrimSuffix(got, "?"), " or ") {
+			columns, err := ParseColumns(answer)
+			assert.NilError(t, err)
+			got, _ = timeOf(rows, Options{Columns: columns})
+			_, err = time.Parse(time.DateTime, got)
+			assert.Check(t, answer == "time=-" && got == "none" || answer != "time=-" && err == nil, "%s: %s", answer, got)
+		}
+	}
+
+	// Times that differ only in their pace agree once the rate is stated.
+	paces := shopRows("created_at,paid_at", steady, text, func(row, _ int) any { return text(2*row, 0) })
+	got, _ := timeOf(paces, Options{})
+	assert.Equal(t, got, "time=created_at or time=paid_at or time=-?")
+	got, _ = timeOf(paces, Options{Rate: 2})
+	assert.Equal(t, got, sent)
+
+	// A pipe cannot be read again, and a replay cannot do without times.
+	piped, err := Load(strings.NewReader(paces), "-", Options{Times: Rows, Rate: 2})
+	assert.Check(t, err == nil && finding.Blocked(piped.Traffic.Findings))
+	got, _ = timeOf(shopRows("invoice", steady, id), Options{Times: Replay})
+	assert.Equal(t, got, "time=invoice or ?")
+
+	omitted := `{"key":"a"}` + "\n" + manyLines(200, func(row int) string { return fmt.Sprintf(`{"key":"b","at":%d}`, millis(row, 0)) })
+	got, _ = timeOf(omitted, Options{})
+	assert.Equal(t, got, sent)
+}
+
+func TestTimesOfSpark(t *testing.T) {
+	type record struct {
+		Key  string           `parquet:"key"`
+		Seen deprecated.Int96 `parquet:"seen"`
+	}
+	// The Julian day 2,451,545 is 2000-01-01, and 2³² ns are 4.29 s.
+	var file bytes.Buffer
+	assert.NilError(t, parquet.Write(&file, []record{{"a", deprecated.Int96{0, 1, 2_451_545}}, {"a", deprecated.Int96{0, 2, 2_451_545}}}))
+	got, _ := timeOf(file.String(), Options{})
+	assert.Equal(t, got, "2000-01-01 00:00:04")
+}
+
+func TestLooksLikeTime(t *testing.T) {
+	for _, text := range []string{
+		"2026-03-01 10:00:00 +0000 UTC", "2026/03/01 10:00", "1.3.2026", "3/1/26 9:00 AM", "[01/Mar/2026:10:00:00 +0000]",
+		"Mar 1, 2026 @ 10:00:00.250", "Sun, 01 Mar 2026 10:00:00 GMT", "Sun Mar 01 11:00:00 2026 CET", "1442018818771", "1772359200.5",
+	} {
+		assert.Check(t, looksLikeTime(text), text)
+	}
+	for _, text := range []string{"10.1.22.3", "1.2.10", "00:11:22:33:44:55", "2026-03-01-0042", "2026/03/01/a.log", "1000000001"} {
+		assert.Check(t, !looksLikeTime(text), text)
+	}
+}
