@@ -71,17 +71,17 @@ var redriveArchive = command{
 	name:    "archive",
 	args:    "TOPIC [ID...]",
 	summary: "Archive dead letters without a replay",
-	help: `Archiving only stops replays. A reset of the offsets, or a new record with the same ID, still
-reaches the handler. To prevent that for a record that you have settled by hand, add --settled,
-which also works on a record that was archived earlier. Neither can be undone. The records stay
-in the topic. After a crash, repeat the command.
+	help: `This is a dry run unless you give --execute. Archiving only stops replays. A reset of the offsets,
+or a new record with the same ID, still reaches the handler. To prevent that for a record that you
+have settled by hand, give its ID and --settled, even if the record was archived earlier. Neither
+can be undone. The records stay in the topic. After a crash, repeat the command.
 
 --settled also releases a record that keyspread's consumer retries for ever. Give its ID in the
 original topic, such as payments/0/17, and --group. See "keyspread guide repair".
 
 Examples:
   keyspread redrive archive kafka://demo/payments.dlt payments.dlt/0/17 \
-    --journal demo.journal --settled --reason "booked in ticket 4711"`,
+    --journal demo.journal --settled --reason "booked in ticket 4711" --execute`,
 	define: defineRedriveArchive,
 }
 
@@ -166,8 +166,8 @@ func defineRedriveStatus(r *runner) action {
 
 func defineRedriveArchive(r *runner) action {
 	o := new(redrivecmd.ArchiveRequest)
+	r.boolFlag(&o.Execute, "execute", "archive the records and write the journal")
 	r.boolFlag(&o.Settled, "settled", "also use up the IDs in the consumer's dedup store")
-	r.boolFlag(&o.DryRun, "dry-run", "show what would happen, and change nothing")
 	r.storeFlags(&o.Store)
 	bind(r, &o.Store.Lost, nonEmpty, "lost-store ID", "it replaces this store, which the dead letters name")
 	r.dedupKeyFlag(&o.Values)

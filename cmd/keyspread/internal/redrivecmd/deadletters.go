@@ -36,13 +36,17 @@ type DeadLetters struct {
 // selects reports whether the user has selected records, by their IDs or otherwise.
 func (o *DeadLetters) selects() bool { return len(o.Filter.IDs) > 0 || o.StatedFilter }
 
-// change is like with for a command that has a [Result].
+// change is like with for a command that has a [Result]. Without write, the command is a dry run.
 func (o *DeadLetters) change(ctx context.Context, write bool, use func(*Topic) (*Result, error)) (result *Result, err error) {
 	err = o.with(ctx, write, func(t *Topic) error {
 		result, err = use(t)
 		return err
 	})
-	return result, err
+	if err != nil {
+		return nil, err
+	}
+	result.DryRun = !write
+	return result, nil
 }
 
 // with loads the topic and its journal for the duration of use. With write, it locks the journal.

@@ -84,14 +84,14 @@ type Result struct {
 	Basis    string            `json:"basis"` // "measured", or "simulated" for the demo
 	Topic    string            `json:"topic"`
 	Action   Action            `json:"action"`
-	DryRun   bool              `json:"dryRun,omitempty"`   // an archive has changed nothing
+	DryRun   bool              `json:"dryRun"`             // nothing was changed
 	Target   *Target           `json:"target,omitempty"`   // only for a run
 	Examples []Example         `json:"examples,omitempty"` // of the transform, only for a dry run
 	Records  []*Outcome        `json:"records,omitzero"`
 	Findings []finding.Finding `json:"-"`
 }
 
-// An Action is what a command did.
+// An Action is what a command did, or would do after a dry run.
 type Action string
 
 // The actions.
@@ -100,8 +100,7 @@ const (
 	Archive       Action = "archive"
 	Settle        Action = "settle"
 	SettleWaiting Action = "settle-waiting"
-	DryRun        Action = "dry-run"
-	Execute       Action = "execute"
+	Run           Action = "run"
 )
 
 // An Outcome is the new state of one record.

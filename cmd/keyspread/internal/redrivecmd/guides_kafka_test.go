@@ -216,7 +216,7 @@ func (r *reader) consume(
 
 var errRejected = consumer.Permanent(consumer.NotApplied(errBank))
 
-const archiveAll = "keyspread redrive archive kafka://localhost:9092/payments.dlt --journal dlt.journal --all --reason fraud"
+const archiveAll = "keyspread redrive archive kafka://localhost:9092/payments.dlt --journal dlt.journal --all --reason fraud --execute"
 
 // One record waits for ever. Behind it, 200 are booked and 10 archived.
 func testWaitingRecord(r *reader, store dedup.Store, handler func(dedup.Store, handleFunc) consumer.Handler) {

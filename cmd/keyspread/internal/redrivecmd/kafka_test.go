@@ -119,7 +119,7 @@ func TestKafkaIncident(t *testing.T) {
 			}
 			b.awaitConsumer()
 			if row.transformed == 0 {
-				assert.Check(t, is.Contains(output("archive", url, "--journal", journal, "--all", "--reason", "paid by hand"),
+				assert.Check(t, is.Contains(output("archive", url, "--execute", "--journal", journal, "--all", "--reason", "paid by hand"),
 					"Archived 3 records, which"))
 			}
 
@@ -169,9 +169,9 @@ func testFates(t *testing.T, cluster *servertest.Cluster, binary string, open fu
 		b.down.Store(false)
 	}
 	fail(0)
-	redrive("archive", "--all", "--reason", "booked by hand", "--settled", "--store", storeURL)
+	redrive("archive", "--execute", "--all", "--reason", "booked by hand", "--settled", "--store", storeURL)
 	fail(1)
-	assert.Check(t, is.Contains(redrive("archive", "--all", "--reason", "declined"), "still reaches the handler"))
+	assert.Check(t, is.Contains(redrive("archive", "--execute", "--all", "--reason", "declined"), "still reaches the handler"))
 	fail(2)
 	b.skips.Store(true)
 	redrive("approve", "--all", "--reason", "the bank is up")

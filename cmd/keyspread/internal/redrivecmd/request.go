@@ -98,23 +98,17 @@ type Decision struct {
 	DeadLetters
 	All    bool
 	Reason string // for the journal
-	DryRun bool   // show the result, and write neither the journal nor a store
 }
 
-// decide checks that the decision is complete, and makes it with the journal locked.
-func (o *Decision) decide(ctx context.Context, record func(*Topic) (*Result, error)) (*Result, error) {
+// decide checks that the decision is complete, and makes it. Without write, that is a dry run.
+func (o *Decision) decide(ctx context.Context, write bool, record func(*Topic) (*Result, error)) (*Result, error) {
 	switch {
 	case o.All == o.selects():
 		return nil, exit.Usagef("select records with IDs or with flags such as --class and --since, or else with --all")
 	case o.Reason == "":
 		return nil, exit.Usagef(`--reason is required, for example --reason "incident 4711"`)
 	}
-	result, err := o.change(ctx, !o.DryRun, record)
-	if err != nil {
-		return nil, err
-	}
-	result.DryRun = o.DryRun
-	return result, nil
+	return o.change(ctx, write, record)
 }
 
 // operator returns the name that the journal records for a decision. A container often has only a user ID.
@@ -135,7 +129,7 @@ type ApproveRequest struct {
 // Run records the approvals in the journal, which it creates if necessary. It sends nothing.
 func (o *ApproveRequest) Run(ctx context.Context) (*Result, error) {
 	if o.Policy == "" {
-		return o.decide(ctx, func(t *Topic) (*Result, error) { return t.Approve(o.Filter, operator(), o.Reason) })
+		return o.decide(ctx, true, func(t *Topic) (*Result, error) { return t.Approve(o.Filter, operator(), o.Reason) })
 	}
 	if len(o.Filter.IDs) > 0 {
 		return nil, exit.Usagef("--policy cannot be combined with IDs; remove %q", o.Filter.IDs[0])
@@ -158,6 +152,7 @@ func (o *ApproveRequest) readPolicy(file io.Reader, name string) (*journal.Polic
 // An ArchiveRequest archives dead letters without a replay.
 type ArchiveRequest struct {
 	Decision
+	Execute bool // without it, neither the journal nor the store is written
 	Settled bool // also use up the IDs in the consumer's store; see [Topic.Settle] and [Topic.SettleWaiting]
 
 	// These apply only with Settled.
@@ -165,7 +160,7 @@ type ArchiveRequest struct {
 	Values Values
 }
 
-// Run records the decision in the journal, which it creates if necessary.
+// Run makes the decision. With Execute, it records that in the journal, which it creates if necessary.
 func (o *ArchiveRequest) Run(ctx context.Context) (*Result, error) {
 	switch {
 	case o.Settled:
@@ -174,7 +169,7 @@ func (o *ArchiveRequest) Run(ctx context.Context) (*Result, error) {
 		return nil, exit.Usagef("archive uses the store and the dedup key only to use up IDs; " +
 			"add --settled, or remove their flags")
 	}
-	return o.decide(ctx, func(t *Topic) (*Result, error) { return t.Archive(o.Filter, operator(), o.Reason) })
+	return o.decide(ctx, o.Execute, func(t *Topic) (*Result, error) { return t.Archive(o.Filter, operator(), o.Reason) })
 }
 
 func (o *ArchiveRequest) settle(ctx context.Context) (*Result, error) {
@@ -188,10 +183,10 @@ func (o *ArchiveRequest) settle(ctx context.Context) (*Result, error) {
 		return nil, err
 	}
 	defer store.Close()
-	if o.DryRun {
+	if !o.Execute {
 		store.discardWrites()
 	}
-	return o.decide(ctx, func(t *Topic) (*Result, error) {
+	return o.decide(ctx, o.Execute, func(t *Topic) (*Result, error) {
 		if !t.namesWaiting(o.Filter) {
 			return t.Settle(ctx, store, key, o.Filter, operator(), o.Reason)
 		}

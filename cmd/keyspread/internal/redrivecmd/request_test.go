@@ -67,6 +67,7 @@ func TestRequestsOnTheDemo(t *testing.T) {
 	assert.Equal(t, f.states(run.Run(t.Context())), "already-done transformed replayed")
 
 	settle := redrivecmd.ArchiveRequest{Decision: redrivecmd.Decision{DeadLetters: on(16), Reason: "paid"}, Settled: true}
+	settle.Execute = true
 	result, err := settle.Run(t.Context())
 	assert.Equal(t, f.states(result, err), "refused")
 	assert.Equal(t, result.Action, redrivecmd.Settle)
@@ -95,7 +96,7 @@ func TestRequestsOnACluster(t *testing.T) {
 	assert.Assert(t, len(status.Records) == 2 && status.Journal == "" && status.Replays == nil)
 	assert.Assert(t, strings.Contains(stderr.String(), "does not exist yet"))
 
-	archive := redrivecmd.ArchiveRequest{Decision: redrivecmd.Decision{Reason: "paid"}}
+	archive := redrivecmd.ArchiveRequest{Decision: redrivecmd.Decision{Reason: "paid"}, Execute: true}
 	archive.DeadLetters, _ = deadLetters(t, cluster+"misspelled", f.journal, 0)
 	_, err = archive.Run(t.Context())
 	cmdtest.Fails(t, err, exit.Failure, "misspelled")
@@ -204,11 +205,11 @@ func TestOnlyTheDemoHasItsOwnPresent(t *testing.T) {
 	assert.Equal(t, redrivecmd.Present(demoURL, now).UTC().Format(time.DateTime), "2026-01-05 12:30:00")
 }
 
-func TestArchiveDryRun(t *testing.T) {
+func TestArchiveIsADryRunByDefault(t *testing.T) {
 	t.Parallel()
 	for _, settled := range []bool{false, true} {
 		letters, _ := deadLetters(t, demoURL, filepath.Join(t.TempDir(), "journal"), 0, 17)
-		decision := redrivecmd.Decision{DeadLetters: letters, Reason: "paid", DryRun: true}
+		decision := redrivecmd.Decision{DeadLetters: letters, Reason: "paid"}
 		result, err := (&redrivecmd.ArchiveRequest{Decision: decision, Settled: settled}).Run(t.Context())
 		assert.NilError(t, err)
 		assert.Equal(t, result.Records[0].AlreadyApplied, settled)

@@ -88,13 +88,10 @@ func (t *Topic) Run(ctx context.Context, o RunOptions) (*Result, error) {
 		return nil, errors.New("a dry run would journal records as replayed; load the queue with journal.Read")
 	}
 	r := &run{
-		Topic: t, RunOptions: o, result: t.result(DryRun, nil), started: time.Now(),
+		Topic: t, RunOptions: o, result: t.result(Run, nil), started: time.Now(),
 		store: &readOnly{from: o.Store, ttl: dedup.Forever}, limiter: rate.NewLimiter(rate.Limit(o.Rate), 1),
 	}
 	r.limiter.Allow() // The first record does not wait.
-	if o.Execute {
-		r.result.Action = Execute
-	}
 	if o.Store.Lookup != "" {
 		r.store.ttl = o.TTL
 	}

@@ -198,7 +198,7 @@ func ResultView(flags remedy.Flags, r *Result) *reports.Document {
 	switch {
 	case r.Action == SettleWaiting:
 		describeWaiting(d, r)
-	case r.Action != DryRun && r.Action != Execute:
+	case r.Action != Run:
 		summarizeDecision(d, r)
 		summary := d.Table("")
 		byClass := func(o *Outcome) string { return o.Group + "\x00" + string(o.Class) }
@@ -210,8 +210,9 @@ func ResultView(flags remedy.Flags, r *Result) *reports.Document {
 	default:
 		describeRun(d, r)
 	}
-	if r.DryRun {
-		d.Note("Nothing was changed. To go ahead, remove --dry-run.")
+	if r.DryRun && len(r.Records) > 0 {
+		d.Summary[0] = "Dry run: " + d.Summary[0]
+		d.Summarize("Nothing was changed. To go ahead, add --execute.")
 	}
 	streamTable(d, "Records", r.Records, func(o *Outcome) reports.Row {
 		return reports.Row{
@@ -232,9 +233,9 @@ func summarizeDecision(d *reports.Document, r *Result) {
 	records := units.Plural(len(r.Records), "record")
 	switch {
 	case r.DryRun && r.Action == Settle:
-		d.Summarize("Dry run: %s would be archived as settled, and each ID used up.", records)
+		d.Summarize("%s would be archived as settled, and each ID used up.", records)
 	case r.DryRun:
-		d.Summarize("Dry run: %s would be archived, which only stops replays.", records)
+		d.Summarize("%s would be archived, which only stops replays.", records)
 	case r.Action == Approve:
 		d.Summarize("Approved %s.", records)
 	case r.Action == Archive:
@@ -268,7 +269,7 @@ var waitingVerdicts = []struct{ state, text string }{
 func describeWaiting(d *reports.Document, r *Result) {
 	verb := "Settled"
 	if r.DryRun {
-		verb = "Dry run: this would settle"
+		verb = "This would settle"
 	}
 	table := d.Table("")
 	for _, verdict := range waitingVerdicts {
@@ -326,14 +327,9 @@ func describeRun(d *reports.Document, r *Result) {
 		}
 	}
 	sum, sends := sumOfOutcomes(len(r.Records), counts), counts[Replayed] > 0
-	if r.Action == DryRun {
-		d.Summarize("Dry run: %s.", sum)
-		d.Summarize("This is what would happen. To send and archive the records, add --execute.")
-	} else {
-		d.Summarize("%s.", sum)
-		if sends {
-			d.Summarize("The replayed records were sent.")
-		}
+	d.Summarize("%s.", sum)
+	if sends && !r.DryRun {
+		d.Summarize("The replayed records were sent.")
 	}
 	examples := d.Table("Examples of the transform")
 	for _, e := range r.Examples {

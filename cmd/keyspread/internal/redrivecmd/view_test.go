@@ -108,11 +108,11 @@ func TestResultView(t *testing.T) {
 		{Action: redrivecmd.Approve, Records: outcomes("approved", "approved")},
 		{Action: redrivecmd.Archive, Records: outcomes("refused")},
 		{Action: redrivecmd.Settle, Records: settled},
-		{Action: redrivecmd.DryRun},
-		{Action: redrivecmd.DryRun, Records: mixed, Target: target, Examples: examples},
-		{Action: redrivecmd.Execute, Records: reasons, Target: target},
+		{Action: redrivecmd.Run, DryRun: true},
+		{Action: redrivecmd.Run, DryRun: true, Records: mixed, Target: target, Examples: examples},
+		{Action: redrivecmd.Run, Records: reasons, Target: target},
 		{
-			Action: redrivecmd.Execute, Records: outcomes("replayed"),
+			Action: redrivecmd.Run, Records: outcomes("replayed"),
 			Target: &redrivecmd.Target{Topic: source, Compacted: true, OtherGroups: []string{"audit"}},
 		},
 	} {
