@@ -201,7 +201,7 @@ func defineRedriveRun(r *runner) action {
 	bind(r, &o.Store.Lost, nonEmpty, "lost-store ID", "it replaces this store, whose dead letters are then unsafe")
 	r.lookupFlags(&o.Store, &o.TTL)
 	r.dedupKeyFlag(&o.Values)
-	bind(r, &o.NotApplied, nonEmpty, "not-applied TEXT", "replay the selected unsafe records instead; TEXT is the evidence")
+	bind(r, &o.NotApplied, nonEmpty, "not-applied TEXT", "replay the unsafe records with the given IDs; TEXT is the evidence")
 	r.group = "Schema check"
 	r.valueSchemaFlags(&o.Values)
 	bind(r, &o.Subject, nonEmpty, "subject NAME", "use the latest version of this Schema Registry subject")

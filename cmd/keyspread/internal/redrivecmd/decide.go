@@ -8,6 +8,7 @@ import (
 	"github.com/keyspread/keyspread/bench/consumer/deadletter"
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/redrivecmd/journal"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/remedy"
 )
 
@@ -19,6 +20,16 @@ type Filter struct {
 	Class deadletter.Class
 	// Since and Until limit the record's timestamp in the dead-letter topic. Until is exclusive.
 	Since, Until time.Time
+}
+
+// requireIDs returns an error unless f has IDs. The flag is one with which an operator vouches for what has become of a
+// record. A class or a period can hold records of either fate, and an empty list from a shell must not select them all.
+func (f Filter) requireIDs(flag string) error {
+	if len(f.IDs) > 0 {
+		return nil
+	}
+	return exit.Usagef("--%s needs the ID of each record after the topic, and got none; "+
+		"keyspread redrive status --format csv lists the IDs, and keyspread guide replay shows how to select many", flag)
 }
 
 // find returns the records that match f and are eligible. It returns an error if f has an ID that is unknown or not

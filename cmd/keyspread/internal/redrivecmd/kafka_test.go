@@ -169,7 +169,9 @@ func testFates(t *testing.T, cluster *servertest.Cluster, binary string, open fu
 		b.down.Store(false)
 	}
 	fail(0)
-	redrive("archive", "--execute", "--all", "--reason", "booked by hand", "--settled", "--store", storeURL)
+	_, rows, _ := strings.Cut(redrive("status", "--format", "csv"), ",key\n")
+	letter, _, _ := strings.Cut(rows, ",")
+	redrive("archive", "--execute", letter, "--reason", "booked by hand", "--settled", "--store", storeURL)
 	fail(1)
 	assert.Check(t, is.Contains(redrive("archive", "--execute", "--all", "--reason", "declined"), "still reaches the handler"))
 	fail(2)

@@ -31,12 +31,6 @@ func (r *run) selectLetters() ([]*letter, error) {
 	if len(letters) == 0 {
 		_, err = r.find(r.Filter, ready)
 	}
-	if len(letters) == 0 && err == nil && r.NotApplied != nil {
-		if approved, _ := r.find(r.Filter, journal.Record.Approved); len(approved) > 0 {
-			return nil, errors.New("the selected records have not been checked; " +
-				"run them with --execute and without --not-applied first, which marks the unsafe ones")
-		}
-	}
 	sortForReplay(letters)
 	return letters, err
 }

@@ -173,6 +173,9 @@ func (o *ArchiveRequest) Run(ctx context.Context) (*Result, error) {
 }
 
 func (o *ArchiveRequest) settle(ctx context.Context) (*Result, error) {
+	if err := o.Filter.requireIDs("settled"); err != nil {
+		return nil, err
+	}
 	registry, err := o.Source.Registry(ctx, o.Values.RegistryURL)
 	if err != nil {
 		return nil, err
@@ -201,7 +204,7 @@ type RunRequest struct {
 	Values     Values
 	Store      StoreOptions
 	Subject    string // its latest version in the Schema Registry is the consumer's schema, instead of Values.Schema
-	NotApplied string // if set, the evidence that the selected unsafe records were not applied
+	NotApplied string // if set, the evidence that the unsafe records with the IDs of Filter were not applied
 
 	// These are as in [RunOptions].
 	Execute       bool
@@ -247,10 +250,10 @@ func (o *RunRequest) validate() error {
 	switch {
 	case isMissing(o.Journal):
 		return exit.Usagef("the journal %q does not exist; check the path, or run keyspread redrive approve first", o.Journal)
-	case o.NotApplied != "" && !o.selects():
-		return exit.Usagef("select the records that --not-applied is about, with IDs or with flags such as --class")
 	case o.Store.Lookup != "" && o.TTL == 0:
 		return exit.Usagef("--lookup needs to know how long processed keys are kept; add --ttl 7d or --ttl forever")
+	case o.NotApplied != "":
+		return o.Filter.requireIDs("not-applied")
 	}
 	return nil
 }

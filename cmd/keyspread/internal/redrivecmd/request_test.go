@@ -154,8 +154,9 @@ func TestOrderOfTheChecksOfARun(t *testing.T) {
 		{exit.Usage, "--lookup cannot be combined with --store-name", func() { o.Store.Name = "" }},
 		{exit.Usage, "--lookup cannot be combined with --lost-store", func() { o.Store.Lost = "" }},
 		{exit.Usage, `"missing" does not exist`, func() { o.Journal, o.Output = path, path }},
-		{exit.Usage, "that --not-applied is about", func() { o.StatedFilter = true }},
 		{exit.Usage, "add --ttl", func() { o.TTL = time.Hour }},
+		{exit.Usage, "--not-applied needs the ID", func() { o.StatedFilter = true }},
+		{exit.Usage, "--not-applied needs the ID", func() { o.Filter.IDs = []string{id(20)} }},
 		{exit.Usage, "needs the consumer's schema", func() { o.Subject = "" }},
 		{exit.Usage, "needs the consumer's schema", func() { o.Values.Schema = schema }},
 		{exit.Usage, "the idempotency check needs", func() { o.DefaultStore = invalidURL }},
@@ -192,7 +193,8 @@ func TestIncompleteDecisions(t *testing.T) {
 		{&redrivecmd.ApproveRequest{Decision: decision(false, ""), Policy: broad}, "--unsafe"},
 		{&redrivecmd.ArchiveRequest{Decision: complete, Store: redrivecmd.StoreOptions{Lost: "old"}}, "add --settled"},
 		{&redrivecmd.ArchiveRequest{Decision: complete, Values: redrivecmd.Values{RegistryURL: "x"}}, "add --settled"},
-		{&redrivecmd.ArchiveRequest{Decision: decision(false, ""), Settled: true}, "--settled needs the consumer's"},
+		{&redrivecmd.ArchiveRequest{Decision: complete, Settled: true}, "--settled needs the ID"},
+		{&redrivecmd.ArchiveRequest{Decision: decision(false, "", 1), Settled: true}, "--settled needs the consumer's"},
 	} {
 		_, err := c.request.Run(t.Context())
 		cmdtest.Fails(t, err, exit.Usage, c.want)

@@ -17,8 +17,8 @@ import (
 const settledReason = "settled by hand: "
 
 // Settle is like [Topic.Archive], but first uses up the IDs of the records in the consumer's store, so that no record
-// with such an ID reaches the handler again. It also takes records that were refused earlier, and by their IDs those
-// that were replayed, which keep that state. KeyOf is like Key of [RunOptions],
+// with such an ID reaches the handler again. It also takes records that were refused earlier, and those that were
+// replayed, which keep that state. The filter must have IDs. KeyOf is like Key of [RunOptions],
 // and the store must have no lookup.
 //
 // Settle changes nothing if a record has no dedup key or belongs to another store. It can be repeated after an error
@@ -61,30 +61,22 @@ func (t *Topic) Settle(ctx context.Context, store *Store, keyOf keyFunc, f Filte
 
 // findToSettle returns the records that match f and can be settled.
 func (t *Topic) findToSettle(f Filter) ([]*letter, error) {
+	if err := f.requireIDs("settled"); err != nil {
+		return nil, err
+	}
 	letters, err := t.find(f, func(r journal.Record) bool {
 		// The handler may have skipped a replay, or may not have received it yet.
-		return r.Unresolved() || r.Disposition == journal.Refused || r.State == journal.Replayed && len(f.IDs) > 0
+		return r.Unresolved() || r.Disposition == journal.Refused || r.State == journal.Replayed
 	})
 	if err != nil {
 		return nil, err
 	}
-	if len(f.IDs) > 0 {
-		present := idsOf(t.letters)
-		slices.Sort(present)
-		for _, id := range f.IDs {
-			if _, found := slices.BinarySearch(present, id); !found {
-				return nil, fmt.Errorf("the topic has deleted the record %q, so its dedup key is unknown; "+
-					"leave the record out, and keep its original out of any reset of the offsets", id)
-			}
-		}
-		return letters, nil
-	}
-	// An operator who settles the open records with --all may not think of earlier refusals, and this cannot be undone.
-	unresolved := slices.ContainsFunc(letters, func(l *letter) bool { return t.state(l.id).Unresolved() })
-	for _, l := range letters {
-		if unresolved && !t.state(l.id).Unresolved() && !t.state(l.id).Settled {
-			return nil, fmt.Errorf("the selection has unresolved records and also %q, which was archived earlier; "+
-				"name the settled records by their IDs, which keyspread redrive status --verbose lists", l.id)
+	present := idsOf(t.letters)
+	slices.Sort(present)
+	for _, id := range f.IDs {
+		if _, found := slices.BinarySearch(present, id); !found {
+			return nil, fmt.Errorf("the topic has deleted the record %q, so its dedup key is unknown; "+
+				"leave the record out, and keep its original out of any reset of the offsets", id)
 		}
 	}
 	return letters, nil

@@ -102,7 +102,7 @@ func TestSettleAfterAnUnknownOutcome(t *testing.T) {
 	f.consumeWith(consumer.AtMostOnce(f.store, charge))
 	f.fail("declined")
 	assert.NilError(t, f.open(storeAt(url)))
-	result, err := f.settle()
+	result, err := f.settle(id(0), id(1))
 	assert.Equal(t, f.states(result, err), "refused refused")
 	assert.Assert(t, !result.Records[0].AlreadyApplied)
 	assert.Assert(t, f.entry("unknown", 0).Expires > dedup.Now().Add(1000*lifetimes.TTL))
@@ -129,7 +129,6 @@ func TestSettleChecksBeforeItWrites(t *testing.T) {
 		"not from keyspread's consumer": func(f *fixture) { f.fail("b", foreign) },
 		"exceeds the limit":             func(f *fixture) { f.fail(strings.Repeat("b", dedup.MaxKeyBytes)) },
 		"own dedup store":               func(f *fixture) { f.fail("b", from("audit", "audit")) },
-		"archived earlier":              func(f *fixture) { f.fail("b"); f.states(f.archive(id(1))) },
 		"not the dedup store": func(f *fixture) {
 			f.fail("b", func(_ *kgo.Record, l *headers.Letter) { l.Store = "postgres:1f" })
 		},
@@ -138,7 +137,7 @@ func TestSettleChecksBeforeItWrites(t *testing.T) {
 			f := newFixture(t)
 			f.fail("a")
 			arrange(f)
-			_, err := f.settle()
+			_, err := f.settle(id(0), id(1))
 			assert.ErrorContains(t, err, want)
 			assert.DeepEqual(t, f.entry("a", 0), dedup.Record{})
 			assert.Equal(t, f.status(time.Now()).Records[0].ID, id(0))
@@ -153,12 +152,12 @@ func TestSettleWaitsForAClaim(t *testing.T) {
 	f.selectKey("value:id")
 	f.claim("abandoned", 0, time.Now().Add(-2*time.Hour))
 	token := f.claim("claimed", 0, time.Now())
-	_, err := f.settle()
+	_, err := f.settle(id(0), id(1))
 	assert.ErrorContains(t, err, "after the lease expires")
 	assert.DeepEqual(t, f.status(time.Now()).States, map[string]int64{"quarantined": 2})
 
 	assert.NilError(t, f.store.Release(t.Context(), stored("claimed"), token, dedup.Now()))
-	assert.Equal(t, f.states(f.settle()), "refused refused")
+	assert.Equal(t, f.states(f.settle(id(0), id(1))), "refused refused")
 	assert.Equal(t, outcome.Of(f.entry("abandoned", 0)).Kind, outcome.Applied)
 	assert.Equal(t, outcome.Of(f.entry("claimed", 0)).Kind, outcome.Applied)
 }
@@ -173,7 +172,8 @@ func TestSettleASkippedReplay(t *testing.T) {
 	replays, err := f.checkReplays()
 	assert.NilError(t, err)
 	assert.DeepEqual(t, replays.Missing, []string{id(0)})
-	assert.Equal(t, f.states(f.settle()), "")
+	_, err = f.settle()
+	assert.ErrorContains(t, err, "needs the ID")
 	assert.Equal(t, f.states(f.settle(id(0))), "replayed")
 	assert.Equal(t, outcome.Of(f.entry("a", 0)).Kind, outcome.Applied)
 	replays, err = f.checkReplays()
@@ -207,7 +207,7 @@ func TestSettleArchivedRecords(t *testing.T) {
 	assert.NilError(t, f.fake.DeleteRecords(dlt, 0, 1))
 	_, err := f.settle(id(0), id(1))
 	assert.ErrorContains(t, err, `has deleted the record "payments.dlt/0/0"`)
-	assert.Equal(t, f.states(f.settle()), "refused")
+	assert.Equal(t, f.states(f.settle(id(1))), "refused")
 	assert.Equal(t, outcome.Of(f.entry("kept", 0)).Kind, outcome.Applied)
 	_, err = f.approve(redrivecmd.Filter{IDs: []string{id(1)}})
 	assert.ErrorContains(t, err, "is refused")
@@ -220,10 +220,7 @@ func TestAReasonSettlesNothing(t *testing.T) {
 	f.states(f.command(func(t *redrivecmd.Topic) (*redrivecmd.Result, error) {
 		return t.Archive(redrivecmd.Filter{IDs: []string{id(0)}}, "operator", "settled by hand: ticket 4711")
 	}))
-	_, err := f.settle()
-	assert.ErrorContains(t, err, "was archived earlier")
-
 	assert.Equal(t, f.states(f.settle(id(0))), "refused")
 	assert.Equal(t, f.status(time.Now()).Archived[0].By, "teller")
-	assert.Equal(t, f.states(f.settle()), "refused refused")
+	assert.Equal(t, f.states(f.settle(id(0), id(1))), "refused refused")
 }

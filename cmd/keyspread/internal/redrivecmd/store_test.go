@@ -190,6 +190,7 @@ func TestDecisionBeforeTheCheckIsAnError(t *testing.T) {
 	f.fail("a", func(_ *kgo.Record, l *headers.Letter) { l.Class = deadletter.UnknownOutcome })
 	f.approveAll()
 	f.options.NotApplied = &journal.Decision{By: "operator", Reason: "the bank lists no charge"}
+	f.options.IDs = []string{id(0)}
 	_, err := f.run()
 	assert.ErrorContains(t, err, "without --not-applied")
 }

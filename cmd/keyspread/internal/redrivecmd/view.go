@@ -241,7 +241,7 @@ func summarizeDecision(d *reports.Document, r *Result) {
 	case r.Action == Archive:
 		d.Summarize("Archived %s, which only stops replays.", records)
 		d.Summarize("A reset of the offsets, or a new record with the same ID, still reaches the handler.")
-		d.Summarize("To prevent that for a record that you have settled by hand, archive it again with --settled.")
+		d.Summarize("To prevent that for a record that you have settled by hand, archive its ID again with --settled.")
 	case r.Action == Settle:
 		d.Summarize("Archived %s as settled, and used up each ID in the consumer's store.", records)
 	}
@@ -298,7 +298,7 @@ var unresolvedAdvice = map[string]string{
 	Incompatible: "Incompatible records stay unresolved. Correct the schema, add --transform, or archive them.",
 	Blocked:      "Blocked records stay unresolved.",
 	journal.Unsafe.String(): "Ask the receiver whether an unsafe record was applied. After --execute, " +
-		"redrive status lists the keys. If it was applied, archive it, with --settled for keyspread's consumer. " +
+		"redrive status lists the keys. If it was applied, archive its ID, with --settled for keyspread's consumer. " +
 		"If not, run it with its ID and --not-applied.",
 }
 
