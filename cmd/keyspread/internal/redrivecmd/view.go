@@ -56,21 +56,16 @@ func StatusView(flags remedy.Flags, s *Status) *reports.Document {
 	gauge("expired_records", "Upper bound of the records that the topic deleted while they were unresolved.", float64(s.Expired))
 	gauge("arrivals_per_second", "Arrival rate over the last hour.", arrivalRate)
 
-	classes := d.Table("")
-	byClass := func(p *Pending) string { return p.Group + "\x00" + string(p.Class) }
-	for _, same := range layout.GroupBy(s.Records, byClass) {
-		last := same[len(same)-1]
-		failed, produced := s.oldest(same)
-		classes.Add(cell.Text("group", last.Group), cell.Text("class", last.Class), cell.Count("records", len(same)),
-			cell.Seconds("oldest", failed),
-			cell.Seconds("since produced", produced).Verbose(), cell.Text("last error", firstLine(last.Error)))
+	classes := layout.GroupBy(s.Records, func(p *Pending) string { return p.Group + "\x00" + string(p.Class) })
+	describeClasses(d, s, classes)
+	for _, same := range classes {
 		gauge("class_depth", "Unresolved records by consumer group and failure class.", float64(len(same)),
-			"group", last.Group, "class", string(last.Class))
+			"group", same[0].Group, "class", string(same[0].Class))
 	}
 	streamTable(d, "Unresolved records", s.Records, func(p *Pending) reports.Row {
 		return reports.Row{
 			cell.Text("id", p.ID), cell.Text("state", p.State), cell.Text("class", p.Class), cell.Text("key", p.Key.Reveal()),
-			cell.Text("error", firstLine(p.Error)),
+			cell.Text("error", firstLine(p.Error, 80)),
 		}
 	})
 	d.Rows = streamRows(s.Records, func(p *Pending) reports.Row {
@@ -178,11 +173,13 @@ func describeJournal(d *reports.Document, s *Status) {
 	d.Explain("Store the hash elsewhere to detect a later rewrite of the journal.")
 }
 
-// firstLine shortens an error message for a table.
-func firstLine(message string) string {
+// firstLine shortens an error message to width characters. It keeps both ends, because a wrapped error ends with its cause.
+func firstLine(message string, width int) string {
 	line, _, _ := strings.Cut(message, "\n")
-	if runes := []rune(line); len(runes) > 80 {
-		return string(runes[:79]) + "…"
+	if runes := []rune(line); len(runes) > width {
+		head := width / 3
+		tail := width - head - 1
+		return string(runes[:head]) + "…" + string(runes[len(runes)-tail:])
 	}
 	return line
 }

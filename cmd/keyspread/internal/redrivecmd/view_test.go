@@ -2,6 +2,7 @@ package redrivecmd_test
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"testing"
@@ -82,6 +83,39 @@ func TestStatusView(t *testing.T) {
 	cmdtest.Golden(t, "status-json", cmdtest.Encode(t, reports.JSON, d))
 	d = redrivecmd.StatusView(remedy.All, &redrivecmd.Status{Basis: "simulated", Topic: dlt, WindowSeconds: 60})
 	cmdtest.Golden(t, "status-empty", cmdtest.Transcript(t, d))
+}
+
+func TestStatusShowsTheErrorsOfAClass(t *testing.T) {
+	const reset = "read tcp 10.0.0.1:4#->10.0.0.2:443: read: connection reset"
+	for name, row := range map[string]struct {
+		errors map[string]int // # stands for the number of the record
+		want   []string
+	}{
+		"one":   {map[string]int{"status 503": 3}, []string{"3 status 503"}},
+		"ports": {map[string]int{reset: 5, "status 503": 15}, []string{"15 status 503", "5 read tcp * read: connection reset"}},
+		"IDs": {
+			map[string]int{"p# status 503 for p#": 4, "p# status 504 for p#": 2, "status 500": 1},
+			[]string{"4 * status 503 for *", "2 * status 504 for *", "1 status 500"},
+		},
+		"many": {map[string]int{"a": 5, "b": 4, "c": 3, "d": 2, "e": 1}, []string{"5 a", "4 b", "6 (3 different errors)"}},
+	} {
+		s := &redrivecmd.Status{Topic: dlt, WindowSeconds: 1}
+		for _, text := range slices.Sorted(maps.Keys(row.errors)) {
+			for range row.errors[text] {
+				message := strings.ReplaceAll(text, "#", fmt.Sprint(len(s.Records)))
+				s.Records = append(s.Records, &redrivecmd.Pending{Group: "ledger", Class: "defect", Error: message})
+			}
+		}
+		output := cmdtest.Encode(t, reports.Text, redrivecmd.StatusView(remedy.All, s))
+		var rows []string
+		for line := range strings.Lines(output) {
+			if strings.HasPrefix(line, "ledger") {
+				rows = append(rows, strings.Join(strings.Fields(line)[2:], " "))
+			}
+		}
+		assert.Check(t, cmp.DeepEqual(rows, row.want), name)
+		assert.Check(t, strings.Contains(output, "several errors") == (len(row.errors) > 1), name)
+	}
 }
 
 func TestResultView(t *testing.T) {
