@@ -216,7 +216,8 @@ func (r *reader) consume(
 
 var errRejected = consumer.Permanent(consumer.NotApplied(errBank))
 
-const archiveAll = "keyspread redrive archive kafka://localhost:9092/payments.dlt --journal dlt.journal --all --reason fraud --execute"
+const archiveAll = "keyspread redrive archive kafka://localhost:9092/payments.dlt --journal dlt.journal " +
+	"--all --reason fraud --execute"
 
 // One record waits for ever. Behind it, 200 are booked and 10 archived.
 func testWaitingRecord(r *reader, store dedup.Store, handler func(dedup.Store, handleFunc) consumer.Handler) {
@@ -263,26 +264,37 @@ func testBadRelease(r *reader) {
 	released := []string{"2026-01-05T12:00:00.000Z", time.Now().UTC().Format("2006-01-02T15:04:05.000Z")}
 	lost := slices.Concat(r.pay(0, "skipped-a", 25), r.pay(1, "rejected-b", 25), r.pay(2, "skipped-c", 25), r.pay(2, "rejected-c", 25))
 	booked := r.pay(0, "booked", 5)
-	stop = r.consume(store, exactlyOnce, map[string]error{"stuck": errFrozen, "skipped": consumer.ErrSkip, "rejected": errRejected})
+	r.pay(0, "declined", 1)
+	stop = r.consume(store, exactlyOnce, map[string]error{
+		"stuck": errFrozen, "skipped": consumer.ErrSkip, "rejected": errRejected, "declined": errRejected,
+	})
 	r.awaitGroup(1)
 	stop()
 
-	steps := r.commands("repair", "Repair a bad release", 7)
+	steps := r.commands("repair", "Repair a bad release", 12)
 	offsets := func(table string) (byPartition [3]int) {
 		for _, row := range regexp.MustCompile(r.topic+` +(\d) +(\d+)`).FindAllStringSubmatch(table, -1) {
 			byPartition[row[1][0]-'0'], _ = strconv.Atoi(row[2])
 		}
 		return byPartition
 	}
-	assert.Equal(r, offsets(r.paste(0, steps[0])), [3]int{35, 30, 0})
+	assert.Equal(r, offsets(r.paste(0, steps[0])), [3]int{36, 30, 0})
 	assert.Equal(r, offsets(r.paste(0, steps[1], released...)), [3]int{5, 5, 7}, "only partition 2 is behind")
 	r.says(r.paste(3, steps[2]), r.topic+"/2/0 has waited for")
 	r.says(r.paste(0, steps[3]), "fraud-0")
-	for _, step := range steps[4:] {
+	for _, step := range steps[4:7] {
 		r.paste(0, step, released...)
 	}
-	r.consume(store, exactlyOnce, nil)
+	r.consume(store, exactlyOnce, map[string]error{"declined": errRejected})
 	r.awaitGroup(0)
+	r.expect(before, lost, booked)
+
+	r.says(r.paste(0, steps[7]), "Approved 52 records") // The declined payment has failed twice.
+	r.says(r.paste(0, steps[8]), "50 already done")
+	r.awaitGroup(0)
+	r.says(r.paste(0, steps[9]), "has 2 unresolved records")
+	r.paste(0, steps[10])
+	r.says(r.paste(0, steps[11]), "has 0 unresolved records")
 	r.expect(before, lost, booked)
 }
 
@@ -308,10 +320,12 @@ func testReplay(r *reader) {
 }
 
 // A receiver is a bank or a mail service. It declines an event without cents. It does not answer the first request for
-// hangs-0, which it applies, or that for hangs-1, which it does not apply.
+// hangs-0, which it applies, or that for hangs-1, which it does not apply. It answers the first request for each event
+// busy-N with 503, and drops the connection after it has applied an event dropped-N.
 type receiver struct {
 	*reader
 	hanging atomic.Int64
+	seen    sync.Map // by ID
 }
 
 func (s *receiver) ServeHTTP(w http.ResponseWriter, request *http.Request) {
@@ -323,6 +337,15 @@ func (s *receiver) ServeHTTP(w http.ResponseWriter, request *http.Request) {
 	if json.Unmarshal(body, &event) != nil || event.Cents == 0 {
 		w.WriteHeader(http.StatusPaymentRequired)
 		return
+	}
+	_, seen := s.seen.LoadOrStore(event.ID, true)
+	switch {
+	case strings.HasPrefix(event.ID, "busy") && !seen:
+		w.WriteHeader(http.StatusServiceUnavailable)
+		return
+	case strings.HasPrefix(event.ID, "dropped"):
+		s.apply(event.ID)
+		panic(http.ErrAbortHandler)
 	}
 	hangs := strings.HasPrefix(event.ID, "hangs") && s.hanging.Load() < 2
 	if !hangs || event.ID == "hangs-0" {
@@ -412,6 +435,34 @@ func testCharges(r *reader) {
 	r.pay(0, "hangs", 2)
 	r.awaitGroup(0)
 	r.expect(ids, corrected)
+
+	// One class has charges that the bank has, and charges that it lacks.
+	// They are spread out, because the consumer slows down on a partition with many failures in a row.
+	dropped := r.pay(0, "dropped", 5)
+	busy := slices.Concat(r.pay(1, "busy-b", 7), r.pay(2, "busy-c", 8))
+	r.awaitGroup(0)
+	r.paste(0, steps[0])
+	r.says(r.paste(3, steps[1]), "20 records unsafe")
+	status := r.paste(0, steps[2], " --format csv", "")
+	assert.Check(r, is.Regexp(`unknown-outcome +15 .*503 Service Unavailable\n.*unknown-outcome +5 `, status))
+
+	bulk := r.commands("replay", "Decide many records", 2)
+	r.paste(0, bulk[0])
+	journal := contentOf(r.T, filepath.Join(r.dir, "charges.journal"))
+	for _, selection := range []string{"--class unknown-outcome", "$(true)"} {
+		r.paste(2, steps[3], "charges.dlt/0/4", selection)
+		r.paste(2, steps[4], "charges.dlt/0/5", selection)
+	}
+	// If this dry run used up the IDs, those cards could never be charged.
+	r.says(r.paste(0, steps[3], "charges.dlt/0/4", "$(cat ids.txt)", " --execute", ""), "Dry run: 15 records")
+	r.says(r.paste(0, bulk[1]), "Dry run: 15 records replayed")
+	assert.Equal(r, contentOf(r.T, filepath.Join(r.dir, "charges.journal")), journal)
+
+	r.paste(0, bulk[1]+" --execute")
+	r.paste(0, bulk[0], "503 Service Unavailable", "dropped-")
+	r.says(r.paste(0, steps[3], "charges.dlt/0/4", "$(cat ids.txt)"), "Archived 5 records as settled")
+	r.awaitGroup(0)
+	r.expect(ids, corrected, dropped, busy)
 }
 
 func testMailer(r *reader) {
