@@ -41,6 +41,7 @@ func TestKafkaFaults(t *testing.T) {
 		"large-records":   testLargeRecords,
 		"handler-hangs":   testHandlerHangs,
 		"redis-outage":    testRedisOutageAndRebalances,
+		"redis-late":      testRedisStartsLater,
 		"recreated":       func(t *testing.T, c *cluster) { testRecreatedDeadLetterTopic(t, c, kafka) },
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -86,6 +87,21 @@ func testTwoGroupsOnPostgres(t *testing.T, c *cluster) {
 func testTwoGroupsOnRedis(t *testing.T, c *cluster) {
 	c.testTwoGroups(atLeastOnce(newRedis(t, servertest.NewRedis(t).Address(), longLease), c.send), c.sent)
 	c.awaitLog("the dedup store can lose keys", 1) // This Redis does not persist them.
+}
+
+// Redis is the only store, so the records must wait for it, and its settings must still be checked.
+func testRedisStartsLater(t *testing.T, c *cluster) {
+	server := servertest.NewRedis(t)
+	server.Kill()
+	c.produce(0, numbered(0, 0, 10)...)
+	c.start(c.defaults(atLeastOnce(newRedis(t, server.Address(), longLease), c.send)))
+	c.awaitLog("checking the dedup store failed", 1)
+	c.awaitLog("record is waiting", 1)
+	assert.Equal(t, len(c.sent()), 0)
+	server.Restart()
+	c.awaitLog("the dedup store can lose keys", 1)
+	c.awaitCommit(0, 10)
+	assert.Equal(t, len(c.sent()), 10)
 }
 
 func (c *cluster) testTwoGroups(handler consumer.Handler, processed func() []string) {

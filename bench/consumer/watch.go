@@ -79,28 +79,34 @@ func (c *consumer) watch(ctx context.Context) {
 	})
 }
 
-// maintain warns of unsafe settings of the store, and then sweeps it until ctx ends.
-func (c *consumer) maintain(ctx context.Context) {
-	store := c.Handler.store
-	call := func(what string, f func(context.Context) error) {
+// sweep deletes the expired records of the store until ctx ends.
+func (c *consumer) sweep(ctx context.Context) {
+	every(ctx, min(sweepInterval, max(c.Handler.lifetimes.TTL, time.Second)), func() {
 		bounded, cancel := context.WithTimeout(ctx, sweepInterval)
 		defer cancel()
-		if err := f(bounded); err != nil && ctx.Err() == nil {
-			c.Logger.Warn(what+" the dedup store failed", "error", err)
+		if _, err := dedup.Sweep(bounded, c.Handler.store, dedup.Now()); err != nil && ctx.Err() == nil {
+			c.Logger.Warn("sweeping the dedup store failed", "error", err)
 		}
-	}
-	call("checking", func(ctx context.Context) error {
-		risks, err := dedup.Risks(ctx, store)
+	})
+}
+
+// checkStore warns of unsafe settings of the store. A store that is down at the start is checked once it is back.
+func (c *consumer) checkStore(ctx context.Context) {
+	ctx, done := context.WithCancel(ctx)
+	defer done()
+	var failure sync.Once
+	every(ctx, time.Second, func() {
+		bounded, cancel := context.WithTimeout(ctx, storeTimeout)
+		defer cancel()
+		risks, err := dedup.Risks(bounded, c.Handler.store)
 		for _, risk := range risks {
 			c.Logger.Warn("the dedup store can lose keys, so records can be processed twice", "risk", risk)
 		}
-		return err
-	})
-	every(ctx, min(sweepInterval, max(c.Handler.lifetimes.TTL, time.Second)), func() {
-		call("sweeping", func(ctx context.Context) error {
-			_, err := dedup.Sweep(ctx, store, dedup.Now())
-			return err
-		})
+		if err == nil {
+			done()
+		} else if ctx.Err() == nil {
+			failure.Do(func() { c.Logger.Warn("checking the dedup store failed", "error", err) })
+		}
 	})
 }
 

@@ -18,8 +18,12 @@ import (
 // Risks returns the unsafe settings of every known server, sorted by server and setting. It cannot
 // check appendfsync on servers that forbid CONFIG GET.
 func (s *Store) Risks(ctx context.Context) ([]dedup.Risk, error) {
+	client, err := connected(s.client)
+	if err != nil {
+		return nil, explain("connect", err)
+	}
 	var risks []dedup.Risk
-	for address, node := range s.client.Nodes() {
+	for address, node := range client.Nodes() {
 		found, err := check(ctx, node)
 		if err != nil {
 			return nil, explain("check "+address, err)
@@ -42,8 +46,12 @@ func (s *Store) Identity(ctx context.Context) (string, error) {
 	if id, err := s.PeekIdentity(ctx); id != "" || err != nil {
 		return id, err
 	}
-	create := s.client.B().Setnx().Key(s.prefix + ":identity").Value(rand.Text()).Build()
-	if err := s.client.Do(ctx, create).Error(); err != nil {
+	client, err := connected(s.client)
+	if err != nil {
+		return "", explain("connect", err)
+	}
+	create := client.B().Setnx().Key(s.prefix + ":identity").Value(rand.Text()).Build()
+	if err := client.Do(ctx, create).Error(); err != nil {
 		return "", explain("create the identity", err)
 	}
 	return s.PeekIdentity(ctx)
@@ -51,7 +59,11 @@ func (s *Store) Identity(ctx context.Context) (string, error) {
 
 // PeekIdentity is like [Store.Identity], but writes nothing. It returns "" if the prefix has no ID yet.
 func (s *Store) PeekIdentity(ctx context.Context) (string, error) {
-	id, err := s.client.Do(ctx, s.client.B().Get().Key(s.prefix+":identity").Build()).ToString()
+	client, err := connected(s.client)
+	if err != nil {
+		return "", explain("connect", err)
+	}
+	id, err := client.Do(ctx, client.B().Get().Key(s.prefix+":identity").Build()).ToString()
 	if rueidis.IsRedisNil(err) {
 		return "", nil
 	}
@@ -63,11 +75,15 @@ func (s *Store) PeekIdentity(ctx context.Context) (string, error) {
 
 // Used reports whether any key was ever claimed with the store's prefix.
 func (s *Store) Used(ctx context.Context) (used bool, _ error) {
+	client, err := connected(s.client)
+	if err != nil {
+		return false, explain("connect", err)
+	}
 	var counters rueidis.Commands
 	for tag := range hashTags {
-		counters = append(counters, s.client.B().Exists().Key(fmt.Sprintf("%s:{%02x}", s.prefix, tag)).Build())
+		counters = append(counters, client.B().Exists().Key(fmt.Sprintf("%s:{%02x}", s.prefix, tag)).Build())
 	}
-	for _, reply := range s.client.DoMulti(ctx, counters...) {
+	for _, reply := range client.DoMulti(ctx, counters...) {
 		exists, err := reply.AsBool()
 		if err != nil {
 			return false, explain("exists", err)
@@ -80,8 +96,12 @@ func (s *Store) Used(ctx context.Context) (used bool, _ error) {
 // History returns how far back the servers are known to have lost no completion before its TTL. That is 0
 // after an eviction, the uptime of a server without an append-only file, and otherwise [dedup.Forever].
 func (s *Store) History(ctx context.Context) (time.Duration, error) {
+	client, err := connected(s.client)
+	if err != nil {
+		return 0, explain("connect", err)
+	}
 	history := dedup.Forever
-	for address, node := range s.client.Nodes() {
+	for address, node := range client.Nodes() {
 		info, err := readInfo(ctx, node)
 		switch uptime, _ := strconv.Atoi(info["uptime_in_seconds"]); {
 		case err != nil:

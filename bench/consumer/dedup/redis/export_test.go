@@ -1,3 +1,5 @@
 package redis
 
 const Tags = hashTags
+
+var Connected = connected

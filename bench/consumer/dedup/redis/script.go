@@ -27,6 +27,10 @@ func (s script) byText(client rueidis.Client, c call) rueidis.Completed {
 }
 
 func (s script) run(ctx context.Context, client rueidis.Client, keys []string, args ...string) rueidis.RedisResult {
+	client, err := connected(client)
+	if err != nil {
+		return rueidis.NewErrorResult(err)
+	}
 	c := call{keys, args}
 	reply := client.Do(ctx, s.byHash(client, c))
 	if isNoScript(reply) {

@@ -2,7 +2,6 @@ package redis
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"hash/crc32"
 	"strconv"
@@ -42,33 +41,6 @@ var (
 	_ dedup.BatchStore = (*Store)(nil)
 	_ dedup.Cache      = (*Store)(nil)
 )
-
-// DefaultTimeout is the default connection and response timeout of [Dial].
-const DefaultTimeout = time.Second
-
-// Dial connects to a URL such as redis://localhost:6379/0. It disables client-side caching, which
-// could return expired records. The caller must close the client.
-//
-// The URL parameters dial_timeout and write_timeout override [DefaultTimeout] for connections and
-// responses. Use [dedup.WithTimeout] to limit the total duration of a call.
-func Dial(url string) (rueidis.Client, error) {
-	option, err := rueidis.ParseURL(url)
-	if err != nil { // The error can quote the password.
-		return nil, errors.New("redis url: invalid: write it like redis://USER:PASSWORD@HOST:6379/0, with %-encoded symbols")
-	}
-	option.DisableCache = true
-	if option.Dialer.Timeout == 0 {
-		option.Dialer.Timeout = DefaultTimeout
-	}
-	if option.ConnWriteTimeout == 0 {
-		option.ConnWriteTimeout = DefaultTimeout
-	}
-	client, err := rueidis.NewClient(option)
-	if err != nil {
-		return nil, fmt.Errorf("redis: connect: %w", err)
-	}
-	return client, nil
-}
 
 // New returns a store that sends its commands through client.
 func New(client rueidis.Client, options Options) (*Store, error) {
@@ -144,6 +116,10 @@ func (s *Store) ClaimBatch(ctx context.Context, keys []dedup.Key, _ dedup.Time, 
 	if err := ctx.Err(); err != nil {
 		return err
 	}
+	client, err := connected(s.client)
+	if err != nil {
+		return explain("connect", err)
+	}
 	first := make(map[string]int, len(keys)) // index of each key's first occurrence
 	var calls []call
 	var at []int
@@ -157,7 +133,7 @@ func (s *Store) ClaimBatch(ctx context.Context, keys []dedup.Key, _ dedup.Time, 
 	}
 	var firstErr error
 	failed := 0
-	for n, reply := range claimScript.runAll(ctx, s.client, calls) {
+	for n, reply := range claimScript.runAll(ctx, client, calls) {
 		claim, err := s.claimed(reply)
 		if err != nil {
 			failed++
@@ -261,7 +237,11 @@ func (s *Store) Forget(ctx context.Context, key dedup.Key) error {
 	if err := dedup.CheckKey(key); err != nil {
 		return err
 	}
-	return explain("forget", s.client.Do(ctx, s.client.B().Del().Key(s.names(key)[0]).Build()).Error())
+	client, err := connected(s.client)
+	if err != nil {
+		return explain("connect", err)
+	}
+	return explain("forget", client.Do(ctx, client.B().Del().Key(s.names(key)[0]).Build()).Error())
 }
 
 // advice maps Redis error prefixes to suggested fixes.

@@ -496,6 +496,13 @@ func TestCluster(t *testing.T) {
 		}
 	}
 	store := newStore(t, dial(t, "redis://"+address), lifetimes)
+	server.Pause()
+	late := dial(t, "redis://"+address)
+	server.Resume()
+	servertest.Eventually(t, func() error { return newStore(t, late, lifetimes).Forget(ctx, key(0)) })
+	if client, _ := redis.Connected(late); client.Mode() != "cluster" {
+		t.Errorf("a cluster that was down at first has a client of mode %s", client.Mode())
+	}
 	const n = 300
 	keys := make([]dedup.Key, n)
 	claims := make([]dedup.Claim, n)
@@ -531,7 +538,7 @@ func TestOptionsAndErrors(t *testing.T) {
 			t.Errorf("%+v was accepted", options)
 		}
 	}
-	for _, bad := range []string{"no url", "unix:///nowhere/redis.sock"} {
+	for _, bad := range []string{"no url", servertest.NewRedis(t).Address() + "?db=9999"} {
 		if _, err := redis.Dial(bad); err == nil {
 			t.Errorf("connected to %q", bad)
 		}
