@@ -90,6 +90,7 @@ func run(parent context.Context, config Config, options []kgo.Opt) error {
 	background.Go(func() { c.trackStore(ctx) })
 	background.Go(func() { c.checkStore(ctx) })
 	background.Go(func() { c.sweep(ctx) })
+	background.Go(func() { c.watchHotTier(ctx) })
 	background.Go(func() { c.trackReadiness(ctx) })
 	background.Go(func() { c.watchTransactions(ctx) })
 	c.client.AddConsumeTopics(c.Topics...)

@@ -110,6 +110,24 @@ func (c *consumer) checkStore(ctx context.Context) {
 	})
 }
 
+// watchHotTier logs the start and the end of each outage of a hot tier. No record fails then, so nothing else would.
+func (c *consumer) watchHotTier(ctx context.Context) {
+	down := false
+	every(ctx, time.Second, func() {
+		bounded, cancel := context.WithTimeout(ctx, storeTimeout)
+		defer cancel()
+		err := dedup.CheckHotTier(bounded, c.Handler.store)
+		switch {
+		case ctx.Err() != nil:
+		case err != nil && !down:
+			c.Logger.Warn("the hot tier of the dedup store is failing; the durable tier answers, which can be slower", "error", err)
+		case err == nil && down:
+			c.Logger.Info("the hot tier of the dedup store has recovered")
+		}
+		down = err != nil
+	})
+}
+
 // sweepInterval is the longest time between two sweeps, and the longest sweep.
 const sweepInterval = time.Minute
 

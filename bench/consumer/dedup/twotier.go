@@ -60,7 +60,7 @@ const (
 	// ClaimsDurable claims in the durable tier, at the cost of a durable write per new message.
 	// Use it if several processes can receive the same key.
 	//
-	// If the hot tier is down, the durable tier is used alone.
+	// If the hot tier is down, the durable tier is used alone. [CheckHotTier] reports that.
 	ClaimsDurable Claims = iota + 1
 	// ClaimsHot claims in the hot tier and writes only completions to the durable tier. Use it
 	// only if one process at a time receives a key and claims need not survive a restart.

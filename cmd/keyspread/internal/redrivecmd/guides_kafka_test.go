@@ -34,6 +34,7 @@ import (
 	"github.com/keyspread/keyspread/bench/consumer/deadletter"
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
 	"github.com/keyspread/keyspread/bench/consumer/dedup/postgres"
+	"github.com/keyspread/keyspread/bench/consumer/dedup/redis"
 	"github.com/keyspread/keyspread/bench/servertest"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 )
@@ -377,14 +378,17 @@ func reservePort(t *testing.T) (url string, listen func() net.Listener) {
 }
 
 // outageAndKill takes a program through 100 events, some produced twice. The receiver refuses connections for 30 s, and
-// the program is then killed during two calls. It returns the IDs of all events.
+// the program is then killed during two calls. It returns the IDs of all events. The file "log" has the log since then.
 func (r *reader) outageAndKill(program string, env ...string) (ids []string) {
 	r.store = servertest.Postgres(r)
 	url, listen := reservePort(r.T)
 	start := func() (kill func()) {
 		cmd := exec.Command(filepath.Join(r.bin, program))
 		cmd.Env = append(env, "KAFKA="+r.cluster.Addr, "POSTGRES="+r.store, "BANK="+url, "MAIL_API="+url)
-		cmd.Stderr = r.Output()
+		log, err := os.Create(filepath.Join(r.dir, "log"))
+		assert.NilError(r, err)
+		r.Cleanup(func() { log.Close() })
+		cmd.Stderr = io.MultiWriter(r.Output(), log)
 		assert.NilError(r, cmd.Start())
 		kill = sync.OnceFunc(func() {
 			assert.Check(r, cmd.Process.Kill())
@@ -467,7 +471,34 @@ func testCharges(r *reader) {
 
 func testMailer(r *reader) {
 	cache := servertest.NewRedis(r)
+	cache.Kill()
 	ids := r.outageAndKill("mailer", "REDIS="+cache.Address())
+	logged := func(text string) int { return strings.Count(contentOf(r.T, filepath.Join(r.dir, "log")), text) }
+	const warning, recovery = "WARN the hot tier", "INFO the hot tier"
+	assert.Equal(r, logged(warning), 1)
+
+	cache.Restart()
+	client, err := redis.Dial(cache.Address() + "?dial_timeout=1m&write_timeout=1m")
+	assert.NilError(r, err)
+	defer client.Close()
+	send := func(name string) {
+		ids = append(ids, r.pay(0, name, 100)...)
+		r.awaitGroup(0)
+	}
+	awaitRecovery := func() { await(r, "the recovery", func() bool { return logged(recovery) == logged(warning) }) }
+	awaitRecovery()
+	send("cached")
+	keys, err := client.Do(r.Context(), client.B().Keys().Pattern("*cached-*").Build()).AsStrSlice()
+	assert.Assert(r, err == nil && len(keys) > 0, "the mailer does not use Redis: %v", err)
+
+	awaitRecovery() // A busy machine can exceed HotTimeout too.
+	outages := logged(recovery)
+	cache.Pause()
+	send("frozen")
+	cache.Resume()
+	awaitRecovery()
+	assert.Equal(r, logged(warning), outages+1)
+
 	cache.Kill() // Postgres must answer for duplicates and for new e-mails.
 	r.pay(0, "a", 33)
 	later := r.pay(0, "later", 10)
