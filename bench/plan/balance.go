@@ -61,7 +61,6 @@ func BusiestWindow(recorded *traffic.Traffic, topic partition.Topic, by placemen
 type Peak struct {
 	Imbalance float64 // of hashed keys in the busiest window, or over the whole period without usable times
 	Rate      float64 // the traffic's own in that window, per second and in the unit of the demand; 0 without usable times
-	Bursty    bool    // some key exceeds its overall share of a window by more than chance
 }
 
 // PeakOf returns the peak in the windows that [Advise] uses for d, which needs no consumers. It fails beyond twice
@@ -82,7 +81,6 @@ func PeakOf(recorded *traffic.Traffic, topic partition.Topic, d Demand) (peak Pe
 	}
 	t := s.perWindow(source)
 	peak.Imbalance = t.imbalance(a, t.busiestPartition(a).amount)
-	peak.Bursty = t.bursty
 	return peak, nil
 }
 

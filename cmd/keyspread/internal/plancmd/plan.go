@@ -120,6 +120,9 @@ func (o *Request) advise(ctx context.Context) (*Answer, error) {
 	advice, err := o.adviseBothReadings(ctx, func(t *traffic.Traffic) (*plan.Advice, error) {
 		return advise(ctx, t, o.topic, o.Demand)
 	})
+	if err == nil {
+		err = o.checkTimeColumn(ctx, advice)
+	}
 	spinner.Close()
 	if err != nil {
 		return nil, o.Explain(err)
@@ -176,6 +179,23 @@ func (o *Request) adviseBothReadings(
 	}
 	advice.AddFindings(doubt)
 	return advice, ctx.Err()
+}
+
+// checkTimeColumn blocks advice that depends on which column is the time. Equal loads do not rule that out, because the
+// times also show whether the same keys stay hot.
+func (o *Request) checkTimeColumn(ctx context.Context, advice *plan.Advice) error {
+	if o.input == nil || finding.Blocked(advice.Findings) {
+		return nil
+	}
+	readings, question := o.input.OtherTimes(o.traffic)
+	for _, t := range readings {
+		// Times that the planner rejects, such as dates, give no verdict that could differ.
+		if other, err := plan.Advise(ctx, t, o.topic, o.Demand); err == nil && !sameAdvice(advice.Plans[0], other.Plans[0]) {
+			advice.AddFindings(question)
+			break
+		}
+	}
+	return ctx.Err()
 }
 
 // sameAdvice reports whether two plans ask for the same change, or both fail for the same reason.

@@ -55,6 +55,7 @@ type collector struct {
 	timeColumns []timeCandidate // nil unless the time is inferred
 	timeColumn  int             // the one that is read
 	keyTimes    keyTimes
+	otherTimes  otherTimes
 
 	sums      int64            // rows that repeat the records of other rows
 	sumRows   map[string]int64 // by label, the records of a row of Options.Totals; 0 if the label has several rows

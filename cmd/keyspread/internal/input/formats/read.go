@@ -138,6 +138,7 @@ type Input struct {
 	// Assumption is set if a table of counts does not show whether it is complete. Findings has it only if the keys are
 	// uneven at the usual or a stated partition count.
 	Assumption *finding.Finding
+	otherTimes otherTimes
 
 	// Newest has all records from some time on, in time order. It needs Options.Newest, times and partitions.
 	Newest []Placed
@@ -203,7 +204,7 @@ func (in *collector) load(src *source, f format) (_ *Input, err error) {
 			return nil, err
 		}
 		in, input.Traffic = in.settleTime(input.Traffic)
-		input.Rows = in.rows
+		input.Rows, input.otherTimes = in.rows, in.otherTimes
 		if err = in.resolve(input); err != nil {
 			err = fmt.Errorf("%s: %w", in.name, err)
 		}

@@ -11,6 +11,7 @@ import (
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/traffic"
+	"github.com/keyspread/keyspread/partition"
 )
 
 // This file finds the time of a table that has no column named time, timestamp or ts. Ignoring created_at would average
@@ -240,6 +241,7 @@ func (in *collector) settleTime(t *traffic.Traffic) (*collector, *traffic.Traffi
 	if possible {
 		rivals = append(rivals, best.timeCandidate)
 	}
+	var others []*traffic.Traffic
 	agree := true
 	for i := 1; i < len(in.timeColumns); i++ {
 		candidate := in.timeColumns[i]
@@ -261,12 +263,14 @@ func (in *collector) settleTime(t *traffic.Traffic) (*collector, *traffic.Traffi
 			agree = best.agrees(r)
 			// Of readings that agree, the busiest is the safe one, and no name has a say in that choice.
 			if !r.doubtful && (best.doubtful || agree && r.busiest() > best.busiest()) {
-				best = r
+				best, r = r, best
 			}
+			others = append(others, r.traffic)
 		}
 		rivals = append(rivals, candidate)
 	}
 	best.Note = in.Note
+	best.otherTimes = otherTimes{keys: best.traffic.Keys, readings: others}
 	best.conclude(rivals, agree)
 	return best.collector, best.traffic
 }
@@ -314,14 +318,14 @@ func (r *timeReading) conclude(rivals []timeCandidate, agree bool) {
 		timed.traffic = new(*t)
 		r.timeline, r.trace, r.peaks = nil, nil, nil
 		t.Timeline, t.Trace, t.KeyBucket = nil, nil, r.keyBucket()
-		agree = agree && (!isRival || timed.agrees(r))
+		if isRival {
+			agree = agree && timed.agrees(r)
+			r.otherTimes.readings = append(r.otherTimes.readings, timed.traffic)
+		}
 		if rivals != nil {
 			r.note(fmt.Sprintf("%s: the column %s may not be the time, and is not used; if it is the time, use %s",
 				r.name, quote(rivals[0].selector), r.timeFlag(rivals[0].selector)))
 		}
-	}
-	if agree {
-		return
 	}
 	var flags []string
 	for _, c := range rivals {
@@ -331,7 +335,31 @@ func (r *timeReading) conclude(rivals []timeCandidate, agree bool) {
 	if !r.needsTimes() {
 		f.Subject = r.timeFlag(noColumn)
 	}
-	r.findings = append(r.findings, f)
+	r.otherTimes.question = f
+	if !agree {
+		r.otherTimes.readings = nil
+		r.findings = append(r.findings, f)
+	}
+}
+
+// otherTimes holds the readings whose loads agree with the one that gives the answer.
+type otherTimes struct {
+	keys     *partition.KeyTable // of the answer, as they were counted
+	readings []*traffic.Traffic
+	question finding.Finding
+}
+
+// OtherTimes returns the keys of the input's traffic t with each other column that may be its time, and the blocker for a caller
+// whose verdicts on them differ. The loads are known to agree. There are no readings if the keys of t have been
+// rewritten since they were counted, as they are for a remainder.
+func (in *Input) OtherTimes(t *traffic.Traffic) (readings []*traffic.Traffic, question finding.Finding) {
+	if t.Keys != in.otherTimes.keys {
+		return nil, question
+	}
+	for _, r := range in.otherTimes.readings {
+		readings = append(readings, &traffic.Traffic{Keys: r.Keys, Trace: r.Trace, Timeline: r.Timeline, KeyBucket: r.KeyBucket})
+	}
+	return readings, in.otherTimes.question
 }
 
 // agrees reports whether two readings are alike in what verdicts depend on.
@@ -344,8 +372,7 @@ func (r *timeReading) agrees(other *timeReading) bool {
 	givesRates := r.Rate == 0 && other.timeline != nil
 	return slices.EqualFunc(r.peaks, other.peaks, func(a, b plan.Peak) bool {
 		sameRates := alike(a.Rate, b.Rate) && alike(float64(r.span), float64(other.span))
-		// Even a burst that leaves the busiest partition as it is changes the risk, and with that the plan.
-		return alike(a.Imbalance, b.Imbalance) && a.Bursty == b.Bursty && (sameRates || !givesRates)
+		return alike(a.Imbalance, b.Imbalance) && (sameRates || !givesRates)
 	})
 }
 

@@ -364,7 +364,7 @@ var wordings = Table{
 		},
 	},
 	finding.HiddenBursts: {
-		Risk: "{{if .Other}}It is unclear which column is the time, if any, and the busiest window may depend on that.{{else}}" +
+		Risk: "{{if .Other}}It is unclear which column is the time, if any, and the answer may depend on that.{{else}}" +
 			"The input {{if .Duration}}has times only in steps of {{seconds .Duration}}{{else if .Total}}has no " +
 			"usable time for {{share .Count .Total}} of its records{{else}}lists {{with .Count}}at most " +
 			"{{.}}{{else}}only the{{end}} hot keys per time window{{end}}, so it can {{if .Duration}}hide or " +
