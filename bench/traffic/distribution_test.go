@@ -64,7 +64,7 @@ func TestParseDistributionErrors(t *testing.T) {
 		{"zipf:keys=3", `column 6, "keys=3": S must be a number; use a value such as zipf:1.05`},
 		{"zipf:1, 2", `column 9, "2": unexpected parameter; write options such as keys=5M,top-key=0.3%,tenants=400,top-tenant=20%`},
 		{"zipf:1,", `column 8, "": unexpected parameter; write options such as keys=5M,top-key=0.3%,tenants=400,top-tenant=20%`},
-		{"zipf:1,key=3", `column 8, "key": unknown option; the options are keys, top-key, tenants, top-tenant, records`},
+		{"zipf:1,key=3", `column 8, "key": unknown option; the options are keys, users, top-key, tenants, top-tenant, records`},
 		{"zipf:1,keys=0", `column 13, "0": fewer than 1 keys; write keys=1 or more`},
 		{"zipf:1,keys=-5", `column 13, "-5": fewer than 1 keys; write keys=1 or more`},
 		{"zipf:1,keys=3e9", `column 13, "3e9": more than 2147483647 keys; write keys=2147483647 or less`},
@@ -157,7 +157,7 @@ func TestDistributionRoundTrip(t *testing.T) {
 
 func FuzzParseDistribution(f *testing.F) {
 	for _, text := range []string{"uniform", "zipf:1.05,keys=1e6,records=1e9", "lognormal:0,1.5", "hotset:20,80",
-		"pareto:2,keys=_", "zipf:,=", ":,="} {
+		"pareto:2,keys=_", "zipf:,=", ":,=", "tenants=3,records=9", "users=1,keys=2"} {
 		f.Add(text)
 	}
 	f.Fuzz(func(t *testing.T, text string) {
@@ -181,7 +181,7 @@ func FuzzParseDistribution(f *testing.F) {
 func TestIsDistribution(t *testing.T) {
 	for text, want := range map[string]bool{
 		"zipf:1.05": true, "zipf:": true, "zipf:oops": true, "uniform,keys=3": true, "uniform:": true, "Zipf:1": true,
-		"hotset:20,80": true, "lognormal,": true,
+		"hotset:20,80": true, "lognormal,": true, "users=1.5M": true, "users=eu.csv.gz": false,
 		"": false, "uniform": false, "zipf": false, "./zipf:1": false, "zipf.csv": false, "zipf-1,2.csv": false,
 		"example:npm": false, "-": false, "orders:1": false, "dir/uniform,keys=3": false, `C:\zipf`: false, ":": false,
 	} {
@@ -402,6 +402,17 @@ func TestHotSet(t *testing.T) {
 			if first := i < c.hot; first && x != w[0] || !first && x != w[c.n-1] {
 				t.Errorf("%v n=%d: weight %d is %g", c.distribution, c.n, i, x)
 			}
+		}
+	}
+}
+
+func TestOnlyTenantsAreTheKey(t *testing.T) {
+	for text, want := range map[string]string{
+		"tenants=3": ByTenant, "tenants=2M": ByTenant, "top-tenant=50%,tenants=3,records=9": ByTenant,
+		"keys=1M,tenants=3": "", "tenants=3,users=1M": "", "top-key=1%,tenants=3": "", "uniform,tenants=3": "", "records=9": "",
+	} {
+		if got, err := ParseKeySpace(text); err != nil || got.Key != want {
+			t.Errorf("%s: got the key %q, %v; want %q", text, got.Key, err, want)
 		}
 	}
 }

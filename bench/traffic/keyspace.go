@@ -18,6 +18,18 @@ type KeySpace struct {
 
 	TopKey  float64    // share of the largest key; see [Population]
 	Tenants Population // optional
+
+	// Key is the default for Traffic.Key: [ByTenant] for the result of [OnlyTenants], and otherwise empty.
+	// [KeySpace.Traffic] draws the users in either case.
+	Key string
+}
+
+// OnlyTenants returns the key space of a description that has tenants, but says nothing about users. The tenant is its key,
+// because the users are assumed, and their even load would hide a large tenant.
+func OnlyTenants(tenants Population) KeySpace {
+	const usersEach = 2 // With one user each, no tenant could be larger than another. More would cost memory.
+	users := max(defaultKeyCount, usersEach*min(tenants.Count, partition.MaxKeys/usersEach))
+	return KeySpace{Distribution: Uniform{}, KeyCount: users, Records: DefaultRecords, Tenants: tenants, Key: ByTenant}
 }
 
 // Users returns the keys as the users of a [Traffic].
@@ -40,7 +52,8 @@ const maxRecords = 1<<53 - 1
 // String returns the syntax of [ParseKeySpace], such as zipf:1.05,keys=1000000,records=1000000000.
 func (d KeySpace) String() string {
 	var parts []string
-	if d.Distribution != nil {
+	hasUsers := d.Key != ByTenant
+	if d.Distribution != nil && hasUsers {
 		parts = append(parts, d.Distribution.String())
 	}
 	add := func(option string, value any, isSet bool) {
@@ -48,7 +61,7 @@ func (d KeySpace) String() string {
 			parts = append(parts, fmt.Sprint(option, "=", value))
 		}
 	}
-	add(keysOption, d.KeyCount, true)
+	add(keysOption, d.KeyCount, hasUsers)
 	add(topKeyOption, percent(d.TopKey), d.TopKey > 0)
 	add(tenantsOption, d.Tenants.Count, d.Tenants.Count > 0)
 	add(topTenantOption, percent(d.Tenants.Top), d.Tenants.Top > 0)

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -18,13 +19,14 @@ import (
 
 const (
 	keysOption      = "keys"
+	usersOption     = "users" // another spelling of keysOption
 	topKeyOption    = "top-key"
 	tenantsOption   = "tenants"
 	topTenantOption = "top-tenant"
 	recordsOption   = "records"
 )
 
-var options = []string{keysOption, topKeyOption, tenantsOption, topTenantOption, recordsOption}
+var options = []string{keysOption, usersOption, topKeyOption, tenantsOption, topTenantOption, recordsOption}
 
 // optionOf maps the field in an error about shares to its option.
 var optionOf = map[string]string{"TopKey": topKeyOption, tenantsTop: topTenantOption, "Tenants.Count": tenantsOption}
@@ -53,7 +55,7 @@ var distributions = []distributionSyntax{
 
 // ParseKeySpace parses a description of keys, such as keys=5M,top-key=0.3%,tenants=400,top-tenant=20%. Its options are:
 //
-//	keys=N                  default 1000000
+//	keys=N, users=N         default 1000000
 //	top-key=SHARE           of the records; default: all keys are equal
 //	tenants=N               default: none
 //	top-tenant=SHARE        of the records; default: all tenants have equally many keys
@@ -66,6 +68,8 @@ var distributions = []distributionSyntax{
 //	lognormal:MU,SIGMA      see [LogNormal]
 //	pareto:A                see [Pareto]
 //	hotset:KEYS%,RECORDS%   see [HotSet]
+//
+// A description with tenants, but without keys, top-key or a distribution, is keyed by tenant; see [OnlyTenants].
 //
 // Numbers may have exponents and underscores, and counts the suffix k, M or G. Spaces around punctuation are ignored.
 // The error wraps a [*finding.FieldError]. If numbers contradict each other, it names both.
@@ -93,6 +97,9 @@ func parseKeySpace(text string) (d KeySpace, err error) {
 		if !found {
 			return KeySpace{}, part.fail(text, "unexpected parameter", "write options such as "+exampleOptions)
 		}
+		if name.text == usersOption {
+			name.text = keysOption
+		}
 		if _, twice := seen[name.text]; twice {
 			return KeySpace{}, part.fail(text, "given twice", "remove one of the two")
 		}
@@ -106,6 +113,10 @@ func parseKeySpace(text string) (d KeySpace, err error) {
 	}
 	if d.Distribution == nil && d.TopKey == 0 {
 		d.Distribution = Uniform{}
+		if _, hasKeys := seen[keysOption]; !hasKeys && d.Tenants.Count > 0 {
+			only := OnlyTenants(d.Tenants)
+			d.KeyCount, d.Key = only.KeyCount, only.Key
+		}
 	}
 	if invalid, ok := errors.AsType[*finding.FieldError](d.validate()); ok {
 		// validate names a field of the struct. The error is reworded to point to the option that set this field.
@@ -171,23 +182,26 @@ func IsKeySpace(text string) bool {
 			return true
 		}
 	}
-	// Exports are often in directories such as tenants=all/, so a slash means a file.
-	return !strings.ContainsAny(text, `/\`) && slices.ContainsFunc(splitDistribution(text), func(part token) bool {
+	return !fileName.MatchString(text) && slices.ContainsFunc(splitDistribution(text), func(part token) bool {
 		name, _, found := part.cut("=")
 		return found && slices.Contains(options, name.text)
 	})
 }
 
-// SuggestKeySpace returns an example key space if text is a bare distribution name, or looks like an unknown option
-// such as users=5M. Otherwise it returns "".
-func SuggestKeySpace(text string) string {
+// fileName matches a slash or an extension. Exports often have names such as tenants=all/part-0 or users=eu.csv.
+var fileName = regexp.MustCompile(`[/\\]|\.[a-zA-Z]{2,}$`)
+
+// MistakenKeySpace returns the mistake in a text that is neither a file nor a key space, but resembles a key space: a
+// bare distribution name, or an unknown option such as user=5M. For any other text, it returns nil.
+func MistakenKeySpace(text string) error {
 	if l, ok := syntaxNamed(strings.ToLower(text)); ok {
-		return l.example + ",keys=1e6"
+		return fmt.Errorf("for synthetic keys, write %s,keys=1e6", l.example)
 	}
-	if strings.Contains(text, "=") && !strings.ContainsAny(text, `/\`) {
-		return exampleOptions
+	if !strings.Contains(text, "=") || fileName.MatchString(text) {
+		return nil
 	}
-	return ""
+	_, err := parseKeySpace(text)
+	return err
 }
 
 func syntaxNamed(name string) (distributionSyntax, bool) {

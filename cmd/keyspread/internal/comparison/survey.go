@@ -63,7 +63,8 @@ func NewSurvey(ctx context.Context, q *demand.Question, keys []string, orderedBy
 	if q.Demand.AssumeEvenLoad {
 		return nil, exit.Usagef("choosing a key needs an INPUT, such as a file or keys=1M,tenants=1000,top-tenant=10%%")
 	}
-	stated := &scenario.Defaults{Synthetic: traffic.IsKeySpace(q.Path)}
+	space, _ := traffic.ParseKeySpace(q.Path) // Reading a description reports its mistakes.
+	stated := &scenario.Defaults{Synthetic: traffic.IsKeySpace(q.Path), Key: space.Key}
 	if input.IsScenario(q.Path) {
 		var err error
 		if _, stated, err = q.Source.ScenarioDefaults(ctx, q.Path, new(scenario.Options)); err != nil {

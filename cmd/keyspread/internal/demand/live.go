@@ -41,7 +41,7 @@ func (q *Question) keyCount(in *formats.Input) int {
 
 // describedKeys returns the number of keys that a description or a scenario states, or 0.
 func (q *Question) describedKeys(t traffic.Traffic) int {
-	isDefault := traffic.IsKeySpace(q.Path) && !strings.Contains(q.Path, "keys")
+	isDefault := traffic.IsKeySpace(q.Path) && !strings.Contains(q.Path, "keys") && !strings.Contains(q.Path, "users")
 	hasKeyForEach := func(field string) bool { return traffic.Traffic{Key: t.Key, Order: field}.OrderedBy() == traffic.ByKey }
 	switch {
 	case hasKeyForEach(traffic.ByTenant):

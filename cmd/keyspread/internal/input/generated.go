@@ -171,6 +171,8 @@ func (r *Reader) describedKeys(spec string, topic partition.Topic) (*formats.Inp
 		err = cmp.Or(checkDescribed("key", r.Files.Columns.Key, spec, space), checkDescribed("ordered-by", r.Order, spec, space))
 	}
 	switch {
+	case err != nil && IsFile(spec):
+		return nil, exit.Usagef("%w; for the file, write ./%s", err, spec)
 	case err != nil:
 		return nil, exit.UsageError(err)
 	case r.NeedsColumns:
@@ -188,7 +190,8 @@ func (r *Reader) describedKeys(spec string, topic partition.Topic) (*formats.Inp
 	// rate, the load on each of 100 partitions has an error of 1%.
 	const countedRate = 16_000
 	keyed := traffic.Traffic{
-		Users: space.Users(), Tenants: space.Tenants, Key: r.Files.Columns.Key, Rate: countedRate, Duration: time.Minute,
+		Users: space.Users(), Tenants: space.Tenants, Key: cmp.Or(r.Files.Columns.Key, space.Key),
+		Rate: countedRate, Duration: time.Minute,
 	}
 	if keyed.KeyedBy() == traffic.ByUser {
 		t, err = space.Traffic(r.Seed, r.Detail)

@@ -8,7 +8,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"io"
 	"io/fs"
 	"os"
@@ -98,8 +97,8 @@ func (r *Reader) Open(ctx context.Context, path string) (file io.ReadCloser, nam
 		return nil, "", err
 	}
 	file, err = formats.Open(path, r.Stdin)
-	if hint := traffic.SuggestKeySpace(path); hint != "" && errors.Is(err, fs.ErrNotExist) {
-		err = fmt.Errorf("%w; for synthetic keys, write %s", err, hint)
+	if mistake := traffic.MistakenKeySpace(path); mistake != nil && errors.Is(err, fs.ErrNotExist) {
+		err = exit.Usagef("%s is neither a file nor a description; %w", path, mistake)
 	}
 	return file, cmp.Or(Name(path), "standard input"), err
 }

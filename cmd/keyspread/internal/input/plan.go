@@ -87,6 +87,11 @@ func PlannedFields(planPath, later string) map[string]string {
 	if filepath.Base(later) == filepath.Base(source.Path) { // Another export can list more keys, or all of them.
 		flags["coverage"] = source.Flags["coverage"]
 	}
+	planned, err := traffic.ParseKeySpace(source.Path)
+	described, _ := traffic.ParseKeySpace(later)
+	if err == nil && described.Tenants.Count > 0 && described.Key != planned.Key { // The two imply different keys.
+		flags["key"] = cmp.Or(flags["key"], planned.Key, traffic.ByUser)
+	}
 	if IsTopic(later) { // The steps have made the planned field the key of the records.
 		delete(flags, "key")
 	}

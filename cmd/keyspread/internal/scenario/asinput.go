@@ -25,7 +25,7 @@ type Defaults struct {
 	Group      bench.Group
 	Peak       time.Duration // likewise
 	Synthetic  bool          // the scenario reads no file of keys
-	Key, Order string        // empty unless the file states them
+	Key, Order string        // empty unless the file states or implies them
 }
 
 // Defaults returns the defaults without opening the inputs of the scenario. The errors are those of [Read].
@@ -36,6 +36,7 @@ func (f *File) Defaults() (*Defaults, error) {
 	}
 	s.Consumers.Changes = nil // They need the Kafka properties, and are not a part of the group's size or speed.
 	w := s.Workload
+	w.completeUsers()
 	defaults := &Defaults{
 		Group: s.group(), Peak: time.Duration(w.Peak), Synthetic: w.Profile == "" && w.Replay == nil, Key: w.Key, Order: w.Order,
 	}

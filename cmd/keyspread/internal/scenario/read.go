@@ -165,10 +165,7 @@ func (f *File) scenario(o Options, sweepEdits []config.Edit, swept bool) (*Scena
 
 // resolve fills in the defaults, loads the input and validates s. The document d only gives errors their place.
 func (s *Scenario) resolve(d *config.Document, o Options, swept bool) error {
-	if w := &s.Workload; w.Keys > 0 { // All later steps know only the long form.
-		w.Users = &Population{Count: w.Keys}
-		w.Keys = 0
-	}
+	s.Workload.completeUsers()
 	if o.Sample != nil {
 		s.useProfile()
 	}

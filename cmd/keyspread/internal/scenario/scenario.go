@@ -79,7 +79,7 @@ type Workload struct {
 	Tenants   *Population       `json:"tenants,omitempty" help:"Tenants, or their number. The distribution sets each tenant's share of the users."`
 	TopTenant config.Share      `json:"topTenant,omitempty" positive:"true" jsonschema:"maximum=1,example=0.2" help:"Share of the records that the largest tenant has, such as 20%. Replaces the tenants' distribution."`
 	Groups    *Groups           `json:"groups,omitempty" help:"Another grouping of users, such as country."`
-	Key       string            `json:"key,omitempty" help:"The record key: user, session, tenant, group, or a template in quotes such as '{tenant}:{user%8}'. Default user."`
+	Key       string            `json:"key,omitempty" help:"The record key: user, session, tenant, group, or a template in quotes such as '{tenant}:{user%8}'. Default user, or tenant if the workload has only tenants."`
 	Order     string            `json:"order,omitempty" help:"Whose records must stay in order: key, a field or a template. Default the key without random and time parts, or user with session keys."`
 	Sessions  *Sessions         `json:"sessions,omitempty" help:"Session length. Applies only if the key or the order has the session."`
 	Hot       []HotKeySpec      `json:"hot,omitempty" help:"Extra traffic for individual keys."`

@@ -67,6 +67,19 @@ func (s *Scenario) resolveTraffic() *finding.FieldError {
 	return nil
 }
 
+// completeUsers gives synthetic users their long form, which is the only one that later steps know.
+func (w *Workload) completeUsers() {
+	switch {
+	case w.Keys > 0:
+		w.Users = &Population{Count: w.Keys}
+		w.Keys = 0
+	case w.Tenants != nil && w.Users == nil && w.Profile == "" && w.Replay == nil:
+		space := traffic.OnlyTenants(w.Tenants.model(w.TopTenant))
+		w.Users = &Population{Count: space.KeyCount}
+		w.Key = cmp.Or(w.Key, space.Key)
+	}
+}
+
 // model converts a population, whose largest member has the share top of the records unless that is 0.
 func (p *Population) model(top config.Share) traffic.Population {
 	if p == nil {

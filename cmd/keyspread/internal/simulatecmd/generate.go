@@ -1,6 +1,7 @@
 package simulatecmd
 
 import (
+	"cmp"
 	"context"
 	"time"
 
@@ -90,7 +91,7 @@ func (o *Generation) loadWorkload(ctx context.Context) ([]*scenario.Scenario, er
 		return nil, exit.Usagef("%s has no rate; add one, as in --rate 1k/s", path)
 	}
 	t := &traffic.Traffic{
-		Users: space.Users(), Tenants: space.Tenants, Key: o.Source.Files.Columns.Key,
+		Users: space.Users(), Tenants: space.Tenants, Key: cmp.Or(o.Source.Files.Columns.Key, space.Key),
 		Rate: rate, Duration: time.Minute, // the window in which a plan looks for the peak
 	}
 	if space.Records != traffic.DefaultRecords {
