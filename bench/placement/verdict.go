@@ -13,7 +13,7 @@ type Verdict string
 
 // The first verdict that applies is given.
 const (
-	FewKeys Verdict = "few-keys" // fewer than 10 keys per partition, which cannot ensure an even spread
+	FewKeys Verdict = "few-keys" // fewer than 10 keys per partition, unless one large key matters more than their number
 	Hot     Verdict = "hot-key"  // one key causes the imbalance; see [Balance.HasHotKey]
 	Uneven  Verdict = "uneven"   // the imbalance is large or statistically significant, or the bytes are uneven
 	Fair    Verdict = "fair"     // no problem found
@@ -28,7 +28,7 @@ const Significance = 0.01
 const (
 	// fewKeysPerPartition is the mean below which the number of keys is the problem. Under a perfect hash, a partition
 	// that expects k keys gets k ± √k, so even 10 equal keys per partition vary by 32%. A higher limit would hide more
-	// hot keys behind the verdict FewKeys.
+	// uneven hashes behind the verdict FewKeys.
 	fewKeysPerPartition = 10
 	// hotKeyExcess is the lowest HotKey.ExcessShare of a key that causes the imbalance. At one half, the key matters as
 	// much as all other causes together. A lower value would blame a key whose removal leaves most of the problem.
@@ -92,10 +92,10 @@ func (b *Balance) judge(t totals) {
 		if b.ImbalanceError != nil {
 			keys = max(keys, b.Keys) // A sweep counts only the keys of the sample.
 		}
-		few = keys < fewKeysPerPartition*b.Partitions
+		few = keys < fewKeysPerPartition*b.Partitions && !b.hotKeyOutweighs(keys, t)
 		significant = orNaN(b.PValue) < Significance || orNaN(b.ImbalancePValue) < Significance
 	case b.By == Records: // Without keys the p-value is ignored, because repeated keys make it small under any hash.
-		few = sum(t.load)+t.evenLoad < fewKeysPerPartition*int64(b.Partitions)
+		few = b.hasFewRecords(t)
 	}
 	verdict := Fair
 	switch {
@@ -109,6 +109,21 @@ func (b *Balance) judge(t totals) {
 	if !b.inconclusive(verdict) {
 		b.Verdict = &verdict
 	}
+}
+
+// hotKeyOutweighs reports whether a hot key matters more than the small number of keys. For example, 200 equal keys give
+// 32 partitions an imbalance of about 2. If one of them has 40%, the imbalance is 13, and more keys would not help.
+func (b *Balance) hotKeyOutweighs(keys int, t totals) bool {
+	// Fewer keys than partitions leave some idle at any sizes, and among a few records a key is large by chance.
+	if !b.HasHotKey() || keys < b.Partitions || b.By == Records && b.hasFewRecords(t) {
+		return false
+	}
+	excessOfEqualKeys := metrics.Imbalance(withEven(t.keys, 0)) - 1
+	return 1-excessOfEqualKeys/(*b.Imbalance-1) >= hotKeyExcess
+}
+
+func (b *Balance) hasFewRecords(t totals) bool {
+	return sum(t.load)+t.evenLoad < fewKeysPerPartition*int64(b.Partitions)
 }
 
 // inconclusive reports whether a verdict from a sample could differ for the complete data.

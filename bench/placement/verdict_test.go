@@ -342,3 +342,25 @@ func counted(records ...int64) []traffic.Load {
 	}
 	return loads
 }
+
+func TestHotKeyAmongFewKeys(t *testing.T) {
+	for _, c := range []struct {
+		keys        int
+		top, others int64
+		want        placement.Verdict
+	}{
+		{200, 13_000, 100, placement.Hot},
+		{40, 2600, 100, placement.Hot},
+		{40, 200, 100, placement.FewKeys}, // The key exceeds a partition's share, but collisions matter more.
+		{40, 26, 1, placement.FewKeys},
+		{20, 13_000, 100, placement.FewKeys},
+	} {
+		var keys [][]byte
+		for i := range c.keys {
+			keys = append(keys, fmt.Appendf(nil, "tenant-%d", i))
+		}
+		records := slices.Repeat([]int64{c.others}, c.keys)
+		records[0] = c.top
+		checkVerdict(t, spread(t, table(t, keys, records), "java", 32), c.want)
+	}
+}
