@@ -28,7 +28,7 @@ const (
 const (
 	number   = `(?:(?:[1-9][0-9]{0,2}(?:,[0-9]{3})+|[0-9]+(?:_[0-9]+)*)(?:\.[0-9]*)?|\.[0-9]+)(?:[eE][+-]?[0-9]+)?`
 	timeUnit = `(?:ns|us|µs|μs|ms|min|mo|s|m|h|d|w|y)`
-	perTime  = `(?:/(?:` + timeUnit + `|sec|second|minute|hr|hour|day|week|month|year))?`
+	perTime  = `(?:/(?:` + number + ` *)?(?:` + timeUnit + `|sec|second|minute|hr|hour|day|week|month|year))?`
 	sizeUnit = `(?:[kKMGTP]|[KMGTP]i)?B`
 )
 
@@ -36,8 +36,8 @@ const (
 const (
 	DurationPattern   = `^(?:0|(?:` + number + ` *` + timeUnit + ` *)+)$`
 	SizePattern       = `^(?:0|` + number + ` *` + sizeUnit + `)$`
-	RatePattern       = `^` + number + ` *(?:` + sizeUnit + `|[kKM])? *` + perTime + `$`
-	RecordRatePattern = `^` + number + ` *[kKM]? *` + perTime + `$`
+	RatePattern       = `^` + number + ` *(?:` + sizeUnit + `|[kKMG])? *` + perTime + `$`
+	RecordRatePattern = `^` + number + ` *[kKMG]? *` + perTime + `$`
 	QuantityPattern   = `^` + number + ` *[kKMG]$`
 	SharePattern      = `^` + number + ` *%?$`
 )
@@ -47,7 +47,8 @@ var (
 	durationRE     = regexp.MustCompile(DurationPattern)
 	durationPartRE = regexp.MustCompile(`(` + number + `) *(` + timeUnit + `)`)
 	sizeRE         = regexp.MustCompile(`^(` + number + `) *(` + sizeUnit + `)$`)
-	prefixedRE     = regexp.MustCompile(`^(` + number + `) *([kKM])$`)
+	prefixedRE     = regexp.MustCompile(`^(` + number + `) *([kKMG])$`)
+	periodRE       = regexp.MustCompile(`^(` + number + `)? *(\pL+)$`)
 	separators     = strings.NewReplacer("_", "", ",", "")
 )
 
@@ -169,24 +170,31 @@ func parseAmount(text string) (x float64, hasUnit, ok bool) {
 	return x * float64(scale), hasUnit, err == nil && x >= 0
 }
 
-// RatePeriod returns the period that a rate is written for, such as [Day] for 50M/d or 50M/day. A month is a twelfth
+// RatePeriod returns the period that a rate is written for, such as [Day] for 50M/day or 50M/24h. A month is a twelfth
 // of a [Year]. The result is a second for text without a slash, and 0 for an unknown period.
 func RatePeriod(text string) time.Duration {
 	_, unit, hasPeriod := strings.Cut(text, "/")
 	if !hasPeriod {
 		return time.Second
 	}
-	unit = strings.TrimSpace(unit)
-	return timeUnits[cmp.Or(periodNames[unit], unit)]
+	m := periodRE.FindStringSubmatch(strings.TrimSpace(unit))
+	if m == nil {
+		return 0
+	}
+	period, _ := ParseDuration(cmp.Or(m[1], "1") + cmp.Or(periodNames[m[2]], m[2])) // It is 0 after an error.
+	return period
 }
 
 // IsMeanRate reports whether a rate is written per day or longer. Such a period includes the quiet hours, so the rate
 // cannot be a peak.
 func IsMeanRate(text string) bool { return RatePeriod(text) >= Day }
 
-// ParseRate parses a rate in records (5000/s, 6k/s, 300/min, 50M/day) or bytes (20MB/s).
-// A value without a period is per second.
+// ParseRate parses a rate in records (5000/s, 6k/s, 2M/10m, 100G/day) or bytes (20MB/s).
+// A value without a period is per second. 100B/day is an error, because its B can mean billions as well as bytes.
 func ParseRate(text string) (Rate, error) {
+	if err := checkBillions(text); err != nil {
+		return Rate{}, err
+	}
 	amount, _, _ := strings.Cut(text, "/")
 	period := RatePeriod(text)
 	x, bytes, ok := parseAmount(amount)
@@ -200,11 +208,25 @@ func ParseRate(text string) (Rate, error) {
 	return Rate{x, bytes}, nil
 }
 
+// checkBillions rejects a bare B in a rate for more than a second. No topic has billions of records in one second, so
+// 500B/s is in bytes.
+func checkBillions(text string) error {
+	amount, period, _ := strings.Cut(text, "/")
+	m := sizeRE.FindStringSubmatch(strings.TrimSpace(amount))
+	if m == nil || m[2] != "B" || RatePeriod(text) <= time.Second {
+		return nil
+	}
+	return &Error{
+		fmt.Sprintf("the B in %.60q can mean billions or bytes", text),
+		fmt.Sprintf("write %sG/%s for billions of records", m[1], strings.TrimSpace(period)),
+	}
+}
+
 // ParseRecordRate is like [ParseRate] but rejects byte rates. It returns records per second.
 func ParseRecordRate(text string) (float64, error) {
 	r, err := ParseRate(text)
 	if err != nil || r.Bytes {
-		return 0, invalid(text, "is not a record rate", "5000/s or 300/min")
+		return 0, cmp.Or(checkBillions(text), invalid(text, "is not a record rate", "5000/s or 300/min"))
 	}
 	return r.PerSecond, nil
 }

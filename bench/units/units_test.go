@@ -72,14 +72,26 @@ func TestPlural(t *testing.T) {
 }
 
 func TestRatePrefixes(t *testing.T) {
-	for text, want := range map[string]float64{"6k/s": 6000, "6K": 6000, "1.5M/s": 1.5e6, "6k/min": 100} {
+	for text, want := range map[string]float64{"6k/s": 6000, "6K": 6000, "1.5M/s": 1.5e6, "6k/min": 100, "100G/day": 100e9 / 86_400} {
 		if got, err := ParseRecordRate(text); err != nil || got != want {
 			t.Errorf("%s: got %v, %v; want %v", text, got, err, want)
 		}
 	}
-	for _, text := range []string{"6m/s", "k/s", "6kk/s", "-6k/s"} {
+	for _, text := range []string{"6m/s", "k/s", "6kk/s", "-6k/s", "6/0s", "6/10", "6/-1s", "6/", "6/1e9y"} {
 		if got, err := ParseRate(text); err == nil {
 			t.Errorf("%s: got %v, want an error", text, got)
+		}
+	}
+}
+
+func TestBillionsAreNotBytes(t *testing.T) {
+	for text, fix := range map[string]string{"100B/day": "100G/day", "1.5 B/10m": "1.5G/10m"} {
+		_, anyErr := ParseRate(text)
+		_, recordErr := ParseRecordRate(text)
+		for _, err := range []error{anyErr, recordErr} {
+			if err == nil || !strings.Contains(err.Error(), fix) {
+				t.Errorf("%s: got %v, want an error that offers %s", text, err, fix)
+			}
 		}
 	}
 }
@@ -87,7 +99,7 @@ func TestRatePrefixes(t *testing.T) {
 func TestRatePeriods(t *testing.T) {
 	for period, seconds := range map[string]float64{
 		"sec": 1, "second": 1, "minute": 60, "hr": 3600, "hour": 3600, "d": 86_400, "day": 86_400, "week": 604_800,
-		"month": 2_628_000, "year": 31_536_000,
+		"month": 2_628_000, "year": 31_536_000, "10m": 600, "0.5s": 0.5, "24h": 86_400, "2 day": 172_800,
 	} {
 		text := "6k/" + period
 		if got, err := ParseRecordRate(text); err != nil || got != 6000/seconds {
