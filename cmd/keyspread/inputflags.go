@@ -228,18 +228,12 @@ func (r *runner) readAsPlanned(planPath, later string) error {
 	return r.setFlags(flags)
 }
 
-// trafficFlags defines the rates. The first sets the unit of the demand, and the others must match it.
+// trafficFlags defines the rates. The demand has the unit of --rate, until describeQuestion gives it that of the consumers.
 func trafficFlags(r *runner, d *plan.Demand) {
 	d.MaxSimulatedRecords, d.MaxNamings = r.maxRecords, r.maxNamings
 	rate := positive(func(text string) (float64, error) {
 		rate, err := units.ParseRate(text)
-		by := placement.Records
-		if rate.Bytes {
-			by = placement.Bytes
-		}
-		if d.By = cmp.Or(d.By, by); err == nil && d.By != by {
-			err = fmt.Errorf("%q is in %s, but consumer throughput is in %s; use one unit for all rates", text, by, d.By)
-		}
+		d.By = unitOf(rate)
 		return rate.PerSecond, err
 	})
 	bind(r, &d.ConsumerRate, rate, "consumer-rate RATE", "throughput of one consumer, in records (10k/s) or bytes (20MB/s)")
@@ -258,11 +252,18 @@ func trafficFlags(r *runner, d *plan.Demand) {
 	bind(r, &d.GrowthPerYear, parseGrowth, "growth SHARE/PERIOD",
 		"compound growth, such as 30%/y or 2%/mo").requires("horizon")
 	bind(r, &d.HorizonYears, parseYears, "horizon TIME", "how long the plan must last, such as 2y").requires("growth")
-	r.flag("record-size SIZE", "mean record size, if the input has no sizes", func(text string) error {
+	r.flag("record-size SIZE", "mean record size, for mixed units or an input without sizes", func(text string) error {
 		size, err := positiveSize(text)
 		d.RecordBytes = float64(size)
 		return err
 	})
+}
+
+func unitOf(rate units.Rate) placement.Weight {
+	if rate.Bytes {
+		return placement.Bytes
+	}
+	return placement.Records
 }
 
 // peakFactorFlag declares the flag that turns --rate from a mean into the peak. Declare --rate first, and pass on
@@ -293,11 +294,16 @@ func (r *runner) describeQuestion(q *demand.Question) error {
 		return q.Mean.Refuse()
 	}
 	q.Flags = demand.Flags{
+		Rate:           r.cli.String("rate"),
 		ConsumerRate:   r.cli.String("consumer-rate"),
 		ProcessingTime: r.cli.String("processing-time"),
 		Peak:           r.cli.String("peak-window"),
 	}
-	return r.conflict("processing-time", "consumer-rate")
+	if !r.isSet("processing-time", "consumer-rate") {
+		return nil
+	}
+	consumer, _ := units.ParseRate(q.Flags.ConsumerRate) // Without that flag, the unit is records.
+	return cmp.Or(r.conflict("processing-time", "consumer-rate"), q.ConvertRate(unitOf(consumer)))
 }
 
 // describeDraft gives a draft its input, and tells it what the user has stated.

@@ -155,7 +155,6 @@ func (o *planOptions) inheritBase(r *runner) error {
 	}
 	inherit(r, &d.Partitions, base.Partitions, "partitions")
 	inherit(r, &d.ConsumerClient, base.ConsumerClient, "consumer-client")
-	inherit(r, &d.By, base.By, "consumer-rate", "processing-time")
 	inherit(r, &d.ConsumerRate, base.ConsumerRate, "consumer-rate", "processing-time")
 	inherit(r, &d.MeasuredRate, base.MeasuredRate, "consumer-rate", "processing-time")
 	inherit(r, &d.PerThread, base.PerThread, "consumer-rate", "processing-time")
@@ -165,7 +164,6 @@ func (o *planOptions) inheritBase(r *runner) error {
 	}
 	inherit(r, &d.GrowthPerYear, base.GrowthPerYear, "growth")
 	inherit(r, &d.HorizonYears, base.HorizonYears, "growth")
-	inherit(r, &d.RecordBytes, base.RecordBytes, "record-size")
 	inherit(r, &d.Compacted, base.Compacted, "compacted")
 	inherit(r, &d.Joined, base.Joined || d.Joined, "joined")
 	inherit(r, &d.Utilisation, base.Utilisation, "utilisation")

@@ -104,12 +104,14 @@ func (o *Request) addOverrides(file *scenario.File) error {
 			return err
 		case t.Rate == 0:
 			return exit.Usagef("a replay has no rate to replace; change its speed, as in --set workload.replay.speed=10")
-		case d.By == placement.Bytes:
-			return exit.Usagef("the rate of a scenario is in records; write it like --rate 8000/s")
 		case o.Mean != "":
 			return o.Mean.Refuse()
 		}
-		factor *= d.Rate / t.Rate
+		inRecords := o.Question // The consumers keep their own unit.
+		if err := inRecords.ConvertRate(placement.Records); err != nil {
+			return err
+		}
+		factor *= inRecords.Demand.Rate / t.Rate
 	}
 	o.Set = slices.Concat(overrides, s.ScaledBy(factor), stated)
 	return nil

@@ -29,10 +29,28 @@ type Question struct {
 }
 
 // Flags holds values as the user wrote them. A value is empty if its flag is absent.
-type Flags struct{ ConsumerRate, ProcessingTime, Peak string }
+type Flags struct{ Rate, ConsumerRate, ProcessingTime, Peak string }
 
 // GiveRate is the fix for a missing throughput.
 const GiveRate = "give the throughput of one consumer, such as --consumer-rate 2500/s or --processing-time 20ms"
+
+// ConvertRate gives the demand the unit of its consumers. If Demand.Rate is in the other unit, Demand.RecordBytes converts
+// that rate. Without a size, the result is a usage error.
+func (q *Question) ConvertRate(unit placement.Weight) error {
+	d := &q.Demand
+	switch {
+	case cmp.Or(d.By, unit) == unit:
+	case d.RecordBytes == 0:
+		return exit.Usagef("--rate: %q is in %s, but is needed in %s; add the mean size of a record, as in --record-size 1kB",
+			q.Flags.Rate, d.By, unit)
+	case unit == placement.Bytes:
+		d.Rate *= d.RecordBytes
+	default:
+		d.Rate /= d.RecordBytes
+	}
+	d.By = unit
+	return nil
+}
 
 // ReadKeys reads the INPUT in the detail that the planner needs. Demand.Rate is a peak afterwards.
 func (q *Question) ReadKeys(ctx context.Context) (*formats.Input, error) {

@@ -38,8 +38,11 @@ func (o *Draft) readBase(ctx context.Context) error {
 	o.Base = &Base{saved, base}
 
 	d := &o.Demand
-	if d.ConsumerRate == 0 && cmp.Or(d.By, base.By) != base.By {
-		return errOtherUnit(o.BasePath, base.By)
+	d.RecordBytes = cmp.Or(d.RecordBytes, base.RecordBytes)
+	if d.ConsumerRate == 0 {
+		if err := o.ConvertRate(base.By); err != nil {
+			return err
+		}
 	}
 	if e := o.Settings.Encoding; e != nil && !e.Equal(saved.KeyEncoding) {
 		return exit.Usagef("--key-encoding with --base: the deployed plan is for %v; remove one of them", saved.KeyEncoding)

@@ -189,10 +189,9 @@ func (o *Draft) useScenario(ctx context.Context) error {
 		unit = placement.Bytes
 	}
 	if d.ConsumerRate == 0 {
-		if cmp.Or(d.By, unit) != unit {
-			return errOtherUnit(o.Path, unit)
+		if err := o.ConvertRate(unit); err != nil {
+			return err
 		}
-		d.By = unit
 		d.ConsumerRate = cmp.Or(group.Service.Rate, units.Round(1e9/group.Service.Mean(), 6)) // Quantiles have no rate.
 		d.PerThread = group.Threads > 1
 		// A handler that takes under a millisecond hardly waits, so threads would not help it.
@@ -219,10 +218,4 @@ func (o *Draft) useScenario(ctx context.Context) error {
 	d.Assignor = cmp.Or(d.Assignor, group.Assignor)
 	d.WindowSeconds = cmp.Or(d.WindowSeconds, defaults.Peak.Seconds())
 	return nil
-}
-
-// errOtherUnit rejects a rate that is not in the unit of the consumers that a file describes.
-func errOtherUnit(path string, unit placement.Weight) error {
-	return exit.Usagef("the consumers of %s have a throughput in %s; give --rate in %[2]s too, or add --consumer-rate",
-		path, unit)
 }

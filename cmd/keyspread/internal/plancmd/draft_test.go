@@ -136,7 +136,7 @@ func TestConsumersOfAScenario(t *testing.T) {
 		assert.Check(t, strings.Contains(note, c.note) && (note == "") == (c.note == ""), note)
 
 		d.Demand = plan.Demand{By: "other"}
-		assert.Check(t, is.ErrorContains(d.useScenario(t.Context()), "have a throughput in "+string(c.want.By)))
+		assert.Check(t, is.ErrorContains(d.useScenario(t.Context()), "needed in "+string(c.want.By)))
 	}
 }
 

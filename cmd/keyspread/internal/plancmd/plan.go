@@ -89,6 +89,11 @@ func (o *Request) Run(ctx context.Context) (*Answer, error) {
 	if err := o.useScenario(ctx); err != nil {
 		return nil, err
 	}
+	if d := &o.Demand; d.ConsumerRate == 0 && d.RecordBytes > 0 { // Processing times and measured groups are in records.
+		if err := o.ConvertRate(placement.Records); err != nil {
+			return nil, err
+		}
+	}
 	if o.lacksOnlyTime() {
 		return o.compareTimes(ctx)
 	}

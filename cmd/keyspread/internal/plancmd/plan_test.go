@@ -93,7 +93,7 @@ func TestUsageErrors(t *testing.T) {
 		{evenKeys, "only to even", func(o *Request) { o.BasePath, o.Name = saved, "other" }},
 		{evenKeys, "--key-encoding with --base", func(o *Request) { o.BasePath, o.Settings.Encoding = saved, &int64Keys }},
 		{evenKeys, "lists invented keys", func(o *Request) { o.BasePath = savedPlan(t, "invented") }},
-		{evenKeys, "have a throughput in records", func(o *Request) {
+		{evenKeys, "needed in records", func(o *Request) {
 			o.BasePath = saved
 			o.Demand = plan.Demand{By: placement.Bytes}
 		}},
