@@ -46,6 +46,15 @@ func isPattern(name string) bool {
 // Parse parses one template. Which names are fields is up to the caller, and key:/REGEX/ is one name, whatever it
 // contains. The error is a [*SyntaxError].
 func Parse(text string) (*Template, error) {
+	t, err := parseParts(text)
+	// In other languages, {{id}} is a field. Here it would give all records one key.
+	if err == nil && !slices.ContainsFunc(t.parts, func(p part) bool { return p.kind != literal }) {
+		return nil, errorAt(text, 0, "the key has no field, because {{ and }} are literal braces", "write a field like {id}")
+	}
+	return t, err
+}
+
+func parseParts(text string) (*Template, error) {
 	t := &Template{text: text}
 	parse := t.parseJoined
 	if hasBraces(text) {
@@ -57,11 +66,15 @@ func Parse(text string) (*Template, error) {
 	return t, nil
 }
 
-// ParseList parses templates with commas between them, so none of them can have a literal comma. The error is a
-// [*SyntaxError], also for a key that is listed twice.
+// ParseList parses templates with commas between them. A comma is literal only between {{ and }}, as in the JSON key
+// {{"a":{a},"b":{b}}}. The error is a [*SyntaxError], also for a key that is listed twice.
 func ParseList(text string) (list []*Template, _ error) {
+	start := 0
 	for _, match := range listedKey.FindAllStringSubmatchIndex(text+",", -1) {
-		start, end := match[2], match[3]
+		end := match[3]
+		if t, err := parseParts(text[start:end]); err == nil && end < len(text) && t.openBraces() > 0 {
+			continue
+		}
 		if start == end {
 			return nil, errorAt(text, start, "a key is missing", "write it like customer,order")
 		}
@@ -71,12 +84,15 @@ func ParseList(text string) (list []*Template, _ error) {
 			return nil, err
 		case slices.ContainsFunc(list, t.Equal):
 			return nil, errorAt(text, start, fmt.Sprintf("%s is listed twice", t), "list it once")
+		case start < match[2] && t.openBraces() > 0:
+			return nil, errorAt(text, match[2]-1, "this comma follows a {{ that is not closed", "end that key with }}")
 		// The list "a, {a}:{b}" would otherwise be one key, with a literal comma.
-		case slices.ContainsFunc(t.parts, func(p part) bool { return p.kind == literal && strings.Contains(p.text, ",") }):
+		case slices.ContainsFunc(t.parts, func(p part) bool { return p.kind == literal && p.depth == 0 && strings.Contains(p.text, ",") }):
 			return nil, errorAt(text, start+strings.Index(t.text, ", "), "a space follows the comma between two keys",
 				"write "+strings.ReplaceAll(text, ", ", ","))
 		}
 		list = append(list, t)
+		start = end + len(",")
 	}
 	return list, nil
 }
@@ -88,7 +104,17 @@ func hasBraces(text string) bool {
 	})
 }
 
+// openBraces returns the number of literal braces that the parts so far have left open.
+func (t *Template) openBraces() int {
+	if len(t.parts) == 0 {
+		return 0
+	}
+	return t.parts[len(t.parts)-1].depth
+}
+
+// add appends a part, whose depth is relative to that of the part before.
 func (t *Template) add(p part) {
+	p.depth = max(0, t.openBraces()+p.depth)
 	if p.readsField() {
 		if !slices.Contains(t.fields, p.text) {
 			t.fields = append(t.fields, p.text)
@@ -113,7 +139,11 @@ func (t *Template) parseJoined() error {
 	return nil
 }
 
+// literalBraces gives the change in depth for each doubled brace.
+var literalBraces = map[string]int{"{{": 1, "}}": -1}
+
 func (t *Template) parseBraces() error {
+	const useBraces = `put each field in braces and double a literal brace, as in {customer}:{order%8} or {{"id":{id}}}`
 	for at := 0; at < len(t.text); {
 		rest := t.text[at:]
 		if length := strings.IndexAny(rest+"{", "{}"); length > 0 {
@@ -121,14 +151,19 @@ func (t *Template) parseBraces() error {
 			at += length
 			continue
 		}
+		if depth, isLiteral := literalBraces[rest[:min(2, len(rest))]]; isLiteral {
+			t.add(part{kind: literal, text: rest[:1], depth: depth})
+			at += 2
+			continue
+		}
 		match := bracedPart.FindStringSubmatch(rest)
 		switch {
 		case rest[0] == '}':
-			return errorAt(t.text, at, "this } has no {", "put each field in braces, as in {customer}:{order%8}")
+			return errorAt(t.text, at, "this } has no {", useBraces)
 		case match == nil && !strings.Contains(rest[1:], "{"):
 			return errorAt(t.text, at, "this { is not closed", "write "+t.text+"}")
 		case match == nil:
-			return errorAt(t.text, at, "this { is not closed", "put each field in braces, as in {customer}:{order%8}")
+			return errorAt(t.text, at, "this { is not closed", useBraces)
 		}
 		p, err := t.parsePart(match[1], at+1)
 		if err != nil {

@@ -5,6 +5,7 @@
 //	{site}-{time/1h}        the record's time, as the number of whole hours since 1970
 //	{ad}:{random%16}        a number from 0 to 15 that is drawn for each record
 //	a+b                     short for {a}:{b}
+//	{{"id":{id}}}           {"id":7}, because a doubled brace is literal
 //
 // Other text is literal, because the separator decides where a key lands.
 //
@@ -35,6 +36,7 @@ type part struct {
 	text  string // the literal, or the name of the field
 	n     int64  // the modulus, or the length of a bucket in milliseconds
 	field int    // the index of the name in Template.fields
+	depth int    // the number of literal braces that are open after this part
 }
 
 type kind int

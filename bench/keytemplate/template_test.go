@@ -44,6 +44,7 @@ func TestKeys(t *testing.T) {
 		"{n%8}": "3", "{minus%8}": "5", "{padded%8}": "2", "{n%1}": "0", "{c++}": "17", "{time}": "noon",
 		"{a}-{time/1h}": "acme-492312", "{time/1d}": "20513", "{time/500ms}": "3544653598",
 		"{random%16}": "11", "{random%4}.{random%3}": "3.2",
+		`{{"id":{n}}}`: `{"id":1003}`, "{{{a}}}:{n}": "{acme}:1003", "}}{a}{{": "}acme{", "{{{key:/(.{1,}%+)/}}}": "{9}",
 		"empty": "", "a+empty": "acme:", "a+null": null, "{a}:{null%8}": null,
 		"key:/(.{1,}%+)/": "9", "key:/(.{1,}%+)/+header:h": "9:eu", "{key:/(.{1,}%+)/%4}/{header:h}": "1/eu",
 	} {
@@ -69,6 +70,7 @@ func TestErrorsHaveThePosition(t *testing.T) {
 		"{a%0}": 4, "{a%-8}": 4, "{a%}": 4, "{a%1.5}": 4, "{a%2147483648}": 4, "{random%65536}{random%65536}": 23,
 		"{time/}": 7, "{time/0s}": 7, "{time/-1h}": 7, "{time/1us}": 7, "{time/hour}": 7, "{ts/1d}": 2,
 		"a,,b": 3, "a+b,{a}:{b}": 5, "a, {a}:{b%8}": 2,
+		"{{id}}": 1, `{"id":{id}}`: 1, `{{"id":{id}}`: 12, `{{"a":{a},b`: 10, "{{{a}}}, {b}": 8,
 	} {
 		_, err := keytemplate.ParseList(text)
 		syntax, ok := errors.AsType[*keytemplate.SyntaxError](err)
@@ -80,6 +82,7 @@ func TestErrorsHaveThePosition(t *testing.T) {
 
 func TestLists(t *testing.T) {
 	want := []string{"a", "order, id", "{a,b}:{c%8}", "{key:/(.{1,})/}#{random%2}", "key:/(.{1,})/+b", "key:/(a),b/", "z"}
+	want = append(want, `{{"id":{id}}}`, `{{"v":1,"a":{{"b":{b}}},"c":{c}}}`, `{{"a": {a}, "b": {b}}}`, "y")
 	list, err := keytemplate.ParseList(strings.Join(want, ","))
 	assert.NilError(t, err)
 	assert.Equal(t, fmt.Sprintf("%q", list), fmt.Sprintf("%q", want))
@@ -125,7 +128,7 @@ func FuzzRemainder(f *testing.F) {
 }
 
 func FuzzParse(f *testing.F) {
-	for _, text := range []string{"a+b,c", "{a}:{b%8}", "{a}-{time/1h}#{random%16}", "{key:/(.{1,})/%4}", "{key", "}{", "{a%0}"} {
+	for _, text := range []string{"a+b,c", "{a}:{b%8}", "{a}-{time/1h}#{random%16}", "{key:/(.{1,})/%4}", "{key", "}{", "{a%0}", "{{{a},{b}}},c"} {
 		f.Add(text)
 	}
 	f.Fuzz(func(t *testing.T, text string) {
