@@ -7,6 +7,7 @@ import (
 	"math"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 
 	"golang.org/x/perf/benchfmt"
@@ -115,8 +116,9 @@ func (s *storeRuns) label(all []*storeRuns) string {
 }
 
 func (s *storeRuns) summary(label string) StoreConstant {
+	callers, _ := strconv.Atoi(s.consumers) // storeBenchmark has matched digits.
 	c := StoreConstant{
-		Store: label + " -cpu " + s.consumers, Basis: basisBenchmark, KeyBytes: 36,
+		Store: label + " -cpu " + s.consumers, Basis: basisBenchmark, KeyBytes: 36, Callers: callers,
 		ClaimsPerSecond: s.median("new claims/s"), BatchClaimsPerSecond: s.median("batch claims/s"),
 		ClaimsSource: fmt.Sprintf("Median of %s with %s entries on %s",
 			units.Plural(len(s.values["new claims/s"]), "run"), units.FormatCount(int64(s.median("new entries"))),

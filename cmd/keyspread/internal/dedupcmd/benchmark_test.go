@@ -59,11 +59,11 @@ func TestReadBenchmark(t *testing.T) {
 	p.Benchmarked = stores
 	r := size(t, p)
 	bolt, hot := r.Stores[0], r.Stores[2]
-	if bolt.Bytes != nil || *bolt.Load != 500/1883.5 || *hot.Bytes != 34*43_200_000 {
+	if bolt.Bytes != nil || *bolt.MinCallers != 1 || *hot.Bytes != 34*43_200_000 {
 		t.Errorf("bolt %+v, hot %+v", bolt, hot)
 	}
 	for i, c := range size(t, payments()).Stores {
-		if s := r.Stores[len(stores)+i]; s.BytesPerEntry != c.BytesPerEntry || s.Load != nil || s.BatchLoad != nil {
+		if s := r.Stores[len(stores)+i]; s.BytesPerEntry != c.BytesPerEntry || s.MinCallers != nil || s.MinBatchCallers != nil {
 			t.Errorf("%+v, want the built-in size and no claim rate", s)
 		}
 	}

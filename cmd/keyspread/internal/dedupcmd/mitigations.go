@@ -50,9 +50,11 @@ func (r *SizeResult) advise() {
 		r.Findings = append(r.Findings, finding.Finding{Code: ShortTTL, Duration: time.Duration(r.TTL.Required)})
 	}
 	for _, s := range r.Stores {
-		if s.Load != nil && *s.Load > 1 {
-			slow := finding.Finding{Code: SlowStore, Subject: s.Store, Value: r.Parameters.Rate, Limit: s.ClaimsPerSecond}
-			r.Findings = append(r.Findings, slow)
+		if s.MinCallers != nil && r.Parameters.Rate > s.ClaimsPerSecond {
+			r.Findings = append(r.Findings, finding.Finding{
+				Code: SlowStore, Subject: s.Store, Value: r.Parameters.Rate, Limit: s.ClaimsPerSecond,
+				Count: int64(*s.MinCallers), Total: int64(s.Callers),
+			})
 		}
 	}
 }

@@ -73,10 +73,10 @@ type StoreSize struct {
 	Bytes *int64   `json:"bytes"`
 	GB    *float64 `json:"gb"`
 	GiB   *float64 `json:"gib"`
-	// Load and BatchLoad are the key rate divided by the measured claim throughput, for single
-	// calls and batches. They exclude completions and redeliveries.
-	Load      *float64 `json:"load"`
-	BatchLoad *float64 `json:"batchLoad"`
+	// MinCallers and MinBatchCallers are the concurrent callers that the key rate needs if each is as fast as it was
+	// measured, for single calls and batches. They are whole numbers, and exclude completions and redeliveries.
+	MinCallers      *float64 `json:"minCallers"`
+	MinBatchCallers *float64 `json:"minBatchCallers"`
 }
 
 // A FilterSize is the size of a filter that holds all keys. One MB is 10⁶ bytes.
@@ -240,6 +240,7 @@ func (r *SizeResult) stores() error {
 		if len(own) > 0 && i >= len(own) {
 			c.ClaimsPerSecond = 0
 			c.BatchClaimsPerSecond = 0
+			c.Callers = 0
 			c.ClaimsSource = ""
 		}
 		c = c.withKeys(r.Parameters.EntryBytes, r.Keys)
@@ -252,13 +253,13 @@ func (r *SizeResult) stores() error {
 			}
 			s.Bytes, s.GB, s.GiB = &bytes, new(gb(bytes)), new(gib(bytes))
 		}
-		load := func(capacity float64) *float64 {
-			if capacity == 0 {
+		callers := func(measured float64) *float64 {
+			if measured == 0 {
 				return nil
 			}
-			return new(r.Parameters.Rate / capacity)
+			return new(math.Ceil(r.Parameters.Rate * float64(c.Callers) / measured))
 		}
-		s.Load, s.BatchLoad = load(c.ClaimsPerSecond), load(c.BatchClaimsPerSecond)
+		s.MinCallers, s.MinBatchCallers = callers(c.ClaimsPerSecond), callers(c.BatchClaimsPerSecond)
 		r.Stores = append(r.Stores, s)
 	}
 	return nil

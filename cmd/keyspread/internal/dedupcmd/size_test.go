@@ -337,33 +337,34 @@ func TestTTLFollowsFromRedelivery(t *testing.T) {
 	}
 }
 
-func TestStoreLoad(t *testing.T) {
-	p := payments()
-	p.Rate = 2500
-	r := size(t, p)
-	loads := map[string][2]float64{}
-	for _, s := range r.Stores {
-		if (s.Load == nil) != (s.ClaimsPerSecond == 0) || (s.BatchLoad == nil) != (s.BatchClaimsPerSecond == 0) {
-			t.Errorf("%+v", s)
+func TestCallers(t *testing.T) {
+	twelve := []StoreConstant{{Store: "redis", Callers: 12, ClaimsPerSecond: 8820, BatchClaimsPerSecond: 60_000}}
+	for _, c := range []struct {
+		rate            float64
+		benchmarked     []StoreConstant
+		single, batched float64
+		warned          int64 // the callers in the finding, or 0 without one
+	}{
+		{3000, nil, 1, 1, 0}, {5000, nil, 2, 1, 2}, {30_000, nil, 10, 2, 10}, {8820, twelve, 12, 2, 0}, {10_000, twelve, 14, 2, 14},
+	} {
+		p := payments()
+		p.Rate, p.Benchmarked = c.rate, c.benchmarked
+		r := size(t, p)
+		redis := r.Stores[slices.IndexFunc(r.Stores, func(s StoreSize) bool { return s.Store == "redis" })]
+		var warned int64
+		for _, f := range r.Findings {
+			if f.Code == SlowStore && f.Subject == "redis" {
+				warned = f.Count
+			}
 		}
-		if s.Load != nil && s.BatchLoad != nil {
-			loads[s.Store] = [2]float64{*s.Load * s.ClaimsPerSecond, *s.BatchLoad * s.BatchClaimsPerSecond}
+		if *redis.MinCallers != c.single || *redis.MinBatchCallers != c.batched || warned != c.warned {
+			t.Errorf("got %g, %g and %d callers; want %+v", *redis.MinCallers, *redis.MinBatchCallers, warned, c)
 		}
-	}
-	for _, store := range []string{"bbolt", "redis", "postgres"} {
-		if got := loads[store]; !scalar.EqualWithinAbs(got[0], 2500, 1e-6) || !scalar.EqualWithinAbs(got[1], 2500, 1e-6) {
-			t.Errorf("%s: loads times capacities are %v, want the rate", store, got)
+		for _, s := range r.Stores {
+			if (s.MinCallers == nil) != (s.ClaimsPerSecond == 0) || (s.MinBatchCallers == nil) != (s.BatchClaimsPerSecond == 0) {
+				t.Errorf("%+v has callers without a measurement, or the reverse", s)
+			}
 		}
-	}
-	var slow []string
-	for _, f := range r.Findings {
-		if f.Code == SlowStore && f.Value == 2500 && f.Limit < 2500 {
-			slow = append(slow, f.Subject)
-		}
-	}
-	slices.Sort(slow)
-	if !slices.Equal(slow, []string{"bbolt", "postgres"}) {
-		t.Errorf("slow stores: %v", slow)
 	}
 }
 

@@ -36,7 +36,7 @@ func SizeView(r *SizeResult) *reports.Document {
 	d.Summarize("%s.", storeRange(r))
 	d.Note("%s", describeTTL(r))
 	d.Note("Sizes for your key length are calculated from measurements. Other rows are for comparison.")
-	d.Note("Throughput used is your rate divided by the store's measured claim rate.")
+	d.Note("Your rate needs at least so many concurrent callers, at the measured speed of one caller.")
 	if r.benchmarked() {
 		d.Note(`All claim rates come from your benchmark. The "measured" and "published" sizes are built in.`)
 		if slices.ContainsFunc(r.Stores, func(s StoreSize) bool { return s.Bytes == nil }) {
@@ -48,7 +48,7 @@ func SizeView(r *SizeResult) *reports.Document {
 		t.Add(cell.Text("store", s.Store), cell.Size("key", int64(s.KeyBytes)).If(s.Bytes != nil && s.KeyBytes > 0),
 			cell.Number("bytes/entry", s.BytesPerEntry).If(s.Bytes != nil),
 			cell.Size("size", s.Bytes),
-			cell.Share("throughput used", s.Load), cell.Share("if batched", s.BatchLoad), cell.Text("basis", s.Basis))
+			cell.Count("callers", s.MinCallers), cell.Count("if batched", s.MinBatchCallers), cell.Text("basis", s.Basis))
 		about := words.Join(". ", s.Source, s.ClaimsSource)
 		if s.Expires != "" {
 			about += ". Expiry: " + s.Expires

@@ -16,6 +16,8 @@ type StoreConstant struct {
 	KeyBytes         int     `json:"keyBytes"`
 	// ClaimsPerSecond is the throughput when new keys are claimed one at a time.
 	// BatchClaimsPerSecond is the throughput with claimBatch keys per call.
+	// Both are those of Callers concurrent callers together, and are no limit of the store.
+	Callers              int     `json:"callers"`
 	ClaimsPerSecond      float64 `json:"claimsPerSecond"`
 	BatchClaimsPerSecond float64 `json:"batchClaimsPerSecond"`
 	ClaimsSource         string  `json:"claimsSource"` // when and how claims were timed
@@ -47,7 +49,7 @@ func (r *SizeResult) claimsCaveat() string {
 	if r.benchmarked() {
 		return "the machine of your benchmark"
 	}
-	return "one process and a local store on two shared cores"
+	return "two shared cores, with one caller and a local store"
 }
 
 // The claim rates of the durable stores are those of bench/speed/README.md, rounded to two digits.
@@ -56,8 +58,8 @@ var storeConstants = []StoreConstant{
 		Store: "memory", Tier: "hot", BytesPerEntryMin: 30.2, BytesPerEntryMax: hotEntryBytes, Basis: "measured",
 		Source: "heap size at the lowest table load, for any key length; " +
 			"go1.26.8 linux/amd64, 2026-12 (BenchmarkMillionEntries)",
-		Expires:         "automatic",
-		ClaimsPerSecond: 1_100_000,
+		Expires: "automatic",
+		Callers: 1, ClaimsPerSecond: 1_100_000,
 		ClaimsSource: "one core, 1,000,000 records: 900 ns/claim, or 225 ns within the CPU cache; " +
 			"2026-12 (BenchmarkMillionEntries)",
 	},
@@ -65,24 +67,24 @@ var storeConstants = []StoreConstant{
 		Store: "bbolt", Tier: "durable", Basis: "measured",
 		Source: "file size with sweeps, interpolated between six lengths of random keys; " +
 			"bbolt v1.5, 2026-12 (make measure-dedup)",
-		Expires:         "needs a periodic sweep; the file does not shrink",
-		ClaimsPerSecond: 2_100, BatchClaimsPerSecond: 17_000,
+		Expires: "needs a periodic sweep; the file does not shrink",
+		Callers: 1, ClaimsPerSecond: 2_100, BatchClaimsPerSecond: 17_000,
 		ClaimsSource: "with fsync, 2026-12 (make bench)",
 	},
 	{
 		Store: "redis", Tier: "durable", Basis: "measured",
 		Source: "used_memory with a TTL, calculated for this length and number of keys, and checked on " +
 			"Redis 7.0.15 with jemalloc, 2026-12 (make measure-dedup)",
-		Expires:         "automatic",
-		ClaimsPerSecond: 3_000, BatchClaimsPerSecond: 28_000,
+		Expires: "automatic",
+		Callers: 1, ClaimsPerSecond: 3_000, BatchClaimsPerSecond: 28_000,
 		ClaimsSource: "local server with appendfsync always, 2026-12 (make bench)",
 	},
 	{
 		Store: "postgres", Tier: "durable", Basis: "measured",
 		Source: "table and indexes with sweeps and vacuums, interpolated between six lengths of random keys; " +
 			"PostgreSQL 15, 2026-12 (make measure-dedup)",
-		Expires:         "needs a periodic sweep",
-		ClaimsPerSecond: 1_200, BatchClaimsPerSecond: 22_000,
+		Expires: "needs a periodic sweep",
+		Callers: 1, ClaimsPerSecond: 1_200, BatchClaimsPerSecond: 22_000,
 		ClaimsSource: "one connection with fsync, 2026-12 (make bench)",
 	},
 	{

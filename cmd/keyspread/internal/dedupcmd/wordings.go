@@ -13,10 +13,10 @@ var wordings = words.Table{
 		Advice: "Use a TTL of {{duration .Duration}}.",
 	},
 	SlowStore: {
-		Risk: "{{.Subject}}: {{rate .Value}} exceeds the measured claim rate of {{rate .Limit}}.",
+		Risk: "{{.Subject}}: {{rate .Value}} needs at least {{number .Count}} concurrent callers, because " +
+			"{{number .Total}} made {{rate .Limit}}.",
 		Remedies: []remedy.Remedy{
-			{Text: "batch the claims, shard the store"},
-			{Text: "measure your own with --benchmark", Flag: "benchmark", Or: true},
+			{Text: "measure whether your store serves that many, and give the result to --benchmark", Flag: "benchmark"},
 		},
 	},
 	SharedKey: {
