@@ -149,6 +149,7 @@ func (r *runner) run(act action) error {
 	}
 	if r.out.Redacted {
 		r.names = redact.New(os.Getenv(secretVariable))
+		r.source.Files.Redacted = true
 		r.source.Files.Note = func(string) {} // A reader's remarks quote the header, which may be a record.
 	}
 	d, err := act()

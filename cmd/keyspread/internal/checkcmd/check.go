@@ -181,6 +181,7 @@ func (o *Request) readSample(ctx context.Context) (*partition.KeyTable, error) {
 		}
 	}
 	o.Input = in
+	o.Premise = o.Source.Premise
 	o.Source.Findings = nil // The verdicts have those that apply to their contracts.
 	for _, c := range o.sampled {
 		c.UseDetected(in)

@@ -206,8 +206,8 @@ func checkBasis(v *contract.Verdict) string {
 	case v.Sampled:
 		basis += " of a sample"
 	}
-	return fmt.Sprintf("%s: %s, %s, %s, client %s.", basis, words.RecordsRead(v.Records, v.Findings),
-		words.KeysRead(v.Keys, v.Findings), units.Plural(v.Partitions, v.Unit), v.Client)
+	return fmt.Sprintf("%s: %s.", basis, words.Join(", ", v.Premise.String(), words.RecordsRead(v.Records, v.Findings),
+		words.KeysRead(v.Keys, v.Findings), units.Plural(v.Partitions, v.Unit), "client "+v.Client))
 }
 
 func checkDetails(d *reports.Document, v *contract.Verdict) {

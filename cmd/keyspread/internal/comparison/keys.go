@@ -85,6 +85,7 @@ func (o Request) runKey(ctx context.Context, s *Survey, k *Key, simulator bench.
 	if err != nil {
 		return nil, err
 	}
+	outcome.AddPremise(o.Source.Premise)
 	for _, r := range outcome.Results {
 		r.Key = k.String()
 		r.Title = words.Join(", ", r.Key, string(r.Migration))
@@ -136,6 +137,10 @@ func pairs(later, today []formats.KeyedRow) (list []traffic.Pair) {
 func (s *Survey) join(runs []*scenario.Outcome) *scenario.Outcome {
 	all := *runs[0]
 	all.OrderedBy = s.OrderedBy
+	all.Premise.Key = "" // Each row names its key.
+	if slices.ContainsFunc(runs, func(run *scenario.Outcome) bool { return run.Premise.Load != all.Premise.Load }) {
+		all.Premise.Load = words.WindowOfRow
+	}
 	all.Results = nil
 	all.Violations = []scenario.Violation{}
 	// No key that keeps an order beats the bound of the field that has this order. The bound of another key is only its own.

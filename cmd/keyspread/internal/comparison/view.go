@@ -60,13 +60,13 @@ func NewView(d *reports.Document, o *scenario.Outcome) View {
 	v.InBytes = service.PerByte
 	processing := service.Distribution.String() + " processing times"
 	length := units.FormatSeconds(r.DurationSeconds)
-	if !slices.ContainsFunc(o.Results, func(other *scenario.Row) bool { return other.Records != r.Records }) {
-		length = units.Plural(r.Records, "record") + " in " + length
-	}
 	if o.WorstWindows {
-		length = "each row's worst time window"
+		length = ""
 	}
-	facts := []string{length, processing, "client " + string(o.Scenario.Topic.Client), fmt.Sprint("seed ", o.Seed)}
+	facts := []string{length, o.Premise.String(), processing, "client " + string(o.Scenario.Topic.Client)}
+	if o.Seed != 1 { // The default would cost most screens a line.
+		facts = append(facts, fmt.Sprint("seed ", o.Seed))
+	}
 	if r.LostRecords == nil {
 		facts = append(facts, "ideal queues")
 	}

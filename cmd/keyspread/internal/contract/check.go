@@ -15,6 +15,7 @@ import (
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/formats"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/profile"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/partition"
 )
 
@@ -50,6 +51,8 @@ type Options struct {
 
 	// Input, if set, is the source of the keys, with their times and partitions.
 	Input *formats.Input
+	// Premise is what the Input is taken to be, by those rules that use its times.
+	Premise words.Premise
 
 	// Baseline, if set, is the earlier version to compare with.
 	Baseline *Baseline
@@ -65,7 +68,18 @@ type Options struct {
 //
 // A proposed count or client must be listed in allowedGrowth or allowedClients.
 func (c *Contract) Check(keys *partition.KeyTable, o Options) *Verdict {
-	return newChecker(c, keys, o).check(keys != nil)
+	v := newChecker(c, keys, o).check(keys != nil)
+	if o.Input != nil {
+		v.Premise = o.Premise
+		if !slices.ContainsFunc(v.Rules, RuleResult.usesWindows) {
+			v.Premise.Load = words.Averaged
+		}
+	}
+	return v
+}
+
+func (r RuleResult) usesWindows() bool {
+	return r.Rule == RuleUtilisation || r.Rule == RuleMaxImbalance || r.Rule == RuleMaxKeyShare
 }
 
 type checker struct {

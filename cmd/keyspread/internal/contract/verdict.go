@@ -8,6 +8,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/partition"
 )
 
@@ -36,6 +37,7 @@ type Verdict struct {
 	Clients     []ClientResult    `json:"clients"`          // allowed and proposed other clients
 	Change      *Change           `json:"change,omitempty"` // nil without a baseline
 	Findings    []finding.Finding `json:"-"`
+	Premise     words.Premise     `json:"-"` // zero without a sample
 }
 
 // A RuleResult is the outcome of one rule.

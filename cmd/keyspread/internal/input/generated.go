@@ -158,6 +158,7 @@ func (r *Reader) scenarioKeys(ctx context.Context, path string, stated formats.S
 			r.Console.Notef("using the first partition count of %s, %d; select another with -p", path, counts[0])
 		}
 	}
+	r.Premise = s.Premise()
 	return generatedInput(path, t, topic), nil
 }
 
@@ -206,6 +207,7 @@ func (r *Reader) describedKeys(spec string, topic partition.Topic) (*formats.Inp
 	t.Rate = 0
 	t.Timeline = nil // The input is that one window, and says nothing about the rate.
 	t.Origin.Traffic.Order = r.Order
+	r.Premise = scenario.PremiseOf(&keyed, "")
 	return generatedInput(spec, t, topic), nil
 }
 

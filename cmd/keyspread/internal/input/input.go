@@ -65,6 +65,7 @@ type Reader struct {
 	// Reading sets these.
 	Findings  []finding.Finding // they reach the output even if a result leaves them out
 	LostOrder string            // whose order the key of the last input gives up for every value, such as ad for {ad}:{random%16}
+	Premise   words.Premise     // of the last input, with the times that were read
 	Stopped   error             // why a partial scan ended
 	Clock     scan.Clock        // of the open cluster; nil means real time
 
@@ -199,7 +200,11 @@ func (r *Reader) Load(ctx context.Context, path string, stated formats.Settings,
 		bar := r.Console.Progress(name, 100)
 		defer bar.Close()
 		options.Progress = bar.Step
-		return formats.Load(file, name, options)
+		in, err := formats.Load(file, name, options)
+		if err == nil {
+			r.Premise = scenario.PremiseOf(cmp.Or(in.Traffic, new(traffic.Traffic)), in.KeyedBy)
+		}
+		return in, err
 	})
 }
 

@@ -240,7 +240,7 @@ func (o *Request) publish(a *plan.Advice) (*File, error) {
 	best := a.Plans[0]
 	file := &File{
 		Schema: deploy.Schema, Topic: o.Name, Input: input.Name(o.Path), Basis: "simulated", Advice: a,
-		Hashing: o.topic, Groups: planned, Source: o.origin(),
+		Hashing: o.topic, Groups: planned, Source: o.origin(), Premise: o.premise(a),
 	}
 	// After a plan from a mean, the user could take --rate for a mean again.
 	file.StatedRate = o.Stated.Rate && (o.Base == nil || o.Base.Demand.PeakFactor == 0)
@@ -267,6 +267,20 @@ func (o *Request) publish(a *plan.Advice) (*File, error) {
 	}
 	file.Site = o.site(a, file.Plan != nil)
 	return file, nil
+}
+
+// premise returns what the planner has taken the input to be.
+func (o *Request) premise(a *plan.Advice) words.Premise {
+	p := o.Source.Premise
+	switch {
+	case a.Window != nil:
+		p.Load, p.WindowSeconds = words.BusiestWindow, a.Window.Seconds
+	case a.Generated != nil && a.Generated.PeakSeconds > 0:
+		p.Load, p.WindowSeconds = words.BusiestWindow, a.Generated.PeakSeconds
+	case o.input != nil && !input.IsGenerated(o.Path): // The planner could not use any times that the input has.
+		p.Load = words.Averaged
+	}
+	return p
 }
 
 // plannedGroups returns the groups with the consumers that each needs under the first plan. It adds the doubts that
@@ -345,5 +359,6 @@ func (o *Request) compareTimes(ctx context.Context) (*Answer, error) {
 		result.Times = append(result.Times, TimedAdvice{ProcessingSeconds: t.Seconds(), Advice: advice})
 		bar.Step()
 	}
+	result.Premise = o.premise(result.Times[0].Advice)
 	return &Answer{Times: result}, nil
 }

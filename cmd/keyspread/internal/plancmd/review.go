@@ -101,6 +101,9 @@ func (v planView) reviewedTopic() string {
 // opening returns the first screen. With a blocker, it has no decision.
 func (v planView) opening(tenants string) *reports.Document {
 	d := &reports.Document{Title: "Partitioning review: " + v.reviewedTopic()}
+	if premise := v.Premise.String(); premise != "" {
+		d.Basis = "Simulated: " + premise + "."
+	}
 	v.addCheck(d)
 	if finding.Blocked(v.Findings) {
 		d.Findings = append(words.Findings(remedy.All, v.Findings), v.causes()...)
@@ -112,9 +115,10 @@ func (v planView) opening(tenants string) *reports.Document {
 		d.Facts = append(d.Facts, reports.Fact{Label: "Tenants", Text: tenants})
 	}
 	d.Charts = v.mainCharts()
-	d.Basis = "Producers write records to partitions, and consumers are the workers that process them. " +
+	const primer = "Producers write records to partitions, and consumers are the workers that process them. " +
 		"Records with one key, such as a customer, share a partition and so stay in order. " +
 		"A hot key has much of the traffic. The limit leaves room for bursts and outages."
+	d.Basis = words.Join(" ", d.Basis, primer)
 	return d
 }
 
@@ -278,10 +282,8 @@ func (v planView) assumptionSection(page *ReviewPage) *reports.Document {
 		s.Note("A consumer has one thread unless it is shown as N × T, for N consumers with T threads each. " +
 			"Threads assume a handler that mostly waits.")
 	}
-	if window := v.windowSeconds(); window == 0 {
+	if v.Premise.WindowSeconds == 0 {
 		s.Note("Each key has a constant share of the traffic.")
-	} else {
-		s.Note("Utilisation is for the worst window of %s.", units.FormatSeconds(window))
 	}
 	s.Note("Lag and latency are simulated for Java clients. Brokers are never a bottleneck.")
 	v.addAssumptions(s)
@@ -293,14 +295,6 @@ func (v planView) assumptionSection(page *ReviewPage) *reports.Document {
 	s.Tables = append(s.Tables, costs)
 	v.addCalculation(s)
 	return s
-}
-
-// windowSeconds returns the period over which the plans average a rate, or 0 if the shares of the keys are constant.
-func (v planView) windowSeconds() float64 {
-	if v.Window != nil {
-		return v.Window.Seconds
-	}
-	return cmp.Or(v.Generated, new(plan.Generated)).PeakSeconds
 }
 
 // generatedTraffic says what the review assumes beyond the numbers that the user has given.

@@ -40,8 +40,9 @@ type File struct {
 	*plan.Advice
 	steps.Groups
 	LostOrder  string          `json:"lostOrder,omitempty"` // whose order the key itself gives up, such as ad for {ad}:{random%16}
-	StatedRate bool            `json:"-"`                   // the user has given the rate, and knows whether that is a peak
-	Hashing    partition.Topic `json:"-"`                   // the client and key encoding, also without a Plan
+	Premise    words.Premise   `json:"-"`
+	StatedRate bool            `json:"-"` // the user has given the rate, and knows whether that is a peak
+	Hashing    partition.Topic `json:"-"` // the client and key encoding, also without a Plan
 
 	Site              steps.Site `json:"-"`
 	reports.Procedure            // The view fills it in. It is empty unless the best plan is feasible.
@@ -125,8 +126,12 @@ func (v planView) worker() string {
 	return "consumer"
 }
 
-func (v planView) basis() string {
-	var consumer, encoding, assignor string
+// basis says what the plans assume. A brief one leaves out the distribution of the processing times, which no load depends on.
+func (v planView) basis(brief bool) string {
+	var times, consumer, encoding, assignor string
+	if !brief {
+		times = v.Demand.Distribution().String() + " processing times"
+	}
 	if name := v.Demand.ConsumerClient; name != v.Hashing.Client.Library().Name {
 		consumer = "consumer client " + name
 	}
@@ -136,15 +141,12 @@ func (v planView) basis() string {
 	if slices.ContainsFunc(v.Plans, func(p *plan.Proposal) bool { return p.Consumers > 1 && p.Consumers < p.Partitions }) {
 		assignor = string(v.Demand.Assignor) + " assignor"
 	}
-	var limit, window string
+	var limit string
 	if v.limit() < v.Demand.Utilisation && v.Demand.OutageSeconds > 0 {
 		limit = "a limit of " + units.FormatLimit(v.limit()) + " to recover in time"
 	}
-	if seconds := v.windowSeconds(); seconds > 0 && v.Generated != nil { // People would expect the minute of simulate.
-		window = "busiest " + units.FormatSeconds(seconds) + " (see --peak-window)"
-	}
-	facts := words.Join(", ", window, v.rate(v.Demand.ConsumerRate)+" per "+v.worker(), limit,
-		v.Demand.Distribution().String()+" processing times", "client "+v.Hashing.Client.Name, consumer, encoding, assignor)
+	facts := words.Join(", ", v.Premise.String(), v.rate(v.Demand.ConsumerRate)+" per "+v.worker(), limit,
+		times, "client "+v.Hashing.Client.Name, consumer, encoding, assignor)
 	var today string
 	if v.Today != nil && v.Today.Remedy != "" {
 		today = fmt.Sprintf("Today is the deployed plan (%s).", v.Today.Remedy)

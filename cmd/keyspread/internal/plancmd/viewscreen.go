@@ -55,9 +55,10 @@ func Screen(s *PlanScreen) *reports.Document {
 
 // screenParts are the parts of a screen that can be shortened.
 type screenParts struct {
-	plans    []*plan.Proposal
-	notes    []string
-	warnings int // the most to show
+	plans      []*plan.Proposal
+	notes      []string
+	warnings   int // the most to show
+	briefBasis bool
 }
 
 // fit leaves out the least important parts, until the screen is short enough.
@@ -79,6 +80,8 @@ func (s *PlanScreen) fit(parts screenParts) screenParts {
 	}
 	for layout.LineCount(s.document(parts)) > layout.ScreenLines {
 		switch {
+		case !parts.briefBasis:
+			parts.briefBasis = true
 		case len(parts.notes) > 1:
 			parts.notes = parts.notes[:len(parts.notes)-1]
 		case dropRow(false):
@@ -139,7 +142,7 @@ func (v planView) remarks(rows []*plan.Proposal, aboutTenants []string) []string
 
 func (s *PlanScreen) document(parts screenParts) *reports.Document {
 	v := s.view()
-	d := &reports.Document{Basis: v.basis()}
+	d := &reports.Document{Basis: v.basis(parts.briefBasis)}
 	v.addCheck(d)
 	findings := words.Findings(remedy.All, v.Findings)
 	if finding.Blocked(v.Findings) {

@@ -18,6 +18,8 @@ type TimeComparison struct {
 	Schema string        `json:"schema"` // set by TimesView
 	Input  string        `json:"input"`
 	Times  []TimedAdvice `json:"times"` // the shortest first
+
+	Premise words.Premise `json:"-"`
 }
 
 // A TimedAdvice is the advice for one processing time.
@@ -36,6 +38,7 @@ func TimesView(c *TimeComparison) *reports.Document {
 	c.Schema = layout.Schema("times")
 	t := new(reports.Table)
 	d := &reports.Document{Title: "Plans by processing time", Result: c, Rows: t.Each}
+	d.Basis = "Simulated: " + words.Join(", ", c.Premise.String(), "exponential processing times") + "."
 	first := c.Times[0]
 	if finding.Blocked(first.Findings) {
 		d.Findings = words.Findings(remedy.All, first.Findings)
@@ -60,7 +63,6 @@ func TimesView(c *TimeComparison) *reports.Document {
 	if first.Demand.PerThread {
 		d.Note("%s", threadsMeaning)
 	}
-	d.Basis = "Simulated, with exponential processing times."
 	d.Next = "Next: add the time, as in --processing-time 20ms, for the whole plan."
 	return d
 }

@@ -14,8 +14,8 @@ func View(flags remedy.Flags, result *Result) *reports.Document {
 	p, s, r := result.ProfileSummary, result.Scan, result.Balance
 	results := []*placement.Balance{r}
 	d := &reports.Document{
-		Title: "Topic " + s.Topic, Result: result, Findings: balance.Findings(flags, results), Basis: balance.Basis(results),
-		Rows: balance.Rows(results, false),
+		Title: "Topic " + s.Topic, Result: result, Findings: balance.Findings(flags, results),
+		Basis: balance.Basis(results, s.KeyField), Rows: balance.Rows(results, false),
 	}
 	if result.File != nil {
 		d.Result = result.File

@@ -4,12 +4,15 @@ import (
 	"bytes"
 	"cmp"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/keyspread/keyspread/bench"
 	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/bench/keytemplate"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/config"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/partition"
 )
 
@@ -59,6 +62,35 @@ func (s *Scenario) Expected(peak time.Duration, detail traffic.Detail) (*traffic
 		return nil, s.topic, fmt.Errorf("scenario %s: %w", s.Name, explain(finding.Within("Traffic", err)))
 	}
 	return t, s.topic, nil
+}
+
+// Premise returns what the workload is taken to be.
+func (s *Scenario) Premise() words.Premise { return PremiseOf(s.traffic, s.keyedBy) }
+
+// PremiseOf returns what traffic is taken to be by a command that uses its times. For recorded traffic, keyedBy is
+// [formats.Input.KeyedBy].
+func PremiseOf(t *traffic.Traffic, keyedBy string) words.Premise {
+	p := words.Premise{Key: keyedBy, Load: words.Averaged}
+	hasOtherFields := t.Keys == nil && (t.HasTenants() || t.Groups.Count > 0)
+	if hasOtherFields || t.KeyedBy() != traffic.ByUser {
+		p.Key = t.KeyedBy()
+	}
+	if changesWithTime(t) {
+		p.Load = words.BusiestWindow
+	}
+	return p
+}
+
+func changesWithTime(t *traffic.Traffic) bool {
+	if t.Trace != nil { // One time for all rows, such as that of an export, gives no windows.
+		return slices.ContainsFunc(t.Trace, func(r traffic.Row) bool { return r.Time != t.Trace[0].Time })
+	}
+	switch t.Arrivals.(type) {
+	case traffic.Bursts, traffic.Diurnal:
+		return true
+	}
+	key, err := keytemplate.Parse(t.KeyedBy())
+	return t.Timeline != nil || len(t.Hot) > 0 || t.Trends != traffic.Trends{} || err == nil && key.Bucket() > 0
 }
 
 // ScaledBy returns the values for [Options.Set] that multiply every rate of the workload by a factor.

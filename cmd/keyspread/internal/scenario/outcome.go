@@ -18,6 +18,7 @@ import (
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/formats"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 )
 
 // An Outcome holds a scenario, its results and any failed assertions.
@@ -28,6 +29,8 @@ type Outcome struct {
 	Results    []*Row      `json:"results"`
 	Bounds     []Bound     `json:"bounds"` // one for each partition count, and for each swept value that changes it
 	Violations []Violation `json:"breaches"`
+
+	Premise words.Premise `json:"-"`
 
 	// OrderedBy is the field or the template for which the ordering metrics are measured. It is empty for each row's own key.
 	OrderedBy string `json:"orderedBy,omitempty"`
@@ -94,6 +97,7 @@ func Run(ctx context.Context, runner bench.Runner, scenarios ...*Scenario) (*Out
 	first := scenarios[0]
 	o := &Outcome{Schema: "keyspread/result/v1", Scenario: first, Seed: uint64(first.Seed), Violations: []Violation{}}
 	o.WorstWindows = first.focus != nil
+	o.Premise = sharedPremise(scenarios)
 	if order := first.traffic.OrderedBy(); order != traffic.ByKey {
 		o.OrderedBy = order
 	}
@@ -115,6 +119,35 @@ func Run(ctx context.Context, runner bench.Runner, scenarios ...*Scenario) (*Out
 		o.Violations = append(o.Violations, s.Violations(rows)...)
 	}
 	return o, nil
+}
+
+// sharedPremise returns what holds for all scenarios of a sweep.
+func sharedPremise(scenarios []*Scenario) words.Premise {
+	shared := scenarios[0].Premise()
+	for _, s := range scenarios {
+		p := s.Premise()
+		if p.Key != shared.Key { // Each row names its key.
+			shared.Key = ""
+		}
+		switch {
+		case s.focus != nil:
+			shared.Load = words.WindowOfRow
+		case p.Load != words.Averaged || s.Changes != nil || s.Consumers.Changes != nil:
+			shared.Load = words.BusiestWindow
+		}
+	}
+	return shared
+}
+
+// AddPremise completes o.Premise with that of the INPUT from which the scenario was made, if there is one. Such a scenario
+// has only the finished keys, and may send the busiest window at a constant rate.
+func (o *Outcome) AddPremise(input words.Premise) {
+	if o.Scenario.Workload.Users == nil {
+		o.Premise.Key = cmp.Or(o.Premise.Key, input.Key)
+	}
+	if o.Premise.Load == words.Averaged {
+		o.Premise.Load = cmp.Or(input.Load, words.Averaged)
+	}
 }
 
 // addBound lists the bound of the rows of one partition count, unless it is listed already.

@@ -371,6 +371,7 @@ func (s *Scenario) readInput(d *config.Document, o Options, path, name string) e
 		return fail(err)
 	}
 	s.use(in.Traffic)
+	s.keyedBy = in.KeyedBy
 	if bucket := in.Traffic.KeyBucket; bucket > 0 && path != tracePath { // A profile is sent without its times.
 		s.add(finding.Finding{Code: finding.TimeBucket, Severity: finding.Blocker, Subject: displayName, Duration: bucket})
 	}

@@ -38,6 +38,7 @@ type Scenario struct {
 	// The remaining fields are resolved when the scenario is read.
 	Variants []Variant `json:"-"`
 	limits   []limit
+	keyedBy  string                                               // of the trace or profile; see formats.Input
 	topic    partition.Topic                                      // without the partition count
 	traffic  *traffic.Traffic                                     // with the findings about the scenario
 	focus    func(*bench.Experiment) ([]*bench.Experiment, error) // see Options.Focus

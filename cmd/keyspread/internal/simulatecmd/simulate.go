@@ -146,6 +146,7 @@ func (o *Request) Run(ctx context.Context, names *redact.Redactor) (*scenario.Ou
 	if err != nil {
 		return nil, err
 	}
+	outcome.AddPremise(o.Source.Premise)
 	outcome.NoSuffixes = noSuffixes
 	o.markOrder(outcome, survey, cases[0].Traffic)
 	if o.Standard && o.Sweeps == nil { // A curve needs all of its points.

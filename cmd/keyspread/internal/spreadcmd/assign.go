@@ -12,7 +12,9 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/formats"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/spreadcmd/assignment"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/balance"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/partition/assignor"
 )
 
@@ -118,7 +120,7 @@ func (o Placement) addTopics(ctx context.Context, g *group, paths []string) erro
 				name = cmp.Or(measured[i].Topic, name)
 			}
 			o.Source.Findings = finding.Merge(o.Source.Findings, s.Findings)
-			if err := g.add(s, name); err != nil {
+			if err := g.add(s, name, words.Premise{Key: o.Source.Premise.Key, Load: balance.Load(spreads.Results)}); err != nil {
 				return exit.UsageError(err)
 			}
 		}
@@ -137,8 +139,8 @@ type group struct {
 }
 
 // add adds the loads of a balance as a topic.
-func (g *group) add(b *placement.Balance, name string) error {
-	topic := assignment.Topic{Topic: name, Basis: b.Basis}
+func (g *group) add(b *placement.Balance, name string, premise words.Premise) error {
+	topic := assignment.Topic{Topic: name, Basis: b.Basis, Premise: premise}
 	if len(g.topics) > 0 && g.by != b.By {
 		return fmt.Errorf("topic %s is measured in %s, but earlier topics in %s; set --by", topic.Topic, b.By, g.by)
 	}

@@ -30,7 +30,7 @@ func AssignView(r *assignment.Comparison) *reports.Document {
 	d := &reports.Document{
 		Title: "Consumer assignment: " + words.List(topics, 4),
 		Basis: fmt.Sprintf("Simulated with the assignors of Apache Kafka 4.4: %s.",
-			words.Join(", client ", units.Plural(partitions, "partition"), client)),
+			words.Join(", ", words.Join(", client ", units.Plural(partitions, "partition"), client), premises(r.Topics))),
 		Rows: assignRows(r, loads),
 		Result: struct {
 			Schema string `json:"schema"`
@@ -131,4 +131,16 @@ func assignRows(r *assignment.Comparison, loads map[string][]int64) reports.RowS
 		}
 		return nil
 	}
+}
+
+// premises words the premise that all topics share, or else that of each topic.
+func premises(topics []assignment.Topic) string {
+	if len(layout.GroupBy(topics, func(t assignment.Topic) words.Premise { return t.Premise })) == 1 {
+		return topics[0].Premise.String()
+	}
+	var each []string
+	for _, t := range topics {
+		each = append(each, fmt.Sprintf("%s (%s)", t.Topic, t.Premise))
+	}
+	return words.Join(", ", each...)
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/steps"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/reports"
 )
@@ -45,8 +46,9 @@ type ChurnResults struct {
 	Sweep             *placement.ChurnSweep `json:"sweep,omitempty"`
 	reports.Procedure                       // only for one change that adds partitions
 
-	Site              *steps.Site `json:"-"` // nil if no steps are wanted
-	Compacted, Joined bool        `json:"-"`
+	Site              *steps.Site   `json:"-"` // nil if no steps are wanted
+	Premise           words.Premise `json:"-"`
+	Compacted, Joined bool          `json:"-"`
 
 	Consumer *partition.Library `json:"-"` // nil if the consumers use the library of the producers
 }
@@ -93,6 +95,7 @@ func (o ChurnRequest) Run(ctx context.Context, path string) (*ChurnResults, erro
 		return nil, exit.Usagef("--sweep %d must be greater than -p %d", o.Sweep, o.From)
 	}
 	results := &ChurnResults{
+		Premise:   words.Premise{Key: o.Source.Premise.Key, Load: words.Averaged}, // The shares are those of the whole input.
 		Compacted: in.Scan != nil && in.Scan.Assignment != nil && in.Scan.Assignment.Compacted,
 		Joined:    finding.Has(in.Traffic.Findings, formats.WindowedKeys),
 	}

@@ -25,8 +25,8 @@ func ChurnView(flags remedy.Flags, s *ChurnResults) *reports.Document {
 	d := &reports.Document{Result: s}
 	describe := func(input string, records int64, keys int, findings []finding.Finding) {
 		d.Title = words.Join(": ", "Key movement", input)
-		d.Basis = fmt.Sprintf("Simulated placement of %s, %s.", words.RecordsRead(records, findings),
-			words.KeysRead(keys, findings))
+		d.Basis = fmt.Sprintf("Simulated placement of %s.",
+			words.Join(", ", words.RecordsRead(records, findings), words.KeysRead(keys, findings), s.Premise.String()))
 	}
 	if len(s.Changes) > 0 {
 		describe(s.Changes[0].Input, s.Changes[0].Records, s.Changes[0].Keys, s.Changes[0].Findings)

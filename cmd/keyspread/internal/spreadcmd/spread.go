@@ -30,6 +30,7 @@ type SpreadResults struct {
 	LoadsOmitted bool                 `json:"loadsOmitted,omitempty"`
 	Results      []*placement.Balance `json:"results"`
 	Brokers      *cluster.Report      `json:"brokers,omitempty"`
+	KeyedBy      string               `json:"-"` // see words.Premise
 }
 
 // maxResults bounds the combinations of clients and partition counts, which are all kept in memory.
@@ -66,6 +67,7 @@ func (o SpreadRequest) Run(ctx context.Context, path string) (*SpreadResults, er
 	if err != nil {
 		return nil, err
 	}
+	results.KeyedBy = o.Source.Premise.Key
 	if in.Traffic != nil && o.Source.Files.Columns.Time != "-" {
 		if err := o.addBusiestWindows(ctx, path, in, results.Results); err != nil {
 			return nil, err
@@ -103,13 +105,13 @@ func (o *SpreadRequest) addBusiestWindows(ctx context.Context, path string, in *
 	}
 	tooLarge := t.Keys.Len() > windowRows || unread && in.Rows > windowRows
 	if unread && !o.Source.IsRepeatable(path) || tooLarge && !o.namesTimes() {
-		o.Source.Console.Note("showing only the whole period; if the input has times, plan finds its busiest window")
+		o.Source.Console.Note("if the input has times, plan finds its busiest window")
 		return nil
 	}
 	if unread {
 		timed, err := o.Source.Load(ctx, path, o.Settings, formats.Rows)
 		if err != nil {
-			o.Source.Console.Note("showing only the whole period, because the times cannot be read; plan says why")
+			o.Source.Console.Note("the times cannot be read; plan says why")
 			return ctx.Err()
 		}
 		t = timed.Traffic

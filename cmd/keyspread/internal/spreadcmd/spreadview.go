@@ -30,7 +30,7 @@ func SpreadView(flags remedy.Flags, s *SpreadResults) *reports.Document {
 	}
 	d := &reports.Document{
 		Title: "Partition balance", Result: s, Rows: balance.Rows(results, s.LoadsOmitted),
-		Basis: balance.Basis(results),
+		Basis: balance.Basis(results, s.KeyedBy),
 	}
 	if balance.OneInput(results) {
 		d.Title = words.Join(": ", d.Title, results[0].Input)
@@ -170,7 +170,7 @@ func imbalanceChart(results []*placement.Balance, title string) *reports.Chart {
 	c := &reports.Chart{
 		Name:     "imbalance" + balance.WeightSuffix(results[0].By),
 		Title:    title,
-		Subtitle: words.Join(". ", results[0].Input, balance.Basis(results)),
+		Subtitle: words.Join(". ", results[0].Input, balance.Origin(results)) + ".",
 		X:        layout.LogAxis(results[0].Unit+"s", units.KindCount),
 		Y:        layout.LogAxis("imbalance in "+string(results[0].By), units.KindRatio),
 	}

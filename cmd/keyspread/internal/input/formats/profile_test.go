@@ -145,6 +145,7 @@ func TestReadProfile(t *testing.T) {
 		timed, partitioned  bool
 		records, size       int64
 		layout, unlikeTable string
+		keyedBy             string
 	}{
 		"CSV": {
 			text:  "partition,time,key,bytes\n3,2026-12-01T13:00:00Z,a,7\n",
@@ -152,8 +153,9 @@ func TestReadProfile(t *testing.T) {
 			layout: "csv with a header: key, bytes, time, partition (each row counts 1)",
 		},
 		"CSV with counts": {
-			text:  "key,count,TS,x\na,5,1796130000,\n",
-			timed: true, records: 5, layout: `csv with a header: key, count, time; not used: "x"`,
+			keyedBy: "column key",
+			text:    "key,count,TS,x\na,5,1796130000,\n",
+			timed:   true, records: 5, layout: `csv with a header: key, count, time; not used: "x"`,
 		},
 		"CSV with two times": {
 			text:  "ts,key,timestamp\nfirst try,a,1796130000123\n",
@@ -214,7 +216,7 @@ func TestReadProfile(t *testing.T) {
 		if sum.Layout != row.layout {
 			t.Errorf("%s: layout %q, want %q", name, sum.Layout, row.layout)
 		}
-		if diff := cmp.Diff([]profile.Source{{Name: "x", Records: row.records}}, p.Sources); diff != "" {
+		if diff := cmp.Diff([]profile.Source{{Name: "x", Records: row.records, KeyedBy: row.keyedBy}}, p.Sources); diff != "" {
 			t.Errorf("%s: sources\n%s", name, diff)
 		}
 	}

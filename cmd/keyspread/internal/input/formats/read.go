@@ -21,6 +21,9 @@ import (
 
 // Options configures reading. The zero value detects the format and topic, and ignores times.
 type Options struct {
+	// Redacted keeps the header out of Input.KeyedBy, because that line may be a record.
+	Redacted bool
+
 	Format Format // empty means Auto
 	Times  Times  // what to keep of the times of the records
 	Stated Settings
@@ -132,6 +135,8 @@ type Input struct {
 	Topic    partition.Topic
 	Detected bool // the partitions of the keys identify the producer
 
+	// KeyedBy names the field or the template that is the key. It is empty if the input leaves no choice.
+	KeyedBy string
 	// Template has built the keys. It is nil if the key is the input's own, or simply one field.
 	Template *keytemplate.Template
 
@@ -184,10 +189,12 @@ func (in *collector) load(src *source, f format) (_ *Input, err error) {
 			e.format = f.name
 		}
 	}()
+	statedKey := in.Columns.Key
 	if err := in.run(src, f); err != nil {
 		return nil, err
 	}
 	input := &Input{Name: in.name, Format: f.name, Rows: in.rows, Scan: in.scan, Topic: in.Stated.Topic()}
+	input.KeyedBy = in.keyedBy(statedKey)
 	if in.derived != nil && in.derived.Field() == "" {
 		input.Template = in.derived.Template
 	}

@@ -14,6 +14,7 @@ import (
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/profile"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/partition"
 )
 
@@ -131,6 +132,36 @@ func (in *collector) settleKey(t table) {
 			in.derive(whole)
 		}
 	}
+}
+
+// keyedBy returns [Input.KeyedBy] after reading. The argument is Columns.Key before any column was inferred.
+func (in *collector) keyedBy(stated string) string {
+	name := in.Columns.Key
+	if in.Redacted {
+		name = stated
+	}
+	couldBeKey := func(column string) bool {
+		r, _ := in.Columns.role(column)
+		return r == unused || r == tenantRole
+	}
+	switch {
+	case in.derived != nil:
+		return cmp.Or(in.derived.Field(), in.derived.String())
+	case in.scan != nil:
+		return in.scan.KeyField
+	case in.sources != nil && !in.Redacted:
+		var saved []string
+		for _, source := range in.sources {
+			saved = append(saved, source.KeyedBy)
+		}
+		slices.Sort(saved)
+		return words.Join(" or ", slices.Compact(saved)...)
+	case columnNumber(name) > 0:
+		return "column " + name
+	case in.Columns.Key == "" && findName(in.fieldNames, keyColumn) >= 0 && slices.ContainsFunc(in.fieldNames, couldBeKey):
+		return "column " + keyColumn
+	}
+	return name
 }
 
 // findTimeField notes whether the key contains the time column.

@@ -71,6 +71,9 @@ func (in *collector) resolve(input *Input) error {
 	t.Findings = append(in.savedFindings(), t.Findings...)
 	// The profile is made before the keys are encoded. If the encoding then fails, a long scan can still be saved.
 	input.Profile = in.toProfile(t, f)
+	if in.sources == nil {
+		input.Profile.Sources[0].KeyedBy = input.KeyedBy
+	}
 	input.Detected = f.detected
 	if err := in.selectTopic(input, f); err != nil {
 		return err

@@ -35,6 +35,8 @@ type Source struct {
 	Records int64  `json:"records"`
 	Scan    *Scan  `json:"scan,omitempty"` // nil unless the input was a topic
 
+	// KeyedBy names the key of a file, if that had a choice of keys.
+	KeyedBy string `json:"keyedBy,omitempty"`
 	// Template has built the keys. It is empty for the input's own key, or for one field.
 	Template string `json:"template,omitempty"`
 	// KeyBucketMillis is the length of a time bucket in the keys, or 0; see [traffic.Traffic.KeyBucket].

@@ -12,6 +12,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench/metrics"
 	"github.com/keyspread/keyspread/bench/placement"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/partition/assignor"
 )
 
@@ -32,6 +33,8 @@ type Topic struct {
 	Client string  `json:"client"` // set only for simulated loads
 	Basis  string  `json:"basis"`  // simulated, measured, or assumed (equal loads)
 	Load   []int64 `json:"load"`   // indexed by partition
+
+	Premise words.Premise `json:"-"`
 }
 
 // A Group is the state of a consumer group after a rebalance. Random member IDs and the timing of joins

@@ -198,8 +198,25 @@ func loadAxis(by placement.Weight) reports.Axis {
 	return reports.CountAxis("record")
 }
 
-// Basis says whether the results are measured or simulated, and from how much input.
-func Basis(results []*placement.Balance) string {
+// Basis says whether the results are measured or simulated, from how much input, and for which period. The key is that of
+// [words.Premise].
+func Basis(results []*placement.Balance, key string) string {
+	return fmt.Sprintf("%s, %s.", Origin(results), words.Premise{Key: key, Load: Load(results)})
+}
+
+// Load says which period the results are for.
+func Load(results []*placement.Balance) words.Load {
+	switch {
+	case results[0].WorstBucket != nil:
+		return words.BusiestWindow
+	case slices.ContainsFunc(results, func(r *placement.Balance) bool { return r.BusiestWindow != nil }):
+		return words.WholeAndWindow
+	}
+	return words.Averaged
+}
+
+// Origin is the start of [Basis], without a full stop. It suits a chart, which shows no window.
+func Origin(results []*placement.Balance) string {
 	r := results[0]
 	input := words.RecordsRead(r.Records, r.Findings)
 	if r.By == placement.Bytes {
@@ -216,17 +233,17 @@ func Basis(results []*placement.Balance) string {
 	}
 	switch {
 	case r.Sampled() && len(measured) == len(results):
-		return "Estimated from a sample: " + units.Plural(r.Records, "record") + " in total."
+		return "Estimated from a sample: " + units.Plural(r.Records, "record") + " in total"
 	case r.Sampled():
-		return "Simulated placement of a sample: " + units.Plural(r.Records, "record") + " in total."
+		return "Simulated placement of a sample: " + units.Plural(r.Records, "record") + " in total"
 	case len(measured) == 0:
-		return "Simulated placement of " + input + "."
+		return "Simulated placement of " + input
 	case len(measured) < len(results):
-		return fmt.Sprintf("Measured for %s, otherwise simulated: %s.", words.List(measured, 4), input)
+		return fmt.Sprintf("Measured for %s, otherwise simulated: %s", words.List(measured, 4), input)
 	case !OneInput(results):
-		return "Measured."
+		return "Measured"
 	}
-	return "Measured: " + input + "."
+	return "Measured: " + input
 }
 
 // TopShare returns the share of the largest key that has a partition, or NaN if there is none.
@@ -322,7 +339,7 @@ func Chart(r *placement.Balance) *reports.Chart {
 		Name: "spread-" + Name(r) + WeightSuffix(r.By),
 		Title: fmt.Sprintf("The busiest of %s has %s the mean %s (%s)", units.Plural(r.Partitions, r.Unit),
 			units.FormatRatio(*r.Imbalance), loadName(r.By), r.Client),
-		Subtitle: words.Join(". ", r.Input, Basis([]*placement.Balance{r})),
+		Subtitle: words.Join(". ", r.Input, Origin([]*placement.Balance{r})) + ".",
 		X:        layout.Axis(r.Unit, units.KindCount),
 		Y:        loadAxis(r.By),
 		Bars:     []*reports.Bars{bars},

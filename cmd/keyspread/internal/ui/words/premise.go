@@ -1,0 +1,34 @@
+package words
+
+import "github.com/keyspread/keyspread/bench/units"
+
+// A Premise is what an answer has taken its input to be. The zero value is for an answer without an input.
+type Premise struct {
+	Key           string // a field or a template; empty if the input leaves no choice, or if the answer compares keys
+	Load          Load
+	WindowSeconds float64 // the length of a BusiestWindow, or 0 if the answer has no single length
+}
+
+// A Load says which period the figures of an answer are for.
+type Load string
+
+// An answer is Averaged if it uses no times, even though its input may have some.
+const (
+	Averaged       Load = "average without times"
+	BusiestWindow  Load = "busiest window"
+	WindowOfRow    Load = "busiest window per row"
+	WholeAndWindow Load = "whole period and busiest window"
+)
+
+// String returns a phrase such as "keyed by user, busiest window of 60 s", for the line that states an answer's basis.
+func (p Premise) String() string {
+	var key string
+	if p.Key != "" {
+		key = "keyed by " + p.Key
+	}
+	load := string(p.Load)
+	if p.WindowSeconds > 0 {
+		load += " of " + units.FormatSeconds(p.WindowSeconds)
+	}
+	return Join(", ", key, load)
+}

@@ -1,0 +1,75 @@
+package main
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"gotest.tools/v3/assert"
+	is "gotest.tools/v3/assert/cmp"
+
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/cmdtest"
+)
+
+func TestEveryAnswerStatesItsPremise(t *testing.T) {
+	trace := "time,shop,user\n"
+	for i := range 300 {
+		trace += fmt.Sprintf("%d,s%d,u%d\n", 1_772_323_200+i, i%7, i%31)
+	}
+	counts := "shop_id,events\n"
+	for i := range 30 {
+		counts += fmt.Sprintf("s%d,%d\n", i, 900/(i+1)/(i+1))
+	}
+	const contract = "topic: orders\nclient: java\npartitions: 2\n"
+	const scenario = "name: s\nconsumers: {service: {rate: 50/s}}\nworkload: {keys: 20, tenants: 2, rate: 5/s, duration: 20s, "
+	arguments := map[string][]string{
+		"TRACE":    {cmdtest.File(t, "trace.csv", trace)},
+		"COUNTS":   {cmdtest.File(t, "counts.csv", counts)},
+		"PLAIN":    {cmdtest.File(t, "plain.csv", "key,count\na,5\nb,1\n")},
+		"TENANTS":  {cmdtest.File(t, "tenants.csv", "key,tenant\na,x\nb,y\n")},
+		"SHARE":    {cmdtest.File(t, "share.yaml", contract+"maxKeyShare: 90%\n")},
+		"DISTINCT": {cmdtest.File(t, "distinct.yaml", contract+"minDistinctKeys: 2\n")},
+		"BURSTS":   {cmdtest.File(t, "bursts.yaml", scenario+"arrivals: bursts}\n")},
+		"RATES":    strings.Fields("-p 2 --rate 1/s --consumer-rate 5/s"),
+	}
+	for line, want := range map[string]string{
+		"plan keys=20,tenants=2 RATES":                                 "keyed by user, average without times",
+		"plan keys=20 RATES":                                           "average without times",
+		"plan COUNTS --rate 9/s --consumer-rate 1/s":                   "keyed by shop_id, average without times",
+		"plan COUNTS --rate 1/s":                                       "keyed by shop_id, average without times",
+		"plan TRACE --key shop RATES":                                  "keyed by shop, busiest window of 60 s",
+		"plan TRACE --key shop RATES --format markdown":                "keyed by shop, busiest window of 60 s",
+		"plan TRACE --key shop --columns time=- RATES":                 "keyed by shop, average without times",
+		"plan TRACE --key shop,user RATES":                             "busiest window",
+		"plan BURSTS":                                                  "keyed by user, busiest window",
+		"simulate BURSTS -s key-hash":                                  "keyed by user, busiest window",
+		"simulate BURSTS -s key-hash --sweep workload.key=user,tenant": "busiest window",
+		"simulate TRACE --key shop -s key-hash RATES":                  "keyed by shop, busiest window",
+		"simulate COUNTS -s key-hash RATES":                            "keyed by shop_id, average without times",
+		"spread PLAIN":                                                 "average without times",
+		"spread TENANTS":                                               "keyed by column key, average without times",
+		"spread COUNTS --redact":                                       "average without times",
+		"spread TRACE --key {shop}-{time/1m}":                          "keyed by {shop}-{time/1m}, busiest window",
+		"churn TRACE --key 3 -p 2 --to 4":                              "keyed by user, average without times",
+		"assign TRACE --key shop --consumers 2":                        "keyed by shop, average without times",
+		"check SHARE TRACE --key shop":                                 "keyed by shop, busiest window",
+		"check SHARE COUNTS":                                           "keyed by shop_id, average without times",
+		"check DISTINCT TRACE --key shop":                              "keyed by shop, average without times",
+	} {
+		var args []string
+		for word := range strings.FieldsSeq(line) {
+			if expanded, ok := arguments[word]; ok {
+				args = append(args, expanded...)
+			} else {
+				args = append(args, word)
+			}
+		}
+		var out, errs strings.Builder
+		shortened(rootCommand, fewestRecords).run(t.Context(), args, nil, &out, &errs)
+		_, basis, _ := strings.Cut(out.String(), "\nSimulated")
+		basis, _, _ = strings.Cut(basis, ".\n")
+		basis = strings.Join(strings.Fields(basis), " ")
+		assert.Check(t, is.Contains(basis, want), "%s\n%s", line, &errs)
+		assert.Check(t, strings.Count(basis, "keyed by") == strings.Count(want, "keyed by"), "%s: %s", line, basis)
+	}
+}
