@@ -1,6 +1,8 @@
 package plan
 
 import (
+	"slices"
+
 	"gonum.org/v1/gonum/floats"
 
 	"github.com/keyspread/keyspread/bench/finding"
@@ -59,28 +61,37 @@ func BusiestWindow(recorded *traffic.Traffic, topic partition.Topic, by placemen
 
 // A Peak is what the times of recorded traffic contribute to a plan.
 type Peak struct {
-	Imbalance float64 // of hashed keys in the busiest window, or over the whole period without usable times
-	Rate      float64 // the traffic's own in that window, per second and in the unit of the demand; 0 without usable times
+	Imbalances []float64 // by partition count, of hashed keys in the busiest window, or over the whole period without usable times
+	Rate       float64   // the traffic's own in that window, per second and in the unit of the demand; 0 without usable times
 }
 
-// PeakOf returns the peak in the windows that [Advise] uses for d, which needs no consumers. It fails beyond twice
-// [MaxPartitions], and for the traffic that Advise rejects.
-func PeakOf(recorded *traffic.Traffic, topic partition.Topic, d Demand) (peak Peak, err error) {
+// PeakOf returns the peak in the windows that [Advise] uses for d, which needs no consumers. The imbalances are for the
+// topic's partition count, and then for any others. It fails beyond twice [MaxPartitions], and for the traffic that
+// Advise rejects.
+func PeakOf(recorded *traffic.Traffic, topic partition.Topic, d Demand, others ...int) (peak Peak, err error) {
 	defer partition.Recover(&err)
-	source, _, err := newSource(recorded, topic, 0)
+	counts := append([]int{topic.Partitions}, others...)
+	source, _, err := newSource(recorded, topic.Resized(slices.Max(counts)), 0)
 	if err != nil {
-		return peak, err
+		return Peak{}, err
 	}
-	a, err := deployed(nil, topic.Partitions, source.Keys)
 	s := newSample(source, &d)
-	if err != nil || s.peak() == 0 {
-		return peak, err
-	}
+	amount := s.peak()
 	if s.timed() {
-		peak.Rate = s.peak() / float64(s.width) * 1e9
+		peak.Rate = amount / float64(s.width) * 1e9
+	}
+	peak.Imbalances = make([]float64, len(counts))
+	if amount == 0 {
+		return peak, nil
 	}
 	t := s.perWindow(source)
-	peak.Imbalance = t.imbalance(a, t.busiestPartition(a).amount)
+	for i, n := range counts {
+		a, err := deployed(nil, n, source.Keys)
+		if err != nil {
+			return Peak{}, err
+		}
+		peak.Imbalances[i] = t.imbalance(a, t.busiestPartition(a).amount)
+	}
 	return peak, nil
 }
 

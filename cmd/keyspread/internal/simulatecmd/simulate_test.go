@@ -167,7 +167,7 @@ func TestUsageErrors(t *testing.T) {
 		"cannot be read again":     func(o *Request) { o.Path = saved },
 		"give one INPUT":           func(o *Request) { o.SetsTraffic, o.Demand.AssumeEvenLoad = true, true },
 		"--consumer-rate":          func(o *Request) { o.SetsTraffic = true },
-		"needed in records":            func(o *Request) { o.Demand = plan.Demand{Rate: 1, By: placement.Bytes} },
+		"needed in records":        func(o *Request) { o.Demand = plan.Demand{Rate: 1, By: placement.Bytes} },
 		"a replay has no rate":     func(o *Request) { o.Source.Stdin, o.Demand.Rate = strings.NewReader(replay), 1 },
 		`"salty"`:                  func(o *Request) { o.Strategies = []string{"salty"} },
 	} {

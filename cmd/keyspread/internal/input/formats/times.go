@@ -183,7 +183,7 @@ type timeReading struct {
 	traffic *traffic.Traffic
 	span    int64 // in seconds
 
-	peaks []plan.Peak // today and on manyPartitions; see measure
+	peak plan.Peak // today and on manyPartitions; see measure
 }
 
 // longestSpan is the most that the times of a trusted column cover, in seconds. An export of traffic rarely has more than
@@ -265,7 +265,7 @@ func (in *collector) settleTime(t *traffic.Traffic) (*collector, *traffic.Traffi
 			if !r.doubtful && (best.doubtful || agree && r.busiest() > best.busiest()) {
 				best, r = r, best
 			}
-			others = append(others, r.traffic)
+			others = append(others, r.keysAndTimes())
 		}
 		rivals = append(rivals, candidate)
 	}
@@ -315,8 +315,8 @@ func (r *timeReading) conclude(rivals []timeCandidate, agree bool) {
 		r.reportTime(r.selector, r.timeColumns)
 	default:
 		timed := *r
-		timed.traffic = new(*t)
-		r.timeline, r.trace, r.peaks = nil, nil, nil
+		timed.traffic = r.keysAndTimes()
+		r.timeline, r.trace, r.peak = nil, nil, plan.Peak{}
 		t.Timeline, t.Trace, t.KeyBucket = nil, nil, r.keyBucket()
 		if isRival {
 			agree = agree && timed.agrees(r)
@@ -356,29 +356,25 @@ func (in *Input) OtherTimes(t *traffic.Traffic) (readings []*traffic.Traffic, qu
 	if t.Keys != in.otherTimes.keys {
 		return nil, question
 	}
-	for _, r := range in.otherTimes.readings {
-		readings = append(readings, &traffic.Traffic{Keys: r.Keys, Trace: r.Trace, Timeline: r.Timeline, KeyBucket: r.KeyBucket})
-	}
-	return readings, in.otherTimes.question
+	return in.otherTimes.readings, in.otherTimes.question
 }
 
 // agrees reports whether two readings are alike in what verdicts depend on.
 func (r *timeReading) agrees(other *timeReading) bool {
 	alike := func(a, b float64) bool { return math.Abs(a-b) <= tolerance*min(a, b) }
-	r.measure()
-	other.measure()
+	if r.measure() != nil || other.measure() != nil {
+		return false
+	}
 	// The times give the peak and mean rates, unless the user has stated the peak. A reading without times gives no rate,
 	// and so no wrong one.
 	givesRates := r.Rate == 0 && other.timeline != nil
-	return slices.EqualFunc(r.peaks, other.peaks, func(a, b plan.Peak) bool {
-		sameRates := alike(a.Rate, b.Rate) && alike(float64(r.span), float64(other.span))
-		return alike(a.Imbalance, b.Imbalance) && (sameRates || !givesRates)
-	})
+	sameRates := alike(r.peak.Rate, other.peak.Rate) && alike(float64(r.span), float64(other.span))
+	return slices.EqualFunc(r.peak.Imbalances, other.peak.Imbalances, alike) && (sameRates || !givesRates)
 }
 
 // busiest returns a number in proportion to the load of today's busiest partition, after measure.
 func (r *timeReading) busiest() float64 {
-	return r.peaks[0].Imbalance * cmp.Or(r.Rate, r.peaks[0].Rate)
+	return r.peak.Imbalances[0] * cmp.Or(r.Rate, r.peak.Rate)
 }
 
 // manyPartitions stands for the counts that a plan may choose. On so many, the burst of a key shows even if that key
@@ -386,24 +382,23 @@ func (r *timeReading) busiest() float64 {
 const manyPartitions = 100
 
 // measure asks the planner for the peak of a reading, once.
-func (r *timeReading) measure() {
-	if r.peaks != nil {
-		return
+func (r *timeReading) measure() (err error) {
+	if r.peak.Imbalances != nil {
+		return nil
 	}
-	t := &traffic.Traffic{Keys: r.traffic.Keys, Trace: r.traffic.Trace, Timeline: r.traffic.Timeline}
-	today := usualPartitions
+	topic := r.Stated.Topic()
+	topic.Partitions = usualPartitions
 	if len(r.Stated.Partitions) > 0 {
-		today = r.Stated.Partitions[0]
+		topic.Partitions = r.Stated.Partitions[0]
 	}
-	for _, n := range []int{today, manyPartitions} {
-		topic := r.Stated.Topic()
-		topic.Partitions = n
-		peak, err := plan.PeakOf(t, topic, r.Demand)
-		if err != nil {
-			peak.Imbalance = math.NaN() // NaN agrees with nothing.
-		}
-		r.peaks = append(r.peaks, peak)
-	}
+	r.peak, err = plan.PeakOf(r.keysAndTimes(), topic, r.Demand, manyPartitions)
+	return err
+}
+
+// keysAndTimes returns the traffic without its observed partitions, which are the same in every reading.
+func (r *timeReading) keysAndTimes() *traffic.Traffic {
+	t := r.traffic
+	return &traffic.Traffic{Keys: t.Keys, Trace: t.Trace, Timeline: t.Timeline, KeyBucket: t.KeyBucket}
 }
 
 // reportTime tells the user which column is the time, and which of the candidates are not.
