@@ -36,8 +36,9 @@ const (
 	// trace is instead too short for the daily peak, and has supplied that peak factor.
 	ShortTrace Code = "short-trace"
 	// HiddenBursts means that the traffic lacks the exact time of some records. Duration, if set, is the step of its
-	// times. Total, if set, is the number of records, of which Count have no usable time. Otherwise the traffic lists
-	// only hot keys per time window, and Count, if set, is a limit that some window has reached.
+	// times. Total, if set, is the number of records, of which Count have no usable time. That is a blocker if
+	// the other records show a burst. Otherwise the traffic lists only hot keys per time window, and Count, if set,
+	// is a limit that some window has reached.
 	//
 	// If Other is set, the finding is a blocker, and means that the time column of a table is in doubt. Other selects each
 	// column that may be the time, and Subject rules them out.

@@ -79,6 +79,9 @@ func (a *Advice) Apply(t *traffic.Traffic, topic partition.Topic) (_ *Load, err 
 	if p.recordedInTime() {
 		result.Start = p.startOf(p.worstWindow(alloc))
 		result.Window = time.Duration(p.width)
+	} else if p.source.gaps != nil {
+		result.Findings = append(result.Findings, p.source.gaps...)
+		result.Fits = result.Fits && !finding.Blocked(p.source.gaps)
 	} else if a.Window != nil && !p.timed() {
 		records, _ := p.source.Keys.Total()
 		untimed := finding.Finding{Code: finding.HiddenBursts, Count: records, Total: records}

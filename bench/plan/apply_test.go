@@ -197,6 +197,28 @@ func TestCoarseTimesHideBursts(t *testing.T) {
 	}
 }
 
+// With 2% of the times missing, only the average is left. That must not pass for traffic with a visible burst.
+func TestMissingTimesHideNoBurst(t *testing.T) {
+	calm := stream{"u", 500, 0, 600, 0.1, 1}
+	d := plan.Demand{Rate: 10, ConsumerRate: 100}
+	deployed := adviseTrace(t, d, 0, calm)
+	for blocked, streams := range map[bool][]stream{false: {calm}, true: {calm, {"hot", 1, 300, 360, 0.2, 1}}} {
+		recorded := trace(t, 0, streams...)
+		recorded.Trace = recorded.Trace[len(recorded.Trace)/50:]
+		advice, err := plan.Advise(t.Context(), recorded, java(t), d)
+		assert.NilError(t, err)
+		load, err := deployed.Apply(recorded, java(t))
+		assert.NilError(t, err)
+		_, _, doubts, err := plan.Bursts(recorded, java(t).Resized(4), nil, placement.Records)
+		assert.NilError(t, err)
+		compared, err := plan.Compare(recorded, java(t), d, 4)
+		assert.NilError(t, err)
+		for _, list := range [][]finding.Finding{compared.Gaps, advice.Findings, load.Findings, doubts} {
+			assert.Check(t, finding.Has(list, finding.HiddenBursts) && finding.Blocked(list) == blocked, "%v", list)
+		}
+	}
+}
+
 // For one minute, 3,000 keys of partition 2 double the traffic with one record each.
 func TestBurstOfManyKeys(t *testing.T) {
 	topic := java(t).Resized(4)

@@ -66,14 +66,17 @@ type Peak struct {
 }
 
 // PeakOf returns the peak in the windows that [Advise] uses for d, which needs no consumers. The imbalances are for the
-// topic's partition count, and then for any others. It fails beyond twice [MaxPartitions], and for the traffic that
-// Advise rejects.
+// topic's partition count, and then for any others. It fails beyond twice [MaxPartitions], for the traffic that Advise
+// rejects, and with a [finding.HiddenBursts] if missing times hide the peak.
 func PeakOf(recorded *traffic.Traffic, topic partition.Topic, d Demand, others ...int) (peak Peak, err error) {
 	defer partition.Recover(&err)
 	counts := append([]int{topic.Partitions}, others...)
 	source, _, err := newSource(recorded, topic.Resized(slices.Max(counts)), 0)
 	if err != nil {
 		return Peak{}, err
+	}
+	if finding.Blocked(source.gaps) {
+		return Peak{}, source.gaps[0]
 	}
 	s := newSample(source, &d)
 	amount := s.peak()
@@ -121,7 +124,7 @@ func inWindows(
 	}
 	s := newSample(source, &Demand{By: by})
 	if !s.timed() || s.peak() == 0 || topic.Partitions > len(partitionNumbers) {
-		return nil, nil, nil
+		return nil, source.gaps, nil
 	}
 	if f, hidden := s.hiddenPeak(int64(defaultWindow)); hidden {
 		doubts = append(doubts, f)

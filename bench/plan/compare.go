@@ -46,6 +46,9 @@ type Comparison struct {
 	Assignor     assignor.Assignor // that of the demand, or else the default of the consumers' library
 	KeysExpire   bool              // keys are used for a while and then never again, so that no strategy can list the hot ones
 	Windows
+
+	// Gaps is set if so many records lack a time that Traffic is only the average; see [finding.HiddenBursts].
+	Gaps []finding.Finding
 }
 
 // Windows selects the time windows of an input in which a strategy is simulated.
@@ -113,7 +116,7 @@ func (p *planner) compare(counts ...int) (*Comparison, error) {
 	t.Ordering = p.source.Ordering
 	p.addSizes(t)
 	c := &Comparison{
-		Traffic: t, Peak: p.peakOf(t), Assignor: p.demand.Assignor, KeysExpire: p.keysExpire(),
+		Traffic: t, Peak: p.peakOf(t), Assignor: p.demand.Assignor, KeysExpire: p.keysExpire(), Gaps: p.source.gaps,
 		Windows: Windows{OneWindow: p.bursty && !t.Replays() && t.Keys != nil, planner: p, traffic: t},
 	}
 	if !t.Replays() {

@@ -54,7 +54,8 @@ import (
 type source struct {
 	traffic.Traffic
 	partition.Topic
-	layoutToday allocation // where today's producers send the keys
+	layoutToday allocation        // where today's producers send the keys
+	gaps        []finding.Finding // set if the times were dropped, because too many records have none
 }
 
 // newSource draws the keys of synthetic traffic, and drops the times if they would give false peaks. It returns the
@@ -93,6 +94,12 @@ func newSource(t *traffic.Traffic, topic partition.Topic, peak time.Duration) (s
 	case untimed > total/negligibleOneIn && untimed < total:
 		unusable = fmt.Sprintf("%d of %d records have no time", untimed, total)
 		f := finding.Finding{Code: finding.HiddenBursts, Count: untimed, Total: total}
+		// The average would hide a burst that the other records are known to have.
+		known := newSample(s, &Demand{WindowSeconds: peak.Seconds()})
+		if len(known.bursts(known.totals())) > 0 {
+			f.Severity = finding.Blocker
+		}
+		s.gaps = []finding.Finding{f}
 		s.Findings = append(slices.Clone(s.Findings), f)
 	default:
 		return s, "", nil

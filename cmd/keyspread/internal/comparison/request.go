@@ -24,6 +24,7 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/formats"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 )
 
 // A Request says what to compare.
@@ -210,7 +211,10 @@ func (o *Request) readPeak(ctx context.Context) (*formats.Input, *plan.Compariso
 		return nil, nil, o.Explain(err)
 	}
 	spinner.Close()
-	o.Source.Findings = in.Traffic.FindingsOn(topic)
+	o.Source.Findings = finding.Merge(in.Traffic.FindingsOn(topic), c.Gaps)
+	if c.Gaps != nil {
+		o.Source.Premise.Load = words.Averaged
+	}
 	return in, c, nil
 }
 

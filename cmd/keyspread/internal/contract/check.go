@@ -71,7 +71,8 @@ func (c *Contract) Check(keys *partition.KeyTable, o Options) *Verdict {
 	v := newChecker(c, keys, o).check(keys != nil)
 	if o.Input != nil {
 		v.Premise = o.Premise
-		if !slices.ContainsFunc(v.Rules, RuleResult.usesWindows) {
+		gaps, _ := finding.Find(v.Findings, finding.HiddenBursts)
+		if gaps.Total > 0 || !slices.ContainsFunc(v.Rules, RuleResult.usesWindows) {
 			v.Premise.Load = words.Averaged
 		}
 	}

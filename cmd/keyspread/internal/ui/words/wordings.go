@@ -370,7 +370,7 @@ var wordings = Table{
 			"{{.}}{{else}}only the{{end}} hot keys per time window{{end}}, so it can {{if .Duration}}hide or " +
 			"exaggerate{{else}}hide{{end}} bursts. The real peak and latency may differ.{{end}}",
 		Advice: "{{if not .Other}}Use the topic itself, or a file with the exact time of each record{{if .Duration}}. If a few " +
-			"timestamps are far off, read a shorter period{{end}}.{{end}}",
+			"timestamps are far off, read a shorter period{{else if lt .Count .Total}}, or leave out the others{{end}}.{{end}}",
 		Remedies: []remedy.Remedy{
 			{Text: "{{with .Other}}choose the column that says when the records were sent, with {{.}}{{end}}", Flag: "columns"},
 			{Text: "{{with .Subject}}if there is none, use {{.}}{{end}}", Flag: "columns"},
