@@ -201,6 +201,9 @@ func (k *checker) check(sampled bool) *Verdict {
 		k.warnUnchecked()
 	}
 	k.settleCoverage()
+	if !slices.ContainsFunc(k.verdict.Rules, RuleResult.usesWindows) && k.traffic.KeyBucket == 0 { // No rule depends on the times.
+		k.verdict.Findings = without(k.verdict.Findings, finding.HiddenBursts)
+	}
 	k.verdict.withdrawIfBlocked()
 	return k.verdict
 }

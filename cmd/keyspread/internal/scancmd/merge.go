@@ -12,6 +12,7 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/profile"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/words"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/reports"
 )
@@ -62,6 +63,10 @@ func addUp(ctx context.Context, r *input.Reader, paths []string) (*profile.Profi
 		}
 		if err != nil {
 			return nil, err
+		}
+		// A profile has no columns, so the question about its time could never be answered.
+		if question, found := finding.Find(in.Findings, finding.HiddenBursts); found {
+			return nil, exit.Usagef("%s: %s", in.Name, words.Sentence(r.Flags, question))
 		}
 		if len(paths) > 1 && finding.Has(in.Traffic.Findings, finding.RelativeWeights) {
 			return nil, exit.Usagef("%s has rates or shares, which cannot be added to another input; export counts", in.Name)
