@@ -152,6 +152,10 @@ func (p *parquetReader) columns(root *parquet.Column) *ReadError {
 	if readErr != nil {
 		return readErr
 	}
+	// pandas gives the type NULL to a column without any value, as deleted_at often is.
+	if i := index[timeRole]; i >= 0 && root.Columns()[i].Type().String() == "NULL" {
+		index[timeRole] = -1
+	}
 	for _, r := range roleOrder {
 		positions := []int{index[r]}
 		if parts := p.in.Columns.keyParts(header); r == keyRole && parts != nil {

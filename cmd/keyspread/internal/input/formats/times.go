@@ -25,7 +25,7 @@ import (
 const (
 	yearFirst = `[12]\d{3}[-/.]\d\d?[-/.]\d\d?`
 	yearLast  = `(\d\d?[-/. ](\d\d?|\pL{3})|\pL{3,9} \d\d?,?)[-/. ](19|20)\d\d|\d\d?/\d\d?/\d\d`
-	andTime   = `[ T:,@]+\d\d?:\d\d\S*( \S+){0,2}` // Words such as PM and CET can follow.
+	andTime   = `[ T:,@]+\d\d?(:\d\d\S*( \S+){0,2})?` // Words such as PM and CET can follow.
 )
 
 var (
@@ -34,7 +34,10 @@ var (
 	unixTime = regexp.MustCompile(`^1[3-9]\d{8}(\d{3}){0,3}(\.\d+)?$`)
 	// anyDate matches a cell such as 03/01/2026, [01/Mar/2026:10:00:00] or Mar 1, 2026, as well as the dates that can be
 	// read. For the former, an error is better than ignoring their column.
-	anyDate = regexp.MustCompile(`^\[?(\pL{3},? )?((` + yearFirst + `|` + yearLast + `)(` + andTime + `)?|\pL{3} +\d\d?` + andTime + `)$`)
+	anyDate   = regexp.MustCompile(`^\[?(\pL{3},? )?((` + yearFirst + `|` + yearLast + `)(` + andTime + `)?|\pL{3} +\d\d?` + andTime + `)$`)
+	onlyDate  = regexp.MustCompile(`^(` + yearFirst + `|` + yearLast + `)$`)
+	yearPart  = regexp.MustCompile(`\b(19|20)\d\d\b`)
+	clockPart = regexp.MustCompile(`\d:\d\d:\d\d`)
 
 	// These match a word in snake case or camel case, as in created_at, eventTime and orderID.
 	timeWord = regexp.MustCompile(`(?i:time|stamp|epoch|(^|\PL)(t|ts|at|date|when|created|updated|sent|received)($|\PL))|\p{Ll}(At|Ts|Date)`)
@@ -44,7 +47,7 @@ var (
 func looksLikeTime(cell string) bool {
 	cell = strings.TrimSpace(cell)
 	_, isCompact := parseCompactDate([]byte(cell))
-	return isCompact && len(cell) >= len(compactDate) || unixTime.MatchString(cell) || anyDate.MatchString(cell)
+	return isCompact && len(cell) > len("20060102") || unixTime.MatchString(cell) || anyDate.MatchString(cell)
 }
 
 // hasTimes reports whether a column has values like times, other than numbers that are named as an ID or a count.
@@ -66,17 +69,30 @@ func (t table) hasClearTimes(column int) bool {
 	})
 }
 
-// advances reports whether a column is named like a time, and has numbers in ascending order. The seconds since the
-// start of a trace are such a column, whereas response_time is not.
-func (t table) advances(column int) bool {
+// mayBeTime reports whether a column could say when each row was sent, even if its values cannot be read.
+func (t table) mayBeTime(column int) bool {
 	cells := t.values(column)
-	byValue := func(a, b string) int {
-		x, _, _ := parseWeight(a)
-		y, _, _ := parseWeight(b)
-		return cmp.Or(cmp.Compare(x, y), cmp.Compare(a, b)) // The time of day 10:00:07 is ordered as text.
+	if t.mostCells(column, looksLikeTime) {
+		// Dates of birth spread over decades. A lower limit would rule out long histories of daily counts.
+		const mostYears = 10
+		years := map[string]bool{}
+		for _, cell := range cells {
+			years[yearPart.FindString(cell)] = true
+		}
+		return len(years) <= mostYears || !t.hasDates(column)
 	}
-	return timeWord.MatchString(t.first()[column]) && len(cells) >= minRows && distinct(cells) > 1 &&
-		strings.ContainsAny(cells[0], "0123456789") && slices.IsSortedFunc(cells, byValue)
+	// Other values need the support of a name. The seconds since the start of a trace are in order, unlike a response_time.
+	// There may be no value yet, because ORDER BY puts the nulls first.
+	if !timeWord.MatchString(t.first()[column]) {
+		return false
+	}
+	var numbers []float64
+	for _, cell := range cells {
+		x, _, _ := parseWeight(cell)
+		numbers = append(numbers, x)
+	}
+	advances := len(numbers) >= minRows && slices.IsSorted(numbers) && numbers[0] < numbers[len(numbers)-1]
+	return advances || len(cells) == 0 || t.mostCells(column, clockPart.MatchString)
 }
 
 // A timeCandidate is a column that may say when each row was sent.
@@ -96,16 +112,18 @@ func (t table) timeCandidates(r reading, selector func(column int) string) (list
 		role, _ := r.role(name)
 		inKey := t.isKeyField(r.Columns, i)
 		isTaken := role != unused || slices.Contains(r.countParts(header), i) || inKey && !t.hasClearTimes(i)
-		if isTaken || findName(header, name) != i || !t.mostCells(i, looksLikeTime) && !t.advances(i) {
+		if isTaken || findName(header, name) != i || !t.mayBeTime(i) {
 			continue
 		}
 		c := timeCandidate{selector: selector(i), dates: t.hasDates(i)}
 		// Counts belong to periods, and records to moments. So last_seen in a table of counts and delivery_date in a trace
 		// are more likely to describe the key.
 		fits := hasCounts && t.isBucket(i) || !hasCounts && !c.dates
-		// Every record has a time, but only some have a cancelled_at.
-		isSparse := !t.mostRows(func(row []string) bool { return i < len(row) && !isEmptyCell(row[i]) })
-		c.doubtful = !fits || isSparse || !t.hasClearTimes(i)
+		// Every record has a time, but few have a cancelled_at. Nulls at the start may only be sorted there.
+		cells := t.column(i)[1:]
+		first := slices.IndexFunc(cells, func(cell string) bool { return !isEmptyCell(cell) })
+		isSparse := first < 0 || 2*len(t.values(i)) < len(cells)-first
+		c.doubtful = !fits || !t.hasClearTimes(i)
 		c.minor = c.dates || isSparse || inKey || idWord.MatchString(name)
 		list = append(list, c)
 	}
@@ -126,7 +144,7 @@ func (t table) hasDates(column int) bool {
 	varies := distinct(t.values(column)) > 1
 	return t.mostCells(column, func(cell string) bool {
 		at, _ := parseTime([]byte(cell))
-		return anyDate.MatchString(cell) && !strings.Contains(cell, ":") || varies && at.known && at.second%secondsPerDay == 0
+		return onlyDate.MatchString(cell) || varies && at.known && at.second%secondsPerDay == 0
 	})
 }
 
@@ -198,15 +216,25 @@ func (in *collector) judgeTime(t *traffic.Traffic) (_ *timeReading, possible boo
 	if t.Timeline == nil {
 		return r, false
 	}
-	r.span = centralSpan(t.Timeline)
+	var timed int64
+	r.span, timed = centralSpan(t.Timeline)
+	hasGaps := !in.counts.negligible(in.counts.records - timed)
+	// Nothing but traffic is counted by the hour or the minute, for however long.
+	isSeries := in.counts.present && in.period() > 0 && !r.dates
+	isLong := r.span > longestSpan && !isSeries
 	// A key that contains the time has one time by its nature.
 	isInKey := in.derived != nil && in.derived.timeField >= 0 || in.needsTimes()
-	describesKey := !in.keyTimes.varies && !isInKey || in.counts.present && in.hasRowPerKey(t.Keys)
+	describesKey := !in.keyTimes.varies && !isInKey || in.hasOnlyTotals(t.Keys)
 	// In a trace, the lines of one order can really share a moment, so the column is then only in doubt.
-	r.doubtful = r.doubtful || r.span > longestSpan || describesKey && !in.hasRowPerKey(t.Keys)
+	r.doubtful = r.doubtful || hasGaps || isLong || describesKey && !in.hasRowPerKey(t.Keys)
 	isConstant := len(t.Timeline.Records) == 1 && (t.Trace == nil || t.Trace[0].Time == t.Trace[len(t.Trace)-1].Time)
 	isNoTime := isConstant || describesKey && (in.counts.present || r.dates)
 	return r, !isNoTime || in.needsTimes()
+}
+
+// hasOnlyTotals reports whether a table has one count for each key, so that any time in it describes the key.
+func (in *collector) hasOnlyTotals(keys *partition.KeyTable) bool {
+	return in.counts.present && in.hasRowPerKey(keys)
 }
 
 // needsTimes reports whether the table has no reading without times.
@@ -214,9 +242,9 @@ func (in *collector) needsTimes() bool {
 	return in.Times == Replay || in.unlisted > 0 || in.derived != nil && in.derived.Bucket() > 0
 }
 
-// centralSpan returns the seconds that a timeline covers without the stray records at its ends.
-func centralSpan(t *traffic.Timeline) (seconds int64) {
-	var total, before int64
+// centralSpan returns the seconds that a timeline covers without the stray records at its ends, and all its records.
+func centralSpan(t *traffic.Timeline) (seconds, total int64) {
+	var before int64
 	for _, records := range t.Records {
 		total += records
 	}
@@ -227,7 +255,7 @@ func centralSpan(t *traffic.Timeline) (seconds int64) {
 		}
 		before += records
 	}
-	return seconds
+	return seconds, total
 }
 
 // settleTime compares the readings of a table, of which in has made the first. It returns the reading that gives the
@@ -245,7 +273,8 @@ func (in *collector) settleTime(t *traffic.Traffic) (*collector, *traffic.Traffi
 	agree := true
 	for i := 1; i < len(in.timeColumns); i++ {
 		candidate := in.timeColumns[i]
-		if candidate.minor && rivals != nil && !best.doubtful && !best.minor {
+		isOutranked := candidate.minor && rivals != nil && !best.doubtful && !best.minor
+		if isOutranked || in.hasOnlyTotals(t.Keys) && !in.needsTimes() {
 			break
 		}
 		var r *timeReading

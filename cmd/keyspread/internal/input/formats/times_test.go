@@ -70,6 +70,7 @@ func TestTimeColumns(t *testing.T) {
 	signUp := func(_, key int) any { return text(-50_001*key, 0) }
 	constant := func(int, int) any { return text(9000, 0) }
 	rare := func(row, _ int) any { return map[bool]any{true: shuffled(row, 0), false: "NULL"}[row%7 == 0] }
+	nullsFirst := func(row, _ int) any { return map[bool]any{true: "", false: text(row, 0)}[row < 100] }
 	seconds := func(row, _ int) any { return float64(row) / 2 }
 	small := func(row, _ int) any { return 1 + row%7 }
 	const sent, burst, steady = "2026-03-01 10:00:00", true, false
@@ -104,7 +105,12 @@ func TestTimeColumns(t *testing.T) {
 		{"response_time", burst, []filler{small}, "none", ""},
 		{"birth_date", burst, []filler{birth}, "none", ""},
 		{"birth_date,count", steady, []filler{birth, small}, "none", ""},
-		{"birth_date,count", steady, []filler{buyersBirth, small}, "none", "not used"},
+		{"birth_date,count", steady, []filler{buyersBirth, small}, "none", ""},
+		{"dob", burst, []filler{func(row, _ int) any { return fmt.Sprint("03/31/", 1950+row%49) }}, "none", ""},
+		{"due,count", steady, []filler{func(row, _ int) any { return text(row%49*4*86400, 0).(string)[:10] }, small}, "none", "not used"},
+		{"hour,count", steady, []filler{func(row, _ int) any { return in("2006-01-02 15")(row/20*50*7200, 0) }, small}, sent, "hour"},
+		{"deleted_at", burst, []filler{func(int, int) any { return "" }}, "none", ""},
+		{"created_at,paid_at", burst, []filler{nullsFirst, shuffled}, "time=created_at or time=paid_at or time=-?", "paid_at"},
 		{"birth_date,minute,count", burst, []filler{birth, minute, small}, sent, `using the column "minute"`},
 
 		{"created_at", burst, []filler{in("01/02/2006")}, `x:2:4: time "03/01/2026": not a time; ` + timeFix +
@@ -138,6 +144,11 @@ func TestTimeColumns(t *testing.T) {
 	assert.Check(t, err == nil && finding.Blocked(piped.Traffic.Findings))
 	got, _ = timeOf(shopRows("invoice", steady, id), Options{Times: Replay})
 	assert.Equal(t, got, "time=invoice or ?")
+
+	for _, layout := range []string{time.TimeOnly, "2006010215", "{$date:2006-01-02T15:04:05Z}"} {
+		got, _ = timeOf(shopRows("event_time", burst, func(row, _ int) any { return in(layout)(-row, 0) }), Options{})
+		assert.Check(t, strings.HasSuffix(got, "use --columns time=-"), "%s: %s", layout, got)
+	}
 
 	omitted := `{"key":"a"}` + "\n" + manyLines(200, func(row int) string { return fmt.Sprintf(`{"key":"b","at":%d}`, millis(row, 0)) })
 	got, _ = timeOf(omitted, Options{})

@@ -221,7 +221,7 @@ func nanos(fraction []byte) (n int32) {
 
 // parseDate parses RFC 3339 and the variants that exports use: a space instead of the T in SQL and pandas, the suffix
 // UTC in BigQuery, an offset such as +00 in PostgreSQL and DuckDB, a space before the offset in Snowflake and Ruby, and
-// the days and minutes of grouped tables. The zone defaults to UTC. Forms such as 03/01/2026 are left out, because the
+// the days, hours and minutes of grouped tables. The zone defaults to UTC. Forms such as 03/01/2026 are left out, because the
 // order of day and month is unknown, and so are zones such as CST, which have several meanings.
 func parseDate(text []byte) (timestamp, error) {
 	const dateEnd = len(time.DateOnly)
@@ -237,9 +237,9 @@ func parseDate(text []byte) (timestamp, error) {
 	full = append(full, 'T')
 	full = append(full, clock...)
 	if len(clock) == 0 {
-		full = append(full, "00:00"...)
+		full = append(full, "00"...)
 	}
-	if len(clock) <= len("15:04") {
+	for range 2 - bytes.Count(clock, []byte(":")) {
 		full = append(full, ":00"...)
 	}
 	full = appendZone(full, bytes.TrimPrefix(zone, []byte(" ")))
