@@ -457,6 +457,9 @@ func (c Columns) guess(header []string, r role) string {
 	if i := c.find(header, r); name == "" && i >= 0 {
 		name = header[i] // Fall back to the standard name.
 	}
+	if name == "" && r == keyRole && c.Tenant == "" && c.has(header, tenantRole) {
+		name = tenantColumn
+	}
 	return cmp.Or(name, "NAME")
 }
 
@@ -486,12 +489,13 @@ func (c Columns) hasRole(header []string, column int) bool {
 func (c Columns) likely(header []string, r role) string {
 	// The guess only goes into the suggested fix of an error, so a wrong guess cannot change an answer. The tests are
 	// in order of confidence.
+	isMeasure := func(name string) bool { return looksLikeCount(name) || hasWord(name, proportionWords) }
 	fits := map[role][]func(name string) bool{
 		keyRole: {
 			func(name string) bool { return strings.HasSuffix(name, "key") },
 			func(name string) bool { return strings.HasSuffix(name, "id") },
-			func(name string) bool { return meaningOf(name) == unknown && !looksLikeCount(name) },
-			func(name string) bool { return !looksLikeCount(name) && !strings.Contains(name, "offset") },
+			func(name string) bool { return meaningOf(name) == unknown && !isMeasure(name) },
+			func(name string) bool { return !isMeasure(name) && !strings.Contains(name, "offset") },
 		},
 		countRole:     {looksLikeCount},
 		partitionRole: {func(name string) bool { return strings.Contains(name, "part") }},

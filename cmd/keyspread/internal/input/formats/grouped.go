@@ -56,6 +56,7 @@ var (
 	// again. Doubting all such columns would block most ordinary traces.
 	attributeWords = strings.Fields(`id offset partition index unnamed seq sequence version status code type age price
 		amount cost size bytes length latency duration ms lat lon zip port year month week day hour minute time timestamp ts`)
+	sizeWords       = strings.Fields("bits bytes kb mb gb kib mib gib")
 	aggregateWords  = strings.Fields("count cnt sum total per")
 	proportionWords = strings.Fields("per rate share pct percent avg mean")
 )
@@ -161,7 +162,8 @@ func (t table) read(c Columns) reading {
 	if countParts == nil {
 		r.scale = scaleFor(t.column(count)[1:], isProportion)
 		r.shares = t.shareColumn(count, r.scale)
-		r.areRates = r.scale > 0 && (hasUnit || perSecondName.MatchString(strings.Join(wordsOf(name), "")))
+		isPerTime := hasUnit || perSecondName.MatchString(strings.Join(wordsOf(name), ""))
+		r.areRates = r.scale > 0 && isPerTime && !hasWord(name, sizeWords) // The column mb_per_s gives only proportions.
 	} else { // A sum of rates or shares over several periods gives only proportions.
 		var cells []string
 		for _, column := range countParts {

@@ -141,6 +141,17 @@ func TestTracesHaveNoCounts(t *testing.T) {
 	}
 }
 
+func TestByteRatesAreNoRecordRates(t *testing.T) {
+	for name, rate := range map[string]float64{"writes_per_s": 8, "mb_per_s": 0} {
+		text := "tenant," + name + "\na,6.5\nb,1.5\n"
+		_, err := Load(strings.NewReader(text), "x.csv", Options{})
+		assert.ErrorContains(t, err, "--key tenant")
+		in, err := Load(strings.NewReader(text), "x.csv", Options{Columns: Columns{Key: "tenant", Count: name}})
+		assert.NilError(t, err)
+		assert.Equal(t, in.Traffic.Rate, rate)
+	}
+}
+
 func TestOtherKeys(t *testing.T) {
 	const minutes = "time,key,count\n2026-01-05 10:00,k0,30\n" +
 		"2026-01-05 10:00,(other keys),50\n2026-01-05 10:01,(other keys),20\n"
