@@ -73,13 +73,17 @@ func (t *Topic) find(f Filter, eligible func(journal.Record) bool) (found []*let
 	}), nil
 }
 
+// decideUnknown is the way out for an unsafe record. It names the commands, because no command has both flags.
+const decideUnknown = "ask the receiver, and give the ID to keyspread redrive archive --settled if the record was applied, " +
+	"or else to keyspread redrive run --not-applied"
+
 // nextSteps returns the remedies for a record in the wrong state.
 func nextSteps(r journal.Record) []remedy.Remedy {
 	switch {
 	case r.AwaitsApproval(), r.Reopenable():
 		return []remedy.Remedy{{Text: "approve it by its ID first"}}
 	case r.InDoubt():
-		return []remedy.Remedy{{Text: "archive it"}, {Text: "run it with --not-applied", Flag: "not-applied", Or: true}}
+		return []remedy.Remedy{{Text: decideUnknown}}
 	case r.Approved():
 		return []remedy.Remedy{{Text: "run it with --execute first, and without --not-applied", Flag: "execute"}}
 	}

@@ -427,3 +427,15 @@ func TestSlowLeak(t *testing.T) {
 		})
 	}
 }
+
+func unknownClass(_ *kgo.Record, l *headers.Letter) { l.Class = deadletter.UnknownOutcome }
+
+func TestApprovalOfAnUnsafeRecordNamesBothDecisions(t *testing.T) {
+	f := newFixture(t)
+	f.fail("p", unknownClass)
+	f.approveAll()
+	assert.Equal(t, f.states(f.run()), "unsafe")
+	_, err := f.approve(redrivecmd.Filter{IDs: []string{id(0)}})
+	assert.ErrorContains(t, err, "archive --settled")
+	assert.ErrorContains(t, err, "run --not-applied")
+}
