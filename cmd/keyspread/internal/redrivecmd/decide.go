@@ -7,6 +7,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench/consumer/deadletter"
 	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/redrivecmd/journal"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/exit"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/remedy"
@@ -194,9 +195,15 @@ func (t *Topic) ApproveBy(p *journal.Policy) (*Result, error) {
 
 // Archive archives the quarantined, approved and unsafe records that match f, so that they are never replayed.
 // The consumer still handles their IDs; see [Topic.Settle]. The journal records the person and the reason, which are
-// both required.
+// both required. Archive changes nothing if f has no IDs and matches a record whose outcome is unknown.
 func (t *Topic) Archive(f Filter, by, reason string) (*Result, error) {
 	found, err := t.find(f, journal.Record.Unresolved)
+	unknown := slices.DeleteFunc(slices.Clone(found), func(l *letter) bool { return !l.inDoubt && !t.state(l.id).InDoubt() })
+	if len(unknown) > 0 && len(f.IDs) == 0 {
+		return nil, exit.Usagef("the selection has %s with an unknown outcome, such as %q, which can be archived only by ID; "+
+			"decide each as keyspread guide replay shows, or select other records with --class",
+			units.Plural(len(unknown), "record"), unknown[0].id)
+	}
 	if err == nil {
 		err = t.queue.Archive(idsOf(found), journal.Refused, by, reason, t.Now())
 	}

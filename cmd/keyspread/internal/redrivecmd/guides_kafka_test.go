@@ -7,6 +7,7 @@ import (
 	"context"
 	"encoding/csv"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"maps"
@@ -204,7 +205,7 @@ func (r *reader) consume(
 ) (stop func()) {
 	return startConsumer(r, r.cluster.Addr, consumer.Config{
 		Group: r.group, Topics: []string{r.topic}, DeadLetterTopic: r.topic + ".dlt",
-		Classifier: deadletter.Classifier{{Err: errBank, Class: deadletter.DependencyDown}},
+		Classifier: deadletter.Classifier{{Err: errBank, Class: deadletter.DependencyDown}, {Err: errCard, Class: deadletter.Rejected}},
 		Handler: handler(store, func(_ context.Context, record consumer.Record) error {
 			name, _, _ := strings.Cut(string(record.DedupKey), "-")
 			if errs[name] == nil {
@@ -215,7 +216,10 @@ func (r *reader) consume(
 	})
 }
 
-var errRejected = consumer.Permanent(consumer.NotApplied(errBank))
+var (
+	errRejected = consumer.Permanent(consumer.NotApplied(errBank))
+	errCard     = consumer.Permanent(consumer.NotApplied(errors.New("the card was declined")))
+)
 
 const archiveAll = "keyspread redrive archive kafka://localhost:9092/payments.dlt --journal dlt.journal " +
 	"--all --reason fraud --execute"
@@ -257,9 +261,11 @@ func testBadRelease(r *reader) {
 	store := r.open(postgresStore)
 	before := slices.Concat(r.pay(0, "a", 5), r.pay(1, "b", 5), r.pay(2, "stuck", 1), r.pay(2, "c", 5))
 	r.pay(2, "fraud", 1)
-	stop := r.consume(store, exactlyOnce, map[string]error{"stuck": errFrozen, "fraud": errRejected})
+	stop := r.consume(store, exactlyOnce, map[string]error{"stuck": errFrozen, "fraud": errRejected, "earlier": errCard})
 	r.awaitGroup(1)
 	r.paste(0, archiveAll)
+	r.pay(1, "earlier", 1) // The later consumers would book this payment if it were replayed.
+	r.awaitGroup(1)
 	stop()
 
 	released := []string{"2026-01-05T12:00:00.000Z", time.Now().UTC().Format("2006-01-02T15:04:05.000Z")}
@@ -267,35 +273,36 @@ func testBadRelease(r *reader) {
 	booked := r.pay(0, "booked", 5)
 	r.pay(0, "declined", 1)
 	stop = r.consume(store, exactlyOnce, map[string]error{
-		"stuck": errFrozen, "skipped": consumer.ErrSkip, "rejected": errRejected, "declined": errRejected,
+		"stuck": errFrozen, "skipped": consumer.ErrSkip, "rejected": errRejected, "declined": errCard,
 	})
 	r.awaitGroup(1)
 	stop()
 
-	steps := r.commands("repair", "Repair a bad release", 12)
+	steps := r.commands("repair", "Repair a bad release", 13)
 	offsets := func(table string) (byPartition [3]int) {
 		for _, row := range regexp.MustCompile(r.topic+` +(\d) +(\d+)`).FindAllStringSubmatch(table, -1) {
 			byPartition[row[1][0]-'0'], _ = strconv.Atoi(row[2])
 		}
 		return byPartition
 	}
-	assert.Equal(r, offsets(r.paste(0, steps[0])), [3]int{36, 30, 0})
-	assert.Equal(r, offsets(r.paste(0, steps[1], released...)), [3]int{5, 5, 7}, "only partition 2 is behind")
+	assert.Equal(r, offsets(r.paste(0, steps[0])), [3]int{36, 31, 0})
+	assert.Equal(r, offsets(r.paste(0, steps[1], released...)), [3]int{5, 6, 7}, "only partition 2 is behind")
 	r.says(r.paste(3, steps[2]), r.topic+"/2/0 has waited for")
 	r.says(r.paste(0, steps[3]), "fraud-0")
 	for _, step := range steps[4:7] {
 		r.paste(0, step, released...)
 	}
-	r.consume(store, exactlyOnce, map[string]error{"declined": errRejected})
+	r.consume(store, exactlyOnce, map[string]error{"declined": errCard})
 	r.awaitGroup(0)
 	r.expect(before, lost, booked)
 
-	r.says(r.paste(0, steps[7]), "Approved 52 records") // The declined payment has failed twice.
+	r.says(r.paste(0, steps[7], released...), "Approved 52 records") // The declined payment has failed twice.
 	r.says(r.paste(0, steps[8]), "50 already done")
 	r.awaitGroup(0)
-	r.says(r.paste(0, steps[9]), "has 2 unresolved records")
-	r.paste(0, steps[10])
-	r.says(r.paste(0, steps[11]), "has 0 unresolved records")
+	r.says(r.paste(0, steps[9]), "has 3 unresolved records")
+	r.says(r.paste(0, steps[10]), "Dry run: 3 records")
+	r.paste(0, steps[11])
+	r.says(r.paste(0, steps[12]), "has 0 unresolved records")
 	r.expect(before, lost, booked)
 }
 
@@ -445,6 +452,7 @@ func testCharges(r *reader) {
 	dropped := r.pay(0, "dropped", 5)
 	busy := slices.Concat(r.pay(1, "busy-b", 7), r.pay(2, "busy-c", 8))
 	r.awaitGroup(0)
+	r.paste(2, archiveAll, "dlt.journal", "charges.journal")
 	r.paste(0, steps[0])
 	r.says(r.paste(3, steps[1]), "20 records unsafe")
 	status := r.paste(0, steps[2], " --format csv", "")

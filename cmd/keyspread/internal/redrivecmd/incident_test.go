@@ -439,3 +439,18 @@ func TestApprovalOfAnUnsafeRecordNamesBothDecisions(t *testing.T) {
 	assert.ErrorContains(t, err, "archive --settled")
 	assert.ErrorContains(t, err, "run --not-applied")
 }
+
+func TestUnknownOutcomeIsArchivedOnlyByID(t *testing.T) {
+	f := newFixture(t)
+	f.fail("older than the TTL", func(r *kgo.Record, _ *headers.Letter) { r.Timestamp = time.Now().Add(-48 * time.Hour) })
+	f.approveAll()
+	assert.Equal(t, f.states(f.run()), "unsafe")
+	f.fail("quarantined", unknownClass)
+	f.fail("declined")
+	for offset := range 2 {
+		_, err := f.archive()
+		assert.ErrorContains(t, err, id(offset))
+		assert.Equal(t, f.states(f.archive(id(offset))), "refused")
+	}
+	assert.Equal(t, f.states(f.archive()), "refused")
+}
