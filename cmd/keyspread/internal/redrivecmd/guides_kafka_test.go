@@ -63,6 +63,7 @@ func TestKafkaGuides(t *testing.T) {
 	programs.Go(func() { run("charges", "charger", testCharges) })
 	programs.Go(func() { run("emails", "mailer", testMailer) })
 	run("guide-replay", "guide-replay", testReplay)
+	run("guide-correction", "guide-correction", testCorrection)
 	run("guide-release", "guide-release", testBadRelease)
 	run("guide-waiting-postgres", "guide-waiting-postgres", func(r *reader) {
 		r.store = servertest.Postgres(r)
@@ -304,6 +305,38 @@ func testBadRelease(r *reader) {
 	r.paste(0, steps[11])
 	r.says(r.paste(0, steps[12]), "has 0 unresolved records")
 	r.expect(before, lost, booked)
+}
+
+// A payment has an unknown outcome, and its correction arrives while the consumer is stopped.
+func testCorrection(r *reader) {
+	store := r.open(postgresStore)
+	consume := func(answer error) {
+		stop := startConsumer(r, r.cluster.Addr, consumer.Config{
+			Group: r.group, Topics: []string{r.topic}, DeadLetterTopic: r.topic + ".dlt",
+			Handler: consumer.AtMostOnce(store, func(_ context.Context, record consumer.Record) error {
+				if answer == nil {
+					r.apply(string(record.Value))
+				}
+				return answer
+			}),
+		})
+		r.awaitGroup(0)
+		stop()
+	}
+	steps := r.commands("replay", "Decide an unknown outcome", 5)
+	decide := func(code int, offset string) string {
+		r.paste(0, steps[0], "charges", r.topic)
+		r.paste(3, steps[1], "charges", r.topic)
+		return r.paste(code, steps[4], "charges", r.topic, "/0/5", "/0/"+offset)
+	}
+	r.produce(0, "v", 1, `"cents":25000`)
+	consume(errBank)
+	r.produce(0, "v", 1, `"cents":250`)
+	r.says(decide(3, "0"), "1 record blocked")
+	consume(nil)
+	decide(0, "1")
+	consume(nil)
+	r.expect([]string{`{"id":"v-0","cents":250}`})
 }
 
 // The incident of the demo happens on a real broker.

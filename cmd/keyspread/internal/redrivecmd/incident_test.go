@@ -454,3 +454,30 @@ func TestUnknownOutcomeIsArchivedOnlyByID(t *testing.T) {
 	}
 	assert.Equal(t, f.states(f.archive()), "refused")
 }
+
+func TestDecisionWaitsForAnUnconsumedCorrection(t *testing.T) {
+	const original, correction, another = `{"id":"p","cents":25000}`, `{"id":"p","cents":250}`, `{"id":"q","cents":250}`
+	for name, row := range map[string]struct{ topic, key, value, field, want string }{
+		"correction":                      {source, "account", correction, "", "blocked"},
+		"dead-lettered during the run":    {dlt, "account", correction, "", "blocked"},
+		"correction of the account":       {source, "other", correction, "value:id", "blocked"},
+		"misspelled field":                {source, "account", correction, "value:ID", "blocked"},
+		"duplicate":                       {source, "account", original, "", "replayed"},
+		"another account":                 {source, "other", another, "", "replayed"},
+		"another payment of this account": {source, "account", another, "value:id", "replayed"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			f := newFixture(t)
+			f.fail("p", unknownClass, value(original))
+			topic := f.inMemory(newQueue(t, journal.IdempotencyFirst))
+			f.replay(topic, redrivecmd.Filter{})
+			later := time.Now().Add(time.Second)
+			f.produce(&kgo.Record{Topic: row.topic, Key: []byte(row.key), Value: []byte(row.value), Timestamp: later})
+			if row.field != "" {
+				f.selectKey(row.field)
+			}
+			f.options.NotApplied = &journal.Decision{By: "operator", Reason: "no charge"}
+			assert.Equal(t, f.states(topic.Run(t.Context(), f.options)), row.want)
+		})
+	}
+}

@@ -6,6 +6,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"hash/crc32"
 	"slices"
 	"time"
 
@@ -70,7 +71,7 @@ func (r *run) prepare(ctx context.Context, letters []*letter) error {
 	if err := r.compareKeys(ctx, consumer); err != nil {
 		return err
 	}
-	return r.findDuplicates(ctx, consumer)
+	return r.findDuplicates(ctx, consumer, letters)
 }
 
 // compareKeys tries [RunOptions.Key] on dead letters whose headers have the consumer's dedup key. If the keys differ,
@@ -206,17 +207,14 @@ func (r *run) maybeOurs(replay *kgo.Record, id string) bool {
 }
 
 // findDuplicates remembers the dead letters whose fate matters to others of the same effect.
-func (r *run) findDuplicates(ctx context.Context, consumer *writer) (err error) {
+func (r *run) findDuplicates(ctx context.Context, consumer *writer, letters []*letter) error {
 	r.maybeApplied = map[digest]*letter{}
 	r.waiting = map[digest]*letter{}
 	r.latest = map[digest]*letter{}
 	r.bounces = map[digest][]*letter{}
 	if r.Store.Lookup != "" || r.NotApplied != nil {
 		r.replayed = map[digest]*letter{}
-		if r.unconsumed, err = r.target.findUnconsumed(ctx, consumer); err != nil {
-			return err
-		}
-		if err := r.findLateBounces(ctx); err != nil {
+		if err := r.findUnconsumed(ctx, consumer, letters); err != nil {
 			return err
 		}
 	}
@@ -250,9 +248,58 @@ func (r *run) findDuplicates(ctx context.Context, consumer *writer) (err error) 
 	})
 }
 
-// findLateBounces counts a replay as unconsumed if it has failed since [Load] read the dead-letter topic. Its consumer
-// may have committed it before the run read the group's offsets, and then neither snapshot shows the attempt.
-func (r *run) findLateBounces(ctx context.Context) error {
+// findUnconsumed finds the replays that the consumer has yet to handle. For a decision, it also finds the records that
+// may correct the letters, because after an unknown outcome the consumer refuses a correction and then applies the replay.
+func (r *run) findUnconsumed(ctx context.Context, consumer *writer, letters []*letter) error {
+	r.unconsumed = map[string]bool{}
+	r.corrections = map[*letter]string{}
+	if r.NotApplied == nil {
+		letters = nil
+	}
+	followed := map[digest][]*letter{}
+	err := r.eachPayload(ctx, letters, func(p *payload) error {
+		if p.err == nil {
+			key := r.correctionKey(p.record)
+			followed[key] = append(followed[key], p.letter)
+		}
+		return nil
+	})
+	if err != nil {
+		return err
+	}
+	return r.readUnconsumed(ctx, consumer, func(record *kgo.Record) {
+		replayOf := headers.ReplayOf(record)
+		r.unconsumed[replayOf] = true
+		if replayOf != "" || len(followed) == 0 {
+			return
+		}
+		later := &letter{
+			from: position{record.Partition, record.Offset}, produced: toTime(record.Timestamp),
+			value: crc32.ChecksumIEEE(record.Value),
+		}
+		for _, l := range followed[r.correctionKey(record)] {
+			if r.corrections[l] == "" && later.corrects(l) {
+				r.corrections[l] = idOf(record)
+			}
+		}
+	})
+}
+
+// correctionKey returns what a record shares with its corrections. Without [RunOptions.Key], only the consumer can
+// find the dedup key of an original record, so any record with the same record key may be a correction.
+func (r *run) correctionKey(record *kgo.Record) digest {
+	if key, err := r.keyOf(record); err == nil {
+		return digestOf(key)
+	}
+	return digestOf(record.Key)
+}
+
+// readUnconsumed reads the consumer's backlog, and the dead letters that have arrived since [Load]. The consumer may
+// have committed their records before the run read the group's offsets, and then neither snapshot shows them.
+func (r *run) readUnconsumed(ctx context.Context, consumer *writer, use func(*kgo.Record)) error {
+	if err := r.target.Read(ctx, r.target.backlog(consumer), use); err != nil {
+		return err
+	}
 	tails, _, err := r.log.Ranges(ctx, time.Time{})
 	if err != nil {
 		return err
@@ -260,7 +307,7 @@ func (r *run) findLateBounces(ctx context.Context) error {
 	for p, loaded := range r.ranges {
 		tails[p].Start = max(tails[p].Start, loaded.End)
 	}
-	return r.log.Read(ctx, tails, func(record *kgo.Record) { r.unconsumed[headers.ReplayOf(record)] = true })
+	return r.log.Read(ctx, tails, use)
 }
 
 // indexFor returns the map in which a dead letter belongs, or nil.

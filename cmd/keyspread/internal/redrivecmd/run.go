@@ -68,6 +68,8 @@ type run struct {
 	bounces      map[digest][]*letter
 	latest       map[digest]*letter // of those that were unresolved, the one that was produced last
 
+	corrections map[*letter]string // the ID of an unconsumed record that may correct the dead letter
+
 	unconsumed map[string]bool // IDs of dead letters whose replays wait in the topic
 	otherKey   *letter         // Its dedup key is not what RunOptions.Key gives.
 	firstKey   dedup.Key       // of the first replay
@@ -311,6 +313,10 @@ func (r *run) veto(ctx context.Context, p *payload) error {
 	if later := r.latest[p.effect]; later != nil && later.corrects(p.letter) && r.state(later.id).Unresolved() {
 		return blocked{fmt.Errorf("%s is a later record with the same dedup key and another value; "+
 			"replay or archive that record first", later.id)}
+	}
+	if later := r.corrections[p.letter]; later != "" {
+		return blocked{fmt.Errorf("the later record %s may correct it; repeat the command once the group has committed "+
+			"that record, or tell the two apart by their dedup keys, as with --key value:id", later)}
 	}
 	if other := r.replayed[p.effect]; other != nil && !r.isOver(other, p.letter) {
 		return blocked{fmt.Errorf("its duplicate %s is replayed; repeat the command once that is processed", other.id)}

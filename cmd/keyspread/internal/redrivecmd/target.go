@@ -12,7 +12,6 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/keyspread/keyspread/bench/consumer/deadletter/headers"
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/detect"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input/profile"
@@ -99,8 +98,8 @@ func (w *writer) isGroup(name string) bool {
 	return name == w.group || name == w.scope || name == "connect-"+w.group
 }
 
-// findUnconsumed returns the IDs of the dead letters whose replays their consumer has not committed yet.
-func (t *target) findUnconsumed(ctx context.Context, of *writer) (map[string]bool, error) {
+// backlog returns the offsets that the consumer of the dead letters has not committed yet.
+func (t *target) backlog(of *writer) []profile.Range {
 	backlog := slices.Clone(t.ranges)
 	for p, r := range backlog {
 		var commits []int64
@@ -113,9 +112,7 @@ func (t *target) findUnconsumed(ctx context.Context, of *writer) (map[string]boo
 			backlog[p].Start = max(r.Start, slices.Min(commits))
 		}
 	}
-	ids := map[string]bool{}
-	err := t.Read(ctx, backlog, func(r *kgo.Record) { ids[headers.ReplayOf(r)] = true })
-	return ids, err
+	return backlog
 }
 
 func (t *target) retains(p position) bool {
