@@ -242,7 +242,9 @@ func testWaitingRecord(r *reader, store dedup.Store, handler func(dedup.Store, h
 	}
 	r.says(r.paste(0, "keyspread scan kafka://localhost:9092/payments --group ledger --format json"), `"lag": 1 `)
 	journal := contentOf(r.T, filepath.Join(r.dir, "dlt.journal"))
-	r.says(r.paste(0, steps[1]), "stuck-0")
+	preview := r.paste(0, steps[1])
+	r.says(preview, "Dry run: this would settle 1 record")
+	r.says(preview, "stuck-0")
 	entry, _, err := store.Peek(r.Context(), dedup.Scoped(r.group, dedup.Key("stuck-0")), dedup.Now())
 	assert.Assert(r, err == nil && entry.Outcome != dedup.Done)
 	assert.Equal(r, contentOf(r.T, filepath.Join(r.dir, "dlt.journal")), journal)

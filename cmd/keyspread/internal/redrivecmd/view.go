@@ -208,7 +208,6 @@ func ResultView(flags remedy.Flags, r *Result) *reports.Document {
 		describeRun(d, r)
 	}
 	if r.DryRun && len(r.Records) > 0 {
-		d.Summary[0] = "Dry run: " + d.Summary[0]
 		d.Summarize("Nothing was changed. To go ahead, add --execute.")
 	}
 	streamTable(d, "Records", r.Records, func(o *Outcome) reports.Row {
@@ -230,9 +229,9 @@ func summarizeDecision(d *reports.Document, r *Result) {
 	records := units.Plural(len(r.Records), "record")
 	switch {
 	case r.DryRun && r.Action == Settle:
-		d.Summarize("%s would be archived as settled, and each ID used up.", records)
+		d.Summarize("Dry run: %s would be archived as settled, and each ID used up.", records)
 	case r.DryRun:
-		d.Summarize("%s would be archived, which only stops replays.", records)
+		d.Summarize("Dry run: %s would be archived, which only stops replays.", records)
 	case r.Action == Approve:
 		d.Summarize("Approved %s.", records)
 	case r.Action == Archive:
@@ -266,7 +265,7 @@ var waitingVerdicts = []struct{ state, text string }{
 func describeWaiting(d *reports.Document, r *Result) {
 	verb := "Settled"
 	if r.DryRun {
-		verb = "This would settle"
+		verb = "Dry run: this would settle"
 	}
 	table := d.Table("")
 	for _, verdict := range waitingVerdicts {
@@ -324,7 +323,11 @@ func describeRun(d *reports.Document, r *Result) {
 		}
 	}
 	sum, sends := sumOfOutcomes(len(r.Records), counts), counts[Replayed] > 0
-	d.Summarize("%s.", sum)
+	if r.DryRun {
+		d.Summarize("Dry run: %s.", sum)
+	} else {
+		d.Summarize("%s.", sum)
+	}
 	if sends && !r.DryRun {
 		d.Summarize("The replayed records were sent.")
 	}
