@@ -18,7 +18,7 @@ const settledReason = "settled by hand: "
 
 // Settle is like [Topic.Archive], but first uses up the IDs of the records in the consumer's store, so that no record
 // with such an ID reaches the handler again. It also takes records that were refused earlier, and those that were
-// replayed, which keep that state. The filter must have IDs. KeyOf is like Key of [RunOptions],
+// replayed, which keep that state. KeyOf is like Key of [RunOptions],
 // and the store must have no lookup.
 //
 // Settle changes nothing if a record has no dedup key or belongs to another store. It can be repeated after an error
@@ -61,9 +61,6 @@ func (t *Topic) Settle(ctx context.Context, store *Store, keyOf keyFunc, f Filte
 
 // findToSettle returns the records that match f and can be settled.
 func (t *Topic) findToSettle(f Filter) ([]*letter, error) {
-	if err := f.requireIDs("settled"); err != nil {
-		return nil, err
-	}
 	letters, err := t.find(f, func(r journal.Record) bool {
 		// The handler may have skipped a replay, or may not have received it yet.
 		return r.Unresolved() || r.Disposition == journal.Refused || r.State == journal.Replayed

@@ -172,8 +172,6 @@ func TestSettleASkippedReplay(t *testing.T) {
 	replays, err := f.checkReplays()
 	assert.NilError(t, err)
 	assert.DeepEqual(t, replays.Missing, []string{id(0)})
-	_, err = f.settle()
-	assert.ErrorContains(t, err, "needs the ID")
 	assert.Equal(t, f.states(f.settle(id(0))), "replayed")
 	assert.Equal(t, outcome.Of(f.entry("a", 0)).Kind, outcome.Applied)
 	replays, err = f.checkReplays()
