@@ -8,14 +8,16 @@ import (
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/cell"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/ui/layout"
+	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/reports"
 )
+
+const errorWidth = 52 // The other columns of a table take about 48 of the screen's 100.
 
 // describeClasses adds a table with the errors of each class. After an answer of 503 a card may not have been charged,
 // and after a dropped connection it may have been, so one error must never stand for a whole class.
 func describeClasses(d *reports.Document, s *Status, classes [][]*Pending) {
-	const errorWidth = 52 // The other columns take about 48 of the screen's 100.
-	spareRows := 2        // With a row for each class, the status of an incident has about 22 of the screen's 24 lines.
+	spareRows := 2 // With a row for each class, the status of an incident has about 22 of the screen's 24 lines.
 	table := d.Table("")
 	mixed := false
 	for _, class := range classes {
@@ -33,6 +35,32 @@ func describeClasses(d *reports.Document, s *Status, classes [][]*Pending) {
 		d.Note("A class has several errors, which may need different decisions. --format csv lists them all.")
 	}
 }
+
+// describeSelection adds a table with the dedup keys and the errors that the outcomes have, in which a mistyped ID stands
+// out. A few records get a row each, and more get a row for each error.
+func describeSelection(d *reports.Document, outcomes []*Outcome) {
+	const maxRows = 5 // The rest of a dry run can take about 17 of the screen's 24 lines.
+	if !slices.ContainsFunc(outcomes, func(o *Outcome) bool { return o.Error != "" }) {
+		return // Only a decision about dead letters loads their errors.
+	}
+	var records []*Pending
+	for _, o := range outcomes {
+		records = append(records, &Pending{Error: o.Error, Key: partition.KeyName(o.Key)})
+	}
+	table := d.Table("")
+	if len(records) > maxRows {
+		for _, row := range groupErrors(records, maxRows) {
+			table.Add(cell.Count("records", len(row.records)), knownText("first dedup key", row.records[0].Key.Reveal()),
+				knownText("error", firstLine(row.text, errorWidth)))
+		}
+		return
+	}
+	for _, p := range records {
+		table.Add(knownText("dedup key", p.Key.Reveal()), knownText("error", firstLine(p.Error, errorWidth)))
+	}
+}
+
+func knownText(column, text string) reports.Cell { return cell.Text(column, text).If(text != "") }
 
 // An errorRow has the records whose errors its text describes.
 type errorRow struct {

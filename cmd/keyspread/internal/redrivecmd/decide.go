@@ -128,7 +128,8 @@ type Outcome struct {
 	// State is [Incompatible], [NotChecked], [Blocked] or the [journal.Record.Status]. For a waiting record, see [Settled].
 	State  string `json:"state"`
 	Reason string `json:"reason"`
-	// Key is the dedup key of an unsafe or a settled record, so that the operator can ask the receiver about it.
+	Error  string `json:"error,omitempty"` // why the record was dead-lettered; see [LoadOptions]
+	// Key is the dedup key of a record that is or was unsafe, or is settled. The receiver knows the record by that key.
 	Key string `json:"key,omitempty"`
 	// AlreadyApplied means that the consumer had applied a record that an operator has also settled by hand.
 	AlreadyApplied bool `json:"alreadyApplied,omitempty"`
@@ -155,7 +156,7 @@ func (t *Topic) result(action Action, letters []*letter) *Result {
 
 func (t *Topic) outcome(l *letter) *Outcome {
 	r := t.state(l.id)
-	return &Outcome{ID: l.id, Topic: l.topic, Group: l.group, Class: l.class, State: r.Status(), Reason: r.Reason}
+	return &Outcome{ID: l.id, Topic: l.topic, Group: l.group, Class: l.class, State: r.Status(), Reason: r.Reason, Error: l.error}
 }
 
 func idsOf(letters []*letter) (ids []string) {

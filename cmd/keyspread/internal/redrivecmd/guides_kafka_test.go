@@ -476,6 +476,8 @@ func testCharges(r *reader) {
 	for _, row := range rows {
 		letterOf[row[slices.Index(rows[0], "key")]] = row[0]
 	}
+	r.says(r.paste(0, steps[3], "charges.dlt/0/4", letterOf["hangs-0"], " --execute", ""), "hangs-0")
+	r.says(r.paste(0, steps[4], "charges.dlt/0/5", letterOf["hangs-1"], " --execute", ""), "hangs-1")
 	r.paste(0, steps[3], "charges.dlt/0/4", letterOf["hangs-0"])
 	r.paste(0, steps[4], "charges.dlt/0/5", letterOf["hangs-1"])
 	r.pay(0, "hangs", 2)
@@ -502,7 +504,7 @@ func testCharges(r *reader) {
 	}
 	// If this dry run used up the IDs, those cards could never be charged.
 	r.says(r.paste(0, steps[3], "charges.dlt/0/4", "$(cat ids.txt)", " --execute", ""), "Dry run: 15 records")
-	r.says(r.paste(0, bulk[1]), "Dry run: 15 records replayed")
+	assert.Check(r, is.Regexp(`Dry run: 15 records replayed(?s:.*) 15 +busy-.*503 Service Unavailable`, r.paste(0, bulk[1])))
 	assert.Equal(r, contentOf(r.T, filepath.Join(r.dir, "charges.journal")), journal)
 
 	r.paste(0, bulk[1]+" --execute")

@@ -162,6 +162,7 @@ type ArchiveRequest struct {
 
 // Run makes the decision. With Execute, it records that in the journal, which it creates if necessary.
 func (o *ArchiveRequest) Run(ctx context.Context) (*Result, error) {
+	o.load.Errors = !o.Execute
 	switch {
 	case o.Settled:
 		return o.settle(ctx)
@@ -231,6 +232,7 @@ func (o *RunRequest) Run(ctx context.Context) (*Result, error) {
 	}
 	if o.NotApplied != "" {
 		options.NotApplied = &journal.Decision{By: operator(), Reason: o.NotApplied}
+		o.load.Errors = !o.Execute
 	}
 	options.Key = o.Values.dedupKey(registry, o.Source.Flags)
 	if options.Store, err = o.openStore(ctx, o.Store, "the idempotency check"); err != nil {

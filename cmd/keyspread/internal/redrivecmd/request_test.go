@@ -215,6 +215,7 @@ func TestArchiveIsADryRunByDefault(t *testing.T) {
 		result, err := (&redrivecmd.ArchiveRequest{Decision: decision, Settled: settled}).Run(t.Context())
 		assert.NilError(t, err)
 		assert.Equal(t, result.Records[0].AlreadyApplied, settled)
+		assert.Equal(t, result.Records[1].Error, "the bank is down")
 		assert.Check(t, is.Contains(redrivecmd.ResultView(remedy.All, result).Summary[0], "Dry run: 2 records would"))
 		_, err = os.Stat(letters.Journal)
 		assert.ErrorIs(t, err, os.ErrNotExist)

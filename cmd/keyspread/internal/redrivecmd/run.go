@@ -155,11 +155,12 @@ type (
 // report adds the outcome of a replay to the result. It returns an error that concerns more than this record.
 func (r *run) report(p *payload, err error) error {
 	o := r.outcome(p.letter)
-	switch record := r.state(p.id); {
-	case record.InDoubt():
+	record := r.state(p.id)
+	if record.InDoubt() || r.NotApplied != nil {
 		key, _ := r.dedupKey(p)
 		o.Key = partition.Raw.Text(key)
-	case record.State == journal.Replayed && r.firstKey == nil:
+	}
+	if record.State == journal.Replayed && r.firstKey == nil {
 		r.firstKey, _ = r.dedupKey(p)
 	}
 	if cause, ok := errors.AsType[notChecked](err); ok {

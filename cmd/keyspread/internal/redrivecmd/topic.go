@@ -98,7 +98,7 @@ func (w *writer) effectOf(key dedup.Key) digest {
 
 // LoadOptions configures [Load].
 type LoadOptions struct {
-	Errors   bool               // keep the first 256 bytes of each error message, for [Topic.Status]
+	Errors   bool               // keep the first 256 bytes of each error message, for a [Status] or a [Result]
 	Progress func(done float64) // if set, receives the share of the topic that has been read
 }
 

@@ -209,6 +209,7 @@ func ResultView(flags remedy.Flags, r *Result) *reports.Document {
 	}
 	if r.DryRun && len(r.Records) > 0 {
 		d.Summarize("Nothing was changed. To go ahead, add --execute.")
+		describeSelection(d, r.Records)
 	}
 	streamTable(d, "Records", r.Records, func(o *Outcome) reports.Row {
 		return reports.Row{

@@ -135,6 +135,12 @@ func TestResultView(t *testing.T) {
 	mixed[0].Key = "p0"
 	reasons := outcomes(slices.Repeat([]string{"blocked"}, 8)...)
 	reasons[7].Reason = reasons[0].Reason
+	mistyped := outcomes(slices.Repeat([]string{"refused"}, 6)...)
+	for i, o := range mistyped {
+		o.Key = fmt.Sprint("p", i)
+		o.Error = "status 503"
+	}
+	mistyped[4].Error = "connection reset"
 	examples := []redrivecmd.Example{{ID: id(2), Before: []byte(`{"a":1}`), After: []byte(`{"b":1}`)}}
 	target := &redrivecmd.Target{Topic: source}
 	var all strings.Builder
@@ -142,6 +148,7 @@ func TestResultView(t *testing.T) {
 		{Action: redrivecmd.Approve, Records: outcomes("approved", "approved")},
 		{Action: redrivecmd.Archive, Records: outcomes("refused")},
 		{Action: redrivecmd.Settle, Records: settled},
+		{Action: redrivecmd.Settle, DryRun: true, Records: mistyped},
 		{Action: redrivecmd.Run, DryRun: true},
 		{Action: redrivecmd.Run, DryRun: true, Records: mixed, Target: target, Examples: examples},
 		{Action: redrivecmd.Run, Records: reasons, Target: target},
