@@ -1,0 +1,294 @@
+package formats
+
+import (
+	"cmp"
+	"fmt"
+	"math"
+	"slices"
+	"strings"
+
+	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/bench/plan"
+	"github.com/keyspread/keyspread/bench/traffic"
+	"github.com/keyspread/keyspread/partition"
+)
+
+// This file reads a table with each candidate as its time. Unless one of those readings can be trusted, the table without
+// times is a reading too, and is the one that gives the answer. If the readings disagree, a blocker asks the user to choose.
+
+// keyTimes watches whether each key has only one time, as it has with a date of birth.
+type keyTimes struct {
+	first  []int64 // by key, in Unix seconds; 0 before the key's first time
+	varies bool
+}
+
+func (k *keyTimes) add(key int, second int64) {
+	if k.varies || key < 0 {
+		return
+	}
+	k.first = append(k.first, make([]int64, max(0, key+1-len(k.first)))...)
+	k.first[key] = cmp.Or(k.first[key], second)
+	if k.first[key] != second {
+		*k = keyTimes{varies: true}
+	}
+}
+
+// A timeReading is a whole table with one candidate as its time.
+type timeReading struct {
+	*collector
+	timeCandidate
+	traffic *traffic.Traffic
+	span    int64 // in seconds
+
+	peak plan.Peak // today and on manyPartitions; see measure
+}
+
+// longestSpan is the most that the times of a trusted column cover, in seconds. An export of traffic rarely has more than
+// a month, whereas sign-ups spread over years. A lower value would ask about more real times, and a higher value would
+// trust more dates that describe a user.
+const longestSpan = 45 * secondsPerDay
+
+// judgeTime adds what only the whole table shows about the candidate that has been read. It reports false if that
+// column is no time at all.
+func (in *collector) judgeTime(t *traffic.Traffic) (_ *timeReading, possible bool) {
+	r := &timeReading{collector: in, timeCandidate: in.timeColumns[in.timeColumn], traffic: t}
+	if t.Timeline == nil {
+		return r, false
+	}
+	var timed int64
+	r.span, timed = centralSpan(t.Timeline)
+	hasGaps := !in.counts.negligible(in.counts.records - timed)
+	// Nothing but traffic is counted by the hour or the minute, for however long.
+	isSeries := in.counts.present && in.period() > 0 && !r.dates
+	isLong := r.span > longestSpan && !isSeries
+	// A key that contains the time has one time by its nature.
+	isInKey := in.derived != nil && in.derived.timeField >= 0 || in.needsTimes()
+	describesKey := !in.keyTimes.varies && !isInKey || in.hasOnlyTotals(t.Keys)
+	// In a trace, the lines of one order can really share a moment, so the column is then only in doubt.
+	r.doubtful = r.doubtful || hasGaps || isLong || describesKey && !in.hasRowPerKey(t.Keys)
+	isConstant := len(t.Timeline.Records) == 1 && (t.Trace == nil || t.Trace[0].Time == t.Trace[len(t.Trace)-1].Time)
+	isNoTime := isConstant || describesKey && (in.counts.present || r.dates)
+	return r, !isNoTime || in.needsTimes()
+}
+
+// hasOnlyTotals reports whether a table has one count for each key, so that any time in it describes the key.
+func (in *collector) hasOnlyTotals(keys *partition.KeyTable) bool {
+	return in.counts.present && in.hasRowPerKey(keys)
+}
+
+// needsTimes reports whether the table has no reading without times.
+func (in *collector) needsTimes() bool {
+	return in.Times == Replay || in.unlisted > 0 || in.derived != nil && in.derived.Bucket() > 0
+}
+
+// centralSpan returns the seconds that a timeline covers without the stray records at its ends, and all its records.
+func centralSpan(t *traffic.Timeline) (seconds, total int64) {
+	var before int64
+	for _, records := range t.Records {
+		total += records
+	}
+	stray := total / negligibleOneIn
+	for _, records := range t.Records {
+		if before > stray && before < total-stray {
+			seconds += t.Width
+		}
+		before += records
+	}
+	return seconds, total
+}
+
+// settleTime compares the readings of a table, of which in has made the first. It returns the reading that gives the
+// answer.
+func (in *collector) settleTime(t *traffic.Traffic) (*collector, *traffic.Traffic) {
+	if in.timeColumns == nil || in.timeline == nil {
+		return in, t
+	}
+	best, possible := in.judgeTime(t)
+	var rivals []timeCandidate
+	if possible {
+		rivals = append(rivals, best.timeCandidate)
+	}
+	var others []*traffic.Traffic
+	agree := true
+	for i := 1; i < len(in.timeColumns); i++ {
+		candidate := in.timeColumns[i]
+		isOutranked := candidate.minor && rivals != nil && !best.doubtful && !best.minor
+		if isOutranked || in.hasOnlyTotals(t.Keys) && !in.needsTimes() {
+			break
+		}
+		var r *timeReading
+		if agree { // After a disagreement, further readings could not change the question.
+			r, possible = in.reread(i)
+		}
+		switch {
+		case r == nil:
+			agree = false
+		case !possible:
+			continue
+		case rivals == nil:
+			best = r
+		default:
+			agree = best.agrees(r)
+			// Of readings that agree, the busiest is the safe one, and no name has a say in that choice.
+			if !r.doubtful && (best.doubtful || agree && r.busiest() > best.busiest()) {
+				best, r = r, best
+			}
+			others = append(others, r.keysAndTimes())
+		}
+		rivals = append(rivals, candidate)
+	}
+	best.Note = in.Note
+	best.otherTimes = otherTimes{keys: best.traffic.Keys, readings: others}
+	best.conclude(rivals, agree)
+	return best.collector, best.traffic
+}
+
+// reread is like judgeTime for another candidate. The reading is nil if the input is a pipe, or if the column has a
+// fault, which the user sees after choosing that column.
+func (in *collector) reread(candidate int) (_ *timeReading, possible bool) {
+	o := in.given
+	if o.Reopen == nil {
+		return nil, false
+	}
+	file, err := o.Reopen()
+	if err != nil {
+		return nil, false
+	}
+	defer file.Close()
+	o.Note, o.Progress = nil, nil
+	o.Times = in.Times
+	src := newSource(file, in.name, bufferSize)
+	again, f, err := begin(src, in.name, o, nil)
+	if err != nil {
+		return nil, false
+	}
+	again.timeColumn = candidate
+	if again.run(src, f) != nil || again.timeColumns == nil {
+		return nil, false
+	}
+	t, err := again.finish()
+	if err != nil {
+		return nil, false
+	}
+	return again.judgeTime(t)
+}
+
+// conclude drops the times of the best reading unless they can be trusted, and tells the user. The rivals are the
+// candidates that the table has not ruled out.
+func (r *timeReading) conclude(rivals []timeCandidate, agree bool) {
+	isRival := slices.ContainsFunc(rivals, func(c timeCandidate) bool { return c.selector == r.selector })
+	switch t := r.traffic; {
+	case isRival && !r.doubtful || r.needsTimes():
+		agree = agree && !r.doubtful
+		r.reportTime(r.selector, r.timeColumns)
+	default:
+		timed := *r
+		timed.traffic = r.keysAndTimes()
+		r.timeline, r.trace, r.peak = nil, nil, plan.Peak{}
+		t.Timeline, t.Trace, t.KeyBucket = nil, nil, r.keyBucket()
+		if isRival {
+			agree = agree && timed.agrees(r)
+			r.otherTimes.readings = append(r.otherTimes.readings, timed.traffic)
+		}
+		if rivals != nil {
+			r.note(fmt.Sprintf("%s: the column %s may not be the time, and is not used; if it is the time, use %s",
+				r.name, quote(rivals[0].selector), r.timeFlag(rivals[0].selector)))
+		}
+	}
+	var flags []string
+	for _, c := range rivals {
+		flags = append(flags, r.timeFlag(c.selector))
+	}
+	f := finding.Finding{Code: finding.HiddenBursts, Severity: finding.Blocker, Other: strings.Join(flags, " or ")}
+	if !r.needsTimes() {
+		f.Subject = r.timeFlag(noColumn)
+	}
+	r.otherTimes.question = f
+	if !agree {
+		r.otherTimes.readings = nil
+		r.findings = append(r.findings, f)
+	}
+}
+
+// otherTimes holds the readings whose loads agree with the one that gives the answer.
+type otherTimes struct {
+	keys     *partition.KeyTable // of the answer, as they were counted
+	readings []*traffic.Traffic
+	question finding.Finding
+}
+
+// OtherTimes returns the keys of the input's traffic t with each other column that may be its time, and the blocker for a caller
+// whose verdicts on them differ. The loads are known to agree. There are no readings if the keys of t have been
+// rewritten since they were counted, as they are for a remainder.
+func (in *Input) OtherTimes(t *traffic.Traffic) (readings []*traffic.Traffic, question finding.Finding) {
+	if t.Keys != in.otherTimes.keys {
+		return nil, question
+	}
+	return in.otherTimes.readings, in.otherTimes.question
+}
+
+// agrees reports whether two readings are alike in what verdicts depend on.
+func (r *timeReading) agrees(other *timeReading) bool {
+	alike := func(a, b float64) bool { return math.Abs(a-b) <= tolerance*min(a, b) }
+	if r.measure() != nil || other.measure() != nil {
+		return false
+	}
+	// The times give the peak and mean rates, unless the user has stated the peak. A reading without times gives no rate,
+	// and so no wrong one.
+	givesRates := r.Rate == 0 && other.timeline != nil
+	sameRates := alike(r.peak.Rate, other.peak.Rate) && alike(float64(r.span), float64(other.span))
+	return slices.EqualFunc(r.peak.Imbalances, other.peak.Imbalances, alike) && (sameRates || !givesRates)
+}
+
+// busiest returns a number in proportion to the load of today's busiest partition, after measure.
+func (r *timeReading) busiest() float64 {
+	return r.peak.Imbalances[0] * cmp.Or(r.Rate, r.peak.Rate)
+}
+
+// manyPartitions stands for the counts that a plan may choose. On so many, the burst of a key shows even if that key
+// has a quiet partition today. A higher value would ask about bursts that no plan notices.
+const manyPartitions = 100
+
+// measure asks the planner for the peak of a reading, once.
+func (r *timeReading) measure() (err error) {
+	if r.peak.Imbalances != nil {
+		return nil
+	}
+	topic := r.Stated.Topic()
+	topic.Partitions = usualPartitions
+	if len(r.Stated.Partitions) > 0 {
+		topic.Partitions = r.Stated.Partitions[0]
+	}
+	r.peak, err = plan.PeakOf(r.keysAndTimes(), topic, r.Demand, manyPartitions)
+	return err
+}
+
+// keysAndTimes returns the traffic without its observed partitions, which are the same in every reading.
+func (r *timeReading) keysAndTimes() *traffic.Traffic {
+	t := r.traffic
+	return &traffic.Traffic{Keys: t.Keys, Trace: t.Trace, Timeline: t.Timeline, KeyBucket: t.KeyBucket}
+}
+
+// reportTime tells the user which column is the time, and which of the candidates are not.
+func (in *collector) reportTime(chosen string, candidates []timeCandidate) {
+	var others []string
+	for _, c := range candidates {
+		if c.selector != chosen {
+			others = append(others, c.selector)
+		}
+	}
+	text := fmt.Sprintf("%s: using the column %s as the time", in.name, quote(chosen))
+	if others == nil {
+		in.note(text + "; to ignore it, use " + in.timeFlag(noColumn))
+		return
+	}
+	in.note(fmt.Sprintf("%s, and not %s; select another as in %s", text, quoteList(others, shownColumns), in.timeFlag(others[0])))
+}
+
+// timeFlag returns the user's --columns with the given time.
+func (in *collector) timeFlag(selector string) string {
+	c := in.given.Columns
+	c.Key, c.Tenant = "", "" // These have their own flags, which stay as they are.
+	c.Time = selector
+	return c.flags()
+}
