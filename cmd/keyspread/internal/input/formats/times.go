@@ -35,6 +35,7 @@ var (
 	idWord   = regexp.MustCompile(`(?i:(^|\PL)(id|offset)$)|\p{Ll}I[dD]$`)
 )
 
+// looksLikeTime matches a Unix time or a date. It leaves out 20260301, because too many IDs have eight digits.
 func looksLikeTime(cell string) bool {
 	cell = strings.TrimSpace(cell)
 	_, isCompact := parseCompactDate([]byte(cell))
@@ -91,7 +92,7 @@ type timeCandidate struct {
 	selector string // for --columns time=
 	dates    bool   // the values have no time of day
 	doubtful bool   // the table may as well have no time
-	minor    bool   // the column is no rival of a trusted column that is not minor
+	minor    bool   // like order_id, the column is ignored beside a trusted one such as created_at
 }
 
 // timeCandidates returns the candidates among the columns without a role, the likeliest first. Their order does not
@@ -119,14 +120,20 @@ func (t table) timeCandidates(r reading, selector func(column int) string) (list
 		list = append(list, c)
 	}
 	slices.SortFunc(list, func(a, b timeCandidate) int {
-		return cmp.Or(falseFirst(a.minor, b.minor), falseFirst(a.doubtful, b.doubtful), cmp.Compare(a.selector, b.selector))
+		return cmp.Or(cmp.Compare(a.rank(), b.rank()), cmp.Compare(a.selector, b.selector))
 	})
 	return list
 }
 
-func falseFirst(a, b bool) int {
-	rank := map[bool]int{true: 1}
-	return rank[a] - rank[b]
+// rank is lowest for the likeliest time. All minor candidates come last, so that reading can stop at the first of them.
+func (c timeCandidate) rank() (rank int) {
+	if c.minor {
+		rank = 2
+	}
+	if c.doubtful {
+		rank++
+	}
+	return rank
 }
 
 // hasDates reports whether the times of a column are whole days. One midnight alone proves nothing, because a table by
