@@ -43,10 +43,13 @@ type timeReading struct {
 	peak plan.Peak // today and on manyPartitions; see measure
 }
 
-// longestSpan is the most that the times of a trusted column cover, in seconds. An export of traffic rarely has more than
-// a month, whereas sign-ups spread over years. A lower value would ask about more real times, and a higher value would
-// trust more dates that describe a user.
-const longestSpan = 45 * secondsPerDay
+// These limit what the times of a trusted column cover, in seconds. A wrong column gives a wrong rate, and a plan may add
+// partitions for that rate. Narrower limits would ask about more real times.
+const (
+	shortestSpan = 30                 // A bulk load gives all its rows a loaded_at within seconds, whereas a trace of a minute must pass.
+	longestSpan  = 45 * secondsPerDay // An export of traffic rarely has more than a month, whereas sign-ups spread over years.
+	shuffledSpan = 2 * secondsPerDay  // A join puts recent sign-ups in no order, whereas an unsorted export of a day must pass.
+)
 
 // judgeTime adds what only the whole table shows about the candidate that has been read. It reports false if that
 // column is no time at all.
@@ -61,11 +64,12 @@ func (in *collector) judgeTime(t *traffic.Traffic) (_ *timeReading, possible boo
 	// Nothing but traffic is counted by the hour or the minute, for however long.
 	isSeries := in.counts.present && in.period() > 0 && !r.dates
 	isLong := r.span > longestSpan && !isSeries
+	isOddTrace := !in.counts.present && (r.span < shortestSpan || r.shuffled && r.span > shuffledSpan)
 	// A key that contains the time has one time by its nature.
 	isInKey := in.derived != nil && in.derived.timeField >= 0 || in.needsTimes()
 	describesKey := !in.keyTimes.varies && !isInKey || in.hasOnlyTotals(t.Keys)
 	// In a trace, the lines of one order can really share a moment, so the column is then only in doubt.
-	r.doubtful = r.doubtful || hasGaps || isLong || describesKey && !in.hasRowPerKey(t.Keys)
+	r.doubtful = r.doubtful || hasGaps || isLong || isOddTrace || describesKey && !in.hasRowPerKey(t.Keys)
 	isConstant := len(t.Timeline.Records) == 1 && (t.Trace == nil || t.Trace[0].Time == t.Trace[len(t.Trace)-1].Time)
 	isNoTime := isConstant || describesKey && (in.counts.present || r.dates)
 	return r, !isNoTime || in.needsTimes()

@@ -91,6 +91,7 @@ func (t table) mayBeTime(column int) bool {
 type timeCandidate struct {
 	selector string // for --columns time=
 	dates    bool   // the values have no time of day
+	shuffled bool   // the rows are in no order of this column
 	doubtful bool   // the table may as well have no time
 	minor    bool   // like order_id, the column is ignored beside a trusted one such as created_at
 }
@@ -107,7 +108,7 @@ func (t table) timeCandidates(r reading, selector func(column int) string) (list
 		if isTaken || findName(header, name) != i || !t.mayBeTime(i) {
 			continue
 		}
-		c := timeCandidate{selector: selector(i), dates: t.hasDates(i)}
+		c := timeCandidate{selector: selector(i), dates: t.hasDates(i), shuffled: isShuffled(t.values(i))}
 		// Counts belong to periods, and records to moments. So last_seen in a table of counts and delivery_date in a trace
 		// are more likely to describe the key.
 		fits := hasCounts && t.isBucket(i) || !hasCounts && !c.dates
@@ -134,6 +135,16 @@ func (c timeCandidate) rank() (rank int) {
 		rank++
 	}
 	return rank
+}
+
+// isShuffled reports whether times both rise and fall from row to row. In random order, half of the steps go each way,
+// and in a sorted export hardly any go against the order. The limit lies midway.
+func isShuffled(times []string) bool {
+	steps := map[int]int{}
+	for i := 1; i < len(times); i++ {
+		steps[cmp.Compare(times[i], times[i-1])]++ // Readable times of one layout sort as their text does.
+	}
+	return 4*min(steps[-1], steps[1]) > len(times)
 }
 
 // hasDates reports whether the times of a column are whole days. One midnight alone proves nothing, because a table by

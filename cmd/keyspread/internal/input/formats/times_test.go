@@ -102,6 +102,10 @@ func TestTimeColumns(t *testing.T) {
 		{"invoice", steady, []filler{id}, "none", "time=invoice"},
 		{"signed_up_at", steady, []filler{signUp}, "time=signed_up_at or time=-?", "not used"},
 		{"event_time", burst, []filler{seconds}, "time=event_time or time=-?", "not used"},
+		{"loaded_at", steady, []filler{func(row, _ int) any { return text(row/100, 0) }}, "none", "not used"},
+		{"joined_at", steady, []filler{func(row, _ int) any { return text(row*227%600*8001, 0) }}, "none", "not used"},
+		{"sent_at", steady, []filler{func(row, _ int) any { return text(row*8001, 0) }}, sent, "time=-"},
+		{"sent_at", steady, []filler{shuffled}, sent, "time=-"},
 		{"response_time", burst, []filler{small}, "none", ""},
 		{"birth_date", burst, []filler{birth}, "none", ""},
 		{"birth_date,count", steady, []filler{birth, small}, "none", ""},
@@ -162,7 +166,7 @@ func TestTimesOfSpark(t *testing.T) {
 	}
 	// The Julian day 2,451,545 is 2000-01-01, and 2³² ns are 4.29 s.
 	var file bytes.Buffer
-	assert.NilError(t, parquet.Write(&file, []record{{"a", deprecated.Int96{0, 1, 2_451_545}}, {"a", deprecated.Int96{0, 2, 2_451_545}}}))
+	assert.NilError(t, parquet.Write(&file, []record{{"a", deprecated.Int96{0, 1, 2_451_545}}, {"a", deprecated.Int96{0, 20, 2_451_545}}}))
 	got, _ := timeOf(file.String(), Options{})
 	assert.Equal(t, got, "2000-01-01 00:00:04")
 }
