@@ -1,6 +1,7 @@
 package main
 
 import (
+	"compress/gzip"
 	"context"
 	_ "embed"
 	"encoding/json"
@@ -66,6 +67,7 @@ type sessionKey struct{}
 var jqFunctions string
 
 var sessionCommands = map[string]func(*testscript.TestScript, bool, []string){
+	"gzip":   compressFile,
 	"exits":  scriptCommand((*session).exits),
 	"golden": scriptCommand((*session).golden),
 	"json":   scriptCommand((*session).json),
@@ -286,4 +288,15 @@ func findingCodes(t *testing.T) map[string]bool {
 		}))
 	}
 	return codes
+}
+
+// compressFile is the command "gzip FILE". It writes FILE.gz and keeps FILE, also on a machine that has only Go.
+func compressFile(ts *testscript.TestScript, _ bool, args []string) {
+	file, err := os.Create(ts.MkAbs(args[0] + ".gz"))
+	ts.Check(err)
+	defer file.Close()
+	w := gzip.NewWriter(file)
+	_, err = w.Write([]byte(ts.ReadFile(args[0])))
+	ts.Check(err)
+	ts.Check(w.Close())
 }
